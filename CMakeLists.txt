@@ -18,6 +18,15 @@ endif()
 # Dev: fast enough for real tests, quick to compile, asserts on, stacks readable.
 set(CMAKE_CXX_FLAGS_DEV "-O1 -g1 -fno-omit-frame-pointer")
 
+# Most of the time for a small file goes into the headers and templates that all files share,
+# so several are compiled as one. It also lets the compiler inline from file to file.
+if(NOT DEFINED CMAKE_UNITY_BUILD)
+  set(CMAKE_UNITY_BUILD ON)
+  set(CMAKE_UNITY_BUILD_BATCH_SIZE 20)
+endif()
+# Without this, GCC inlines no exported function in position-independent code.
+add_compile_options($<$<CONFIG:Release,RelWithDebInfo>:-fno-semantic-interposition>)
+
 find_program(VIGIL_CCACHE ccache)
 if(VIGIL_CCACHE AND PROJECT_IS_TOP_LEVEL AND NOT CMAKE_CXX_COMPILER_LAUNCHER)
   set(CMAKE_CXX_COMPILER_LAUNCHER "${VIGIL_CCACHE}")
@@ -51,6 +60,8 @@ target_compile_options(vigil_warnings INTERFACE
   $<$<CXX_COMPILER_ID:Clang>:-Wthread-safety>
   # GCC 12 at -O3 sees overlaps in std::string that are not there (GCC bug 105651).
   $<$<CXX_COMPILER_ID:GNU>:-Wno-restrict>
+  # It takes the files of a unity build for headers, in which unnamed namespaces are a mistake.
+  $<$<CXX_COMPILER_ID:GNU>:-Wno-subobject-linkage>
   # Aggregates with defaults are initialised by name: what is left out is meant.
   -Wno-missing-field-initializers
   $<$<AND:$<BOOL:${PROJECT_IS_TOP_LEVEL}>,$<CONFIG:Dev>>:-Werror>)
@@ -63,6 +74,11 @@ function(vigil_layer name)
   add_library(${name} STATIC ${ARG_SOURCES})
   add_library(vigil::${name} ALIAS ${name})
   set_target_properties(${name} PROPERTIES POSITION_INDEPENDENT_CODE ON)
+  # File by file for daily work: a change compiles little, a missing include shows, and
+  # seeded bugs can replace single objects (tests/simulation).
+  if(VIGIL_BUILD_TESTS AND NOT VIGIL_SANITIZE)
+    set_target_properties(${name} PROPERTIES UNITY_BUILD OFF)
+  endif()
   target_include_directories(${name} PUBLIC
     $<BUILD_INTERFACE:${PROJECT_SOURCE_DIR}>)
   target_compile_features(${name} PUBLIC cxx_std_20)
@@ -87,6 +103,7 @@ if(VIGIL_BUILD_TESTS)
   add_subdirectory(tests)
 elseif(VIGIL_BUILD_BENCHMARKS)
   add_subdirectory(tests/benchmarks)
+  add_subdirectory(tests/simulation)
 endif()
 if(VIGIL_BUILD_EXAMPLES)
   add_subdirectory(examples)

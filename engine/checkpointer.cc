@@ -12,7 +12,7 @@ namespace {
 constexpr size_t kBatchBytes = 1 << 20;
 // How many keys are looked up without releasing a shard's lock: some tens of
 // microseconds.
-constexpr size_t kHoldKeys = 64;
+constexpr size_t kCopiedPerLock = 64;
 // How often the thread checks the memory that the names of deleted keys take.
 constexpr absl::Duration kLook = absl::Milliseconds(100);
 
@@ -131,7 +131,7 @@ absl::Status Checkpointer::DeleteGone(size_t shard) {
       shard, [](Keyspace& keyspace) { return keyspace.TakeGone(); });
   while (!gone.empty()) {
     data_.WriteInTurn(shard, [&](Keyspace& keyspace) {
-      for (size_t i = 0; i < kHoldKeys && !gone.empty(); ++i) {
+      for (size_t i = 0; i < kCopiedPerLock && !gone.empty(); ++i) {
         const auto [database, key] = gone.Take();
         const uint64_t hash = data_.Hash(database, key);
         // The key exists again, and the old row is its row now: it will be

@@ -10,7 +10,7 @@ namespace {
 constexpr size_t kSamples = 16;
 // How many segments are searched before the policy gives up: with volatile-*,
 // most may hold no key that expires.
-constexpr int kSegmentsMax = 64;
+constexpr int kSampledSegmentsMax = 64;
 
 constexpr uint32_t kLfuInit = 5;
 constexpr double kLfuLogFactor = 10;
@@ -76,7 +76,7 @@ const Cell* SamplingEvictor::Victim(const Table& table) {
   const Cell* worst = nullptr;
   double badness = 0;
   size_t seen = 0;
-  for (int tries = 0; seen < kSamples && tries < kSegmentsMax; ++tries) {
+  for (int tries = 0; seen < kSamples && tries < kSampledSegmentsMax; ++tries) {
     uint64_t position = random_.Uniform(Table::kPositionEnd);
     table.Sample(position, random_.Next(), kSamples - seen, volatile_only_,
                  [&](const Cell& cell) {

@@ -8,7 +8,7 @@ namespace {
 
 // How many keys are deleted without releasing a shard's lock: this takes less
 // than 10 microseconds, so waiting threads need not sleep (base/mutex.h).
-constexpr size_t kHoldKeys = 16;
+constexpr size_t kExpiredPerLock = 16;
 // How many segments are skipped without releasing the lock, because their notes
 // say that nothing has expired.
 constexpr int kHoldSegments = 256;
@@ -43,7 +43,7 @@ bool Expirer::DeleteSome(WallTime now) {
     for (int i = 0; i < kHoldSegments && !looked; ++i) {
       if (position_ >= Table::kPositionEnd) break;
       looked = keyspace.VisitExpired(
-          position_, now, kHoldKeys, [&](const Cell& cell) {
+          position_, now, kExpiredPerLock, [&](const Cell& cell) {
             RecordView record{.type = RecordType::kDelete,
                               .key = cell.key(),
                               .database = cell.database(),

@@ -12,7 +12,7 @@ namespace {
 // The runs that may wait for one thread; a run is about a megabyte.
 constexpr size_t kRunsMax = 4;
 // As many cache misses as a core can have under way, and some more.
-constexpr size_t kGroupSize = 16;
+constexpr size_t kReplayedTogether = 16;
 
 }  // namespace
 
@@ -22,7 +22,7 @@ class Replayer::Group {
   void Add(const Effect& effect) {
     effect.keyspace->PrefetchBucket(effect.hash);
     effects_[size_++] = effect;
-    if (size_ == kGroupSize) Apply();
+    if (size_ == kReplayedTogether) Apply();
   }
 
   // Applies them in the order in which they were added.
@@ -35,7 +35,7 @@ class Replayer::Group {
   }
 
  private:
-  std::array<Effect, kGroupSize> effects_;
+  std::array<Effect, kReplayedTogether> effects_;
   size_t size_ = 0;
 };
 

@@ -17,6 +17,8 @@ foreach(file IN LISTS protos)
     DEPENDS ${protos}  # all: one file may import another
     COMMENT "Generating ${stem}.pb and ${stem}.grpc.pb"
     VERBATIM)
+  # Each of these defines the same static names.
+  set_source_files_properties(${out}.pb.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
   list(APPEND generated ${out}.pb.cc ${out}.grpc.pb.cc)
 endforeach()
 

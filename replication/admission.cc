@@ -55,7 +55,7 @@ bool IsOver(int64_t since_ns, absl::Duration valid, MonoTime now) {
   return age < absl::ZeroDuration() || age > valid;
 }
 
-absl::Status Refused(std::string why) {
+absl::Status NotAdmitted(std::string why) {
   return absl::UnauthenticatedError(std::move(why));
 }
 
@@ -100,31 +100,32 @@ absl::StatusOr<Admission::Granted> Admission::Prove(
     std::string_view random, MonoTime now) const {
   const std::string_view challenge = proof.challenge;
   if (challenge.size() != kNumberBytes + kNonceBytes + kMacBytes) {
-    return Refused("what it answers is no challenge of this node");
+    return NotAdmitted("what it answers is no challenge of this node");
   }
   const std::string_view plain =
       challenge.substr(0, kNumberBytes + kNonceBytes);
   if (!SameBytes(challenge.substr(plain.size()),
                  Seal("challenge", peer, proof.nonce, plain)) ||
       IsOver(static_cast<int64_t>(ReadNumber(plain)), kChallengeValid, now)) {
-    return Refused("what it answers is no challenge of this connection");
+    return NotAdmitted("what it answers is no challenge of this connection");
   }
   Granted granted;
   if (secrets.empty()) {
     if (!proof.proof.empty())
-      return Refused("the other side has a shared secret, and this node none");
+      return NotAdmitted(
+          "the other side has a shared secret, and this node none");
   } else {
     if (proof.proof.empty())
-      return Refused("this node needs a shared secret, but none was shown");
+      return NotAdmitted("this node needs a shared secret, but none was shown");
     for (const std::string& secret : secrets) {
       if (SameBytes(proof.proof, DiallerMac(secret, proof)))
         granted.proof = DialledMac(secret, proof);
     }
     if (granted.proof.empty())
-      return Refused("the shared secret does not match");
+      return NotAdmitted("the shared secret does not match");
     if (proof.address != address_) {
-      return Refused(absl::StrCat("it means to reach '", proof.address,
-                                  "', and this is '", address_, "'"));
+      return NotAdmitted(absl::StrCat("it means to reach '", proof.address,
+                                      "', and this is '", address_, "'"));
     }
   }
   std::string pass = Number(static_cast<uint64_t>(now.ns)) + Number(version);
@@ -136,16 +137,16 @@ absl::StatusOr<Admission::Granted> Admission::Prove(
 
 absl::Status Admission::Check(std::string_view pass, std::string_view peer,
                               uint64_t version, MonoTime now) const {
-  if (pass.empty()) return Refused("this connection was not admitted");
+  if (pass.empty()) return NotAdmitted("this connection was not admitted");
   constexpr size_t kPlainBytes = 2 * kNumberBytes + kNonceBytes;
   if (pass.size() != kPlainBytes + kMacBytes ||
       !SameBytes(pass.substr(kPlainBytes),
                  Seal("pass", peer, {}, pass.substr(0, kPlainBytes)))) {
-    return Refused("the pass belongs to another connection");
+    return NotAdmitted("the pass belongs to another connection");
   }
   if (ReadNumber(pass.substr(kNumberBytes)) != version ||
       IsOver(static_cast<int64_t>(ReadNumber(pass)), kPassValid, now)) {
-    return Refused("the pass has expired");
+    return NotAdmitted("the pass has expired");
   }
   return absl::OkStatus();
 }

@@ -18,7 +18,7 @@ namespace {
 namespace fs = std::filesystem;
 
 // How much of the log is read at a time.
-constexpr size_t kReadBytes = 1 << 20;
+constexpr size_t kLogReadBytes = 1 << 20;
 constexpr char kPending[] = ".pending";
 
 // The number in "7.pending"; 0: the name has another form.
@@ -165,7 +165,7 @@ absl::Status DroppedFiles::Keep(uint64_t after, const History& history) {
   };
   write(EncodeDroppedTail(item.tail));
   for (uint64_t next = from; next <= last;) {
-    const auto slice = engine_.ReadLog(next, kReadBytes);
+    const auto slice = engine_.ReadLog(next, kLogReadBytes);
     if (!slice.ok()) return failed(slice.status());
     write(slice->records);
     next = slice->last + 1;

@@ -15,7 +15,7 @@
 namespace vigil::replication {
 namespace {
 
-constexpr std::string_view kFormat = "vigil-dropped 1\n";
+constexpr std::string_view kTailFormat = "vigil-dropped 1\n";
 
 // Reads one line of the head into `tail`. False: it is unknown or malformed.
 bool ReadLine(const std::vector<std::string>& words, DroppedTail& tail,
@@ -61,7 +61,7 @@ bool IsWrite(const engine::RecordView& effect) {
 }
 
 std::string EncodeDroppedTail(const DroppedTail& tail) {
-  std::string text(kFormat);
+  std::string text(kTailFormat);
   absl::StrAppend(&text, "first ", tail.first, "\nlast ", tail.last);
   absl::StrAppend(&text, "\nrecords ", tail.records);
   absl::StrAppend(&text, "\nunread ", tail.unread);
@@ -87,12 +87,12 @@ absl::StatusOr<DroppedTail> TakeDroppedTail(std::string_view& bytes) {
   const auto head = engine::DecodeRecord(rest);
   if (!head.ok()) return head.status();
   if (head->type != engine::RecordType::kConfiguration ||
-      !head->value.starts_with(kFormat)) {
+      !head->value.starts_with(kTailFormat)) {
     return absl::DataLossError("not a file of dropped writes");
   }
   DroppedTail tail;
   std::vector<History::Entry> history;
-  for (const auto& words : SplitLines(head->value.substr(kFormat.size()))) {
+  for (const auto& words : SplitLines(head->value.substr(kTailFormat.size()))) {
     if (!ReadLine(words, tail, history)) {
       return absl::DataLossError(
           absl::StrCat("dropped writes: bad line '", words[0], "'"));

@@ -10,11 +10,11 @@ namespace {
 
 // How long a record waits for others to share its message, unless somebody
 // waits for it.
-constexpr absl::Duration kNap = absl::Milliseconds(2);
+constexpr absl::Duration kFeedNap = absl::Milliseconds(2);
 // After so many naps without a record, the feeder's thread sleeps until the
 // next record. To wake it for each record would cost the writer more than the
 // write.
-constexpr int kNaps = 64;
+constexpr int kFeedNaps = 64;
 // The most that another thread may send: less than any socket takes at once.
 constexpr size_t kLittleBytes = 16 << 10;
 // Other threads may send while the replica has fewer unread messages than this.
@@ -213,11 +213,11 @@ void LogFeed::Follow(bool level) {
     pauses = next == looked_from;
     if (!pauses) {
       looked_from = next;
-      naps = kNaps;
+      naps = kFeedNaps;
     }
     if (naps > 0) {
       --naps;
-      bell_.WaitPast(rung, std::min(beat, clock_.Mono() + kNap));
+      bell_.WaitPast(rung, std::min(beat, clock_.Mono() + kFeedNap));
     } else {
       engine_.appended().WaitPast(appended, beat);
     }

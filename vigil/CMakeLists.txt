@@ -64,3 +64,5 @@ vigil_layer(vigil
   PRIVATE vigil_front vigil_engine_rocksdb vigil_forwarding_grpc
     vigil_replication_grpc vigil_sentinel_grpc gRPC::grpc++)
 target_compile_definitions(vigil PRIVATE VIGIL_VERSION="${PROJECT_VERSION}")
+# GCC 12 takes NodeImpl's destroying operator delete for a mismatch when it inlines the call.
+target_compile_options(vigil PRIVATE $<$<CXX_COMPILER_ID:GNU>:-Wno-mismatched-new-delete>)

@@ -22,21 +22,20 @@ using engine::RecordView;
 using replication::DroppedReader;
 using replication::DroppedSource;
 using replication::DroppedTail;
-using Kind = DroppedWrite::Kind;
-
-Kind KindOf(const RecordView& effect) {
+DroppedWrite::Kind KindOf(const RecordView& effect) {
   if (effect.database == engine::kOwnDatabase)
-    return engine::FlushedBy(effect.key) ? Kind::kFlushed : Kind::kSwapped;
-  if (effect.type == engine::RecordType::kSet) return Kind::kSet;
+    return engine::FlushedBy(effect.key) ? DroppedWrite::Kind::kFlushed
+                                         : DroppedWrite::Kind::kSwapped;
+  if (effect.type == engine::RecordType::kSet) return DroppedWrite::Kind::kSet;
   switch (effect.cause) {
     case engine::Cause::kCommand:
-      return Kind::kDeleted;
+      return DroppedWrite::Kind::kDeleted;
     case engine::Cause::kExpired:
-      return Kind::kExpired;
+      return DroppedWrite::Kind::kExpired;
     case engine::Cause::kEvicted:
-      return Kind::kEvicted;
+      return DroppedWrite::Kind::kEvicted;
   }
-  return Kind::kDeleted;
+  return DroppedWrite::Kind::kDeleted;
 }
 
 DroppedWrite ToDroppedWrite(const RecordView& effect, const DroppedTail& tail,
@@ -45,9 +44,9 @@ DroppedWrite ToDroppedWrite(const RecordView& effect, const DroppedTail& tail,
       .kind = KindOf(effect),
       .position = ToLogPosition(tail.history.PositionAt(effect.index)),
       .reached = effect.index <= tail.durable ? Ack::kDisk : Ack::kMemory};
-  if (write.kind == Kind::kFlushed) {
+  if (write.kind == DroppedWrite::Kind::kFlushed) {
     write.database = numbers.Logical(*engine::FlushedBy(effect.key));
-  } else if (write.kind != Kind::kSwapped) {
+  } else if (write.kind != DroppedWrite::Kind::kSwapped) {
     write.database = numbers.Logical(effect.database);
     write.key = effect.key;
     write.value = effect.value;

@@ -10,7 +10,7 @@ namespace {
 
 constexpr absl::Duration kTimeoutMax = absl::Hours(24);
 
-absl::Status NoAnswer() {
+absl::Status ChangeUnanswered() {
   return absl::DeadlineExceededError(
       "no answer came in time, perhaps because the disk hangs; it is unknown "
       "whether the change was made");
@@ -58,7 +58,7 @@ absl::Status MemberChanges::Make(const replication::ChangeRequest& request,
             [made](const absl::Status& status) { made->set_value(status); });
   const auto patience = absl::ToChronoMilliseconds(timeout + LateWatch::kGrace);
   if (answer.wait_for(patience) == std::future_status::timeout)
-    Tell(number, NoAnswer());
+    Tell(number, ChangeUnanswered());
   return answer.get();
 }
 
@@ -83,7 +83,7 @@ bool MemberChanges::EndLate(MonoTime due) {
       if (waiting.deadline <= due) late.push_back(number);
     }
   }
-  for (const uint64_t number : late) Tell(number, NoAnswer());
+  for (const uint64_t number : late) Tell(number, ChangeUnanswered());
   return any;
 }
 

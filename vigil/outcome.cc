@@ -15,7 +15,7 @@ namespace {
 using engine::AppendVarint;
 using engine::TakeVarint;
 
-enum Flags : uint8_t { kApplied = 1, kInteger = 2, kReal = 4, kSize = 8 };
+enum ResultFlags : uint8_t { kApplied = 1, kInteger = 2, kReal = 4, kSize = 8 };
 constexpr uint8_t kFlagsKnown = kApplied | kInteger | kReal | kSize;
 
 // Makes negative numbers short varints, too, not ten bytes.

@@ -15,7 +15,8 @@
 namespace vigil {
 namespace {
 
-absl::Status Wrong(const std::string& address, const std::string& why) {
+absl::Status UnusableSocket(const std::string& address,
+                            const std::string& why) {
   return absl::UnavailableError(
       absl::StrCat("cannot listen on '", address, "': ", why));
 }
@@ -45,19 +46,22 @@ absl::Status CheckUnixSocket(const std::string& address) {
   const std::string folder = path.substr(0, path.rfind('/') + 1);
   struct stat found {};
   if (stat(folder.c_str(), &found) != 0)
-    return Wrong(address, absl::StrCat("'", folder, "': ", Words(errno)));
+    return UnusableSocket(address,
+                          absl::StrCat("'", folder, "': ", Words(errno)));
   if (faccessat(AT_FDCWD, folder.c_str(), W_OK | X_OK, AT_EACCESS) != 0)
-    return Wrong(address, absl::StrCat("'", folder, "': ", Words(errno)));
+    return UnusableSocket(address,
+                          absl::StrCat("'", folder, "': ", Words(errno)));
   if (lstat(path.c_str(), &found) != 0) {
-    return errno == ENOENT ? absl::OkStatus() : Wrong(address, Words(errno));
+    return errno == ENOENT ? absl::OkStatus()
+                           : UnusableSocket(address, Words(errno));
   }
   if (!S_ISSOCK(found.st_mode))
-    return Wrong(address, "the path exists and is not a socket");
+    return UnusableSocket(address, "the path exists and is not a socket");
   const int error = Connect(path);
   if (error == ECONNREFUSED) return absl::OkStatus();
   if (error == 0 || error == EAGAIN)  // EAGAIN: its queue is full
-    return Wrong(address, "another process listens on it");
-  return Wrong(address, Words(error));
+    return UnusableSocket(address, "another process listens on it");
+  return UnusableSocket(address, Words(error));
 }
 
 }  // namespace vigil

@@ -42,7 +42,7 @@ absl::StatusOr<std::unique_ptr<chaos::Network>> MakeNetwork(
   return chaos::Namespaces::Make(kMembers, folder);
 }
 
-void Measure(const Settings& settings, Report& report) {
+void MeasureCut(const Settings& settings, Report& report) {
   const TempDir dir(settings.dir);
   const auto network = MakeNetwork(dir.path());
   if (!network.ok()) {
@@ -124,7 +124,7 @@ std::vector<Measurement> CutRows() {
       .unit = "writes",
       .what = "the same: accepted writes that are lost and not handed back",
       .target = {Bound::kOursAtMost, 0}};
-  return {{.rows = {accepts, after, unreported}, .measure = Measure}};
+  return {{.rows = {accepts, after, unreported}, .measure = MeasureCut}};
 }
 
 }  // namespace vigil::bench

@@ -118,16 +118,16 @@ void TwoThreads(const Settings& settings, Report& report) {
 }
 
 constexpr char kMany[] = "getmany_32_vs_gets";
-constexpr size_t kBatch = 32;
+constexpr size_t kManyKeys = 32;
 
 // Returns million keys per second, with 32 keys in each call.
 double GetManyRate(const Node& node, const Keys& keys) {
-  std::vector<std::string_view> batch(kBatch);
+  std::vector<std::string_view> batch(kManyKeys);
   size_t bytes = 0;
   size_t reads = 0;
   const Stopwatch watch;
-  for (; reads + kBatch <= keys.size(); reads += kBatch) {
-    for (size_t i = 0; i < kBatch; ++i) batch[i] = keys[reads + i];
+  for (; reads + kManyKeys <= keys.size(); reads += kManyKeys) {
+    for (size_t i = 0; i < kManyKeys; ++i) batch[i] = keys[reads + i];
     const vigil::Values values = node.GetMany(batch);
     for (const std::optional<ValueView>& value : values) {
       if (value) bytes += value->data.size();
@@ -144,9 +144,9 @@ double GetsRate(const Node& node, const Keys& keys) {
   size_t bytes = 0;
   size_t reads = 0;
   const Stopwatch watch;
-  for (; reads + kBatch <= keys.size(); reads += kBatch) {
-    std::vector<std::optional<Value>> values(kBatch);
-    for (size_t i = 0; i < kBatch; ++i) {
+  for (; reads + kManyKeys <= keys.size(); reads += kManyKeys) {
+    std::vector<std::optional<Value>> values(kManyKeys);
+    for (size_t i = 0; i < kManyKeys; ++i) {
       if (auto value = node.Get(keys[reads + i]); value.ok())
         values[i] = *std::move(value);
     }

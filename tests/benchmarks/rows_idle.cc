@@ -23,7 +23,9 @@ namespace {
 constexpr char kLoneSet[] = "set_idle_node_p50";
 constexpr char kIdleCpu[] = "idle_node_cpu";
 
-uint64_t KeyCount(const Settings& s) { return s.Choose(1'000'000, 100'000); }
+uint64_t IdleKeyCount(const Settings& s) {
+  return s.Choose(1'000'000, 100'000);
+}
 
 // Returns the median latency in nanoseconds of Sets that are 100 us apart. The
 // thread spins in between, so that its own wake-up is not measured.
@@ -44,13 +46,13 @@ double LoneSetNs(Store& store, const Keys& keys) {
 
 void LoneSet(const Settings& settings, Report& report) {
   const Keys keys =
-      Keys::Uniform(KeyCount(settings), settings.Choose(10'000, 2'000), 1);
+      Keys::Uniform(IdleKeyCount(settings), settings.Choose(10'000, 2'000), 1);
   const TempDir dir(settings.dir);
   const std::unique_ptr<Node> node = OpenMaster(OneMember(dir.path()));
   Ours ours(*node);
   ShardedMap map;
-  Fill(ours, KeyCount(settings));
-  Fill(map, KeyCount(settings));
+  Fill(ours, IdleKeyCount(settings));
+  Fill(map, IdleKeyCount(settings));
   const Medians ns = Alternate(
       settings.Choose(5, 1), [&] { return LoneSetNs(ours, keys); },
       [&] { return LoneSetNs(map, keys); });
@@ -64,7 +66,7 @@ void IdleCpu(const Settings& settings, Report& report) {
   options.checkpoint_period = absl::Seconds(1);
   const std::unique_ptr<Node> node = OpenMaster(options);
   Ours ours(*node);
-  Fill(ours, KeyCount(settings));
+  Fill(ours, IdleKeyCount(settings));
   std::this_thread::sleep_for(std::chrono::seconds(settings.Choose(15, 5)));
   const int64_t cpu = ProcessCpuNs();
   const Stopwatch watch;

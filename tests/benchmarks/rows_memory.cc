@@ -28,7 +28,9 @@ constexpr char kGrowth[] = "growth_worst_case";
 constexpr char kGrowthOnDisk[] = "growth_worst_case_with_directory";
 constexpr size_t kShortKey = 16;
 
-uint64_t KeyCount(const Settings& s) { return s.Choose(10'000'000, 500'000); }
+uint64_t GrownKeyCount(const Settings& s) {
+  return s.Choose(10'000'000, 500'000);
+}
 
 // Returns the resident bytes per key beyond the key, which has 16 bytes, and
 // its value.
@@ -55,7 +57,7 @@ std::string OverPayloadRow(size_t value_bytes) {
 }
 
 void OverPayload(const Settings& settings, Report& report, size_t value_bytes) {
-  const uint64_t keys = KeyCount(settings);
+  const uint64_t keys = GrownKeyCount(settings);
   const double peer = MeasureIsolated([&] {
     ShardedMap map;
     return BytesOverPayload(map, keys, value_bytes);
@@ -186,7 +188,7 @@ const Growth& BestOf(const std::vector<Growth>& runs) {
 
 // Measures the map once, for both rows.
 void MeasureGrowth(const Settings& settings, Report& report) {
-  const uint64_t keys = KeyCount(settings);
+  const uint64_t keys = GrownKeyCount(settings);
   const std::vector<Growth> map = Grow(1, [&](int) {
     ShardedMap store;
     return GrowFromNothing(store, keys);

@@ -25,7 +25,7 @@ constexpr char kOneWriter[] = "quorum_set_1_writer";
 constexpr char kThreads[] = "quorum_64_writers_threads";
 constexpr char kAsync[] = "quorum_64_writers_async";
 constexpr int kWriters = 64;
-constexpr int kReplicas = 2;
+constexpr int kOtherMembers = 2;
 constexpr SetOptions kQuorum = {.ack = Ack::kQuorum};
 
 // After a stall the master refuses quorum writes for a moment. Nothing was
@@ -43,7 +43,7 @@ constexpr size_t kEchoBytes = kKeyBytes + kValueBytes + 30;
 
 void OneWriter(const Settings& settings, Report& report) {
   GrpcEcho echo;
-  Replicated group(kReplicas, settings.dir, /*on_disk=*/true);
+  Replicated group(kOtherMembers, settings.dir, /*on_disk=*/true);
   const Keys keys = Keys::Uniform(1'000'000, settings.Choose(5000, 500), 1);
   const Values values;
   Latency all;
@@ -140,7 +140,7 @@ class AsyncWriters {
 };
 
 void ManyWriters(const Settings& settings, Report& report) {
-  Replicated group(kReplicas, settings.dir, /*on_disk=*/true);
+  Replicated group(kOtherMembers, settings.dir, /*on_disk=*/true);
   const Keys keys =
       Keys::Uniform(1'000'000, settings.Choose(1'000'000, 10'000), 1);
   const int seconds = settings.Choose(3, 1);

@@ -82,7 +82,7 @@ double Rewind(Members& members, uint64_t round) {
   return static_cast<double>(seen.synced_ns) / 1e6;
 }
 
-void Measure(const Settings& settings, Report& report) {
+void MeasureRewind(const Settings& settings, Report& report) {
   const uint64_t keys = settings.Choose(1'000'000, 50'000);
   const TempDir dir(settings.dir);
   Members members;
@@ -110,7 +110,7 @@ std::vector<Measurement> RewindRows() {
           "1,000 dropped writes among 1 M keys: from the new master's "
           "answer until the data are the group's",
       .target = {Bound::kOursAtMost, 200}};
-  return {{.rows = {rewind}, .measure = Measure}};
+  return {{.rows = {rewind}, .measure = MeasureRewind}};
 }
 
 }  // namespace vigil::bench

@@ -119,12 +119,12 @@ void Measure(const Settings& settings, Report& report, const Keys& keys,
 // Larger than any CPU cache, so that repeating the sequence has no effect.
 constexpr size_t kSequence = 4'000'000;
 
-void Uniform(const Settings& settings, Report& report) {
+void UniformSets(const Settings& settings, Report& report) {
   const uint64_t keys = settings.Choose(1'000'000, 100'000);
   Measure(settings, report, Keys::Uniform(keys, kSequence, 1), keys, kUniform);
 }
 
-void Zipfian(const Settings& settings, Report& report) {
+void ZipfianSets(const Settings& settings, Report& report) {
   const uint64_t keys = settings.Choose(1'000'000, 100'000);
   Measure(settings, report, Keys::Zipfian(keys, 0.99, kSequence, 1), keys,
           kZipfian);
@@ -165,8 +165,8 @@ Measurement Of(const Names& rows, const std::string& distribution,
 }  // namespace
 
 std::vector<Measurement> SetRows() {
-  return {Of(kUniform, "uniform", {Bound::kRatioAtMost, 2}, 500, Uniform),
-          Of(kZipfian, "Zipf 0.99", {}, 1000, Zipfian)};
+  return {Of(kUniform, "uniform", {Bound::kRatioAtMost, 2}, 500, UniformSets),
+          Of(kZipfian, "Zipf 0.99", {}, 1000, ZipfianSets)};
 }
 
 }  // namespace vigil::bench

@@ -17,7 +17,7 @@ namespace {
 using absl::StatusCode;
 using testing::HasSubstr;
 
-constexpr int64_t kMax = std::numeric_limits<int64_t>::max();
+constexpr int64_t kLargest = std::numeric_limits<int64_t>::max();
 
 class NodeBatch : public OneNode {};
 
@@ -72,7 +72,7 @@ TEST_F(NodeBatch, ABatchHappensAsOne) {
 TEST_F(NodeBatch, ARejectedBatchChangesNothing) {
   ASSERT_TRUE(node().Set("k", "text").ok());
   const uint64_t version = node().Get("k")->version;
-  ASSERT_TRUE(node().Set("max", absl::StrCat(kMax)).ok());
+  ASSERT_TRUE(node().Set("max", absl::StrCat(kLargest)).ok());
   const uint64_t last = Last();
   const auto begin = [] {
     return Batch().Set("a", "1").Delete("k").Append("max", "");

@@ -29,7 +29,7 @@ constexpr int kRounds = 1500;     // for each writing thread
 constexpr int kMayflies = 3;      // the database of keys that expire
 constexpr size_t kKept = 8;       // keys that the keeper writes in one batch
 
-using Present = std::map<std::string, std::string>;
+using PresentValues = std::map<std::string, std::string>;
 
 // The keys of one thread, and a journal of its changes with their indexes.
 class Owner {
@@ -86,8 +86,8 @@ class Owner {
   }
 
   // The keys as they were after record `index`.
-  Present At(uint64_t index) const {
-    Present state;
+  PresentValues At(uint64_t index) const {
+    PresentValues state;
     for (const Change& change : journal_) {
       if (change.index > index) break;
       if (change.value) {
@@ -99,8 +99,8 @@ class Owner {
     return state;
   }
   // The same keys as an engine has them.
-  Present In(const Engine& engine) const {
-    Present state;
+  PresentValues In(const Engine& engine) const {
+    PresentValues state;
     engine.ForEach([&](std::string_view key, const Entry& entry) {
       if (key.starts_with(prefix_)) state[std::string(key)] = entry.value;
     });
@@ -142,7 +142,7 @@ class Owner {
 
   const std::string prefix_;
   Random random_;
-  Present present_;
+  PresentValues present_;
   std::vector<Change> journal_;
 };
 

@@ -11,11 +11,11 @@
 namespace vigil::engine {
 namespace {
 
-constexpr size_t kMaxMemory = 1 << 20;
+constexpr size_t kMemoryLimit = 1 << 20;
 
 class EngineMaxMemoryOnDisk : public EngineTest {
  protected:
-  void Open(EvictionPolicy policy, size_t max_memory = kMaxMemory) {
+  void Open(EvictionPolicy policy, size_t max_memory = kMemoryLimit) {
     options_.max_memory = max_memory;
     options_.eviction = policy;
     OpenOnDisk();
@@ -79,7 +79,7 @@ TEST_F(EngineMaxMemoryOnDisk, TheRowsOfManyEvictedKeysGoBeforeTheCheckpoint) {
   Open(EvictionPolicy::kAllkeysLru);
   const int keys = FillAndCheckpoint();
   for (int i = 0; i < keys / 2; ++i) ASSERT_TRUE(Write(keys + i).ok());
-  EXPECT_TRUE(Soon([&] { return gone() <= kMaxMemory / 32; }));
+  EXPECT_TRUE(Soon([&] { return gone() <= kMemoryLimit / 32; }));
   const Content content = ContentOf(*engine_);
   ASSERT_TRUE(engine_->Checkpoint().ok());
   OpenOnDisk();
@@ -100,18 +100,18 @@ TEST_F(EngineMaxMemoryOnDisk, WhenTheDiskHasFailedNothingIsKeptForIt) {
 // The engine is over its limit from the start, as after a restart with a lower
 // max_memory, or on a new master.
 TEST_F(EngineMaxMemoryOnDisk, WhatIsTooMuchFromBeforeIsNotTheNextWritersWork) {
-  Open(EvictionPolicy::kS3Fifo, 4 * kMaxMemory);
+  Open(EvictionPolicy::kS3Fifo, 4 * kMemoryLimit);
   const int keys = FillAndCheckpoint();
   Open(EvictionPolicy::kS3Fifo);
-  ASSERT_GT(engine_->status().bytes.used(), 2 * kMaxMemory);
+  ASSERT_GT(engine_->status().bytes.used(), 2 * kMemoryLimit);
   for (int i = 0; i < 100; ++i) ASSERT_TRUE(Write(keys + i, kAtOnce).ok());
   EXPECT_LT(engine_->status().evicted_keys, 1000u);
   engine_->DeleteExpired();  // as the housekeeper does
-  EXPECT_LE(engine_->status().bytes.used(), kMaxMemory);
-  EXPECT_GT(engine_->status().bytes.used(), kMaxMemory * 9 / 10)
+  EXPECT_LE(engine_->status().bytes.used(), kMemoryLimit);
+  EXPECT_GT(engine_->status().bytes.used(), kMemoryLimit * 9 / 10)
       << "more was evicted than had to be";
   ASSERT_TRUE(Write(keys + 100).ok());
-  EXPECT_LE(engine_->status().bytes.used(), kMaxMemory + (16 << 10));
+  EXPECT_LE(engine_->status().bytes.used(), kMemoryLimit + (16 << 10));
 }
 
 }  // namespace

@@ -16,7 +16,7 @@ using ::testing::ElementsAre;
 using ::testing::IsEmpty;
 using ::testing::UnorderedElementsAre;
 
-constexpr WallTime kNow{1000};
+constexpr WallTime kReadAt{1000};
 
 RecordView Set(uint64_t index, std::string_view key, std::string_view value,
                WallTime expires_at = {}, uint8_t database = 0) {
@@ -35,7 +35,7 @@ class KeyspaceTest : public ::testing::Test {
   void Load(const RecordView& r) {
     keyspace_.Load(HashKey(r.database, r.key, 0), r);
   }
-  const Cell* Find(std::string_view key, WallTime now = kNow,
+  const Cell* Find(std::string_view key, WallTime now = kReadAt,
                    uint8_t database = 0) const {
     return keyspace_.Find(HashKey(database, key, 0), database, key, now);
   }
@@ -43,7 +43,7 @@ class KeyspaceTest : public ::testing::Test {
     return keyspace_.FindStored(HashKey(0, key, 0), 0, key);
   }
   std::string Value(std::string_view key, uint8_t database = 0) const {
-    const Cell* cell = Find(key, kNow, database);
+    const Cell* cell = Find(key, kReadAt, database);
     return cell == nullptr ? "(none)" : std::string(cell->value());
   }
   std::set<std::string> TakeDirty() {
@@ -160,9 +160,9 @@ TEST_F(KeyspaceTest, LooksAtNoKeyWhereNoneIsDue) {
 TEST_F(KeyspaceTest, WhatCouldNotBeDeletedIsStillDue) {
   Apply(Set(1, "k", "v", {100}));
   uint64_t at = 0;
-  keyspace_.VisitExpired(at, kNow, 10, [](const Cell&) { return false; });
+  keyspace_.VisitExpired(at, kReadAt, 10, [](const Cell&) { return false; });
   EXPECT_EQ(at, 0u) << "the visit stays where it is";
-  EXPECT_THAT(Expire(kNow), ElementsAre("k"));
+  EXPECT_THAT(Expire(kReadAt), ElementsAre("k"));
 }
 
 TEST_F(KeyspaceTest, ExpiryFollowsTheLatestRecord) {
@@ -172,7 +172,7 @@ TEST_F(KeyspaceTest, ExpiryFollowsTheLatestRecord) {
   Apply(Set(4, "prolonged", "v", {2000}));
   Apply(Set(5, "gone", "v", {100}));
   Apply(Delete(6, "gone"));
-  EXPECT_THAT(Expire(kNow), IsEmpty());
+  EXPECT_THAT(Expire(kReadAt), IsEmpty());
   EXPECT_THAT(Expire({2000}), ElementsAre("prolonged"));
 }
 
@@ -203,7 +203,7 @@ TEST_F(KeyspaceTest, LoadingAStateMarksNothing) {
   Load(Set(9, "a", "1", {500}));
   EXPECT_THAT(TakeDirty(), IsEmpty());
   EXPECT_FALSE(Apply(Set(9, "a", "replayed")));
-  EXPECT_THAT(Expire(kNow), ElementsAre("a"));
+  EXPECT_THAT(Expire(kReadAt), ElementsAre("a"));
   EXPECT_THAT(TakeGone(), ElementsAre("a")) << "its row is on disk";
 }
 

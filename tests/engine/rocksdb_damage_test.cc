@@ -28,7 +28,7 @@ std::string ReadFile(const fs::path& path) {
   return {std::istreambuf_iterator<char>(in), {}};
 }
 
-void WriteFile(const fs::path& path, const std::string& bytes) {
+void Overwrite(const fs::path& path, const std::string& bytes) {
   std::ofstream(path, std::ios::binary | std::ios::trunc) << bytes;
 }
 
@@ -160,7 +160,7 @@ TEST(RocksDbDamage, UnsyncedPagesThatNeverReachedTheDiskAreCutOff) {
         bytes.begin() + static_cast<ptrdiff_t>(from),
         bytes.begin() + static_cast<ptrdiff_t>(std::min(from + 700, size)),
         static_cast<char>(fill));
-    WriteFile(wal, bytes);
+    Overwrite(wal, bytes);
     const auto last = LastIndex(copy.path());
     ASSERT_TRUE(last.ok()) << last.status();
     EXPECT_GE(*last, running.durable());
@@ -195,7 +195,7 @@ TEST(RocksDbDamage, APageOfZerosExactlyBetweenRecordsIsABreak) {
     fs::copy(temp.path(), copy.path(), fs::copy_options::recursive);
     std::string bytes = ReadFile(NewestWal(copy.path()));
     bytes.replace(begin, end - begin, end - begin, '\0');
-    WriteFile(NewestWal(copy.path()), bytes);
+    Overwrite(NewestWal(copy.path()), bytes);
   }
   const auto left = LastIndex(copy.path());
   ASSERT_TRUE(left.ok()) << left.status();
@@ -210,7 +210,7 @@ TEST(RocksDbDamage, InTheSyncedPartIsReportedAndNothingIsCutOff) {
     const fs::path wal = NewestWal(copy.path());
     std::string bytes = ReadFile(wal);
     bytes[at] = static_cast<char>(bytes[at] ^ 0x10);
-    WriteFile(wal, bytes);
+    Overwrite(wal, bytes);
     for (int attempt = 0; attempt < 2; ++attempt) {
       const auto last = LastIndex(copy.path());
       EXPECT_EQ(last.status().code(), absl::StatusCode::kDataLoss)
@@ -230,13 +230,13 @@ TEST(RocksDbDamage, OfALogWithoutAMarkIsReported) {
     const TempDir copy;
     running.CopyTo(copy);
     const fs::path mark = copy.path() + "/SYNCED";
-    damaged ? WriteFile(mark, "noise") : static_cast<void>(fs::remove(mark));
+    damaged ? Overwrite(mark, "noise") : static_cast<void>(fs::remove(mark));
     const TempDir intact;
     fs::copy(copy.path(), intact.path(), fs::copy_options::recursive);
     const fs::path wal = NewestWal(copy.path());
     std::string bytes = ReadFile(wal);
     bytes[running.synced_bytes() / 2] ^= 1;
-    WriteFile(wal, bytes);
+    Overwrite(wal, bytes);
     const auto last = LastIndex(copy.path());
     EXPECT_EQ(last.status().code(), absl::StatusCode::kDataLoss);
     EXPECT_THAT(std::string(last.status().message()),
@@ -261,7 +261,7 @@ TEST(RocksDbDamage, OfAMetaValueIsReported) {
   const size_t at = bytes.find("the epoch");
   ASSERT_NE(at, std::string::npos);
   bytes[at] ^= 1;
-  WriteFile(wal, bytes);
+  Overwrite(wal, bytes);
   EXPECT_EQ(OpenRocksDbStorage(temp.path()).status().code(),
             absl::StatusCode::kDataLoss);
 }
@@ -293,7 +293,7 @@ TEST(RocksDbDamage, OfATableFileIsReported) {
     if (file.path().extension() != ".sst") continue;
     std::string bytes = ReadFile(file.path());
     bytes[bytes.find("v1") == std::string::npos ? 10 : bytes.find("v1")] ^= 1;
-    WriteFile(file.path(), bytes);
+    Overwrite(file.path(), bytes);
     ++tables;
   }
   ASSERT_GT(tables, 0);
@@ -315,7 +315,7 @@ TEST(RocksDbDamage, OfTheManifestOrAMissingFileIsReported) {
       if (prefix == ".sst" && file.path().extension() == prefix) {
         fs::remove(file.path());
       } else if (name.rfind(prefix, 0) == 0) {
-        WriteFile(file.path(), std::string(30, 'x'));
+        Overwrite(file.path(), std::string(30, 'x'));
       }
     }
     const auto last = LastIndex(temp.path());
@@ -338,7 +338,7 @@ TEST(RocksDbDamage, AMissingCurrentFileIsReportedAndNothingIsDeleted) {
     EXPECT_EQ(LastIndex(temp.path()).status().code(),
               absl::StatusCode::kDataLoss);
   }
-  WriteFile(temp.path() + "/CURRENT", current);
+  Overwrite(temp.path() + "/CURRENT", current);
   const auto last = LastIndex(temp.path());
   ASSERT_TRUE(last.ok()) << last.status();
   EXPECT_EQ(*last, 3u);
@@ -357,7 +357,7 @@ TEST(RocksDbDamage, AManifestThatEndsInNoiseIsReported) {
     if (file.path().filename().string().rfind("MANIFEST", 0) != 0) continue;
     std::string bytes = ReadFile(file.path());
     bytes.replace(bytes.size() - 5, 5, "noise");
-    WriteFile(file.path(), bytes);
+    Overwrite(file.path(), bytes);
   }
   EXPECT_EQ(LastIndex(temp.path()).status().code(),
             absl::StatusCode::kDataLoss);

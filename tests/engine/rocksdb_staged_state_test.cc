@@ -18,14 +18,14 @@ namespace vigil::engine {
 namespace {
 
 constexpr uint64_t kGeneration = 5;
-constexpr uint64_t kHashSeed = 7;
+constexpr uint64_t kMastersSeed = 7;
 
 class StagedStateTest : public ::testing::Test {
  protected:
   StagedStateTest()
       : db_(*OpenRocksDb(dir_.path(), {.write_buffer_bytes = 64 << 10})),
         writer_(dir_.path(), *db_),
-        staged_(dir_.path(), *db_, writer_, kGeneration, kHashSeed) {}
+        staged_(dir_.path(), *db_, writer_, kGeneration, kMastersSeed) {}
 
   // Adds the keys from the `begin`-th to before the `end`-th, ten at a time. All
   // get `version`.
@@ -47,7 +47,7 @@ class StagedStateTest : public ::testing::Test {
       EXPECT_EQ(schema::TakeU64(key), kGeneration);
       const auto record = DecodeStateRow(it->key(), it->value());
       EXPECT_EQ(schema::TakeU64(key),
-                PlaceOf(HashKey(0, record->key, kHashSeed)));
+                PlaceOf(HashKey(0, record->key, kMastersSeed)));
       EXPECT_EQ(record->key, keys_[versions.size()]);
       versions.push_back(record->index);
     }
@@ -61,7 +61,7 @@ class StagedStateTest : public ::testing::Test {
     return std::stoi(count);
   }
 
-  const std::vector<std::string> keys_ = KeysInOrder(1000, kHashSeed);
+  const std::vector<std::string> keys_ = KeysInOrder(1000, kMastersSeed);
   TempDir dir_;
   const std::unique_ptr<RocksDb> db_;
   RocksDbWriter writer_;

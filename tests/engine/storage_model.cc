@@ -6,9 +6,9 @@ namespace vigil::engine {
 namespace {
 
 // Any hash will do, as long as a key always has the same.
-constexpr uint64_t kHashSeed = 1;
+constexpr uint64_t kModelSeed = 1;
 
-uint64_t HashOf(std::string_view key) { return HashKey(0, key, kHashSeed); }
+uint64_t HashOf(std::string_view key) { return HashKey(0, key, kModelSeed); }
 
 StateChange ChangeOf(const std::string& key, const std::string& record) {
   return {.hash = HashOf(key), .key = key, .record = record};
@@ -110,7 +110,7 @@ absl::Status StorageModel::Vote(Storage& storage) {
 absl::Status StorageModel::FullSync(Storage& storage) {
   Life next;
   next.begin = lives_.back().last() + random_.Uniform(1000);
-  absl::Status s = storage.BeginStaging(next.begin, kHashSeed);
+  absl::Status s = storage.BeginStaging(next.begin, kModelSeed);
   std::map<std::string, std::string>& entries = next.entries;
   std::string some;
   for (int i = 0; i < 200 && s.ok(); ++i) {

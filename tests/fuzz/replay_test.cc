@@ -9,7 +9,7 @@ namespace vigil::fuzz {
 namespace {
 
 // Of exactly its size, so that AddressSanitizer sees a read behind the end.
-void Try(std::string_view bytes) {
+void TryCopy(std::string_view bytes) {
   const std::vector<char> copy(bytes.begin(), bytes.end());
   TryOne({copy.data(), copy.size()});
 }
@@ -17,7 +17,7 @@ void Try(std::string_view bytes) {
 TEST(Replay, SeedsAndTheirBeginnings) {
   for (const std::string& seed : Seeds()) {
     for (size_t size = 0; size <= seed.size(); ++size)
-      Try(std::string_view(seed).substr(0, size));
+      TryCopy(std::string_view(seed).substr(0, size));
   }
 }
 
@@ -26,7 +26,7 @@ TEST(Replay, SeedsWithOneBitTurned) {
     for (char& byte : seed) {
       for (int bit = 0; bit < 8; ++bit) {
         byte = static_cast<char>(byte ^ (1 << bit));
-        Try(seed);
+        TryCopy(seed);
         byte = static_cast<char>(byte ^ (1 << bit));
       }
     }
@@ -36,7 +36,7 @@ TEST(Replay, SeedsWithOneBitTurned) {
 TEST(Replay, TheCorpus) {
   const std::vector<std::string> corpus = Corpus(VIGIL_FUZZ_CORPUS);
   EXPECT_FALSE(corpus.empty()) << "fuzz it: tests/fuzz/run --keep";
-  for (const std::string& input : corpus) Try(input);
+  for (const std::string& input : corpus) TryCopy(input);
 }
 
 }  // namespace

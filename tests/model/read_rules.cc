@@ -61,7 +61,8 @@ void Confirm(const State& state, int member, Epoch epoch, Moves& moves) {
 }
 
 // "What was read must be at or below the commit position of this epoch."
-void Answers(const Model& model, const State& state, int master, Moves& moves) {
+void AnswerReads(const Model& model, const State& state, int master,
+                 Moves& moves) {
   const Member& self = state.members[master];
   Members confirmed = 0;
   for (int i = 0; i < kMembers; ++i) {
@@ -103,7 +104,7 @@ void AddReadMoves(const Model& model, const State& state, Moves& moves) {
   if (reader < 0) return;
   const Epoch epoch = state.members[reader].master;
   for (int i = 0; i < model.scope.nodes; ++i) Confirm(state, i, epoch, moves);
-  if (state.reading) Answers(model, state, reader, moves);
+  if (state.reading) AnswerReads(model, state, reader, moves);
 }
 
 }  // namespace vigil::model

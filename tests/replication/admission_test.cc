@@ -16,7 +16,7 @@ namespace {
 using Secrets = std::vector<std::string>;
 using testing::HasSubstr;
 
-const std::string kNonce(kNonceBytes, 'n');
+const std::string kChallenge(kNonceBytes, 'n');
 const std::string kRandom(kNonceBytes, 'r');
 constexpr char kPeer[] = "ipv4:10.0.0.1:4711";
 constexpr char kAddress[] = "b:7002";
@@ -25,8 +25,8 @@ class AdmissionTest : public testing::Test {
  protected:
   // The answer of a node with `secrets` to a challenge.
   Proof ProofWith(const Secrets& secrets) {
-    Proof proof{.nonce = kNonce,
-                .challenge = *b_.Challenge(kNonce, kPeer, kRandom, now_),
+    Proof proof{.nonce = kChallenge,
+                .challenge = *b_.Challenge(kChallenge, kPeer, kRandom, now_),
                 .address = kAddress,
                 .proof = {}};
     proof.proof = ProofOfDialler(secrets, proof);

@@ -7,7 +7,6 @@
 namespace vigil::replication {
 namespace {
 
-constexpr uint64_t kNonce = 77;
 constexpr LinkId kLinkOfB = 1;
 constexpr LinkId kLinkOfC = 2;
 constexpr Token kRead = 41;

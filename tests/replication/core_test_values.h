@@ -21,6 +21,7 @@ namespace vigil::replication {
 
 inline constexpr NodeId kLeader{0xAA};
 inline constexpr Lineage kLineage{0x11};
+inline constexpr uint64_t kNonce = 77;
 
 inline NodeId IdOf(std::string_view name) {
   return NodeId{static_cast<uint64_t>(name[0] - 'a' + 1)};

@@ -5,32 +5,32 @@
 namespace vigil::replication {
 namespace {
 
-constexpr absl::Duration kPatience = absl::Seconds(5);
+constexpr absl::Duration kDiskPatience = absl::Seconds(5);
 
-MonoTime At(int64_t seconds) { return {seconds * 1'000'000'000}; }
+MonoTime Second(int64_t seconds) { return {seconds * 1'000'000'000}; }
 
 TEST(DiskWatch, ADiskHangsThatLacksWhatIsAwaited) {
   DiskWatch disk;
-  for (int s = 0; s <= 5; ++s) disk.Look(At(s), 7, /*awaited=*/s > 0);
-  EXPECT_FALSE(disk.Hangs(kPatience));
-  disk.Look(At(6), 7, /*awaited=*/true);
-  EXPECT_TRUE(disk.Hangs(kPatience));
-  disk.Look(At(7), 8, /*awaited=*/true);
-  EXPECT_FALSE(disk.Hangs(kPatience)) << "it has taken a record";
+  for (int s = 0; s <= 5; ++s) disk.Look(Second(s), 7, /*awaited=*/s > 0);
+  EXPECT_FALSE(disk.Hangs(kDiskPatience));
+  disk.Look(Second(6), 7, /*awaited=*/true);
+  EXPECT_TRUE(disk.Hangs(kDiskPatience));
+  disk.Look(Second(7), 8, /*awaited=*/true);
+  EXPECT_FALSE(disk.Hangs(kDiskPatience)) << "it has taken a record";
 }
 
 TEST(DiskWatch, AnIdleDiskDoesNotHang) {
   DiskWatch disk;
-  for (int s = 0; s < 100; ++s) disk.Look(At(s), 7, /*awaited=*/false);
-  EXPECT_FALSE(disk.Hangs(kPatience));
+  for (int s = 0; s < 100; ++s) disk.Look(Second(s), 7, /*awaited=*/false);
+  EXPECT_FALSE(disk.Hangs(kDiskPatience));
 }
 
 TEST(DiskWatch, AShortPatienceIsNotTakenAtItsWord) {
   DiskWatch disk;
-  disk.Look(At(0), 7, /*awaited=*/false);
-  disk.Look(At(2), 7, /*awaited=*/true);
+  disk.Look(Second(0), 7, /*awaited=*/false);
+  disk.Look(Second(2), 7, /*awaited=*/true);
   EXPECT_FALSE(disk.Hangs(absl::Milliseconds(1)));
-  disk.Look(At(3), 7, /*awaited=*/true);
+  disk.Look(Second(3), 7, /*awaited=*/true);
   EXPECT_TRUE(disk.Hangs(absl::Milliseconds(1)));
 }
 

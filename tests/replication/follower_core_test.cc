@@ -9,8 +9,6 @@
 namespace vigil::replication {
 namespace {
 
-constexpr uint64_t kNonce = 77;
-
 // Replica "b" follows "a", the master of epoch 3, which begins at index 20. The
 // log of "b" ends at 25. The test moves `last` as the engine would.
 class Follower : public testing::Test {

@@ -9,7 +9,7 @@
 namespace vigil::replication {
 namespace {
 
-constexpr std::chrono::seconds kPatience(20);
+constexpr std::chrono::seconds kLoopPatience(20);
 
 TEST(GrpcLoop, DoesAllThatIsPostedOnce) {
   constexpr int kPosts = 1000;
@@ -22,7 +22,8 @@ TEST(GrpcLoop, DoesAllThatIsPostedOnce) {
       if (++done == kPosts) all.set_value();
     });
   }
-  EXPECT_EQ(all.get_future().wait_for(kPatience), std::future_status::ready);
+  EXPECT_EQ(all.get_future().wait_for(kLoopPatience),
+            std::future_status::ready);
   EXPECT_EQ(done, kPosts);
 }
 
@@ -38,14 +39,15 @@ TEST(GrpcLoop, BlockedHandlersHoldUpNobodyElse) {
       blocked.set_value();
       released.wait();
     });
-    ASSERT_EQ(blocked.get_future().wait_for(kPatience),
+    ASSERT_EQ(blocked.get_future().wait_for(kLoopPatience),
               std::future_status::ready)
         << i;
   }
   release.set_value();
   std::promise<void> after;
   loop.Post([&] { after.set_value(); });
-  EXPECT_EQ(after.get_future().wait_for(kPatience), std::future_status::ready);
+  EXPECT_EQ(after.get_future().wait_for(kLoopPatience),
+            std::future_status::ready);
 }
 
 }  // namespace

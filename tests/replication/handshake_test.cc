@@ -10,7 +10,7 @@ namespace {
 
 // "a" is the master of epoch 3, which begins at index 20. The log of "b" ends
 // at 25.
-MemberState Master() { return Formed("a", H({{1, 1}, {3, 20}}), E(3)); }
+MemberState MasterState() { return Formed("a", H({{1, 1}, {3, 20}}), E(3)); }
 
 HandshakeFacts FactsOf(const MemberState& state) {
   return {.state = state,
@@ -55,7 +55,7 @@ TEST(Handshake, RefusesWhoeverMayNotFollow) {
        [](auto&, HandshakeFacts& f) { f.acknowledged = 26; }},
   };
   for (const Case& c : cases) {
-    const MemberState state = Master();
+    const MemberState state = MasterState();
     Hello hello = HelloOfB();
     HandshakeFacts facts = FactsOf(state);
     c.change(hello, facts);
@@ -69,7 +69,7 @@ TEST(Handshake, RefusesWhoeverMayNotFollow) {
 }
 
 TEST(Handshake, WhoMayHaveLostWhatItAcknowledgedMayFollow) {
-  const MemberState state = Master();
+  const MemberState state = MasterState();
   HandshakeFacts facts = FactsOf(state);
   facts.acknowledged = 26;
   Hello hello = HelloOfB();
@@ -79,7 +79,7 @@ TEST(Handshake, WhoMayHaveLostWhatItAcknowledgedMayFollow) {
 
 // Such a node does not count until a configuration names it.
 TEST(Handshake, WhomTheConfigurationDoesNotNameMayFollow) {
-  const MemberState state = Master();
+  const MemberState state = MasterState();
   Hello stranger = HelloOfB();
   stranger.name = "z";
   stranger.id = NodeId{99};
@@ -120,7 +120,7 @@ TEST(Handshake, AFullSyncGoesOnWithWhatIsStagedFromThisMaster) {
   };
   for (const Case& c : cases) {
     SCOPED_TRACE(c.what);
-    const MemberState state = Master();
+    const MemberState state = MasterState();
     Hello hello = HelloOfB();
     hello.position = {E(1), 5};
     hello.history = H({{1, 1}});
@@ -141,7 +141,7 @@ TEST(Handshake, AFullSyncGoesOnWithWhatIsStagedFromThisMaster) {
 }
 
 TEST(Handshake, WhoCanContinueNeedsNothingOfWhatIsStaged) {
-  const MemberState state = Master();
+  const MemberState state = MasterState();
   Hello hello = HelloOfB();
   hello.staged = StagedSync{.epoch = E(3), .last = 28};
   HandshakeFacts facts = FactsOf(state);
@@ -155,7 +155,7 @@ TEST(Handshake, WhoCanContinueNeedsNothingOfWhatIsStaged) {
 // took that group's promise for one of its own group, and from then on refused
 // its own leaders.
 TEST(Handshake, AnotherGroupIsNotToldThePromise) {
-  const MemberState state = Master();
+  const MemberState state = MasterState();
   Hello hello = HelloOfB();
   hello.group = "other";
   EXPECT_EQ(std::get<Refused>(DecideHandshake(hello, FactsOf(state))).promise,
@@ -200,7 +200,7 @@ TEST(Handshake, ContinuesAPrefixRewindsATailAndSyncsTheRestInFull) {
       {"records without a history", kLineage, {}, 7, 1, kFull, 0},
   };
   for (const Case& c : cases) {
-    const MemberState state = Master();
+    const MemberState state = MasterState();
     Hello hello = HelloOfB();
     hello.lineage = c.lineage;
     hello.history = c.history;

@@ -8,7 +8,6 @@ namespace {
 
 using Kind = ChangeRequest::Kind;
 
-constexpr uint64_t kNonce = 7;
 constexpr Token kAsked = 50;
 
 // "a" is the master of epoch 2, which begins at index 11; "b" and "c" are

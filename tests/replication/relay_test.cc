@@ -12,7 +12,6 @@
 namespace vigil::replication {
 namespace {
 
-constexpr uint64_t kNonce = 77;
 constexpr LinkId kLinkOfR = 1;
 
 class Relaying : public testing::Test {

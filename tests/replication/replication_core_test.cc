@@ -8,8 +8,6 @@
 namespace vigil::replication {
 namespace {
 
-constexpr uint64_t kNonce = 77;
-
 // A member with the state that its shell would keep: the end of the log, and
 // what is on disk.
 class Core {

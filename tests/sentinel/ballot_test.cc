@@ -9,7 +9,7 @@
 namespace vigil::sentinel {
 namespace {
 
-struct Row {
+struct BallotRow {
   std::vector<std::string> voters;
   int quorum;
   std::string granted;  // one letter for each voter
@@ -20,7 +20,7 @@ struct Row {
 };
 
 TEST(Ballot, Table) {
-  const std::vector<Row> rows = {
+  const std::vector<BallotRow> rows = {
       {{"a"}, 1, "a", "", true, false, "a group of one"},
       {{"a", "b"}, 1, "a", "", false, false, "half is no majority"},
       {{"a", "b"}, 1, "a", "b", false, true, "and cannot become one"},
@@ -41,7 +41,7 @@ TEST(Ballot, Table) {
       {{"a", "b", "c", "d"}, 2, "ab", "", false, false, "half of four"},
       {{"a", "b", "c", "d", "e"}, 3, "abc", "de", true, false, "three of five"},
   };
-  for (const Row& row : rows) {
+  for (const BallotRow& row : rows) {
     Ballot ballot(Recorded(row.voters), row.quorum);
     for (const char c : row.granted) ballot.Grant(std::string(1, c), IdOf({c}));
     for (const char c : row.refused) ballot.Refuse(std::string(1, c));

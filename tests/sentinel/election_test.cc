@@ -18,7 +18,6 @@ using testing::ElementsAre;
 using testing::IsEmpty;
 using testing::SizeIs;
 
-constexpr Epoch kOne{1, {10}};
 constexpr Election::Situation kOdown{.master_down = true, .odown = true};
 
 class CandidateTest : public testing::Test {

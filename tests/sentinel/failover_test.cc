@@ -25,8 +25,6 @@ using testing::IsEmpty;
 using testing::SizeIs;
 using testing::StartsWith;
 
-constexpr Epoch kOne{1, {10}};
-constexpr Epoch kTwo{2, {11}};
 constexpr uint64_t kPing = 4;  // answers to pings from here on are fresh
 
 class FailoverTest : public testing::Test {

@@ -12,7 +12,7 @@ namespace {
 // A sequence of pings, 10 ms apart: 'a' was answered, 'r' was refused, 'R' was
 // refused but sent before the previous refusal was known, and 'f' failed for
 // another reason. The test checks whether the node is down at `at`.
-struct Row {
+struct DetectorRow {
   std::string story;
   bool fast_fail;
   int64_t at;
@@ -21,7 +21,7 @@ struct Row {
 };
 
 TEST(FailureDetector, Table) {
-  const std::vector<Row> rows = {
+  const std::vector<DetectorRow> rows = {
       {"", true, 499, false, "a new peer gets a full down_after"},
       {"", true, 500, true, "a peer that was never heard"},
       {"a", true, 499, false, "silent for less than down_after"},
@@ -36,7 +36,7 @@ TEST(FailureDetector, Table) {
       {"rr", true, 50, false, "never heard: perhaps it has not started yet"},
       {"arra", true, 60, false, "it is back"},
   };
-  for (const Row& row : rows) {
+  for (const DetectorRow& row : rows) {
     FailureDetector detector(absl::Milliseconds(500), row.fast_fail, At(0));
     uint64_t ping = 0;
     int64_t ms = 0;

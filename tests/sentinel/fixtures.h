@@ -13,6 +13,10 @@
 
 namespace vigil::sentinel {
 
+// The first two epochs, won by a and by b.
+inline constexpr Epoch kOne{1, {10}};
+inline constexpr Epoch kTwo{2, {11}};
+
 inline MonoTime At(int64_t ms) { return MonoTime{} + absl::Milliseconds(ms); }
 
 // The members a, b, ... have the ids 10, 11, ... and the ports 7001, 7002, ...

@@ -6,9 +6,6 @@
 namespace vigil::sentinel {
 namespace {
 
-constexpr Epoch kOne{1, {10}};
-constexpr Epoch kTwo{2, {11}};
-
 class MasterWatchTest : public testing::Test {
  protected:
   void Learn(const replication::MemberView& view, int64_t ms) {

@@ -14,9 +14,6 @@ namespace {
 using replication::MemberView;
 using testing::HasSubstr;
 
-constexpr Epoch kOne{1, {10}};
-constexpr Epoch kTwo{2, {11}};
-
 MemberView With(MemberView view,
                 const std::function<void(MemberView&)>& change) {
   change(view);

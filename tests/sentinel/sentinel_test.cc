@@ -23,9 +23,6 @@ using testing::Not;
 using testing::SizeIs;
 using testing::StartsWith;
 
-constexpr Epoch kOne{1, {10}};
-constexpr Epoch kTwo{2, {11}};
-
 class SentinelTest : public testing::Test {
  protected:
   std::vector<Action> Step(const Event& event, int64_t ms) {

@@ -6,8 +6,6 @@
 namespace vigil::sentinel {
 namespace {
 
-constexpr Epoch kOne{1, {10}};
-constexpr Epoch kTwo{2, {11}};
 constexpr Epoch kThree{3, {12}};
 
 class TopologyTest : public testing::Test {

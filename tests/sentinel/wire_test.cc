@@ -19,8 +19,6 @@ using replication::ReplicaOfReply;
 using replication::ReplicaOfRequest;
 using testing::HasSubstr;
 
-constexpr Epoch kTwo{2, {11}};
-
 std::string Bytes(const Question& question) {
   v1::Question proto;
   ToProto(question, &proto);

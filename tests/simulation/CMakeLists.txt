@@ -17,12 +17,19 @@ add_library(vigil_simulation STATIC
   watcher.cc
   weather.cc
   write_path.cc)
+# Its using-directive is not meant for the other files.
+set_source_files_properties(member.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 target_link_libraries(vigil_simulation
   PUBLIC vigil_front vigil_sentinel
   PRIVATE vigil_warnings)
 
 add_executable(simulation_run simulation_main.cc no_bugs.cc)
 target_link_libraries(simulation_run PRIVATE vigil_simulation vigil_warnings)
+
+# The optimised tree of the benchmarks has only that program, for long runs.
+if(NOT VIGIL_BUILD_TESTS)
+  return()
+endif()
 
 vigil_test(simulation_test simulation
   SOURCES simulation_test.cc

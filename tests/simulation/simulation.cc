@@ -301,7 +301,6 @@ void Simulation::PlanChanges() {
 
 // At most one member is removed at a time, and at the end all are back.
 void Simulation::RemoveOrTakeBack() {
-  using Kind = replication::ChangeRequest::Kind;
   Process* const master = Master();
   if (master == nullptr || master->paused()) return;
   const replication::Configuration members =
@@ -309,13 +308,16 @@ void Simulation::RemoveOrTakeBack() {
   if (members.version == 0 || members.joint()) return;
   for (const auto& process : processes_) {
     if (!process->reader() && members.Find(process->name()) == nullptr)
-      return ChangeMembers(*master, Kind::kAddMember, process->name());
+      return ChangeMembers(*master,
+                           replication::ChangeRequest::Kind::kAddMember,
+                           process->name());
   }
   // An earlier removal may still wait in an inbox, until its deadline.
   const MonoTime now = world_.scheduler.now();
   if (world_.calm || now < last_removal_ + 2 * kChangeTimeout) return;
   last_removal_ = now;
-  ChangeMembers(*master, Kind::kRemove, Any().name());
+  ChangeMembers(*master, replication::ChangeRequest::Kind::kRemove,
+                Any().name());
 }
 
 // Adds the read replicas that the group has not recorded.

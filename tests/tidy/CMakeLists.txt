@@ -23,8 +23,9 @@ else()
 endif()
 
 # Each header compiles alone: one source file a header, built when the test runs, with
-# Ninja's dependencies and ccache, so that only what changed is compiled again. A header that
-# its own source file includes first has been compiled alone with that, and is left out.
+# Ninja's dependencies and ccache, so that only what changed is compiled again. A header of
+# the library that its own source file includes first has been compiled alone with that, and is
+# left out.
 function(tidy_headers target)
   set(sources "")
   foreach(header IN LISTS ARGN)
@@ -34,6 +35,7 @@ function(tidy_headers target)
     list(APPEND sources ${source})
   endforeach()
   add_library(${target} OBJECT EXCLUDE_FROM_ALL ${sources})
+  set_target_properties(${target} PROPERTIES UNITY_BUILD OFF)
   get_property(layers GLOBAL PROPERTY VIGIL_TARGETS)
   target_link_libraries(${target} PRIVATE ${layers} vigil_warnings GTest::gmock)
   # Nothing runs it: quick to compile is all that counts.
@@ -50,7 +52,7 @@ file(GLOB_RECURSE headers CONFIGURE_DEPENDS RELATIVE ${PROJECT_SOURCE_DIR}
 list(FILTER headers EXCLUDE REGEX "/testdata/")
 foreach(header IN LISTS headers)
   string(REGEX REPLACE "\\.h$" ".cc" source ${PROJECT_SOURCE_DIR}/${header})
-  if(EXISTS ${source})
+  if(EXISTS ${source} AND NOT header MATCHES "^(tests|examples)/")
     file(STRINGS ${source} first LIMIT_COUNT 1 REGEX "^#include")
     if(first STREQUAL "#include \"${header}\"")
       list(REMOVE_ITEM headers ${header})

@@ -21,7 +21,7 @@ const Ack kLevels[] = {Ack::kMemory,     Ack::kDisk,   Ack::Replicas(1),
                        Ack::Replicas(2), Ack::kQuorum, Ack::kQuorumDurable};
 
 // Records are synced only on request, and no master considers itself isolated.
-GroupOptions Patient() {
+GroupOptions PatientWithoutSyncs() {
   GroupOptions options;
   options.replication.isolation_timeout = absl::Minutes(10);
   options.engine.fsync = engine::FsyncPolicy::kNever;
@@ -41,7 +41,7 @@ absl::StatusOr<Receipt> Wait(NodeWriters& node, const Receipt& receipt,
 }
 
 TEST(AckLevels, EachIsReachedByAWriteByAWaitAndAsynchronously) {
-  EngineGroup group(Patient());
+  EngineGroup group(PatientWithoutSyncs());
   group.Bootstrap();
   NodeWriters a(group[0]);
   for (const Ack& ack : kLevels) {
@@ -67,7 +67,7 @@ TEST(AckLevels, EachIsReachedByAWriteByAWaitAndAsynchronously) {
 }
 
 TEST(AckLevels, ALaterMasterAnswersForWhatItHas) {
-  EngineGroup group(Patient());
+  EngineGroup group(PatientWithoutSyncs());
   group.Bootstrap();
   NodeWriters a(group[0]);
   NodeWriters b(group[1]);
@@ -106,7 +106,7 @@ class ToldClock final : public Clock {
 // A writer looks at the time before it asks for the epoch, and again before it
 // writes. Each time, the node loses its role and gets it back.
 TEST(AckLevels, AReceiptNeverNamesTheEpochBeforeThatOfTheRecord) {
-  GroupOptions options = Patient();
+  GroupOptions options = PatientWithoutSyncs();
   options.members = 1;
   EngineGroup group(options);
   group.Bootstrap();
@@ -137,7 +137,7 @@ TEST(AckLevels, AReceiptNeverNamesTheEpochBeforeThatOfTheRecord) {
 }
 
 TEST(AckLevels, QuorumDurableIsSyncedByAMajority) {
-  EngineGroup group(Patient());
+  EngineGroup group(PatientWithoutSyncs());
   group.Bootstrap();
   NodeWriters a(group[0]);
   for (int i = 0; i < 20; ++i) {
@@ -151,7 +151,7 @@ TEST(AckLevels, QuorumDurableIsSyncedByAMajority) {
 }
 
 TEST(AckLevels, AQuorumWithoutTheMastersDiskIsAQuorum) {
-  EngineGroup group(Patient());
+  EngineGroup group(PatientWithoutSyncs());
   group.Bootstrap();
   NodeWriters a(group[0]);
   group[0].disk->Hang(true);
@@ -164,7 +164,7 @@ TEST(AckLevels, AQuorumWithoutTheMastersDiskIsAQuorum) {
 }
 
 TEST(AckLevels, WhatDisksThatHangDoNotSyncIsUnknownUntilTheyDo) {
-  EngineGroup group(Patient());
+  EngineGroup group(PatientWithoutSyncs());
   group.Bootstrap();
   NodeWriters a(group[0]);
   for (const size_t n : {1, 2}) group[n].disk->Hang(true);
@@ -182,7 +182,7 @@ TEST(AckLevels, WhatDisksThatHangDoNotSyncIsUnknownUntilTheyDo) {
 // The value that decided the condition may still be dropped, or be older than
 // another master's, until a quorum confirms it.
 TEST(AckLevels, WhatChangesNothingWaitsForTheQuorumToo) {
-  EngineGroup group(Patient());
+  EngineGroup group(PatientWithoutSyncs());
   group.Bootstrap();
   NodeWriters a(group[0]);
   const auto set_if_absent = [&](absl::Duration timeout) {
@@ -222,7 +222,7 @@ TEST(AckLevels, WhatChangesNothingWaitsForTheQuorumToo) {
 }
 
 TEST(AckLevels, OfTooFewReplicasTheReceiptTellsHowManyThereWere) {
-  EngineGroup group(Patient());
+  EngineGroup group(PatientWithoutSyncs());
   group.Bootstrap();
   NodeWriters a(group[0]);
   ASSERT_TRUE(Set(a, "k", Ack::Replicas(2)).ok());
@@ -244,7 +244,7 @@ TEST(AckLevels, OfTooFewReplicasTheReceiptTellsHowManyThereWere) {
 }
 
 TEST(AckLevels, AreRefusedWhereTheyCannotBeReached) {
-  EngineGroup group(Patient());
+  EngineGroup group(PatientWithoutSyncs());
   group.Bootstrap();
   NodeWriters a(group[0]);
   const uint64_t before = group[0].engine->last_index();
@@ -257,7 +257,7 @@ TEST(AckLevels, AreRefusedWhereTheyCannotBeReached) {
   }
   EXPECT_EQ(group[0].engine->last_index(), before);
 
-  GroupOptions alone = Patient();
+  GroupOptions alone = PatientWithoutSyncs();
   alone.members = 1;
   EngineGroup one(alone);
   one.Bootstrap();
@@ -267,7 +267,7 @@ TEST(AckLevels, AreRefusedWhereTheyCannotBeReached) {
 }
 
 TEST(RefusedWrites, AreCountedUnlessTheyAreForwarded) {
-  EngineGroup group(Patient());
+  EngineGroup group(PatientWithoutSyncs());
   group.Bootstrap();
   NodeWriters b(group[1], {.forwards = true});
   const auto counted = [&] {
@@ -282,7 +282,7 @@ TEST(RefusedWrites, AreCountedUnlessTheyAreForwarded) {
 // --- min_replicas_to_write
 
 TEST(MinReplicas, AMasterWithoutThemRefusesWritesUntilTheyAreBack) {
-  GroupOptions options = Patient();
+  GroupOptions options = PatientWithoutSyncs();
   options.replication.min_replicas_to_write = 1;
   options.replication.min_replicas_max_lag = absl::Seconds(10);
   EngineGroup group(options);
@@ -328,7 +328,7 @@ class Bounded : public testing::Test {
     }
   }
 
-  EngineGroup group_{Patient()};
+  EngineGroup group_{PatientWithoutSyncs()};
   std::optional<NodeWriters> a_;
 };
 

@@ -7,16 +7,17 @@ namespace {
 
 using replication::LogFacts;
 
-constexpr Epoch kOne{1, NodeId{9}};
-constexpr Epoch kTwo{2, NodeId{9}};
+constexpr Epoch kOldEpoch{1, NodeId{9}};
+constexpr Epoch kNewEpoch{2, NodeId{9}};
 constexpr Epoch kOtherTwo{2, NodeId{8}};  // the same number, but another leader
 constexpr Epoch kThree{3, NodeId{9}};
 
 // Epoch 1 wrote the records 1 to 99, epoch 2 wrote 100 to 119, and epoch 3 the
 // rest.
 LogFacts Facts(uint64_t generation = 1) {
-  return {.generation = generation,
-          .history = History({{kOne, 1}, {kTwo, 100}, {kThree, 120}})};
+  return {
+      .generation = generation,
+      .history = History({{kOldEpoch, 1}, {kNewEpoch, 100}, {kThree, 120}})};
 }
 constexpr uint64_t kLast = 150;
 
@@ -27,8 +28,9 @@ std::optional<ChangeGap> Settle(const Position& position) {
 
 TEST(ChangeCursor, GoesOnFromAPlaceOnTheLog) {
   for (const Position& position :
-       {Position{kOne, 1}, Position{kOne, 99}, Position{kTwo, 100},
-        Position{kThree, 120}, Position{kThree, kLast}, Position{}}) {
+       {Position{kOldEpoch, 1}, Position{kOldEpoch, 99},
+        Position{kNewEpoch, 100}, Position{kThree, 120},
+        Position{kThree, kLast}, Position{}}) {
     ChangeCursor cursor(position);
     EXPECT_EQ(cursor.Settle(Facts(), kLast), std::nullopt)
         << ToString(position);
@@ -45,7 +47,7 @@ TEST(ChangeCursor, IsToldAGapWhenItsRecordsAreNotOnTheLog) {
   const Lost table[] = {
       // The old master of epoch 1 kept writing up to 105; 100 to 105 were
       // dropped.
-      {{kOne, 105}, {100, kLast}},
+      {{kOldEpoch, 105}, {100, kLast}},
       // That epoch is not in this log at all, so the common part is unknown.
       {{kOtherTwo, 110}, {1, kLast}},
       // Reported before it was on disk, and then lost in a crash.
@@ -61,9 +63,9 @@ TEST(ChangeCursor, IsToldAGapWhenItsRecordsAreNotOnTheLog) {
 }
 
 TEST(ChangeCursor, LooksAgainOnlyWhenTheLogWasReplaced) {
-  ChangeCursor cursor({kTwo, 110});
+  ChangeCursor cursor({kNewEpoch, 110});
   EXPECT_EQ(cursor.Settle(Facts(), kLast), std::nullopt);
-  const History other({{kOne, 1}, {kOtherTwo, 105}});
+  const History other({{kOldEpoch, 1}, {kOtherTwo, 105}});
   LogFacts facts{.generation = 1, .history = other};
   EXPECT_EQ(cursor.Settle(facts, kLast), std::nullopt);
   facts.generation = 2;
@@ -71,11 +73,11 @@ TEST(ChangeCursor, LooksAgainOnlyWhenTheLogWasReplaced) {
 }
 
 TEST(ChangeCursor, ASkipNamesWhatIsMissed) {
-  ChangeCursor cursor({kOne, 10});
+  ChangeCursor cursor({kOldEpoch, 10});
   EXPECT_EQ(cursor.SkipTo(101, Facts().history), (ChangeGap{11, 100}));
-  EXPECT_EQ(cursor.position(), ToLogPosition({kTwo, 100}));
+  EXPECT_EQ(cursor.position(), ToLogPosition({kNewEpoch, 100}));
   cursor.Advance(119, Facts().history);
-  EXPECT_EQ(cursor.position(), ToLogPosition({kTwo, 119}));
+  EXPECT_EQ(cursor.position(), ToLogPosition({kNewEpoch, 119}));
 }
 
 TEST(ChangeCursor, ALogWithoutEpochsIsOneLog) {

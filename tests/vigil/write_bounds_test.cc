@@ -9,21 +9,21 @@ namespace {
 
 using replication::UnreplicatedFrom;
 
-constexpr MonoTime kNow{1'000'000'000};
+constexpr MonoTime kAskedAt{1'000'000'000};
 
 TEST(UnreplicatedAt, IsWhatLiesBehindTheCommitPosition) {
   const UnreplicatedFrom from{
-      .index = 40, .bytes = 1000, .since = kNow + -absl::Milliseconds(7)};
-  const UnreplicatedStatus is = UnreplicatedAt(from, 43, 1300, kNow);
+      .index = 40, .bytes = 1000, .since = kAskedAt + -absl::Milliseconds(7)};
+  const UnreplicatedStatus is = UnreplicatedAt(from, 43, 1300, kAskedAt);
   EXPECT_EQ(is.operations, 3u);
   EXPECT_EQ(is.bytes, 300u);
   EXPECT_EQ(is.age, absl::Milliseconds(7));
 }
 
 TEST(UnreplicatedAt, IsNothingWhereTheLogIsNotBehindIt) {
-  const UnreplicatedFrom from{.index = 40, .bytes = 1000, .since = kNow};
+  const UnreplicatedFrom from{.index = 40, .bytes = 1000, .since = kAskedAt};
   for (const uint64_t last : {40u, 39u}) {
-    const UnreplicatedStatus is = UnreplicatedAt(from, last, 1000, kNow);
+    const UnreplicatedStatus is = UnreplicatedAt(from, last, 1000, kAskedAt);
     EXPECT_EQ(is.operations, 0u);
     EXPECT_EQ(is.bytes, 0u);
     EXPECT_EQ(is.age, absl::ZeroDuration());
@@ -33,7 +33,7 @@ TEST(UnreplicatedAt, IsNothingWhereTheLogIsNotBehindIt) {
 // A record has no age until it is first seen.
 TEST(UnreplicatedAt, AgeBeginsWhenItIsSeen) {
   const UnreplicatedStatus is =
-      UnreplicatedAt({.index = 40, .bytes = 1000}, 41, 1010, kNow);
+      UnreplicatedAt({.index = 40, .bytes = 1000}, 41, 1010, kAskedAt);
   EXPECT_EQ(is.operations, 1u);
   EXPECT_EQ(is.age, absl::ZeroDuration());
 }

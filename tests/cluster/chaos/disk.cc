@@ -20,7 +20,7 @@ namespace {
 // Many times the size of a node's data in a long run.
 constexpr char kSize[] = "size=512m";
 
-absl::Status Failed(const std::string& what) {
+absl::Status DiskFailed(const std::string& what) {
   return absl::InternalError(absl::StrCat(what, ": ", std::strerror(errno)));
 }
 
@@ -32,7 +32,7 @@ absl::StatusOr<std::unique_ptr<Disk>> Disk::Make(const std::string& path,
   if (!std::filesystem::create_directory(path, error))
     return absl::InternalError(absl::StrCat(path, ": ", error.message()));
   if (own && mount("tmpfs", path.c_str(), "tmpfs", 0, kSize) != 0)
-    return Failed("tmpfs at " + path);
+    return DiskFailed("tmpfs at " + path);
   return std::unique_ptr<Disk>(new Disk(path, own));
 }
 
@@ -43,24 +43,25 @@ Disk::~Disk() {
 absl::Status Disk::Fill() {
   const demo::UniqueFd file(
       open(balloon().c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0644));
-  if (!file.valid()) return Failed(balloon());
+  if (!file.valid()) return DiskFailed(balloon());
   // Retry with less, because the node may have taken some of the free space.
   for (uint64_t but_bytes = 0;; but_bytes += 64 << 10) {
     struct statvfs room;
-    if (statvfs(path_.c_str(), &room) != 0) return Failed(path_);
+    if (statvfs(path_.c_str(), &room) != 0) return DiskFailed(path_);
     const uint64_t left = room.f_bavail * room.f_frsize;
     if (left <= but_bytes) return absl::OkStatus();
     const auto bytes = static_cast<off_t>(left - but_bytes);
     const int error = posix_fallocate(file.get(), 0, bytes);
     if (error == 0) return absl::OkStatus();
     errno = error;
-    if (error != ENOSPC) return Failed(balloon());
+    if (error != ENOSPC) return DiskFailed(balloon());
   }
 }
 
 absl::Status Disk::Empty() {
-  return unlink(balloon().c_str()) == 0 || errno == ENOENT ? absl::OkStatus()
-                                                           : Failed(balloon());
+  return unlink(balloon().c_str()) == 0 || errno == ENOENT
+             ? absl::OkStatus()
+             : DiskFailed(balloon());
 }
 
 }  // namespace vigil::chaos

@@ -19,7 +19,7 @@ constexpr int kPort = 7000;
 std::string IpOf(int node) { return absl::StrCat("10.77.0.", node + 1); }
 std::string CableOf(int node) { return absl::StrCat("cable", node); }
 
-absl::Status Failed(const char* what) {
+absl::Status CallFailed(const char* what) {
   return absl::InternalError(absl::StrCat(what, ": ", std::strerror(errno)));
 }
 
@@ -38,7 +38,7 @@ absl::StatusOr<std::unique_ptr<Network>> Namespaces::Make(
 
 absl::Status Namespaces::Build(int nodes) {
   sandbox_ = PresentNamespace();
-  if (!sandbox_.valid()) return Failed("/proc/self/ns/net");
+  if (!sandbox_.valid()) return CallFailed("/proc/self/ns/net");
   absl::Status bridge =
       Tools(-1, {"ip link add hub type bridge", "ip link set hub up"});
   if (!bridge.ok()) return bridge;
@@ -55,9 +55,9 @@ absl::Status Namespaces::Build(int nodes) {
 }
 
 absl::Status Namespaces::Connect(int node) {
-  if (unshare(CLONE_NEWNET) != 0) return Failed("a namespace for a node");
+  if (unshare(CLONE_NEWNET) != 0) return CallFailed("a namespace for a node");
   at(node).fd = PresentNamespace();
-  if (setns(sandbox_.get(), CLONE_NEWNET) != 0) return Failed("setns");
+  if (setns(sandbox_.get(), CLONE_NEWNET) != 0) return CallFailed("setns");
   const std::string cable = CableOf(node);
   absl::Status plugged =
       Tools(-1, {absl::StrCat("ip link add ", cable,
@@ -73,9 +73,9 @@ absl::Status Namespaces::Connect(int node) {
 }
 
 absl::Status Namespaces::In(int node, absl::FunctionRef<absl::Status()> start) {
-  if (setns(at(node).fd.get(), CLONE_NEWNET) != 0) return Failed("setns");
+  if (setns(at(node).fd.get(), CLONE_NEWNET) != 0) return CallFailed("setns");
   absl::Status status = start();
-  if (setns(sandbox_.get(), CLONE_NEWNET) != 0) return Failed("setns");
+  if (setns(sandbox_.get(), CLONE_NEWNET) != 0) return CallFailed("setns");
   return status;
 }
 

@@ -18,14 +18,14 @@
 namespace vigil::chaos {
 namespace {
 
-absl::Status Failed(const char* what) {
+absl::Status NotAllowed(const char* what) {
   return absl::UnavailableError(absl::StrCat(what, ": ", std::strerror(errno)));
 }
 
 absl::Status Write(const char* path, const std::string& text) {
   std::ofstream file(path);
   file << text << std::flush;
-  return file ? absl::OkStatus() : Failed(path);
+  return file ? absl::OkStatus() : NotAllowed(path);
 }
 
 absl::Status RaiseLoopback() {
@@ -35,7 +35,7 @@ absl::Status RaiseLoopback() {
   request.ifr_flags = IFF_UP;
   return fd.valid() && ioctl(fd.get(), SIOCSIFFLAGS, &request) == 0
              ? absl::OkStatus()
-             : Failed("loopback device");
+             : NotAllowed("loopback device");
 }
 
 }  // namespace
@@ -45,7 +45,7 @@ absl::Status EnterSandbox() {
   const gid_t group = getegid();
   int flags = CLONE_NEWNET | CLONE_NEWNS;
   if (user != 0) flags |= CLONE_NEWUSER;
-  if (unshare(flags) != 0) return Failed("namespaces of our own");
+  if (unshare(flags) != 0) return NotAllowed("namespaces of our own");
   if (absl::Status s = RaiseLoopback(); !s.ok()) return s;
   if (user != 0) {
     // The kernel accepts a gid_map only after setgroups is denied.
@@ -59,7 +59,7 @@ absl::Status EnterSandbox() {
   }
   // Otherwise mounts made here would appear outside, too.
   if (mount("none", "/", nullptr, MS_REC | MS_PRIVATE, nullptr) != 0)
-    return Failed("mounts of our own");
+    return NotAllowed("mounts of our own");
   return absl::OkStatus();
 }
 
