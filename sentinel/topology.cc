@@ -27,7 +27,7 @@ std::string SplitAddress(const std::string& address) {
 bool IsMember(const Configuration& configuration, std::string_view name,
               NodeId id) {
   const auto is = [&](const Member& member) {
-    return member.name == name && (!member.id || member.id == id);
+    return (!member.id || member.id == id) && member.name == name;
   };
   return std::any_of(configuration.members.begin(), configuration.members.end(),
                      is) ||
@@ -60,8 +60,12 @@ Instance Topology::MakeInstance(const Member& member, MonoTime now) const {
 // it were not watched, the others would go back to needing its vote.
 std::vector<Member> Topology::ToWatch() const {
   std::vector<Member> all = configuration_.everybody();
-  for (const MemberView& view : ReachableViews()) {
-    if (view.configuration.version == 0 || !IsOurs(view)) continue;
+  for (const Instance& instance : instances_) {
+    if (!instance.reachable()) continue;
+    const MemberView& view = *instance.view;
+    if (view.configuration.version == 0 || !IsOurs(view) ||
+        view.configuration == configuration_)
+      continue;
     for (const Member& member : view.configuration.everybody()) {
       const auto has_name = [&](const Member& m) {
         return m.name == member.name;
@@ -249,8 +253,10 @@ void Topology::HurryPings(MonoTime now) {
 Epoch Topology::HighestPromise() const {
   Epoch highest = newcomers_promise_;
   for (const Instance& instance : instances_) {
-    if (!instance.reachable() || !Counts(instance)) continue;
-    highest = std::max({highest, instance.view->promise, instance.view->epoch});
+    if (!instance.reachable()) continue;
+    const Epoch promised =
+        std::max(instance.view->promise, instance.view->epoch);
+    if (promised > highest && Counts(instance)) highest = promised;
   }
   return highest;
 }
@@ -262,9 +268,10 @@ bool Topology::PromiseIsUnused() const {
 const Instance* Topology::StandingMaster() const {
   const Epoch highest = HighestPromise();
   for (const Instance& instance : instances_) {
-    if (!instance.reachable() || !Counts(instance)) continue;
+    if (!instance.reachable()) continue;
     const MemberView& view = *instance.view;
-    if (view.role == Role::kMaster && view.healthy && view.epoch >= highest) {
+    if (view.role == Role::kMaster && view.healthy && view.epoch >= highest &&
+        Counts(instance)) {
       return &instance;
     }
   }

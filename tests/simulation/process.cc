@@ -192,18 +192,16 @@ void Process::Resume() {
 }
 
 void Process::Post(absl::Duration delay, std::function<void()> run) {
-  auto guarded = [life = std::weak_ptr<bool>(life_), run = std::move(run)] {
-    if (life.lock()) run();
-  };
-  world_.scheduler.After(delay,
-                         [this, life = std::weak_ptr<bool>(life_), guarded] {
-                           if (!life.lock()) return;
-                           if (paused_) {
-                             held_.push_back(guarded);
-                           } else {
-                             guarded();
-                           }
-                         });
+  world_.scheduler.After(delay, [this, life = starts_, run = std::move(run)] {
+    const auto lives = [this, life] {
+      return life_ != nullptr && starts_ == life;
+    };
+    if (!lives()) return;
+    if (!paused_) return run();
+    held_.push_back([lives, run] {
+      if (lives()) run();
+    });
+  });
 }
 
 void Process::FailDisk(const absl::Status& error) {

@@ -26,7 +26,14 @@ class Scheduler {
   MonoTime now() const { return now_; }
 
   void At(MonoTime at, std::function<void()> run) {
-    queue_.push({std::max(at, now_), ++planned_, std::move(run)});
+    if (free_slots_.empty()) {
+      free_slots_.push_back(functions_.size());
+      functions_.emplace_back();
+    }
+    const size_t slot = free_slots_.back();
+    free_slots_.pop_back();
+    functions_[slot] = std::move(run);
+    queue_.push({std::max(at, now_).ns, ++planned_, slot});
   }
   void After(absl::Duration delay, std::function<void()> run) {
     At(now_ + delay, std::move(run));
@@ -34,11 +41,12 @@ class Scheduler {
 
   // Ends early when stop() returns true.
   void RunUntil(MonoTime end, absl::FunctionRef<bool()> stop) {
-    while (!queue_.empty() && queue_.top().at <= end && !stop()) {
-      Happening next = queue_.top();
+    while (!queue_.empty() && queue_.top().at_ns <= end.ns && !stop()) {
+      const Happening next = queue_.top();
       queue_.pop();
-      now_ = next.at;
-      next.run();
+      now_ = {next.at_ns};
+      free_slots_.push_back(next.slot);
+      std::exchange(functions_[next.slot], nullptr)();
     }
     if (!stop()) now_ = end;
   }
@@ -46,23 +54,28 @@ class Scheduler {
   // Drops all planned functions. Call it while everything that their
   // destructors use still exists.
   void Clear() {
-    std::priority_queue<Happening> planned;
-    std::swap(planned, queue_);
+    queue_ = {};
+    free_slots_.clear();
+    // Their destructors may plan more.
+    const auto planned = std::exchange(functions_, {});
   }
 
  private:
+  // Without its function, which the heap would move a dozen times.
   struct Happening {
-    MonoTime at;
+    int64_t at_ns;
     uint64_t order;
-    std::function<void()> run;
+    size_t slot;                                    // in functions_
     bool operator<(const Happening& other) const {  // the earliest is on top
-      return std::pair(at, order) > std::pair(other.at, other.order);
+      return at_ns != other.at_ns ? at_ns > other.at_ns : order > other.order;
     }
   };
 
   MonoTime now_ = MonoTime{} + absl::Seconds(1);
   uint64_t planned_ = 0;
   std::priority_queue<Happening> queue_;
+  std::vector<std::function<void()>> functions_;
+  std::vector<size_t> free_slots_;
 };
 
 }  // namespace vigil::simulation
