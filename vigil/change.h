@@ -3,7 +3,7 @@
 // A subscription is a position in the log. The node never waits for a
 // subscriber, and keeps nothing else for it. A slow one falls behind in the
 // log, first in memory, then on disk. When the log no longer holds the next
-// changes, the subscriber gets a gap, once, and continues after it.
+// changes, the subscriber gets a gap, and continues after it.
 //
 //   const auto on_changes = [](const ChangeBatch& batch) {
 //     if (batch.gap) Reload();   // Scan, or drop what was derived

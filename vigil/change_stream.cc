@@ -87,6 +87,7 @@ struct ChangeStream::Watcher {
   const Callback callback;
   // Only the stream's thread touches these.
   ChangeCursor cursor;
+  bool fell_out = false;  // of the log, and has read nothing since
   // The index up to which changes were delivered, and the number of gaps. Other
   // threads read them, too.
   std::atomic<uint64_t> told;
@@ -246,13 +247,19 @@ bool ChangeStream::Read(const std::shared_ptr<Watcher>& watcher,
     // with what is left.
     const uint64_t in_memory = engine_.status().log_first_index;
     if (in_memory > cursor.next()) {
-      const uint64_t first = FirstReadable(engine_, cursor.next(), in_memory);
+      // The oldest records are the next to go. A subscriber that has
+      // lost them again while it dealt with the last gap would do so for ever.
+      const uint64_t first =
+          std::exchange(watcher->fell_out, true)
+              ? std::max(in_memory, end + 1)
+              : FirstReadable(engine_, cursor.next(), in_memory);
       watcher->numbers = engine_.database_numbers();
       Deliver(watcher, {.gap = cursor.SkipTo(first, facts.history)});
     }
     return true;
   }
   if (slice->first == 0) return false;
+  watcher->fell_out = false;
   const auto views =
       engine::FilterChanges(*slice, end, watcher->filter, watcher->numbers);
   if (!views.ok()) {

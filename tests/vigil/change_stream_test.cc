@@ -244,6 +244,31 @@ TEST_F(ChangeStreamTest, AGapEndsWhereTheLogOnDiskBegins) {
   EXPECT_EQ(lines[1], absl::StrCat(gone + 1, " set k="));
 }
 
+TEST_F(ChangeStreamTest, ASlowReloadDoesNotCauseOneGapAfterTheOther) {
+  stream_.reset();
+  options_.log_disk_bytes = options_.log_memory_bytes = 4 << 20;
+  OpenOnDisk();
+  Begin();
+  const auto write_and_trim = [&](int records) {
+    for (int i = 0; i < records; ++i) {
+      Set("k", std::string(100'000, 'v'));
+      AwaitPersisted(engine_->last_index());
+    }
+    EXPECT_TRUE(engine_->Checkpoint().ok());
+  };
+  write_and_trim(90);
+  Told told;
+  const auto watch = stream_->Watch(
+      {.after = LogPosition{}, .values = false, .uncommitted = true},
+      [&](const ChangeBatch& batch) {
+        if (batch.gap) write_and_trim(15);
+        told(batch);
+      });
+  const Lines lines = told.Lines(3);
+  EXPECT_TRUE(lines[1].starts_with("gap")) << lines[1];
+  EXPECT_TRUE(lines[2].ends_with("set k=")) << lines[2];
+}
+
 // A master wrote up to 3 in epoch 1, and was replaced at 2. A full sync then
 // replaces its log by that of epoch 2.
 TEST_F(ChangeStreamTest, AFullSyncThatDropsWhatWasToldIsAGap) {
