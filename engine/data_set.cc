@@ -65,6 +65,14 @@ std::string DataSet::MapBytes() const {
   return ReadMany(any, [](auto at) { return at.MapBytes(); });
 }
 
+uint64_t DataSet::MapVersion() const {
+  const uint64_t hash = Hash(kOwnDatabase, kMapKey);
+  return ReadHash(hash, [&](const Keyspace& keyspace) -> uint64_t {
+    const Cell* const map = keyspace.FindStored(hash, kOwnDatabase, kMapKey);
+    return map == nullptr ? 0 : map->version();
+  });
+}
+
 std::string DataSet::MapIn(Keyspaces& keyspaces) {
   const uint64_t hash = HashKey(kOwnDatabase, kMapKey, keyspaces.seed());
   const Cell* const cell =

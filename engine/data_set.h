@@ -165,6 +165,8 @@ class DataSet {
   }
   // The mapping of all numbers, never in the middle of a swap.
   std::string MapBytes() const;
+  // The index of the last swap; 0: there was none.
+  uint64_t MapVersion() const;
 
   // Bytes in use by all shards; 0 if not metered.
   size_t used_bytes() const {

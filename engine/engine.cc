@@ -206,9 +206,7 @@ bool Engine::loading() const { return impl_->data.hollow(); }
 
 // --- The log
 
-DatabaseNumbers Engine::database_numbers() const {
-  return DatabaseNumbers(impl_->data.MapBytes());
-}
+uint64_t Engine::last_swap_index() const { return impl_->data.MapVersion(); }
 
 std::string Engine::database_map() const { return impl_->data.MapBytes(); }
 

@@ -335,9 +335,9 @@ class Engine {
   bool loading() const;
 
   // The current mapping of the application's database numbers (databases.h).
-  DatabaseNumbers database_numbers() const;
-  // The same as bytes, from which a DatabaseNumbers can be made.
   std::string database_map() const;
+  // The index of the record that made this mapping; 0: nothing was swapped.
+  uint64_t last_swap_index() const;
 
   // --- The log.
   uint64_t last_index() const;

@@ -19,7 +19,7 @@ void Engine::Impl::FreeData() {
   // Subscribers to changes may still ask for the numbers of the databases.
   const std::string map = data.MapBytes();
   none.Load({.type = RecordType::kSet,
-             .index = 1,
+             .index = data.MapVersion(),
              .key = kMapKey,
              .value = map,
              .database = kOwnDatabase});

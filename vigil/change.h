@@ -56,21 +56,20 @@ struct Change {
   uint64_t index = 0;  // of its record; for kSet the version that Get returns
   ChangeKind kind = ChangeKind::kSet;
   // The number that the database had at the time of the change. A swap of two
-  // databases is one kSwapped for each. If WatchOptions::after is from before a
-  // swap, the changes up to that swap have the present number, and the swap
-  // itself may not be reported.
+  // databases is one kSwapped for each.
   int database = 0;
   std::string key;
   std::string value;  // of kSet, unless WatchOptions::values is off
   absl::Time expires_at = absl::InfiniteFuture();
 };
 
-// The changes with these indexes were not delivered. Either the log no longer
-// holds them or, after a failover that lost writes below Ack::kQuorum, it holds
-// others than those that were delivered. Rebuild what you derived from changes:
-// a Scan that begins now reflects everything up to ChangeBatch::position. Every
-// change after that position will be delivered, even one whose index is not
-// above last_missing: the new log may be shorter than the old one.
+// The changes with these indexes were not delivered. The log no longer holds
+// them; or, after a failover that lost writes below Ack::kQuorum, it holds
+// others than those that were delivered; or databases were swapped while the
+// subscriber was away. Rebuild what you derived from changes: a Scan that
+// begins now reflects everything up to ChangeBatch::position. Every change
+// after that position will be delivered, even one whose index is not above
+// last_missing: the new log may be shorter than the old one.
 struct ChangeGap {
   uint64_t first_missing = 0;
   uint64_t last_missing = 0;
@@ -101,8 +100,9 @@ struct WatchOptions {
   // Begin with the first change after this position, for example the last
   // ChangeBatch::position received. {} is the beginning of the log, which
   // usually gives a gap; so does a position from another node, if this one is
-  // still behind it. Default: now, so that everything written after Watch has
-  // returned is reported.
+  // still behind it, and a position from before the last SwapDatabases.
+  // Default: now, so that everything written after Watch has returned is
+  // reported.
   std::optional<LogPosition> after;
 
   // Whether changes carry the value. Without it there is less to copy, which

@@ -68,18 +68,28 @@ uint64_t FirstReadable(const engine::Engine& engine, uint64_t gone,
   return there;
 }
 
+// The database numbers after the record `index`. They are known only at the
+// beginning of the log, and since the last swap.
+std::optional<engine::DatabaseNumbers> NumbersAt(const engine::Engine& engine,
+                                                 uint64_t index) {
+  if (index == 0) return engine::DatabaseNumbers();
+  if (index > engine.last_index()) return std::nullopt;
+  // Read first, so that a swap in between is noticed.
+  const std::string map = engine.database_map();
+  if (engine.last_swap_index() > index) return std::nullopt;
+  return engine::DatabaseNumbers(map);
+}
+
 }  // namespace
 
 struct ChangeStream::Watcher {
-  Watcher(const WatchOptions& options, Callback call, const Position& after,
-          const engine::DatabaseNumbers& now)
+  Watcher(const WatchOptions& options, Callback call, const Position& after)
       : filter(FilterOf(options)),
         values(options.values),
         uncommitted(options.uncommitted),
         callback(std::move(call)),
         cursor(after),
-        told(after.index),
-        numbers(now) {}
+        told(after.index) {}
 
   const engine::ChangeFilter filter;
   const bool values;
@@ -92,10 +102,8 @@ struct ChangeStream::Watcher {
   // threads read them, too.
   std::atomic<uint64_t> told;
   std::atomic<uint64_t> gaps{0};
-  // The database numbers at the cursor. For a position from before a swap they
-  // are no longer known, so changes before the swap are reported under the
-  // present numbers.
-  engine::DatabaseNumbers numbers;
+  // The database numbers at the cursor, if they are known.
+  std::optional<engine::DatabaseNumbers> numbers;
   // A group waits for the callback, or is in it. Guarded by State::mu.
   bool in_flight = false;
 };
@@ -136,18 +144,15 @@ absl::StatusOr<Subscription> ChangeStream::Watch(const WatchOptions& options,
                                                  Callback callback) {
   if (absl::Status valid = Check(options, databases_); !valid.ok())
     return valid;
-  // The position and the database numbers must belong together: try again if
-  // databases were swapped in between.
-  std::string databases;
-  Position after;
-  do {
-    databases = engine_.database_map();
-    // "Now" is what a read would see, committed or not.
-    after = options.after ? ToPosition(*options.after)
-                          : facts_().history.PositionAt(engine_.last_index());
-  } while (databases != engine_.database_map());
-  auto added = std::make_shared<Watcher>(options, std::move(callback), after,
-                                         engine::DatabaseNumbers(databases));
+  const replication::LogFacts facts = facts_();
+  // "Now" is what a read would see, committed or not.
+  const Position after = options.after
+                             ? ToPosition(*options.after)
+                             : facts.history.PositionAt(engine_.last_index());
+  auto added = std::make_shared<Watcher>(options, std::move(callback), after);
+  // Otherwise they would be those of another log.
+  if (!facts.replacing && facts.history.PositionAt(after.index) == after)
+    added->numbers = NumbersAt(engine_, after.index);
   {
     MutexLock lock(state_->mu);
     state_->watchers.push_back(added);
@@ -225,13 +230,21 @@ bool ChangeStream::Step(const std::shared_ptr<Watcher>& watcher) {
   if (facts.replacing) return false;
   const uint64_t last = engine_.last_index();
   if (const auto gap = watcher->cursor.Settle(facts, last)) {
-    watcher->numbers = engine_.database_numbers();
     Deliver(watcher, {.gap = gap});
     return true;
   }
   const uint64_t end =
       watcher->uncommitted ? last : std::min(facts.commit, last);
-  return watcher->cursor.next() <= end && Read(watcher, facts, end);
+  ChangeCursor& cursor = watcher->cursor;
+  if (cursor.next() > end) return false;
+  if (!watcher->numbers)
+    watcher->numbers = NumbersAt(engine_, cursor.next() - 1);
+  if (watcher->numbers) return Read(watcher, facts, end);
+  // The changes up to the last swap would be told under wrong numbers.
+  const uint64_t swap = engine_.last_swap_index();
+  if (swap < cursor.next() || swap > end) return false;
+  Deliver(watcher, {.gap = cursor.SkipTo(swap + 1, facts.history)});
+  return true;
 }
 
 bool ChangeStream::Read(const std::shared_ptr<Watcher>& watcher,
@@ -253,7 +266,6 @@ bool ChangeStream::Read(const std::shared_ptr<Watcher>& watcher,
           std::exchange(watcher->fell_out, true)
               ? std::max(in_memory, end + 1)
               : FirstReadable(engine_, cursor.next(), in_memory);
-      watcher->numbers = engine_.database_numbers();
       Deliver(watcher, {.gap = cursor.SkipTo(first, facts.history)});
     }
     return true;
@@ -261,9 +273,8 @@ bool ChangeStream::Read(const std::shared_ptr<Watcher>& watcher,
   if (slice->first == 0) return false;
   watcher->fell_out = false;
   const auto views =
-      engine::FilterChanges(*slice, end, watcher->filter, watcher->numbers);
+      engine::FilterChanges(*slice, end, watcher->filter, *watcher->numbers);
   if (!views.ok()) {
-    watcher->numbers = engine_.database_numbers();
     Deliver(watcher, {.gap = cursor.SkipTo(slice->last + 1, facts.history)});
     return true;
   }
@@ -284,7 +295,10 @@ void ChangeStream::Deliver(const std::shared_ptr<Watcher>& watcher,
                            ChangeBatch batch) {
   batch.position = watcher->cursor.position();
   watcher->told = batch.position.index;
-  if (batch.gap.has_value()) ++watcher->gaps;
+  if (batch.gap.has_value()) {
+    ++watcher->gaps;
+    watcher->numbers = NumbersAt(engine_, batch.position.index);
+  }
   {
     MutexLock lock(state_->mu);
     watcher->in_flight = true;

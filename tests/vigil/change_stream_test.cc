@@ -320,6 +320,23 @@ TEST_F(ChangeStreamTest, APositionThatAFailoverDroppedIsAGap) {
   EXPECT_EQ(told.Lines(2).back(), "3 set c=3");
 }
 
+TEST_F(ChangeStreamTest, ASwapWhileTheSubscriberWasAwayIsAGap) {
+  Set("a", "1");
+  Set("b", "2");
+  ASSERT_TRUE(engine_->SwapDatabases(0, 1, engine::kForever).ok());
+  Set("c", "3");
+  Commit(4);
+  Told resumed;
+  const Subscription one =
+      Watch({.database = 0, .after = LogPosition{1, 9, 1}}, resumed);
+  EXPECT_EQ(resumed.Lines(2), (Lines{"gap 2-3", "4 set c=3"}));
+  // At the beginning of the log the numbers are known.
+  Told all;
+  const Subscription two = Watch({.database = 0, .after = LogPosition{}}, all);
+  EXPECT_EQ(all.Lines(4),
+            (Lines{"1 set a=1", "2 set b=2", "3 gone ", "4 set c=3"}));
+}
+
 TEST_F(ChangeStreamTest, SilenceMovesThePosition) {
   Told told;
   const Subscription watch =
