@@ -27,6 +27,13 @@ absl::Status Batch::Decide(absl::Span<const Mutation> mutations, Lookup lookup,
     absl::Status decided =
         DecideNext(mutations[i], /*alone=*/false, lookup, now, limits);
     if (!decided.ok()) return At(i, decided);
+    // A few bytes of mutations can ask for gigabytes, so this cannot wait for
+    // the size of the record. Twice that, because later ones may shrink values.
+    if (value_bytes_ > 2 * limits.batch_bytes_max()) {
+      return At(i, absl::InvalidArgumentError(absl::StrCat(
+                       "the batch has ", value_bytes_,
+                       " bytes so far; allowed: ", limits.batch_bytes_max())));
+    }
   }
   return absl::OkStatus();
 }
@@ -90,8 +97,10 @@ KeyState Batch::Look(Lookup lookup, uint8_t database, std::string_view key,
 }
 
 void Batch::Put(uint8_t database, std::string_view key, Change change) {
-  const auto [it, added] =
-      changes_.insert_or_assign(Key(database, key), std::move(change));
+  const auto [it, added] = changes_.try_emplace(Key(database, key));
+  value_bytes_ += change.value.size() - it->second.value.size();
+  // Not assigned: a string keeps its large buffer if it is given a short text.
+  std::swap(it->second, change);
   if (added) order_.push_back(it->first);
 }
 

@@ -239,11 +239,6 @@ class Engine::Impl {
             .eviction = options.eviction,
             .large_memory = reclaimer};
   }
-  // The largest size of a batch's effects. Every key and value that is accepted
-  // can also be renamed: that takes both names, the value, and their encoding.
-  size_t batch_bytes_max() const {
-    return 2 * options.key_bytes_max + options.value_bytes_max + 64;
-  }
   // How much memory the names of deleted keys may take until their rows on disk
   // are deleted: a share of max_memory that no cache will miss.
   size_t gone_bytes_max() const {

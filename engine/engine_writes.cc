@@ -252,10 +252,10 @@ absl::StatusOr<bool> Engine::Impl::TryMany(absl::Span<const Mutation> mutations,
     std::string& effects = attempt.effects;
     if (verdict.ok()) effects = batch.Encode();
     // Every link and buffer is made for batches up to this size.
-    if (effects.size() > batch_bytes_max()) {
+    if (effects.size() > limits().batch_bytes_max()) {
       verdict = absl::InvalidArgumentError(
           absl::StrCat("the batch has ", effects.size(),
-                       " bytes; allowed: ", batch_bytes_max()));
+                       " bytes; allowed: ", limits().batch_bytes_max()));
     }
     if (!verdict.ok()) {
       effects.clear();

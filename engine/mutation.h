@@ -96,6 +96,12 @@ struct Effect {
 struct MutationLimits {
   size_t key_bytes_max = 0;
   size_t value_bytes_max = 0;
+
+  // The largest size of a batch's effects. Every key and value that is accepted
+  // can also be renamed: that takes both names, the value, and their encoding.
+  size_t batch_bytes_max() const {
+    return 2 * key_bytes_max + value_bytes_max + 64;
+  }
 };
 
 // kInvalidArgument: the key is empty, or the key or the value is over its

@@ -173,5 +173,21 @@ TEST_F(BatchTest, NothingToChangeIsAnEmptyBatch) {
   EXPECT_TRUE(Decide({}).ok());
 }
 
+TEST_F(BatchTest, StopsBuildingValuesThatNoRecordCanHold) {
+  const std::string_view keys = "abcdefghijklmnopqrstuvwxyz";
+  std::vector<Mutation> mutations;
+  for (size_t i = 0; i < keys.size(); ++i) {
+    mutations.push_back({.kind = Kind::kSetRange,
+                         .key = keys.substr(i, 1),
+                         .value = "x",
+                         .offset = 99});
+  }
+  EXPECT_EQ(Decide(mutations),
+            absl::InvalidArgumentError(
+                "operation 7: the batch has 800 bytes so far; allowed: 364"));
+  for (Mutation& mutation : mutations) mutation.key = "a";
+  EXPECT_TRUE(Decide(mutations).ok()) << "a key counts once";
+}
+
 }  // namespace
 }  // namespace vigil::engine
