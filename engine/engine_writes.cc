@@ -222,7 +222,6 @@ absl::StatusOr<bool> Engine::Impl::TryMany(absl::Span<const Mutation> mutations,
   std::vector<Mutation> physical(mutations.begin(), mutations.end());
   for (Mutation& mutation : physical)
     mutation.database = data.Physical(mutation.database);
-  const WallTime now = clock.Wall();
   const auto write = [&](auto at) -> absl::StatusOr<bool> {
     for (size_t i = 0; i < mutations.size(); ++i) {
       // The databases were swapped before the locks were taken: these are the
@@ -230,6 +229,8 @@ absl::StatusOr<bool> Engine::Impl::TryMany(absl::Span<const Mutation> mutations,
       if (at.Physical(mutations[i].database) != physical[i].database)
         return false;
     }
+    // Under the locks, or a key that a reader has seen expire could come back.
+    const WallTime now = clock.Wall();
     const auto lookup = [&](uint8_t database, std::string_view key) {
       const uint64_t hash = data.Hash(database, key);
       return StateOf(
