@@ -78,7 +78,7 @@ absl::Status IncrementFloat(const Mutation& mutation, const KeyState& present,
   // The shortest text that reads back as the same number; without an exponent
   // unless the number is very large or small, so that Increment() reads it, too.
   const double size = std::abs(sum);
-  const bool plain = size == 0 || (size >= 1e-5 && size < 1e15);
+  const bool plain = size == 0 || (size >= 1e-5 && size < 1e19);
   char text[32];
   char* const end = text + sizeof text;
   const std::to_chars_result written =

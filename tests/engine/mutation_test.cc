@@ -252,6 +252,7 @@ TEST(Mutation, IncrementFloat) {
       {"3", -5, StatusCode::kOk, "-2"},
       {"5e3", 1, StatusCode::kOk, "5001"},
       {"99999", 1, StatusCode::kOk, "100000"},  // not 1e+05
+      {"9e18", 0, StatusCode::kOk, "9000000000000000000"},
       {"1e20", 0, StatusCode::kOk, "1e+20"},
       {"0", 0.00001, StatusCode::kOk, "0.00001"},
       {"0", -0.0, StatusCode::kOk, "0"},
