@@ -1,5 +1,9 @@
 #include "engine/rocksdb_backup.h"
 
+#include <sys/stat.h>
+
+#include <cerrno>
+#include <cstring>
 #include <filesystem>
 #include <memory>
 #include <system_error>
@@ -45,12 +49,41 @@ absl::Status RequireAbsent(const std::string& dir) {
   const std::filesystem::path parent = std::filesystem::path(dir).parent_path();
   if (!parent.empty() && !std::filesystem::is_directory(parent, error))
     return Refused(dir, "cannot be created: its parent does not exist");
+  // Removing it would remove the link, and the files would go to another disk.
+  if (std::filesystem::is_symlink(dir, error))
+    return Refused(dir, "is a symbolic link: name the directory itself");
   if (!std::filesystem::exists(dir, error) && !error) return absl::OkStatus();
   if (!std::filesystem::is_directory(dir, error))
     return Refused(dir, "is not a directory");
   if (!std::filesystem::is_empty(dir, error) || error)
     return Refused(dir, "is not empty: choose a new or an empty directory");
   std::filesystem::remove(dir, error);
+  return error ? Refused(dir, error.message()) : absl::OkStatus();
+}
+
+// Makes `dir` a checkpoint of `db` that only its owner can read, like a
+// data_dir. RocksDB makes it readable for all, so it works in a private folder.
+absl::Status CopyDatabase(const RocksDb& db, const std::string& dir) {
+  const std::string folder = dir + ".tmp";
+  std::error_code error;
+  if (std::filesystem::exists(folder, error))
+    return Refused(folder, "is needed for the backup, and exists: remove it");
+  if (absl::Status s = RequireAbsent(dir); !s.ok()) return s;
+  if (mkdir(folder.c_str(), S_IRWXU) != 0)
+    return Refused(folder,
+                   absl::StrCat("cannot be created: ", std::strerror(errno)));
+  const absl::Cleanup remove = [&] { RemoveTree(folder).IgnoreError(); };
+
+  rocksdb::Checkpoint* made = nullptr;
+  const rocksdb::Status can = rocksdb::Checkpoint::Create(db.get(), &made);
+  if (!can.ok()) return schema::ToStatus(can);
+  const std::unique_ptr<rocksdb::Checkpoint> checkpoint(made);
+  const std::string copy = folder + "/copy";
+  const rocksdb::Status copied = checkpoint->CreateCheckpoint(copy);
+  if (!copied.ok()) return schema::ToStatus(copied);
+  std::filesystem::permissions(copy, std::filesystem::perms::owner_all, error);
+  // Not every file system has permissions, so only an error of this counts.
+  std::filesystem::rename(copy, dir, error);
   return error ? Refused(dir, error.message()) : absl::OkStatus();
 }
 
@@ -178,21 +211,9 @@ absl::StatusOr<BackupManifest> CreateBackup(const RocksDb& db,
                                             const Limit& limit) {
   const std::string dir = WithoutSlash(backup_dir);
   if (absl::Status s = limit.Check(); !s.ok()) return s;
-  if (absl::Status s = RequireAbsent(dir); !s.ok()) return s;
-  // RocksDB makes the copy there, and deletes what it finds.
-  const std::string copy = dir + ".tmp";
-  if (std::error_code error; std::filesystem::exists(copy, error) || error)
-    return Refused(copy, "is needed for the backup, and exists: remove it");
-  rocksdb::Checkpoint* made = nullptr;
-  const rocksdb::Status can = rocksdb::Checkpoint::Create(db.get(), &made);
-  if (!can.ok()) return schema::ToStatus(can);
-  const std::unique_ptr<rocksdb::Checkpoint> checkpoint(made);
   const auto generation = ReadNumber(db, schema::kGeneration);
   if (!generation.ok()) return generation.status();
-  const rocksdb::Status copied = checkpoint->CreateCheckpoint(dir);
-  if (copied.IsInvalidArgument() || copied.IsNotFound())
-    return Refused(dir, copied.ToString());
-  if (!copied.ok()) return schema::ToStatus(copied);
+  if (absl::Status s = CopyDatabase(db, dir); !s.ok()) return s;
 
   auto remove = absl::MakeCleanup([&] { RemoveTree(dir).IgnoreError(); });
   BackupManifest manifest;

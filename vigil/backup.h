@@ -58,8 +58,8 @@ absl::StatusOr<BackupInfo> VerifyBackup(const std::string& dir,
 // one with the newest data becomes master.
 //   kInvalidArgument     an option is out of range, or there is no data_dir
 //   kFailedPrecondition  as for VerifyBackup; or the backup belongs to another
-//                        group; or the data_dir is not empty, or in use by
-//                        another restore
+//                        group; or the data_dir is not empty, a symbolic link,
+//                        or in use by another restore
 //   kDataLoss            the backup is damaged
 //   kPermissionDenied    the data_dir cannot be written
 //   kInternal            the disk failed

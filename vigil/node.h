@@ -382,10 +382,10 @@ class Node {
 
   // Copies everything that is persisted to the new directory `dir`, on this
   // machine, while reads and writes go on. OK means that the backup is complete
-  // and synced. See vigil/backup.h.
-  //   kFailedPrecondition  `dir` is not empty, `dir`.tmp exists (perhaps left by
-  //                        a killed backup), the parent does not exist, or this
-  //                        node has no data_dir
+  // and synced. Only its owner can read it. See vigil/backup.h.
+  //   kFailedPrecondition  `dir` is not empty or a symbolic link, `dir`.tmp
+  //                        exists (perhaps left by a killed backup), the parent
+  //                        does not exist, or this node has no data_dir
   //   kAborted             the role, the epoch or the members changed
   //                        meanwhile; nothing is left behind; try again
   //   kInternal            the disk failed; nothing is left behind

@@ -215,7 +215,7 @@ TEST_F(RocksDbBackup, OverwritesNothing) {
   fs::remove_all(backup());
   fs::create_directory(backup() + ".tmp");
   EXPECT_EQ(Backup().code(), absl::StatusCode::kFailedPrecondition)
-      << "RocksDB would delete it";
+      << "it may be somebody else's";
   EXPECT_TRUE(fs::exists(backup() + ".tmp"));
   fs::remove(backup() + ".tmp");
   ASSERT_TRUE(Backup().ok());
@@ -226,6 +226,25 @@ TEST_F(RocksDbBackup, OverwritesNothing) {
   EXPECT_TRUE(fs::exists(restored() + "/precious"));
   fs::remove(restored() + "/precious");
   EXPECT_TRUE(Restore().ok()) << "an empty directory will do";
+}
+
+TEST_F(RocksDbBackup, OnlyItsOwnerCanReadIt) {
+  Run(20);
+  ASSERT_TRUE(Backup().ok());
+  EXPECT_EQ(fs::status(backup()).permissions(), fs::perms::owner_all);
+  EXPECT_FALSE(fs::exists(backup() + ".tmp"));
+}
+
+TEST_F(RocksDbBackup, DoesNotReplaceALinkToAnotherDisk) {
+  Run(20);
+  const std::string elsewhere = temp_.path() + "/elsewhere";
+  fs::create_directory(elsewhere);
+  fs::create_directory_symlink(elsewhere, backup());
+  EXPECT_EQ(Backup().code(), absl::StatusCode::kFailedPrecondition);
+  fs::rename(backup(), restored());
+  ASSERT_TRUE(Backup().ok());
+  EXPECT_EQ(Restore().status().code(), absl::StatusCode::kFailedPrecondition);
+  EXPECT_TRUE(fs::is_symlink(restored()));
 }
 
 TEST_F(RocksDbBackup, IsNotOpenedAsTheDataOfANode) {
