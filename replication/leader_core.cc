@@ -63,6 +63,8 @@ bool LeaderCore::OnAck(NodeId from, const Ack& ack, MonoTime now) {
   if (it == replicas_.end() || ack.epoch != epoch()) return false;
   ReplicaProgress& replica = it->second;
   replica.heard = now;
+  if (!replica.formed)
+    replica.caught_up_at = std::max(point_.index, first_index_);
   replica.formed = ack.formed;
   if (!ack.formed) return false;
   reads_.OnEcho(from, ack.round);

@@ -37,6 +37,9 @@ struct ReplicaProgress {
   bool formed = false;  // and not in a full sync or a rewind
   uint64_t held = 0;
   uint64_t durable = 0;
+  // The commit index when it became formed. With that it has caught up: the
+  // present one may always be a little ahead of a distant replica.
+  uint64_t caught_up_at = 0;
   // The newest index that it was among the first to hold (QuickReplicas).
   uint64_t first_at = 0;
   MonoTime heard;  // its last sign of life

@@ -164,7 +164,8 @@ void ReplicationCore::TakeBackMembers() {
       continue;
     }
     absl::StatusOr<Change> change = Decide(request, present, {follower});
-    if (change.ok() && WhyNotYet(*change, commit).empty())
+    const uint64_t upto = leader_->replicas().at(follower.id).caught_up_at;
+    if (change.ok() && WhyNotYet(*change, upto).empty())
       return Append(std::move(change->target));
   }
 }

@@ -44,12 +44,13 @@ class Changing : public testing::Test {
     last_ = last;
     Step(LogProgressed{last, last, last});
   }
-  void Follow(const std::string& name) {
-    Step(MessageReceived{.link = IdOf(name).value,
+  void Follow(const std::string& name) { Follow(name, IdOf(name)); }
+  void Follow(const std::string& name, NodeId id) {
+    Step(MessageReceived{.link = id.value,
                          .message = Hello{.group = "g",
                                           .name = name,
                                           .address = name + ":1",
-                                          .id = IdOf(name),
+                                          .id = id,
                                           .lineage = kLineage,
                                           .epoch = E(2),
                                           .position = {E(1), 10},
@@ -255,6 +256,22 @@ TEST(InheritedChange, IsCompletedByTheNextMaster) {
   ASSERT_NE(persist, nullptr);
   ASSERT_TRUE(persist->state.appending.has_value());
   EXPECT_EQ(persist->state.appending->configuration.members.size(), 2u);
+}
+
+TEST_F(Changing, AWipedMemberThatIsAlwaysALittleBehindGetsItsPlaceBack) {
+  Follow("b");
+  Follow("c", IdOf("x"));
+  const auto write = [&] {
+    Progress(last_ + 1);
+    Holds("b", last_);
+    Holds("x", last_ - 1);
+    TickAt(1);
+  };
+  write();
+  EXPECT_TRUE(appended_.empty()) << "it lacks what was committed when it came";
+  write();
+  ASSERT_EQ(appended_.size(), 1u);
+  EXPECT_NE(appended_[0].Find(IdOf("x")), nullptr);
 }
 
 }  // namespace
