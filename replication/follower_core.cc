@@ -35,6 +35,7 @@ void FollowerCore::Follow(const Leader& leader, uint64_t last, MonoTime now,
   Stop("told to follow another", actions);
   leader_ = leader;
   refusal_.clear();
+  patience_ = options_.link_timeout;
   pause_ = options_.redial_min;
   actions.push_back(Report{
       .about_role = true,
@@ -355,6 +356,8 @@ void FollowerCore::OnRecords(
       std::max(read_answer_, std::pair(records.read, records.read_index));
   const bool new_round = records.round > round_;
   round_ = std::max(round_, records.round);
+  if (!replacing() && std::max(last, records.last) >= records.end)
+    patience_ = options_.link_timeout;
   // A heartbeat, or marks that somebody waits for.
   if (records.records.empty()) {
     if (new_round && phase_ == Phase::kStreaming)
@@ -436,8 +439,10 @@ void FollowerCore::OnTick(const LogProgressed& progress, MonoTime now,
   const absl::Duration patience =
       phase_ == Phase::kDialled && !chained_
           ? std::max(options_.dial_timeout, options_.link_timeout)
-          : options_.link_timeout;
+          : patience_;
   if (now - heard_ > patience) {
+    if (phase_ != Phase::kDialled && !chained_)
+      patience_ = std::min(2 * patience_, kPatienceMax * options_.link_timeout);
     return DropLink("the master is silent", now, actions);
   }
   if (replacing() && exact_at_ != 0 && staged_last_ >= exact_at_) {

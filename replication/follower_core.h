@@ -132,6 +132,8 @@ class FollowerCore {
   // follows the master, and each attempt interrupts that stream.
   static constexpr absl::Duration kChainPauseMin = absl::Seconds(1);
   static constexpr absl::Duration kChainPauseMax = absl::Minutes(1);
+  // In link time-outs. By default enough for a message at 130 kbit/s.
+  static constexpr int kPatienceMax = 16;
 
   void Redial(uint64_t last, MonoTime now, Actions& actions);
   bool MayChain(uint64_t last, MonoTime now) const;
@@ -179,6 +181,10 @@ class FollowerCore {
   Random random_;
   absl::Duration pause_;  // doubled at each dial, until one succeeds
   MonoTime heard_;
+  // How long the master may be silent. On a slow network one message of a
+  // backlog can take longer than link_timeout, and would be asked for again for
+  // ever. So this doubles each time it runs out, until this node has caught up.
+  absl::Duration patience_ = options_.link_timeout;
   MonoTime acked_;
   bool chained_ = false;  // another replica was dialled instead of the master
   MonoTime chain_at_;     // not before this time

@@ -721,6 +721,21 @@ TEST_F(Follower, ASilentMasterIsGivenUp) {
   EXPECT_NE(Find<CloseLink>(Tick(2002)), nullptr);
 }
 
+TEST_F(Follower, WaitsLongerForAMessageThatWasTooSlowUntilItHasCaughtUp) {
+  Receive(Continue(), 0);
+  ASSERT_NE(Find<CloseLink>(Tick(1001)), nullptr);
+  ASSERT_NE(Find<Dial>(Tick(2000)), nullptr);
+  Receive(Continue(), 2000);
+  EXPECT_EQ(Find<CloseLink>(Tick(4000)), nullptr);
+  Records backlog = Log(26, 30);
+  backlog.end = 40;
+  Receive(backlog, 4000);
+  last = 30;
+  EXPECT_EQ(Find<CloseLink>(Tick(6000)), nullptr);
+  Receive(Log(31, 40), 6000);
+  EXPECT_NE(Find<CloseLink>(Tick(7001)), nullptr);
+}
+
 TEST_F(Follower, AMasterWhoseLargeMessageIsArrivingIsNotSilent) {
   Receive(Full(), 1);
   for (int64_t ms = 500; ms <= 5000; ms += 500) {
