@@ -261,10 +261,15 @@ void ReplicationCore::OnHello(const MessageReceived& event, const Hello& hello,
   actions_.push_back(std::move(feed));
 }
 
+// Until the present epoch has committed a record, a member with a longer tail of
+// an older one can still win the next election.
+bool ReplicationCore::LossesAreFinal() const {
+  return leader_ ? leader_->commit() > 0
+                 : follower_.linked() && follower_.commit() > 0;
+}
+
 void ReplicationCore::Settle() {
-  const bool certain = leader_ ? leader_->commit() > 0
-                               : follower_.linked() && follower_.commit() > 0;
-  if (!certain) return;
+  if (!LossesAreFinal()) return;
   const std::pair now{
       leader_ ? leader_->epoch() : follower_.leader().epoch,
       follower_.full_syncs() + follower_.resumed_syncs() + follower_.rewinds()};

@@ -118,6 +118,7 @@ class ReplicationCore {
   void OnHello(const MessageReceived& event, const Hello& hello, MonoTime now);
   void CountReplicas(MonoTime now);
   void Settle();
+  bool LossesAreFinal() const;
   // The epoch in which reads can be confirmed now, and the stream to ask on;
   // {}: none.
   std::pair<Epoch, LinkId> ReadingFrom() const;

@@ -126,7 +126,7 @@ void ReplicationCore::AnswerForRecords() {
                : 0;
   };
   for (const auto& lost : reads_.Take([&](const WaitingReads::Waiter& waiter) {
-         return wrote(waiter) > waiter.epoch;
+         return wrote(waiter) > waiter.epoch && LossesAreFinal();
        })) {
     actions_.push_back(AnswerRead{lost.token, ReadOutcome::kLost});
   }

@@ -269,7 +269,7 @@ class Node {
   //   kAborted      the write is lost: after a failover the present master does
   //                 not have it
   //   kUnavailable  also: this node is still master of an older epoch than the
-  //                 receipt's; try again
+  //                 receipt's, or a new master cannot tell yet; try again
   //   others        as for all writes; but this write was applied already
   [[nodiscard]] virtual absl::StatusOr<Receipt> Wait(
       const Receipt& receipt, Ack ack,

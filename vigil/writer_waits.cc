@@ -154,10 +154,16 @@ WrittenOr<Receipt> Writer::Wait(const Receipt& receipt, Ack ack,
   if (epoch->number != receipt.epoch &&
       replicator_.log_facts().history.EpochAt(receipt.index).number !=
           receipt.epoch) {
+    const replication::CommitPoint group = replicator_.commit_point();
+    if (group.epoch != *epoch || group.index == 0) {
+      return absl::UnavailableError(
+          "the new master does not have this write, but has committed nothing "
+          "yet, so another failover may bring it back; ask again");
+    }
     return absl::AbortedError(
         absl::StrCat("this node is master of epoch ", epoch->number,
                      ", and does not have this write of epoch ", receipt.epoch,
-                     ": it is lost, unless another master has it"));
+                     ": it is lost"));
   }
   Written<Receipt> written{.result = receipt,
                            .ack = AckOf(ack, *epoch, receipt.index),

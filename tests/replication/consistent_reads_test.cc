@@ -318,6 +318,9 @@ TEST_F(ReplicaReads, ARecordOfALaterEpochIsWaitedForOneThatWasReplacedIsLost) {
   EXPECT_EQ(b.Answer(40), nullptr)
       << "this log may be the one that is replaced";
   b.Step(RecordAsked{kRecord, /*epoch=*/1, 12, kForever});
+  EXPECT_EQ(b.Answer(kRecord), nullptr) << "epoch 2 has committed nothing";
+  Told(0, 12, /*commit=*/11);
+  b.Step(Ticked{});
   ASSERT_NE(b.Answer(kRecord), nullptr);
   EXPECT_EQ(b.Answer(kRecord)->outcome, ReadOutcome::kLost);
 }

@@ -77,14 +77,16 @@ TEST(AckLevels, ALaterMasterAnswersForWhatItHas) {
   group.Fence(group[2], next);
   const replication::FenceReply fenced = group.Fence(group[1], next);
   ASSERT_TRUE(group.Promote(group[1], next, fenced));
+  Receipt lost = set->receipt;
+  lost.index += 1000;
+  EXPECT_TRUE(absl::IsUnavailable(Wait(b, lost, Ack::kQuorum).status()))
+      << "a member that has it could still win the next epoch";
   for (const size_t n : {0, 2}) group.Follow(group[n], group[1], next);
   const auto waited = Wait(b, set->receipt, Ack::kQuorum);
   ASSERT_TRUE(waited.ok()) << waited.status();
   EXPECT_EQ(waited->reached, Ack(Ack::kQuorum));
   EXPECT_EQ(waited->epoch, set->receipt.epoch);
   EXPECT_EQ(waited->index, set->receipt.index);
-  Receipt lost = set->receipt;
-  lost.index += 1000;
   EXPECT_TRUE(absl::IsAborted(Wait(b, lost, Ack::kQuorum).status()));
 }
 
