@@ -185,6 +185,7 @@ engine::MetaMap DroppedFiles::MetaOfSwitch() const {
 }
 
 void DroppedFiles::Switched() {
+  retry_.reset();  // its history is outdated, and another Settle will come
   if (!kept_.has_value()) return;
   items_.push_back(*std::exchange(kept_, std::nullopt));
 }
@@ -252,10 +253,31 @@ absl::Status DroppedFiles::ForEachLost(
 }
 
 void DroppedFiles::Settle(const History& history) {
-  for (size_t i = 0; i < items_.size(); ++i) {
-    if (!items_[i].settled) Warn(SettleOne(i, history));
-  }
+  retry_.reset();
+  const bool settled = SettleAll(history);
   Tidy();
+  if (!settled) retry_ = Retry{history};
+}
+
+// False: another attempt may settle more. It would not mend a damaged file.
+bool DroppedFiles::SettleAll(const History& history) {
+  bool all = true;
+  for (size_t i = 0; i < items_.size(); ++i) {
+    if (items_[i].settled) continue;
+    const absl::Status settled = SettleOne(i, history);
+    Warn(settled);
+    all = all && (settled.ok() || absl::IsDataLoss(settled));
+  }
+  return all;
+}
+
+// Backs off, because each attempt may copy a long tail.
+void DroppedFiles::RetryIfDue() {
+  constexpr int kPauseMax = 1024;  // about a minute of the replicator's ticks
+  if (!retry_ || ++retry_->waited < retry_->pause) return;
+  if (SettleAll(retry_->history)) return retry_.reset();
+  retry_->waited = 0;
+  retry_->pause = std::min(2 * retry_->pause, kPauseMax);
 }
 
 absl::Status DroppedFiles::SettleOne(size_t nth, const History& history) {
@@ -283,14 +305,17 @@ absl::Status DroppedFiles::SettleOne(size_t nth, const History& history) {
     absl::Status made = ForEachLost(
         nth, *survey, [&](const auto& each) { file.Append(each.bytes); });
     if (made.ok()) made = file.Finish();
-    if (!made.ok()) return made;
+    std::error_code ignored;
+    if (!made.ok()) {
+      fs::remove(PathOf(name), ignored);  // the log needs the space
+      return made;
+    }
     const std::string pending = std::exchange(item.name, name);
     // If the new name cannot be saved, the next start finds the old one, and
     // reports these writes again. But there may be no next start with this
     // disk, so they are reported now, too.
     const absl::Status saved = SaveNames();
     Warn(saved);
-    std::error_code ignored;
     if (saved.ok()) fs::remove(PathOf(pending), ignored);
   }
   item.settled = true;
@@ -321,6 +346,7 @@ void DroppedFiles::Report(const Item& item, const Survey& survey) {
 }
 
 void DroppedFiles::Tidy() {
+  RetryIfDue();
   const auto done = [](const Item& item) {
     return item.settled && item.told->load();
   };

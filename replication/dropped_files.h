@@ -89,7 +89,8 @@ class DroppedFiles {
   // Dropped records can no longer come back: reports them, except for those
   // that `history` contains.
   void Settle(const History& history);
-  // Forgets the files that the application knows of.
+  // Forgets the files that the application knows of, and now and then repeats a
+  // Settle that failed. Call it regularly.
   void Tidy();
 
   const DroppedCounters& counters() const { return counters_; }
@@ -113,6 +114,8 @@ class DroppedFiles {
   absl::Status ForEachLost(
       size_t nth, const Survey& survey,
       absl::FunctionRef<void(const engine::EncodedRecord&)> visit);
+  bool SettleAll(const History& history);
+  void RetryIfDue();
   absl::Status SettleOne(size_t nth, const History& history);
   void Report(const Item& item, const Survey& survey);
   absl::Status SaveNames();
@@ -124,6 +127,13 @@ class DroppedFiles {
   uint64_t pending_made_ = 0;
   std::optional<Item> kept_;  // for a switch that has not happened yet
   std::vector<Item> items_;   // dropped; the application does not know yet
+  // A Settle that failed, perhaps on a full disk.
+  struct Retry {
+    History history;
+    int pause = 1;  // in calls of Tidy()
+    int waited = 0;
+  };
+  std::optional<Retry> retry_;
   DroppedCounters counters_;
 };
 

@@ -110,9 +110,10 @@ class Telling : public std::enable_shared_from_this<Telling> {
 
   void Begin() {
     const absl::StatusOr<uint64_t> unread = writes_.Begin();
-    // A report that cannot be read stays in its file.
-    if (!unread.ok()) return report_.told();
-    Tell(*unread);
+    if (unread.ok()) return Tell(*unread);
+    // A damaged report stays in its file. One that could not be opened is told
+    // after the next start.
+    if (absl::IsDataLoss(unread.status())) report_.told();
   }
 
  private:

@@ -119,6 +119,18 @@ TEST_F(DroppedFilesTest, WhatIsDroppedIsToldWhenItIsSettled) {
   EXPECT_EQ(reports_.size(), 1u) << "once";
 }
 
+TEST_F(DroppedFilesTest, APassingFileErrorOnlyDelaysTheReport) {
+  KeepAndSwitch(14);
+  fs::rename(dir_, dir_ + ".away");
+  files_->Settle(group_);
+  files_->Tidy();
+  EXPECT_TRUE(reports_.empty());
+  fs::rename(dir_ + ".away", dir_);
+  for (int i = 0; i < 10; ++i) files_->Tidy();
+  ASSERT_EQ(reports_.size(), 1u);
+  EXPECT_EQ(Read(reports_[0].source).size(), 6u);
+}
+
 TEST_F(DroppedFilesTest, WithoutASwitchNothingIsDropped) {
   ASSERT_TRUE(files_->Keep(14, mine_).ok());
   EXPECT_EQ(Names(), std::vector<std::string>{"1.pending"});
