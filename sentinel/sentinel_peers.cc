@@ -118,7 +118,12 @@ void Sentinel::HandlePing(const QuestionAsked& asked, MonoTime now) {
       Hear(*peer, ping.epoch, ping.opinion, now);
     peer->ping.opinion_outdated = peer->ping.sent;
     // The peer is back, or new: ping it now instead of at the next period.
-    if (peer->sdown || !peer->detector.heard()) peer->ping.due = now;
+    // Once a period: if answers come too late, each ping would cause the next.
+    if ((peer->sdown || !peer->detector.heard()) &&
+        now >= peer->ping.greet_at) {
+      peer->ping.due = now;
+      peer->ping.greet_at = now + options_.ping_period();
+    }
   }
   outbox_.Add(Reply{
       asked.token, Answer(Pong{*topology_.own().view, election_.voter().epoch(),

@@ -44,6 +44,7 @@ bool IsMember(const replication::Configuration& configuration,
 // The pings to one peer, by number. All peers share one sequence of numbers.
 struct PingLog {
   MonoTime due;
+  MonoTime greet_at;      // from then on, a ping of a missed peer causes one
   uint64_t sent = 0;      // the newest
   uint64_t answered = 0;  // the newest with a valid answer
   uint64_t settled = 0;   // the newest with an answer or a failure

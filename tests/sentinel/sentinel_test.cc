@@ -78,6 +78,12 @@ TEST_F(SentinelTest, PingsTheMasterAtOnceWhenAPeerBeginsToMissIt) {
   EXPECT_THAT(asked("b", 4), IsEmpty()) << "the master itself";
 }
 
+TEST_F(SentinelTest, PingsAMissedPeerBackOnlyOnceAPeriod) {
+  Pass(0);
+  EXPECT_THAT(Only<vigil::sentinel::Ask>(Ask(From("b", Ping{}), 1)), SizeIs(1));
+  EXPECT_THAT(Only<vigil::sentinel::Ask>(Ask(From("b", Ping{}), 2)), IsEmpty());
+}
+
 TEST_F(SentinelTest, AnswersAPingWithItsMember) {
   const auto replies = Only<Reply>(Ask(From("b", Ping{})));
   ASSERT_THAT(replies, SizeIs(1));
