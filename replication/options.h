@@ -41,6 +41,9 @@ struct Options {
   // of a message does not matter, small enough that a heartbeat does not wait
   // for it.
   size_t message_bytes = 256 << 10;
+
+  // How often the core is told that time has passed.
+  absl::Duration tick() const { return heartbeat / 2; }
 };
 
 }  // namespace vigil::replication

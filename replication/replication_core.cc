@@ -105,7 +105,9 @@ void ReplicationCore::On(const Ticked& event, MonoTime now) {
     return;
   }
   TakeBackMembers();
-  isolated_ = leader_->IsIsolated(now, options_.isolation_timeout);
+  // As of the next tick, which would be too late.
+  isolated_ =
+      leader_->IsIsolated(now + options_.tick(), options_.isolation_timeout);
   CountReplicas(now);
   if (!judges_silence) return;
   for (const auto& [link, follower] : std::map(replica_links_)) {

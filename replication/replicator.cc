@@ -279,7 +279,7 @@ void Replicator::GiveUpRead(Token token) {
 // --- The thread
 
 void Replicator::Run() {
-  const absl::Duration period = options_.heartbeat / 2;
+  const absl::Duration period = options_.tick();
   MonoTime tick_at = clock_.Mono();
   while (!stopped_) {
     const uint64_t seen = bell_.Seen();

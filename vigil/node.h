@@ -140,9 +140,10 @@ class Node {
   //                        off or the time-out is zero or less; nothing was
   //                        applied; MasterOf(status) names the master
   //   kUnavailable         too few members are in reach for kQuorum or
-  //                        kQuorumDurable; or there are fewer good replicas
-  //                        than min_replicas_to_write; or a replica found no
-  //                        master in time; nothing was applied; retry later
+  //                        kQuorumDurable (refuse_writes_when_isolated: for any
+  //                        Ack); or there are fewer good replicas than
+  //                        min_replicas_to_write; or a replica found no master
+  //                        in time; nothing was applied; retry later
   //   kInvalidArgument     the key is empty or too long, the value is too long,
   //                        or an option is out of range; or the Ack is kDisk or
   //                        kQuorumDurable without a data_dir, or asks for more

@@ -269,10 +269,12 @@ absl::Status NodeImpl::OpenReplicator() {
       options_.databases);
   writer_ = std::make_unique<Writer>(
       *engine_, *replicator_, clock_,
-      WriterOptions{.sync_all = all_synced,
-                    .databases = options_.databases,
-                    .bounds = BoundsIn(options_),
-                    .forwards = options_.forward_writes},
+      WriterOptions{
+          .sync_all = all_synced,
+          .databases = options_.databases,
+          .bounds = BoundsIn(options_),
+          .forwards = options_.forward_writes,
+          .refuses_when_isolated = options_.refuse_writes_when_isolated},
       [this] { return NotMasterError(roles_.latest()); });
   OpenForwarding();
   reader_ =

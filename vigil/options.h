@@ -182,11 +182,16 @@ struct Options {
 
   // A master that has not heard from a quorum of the members for this long
   // refuses writes with Ack::kQuorum and kQuorumDurable at once (kUnavailable),
-  // instead of letting them time out. It accepts other writes for as long as it
-  // believes that it is the master, unless min_replicas_to_write stops them,
-  // too. Range: 20 ms to less than sentinel.down_after. Default: half of
+  // instead of letting them time out. It may notice up to an eighth sooner.
+  // Range: 20 ms to less than sentinel.down_after. Default: half of
   // sentinel.down_after.
   std::optional<absl::Duration> isolation_timeout;
+
+  // Whether such a master refuses all other writes, too. A cut then loses only
+  // the writes of one isolation_timeout, but there are no writes while a
+  // majority is down. Off: as in Redis, it accepts them for as long as it
+  // believes that it is the master, and a failover loses them all.
+  bool refuse_writes_when_isolated = false;
 
   // A master with fewer good replicas than this refuses every write
   // (kUnavailable), so that a master that is cut off soon stops accepting

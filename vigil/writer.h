@@ -78,6 +78,7 @@ struct WriterOptions {
   // forwarded, so they do not count as refused here. (Those with a time-out of
   // zero are not forwarded, and count.)
   bool forwards = false;
+  bool refuses_when_isolated = false;  // whatever the Ack
 };
 
 // Thread-safe. `engine`, `replicator` and `clock` outlive it.

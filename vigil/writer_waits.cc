@@ -39,6 +39,13 @@ absl::StatusOr<Epoch> Writer::Admit(const Goal& goal, MonoTime deadline) {
           terms.good_replicas, " good replicas, ", terms.replicas_needed,
           " needed (min_replicas_to_write); nothing was applied"));
     }
+    if (options_.refuses_when_isolated && replicator_.isolated()) {
+      const absl::Status refused = absl::UnavailableError(
+          "too few members are in reach (refuse_writes_when_isolated); nothing "
+          "was applied");
+      Count(refused, goal);
+      return refused;
+    }
     if (!bounds.any()) return epoch;
     // Reading the clock costs a write 3 % of its time.
     const MonoTime now =

@@ -20,9 +20,7 @@ demo::FlagSet Declare(MemberOptions& o) {
             "");
   flags.Add("log-disk-mib", &o.log_disk_mib, 0, 1 << 20, "");
   flags.Add("unreplicated-mib", &o.unreplicated_mib, 0, 1 << 20, "");
-  flags.Add("min-replicas", &o.min_replicas, 0, 6, "");
-  flags.Add("min-replicas-max-lag", &o.min_replicas_max_lag, none,
-            absl::Hours(1), "");
+  flags.Add("refuses-when-isolated", &o.refuses_when_isolated, "");
   flags.Add("keeps-writes", &o.keeps_writes, "");
   return flags;
 }
@@ -37,9 +35,8 @@ std::vector<std::string> ToArguments(const MemberOptions& o) {
       absl::StrCat("--priority=", o.priority),
       "--checkpoint-period=" + absl::FormatDuration(o.checkpoint_period),
       absl::StrCat("--log-disk-mib=", o.log_disk_mib),
-      absl::StrCat("--unreplicated-mib=", o.unreplicated_mib),
-      absl::StrCat("--min-replicas=", o.min_replicas),
-      "--min-replicas-max-lag=" + absl::FormatDuration(o.min_replicas_max_lag)};
+      absl::StrCat("--unreplicated-mib=", o.unreplicated_mib)};
+  if (o.refuses_when_isolated) arguments.push_back("--refuses-when-isolated");
   if (o.keeps_writes) arguments.push_back("--keeps-writes");
   return arguments;
 }
@@ -70,9 +67,7 @@ Options ToOptions(const MemberOptions& o) {
     options.max_unreplicated_bytes = static_cast<uint64_t>(o.unreplicated_mib)
                                      << 20;
   }
-  options.min_replicas_to_write = o.min_replicas;
-  if (o.min_replicas_max_lag > absl::ZeroDuration())
-    options.min_replicas_max_lag = o.min_replicas_max_lag;
+  options.refuse_writes_when_isolated = o.refuses_when_isolated;
   options.forward_writes = !o.keeps_writes;
   return options;
 }

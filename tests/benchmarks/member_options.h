@@ -23,8 +23,7 @@ struct MemberOptions {
   absl::Duration checkpoint_period;
   int log_disk_mib = 0;
   int unreplicated_mib = 0;
-  int min_replicas = 0;
-  absl::Duration min_replicas_max_lag;
+  bool refuses_when_isolated = false;
   bool keeps_writes = false;  // never forwards them
 };
 

@@ -28,9 +28,6 @@ constexpr int kMembers = 3;
 // The default of isolation_timeout. Writes of any Ack must be refused after the
 // same time.
 constexpr absl::Duration kIsolation = absl::Milliseconds(500);
-// The master checks min_replicas_max_lag twice a heartbeat, so the lag must be
-// shorter than the time-out by this much.
-constexpr absl::Duration kHeartbeat = absl::Milliseconds(100);
 
 void Pass(double seconds) {
   std::this_thread::sleep_for(std::chrono::duration<double>(seconds));
@@ -63,8 +60,7 @@ void MeasureCut(const Settings& settings, Report& report) {
   for (int i = 0; i < kMembers; ++i) {
     member::MemberOptions& own = options[static_cast<size_t>(i)];
     own.members = list;
-    own.min_replicas = 1;
-    own.min_replicas_max_lag = kIsolation - kHeartbeat;
+    own.refuses_when_isolated = true;
     // After its return the old master must refuse writes, not forward them.
     own.keeps_writes = true;
     Must((*network)->In(i, [&] {
@@ -112,8 +108,7 @@ std::vector<Measurement> CutRows() {
       .unit = "ms",
       .what =
           "time until an isolated master refuses kMemory writes, "
-          "min_replicas_to_write 1, "
-          "min_replicas_max_lag 0.4 s",
+          "with refuse_writes_when_isolated",
       .target = {Bound::kOursAtMost, absl::ToDoubleMilliseconds(kIsolation)}};
   const RowSpec after = {.name = kAfter,
                          .unit = "writes",

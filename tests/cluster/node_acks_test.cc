@@ -101,5 +101,25 @@ TEST(NodeAcks, AMasterWithoutEnoughReplicasRefusesWrites) {
   EXPECT_TRUE(Eventually([&] { return master.Set("k", "v").ok(); }));
 }
 
+TEST(NodeAcks, AnIsolatedMasterRefusesQuorumWritesAndByOptionAll) {
+  for (const bool all : {false, true}) {
+    LiveGroup group(2,
+                    [&](Options& o) { o.refuse_writes_when_isolated = all; });
+    Node& master = group.master();
+    const size_t other = 1 - group.master_index();
+    group.Close(other);
+    const SetOptions quorum = {.ack = Ack::kQuorum,
+                               .timeout = absl::Milliseconds(10)};
+    ASSERT_TRUE(Eventually([&] {
+      return absl::IsUnavailable(master.Set("probe", "v", quorum).status());
+    }));
+    EXPECT_EQ(master.Set("k", "v").status().code(),
+              all ? absl::StatusCode::kUnavailable : absl::StatusCode::kOk);
+    EXPECT_EQ(master.Exists("k"), !all);
+    group.Open(other);
+    EXPECT_TRUE(Eventually([&] { return master.Set("k", "v").ok(); }));
+  }
+}
+
 }  // namespace
 }  // namespace vigil::test

@@ -488,10 +488,10 @@ TEST(Mastering, ASecondHelloEndsTheLink) {
 TEST(Mastering, ASilentReplicaIsClosedAndAMasterAloneIsIsolated) {
   Core core = Master();
   core.ReceiveHello(1, "b", E(2));
-  core.now = At(500);
+  core.now = At(450);  // the next tick is just within isolation_timeout
   EXPECT_TRUE(core.Step(Ticked{}).empty());
   EXPECT_FALSE(core->is_isolated());
-  core.now = At(501);
+  core.now = At(451);
   core.Step(Ticked{});
   EXPECT_TRUE(core->is_isolated());
   core.now = At(1001);

@@ -169,7 +169,7 @@ void Member::Wake() {
 
 void Member::Tick() {
   Put(Ticked{});
-  const MonoTime next = clock_.When(clock_.Mono() + options_.heartbeat / 2);
+  const MonoTime next = clock_.When(clock_.Mono() + options_.tick());
   host_.Post(next - world_.scheduler.now(), [this] { Tick(); });
 }
 
