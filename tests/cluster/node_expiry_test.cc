@@ -1,6 +1,9 @@
 // Tests of expiry times, as node.h documents them.
 #include <gtest/gtest.h>
 
+#include <atomic>
+#include <set>
+
 #include "tests/cluster/one_node.h"
 
 namespace vigil::test {
@@ -79,6 +82,29 @@ TEST_F(NodeExpiry, PersistAndTimeToLive) {
   EXPECT_TRUE(node().ExpireAt("k", absl::InfiniteFuture())->applied);
   EXPECT_EQ(Ttl("k"), absl::InfiniteDuration());
   EXPECT_EQ(StatusName(node().TimeToLive("none")), "NOT_FOUND");
+}
+
+TEST_F(NodeExpiry, KeysOfABatchExpireTogetherAndSubscribersAreTold) {
+  constexpr int kKeys = 5000;  // take longer than a tick of the clock
+  std::set<absl::Time> expiries;
+  std::atomic<int> expired{0};
+  auto watch = node().Watch({.kinds = ChangeKind::kSet | ChangeKind::kExpired},
+                            [&](const ChangeBatch& told) {
+                              for (const Change& change : told.changes) {
+                                if (change.kind == ChangeKind::kSet)
+                                  expiries.insert(change.expires_at);
+                                if (change.kind == ChangeKind::kExpired)
+                                  ++expired;
+                              }
+                            });
+  ASSERT_TRUE(watch.ok()) << watch.status();
+  Batch batch;
+  for (int i = 0; i < kKeys; ++i)
+    batch.Set(absl::StrCat("k", i), "v", {.ttl = absl::Milliseconds(50)});
+  ASSERT_TRUE(node().Write(batch).ok());
+  EXPECT_TRUE(Eventually([&] { return expired == kKeys; }));
+  watch->Cancel();
+  EXPECT_EQ(expiries.size(), 1u);
 }
 
 }  // namespace

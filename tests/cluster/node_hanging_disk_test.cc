@@ -66,6 +66,19 @@ TEST_F(NodeHangingDisk, ADamagedIdentityIsRefusedWithAWayForward) {
       << opened;
 }
 
+TEST_F(NodeHangingDisk, ByOptionWritesGoOnInMemoryAfterAFailure) {
+  options_.on_storage_failure = OnStorageFailure::kGoOnInMemory;
+  const auto node = Open();
+  ASSERT_TRUE(node.ok()) << node.status();
+  ASSERT_TRUE(IsMaster(**node));
+  disk_->FailWrites(absl::ResourceExhaustedError("full"));
+  EXPECT_TRUE(
+      absl::IsInternal((*node)->Set("a", "v", {.ack = Ack::kDisk}).status()));
+  EXPECT_TRUE((*node)->Set("b", "v").ok());
+  EXPECT_TRUE((*node)->Exists("b"));
+  EXPECT_FALSE((*node)->status().health.ok());
+}
+
 TEST_F(NodeHangingDisk, OpenEndsInTimeAndTheDirectoryIsFreeWhenTheDiskAnswers) {
   disk_->Hang(true);
   EXPECT_TRUE(absl::IsDeadlineExceeded(
