@@ -1,6 +1,7 @@
 #include "vigil/grpc_server.h"
 
 #include <grpcpp/grpcpp.h>
+#include <grpcpp/resource_quota.h>
 
 #include "absl/strings/str_cat.h"
 #include "replication/grpc_credentials.h"
@@ -8,6 +9,14 @@
 #include "vigil/unix_socket.h"
 
 namespace vigil {
+namespace {
+
+// What unread requests may take: for small ones and the connections, and so
+// many of the largest size.
+constexpr size_t kBufferBytes = 128 << 20;
+constexpr size_t kMessagesAtOnce = 16;
+
+}  // namespace
 
 GrpcServer::GrpcServer() : loop_(std::make_unique<replication::GrpcLoop>()) {}
 
@@ -23,6 +32,11 @@ absl::Status GrpcServer::Listen(
   // the calls, and neither would know.
   builder.AddChannelArgument(GRPC_ARG_ALLOW_REUSEPORT, 0);
   builder.SetMaxReceiveMessageSize(static_cast<int>(message_bytes_max));
+  // gRPC compares a message with that bound only when all of it has arrived, and
+  // before a handler can refuse the caller. Above the quota it cancels calls.
+  // Members need far less: each has two streams, read a message at a time.
+  builder.SetResourceQuota(grpc::ResourceQuota().Resize(
+      kBufferBytes + kMessagesAtOnce * message_bytes_max));
   // No node compresses its requests. gRPC would inflate a stranger's message to
   // any size before a handler could refuse the caller.
   builder.AddChannelArgument(GRPC_ARG_ENABLE_PER_MESSAGE_DECOMPRESSION, 0);

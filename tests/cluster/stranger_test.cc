@@ -7,6 +7,7 @@
 #include <grpcpp/generic/generic_stub.h>
 #include <grpcpp/grpcpp.h>
 #include <gtest/gtest.h>
+#include <sys/resource.h>
 
 #include <filesystem>
 #include <memory>
@@ -121,11 +122,11 @@ struct Told {
 };
 
 Told Call(const std::shared_ptr<grpc::Channel>& channel,
-          const std::string& method, const std::string& request,
+          const std::string& method, const grpc::ByteBuffer& request,
           const std::string& pass, bool compress = false) {
   grpc::GenericStub stub(channel);
   grpc::ClientContext context;
-  context.set_deadline(absl::ToChronoTime(absl::Now() + absl::Seconds(5)));
+  context.set_deadline(absl::ToChronoTime(absl::Now() + absl::Seconds(30)));
   if (!pass.empty()) context.AddMetadata("vigil-pass-bin", pass);
   if (compress) context.set_compression_algorithm(GRPC_COMPRESS_GZIP);
   grpc::CompletionQueue queue;
@@ -139,7 +140,7 @@ Told Call(const std::shared_ptr<grpc::Channel>& channel,
   Told told;
   call->StartCall(tag);
   if (next()) {
-    call->WriteLast(BufferOf(request), grpc::WriteOptions(), tag);
+    call->WriteLast(request, grpc::WriteOptions(), tag);
     next();
     for (grpc::ByteBuffer in;;) {
       call->Read(&in, tag);
@@ -181,7 +182,7 @@ class Stranger : public testing::Test {
       for (const std::string& request : RequestsOf(method->input_type())) {
         for (const char* pass : {"", "a pass of its own"}) {
           ++called;
-          Judge(method, Call(channel, Path(method), request, pass));
+          Judge(method, Call(channel, Path(method), BufferOf(request), pass));
         }
       }
     }
@@ -270,12 +271,30 @@ TEST_F(Stranger, CannotHaveAMessageInflated) {
   const std::string before = State();
   // An unknown field of 10,000 zero bytes, so that compression is worthwhile.
   const std::string padding = "\xc2\x3e\x90\x4e" + std::string(10'000, '\0');
-  const Told told = Call(replication::MakeChannel(address_, {}, 1 << 20, {}),
-                         "/vigil.v1.Sentinel/Ask", AFence() + padding, "",
-                         /*compress=*/true);
+  const Told told =
+      Call(replication::MakeChannel(address_, {}, 1 << 20, {}),
+           "/vigil.v1.Sentinel/Ask", BufferOf(AFence() + padding), "",
+           /*compress=*/true);
   EXPECT_FALSE(told.status.ok());
   EXPECT_EQ(told.messages, 0);
   EXPECT_EQ(State(), before);
+}
+
+// gRPC looks at the size of a message only when it has all of it.
+TEST_F(Stranger, CannotFillTheMemoryWithAHugeMessage) {
+  Open({.secrets = {"what only members know"}});
+  const std::vector<grpc::Slice> mebibytes(
+      1900, grpc::Slice(std::string(1 << 20, '\0')));
+  const Told told =
+      Call(grpc::CreateChannel(address_, grpc::InsecureChannelCredentials()),
+           "/vigil.v1.Sentinel/Ask",
+           grpc::ByteBuffer(mebibytes.data(), mebibytes.size()), "");
+  EXPECT_EQ(told.status.error_code(), grpc::StatusCode::RESOURCE_EXHAUSTED)
+      << told.status.error_message();
+  rusage usage{};
+  getrusage(RUSAGE_SELF, &usage);
+  EXPECT_LT(usage.ru_maxrss, 1 << 20) << "KiB";
+  CallEverything({});  // it still answers
 }
 
 // The same calls on a node without security settings have an effect. Otherwise
@@ -284,7 +303,7 @@ TEST_F(Stranger, LearnsAndChangesWhereNobodyIsAsked) {
   Open({});
   const std::string before = State();
   const Told told = Call(replication::MakeChannel(address_, {}, 1 << 20, {}),
-                         "/vigil.v1.Sentinel/Ask", AFence(), "");
+                         "/vigil.v1.Sentinel/Ask", BufferOf(AFence()), "");
   EXPECT_TRUE(told.status.ok()) << told.status.error_message();
   EXPECT_EQ(told.messages, 1);
   EXPECT_TRUE(Eventually([&] { return State() != before; }));
