@@ -10,14 +10,15 @@
 
 #include <array>
 #include <cstddef>
+#include <mutex>
 #include <optional>
+#include <shared_mutex>
 #include <string>
 #include <string_view>
 
 #include "absl/container/flat_hash_map.h"
 #include "absl/hash/hash.h"
 #include "absl/strings/string_view.h"
-#include "absl/synchronization/mutex.h"
 
 namespace vigil::bench {
 
@@ -27,7 +28,7 @@ class ShardedMap {
     const absl::string_view bytes(key.data(), key.size());
     const size_t hash = Hash(bytes);
     const Shard& shard = shards_[hash >> kShift];
-    absl::ReaderMutexLock lock(&shard.mu);
+    const std::shared_lock lock(shard.mu);
     const auto it = shard.map.find(bytes, hash);
     if (it == shard.map.end()) return std::nullopt;
     return it->second;
@@ -37,7 +38,7 @@ class ShardedMap {
     const absl::string_view bytes(key.data(), key.size());
     const size_t hash = Hash(bytes);
     Shard& shard = shards_[hash >> kShift];
-    absl::MutexLock lock(&shard.mu);
+    const std::lock_guard lock(shard.mu);
     const auto it = shard.map.find(bytes, hash);
     if (it != shard.map.end()) {
       it->second.assign(value);
@@ -51,8 +52,10 @@ class ShardedMap {
   static constexpr int kShift = 58;  // the upper 6 bits: the map uses the lower
 
   struct alignas(64) Shard {
-    mutable absl::Mutex mu;
-    Map map ABSL_GUARDED_BY(mu);
+    // Not absl::Mutex: Debian's looks for deadlocks at every lock and unlock,
+    // which would flatter us.
+    mutable std::shared_mutex mu;
+    Map map;
   };
 
   static size_t Hash(absl::string_view key) { return Map::hasher{}(key); }
