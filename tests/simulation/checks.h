@@ -1,7 +1,7 @@
 // Checks: the invariants of protocol.md, each in a class of its own, and the
 // first violation.
 //
-//   1 OneMaster         2 LogTree            3 QuorumSurvival, HeldBy
+//   1 OneMaster         2 LogTree            3 QuorumSurvival, HeldBy, FencedFirst
 //   4 LinearOrder       5 Simulation::Heal   6 FormedPromoted
 //   7 AccountedWrites   8 WholeBatches       9 ToldAfterDisk
 //   changes: ToldChanges                  once: AppliedOnce
@@ -18,6 +18,7 @@
 #include "replication/member_state.h"
 #include "tests/simulation/accounted_writes.h"
 #include "tests/simulation/applied_once.h"
+#include "tests/simulation/fenced_first.h"
 #include "tests/simulation/formed_promoted.h"
 #include "tests/simulation/held_by.h"
 #include "tests/simulation/linear_order.h"
@@ -49,6 +50,7 @@ class Checks {
   void OnPromoted(const Epoch& epoch, const Branch& branch,
                   const Promotion& how) {
     if (how.all_members) quorum_.OnChosenByAll(epoch, branch, how.members);
+    Fail(fences.OnPromoted(epoch, branch.history.PositionAt(branch.last)));
   }
   void OnMaster(int machine, const Epoch& epoch, const Branch& branch,
                 const Promotion& how) {
@@ -174,6 +176,7 @@ class Checks {
   LogTree tree;
   AccountedWrites writes;
   AppliedOnce once;
+  FencedFirst fences;
   std::deque<Operation> operations;  // a deque: references stay valid
   std::deque<ReadOperation> linear_reads;
   uint64_t reads = 0;  // that were answered

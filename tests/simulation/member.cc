@@ -291,8 +291,11 @@ void Member::PublishStatus() {
   history_ = core_.state().history;
   NameLog();
   // The state of a member with a broken disk does not count.
-  if (engine_.health().ok())
+  if (engine_.health().ok()) {
     world_.checks.OnState(machine(), view_.formed && counts(), branch());
+    if (view_.configuration.version != 0)
+      world_.checks.fences.OnLog(view_.configuration, view_.position);
+  }
   isolated_ = core_.is_isolated();
   told_settled_ = core_.is_settled_master();
   if (changed) host_.OnRoleChanged();
@@ -325,6 +328,7 @@ bool Member::Execute(Persist& action) {
   if (!begins) return true;
   for (const auto& member : core_.configuration().members)
     promotion_.members |= uint32_t{1} << (member.name[0] - 'a');
+  world_.checks.fences.OnLog(core_.configuration(), view().position);
   world_.checks.OnPromoted(core_.master_epoch(), branch(), promotion_);
   return true;
 }
@@ -543,6 +547,8 @@ bool Member::Execute(SettleDropped& action) {
 
 bool Member::Execute(AnswerFence& action) {
   CheckTold();
+  if (action.promised)
+    world_.checks.fences.OnFenced(core_.state().promise, core_.state().id);
   if (auto answer = TakeAsker(action.token).fence) {
     answer({.promised = action.promised,
             .view = core_.ViewAt(engine_.last_index())});
