@@ -90,8 +90,7 @@ void Process::Start() {
                            clock_, MachineAt},
       MemberOptions(), std::move(state), DroppedFilesOptions());
   parts_->writes = std::make_unique<WritePath>(
-      *this, *parts_->engine, *parts_->member, *parts_->disk, clock_,
-      weather.fsync == engine::FsyncPolicy::kAlways);
+      *this, *parts_->engine, *parts_->member, *parts_->disk, clock_, weather);
   parts_->reads = std::make_unique<ReadPath>(*parts_->engine, *parts_->member,
                                              *parts_->disk);
   parts_->serves = std::make_unique<ServePath>(

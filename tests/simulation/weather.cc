@@ -85,6 +85,7 @@ Weather Weather::Draw(Random& random) {
   if (one_in(8)) weather.MakeSureOf("many_members");
   if (one_in(8)) weather.MakeSureOf("readers");
   if (one_in(8)) weather.MakeSureOf("changes");
+  weather.refuse_writes_when_isolated = one_in(8);
   return weather;
 }
 

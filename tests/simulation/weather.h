@@ -38,6 +38,7 @@ struct Weather {
   // only on demand.
   bool memory_only = false;
   int min_replicas_to_write = 0;
+  bool refuse_writes_when_isolated = false;
   absl::Duration checkpoint_period = absl::Seconds(1);
 
   // --- The network. `loss` and `duplicates`: percent of all questions and

@@ -24,6 +24,8 @@ absl::StatusOr<WritePath::Applied> WritePath::Write(
   if (absl::Status may = Check(ack); !may.ok()) return may;
   if (member_.core().lacks_replicas())
     return absl::UnavailableError("too few good replicas");
+  if (weather_.refuse_writes_when_isolated && member_.isolated())
+    return absl::UnavailableError("too few members are in reach");
   Applied written{.epoch = member_.commit_point().epoch};
   if (mutations.size() == 1) {
     auto result = engine_.Mutate(mutations[0], MonoTime{}, note);
@@ -57,7 +59,8 @@ absl::Status WritePath::Rejoin(uint64_t index, Ack ack, absl::Duration timeout,
 void WritePath::Await(PendingAck pending, Ack ack, absl::Duration timeout,
                       AckQueue::Done done) {
   const uint64_t index = pending.receipt.index;
-  pending.to_disk = ack == Ack::kDisk || sync_all_;
+  pending.to_disk =
+      ack == Ack::kDisk || weather_.fsync == engine::FsyncPolicy::kAlways;
   if (ack != Ack::kDisk) pending.to_group = ack;
   if (pending.to_disk) disk_.RequestSync(index);
   if (pending.to_group == Ack::kQuorum) disk_.Hurry();

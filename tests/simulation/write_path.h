@@ -16,6 +16,7 @@
 #include "tests/simulation/host.h"
 #include "tests/simulation/member.h"
 #include "tests/simulation/node_clock.h"
+#include "tests/simulation/weather.h"
 #include "vigil/ack_queue.h"
 
 namespace vigil::simulation {
@@ -23,13 +24,13 @@ namespace vigil::simulation {
 class WritePath {
  public:
   WritePath(Host& host, engine::Engine& engine, Member& member,
-            DiskWorker& disk, const NodeClock& clock, bool sync_all)
+            DiskWorker& disk, const NodeClock& clock, const Weather& weather)
       : host_(host),
         engine_(engine),
         member_(member),
         disk_(disk),
         clock_(clock),
-        sync_all_(sync_all) {}
+        weather_(weather) {}
 
   struct Applied {
     Epoch epoch;
@@ -61,7 +62,7 @@ class WritePath {
   Member& member_;
   DiskWorker& disk_;
   const NodeClock& clock_;
-  const bool sync_all_;
+  const Weather& weather_;
   AckQueue queue_;
 };
 
