@@ -45,9 +45,10 @@ void Calls::Arrive(uint64_t id, const Question& question) {
   Callee* const callee = callees_[call.to];
   const auto answer = [this, id, from = call.to, to = call.from](auto result) {
     if (!world_.network.Reaches(from, to) || world_.network.Loses()) return;
-    world_.scheduler.After(
-        world_.network.Delay(),
-        [this, id, result = std::move(result)] { Finish(id, result); });
+    world_.scheduler.After(world_.network.Delay(),
+                           [this, id, result = std::move(result)]() mutable {
+                             Finish(id, std::move(result));
+                           });
   };
   if (callee == nullptr) {
     return answer(

@@ -64,12 +64,11 @@ void Watcher::Step(const sentinel::Event& event) {
 }
 
 void Watcher::PlanWake() {
-  const uint64_t wake = ++wakes_;
-  const MonoTime at = clock_.When(core_.wake());
-  const absl::Duration delay =
-      std::max(absl::Microseconds(1), at - world_.scheduler.now());
-  host_.Post(delay, [this, wake] {
-    if (wake == wakes_) Step(sentinel::TimePassed{});
+  const MonoTime at = std::max(clock_.When(core_.wake()),
+                               world_.scheduler.now() + absl::Microseconds(1));
+  if (std::exchange(wake_, at) == at) return;  // planned already
+  host_.Post(at - world_.scheduler.now(), [this, at] {
+    if (at == wake_) Step(sentinel::TimePassed{});
   });
 }
 

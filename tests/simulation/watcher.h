@@ -68,7 +68,7 @@ class Watcher final : public Callee {
   std::string save_failure_;
   std::map<uint64_t, std::pair<sentinel::Question, Reply>> replies_;
   uint64_t tokens_ = 0;
-  uint64_t wakes_ = 0;
+  MonoTime wake_;  // by the scheduler; earlier plans are void
 };
 
 }  // namespace vigil::simulation
