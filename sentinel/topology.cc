@@ -37,7 +37,7 @@ bool IsMember(const Configuration& configuration, std::string_view name,
 
 Topology::Topology(const Options& options, MonoTime now) : options_(options) {
   instances_.push_back(MakeInstance({options.name, options.address, {}}, now));
-  configuration_ = ChooseConfiguration();
+  ChooseConfiguration();
   FollowConfiguration(now);
 }
 
@@ -122,7 +122,7 @@ void Topology::Adopt(const MemberView& view) {
   if (view.lineage == adopted_.lineage && view.position < adopted_.position)
     return;
   adopted_ = view;
-  configuration_ = ChooseConfiguration();
+  ChooseConfiguration();
 }
 
 std::optional<MemberView> Topology::IntroductionFor(
@@ -167,7 +167,7 @@ Topology::News Topology::Learn(Instance& instance, const MemberView& view,
   }
   instance.view = view;
   instance.heard_at = now;
-  configuration_ = ChooseConfiguration();
+  ChooseConfiguration();
   if (!Counts(instance)) {
     news.identity_lost = !instance.identity_lost;
     instance.identity_lost = true;
@@ -204,7 +204,7 @@ const Instance* Topology::Find(std::string_view name) const {
   return const_cast<Topology*>(this)->Find(name);
 }
 
-Configuration Topology::ChooseConfiguration() const {
+void Topology::ChooseConfiguration() {
   const MemberView* best = nullptr;
   const auto consider = [&](const MemberView& view) {
     if (view.configuration.version == 0 || !IsOurs(view)) return;
@@ -225,10 +225,12 @@ Configuration Topology::ChooseConfiguration() const {
       if (instance.view.has_value()) consider(*instance.view);
     }
   }
-  if (best != nullptr) return best->configuration;
-  Configuration bootstrap{.version = 0, .members = options_.members};
-  for (Member& member : bootstrap.members) member.id = NodeId{};
-  return bootstrap;
+  if (best != nullptr) {
+    configuration_ = best->configuration;
+    return;
+  }
+  configuration_ = {.version = 0, .members = options_.members};
+  for (Member& member : configuration_.members) member.id = NodeId{};
 }
 
 bool Topology::Counts(const Instance& instance) const {

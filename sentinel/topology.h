@@ -172,7 +172,7 @@ class Topology {
   void Advance(const Epoch& epoch, const std::string& master);
   bool IsOurs(const replication::MemberView& view) const;
   std::vector<replication::Member> ToWatch() const;
-  replication::Configuration ChooseConfiguration() const;
+  void ChooseConfiguration();
   Instance MakeInstance(const replication::Member& member, MonoTime now) const;
 
   Options options_;
