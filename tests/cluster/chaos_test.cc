@@ -38,22 +38,25 @@ void ExpectAllKept(ChaosRun& run) {
   EXPECT_TRUE(std::filesystem::is_empty(run.folder() + "/tmp"));
 }
 
-TEST(Chaos, NothingIsLostAndWhatIsDroppedIsReported) {
-  ChaosRun run({"--seconds=25", "--seed=1"});
-  ExpectAllKept(run);
-}
-
-// The other run has none of these.
-TEST(Chaos, CutsInOneDirectionAndKillsDuringASyncLoseNothing) {
-  const std::vector<std::string> faults = {"cut_one_way", "cut_between_two",
-                                           "loss", "kill_in_full_sync",
-                                           "kill_in_rewind"};
-  ChaosRun run(
-      {"--seconds=30", "--seed=5", "--faults=" + absl::StrJoin(faults, ",")});
+void ExpectAllKeptUnder(const std::vector<std::string>& faults, int seed) {
+  ChaosRun run({"--seconds=20", "--seed=" + std::to_string(seed),
+                "--faults=" + absl::StrJoin(faults, ",")});
   ExpectAllKept(run);
   if (run.Field("network") != "\"namespaces\"") return;
   for (const std::string& fault : faults)
     EXPECT_THAT(run.LastLine(), ::testing::HasSubstr("\"" + fault + "\":"));
+}
+
+TEST(Chaos, NothingIsLostAndWhatIsDroppedIsReported) {
+  ExpectAllKeptUnder({"kill", "kill_two", "kill_all", "restart", "pause",
+                      "isolate", "unplug", "reset", "slow_link", "full_disk"},
+                     /*seed=*/1);
+}
+
+TEST(Chaos, CutsInOneDirectionAndKillsDuringASyncLoseNothing) {
+  ExpectAllKeptUnder({"cut_one_way", "cut_between_two", "loss",
+                      "kill_in_full_sync", "kill_in_rewind"},
+                     /*seed=*/5);
 }
 
 TEST(Chaos, WithoutNamespacesProcessesAreKilledAllTheSame) {

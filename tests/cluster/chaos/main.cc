@@ -56,7 +56,7 @@ demo::FlagSet Declare(Flags& f) {
             "Determines the faults, their targets and their order, but not "
             "their exact timing; 0: random.");
   flags.Add("faults", &f.faults, "NAME,...",
-            absl::StrCat("Only these of ",
+            absl::StrCat("Only these, and each at least once, of ",
                          absl::StrJoin(Faults::AllKinds(), ", "), "."));
   flags.Add(
       "longest", &f.longest, absl::Milliseconds(200), absl::Minutes(10),

@@ -16,6 +16,9 @@ namespace {
 // for up to ten.
 constexpr absl::Duration kRecovery = absl::Seconds(60);
 constexpr absl::Duration kLevel = absl::Seconds(20);
+// A fault that was asked for may miss its moment: a rewind can be over before
+// the kill. The run goes on for it, up to so many rounds of all faults.
+constexpr size_t kChances = 5;
 
 }  // namespace
 
@@ -49,8 +52,17 @@ absl::Status Storm::Run() {
 
   const absl::Time begin = absl::Now();
   absl::Time check_at = begin + options_.check_period;
-  while (absl::Now() - begin < options_.time &&
-         tally_.failovers() < options_.failovers) {
+  const auto is_over = [&] {
+    return absl::Now() - begin >= options_.time ||
+           tally_.failovers() >= options_.failovers;
+  };
+  const auto owes = [&](size_t played) {
+    return !wanted.empty() && played < kChances * kinds_.size() &&
+           std::any_of(kinds_.begin(), kinds_.end(), [&](const auto& kind) {
+             return !tally_.faults.contains(kind);
+           });
+  };
+  for (size_t played = 0; !is_over() || owes(played); ++played) {
     const std::string kind = NextKind();
     say_(absl::StrCat(kind, ": ", group_.Describe()));
     if (absl::Status s = faults_.Play(kind); !s.ok()) return s;
