@@ -5,6 +5,7 @@
 #ifndef VIGIL_ENGINE_BASE_MUTEX_H_
 #define VIGIL_ENGINE_BASE_MUTEX_H_
 
+#include <algorithm>
 #include <atomic>
 #include <chrono>
 #include <condition_variable>
@@ -44,20 +45,24 @@ class ABSL_LOCKABLE Mutex {
 
   // Most locks here are held for one lookup, some for a few microseconds: less
   // than it costs to sleep and be woken. So a thread first tries again for
-  // about 50 microseconds.
+  // a while.
   void LockTaken() {
     ++waiting_;
     LockWaiting();
     --waiting_;
   }
   void LockWaiting() {
-    for (int pauses = 1; pauses <= kPausesMax; pauses *= 2) {
+    // By the clock: a pause takes 3 cycles on one processor, 140 on another.
+    const auto end = std::chrono::steady_clock::now() + kSpin;
+    for (int pauses = 1; std::chrono::steady_clock::now() < end;
+         pauses = std::min(2 * pauses, kPausesMax)) {
       for (int i = 0; i < pauses; ++i) Pause();
       if (mu_.try_lock()) return;
     }
     mu_.lock();
   }
-  static constexpr int kPausesMax = 2048;
+  static constexpr std::chrono::microseconds kSpin{50};
+  static constexpr int kPausesMax = 512;  // between two tries
   static void Pause() {
 #if defined(__x86_64__) || defined(__i386__)
     __builtin_ia32_pause();
