@@ -30,6 +30,7 @@ void CountRead(Cell& cell, uint32_t reads_max) {
 // there, so that tidying is faster than inserting.
 constexpr size_t kTidiedAtOnce = 128;
 constexpr size_t kTidiedAtInsert = 8;
+constexpr size_t kTidiedAhead = 8;  // places whose buckets are prefetched
 
 }  // namespace
 
@@ -73,6 +74,8 @@ size_t HashQueue::Tidy(const Table& table, size_t count, size_t follow) {
   if (follow >= write_) follow = std::max(follow, read_);
   const size_t end = std::min(read_ + count, hashes_.size());
   for (; read_ < end; ++read_) {
+    if (read_ + kTidiedAhead < end)
+      table.PrefetchBucket(hashes_[read_ + kTidiedAhead]);
     Cell* const cell = At(read_, table);
     if (follow == read_) follow = write_;  // even if that key was deleted
     if (cell == nullptr) continue;

@@ -110,6 +110,12 @@ class Table {
     static constexpr size_t kAhead = 16;  // slots whose cells are prefetched
     Group(uint64_t* slots, size_t count, Notes* notes)
         : slots_(slots), slot_count_(count), notes_(notes) {}
+    // The cell of slot i, if there is such a slot and it has one of `bits`.
+    // Unless it is inlined, g++ drops the call as one without effect.
+    [[gnu::always_inline]] void Prefetch(size_t i, uint64_t bits) const {
+      if (i < slot_count_ && (slots_[i] & bits) != 0)
+        __builtin_prefetch(CellIn(slots_[i]));
+    }
     uint64_t* slots_;
     size_t slot_count_;
     Notes* notes_;
@@ -232,8 +238,7 @@ void Table::Sample(uint64_t position, uint64_t random, size_t count,
 template <typename Visit>
 void Table::Group::ForEach(Visit visit) const {
   for (size_t i = 0; i < slot_count_; ++i) {
-    if (i + kAhead < slot_count_)
-      __builtin_prefetch(CellIn(slots_[i + kAhead]));
+    Prefetch(i + kAhead, kAddressMask);
     if (slots_[i] != 0) visit(static_cast<const Cell&>(*CellIn(slots_[i])));
   }
 }
@@ -241,8 +246,7 @@ void Table::Group::ForEach(Visit visit) const {
 template <typename Visit>
 void Table::Group::ForEachExpiring(Visit visit) const {
   for (size_t i = 0; i < slot_count_; ++i) {
-    if (i + kAhead < slot_count_ && (slots_[i + kAhead] & kExpiresBit) != 0)
-      __builtin_prefetch(CellIn(slots_[i + kAhead]));
+    Prefetch(i + kAhead, kExpiresBit);
     if ((slots_[i] & kExpiresBit) == 0) continue;
     if (!visit(static_cast<const Cell&>(*CellIn(slots_[i])))) return;
   }
@@ -251,6 +255,7 @@ void Table::Group::ForEachExpiring(Visit visit) const {
 template <typename Move>
 void Table::Group::Update(Move move) {
   for (size_t i = 0; i < slot_count_; ++i) {
+    Prefetch(i + kAhead, kAddressMask);
     if (slots_[i] == 0) continue;
     const auto address = reinterpret_cast<uint64_t>(move(CellIn(slots_[i])));
     slots_[i] = (slots_[i] & ~kAddressMask) | address;
