@@ -22,7 +22,8 @@ struct Options {
   bool all_synced = false;
   // The interval of heartbeats on a quiet stream, in both directions.
   absl::Duration heartbeat = absl::Milliseconds(100);
-  // A stream on which nothing arrives for this long is closed.
+  // A stream on which nothing arrives for this long is closed. A replica that
+  // is catching up doubles its patience each time, up to 16 times this.
   absl::Duration link_timeout = absl::Seconds(1);
   // A dialled master may take this long for its first message, if it is longer
   // than link_timeout. The two nodes may have to admit each other first
