@@ -18,6 +18,7 @@
 #include "tests/benchmarks/peers/redis.h"
 #include "tests/benchmarks/replicated.h"
 #include "tests/benchmarks/replication_rows.h"
+#include "tests/benchmarks/stolen_time.h"
 #include "tests/benchmarks/stopwatch.h"
 #include "tests/benchmarks/workload.h"
 #include "tests/support/temp_dir.h"
@@ -191,21 +192,32 @@ absl::StatusOr<member::Age> AgeAt(const Settings& settings, const Load& load,
 
 void AgainstAlone(const Settings& settings, Report& report) {
   const Load load(settings);
+  std::vector<double> stolen_of_group, stolen_alone;
+  const auto rate = [&](int replicas, std::vector<double>& percents) {
+    const StolenTime stolen;
+    const double reached = OurRate(settings, load, replicas, /*on_disk=*/true);
+    percents.push_back(stolen.percent());
+    return reached;
+  };
   const Medians rates = Alternate(
-      settings.Choose(3, 1),
-      [&] { return OurRate(settings, load, kReplicas, /*on_disk=*/true); },
-      [&] { return OurRate(settings, load, 0, /*on_disk=*/true); });
-  report.Add(kAlone, {.ours = rates.ours, .peer = rates.peer});
+      settings.Choose(3, 1), [&] { return rate(kReplicas, stolen_of_group); },
+      [&] { return rate(0, stolen_alone); });
+  report.Add(kAlone, {.ours = rates.ours,
+                      .peer = rates.peer,
+                      .note = absl::StrFormat(
+                          "the host took %.1f %% of the cores; alone %.1f %%",
+                          Median(stolen_of_group), Median(stolen_alone))});
   if (!report.Wanted(kLag)) return;
+  const StolenTime stolen;
   const absl::StatusOr<member::Age> age = AgeAt(settings, load, rates.ours / 2);
   if (!age.ok())
     return report.LeaveOut(kLag, std::string(age.status().message()));
   report.Add(kLag, {.ours = age->p99_ns / 1e6,
                     .note = absl::StrFormat(
                         "at %.0f k Sets/s; p50 %.2f ms, longest %.1f ms, %d "
-                        "looks",
+                        "looks; the host took %.1f %% of the cores",
                         rates.ours / 2, age->p50_ns / 1e6, age->max_ns / 1e6,
-                        age->samples)});
+                        age->samples, stolen.percent())});
 }
 
 void AgainstRedis(const Settings& settings, Report& report, const char* row,
