@@ -45,12 +45,27 @@ rocksdb::DBOptions DatabaseOptions(WALRecoveryMode mode, rocksdb::Env* env) {
   options.wal_bytes_per_sync = 1 << 20;
   options.bytes_per_sync = 1 << 20;
   options.max_background_jobs = 2;
+  // A long log has thousands of tables, and the descriptors are the
+  // application's, of which it often has only 1,024.
+  options.max_open_files = 256;
   options.avoid_unnecessary_blocking_io = true;
   // No info log: on a full disk, RocksDB's file for it trips an assertion,
   // which ends the process. Errors come back as a status anyway.
   options.info_log = std::make_shared<NoDiary>();
   options.stats_dump_period_sec = 0;
   options.stats_persist_period_sec = 0;
+  return options;
+}
+
+// The same memory in more and smaller memtables. With two, appending to the log
+// stops when one flush is late, and with it a replica's stream. A short flush
+// also takes the core from other threads for less time.
+rocksdb::ColumnFamilyOptions InPieces(rocksdb::ColumnFamilyOptions options) {
+  constexpr int kPieces = 4;
+  options.write_buffer_size /= kPieces;
+  options.max_write_buffer_number *= kPieces;
+  options.level0_slowdown_writes_trigger *= kPieces;
+  options.level0_stop_writes_trigger *= kPieces;
   return options;
 }
 
@@ -64,7 +79,7 @@ std::vector<rocksdb::ColumnFamilyDescriptor> Families(size_t write_buffer) {
   state.memtable_insert_with_hint_prefix_extractor.reset(
       rocksdb::NewFixedPrefixTransform(sizeof(uint64_t) + 1));
   return {{rocksdb::kDefaultColumnFamilyName, options},
-          {schema::kLogFamily, options},
+          {schema::kLogFamily, InPieces(options)},
           {schema::kStateFamily, state}};
 }
 

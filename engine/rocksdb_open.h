@@ -28,7 +28,7 @@ namespace vigil::engine {
 struct RocksDbOptions {
   // Null: RocksDB's default.
   std::shared_ptr<rocksdb::FileSystem> file_system;
-  // Each column family collects this much in memory before it writes a table.
+  // A column family collects up to this much in memory before it writes a table.
   size_t write_buffer_bytes = 32 << 20;
   Logger logger = {};  // told when a torn end of the log is cut off
 };

@@ -131,7 +131,7 @@ void ZipfianSets(const Settings& settings, Report& report) {
 }
 
 // Memory that may be in use although the data do not grow: the log in memory,
-// and two memtables of RocksDB, 64 MiB each.
+// and the memtables of log and state, 64 MiB each.
 constexpr double kGrowthMib = 192;
 
 // The rows of the distributions differ in their names and in two targets: the
