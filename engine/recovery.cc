@@ -189,7 +189,7 @@ absl::Status WithWayForward(const absl::Status& s) {
     return s;
   return absl::DataLossError(
       absl::StrCat(s.message(),
-                   ". Nothing was changed. Restore a backup, or move the "
+                   ". No data were discarded. Restore a backup, or move the "
                    "directory away and let the node join its group anew"));
 }
 

@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "absl/cleanup/cleanup.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "engine/rocksdb_backup_files.h"
 #include "engine/rocksdb_blobs.h"
@@ -17,6 +18,7 @@
 #include "engine/rocksdb_open.h"
 #include "engine/rocksdb_schema.h"
 #include "engine/rocksdb_synced_mark.h"
+#include "rocksdb/convenience.h"
 #include "rocksdb/utilities/checkpoint.h"
 #include "rocksdb/write_batch.h"
 
@@ -107,6 +109,13 @@ absl::StatusOr<uint64_t> ReadPosition(const std::string& dir,
   return *generation;
 }
 
+// A checksum of ours would only confirm damage that a table has already.
+absl::Status CheckIfTable(const std::string& path) {
+  if (!absl::EndsWith(path, ".sst")) return absl::OkStatus();
+  return schema::ToStatus(rocksdb::VerifySstFileChecksum(
+      rocksdb::Options(), rocksdb::EnvOptions(), path));
+}
+
 // Adds the files of `dir` to the manifest, and makes them durable.
 absl::Status MeasureFiles(const std::string& dir, const OnProgress& on_progress,
                           const Limit& limit, BackupManifest& manifest) {
@@ -120,6 +129,7 @@ absl::Status MeasureFiles(const std::string& dir, const OnProgress& on_progress,
   for (const std::string& name : *names) {
     auto file = MeasureFile(dir, name, /*sync=*/true, limit, meter);
     if (!file.ok()) return file.status();
+    if (absl::Status s = CheckIfTable(dir + "/" + name); !s.ok()) return s;
     manifest.files.push_back(*std::move(file));
   }
   meter.Tell();

@@ -325,6 +325,10 @@ absl::Status RocksDbStorage::LoadState(
   options.fill_cache = false;  // everything is read once
   options.readahead_size = kLoadReadahead;
   options.iterate_upper_bound = &end_slice;
+  // An iterator of RocksDB 7.8 that heeds them forgets the error if it cannot
+  // enter the next table, and goes on without the rest of that level
+  // (facebook/rocksdb#11782). Only other generations have deleted ranges.
+  options.ignore_range_deletions = true;
   const Iterator it((*db_)->NewIterator(options, db_->state()));
   for (it->Seek(begin); it->Valid(); it->Next()) {
     const auto record = DecodeStateRow(it->key(), it->value());
@@ -337,10 +341,24 @@ absl::Status RocksDbStorage::LoadState(
 absl::Status RocksDbStorage::LoadLog(
     absl::FunctionRef<absl::Status(const LogSlice&)> on_log) {
   BlobCursor cursor = Blobs();
-  for (cursor.SeekToHolder(checkpoint_ + 1); cursor.Valid(); cursor.Next()) {
+  uint64_t loaded = checkpoint_;
+  std::optional<uint64_t> generation;  // of the last blob that was loaded
+  for (cursor.SeekToHolder(loaded + 1); cursor.Valid(); cursor.Next()) {
     const Blob& blob = cursor.blob();
     absl::Status s = on_log({blob.first, blob.last, std::string(blob.records)});
     if (!s.ok()) return s;
+    loaded = blob.last;
+    generation = blob.generation;
+  }
+  // A table that cannot be read may look like the end (see LoadState), or
+  // uncover a tail that a rewind has replaced.
+  if (cursor.status().ok()) cursor.SeekToLast();
+  if (cursor.Valid() &&
+      (cursor.blob().last > loaded ||
+       (generation && *generation != cursor.blob().generation))) {
+    return Explain(
+        absl::DataLossError(absl::StrCat("the log cannot be read after record ",
+                                         loaded, " of ", cursor.blob().last)));
   }
   return Explain(cursor.status());
 }

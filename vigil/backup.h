@@ -3,7 +3,7 @@
 //
 // A backup holds everything that was persisted when it was begun. On the file
 // system of the data_dir it takes little space, because unchanged files are
-// shared. It reads all of them once, for their checksums.
+// shared. It reads all of them, for their checksums.
 //
 // Thread-safety: thread-safe. A second restore to the same data_dir is refused
 // while the first is under way.

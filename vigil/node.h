@@ -114,7 +114,7 @@ class Node {
   //                        or node, or to a group whose members have other
   //                        names or addresses
   //   kPermissionDenied    the directory cannot be created or written
-  //   kDataLoss            the directory is damaged; nothing in it was changed
+  //   kDataLoss            the directory is damaged; no data were discarded
   //   kInternal            the disk failed
   //   kDeadlineExceeded    work.timeout has passed
   //   kCancelled           work.cancel was requested. After both, the directory
@@ -389,6 +389,8 @@ class Node {
   //                        does not exist, or this node has no data_dir
   //   kAborted             the role, the epoch or the members changed
   //                        meanwhile; nothing is left behind; try again
+  //   kDataLoss            a file of the data_dir is damaged; nothing is left
+  //                        behind. Back up another node
   //   kInternal            the disk failed; nothing is left behind
   //   kUnavailable         another backup of this node is running, or was given
   //                        up but still waits for the disk; try again later

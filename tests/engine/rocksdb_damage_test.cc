@@ -10,7 +10,10 @@
 #include <iterator>
 #include <string>
 #include <string_view>
+#include <vector>
 
+#include "engine/rocksdb_backup.h"
+#include "engine/rocksdb_open.h"
 #include "engine/rocksdb_storage.h"
 #include "engine/rocksdb_synced_mark.h"
 #include "tests/engine/records.h"
@@ -299,6 +302,61 @@ TEST(RocksDbDamage, OfATableFileIsReported) {
   ASSERT_GT(tables, 0);
   EXPECT_EQ(LastIndex(temp.path()).status().code(),
             absl::StatusCode::kDataLoss);
+}
+
+// Fills `dir` with tables of the log and of the state that follow each other in
+// one level, as compactions leave them. Returns their paths within `dir`.
+std::vector<std::string> WriteLevelsOfTables(const std::string& dir) {
+  constexpr uint64_t kTables = 4;
+  for (uint64_t i = 1; i <= kTables; ++i) {  // each opening writes tables
+    const auto storage = *OpenRocksDbStorage(dir);
+    const StateChange row{.key = "k" + std::to_string(i),
+                          .record = SetRecords(i, i)};
+    EXPECT_TRUE(storage->AppendLog(i, i, row.record, /*sync=*/false).ok());
+    EXPECT_TRUE(storage->WriteState({row}).ok());
+  }
+  const auto db = *OpenRocksDb(dir, {});
+  db->compactions().Begin();
+  std::vector<std::string> tables;
+  for (auto* family : {db->log(), db->state()}) {
+    EXPECT_TRUE((*db)->CompactRange({}, family, nullptr, nullptr).ok());
+    rocksdb::ColumnFamilyMetaData files;
+    (*db)->GetColumnFamilyMetaData(family, &files);
+    EXPECT_EQ(files.levels[1].files.size(), kTables);
+    for (const auto& file : files.levels[1].files) tables.push_back(file.name);
+  }
+  return tables;
+}
+
+absl::Status LoadStateAndLog(const std::string& dir) {
+  const auto storage = OpenRocksDbStorage(dir);
+  if (!storage.ok()) return storage.status();
+  const auto accept = [](const auto&) { return absl::OkStatus(); };
+  const absl::Status state = (*storage)->LoadState(0, kStateSlices, accept);
+  return state.ok() ? (*storage)->LoadLog(accept) : state;
+}
+
+TEST(RocksDbDamage, OfOneTableAmongOthersIsNeitherSkippedNorBackedUp) {
+  const TempDir whole;
+  const std::vector<std::string> tables = WriteLevelsOfTables(whole.path());
+  ASSERT_TRUE(LoadStateAndLog(whole.path()).ok());
+  for (const std::string& table : tables) {
+    for (const bool footer : {false, true}) {
+      SCOPED_TRACE(table + (footer ? ", footer" : ", first block"));
+      const TempDir copy, backup;
+      fs::copy(whole.path(), copy.path(), fs::copy_options::recursive);
+      std::string bytes = ReadFile(copy.path() + table);
+      (footer ? bytes.back() : bytes[10]) ^= 1;
+      Overwrite(copy.path() + table, bytes);
+      EXPECT_EQ(LoadStateAndLog(copy.path()).code(),
+                absl::StatusCode::kDataLoss);
+      const auto db = OpenRocksDb(copy.path(), {});
+      if (!db.ok()) continue;
+      EXPECT_EQ(
+          CreateBackup(**db, backup.path(), {}, nullptr, {}).status().code(),
+          absl::StatusCode::kDataLoss);
+    }
+  }
 }
 
 TEST(RocksDbDamage, OfTheManifestOrAMissingFileIsReported) {
