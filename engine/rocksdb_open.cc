@@ -75,7 +75,8 @@ std::vector<rocksdb::ColumnFamilyDescriptor> Families(size_t write_buffer) {
   options.write_buffer_size = write_buffer;
   rocksdb::ColumnFamilyOptions state = options;
   // Rows come in the order of their places, so each is inserted near the one
-  // before, which has the same first byte of the place.
+  // before, which has the same first byte of the place. Deleted ranges must begin
+  // with keys shorter than this prefix: before 9.2, RocksDB mixes up their hints.
   state.memtable_insert_with_hint_prefix_extractor.reset(
       rocksdb::NewFixedPrefixTransform(sizeof(uint64_t) + 1));
   return {{rocksdb::kDefaultColumnFamilyName, options},

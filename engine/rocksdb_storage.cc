@@ -249,12 +249,16 @@ absl::Status RocksDbStorage::FinishCheckpoint(uint64_t index,
 void RocksDbStorage::DeleteFiles(rocksdb::ColumnFamilyHandle* family,
                                  const std::string& begin,
                                  const std::string& end) {
+  if (!writer_.failure().ok()) return;
   const Slice from(begin);
   const Slice to(end);
-  // A failure costs space, not data; RocksDB refuses the next write if it must.
-  rocksdb::DeleteFilesInRange(db_->get(), family, &from, &to,
-                              /*include_end=*/false)
-      .PermitUncheckedError();
+  const rocksdb::Status deleted = rocksdb::DeleteFilesInRange(
+      db_->get(), family, &from, &to, /*include_end=*/false);
+  if (deleted.ok()) return;
+  // RocksDB forgets this failure of its manifest. After a second one it may
+  // delete the only manifest that is whole (facebook/rocksdb#12865).
+  (*db_)->DisableFileDeletions().PermitUncheckedError();
+  writer_.Keep(deleted).IgnoreError();  // the next write reports it
 }
 
 // --- Reading

@@ -17,6 +17,7 @@
 #include "engine/rocksdb_storage.h"
 #include "engine/rocksdb_synced_mark.h"
 #include "tests/engine/records.h"
+#include "tests/engine/rocksdb_fault_files.h"
 #include "tests/support/temp_dir.h"
 
 namespace vigil::engine {
@@ -357,6 +358,29 @@ TEST(RocksDbDamage, OfOneTableAmongOthersIsNeitherSkippedNorBackedUp) {
           absl::StatusCode::kDataLoss);
     }
   }
+}
+
+TEST(RocksDbDamage, NoneIsDoneIfTheDiskFillsUpWhileOldTablesAreDeleted) {
+  const TempDir dir;
+  WriteLevelsOfTables(dir.path());
+  const auto files = std::make_shared<FaultFiles>(dir.path());
+  auto storage =
+      *OpenRocksDbStorage(dir.path(), RocksDbOptions{.file_system = files});
+  ASSERT_TRUE(storage->BeginStaging(/*begin_index=*/9, /*hash_seed=*/1).ok());
+  files->Fail(
+      [](FileChange change, const std::string& path) {
+        return change == FileChange::kAppend &&
+               path.find("MANIFEST") != std::string::npos;
+      },
+      /*nth=*/0, /*times=*/UINT64_MAX, rocksdb::IOStatus::NoSpace());
+  EXPECT_TRUE(storage->CommitStaging({}).ok())
+      << "the switch itself is durable";
+  EXPECT_GT(files->failed(), 0u);
+  EXPECT_FALSE(storage->SyncLog().ok());
+  storage.reset();
+  const auto again = OpenRocksDbStorage(dir.path());
+  ASSERT_TRUE(again.ok()) << again.status();
+  EXPECT_EQ((*again)->checkpoint(), 9u);
 }
 
 TEST(RocksDbDamage, OfTheManifestOrAMissingFileIsReported) {
