@@ -177,7 +177,8 @@ class Checks {
   AccountedWrites writes;
   AppliedOnce once;
   FencedFirst fences;
-  std::deque<Operation> operations;  // a deque: references stay valid
+  replication::Configuration appended;  // the last change of any master
+  std::deque<Operation> operations;     // a deque: references stay valid
   std::deque<ReadOperation> linear_reads;
   uint64_t reads = 0;  // that were answered
   uint64_t promotions = 0;

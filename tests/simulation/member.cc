@@ -321,16 +321,17 @@ bool Member::CheckBarrier(const absl::Status& status) {
 
 bool Member::Execute(Persist& action) {
   busy_ += disk_.Latency();
-  if (!CheckBarrier(SaveMemberState(engine_, action.state))) return false;
+  const bool saved = CheckBarrier(SaveMemberState(engine_, action.state));
   const bool begins =
       core_.is_master() &&
       action.state.history.EpochAt(engine_.last_index()) < core_.master_epoch();
-  if (!begins) return true;
+  if (!begins) return saved;
+  // Even if the sync has failed, the next start may find the promotion.
   for (const auto& member : core_.configuration().members)
     promotion_.members |= uint32_t{1} << (member.name[0] - 'a');
   world_.checks.fences.OnLog(core_.configuration(), view().position);
   world_.checks.OnPromoted(core_.master_epoch(), branch(), promotion_);
-  return true;
+  return saved;
 }
 
 bool Member::Execute(CloseGate&) {
@@ -358,6 +359,7 @@ bool Member::Execute(OpenGate& action) {
 }
 
 bool Member::Execute(AppendConfiguration& action) {
+  world_.checks.appended = *DecodeConfiguration(action.record);
   outcomes_.push_back(ConfigurationAppended{engine_.AppendMarker(
       {engine::RecordType::kConfiguration, std::move(action.record)})});
   disk_.OnAppended();

@@ -329,8 +329,10 @@ void Process::Observe() {
     note(had_noted_, branch.last,
          [&](const Position& at) { checks.writes.OnHad(machine_, at); });
   }
-  // What a wiped or removed member holds does not count.
-  if (member().counts()) {
+  // What a wiped or removed member holds does not count. A newcomer counts as
+  // soon as the master names it, which it learns only later.
+  if (member().counts() ||
+      checks.appended.Find(member().core().state().id) != nullptr) {
     note(held_noted_, engine().persisted_index(),
          [&](const Position& at) { checks.OnHeld(machine_, at); });
     note(synced_noted_, engine().durable_index(),

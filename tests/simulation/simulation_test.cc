@@ -87,6 +87,15 @@ TEST(Simulation, MembersComeAndGo) {
   EXPECT_GT(changes, kSlow ? 20u : 200u);
 }
 
+// Two false alarms of the checkers. A change of timing makes these ordinary seeds.
+TEST(Simulation, ANewcomerCountsBeforeItKnows) {
+  EXPECT_EQ(Simulation(34228).Run().violation, "");
+}
+
+TEST(Simulation, APromotionMayOutliveItsFailedSync) {
+  EXPECT_EQ(Simulation(51033).Run().violation, "");
+}
+
 TEST(Simulation, TheSameSeedGivesTheSameTrace) {
   for (const uint64_t seed : {3, 17, 42}) {
     const Outcome one = Simulation(seed).Run();
