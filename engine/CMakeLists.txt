@@ -50,6 +50,7 @@ vigil_layer(vigil_engine
     slab.cc
     slow_log.cc
     space_saving.cc
+    spared_keys.cc
     staging.cc
     state_walk.cc
     survey.cc

@@ -236,7 +236,7 @@ class Engine {
   // kFailedPrecondition  the gate is closed: this node is not the master
   // kInvalidArgument     key empty, key or value too long, value not a number
   // kOutOfRange          the result of an increment is too large
-  // kResourceExhausted   memory is full and nothing can be evicted; or the disk
+  // kResourceExhausted   memory is full and eviction cannot help; or the disk
   //                      fell behind, and there was no room until `deadline`
   // kInternal            the storage failed
   // On error nothing was applied. `note` (note.h), if not null, is stored in

@@ -27,6 +27,7 @@
 #include "engine/reclaimer.h"
 #include "engine/recovery.h"
 #include "engine/rewind.h"
+#include "engine/spared_keys.h"
 #include "engine/staging.h"
 #include "engine/syncer.h"
 #include "engine/walk_share.h"
@@ -182,8 +183,10 @@ class Engine::Impl {
   // `deadline`.
   absl::Status Admit(MonoTime deadline);
   bool Fits(const MemoryNeed& need) const;
-  // False: there would not be room even if all keys were evicted.
-  bool MayFit(const MemoryNeed& need) const;
+  // Whether evicting other keys than `spared` can free enough.
+  bool CanMakeRoom(const MemoryNeed& need, const SparedKeys& spared) const;
+  // Counts a write as refused, and returns its error.
+  absl::Status MemoryIsFull(const MemoryNeed& need);
   // When the gate opens, more than max_memory may be in use: it was loaded, or
   // this node was a replica, which does not evict. AcceptSurplus allows that
   // for now, so that the next writer makes room for its own write only. The
@@ -191,12 +194,12 @@ class Engine::Impl {
   // `deadline` and returns whether there is nothing more to do.
   void AcceptSurplus();
   bool EvictSurplus(MonoTime deadline);
-  // Never evicts a key that `mutations` name: they must find what they change.
+  // Evicts nothing if that cannot make enough room, and never a key that
+  // `mutations` name.
   absl::Status MakeRoom(const MemoryNeed& need,
                         absl::Span<const Mutation> mutations,
                         MonoTime deadline);
-  // `spared`: the hashes of keys that must stay, in ascending order.
-  bool EvictOne(size_t shard, absl::Span<const uint64_t> spared);
+  bool EvictOne(size_t shard, const SparedKeys& spared);
   // See engine_rewind.cc. How much memory a rewind may take.
   size_t RewindBytesMax() const;
   absl::Status StageTail(std::string_view records);

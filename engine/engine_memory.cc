@@ -1,7 +1,6 @@
 // max_memory: whether a write fits, and making room for one that does not.
 #include <algorithm>
 
-#include "absl/container/inlined_vector.h"
 #include "absl/strings/str_cat.h"
 #include "engine/engine_impl.h"
 #include "engine/no_room.h"
@@ -17,9 +16,21 @@ constexpr size_t kStepsMin = 1000;
 // pages counts until the sweeper has compacted them, so it must have its turn in between:
 // otherwise far more keys go than have to.
 constexpr size_t kSurplusEvictionsMax = 1000;
-// For writes that need less, the size of the tables is not added up: that takes
-// some microseconds, and beside the tables there is room for a small write.
-constexpr size_t kMuch = 64 << 10;
+
+SparedKeys::Keys KeysNamedBy(absl::Span<const Mutation> mutations,
+                             const DataSet& data) {
+  SparedKeys::Keys keys;
+  const auto add = [&](uint8_t database, std::string_view name) {
+    const uint64_t hash = data.Hash(database, name);
+    keys.push_back({hash, ShardOf(hash, data.shards()), database, name});
+  };
+  for (const Mutation& mutation : mutations) {
+    const uint8_t database = data.Physical(mutation.database);
+    add(database, mutation.key);
+    if (mutation.kind == Mutation::Kind::kRename) add(database, mutation.value);
+  }
+  return keys;
+}
 
 }  // namespace
 
@@ -34,19 +45,42 @@ bool Engine::Impl::Fits(const MemoryNeed& need) const {
          data.used_bytes() + need.growth() <= memory_limit;
 }
 
-bool Engine::Impl::MayFit(const MemoryNeed& need) const {
-  if (options.max_memory == 0) return true;
-  if (need.after > options.max_memory) return false;
-  if (need.after < kMuch) return true;
-  // Evictions do not shrink the tables: only the sweeper does, later.
-  size_t tables = 0;
-  for (size_t shard = 0; shard < data.shards(); ++shard) {
-    tables += data.Read(shard, [](const Keyspace& keyspace) {
-      const KeyspaceBytes bytes = keyspace.bytes();
-      return bytes.table + bytes.directory;
+bool Engine::Impl::CanMakeRoom(const MemoryNeed& need,
+                               const SparedKeys& spared) const {
+  size_t bytes = 0;
+  const auto suffices = [&](auto evictable_in) {
+    // Not always the same shard first: all writers would meet there.
+    const size_t first = eviction_shard;
+    bytes = 0;
+    for (size_t i = 0; i < data.shards(); ++i) {
+      bytes += evictable_in((first + i) % data.shards());
+      if (data.used_bytes() + need.growth() <= memory_limit + bytes)
+        return true;
+    }
+    return false;
+  };
+  const auto lock_and_count = [&](size_t shard) {
+    return data.Read(shard, [&](const Keyspace& keyspace) {
+      return spared.EvictableBytes(shard, keyspace);
     });
-  }
-  return need.after + tables <= memory_limit;
+  };
+  if (options.eviction == EvictionPolicy::kNoEviction) return Fits(need);
+  if (suffices(lock_and_count)) return true;  // usually after one shard
+  // A store that refuses all writes must not stop its readers for each of them.
+  if (bytes == 0) return false;
+  // Other writers may have filled shards that were counted already.
+  return data.ReadMany(data.AllShards(), [&](auto at) {
+    return suffices(
+        [&](size_t shard) { return spared.EvictableBytes(shard, at(shard)); });
+  });
+}
+
+absl::Status Engine::Impl::MemoryIsFull(const MemoryNeed& need) {
+  ++refused_for_memory;
+  return absl::ResourceExhaustedError(
+      absl::StrCat("memory is full: the write needs ", need.growth(),
+                   " bytes, ", data.used_bytes(), " are in use, max_memory is ",
+                   options.max_memory, ", and not enough can be evicted"));
 }
 
 void Engine::Impl::AcceptSurplus() {
@@ -76,23 +110,13 @@ bool Engine::Impl::EvictSurplus(MonoTime deadline) {
 absl::Status Engine::Impl::MakeRoom(const MemoryNeed& need,
                                     absl::Span<const Mutation> mutations,
                                     MonoTime deadline) {
-  if (!MayFit(need)) {
-    ++refused_for_memory;
-    return absl::ResourceExhaustedError(
-        absl::StrCat("the write needs ", need.after, " bytes, max_memory is ",
-                     options.max_memory, ", and the hash tables count, too"));
-  }
+  // Also while a surplus is allowed.
+  if (need.after > options.max_memory && !Fits(need)) return MemoryIsFull(need);
   // More steps than this room takes, however little each eviction frees. Beyond
   // them, other writers take the room as fast as it is made.
   const size_t patience = kStepsMin + need.growth() / kBytesPerStep;
-  absl::InlinedVector<uint64_t, 2> spared;
-  for (const Mutation& mutation : mutations) {
-    const uint8_t database = data.Physical(mutation.database);
-    spared.push_back(data.Hash(database, mutation.key));
-    if (mutation.kind == Mutation::Kind::kRename)
-      spared.push_back(data.Hash(database, mutation.value));
-  }
-  std::sort(spared.begin(), spared.end());
+  const SparedKeys spared(KeysNamedBy(mutations, data));
+  bool possible = false;
   size_t fruitless = 0;
   for (size_t steps = 0; !Fits(need); ++steps) {
     if (steps > patience && clock.Mono() >= deadline) {
@@ -112,20 +136,15 @@ absl::Status Engine::Impl::MakeRoom(const MemoryNeed& need,
     if (!log.HasRoom() || !reclaimer->HasRoom()) {
       if (absl::Status s = Admit(deadline); !s.ok()) return s;
     }
-    if (fruitless == data.shards()) {
-      ++refused_for_memory;
-      return absl::ResourceExhaustedError(
-          absl::StrCat("memory is full: ", data.used_bytes(),
-                       " bytes in use, max_memory is ", options.max_memory,
-                       ", and nothing can be evicted"));
-    }
-    fruitless =
-        EvictOne(eviction_shard++ % data.shards(), spared) ? 0 : fruitless + 1;
+    possible = possible || CanMakeRoom(need, spared);
+    if (!possible || fruitless == data.shards()) return MemoryIsFull(need);
+    const size_t shard = eviction_shard++ % data.shards();
+    fruitless = EvictOne(shard, spared) ? 0 : fruitless + 1;
   }
   return absl::OkStatus();
 }
 
-bool Engine::Impl::EvictOne(size_t shard, absl::Span<const uint64_t> spared) {
+bool Engine::Impl::EvictOne(size_t shard, const SparedKeys& spared) {
   bool recorded = false;
   bool searching = false;
   const auto evict = [&](Keyspace& keyspace) {
@@ -135,8 +154,10 @@ bool Engine::Impl::EvictOne(size_t shard, absl::Span<const uint64_t> spared) {
       keyspace.EraseSomeFlushed();
       return true;
     }
-    const Cell* const victim = keyspace.VictimBut(spared);
-    searching = victim == nullptr && keyspace.searching_victim();
+    const Cell* const victim = keyspace.VictimBut(spared.hashes());
+    // SIEVE would go round for ever if only spared keys are left.
+    searching = victim == nullptr && keyspace.searching_victim() &&
+                spared.EvictableBytes(shard, keyspace) > 0;
     if (victim == nullptr) return false;
     RecordView record{.type = RecordType::kDelete,
                       .key = victim->key(),

@@ -53,7 +53,7 @@ absl::Status OthersWereFaster() {
 Engine::Impl::Drafts Engine::Impl::DraftsOf(const Mutation& mutation) const {
   if (mutation.kind != Mutation::Kind::kSet ||
       mutation.value.size() < LargeMemory::kBytesMin ||
-      !MayFit({.after = MemoryNeed::Of(mutation.key, mutation.value)})) {
+      (options.max_memory != 0 && mutation.value.size() > options.max_memory)) {
     return {};
   }
   RecordView record{.type = RecordType::kSet,

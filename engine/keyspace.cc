@@ -66,12 +66,13 @@ Keyspace::Database& Keyspace::Of(uint8_t database) {
 }
 
 void Keyspace::Count(const Cell& cell, bool comes) {
+  const size_t one = comes ? 1 : size_t(-1);
+  evictable_bytes_ += one * EvictableBytes(cell);
   if (IsFlushed(cell)) {
-    flushed_ += comes ? 1 : size_t(-1);
+    flushed_ += one;
     return;
   }
   Database& database = Of(cell.database());
-  const size_t one = comes ? 1 : size_t(-1);
   database.keys += one;
   if (cell.expires()) database.expiring += one;
 }
@@ -147,7 +148,7 @@ Cell* Keyspace::Insert(uint64_t hash, const Cell::Content& content, bool loaded,
   Cell* const cell = heap_.Make(content, draft);
   table_.Insert(hash, cell);
   Count(*cell, true);
-  if (Evictable(*cell)) evictor_->Inserted(hash, *cell, loaded, table_);
+  if (PolicyKnows(*cell)) evictor_->Inserted(hash, *cell, loaded, table_);
   return cell;
 }
 
@@ -182,7 +183,7 @@ void Keyspace::Remove(uint64_t hash, Cell& cell, bool evicted) {
   Count(cell, false);
   if (options_.track_changes && cell.stored())
     AddGone(cell.database(), cell.key());
-  if (Evictable(cell)) evictor_->Erased(hash, cell, evicted);
+  if (PolicyKnows(cell)) evictor_->Erased(hash, cell, evicted);
   table_.Erase(hash, &cell);
   heap_.Free(&cell);
 }
@@ -228,22 +229,10 @@ const Cell* Keyspace::AnyVictimBut(
   const Cell* found = nullptr;
   for (uint64_t at = 0; at < Table::kPositionEnd && found == nullptr;) {
     VisitSome(at, [&](const Cell& cell) {
-      const bool may_go = cell.database() != kOwnDatabase &&
-                          (cell.expires() || !IsVolatile(options_.eviction));
-      if (found == nullptr && may_go && !stays(cell)) found = &cell;
+      if (found == nullptr && MayEvict(cell) && !stays(cell)) found = &cell;
     });
   }
   return found;
-}
-
-bool Keyspace::MayHaveVictim() const {
-  if (evictor_ == nullptr) return false;
-  if (!IsVolatile(options_.eviction)) return true;
-  // Not the engine's own database: its keys are never evicted.
-  const size_t count = std::min<size_t>(databases_.size(), kDatabasesMax);
-  return std::any_of(
-      databases_.begin(), databases_.begin() + static_cast<ptrdiff_t>(count),
-      [](const Database& database) { return database.expiring > 0; });
 }
 
 // --- Segment by segment

@@ -162,7 +162,8 @@ class Keyspace {
 
   // --- Eviction. nullptr: nothing can be evicted.
   const Cell* Victim() const {
-    return MayHaveVictim() ? evictor_->Victim(table_) : nullptr;
+    // Without keys that expire, a volatile policy would search the whole table.
+    return evictable_bytes_ > 0 ? evictor_->Victim(table_) : nullptr;
   }
   // The same, but never a key with one of the hashes `spared`, which are in
   // ascending order.
@@ -172,6 +173,12 @@ class Keyspace {
   bool searching_victim() const {
     return evictor_ != nullptr && evictor_->searching();
   }
+  // The least memory that evicting `cell` frees, 0 if the policy must keep it;
+  // and the sum of that over all cells.
+  size_t EvictableBytes(const Cell& cell) const {
+    return MayEvict(cell) ? cell.bytes() : 0;
+  }
+  size_t evictable_bytes() const { return evictable_bytes_; }
   // Sets the time of the eviction policy.
   void SetTick(uint32_t tick) {
     if (evictor_ != nullptr) evictor_->SetTick(tick);
@@ -206,13 +213,13 @@ class Keyspace {
   Cell* CellOf(uint64_t hash, const RecordView& effect, Cell* found) const;
   void Remove(uint64_t hash, Cell& cell, bool evicted);
   void Count(const Cell& cell, bool comes);
-  // Saves a volatile policy the search of the whole table for keys that expire,
-  // if there are none.
-  bool MayHaveVictim() const;
   const Cell* AnyVictimBut(absl::FunctionRef<bool(const Cell&)> stays) const;
-  // Whether the eviction policy knows the cell.
-  bool Evictable(const Cell& cell) const {
+  bool PolicyKnows(const Cell& cell) const {
     return evictor_ != nullptr && cell.database() != kOwnDatabase;
+  }
+  bool MayEvict(const Cell& cell) const {
+    return PolicyKnows(cell) &&
+           (cell.expires() || !IsVolatile(options_.eviction));
   }
 
   KeyspaceOptions options_;
@@ -223,6 +230,7 @@ class Keyspace {
   uint64_t newest_ = 0;      // highest version of an application's key
   size_t flushed_ = 0;       // flushed cells that are not erased yet
   uint64_t flushed_at_ = 0;  // where to look for them next
+  size_t evictable_bytes_ = 0;
   GoneKeys gone_;
 };
 

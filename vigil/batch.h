@@ -7,7 +7,8 @@
 //
 // The operations are applied in order, and each sees the effects of those
 // before it. If one fails, or its condition does not hold, none is applied.
-// (But a batch that is refused for lack of memory may have evicted other keys.)
+// (Other keys are evicted only for a batch that can then be applied. They stay
+// evicted if another writer comes first, and takes the room or breaks a condition.)
 // Their effects are one record of the log: memory, disk and every replica have
 // all of them or none, and GetMany sees all of them or none.
 //

@@ -148,7 +148,7 @@ class Node {
   //                        or an option is out of range; or the Ack is kDisk or
   //                        kQuorumDurable without a data_dir, or asks for more
   //                        replicas than there are; nothing was applied
-  //   kResourceExhausted   max_memory is reached and nothing can be evicted; or
+  //   kResourceExhausted   max_memory is reached and eviction cannot help; or
   //                        until the time-out the disk was behind, the memory
   //                        of deleted large values was not yet freed, or a
   //                        max_unreplicated_ bound was reached; or the writes
@@ -176,9 +176,8 @@ class Node {
   // kOutOfRange, so that no failover contradicts them; if that takes too long,
   // the error is kUnavailable, or kDeadlineExceeded if the write was forwarded.
   // With a time-out of zero or less, a write does not wait. A write that is
-  // invalid, or whose condition does not hold, evicts nothing. Any other write
-  // may evict other keys to make room, even if it is then refused for lack of
-  // memory.
+  // invalid, whose condition does not hold, or for which no room can be made,
+  // evicts nothing, unless another writer causes that after room was made.
 
   // Replaces the value of the key, and its expiry unless `options` keep it.
   virtual absl::StatusOr<SetResult> Set(std::string_view key,

@@ -317,6 +317,32 @@ TEST_F(EngineMaxMemory, AWriteThatDoesNotFitBesideTheTablesEvictsNobody) {
   }
 }
 
+TEST_F(EngineMaxMemory, ABatchThatIsRefusedHasEvictedNobodyHoweverCloseItWas) {
+  using enum EvictionPolicy;
+  constexpr WallTime kLate{int64_t{1} << 50};
+  const std::string large(kMaxMemory, 'w');
+  for (const EvictionPolicy policy :
+       {kAllkeysLru, kVolatileLru, kVolatileTtl, kS3Fifo, kSieve}) {
+    SCOPED_TRACE(static_cast<int>(policy));
+    Open(policy);
+    ASSERT_TRUE(Write("checked", kMaxMemory / 8, kLate).ok());
+    for (int i = 0; used() < kMaxMemory - kWriteBytes; ++i)
+      ASSERT_TRUE(Write(Key(i), 100, i % 2 == 0 ? kLate : WallTime{}).ok());
+    const uint64_t last = engine_->last_index();
+    std::vector<Mutation> batch = {
+        {.kind = Mutation::Kind::kCheck, .key = "checked"},
+        {.kind = Mutation::Kind::kCheck, .key = "checked"},
+        {.key = "large", .value = large}};
+    std::string_view& value = batch.back().value;
+    for (; !engine_->MutateMany(batch, kForever).ok();
+         value.remove_suffix(1000)) {
+      ASSERT_EQ(engine_->last_index(), last) << value.size();
+      ASSERT_GT(value.size(), kMaxMemory / 3) << "there is room for this";
+    }
+    EXPECT_TRUE(engine_->Exists("checked"));
+  }
+}
+
 TEST_F(EngineMaxMemory, VolatilePoliciesRefuseWhenNoKeyExpires) {
   Open(EvictionPolicy::kVolatileTtl);
   const int keys = Fill();
