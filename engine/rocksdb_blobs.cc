@@ -1,5 +1,8 @@
 #include "engine/rocksdb_blobs.h"
 
+#include <optional>
+
+#include "absl/strings/str_cat.h"
 #include "engine/rocksdb_schema.h"
 #include "rocksdb/options.h"
 
@@ -14,6 +17,11 @@ rocksdb::ReadOptions ReadOnce() {
   rocksdb::ReadOptions options;
   options.fill_cache = false;
   return options;
+}
+
+absl::Status TableWasSkipped(uint64_t near) {
+  return absl::DataLossError(
+      absl::StrCat("a table of the log cannot be read, near record ", near));
 }
 
 }  // namespace
@@ -57,6 +65,28 @@ void BlobCursor::SeekToHolder(uint64_t index) {
   } else if (blob_.last < index) {
     Next();
   }
+}
+
+// An iterator of RocksDB 7.8 forgets the error if it cannot enter the next table,
+// and goes on without the rest of that level (facebook/rocksdb#11782). The log
+// then seems to end, or shows a tail that a rewind has replaced. So a seek must
+// confirm where the steps have led.
+absl::Status BlobCursor::VisitFrom(uint64_t index,
+                                   absl::FunctionRef<bool(const Blob&)> visit) {
+  uint64_t last = index - 1;
+  std::optional<uint64_t> generation;  // of the blob that ends with `last`
+  for (SeekToHolder(index); valid_; Next()) {
+    if (generation && blob_.first <= last) return TableWasSkipped(last);
+    last = blob_.last;
+    generation = blob_.generation;
+    if (!visit(blob_)) break;
+  }
+  // Nothing has replaced a blob of the newest generation.
+  if (!status_.ok() || (valid_ && generation == newest_)) return status_;
+  SeekBefore(valid_ ? last : UINT64_MAX);
+  if (!valid_) return status_;
+  const bool replaced = generation && generation != blob_.generation;
+  return replaced || blob_.last > last ? TableWasSkipped(last) : status_;
 }
 
 void BlobCursor::Next() {

@@ -7,6 +7,7 @@
 #include <memory>
 #include <string>
 
+#include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "engine/rocksdb_open.h"
@@ -30,7 +31,11 @@ class BlobCursor {
   void SeekToLast() { SeekBefore(UINT64_MAX); }
   void SeekBefore(uint64_t index);
   void SeekToHolder(uint64_t index);
-  void Next();
+
+  // Calls visit(blob) from where SeekToHolder(index) leads, until it returns
+  // false or the log ends. What it saw may be believed only if the result is OK.
+  absl::Status VisitFrom(uint64_t index,
+                         absl::FunctionRef<bool(const Blob&)> visit);
 
   // False at the end, and after an error.
   bool Valid() const { return valid_; }
@@ -40,6 +45,7 @@ class BlobCursor {
   const absl::Status& status() const { return status_; }
 
  private:
+  void Next();
   void Settle();
 
   const uint64_t newest_;

@@ -266,14 +266,14 @@ void RocksDbStorage::DeleteFiles(rocksdb::ColumnFamilyHandle* family,
 absl::StatusOr<LogSlice> RocksDbStorage::ReadLog(uint64_t from,
                                                  size_t bytes_max) {
   LogCollector collector(from, bytes_max);
-  BlobCursor cursor = Blobs();
-  for (cursor.SeekToHolder(from); cursor.Valid() && !collector.full();
-       cursor.Next()) {
-    if (collector.empty() && cursor.blob().first > from) break;
-    absl::Status s = collector.Add(cursor.blob().records);
-    if (!s.ok()) return s;
-  }
-  if (!cursor.status().ok()) return Explain(cursor.status());
+  absl::Status added;
+  const absl::Status read = Blobs().VisitFrom(from, [&](const Blob& blob) {
+    if (collector.empty() && blob.first > from) return false;
+    added = collector.Add(blob.records);
+    return added.ok() && !collector.full();
+  });
+  if (!added.ok()) return added;
+  if (!read.ok()) return Explain(read);
   return collector.Finish();
 }
 
@@ -344,27 +344,13 @@ absl::Status RocksDbStorage::LoadState(
 
 absl::Status RocksDbStorage::LoadLog(
     absl::FunctionRef<absl::Status(const LogSlice&)> on_log) {
-  BlobCursor cursor = Blobs();
-  uint64_t loaded = checkpoint_;
-  std::optional<uint64_t> generation;  // of the last blob that was loaded
-  for (cursor.SeekToHolder(loaded + 1); cursor.Valid(); cursor.Next()) {
-    const Blob& blob = cursor.blob();
-    absl::Status s = on_log({blob.first, blob.last, std::string(blob.records)});
-    if (!s.ok()) return s;
-    loaded = blob.last;
-    generation = blob.generation;
-  }
-  // A table that cannot be read may look like the end (see LoadState), or
-  // uncover a tail that a rewind has replaced.
-  if (cursor.status().ok()) cursor.SeekToLast();
-  if (cursor.Valid() &&
-      (cursor.blob().last > loaded ||
-       (generation && *generation != cursor.blob().generation))) {
-    return Explain(
-        absl::DataLossError(absl::StrCat("the log cannot be read after record ",
-                                         loaded, " of ", cursor.blob().last)));
-  }
-  return Explain(cursor.status());
+  absl::Status taken;
+  const absl::Status read =
+      Blobs().VisitFrom(checkpoint_ + 1, [&](const Blob& blob) {
+        taken = on_log({blob.first, blob.last, std::string(blob.records)});
+        return taken.ok();
+      });
+  return taken.ok() ? Explain(read) : taken;
 }
 
 absl::Status RocksDbStorage::Backup(const std::string& dir,

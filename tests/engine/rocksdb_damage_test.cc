@@ -13,7 +13,9 @@
 #include <vector>
 
 #include "engine/rocksdb_backup.h"
+#include "engine/rocksdb_blobs.h"
 #include "engine/rocksdb_open.h"
+#include "engine/rocksdb_schema.h"
 #include "engine/rocksdb_storage.h"
 #include "engine/rocksdb_synced_mark.h"
 #include "tests/engine/records.h"
@@ -455,6 +457,64 @@ TEST(RocksDbDamage, EveryRefusalSaysWhatTheOperatorCanDo) {
   const std::string message(LastIndex(temp.path()).status().message());
   EXPECT_THAT(message, ::testing::HasSubstr("restore a backup"));
   EXPECT_THAT(message, ::testing::HasSubstr("synchronise from its group"));
+}
+
+// Writes `batch` as a table of the log in `level`, and returns its name.
+std::string WriteLogTable(const RocksDb& db, rocksdb::WriteBatch batch,
+                          int level) {
+  EXPECT_TRUE(db->Write({}, &batch).ok());
+  EXPECT_TRUE(db->Flush({}, db.log()).ok());
+  rocksdb::ColumnFamilyMetaData files;
+  db->GetColumnFamilyMetaData(db.log(), &files);
+  std::vector<std::string> written;
+  EXPECT_TRUE(db->CompactFiles({}, db.log(), {files.levels[0].files.at(0).name},
+                               level, -1, &written)
+                  .ok());
+  return written.at(0);
+}
+
+// Writes a log whose record `replaced` a rewind has replaced, but which is still
+// on the disk. Returns the path of a table before the one that hides it.
+std::string WriteRewoundLog(const std::string& dir, uint64_t replaced) {
+  const auto db = *OpenRocksDb(dir, {});
+  db->compactions().Begin();
+  const auto blob = [&](uint64_t generation, uint64_t index) {
+    rocksdb::WriteBatch batch;
+    PutBlob(*db, {generation, index, index, 0, SetRecords(index, index)},
+            batch);
+    return batch;
+  };
+  WriteLogTable(*db, blob(2, replaced), 2);
+  // Level 2 has all old records, so there is no gap if level 1 is skipped.
+  std::vector<std::string> tables;
+  for (uint64_t i = 1; i <= replaced; ++i) {
+    WriteLogTable(*db, blob(1, i), 2);
+    if (i < replaced) tables.push_back(WriteLogTable(*db, blob(1, i), 1));
+  }
+  rocksdb::WriteBatch rewind;
+  rewind.DeleteRange(db->log(), schema::LogKey(1, replaced),
+                     schema::EncodeU64(2));
+  WriteLogTable(*db, rewind, 1);
+  return tables[tables.size() / 2];
+}
+
+TEST(RocksDbDamage, OfATableDoesNotUncoverATailThatARewindHasReplaced) {
+  constexpr uint64_t kReplaced = 50;  // more tables than opening looks into
+  const TempDir temp;
+  const std::string table = WriteRewoundLog(temp.path(), kReplaced);
+  const auto visit_up_to = [&](uint64_t last) {
+    const auto db = OpenRocksDb(temp.path(), {});
+    if (!db.ok()) return db.status().code();
+    return BlobCursor(**db, 1, 2)
+        .VisitFrom(1, [&](const Blob& blob) { return blob.last < last; })
+        .code();
+  };
+  ASSERT_EQ(visit_up_to(kReplaced), absl::StatusCode::kOk);
+  std::string bytes = ReadFile(table);
+  bytes.back() ^= 1;
+  Overwrite(table, bytes);
+  EXPECT_EQ(visit_up_to(kReplaced), absl::StatusCode::kDataLoss);
+  EXPECT_EQ(visit_up_to(kReplaced + 1), absl::StatusCode::kDataLoss);
 }
 
 }  // namespace
