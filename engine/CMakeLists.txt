@@ -79,6 +79,7 @@ vigil_layer(vigil_engine_rocksdb
     rocksdb_wal_files.cc
     rocksdb_wal_reader.cc
     rocksdb_wal_sequence.cc
+    rocksdb_wal_stamps.cc
     rocksdb_wal_writer.cc
     rocksdb_writer.cc
   PUBLIC vigil_engine

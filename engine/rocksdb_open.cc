@@ -12,6 +12,7 @@
 #include "engine/rocksdb_directory.h"
 #include "engine/rocksdb_schema.h"
 #include "engine/rocksdb_synced_mark.h"
+#include "engine/rocksdb_wal_stamps.h"
 #include "rocksdb/env.h"
 #include "rocksdb/options.h"
 #include "rocksdb/slice_transform.h"
@@ -44,6 +45,9 @@ rocksdb::DBOptions DatabaseOptions(WALRecoveryMode mode, rocksdb::Env* env) {
   // Spreads the write-back, so that an fsync finds little left to do.
   options.wal_bytes_per_sync = 1 << 20;
   options.bytes_per_sync = 1 << 20;
+  // A restored backup must get a new identity, so that its stamps do not count
+  // (rocksdb_wal_stamps.h): the copy of a growing log may have a gap before them.
+  options.write_dbid_to_manifest = false;
   options.max_background_jobs = 2;
   // A long log has thousands of tables, and the descriptors are the
   // application's, of which it often has only 1,024.
@@ -212,10 +216,12 @@ absl::Status CheckOwner(const Place& place) {
   return Foreign(dir, "another RocksDB database");
 }
 
-// Checks that everything that was synced is readable.
-absl::Status CheckSynced(const std::string& dir, const RocksDb& db) {
+// Checks that everything that was synced is readable: up to the mark, and up to
+// `stamped`.
+absl::Status CheckSynced(const std::string& dir, const RocksDb& db,
+                         uint64_t stamped = 0) {
   const uint64_t there = db->GetLatestSequenceNumber();
-  const uint64_t synced = SyncedMark::Read(dir).value_or(0);
+  const uint64_t synced = std::max(SyncedMark::Read(dir).value_or(0), stamped);
   if (there >= synced) return absl::OkStatus();
   return DirectoryDamaged(
       dir, std::string(absl::StrCat("only ", there, " of ", synced,
@@ -234,7 +240,9 @@ absl::Status JudgeBreak(const Place& place) {
         "the log is broken, and the file SYNCED, which says how much of it was "
         "synced, is missing or damaged");
   }
-  return CheckSynced(place.dir, *cut.db);
+  const auto stamped = WalStamps(*cut.db->get()).HighestIn(place.dir);
+  if (!stamped.ok()) return stamped.status();
+  return CheckSynced(place.dir, *cut.db, *stamped);
 }
 
 // Writes the format into a new database, or checks that of an old one.

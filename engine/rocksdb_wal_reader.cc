@@ -12,9 +12,7 @@ using rocksdb::IOOptions;
 using rocksdb::IOStatus;
 using rocksdb::Slice;
 
-// The header of each part of a record: checksum (4 bytes), length (2), type
-// (1). If less than that is left at the end of a block, it stays empty.
-constexpr size_t kHeaderBytes = 7;
+// In the header of a part.
 constexpr size_t kLengthAt = 4;
 constexpr size_t kTypeAt = 6;
 
@@ -28,7 +26,7 @@ size_t RecordsEnd(
     std::string_view block,
     absl::FunctionRef<bool(uint8_t type, std::string_view part)> accepts) {
   size_t at = 0;
-  while (at + kHeaderBytes <= block.size()) {
+  while (at + kWalHeaderBytes <= block.size()) {
     const auto byte = [&](size_t nth) {
       return static_cast<size_t>(static_cast<unsigned char>(block[at + nth]));
     };
@@ -36,8 +34,8 @@ size_t RecordsEnd(
     // At such a header RocksDB would skip the rest of the block.
     const auto type = static_cast<uint8_t>(byte(kTypeAt));
     if (length == 0 && type == 0) return at;
-    if (!accepts(type, block.substr(at + kHeaderBytes, length))) return at;
-    at += kHeaderBytes + length;
+    if (!accepts(type, block.substr(at + kWalHeaderBytes, length))) return at;
+    at += kWalHeaderBytes + length;
   }
   return block.size();
 }

@@ -24,15 +24,10 @@ absl::Status RocksDbWriter::failure() const {
 absl::Status RocksDbWriter::Write(rocksdb::WriteBatch& batch, bool sync) {
   if (absl::Status failed = failure(); !failed.ok()) return failed;
   db_.compactions().Begin();
-  const uint64_t before = db_->GetLatestSequenceNumber();
-  rocksdb::WriteOptions options;
-  options.sync = sync;
-  absl::Status s = Keep(db_->Write(options, &batch));
-  if (!s.ok()) return s;
-  // The batch was synced with everything before it, and its number is
-  // above `before`.
-  if (sync) synced_.Advance(before + 1);
-  return s;
+  batch.PutLogData(stamps_.Encode(synced_.number()));
+  const absl::Status written = Keep(db_->Write({}, &batch));
+  // Not WriteOptions::sync, which does not tell up to which number it has synced.
+  return written.ok() && sync ? Sync() : written;
 }
 
 absl::Status RocksDbWriter::Sync() {

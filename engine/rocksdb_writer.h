@@ -2,7 +2,8 @@
 //
 // After the first failure nothing more is written, because RocksDB's answer to
 // a write after a failed one cannot be trusted. How far the database was
-// certainly synced is noted in its directory (rocksdb_synced_mark.h).
+// certainly synced is noted in its directory (rocksdb_synced_mark.h), and in
+// each batch (rocksdb_wal_stamps.h).
 //
 // Thread-safety: thread-safe. Lifetime: `db` outlives it.
 #ifndef VIGIL_ENGINE_ROCKSDB_WRITER_H_
@@ -17,6 +18,7 @@
 #include "engine/base/mutex.h"
 #include "engine/rocksdb_open.h"
 #include "engine/rocksdb_synced_mark.h"
+#include "engine/rocksdb_wal_stamps.h"
 #include "engine/storage.h"
 #include "rocksdb/write_batch.h"
 
@@ -24,7 +26,8 @@ namespace vigil::engine {
 
 class RocksDbWriter {
  public:
-  RocksDbWriter(const std::string& dir, RocksDb& db) : db_(db), synced_(dir) {}
+  RocksDbWriter(const std::string& dir, RocksDb& db)
+      : db_(db), synced_(dir), stamps_(*db.get()) {}
 
   // kInternal: this write or an earlier one failed.
   absl::Status Write(rocksdb::WriteBatch& batch, bool sync);
@@ -39,6 +42,7 @@ class RocksDbWriter {
  private:
   RocksDb& db_;
   SyncedMark synced_;  // holds RocksDB sequence numbers
+  const WalStamps stamps_;
   mutable Mutex mu_;
   absl::Status failure_ ABSL_GUARDED_BY(mu_);
 };

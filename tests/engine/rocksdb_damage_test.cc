@@ -18,6 +18,8 @@
 #include "engine/rocksdb_schema.h"
 #include "engine/rocksdb_storage.h"
 #include "engine/rocksdb_synced_mark.h"
+#include "engine/rocksdb_wal_reader.h"
+#include "engine/rocksdb_wal_stamps.h"
 #include "tests/engine/records.h"
 #include "tests/engine/rocksdb_fault_files.h"
 #include "tests/support/temp_dir.h"
@@ -71,6 +73,7 @@ class RunningDirectory {
   void CopyTo(const TempDir& copy) const {
     fs::copy(dir_.path(), copy.path(), fs::copy_options::recursive);
   }
+  fs::path wal() const { return NewestWal(dir_.path()); }
   uint64_t durable() const { return durable_; }
   uint64_t last() const { return last_; }
   size_t synced_bytes() const { return synced_bytes_; }
@@ -225,6 +228,44 @@ TEST(RocksDbDamage, InTheSyncedPartIsReportedAndNothingIsCutOff) {
                   ::testing::HasSubstr(copy.path()));
     }
     EXPECT_TRUE(ReadFile(wal) == bytes);
+  }
+}
+
+TEST(RocksDbDamage, InTheMiddleIsReportedEvenIfThePowerCutLeftAnOldMark) {
+  const RunningDirectory running(5, 1);
+  for (size_t at = 200; at < RecordBytes(running.wal()); at += 211) {
+    const TempDir copy;
+    running.CopyTo(copy);
+    fs::remove(copy.path() + "/SYNCED");
+    ASSERT_TRUE(SyncedMark::Create(copy.path()).ok());
+    std::string bytes = ReadFile(NewestWal(copy.path()));
+    bytes[at] ^= 1;
+    Overwrite(NewestWal(copy.path()), bytes);
+    EXPECT_EQ(LastIndex(copy.path()).status().code(),
+              at < running.synced_bytes() ? absl::StatusCode::kDataLoss
+                                          : absl::StatusCode::kOk)
+        << "byte " << at;
+  }
+}
+
+TEST(RocksDbDamage, AStampCountsOnlyIfItIsWholeAndOfThisDatabase) {
+  const TempDir ours, theirs, logs;
+  const WalStamps stamps(*(*OpenRocksDb(ours.path(), {}))->get());
+  const WalStamps foreign(*(*OpenRocksDb(theirs.path(), {}))->get());
+  const std::string header(kWalHeaderBytes, 'h');
+  const auto highest = [&](const std::string& log) {
+    Overwrite(logs.path() + "/1.log", log);
+    return *stamps.HighestIn(logs.path());
+  };
+  EXPECT_EQ(highest(header + foreign.Encode(9)), 0u);
+  const std::string stamp = stamps.Encode(9);
+  for (size_t at = 0; at < stamp.size(); ++at) {
+    std::string flipped = stamp;
+    flipped[at] ^= 0x10;
+    EXPECT_EQ(highest(header + flipped + stamps.Encode(7)), 7u);
+    EXPECT_EQ(highest(header + stamp.substr(0, at)), 0u);
+    std::string two_blocks = std::string(kWalBlockBytes - at, 'v') + stamp;
+    EXPECT_EQ(highest(two_blocks.insert(kWalBlockBytes, header)), 9u);
   }
 }
 
