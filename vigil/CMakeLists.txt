@@ -54,6 +54,7 @@ vigil_layer(vigil_forwarding_grpc
 # The front door, with all edges behind it.
 vigil_layer(vigil
   SOURCES
+    background.cc
     backup.cc
     grpc_server.cc
     layer_options.cc

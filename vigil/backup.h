@@ -34,9 +34,7 @@ struct BackupInfo {
 // caller's, until the call returns.
 using OnWork = std::function<void(const WorkStatus&)>;
 
-// These two have no asynchronous form: without a node there is no thread for
-// callbacks. Call them from any thread. They have a time-out, can be cancelled,
-// and report their progress to `on_work`.
+// The asynchronous forms of these two are in background.h.
 
 // Reads every byte of the backup in `dir`, and changes nothing. OK means that
 // all of them are as they were written.

@@ -105,8 +105,8 @@ class Node {
   // Loads the data and joins the group. Returns as soon as the node serves
   // reads and the other nodes can reach it. A master may not be known yet, and
   // a node that is new to its group has no data before its first sync
-  // (NodeStatus::syncing). Blocks while the data are loaded: call it from a
-  // thread of its own if yours must not block.
+  // (NodeStatus::syncing). Blocks while the data are loaded; OpenAsync
+  // (background.h) does not.
   //   kInvalidArgument     an option is out of range, or the certificates and
   //                        keys cannot be read or do not fit together
   //   kUnavailable         the address cannot be listened on

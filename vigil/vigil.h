@@ -4,6 +4,7 @@
 #define VIGIL_VIGIL_H_
 
 #include "vigil/async.h"           // IWYU pragma: export
+#include "vigil/background.h"      // IWYU pragma: export
 #include "vigil/backup.h"          // IWYU pragma: export
 #include "vigil/batch.h"           // IWYU pragma: export
 #include "vigil/change.h"          // IWYU pragma: export

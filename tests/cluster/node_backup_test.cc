@@ -4,6 +4,7 @@
 #include <atomic>
 #include <filesystem>
 #include <fstream>
+#include <future>
 #include <memory>
 #include <string>
 #include <thread>
@@ -197,6 +198,55 @@ TEST_F(NodeBackup, OpeningTellsHowFarItIs) {
   const LiveNode node(restored);
   EXPECT_TRUE(node.status().ok()) << node.status();
   EXPECT_GT(loads, 0);
+}
+
+// Calls begin(done), and returns what `done` gets.
+template <typename Result, typename Begin>
+Result ResultInBackground(Begin begin) {
+  const auto result = std::make_shared<std::promise<Result>>();
+  std::future<Result> future = result->get_future();
+  begin([result, caller = std::this_thread::get_id()](Result got) {
+    EXPECT_NE(std::this_thread::get_id(), caller);
+    result->set_value(std::move(got));
+  });
+  return future.get();
+}
+
+TEST_F(NodeBackup, IsCheckedRestoredAndOpenedInTheBackground) {
+  using Info = absl::StatusOr<BackupInfo>;
+  LiveGroup group(1);
+  ASSERT_TRUE(group.master().Set("k", "v").ok());
+  ASSERT_TRUE(group.master().Backup(Dir("backup")).ok());
+  const Options restored = NewGroup(1)[0];
+  const Info checked = ResultInBackground<Info>(
+      [&](auto done) { VerifyBackupAsync(Dir("backup"), nullptr, {}, done); });
+  ASSERT_TRUE(checked.ok()) << checked.status();
+  const Info from = ResultInBackground<Info>([&](auto done) {
+    RestoreBackupAsync(Dir("backup"), restored, nullptr, {}, done);
+  });
+  ASSERT_TRUE(from.ok()) << from.status();
+  const auto node = ResultInBackground<absl::StatusOr<std::unique_ptr<Node>>>(
+      [&](auto done) { OpenAsync(restored, {}, done); });
+  ASSERT_TRUE(node.ok()) << node.status();
+  EXPECT_TRUE((*node)->Exists("k"));
+}
+
+TEST_F(NodeBackup, ErrorsAndCancellingInTheBackgroundGoToTheCallback) {
+  LiveGroup group(1);
+  ASSERT_TRUE(group.master().Backup(Dir("backup")).ok());
+  std::stop_source stop;
+  stop.request_stop();
+  const auto checked =
+      ResultInBackground<absl::StatusOr<BackupInfo>>([&](auto done) {
+        VerifyBackupAsync(Dir("backup"), nullptr, {.cancel = stop.get_token()},
+                          done);
+      });
+  EXPECT_EQ(checked.status().code(), absl::StatusCode::kCancelled);
+  const auto read = ResultInBackground<absl::Status>([&](auto done) {
+    ReadDroppedWritesAsync(
+        Dir("missing"), [](const DroppedWrite&) {}, {}, done);
+  });
+  EXPECT_EQ(read.code(), absl::StatusCode::kNotFound);
 }
 
 }  // namespace
