@@ -32,6 +32,9 @@ void WalSequence::BeginLog() {
 }
 
 bool WalSequence::Add(uint8_t type, std::string_view part) {
+  // RocksDB would take some others for the remains of a recycled file, and end
+  // the log there without looking at the checksum.
+  if (type < kFull || type > kLast) return false;
   if (type == kFull || type == kFirst) head_.clear();
   if (head_.size() < kHeadBytes) {
     head_.append(part.substr(0, kHeadBytes - head_.size()));

@@ -27,7 +27,8 @@ class WalSequence {
   // Begins the next log. Logs must come in their order.
   void BeginLog();
   // Takes the next part of a record in that log, with RocksDB's type of the
-  // part. Returns false if records before this log are missing.
+  // part. Returns false if records before this log are missing, or the type is
+  // damaged.
   bool Add(uint8_t type, std::string_view part);
 
  private:

@@ -248,6 +248,31 @@ TEST(RocksDbDamage, InTheMiddleIsReportedEvenIfThePowerCutLeftAnOldMark) {
   }
 }
 
+TEST(RocksDbDamage, OfAnyBitOfARecordsHeaderIsReportedAndNothingIsCutOff) {
+  const RunningDirectory running(2, 1);
+  const std::string whole = ReadFile(running.wal());
+  std::vector<size_t> headers;  // of the format, and of three blobs
+  RecordsEnd(whole, [&](uint8_t, std::string_view part) {
+    headers.push_back(static_cast<size_t>(part.data() - whole.data()) -
+                      kWalHeaderBytes);
+    return true;
+  });
+  ASSERT_GE(headers.size(), 3u);
+  for (size_t bit = 0; bit < 8 * kWalHeaderBytes; ++bit) {
+    const TempDir copy;
+    running.CopyTo(copy);
+    const fs::path wal = NewestWal(copy.path());
+    std::string bytes = whole;
+    bytes[headers[headers.size() - 3] + bit / 8] ^=
+        static_cast<char>(1 << bit % 8);
+    Overwrite(wal, bytes);
+    EXPECT_EQ(LastIndex(copy.path()).status().code(),
+              absl::StatusCode::kDataLoss)
+        << "bit " << bit;
+    EXPECT_TRUE(ReadFile(wal) == bytes) << "bit " << bit;
+  }
+}
+
 TEST(RocksDbDamage, AStampCountsOnlyIfItIsWholeAndOfThisDatabase) {
   const TempDir ours, theirs, logs;
   const WalStamps stamps(*(*OpenRocksDb(ours.path(), {}))->get());
