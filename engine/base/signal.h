@@ -26,30 +26,31 @@ namespace vigil {
 
 class Signal {
  public:
-  uint64_t Seen() const { return sequence_.load(std::memory_order_seq_cst); }
+  uint64_t Seen() const { return word_ / kStep; }
 
   void Notify() {
-    sequence_.fetch_add(1, std::memory_order_seq_cst);
-    // A waiter counts itself before it reads the sequence for the last time. So
-    // either it sees the new sequence, or it is seen here.
-    if (waiters_.load(std::memory_order_seq_cst) == 0) return;
-    FutexWakeAll(sequence_);
+    if ((word_.fetch_add(kStep) & kAsleep) == 0) return;
+    // Cleared here and not by the sleepers: while they wait for a core, further
+    // notifications need no system call.
+    if ((word_.fetch_and(~kAsleep) & kAsleep) != 0) FutexWakeAll(word_);
   }
 
   // Waits until Notify() has been called since `seen` was read. Returns false
   // if `deadline` (SystemClock) passes first.
   bool WaitPast(uint64_t seen, MonoTime deadline) {
-    waiters_.fetch_add(1, std::memory_order_seq_cst);
-    bool in_time = true;
-    while (Seen() == seen && in_time)
-      in_time = FutexWait(sequence_, seen, deadline);
-    waiters_.fetch_sub(1, std::memory_order_seq_cst);
+    for (bool in_time = true; in_time && Seen() == seen;) {
+      word_ |= kAsleep;
+      // Does not sleep if the count has moved, or the bit was cleared again.
+      in_time = FutexWait(word_, seen * kStep + kAsleep, deadline);
+    }
     return Seen() != seen;
   }
 
  private:
-  std::atomic<uint64_t> sequence_{0};
-  std::atomic<int> waiters_{0};
+  static constexpr uint64_t kAsleep = 1;  // a thread may be sleeping
+  static constexpr uint64_t kStep = 2;    // of the count of notifications
+
+  std::atomic<uint64_t> word_{0};
 };
 
 }  // namespace vigil
