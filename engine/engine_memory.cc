@@ -117,6 +117,7 @@ absl::Status Engine::Impl::MakeRoom(const MemoryNeed& need,
   const size_t patience = kStepsMin + need.growth() / kBytesPerStep;
   const SparedKeys spared(KeysNamedBy(mutations, data));
   bool possible = false;
+  size_t shard = 0;
   size_t fruitless = 0;
   for (size_t steps = 0; !Fits(need); ++steps) {
     if (steps > patience && clock.Mono() >= deadline) {
@@ -138,7 +139,9 @@ absl::Status Engine::Impl::MakeRoom(const MemoryNeed& need,
     }
     possible = possible || CanMakeRoom(need, spared);
     if (!possible || fruitless == data.shards()) return MemoryIsFull(need);
-    const size_t shard = eviction_shard++ % data.shards();
+    // A search must see every shard, whichever other writers take meanwhile.
+    const size_t next = eviction_shard++;
+    shard = (fruitless == 0 ? next : shard + 1) % data.shards();
     fruitless = EvictOne(shard, spared) ? 0 : fruitless + 1;
   }
   return absl::OkStatus();
