@@ -71,6 +71,7 @@ vigil_layer(vigil_engine_rocksdb
     rocksdb_blobs.cc
     rocksdb_directory.cc
     rocksdb_late_compactions.cc
+    rocksdb_manifest.cc
     rocksdb_open.cc
     rocksdb_rows.cc
     rocksdb_staged_state.cc

@@ -10,6 +10,7 @@
 #include "absl/strings/str_cat.h"
 #include "engine/base/random.h"
 #include "engine/rocksdb_directory.h"
+#include "engine/rocksdb_manifest.h"
 #include "engine/rocksdb_schema.h"
 #include "engine/rocksdb_synced_mark.h"
 #include "engine/rocksdb_wal_stamps.h"
@@ -280,6 +281,7 @@ absl::StatusOr<std::unique_ptr<RocksDb>> OpenRocksDb(
     const std::string& dir, const RocksDbOptions& options) {
   const Place place{dir, options};
   if (absl::Status s = PrepareDirectory(dir); !s.ok()) return s;
+  if (absl::Status s = CheckManifest(dir); !s.ok()) return s;
   if (absl::Status s = CheckOwner(place); !s.ok()) return s;
   Opened opened = OpenWith(place, WALRecoveryMode::kAbsoluteConsistency,
                            /*read_only=*/false);
@@ -319,6 +321,7 @@ absl::StatusOr<std::unique_ptr<RocksDb>> OpenRocksDb(
 
 absl::StatusOr<std::unique_ptr<RocksDb>> OpenRocksDbReadOnly(
     const std::string& dir, const RocksDbOptions& options) {
+  if (absl::Status s = CheckManifest(dir); !s.ok()) return s;
   Opened opened =
       OpenWith({dir, options}, WALRecoveryMode::kPointInTimeRecovery,
                /*read_only=*/true);

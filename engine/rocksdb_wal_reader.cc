@@ -12,14 +12,6 @@ using rocksdb::IOOptions;
 using rocksdb::IOStatus;
 using rocksdb::Slice;
 
-// In the header of a part.
-constexpr size_t kLengthAt = 4;
-constexpr size_t kTypeAt = 6;
-
-bool IsZeros(std::string_view bytes) {
-  return bytes.find_first_not_of('\0') == std::string_view::npos;
-}
-
 }  // namespace
 
 size_t RecordsEnd(
@@ -27,12 +19,8 @@ size_t RecordsEnd(
     absl::FunctionRef<bool(uint8_t type, std::string_view part)> accepts) {
   size_t at = 0;
   while (at + kWalHeaderBytes <= block.size()) {
-    const auto byte = [&](size_t nth) {
-      return static_cast<size_t>(static_cast<unsigned char>(block[at + nth]));
-    };
-    const size_t length = byte(kLengthAt) | byte(kLengthAt + 1) << 8;
+    const auto [checksum, length, type] = WalHeader::Of(block.substr(at));
     // At such a header RocksDB would skip the rest of the block.
-    const auto type = static_cast<uint8_t>(byte(kTypeAt));
     if (length == 0 && type == 0) return at;
     if (!accepts(type, block.substr(at + kWalHeaderBytes, length))) return at;
     at += kWalHeaderBytes + length;

@@ -21,17 +21,11 @@
 #include <utility>
 
 #include "absl/functional/function_ref.h"
+#include "engine/rocksdb_wal_format.h"
 #include "engine/rocksdb_wal_sequence.h"
 #include "rocksdb/file_system.h"
 
 namespace vigil::engine {
-
-// The size of a log's blocks, which RocksDB reads one at a time. No part of a
-// record crosses the end of a block.
-inline constexpr size_t kWalBlockBytes = 32 << 10;
-// The header of each part of a record: checksum (4 bytes), length (2), type
-// (1). If less than that is left at the end of a block, it stays empty.
-inline constexpr size_t kWalHeaderBytes = 7;
 
 // Returns where the records of a block end: where zeros begin, or at the first
 // part of a record that accepts(type, part) refuses, or else the size of the

@@ -5,7 +5,7 @@
 #include "engine/rocksdb_backup_files.h"
 #include "engine/rocksdb_directory.h"
 #include "engine/rocksdb_schema.h"
-#include "engine/rocksdb_wal_reader.h"
+#include "engine/rocksdb_wal_format.h"
 
 namespace vigil::engine {
 namespace {

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <string>
 
-#include "engine/rocksdb_wal_reader.h"
+#include "engine/rocksdb_wal_format.h"
 
 namespace vigil::engine {
 

@@ -14,6 +14,7 @@
 
 #include "engine/rocksdb_backup.h"
 #include "engine/rocksdb_blobs.h"
+#include "engine/rocksdb_manifest.h"
 #include "engine/rocksdb_open.h"
 #include "engine/rocksdb_schema.h"
 #include "engine/rocksdb_storage.h"
@@ -54,6 +55,22 @@ fs::path NewestWal(const std::string& dir) {
 // zero.)
 size_t RecordBytes(const fs::path& wal) {
   return ReadFile(wal).find_last_not_of('\0') + 1;
+}
+
+// Where the records in the first block of a log or a manifest begin.
+std::vector<size_t> HeadersIn(std::string_view file) {
+  std::vector<size_t> headers;
+  RecordsEnd(file, [&](uint8_t, std::string_view part) {
+    headers.push_back(static_cast<size_t>(part.data() - file.data()) -
+                      kWalHeaderBytes);
+    return true;
+  });
+  return headers;
+}
+
+std::string Flipped(std::string bytes, size_t bit) {
+  bytes[bit / 8] ^= static_cast<char>(1 << bit % 8);
+  return bytes;
 }
 
 // The directory of a running node, with `synced` synced blobs and `unsynced`
@@ -251,20 +268,14 @@ TEST(RocksDbDamage, InTheMiddleIsReportedEvenIfThePowerCutLeftAnOldMark) {
 TEST(RocksDbDamage, OfAnyBitOfARecordsHeaderIsReportedAndNothingIsCutOff) {
   const RunningDirectory running(2, 1);
   const std::string whole = ReadFile(running.wal());
-  std::vector<size_t> headers;  // of the format, and of three blobs
-  RecordsEnd(whole, [&](uint8_t, std::string_view part) {
-    headers.push_back(static_cast<size_t>(part.data() - whole.data()) -
-                      kWalHeaderBytes);
-    return true;
-  });
+  const std::vector<size_t> headers = HeadersIn(whole);  // the blobs are last
   ASSERT_GE(headers.size(), 3u);
   for (size_t bit = 0; bit < 8 * kWalHeaderBytes; ++bit) {
     const TempDir copy;
     running.CopyTo(copy);
     const fs::path wal = NewestWal(copy.path());
-    std::string bytes = whole;
-    bytes[headers[headers.size() - 3] + bit / 8] ^=
-        static_cast<char>(1 << bit % 8);
+    const std::string bytes =
+        Flipped(whole, 8 * headers[headers.size() - 3] + bit);
     Overwrite(wal, bytes);
     EXPECT_EQ(LastIndex(copy.path()).status().code(),
               absl::StatusCode::kDataLoss)
@@ -581,6 +592,50 @@ TEST(RocksDbDamage, OfATableDoesNotUncoverATailThatARewindHasReplaced) {
   Overwrite(table, bytes);
   EXPECT_EQ(visit_up_to(kReplaced), absl::StatusCode::kDataLoss);
   EXPECT_EQ(visit_up_to(kReplaced + 1), absl::StatusCode::kDataLoss);
+}
+
+std::vector<fs::path> FilesIn(const std::string& dir) {
+  std::vector<fs::path> files(fs::directory_iterator(dir), {});
+  std::sort(files.begin(), files.end());
+  return files;
+}
+
+// Leaves a manifest whose last record adds a table. Returns its name.
+std::string WriteStateToATable(const std::string& dir) {
+  const auto db = *OpenRocksDb(dir, {});
+  EXPECT_TRUE(db->get()->Put({}, db->state(), "row", "v").ok());
+  EXPECT_TRUE(db->get()->Flush({}, {db->main(), db->state()}).ok());
+  EXPECT_TRUE(db->get()->Put({}, db->main(), "later", "v").ok());
+  const std::string current = ReadFile(dir + "/CURRENT");
+  return current.substr(0, current.find('\n'));
+}
+
+TEST(RocksDbDamage,
+     OfAnyBitOfAHeaderInTheManifestIsReportedAndNothingIsDeleted) {
+  const TempDir temp;
+  const std::string name = "/" + WriteStateToATable(temp.path());
+  const std::string whole = ReadFile(temp.path() + name);
+  for (const size_t header : HeadersIn(whole)) {
+    for (size_t bit = 0; bit < 8 * kWalHeaderBytes; ++bit) {
+      SCOPED_TRACE(testing::Message()
+                   << "header at " << header << ", bit " << bit);
+      const TempDir copy;
+      fs::copy(temp.path(), copy.path(), fs::copy_options::recursive);
+      Overwrite(copy.path() + name, Flipped(whole, 8 * header + bit));
+      const auto files = FilesIn(copy.path());
+      EXPECT_EQ(OpenRocksDb(copy.path(), {}).status().code(),
+                absl::StatusCode::kDataLoss);
+      EXPECT_EQ(FilesIn(copy.path()), files);
+    }
+  }
+}
+
+TEST(RocksDbDamage, NoneIsSeenInAManifestThatIsTornAnywhere) {
+  const TempDir temp;
+  const fs::path manifest = temp.path() + "/" + WriteStateToATable(temp.path());
+  const std::string whole = ReadFile(manifest);
+  for (size_t size = 0; size <= whole.size(); ++size)
+    EXPECT_EQ(FindDamagedHeader(whole.substr(0, size)), std::nullopt) << size;
 }
 
 }  // namespace

@@ -2,6 +2,7 @@
 // records lies in them, and a second reading says the same.
 #include <cstdint>
 
+#include "engine/rocksdb_manifest.h"
 #include "engine/rocksdb_wal_reader.h"
 #include "engine/rocksdb_wal_sequence.h"
 #include "tests/fuzz/fuzz_target.h"
@@ -33,6 +34,8 @@ size_t EndOf(std::string_view log, engine::WalSequence& sequence) {
 void TryOne(std::string_view bytes) {
   const std::string_view first = bytes.substr(0, bytes.size() / 2);
   const std::string_view second = bytes.substr(first.size());
+  Require(engine::FindDamagedHeader(bytes).value_or(0) <= bytes.size(),
+          "the damage lies in the manifest");
   engine::WalSequence once;
   engine::WalSequence again;
   for (const std::string_view log : {first, second}) {
