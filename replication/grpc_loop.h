@@ -2,7 +2,7 @@
 //
 //   poller:    waits for an event ─▶ does what it asks for ─▶ waits ...
 //   watcher:   looks now and then whether the poller still waits or works
-//   the rest:  asks the poller, with Post()
+//   the rest:  begins writes (grpc_writer.h), or asks the poller, with Post()
 //
 // gRPC has one queue for the events of all calls here, and one thread that
 // polls it. If two threads poll, gRPC lets one of them watch the sockets; it

@@ -1,7 +1,10 @@
 // GrpcWriter: the sending half of a stream on a GrpcLoop.
 //
-//   Put, Send, Offer ─▶ queue ─▶ the thread that polls writes, one message
-//                                after the other
+//   Put, Send, Offer ─▶ queue ─▶ gRPC, one message after the other
+//
+// A thread that finds no write under way begins one itself, because waking the
+// thread that polls takes longer than writing does. That thread begins the next
+// write when one has ended.
 //
 // Thread-safety: thread-safe.
 // Lifetime: the stream and the writer must live until Finish() has called back,
@@ -35,7 +38,7 @@ class GrpcWriter {
       begins = TakeTurn();
       changed_.NotifyAll();
     }
-    if (begins) Begin();
+    if (begins) Write();
   }
 
   // Adds a message to the queue, and never waits. False: the stream is closed.
@@ -46,7 +49,7 @@ class GrpcWriter {
       if (closed_) return false;
       begins = Add(std::move(message), options);
     }
-    if (begins) Begin();
+    if (begins) Write();
     return true;
   }
 
@@ -54,9 +57,6 @@ class GrpcWriter {
   // way. The thread that polls does not wait for that, because it has to do it.
   bool Send(Out message, grpc::WriteOptions options = {}) {
     const bool waits = !loop_.IsPolling();
-    // To encode a large message, and perhaps to compress it, takes longer than a
-    // thread switch, and would hold up all other calls. So this thread does it.
-    const bool writes = waits && message.ByteSizeLong() >= kLargeBytes;
     bool begins = false;
     {
       MutexLock lock(mu_);
@@ -65,7 +65,7 @@ class GrpcWriter {
       if (closed_) return false;
       begins = Add(std::move(message), options);
     }
-    if (begins) writes ? Write() : Begin();
+    if (begins) Write();
     return true;
   }
 
@@ -76,7 +76,7 @@ class GrpcWriter {
       if (closed_ || rpc_ == nullptr || !queue_.empty()) return false;
       Add(std::move(message), {});
     }
-    Begin();
+    Write();
     return true;
   }
 
@@ -114,8 +114,6 @@ class GrpcWriter {
   }
 
  private:
-  static constexpr size_t kLargeBytes = 64 << 10;
-
   struct Waiting {
     Out message;
     grpc::WriteOptions options;
@@ -129,17 +127,12 @@ class GrpcWriter {
   }
 
   // Returns true if the caller has to begin a write, once it has released the
-  // lock: the thread that Begin() wakes needs it, and may get this core.
+  // lock: the thread that polls needs it when the write ends.
   // Until that write has ended, its message stays and this object lives.
   bool TakeTurn() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_) {
     if (writing_ || queue_.empty() || rpc_ == nullptr) return false;
     writing_ = true;
     return true;
-  }
-
-  void Begin() {
-    if (loop_.IsPolling()) return Write();
-    loop_.Post([this] { Write(); });
   }
 
   void Write() {
@@ -169,7 +162,7 @@ class GrpcWriter {
       changed_.NotifyAll();
     }
     // Without either, another thread may have freed this object by now.
-    if (begins) Begin();
+    if (begins) Write();
     if (then) then();
   }
 
