@@ -338,14 +338,14 @@ void Replicator::TakeTurn() {
   }
 }
 
-// Processes the next event. False: there is none. REQUIRES: the caller has the
-// turn.
+// Processes the next event. False: nothing is left to do. REQUIRES: the caller
+// has the turn.
 bool Replicator::TakeEvent() {
   std::optional<Event> event = inbox_.Take();
   // After Take(): the core then knows the log at least as far as the sender of
   // the event did. Welcome's target and the handshake rely on this.
   StepProgress();
-  if (!event) return false;
+  if (!event) return std::exchange(disk_ahead_, false);
   Ticked* const tick = std::get_if<Ticked>(&*event);
   const bool ticked = tick != nullptr;
   if (ticked) {

@@ -233,6 +233,7 @@ class Replicator final : public MemberPort, public LinkAcceptor {
   Mutex turn_;
   ReplicationCore core_;
   LogProgressed told_;
+  bool disk_ahead_ = false;  // of told_, and a commit waits for it
   bool told_settled_ = false;
   MonoTime ticked_at_;
   MonoTime age_asked_at_;

@@ -37,14 +37,15 @@ void Replicator::PublishCommit() {
 }
 
 // Each acknowledgement also brings a look at the disk's progress. So the disk
-// wakes the thread only if a commit waits for it and nothing else.
+// wakes the thread only if a commit waits for it and nothing else. What it has
+// done before that, the same turn must look at.
 void Replicator::AwaitDisk(const LeaderCore& leader) {
   if (engine_.memory_only()) return;
   const CommitPoint& now = leader.commit_point();
   const bool last = now.replicas == 0 ||
                     now.held_by[0] > std::max<uint64_t>(now.index, told_.held);
   engine_.SetProgressWakeups(last);
-  if (last && engine_.persisted_index() != told_.held) bell_.Notify();
+  disk_ahead_ = last && engine_.persisted_index() != told_.held;
 }
 
 void Replicator::ChooseQuick(const LeaderCore& leader) {
