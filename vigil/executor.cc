@@ -8,10 +8,14 @@ Executor::Executor(const char* thread, bool begun)
     : begun_(begun), thread_(thread, [this] { Run(); }) {}
 
 void Executor::Post(std::function<void()> task) {
-  MutexLock lock(mu_);
-  if (stopped_) return;
-  tasks_.push_back(std::move(task));
-  changed_.NotifyOne();
+  const std::shared_ptr<Signal> changed = changed_;
+  {
+    MutexLock lock(mu_);
+    if (stopped_) return;
+    tasks_.push_back(std::move(task));
+  }
+  // Not under the lock: the thread needs it at once, and may get this core.
+  changed->Notify();
 }
 
 void Executor::PostAfter(absl::Duration delay, std::function<void()> task) {
@@ -19,13 +23,13 @@ void Executor::PostAfter(absl::Duration delay, std::function<void()> task) {
   MutexLock lock(mu_);
   if (stopped_) return;
   later_.emplace(time, std::move(task));
-  changed_.NotifyOne();
+  changed_->Notify();
 }
 
 void Executor::Begin() {
   MutexLock lock(mu_);
   begun_ = true;
-  changed_.NotifyOne();
+  changed_->Notify();
 }
 
 void Executor::Stop() {
@@ -37,7 +41,7 @@ void Executor::Stop() {
     stopped_ = true;
     dropped.swap(tasks_);
     dropped_later.swap(later_);
-    changed_.NotifyOne();
+    changed_->Notify();
   }
   thread_.Join();
 }
@@ -56,18 +60,24 @@ void Executor::TakeDue() {
 
 void Executor::Run() {
   while (true) {
+    const uint64_t seen = changed_->Seen();
     std::function<void()> task;
+    MonoTime until = MonoTime::InfiniteFuture();
     {
       MutexLock lock(mu_);
-      for (TakeDue(); !stopped_ && (!begun_ || tasks_.empty()); TakeDue()) {
-        changed_.WaitUntil(mu_, later_.empty() ? MonoTime::InfiniteFuture()
-                                               : later_.begin()->first);
-      }
       if (stopped_) return;
-      task = std::move(tasks_.front());
-      tasks_.pop_front();
+      TakeDue();
+      if (!later_.empty()) until = later_.begin()->first;
+      if (begun_ && !tasks_.empty()) {
+        task = std::move(tasks_.front());
+        tasks_.pop_front();
+      }
     }
-    task();
+    if (task) {
+      task();
+    } else {
+      changed_->WaitPast(seen, until);
+    }
   }
 }
 

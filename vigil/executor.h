@@ -11,10 +11,12 @@
 #include <deque>
 #include <functional>
 #include <map>
+#include <memory>
 
 #include "absl/time/time.h"
 #include "engine/base/clock.h"
 #include "engine/base/mutex.h"
+#include "engine/base/signal.h"
 #include "engine/base/thread.h"
 
 namespace vigil {
@@ -42,8 +44,9 @@ class Executor {
   void Run();
   void TakeDue() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
 
+  // Shared with Post(): its task may end this object before it has returned.
+  const std::shared_ptr<Signal> changed_ = std::make_shared<Signal>();
   mutable Mutex mu_;
-  CondVar changed_;
   std::deque<std::function<void()>> tasks_ ABSL_GUARDED_BY(mu_);
   std::multimap<MonoTime, std::function<void()>> later_ ABSL_GUARDED_BY(mu_);
   bool begun_ ABSL_GUARDED_BY(mu_);
