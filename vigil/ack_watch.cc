@@ -77,9 +77,32 @@ void AckWatch::Cancel(uint64_t waiter) {
   if (auto answer = queue_.Cancel(waiter)) Add(*answer);
 }
 
+void AckWatch::OncePerGroup(std::function<void()> hurry) {
+  if (!executor_.IsCurrentThread() || !after_group_) return hurry();
+  after_group_ = std::move(hurry);
+}
+
 void AckWatch::Moved() {
   std::atomic_thread_fence(std::memory_order_seq_cst);
-  if (waited_for_) Wake();
+  if (!waited_for_) return;
+  {
+    MutexLock lock(mu_);
+    if (stopped_) return;
+    Look();
+    if (!BeginDelivering()) return;
+  }
+  // Not under the lock: the executor needs it at once, and may get this core.
+  executor_.Post([this] { Deliver(); });
+}
+
+void AckWatch::Look() {
+  if (!queue_.empty()) {
+    ++looks_;
+    // The progress is read under the lock, so after every Add().
+    for (AckQueue::Answer& each : queue_.Advance(progress_(), clock_.Mono()))
+      answers_.push_back(std::move(each));
+  }
+  waited_for_ = !queue_.empty();
 }
 
 void AckWatch::Wake() {
@@ -109,12 +132,8 @@ void AckWatch::Run() {
     {
       MutexLock lock(mu_);
       if (stopped_) return;
-      if (!queue_.empty()) {
-        ++looks_;
-        // The progress is read under the lock, so after every Add().
-        for (auto& each : queue_.Advance(progress_(), clock_.Mono())) Add(each);
-      }
-      waited_for_ = !queue_.empty();
+      Look();
+      if (BeginDelivering()) executor_.Post([this] { Deliver(); });
       until = sleeps_until_ = queue_.next_deadline();
       sleeps_on_disk_ = queue_.awaits_disk();
       // Change to the other signal. It is notified of every movement from now
@@ -130,9 +149,11 @@ void AckWatch::Run() {
 
 void AckWatch::Add(AckQueue::Answer& answer) {
   answers_.push_back(std::move(answer));
-  if (delivering_) return;
-  delivering_ = true;
-  executor_.Post([this] { Deliver(); });
+  if (BeginDelivering()) executor_.Post([this] { Deliver(); });
+}
+
+bool AckWatch::BeginDelivering() {
+  return !answers_.empty() && !std::exchange(delivering_, true);
 }
 
 // Delivers one group; then the other tasks of the executor get their turn.
@@ -142,12 +163,14 @@ void AckWatch::Deliver() {
     MutexLock lock(mu_);
     group.swap(answers_);
   }
+  after_group_ = [] {};
   for (AckQueue::Answer& each : group) {
     // Before the call: it may begin the next operation.
     --outstanding_;
     const Done done = std::move(each.done);
     done(std::move(each.result));
   }
+  (*std::exchange(after_group_, std::nullopt))();
   MutexLock lock(mu_);
   if (!answers_.empty()) {
     executor_.Post([this] { Deliver(); });

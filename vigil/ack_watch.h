@@ -1,7 +1,8 @@
-// AckWatch: one thread that waits for the Acks of all asynchronous writes, and
-// answers them in groups, on the executor.
+// AckWatch: waits for the Acks of all asynchronous writes, and answers them in
+// groups, on the executor.
 //
-//   Await ─▶ AckQueue ─▶ vigil-acks: a watermark moved, or a deadline came
+//   Await ─▶ AckQueue ─▶ Moved: the group has come further
+//               │        vigil-acks: the disk has, or a deadline came
 //               │                │ the writes that this ends
 //   Cancel ─────┴────────────────┴─▶ answers ─▶ one task ─▶ Executor: done, done, ...
 //
@@ -19,6 +20,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <optional>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -60,9 +62,15 @@ class AckWatch final : public Cancellable {
   // Answers kCancelled if the operation still waits.
   void Cancel(uint64_t waiter) override;
 
-  // To be called when the committed index or the epoch has changed. Does not
-  // block, and wakes the thread only if something waits, so every write can
-  // afford it.
+  // Calls `hurry` at once; but from a `done`, when the last `done` of its group
+  // has returned, and then only the latest `hurry`. So writes that these begin
+  // share a message, instead of the first one travelling alone.
+  void OncePerGroup(std::function<void()> hurry);
+
+  // To be called when the committed index or the epoch has changed. The caller
+  // ends the writes that this concerns, which takes less time than waking the
+  // thread. Does not block, and takes no lock unless something waits, so every
+  // write can afford it.
   void Moved();
 
   // Lets no operation begin any more, answers kCancelled to those that wait,
@@ -72,12 +80,16 @@ class AckWatch final : public Cancellable {
 
   // Operations that have a place.
   size_t outstanding() const { return outstanding_; }
-  // How often the thread has looked at the watermarks.
+  // How often the watermarks were looked at.
   uint64_t looks() const { return looks_; }
 
  private:
   void Run();
   void Wake();
+  // Moves the writes that have ended to answers_.
+  void Look() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  // True: the caller must post Deliver().
+  bool BeginDelivering() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void Began() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void Add(AckQueue::Answer& answer) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void Deliver();
@@ -89,6 +101,8 @@ class AckWatch final : public Cancellable {
   const size_t places_;
   std::atomic<size_t> outstanding_{0};
   std::atomic<uint64_t> looks_{0};
+  // Of the executor's thread: set while it delivers a group.
+  std::optional<std::function<void()>> after_group_;
 
   Mutex mu_;
   CondVar settled_;  // beginning_ is 0, or delivering_ is false

@@ -3,6 +3,16 @@
 #include "absl/status/status.h"
 
 namespace vigil {
+namespace {
+
+// Begin() does the hurrying.
+WriteMode AsyncMode() {
+  WriteMode mode(Room::kRefuse);
+  mode.hurries = false;
+  return mode;
+}
+
+}  // namespace
 
 using MembersChange = replication::ChangeRequest::Kind;
 
@@ -27,6 +37,8 @@ AsyncOperation AsyncWriter::Begin(Done<Result> done, absl::Duration timeout,
         written.status());
     return AsyncOperation(absl::OkStatus());
   }
+  if (written->ack.to_group == Ack::kQuorum)
+    acks_->OncePerGroup([this] { writer_.HurryQuorum(); });
   auto tell = [done = std::move(done), result = std::move(written->result)](
                   absl::StatusOr<Receipt> answer) mutable {
     if (!done) return;
@@ -60,7 +72,7 @@ AsyncOperation AsyncWriter::Set(std::string_view key, std::string_view value,
                                 Done<SetResult> done) {
   return Begin<SetResult>(
       std::move(done), options.timeout,
-      [&] { return writer_.Set(key, value, options, Room::kRefuse); },
+      [&] { return writer_.Set(key, value, options, AsyncMode()); },
       [&] { return Command::Set(key, value, options); });
 }
 
@@ -69,7 +81,7 @@ AsyncOperation AsyncWriter::Delete(std::string_view key,
                                    Done<DeleteResult> done) {
   return Begin<DeleteResult>(
       std::move(done), options.timeout,
-      [&] { return writer_.Delete(key, options, Room::kRefuse); },
+      [&] { return writer_.Delete(key, options, AsyncMode()); },
       [&] { return Command::Delete(key, options); });
 }
 
@@ -78,7 +90,7 @@ AsyncOperation AsyncWriter::DeleteMany(
     Done<DeleteManyResult> done) {
   return Begin<DeleteManyResult>(
       std::move(done), options.timeout,
-      [&] { return writer_.DeleteMany(keys, options, Room::kRefuse); },
+      [&] { return writer_.DeleteMany(keys, options, AsyncMode()); },
       [&] { return Command::DeleteMany(keys, options); });
 }
 
@@ -87,7 +99,7 @@ AsyncOperation AsyncWriter::Increment(std::string_view key, int64_t delta,
                                       Done<IncrementResult> done) {
   return Begin<IncrementResult>(
       std::move(done), options.timeout,
-      [&] { return writer_.Increment(key, delta, options, Room::kRefuse); },
+      [&] { return writer_.Increment(key, delta, options, AsyncMode()); },
       [&] { return Command::Increment(key, delta, options); });
 }
 
@@ -96,9 +108,7 @@ AsyncOperation AsyncWriter::IncrementFloat(std::string_view key, double delta,
                                            Done<IncrementFloatResult> done) {
   return Begin<IncrementFloatResult>(
       std::move(done), options.timeout,
-      [&] {
-        return writer_.IncrementFloat(key, delta, options, Room::kRefuse);
-      },
+      [&] { return writer_.IncrementFloat(key, delta, options, AsyncMode()); },
       [&] { return Command::IncrementFloat(key, delta, options); });
 }
 
@@ -107,7 +117,7 @@ AsyncOperation AsyncWriter::Append(std::string_view key, std::string_view value,
                                    Done<SizeResult> done) {
   return Begin<SizeResult>(
       std::move(done), options.timeout,
-      [&] { return writer_.Append(key, value, options, Room::kRefuse); },
+      [&] { return writer_.Append(key, value, options, AsyncMode()); },
       [&] { return Command::Append(key, value, options); });
 }
 
@@ -118,7 +128,7 @@ AsyncOperation AsyncWriter::SetRange(std::string_view key, uint64_t offset,
   return Begin<SizeResult>(
       std::move(done), options.timeout,
       [&] {
-        return writer_.SetRange(key, offset, value, options, Room::kRefuse);
+        return writer_.SetRange(key, offset, value, options, AsyncMode());
       },
       [&] { return Command::SetRange(key, offset, value, options); });
 }
@@ -129,7 +139,7 @@ AsyncOperation AsyncWriter::Rename(std::string_view key,
                                    Done<ChangeResult> done) {
   return Begin<ChangeResult>(
       std::move(done), options.timeout,
-      [&] { return writer_.Rename(key, new_key, options, Room::kRefuse); },
+      [&] { return writer_.Rename(key, new_key, options, AsyncMode()); },
       [&] { return Command::Rename(key, new_key, options); });
 }
 
@@ -138,7 +148,7 @@ AsyncOperation AsyncWriter::Expire(std::string_view key, absl::Duration ttl,
                                    Done<ChangeResult> done) {
   return Begin<ChangeResult>(
       std::move(done), options.timeout,
-      [&] { return writer_.Expire(key, ttl, options, Room::kRefuse); },
+      [&] { return writer_.Expire(key, ttl, options, AsyncMode()); },
       [&] { return Command::Expire(key, ttl, options); });
 }
 
@@ -147,7 +157,7 @@ AsyncOperation AsyncWriter::ExpireAt(std::string_view key, absl::Time at,
                                      Done<ChangeResult> done) {
   return Begin<ChangeResult>(
       std::move(done), options.timeout,
-      [&] { return writer_.ExpireAt(key, at, options, Room::kRefuse); },
+      [&] { return writer_.ExpireAt(key, at, options, AsyncMode()); },
       [&] { return Command::ExpireAt(key, at, options); });
 }
 
@@ -156,7 +166,7 @@ AsyncOperation AsyncWriter::Persist(std::string_view key,
                                     Done<ChangeResult> done) {
   return Begin<ChangeResult>(
       std::move(done), options.timeout,
-      [&] { return writer_.Persist(key, options, Room::kRefuse); },
+      [&] { return writer_.Persist(key, options, AsyncMode()); },
       [&] { return Command::Persist(key, options); });
 }
 
@@ -165,7 +175,7 @@ AsyncOperation AsyncWriter::Write(const Batch& batch,
                                   Done<BatchResult> done) {
   return Begin<BatchResult>(
       std::move(done), options.timeout,
-      [&] { return writer_.Write(batch, options, Room::kRefuse); },
+      [&] { return writer_.Write(batch, options, AsyncMode()); },
       [&] { return Command::Write(batch, options); });
 }
 
@@ -173,7 +183,7 @@ AsyncOperation AsyncWriter::FlushDatabase(const WriteOptions& options,
                                           Done<Receipt> done) {
   return Begin<Receipt>(
       std::move(done), options.timeout,
-      [&] { return writer_.FlushDatabase(options, Room::kRefuse); },
+      [&] { return writer_.FlushDatabase(options, AsyncMode()); },
       [&] { return Command::FlushDatabase(options); });
 }
 
@@ -181,7 +191,7 @@ AsyncOperation AsyncWriter::FlushAll(const WriteOptions& options,
                                      Done<Receipt> done) {
   return Begin<Receipt>(
       std::move(done), options.timeout,
-      [&] { return writer_.FlushAll(options, Room::kRefuse); },
+      [&] { return writer_.FlushAll(options, AsyncMode()); },
       [&] { return Command::FlushAll(options); });
 }
 
@@ -190,7 +200,7 @@ AsyncOperation AsyncWriter::SwapDatabases(int a, int b,
                                           Done<Receipt> done) {
   return Begin<Receipt>(
       std::move(done), options.timeout,
-      [&] { return writer_.SwapDatabases(a, b, options, Room::kRefuse); },
+      [&] { return writer_.SwapDatabases(a, b, options, AsyncMode()); },
       [&] { return Command::SwapDatabases(a, b, options); });
 }
 

@@ -74,7 +74,7 @@ WrittenOr<Result> Writer::Apply(
         "the outcome of the write is unknown");
     return written;
   }
-  written.ack = AckOf(goal.ack, *epoch, *upto);
+  written.ack = AckOf(goal.ack, *epoch, *upto, goal.mode.hurries);
   written.ack.applied = applied;
   if (!index.ok()) written.ack.verdict = index.status();
   return written;

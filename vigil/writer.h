@@ -51,6 +51,9 @@ struct WriteMode {
       : room(of), note(with) {}
   Room room;
   engine::Note* note;  // to be stored with the write; null: none
+  // False: with Ack::kQuorum the caller calls HurryQuorum(). Until then the write
+  // is sent like one that nobody waits for.
+  bool hurries = true;
 };
 
 // A write that was applied. `result` is complete except for its receipt, which
@@ -158,6 +161,7 @@ class Writer {
 
   // --- Waiting for the Ack.
   AckProgress progress() const;
+  void HurryQuorum() { replicator_.AskQuorum(); }
   template <typename Result>
   absl::StatusOr<Result> Await(WrittenOr<Result> written) {
     if (!written.ok()) return std::move(written).status();
@@ -210,7 +214,8 @@ class Writer {
   // Likewise, but ignores the bounds and min_replicas_to_write.
   absl::StatusOr<Epoch> CheckAck(Ack ack,
                                  const replication::WriteTerms& terms) const;
-  PendingAck AckOf(Ack ack, const Epoch& epoch, uint64_t index);
+  PendingAck AckOf(Ack ack, const Epoch& epoch, uint64_t index,
+                   bool hurries = true);
   absl::StatusOr<Receipt> AwaitAck(PendingAck ack, MonoTime deadline);
   absl::Status CheckDatabase(int database) const;
   absl::StatusOr<engine::Mutation> ToMutation(const Batch::Operation& from,

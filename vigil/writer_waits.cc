@@ -179,7 +179,8 @@ WrittenOr<Receipt> Writer::Wait(const Receipt& receipt, Ack ack,
   return written;
 }
 
-PendingAck Writer::AckOf(Ack ack, const Epoch& epoch, uint64_t index) {
+PendingAck Writer::AckOf(Ack ack, const Epoch& epoch, uint64_t index,
+                         bool hurries) {
   // After a failure of the disk, only writes with Ack::kDisk wait for it.
   const bool synced_anyway = options_.sync_all && !engine_.memory_only() &&
                              engine_.storage_health().ok();
@@ -196,7 +197,7 @@ PendingAck Writer::AckOf(Ack ack, const Epoch& epoch, uint64_t index) {
       replicator_.AskHeld(index);
       break;
     case Ack::kQuorum:
-      replicator_.AskQuorum();
+      if (hurries) HurryQuorum();
       break;
     case Ack::kQuorumDurable:
       replicator_.AskDurable(index);

@@ -1,5 +1,5 @@
-// Tests of the thread that serves many waiters: what wakes it, how often, and
-// how it ends.
+// Tests of the watch that serves many waiters: when it looks, how often, and how
+// it ends.
 #include "vigil/ack_watch.h"
 
 #include <gtest/gtest.h>
@@ -72,6 +72,27 @@ TEST_F(AckWatchTest, SixtyFourWritesAreServedAsOneGroup) {
     EXPECT_LE(watch_.looks() - before, 3u);
     durable_ = committed_ = from + 64;
   }
+}
+
+TEST_F(AckWatchTest, TheCallbacksOfAGroupHurryOnceWhenAllHaveRun) {
+  int called = 0;
+  std::promise<int> hurried_after;  // throws if it is set twice
+  for (uint64_t index = 1; index <= 3; ++index) {
+    Await(Ack::kQuorum, index, MonoTime::InfiniteFuture(), [&](const auto&) {
+      ++called;
+      watch_.OncePerGroup([&] { hurried_after.set_value(called); });
+    });
+  }
+  committed_ = 3;
+  watch_.Moved();
+  EXPECT_EQ(hurried_after.get_future().get(), 3);
+  watch_.Stop();
+}
+
+TEST_F(AckWatchTest, AnyOtherCallerHurriesAtOnce) {
+  bool hurried = false;
+  watch_.OncePerGroup([&] { hurried = true; });
+  EXPECT_TRUE(hurried);
 }
 
 TEST_F(AckWatchTest, WhatIsReachedAlreadyIsToldAtOnce) {
