@@ -69,8 +69,9 @@ vigil_layer(vigil_engine_rocksdb
     rocksdb_backup.cc
     rocksdb_backup_files.cc
     rocksdb_blobs.cc
+    rocksdb_direct_tables.cc
     rocksdb_directory.cc
-    rocksdb_late_compactions.cc
+    rocksdb_jobs.cc
     rocksdb_manifest.cc
     rocksdb_open.cc
     rocksdb_rows.cc

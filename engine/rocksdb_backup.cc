@@ -186,7 +186,7 @@ absl::Status DropMeta(const std::string& dir,
     batch.Delete((*db)->main(), schema::kMetaPrefix + name);
   rocksdb::WriteOptions durable;
   durable.sync = true;
-  (*db)->compactions().Begin();
+  (*db)->jobs().Begin();
   if (absl::Status s = schema::ToStatus((**db)->Write(durable, &batch));
       !s.ok()) {
     return s;

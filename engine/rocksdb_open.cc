@@ -9,6 +9,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "engine/base/random.h"
+#include "engine/rocksdb_direct_tables.h"
 #include "engine/rocksdb_directory.h"
 #include "engine/rocksdb_manifest.h"
 #include "engine/rocksdb_schema.h"
@@ -106,11 +107,13 @@ struct Opened {
 };
 
 Opened OpenWith(const Place& place, WALRecoveryMode mode, bool read_only) {
-  auto files = std::make_shared<WalFiles>(place.file_system(), place.dir);
-  auto env = std::make_unique<LateCompactions>(files);
+  const auto tables = std::make_shared<DirectTables>(place.file_system());
+  auto files = std::make_shared<WalFiles>(tables, place.dir);
+  auto env = std::make_unique<RocksDbJobs>(files);
   rocksdb::DB* db = nullptr;
   std::vector<rocksdb::ColumnFamilyHandle*> families;
-  const rocksdb::DBOptions options = DatabaseOptions(mode, env.get());
+  rocksdb::DBOptions options = DatabaseOptions(mode, env.get());
+  options.listeners.push_back(tables->listener());
   const auto descriptors = Families(place.options.write_buffer_bytes);
   Opened opened;
   opened.status =

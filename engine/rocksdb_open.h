@@ -17,7 +17,7 @@
 
 #include "absl/status/statusor.h"
 #include "engine/base/logger.h"
-#include "engine/rocksdb_late_compactions.h"
+#include "engine/rocksdb_jobs.h"
 #include "engine/rocksdb_wal_files.h"
 #include "rocksdb/db.h"
 #include "rocksdb/file_system.h"
@@ -36,9 +36,8 @@ struct RocksDbOptions {
 // An open database with its column families.
 class RocksDb {
  public:
-  RocksDb(std::shared_ptr<WalFiles> wal_files,
-          std::unique_ptr<LateCompactions> env, rocksdb::DB* db,
-          std::vector<rocksdb::ColumnFamilyHandle*> families)
+  RocksDb(std::shared_ptr<WalFiles> wal_files, std::unique_ptr<RocksDbJobs> env,
+          rocksdb::DB* db, std::vector<rocksdb::ColumnFamilyHandle*> families)
       : wal_files_(std::move(wal_files)),
         env_(std::move(env)),
         db_(db),
@@ -50,7 +49,7 @@ class RocksDb {
   RocksDb& operator=(const RocksDb&) = delete;
 
   const WalFiles& wal_files() const { return *wal_files_; }
-  LateCompactions& compactions() { return *env_; }
+  RocksDbJobs& jobs() { return *env_; }
   rocksdb::DB* get() const { return db_.get(); }
   rocksdb::DB* operator->() const { return db_.get(); }
   rocksdb::ColumnFamilyHandle* main() const { return families_[0]; }
@@ -59,7 +58,7 @@ class RocksDb {
 
  private:
   const std::shared_ptr<WalFiles> wal_files_;
-  const std::unique_ptr<LateCompactions> env_;  // outlives db_
+  const std::unique_ptr<RocksDbJobs> env_;  // outlives db_
   const std::unique_ptr<rocksdb::DB> db_;
   const std::vector<rocksdb::ColumnFamilyHandle*> families_;
 };

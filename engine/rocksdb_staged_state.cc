@@ -119,7 +119,9 @@ absl::Status StagedState::WriteTable(absl::Span<const StateRow> rows) {
   if (absl::Status failed = writer_.failure(); !failed.ok()) return failed;
   const std::string path =
       absl::StrCat(dir_, "/", kPrefix, generation_, "-", ++tables_, ".sst");
-  rocksdb::SstFileWriter table(rocksdb::EnvOptions(options_), options_,
+  rocksdb::EnvOptions writing(options_);
+  writing.use_direct_writes = true;  // it is not read before a restart
+  rocksdb::SstFileWriter table(writing, options_,
                                /*column_family=*/nullptr,
                                /*invalidate_page_cache=*/false);
   rocksdb::Status s = table.Open(path);

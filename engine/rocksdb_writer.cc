@@ -23,7 +23,7 @@ absl::Status RocksDbWriter::failure() const {
 
 absl::Status RocksDbWriter::Write(rocksdb::WriteBatch& batch, bool sync) {
   if (absl::Status failed = failure(); !failed.ok()) return failed;
-  db_.compactions().Begin();
+  db_.jobs().Begin();
   batch.PutLogData(stamps_.Encode(synced_.number()));
   const absl::Status written = Keep(db_->Write({}, &batch));
   // Not WriteOptions::sync, which does not tell up to which number it has synced.

@@ -59,8 +59,10 @@ vigil_test(vigil_engine_rocksdb_test unit
     engine_kill_test.cc
     rocksdb_backup_test.cc
     rocksdb_damage_test.cc
+    rocksdb_direct_tables_test.cc
     rocksdb_directory_test.cc
     rocksdb_fault_files.cc
+    rocksdb_jobs_test.cc
     rocksdb_staged_state_test.cc
     rocksdb_storage_test.cc
     rocksdb_synced_mark_test.cc

@@ -396,7 +396,7 @@ std::vector<std::string> WriteLevelsOfTables(const std::string& dir) {
     EXPECT_TRUE(storage->WriteState({row}).ok());
   }
   const auto db = *OpenRocksDb(dir, {});
-  db->compactions().Begin();
+  db->jobs().Begin();
   std::vector<std::string> tables;
   for (auto* family : {db->log(), db->state()}) {
     EXPECT_TRUE((*db)->CompactRange({}, family, nullptr, nullptr).ok());
@@ -554,7 +554,7 @@ std::string WriteLogTable(const RocksDb& db, rocksdb::WriteBatch batch,
 // on the disk. Returns the path of a table before the one that hides it.
 std::string WriteRewoundLog(const std::string& dir, uint64_t replaced) {
   const auto db = *OpenRocksDb(dir, {});
-  db->compactions().Begin();
+  db->jobs().Begin();
   const auto blob = [&](uint64_t generation, uint64_t index) {
     rocksdb::WriteBatch batch;
     PutBlob(*db, {generation, index, index, 0, SetRecords(index, index)},
