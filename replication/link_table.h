@@ -56,7 +56,7 @@ class LinkTable {
   void HurryLog();
   // A caller waits for a quorum. On a few cores, each replica that gets a
   // record at once delays the others. So only the quickest ones get it at once,
-  // and the rest within two milliseconds, like records that nobody waits for.
+  // and the rest within a millisecond, like records that nobody waits for.
   void HurryQuorum();
   // The streams that HurryQuorum() hurries. Empty: all of them.
   void SetQuick(const std::vector<LinkId>& quick);

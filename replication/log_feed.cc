@@ -10,11 +10,11 @@ namespace {
 
 // How long a record waits for others to share its message, unless somebody
 // waits for it.
-constexpr absl::Duration kFeedNap = absl::Milliseconds(2);
+constexpr absl::Duration kFeedNap = absl::Milliseconds(1);
 // After so many naps without a record, the feeder's thread sleeps until the
 // next record. To wake it for each record would cost the writer more than the
 // write.
-constexpr int kFeedNaps = 64;
+constexpr int kFeedNaps = 128;
 // The most that another thread may send: less than any socket takes at once.
 constexpr size_t kLittleBytes = 16 << 10;
 // Other threads may send while the replica has fewer unread messages than this.
