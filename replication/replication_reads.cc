@@ -126,7 +126,11 @@ void ReplicationCore::AnswerForRecords() {
                : 0;
   };
   for (const auto& lost : reads_.Take([&](const WaitingReads::Waiter& waiter) {
-         return wrote(waiter) > waiter.epoch && LossesAreFinal();
+         // The record in its place may be of an older epoch, too.
+         return waiter.what == WaitingReads::For::kRecord &&
+                wrote(waiter) != waiter.epoch &&
+                state_.history.last_epoch().number > waiter.epoch &&
+                LossesAreFinal();
        })) {
     actions_.push_back(AnswerRead{lost.token, ReadOutcome::kLost});
   }

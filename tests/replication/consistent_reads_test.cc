@@ -325,6 +325,33 @@ TEST_F(ReplicaReads, ARecordOfALaterEpochIsWaitedForOneThatWasReplacedIsLost) {
   EXPECT_EQ(b.Answer(kRecord)->outcome, ReadOutcome::kLost);
 }
 
+// Epoch 2 wrote at 12, and epoch 3 was won with a longer tail of epoch 1.
+TEST(LostRecord, MayHaveOneOfAnOlderEpochInItsPlace) {
+  Member b{"b"};
+  b.Step(ReplicaOfAsked{3, {E(3), "a", "a:1", IdOf("a")}});
+  const LinkId link = b->follower().link();
+  b.Receive(link, Welcome{.epoch = E(3),
+                          .lineage = kLineage,
+                          .history = H({{1, 1}, {3, 15}}),
+                          .configurations = Group(3),
+                          .from = 10,
+                          .target = 15,
+                          .nonce = kNonce});
+  b.Progress(15);
+  b.Receive(link, Records{.epoch = E(3), .commit = 15, .end = 15});
+  b.Step(RecordAsked{kRecord, /*epoch=*/2, 12, kForever});
+  ASSERT_NE(b.Answer(kRecord), nullptr);
+  EXPECT_EQ(b.Answer(kRecord)->outcome, ReadOutcome::kLost);
+}
+
+// A read that meets a switch waits with this question.
+TEST_F(ReplicaReads, TheRecordBeforeTheFirstIsAlwaysThere) {
+  Told(0, 12, /*commit=*/11);
+  b.Step(RecordAsked{kRecord, /*epoch=*/0, 0, kForever});
+  ASSERT_NE(b.Answer(kRecord), nullptr);
+  EXPECT_EQ(b.Answer(kRecord)->outcome, ReadOutcome::kConfirmed);
+}
+
 TEST_F(ReplicaReads, WhatWasSeenIsCommittedWhenTheMasterSaysSo) {
   b.Step(CommitAsked{kCommit, E(2), 12, kForever});
   EXPECT_EQ(b.Answer(kCommit), nullptr);
