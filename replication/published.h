@@ -70,6 +70,7 @@ class Published {
   WriteTerms write_terms() const;
   CommitPoint commit_point() const;
   bool isolated() const { return isolated_; }
+  uint64_t switches() const { return switches_; }  // see Replicator
 
   // --- The replicator only.
   // `leader` is nullptr on a replica. Returns the previous commit point.
@@ -77,6 +78,8 @@ class Published {
   // This node is no longer master of any epoch.
   void EndEpoch();
   void SetHistory(const History& history);
+  // A full sync or a rewind begins to replace the data, or has ended doing so.
+  void CountSwitch() { ++switches_; }
   struct Changes {
     bool role = false;  // a subscriber to the role, or a sentinel, would notice
     bool log = false;   // log_facts() has changed
@@ -96,6 +99,7 @@ class Published {
   UnreplicatedFrom unreplicated_ ABSL_GUARDED_BY(mu_);
   bool lacks_replicas_ ABSL_GUARDED_BY(mu_) = false;
   std::atomic<bool> isolated_{false};
+  std::atomic<uint64_t> switches_{0};
 };
 
 }  // namespace vigil::replication

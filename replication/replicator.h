@@ -114,6 +114,9 @@ class Replicator final : public MemberPort, public LinkAcceptor {
   // {}: not known yet. It rises with each confirmed AskRead, and about once a
   // second by itself.
   MonoTime fresh_as_of() const { return {fresh_as_of_ns_}; }
+  // Odd while a full sync or a rewind switches to its data. If it is even, and
+  // the same before and after a read of data and log_facts(), they match.
+  uint64_t switches() const { return published_.switches(); }
   // Each answer to the questions below comes once, at the deadline at the
   // latest (to within a heartbeat), in a turn or from Stop(). None comes after
   // GiveUpRead(), unless it is under way. Answers must not block or call back

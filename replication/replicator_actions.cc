@@ -130,7 +130,11 @@ bool Replicator::Execute(StageLog& action) {
 bool Replicator::Execute(CommitStaging& action) {
   engine::MetaMap meta = dropped_.MetaOfSwitch();
   meta.merge(MemberMeta(action.state));
-  if (!CheckBarrier(engine_.CommitStaging(meta))) return false;
+  published_.CountSwitch();
+  const absl::Status switched = engine_.CommitStaging(meta);
+  if (switched.ok()) published_.SetHistory(action.state.history);
+  published_.CountSwitch();
+  if (!CheckBarrier(switched)) return false;
   dropped_.Switched();
   return true;
 }

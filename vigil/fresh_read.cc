@@ -134,10 +134,23 @@ bool FreshRead::CallRead() {
   return false;
 }
 
+// The replicator answers this question at once, when the switch has ended.
+void FreshRead::AwaitSwitch() {
+  Wait(
+      [this](auto answered) {
+        return node_.replicator.AskRecord(
+            /*epoch=*/0, /*index=*/0, request_.deadline, std::move(answered));
+      },
+      &FreshRead::OnRecord);
+}
+
 void FreshRead::ReadNow() {
+  const uint64_t switches = node_.replicator.switches();
+  if (switches % 2 == 1) return AwaitSwitch();
   if (!CallRead()) return;
   const uint64_t seen = node_.engine.visible_index();
   const History history = node_.replicator.log_facts().history;
+  if (node_.replicator.switches() != switches) return Start();
   const Freshness& freshness = request_.freshness;
   // A rewind may have removed the record before `read` ran.
   if (freshness.level == Freshness::kAtLeast && freshness.index != 0 &&

@@ -74,6 +74,7 @@ class FreshRead : public std::enable_shared_from_this<FreshRead> {
   void OnCaughtUp(const replication::ReadAnswer& answer);
   void OnRecord(const replication::ReadAnswer& answer);
   bool CallRead();
+  void AwaitSwitch();
   void ReadNow();
   void AwaitCommit(const Epoch& epoch);
   void OnCommitted(const replication::ReadAnswer& answer);

@@ -353,8 +353,8 @@ class Node {
   // calls `read`, which may read anything on this node. Returns what `read`
   // saw, as a token for Freshness::AtLeast on any node. With Linearizable()
   // each read inside `read` is linearizable. If the master changes meanwhile,
-  // `read` may run again; what it saw counts only if this returns OK. It runs
-  // on the caller's thread, under no lock.
+  // or a sync replaces the data, `read` may run again; what it saw counts only
+  // if this returns OK. It runs on the caller's thread, under no lock.
   //   kUnavailable        no master is in reach, or it cannot reach a quorum,
   //                       or this node has freed its data for a full sync
   //   kDeadlineExceeded   the data were not as fresh within `timeout`

@@ -228,6 +228,28 @@ TEST_F(FreshReads, AReceiptThatAFailoverLostIsSaidToBeLost) {
             absl::StatusCode::kAborted);
 }
 
+TEST_F(FreshReads, AReadThatARewindOverlapsIsRepeated) {
+  Separate(group_);
+  Set(a_.node, "alone");
+  FailOver();
+  const Receipt written = Set(b_.node, "new");
+  std::string value;
+  const auto point = a_.reader.Read(
+      Freshness::Local(),
+      [&] {
+        value = a_.node.engine->Get("k")->value;
+        if (value != "alone") return;
+        Join(group_);
+        group_.Follow(a_.node, b_.node, b_.node.replicator->master_epoch());
+        EXPECT_TRUE(group_.AreLevel(a_.node, b_.node));
+      },
+      kLong);
+  ASSERT_TRUE(point.ok()) << point.status();
+  EXPECT_EQ(point->epoch, written.epoch);
+  EXPECT_EQ(point->index, written.index);
+  EXPECT_EQ(value, "new") << "the value at that point";
+}
+
 TEST_F(FreshReads, WithoutAThreadThatWaits) {
   Set(a_.node, "v");
   ASSERT_TRUE(group_.AreLevel(a_.node, b_.node));
