@@ -50,11 +50,6 @@ std::string DiallerMac(std::string_view secret, const Proof& what) {
   return MacOf(secret, "dials", what);
 }
 
-bool IsOver(int64_t since_ns, absl::Duration valid, MonoTime now) {
-  const absl::Duration age = now - MonoTime{since_ns};
-  return age < absl::ZeroDuration() || age > valid;
-}
-
 absl::Status NotAdmitted(std::string why) {
   return absl::UnauthenticatedError(std::move(why));
 }
@@ -73,7 +68,20 @@ bool IsProofOfDialled(const std::vector<std::string>& secrets,
 }
 
 Admission::Admission(std::string key, std::string address)
-    : key_(std::move(key)), address_(std::move(address)) {}
+    : key_(std::move(key)),
+      address_(std::move(address)),
+      time_offset_(ReadNumber(Hmac(key_, "time"))) {}
+
+std::string Admission::Stamp(MonoTime now) const {
+  return Number(static_cast<uint64_t>(now.ns) + time_offset_);
+}
+
+bool Admission::IsOver(std::string_view stamped, absl::Duration valid,
+                       MonoTime now) const {
+  const absl::Duration age =
+      now - MonoTime{static_cast<int64_t>(ReadNumber(stamped) - time_offset_)};
+  return age < absl::ZeroDuration() || age > valid;
+}
 
 std::string Admission::Seal(std::string_view what, std::string_view peer,
                             std::string_view nonce,
@@ -89,7 +97,7 @@ absl::StatusOr<std::string> Admission::Challenge(std::string_view nonce,
     return absl::InvalidArgumentError(absl::StrCat(
         "the nonce has ", nonce.size(), " bytes, not ", kNonceBytes));
   }
-  std::string plain = Number(static_cast<uint64_t>(now.ns));
+  std::string plain = Stamp(now);
   plain += random;
   return plain + Seal("challenge", peer, nonce, plain);
 }
@@ -106,7 +114,7 @@ absl::StatusOr<Admission::Granted> Admission::Prove(
       challenge.substr(0, kNumberBytes + kNonceBytes);
   if (!SameBytes(challenge.substr(plain.size()),
                  Seal("challenge", peer, proof.nonce, plain)) ||
-      IsOver(static_cast<int64_t>(ReadNumber(plain)), kChallengeValid, now)) {
+      IsOver(plain, kChallengeValid, now)) {
     return NotAdmitted("what it answers is no challenge of this connection");
   }
   Granted granted;
@@ -128,7 +136,7 @@ absl::StatusOr<Admission::Granted> Admission::Prove(
                                       "', and this is '", address_, "'"));
     }
   }
-  std::string pass = Number(static_cast<uint64_t>(now.ns)) + Number(version);
+  std::string pass = Stamp(now) + Number(version);
   pass += random;
   pass += Seal("pass", peer, {}, pass);
   granted.pass = std::move(pass);
@@ -145,7 +153,7 @@ absl::Status Admission::Check(std::string_view pass, std::string_view peer,
     return NotAdmitted("the pass belongs to another connection");
   }
   if (ReadNumber(pass.substr(kNumberBytes)) != version ||
-      IsOver(static_cast<int64_t>(ReadNumber(pass)), kPassValid, now)) {
+      IsOver(pass, kPassValid, now)) {
     return NotAdmitted("the pass has expired");
   }
   return absl::OkStatus();

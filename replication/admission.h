@@ -91,11 +91,17 @@ class Admission {
                      uint64_t version, MonoTime now) const;
 
  private:
+  std::string Stamp(MonoTime now) const;
+  // `stamped` begins with a Stamp().
+  bool IsOver(std::string_view stamped, absl::Duration valid,
+              MonoTime now) const;
   std::string Seal(std::string_view what, std::string_view peer,
                    std::string_view nonce, std::string_view plain) const;
 
   const std::string key_;
   const std::string address_;
+  // Secret. Without it a stamp would tell anybody how long the machine is up.
+  const uint64_t time_offset_;
 };
 
 }  // namespace vigil::replication

@@ -43,6 +43,12 @@ class AdmissionTest : public testing::Test {
   uint64_t version_ = 1;
 };
 
+TEST_F(AdmissionTest, AChallengeDoesNotTellTheClock) {
+  const Admission other("the key of another process", kAddress);
+  EXPECT_NE(b_.Challenge(kChallenge, kPeer, kRandom, now_)->substr(0, 8),
+            other.Challenge(kChallenge, kPeer, kRandom, now_)->substr(0, 8));
+}
+
 TEST_F(AdmissionTest, BothKnowTheSecret) {
   const Secrets secrets = {"one"};
   const Proof proof = ProofWith(secrets);
