@@ -1,6 +1,7 @@
 # What stands around the node: no gRPC, no RocksDB.
 vigil_layer(vigil_front
   SOURCES
+    acceptor.cc
     ack.cc
     ack_queue.cc
     ack_watch.cc
@@ -25,6 +26,7 @@ vigil_layer(vigil_front
     fresh_reader.cc
     info.cc
     insight_status.cc
+    listening_sockets.cc
     live_security.cc
     member_changes.cc
     options.cc

@@ -3,13 +3,17 @@
 #include <grpcpp/grpcpp.h>
 #include <grpcpp/resource_quota.h>
 
-#include "absl/strings/str_cat.h"
+#include <utility>
+
 #include "replication/grpc_credentials.h"
 #include "replication/grpc_loop.h"
+#include "vigil/acceptor.h"
 #include "vigil/unix_socket.h"
 
 namespace vigil {
 namespace {
+
+using Intake = grpc::experimental::ExternalConnectionAcceptor;
 
 // What unread requests may take: for small ones and the connections, and so
 // many of the largest size.
@@ -25,12 +29,11 @@ GrpcServer::~GrpcServer() = default;
 absl::Status GrpcServer::Listen(
     const std::string& address,
     const std::vector<replication::GrpcService*>& services,
-    const replication::Credentials& credentials, size_t message_bytes_max) {
-  if (absl::Status s = CheckUnixSocket(address); !s.ok()) return s;
+    const replication::Credentials& credentials, size_t message_bytes_max,
+    Logger logger) {
+  auto sockets = ListeningSockets::Open(address);
+  if (!sockets.ok()) return sockets.status();
   grpc::ServerBuilder& builder = loop_->builder();
-  // gRPC shares ports by default: two nodes on one port would each get some of
-  // the calls, and neither would know.
-  builder.AddChannelArgument(GRPC_ARG_ALLOW_REUSEPORT, 0);
   builder.SetMaxReceiveMessageSize(static_cast<int>(message_bytes_max));
   // gRPC compares a message with that bound only when all of it has arrived, and
   // before a handler can refuse the caller. Above the quota it cancels calls.
@@ -41,17 +44,29 @@ absl::Status GrpcServer::Listen(
   // any size before a handler could refuse the caller.
   builder.AddChannelArgument(GRPC_ARG_ENABLE_PER_MESSAGE_DECOMPRESSION, 0);
   builder.SetMaxSendMessageSize(static_cast<int>(message_bytes_max));
-  int port = 0;
   credentials_ = replication::MakeServerCredentials(credentials);
-  builder.AddListeningPort(address, credentials_, &port);
-  listens_ = loop_->StartServer(services) && port != 0;
-  if (listens_) return absl::OkStatus();
-  return absl::UnavailableError(
-      absl::StrCat("cannot listen on '", address,
-                   "': the port is taken, the host is unknown, or the "
-                   "address is not this machine's"));
+  const std::shared_ptr<Intake> intake =
+      builder.experimental().AddExternalConnectionAcceptor(
+          grpc::ServerBuilder::experimental_type::ExternalConnectionType::
+              FROM_FD,
+          credentials_);
+  if (!loop_->StartServer(services))
+    return CannotListen(address, "gRPC does not start");
+  acceptor_ = std::make_unique<Acceptor>(
+      *std::move(sockets),
+      [intake](int descriptor) {
+        Intake::NewConnectionParameters connection;
+        connection.fd = descriptor;
+        intake->HandleNewConnection(&connection);
+      },
+      std::move(logger));
+  listens_ = true;
+  return absl::OkStatus();
 }
 
-void GrpcServer::Shutdown() { loop_->StopServer(); }
+void GrpcServer::Shutdown() {
+  acceptor_.reset();
+  loop_->StopServer();
+}
 
 }  // namespace vigil

@@ -1,5 +1,5 @@
 // GrpcServer: the network side of a node: the loop that handles all its calls,
-// in both directions, and its one listening socket.
+// in both directions, and the connections that others make to it.
 #ifndef VIGIL_GRPC_SERVER_H_
 #define VIGIL_GRPC_SERVER_H_
 
@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "absl/status/status.h"
+#include "engine/base/logger.h"
 #include "replication/credentials.h"
 #include "replication/grpc_service.h"
 
@@ -17,6 +18,8 @@ class ServerCredentials;
 }
 
 namespace vigil {
+
+class Acceptor;
 
 // Lifetime: all that uses loop() must have ended before it is destroyed.
 class GrpcServer {
@@ -32,7 +35,7 @@ class GrpcServer {
   absl::Status Listen(const std::string& address,
                       const std::vector<replication::GrpcService*>& services,
                       const replication::Credentials& credentials,
-                      size_t message_bytes_max);
+                      size_t message_bytes_max, Logger logger);
   bool listens() const { return listens_; }
 
   // Refuses new calls, cancels those under way, and waits for their handlers.
@@ -42,6 +45,7 @@ class GrpcServer {
  private:
   std::shared_ptr<grpc::ServerCredentials> credentials_;
   const std::unique_ptr<replication::GrpcLoop> loop_;
+  std::unique_ptr<Acceptor> acceptor_;
   bool listens_ = false;
 };
 

@@ -366,7 +366,8 @@ absl::Status NodeImpl::Listen() {
   return server_->Listen(address,
                          {door_.get(), replication_service_.get(),
                           sentinel_service_.get(), forward_service_.get()},
-                         security_->credentials(), MessageBytesMax(options_));
+                         security_->credentials(), MessageBytesMax(options_),
+                         logger_);
 }
 
 void NodeImpl::PublishRole() {

@@ -15,12 +15,6 @@
 namespace vigil {
 namespace {
 
-absl::Status UnusableSocket(const std::string& address,
-                            const std::string& why) {
-  return absl::UnavailableError(
-      absl::StrCat("cannot listen on '", address, "': ", why));
-}
-
 std::string Words(int error) { return std::generic_category().message(error); }
 
 // Returns 0 if a process listens on the socket, else the error.
@@ -39,29 +33,38 @@ int Connect(const std::string& path) {
 
 }  // namespace
 
+absl::Status CannotListen(const std::string& address, const std::string& why) {
+  return absl::UnavailableError(
+      absl::StrCat("cannot listen on '", address, "': ", why));
+}
+
+std::string UnixSocketPath(const std::string& address) {
+  const std::string path = address.substr(5);
+  return path.starts_with("//") ? path.substr(2) : path;
+}
+
 absl::Status CheckUnixSocket(const std::string& address) {
   if (!address.starts_with("unix:")) return absl::OkStatus();
-  std::string path = address.substr(5);
-  if (path.starts_with("//")) path = path.substr(2);
+  const std::string path = UnixSocketPath(address);
   const std::string folder = path.substr(0, path.rfind('/') + 1);
   struct stat found {};
   if (stat(folder.c_str(), &found) != 0)
-    return UnusableSocket(address,
-                          absl::StrCat("'", folder, "': ", Words(errno)));
+    return CannotListen(address,
+                        absl::StrCat("'", folder, "': ", Words(errno)));
   if (faccessat(AT_FDCWD, folder.c_str(), W_OK | X_OK, AT_EACCESS) != 0)
-    return UnusableSocket(address,
-                          absl::StrCat("'", folder, "': ", Words(errno)));
+    return CannotListen(address,
+                        absl::StrCat("'", folder, "': ", Words(errno)));
   if (lstat(path.c_str(), &found) != 0) {
     return errno == ENOENT ? absl::OkStatus()
-                           : UnusableSocket(address, Words(errno));
+                           : CannotListen(address, Words(errno));
   }
   if (!S_ISSOCK(found.st_mode))
-    return UnusableSocket(address, "the path exists and is not a socket");
+    return CannotListen(address, "the path exists and is not a socket");
   const int error = Connect(path);
   if (error == ECONNREFUSED) return absl::OkStatus();
   if (error == 0 || error == EAGAIN)  // EAGAIN: its queue is full
-    return UnusableSocket(address, "another process listens on it");
-  return UnusableSocket(address, Words(error));
+    return CannotListen(address, "another process listens on it");
+  return CannotListen(address, Words(error));
 }
 
 }  // namespace vigil

@@ -1,5 +1,5 @@
-// Checks whether a node may listen on a Unix socket. gRPC does not: it replaces
-// any socket at the path, even one that is in use.
+// Checks whether a node may listen on a Unix socket, and replace what is at its
+// path.
 #ifndef VIGIL_UNIX_SOCKET_H_
 #define VIGIL_UNIX_SOCKET_H_
 
@@ -8,6 +8,12 @@
 #include "absl/status/status.h"
 
 namespace vigil {
+
+// The kUnavailable of any address that cannot be used.
+absl::Status CannotListen(const std::string& address, const std::string& why);
+
+// REQUIRES: `address` is "unix:/path" or "unix:///path".
+std::string UnixSocketPath(const std::string& address);
 
 // OK if the address is not a Unix socket, if nothing exists at its path, or if
 // no process listens on the socket any more (a killed process left it there).

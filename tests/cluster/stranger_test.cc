@@ -7,9 +7,14 @@
 #include <grpcpp/generic/generic_stub.h>
 #include <grpcpp/grpcpp.h>
 #include <gtest/gtest.h>
+#include <netinet/in.h>
+#include <poll.h>
 #include <sys/resource.h>
+#include <sys/socket.h>
 
+#include <algorithm>
 #include <filesystem>
+#include <functional>
 #include <memory>
 #include <set>
 #include <string>
@@ -18,10 +23,12 @@
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
 #include "examples/three_node_demo/free_port.h"
+#include "examples/three_node_demo/unique_fd.h"
 #include "replication/grpc_credentials.h"
 #include "tests/cluster/live_group.h"
 #include "tests/support/temp_dir.h"
 #include "tests/support/test_authority.h"
+#include "vigil/acceptor.h"
 #include "vigil/admission.pb.h"
 #include "vigil/sentinel.pb.h"
 
@@ -205,6 +212,12 @@ class Stranger : public testing::Test {
       EXPECT_THAT(told.status.error_message(), Not(testing::HasSubstr(word)));
   }
 
+  bool Answers() const {
+    return Call(replication::MakeChannel(address_, {}, 1 << 20, {}),
+                "/vigil.v1.Sentinel/Ask", BufferOf(""), "")
+               .status.error_code() == grpc::StatusCode::UNAUTHENTICATED;
+  }
+
   // The state that a stranger must not change.
   std::string State() {
     const NodeStatus s = (*node_)->status();
@@ -295,6 +308,69 @@ TEST_F(Stranger, CannotFillTheMemoryWithAHugeMessage) {
   getrusage(RUSAGE_SELF, &usage);
   EXPECT_LT(usage.ru_maxrss, 1 << 20) << "KiB";
   CallEverything({});  // it still answers
+}
+
+// Connections to a node, on which nothing is sent.
+class Flood {
+ public:
+  // From 127.0.0.`host`. Calls before_connect() for each.
+  void Add(
+      const std::string& address, uint32_t host, size_t connections,
+      const std::function<void()>& before_connect = [] {}) {
+    sockaddr_in from{.sin_family = AF_INET};
+    from.sin_addr.s_addr = htonl(INADDR_LOOPBACK - 1 + host);
+    sockaddr_in to{.sin_family = AF_INET};
+    to.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
+    to.sin_port = htons(std::stoi(address.substr(address.rfind(':') + 1)));
+    for (size_t i = 0; i < connections; ++i) {
+      const int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+      sockets_.emplace_back(fd);
+      ASSERT_EQ(bind(fd, reinterpret_cast<sockaddr*>(&from), sizeof(from)), 0);
+      before_connect();
+      ASSERT_EQ(connect(fd, reinterpret_cast<sockaddr*>(&to), sizeof(to)), 0);
+    }
+  }
+  // Those that the node has not closed.
+  size_t open() const {
+    return std::count_if(sockets_.begin(), sockets_.end(), [](const auto& fd) {
+      pollfd closed{.fd = fd.get(), .events = POLLRDHUP};
+      return poll(&closed, 1, /*timeout=*/0) == 0;
+    });
+  }
+
+ private:
+  std::vector<demo::UniqueFd> sockets_;
+};
+
+TEST_F(Stranger, CannotUseUpTheDescriptors) {
+  Open({.secrets = {"what only members know"}});
+  {
+    Flood flood;
+    flood.Add(address_, /*host=*/2, 200);
+    EXPECT_TRUE(
+        Eventually([&] { return flood.open() == Acceptor::kOfOneHostMax; }));
+    CallEverything({});  // it answers other hosts
+    flood.Add(address_, /*host=*/3, 100);
+    flood.Add(address_, /*host=*/4, 100);
+    EXPECT_TRUE(
+        Eventually([&] { return flood.open() <= Acceptor::kConnectionsMax; }));
+  }
+  EXPECT_TRUE(Eventually([&] { return Answers(); })) << "the places are free";
+}
+
+TEST_F(Stranger, IsAnsweredAgainAfterTheProcessHadNoDescriptorLeft) {
+  Open({.secrets = {"what only members know"}});
+  rlimit before{};
+  ASSERT_EQ(getrlimit(RLIMIT_NOFILE, &before), 0);
+  Flood flood;
+  flood.Add(address_, /*host=*/2, 1, [&] {
+    const rlimit none{.rlim_cur = 3, .rlim_max = before.rlim_max};
+    ASSERT_EQ(setrlimit(RLIMIT_NOFILE, &none), 0);
+  });
+  const bool failed = node_->AwaitLog("cannot accept connections for now");
+  ASSERT_EQ(setrlimit(RLIMIT_NOFILE, &before), 0);
+  EXPECT_TRUE(failed);
+  EXPECT_TRUE(Eventually([&] { return Answers(); }));
 }
 
 // The same calls on a node without security settings have an effect. Otherwise
