@@ -33,6 +33,10 @@ using replication::GrpcServerStream;
 // read from it.
 constexpr size_t kAnswersMax = 4 * kSessionSlots;
 
+// A write that has timed out frees its slot, but its request stays on the stream.
+// Those to a master that is frozen would pile up without end.
+constexpr size_t kUnansweredMax = 16 * kSessionSlots;
+
 absl::Status Broken(const std::string& why) {
   return absl::UnavailableError(
       absl::StrCat("the connection to the master broke: ", why));
@@ -52,11 +56,16 @@ class ClientStream final
 
   // Returns false if the stream has ended; nothing was sent then. On a broken
   // stream the request gets its error after those that came before it.
-  bool Call(v1::ForwardRequest request, Answered& answered) {
+  bool Call(v1::ForwardRequest request, Answered& answered,
+            size_t unanswered_bytes_max) {
+    const size_t bytes = request.ByteSizeLong();
     MutexLock lock(mu_);
     if (ended_) return false;
     request.set_call(++calls_);
-    answered_.emplace(calls_, std::move(answered));
+    unanswered_.emplace(calls_, Unanswered{std::move(answered), bytes});
+    bytes_ += bytes;
+    if (unanswered_.size() > kUnansweredMax || bytes_ > unanswered_bytes_max)
+      Close();
     stream_.writer().Put(std::move(request));
     return true;
   }
@@ -71,6 +80,10 @@ class ClientStream final
 
  private:
   using Stream = GrpcClientStream<v1::ForwardRequest, v1::ForwardReply>;
+  struct Unanswered {
+    Answered answered;
+    size_t bytes;
+  };
 
   ClientStream(GrpcLoop& loop, const std::string& address,
                std::shared_ptr<const Credentials::Version> credentials,
@@ -90,9 +103,9 @@ class ClientStream final
     Answered answered;
     {
       MutexLock lock(mu_);
-      if (const auto it = answered_.find(call); it != answered_.end()) {
-        answered = std::move(it->second);
-        answered_.erase(it);
+      if (auto request = unanswered_.extract(call)) {
+        answered = std::move(request.mapped().answered);
+        bytes_ -= request.mapped().bytes;
       }
     }
     if (answered) answered(std::move(reply));
@@ -107,11 +120,12 @@ class ClientStream final
   // Empty: there is none, and the stream has ended.
   Answered NextUnanswered() {
     MutexLock lock(mu_);
-    if (answered_.empty()) {
+    if (unanswered_.empty()) {
       ended_ = true;
       return nullptr;
     }
-    return std::move(answered_.extract(answered_.begin()).mapped());
+    return std::move(
+        unanswered_.extract(unanswered_.begin()).mapped().answered);
   }
 
   const std::unique_ptr<v1::Forwarding::Stub> stub_;
@@ -119,7 +133,8 @@ class ClientStream final
   uint64_t calls_ ABSL_GUARDED_BY(mu_) = 0;
   // In the order of the calls, in which they are answered when the stream
   // breaks.
-  std::map<uint64_t, Answered> answered_ ABSL_GUARDED_BY(mu_);
+  std::map<uint64_t, Unanswered> unanswered_ ABSL_GUARDED_BY(mu_);
+  size_t bytes_ ABSL_GUARDED_BY(mu_) = 0;  // of these
   bool ended_ ABSL_GUARDED_BY(mu_) = false;
   Stream stream_;  // last: its handler uses the rest
 };
@@ -127,10 +142,11 @@ class ClientStream final
 class GrpcForwardTransport final : public ForwardTransport {
  public:
   GrpcForwardTransport(GrpcLoop& loop, const Credentials& credentials,
-                       size_t message_bytes_max)
+                       size_t message_bytes_max, size_t unanswered_bytes_max)
       : loop_(loop),
         credentials_(credentials),
-        message_bytes_max_(message_bytes_max) {}
+        message_bytes_max_(message_bytes_max),
+        unanswered_bytes_max_(unanswered_bytes_max) {}
   ~GrpcForwardTransport() override { Close(); }
 
   void Call(const std::string& address, const ForwardRequest& request,
@@ -141,7 +157,10 @@ class GrpcForwardTransport final : public ForwardTransport {
     const auto stream = StreamTo(address);
     v1::ForwardRequest out;
     ToProto(request, &out);
-    if (stream != nullptr && stream->Call(std::move(out), answered)) return;
+    if (stream != nullptr &&
+        stream->Call(std::move(out), answered, unanswered_bytes_max_)) {
+      return;
+    }
     answered(Broken("it was closed"));
   }
 
@@ -179,6 +198,7 @@ class GrpcForwardTransport final : public ForwardTransport {
   GrpcLoop& loop_;
   const Credentials& credentials_;
   const size_t message_bytes_max_;
+  const size_t unanswered_bytes_max_;
   Mutex mu_;
   std::map<std::string, std::shared_ptr<ClientStream>> streams_
       ABSL_GUARDED_BY(mu_);
@@ -255,9 +275,10 @@ class GrpcForwardService final : public replication::GrpcService {
 }  // namespace
 
 std::unique_ptr<ForwardTransport> MakeGrpcForwardTransport(
-    GrpcLoop& loop, const Credentials& credentials, size_t message_bytes_max) {
-  return std::make_unique<GrpcForwardTransport>(loop, credentials,
-                                                message_bytes_max);
+    GrpcLoop& loop, const Credentials& credentials, size_t message_bytes_max,
+    size_t unanswered_bytes_max) {
+  return std::make_unique<GrpcForwardTransport>(
+      loop, credentials, message_bytes_max, unanswered_bytes_max);
 }
 
 std::unique_ptr<replication::GrpcService> MakeForwardService(

@@ -18,11 +18,13 @@ class Doorkeeper;
 namespace vigil {
 
 // The node's end. `message_bytes_max` is the largest message that a peer may
-// send. `loop` and `credentials` must outlive it; a connection keeps the
-// credentials with which it was opened.
+// send. A connection is given up when its requests without an answer have more
+// than `unanswered_bytes_max`, or are far more than a session has slots.
+// `loop` and `credentials` must outlive it; a connection keeps the credentials
+// with which it was opened.
 std::unique_ptr<ForwardTransport> MakeGrpcForwardTransport(
     replication::GrpcLoop& loop, const replication::Credentials& credentials,
-    size_t message_bytes_max);
+    size_t message_bytes_max, size_t unanswered_bytes_max);
 
 // The master's end. Both arguments must outlive it. `door` decides who may use
 // it.

@@ -305,7 +305,10 @@ absl::Status NodeImpl::OpenReplicator() {
 
 void NodeImpl::OpenForwarding() {
   forward_links_ = MakeGrpcForwardTransport(
-      server_->loop(), security_->credentials(), MessageBytesMax(options_));
+      server_->loop(), security_->credentials(), MessageBytesMax(options_),
+      // Twice what may be in progress.
+      /*unanswered_bytes_max=*/2 *
+          (options_.log_memory_bytes + MessageBytesMax(options_)));
   forwarder_ = std::make_shared<Forwarder>(
       ForwarderOptions{
           .enabled = options_.forward_writes,

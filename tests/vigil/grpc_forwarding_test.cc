@@ -15,6 +15,7 @@
 #include "replication/grpc_credentials.h"
 #include "replication/grpc_loop.h"
 #include "tests/support/temp_dir.h"
+#include "vigil/listening_sockets.h"
 
 namespace vigil {
 namespace {
@@ -55,7 +56,8 @@ TEST(GrpcForwarding, ABrokenStreamIsReplacedWhenAllItsRequestsHaveTheirErrors) {
   std::atomic<bool> second_told{false};
   std::promise<bool> third_told_in_order;
   std::promise<absl::Status> third;
-  const auto transport = MakeGrpcForwardTransport(loop, credentials, 1 << 20);
+  const auto transport =
+      MakeGrpcForwardTransport(loop, credentials, 1 << 20, 1 << 20);
   transport->Call(address, request, [&](const auto&) {
     transport->Call(address, request, [&](const auto& answer) {
       third_told_in_order.set_value(second_told);
@@ -68,6 +70,47 @@ TEST(GrpcForwarding, ABrokenStreamIsReplacedWhenAllItsRequestsHaveTheirErrors) {
   EXPECT_TRUE(third_told_in_order.get_future().get());
   EXPECT_TRUE(absl::IsUnavailable(third.get_future().get()));
   transport->Close();
+}
+
+// A master that is frozen: the system accepts connections, and nobody reads.
+class FrozenMaster : public testing::Test {
+ protected:
+  // The answer to the first of so many requests.
+  absl::Status FirstOf(size_t requests, const std::string& value) {
+    const ForwardRequest request{.sequence = 1,
+                                 .command = std::make_shared<const Command>(
+                                     Command::Set("k", value, {}))};
+    std::promise<absl::Status> first;
+    const auto transport =
+        MakeGrpcForwardTransport(loop_, credentials_, 1 << 20, 1 << 20);
+    transport->Call(address_, request, [&](const auto& answer) {
+      first.set_value(answer.status());
+    });
+    for (size_t i = 1; i < requests; ++i)
+      transport->Call(address_, request, [](const auto&) {});
+    auto answer = first.get_future();
+    // Less than gRPC waits for a connection.
+    if (answer.wait_for(std::chrono::seconds(15)) != std::future_status::ready)
+      return absl::DeadlineExceededError("the requests pile up");
+    return answer.get();
+  }
+
+  const TempDir folder_;
+  const std::string address_ = "unix:" + folder_.path() + "/a";
+  const std::unique_ptr<ListeningSockets> master_ =
+      *ListeningSockets::Open(address_);
+  const replication::Credentials credentials_;
+  replication::GrpcLoop loop_;
+};
+
+TEST_F(FrozenMaster, IsGivenUpWhenTooManyRequestsWait) {
+  EXPECT_EQ(FirstOf(20 * kSessionSlots, "v").code(),
+            absl::StatusCode::kUnavailable);
+}
+
+TEST_F(FrozenMaster, IsGivenUpWhenTooManyBytesWait) {
+  EXPECT_EQ(FirstOf(20, std::string(64 << 10, 'v')).code(),
+            absl::StatusCode::kUnavailable);
 }
 
 }  // namespace
