@@ -148,6 +148,12 @@ bool Weather::MakeSureOf(std::string_view kind) {
 
 Weather Weather::Draw(Random& random, const std::vector<std::string>& kinds) {
   Weather weather = Draw(random);
+  // These would undo some of the other kinds. From a copy of `random`, so that
+  // `--weather` changes nothing else about a seed.
+  Random rare = random;
+  for (const char* kind : {"one_data_set", "lulls", "memory_only"}) {
+    if (kinds.empty() && rare.Uniform(16) == 0) weather.MakeSureOf(kind);
+  }
   for (const std::string& kind : kinds) {
     if (!weather.MakeSureOf(kind)) std::abort();  // bugs.txt has a wrong word
   }

@@ -32,10 +32,9 @@ struct Weather {
   // Of a stream. With small messages a full sync or a rewind takes many steps.
   size_t message_bytes = 2 << 10;
   size_t max_memory = 0;  // 0: no limit; else keys that expire are evicted
-  // A full sync frees the old data first. Never drawn: only on demand.
+  // A full sync frees the old data first.
   bool one_data_set = false;
-  // Members have no disk: whoever dies comes back as a newcomer. Never drawn:
-  // only on demand.
+  // Members have no disk: whoever dies comes back as a newcomer.
   bool memory_only = false;
   int min_replicas_to_write = 0;
   bool refuse_writes_when_isolated = false;
@@ -70,7 +69,7 @@ struct Weather {
   bool failing_disks = false;  // with an error, or full
 
   bool bursts = false;  // of load
-  // For a while there are reads, but no writes. Never drawn: only on demand.
+  // For a while there are reads, but no writes.
   bool lulls = false;
   bool storms = false;  // for a while the faults follow each other quickly
 
