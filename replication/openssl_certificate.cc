@@ -110,6 +110,9 @@ absl::Status Verify(X509* leaf, const std::vector<Certificate>& between,
   // Accept an authority that is itself signed by another one.
   X509_VERIFY_PARAM_set_flags(X509_STORE_CTX_get0_param(context.get()),
                               X509_V_FLAG_PARTIAL_CHAIN);
+  // At least 112 bits of security: no SHA-1, no RSA below 2048 bits. gRPC refuses
+  // to use a weaker certificate, without telling the caller.
+  X509_VERIFY_PARAM_set_auth_level(X509_STORE_CTX_get0_param(context.get()), 2);
   const bool good = X509_verify_cert(context.get()) == 1;
   const int why = X509_STORE_CTX_get_error(context.get());
   if (good) return absl::OkStatus();

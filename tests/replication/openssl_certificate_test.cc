@@ -115,6 +115,14 @@ TEST_F(CertificateTest, NoErrorIsLeftToTheThread) {
   EXPECT_EQ(ERR_peek_error(), 0u);
 }
 
+TEST_F(CertificateTest, AWeakKeyIsRefused) {
+  const auto weak = ours_.Issue("a", {.curve = "P-192"});
+  EXPECT_THAT(Why(CheckMaterial(
+                  {weak.certificate, weak.key, ours_.certificate()}, true)),
+              HasSubstr("too weak"));
+  EXPECT_THAT(Why(Verify(weak, Side::kDials)), HasSubstr("too weak"));
+}
+
 TEST_F(CertificateTest, WhatANodeIsGivenFitsTogether) {
   const auto a = ours_.Issue("a");
   const auto b = ours_.Issue("b");

@@ -98,7 +98,7 @@ TestAuthority::~TestAuthority() = default;
 
 TestAuthority::Issued TestAuthority::Issue(const std::string& name,
                                            const Terms& terms) const {
-  const Key key(EVP_EC_gen("P-256"));
+  const Key key(EVP_EC_gen(terms.curve.c_str()));
   const Certificate made = Draft(name, key.get(), terms.begins, terms.ends);
   X509* const issuer = own_->certificate.get();
   X509_set_issuer_name(made.get(), X509_get_subject_name(issuer));

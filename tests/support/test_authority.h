@@ -28,6 +28,7 @@ class TestAuthority {
     absl::Duration begins = -absl::Hours(1);
     absl::Duration ends = absl::Hours(1);
     std::string use = "serverAuth,clientAuth";
+    std::string curve = "P-256";  // of its key
   };
   Issued Issue(const std::string& name, const Terms& terms) const;
   Issued Issue(const std::string& name) const { return Issue(name, Terms()); }
