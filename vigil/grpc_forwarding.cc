@@ -59,14 +59,20 @@ class ClientStream final
   bool Call(v1::ForwardRequest request, Answered& answered,
             size_t unanswered_bytes_max) {
     const size_t bytes = request.ByteSizeLong();
-    MutexLock lock(mu_);
-    if (ended_) return false;
-    request.set_call(++calls_);
-    unanswered_.emplace(calls_, Unanswered{std::move(answered), bytes});
-    bytes_ += bytes;
-    if (unanswered_.size() > kUnansweredMax || bytes_ > unanswered_bytes_max)
+    {
+      MutexLock lock(mu_);
+      if (ended_) return false;
+      request.set_call(++calls_);
+      unanswered_.emplace(calls_, Unanswered{std::move(answered), bytes});
+      bytes_ += bytes;
+      stream_.writer().Put(std::move(request));
+    }
+    // Not left to OnEnd: gRPC ends no call while a write waits for room in the
+    // socket, which in a Unix socket may be for ever.
+    while (const Answered oldest = TakeSurplus(unanswered_bytes_max)) {
       Close();
-    stream_.writer().Put(std::move(request));
+      oldest(Broken("it does not answer"));
+    }
     return true;
   }
 
@@ -103,10 +109,7 @@ class ClientStream final
     Answered answered;
     {
       MutexLock lock(mu_);
-      if (auto request = unanswered_.extract(call)) {
-        answered = std::move(request.mapped().answered);
-        bytes_ -= request.mapped().bytes;
-      }
+      answered = Take(call);
     }
     if (answered) answered(std::move(reply));
     return absl::OkStatus();
@@ -124,8 +127,23 @@ class ClientStream final
       ended_ = true;
       return nullptr;
     }
-    return std::move(
-        unanswered_.extract(unanswered_.begin()).mapped().answered);
+    return Take(unanswered_.begin()->first);
+  }
+
+  // The oldest request, if there are too many.
+  Answered TakeSurplus(size_t bytes_max) {
+    MutexLock lock(mu_);
+    if (unanswered_.size() <= kUnansweredMax && bytes_ <= bytes_max)
+      return nullptr;
+    return Take(unanswered_.begin()->first);
+  }
+
+  // Empty: it has had its answer.
+  Answered Take(uint64_t call) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_) {
+    auto request = unanswered_.extract(call);
+    if (request.empty()) return nullptr;
+    bytes_ -= request.mapped().bytes;
+    return std::move(request.mapped().answered);
   }
 
   const std::unique_ptr<v1::Forwarding::Stub> stub_;

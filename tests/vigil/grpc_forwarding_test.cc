@@ -89,8 +89,7 @@ class FrozenMaster : public testing::Test {
     for (size_t i = 1; i < requests; ++i)
       transport->Call(address_, request, [](const auto&) {});
     auto answer = first.get_future();
-    // Less than gRPC waits for a connection.
-    if (answer.wait_for(std::chrono::seconds(15)) != std::future_status::ready)
+    if (answer.wait_for(std::chrono::seconds(0)) != std::future_status::ready)
       return absl::DeadlineExceededError("the requests pile up");
     return answer.get();
   }
