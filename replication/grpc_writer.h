@@ -3,8 +3,8 @@
 //   Put, Send, Offer ─▶ queue ─▶ gRPC, one message after the other
 //
 // A thread that finds no write under way begins one itself, because waking the
-// thread that polls takes longer than writing does. That thread begins the next
-// write when one has ended.
+// thread that polls takes longer than writing does. When a write has ended, the
+// thread that polls begins the next one.
 //
 // Thread-safety: thread-safe.
 // Lifetime: the stream and the writer must live until Finish() has called back,

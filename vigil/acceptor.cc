@@ -50,8 +50,7 @@ Acceptor::Acceptor(std::unique_ptr<ListeningSockets> sockets, Take take,
 
 Acceptor::~Acceptor() {
   stopped_ = true;
-  // Wakes the thread.
-  for (const int socket : sockets_->descriptors()) shutdown(socket, SHUT_RDWR);
+  sockets_->Stop();
   thread_.Join();
 }
 

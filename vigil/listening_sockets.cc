@@ -10,6 +10,7 @@
 #include <cerrno>
 #include <set>
 #include <system_error>
+#include <utility>
 
 #include "vigil/unix_socket.h"
 
@@ -45,9 +46,14 @@ absl::StatusOr<std::unique_ptr<ListeningSockets>> ListeningSockets::Open(
 }
 
 ListeningSockets::~ListeningSockets() {
-  // First: a socket that nobody listens on may be replaced by another process.
-  if (!path_.empty()) unlink(path_.c_str());
+  Stop();
   for (const int descriptor : descriptors_) close(descriptor);
+}
+
+void ListeningSockets::Stop() {
+  // First: a socket that nobody listens on may be replaced by another process.
+  if (!path_.empty()) unlink(std::exchange(path_, {}).c_str());
+  for (const int descriptor : descriptors_) shutdown(descriptor, SHUT_RDWR);
 }
 
 absl::Status ListeningSockets::OpenUnix(const std::string& address) {
@@ -88,6 +94,8 @@ absl::Status ListeningSockets::OpenTcp(const std::string& address) {
   freeaddrinfo(found);
   if (error == EADDRINUSE) return CannotListen(address, "the port is taken");
   if (!descriptors_.empty()) return absl::OkStatus();
+  if (host == "::" && error == EAFNOSUPPORT)  // a system without IPv6
+    return OpenTcp("0.0.0.0" + address.substr(colon));
   return CannotListen(address, error == EADDRNOTAVAIL
                                    ? "the address is not this machine's"
                                    : std::generic_category().message(error));

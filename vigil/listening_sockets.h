@@ -1,8 +1,8 @@
 // ListeningSockets: the sockets on which a node listens; one for each IP address
 // of its host name, or a Unix socket.
 //
-// Thread-safety: immutable.
-// Lifetime: the destructor closes them, and removes the file of a Unix socket.
+// Thread-safety: descriptors() may be called beside Stop().
+// Lifetime: the destructor stops and closes them.
 #ifndef VIGIL_LISTENING_SOCKETS_H_
 #define VIGIL_LISTENING_SOCKETS_H_
 
@@ -26,6 +26,10 @@ class ListeningSockets {
   ~ListeningSockets();
   ListeningSockets(const ListeningSockets&) = delete;
   ListeningSockets& operator=(const ListeningSockets&) = delete;
+
+  // Refuses connections from now on, wakes a thread that waits for one, and
+  // removes the file of a Unix socket. Idempotent.
+  void Stop();
 
   // They do not block. Never empty.
   const std::vector<int>& descriptors() const { return descriptors_; }
