@@ -100,7 +100,21 @@ Member::Asker Member::TakeAsker(Token token) {
   return node.empty() ? Asker{} : std::move(node.mapped());
 }
 
+// Now and then replaces `welcome` by the one that is the hardest to tell from
+// it: that for an earlier process of this machine, at the same place of the same
+// log. TCP alone never does that, but the protocol must not rely on it.
+void Member::Replay(Welcome& welcome) {
+  if (!world_.weather.replayed_welcomes) return;
+  const auto place = std::tuple(machine(), welcome.epoch, welcome.from);
+  const Welcome& first =
+      world_.welcomes.try_emplace(place, welcome).first->second;
+  if (first.nonce == welcome.nonce || !world_.Bad(2)) return;
+  world_.Fault("replayed_welcome", host_.name());
+  welcome = first;
+}
+
 void Member::OnMessage(LinkId link, Message message) {
+  if (Welcome* welcome = std::get_if<Welcome>(&message)) Replay(*welcome);
   MessageReceived event{.link = link, .message = std::move(message)};
   if (const Hello* hello = std::get_if<Hello>(&event.message)) {
     const uint64_t next = CommonIndex(hello->history, hello->position.index,

@@ -114,6 +114,7 @@ class Member final : public replication::MemberPort, public StreamEnd {
   Token Register(Asker asker);
   Asker TakeAsker(Token token);
 
+  void Replay(replication::Welcome& welcome);
   void Put(replication::Event event);
   void Wake();
   void Tick();

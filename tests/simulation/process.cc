@@ -167,10 +167,11 @@ void Process::Crash(const std::string& when) {
                          });
 }
 
-void Process::CutPower() {
+void Process::CutPower(bool loses_all) {
   if (alive()) Die("power_cut");
   ++boots_;
-  disk_->PowerCut(world_.random.Uniform(disk_->unsynced_writes() + 1));
+  disk_->PowerCut(
+      loses_all ? 0 : world_.random.Uniform(disk_->unsynced_writes() + 1));
 }
 
 void Process::Wipe() {

@@ -42,8 +42,8 @@ class Process final : public Host {
 
   void Start();
   void Kill(const std::string& why) { Die(why); }
-  // The machine loses power, and perhaps what it had not synced.
-  void CutPower();
+  // The machine loses power, and some or all of what it had not synced.
+  void CutPower(bool loses_all = false);
   // Somebody deletes the data directory. REQUIRES: dead.
   void Wipe();
   // The group has made it a member again, under its new identity.

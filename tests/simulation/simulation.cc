@@ -149,6 +149,7 @@ void Simulation::Misfortune() {
   may(weather.power_cuts &&
           (weather.power_cut_everywhere || world_.random.Uniform(4) == 0),
       [&] { CutPowerOfMany(); });
+  may(weather.relapses && !weather.memory_only, [&] { Relapse(process); });
   may(weather.pauses, [&] { Pause(process); });
   may(weather.partitions || weather.one_way_cuts, [&] { Partition(); });
   may(weather.partitions || weather.one_way_cuts, [&] { Partition(); });
@@ -172,6 +173,18 @@ void Simulation::Misfortune() {
 void Simulation::Recover(Process& process) {
   if (!process.alive()) process.Start();
   if (process.disk_failed()) Stop(process, /*power=*/false);
+}
+
+void Simulation::Relapse(Process& process) {
+  if (process.alive()) process.Kill("relapse");
+  process.Start();
+  world_.scheduler.After(
+      world_.random.Between(absl::Milliseconds(20), absl::Milliseconds(200)),
+      [this, &process] {
+        if (world_.calm) return;
+        process.CutPower(/*loses_all=*/true);
+        process.Start();
+      });
 }
 
 void Simulation::Pause(Process& process) {

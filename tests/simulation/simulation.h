@@ -62,6 +62,7 @@ class Simulation {
   void PlanMisfortune();
   void Misfortune();
   void Recover(Process& process);
+  void Relapse(Process& process);
   void Pause(Process& process);
   void FailDisk(Process& process);
   void Partition();

@@ -27,9 +27,11 @@ constexpr std::pair<std::string_view, bool Weather::*> kKinds[] = {
     {"one_way_cuts", &Weather::one_way_cuts},
     {"broken_streams", &Weather::broken_streams},
     {"breaks_in_syncs", &Weather::breaks_in_syncs},
+    {"replayed_welcomes", &Weather::replayed_welcomes},
     {"kills", &Weather::kills},
     {"power_cuts", &Weather::power_cuts},
     {"power_cut_everywhere", &Weather::power_cut_everywhere},
+    {"relapses", &Weather::relapses},
     {"pauses", &Weather::pauses},
     {"crash_in_syncs", &Weather::crash_in_syncs},
     {"wrong_clocks", &Weather::wrong_clocks},
@@ -151,7 +153,8 @@ Weather Weather::Draw(Random& random, const std::vector<std::string>& kinds) {
   // These would undo some of the other kinds. From a copy of `random`, so that
   // `--weather` changes nothing else about a seed.
   Random rare = random;
-  for (const char* kind : {"one_data_set", "lulls", "memory_only"}) {
+  for (const char* kind : {"one_data_set", "lulls", "memory_only",
+                           "replayed_welcomes", "relapses"}) {
     if (kinds.empty() && rare.Uniform(16) == 0) weather.MakeSureOf(kind);
   }
   for (const std::string& kind : kinds) {

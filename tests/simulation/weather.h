@@ -49,11 +49,16 @@ struct Weather {
   bool one_way_cuts = false;
   bool broken_streams = false;
   bool breaks_in_syncs = false;
+  // A process is sent the Welcome that was meant for an earlier one.
+  bool replayed_welcomes = false;
 
   // --- Machines and processes.
   bool kills = false;
   bool power_cuts = false;
   bool power_cut_everywhere = false;  // several machines at once, often
+  // A process starts anew, and soon afterwards its machine loses power and all
+  // that it has not synced: it is back where it began.
+  bool relapses = false;
   bool wipes = false;  // never so many that a record held by a quorum is gone
   // Now and then a member is removed, and added again later. REQUIRES: an odd
   // number of members, so that the quorum is as large with one member fewer; no

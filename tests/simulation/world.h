@@ -6,6 +6,7 @@
 #include <cstdio>
 #include <map>
 #include <string>
+#include <tuple>
 #include <vector>
 
 #include "engine/base/random.h"
@@ -38,6 +39,8 @@ struct World {
   Network network{weather, random};
   Streams streams{scheduler, network, random};
   Checks checks{weather.members};
+  // For Weather::replayed_welcomes: the first one by machine, epoch and `from`.
+  std::map<std::tuple<int, Epoch, uint64_t>, replication::Welcome> welcomes;
   uint64_t full_syncs = 0;  // begun
   uint64_t resumed_syncs = 0;
   uint64_t rewinds = 0;
