@@ -259,6 +259,12 @@ Token Replicator::AskRecord(uint64_t epoch, uint64_t index, MonoTime deadline,
   return AskAsReader<RecordAsked>(std::move(answer), epoch, index, deadline);
 }
 
+// A switch is part of one turn, so any later turn may answer. Every log has the
+// position before its first record.
+Token Replicator::AskSwitched(MonoTime deadline, ReadAnswered answer) {
+  return AskRecord(/*epoch=*/0, /*index=*/0, deadline, std::move(answer));
+}
+
 void Replicator::ChangeMembers(
     const ChangeRequest& request, MonoTime deadline,
     std::function<void(const absl::Status&)> answer) {

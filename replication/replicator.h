@@ -133,6 +133,8 @@ class Replicator final : public MemberPort, public LinkAcceptor {
   // `index`.
   Token AskRecord(uint64_t epoch, uint64_t index, MonoTime deadline,
                   ReadAnswered answer);
+  // Answered when the switch that is under way has ended (switches()).
+  Token AskSwitched(MonoTime deadline, ReadAnswered answer);
   void GiveUpRead(Token token);
 
   // --- For operators. Changes who the members are (replication_changes.cc has

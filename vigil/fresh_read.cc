@@ -134,12 +134,11 @@ bool FreshRead::CallRead() {
   return false;
 }
 
-// The replicator answers this question at once, when the switch has ended.
 void FreshRead::AwaitSwitch() {
   Wait(
       [this](auto answered) {
-        return node_.replicator.AskRecord(
-            /*epoch=*/0, /*index=*/0, request_.deadline, std::move(answered));
+        return node_.replicator.AskSwitched(request_.deadline,
+                                            std::move(answered));
       },
       &FreshRead::OnRecord);
 }

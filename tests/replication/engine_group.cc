@@ -36,6 +36,21 @@ std::map<std::string, std::pair<std::string, uint64_t>> DataOf(
   return data;
 }
 
+class HookedStorage final : public engine::MemoryStorage {
+ public:
+  explicit HookedStorage(EngineGroup::Node& node)
+      : MemoryStorage(node.disk), node_(node) {}
+
+  absl::Status ReplaceTail(const std::vector<engine::StateChange>& changes,
+                           const engine::MetaMap& meta) override {
+    node_.in_switch();
+    return MemoryStorage::ReplaceTail(changes, meta);
+  }
+
+ private:
+  EngineGroup::Node& node_;
+};
+
 }  // namespace
 
 uint64_t EngineGroup::Node::Set(const std::string& key,
@@ -78,8 +93,7 @@ EngineGroup::~EngineGroup() {
 
 void EngineGroup::Open(Node& node) {
   std::unique_ptr<engine::Storage> storage;
-  if (!options_.without_disk)
-    storage = std::make_unique<engine::MemoryStorage>(node.disk);
+  if (!options_.without_disk) storage = std::make_unique<HookedStorage>(node);
   auto engine =
       engine::Engine::Open(options_.engine, std::move(storage), clock_, {});
   ASSERT_TRUE(engine.ok()) << engine.status();

@@ -60,6 +60,7 @@ class EngineGroup {
     std::unique_ptr<Replicator> replicator;
     Hook on_role;
     Hook on_log;
+    Hook in_switch;  // of a rewind, before it is on disk
     // Set this before anything can be dropped. It is not called after Close().
     std::function<void(const DroppedReport&)> on_dropped;
 

@@ -3,8 +3,11 @@
 #include <gtest/gtest.h>
 
 #include <atomic>
+#include <future>
+#include <memory>
 #include <string>
 #include <thread>
+#include <vector>
 
 #include "tests/vigil/node_writers.h"
 #include "vigil/fresh_reader.h"
@@ -248,6 +251,31 @@ TEST_F(FreshReads, AReadThatARewindOverlapsIsRepeated) {
   EXPECT_EQ(point->epoch, written.epoch);
   EXPECT_EQ(point->index, written.index);
   EXPECT_EQ(value, "new") << "the value at that point";
+}
+
+TEST_F(FreshReads, AReadThatArrivesDuringTheSwitchOfARewindWaitsForIt) {
+  Separate(group_);
+  Set(a_.node, "alone");
+  FailOver();
+  const Receipt written = Set(b_.node, "new");
+  std::vector<std::string> values;
+  Promised<ReadPoint> told;
+  a_.node.in_switch = [&] {
+    a_.reader.Begin(
+        Freshness::Local(),
+        [&] { values.push_back(a_.node.engine->Get("k")->value); }, kLong,
+        told.done());
+    // The switch goes on when the read has taken its first step.
+    const auto begun = std::make_shared<std::promise<void>>();
+    a_.executor.Post([begun] { begun->set_value(); });
+    begun->get_future().wait();
+  };
+  Join(group_);
+  group_.Follow(a_.node, b_.node, b_.node.replicator->master_epoch());
+  const auto point = told.Get();
+  ASSERT_TRUE(point.ok()) << point.status();
+  EXPECT_EQ(point->epoch, written.epoch);
+  EXPECT_EQ(values, std::vector<std::string>{"new"});
 }
 
 TEST_F(FreshReads, WithoutAThreadThatWaits) {
