@@ -130,8 +130,8 @@ void DroppedFiles::Recover() {
   }
   for (size_t i = 0; i < items_.size(); ++i) {
     if (!items_[i].settled) continue;
-    if (const auto survey = Look(i, {}); survey.ok())
-      Report(items_[i], *survey);
+    const auto survey = Look(i, {});
+    survey.ok() ? Report(items_[i], *survey) : Warn(survey.status());
   }
 }
 

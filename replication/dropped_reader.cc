@@ -22,6 +22,8 @@ DroppedReader::DroppedReader(DroppedSource source)
 
 absl::Status DroppedReader::Named(const absl::Status& s) const {
   if (source_.path.empty()) return s;
+  if (file_.bad())
+    return absl::UnavailableError(absl::StrCat(source_.path, ": read error"));
   // A file that ends within a record was cut off.
   return absl::DataLossError(absl::StrCat(source_.path, ": ", s.message()));
 }

@@ -29,8 +29,10 @@ class DroppedReader {
  public:
   explicit DroppedReader(DroppedSource source);
 
-  // Call this first. kNotFound: the file cannot be read. kDataLoss: it is not a
-  // file of dropped writes.
+  // Both return kUnavailable after a read error, which may pass.
+  //
+  // Call this first. kNotFound: the file cannot be opened. kDataLoss: it is not
+  // a file of dropped writes.
   absl::StatusOr<DroppedTail> ReadHead();
   // The next record, valid until the next call; nullopt after the last.
   // kDataLoss: the file is damaged, or ends too soon.

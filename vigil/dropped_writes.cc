@@ -56,6 +56,13 @@ DroppedWrite ToDroppedWrite(const RecordView& effect, const DroppedTail& tail,
   return write;
 }
 
+// Only forwarded writes have a note (write_session.h).
+bool IsNote(const RecordView& effect) {
+  return effect.database == engine::kOwnDatabase &&
+         effect.type == engine::RecordType::kSet &&
+         !replication::IsWrite(effect);
+}
+
 // The writes of one tail, in their order.
 class WriteReader {
  public:
@@ -77,10 +84,13 @@ class WriteReader {
       const auto next = reader_.Next();
       if (!next.ok()) return next.status();
       if (!next->has_value()) return false;
+      bool forwarded = false;
       ForEachEffect((*next)->record, [&](const RecordView& effect) {
+        forwarded = forwarded || IsNote(effect);
         if (replication::IsWrite(effect))
           read_.push_back(ToDroppedWrite(effect, tail_, *numbers_));
       });
+      for (DroppedWrite& write : read_) write.forwarded = forwarded;
     }
     return true;
   }
@@ -110,10 +120,8 @@ class Telling : public std::enable_shared_from_this<Telling> {
 
   void Begin() {
     const absl::StatusOr<uint64_t> unread = writes_.Begin();
-    if (unread.ok()) return Tell(*unread);
-    // A damaged report stays in its file. One that could not be opened is told
-    // after the next start.
-    if (absl::IsDataLoss(unread.status())) report_.told();
+    error_ = unread.status();
+    Tell(unread.value_or(0));
   }
 
  private:
@@ -126,16 +134,26 @@ class Telling : public std::enable_shared_from_this<Telling> {
       bytes += write.key.size() + write.value.size();
     }
     piece.more = HasNext();
-    if (!piece.writes.empty() || unread > 0) listener_(piece);
-    if (!piece.more) return report_.told();
-    executor_.Post([self = shared_from_this()] { self->Tell(0); });
+    piece.error = error_;
+    if (!piece.writes.empty() || unread > 0 || !error_.ok()) listener_(piece);
+    if (piece.more) {
+      executor_.Post([self = shared_from_this()] { self->Tell(0); });
+    } else if (error_.ok() || absl::IsDataLoss(error_)) {
+      report_.told();  // the next start would find the same damage
+    }
   }
-  bool HasNext() { return writes_.HasNext().value_or(false); }
+  bool HasNext() {
+    if (!error_.ok()) return false;
+    const absl::StatusOr<bool> more = writes_.HasNext();
+    error_ = more.status();
+    return more.value_or(false);
+  }
 
   Executor& executor_;
   const DroppedListener listener_;
   const replication::DroppedReport report_;
   WriteReader writes_;
+  absl::Status error_;  // of writes_
 };
 
 absl::Status VisitAll(const std::string& file,
@@ -177,10 +195,7 @@ absl::Status ReadDroppedWrites(
 bool IsDoneAgain(const engine::Engine& engine, const RecordView& record) {
   bool again = false;
   ForEachEffect(record, [&](const RecordView& effect) {
-    if (effect.database != engine::kOwnDatabase ||
-        effect.type != engine::RecordType::kSet) {
-      return;
-    }
+    if (!IsNote(effect)) return;
     const auto dropped = DecodeSessionEntry(effect.value);
     const auto note = engine.ReadNote(effect.key);
     if (!dropped.ok() || !note) return;

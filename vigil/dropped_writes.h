@@ -18,8 +18,7 @@
 // new master has committed a record. Writes that waited for Ack::kQuorum are
 // never among them, unless a majority of the members lost power at once. Nor
 // are writes that another node had forwarded, if the new master has applied
-// them again. For the others, `reached` says which Ack they are known to have
-// had; a write may also have waited for replicas that have lost it, too.
+// them again (but see DroppedWrite::forwarded).
 #ifndef VIGIL_DROPPED_WRITES_H_
 #define VIGIL_DROPPED_WRITES_H_
 
@@ -53,8 +52,15 @@ struct DroppedWrite {
   std::string value;  // of kSet
   absl::Time expires_at = absl::InfiniteFuture();
   LogPosition position;  // the epoch and index of its receipt
-  // kDisk if the write was synced to this node's disk, else kMemory.
+  // The level that it had reached when it was dropped, which may be more than its
+  // caller waited for: kDisk if it was synced to this node's disk, else kMemory.
+  // Replicas that held it have lost it, too, so they do not count.
   Ack reached = Ack::kMemory;
+  // Another node had forwarded it. If that node got no answer, it sent the write
+  // to the next master, too. This node cannot always tell: it may return before
+  // that happens, or when the group has forgotten it, after an hour. So look at
+  // the data before you repeat such a write.
+  bool forwarded = false;
 };
 
 // What one call of on_dropped_writes delivers: writes from one tail of the log
@@ -66,12 +72,17 @@ struct DroppedWrites {
   // Records of this tail that cannot be reported, because the log no longer
   // held them.
   uint64_t unread_records = 0;
+  // If not OK, the rest of `file` could not be read, and this is the last call.
+  // Codes as for ReadDroppedWrites. Except after kDataLoss, the whole tail is
+  // reported again when the node is opened the next time.
+  absl::Status error;
 };
 
 // Calls visit(write) for each write in a file of dropped writes, in log order,
 // on another thread, and returns after the last call. It needs no node. Thread-
 // safe. The writes that were visited before an error are valid.
-//   kNotFound          the file does not exist, or cannot be read
+//   kNotFound          the file does not exist, or cannot be opened
+//   kUnavailable       a read error; try again
 //   kDataLoss          the file is damaged, or holds no dropped writes
 //   kDeadlineExceeded  options.timeout has passed
 //   kCancelled         options.cancel was requested

@@ -4,6 +4,7 @@ vigil_test(vigil_front_door_test unit
     ack_watch_test.cc
     change_cursor_test.cc
     change_stream_test.cc
+    dropped_feed_test.cc
     errand_test.cc
     event_feed_test.cc
     executor_test.cc
