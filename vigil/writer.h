@@ -211,9 +211,10 @@ class Writer {
   // `now` is only needed for the age.
   UnreplicatedStatus Unreplicated(const replication::WriteTerms& terms,
                                   MonoTime now) const;
-  // Likewise, but ignores the bounds and min_replicas_to_write.
-  absl::StatusOr<Epoch> CheckAck(Ack ack,
-                                 const replication::WriteTerms& terms) const;
+  // Likewise, but ignores the bounds and min_replicas_to_write. `applied`: the
+  // index of the write, if it is in the log already.
+  absl::StatusOr<Epoch> CheckAck(Ack ack, const replication::WriteTerms& terms,
+                                 uint64_t applied = 0) const;
   PendingAck AckOf(Ack ack, const Epoch& epoch, uint64_t index,
                    bool hurries = true);
   absl::StatusOr<Receipt> AwaitAck(PendingAck ack, MonoTime deadline);

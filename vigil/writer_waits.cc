@@ -77,8 +77,9 @@ UnreplicatedStatus Writer::unreplicated() const {
                      : UnreplicatedStatus{};
 }
 
-absl::StatusOr<Epoch> Writer::CheckAck(
-    Ack ack, const replication::WriteTerms& terms) const {
+absl::StatusOr<Epoch> Writer::CheckAck(Ack ack,
+                                       const replication::WriteTerms& terms,
+                                       uint64_t applied) const {
   // This comes first: unlike this node, the master may have a disk.
   if (!terms.epoch) {
     if (absl::Status health = engine_.health(); !health.ok()) return health;
@@ -102,11 +103,13 @@ absl::StatusOr<Epoch> Writer::CheckAck(
                        replicas, " replicas in its group"));
     }
   }
-  if (IsQuorum(ack) && replicator_.isolated()) {
-    return absl::UnavailableError(
-        "too few members are in reach for a quorum; nothing was applied");
-  }
-  return terms.epoch;
+  if (!IsQuorum(ack) || !replicator_.isolated()) return terms.epoch;
+  const replication::CommitPoint group = replicator_.commit_point();
+  if (applied != 0 && applied <= (durable ? group.durable : group.index))
+    return terms.epoch;
+  return absl::UnavailableError(absl::StrCat(
+      "too few members are in reach for a quorum; ",
+      applied == 0 ? "nothing was applied" : "the write may reach it later"));
 }
 
 // --- After
@@ -150,7 +153,8 @@ WrittenOr<Receipt> Writer::Rejoin(uint64_t index, Ack ack,
 
 WrittenOr<Receipt> Writer::Wait(const Receipt& receipt, Ack ack,
                                 absl::Duration timeout) {
-  const absl::StatusOr<Epoch> epoch = CheckAck(ack, replicator_.write_terms());
+  const absl::StatusOr<Epoch> epoch =
+      CheckAck(ack, replicator_.write_terms(), receipt.index);
   if (!epoch.ok()) return epoch.status();
   if (epoch->number < receipt.epoch) {
     return absl::UnavailableError(absl::StrCat(

@@ -66,6 +66,24 @@ TEST(AckLevels, EachIsReachedByAWriteByAWaitAndAsynchronously) {
   }
 }
 
+TEST(AckLevels, AnIsolatedMasterAnswersForWhatWasCommittedBefore) {
+  EngineGroup group;
+  group.Bootstrap();
+  NodeWriters a(group[0]);
+  const Receipt held = Set(a, "k")->receipt;
+  ASSERT_TRUE(group[0].AwaitCommit(held.index, absl::Seconds(30)));
+  Separate(group);
+  ASSERT_TRUE(
+      group.Eventually([&] { return group[0].replicator->isolated(); }));
+  const auto waited = Wait(a, held, Ack::kQuorum);
+  EXPECT_TRUE(waited.ok()) << waited.status();
+
+  const absl::Status alone =
+      Wait(a, Set(a, "k")->receipt, Ack::kQuorum).status();
+  EXPECT_TRUE(absl::IsUnavailable(alone)) << alone;
+  EXPECT_FALSE(absl::StrContains(alone.message(), "nothing was applied"));
+}
+
 TEST(AckLevels, ALaterMasterAnswersForWhatItHas) {
   EngineGroup group(PatientWithoutSyncs());
   group.Bootstrap();
