@@ -1,5 +1,6 @@
 #include "replication/link_table.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "absl/container/inlined_vector.h"
@@ -10,7 +11,10 @@ namespace vigil::replication {
 LinkId LinkTable::Accept(std::shared_ptr<Link> link) {
   MutexLock lock(mu_);
   if (closed_) link->Close();
-  inbound_.emplace(++accepted_, Inbound{.link = std::move(link)});
+  const MonoTime hello_by =
+      clock_.Mono() + std::max(options_.dial_timeout, options_.link_timeout);
+  inbound_.emplace(++accepted_,
+                   Inbound{.link = std::move(link), .hello_by = hello_by});
   return accepted_;
 }
 
@@ -118,6 +122,15 @@ void LinkTable::OnClosed(LinkId link) {
 void LinkTable::Reap() {
   std::erase_if(ending_senders_, [](const auto& s) { return s->done(); });
   std::erase_if(ending_feeders_, [](const auto& f) { return f->done(); });
+  std::vector<LinkId> mute;
+  {
+    MutexLock lock(mu_);
+    for (const auto& [id, inbound] : inbound_) {
+      if (!inbound.feeder && clock_.Mono() > inbound.hello_by)
+        mute.push_back(id);
+    }
+  }
+  for (const LinkId link : mute) Close(link);
 }
 
 void LinkTable::CloseAll() {

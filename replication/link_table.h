@@ -70,13 +70,15 @@ class LinkTable {
   // The transport has reported that `link` is closed: it no longer calls the
   // handler for it.
   void OnClosed(LinkId link);
-  // Frees the streams whose threads have ended.
+  // Frees the streams whose threads have ended, and closes accepted ones that
+  // have brought no Hello for as long as a replica would wait for its answer.
   void Reap();
   void CloseAll();
 
  private:
   struct Inbound {
     std::shared_ptr<Link> link;
+    MonoTime hello_by;
     // Shared with the threads that are sending on it.
     std::shared_ptr<Feeder> feeder;
   };

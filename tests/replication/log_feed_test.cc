@@ -13,6 +13,7 @@
 #include "engine/memory_storage.h"
 #include "replication/link_table.h"
 #include "tests/support/in_process_transport.h"
+#include "tests/support/manual_clock.h"
 
 namespace vigil::replication {
 namespace {
@@ -62,6 +63,10 @@ class Replica final : public Link {
   int with_records() {
     MutexLock lock(mu_);
     return with_records_;
+  }
+  bool closed() {
+    MutexLock lock(mu_);
+    return closed_;
   }
   bool in_order() {
     MutexLock lock(mu_);
@@ -254,6 +259,29 @@ TEST(LinkTable, AReplicaThatIsFedFromDiskHoldsUpNobodyElse) {
   disk.Answer();
   returned->Await(last);
   EXPECT_TRUE(returned->in_order());
+  links.CloseAll();
+}
+
+TEST(LinkTable, AStreamThatBringsNoHelloIsClosed) {
+  ManualClock clock;
+  const auto engine =
+      *engine::Engine::Open({.background = false}, nullptr, clock, nullptr);
+  InProcessNetwork network;
+  const auto transport = network.From("a:1");
+  const FeedMarks marks;
+  const Options options;
+  LinkTable links(options, *engine, *transport, clock, marks);
+  const auto mute = std::make_shared<Replica>();
+  const auto fed = std::make_shared<Replica>();
+  links.Accept(mute);
+  links.Feed({links.Accept(fed), Welcome{.epoch = {1, NodeId{9}}}, {}});
+  clock.Advance(options.dial_timeout);
+  links.Reap();
+  EXPECT_FALSE(mute->closed());
+  clock.Advance(options.tick());
+  links.Reap();
+  EXPECT_TRUE(mute->closed());
+  EXPECT_FALSE(fed->closed());
   links.CloseAll();
 }
 
