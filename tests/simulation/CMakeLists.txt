@@ -32,7 +32,7 @@ if(NOT VIGIL_BUILD_TESTS)
 endif()
 
 vigil_test(simulation_test simulation
-  SOURCES simulation_test.cc
+  SOURCES checkers_test.cc simulation_test.cc
   LINK vigil_simulation)
 cmake_host_system_information(RESULT cores QUERY NUMBER_OF_LOGICAL_CORES)
 set_tests_properties(simulation_test PROPERTIES PROCESSORS ${cores})  # each_seed.h

@@ -2,7 +2,7 @@
 // first violation.
 //
 //   1 OneMaster         2 LogTree            3 QuorumSurvival, HeldBy, FencedFirst
-//   4 LinearOrder       5 Simulation::Heal   6 FormedPromoted
+//   4 LinearOrder       5 Convergence        6 FormedPromoted
 //   7 AccountedWrites   8 WholeBatches       9 ToldAfterDisk
 //   changes: ToldChanges                  once: AppliedOnce
 #ifndef VIGIL_TESTS_SIMULATION_CHECKS_H_

@@ -5,6 +5,7 @@
 #include <system_error>
 #include <utility>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "replication/dropped_reader.h"
 #include "replication/identity.h"
@@ -172,6 +173,12 @@ void Process::CutPower(bool loses_all) {
   ++boots_;
   disk_->PowerCut(
       loses_all ? 0 : world_.random.Uniform(disk_->unsynced_writes() + 1));
+}
+
+bool Process::IsRecordedBy(Process& master) const {
+  return !reader() ||
+         absl::c_any_of(master.member().core().configuration().readers,
+                        [&](const auto& each) { return each.name == name_; });
 }
 
 void Process::Wipe() {

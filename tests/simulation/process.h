@@ -60,6 +60,9 @@ class Process final : public Host {
   // A member that has lost its identity, and is not replaced yet.
   bool wiped() const { return wiped_; }
   bool reader() const { return machine_ >= members_.size(); }
+  // Whether the configuration of `master` has this read replica. True for a
+  // member. REQUIRES: `master` is alive.
+  bool IsRecordedBy(Process& master) const;
   // How often the process was started.
   uint64_t starts() const { return starts_; }
   // REQUIRES: alive.

@@ -8,8 +8,8 @@
 #include <utility>
 #include <vector>
 
-#include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
+#include "tests/simulation/convergence.h"
 
 namespace vigil::simulation {
 namespace {
@@ -340,7 +340,8 @@ void Simulation::PlanReaders() {
       [this] {
         Process* const master = Master();
         for (const auto& process : processes_) {
-          if (master == nullptr || master->paused() || IsRecorded(*process))
+          if (master == nullptr || master->paused() ||
+              process->IsRecordedBy(*master))
             continue;
           ChangeMembers(*master, replication::ChangeRequest::Kind::kAddReader,
                         process->name());
@@ -348,16 +349,6 @@ void Simulation::PlanReaders() {
         }
         PlanReaders();
       });
-}
-
-// Whether the group has recorded this read replica. True for a member.
-bool Simulation::IsRecorded(const Process& process) {
-  if (!process.reader()) return true;
-  Process* const master = Master();
-  return master != nullptr &&
-         absl::c_any_of(
-             master->member().core().configuration().readers,
-             [&](const auto& each) { return each.name == process.name(); });
 }
 
 void Simulation::ChangeMembers(Process& master,
@@ -381,6 +372,7 @@ void Simulation::Heal() {
   world_.network.Calm();
   for (const auto& process : processes_) process->MendDisk();
   clients_.Stop();
+  const Convergence group(processes_, world_.weather.members);
   const MonoTime end = world_.scheduler.now() + kHealing;
   while (world_.scheduler.now() < end && !Violated()) {
     for (const auto& process : processes_) {
@@ -389,62 +381,12 @@ void Simulation::Heal() {
       process->Resume();
     }
     RunFor(kLook);
-    if (!Violated() && IsLevel()) return;
+    if (!Violated() && group.IsLevel()) return;
   }
   if (Violated()) return;
-  waits_ = WaitsForOperator();
+  waits_ = group.WaitsForOperator();
   if (!waits_)
     world_.checks.Fail("5: no settled master, or not all replicas level");
-}
-
-bool Simulation::IsLevel() {
-  Process* master = nullptr;
-  for (const auto& process : processes_) {
-    if (!process->alive()) return false;
-    if (process->member().core().is_settled_master()) {
-      if (master != nullptr) return false;
-      master = process.get();
-    }
-  }
-  if (master == nullptr) return false;
-  if (master->member().core().lacks_replicas()) return false;
-  // All members are back, and none, such as the master, is just being removed.
-  const replication::Configuration& members =
-      master->member().core().configuration();
-  if (members.joint() || members.size() != world_.weather.members) return false;
-  const Branch want = master->member().branch();
-  for (const auto& process : processes_) {
-    if (!IsRecorded(*process)) return false;
-    if (process->wiped()) continue;
-    const Branch have = process->member().branch();
-    const auto& core = process->member().core();
-    if (have.last != want.last || !(have.history == want.history) ||
-        !core.state().formed ||
-        (process.get() != master && !core.follower().linked())) {
-      return false;
-    }
-  }
-  return true;
-}
-
-bool Simulation::WaitsForOperator() {
-  const int n = world_.weather.members;
-  int formed = 0;
-  int wiped = 0;
-  for (const auto& process : processes_) {
-    if (!process->alive()) return false;
-    // An old master that nobody follows any more can commit nothing.
-    const auto& core = process->member().core();
-    if (core.is_master() && !core.is_isolated()) return false;
-    if (process->wiped()) {
-      ++wiped;
-    } else if (core.state().formed && process->member().counts()) {
-      ++formed;
-    }
-  }
-  const int fence_quorum = n - (n / 2 + 1) + 1;
-  if (formed >= fence_quorum) return false;
-  return wiped > 0;
 }
 
 void Simulation::CheckAtEnd() {

@@ -26,7 +26,7 @@ namespace vigil::simulation {
 
 struct Outcome {
   std::string violation;            // empty: none
-  bool waits_for_operator = false;  // see Simulation::WaitsForOperator
+  bool waits_for_operator = false;  // see Convergence::WaitsForOperator
   uint64_t operations = 0;          // reads and writes that were checked
   uint64_t reads = 0;               // among the operations
   uint64_t changes = 0;             // that subscribers were told
@@ -75,15 +75,9 @@ class Simulation {
   void PlanChanges();
   void RemoveOrTakeBack();
   void PlanReaders();
-  bool IsRecorded(const Process& process);
   void ChangeMembers(Process& master, replication::ChangeRequest::Kind kind,
                      const std::string& name);
   void Heal();
-  bool IsLevel();
-  // True if the group cannot recover by itself: more members have lost their
-  // power or their directory than the group can miss. The simulation has no
-  // operator.
-  bool WaitsForOperator();
   void CheckAtEnd();
 
   World world_;

@@ -25,7 +25,7 @@ void RunSeeds(uint64_t seeds, const std::vector<std::string>& weather,
   EachSeed::Run(1, seeds, {.weather = weather},
                 [&](uint64_t seed, const Outcome& outcome) {
                   EXPECT_EQ(outcome.violation, "")
-                      << replay << " --seed " << seed;
+                      << replay << " --seed " << seed << " --trace 1";
                   add(outcome);
                   return outcome.violation.empty();
                 });
