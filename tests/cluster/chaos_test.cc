@@ -38,11 +38,13 @@ void ExpectAllKept(ChaosRun& run) {
   EXPECT_TRUE(std::filesystem::is_empty(run.folder() + "/tmp"));
 }
 
-void ExpectAllKeptUnder(const std::vector<std::string>& faults, int seed) {
+void ExpectAllKeptUnder(const std::vector<std::string>& faults, int seed,
+                        int dropped_min = 0) {
   ChaosRun run({"--seconds=20", "--seed=" + std::to_string(seed),
                 "--faults=" + absl::StrJoin(faults, ",")});
   ExpectAllKept(run);
   if (run.Field("network") != "\"namespaces\"") return;
+  EXPECT_GE(run.Number("measured"), dropped_min);
   for (const std::string& fault : faults)
     EXPECT_THAT(run.LastLine(), ::testing::HasSubstr("\"" + fault + "\":"));
 }
@@ -50,7 +52,7 @@ void ExpectAllKeptUnder(const std::vector<std::string>& faults, int seed) {
 TEST(Chaos, NothingIsLostAndWhatIsDroppedIsReported) {
   ExpectAllKeptUnder({"kill", "kill_two", "kill_all", "restart", "pause",
                       "isolate", "unplug", "reset", "slow_link", "full_disk"},
-                     /*seed=*/1);
+                     /*seed=*/1, /*dropped_min=*/1);
 }
 
 TEST(Chaos, CutsInOneDirectionAndKillsDuringASyncLoseNothing) {

@@ -71,6 +71,21 @@ TEST(NodeGroup, AReplicaThatWasAwayForLongContinuesFromTheLogOnDisk) {
   EXPECT_EQ(group.live(away)->status().full_syncs, 0u);
 }
 
+TEST(NodeGroup, AReplicaContinuesFromTheDiskOfAMasterThatHasRestarted) {
+  LiveGroup group(3);
+  const size_t away = (group.master_index() + 1) % 3;
+  ASSERT_TRUE(group.master().Set("first", "v").ok());
+  ExpectAlike(group);
+  group.Close(away);
+  for (int i = 0; i < 1000; ++i)
+    ASSERT_TRUE(group.master().Set(absl::StrCat("k", i), "v").ok());
+  for (const size_t step : {2, 1}) group.Close((away + step) % 3);
+  for (const size_t step : {1, 2, 3}) group.Open((away + step) % 3);
+  Node& replica = *group.live(away);
+  ASSERT_TRUE(Eventually([&] { return replica.KeyCount() == 1001; }));
+  EXPECT_EQ(replica.status().full_syncs, 0u);
+}
+
 // These writes did not wait for a replica, and the last is a moment old.
 TEST(NodeGroup, AMasterThatIsStoppedLeavesItsWritesToTheOthers) {
   constexpr int kKeys = 50'000;

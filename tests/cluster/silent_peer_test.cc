@@ -5,6 +5,7 @@
 #include <gtest/gtest.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
+#include <poll.h>
 #include <sys/socket.h>
 
 #include <memory>
@@ -82,6 +83,19 @@ TEST_P(SilentPeer, DialAndCloseDoNotWaitForIt) {
   link.reset();
   EXPECT_LT(absl::Now() - start, kAtOnce);
   EXPECT_EQ(handler.closed(), 1);
+}
+
+// Otherwise a sentinel's ping would wait behind the bulk data of a full sync.
+TEST_F(Silent, EachChannelHasAConnectionOfItsOwn) {
+  std::vector<std::shared_ptr<grpc::Channel>> channels;
+  std::vector<demo::UniqueFd> connections;
+  for (int i = 0; i < 2; ++i) {
+    channels.push_back(MakeChannel(address(), Security{}, 1 << 20, {}));
+    channels.back()->GetState(/*try_to_connect=*/true);
+    pollfd dialled{.fd = silent_.get(), .events = POLLIN, .revents = 0};
+    ASSERT_EQ(poll(&dialled, 1, /*timeout=*/15'000), 1) << i;
+    connections.emplace_back(accept(silent_.get(), nullptr, nullptr));
+  }
 }
 
 // Returns how long this process's socket that is connected to `peer` waits for

@@ -311,6 +311,8 @@ class EngineUnderManyThreads : public EngineTest,
     });
     Beside([this] {
       if (!Follow(*engine_, *replica_)) std::this_thread::yield();
+    });
+    Beside([this] {
       const std::optional<int64_t> money = Money(*replica_);
       EXPECT_EQ(money.value_or(kMoney * kAccounts), kMoney * kAccounts);
       RequireOneRound(*replica_, 1);

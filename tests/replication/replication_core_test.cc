@@ -203,6 +203,16 @@ TEST(Promotion, HistoryIsOnDiskBeforeTheGateOpensAndAnyoneLearnsOfIt) {
   EXPECT_FALSE(core->is_settled_master());
 }
 
+TEST(Promotion, CountsTheRecordsThatTheOldMasterHadAnnounced) {
+  Core core = Linked();
+  core.Step(MessageReceived{.link = core->follower().link(),
+                            .message = Records{.epoch = E(2), .end = 17}});
+  ASSERT_TRUE(core.Fence(E(3)));
+  ASSERT_EQ(core.Promote(core.RequestFor(E(3))), "");
+  EXPECT_EQ(core->missing_records(), 7u);
+  EXPECT_EQ(Master()->missing_records(), 0u) << "it had heard of none";
+}
+
 TEST(Promotion, IsRefusedUnlessEverythingIsAsTheLeaderWasTold) {
   struct Case {
     const char* why;
