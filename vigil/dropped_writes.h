@@ -74,7 +74,7 @@ struct DroppedWrites {
   uint64_t unread_records = 0;
   // If not OK, the rest of `file` could not be read, and this is the last call.
   // Codes as for ReadDroppedWrites. Except after kDataLoss, the whole tail is
-  // reported again when the node is opened the next time.
+  // reported again when the node is opened the next time, if it can be read then.
   absl::Status error;
 };
 
