@@ -17,7 +17,9 @@ Log::Log(LogRing ring, size_t memory_bytes, bool memory_only, bool go_on,
       ring_(std::move(ring)),
       last_(ring_.last_index()),
       persisted_(ring_.last_index()),
-      durable_(ring_.last_index()) {}
+      durable_(ring_.last_index()) {
+  ring_.Reuse(spares_);
+}
 
 absl::Status Log::Admit(MonoTime deadline) {
   std::optional<WaitMeter::Wait> wait;
@@ -74,18 +76,20 @@ uint64_t Log::Append(const RecordView& record, uint64_t gate,
   if (draft.empty() && LogRing::IsLarge(record)) draft = LogRing::Draft(record);
   std::vector<LogRing::Keep> dropped;
   size_t dropped_bytes = 0;
+  bool reused = false;
   uint64_t index = 0;
   {
     MutexLock lock(mu_);
     if (!gate_open_ || (gate != 0 && gate != gate_)) return 0;
     index = AppendLocked(record, std::move(draft));
-    if (memory_only_ || failed_) {
-      dropped_bytes = ring_.bytes();
-      dropped = ring_.Trim(index, memory_bytes_);
-      dropped_bytes -= ring_.bytes();
-    }
+    // Not left to the flusher: the ring would grow while the disk is busy.
+    reused = ring_.OldestIsReused();
+    dropped_bytes = ring_.bytes();
+    dropped = ring_.Trim(failed_ ? index : persisted_.load(), memory_bytes_);
+    dropped_bytes -= ring_.bytes();
   }
-  if (!dropped.empty() && reclaimer_ != nullptr)
+  // A single chunk that is used again need not be freed.
+  if (dropped.size() > (reused ? 1 : 0) && reclaimer_ != nullptr)
     reclaimer_->FreeLater(dropped, dropped_bytes);
   return index;
 }
@@ -140,6 +144,7 @@ void Log::AppendPersisted(const std::vector<EncodedRecord>& records,
 }
 
 void Log::Replace(LogRing ring) {
+  ring.Reuse(spares_);
   {
     MutexLock lock(mu_);
     std::swap(ring_, ring);

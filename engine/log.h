@@ -20,6 +20,7 @@
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <vector>
 
@@ -29,6 +30,7 @@
 #include "engine/base/mutex.h"
 #include "engine/base/signal.h"
 #include "engine/base/wait_meter.h"
+#include "engine/buffer_pool.h"
 #include "engine/log_ring.h"
 #include "engine/reclaimer.h"
 #include "engine/record.h"
@@ -176,6 +178,7 @@ class Log {
   const bool memory_only_;
   const bool go_on_;
   Reclaimer* const reclaimer_;
+  const std::shared_ptr<BufferPool> spares_ = std::make_shared<BufferPool>();
 
   mutable Mutex mu_;
   LogRing ring_ ABSL_GUARDED_BY(mu_);

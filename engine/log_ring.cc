@@ -19,6 +19,15 @@ LogRing::Draft::Draft(const RecordView& record)
   chunk_->bytes = DraftRecord(record);
 }
 
+void LogRing::Reuse(std::shared_ptr<BufferSource> source) {
+  source_ = std::move(source);
+  for (const auto& chunk : chunks_) {
+    // One that is shared with another ring (UpTo) may have its source.
+    if (chunk->source == nullptr && chunk->bytes.capacity() <= kChunkBytes)
+      chunk->source = source_;
+  }
+}
+
 LogRing::Chunk& LogRing::Begin(std::shared_ptr<Chunk> chunk) {
   if (!chunks_.empty()) {
     Chunk& full = *chunks_.back();
@@ -35,6 +44,10 @@ LogRing::Chunk& LogRing::Room(size_t bytes) {
     if (newest.bytes.capacity() - newest.bytes.size() >= bytes) return newest;
   }
   auto chunk = std::make_shared<Chunk>();
+  if (source_ != nullptr && bytes <= kChunkBytes) {
+    chunk->source = source_;
+    chunk->bytes = source_->Take();
+  }
   chunk->bytes.reserve(std::max(bytes, kChunkBytes));
   return Begin(std::move(chunk));
 }

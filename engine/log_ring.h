@@ -18,8 +18,10 @@
 #include <memory>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
+#include "engine/buffer_source.h"
 #include "engine/record.h"
 #include "engine/storage.h"
 
@@ -29,6 +31,10 @@ class LogRing {
   struct Chunk;
 
  public:
+  // Large enough that beginning one is rare (every 1700 records of 150 bytes),
+  // small enough that the chunk kept beyond the limit does not matter.
+  static constexpr size_t kChunkBytes = 256 << 10;
+
   // Keeps the bytes of a chunk alive while somebody may still read them.
   using Keep = std::shared_ptr<const void>;
 
@@ -66,6 +72,14 @@ class LogRing {
   // Empty; the first record will be last_index + 1.
   explicit LogRing(uint64_t last_index) : last_(last_index) {}
 
+  // From now on, chunks of the usual size get their memory from `source`, and
+  // give it back. So do those that the ring has already.
+  void Reuse(std::shared_ptr<BufferSource> source);
+  // Whether the chunk that is dropped next gives its memory back like this.
+  bool OldestIsReused() const {
+    return !chunks_.empty() && chunks_.front()->source != nullptr;
+  }
+
   uint64_t first_index() const {
     return chunks_.empty() ? last_ + 1 : chunks_.front()->first;
   }
@@ -98,11 +112,12 @@ class LogRing {
   [[nodiscard]] std::vector<Keep> Trim(uint64_t upto, size_t bytes_max);
 
  private:
-  // Large enough that allocating one is rare (every 1700 records of 150 bytes),
-  // small enough that the chunk kept beyond the limit does not matter.
-  static constexpr size_t kChunkBytes = 256 << 10;
-
   struct Chunk {
+    ~Chunk() {
+      if (source != nullptr) source->Give(std::move(bytes));
+    }
+
+    std::shared_ptr<BufferSource> source;  // of `bytes`, if any
     uint64_t first = 0;
     std::string bytes;              // reserved once, so that it never moves
     std::vector<uint32_t> offsets;  // where each record begins
@@ -126,6 +141,7 @@ class LogRing {
   uint64_t last_;
   size_t bytes_ = 0;
   std::deque<std::shared_ptr<Chunk>> chunks_;
+  std::shared_ptr<BufferSource> source_;
 };
 
 }  // namespace vigil::engine

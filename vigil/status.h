@@ -154,7 +154,7 @@ struct MemoryStatus {
   // All of the above and unfreed_bytes: about what the node adds to its
   // process. Not included: messages on their way to other nodes, outstanding
   // asynchronous operations, the slow log and the histograms, thread stacks,
-  // and what the application holds.
+  // up to 1 MiB of spare buffers for the log, and what the application holds.
   uint64_t total_bytes = 0;
   // Deleted large values, whose memory is returned to the system in the
   // background: not yet returned, and returned since the node started.

@@ -89,9 +89,11 @@ TEST_F(EngineLargeValues, NoWriterFreesItsCopies) {
 TEST_F(EngineLargeValues, NoWriterFreesTheOldLog) {
   options_.log_memory_bytes = 1 << 10;
   OpenWithoutThreads();
-  const std::string value(1000, 'v');
-  while (engine_->status().log_first_index == 1) Set("k", value);
-  EXPECT_TRUE(HaveLeft(200 * value.size()));
+  // Chunks of the usual size are not freed at all, but used again.
+  const std::string large(300'000, 'v');
+  Set("large", large);
+  while (engine_->status().log_first_index == 1) Set("k", "v");
+  EXPECT_TRUE(HaveLeft(large.size()));
 }
 
 }  // namespace

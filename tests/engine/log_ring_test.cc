@@ -3,9 +3,11 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
+#include <memory>
 #include <string>
 #include <utility>
 
+#include "engine/buffer_pool.h"
 #include "tests/engine/records.h"
 
 namespace vigil::engine {
@@ -130,6 +132,48 @@ TEST(LogRing, AViewOutlivesTheTrimming) {
   ring.Trim(1000, 0).clear();
   EXPECT_GT(ring.first_index(), 1u);
   EXPECT_TRUE(DecodeRun(view.Copy().records, 1).ok());
+}
+
+// A pool that counts the buffers that it could not supply.
+struct CountingPool final : BufferSource {
+  std::string Take() override {
+    std::string buffer = pool.Take();
+    if (buffer.capacity() < LogRing::kChunkBytes) ++allocated;
+    return buffer;
+  }
+  void Give(std::string buffer) override { pool.Give(std::move(buffer)); }
+
+  BufferPool pool;
+  int allocated = 0;
+};
+
+// Appends twenty chunks to `ring`, and keeps it at about two.
+void GoRound(LogRing& ring, char letter) {
+  const std::string value(LogRing::kChunkBytes / 100, letter);
+  for (int i = 0; i < 2000; ++i) {
+    ring.Append({.type = RecordType::kSet, .key = "key", .value = value});
+    ring.Trim(ring.last_index(), 2 * LogRing::kChunkBytes).clear();
+  }
+}
+
+TEST(LogRing, AFullRingAllocatesNoMoreChunks) {
+  const auto pool = std::make_shared<CountingPool>();
+  LogRing ring(0);
+  ring.Reuse(pool);
+  GoRound(ring, 'a');
+  EXPECT_GT(std::exchange(pool->allocated, 0), 0);
+  GoRound(ring, 'b');
+  EXPECT_EQ(pool->allocated, 0);
+}
+
+TEST(LogRing, AChunkIsNotUsedAgainWhileItIsRead) {
+  LogRing ring(0);
+  ring.Reuse(std::make_shared<BufferPool>());
+  GoRound(ring, 'a');
+  const LogRing::View view = ring.Read(ring.first_index(), 1 << 30);
+  const std::string before = view.Copy().records;
+  GoRound(ring, 'b');
+  EXPECT_TRUE(view.Copy().records == before);
 }
 
 TEST(LogRing, TakesEncodedRecordsAsTheyAre) {
