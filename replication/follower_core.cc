@@ -436,10 +436,9 @@ void FollowerCore::OnTick(const LogProgressed& progress, MonoTime now,
     if (now >= dial_at_) Redial(progress.last, now, actions);
     return;
   }
-  const absl::Duration patience =
-      phase_ == Phase::kDialled && !chained_
-          ? std::max(options_.dial_timeout, options_.link_timeout)
-          : patience_;
+  const absl::Duration patience = phase_ == Phase::kDialled && !chained_
+                                      ? options_.first_message_timeout()
+                                      : patience_;
   if (now - heard_ > patience) {
     if (phase_ != Phase::kDialled && !chained_)
       patience_ = std::min(2 * patience_, kPatienceMax * options_.link_timeout);

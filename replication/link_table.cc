@@ -1,6 +1,5 @@
 #include "replication/link_table.h"
 
-#include <algorithm>
 #include <utility>
 
 #include "absl/container/inlined_vector.h"
@@ -11,8 +10,7 @@ namespace vigil::replication {
 LinkId LinkTable::Accept(std::shared_ptr<Link> link) {
   MutexLock lock(mu_);
   if (closed_) link->Close();
-  const MonoTime hello_by =
-      clock_.Mono() + std::max(options_.dial_timeout, options_.link_timeout);
+  const MonoTime hello_by = clock_.Mono() + options_.first_message_timeout();
   inbound_.emplace(++accepted_,
                    Inbound{.link = std::move(link), .hello_by = hello_by});
   return accepted_;

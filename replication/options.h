@@ -2,6 +2,7 @@
 #ifndef VIGIL_REPLICATION_OPTIONS_H_
 #define VIGIL_REPLICATION_OPTIONS_H_
 
+#include <algorithm>
 #include <cstddef>
 #include <string>
 
@@ -43,6 +44,10 @@ struct Options {
   // for it.
   size_t message_bytes = 256 << 10;
 
+  // How long either end of a new stream waits for its first message.
+  absl::Duration first_message_timeout() const {
+    return std::max(dial_timeout, link_timeout);
+  }
   // How often the core is told that time has passed.
   absl::Duration tick() const { return heartbeat / 2; }
 };
