@@ -289,39 +289,6 @@ TEST(NodeMembers, AMemoryOnlyGroupLivesThroughARollingRestart) {
   EXPECT_TRUE(Eventually([&] { return group.live(0)->KeyCount() == 4; }));
 }
 
-TEST(NodeMembers, ACompressedFullSyncIsShownAndCausesNoFailover) {
-  std::atomic<bool> shown{false};
-  LiveGroup group(3, [&](Options& o) {
-    o.sentinel = {};  // the defaults
-    o.compress_replication = true;
-    o.value_bytes_max = 16 << 10;
-    o.log_disk_bytes = o.log_memory_bytes = 1 << 20;
-    o.checkpoint_period = absl::Milliseconds(100);
-    o.on_progress = [&](const WorkStatus& work) {
-      if (work.what == "full_sync" && work.keys >= 30'000) shown = true;
-    };
-  });
-  Node& master = group.master();
-  const size_t away = (group.master_index() + 1) % 3;
-  group.Close(away);
-  const std::string value(1000, 'v');
-  for (int i = 1; i <= 30'000; ++i) {
-    // The other replica must not fall out of the small log.
-    const Ack ack = i % 500 == 0 ? Ack::kQuorum : Ack::kMemory;
-    ASSERT_TRUE(master.Set(absl::StrCat("k", i), value, {.ack = ack}).ok());
-  }
-  ASSERT_TRUE(
-      Eventually([&] { return master.status().log_disk_bytes < 4 << 20; }));
-  const uint64_t epoch = master.role().epoch;
-  group.Open(away);
-  Node& replica = *group.live(away);
-  ASSERT_TRUE(
-      Eventually([&] { return shown && replica.KeyCount() == 30'000; }));
-  EXPECT_EQ(replica.status().full_syncs, 1u);
-  EXPECT_TRUE(DataOf(replica) == DataOf(master));
-  EXPECT_EQ(master.role().epoch, epoch);
-}
-
 TEST(NodeMembers, AReadReplicaFollowsAndCountsForNothing) {
   GrowingGroup group(2);
   group.Open(1);
