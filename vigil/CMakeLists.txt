@@ -26,6 +26,7 @@ vigil_layer(vigil_front
     fresh_reader.cc
     info.cc
     insight_status.cc
+    layer_options.cc
     listening_sockets.cc
     live_security.cc
     member_changes.cc
@@ -59,7 +60,6 @@ vigil_layer(vigil
     background.cc
     backup.cc
     grpc_server.cc
-    layer_options.cc
     node_impl.cc
     node_operations.cc
     node_status.cc

@@ -11,6 +11,7 @@ vigil_test(vigil_front_door_test unit
     forward_core_test.cc
     info_test.cc
     insight_status_test.cc
+    layer_options_test.cc
     member_changes_test.cc
     options_test.cc
     role_feed_test.cc

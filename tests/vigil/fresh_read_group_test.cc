@@ -193,6 +193,18 @@ TEST_F(FreshReads, WhoKnowsThatItsDataAreFreshEnoughDoesNotAsk) {
             absl::StatusCode::kUnavailable);
 }
 
+TEST_F(FreshReads, DataThatHaveGrownOlderThanTheBoundAreNotRead) {
+  constexpr absl::Duration kBound = absl::Milliseconds(20);
+  ASSERT_TRUE(b_.Get(Freshness::Linearizable()).ok());
+  Separate(group_);
+  ASSERT_TRUE(group_.Eventually([&] {
+    return b_.clock.Mono() - b_.node.replicator->fresh_as_of() > kBound;
+  }));
+  const absl::Status refused =
+      b_.Get(Freshness::MaxStaleness(kBound), kBound).status();
+  EXPECT_TRUE(absl::IsUnavailable(refused)) << refused;
+}
+
 TEST_F(FreshReads, AReceiptIsWaitedForOnAnyNode) {
   group_.network().Freeze("b:1", true);
   const Receipt receipt = Set(a_.node, "v");
