@@ -24,6 +24,10 @@ static_assert(kBucketsMax < kCacheLine, "the number stands below an address");
 // together costs little.
 constexpr unsigned kSparsePercent = 80;
 
+// For a function that only prefetches. Where g++ sees both it and its caller, as
+// in a unity build, it would drop the call as one without effect.
+inline void KeepCall() { asm volatile(""); }
+
 }  // namespace
 
 struct alignas(kCacheLine) Table::Segment {
@@ -137,6 +141,7 @@ void Table::ForEachTagged(uint64_t hash,
 }
 
 void Table::PrefetchBucket(uint64_t hash) const {
+  KeepCall();
   const Link link = LinkAt(hash);
   const size_t home = Segment::HomeOf(hash & kTagMask, link.buckets());
   // Also prefetches the next bucket, and the head of the segment, which
@@ -149,6 +154,7 @@ void Table::PrefetchBucket(uint64_t hash) const {
 }
 
 Cell* Table::PrefetchCell(uint64_t hash) const {
+  KeepCall();
   Cell* cell = nullptr;
   VisitTagged(LinkAt(hash), hash, [&](Cell* tagged) {
     cell = tagged;
