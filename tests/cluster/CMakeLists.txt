@@ -47,7 +47,7 @@ if(VIGIL_BUILD_EXAMPLES)
     LINK vigil_demo_parts vigil::vigil)
 
   vigil_test(node_full_sync_test cluster
-    SOURCES node_full_sync_test.cc live_group.cc live_node.cc slow_link.cc
+    SOURCES node_full_sync_test.cc live_group.cc live_node.cc ../support/slow_link.cc
     LINK vigil_demo_parts vigil::vigil)
 
   # A process of its own, whose memory is measured.

@@ -48,6 +48,7 @@ vigil_test(replicator_test unit
 # The edge: real connections, over Unix sockets.
 vigil_test(replication_grpc_test unit
   SOURCES
+    ../support/slow_link.cc
     ../support/test_authority.cc
     grpc_admission_test.cc
     grpc_compression_test.cc

@@ -1,4 +1,4 @@
-#include "tests/cluster/slow_link.h"
+#include "tests/support/slow_link.h"
 
 #include <gtest/gtest.h>
 #include <sys/socket.h>

@@ -2,9 +2,9 @@
 // bytes that come back, and can limit their rate on each connection.
 //
 // Thread-safety: thread-safe.
-// Lifetime: it must outlive the nodes at both ends of its connections.
-#ifndef VIGIL_TESTS_CLUSTER_SLOW_LINK_H_
-#define VIGIL_TESTS_CLUSTER_SLOW_LINK_H_
+// Lifetime: its destructor waits until one end has closed each connection.
+#ifndef VIGIL_TESTS_SUPPORT_SLOW_LINK_H_
+#define VIGIL_TESTS_SUPPORT_SLOW_LINK_H_
 
 #include <atomic>
 #include <cstdint>
@@ -40,4 +40,4 @@ class SlowLink {
 
 }  // namespace vigil::test
 
-#endif  // VIGIL_TESTS_CLUSTER_SLOW_LINK_H_
+#endif  // VIGIL_TESTS_SUPPORT_SLOW_LINK_H_
