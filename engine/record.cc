@@ -1,5 +1,6 @@
 #include "engine/record.h"
 
+#include <algorithm>
 #include <cstring>
 #include <utility>
 
@@ -169,7 +170,13 @@ absl::StatusOr<RecordView> DecodeBody(std::string_view body) {
 }  // namespace
 
 uint64_t ChecksumOf(std::string_view records) {
-  return XXH3_64bits(records.data(), records.size());
+  uint64_t sum = records.size();
+  while (records.size() >= kHeadBytes) {
+    sum = XXH3_64bits_withSeed(records.data(), kHeadBytes, sum);
+    records.remove_prefix(
+        std::min(kHeadBytes + LoadU32(records.data()), records.size()));
+  }
+  return sum;
 }
 
 size_t EncodedSizeMax(size_t key_bytes, size_t value_bytes) {

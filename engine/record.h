@@ -84,7 +84,8 @@ void ForEachEffect(const RecordView& record,
                    absl::FunctionRef<void(const RecordView&)> visit);
 
 // The checksum of a run of records that is sent as a whole. Unlike the
-// checksums of the records themselves, it reveals a missing record.
+// checksums of the records themselves, it reveals a missing record. It covers
+// only their sizes and checksums, which DecodeRecord() compares with the rest.
 uint64_t ChecksumOf(std::string_view records);
 
 // Decodes the first record of `bytes`, and removes it from there. Errors:

@@ -24,7 +24,7 @@
 namespace vigil::replication {
 
 // The version of the stream and of the records in it. A node refuses any other.
-inline constexpr uint32_t kProtocol = 1;
+inline constexpr uint32_t kProtocol = 2;
 
 // How far a full sync had come when its stream broke.
 struct StagedSync {

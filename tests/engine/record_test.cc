@@ -113,6 +113,23 @@ TEST(Record, AbsurdSizeIsDamageAndNotATornTail) {
   EXPECT_EQ(DecodeRecord(view).status().code(), absl::StatusCode::kDataLoss);
 }
 
+TEST(Record, ChecksumOfARunRevealsEveryChangeThatItsRecordsDoNot) {
+  std::string a, b, c;
+  EncodeRecord({RecordType::kSet, 1, {}, "a", "value"}, a);
+  EncodeRecord({RecordType::kSet, 2, {}, "b", "value"}, b);
+  EncodeRecord({RecordType::kSet, 3, {}, "c", "value"}, c);
+  const std::string run = a + b + c;
+  for (const std::string& other : {a + b, a + c, b + a + c, a + a + c})
+    EXPECT_NE(ChecksumOf(other), ChecksumOf(run));
+  for (size_t bit = 0; bit < 8 * run.size(); ++bit) {
+    std::string flipped = run;
+    flipped[bit / 8] ^= static_cast<char>(1 << bit % 8);
+    EXPECT_TRUE(ChecksumOf(flipped) != ChecksumOf(run) ||
+                !DecodeRecords(flipped).ok())
+        << "bit " << bit;
+  }
+}
+
 TEST(Record, RunWithAGapIsRefused) {
   const std::string bytes = SetRecords(5, 6) + SetRecords(8, 8);
   EXPECT_EQ(DecodeRun(bytes, 5).status().code(), absl::StatusCode::kOutOfRange);

@@ -87,7 +87,8 @@ TEST(GrpcParts, WhatMakesNoMessageIsRefused) {
 TEST(Wire, EntriesThatWereDamagedOnTheirWayAreNoticed) {
   v1::FromMaster message = EntriesOf(100);
   EXPECT_TRUE(FromProto(v1::FromMaster(message)).ok());
-  message.mutable_entries()->mutable_records()->at(50) ^= 1;
+  // In a record's checksum. Its body is compared with that when it is decoded.
+  message.mutable_entries()->mutable_records()->at(5) ^= 1;
   EXPECT_EQ(FromProto(v1::FromMaster(message)).status().code(),
             absl::StatusCode::kDataLoss);
   // The last record is missing completely.

@@ -38,7 +38,7 @@ TEST(Handshake, RefusesWhoeverMayNotFollow) {
     std::function<void(Hello&, HandshakeFacts&)> change;
   };
   const Case cases[] = {
-      {"protocol 2", [](Hello& h, auto&) { h.protocol = 2; }},
+      {"protocol 1", [](Hello& h, auto&) { h.protocol = 1; }},
       {"group 'other'", [](Hello& h, auto&) { h.group = "other"; }},
       {"option 'databases' is 32 there and 16 here",
        [](Hello& h, HandshakeFacts& f) {
