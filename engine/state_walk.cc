@@ -81,8 +81,9 @@ std::string ShardWalk::Next(size_t bytes_max) {
 // last shard's end.
 int ShardWalk::EncodeSome(size_t bytes_max, std::string& out) {
   int wraps = 0;
-  // The last segment may exceed `bytes_max`.
-  out.reserve(2 * std::min(bytes_max, kReserved / 2));
+  // The last segment may exceed `bytes_max`, by more than `bytes_max` itself if
+  // values have a kilobyte. Room that is not used costs nothing; growing does.
+  out.reserve(4 * std::min(bytes_max, kReserved / 4));
   for (int i = 0; i < kSegmentsMax; ++i) {
     EncodeSegment(out);
     if (next_.position >= Table::kPositionEnd) {
@@ -97,14 +98,20 @@ int ShardWalk::EncodeSome(size_t bytes_max, std::string& out) {
 
 void ShardWalk::EncodeSegment(std::string& out) {
   data_.ReadInTurn(next_.shard, [&](const Keyspace& keyspace) {
+    // A cell is encoded while the next one is on its way from memory.
+    const Cell* previous = nullptr;
     keyspace.VisitSome(next_.position, [&](const Cell& cell) {
       if (IsLarge(cell)) {
         large_.push_back(
             {keyspace.HashOf(cell), cell.database(), std::string(cell.key())});
       } else {
-        Encode(cell, out);
+        for (size_t at = kCacheLine; at < cell.bytes(); at += kCacheLine)
+          __builtin_prefetch(reinterpret_cast<const char*>(&cell) + at);
+        if (previous != nullptr) Encode(*previous, out);
+        previous = &cell;
       }
     });
+    if (previous != nullptr) Encode(*previous, out);
   });
   // In the order of the walk, from the back.
   std::sort(large_.begin(), large_.end(),

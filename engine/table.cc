@@ -17,7 +17,6 @@ constexpr size_t kBucketsMin = 2;
 // The buckets that may hold a slot: its home and the next seven. So a segment
 // is about 94 % full before a slot finds no place.
 constexpr size_t kProbes = 8;
-constexpr size_t kCacheLine = 64;
 static_assert(kBucketsMax < kCacheLine, "the number stands below an address");
 // Segments of a growing table move to the next size all the time, and
 // leave their pages sparse. There are few segments, so moving them
