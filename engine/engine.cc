@@ -134,6 +134,7 @@ absl::Status Engine::BeginStaging(uint64_t begin_index, uint64_t keys_estimate,
       impl_->storage.get(),
       Keyspaces(impl_->keyspace_options(), impl_->data.shards(), *impl_->pool),
       begin_index, impl_->options.log_memory_bytes);
+  impl_->staging->Expect(keys_estimate);
   return absl::OkStatus();
 }
 

@@ -114,6 +114,8 @@ class Keyspace {
   const std::shared_ptr<LargeMemory>& large_memory() const {
     return options_.large_memory;
   }
+  // So many keys are going to be loaded (Table::Expect).
+  void Expect(size_t keys) { table_.Expect(keys); }
   // Inserts an entry of the stored state. Does not count as a change, because
   // the disk has the entry.
   void Load(uint64_t hash, const RecordView& entry);

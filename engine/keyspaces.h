@@ -54,6 +54,10 @@ class Keyspaces {
     ApplyTo(record, seed_, size(),
             [&](size_t i) -> Keyspace& { return shards_[i]; });
   }
+  // So many keys are going to be loaded into all shards; 0: nobody knows.
+  void Expect(size_t keys) {
+    for (Keyspace& keyspace : shards_) keyspace.Expect(keys / size());
+  }
   // Inserts an entry of a stored state. An entry that flushes a database has no
   // effect by itself: the caller must call Flush() after loading.
   void Load(const RecordView& entry) {

@@ -35,6 +35,8 @@ class Staging {
   Staging(Storage* storage, Keyspaces keyspaces, uint64_t begin_index,
           size_t log_memory_bytes);
 
+  // About so many entries are going to come. Only a hint.
+  void Expect(size_t keys) { keyspaces_.Expect(keys); }
   // Adds entries, and returns their number. `floor`: the entries that are still
   // to come were read when the log had reached this index; UINT64_MAX: none will
   // come. kDataLoss: not records, or not entries; nothing was added then.
@@ -52,7 +54,10 @@ class Staging {
   }
 
   // These move out what was built.
-  Keyspaces TakeKeyspaces() { return std::move(keyspaces_); }
+  Keyspaces TakeKeyspaces() {
+    keyspaces_.Expect(0);
+    return std::move(keyspaces_);
+  }
   LogRing TakeRing() { return std::move(ring_); }
 
  private:

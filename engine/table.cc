@@ -95,7 +95,8 @@ Table::Table(Table&& other) noexcept
       heap_(std::move(other.heap_)),
       depth_(std::exchange(other.depth_, 0)),
       directory_(std::exchange(other.directory_, {})),
-      size_(std::exchange(other.size_, 0)) {}
+      size_(std::exchange(other.size_, 0)),
+      expected_(other.expected_) {}
 
 size_t Table::SegmentSizes::ClassOf(size_t bytes) {
   size_t size_class = 0;
@@ -231,8 +232,13 @@ Table::Notes& Table::NotesAt(uint64_t hash) { return SegmentAt(hash).notes; }
 
 void Table::Grow(uint64_t position) {
   Segment& segment = *directory_[DirectoryIndex(position)].segment();
-  if (segment.buckets < kBucketsMax) {
-    Rebuild(segment, position, segment.buckets + 1u);
+  // Clamped, so that RoomFor() cannot overflow.
+  const size_t expected =
+      std::min(expected_ >> segment.depth, kBucketsMax * kBucketSlots);
+  const size_t buckets =
+      std::max<size_t>(segment.buckets + 1u, RoomFor(expected));
+  if (buckets <= kBucketsMax) {
+    Rebuild(segment, position, buckets);
   } else {
     Split(segment, position);
   }

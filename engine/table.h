@@ -76,6 +76,12 @@ class Table {
   void Replace(uint64_t hash, const Cell* old, Cell* cell);
   void Erase(uint64_t hash, const Cell* cell);
 
+  // The table is going to have about `keys`; 0: nobody knows. A segment that is
+  // full then grows to its final size at once, instead of step by step. A number
+  // that is too high costs the memory for so many keys, but no more than one
+  // segment for each dozen of the keys that do come, until Compact().
+  void Expect(size_t keys) { expected_ = keys; }
+
   size_t size() const { return size_; }
   size_t bytes() const { return heap_.used_bytes(); }  // of the segments
   size_t directory_bytes() const {
@@ -211,6 +217,7 @@ class Table {
   int depth_ = 0;  // the directory has 2^depth_ entries
   std::vector<Link> directory_;
   size_t size_ = 0;
+  size_t expected_ = 0;
 };
 
 template <typename IsIt>

@@ -75,6 +75,48 @@ TEST(Table, SlotsAreWellFilledAtEverySize) {
   }
 }
 
+// Inserts `keys` into a table that expects `expected`, and looks them all up.
+// Returns the bytes of the table for each key, and how often they have changed.
+struct Growth {
+  size_t bytes_per_key = 0;
+  size_t steps = 0;
+};
+Growth GrowthOf(size_t keys, size_t expected) {
+  PagePool pool;
+  CellHeap heap(pool);
+  Table table(kSeed, pool);
+  table.Expect(expected);
+  Growth growth;
+  for (size_t i = 0; i < keys; ++i) {
+    const std::string key = std::to_string(i);
+    const size_t before = table.bytes();
+    table.Insert(HashKey(0, key, kSeed), heap.Make({.key = key}));
+    growth.steps += table.bytes() != before;
+  }
+  for (size_t i = 0; i < keys; ++i) {
+    const std::string key = std::to_string(i);
+    EXPECT_NE(table.Find(HashKey(0, key, kSeed), 0, key), nullptr);
+  }
+  growth.bytes_per_key = (table.bytes() + table.directory_bytes()) / keys;
+  return growth;
+}
+
+TEST(Table, GrowsInFewerStepsIfItKnowsWhatToExpect) {
+  for (const size_t keys : {16'000u, 24'000u, 50'000u}) {
+    const Growth knowing = GrowthOf(keys, keys);
+    EXPECT_LT(knowing.steps, GrowthOf(keys, 0).steps * 2 / 3) << keys;
+    EXPECT_LE(knowing.bytes_per_key, 12u) << keys;
+  }
+}
+
+TEST(Table, WhatAWrongExpectationCostsIsBoundedByTheKeysThatCome) {
+  constexpr size_t kSegmentBytes = 4096;
+  for (size_t expected = 1; expected != 0; expected *= 2) {
+    EXPECT_LE(GrowthOf(5000, expected).bytes_per_key, kSegmentBytes / 12)
+        << expected;
+  }
+}
+
 TEST(Table, KnowsTheEarliestExpiryOfASegment) {
   PagePool pool;
   CellHeap heap(pool);
