@@ -15,6 +15,7 @@
 #include "tests/benchmarks/peers/grpc_echo.h"
 #include "tests/benchmarks/replicated.h"
 #include "tests/benchmarks/replication_rows.h"
+#include "tests/benchmarks/stolen_time.h"
 #include "tests/benchmarks/stopwatch.h"
 #include "tests/benchmarks/workload.h"
 
@@ -144,23 +145,19 @@ void ManyWriters(const Settings& settings, Report& report) {
   const Keys keys =
       Keys::Uniform(1'000'000, settings.Choose(1'000'000, 10'000), 1);
   const int seconds = settings.Choose(3, 1);
-  const auto rate = [&](auto measure) {
+  const auto add = [&](const char* row, auto measure) {
+    if (!report.Wanted(row)) return;
     measure();  // warms up
+    const StolenTime stolen;
     std::vector<double> rates;
     for (int i = 0; i < settings.Choose(5, 1); ++i) rates.push_back(measure());
-    return Median(rates);
+    report.Add(row,
+               {.ours = Median(rates),
+                .note = absl::StrFormat("the host took %.1f %% of the cores",
+                                        stolen.percent())});
   };
-  if (report.Wanted(kThreads)) {
-    report.Add(kThreads, {.ours = rate([&] {
-                            return ThreadsRate(group.master(), keys, seconds);
-                          })});
-  }
-  if (report.Wanted(kAsync)) {
-    report.Add(kAsync,
-               {.ours = rate([&] {
-                  return AsyncWriters(group.master(), keys).Rate(seconds);
-                })});
-  }
+  add(kThreads, [&] { return ThreadsRate(group.master(), keys, seconds); });
+  add(kAsync, [&] { return AsyncWriters(group.master(), keys).Rate(seconds); });
 }
 
 }  // namespace
