@@ -12,6 +12,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <iterator>
 #include <memory>
 #include <string>
 #include <tuple>
@@ -137,6 +138,46 @@ TEST_P(EngineCrash, InAFullSyncLeavesTheOldDataSetOrTheNewOne) {
   EXPECT_EQ(ContentOf(*engine_), committed ? new_content : old_content);
   EXPECT_EQ(engine_->last_index(), committed ? 102u : 20u);
   EXPECT_EQ(engine_->ReadMeta("lineage"), committed ? "l" : "");
+}
+
+TEST_P(EngineCrash, InARewindLeavesTheOldTailOrTheGroupsLog) {
+  Random random(seed());
+  ASSERT_NO_FATAL_FAILURE(Open());
+  const std::string common = SetRecords(1, 10);
+  const std::string tail = SetRecord(11, "k1", "dropped") +
+                           DeleteRecord(12, "k2") + SetRecord(13, "mine", "");
+  const std::string theirs =
+      SetRecord(11, "k3", "new") + SetRecord(12, "a", "");
+  ASSERT_TRUE(engine_->Apply(common).ok());
+  const std::function<absl::Status()> steps[] = {
+      [&] { return engine_->BeginRewind(10, 100).status(); },
+      [&] { return engine_->StageEntries(SetRecords(1, 2)); },
+      [&] { return engine_->StageLog(theirs); },
+      [&] {
+        return engine_->CommitStaging({{"member", "m"}});
+      }};
+  ASSERT_TRUE(engine_->Apply(tail).ok());
+  ASSERT_TRUE(engine_->Sync().ok());
+  // A power cut after each step; then the rewind begins again.
+  for (size_t count = 1; count <= std::size(steps); ++count) {
+    for (size_t i = 0; i < count; ++i) {
+      // The state on disk may have the tail, or get it meanwhile.
+      if (random.Uniform(8) == 0) {
+        ASSERT_TRUE(engine_->Checkpoint().ok());
+      }
+      ASSERT_TRUE(steps[i]().ok()) << "step " << i;
+    }
+    const bool committed = count == std::size(steps);
+    const Content content = ContentOf(*engine_);
+    disk_->CutPower(random);
+    ASSERT_NO_FATAL_FAILURE(Open());
+    EXPECT_EQ(ContentOf(*engine_), content);
+    EXPECT_EQ(engine_->Exists("mine"), !committed);
+    EXPECT_EQ(engine_->Exists("k2"), committed);
+    EXPECT_EQ(engine_->ReadLog(1, 1 << 20)->records,
+              common + (committed ? theirs : tail));
+    EXPECT_EQ(engine_->ReadMeta("member"), committed ? "m" : "");
+  }
 }
 
 }  // namespace vigil::engine

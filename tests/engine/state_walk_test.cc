@@ -204,6 +204,21 @@ TEST(Staging, RemembersNoDeletedKeysAfterTheWalk) {
   EXPECT_EQ(staging.deleted_keys(), 0u);
 }
 
+TEST(Staging, TablesGrowToWhatIsExpectedOnlyUntilTheyAreTaken) {
+  const auto table_bytes = [](uint64_t staged, uint64_t later) {
+    PagePool pool;
+    Staging staging(nullptr, Keyspaces({}, 1, pool), 0, 1 << 20);
+    staging.Expect(300);
+    EXPECT_TRUE(staging.AddEntries(SetRecords(1, staged)).ok());
+    Keyspaces keyspaces = staging.TakeKeyspaces();
+    for (uint64_t i = staged + 1; i <= staged + later; ++i)
+      keyspaces.Apply({RecordType::kSet, i, {}, std::to_string(i), ""});
+    return keyspaces[0].bytes().table;
+  };
+  EXPECT_GE(table_bytes(30, 0), 300 * sizeof(uint64_t));
+  EXPECT_LT(table_bytes(1, 29), 100 * sizeof(uint64_t));
+}
+
 TEST(Staging, ForgetsWhatWasDeletedWhenTheWalkIsPastIt) {
   PagePool pool;
   Staging staging(nullptr, Keyspaces({}, 4, pool), 0, 1 << 20);
