@@ -31,6 +31,20 @@ GroupOptions LittleLog() {
   return options;
 }
 
+// Writes on the first node until its log no longer has the first of these
+// records. A number of writes does not ensure that: the log is cut later, and
+// only between blobs.
+bool WriteMoreThanTheLogKeeps(EngineGroup& group) {
+  const uint64_t first = group[0].engine->last_index() + 1;
+  for (int i = 0; i < 3000; ++i) {
+    group[0].Set("key" + std::to_string(i), std::string(100, 'v'));
+  }
+  return group.Eventually([&] {
+    group[0].Set("key0", std::string(100, 'v'));
+    return !group[0].engine->ReadLog(first, 1).ok();
+  });
+}
+
 // Fails over from the first node to the better of the other two, and lets the
 // third follow it. Returns the index of the new master.
 size_t FailOver(EngineGroup& group) {
@@ -299,9 +313,7 @@ TEST(Replicator, AFenceInMidSyncFallsBackToTheOldDataSet) {
   group.Bootstrap();
   ASSERT_TRUE(group.AreLevel(group[0], group[2]));
   group.Close(group[2]);
-  for (int i = 0; i < 3000; ++i) {
-    group[0].Set("key" + std::to_string(i), std::string(100, 'v'));
-  }
+  ASSERT_TRUE(WriteMoreThanTheLogKeeps(group));
   // Stop all messages to c as soon as its full sync has begun.
   EngineGroup::Node& c = group[2];
   c.on_role = [&] {
@@ -341,9 +353,7 @@ TEST(Replicator, AFenceInMidSyncBringsBackTheOldDataThatWereFreed) {
   group[0].Set("old", "value");
   ASSERT_TRUE(group.AreLevel(group[0], group[2]));
   group.Close(group[2]);
-  for (int i = 0; i < 3000; ++i) {
-    group[0].Set("key" + std::to_string(i), std::string(100, 'v'));
-  }
+  ASSERT_TRUE(WriteMoreThanTheLogKeeps(group));
   EngineGroup::Node& c = group[2];
   c.on_role = [&] {
     if (c.replicator->status().syncing) group.network().Freeze("c:1", true);
