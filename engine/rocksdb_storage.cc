@@ -255,8 +255,8 @@ void RocksDbStorage::DeleteFiles(rocksdb::ColumnFamilyHandle* family,
   const rocksdb::Status deleted = rocksdb::DeleteFilesInRange(
       db_->get(), family, &from, &to, /*include_end=*/false);
   if (deleted.ok()) return;
-  // RocksDB forgets this failure of its manifest. After a second one it may
-  // delete the only manifest that is whole (facebook/rocksdb#12865).
+  // RocksDB does this after every other failure of its manifest, and asserts it
+  // when it recovers from a full disk.
   (*db_)->DisableFileDeletions().PermitUncheckedError();
   writer_.Keep(deleted).IgnoreError();  // the next write reports it
 }

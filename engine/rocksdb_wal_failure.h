@@ -1,4 +1,5 @@
-// WalFailure: remembers the first failed append or sync of a write-ahead log.
+// WalFailure: remembers the first failed append or sync of a write-ahead log, or
+// of the manifest.
 //
 // Thread-safety: thread-safe.
 #ifndef VIGIL_ENGINE_ROCKSDB_WAL_FAILURE_H_
@@ -24,7 +25,15 @@ class WalFailure {
     return rocksdb::IOStatus::OK();
   }
 
+  // The same, but returns `s`: RocksDB must not delete what a lost record replaces.
+  rocksdb::IOStatus KeepOfManifest(const rocksdb::IOStatus& s) {
+    if (!s.ok()) of_manifest_ = true;
+    Keep(s).PermitUncheckedError();
+    return s;
+  }
+
   bool happened() const { return happened_; }
+  bool of_manifest() const { return of_manifest_; }
 
   absl::Status status() const {
     if (!happened_) return absl::OkStatus();  // asked after each write
@@ -34,6 +43,7 @@ class WalFailure {
 
  private:
   std::atomic<bool> happened_{false};
+  std::atomic<bool> of_manifest_{false};
   mutable Mutex mu_;
   absl::Status failure_ ABSL_GUARDED_BY(mu_);
 };

@@ -1,4 +1,5 @@
-// WalFiles: RocksDB's file system, with three guarantees for write-ahead logs.
+// WalFiles: RocksDB's file system, with four guarantees for its logs: the
+// write-ahead logs, and the manifest, which is the log of its tables.
 //
 //   1. Nothing is read beyond a gap. A power cut may take the end of an older
 //      log and leave a newer one whole (rocksdb_wal_sequence.h). Syncing each
@@ -12,6 +13,10 @@
 //      check failure() before you believe an OK.
 //   3. While a database opens, its logs end where zeros begin (WalReader). So
 //      zeros can be written ahead of the records (WalWriter).
+//   4. A failed append or sync of the manifest is final, too, and no file is
+//      deleted after it. Its last record may be on the disk all the same, while
+//      RocksDB would delete the table that it names (7.8, IngestExternalFile), or
+//      the only manifest that is whole (facebook/rocksdb#12865).
 //
 // Thread-safety: thread-safe.
 #ifndef VIGIL_ENGINE_ROCKSDB_WAL_FILES_H_
@@ -20,6 +25,7 @@
 #include <atomic>
 #include <memory>
 #include <string>
+#include <string_view>
 
 #include "absl/status/status.h"
 #include "engine/rocksdb_wal_failure.h"
@@ -44,11 +50,17 @@ class WalFiles final : public rocksdb::FileSystemWrapper {
       std::unique_ptr<rocksdb::FSSequentialFile>* file,
       rocksdb::IODebugContext* debug) override;
 
-  // The first failed append or sync of a log.
+  rocksdb::IOStatus DeleteFile(const std::string& path,
+                               const rocksdb::IOOptions& options,
+                               rocksdb::IODebugContext* debug) override;
+
+  // The first failed append or sync of a log or of the manifest.
   absl::Status failure() const { return failure_->status(); }
 
  private:
-  bool IsLog(const std::string& path) const;
+  // The name of a file of the database itself. Empty for any other, such as a
+  // copy that a backup makes.
+  std::string_view OwnName(std::string_view path) const;
 
   const std::string dir_;
   // Shared with the files, which may outlive this object.

@@ -462,6 +462,31 @@ TEST(RocksDbDamage, NoneIsDoneIfTheDiskFillsUpWhileOldTablesAreDeleted) {
   EXPECT_EQ((*again)->checkpoint(), 9u);
 }
 
+// The manifest then names the table, although RocksDB takes it for not added.
+// The sync before that one only reserves the table's number.
+TEST(RocksDbDamage, NoneIsDoneIfTheManifestFailsToSyncATableOfAFullSync) {
+  const TempDir dir;
+  const auto files = std::make_shared<FaultFiles>(dir.path());
+  auto storage = *OpenRocksDbStorage(
+      dir.path(), {.file_system = files, .write_buffer_bytes = 64 << 10});
+  ASSERT_TRUE(storage->AppendLog(1, 1, SetRecords(1, 1), /*sync=*/true).ok());
+  ASSERT_TRUE(storage->BeginStaging(/*begin_index=*/9, /*hash_seed=*/1).ok());
+  files->Fail(
+      [](FileChange change, const std::string& path) {
+        return change == FileChange::kSync &&
+               path.find("MANIFEST") != std::string::npos;
+      },
+      /*nth=*/1, /*times=*/1, rocksdb::IOStatus::IOError("EIO"));
+  ASSERT_TRUE(
+      storage->StageState(SetRecord(9, "k", std::string(10'000, 'v'))).ok());
+  EXPECT_FALSE(storage->CommitStaging({}).ok());
+  EXPECT_EQ(files->failed(), 1u);
+  storage.reset();
+  const auto again = OpenRocksDbStorage(dir.path());
+  ASSERT_TRUE(again.ok()) << again.status();
+  EXPECT_EQ((*again)->ReadLog(1, SIZE_MAX)->records, SetRecords(1, 1));
+}
+
 TEST(RocksDbDamage, OfTheManifestOrAMissingFileIsReported) {
   for (const std::string prefix : {"MANIFEST", "CURRENT", ".sst"}) {
     const TempDir temp;
