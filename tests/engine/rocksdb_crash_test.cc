@@ -257,8 +257,10 @@ TEST_P(RocksDbCrash, FailuresOfAnyFileLoseNothing) {
     CutEvery(20);
     if (storage.ok()) (*storage)->WriteMeta("last", "1").IgnoreError();
     if (storage.ok()) Run(**storage).IgnoreError();
-    CutNow(*files_, Cut::kPower, model_.promised(), remains_);
-    CutNow(*files_, Cut::kKill, model_.promised(), remains_);
+    const Promised least = model_.promised();
+    MutexLock lock(mu_);  // RocksDB's threads still run the hook
+    CutNow(*files_, Cut::kPower, least, remains_);
+    CutNow(*files_, Cut::kKill, least, remains_);
   }
   CheckAll();
 }
