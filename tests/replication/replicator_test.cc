@@ -31,17 +31,18 @@ GroupOptions LittleLog() {
   return options;
 }
 
-// Writes on the first node until its log no longer has the first of these
-// records. A number of writes does not ensure that: the log is cut later, and
-// only between blobs.
-bool WriteMoreThanTheLogKeeps(EngineGroup& group) {
-  const uint64_t first = group[0].engine->last_index() + 1;
-  for (int i = 0; i < 3000; ++i) {
-    group[0].Set("key" + std::to_string(i), std::string(100, 'v'));
-  }
+// Writes `keys` values, and goes on until the log no longer has the first of them.
+// A number of writes does not ensure that: the log is cut later, and only between
+// blobs.
+bool WriteMoreThanTheLogKeeps(EngineGroup& group, EngineGroup::Node& master,
+                              int keys = 3000, size_t value_bytes = 100) {
+  const uint64_t first = master.engine->last_index() + 1;
+  const std::string value(value_bytes, 'v');
+  for (int i = 0; i < keys; ++i) master.Set("key" + std::to_string(i), value);
   return group.Eventually([&] {
-    group[0].Set("key0", std::string(100, 'v'));
-    return !group[0].engine->ReadLog(first, 1).ok();
+    if (!master.engine->ReadLog(first, 1).ok()) return true;
+    master.Set("key0", value);
+    return false;
   });
 }
 
@@ -175,9 +176,7 @@ TEST(Replicator, AFullSyncWhileWritingIsExact) {
   group.Open(group[2]);  // Bootstrap() needs all three
   group.Bootstrap();
   group.Close(group[2]);
-  for (int i = 0; i < 3000; ++i) {
-    group[0].Set("key" + std::to_string(i), std::string(100, 'v'));
-  }
+  ASSERT_TRUE(WriteMoreThanTheLogKeeps(group, group[0]));
   std::atomic<bool> stop = false;
   // It ends at some time: a writer that is faster than a full sync can make it
   // begin again and again.
@@ -207,9 +206,7 @@ TEST(Replicator, AFullSyncGoesOnAfterABrokenStream) {
   group.Bootstrap();
   ASSERT_TRUE(group.AreLevel(group[0], group[2]));
   group.Close(group[2]);
-  for (int i = 0; i < 8000; ++i) {
-    group[0].Set("key" + std::to_string(i), std::string(1000, 'v'));
-  }
+  ASSERT_TRUE(WriteMoreThanTheLogKeeps(group, group[0], 8000, 1000));
   // Limit the writes to what the master's log holds. Otherwise the full sync
   // would have to begin again.
   std::atomic<int> writes = 0;
@@ -250,9 +247,7 @@ TEST(Replicator, WhoReadsTheLogLearnsOfASwitchAfterAResumedSync) {
   group.Bootstrap();
   ASSERT_TRUE(group.AreLevel(group[0], group[2]));
   group.Close(group[2]);
-  for (int i = 0; i < 16'000; ++i) {
-    group[0].Set("key" + std::to_string(i), std::string(1000, 'v'));
-  }
+  ASSERT_TRUE(WriteMoreThanTheLogKeeps(group, group[0], 16'000, 1000));
   EngineGroup::Node& c = group[2];
   std::atomic<bool> hung = false;
   c.on_role = [&] {
@@ -282,9 +277,7 @@ TEST(Replicator, TwoFullSyncsAtOnceShareTheWalk) {
   group.Bootstrap();
   for (size_t i : {1, 2}) ASSERT_TRUE(group.AreLevel(group[0], group[i]));
   for (size_t i : {1, 2}) group.Close(group[i]);
-  for (int i = 0; i < 16'000; ++i) {
-    group[0].Set("key" + std::to_string(i), std::string(1000, 'v'));
-  }
+  ASSERT_TRUE(WriteMoreThanTheLogKeeps(group, group[0], 16'000, 1000));
   // The second full sync begins in the middle of the first, which is suspended
   // there.
   std::atomic<bool> hung[3] = {};
@@ -313,7 +306,7 @@ TEST(Replicator, AFenceInMidSyncFallsBackToTheOldDataSet) {
   group.Bootstrap();
   ASSERT_TRUE(group.AreLevel(group[0], group[2]));
   group.Close(group[2]);
-  ASSERT_TRUE(WriteMoreThanTheLogKeeps(group));
+  ASSERT_TRUE(WriteMoreThanTheLogKeeps(group, group[0]));
   // Stop all messages to c as soon as its full sync has begun.
   EngineGroup::Node& c = group[2];
   c.on_role = [&] {
@@ -353,7 +346,7 @@ TEST(Replicator, AFenceInMidSyncBringsBackTheOldDataThatWereFreed) {
   group[0].Set("old", "value");
   ASSERT_TRUE(group.AreLevel(group[0], group[2]));
   group.Close(group[2]);
-  ASSERT_TRUE(WriteMoreThanTheLogKeeps(group));
+  ASSERT_TRUE(WriteMoreThanTheLogKeeps(group, group[0]));
   EngineGroup::Node& c = group[2];
   c.on_role = [&] {
     if (c.replicator->status().syncing) group.network().Freeze("c:1", true);
@@ -395,9 +388,7 @@ TEST(Replicator, AReplicaThatItsDiskHoldsUpInAFullSyncIsNotGivenUp) {
   group.Bootstrap();
   ASSERT_TRUE(group.AreLevel(group[0], group[2]));
   group.Close(group[2]);
-  for (int i = 0; i < 3000; ++i) {
-    group[0].Set("key" + std::to_string(i), std::string(100, 'v'));
-  }
+  ASSERT_TRUE(WriteMoreThanTheLogKeeps(group, group[0]));
   EngineGroup::Node& c = group[2];
   std::atomic<bool> hung = false;
   c.on_role = [&] {
@@ -693,8 +684,7 @@ TEST_F(OldMaster, WhatCannotBeRewoundIsHandedBackByAFullSync) {
 TEST_F(OldMasterOfALittleLog, AfterALongTimeAFullSyncHandsItsWritesBack) {
   WriteAlone(20);
   EngineGroup::Node& master = FailOverAndWrite();
-  for (int i = 0; i < 3000; ++i)
-    master.Set("key" + std::to_string(i), std::string(100, 'v'));
+  ASSERT_TRUE(WriteMoreThanTheLogKeeps(group_, master));
   group_.Follow(group_[0], master, kSecond);
   EXPECT_TRUE(group_.AreLevel(group_[0], master));
   EXPECT_TRUE(group_.Eventually([&] { return !reported().empty(); }));
