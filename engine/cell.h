@@ -29,6 +29,8 @@
 
 namespace vigil::engine {
 
+inline constexpr size_t kCacheLine = 64;
+
 class Cell {
  public:
   // Log indexes must stay below this: 2000 years at a million writes a second.
@@ -81,6 +83,12 @@ class Cell {
   }
   size_t bytes() const {
     return static_cast<size_t>(Tail() - Base()) + key_bytes() + value_bytes();
+  }
+  // Prefetches all but the head. Unless it is inlined, g++ drops the call as one
+  // without effect.
+  [[gnu::always_inline]] void PrefetchRest() const {
+    for (size_t at = kCacheLine; at < bytes(); at += kCacheLine)
+      __builtin_prefetch(Base() + at);
   }
 
   // The key changed since the state on disk was written.

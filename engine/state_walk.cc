@@ -105,8 +105,7 @@ void ShardWalk::EncodeSegment(std::string& out) {
         large_.push_back(
             {keyspace.HashOf(cell), cell.database(), std::string(cell.key())});
       } else {
-        for (size_t at = kCacheLine; at < cell.bytes(); at += kCacheLine)
-          __builtin_prefetch(reinterpret_cast<const char*>(&cell) + at);
+        cell.PrefetchRest();
         if (previous != nullptr) Encode(*previous, out);
         previous = &cell;
       }

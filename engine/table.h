@@ -39,8 +39,6 @@
 
 namespace vigil::engine {
 
-inline constexpr size_t kCacheLine = 64;
-
 class Table {
  public:
   static constexpr uint64_t kPositionEnd = uint64_t{1} << 48;
