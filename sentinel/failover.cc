@@ -139,15 +139,13 @@ std::vector<MemberView> Failover::Promised() const {
 // the remembered configuration. Until one is recorded, the known one serves.
 Configuration Failover::ConfigurationAmong(
     std::vector<MemberView> views) const {
-  const Lineage lineage = topology_.own().view->lineage;
   // Members that lost their tail may lack the newest configuration, while a
   // member that it removes may have it.
   for (MemberView& view : topology_.ReachableViews())
     views.push_back(std::move(view));
   const MemberView* best = nullptr;
   for (const MemberView& view : views) {
-    if (view.configuration.version == 0) continue;
-    if (lineage && view.lineage != lineage) continue;
+    if (view.configuration.version == 0 || !topology_.IsOurs(view)) continue;
     // What only these have was never committed.
     if (!view.healthy || view.configuration.IsReader(view.id)) continue;
     if (best == nullptr || view.position > best->position) best = &view;

@@ -22,6 +22,10 @@ std::string SplitAddress(const std::string& address) {
   return absl::StrCat(address.substr(0, colon), " ", address.substr(colon + 1));
 }
 
+bool Names(const Configuration& configuration, NodeId id) {
+  return configuration.Find(id) != nullptr || configuration.IsReader(id);
+}
+
 }  // namespace
 
 bool IsMember(const Configuration& configuration, std::string_view name,
@@ -110,11 +114,19 @@ void Topology::FollowConfiguration(MonoTime now) {
   }
 }
 
-// Views of another lineage do not count. This node may have no lineage yet.
 bool Topology::IsOurs(const MemberView& view) const {
-  const Lineage lineage =
-      own().view.has_value() ? own().view->lineage : Lineage{};
-  return !lineage || view.lineage == lineage;
+  if (!own().view.has_value() || !own().view->lineage) return true;
+  const MemberView& mine = *own().view;
+  if (view.lineage != mine.lineage) return false;
+  // A node that catches up passes through configurations from before its time.
+  if (!Names(mine.configuration, mine.id)) return true;
+  const auto is_known = [&](const Member& member) {
+    return Names(mine.configuration, member.id);
+  };
+  const Configuration& theirs = view.configuration;
+  return std::ranges::any_of(theirs.members, is_known) ||
+         std::ranges::any_of(theirs.before, is_known) ||
+         std::ranges::any_of(theirs.readers, is_known);
 }
 
 void Topology::Adopt(const MemberView& view) {

@@ -128,12 +128,17 @@ class Topology {
   const Instance* Find(std::string_view name) const;
   int size() const { return static_cast<int>(instances_.size()); }
 
-  // The configuration recorded in the log with the greatest position, of this
-  // node's lineage if it has one. If none is recorded: that of the options
-  // (version 0).
+  // The configuration recorded in the log with the greatest position, of those
+  // that are IsOurs(). If none is recorded: that of the options (version 0).
   const replication::Configuration& configuration() const {
     return configuration_;
   }
+  // Whether the configuration in `view` may be one of this group: it is of this
+  // node's lineage, if it has one, and has a node in common with its own. A group
+  // that was restored from a backup has the same lineage and may have a greater
+  // epoch, but all its identities are new. To follow it would undo every write
+  // since the backup.
+  bool IsOurs(const replication::MemberView& view) const;
   // How many sentinels must see the master down.
   int quorum() const;
   bool Counts(const Instance& instance) const;
@@ -170,7 +175,6 @@ class Topology {
 
  private:
   void Advance(const Epoch& epoch, const std::string& master);
-  bool IsOurs(const replication::MemberView& view) const;
   std::vector<replication::Member> ToWatch() const;
   void ChooseConfiguration();
   Instance MakeInstance(const replication::Member& member, MonoTime now) const;

@@ -127,6 +127,47 @@ TEST_F(NodeBackup, WhoIsLeftOfALostMajorityBeginsAgainAlone) {
   EXPECT_TRUE(again->Set("after", "v", {.ack = Ack::kQuorum}).ok());
 }
 
+// The parameter says whether the member that is lost is the master.
+class NodeBackupOfLostMember : public NodeBackup,
+                               public testing::WithParamInterface<bool> {};
+
+// Regression test: the others took the restored node for their master, and gave
+// up all that was written after the backup.
+TEST_P(NodeBackupOfLostMember, RestoredAloneAtItsAddressItLeavesTheGroupAlone) {
+  const std::vector<Options> options = NewGroup(3);
+  std::vector<std::unique_ptr<LiveNode>> nodes;
+  for (const Options& each : options)
+    nodes.push_back(std::make_unique<LiveNode>(each));
+  const int index = AwaitMaster(nodes);
+  ASSERT_GE(index, 0);
+  LiveNode& master = *nodes[static_cast<size_t>(index)];
+  ASSERT_TRUE(master->Set("k", "old", {.ack = Ack::kQuorum}).ok());
+  ASSERT_TRUE(master->Backup(Dir("backup")).ok());
+  ASSERT_TRUE(master->Set("k", "new", {.ack = Ack::Replicas(2)}).ok());
+
+  const size_t lost = static_cast<size_t>(index + (GetParam() ? 0 : 1)) % 3;
+  nodes[lost].reset();
+  Options alone = options[lost];
+  alone.members = {alone.members[lost]};
+  alone.data_dir = Dir("restored");
+  ASSERT_TRUE(RestoreBackup(Dir("backup"), alone).ok());
+  LiveNode restored(alone);
+  ASSERT_TRUE(restored.AwaitRole(NodeRole::kMaster)) << restored.LogText();
+
+  const absl::Time end = absl::Now() + 2 * alone.sentinel.down_after;
+  ASSERT_TRUE(Eventually([&] { return absl::Now() > end; }));
+  for (const auto& node : nodes) {
+    if (node == nullptr) continue;
+    EXPECT_EQ((*node)->Get("k")->data, "new") << node->LogText();
+    EXPECT_TRUE((*node)->Set("other", "v", {.ack = Ack::kQuorum}).ok());
+  }
+  EXPECT_EQ(restored->Get("k")->data, "old");
+  EXPECT_FALSE(restored->Exists("other"));
+}
+
+INSTANTIATE_TEST_SUITE_P(ReplicaAndMaster, NodeBackupOfLostMember,
+                         testing::Bool());
+
 TEST_F(NodeBackup, AForeignOrDamagedOneIsRefusedAndLeavesNothing) {
   LiveGroup group(1);
   ASSERT_TRUE(group.master().Set("k", "v").ok());

@@ -259,6 +259,17 @@ TEST_F(SentinelTest, AGroupWithoutThisNodeChangesNothingHere) {
   EXPECT_THAT(asked, Contains("c"));
 }
 
+// A backup was restored at the address of b, and has elected itself there.
+TEST_F(SentinelTest, AGroupOfStrangersIsNotFollowed) {
+  Pass(0);
+  MemberView restored = Master("b", kTwo);
+  restored.id = NodeId{99};
+  restored.configuration.members = {{"b", AddressOf("b"), restored.id}};
+  EXPECT_THAT(Only<PassToMember>(Pong(restored, 1)), IsEmpty());
+  EXPECT_THAT(Only<vigil::sentinel::Ask>(Pass(125)), SizeIs(2))
+      << "c is still watched";
+}
+
 TEST_F(SentinelTest, IntroducesItselfToWhoDoesNotKnowIt) {
   const auto introduced = [&](int64_t ms) {
     bool any = false;
