@@ -60,6 +60,13 @@ size_t MessageBytesMax(const Options& options) {
                   options.key_bytes_max + options.value_bytes_max);
 }
 
+size_t MastersMessageBytesMax() {
+  Options widest;
+  widest.key_bytes_max = kKeyBytesMax;
+  widest.value_bytes_max = kValueBytesMax;
+  return MessageBytesMax(widest);
+}
+
 sentinel::Options MakeSentinelOptions(const Options& options,
                                       const replication::MemberPort& member) {
   const replication::MemberView own = member.view();

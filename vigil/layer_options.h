@@ -31,6 +31,13 @@ sentinel::Options MakeSentinelOptions(const Options& options,
 inline constexpr size_t kMessageRoom = 64 << 10;
 size_t MessageBytesMax(const Options& options);
 
+// The most that the options key_bytes_max and value_bytes_max may be.
+inline constexpr size_t kKeyBytesMax = 64 << 10;
+inline constexpr size_t kValueBytesMax = 64 << 20;
+// The largest message of a master. It does not depend on these options, because
+// the data may be from a time when they were higher.
+size_t MastersMessageBytesMax();
+
 }  // namespace vigil
 
 #endif  // VIGIL_LAYER_OPTIONS_H_

@@ -245,7 +245,7 @@ absl::Status NodeImpl::OpenReplicator() {
   }
   const replication::Options to = MakeReplicationOptions(options_);
   links_ = replication::MakeGrpcTransport(
-      server_->loop(), security_->credentials(), MessageBytesMax(options_));
+      server_->loop(), security_->credentials(), MastersMessageBytesMax());
   replicator_ = std::make_unique<replication::Replicator>(
       to, *std::move(state), *engine_, *links_, clock_, logger_,
       [this] {

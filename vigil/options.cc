@@ -9,6 +9,7 @@
 #include "absl/strings/string_view.h"
 #include "absl/time/time.h"
 #include "replication/configuration.h"
+#include "vigil/layer_options.h"
 
 namespace vigil {
 namespace {
@@ -17,8 +18,6 @@ constexpr int kMembersMax = replication::kMembersMax;
 constexpr size_t kNameBytesMax = 64;
 constexpr size_t kJoinMax = 16;
 constexpr size_t kMiB = size_t{1} << 20;
-constexpr size_t kKeyBytesMax = 64 << 10;
-constexpr size_t kValueBytesMax = 64 * kMiB;
 constexpr size_t kLogBytesMax = 64 * 1024 * kMiB;
 constexpr size_t kSlowLogLengthMax = 100'000;
 constexpr int kDatabasesMax = 128;

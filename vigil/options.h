@@ -277,8 +277,9 @@ struct Options {
   // to 128.
   int databases = 16;
 
-  // The longest key and the longest value accepted. They bound the messages
-  // between the nodes. Range: 1 to 64 KiB; 1 to 64 MiB.
+  // The longest key and the longest value accepted. They bound the requests
+  // that a node takes from others. If they are lowered, what is stored stays.
+  // Range: 1 to 64 KiB; 1 to 64 MiB.
   size_t key_bytes_max = 64 << 10;
   size_t value_bytes_max = 16 << 20;
 

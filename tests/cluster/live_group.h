@@ -31,6 +31,7 @@ class LiveGroup {
   // Close and reopen node `i`.
   void Close(size_t i) { nodes_[i].reset(); }
   void Open(size_t i);
+  Options& options(size_t i) { return options_[i]; }  // for the next Open()
 
  private:
   const TempDir folder_;  // outlives the nodes

@@ -231,6 +231,24 @@ TEST(NodeLimits, WhateverIsAcceptedCanBeRenamed) {
   EXPECT_EQ(node.Get("abcdefgh")->data, kValue);
 }
 
+// Regression test: the replica refused the message with the value, for ever.
+TEST(NodeLimits, AValueThatIsOlderThanALowerLimitIsStillReplicated) {
+  const std::string large(8 << 20, 'v');
+  LiveGroup group(3);
+  const size_t away = (group.master_index() + 1) % 3;
+  group.Close(away);
+  ASSERT_TRUE(group.master().Set("k", large, {.ack = Ack::kQuorum}).ok());
+  for (size_t i = 0; i < 3; ++i) group.Close(i);
+  for (size_t i = 0; i < 3; ++i) {
+    group.options(i).value_bytes_max = 1000;
+    group.options(i).log_memory_bytes = 1 << 20;
+    group.Open(i);
+  }
+  ASSERT_TRUE(Eventually([&] { return group.live(away)->Exists("k"); }))
+      << group.live(away).LogText();
+  EXPECT_TRUE(group.live(away)->Get("k")->data == large);
+}
+
 TEST(NodeLimits, AnOptionOutOfRangeIsNamed) {
   Options o = OptionsOf({1}, 0, "");
   o.async_operations_max = 0;
