@@ -38,6 +38,10 @@ class NodeFullSync : public testing::Test {
       o.on_progress = [this](const WorkStatus& work) {
         if (work.what == "full_sync") shown_keys_ = work.keys;
       };
+      o.on_event = [this, node = o.node_id[0] - 'a'](const Event& event) {
+        suspicions_[node] +=
+            event.name == "+sdown" && event.text.starts_with("master");
+      };
       change(o);
     });
     away_ = (group_->master_index() + 1) % 3;
@@ -72,6 +76,7 @@ class NodeFullSync : public testing::Test {
 
   Node& master() { return group_->master(); }
   Node& replica() { return *group_->live(away_); }
+  int replicas_suspicions() const { return suspicions_[away_]; }
   SlowLink& link() { return links_[group_->master_index()]; }
 
  private:
@@ -82,6 +87,7 @@ class NodeFullSync : public testing::Test {
   const TempDir sockets_;
   std::deque<SlowLink> links_;  // in front of each node
   std::atomic<uint64_t> shown_keys_{0};
+  std::atomic<int> suspicions_[3] = {};  // of the master, by each node
   std::optional<LiveGroup> group_;
   size_t away_ = 0;
 };
@@ -90,6 +96,7 @@ TEST_F(NodeFullSync, OneThatLastsLongerThanDownAfterCausesNoFailover) {
   ASSERT_NO_FATAL_FAILURE(LeaveOneBehind([](Options&) {}));
   const uint64_t epoch = master().role().epoch;
   ASSERT_NO_FATAL_FAILURE(BeginSync());
+  const int suspicions = replicas_suspicions();
   for (const absl::Time end = absl::Now() + 3 * kDownAfter;
        absl::Now() < end;) {
     const auto set = master().Set("old", "w", {.ack = Ack::kQuorum});
@@ -97,6 +104,9 @@ TEST_F(NodeFullSync, OneThatLastsLongerThanDownAfterCausesNoFailover) {
     absl::SleepFor(kDownAfter / 10);
   }
   EXPECT_EQ(replica().KeyCount(), 1u) << "the sync is over too soon";
+  // The replica alone is no quorum, so the epoch would not show its suspicion.
+  EXPECT_EQ(replicas_suspicions(), suspicions)
+      << "pings waited behind the sync";
   EndSync();
   EXPECT_EQ(master().role().epoch, epoch);
 }
