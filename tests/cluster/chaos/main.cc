@@ -204,7 +204,8 @@ int Supervise(Flags flags, const std::vector<std::string>& arguments) {
 
   const absl::Status status = storm.Run();
   if (absl::IsCancelled(status)) return Complain(status, kInterrupted);
-  const bool passed = status.ok() && tally.passed();
+  if (!status.ok()) tally.wrong.push_back(status.ToString());
+  const bool passed = tally.passed();
   if (!passed) {
     PrintLogs(group);
     PrintWrong(tally);
