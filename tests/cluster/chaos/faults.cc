@@ -247,7 +247,7 @@ absl::Status Faults::FullDisk() {
 
 // ---- in the middle of taking over -------------------------------------------
 
-absl::Status Faults::KillWhileSyncing(int node, const char* kind) {
+absl::Status Faults::KillWhileSyncing(int node) {
   const Peer& peer = group_.at(node);
   const auto taken = [&] { return peer.seen.full_syncs + peer.seen.rewinds; };
   const uint64_t before = taken();
@@ -260,7 +260,8 @@ absl::Status Faults::KillWhileSyncing(int node, const char* kind) {
   if (!met.ok() || !syncing) return met;
   const absl::Duration into = Within(absl::ZeroDuration(), 3 * kShort);
   if (absl::Status s = group_.Pass(into); !s.ok()) return s;
-  if (peer.seen.syncing) Count(kind);
+  if (peer.seen.syncing)
+    Count(peer.seen.in_full_sync ? "kill_in_full_sync" : "kill_in_rewind");
   // Sometimes kill the master instead, from which the node gets the data.
   const int victim = Below(4) == 0 ? group_.master().value_or(node) : node;
   return KillAll({victim}, Within(absl::ZeroDuration(), 3 * kShort));
@@ -287,7 +288,7 @@ absl::Status Faults::KilledInFullSync() {
     if (!s.ok()) return s;
   }
   if (absl::Status s = group_.Start(node); !s.ok()) return s;
-  return KillWhileSyncing(node, "kill_in_full_sync");
+  return KillWhileSyncing(node);
 }
 
 absl::Status Faults::KilledInRewind() {
@@ -303,7 +304,7 @@ absl::Status Faults::KilledInRewind() {
   for (int node = 0; node < group_.size(); ++node) {
     if (absl::Status s = network_.Slow(node, 2000); !s.ok()) return s;
   }
-  return KillWhileSyncing(*master, "kill_in_rewind");
+  return KillWhileSyncing(*master);
 }
 
 }  // namespace vigil::chaos

@@ -65,7 +65,7 @@ class Faults {
   absl::Status Isolate(int node);
   // Waits until `node` is in a full sync or a rewind, then kills and restarts
   // it or the master.
-  absl::Status KillWhileSyncing(int node, const char* kind);
+  absl::Status KillWhileSyncing(int node);
   void Count(const char* kind) { ++tally_.faults[kind]; }
 
   int Below(int end) {

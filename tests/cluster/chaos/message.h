@@ -92,7 +92,8 @@ struct Seen {
   uint64_t persisted_index = 0;
   uint64_t commit_index = 0;
   bool linked = false;
-  bool syncing = false;
+  bool syncing = false;  // in a full sync or a rewind
+  bool in_full_sync = false;
   uint64_t full_syncs = 0;  // since the start of the process, like `rewinds`
   uint64_t rewinds = 0;
   std::string health;   // empty: well
@@ -101,8 +102,8 @@ struct Seen {
     using S = Seen;
     return std::tuple(&S::master, &S::epoch, &S::master_name, &S::last_index,
                       &S::persisted_index, &S::commit_index, &S::linked,
-                      &S::syncing, &S::full_syncs, &S::rewinds, &S::health,
-                      &S::trouble);
+                      &S::syncing, &S::in_full_sync, &S::full_syncs,
+                      &S::rewinds, &S::health, &S::trouble);
   }
 };
 

@@ -117,6 +117,8 @@ void NodeProcess::SendSeen() {
             .commit_index = s.commit_index,
             .linked = s.linked,
             .syncing = s.syncing,
+            .in_full_sync =
+                std::ranges::count(s.works, "full_sync", &WorkStatus::what) > 0,
             .full_syncs = s.full_syncs,
             .rewinds = s.rewinds,
             .health = s.health.ok() ? "" : s.health.ToString(),
