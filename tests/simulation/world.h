@@ -23,7 +23,11 @@ struct World {
   World(uint64_t seed, const std::vector<std::string>& kinds, std::FILE* out)
       : random(seed),
         weather(Weather::Draw(random, kinds)),
-        trace(scheduler, out) {}
+        trace(scheduler, out) {
+    // These last for the whole run.
+    if (weather.delay_max > Weather{}.delay_max) ++faults["slow_network"];
+    if (weather.wrong_clocks) ++faults["clock_rates"];
+  }
 
   // True about once in `n` calls; never in the healing phase.
   bool Bad(uint64_t n) { return !calm && random.Uniform(n) == 0; }
@@ -36,7 +40,8 @@ struct World {
   Random random;
   const Weather weather;
   Trace trace;
-  Network network{weather, random};
+  std::map<std::string, uint64_t> faults;  // by kind
+  Network network{weather, random, faults};
   Streams streams{scheduler, network, random};
   Checks checks{weather.members};
   // For Weather::replayed_welcomes: the first one by machine, epoch and `from`.
@@ -44,8 +49,7 @@ struct World {
   uint64_t full_syncs = 0;  // begun
   uint64_t resumed_syncs = 0;
   uint64_t rewinds = 0;
-  bool calm = false;                       // the healing phase
-  std::map<std::string, uint64_t> faults;  // by kind
+  bool calm = false;  // the healing phase
 };
 
 }  // namespace vigil::simulation
