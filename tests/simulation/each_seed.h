@@ -33,6 +33,9 @@ class EachSeed {
     for (std::thread& other : others) other.join();
   }
 
+  // The seed that the calling thread runs, for the handler of a crash.
+  static inline thread_local uint64_t running = 0;
+
  private:
   EachSeed(uint64_t first, uint64_t count, const Simulation::Options& options,
            const Use& use)
@@ -50,6 +53,7 @@ class EachSeed {
         if (next_ >= end_) return;
         seed = next_++;
       }
+      running = seed;
       Outcome outcome = Simulation(seed, options_).Run();
       MutexLock lock(mu_);
       ended_.emplace(seed, std::move(outcome));

@@ -1,10 +1,14 @@
 // Runs seeds; see tests/simulation/run --help.
+#include <unistd.h>
+
+#include <csignal>
 #include <cstdint>
 #include <cstdio>
 #include <cstdlib>
 #include <map>
 #include <string>
 #include <string_view>
+#include <tuple>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
@@ -124,7 +128,20 @@ std::string Json(const Arguments& arguments, const Sum& sum) {
       ",\"faults\":{", faults, "},\"violations\":", sum.violations, "}");
 }
 
+// A crash is a failure, too, and its seed replays it. snprintf is not promised
+// to work here, but the process ends in any case.
+void TellSeed(int signal) {
+  char line[64];
+  const int bytes =
+      std::snprintf(line, sizeof(line), "crashed; replay with --seed %llu\n",
+                    static_cast<unsigned long long>(EachSeed::running));
+  std::ignore = write(STDERR_FILENO, line, static_cast<size_t>(bytes));
+  std::signal(signal, SIG_DFL);
+  std::raise(signal);
+}
+
 int Run(const Arguments& arguments) {
+  for (const int signal : {SIGABRT, SIGSEGV}) std::signal(signal, TellSeed);
   Simulation::Options options{.trace = arguments.trace ? stderr : nullptr};
   if (!Choose(arguments, options)) {
     std::fprintf(stderr, "no such bug: %s\n", arguments.bug.c_str());
