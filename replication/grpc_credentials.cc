@@ -166,6 +166,8 @@ std::shared_ptr<grpc::Channel> MakeChannel(const std::string& address,
   // would take a busy connection for a dead one, and so runs only once a day.
   arguments.SetInt(GRPC_ARG_KEEPALIVE_TIMEOUT_MS, kUnacknowledgedMsMax);
   arguments.SetInt(GRPC_ARG_KEEPALIVE_TIME_MS, kDayMs);
+  // gRPC would repeat a call on a new connection, to a peer that has proved nothing.
+  if (security.admits()) arguments.SetInt(GRPC_ARG_ENABLE_RETRIES, 0);
   // Members connect directly, even if the environment names a proxy.
   arguments.SetInt(GRPC_ARG_ENABLE_HTTP_PROXY, 0);
   return grpc::CreateCustomChannel(

@@ -60,7 +60,14 @@ struct Peer {
   std::shared_ptr<grpc::Channel> channel;
   std::unique_ptr<v1::Sentinel::Stub> stub;
   Mutex mu;
-  std::string pass ABSL_GUARDED_BY(mu);  // empty: not admitted yet
+  // Empty: not admitted yet. It also says that the peer has proved itself, so it
+  // must not outlive the connection: a stranger may answer the next one.
+  std::string pass ABSL_GUARDED_BY(mu);
+
+  void SetPass(std::string to) {
+    MutexLock lock(mu);
+    pass = std::move(to);
+  }
 };
 
 std::shared_ptr<Peer> Dial(
@@ -106,6 +113,9 @@ class Call : public std::enable_shared_from_this<Call> {
 
   void Begin() {
     if (!peer_->credentials->security.admits()) return Send({});
+    if (peer_->channel->GetState(/*try_to_connect=*/false) !=
+        GRPC_CHANNEL_READY)
+      peer_->SetPass({});
     std::string pass;
     {
       MutexLock lock(peer_->mu);
@@ -129,10 +139,7 @@ class Call : public std::enable_shared_from_this<Call> {
         loop_, peer_->channel, peer_->credentials, peer_->address, deadline_,
         [self = shared_from_this()](absl::StatusOr<std::string> pass) {
           if (!pass.ok()) return self->Fail(pass.status());
-          {
-            MutexLock lock(self->peer_->mu);
-            self->peer_->pass = *pass;
-          }
+          self->peer_->SetPass(*pass);
           self->Send(*pass);
         });
     MutexLock lock(mu_);
@@ -170,6 +177,8 @@ class Call : public std::enable_shared_from_this<Call> {
   }
 
   void Fail(const absl::Status& why) {
+    // Not after a time-out: on a slow network only one call may fit into it.
+    if (!absl::IsDeadlineExceeded(why)) peer_->SetPass({});
     done_({.answer = why, .failure = FailureOf(why)});
   }
 

@@ -117,12 +117,14 @@ class GrpcSentinelTest : public testing::Test {
 
   void TearDown() override { StopServer(); }
 
-  void StartServer() {
+  void StartServer() { StartServer(anybody_); }
+  void StartServer(const replication::Credentials& credentials) {
+    door_ = replication::MakeDoorkeeper(credentials, address_, clock_, {});
     service_ = MakeSentinelService(answerer_, *door_);
     server_loop_ = std::make_unique<replication::GrpcLoop>();
     server_loop_->builder().AddListeningPort(address_,
                                              grpc::InsecureServerCredentials());
-    ASSERT_TRUE(server_loop_->StartServer({service_.get()}));
+    ASSERT_TRUE(server_loop_->StartServer({door_.get(), service_.get()}));
   }
 
   void StopServer() {
@@ -154,9 +156,10 @@ class GrpcSentinelTest : public testing::Test {
   std::string address_;
   TestAnswerer answerer_;
   const replication::Credentials anybody_;
+  const replication::Credentials members_{
+      {.secrets = {"known only to members"}}};
   const SystemClock clock_{};
-  const std::unique_ptr<replication::Doorkeeper> door_ =
-      replication::MakeDoorkeeper(anybody_, "b", clock_, {});
+  std::unique_ptr<replication::Doorkeeper> door_;
   std::unique_ptr<replication::GrpcService> service_;
   std::unique_ptr<replication::GrpcLoop> server_loop_;
   replication::GrpcLoop loop_;
@@ -214,6 +217,23 @@ TEST_F(GrpcSentinelTest, AServerThatComesBackIsFoundAgain) {
   while (!found && SystemClock().Mono() < deadline)
     found = Ask(Ping{}).answer.ok();
   EXPECT_TRUE(found);
+}
+
+// Regression test: the new process never asked for a pass, so it was never asked
+// for its proof.
+TEST_F(GrpcSentinelTest, WhoTakesOverTheAddressOfAMemberMustProveItself) {
+  transport_ = MakeGrpcTransport(loop_, members_);
+  StartServer(members_);
+  ASSERT_TRUE(Ask(Ping{}).answer.ok());
+  StopServer();
+  StartServer(anybody_);
+  AskResult result;
+  ASSERT_FALSE((result = Ask(Ping{})).answer.ok());
+  for (const MonoTime deadline = clock_.Mono() + kPatience;
+       result.failure != Failure::kUnwelcome && clock_.Mono() < deadline;) {
+    ASSERT_FALSE((result = Ask(Ping{})).answer.ok());
+  }
+  EXPECT_EQ(result.failure, Failure::kUnwelcome) << result.answer.status();
 }
 
 TEST_F(GrpcSentinelTest, TheTransportWaitsForWhatIsUnderWay) {
