@@ -221,6 +221,11 @@ void Failover::Reconfigure(MonoTime now) {
   for (const Instance& instance : topology_.instances()) {
     // A member that is down is told by its own sentinel when it is back.
     if (instance.name == chosen_ || instance.sdown) continue;
+    // So is one that may be of another group, whose nodes have the same names.
+    const std::optional<MemberView>& view = instance.view;
+    if (!view.has_value() ||
+        (view->configuration.version > 0 && !topology_.IsOurs(*view)))
+      continue;
     waiting_.insert(instance.name);
     outbox_.AskFor(instance, epoch_.number,
                    ReplicaOfRequest{.epoch = epoch_,

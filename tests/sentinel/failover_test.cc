@@ -146,6 +146,23 @@ TEST_F(FailoverTest, TellsTheOthersAndEnds) {
       "chosen c: c has the greatest position, 1/7");
 }
 
+// Regression test: it obeyed, and gave up the writes of its own group.
+TEST_F(FailoverTest, ANodeOfARestoredGroupIsNotToldToFollow) {
+  BeginPromotion();
+  auto restored = Master("a", kOne);
+  restored.id = NodeId{99};
+  restored.configuration.members = {{"a", AddressOf("a"), restored.id}};
+  Learn(restored);
+  topology_.Find("a")->sdown = false;
+  const auto promoted = Master("c", kTwo, 8);
+  Learn(promoted);
+  failover_.OnReply({"c", 2, PromoteReply{.promoted = true, .view = promoted}},
+                    At(3));
+  const auto asks = Only<Ask>(Advance(3));
+  ASSERT_THAT(asks, SizeIs(1));
+  EXPECT_EQ(asks[0].to, "b");
+}
+
 TEST_F(FailoverTest, OneThatNeverAnswersReplicaOfEndsItByTimeOut) {
   BeginPromotion();
   const auto promoted = Master("c", kTwo, 8);
