@@ -27,7 +27,7 @@ absl::Status CheckFits(const MemberState& state, const Identity& identity) {
     return absl::FailedPreconditionError(absl::StrCat(
         prefix, "node_id '", state.name, "', not to '", identity.name, "'"));
   }
-  // After the first change of members the options no longer count. And a
+  // After the first change of members their list no longer counts. And a
   // configuration that does not name this node belongs to the older group whose
   // backup was restored: this node's log has not reached the configuration of
   // its own group yet.
@@ -37,6 +37,17 @@ absl::Status CheckFits(const MemberState& state, const Identity& identity) {
     return absl::FailedPreconditionError(
         absl::StrCat(prefix, "a group of the members ", ToString(recorded),
                      "; the options say ", ToString(identity.members)));
+  }
+  // A member's own address always counts. The group could not reach it elsewhere,
+  // and a copy of its directory would acknowledge writes in its name.
+  const Member* const self = recorded.Find(state.id);
+  const Member* const given = identity.members.Find(state.name);
+  if (self != nullptr && given != nullptr && given->address != self->address) {
+    return absl::FailedPreconditionError(
+        absl::StrCat(prefix, "the member at ", self->address,
+                     "; the options say ", given->address,
+                     ". Give it the former in members (listen may differ). To "
+                     "move it, replace the member, or restore a backup"));
   }
   return absl::OkStatus();
 }

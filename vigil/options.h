@@ -135,8 +135,8 @@ struct Options {
   // on all nodes. Use an odd number; an even one tolerates no more failures
   // than one fewer. The list forms the group at its first start: there is no
   // master until all of them are running. After that the members recorded in
-  // the log count, which Node::AddMember and the like change. With `join`: this
-  // node alone.
+  // the log count, which Node::AddMember and the like change; a member's own
+  // address must stay. With `join`: this node alone.
   std::vector<MemberAddress> members;
 
   // Addresses of nodes in an existing group that this node is to join. It

@@ -138,6 +138,19 @@ TEST_F(MemberIdentity,
   }
 }
 
+// Regression test: a copy of the directory acknowledged writes as the member.
+TEST_F(MemberIdentity, AtAnotherAddressIsRefusedAfterAChangeOfMembersToo) {
+  RecordMembers();
+  MemberState state = *Open(Mine());
+  Configuration changed = state.configurations.newest();
+  changed.version = 3;
+  state.configurations = changed;
+  ASSERT_TRUE(SaveMemberState(*engine_, state).ok());
+  Identity moved = Mine();
+  moved.members.members[0].address = "other:1";
+  ExpectRefusal(moved, "at h:1", "other:1");
+}
+
 TEST_F(MemberIdentity, IsNotFormedAfterTheMachineWentDown) {
   RecordMembers();
   EXPECT_TRUE(Open(Mine())->formed);  // only the process ended
