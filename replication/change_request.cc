@@ -31,10 +31,17 @@ bool HasName(const Members& members, const std::string& name) {
 absl::StatusOr<Member> Newcomer(const std::string& name,
                                 const Configuration& from,
                                 const Members& followers) {
+  const Member* found = nullptr;
   for (const Member& follower : followers) {
-    if (follower.name == name && !Names(from.members, follower.id))
-      return follower;
+    if (follower.name != name || Names(from.members, follower.id)) continue;
+    if (found != nullptr && found->address != follower.address) {
+      return absl::UnavailableError(absl::StrCat(
+          "two nodes '", name, "' follow the master, at ", found->address,
+          " and ", follower.address, ": close the one that is not meant"));
+    }
+    if (found == nullptr) found = &follower;
   }
+  if (found != nullptr) return *found;
   return absl::UnavailableError(
       absl::StrCat("no node '", name,
                    "' that is not a member follows the "
@@ -120,6 +127,20 @@ absl::StatusOr<Change> Remove(const std::string& name,
       absl::StrCat("there is no member and no read replica '", name, "'"));
 }
 
+absl::StatusOr<Change> ReplaceReader(const std::string& name,
+                                     const std::string& by,
+                                     const Configuration& from,
+                                     const Members& followers) {
+  // The old one may still run, under the same name.
+  Members others = followers;
+  std::erase_if(others,
+                [&](const Member& m) { return Names(from.readers, m.id); });
+  absl::StatusOr<Member> newcomer =
+      Newcomer(by, from, HasName(others, by) ? others : followers);
+  if (!newcomer.ok()) return newcomer.status();
+  return WithReader(from, name, *std::move(newcomer));
+}
+
 absl::StatusOr<Change> Replace(const std::string& name, const std::string& by,
                                const Configuration& from,
                                const Members& followers) {
@@ -135,12 +156,10 @@ absl::StatusOr<Change> Replace(const std::string& name, const std::string& by,
     return absl::AlreadyExistsError(
         absl::StrCat("'", by, "' is a member already"));
   }
+  if (place == members.end()) return ReplaceReader(name, by, from, followers);
   absl::StatusOr<Member> newcomer = Newcomer(by, from, followers);
-  if (place == members.end()) {
-    if (!newcomer.ok()) return newcomer.status();
-    return WithReader(from, name, *std::move(newcomer));
-  }
-  if (!newcomer.ok() && by == name && Names(followers, place->id)) {
+  const auto namesakes = std::ranges::count(followers, name, &Member::name);
+  if (by == name && namesakes == 1 && Names(followers, place->id)) {
     return absl::AlreadyExistsError(
         absl::StrCat("'", name, "' is a member that still has its identity"));
   }

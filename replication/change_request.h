@@ -34,7 +34,7 @@ struct Change {
 //   kInvalidArgument     too many members, or none would be left
 //   kAlreadyExists       the node has this role already
 //   kNotFound            no member or read replica has this name
-//   kUnavailable         no node of this name follows the master
+//   kUnavailable         no node of this name follows the master, or two do
 absl::StatusOr<Change> Decide(const ChangeRequest& request,
                               const Configuration& from,
                               const std::vector<Member>& followers);

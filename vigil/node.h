@@ -435,8 +435,8 @@ class Node {
   //                        or more than 32 read replicas
   //   kUnavailable         another change is under way; or until the time-out
   //                        the new node did not follow this one or had not
-  //                        caught up, or too few members were in reach; nothing
-  //                        was changed; try again
+  //                        caught up, two nodes had its name, or too few members
+  //                        were in reach; nothing was changed; try again
   //   kDeadlineExceeded    the change has begun, but was not committed in time
   //                        or before this node lost its role: the outcome is
   //                        unknown, and NodeStatus::members will show it
@@ -453,7 +453,7 @@ class Node {
   // Removes a member or a read replica. It may be down, as long as a majority
   // of the old members and a majority of the new ones are up. A master that
   // removes itself steps down afterwards. A removed node continues as a
-  // newcomer; destroy it.
+  // newcomer; destroy it before its name is used again.
   [[nodiscard]] virtual absl::Status RemoveMember(
       const std::string& name, absl::Duration timeout = absl::Seconds(60)) = 0;
   // Replaces a member, or a read replica, by a newcomer in one step: the size of

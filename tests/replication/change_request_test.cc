@@ -1,5 +1,6 @@
 #include "replication/change_request.h"
 
+#include "absl/strings/match.h"
 #include "gtest/gtest.h"
 #include "tests/replication/core_test_values.h"
 
@@ -81,6 +82,22 @@ TEST(ChangeRequest, Table) {
     EXPECT_FALSE(last.joint());
     EXPECT_EQ(last.members, change->target.members);
   }
+}
+
+// A node that was removed still runs, and another has joined under its name.
+TEST(ChangeRequest, OfTwoNewcomersOfOneNameNoneIsChosen) {
+  const auto change = Decide({Kind::kAddMember, "d", ""}, Group(3),
+                             {Node("d", 40), {"d", "other:1", NodeId{41}}});
+  EXPECT_TRUE(absl::IsUnavailable(change.status()));
+  EXPECT_TRUE(absl::StrContains(change.status().message(), "d:1 and other:1"))
+      << change.status();
+}
+
+TEST(ChangeRequest, AReadReplicaThatStillRunsIsReplacedUnderItsName) {
+  const auto change = Decide({Kind::kReplace, "r", "r"}, WithReader(),
+                             {Node("r", 70), {"r", "other:1", NodeId{71}}});
+  ASSERT_TRUE(change.ok()) << change.status();
+  EXPECT_EQ(Text(change->target), "a:1 b:2 c:3 | | r:71 | ");
 }
 
 TEST(ChangeRequest, AGroupHasOneToSevenMembers) {
