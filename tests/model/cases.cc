@@ -63,6 +63,7 @@ constexpr Case kCases[] = {
     {"newcomer", "newcomers_count", Violation::kNoWayOn, 3},
     {"reads", "read_by_earlier_round", Violation::kStaleRead, 9},
     {"reads", "read_before_commit", Violation::kLostWrite, 8},
+    {"reads", "read_beyond_commit", Violation::kLostWrite, 8},
 };
 
 }  // namespace

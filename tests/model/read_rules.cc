@@ -72,6 +72,7 @@ void AnswerReads(const Model& model, const State& state, int master,
   int shown = state.committed[self.master];
   if (model.variant.read_before_commit) shown = self.log.size();
   if (shown == 0) return;
+  if (model.variant.read_beyond_commit) shown = self.log.size();
   const Position must = state.read_must_see;
   const bool sees =
       must.index() <= shown &&

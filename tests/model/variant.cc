@@ -62,6 +62,8 @@ constexpr NamedVariant kVariants[] = {
      "a read is served by a round that began before it arrived"},
     {"read_before_commit", &Variant::read_before_commit,
      "a read shows what is not committed in this epoch"},
+    {"read_beyond_commit", &Variant::read_beyond_commit,
+     "once the epoch record is committed, a read shows the whole log"},
 };
 
 }  // namespace

@@ -42,6 +42,7 @@ struct Variant {
   // Reads.
   bool read_by_earlier_round = false;
   bool read_before_commit = false;
+  bool read_beyond_commit = false;
 };
 
 struct NamedVariant {
