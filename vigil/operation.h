@@ -53,7 +53,9 @@ struct Ack {
   friend bool operator==(const Ack&, const Ack&) = default;
 };
 
-// Identifies a write by its place in the log.
+// Identifies a write by its place in the log. It means something only while
+// NodeStatus::lineage is the same, and the group was not restored from a backup:
+// a group that begins again gives the same places to other writes.
 struct Receipt {
   uint64_t epoch = 0;  // number of the epoch in which it was written
   uint64_t index = 0;

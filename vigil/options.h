@@ -143,7 +143,8 @@ struct Options {
   // follows the master and serves reads as a newcomer, until Node::AddMember or
   // AddReadReplica on the master names it. One address that answers is enough:
   // the other nodes are found through it, and from then on the recorded members
-  // count, not this list. Same form as an address in `members`; up to 16.
+  // count, not this list. Same form as an address in `members`; up to 16. With
+  // a secret, each must be spelt as in that node's own `members`.
   //
   // Without `join`, a node that is alone in `members` forms a group of one,
   // even if it belonged to a larger group and has lost its data. So once the
@@ -154,8 +155,8 @@ struct Options {
   // from the master. Used only while this node is a read replica
   // (Node::AddReadReplica). Read replicas in a chain spare the master a stream
   // each, but have each write one step later. While the other replica is down,
-  // or does not get the log itself, this node follows the master. Same form as
-  // in `members`. Empty: the master.
+  // or does not get the log itself, this node follows the master. Spelt as in
+  // that replica's `members`. Empty: the master.
   std::string replicate_from;
 
   // The directory for this node's data, identity and promises. Each node needs
@@ -278,7 +279,9 @@ struct Options {
   int databases = 16;
 
   // The longest key and the longest value accepted. They bound the requests
-  // that a node takes from others. If they are lowered, what is stored stays.
+  // that a node takes from others. If they are lowered, what is stored stays
+  // and is replicated; but a longer key cannot be changed or deleted, and a
+  // forwarded write cannot return a longer value.
   // Range: 1 to 64 KiB; 1 to 64 MiB.
   size_t key_bytes_max = 64 << 10;
   size_t value_bytes_max = 16 << 20;
