@@ -37,6 +37,15 @@ void Touch(char* begin, char* end) {
   for (volatile char* at = begin; at < end; at += kSystemPage) *at = 0;
 }
 
+// Only hints: if the system ignores them, the first use of a page is slower.
+void TouchAsHugePage(char* begin) {
+  madvise(begin, kHugePage, MADV_HUGEPAGE);
+  Touch(begin, begin + kHugePage);
+  // Otherwise the system would make it whole again after most of its pages have
+  // been given back.
+  madvise(begin, kHugePage, MADV_NOHUGEPAGE);
+}
+
 }  // namespace
 
 PagePool::~PagePool() {
@@ -65,6 +74,9 @@ void PagePool::Grow() {
 void PagePool::BeginLoading() {
   MutexLock lock(mu_);
   loading_ = true;
+  // A small region has no room for a huge page.
+  if (static_cast<size_t>(back_ - front_) >= kHugePage)
+    madvise(front_, static_cast<size_t>(back_ - front_), MADV_HUGEPAGE);
 }
 
 // Turns huge pages off: for touched memory as in Prepare(), for untouched
@@ -85,19 +97,21 @@ bool PagePool::Low() const {
 void PagePool::Prepare() {
   for (;;) {
     Chunk chunk;
+    bool loading = false;
     {
       MutexLock lock(mu_);
       if (!Low()) return;
+      loading = loading_;
       chunk = {front_, front_ + kHugePage};
       front_ = chunk.end;
     }
-    // Only hints: if the system ignores them, the first use of a page is
-    // slower.
-    madvise(chunk.begin, kHugePage, MADV_HUGEPAGE);
-    Touch(chunk.begin, chunk.end);
-    // Otherwise the system would make it whole again after most of its pages
-    // have been given back.
-    madvise(chunk.begin, kHugePage, MADV_NOHUGEPAGE);
+    if (loading) {
+      // The region has the advice already. To repeat it would wait for the huge
+      // page that the loading thread is getting, and a core would be idle.
+      Touch(chunk.begin, chunk.end);
+    } else {
+      TouchAsHugePage(chunk.begin);
+    }
     MutexLock lock(mu_);
     ready_.push_back(chunk);
   }
