@@ -309,11 +309,9 @@ std::optional<std::string> RandomKeyIn(const DataSet& data, size_t shard,
   return std::nullopt;
 }
 
-uint64_t KeysIn(const DataSet& data, size_t shard, uint8_t physical) {
-  return data.Read(shard, [&](const Keyspace& keyspace) {
-    const auto& databases = keyspace.databases();
-    return physical < databases.size() ? databases[physical].keys : 0;
-  });
+uint64_t KeysIn(const Keyspace& keyspace, uint8_t physical) {
+  const auto& databases = keyspace.databases();
+  return physical < databases.size() ? databases[physical].keys : 0;
 }
 
 }  // namespace
@@ -326,8 +324,11 @@ std::optional<std::string> Engine::RandomKey(int database) const {
   const uint8_t physical = data.Physical(database);
   std::vector<uint64_t> keys(data.shards());
   uint64_t all = 0;
-  for (size_t shard = 0; shard < keys.size(); ++shard)
-    all += keys[shard] = KeysIn(data, shard, physical);
+  for (size_t shard = 0; shard < keys.size(); ++shard) {
+    all += keys[shard] = data.Read(shard, [&](const Keyspace& keyspace) {
+      return KeysIn(keyspace, physical);
+    });
+  }
   if (all == 0) return std::nullopt;
   Random random(RandomFromSystem());
   size_t first = 0;
@@ -345,12 +346,15 @@ std::optional<std::string> Engine::RandomKey(int database) const {
   return std::nullopt;
 }
 
+// All shards at once, or a batch that moves a key could count twice, or not at all.
 uint64_t Engine::KeyCount(int database) const {
-  const uint8_t physical = impl_->data.Physical(database);
-  uint64_t keys = 0;
-  for (size_t shard = 0; shard < impl_->data.shards(); ++shard)
-    keys += KeysIn(impl_->data, shard, physical);
-  return keys;
+  const std::vector<size_t> shards = impl_->data.AllShards();
+  return impl_->data.ReadMany(shards, [&](auto at) {
+    const uint8_t physical = at.Physical(database);
+    uint64_t keys = 0;
+    for (const size_t shard : shards) keys += KeysIn(at(shard), physical);
+    return keys;
+  });
 }
 
 std::optional<std::string> Engine::ReadNote(std::string_view key) const {

@@ -10,7 +10,9 @@
 // (Other keys are evicted only for a batch that can then be applied. They stay
 // evicted if another writer comes first, and takes the room or breaks a condition.)
 // Their effects are one record of the log: memory, disk and every replica have
-// all of them or none, and GetMany sees all of them or none.
+// all of them or none. A reader that has seen one of them sees all from then on,
+// and GetMany and KeyCount see all of them or none. Scan and ForEach read one key
+// after the other, so a batch may come between two keys.
 //
 // Thread-safety: thread-compatible. A batch copies its arguments.
 #ifndef VIGIL_BATCH_H_

@@ -328,7 +328,8 @@ class Node {
   // Returns some keys, and a cursor for the next call. A key that exists during
   // the whole scan is returned, however the store changes or grows meanwhile;
   // it may be returned twice. (After SwapDatabases, begin a new scan.) A page
-  // may be empty before the scan is complete.
+  // may be empty before the scan is complete. A scan is many reads, and no
+  // snapshot: a batch may be applied between two of its keys.
   // A cursor is valid on this node only, until the node is destroyed; elsewhere
   // it points to an arbitrary place.
   // kInvalidArgument: `type` is not a value of ValueType. (For a type that
@@ -340,11 +341,14 @@ class Node {
   // takes up to milliseconds, and returns some keys far more often than others.
   virtual absl::StatusOr<std::string> RandomKey(
       const ReadOptions& options = {}) const = 0;
-  // Expired keys count until the master has deleted them.
+  // The number of keys at one moment. Expired keys count until the master has
+  // deleted them. It holds up all other calls for some microseconds, so do not
+  // call it in a tight loop.
   virtual uint64_t KeyCount(const ReadOptions& options = {}) const = 0;
 
   // Calls `visit`, under no lock, for every key that exists during the whole
-  // call, in no order. Keys written meanwhile may or may not be visited.
+  // call, in no order. Keys written meanwhile may or may not be visited, also
+  // those of one batch: like Scan, this is no snapshot.
   virtual void ForEach(
       const std::function<void(std::string_view key, const Value&)>& visit,
       const ReadOptions& options = {}) const = 0;

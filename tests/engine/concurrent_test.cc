@@ -238,6 +238,7 @@ void RequireOneRound(const Engine& engine, int database) {
     if (!entry.has_value()) continue;
     ASSERT_EQ(entry->value, entries[0]->value);
   }
+  ASSERT_EQ(engine.KeyCount(database) % kKept, 0u);
 }
 
 // Applies the master's next records to the replica. Returns false if there are
