@@ -5,12 +5,14 @@
 #include <cstddef>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "absl/time/clock.h"
 #include "absl/time/time.h"
+#include "engine/base/clock.h"
 #include "engine/base/mutex.h"
 #include "replication/grpc_admission.h"
 #include "replication/grpc_credentials.h"
@@ -59,6 +61,7 @@ struct Peer {
   std::shared_ptr<const Credentials::Version> credentials;
   std::shared_ptr<grpc::Channel> channel;
   std::unique_ptr<v1::Sentinel::Stub> stub;
+  std::optional<MonoTime> failing_since;  // under the lock of the transport
   Mutex mu;
   // Empty: not admitted yet. It also says that the peer has proved itself, so it
   // must not outlive the connection: a stranger may answer the next one.
@@ -87,6 +90,26 @@ std::shared_ptr<Peer> Dial(
   peer->stub = v1::Sentinel::NewStub(peer->channel);
   peer->credentials = std::move(credentials);
   return peer;
+}
+
+bool HasHostName(const std::string& address) {
+  return !address.starts_with("unix:") && !address.starts_with('[') &&
+         address.find_first_not_of("0123456789.:") != std::string::npos;
+}
+
+// A channel looks a host name up again after half a minute at the earliest, and
+// after failed look-ups even later. A new channel does so at once, and finds a
+// member that has come back at another IP address.
+bool NeedsNewLookUp(Peer& peer) {
+  // Long enough for a failover by refusals, which end if the name is gone.
+  constexpr absl::Duration kFailingMax = absl::Seconds(2);
+  if (!HasHostName(peer.address)) return false;
+  const auto state = peer.channel->GetState(/*try_to_connect=*/false);
+  if (state == GRPC_CHANNEL_READY) peer.failing_since.reset();
+  if (state != GRPC_CHANNEL_TRANSIENT_FAILURE) return false;
+  const MonoTime now = SystemClock().Mono();
+  if (!peer.failing_since.has_value()) peer.failing_since = now;
+  return now - *peer.failing_since > kFailingMax;
 }
 
 // One question in flight. If the peer demands a pass and there is none, the
@@ -234,8 +257,10 @@ class GrpcTransport final : public Transport {
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_) {
     auto credentials = credentials_.now();
     std::shared_ptr<Peer>& peer = peers_[address];
-    if (peer == nullptr || peer->credentials->number != credentials->number)
+    if (peer == nullptr || peer->credentials->number != credentials->number ||
+        NeedsNewLookUp(*peer)) {
       peer = Dial(address, std::move(credentials));
+    }
     return peer;
   }
 

@@ -46,6 +46,10 @@ if(VIGIL_BUILD_EXAMPLES)
     SOURCES node_members_test.cc live_group.cc live_node.cc
     LINK vigil_demo_parts vigil::vigil)
 
+  vigil_test(host_name_test cluster
+    SOURCES host_name_test.cc chaos/sandbox.cc live_group.cc live_node.cc
+    LINK vigil_demo_parts vigil::vigil)
+
   vigil_test(node_full_sync_test cluster
     SOURCES node_full_sync_test.cc live_group.cc live_node.cc ../support/slow_link.cc
     LINK vigil_demo_parts vigil::vigil)
