@@ -58,6 +58,8 @@ struct Configuration {
   const Member* Find(std::string_view name) const;
   const Member* Find(NodeId id) const;  // nullptr for zero
   bool IsReader(NodeId id) const;
+  // Whether the node is a voter or a read replica.
+  bool Names(NodeId id) const { return Find(id) != nullptr || IsReader(id); }
   // All voters, each once.
   std::vector<Member> voters() const;
   // All voters and the read replicas.

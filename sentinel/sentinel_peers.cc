@@ -100,9 +100,7 @@ void Sentinel::HandlePing(const QuestionAsked& asked, MonoTime now) {
   // the group that a backup was made of, still running next to the group that
   // was restored from it.
   if (const auto& told = ping.introduction;
-      told.has_value() &&
-      (IsMember(told->configuration, options_.name, options_.id) ||
-       told->configuration.IsReader(options_.id))) {
+      told.has_value() && topology_.IsMeantBy(*told)) {
     topology_.Adopt(*told);
   }
   if (ping.awaited && !IsMember(topology_.configuration(), asked.question.from,

@@ -22,10 +22,6 @@ std::string SplitAddress(const std::string& address) {
   return absl::StrCat(address.substr(0, colon), " ", address.substr(colon + 1));
 }
 
-bool Names(const Configuration& configuration, NodeId id) {
-  return configuration.Find(id) != nullptr || configuration.IsReader(id);
-}
-
 }  // namespace
 
 bool IsMember(const Configuration& configuration, std::string_view name,
@@ -119,9 +115,9 @@ bool Topology::IsOurs(const MemberView& view) const {
   const MemberView& mine = *own().view;
   if (view.lineage != mine.lineage) return false;
   // A node that catches up passes through configurations from before its time.
-  if (!Names(mine.configuration, mine.id)) return true;
+  if (!mine.configuration.Names(mine.id)) return true;
   const auto is_known = [&](const Member& member) {
-    return Names(mine.configuration, member.id);
+    return mine.configuration.Names(member.id);
   };
   const Configuration& theirs = view.configuration;
   return std::ranges::any_of(theirs.members, is_known) ||
@@ -139,13 +135,35 @@ void Topology::Adopt(const MemberView& view) {
 
 std::optional<MemberView> Topology::IntroductionFor(
     const Instance& peer) const {
-  if (!peer.view.has_value() || peer.view->configuration.version == 0)
-    return std::nullopt;
-  const Member* const known = peer.view->configuration.Find(options_.name);
   const Member* const recorded = configuration_.Find(options_.name);
-  if (recorded == nullptr || (known != nullptr && *known == *recorded))
-    return std::nullopt;
-  return own().view;
+  if (!peer.view.has_value() || recorded == nullptr) return std::nullopt;
+  const Configuration& theirs = peer.view->configuration;
+  const Member* const known = theirs.Find(options_.name);
+  if (theirs.version > 0)
+    return known != nullptr && *known == *recorded ? std::nullopt : own().view;
+  // The peer has only its options. What remains of a group without a majority
+  // leaves it alone: it may be meant to form a new group.
+  const bool asks = known != nullptr && known->address == recorded->address;
+  return !asks && LeadsAMajority() ? own().view : std::nullopt;
+}
+
+bool Topology::LeadsAMajority() const {
+  const auto is_up = [&](const Member& member) {
+    const Instance* const instance = Find(member.name);
+    return instance != nullptr && instance->reachable() && Counts(*instance);
+  };
+  return own().view->role == Role::kMaster &&
+         configuration_.IsCommitQuorum(is_up);
+}
+
+bool Topology::IsMeantBy(const MemberView& introduction) const {
+  const Configuration& configuration = introduction.configuration;
+  if (configuration.Names(options_.id)) return true;
+  const auto is_here = [&](const Member& member) {
+    return member.name == options_.name && member.address == options_.address;
+  };
+  return !own().view->lineage && introduction.role == Role::kMaster &&
+         std::ranges::any_of(configuration.everybody(), is_here);
 }
 
 bool Topology::joins() const {

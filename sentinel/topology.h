@@ -91,10 +91,13 @@ class Topology {
   // returns to.
   void Adopt(const replication::MemberView& view);
   // This node's view, if the configuration that `peer` knows does not name this
-  // node as the newest one does. The peer was away, and may know none of the
-  // present members, so this node has to introduce itself.
+  // node as the newest one does. The peer was away or has lost its data, and
+  // may know none of the present members, so this node has to introduce itself.
   std::optional<replication::MemberView> IntroductionFor(
       const Instance& peer) const;
+  // Whether the introduction's configuration names this node. For a node without
+  // data, its name and address in that of a master are enough.
+  bool IsMeantBy(const replication::MemberView& introduction) const;
   // Updates the instances to the nodes that are to be watched now, and forgets
   // newcomers that no longer ask. Invalidates references to instances.
   void FollowConfiguration(MonoTime now);
@@ -177,6 +180,7 @@ class Topology {
   void Advance(const Epoch& epoch, const std::string& master);
   std::vector<replication::Member> ToWatch() const;
   void ChooseConfiguration();
+  bool LeadsAMajority() const;
   Instance MakeInstance(const replication::Member& member, MonoTime now) const;
 
   Options options_;

@@ -425,8 +425,8 @@ class Node {
   // --- Members. The master changes them at run time, one change at a time;
   // NodeStatus::members lists them. A change is recorded in the log: once made
   // it survives every failover, and every Ack keeps its promise while the
-  // change is under way. Open the new node with Options::join, or, if it has
-  // lost its identity, with the options that it had. It follows the master, and
+  // change is under way. Open the new node with Options::join, and from then
+  // on every other node, too (see there). The new node follows the master, and
   // the call waits until it has caught up; writes go on meanwhile. OK means
   // that the change is committed.
   //   kFailedPrecondition  this node is not the master; MasterOf(status) names

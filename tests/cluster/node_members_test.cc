@@ -248,6 +248,27 @@ TEST(NodeMembers, AWipedMemberGetsItsPlaceBack) {
   EXPECT_TRUE(group.node(next).Set("after", "v", quorum).ok());
 }
 
+TEST(NodeMembers, AWipedMemberWhoseOptionsNameNoPresentMemberIsFound) {
+  bool outdated = false;
+  GrowingGroup group(3, [&](Options& options) {
+    if (!outdated) return;
+    options.join.clear();
+    options.members.push_back({"gone", "127.0.0.1:1"});
+  });
+  for (size_t i = 1; i < 3; ++i) {
+    group.Open(i);
+    const absl::Status added = group.node(0).AddMember(GrowingGroup::NameOf(i));
+    ASSERT_TRUE(added.ok()) << added;
+  }
+  ASSERT_TRUE(group.node(0).Set("before", "v").ok());
+  group.Wipe(2);
+  outdated = true;
+  group.Open(2);
+  EXPECT_TRUE(Eventually([&] { return group.node(2).Exists("before"); }));
+  EXPECT_TRUE(Becomes(group.node(2), MemberKind::kMember));
+  EXPECT_EQ(MembersOf(group.node(2)), "a b c");
+}
+
 TEST(NodeMembers, AnotherNodeTakesThePlaceOfAMember) {
   GrowingGroup group(4);
   for (size_t i = 1; i < 3; ++i) {

@@ -49,6 +49,15 @@ class SentinelTest : public testing::Test {
     }
     return actions;
   }
+  // Advances the time. True if a ping carries an introduction.
+  bool Introduces(int64_t ms) {
+    bool any = false;
+    for (const auto& ask : Only<vigil::sentinel::Ask>(Pass(ms))) {
+      const auto* ping = std::get_if<Ping>(&ask.question.body);
+      any = any || (ping != nullptr && ping->introduction.has_value());
+    }
+    return any;
+  }
 
   MemberView own_ = Formed("a", {kOne, 5});
   Sentinel sentinel_{OptionsFor("a"), {}, At(0)};
@@ -271,19 +280,26 @@ TEST_F(SentinelTest, AGroupOfStrangersIsNotFollowed) {
 }
 
 TEST_F(SentinelTest, IntroducesItselfToWhoDoesNotKnowIt) {
-  const auto introduced = [&](int64_t ms) {
-    bool any = false;
-    for (const auto& ask : Only<vigil::sentinel::Ask>(Pass(ms))) {
-      const auto* ping = std::get_if<Ping>(&ask.question.body);
-      any = any || (ping != nullptr && ping->introduction.has_value());
-    }
-    return any;
-  };
-  EXPECT_FALSE(introduced(0));
+  EXPECT_FALSE(Introduces(0));
   Pong(Formed("b", {kOne, 5}), 1);
-  EXPECT_FALSE(introduced(125));
+  EXPECT_FALSE(Introduces(125));
   Pong(Formed("b", {kOne, 3}, {"b", "c", "e"}), 126);
-  EXPECT_TRUE(introduced(250));
+  EXPECT_TRUE(Introduces(250));
+}
+
+// The options of b are from a time before this node was a member.
+TEST_F(SentinelTest, OnlyAMasterWithAMajorityIntroducesItselfToAWipedMember) {
+  MemberView wiped = Empty("b");
+  wiped.id = NodeId{99};
+  wiped.configuration = Names({"b", "e"});
+  Pass(0);
+  Pong(wiped, 1);
+  own_ = Master("a", kOne);
+  EXPECT_FALSE(Introduces(125)) << "c has not answered";
+  Pong(Formed("c", {kOne, 5}), 126);
+  EXPECT_TRUE(Introduces(250));
+  own_ = Formed("a", {kOne, 5});
+  EXPECT_FALSE(Introduces(375));
 }
 
 TEST_F(SentinelTest, ALeadersWordsGoToTheMember) {
