@@ -65,7 +65,9 @@ enum class Eviction {
 // What writes do after the disk has failed (full, gone, broken). Reads go on.
 // This holds until the node is opened again, even if the disk recovers: only a
 // new start shows which of the last writes the disk has kept. Free some space
-// first: a node cannot be opened on a full disk.
+// first: a node cannot be opened on a full disk. If a member's file system had
+// to be mounted again or repaired, restart the machine or empty the data_dir:
+// otherwise the member cannot know that it may have lost writes that it held.
 enum class OnStorageFailure {
   // All writes get kInternal. (In Redis, stop-writes-on-bgsave-error ends by
   // itself.)
@@ -146,9 +148,10 @@ struct Options {
   // count, not this list. Same form as an address in `members`; up to 16. With
   // a secret, each must be spelt as in that node's own `members`.
   //
-  // Without `join`, a node that is alone in `members` forms a group of one,
-  // even if it belonged to a larger group and has lost its data. So once the
-  // group has other members, open this node with their addresses here.
+  // Without `join`, nodes without data form a new group as soon as all in their
+  // `members` are running (one that is alone there: at once), even if they
+  // belonged to a group that has grown since, unless its master finds them
+  // first. So after the first change of members, open every node with `join`.
   std::vector<std::string> join;
 
   // Address of another replica from which this node gets the log, instead of
