@@ -181,8 +181,8 @@ void Time(const TimeRows& rows, const Settings& settings, Report& report) {
       report.LeaveOut(rows.time, std::string(started.status().message()));
     }
   }
-  const auto sleep = [] {
-    std::this_thread::sleep_for(std::chrono::microseconds(100));
+  const auto nothing = [] {
+    std::this_thread::sleep_for(std::chrono::milliseconds(100));
   };
   const Values values(kBytes);
   uint64_t next = 0;
@@ -190,7 +190,7 @@ void Time(const TimeRows& rows, const Settings& settings, Report& report) {
   for (int round = 0; round < rounds; ++round) {
     if (redis != nullptr) {
       group.LeaveBehind();
-      ours.push_back(group.Sync(sleep));
+      ours.push_back(group.Sync(nothing));
       peer.push_back(redis->Sync());
     }
     group.LeaveBehind();
@@ -202,7 +202,7 @@ void Time(const TimeRows& rows, const Settings& settings, Report& report) {
       time.Begin();
       Must(group.master().Set({key, sizeof(key)}, values[next++]).status());
       worst_ns = std::max(worst_ns, time.End());
-      sleep();
+      std::this_thread::sleep_for(std::chrono::microseconds(100));
     }));
     worst.push_back(static_cast<double>(worst_ns) / 1e6);
   }
