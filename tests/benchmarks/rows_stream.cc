@@ -190,6 +190,26 @@ absl::StatusOr<member::Age> AgeAt(const Settings& settings, const Load& load,
   return worst;
 }
 
+void Lag(const Settings& settings, const Load& load, double k_per_second,
+         Report& report) {
+  const StolenTime stolen;
+  std::vector<double> p99_ms;
+  std::string each;
+  for (int round = 0; round < settings.Choose(3, 1); ++round) {
+    const absl::StatusOr<member::Age> age = AgeAt(settings, load, k_per_second);
+    if (!age.ok())
+      return report.LeaveOut(kLag, std::string(age.status().message()));
+    p99_ms.push_back(age->p99_ns / 1e6);
+    absl::StrAppendFormat(&each, "%.1f (p50 %.1f, longest %.0f); ",
+                          p99_ms.back(), age->p50_ns / 1e6, age->max_ns / 1e6);
+  }
+  report.Add(kLag,
+             {.ours = Median(p99_ms),
+              .note = absl::StrFormat(
+                  "at %.0f k Sets/s: %sthe host took %.1f %% of the cores",
+                  k_per_second, each, stolen.percent())});
+}
+
 void AgainstAlone(const Settings& settings, Report& report) {
   const Load load(settings);
   std::vector<double> stolen_of_group, stolen_alone;
@@ -207,17 +227,7 @@ void AgainstAlone(const Settings& settings, Report& report) {
                       .note = absl::StrFormat(
                           "the host took %.1f %% of the cores; alone %.1f %%",
                           Median(stolen_of_group), Median(stolen_alone))});
-  if (!report.Wanted(kLag)) return;
-  const StolenTime stolen;
-  const absl::StatusOr<member::Age> age = AgeAt(settings, load, rates.ours / 2);
-  if (!age.ok())
-    return report.LeaveOut(kLag, std::string(age.status().message()));
-  report.Add(kLag, {.ours = age->p99_ns / 1e6,
-                    .note = absl::StrFormat(
-                        "at %.0f k Sets/s; p50 %.2f ms, longest %.1f ms, %d "
-                        "looks; the host took %.1f %% of the cores",
-                        rates.ours / 2, age->p50_ns / 1e6, age->max_ns / 1e6,
-                        age->samples, stolen.percent())});
+  if (report.Wanted(kLag)) Lag(settings, load, rates.ours / 2, report);
 }
 
 void AgainstRedis(const Settings& settings, Report& report, const char* row,
