@@ -8,6 +8,7 @@ vigil_layer(vigil_engine
     base/random.cc
     base/thread.cc
     base/thread_slot.cc
+    base/time_slice.cc
     batch.cc
     big_keys.cc
     blob_writer.cc

@@ -4,6 +4,8 @@
 #include <string>
 #include <utility>
 
+#include "engine/base/time_slice.h"
+
 namespace vigil::replication {
 namespace {
 
@@ -11,6 +13,10 @@ namespace {
 // that both make progress. One would not do: writers may be faster, and the
 // unsent log would keep growing.
 constexpr int kLogMessagesMax = 16;
+
+// To follow the log is a moment's work every millisecond, and each wait for a
+// core adds to the replica's lag.
+constexpr absl::Duration kFollowingSlice = absl::Microseconds(100);
 
 }  // namespace
 
@@ -45,10 +51,15 @@ void Feeder::Run(Feed& feed) {
   }
   Welcome& welcome = std::get<Welcome>(feed.answer);
   log_.Begin(welcome.epoch, welcome.from);
+  // Not the slice of the thread that started this one: a walk locks shards, and
+  // writers would wait while it is interrupted.
+  SetTimeSlice(absl::ZeroDuration());
   const bool begun = welcome.full     ? SendState(welcome, feed.staged)
                      : welcome.rewind ? AnswerKeys(welcome)
                                       : log_.Send(welcome);
-  if (begun) log_.Follow(/*level=*/!welcome.full && !welcome.rewind);
+  if (!begun) return;
+  SetTimeSlice(kFollowingSlice);
+  log_.Follow(/*level=*/!welcome.full && !welcome.rewind);
 }
 
 // Closing the link cancels the call, and the cancellation could overtake the

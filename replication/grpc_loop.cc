@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "engine/base/clock.h"
+#include "engine/base/time_slice.h"
 
 namespace vigil::replication {
 
@@ -75,6 +76,8 @@ void GrpcLoop::RunPosted() {
 
 void GrpcLoop::AddThread(bool polls) {
   threads_.emplace_back("vigil-net", [this, polls] {
+    // Short, but enough for a replica to apply a millisecond's records.
+    SetTimeSlice(absl::Microseconds(400));
     if (polls) Poll();
     Run();
   });

@@ -51,6 +51,7 @@ vigil_test(vigil_engine_test unit
     state_walk_test.cc
     striped_counters_test.cc
     table_test.cc
+    time_slice_test.cc
     work_board_test.cc
   LINK vigil_engine)
 
