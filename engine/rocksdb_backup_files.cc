@@ -1,7 +1,6 @@
 #include "engine/rocksdb_backup_files.h"
 
 #include <fcntl.h>
-#include <sys/file.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -14,7 +13,6 @@
 
 #include "absl/functional/function_ref.h"
 #include "absl/strings/str_cat.h"
-#include "engine/rocksdb_directory.h"
 
 #define XXH_INLINE_ALL
 #include "xxhash.h"
@@ -68,17 +66,6 @@ class File {
       bytes.remove_prefix(static_cast<size_t>(put));
     }
     return absl::OkStatus();
-  }
-  // Locks the file until this object is destroyed. False: somebody else
-  // has it locked.
-  bool TryLock() { return flock(fd_, LOCK_EX | LOCK_NB) == 0; }
-  // Whether `path` still names this file: it may have been removed, and
-  // another one made.
-  bool IsAt(const std::string& path) const {
-    struct stat mine = {};
-    struct stat there = {};
-    return fstat(fd_, &mine) == 0 && stat(path.c_str(), &there) == 0 &&
-           mine.st_dev == there.st_dev && mine.st_ino == there.st_ino;
   }
   absl::Status Sync() {
     // Some file systems do not sync directories at all, and say so.
@@ -206,22 +193,22 @@ absl::Status RemoveTree(const std::string& dir) {
   return error ? Failed(dir, "removed", error.value()) : absl::OkStatus();
 }
 
-absl::StatusOr<std::shared_ptr<const void>> ClaimDirectory(
-    const std::string& dir) {
-  const auto in_use = absl::FailedPreconditionError(
-      absl::StrCat("'", dir,
-                   "' is in use: another restore is running, or was "
-                   "cancelled and has not ended yet"));
-  {
-    absl::StatusOr<File> old = File::Open(dir, O_RDONLY | O_DIRECTORY);
-    if (old.ok() && (!old->TryLock() || !old->IsAt(dir))) return in_use;
-    if (absl::Status s = RemoveTree(dir); !s.ok()) return s;
+absl::StatusOr<DirectoryLock> ClaimDirectory(const std::string& dir) {
+  unlink(dir.c_str());  // a link: what it points to is not ours to empty
+  absl::StatusOr<DirectoryLock> lock = DirectoryLock::Acquire(dir);
+  if (absl::IsFailedPrecondition(lock.status())) {
+    return absl::FailedPreconditionError(
+        absl::StrCat("'", dir,
+                     "' is in use: another restore is running, or was "
+                     "cancelled and has not ended yet"));
   }
-  if (absl::Status s = PrepareDirectory(dir); !s.ok()) return s;
-  absl::StatusOr<File> made = File::Open(dir, O_RDONLY | O_DIRECTORY);
-  if (!made.ok()) return made.status();
-  if (!made->TryLock() || !made->IsAt(dir)) return in_use;
-  return std::make_shared<const File>(*std::move(made));
+  if (!lock.ok()) return lock;
+  const auto names = ListDirectory(dir);
+  if (!names.ok()) return names.status();
+  for (const std::string& name : *names) {
+    if (absl::Status s = RemoveTree(dir + "/" + name); !s.ok()) return s;
+  }
+  return lock;
 }
 
 }  // namespace vigil::engine

@@ -6,7 +6,6 @@
 #ifndef VIGIL_ENGINE_ROCKSDB_BACKUP_FILES_H_
 #define VIGIL_ENGINE_ROCKSDB_BACKUP_FILES_H_
 
-#include <memory>
 #include <string>
 #include <string_view>
 
@@ -15,6 +14,7 @@
 #include "engine/backup_manifest.h"
 #include "engine/base/limit.h"
 #include "engine/progress.h"
+#include "engine/rocksdb_directory.h"
 
 namespace vigil::engine {
 
@@ -48,11 +48,9 @@ absl::Status SyncDirectory(const std::string& dir);
 absl::Status SyncNameOf(const std::string& dir);
 absl::Status RemoveTree(const std::string& dir);
 
-// Removes `dir` with its content, and creates it again. It is locked for the
-// caller until the returned object is destroyed. kFailedPrecondition: somebody
-// else has it locked.
-absl::StatusOr<std::shared_ptr<const void>> ClaimDirectory(
-    const std::string& dir);
+// Creates `dir`, or empties it, and locks it for the caller.
+// kFailedPrecondition: somebody else has it locked.
+absl::StatusOr<DirectoryLock> ClaimDirectory(const std::string& dir);
 
 }  // namespace vigil::engine
 

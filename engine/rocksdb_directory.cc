@@ -1,6 +1,7 @@
 #include "engine/rocksdb_directory.h"
 
 #include <fcntl.h>
+#include <sys/file.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -8,6 +9,7 @@
 #include <cerrno>
 #include <filesystem>
 #include <system_error>
+#include <utility>
 
 #include "absl/strings/str_cat.h"
 
@@ -36,27 +38,61 @@ absl::Status SyncParent(const std::string& dir) {
   return absl::OkStatus();
 }
 
-}  // namespace
+// Whether `path` still names the open file: it may have been removed or
+// renamed, and another one made.
+bool IsAt(int fd, const std::string& path) {
+  struct stat mine = {};
+  struct stat there = {};
+  return fstat(fd, &mine) == 0 && stat(path.c_str(), &there) == 0 &&
+         mine.st_dev == there.st_dev && mine.st_ino == there.st_ino;
+}
 
-absl::Status PrepareDirectory(const std::string& dir) {
-  if (mkdir(dir.c_str(), 0700) == 0) {
-    if (absl::Status s = SyncParent(dir); !s.ok()) return s;
-  } else if (errno != EEXIST) {
-    return Denied(dir, "cannot be created", errno);
-  }
-  struct stat info {};
-  if (stat(dir.c_str(), &info) != 0)
-    return Denied(dir, "cannot be used", errno);
-  if (!S_ISDIR(info.st_mode)) return Denied(dir, "cannot be used", ENOTDIR);
-
-  // access() would only guess: read-only mounts, quotas and root differ.
-  const std::string probe =
-      dir + "/probe.dbtmp";  // a name that RocksDB cleans up
+// access() would only guess: read-only mounts, quotas and root differ.
+absl::Status CheckWritable(const std::string& dir) {
+  const std::string probe = dir + "/probe.dbtmp";  // RocksDB cleans these up
   const int fd = open(probe.c_str(), O_CREAT | O_WRONLY | O_CLOEXEC, 0600);
   if (fd < 0) return Denied(dir, "cannot be written", errno);
   close(fd);
   unlink(probe.c_str());
   return absl::OkStatus();
+}
+
+}  // namespace
+
+absl::StatusOr<DirectoryLock> DirectoryLock::Acquire(const std::string& dir) {
+  if (mkdir(dir.c_str(), 0700) == 0) {
+    if (absl::Status s = SyncParent(dir); !s.ok()) return s;
+  } else if (errno != EEXIST) {
+    return Denied(dir, "cannot be created", errno);
+  }
+  const int fd = open(dir.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+  if (fd < 0) return Denied(dir, "cannot be used", errno);
+  DirectoryLock lock(fd);
+  if (flock(fd, LOCK_EX | LOCK_NB) != 0) {
+    return errno == EWOULDBLOCK ? DirectoryInUse(dir)
+                                : Denied(dir, "cannot be locked", errno);
+  }
+  if (!IsAt(fd, dir)) return DirectoryInUse(dir);
+  if (absl::Status s = CheckWritable(dir); !s.ok()) return s;
+  return lock;
+}
+
+DirectoryLock::DirectoryLock(int fd) : fd_(fd), owner_(getpid()) {}
+
+DirectoryLock::DirectoryLock(DirectoryLock&& other) noexcept
+    : fd_(std::exchange(other.fd_, -1)), owner_(other.owner_) {}
+
+// A forked child shares the open file, and with it the lock. So closing is not
+// enough for the owner, and the child must do no more than that.
+DirectoryLock::~DirectoryLock() {
+  if (fd_ < 0) return;
+  if (getpid() == owner_) flock(fd_, LOCK_UN);
+  close(fd_);
+}
+
+absl::Status DirectoryInUse(const std::string& dir) {
+  return absl::FailedPreconditionError(
+      absl::StrCat("data_dir '", dir, "' is in use by another node"));
 }
 
 absl::Status DirectoryDamaged(const std::string& dir, std::string_view what) {

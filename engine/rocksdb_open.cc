@@ -144,8 +144,8 @@ absl::Status Foreign(const std::string& dir, std::string_view why) {
                    absl::string_view(why.data(), why.size())));
 }
 
-// RocksDB reports a held lock only in the text of its error, so the lock
-// itself is tried.
+// By one of RocksDB's tools, or from another machine. RocksDB reports its held
+// lock only in the text of its error, so the lock itself is tried.
 bool IsInUse(const std::string& dir) {
   rocksdb::Env* env = rocksdb::Env::Default();
   rocksdb::FileLock* lock = nullptr;
@@ -283,7 +283,6 @@ absl::Status CheckFormat(const std::string& dir, const RocksDb& db) {
 absl::StatusOr<std::unique_ptr<RocksDb>> OpenRocksDb(
     const std::string& dir, const RocksDbOptions& options) {
   const Place place{dir, options};
-  if (absl::Status s = PrepareDirectory(dir); !s.ok()) return s;
   if (absl::Status s = CheckManifest(dir); !s.ok()) return s;
   if (absl::Status s = CheckOwner(place); !s.ok()) return s;
   Opened opened = OpenWith(place, WALRecoveryMode::kAbsoluteConsistency,
@@ -303,10 +302,7 @@ absl::StatusOr<std::unique_ptr<RocksDb>> OpenRocksDb(
     }
   }
   if (!opened.status.ok()) {
-    if (IsInUse(dir)) {
-      return absl::FailedPreconditionError(
-          absl::StrCat("data_dir '", dir, "' is in use by another node"));
-    }
+    if (IsInUse(dir)) return DirectoryInUse(dir);
     if (opened.status.IsCorruption() || opened.status.IsPathNotFound()) {
       return Damaged(dir, opened.status);
     }

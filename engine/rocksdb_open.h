@@ -1,5 +1,5 @@
-// Opens the database of one node: checks the directory, takes the lock, and
-// decides whether a broken write-ahead log has a torn end or is damaged.
+// Opens the database of one node: checks the directory, and decides whether a
+// broken write-ahead log has a torn end or is damaged.
 //
 // RocksDB must be told in advance what to do with a broken log. So it is
 // first told to accept none. If it finds one, the database is opened
@@ -64,6 +64,7 @@ class RocksDb {
 };
 
 // Errors as OpenRocksDbStorage(). Writes the format into a new database.
+// REQUIRES: the caller holds the DirectoryLock of `dir`.
 absl::StatusOr<std::unique_ptr<RocksDb>> OpenRocksDb(
     const std::string& dir, const RocksDbOptions& options);
 

@@ -44,8 +44,12 @@ constexpr size_t kBlobRoom = 128;
 // are durable before its commit.
 class RocksDbStorage final : public Storage {
  public:
-  RocksDbStorage(const std::string& dir, std::unique_ptr<RocksDb> db)
-      : dir_(dir), db_(std::move(db)), writer_(dir, *db_) {}
+  RocksDbStorage(const std::string& dir, DirectoryLock lock,
+                 std::unique_ptr<RocksDb> db)
+      : dir_(dir),
+        lock_(std::move(lock)),
+        db_(std::move(db)),
+        writer_(dir, *db_) {}
 
   // Reads generations, checkpoint and size of the log, and drops what an
   // unfinished full sync or rewind left.
@@ -112,6 +116,7 @@ class RocksDbStorage final : public Storage {
                    const std::string& begin, const std::string& end);
 
   const std::string dir_;
+  const DirectoryLock lock_;  // outlives db_
   const std::unique_ptr<RocksDb> db_;
   std::atomic<uint64_t> hash_seed_{0};
   // The state is of the first of these two generations; the log is of all from
@@ -506,9 +511,12 @@ absl::StatusOr<std::unique_ptr<Storage>> OpenRocksDbStorage(
 
 absl::StatusOr<std::unique_ptr<Storage>> OpenRocksDbStorage(
     const std::string& dir, const RocksDbOptions& options) {
+  absl::StatusOr<DirectoryLock> lock = DirectoryLock::Acquire(dir);
+  if (!lock.ok()) return lock.status();
   absl::StatusOr<std::unique_ptr<RocksDb>> db = OpenRocksDb(dir, options);
   if (!db.ok()) return db.status();
-  auto storage = std::make_unique<RocksDbStorage>(dir, *std::move(db));
+  auto storage =
+      std::make_unique<RocksDbStorage>(dir, *std::move(lock), *std::move(db));
   if (absl::Status s = storage->Init(); !s.ok()) return storage->Explain(s);
   return storage;
 }

@@ -4,7 +4,9 @@
 
 #include <filesystem>
 #include <fstream>
+#include <map>
 #include <memory>
+#include <sstream>
 #include <string>
 #include <vector>
 
@@ -18,6 +20,8 @@ namespace {
 
 using ::testing::AllOf;
 using ::testing::HasSubstr;
+using ::testing::Pair;
+using ::testing::UnorderedElementsAre;
 
 absl::Status Open(const std::string& dir) {
   return OpenRocksDbStorage(dir).status();
@@ -56,19 +60,55 @@ TEST(RocksDbDirectory, ThatCannotBeWrittenIsRefused) {
   }
 }
 
-TEST(RocksDbDirectory, InUseByThisProcessIsRefused) {
+// Reads every file, as a backup tool does. Closing the file LOCK releases the
+// record lock that RocksDB has on it.
+std::map<std::string, std::string> ReadAll(const std::string& dir) {
+  std::map<std::string, std::string> files;
+  for (const auto& entry : std::filesystem::directory_iterator(dir)) {
+    std::ostringstream content;
+    content << std::ifstream(entry.path()).rdbuf();
+    files[entry.path().filename()] = content.str();
+  }
+  return files;
+}
+
+TEST(RocksDbDirectory, InUseIsRefusedUntouchedHoweverThePathIsSpelt) {
   const TempDir temp;
-  auto storage = OpenRocksDbStorage(temp.path());
-  ASSERT_TRUE(storage.ok());
-  for (int attempt = 0; attempt < 2; ++attempt) {
-    const absl::Status s = Open(temp.path());
-    EXPECT_EQ(s.code(), absl::StatusCode::kFailedPrecondition);
+  const std::string dir = temp.path() + "/d";
+  auto owner = OpenRocksDbStorage(dir);
+  ASSERT_TRUE(owner.ok());
+  ASSERT_TRUE((*owner)->WriteMeta("before", "1").ok());
+  std::filesystem::create_directory_symlink(dir, temp.path() + "/link");
+  const auto files = ReadAll(dir);
+
+  for (const std::string& spelling :
+       {dir, dir + "/", dir + "/.", dir + "/../d", temp.path() + "/link",
+        std::filesystem::relative(dir).string()}) {
+    const absl::Status s = Open(spelling);
+    EXPECT_EQ(s.code(), absl::StatusCode::kFailedPrecondition) << spelling;
     EXPECT_THAT(s.message(), HasSubstr("is in use by another node"));
   }
-  EXPECT_TRUE((*storage)->WriteMeta("vote", "1").ok())
-      << "the owner is not disturbed";
-  storage->reset();
-  EXPECT_TRUE(Open(temp.path()).ok());
+  EXPECT_TRUE(ReadAll(dir) == files);
+
+  ASSERT_TRUE((*owner)->WriteMeta("after", "2").ok());
+  owner->reset();
+  owner = OpenRocksDbStorage(dir + "/");
+  ASSERT_TRUE(owner.ok()) << owner.status();
+  EXPECT_THAT(*(*owner)->ReadMeta(),
+              UnorderedElementsAre(Pair("before", "1"), Pair("after", "2")));
+}
+
+TEST(RocksDbDirectory, StaysInUseWhenItsOwnerReadsTheFiles) {
+  const TempDir temp;
+  const auto owner = OpenRocksDbStorage(temp.path());
+  ASSERT_TRUE(owner.ok());
+  const auto files = ReadAll(temp.path());
+
+  WriterProcess intruder(VIGIL_ENGINE_WRITER, temp.path(), /*seed=*/1);
+  WriterProcess::Report report;
+  ASSERT_FALSE(intruder.Next(report)) << "it has opened the directory";
+  EXPECT_EQ(intruder.Wait(), 3);
+  EXPECT_TRUE(ReadAll(temp.path()) == files);
 }
 
 TEST(RocksDbDirectory, InUseByAnotherProcessIsRefused) {
