@@ -19,17 +19,20 @@ endif()
 set(CMAKE_CXX_FLAGS_DEV "-O1 -g1 -fno-omit-frame-pointer")
 
 # Most of the time for a small file goes into the headers and templates that all files share,
-# so several are compiled as one. It also lets the compiler inline from file to file.
+# so the files of a folder are compiled as one. It also lets the compiler inline among them.
 if(NOT DEFINED CMAKE_UNITY_BUILD)
   set(CMAKE_UNITY_BUILD ON)
-  set(CMAKE_UNITY_BUILD_BATCH_SIZE 20)
 endif()
+# For every target, so that all can share a precompiled header.
+add_compile_options(-fPIC -pthread)
 # Without this, GCC inlines no exported function in position-independent code.
 add_compile_options($<$<CONFIG:Release,RelWithDebInfo>:-fno-semantic-interposition>)
 
 find_program(VIGIL_CCACHE ccache)
 if(VIGIL_CCACHE AND PROJECT_IS_TOP_LEVEL AND NOT CMAKE_CXX_COMPILER_LAUNCHER)
-  set(CMAKE_CXX_COMPILER_LAUNCHER "${VIGIL_CCACHE}")
+  # Without these settings ccache passes on whatever uses a precompiled header.
+  set(CMAKE_CXX_COMPILER_LAUNCHER env CCACHE_SLOPPINESS=pch_defines,time_macros ${VIGIL_CCACHE})
+  add_compile_options("$<$<CXX_COMPILER_ID:Clang>:SHELL:-Xclang -fno-pch-timestamp>")
 endif()
 find_program(VIGIL_LLD ld.lld)
 if(VIGIL_LLD AND PROJECT_IS_TOP_LEVEL)
@@ -66,26 +69,80 @@ target_compile_options(vigil_warnings INTERFACE
   -Wno-missing-field-initializers
   $<$<AND:$<BOOL:${PROJECT_IS_TOP_LEVEL}>,$<CONFIG:Dev>>:-Werror>)
 
-# vigil_layer(NAME SOURCES... [PUBLIC targets...] [PRIVATE targets...])
-# One static library: the core and shell of a layer, or one of its edges. All of them
-# are collected in the global property VIGIL_TARGETS.
-function(vigil_layer name)
-  cmake_parse_arguments(ARG "" "" "SOURCES;PUBLIC;PRIVATE" ${ARGN})
-  add_library(${name} STATIC ${ARG_SOURCES})
-  add_library(vigil::${name} ALIAS ${name})
-  set_target_properties(${name} PROPERTIES POSITION_INDEPENDENT_CODE ON)
-  # File by file for daily work: a change compiles little, a missing include shows, and
-  # seeded bugs can replace single objects (tests/simulation).
-  if(VIGIL_BUILD_TESTS AND NOT VIGIL_SANITIZE)
-    set_target_properties(${name} PROPERTIES UNITY_BUILD OFF)
+# vigil_pch(NAME headers...): a precompiled header that targets share, with what nearly every
+# file includes and these. Parsing them takes longer than compiling the average file.
+function(vigil_pch name)
+  file(CONFIGURE OUTPUT ${name}.cc CONTENT "")
+  add_library(${name} OBJECT EXCLUDE_FROM_ALL ${CMAKE_CURRENT_BINARY_DIR}/${name}.cc)
+  target_link_libraries(${name} PRIVATE absl::strings vigil_warnings)
+  target_precompile_headers(${name} PRIVATE
+    <algorithm> <atomic> <condition_variable> <deque> <filesystem> <functional> <map> <memory>
+    <mutex> <optional> <set> <string> <thread> <variant> <vector>
+    <absl/container/flat_hash_map.h> <absl/container/flat_hash_set.h> <absl/status/statusor.h>
+    <absl/strings/str_cat.h> <absl/strings/str_format.h> <absl/time/time.h> ${ARGN})
+endfunction()
+vigil_pch(vigil_pch)
+
+# The files that include gRPC or protobuf, in whichever folder.
+set(VIGIL_GRPC_FILES "/(grpc_[a-z_]+|wire(_test)?)\\.cc$")
+
+# vigil_sources(TARGET SOURCES globs... [ONLY regex] [EXCEPT regex] [PCH name])
+# Adds the files that match to TARGET, one translation unit for each folder.
+function(vigil_sources target)
+  cmake_parse_arguments(ARG "" "ONLY;EXCEPT;PCH" "SOURCES" ${ARGN})
+  file(GLOB sources CONFIGURE_DEPENDS ${ARG_SOURCES})
+  if(ARG_ONLY)
+    list(FILTER sources INCLUDE REGEX "${ARG_ONLY}")
   endif()
-  target_include_directories(${name} PUBLIC
-    $<BUILD_INTERFACE:${PROJECT_SOURCE_DIR}>)
+  if(ARG_EXCEPT)
+    list(FILTER sources EXCLUDE REGEX "${ARG_EXCEPT}")
+  endif()
+  foreach(source IN LISTS sources)
+    cmake_path(GET source PARENT_PATH folder)
+    cmake_path(GET folder FILENAME folder)
+    set_source_files_properties(${source} PROPERTIES UNITY_GROUP ${folder})
+  endforeach()
+  target_sources(${target} PRIVATE ${sources})
+  set_target_properties(${target} PROPERTIES UNITY_BUILD_MODE GROUP)
+  if(NOT ARG_PCH)
+    set(ARG_PCH vigil_pch)
+  endif()
+  target_precompile_headers(${target} REUSE_FROM ${ARG_PCH})
+endfunction()
+
+# vigil_layer(NAME SOURCES... [PUBLIC targets...] [PRIVATE targets...])
+# One static library: the core and shell of a layer, or its edge. SOURCES is as above. All
+# of them are collected in the global property VIGIL_TARGETS.
+function(vigil_layer name)
+  cmake_parse_arguments(ARG "" "" "PUBLIC;PRIVATE" ${ARGN})
+  add_library(${name} STATIC)
+  add_library(vigil::${name} ALIAS ${name})
+  vigil_sources(${name} ${ARG_UNPARSED_ARGUMENTS})
+  target_include_directories(${name}
+    PUBLIC $<BUILD_INTERFACE:${PROJECT_SOURCE_DIR}>
+    PRIVATE ${VIGIL_XXHASH_INCLUDE})
   target_compile_features(${name} PUBLIC cxx_std_20)
   target_link_libraries(${name}
     PUBLIC ${ARG_PUBLIC}
     PRIVATE ${ARG_PRIVATE} $<BUILD_INTERFACE:vigil_warnings>)
   set_property(GLOBAL APPEND PROPERTY VIGIL_TARGETS ${name})
+endfunction()
+
+# vigil_library(NAME SOURCES... [LINK targets...]), vigil_program(the same): of the examples
+# and the tests.
+function(vigil_target name)
+  cmake_parse_arguments(ARG "" "" "LINK" ${ARGN})
+  vigil_sources(${name} ${ARG_UNPARSED_ARGUMENTS})
+  target_include_directories(${name} PUBLIC ${PROJECT_SOURCE_DIR})
+  target_link_libraries(${name} PUBLIC ${ARG_LINK} PRIVATE vigil_warnings)
+endfunction()
+function(vigil_library name)
+  add_library(${name} STATIC)
+  vigil_target(${name} ${ARGN})
+endfunction()
+function(vigil_program name)
+  add_executable(${name})
+  vigil_target(${name} ${ARGN})
 endfunction()
 
 add_subdirectory(proto)
@@ -102,6 +159,7 @@ if(VIGIL_BUILD_TESTS)
   find_package(GTest CONFIG REQUIRED)
   add_subdirectory(tests)
 elseif(VIGIL_BUILD_BENCHMARKS)
+  add_subdirectory(tests/support)
   add_subdirectory(tests/benchmarks)
   add_subdirectory(tests/simulation)
 endif()

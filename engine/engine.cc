@@ -4,10 +4,10 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "engine/backup_manifest.h"
 #include "engine/base/random.h"
 #include "engine/engine_impl.h"
-#include "engine/state_walk.h"
+#include "engine/snapshot/state_walk.h"
+#include "engine/storage/backup_manifest.h"
 
 namespace vigil::engine {
 

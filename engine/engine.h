@@ -45,20 +45,21 @@
 #include "engine/base/logger.h"
 #include "engine/base/signal.h"
 #include "engine/base/wait_meter.h"
-#include "engine/big_keys.h"
-#include "engine/cell_heap.h"
-#include "engine/databases.h"
-#include "engine/entry.h"
-#include "engine/keyspace.h"
-#include "engine/mutation.h"
-#include "engine/note.h"
-#include "engine/operation_timer.h"
+#include "engine/keyspace/cell_heap.h"
+#include "engine/keyspace/keyspace.h"
+#include "engine/log/sync_turns.h"
+#include "engine/mutation/mutation.h"
+#include "engine/mutation/note.h"
 #include "engine/options.h"
-#include "engine/record.h"
-#include "engine/storage.h"
-#include "engine/sync_turns.h"
-#include "engine/walk_point.h"
-#include "engine/work_board.h"
+#include "engine/record/databases.h"
+#include "engine/record/entry.h"
+#include "engine/record/record.h"
+#include "engine/snapshot/snapshot_iterator.h"
+#include "engine/snapshot/walk_point.h"
+#include "engine/stats/big_keys.h"
+#include "engine/stats/operation_timer.h"
+#include "engine/stats/work_board.h"
+#include "engine/storage/storage.h"
 
 namespace vigil::engine {
 
@@ -148,34 +149,6 @@ struct ScanRequest {
 struct ScanPage {
   std::vector<std::string> keys;
   uint64_t cursor = 0;  // for the next call; 0: the scan is complete
-};
-
-// A walk over all entries while writers go on. It may begin anywhere, and goes
-// round once. It returns every key that exists during the whole walk. Entries
-// carry versions, so the entries together with the log after begin_index() are
-// exact.
-// Thread-safety: one caller. Lifetime: must not outlive the engine.
-class StateWalk {
- public:
-  virtual ~StateWalk() = default;
-  virtual uint64_t begin_index() const = 0;
-  // The walk is in the order of PlaceOf() the keys' hashes with this seed, apart
-  // from large values.
-  virtual uint64_t hash_seed() const = 0;
-  virtual WalkPoint begin() const = 0;
-  // The walk has returned everything between begin() and this point. Another
-  // walk over the same data set can go on from here, if the receiver also gets
-  // the log after begin_index().
-  virtual WalkPoint at() const = 0;
-  // What Next() returned last, and everything that it will return, was read
-  // when the log had reached this index.
-  virtual uint64_t floor() const = 0;
-  // Returns encoded kSet records, about `bytes_max` bytes, or one larger
-  // record. Returns nothing at the end, but sometimes also before it, because
-  // each call searches for a limited time: the caller can then tell a waiting
-  // replica that the walk goes on.
-  virtual std::string Next(size_t bytes_max) = 0;
-  virtual bool done() const = 0;
 };
 
 class Engine {

@@ -2,8 +2,8 @@
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"
+#include "engine/base/no_room.h"
 #include "engine/engine_impl.h"
-#include "engine/no_room.h"
 
 namespace vigil::engine {
 namespace {

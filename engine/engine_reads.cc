@@ -6,7 +6,7 @@
 #include "absl/types/span.h"
 #include "engine/base/random.h"
 #include "engine/engine_impl.h"
-#include "engine/glob.h"
+#include "engine/record/glob.h"
 
 namespace vigil::engine {
 namespace {

@@ -5,8 +5,8 @@
 #include <utility>
 #include <vector>
 
-#include "engine/cell_heap.h"
 #include "engine/engine_impl.h"
+#include "engine/keyspace/cell_heap.h"
 
 namespace vigil::engine {
 namespace {

@@ -4,9 +4,9 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "engine/batch.h"
+#include "engine/base/no_room.h"
 #include "engine/engine_impl.h"
-#include "engine/no_room.h"
+#include "engine/mutation/batch.h"
 
 namespace vigil::engine {
 namespace {

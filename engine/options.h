@@ -7,22 +7,14 @@
 #include <cstdint>
 
 #include "absl/time/time.h"
-#include "engine/eviction.h"
+#include "engine/keyspace/eviction.h"
+#include "engine/log/fsync_policy.h"
+#include "engine/stats/slow_log_options.h"
 
 namespace vigil::engine {
 
-// When the log is synced although no write asks for it.
-enum class FsyncPolicy { kNever, kEverySecond, kAlways };
-
 // What happens to writes after the storage has failed.
 enum class OnStorageFailure { kRefuseWrites, kGoOnInMemory };
-
-struct SlowLogOptions {
-  // Operations that take this long are logged. Zero logs all, infinity none. As
-  // Redis' slowlog-log-slower-than, with its default.
-  absl::Duration threshold = absl::Milliseconds(10);
-  size_t max_length = 128;  // the oldest entry goes first
-};
 
 struct EngineOptions {
   FsyncPolicy fsync = FsyncPolicy::kEverySecond;

@@ -1,19 +1,19 @@
 # Generated code in a library of its own: compiled once, without our warnings.
-set(protos vigil/admission.proto vigil/forwarding.proto vigil/replication.proto
-  vigil/sentinel.proto)
+file(GLOB protos CONFIGURE_DEPENDS *.proto)
+set(include ${CMAKE_CURRENT_BINARY_DIR}/generated)
+file(MAKE_DIRECTORY ${include})
 set(generated "")
 foreach(file IN LISTS protos)
-  string(REPLACE ".proto" "" stem ${file})
-  set(out ${CMAKE_CURRENT_BINARY_DIR}/${stem})
+  cmake_path(GET file STEM stem)
+  set(out ${include}/proto/${stem})
   add_custom_command(
     OUTPUT ${out}.pb.cc ${out}.pb.h ${out}.grpc.pb.cc ${out}.grpc.pb.h
     COMMAND protobuf::protoc
-      --proto_path=${CMAKE_CURRENT_SOURCE_DIR}
-      --cpp_out=${CMAKE_CURRENT_BINARY_DIR}
-      --grpc_out=${CMAKE_CURRENT_BINARY_DIR}
+      --proto_path=${PROJECT_SOURCE_DIR}
+      --cpp_out=${include}
+      --grpc_out=${include}
       --plugin=protoc-gen-grpc=$<TARGET_FILE:gRPC::grpc_cpp_plugin>
       ${file}
-    WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR}
     DEPENDS ${protos}  # all: one file may import another
     COMMENT "Generating ${stem}.pb and ${stem}.grpc.pb"
     VERBATIM)
@@ -24,9 +24,7 @@ endforeach()
 
 add_library(vigil_proto STATIC ${generated})
 add_library(vigil::vigil_proto ALIAS vigil_proto)
-set_target_properties(vigil_proto PROPERTIES POSITION_INDEPENDENT_CODE ON)
 target_compile_features(vigil_proto PUBLIC cxx_std_20)
-target_include_directories(vigil_proto SYSTEM PUBLIC
-  $<BUILD_INTERFACE:${CMAKE_CURRENT_BINARY_DIR}>)
+target_include_directories(vigil_proto SYSTEM PUBLIC $<BUILD_INTERFACE:${include}>)
 target_link_libraries(vigil_proto PUBLIC protobuf::libprotobuf gRPC::grpc++)
 set_property(GLOBAL APPEND PROPERTY VIGIL_TARGETS vigil_proto)

@@ -14,8 +14,8 @@
 
 #include "absl/status/status.h"
 #include "engine/base/mutex.h"
-#include "replication/action.h"
-#include "replication/member_messages.h"
+#include "replication/protocol/action.h"
+#include "replication/protocol/member_messages.h"
 
 namespace vigil::replication {
 

@@ -5,7 +5,7 @@
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
 #include "engine/base/random.h"
-#include "replication/dropped_files.h"
+#include "replication/dropped/dropped_files.h"
 
 namespace vigil::replication {
 namespace {

@@ -7,8 +7,8 @@
 
 #include "absl/status/statusor.h"
 #include "engine/engine.h"
-#include "replication/configuration.h"
-#include "replication/member_state.h"
+#include "replication/protocol/configuration.h"
+#include "replication/protocol/member_state.h"
 
 namespace vigil::replication {
 
@@ -39,7 +39,7 @@ absl::Status SaveMemberState(engine::Engine& engine, const MemberState& state);
 engine::MetaMap MemberMeta(const MemberState& state);
 
 // Labels that say whose data a backup holds, if it is made now
-// (engine/backup_manifest.h).
+// (engine/storage/backup_manifest.h).
 absl::StatusOr<engine::MetaMap> BackupLabels(const engine::Engine& engine);
 absl::StatusOr<MemberState> FromBackupLabels(const engine::MetaMap& labels);
 // The state of a node that starts from a backup. It is a new node, which has

@@ -15,7 +15,7 @@
 
 #include "engine/base/mutex.h"
 #include "engine/base/signal.h"
-#include "replication/action.h"
+#include "replication/protocol/action.h"
 
 namespace vigil::replication {
 

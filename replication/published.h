@@ -13,13 +13,13 @@
 #include <vector>
 
 #include "engine/base/mutex.h"
-#include "replication/commit_point.h"
-#include "replication/dropped_files.h"
-#include "replication/leader_core.h"
-#include "replication/log_facts.h"
-#include "replication/member_messages.h"
-#include "replication/position.h"
-#include "replication/unreplicated.h"
+#include "replication/core/leader_core.h"
+#include "replication/core/unreplicated.h"
+#include "replication/dropped/dropped_files.h"
+#include "replication/protocol/commit_point.h"
+#include "replication/protocol/log_facts.h"
+#include "replication/protocol/member_messages.h"
+#include "replication/protocol/position.h"
 
 namespace vigil::replication {
 

@@ -13,7 +13,7 @@
 #include <utility>
 
 #include "engine/base/mutex.h"
-#include "sentinel/step.h"
+#include "sentinel/protocol/step.h"
 
 namespace vigil::sentinel {
 

@@ -20,14 +20,14 @@
 #include "engine/base/clock.h"
 #include "engine/base/mutex.h"
 #include "engine/base/thread.h"
-#include "replication/member.h"
+#include "replication/protocol/member.h"
 #include "sentinel/event_queue.h"
-#include "sentinel/options.h"
 #include "sentinel/pending_replies.h"
-#include "sentinel/persistent_state.h"
+#include "sentinel/protocol/options.h"
+#include "sentinel/protocol/persistent_state.h"
+#include "sentinel/protocol/status.h"
+#include "sentinel/protocol/transport.h"
 #include "sentinel/sentinel.h"
-#include "sentinel/status.h"
-#include "sentinel/transport.h"
 
 namespace vigil::sentinel {
 

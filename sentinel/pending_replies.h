@@ -15,7 +15,7 @@
 #include "absl/status/statusor.h"
 #include "engine/base/clock.h"
 #include "engine/base/mutex.h"
-#include "sentinel/messages.h"
+#include "sentinel/protocol/messages.h"
 
 namespace vigil::sentinel {
 

@@ -5,7 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
-#include "sentinel/event_names.h"
+#include "sentinel/protocol/event_names.h"
 
 namespace vigil::sentinel {
 

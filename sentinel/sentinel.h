@@ -29,17 +29,17 @@
 #include <vector>
 
 #include "engine/base/clock.h"
-#include "replication/member_messages.h"
-#include "sentinel/election.h"
-#include "sentinel/failover.h"
-#include "sentinel/master_watch.h"
-#include "sentinel/options.h"
-#include "sentinel/outbox.h"
-#include "sentinel/persistent_state.h"
-#include "sentinel/status.h"
-#include "sentinel/step.h"
-#include "sentinel/tilt.h"
-#include "sentinel/topology.h"
+#include "replication/protocol/member_messages.h"
+#include "sentinel/detection/master_watch.h"
+#include "sentinel/detection/tilt.h"
+#include "sentinel/detection/topology.h"
+#include "sentinel/failover/election.h"
+#include "sentinel/failover/failover.h"
+#include "sentinel/failover/outbox.h"
+#include "sentinel/protocol/options.h"
+#include "sentinel/protocol/persistent_state.h"
+#include "sentinel/protocol/status.h"
+#include "sentinel/protocol/step.h"
 
 namespace vigil::sentinel {
 

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "sentinel/event_names.h"
+#include "sentinel/protocol/event_names.h"
 #include "sentinel/sentinel.h"
 
 namespace vigil::sentinel {

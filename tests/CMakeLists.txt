@@ -1,6 +1,4 @@
-# Labels: unit (virtual time, no sleep, no real port), model (every state of the protocol's
-# model), simulation (whole groups, one seed after the other), cluster (real processes),
-# tidy, install. README.md beside this file says what each is for.
+# README.md beside this file says what each label is for, and tests/run which run when.
 
 # Debian's libraries are not instrumented. That makes the sanitizers see half of what
 # crosses the border; these options leave out exactly those reports, never ours.
@@ -33,49 +31,63 @@ function(vigil_links_edge result)
   set(${result} FALSE PARENT_SCOPE)
 endfunction()
 
-# vigil_test(NAME LABELS SOURCES... LINK targets...): one executable, one ctest entry.
-# A unit test executable mirrors one folder; what needs an edge (gRPC, RocksDB) is an
-# executable of its own, so that the rest can run under ThreadSanitizer.
-add_custom_target(unit_tests)
-# What runs with AddressSanitizer: to build the rest for it would take minutes.
-add_custom_target(asan_tests)
+vigil_pch(vigil_test_pch <gmock/gmock.h> <gtest/gtest.h>)
+target_link_libraries(vigil_test_pch PRIVATE GTest::gmock)
+
+# `tests/run LABEL` builds LABEL_tests.
+foreach(label IN ITEMS unit model simulation cluster smoke slow)
+  add_custom_target(${label}_tests)
+endforeach()
+
+# vigil_run(NAME LABELS PROGRAM arguments...): one entry of ctest.
+function(vigil_run name labels program)
+  add_test(NAME ${name} COMMAND ${program} ${ARGN})
+  set_tests_properties(${name} PROPERTIES
+    LABELS "${labels}"
+    TIMEOUT 900
+    ENVIRONMENT "GTEST_OUTPUT=xml:${PROJECT_BINARY_DIR}/test_cases/${name}.xml;${sanitizer_environment}")
+  foreach(label IN LISTS labels)
+    add_dependencies(${label}_tests ${program})
+  endforeach()
+endfunction()
+
+# vigil_test(NAME LABELS SOURCES... LINK targets... [SLOW filter]): a program of GoogleTest.
+# SOURCES is that of vigil_sources(). The cases that match SLOW get the label "slow" instead.
+# What needs an edge (gRPC, RocksDB) is a program of its own, so that the rest can run under
+# ThreadSanitizer.
 function(vigil_test name labels)
-  cmake_parse_arguments(ARG "" "" "SOURCES;LINK" ${ARGN})
+  cmake_parse_arguments(ARG "" "" "LINK;SLOW" ${ARGN})
   if(VIGIL_SANITIZE STREQUAL "thread")
     vigil_links_edge(edge ${ARG_LINK})
     if(edge)
       return()
     endif()
   endif()
-  add_executable(${name} ${ARG_SOURCES})
-  target_link_libraries(${name} PRIVATE ${ARG_LINK} vigil_warnings
-    GTest::gmock GTest::gtest_main)
+  vigil_program(${name} ${ARG_UNPARSED_ARGUMENTS} PCH vigil_test_pch
+    LINK ${ARG_LINK} GTest::gmock GTest::gtest_main)
+  # Assertions make much code that runs once: this compiles it in two thirds of the time.
+  target_compile_options(${name} PRIVATE $<$<CXX_COMPILER_ID:GNU>:-Og>)
   target_compile_definitions(${name} PRIVATE VIGIL_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
-  add_test(NAME ${name} COMMAND ${name})
-  set_tests_properties(${name} PROPERTIES
-    LABELS "${labels}"
-    TIMEOUT 600
-    ENVIRONMENT "GTEST_OUTPUT=xml:${PROJECT_BINARY_DIR}/test_cases/;${sanitizer_environment}")
-  if(labels MATCHES "unit|simulation|smoke")
-    add_dependencies(asan_tests ${name})
+  list(JOIN ARG_SLOW ":" slow)
+  vigil_run(${name} "${labels}" ${name} --gtest_filter=-${slow})
+  if(slow)
+    vigil_run(${name}.slow slow ${name} --gtest_filter=${slow})
   endif()
-  if("unit" IN_LIST labels)
-    add_dependencies(unit_tests ${name})
-  elseif(NOT labels MATCHES "^(model|simulation)$")
+  if("cluster" IN_LIST labels)
     # Several processes and real time: nothing else shall run beside it.
     set_tests_properties(${name} PROPERTIES RUN_SERIAL TRUE)
+    if(slow)
+      set_tests_properties(${name}.slow PROPERTIES RUN_SERIAL TRUE)
+    endif()
   endif()
 endfunction()
 
-set(folders benchmarks engine model replication sentinel simulation vigil fuzz)
-if(VIGIL_BUILD_EXAMPLES)
-  list(APPEND folders examples cluster)  # cluster tests drive the example programs
-endif()
-foreach(folder IN LISTS folders)
-  if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/${folder}/CMakeLists.txt)
-    add_subdirectory(${folder})
-  endif()
+foreach(folder IN ITEMS support engine replication sentinel vigil model simulation fuzz benchmarks)
+  add_subdirectory(${folder})
 endforeach()
+if(VIGIL_BUILD_EXAMPLES)
+  add_subdirectory(cluster)  # drives the example programs
+endif()
 if(NOT VIGIL_SANITIZE)
   find_package(Python3 REQUIRED COMPONENTS Interpreter)
   add_subdirectory(tidy)

@@ -1,71 +1,20 @@
+set(node_files "/vigil/node/(node_[a-z_]+|backup|background)\\.cc$")
+
 # What stands around the node: no gRPC, no RocksDB.
 vigil_layer(vigil_front
-  SOURCES
-    acceptor.cc
-    ack.cc
-    ack_queue.cc
-    ack_watch.cc
-    async_writer.cc
-    backups.cc
-    batch.cc
-    boot_identity.cc
-    change_cursor.cc
-    change_stream.cc
-    command.cc
-    conversions.cc
-    dropped_writes.cc
-    errand.cc
-    event_feed.cc
-    exclusive_errand.cc
-    executor.cc
-    expiry.cc
-    forward_core.cc
-    forward_server.cc
-    forwarder.cc
-    fresh_read.cc
-    fresh_reader.cc
-    info.cc
-    insight_status.cc
-    layer_options.cc
-    listening_sockets.cc
-    live_security.cc
-    member_changes.cc
-    options.cc
-    outcome.cc
-    role_feed.cc
-    served_copy.cc
-    unix_socket.cc
-    write_bounds.cc
-    write_errors.cc
-    write_meter.cc
-    write_session.cc
-    writer.cc
-    writer_waits.cc
-  PUBLIC vigil_replication
-  PRIVATE absl::cord)
+  SOURCES */*.cc EXCEPT "${VIGIL_GRPC_FILES}|${node_files}"
+  PUBLIC vigil_replication)
 
-# Between our values and protobuf, and the edge that uses it: gRPC.
-vigil_layer(vigil_forwarding_wire
-  SOURCES wire.cc
-  PUBLIC vigil_front vigil_proto
-  PRIVATE vigil_replication_wire)
-vigil_layer(vigil_forwarding_grpc
-  SOURCES grpc_forwarding.cc
-  PUBLIC vigil_front
-  PRIVATE vigil_forwarding_wire vigil_replication_grpc vigil_proto gRPC::grpc++)
+# Edge: gRPC.
+vigil_layer(vigil_front_grpc
+  SOURCES */*.cc ONLY ${VIGIL_GRPC_FILES}
+  PUBLIC vigil_front vigil_replication_grpc)
 
 # The front door, with all edges behind it.
 vigil_layer(vigil
-  SOURCES
-    background.cc
-    backup.cc
-    grpc_server.cc
-    node_impl.cc
-    node_operations.cc
-    node_status.cc
+  SOURCES node/*.cc ONLY ${node_files}
   PUBLIC absl::status absl::statusor absl::time
-  PRIVATE vigil_front vigil_engine_rocksdb vigil_forwarding_grpc
-    vigil_replication_grpc vigil_sentinel_grpc gRPC::grpc++)
+  PRIVATE vigil_front_grpc vigil_sentinel_grpc vigil_engine_rocksdb)
 target_compile_definitions(vigil PRIVATE VIGIL_VERSION="${PROJECT_VERSION}")
 # GCC 12 takes NodeImpl's destroying operator delete for a mismatch when it inlines the call.
 target_compile_options(vigil PRIVATE $<$<CXX_COMPILER_ID:GNU>:-Wno-mismatched-new-delete>)

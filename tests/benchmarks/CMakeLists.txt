@@ -23,6 +23,10 @@ if(NOT VIGIL_BUILD_BENCHMARKS AND (NOT VIGIL_BUILD_TESTS OR VIGIL_SANITIZE))
   return()
 endif()
 
+if(NOT VIGIL_BUILD_BENCHMARKS)
+  set_directory_properties(PROPERTIES EXCLUDE_FROM_ALL ON)  # `tests/run all` builds them
+endif()
+
 find_package(benchmark CONFIG REQUIRED)
 
 # Peers that may be missing: what stands in for them says so when it runs.
@@ -70,10 +74,8 @@ add_executable(engine_benchmark
 target_link_libraries(engine_benchmark PRIVATE vigil_benchmark vigil_warnings)
 if(VIGIL_BUILD_TESTS)
   # That a suite runs, from its command line to its table. A node has a real port.
-  add_test(NAME engine_benchmark_quick
-    COMMAND engine_benchmark --quick --row getmany)
-  set_tests_properties(engine_benchmark_quick PROPERTIES
-    LABELS cluster TIMEOUT 120 RUN_SERIAL TRUE)
+  vigil_run(engine_benchmark_quick slow engine_benchmark --quick --row getmany)
+  set_tests_properties(engine_benchmark_quick PROPERTIES RUN_SERIAL TRUE)
 endif()
 
 # Its members are processes, which are started and spoken to as the demo does.
@@ -107,8 +109,7 @@ if(VIGIL_BUILD_EXAMPLES)
     vigil_benchmark_member vigil_proto gRPC::grpc++ vigil_warnings)
   add_dependencies(replication_benchmark benchmark_member)
   if(VIGIL_BUILD_TESTS)
-    add_test(NAME replication_benchmark_quick COMMAND replication_benchmark --quick)
-    set_tests_properties(replication_benchmark_quick PROPERTIES
-      LABELS cluster TIMEOUT 300 RUN_SERIAL TRUE)
+    vigil_run(replication_benchmark_quick slow replication_benchmark --quick)
+    set_tests_properties(replication_benchmark_quick PROPERTIES RUN_SERIAL TRUE)
   endif()
 endif()

@@ -9,7 +9,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "tests/cluster/live_group.h"
-#include "tests/support/slow_link.h"
+#include "tests/support/fakes/slow_link.h"
 #include "tests/support/temp_dir.h"
 
 namespace vigil::test {

@@ -8,11 +8,11 @@
 #include <thread>
 #include <vector>
 
-#include "engine/memory_storage.h"
 #include "examples/three_node_demo/free_port.h"
 #include "tests/cluster/live_group.h"
 #include "tests/cluster/live_node.h"
-#include "vigil/node_impl.h"
+#include "tests/support/fakes/memory_storage.h"
+#include "vigil/node/node_impl.h"
 
 namespace vigil::test {
 namespace {

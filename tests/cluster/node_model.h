@@ -1,10 +1,10 @@
 // NodeModel: applies random operations, of all kinds in node.h, to a node with
-// a real disk and to the model in tests/engine/model_store.h, and compares the
+// a real disk and to the model in tests/engine/model/model_store.h, and compares the
 // two. The node may be restarted in between.
 //
 // A node uses the system's clock, while the time of the model stands still. So
 // that both have the same keys, every expiry time is either in the past or an
-// hour ahead. (tests/engine/model_test.cc tests expiry itself, with a manual
+// hour ahead. (tests/engine/model/model_test.cc tests expiry itself, with a manual
 // clock.)
 #ifndef VIGIL_TESTS_CLUSTER_NODE_MODEL_H_
 #define VIGIL_TESTS_CLUSTER_NODE_MODEL_H_
@@ -17,8 +17,8 @@
 
 #include "engine/base/random.h"
 #include "tests/cluster/live_group.h"
-#include "tests/engine/model_mutations.h"
-#include "tests/engine/model_store.h"
+#include "tests/engine/model/model_mutations.h"
+#include "tests/engine/model/model_store.h"
 #include "vigil/vigil.h"
 
 namespace vigil::test {

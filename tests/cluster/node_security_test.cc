@@ -15,11 +15,11 @@
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
 #include "examples/three_node_demo/free_port.h"
-#include "replication/grpc_admission.h"
-#include "replication/grpc_credentials.h"
-#include "replication/grpc_loop.h"
+#include "replication/net/grpc_admission.h"
+#include "replication/net/grpc_credentials.h"
+#include "replication/net/grpc_loop.h"
 #include "tests/cluster/live_group.h"
-#include "tests/support/test_authority.h"
+#include "tests/support/fakes/test_authority.h"
 
 namespace vigil::test {
 namespace {

@@ -16,9 +16,9 @@
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
 #include "examples/three_node_demo/unique_fd.h"
-#include "replication/grpc_credentials.h"
-#include "replication/grpc_loop.h"
-#include "replication/grpc_replication.h"
+#include "replication/net/grpc_credentials.h"
+#include "replication/net/grpc_loop.h"
+#include "replication/rpc/grpc_replication.h"
 
 namespace vigil::replication {
 namespace {

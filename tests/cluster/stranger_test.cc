@@ -24,13 +24,13 @@
 #include "absl/time/clock.h"
 #include "examples/three_node_demo/free_port.h"
 #include "examples/three_node_demo/unique_fd.h"
-#include "replication/grpc_credentials.h"
+#include "proto/admission.pb.h"
+#include "proto/sentinel.pb.h"
+#include "replication/net/acceptor.h"
+#include "replication/net/grpc_credentials.h"
 #include "tests/cluster/live_group.h"
+#include "tests/support/fakes/test_authority.h"
 #include "tests/support/temp_dir.h"
-#include "tests/support/test_authority.h"
-#include "vigil/acceptor.h"
-#include "vigil/admission.pb.h"
-#include "vigil/sentinel.pb.h"
 
 namespace vigil::test {
 namespace {
@@ -47,11 +47,11 @@ const std::set<std::string> kOpen = {"vigil.v1.Admission.Challenge",
 
 std::vector<const MethodDescriptor*> AllMethods() {
   std::vector<const MethodDescriptor*> methods;
-  const std::filesystem::path folder =
-      std::string(VIGIL_SOURCE_DIR) + "/proto/vigil";
+  const std::filesystem::path folder = std::string(VIGIL_SOURCE_DIR) + "/proto";
   for (const auto& entry : std::filesystem::directory_iterator(folder)) {
+    if (entry.path().extension() != ".proto") continue;
     const auto* file = DescriptorPool::generated_pool()->FindFileByName(
-        "vigil/" + entry.path().filename().string());
+        "proto/" + entry.path().filename().string());
     EXPECT_NE(file, nullptr) << entry.path();
     for (int s = 0; file != nullptr && s < file->service_count(); ++s) {
       for (int m = 0; m < file->service(s)->method_count(); ++m)
@@ -347,13 +347,14 @@ TEST_F(Stranger, CannotUseUpTheDescriptors) {
   {
     Flood flood;
     flood.Add(address_, /*host=*/2, 200);
-    EXPECT_TRUE(
-        Eventually([&] { return flood.open() == Acceptor::kOfOneHostMax; }));
+    EXPECT_TRUE(Eventually(
+        [&] { return flood.open() == replication::Acceptor::kOfOneHostMax; }));
     CallEverything({});  // it answers other hosts
     flood.Add(address_, /*host=*/3, 100);
     flood.Add(address_, /*host=*/4, 100);
-    EXPECT_TRUE(
-        Eventually([&] { return flood.open() <= Acceptor::kConnectionsMax; }));
+    EXPECT_TRUE(Eventually([&] {
+      return flood.open() <= replication::Acceptor::kConnectionsMax;
+    }));
   }
   EXPECT_TRUE(Eventually([&] { return Answers(); })) << "the places are free";
 }

@@ -12,9 +12,9 @@
 
 #include "absl/time/time.h"
 #include "engine/engine.h"
-#include "engine/memory_storage.h"
 #include "tests/engine/records.h"
-#include "tests/support/manual_clock.h"
+#include "tests/support/fakes/manual_clock.h"
+#include "tests/support/fakes/memory_storage.h"
 
 namespace vigil::engine {
 

@@ -4,10 +4,10 @@
 
 #include <algorithm>
 
-#include "engine/expirer.h"
-#include "engine/housekeeper.h"
-#include "engine/page_pool.h"
-#include "engine/sweeper.h"
+#include "engine/housekeeping/expirer.h"
+#include "engine/housekeeping/housekeeper.h"
+#include "engine/housekeeping/sweeper.h"
+#include "engine/memory/page_pool.h"
 #include "tests/engine/engine_fixture.h"
 
 namespace vigil::engine {

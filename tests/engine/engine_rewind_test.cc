@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "engine/rewind.h"
+#include "engine/snapshot/rewind.h"
 #include "tests/engine/engine_fixture.h"
 
 namespace vigil::engine {

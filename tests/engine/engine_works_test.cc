@@ -10,10 +10,10 @@
 #include <utility>
 #include <vector>
 
-#include "engine/data_set.h"
-#include "engine/flush_work.h"
-#include "engine/keyspaces.h"
-#include "engine/page_pool.h"
+#include "engine/housekeeping/flush_work.h"
+#include "engine/keyspace/data_set.h"
+#include "engine/keyspace/keyspaces.h"
+#include "engine/memory/page_pool.h"
 #include "tests/engine/engine_fixture.h"
 
 namespace vigil::engine {

@@ -10,8 +10,8 @@
 #include <vector>
 
 #include "engine/engine.h"
-#include "engine/hash.h"
-#include "engine/record.h"
+#include "engine/record/hash.h"
+#include "engine/record/record.h"
 
 namespace vigil::engine {
 

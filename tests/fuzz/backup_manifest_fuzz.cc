@@ -1,6 +1,6 @@
 // A backup's manifest: there is one text for each, so what decodes is encoded to the
 // very same bytes.
-#include "engine/backup_manifest.h"
+#include "engine/storage/backup_manifest.h"
 #include "tests/fuzz/fuzz_target.h"
 
 #define XXH_INLINE_ALL

@@ -3,7 +3,7 @@
 // database that it names.
 #include <algorithm>
 
-#include "engine/databases.h"
+#include "engine/record/databases.h"
 #include "tests/fuzz/fuzz_target.h"
 
 namespace vigil::fuzz {

@@ -1,8 +1,8 @@
 // A file of dropped writes: a head that decodes is encoded to what decodes to the same,
 // and reading on after it ends, whatever comes.
-#include "engine/record.h"
-#include "replication/dropped_reader.h"
-#include "replication/dropped_tail.h"
+#include "engine/record/record.h"
+#include "replication/dropped/dropped_reader.h"
+#include "replication/dropped/dropped_tail.h"
 #include "tests/fuzz/fuzz_target.h"
 #include "tests/fuzz/sealed.h"
 

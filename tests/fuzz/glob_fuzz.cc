@@ -2,7 +2,7 @@
 // fuzzer's time limit holds that for the texts that are too long for the recursion).
 #include <algorithm>
 
-#include "engine/glob.h"
+#include "engine/record/glob.h"
 #include "tests/fuzz/fuzz_target.h"
 
 namespace vigil::fuzz {

@@ -1,7 +1,7 @@
 // Stored blobs of the log: what a collector cuts out of them is a run of whole
 // records from the place asked for, and no more than asked for.
-#include "engine/change_filter.h"
-#include "engine/log_collector.h"
+#include "engine/log/change_filter.h"
+#include "engine/storage/log_collector.h"
 #include "tests/fuzz/fuzz_target.h"
 #include "tests/fuzz/input.h"
 #include "tests/fuzz/sealed.h"

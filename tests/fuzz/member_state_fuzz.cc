@@ -1,5 +1,5 @@
 // A member's state, its configuration in it: what decodes is encoded to what decodes to the same.
-#include "replication/member_state.h"
+#include "replication/protocol/member_state.h"
 #include "tests/fuzz/fuzz_target.h"
 
 namespace vigil::fuzz {

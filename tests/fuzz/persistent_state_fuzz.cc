@@ -1,5 +1,5 @@
 // A sentinel's state: what decodes is encoded to what decodes to the same.
-#include "sentinel/persistent_state.h"
+#include "sentinel/protocol/persistent_state.h"
 #include "tests/fuzz/fuzz_target.h"
 
 namespace vigil::fuzz {

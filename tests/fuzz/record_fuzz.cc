@@ -1,6 +1,6 @@
 // Records and batches: nothing but a record decodes, and what decodes is encoded to
 // what decodes to the same.
-#include "engine/record.h"
+#include "engine/record/record.h"
 #include "tests/fuzz/fuzz_target.h"
 #include "tests/fuzz/sealed.h"
 

@@ -1,6 +1,6 @@
 // Messages between master and replica: what is taken as one goes back on the wire,
 // and comes back as the same.
-#include "replication/wire.h"
+#include "replication/rpc/wire.h"
 #include "tests/fuzz/fuzz_target.h"
 
 namespace vigil::fuzz {

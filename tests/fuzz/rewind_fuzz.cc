@@ -2,7 +2,7 @@
 // keys that it asked for, log only without a gap, and never more than its bound.
 #include <set>
 
-#include "engine/rewind.h"
+#include "engine/snapshot/rewind.h"
 #include "tests/fuzz/fuzz_target.h"
 #include "tests/fuzz/input.h"
 #include "tests/fuzz/sealed.h"

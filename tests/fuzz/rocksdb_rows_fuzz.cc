@@ -1,7 +1,7 @@
 // Rows of the database: what decodes as a blob of the log, or as a row of the state,
 // is encoded to the very same bytes.
-#include "engine/rocksdb_rows.h"
-#include "engine/rocksdb_schema.h"
+#include "engine/rocksdb/files/schema.h"
+#include "engine/rocksdb/rows.h"
 #include "tests/fuzz/fuzz_target.h"
 #include "tests/fuzz/input.h"
 #include "tests/fuzz/sealed.h"

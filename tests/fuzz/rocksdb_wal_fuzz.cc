@@ -2,9 +2,9 @@
 // records lies in them, and a second reading says the same.
 #include <cstdint>
 
-#include "engine/rocksdb_manifest.h"
-#include "engine/rocksdb_wal_reader.h"
-#include "engine/rocksdb_wal_sequence.h"
+#include "engine/rocksdb/wal/manifest.h"
+#include "engine/rocksdb/wal/wal_reader.h"
+#include "engine/rocksdb/wal/wal_sequence.h"
 #include "tests/fuzz/fuzz_target.h"
 
 namespace vigil::fuzz {

@@ -12,7 +12,7 @@
 
 namespace vigil::fuzz {
 
-// As in engine/record.h: | size u32 | checksum u32 | body |.
+// As in engine/record/record.h: | size u32 | checksum u32 | body |.
 inline std::string Sealed(std::string_view body) {
   std::string record;
   const auto store = [&record](uint64_t number) {

@@ -1,6 +1,6 @@
 // Questions and answers between sentinels: what is taken as one goes back on the wire,
 // and comes back as the same.
-#include "sentinel/wire.h"
+#include "sentinel/rpc/wire.h"
 #include "tests/fuzz/fuzz_target.h"
 
 namespace vigil::fuzz {

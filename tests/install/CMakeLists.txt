@@ -7,7 +7,6 @@ add_test(NAME install.consumer COMMAND ${CMAKE_COMMAND}
   -D BUILD=${PROJECT_BINARY_DIR}
   -D WORK=${CMAKE_CURRENT_BINARY_DIR}/work
   -D CXX=${CMAKE_CXX_COMPILER}
-  -D LAUNCHER=${CMAKE_CXX_COMPILER_LAUNCHER}
   -D PYTHON=${Python3_EXECUTABLE}
   -P ${CMAKE_CURRENT_SOURCE_DIR}/install_test.cmake)
 set_tests_properties(install.consumer PROPERTIES LABELS install TIMEOUT 300)

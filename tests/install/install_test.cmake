@@ -12,7 +12,7 @@ endfunction()
 run(${CMAKE_COMMAND} --install ${BUILD} --prefix ${prefix})
 
 file(GLOB_RECURSE headers RELATIVE ${prefix}/include ${prefix}/include/*)
-set(public vigil/async.h vigil/background.h vigil/backup.h vigil/batch.h vigil/change.h vigil/dropped_writes.h vigil/freshness.h vigil/info.h vigil/node.h vigil/operation.h vigil/options.h vigil/security.h vigil/status.h vigil/values.h vigil/vigil.h vigil/work.h)
+file(GLOB public RELATIVE ${SOURCE} ${SOURCE}/vigil/*.h)
 if(NOT headers STREQUAL public)
   message(FATAL_ERROR "Installed headers: ${headers}\nExpected: ${public}")
 endif()
@@ -24,8 +24,8 @@ endif()
 file(WRITE ${WORK}/readme_example.cc "${CMAKE_MATCH_1}")
 
 run(${CMAKE_COMMAND} -S ${CMAKE_CURRENT_LIST_DIR}/consumer -B ${WORK}/build -G Ninja
-  -D CMAKE_BUILD_TYPE=Release -D CMAKE_PREFIX_PATH=${prefix}
-  -D CMAKE_CXX_COMPILER=${CXX} -D CMAKE_CXX_COMPILER_LAUNCHER=${LAUNCHER}
+  -D CMAKE_BUILD_TYPE=Debug -D CMAKE_PREFIX_PATH=${prefix}
+  -D CMAKE_CXX_COMPILER=${CXX}
   -D README_EXAMPLE=${WORK}/readme_example.cc)
 run(${CMAKE_COMMAND} --build ${WORK}/build)
 

@@ -4,8 +4,8 @@
 #include <vector>
 
 #include "gtest/gtest.h"
-#include "replication/position.h"
-#include "sentinel/replica_selection.h"
+#include "replication/protocol/position.h"
+#include "sentinel/failover/replica_selection.h"
 #include "tests/model/cases.h"
 #include "tests/model/log.h"
 #include "tests/model/selection.h"

@@ -14,9 +14,9 @@
 
 #include "engine/base/mutex.h"
 #include "engine/engine.h"
-#include "engine/memory_storage.h"
 #include "replication/replicator.h"
-#include "tests/support/in_process_transport.h"
+#include "tests/support/fakes/in_process_transport.h"
+#include "tests/support/fakes/memory_storage.h"
 
 namespace vigil::replication {
 

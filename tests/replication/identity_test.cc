@@ -8,7 +8,7 @@
 #include <memory>
 #include <string>
 
-#include "tests/support/manual_clock.h"
+#include "tests/support/fakes/manual_clock.h"
 
 namespace vigil::replication {
 namespace {

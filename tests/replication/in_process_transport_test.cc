@@ -1,4 +1,4 @@
-#include "tests/support/in_process_transport.h"
+#include "tests/support/fakes/in_process_transport.h"
 
 #include <string>
 #include <thread>

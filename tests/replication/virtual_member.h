@@ -23,7 +23,7 @@
 #include <variant>
 #include <vector>
 
-#include "replication/replication_core.h"
+#include "replication/core/replication_core.h"
 
 namespace vigil::replication {
 

@@ -7,9 +7,9 @@
 #include <variant>
 #include <vector>
 
-#include "sentinel/options.h"
-#include "sentinel/outbox.h"
-#include "sentinel/topology.h"
+#include "sentinel/detection/topology.h"
+#include "sentinel/failover/outbox.h"
+#include "sentinel/protocol/options.h"
 
 namespace vigil::sentinel {
 

@@ -9,7 +9,7 @@
 #include <utility>
 
 #include "engine/base/mutex.h"
-#include "sentinel/transport.h"
+#include "sentinel/protocol/transport.h"
 
 namespace vigil::sentinel {
 

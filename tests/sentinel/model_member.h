@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "replication/member_messages.h"
+#include "replication/protocol/member_messages.h"
 
 namespace vigil::sentinel {
 

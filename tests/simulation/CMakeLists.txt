@@ -1,30 +1,10 @@
 # Everything but a main: the group, what goes wrong, what must hold.
-add_library(vigil_simulation STATIC
-  calls.cc
-  clients.cc
-  disk_worker.cc
-  feed.cc
-  forward_calls.cc
-  forward_path.cc
-  log_tree.cc
-  member.cc
-  process.cc
-  read_path.cc
-  serve_path.cc
-  simulation.cc
-  streams.cc
-  subscribers.cc
-  watcher.cc
-  weather.cc
-  write_path.cc)
+vigil_library(vigil_simulation SOURCES simulation.cc */*.cc EXCEPT "_test.cc$"
+  LINK vigil_memory_storage vigil_front vigil_sentinel)
 # Its using-directive is not meant for the other files.
-set_source_files_properties(member.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
-target_link_libraries(vigil_simulation
-  PUBLIC vigil_front vigil_sentinel
-  PRIVATE vigil_warnings)
+set_source_files_properties(node/member.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 
-add_executable(simulation_run simulation_main.cc no_bugs.cc)
-target_link_libraries(simulation_run PRIVATE vigil_simulation vigil_warnings)
+vigil_program(simulation_run SOURCES simulation_main.cc no_bugs.cc LINK vigil_simulation)
 
 # The optimised tree of the benchmarks has only that program, for long runs.
 if(NOT VIGIL_BUILD_TESTS)
@@ -32,7 +12,7 @@ if(NOT VIGIL_BUILD_TESTS)
 endif()
 
 vigil_test(simulation_test simulation
-  SOURCES checkers_test.cc simulation_test.cc
+  SOURCES simulation_test.cc checks/*_test.cc
   LINK vigil_simulation)
 cmake_host_system_information(RESULT cores QUERY NUMBER_OF_LOGICAL_CORES)
 set_tests_properties(simulation_test PROPERTIES PROCESSORS ${cores})  # each_seed.h
@@ -48,11 +28,11 @@ add_test(NAME simulation_repeats COMMAND bash -c
      two=$("$0" --seeds 100 --weather tiny_logs) && echo "$one" && [ "$one" = "$two" ]]=]
   $<TARGET_FILE:simulation_run>)
 set_tests_properties(simulation_repeats PROPERTIES LABELS simulation TIMEOUT 600
-  PROCESSORS ${cores}
-  ENVIRONMENT "${sanitizer_environment}")
+  PROCESSORS ${cores})
+add_dependencies(simulation_tests simulation_run)
 
-# The same with the bugs of bugs.txt, each a choice at run time. Copies of the sources
-# concerned are linked as objects: what they define is not looked for in the libraries.
+# The same with the bugs of bugs.txt, each a choice at run time. Each folder that has a bug is
+# copied and linked as objects: what they define is not looked for in the libraries.
 find_package(Python3 REQUIRED COMPONENTS Interpreter)
 set(bugs ${CMAKE_CURRENT_SOURCE_DIR}/bugs.txt)
 set(seeded ${CMAKE_CURRENT_BINARY_DIR}/seeded)
@@ -60,10 +40,8 @@ set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${bugs})
 file(STRINGS ${bugs} paths REGEX "^--- ")
 list(TRANSFORM paths REPLACE "^--- " "")
 list(REMOVE_DUPLICATES paths)
-set(originals ${paths})
-set(copies ${paths})
-list(TRANSFORM originals PREPEND ${PROJECT_SOURCE_DIR}/)
-list(TRANSFORM copies PREPEND ${seeded}/)
+list(TRANSFORM paths PREPEND ${PROJECT_SOURCE_DIR}/ OUTPUT_VARIABLE originals)
+list(TRANSFORM paths PREPEND ${seeded}/ OUTPUT_VARIABLE copies)
 add_custom_command(
   OUTPUT ${seeded}/stamp
   BYPRODUCTS ${copies} ${seeded}/seeded_bugs.cc
@@ -72,23 +50,27 @@ add_custom_command(
   DEPENDS seed_bugs.py ${bugs} ${originals}
   COMMENT "Seeding bugs"
   VERBATIM)
-add_custom_target(vigil_seed_bugs DEPENDS ${seeded}/stamp)
-set_source_files_properties(${copies} ${seeded}/seeded_bugs.cc PROPERTIES GENERATED TRUE)
+# In every build, so that a bug whose place has changed is noticed at once.
+add_custom_target(vigil_seed_bugs ALL DEPENDS ${seeded}/stamp)
+add_dependencies(simulation_tests vigil_seed_bugs)
 
-add_library(vigil_seeded OBJECT ${copies} ${seeded}/seeded_bugs.cc)
+list(TRANSFORM originals REPLACE "[^/]+$" "*.cc" OUTPUT_VARIABLE folders)
+list(REMOVE_DUPLICATES folders)
+file(GLOB neighbours CONFIGURE_DEPENDS ${folders})
+list(FILTER neighbours EXCLUDE REGEX ${VIGIL_GRPC_FILES})
+list(REMOVE_ITEM neighbours ${originals})
+add_library(vigil_seeded OBJECT EXCLUDE_FROM_ALL ${copies} ${neighbours} ${seeded}/seeded_bugs.cc)
+foreach(source IN LISTS copies neighbours)
+  cmake_path(GET source PARENT_PATH folder)
+  cmake_path(GET folder FILENAME folder)
+  set_source_files_properties(${source} PROPERTIES UNITY_GROUP ${folder})
+endforeach()
+set_target_properties(vigil_seeded PROPERTIES UNITY_BUILD_MODE GROUP)
+target_precompile_headers(vigil_seeded REUSE_FROM vigil_pch)
 add_dependencies(vigil_seeded vigil_seed_bugs)
-target_link_libraries(vigil_seeded
-  PUBLIC vigil_front vigil_sentinel
-  PRIVATE absl::cord vigil_warnings)
+target_link_libraries(vigil_seeded PUBLIC vigil_simulation PRIVATE vigil_warnings)
 target_include_directories(vigil_seeded PRIVATE ${VIGIL_XXHASH_INCLUDE})
 
-add_executable(simulation_seeded simulation_main.cc)
-target_link_libraries(simulation_seeded PRIVATE
-  vigil_seeded vigil_simulation vigil_warnings)
-
-vigil_test(simulation_seeded_test simulation
-  SOURCES simulation_seeded_test.cc
-  LINK vigil_seeded vigil_simulation)
-
-add_custom_target(simulation_tests
-  DEPENDS simulation_run simulation_test simulation_seeded_test)
+vigil_program(simulation_seeded SOURCES simulation_main.cc LINK vigil_seeded)
+vigil_test(simulation_seeded_test slow SOURCES simulation_seeded_test.cc LINK vigil_seeded)
+set_target_properties(simulation_seeded simulation_seeded_test PROPERTIES EXCLUDE_FROM_ALL ON)

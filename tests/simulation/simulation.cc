@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "tests/simulation/convergence.h"
+#include "tests/simulation/checks/convergence.h"
 
 namespace vigil::simulation {
 namespace {

@@ -15,12 +15,12 @@
 #include <string>
 #include <vector>
 
-#include "tests/simulation/calls.h"
-#include "tests/simulation/clients.h"
-#include "tests/simulation/forward_calls.h"
-#include "tests/simulation/process.h"
-#include "tests/simulation/subscribers.h"
-#include "tests/simulation/world.h"
+#include "tests/simulation/node/process.h"
+#include "tests/simulation/world/calls.h"
+#include "tests/simulation/world/clients.h"
+#include "tests/simulation/world/forward_calls.h"
+#include "tests/simulation/world/subscribers.h"
+#include "tests/simulation/world/world.h"
 
 namespace vigil::simulation {
 

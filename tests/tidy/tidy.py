@@ -27,7 +27,7 @@ SHELLS_FILE = "tests/tidy/shells.txt"
 PORTS = ["engine/base/clock", "engine/base/random"]
 
 # An edge whose functions are pure: same arguments, same result.
-PURE_EDGES = ["replication/openssl_hmac"]
+PURE_EDGES = ["replication/auth/openssl_hmac"]
 
 NOT_IN_A_CORE = [
     ("thread or lock", r"\bstd::(thread|jthread|this_thread|async|future|promise|latch"
@@ -117,7 +117,7 @@ def strip(text):
 
 
 def layer_of_include(include):
-    """The layer of "engine/log.h"; proto for a generated header; None for others."""
+    """The layer of "engine/log/log.h"; proto for a generated header; None for others."""
     if re.search(r"\.pb\.h.$", include):
         return "proto"
     folder = include.strip('"').split("/")[0]

@@ -10,15 +10,15 @@
 #include <utility>
 
 #include "tests/replication/engine_group.h"
-#include "tests/support/in_process_forwarding.h"
-#include "vigil/ack_watch.h"
-#include "vigil/async_writer.h"
-#include "vigil/backups.h"
-#include "vigil/executor.h"
-#include "vigil/forward_server.h"
-#include "vigil/forwarder.h"
-#include "vigil/live_security.h"
-#include "vigil/writer.h"
+#include "tests/support/fakes/in_process_forwarding.h"
+#include "vigil/admin/backups.h"
+#include "vigil/admin/live_security.h"
+#include "vigil/forward/forward_server.h"
+#include "vigil/forward/forwarder.h"
+#include "vigil/node/async_writer.h"
+#include "vigil/tasks/executor.h"
+#include "vigil/write/ack_watch.h"
+#include "vigil/write/writer.h"
 
 namespace vigil {
 

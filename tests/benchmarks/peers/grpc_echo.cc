@@ -11,8 +11,8 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "proto/replication.grpc.pb.h"
 #include "tests/benchmarks/must.h"
-#include "vigil/replication.grpc.pb.h"
 
 namespace vigil::bench {
 namespace {

@@ -1,0 +1,90 @@
+// Housekeeper: the thread for work that no caller waits for. In rounds, it
+// deletes expired keys, evicts what was above max_memory when this node became
+// the master, and gives back the memory of flushed keys and sparse pages.
+// Besides, it frees large values, prepares memory for new keys, and sets the
+// clock of the eviction policy.
+//
+// Rounds take at most a quarter of one core: after each piece of work the
+// thread rests three times as long, however much is left to do. Large values
+// are freed and memory is prepared as fast as writers need it.
+//
+// Time: the machine's monotonic clock. Thread-safety: thread-safe.
+// Lifetime: what the constructor gets outlives it.
+#ifndef VIGIL_ENGINE_HOUSEKEEPING_HOUSEKEEPER_H_
+#define VIGIL_ENGINE_HOUSEKEEPING_HOUSEKEEPER_H_
+
+#include <atomic>
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+
+#include "absl/time/time.h"
+#include "engine/base/clock.h"
+#include "engine/base/mutex.h"
+#include "engine/base/thread.h"
+#include "engine/housekeeping/expirer.h"
+#include "engine/housekeeping/flush_work.h"
+#include "engine/housekeeping/survey.h"
+#include "engine/housekeeping/sweeper.h"
+#include "engine/keyspace/data_set.h"
+#include "engine/log/log.h"
+#include "engine/memory/page_pool.h"
+#include "engine/memory/reclaimer.h"
+#include "engine/stats/work_board.h"
+
+namespace vigil::engine {
+
+class Housekeeper {
+ public:
+  // Evicts what exceeds max_memory, until the given time. False: there is more.
+  using Evict = std::function<bool(MonoTime)>;
+
+  // `clock`: keys expire by it. `period`: the time between two rounds.
+  Housekeeper(DataSet& data, Log& log, PagePool& pool, Reclaimer& reclaimer,
+              WorkBoard& works, const Clock& clock, absl::Duration period,
+              Evict evict);
+  ~Housekeeper() { Stop(); }
+
+  // Starts the thread.
+  void Start();
+  void Stop();
+
+  // One round without a limit, on the caller's thread. Returns how many keys
+  // expired.
+  size_t RunOnce();
+
+  // How long the thread rests after it has worked for `worked`. `done`: nothing
+  // is left to do, so it need not look again before the next `period`.
+  static absl::Duration RestAfter(absl::Duration worked, bool done,
+                                  absl::Duration period);
+
+  uint64_t expired() const { return expirer_.expired(); }
+  BigKeys big_keys() const { return survey_.big_keys(); }
+
+ private:
+  void Run();
+  // The work of each tick of the eviction policy's clock.
+  void LookAround();
+  // Returns whether everything is done.
+  bool Round(MonoTime deadline);
+
+  DataSet& data_;
+  Log& log_;
+  PagePool& pool_;
+  Reclaimer& reclaimer_;
+  const absl::Duration period_;
+  const Evict evict_;
+  const SystemClock stopwatch_;
+  std::atomic<bool> stopping_{false};
+
+  Mutex mu_;  // held during a round, so each of these has one caller
+  Expirer expirer_;
+  Sweeper sweeper_ ABSL_GUARDED_BY(mu_);
+  Survey survey_;
+  FlushWork flush_work_;  // thread_ only: it calls a listener, under no lock
+  Thread thread_;         // last: it uses all of the above
+};
+
+}  // namespace vigil::engine
+
+#endif  // VIGIL_ENGINE_HOUSEKEEPING_HOUSEKEEPER_H_

@@ -1,0 +1,84 @@
+#include "engine/keyspace/data_set.h"
+
+#include <algorithm>
+#include <array>
+
+namespace vigil::engine {
+namespace {
+
+// A few more than the cache misses that a core can wait for at once.
+constexpr size_t kGroupSize = 16;
+
+}  // namespace
+
+void DataSet::ApplyAll(absl::Span<const EncodedRecord> records) {
+  for (; !records.empty();
+       records.remove_prefix(std::min(kGroupSize, records.size()))) {
+    const auto group = records.subspan(0, kGroupSize);
+    std::array<uint64_t, kGroupSize> hashes;
+    for (size_t i = 0; i < group.size(); ++i) {
+      hashes[i] = Hash(group[i].record.database, group[i].record.key);
+      ReadHash(hashes[i], [&](const Keyspace& keyspace) {
+        keyspace.PrefetchBucket(hashes[i]);
+      });
+    }
+    for (size_t i = 0; i < group.size(); ++i) {
+      ReadHash(hashes[i], [&](const Keyspace& keyspace) {
+        keyspace.PrefetchCell(hashes[i]);
+      });
+    }
+    for (const EncodedRecord& each : group) Apply(each.record);
+  }
+}
+
+void DataSet::Apply(const RecordView& record) {
+  if (record.type != RecordType::kBatch && record.database != kOwnDatabase) {
+    const uint64_t hash = Hash(record.database, record.key);
+    CellDraft draft = Keyspace::Draft(record, large_memory_);
+    WriteHash(hash, [&](Keyspace& keyspace) {
+      keyspace.Apply(hash, record, /*found=*/nullptr, &draft);
+    });
+    return;
+  }
+  const std::vector<size_t> shards = ShardsOf(record);
+  WriteMany(shards, [&](auto at) { ApplyLocked(record, at); });
+}
+
+std::vector<size_t> DataSet::ShardsOf(const RecordView& record) const {
+  std::vector<size_t> shards;
+  bool all = false;
+  ForEachEffect(record, [&](const RecordView& effect) {
+    shards.push_back(ShardOf(Hash(effect.database, effect.key), shards_));
+    // A flush concerns every shard. The mapping may only change with all shards
+    // locked.
+    all = all ||
+          (effect.database == kOwnDatabase && ConcernsDatabases(effect.key));
+  });
+  if (all) return AllShards();
+  std::sort(shards.begin(), shards.end());
+  shards.erase(std::unique(shards.begin(), shards.end()), shards.end());
+  return shards;
+}
+
+std::string DataSet::MapBytes() const {
+  const size_t any[] = {0};
+  return ReadMany(any, [](auto at) { return at.MapBytes(); });
+}
+
+uint64_t DataSet::MapVersion() const {
+  const uint64_t hash = Hash(kOwnDatabase, kMapKey);
+  return ReadHash(hash, [&](const Keyspace& keyspace) -> uint64_t {
+    const Cell* const map = keyspace.FindStored(hash, kOwnDatabase, kMapKey);
+    return map == nullptr ? 0 : map->version();
+  });
+}
+
+std::string DataSet::MapIn(Keyspaces& keyspaces) {
+  const uint64_t hash = HashKey(kOwnDatabase, kMapKey, keyspaces.seed());
+  const Cell* const cell =
+      keyspaces[ShardOf(hash, keyspaces.size())].FindStored(hash, kOwnDatabase,
+                                                            kMapKey);
+  return cell == nullptr ? std::string() : std::string(cell->value());
+}
+
+}  // namespace vigil::engine

@@ -1,0 +1,370 @@
+// DataSet: the keys of one node, in shards that are locked one by one. The
+// whole data set can be replaced while others read it.
+//
+// There are two arrays of shards. Replace() puts a new data set, which a full
+// sync has built, into the unused array, switches one pointer, and empties the
+// old array. A thread that has read the pointer before the switch finds its
+// shard retired and tries again.
+//
+// Thread-safety: thread-safe. A lock is held for one lookup or a small group of
+// lookups. A thread that needs several shards at once locks them in ascending
+// order, so that it sees a batch whole or not at all.
+#ifndef VIGIL_ENGINE_KEYSPACE_DATA_SET_H_
+#define VIGIL_ENGINE_KEYSPACE_DATA_SET_H_
+
+#include <algorithm>
+#include <atomic>
+#include <chrono>
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <memory>
+#include <optional>
+#include <string_view>
+#include <thread>
+#include <utility>
+#include <vector>
+
+#include "absl/types/span.h"
+#include "engine/base/mutex.h"
+#include "engine/keyspace/database_map.h"
+#include "engine/keyspace/keyspace.h"
+#include "engine/keyspace/keyspaces.h"
+#include "engine/record/hash.h"
+
+namespace vigil::engine {
+
+class DataSet {
+ public:
+  // `metered`: used_bytes() is kept up to date, which costs a few nanoseconds
+  // per write.
+  DataSet(Keyspaces keyspaces, bool metered)
+      : shards_(keyspaces.size()),
+        seed_(keyspaces.seed()),
+        large_memory_(keyspaces[0].large_memory()),
+        metered_(metered),
+        arrays_{Array(shards_), Array(shards_)},
+        present_(&arrays_[1]) {
+    Replace(std::move(keyspaces));
+  }
+
+  size_t shards() const { return shards_; }
+  uint64_t seed() const { return seed_; }
+  uint64_t Hash(uint8_t database, std::string_view key) const {
+    return HashKey(database, key, seed_);
+  }
+
+  // Calls use(keyspace) under the lock of one shard and returns what it returns.
+  template <typename Use>
+  auto Read(size_t shard, Use use) const {
+    return Locked(shard,
+                  [&](const Keyspace& keyspace) { return use(keyspace); });
+  }
+  template <typename Use>
+  auto Write(size_t shard, Use use) {
+    return Locked(shard, [&](Keyspace& keyspace) {
+      const Written after(*this, keyspace);
+      return use(keyspace);
+    });
+  }
+  // Likewise, for threads that go through a shard segment by segment in the
+  // background: after each segment they let waiting threads lock the shard.
+  // (Without this some threads waited for 70 segments, because waking up takes
+  // longer than locking again.)
+  template <typename Use>
+  auto ReadInTurn(size_t shard, Use use) const {
+    const GiveWay afterwards(*this, shard);
+    return Read(shard, use);
+  }
+  template <typename Use>
+  auto WriteInTurn(size_t shard, Use use) {
+    const GiveWay afterwards(*this, shard);
+    return Write(shard, use);
+  }
+  // These two find the shard by the hash of a key. The keyspace is not const
+  // for reads either, because a read may note in a cell that it was read.
+  template <typename Use>
+  auto ReadHash(uint64_t hash, Use use) const {
+    return Locked(ShardOf(hash, shards_), use);
+  }
+  template <typename Use>
+  auto WriteHash(uint64_t hash, Use use) {
+    return Write(ShardOf(hash, shards_), use);
+  }
+
+  // The place of a key, valid while its shard is locked.
+  struct Place {
+    uint8_t database;  // physical
+    uint64_t hash;
+  };
+  // Locks the shard of `key` in the application's database `database`, and
+  // calls use(keyspace, place). Databases are not swapped during the call.
+  // on_wait() is called first if another thread holds the lock.
+  template <typename Use, typename OnWait>
+  auto ReadKey(int database, std::string_view key, Use use,
+               OnWait on_wait) const {
+    return LockedKey(database, key, use, on_wait);
+  }
+  template <typename Use>
+  auto ReadKey(int database, std::string_view key, Use use) const {
+    return LockedKey(database, key, use, [] {});
+  }
+  template <typename Use>
+  auto WriteKey(int database, std::string_view key, Use use) {
+    const auto write = [&](Keyspace& keyspace, Place place) {
+      const Written after(*this, keyspace);
+      return use(keyspace, place);
+    };
+    return LockedKey(database, key, write, [] {});
+  }
+
+  // Locks all of `shards` and calls use(at). at(shard) is the keyspace of one
+  // of them, and at.Physical(database) the physical database of an
+  // application's number. Compare it with the one from which you computed the
+  // shards: databases may have been swapped before the locks were taken.
+  // REQUIRES: `shards` are ascending, none twice.
+  template <typename Use>
+  auto WriteMany(absl::Span<const size_t> shards, Use use) {
+    return LockedMany(shards, [&](auto at) {
+      std::deque<Written> after;
+      for (const size_t i : shards) after.emplace_back(*this, at(i));
+      return use(at);
+    });
+  }
+  template <typename Use>
+  auto ReadMany(absl::Span<const size_t> shards, Use use) const {
+    return LockedMany(shards, use);
+  }
+  std::vector<size_t> AllShards() const {
+    std::vector<size_t> all(shards_);
+    for (size_t i = 0; i < shards_; ++i) all[i] = i;
+    return all;
+  }
+
+  // Applies a decoded record. Readers see all of it or nothing.
+  void Apply(const RecordView& record);
+  // Applies records in order, in less time than one by one: it prefetches the
+  // memory for the next ones.
+  void ApplyAll(absl::Span<const EncodedRecord> records);
+  // Applies a record to shards that the caller has locked: `at` is that of a
+  // WriteMany over at least ShardsOf(record).
+  template <typename At>
+  void ApplyLocked(const RecordView& record, At at) {
+    ApplyTo(record, seed_, shards_, at);
+    ForEachEffect(record, [&](const RecordView& effect) {
+      if (effect.database == kOwnDatabase && effect.key == kMapKey)
+        at.SetMap(effect.value);
+    });
+  }
+  // The shards that the record concerns, in ascending order.
+  std::vector<size_t> ShardsOf(const RecordView& record) const;
+
+  // The physical database that an application's number means now.
+  uint8_t Physical(int logical) const {
+    return present_.load(std::memory_order_acquire)->map.Get(logical);
+  }
+  // The mapping of all numbers, never in the middle of a swap.
+  std::string MapBytes() const;
+  // The index of the last swap; 0: there was none.
+  uint64_t MapVersion() const;
+
+  // Bytes in use by all shards; 0 if not metered.
+  size_t used_bytes() const {
+    return static_cast<size_t>(
+        std::max<int64_t>(0, used_.load(std::memory_order_relaxed)));
+  }
+  // Cells in all shards that were flushed but are not erased yet.
+  size_t flushed_cells() const {
+    return static_cast<size_t>(
+        std::max<int64_t>(0, flushed_.load(std::memory_order_relaxed)));
+  }
+
+  // Replaces the whole data set. `hollow`: the keys of the new one are on disk
+  // only. REQUIRES: as many keyspaces as shards, with the same seed; one caller
+  // at a time.
+  void Replace(Keyspaces keyspaces, bool hollow = false) {
+    // Set before any reader finds the new data set, and reset when none finds
+    // the old one any more.
+    if (hollow) hollow_ = true;
+    Array& old = *present_.load();
+    Array& next = &old == &arrays_[0] ? arrays_[1] : arrays_[0];
+    next.map.Set(MapIn(keyspaces));
+    int64_t used = 0;
+    int64_t flushed = 0;
+    for (size_t i = 0; i < shards_; ++i) {
+      used += static_cast<int64_t>(keyspaces[i].bytes().used());
+      flushed += static_cast<int64_t>(keyspaces[i].flushed_cells());
+      MutexLock lock(next.shards[i].mu);
+      next.shards[i].keyspace.emplace(std::move(keyspaces[i]));
+    }
+    present_ = &next;
+    for (size_t i = 0; i < shards_; ++i) {
+      std::optional<Keyspace> freed;  // destroyed after the lock is released
+      Shard& shard = old.shards[i];
+      MutexLock lock(shard.mu);
+      if (!shard.keyspace.has_value()) continue;
+      used -= static_cast<int64_t>(shard.keyspace->bytes().used());
+      flushed -= static_cast<int64_t>(shard.keyspace->flushed_cells());
+      freed.emplace(std::move(*shard.keyspace));
+      shard.keyspace.reset();
+    }
+    if (metered_) used_ += used;
+    flushed_ += flushed;
+    if (!hollow) hollow_ = false;
+  }
+  bool hollow() const { return hollow_; }
+
+ private:
+  // Each shard has its own cache line: neighbours would slow each other down.
+  struct alignas(64) Shard {
+    Mutex mu;
+    // None: retired.
+    std::optional<Keyspace> keyspace ABSL_GUARDED_BY(mu);
+  };
+  struct Array {
+    explicit Array(size_t size) : shards(std::make_unique<Shard[]>(size)) {}
+    const std::unique_ptr<Shard[]> shards;
+    DatabaseMap map;
+  };
+
+  // Updates the sums over all shards after a change, still under the lock.
+  class Written {
+   public:
+    Written(DataSet& data, Keyspace& keyspace)
+        : data_(data),
+          keyspace_(keyspace),
+          bytes_(Bytes()),
+          flushed_(Flushed()) {}
+    ~Written() {
+      Add(Bytes() - bytes_, data_.used_);
+      Add(Flushed() - flushed_, data_.flushed_);
+    }
+    Written(const Written&) = delete;
+    Written& operator=(const Written&) = delete;
+
+   private:
+    int64_t Bytes() const {
+      return data_.metered_ ? static_cast<int64_t>(keyspace_.bytes().used())
+                            : 0;
+    }
+    int64_t Flushed() const {
+      return static_cast<int64_t>(keyspace_.flushed_cells());
+    }
+    static void Add(int64_t change, std::atomic<int64_t>& sum) {
+      if (change != 0) sum.fetch_add(change, std::memory_order_relaxed);
+    }
+    DataSet& data_;
+    Keyspace& keyspace_;
+    const int64_t bytes_;
+    const int64_t flushed_;
+  };
+
+  class GiveWay {
+   public:
+    GiveWay(const DataSet& data, size_t shard) : data_(data), shard_(shard) {}
+    ~GiveWay() {
+      const Shard& shard = data_.present_.load()->shards[shard_];
+      // Sleep, do not yield: the woken thread may be waiting for this core.
+      for (int i = 0; i < kNapsMax && shard.mu.Contended(); ++i)
+        std::this_thread::sleep_for(kNap);
+    }
+    GiveWay(const GiveWay&) = delete;
+    GiveWay& operator=(const GiveWay&) = delete;
+
+   private:
+    static constexpr std::chrono::microseconds kNap{20};
+    static constexpr int kNapsMax = 20;
+    const DataSet& data_;
+    const size_t shard_;
+  };
+
+  template <typename Use>
+  auto Locked(size_t number, Use use) const {
+    for (;;) {
+      Shard& shard = present_.load(std::memory_order_acquire)->shards[number];
+      MutexLock lock(shard.mu);
+      if (!shard.keyspace.has_value()) continue;
+      return use(*shard.keyspace);
+    }
+  }
+
+  template <typename Use, typename OnWait>
+  auto LockedKey(int database, std::string_view key, Use use,
+                 OnWait on_wait) const {
+    for (;;) {
+      Array& array = *present_.load(std::memory_order_acquire);
+      const uint8_t physical = array.map.Get(database);
+      const uint64_t hash = Hash(physical, key);
+      Shard& shard = array.shards[ShardOf(hash, shards_)];
+      MutexLock lock(shard.mu, on_wait);
+      if (!shard.keyspace.has_value() || array.map.Get(database) != physical)
+        continue;
+      return use(*shard.keyspace, Place{physical, hash});
+    }
+  }
+
+  // What WriteMany and ReadMany pass to `use`: the locked shards.
+  class At {
+   public:
+    explicit At(Array& array) : array_(array) {}
+    Keyspace& operator()(size_t shard) const ABSL_NO_THREAD_SAFETY_ANALYSIS {
+      return *array_.shards[shard].keyspace;
+    }
+    uint8_t Physical(int logical) const { return array_.map.Get(logical); }
+    std::string MapBytes() const { return array_.map.Bytes(); }
+    // REQUIRES: all shards are locked.
+    void SetMap(std::string_view bytes) const { array_.map.Set(bytes); }
+
+   private:
+    Array& array_;
+  };
+
+  // The thread-safety analysis cannot follow a number of locks that is known
+  // only at run time.
+  template <typename Use>
+  auto LockedMany(absl::Span<const size_t> numbers,
+                  Use use) const ABSL_NO_THREAD_SAFETY_ANALYSIS {
+    class Locks {
+     public:
+      Locks(Shard* shards, absl::Span<const size_t> of)
+          : shards_(shards), of_(of) {
+        for (const size_t i : of_) shards_[i].mu.Lock();
+      }
+      ~Locks() {
+        for (const size_t i : of_) shards_[i].mu.Unlock();
+      }
+      bool Retired() const ABSL_NO_THREAD_SAFETY_ANALYSIS {
+        for (const size_t i : of_) {
+          if (!shards_[i].keyspace.has_value()) return true;
+        }
+        return false;
+      }
+
+     private:
+      Shard* const shards_;
+      const absl::Span<const size_t> of_;
+    };
+    for (;;) {
+      Array& array = *present_.load(std::memory_order_acquire);
+      const Locks locks(array.shards.get(), numbers);
+      if (locks.Retired()) continue;
+      return use(At(array));
+    }
+  }
+
+  static std::string MapIn(Keyspaces& keyspaces);
+
+  const size_t shards_;
+  const uint64_t seed_;
+  const std::shared_ptr<LargeMemory> large_memory_;  // that of the keyspaces
+  const bool metered_;
+  std::atomic<int64_t> used_{0};
+  std::atomic<int64_t> flushed_{0};
+  Array arrays_[2];
+  std::atomic<Array*> present_;
+  std::atomic<bool> hollow_{false};
+};
+
+}  // namespace vigil::engine
+
+#endif  // VIGIL_ENGINE_KEYSPACE_DATA_SET_H_

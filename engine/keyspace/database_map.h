@@ -1,0 +1,47 @@
+// DatabaseMap: maps the application's database numbers to physical databases
+// (databases.h).
+//
+// Thread-safety: Get() from any thread. The map is changed with all shards
+// locked, so under the lock of any shard it is current and whole. What was read
+// without a lock must be compared under one before it counts.
+#ifndef VIGIL_ENGINE_KEYSPACE_DATABASE_MAP_H_
+#define VIGIL_ENGINE_KEYSPACE_DATABASE_MAP_H_
+
+#include <array>
+#include <atomic>
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+#include "engine/record/databases.h"
+
+namespace vigil::engine {
+
+class DatabaseMap {
+ public:
+  DatabaseMap() { Set({}); }
+
+  uint8_t Get(int logical) const {
+    return physical_[static_cast<size_t>(logical)].load(
+        std::memory_order_relaxed);
+  }
+  // Numbers that `bytes` does not cover map to themselves.
+  void Set(std::string_view bytes) {
+    for (size_t i = 0; i < physical_.size(); ++i)
+      physical_[i] = static_cast<uint8_t>(i < bytes.size() ? bytes[i] : i);
+  }
+  std::string Bytes() const {
+    std::string bytes;
+    for (const auto& each : physical_)
+      bytes.push_back(static_cast<char>(each.load()));
+    return bytes;
+  }
+
+ private:
+  std::array<std::atomic<uint8_t>, kDatabasesMax> physical_;
+};
+
+}  // namespace vigil::engine
+
+#endif  // VIGIL_ENGINE_KEYSPACE_DATABASE_MAP_H_

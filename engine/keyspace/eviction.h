@@ -1,0 +1,81 @@
+// Evictor: chooses the key of a shard that is evicted when memory is full.
+//
+// It is told when a key is inserted, read or erased, except for the engine's
+// own keys. It keeps what it needs to know in the 24 access bits of each cell,
+// and S3-FIFO and SIEVE also in queues beside the table. The other policies
+// have the names and the meaning that they have in Redis.
+//
+// Time: ticks of a tenth of a second, set by SetTick. Randomness: seeded.
+// Thread-safety: thread-compatible. Lifetime: `table` is used only during a
+// call.
+#ifndef VIGIL_ENGINE_KEYSPACE_EVICTION_H_
+#define VIGIL_ENGINE_KEYSPACE_EVICTION_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+
+#include "engine/keyspace/cell.h"
+#include "engine/keyspace/table.h"
+#include "engine/memory/page_source.h"
+
+namespace vigil::engine {
+
+enum class EvictionPolicy {
+  kNoEviction,
+  kAllkeysLru,
+  kAllkeysLfu,
+  kAllkeysRandom,
+  kVolatileLru,
+  kVolatileLfu,
+  kVolatileRandom,
+  kVolatileTtl,
+  kS3Fifo,
+  kSieve,
+};
+
+// Whether the policy evicts only keys that expire.
+constexpr bool IsVolatile(EvictionPolicy policy) {
+  return policy == EvictionPolicy::kVolatileLru ||
+         policy == EvictionPolicy::kVolatileLfu ||
+         policy == EvictionPolicy::kVolatileRandom ||
+         policy == EvictionPolicy::kVolatileTtl;
+}
+
+class Evictor {
+ public:
+  virtual ~Evictor() = default;
+
+  // `cell` was just inserted into the table. `loaded`: it comes from disk or
+  // from a full sync, so its age is unknown.
+  virtual void Inserted(uint64_t hash, Cell& cell, bool loaded,
+                        const Table& table) = 0;
+  virtual void Accessed(Cell& cell) = 0;
+  // `cell` is about to be erased. `evicted`: because this policy has chosen it.
+  virtual void Erased(uint64_t hash, const Cell& cell, bool evicted) = 0;
+  // Returns the cell to evict next. nullptr: no key may be evicted, or none was
+  // found in a bounded number of steps.
+  virtual const Cell* Victim(const Table& table) = 0;
+  // After Victim() returned nullptr: whether to call it again. The search met
+  // so many places of deleted keys that it stopped, to let others lock the
+  // shard; the next call goes on.
+  virtual bool searching() const { return false; }
+  // Whether the policy still remembers many deleted keys. Tidy forgets some of
+  // them, which takes about ten microseconds. REQUIRES: untidy().
+  virtual bool untidy() const { return false; }
+  virtual void Tidy(const Table& table) { (void)table; }
+  virtual size_t bytes() const = 0;
+
+  void SetTick(uint32_t tick) { tick_ = tick; }
+
+ protected:
+  uint32_t tick_ = 0;
+};
+
+// nullptr for kNoEviction. `pool` outlives it.
+std::unique_ptr<Evictor> MakeEvictor(EvictionPolicy policy, uint64_t seed,
+                                     PageSource& pool);
+
+}  // namespace vigil::engine
+
+#endif  // VIGIL_ENGINE_KEYSPACE_EVICTION_H_

@@ -1,0 +1,227 @@
+#include "engine/keyspace/eviction_queues.h"
+
+#include <algorithm>
+#include <bit>
+#include <utility>
+
+#include "engine/record/databases.h"
+
+namespace vigil::engine {
+namespace {
+
+// One key in kSmallShare is in the small queue, and one read takes it to the
+// main one. S3-FIFO's authors recommend one in 10, and two reads. That was worse
+// on every trace of the benchmarks (rows hit_ratio_*).
+constexpr size_t kSmallShare = 20;
+constexpr uint32_t kReadsMax = 3;
+// How many keys one search spares: 64 take a few microseconds. If all of them
+// were read, the next one is evicted even if it was read, too: a write must not
+// fail because every key is in use.
+constexpr size_t kSparedMax = 64;
+
+void CountRead(Cell& cell, uint32_t reads_max) {
+  QueueMark mark = QueueMark::Of(cell);
+  if (mark.reads >= reads_max) return;  // most reads of hot keys write nothing
+  ++mark.reads;
+  mark.WriteTo(cell);
+}
+
+// How many places are tidied at a time, and at each insertion: more than one
+// there, so that tidying is faster than inserting.
+constexpr size_t kTidiedAtOnce = 128;
+constexpr size_t kTidiedAtInsert = 8;
+constexpr size_t kTidiedAhead = 8;  // places whose buckets are prefetched
+
+}  // namespace
+
+void HashQueue::Push(uint64_t hash, Cell& cell, uint32_t reads) {
+  const uint64_t place = first_place_ + hashes_.size();
+  hashes_.push_back(hash);
+  ++live_;
+  QueueMark{static_cast<uint32_t>(place & QueueMark::kPlaceMask), main_, reads}
+      .WriteTo(cell);
+}
+
+Cell* HashQueue::At(size_t i, const Table& table) const {
+  const auto place =
+      static_cast<uint32_t>((first_place_ + i) & QueueMark::kPlaceMask);
+  return table.FindByHash(hashes_[i], [&](const Cell& cell) {
+    if (cell.database() == kOwnDatabase) return false;  // has no mark
+    const QueueMark mark = QueueMark::Of(cell);
+    return mark.main == main_ && mark.place == place;
+  });
+}
+
+void HashQueue::PopOldest() {
+  // What Tidy has emptied at the front is removed in one piece.
+  const size_t count = write_ == 0 && read_ > 0 ? read_ : 1;
+  hashes_.erase(hashes_.begin(),
+                hashes_.begin() + static_cast<ptrdiff_t>(count));
+  first_place_ += count;
+  read_ -= std::min(read_, count);
+  write_ -= std::min(write_, count);
+}
+
+bool HashQueue::untidy() const {
+  // At least half of the places are empty, and there are enough to be worth the
+  // work.
+  return read_ > 0 || (places() > 64 && places() > 2 * live());
+}
+
+size_t HashQueue::Tidy(const Table& table, size_t count, size_t follow) {
+  if (!untidy()) return follow;
+  // `follow` is in the part that is empty: follow what comes after that.
+  if (follow >= write_) follow = std::max(follow, read_);
+  const size_t end = std::min(read_ + count, hashes_.size());
+  for (; read_ < end; ++read_) {
+    if (read_ + kTidiedAhead < end)
+      table.PrefetchBucket(hashes_[read_ + kTidiedAhead]);
+    Cell* const cell = At(read_, table);
+    if (follow == read_) follow = write_;  // even if that key was deleted
+    if (cell == nullptr) continue;
+    QueueMark mark = QueueMark::Of(*cell);
+    mark.place =
+        static_cast<uint32_t>((first_place_ + write_) & QueueMark::kPlaceMask);
+    mark.WriteTo(*cell);
+    hashes_[write_++] = hashes_[read_];
+  }
+  if (read_ < hashes_.size()) return follow;
+  hashes_.resize(write_);
+  read_ = 0;
+  return std::min(follow, std::exchange(write_, 0));
+}
+
+void Ghost::Grow(size_t places) {
+  if (places > marks_.size() + marks_.size() / 4) marks_.assign(places, 0);
+}
+
+void Ghost::Add(uint64_t hash) { marks_[IndexOf(hash)] = MarkOf(hash); }
+
+bool Ghost::Take(uint64_t hash) {
+  if (marks_.empty() || marks_[IndexOf(hash)] != MarkOf(hash)) return false;
+  marks_[IndexOf(hash)] = 0;
+  return true;
+}
+
+// --- S3-FIFO
+
+void S3Fifo::Inserted(uint64_t hash, Cell& cell, bool loaded,
+                      const Table& table) {
+  HashQueue& queue = loaded || ghost_.Take(hash) ? main_ : small_;
+  queue.Push(hash, cell, 0);
+  queue.Tidy(table, kTidiedAtInsert);
+}
+
+void S3Fifo::Accessed(Cell& cell) { CountRead(cell, kReadsMax); }
+
+void S3Fifo::Erased(uint64_t hash, const Cell& cell, bool evicted) {
+  const bool main = QueueMark::Of(cell).main;
+  (main ? main_ : small_).Left();
+  if (!evicted || main) return;
+  // One place for each key that is present. More of them remember too much: a
+  // loop that is longer than the cache then replaces everything. The ghost's
+  // memory counts, and taking it at once would evict many keys. So it grows with
+  // the evictions, and seldom, because it forgets each time.
+  if (std::has_single_bit(++evictions_))
+    ghost_.Grow(std::min(main_.live() + small_.live() + 1, 2 * evictions_));
+  ghost_.Add(hash);
+}
+
+void S3Fifo::Tidy(const Table& table) {
+  small_.Tidy(table, kTidiedAtOnce);
+  main_.Tidy(table, kTidiedAtOnce);
+}
+
+const Cell* S3Fifo::Victim(const Table& table) {
+  passed_ = 0;
+  const size_t keys = small_.live() + main_.live();
+  const bool small_is_full = small_.live() * kSmallShare >= keys;
+  if (!small_is_full) {
+    if (const Cell* victim = FromMain(table)) return victim;
+  }
+  if (!searching()) {
+    if (const Cell* victim = FromSmall(table)) return victim;
+  }
+  return searching() ? nullptr : FromMain(table);
+}
+
+const Cell* S3Fifo::FromSmall(const Table& table) {
+  size_t spared = 0;
+  while (small_.places() > 0 && spared < kSparedMax && !searching()) {
+    Cell* const cell = small_.At(0, table);
+    const uint64_t hash = small_.hash(0);
+    if (cell != nullptr && QueueMark::Of(*cell).reads == 0) return cell;
+    small_.PopOldest();
+    if (cell == nullptr) {
+      ++passed_;
+      continue;
+    }
+    ++spared;
+    small_.Left();
+    main_.Push(hash, *cell, 0);
+  }
+  return nullptr;
+}
+
+const Cell* S3Fifo::FromMain(const Table& table) {
+  size_t spared = 0;
+  while (main_.places() > 0 && !searching()) {
+    Cell* const cell = main_.At(0, table);
+    const uint64_t hash = main_.hash(0);
+    const uint32_t reads = cell == nullptr ? 0 : QueueMark::Of(*cell).reads;
+    if (cell != nullptr && (reads == 0 || spared == kSparedMax)) return cell;
+    main_.PopOldest();
+    if (cell == nullptr) {
+      ++passed_;
+      continue;
+    }
+    ++spared;
+    main_.Left();
+    main_.Push(hash, *cell, reads - 1);
+  }
+  return nullptr;
+}
+
+// --- SIEVE
+
+void Sieve::Inserted(uint64_t hash, Cell& cell, bool, const Table& table) {
+  queue_.Push(hash, cell, 0);
+  hand_ = queue_.Tidy(table, kTidiedAtInsert, hand_);
+}
+
+void Sieve::Accessed(Cell& cell) { CountRead(cell, 1); }
+
+void Sieve::Erased(uint64_t, const Cell&, bool) { queue_.Left(); }
+
+void Sieve::Tidy(const Table& table) {
+  hand_ = queue_.Tidy(table, kTidiedAtOnce, hand_);
+}
+
+const Cell* Sieve::Victim(const Table& table) {
+  size_t spared = 0;
+  passed_ = 0;
+  // At most two rounds: in the first one every key may be spared.
+  while (queue_.live() > 0 && !searching()) {
+    if (hand_ >= queue_.places()) hand_ = 0;
+    Cell* const cell = queue_.At(hand_, table);
+    if (cell == nullptr) {
+      ++hand_;
+      ++passed_;
+      continue;
+    }
+    QueueMark mark = QueueMark::Of(*cell);
+    if (mark.reads == 0 || spared == kSparedMax) {
+      // After the youngest key comes the oldest, not the one that is inserted
+      // next.
+      if (++hand_ == queue_.places()) hand_ = 0;
+      return cell;
+    }
+    ++spared;
+    ++hand_;
+    mark.reads = 0;
+    mark.WriteTo(*cell);
+  }
+  return nullptr;
+}
+
+}  // namespace vigil::engine

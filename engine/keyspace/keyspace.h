@@ -1,0 +1,241 @@
+// Keyspace: the keys of one shard, and which of them the disk still lacks.
+//
+// Pure: its content depends only on the effects applied. An effect is skipped
+// if its index is not above the version of the key's cell, or is below the
+// floor of its database. So a log can be replayed over a state that already has
+// some of it.
+//
+// Work on many keys (expiry, checkpoint, walk, scan) goes segment by segment, a few
+// hundred keys at a time, along positions of the Table.
+//
+// Time: an argument of reads; applying an effect never looks at a clock.
+// Thread-safety: thread-compatible.
+// Invariants: a cell whose content the state on disk does not have is dirty,
+// and the notes of its segment say so; if a deleted key still has a row on
+// disk, its name is in gone_.
+#ifndef VIGIL_ENGINE_KEYSPACE_KEYSPACE_H_
+#define VIGIL_ENGINE_KEYSPACE_KEYSPACE_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "absl/functional/function_ref.h"
+#include "absl/types/span.h"
+#include "engine/keyspace/cell.h"
+#include "engine/keyspace/cell_heap.h"
+#include "engine/keyspace/eviction.h"
+#include "engine/keyspace/gone_keys.h"
+#include "engine/keyspace/table.h"
+#include "engine/memory/page_source.h"
+#include "engine/record/databases.h"
+#include "engine/record/record.h"
+
+namespace vigil::engine {
+
+struct KeyspaceOptions {
+  uint64_t hash_seed = 0;
+  // Whether changes are tracked for checkpoints. Without a storage there are
+  // none.
+  bool track_changes = false;
+  EvictionPolicy eviction = EvictionPolicy::kNoEviction;
+  // Frees very large values (cell_heap.h); may be null.
+  std::shared_ptr<LargeMemory> large_memory = nullptr;
+};
+
+// Memory by what it is used for.
+struct KeyspaceBytes {
+  size_t cells = 0;
+  size_t table = 0;      // slots
+  size_t directory = 0;  // of the table's segments
+  size_t policy = 0;     // of the eviction policy
+  size_t gone = 0;       // names of deleted keys (GoneKeys): not in used()
+  size_t pages = 0;      // taken from the system for small cells and the table
+  size_t small_cells = 0;  // the part of `pages` that small cells use
+
+  size_t empty_pages() const { return pages - small_cells - table; }
+  // What max_memory limits. The names of deleted keys do not count: otherwise
+  // an eviction could add more than it frees, and making room would empty the
+  // store.
+  size_t used() const { return cells + table + directory + policy; }
+};
+
+class Keyspace {
+ public:
+  struct Database {
+    uint64_t floor = 0;  // cells with a version below it have been flushed
+    size_t keys = 0;     // including expired ones that are not deleted yet
+    size_t expiring = 0;
+  };
+
+  // `pool` outlives it.
+  Keyspace(const KeyspaceOptions& options, PageSource& pool);
+  ~Keyspace();
+  Keyspace(Keyspace&&) noexcept;
+  Keyspace& operator=(Keyspace&&) = delete;
+
+  // --- Reading. `hash` is HashKey of the key. These return nullptr if there is
+  // no such key; a cell is valid until the next change. FindStored also finds
+  // expired keys, which the disk and replicas must still have.
+  Cell* Find(uint64_t hash, uint8_t database, std::string_view key,
+             WallTime now) const;
+  Cell* FindStored(uint64_t hash, uint8_t database, std::string_view key) const;
+  // FindStored in three steps, which may overlap with those for other keys:
+  // PrefetchBucket, PrefetchCell, and then FindStored with the cell that
+  // PrefetchCell has returned.
+  void PrefetchBucket(uint64_t hash) const { table_.PrefetchBucket(hash); }
+  Cell* PrefetchCell(uint64_t hash) const { return table_.PrefetchCell(hash); }
+  Cell* FindStored(uint64_t hash, uint8_t database, std::string_view key,
+                   Cell* likely) const {
+    if (!Table::IsThere(likely, database, key))
+      return FindStored(hash, database, key);
+    return IsFlushed(*likely) ? nullptr : likely;
+  }
+  // Tells the eviction policy that `cell` was read.
+  void Touch(Cell& cell) {
+    if (evictor_ != nullptr) evictor_->Accessed(cell);
+  }
+
+  // --- Changing.
+  // Applies a kSet or kDelete effect, and ignores others. Returns whether
+  // anything changed. `found`: what FindStored() has just found for the key, or
+  // nullptr. `draft`: what Draft() returned for the same key and value, or
+  // nullptr.
+  bool Apply(uint64_t hash, const RecordView& effect, Cell* found = nullptr,
+             CellDraft* draft = nullptr);
+  // The cell for a kSet of a large value, or an empty draft. For callers that
+  // have not locked the shard yet.
+  static CellDraft Draft(const RecordView& effect,
+                         const std::shared_ptr<LargeMemory>& large_memory);
+  const std::shared_ptr<LargeMemory>& large_memory() const {
+    return options_.large_memory;
+  }
+  // So many keys are going to be loaded (Table::Expect).
+  void Expect(size_t keys) { table_.Expect(keys); }
+  // Inserts an entry of the stored state. Does not count as a change, because
+  // the disk has the entry.
+  void Load(uint64_t hash, const RecordView& entry);
+  // Replaces the cell of a key, even a newer one, by a stored entry (nullptr:
+  // by none). The state on disk has been changed in the same way already.
+  void Restore(uint64_t hash, uint8_t database, std::string_view key,
+               const RecordView* entry);
+  // Flushes `database`: its keys with a version below `floor` no longer exist.
+  void Flush(uint8_t database, uint64_t floor);
+  // The state on disk has a row of this key, which must be deleted.
+  void AddGone(uint8_t database, std::string_view key) {
+    gone_.Add(database, key);
+  }
+  // Stops tracking changes: nothing will be written to the disk any more.
+  void EndTracking() {
+    options_.track_changes = false;
+    gone_ = {};
+  }
+
+  // --- Segment by segment. Each call handles one segment and moves `position`
+  // behind it. Begin at 0, end at Table::kPositionEnd.
+  // Calls visit(cell) for each cell, including expired ones.
+  void VisitSome(uint64_t& position,
+                 absl::FunctionRef<void(const Cell&)> visit) const;
+  // Calls visit(cell) for each dirty cell, which is clean afterwards.
+  void VisitDirty(uint64_t& position,
+                  absl::FunctionRef<void(const Cell&)> visit);
+  // Calls expire(cell) for up to `max` expired keys. expire() must apply a
+  // delete, or return false to end the visit. `position` stays if the segment
+  // may have more of them. Returns whether any key was checked: usually the
+  // notes of the segment say that none has expired.
+  bool VisitExpired(uint64_t& position, WallTime now, size_t max,
+                    absl::FunctionRef<bool(const Cell&)> expire);
+  // Moves cells off sparse pages and shrinks sparse segments.
+  void Compact(uint64_t& position);
+  void BeginCompaction() {
+    heap_.OrderPages();
+    table_.BeginCompaction();
+  }
+
+  // Erases the flushed cells of the next segment. Repeated calls reach all of
+  // them.
+  void EraseSomeFlushed();
+
+  GoneKeys TakeGone() { return std::exchange(gone_, {}); }
+
+  // --- Eviction. nullptr: nothing can be evicted.
+  const Cell* Victim() const {
+    // Without keys that expire, a volatile policy would search the whole table.
+    return evictable_bytes_ > 0 ? evictor_->Victim(table_) : nullptr;
+  }
+  // The same, but never a key with one of the hashes `spared`, which are in
+  // ascending order.
+  const Cell* VictimBut(absl::Span<const uint64_t> spared);
+  // After Victim() returned nullptr: whether to call it again
+  // (Evictor::searching).
+  bool searching_victim() const {
+    return evictor_ != nullptr && evictor_->searching();
+  }
+  // The least memory that evicting `cell` frees, 0 if the policy must keep it;
+  // and the sum of that over all cells.
+  size_t EvictableBytes(const Cell& cell) const {
+    return MayEvict(cell) ? cell.bytes() : 0;
+  }
+  size_t evictable_bytes() const { return evictable_bytes_; }
+  // Sets the time of the eviction policy.
+  void SetTick(uint32_t tick) {
+    if (evictor_ != nullptr) evictor_->SetTick(tick);
+  }
+  // See Evictor::untidy() and Tidy().
+  bool untidy() const { return evictor_ != nullptr && evictor_->untidy(); }
+  void Tidy() { evictor_->Tidy(table_); }
+
+  // By physical number, from 0 on. Databases that are not listed are empty.
+  const std::vector<Database>& databases() const { return databases_; }
+  // The cells of all databases, including flushed ones.
+  size_t cells() const { return table_.size(); }
+  size_t flushed_cells() const { return flushed_; }
+  KeyspaceBytes bytes() const;
+  uint64_t HashOf(const Cell& cell) const;
+
+ private:
+  Database& Of(uint8_t database);
+  bool IsFlushed(const Cell& cell) const {
+    return cell.database() < databases_.size() &&
+           cell.version() < databases_[cell.database()].floor;
+  }
+  // Returns the cell, or nullptr for a stale effect.
+  Cell* Store(uint64_t hash, const RecordView& effect, Cell* found, bool loaded,
+              CellDraft* draft = nullptr);
+  Cell* Insert(uint64_t hash, const Cell::Content& content, bool loaded,
+               CellDraft* draft);
+  Cell* Overwrite(uint64_t hash, Cell& cell, const Cell::Content& content,
+                  CellDraft* draft);
+  bool Erase(uint64_t hash, const RecordView& effect, Cell* found);
+  // `found`, or else the cell of the effect's key, even if it was flushed.
+  Cell* CellOf(uint64_t hash, const RecordView& effect, Cell* found) const;
+  void Remove(uint64_t hash, Cell& cell, bool evicted);
+  void Count(const Cell& cell, bool comes);
+  const Cell* AnyVictimBut(absl::FunctionRef<bool(const Cell&)> stays) const;
+  bool PolicyKnows(const Cell& cell) const {
+    return evictor_ != nullptr && cell.database() != kOwnDatabase;
+  }
+  bool MayEvict(const Cell& cell) const {
+    return PolicyKnows(cell) &&
+           (cell.expires() || !IsVolatile(options_.eviction));
+  }
+
+  KeyspaceOptions options_;
+  CellHeap heap_;
+  Table table_;
+  std::unique_ptr<Evictor> evictor_;
+  std::vector<Database> databases_;
+  uint64_t newest_ = 0;      // highest version of an application's key
+  size_t flushed_ = 0;       // flushed cells that are not erased yet
+  uint64_t flushed_at_ = 0;  // where to look for them next
+  size_t evictable_bytes_ = 0;
+  GoneKeys gone_;
+};
+
+}  // namespace vigil::engine
+
+#endif  // VIGIL_ENGINE_KEYSPACE_KEYSPACE_H_

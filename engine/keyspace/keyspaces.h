@@ -1,0 +1,83 @@
+// Keyspaces: all shards of a data set, without locks, while it is loaded or
+// staged.
+//
+// Thread-safety: thread-compatible, but entries of different shards may be
+// loaded at the same time.
+#ifndef VIGIL_ENGINE_KEYSPACE_KEYSPACES_H_
+#define VIGIL_ENGINE_KEYSPACE_KEYSPACES_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "engine/keyspace/keyspace.h"
+#include "engine/record/databases.h"
+#include "engine/record/hash.h"
+#include "engine/record/record.h"
+
+namespace vigil::engine {
+
+// Applies each effect of `record` to its shard: at(n) is the n-th of `shards`
+// keyspaces. A flush is applied to all of them.
+template <typename At>
+void ApplyTo(const RecordView& record, uint64_t seed, size_t shards, At at) {
+  ForEachEffect(record, [&](const RecordView& effect) {
+    const uint64_t hash = HashKey(effect.database, effect.key, seed);
+    at(ShardOf(hash, shards)).Apply(hash, effect);
+    if (effect.database != kOwnDatabase) return;
+    if (const auto flushed = FlushedBy(effect.key)) {
+      for (size_t i = 0; i < shards; ++i) at(i).Flush(*flushed, effect.index);
+    }
+  });
+}
+
+class Keyspaces {
+ public:
+  Keyspaces(const KeyspaceOptions& options, size_t shards, PageSource& pool)
+      : seed_(options.hash_seed) {
+    shards_.reserve(shards);
+    for (size_t i = 0; i < shards; ++i) shards_.emplace_back(options, pool);
+  }
+
+  size_t size() const { return shards_.size(); }
+  uint64_t seed() const { return seed_; }
+  Keyspace& operator[](size_t shard) { return shards_[shard]; }
+  size_t used_bytes() const {
+    size_t bytes = 0;
+    for (const Keyspace& keyspace : shards_) bytes += keyspace.bytes().used();
+    return bytes;
+  }
+
+  void Apply(const RecordView& record) {
+    ApplyTo(record, seed_, size(),
+            [&](size_t i) -> Keyspace& { return shards_[i]; });
+  }
+  // So many keys are going to be loaded into all shards; 0: nobody knows.
+  void Expect(size_t keys) {
+    for (Keyspace& keyspace : shards_) keyspace.Expect(keys / size());
+  }
+  // Inserts an entry of a stored state. An entry that flushes a database has no
+  // effect by itself: the caller must call Flush() after loading.
+  void Load(const RecordView& entry) {
+    const uint64_t hash = HashKey(entry.database, entry.key, seed_);
+    shards_[ShardOf(hash, size())].Load(hash, entry);
+  }
+  // Prefetches what Load() needs first.
+  void PrefetchLoad(const RecordView& entry) const {
+    const uint64_t hash = HashKey(entry.database, entry.key, seed_);
+    shards_[ShardOf(hash, size())].PrefetchBucket(hash);
+  }
+  void Flush(uint8_t database, uint64_t floor) {
+    for (Keyspace& keyspace : shards_) keyspace.Flush(database, floor);
+  }
+
+ private:
+  uint64_t seed_;
+  std::vector<Keyspace> shards_;
+};
+
+}  // namespace vigil::engine
+
+#endif  // VIGIL_ENGINE_KEYSPACE_KEYSPACES_H_

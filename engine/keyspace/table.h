@@ -1,0 +1,274 @@
+// Table: the hash table of one shard. It finds cells by their key, and grows
+// without a pause.
+//
+//   directory (top bits of the position)     segment: 2 to 62 buckets of 8 slots
+//   | 00 | 01 | 10 | 11 |
+//     |    |    +----+------------▶  | count, depth, ... | bucket | bucket | ...
+//     |    +-----------▶ ...
+//     +-----------▶ ...              slot: | tag 15 | expires | address 48 |
+//
+// The directory also has the number of buckets of each segment. So a lookup
+// waits for memory only twice: for the bucket, and for the cell.
+//
+// Extendible hashing (Fagin et al., TODS 1979), with segments as in Dash (Lu et
+// al., VLDB 2020). A full segment grows by a few buckets, or splits into two if
+// it has the maximum. Both touch a few hundred slots, whatever the size of the
+// table. A slot is in its home bucket or in one of the next seven. The tag is a
+// part of the hash. It tells most other keys apart without a look at the cell.
+// It also determines the home bucket in a segment of any size, so that growing
+// reads no cell.
+//
+// A *position* is the lower 48 bits of a hash. A segment holds a range of
+// positions, and a range changes only by being cut in two. So a walk from
+// segment to segment sees every key that exists during the whole walk, whatever
+// else happens meanwhile.
+//
+// Thread-safety: thread-compatible. Lifetime: the caller owns the cells.
+#ifndef VIGIL_ENGINE_KEYSPACE_TABLE_H_
+#define VIGIL_ENGINE_KEYSPACE_TABLE_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <string_view>
+#include <vector>
+
+#include "absl/functional/function_ref.h"
+#include "absl/types/span.h"
+#include "engine/keyspace/cell.h"
+#include "engine/memory/slab.h"
+
+namespace vigil::engine {
+
+class Table {
+ public:
+  static constexpr uint64_t kPositionEnd = uint64_t{1} << 48;
+
+  // `seed` is that of HashKey(), because a split hashes keys again. `pool`
+  // outlives the table.
+  Table(uint64_t seed, PageSource& pool);
+  ~Table();
+  Table(Table&& other) noexcept;
+  Table& operator=(Table&&) = delete;
+
+  Cell* Find(uint64_t hash, uint8_t database, std::string_view key) const;
+  // Likewise, but finds the cell of this hash for which is_it(cell) returns
+  // true.
+  template <typename IsIt>
+  Cell* FindByHash(uint64_t hash, IsIt is_it) const;
+  // These prefetch what a later lookup needs. Call PrefetchCell() when the
+  // bucket has had the time to arrive. It returns the first cell in the bucket
+  // with the right tag, or nullptr. That is mostly the cell of the key: if
+  // IsThere(cell, ...) confirms it, no Find() is needed.
+  void PrefetchBucket(uint64_t hash) const;
+  Cell* PrefetchCell(uint64_t hash) const;
+  static bool IsThere(const Cell* cell, uint8_t database,
+                      std::string_view key) {
+    return cell != nullptr && cell->database() == database &&
+           cell->key() == key;
+  }
+
+  // REQUIRES: Find() finds no such key.
+  void Insert(uint64_t hash, Cell* cell);
+  // Puts `cell` into the slot of `old`, which has the same key.
+  // REQUIRES: `old` is in the table.
+  void Replace(uint64_t hash, const Cell* old, Cell* cell);
+  void Erase(uint64_t hash, const Cell* cell);
+
+  // The table is going to have about `keys`; 0: nobody knows. A segment that is
+  // full then grows to its final size at once, instead of step by step. A number
+  // that is too high costs the memory for so many keys, but no more than one
+  // segment for each dozen of the keys that do come, until Compact().
+  void Expect(size_t keys) { expected_ = keys; }
+
+  size_t size() const { return size_; }
+  size_t bytes() const { return heap_.used_bytes(); }  // of the segments
+  size_t directory_bytes() const {
+    return directory_.capacity() * sizeof(Link);
+  }
+  size_t page_bytes() const { return heap_.page_bytes(); }
+
+  // What is known about all cells of a segment.
+  struct Notes {
+    // A lower bound: no cell expires earlier.
+    int64_t earliest_expiry_ms = INT64_MAX;
+    bool dirty = false;  // some cells may be dirty
+  };
+  Notes& NotesAt(uint64_t hash);
+
+  // The cells of one segment. While a Group is in use, change the table
+  // only through it.
+  class Group {
+   public:
+    // Calls visit(cell) for each.
+    template <typename Visit>
+    void ForEach(Visit visit) const;
+    // Likewise for those that have an expiry, until visit(cell) returns false.
+    template <typename Visit>
+    void ForEachExpiring(Visit visit) const;
+    // Replaces each cell by the one that move(cell) returns.
+    template <typename Move>
+    void Update(Move move);
+    size_t size() const;
+    Notes& notes() { return *notes_; }
+
+   private:
+    friend class Table;
+    static constexpr size_t kAhead = 16;  // slots whose cells are prefetched
+    Group(uint64_t* slots, size_t count, Notes* notes)
+        : slots_(slots), slot_count_(count), notes_(notes) {}
+    // The cell of slot i, if there is such a slot and it has one of `bits`.
+    // Unless it is inlined, g++ drops the call as one without effect.
+    [[gnu::always_inline]] void Prefetch(size_t i, uint64_t bits) const {
+      if (i < slot_count_ && (slots_[i] & bits) != 0)
+        __builtin_prefetch(CellIn(slots_[i]));
+    }
+    uint64_t* slots_;
+    size_t slot_count_;
+    Notes* notes_;
+  };
+  // One step of a walk: returns the segment that `position` lies in, and moves
+  // `position` to the next one. REQUIRES: position < kPositionEnd.
+  Group Step(uint64_t& position);
+  // Calls visit(cell) for up to `count` neighbouring cells of the segment at
+  // `position`, from a slot chosen by `random` on.
+  template <typename Visit>
+  void Sample(uint64_t position, uint64_t random, size_t count,
+              bool expiring_only, Visit visit) const;
+  // Shrinks the segment at `position` if most of its slots are empty, or moves
+  // it to another page if its own is sparse. Call BeginCompaction() before the
+  // first segment.
+  void Compact(uint64_t position);
+  void BeginCompaction() { heap_.OrderPages(); }
+
+ private:
+  struct Segment;
+  static constexpr uint64_t kAddressMask = (uint64_t{1} << 48) - 1;
+  static constexpr uint64_t kExpiresBit = uint64_t{1} << 48;
+  static constexpr int kTagShift = 49;
+  static constexpr uint64_t kTagMask = 0x7fff;
+  static constexpr size_t kBucketSlots = 8;
+
+  static Cell* CellIn(uint64_t slot) {
+    return reinterpret_cast<Cell*>(slot & kAddressMask);
+  }
+  // An entry of the directory: the address of a segment and, in its lower
+  // bits, the number of buckets. (Segments are aligned to cache lines, so
+  // these bits are free.)
+  class Link {
+   public:
+    Link() = default;
+    Link(Segment* segment, size_t buckets)
+        : bits_(reinterpret_cast<uintptr_t>(segment) | buckets) {}
+    Segment* segment() const {
+      return reinterpret_cast<Segment*>(bits_ & ~kBucketsMask);
+    }
+    size_t buckets() const { return bits_ & kBucketsMask; }
+
+   private:
+    static constexpr uintptr_t kBucketsMask = 63;
+    uintptr_t bits_ = 0;
+  };
+
+  static uint64_t SlotFor(uint64_t hash, const Cell* cell);
+  template <typename Visit>
+  static void VisitTagged(Link link, uint64_t hash, Visit visit);
+  // Calls visit(cell) for each cell with the tag of `hash`, until it returns
+  // true.
+  void ForEachTagged(uint64_t hash, absl::FunctionRef<bool(Cell*)> visit) const;
+  static uint64_t* FindSlot(const Segment& segment, uint64_t hash,
+                            const Cell* cell);
+
+  size_t DirectoryIndex(uint64_t position) const {
+    return static_cast<size_t>(position >> (48 - depth_));
+  }
+  Link LinkAt(uint64_t hash) const {
+    return directory_[DirectoryIndex(hash & (kPositionEnd - 1))];
+  }
+  Segment& SegmentAt(uint64_t hash) const { return *LinkAt(hash).segment(); }
+  static size_t RoomFor(size_t keys);
+  // A segment with at least `buckets`. REQUIRES: there is such a size.
+  Segment* NewSegment(size_t buckets);
+  Segment* Filled(absl::Span<const uint64_t> slots, size_t buckets,
+                  const Segment& old);
+  void FreeSegment(Segment* segment);
+  Segment* Copied(absl::Span<const uint64_t> slots, const Segment& old);
+  static bool Place(Segment& segment, uint64_t slot);
+  void Grow(uint64_t position);
+  void Rebuild(Segment& segment, uint64_t position, size_t buckets);
+  void Split(Segment& segment, uint64_t position);
+  void Point(uint64_t position, Segment* segment);
+
+  // The sizes of segments: a whole number of each fills a page of a slab.
+  struct SegmentSizes {
+    static constexpr size_t kClasses = 12;
+    static constexpr size_t kBuckets[kClasses] = {2,  4,  6,  9,  14, 20,
+                                                  24, 30, 35, 41, 50, 62};
+    static constexpr size_t kBytesMax = (1 + 62) * 64;
+    static size_t ClassOf(size_t bytes);
+    static size_t BytesOf(size_t size_class) {
+      return (1 + kBuckets[size_class]) * 64;
+    }
+  };
+
+  uint64_t seed_;
+  Slab<SegmentSizes> heap_;
+  int depth_ = 0;  // the directory has 2^depth_ entries
+  std::vector<Link> directory_;
+  size_t size_ = 0;
+  size_t expected_ = 0;
+};
+
+template <typename IsIt>
+Cell* Table::FindByHash(uint64_t hash, IsIt is_it) const {
+  Cell* found = nullptr;
+  ForEachTagged(hash, [&](Cell* cell) {
+    if (!is_it(static_cast<const Cell&>(*cell))) return false;
+    found = cell;
+    return true;
+  });
+  return found;
+}
+
+template <typename Visit>
+void Table::Sample(uint64_t position, uint64_t random, size_t count,
+                   bool expiring_only, Visit visit) const {
+  const Group group = const_cast<Table*>(this)->Step(position);
+  const size_t first = static_cast<size_t>(random % group.slot_count_);
+  for (size_t i = 0; i < group.slot_count_ && count > 0; ++i) {
+    const uint64_t slot = group.slots_[(first + i) % group.slot_count_];
+    if (slot == 0 || (expiring_only && (slot & kExpiresBit) == 0)) continue;
+    visit(static_cast<const Cell&>(*CellIn(slot)));
+    --count;
+  }
+}
+
+template <typename Visit>
+void Table::Group::ForEach(Visit visit) const {
+  for (size_t i = 0; i < slot_count_; ++i) {
+    Prefetch(i + kAhead, kAddressMask);
+    if (slots_[i] != 0) visit(static_cast<const Cell&>(*CellIn(slots_[i])));
+  }
+}
+
+template <typename Visit>
+void Table::Group::ForEachExpiring(Visit visit) const {
+  for (size_t i = 0; i < slot_count_; ++i) {
+    Prefetch(i + kAhead, kExpiresBit);
+    if ((slots_[i] & kExpiresBit) == 0) continue;
+    if (!visit(static_cast<const Cell&>(*CellIn(slots_[i])))) return;
+  }
+}
+
+template <typename Move>
+void Table::Group::Update(Move move) {
+  for (size_t i = 0; i < slot_count_; ++i) {
+    Prefetch(i + kAhead, kAddressMask);
+    if (slots_[i] == 0) continue;
+    const auto address = reinterpret_cast<uint64_t>(move(CellIn(slots_[i])));
+    slots_[i] = (slots_[i] & ~kAddressMask) | address;
+  }
+}
+
+}  // namespace vigil::engine
+
+#endif  // VIGIL_ENGINE_KEYSPACE_TABLE_H_

@@ -1,0 +1,43 @@
+// BlobWriter: hands a master's log to the operating system, blob by blob.
+//
+// Two threads use it, in turns: the flusher, which lets records gather, and the
+// syncer, which writes at once because a caller waits for the sync.
+//
+// Thread-safety: thread-safe. Lifetime: `log` and `storage` outlive it.
+// Errors: the first one goes to Log::Fail().
+#ifndef VIGIL_ENGINE_LOG_BLOB_WRITER_H_
+#define VIGIL_ENGINE_LOG_BLOB_WRITER_H_
+
+#include <cstddef>
+
+#include "absl/status/statusor.h"
+#include "engine/base/mutex.h"
+#include "engine/log/log.h"
+#include "engine/storage/storage.h"
+
+namespace vigil::engine {
+
+class BlobWriter {
+ public:
+  // RocksDB writes blobs of 256 KiB and more at disk speed. Larger blobs would
+  // only delay those who wait for their first record.
+  static constexpr size_t kBlobBytesMax = 1 << 20;
+
+  BlobWriter(Log& log, Storage& storage) : log_(log), storage_(storage) {}
+
+  // Persists the next records of the log. Returns how many bytes they have; 0:
+  // everything was persisted already.
+  absl::StatusOr<size_t> WriteNext();
+  // Persists everything that is in the log now.
+  absl::Status WriteAll();
+
+ private:
+  Log& log_;
+  Storage& storage_;
+  // Held while the disk is written, so that the two threads take turns.
+  Mutex turn_;
+};
+
+}  // namespace vigil::engine
+
+#endif  // VIGIL_ENGINE_LOG_BLOB_WRITER_H_

@@ -1,0 +1,214 @@
+// Log: the sequenced log of one node, its watermarks, and the gate for writers.
+//
+//   writers ─▶ Append ─▶ [ ring ] ─▶ flusher ─▶ MarkPersisted ─▶ syncer ─▶ MarkDurable
+//                           └──────▶ Read (replica feeds)
+//
+// While the gate is closed, no writer may append. It is checked under the lock
+// that assigns indexes, so no writer gets one after CloseGate(). While
+// log_memory_bytes of the log are not persisted, writers wait in Admit(),
+// before they lock a shard. So the unpersisted log exceeds that limit by at
+// most one record per writer.
+//
+// All writers wait for the lock that assigns indexes. So a large record is
+// copied before it is taken, and old chunks are freed after it is released.
+//
+// Thread-safety: thread-safe. Nothing here touches a disk.
+// Invariants: durable <= persisted <= last. They fall only in Replace().
+#ifndef VIGIL_ENGINE_LOG_LOG_H_
+#define VIGIL_ENGINE_LOG_LOG_H_
+
+#include <atomic>
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "engine/base/clock.h"
+#include "engine/base/limit.h"
+#include "engine/base/mutex.h"
+#include "engine/base/signal.h"
+#include "engine/base/wait_meter.h"
+#include "engine/log/buffer_pool.h"
+#include "engine/log/log_ring.h"
+#include "engine/log/sync_turns.h"
+#include "engine/memory/reclaimer.h"
+#include "engine/record/record.h"
+#include "engine/storage/storage.h"
+
+namespace vigil::engine {
+
+class Log {
+ public:
+  // The persisted index at some moment, and the data set that it belongs to: a
+  // sync says nothing about a data set that has replaced the synced one since.
+  struct Mark {
+    uint64_t index = 0;
+    uint64_t data_set = 0;
+  };
+
+  // All records in `ring` count as durable. `memory_only`: so does every new
+  // record at once. `go_on`: writers are still admitted after the storage has
+  // failed; what they write is then in memory only. `reclaimer` frees the old
+  // parts of the log for writers, and outlives the log. It may be null: then
+  // writers free them.
+  Log(LogRing ring, size_t memory_bytes, bool memory_only, bool go_on = false,
+      Reclaimer* reclaimer = nullptr);
+
+  // --- Writers.
+  // Waits until the log has room. kFailedPrecondition: the gate is closed.
+  // kInternal: the storage failed. kResourceExhausted: `deadline` passed.
+  // kCancelled: EndWaits() was called.
+  absl::Status Admit(MonoTime deadline);
+  // Makes Admit() fail from now on, also for the writers that are
+  // waiting in it.
+  void EndWaits();
+  // Whether Admit() is sure to return without waiting.
+  bool HasRoom() const { return unpersisted_bytes_ < memory_bytes_ || failed_; }
+  // Appends `record` and returns its index. Returns 0 if the gate is
+  // closed, or if its present opening (see gate()) is not `gate`; 0 stands
+  // for any opening. `draft`: a copy of the record's key and value, if the
+  // caller has made one.
+  uint64_t Append(const RecordView& record, uint64_t gate = 0,
+                  LogRing::Draft draft = {});
+  // Wakes the threads that wait for new records. Call it after Append(), when
+  // no shard is locked any more.
+  void Announce();
+  // Tells that somebody waits for progress: ends the flusher's nap or, without
+  // a storage, that of the thread that follows progress().
+  void Hurry();
+  // Whether progress() also moves when more of the log is persisted, which may
+  // be at every write. After switching this on, the follower must look at the
+  // log once more.
+  void SetProgressWakeups(bool wake) { progress_wakeups_ = wake; }
+
+  // --- The gate.
+  uint64_t OpenGate(const std::vector<RecordView>& markers);
+  uint64_t CloseGate();
+  bool gate_open() const { return gate_open_; }
+  // The number of the gate's present opening or, if it is closed, of the last
+  // one. Every opening has a number of its own, which is never 0.
+  uint64_t gate() const { return gate_; }
+
+  // --- The replica's side. REQUIRES: the gate is closed, and the whole
+  // log is persisted.
+  // Appends `records`, which the storage already holds: they are persisted, and
+  // durable if `durable`.
+  void AppendPersisted(const std::vector<EncodedRecord>& records, bool durable);
+  // Starts the log of another data set, which has replaced the present one. All
+  // of it is durable.
+  void Replace(LogRing ring);
+  // The records in memory up to `last`.
+  LogRing RingUpTo(uint64_t last) const;
+
+  // --- Workers.
+  // The next records for the disk; empty if all are persisted or the
+  // storage failed.
+  LogSlice Unpersisted(size_t bytes_max) const;
+  void MarkPersisted(const LogSlice& slice);
+  Mark persisted_mark() const;
+  void MarkDurable(const Mark& mark);
+  // Like persisted_mark() and MarkDurable(), around a sync. But of the threads
+  // in sync_turns(), EndSync() wakes only those that wait for this sync.
+  Mark BeginSync();
+  void EndSync(const Mark& mark);
+  // The storage has failed. Only the first failure is kept. Wakes all
+  // waiting threads. From now on writers are refused or, with `go_on`, write
+  // to memory only.
+  void Fail(const absl::Status& cause);
+
+  // Waits until `index` is persisted. False when the storage failed first.
+  bool AwaitPersisted(uint64_t index);
+  // Likewise, but returns the error of `limit` once it is reached.
+  absl::Status AwaitPersisted(uint64_t index, const Limit& limit);
+
+  // --- Readers.
+  uint64_t first_index() const;
+  uint64_t last_index() const { return last_; }
+  uint64_t persisted_index() const { return persisted_; }
+  uint64_t durable_index() const { return durable_; }
+  size_t bytes() const;
+  // Bytes of all records appended by writers since the start, dropped
+  // ones included.
+  uint64_t appended_bytes() const { return appended_bytes_; }
+  bool healthy() const { return !failed_; }
+  // Whether the state of the storage allows writes.
+  bool accepts() const { return !failed_ || go_on_; }
+  // OK, or why the storage failed.
+  absl::Status health() const;
+  struct Pressure {
+    size_t unpersisted_bytes = 0;
+    Waits delays;          // in Admit
+    uint64_t refused = 0;  // by Admit: no room in time
+  };
+  Pressure pressure() const;
+  // The records from `from` on, about `bytes_max`; empty if `from` is
+  // not in memory.
+  LogSlice Read(uint64_t from, size_t bytes_max) const;
+  // Likewise, but nullopt if record `from` has left memory or is larger than
+  // `bytes_max`, and empty if it does not exist yet.
+  std::optional<LogSlice> ReadRecent(uint64_t from, size_t bytes_max) const;
+
+  Signal& appended() const { return appended_; }
+  // Moves when there are records for the flusher. AppendPersisted() does not
+  // move it, so a replica's flusher sleeps on.
+  Signal& unpersisted() const { return unpersisted_; }
+  Signal& hurry() const { return hurry_; }
+  // Moves when persisted_index, durable_index or health changes, and when the
+  // gate closes. Does not move in AppendPersisted(), whose caller knows of the
+  // change, nor without a storage, where nobody waits for it.
+  Signal& persisted() const { return persisted_signal_; }
+  // Likewise, for the one thread that follows all of this. It moves with
+  // persisted_index only if SetProgressWakeups() says so.
+  Signal& progress() const { return progress_signal_; }
+  // Moves with durable_index and health, but not with persisted_index, so that
+  // threads which wait for a sync are not woken in vain.
+  Signal& durable() const { return durable_signal_; }
+  // For writers that each wait until their own index is durable.
+  SyncTurns& sync_turns() const { return sync_turns_; }
+
+ private:
+  void NotifyAll();
+  bool SetDurable(const Mark& mark);
+  uint64_t AppendLocked(const RecordView& record, LogRing::Draft draft)
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+
+  const size_t memory_bytes_;
+  const bool memory_only_;
+  const bool go_on_;
+  Reclaimer* const reclaimer_;
+  const std::shared_ptr<BufferPool> spares_ = std::make_shared<BufferPool>();
+
+  mutable Mutex mu_;
+  LogRing ring_ ABSL_GUARDED_BY(mu_);
+  uint64_t data_set_ ABSL_GUARDED_BY(mu_) = 1;
+  absl::Status health_ ABSL_GUARDED_BY(mu_);
+
+  // Written under mu_, read without it.
+  std::atomic<bool> gate_open_{false};
+  std::atomic<uint64_t> gate_{1};
+  std::atomic<bool> failed_{false};
+  std::atomic<uint64_t> last_;
+  std::atomic<uint64_t> persisted_;
+  std::atomic<uint64_t> durable_;
+  std::atomic<size_t> unpersisted_bytes_{0};
+  std::atomic<uint64_t> appended_bytes_{0};
+  // Also written without mu_.
+  std::atomic<bool> progress_wakeups_{false};
+  std::atomic<bool> ending_{false};
+  std::atomic<uint64_t> refused_{0};
+  WaitMeter delays_;
+
+  mutable Signal appended_;
+  mutable Signal unpersisted_;
+  mutable Signal hurry_;
+  mutable Signal persisted_signal_;
+  mutable Signal progress_signal_;
+  mutable Signal durable_signal_;
+  mutable SyncTurns sync_turns_;
+};
+
+}  // namespace vigil::engine
+
+#endif  // VIGIL_ENGINE_LOG_LOG_H_

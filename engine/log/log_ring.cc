@@ -1,0 +1,165 @@
+#include "engine/log/log_ring.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace vigil::engine {
+
+LogSlice LogRing::View::Copy() const {
+  LogSlice slice{.first = first_, .last = last_, .records = {}};
+  size_t bytes = 0;
+  for (std::string_view part : parts_) bytes += part.size();
+  slice.records.reserve(bytes);
+  for (std::string_view part : parts_) slice.records.append(part);
+  return slice;
+}
+
+LogRing::Draft::Draft(const RecordView& record)
+    : chunk_(std::make_shared<Chunk>()) {
+  chunk_->bytes = DraftRecord(record);
+}
+
+void LogRing::Reuse(std::shared_ptr<BufferSource> source) {
+  source_ = std::move(source);
+  for (const auto& chunk : chunks_) {
+    // One that is shared with another ring (UpTo) may have its source.
+    if (chunk->source == nullptr && chunk->bytes.capacity() <= kChunkBytes)
+      chunk->source = source_;
+  }
+}
+
+LogRing::Chunk& LogRing::Begin(std::shared_ptr<Chunk> chunk) {
+  if (!chunks_.empty()) {
+    Chunk& full = *chunks_.back();
+    full.unused = full.bytes.capacity() - full.bytes.size();
+    bytes_ += full.unused;
+  }
+  chunk->first = last_ + 1;
+  return *chunks_.emplace_back(std::move(chunk));
+}
+
+LogRing::Chunk& LogRing::Room(size_t bytes) {
+  if (!chunks_.empty()) {
+    Chunk& newest = *chunks_.back();
+    if (newest.bytes.capacity() - newest.bytes.size() >= bytes) return newest;
+  }
+  auto chunk = std::make_shared<Chunk>();
+  if (source_ != nullptr && bytes <= kChunkBytes) {
+    chunk->source = source_;
+    chunk->bytes = source_->Take();
+  }
+  chunk->bytes.reserve(std::max(bytes, kChunkBytes));
+  return Begin(std::move(chunk));
+}
+
+size_t LogRing::Appended(Chunk& chunk, size_t offset) {
+  chunk.offsets.push_back(static_cast<uint32_t>(offset));
+  ++last_;
+  const size_t added = chunk.bytes.size() - offset;
+  bytes_ += added + sizeof(chunk.offsets[0]);
+  return added;
+}
+
+size_t LogRing::Append(const RecordView& record) {
+  Chunk& chunk = Room(EncodedSizeMax(record.key.size(), record.value.size()));
+  RecordView next = record;
+  next.index = last_ + 1;
+  const size_t offset = chunk.bytes.size();
+  EncodeRecord(next, chunk.bytes);
+  return Appended(chunk, offset);
+}
+
+size_t LogRing::Append(const RecordView& record, Draft draft) {
+  Chunk& chunk = Begin(std::move(draft.chunk_));
+  RecordView next = record;
+  next.index = last_ + 1;
+  const size_t offset = FinishDraft(next, chunk.bytes);
+  bytes_ += offset;  // in front of the record: held, but no part of it
+  return Appended(chunk, offset);
+}
+
+size_t LogRing::AppendEncoded(std::string_view record) {
+  Chunk& chunk = Room(record.size());
+  const size_t offset = chunk.bytes.size();
+  chunk.bytes.append(record);
+  return Appended(chunk, offset);
+}
+
+LogRing LogRing::UpTo(uint64_t last) const {
+  const uint64_t end = std::min(last, last_);
+  LogRing prefix(end);
+  for (const auto& chunk : chunks_) {
+    if (chunk->first > end) break;
+    if (chunk->last() < end) {
+      prefix.chunks_.push_back(chunk);
+    } else {
+      // Copied, because this chunk may be read, or appended to.
+      const size_t records = end + 1 - chunk->first;
+      const size_t bytes = chunk->End(records - 1);
+      auto begin = std::make_shared<Chunk>();
+      begin->first = chunk->first;
+      begin->bytes.reserve(std::max(bytes, kChunkBytes));
+      begin->bytes.append(chunk->bytes, 0, bytes);
+      begin->offsets.assign(
+          chunk->offsets.begin(),
+          chunk->offsets.begin() + static_cast<ptrdiff_t>(records));
+      prefix.chunks_.push_back(std::move(begin));
+    }
+    prefix.bytes_ += prefix.chunks_.back()->held();
+  }
+  return prefix;
+}
+
+size_t LogRing::View::bytes() const {
+  size_t bytes = 0;
+  for (const std::string_view part : parts_) bytes += part.size();
+  return bytes;
+}
+
+LogRing::View LogRing::Read(uint64_t from, size_t bytes_max) const {
+  View view;
+  view.first_ = from;
+  view.last_ = from - 1;
+  auto it = std::upper_bound(
+      chunks_.begin(), chunks_.end(), from,
+      [](uint64_t index, const auto& chunk) { return index < chunk->first; });
+  for (--it; it != chunks_.end(); ++it) {
+    const Chunk& chunk = **it;
+    const size_t nth = view.last_ + 1 - chunk.first;
+    const size_t begin = chunk.offsets[nth];
+    const bool first_part = view.parts_.empty();
+    // The last record that ends within what is left of bytes_max.
+    size_t taken = nth;
+    if (bytes_max >= chunk.bytes.size() - begin) {
+      taken = chunk.offsets.size();
+    } else {
+      const auto limit =
+          std::upper_bound(chunk.offsets.begin() + static_cast<ptrdiff_t>(nth),
+                           chunk.offsets.end(), begin + bytes_max);
+      taken = static_cast<size_t>(limit - chunk.offsets.begin()) - 1;
+      if (taken == nth && first_part) taken = nth + 1;
+    }
+    if (taken == nth) break;
+    const size_t end = chunk.End(taken - 1);
+    view.parts_.push_back(
+        std::string_view(chunk.bytes).substr(begin, end - begin));
+    view.keep_.push_back(*it);
+    view.last_ = chunk.first + taken - 1;
+    if (taken < chunk.offsets.size()) break;
+    bytes_max -= std::min(bytes_max, end - begin);
+  }
+  return view;
+}
+
+std::vector<LogRing::Keep> LogRing::Trim(uint64_t upto, size_t bytes_max) {
+  std::vector<Keep> dropped;
+  while (bytes_ > bytes_max && chunks_.size() > 1 &&
+         chunks_.front()->last() <= upto) {
+    bytes_ -= chunks_.front()->held();
+    dropped.push_back(std::move(chunks_.front()));
+    chunks_.pop_front();
+  }
+  return dropped;
+}
+
+}  // namespace vigil::engine

@@ -1,0 +1,62 @@
+// Syncer: the thread that makes the log durable, when the fsync policy says so
+// and when a write asks for it. One sync serves all writes that asked before it
+// began. The syncer does not wait until the flusher has persisted their
+// records, but persists them itself.
+//
+// It is a thread of its own because an fsync may take any time, and only
+// writes that asked for one shall wait for it (Redis syncs in the background
+// for the same reason).
+//
+// Time: the machine's monotonic clock.
+// Thread-safety: Request() from any thread.
+// Lifetime: `log`, `blobs` and `storage` outlive it.
+// Errors: the first one goes to Log::Fail() and ends the thread.
+#ifndef VIGIL_ENGINE_LOG_SYNCER_H_
+#define VIGIL_ENGINE_LOG_SYNCER_H_
+
+#include <atomic>
+#include <cstdint>
+
+#include "absl/status/status.h"
+#include "engine/base/signal.h"
+#include "engine/base/thread.h"
+#include "engine/log/blob_writer.h"
+#include "engine/log/fsync_policy.h"
+#include "engine/log/log.h"
+#include "engine/storage/storage.h"
+
+namespace vigil::engine {
+
+class Syncer {
+ public:
+  Syncer(Log& log, BlobWriter& blobs, Storage& storage, FsyncPolicy policy);
+  ~Syncer() { Stop(); }
+
+  // Asks for `index` to become durable as soon as the disk can. Does not wait.
+  void Request(uint64_t index);
+
+  // Syncs on the caller's thread. OK: everything that was in the log
+  // before is durable.
+  absl::Status SyncNow();
+
+  // Starts and ends the thread.
+  void Start();
+  void Stop();
+
+ private:
+  void Run();
+  absl::Status SyncInTurn();
+
+  Log& log_;
+  BlobWriter& blobs_;
+  Storage& storage_;
+  const bool every_second_;
+  std::atomic<uint64_t> requested_{0};
+  Signal wake_;
+  std::atomic<bool> stopping_{false};
+  Thread thread_;  // last: it uses all of the above
+};
+
+}  // namespace vigil::engine
+
+#endif  // VIGIL_ENGINE_LOG_SYNCER_H_

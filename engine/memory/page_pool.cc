@@ -1,0 +1,209 @@
+#include "engine/memory/page_pool.h"
+
+#include <sys/mman.h>
+
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <new>
+
+namespace vigil::engine {
+namespace {
+
+constexpr size_t kHugePage = 2 << 20;
+constexpr size_t kFirstRegion = 256 << 10;
+constexpr size_t kLargestRegion = 64 << 20;
+// Huge pages prepared in advance: enough for 30 milliseconds at 200 MB/s of new
+// keys. A small store has fewer: one for each kUsedPerAhead bytes in use.
+constexpr size_t kAheadMax = 3;
+constexpr size_t kUsedPerAhead = 8 << 20;
+// Pages kept for reuse, so that a store that shrinks and grows does not ask the
+// system each time.
+constexpr size_t kIdlePagesMin = 64;
+constexpr size_t kUsedPerIdle = 1024;  // and one more for so many in use
+// Pages whose memory returns to the system in one go.
+constexpr size_t kReturnedAtOnce = 64;
+
+char* AlignUp(char* p, size_t to) {
+  const auto address = reinterpret_cast<uintptr_t>(p);
+  return p + ((to - address % to) % to);
+}
+
+// Makes the system provide the memory, by writing to each page.
+// MADV_POPULATE_WRITE would hold the lock of the whole address space all the
+// time, and every thread whose malloc asks for more memory would wait for it.
+void Touch(char* begin, char* end) {
+  constexpr ptrdiff_t kSystemPage = 4 << 10;
+  for (volatile char* at = begin; at < end; at += kSystemPage) *at = 0;
+}
+
+// Only hints: if the system ignores them, the first use of a page is slower.
+void TouchAsHugePage(char* begin) {
+  madvise(begin, kHugePage, MADV_HUGEPAGE);
+  Touch(begin, begin + kHugePage);
+  // Otherwise the system would make it whole again after most of its pages have
+  // been given back.
+  madvise(begin, kHugePage, MADV_NOHUGEPAGE);
+}
+
+}  // namespace
+
+PagePool::~PagePool() {
+  for (const Chunk& region : regions_) munmap(region.begin, region.bytes());
+}
+
+void PagePool::Grow() {
+  size_t bytes = kFirstRegion;
+  for (const Chunk& region : regions_) bytes += region.bytes();
+  bytes = std::min(bytes / kPageBytes * kPageBytes, kLargestRegion);
+  if (bytes > kHugePage) bytes = bytes / kHugePage * kHugePage;
+  const size_t alignment = bytes >= kHugePage ? kHugePage : kPageBytes;
+  const size_t mapped = bytes + alignment;
+  void* memory = mmap(nullptr, mapped, PROT_READ | PROT_WRITE,
+                      MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
+  if (memory == MAP_FAILED) throw std::bad_alloc();
+  char* const begin = static_cast<char*>(memory);
+  // The first touch of a page gets a huge page while a data set is loaded, and
+  // never otherwise. (Only a hint: the system may not know huge pages.)
+  madvise(begin, mapped, loading_ ? MADV_HUGEPAGE : MADV_NOHUGEPAGE);
+  regions_.push_back({begin, begin + mapped});
+  front_ = AlignUp(begin, alignment);
+  back_ = front_ + bytes;
+}
+
+void PagePool::BeginLoading() {
+  MutexLock lock(mu_);
+  loading_ = true;
+  // A small region has no room for a huge page.
+  if (static_cast<size_t>(back_ - front_) >= kHugePage)
+    madvise(front_, static_cast<size_t>(back_ - front_), MADV_HUGEPAGE);
+}
+
+// Turns huge pages off: for touched memory as in Prepare(), for untouched
+// memory as in Grow().
+void PagePool::EndLoading() {
+  MutexLock lock(mu_);
+  loading_ = false;
+  for (const Chunk& region : regions_)
+    madvise(region.begin, region.bytes(), MADV_NOHUGEPAGE);
+}
+
+bool PagePool::Low() const {
+  const size_t wanted = std::min(kAheadMax, used_ * kPageBytes / kUsedPerAhead);
+  return ready_.size() < wanted &&
+         static_cast<size_t>(back_ - front_) >= kHugePage;
+}
+
+void PagePool::Prepare() {
+  for (;;) {
+    Chunk chunk;
+    bool loading = false;
+    {
+      MutexLock lock(mu_);
+      if (!Low()) return;
+      loading = loading_;
+      chunk = {front_, front_ + kHugePage};
+      front_ = chunk.end;
+    }
+    if (loading) {
+      // The region has the advice already. To repeat it would wait for the huge
+      // page that the loading thread is getting, and a core would be idle.
+      Touch(chunk.begin, chunk.end);
+    } else {
+      TouchAsHugePage(chunk.begin);
+    }
+    MutexLock lock(mu_);
+    ready_.push_back(chunk);
+  }
+}
+
+void PagePool::NextChunk() {
+  if (!ready_.empty()) {
+    present_ = ready_.front();
+    ready_.pop_front();
+    return;
+  }
+  if (front_ == back_) Grow();
+  const auto free = static_cast<size_t>(back_ - front_);
+  present_ = {back_ - std::min(kHugePage, free), back_};
+  back_ = present_.begin;
+}
+
+void* PagePool::Take() {
+  void* page = nullptr;
+  bool low = false;
+  {
+    MutexLock lock(mu_);
+    ++used_;
+    if (!idle_.empty()) {
+      page = idle_.back();
+      idle_.pop_back();
+      return page;
+    }
+    if (!cold_.empty()) {
+      page = cold_.back();
+      cold_.pop_back();
+      return page;
+    }
+    if (present_.empty()) {
+      NextChunk();
+      low = Low();
+    }
+    page = present_.begin;
+    present_.begin += kPageBytes;
+  }
+  if (low) bell_.Notify();
+  return page;
+}
+
+void PagePool::Give(void* page) {
+  bool many = false;
+  {
+    MutexLock lock(mu_);
+    --used_;
+    idle_.push_back(page);
+    many = idle_.size() == IdleMax() + kReturnedAtOnce;
+  }
+  if (many) bell_.Notify();
+}
+
+size_t PagePool::IdleMax() const {
+  return kIdlePagesMin + used_ / kUsedPerIdle;
+}
+
+void PagePool::ReturnIdle() {
+  for (;;) {
+    std::vector<void*> pages;
+    {
+      MutexLock lock(mu_);
+      const size_t surplus = idle_.size() - std::min(idle_.size(), IdleMax());
+      if (surplus == 0) return;
+      const auto end = idle_.begin() + static_cast<ptrdiff_t>(
+                                           std::min(surplus, kReturnedAtOnce));
+      pages.assign(idle_.begin(), end);
+      idle_.erase(idle_.begin(), end);
+    }
+    for (void* page : pages) madvise(page, kPageBytes, MADV_DONTNEED);
+    MutexLock lock(mu_);
+    cold_.insert(cold_.end(), pages.begin(), pages.end());
+  }
+}
+
+size_t PagePool::used_bytes() const {
+  MutexLock lock(mu_);
+  return used_ * kPageBytes;
+}
+
+size_t PagePool::idle_bytes() const {
+  MutexLock lock(mu_);
+  return idle_.size() * kPageBytes;
+}
+
+size_t PagePool::ready_bytes() const {
+  MutexLock lock(mu_);
+  size_t bytes = 0;
+  for (const Chunk& chunk : ready_) bytes += chunk.bytes();
+  return bytes;
+}
+
+}  // namespace vigil::engine

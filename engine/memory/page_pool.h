@@ -1,0 +1,97 @@
+// PagePool: takes pages of one size from the system, for the slabs of a data
+// set, and returns them.
+//
+// Pages are cut from regions that grow with the store, so that a small store
+// stays small. A region is used from both ends:
+//
+//   begin │ taken │ ready: huge pages, prepared │ ...free... │ taken: ordinary │ end
+//                                        front_ ─▶          ◀─ back_
+//
+// Without huge pages, a random read of a large store misses the TLB as well as
+// the cache. But the first touch of a huge page takes the system milliseconds
+// (4.5 were measured on a virtual machine), and no writer shall wait for that.
+// So the next few megabytes are prepared in the background as huge pages.
+// Writers that outrun the preparation get ordinary pages from the other end.
+// While a data set is loaded, nobody waits for a single key, so all pages are
+// huge from the first touch on.
+//
+// A page that is given back is kept for reuse, up to a limit. Memory beyond the
+// limit returns to the system, also in the background: that interrupts other
+// processors, and the thread that gives a page back holds a lock.
+//
+// Thread-safety: thread-safe. Lifetime: outlives the slabs that use it.
+#ifndef VIGIL_ENGINE_MEMORY_PAGE_POOL_H_
+#define VIGIL_ENGINE_MEMORY_PAGE_POOL_H_
+
+#include <cstddef>
+#include <deque>
+#include <vector>
+
+#include "engine/base/mutex.h"
+#include "engine/base/signal.h"
+#include "engine/memory/page_source.h"
+
+namespace vigil::engine {
+
+class PagePool final : public PageSource {
+ public:
+  PagePool() = default;
+  ~PagePool() override;
+  PagePool(const PagePool&) = delete;
+  PagePool& operator=(const PagePool&) = delete;
+
+  void* Take() override;
+  void Give(void* page) override;
+
+  // A data set is being loaded, from disk or from a master, between
+  // these two calls.
+  void BeginLoading();
+  void EndLoading();
+
+  // Prepares huge pages for the next calls of Take(). Call it when bell() has
+  // moved, from one thread at a time.
+  void Prepare();
+  // Returns the memory of idle pages beyond the limit. Called like Prepare().
+  void ReturnIdle();
+  // Rings when Prepare() or ReturnIdle() has something to do. Other parts of
+  // the data set may ring it, too, if the same thread works for them.
+  Signal& bell() { return bell_; }
+
+  // Pages in use, and pages kept for reuse.
+  size_t used_bytes() const;
+  size_t idle_bytes() const;
+  size_t ready_bytes() const;  // prepared, not taken yet
+
+ private:
+  // A range of memory.
+  struct Chunk {
+    char* begin = nullptr;
+    char* end = nullptr;
+
+    size_t bytes() const { return static_cast<size_t>(end - begin); }
+    bool empty() const { return begin == end; }
+  };
+  void Grow() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  void NextChunk() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  size_t IdleMax() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  // Whether Prepare() has something to do.
+  bool Low() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+
+  mutable Mutex mu_;
+  bool loading_ ABSL_GUARDED_BY(mu_) = false;
+  std::vector<Chunk> regions_ ABSL_GUARDED_BY(mu_);  // as the system gave them
+  // The free part of the newest region.
+  char* front_ ABSL_GUARDED_BY(mu_) = nullptr;
+  char* back_ ABSL_GUARDED_BY(mu_) = nullptr;
+  std::deque<Chunk> ready_ ABSL_GUARDED_BY(mu_);  // prepared, none taken yet
+  Chunk present_ ABSL_GUARDED_BY(mu_);            // pages are taken from here
+  std::deque<void*> idle_ ABSL_GUARDED_BY(mu_);   // given back, memory kept
+  std::deque<void*> cold_
+      ABSL_GUARDED_BY(mu_);               // given back to the system, too
+  size_t used_ ABSL_GUARDED_BY(mu_) = 0;  // pages
+  Signal bell_;
+};
+
+}  // namespace vigil::engine
+
+#endif  // VIGIL_ENGINE_MEMORY_PAGE_POOL_H_

@@ -1,0 +1,25 @@
+// PageSource: the port through which slabs get their pages, and give them back.
+#ifndef VIGIL_ENGINE_MEMORY_PAGE_SOURCE_H_
+#define VIGIL_ENGINE_MEMORY_PAGE_SOURCE_H_
+
+#include <cstddef>
+
+namespace vigil::engine {
+
+class PageSource {
+ public:
+  // Pages are aligned to their size, so an address tells its page. They are
+  // large enough that their unused ends are below 1 %, and small enough that a
+  // shard with a single slot of some size wastes little (untouched memory
+  // costs nothing).
+  static constexpr size_t kPageBytes = 16 << 10;
+
+  virtual ~PageSource() = default;
+  // Throws std::bad_alloc if the system has no memory, as `new` does.
+  virtual void* Take() = 0;
+  virtual void Give(void* page) = 0;
+};
+
+}  // namespace vigil::engine
+
+#endif  // VIGIL_ENGINE_MEMORY_PAGE_SOURCE_H_

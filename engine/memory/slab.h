@@ -1,0 +1,121 @@
+// Slab: an allocator for objects of some sizes, without a header for each of
+// them.
+//
+// A page holds slots of one size. Compared with malloc this saves a header of 8
+// bytes and half of the rounding for each object. Sparse pages can be emptied
+// by moving the objects that are left on them (SparseAt). And the memory comes
+// from the PageSource's huge pages.
+//
+// Thread-safety: thread-compatible.
+// Lifetime: `pool` outlives the slab. Its destructor gives back all pages, also
+// those with objects on them.
+#ifndef VIGIL_ENGINE_MEMORY_SLAB_H_
+#define VIGIL_ENGINE_MEMORY_SLAB_H_
+
+#include <array>
+#include <cstddef>
+#include <cstdint>
+
+#include "engine/memory/page_source.h"
+
+namespace vigil::engine {
+
+struct SlabPage;
+
+// The part of a slab that does not depend on the sizes: pages, slots, and
+// lists of pages.
+class SlabPages {
+ public:
+  size_t used_bytes() const { return used_bytes_; }  // slots in use
+  size_t page_bytes() const { return pages_ * PageSource::kPageBytes; }
+  // The size of a slot in use.
+  static size_t SlotBytesAt(const void* slot);
+  void Free(void* slot);
+
+ protected:
+  // The head of a page. The slots follow it, on a cache line of their own.
+  static constexpr size_t kHeadBytes = 64;
+  using Page = SlabPage;
+
+  // `with_room`: for each size class, the first page with a free slot.
+  SlabPages(PageSource& pool, Page** with_room, size_t classes)
+      : pool_(&pool), with_room_(with_room), classes_(classes) {}
+  ~SlabPages();
+  // Takes over the pages of `other`. The caller has moved `with_room`.
+  SlabPages(SlabPages& other, Page** with_room);
+
+  void* Allocate(size_t size_class, size_t slot_bytes);
+  void OrderPages();
+  bool SparseAt(const void* slot, unsigned percent) const;
+
+ private:
+  static Page* PageOf(const void* slot);
+  Page* NewPage(size_t size_class, size_t slot_bytes);
+  void Link(Page* page);    // as the first page with room
+  void Unlink(Page* page);  // from the list that it is on
+  void GiveBack(Page* page);
+
+  PageSource* pool_;
+  Page** with_room_;
+  size_t classes_;
+  Page* full_ = nullptr;  // pages without room, for the destructor
+  size_t used_bytes_ = 0;
+  size_t pages_ = 0;
+};
+
+// `Sizes` defines the size classes:
+//   kBytesMax       the largest size
+//   kClasses        the number of classes
+//   ClassOf(bytes)  the class for objects of `bytes`, from 0
+//   BytesOf(class)  the size of its slots, at least 4
+template <typename Sizes>
+class Slab : private std::array<SlabPage*, Sizes::kClasses>,  // with room
+             public SlabPages {
+  using Lists = std::array<SlabPage*, Sizes::kClasses>;
+
+ public:
+  static constexpr size_t kBytesMax = Sizes::kBytesMax;
+
+  explicit Slab(PageSource& pool)
+      : Lists{}, SlabPages(pool, Lists::data(), Sizes::kClasses) {}
+  Slab(Slab&& other) noexcept : Lists(other), SlabPages(other, Lists::data()) {
+    static_cast<Lists&>(other).fill(nullptr);
+  }
+  Slab& operator=(Slab&&) = delete;
+
+  // The size of the best slot for an object of `bytes`.
+  // REQUIRES: 0 < bytes <= kBytesMax.
+  static size_t SlotBytes(size_t bytes) {
+    return Sizes::BytesOf(Sizes::ClassOf(bytes));
+  }
+  // Objects of many sizes would take a page for each size, most of it empty. So
+  // an object rather takes a free slot that is up to a sixteenth too large than
+  // a new page. Not in a large slab: there the pages fill, and the larger slots
+  // would cost more than they save.
+  void* Allocate(size_t bytes) {
+    const size_t best = Sizes::ClassOf(bytes);
+    const bool small = page_bytes() < Sizes::kClasses * PageSource::kPageBytes;
+    for (size_t i = best; i < Sizes::kClasses; ++i) {
+      const size_t slot_bytes = Sizes::BytesOf(i);
+      if (i > best && (!small || slot_bytes > bytes + bytes / 16)) break;
+      if (Lists::operator[](i) != nullptr)
+        return SlabPages::Allocate(i, slot_bytes);
+    }
+    return SlabPages::Allocate(best, Sizes::BytesOf(best));
+  }
+  using SlabPages::Free;
+  using SlabPages::SlotBytesAt;
+
+  // Sorts the pages with room, the fullest first, so that Allocate() fills
+  // those while the others can become empty. Gives empty pages back.
+  void OrderPages() { SlabPages::OrderPages(); }
+  // Whether the object in `slot` is worth moving: less than `percent` of its
+  // page is in use, and another page, which will be filled first, has room.
+  bool SparseAt(const void* slot, unsigned percent) const {
+    return SlabPages::SparseAt(slot, percent);
+  }
+};
+
+}  // namespace vigil::engine
+
+#endif  // VIGIL_ENGINE_MEMORY_SLAB_H_

@@ -1,0 +1,87 @@
+// Batch: decides several mutations together, and holds their combined effect.
+//
+// The mutations are decided in order, and each sees what those before it have
+// done. If one fails, or its condition does not hold, none has an effect.
+// Several changes of a key are combined into one effect: all effects of a
+// record share its index, and an entry accepts only one change per index.
+//
+// Pure. Thread-safety: thread-compatible.
+#ifndef VIGIL_ENGINE_MUTATION_BATCH_H_
+#define VIGIL_ENGINE_MUTATION_BATCH_H_
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "absl/container/flat_hash_map.h"
+#include "absl/functional/function_ref.h"
+#include "absl/status/status.h"
+#include "absl/types/span.h"
+#include "engine/mutation/memory_need.h"
+#include "engine/mutation/mutation.h"
+#include "engine/record/record.h"
+
+namespace vigil::engine {
+
+class Batch {
+ public:
+  using Lookup =
+      absl::FunctionRef<KeyState(uint8_t database, std::string_view key)>;
+
+  // Decides `mutations` on the keys as `lookup` returns them. What it returns
+  // must stay valid as long as this batch. On error there is no effect:
+  //   kAborted  a condition did not hold; the message says of which mutation
+  //   kInvalidArgument  also: the new values are far too large for a record
+  //   others    as Decide() in mutation.h
+  absl::Status Decide(absl::Span<const Mutation> mutations, Lookup lookup,
+                      WallTime now, const MutationLimits& limits);
+  // Decides a single mutation. A condition that does not hold is no error then,
+  // except that of a kRename (kAborted).
+  absl::Status DecideOne(const Mutation& mutation, Lookup lookup, WallTime now,
+                         const MutationLimits& limits);
+
+  // Tells the index of the batch's record. That is the version of everything
+  // that the batch changed, also where the result of a later mutation of the
+  // batch shows it as the previous entry.
+  void SetIndex(uint64_t index);
+  std::vector<MutationResult>& results() { return results_; }
+  // Drops all effects; the results are `results`.
+  void Become(std::vector<MutationResult> results) {
+    *this = Batch();
+    results_ = std::move(results);
+  }
+  bool empty() const { return order_.empty(); }
+  // The memory of all keys that the batch changes. `lookup` shows them as they
+  // were before it.
+  MemoryNeed Need(Lookup lookup) const;
+  // The value of the kBatch record.
+  std::string Encode() const;
+
+ private:
+  using Key = std::pair<uint8_t, std::string>;
+  // A key after the mutations decided so far.
+  struct Change {
+    bool exists = false;
+    std::string value;
+    WallTime expires_at;
+  };
+
+  KeyState Look(Lookup lookup, uint8_t database, std::string_view key,
+                WallTime now) const;
+  void Put(uint8_t database, std::string_view key, Change change);
+  absl::Status DecideNext(const Mutation& mutation, bool alone, Lookup lookup,
+                          WallTime now, const MutationLimits& limits);
+  absl::Status Rename(const Mutation& mutation, Lookup lookup, WallTime now,
+                      MutationResult& result);
+
+  std::vector<MutationResult> results_;
+  absl::flat_hash_map<Key, Change> changes_;
+  std::vector<Key> order_;  // in the order of their first change
+  size_t value_bytes_ = 0;  // of changes_
+};
+
+}  // namespace vigil::engine
+
+#endif  // VIGIL_ENGINE_MUTATION_BATCH_H_

@@ -1,0 +1,30 @@
+// MemoryNeed: an estimate of the memory that the keys of a write take,
+// before and after it.
+//
+// Pure.
+#ifndef VIGIL_ENGINE_MUTATION_MEMORY_NEED_H_
+#define VIGIL_ENGINE_MUTATION_MEMORY_NEED_H_
+
+#include <cstddef>
+#include <string_view>
+
+namespace vigil::engine {
+
+struct MemoryNeed {
+  // Bytes of the keys that the write changes.
+  size_t before = 0;
+  size_t after = 0;
+
+  size_t growth() const { return after > before ? after - before : 0; }
+
+  // The bytes of one key: its name, its value, and overhead (the cell's fields,
+  // a slot in the table, rounding).
+  static size_t Of(std::string_view key, std::string_view value) {
+    constexpr size_t kKeyOverhead = 64;
+    return key.size() + value.size() + kKeyOverhead;
+  }
+};
+
+}  // namespace vigil::engine
+
+#endif  // VIGIL_ENGINE_MUTATION_MEMORY_NEED_H_

@@ -1,0 +1,132 @@
+// Mutation: one change that a writer wants to make to a key, and its
+// conditions.
+//
+// Decide() applies it to the present state of the key. The result is an effect:
+// the key's new value, its deletion, or nothing. Only the effect is logged. So
+// replicas and recovery need no conditions, no arithmetic and no clock.
+//
+// Pure.
+#ifndef VIGIL_ENGINE_MUTATION_MUTATION_H_
+#define VIGIL_ENGINE_MUTATION_MUTATION_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "absl/status/status.h"
+#include "engine/base/clock.h"
+#include "engine/record/entry.h"
+#include "engine/record/record.h"
+
+namespace vigil::engine {
+
+struct Mutation {
+  enum class Kind : uint8_t {
+    kSet,  // to `value`
+    kDelete,
+    kExpire,          // at expires_at, zero: never; in the past: delete
+    kIncrement,       // by `delta`
+    kIncrementFloat,  // by `delta_float`
+    kAppend,          // `value` at the end
+    kSetRange,        // `value` from `offset` on; zero bytes fill a gap
+    kRename,          // to the key `value`; the conditions are on that key
+    kCheck,           // nothing but the conditions
+  };
+  enum class Existence : uint8_t { kAny, kAbsent, kPresent };
+  enum class ExpireIf : uint8_t {
+    kAlways,
+    kNever,    // the key does not expire yet
+    kAlready,  // the key expires already
+    kGreater,  // later than the present expiry; never is the latest
+    kLess,     // earlier than it
+  };
+
+  Kind kind = Kind::kSet;
+  uint8_t database = 0;
+  std::string_view key;
+  std::string_view value;
+
+  // Conditions. `version` must be that of the present entry; 0: no
+  // such key exists.
+  Existence existence = Existence::kAny;
+  std::optional<uint64_t> version;
+
+  // For kSet and kExpire. kSet replaces the present expiry unless
+  // keep_expiry is set.
+  WallTime expires_at;
+  bool keep_expiry = false;
+  ExpireIf expire_if = ExpireIf::kAlways;
+
+  int64_t delta = 0;
+  double delta_float = 0;
+  uint64_t offset = 0;
+  bool want_previous = false;
+};
+
+struct MutationResult {
+  // False: a condition did not hold, or there was no such key to change.
+  bool applied = false;
+  // The index of the record; 0 if nothing changed, and so there is none.
+  uint64_t index = 0;
+  // The previous entry, if want_previous is set and the key existed.
+  std::optional<Entry> previous;
+  int64_t integer = 0;  // kIncrement: the new value
+  double real = 0;      // kIncrementFloat: the new value
+  uint64_t size = 0;    // kAppend, kSetRange: the new size of the value
+};
+
+// A key as a mutation finds it.
+struct KeyState {
+  bool exists = false;
+  std::string_view value;
+  uint64_t version = 0;
+  WallTime expires_at;
+};
+
+struct Effect {
+  // No type: nothing changes.
+  std::optional<RecordType> type;
+  std::string_view value;  // in `built`, the mutation or the present entry
+  std::string built;
+  WallTime expires_at;
+};
+
+struct MutationLimits {
+  size_t key_bytes_max = 0;
+  size_t value_bytes_max = 0;
+
+  // The largest size of a batch's effects. Every key and value that is accepted
+  // can also be renamed: that takes both names, the value, and their encoding.
+  size_t batch_bytes_max() const {
+    return 2 * key_bytes_max + value_bytes_max + 64;
+  }
+};
+
+// kInvalidArgument: the key is empty, or the key or the value is over its
+// limit. For kSetRange that applies to the value that it would make.
+absl::Status Validate(const Mutation& mutation, const MutationLimits& limits);
+
+// Whether the conditions on the key hold.
+bool Holds(const Mutation& mutation, const KeyState& present);
+
+// What MutationResult::previous must be, for a key in the state `present`.
+std::optional<Entry> PreviousOf(const Mutation& mutation,
+                                const KeyState& present);
+
+// Decides what `mutation` does to a key in the state `present`, and fills in
+// the result, except for the previous entry. Not for kRename, which takes two
+// keys (see batch.h).
+// REQUIRES: Validate(mutation, limits) is OK.
+//   kInvalidArgument  kIncrement, kIncrementFloat: the value is not such a
+//                     number; or the new value is over the limit
+//   kOutOfRange       kIncrement, kIncrementFloat: the sum is not a number
+// On error there is no effect.
+absl::Status Decide(const Mutation& mutation, const KeyState& present,
+                    WallTime now, const MutationLimits& limits, Effect& effect,
+                    MutationResult& result);
+
+}  // namespace vigil::engine
+
+#endif  // VIGIL_ENGINE_MUTATION_MUTATION_H_

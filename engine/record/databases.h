@@ -1,0 +1,81 @@
+// How databases are swapped and flushed: by entries in a database of the
+// engine's own.
+//
+// The application uses *logical* numbers; cells and records carry *physical*
+// ones. Swapping two databases changes the mapping between them. Flushing a
+// database raises its floor: entries with a version below it no longer exist
+// for readers, and are erased in the background. The mapping and the floors are
+// ordinary entries of kOwnDatabase, so the log, the state on disk and a full
+// sync carry them like any other entry.
+//
+//   "flush/" + the physical number, one byte    no value: the floor is the
+//                                               version of the entry
+//   "map"                                       the physical number of each
+//                                               logical one, a byte each
+//
+// All other keys of kOwnDatabase are notes (note.h), which concern no database.
+//
+// Pure.
+#ifndef VIGIL_ENGINE_RECORD_DATABASES_H_
+#define VIGIL_ENGINE_RECORD_DATABASES_H_
+
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+
+namespace vigil::engine {
+
+// Higher than any number of the application.
+inline constexpr uint8_t kOwnDatabase = 255;
+inline constexpr int kDatabasesMax = 128;
+
+inline constexpr std::string_view kMapKey = "map";
+inline constexpr std::string_view kFlushPrefix = "flush/";
+
+inline std::string FlushKey(uint8_t physical) {
+  return std::string(kFlushPrefix) + static_cast<char>(physical);
+}
+
+// The physical database that a key of kOwnDatabase flushes, if any.
+inline std::optional<uint8_t> FlushedBy(std::string_view own_key) {
+  if (own_key.size() != kFlushPrefix.size() + 1 ||
+      own_key.substr(0, kFlushPrefix.size()) != kFlushPrefix) {
+    return std::nullopt;
+  }
+  const auto physical = static_cast<uint8_t>(own_key.back());
+  // Other databases, above all the engine's own, are never flushed.
+  if (physical >= kDatabasesMax) return std::nullopt;
+  return physical;
+}
+
+// Whether a key of kOwnDatabase concerns whole databases, so that it is no
+// note.
+inline bool ConcernsDatabases(std::string_view own_key) {
+  return own_key == kMapKey || FlushedBy(own_key).has_value();
+}
+
+// Maps physical databases back to the application's numbers.
+class DatabaseNumbers {
+ public:
+  // `map`: the value of kMapKey. Databases that it does not cover keep their
+  // number.
+  explicit DatabaseNumbers(std::string_view map = {}) { Set(map); }
+
+  void Set(std::string_view map) {
+    for (size_t i = 0; i < logical_.size(); ++i)
+      logical_[i] = static_cast<uint8_t>(i);
+    for (size_t i = 0; i < map.size() && i < kDatabasesMax; ++i)
+      logical_[static_cast<uint8_t>(map[i])] = static_cast<uint8_t>(i);
+  }
+  uint8_t Logical(uint8_t physical) const { return logical_[physical]; }
+
+ private:
+  std::array<uint8_t, 256> logical_;
+};
+
+}  // namespace vigil::engine
+
+#endif  // VIGIL_ENGINE_RECORD_DATABASES_H_

@@ -1,0 +1,123 @@
+// Record: one change of the data set, and its encoding.
+//
+// A record is encoded once; the same bytes go to the log in memory, to disk and
+// to the replicas. Records hold the result of a write (final value, absolute
+// expiry) and not the command, so applying one needs no clock and no condition.
+//
+//   | size u32 | checksum u32 | type u8 | flags u8 | index varint |
+//   | [expires_at varint] | [database u8] | key size varint | key | value |
+//
+// `size` counts what follows the checksum; the checksum (XXH3, low 32 bits)
+// covers it. Integers are little-endian. Flags: 1: has expires_at; 2: has a
+// database (else it is 0); 4 and 8: the cause. In the log, indexes follow each
+// other without a gap. In a snapshot each entry is a kSet whose index is the
+// entry's version.
+//
+// A batch is one record, so the log, the disk and a replica have all of it or
+// nothing. Its value is a run of effects, which share its index:
+//
+//   | type u8 | flags u8 | [expires_at varint] | [database u8] |
+//   | key size varint | value size varint | key | value |
+#ifndef VIGIL_ENGINE_RECORD_RECORD_H_
+#define VIGIL_ENGINE_RECORD_RECORD_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "absl/functional/function_ref.h"
+#include "absl/status/statusor.h"
+#include "engine/base/clock.h"
+
+namespace vigil::engine {
+
+enum class RecordType : uint8_t {
+  kSet = 1,
+  kDelete = 2,
+  kBatch = 3,  // `value` is a run of kSet and kDelete effects
+  // Markers: part of the log, but no key changes. The engine carries `value`
+  // without reading it; replication gives it meaning.
+  kEpoch = 16,
+  kConfiguration = 17,
+};
+
+// Why a key changed, as reported to subscribers.
+enum class Cause : uint8_t { kCommand = 0, kExpired = 1, kEvicted = 2 };
+
+// No record is larger. So a larger size means damage, not a record that
+// is incomplete.
+inline constexpr size_t kRecordBytesMax = size_t{128} << 20;
+
+// A decoded record; the views point into the encoded bytes.
+struct RecordView {
+  RecordType type = RecordType::kSet;
+  uint64_t index = 0;
+  WallTime expires_at;  // zero: never
+  std::string_view key;
+  std::string_view value;
+  uint8_t database = 0;
+  Cause cause = Cause::kCommand;
+};
+
+// Appends the encoding of `record` to `out`. Returns the bytes added.
+size_t EncodeRecord(const RecordView& record, std::string& out);
+
+// An upper bound of the bytes that EncodeRecord() adds.
+size_t EncodedSizeMax(size_t key_bytes, size_t value_bytes);
+
+// EncodeRecord() in two steps, for a large record whose index is not known yet.
+// DraftRecord() returns its key and value, with room in front of them.
+// FinishDraft() adds the rest, and returns where the record begins in `draft`;
+// it ends where `draft` ends.
+std::string DraftRecord(const RecordView& record);
+size_t FinishDraft(const RecordView& record, std::string& draft);
+
+// Appends `effect` (its type, expiry, database, cause, key and value) to the
+// value of a batch that is being built. REQUIRES: kSet or kDelete.
+void AppendEffect(const RecordView& effect, std::string& batch);
+
+// Calls visit(effect) for each effect of a decoded record, in order. The
+// effects of a batch have its index. Any other record is its own single effect.
+void ForEachEffect(const RecordView& record,
+                   absl::FunctionRef<void(const RecordView&)> visit);
+
+// The checksum of a run of records that is sent as a whole. Unlike the
+// checksums of the records themselves, it reveals a missing record. It covers
+// only their sizes and checksums, which DecodeRecord() compares with the rest.
+uint64_t ChecksumOf(std::string_view records);
+
+// Decodes the first record of `bytes`, and removes it from there. Errors:
+//   kOutOfRange  `bytes` ends before the record does: a torn tail, or no record
+//   kDataLoss    the bytes are damaged, or never were a record. The effects of
+//                a batch are checked, too.
+// On error `bytes` is unchanged.
+absl::StatusOr<RecordView> DecodeRecord(std::string_view& bytes);
+
+// A decoded record and its encoding.
+struct EncodedRecord {
+  RecordView record;
+  std::string_view bytes;
+};
+
+// Decodes all of `bytes`. kDataLoss: they are not a run of whole records.
+absl::StatusOr<std::vector<EncodedRecord>> DecodeRecords(
+    std::string_view bytes);
+
+// Likewise, and the indexes must be first, first + 1, ... kOutOfRange if not.
+absl::StatusOr<std::vector<EncodedRecord>> DecodeRun(std::string_view bytes,
+                                                     uint64_t first);
+
+// Calls visit(record) for each record of `type`, and reads only the head of the
+// others. Stops where the bytes are not a whole record.
+void ForEachOfType(std::string_view bytes, RecordType type,
+                   absl::FunctionRef<void(const RecordView&)> visit);
+
+// The part of `records` up to index `last`. kDataLoss: they are not records.
+absl::StatusOr<std::string_view> PrefixUpTo(std::string_view records,
+                                            uint64_t last);
+
+}  // namespace vigil::engine
+
+#endif  // VIGIL_ENGINE_RECORD_RECORD_H_

@@ -1,0 +1,72 @@
+// A backup: a directory with the files of a database as of one moment, and the
+// file BACKUP (backup_manifest.h). That is written last; without it a
+// directory is no backup.
+//
+// Tables are hard links where the file system allows it. Such a backup
+// takes little time, and no space until the database has rewritten the
+// tables that it shares.
+//
+// A restored node has the data of the old node, but it is another node. So the
+// named values with the old node's identity, promises and votes are dropped.
+//
+// All functions check `limit` after each block of a file and between
+// their steps. They then end with kDeadlineExceeded or kCancelled, as
+// after any error. Single RocksDB calls are not interrupted: opening a
+// database, and making a checkpoint, which copies the tables if the
+// backup is on another file system.
+#ifndef VIGIL_ENGINE_ROCKSDB_BACKUP_H_
+#define VIGIL_ENGINE_ROCKSDB_BACKUP_H_
+
+#include <string>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "engine/base/limit.h"
+#include "engine/base/progress.h"
+#include "engine/storage/backup_manifest.h"
+#include "engine/storage/storage.h"
+
+namespace vigil::engine {
+
+class RocksDb;
+
+// Makes a backup of `db` in `dir`, while others read and write. `dir` must be
+// empty, or not exist. The backup holds everything that was written before the
+// call. After an error nothing is left in `dir`.
+//   kFailedPrecondition  `dir` is not empty, or its parent does not exist
+absl::StatusOr<BackupManifest> CreateBackup(const RocksDb& db,
+                                            const std::string& dir,
+                                            const MetaMap& labels,
+                                            const OnProgress& on_progress,
+                                            const Limit& limit);
+
+// Reads every byte of the backup in `dir`.
+//   kFailedPrecondition  it is no backup, or unfinished, or of another format
+//   kDataLoss            it is damaged; the message names the file
+absl::StatusOr<BackupManifest> VerifyBackup(const std::string& dir,
+                                            const OnProgress& on_progress,
+                                            const Limit& limit);
+
+struct RestoreRequest {
+  std::string backup_dir;
+  // Must be empty, or not exist. The copy is made in "<data_dir>.restoring";
+  // what an earlier attempt left there is removed first.
+  std::string data_dir;
+  // The backup must have these labels with these values; it may have more.
+  MetaMap expected_labels;
+  // Named values that the restored node does not keep.
+  std::vector<std::string> dropped_meta;
+};
+
+// Copies a backup to request.data_dir, where a node can open it: all of it,
+// durably, or nothing.
+// Errors as VerifyBackup's, and
+//   kFailedPrecondition  the data_dir is not empty; a label differs
+//   kPermissionDenied    the data_dir cannot be written
+absl::StatusOr<BackupManifest> RestoreBackup(const RestoreRequest& request,
+                                             const OnProgress& on_progress,
+                                             const Limit& limit);
+
+}  // namespace vigil::engine
+
+#endif  // VIGIL_ENGINE_ROCKSDB_BACKUP_H_

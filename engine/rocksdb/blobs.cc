@@ -1,0 +1,136 @@
+#include "engine/rocksdb/blobs.h"
+
+#include <optional>
+
+#include "absl/strings/str_cat.h"
+#include "engine/rocksdb/files/schema.h"
+#include "rocksdb/options.h"
+
+namespace vigil::engine {
+namespace {
+
+using rocksdb::Slice;
+using schema::EncodeU64;
+using schema::LogKey;
+
+rocksdb::ReadOptions ReadOnce() {
+  rocksdb::ReadOptions options;
+  options.fill_cache = false;
+  return options;
+}
+
+absl::Status TableWasSkipped(uint64_t near) {
+  return absl::DataLossError(
+      absl::StrCat("a table of the log cannot be read, near record ", near));
+}
+
+}  // namespace
+
+void PutBlob(const RocksDb& db, const Blob& blob, rocksdb::WriteBatch& batch) {
+  const std::string key = LogKey(blob.generation, blob.first);
+  const std::string head = EncodeBlobHead(blob);
+  const Slice key_part(key);
+  const Slice value_parts[] = {head,
+                               Slice(blob.records.data(), blob.records.size())};
+  batch.Put(db.log(), rocksdb::SliceParts(&key_part, 1),
+            rocksdb::SliceParts(value_parts, 2));
+}
+
+BlobCursor::BlobCursor(const RocksDb& db, uint64_t oldest, uint64_t newest)
+    : newest_(newest),
+      begin_(EncodeU64(oldest)),
+      end_(EncodeU64(newest + 1)),
+      it_(db->NewIterator(ReadOnce(), db.log())) {}
+
+void BlobCursor::SeekToFirst() {
+  it_->Seek(begin_);
+  Settle();
+}
+
+void BlobCursor::SeekBefore(uint64_t index) {
+  it_->SeekForPrev(LogKey(newest_, index));
+  Settle();
+  // If a generation begins above `index`, this is the last blob of an older one,
+  // which may do so, too.
+  while (valid_ && blob_.first > index) {
+    it_->SeekForPrev(LogKey(blob_.generation, index));
+    Settle();
+  }
+}
+
+void BlobCursor::SeekToHolder(uint64_t index) {
+  SeekBefore(index);
+  if (!valid_) {
+    if (status_.ok()) SeekToFirst();
+  } else if (blob_.last < index) {
+    Next();
+  }
+}
+
+// An iterator of RocksDB 7.8 forgets the error if it cannot enter the next table,
+// and goes on without the rest of that level (facebook/rocksdb#11782). The log
+// then seems to end, or shows a tail that a rewind has replaced. So a seek must
+// confirm where the steps have led.
+absl::Status BlobCursor::VisitFrom(uint64_t index,
+                                   absl::FunctionRef<bool(const Blob&)> visit) {
+  uint64_t last = index - 1;
+  std::optional<uint64_t> generation;  // of the blob that ends with `last`
+  for (SeekToHolder(index); valid_; Next()) {
+    if (generation && blob_.first <= last) return TableWasSkipped(last);
+    last = blob_.last;
+    generation = blob_.generation;
+    if (!visit(blob_)) break;
+  }
+  // Nothing has replaced a blob of the newest generation.
+  if (!status_.ok() || (valid_ && generation == newest_)) return status_;
+  SeekBefore(valid_ ? last : UINT64_MAX);
+  if (!valid_) return status_;
+  const bool replaced = generation && generation != blob_.generation;
+  return replaced || blob_.last > last ? TableWasSkipped(last) : status_;
+}
+
+void BlobCursor::Next() {
+  it_->Next();
+  Settle();
+}
+
+void BlobCursor::Settle() {
+  status_ = schema::ToStatus(it_->status());
+  valid_ = it_->Valid() && it_->key().compare(begin_) >= 0 &&
+           it_->key().compare(end_) < 0;
+  if (!valid_) return;
+  absl::StatusOr<Blob> blob = DecodeBlob(it_->key(), it_->value());
+  status_ = blob.status();
+  valid_ = blob.ok();
+  if (valid_) blob_ = *blob;
+}
+
+absl::StatusOr<uint64_t> OldestToKeep(BlobCursor& cursor, uint64_t checkpoint,
+                                      uint64_t bytes, uint64_t bytes_kept) {
+  if (bytes <= bytes_kept) return 0;
+  const uint64_t oldest_byte = bytes - bytes_kept;  // to be kept
+  cursor.SeekToFirst();
+  if (!cursor.status().ok()) return cursor.status();
+  if (!cursor.Valid() || cursor.blob().offset > oldest_byte) return 0;
+  const uint64_t oldest = cursor.blob().first;
+
+  // Bisection over the indexes. Invariant: the blob at or before `low` does not
+  // begin after the oldest byte.
+  uint64_t low = oldest;
+  uint64_t high = checkpoint + 1;
+  while (low < high) {
+    const uint64_t middle = low + (high - low + 1) / 2;
+    cursor.SeekBefore(middle);
+    if (!cursor.Valid()) return cursor.status();
+    if (cursor.blob().offset <= oldest_byte) {
+      low = middle;
+    } else {
+      high = cursor.blob().first - 1;
+    }
+  }
+  cursor.SeekBefore(low);
+  if (!cursor.Valid()) return cursor.status();
+  return cursor.blob().first > oldest ? cursor.blob().first : 0;
+}
+
+}  // namespace vigil::engine

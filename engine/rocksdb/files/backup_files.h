@@ -1,0 +1,57 @@
+// Operations on the files of a backup: reading with a checksum,
+// copying, syncing.
+//
+// Errors: kInternal with the file and the system's message, unless said
+// otherwise; and the error of `limit`, which is checked after each MiB.
+#ifndef VIGIL_ENGINE_ROCKSDB_FILES_BACKUP_FILES_H_
+#define VIGIL_ENGINE_ROCKSDB_FILES_BACKUP_FILES_H_
+
+#include <string>
+#include <string_view>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "engine/base/limit.h"
+#include "engine/base/progress.h"
+#include "engine/rocksdb/files/directory.h"
+#include "engine/storage/backup_manifest.h"
+
+namespace vigil::engine {
+
+// Returns the size and the checksum of dir/name, and syncs it if `sync`.
+// kNotFound: it does not exist.
+absl::StatusOr<BackupFile> MeasureFile(const std::string& dir,
+                                       const std::string& name, bool sync,
+                                       const Limit& limit,
+                                       ProgressMeter& meter);
+
+// Copies from_dir/name to a new file in to_dir. Its content is durable on
+// return, its name is not.
+absl::StatusOr<BackupFile> CopyFile(const std::string& from_dir,
+                                    const std::string& to_dir,
+                                    const std::string& name, const Limit& limit,
+                                    ProgressMeter& meter);
+
+// Returns the content of dir/name. kNotFound: it does not exist.
+absl::StatusOr<std::string> ReadWholeFile(const std::string& dir,
+                                          const std::string& name);
+
+// Writes `bytes` to the file dir/name, atomically and durably.
+absl::Status WriteWholeFile(const std::string& dir, const std::string& name,
+                            std::string_view bytes);
+
+// Renames a directory, durably. `to` must be empty, or not exist.
+absl::Status RenameDirectory(const std::string& from, const std::string& to);
+
+absl::Status SyncDirectory(const std::string& dir);
+// Makes the name of `dir` durable, by syncing its parent.
+absl::Status SyncNameOf(const std::string& dir);
+absl::Status RemoveTree(const std::string& dir);
+
+// Creates `dir`, or empties it, and locks it for the caller.
+// kFailedPrecondition: somebody else has it locked.
+absl::StatusOr<DirectoryLock> ClaimDirectory(const std::string& dir);
+
+}  // namespace vigil::engine
+
+#endif  // VIGIL_ENGINE_ROCKSDB_FILES_BACKUP_FILES_H_

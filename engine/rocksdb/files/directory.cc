@@ -1,0 +1,119 @@
+#include "engine/rocksdb/files/directory.h"
+
+#include <fcntl.h>
+#include <sys/file.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <filesystem>
+#include <system_error>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+
+namespace vigil::engine {
+namespace {
+
+absl::Status Denied(const std::string& dir, std::string_view what, int error) {
+  return absl::PermissionDeniedError(absl::StrCat(
+      "data_dir '", dir, "' ", absl::string_view(what.data(), what.size()),
+      ": ", std::generic_category().message(error)));
+}
+
+// A new directory survives a power cut only if its parent is synced.
+absl::Status SyncParent(const std::string& dir) {
+  std::filesystem::path path(dir);
+  if (!path.has_filename()) path = path.parent_path();  // "a/b/" is "a/b"
+  const std::string parent =
+      path.has_parent_path() ? path.parent_path().string() : std::string(".");
+  const int fd = open(parent.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+  if (fd < 0) return Denied(dir, "cannot be made durable", errno);
+  const int error = fsync(fd) == 0 ? 0 : errno;
+  close(fd);
+  // Some file systems do not sync directories at all, and say so.
+  if (error != 0 && error != EINVAL)
+    return Denied(dir, "cannot be synced", error);
+  return absl::OkStatus();
+}
+
+// Whether `path` still names the open file: it may have been removed or
+// renamed, and another one made.
+bool IsAt(int fd, const std::string& path) {
+  struct stat mine = {};
+  struct stat there = {};
+  return fstat(fd, &mine) == 0 && stat(path.c_str(), &there) == 0 &&
+         mine.st_dev == there.st_dev && mine.st_ino == there.st_ino;
+}
+
+// access() would only guess: read-only mounts, quotas and root differ.
+absl::Status CheckWritable(const std::string& dir) {
+  const std::string probe = dir + "/probe.dbtmp";  // RocksDB cleans these up
+  const int fd = open(probe.c_str(), O_CREAT | O_WRONLY | O_CLOEXEC, 0600);
+  if (fd < 0) return Denied(dir, "cannot be written", errno);
+  close(fd);
+  unlink(probe.c_str());
+  return absl::OkStatus();
+}
+
+}  // namespace
+
+absl::StatusOr<DirectoryLock> DirectoryLock::Acquire(const std::string& dir) {
+  if (mkdir(dir.c_str(), 0700) == 0) {
+    if (absl::Status s = SyncParent(dir); !s.ok()) return s;
+  } else if (errno != EEXIST) {
+    return Denied(dir, "cannot be created", errno);
+  }
+  const int fd = open(dir.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+  if (fd < 0) return Denied(dir, "cannot be used", errno);
+  DirectoryLock lock(fd);
+  if (flock(fd, LOCK_EX | LOCK_NB) != 0) {
+    return errno == EWOULDBLOCK ? DirectoryInUse(dir)
+                                : Denied(dir, "cannot be locked", errno);
+  }
+  if (!IsAt(fd, dir)) return DirectoryInUse(dir);
+  if (absl::Status s = CheckWritable(dir); !s.ok()) return s;
+  return lock;
+}
+
+DirectoryLock::DirectoryLock(int fd) : fd_(fd), owner_(getpid()) {}
+
+DirectoryLock::DirectoryLock(DirectoryLock&& other) noexcept
+    : fd_(std::exchange(other.fd_, -1)), owner_(other.owner_) {}
+
+// A forked child shares the open file, and with it the lock. So closing is not
+// enough for the owner, and the child must do no more than that.
+DirectoryLock::~DirectoryLock() {
+  if (fd_ < 0) return;
+  if (getpid() == owner_) flock(fd_, LOCK_UN);
+  close(fd_);
+}
+
+absl::Status DirectoryInUse(const std::string& dir) {
+  return absl::FailedPreconditionError(
+      absl::StrCat("data_dir '", dir, "' is in use by another node"));
+}
+
+absl::Status DirectoryDamaged(const std::string& dir, std::string_view what) {
+  return absl::DataLossError(absl::StrCat(
+      "data_dir '", dir,
+      "' is damaged: ", absl::string_view(what.data(), what.size()),
+      "; restore a backup into an empty data_dir, or start with an empty one "
+      "and let the node synchronise from its group"));
+}
+
+absl::StatusOr<std::vector<std::string>> ListDirectory(const std::string& dir) {
+  std::error_code error;
+  std::vector<std::string> names;
+  std::filesystem::directory_iterator it(dir, error);
+  const std::filesystem::directory_iterator end;
+  for (; !error && it != end; it.increment(error)) {
+    names.push_back(it->path().filename().string());
+  }
+  if (error) return Denied(dir, "cannot be read", error.value());
+  std::sort(names.begin(), names.end());
+  return names;
+}
+
+}  // namespace vigil::engine

@@ -1,0 +1,54 @@
+// The data directory of a storage: creating, owning and listing it.
+#ifndef VIGIL_ENGINE_ROCKSDB_FILES_DIRECTORY_H_
+#define VIGIL_ENGINE_ROCKSDB_FILES_DIRECTORY_H_
+
+#include <sys/types.h>
+
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+
+namespace vigil::engine {
+
+// Exclusive ownership of a directory, among all processes and within this one,
+// until the destructor or the end of the process.
+//
+// RocksDB's own lock does not give that. It is a POSIX record lock, which
+// belongs to the process: a second opener in the same process gets it, too, if
+// it spells the path differently, and closing any descriptor of the file LOCK
+// releases it. flock(2) belongs to one open file, here the directory itself.
+class DirectoryLock {
+ public:
+  // Creates `dir`, durably, if its parent exists; locks it, without waiting;
+  // and only then checks that files can be created in it.
+  //   kFailedPrecondition  somebody else holds the lock; nothing was touched
+  //   kPermissionDenied    names the directory and has the system's message
+  static absl::StatusOr<DirectoryLock> Acquire(const std::string& dir);
+
+  DirectoryLock(DirectoryLock&& other) noexcept;
+  DirectoryLock& operator=(DirectoryLock&&) = delete;
+  ~DirectoryLock();
+
+ private:
+  explicit DirectoryLock(int fd);
+
+  int fd_;
+  pid_t owner_;
+};
+
+// Returns the kFailedPrecondition for a `dir` that somebody else owns.
+absl::Status DirectoryInUse(const std::string& dir);
+
+// Returns a kDataLoss that says what is damaged in `dir`, and what the
+// operator can do.
+absl::Status DirectoryDamaged(const std::string& dir, std::string_view what);
+
+// The names in `dir`, without "." and "..", sorted.
+absl::StatusOr<std::vector<std::string>> ListDirectory(const std::string& dir);
+
+}  // namespace vigil::engine
+
+#endif  // VIGIL_ENGINE_ROCKSDB_FILES_DIRECTORY_H_

@@ -1,0 +1,342 @@
+#include "engine/rocksdb/open.h"
+
+#include <algorithm>
+#include <cstdarg>
+#include <memory>
+#include <string_view>
+#include <utility>
+
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "engine/base/random.h"
+#include "engine/rocksdb/files/direct_tables.h"
+#include "engine/rocksdb/files/directory.h"
+#include "engine/rocksdb/files/schema.h"
+#include "engine/rocksdb/wal/manifest.h"
+#include "engine/rocksdb/wal/synced_mark.h"
+#include "engine/rocksdb/wal/wal_stamps.h"
+#include "rocksdb/env.h"
+#include "rocksdb/options.h"
+#include "rocksdb/slice_transform.h"
+#include "rocksdb/write_batch.h"
+
+namespace vigil::engine {
+namespace {
+
+using rocksdb::WALRecoveryMode;
+
+class NoDiary final : public rocksdb::Logger {
+ public:
+  using rocksdb::Logger::Logv;
+  void Logv(const char*, va_list) override {}
+};
+
+rocksdb::DBOptions DatabaseOptions(WALRecoveryMode mode, rocksdb::Env* env) {
+  rocksdb::DBOptions options;
+  options.env = env;
+  options.create_if_missing = true;
+  options.create_missing_column_families = true;
+  options.wal_recovery_mode = mode;
+  // What opening reads back from the write-ahead log is written to tables and
+  // synced at once, because after a killed process the log may be in the
+  // system's cache only.
+  options.avoid_flush_during_recovery = false;
+  // The write-ahead log is read again after a crash, so its size bounds the
+  // time of opening.
+  options.max_total_wal_size = 128 << 20;
+  // Spreads the write-back, so that an fsync finds little left to do.
+  options.wal_bytes_per_sync = 1 << 20;
+  options.bytes_per_sync = 1 << 20;
+  // A restored backup must get a new identity, so that its stamps do not count
+  // (rocksdb_wal_stamps.h): the copy of a growing log may have a gap before them.
+  options.write_dbid_to_manifest = false;
+  options.max_background_jobs = 2;
+  // A long log has thousands of tables, and the descriptors are the
+  // application's, of which it often has only 1,024.
+  options.max_open_files = 256;
+  options.avoid_unnecessary_blocking_io = true;
+  // No info log: on a full disk, RocksDB's file for it trips an assertion,
+  // which ends the process. Errors come back as a status anyway.
+  options.info_log = std::make_shared<NoDiary>();
+  options.stats_dump_period_sec = 0;
+  options.stats_persist_period_sec = 0;
+  return options;
+}
+
+// The same memory in more and smaller memtables. With two, appending to the log
+// stops when one flush is late, and with it a replica's stream. A short flush
+// also takes the core from other threads for less time.
+rocksdb::ColumnFamilyOptions InPieces(rocksdb::ColumnFamilyOptions options) {
+  constexpr int kPieces = 4;
+  options.write_buffer_size /= kPieces;
+  options.max_write_buffer_number *= kPieces;
+  options.level0_slowdown_writes_trigger *= kPieces;
+  options.level0_stop_writes_trigger *= kPieces;
+  return options;
+}
+
+std::vector<rocksdb::ColumnFamilyDescriptor> Families(size_t write_buffer) {
+  rocksdb::ColumnFamilyOptions options;
+  options.compression = rocksdb::kNoCompression;
+  options.write_buffer_size = write_buffer;
+  rocksdb::ColumnFamilyOptions state = options;
+  // Rows come in the order of their places, so each is inserted near the one
+  // before, which has the same first byte of the place. Deleted ranges must begin
+  // with keys shorter than this prefix: before 9.2, RocksDB mixes up their hints.
+  state.memtable_insert_with_hint_prefix_extractor.reset(
+      rocksdb::NewFixedPrefixTransform(sizeof(uint64_t) + 1));
+  return {{rocksdb::kDefaultColumnFamilyName, options},
+          {schema::kLogFamily, InPieces(options)},
+          {schema::kStateFamily, state}};
+}
+
+// A directory, and the options to open it with.
+struct Place {
+  const std::string& dir;
+  const RocksDbOptions& options;
+
+  std::shared_ptr<rocksdb::FileSystem> file_system() const {
+    return options.file_system != nullptr ? options.file_system
+                                          : rocksdb::FileSystem::Default();
+  }
+};
+
+struct Opened {
+  rocksdb::Status status;
+  std::unique_ptr<RocksDb> db;
+};
+
+Opened OpenWith(const Place& place, WALRecoveryMode mode, bool read_only) {
+  const auto tables = std::make_shared<DirectTables>(place.file_system());
+  auto files = std::make_shared<WalFiles>(tables, place.dir);
+  auto env = std::make_unique<RocksDbJobs>(files);
+  rocksdb::DB* db = nullptr;
+  std::vector<rocksdb::ColumnFamilyHandle*> families;
+  rocksdb::DBOptions options = DatabaseOptions(mode, env.get());
+  options.listeners.push_back(tables->listener());
+  const auto descriptors = Families(place.options.write_buffer_bytes);
+  Opened opened;
+  opened.status =
+      read_only
+          ? rocksdb::DB::OpenForReadOnly(options, place.dir, descriptors,
+                                         &families, &db)
+          : rocksdb::DB::Open(options, place.dir, descriptors, &families, &db);
+  if (opened.status.ok()) {
+    opened.db = std::make_unique<RocksDb>(std::move(files), std::move(env), db,
+                                          std::move(families));
+    // WalFiles hides a failed write of the log from RocksDB.
+    const absl::Status failure = opened.db->wal_files().failure();
+    if (!failure.ok()) {
+      opened.status = rocksdb::Status::IOError(std::string(failure.message()));
+    }
+  }
+  if (!opened.status.ok()) opened.db.reset();
+  return opened;
+}
+
+absl::Status Damaged(const std::string& dir, const rocksdb::Status& s) {
+  return DirectoryDamaged(dir, s.ToString());
+}
+
+absl::Status Foreign(const std::string& dir, std::string_view why) {
+  return absl::FailedPreconditionError(
+      absl::StrCat("data_dir '", dir, "' does not belong to a node: ",
+                   absl::string_view(why.data(), why.size())));
+}
+
+// By one of RocksDB's tools, or from another machine. RocksDB reports its held
+// lock only in the text of its error, so the lock itself is tried.
+bool IsInUse(const std::string& dir) {
+  rocksdb::Env* env = rocksdb::Env::Default();
+  rocksdb::FileLock* lock = nullptr;
+  const std::string path = dir + "/LOCK";
+  if (!env->FileExists(path).ok()) return false;
+  if (!env->LockFile(path, &lock).ok()) return true;
+  env->UnlockFile(lock);
+  return false;
+}
+
+// Whether this storage makes files of that name. They may be there
+// before CURRENT is.
+bool IsOurFile(const std::string& name) {
+  return name == "LOCK" || name == "IDENTITY" ||
+         name == SyncedMark::kFileName || absl::StartsWith(name, "LOG") ||
+         absl::StartsWith(name, "MANIFEST-") ||
+         absl::StartsWith(name, "OPTIONS-") || absl::EndsWith(name, ".log") ||
+         absl::EndsWith(name, ".sst") || absl::EndsWith(name, ".dbtmp");
+}
+
+bool IsEmpty(rocksdb::DB* db, rocksdb::ColumnFamilyHandle* family) {
+  const std::unique_ptr<rocksdb::Iterator> it(
+      db->NewIterator(rocksdb::ReadOptions(), family));
+  it->SeekToFirst();
+  return !it->Valid() && it->status().ok();
+}
+
+// Refuses a directory that belongs to something else, before anything in it is
+// changed. An empty database is accepted: a node that died while it made its
+// database leaves one.
+absl::Status CheckOwner(const Place& place) {
+  const std::string& dir = place.dir;
+  const auto names = ListDirectory(dir);
+  if (!names.ok()) return names.status();
+  if (std::binary_search(names->begin(), names->end(), schema::kBackupFile)) {
+    return absl::FailedPreconditionError(
+        absl::StrCat("data_dir '", dir, "' is a backup: restore it elsewhere"));
+  }
+  if (!std::binary_search(names->begin(), names->end(), "CURRENT")) {
+    bool has_data = false;
+    for (const std::string& name : *names) {
+      if (!IsOurFile(name)) return Foreign(dir, "there is a file " + name);
+      // These exist only after CURRENT does.
+      has_data = has_data || absl::EndsWith(name, ".log") ||
+                 absl::EndsWith(name, ".sst") || name == SyncedMark::kFileName;
+    }
+    // RocksDB would begin a new database and delete the old one's files.
+    return has_data ? DirectoryDamaged(dir, "the file CURRENT is missing")
+                    : absl::OkStatus();
+  }
+  std::vector<std::string> families;
+  const std::unique_ptr<rocksdb::Env> env =
+      rocksdb::NewCompositeEnv(place.file_system());
+  const rocksdb::DBOptions options =
+      DatabaseOptions(WALRecoveryMode::kPointInTimeRecovery, env.get());
+  if (!rocksdb::DB::ListColumnFamilies(options, dir, &families).ok()) {
+    return absl::OkStatus();  // opening it will say what is wrong
+  }
+  for (const std::string& family : families) {
+    if (family != rocksdb::kDefaultColumnFamilyName &&
+        family != schema::kLogFamily && family != schema::kStateFamily) {
+      return Foreign(dir, "a RocksDB database with a column family " + family);
+    }
+  }
+  if (families.size() == 3) return absl::OkStatus();
+  rocksdb::DB* raw = nullptr;
+  rocksdb::Options plain(options, rocksdb::ColumnFamilyOptions());
+  if (!rocksdb::DB::OpenForReadOnly(plain, dir, &raw).ok())
+    return absl::OkStatus();
+  const std::unique_ptr<rocksdb::DB> db(raw);
+  if (IsEmpty(db.get(), db->DefaultColumnFamily())) return absl::OkStatus();
+  return Foreign(dir, "another RocksDB database");
+}
+
+// Checks that everything that was synced is readable: up to the mark, and up to
+// `stamped`.
+absl::Status CheckSynced(const std::string& dir, const RocksDb& db,
+                         uint64_t stamped = 0) {
+  const uint64_t there = db->GetLatestSequenceNumber();
+  const uint64_t synced = std::max(SyncedMark::Read(dir).value_or(0), stamped);
+  if (there >= synced) return absl::OkStatus();
+  return DirectoryDamaged(
+      dir, std::string(absl::StrCat("only ", there, " of ", synced,
+                                    " synced changes are readable")));
+}
+
+// Checks that a cut of the write-ahead log at its break loses only what
+// was never synced.
+absl::Status JudgeBreak(const Place& place) {
+  const Opened cut = OpenWith(place, WALRecoveryMode::kPointInTimeRecovery,
+                              /*read_only=*/true);
+  if (!cut.status.ok()) return Damaged(place.dir, cut.status);
+  if (!SyncedMark::Read(place.dir).has_value()) {
+    return DirectoryDamaged(
+        place.dir,
+        "the log is broken, and the file SYNCED, which says how much of it was "
+        "synced, is missing or damaged");
+  }
+  const auto stamped = WalStamps(*cut.db->get()).HighestIn(place.dir);
+  if (!stamped.ok()) return stamped.status();
+  return CheckSynced(place.dir, *cut.db, *stamped);
+}
+
+// Writes the format into a new database, or checks that of an old one.
+absl::Status CheckFormat(const std::string& dir, const RocksDb& db) {
+  std::string format;
+  const rocksdb::Status got =
+      db->Get(rocksdb::ReadOptions(), db.main(), schema::kFormat, &format);
+  if (got.ok()) {
+    if (format == schema::kFormatNow) return absl::OkStatus();
+    return absl::FailedPreconditionError(absl::StrCat(
+        "data_dir '", dir, "' is of format ", format,
+        ", but this version reads and writes format ", schema::kFormatNow,
+        " only: open it with the version that wrote it, or give this node an "
+        "empty data_dir and let it synchronise from its group"));
+  }
+  if (!got.IsNotFound()) return Damaged(dir, got);
+  if (!IsEmpty(db.get(), db.main()))
+    return Foreign(dir, "another RocksDB database");
+  rocksdb::WriteBatch batch;
+  batch.Put(db.main(), schema::kFormat, schema::kFormatNow);
+  batch.Put(db.main(), schema::kHashSeed,
+            schema::EncodeU64(RandomFromSystem()));
+  batch.Put(db.main(), schema::kGeneration, schema::EncodeU64(1));
+  batch.Put(db.main(), schema::kLogGeneration, schema::EncodeU64(1));
+  batch.Put(db.main(), schema::kNextGeneration, schema::EncodeU64(2));
+  batch.Put(db.main(), schema::kCheckpoint, schema::EncodeU64(0));
+  rocksdb::WriteOptions durable;
+  durable.sync = true;
+  return schema::ToStatus(db->Write(durable, &batch));
+}
+
+}  // namespace
+
+absl::StatusOr<std::unique_ptr<RocksDb>> OpenRocksDb(
+    const std::string& dir, const RocksDbOptions& options) {
+  const Place place{dir, options};
+  if (absl::Status s = CheckManifest(dir); !s.ok()) return s;
+  if (absl::Status s = CheckOwner(place); !s.ok()) return s;
+  Opened opened = OpenWith(place, WALRecoveryMode::kAbsoluteConsistency,
+                           /*read_only=*/false);
+  if (opened.status.IsCorruption()) {
+    if (absl::Status s = JudgeBreak(place); !s.ok()) return s;
+    const std::string torn = opened.status.ToString();
+    opened = OpenWith(place, WALRecoveryMode::kPointInTimeRecovery,
+                      /*read_only=*/false);
+    if (opened.status.ok()) {
+      vigil::Log(
+          options.logger, LogLevel::kWarning,
+          absl::StrCat("data_dir '", dir,
+                       "': the end of the log was torn by a crash, and is cut "
+                       "off; as far as is known, it was never synced (",
+                       torn, ")"));
+    }
+  }
+  if (!opened.status.ok()) {
+    if (IsInUse(dir)) return DirectoryInUse(dir);
+    if (opened.status.IsCorruption() || opened.status.IsPathNotFound()) {
+      return Damaged(dir, opened.status);
+    }
+    return absl::InternalError(absl::StrCat(
+        "data_dir '", dir, "' cannot be opened: ", opened.status.ToString()));
+  }
+  // Checked also without a break: a log may end early, or be missing
+  // altogether.
+  if (absl::Status s = CheckSynced(dir, *opened.db); !s.ok()) return s;
+  // Before the first write to the new log, which a power cut may tear.
+  if (absl::Status s = SyncedMark::Create(dir); !s.ok()) return s;
+  if (absl::Status s = CheckFormat(dir, *opened.db); !s.ok()) return s;
+  return std::move(opened.db);
+}
+
+absl::StatusOr<std::unique_ptr<RocksDb>> OpenRocksDbReadOnly(
+    const std::string& dir, const RocksDbOptions& options) {
+  if (absl::Status s = CheckManifest(dir); !s.ok()) return s;
+  Opened opened =
+      OpenWith({dir, options}, WALRecoveryMode::kPointInTimeRecovery,
+               /*read_only=*/true);
+  if (!opened.status.ok()) return schema::ToStatus(opened.status);
+  return std::move(opened.db);
+}
+
+absl::StatusOr<uint64_t> ReadNumber(const RocksDb& db, const char* name) {
+  std::string value;
+  const rocksdb::Status got =
+      db->Get(rocksdb::ReadOptions(), db.main(), name, &value);
+  if (!got.ok() && !got.IsNotFound()) return schema::ToStatus(got);
+  rocksdb::Slice bytes(value);
+  const auto number = schema::TakeU64(bytes);
+  if (!number) return absl::DataLossError(absl::StrCat("no number for ", name));
+  return *number;
+}
+
+}  // namespace vigil::engine

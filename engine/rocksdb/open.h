@@ -1,0 +1,81 @@
+// Opens the database of one node: checks the directory, and decides whether a
+// broken write-ahead log has a torn end or is damaged.
+//
+// RocksDB must be told in advance what to do with a broken log. So it is
+// first told to accept none. If it finds one, the database is opened
+// read-only, to see what a cut at the break would leave. The end is cut off
+// only if that is no less than what was synced (SyncedMark, which holds a
+// RocksDB sequence number). If the mark is lost, nothing is cut off.
+#ifndef VIGIL_ENGINE_ROCKSDB_OPEN_H_
+#define VIGIL_ENGINE_ROCKSDB_OPEN_H_
+
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "engine/base/logger.h"
+#include "engine/rocksdb/files/jobs.h"
+#include "engine/rocksdb/wal/wal_files.h"
+#include "rocksdb/db.h"
+#include "rocksdb/file_system.h"
+
+namespace vigil::engine {
+
+// Options that only tests change.
+struct RocksDbOptions {
+  // Null: RocksDB's default.
+  std::shared_ptr<rocksdb::FileSystem> file_system;
+  // A column family collects up to this much in memory before it writes a table.
+  size_t write_buffer_bytes = 32 << 20;
+  Logger logger = {};  // told when a torn end of the log is cut off
+};
+
+// An open database with its column families.
+class RocksDb {
+ public:
+  RocksDb(std::shared_ptr<WalFiles> wal_files, std::unique_ptr<RocksDbJobs> env,
+          rocksdb::DB* db, std::vector<rocksdb::ColumnFamilyHandle*> families)
+      : wal_files_(std::move(wal_files)),
+        env_(std::move(env)),
+        db_(db),
+        families_(std::move(families)) {}
+  ~RocksDb() {
+    for (auto* family : families_) db_->DestroyColumnFamilyHandle(family);
+  }
+  RocksDb(const RocksDb&) = delete;
+  RocksDb& operator=(const RocksDb&) = delete;
+
+  const WalFiles& wal_files() const { return *wal_files_; }
+  RocksDbJobs& jobs() { return *env_; }
+  rocksdb::DB* get() const { return db_.get(); }
+  rocksdb::DB* operator->() const { return db_.get(); }
+  rocksdb::ColumnFamilyHandle* main() const { return families_[0]; }
+  rocksdb::ColumnFamilyHandle* log() const { return families_[1]; }
+  rocksdb::ColumnFamilyHandle* state() const { return families_[2]; }
+
+ private:
+  const std::shared_ptr<WalFiles> wal_files_;
+  const std::unique_ptr<RocksDbJobs> env_;  // outlives db_
+  const std::unique_ptr<rocksdb::DB> db_;
+  const std::vector<rocksdb::ColumnFamilyHandle*> families_;
+};
+
+// Errors as OpenRocksDbStorage(). Writes the format into a new database.
+// REQUIRES: the caller holds the DirectoryLock of `dir`.
+absl::StatusOr<std::unique_ptr<RocksDb>> OpenRocksDb(
+    const std::string& dir, const RocksDbOptions& options);
+
+// Opens a database without changing anything; a torn end of the log is ignored.
+// For a directory that no node has open.
+absl::StatusOr<std::unique_ptr<RocksDb>> OpenRocksDbReadOnly(
+    const std::string& dir, const RocksDbOptions& options);
+
+// Reads a number of the default column family. kDataLoss: it is not there.
+absl::StatusOr<uint64_t> ReadNumber(const RocksDb& db, const char* name);
+
+}  // namespace vigil::engine
+
+#endif  // VIGIL_ENGINE_ROCKSDB_OPEN_H_

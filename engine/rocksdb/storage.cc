@@ -1,0 +1,524 @@
+#include "engine/rocksdb/storage.h"
+
+#include <algorithm>
+#include <atomic>
+#include <cstdint>
+#include <optional>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "engine/rocksdb/backup.h"
+#include "engine/rocksdb/blobs.h"
+#include "engine/rocksdb/files/directory.h"
+#include "engine/rocksdb/files/schema.h"
+#include "engine/rocksdb/open.h"
+#include "engine/rocksdb/rows.h"
+#include "engine/rocksdb/staged_state.h"
+#include "engine/rocksdb/writer.h"
+#include "engine/storage/log_collector.h"
+#include "rocksdb/convenience.h"
+#include "rocksdb/write_batch.h"
+
+namespace vigil::engine {
+namespace {
+
+using rocksdb::Slice;
+using rocksdb::WriteBatch;
+using schema::EncodeU64;
+using schema::LogKey;
+using schema::StateBegin;
+using schema::ToStatus;
+
+// Read ahead by each thread that loads the state; large enough to
+// keep a disk busy.
+constexpr size_t kLoadReadahead = 2 << 20;
+// The most that a batch of one blob has beside the records. A batch made with
+// it never grows.
+constexpr size_t kBlobRoom = 128;
+
+// All writes go through RocksDB's one write-ahead log, so whatever a crash
+// leaves is a prefix of them over all column families: the state is never
+// ahead of the log, nor a trimmed log ahead of its checkpoint. (When RocksDB
+// writes a memtable to a file, it first syncs the older write-ahead logs, for
+// the same reason.) Only the tables of a full sync do not (StagedState); they
+// are durable before its commit.
+class RocksDbStorage final : public Storage {
+ public:
+  RocksDbStorage(const std::string& dir, DirectoryLock lock,
+                 std::unique_ptr<RocksDb> db)
+      : dir_(dir),
+        lock_(std::move(lock)),
+        db_(std::move(db)),
+        writer_(dir, *db_) {}
+
+  // Reads generations, checkpoint and size of the log, and drops what an
+  // unfinished full sync or rewind left.
+  absl::Status Init();
+
+  // Adds the directory to an error and, if data are damaged, what the
+  // operator can do.
+  absl::Status Explain(const absl::Status& s) const;
+
+  absl::StatusOr<MetaMap> ReadMeta() override;
+  absl::Status WriteMeta(std::string_view name,
+                         std::string_view value) override;
+  uint64_t hash_seed() const override { return hash_seed_; }
+  StorageSize size() const override;
+  absl::Status LoadState(
+      int slice_begin, int slice_end,
+      absl::FunctionRef<absl::Status(const RecordView&)> on_entry) override;
+  absl::Status LoadLog(
+      absl::FunctionRef<absl::Status(const LogSlice&)> on_log) override;
+  uint64_t checkpoint() const override { return checkpoint_; }
+  absl::Status AppendLog(uint64_t first, uint64_t last,
+                         std::string_view records, bool sync) override;
+  absl::Status SyncLog() override { return writer_.Sync(); }
+  absl::StatusOr<LogSlice> ReadLog(uint64_t from, size_t bytes_max) override;
+  absl::Status WriteState(const std::vector<StateChange>& changes) override;
+  absl::Status FinishCheckpoint(uint64_t index,
+                                uint64_t log_bytes_kept) override;
+  absl::Status Backup(const std::string& dir, const MetaMap& labels,
+                      const OnProgress& on_progress,
+                      const Limit& limit) override;
+  absl::Status BeginStaging(uint64_t begin_index, uint64_t hash_seed) override;
+  absl::Status StageState(std::string entries) override;
+  absl::Status StageLog(uint64_t first, uint64_t last,
+                        std::string_view records) override;
+  absl::Status CommitStaging(const MetaMap& meta) override;
+  absl::Status DropStaging() override;
+  absl::Status BeginTail(uint64_t common) override;
+  absl::Status ReplaceTail(const std::vector<StateChange>& changes,
+                           const MetaMap& meta) override;
+
+ private:
+  using Iterator = std::unique_ptr<rocksdb::Iterator>;
+
+  Iterator Iterate(rocksdb::ColumnFamilyHandle* family) const;
+  BlobCursor Blobs() const {
+    return BlobCursor(*db_, generation_, log_generation_);
+  }
+  absl::Status MeasureLog();
+  absl::Status Write(WriteBatch& batch, bool sync) {
+    return writer_.Write(batch, sync);
+  }
+  // Deletes the log above `common`, and cuts the blob that reaches beyond it.
+  // Returns the offset of the next blob.
+  absl::StatusOr<uint64_t> CutLog(WriteBatch& batch, uint64_t common);
+  // Deletes the generations from `begin` to before `end`.
+  void DropGenerations(WriteBatch& batch, uint64_t begin, uint64_t end);
+  // Frees their disk space. Compactions would leave the tables of a full sync
+  // where they are.
+  void DeleteGenerations(uint64_t begin, uint64_t end);
+  // Deletes the files that lie wholly in a range that a batch has deleted
+  // already: a synced one, or one that the next opening would repeat. Compaction
+  // frees the rest.
+  void DeleteFiles(rocksdb::ColumnFamilyHandle* family,
+                   const std::string& begin, const std::string& end);
+
+  const std::string dir_;
+  const DirectoryLock lock_;  // outlives db_
+  const std::unique_ptr<RocksDb> db_;
+  std::atomic<uint64_t> hash_seed_{0};
+  // The state is of the first of these two generations; the log is of all from
+  // the first to the second (rocksdb_schema.h).
+  std::atomic<uint64_t> generation_{0};
+  std::atomic<uint64_t> log_generation_{0};
+  std::atomic<uint64_t> checkpoint_{0};
+  std::atomic<uint64_t> log_begin_{0};  // offset of the oldest blob
+  std::atomic<uint64_t> log_bytes_{0};  // offset of the next blob
+
+  // The generation being staged, if any; used by one caller.
+  uint64_t next_generation_ = 0;
+  uint64_t staged_generation_ = 0;  // 0: none
+  uint64_t staged_hash_seed_ = 0;
+  uint64_t staged_checkpoint_ = 0;  // for a rewind: the common index
+  uint64_t staged_log_begin_ = 0;   // offset of the first staged blob
+  uint64_t staged_log_bytes_ = 0;   // offset of the next one
+
+  RocksDbWriter writer_;
+  std::optional<StagedState> staged_state_;
+};
+
+// --- Opening
+
+absl::Status RocksDbStorage::Init() {
+  const auto generation = ReadNumber(*db_, schema::kGeneration);
+  if (!generation.ok()) return generation.status();
+  const auto log_generation = ReadNumber(*db_, schema::kLogGeneration);
+  if (!log_generation.ok()) return log_generation.status();
+  const auto next_generation = ReadNumber(*db_, schema::kNextGeneration);
+  if (!next_generation.ok()) return next_generation.status();
+  const auto checkpoint = ReadNumber(*db_, schema::kCheckpoint);
+  if (!checkpoint.ok()) return checkpoint.status();
+  const auto hash_seed = ReadNumber(*db_, schema::kHashSeed);
+  if (!hash_seed.ok()) return hash_seed.status();
+  generation_ = *generation;
+  log_generation_ = *log_generation;
+  next_generation_ = *next_generation;
+  checkpoint_ = *checkpoint;
+  hash_seed_ = *hash_seed;
+
+  WriteBatch batch;
+  for (const auto& [family, newest] : {std::pair(db_->log(), *log_generation),
+                                       std::pair(db_->state(), *generation)}) {
+    const Iterator it = Iterate(family);
+    it->SeekToFirst();
+    if (it->Valid() && it->key().compare(EncodeU64(*generation)) < 0) {
+      batch.DeleteRange(family, Slice(), EncodeU64(*generation));
+    }
+    it->SeekToLast();
+    if (it->Valid() && it->key().compare(EncodeU64(newest + 1)) >= 0)
+      batch.DeleteRange(family, EncodeU64(newest + 1),
+                        EncodeU64(next_generation_));
+    if (!it->status().ok()) return ToStatus(it->status());
+  }
+  if (absl::Status s = StagedState::RemoveLeftovers(dir_); !s.ok()) return s;
+  if (batch.Count() > 0) {
+    if (absl::Status s = Write(batch, /*sync=*/false); !s.ok()) return s;
+    DeleteFiles(db_->state(), std::string(), EncodeU64(*generation));
+    DeleteFiles(db_->state(), EncodeU64(*generation + 1),
+                EncodeU64(next_generation_));
+  }
+  return MeasureLog();
+}
+
+absl::Status RocksDbStorage::Explain(const absl::Status& s) const {
+  if (s.ok()) return s;
+  if (absl::IsDataLoss(s))
+    return DirectoryDamaged(dir_, std::string(s.message()));
+  return absl::Status(s.code(),
+                      absl::StrCat("data_dir '", dir_, "': ", s.message()));
+}
+
+absl::Status RocksDbStorage::MeasureLog() {
+  BlobCursor cursor = Blobs();
+  cursor.SeekToFirst();
+  if (cursor.Valid()) {
+    log_begin_ = cursor.blob().offset;
+    cursor.SeekToLast();
+  }
+  if (cursor.Valid())
+    log_bytes_ = cursor.blob().offset + cursor.blob().records.size();
+  return cursor.status();
+}
+
+RocksDbStorage::Iterator RocksDbStorage::Iterate(
+    rocksdb::ColumnFamilyHandle* family) const {
+  rocksdb::ReadOptions options;
+  options.fill_cache = false;  // everything is read once
+  return Iterator((*db_)->NewIterator(options, family));
+}
+
+// --- Writing
+
+absl::Status RocksDbStorage::AppendLog(uint64_t first, uint64_t last,
+                                       std::string_view records, bool sync) {
+  WriteBatch batch(records.size() + kBlobRoom);
+  PutBlob(*db_, {log_generation_, first, last, log_bytes_, records}, batch);
+  absl::Status s = Write(batch, sync);
+  if (s.ok()) log_bytes_ += records.size();
+  return s;
+}
+
+absl::Status RocksDbStorage::WriteState(
+    const std::vector<StateChange>& changes) {
+  WriteBatch batch;
+  PutState(*db_, generation_, changes, batch);
+  return Write(batch, /*sync=*/false);
+}
+
+absl::Status RocksDbStorage::FinishCheckpoint(uint64_t index,
+                                              uint64_t log_bytes_kept) {
+  BlobCursor cursor = Blobs();
+  const auto keep_from =
+      OldestToKeep(cursor, index, log_bytes_, log_bytes_kept);
+  if (!keep_from.ok()) return keep_from.status();
+  const bool trim = *keep_from != 0;
+  const std::string begin = LogKey(generation_, 0);
+  // The cursor is at the oldest blob to keep.
+  const std::string end =
+      trim ? LogKey(cursor.blob().generation, *keep_from) : begin;
+  WriteBatch batch;
+  batch.Put(db_->main(), schema::kCheckpoint, EncodeU64(index));
+  if (trim) batch.DeleteRange(db_->log(), begin, end);
+  // Synced if files are deleted right after it. Otherwise a power cut could
+  // bring back the older checkpoint, but not the files that it needs.
+  if (absl::Status s = Write(batch, /*sync=*/trim); !s.ok()) return s;
+  checkpoint_ = index;
+  if (!trim) return absl::OkStatus();
+  log_begin_ = cursor.blob().offset;  // where the search ended
+  DeleteFiles(db_->log(), begin, end);
+  return absl::OkStatus();
+}
+
+void RocksDbStorage::DeleteFiles(rocksdb::ColumnFamilyHandle* family,
+                                 const std::string& begin,
+                                 const std::string& end) {
+  if (!writer_.failure().ok()) return;
+  const Slice from(begin);
+  const Slice to(end);
+  const rocksdb::Status deleted = rocksdb::DeleteFilesInRange(
+      db_->get(), family, &from, &to, /*include_end=*/false);
+  if (deleted.ok()) return;
+  // RocksDB does this after every other failure of its manifest, and asserts it
+  // when it recovers from a full disk.
+  (*db_)->DisableFileDeletions().PermitUncheckedError();
+  writer_.Keep(deleted).IgnoreError();  // the next write reports it
+}
+
+// --- Reading
+
+absl::StatusOr<LogSlice> RocksDbStorage::ReadLog(uint64_t from,
+                                                 size_t bytes_max) {
+  LogCollector collector(from, bytes_max);
+  absl::Status added;
+  const absl::Status read = Blobs().VisitFrom(from, [&](const Blob& blob) {
+    if (collector.empty() && blob.first > from) return false;
+    added = collector.Add(blob.records);
+    return added.ok() && !collector.full();
+  });
+  if (!added.ok()) return added;
+  if (!read.ok()) return Explain(read);
+  return collector.Finish();
+}
+
+absl::StatusOr<MetaMap> RocksDbStorage::ReadMeta() {
+  MetaMap values;
+  const Iterator it = Iterate(db_->main());
+  const Slice prefix(schema::kMetaPrefix);
+  for (it->Seek(prefix); it->Valid() && it->key().starts_with(prefix);
+       it->Next()) {
+    Slice name = it->key();
+    name.remove_prefix(prefix.size());
+    values[name.ToString()] = it->value().ToString();
+  }
+  if (!it->status().ok()) return ToStatus(it->status());
+  return values;
+}
+
+absl::Status RocksDbStorage::WriteMeta(std::string_view name,
+                                       std::string_view value) {
+  WriteBatch batch;
+  batch.Put(db_->main(), std::string(schema::kMetaPrefix).append(name),
+            Slice(value.data(), value.size()));
+  return Write(batch, /*sync=*/true);
+}
+
+StorageSize RocksDbStorage::size() const {
+  using Properties = rocksdb::DB::Properties;
+  const auto property = [this](const std::string& name) {
+    uint64_t value = 0;
+    return (*db_)->GetIntProperty(db_->state(), name, &value) ? value : 0;
+  };
+  const auto of_all = [this](const std::string& name) {
+    uint64_t value = 0;
+    return (*db_)->GetAggregatedIntProperty(name, &value) ? value : 0;
+  };
+  return {.state_keys = property(Properties::kEstimateNumKeys),
+          .state_bytes = property(Properties::kEstimateLiveDataSize) +
+                         property(Properties::kCurSizeAllMemTables),
+          .log_bytes = log_bytes_ - log_begin_,
+          // All families share one cache of blocks.
+          .memory_bytes = of_all(Properties::kSizeAllMemTables) +
+                          of_all(Properties::kEstimateTableReadersMem) +
+                          property(Properties::kBlockCacheUsage)};
+}
+
+absl::Status RocksDbStorage::LoadState(
+    int slice_begin, int slice_end,
+    absl::FunctionRef<absl::Status(const RecordView&)> on_entry) {
+  const std::string begin = StateBegin(generation_, slice_begin);
+  const std::string end = StateBegin(generation_, slice_end);
+  const Slice end_slice(end);
+  rocksdb::ReadOptions options;
+  options.fill_cache = false;  // everything is read once
+  options.readahead_size = kLoadReadahead;
+  options.iterate_upper_bound = &end_slice;
+  // An iterator of RocksDB 7.8 that heeds them forgets the error if it cannot
+  // enter the next table, and goes on without the rest of that level
+  // (facebook/rocksdb#11782). Only other generations have deleted ranges.
+  options.ignore_range_deletions = true;
+  const Iterator it((*db_)->NewIterator(options, db_->state()));
+  for (it->Seek(begin); it->Valid(); it->Next()) {
+    const auto record = DecodeStateRow(it->key(), it->value());
+    if (!record.ok()) return Explain(record.status());
+    if (absl::Status s = on_entry(*record); !s.ok()) return s;
+  }
+  return Explain(ToStatus(it->status()));
+}
+
+absl::Status RocksDbStorage::LoadLog(
+    absl::FunctionRef<absl::Status(const LogSlice&)> on_log) {
+  absl::Status taken;
+  const absl::Status read =
+      Blobs().VisitFrom(checkpoint_ + 1, [&](const Blob& blob) {
+        taken = on_log({blob.first, blob.last, std::string(blob.records)});
+        return taken.ok();
+      });
+  return taken.ok() ? Explain(read) : taken;
+}
+
+absl::Status RocksDbStorage::Backup(const std::string& dir,
+                                    const MetaMap& labels,
+                                    const OnProgress& on_progress,
+                                    const Limit& limit) {
+  if (absl::Status failed = writer_.failure(); !failed.ok()) return failed;
+  return CreateBackup(*db_, dir, labels, on_progress, limit).status();
+}
+
+// --- Another tail
+
+absl::StatusOr<uint64_t> RocksDbStorage::CutLog(WriteBatch& batch,
+                                                uint64_t common) {
+  BlobCursor cursor = Blobs();
+  cursor.SeekToHolder(common);
+  if (!cursor.Valid()) {
+    if (!cursor.status().ok()) return Explain(cursor.status());
+    return absl::InternalError(
+        absl::StrCat("the log has no records from ", common, " on"));
+  }
+  Blob blob = cursor.blob();
+  batch.DeleteRange(db_->log(), LogKey(blob.generation, common + 1),
+                    EncodeU64(staged_generation_));
+  if (blob.first > common) return blob.offset;
+  const auto kept = PrefixUpTo(blob.records, common);
+  if (!kept.ok()) return Explain(kept.status());
+  blob.records = *kept;
+  blob.last = common;
+  PutBlob(*db_, blob, batch);
+  return blob.offset + blob.records.size();
+}
+
+absl::Status RocksDbStorage::BeginTail(uint64_t common) {
+  if (absl::Status s = BeginStaging(common, hash_seed_); !s.ok()) return s;
+  WriteBatch unused;
+  const absl::StatusOr<uint64_t> offset = CutLog(unused, common);
+  if (!offset.ok()) return offset.status();
+  staged_log_begin_ = staged_log_bytes_ = *offset;
+  return absl::OkStatus();
+}
+
+absl::Status RocksDbStorage::ReplaceTail(
+    const std::vector<StateChange>& changes, const MetaMap& meta) {
+  const uint64_t staged = staged_generation_;
+  const uint64_t checkpoint =
+      std::min<uint64_t>(checkpoint_, staged_checkpoint_);
+  WriteBatch batch;
+  if (const auto cut = CutLog(batch, staged_checkpoint_); !cut.ok())
+    return cut.status();
+  PutState(*db_, generation_, changes, batch);
+  batch.Put(db_->main(), schema::kLogGeneration, EncodeU64(staged));
+  batch.Put(db_->main(), schema::kCheckpoint, EncodeU64(checkpoint));
+  for (const auto& [name, value] : meta) {
+    batch.Put(db_->main(), schema::kMetaPrefix + name, value);
+  }
+  if (absl::Status s = Write(batch, /*sync=*/true); !s.ok()) return s;
+  log_generation_ = staged;
+  checkpoint_ = checkpoint;
+  // Since BeginTail, a checkpoint may have dropped all that was to stay.
+  log_begin_ = std::min<uint64_t>(log_begin_, staged_log_begin_);
+  log_bytes_ = staged_log_bytes_;
+  staged_generation_ = 0;
+  return absl::OkStatus();
+}
+
+// --- Staging
+
+void RocksDbStorage::DropGenerations(WriteBatch& batch, uint64_t begin,
+                                     uint64_t end) {
+  for (auto* family : {db_->log(), db_->state()})
+    batch.DeleteRange(family, EncodeU64(begin), EncodeU64(end));
+}
+
+void RocksDbStorage::DeleteGenerations(uint64_t begin, uint64_t end) {
+  for (auto* family : {db_->log(), db_->state()})
+    DeleteFiles(family, EncodeU64(begin), EncodeU64(end));
+}
+
+absl::Status RocksDbStorage::BeginStaging(uint64_t begin_index,
+                                          uint64_t hash_seed) {
+  if (absl::Status s = DropStaging(); !s.ok()) return s;
+  // Synced, so that no generation is ever used twice: rows that were deleted
+  // would be in the way of StagedState.
+  WriteBatch batch;
+  batch.Put(db_->main(), schema::kNextGeneration,
+            EncodeU64(next_generation_ + 1));
+  if (absl::Status s = Write(batch, /*sync=*/true); !s.ok()) return s;
+  staged_generation_ = next_generation_++;
+  staged_state_.emplace(dir_, *db_, writer_, staged_generation_, hash_seed);
+  staged_hash_seed_ = hash_seed;
+  staged_checkpoint_ = begin_index;
+  staged_log_begin_ = staged_log_bytes_ = 0;
+  return absl::OkStatus();
+}
+
+absl::Status RocksDbStorage::StageState(std::string entries) {
+  return staged_state_->Add(std::move(entries));
+}
+
+absl::Status RocksDbStorage::StageLog(uint64_t first, uint64_t last,
+                                      std::string_view records) {
+  WriteBatch batch;
+  PutBlob(*db_, {staged_generation_, first, last, staged_log_bytes_, records},
+          batch);
+  staged_log_bytes_ += records.size();
+  return Write(batch, /*sync=*/false);
+}
+
+absl::Status RocksDbStorage::CommitStaging(const MetaMap& meta) {
+  if (absl::Status s = staged_state_->Flush(); !s.ok()) return s;
+  const uint64_t old = generation_;
+  const uint64_t staged = staged_generation_;
+  WriteBatch batch;
+  batch.Put(db_->main(), schema::kHashSeed, EncodeU64(staged_hash_seed_));
+  batch.Put(db_->main(), schema::kGeneration, EncodeU64(staged));
+  batch.Put(db_->main(), schema::kLogGeneration, EncodeU64(staged));
+  batch.Put(db_->main(), schema::kCheckpoint, EncodeU64(staged_checkpoint_));
+  for (const auto& [name, value] : meta) {
+    batch.Put(db_->main(), schema::kMetaPrefix + name, value);
+  }
+  DropGenerations(batch, old, staged);
+  if (absl::Status s = Write(batch, /*sync=*/true); !s.ok()) return s;
+  hash_seed_ = staged_hash_seed_;
+  generation_ = staged;
+  log_generation_ = staged;
+  checkpoint_ = staged_checkpoint_;
+  log_begin_ = 0;
+  log_bytes_ = staged_log_bytes_;
+  staged_generation_ = 0;
+  staged_state_.reset();
+  DeleteGenerations(old, staged);
+  return absl::OkStatus();
+}
+
+absl::Status RocksDbStorage::DropStaging() {
+  if (staged_generation_ == 0) return absl::OkStatus();
+  const uint64_t dropped = std::exchange(staged_generation_, 0);
+  staged_state_.reset();
+  WriteBatch batch;
+  DropGenerations(batch, dropped, dropped + 1);
+  if (absl::Status s = Write(batch, /*sync=*/false); !s.ok()) return s;
+  DeleteGenerations(dropped, dropped + 1);
+  return absl::OkStatus();
+}
+
+}  // namespace
+
+absl::StatusOr<std::unique_ptr<Storage>> OpenRocksDbStorage(
+    const std::string& dir, const Logger& logger) {
+  return OpenRocksDbStorage(dir, RocksDbOptions{.logger = logger});
+}
+
+absl::StatusOr<std::unique_ptr<Storage>> OpenRocksDbStorage(
+    const std::string& dir, const RocksDbOptions& options) {
+  absl::StatusOr<DirectoryLock> lock = DirectoryLock::Acquire(dir);
+  if (!lock.ok()) return lock.status();
+  absl::StatusOr<std::unique_ptr<RocksDb>> db = OpenRocksDb(dir, options);
+  if (!db.ok()) return db.status();
+  auto storage =
+      std::make_unique<RocksDbStorage>(dir, *std::move(lock), *std::move(db));
+  if (absl::Status s = storage->Init(); !s.ok()) return storage->Explain(s);
+  return storage;
+}
+
+}  // namespace vigil::engine

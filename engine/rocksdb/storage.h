@@ -1,0 +1,31 @@
+// The Storage of a node on disk: one RocksDB database in its data_dir.
+#ifndef VIGIL_ENGINE_ROCKSDB_STORAGE_H_
+#define VIGIL_ENGINE_ROCKSDB_STORAGE_H_
+
+#include <memory>
+#include <string>
+
+#include "absl/status/statusor.h"
+#include "engine/base/logger.h"
+#include "engine/storage/storage.h"
+
+namespace vigil::engine {
+
+// Opens the data in `dir`, which is created if its parent exists. If a crash
+// tore the end of the log, that is cut off, and `logger` is told. Nothing else
+// is ever discarded.
+//   kFailedPrecondition  another node has it open, in this process or another;
+//                        or it holds something other than the data of a node
+//   kPermissionDenied    it cannot be created or written
+//   kDataLoss            it is damaged: data that were durable are unreadable
+absl::StatusOr<std::unique_ptr<Storage>> OpenRocksDbStorage(
+    const std::string& dir, const Logger& logger = {});
+
+// For tests, which can choose more options (rocksdb_open.h).
+struct RocksDbOptions;
+absl::StatusOr<std::unique_ptr<Storage>> OpenRocksDbStorage(
+    const std::string& dir, const RocksDbOptions& options);
+
+}  // namespace vigil::engine
+
+#endif  // VIGIL_ENGINE_ROCKSDB_STORAGE_H_

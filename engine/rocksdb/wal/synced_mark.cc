@@ -1,0 +1,77 @@
+#include "engine/rocksdb/wal/synced_mark.h"
+
+#include <fcntl.h>
+#include <unistd.h>
+
+#include <string_view>
+
+#include "engine/base/clock.h"
+#include "engine/rocksdb/files/backup_files.h"
+
+namespace vigil::engine {
+namespace {
+
+// Read only by the machine that wrote it, so the byte order does not matter. If
+// the two halves do not agree, the file is not what was written.
+struct Content {
+  uint64_t number = 0;
+  uint64_t inverted = 0;
+};
+
+std::string PathIn(const std::string& dir) {
+  return dir + "/" + SyncedMark::kFileName;
+}
+
+}  // namespace
+
+std::optional<uint64_t> SyncedMark::Read(const std::string& dir) {
+  const int fd = open(PathIn(dir).c_str(), O_RDONLY | O_CLOEXEC);
+  if (fd < 0) return std::nullopt;
+  Content content;
+  const ssize_t got = pread(fd, &content, sizeof(content), 0);
+  close(fd);
+  if (got != static_cast<ssize_t>(sizeof(content)) ||
+      content.inverted != ~content.number) {
+    return std::nullopt;
+  }
+  return content.number;
+}
+
+absl::Status SyncedMark::Create(const std::string& dir) {
+  if (Read(dir).has_value()) return absl::OkStatus();
+  const Content content{0, ~uint64_t{0}};
+  return WriteWholeFile(
+      dir, kFileName,
+      {reinterpret_cast<const char*>(&content), sizeof(content)});
+}
+
+SyncedMark::SyncedMark(const std::string& dir)
+    : fd_(open(PathIn(dir).c_str(), O_WRONLY | O_CLOEXEC)),
+      number_(Read(dir).value_or(0)) {}
+
+SyncedMark::~SyncedMark() {
+  if (fd_ >= 0) close(fd_);
+}
+
+void SyncedMark::Advance(uint64_t number) {
+  uint64_t before = number_;
+  do {
+    if (number <= before) return;
+  } while (!number_.compare_exchange_weak(before, number));
+  // Two threads that write in the wrong order leave the smaller number,
+  // which does no harm.
+  const Content content{number, ~number};
+  [[maybe_unused]] const ssize_t ignored =
+      pwrite(fd_, &content, sizeof(content), 0);
+  SyncNowAndThen();
+}
+
+void SyncedMark::SyncNowAndThen() {
+  constexpr int64_t kPeriodNs = 1'000'000'000;
+  const int64_t now = SystemClock().Mono().ns;
+  int64_t before = synced_ns_;
+  if (before != 0 && now - before < kPeriodNs) return;
+  if (synced_ns_.compare_exchange_strong(before, now)) fdatasync(fd_);
+}
+
+}  // namespace vigil::engine

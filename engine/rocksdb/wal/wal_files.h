@@ -1,0 +1,76 @@
+// WalFiles: RocksDB's file system, with four guarantees for its logs: the
+// write-ahead logs, and the manifest, which is the log of its tables.
+//
+//   1. Nothing is read beyond a gap. A power cut may take the end of an older
+//      log and leave a newer one whole (rocksdb_wal_sequence.h). Syncing each
+//      log before the next one begins would help, too, but it held up every
+//      write for tens of milliseconds, once in 32 MB.
+//   2. A failed append or sync of a log is final. failure() reports it. RocksDB
+//      is not told, because its SyncWAL aborts the process when it begins
+//      beside a write that has just failed (7.8, WritableFileWriter). After a
+//      failure nothing more is written to a log and no file is created, so no
+//      table is made of what the log does not hold. After each write or sync,
+//      check failure() before you believe an OK.
+//   3. While a database opens, its logs end where zeros begin (WalReader). So
+//      zeros can be written ahead of the records (WalWriter).
+//   4. A failed append or sync of the manifest is final, too, and no file is
+//      deleted after it. Its last record may be on the disk all the same, while
+//      RocksDB would delete the table that it names (7.8, IngestExternalFile), or
+//      the only manifest that is whole (facebook/rocksdb#12865).
+//
+// Thread-safety: thread-safe.
+#ifndef VIGIL_ENGINE_ROCKSDB_WAL_WAL_FILES_H_
+#define VIGIL_ENGINE_ROCKSDB_WAL_WAL_FILES_H_
+
+#include <atomic>
+#include <memory>
+#include <string>
+#include <string_view>
+
+#include "absl/status/status.h"
+#include "engine/rocksdb/wal/wal_failure.h"
+#include "engine/rocksdb/wal/wal_sequence.h"
+#include "rocksdb/file_system.h"
+
+namespace vigil::engine {
+
+class WalFiles final : public rocksdb::FileSystemWrapper {
+ public:
+  // For the logs of the database in `dir`.
+  WalFiles(const std::shared_ptr<rocksdb::FileSystem>& target, std::string dir);
+
+  const char* Name() const override { return "VigilWalFiles"; }
+  rocksdb::IOStatus NewWritableFile(
+      const std::string& path, const rocksdb::FileOptions& options,
+      std::unique_ptr<rocksdb::FSWritableFile>* file,
+      rocksdb::IODebugContext* debug) override;
+
+  rocksdb::IOStatus NewSequentialFile(
+      const std::string& path, const rocksdb::FileOptions& options,
+      std::unique_ptr<rocksdb::FSSequentialFile>* file,
+      rocksdb::IODebugContext* debug) override;
+
+  rocksdb::IOStatus DeleteFile(const std::string& path,
+                               const rocksdb::IOOptions& options,
+                               rocksdb::IODebugContext* debug) override;
+
+  // The first failed append or sync of a log or of the manifest.
+  absl::Status failure() const { return failure_->status(); }
+
+ private:
+  // The name of a file of the database itself. Empty for any other, such as a
+  // copy that a backup makes.
+  std::string_view OwnName(std::string_view path) const;
+
+  const std::string dir_;
+  // Shared with the files, which may outlive this object.
+  const std::shared_ptr<WalFailure> failure_;
+  // For the logs that one thread reads while the database opens.
+  const std::shared_ptr<WalSequence> sequence_ =
+      std::make_shared<WalSequence>();
+  std::atomic<bool> begun_{false};  // a log has been created
+};
+
+}  // namespace vigil::engine
+
+#endif  // VIGIL_ENGINE_ROCKSDB_WAL_WAL_FILES_H_

@@ -1,0 +1,63 @@
+// WalReader: reads a write-ahead log, and ends it at the first zeros.
+//
+// There are zeros after the records if they were written ahead
+// (rocksdb_wal_writer.h), and between records if the power failed before a page
+// was written. RocksDB's own reader would take the latter for a gap, go on with
+// the next block, and lose the records between without a word. So WalReader
+// shows it a log that ends at the first zeros if only zeros follow, and
+// otherwise a log that is broken there.
+//
+// If records before this log are missing, it is shown as broken from its
+// beginning (rocksdb_wal_sequence.h).
+//
+// Thread-safety: thread-compatible.
+#ifndef VIGIL_ENGINE_ROCKSDB_WAL_WAL_READER_H_
+#define VIGIL_ENGINE_ROCKSDB_WAL_WAL_READER_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <string_view>
+#include <utility>
+
+#include "absl/functional/function_ref.h"
+#include "engine/rocksdb/wal/wal_format.h"
+#include "engine/rocksdb/wal/wal_sequence.h"
+#include "rocksdb/file_system.h"
+
+namespace vigil::engine {
+
+// Returns where the records of a block end: where zeros begin, or at the first
+// part of a record that accepts(type, part) refuses, or else the size of the
+// block. Whether the records before are whole is checked by RocksDB.
+size_t RecordsEnd(
+    std::string_view block,
+    absl::FunctionRef<bool(uint8_t type, std::string_view part)> accepts);
+
+class WalReader final : public rocksdb::FSSequentialFileOwnerWrapper {
+ public:
+  // Reads the log that comes after those which `sequence` has followed already.
+  WalReader(std::unique_ptr<rocksdb::FSSequentialFile> file,
+            std::shared_ptr<WalSequence> sequence)
+      : rocksdb::FSSequentialFileOwnerWrapper(std::move(file)),
+        sequence_(std::move(sequence)) {
+    sequence_->BeginLog();
+  }
+
+  // REQUIRES: `bytes` are a whole number of blocks.
+  rocksdb::IOStatus Read(size_t bytes, const rocksdb::IOOptions& options,
+                         rocksdb::Slice* result, char* scratch,
+                         rocksdb::IODebugContext* debug) override;
+
+ private:
+  // Whether the rest of the file has only zeros.
+  bool OnlyZerosFollow(const rocksdb::IOOptions& options,
+                       rocksdb::IODebugContext* debug);
+
+  const std::shared_ptr<WalSequence> sequence_;
+  bool ended_ = false;
+};
+
+}  // namespace vigil::engine
+
+#endif  // VIGIL_ENGINE_ROCKSDB_WAL_WAL_READER_H_

@@ -1,0 +1,46 @@
+// WalSequence: follows RocksDB's sequence numbers through its write-ahead
+// logs, to find gaps.
+//
+//   log 7: | 1..3 | 4 | 5..9 |        log 8: | 10 | 11..12 |
+//                       └ lost with the power      └ not to be read: 5..9 are missing
+//
+// The logs are a series of files, and a power cut may take the end of one and
+// leave the next one whole. RocksDB reads them one after the other, and would
+// go on beyond the gap.
+//
+// Of the logs that RocksDB still has to read, only the last may have no record.
+// So a log without records, before one that has some, has lost them.
+//
+// Pure. Thread-compatible.
+#ifndef VIGIL_ENGINE_ROCKSDB_WAL_WAL_SEQUENCE_H_
+#define VIGIL_ENGINE_ROCKSDB_WAL_WAL_SEQUENCE_H_
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+
+namespace vigil::engine {
+
+class WalSequence {
+ public:
+  // Begins the next log. Logs must come in their order.
+  void BeginLog();
+  // Takes the next part of a record in that log, with RocksDB's type of the
+  // part. Returns false if records before this log are missing, or the type is
+  // damaged.
+  bool Add(uint8_t type, std::string_view part);
+
+ private:
+  bool FollowsOn(uint64_t first) const;
+
+  std::optional<uint64_t> next_;  // the number after the last record
+  bool fresh_log_ = false;        // no record of it has been read yet
+  bool lost_ = false;             // the first log has no record left
+  std::string head_;              // of the present record
+  uint64_t end_ = 0;              // the number after the present record
+};
+
+}  // namespace vigil::engine
+
+#endif  // VIGIL_ENGINE_ROCKSDB_WAL_WAL_SEQUENCE_H_

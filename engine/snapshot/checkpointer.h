@@ -1,0 +1,107 @@
+// Checkpointer: writes changed entries to the state on disk, so that older
+// parts of the log can be dropped and a restart replays little.
+//
+//   C = last index ─▶ shard by shard: collect the changed keys, write their
+//   entries once the log has persisted them ─▶ the state is complete up to C
+//
+// A pass first deletes the rows of deleted keys, whose names take memory until
+// then. (If there are many, their rows are deleted between passes, too.) Then
+// it visits the segments with changes. A shard is locked while the changes of
+// one segment, a few hundred, are encoded. Large values are only pinned under
+// the lock.
+//
+// The state is exact although writers go on. Every record up to C was applied
+// under the lock of its shard before the pass looks at that shard. An entry
+// newer than C carries its version, and replay skips it. A key that is deleted
+// after C, but before the pass gets to it, may leave a row older than C; replay
+// deletes that row. So a pass ends when the log has persisted everything that
+// was written until its end, not only up to C.
+//
+// Time: the machine's monotonic clock.
+// Thread-safety: RunOnce() and Pause from any thread; only one pass runs at a
+// time.
+// Lifetime: what the constructor gets outlives it.
+// Errors: the first one goes to Log::Fail(); no pass runs after it.
+#ifndef VIGIL_ENGINE_SNAPSHOT_CHECKPOINTER_H_
+#define VIGIL_ENGINE_SNAPSHOT_CHECKPOINTER_H_
+
+#include <atomic>
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/time/time.h"
+#include "engine/base/mutex.h"
+#include "engine/base/thread.h"
+#include "engine/keyspace/data_set.h"
+#include "engine/log/log.h"
+#include "engine/storage/storage.h"
+
+namespace vigil::engine {
+
+class Checkpointer {
+ public:
+  // `gone_bytes_max`: if the names of deleted keys take more memory than this,
+  // their rows are deleted without waiting for the next pass.
+  Checkpointer(DataSet& data, Log& log, Storage& storage, absl::Duration period,
+               uint64_t log_bytes_kept, size_t gone_bytes_max = SIZE_MAX);
+  ~Checkpointer() { Stop(); }
+
+  // One pass, on the caller's thread. kCancelled when stopped in the middle.
+  absl::Status RunOnce();
+
+  // No pass runs while a Pause exists. The constructor waits for a running pass
+  // to end.
+  class Pause {
+   public:
+    explicit Pause(Checkpointer& of) : of_(of) { of_.Enter(); }
+    ~Pause() { of_.Leave(); }
+    Pause(const Pause&) = delete;
+    Pause& operator=(const Pause&) = delete;
+
+   private:
+    Checkpointer& of_;
+  };
+
+  // Starts the thread that runs the passes.
+  void Start();
+  void Stop();
+
+ private:
+  void Run();
+  void Enter();
+  void Leave();
+  absl::Status BoundGone();
+  absl::Status WriteShard(size_t shard);
+  absl::Status DeleteGone(size_t shard);
+  absl::Status WriteDirty(size_t shard);
+  // Writes what pending_ holds.
+  absl::Status WritePending();
+  // Likewise, but only if there is enough for one write.
+  absl::Status WriteIfFull();
+
+  DataSet& data_;
+  Log& log_;
+  Storage& storage_;
+  const absl::Duration period_;
+  const uint64_t log_bytes_kept_;
+  const size_t gone_bytes_max_;
+
+  // The changes of the current pass that are not written yet; none is newer
+  // than log index pending_newest_.
+  std::vector<StateChange> pending_;
+  size_t pending_bytes_ = 0;
+  uint64_t pending_newest_ = 0;
+
+  Mutex mu_;
+  CondVar moved_;
+  bool busy_ ABSL_GUARDED_BY(mu_) = false;
+  std::atomic<bool> stopping_{false};
+  Thread thread_;  // last: it uses all of the above
+};
+
+}  // namespace vigil::engine
+
+#endif  // VIGIL_ENGINE_SNAPSHOT_CHECKPOINTER_H_

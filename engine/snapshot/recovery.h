@@ -1,0 +1,45 @@
+// Recovery: loads the data set of a storage into memory.
+//
+// It loads the state, and then applies the log after the checkpoint with
+// the same Keyspace::Apply that live writes use. The result is exactly the
+// data set after some record of the log. Keys that the log changed are
+// marked for the next checkpoint. The newest part of the log is in the ring
+// again, for replicas that were disconnected for a moment. All of it is
+// durable afterwards.
+//
+// Several threads load the state, each its own slices, and no two of them use
+// the same shard.
+#ifndef VIGIL_ENGINE_SNAPSHOT_RECOVERY_H_
+#define VIGIL_ENGINE_SNAPSHOT_RECOVERY_H_
+
+#include <cstddef>
+
+#include "absl/status/statusor.h"
+#include "engine/base/limit.h"
+#include "engine/keyspace/keyspaces.h"
+#include "engine/log/log_ring.h"
+#include "engine/stats/work_board.h"
+#include "engine/storage/storage.h"
+
+namespace vigil::engine {
+
+struct Recovered {
+  Keyspaces keyspaces;
+  LogRing ring;
+};
+
+// `keyspaces` must be empty. With another hash seed than that of the storage, a
+// single thread loads the state.
+// kDataLoss: the storage is damaged, or its parts contradict each other.
+// kInternal: it cannot be synced.
+// kDeadlineExceeded, kCancelled: as `limit` says.
+absl::StatusOr<Recovered> Recover(Storage& storage, Keyspaces keyspaces,
+                                  size_t log_memory_bytes, WorkBoard& works,
+                                  const Limit& limit = {});
+
+// Adds to a kDataLoss error what an operator can do, unless it says so already.
+absl::Status WithWayForward(const absl::Status& s);
+
+}  // namespace vigil::engine
+
+#endif  // VIGIL_ENGINE_SNAPSHOT_RECOVERY_H_

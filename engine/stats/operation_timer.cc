@@ -1,0 +1,15 @@
+#include "engine/stats/operation_timer.h"
+
+namespace vigil::engine {
+
+void OperationTimer::Finish() {
+  const int64_t took_ns = clock_.Mono().ns - began_.ns;
+  // The other short reads are timed because they may be slow. With them, the
+  // sample would make all reads look slower.
+  if (sampled_ || !IsShortRead(kind_))
+    insight_.operations.RecordTime(kind_, took_ns);
+  insight_.slow.Note(kind_, took_ns, key_, value_bytes_);
+  if (sampled_ && !key_.empty()) insight_.hot.Sample(database_, key_);
+}
+
+}  // namespace vigil::engine

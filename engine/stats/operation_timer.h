@@ -1,0 +1,92 @@
+// OperationTimer: counts an operation and measures its time, until the end of
+// the scope. It is all that a call site needs.
+//
+//   OperationTimer timer(insight, clock, OperationKind::kGet, database, key);
+//   const Slot* slot = ...;
+//   timer.Found(slot != nullptr);
+//
+// A short read that is not sampled only adds to a counter, and does not read
+// the clock (measured: a few ns, against about 70 for a write; see
+// OperationTimerTest and engine/README.md). If it turns out that it may take
+// longer, MayBeSlow() starts the clock for the slow log.
+//
+// Thread-safety: used by one thread. Lifetime: a local variable;
+// `key` outlives it.
+#ifndef VIGIL_ENGINE_STATS_OPERATION_TIMER_H_
+#define VIGIL_ENGINE_STATS_OPERATION_TIMER_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <string_view>
+
+#include "engine/base/clock.h"
+#include "engine/base/sampling.h"
+#include "engine/stats/hot_keys.h"
+#include "engine/stats/operation_stats.h"
+#include "engine/stats/slow_log.h"
+
+namespace vigil::engine {
+
+// Statistics on the use of a data set. Thread-safe.
+struct Insight {
+  Insight(const SlowLogOptions& slow_log, const Clock& clock)
+      : slow(slow_log, clock) {}
+
+  OperationStats operations;
+  SlowLog slow;
+  HotKeys hot;
+};
+
+class OperationTimer {
+ public:
+  // `key`: empty when the operation has none, or several.
+  OperationTimer(Insight& insight, const Clock& clock, OperationKind kind,
+                 uint8_t database, std::string_view key)
+      : insight_(insight),
+        clock_(clock),
+        key_(key),
+        kind_(kind),
+        database_(database),
+        sampled_(SampleThisCall()) {
+    if (sampled_ || !IsShortRead(kind)) began_ = clock.Mono();
+  }
+  ~OperationTimer() {
+    insight_.operations.CountCall(kind_);
+    if (timed()) Finish();
+  }
+  OperationTimer(const OperationTimer&) = delete;
+  OperationTimer& operator=(const OperationTimer&) = delete;
+
+  // For reads: whether the key was found.
+  void Found(bool found) {
+    found ? insight_.operations.CountHits() : insight_.operations.CountMisses();
+  }
+  // To be called when a short read meets something that may take long, before
+  // it begins.
+  void MayBeSlow() {
+    if (!timed()) began_ = clock_.Mono();
+  }
+  // Whether set_value_bytes() has any use.
+  bool timed() const { return began_ != MonoTime{}; }
+  // Whether this call is sampled. If so, an operation on several keys must
+  // itself pass one of them, drawn at random, to Insight::hot.
+  bool sampled() const { return sampled_; }
+  // The size of the value read or written, for the slow log.
+  void set_value_bytes(size_t bytes) { value_bytes_ = bytes; }
+
+ private:
+  void Finish();
+
+  Insight& insight_;
+  const Clock& clock_;
+  const std::string_view key_;
+  MonoTime began_;  // zero: not timed
+  size_t value_bytes_ = 0;
+  const OperationKind kind_;
+  const uint8_t database_;
+  const bool sampled_;
+};
+
+}  // namespace vigil::engine
+
+#endif  // VIGIL_ENGINE_STATS_OPERATION_TIMER_H_

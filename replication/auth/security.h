@@ -1,0 +1,35 @@
+// Security: what members prove to each other, and with what. Explained in
+// vigil/security.h.
+#ifndef VIGIL_REPLICATION_AUTH_SECURITY_H_
+#define VIGIL_REPLICATION_AUTH_SECURITY_H_
+
+#include <string>
+#include <vector>
+
+namespace vigil::replication {
+
+// In PEM.
+struct TlsMaterial {
+  std::string certificate;  // of this node, then those up to the authority
+  std::string key;
+  std::string authority;  // certificates that it signed are trusted
+  friend bool operator==(const TlsMaterial&, const TlsMaterial&) = default;
+};
+
+struct Security {
+  bool tls = false;
+  TlsMaterial material;
+  bool client_certificates = true;  // the dialling node shows one, too
+  bool check_host = true;
+  // The first is used, all are accepted. Empty: no secret is needed.
+  std::vector<std::string> secrets;
+
+  // Whether a dialling node must be admitted first (admission.h).
+  bool admits() const {
+    return !secrets.empty() || (tls && client_certificates);
+  }
+};
+
+}  // namespace vigil::replication
+
+#endif  // VIGIL_REPLICATION_AUTH_SECURITY_H_

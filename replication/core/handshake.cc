@@ -1,0 +1,102 @@
+#include "replication/core/handshake.h"
+
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+
+namespace vigil::replication {
+namespace {
+
+// A lineage without a record has no data, and may be given up for another.
+bool HoldsOtherData(const Hello& hello, const MemberState& mine) {
+  return hello.lineage && hello.position.index > 0 &&
+         hello.lineage != mine.lineage;
+}
+
+// Why this replica may not follow, or empty.
+std::string RefusalOf(const Hello& hello, const HandshakeFacts& facts) {
+  const MemberState& mine = facts.state;
+  if (hello.protocol != kProtocol) {
+    return absl::StrCat("protocol ", hello.protocol, " is not ", kProtocol);
+  }
+  if (hello.group != mine.group) {
+    return absl::StrCat("group '", hello.group, "' is not '", mine.group, "'");
+  }
+  if (hello.id == mine.id) {
+    return "a node cannot follow itself (was the data directory copied?)";
+  }
+  if (std::string why = Difference(facts.options, hello.options);
+      !why.empty()) {
+    return why;
+  }
+  const bool serves = facts.is_master || (facts.relays && hello.chained);
+  if (!serves || hello.epoch != facts.epoch) {
+    return absl::StrCat("'", mine.name, "' is not master of epoch ",
+                        hello.epoch.number,
+                        hello.chained ? ", and has no stream from it" : "");
+  }
+  // It may have been a member that acknowledged more than this node has.
+  if (!facts.is_master && !hello.formed)
+    return absl::StrCat("'", hello.name, "' has to follow the master first");
+  if (HoldsOtherData(hello, mine)) {
+    return absl::StrCat("'", hello.name, "' holds data of another lineage (",
+                        ToString(hello.lineage), ", here ",
+                        ToString(mine.lineage),
+                        "), which are never dropped for others: to have it "
+                        "join this group, give it an empty data_dir");
+  }
+  // A member that crashed may return with less, but then it is not formed.
+  if (hello.formed && hello.position.index < facts.acknowledged) {
+    return absl::StrCat("'", hello.name, "' ends at ", hello.position.index,
+                        " and had acknowledged ", facts.acknowledged,
+                        ": an old copy of its data_dir was put back; give it "
+                        "an empty one");
+  }
+  return {};
+}
+
+}  // namespace
+
+bool IsOfThisGroup(const Hello& hello, const MemberState& mine) {
+  return hello.group == mine.group && !HoldsOtherData(hello, mine);
+}
+
+std::variant<Welcome, Refused> DecideHandshake(const Hello& hello,
+                                               const HandshakeFacts& facts) {
+  const MemberState& mine = facts.state;
+  if (std::string why = RefusalOf(hello, facts); !why.empty()) {
+    return Refused{
+        .promise = IsOfThisGroup(hello, mine) ? mine.promise : Epoch{},
+        .why = std::move(why)};
+  }
+  const uint64_t common = CommonIndex(hello.history, hello.position.index,
+                                      mine.history, facts.last_index);
+  if (!facts.is_master && common < hello.position.index) {
+    return Refused{.promise = mine.promise,
+                   .why = absl::StrCat("'", mine.name,
+                                       "' has the log only up to ", common)};
+  }
+  const bool held = facts.log_holds_from <= common + 1;
+  const bool goes_on = held && common == hello.position.index;
+  // Only with the same master in the same epoch: a walk continues only over the
+  // same data set.
+  const bool resumed =
+      facts.is_master && !goes_on && hello.staged.has_value() &&
+      hello.staged->epoch == facts.epoch &&
+      hello.staged->last <= facts.last_index && facts.log_follows_staged;
+  // With nothing in common, a rewind has nothing to keep.
+  const bool rewind =
+      held && !goes_on && !resumed && common > 0 && !hello.no_rewind;
+  return Welcome{.epoch = facts.epoch,
+                 .lineage = mine.lineage,
+                 .history = mine.history,
+                 .configurations = mine.configurations,
+                 .full = !goes_on && !rewind,
+                 .resumed = resumed,
+                 .rewind = rewind,
+                 .from = resumed ? hello.staged->last : common,
+                 .target = facts.last_index,
+                 .nonce = hello.nonce};
+}
+
+}  // namespace vigil::replication

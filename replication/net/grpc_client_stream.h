@@ -1,0 +1,173 @@
+// GrpcClientStream: the dialling end of a bidirectional stream, on a GrpcLoop.
+//
+//   let in, if the peer demands it ─▶ Prepare ─▶ messages ─▶ OnEnd
+//      └── refused, or not in time ──────────────────────────▶ OnEnd
+//
+// Messages that are sent before the stream has begun wait (grpc_writer.h).
+//
+// Thread-safety: thread-safe.
+// Lifetime: the handler must outlive it. The destructor ends the stream, and
+// waits until no call of the handler is running; do not call it in one.
+#ifndef VIGIL_REPLICATION_NET_GRPC_CLIENT_STREAM_H_
+#define VIGIL_REPLICATION_NET_GRPC_CLIENT_STREAM_H_
+
+#include <grpcpp/grpcpp.h>
+
+#include <memory>
+#include <string>
+#include <utility>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "absl/time/clock.h"
+#include "absl/time/time.h"
+#include "engine/base/mutex.h"
+#include "replication/auth/credentials.h"
+#include "replication/net/grpc_admission.h"
+#include "replication/net/grpc_credentials.h"
+#include "replication/net/grpc_loop.h"
+#include "replication/net/grpc_writer.h"
+
+namespace vigil::replication {
+
+template <typename Out, typename In>
+class GrpcClientStream {
+ public:
+  using Rpc = grpc::ClientAsyncReaderWriter<Out, In>;
+  using Writer = GrpcWriter<Rpc, Out>;
+
+  // Called on threads of the loop, one call at a time.
+  class Handler {
+   public:
+    virtual ~Handler() = default;
+    // Makes the call with the stub.
+    virtual std::unique_ptr<Rpc> Prepare(grpc::ClientContext& context,
+                                         grpc::CompletionQueue& queue) = 0;
+    // May block, and the peer then waits. An error ends the stream.
+    virtual absl::Status OnMessage(In message) = 0;
+    // The last call. `why`: the error of OnMessage, or that of the call in words
+    // (grpc_credentials.h).
+    virtual void OnEnd(const absl::Status& why) = 0;
+  };
+
+  GrpcClientStream(GrpcLoop& loop, std::shared_ptr<grpc::Channel> channel,
+                   std::shared_ptr<const Credentials::Version> credentials,
+                   std::string address, Handler& handler)
+      : loop_(loop),
+        channel_(std::move(channel)),
+        credentials_(std::move(credentials)),
+        address_(std::move(address)),
+        handler_(handler),
+        writer_(loop) {
+    loop_.Post([this] { LetIn(); });
+  }
+
+  ~GrpcClientStream() {
+    Cancel();
+    AwaitEnd();
+  }
+
+  Writer& writer() { return writer_; }
+
+  // Ends the stream soon. Does not block. Idempotent.
+  void Cancel() {
+    writer_.Close();
+    MutexLock lock(mu_);
+    cancelled_ = true;
+    if (admission_ != nullptr) admission_->Cancel();
+    context_.TryCancel();
+  }
+
+  // Waits until OnEnd has returned. Do not call it in the handler.
+  void AwaitEnd() {
+    MutexLock lock(mu_);
+    while (!ended_) changed_.Wait(mu_);
+  }
+
+ private:
+  // How long the peer may take to admit this node.
+  static constexpr absl::Duration kAdmissionTimeout = absl::Seconds(10);
+
+  void LetIn() {
+    if (!credentials_->security.admits()) return Open({});
+    // End() waits for the lock, so this object lives until it is released.
+    MutexLock lock(mu_);
+    admission_ =
+        AdmissionCall::Start(loop_, channel_, credentials_, address_,
+                             absl::Now() + kAdmissionTimeout,
+                             [this](const absl::StatusOr<std::string>& pass) {
+                               pass.ok() ? Open(*pass) : End(pass.status());
+                             });
+    if (cancelled_) admission_->Cancel();
+  }
+
+  void Open(const std::string& pass) {
+    ShowPass(pass, context_);
+    // The call's metadata are sent with the first message.
+    context_.set_initial_metadata_corked(true);
+    rpc_ = handler_.Prepare(context_, *loop_.queue());
+    rpc_->StartCall(nullptr);
+    writer_.Open(*rpc_);
+    Read();
+  }
+
+  void Read() { rpc_->Read(&in_, &read_); }
+
+  void OnRead(bool ok) {
+    if (ok) {
+      error_ = handler_.OnMessage(std::move(in_));
+      in_.Clear();
+      if (error_.ok()) return Read();
+    }
+    writer_.Close();
+    // Another thread may process the end before this one goes on. End() waits
+    // for the lock, so the context lives until it is released.
+    MutexLock lock(mu_);
+    // In this order: if the peer has ended the call, its status is here already.
+    // If it has not (it sent something that is no message), this ends it.
+    rpc_->Finish(&status_, &finished_);
+    context_.TryCancel();
+  }
+
+  void OnFinished() {
+    // A write may not have ended yet.
+    writer_.Finish([this] {
+      End(error_.ok()
+              ? FailureInWords(status_, address_, credentials_->security.tls)
+              : error_);
+    });
+  }
+
+  void End(const absl::Status& why) {
+    writer_.Close();
+    handler_.OnEnd(why);
+    // Hold the lock to the end: the destructor may go on as soon as it is free.
+    MutexLock lock(mu_);
+    ended_ = true;
+    changed_.NotifyAll();
+  }
+
+  GrpcLoop& loop_;
+  const std::shared_ptr<grpc::Channel> channel_;
+  const std::shared_ptr<const Credentials::Version> credentials_;
+  const std::string address_;
+  Handler& handler_;
+  Writer writer_;
+  grpc::ClientContext context_;
+  std::unique_ptr<Rpc> rpc_;
+  In in_;
+  absl::Status error_;   // of the handler
+  grpc::Status status_;  // of the call
+  GrpcEvent read_{[this](bool ok) { OnRead(ok); }};
+  GrpcEvent finished_{[this](bool) { OnFinished(); }};
+
+  Mutex mu_;
+  CondVar changed_;
+  std::shared_ptr<AdmissionCall> admission_ ABSL_GUARDED_BY(mu_);
+  bool cancelled_ ABSL_GUARDED_BY(mu_) = false;
+  bool ended_ ABSL_GUARDED_BY(mu_) = false;
+};
+
+}  // namespace vigil::replication
+
+#endif  // VIGIL_REPLICATION_NET_GRPC_CLIENT_STREAM_H_

@@ -1,0 +1,138 @@
+#include "replication/net/grpc_loop.h"
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+#include "engine/base/clock.h"
+#include "engine/base/time_slice.h"
+
+namespace vigil::replication {
+
+GrpcLoop::GrpcLoop()
+    : queue_(builder_.AddCompletionQueue()), posted_event_{[this](bool) {
+        RunPosted();
+      }} {
+  MutexLock lock(mu_);
+  AddThread(/*polls=*/true);
+  AddThread(/*polls=*/false);
+}
+
+GrpcLoop::~GrpcLoop() {
+  StopServer();
+  queue_->Shutdown();
+  std::vector<Thread> threads;
+  {
+    MutexLock lock(mu_);
+    while (!ended_) changed_.Wait(mu_);
+    threads.swap(threads_);
+  }
+  for (Thread& thread : threads) thread.Join();
+  MutexLock lock(alarm_mu_);  // the last Post() may still be returning
+}
+
+bool GrpcLoop::StartServer(const std::vector<GrpcService*>& services) {
+  for (GrpcService* service : services)
+    builder_.RegisterService(service->service());
+  server_ = builder_.BuildAndStart();
+  if (server_ == nullptr) return false;
+  for (GrpcService* service : services) service->Serve(*this);
+  return true;
+}
+
+void GrpcLoop::StopServer() {
+  if (server_ == nullptr) return;
+  server_->Shutdown(std::chrono::system_clock::now());
+  // gRPC does not wait for calls whose connection has ended.
+  MutexLock lock(mu_);
+  while (server_calls_ > 0) server_idle_.Wait(mu_);
+}
+
+void GrpcLoop::Count(int calls) {
+  MutexLock lock(mu_);
+  server_calls_ += calls;
+  if (server_calls_ == 0) server_idle_.NotifyAll();
+}
+
+void GrpcLoop::Post(std::function<void()> work) {
+  {
+    MutexLock lock(mu_);
+    posted_.push_back(std::move(work));
+    if (posted_.size() > 1) return;
+  }
+  // Not under mu_: the thread that this wakes needs it, and may get this core.
+  MutexLock lock(alarm_mu_);
+  alarm_.Set(queue_.get(), gpr_inf_past(GPR_CLOCK_MONOTONIC), &posted_event_);
+}
+
+void GrpcLoop::RunPosted() {
+  std::vector<std::function<void()>> posted;
+  {
+    MutexLock lock(mu_);
+    posted.swap(posted_);
+  }
+  for (const auto& work : posted) work();
+}
+
+void GrpcLoop::AddThread(bool polls) {
+  threads_.emplace_back("vigil-net", [this, polls] {
+    // Short, but enough for a replica to apply a millisecond's records.
+    SetTimeSlice(absl::Microseconds(400));
+    if (polls) Poll();
+    Run();
+  });
+}
+
+void GrpcLoop::Run() {
+  while (Watch()) Poll();
+}
+
+// Returns when the caller has lost the baton, or when the queue has ended.
+void GrpcLoop::Poll() {
+  poller_ = std::this_thread::get_id();
+  void* tag = nullptr;
+  bool ok = false;
+  while (queue_->Next(&tag, &ok)) {
+    const uint64_t work = baton_.Begin();
+    static_cast<GrpcEvent*>(tag)->done(ok);
+    if (!baton_.End(work)) return;
+  }
+  MutexLock lock(mu_);
+  ended_ = true;
+  changed_.NotifyAll();
+}
+
+// Returns true when the caller has got the baton, and false when there is
+// nothing left to do.
+bool GrpcLoop::Watch() {
+  const SystemClock clock;
+  MutexLock lock(mu_);
+  while (watched_ && !ended_) {
+    ++spare_;
+    changed_.Wait(mu_);
+    --spare_;
+  }
+  watched_ = true;
+  uint64_t seen = 0;
+  absl::Duration pause = kPatience;
+  while (!ended_) {
+    changed_.WaitUntil(mu_, clock.Mono() + pause);
+    const uint64_t before = seen;
+    if (!baton_.TakeIfStuck(seen)) {
+      // An idle node is looked after less often.
+      pause = seen == before ? std::min(2 * pause, 5 * kPatience) : kPatience;
+      continue;
+    }
+    // Another thread must watch now.
+    watched_ = false;
+    if (spare_ > 0) {
+      changed_.NotifyAll();  // the destructor may be waiting, too
+    } else {
+      AddThread(/*polls=*/false);
+    }
+    return true;
+  }
+  return false;
+}
+
+}  // namespace vigil::replication

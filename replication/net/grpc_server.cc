@@ -1,0 +1,71 @@
+#include "replication/net/grpc_server.h"
+
+#include <grpcpp/grpcpp.h>
+#include <grpcpp/resource_quota.h>
+
+#include <utility>
+
+#include "replication/net/acceptor.h"
+#include "replication/net/grpc_credentials.h"
+#include "replication/net/grpc_loop.h"
+#include "replication/net/unix_socket.h"
+
+namespace vigil::replication {
+namespace {
+
+using Intake = grpc::experimental::ExternalConnectionAcceptor;
+
+// What unread requests may take: for small ones and the connections, and so
+// many of the largest size.
+constexpr size_t kBufferBytes = 128 << 20;
+constexpr size_t kMessagesAtOnce = 16;
+
+}  // namespace
+
+GrpcServer::GrpcServer() : loop_(std::make_unique<GrpcLoop>()) {}
+
+GrpcServer::~GrpcServer() = default;
+
+absl::Status GrpcServer::Listen(const std::string& address,
+                                const std::vector<GrpcService*>& services,
+                                const Credentials& credentials,
+                                size_t message_bytes_max, Logger logger) {
+  auto sockets = ListeningSockets::Open(address);
+  if (!sockets.ok()) return sockets.status();
+  grpc::ServerBuilder& builder = loop_->builder();
+  builder.SetMaxReceiveMessageSize(static_cast<int>(message_bytes_max));
+  // gRPC compares a message with that bound only when all of it has arrived, and
+  // before a handler can refuse the caller. Above the quota it cancels calls.
+  // Members need far less: each has two streams, read a message at a time.
+  builder.SetResourceQuota(grpc::ResourceQuota().Resize(
+      kBufferBytes + kMessagesAtOnce * message_bytes_max));
+  // No node compresses its requests. gRPC would inflate a stranger's message to
+  // any size before a handler could refuse the caller.
+  builder.AddChannelArgument(GRPC_ARG_ENABLE_PER_MESSAGE_DECOMPRESSION, 0);
+  builder.SetMaxSendMessageSize(static_cast<int>(message_bytes_max));
+  credentials_ = MakeServerCredentials(credentials);
+  const std::shared_ptr<Intake> intake =
+      builder.experimental().AddExternalConnectionAcceptor(
+          grpc::ServerBuilder::experimental_type::ExternalConnectionType::
+              FROM_FD,
+          credentials_);
+  if (!loop_->StartServer(services))
+    return CannotListen(address, "gRPC does not start");
+  acceptor_ = std::make_unique<Acceptor>(
+      *std::move(sockets),
+      [intake](int descriptor) {
+        Intake::NewConnectionParameters connection;
+        connection.fd = descriptor;
+        intake->HandleNewConnection(&connection);
+      },
+      std::move(logger));
+  listens_ = true;
+  return absl::OkStatus();
+}
+
+void GrpcServer::Shutdown() {
+  acceptor_.reset();
+  loop_->StopServer();
+}
+
+}  // namespace vigil::replication

@@ -1,0 +1,54 @@
+// GrpcServer: the network side of a node: the loop that handles all its calls,
+// in both directions, and the connections that others make to it.
+#ifndef VIGIL_REPLICATION_NET_GRPC_SERVER_H_
+#define VIGIL_REPLICATION_NET_GRPC_SERVER_H_
+
+#include <cstddef>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "engine/base/logger.h"
+#include "replication/auth/credentials.h"
+#include "replication/net/grpc_service.h"
+
+namespace grpc {
+class ServerCredentials;
+}
+
+namespace vigil::replication {
+
+class Acceptor;
+
+// Lifetime: all that uses loop() must have ended before it is destroyed.
+class GrpcServer {
+ public:
+  GrpcServer();
+  ~GrpcServer();
+
+  GrpcLoop& loop() { return *loop_; }
+
+  // Listens on `address`. Call it once. The services and the credentials must
+  // live until Shutdown() has returned. kUnavailable: the port is taken, the
+  // address is not this machine's, or the Unix socket cannot be used.
+  absl::Status Listen(const std::string& address,
+                      const std::vector<GrpcService*>& services,
+                      const Credentials& credentials, size_t message_bytes_max,
+                      Logger logger);
+  bool listens() const { return listens_; }
+
+  // Refuses new calls, cancels those under way, and waits for their handlers.
+  // Idempotent.
+  void Shutdown();
+
+ private:
+  std::shared_ptr<grpc::ServerCredentials> credentials_;
+  const std::unique_ptr<GrpcLoop> loop_;
+  std::unique_ptr<Acceptor> acceptor_;
+  bool listens_ = false;
+};
+
+}  // namespace vigil::replication
+
+#endif  // VIGIL_REPLICATION_NET_GRPC_SERVER_H_

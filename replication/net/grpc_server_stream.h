@@ -1,0 +1,127 @@
+// GrpcServerStream: the dialled end of a bidirectional stream, on a GrpcLoop.
+//
+//   Await ─▶ OnCall ─▶ OnMessage ... ─▶ OnEnd
+//               └── an error: the caller gets it, and that is all
+//
+// Thread-safety: the virtual functions are called on threads of the loop, one
+// call at a time. The others are thread-safe.
+// Lifetime: it keeps itself alive until the call has ended, and others may hold
+// it for longer. Then nothing can be sent any more.
+#ifndef VIGIL_REPLICATION_NET_GRPC_SERVER_STREAM_H_
+#define VIGIL_REPLICATION_NET_GRPC_SERVER_STREAM_H_
+
+#include <grpcpp/grpcpp.h>
+
+#include <cstddef>
+#include <memory>
+#include <utility>
+
+#include "engine/base/mutex.h"
+#include "replication/net/grpc_loop.h"
+#include "replication/net/grpc_writer.h"
+
+namespace vigil::replication {
+
+template <typename In, typename Out>
+class GrpcServerStream
+    : public std::enable_shared_from_this<GrpcServerStream<In, Out>> {
+ public:
+  using Rpc = grpc::ServerAsyncReaderWriter<Out, In>;
+  using Writer = GrpcWriter<Rpc, Out>;
+
+  virtual ~GrpcServerStream() = default;
+
+  // Takes the next call of the method. REQUIRES: a shared_ptr owns this object.
+  void Await() {
+    self_ = this->shared_from_this();
+    Request(call_->context, call_->rpc, *loop_.queue(), &accepted_);
+  }
+
+ protected:
+  // Reads nothing more while `unsent_max` messages or more wait to be sent.
+  GrpcServerStream(GrpcLoop& loop, size_t unsent_max)
+      : loop_(loop),
+        unsent_max_(unsent_max),
+        writer_(loop),
+        call_(std::make_unique<Call>(loop)) {}
+
+  // Asks the server for the next call.
+  virtual void Request(grpc::ServerContext& context, Rpc& rpc,
+                       grpc::ServerCompletionQueue& queue, void* tag) = 0;
+  // A call has come. Await the next one with another object first. An error
+  // refuses the call.
+  virtual grpc::Status OnCall(grpc::ServerContext& context) = 0;
+  // May block, and the peer then waits. An error ends the stream.
+  virtual grpc::Status OnMessage(In message) = 0;
+  // No further message comes. What waits to be sent still is, unless the stream
+  // is cancelled.
+  virtual void OnEnd(const grpc::Status& status) = 0;
+
+  Writer& writer() { return writer_; }
+  GrpcLoop& loop() { return loop_; }
+
+  // Ends the stream soon. Does not block. Idempotent.
+  void Cancel() {
+    writer_.Close();
+    MutexLock lock(mu_);
+    if (call_ != nullptr) call_->context.TryCancel();
+  }
+
+ private:
+  struct Call {
+    explicit Call(GrpcLoop& loop) : counted(loop) {}
+    const GrpcLoop::ServerCall counted;
+    grpc::ServerContext context;
+    Rpc rpc{&context};
+    In in;
+  };
+
+  void OnAccepted(bool ok) {
+    if (!ok) {  // the server is shut down
+      const auto last = std::move(self_);
+      return;
+    }
+    // First, because OnCall may send, and Send() waits for this.
+    writer_.Open(call_->rpc);
+    if (const grpc::Status status = OnCall(call_->context); !status.ok())
+      return call_->rpc.Finish(status, &finished_);
+    Read();
+  }
+
+  void Read() { call_->rpc.Read(&call_->in, &read_); }
+
+  void OnRead(bool ok) {
+    grpc::Status status;
+    if (ok) {
+      status = OnMessage(std::move(call_->in));
+      call_->in.Clear();
+      if (status.ok())
+        return writer_.AwaitRoom(unsent_max_, [this] { Read(); });
+    }
+    OnEnd(status);
+    writer_.Finish([this, status] { call_->rpc.Finish(status, &finished_); });
+  }
+
+  // The server cannot shut down before the call is freed, whoever still holds
+  // this object.
+  void OnFinished() {
+    const auto last = std::move(self_);
+    MutexLock lock(mu_);
+    call_ = nullptr;
+  }
+
+  GrpcLoop& loop_;
+  const size_t unsent_max_;
+  Writer writer_;
+  GrpcEvent accepted_{[this](bool ok) { OnAccepted(ok); }};
+  GrpcEvent read_{[this](bool ok) { OnRead(ok); }};
+  GrpcEvent finished_{[this](bool) { OnFinished(); }};
+  std::shared_ptr<GrpcServerStream> self_;
+  Mutex mu_;
+  // Used without the lock by the handlers of its events, which alone free it.
+  std::unique_ptr<Call> call_;
+};
+
+}  // namespace vigil::replication
+
+#endif  // VIGIL_REPLICATION_NET_GRPC_SERVER_STREAM_H_

@@ -1,0 +1,50 @@
+// ListeningSockets: the sockets on which a node listens; one for each IP address
+// of its host name, or a Unix socket.
+//
+// Thread-safety: descriptors() may be called beside Stop().
+// Lifetime: the destructor stops and closes them.
+#ifndef VIGIL_REPLICATION_NET_LISTENING_SOCKETS_H_
+#define VIGIL_REPLICATION_NET_LISTENING_SOCKETS_H_
+
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+
+struct sockaddr;
+
+namespace vigil::replication {
+
+class ListeningSockets {
+ public:
+  // `address` is "host:port" or "unix:/path". kUnavailable says why the node
+  // cannot listen there.
+  static absl::StatusOr<std::unique_ptr<ListeningSockets>> Open(
+      const std::string& address);
+  ~ListeningSockets();
+  ListeningSockets(const ListeningSockets&) = delete;
+  ListeningSockets& operator=(const ListeningSockets&) = delete;
+
+  // Refuses connections from now on, wakes a thread that waits for one, and
+  // removes the file of a Unix socket. Idempotent.
+  void Stop();
+
+  // They do not block. Never empty.
+  const std::vector<int>& descriptors() const { return descriptors_; }
+
+ private:
+  ListeningSockets() = default;
+  absl::Status OpenUnix(const std::string& address);
+  absl::Status OpenTcp(const std::string& address);
+  // Returns 0, or the error.
+  int Add(const sockaddr* name, size_t name_bytes);
+
+  std::vector<int> descriptors_;
+  std::string path_;  // of a Unix socket
+};
+
+}  // namespace vigil::replication
+
+#endif  // VIGIL_REPLICATION_NET_LISTENING_SOCKETS_H_

@@ -1,0 +1,211 @@
+#include "replication/protocol/change_request.h"
+
+#include <algorithm>
+#include <optional>
+#include <utility>
+
+#include "absl/status/status.h"
+#include "absl/strings/str_cat.h"
+
+namespace vigil::replication {
+namespace {
+
+using Members = std::vector<Member>;
+
+bool Erase(Members& from, const std::string& name) {
+  return std::erase_if(from, [&](const Member& m) { return m.name == name; }) >
+         0;
+}
+
+bool Names(const Members& members, NodeId id) {
+  return std::any_of(members.begin(), members.end(),
+                     [&](const Member& m) { return m.id == id; });
+}
+
+bool HasName(const Members& members, const std::string& name) {
+  return std::any_of(members.begin(), members.end(),
+                     [&](const Member& m) { return m.name == name; });
+}
+
+// The follower of this name that is not a member.
+absl::StatusOr<Member> Newcomer(const std::string& name,
+                                const Configuration& from,
+                                const Members& followers) {
+  const Member* found = nullptr;
+  for (const Member& follower : followers) {
+    if (follower.name != name || Names(from.members, follower.id)) continue;
+    if (found != nullptr && found->address != follower.address) {
+      return absl::UnavailableError(absl::StrCat(
+          "two nodes '", name, "' follow the master, at ", found->address,
+          " and ", follower.address, ": close the one that is not meant"));
+    }
+    if (found == nullptr) found = &follower;
+  }
+  if (found != nullptr) return *found;
+  return absl::UnavailableError(
+      absl::StrCat("no node '", name,
+                   "' that is not a member follows the "
+                   "master: it has to join the group first"));
+}
+
+// `newcomer`, if any, gets a vote and is no longer a read replica.
+absl::StatusOr<Change> Joint(const Configuration& from, Members members,
+                             std::optional<Member> newcomer) {
+  if (members.size() > kMembersMax) {
+    return absl::InvalidArgumentError(absl::StrCat(
+        "the group has ", from.size(), " members; range: 1 to ", kMembersMax));
+  }
+  if (members.empty()) {
+    return absl::InvalidArgumentError("the last member cannot be removed");
+  }
+  Change change{.target = from, .newcomer = {}};
+  ++change.target.version;
+  change.target.before = std::exchange(change.target.members, members);
+  if (newcomer.has_value()) {
+    Erase(change.target.readers, newcomer->name);
+    change.newcomer = newcomer->id;
+  }
+  return change;
+}
+
+absl::StatusOr<Change> AddMember(const std::string& name,
+                                 const Configuration& from,
+                                 const Members& followers) {
+  if (HasName(from.members, name)) {
+    return absl::AlreadyExistsError(
+        absl::StrCat("'", name, "' is a member already"));
+  }
+  absl::StatusOr<Member> newcomer = Newcomer(name, from, followers);
+  if (!newcomer.ok()) return newcomer.status();
+  Members members = from.members;
+  members.push_back(*newcomer);
+  return Joint(from, std::move(members), *std::move(newcomer));
+}
+
+// Read replicas have no vote, so they change in one step. `newcomer` takes the
+// place of the read replica `name`, if there is one.
+absl::StatusOr<Change> WithReader(const Configuration& from,
+                                  const std::string& name, Member newcomer) {
+  if (Names(from.readers, newcomer.id)) {
+    return absl::AlreadyExistsError(
+        absl::StrCat("'", newcomer.name, "' is a read replica already"));
+  }
+  Change change{.target = from, .newcomer = newcomer.id};
+  ++change.target.version;
+  Members& readers = change.target.readers;
+  Erase(readers, name);
+  Erase(readers, newcomer.name);  // a node that lost its identity
+  if (static_cast<int>(readers.size()) >= kReadersMax) {
+    return absl::InvalidArgumentError(absl::StrCat(
+        "the group has ", kReadersMax, " read replicas, which is the limit"));
+  }
+  readers.push_back(std::move(newcomer));
+  return change;
+}
+
+absl::StatusOr<Change> AddReader(const std::string& name,
+                                 const Configuration& from,
+                                 const Members& followers) {
+  if (HasName(from.members, name)) {
+    return absl::AlreadyExistsError(absl::StrCat(
+        "'", name,
+        "' is a member: remove it before adding it as a read replica"));
+  }
+  absl::StatusOr<Member> newcomer = Newcomer(name, from, followers);
+  if (!newcomer.ok()) return newcomer.status();
+  return WithReader(from, name, *std::move(newcomer));
+}
+
+absl::StatusOr<Change> Remove(const std::string& name,
+                              const Configuration& from) {
+  Members members = from.members;
+  if (Erase(members, name)) return Joint(from, std::move(members), {});
+  Change change{.target = from, .newcomer = {}};
+  ++change.target.version;
+  if (Erase(change.target.readers, name)) return change;
+  return absl::NotFoundError(
+      absl::StrCat("there is no member and no read replica '", name, "'"));
+}
+
+absl::StatusOr<Change> ReplaceReader(const std::string& name,
+                                     const std::string& by,
+                                     const Configuration& from,
+                                     const Members& followers) {
+  // The old one may still run, under the same name.
+  Members others = followers;
+  std::erase_if(others,
+                [&](const Member& m) { return Names(from.readers, m.id); });
+  absl::StatusOr<Member> newcomer =
+      Newcomer(by, from, HasName(others, by) ? others : followers);
+  if (!newcomer.ok()) return newcomer.status();
+  return WithReader(from, name, *std::move(newcomer));
+}
+
+absl::StatusOr<Change> Replace(const std::string& name, const std::string& by,
+                               const Configuration& from,
+                               const Members& followers) {
+  Members members = from.members;
+  const auto place =
+      std::find_if(members.begin(), members.end(),
+                   [&](const Member& m) { return m.name == name; });
+  if (place == members.end() && !HasName(from.readers, name)) {
+    return absl::NotFoundError(
+        absl::StrCat("there is no member and no read replica '", name, "'"));
+  }
+  if (by != name && HasName(members, by)) {
+    return absl::AlreadyExistsError(
+        absl::StrCat("'", by, "' is a member already"));
+  }
+  if (place == members.end()) return ReplaceReader(name, by, from, followers);
+  absl::StatusOr<Member> newcomer = Newcomer(by, from, followers);
+  const auto namesakes = std::ranges::count(followers, name, &Member::name);
+  if (by == name && namesakes == 1 && Names(followers, place->id)) {
+    return absl::AlreadyExistsError(
+        absl::StrCat("'", name, "' is a member that still has its identity"));
+  }
+  if (!newcomer.ok()) return newcomer.status();
+  *place = *newcomer;
+  return Joint(from, std::move(members), *std::move(newcomer));
+}
+
+}  // namespace
+
+absl::StatusOr<Change> Decide(const ChangeRequest& request,
+                              const Configuration& from,
+                              const std::vector<Member>& followers) {
+  switch (request.kind) {
+    case ChangeRequest::Kind::kAddMember:
+      return AddMember(request.name, from, followers);
+    case ChangeRequest::Kind::kAddReader:
+      return AddReader(request.name, from, followers);
+    case ChangeRequest::Kind::kRemove:
+      return Remove(request.name, from);
+    case ChangeRequest::Kind::kReplace:
+      return Replace(request.name, request.newcomer, from, followers);
+  }
+  return absl::InvalidArgumentError("no change of a known kind");
+}
+
+Configuration FinalOf(const Configuration& joint) {
+  Configuration configuration = joint;
+  ++configuration.version;
+  configuration.before.clear();
+  return configuration;
+}
+
+std::string ToString(const ChangeRequest& request) {
+  switch (request.kind) {
+    case ChangeRequest::Kind::kAddMember:
+      return absl::StrCat("add member '", request.name, "'");
+    case ChangeRequest::Kind::kAddReader:
+      return absl::StrCat("add read replica '", request.name, "'");
+    case ChangeRequest::Kind::kRemove:
+      return absl::StrCat("remove '", request.name, "'");
+    case ChangeRequest::Kind::kReplace:
+      return absl::StrCat("replace '", request.name, "' by '", request.newcomer,
+                          "'");
+  }
+  return "";
+}
+
+}  // namespace vigil::replication

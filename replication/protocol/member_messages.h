@@ -1,0 +1,93 @@
+// What the leader of a failover asks of a member, and what the member answers.
+// Plain values.
+//
+// The sequence of a failover (protocol.md, "Fencing and promotion"):
+//   view       which members are up and formed, and where (the answer to a
+//              ping); no promise yet
+//   Fence(e)   the member promises e, stops everything below e, and answers
+//              with its position
+//   Promote    to a single member in each epoch
+//   ReplicaOf  to the others
+#ifndef VIGIL_REPLICATION_PROTOCOL_MEMBER_MESSAGES_H_
+#define VIGIL_REPLICATION_PROTOCOL_MEMBER_MESSAGES_H_
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "replication/protocol/configuration.h"
+#include "replication/protocol/position.h"
+
+namespace vigil::replication {
+
+enum class Role { kReplica, kMaster };
+
+// The current state of a member. Also the answer to a ping.
+struct MemberView {
+  std::string name;
+  std::string address;
+  NodeId id;
+  Lineage lineage;  // zero: it has no data set yet
+  Role role = Role::kReplica;
+  Epoch epoch;          // as master: its own. As replica: of its master, or {}
+  std::string master;   // name of the master it is or follows; empty: none
+  bool linked = false;  // replica: the stream from the master is up
+  Epoch promise;        // the highest epoch it has accepted
+  Position position;    // of its last record
+  uint64_t commit = 0;  // as far as it knows
+  bool formed = false;  // it has its identity, promise and lineage, and lost
+                        // nothing that it acknowledged
+  // Not in the middle of a full sync or a rewind, and not loading its old data
+  // after one.
+  bool exact = false;
+  bool healthy = true;  // its disk works
+  uint64_t nonce = 0;   // random, one per start of the process
+  int priority = 100;   // lower is preferred
+  Configuration configuration;
+  // The highest epoch of its history, with or without a record.
+  Epoch history_epoch;
+};
+
+struct FenceRequest {
+  Epoch epoch;
+};
+
+struct FenceReply {
+  bool promised = false;  // false: view.promise is above the request's epoch
+  MemberView view;        // taken after the promise and after writing stopped
+};
+
+struct PromoteRequest {
+  Epoch epoch;
+  Position position;   // the one in the member's fence reply
+  uint64_t nonce = 0;  // likewise
+  // The all-N rule (protocol.md): every member has promised, but too few are
+  // formed. Allows a member that is not formed; it creates the lineage if
+  // nobody has one.
+  bool all_members = false;
+  // The members with their identities. Recorded in the log if no configuration
+  // is yet.
+  Configuration configuration;
+};
+
+struct PromoteReply {
+  bool promoted = false;
+  std::string refusal;  // why not, in words
+  MemberView view;
+};
+
+struct ReplicaOfRequest {
+  Epoch epoch;
+  std::string master_name;
+  std::string master_address;
+  NodeId master_id;
+};
+
+struct ReplicaOfReply {
+  bool accepted = false;  // false: view.promise is above the request's epoch
+  MemberView view;
+};
+
+}  // namespace vigil::replication
+
+#endif  // VIGIL_REPLICATION_PROTOCOL_MEMBER_MESSAGES_H_

@@ -1,0 +1,52 @@
+// MemberState: what a member keeps on disk besides its data: its identity, its
+// promise, and the epochs of its log. It answers nobody before a change is on
+// disk.
+#ifndef VIGIL_REPLICATION_PROTOCOL_MEMBER_STATE_H_
+#define VIGIL_REPLICATION_PROTOCOL_MEMBER_STATE_H_
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "absl/status/statusor.h"
+#include "replication/protocol/configuration_log.h"
+#include "replication/protocol/position.h"
+
+namespace vigil::replication {
+
+struct MemberState {
+  std::string group;
+  std::string name;
+  NodeId id;
+  Lineage lineage;
+  Epoch promise;
+  History history;
+  ConfigurationLog configurations;
+  // A configuration that this master is about to append after index `after`.
+  // Its own index is known only when it is in the log. On disk only during the
+  // append, or after a crash in it.
+  struct Appending {
+    uint64_t after = 0;
+    Configuration configuration;
+    friend bool operator==(const Appending&, const Appending&) = default;
+  };
+  std::optional<Appending> appending;
+  // The member lost nothing that it acknowledged. False before it has a
+  // lineage, and after the machine went down with unsynced data.
+  bool formed = false;
+  // The boot of the machine during which unsynced data may have been written;
+  // "-" if everything is synced (after a clean close, or because every write
+  // is).
+  std::string boot = "-";
+
+  friend bool operator==(const MemberState&, const MemberState&) = default;
+};
+
+std::string EncodeMemberState(const MemberState& state);
+// kDataLoss: the bytes are not a member state.
+absl::StatusOr<MemberState> DecodeMemberState(std::string_view bytes);
+
+}  // namespace vigil::replication
+
+#endif  // VIGIL_REPLICATION_PROTOCOL_MEMBER_STATE_H_

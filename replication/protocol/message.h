@@ -1,0 +1,132 @@
+// What travels on the stream between a replica and its master. Plain values.
+//
+//   replica                              master
+//     Hello ───────────────────────────▶   decides (handshake.h)
+//     ◀─────────────────────────── Welcome | Refused
+//     ◀──────────── Entries* EntriesEnd    full sync only; the log comes in between
+//     RewindKeys ──────────────────────▶   rewind only: piece by piece, the next one
+//     ◀──────────── Entries* EntriesEnd    when the last one is answered
+//     ◀──────────────────────── Records*   empty ones are the heartbeat
+//     Ack* ────────────────────────────▶   and the other heartbeat
+#ifndef VIGIL_REPLICATION_PROTOCOL_MESSAGE_H_
+#define VIGIL_REPLICATION_PROTOCOL_MESSAGE_H_
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <variant>
+
+#include "engine/snapshot/walk_point.h"
+#include "replication/protocol/configuration_log.h"
+#include "replication/protocol/position.h"
+#include "replication/protocol/shared_options.h"
+
+namespace vigil::replication {
+
+// The version of the stream and of the records in it. A node refuses any other.
+inline constexpr uint32_t kProtocol = 2;
+
+// How far a full sync had come when its stream broke.
+struct StagedSync {
+  Epoch epoch;            // of the master: only its walk can continue
+  uint64_t last = 0;      // the end of the staged log
+  engine::WalkResume at;  // of the walk
+  bool walked = false;    // the walk had ended; only log records are missing
+};
+
+struct Hello {
+  uint32_t protocol = kProtocol;
+  std::string group;
+  std::string name;
+  std::string address;  // where the other members reach it
+  NodeId id;
+  Lineage lineage;
+  Epoch epoch;  // of the master that the replica wants to follow
+  Position position;
+  History history;
+  uint64_t nonce = 0;  // random, one per start of the replica's process
+  bool formed = false;
+  bool no_rewind = false;  // asks for a full sync instead of a rewind
+  bool chained = false;    // it asks another replica instead of the master
+  std::optional<StagedSync> staged;  // a full sync that it can resume
+  SharedOptions options;             // the replica's
+};
+
+struct Ack {
+  Epoch epoch;
+  uint64_t held = 0;
+  uint64_t durable = 0;
+  bool formed = false;  // false: a sign of life, not an acknowledgement
+  // The latest read round that it has received on this stream, while its
+  // promise was `epoch`.
+  uint64_t round = 0;
+  // Its reads up to this number wait to be told which index they must see.
+  uint64_t read = 0;
+  uint64_t seen = 0;  // Records messages that it has read on this stream
+};
+
+struct Welcome {
+  Epoch epoch;
+  Lineage lineage;
+  History history;
+  ConfigurationLog configurations;
+  bool full = false;
+  bool resumed = false;  // full sync: continues Hello::staged
+  bool rewind = false;   // the group lacks the records above `from`
+  uint64_t from = 0;     // index before the first record that will come
+  uint64_t target = 0;   // the master's last index when it had read the Hello
+  uint64_t nonce = 0;    // the Hello's
+  uint64_t keys = 0;     // full sync: approximate number of entries; 0: unknown
+  engine::WalkPoint walk_begin;  // full sync: where the walk begins
+  uint64_t hash_seed = 0;  // full sync: of the hash that orders the entries
+};
+
+struct Refused {
+  Epoch promise;  // the refusing member's
+  std::string why;
+};
+
+struct Entries {
+  std::string records;
+  // Full sync only: how far the walk is, and an index that the log had reached
+  // when these entries and all later ones were read.
+  engine::WalkPoint at;
+  uint64_t floor = 0;
+};
+
+// The master's last index when the walk, or the look-up of a piece of keys,
+// ended.
+struct EntriesEnd {
+  uint64_t last = 0;
+};
+
+// Keys whose present entries the replica needs, each as an encoded kDelete.
+struct RewindKeys {
+  std::string records;
+  bool more = false;  // another piece follows when this one is answered
+};
+
+struct Records {
+  Epoch epoch;
+  uint64_t first = 0;
+  uint64_t last = 0;
+  std::string records;
+  uint64_t commit = 0;
+  uint64_t end = 0;    // the master's last index
+  uint64_t sync = 0;   // a writer waits until the replica has synced this index
+  uint64_t round = 0;  // to be echoed (read_rounds.h)
+  // The replica's reads up to the number `read` must see the log up to
+  // `read_index`.
+  uint64_t read = 0;
+  uint64_t read_index = 0;
+};
+
+// From the transport: a part of a large message has arrived.
+struct Arriving {};
+
+using Message = std::variant<Hello, Ack, RewindKeys, Welcome, Refused, Entries,
+                             EntriesEnd, Records, Arriving>;
+
+}  // namespace vigil::replication
+
+#endif  // VIGIL_REPLICATION_PROTOCOL_MESSAGE_H_

@@ -1,0 +1,57 @@
+// Options of the replication core and its shell. vigil/options.h explains them.
+#ifndef VIGIL_REPLICATION_PROTOCOL_OPTIONS_H_
+#define VIGIL_REPLICATION_PROTOCOL_OPTIONS_H_
+
+#include <algorithm>
+#include <cstddef>
+#include <string>
+
+#include "absl/time/time.h"
+#include "replication/protocol/shared_options.h"
+
+namespace vigil::replication {
+
+struct Options {
+  std::string address;  // where the other members reach this one
+  int priority = 100;
+  // The address of a replica to follow instead of the master, as long as the
+  // configuration names this node as a read replica. Empty: none.
+  std::string replicate_from;
+  SharedOptions shared_options;  // a replica with other values is refused
+  // Every record is synced before it counts as held or is acknowledged, so this
+  // member is formed after a power loss, too.
+  bool all_synced = false;
+  // The interval of heartbeats on a quiet stream, in both directions.
+  absl::Duration heartbeat = absl::Milliseconds(100);
+  // A stream on which nothing arrives for this long is closed. A replica that
+  // is catching up doubles its patience each time, up to 16 times this.
+  absl::Duration link_timeout = absl::Seconds(1);
+  // A dialled master may take this long for its first message, if it is longer
+  // than link_timeout. The two nodes may have to admit each other first
+  // (admission.h), and a busy machine that had to start again each time would
+  // never finish.
+  absl::Duration dial_timeout = absl::Seconds(3);
+  // A master that reaches fewer than C members for this long is isolated.
+  absl::Duration isolation_timeout = absl::Milliseconds(500);
+  // A master with fewer good replicas refuses writes; 0: never.
+  int min_replicas_to_write = 0;
+  absl::Duration min_replicas_max_lag = absl::Seconds(10);
+  // First and longest pause of a replica before it dials its master again.
+  absl::Duration redial_min = absl::Milliseconds(20);
+  absl::Duration redial_max = absl::Milliseconds(500);
+  // Approximate size of one message of the stream: large enough that the cost
+  // of a message does not matter, small enough that a heartbeat does not wait
+  // for it.
+  size_t message_bytes = 256 << 10;
+
+  // How long either end of a new stream waits for its first message.
+  absl::Duration first_message_timeout() const {
+    return std::max(dial_timeout, link_timeout);
+  }
+  // How often the core is told that time has passed.
+  absl::Duration tick() const { return heartbeat / 2; }
+};
+
+}  // namespace vigil::replication
+
+#endif  // VIGIL_REPLICATION_PROTOCOL_OPTIONS_H_

@@ -1,0 +1,63 @@
+// Transport: the port through which members exchange streams of messages.
+//
+// A link is one stream, ordered and reliable while it lives. Each end sends one
+// message at a time and receives on one thread. There is back-pressure in both
+// directions: Send waits for the peer, and OnMessage may make the peer wait.
+#ifndef VIGIL_REPLICATION_PROTOCOL_TRANSPORT_H_
+#define VIGIL_REPLICATION_PROTOCOL_TRANSPORT_H_
+
+#include <memory>
+#include <string>
+
+#include "replication/protocol/action.h"
+#include "replication/protocol/message.h"
+
+namespace vigil::replication {
+
+// One end of a stream. Thread-safe.
+// Lifetime: the destructor closes the link, and waits until no handler call is
+// running.
+class Link {
+ public:
+  virtual ~Link() = default;
+
+  // Blocks until the message is on its way or the link is dead (false).
+  virtual bool Send(Message message) = 0;
+
+  // As Send, but never waits. Also false if an earlier message is still being
+  // sent, or if this link cannot send without waiting.
+  virtual bool Offer(const Message&) { return false; }
+
+  // Makes Send return false, now and later. Does not block. Idempotent.
+  virtual void Close() = 0;
+};
+
+// Receives the messages of a link, on a thread of the transport.
+class LinkHandler {
+ public:
+  virtual ~LinkHandler() = default;
+  virtual void OnMessage(LinkId link, Message message) = 0;  // may block
+  // The last call for this link, exactly once.
+  virtual void OnClosed(LinkId link, std::string why) = 0;
+};
+
+// Accepts the streams that replicas open.
+class LinkAcceptor : public LinkHandler {
+ public:
+  // Returns the number of the link. Calls of the handler for it may begin after
+  // that.
+  virtual LinkId OnAccepted(std::shared_ptr<Link> link) = 0;
+};
+
+class Transport {
+ public:
+  virtual ~Transport() = default;
+  // Never fails at once: if the peer cannot be reached, the link is closed.
+  // `handler` must outlive the link.
+  virtual std::unique_ptr<Link> Dial(const std::string& address, LinkId link,
+                                     LinkHandler& handler) = 0;
+};
+
+}  // namespace vigil::replication
+
+#endif  // VIGIL_REPLICATION_PROTOCOL_TRANSPORT_H_

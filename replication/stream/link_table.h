@@ -1,0 +1,110 @@
+// LinkTable: the streams of one member, and the thread that sends on each: a
+// Feeder to every replica, an AckSender to the master.
+//
+// Closing a stream makes its thread end. The thread is joined only when it has
+// ended, so the replicator never waits for a peer.
+//
+// Thread-safety: Accept(), Acknowledged(), HurryLog() and HurryQuorum() may be
+// called from any thread, the rest in a turn of the replicator.
+// Lifetime: the arguments of the constructor must outlive it. The destructor
+// closes everything and waits for the threads.
+#ifndef VIGIL_REPLICATION_STREAM_LINK_TABLE_H_
+#define VIGIL_REPLICATION_STREAM_LINK_TABLE_H_
+
+#include <atomic>
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <string>
+#include <variant>
+#include <vector>
+
+#include "engine/base/clock.h"
+#include "engine/base/mutex.h"
+#include "engine/engine.h"
+#include "replication/protocol/options.h"
+#include "replication/protocol/transport.h"
+#include "replication/stream/ack_sender.h"
+#include "replication/stream/feeder.h"
+
+namespace vigil::replication {
+
+class LinkTable {
+ public:
+  // `marks` is what feeders tell the replicas.
+  LinkTable(const Options& options, engine::Engine& engine,
+            Transport& transport, const Clock& clock, const FeedMarks& marks)
+      : options_(options),
+        engine_(engine),
+        transport_(transport),
+        clock_(clock),
+        marks_(marks) {}
+
+  // Registers a stream that a replica opened, and returns its number.
+  LinkId Accept(std::shared_ptr<Link> link);
+  // Opens a stream to the master. `handler` receives its messages.
+  void Dial(LinkId link, const std::string& address, Hello hello,
+            LinkHandler& handler);
+
+  // Starts to answer and feed an accepted stream, if it is still open.
+  void Feed(replication::Feed feed);
+  // Keys for the feeder of that stream.
+  void FeedKeys(LinkId link, RewindKeys keys);
+  // As LogFeed::Acknowledged.
+  void Acknowledged(LinkId link, uint64_t held, uint64_t seen);
+  // A caller waits for the replicas to get the log, or what `marks` say.
+  void HurryLog();
+  // A caller waits for a quorum. On a few cores, each replica that gets a
+  // record at once delays the others. So only the quickest ones get it at once,
+  // and the rest within a millisecond, like records that nobody waits for.
+  void HurryQuorum();
+  // The streams that HurryQuorum() hurries. Empty: all of them.
+  void SetQuick(const std::vector<LinkId>& quick);
+  // An answer for the replica's reads on that stream.
+  void TellRead(LinkId link, uint64_t read, uint64_t index);
+  // Send on a dialled stream, if it is still open.
+  void SendAck(LinkId link, const Ack& ack);
+  void SendKeys(LinkId link, RewindKeys keys);
+
+  void Close(LinkId link);
+  // The transport has reported that `link` is closed: it no longer calls the
+  // handler for it.
+  void OnClosed(LinkId link);
+  // Frees the streams whose threads have ended, and closes accepted ones that
+  // have brought no Hello for as long as a replica would wait for its answer.
+  void Reap();
+  void CloseAll();
+
+ private:
+  struct Inbound {
+    std::shared_ptr<Link> link;
+    MonoTime hello_by;
+    // Shared with the threads that are sending on it.
+    std::shared_ptr<Feeder> feeder;
+  };
+  std::shared_ptr<Feeder> FeederOf(LinkId link);
+
+  const Options options_;
+  engine::Engine& engine_;
+  Transport& transport_;
+  const Clock& clock_;
+  const FeedMarks& marks_;
+
+  std::map<LinkId, std::unique_ptr<AckSender>> outbound_;
+  // Closed, but the transport has not reported it yet. They must not be
+  // destroyed before: the destructor waits for a running handler call, which
+  // may wait for room in the inbox.
+  std::map<LinkId, std::unique_ptr<AckSender>> closing_senders_;
+  std::vector<std::unique_ptr<AckSender>> ending_senders_;
+  std::vector<std::shared_ptr<Feeder>> ending_feeders_;
+
+  Mutex mu_;
+  std::map<LinkId, Inbound> inbound_ ABSL_GUARDED_BY(mu_);
+  std::vector<LinkId> quick_ ABSL_GUARDED_BY(mu_);
+  LinkId accepted_ ABSL_GUARDED_BY(mu_) = 0;
+  bool closed_ ABSL_GUARDED_BY(mu_) = false;
+};
+
+}  // namespace vigil::replication
+
+#endif  // VIGIL_REPLICATION_STREAM_LINK_TABLE_H_

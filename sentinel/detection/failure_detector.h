@@ -1,0 +1,63 @@
+// FailureDetector: is one peer subjectively down?
+//
+// A peer is down if it has given no valid answer for down_after. With
+// fast_fail, a peer that has answered before is also down after two refused
+// connections in a row. The second refused ping must have been sent after the
+// first refusal was known, because one broken connection refuses every ping in
+// flight on it.
+//
+// Thread-safety: thread-compatible.
+#ifndef VIGIL_SENTINEL_DETECTION_FAILURE_DETECTOR_H_
+#define VIGIL_SENTINEL_DETECTION_FAILURE_DETECTOR_H_
+
+#include <cstdint>
+
+#include "absl/time/time.h"
+#include "engine/base/clock.h"
+
+namespace vigil::sentinel {
+
+class FailureDetector {
+ public:
+  FailureDetector(absl::Duration down_after, bool fast_fail, MonoTime now)
+      : down_after_(down_after), fast_fail_(fast_fail), quiet_since_(now) {}
+
+  void Answered(MonoTime now);
+
+  // The ping with number `round` was refused; `newest` is the number of the
+  // newest ping sent so far.
+  void Refused(uint64_t round, uint64_t newest);
+
+  // A ping failed otherwise: the refusals are no longer in a row.
+  void Failed() { refusals_ = 0; }
+
+  // Gives the peer a full down_after from `now`: after a stall of this process,
+  // and when the peer was promoted.
+  // REQUIRES: the peer is not down (only an answer ends that).
+  void Restart(MonoTime now);
+
+  bool Down(MonoTime now) const {
+    return refused_twice() || now >= quiet_since_ + down_after_;
+  }
+
+  bool refused_once() const { return refusals_ == 1; }
+  bool heard() const { return heard_; }
+  MonoTime quiet_since() const { return quiet_since_; }
+  // When the peer is down if it stays silent.
+  MonoTime deadline() const { return quiet_since_ + down_after_; }
+
+ private:
+  bool refused_twice() const { return fast_fail_ && heard_ && refusals_ >= 2; }
+
+  absl::Duration down_after_;
+  bool fast_fail_;
+  MonoTime quiet_since_;
+  bool heard_ = false;
+  int refusals_ = 0;
+  // Refusals of pings up to this number are one refusal, already counted.
+  uint64_t refused_until_ = 0;
+};
+
+}  // namespace vigil::sentinel
+
+#endif  // VIGIL_SENTINEL_DETECTION_FAILURE_DETECTOR_H_

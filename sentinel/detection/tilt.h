@@ -1,0 +1,57 @@
+// Tilt: notices that this sentinel itself stalled (a stopped process, a frozen
+// machine, a slow disk). Its time-outs then measured its own sleep, not the
+// silence of its peers.
+//
+// From then on the sentinel suspects nobody until every peer has answered or
+// failed a ping that was sent since, or down_after has passed. Redis suspects
+// nobody for 30 s instead.
+//
+//   now ............ armed ......|threshold|......... woken: TILT
+//
+// Thread-safety: thread-compatible.
+#ifndef VIGIL_SENTINEL_DETECTION_TILT_H_
+#define VIGIL_SENTINEL_DETECTION_TILT_H_
+
+#include <cstdint>
+
+#include "absl/time/time.h"
+#include "engine/base/clock.h"
+#include "sentinel/detection/topology.h"
+
+namespace vigil::sentinel {
+
+class Tilt {
+ public:
+  Tilt(absl::Duration threshold, absl::Duration longest)
+      : threshold_(threshold), longest_(longest) {}
+
+  // The next step is due at `wake` at the latest.
+  void Arm(MonoTime wake) { armed_ = wake; }
+
+  // How late the step at `now` is, if that is a stall; else zero.
+  absl::Duration Stall(MonoTime now) const;
+
+  // `newest_ping`: the number of the newest ping sent before the stall was
+  // noticed.
+  void Begin(uint64_t newest_ping, MonoTime now);
+
+  // Ends TILT if the peers have been heard from. Returns true if this call did.
+  bool TryEnd(const Topology& topology, MonoTime now);
+
+  bool active() const { return active_; }
+  MonoTime deadline() const {
+    return active_ ? since_ + longest_ : MonoTime::InfiniteFuture();
+  }
+
+ private:
+  absl::Duration threshold_;
+  absl::Duration longest_;
+  MonoTime armed_ = MonoTime::InfiniteFuture();
+  bool active_ = false;
+  MonoTime since_;
+  uint64_t newest_ping_ = 0;
+};
+
+}  // namespace vigil::sentinel
+
+#endif  // VIGIL_SENTINEL_DETECTION_TILT_H_

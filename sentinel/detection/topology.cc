@@ -1,0 +1,327 @@
+#include "sentinel/detection/topology.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+
+namespace vigil::sentinel {
+
+using replication::Configuration;
+using replication::Member;
+using replication::MemberView;
+using replication::Role;
+
+namespace {
+
+// Redis writes host and port as two words.
+std::string SplitAddress(const std::string& address) {
+  if (address.starts_with("unix:")) return absl::StrCat(address, " 0");
+  const size_t colon = address.rfind(':');
+  if (colon == std::string::npos) return absl::StrCat(address, " 0");
+  return absl::StrCat(address.substr(0, colon), " ", address.substr(colon + 1));
+}
+
+}  // namespace
+
+bool IsMember(const Configuration& configuration, std::string_view name,
+              NodeId id) {
+  const auto is = [&](const Member& member) {
+    return (!member.id || member.id == id) && member.name == name;
+  };
+  return std::any_of(configuration.members.begin(), configuration.members.end(),
+                     is) ||
+         std::any_of(configuration.before.begin(), configuration.before.end(),
+                     is);
+}
+
+Topology::Topology(const Options& options, MonoTime now) : options_(options) {
+  instances_.push_back(MakeInstance({options.name, options.address, {}}, now));
+  ChooseConfiguration();
+  FollowConfiguration(now);
+}
+
+Instance Topology::MakeInstance(const Member& member, MonoTime now) const {
+  return {
+      .name = member.name,
+      .address = member.address,
+      .own = member.name == options_.name,
+      .view = {},
+      .opinion = {},
+      .opinion_at = now,
+      .heard_at = now,
+      .detector = FailureDetector(options_.down_after, options_.fast_fail, now),
+      .ping = {.due = now}};
+}
+
+// The nodes that the configuration names, and those that the configuration of
+// any reachable node names. A removed member may be the only node that still
+// has the record of its removal, because the others lost that record again. If
+// it were not watched, the others would go back to needing its vote.
+std::vector<Member> Topology::ToWatch() const {
+  std::vector<Member> all = configuration_.everybody();
+  for (const Instance& instance : instances_) {
+    if (!instance.reachable()) continue;
+    const MemberView& view = *instance.view;
+    if (view.configuration.version == 0 || !IsOurs(view) ||
+        view.configuration == configuration_)
+      continue;
+    for (const Member& member : view.configuration.everybody()) {
+      const auto has_name = [&](const Member& m) {
+        return m.name == member.name;
+      };
+      if (std::none_of(all.begin(), all.end(), has_name)) all.push_back(member);
+    }
+  }
+  return all;
+}
+
+void Topology::FollowConfiguration(MonoTime now) {
+  if (now >= newcomer_until_) newcomers_promise_ = {};
+  std::vector<Member> to_watch = ToWatch();
+  if (followed_ == to_watch) return;
+  followed_ = std::move(to_watch);
+  std::vector<Instance> watched;
+  for (const Member& member : followed_) {
+    const auto has_name = [&](const Instance& i) {
+      return i.name == member.name;
+    };
+    // During a replacement two members may have one name: watch the new one.
+    if (std::any_of(watched.begin(), watched.end(), has_name)) continue;
+    const auto old =
+        std::find_if(instances_.begin(), instances_.end(), has_name);
+    if (old != instances_.end() &&
+        (old->own || old->address == member.address)) {
+      watched.push_back(std::move(*old));
+      instances_.erase(old);
+    } else {
+      watched.push_back(MakeInstance(member, now));
+    }
+  }
+  for (Instance& left : instances_) {
+    if (left.own) watched.push_back(std::move(left));
+  }
+  instances_ = std::move(watched);
+  own_ = 0;
+  while (!instances_[own_].own) ++own_;
+  if (instances_[own_].address.empty()) {
+    const Member* self = configuration_.Find(options_.name);
+    if (self != nullptr) instances_[own_].address = self->address;
+  }
+}
+
+bool Topology::IsOurs(const MemberView& view) const {
+  if (!own().view.has_value() || !own().view->lineage) return true;
+  const MemberView& mine = *own().view;
+  if (view.lineage != mine.lineage) return false;
+  // A node that catches up passes through configurations from before its time.
+  if (!mine.configuration.Names(mine.id)) return true;
+  const auto is_known = [&](const Member& member) {
+    return mine.configuration.Names(member.id);
+  };
+  const Configuration& theirs = view.configuration;
+  return std::ranges::any_of(theirs.members, is_known) ||
+         std::ranges::any_of(theirs.before, is_known) ||
+         std::ranges::any_of(theirs.readers, is_known);
+}
+
+void Topology::Adopt(const MemberView& view) {
+  if (view.configuration.version == 0 || !IsOurs(view)) return;
+  if (view.lineage == adopted_.lineage && view.position < adopted_.position)
+    return;
+  adopted_ = view;
+  ChooseConfiguration();
+}
+
+std::optional<MemberView> Topology::IntroductionFor(
+    const Instance& peer) const {
+  const Member* const recorded = configuration_.Find(options_.name);
+  if (!peer.view.has_value() || recorded == nullptr) return std::nullopt;
+  const Configuration& theirs = peer.view->configuration;
+  const Member* const known = theirs.Find(options_.name);
+  if (theirs.version > 0)
+    return known != nullptr && *known == *recorded ? std::nullopt : own().view;
+  // The peer has only its options. What remains of a group without a majority
+  // leaves it alone: it may be meant to form a new group.
+  const bool asks = known != nullptr && known->address == recorded->address;
+  return !asks && LeadsAMajority() ? own().view : std::nullopt;
+}
+
+bool Topology::LeadsAMajority() const {
+  const auto is_up = [&](const Member& member) {
+    const Instance* const instance = Find(member.name);
+    return instance != nullptr && instance->reachable() && Counts(*instance);
+  };
+  return own().view->role == Role::kMaster &&
+         configuration_.IsCommitQuorum(is_up);
+}
+
+bool Topology::IsMeantBy(const MemberView& introduction) const {
+  const Configuration& configuration = introduction.configuration;
+  if (configuration.Names(options_.id)) return true;
+  const auto is_here = [&](const Member& member) {
+    return member.name == options_.name && member.address == options_.address;
+  };
+  return !own().view->lineage && introduction.role == Role::kMaster &&
+         std::ranges::any_of(configuration.everybody(), is_here);
+}
+
+bool Topology::joins() const {
+  if (configuration_.version == 0) return seeking();
+  return configuration_.Find(options_.name) == nullptr;
+}
+
+Epoch Topology::AwaitedEpoch() const {
+  const Instance* const master = joins() ? StandingMaster() : nullptr;
+  const bool waits =
+      master != nullptr && master->view->epoch < own().view->promise;
+  return waits ? own().view->promise : Epoch{};
+}
+
+void Topology::HearNewcomer(const Epoch& epoch, MonoTime now) {
+  newcomers_promise_ = std::max(newcomers_promise_, epoch);
+  newcomer_until_ = now + options_.opinion_validity();
+}
+
+int Topology::quorum() const {
+  const int size = configuration_.size();
+  return options_.quorum == 0 ? size / 2 + 1 : std::min(options_.quorum, size);
+}
+
+Topology::News Topology::Learn(Instance& instance, const MemberView& view,
+                               MonoTime now) {
+  News news;
+  if (instance.view.has_value()) {
+    news.rebooted = instance.view->nonce != view.nonce;
+    news.role_changed = instance.view->role != view.role;
+  }
+  instance.view = view;
+  instance.heard_at = now;
+  ChooseConfiguration();
+  if (!Counts(instance)) {
+    news.identity_lost = !instance.identity_lost;
+    instance.identity_lost = true;
+    return news;
+  }
+  instance.identity_lost = false;
+  Advance(view.history_epoch, "");
+  Advance(view.epoch, view.master);
+  if (view.role == Role::kMaster) Advance(view.epoch, instance.name);
+  return news;
+}
+
+void Topology::Learn(const Opinion& opinion) {
+  Advance(opinion.epoch, opinion.master);
+}
+
+void Topology::Advance(const Epoch& epoch, const std::string& master) {
+  if (epoch < newest_epoch_) return;
+  if (epoch > newest_epoch_ && !newest_master_.empty()) {
+    previous_master_ = std::exchange(newest_master_, "");
+  }
+  newest_epoch_ = epoch;
+  if (!master.empty()) newest_master_ = master;
+}
+
+Instance* Topology::Find(std::string_view name) {
+  for (Instance& instance : instances_) {
+    if (instance.name == name) return &instance;
+  }
+  return nullptr;
+}
+
+const Instance* Topology::Find(std::string_view name) const {
+  return const_cast<Topology*>(this)->Find(name);
+}
+
+void Topology::ChooseConfiguration() {
+  const MemberView* best = nullptr;
+  const auto consider = [&](const MemberView& view) {
+    if (view.configuration.version == 0 || !IsOurs(view)) return;
+    if (best == nullptr || view.position > best->position) best = &view;
+  };
+  for (const Instance& instance : instances_) {
+    // A record that only a node has which is down, whose disk has failed, or
+    // which is a read replica, was never committed. It must not block elections.
+    if (!instance.reachable()) continue;
+    const MemberView& view = *instance.view;
+    if (instance.own || (view.healthy && !view.configuration.IsReader(view.id)))
+      consider(view);
+  }
+  consider(adopted_);
+  // The group has begun: any recorded configuration is better than the options.
+  if (best == nullptr) {
+    for (const Instance& instance : instances_) {
+      if (instance.view.has_value()) consider(*instance.view);
+    }
+  }
+  if (best != nullptr) {
+    configuration_ = best->configuration;
+    return;
+  }
+  configuration_ = {.version = 0, .members = options_.members};
+  for (Member& member : configuration_.members) member.id = NodeId{};
+}
+
+bool Topology::Counts(const Instance& instance) const {
+  return instance.view.has_value() &&
+         IsMember(configuration_, instance.name, instance.view->id);
+}
+
+std::vector<MemberView> Topology::ReachableViews() const {
+  std::vector<MemberView> views;
+  for (const Instance& instance : instances_) {
+    if (instance.reachable()) views.push_back(*instance.view);
+  }
+  return views;
+}
+
+void Topology::HurryPings(MonoTime now) {
+  for (Instance& instance : instances_) {
+    instance.ping.due = std::min(instance.ping.due, now);
+  }
+}
+
+Epoch Topology::HighestPromise() const {
+  Epoch highest = newcomers_promise_;
+  for (const Instance& instance : instances_) {
+    if (!instance.reachable()) continue;
+    const Epoch promised =
+        std::max(instance.view->promise, instance.view->epoch);
+    if (promised > highest && Counts(instance)) highest = promised;
+  }
+  return highest;
+}
+
+bool Topology::PromiseIsUnused() const {
+  return HighestPromise() > newest_epoch_;
+}
+
+const Instance* Topology::StandingMaster() const {
+  const Epoch highest = HighestPromise();
+  for (const Instance& instance : instances_) {
+    if (!instance.reachable()) continue;
+    const MemberView& view = *instance.view;
+    if (view.role == Role::kMaster && view.healthy && view.epoch >= highest &&
+        Counts(instance)) {
+      return &instance;
+    }
+  }
+  return nullptr;
+}
+
+std::string Topology::Describe(const Instance& instance) const {
+  const std::string self =
+      absl::StrCat(instance.name, " ", SplitAddress(instance.address));
+  if (instance.name == newest_master_) return absl::StrCat("master ", self);
+  if (newest_master_.empty()) return absl::StrCat("replica ", self);
+  return absl::StrCat("replica ", self, " @ ", newest_master_, " ",
+                      HostAndPort(newest_master_));
+}
+
+std::string Topology::HostAndPort(std::string_view name) const {
+  const Instance* instance = Find(name);
+  return instance == nullptr ? "- 0" : SplitAddress(instance->address);
+}
+
+}  // namespace vigil::sentinel

@@ -1,0 +1,203 @@
+// Topology: the members of the group, and what each of them last said.
+//
+// Which members count. A member counts if its identity is the recorded one.
+// Before a configuration is recorded, the name is enough: that is how a group
+// forms. A member that came back without its identity still answers, but its
+// answers do not count.
+//
+// Which member is master. The "standing master" is the reachable member that
+// reports itself master of an epoch which is not below the promise of any
+// reachable member. A master of an older epoch has only not heard yet that it
+// was replaced. The promises of unreachable members do not matter.
+//
+// Which newcomers matter. A member may have promised a higher epoch in a
+// failover that failed, and then have been removed. It wants to follow the
+// master again, but its promise forbids it. So its promise counts like that of
+// a member: there is no standing master until a failover has begun a higher
+// epoch. The present master goes on until then.
+//
+// Which nodes are watched. All that the configuration names, read replicas too,
+// and this node, which may be a newcomer. A newcomer asks the addresses in
+// Options::join until one of them tells it who the members are.
+//
+// Thread-safety: thread-compatible.
+#ifndef VIGIL_SENTINEL_DETECTION_TOPOLOGY_H_
+#define VIGIL_SENTINEL_DETECTION_TOPOLOGY_H_
+
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "engine/base/clock.h"
+#include "replication/protocol/member_messages.h"
+#include "sentinel/detection/failure_detector.h"
+#include "sentinel/protocol/messages.h"
+#include "sentinel/protocol/options.h"
+
+namespace vigil::sentinel {
+
+// True if `name` is a member, and `id` is its identity or none is recorded.
+bool IsMember(const replication::Configuration& configuration,
+              std::string_view name, NodeId id);
+
+// The pings to one peer, by number. All peers share one sequence of numbers.
+struct PingLog {
+  MonoTime due;
+  MonoTime greet_at;      // from then on, a ping of a missed peer causes one
+  uint64_t sent = 0;      // the newest
+  uint64_t answered = 0;  // the newest with a valid answer
+  uint64_t settled = 0;   // the newest with an answer or a failure
+  // Pongs to pings up to this number may be older than the member's latest
+  // answer to another question. They only prove that the member is alive.
+  uint64_t outdated = 0;
+  // Likewise for the opinion, which the peer's own pings carry, too.
+  uint64_t opinion_outdated = 0;
+};
+
+// One member with its sentinel. They are one process: they live and die
+// together.
+struct Instance {
+  std::string name;
+  std::string address;
+  bool own = false;
+  std::optional<replication::MemberView> view;
+  std::optional<Opinion> opinion;
+  MonoTime opinion_at;
+  bool sdown = false;
+  bool identity_lost = false;  // already announced
+  std::string refusal;  // why the peer rejects this node; empty: it does not
+  MonoTime heard_at;    // when its last view came
+  FailureDetector detector;
+  PingLog ping;
+
+  bool reachable() const { return view.has_value() && (own || !sdown); }
+};
+
+class Topology {
+ public:
+  Topology(const Options& options, MonoTime now);
+
+  // What is new in a view.
+  struct News {
+    bool rebooted = false;
+    bool role_changed = false;
+    bool identity_lost = false;
+  };
+  News Learn(Instance& instance, const replication::MemberView& view,
+             MonoTime now);
+
+  // Learns the configuration from a node of the group that this node joins, or
+  // returns to.
+  void Adopt(const replication::MemberView& view);
+  // This node's view, if the configuration that `peer` knows does not name this
+  // node as the newest one does. The peer was away or has lost its data, and
+  // may know none of the present members, so this node has to introduce itself.
+  std::optional<replication::MemberView> IntroductionFor(
+      const Instance& peer) const;
+  // Whether the introduction's configuration names this node. For a node without
+  // data, its name and address in that of a master are enough.
+  bool IsMeantBy(const replication::MemberView& introduction) const;
+  // Updates the instances to the nodes that are to be watched now, and forgets
+  // newcomers that no longer ask. Invalidates references to instances.
+  void FollowConfiguration(MonoTime now);
+  // This node joins a group, and nobody has told it yet who the members are.
+  bool seeking() const {
+    return configuration_.version == 0 && !options_.join.empty();
+  }
+  // This node is a newcomer: the configuration does not name it.
+  bool joins() const;
+  // The promise of this newcomer, if it forbids to follow the standing master.
+  Epoch AwaitedEpoch() const;
+  // A newcomer cannot follow a master of an epoch below `epoch`. This counts for
+  // a while, so it has to say so again and again.
+  void HearNewcomer(const Epoch& epoch, MonoTime now);
+  // This node is a master whose disk hangs. (With a disk that has failed, it would
+  // be a replica.)
+  bool own_disk_hangs() const {
+    const auto& view = own().view;
+    return view.has_value() && view->role == replication::Role::kMaster &&
+           !view->healthy;
+  }
+
+  // Learns from a peer's opinion, which may name a newer master.
+  void Learn(const Opinion& opinion);
+
+  Instance& own() { return instances_[own_]; }
+  const Instance& own() const { return instances_[own_]; }
+  std::vector<Instance>& instances() { return instances_; }
+  const std::vector<Instance>& instances() const { return instances_; }
+  Instance* Find(std::string_view name);
+  const Instance* Find(std::string_view name) const;
+  int size() const { return static_cast<int>(instances_.size()); }
+
+  // The configuration recorded in the log with the greatest position, of those
+  // that are IsOurs(). If none is recorded: that of the options (version 0).
+  const replication::Configuration& configuration() const {
+    return configuration_;
+  }
+  // Whether the configuration in `view` may be one of this group: it is of this
+  // node's lineage, if it has one, and has a node in common with its own. A group
+  // that was restored from a backup has the same lineage and may have a greater
+  // epoch, but all its identities are new. To follow it would undo every write
+  // since the backup.
+  bool IsOurs(const replication::MemberView& view) const;
+  // How many sentinels must see the master down.
+  int quorum() const;
+  bool Counts(const Instance& instance) const;
+  // The configuration has a member of this name, so its answers are waited for.
+  bool IsNamed(const Instance& instance) const {
+    return configuration_.Find(instance.name) != nullptr;
+  }
+  std::vector<replication::MemberView> ReachableViews() const;
+
+  // Makes a ping to every peer due now.
+  void HurryPings(MonoTime now);
+  uint64_t NextPing() { return ++newest_ping_; }
+  uint64_t newest_ping() const { return newest_ping_; }
+
+  // The highest promise of the members that are reachable and count, and of
+  // newcomers that wait.
+  Epoch HighestPromise() const;
+  // The highest promise is above every epoch that is known to have had a
+  // master: its leader is between Fence and Promote, or died there.
+  bool PromiseIsUnused() const;
+  const Instance* StandingMaster() const;
+
+  // The newest epoch known to have had a master, and the name of that master
+  // ("" if not known). The epoch never goes back.
+  const Epoch& newest_epoch() const { return newest_epoch_; }
+  const std::string& newest_master() const { return newest_master_; }
+  // The master known before it, of an older epoch ("" if not known).
+  const std::string& previous_master() const { return previous_master_; }
+
+  // "master a 127.0.0.1 7001", "replica b 127.0.0.1 7002 @ a 127.0.0.1 7001"
+  std::string Describe(const Instance& instance) const;
+  // "127.0.0.1 7001"; "- 0" for a name that is not known.
+  std::string HostAndPort(std::string_view name) const;
+
+ private:
+  void Advance(const Epoch& epoch, const std::string& master);
+  std::vector<replication::Member> ToWatch() const;
+  void ChooseConfiguration();
+  bool LeadsAMajority() const;
+  Instance MakeInstance(const replication::Member& member, MonoTime now) const;
+
+  Options options_;
+  std::vector<Instance> instances_;
+  size_t own_ = 0;
+  replication::Configuration configuration_;
+  // The newest view given to Adopt. None if its configuration has version 0.
+  replication::MemberView adopted_;
+  std::vector<replication::Member> followed_;  // the nodes in instances_
+  Epoch newcomers_promise_;
+  MonoTime newcomer_until_;
+  Epoch newest_epoch_;
+  std::string newest_master_;
+  std::string previous_master_;
+  uint64_t newest_ping_ = 0;
+};
+
+}  // namespace vigil::sentinel
+
+#endif  // VIGIL_SENTINEL_DETECTION_TOPOLOGY_H_

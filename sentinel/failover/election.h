@@ -1,0 +1,125 @@
+// Election: this sentinel's part in electing the leader of the next failover,
+// as a voter and as a candidate.
+//
+//            odown, and an attempt is allowed
+//    idle ──────────────────────────────────────▶ delay     (random)
+//     ▲ ▲                                           │ still so
+//     │ └── refused: again after a ping period ── pre-vote  (changes nothing)
+//     │                                             │ majority and quorum
+//     └──── lost or late: back-off ────────────── vote      (own vote saved first)
+//                                                   │ majority and quorum
+//                                                   ▼
+//                                                 won       (Failover begins)
+//
+// An attempt is not allowed
+//   - in TILT, and during the back-off;
+//   - just after a vote or pre-vote for another candidate, which must get its
+//     chance;
+//   - for down_after after a promise that no master has used yet, because the
+//     leader of that epoch may be about to promote;
+//   - while too few members are reachable to promote anyone.
+//
+// Thread-safety: thread-compatible.
+#ifndef VIGIL_SENTINEL_FAILOVER_ELECTION_H_
+#define VIGIL_SENTINEL_FAILOVER_ELECTION_H_
+
+#include <optional>
+#include <string>
+
+#include "engine/base/clock.h"
+#include "engine/base/random.h"
+#include "sentinel/detection/topology.h"
+#include "sentinel/failover/back_off.h"
+#include "sentinel/failover/ballot.h"
+#include "sentinel/failover/outbox.h"
+#include "sentinel/failover/voter.h"
+#include "sentinel/protocol/options.h"
+
+namespace vigil::sentinel {
+
+class Election {
+ public:
+  // `topology` and `outbox` outlive it.
+  Election(const Options& options, const PersistentState& state,
+           Topology& topology, Outbox& outbox);
+
+  // What the rest of the sentinel knows.
+  struct Situation {
+    bool master_down = false;
+    bool odown = false;
+    bool trusted = true;  // not in TILT
+    bool leads = false;   // a failover runs here
+  };
+
+  // As a voter: answers a question whose body is a VoteRequest.
+  void Vote(const QuestionAsked& asked, const Situation& situation,
+            MonoTime now);
+
+  // As a candidate.
+  void Advance(const Situation& situation, MonoTime now);
+  void OnReply(const Answered& answered);
+  void OnFailure(const AskFailed& failed);
+
+  struct Win {
+    Epoch epoch;
+    uint64_t fresh_from = 0;  // the first ping of this attempt
+    std::string votes;
+  };
+  // Returns the epoch that the last Advance won, once.
+  std::optional<Win> TakeWin();
+
+  // The failover that followed a win was aborted.
+  void FailoverAborted(MonoTime now);
+
+  // Some node has mentioned this epoch number.
+  void Saw(uint64_t number);
+  // The state cannot be saved: this sentinel no longer votes or stands.
+  void Retire(const std::string& why);
+
+  const Voter& voter() const { return voter_; }
+  bool active() const {
+    return phase_ == Phase::kPreVote || phase_ == Phase::kVote;
+  }
+  MonoTime deadline() const { return deadline_; }
+  // After a stall: gives the round its full time again.
+  void RestartTimeouts(MonoTime now);
+
+ private:
+  enum class Phase { kIdle, kDelay, kPreVote, kVote };
+
+  bool MayTry(const Situation& situation, MonoTime now);
+  void AdvanceBallot(MonoTime now);
+  void BeginPreVote(MonoTime now);
+  void BeginVote(MonoTime now);
+  void AskAll(bool pre, uint64_t number, MonoTime now);
+  void Idle();
+  void Hold(MonoTime until);
+
+  Options options_;
+  Topology& topology_;
+  Outbox& outbox_;
+  Random random_;
+  Voter voter_;
+  BackOff back_off_;
+
+  Phase phase_ = Phase::kIdle;
+  uint64_t round_ = 0;
+  uint64_t number_ = 0;  // the epoch number that this round is about
+  Ballot ballot_;
+  MonoTime until_;  // end of the delay or of the round
+  std::string refusals_;
+  uint64_t fresh_from_ = 0;
+  std::optional<Win> win_;
+
+  MonoTime not_before_{INT64_MIN};      // when the next attempt may begin
+  MonoTime gave_way_until_{INT64_MIN};  // to a candidate with our pre-vote
+  Epoch promise_;                       // the highest promise now
+  MonoTime promise_since_;
+  bool said_refused_ = false;
+  bool said_infeasible_ = false;
+  MonoTime deadline_ = MonoTime::InfiniteFuture();
+};
+
+}  // namespace vigil::sentinel
+
+#endif  // VIGIL_SENTINEL_FAILOVER_ELECTION_H_

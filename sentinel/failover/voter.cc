@@ -1,0 +1,61 @@
+#include "sentinel/failover/voter.h"
+
+#include "absl/strings/str_cat.h"
+
+namespace vigil::sentinel {
+
+std::string Voter::Refusal(const VoteRequest& request, NodeId candidate,
+                           const Circumstances& now) const {
+  if (retired()) return absl::StrCat("no voter: ", retired_);
+  if (now.disk_hangs) return "no voter: its disk hangs";
+  if (!now.voter_is_member) return "no voter: not in the group's configuration";
+  if (!now.candidate_is_member)
+    return "the candidate is not in the group's configuration";
+  if (!request.pre && request.number == state_.vote.number) {
+    // Repeat the answer: the first one may have been lost.
+    if (candidate == state_.vote.candidate) return "";
+    return absl::StrCat("voted for ", ToString(state_.vote.candidate));
+  }
+  // The number may equal the highest epoch seen: the candidate's own ping may
+  // have carried it.
+  if (request.number < state_.epoch || request.number <= state_.vote.number) {
+    return absl::StrCat("has seen epoch ", state_.epoch);
+  }
+  if (!request.pre) return "";
+  if (!now.master_down) return "does not see the master down, or not yet";
+  if (now.leads) return "leads a failover itself";
+  // Of two candidates that ask each other, exactly one gives way.
+  if (now.pre_candidate && state_.owner < candidate)
+    return "is a candidate itself";
+  return "";
+}
+
+Voter::Verdict Voter::Judge(const VoteRequest& request, NodeId candidate,
+                            const Circumstances& now) {
+  Verdict verdict;
+  verdict.reply.refusal = Refusal(request, candidate, now);
+  verdict.reply.granted = verdict.reply.refusal.empty();
+  verdict.reply.voter = state_.owner;
+  if (verdict.reply.granted && !request.pre) {
+    const Vote vote{request.number, candidate};
+    verdict.must_save = vote != state_.vote;
+    state_.vote = vote;
+    Saw(request.number);
+  }
+  verdict.reply.epoch = state_.epoch;
+  return verdict;
+}
+
+uint64_t Voter::VoteForSelf() {
+  ++state_.epoch;
+  state_.vote = {state_.epoch, state_.owner};
+  return state_.epoch;
+}
+
+bool Voter::Saw(uint64_t number) {
+  if (number <= state_.epoch) return false;
+  state_.epoch = number;
+  return true;
+}
+
+}  // namespace vigil::sentinel

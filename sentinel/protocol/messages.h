@@ -1,0 +1,87 @@
+// What sentinels ask each other and what they answer. Plain values.
+//
+//   Ping        Redis' PING, INFO, hello and is-master-down-by-addr in one
+//   Vote        "would you elect me?" (pre-vote, changes nothing) and "elect me"
+//   Fence, Promote, ReplicaOf
+//               passed on to the member next to the sentinel that is asked
+#ifndef VIGIL_SENTINEL_PROTOCOL_MESSAGES_H_
+#define VIGIL_SENTINEL_PROTOCOL_MESSAGES_H_
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <variant>
+
+#include "replication/protocol/member_messages.h"
+#include "replication/protocol/shared_options.h"
+
+namespace vigil::sentinel {
+
+// What a sentinel thinks of the master.
+struct Opinion {
+  bool master_down = false;
+  // The newest epoch that had a master, as far as this sentinel knows, and the
+  // name of that master (empty: not known). `master_down` is about this master.
+  Epoch epoch;
+  std::string master;
+  friend bool operator==(const Opinion&, const Opinion&) = default;
+};
+
+struct Ping {
+  uint64_t epoch = 0;  // highest epoch number that the asker has seen
+  Opinion opinion;
+  // The asker's view. Sent to a node that does not know the asker, because the
+  // asker became a member while that node was away.
+  std::optional<replication::MemberView> introduction = {};
+  // What the asker has promised, if it wants to join and cannot follow the
+  // present master because of it. {}: nothing keeps it.
+  Epoch awaited = {};
+};
+
+struct Pong {
+  replication::MemberView view;
+  uint64_t epoch = 0;  // highest epoch number that the answerer has seen
+  Opinion opinion;
+};
+
+struct VoteRequest {
+  bool pre = false;     // ask only whether the vote would be given
+  uint64_t number = 0;  // of the epoch that the asker wants to lead
+};
+
+struct VoteReply {
+  bool granted = false;
+  uint64_t epoch = 0;   // highest epoch number that the voter has seen
+  NodeId voter;         // a voter that lost its identity lost its vote
+  std::string refusal;  // why not, in words
+};
+
+struct Question {
+  // The order is that of Topic.
+  using Body =
+      std::variant<Ping, VoteRequest, replication::FenceRequest,
+                   replication::PromoteRequest, replication::ReplicaOfRequest>;
+  std::string group;
+  std::string from;  // the asker's name
+  NodeId id;         // and identity
+  Body body;
+  replication::SharedOptions options = {};  // the asker's
+};
+
+// A Body is answered by the alternative with the same index.
+using Answer =
+    std::variant<Pong, VoteReply, replication::FenceReply,
+                 replication::PromoteReply, replication::ReplicaOfReply>;
+
+enum class Topic { kPing, kVote, kFence, kPromote, kReplicaOf };
+
+inline Topic TopicOf(const Question::Body& body) {
+  return static_cast<Topic>(body.index());
+}
+inline Topic TopicOf(const Answer& answer) {
+  return static_cast<Topic>(answer.index());
+}
+
+}  // namespace vigil::sentinel
+
+#endif  // VIGIL_SENTINEL_PROTOCOL_MESSAGES_H_

@@ -1,0 +1,102 @@
+// Options: the settings of a sentinel, and the times derived from them.
+//
+// The front door validates the user's options; Validate() here protects the
+// core from a caller that did not.
+#ifndef VIGIL_SENTINEL_PROTOCOL_OPTIONS_H_
+#define VIGIL_SENTINEL_PROTOCOL_OPTIONS_H_
+
+#include <algorithm>
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/time/time.h"
+#include "replication/protocol/configuration.h"
+#include "replication/protocol/shared_options.h"
+
+namespace vigil::sentinel {
+
+struct Options {
+  // The group's name. A question that names another group is refused.
+  std::string group;
+
+  // This node's name.
+  std::string name;
+
+  // The address at which the other nodes reach this one.
+  std::string address;
+
+  // This node's identity, shared by its member and its sentinel. Not zero.
+  NodeId id;
+
+  // All members, this one included. Used until the group has recorded its
+  // members. Identities may be zero. Empty: this node joins a group, through
+  // `join`.
+  std::vector<replication::Member> members;
+
+  // Addresses of nodes that know the group which this node joins.
+  std::vector<std::string> join = {};
+
+  // How many sentinels must see the master down. 0: a majority of the members.
+  // If the group shrinks below that number, all of them must. Range: 0 to
+  // members.size().
+  int quorum = 0;
+
+  // How long a peer may be silent before it is subjectively down.
+  absl::Duration down_after = absl::Seconds(1);
+
+  // How long a step of a failover may take, and the longest pause between
+  // attempts.
+  absl::Duration failover_timeout = absl::Seconds(10);
+
+  // Whether a peer is down at once after two refused connections in a row.
+  bool fast_fail = true;
+
+  // The options that all nodes of a group share. A question that carries
+  // different ones is refused.
+  replication::SharedOptions shared_options = {};
+
+  // Seed of the core's randomness: delays and jitter only.
+  uint64_t seed = 1;
+
+  absl::Duration ping_period() const {
+    return std::min(absl::Seconds(1), down_after / 4);
+  }
+  // A slower answer counts as none. At most four pings to a peer are in flight.
+  absl::Duration ping_timeout() const { return 4 * ping_period(); }
+  // As in Redis: five ping periods.
+  absl::Duration opinion_validity() const { return 5 * ping_period(); }
+  // How soon to ping again after a refused connection. Long enough that the
+  // next ping tries a new connection.
+  absl::Duration refusal_retry() const {
+    return std::min(ping_period(), absl::Milliseconds(20));
+  }
+  // A timer that is later than this means that this process itself stalled.
+  // Timers less than 25 ms late are normal on a loaded machine.
+  absl::Duration tilt_threshold() const {
+    return std::min(absl::Seconds(2),
+                    std::max(absl::Milliseconds(25), down_after / 4));
+  }
+  // The longest random delay before a candidacy. It keeps sentinels that see
+  // the master die in the same millisecond from splitting the votes.
+  absl::Duration candidacy_delay_max() const {
+    return std::min(absl::Seconds(1),
+                    std::max(absl::Milliseconds(10), down_after / 10));
+  }
+  absl::Duration election_timeout() const {
+    return std::min(failover_timeout, absl::Seconds(1));
+  }
+  // How long a leader that has enough answers waits for the remaining members.
+  // One of them may hold writes that were acknowledged without a quorum.
+  absl::Duration straggler_grace() const {
+    return std::min(absl::Seconds(1), down_after / 5);
+  }
+
+  // kInvalidArgument names the first option that is out of range.
+  absl::Status Validate() const;
+};
+
+}  // namespace vigil::sentinel
+
+#endif  // VIGIL_SENTINEL_PROTOCOL_OPTIONS_H_

@@ -1,0 +1,103 @@
+// The input of a sentinel's core (Event) and its output (Action).
+#ifndef VIGIL_SENTINEL_PROTOCOL_STEP_H_
+#define VIGIL_SENTINEL_PROTOCOL_STEP_H_
+
+#include <cstdint>
+#include <string>
+#include <variant>
+
+#include "absl/status/statusor.h"
+#include "absl/time/time.h"
+#include "sentinel/protocol/messages.h"
+
+namespace vigil::sentinel {
+
+// An event that is announced to users; see event_names.h.
+struct SentinelEvent {
+  std::string name;  // "+sdown"
+  std::string text;  // "master a 127.0.0.1 7001"
+  friend bool operator==(const SentinelEvent&, const SentinelEvent&) = default;
+};
+
+// --- Events: what happened.
+
+struct TimePassed {};
+
+// Another sentinel asks a question. A Reply or PassToMember with the same token
+// answers it.
+struct QuestionAsked {
+  uint64_t token = 0;
+  Question question;
+};
+
+// An Ask was answered. `round` is the Ask's.
+struct Answered {
+  std::string from;
+  uint64_t round = 0;
+  Answer answer;
+};
+
+enum class Failure {
+  kRefused,  // the host answers, but the process does not exist: it has died
+  kTimeout,
+  kUnwelcome,  // one node rejects the other: certificate, secret, group, ...
+  kOther,      // also: the peer declined to answer
+};
+
+// An Ask got no answer, or an answer to something else.
+struct AskFailed {
+  std::string to;
+  Topic topic = Topic::kPing;
+  uint64_t round = 0;
+  Failure failure = Failure::kOther;
+  std::string why;
+};
+
+// A SaveState failed. The actions after it were not executed.
+struct SaveFailed {
+  std::string why;
+};
+
+using Event =
+    std::variant<TimePassed, QuestionAsked, Answered, AskFailed, SaveFailed>;
+
+// --- Actions: what to do, in the order of the list.
+
+// Ask `to` at `address`. If `to` is this node's own name, ask its own member.
+// Exactly one Answered or AskFailed follows, except that the own member may
+// never answer.
+struct Ask {
+  std::string to;
+  std::string address;
+  uint64_t round = 0;
+  Question question;
+  absl::Duration timeout;
+};
+
+// The answer to the QuestionAsked with this token.
+struct Reply {
+  uint64_t token = 0;
+  absl::StatusOr<Answer> answer;
+};
+
+// Pass the question with this token to the own member, and reply with the
+// member's answer.
+struct PassToMember {
+  uint64_t token = 0;
+  Question question;
+};
+
+// A barrier: the actions after it wait until these bytes are durable.
+struct SaveState {
+  std::string bytes;
+};
+
+struct Announce {
+  SentinelEvent event;
+};
+
+using Action = std::variant<Ask, Reply, PassToMember, SaveState, Announce>;
+
+}  // namespace vigil::sentinel
+
+#endif  // VIGIL_SENTINEL_PROTOCOL_STEP_H_

@@ -1,0 +1,338 @@
+#include "sentinel/rpc/grpc_sentinel.h"
+
+#include <grpcpp/grpcpp.h>
+
+#include <cstddef>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/time/clock.h"
+#include "absl/time/time.h"
+#include "engine/base/clock.h"
+#include "engine/base/mutex.h"
+#include "proto/sentinel.grpc.pb.h"
+#include "replication/net/grpc_admission.h"
+#include "replication/net/grpc_credentials.h"
+#include "replication/net/grpc_unary.h"
+#include "sentinel/rpc/wire.h"
+
+namespace vigil::sentinel {
+namespace {
+
+// A question or an answer takes a few hundred bytes.
+constexpr size_t kMessageBytesMax = 64 << 10;
+
+// The status codes of absl and gRPC have the same numbers.
+grpc::Status ToGrpc(const absl::Status& status) {
+  return {static_cast<grpc::StatusCode>(status.code()),
+          std::string(status.message())};
+}
+
+// gRPC has one code for "the process is gone" and "the host is unreachable";
+// only the text of the error tells them apart. A phrase missing here costs time
+// (down_after instead of two refusals). A phrase too many could take a network
+// fault for a dead process. The last two phrases come from a server that shuts
+// down: from ours if it still gets to answer, else from gRPC's.
+Failure FailureOf(const absl::Status& why) {
+  if (absl::IsDeadlineExceeded(why)) return Failure::kTimeout;
+  if (absl::IsUnauthenticated(why) || absl::IsPermissionDenied(why))
+    return Failure::kUnwelcome;
+  if (!absl::IsUnavailable(why)) return Failure::kOther;
+  for (const char* words :
+       {"Connection refused", "Socket closed", "Connection reset",
+        "Broken pipe", "is closing", "Cancelling all calls"}) {
+    if (why.message().find(words) != absl::string_view::npos)
+      return Failure::kRefused;
+  }
+  return Failure::kOther;
+}
+
+using replication::AdmissionCall;
+using replication::Credentials;
+using replication::GrpcLoop;
+
+// The connection to one member, made with one version of the credentials.
+struct Peer {
+  std::string address;
+  std::shared_ptr<const Credentials::Version> credentials;
+  std::shared_ptr<grpc::Channel> channel;
+  std::unique_ptr<v1::Sentinel::Stub> stub;
+  std::optional<MonoTime> failing_since;  // under the lock of the transport
+  Mutex mu;
+  // Empty: not admitted yet. It also says that the peer has proved itself, so it
+  // must not outlive the connection: a stranger may answer the next one.
+  std::string pass ABSL_GUARDED_BY(mu);
+
+  void SetPass(std::string to) {
+    MutexLock lock(mu);
+    pass = std::move(to);
+  }
+};
+
+std::shared_ptr<Peer> Dial(
+    const std::string& address,
+    std::shared_ptr<const Credentials::Version> credentials) {
+  grpc::ChannelArguments arguments;
+  // Retry a refused connection at nearly every ping. By default gRPC waits a
+  // second or more.
+  arguments.SetInt(GRPC_ARG_INITIAL_RECONNECT_BACKOFF_MS, 20);
+  arguments.SetInt(GRPC_ARG_MAX_RECONNECT_BACKOFF_MS, 100);
+  // Despite its name: how long one attempt to connect may take.
+  arguments.SetInt(GRPC_ARG_MIN_RECONNECT_BACKOFF_MS, 1000);
+  auto peer = std::make_shared<Peer>();
+  peer->address = address;
+  peer->channel = replication::MakeChannel(address, credentials->security,
+                                           kMessageBytesMax, arguments);
+  peer->stub = v1::Sentinel::NewStub(peer->channel);
+  peer->credentials = std::move(credentials);
+  return peer;
+}
+
+bool HasHostName(const std::string& address) {
+  return !address.starts_with("unix:") && !address.starts_with('[') &&
+         address.find_first_not_of("0123456789.:") != std::string::npos;
+}
+
+// A channel looks a host name up again after half a minute at the earliest, and
+// after failed look-ups even later. A new channel does so at once, and finds a
+// member that has come back at another IP address.
+bool NeedsNewLookUp(Peer& peer) {
+  // Long enough for a failover by refusals, which end if the name is gone.
+  constexpr absl::Duration kFailingMax = absl::Seconds(2);
+  if (!HasHostName(peer.address)) return false;
+  const auto state = peer.channel->GetState(/*try_to_connect=*/false);
+  if (state == GRPC_CHANNEL_READY) peer.failing_since.reset();
+  if (state != GRPC_CHANNEL_TRANSIENT_FAILURE) return false;
+  const MonoTime now = SystemClock().Mono();
+  if (!peer.failing_since.has_value()) peer.failing_since = now;
+  return now - *peer.failing_since > kFailingMax;
+}
+
+// One question in flight. If the peer demands a pass and there is none, the
+// call first asks to be admitted. If the peer does not know the pass (since
+// then it has restarted, or the credentials or the connection have changed),
+// the call asks to be admitted again, and repeats the question.
+//
+//   Begin ──▶ LetIn ──▶ Send ──▶ done
+//      └── has a pass ───▲ │
+//               LetIn ◀────┘ the pass is void
+//
+// Thread-safety: its steps run one after the other; Cancel() may be called from
+// any thread.
+class Call : public std::enable_shared_from_this<Call> {
+ public:
+  Call(GrpcLoop& loop, std::shared_ptr<Peer> peer, const Question& question,
+       absl::Duration timeout, std::function<void(AskResult)> done)
+      : loop_(loop),
+        peer_(std::move(peer)),
+        deadline_(absl::Now() + timeout),
+        done_(std::move(done)) {
+    ToProto(question, &question_);
+  }
+
+  void Begin() {
+    if (!peer_->credentials->security.admits()) return Send({});
+    if (peer_->channel->GetState(/*try_to_connect=*/false) !=
+        GRPC_CHANNEL_READY)
+      peer_->SetPass({});
+    std::string pass;
+    {
+      MutexLock lock(peer_->mu);
+      pass = peer_->pass;
+    }
+    if (pass.empty()) return LetIn();
+    Send(pass);
+  }
+
+  void Cancel() {
+    MutexLock lock(mu_);
+    cancelled_ = true;
+    if (admission_ != nullptr) admission_->Cancel();
+    if (context_ != nullptr) context_->TryCancel();
+  }
+
+ private:
+  void LetIn() {
+    --admissions_left_;
+    auto admission = AdmissionCall::Start(
+        loop_, peer_->channel, peer_->credentials, peer_->address, deadline_,
+        [self = shared_from_this()](absl::StatusOr<std::string> pass) {
+          if (!pass.ok()) return self->Fail(pass.status());
+          self->peer_->SetPass(*pass);
+          self->Send(*pass);
+        });
+    MutexLock lock(mu_);
+    admission_ = std::move(admission);
+    if (cancelled_) admission_->Cancel();
+  }
+
+  void Send(const std::string& pass) {
+    grpc::ClientContext* context = nullptr;
+    {
+      MutexLock lock(mu_);
+      context_ = std::make_unique<grpc::ClientContext>();
+      context = context_.get();
+      if (cancelled_) context->TryCancel();
+    }
+    context->set_deadline(absl::ToChronoTime(deadline_));
+    replication::ShowPass(pass, *context);
+    replication::CallUnary<v1::Answer>(
+        peer_->stub->PrepareAsyncAsk(context, question_, loop_.queue()),
+        answer_, [self = shared_from_this()](const grpc::Status& status) {
+          self->OnStatus(status);
+        });
+  }
+
+  void OnStatus(const grpc::Status& status) {
+    if (status.ok()) return done_({.answer = FromProto(answer_)});
+    // Ask to be admitted again. If the peer rejects this node for good, it says
+    // so then.
+    if (status.error_code() == grpc::StatusCode::UNAUTHENTICATED &&
+        peer_->credentials->security.admits() && admissions_left_ > 0) {
+      return LetIn();
+    }
+    Fail(replication::FailureInWords(status, peer_->address,
+                                     peer_->credentials->security.tls));
+  }
+
+  void Fail(const absl::Status& why) {
+    // Not after a time-out: on a slow network only one call may fit into it.
+    if (!absl::IsDeadlineExceeded(why)) peer_->SetPass({});
+    done_({.answer = why, .failure = FailureOf(why)});
+  }
+
+  GrpcLoop& loop_;
+  const std::shared_ptr<Peer> peer_;
+  const absl::Time deadline_;
+  const std::function<void(AskResult)> done_;
+  v1::Question question_;
+  v1::Answer answer_;
+  int admissions_left_ = 2;
+  Mutex mu_;
+  bool cancelled_ ABSL_GUARDED_BY(mu_) = false;
+  std::shared_ptr<AdmissionCall> admission_ ABSL_GUARDED_BY(mu_);
+  std::unique_ptr<grpc::ClientContext> context_ ABSL_GUARDED_BY(mu_);
+};
+
+class GrpcTransport final : public Transport {
+ public:
+  GrpcTransport(GrpcLoop& loop, const Credentials& credentials)
+      : loop_(loop), credentials_(credentials) {}
+
+  ~GrpcTransport() override {
+    std::vector<std::shared_ptr<Call>> under_way;
+    {
+      MutexLock lock(mu_);
+      for (const auto& [id, call] : calls_) under_way.push_back(call);
+    }
+    for (const auto& call : under_way) call->Cancel();
+    MutexLock lock(mu_);
+    while (!calls_.empty()) ended_.Wait(mu_);
+  }
+
+  void Ask(const std::string& address, const Question& question,
+           absl::Duration timeout,
+           std::function<void(AskResult)> done) override {
+    std::shared_ptr<Call> call;
+    {
+      MutexLock lock(mu_);
+      const uint64_t id = ++asked_;
+      call = std::make_shared<Call>(
+          loop_, PeerAt(address), question, timeout,
+          [this, id, done = std::move(done)](AskResult result) {
+            done(std::move(result));
+            End(id);
+          });
+      calls_.emplace(id, call);
+    }
+    call->Begin();
+  }
+
+ private:
+  std::shared_ptr<Peer> PeerAt(const std::string& address)
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_) {
+    auto credentials = credentials_.now();
+    std::shared_ptr<Peer>& peer = peers_[address];
+    if (peer == nullptr || peer->credentials->number != credentials->number ||
+        NeedsNewLookUp(*peer)) {
+      peer = Dial(address, std::move(credentials));
+    }
+    return peer;
+  }
+
+  void End(uint64_t id) {
+    std::shared_ptr<Call> call;  // released after the lock
+    // Hold the lock to the end: the destructor may go on as soon as it is free.
+    MutexLock lock(mu_);
+    const auto it = calls_.find(id);
+    call = std::move(it->second);
+    calls_.erase(it);
+    ended_.NotifyAll();
+  }
+
+  GrpcLoop& loop_;
+  const Credentials& credentials_;
+  Mutex mu_;
+  CondVar ended_;
+  uint64_t asked_ ABSL_GUARDED_BY(mu_) = 0;
+  std::map<std::string, std::shared_ptr<Peer>> peers_ ABSL_GUARDED_BY(mu_);
+  std::map<uint64_t, std::shared_ptr<Call>> calls_ ABSL_GUARDED_BY(mu_);
+};
+
+class GrpcSentinelService final : public replication::GrpcService {
+ public:
+  GrpcSentinelService(Answerer& answerer, replication::Doorkeeper& door)
+      : answerer_(answerer), door_(door) {}
+
+  grpc::Service* service() override { return &service_; }
+
+  void Serve(GrpcLoop& loop) override {
+    replication::ServeUnary(
+        loop, service_, &v1::Sentinel::AsyncService::RequestAsk,
+        [this](const auto& context, const auto& in, auto* out, auto finish) {
+          Answer(context, in, out, std::move(finish));
+        });
+  }
+
+ private:
+  void Answer(const grpc::ServerContext& context, const v1::Question& in,
+              v1::Answer* out,
+              std::function<void(const grpc::Status&)> finish) {
+    if (grpc::Status s = door_.Admit(context); !s.ok()) return finish(s);
+    // The server's own limit is that of the replication streams.
+    if (in.ByteSizeLong() > kMessageBytesMax) {
+      return finish(
+          {grpc::StatusCode::RESOURCE_EXHAUSTED, "the question is too large"});
+    }
+    absl::StatusOr<Question> question = FromProto(in);
+    if (!question.ok()) return finish(ToGrpc(question.status()));
+    answerer_.Answer(*std::move(question),
+                     [out, finish = std::move(finish)](
+                         const absl::StatusOr<sentinel::Answer>& answer) {
+                       if (answer.ok()) ToProto(*answer, out);
+                       finish(ToGrpc(answer.status()));
+                     });
+  }
+
+  Answerer& answerer_;
+  replication::Doorkeeper& door_;
+  v1::Sentinel::AsyncService service_;
+};
+
+}  // namespace
+
+std::unique_ptr<Transport> MakeGrpcTransport(GrpcLoop& loop,
+                                             const Credentials& credentials) {
+  return std::make_unique<GrpcTransport>(loop, credentials);
+}
+
+std::unique_ptr<replication::GrpcService> MakeSentinelService(
+    Answerer& answerer, replication::Doorkeeper& door) {
+  return std::make_unique<GrpcSentinelService>(answerer, door);
+}
+
+}  // namespace vigil::sentinel

@@ -1,0 +1,81 @@
+#include "engine/log/log.h"
+
+#include <gtest/gtest.h>
+
+#include <atomic>
+#include <chrono>
+#include <future>
+#include <string>
+
+#include "tests/engine/records.h"
+
+namespace vigil::engine {
+namespace {
+
+// The checkpointer of a replica waits like this all the time.
+TEST(Log, WhoWaitsForWhatAReplicaAppendsIsNeverLeftBehind) {
+  constexpr uint64_t kRecords = 200'000;
+  Log log(LogRing(0), 1 << 20, /*memory_only=*/false);
+  std::atomic<bool> appended{false};
+  const auto waiter = std::async(std::launch::async, [&] {
+    while (!appended) log.AwaitPersisted(log.last_index());
+  });
+  for (uint64_t i = 1; i <= kRecords; ++i) {
+    const std::string bytes = SetRecord(i, "k", "v");
+    const auto run = DecodeRun(bytes, i);
+    ASSERT_TRUE(run.ok()) << run.status();
+    log.AppendPersisted(*run, /*durable=*/false);
+  }
+  appended = true;
+  EXPECT_EQ(waiter.wait_for(std::chrono::seconds(20)),
+            std::future_status::ready);
+  log.Fail(absl::InternalError("end"));  // wakes the waiting thread
+}
+
+constexpr size_t kLimit = 2 << 20;
+
+// Appends records of about `bytes` in all.
+void Write(Log& log, size_t bytes) {
+  const std::string value(1000, 'v');
+  for (size_t i = 0; i < bytes / value.size(); ++i)
+    log.Append({.type = RecordType::kSet, .key = "key", .value = value});
+}
+
+TEST(Log, StaysWithinItsLimitWhileTheFlusherIsBusy) {
+  Log log(LogRing(0), kLimit, /*memory_only=*/false);
+  log.OpenGate({});
+  Write(log, kLimit);
+  log.MarkPersisted(log.Unpersisted(SIZE_MAX));
+  Write(log, kLimit / 2);
+  EXPECT_LE(log.bytes(), kLimit);
+}
+
+TEST(Log, KeepsWhatIsNotPersistedBeyondItsLimit) {
+  Log log(LogRing(0), kLimit, /*memory_only=*/false);
+  log.OpenGate({});
+  Write(log, 2 * kLimit);
+  EXPECT_EQ(log.first_index(), 1u);
+}
+
+// What it did not use again, it would give to the reclaimer.
+TEST(Log, UsesItsChunksAgainAlsoThoseOfARingThatItWasGiven) {
+  const auto full_ring = [] {
+    LogRing ring(0);
+    const std::string value(1000, 'v');
+    while (ring.bytes() < kLimit - LogRing::kChunkBytes)
+      ring.Append({.type = RecordType::kSet, .key = "key", .value = value});
+    return ring;
+  };
+  Signal bell;
+  Reclaimer reclaimer(bell);
+  Log log(full_ring(), kLimit, /*memory_only=*/true, false, &reclaimer);
+  log.OpenGate({});
+  Write(log, 3 * kLimit);
+  EXPECT_EQ(reclaimer.counts().waiting_bytes, 0u);
+  log.Replace(full_ring());
+  Write(log, 3 * kLimit);
+  EXPECT_EQ(reclaimer.counts().waiting_bytes, 0u);
+}
+
+}  // namespace
+}  // namespace vigil::engine

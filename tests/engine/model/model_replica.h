@@ -1,0 +1,82 @@
+// ModelReplica: a second engine that follows the first one, through its log or
+// through a full sync, whose pieces arrive in any order and between writes. Now
+// and then it writes records of its own, as an old master would, and rewinds.
+//
+// Thread-safety: thread-compatible. Lifetime: `clock` and `random` must outlive
+// it. The master that is given to Step() must live until MasterStops().
+#ifndef VIGIL_TESTS_ENGINE_MODEL_MODEL_REPLICA_H_
+#define VIGIL_TESTS_ENGINE_MODEL_MODEL_REPLICA_H_
+
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "engine/base/random.h"
+#include "engine/engine.h"
+#include "tests/engine/model/model_store.h"
+#include "tests/support/fakes/manual_clock.h"
+#include "tests/support/fakes/memory_storage.h"
+
+namespace vigil::engine {
+
+class ModelReplica {
+ public:
+  ModelReplica(const EngineOptions& options, bool on_disk,
+               const ManualClock& clock, Random& random);
+
+  // Does a random step. Returns a description of the first error, or an empty
+  // string.
+  std::string Step(const Engine& master, const ModelStore& model);
+  // Applies all of the master's log.
+  std::string CatchUp(const Engine& master, const ModelStore& model);
+
+  // The master is about to stop; after its return its log ends at record
+  // `last`.
+  void MasterStops();
+  void MasterReturns(uint64_t last);
+
+  uint64_t full_syncs() const { return full_syncs_; }
+  uint64_t rewinds() const { return rewinds_; }
+
+ private:
+  std::string Open();
+  std::string Crash(const ModelStore& model);
+  std::string Compare(const ModelStore& model) const;
+  std::string GoOn(const Engine& master);
+  std::string Follow(const Engine& master);
+  void Diverge(const ModelStore& model);
+  void DivergedAbove(uint64_t common);
+  std::string Resync(const Engine& master);
+  std::string BeginRewind(const Engine& master);
+  std::string StepOfRewind(const Engine& master);
+  std::string BeginSync(const Engine& master);
+  std::string StepOfSync(const Engine& master);
+  std::string StageLog(const Engine& master, size_t bytes_max);
+  std::string FinishSync(const Engine& master);
+  void DropSync();
+
+  const EngineOptions options_;
+  const ManualClock& clock_;
+  Random& random_;
+  std::shared_ptr<MemoryDisk> disk_;  // null: in memory only
+  std::unique_ptr<Engine> engine_;
+  // The last common record, if the replica has records that the master lacks.
+  std::optional<uint64_t> common_;
+
+  // The state of the current rewind.
+  bool rewinding_ = false;
+  std::vector<std::string> keys_;
+
+  // The state of the current full sync.
+  std::unique_ptr<StateWalk> walk_;
+  bool walked_ = false;
+  std::vector<std::string> held_back_;
+  uint64_t staged_ = 0;  // index of the last staged record
+  uint64_t full_syncs_ = 0;
+  uint64_t rewinds_ = 0;
+};
+
+}  // namespace vigil::engine
+
+#endif  // VIGIL_TESTS_ENGINE_MODEL_MODEL_REPLICA_H_

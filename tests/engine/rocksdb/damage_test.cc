@@ -1,0 +1,667 @@
+// Tests that a torn end of the log is cut off, while damage before it is
+// reported. They change bytes in copies of a directory, as a power cut or a bad
+// disk would.
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <algorithm>
+#include <filesystem>
+#include <fstream>
+#include <iterator>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "engine/rocksdb/backup.h"
+#include "engine/rocksdb/blobs.h"
+#include "engine/rocksdb/files/schema.h"
+#include "engine/rocksdb/open.h"
+#include "engine/rocksdb/storage.h"
+#include "engine/rocksdb/wal/manifest.h"
+#include "engine/rocksdb/wal/synced_mark.h"
+#include "engine/rocksdb/wal/wal_reader.h"
+#include "engine/rocksdb/wal/wal_stamps.h"
+#include "tests/engine/records.h"
+#include "tests/engine/rocksdb/fault_files.h"
+#include "tests/support/temp_dir.h"
+
+namespace vigil::engine {
+namespace {
+
+namespace fs = std::filesystem;
+
+constexpr uint64_t kBlob = 50;  // records
+
+std::string ReadFile(const fs::path& path) {
+  std::ifstream in(path, std::ios::binary);
+  return {std::istreambuf_iterator<char>(in), {}};
+}
+
+void Overwrite(const fs::path& path, const std::string& bytes) {
+  std::ofstream(path, std::ios::binary | std::ios::trunc) << bytes;
+}
+
+fs::path NewestWal(const std::string& dir) {
+  fs::path newest;
+  for (const auto& file : fs::directory_iterator(dir)) {
+    if (file.path().extension() == ".log" && file.path() > newest) {
+      newest = file.path();
+    }
+  }
+  return newest;
+}
+
+// The size without the zeros ahead. (No record in these tests ends with a
+// zero.)
+size_t RecordBytes(const fs::path& wal) {
+  return ReadFile(wal).find_last_not_of('\0') + 1;
+}
+
+// Where the records in the first block of a log or a manifest begin.
+std::vector<size_t> HeadersIn(std::string_view file) {
+  std::vector<size_t> headers;
+  RecordsEnd(file, [&](uint8_t, std::string_view part) {
+    headers.push_back(static_cast<size_t>(part.data() - file.data()) -
+                      kWalHeaderBytes);
+    return true;
+  });
+  return headers;
+}
+
+std::string Flipped(std::string bytes, size_t bit) {
+  bytes[bit / 8] ^= static_cast<char>(1 << bit % 8);
+  return bytes;
+}
+
+// The directory of a running node, with `synced` synced blobs and `unsynced`
+// others.
+class RunningDirectory {
+ public:
+  RunningDirectory(int synced, int unsynced) {
+    storage_ = *OpenRocksDbStorage(dir_.path());
+    Append(synced);
+    EXPECT_TRUE(storage_->SyncLog().ok());
+    durable_ = last_;
+    synced_bytes_ = RecordBytes(NewestWal(dir_.path()));
+    Append(unsynced);
+  }
+
+  // Copies what the disk holds if the machine stops now.
+  void CopyTo(const TempDir& copy) const {
+    fs::copy(dir_.path(), copy.path(), fs::copy_options::recursive);
+  }
+  fs::path wal() const { return NewestWal(dir_.path()); }
+  uint64_t durable() const { return durable_; }
+  uint64_t last() const { return last_; }
+  size_t synced_bytes() const { return synced_bytes_; }
+
+ private:
+  void Append(int blobs) {
+    for (int i = 0; i < blobs; ++i) {
+      const uint64_t first = last_ + 1;
+      last_ += kBlob;
+      EXPECT_TRUE(
+          storage_->AppendLog(first, last_, SetRecords(first, last_), false)
+              .ok());
+    }
+  }
+
+  TempDir dir_;
+  std::unique_ptr<Storage> storage_;
+  uint64_t last_ = 0;
+  uint64_t durable_ = 0;
+  size_t synced_bytes_ = 0;
+};
+
+// Returns the last index that can be loaded, or the error.
+absl::StatusOr<uint64_t> LastIndex(const std::string& dir) {
+  auto storage = OpenRocksDbStorage(dir);
+  if (!storage.ok()) return storage.status();
+  uint64_t last = 0;
+  const absl::Status loaded = (*storage)->LoadLog([&](const LogSlice& slice) {
+    if (slice.first != last + 1) return absl::DataLossError("gap");
+    if (absl::Status s = DecodeRun(slice.records, slice.first).status();
+        !s.ok()) {
+      return s;
+    }
+    last = slice.last;
+    return absl::OkStatus();
+  });
+  if (!loaded.ok()) return loaded;
+  return last;
+}
+
+TEST(RocksDbDamage, PowerCutAnywhereInTheUnsyncedPartKeepsWhatWasSynced) {
+  const RunningDirectory running(5, 5);
+  TempDir whole;
+  running.CopyTo(whole);
+  const fs::path whole_wal = NewestWal(whole.path());
+  const size_t size = RecordBytes(whole_wal);
+  ASSERT_GT(size, running.synced_bytes());
+  ASSERT_GT(fs::file_size(whole_wal), size) << "zeros were written ahead";
+  for (size_t cut = running.synced_bytes(); cut < size; cut += 197) {
+    const TempDir copy;
+    running.CopyTo(copy);
+    const fs::path wal = NewestWal(copy.path());
+    fs::resize_file(wal, cut);
+    if (cut % 2 == 0) fs::resize_file(wal, fs::file_size(whole_wal));
+    const auto last = LastIndex(copy.path());
+    ASSERT_TRUE(last.ok()) << last.status();
+    EXPECT_GE(*last, running.durable());
+    EXPECT_EQ(*last % kBlob, 0u) << "a blob is there whole or not at all";
+    EXPECT_EQ(*LastIndex(copy.path()), *last) << "and again after that";
+  }
+}
+
+TEST(RocksDbDamage, ATornEndIsTold) {
+  const RunningDirectory running(5, 5);
+  for (const size_t torn : {0, 3}) {
+    const TempDir copy;
+    running.CopyTo(copy);
+    const fs::path wal = NewestWal(copy.path());
+    fs::resize_file(wal, RecordBytes(wal) - torn);
+    std::string told;
+    const auto storage = OpenRocksDbStorage(
+        copy.path(), [&](LogLevel, std::string_view line) { told += line; });
+    ASSERT_TRUE(storage.ok()) << storage.status();
+    if (torn == 0) {
+      EXPECT_EQ(told, "");
+    } else {
+      EXPECT_THAT(told, ::testing::HasSubstr("is cut off"));
+    }
+  }
+}
+
+TEST(RocksDbDamage, UnsyncedPagesThatNeverReachedTheDiskAreCutOff) {
+  const RunningDirectory running(5, 5);
+  for (const int fill : {0x00, 0xff, 0x5a}) {
+    const TempDir copy;
+    running.CopyTo(copy);
+    const fs::path wal = NewestWal(copy.path());
+    std::string bytes = ReadFile(wal);
+    // A hole in the middle of the unsynced part.
+    const size_t size = RecordBytes(wal);
+    const size_t from = (running.synced_bytes() + size) / 2;
+    std::fill(
+        bytes.begin() + static_cast<ptrdiff_t>(from),
+        bytes.begin() + static_cast<ptrdiff_t>(std::min(from + 700, size)),
+        static_cast<char>(fill));
+    Overwrite(wal, bytes);
+    const auto last = LastIndex(copy.path());
+    ASSERT_TRUE(last.ok()) << last.status();
+    EXPECT_GE(*last, running.durable());
+    EXPECT_LT(*last, running.last());
+  }
+}
+
+// By itself, RocksDB would continue after such a hole with the next block of
+// its log.
+TEST(RocksDbDamage, APageOfZerosExactlyBetweenRecordsIsABreak) {
+  constexpr size_t kBlock = 32 << 10;  // in RocksDB's log
+  const TempDir temp;
+  const TempDir copy;
+  uint64_t last = 0;
+  {
+    const auto storage = *OpenRocksDbStorage(temp.path());
+    const auto append = [&](size_t value_bytes) {
+      ++last;
+      const std::string record =
+          SetRecord(last, "k", std::string(value_bytes, 'v'));
+      EXPECT_TRUE(storage->AppendLog(last, last, record, false).ok());
+      return RecordBytes(NewestWal(temp.path()));
+    };
+    size_t begin = append(1000);
+    size_t end = append(1000);
+    const size_t overhead = end - begin - 1000;
+    while (kBlock - end % kBlock > 12'000) end = append(1000);
+    begin = end;
+    end = append(kBlock - end % kBlock - overhead);
+    ASSERT_EQ(end % kBlock, 0u);
+    append(1000);
+    fs::copy(temp.path(), copy.path(), fs::copy_options::recursive);
+    std::string bytes = ReadFile(NewestWal(copy.path()));
+    bytes.replace(begin, end - begin, end - begin, '\0');
+    Overwrite(NewestWal(copy.path()), bytes);
+  }
+  const auto left = LastIndex(copy.path());
+  ASSERT_TRUE(left.ok()) << left.status();
+  EXPECT_EQ(*left, last - 2);
+}
+
+TEST(RocksDbDamage, InTheSyncedPartIsReportedAndNothingIsCutOff) {
+  const RunningDirectory running(5, 5);
+  for (size_t at = 200; at < running.synced_bytes() - 100; at += 503) {
+    const TempDir copy;
+    running.CopyTo(copy);
+    const fs::path wal = NewestWal(copy.path());
+    std::string bytes = ReadFile(wal);
+    bytes[at] = static_cast<char>(bytes[at] ^ 0x10);
+    Overwrite(wal, bytes);
+    for (int attempt = 0; attempt < 2; ++attempt) {
+      const auto last = LastIndex(copy.path());
+      EXPECT_EQ(last.status().code(), absl::StatusCode::kDataLoss)
+          << "byte " << at << ": " << last.status();
+      EXPECT_THAT(std::string(last.status().message()),
+                  ::testing::HasSubstr(copy.path()));
+    }
+    EXPECT_TRUE(ReadFile(wal) == bytes);
+  }
+}
+
+TEST(RocksDbDamage, InTheMiddleIsReportedEvenIfThePowerCutLeftAnOldMark) {
+  const RunningDirectory running(5, 1);
+  for (size_t at = 200; at < RecordBytes(running.wal()); at += 211) {
+    const TempDir copy;
+    running.CopyTo(copy);
+    fs::remove(copy.path() + "/SYNCED");
+    ASSERT_TRUE(SyncedMark::Create(copy.path()).ok());
+    std::string bytes = ReadFile(NewestWal(copy.path()));
+    bytes[at] ^= 1;
+    Overwrite(NewestWal(copy.path()), bytes);
+    EXPECT_EQ(LastIndex(copy.path()).status().code(),
+              at < running.synced_bytes() ? absl::StatusCode::kDataLoss
+                                          : absl::StatusCode::kOk)
+        << "byte " << at;
+  }
+}
+
+TEST(RocksDbDamage, OfAnyBitOfARecordsHeaderIsReportedAndNothingIsCutOff) {
+  const RunningDirectory running(2, 1);
+  const std::string whole = ReadFile(running.wal());
+  const std::vector<size_t> headers = HeadersIn(whole);  // the blobs are last
+  ASSERT_GE(headers.size(), 3u);
+  for (size_t bit = 0; bit < 8 * kWalHeaderBytes; ++bit) {
+    const TempDir copy;
+    running.CopyTo(copy);
+    const fs::path wal = NewestWal(copy.path());
+    const std::string bytes =
+        Flipped(whole, 8 * headers[headers.size() - 3] + bit);
+    Overwrite(wal, bytes);
+    EXPECT_EQ(LastIndex(copy.path()).status().code(),
+              absl::StatusCode::kDataLoss)
+        << "bit " << bit;
+    EXPECT_TRUE(ReadFile(wal) == bytes) << "bit " << bit;
+  }
+}
+
+TEST(RocksDbDamage, AStampCountsOnlyIfItIsWholeAndOfThisDatabase) {
+  const TempDir ours, theirs, logs;
+  const WalStamps stamps(*(*OpenRocksDb(ours.path(), {}))->get());
+  const WalStamps foreign(*(*OpenRocksDb(theirs.path(), {}))->get());
+  const std::string header(kWalHeaderBytes, 'h');
+  const auto highest = [&](const std::string& log) {
+    Overwrite(logs.path() + "/1.log", log);
+    return *stamps.HighestIn(logs.path());
+  };
+  EXPECT_EQ(highest(header + foreign.Encode(9)), 0u);
+  const std::string stamp = stamps.Encode(9);
+  for (size_t at = 0; at < stamp.size(); ++at) {
+    std::string flipped = stamp;
+    flipped[at] ^= 0x10;
+    EXPECT_EQ(highest(header + flipped + stamps.Encode(7)), 7u);
+    EXPECT_EQ(highest(header + stamp.substr(0, at)), 0u);
+    std::string two_blocks = std::string(kWalBlockBytes - at, 'v') + stamp;
+    EXPECT_EQ(highest(two_blocks.insert(kWalBlockBytes, header)), 9u);
+  }
+}
+
+// Nobody can tell what was synced, so nothing is cut off.
+TEST(RocksDbDamage, OfALogWithoutAMarkIsReported) {
+  const RunningDirectory running(5, 5);
+  for (const bool damaged : {false, true}) {
+    SCOPED_TRACE(damaged);
+    const TempDir copy;
+    running.CopyTo(copy);
+    const fs::path mark = copy.path() + "/SYNCED";
+    damaged ? Overwrite(mark, "noise") : static_cast<void>(fs::remove(mark));
+    const TempDir intact;
+    fs::copy(copy.path(), intact.path(), fs::copy_options::recursive);
+    const fs::path wal = NewestWal(copy.path());
+    std::string bytes = ReadFile(wal);
+    bytes[running.synced_bytes() / 2] ^= 1;
+    Overwrite(wal, bytes);
+    const auto last = LastIndex(copy.path());
+    EXPECT_EQ(last.status().code(), absl::StatusCode::kDataLoss);
+    EXPECT_THAT(std::string(last.status().message()),
+                ::testing::HasSubstr("SYNCED"));
+    EXPECT_TRUE(ReadFile(wal) == bytes);
+
+    EXPECT_EQ(*LastIndex(intact.path()), running.last());
+    EXPECT_TRUE(SyncedMark::Read(intact.path()).has_value());
+  }
+}
+
+TEST(RocksDbDamage, OfAMetaValueIsReported) {
+  const TempDir temp;
+  {
+    const auto storage = *OpenRocksDbStorage(temp.path());
+    ASSERT_TRUE(
+        storage->WriteMeta("promise", "the epoch that I promised").ok());
+    ASSERT_TRUE(storage->AppendLog(1, 1, SetRecords(1, 1), false).ok());
+  }
+  const fs::path wal = NewestWal(temp.path());
+  std::string bytes = ReadFile(wal);
+  const size_t at = bytes.find("the epoch");
+  ASSERT_NE(at, std::string::npos);
+  bytes[at] ^= 1;
+  Overwrite(wal, bytes);
+  EXPECT_EQ(OpenRocksDbStorage(temp.path()).status().code(),
+            absl::StatusCode::kDataLoss);
+}
+
+TEST(RocksDbDamage, ALogThatEndsEarlyOrIsGoneIsReported) {
+  const RunningDirectory running(5, 5);
+  for (const bool gone : {false, true}) {
+    const TempDir copy;
+    running.CopyTo(copy);
+    if (gone) {
+      fs::remove(NewestWal(copy.path()));
+    } else {
+      fs::resize_file(NewestWal(copy.path()), running.synced_bytes() / 2);
+    }
+    EXPECT_EQ(LastIndex(copy.path()).status().code(),
+              absl::StatusCode::kDataLoss);
+  }
+}
+
+TEST(RocksDbDamage, OfATableFileIsReported) {
+  const TempDir temp;
+  for (uint64_t first = 1; first <= 3; ++first) {  // each opening writes tables
+    const auto storage = *OpenRocksDbStorage(temp.path());
+    ASSERT_TRUE(
+        storage->AppendLog(first, first, SetRecords(first, first), true).ok());
+  }
+  int tables = 0;
+  for (const auto& file : fs::directory_iterator(temp.path())) {
+    if (file.path().extension() != ".sst") continue;
+    std::string bytes = ReadFile(file.path());
+    bytes[bytes.find("v1") == std::string::npos ? 10 : bytes.find("v1")] ^= 1;
+    Overwrite(file.path(), bytes);
+    ++tables;
+  }
+  ASSERT_GT(tables, 0);
+  EXPECT_EQ(LastIndex(temp.path()).status().code(),
+            absl::StatusCode::kDataLoss);
+}
+
+// Fills `dir` with tables of the log and of the state that follow each other in
+// one level, as compactions leave them. Returns their paths within `dir`.
+std::vector<std::string> WriteLevelsOfTables(const std::string& dir) {
+  constexpr uint64_t kTables = 4;
+  for (uint64_t i = 1; i <= kTables; ++i) {  // each opening writes tables
+    const auto storage = *OpenRocksDbStorage(dir);
+    const StateChange row{.key = "k" + std::to_string(i),
+                          .record = SetRecords(i, i)};
+    EXPECT_TRUE(storage->AppendLog(i, i, row.record, /*sync=*/false).ok());
+    EXPECT_TRUE(storage->WriteState({row}).ok());
+  }
+  const auto db = *OpenRocksDb(dir, {});
+  db->jobs().Begin();
+  std::vector<std::string> tables;
+  for (auto* family : {db->log(), db->state()}) {
+    EXPECT_TRUE((*db)->CompactRange({}, family, nullptr, nullptr).ok());
+    rocksdb::ColumnFamilyMetaData files;
+    (*db)->GetColumnFamilyMetaData(family, &files);
+    EXPECT_EQ(files.levels[1].files.size(), kTables);
+    for (const auto& file : files.levels[1].files) tables.push_back(file.name);
+  }
+  return tables;
+}
+
+absl::Status LoadStateAndLog(const std::string& dir) {
+  const auto storage = OpenRocksDbStorage(dir);
+  if (!storage.ok()) return storage.status();
+  const auto accept = [](const auto&) { return absl::OkStatus(); };
+  const absl::Status state = (*storage)->LoadState(0, kStateSlices, accept);
+  return state.ok() ? (*storage)->LoadLog(accept) : state;
+}
+
+TEST(RocksDbDamage, OfOneTableAmongOthersIsNeitherSkippedNorBackedUp) {
+  const TempDir whole;
+  const std::vector<std::string> tables = WriteLevelsOfTables(whole.path());
+  ASSERT_TRUE(LoadStateAndLog(whole.path()).ok());
+  for (const std::string& table : tables) {
+    for (const bool footer : {false, true}) {
+      SCOPED_TRACE(table + (footer ? ", footer" : ", first block"));
+      const TempDir copy, backup;
+      fs::copy(whole.path(), copy.path(), fs::copy_options::recursive);
+      std::string bytes = ReadFile(copy.path() + table);
+      (footer ? bytes.back() : bytes[10]) ^= 1;
+      Overwrite(copy.path() + table, bytes);
+      EXPECT_EQ(LoadStateAndLog(copy.path()).code(),
+                absl::StatusCode::kDataLoss);
+      const auto db = OpenRocksDb(copy.path(), {});
+      if (!db.ok()) continue;
+      EXPECT_EQ(
+          CreateBackup(**db, backup.path(), {}, nullptr, {}).status().code(),
+          absl::StatusCode::kDataLoss);
+    }
+  }
+}
+
+TEST(RocksDbDamage, NoneIsDoneIfTheDiskFillsUpWhileOldTablesAreDeleted) {
+  const TempDir dir;
+  WriteLevelsOfTables(dir.path());
+  const auto files = std::make_shared<FaultFiles>(dir.path());
+  auto storage =
+      *OpenRocksDbStorage(dir.path(), RocksDbOptions{.file_system = files});
+  ASSERT_TRUE(storage->BeginStaging(/*begin_index=*/9, /*hash_seed=*/1).ok());
+  files->Fail(
+      [](FileChange change, const std::string& path) {
+        return change == FileChange::kAppend &&
+               path.find("MANIFEST") != std::string::npos;
+      },
+      /*nth=*/0, /*times=*/UINT64_MAX, rocksdb::IOStatus::NoSpace());
+  EXPECT_TRUE(storage->CommitStaging({}).ok())
+      << "the switch itself is durable";
+  EXPECT_GT(files->failed(), 0u);
+  EXPECT_FALSE(storage->SyncLog().ok());
+  storage.reset();
+  const auto again = OpenRocksDbStorage(dir.path());
+  ASSERT_TRUE(again.ok()) << again.status();
+  EXPECT_EQ((*again)->checkpoint(), 9u);
+}
+
+// The manifest then names the table, although RocksDB takes it for not added.
+// The sync before that one only reserves the table's number.
+TEST(RocksDbDamage, NoneIsDoneIfTheManifestFailsToSyncATableOfAFullSync) {
+  const TempDir dir;
+  const auto files = std::make_shared<FaultFiles>(dir.path());
+  auto storage = *OpenRocksDbStorage(
+      dir.path(), {.file_system = files, .write_buffer_bytes = 64 << 10});
+  ASSERT_TRUE(storage->AppendLog(1, 1, SetRecords(1, 1), /*sync=*/true).ok());
+  ASSERT_TRUE(storage->BeginStaging(/*begin_index=*/9, /*hash_seed=*/1).ok());
+  files->Fail(
+      [](FileChange change, const std::string& path) {
+        return change == FileChange::kSync &&
+               path.find("MANIFEST") != std::string::npos;
+      },
+      /*nth=*/1, /*times=*/1, rocksdb::IOStatus::IOError("EIO"));
+  ASSERT_TRUE(
+      storage->StageState(SetRecord(9, "k", std::string(10'000, 'v'))).ok());
+  EXPECT_FALSE(storage->CommitStaging({}).ok());
+  EXPECT_EQ(files->failed(), 1u);
+  storage.reset();
+  const auto again = OpenRocksDbStorage(dir.path());
+  ASSERT_TRUE(again.ok()) << again.status();
+  EXPECT_EQ((*again)->ReadLog(1, SIZE_MAX)->records, SetRecords(1, 1));
+}
+
+TEST(RocksDbDamage, OfTheManifestOrAMissingFileIsReported) {
+  for (const std::string prefix : {"MANIFEST", "CURRENT", ".sst"}) {
+    const TempDir temp;
+    for (uint64_t first = 1; first <= 3; ++first) {
+      const auto storage = *OpenRocksDbStorage(temp.path());
+      ASSERT_TRUE(
+          storage->AppendLog(first, first, SetRecords(first, first), true)
+              .ok());
+    }
+    for (const auto& file : fs::directory_iterator(temp.path())) {
+      const std::string name = file.path().filename().string();
+      if (prefix == ".sst" && file.path().extension() == prefix) {
+        fs::remove(file.path());
+      } else if (name.rfind(prefix, 0) == 0) {
+        Overwrite(file.path(), std::string(30, 'x'));
+      }
+    }
+    const auto last = LastIndex(temp.path());
+    EXPECT_EQ(last.status().code(), absl::StatusCode::kDataLoss)
+        << prefix << ": " << last.status();
+  }
+}
+
+// RocksDB would take such a directory for a new one and delete the rest.
+TEST(RocksDbDamage, AMissingCurrentFileIsReportedAndNothingIsDeleted) {
+  const TempDir temp;
+  for (uint64_t first = 1; first <= 3; ++first) {
+    const auto storage = *OpenRocksDbStorage(temp.path());
+    ASSERT_TRUE(
+        storage->AppendLog(first, first, SetRecords(first, first), true).ok());
+  }
+  const std::string current = ReadFile(temp.path() + "/CURRENT");
+  fs::remove(temp.path() + "/CURRENT");
+  for (int start = 0; start < 2; ++start) {
+    EXPECT_EQ(LastIndex(temp.path()).status().code(),
+              absl::StatusCode::kDataLoss);
+  }
+  Overwrite(temp.path() + "/CURRENT", current);
+  const auto last = LastIndex(temp.path());
+  ASSERT_TRUE(last.ok()) << last.status();
+  EXPECT_EQ(*last, 3u);
+}
+
+// RocksDB syncs a manifest after each append, so only a power cut between the
+// two leaves pages that were never written. RocksDB cannot distinguish these
+// from damage, and refuses to open.
+TEST(RocksDbDamage, AManifestThatEndsInNoiseIsReported) {
+  const TempDir temp;
+  {
+    const auto storage = *OpenRocksDbStorage(temp.path());
+    ASSERT_TRUE(storage->AppendLog(1, 1, SetRecords(1, 1), true).ok());
+  }
+  for (const auto& file : fs::directory_iterator(temp.path())) {
+    if (file.path().filename().string().rfind("MANIFEST", 0) != 0) continue;
+    std::string bytes = ReadFile(file.path());
+    bytes.replace(bytes.size() - 5, 5, "noise");
+    Overwrite(file.path(), bytes);
+  }
+  EXPECT_EQ(LastIndex(temp.path()).status().code(),
+            absl::StatusCode::kDataLoss);
+}
+
+TEST(RocksDbDamage, EveryRefusalSaysWhatTheOperatorCanDo) {
+  const TempDir temp;
+  {
+    const auto storage = *OpenRocksDbStorage(temp.path());
+    ASSERT_TRUE(storage->AppendLog(1, 1, SetRecords(1, 1), true).ok());
+  }
+  fs::remove(NewestWal(temp.path()));
+  const std::string message(LastIndex(temp.path()).status().message());
+  EXPECT_THAT(message, ::testing::HasSubstr("restore a backup"));
+  EXPECT_THAT(message, ::testing::HasSubstr("synchronise from its group"));
+}
+
+// Writes `batch` as a table of the log in `level`, and returns its name.
+std::string WriteLogTable(const RocksDb& db, rocksdb::WriteBatch batch,
+                          int level) {
+  EXPECT_TRUE(db->Write({}, &batch).ok());
+  EXPECT_TRUE(db->Flush({}, db.log()).ok());
+  rocksdb::ColumnFamilyMetaData files;
+  db->GetColumnFamilyMetaData(db.log(), &files);
+  std::vector<std::string> written;
+  EXPECT_TRUE(db->CompactFiles({}, db.log(), {files.levels[0].files.at(0).name},
+                               level, -1, &written)
+                  .ok());
+  return written.at(0);
+}
+
+// Writes a log whose record `replaced` a rewind has replaced, but which is still
+// on the disk. Returns the path of a table before the one that hides it.
+std::string WriteRewoundLog(const std::string& dir, uint64_t replaced) {
+  const auto db = *OpenRocksDb(dir, {});
+  db->jobs().Begin();
+  const auto blob = [&](uint64_t generation, uint64_t index) {
+    rocksdb::WriteBatch batch;
+    PutBlob(*db, {generation, index, index, 0, SetRecords(index, index)},
+            batch);
+    return batch;
+  };
+  WriteLogTable(*db, blob(2, replaced), 2);
+  // Level 2 has all old records, so there is no gap if level 1 is skipped.
+  std::vector<std::string> tables;
+  for (uint64_t i = 1; i <= replaced; ++i) {
+    WriteLogTable(*db, blob(1, i), 2);
+    if (i < replaced) tables.push_back(WriteLogTable(*db, blob(1, i), 1));
+  }
+  rocksdb::WriteBatch rewind;
+  rewind.DeleteRange(db->log(), schema::LogKey(1, replaced),
+                     schema::EncodeU64(2));
+  WriteLogTable(*db, rewind, 1);
+  return tables[tables.size() / 2];
+}
+
+TEST(RocksDbDamage, OfATableDoesNotUncoverATailThatARewindHasReplaced) {
+  constexpr uint64_t kReplaced = 50;  // more tables than opening looks into
+  const TempDir temp;
+  const std::string table = WriteRewoundLog(temp.path(), kReplaced);
+  const auto visit_up_to = [&](uint64_t last) {
+    const auto db = OpenRocksDb(temp.path(), {});
+    if (!db.ok()) return db.status().code();
+    return BlobCursor(**db, 1, 2)
+        .VisitFrom(1, [&](const Blob& blob) { return blob.last < last; })
+        .code();
+  };
+  ASSERT_EQ(visit_up_to(kReplaced), absl::StatusCode::kOk);
+  std::string bytes = ReadFile(table);
+  bytes.back() ^= 1;
+  Overwrite(table, bytes);
+  EXPECT_EQ(visit_up_to(kReplaced), absl::StatusCode::kDataLoss);
+  EXPECT_EQ(visit_up_to(kReplaced + 1), absl::StatusCode::kDataLoss);
+}
+
+std::vector<fs::path> FilesIn(const std::string& dir) {
+  std::vector<fs::path> files(fs::directory_iterator(dir), {});
+  std::sort(files.begin(), files.end());
+  return files;
+}
+
+// Leaves a manifest whose last record adds a table. Returns its name.
+std::string WriteStateToATable(const std::string& dir) {
+  const auto db = *OpenRocksDb(dir, {});
+  EXPECT_TRUE(db->get()->Put({}, db->state(), "row", "v").ok());
+  EXPECT_TRUE(db->get()->Flush({}, {db->main(), db->state()}).ok());
+  EXPECT_TRUE(db->get()->Put({}, db->main(), "later", "v").ok());
+  const std::string current = ReadFile(dir + "/CURRENT");
+  return current.substr(0, current.find('\n'));
+}
+
+TEST(RocksDbDamage,
+     OfAnyBitOfAHeaderInTheManifestIsReportedAndNothingIsDeleted) {
+  const TempDir temp;
+  const std::string name = "/" + WriteStateToATable(temp.path());
+  const std::string whole = ReadFile(temp.path() + name);
+  for (const size_t header : HeadersIn(whole)) {
+    for (size_t bit = 0; bit < 8 * kWalHeaderBytes; ++bit) {
+      SCOPED_TRACE(testing::Message()
+                   << "header at " << header << ", bit " << bit);
+      const TempDir copy;
+      fs::copy(temp.path(), copy.path(), fs::copy_options::recursive);
+      Overwrite(copy.path() + name, Flipped(whole, 8 * header + bit));
+      const auto files = FilesIn(copy.path());
+      EXPECT_EQ(OpenRocksDb(copy.path(), {}).status().code(),
+                absl::StatusCode::kDataLoss);
+      EXPECT_EQ(FilesIn(copy.path()), files);
+    }
+  }
+}
+
+TEST(RocksDbDamage, NoneIsSeenInAManifestThatIsTornAnywhere) {
+  const TempDir temp;
+  const fs::path manifest = temp.path() + "/" + WriteStateToATable(temp.path());
+  const std::string whole = ReadFile(manifest);
+  for (size_t size = 0; size <= whole.size(); ++size)
+    EXPECT_EQ(FindDamagedHeader(whole.substr(0, size)), std::nullopt) << size;
+}
+
+}  // namespace
+}  // namespace vigil::engine

@@ -1,0 +1,60 @@
+// Tests of the checkers that no seeded bug gets to, because another checker finds
+// it first.
+#include <gtest/gtest.h>
+
+#include <string>
+
+#include "tests/simulation/checks/formed_promoted.h"
+#include "tests/simulation/checks/one_master.h"
+#include "tests/simulation/checks/whole_batches.h"
+#include "tests/support/fakes/manual_clock.h"
+
+namespace vigil::simulation {
+namespace {
+
+constexpr Epoch kOne{1, NodeId{7}};
+constexpr Epoch kTwo{2, NodeId{7}};
+
+TEST(OneMaster, FindsASecondMasterAndASecondPromote) {
+  OneMaster checker;
+  EXPECT_EQ(checker.OnMaster(kOne, 0), "");
+  EXPECT_EQ(checker.OnMaster(kTwo, 1), "");
+  EXPECT_NE(checker.OnMaster(kOne, 1), "");
+  EXPECT_EQ(checker.OnPromoteAsked(kOne, 0), "");
+  EXPECT_EQ(checker.OnPromoteAsked(kOne, 0), "") << "a duplicate";
+  EXPECT_NE(checker.OnPromoteAsked(kOne, 1), "");
+}
+
+TEST(FormedPromoted, FindsAnUnformedMasterUnlessAllChoseTheGreatestLog) {
+  FormedPromoted checker;
+  checker.OnState(1, /*formed=*/true, {kOne, 10});
+  const auto promoted = [&](uint64_t index, bool by_all) {
+    return checker.OnMaster(0, {kOne, index}, /*was_unformed=*/true, by_all,
+                            /*members=*/0b111);
+  };
+  EXPECT_EQ(promoted(11, /*by_all=*/true), "");
+  EXPECT_NE(promoted(11, /*by_all=*/false), "");
+  EXPECT_NE(promoted(10, /*by_all=*/true), "");
+}
+
+TEST(WholeBatches, FindsHalfOfAnOpeningAndHalfOfATransfer) {
+  const ManualClock clock;
+  const auto engine =
+      *engine::Engine::Open({.background = false}, nullptr, clock, nullptr);
+  engine->OpenGate({});
+  const auto set = [&](size_t account, int64_t more) {
+    EXPECT_TRUE(engine
+                    ->Set(WholeBatches::Accounts()[account],
+                          std::to_string(WholeBatches::kEach + more), {},
+                          MonoTime::InfiniteFuture())
+                    .ok());
+    return WholeBatches::Check(*engine);
+  };
+  for (const size_t account : {0, 1, 2}) EXPECT_NE(set(account, 0), "");
+  EXPECT_EQ(set(3, 0), "");
+  EXPECT_NE(set(0, -5), "");
+  EXPECT_EQ(set(1, 5), "");
+}
+
+}  // namespace
+}  // namespace vigil::simulation

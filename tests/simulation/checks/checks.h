@@ -1,0 +1,203 @@
+// Checks: the invariants of protocol.md, each in a class of its own, and the
+// first violation.
+//
+//   1 OneMaster         2 LogTree            3 QuorumSurvival, HeldBy, FencedFirst
+//   4 LinearOrder       5 Convergence        6 FormedPromoted
+//   7 AccountedWrites   8 WholeBatches       9 ToldAfterDisk
+//   changes: ToldChanges                  once: AppliedOnce
+#ifndef VIGIL_TESTS_SIMULATION_CHECKS_CHECKS_H_
+#define VIGIL_TESTS_SIMULATION_CHECKS_CHECKS_H_
+
+#include <cstdint>
+#include <deque>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "replication/protocol/member_state.h"
+#include "tests/simulation/checks/accounted_writes.h"
+#include "tests/simulation/checks/applied_once.h"
+#include "tests/simulation/checks/fenced_first.h"
+#include "tests/simulation/checks/formed_promoted.h"
+#include "tests/simulation/checks/held_by.h"
+#include "tests/simulation/checks/linear_order.h"
+#include "tests/simulation/checks/log_tree.h"
+#include "tests/simulation/checks/one_master.h"
+#include "tests/simulation/checks/quorum_survival.h"
+#include "tests/simulation/checks/told_after_disk.h"
+#include "tests/simulation/checks/whole_batches.h"
+#include "tests/simulation/world/operation.h"
+
+namespace vigil::simulation {
+
+class Checks {
+ public:
+  // `members`: the size of the group.
+  explicit Checks(int members) : held_(members / 2 + 1) {}
+
+  const std::string& violation() const { return violation_; }
+  void Fail(const std::string& what) {
+    if (violation_.empty()) violation_ = what;
+  }
+
+  struct Promotion {
+    bool all_members = false;
+    bool was_unformed = false;
+    uint32_t members = 0;  // as in FormedPromoted
+  };
+  // A promotion is on disk, but has not begun: a crash may still end it.
+  void OnPromoted(const Epoch& epoch, const Branch& branch,
+                  const Promotion& how) {
+    if (how.all_members) quorum_.OnChosenByAll(epoch, branch, how.members);
+    Fail(fences.OnPromoted(epoch, branch.history.PositionAt(branch.last)));
+  }
+  void OnMaster(int machine, const Epoch& epoch, const Branch& branch,
+                const Promotion& how) {
+    ++promotions;
+    Fail(one_master_.OnMaster(epoch, machine));
+    Fail(quorum_.OnMaster(epoch, branch));
+    Fail(formed_.OnMaster(machine, branch.history.PositionAt(branch.last),
+                          how.was_unformed, how.all_members, how.members));
+  }
+  void OnPromoteAsked(const Epoch& epoch, int machine) {
+    Fail(one_master_.OnPromoteAsked(epoch, machine));
+  }
+  void OnTold(const replication::MemberState& state, bool is_master,
+              const std::string& disk) {
+    Fail(told_.OnTold(state, is_master, disk));
+  }
+  void OnVote(NodeId voter, uint64_t number, NodeId candidate,
+              const std::string& disk) {
+    Fail(told_.OnVote(voter, number, candidate, disk));
+  }
+  void OnStarted(const replication::MemberState& state) {
+    Fail(told_.OnStarted(state));
+  }
+  void OnState(int machine, bool formed, const Branch& branch) {
+    if (formed && !formed_.IsFormed(machine))
+      Fail(quorum_.OnFormed(machine, branch, held_));
+    quorum_.OnLog(machine, branch);
+    formed_.OnState(machine, formed, branch.history.PositionAt(branch.last));
+  }
+  // A node reports the writes that were dropped for `epoch`.
+  void OnSettled(const Epoch& epoch) { Fail(held_.OnEpochCommitted(epoch)); }
+  void OnAckSent(const Epoch& epoch, const Epoch& promise) {
+    if (epoch >= promise) return;
+    Fail(absl::StrCat("9: acknowledged in epoch ", ToString(epoch),
+                      " after the promise of ", ToString(promise)));
+  }
+  void OnWiped(int machine) {
+    formed_.OnState(machine, false);
+    held_.OnWiped(machine);
+  }
+  void OnHeld(int machine, const Position& at) { held_.OnHeld(machine, at); }
+  void OnSynced(int machine, const Position& at) {
+    held_.OnSynced(machine, at);
+  }
+
+  void OnAcked(Operation& op, MonoTime now) {
+    op.acked = true;
+    op.answered = now;
+    if (op.at.index != 0 && op.of_quorum())
+      OnCommitted(op.at, op.at.epoch, op.ack == Ack::kQuorumDurable);
+  }
+
+  // A client that is told that nothing was applied may write again, so that
+  // must be true.
+  void OnRefused(const Operation& op, const absl::Status& why) {
+    if (op.at.index != 0 && !MayBeApplied(why)) {
+      Fail(absl::StrCat("7: the write at ", ToString(op.at),
+                        " was told as not applied: ", why.ToString()));
+    }
+  }
+
+  // A master with the log `branch` has applied a copy of a forwarded write.
+  void OnServed(Operation copy, const Branch& branch) {
+    Fail(once.OnApplied(operations.emplace_back(std::move(copy)), branch));
+  }
+
+  // What a read has returned must survive, like a write that a quorum
+  // acknowledged. `in`: the epoch of the node that served the read.
+  void OnRead(ReadOperation& read, const Position& position, const Epoch& in,
+              MonoTime now) {
+    ++reads;
+    read.answered = true;
+    read.at = now;
+    read.position = position;
+    OnCommitted(position, in, /*durable=*/false);
+  }
+  // A failover must not take back what a stream, or the answer to a forwarded
+  // write, told as committed.
+  void OnToldAsCommitted(const Position& at, const Epoch& in,
+                         bool durable = false) {
+    OnCommitted(at, in, durable);
+  }
+  bool Excused(const Position& at) const { return quorum_.Excused(at); }
+  // A node with `branch` served a read that had to see the write at `session`.
+  void OnSessionRead(const Position& session, const Branch& branch) {
+    ++reads;
+    // A receipt has only the number of the epoch.
+    if (session.index <= branch.last &&
+        branch.history.EpochAt(session.index).number == session.epoch.number) {
+      return;
+    }
+    Fail(absl::StrCat("4: a session read without its own write at ",
+                      ToString(session)));
+  }
+
+  void CheckAtEnd(const Branch& branch) {
+    std::vector<const Operation*> applied;
+    std::vector<const ReadOperation*> read;
+    std::vector<LinearOrder::Witness> acked;
+    for (const Operation& op : operations) {
+      if (op.at.index == 0) continue;
+      applied.push_back(&op);
+      if (!op.of_quorum() || quorum_.Excused(op.at)) continue;
+      acked.push_back({op.at, op.invoked, op.answered});
+      if (!branch.Holds(op.at))
+        Fail(absl::StrCat("3: the quorum's write at ", ToString(op.at),
+                          " is gone"));
+    }
+    for (const ReadOperation& each : linear_reads) {
+      if (!each.answered || quorum_.Excused(each.position)) continue;
+      read.push_back(&each);
+      acked.push_back({each.position, each.invoked, each.at, /*read=*/true});
+      if (!branch.Holds(each.position))
+        Fail(absl::StrCat("4: what was read at ", ToString(each.position),
+                          " is gone"));
+    }
+    Fail(LinearOrder::CheckTimes(std::move(acked)));
+    Fail(LinearOrder::CheckAnswers(applied, read, tree, branch));
+    Fail(writes.Check(applied, branch));
+    Fail(writes.CheckRecords(applied, tree, branch));
+  }
+
+  LogTree tree;
+  AccountedWrites writes;
+  AppliedOnce once;
+  FencedFirst fences;
+  replication::Configuration appended;  // the last change of any master
+  std::deque<Operation> operations;     // a deque: references stay valid
+  std::deque<ReadOperation> linear_reads;
+  uint64_t reads = 0;  // that were answered
+  uint64_t promotions = 0;
+
+ private:
+  void OnCommitted(const Position& at, const Epoch& in, bool durable) {
+    Fail(held_.OnAcked(at, durable));
+    Fail(held_.OnEpochCommitted(in));
+    Fail(quorum_.OnAcked(at, in, durable));
+  }
+
+  std::string violation_;
+  HeldBy held_;
+  OneMaster one_master_;
+  QuorumSurvival quorum_;
+  FormedPromoted formed_;
+  ToldAfterDisk told_;
+};
+
+}  // namespace vigil::simulation
+
+#endif  // VIGIL_TESTS_SIMULATION_CHECKS_CHECKS_H_

@@ -1,0 +1,79 @@
+// Convergence: checks that a group has one settled master, with every replica
+// level, after the faults have ended (invariant 5 of protocol.md).
+#ifndef VIGIL_TESTS_SIMULATION_CHECKS_CONVERGENCE_H_
+#define VIGIL_TESTS_SIMULATION_CHECKS_CONVERGENCE_H_
+
+#include <memory>
+#include <vector>
+
+#include "tests/simulation/node/process.h"
+
+namespace vigil::simulation {
+
+class Convergence {
+ public:
+  // The first `members` processes are members, the others read replicas.
+  Convergence(const std::vector<std::unique_ptr<Process>>& processes,
+              int members)
+      : processes_(processes), members_(members) {}
+
+  bool IsLevel() const {
+    Process* master = nullptr;
+    for (const auto& process : processes_) {
+      if (!process->alive()) return false;
+      if (process->member().core().is_settled_master()) {
+        if (master != nullptr) return false;
+        master = process.get();
+      }
+    }
+    if (master == nullptr) return false;
+    if (master->member().core().lacks_replicas()) return false;
+    // All members are back, and none, such as the master, is just being removed.
+    const replication::Configuration& members =
+        master->member().core().configuration();
+    if (members.joint() || members.size() != members_) return false;
+    const Branch want = master->member().branch();
+    for (const auto& process : processes_) {
+      if (!process->IsRecordedBy(*master)) return false;
+      if (process->wiped()) continue;
+      const Branch have = process->member().branch();
+      const auto& core = process->member().core();
+      if (have.last != want.last || !(have.history == want.history) ||
+          !core.state().formed ||
+          (process.get() != master && !core.follower().linked())) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  // True if the group cannot recover by itself: more members have lost their
+  // power or their directory than the group can miss. The simulation has no
+  // operator.
+  bool WaitsForOperator() const {
+    int formed = 0;
+    int wiped = 0;
+    for (const auto& process : processes_) {
+      if (!process->alive()) return false;
+      // An old master that nobody follows any more can commit nothing.
+      const auto& core = process->member().core();
+      if (core.is_master() && !core.is_isolated()) return false;
+      if (process->wiped()) {
+        ++wiped;
+      } else if (core.state().formed && process->member().counts()) {
+        ++formed;
+      }
+    }
+    const int fence_quorum = members_ - (members_ / 2 + 1) + 1;
+    if (formed >= fence_quorum) return false;
+    return wiped > 0;
+  }
+
+ private:
+  const std::vector<std::unique_ptr<Process>>& processes_;
+  const int members_;
+};
+
+}  // namespace vigil::simulation
+
+#endif  // VIGIL_TESTS_SIMULATION_CHECKS_CONVERGENCE_H_

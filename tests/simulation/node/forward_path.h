@@ -1,0 +1,64 @@
+// ForwardPath: a single-threaded replacement for vigil/forward/forwarder.h. It drives
+// the real ForwardCore, which decides what this node sends to the master, and
+// when it sends it again.
+//
+// Thread-compatible. If the process dies, its writes are never answered.
+#ifndef VIGIL_TESTS_SIMULATION_NODE_FORWARD_PATH_H_
+#define VIGIL_TESTS_SIMULATION_NODE_FORWARD_PATH_H_
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "tests/simulation/node/host.h"
+#include "tests/simulation/node/member.h"
+#include "tests/simulation/world/forward_calls.h"
+#include "tests/simulation/world/node_clock.h"
+#include "tests/simulation/world/world.h"
+#include "vigil/forward/forward_core.h"
+
+namespace vigil::simulation {
+
+class ForwardPath {
+ public:
+  using Done = std::function<void(absl::StatusOr<ForwardReply>)>;
+  struct Surroundings {
+    World& world;
+    Host& host;
+    ForwardCalls& calls;
+    Member& member;
+    const NodeClock& clock;
+    std::function<int(const std::string&)> machine_at;
+  };
+  explicit ForwardPath(const Surroundings& surroundings);
+
+  void OnRoleChanged();
+  void Write(Command command, Done done);
+
+ private:
+  struct Pending {
+    std::shared_ptr<const Command> command;
+    Done done;
+  };
+  std::optional<ForwardRoute> Route() const;
+  void CarryOut();
+  void PlanWake();
+  void Execute(ForwardCore::Send& send);
+  void Execute(ForwardCore::CatchUp& wait);
+  void Execute(ForwardCore::Finish& finish);
+  // What is under way to an earlier master may still arrive there.
+  void Execute(ForwardCore::KeepOnly&) {}
+
+  const Surroundings with_;
+  const SessionId session_;
+  ForwardCore core_;
+  std::map<uint64_t, Pending> pending_;
+  uint64_t wakes_ = 0;
+};
+
+}  // namespace vigil::simulation
+
+#endif  // VIGIL_TESTS_SIMULATION_NODE_FORWARD_PATH_H_

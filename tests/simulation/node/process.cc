@@ -1,0 +1,369 @@
+#include "tests/simulation/node/process.h"
+
+#include <algorithm>
+#include <filesystem>
+#include <system_error>
+#include <utility>
+
+#include "absl/algorithm/container.h"
+#include "absl/strings/str_cat.h"
+#include "replication/dropped/dropped_reader.h"
+#include "replication/identity.h"
+#include "vigil/watch/dropped_feed.h"
+
+namespace vigil::simulation {
+namespace {
+
+constexpr char kMemberMeta[] = "member";
+constexpr absl::Duration kApplicationThinks = absl::Milliseconds(5);
+
+int MachineAt(const std::string& address) { return address[0] - 'a'; }
+
+NodeClock ClockOf(World& world) {
+  const auto offset = static_cast<int64_t>(world.random.Uniform(100'000));
+  int64_t fast_ppm = 0;
+  if (world.weather.wrong_clocks)
+    fast_ppm = static_cast<int64_t>(world.random.Uniform(100'000)) - 50'000;
+  return NodeClock(world.scheduler, offset, fast_ppm);
+}
+
+}  // namespace
+
+Process::Process(World& world, Calls& calls, ForwardCalls& forward_calls,
+                 const replication::Configuration& members, int machine,
+                 const std::string& dir)
+    : world_(world),
+      calls_(calls),
+      forward_calls_(forward_calls),
+      members_(members),
+      machine_(machine),
+      name_(1, static_cast<char>('a' + machine)),
+      dir_(absl::StrCat(dir, "/", name_)),
+      clock_(ClockOf(world)),
+      disk_(std::make_shared<engine::MemoryDisk>(world.random.Next())) {}
+
+Process::~Process() {
+  life_.reset();
+  disk_->Kill();
+}
+
+// --- Life
+
+void Process::Start() {
+  if (alive()) return;
+  world_.trace.Say(name_, "starts");
+  ++starts_;
+  paused_ = false;
+  held_.clear();
+  life_ = std::make_shared<bool>(true);
+  MendDisk();
+  const Weather& weather = world_.weather;
+  engine::EngineOptions options{.fsync = weather.fsync,
+                                .shards = 1,
+                                .background = false,
+                                .log_memory_bytes = weather.log_memory_bytes,
+                                .log_disk_bytes = weather.log_disk_bytes};
+  options.serve_during_full_sync = !weather.one_data_set;
+  if (weather.max_memory > 0) {
+    // Evict only keys that expire: accounts and counters must stay.
+    options.max_memory = weather.max_memory;
+    options.eviction = engine::EvictionPolicy::kVolatileTtl;
+  }
+  auto parts = std::make_unique<Parts>();
+  std::unique_ptr<engine::Storage> storage;
+  if (!weather.memory_only)
+    storage = std::make_unique<engine::MemoryStorage>(disk_);
+  auto engine = engine::Engine::Open(options, std::move(storage), clock_, {});
+  if (!engine.ok())
+    return world_.checks.Fail(
+        absl::StrCat(name_, " does not open: ", engine.status().ToString()));
+  parts->engine = *std::move(engine);
+  parts->disk =
+      std::make_unique<DiskWorker>(world_, *this, *parts->engine, [this] {
+        if (alive() && !opening_) parts_->member->OnLogMoved();
+      });
+  parts_ = std::move(parts);
+  opening_ = true;
+  replication::MemberState state = OpenState();
+  world_.checks.OnStarted(state);
+  parts_->member = std::make_unique<Member>(
+      Member::Surroundings{world_, *this, *parts_->engine, *parts_->disk,
+                           clock_, MachineAt},
+      MemberOptions(), std::move(state), DroppedFilesOptions());
+  parts_->writes = std::make_unique<WritePath>(
+      *this, *parts_->engine, *parts_->member, *parts_->disk, clock_, weather);
+  parts_->reads = std::make_unique<ReadPath>(*parts_->engine, *parts_->member,
+                                             *parts_->disk);
+  parts_->serves = std::make_unique<ServePath>(
+      ServePath::Surroundings{world_, *this, *parts_->engine, *parts_->member,
+                              *parts_->writes, clock_});
+  parts_->forwards = std::make_unique<ForwardPath>(ForwardPath::Surroundings{
+      world_, *this, forward_calls_, *parts_->member, clock_, MachineAt});
+  parts_->watcher = std::make_unique<Watcher>(
+      Watcher::Surroundings{world_, *this, calls_, *parts_->engine,
+                            *parts_->member, clock_, MachineAt},
+      WatcherOptions());
+  opening_ = false;
+  const Branch branch = member().branch();
+  world_.checks.writes.OnRecovered(machine_, branch);
+  learned_ = branch.last;
+  had_noted_ = held_noted_ = synced_noted_ = 0;
+  CheckData();
+  parts_->disk->Start();
+  member().Start();
+  parts_->watcher->Start();
+  forward_calls_.Listen(machine_, parts_->serves.get());
+}
+
+replication::MemberState Process::OpenState() {
+  engine::Engine& engine = *parts_->engine;
+  // A read replica joins the group, which tells it the members.
+  const replication::Configuration members =
+      reader() ? replication::Configuration{} : members_;
+  const std::string boot = world_.weather.fsync == engine::FsyncPolicy::kAlways
+                               ? "-"
+                               : absl::StrCat("boot-", boots_);
+  if (engine.ReadMeta(kMemberMeta).empty()) {
+    // As OpenMemberState does, but with an identity that depends on the seed.
+    replication::MemberState first{.group = "g",
+                                   .name = name_,
+                                   .id = NodeId{world_.random.Next() | 1},
+                                   .configurations = members,
+                                   .boot = boot};
+    replication::SaveMemberState(engine, first).IgnoreError();
+  }
+  auto state = replication::OpenMemberState(
+      engine, {.group = "g", .name = name_, .members = members, .boot = boot});
+  if (!state.ok()) {
+    world_.checks.Fail(absl::StrCat(name_, ": ", state.status().ToString()));
+    return {};
+  }
+  return *std::move(state);
+}
+
+void Process::Die(const std::string& why) {
+  if (!alive()) return;
+  world_.Fault(why, name_);
+  Observe();
+  world_.checks.writes.OnCrash(machine_, member().branch());
+  life_.reset();
+  disk_->Kill();
+  world_.streams.Died(member());
+  calls_.Listen(machine_, nullptr);
+  forward_calls_.Listen(machine_, nullptr);
+  // Destroy the parts later: this may be called from their own code.
+  world_.scheduler.After({},
+                         [gone = std::shared_ptr<Parts>(std::move(parts_))] {});
+}
+
+void Process::Crash(const std::string& when) {
+  const bool power = world_.random.Uniform(2) == 0;
+  Die(absl::StrCat(power ? "power_cut_" : "crash_", when));
+  if (power) CutPower();
+  // Its supervisor may start it again before anybody notices.
+  if (world_.random.Uniform(3) != 0) return;
+  world_.scheduler.After(world_.random.Between({}, absl::Milliseconds(3)),
+                         [this] {
+                           if (!alive()) Start();
+                         });
+}
+
+void Process::CutPower(bool loses_all) {
+  if (alive()) Die("power_cut");
+  ++boots_;
+  disk_->PowerCut(
+      loses_all ? 0 : world_.random.Uniform(disk_->unsynced_writes() + 1));
+}
+
+bool Process::IsRecordedBy(Process& master) const {
+  return !reader() ||
+         absl::c_any_of(master.member().core().configuration().readers,
+                        [&](const auto& each) { return each.name == name_; });
+}
+
+void Process::Wipe() {
+  world_.Fault("wipe", name_);
+  wiped_ = !reader();
+  world_.checks.OnWiped(machine_);
+  world_.checks.writes.OnWiped(machine_);
+  disk_ = std::make_shared<engine::MemoryDisk>(world_.random.Next());
+  std::error_code ignored;
+  std::filesystem::remove_all(dir_, ignored);
+}
+
+void Process::Resume() {
+  if (!paused_) return;
+  paused_ = false;
+  for (auto& run : std::exchange(held_, {}))
+    world_.scheduler.After({}, std::move(run));
+}
+
+void Process::Post(absl::Duration delay, std::function<void()> run) {
+  world_.scheduler.After(delay, [this, life = starts_, run = std::move(run)] {
+    const auto lives = [this, life] {
+      return life_ != nullptr && starts_ == life;
+    };
+    if (!lives()) return;
+    if (!paused_) return run();
+    held_.push_back([lives, run] {
+      if (lives()) run();
+    });
+  });
+}
+
+void Process::FailDisk(const absl::Status& error) {
+  if (world_.random.Uniform(2) == 0) {
+    disk_->FailWrites(error);
+  } else {
+    disk_->FailSyncs(error);
+  }
+}
+
+void Process::MendDisk() {
+  disk_->FailWrites(absl::OkStatus());
+  disk_->FailSyncs(absl::OkStatus());
+}
+
+bool Process::disk_failed() const {
+  return alive() && !parts_->engine->health().ok();
+}
+
+// --- Options, as vigil/node/node_impl.cc makes them
+
+replication::Options Process::MemberOptions() const {
+  const Weather& weather = world_.weather;
+  replication::Options to;
+  to.address = name_;
+  if (reader())
+    to.replicate_from = std::string(1, static_cast<char>(name_[0] - 1));
+  to.all_synced = weather.fsync == engine::FsyncPolicy::kAlways;
+  to.isolation_timeout = weather.down_after / 2;
+  to.heartbeat = std::clamp(to.isolation_timeout / 5, absl::Milliseconds(5),
+                            absl::Milliseconds(100));
+  to.link_timeout = std::max(weather.down_after, 10 * to.heartbeat);
+  to.message_bytes = weather.message_bytes;
+  to.min_replicas_to_write = weather.min_replicas_to_write;
+  to.min_replicas_max_lag = weather.down_after;
+  return to;
+}
+
+sentinel::Options Process::WatcherOptions() {
+  const replication::MemberView own = member().view();
+  sentinel::Options to;
+  to.group = "g";
+  to.name = name_;
+  to.id = own.id;
+  to.address = name_;
+  to.members = own.configuration.members;
+  if (reader()) {
+    for (const auto& member : members_.members)
+      to.join.push_back(member.address);
+  }
+  to.quorum = reader() ? 0 : own.configuration.size() / 2 + 1;
+  to.down_after = world_.weather.down_after;
+  to.failover_timeout = absl::Seconds(1);
+  to.seed = world_.random.Next();
+  return to;
+}
+
+// --- Dropped writes
+
+replication::DroppedOptions Process::DroppedFilesOptions() {
+  return {
+      .dir = world_.weather.memory_only ? "" : dir_,
+      .listener = [this](const auto& report) { OnDropped(report); },
+      .done_again =
+          [this](const auto& record) { return IsDoneAgain(engine(), record); }};
+}
+
+void Process::OnDropped(const replication::DroppedReport& report) {
+  replication::DroppedReader reader(report.source);
+  const auto tail = reader.ReadHead();
+  if (!tail.ok()) {
+    return world_.checks.Fail(absl::StrCat("7: the file of a report is bad: ",
+                                           tail.status().ToString()));
+  }
+  for (uint64_t i = 0; i < tail->unread; ++i)
+    world_.checks.writes.OnUnread(tail->history.PositionAt(tail->first + i));
+  const Lineage lineage = member().core().state().lineage;
+  for (;;) {
+    const auto next = reader.Next();
+    if (!next.ok() || !next->has_value()) {
+      if (!next.ok()) world_.checks.Fail("7: " + next.status().ToString());
+      break;
+    }
+    const Position at = tail->history.PositionAt((*next)->record.index);
+    const std::string* bytes = world_.checks.tree.Find(lineage, at);
+    if (bytes == nullptr || *bytes != (*next)->bytes)
+      world_.checks.Fail("7: told as dropped what was never written");
+    world_.checks.writes.OnDropped(at);
+  }
+  Post(kApplicationThinks, report.told);
+}
+
+// --- What the parts tell
+
+void Process::OnRoleChanged() {
+  if (opening_) return;
+  parts_->watcher->MemberChanged();
+  parts_->forwards->OnRoleChanged();
+}
+
+void Process::OnProgress() {
+  if (opening_ || !alive()) return;
+  Observe();
+  parts_->writes->Advance();
+}
+
+void Process::BeforeGateCloses() {
+  if (last_moment && world_.random.Uniform(2) == 0) last_moment(*this);
+}
+
+void Process::OnDataReplaced() {
+  had_noted_ = held_noted_ = synced_noted_ = 0;
+  learned_ = engine().last_index();
+  CheckData();
+}
+
+void Process::Observe() {
+  const Branch branch = member().branch();
+  Checks& checks = world_.checks;
+  const auto note = [&](uint64_t& noted, uint64_t last, auto tell) {
+    while (noted < std::min(last, branch.last))
+      tell(branch.history.PositionAt(++noted));
+  };
+  // Nobody waits for what a wiped machine has copied since then.
+  if (!wiped_) {
+    note(had_noted_, branch.last,
+         [&](const Position& at) { checks.writes.OnHad(machine_, at); });
+  }
+  // What a wiped or removed member holds does not count. A newcomer counts as
+  // soon as the master names it, which it learns only later.
+  if (member().counts() ||
+      checks.appended.Find(member().core().state().id) != nullptr) {
+    note(held_noted_, engine().persisted_index(),
+         [&](const Position& at) { checks.OnHeld(machine_, at); });
+    note(synced_noted_, engine().durable_index(),
+         [&](const Position& at) { checks.OnSynced(machine_, at); });
+  }
+  if (branch.last <= learned_) return;
+  if (std::string wrong = checks.tree.Learn(engine(), branch, learned_ + 1);
+      !wrong.empty()) {
+    checks.Fail(absl::StrCat("2: ", name_, ": ", wrong));
+  }
+  learned_ = branch.last;
+}
+
+void Process::CheckData() {
+  const Branch branch = member().branch();
+  if (branch.last == 0) return;
+  if (std::string wrong =
+          world_.checks.tree.Compare(engine(), branch, clock_.Wall());
+      !wrong.empty()) {
+    world_.checks.Fail(absl::StrCat(
+        "2: ", name_, " at ", ToString(branch.history.PositionAt(branch.last)),
+        ": ", wrong));
+  }
+}
+
+}  // namespace vigil::simulation

@@ -1,0 +1,140 @@
+// Process: one node of a group, with its machine, its disk, and the process
+// that runs on it.
+//
+//   MemoryDisk ── Engine ── DiskWorker        The disk, the machine's clock,
+//                   ├── Member ── WritePath   and the files of dropped writes
+//                   └── Watcher               outlive the process.
+//
+// Thread-compatible.
+#ifndef VIGIL_TESTS_SIMULATION_NODE_PROCESS_H_
+#define VIGIL_TESTS_SIMULATION_NODE_PROCESS_H_
+
+#include <cstdint>
+#include <deque>
+#include <functional>
+#include <memory>
+#include <string>
+
+#include "replication/protocol/configuration.h"
+#include "tests/simulation/node/forward_path.h"
+#include "tests/simulation/node/host.h"
+#include "tests/simulation/node/member.h"
+#include "tests/simulation/node/read_path.h"
+#include "tests/simulation/node/serve_path.h"
+#include "tests/simulation/node/watcher.h"
+#include "tests/simulation/node/write_path.h"
+#include "tests/simulation/world/calls.h"
+#include "tests/simulation/world/forward_calls.h"
+#include "tests/simulation/world/node_clock.h"
+#include "tests/simulation/world/world.h"
+#include "tests/support/fakes/memory_storage.h"
+
+namespace vigil::simulation {
+
+class Process final : public Host {
+ public:
+  // `members`: in the order of the machines, without identities. The machines
+  // after them are read replicas. `dir`: for files of dropped writes.
+  Process(World& world, Calls& calls, ForwardCalls& forward_calls,
+          const replication::Configuration& members, int machine,
+          const std::string& dir);
+  ~Process() override;
+
+  void Start();
+  void Kill(const std::string& why) { Die(why); }
+  // The machine loses power, and some or all of what it had not synced.
+  void CutPower(bool loses_all = false);
+  // Somebody deletes the data directory. REQUIRES: dead.
+  void Wipe();
+  // The group has made it a member again, under its new identity.
+  void TakeBack() { wiped_ = false; }
+  void Pause() { paused_ = true; }
+  void Resume();
+  void FailDisk(const absl::Status& error);
+  // Repairs the disk. An engine that has failed stays so until the next start.
+  void MendDisk();
+  bool disk_failed() const;
+  void JumpClock(absl::Duration by) { clock_.JumpWall(by); }
+
+  bool alive() const { return parts_ != nullptr; }
+  // A member that has lost its identity, and is not replaced yet.
+  bool wiped() const { return wiped_; }
+  bool reader() const { return machine_ >= members_.size(); }
+  // Whether the configuration of `master` has this read replica. True for a
+  // member. REQUIRES: `master` is alive.
+  bool IsRecordedBy(Process& master) const;
+  // How often the process was started.
+  uint64_t starts() const { return starts_; }
+  // REQUIRES: alive.
+  Member& member() { return *parts_->member; }
+  WritePath& writes() { return *parts_->writes; }
+  ReadPath& reads() { return *parts_->reads; }
+  ForwardPath& forwards() { return *parts_->forwards; }
+  engine::Engine& engine() { return *parts_->engine; }
+  const NodeClock& clock() const { return clock_; }
+  // Checks that the log and the data are what LogTree has for this position.
+  void CheckData();
+
+  // --- Host
+  const std::string& name() const override { return name_; }
+  int machine() const override { return machine_; }
+  bool paused() const override { return paused_; }
+  void Die(const std::string& why) override;
+  void Crash(const std::string& when) override;
+  bool dead() const override { return !alive(); }
+  void Post(absl::Duration delay, std::function<void()> run) override;
+  void Observe() override;
+  void OnRoleChanged() override;
+  void OnProgress() override;
+  void BeforeGateCloses() override;
+  void OnDataReplaced() override;
+
+  // Called at the last moment before the gate closes, for one more write.
+  std::function<void(Process&)> last_moment;
+
+ private:
+  // Each part uses only those above it.
+  struct Parts {
+    std::unique_ptr<engine::Engine> engine;
+    std::unique_ptr<DiskWorker> disk;
+    std::unique_ptr<Member> member;
+    std::unique_ptr<WritePath> writes;
+    std::unique_ptr<ReadPath> reads;
+    std::unique_ptr<ServePath> serves;
+    std::unique_ptr<ForwardPath> forwards;
+    std::unique_ptr<Watcher> watcher;
+  };
+  replication::Options MemberOptions() const;
+  sentinel::Options WatcherOptions();
+  replication::MemberState OpenState();
+  replication::DroppedOptions DroppedFilesOptions();
+  void OnDropped(const replication::DroppedReport& report);
+
+  World& world_;
+  Calls& calls_;
+  ForwardCalls& forward_calls_;
+  const replication::Configuration members_;
+  const int machine_;
+  const std::string name_;
+  const std::string dir_;
+  NodeClock clock_;
+  std::shared_ptr<engine::MemoryDisk> disk_;
+  uint64_t boots_ = 1;
+  uint64_t starts_ = 0;
+  bool wiped_ = false;
+
+  bool paused_ = false;
+  bool opening_ = false;
+  std::deque<std::function<void()>> held_;  // what is due while it is paused
+  std::unique_ptr<Parts> parts_;
+  // How far the log is in the tree, and is noted as what this machine had, held
+  // and synced.
+  uint64_t learned_ = 0;
+  uint64_t had_noted_ = 0;
+  uint64_t held_noted_ = 0;
+  uint64_t synced_noted_ = 0;
+};
+
+}  // namespace vigil::simulation
+
+#endif  // VIGIL_TESTS_SIMULATION_NODE_PROCESS_H_

@@ -1,0 +1,66 @@
+// Clients: applications that write to the node that they believe to be the
+// master, and note the answers.
+//
+// They set registers, or compare and set them, append to values, increment
+// counters, add keys once, transfer money between accounts in one batch, and
+// write keys that expire. They also append through any node, which forwards the
+// write to the master. They read through any node, either linearizably or at
+// least what they have seen before (sessions).
+//
+// Thread-compatible.
+#ifndef VIGIL_TESTS_SIMULATION_WORLD_CLIENTS_H_
+#define VIGIL_TESTS_SIMULATION_WORLD_CLIENTS_H_
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "engine/mutation/mutation.h"
+#include "tests/simulation/node/process.h"
+#include "tests/simulation/world/operation.h"
+#include "tests/simulation/world/world.h"
+
+namespace vigil::simulation {
+
+class Clients {
+ public:
+  Clients(World& world, std::vector<std::unique_ptr<Process>>& processes)
+      : world_(world), processes_(processes) {}
+
+  void Start(int clients);
+  void Stop() { stopped_ = true; }
+  void Burst(int operations);
+  // One more operation, on this node.
+  void WriteTo(Process& process);
+
+ private:
+  void Next(int client);
+  // True while writers pause.
+  bool IsLull();
+  void Attempt(int client);
+  void WriteAnywhere();
+  void ReadAnywhere(int client);
+  void ReadLinearizably(Process& process);
+  void ReadOwnWrites(Process& process, int client);
+  Ack AnyAck();
+  void Transfer(Process& process);
+  void Do(Process& process, Operation op,
+          const std::vector<engine::Mutation>& mutations);
+  // A key that clients write to.
+  std::string AnyKey();
+
+  World& world_;
+  std::vector<std::unique_ptr<Process>>& processes_;
+  MonoTime lull_until_;
+  bool stopped_ = false;
+  size_t master_ = 0;  // the node that took a write last
+  // The last position that each client has written or read.
+  std::map<int, Position> sessions_;
+  uint64_t written_ = 0;
+};
+
+}  // namespace vigil::simulation
+
+#endif  // VIGIL_TESTS_SIMULATION_WORLD_CLIENTS_H_

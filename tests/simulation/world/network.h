@@ -1,0 +1,57 @@
+// Network: which machines reach each other, and how long a message takes.
+// Thread-compatible.
+#ifndef VIGIL_TESTS_SIMULATION_WORLD_NETWORK_H_
+#define VIGIL_TESTS_SIMULATION_WORLD_NETWORK_H_
+
+#include <cstdint>
+#include <map>
+#include <set>
+#include <string>
+#include <utility>
+
+#include "absl/time/time.h"
+#include "engine/base/random.h"
+#include "tests/simulation/world/weather.h"
+
+namespace vigil::simulation {
+
+class Network {
+ public:
+  // Counts in `faults` what it does to messages.
+  Network(const Weather& weather, Random& random,
+          std::map<std::string, uint64_t>& faults)
+      : weather_(weather), random_(random), faults_(faults) {}
+
+  bool Reaches(int from, int to) const { return !cuts_.contains({from, to}); }
+  void Cut(int from, int to) { cuts_.insert({from, to}); }
+  // Mends all cuts, also for messages that are in flight.
+  void Mend() { cuts_.clear(); }
+  void Calm() { calm_ = true; }
+
+  absl::Duration Delay() {
+    const absl::Duration most =
+        calm_ ? absl::Milliseconds(1) : weather_.delay_max;
+    return random_.Between(absl::Microseconds(50), most);
+  }
+  bool Loses() { return Happens("lost_message", weather_.loss); }
+  bool Duplicates() {
+    return Happens("duplicate_message", weather_.duplicates);
+  }
+
+ private:
+  bool Happens(const char* kind, uint64_t percent) {
+    const bool happens = !calm_ && random_.Uniform(100) < percent;
+    if (happens) ++faults_[kind];
+    return happens;
+  }
+
+  const Weather& weather_;
+  Random& random_;
+  std::map<std::string, uint64_t>& faults_;
+  bool calm_ = false;
+  std::set<std::pair<int, int>> cuts_;
+};
+
+}  // namespace vigil::simulation
+
+#endif  // VIGIL_TESTS_SIMULATION_WORLD_NETWORK_H_

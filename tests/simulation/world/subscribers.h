@@ -1,0 +1,52 @@
+// Subscribers: applications that watch changes, as vigil/watch/change_stream.h
+// delivers them. They move from node to node, and continue from the position
+// where they stopped. ChangeCursor, the place in the log, is the real one.
+//
+// Every second subscriber wants changes before they are committed.
+//
+// Thread-compatible.
+#ifndef VIGIL_TESTS_SIMULATION_WORLD_SUBSCRIBERS_H_
+#define VIGIL_TESTS_SIMULATION_WORLD_SUBSCRIBERS_H_
+
+#include <cstdint>
+#include <memory>
+#include <vector>
+
+#include "tests/simulation/checks/told_changes.h"
+#include "tests/simulation/node/process.h"
+#include "tests/simulation/world/world.h"
+#include "vigil/watch/change_cursor.h"
+
+namespace vigil::simulation {
+
+class Subscribers {
+ public:
+  Subscribers(World& world, std::vector<std::unique_ptr<Process>>& processes)
+      : world_(world), processes_(processes) {}
+
+  void Start(int subscribers);
+  // Checks what all subscribers were told against the final log.
+  void CheckAtEnd(const Branch& branch);
+  uint64_t told() const { return told_; }
+
+ private:
+  struct Subscriber {
+    bool uncommitted = false;
+    size_t machine = 0;
+    uint64_t process = 0;  // Process::starts() there; 0: not subscribed
+    ChangeCursor cursor{Position{}};
+    ToldChanges changes;
+  };
+  void Next(size_t nth);
+  void Look(Subscriber& subscriber);
+  bool Step(Subscriber& subscriber, Process& process);
+
+  World& world_;
+  std::vector<std::unique_ptr<Process>>& processes_;
+  std::vector<Subscriber> subscribers_;
+  uint64_t told_ = 0;
+};
+
+}  // namespace vigil::simulation
+
+#endif  // VIGIL_TESTS_SIMULATION_WORLD_SUBSCRIBERS_H_

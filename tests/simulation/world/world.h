@@ -1,0 +1,57 @@
+// World: what all parts of a run share.
+#ifndef VIGIL_TESTS_SIMULATION_WORLD_WORLD_H_
+#define VIGIL_TESTS_SIMULATION_WORLD_WORLD_H_
+
+#include <cstdint>
+#include <cstdio>
+#include <map>
+#include <string>
+#include <tuple>
+#include <vector>
+
+#include "engine/base/random.h"
+#include "tests/simulation/checks/checks.h"
+#include "tests/simulation/world/network.h"
+#include "tests/simulation/world/scheduler.h"
+#include "tests/simulation/world/streams.h"
+#include "tests/simulation/world/trace.h"
+#include "tests/simulation/world/weather.h"
+
+namespace vigil::simulation {
+
+struct World {
+  World(uint64_t seed, const std::vector<std::string>& kinds, std::FILE* out)
+      : random(seed),
+        weather(Weather::Draw(random, kinds)),
+        trace(scheduler, out) {
+    // These last for the whole run.
+    if (weather.delay_max > Weather{}.delay_max) ++faults["slow_network"];
+    if (weather.wrong_clocks) ++faults["clock_rates"];
+  }
+
+  // True about once in `n` calls; never in the healing phase.
+  bool Bad(uint64_t n) { return !calm && random.Uniform(n) == 0; }
+  void Fault(const std::string& kind, const std::string& who) {
+    ++faults[kind];
+    trace.Say(who, "FAULT " + kind);
+  }
+
+  Scheduler scheduler;
+  Random random;
+  const Weather weather;
+  Trace trace;
+  std::map<std::string, uint64_t> faults;  // by kind
+  Network network{weather, random, faults};
+  Streams streams{scheduler, network, random};
+  Checks checks{weather.members};
+  // For Weather::replayed_welcomes: the first one by machine, epoch and `from`.
+  std::map<std::tuple<int, Epoch, uint64_t>, replication::Welcome> welcomes;
+  uint64_t full_syncs = 0;  // begun
+  uint64_t resumed_syncs = 0;
+  uint64_t rewinds = 0;
+  bool calm = false;  // the healing phase
+};
+
+}  // namespace vigil::simulation
+
+#endif  // VIGIL_TESTS_SIMULATION_WORLD_WORLD_H_

@@ -1,0 +1,43 @@
+// SlowLink: passes connections from one Unix socket on to another. It counts the
+// bytes that come back, and can limit their rate on each connection.
+//
+// Thread-safety: thread-safe.
+// Lifetime: its destructor waits until one end has closed each connection.
+#ifndef VIGIL_TESTS_SUPPORT_FAKES_SLOW_LINK_H_
+#define VIGIL_TESTS_SUPPORT_FAKES_SLOW_LINK_H_
+
+#include <atomic>
+#include <cstdint>
+#include <string>
+#include <thread>
+
+#include "examples/three_node_demo/unique_fd.h"
+
+namespace vigil::test {
+
+class SlowLink {
+ public:
+  // Listens at the path `from`, and connects to the path `to`.
+  SlowLink(const std::string& from, std::string to);
+  ~SlowLink();
+
+  // 0: no limit, as at the beginning.
+  void Limit(int64_t bytes_per_second) { limit_ = bytes_per_second; }
+  int64_t bytes() const { return bytes_; }
+
+ private:
+  void Accept();
+  void Connect(demo::UniqueFd client);
+  // Copies until either end is closed.
+  void Copy(int from, int to, bool back);
+
+  const std::string to_;
+  const demo::UniqueFd listener_;
+  std::atomic<int64_t> limit_{0};
+  std::atomic<int64_t> bytes_{0};
+  std::jthread thread_;  // last: it uses the rest
+};
+
+}  // namespace vigil::test
+
+#endif  // VIGIL_TESTS_SUPPORT_FAKES_SLOW_LINK_H_

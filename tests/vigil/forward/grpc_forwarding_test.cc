@@ -1,0 +1,116 @@
+// Tests of the connection for forwarded writes, over a Unix socket.
+#include "vigil/forward/grpc_forwarding.h"
+
+#include <grpcpp/grpcpp.h>
+#include <gtest/gtest.h>
+
+#include <atomic>
+#include <chrono>
+#include <future>
+#include <memory>
+#include <string>
+
+#include "engine/base/clock.h"
+#include "replication/net/grpc_admission.h"
+#include "replication/net/grpc_credentials.h"
+#include "replication/net/grpc_loop.h"
+#include "replication/net/listening_sockets.h"
+#include "tests/support/temp_dir.h"
+
+namespace vigil {
+namespace {
+
+// A master that answers no request before the third.
+class SlowMaster final : public ForwardHandler {
+ public:
+  void Serve(const ForwardRequest&, Answer answer) override {
+    const int number = ++received_;
+    if (number == 2) two_came_.set_value();
+    if (number > 2) answer({.kind = ForwardReply::Kind::kDone});
+  }
+
+  std::promise<void> two_came_;
+
+ private:
+  std::atomic<int> received_{0};
+};
+
+// Otherwise a new write could overtake those that were lost.
+TEST(GrpcForwarding, ABrokenStreamIsReplacedWhenAllItsRequestsHaveTheirErrors) {
+  const TempDir folder;
+  const std::string address = "unix:" + folder.path() + "/a";
+  const SystemClock clock;
+  const replication::Credentials credentials;
+  SlowMaster master;
+  const auto door =
+      replication::MakeDoorkeeper(credentials, address, clock, {});
+  const auto service = MakeForwardService(master, *door);
+  replication::GrpcLoop loop;
+  loop.builder().AddListeningPort(
+      address, replication::MakeServerCredentials(credentials));
+  ASSERT_TRUE(loop.StartServer({service.get()}));
+
+  const ForwardRequest request{
+      .sequence = 1,
+      .command = std::make_shared<const Command>(Command::Delete("k", {}))};
+  std::atomic<bool> second_told{false};
+  std::promise<bool> third_told_in_order;
+  std::promise<absl::Status> third;
+  const auto transport =
+      MakeGrpcForwardTransport(loop, credentials, 1 << 20, 1 << 20);
+  transport->Call(address, request, [&](const auto&) {
+    transport->Call(address, request, [&](const auto& answer) {
+      third_told_in_order.set_value(second_told);
+      third.set_value(answer.status());
+    });
+  });
+  transport->Call(address, request, [&](const auto&) { second_told = true; });
+  master.two_came_.get_future().wait();
+  transport->KeepOnly("another address");  // closes the stream
+  EXPECT_TRUE(third_told_in_order.get_future().get());
+  EXPECT_TRUE(absl::IsUnavailable(third.get_future().get()));
+  transport->Close();
+}
+
+// A master that is frozen: the system accepts connections, and nobody reads.
+class FrozenMaster : public testing::Test {
+ protected:
+  // The answer to the first of so many requests.
+  absl::Status FirstOf(size_t requests, const std::string& value) {
+    const ForwardRequest request{.sequence = 1,
+                                 .command = std::make_shared<const Command>(
+                                     Command::Set("k", value, {}))};
+    std::promise<absl::Status> first;
+    const auto transport =
+        MakeGrpcForwardTransport(loop_, credentials_, 1 << 20, 1 << 20);
+    transport->Call(address_, request, [&](const auto& answer) {
+      first.set_value(answer.status());
+    });
+    for (size_t i = 1; i < requests; ++i)
+      transport->Call(address_, request, [](const auto&) {});
+    auto answer = first.get_future();
+    if (answer.wait_for(std::chrono::seconds(0)) != std::future_status::ready)
+      return absl::DeadlineExceededError("the requests pile up");
+    return answer.get();
+  }
+
+  const TempDir folder_;
+  const std::string address_ = "unix:" + folder_.path() + "/a";
+  const std::unique_ptr<replication::ListeningSockets> master_ =
+      *replication::ListeningSockets::Open(address_);
+  const replication::Credentials credentials_;
+  replication::GrpcLoop loop_;
+};
+
+TEST_F(FrozenMaster, IsGivenUpWhenTooManyRequestsWait) {
+  EXPECT_EQ(FirstOf(20 * kSessionSlots, "v").code(),
+            absl::StatusCode::kUnavailable);
+}
+
+TEST_F(FrozenMaster, IsGivenUpWhenTooManyBytesWait) {
+  EXPECT_EQ(FirstOf(20, std::string(64 << 10, 'v')).code(),
+            absl::StatusCode::kUnavailable);
+}
+
+}  // namespace
+}  // namespace vigil

@@ -1,0 +1,54 @@
+// Backups: makes the backups of a node, one at a time.
+//
+// Thread-safety: thread-safe. `done` runs on a thread of its own, under no
+// lock.
+// Lifetime: what `make` uses must outlive this object. The destructor waits for
+// a running backup, however long the disk hangs.
+#ifndef VIGIL_ADMIN_BACKUPS_H_
+#define VIGIL_ADMIN_BACKUPS_H_
+
+#include <functional>
+#include <memory>
+#include <string>
+#include <utility>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "engine/base/limit.h"
+#include "vigil/tasks/exclusive_errand.h"
+
+namespace vigil {
+
+class Backups {
+ public:
+  // Makes a backup in `dir`, or leaves nothing there.
+  using Make =
+      std::function<absl::Status(const std::string& dir, const Limit& limit)>;
+
+  explicit Backups(Make make_one) : make_(std::move(make_one)) {}
+  ~Backups() {
+    Stop();
+    errand_.AwaitEnd();
+  }
+
+  // As ExclusiveErrand::Do and Begin. A backup that was given up leaves nothing
+  // in `dir`, either.
+  absl::Status MakeNow(const std::string& dir, const Limit& limit) {
+    return errand_.Do(limit, TaskOf(dir));
+  }
+  absl::StatusOr<std::shared_ptr<Cancellable>> Begin(
+      const std::string& dir, const Limit& limit, ExclusiveErrand::Done done) {
+    return errand_.Begin(limit, TaskOf(dir), std::move(done));
+  }
+  void Stop() { errand_.Stop(); }
+
+ private:
+  ExclusiveErrand::Task TaskOf(const std::string& dir) const;
+
+  const Make make_;
+  ExclusiveErrand errand_{"vigil-backup", "backup"};
+};
+
+}  // namespace vigil
+
+#endif  // VIGIL_ADMIN_BACKUPS_H_

@@ -1,0 +1,154 @@
+// Forwarder: sends the writes of this node to its master. The shell of
+// ForwardCore.
+//
+//   NodeImpl, AsyncWriter ─▶ Begin ─▶ ForwardCore ─▶ ForwardTransport ─▶ the master
+//                                        ▲  │                               │
+//        roles, vigil-forward: the time ─┘  └─ this node's log has it ◀─────┘
+//                                                  └─▶ done
+//
+// One thread at a time carries out the core's actions, in their order; so the
+// writes of one thread reach the master in the order of the calls. A thread
+// that finds nobody doing this does it itself, for a limited number of actions,
+// and leaves the rest to the forwarder's own thread. The replicator's thread
+// never carries out any.
+//
+// Thread-safety: thread-safe. `done` is called under no lock, on any thread.
+// Lifetime: the arguments of the constructor must outlive it. Before it is
+// destroyed, `transport` must be closed, and `await_record` must have no
+// callback left.
+// Invariant: each write that has begun is answered exactly once, by Stop() at
+// the latest.
+#ifndef VIGIL_FORWARD_FORWARDER_H_
+#define VIGIL_FORWARD_FORWARDER_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <functional>
+#include <future>
+#include <memory>
+#include <optional>
+#include <string>
+#include <unordered_map>
+#include <utility>
+
+#include "absl/functional/function_ref.h"
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "engine/base/clock.h"
+#include "engine/base/mutex.h"
+#include "engine/base/thread.h"
+#include "vigil/forward/forward_core.h"
+#include "vigil/forward/forward_transport.h"
+#include "vigil/status.h"
+#include "vigil/tasks/cancellable.h"
+#include "vigil/write/command.h"
+#include "vigil/write/outcome.h"
+
+namespace vigil {
+
+struct ForwarderOptions {
+  bool enabled = true;
+  SessionId session;
+  uint64_t seed = 0;
+  size_t command_bytes_max = 32 << 20;
+  ForwardCoreOptions core;
+};
+
+class Forwarder final : public Cancellable {
+ public:
+  using Done = std::function<void(absl::StatusOr<ForwardReply>)>;
+  // Calls `then`, at most once, when this node's log has the record or never
+  // will, or at the deadline.
+  using AwaitRecord = std::function<void(const Receipt&, MonoTime deadline,
+                                         std::function<void()> then)>;
+
+  Forwarder(const ForwarderOptions& options, ForwardTransport& transport,
+            AwaitRecord await_record, const Clock& clock);
+  ~Forwarder() override { Stop(); }
+
+  // Whether to forward a write that this node has refused with `refused`: yes,
+  // if it is not the master and the caller has time to wait.
+  bool Takes(const absl::Status& refused, absl::Duration timeout) const {
+    return options_.enabled && absl::IsFailedPrecondition(refused) &&
+           timeout > absl::ZeroDuration();
+  }
+  // Only stores the route; the thread applies it.
+  void SetRoute(std::optional<ForwardRoute> route);
+
+  // Sends the command and waits for the result, no longer than its timeout.
+  template <typename Result>
+  absl::StatusOr<Result> Await(Command command) {
+    // Shared: set_value() may still be running when get() has returned.
+    const auto told =
+        std::make_shared<std::promise<absl::StatusOr<ForwardReply>>>();
+    Begin(std::move(command), /*await_room=*/true,
+          [told](auto result) { told->set_value(std::move(result)); });
+    return ToResult<Result>(told->get_future().get());
+  }
+  // Sends the command. `done` is called exactly once, perhaps before this
+  // returns. Returns the number for Cancel(). REQUIRES: the caller bounds the
+  // number of writes under way.
+  uint64_t Begin(Command command, bool await_room, Done done);
+  void Cancel(uint64_t write) override;
+  // Answers kCancelled to the writes that wait, and to all that begin later.
+  // Idempotent.
+  void Stop();
+
+  ForwardCounters counters() const;
+  // The size of the writes that are being forwarded.
+  size_t bytes() const;
+
+  template <typename Result>
+  static absl::StatusOr<Result> ToResult(absl::StatusOr<ForwardReply> reply) {
+    if (!reply.ok()) return std::move(reply).status();
+    absl::StatusOr<Outcome> outcome = DecodeOutcome(reply->outcome);
+    if (!outcome.ok()) return std::move(outcome).status();
+    Result result{};
+    FromOutcome(*std::move(outcome), result);
+    ReceiptIn(result) = reply->receipt;
+    return result;
+  }
+
+ private:
+  struct Pending {
+    std::shared_ptr<const Command> command;
+    Done done;
+  };
+
+  enum class Then { kCarryOut, kLeaveIt };
+  void Step(absl::FunctionRef<void(MonoTime now)> change,
+            Then then = Then::kCarryOut);
+  // Carries out at most `actions_max` actions, and leaves the rest to the
+  // thread.
+  void CarryOut(size_t actions_max);
+  void LeaveToThread() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  void Execute(ForwardCore::Send& send);
+  void Execute(ForwardCore::CatchUp& wait);
+  void Execute(ForwardCore::Finish& finish);
+  void Execute(ForwardCore::KeepOnly& keep);
+  bool HasWork() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  void Run();
+
+  const ForwarderOptions options_;
+  ForwardTransport& transport_;
+  const AwaitRecord await_record_;
+  const Clock& clock_;
+
+  mutable Mutex mu_;
+  CondVar changed_;
+  ForwardCore core_ ABSL_GUARDED_BY(mu_);
+  std::unordered_map<uint64_t, Pending> pending_ ABSL_GUARDED_BY(mu_);
+  std::deque<ForwardCore::Action> actions_ ABSL_GUARDED_BY(mu_);
+  bool carrying_out_ ABSL_GUARDED_BY(mu_) = false;  // or about to
+  bool by_thread_ ABSL_GUARDED_BY(mu_) = false;     // left to thread_
+  std::optional<ForwardRoute> route_ ABSL_GUARDED_BY(mu_);
+  bool route_is_new_ ABSL_GUARDED_BY(mu_) = false;
+  bool stopped_ ABSL_GUARDED_BY(mu_) = false;
+  MonoTime sleeps_until_ ABSL_GUARDED_BY(mu_) = MonoTime::InfiniteFuture();
+  Thread thread_;  // last: it uses the rest
+};
+
+}  // namespace vigil
+
+#endif  // VIGIL_FORWARD_FORWARDER_H_

@@ -1,0 +1,20 @@
+// Cancellable: the interface through which an AsyncOperation is cancelled, by
+// its number.
+#ifndef VIGIL_TASKS_CANCELLABLE_H_
+#define VIGIL_TASKS_CANCELLABLE_H_
+
+#include <cstdint>
+
+namespace vigil {
+
+// Thread-safe.
+class Cancellable {
+ public:
+  virtual ~Cancellable() = default;
+  // Does nothing if the operation has ended already.
+  virtual void Cancel(uint64_t number) = 0;
+};
+
+}  // namespace vigil
+
+#endif  // VIGIL_TASKS_CANCELLABLE_H_

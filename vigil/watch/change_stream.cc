@@ -1,0 +1,333 @@
+#include "vigil/watch/change_stream.h"
+
+#include <algorithm>
+#include <atomic>
+#include <optional>
+#include <string>
+#include <thread>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "engine/base/mutex.h"
+#include "engine/base/signal.h"
+#include "engine/log/change_filter.h"
+#include "engine/record/databases.h"
+#include "vigil/watch/change_cursor.h"
+
+namespace vigil {
+namespace {
+
+static_assert(kAllChanges == engine::kAllChangeKinds);
+static_assert(static_cast<uint32_t>(ChangeKind::kSwapped) ==
+              static_cast<uint32_t>(engine::ChangeKind::kSwapped));
+
+absl::Status Check(const WatchOptions& options, int databases) {
+  if (options.kinds == 0 || (options.kinds & ~kAllChanges) != 0) {
+    return absl::InvalidArgumentError(
+        absl::StrCat("WatchOptions::kinds is ", options.kinds,
+                     "; it must be one or more ChangeKinds joined by |"));
+  }
+  if (options.database.has_value() &&
+      (*options.database < 0 || *options.database >= databases)) {
+    return absl::InvalidArgumentError(
+        absl::StrCat("WatchOptions::database is ", *options.database,
+                     "; allowed: 0 to ", databases - 1));
+  }
+  return absl::OkStatus();
+}
+
+engine::ChangeFilter FilterOf(const WatchOptions& options) {
+  engine::ChangeFilter filter{.key_prefix = options.prefix,
+                              .kinds = options.kinds};
+  if (options.database) {
+    filter.database = static_cast<uint8_t>(*options.database);
+  }
+  return filter;
+}
+
+Change ToChange(const engine::ChangeView& view, bool with_value) {
+  Change change{.index = view.index,
+                .kind = static_cast<ChangeKind>(view.kind),
+                .database = view.database,
+                .key = std::string(view.key)};
+  if (with_value) change.value = view.value;
+  if (view.expires_at != WallTime{}) {
+    change.expires_at = absl::FromUnixMillis(view.expires_at.ms);
+  }
+  return change;
+}
+
+// The oldest record that can be read, if `gone` cannot and `there` can.
+uint64_t FirstReadable(const engine::Engine& engine, uint64_t gone,
+                       uint64_t there) {
+  while (there - gone > 1) {
+    const uint64_t middle = gone + (there - gone) / 2;
+    (engine.ReadLog(middle, 1).ok() ? there : gone) = middle;
+  }
+  return there;
+}
+
+// The database numbers after the record `index`. They are known only at the
+// beginning of the log, and since the last swap.
+std::optional<engine::DatabaseNumbers> NumbersAt(const engine::Engine& engine,
+                                                 uint64_t index) {
+  if (index == 0) return engine::DatabaseNumbers();
+  if (index > engine.last_index()) return std::nullopt;
+  // Read first, so that a swap in between is noticed.
+  const std::string map = engine.database_map();
+  if (engine.last_swap_index() > index) return std::nullopt;
+  return engine::DatabaseNumbers(map);
+}
+
+}  // namespace
+
+struct ChangeStream::Watcher {
+  Watcher(const WatchOptions& options, Callback call, const Position& after)
+      : filter(FilterOf(options)),
+        values(options.values),
+        uncommitted(options.uncommitted),
+        callback(std::move(call)),
+        cursor(after),
+        told(after.index) {}
+
+  const engine::ChangeFilter filter;
+  const bool values;
+  const bool uncommitted;
+  const Callback callback;
+  // Only the stream's thread touches these.
+  ChangeCursor cursor;
+  bool fell_out = false;  // of the log, and has read nothing since
+  // The index up to which changes were delivered, and the number of gaps. Other
+  // threads read them, too.
+  std::atomic<uint64_t> told;
+  std::atomic<uint64_t> gaps{0};
+  // The database numbers at the cursor, if they are known.
+  std::optional<engine::DatabaseNumbers> numbers;
+  // A group waits for the callback, or is in it. Guarded by State::mu.
+  bool in_flight = false;
+};
+
+struct ChangeStream::State {
+  explicit State(Signal& appended) : log(appended) {}
+
+  Mutex mu;
+  CondVar call_ended;
+  std::vector<std::shared_ptr<Watcher>> watchers ABSL_GUARDED_BY(mu);
+  // The watcher that is being called, and on which thread.
+  const Watcher* calling ABSL_GUARDED_BY(mu) = nullptr;
+  std::thread::id caller ABSL_GUARDED_BY(mu);
+  bool stopped ABSL_GUARDED_BY(mu) = false;
+  // The thread sleeps on `log`, the engine's signal, while a subscriber wants
+  // uncommitted changes, and otherwise on `bell`, so that writers do not pay
+  // for waking it.
+  bool sleeps_on_log ABSL_GUARDED_BY(mu) = false;
+  Signal& log;
+  Signal bell;
+
+  void Wake() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu) {
+    bell.Notify();
+    if (sleeps_on_log) log.Notify();
+  }
+};
+
+ChangeStream::ChangeStream(engine::Engine& engine, Facts facts,
+                           Executor& executor, int databases)
+    : engine_(engine),
+      facts_(std::move(facts)),
+      executor_(executor),
+      databases_(databases),
+      state_(std::make_shared<State>(engine.appended())),
+      thread_("vigil-watch", [this] { Run(); }) {}
+
+absl::StatusOr<Subscription> ChangeStream::Watch(const WatchOptions& options,
+                                                 Callback callback) {
+  if (absl::Status valid = Check(options, databases_); !valid.ok())
+    return valid;
+  const replication::LogFacts facts = facts_();
+  // "Now" is what a read would see, committed or not.
+  const Position after = options.after
+                             ? ToPosition(*options.after)
+                             : facts.history.PositionAt(engine_.last_index());
+  auto added = std::make_shared<Watcher>(options, std::move(callback), after);
+  // Otherwise they would be those of another log.
+  if (!facts.replacing && facts.history.PositionAt(after.index) == after)
+    added->numbers = NumbersAt(engine_, after.index);
+  {
+    MutexLock lock(state_->mu);
+    state_->watchers.push_back(added);
+    state_->Wake();
+  }
+  return Subscription([state = state_, added] {
+    MutexLock lock(state->mu);
+    std::erase(state->watchers, added);
+    // Wait for a running call, unless this is the callback cancelling itself.
+    while (state->calling == added.get() &&
+           state->caller != std::this_thread::get_id()) {
+      state->call_ended.Wait(state->mu);
+    }
+  });
+}
+
+void ChangeStream::Wake() {
+  MutexLock lock(state_->mu);
+  if (!state_->watchers.empty()) state_->Wake();
+}
+
+std::vector<WatcherStatus> ChangeStream::status() const {
+  std::vector<WatcherStatus> all;
+  MutexLock lock(state_->mu);
+  for (const std::shared_ptr<Watcher>& watcher : state_->watchers) {
+    const uint64_t told = watcher->told;
+    const uint64_t last = engine_.last_index();
+    all.push_back({.index = told,
+                   .behind = last > told ? last - told : 0,
+                   .gaps = watcher->gaps});
+  }
+  return all;
+}
+
+void ChangeStream::Stop() {
+  {
+    MutexLock lock(state_->mu);
+    state_->stopped = true;
+    state_->Wake();
+  }
+  thread_.Join();
+}
+
+void ChangeStream::Run() {
+  State& state = *state_;
+  while (true) {
+    Signal* signal = &state.bell;
+    uint64_t seen = 0;
+    std::vector<std::shared_ptr<Watcher>> ready;
+    {
+      MutexLock lock(state.mu);
+      state.sleeps_on_log = false;
+      // So a callback that ends after Stop() does not touch the engine's
+      // signal.
+      if (state.stopped) return;
+      for (const std::shared_ptr<Watcher>& watcher : state.watchers) {
+        if (watcher->uncommitted) state.sleeps_on_log = true;
+        if (!watcher->in_flight) ready.push_back(watcher);
+      }
+      if (state.sleeps_on_log) signal = &state.log;
+      seen = signal->Seen();
+    }
+    bool moved = false;
+    for (const std::shared_ptr<Watcher>& watcher : ready) {
+      if (Step(watcher)) moved = true;
+    }
+    if (!moved) signal->WaitPast(seen, MonoTime::InfiniteFuture());
+  }
+}
+
+// Takes `watcher` one group further. Returns false if there is nothing to read
+// now.
+bool ChangeStream::Step(const std::shared_ptr<Watcher>& watcher) {
+  const replication::LogFacts facts = facts_();
+  if (facts.replacing) return false;
+  const uint64_t last = engine_.last_index();
+  if (const auto gap = watcher->cursor.Settle(facts, last)) {
+    Deliver(watcher, {.gap = gap});
+    return true;
+  }
+  const uint64_t end =
+      watcher->uncommitted ? last : std::min(facts.commit, last);
+  ChangeCursor& cursor = watcher->cursor;
+  if (cursor.next() > end) return false;
+  if (!watcher->numbers)
+    watcher->numbers = NumbersAt(engine_, cursor.next() - 1);
+  if (watcher->numbers) return Read(watcher, facts, end);
+  // The changes up to the last swap would be told under wrong numbers.
+  const uint64_t swap = engine_.last_swap_index();
+  if (swap < cursor.next() || swap > end) return false;
+  Deliver(watcher, {.gap = cursor.SkipTo(swap + 1, facts.history)});
+  return true;
+}
+
+bool ChangeStream::Read(const std::shared_ptr<Watcher>& watcher,
+                        const replication::LogFacts& facts, uint64_t end) {
+  ChangeCursor& cursor = watcher->cursor;
+  const absl::StatusOr<engine::LogSlice> slice =
+      engine_.ReadLog(cursor.next(), kGroupBytes);
+  const replication::LogFacts after = facts_();
+  if (after.generation != facts.generation || after.replacing) return true;
+
+  if (!slice.ok()) {
+    // The records are gone from the disk, too, or it cannot be read. Continue
+    // with what is left.
+    const uint64_t in_memory = engine_.status().log_first_index;
+    if (in_memory > cursor.next()) {
+      // The oldest records are the next to go. A subscriber that has
+      // lost them again while it dealt with the last gap would do so for ever.
+      const uint64_t first =
+          std::exchange(watcher->fell_out, true)
+              ? std::max(in_memory, end + 1)
+              : FirstReadable(engine_, cursor.next(), in_memory);
+      Deliver(watcher, {.gap = cursor.SkipTo(first, facts.history)});
+    }
+    return true;
+  }
+  if (slice->first == 0) return false;
+  watcher->fell_out = false;
+  const auto views =
+      engine::FilterChanges(*slice, end, watcher->filter, *watcher->numbers);
+  if (!views.ok()) {
+    Deliver(watcher, {.gap = cursor.SkipTo(slice->last + 1, facts.history)});
+    return true;
+  }
+  cursor.Advance(std::min(slice->last, end), facts.history);
+  const bool silent =
+      views->empty() && cursor.next() - 1 < watcher->told + kSilentRecordsMax;
+  if (silent) return true;
+  ChangeBatch batch;
+  batch.changes.reserve(views->size());
+  for (const engine::ChangeView& view : *views) {
+    batch.changes.push_back(ToChange(view, watcher->values));
+  }
+  Deliver(watcher, std::move(batch));
+  return true;
+}
+
+void ChangeStream::Deliver(const std::shared_ptr<Watcher>& watcher,
+                           ChangeBatch batch) {
+  batch.position = watcher->cursor.position();
+  watcher->told = batch.position.index;
+  if (batch.gap.has_value()) {
+    ++watcher->gaps;
+    watcher->numbers = NumbersAt(engine_, batch.position.index);
+  }
+  {
+    MutexLock lock(state_->mu);
+    watcher->in_flight = true;
+  }
+  executor_.Post([state = state_, watcher,
+                  group = std::make_shared<ChangeBatch>(std::move(batch))] {
+    Call(*state, *watcher, *group);
+    MutexLock lock(state->mu);
+    watcher->in_flight = false;
+    state->Wake();
+  });
+}
+
+// Runs on the executor's thread.
+void ChangeStream::Call(State& state, const Watcher& watcher,
+                        const ChangeBatch& batch) {
+  {
+    MutexLock lock(state.mu);
+    const bool subscribed =
+        std::any_of(state.watchers.begin(), state.watchers.end(),
+                    [&](const auto& other) { return other.get() == &watcher; });
+    if (!subscribed) return;
+    state.calling = &watcher;
+    state.caller = std::this_thread::get_id();
+  }
+  watcher.callback(batch);
+  MutexLock lock(state.mu);
+  state.calling = nullptr;
+  state.call_ended.NotifyAll();
+}
+
+}  // namespace vigil

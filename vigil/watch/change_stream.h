@@ -1,0 +1,92 @@
+// ChangeStream: reads the log for the subscribers to changes, each of which has
+// its own position.
+//
+//                  ┌───────── commit, log appended: Wake ─────────┐
+//   Engine::ReadLog ─▶ vigil-watch: read, filter, one group a subscriber ─▶ Executor
+//                  └──────────── the call has ended: Wake ◀───────────────────┘
+//
+// Only one group of changes is under way for each subscriber; the next one is
+// read when the callback has returned. So a slow subscriber needs no memory.
+// The log is read and filtered for each subscriber separately: with many of
+// them, its newest part, which is in memory, is read many times.
+//
+// Thread-safety: thread-safe. Callbacks run on the executor's thread, under no
+// lock.
+// Lifetime: `engine`, `facts` and `executor` must live until Stop() has
+// returned. Subscriptions may outlive the stream, but get nothing more.
+#ifndef VIGIL_WATCH_CHANGE_STREAM_H_
+#define VIGIL_WATCH_CHANGE_STREAM_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "engine/base/thread.h"
+#include "engine/engine.h"
+#include "replication/protocol/log_facts.h"
+#include "vigil/change.h"
+#include "vigil/node.h"
+#include "vigil/status.h"
+#include "vigil/tasks/executor.h"
+
+namespace vigil {
+
+class ChangeStream {
+ public:
+  // A group has the changes of this much log that pass the filter, or of one
+  // record if that is larger.
+  static constexpr size_t kGroupBytes = 256 << 10;
+  // If this many records have no change for a subscriber, it gets an empty
+  // group, so that its position does not grow old.
+  static constexpr uint64_t kSilentRecordsMax = 100'000;
+
+  using Facts = std::function<replication::LogFacts()>;
+  using Callback = std::function<void(const ChangeBatch&)>;
+
+  // `facts` may be called from any thread, and never blocks. `databases` is the
+  // number of databases.
+  ChangeStream(engine::Engine& engine, Facts facts, Executor& executor,
+               int databases);
+  ~ChangeStream() { Stop(); }
+
+  // kInvalidArgument: an option is out of range.
+  absl::StatusOr<Subscription> Watch(const WatchOptions& options,
+                                     Callback callback);
+
+  // To be called when the facts have changed: more is committed, or a full sync
+  // has begun or ended. Does not block, and does nothing without subscribers.
+  void Wake();
+
+  // One entry for each subscriber, the oldest first.
+  std::vector<WatcherStatus> status() const;
+
+  // Ends the thread. Does not wait for a running callback. Idempotent.
+  void Stop();
+
+ private:
+  struct Watcher;
+  struct State;
+
+  void Run();
+  bool Step(const std::shared_ptr<Watcher>& watcher);
+  bool Read(const std::shared_ptr<Watcher>& watcher,
+            const replication::LogFacts& facts, uint64_t end);
+  void Deliver(const std::shared_ptr<Watcher>& watcher, ChangeBatch batch);
+  static void Call(State& state, const Watcher& watcher,
+                   const ChangeBatch& batch);
+
+  engine::Engine& engine_;
+  const Facts facts_;
+  Executor& executor_;
+  const int databases_;
+  const std::shared_ptr<State> state_;
+  Thread thread_;  // last: it uses the rest
+};
+
+}  // namespace vigil
+
+#endif  // VIGIL_WATCH_CHANGE_STREAM_H_

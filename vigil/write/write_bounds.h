@@ -1,0 +1,43 @@
+// WriteBounds: limits for the writes that a master has accepted but its group
+// does not have yet.
+//
+// Pure: no thread, lock or clock.
+#ifndef VIGIL_WRITE_WRITE_BOUNDS_H_
+#define VIGIL_WRITE_WRITE_BOUNDS_H_
+
+#include <cstdint>
+#include <string>
+
+#include "absl/time/time.h"
+#include "engine/base/clock.h"
+#include "replication/core/unreplicated.h"
+#include "vigil/options.h"
+#include "vigil/status.h"
+
+namespace vigil {
+
+// The max_unreplicated_ options and on_unreplicated; 0: no bound.
+struct WriteBounds {
+  uint64_t operations = 0;
+  uint64_t bytes = 0;
+  absl::Duration time;
+  OnUnreplicated then = OnUnreplicated::kWait;
+
+  bool any() const {
+    return operations != 0 || bytes != 0 || time > absl::ZeroDuration();
+  }
+};
+WriteBounds BoundsIn(const Options& options);
+
+// What is unreplicated after `from`, if the log ends at `last` and writers have
+// appended `bytes` in total.
+UnreplicatedStatus UnreplicatedAt(const replication::UnreplicatedFrom& from,
+                                  uint64_t last, uint64_t bytes, MonoTime now);
+
+// Names the first bound that is reached. Empty: none is, so another write fits.
+std::string ReachedBound(const UnreplicatedStatus& unreplicated,
+                         const WriteBounds& bounds);
+
+}  // namespace vigil
+
+#endif  // VIGIL_WRITE_WRITE_BOUNDS_H_
