@@ -6,7 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "engine/base/random.h"
 #include "engine/engine_impl.h"
-#include "engine/snapshot/state_walk.h"
+#include "engine/snapshot/data_set_iterator.h"
 #include "engine/storage/backup_manifest.h"
 
 namespace vigil::engine {
@@ -16,9 +16,9 @@ Engine::~Engine() = default;
 
 absl::StatusOr<std::unique_ptr<Engine>> Engine::Open(
     const EngineOptions& options, std::unique_ptr<Storage> storage,
-    const Clock& clock, Logger logger, WorkBoard::Listener on_progress,
+    const Clock& clock, Logger logger, TaskRegistry::Listener on_progress,
     const Limit& limit) {
-  auto works = std::make_unique<WorkBoard>(clock, std::move(on_progress));
+  auto works = std::make_unique<TaskRegistry>(clock, std::move(on_progress));
   const auto shards = static_cast<size_t>(options.shards);
   auto pool = std::make_unique<PagePool>();
   auto reclaimer = std::make_shared<Reclaimer>(pool->bell());
@@ -41,7 +41,7 @@ absl::StatusOr<std::unique_ptr<Engine>> Engine::Open(
     pool->EndLoading();
     if (!loaded.ok()) return loaded.status();
     recovered = *std::move(loaded);
-    vigil::Log(
+    vigil::LogMessage(
         logger, LogLevel::kNotice,
         absl::StrCat("data loaded: log ends at ", recovered.ring.last_index(),
                      ", checkpoint at ", storage->checkpoint()));
@@ -221,7 +221,7 @@ uint64_t Engine::visible_index() const {
 }
 uint64_t Engine::appended_bytes() const { return impl_->log.appended_bytes(); }
 
-void Engine::HurryPersisted() { impl_->log.Hurry(); }
+void Engine::PersistNow() { impl_->log.Hurry(); }
 
 void Engine::SetProgressWakeups(bool wake) {
   impl_->log.SetProgressWakeups(wake);
@@ -248,10 +248,10 @@ std::optional<LogSlice> Engine::ReadRecentLog(uint64_t from,
   return impl_->log.ReadRecent(from, bytes_max);
 }
 
-std::unique_ptr<StateWalk> Engine::Walk(
-    const std::optional<WalkResume>& resume) const {
-  return std::make_unique<ShardWalk>(impl_->data, impl_->log, impl_->walk_share,
-                                     resume);
+std::unique_ptr<SnapshotIterator> Engine::Walk(
+    const std::optional<SnapshotResume>& resume) const {
+  return std::make_unique<DataSetIterator>(impl_->data, impl_->log,
+                                           impl_->walk_share, resume);
 }
 
 uint64_t Engine::shared_walk_pieces() const {
@@ -262,7 +262,7 @@ Signal& Engine::appended() const { return impl_->log.appended(); }
 Signal& Engine::persisted() const { return impl_->log.persisted(); }
 Signal& Engine::progress() const { return impl_->log.progress(); }
 Signal& Engine::durable() const { return impl_->log.durable(); }
-SyncTurns& Engine::sync_turns() const { return impl_->log.sync_turns(); }
+SyncWaiters& Engine::sync_turns() const { return impl_->log.sync_turns(); }
 
 // --- Named values
 

@@ -47,18 +47,18 @@
 #include "engine/base/wait_meter.h"
 #include "engine/keyspace/cell_heap.h"
 #include "engine/keyspace/keyspace.h"
-#include "engine/log/sync_turns.h"
+#include "engine/log/sync_waiters.h"
+#include "engine/mutation/dedup_entry.h"
 #include "engine/mutation/mutation.h"
-#include "engine/mutation/note.h"
 #include "engine/options.h"
 #include "engine/record/databases.h"
 #include "engine/record/entry.h"
 #include "engine/record/record.h"
+#include "engine/snapshot/snapshot_cursor.h"
 #include "engine/snapshot/snapshot_iterator.h"
-#include "engine/snapshot/walk_point.h"
 #include "engine/stats/big_keys.h"
 #include "engine/stats/operation_timer.h"
-#include "engine/stats/work_board.h"
+#include "engine/stats/task_registry.h"
 #include "engine/storage/storage.h"
 
 namespace vigil::engine {
@@ -161,7 +161,7 @@ class Engine {
   static absl::StatusOr<std::unique_ptr<Engine>> Open(
       const EngineOptions& options, std::unique_ptr<Storage> storage,
       const Clock& clock, Logger logger,
-      WorkBoard::Listener on_progress = nullptr, const Limit& limit = {});
+      TaskRegistry::Listener on_progress = nullptr, const Limit& limit = {});
   ~Engine();
 
   // --- Reads. They never wait for the disk or the network, and do not find
@@ -191,15 +191,15 @@ class Engine {
   std::optional<std::string> RandomKey(int database = 0) const;
   // Counts expired keys until they are deleted.
   uint64_t KeyCount(int database = 0) const;
-  // Returns the note (note.h) with this key, if it has not expired.
-  std::optional<std::string> ReadNote(std::string_view key) const;
+  // Returns the note (dedup_entry.h) with this key, if it has not expired.
+  std::optional<std::string> ReadDedupEntry(std::string_view key) const;
   // Visits every live entry, a few hundred at a time. While there are writes,
   // the entries are not all from the same moment.
   void ForEach(
       absl::FunctionRef<void(std::string_view key, const Entry&)> visit,
       int database = 0) const;
   EngineStatus status() const;
-  const Insight& insight() const;
+  const Stats& insight() const;
   std::vector<Work> works() const;  // running long operations
   // The largest keys that the housekeeper found in its last complete survey.
   std::vector<BigKeys::BigKey> big_keys() const;
@@ -212,12 +212,12 @@ class Engine {
   // kResourceExhausted   memory is full and eviction cannot help; or the disk
   //                      fell behind, and there was no room until `deadline`
   // kInternal            the storage failed
-  // On error nothing was applied. `note` (note.h), if not null, is stored in
-  // the same record; an error of its check() is returned. With Note::always it
+  // On error nothing was applied. `note` (dedup_entry.h), if not null, is stored in
+  // the same record; an error of its check() is returned. With DedupEntry::always it
   // is stored even if the mutation itself has an error.
   absl::StatusOr<MutationResult> Mutate(const Mutation& mutation,
                                         MonoTime deadline,
-                                        Note* note = nullptr);
+                                        DedupEntry* note = nullptr);
   // Applies all mutations or none, in one record: in memory, in the log, on
   // disk and on replicas. The results have the index of that record.
   //   kAborted   a condition does not hold
@@ -225,7 +225,7 @@ class Engine {
   //   others     as above
   absl::StatusOr<std::vector<MutationResult>> MutateMany(
       absl::Span<const Mutation> mutations, MonoTime deadline,
-      Note* note = nullptr);
+      DedupEntry* note = nullptr);
   absl::StatusOr<uint64_t> Set(std::string_view key, std::string_view value,
                                WallTime expires_at, MonoTime deadline);
   struct Deleted {
@@ -238,10 +238,10 @@ class Engine {
   // Empties databases. Readers see that at once; the memory is freed in the
   // background. Returns the index of the record.
   absl::StatusOr<uint64_t> Flush(absl::Span<const int> databases,
-                                 MonoTime deadline, Note* note = nullptr);
+                                 MonoTime deadline, DedupEntry* note = nullptr);
   // Exchanges the keys of two databases. Returns the index of the record.
   absl::StatusOr<uint64_t> SwapDatabases(int a, int b, MonoTime deadline,
-                                         Note* note = nullptr);
+                                         DedupEntry* note = nullptr);
 
   // From now on new writes, and those that wait for the disk, return
   // kCancelled; nothing was applied. For a shutdown while other threads may
@@ -276,7 +276,7 @@ class Engine {
   // Begins a full sync, which builds a second data set from a walk that began
   // at `begin_index`; reads see the old one until the commit, or nothing
   // (loading()). `keys_estimate`: about how many entries will come; 0: unknown.
-  // `hash_seed`: that of the walk (StateWalk); 0: unknown, which costs time.
+  // `hash_seed`: that of the walk (SnapshotIterator); 0: unknown, which costs time.
   absl::Status BeginStaging(uint64_t begin_index, uint64_t keys_estimate = 0,
                             uint64_t hash_seed = 0);
   // Begins a rewind (rewind.h), which replaces only what the records above
@@ -291,12 +291,12 @@ class Engine {
                                                        size_t bytes_max);
   // These two add to the full sync or the rewind, whichever was begun last.
   // `floor`: entries still to come were read when the log had reached this
-  // index (StateWalk).
+  // index (SnapshotIterator).
   absl::Status StageEntries(std::string records, uint64_t floor = 0);
   absl::Status StageLog(std::string_view records);
   // Switches to the staged data, on disk (with `meta`, in one atomic write) and
   // in memory, where readers see one moment. On error everything stays as it
-  // was. REQUIRES: the gate is closed; no StateWalk exists; no reader continues
+  // was. REQUIRES: the gate is closed; no SnapshotIterator exists; no reader continues
   // from an earlier ReadLog(), because this begins another log.
   absl::Status CommitStaging(const MetaMap& meta);
   // The old data set stays. If a full sync had freed its memory, it is loaded
@@ -325,7 +325,7 @@ class Engine {
   uint64_t appended_bytes() const;
   // Has the log persisted at once, without the pause of a millisecond in which
   // records gather. For threads that wait for persisted_index().
-  void HurryPersisted();
+  void PersistNow();
   // See Log::SetProgressWakeups: for the thread that follows progress().
   void SetProgressWakeups(bool wake);
   // Asks for the log up to `index` to be synced as soon as the disk can. Does
@@ -340,8 +340,8 @@ class Engine {
   std::optional<LogSlice> ReadRecentLog(uint64_t from, size_t bytes_max) const;
   // Begins a walk, or resumes one. Walks that run at the same time share their
   // work where they can.
-  std::unique_ptr<StateWalk> Walk(
-      const std::optional<WalkResume>& resume = std::nullopt) const;
+  std::unique_ptr<SnapshotIterator> Walk(
+      const std::optional<SnapshotResume>& resume = std::nullopt) const;
   // How many pieces walks have taken from each other instead of encoding them.
   uint64_t shared_walk_pieces() const;
   // Looks up `keys` (encoded kDeletes, as BeginRewind returns them). Calls
@@ -357,7 +357,7 @@ class Engine {
   Signal& progress() const;   // the same, for one thread
   Signal& durable() const;    // durable_index, health
   // For many threads that each wait for an index to be durable.
-  SyncTurns& sync_turns() const;
+  SyncWaiters& sync_turns() const;
 
   // --- Named values, synced by every write; only in memory without a storage.
   absl::Status WriteMeta(std::string_view name, std::string_view value);

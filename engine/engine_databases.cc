@@ -7,7 +7,8 @@
 namespace vigil::engine {
 
 template <typename Effects>
-absl::StatusOr<uint64_t> Engine::Impl::WriteOwn(MonoTime deadline, Note* note,
+absl::StatusOr<uint64_t> Engine::Impl::WriteOwn(MonoTime deadline,
+                                                DedupEntry* note,
                                                 Effects effects) {
   // Wait before taking the locks: whoever holds them must not wait.
   if (absl::Status s = log.Admit(deadline); !s.ok()) return s;
@@ -20,7 +21,7 @@ absl::StatusOr<uint64_t> Engine::Impl::WriteOwn(MonoTime deadline, Note* note,
               StateOf(at(ShardOf(hash, data.shards()))
                           .Find(hash, kOwnDatabase, note->key, clock.Wall())));
           if (!s.ok()) return s;
-          AddNote(*note, note->value(absl::OkStatus(), {}), value);
+          AddDedupEntry(*note, note->value(absl::OkStatus(), {}), value);
         }
         RecordView record{.type = RecordType::kBatch, .value = value};
         record.index = log.Append(record, note == nullptr ? 0 : note->gate);
@@ -35,7 +36,7 @@ absl::StatusOr<uint64_t> Engine::Impl::WriteOwn(MonoTime deadline, Note* note,
 }
 
 absl::StatusOr<uint64_t> Engine::Flush(absl::Span<const int> databases,
-                                       MonoTime deadline, Note* note) {
+                                       MonoTime deadline, DedupEntry* note) {
   const OperationTimer timer(impl_->insight, impl_->clock,
                              OperationKind::kFlush, 0, {});
   return impl_->WriteOwn(deadline, note, [&](const auto& at) {
@@ -51,7 +52,7 @@ absl::StatusOr<uint64_t> Engine::Flush(absl::Span<const int> databases,
 }
 
 absl::StatusOr<uint64_t> Engine::SwapDatabases(int a, int b, MonoTime deadline,
-                                               Note* note) {
+                                               DedupEntry* note) {
   const OperationTimer timer(impl_->insight, impl_->clock, OperationKind::kSwap,
                              0, {});
   return impl_->WriteOwn(deadline, note, [&](const auto& at) {

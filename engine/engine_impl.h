@@ -15,10 +15,10 @@
 #include "engine/engine.h"
 #include "engine/housekeeping/housekeeper.h"
 #include "engine/keyspace/data_set.h"
-#include "engine/keyspace/spared_keys.h"
+#include "engine/keyspace/exempt_keys.h"
 #include "engine/log/blob_writer.h"
-#include "engine/log/flusher.h"
 #include "engine/log/log.h"
+#include "engine/log/log_writer.h"
 #include "engine/log/syncer.h"
 #include "engine/memory/page_pool.h"
 #include "engine/memory/reclaimer.h"
@@ -27,8 +27,8 @@
 #include "engine/snapshot/checkpointer.h"
 #include "engine/snapshot/recovery.h"
 #include "engine/snapshot/rewind.h"
+#include "engine/snapshot/snapshot_cache.h"
 #include "engine/snapshot/staging.h"
-#include "engine/snapshot/walk_share.h"
 #include "engine/stats/operation_timer.h"
 #include "engine/storage/meta_table.h"
 
@@ -58,7 +58,7 @@ class Engine::Impl {
  public:
   Impl(const EngineOptions& engine_options,
        std::unique_ptr<Storage> engine_storage,
-       std::unique_ptr<WorkBoard> board, std::unique_ptr<PagePool> pages,
+       std::unique_ptr<TaskRegistry> board, std::unique_ptr<PagePool> pages,
        std::shared_ptr<Reclaimer> large_memory, Recovered recovered,
        MetaMap values, const Clock& engine_clock)
       : options(engine_options),
@@ -169,22 +169,22 @@ class Engine::Impl {
   // `one`: there is a single mutation, whose condition may fail without an
   // error.
   absl::StatusOr<bool> TryMany(absl::Span<const Mutation> mutations, bool one,
-                               Note* note, Try& attempt);
+                               DedupEntry* note, Try& attempt);
   absl::StatusOr<std::vector<MutationResult>> WriteMany(
       absl::Span<const Mutation> mutations, bool one, MonoTime deadline,
-      Note* note);
+      DedupEntry* note);
   std::vector<size_t> ShardsOf(absl::Span<const Mutation> mutations,
-                               const Note* note) const;
+                               const DedupEntry* note) const;
   // Appends the effect of the note to the effects of its write.
-  static void AddNote(const Note& note, std::string value,
-                      std::string& effects);
+  static void AddDedupEntry(const DedupEntry& note, std::string value,
+                            std::string& effects);
   // See engine_memory.cc. Waits until the log has room for another write, and
   // until enough memory of old large values has been freed; at most until
   // `deadline`.
   absl::Status Admit(MonoTime deadline);
   bool Fits(const MemoryNeed& need) const;
   // Whether evicting other keys than `spared` can free enough.
-  bool CanMakeRoom(const MemoryNeed& need, const SparedKeys& spared) const;
+  bool CanMakeRoom(const MemoryNeed& need, const ExemptKeys& spared) const;
   // Counts a write as refused, and returns its error.
   absl::Status MemoryIsFull(const MemoryNeed& need);
   // When the gate opens, more than max_memory may be in use: it was loaded, or
@@ -199,7 +199,7 @@ class Engine::Impl {
   absl::Status MakeRoom(const MemoryNeed& need,
                         absl::Span<const Mutation> mutations,
                         MonoTime deadline);
-  bool EvictOne(size_t shard, const SparedKeys& spared);
+  bool EvictOne(size_t shard, const ExemptKeys& spared);
   // See engine_rewind.cc. How much memory a rewind may take.
   size_t RewindBytesMax() const;
   absl::Status StageTail(std::string_view records);
@@ -216,7 +216,7 @@ class Engine::Impl {
   // See engine_databases.cc. Locks all shards, and appends and applies, as one
   // record, what effects(at) returns: effects on the engine's own database.
   template <typename Effects>
-  absl::StatusOr<uint64_t> WriteOwn(MonoTime deadline, Note* note,
+  absl::StatusOr<uint64_t> WriteOwn(MonoTime deadline, DedupEntry* note,
                                     Effects effects);
 
   static absl::Status NotMaster() {
@@ -254,26 +254,26 @@ class Engine::Impl {
 
   const EngineOptions options;
   const Clock& clock;
-  mutable Insight insight{options.slow_log, clock};
+  mutable Stats insight{options.slow_log, clock};
   const std::unique_ptr<Storage> storage;  // null: memory only
-  const std::unique_ptr<WorkBoard> works;
+  const std::unique_ptr<TaskRegistry> works;
   // max_memory, or more while a surplus is being evicted.
   std::atomic<size_t> memory_limit{options.max_memory};
   MetaTable meta;
   const std::unique_ptr<PagePool> pool;
   const std::shared_ptr<Reclaimer> reclaimer;  // shared with the cells
   DataSet data;
-  mutable WalkShare walk_share;
+  mutable SnapshotCache walk_share;
   Log log;
   std::optional<BlobWriter> blobs;
   std::optional<Syncer> syncer;
-  std::optional<Flusher> flusher;
+  std::optional<LogWriter> flusher;
   std::optional<Checkpointer> checkpointer;
   std::optional<Housekeeper> housekeeper;
   // Used by the replica's side only.
   std::optional<Staging> staging;
   std::optional<Rewind> rewind;
-  std::optional<WorkBoard::Item> sync_work;
+  std::optional<TaskRegistry::Item> sync_work;
   std::stop_source stop_loading;
   Thread loader;                         // of LoadData
   std::atomic<size_t> staging_bytes{0};  // of these; read by any thread

@@ -2,7 +2,7 @@
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"
-#include "engine/base/no_room.h"
+#include "engine/base/back_pressure.h"
 #include "engine/engine_impl.h"
 
 namespace vigil::engine {
@@ -17,9 +17,9 @@ constexpr size_t kStepsMin = 1000;
 // otherwise far more keys go than have to.
 constexpr size_t kSurplusEvictionsMax = 1000;
 
-SparedKeys::Keys KeysNamedBy(absl::Span<const Mutation> mutations,
+ExemptKeys::Keys KeysNamedBy(absl::Span<const Mutation> mutations,
                              const DataSet& data) {
-  SparedKeys::Keys keys;
+  ExemptKeys::Keys keys;
   const auto add = [&](uint8_t database, std::string_view name) {
     const uint64_t hash = data.Hash(database, name);
     keys.push_back({hash, ShardOf(hash, data.shards()), database, name});
@@ -46,7 +46,7 @@ bool Engine::Impl::Fits(const MemoryNeed& need) const {
 }
 
 bool Engine::Impl::CanMakeRoom(const MemoryNeed& need,
-                               const SparedKeys& spared) const {
+                               const ExemptKeys& spared) const {
   size_t bytes = 0;
   const auto suffices = [&](auto evictable_in) {
     // Not always the same shard first: all writers would meet there.
@@ -115,14 +115,14 @@ absl::Status Engine::Impl::MakeRoom(const MemoryNeed& need,
   // More steps than this room takes, however little each eviction frees. Beyond
   // them, other writers take the room as fast as it is made.
   const size_t patience = kStepsMin + need.growth() / kBytesPerStep;
-  const SparedKeys spared(KeysNamedBy(mutations, data));
+  const ExemptKeys spared(KeysNamedBy(mutations, data));
   bool possible = false;
   size_t shard = 0;
   size_t fruitless = 0;
   for (size_t steps = 0; !Fits(need); ++steps) {
     if (steps > patience && clock.Mono() >= deadline) {
       ++refused_for_memory;
-      return NoRoomError(
+      return BackPressureError(
           "other writers take the memory as fast as evictions free it");
     }
     // Erase flushed keys before refusing the write or evicting a key.
@@ -147,7 +147,7 @@ absl::Status Engine::Impl::MakeRoom(const MemoryNeed& need,
   return absl::OkStatus();
 }
 
-bool Engine::Impl::EvictOne(size_t shard, const SparedKeys& spared) {
+bool Engine::Impl::EvictOne(size_t shard, const ExemptKeys& spared) {
   bool recorded = false;
   bool searching = false;
   const auto evict = [&](Keyspace& keyspace) {

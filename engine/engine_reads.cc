@@ -357,7 +357,7 @@ uint64_t Engine::KeyCount(int database) const {
   });
 }
 
-std::optional<std::string> Engine::ReadNote(std::string_view key) const {
+std::optional<std::string> Engine::ReadDedupEntry(std::string_view key) const {
   const uint64_t hash = impl_->data.Hash(kOwnDatabase, key);
   const WallTime now = impl_->clock.Wall();
   return impl_->data.ReadHash(
@@ -410,7 +410,7 @@ void AddTo(KeyspaceBytes& sum, const KeyspaceBytes& more) {
 
 }  // namespace
 
-const Insight& Engine::insight() const { return impl_->insight; }
+const Stats& Engine::insight() const { return impl_->insight; }
 
 std::vector<BigKeys::BigKey> Engine::big_keys() const {
   const DatabaseNumbers numbers(impl_->data.MapBytes());

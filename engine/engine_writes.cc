@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "engine/base/no_room.h"
+#include "engine/base/back_pressure.h"
 #include "engine/engine_impl.h"
 #include "engine/mutation/batch.h"
 
@@ -41,7 +41,7 @@ OperationKind KindOf(const Mutation& mutation) {
 constexpr int kRoundsMin = 16;
 
 absl::Status OthersWereFaster() {
-  return NoRoomError(
+  return BackPressureError(
       "the write was retried until its time-out, because other writers took "
       "the freed memory or swapped the databases each time");
 }
@@ -126,7 +126,8 @@ absl::StatusOr<bool> Engine::Impl::TryOne(const Mutation& mutation,
 }
 
 absl::StatusOr<MutationResult> Engine::Mutate(const Mutation& mutation,
-                                              MonoTime deadline, Note* note) {
+                                              MonoTime deadline,
+                                              DedupEntry* note) {
   Impl& impl = *impl_;
   OperationTimer timer(impl.insight, impl.clock, KindOf(mutation),
                        mutation.database, mutation.key);
@@ -191,7 +192,7 @@ absl::StatusOr<uint64_t> Engine::AppendEmpty(MonoTime deadline) {
 // The shards of all keys, in ascending order. The databases of the mutations
 // are physical numbers.
 std::vector<size_t> Engine::Impl::ShardsOf(absl::Span<const Mutation> mutations,
-                                           const Note* note) const {
+                                           const DedupEntry* note) const {
   std::vector<size_t> shards;
   const auto add = [&](uint8_t database, std::string_view key) {
     shards.push_back(ShardOf(data.Hash(database, key), data.shards()));
@@ -207,8 +208,8 @@ std::vector<size_t> Engine::Impl::ShardsOf(absl::Span<const Mutation> mutations,
   return shards;
 }
 
-void Engine::Impl::AddNote(const Note& note, std::string value,
-                           std::string& effects) {
+void Engine::Impl::AddDedupEntry(const DedupEntry& note, std::string value,
+                                 std::string& effects) {
   AppendEffect({.type = RecordType::kSet,
                 .expires_at = note.expires_at,
                 .key = note.key,
@@ -218,7 +219,8 @@ void Engine::Impl::AddNote(const Note& note, std::string value,
 }
 
 absl::StatusOr<bool> Engine::Impl::TryMany(absl::Span<const Mutation> mutations,
-                                           bool one, Note* note, Try& attempt) {
+                                           bool one, DedupEntry* note,
+                                           Try& attempt) {
   std::vector<Mutation> physical(mutations.begin(), mutations.end());
   for (Mutation& mutation : physical)
     mutation.database = data.Physical(mutation.database);
@@ -268,7 +270,7 @@ absl::StatusOr<bool> Engine::Impl::TryMany(absl::Span<const Mutation> mutations,
     if (note != nullptr) {
       std::string value = note->value(verdict, batch.results());
       if (!effects.empty() || note->always)
-        AddNote(*note, std::move(value), effects);
+        AddDedupEntry(*note, std::move(value), effects);
     }
     if (effects.empty()) return true;
     RecordView record{.type = RecordType::kBatch, .value = effects};
@@ -283,7 +285,7 @@ absl::StatusOr<bool> Engine::Impl::TryMany(absl::Span<const Mutation> mutations,
 
 absl::StatusOr<std::vector<MutationResult>> Engine::Impl::WriteMany(
     absl::Span<const Mutation> mutations, bool one, MonoTime deadline,
-    Note* note) {
+    DedupEntry* note) {
   for (const Mutation& mutation : mutations) {
     if (absl::Status s = Validate(mutation, limits()); !s.ok()) return s;
   }
@@ -309,7 +311,7 @@ absl::StatusOr<std::vector<MutationResult>> Engine::Impl::WriteMany(
 }
 
 absl::StatusOr<std::vector<MutationResult>> Engine::MutateMany(
-    absl::Span<const Mutation> mutations, MonoTime deadline, Note* note) {
+    absl::Span<const Mutation> mutations, MonoTime deadline, DedupEntry* note) {
   const OperationTimer timer(impl_->insight, impl_->clock,
                              OperationKind::kBatch, 0, {});
   if (timer.sampled() && !mutations.empty()) {

@@ -36,7 +36,7 @@ size_t DataBytes(const Message& message) {
 constexpr absl::Duration kThreadPatience = absl::Seconds(5);
 
 // How often a node asks how old its data are. Each question costs a round of
-// the master (read_rounds.h): in a small group, less than the heartbeats do.
+// the master (read_index.h): in a small group, less than the heartbeats do.
 constexpr absl::Duration kAgePeriod = absl::Seconds(1);
 // How long a question may wait. It is answered when this node has caught up with
 // where the master was, so a replica that lags needs more than a period.
@@ -105,7 +105,7 @@ void Replicator::Stop() {
   // 4. Close the links, and tell the readers and operators that still wait.
   // (The other callers are gone with the services.)
   links_.CloseAll();
-  for (const Asker& asker : askers_.TakeAll()) {
+  for (const PendingRequest& asker : askers_.TakeAll()) {
     if (asker.read) asker.read({});
     if (asker.change)
       asker.change(absl::CancelledError("the node is being destroyed"));
@@ -129,7 +129,7 @@ MemberView Replicator::view() const {
 
 // If the inbox is full, no answer comes, as from a member whose disk hangs.
 template <typename Question, typename Request>
-void Replicator::AskMember(Asker asker, const Request& request) {
+void Replicator::AskMember(PendingRequest asker, const Request& request) {
   const Token token = askers_.Add(std::move(asker));
   if (!inbox_.Ask(Question{token, request})) askers_.Take(token);
 }
@@ -155,7 +155,7 @@ LinkId Replicator::OnAccepted(std::shared_ptr<Link> link) {
 
 void Replicator::OnMessage(LinkId link, Message message) {
   const size_t bytes = DataBytes(message);
-  const Ack* ack = std::get_if<Ack>(&message);
+  const ReplicaAck* ack = std::get_if<ReplicaAck>(&message);
   const bool acknowledges = ack != nullptr;
   // During a sync `held` is the end of another log.
   const uint64_t held = acknowledges && ack->formed ? ack->held : 0;
@@ -218,18 +218,18 @@ WriteTerms Replicator::write_terms() const {
 
 void Replicator::AskHeld(uint64_t index) {
   Raise(held_asked_, index);
-  links_.HurryLog();
+  links_.SendLogNow();
 }
 
 void Replicator::AskQuorum() {
   // Without replicas only the disk is left. Otherwise a feed hurries it.
-  if (published_.commit_point().replicas == 0) return engine_.HurryPersisted();
-  links_.HurryQuorum();
+  if (published_.commit_point().replicas == 0) return engine_.PersistNow();
+  links_.SendToQuorumNow();
 }
 
 void Replicator::AskDurable(uint64_t index) {
   Raise(feed_marks_.sync, index);
-  links_.HurryLog();
+  links_.SendLogNow();
 }
 
 // --- For readers
@@ -239,7 +239,7 @@ Token Replicator::AskAsReader(ReadAnswered answer, const Args&... args) {
   const Token token = askers_.Add({.read = std::move(answer)});
   if (!inbox_.Ask(Question{token, args...})) {
     const auto outcome = stopped_ ? ReadOutcome::kNoMaster : ReadOutcome::kBusy;
-    if (const Asker asker = askers_.Take(token); asker.read)
+    if (const PendingRequest asker = askers_.Take(token); asker.read)
       asker.read({.outcome = outcome});
   }
   return token;
@@ -270,7 +270,7 @@ void Replicator::ChangeMembers(
     std::function<void(const absl::Status&)> answer) {
   const Token token = askers_.Add({.change = std::move(answer)});
   if (inbox_.Ask(ChangeAsked{token, request, deadline})) return;
-  if (const Asker asker = askers_.Take(token); asker.change) {
+  if (const PendingRequest asker = askers_.Take(token); asker.change) {
     asker.change(stopped_ ? absl::CancelledError("the node is being destroyed")
                           : absl::UnavailableError("too many questions wait"));
   }
@@ -376,7 +376,7 @@ bool Replicator::TakeEvent() {
 // A master's disk counts as hanging only while the group commits without it:
 // otherwise nobody else could be promoted.
 void Replicator::LookAtDisk(MonoTime now, bool stalled) {
-  const LeaderCore* const leader = core_.leader();
+  const MasterCore* const leader = core_.leader();
   const uint64_t held = options_.all_synced ? told_.durable : told_.held;
   const bool awaited =
       leader != nullptr && leader->commit() > held && !failure_told_;
@@ -401,8 +401,8 @@ void Replicator::StepProgress() {
   log.durable = engine_.memory_only() ? 0 : engine_.durable_index();
   log.loading = engine_.loading();
   if (!engine_.storage_health().ok() && !std::exchange(failure_told_, true)) {
-    Log(logger_, LogLevel::kWarning,
-        std::string(engine_.storage_health().message()));
+    LogMessage(logger_, LogLevel::kWarning,
+               std::string(engine_.storage_health().message()));
   }
   if (!engine_.health().ok()) {
     StepAndExecute(StorageFailed{});

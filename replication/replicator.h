@@ -34,20 +34,20 @@
 #include "engine/base/signal.h"
 #include "engine/base/thread.h"
 #include "engine/engine.h"
-#include "replication/askers.h"
 #include "replication/core/replication_core.h"
-#include "replication/disk_watch.h"
+#include "replication/disk_watchdog.h"
 #include "replication/dropped/dropped_files.h"
 #include "replication/inbox.h"
-#include "replication/net/said_lines.h"
+#include "replication/net/log_rate_limiter.h"
+#include "replication/pending_requests.h"
 #include "replication/protocol/commit_point.h"
 #include "replication/protocol/log_facts.h"
 #include "replication/protocol/member.h"
 #include "replication/protocol/options.h"
 #include "replication/protocol/transport.h"
-#include "replication/published.h"
-#include "replication/pulse.h"
+#include "replication/status_snapshot.h"
 #include "replication/stream/link_table.h"
+#include "replication/watchdog.h"
 
 namespace vigil::replication {
 
@@ -103,7 +103,7 @@ class Replicator final : public MemberPort, public LinkAcceptor {
   // get it at once, and so does this node's own disk.
   void AskQuorum();
   // A caller waits for the replicas to get what is in the log now.
-  void HurryReplicas() { links_.HurryLog(); }
+  void ReplicateNow() { links_.SendLogNow(); }
   // Notified when the epoch or the index of commit_point() has changed, or a
   // value that AskHeld or AskDurable asked for. If only the index has changed,
   // only the waiters whose records are now committed wake up.
@@ -161,7 +161,7 @@ class Replicator final : public MemberPort, public LinkAcceptor {
 
  private:
   template <typename Question, typename Request>
-  void AskMember(Asker asker, const Request& request);
+  void AskMember(PendingRequest asker, const Request& request);
   template <typename Question, typename... Args>
   Token AskAsReader(ReadAnswered answer, const Args&... args);
   uint64_t HeldFromCommon(const Hello& hello) const;
@@ -173,10 +173,10 @@ class Replicator final : public MemberPort, public LinkAcceptor {
   void Abandon(Action& action);
   void StepProgress();
   void PublishCommit();
-  void AwaitDisk(const LeaderCore& leader);
+  void AwaitDisk(const MasterCore& leader);
   void LookAtDisk(MonoTime now, bool stalled);
   void LearnAge(MonoTime now);
-  void ChooseQuick(const LeaderCore& leader);
+  void ChooseQuick(const MasterCore& leader);
   bool IsAsked(const CommitPoint& before, const CommitPoint& now) const;
   void TellFollowers();
   void PublishStatus();
@@ -230,7 +230,7 @@ class Replicator final : public MemberPort, public LinkAcceptor {
   std::atomic<uint64_t> told_last_{0};
   Inbox inbox_;
   std::atomic<bool> stopped_{false};
-  mutable Pulse pulse_;  // of the replicator's own thread
+  mutable Watchdog pulse_;  // of the replicator's own thread
 
   // Held by the thread that runs the core. Guards everything from here to
   // dropped_, and links_ except for its thread-safe methods. It is held during
@@ -242,16 +242,16 @@ class Replicator final : public MemberPort, public LinkAcceptor {
   bool told_settled_ = false;
   MonoTime ticked_at_;
   MonoTime age_asked_at_;
-  DiskWatch disk_watch_;
+  DiskWatchdog disk_watch_;
   bool failure_told_ = false;  // of the storage
   std::vector<LinkId> quick_;  // streams to the quickest replicas
   std::string role_reason_;    // of the next change of role
-  SaidLines said_;
+  LogRateLimiter said_;
   std::vector<Event> outcomes_;  // of actions, to be stepped next
   DroppedFiles dropped_;
 
-  Askers askers_;
-  Published published_;
+  PendingRequests askers_;
+  StatusSnapshot published_;
   std::atomic<int64_t> fresh_as_of_ns_{0};  // written in a turn
   std::atomic<uint64_t> held_asked_{0};
   FeedMarks feed_marks_;              // of the current epoch

@@ -20,7 +20,7 @@ bool Replicator::Check(const absl::Status& status, LinkId link) {
 
 bool Replicator::CheckBarrier(const absl::Status& status) {
   if (status.ok()) return true;
-  Log(logger_, LogLevel::kWarning, std::string(status.message()));
+  LogMessage(logger_, LogLevel::kWarning, std::string(status.message()));
   outcomes_.push_back(StorageFailed{});
   return false;
 }
@@ -75,7 +75,7 @@ bool Replicator::Execute(SendKeys& action) {
 
 bool Replicator::Execute(AskRound& action) {
   feed_marks_.round = action.round;
-  if (action.round != 0) links_.HurryLog();
+  if (action.round != 0) links_.SendLogNow();
   return true;
 }
 
@@ -201,8 +201,8 @@ bool Replicator::Execute(AppendConfiguration& action) {
 
 bool Replicator::Execute(Report& action) {
   if (said_.Say(action.line, clock_.Mono())) {
-    Log(logger_, action.warning ? LogLevel::kWarning : LogLevel::kNotice,
-        action.line);
+    LogMessage(logger_, action.warning ? LogLevel::kWarning : LogLevel::kNotice,
+               action.line);
   }
   if (action.about_role) role_reason_ = std::move(action.line);
   return true;

@@ -10,7 +10,7 @@
 namespace vigil::replication {
 
 void Replicator::PublishCommit() {
-  const LeaderCore* leader = core_.leader();
+  const MasterCore* leader = core_.leader();
   const CommitPoint now = leader != nullptr
                               ? leader->commit_point()
                               : CommitPoint{.index = core_.commit()};
@@ -39,7 +39,7 @@ void Replicator::PublishCommit() {
 // Each acknowledgement also brings a look at the disk's progress. So the disk
 // wakes the thread only if a commit waits for it and nothing else. What it has
 // done before that, the same turn must look at.
-void Replicator::AwaitDisk(const LeaderCore& leader) {
+void Replicator::AwaitDisk(const MasterCore& leader) {
   if (engine_.memory_only()) return;
   const CommitPoint& now = leader.commit_point();
   const bool last = now.replicas == 0 ||
@@ -48,7 +48,7 @@ void Replicator::AwaitDisk(const LeaderCore& leader) {
   disk_ahead_ = last && engine_.persisted_index() != told_.held;
 }
 
-void Replicator::ChooseQuick(const LeaderCore& leader) {
+void Replicator::ChooseQuick(const MasterCore& leader) {
   const std::vector<NodeId> replicas = leader.QuickReplicas();
   std::vector<LinkId> quick;
   for (const auto& [link, follower] : core_.replica_links()) {
@@ -99,7 +99,7 @@ bool Replicator::UpdateStatus() {
       .chained = core_.follower().chained(),
       .dropped = dropped_.counters(),
       .refusal = core_.follower().refusal()};
-  if (const LeaderCore* leader = core_.leader()) {
+  if (const MasterCore* leader = core_.leader()) {
     // To the sentinels its disk has failed, so they promote another member.
     if (disk_watch_.Hangs(2 * options_.link_timeout))
       status.view.healthy = false;
@@ -116,7 +116,7 @@ bool Replicator::UpdateStatus() {
   for (const auto& [link, follower] : core_.relay().followers())
     status.replicas.emplace_back(follower.member, follower.progress);
   told_settled_ = status.settled_master;
-  const Published::Changes changes =
+  const StatusSnapshot::Changes changes =
       published_.SetStatus(std::move(status), role_reason_,
                            core_.state().history, core_.lacks_replicas());
   if (changes.log) TellFollowers();

@@ -61,7 +61,7 @@ void Sentinel::NoticeStall(MonoTime now) {
   }
   election_.RestartTimeouts(now);
   failover_.RestartTimeouts(now);
-  topology_.HurryPings(now);
+  topology_.PingNow(now);
   if (!tilt_.active()) {
     outbox_.Announce(
         event_names::kTilt,
@@ -81,11 +81,11 @@ void Sentinel::Watch(MonoTime now) {
   if (tilt_.TryEnd(topology_, now)) {
     outbox_.Announce(event_names::kTiltEnd, "heard from the peers again");
   }
-  JudgePeers(now);
-  JudgeMaster(now);
+  EvaluatePeers(now);
+  EvaluateMaster(now);
 }
 
-void Sentinel::JudgePeers(MonoTime now) {
+void Sentinel::EvaluatePeers(MonoTime now) {
   for (Instance& instance : topology_.instances()) {
     if (instance.own) continue;
     const bool down = instance.detector.Down(now);
@@ -98,7 +98,7 @@ void Sentinel::JudgePeers(MonoTime now) {
   }
 }
 
-void Sentinel::JudgeMaster(MonoTime now) {
+void Sentinel::EvaluateMaster(MonoTime now) {
   const bool was_odown = watch_.odown();
   watch_.Update(topology_, !tilt_.active(), now);
   if (watch_.odown() != was_odown) {
@@ -202,7 +202,7 @@ void Sentinel::RepointOwnMember(MonoTime now) {
 
 void Sentinel::SendPings(MonoTime now) {
   const Opinion opinion = watch_.opinion(topology_);
-  if (std::exchange(said_, opinion) != opinion) topology_.HurryPings(now);
+  if (std::exchange(said_, opinion) != opinion) topology_.PingNow(now);
   for (Instance& peer : topology_.instances()) {
     if (peer.own || now < peer.ping.due) continue;
     peer.ping.due = now + options_.ping_period();

@@ -3,7 +3,7 @@
 // replica.
 //
 //    Event ──▶ ┌ monitor (always) ────────────────────────────┐
-//              │ Tilt  FailureDetector  Topology  MasterWatch  │ ──▶ Actions
+//              │ Tilt  FailureDetector  Topology  MasterHealth  │ ──▶ Actions
 //              ├ act (suspects nobody in TILT) ────────────────┤
 //              │ Election (Voter, Ballot)   Failover           │
 //              └───────────────────────────────────────────────┘
@@ -30,7 +30,7 @@
 
 #include "engine/base/clock.h"
 #include "replication/protocol/member_messages.h"
-#include "sentinel/detection/master_watch.h"
+#include "sentinel/detection/master_health.h"
 #include "sentinel/detection/tilt.h"
 #include "sentinel/detection/topology.h"
 #include "sentinel/failover/election.h"
@@ -84,8 +84,8 @@ class Sentinel {
             MonoTime now);
 
   void Watch(MonoTime now);
-  void JudgePeers(MonoTime now);
-  void JudgeMaster(MonoTime now);
+  void EvaluatePeers(MonoTime now);
+  void EvaluateMaster(MonoTime now);
   void Act(MonoTime now);
   void RepointOwnMember(MonoTime now);
   void SendPings(MonoTime now);
@@ -98,7 +98,7 @@ class Sentinel {
   Outbox outbox_;
   Topology topology_;
   Tilt tilt_;
-  MasterWatch watch_;
+  MasterHealth watch_;
   Election election_;
   Failover failover_;
 

@@ -19,7 +19,8 @@ enum class LogLevel {
 // Must be thread-safe and must not call the node. Empty: nothing is logged.
 using Logger = std::function<void(LogLevel, std::string_view)>;
 
-inline void Log(const Logger& logger, LogLevel level, std::string_view line) {
+inline void LogMessage(const Logger& logger, LogLevel level,
+                       std::string_view line) {
   if (logger) logger(level, line);
 }
 

@@ -1,4 +1,4 @@
-// FlushWork: shows on the WorkBoard how far the erasing of flushed keys is.
+// FlushWork: shows on the TaskRegistry how far the erasing of flushed keys is.
 //
 // Thread-compatible. Lifetime: what the constructor gets outlives it.
 #ifndef VIGIL_ENGINE_HOUSEKEEPING_FLUSH_WORK_H_
@@ -8,13 +8,13 @@
 #include <optional>
 
 #include "engine/keyspace/data_set.h"
-#include "engine/stats/work_board.h"
+#include "engine/stats/task_registry.h"
 
 namespace vigil::engine {
 
 class FlushWork {
  public:
-  FlushWork(const DataSet& data, WorkBoard& works)
+  FlushWork(const DataSet& data, TaskRegistry& works)
       : data_(data), works_(works) {}
 
   // Updates the progress.
@@ -35,8 +35,8 @@ class FlushWork {
 
  private:
   const DataSet& data_;
-  WorkBoard& works_;
-  std::optional<WorkBoard::Item> item_;  // none: there is nothing to erase
+  TaskRegistry& works_;
+  std::optional<TaskRegistry::Item> item_;  // none: there is nothing to erase
   size_t left_ = 0;
 };
 

@@ -19,7 +19,7 @@ constexpr int64_t kTickNs = 100'000'000;
 }  // namespace
 
 Housekeeper::Housekeeper(DataSet& data, Log& log, PagePool& pool,
-                         Reclaimer& reclaimer, WorkBoard& works,
+                         Reclaimer& reclaimer, TaskRegistry& works,
                          const Clock& clock, absl::Duration period, Evict evict)
     : data_(data),
       log_(log),

@@ -22,15 +22,15 @@
 #include "engine/base/clock.h"
 #include "engine/base/mutex.h"
 #include "engine/base/thread.h"
+#include "engine/housekeeping/big_key_scanner.h"
 #include "engine/housekeeping/expirer.h"
 #include "engine/housekeeping/flush_work.h"
-#include "engine/housekeeping/survey.h"
 #include "engine/housekeeping/sweeper.h"
 #include "engine/keyspace/data_set.h"
 #include "engine/log/log.h"
 #include "engine/memory/page_pool.h"
 #include "engine/memory/reclaimer.h"
-#include "engine/stats/work_board.h"
+#include "engine/stats/task_registry.h"
 
 namespace vigil::engine {
 
@@ -41,7 +41,7 @@ class Housekeeper {
 
   // `clock`: keys expire by it. `period`: the time between two rounds.
   Housekeeper(DataSet& data, Log& log, PagePool& pool, Reclaimer& reclaimer,
-              WorkBoard& works, const Clock& clock, absl::Duration period,
+              TaskRegistry& works, const Clock& clock, absl::Duration period,
               Evict evict);
   ~Housekeeper() { Stop(); }
 
@@ -80,7 +80,7 @@ class Housekeeper {
   Mutex mu_;  // held during a round, so each of these has one caller
   Expirer expirer_;
   Sweeper sweeper_ ABSL_GUARDED_BY(mu_);
-  Survey survey_;
+  BigKeyScanner survey_;
   FlushWork flush_work_;  // thread_ only: it calls a listener, under no lock
   Thread thread_;         // last: it uses all of the above
 };

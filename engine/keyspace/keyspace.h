@@ -29,8 +29,8 @@
 #include "engine/keyspace/cell.h"
 #include "engine/keyspace/cell_heap.h"
 #include "engine/keyspace/eviction.h"
-#include "engine/keyspace/gone_keys.h"
 #include "engine/keyspace/table.h"
+#include "engine/keyspace/tombstones.h"
 #include "engine/memory/page_source.h"
 #include "engine/record/databases.h"
 #include "engine/record/record.h"
@@ -53,7 +53,7 @@ struct KeyspaceBytes {
   size_t table = 0;      // slots
   size_t directory = 0;  // of the table's segments
   size_t policy = 0;     // of the eviction policy
-  size_t gone = 0;       // names of deleted keys (GoneKeys): not in used()
+  size_t gone = 0;       // names of deleted keys (Tombstones): not in used()
   size_t pages = 0;      // taken from the system for small cells and the table
   size_t small_cells = 0;  // the part of `pages` that small cells use
 
@@ -160,7 +160,7 @@ class Keyspace {
   // them.
   void EraseSomeFlushed();
 
-  GoneKeys TakeGone() { return std::exchange(gone_, {}); }
+  Tombstones TakeGone() { return std::exchange(gone_, {}); }
 
   // --- Eviction. nullptr: nothing can be evicted.
   const Cell* Victim() const {
@@ -233,7 +233,7 @@ class Keyspace {
   size_t flushed_ = 0;       // flushed cells that are not erased yet
   uint64_t flushed_at_ = 0;  // where to look for them next
   size_t evictable_bytes_ = 0;
-  GoneKeys gone_;
+  Tombstones gone_;
 };
 
 }  // namespace vigil::engine

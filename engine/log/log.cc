@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "engine/base/no_room.h"
+#include "engine/base/back_pressure.h"
 
 namespace vigil::engine {
 
@@ -35,7 +35,7 @@ absl::Status Log::Admit(MonoTime deadline) {
       wait.emplace(delays_);
     if (!persisted_signal_.WaitPast(seen, deadline)) {
       ++refused_;
-      return NoRoomError(
+      return BackPressureError(
           absl::StrCat("the disk is behind: ", unpersisted_bytes_.load(),
                        " bytes of the log are not written yet"));
     }

@@ -32,7 +32,7 @@
 #include "engine/base/wait_meter.h"
 #include "engine/log/buffer_pool.h"
 #include "engine/log/log_ring.h"
-#include "engine/log/sync_turns.h"
+#include "engine/log/sync_waiters.h"
 #include "engine/memory/reclaimer.h"
 #include "engine/record/record.h"
 #include "engine/storage/storage.h"
@@ -166,7 +166,7 @@ class Log {
   // threads which wait for a sync are not woken in vain.
   Signal& durable() const { return durable_signal_; }
   // For writers that each wait until their own index is durable.
-  SyncTurns& sync_turns() const { return sync_turns_; }
+  SyncWaiters& sync_turns() const { return sync_turns_; }
 
  private:
   void NotifyAll();
@@ -206,7 +206,7 @@ class Log {
   mutable Signal persisted_signal_;
   mutable Signal progress_signal_;
   mutable Signal durable_signal_;
-  mutable SyncTurns sync_turns_;
+  mutable SyncWaiters sync_turns_;
 };
 
 }  // namespace vigil::engine

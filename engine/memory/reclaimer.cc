@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "engine/base/no_room.h"
+#include "engine/base/back_pressure.h"
 
 namespace vigil::engine {
 
@@ -73,7 +73,7 @@ absl::Status Reclaimer::AwaitRoom(MonoTime deadline) {
       wait.emplace(delays_);
     if (drained_.WaitPast(seen, deadline)) continue;
     ++refused_;
-    return NoRoomError(
+    return BackPressureError(
         absl::StrCat(waiting_bytes_.load(),
                      " bytes of deleted values are still to be freed"));
   }

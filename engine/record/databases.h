@@ -13,7 +13,7 @@
 //   "map"                                       the physical number of each
 //                                               logical one, a byte each
 //
-// All other keys of kOwnDatabase are notes (note.h), which concern no database.
+// All other keys of kOwnDatabase are notes (dedup_entry.h), which concern no database.
 //
 // Pure.
 #ifndef VIGIL_ENGINE_RECORD_DATABASES_H_

@@ -25,7 +25,7 @@ namespace {
 
 using rocksdb::WALRecoveryMode;
 
-class NoDiary final : public rocksdb::Logger {
+class NullLogger final : public rocksdb::Logger {
  public:
   using rocksdb::Logger::Logv;
   void Logv(const char*, va_list) override {}
@@ -57,7 +57,7 @@ rocksdb::DBOptions DatabaseOptions(WALRecoveryMode mode, rocksdb::Env* env) {
   options.avoid_unnecessary_blocking_io = true;
   // No info log: on a full disk, RocksDB's file for it trips an assertion,
   // which ends the process. Errors come back as a status anyway.
-  options.info_log = std::make_shared<NoDiary>();
+  options.info_log = std::make_shared<NullLogger>();
   options.stats_dump_period_sec = 0;
   options.stats_persist_period_sec = 0;
   return options;
@@ -234,7 +234,7 @@ absl::Status CheckSynced(const std::string& dir, const RocksDb& db,
 
 // Checks that a cut of the write-ahead log at its break loses only what
 // was never synced.
-absl::Status JudgeBreak(const Place& place) {
+absl::Status CheckBreak(const Place& place) {
   const Opened cut = OpenWith(place, WALRecoveryMode::kPointInTimeRecovery,
                               /*read_only=*/true);
   if (!cut.status.ok()) return Damaged(place.dir, cut.status);
@@ -288,12 +288,12 @@ absl::StatusOr<std::unique_ptr<RocksDb>> OpenRocksDb(
   Opened opened = OpenWith(place, WALRecoveryMode::kAbsoluteConsistency,
                            /*read_only=*/false);
   if (opened.status.IsCorruption()) {
-    if (absl::Status s = JudgeBreak(place); !s.ok()) return s;
+    if (absl::Status s = CheckBreak(place); !s.ok()) return s;
     const std::string torn = opened.status.ToString();
     opened = OpenWith(place, WALRecoveryMode::kPointInTimeRecovery,
                       /*read_only=*/false);
     if (opened.status.ok()) {
-      vigil::Log(
+      vigil::LogMessage(
           options.logger, LogLevel::kWarning,
           absl::StrCat("data_dir '", dir,
                        "': the end of the log was torn by a crash, and is cut "

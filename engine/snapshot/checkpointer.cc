@@ -127,7 +127,7 @@ absl::Status Checkpointer::WriteShard(size_t shard) {
 }
 
 absl::Status Checkpointer::DeleteGone(size_t shard) {
-  GoneKeys gone = data_.WriteInTurn(
+  Tombstones gone = data_.WriteInTurn(
       shard, [](Keyspace& keyspace) { return keyspace.TakeGone(); });
   while (!gone.empty()) {
     data_.WriteInTurn(shard, [&](Keyspace& keyspace) {

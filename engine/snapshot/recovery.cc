@@ -32,7 +32,7 @@ struct Loaded {
 
 // Fills the shards that slices [begin, end) belong to.
 void LoadSlices(Storage& storage, Keyspaces& keyspaces, int begin, int end,
-                WorkBoard::Item& work, const Limit& limit, Loaded& loaded) {
+                TaskRegistry::Item& work, const Limit& limit, Loaded& loaded) {
   // Counted in lumps; otherwise the threads would contend for the counters.
   uint64_t entries = 0;
   uint64_t bytes = 0;
@@ -84,9 +84,9 @@ class Loader {
         log_memory_bytes_(log_memory_bytes),
         keyspaces_(std::move(keyspaces)) {}
 
-  absl::Status LoadState(WorkBoard& works, const Limit& limit) {
+  absl::Status LoadState(TaskRegistry& works, const Limit& limit) {
     const StorageSize size = storage_.size();
-    WorkBoard::Item work(works, "load", size.state_keys, size.state_bytes);
+    TaskRegistry::Item work(works, "load", size.state_keys, size.state_bytes);
     const int loaders = LoadersFor(keyspaces_);
     std::vector<Loaded> parts(static_cast<size_t>(loaders));
     // A free thread takes the next slices: as many as share a shard.
@@ -120,8 +120,8 @@ class Loader {
     return absl::OkStatus();
   }
 
-  absl::Status LoadLog(WorkBoard& works, const Limit& limit) {
-    WorkBoard::Item work(works, "replay", 0, storage_.size().log_bytes);
+  absl::Status LoadLog(TaskRegistry& works, const Limit& limit) {
+    TaskRegistry::Item work(works, "replay", 0, storage_.size().log_bytes);
     Replayer replayer(keyspaces_, static_cast<size_t>(LoadersFor(keyspaces_)));
     absl::Status read = storage_.LoadLog([&](const LogSlice& slice) {
       work.Add(slice.last - slice.first + 1, slice.records.size());
@@ -194,7 +194,7 @@ absl::Status WithWayForward(const absl::Status& s) {
 }
 
 absl::StatusOr<Recovered> Recover(Storage& storage, Keyspaces keyspaces,
-                                  size_t log_memory_bytes, WorkBoard& works,
+                                  size_t log_memory_bytes, TaskRegistry& works,
                                   const Limit& limit) {
   Loader loader(storage, std::move(keyspaces), log_memory_bytes);
   absl::Status loaded = loader.LoadState(works, limit);

@@ -18,7 +18,7 @@
 #include "engine/base/limit.h"
 #include "engine/keyspace/keyspaces.h"
 #include "engine/log/log_ring.h"
-#include "engine/stats/work_board.h"
+#include "engine/stats/task_registry.h"
 #include "engine/storage/storage.h"
 
 namespace vigil::engine {
@@ -34,7 +34,7 @@ struct Recovered {
 // kInternal: it cannot be synced.
 // kDeadlineExceeded, kCancelled: as `limit` says.
 absl::StatusOr<Recovered> Recover(Storage& storage, Keyspaces keyspaces,
-                                  size_t log_memory_bytes, WorkBoard& works,
+                                  size_t log_memory_bytes, TaskRegistry& works,
                                   const Limit& limit = {});
 
 // Adds to a kDataLoss error what an operator can do, unless it says so already.

@@ -10,22 +10,22 @@
 #include <cstdint>
 #include <string>
 
-#include "engine/snapshot/walk_point.h"
+#include "engine/snapshot/snapshot_cursor.h"
 
 namespace vigil::engine {
 
-class StateWalk {
+class SnapshotIterator {
  public:
-  virtual ~StateWalk() = default;
+  virtual ~SnapshotIterator() = default;
   virtual uint64_t begin_index() const = 0;
   // The walk is in the order of PlaceOf() the keys' hashes with this seed, apart
   // from large values.
   virtual uint64_t hash_seed() const = 0;
-  virtual WalkPoint begin() const = 0;
+  virtual SnapshotCursor begin() const = 0;
   // The walk has returned everything between begin() and this point. Another
   // walk over the same data set can go on from here, if the receiver also gets
   // the log after begin_index().
-  virtual WalkPoint at() const = 0;
+  virtual SnapshotCursor at() const = 0;
   // What Next() returned last, and everything that it will return, was read
   // when the log had reached this index.
   virtual uint64_t floor() const = 0;

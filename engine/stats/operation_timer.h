@@ -28,8 +28,8 @@
 namespace vigil::engine {
 
 // Statistics on the use of a data set. Thread-safe.
-struct Insight {
-  Insight(const SlowLogOptions& slow_log, const Clock& clock)
+struct Stats {
+  Stats(const SlowLogOptions& slow_log, const Clock& clock)
       : slow(slow_log, clock) {}
 
   OperationStats operations;
@@ -40,7 +40,7 @@ struct Insight {
 class OperationTimer {
  public:
   // `key`: empty when the operation has none, or several.
-  OperationTimer(Insight& insight, const Clock& clock, OperationKind kind,
+  OperationTimer(Stats& insight, const Clock& clock, OperationKind kind,
                  uint8_t database, std::string_view key)
       : insight_(insight),
         clock_(clock),
@@ -69,7 +69,7 @@ class OperationTimer {
   // Whether set_value_bytes() has any use.
   bool timed() const { return began_ != MonoTime{}; }
   // Whether this call is sampled. If so, an operation on several keys must
-  // itself pass one of them, drawn at random, to Insight::hot.
+  // itself pass one of them, drawn at random, to Stats::hot.
   bool sampled() const { return sampled_; }
   // The size of the value read or written, for the slow log.
   void set_value_bytes(size_t bytes) { value_bytes_ = bytes; }
@@ -77,7 +77,7 @@ class OperationTimer {
  private:
   void Finish();
 
-  Insight& insight_;
+  Stats& insight_;
   const Clock& clock_;
   const std::string_view key_;
   MonoTime began_;  // zero: not timed

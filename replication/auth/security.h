@@ -24,7 +24,7 @@ struct Security {
   // The first is used, all are accepted. Empty: no secret is needed.
   std::vector<std::string> secrets;
 
-  // Whether a dialling node must be admitted first (admission.h).
+  // Whether a dialling node must be admitted first (authentication.h).
   bool admits() const {
     return !secrets.empty() || (tls && client_certificates);
   }

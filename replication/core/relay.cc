@@ -29,7 +29,7 @@ void Relay::Link(LinkId link, const Member& member, MonoTime now,
                       .progress = {.linked = true, .heard = now}};
 }
 
-void Relay::OnAck(LinkId link, const Ack& ack, MonoTime now) {
+void Relay::OnAck(LinkId link, const ReplicaAck& ack, MonoTime now) {
   const auto it = followers_.find(link);
   if (it == followers_.end()) return;
   Follower& follower = it->second;

@@ -22,7 +22,7 @@
 
 #include "absl/time/time.h"
 #include "engine/base/clock.h"
-#include "replication/core/leader_core.h"
+#include "replication/core/master_core.h"
 #include "replication/protocol/action.h"
 
 namespace vigil::replication {
@@ -45,7 +45,7 @@ class Relay {
   void Link(LinkId link, const Member& member, MonoTime now, Actions& actions);
   void Unlink(LinkId link) { followers_.erase(link); }
   bool Has(LinkId link) const { return followers_.contains(link); }
-  void OnAck(LinkId link, const Ack& ack, MonoTime now);
+  void OnAck(LinkId link, const ReplicaAck& ack, MonoTime now);
   // Closes the streams of silent followers.
   void OnTick(MonoTime now, absl::Duration timeout, Actions& actions);
 

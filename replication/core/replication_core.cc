@@ -174,7 +174,7 @@ void ReplicationCore::On(MessageReceived& event, MonoTime now) {
       actions_.push_back(FeedKeys{event.link, std::move(*keys)});
     return;
   }
-  if (const Ack* ack = std::get_if<Ack>(&event.message)) {
+  if (const ReplicaAck* ack = std::get_if<ReplicaAck>(&event.message)) {
     const auto link = replica_links_.find(event.link);
     if (link == replica_links_.end()) {
       relay_.OnAck(event.link, *ack, now);
@@ -375,7 +375,7 @@ void ReplicationCore::BecomeMaster(const PromoteRequest& request,
   state_.formed = true;
   state_.history.Append(request.epoch, first);
   leader_ =
-      std::make_unique<LeaderCore>(state_.configurations.newest(), state_.id,
+      std::make_unique<MasterCore>(state_.configurations.newest(), state_.id,
                                    request.epoch, first, now, log_.bytes);
   actions_.push_back(Persist{state_});
   // Resets the read round of an older epoch.

@@ -35,9 +35,9 @@
 
 #include "engine/base/clock.h"
 #include "engine/base/random.h"
-#include "replication/core/follower_core.h"
-#include "replication/core/leader_core.h"
+#include "replication/core/master_core.h"
 #include "replication/core/relay.h"
+#include "replication/core/replica_core.h"
 #include "replication/core/waiting_reads.h"
 #include "replication/protocol/action.h"
 #include "replication/protocol/member_state.h"
@@ -72,8 +72,8 @@ class ReplicationCore {
   int good_replicas() const { return good_replicas_; }
   bool lacks_replicas() const { return lacks_replicas_; }
   uint64_t commit() const;
-  const LeaderCore* leader() const { return leader_.get(); }
-  const FollowerCore& follower() const { return follower_; }
+  const MasterCore* leader() const { return leader_.get(); }
+  const ReplicaCore& follower() const { return follower_; }
   const Relay& relay() const { return relay_; }
   const MemberState& state() const { return state_; }
   // As master: the follower on each stream, member or not.
@@ -159,9 +159,9 @@ class ReplicationCore {
   WaitingReads reads_;
   std::pair<Epoch, LinkId> reads_from_;  // the master that they wait for
 
-  FollowerCore follower_;
+  ReplicaCore follower_;
   Relay relay_;                             // while replica
-  std::unique_ptr<LeaderCore> leader_;      // while master
+  std::unique_ptr<MasterCore> leader_;      // while master
   std::map<LinkId, Member> replica_links_;  // while master
   std::optional<AskedChange> change_;       // while master
 

@@ -35,7 +35,7 @@ class WaitingReads {
     // has a record.)
     std::optional<uint64_t> index;
     uint64_t epoch = 0;  // kRecord: number of the epoch that wrote it
-    LinkId reader = 0;   // kMaster: who reads, as in read_rounds.h
+    LinkId reader = 0;   // kMaster: who reads, as in read_index.h
   };
 
   // Thousands may wait, and most events end none. So ask these before Take().

@@ -87,8 +87,8 @@ absl::Status DroppedFiles::SaveNames() {
 
 void DroppedFiles::Warn(const absl::Status& s) const {
   if (s.ok()) return;
-  Log(logger_, LogLevel::kWarning,
-      absl::StrCat("dropped writes: ", std::string(s.message())));
+  LogMessage(logger_, LogLevel::kWarning,
+             absl::StrCat("dropped writes: ", std::string(s.message())));
 }
 
 // --- At the start
@@ -329,7 +329,8 @@ void DroppedFiles::Report(const Item& item, const Survey& survey) {
   counters_.unread += survey.lost.unread;
   const DroppedSource source = SourceOf(item);
   counters_.last_file = source.path;
-  Log(logger_, LogLevel::kWarning,
+  LogMessage(
+      logger_, LogLevel::kWarning,
       absl::StrCat(survey.writes,
                    " writes of this node are not in its group and were dropped",
                    survey.lost.unread > 0

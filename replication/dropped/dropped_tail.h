@@ -42,7 +42,7 @@ struct DroppedTail {
 };
 
 // Whether an effect is a write of the application: neither a marker nor a note
-// that went with a write (engine/mutation/note.h).
+// that went with a write (engine/mutation/dedup_entry.h).
 bool IsWrite(const engine::RecordView& effect);
 
 // Encodes the head.

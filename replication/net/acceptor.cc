@@ -104,7 +104,7 @@ bool Acceptor::HasRoomFor(const std::string& host) {
 
 void Acceptor::Warn(const std::string& line) {
   if (said_.Say(line, SystemClock().Mono()))
-    Log(logger_, LogLevel::kWarning, line);
+    LogMessage(logger_, LogLevel::kWarning, line);
 }
 
 }  // namespace vigil::replication

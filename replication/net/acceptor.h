@@ -22,7 +22,7 @@
 #include "engine/base/logger.h"
 #include "engine/base/thread.h"
 #include "replication/net/listening_sockets.h"
-#include "replication/net/said_lines.h"
+#include "replication/net/log_rate_limiter.h"
 
 namespace vigil::replication {
 
@@ -58,7 +58,7 @@ class Acceptor {
   const Take take_;
   const Logger logger_;
   std::vector<Connection> connections_;  // some may have been closed
-  SaidLines said_;
+  LogRateLimiter said_;
   std::atomic<bool> stopped_{false};
   Thread thread_;  // last: it uses the rest
 };

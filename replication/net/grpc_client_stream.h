@@ -23,7 +23,7 @@
 #include "absl/time/time.h"
 #include "engine/base/mutex.h"
 #include "replication/auth/credentials.h"
-#include "replication/net/grpc_admission.h"
+#include "replication/net/grpc_authentication.h"
 #include "replication/net/grpc_credentials.h"
 #include "replication/net/grpc_loop.h"
 #include "replication/net/grpc_writer.h"
@@ -86,18 +86,18 @@ class GrpcClientStream {
 
  private:
   // How long the peer may take to admit this node.
-  static constexpr absl::Duration kAdmissionTimeout = absl::Seconds(10);
+  static constexpr absl::Duration kAuthenticationTimeout = absl::Seconds(10);
 
   void LetIn() {
     if (!credentials_->security.admits()) return Open({});
     // End() waits for the lock, so this object lives until it is released.
     MutexLock lock(mu_);
-    admission_ =
-        AdmissionCall::Start(loop_, channel_, credentials_, address_,
-                             absl::Now() + kAdmissionTimeout,
-                             [this](const absl::StatusOr<std::string>& pass) {
-                               pass.ok() ? Open(*pass) : End(pass.status());
-                             });
+    admission_ = AuthenticationCall::Start(
+        loop_, channel_, credentials_, address_,
+        absl::Now() + kAuthenticationTimeout,
+        [this](const absl::StatusOr<std::string>& pass) {
+          pass.ok() ? Open(*pass) : End(pass.status());
+        });
     if (cancelled_) admission_->Cancel();
   }
 
@@ -163,7 +163,7 @@ class GrpcClientStream {
 
   Mutex mu_;
   CondVar changed_;
-  std::shared_ptr<AdmissionCall> admission_ ABSL_GUARDED_BY(mu_);
+  std::shared_ptr<AuthenticationCall> admission_ ABSL_GUARDED_BY(mu_);
   bool cancelled_ ABSL_GUARDED_BY(mu_) = false;
   bool ended_ ABSL_GUARDED_BY(mu_) = false;
 };

@@ -4,7 +4,7 @@
 // Who checks what: the dialling node checks the other's certificate in the TLS
 // handshake, so it sends nothing to a stranger. The dialled node completes the
 // handshake, and checks the certificate when the other asks for admission
-// (grpc_admission.h), before it answers anything else. If it broke off a TLS
+// (grpc_authentication.h), before it answers anything else. If it broke off a TLS
 // 1.3 handshake instead, the other side would see only a closed connection, as
 // if the process had died, and gRPC would print the reason only to standard
 // error. In both cases the handshake proves that the other side holds the

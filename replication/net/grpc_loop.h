@@ -11,7 +11,7 @@
 // further one. Each of these thread switches takes as long as a small message.
 //
 // An event's handler may block, for example on a hanging disk. The watcher then
-// becomes the poller, so the other calls go on (baton.h). So a handler may run
+// becomes the poller, so the other calls go on (loop_handoff.h). So a handler may run
 // while an earlier one of the same stream is still returning.
 //
 // Thread-safety: thread-safe.
@@ -31,8 +31,8 @@
 #include "absl/time/time.h"
 #include "engine/base/mutex.h"
 #include "engine/base/thread.h"
-#include "replication/net/baton.h"
 #include "replication/net/grpc_service.h"
+#include "replication/net/loop_handoff.h"
 
 namespace vigil::replication {
 
@@ -90,7 +90,7 @@ class GrpcLoop {
   const std::unique_ptr<grpc::ServerCompletionQueue> queue_;
   // gRPC uses it until the queue has ended.
   std::unique_ptr<grpc::Server> server_;
-  Baton baton_;
+  LoopHandoff baton_;
   std::atomic<std::thread::id> poller_;
 
   Mutex mu_;

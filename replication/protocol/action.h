@@ -182,9 +182,9 @@ struct FeedKeys {
 };
 struct SendAck {
   LinkId link = 0;
-  Ack ack;
+  ReplicaAck ack;
 };
-// The feeders send the number of this read round (read_rounds.h), at once if it
+// The feeders send the number of this read round (read_index.h), at once if it
 // is not 0. Rounds belong to one epoch; 0 begins a new one.
 struct AskRound {
   uint64_t round = 0;

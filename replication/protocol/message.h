@@ -7,7 +7,7 @@
 //     RewindKeys ──────────────────────▶   rewind only: piece by piece, the next one
 //     ◀──────────── Entries* EntriesEnd    when the last one is answered
 //     ◀──────────────────────── Records*   empty ones are the heartbeat
-//     Ack* ────────────────────────────▶   and the other heartbeat
+//     ReplicaAck* ────────────────────────────▶   and the other heartbeat
 #ifndef VIGIL_REPLICATION_PROTOCOL_MESSAGE_H_
 #define VIGIL_REPLICATION_PROTOCOL_MESSAGE_H_
 
@@ -16,7 +16,7 @@
 #include <string>
 #include <variant>
 
-#include "engine/snapshot/walk_point.h"
+#include "engine/snapshot/snapshot_cursor.h"
 #include "replication/protocol/configuration_log.h"
 #include "replication/protocol/position.h"
 #include "replication/protocol/shared_options.h"
@@ -28,10 +28,10 @@ inline constexpr uint32_t kProtocol = 2;
 
 // How far a full sync had come when its stream broke.
 struct StagedSync {
-  Epoch epoch;            // of the master: only its walk can continue
-  uint64_t last = 0;      // the end of the staged log
-  engine::WalkResume at;  // of the walk
-  bool walked = false;    // the walk had ended; only log records are missing
+  Epoch epoch;                // of the master: only its walk can continue
+  uint64_t last = 0;          // the end of the staged log
+  engine::SnapshotResume at;  // of the walk
+  bool walked = false;  // the walk had ended; only log records are missing
 };
 
 struct Hello {
@@ -52,7 +52,7 @@ struct Hello {
   SharedOptions options;             // the replica's
 };
 
-struct Ack {
+struct ReplicaAck {
   Epoch epoch;
   uint64_t held = 0;
   uint64_t durable = 0;
@@ -77,7 +77,7 @@ struct Welcome {
   uint64_t target = 0;   // the master's last index when it had read the Hello
   uint64_t nonce = 0;    // the Hello's
   uint64_t keys = 0;     // full sync: approximate number of entries; 0: unknown
-  engine::WalkPoint walk_begin;  // full sync: where the walk begins
+  engine::SnapshotCursor walk_begin;  // full sync: where the walk begins
   uint64_t hash_seed = 0;  // full sync: of the hash that orders the entries
 };
 
@@ -90,7 +90,7 @@ struct Entries {
   std::string records;
   // Full sync only: how far the walk is, and an index that the log had reached
   // when these entries and all later ones were read.
-  engine::WalkPoint at;
+  engine::SnapshotCursor at;
   uint64_t floor = 0;
 };
 
@@ -114,7 +114,7 @@ struct Records {
   uint64_t commit = 0;
   uint64_t end = 0;    // the master's last index
   uint64_t sync = 0;   // a writer waits until the replica has synced this index
-  uint64_t round = 0;  // to be echoed (read_rounds.h)
+  uint64_t round = 0;  // to be echoed (read_index.h)
   // The replica's reads up to the number `read` must see the log up to
   // `read_index`.
   uint64_t read = 0;
@@ -124,8 +124,8 @@ struct Records {
 // From the transport: a part of a large message has arrived.
 struct Arriving {};
 
-using Message = std::variant<Hello, Ack, RewindKeys, Welcome, Refused, Entries,
-                             EntriesEnd, Records, Arriving>;
+using Message = std::variant<Hello, ReplicaAck, RewindKeys, Welcome, Refused,
+                             Entries, EntriesEnd, Records, Arriving>;
 
 }  // namespace vigil::replication
 

@@ -28,7 +28,7 @@ struct Options {
   absl::Duration link_timeout = absl::Seconds(1);
   // A dialled master may take this long for its first message, if it is longer
   // than link_timeout. The two nodes may have to admit each other first
-  // (admission.h), and a busy machine that had to start again each time would
+  // (authentication.h), and a busy machine that had to start again each time would
   // never finish.
   absl::Duration dial_timeout = absl::Seconds(3);
   // A master that reaches fewer than C members for this long is isolated.

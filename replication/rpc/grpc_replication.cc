@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "proto/replication.grpc.pb.h"
-#include "replication/net/grpc_admission.h"
+#include "replication/net/grpc_authentication.h"
 #include "replication/net/grpc_client_stream.h"
 #include "replication/net/grpc_credentials.h"
 #include "replication/net/grpc_server_stream.h"
@@ -124,7 +124,7 @@ constexpr size_t kUnsentMax = 64;
 // What all accepted links share.
 struct Accepting {
   LinkAcceptor& acceptor;
-  Doorkeeper& door;
+  Authenticator& door;
   const bool compress;
   v1::Replication::AsyncService service;
 };
@@ -190,7 +190,7 @@ class ServerLink final
 
 class GrpcLinkService final : public GrpcService {
  public:
-  GrpcLinkService(LinkAcceptor& acceptor, Doorkeeper& door, bool compress)
+  GrpcLinkService(LinkAcceptor& acceptor, Authenticator& door, bool compress)
       : accepting_{acceptor, door, compress, {}} {}
 
   grpc::Service* service() override { return &accepting_.service; }
@@ -211,7 +211,8 @@ std::unique_ptr<Transport> MakeGrpcTransport(GrpcLoop& loop,
 }
 
 std::unique_ptr<GrpcService> MakeLinkService(LinkAcceptor& acceptor,
-                                             Doorkeeper& door, bool compress) {
+                                             Authenticator& door,
+                                             bool compress) {
   return std::make_unique<GrpcLinkService>(acceptor, door, compress);
 }
 

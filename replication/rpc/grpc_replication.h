@@ -12,7 +12,7 @@
 
 namespace vigil::replication {
 
-class Doorkeeper;
+class Authenticator;
 
 // The replica's end: dials a master with the credentials that are current then.
 // `loop` and `credentials` must outlive it. `message_bytes_max` bounds a message
@@ -25,7 +25,7 @@ std::unique_ptr<Transport> MakeGrpcTransport(GrpcLoop& loop,
 // The master's end: accepts replicas. `acceptor` and `door` must outlive it.
 // `compress`: compresses messages that are large enough to be worth it.
 std::unique_ptr<GrpcService> MakeLinkService(LinkAcceptor& acceptor,
-                                             Doorkeeper& door,
+                                             Authenticator& door,
                                              bool compress = false);
 
 }  // namespace vigil::replication

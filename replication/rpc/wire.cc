@@ -68,12 +68,12 @@ ConfigurationLog ReadConfigurations(const RepeatedConfiguration& from) {
   return ConfigurationLog(std::move(entries));
 }
 
-void Write(const engine::WalkPoint& from, v1::WalkPoint* to) {
+void Write(const engine::SnapshotCursor& from, v1::WalkPoint* to) {
   to->set_shard(from.shard);
   to->set_position(from.position);
 }
 
-engine::WalkPoint Read(const v1::WalkPoint& from) {
+engine::SnapshotCursor Read(const v1::WalkPoint& from) {
   return {from.shard(), from.position()};
 }
 
@@ -285,7 +285,7 @@ bool ToProto(const Message& from, v1::FromReplica* to) {
     if (hello->staged) Write(*hello->staged, out->mutable_staged());
     return true;
   }
-  if (const auto* ack = std::get_if<Ack>(&from)) {
+  if (const auto* ack = std::get_if<ReplicaAck>(&from)) {
     v1::Ack* out = to->mutable_ack();
     ToProto(ack->epoch, out->mutable_epoch());
     out->set_held(ack->held);
@@ -379,13 +379,13 @@ absl::StatusOr<Message> FromProto(v1::FromReplica&& from) {
     }
     case v1::FromReplica::kAck: {
       const v1::Ack& in = from.ack();
-      return Ack{.epoch = FromProto(in.epoch()),
-                 .held = in.held(),
-                 .durable = in.durable(),
-                 .formed = in.formed(),
-                 .round = in.round(),
-                 .read = in.read(),
-                 .seen = in.seen()};
+      return ReplicaAck{.epoch = FromProto(in.epoch()),
+                        .held = in.held(),
+                        .durable = in.durable(),
+                        .formed = in.formed(),
+                        .round = in.round(),
+                        .read = in.read(),
+                        .seen = in.seen()};
     }
     case v1::FromReplica::kRewindKeys: {
       v1::RewindKeys& in = *from.mutable_rewind_keys();

@@ -20,7 +20,7 @@ AckSender::~AckSender() {
   thread_.Join();
 }
 
-void AckSender::Send(const Ack& ack) {
+void AckSender::Send(const ReplicaAck& ack) {
   MutexLock lock(mu_);
   const bool begins = !ack.formed && !sign_;
   sign_ = ack.formed ? std::nullopt : std::optional(ack);
@@ -50,7 +50,7 @@ void AckSender::Run(const Hello& hello) {
   if (!link_->Send(hello)) return;
   while (true) {
     std::optional<RewindKeys> keys;
-    std::optional<Ack> ack;
+    std::optional<ReplicaAck> ack;
     {
       MutexLock lock(mu_);
       sending_ = false;

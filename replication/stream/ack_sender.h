@@ -7,7 +7,7 @@
 // another thread takes longer than the way to the master. The rest is sent by a
 // thread that may block.
 //
-// An Ack that acknowledges nothing, as during a full sync, is only a sign of
+// A ReplicaAck that acknowledges nothing, as during a full sync, is only a sign of
 // life. The thread repeats it by itself, because the disk may hold up the
 // replicator's thread for longer than the master waits.
 #ifndef VIGIL_REPLICATION_STREAM_ACK_SENDER_H_
@@ -33,7 +33,7 @@ class AckSender {
   // Joins the thread.
   ~AckSender();
 
-  void Send(const Ack& ack);
+  void Send(const ReplicaAck& ack);
   void Send(RewindKeys keys);
   void Close();
   bool done() const { return done_; }
@@ -46,10 +46,10 @@ class AckSender {
   const std::unique_ptr<Link> link_;
   Mutex mu_;
   CondVar changed_;
-  std::optional<Ack> latest_ ABSL_GUARDED_BY(mu_);
+  std::optional<ReplicaAck> latest_ ABSL_GUARDED_BY(mu_);
   std::optional<RewindKeys> keys_ ABSL_GUARDED_BY(mu_);
   // a sign of life, to be repeated
-  std::optional<Ack> sign_ ABSL_GUARDED_BY(mu_);
+  std::optional<ReplicaAck> sign_ ABSL_GUARDED_BY(mu_);
   bool sending_ ABSL_GUARDED_BY(mu_) = true;  // the thread is; first the Hello
   bool closed_ ABSL_GUARDED_BY(mu_) = false;
   std::atomic<bool> done_{false};

@@ -50,7 +50,7 @@ void LinkTable::Acknowledged(LinkId link, uint64_t held, uint64_t seen) {
     feeder->log().Acknowledged(held, seen);
 }
 
-void LinkTable::HurryLog() {
+void LinkTable::SendLogNow() {
   absl::InlinedVector<std::shared_ptr<Feeder>, kMembersMax> feeders;
   {
     MutexLock lock(mu_);
@@ -61,7 +61,7 @@ void LinkTable::HurryLog() {
   for (const auto& feeder : feeders) feeder->log().Hurry();
 }
 
-void LinkTable::HurryQuorum() {
+void LinkTable::SendToQuorumNow() {
   absl::InlinedVector<std::shared_ptr<Feeder>, kMembersMax> feeders;
   {
     MutexLock lock(mu_);
@@ -73,7 +73,7 @@ void LinkTable::HurryQuorum() {
     // One of these streams has just ended, so the others are no quorum.
     if (feeders.size() < quick_.size()) feeders.clear();
   }
-  if (feeders.empty()) return HurryLog();
+  if (feeders.empty()) return SendLogNow();
   for (const auto& feeder : feeders) feeder->log().Hurry();
 }
 
@@ -87,7 +87,7 @@ void LinkTable::SendKeys(LinkId link, RewindKeys keys) {
   if (it != outbound_.end()) it->second->Send(std::move(keys));
 }
 
-void LinkTable::SendAck(LinkId link, const Ack& ack) {
+void LinkTable::SendAck(LinkId link, const ReplicaAck& ack) {
   const auto it = outbound_.find(link);
   if (it != outbound_.end()) it->second->Send(ack);
 }

@@ -4,7 +4,7 @@
 // Closing a stream makes its thread end. The thread is joined only when it has
 // ended, so the replicator never waits for a peer.
 //
-// Thread-safety: Accept(), Acknowledged(), HurryLog() and HurryQuorum() may be
+// Thread-safety: Accept(), Acknowledged(), SendLogNow() and SendToQuorumNow() may be
 // called from any thread, the rest in a turn of the replicator.
 // Lifetime: the arguments of the constructor must outlive it. The destructor
 // closes everything and waits for the threads.
@@ -53,17 +53,17 @@ class LinkTable {
   // As LogFeed::Acknowledged.
   void Acknowledged(LinkId link, uint64_t held, uint64_t seen);
   // A caller waits for the replicas to get the log, or what `marks` say.
-  void HurryLog();
+  void SendLogNow();
   // A caller waits for a quorum. On a few cores, each replica that gets a
   // record at once delays the others. So only the quickest ones get it at once,
   // and the rest within a millisecond, like records that nobody waits for.
-  void HurryQuorum();
-  // The streams that HurryQuorum() hurries. Empty: all of them.
+  void SendToQuorumNow();
+  // The streams that SendToQuorumNow() hurries. Empty: all of them.
   void SetQuick(const std::vector<LinkId>& quick);
   // An answer for the replica's reads on that stream.
   void TellRead(LinkId link, uint64_t read, uint64_t index);
   // Send on a dialled stream, if it is still open.
-  void SendAck(LinkId link, const Ack& ack);
+  void SendAck(LinkId link, const ReplicaAck& ack);
   void SendKeys(LinkId link, RewindKeys keys);
 
   void Close(LinkId link);

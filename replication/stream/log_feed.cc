@@ -83,7 +83,7 @@ uint64_t LogFeed::TakeWanted() {
   const bool awaited = awaited_.exchange(false);
   const uint64_t last = engine_.last_index();
   // Most callers wait for a quorum, which needs this node's own disk, too.
-  if (awaited && engine_.persisted_index() < last) engine_.HurryPersisted();
+  if (awaited && engine_.persisted_index() < last) engine_.PersistNow();
   return last;
 }
 

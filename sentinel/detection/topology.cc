@@ -276,7 +276,7 @@ std::vector<MemberView> Topology::ReachableViews() const {
   return views;
 }
 
-void Topology::HurryPings(MonoTime now) {
+void Topology::PingNow(MonoTime now) {
   for (Instance& instance : instances_) {
     instance.ping.due = std::min(instance.ping.due, now);
   }

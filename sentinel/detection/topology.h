@@ -152,7 +152,7 @@ class Topology {
   std::vector<replication::MemberView> ReachableViews() const;
 
   // Makes a ping to every peer due now.
-  void HurryPings(MonoTime now);
+  void PingNow(MonoTime now);
   uint64_t NextPing() { return ++newest_ping_; }
   uint64_t newest_ping() const { return newest_ping_; }
 

@@ -22,7 +22,7 @@ void Election::Vote(const QuestionAsked& asked, const Situation& situation,
                     MonoTime now) {
   const auto& request = std::get<VoteRequest>(asked.question.body);
   const auto& configuration = topology_.configuration();
-  const Voter::Verdict verdict = voter_.Judge(
+  const Voter::Verdict verdict = voter_.Evaluate(
       request, asked.question.id,
       {.voter_is_member = IsMember(configuration, options_.name, options_.id),
        .candidate_is_member =
@@ -146,7 +146,7 @@ void Election::AdvanceBallot(MonoTime now) {
 void Election::BeginPreVote(MonoTime now) {
   phase_ = Phase::kPreVote;
   fresh_from_ = topology_.newest_ping() + 1;
-  topology_.HurryPings(now);
+  topology_.PingNow(now);
   AskAll(true, voter_.epoch() + 1, now);
   AdvanceBallot(now);
 }

@@ -30,8 +30,8 @@ std::string Voter::Refusal(const VoteRequest& request, NodeId candidate,
   return "";
 }
 
-Voter::Verdict Voter::Judge(const VoteRequest& request, NodeId candidate,
-                            const Circumstances& now) {
+Voter::Verdict Voter::Evaluate(const VoteRequest& request, NodeId candidate,
+                               const Circumstances& now) {
   Verdict verdict;
   verdict.reply.refusal = Refusal(request, candidate, now);
   verdict.reply.granted = verdict.reply.refusal.empty();

@@ -45,8 +45,8 @@ class Voter {
     bool must_save = false;
   };
 
-  Verdict Judge(const VoteRequest& request, NodeId candidate,
-                const Circumstances& now);
+  Verdict Evaluate(const VoteRequest& request, NodeId candidate,
+                   const Circumstances& now);
 
   // Votes for this sentinel in a new epoch and returns its number. The caller
   // must save the state.

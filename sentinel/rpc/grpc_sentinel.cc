@@ -15,7 +15,7 @@
 #include "engine/base/clock.h"
 #include "engine/base/mutex.h"
 #include "proto/sentinel.grpc.pb.h"
-#include "replication/net/grpc_admission.h"
+#include "replication/net/grpc_authentication.h"
 #include "replication/net/grpc_credentials.h"
 #include "replication/net/grpc_unary.h"
 #include "sentinel/rpc/wire.h"
@@ -51,7 +51,7 @@ Failure FailureOf(const absl::Status& why) {
   return Failure::kOther;
 }
 
-using replication::AdmissionCall;
+using replication::AuthenticationCall;
 using replication::Credentials;
 using replication::GrpcLoop;
 
@@ -158,7 +158,7 @@ class Call : public std::enable_shared_from_this<Call> {
  private:
   void LetIn() {
     --admissions_left_;
-    auto admission = AdmissionCall::Start(
+    auto admission = AuthenticationCall::Start(
         loop_, peer_->channel, peer_->credentials, peer_->address, deadline_,
         [self = shared_from_this()](absl::StatusOr<std::string> pass) {
           if (!pass.ok()) return self->Fail(pass.status());
@@ -214,7 +214,7 @@ class Call : public std::enable_shared_from_this<Call> {
   int admissions_left_ = 2;
   Mutex mu_;
   bool cancelled_ ABSL_GUARDED_BY(mu_) = false;
-  std::shared_ptr<AdmissionCall> admission_ ABSL_GUARDED_BY(mu_);
+  std::shared_ptr<AuthenticationCall> admission_ ABSL_GUARDED_BY(mu_);
   std::unique_ptr<grpc::ClientContext> context_ ABSL_GUARDED_BY(mu_);
 };
 
@@ -285,7 +285,7 @@ class GrpcTransport final : public Transport {
 
 class GrpcSentinelService final : public replication::GrpcService {
  public:
-  GrpcSentinelService(Answerer& answerer, replication::Doorkeeper& door)
+  GrpcSentinelService(Answerer& answerer, replication::Authenticator& door)
       : answerer_(answerer), door_(door) {}
 
   grpc::Service* service() override { return &service_; }
@@ -319,7 +319,7 @@ class GrpcSentinelService final : public replication::GrpcService {
   }
 
   Answerer& answerer_;
-  replication::Doorkeeper& door_;
+  replication::Authenticator& door_;
   v1::Sentinel::AsyncService service_;
 };
 
@@ -331,7 +331,7 @@ std::unique_ptr<Transport> MakeGrpcTransport(GrpcLoop& loop,
 }
 
 std::unique_ptr<replication::GrpcService> MakeSentinelService(
-    Answerer& answerer, replication::Doorkeeper& door) {
+    Answerer& answerer, replication::Authenticator& door) {
   return std::make_unique<GrpcSentinelService>(answerer, door);
 }
 

@@ -10,7 +10,7 @@
 #include "sentinel/protocol/transport.h"
 
 namespace vigil::replication {
-class Doorkeeper;
+class Authenticator;
 }
 
 namespace vigil::sentinel {
@@ -27,7 +27,7 @@ std::unique_ptr<Transport> MakeGrpcTransport(
 // outlive it. The shutdown of the gRPC server waits until every question is
 // answered, so stop the answerer first.
 std::unique_ptr<replication::GrpcService> MakeSentinelService(
-    Answerer& answerer, replication::Doorkeeper& door);
+    Answerer& answerer, replication::Authenticator& door);
 
 }  // namespace vigil::sentinel
 

@@ -15,7 +15,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
 #include "examples/three_node_demo/free_port.h"
-#include "replication/net/grpc_admission.h"
+#include "replication/net/grpc_authentication.h"
 #include "replication/net/grpc_credentials.h"
 #include "replication/net/grpc_loop.h"
 #include "tests/cluster/live_group.h"
@@ -369,7 +369,7 @@ absl::Status AskIn(const std::string& address, const TestAuthority& authority) {
       .material = {issued.certificate, issued.key, authority.certificate()}});
   std::promise<absl::Status> told;
   replication::GrpcLoop loop;
-  const auto call = replication::AdmissionCall::Start(
+  const auto call = replication::AuthenticationCall::Start(
       loop,
       replication::MakeChannel(address, credentials.now()->security, 1 << 20,
                                {}),

@@ -189,14 +189,15 @@ class Stranger : public testing::Test {
       for (const std::string& request : RequestsOf(method->input_type())) {
         for (const char* pass : {"", "a pass of its own"}) {
           ++called;
-          Judge(method, Call(channel, Path(method), BufferOf(request), pass));
+          Evaluate(method,
+                   Call(channel, Path(method), BufferOf(request), pass));
         }
       }
     }
     EXPECT_GE(called, 30);
   }
 
-  static void Judge(const MethodDescriptor* method, const Told& told) {
+  static void Evaluate(const MethodDescriptor* method, const Told& told) {
     const std::string why =
         absl::StrCat(method->full_name(), ": ", told.status.error_message());
     if (kOpen.contains(method->full_name())) {

@@ -68,7 +68,7 @@ class EngineTest : public ::testing::Test {
       const uint64_t seen = engine_->persisted().Seen();
       if (engine_->persisted_index() >= index || !engine_->health().ok())
         return;
-      engine_->HurryPersisted();
+      engine_->PersistNow();
       engine_->persisted().WaitPast(seen, kForever);
     }
   }

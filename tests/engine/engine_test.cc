@@ -91,7 +91,7 @@ TEST_F(EngineTest, InMemoryAWriteWakesNobodyWhoDidNotAskForIt) {
   engine_->SetProgressWakeups(false);
   seen = engine_->progress().Seen();
   Set("a", "3");
-  engine_->HurryPersisted();
+  engine_->PersistNow();
   EXPECT_TRUE(engine_->progress().WaitPast(seen, kAtOnce));
 }
 

@@ -46,7 +46,7 @@ std::vector<std::string> Seeds() {
                          .epoch = {3, {2}},
                          .history = history,
                          .nonce = 9},
-      replication::Ack{{3, {2}}, 10, 9, true},
+      replication::ReplicaAck{{3, {2}}, 10, 9, true},
       replication::RewindKeys{"keys", true},
       replication::Welcome{.epoch = {3, {2}}, .history = history, .from = 5},
       replication::Welcome{

@@ -114,8 +114,8 @@ void Commit(const Model& model, State& state, int master) {
 namespace {
 
 // The violation that this promotion is in itself, if any.
-Violation Judge(const Model& model, const State& state, int member,
-                Epoch epoch) {
+Violation Evaluate(const Model& model, const State& state, int member,
+                   Epoch epoch) {
   const Member& self = state.members[member];
   for (Epoch other = 1; other <= kEpochs; ++other) {
     if (model.Rank(other) == model.Rank(epoch) &&
@@ -144,7 +144,7 @@ Violation Judge(const Model& model, const State& state, int member,
 void BecomeMaster(const Model& model, State& state, int member, Epoch epoch,
                   bool all_members) {
   Member& self = state.members[member];
-  state.violation = Judge(model, state, member, epoch);
+  state.violation = Evaluate(model, state, member, epoch);
   if (state.violation != Violation::kNone) return;
   for (Epoch older = 1; all_members && older < epoch; ++older) {
     const Log acknowledged =

@@ -99,7 +99,7 @@ class Searcher {
     return state;
   }
 
-  Violation Judge(const State& state) const {
+  Violation Evaluate(const State& state) const {
     const Violation violation = Check(model_, state);
     if (violation != Violation::kNone || !model_.scope.progress) {
       return violation;
@@ -131,7 +131,7 @@ class Searcher {
     AddMoves(model_, from, moves_);
     for (const Moves::Move& move : moves_.all()) {
       if (!states_.Insert(Normal(move.second), i)) continue;
-      result_.violation = Judge(move.second);
+      result_.violation = Evaluate(move.second);
       if (result_.violation == Violation::kNone) continue;
       ++result_.depth;
       result_.trace =

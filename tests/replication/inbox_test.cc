@@ -16,7 +16,7 @@ TEST(Inbox, EventsComeOutInOrderWhateverTheyAre) {
   inbox.Put(LinkClosed{1, "why"});
   EXPECT_TRUE(inbox.Ask(ReadAsked{7, MonoTime{}}));
   EXPECT_EQ(bell.Seen(), 2u);
-  inbox.PutData(MessageReceived{.link = 2, .message = Ack{}}, 0);
+  inbox.PutData(MessageReceived{.link = 2, .message = ReplicaAck{}}, 0);
   // PutData() does not ring: the thread that brings data also handles it.
   EXPECT_EQ(bell.Seen(), 2u);
   EXPECT_EQ(inbox.waiting(), 3u);
@@ -50,7 +50,7 @@ TEST(Inbox, MessagesWithoutDataTakeMemoryToo) {
   Inbox inbox(kBytes, bell);
   std::thread replica([&] {
     for (size_t i = 0; i < kMessages; ++i)
-      inbox.PutData(MessageReceived{.link = 1, .message = Ack{}}, 0);
+      inbox.PutData(MessageReceived{.link = 1, .message = ReplicaAck{}}, 0);
   });
   while (inbox.waiting() < kFit) std::this_thread::yield();
   // Long enough for all other events to arrive if nothing stopped them.
@@ -63,9 +63,10 @@ TEST(Inbox, MessagesWithoutDataTakeMemoryToo) {
 TEST(Inbox, ClosedItTakesNothingAndHoldsNobody) {
   Signal bell;
   Inbox inbox(0, bell);
-  inbox.PutData(MessageReceived{.link = 1, .message = Ack{}}, 1);
-  std::thread waits(
-      [&] { inbox.PutData(MessageReceived{.link = 1, .message = Ack{}}, 1); });
+  inbox.PutData(MessageReceived{.link = 1, .message = ReplicaAck{}}, 1);
+  std::thread waits([&] {
+    inbox.PutData(MessageReceived{.link = 1, .message = ReplicaAck{}}, 1);
+  });
   inbox.Close();
   waits.join();
   EXPECT_FALSE(inbox.Take().has_value());

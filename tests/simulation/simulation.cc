@@ -131,7 +131,7 @@ void Simulation::PlanMisfortune() {
 
 // Draws only from the kinds of fault that the weather has.
 void Simulation::Misfortune() {
-  const Weather& weather = world_.weather;
+  const FaultProfile& weather = world_.weather;
   Process& process = Any();
   if (process.alive() && !process.paused())
     world_.checks.Fail(WholeBatches::Check(process.engine()));
@@ -250,7 +250,7 @@ void Simulation::CutOff(int machine, bool one_way) {
 }
 
 void Simulation::Stop(Process& process, bool power) {
-  const Weather& weather = world_.weather;
+  const FaultProfile& weather = world_.weather;
   if (weather.memory_only && !MayWipe(process)) return;
   if (power) {
     process.CutPower();

@@ -1,6 +1,6 @@
 // Simulation: one run of a whole group, from one seed.
 //
-// In the safety phase every fault may happen that the Weather allows. In the
+// In the safety phase every fault may happen that the FaultProfile allows. In the
 // healing phase there are no more faults, and the group must settle in bounded
 // time (invariant 5 of protocol.md).
 //
@@ -44,7 +44,7 @@ struct Outcome {
 class Simulation {
  public:
   struct Options {
-    std::vector<std::string> weather;  // kinds for Weather::MakeSureOf
+    std::vector<std::string> weather;  // kinds for FaultProfile::MakeSureOf
     std::FILE* trace = nullptr;        // the trace goes here; nullptr: nowhere
   };
   Simulation(uint64_t seed, const Options& options);

@@ -46,7 +46,7 @@ bool Parse(int argc, char** argv, Arguments& arguments) {
     } else if (flag == "--bug") {
       arguments.bug = value;
     } else if (flag == "--weather") {
-      if (!Weather{}.MakeSureOf(value)) return false;
+      if (!FaultProfile{}.MakeSureOf(value)) return false;
       arguments.weather.emplace_back(value);
     } else {
       return false;

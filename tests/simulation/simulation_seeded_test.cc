@@ -57,7 +57,7 @@ TEST(SeededBugs, NothingIsFoundWhereNoneIsChosen) {
 }
 
 // The weather of a bug must not cause a violation by itself.
-TEST(SeededBugs, NothingIsFoundInTheirWeatherWithoutThem) {
+TEST(SeededBugs, NothingIsFoundInTheirFaultProfileWithoutThem) {
   for (const seeded::Bug& bug : seeded::Bugs()) {
     if (bug.weather.empty()) continue;
     for (uint64_t seed = 1; seed <= kSeeds / 50; ++seed) {

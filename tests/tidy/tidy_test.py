@@ -14,14 +14,14 @@ SEEDED = {
     "include-direction": [
         ("engine/log/log.h", '#include "engine/record/record.h"\n#include "replication/protocol/member.h"\n', 2),
         ("sentinel/step.cc", '#include "vigil/node.h"\n', 1),
-        ("proto/vigil/extra.h", '#include "engine/log/log.h"\n', 1),
+        ("proto/extra.h", '#include "engine/log/log.h"\n', 1),
         ("vigil/node.cc", '#include "tests/fake.h"\n', 1),
         ("engine/log/log.cc", '  #  include "examples/hello/hello.h"\n', 1),
     ],
     "edge-include": [
         ("engine/storage.cc", "\n#include <rocksdb/db.h>\n", 2),
         ("engine/grpc_storage.cc", '#include "rocksdb/db.h"\n', 1),
-        ("replication/auth/admission.cc", "#include <openssl/hmac.h>\n", 1),
+        ("replication/auth/authentication.cc", "#include <openssl/hmac.h>\n", 1),
         ("vigil/node.cc", "#include <grpcpp/grpcpp.h>\n", 1),
         ("replication/rpc/wire.cc", '#include "proto/replication.grpc.pb.h"\n', 1),
         ("replication/replicator.cc", '#include "proto/replication.pb.h"\n', 1),
@@ -66,9 +66,9 @@ SEEDED = {
         ("tests/cluster/kill_test.cc", "void F() { GTEST_SKIP(); }\n", 1),
     ],
     "thread-name": [
-        ("engine/log/flusher.cc", '\nthread_ = Thread("vigil-nobody", [] {});\n', 2),
-        ("engine/log/flusher.cc", 'thread_ = Thread("vigil-much_too_long", [] {});\n', 1),
-        ("engine/log/flusher.cc", 'thread_ = Thread("vigil-no-body", [] {});\n', 1),
+        ("engine/log/log_writer.cc", '\nthread_ = Thread("vigil-nobody", [] {});\n', 2),
+        ("engine/log/log_writer.cc", 'thread_ = Thread("vigil-much_too_long", [] {});\n', 1),
+        ("engine/log/log_writer.cc", 'thread_ = Thread("vigil-no-body", [] {});\n', 1),
     ],
     "sleep-in-unit-test": [
         ("tests/engine/log/log_test.cc", "\nstd::this_thread::sleep_for(x);\n", 2),

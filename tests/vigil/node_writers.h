@@ -17,7 +17,7 @@
 #include "vigil/forward/forwarder.h"
 #include "vigil/node/async_writer.h"
 #include "vigil/tasks/executor.h"
-#include "vigil/write/ack_watch.h"
+#include "vigil/write/ack_waiter.h"
 #include "vigil/write/writer.h"
 
 namespace vigil {
@@ -34,9 +34,9 @@ class NodeWriters {
         forwarding_(forwarding),
         writer(*node.engine, *node.replicator, clock_, options,
                [] { return absl::FailedPreconditionError("not the master"); }),
-        acks(std::make_shared<AckWatch>([this] { return writer.progress(); },
-                                        node.engine->durable(), executor_,
-                                        clock_, /*places=*/1000)),
+        acks(std::make_shared<AckWaiter>([this] { return writer.progress(); },
+                                         node.engine->durable(), executor_,
+                                         clock_, /*places=*/1000)),
         backups([&node](const std::string& dir, const Limit& limit) {
           return node.engine->Backup(dir, {}, limit);
         }),
@@ -86,7 +86,7 @@ class NodeWriters {
   // Like Node::Increment: applies the write here, or forwards it to the master.
   absl::StatusOr<IncrementResult> Increment(const std::string& key,
                                             const WriteOptions& options) {
-    auto written = writer.Increment(key, 1, options, Room::kAwait);
+    auto written = writer.Increment(key, 1, options, OnFull::kAwait);
     if (forwarder->Takes(written.status(), options.timeout)) {
       return forwarder->Await<IncrementResult>(
           Command::Increment(key, 1, options));
@@ -114,7 +114,7 @@ class NodeWriters {
 
  public:
   Writer writer;
-  const std::shared_ptr<AckWatch> acks;
+  const std::shared_ptr<AckWaiter> acks;
   Backups backups;
   const std::unique_ptr<LiveSecurity> security;
   const std::shared_ptr<FreshReader> reader;

@@ -5,7 +5,7 @@
 
 namespace vigil {
 
-ExclusiveErrand::Task Backups::TaskOf(const std::string& dir) const {
+ExclusiveTask::Task Backups::TaskOf(const std::string& dir) const {
   return {.work = [this, dir](const Limit& until) { return make_(dir, until); },
           .undo =
               [dir] {

@@ -15,7 +15,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "engine/base/limit.h"
-#include "vigil/tasks/exclusive_errand.h"
+#include "vigil/tasks/exclusive_task.h"
 
 namespace vigil {
 
@@ -31,22 +31,23 @@ class Backups {
     errand_.AwaitEnd();
   }
 
-  // As ExclusiveErrand::Do and Begin. A backup that was given up leaves nothing
+  // As ExclusiveTask::Do and Begin. A backup that was given up leaves nothing
   // in `dir`, either.
   absl::Status MakeNow(const std::string& dir, const Limit& limit) {
     return errand_.Do(limit, TaskOf(dir));
   }
-  absl::StatusOr<std::shared_ptr<Cancellable>> Begin(
-      const std::string& dir, const Limit& limit, ExclusiveErrand::Done done) {
+  absl::StatusOr<std::shared_ptr<Cancellable>> Begin(const std::string& dir,
+                                                     const Limit& limit,
+                                                     ExclusiveTask::Done done) {
     return errand_.Begin(limit, TaskOf(dir), std::move(done));
   }
   void Stop() { errand_.Stop(); }
 
  private:
-  ExclusiveErrand::Task TaskOf(const std::string& dir) const;
+  ExclusiveTask::Task TaskOf(const std::string& dir) const;
 
   const Make make_;
-  ExclusiveErrand errand_{"vigil-backup", "backup"};
+  ExclusiveTask errand_{"vigil-backup", "backup"};
 };
 
 }  // namespace vigil

@@ -91,8 +91,8 @@ LiveSecurity::~LiveSecurity() {
   watcher_.Join();
 }
 
-ExclusiveErrand::Task LiveSecurity::Reading(const SecurityOptions& options,
-                                            std::shared_ptr<Security> read) {
+ExclusiveTask::Task LiveSecurity::Reading(const SecurityOptions& options,
+                                          std::shared_ptr<Security> read) {
   return {.work = [options, read = std::move(read)](const Limit&) {
     auto security = Read(options);
     if (security.ok()) *read = *std::move(security);
@@ -110,7 +110,7 @@ absl::Status LiveSecurity::Update(const SecurityOptions& options,
 
 absl::StatusOr<std::shared_ptr<Cancellable>> LiveSecurity::BeginUpdate(
     const SecurityOptions& options, const Limit& limit,
-    ExclusiveErrand::Done done) {
+    ExclusiveTask::Done done) {
   if (absl::Status s = options.Validate(); !s.ok()) return s;
   const auto read = std::make_shared<Security>();
   return updates_.Begin(
@@ -161,8 +161,8 @@ void LiveSecurity::LookAgain(const TlsOptions& tls) {
   if (!material.ok()) {
     const std::string complaint(material.status().message());
     if (complaint != std::exchange(complaint_, complaint)) {
-      Log(logger_, LogLevel::kWarning,
-          absl::StrCat("kept the old certificates: ", complaint));
+      LogMessage(logger_, LogLevel::kWarning,
+                 absl::StrCat("kept the old certificates: ", complaint));
     }
     return;
   }
@@ -176,7 +176,7 @@ void LiveSecurity::LookAgain(const TlsOptions& tls) {
     return;
   }
   credentials_.Replace(*material);
-  Log(logger_, LogLevel::kNotice, "read new certificates");
+  LogMessage(logger_, LogLevel::kNotice, "read new certificates");
 }
 
 }  // namespace vigil

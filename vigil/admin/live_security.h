@@ -17,7 +17,7 @@
 #include "engine/base/thread.h"
 #include "replication/auth/credentials.h"
 #include "vigil/security.h"
-#include "vigil/tasks/exclusive_errand.h"
+#include "vigil/tasks/exclusive_task.h"
 
 namespace vigil {
 
@@ -30,14 +30,14 @@ class LiveSecurity {
   ~LiveSecurity();
 
   // Replaces the credentials for new connections. On an error nothing is
-  // changed. Errors: those of Make(); those of ExclusiveErrand::Do and Begin,
+  // changed. Errors: those of Make(); those of ExclusiveTask::Do and Begin,
   // because the disk with the files may hang; and
   //   kFailedPrecondition  TLS, or client certificates, would be switched on or
   //                        off
   absl::Status Update(const SecurityOptions& options, const Limit& limit);
   absl::StatusOr<std::shared_ptr<Cancellable>> BeginUpdate(
       const SecurityOptions& options, const Limit& limit,
-      ExclusiveErrand::Done done);
+      ExclusiveTask::Done done);
   // Lets no update begin any more, and ends the wait for one. Idempotent.
   void Stop() { updates_.Stop(); }
 
@@ -48,7 +48,7 @@ class LiveSecurity {
                const Clock& clock, Logger logger);
   static absl::StatusOr<replication::Security> Read(
       const SecurityOptions& options);
-  static ExclusiveErrand::Task Reading(
+  static ExclusiveTask::Task Reading(
       const SecurityOptions& options,
       std::shared_ptr<replication::Security> read);
   absl::Status Take(const SecurityOptions& options,
@@ -67,7 +67,7 @@ class LiveSecurity {
   SecurityOptions options_ ABSL_GUARDED_BY(mu_);
   bool ended_ ABSL_GUARDED_BY(mu_) = false;
   std::string complaint_;  // the last one logged; of the watching thread
-  ExclusiveErrand updates_{"vigil-read", "update of the security"};
+  ExclusiveTask updates_{"vigil-read", "update of the security"};
   Thread watcher_;  // last: it uses the rest
 };
 

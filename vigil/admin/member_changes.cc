@@ -56,7 +56,8 @@ absl::Status MemberChanges::Make(const replication::ChangeRequest& request,
   const uint64_t number =
       Begin(request, timeout,
             [made](const absl::Status& status) { made->set_value(status); });
-  const auto patience = absl::ToChronoMilliseconds(timeout + LateWatch::kGrace);
+  const auto patience =
+      absl::ToChronoMilliseconds(timeout + DeadlineTimer::kGrace);
   if (answer.wait_for(patience) == std::future_status::timeout)
     Tell(number, ChangeUnanswered());
   return answer.get();

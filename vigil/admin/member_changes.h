@@ -20,8 +20,8 @@
 #include "engine/base/mutex.h"
 #include "replication/protocol/change_request.h"
 #include "vigil/tasks/cancellable.h"
+#include "vigil/tasks/deadline_timer.h"
 #include "vigil/tasks/executor.h"
-#include "vigil/tasks/late_watch.h"
 
 namespace vigil {
 
@@ -66,7 +66,7 @@ class MemberChanges final : public Cancellable,
   bool stopped_ ABSL_GUARDED_BY(mu_) = false;
   uint64_t begun_ ABSL_GUARDED_BY(mu_) = 0;
   std::map<uint64_t, Waiting> waiting_ ABSL_GUARDED_BY(mu_);
-  LateWatch late_;  // last: it uses the rest
+  DeadlineTimer late_;  // last: it uses the rest
 };
 
 }  // namespace vigil

@@ -3,7 +3,7 @@
 #ifndef VIGIL_CONFIG_CONVERSIONS_H_
 #define VIGIL_CONFIG_CONVERSIONS_H_
 
-#include "engine/stats/work_board.h"
+#include "engine/stats/task_registry.h"
 #include "replication/protocol/configuration.h"
 #include "replication/protocol/shared_options.h"
 #include "vigil/options.h"

@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "engine/base/random.h"
-#include "engine/snapshot/state_walk.h"
+#include "engine/snapshot/data_set_iterator.h"
 #include "vigil/config/conversions.h"
 
 namespace vigil {
@@ -56,7 +56,7 @@ replication::Options MakeReplicationOptions(const Options& options) {
 
 size_t MessageBytesMax(const Options& options) {
   return MakeReplicationOptions(options).message_bytes + kMessageRoom +
-         std::max(engine::ShardWalk::kBeyondMax,
+         std::max(engine::DataSetIterator::kBeyondMax,
                   options.key_bytes_max + options.value_bytes_max);
 }
 

@@ -49,7 +49,7 @@ void ForwardServer::Serve(const ForwardRequest& request, Answer answer) {
         Receipt{});
     return;
   }
-  replicator_.HurryReplicas();  // the sender waits until its node has the write
+  replicator_.ReplicateNow();  // the sender waits until its node has the write
   acks_.Await(written->ack, written->deadline,
               [copy](const absl::StatusOr<Receipt>& receipt) {
                 copy->served.Complete(receipt);
@@ -59,7 +59,7 @@ void ForwardServer::Serve(const ForwardRequest& request, Answer answer) {
 
 // If this returns an error, the reply is complete.
 WrittenOr<Receipt> ForwardServer::Do(const ForwardRequest& request,
-                                     ServedCopy& served) {
+                                     ForwardedAttempt& served) {
   // Read before the epoch, so that it is never the gate of a later epoch.
   const uint64_t gate = engine_.gate();
   if (const Epoch epoch = replicator_.master_epoch();
@@ -77,23 +77,23 @@ WrittenOr<Receipt> ForwardServer::Do(const ForwardRequest& request,
       return served.reply.status;
     }
   }
-  engine::Note note = served.NoteOf(request, gate, clock_.Wall());
-  WrittenOr<Receipt> written =
-      Run(*request.command, request.time_left, writer_, {Room::kRefuse, &note});
+  engine::DedupEntry note = served.NoteOf(request, gate, clock_.Wall());
+  WrittenOr<Receipt> written = Run(*request.command, request.time_left, writer_,
+                                   {OnFull::kRefuse, &note});
   if (written.ok()) return written;
   const uint64_t decided =
-      served.Judge(request.sequence, written.status(), note.index);
+      served.Evaluate(request.sequence, written.status(), note.index);
   if (served.reply.once_more) ++once_more_;
   if (decided == 0) return written;
   return Rejoin(request, decided, served);
 }
 
 WrittenOr<Receipt> ForwardServer::DoWait(const ForwardRequest& request,
-                                         ServedCopy& served) {
+                                         ForwardedAttempt& served) {
   ForwardReply& reply = served.reply;
   reply.outcome = EncodeOutcome({});
   WrittenOr<Receipt> written =
-      Run(*request.command, request.time_left, writer_, Room::kRefuse);
+      Run(*request.command, request.time_left, writer_, OnFull::kRefuse);
   if (written.ok()) return written;
   served.Refuse(written.status());
   // Only a node that is still master, and of a later epoch than the receipt's,
@@ -110,7 +110,8 @@ WrittenOr<Receipt> ForwardServer::DoWait(const ForwardRequest& request,
 
 // Waits for the Ack of the record `index`, which has the decision.
 WrittenOr<Receipt> ForwardServer::Rejoin(const ForwardRequest& request,
-                                         uint64_t index, ServedCopy& served) {
+                                         uint64_t index,
+                                         ForwardedAttempt& served) {
   // An earlier master may have written the record. With another epoch, the
   // receipt would be that of a lost write.
   const uint64_t epoch = replicator_.log_facts().history.EpochAt(index).number;

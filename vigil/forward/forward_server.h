@@ -1,8 +1,8 @@
 // ForwardServer: applies forwarded writes on the master, each of them once,
 // however many copies arrive.
 //
-//   Serve ─▶ master of that epoch? ─▶ Run(command, Writer, note) ─▶ AckWatch ─▶ answer
-//                                        │ the slot's entry (served_copy.h)
+//   Serve ─▶ master of that epoch? ─▶ Run(command, Writer, note) ─▶ AckWaiter ─▶ answer
+//                                        │ the slot's entry (forwarded_attempt.h)
 //                                        └ has it already ─▶ its outcome, when its Ack is
 //                                                            reached
 //
@@ -27,10 +27,10 @@
 #include "engine/engine.h"
 #include "replication/replicator.h"
 #include "vigil/forward/forward_transport.h"
-#include "vigil/forward/served_copy.h"
+#include "vigil/forward/forwarded_attempt.h"
 #include "vigil/forward/session_table.h"
 #include "vigil/tasks/executor.h"
-#include "vigil/write/ack_watch.h"
+#include "vigil/write/ack_waiter.h"
 #include "vigil/write/writer.h"
 
 namespace vigil {
@@ -48,7 +48,7 @@ class ForwardServer final : public ForwardHandler {
   ~ForwardServer() override { Stop(); }
 
   void Serve(const ForwardRequest& request, Answer answer) override;
-  // As AckWatch::Moved.
+  // As AckWaiter::Moved.
   void Moved() { acks_.Moved(); }
   // Answers the writes that wait, and serves no more. Idempotent.
   void Stop();
@@ -60,19 +60,21 @@ class ForwardServer final : public ForwardHandler {
  private:
   struct Copy {
     Answer answer;
-    ServedCopy served;
+    ForwardedAttempt served;
   };
-  WrittenOr<Receipt> Do(const ForwardRequest& request, ServedCopy& served);
-  WrittenOr<Receipt> DoWait(const ForwardRequest& request, ServedCopy& served);
+  WrittenOr<Receipt> Do(const ForwardRequest& request,
+                        ForwardedAttempt& served);
+  WrittenOr<Receipt> DoWait(const ForwardRequest& request,
+                            ForwardedAttempt& served);
   WrittenOr<Receipt> Rejoin(const ForwardRequest& request, uint64_t index,
-                            ServedCopy& served);
+                            ForwardedAttempt& served);
 
   engine::Engine& engine_;
   replication::Replicator& replicator_;
   Writer& writer_;
   const Clock& clock_;
   Executor executor_{"vigil-served"};
-  AckWatch acks_;
+  AckWaiter acks_;
   std::atomic<uint64_t> received_{0};
   std::atomic<uint64_t> once_more_{0};
   Mutex mu_;

@@ -14,7 +14,7 @@
 #include "absl/strings/str_cat.h"
 #include "engine/base/mutex.h"
 #include "proto/forwarding.grpc.pb.h"
-#include "replication/net/grpc_admission.h"
+#include "replication/net/grpc_authentication.h"
 #include "replication/net/grpc_client_stream.h"
 #include "replication/net/grpc_credentials.h"
 #include "replication/net/grpc_server_stream.h"
@@ -228,7 +228,7 @@ class GrpcForwardTransport final : public ForwardTransport {
 // What all accepted streams share.
 struct Accepting {
   ForwardHandler& handler;
-  replication::Doorkeeper& door;
+  replication::Authenticator& door;
   v1::Forwarding::AsyncService service;
 };
 
@@ -278,7 +278,7 @@ class ServerStream final
 
 class GrpcForwardService final : public replication::GrpcService {
  public:
-  GrpcForwardService(ForwardHandler& handler, replication::Doorkeeper& door)
+  GrpcForwardService(ForwardHandler& handler, replication::Authenticator& door)
       : accepting_{handler, door, {}} {}
 
   grpc::Service* service() override { return &accepting_.service; }
@@ -300,7 +300,7 @@ std::unique_ptr<ForwardTransport> MakeGrpcForwardTransport(
 }
 
 std::unique_ptr<replication::GrpcService> MakeForwardService(
-    ForwardHandler& handler, replication::Doorkeeper& door) {
+    ForwardHandler& handler, replication::Authenticator& door) {
   return std::make_unique<GrpcForwardService>(handler, door);
 }
 

@@ -12,7 +12,7 @@
 #include "vigil/forward/forward_transport.h"
 
 namespace vigil::replication {
-class Doorkeeper;
+class Authenticator;
 }
 
 namespace vigil {
@@ -29,7 +29,7 @@ std::unique_ptr<ForwardTransport> MakeGrpcForwardTransport(
 // The master's end. Both arguments must outlive it. `door` decides who may use
 // it.
 std::unique_ptr<replication::GrpcService> MakeForwardService(
-    ForwardHandler& handler, replication::Doorkeeper& door);
+    ForwardHandler& handler, replication::Authenticator& door);
 
 }  // namespace vigil
 

@@ -7,7 +7,7 @@ namespace {
 
 // Begin() does the hurrying.
 WriteMode AsyncMode() {
-  WriteMode mode(Room::kRefuse);
+  WriteMode mode(OnFull::kRefuse);
   mode.hurries = false;
   return mode;
 }
@@ -38,7 +38,7 @@ AsyncOperation AsyncWriter::Begin(Done<Result> done, absl::Duration timeout,
     return AsyncOperation(absl::OkStatus());
   }
   if (written->ack.to_group == Ack::kQuorum)
-    acks_->OncePerGroup([this] { writer_.HurryQuorum(); });
+    acks_->OncePerGroup([this] { writer_.SendToQuorumNow(); });
   auto tell = [done = std::move(done), result = std::move(written->result)](
                   absl::StatusOr<Receipt> answer) mutable {
     if (!done) return;
@@ -243,7 +243,7 @@ std::function<void(const absl::Status&)> AsyncWriter::Telling(
 AsyncOperation AsyncWriter::Send(
     std::function<void(absl::Status)> done,
     absl::FunctionRef<absl::StatusOr<std::shared_ptr<Cancellable>>(
-        ExclusiveErrand::Done answer)>
+        ExclusiveTask::Done answer)>
         begin) {
   if (absl::Status place = acks_->TakePlace(); !place.ok())
     return AsyncOperation(std::move(place));
@@ -257,7 +257,7 @@ AsyncOperation AsyncWriter::Send(
 AsyncOperation AsyncWriter::Backup(const std::string& dir,
                                    const WorkOptions& options,
                                    std::function<void(absl::Status)> done) {
-  return Send(std::move(done), [&](ExclusiveErrand::Done answer) {
+  return Send(std::move(done), [&](ExclusiveTask::Done answer) {
     return backups_.Begin(dir, Limit::In(options.timeout, options.cancel),
                           std::move(answer));
   });
@@ -266,7 +266,7 @@ AsyncOperation AsyncWriter::Backup(const std::string& dir,
 AsyncOperation AsyncWriter::UpdateSecurity(
     const SecurityOptions& security, absl::Duration timeout,
     std::function<void(absl::Status)> done) {
-  return Send(std::move(done), [&](ExclusiveErrand::Done answer) {
+  return Send(std::move(done), [&](ExclusiveTask::Done answer) {
     return security_.BeginUpdate(security, Limit::In(timeout),
                                  std::move(answer));
   });

@@ -1,7 +1,7 @@
 // AsyncWriter: implements Async. It applies a write and leaves the wait for the
-// Ack to AckWatch, or leaves the whole write to the Forwarder if another node
+// Ack to AckWaiter, or leaves the whole write to the Forwarder if another node
 // is master. Fresh reads, backups, updates of the security options and changes
-// of members also take a place in AckWatch, and are answered through it.
+// of members also take a place in AckWaiter, and are answered through it.
 //
 // Thread-safe. Lifetime: `writer`, `backups` and `security` must outlive it.
 #ifndef VIGIL_NODE_ASYNC_WRITER_H_
@@ -21,7 +21,7 @@
 #include "vigil/async.h"
 #include "vigil/forward/forwarder.h"
 #include "vigil/read/fresh_reader.h"
-#include "vigil/write/ack_watch.h"
+#include "vigil/write/ack_waiter.h"
 #include "vigil/write/command.h"
 #include "vigil/write/writer.h"
 
@@ -32,7 +32,7 @@ class AsyncWriter final : public Async {
   AsyncWriter(Writer& writer, std::shared_ptr<Forwarder> forwarder,
               std::shared_ptr<FreshReader> reader, Backups& backups,
               LiveSecurity& security, std::shared_ptr<MemberChanges> changes,
-              std::shared_ptr<AckWatch> acks)
+              std::shared_ptr<AckWaiter> acks)
       : writer_(writer),
         forwarder_(std::move(forwarder)),
         reader_(std::move(reader)),
@@ -108,11 +108,11 @@ class AsyncWriter final : public Async {
   template <typename Result>
   AsyncOperation Forward(Command command, Done<Result> done);
   // Takes a place and begins an errand: begin(answer) calls
-  // ExclusiveErrand::Begin().
+  // ExclusiveTask::Begin().
   AsyncOperation Send(
       std::function<void(absl::Status)> done,
       absl::FunctionRef<absl::StatusOr<std::shared_ptr<Cancellable>>(
-          ExclusiveErrand::Done answer)>
+          ExclusiveTask::Done answer)>
           begin);
   // Returns a callback that passes the result to `done` and gives the place
   // back.
@@ -128,7 +128,7 @@ class AsyncWriter final : public Async {
   Backups& backups_;
   LiveSecurity& security_;
   const std::shared_ptr<MemberChanges> changes_;
-  const std::shared_ptr<AckWatch> acks_;
+  const std::shared_ptr<AckWaiter> acks_;
 };
 
 }  // namespace vigil

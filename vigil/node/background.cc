@@ -7,7 +7,7 @@
 namespace vigil {
 namespace {
 
-// The thread never hangs: each of these calls leaves the disk to an Errand.
+// The thread never hangs: each of these calls leaves the disk to a BlockingTask.
 template <typename Call, typename Done>
 void InBackground(Call call, Done done) {
   Thread("vigil-await", [call = std::move(call), done = std::move(done)] {

@@ -9,11 +9,11 @@
 #include "engine/base/clock.h"
 #include "engine/rocksdb/backup.h"
 #include "engine/rocksdb/storage.h"
-#include "engine/stats/work_board.h"
+#include "engine/stats/task_registry.h"
 #include "replication/identity.h"
 #include "vigil/config/conversions.h"
+#include "vigil/tasks/blocking_task.h"
 #include "vigil/tasks/callback_gate.h"
-#include "vigil/tasks/errand.h"
 #include "vigil/watch/change_cursor.h"
 
 namespace vigil {
@@ -31,7 +31,7 @@ class Telling {
 
  private:
   const SystemClock clock_;
-  engine::WorkBoard board_;
+  engine::TaskRegistry board_;
   engine::ProgressItem item_{board_};
 };
 
@@ -105,7 +105,7 @@ absl::StatusOr<BackupInfo> Bounded(const Task& task, const WorkOptions& options,
   const auto gate = std::make_shared<CallbackGate>();
   const auto info = std::make_shared<BackupInfo>();
   const OnWork tell = CallbackGate::Guard(gate, on_work);
-  const auto errand = Errand::Begin(
+  const auto errand = BlockingTask::Begin(
       task.thread, task.what, Limit::In(options.timeout, options.cancel),
       [info, tell, doing = std::move(doing)](const Limit& limit) {
         const absl::StatusOr<BackupInfo> done = doing(tell, limit);

@@ -10,12 +10,12 @@
 #include "engine/rocksdb/storage.h"
 #include "engine/snapshot/recovery.h"
 #include "replication/identity.h"
-#include "replication/net/grpc_admission.h"
+#include "replication/net/grpc_authentication.h"
 #include "vigil/config/boot_identity.h"
 #include "vigil/config/conversions.h"
 #include "vigil/config/layer_options.h"
 #include "vigil/forward/write_session.h"
-#include "vigil/tasks/errand.h"
+#include "vigil/tasks/blocking_task.h"
 #include "vigil/watch/dropped_feed.h"
 #include "vigil/write/write_errors.h"
 
@@ -85,7 +85,7 @@ absl::StatusOr<std::unique_ptr<Node>> NodeImpl::Open(const Options& options,
   const auto gate = node->gate_;
   const auto held =
       std::make_shared<std::unique_ptr<NodeImpl>>(std::move(node));
-  const auto errand = Errand::Begin(
+  const auto errand = BlockingTask::Begin(
       "vigil-open", "the start", Limit::In(work.timeout, work.cancel),
       [held](const Limit& limit) {
         const absl::Status started = (*held)->Start(limit);
@@ -128,14 +128,15 @@ void NodeImpl::operator delete(NodeImpl* node, std::destroying_delete_t) {
   const Logger logger = node->logger_;
   const absl::Duration timeout = node->options_.close_timeout;
   node->EndCallbacks();
-  const auto end = Errand::Begin("vigil-end", "the end of the node",
-                                 Limit::In(timeout), [node](const Limit&) {
-                                   node->~NodeImpl();
-                                   ::operator delete(node);
-                                   return absl::OkStatus();
-                                 });
+  const auto end =
+      BlockingTask::Begin("vigil-end", "the end of the node",
+                          Limit::In(timeout), [node](const Limit&) {
+                            node->~NodeImpl();
+                            ::operator delete(node);
+                            return absl::OkStatus();
+                          });
   if (absl::Status ended = end->Await(); !ended.ok())
-    Log(logger, LogLevel::kWarning, ended.ToString());
+    LogMessage(logger, LogLevel::kWarning, ended.ToString());
   gate->Close();
 }
 
@@ -213,7 +214,7 @@ absl::Status NodeImpl::OpenEngine(const Limit& limit) {
     if (!opened.ok()) return opened.status();
     storage = *std::move(opened);
   }
-  engine::WorkBoard::Listener on_progress;
+  engine::TaskRegistry::Listener on_progress;
   if (options_.on_progress) {
     on_progress = [this](const engine::Work& work) {
       options_.on_progress(ToWorkStatus(work));
@@ -239,7 +240,8 @@ absl::Status NodeImpl::OpenReplicator() {
                  .boot = all_synced ? "-" : BootIdentity()});
   if (!state.ok()) return state.status();
   if (!options_.join.empty() && IsWholeGroup(*state)) {
-    Log(logger_, LogLevel::kWarning,
+    LogMessage(
+        logger_, LogLevel::kWarning,
         "join is ignored: this node has a group of its own, with no other "
         "members. To have it join another group, give it an empty data_dir");
   }
@@ -279,9 +281,9 @@ absl::Status NodeImpl::OpenReplicator() {
   OpenForwarding();
   reader_ =
       std::make_shared<FreshReader>(*engine_, *replicator_, executor_, clock_);
-  acks_ = std::make_shared<AckWatch>([this] { return writer_->progress(); },
-                                     engine_->durable(), executor_, clock_,
-                                     options_.async_operations_max);
+  acks_ = std::make_shared<AckWaiter>([this] { return writer_->progress(); },
+                                      engine_->durable(), executor_, clock_,
+                                      options_.async_operations_max);
   backups_ = std::make_unique<Backups>(
       [this](const std::string& dir, const Limit& limit) {
         return MakeBackup(dir, limit);
@@ -356,9 +358,9 @@ absl::Status NodeImpl::OpenMonitor() {
 }
 
 absl::Status NodeImpl::Listen() {
-  door_ = replication::MakeDoorkeeper(security_->credentials(),
-                                      AddressOf(options_, options_.node_id),
-                                      clock_, logger_);
+  door_ = replication::MakeAuthenticator(security_->credentials(),
+                                         AddressOf(options_, options_.node_id),
+                                         clock_, logger_);
   replication_service_ = replication::MakeLinkService(
       *replicator_, *door_, options_.compress_replication);
   sentinel_service_ = sentinel::MakeSentinelService(*monitor_, *door_);
@@ -384,7 +386,8 @@ void NodeImpl::PublishRole() {
 }
 
 void NodeImpl::Announce(const sentinel::SentinelEvent& event) {
-  Log(logger_, LogLevel::kNotice, absl::StrCat(event.name, " ", event.text));
+  LogMessage(logger_, LogLevel::kNotice,
+             absl::StrCat(event.name, " ", event.text));
   events_.Tell({.name = event.name,
                 .text = event.text,
                 .time = absl::FromUnixMillis(clock_.Wall().ms)});
@@ -424,8 +427,8 @@ void NodeImpl::SyncAndMarkClean() {
   const absl::Status marked =
       replication::MarkClean(*engine_, replicator_->state());
   if (!marked.ok()) {
-    Log(logger_, LogLevel::kWarning,
-        absl::StrCat("not closed cleanly: ", marked.ToString()));
+    LogMessage(logger_, LogLevel::kWarning,
+               absl::StrCat("not closed cleanly: ", marked.ToString()));
   }
 }
 

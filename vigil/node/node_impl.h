@@ -5,7 +5,7 @@
 //                              │           ▲          │
 //                            RocksDB     Monitor ◀────┘
 //   application ◀─ Executor ◀─ RoleFeed, events, ChangeStream ◀─ log
-//                         ◀─ AckWatch ◀─ watermarks
+//                         ◀─ AckWaiter ◀─ watermarks
 #ifndef VIGIL_NODE_NODE_IMPL_H_
 #define VIGIL_NODE_NODE_IMPL_H_
 
@@ -42,7 +42,7 @@
 #include "vigil/watch/change_stream.h"
 #include "vigil/watch/event_feed.h"
 #include "vigil/watch/role_feed.h"
-#include "vigil/write/ack_watch.h"
+#include "vigil/write/ack_waiter.h"
 #include "vigil/write/command.h"
 #include "vigil/write/writer.h"
 
@@ -213,11 +213,11 @@ class NodeImpl final : public Node {
   std::shared_ptr<FreshReader> reader_;
   std::unique_ptr<Backups> backups_;
   std::shared_ptr<MemberChanges> member_changes_;
-  std::shared_ptr<AckWatch> acks_;
+  std::shared_ptr<AckWaiter> acks_;
   std::unique_ptr<AsyncWriter> async_;
   std::unique_ptr<sentinel::Transport> sentinel_links_;
   std::unique_ptr<sentinel::Monitor> monitor_;
-  std::unique_ptr<replication::Doorkeeper> door_;
+  std::unique_ptr<replication::Authenticator> door_;
   std::unique_ptr<replication::GrpcService> replication_service_;
   std::unique_ptr<replication::GrpcService> forward_service_;
   std::unique_ptr<replication::GrpcService> sentinel_service_;

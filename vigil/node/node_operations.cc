@@ -40,34 +40,34 @@ absl::StatusOr<SetResult> NodeImpl::Set(std::string_view key,
                                         std::string_view value,
                                         const SetOptions& options) {
   return Finish(options.timeout,
-                writer_->Set(key, value, options, Room::kAwait),
+                writer_->Set(key, value, options, OnFull::kAwait),
                 [&] { return Command::Set(key, value, options); });
 }
 
 absl::StatusOr<DeleteResult> NodeImpl::Delete(std::string_view key,
                                               const WriteOptions& options) {
-  return Finish(options.timeout, writer_->Delete(key, options, Room::kAwait),
+  return Finish(options.timeout, writer_->Delete(key, options, OnFull::kAwait),
                 [&] { return Command::Delete(key, options); });
 }
 
 absl::StatusOr<DeleteManyResult> NodeImpl::DeleteMany(
     const std::vector<std::string_view>& keys, const WriteOptions& options) {
   return Finish(options.timeout,
-                writer_->DeleteMany(keys, options, Room::kAwait),
+                writer_->DeleteMany(keys, options, OnFull::kAwait),
                 [&] { return Command::DeleteMany(keys, options); });
 }
 
 absl::StatusOr<IncrementResult> NodeImpl::Increment(
     std::string_view key, int64_t delta, const WriteOptions& options) {
   return Finish(options.timeout,
-                writer_->Increment(key, delta, options, Room::kAwait),
+                writer_->Increment(key, delta, options, OnFull::kAwait),
                 [&] { return Command::Increment(key, delta, options); });
 }
 
 absl::StatusOr<IncrementFloatResult> NodeImpl::IncrementFloat(
     std::string_view key, double delta, const WriteOptions& options) {
   return Finish(options.timeout,
-                writer_->IncrementFloat(key, delta, options, Room::kAwait),
+                writer_->IncrementFloat(key, delta, options, OnFull::kAwait),
                 [&] { return Command::IncrementFloat(key, delta, options); });
 }
 
@@ -75,7 +75,7 @@ absl::StatusOr<SizeResult> NodeImpl::Append(std::string_view key,
                                             std::string_view value,
                                             const WriteOptions& options) {
   return Finish(options.timeout,
-                writer_->Append(key, value, options, Room::kAwait),
+                writer_->Append(key, value, options, OnFull::kAwait),
                 [&] { return Command::Append(key, value, options); });
 }
 
@@ -84,7 +84,7 @@ absl::StatusOr<SizeResult> NodeImpl::SetRange(std::string_view key,
                                               std::string_view value,
                                               const WriteOptions& options) {
   return Finish(options.timeout,
-                writer_->SetRange(key, offset, value, options, Room::kAwait),
+                writer_->SetRange(key, offset, value, options, OnFull::kAwait),
                 [&] { return Command::SetRange(key, offset, value, options); });
 }
 
@@ -92,7 +92,7 @@ absl::StatusOr<ChangeResult> NodeImpl::Rename(std::string_view key,
                                               std::string_view new_key,
                                               const RenameOptions& options) {
   return Finish(options.timeout,
-                writer_->Rename(key, new_key, options, Room::kAwait),
+                writer_->Rename(key, new_key, options, OnFull::kAwait),
                 [&] { return Command::Rename(key, new_key, options); });
 }
 
@@ -100,7 +100,7 @@ absl::StatusOr<ChangeResult> NodeImpl::Expire(std::string_view key,
                                               absl::Duration ttl,
                                               const ExpireOptions& options) {
   return Finish(options.timeout,
-                writer_->Expire(key, ttl, options, Room::kAwait),
+                writer_->Expire(key, ttl, options, OnFull::kAwait),
                 [&] { return Command::Expire(key, ttl, options); });
 }
 
@@ -108,36 +108,37 @@ absl::StatusOr<ChangeResult> NodeImpl::ExpireAt(std::string_view key,
                                                 absl::Time at,
                                                 const ExpireOptions& options) {
   return Finish(options.timeout,
-                writer_->ExpireAt(key, at, options, Room::kAwait),
+                writer_->ExpireAt(key, at, options, OnFull::kAwait),
                 [&] { return Command::ExpireAt(key, at, options); });
 }
 
 absl::StatusOr<ChangeResult> NodeImpl::Persist(std::string_view key,
                                                const WriteOptions& options) {
-  return Finish(options.timeout, writer_->Persist(key, options, Room::kAwait),
+  return Finish(options.timeout, writer_->Persist(key, options, OnFull::kAwait),
                 [&] { return Command::Persist(key, options); });
 }
 
 absl::StatusOr<BatchResult> NodeImpl::Write(const Batch& batch,
                                             const WriteOptions& options) {
-  return Finish(options.timeout, writer_->Write(batch, options, Room::kAwait),
+  return Finish(options.timeout, writer_->Write(batch, options, OnFull::kAwait),
                 [&] { return Command::Write(batch, options); });
 }
 
 absl::StatusOr<Receipt> NodeImpl::FlushDatabase(const WriteOptions& options) {
-  return Finish(options.timeout, writer_->FlushDatabase(options, Room::kAwait),
+  return Finish(options.timeout,
+                writer_->FlushDatabase(options, OnFull::kAwait),
                 [&] { return Command::FlushDatabase(options); });
 }
 
 absl::StatusOr<Receipt> NodeImpl::FlushAll(const WriteOptions& options) {
-  return Finish(options.timeout, writer_->FlushAll(options, Room::kAwait),
+  return Finish(options.timeout, writer_->FlushAll(options, OnFull::kAwait),
                 [&] { return Command::FlushAll(options); });
 }
 
 absl::StatusOr<Receipt> NodeImpl::SwapDatabases(int a, int b,
                                                 const WriteOptions& options) {
   return Finish(options.timeout,
-                writer_->SwapDatabases(a, b, options, Room::kAwait),
+                writer_->SwapDatabases(a, b, options, OnFull::kAwait),
                 [&] { return Command::SwapDatabases(a, b, options); });
 }
 

@@ -3,7 +3,7 @@
 
 #include "vigil/config/conversions.h"
 #include "vigil/config/layer_options.h"
-#include "vigil/metrics/insight_status.h"
+#include "vigil/metrics/stats_status.h"
 #include "vigil/node/node_impl.h"
 
 namespace vigil {
@@ -108,7 +108,7 @@ NodeStatus NodeImpl::status() const {
   if (from.view.lineage) to.lineage = ToString(from.view.lineage);
   TellMemory(engine, options_.eviction_policy(), forwarder_->bytes(), to);
   to.back_pressure = writer_->back_pressure(engine.pressure);
-  TellInsight(engine_->insight(), to);
+  ReportStats(engine_->insight(), to);
   to.big_keys = ToBigKeys(engine_->big_keys());
   for (const engine::Work& work : engine_->works())
     to.works.push_back(ToWorkStatus(work));

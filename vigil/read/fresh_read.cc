@@ -166,8 +166,8 @@ void FreshRead::AwaitCommit(const Epoch& epoch) {
   if (!CallRead()) return;
   seen_ = {.epoch = epoch.number, .index = node_.engine.visible_index()};
   // The commit needs the acknowledgements of this node and of others.
-  node_.engine.HurryPersisted();
-  node_.replicator.HurryReplicas();
+  node_.engine.PersistNow();
+  node_.replicator.ReplicateNow();
   Wait(
       [&](auto answered) {
         return node_.replicator.AskCommit(epoch, seen_.index, request_.deadline,

@@ -62,7 +62,7 @@ absl::StatusOr<ReadPoint> FreshReader::Read(const Freshness& freshness,
   const absl::Cleanup forget = [&] {
     if (!result.has_value()) Forget(number);
   };
-  MonoTime patience = deadline + LateWatch::kGrace;
+  MonoTime patience = deadline + DeadlineTimer::kGrace;
   while (!result.has_value()) {
     if (const auto step = steps->Next(patience)) {
       step();

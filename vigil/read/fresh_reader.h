@@ -21,8 +21,8 @@
 #include "vigil/freshness.h"
 #include "vigil/read/fresh_read.h"
 #include "vigil/tasks/cancellable.h"
+#include "vigil/tasks/deadline_timer.h"
 #include "vigil/tasks/executor.h"
-#include "vigil/tasks/late_watch.h"
 
 namespace vigil {
 
@@ -64,7 +64,7 @@ class FreshReader final : public Cancellable {
   uint64_t numbers_ ABSL_GUARDED_BY(mu_) = 0;
   std::map<uint64_t, std::shared_ptr<FreshRead>> reads_ ABSL_GUARDED_BY(mu_);
   bool stopped_ ABSL_GUARDED_BY(mu_) = false;
-  LateWatch late_;  // last: it uses the rest
+  DeadlineTimer late_;  // last: it uses the rest
 };
 
 }  // namespace vigil

@@ -10,8 +10,8 @@
 #include "engine/record/record.h"
 #include "replication/dropped/dropped_reader.h"
 #include "vigil/forward/write_session.h"
+#include "vigil/tasks/blocking_task.h"
 #include "vigil/tasks/callback_gate.h"
-#include "vigil/tasks/errand.h"
 #include "vigil/watch/change_cursor.h"
 #include "vigil/watch/dropped_feed.h"
 
@@ -57,7 +57,7 @@ DroppedWrite ToDroppedWrite(const RecordView& effect, const DroppedTail& tail,
 }
 
 // Only forwarded writes have a note (write_session.h).
-bool IsNote(const RecordView& effect) {
+bool IsDedupEntry(const RecordView& effect) {
   return effect.database == engine::kOwnDatabase &&
          effect.type == engine::RecordType::kSet &&
          !replication::IsWrite(effect);
@@ -86,7 +86,7 @@ class WriteReader {
       if (!next->has_value()) return false;
       bool forwarded = false;
       ForEachEffect((*next)->record, [&](const RecordView& effect) {
-        forwarded = forwarded || IsNote(effect);
+        forwarded = forwarded || IsDedupEntry(effect);
         if (replication::IsWrite(effect))
           read_.push_back(ToDroppedWrite(effect, tail_, *numbers_));
       });
@@ -182,11 +182,11 @@ absl::Status ReadDroppedWrites(
   const auto guarded = CallbackGate::Guard(
       gate, std::function<void(const DroppedWrite&)>(std::cref(visit)));
   const auto errand =
-      Errand::Begin("vigil-dropped", "the reading of the dropped writes",
-                    Limit::In(options.timeout, options.cancel),
-                    [file, guarded](const Limit& limit) {
-                      return VisitAll(file, guarded, limit);
-                    });
+      BlockingTask::Begin("vigil-dropped", "the reading of the dropped writes",
+                          Limit::In(options.timeout, options.cancel),
+                          [file, guarded](const Limit& limit) {
+                            return VisitAll(file, guarded, limit);
+                          });
   absl::Status read = errand->Await();
   gate->Close();
   return read;
@@ -195,9 +195,9 @@ absl::Status ReadDroppedWrites(
 bool IsDoneAgain(const engine::Engine& engine, const RecordView& record) {
   bool again = false;
   ForEachEffect(record, [&](const RecordView& effect) {
-    if (!IsNote(effect)) return;
+    if (!IsDedupEntry(effect)) return;
     const auto dropped = DecodeSessionEntry(effect.value);
-    const auto note = engine.ReadNote(effect.key);
+    const auto note = engine.ReadDedupEntry(effect.key);
     if (!dropped.ok() || !note) return;
     const auto present = DecodeSessionEntry(*note);
     again = again || (present.ok() && present->Decided(dropped->sequence));

@@ -91,7 +91,7 @@ void Note(PendingAck& ack, const AckProgress& progress) {
     ack.receipt.reached = std::exchange(ack.to_group, Ack::kMemory);
     return;
   }
-  // Note what is reached so far: the error has it if the rest does not come in
+  // DedupEntry what is reached so far: the error has it if the rest does not come in
   // time.
   if (ack.to_group == Ack::kQuorumDurable && progress.group.index >= index)
     ack.receipt.reached = Ack::kQuorum;
@@ -106,8 +106,8 @@ absl::StatusOr<Receipt> AnswerOf(const PendingAck& ack) {
   return ack.receipt;
 }
 
-std::optional<absl::StatusOr<Receipt>> Judge(PendingAck& ack,
-                                             const AckProgress& progress) {
+std::optional<absl::StatusOr<Receipt>> Evaluate(PendingAck& ack,
+                                                const AckProgress& progress) {
   if (ack.reached()) return AnswerOf(ack);
   if (progress.group.epoch != ack.epoch) {
     if (!ack.applied && progress.health.ok())

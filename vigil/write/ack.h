@@ -81,8 +81,8 @@ absl::StatusOr<Receipt> AnswerOf(const PendingAck& ack);
 
 // Calls Note(), and returns the answer, or nullopt if the write must go on
 // waiting. An error carries the receipt of what was applied.
-std::optional<absl::StatusOr<Receipt>> Judge(PendingAck& ack,
-                                             const AckProgress& progress);
+std::optional<absl::StatusOr<Receipt>> Evaluate(PendingAck& ack,
+                                                const AckProgress& progress);
 
 // The answers when a wait ends early: kDeadlineExceeded and kCancelled, with
 // the receipt of what was applied. If nothing was applied, TimedOut() is

@@ -17,7 +17,7 @@ std::vector<AckQueue::Answer> AckQueue::Advance(const AckProgress& progress,
   for (const uint64_t number : Concerned(progress)) {
     Waiter& waiter = waiters_.at(number);
     PendingAck ack = waiter.ack;
-    if (auto result = Judge(ack, progress)) {
+    if (auto result = Evaluate(ack, progress)) {
       answers.push_back(Take(number, *std::move(result)));
     } else if (MarkOf(ack) != MarkOf(waiter.ack)) {
       OrderOf(waiter.ack).erase({ack.receipt.index, number});

@@ -55,7 +55,7 @@ WrittenOr<Result> Writer::Apply(
   if (!epoch.ok()) return epoch.status();
   // With a deadline in the past, the engine does not wait.
   const MonoTime room_by =
-      goal.mode.room == Room::kAwait ? written.deadline : MonoTime{};
+      goal.mode.room == OnFull::kAwait ? written.deadline : MonoTime{};
   const absl::StatusOr<uint64_t> index = what(room_by, written.result);
   if (!index.ok()) Count(index.status(), goal);
   if (absl::IsFailedPrecondition(index.status())) return not_master_();

@@ -2,7 +2,7 @@
 // waits for its Ack.
 //
 //   Node's arguments ─▶ Admit ─▶ engine ─▶ Written ─▶ Await      (this thread)
-//                                              └────▶ AckWatch   (asynchronous)
+//                                              └────▶ AckWaiter   (asynchronous)
 //
 // Synchronous and asynchronous writes are both decided and applied here; they
 // differ only in who waits for the Ack.
@@ -39,19 +39,20 @@ namespace vigil {
 
 // What a write does while there is no room for it, in the log or under a
 // max_unreplicated_ bound.
-enum class Room {
+enum class OnFull {
   kAwait,   // waits, up to its time-out
   kRefuse,  // kResourceExhausted at once
 };
 
 // How a write is applied.
 struct WriteMode {
-  WriteMode(Room of,
-            engine::Note* with = nullptr)  // NOLINT: a Room is a WriteMode.
+  WriteMode(
+      OnFull of,
+      engine::DedupEntry* with = nullptr)  // NOLINT: an OnFull is a WriteMode.
       : room(of), note(with) {}
-  Room room;
-  engine::Note* note;  // to be stored with the write; null: none
-  // False: with Ack::kQuorum the caller calls HurryQuorum(). Until then the write
+  OnFull room;
+  engine::DedupEntry* note;  // to be stored with the write; null: none
+  // False: with Ack::kQuorum the caller calls SendToQuorumNow(). Until then the write
   // is sent like one that nobody waits for.
   bool hurries = true;
 };
@@ -161,7 +162,7 @@ class Writer {
 
   // --- Waiting for the Ack.
   AckProgress progress() const;
-  void HurryQuorum() { replicator_.AskQuorum(); }
+  void SendToQuorumNow() { replicator_.AskQuorum(); }
   template <typename Result>
   absl::StatusOr<Result> Await(WrittenOr<Result> written) {
     if (!written.ok()) return std::move(written).status();

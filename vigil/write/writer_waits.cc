@@ -4,7 +4,7 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
-#include "engine/base/no_room.h"
+#include "engine/base/back_pressure.h"
 #include "vigil/write/writer.h"
 
 namespace vigil {
@@ -52,14 +52,14 @@ absl::StatusOr<Epoch> Writer::Admit(const Goal& goal, MonoTime deadline) {
         bounds.time > absl::ZeroDuration() ? clock_.Mono() : MonoTime{};
     const std::string reached = ReachedBound(Unreplicated(terms, now), bounds);
     if (reached.empty()) return epoch;
-    const bool waits =
-        goal.mode.room == Room::kAwait && bounds.then == OnUnreplicated::kWait;
+    const bool waits = goal.mode.room == OnFull::kAwait &&
+                       bounds.then == OnUnreplicated::kWait;
     if (waits) replicator_.AskQuorum();
     if (waits && !wait.has_value() && clock_.Mono() < deadline)
       wait.emplace(meter_.delays());
     if (!waits || !replicator_.commit_moved().WaitPast(seen, deadline)) {
       meter_.RefusedForBound();
-      return engine::NoRoomError(
+      return engine::BackPressureError(
           absl::StrCat(reached, "; nothing was applied"));
     }
   }
@@ -201,7 +201,7 @@ PendingAck Writer::AckOf(Ack ack, const Epoch& epoch, uint64_t index,
       replicator_.AskHeld(index);
       break;
     case Ack::kQuorum:
-      if (hurries) HurryQuorum();
+      if (hurries) SendToQuorumNow();
       break;
     case Ack::kQuorumDurable:
       replicator_.AskDurable(index);
@@ -225,7 +225,7 @@ absl::StatusOr<Receipt> Writer::AwaitAck(PendingAck ack, MonoTime deadline) {
     const bool to_disk = ack.to_disk;
     const auto turn = engine_.sync_turns().Of(ack.receipt.index);
     const uint64_t seen = replicator_.commit_moved().Seen();
-    if (auto answer = Judge(ack, progress())) return *std::move(answer);
+    if (auto answer = Evaluate(ack, progress())) return *std::move(answer);
     if (ack.to_disk != to_disk) continue;  // synced: now wait for the group
     if (closed_) return Cancelled(ack);
     if (to_disk ? !engine_.sync_turns().Await(turn, deadline)

@@ -56,7 +56,7 @@ class KeyspaceTest : public ::testing::Test {
   }
   std::vector<std::string> TakeGone() {
     std::vector<std::string> keys;
-    for (GoneKeys gone = keyspace_.TakeGone(); !gone.empty();)
+    for (Tombstones gone = keyspace_.TakeGone(); !gone.empty();)
       keys.emplace_back(gone.Take().name);
     return keys;
   }

@@ -69,7 +69,7 @@ class ModelReplica {
   std::vector<std::string> keys_;
 
   // The state of the current full sync.
-  std::unique_ptr<StateWalk> walk_;
+  std::unique_ptr<SnapshotIterator> walk_;
   bool walked_ = false;
   std::vector<std::string> held_back_;
   uint64_t staged_ = 0;  // index of the last staged record

@@ -131,7 +131,7 @@ TEST_F(RocksDbBackup, IsExactWhileWritesGoOn) {
   writer.join();
   EXPECT_EQ(found_.size(), 5u);
   for (const auto& [found, least, most] : found_)
-    EXPECT_EQ(model_.Judge(found, least, most, false), "");
+    EXPECT_EQ(model_.Evaluate(found, least, most, false), "");
 }
 
 TEST_F(RocksDbBackup, EveryDamagedOrMissingFileIsNamedAndNotRestored) {

@@ -114,7 +114,7 @@ class RocksDbCrash : public ::testing::TestWithParam<uint64_t> {
       }
       const auto found = ReadBack(**storage);
       ASSERT_TRUE(found.ok()) << found.status();
-      const std::string wrong = model_.Judge(
+      const std::string wrong = model_.Evaluate(
           *found, remains.least, model_.promised(), remains.cut == Cut::kPower);
       EXPECT_EQ(wrong, "");
       const uint64_t next = found->last + 1;
@@ -199,8 +199,8 @@ TEST_P(RocksDbCrash, AFailureIsFinalAndLosesNothing) {
       ASSERT_TRUE(again.ok()) << again.status();
       const auto found = ReadBack(**again);
       ASSERT_TRUE(found.ok()) << found.status();
-      EXPECT_EQ(model.Judge(*found, remains[0].least, model.promised(),
-                            cut == Cut::kPower),
+      EXPECT_EQ(model.Evaluate(*found, remains[0].least, model.promised(),
+                               cut == Cut::kPower),
                 "");
     }
   }
@@ -304,7 +304,7 @@ TEST_P(RocksDbCrash, AFlippedBitIsNeverCutOffSilently) {
     const auto found = storage.ok() ? ReadBack(**storage)
                                     : absl::StatusOr<Found>(storage.status());
     if (found.ok()) {
-      EXPECT_EQ(model_.Judge(*found, all, model_.promised(), true), "");
+      EXPECT_EQ(model_.Evaluate(*found, all, model_.promised(), true), "");
     } else {
       EXPECT_EQ(found.status().code(), absl::StatusCode::kDataLoss)
           << found.status();

@@ -224,8 +224,9 @@ absl::Status StorageModel::Rewind(Storage& storage) {
   });
 }
 
-std::string StorageModel::Judge(const Found& found, const Promised& least,
-                                const Promised& most, bool durable_only) const {
+std::string StorageModel::Evaluate(const Found& found, const Promised& least,
+                                   const Promised& most,
+                                   bool durable_only) const {
   if (found.life < least.life || found.life > most.life_begun)
     return absl::StrCat("life ", found.life, " where ", least.life,
                         " was acknowledged");

@@ -108,8 +108,8 @@ class StorageModel {
   // Returns what is wrong with `found`, or an empty string. `least` was
   // acknowledged before, and nothing beyond `most` was begun. With
   // `durable_only` the power failed.
-  std::string Judge(const Found& found, const Promised& least,
-                    const Promised& most, bool durable_only) const;
+  std::string Evaluate(const Found& found, const Promised& least,
+                       const Promised& most, bool durable_only) const;
 
  private:
   struct Life {

@@ -19,7 +19,7 @@ class OperationTimerTest : public ::testing::Test {
   }
 
   ManualClock clock_;
-  Insight insight_{{}, clock_};
+  Stats insight_{{}, clock_};
 };
 
 TEST_F(OperationTimerTest, EveryWriteIsTimed) {

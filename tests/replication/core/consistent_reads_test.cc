@@ -76,7 +76,8 @@ class MasterReads : public testing::Test {
             uint64_t held = 10) {
     a.Receive(
         link,
-        Ack{.epoch = E(2), .held = held, .formed = formed, .round = round});
+        ReplicaAck{
+            .epoch = E(2), .held = held, .formed = formed, .round = round});
   }
   uint64_t AskRead() {
     const auto* asked = Find<AskRound>(a.Step(ReadAsked{kRead, kForever}, 70));
@@ -101,7 +102,8 @@ TEST_F(MasterReads, AnEchoThatIsUnformedOrOfAnotherEpochDoesNotCount) {
   const uint64_t round = AskRead();
   Echo(kLinkOfB, round, /*formed=*/false);
   EXPECT_EQ(a.Answer(kRead), nullptr);
-  a.Receive(kLinkOfC, Ack{.epoch = E(1), .formed = true, .round = round});
+  a.Receive(kLinkOfC,
+            ReplicaAck{.epoch = E(1), .formed = true, .round = round});
   EXPECT_EQ(a.Answer(kRead), nullptr);
 }
 
@@ -166,7 +168,7 @@ TEST_F(MasterReads, WhoGaveUpIsNotAnswered) {
 TEST_F(MasterReads, AReplicasReadIsToldTheLogsEndOfWhenItArrived) {
   a.Progress(15);
   a.Receive(kLinkOfB,
-            Ack{.epoch = E(2), .held = 11, .formed = true, .read = 1});
+            ReplicaAck{.epoch = E(2), .held = 11, .formed = true, .read = 1});
   const auto* asked = Find<AskRound>(a.actions);
   ASSERT_NE(asked, nullptr);
   const uint64_t round = asked->round;

@@ -61,7 +61,7 @@ class Changing : public testing::Test {
   void Holds(const std::string& name, uint64_t index) {
     Step(MessageReceived{
         .link = IdOf(name).value,
-        .message = Ack{
+        .message = ReplicaAck{
             .epoch = E(2), .held = index, .durable = index, .formed = true}});
   }
   void Ask(Kind kind, const std::string& name, const std::string& by = "") {
@@ -244,12 +244,13 @@ TEST(InheritedChange, IsCompletedByTheNextMaster) {
                                              .nonce = 5},
                             .log_holds_from = 1},
             At(1));
-  const Actions actions = core.Step(
-      MessageReceived{
-          .link = 2,
-          .message =
-              Ack{.epoch = E(2), .held = 11, .durable = 11, .formed = true}},
-      At(2));
+  const Actions actions =
+      core.Step(MessageReceived{.link = 2,
+                                .message = ReplicaAck{.epoch = E(2),
+                                                      .held = 11,
+                                                      .durable = 11,
+                                                      .formed = true}},
+                At(2));
   EXPECT_TRUE((Precedes<Persist, AppendConfiguration>(actions)))
       << "on disk before it is in the log";
   const auto* persist = Find<Persist>(actions);

@@ -52,7 +52,8 @@ class Relaying : public testing::Test {
   }
   void Ask(uint64_t read, int64_t ms = 0) {
     Receive(kLinkOfR,
-            Ack{.epoch = E(2), .held = 11, .formed = true, .read = read}, ms);
+            ReplicaAck{.epoch = E(2), .held = 11, .formed = true, .read = read},
+            ms);
   }
   // Delivers the master's answer to this replica's reads up to `read`.
   const Actions& Told(uint64_t read, uint64_t index) {

@@ -408,11 +408,11 @@ TEST(Mastering, IsSettledWhenTheEpochRecordIsCommitted) {
   const Feed* feed = Find<Feed>(core.actions);
   ASSERT_NE(feed, nullptr);
   EXPECT_EQ(std::get<Welcome>(feed->answer).target, 11u);
-  core.Step(MessageReceived{.link = 1,
-                            .message = Ack{E(2), 10, 10, /*formed=*/true}});
+  core.Step(MessageReceived{
+      .link = 1, .message = ReplicaAck{E(2), 10, 10, /*formed=*/true}});
   EXPECT_FALSE(core->is_settled_master());
-  core.Step(MessageReceived{.link = 1,
-                            .message = Ack{E(2), 11, 11, /*formed=*/true}});
+  core.Step(MessageReceived{
+      .link = 1, .message = ReplicaAck{E(2), 11, 11, /*formed=*/true}});
   EXPECT_TRUE(core->is_settled_master());
   EXPECT_EQ(core->commit(), 11u);
 }
@@ -440,7 +440,8 @@ TEST(Mastering, WhereEveryRecordIsSyncedWhatIsNotOnTheDiskIsNotHeld) {
                             .log_holds_from = 1},
             At(0));
   core.Step(
-      MessageReceived{.link = 1, .message = Ack{E(2), 11, 11, /*formed=*/true}},
+      MessageReceived{.link = 1,
+                      .message = ReplicaAck{E(2), 11, 11, /*formed=*/true}},
       At(0));
   // A power loss would take the record from this member, which would still
   // count as formed.
@@ -452,7 +453,8 @@ TEST(Mastering, WhereEveryRecordIsSyncedWhatIsNotOnTheDiskIsNotHeld) {
 
 TEST(Mastering, AcksOfALinkWithoutAHelloCountForNobody) {
   Core core = Master();
-  core.Step(MessageReceived{.link = 1, .message = Ack{E(2), 11, 11, true}});
+  core.Step(
+      MessageReceived{.link = 1, .message = ReplicaAck{E(2), 11, 11, true}});
   EXPECT_EQ(core->commit(), 0u);
 }
 
@@ -472,7 +474,8 @@ TEST(Mastering, AReplicaHasOneStream) {
 TEST(Mastering, AReplicaThatPretendsToHaveLostNothingIsRefused) {
   Core core = Master();
   core.ReceiveHello(1, "b", E(2), /*formed=*/true);
-  core.Step(MessageReceived{.link = 1, .message = Ack{E(2), 11, 11, true}});
+  core.Step(
+      MessageReceived{.link = 1, .message = ReplicaAck{E(2), 11, 11, true}});
   core.Step(LinkClosed{1, "closed"});
   core.ReceiveHello(2, "b", E(2), /*formed=*/true);  // at 10 again
   const Feed* feed = Find<Feed>(core.actions);
@@ -535,7 +538,8 @@ TEST(Mastering, SaysWhenItHasTooFewReplicasAndWhenEnoughAgain) {
   EXPECT_TRUE(core->lacks_replicas());
   EXPECT_TRUE(core.Step(Ticked{}).empty()) << "said once";
   core.ReceiveHello(1, "b", E(2));
-  core.Step(MessageReceived{.link = 1, .message = Ack{E(2), 10, 10, true}});
+  core.Step(
+      MessageReceived{.link = 1, .message = ReplicaAck{E(2), 10, 10, true}});
   EXPECT_FALSE(Find<Report>(core.Step(Ticked{}))->warning);
   EXPECT_FALSE(core->lacks_replicas());
   EXPECT_EQ(core->good_replicas(), 1);

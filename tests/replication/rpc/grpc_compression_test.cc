@@ -8,7 +8,7 @@
 
 #include "absl/time/clock.h"
 #include "proto/replication.grpc.pb.h"
-#include "replication/net/grpc_admission.h"
+#include "replication/net/grpc_authentication.h"
 #include "replication/net/grpc_credentials.h"
 #include "replication/net/grpc_loop.h"
 #include "replication/rpc/grpc_replication.h"
@@ -38,7 +38,7 @@ size_t BytesSent(bool compress) {
   const SystemClock clock;
   const Credentials credentials;
   OneMessage acceptor;
-  const auto door = MakeDoorkeeper(credentials, "unix:" + path, clock, {});
+  const auto door = MakeAuthenticator(credentials, "unix:" + path, clock, {});
   const auto links = MakeLinkService(acceptor, *door, compress);
   GrpcLoop loop;
   loop.builder().AddListeningPort("unix:" + path,

@@ -9,7 +9,7 @@
 #include <string>
 
 #include "engine/base/clock.h"
-#include "replication/net/grpc_admission.h"
+#include "replication/net/grpc_authentication.h"
 #include "replication/net/grpc_credentials.h"
 #include "replication/net/grpc_loop.h"
 #include "replication/rpc/grpc_replication.h"
@@ -69,7 +69,7 @@ class GrpcLink : public testing::Test {
   // Opens a stream, and returns when `replica` hangs in its first message.
   std::unique_ptr<Link> Dial(BusyReplica& replica) {
     auto link = transport_->Dial(address_, 1, replica);
-    EXPECT_TRUE(link->Send(Ack{}));
+    EXPECT_TRUE(link->Send(ReplicaAck{}));
     replica.busy_.get_future().wait();
     return link;
   }
@@ -79,8 +79,8 @@ class GrpcLink : public testing::Test {
   const SystemClock clock_;
   const Credentials credentials_;
   Master master_;
-  const std::unique_ptr<Doorkeeper> door_ =
-      MakeDoorkeeper(credentials_, address_, clock_, {});
+  const std::unique_ptr<Authenticator> door_ =
+      MakeAuthenticator(credentials_, address_, clock_, {});
   const std::unique_ptr<GrpcService> links_ = MakeLinkService(master_, *door_);
   GrpcLoop loop_;
   const std::unique_ptr<Transport> transport_ =
@@ -92,7 +92,7 @@ TEST_F(GrpcLink, SendsSignsOfLifeWhileItsReaderIsBusy) {
   BusyReplica replica;
   auto link = Dial(replica);
   auto sent = std::async(std::launch::async, [&] {
-    for (int i = 1; i < kAcks; ++i) link->Send(Ack{});
+    for (int i = 1; i < kAcks; ++i) link->Send(ReplicaAck{});
   });
   EXPECT_EQ(master_.all_came_.get_future().wait_for(std::chrono::seconds(20)),
             std::future_status::ready);

@@ -251,7 +251,7 @@ TEST(LinkTable, AReplicaThatIsFedFromDiskHoldsUpNobodyElse) {
   uint64_t last = old;
   for (int i = 0; i < 100; ++i) {
     last = set(1);
-    links.HurryLog();
+    links.SendLogNow();
     live->Await(last);
     links.Acknowledged(link, last, live->seen());
   }

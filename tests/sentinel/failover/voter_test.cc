@@ -19,25 +19,26 @@ Voter AfterVote(uint64_t number, NodeId candidate) {
 
 TEST(Election, OneVotePerEpoch) {
   Voter voter(kMe, {});
-  const auto first = voter.Judge({.pre = false, .number = 3}, kOther, {});
+  const auto first = voter.Evaluate({.pre = false, .number = 3}, kOther, {});
   EXPECT_TRUE(first.reply.granted);
   EXPECT_TRUE(first.must_save);
   EXPECT_EQ(first.reply.voter, kMe);
   EXPECT_EQ(voter.state().vote, (Vote{3, kOther}));
 
   EXPECT_FALSE(
-      voter.Judge({.pre = false, .number = 3}, kLow, {}).reply.granted);
-  const auto again = voter.Judge({.pre = false, .number = 3}, kOther, {});
+      voter.Evaluate({.pre = false, .number = 3}, kLow, {}).reply.granted);
+  const auto again = voter.Evaluate({.pre = false, .number = 3}, kOther, {});
   EXPECT_TRUE(again.reply.granted) << "the first answer may have been lost";
   EXPECT_FALSE(again.must_save);
   EXPECT_FALSE(
-      voter.Judge({.pre = false, .number = 2}, kLow, {}).reply.granted);
-  EXPECT_TRUE(voter.Judge({.pre = false, .number = 4}, kLow, {}).reply.granted);
+      voter.Evaluate({.pre = false, .number = 2}, kLow, {}).reply.granted);
+  EXPECT_TRUE(
+      voter.Evaluate({.pre = false, .number = 4}, kLow, {}).reply.granted);
 }
 
 TEST(Election, SecondVoteInSameEpochIsRefusedAfterRestart) {
   Voter voter = AfterVote(3, kOther);
-  const auto verdict = voter.Judge({.pre = false, .number = 3}, kLow, {});
+  const auto verdict = voter.Evaluate({.pre = false, .number = 3}, kLow, {});
   EXPECT_FALSE(verdict.reply.granted);
   EXPECT_EQ(verdict.reply.refusal, "voted for 0000000000000008");
 }
@@ -45,12 +46,12 @@ TEST(Election, SecondVoteInSameEpochIsRefusedAfterRestart) {
 TEST(Election, ACandidateBehindTheEpochSeenIsRefusedAndTold) {
   Voter voter(kMe, {});
   voter.Saw(6);
-  const auto behind = voter.Judge({.pre = false, .number = 5}, kOther, {});
+  const auto behind = voter.Evaluate({.pre = false, .number = 5}, kOther, {});
   EXPECT_FALSE(behind.reply.granted);
   EXPECT_EQ(behind.reply.epoch, 6u);
   // This node may know the number from a ping of the candidate itself.
   EXPECT_TRUE(
-      voter.Judge({.pre = false, .number = 6}, kOther, {}).reply.granted);
+      voter.Evaluate({.pre = false, .number = 6}, kOther, {}).reply.granted);
 }
 
 struct PreRow {
@@ -85,7 +86,7 @@ TEST(Election, PreVoteTable) {
   for (const PreRow& row : rows) {
     Voter voter(kMe, {});
     const auto verdict =
-        voter.Judge({.pre = true, .number = 1}, row.candidate, row.now);
+        voter.Evaluate({.pre = true, .number = 1}, row.candidate, row.now);
     EXPECT_EQ(verdict.reply.granted, row.granted) << row.why;
     EXPECT_FALSE(verdict.must_save) << row.why;
     EXPECT_EQ(voter.state().vote, Vote{}) << row.why;
@@ -98,14 +99,15 @@ TEST(Election, AVoteIsGivenEvenByOneThatSeesTheMaster) {
   // be taken back, so refusing here would only waste it.
   Voter voter(kMe, {});
   EXPECT_TRUE(
-      voter.Judge({.pre = false, .number = 1}, kOther, {.master_down = false})
+      voter
+          .Evaluate({.pre = false, .number = 1}, kOther, {.master_down = false})
           .reply.granted);
 }
 
 TEST(Election, ARetiredVoterRefuses) {
   Voter voter(kMe, {});
   voter.Retire("disk full");
-  const auto verdict = voter.Judge({.pre = false, .number = 1}, kOther, {});
+  const auto verdict = voter.Evaluate({.pre = false, .number = 1}, kOther, {});
   EXPECT_FALSE(verdict.reply.granted);
   EXPECT_EQ(verdict.reply.refusal, "no voter: disk full");
 }
@@ -116,7 +118,7 @@ TEST(Election, TheOwnVoteTakesANewNumber) {
   EXPECT_EQ(voter.VoteForSelf(), 8u);
   EXPECT_EQ(voter.state().vote, (Vote{8, kMe}));
   EXPECT_FALSE(
-      voter.Judge({.pre = false, .number = 8}, kLow, {}).reply.granted);
+      voter.Evaluate({.pre = false, .number = 8}, kLow, {}).reply.granted);
 }
 
 }  // namespace

@@ -18,7 +18,7 @@
 #include "engine/base/mutex.h"
 #include "engine/base/signal.h"
 #include "gtest/gtest.h"
-#include "replication/net/grpc_admission.h"
+#include "replication/net/grpc_authentication.h"
 #include "replication/net/grpc_loop.h"
 #include "tests/sentinel/fixtures.h"
 #include "tests/support/temp_dir.h"
@@ -119,7 +119,7 @@ class GrpcSentinelTest : public testing::Test {
 
   void StartServer() { StartServer(anybody_); }
   void StartServer(const replication::Credentials& credentials) {
-    door_ = replication::MakeDoorkeeper(credentials, address_, clock_, {});
+    door_ = replication::MakeAuthenticator(credentials, address_, clock_, {});
     service_ = MakeSentinelService(answerer_, *door_);
     server_loop_ = std::make_unique<replication::GrpcLoop>();
     server_loop_->builder().AddListeningPort(address_,
@@ -159,7 +159,7 @@ class GrpcSentinelTest : public testing::Test {
   const replication::Credentials members_{
       {.secrets = {"known only to members"}}};
   const SystemClock clock_{};
-  std::unique_ptr<replication::Doorkeeper> door_;
+  std::unique_ptr<replication::Authenticator> door_;
   std::unique_ptr<replication::GrpcService> service_;
   std::unique_ptr<replication::GrpcLoop> server_loop_;
   replication::GrpcLoop loop_;

@@ -3,8 +3,8 @@
 //
 //   1 OneMaster         2 LogTree            3 QuorumSurvival, HeldBy, FencedFirst
 //   4 LinearOrder       5 Convergence        6 FormedPromoted
-//   7 AccountedWrites   8 WholeBatches       9 ToldAfterDisk
-//   changes: ToldChanges                  once: AppliedOnce
+//   7 AccountedWrites   8 WholeBatches       9 PersistedFirst
+//   changes: DeliveredChanges                  once: AppliedOnce
 #ifndef VIGIL_TESTS_SIMULATION_CHECKS_CHECKS_H_
 #define VIGIL_TESTS_SIMULATION_CHECKS_CHECKS_H_
 
@@ -24,8 +24,8 @@
 #include "tests/simulation/checks/linear_order.h"
 #include "tests/simulation/checks/log_tree.h"
 #include "tests/simulation/checks/one_master.h"
+#include "tests/simulation/checks/persisted_first.h"
 #include "tests/simulation/checks/quorum_survival.h"
-#include "tests/simulation/checks/told_after_disk.h"
 #include "tests/simulation/checks/whole_batches.h"
 #include "tests/simulation/world/operation.h"
 
@@ -195,7 +195,7 @@ class Checks {
   OneMaster one_master_;
   QuorumSurvival quorum_;
   FormedPromoted formed_;
-  ToldAfterDisk told_;
+  PersistedFirst told_;
 };
 
 }  // namespace vigil::simulation

@@ -79,19 +79,22 @@ class LinearOrder {
       if (!wrong.empty()) return;
       const auto [first, end] = read_at.equal_range(position);
       for (auto read = first; read != end; ++read) {
-        std::string why = JudgeRead(*read->second, content[read->second->key]);
+        std::string why =
+            EvaluateRead(*read->second, content[read->second->key]);
         if (!why.empty())
           wrong = absl::StrCat("4: read at ", ToString(position), ": ", why);
       }
       if (op == nullptr) return;
-      if (std::string why = Judge(*op, before, content[op->key]); !why.empty())
+      if (std::string why = Evaluate(*op, before, content[op->key]);
+          !why.empty())
         wrong = absl::StrCat("4: at ", ToString(position), ": ", why);
     });
     return wrong;
   }
 
  private:
-  static std::string JudgeRead(const ReadOperation& read, const Value& there) {
+  static std::string EvaluateRead(const ReadOperation& read,
+                                  const Value& there) {
     const bool hidden =
         there.expires_ms != 0 && there.expires_ms <= read.wall.ms;
     if (there.version == 0 || hidden) {
@@ -117,8 +120,8 @@ class LinearOrder {
     });
   }
 
-  static std::string Judge(const Operation& op, const Value& before,
-                           const Value& after) {
+  static std::string Evaluate(const Operation& op, const Value& before,
+                              const Value& after) {
     using Kind = Operation::Kind;
     switch (op.kind) {
       case Kind::kSet:

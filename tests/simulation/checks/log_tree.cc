@@ -8,7 +8,7 @@ namespace vigil::simulation {
 namespace {
 
 constexpr size_t kReadBytes = 1 << 20;
-// What a master remembers of forwarded writes (engine/mutation/note.h) stands beside the
+// What a master remembers of forwarded writes (engine/mutation/dedup_entry.h) stands beside the
 // keys of the application, none of which begins like this.
 constexpr char kNote = '\xff';
 
@@ -91,7 +91,7 @@ std::string LogTree::Compare(const engine::Engine& engine, const Branch& branch,
   });
   for (const auto& [key, value] : want) {
     if (key[0] == kNote) {
-      if (engine.ReadNote(key.substr(1)) == value.value) continue;
+      if (engine.ReadDedupEntry(key.substr(1)) == value.value) continue;
       return absl::StrCat("the note of ", value.version, " is another");
     }
     const auto at = have.find(key);

@@ -6,7 +6,7 @@
 namespace vigil::simulation {
 namespace {
 
-// As in engine/log/flusher.cc.
+// As in engine/log/log_writer.cc.
 constexpr absl::Duration kNap = absl::Milliseconds(1);
 constexpr absl::Duration kHousekeeping = absl::Milliseconds(100);
 
@@ -17,7 +17,7 @@ DiskWorker::DiskWorker(World& world, Host& host, engine::Engine& engine,
     : world_(world), host_(host), engine_(engine), moved_(std::move(moved)) {}
 
 void DiskWorker::Start() {
-  const Weather& weather = world_.weather;
+  const FaultProfile& weather = world_.weather;
   if (weather.fsync == engine::FsyncPolicy::kEverySecond)
     Every(absl::Seconds(1), [this] { RequestSync(engine_.last_index()); });
   Every(weather.checkpoint_period, [this] {

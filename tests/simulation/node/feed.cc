@@ -21,7 +21,7 @@ std::optional<Message> Feed::Take() {
   }
   Welcome& welcome = std::get<Welcome>(answer_);
   if (!std::exchange(answered_, true)) {
-    if (welcome.full) BeginWalk(welcome);
+    if (welcome.full) NewSnapshotIterator(welcome);
     in_keys_ = welcome.rewind;
     next_ = welcome.from + 1;
     heartbeat_at_ = clock_.Mono();
@@ -32,8 +32,8 @@ std::optional<Message> Feed::Take() {
   return TakeOfLog();
 }
 
-void Feed::BeginWalk(Welcome& welcome) {
-  std::optional<engine::WalkResume> resume;
+void Feed::NewSnapshotIterator(Welcome& welcome) {
+  std::optional<engine::SnapshotResume> resume;
   if (welcome.resumed) resume = staged_.at;
   walk_ = engine_.Walk(resume);
   if (!welcome.resumed)

@@ -54,7 +54,7 @@ class Feed {
   bool heartbeat_planned = false;
 
  private:
-  void BeginWalk(replication::Welcome& welcome);
+  void NewSnapshotIterator(replication::Welcome& welcome);
   std::optional<replication::Message> TakeOfState();
   std::optional<replication::Message> TakeOfKeys();
   std::optional<replication::Message> TakeOfLog();
@@ -70,7 +70,7 @@ class Feed {
 
   bool answered_ = false;
   bool ended_ = false;
-  std::unique_ptr<engine::StateWalk> walk_;
+  std::unique_ptr<engine::SnapshotIterator> walk_;
   bool log_next_ = false;
   bool in_keys_ = false;
   std::optional<replication::RewindKeys> keys_;

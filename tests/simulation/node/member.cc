@@ -31,7 +31,7 @@ bool IsOfSync(const Action& action) {
          std::holds_alternative<CommitStaging>(action);
 }
 
-// As in published.cc.
+// As in status_snapshot.cc.
 auto Noticeable(const MemberView& v) {
   return std::tie(v.role, v.epoch, v.master, v.linked, v.promise, v.lineage,
                   v.formed, v.exact, v.healthy, v.history_epoch,
@@ -279,7 +279,7 @@ void Member::Abandon(Action& action) {
 }
 
 void Member::PublishCommit() {
-  const LeaderCore* leader = core_.leader();
+  const MasterCore* leader = core_.leader();
   const CommitPoint now = leader != nullptr
                               ? leader->commit_point()
                               : CommitPoint{.index = core_.commit()};

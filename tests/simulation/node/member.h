@@ -97,7 +97,7 @@ class Member final : public replication::MemberPort, public StreamEnd {
   // recorded.
   bool counts() const;
   uint64_t syncs() const {
-    const replication::FollowerCore& follower = core_.follower();
+    const replication::ReplicaCore& follower = core_.follower();
     return follower.full_syncs() + follower.resumed_syncs() +
            follower.rewinds();
   }
@@ -187,7 +187,7 @@ class Member final : public replication::MemberPort, public StreamEnd {
   Lineage log_lineage_;
   History log_history_;
 
-  // Published.
+  // StatusSnapshot.
   replication::MemberView view_;
   History history_;
   replication::CommitPoint commit_point_;

@@ -57,7 +57,7 @@ void Process::Start() {
   held_.clear();
   life_ = std::make_shared<bool>(true);
   MendDisk();
-  const Weather& weather = world_.weather;
+  const FaultProfile& weather = world_.weather;
   engine::EngineOptions options{.fsync = weather.fsync,
                                 .shards = 1,
                                 .background = false,
@@ -231,7 +231,7 @@ bool Process::disk_failed() const {
 // --- Options, as vigil/node/node_impl.cc makes them
 
 replication::Options Process::MemberOptions() const {
-  const Weather& weather = world_.weather;
+  const FaultProfile& weather = world_.weather;
   replication::Options to;
   to.address = name_;
   if (reader())

@@ -18,11 +18,11 @@ void ServePath::Serve(const ForwardRequest& request, Answer answer) {
 
 void ServePath::Do(const Shared& copy) {
   const ForwardRequest& request = copy->request;
-  ServedCopy& served = copy->served;
+  ForwardedAttempt& served = copy->served;
   const uint64_t gate = with_.engine.gate();
   const Epoch epoch = with_.member.commit_point().epoch;
   if (!epoch || epoch != request.epoch) return copy->answer(served.reply);
-  engine::Note note = served.NoteOf(request, gate, with_.clock.Wall());
+  engine::DedupEntry note = served.NoteOf(request, gate, with_.clock.Wall());
   const absl::Status applied = Apply(copy, note);
   if (applied.ok()) {
     if (with_.world.weather.crash_one_in > 0 && with_.world.Bad(kCrash)) {
@@ -31,7 +31,8 @@ void ServePath::Do(const Shared& copy) {
     }
     return;
   }
-  const uint64_t decided = served.Judge(request.sequence, applied, note.index);
+  const uint64_t decided =
+      served.Evaluate(request.sequence, applied, note.index);
   if (decided != 0) {
     const absl::Status waits = with_.writes.Rejoin(
         decided, request.command->ack, request.time_left,
@@ -42,7 +43,7 @@ void ServePath::Do(const Shared& copy) {
   copy->answer(served.reply);
 }
 
-absl::Status ServePath::Apply(const Shared& copy, engine::Note& note) {
+absl::Status ServePath::Apply(const Shared& copy, engine::DedupEntry& note) {
   const Command& command = *copy->request.command;
   const Command::Operation& append = command.operations[0];
   const engine::Mutation mutation{.kind = engine::Mutation::Kind::kAppend,

@@ -1,5 +1,5 @@
 // ServePath: a single-threaded replacement for vigil/forward/forward_server.h. It
-// applies the writes that other nodes have forwarded. ServedCopy, which
+// applies the writes that other nodes have forwarded. ForwardedAttempt, which
 // recognises a write that was applied before, is the real one.
 //
 // Thread-compatible.
@@ -15,7 +15,7 @@
 #include "tests/simulation/world/node_clock.h"
 #include "tests/simulation/world/world.h"
 #include "vigil/forward/forward_transport.h"
-#include "vigil/forward/served_copy.h"
+#include "vigil/forward/forwarded_attempt.h"
 
 namespace vigil::simulation {
 
@@ -38,12 +38,12 @@ class ServePath final : public ForwardHandler {
   struct Copy {
     ForwardRequest request;
     Answer answer;
-    ServedCopy served;
+    ForwardedAttempt served;
   };
   using Shared = std::shared_ptr<Copy>;
 
   void Do(const Shared& copy);
-  absl::Status Apply(const Shared& copy, engine::Note& note);
+  absl::Status Apply(const Shared& copy, engine::DedupEntry& note);
   void Complete(Copy& copy, const absl::StatusOr<Receipt>& receipt);
 
   const Surroundings with_;

@@ -20,7 +20,7 @@ absl::Status WritePath::Check(Ack ack) const {
 absl::StatusOr<WritePath::Applied> WritePath::Write(
     absl::Span<const engine::Mutation> mutations, Ack ack,
     absl::Duration timeout, std::function<void(const Applied&)> applied,
-    AckQueue::Done done, engine::Note* note) {
+    AckQueue::Done done, engine::DedupEntry* note) {
   if (absl::Status may = Check(ack); !may.ok()) return may;
   if (member_.core().lacks_replicas())
     return absl::UnavailableError("too few good replicas");

@@ -15,8 +15,8 @@
 #include "tests/simulation/node/disk_worker.h"
 #include "tests/simulation/node/host.h"
 #include "tests/simulation/node/member.h"
+#include "tests/simulation/world/fault_profile.h"
 #include "tests/simulation/world/node_clock.h"
-#include "tests/simulation/world/weather.h"
 #include "vigil/write/ack_queue.h"
 
 namespace vigil::simulation {
@@ -24,7 +24,8 @@ namespace vigil::simulation {
 class WritePath {
  public:
   WritePath(Host& host, engine::Engine& engine, Member& member,
-            DiskWorker& disk, const NodeClock& clock, const Weather& weather)
+            DiskWorker& disk, const NodeClock& clock,
+            const FaultProfile& weather)
       : host_(host),
         engine_(engine),
         member_(member),
@@ -43,7 +44,7 @@ class WritePath {
                                 Ack ack, absl::Duration timeout,
                                 std::function<void(const Applied&)> applied,
                                 AckQueue::Done done,
-                                engine::Note* note = nullptr);
+                                engine::DedupEntry* note = nullptr);
   // Waits for the Ack of a record that is in the log already, whoever wrote it.
   // On an error `done` is not called.
   absl::Status Rejoin(uint64_t index, Ack ack, absl::Duration timeout,
@@ -62,7 +63,7 @@ class WritePath {
   Member& member_;
   DiskWorker& disk_;
   const NodeClock& clock_;
-  const Weather& weather_;
+  const FaultProfile& weather_;
   AckQueue queue_;
 };
 

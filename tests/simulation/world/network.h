@@ -11,14 +11,14 @@
 
 #include "absl/time/time.h"
 #include "engine/base/random.h"
-#include "tests/simulation/world/weather.h"
+#include "tests/simulation/world/fault_profile.h"
 
 namespace vigil::simulation {
 
 class Network {
  public:
   // Counts in `faults` what it does to messages.
-  Network(const Weather& weather, Random& random,
+  Network(const FaultProfile& weather, Random& random,
           std::map<std::string, uint64_t>& faults)
       : weather_(weather), random_(random), faults_(faults) {}
 
@@ -45,7 +45,7 @@ class Network {
     return happens;
   }
 
-  const Weather& weather_;
+  const FaultProfile& weather_;
   Random& random_;
   std::map<std::string, uint64_t>& faults_;
   bool calm_ = false;

@@ -12,7 +12,7 @@
 #include <memory>
 #include <vector>
 
-#include "tests/simulation/checks/told_changes.h"
+#include "tests/simulation/checks/delivered_changes.h"
 #include "tests/simulation/node/process.h"
 #include "tests/simulation/world/world.h"
 #include "vigil/watch/change_cursor.h"
@@ -35,7 +35,7 @@ class Subscribers {
     size_t machine = 0;
     uint64_t process = 0;  // Process::starts() there; 0: not subscribed
     ChangeCursor cursor{Position{}};
-    ToldChanges changes;
+    DeliveredChanges changes;
   };
   void Next(size_t nth);
   void Look(Subscriber& subscriber);

@@ -11,21 +11,21 @@
 
 #include "engine/base/random.h"
 #include "tests/simulation/checks/checks.h"
+#include "tests/simulation/world/fault_profile.h"
 #include "tests/simulation/world/network.h"
 #include "tests/simulation/world/scheduler.h"
 #include "tests/simulation/world/streams.h"
 #include "tests/simulation/world/trace.h"
-#include "tests/simulation/world/weather.h"
 
 namespace vigil::simulation {
 
 struct World {
   World(uint64_t seed, const std::vector<std::string>& kinds, std::FILE* out)
       : random(seed),
-        weather(Weather::Draw(random, kinds)),
+        weather(FaultProfile::Draw(random, kinds)),
         trace(scheduler, out) {
     // These last for the whole run.
-    if (weather.delay_max > Weather{}.delay_max) ++faults["slow_network"];
+    if (weather.delay_max > FaultProfile{}.delay_max) ++faults["slow_network"];
     if (weather.wrong_clocks) ++faults["clock_rates"];
   }
 
@@ -38,13 +38,13 @@ struct World {
 
   Scheduler scheduler;
   Random random;
-  const Weather weather;
+  const FaultProfile weather;
   Trace trace;
   std::map<std::string, uint64_t> faults;  // by kind
   Network network{weather, random, faults};
   Streams streams{scheduler, network, random};
   Checks checks{weather.members};
-  // For Weather::replayed_welcomes: the first one by machine, epoch and `from`.
+  // For FaultProfile::replayed_welcomes: the first one by machine, epoch and `from`.
   std::map<std::tuple<int, Epoch, uint64_t>, replication::Welcome> welcomes;
   uint64_t full_syncs = 0;  // begun
   uint64_t resumed_syncs = 0;

@@ -58,7 +58,7 @@ TEST_F(MemberChangesTest, WithoutAnAnswerTheOutcomeIsUnknownInTime) {
   changes_->Begin({}, absl::ZeroDuration(), [&](const absl::Status& status) {
     told.set_value(status.code());
   });
-  clock_.Advance(LateWatch::kGrace);
+  clock_.Advance(DeadlineTimer::kGrace);
   EXPECT_EQ(told.get_future().get(), absl::StatusCode::kDeadlineExceeded);
   asked_[0](absl::OkStatus());
 }

@@ -546,7 +546,7 @@ class ForwardingToABoundedMaster : public Forwarding {
 
 TEST_F(ForwardingToABoundedMaster, WhoWaitsWaitsForRoomThere) {
   Separate(group_);
-  ASSERT_TRUE(nodes_[0]->writer.Set("k", "v", {}, Room::kRefuse).ok());
+  ASSERT_TRUE(nodes_[0]->writer.Set("k", "v", {}, OnFull::kRefuse).ok());
   Promised<IncrementResult> refused;
   EXPECT_TRUE(
       nodes_[1]

@@ -11,7 +11,7 @@
 #include <string>
 
 #include "engine/base/clock.h"
-#include "replication/net/grpc_admission.h"
+#include "replication/net/grpc_authentication.h"
 #include "replication/net/grpc_credentials.h"
 #include "replication/net/grpc_loop.h"
 #include "replication/net/listening_sockets.h"
@@ -43,7 +43,7 @@ TEST(GrpcForwarding, ABrokenStreamIsReplacedWhenAllItsRequestsHaveTheirErrors) {
   const replication::Credentials credentials;
   SlowMaster master;
   const auto door =
-      replication::MakeDoorkeeper(credentials, address, clock, {});
+      replication::MakeAuthenticator(credentials, address, clock, {});
   const auto service = MakeForwardService(master, *door);
   replication::GrpcLoop loop;
   loop.builder().AddListeningPort(

@@ -288,11 +288,12 @@ TEST(Async, WhereWritesGoOnWithoutTheDiskOnlyThoseThatWaitForItAreRefused) {
   EXPECT_TRUE(ReceiptOf(told).has_value()) << "applied before the disk failed";
 
   const auto refused =
-      a.writer.Await(a.writer.Set("k", "no", disk, Room::kAwait));
+      a.writer.Await(a.writer.Set("k", "no", disk, OnFull::kAwait));
   EXPECT_TRUE(absl::IsInternal(refused.status())) << refused.status();
   EXPECT_FALSE(ReceiptOf(refused.status()).has_value());
   EXPECT_EQ(group[0].engine->Get("k")->value, "v");
-  const auto memory = a.writer.Await(a.writer.Set("k", "w", {}, Room::kAwait));
+  const auto memory =
+      a.writer.Await(a.writer.Set("k", "w", {}, OnFull::kAwait));
   EXPECT_TRUE(memory.ok()) << memory.status();
   EXPECT_EQ(memory->receipt.reached, Ack::kMemory);
 }

@@ -7,7 +7,7 @@
 
 #include "absl/strings/match.h"
 #include "tests/replication/engine_group.h"
-#include "tests/vigil/watch/told.h"
+#include "tests/vigil/watch/collected_changes.h"
 #include "vigil/watch/change_stream.h"
 
 namespace vigil {
@@ -36,7 +36,7 @@ class NodeStream {
     executor_.Stop();
   }
 
-  Subscription Watch(const WatchOptions& options, Told& told) {
+  Subscription Watch(const WatchOptions& options, CollectedChanges& told) {
     return *stream_.Watch(options, std::ref(told));
   }
 
@@ -69,8 +69,8 @@ TEST(ChangeStreamGroup, CommittedChangesAreToldOnceOnEveryNodeAcrossAFailover) {
   NodeStream b(group[1]);
   NodeStream c(group[2]);
   group.Bootstrap();
-  Told told_b;
-  Told told_c;
+  CollectedChanges told_b;
+  CollectedChanges told_c;
   const Subscription on_b = b.Watch({.prefix = "k"}, told_b);
   const Subscription on_c = c.Watch({.prefix = "k"}, told_c);
   for (int i = 0; i < 100; ++i) group[0].Set("k" + std::to_string(i), "old");
@@ -94,7 +94,7 @@ TEST(ChangeStreamGroup, APositionOfOneNodeIsGoodOnAnother) {
   NodeStream b(group[1]);
   NodeStream c(group[2]);
   group.Bootstrap();
-  Told told_b;
+  CollectedChanges told_b;
   {
     const Subscription on_b =
         b.Watch({.prefix = "k", .after = LogPosition{}}, told_b);
@@ -105,7 +105,7 @@ TEST(ChangeStreamGroup, APositionOfOneNodeIsGoodOnAnother) {
   FailOver(group).Set("k2", "v");
   // A node that has less than the subscriber has seen would tell of a gap.
   ASSERT_TRUE(group.AreLevel(group[1], group[2]));
-  Told told_c;
+  CollectedChanges told_c;
   const Subscription on_c =
       c.Watch({.prefix = "k", .after = told_b.position()}, told_c);
   const Lines lines = told_c.Lines(1);
@@ -117,8 +117,8 @@ TEST(ChangeStreamGroup, WhatAFailoverTakesBackIsToldByAGap) {
   EngineGroup group;
   NodeStream a(group[0]);
   group.Bootstrap();
-  Told hasty;
-  Told patient;
+  CollectedChanges hasty;
+  CollectedChanges patient;
   const Subscription at_once =
       a.Watch({.prefix = "k", .uncommitted = true}, hasty);
   const Subscription committed = a.Watch({.prefix = "k"}, patient);
@@ -163,7 +163,7 @@ TEST(ChangeStreamGroup, WhoWasAwayTooLongIsToldTheGapAfterTheFullSync) {
   ASSERT_FALSE(group[0].engine->ReadLog(100, 1).ok()) << "no longer held";
   group.Open(group[2]);
   NodeStream c(group[2]);
-  Told told;
+  CollectedChanges told;
   const Subscription watch = c.Watch({.prefix = "k", .values = false}, told);
   group.Follow(group[2], group[0], kFirst);
   ASSERT_TRUE(group.AreLevel(group[0], group[2]));

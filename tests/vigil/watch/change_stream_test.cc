@@ -13,7 +13,7 @@
 #include "absl/strings/str_cat.h"
 #include "engine/base/mutex.h"
 #include "tests/engine/engine_fixture.h"
-#include "tests/vigil/watch/told.h"
+#include "tests/vigil/watch/collected_changes.h"
 
 namespace vigil {
 namespace {
@@ -66,7 +66,7 @@ class ChangeStreamTest : public engine::EngineTest {
   void Delete(std::string_view key) {
     EXPECT_TRUE(engine_->Delete(key, engine::kForever).ok());
   }
-  Subscription Watch(const WatchOptions& options, Told& told) {
+  Subscription Watch(const WatchOptions& options, CollectedChanges& told) {
     auto watch = stream_->Watch(options, std::ref(told));
     EXPECT_TRUE(watch.ok()) << watch.status();
     return *std::move(watch);
@@ -79,7 +79,7 @@ class ChangeStreamTest : public engine::EngineTest {
 
 TEST_F(ChangeStreamTest, TellsWhatIsWrittenFromNowOn) {
   Set("before", "x");
-  Told told;
+  CollectedChanges told;
   const Subscription watch = Watch({.uncommitted = true}, told);
   Set("a", "one");
   Delete("a");
@@ -88,7 +88,7 @@ TEST_F(ChangeStreamTest, TellsWhatIsWrittenFromNowOn) {
 }
 
 TEST_F(ChangeStreamTest, TellsByDefaultOnlyWhatIsCommitted) {
-  Told told;
+  CollectedChanges told;
   const Subscription watch = Watch({}, told);
   Set("a", "1");
   Set("b", "2");
@@ -100,7 +100,7 @@ TEST_F(ChangeStreamTest, TellsByDefaultOnlyWhatIsCommitted) {
 }
 
 TEST_F(ChangeStreamTest, ACommitAheadOfThisLogTellsNoMoreThanThereIs) {
-  Told told;
+  CollectedChanges told;
   const Subscription watch = Watch({}, told);
   Commit(2);
   Set("a", "1");
@@ -112,9 +112,9 @@ TEST_F(ChangeStreamTest, ACommitAheadOfThisLogTellsNoMoreThanThereIs) {
 }
 
 TEST_F(ChangeStreamTest, TellsEachWhatItAskedFor) {
-  Told users;
-  Told deletes;
-  Told names;
+  CollectedChanges users;
+  CollectedChanges deletes;
+  CollectedChanges names;
   const Subscription a = Watch({.prefix = "user:", .uncommitted = true}, users);
   const Subscription b =
       Watch({.kinds = static_cast<uint32_t>(ChangeKind::kDeleted),
@@ -131,14 +131,14 @@ TEST_F(ChangeStreamTest, TellsEachWhatItAskedFor) {
 }
 
 TEST_F(ChangeStreamTest, GoesOnFromAPositionAfterwards) {
-  Told first;
+  CollectedChanges first;
   {
     const Subscription watch = Watch({.uncommitted = true}, first);
     Set("a", "1");
     first.Lines(1);
   }
   Set("b", "2");
-  Told second;
+  CollectedChanges second;
   const Subscription watch =
       Watch({.after = first.position(), .uncommitted = true}, second);
   EXPECT_EQ(second.Lines(1), (Lines{"2 set b=2"}));
@@ -146,7 +146,7 @@ TEST_F(ChangeStreamTest, GoesOnFromAPositionAfterwards) {
 
 TEST_F(ChangeStreamTest, BeginsWithTheLogIfAsked) {
   Set("a", "1");
-  Told told;
+  CollectedChanges told;
   const Subscription watch =
       Watch({.after = LogPosition{}, .uncommitted = true}, told);
   EXPECT_EQ(told.Lines(1), (Lines{"1 set a=1"}));
@@ -164,7 +164,7 @@ TEST_F(ChangeStreamTest, ASlowSubscriberFallsBehindInTheLogAndMissesNothing) {
   std::promise<void> release;
   bool first = true;
   size_t largest = 0;
-  Told told;
+  CollectedChanges told;
   auto watch =
       stream_->Watch({.uncommitted = true}, [&](const ChangeBatch& batch) {
         if (std::exchange(first, false)) {
@@ -196,7 +196,7 @@ TEST_F(ChangeStreamTest, WhoFallsOutOfTheLogIsToldTheGapAndGoesOn) {
   for (int i = 0; i < 500; ++i) Set("k", value);
   const uint64_t held = engine_->status().log_first_index;
   ASSERT_GT(held, 1u);
-  Told told;
+  CollectedChanges told;
   const Subscription watch = Watch(
       {.after = LogPosition{}, .values = false, .uncommitted = true}, told);
   const Lines lines = told.Lines(1 + 500 - (held - 1));
@@ -214,7 +214,7 @@ TEST_F(ChangeStreamTest, WhatIsNoLongerInMemoryComesFromTheDisk) {
   for (int i = 0; i < 500; ++i) Set("k", value);
   AwaitPersisted(500);
   ASSERT_GT(engine_->status().log_first_index, 1u);
-  Told told;
+  CollectedChanges told;
   const Subscription watch = Watch(
       {.after = LogPosition{}, .values = false, .uncommitted = true}, told);
   EXPECT_EQ(told.Lines(500).front(), "1 set k=");
@@ -233,7 +233,7 @@ TEST_F(ChangeStreamTest, AGapEndsWhereTheLogOnDiskBegins) {
   const uint64_t in_memory = engine_->status().log_first_index;
   ASSERT_FALSE(engine_->ReadLog(1, 1).ok());
   ASSERT_TRUE(engine_->ReadLog(in_memory - 100, 1).ok());
-  Told told;
+  CollectedChanges told;
   const Subscription watch = Watch(
       {.after = LogPosition{}, .values = false, .uncommitted = true}, told);
   const Lines lines = told.Lines(1 + 900 - (in_memory - 100));
@@ -257,7 +257,7 @@ TEST_F(ChangeStreamTest, ASlowReloadDoesNotCauseOneGapAfterTheOther) {
     EXPECT_TRUE(engine_->Checkpoint().ok());
   };
   write_and_trim(90);
-  Told told;
+  CollectedChanges told;
   const auto watch = stream_->Watch(
       {.after = LogPosition{}, .values = false, .uncommitted = true},
       [&](const ChangeBatch& batch) {
@@ -274,7 +274,7 @@ TEST_F(ChangeStreamTest, ASlowReloadDoesNotCauseOneGapAfterTheOther) {
 TEST_F(ChangeStreamTest, AFullSyncThatDropsWhatWasToldIsAGap) {
   Set("a", "1");
   Set("b", "2");
-  Told told;
+  CollectedChanges told;
   const Subscription watch =
       Watch({.after = LogPosition{}, .uncommitted = true}, told);
   Set("c", "dropped");
@@ -312,7 +312,7 @@ TEST_F(ChangeStreamTest, APositionThatAFailoverDroppedIsAGap) {
   });
   Set("a", "1");
   Set("b", "2");
-  Told told;
+  CollectedChanges told;
   const Subscription watch =
       Watch({.after = LogPosition{1, 9, 2}, .uncommitted = true}, told);
   EXPECT_EQ(told.Lines(1), (Lines{"gap 2-2"}));
@@ -326,19 +326,19 @@ TEST_F(ChangeStreamTest, ASwapWhileTheSubscriberWasAwayIsAGap) {
   ASSERT_TRUE(engine_->SwapDatabases(0, 1, engine::kForever).ok());
   Set("c", "3");
   Commit(4);
-  Told resumed;
+  CollectedChanges resumed;
   const Subscription one =
       Watch({.database = 0, .after = LogPosition{1, 9, 1}}, resumed);
   EXPECT_EQ(resumed.Lines(2), (Lines{"gap 2-3", "4 set c=3"}));
   // At the beginning of the log the numbers are known.
-  Told all;
+  CollectedChanges all;
   const Subscription two = Watch({.database = 0, .after = LogPosition{}}, all);
   EXPECT_EQ(all.Lines(4),
             (Lines{"1 set a=1", "2 set b=2", "3 gone ", "4 set c=3"}));
 }
 
 TEST_F(ChangeStreamTest, SilenceMovesThePosition) {
-  Told told;
+  CollectedChanges told;
   const Subscription watch =
       Watch({.prefix = "nothing", .uncommitted = true}, told);
   for (uint64_t i = 0; i < ChangeStream::kSilentRecordsMax + 10'000; ++i) {
@@ -420,8 +420,8 @@ TEST_F(ChangeStreamTest, EndsWhileACallbackRuns) {
 // ThreadSanitizer.
 TEST_F(ChangeStreamTest, ManyAtOnce) {
   constexpr int kWrites = 2000;
-  Told committed;
-  Told all;
+  CollectedChanges committed;
+  CollectedChanges all;
   const Subscription a = Watch({}, committed);
   const Subscription b = Watch({.uncommitted = true}, all);
   std::vector<std::thread> threads;
@@ -432,7 +432,7 @@ TEST_F(ChangeStreamTest, ManyAtOnce) {
   }
   threads.emplace_back([&] {
     for (int i = 0; i < 50; ++i) {
-      Told briefly;
+      CollectedChanges briefly;
       const Subscription c = Watch({.uncommitted = i % 2 == 0}, briefly);
       Commit(engine_->last_index());
     }

@@ -33,7 +33,7 @@ class DroppedFeed : public testing::Test {
   }
 
   // Returns the only call that the file leads to.
-  DroppedWrites Told(const std::string& path) {
+  DroppedWrites CollectedChanges(const std::string& path) {
     std::promise<DroppedWrites> call;
     Executor executor;
     const auto feed = MakeDroppedFeed(
@@ -54,7 +54,7 @@ class DroppedFeed : public testing::Test {
 };
 
 TEST_F(DroppedFeed, EachWriteHasTheLevelThatItReached) {
-  const DroppedWrites told = Told(FileOf(SetRecords(1, 3)));
+  const DroppedWrites told = CollectedChanges(FileOf(SetRecords(1, 3)));
   ASSERT_EQ(told.writes.size(), 3u);
   EXPECT_EQ(told.writes[0].reached, Ack::kDisk);
   EXPECT_EQ(told.writes[1].reached, Ack::kMemory);
@@ -72,7 +72,7 @@ TEST_F(DroppedFeed, AForwardedWriteIsMarked) {
                         .value = EncodeSessionEntry({.sequence = 1}),
                         .database = engine::kOwnDatabase},
                        effects);
-  const DroppedWrites told = Told(
+  const DroppedWrites told = CollectedChanges(
       FileOf(SetRecords(1, 1) +
              engine::Encoded(
                  {.type = RecordType::kBatch, .index = 2, .value = effects}) +
@@ -84,7 +84,7 @@ TEST_F(DroppedFeed, AForwardedWriteIsMarked) {
 }
 
 TEST_F(DroppedFeed, DamageIsToldWithWhatCameBeforeIt) {
-  const DroppedWrites told = Told(FileOf(SetRecords(1, 2)));
+  const DroppedWrites told = CollectedChanges(FileOf(SetRecords(1, 2)));
   EXPECT_EQ(told.writes.size(), 2u);
   EXPECT_TRUE(absl::IsDataLoss(told.error)) << told.error;
   EXPECT_FALSE(told.more);
@@ -93,7 +93,7 @@ TEST_F(DroppedFeed, DamageIsToldWithWhatCameBeforeIt) {
 
 // A directory can be opened, but not read.
 TEST_F(DroppedFeed, AReadErrorIsToldAndLeavesTheReportToTheNextStart) {
-  const DroppedWrites told = Told(folder_.path());
+  const DroppedWrites told = CollectedChanges(folder_.path());
   EXPECT_TRUE(absl::IsUnavailable(told.error)) << told.error;
   EXPECT_FALSE(off_the_list_);
 }

@@ -32,7 +32,7 @@ absl::StatusOr<SetResult> Set(NodeWriters& node, const std::string& key,
                               const Ack& ack = {},
                               absl::Duration timeout = absl::Seconds(30)) {
   return node.writer.Await(node.writer.Set(
-      key, "v", {.ack = ack, .timeout = timeout}, Room::kAwait));
+      key, "v", {.ack = ack, .timeout = timeout}, OnFull::kAwait));
 }
 
 absl::StatusOr<Receipt> Wait(NodeWriters& node, const Receipt& receipt,
@@ -143,7 +143,7 @@ TEST(AckLevels, AReceiptNeverNamesTheEpochBeforeThatOfTheRecord) {
                 {.bounds = {.time = absl::Hours(1)}},
                 [] { return absl::FailedPreconditionError("not the master"); });
   const auto set = [&] {
-    return writer.Await(writer.Set("k", "v", {}, Room::kAwait));
+    return writer.Await(writer.Set("k", "v", {}, OnFull::kAwait));
   };
   const absl::Status unknown = set().status();
   EXPECT_TRUE(absl::IsDeadlineExceeded(unknown)) << unknown;
@@ -209,7 +209,7 @@ TEST(AckLevels, WhatChangesNothingWaitsForTheQuorumToo) {
     return a.writer.Await(a.writer.Set(
         "k", "other",
         {.when = When::kIfAbsent, .ack = Ack::kQuorum, .timeout = timeout},
-        Room::kAwait));
+        OnFull::kAwait));
   };
   const auto set = Set(a, "k", Ack::kQuorum);
   ASSERT_TRUE(set.ok()) << set.status();
@@ -227,15 +227,16 @@ TEST(AckLevels, WhatChangesNothingWaitsForTheQuorumToo) {
   EXPECT_TRUE(absl::IsUnavailable(alone.status())) << alone.status();
   EXPECT_EQ(ReceiptOf(alone.status()), std::nullopt) << "nothing was applied";
   // An error that depends on the data waits for the quorum, too.
-  const auto aborted = a.writer.Await(a.writer.Write(
-      Batch().Set("k", "other", {.when = When::kIfAbsent}),
-      {.ack = Ack::kQuorum, .timeout = absl::Milliseconds(50)}, Room::kAwait));
+  const auto aborted = a.writer.Await(
+      a.writer.Write(Batch().Set("k", "other", {.when = When::kIfAbsent}),
+                     {.ack = Ack::kQuorum, .timeout = absl::Milliseconds(50)},
+                     OnFull::kAwait));
   EXPECT_TRUE(absl::IsUnavailable(aborted.status())) << aborted.status();
   EXPECT_EQ(ReceiptOf(aborted.status()), std::nullopt);
   // With a weaker Ack the answer comes at once, and no record is written.
   const uint64_t last = group[0].engine->last_index();
   const auto memory = a.writer.Await(
-      a.writer.Set("k", "other", {.when = When::kIfAbsent}, Room::kAwait));
+      a.writer.Set("k", "other", {.when = When::kIfAbsent}, OnFull::kAwait));
   ASSERT_TRUE(memory.ok()) << memory.status();
   EXPECT_EQ(memory->receipt.index, last);
   EXPECT_EQ(group[0].engine->last_index(), last);

@@ -92,7 +92,7 @@ TEST(Ack, IsReachedByItsOwnWatermarkOnly) {
   };
   for (const Case& c : cases) {
     PendingAck ack = c.ack;
-    const auto answer = Judge(ack, c.progress);
+    const auto answer = Evaluate(ack, c.progress);
     std::string said;
     if (answer) {
       const auto receipt =
@@ -108,7 +108,7 @@ TEST(Ack, IsReachedByItsOwnWatermarkOnly) {
 
 TEST(Ack, WhatWasReachedBeforeATimeOutIsInTheReceipt) {
   PendingAck ack = To(Ack::kQuorum, 5, kFirst, /*sync_all=*/true);
-  EXPECT_FALSE(Judge(ack, At(5, 0)).has_value());
+  EXPECT_FALSE(Evaluate(ack, At(5, 0)).has_value());
   const absl::Status late = TimedOut(ack);
   EXPECT_TRUE(absl::IsDeadlineExceeded(late));
   EXPECT_EQ(ReceiptOf(late), (Receipt{1, 5, Ack::kDisk}));
@@ -116,10 +116,10 @@ TEST(Ack, WhatWasReachedBeforeATimeOutIsInTheReceipt) {
   EXPECT_EQ(ReceiptOf(Cancelled(ack)), (Receipt{1, 5, Ack::kDisk}));
 
   PendingAck synced = To(Ack::kQuorumDurable, 5);
-  EXPECT_FALSE(Judge(synced, Group(5, 4, {})).has_value());
+  EXPECT_FALSE(Evaluate(synced, Group(5, 4, {})).has_value());
   EXPECT_EQ(ReceiptOf(TimedOut(synced)), (Receipt{1, 5, Ack::kQuorum}));
   PendingAck held = To(Ack::Replicas(3), 5);
-  EXPECT_FALSE(Judge(held, Group(9, 9, {5, 5, 4})).has_value());
+  EXPECT_FALSE(Evaluate(held, Group(9, 9, {5, 5, 4})).has_value());
   EXPECT_EQ(ReceiptOf(TimedOut(held)), (Receipt{1, 5, Ack::Replicas(2)}));
 }
 
@@ -285,7 +285,7 @@ TEST_F(AckQueueTest, EndsWhatJudgingEachWaiterWouldEnd) {
       std::map<int, std::string> expected;
       for (auto i = model.begin(); i != model.end();) {
         auto& [ack, deadline] = i->second;
-        auto answer = Judge(ack, at);
+        auto answer = Evaluate(ack, at);
         if (!answer && deadline <= now) answer = TimedOut(ack);
         if (!answer) {
           ++i;

@@ -1,0 +1,40 @@
+#include "engine/housekeeping/big_key_scanner.h"
+
+#include <utility>
+
+#include "engine/record/databases.h"
+
+namespace vigil::engine {
+namespace {
+
+// Segments in one step: about a millisecond and a half of work, so about
+// 1 % of a core.
+constexpr int kSegmentsPerStep = 16;
+
+}  // namespace
+
+void BigKeyScanner::Step() {
+  for (int i = 0; i < kSegmentsPerStep; ++i) {
+    data_.ReadInTurn(shard_, [this](const Keyspace& keyspace) {
+      keyspace.VisitSome(position_, [this](const Cell& cell) {
+        if (cell.database() == kOwnDatabase) return;
+        under_way_.Add(cell.database(), cell.key(), cell.value().size());
+      });
+    });
+    if (position_ < Table::kPositionEnd) continue;
+    position_ = 0;
+    if (++shard_ < data_.shards()) continue;
+    shard_ = 0;
+    BigKeys done = std::exchange(under_way_, {});
+    MutexLock lock(mu_);
+    complete_ = std::move(done);
+    return;
+  }
+}
+
+BigKeys BigKeyScanner::big_keys() const {
+  MutexLock lock(mu_);
+  return complete_;
+}
+
+}  // namespace vigil::engine

@@ -1,0 +1,47 @@
+// LogWriter: the thread that hands a master's log to the operating system.
+//
+// Group commit: while one blob is written, the next one gathers in the ring. A
+// thread that waits for `persisted` calls Log::Hurry(), and the flusher writes
+// at once. Otherwise the flusher naps for a millisecond after each blob. So
+// blobs are larger, and writers do not have to wake the flusher, which would
+// cost them more than the write itself. After 64 naps without a new record it
+// sleeps until the next one.
+//
+// Thread-safety: the constructor and Stop() from one thread.
+// Lifetime: `log`, `blobs` and `syncer` outlive it, with all that they use.
+// Errors: the first one ends the thread.
+#ifndef VIGIL_ENGINE_LOG_LOG_WRITER_H_
+#define VIGIL_ENGINE_LOG_LOG_WRITER_H_
+
+#include <atomic>
+
+#include "engine/base/thread.h"
+#include "engine/log/blob_writer.h"
+#include "engine/log/log.h"
+#include "engine/log/syncer.h"
+
+namespace vigil::engine {
+
+class LogWriter {
+ public:
+  // `sync_each`: every blob is synced at once (FsyncPolicy::kAlways).
+  LogWriter(Log& log, BlobWriter& blobs, Syncer& syncer, bool sync_each);
+  ~LogWriter() { Stop(); }
+
+  // Writes what is in the log now, and ends the thread.
+  void Stop();
+
+ private:
+  void Run();
+
+  Log& log_;
+  BlobWriter& blobs_;
+  Syncer& syncer_;
+  const bool sync_each_;
+  std::atomic<bool> stopping_{false};
+  Thread thread_;  // last: it uses all of the above
+};
+
+}  // namespace vigil::engine
+
+#endif  // VIGIL_ENGINE_LOG_LOG_WRITER_H_

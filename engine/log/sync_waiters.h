@@ -1,0 +1,73 @@
+// SyncWaiters: wakes each writer that waits for a sync only when its own
+// sync has ended.
+//
+//   sync 7 of all up to 100 ───────▶ turn 7 wakes        sync 8 of all up to 102 ───▶ turn 8
+//       101, 102 come: turn 8                               103 comes: turn 9
+//
+// A writer that comes while a sync runs has to wait for the next one. With a
+// single signal for all writers, the running sync would wake it in vain. With
+// many writers that was a third of all wake-ups.
+//
+// Thread-safety: thread-safe; one thread calls Begin() and End().
+#ifndef VIGIL_ENGINE_LOG_SYNC_WAITERS_H_
+#define VIGIL_ENGINE_LOG_SYNC_WAITERS_H_
+
+#include <array>
+#include <atomic>
+#include <cstdint>
+
+#include "engine/base/clock.h"
+#include "engine/base/signal.h"
+
+namespace vigil::engine {
+
+class SyncWaiters {
+ public:
+  // The sync that a writer waits for. Get it before you check whether
+  // you have to wait.
+  class Turn {
+   private:
+    friend class SyncWaiters;
+    uint64_t parity = 0;
+    uint64_t seen = 0;
+  };
+  // The turn of a writer that waits until `index` is durable.
+  Turn Of(uint64_t index) const {
+    // Read the signals first: from here on the end of either turn is not
+    // missed.
+    const std::array<uint64_t, 2> seen = {signals_[0].Seen(),
+                                          signals_[1].Seen()};
+    const uint64_t running = running_;
+    Turn turn;
+    turn.parity = index <= running >> 1 ? running & 1 : (running & 1) ^ 1;
+    turn.seen = seen[turn.parity];
+    return turn;
+  }
+  // Returns true as soon as the turn has ended, or WakeAll() was called; false
+  // if `deadline`, of SystemClock, passed first.
+  bool Await(const Turn& turn, MonoTime deadline) {
+    return signals_[turn.parity].WaitPast(turn.seen, deadline);
+  }
+
+  // A sync of all records up to `index` begins. REQUIRES: the one
+  // before has ended.
+  void Begin(uint64_t index) { running_ = index << 1 | ((running_ & 1) ^ 1); }
+  void End() {
+    // Index 0: while no sync runs, every writer waits for the next one.
+    const uint64_t parity = running_ & 1;
+    running_ = parity;
+    signals_[parity].Notify();
+  }
+  void WakeAll() {
+    for (Signal& signal : signals_) signal.Notify();
+  }
+
+ private:
+  //  index 63 | the lowest bit of the turn's number |, changed in one piece.
+  std::atomic<uint64_t> running_{0};
+  std::array<Signal, 2> signals_;
+};
+
+}  // namespace vigil::engine
+
+#endif  // VIGIL_ENGINE_LOG_SYNC_WAITERS_H_

@@ -1,0 +1,147 @@
+#include "engine/snapshot/data_set_iterator.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "engine/keyspace/cell_heap.h"
+#include "engine/record/record.h"
+
+namespace vigil::engine {
+namespace {
+
+// Segments visited in one call if they are empty: a millisecond's work.
+constexpr int kSegmentsMax = 4096;
+
+// A segment has at most 62 * 8 slots, each with a small cell, whose record is a
+// few bytes longer.
+static_assert(62 * 8 * (CellSizes::kBytesMax + 32) <=
+              DataSetIterator::kBeyondMax);
+
+// The most that is reserved for a caller who sets no bound.
+constexpr size_t kReserved = 1 << 20;
+
+void Encode(const Cell& cell, std::string& out) {
+  EncodeRecord({.type = RecordType::kSet,
+                .index = cell.version(),
+                .expires_at = cell.expires_at(),
+                .key = cell.key(),
+                .value = cell.value(),
+                .database = cell.database()},
+               out);
+}
+
+}  // namespace
+
+DataSetIterator::DataSetIterator(const DataSet& data, const Log& log,
+                                 SnapshotCache& share,
+                                 const std::optional<SnapshotResume>& resume)
+    : data_(data),
+      log_(log),
+      share_(share),
+      entered_(share.Enter()),
+      begin_index_(log.last_index()),
+      begin_(entered_.head),
+      floor_(begin_index_) {
+  next_ = begin_;
+  if (resume) {
+    // `resume` comes from outside. If its points are invalid, the walk begins
+    // at the beginning and covers everything.
+    const auto is_place = [&](const SnapshotCursor& point) {
+      return point.shard < data.shards() &&
+             point.position < Table::kPositionEnd;
+    };
+    const bool good = is_place(resume->begin) && is_place(resume->at);
+    begin_ = good ? resume->begin : SnapshotCursor{};
+    next_ = good ? resume->at : SnapshotCursor{};
+    if (next_ < begin_) wraps_ = 1;
+  }
+  at_ = next_;
+}
+
+std::string DataSetIterator::Next(size_t bytes_max) {
+  if (!large_.empty()) return NextLarge();
+  if (done()) return {};
+  std::string records = share_.Next(
+      entered_, next_, floor_,
+      [&](SnapshotCache::Piece& piece) {
+        // Taken before any entry is read.
+        piece.floor = log_.last_index();
+        piece.wraps = EncodeSome(bytes_max, piece.records);
+        piece.to = next_;
+        return large_.empty();
+      },
+      [&](const SnapshotCache::Piece& piece) {
+        floor_ = piece.floor;
+        next_ = piece.to;
+        wraps_ += piece.wraps;
+      });
+  if (large_.empty()) at_ = next_;
+  return records;
+}
+
+// Encodes segments from next_ on. Returns how often it has passed the
+// last shard's end.
+int DataSetIterator::EncodeSome(size_t bytes_max, std::string& out) {
+  int wraps = 0;
+  // The last segment may exceed `bytes_max`, by more than `bytes_max` itself if
+  // values have a kilobyte. Room that is not used costs nothing; growing does.
+  out.reserve(4 * std::min(bytes_max, kReserved / 4));
+  for (int i = 0; i < kSegmentsMax; ++i) {
+    EncodeSegment(out);
+    if (next_.position >= Table::kPositionEnd) {
+      next_ = {.shard = (next_.shard + 1) % data_.shards()};
+      if (next_.shard == 0) ++wraps;
+    }
+    if (IsRound(wraps_ + wraps) || !large_.empty() || out.size() >= bytes_max)
+      break;
+  }
+  return wraps;
+}
+
+void DataSetIterator::EncodeSegment(std::string& out) {
+  data_.ReadInTurn(next_.shard, [&](const Keyspace& keyspace) {
+    // A cell is encoded while the next one is on its way from memory.
+    const Cell* previous = nullptr;
+    keyspace.VisitSome(next_.position, [&](const Cell& cell) {
+      if (IsLarge(cell)) {
+        large_.push_back(
+            {keyspace.HashOf(cell), cell.database(), std::string(cell.key())});
+      } else {
+        cell.PrefetchRest();
+        if (previous != nullptr) Encode(*previous, out);
+        previous = &cell;
+      }
+    });
+    if (previous != nullptr) Encode(*previous, out);
+  });
+  // In the order of the walk, from the back.
+  std::sort(large_.begin(), large_.end(),
+            [](const LargeKey& a, const LargeKey& b) {
+              return PlaceOf(a.hash) > PlaceOf(b.hash);
+            });
+}
+
+// Encodes the present entry of a large key. If the key was deleted meanwhile,
+// it is left out; the log has its deletion.
+std::string DataSetIterator::NextLarge() {
+  const LargeKey key = std::move(large_.back());
+  large_.pop_back();
+  floor_ = log_.last_index();
+  CellPin pin;
+  std::string out;
+  data_.ReadHash(key.hash, [&](const Keyspace& keyspace) {
+    const Cell* const cell =
+        keyspace.FindStored(key.hash, key.database, key.key);
+    if (cell == nullptr) return;
+    if (IsLarge(*cell)) {
+      pin = CellPin(*cell);
+    } else {
+      Encode(*cell, out);
+    }
+  });
+  if (pin.get() != nullptr) Encode(*pin.get(), out);
+  if (large_.empty()) at_ = next_;
+  return out;
+}
+
+}  // namespace vigil::engine

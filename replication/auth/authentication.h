@@ -1,0 +1,109 @@
+// Authentication: two nodes prove to each other that they belong to the same group,
+// before they exchange anything else. Pure: decides what is sent and what is
+// accepted.
+//
+//   dials                                   is dialled
+//     nonce ─────────────────────────────▶
+//           ◀───────────────────────────── challenge = time, random, seal
+//     proof = HMAC(secret, "dials",
+//       address, nonce, challenge) ──────▶  one of the secrets gives the same
+//     the secret gives the same  ◀──────── proof = HMAC(secret, "is dialled", ...), pass
+//     every other call, with the pass ───▶  its seal is good
+//
+// The secret is never sent. The dialling node proves itself first, so a
+// stranger who dials gets no proof to guess secrets with. It sends nothing else
+// before the dialled node has proved itself, so a stranger at a member's
+// address learns nothing. A proof is valid for one challenge and for the
+// address that was dialled, so a stranger at one member's address cannot use it
+// at another's. Without TLS, a relay between two nodes can deceive them, but
+// only one member at a time.
+//
+// The dialled node keeps no state. It seals challenges and passes with a key of
+// this process, together with the peer's end of the connection (as the
+// transport names it). So they are not valid on another connection, nor after a
+// restart. A pass also ends when the credentials that it was given under are
+// replaced.
+//
+// Thread-safety: immutable.
+#ifndef VIGIL_REPLICATION_AUTH_AUTHENTICATION_H_
+#define VIGIL_REPLICATION_AUTH_AUTHENTICATION_H_
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "absl/time/time.h"
+#include "engine/base/clock.h"
+
+namespace vigil::replication {
+
+// The length of a nonce, and of the random part of a challenge and of a pass.
+inline constexpr size_t kNonceBytes = 16;
+// A peer answers a challenge at once. When a pass has expired, it asks for
+// another.
+inline constexpr absl::Duration kChallengeValid = absl::Seconds(30);
+inline constexpr absl::Duration kPassValid = absl::Minutes(10);
+
+struct Proof {
+  std::string nonce;
+  std::string challenge;
+  std::string address;  // the one that was dialled
+  std::string proof;    // empty: there is no secret
+};
+
+// The proof of the dialling node. Empty without a secret.
+std::string ProofOfDialler(const std::vector<std::string>& secrets,
+                           const Proof& what);
+// Whether `proof` is the dialled node's proof. `what` is as it was sent.
+bool IsProofOfDialled(const std::vector<std::string>& secrets,
+                      const Proof& what, std::string_view proof);
+
+// The dialled node's side. `peer` is the other end of the connection.
+class Authentication {
+ public:
+  // `key` is random, and known to this process only. `address` is where the
+  // other members reach this node.
+  Authentication(std::string key, std::string address);
+
+  struct Granted {
+    std::string proof;
+    std::string pass;
+  };
+
+  // REQUIRES: `random` has kNonceBytes. kInvalidArgument: the nonce has another
+  // length.
+  absl::StatusOr<std::string> Challenge(std::string_view nonce,
+                                        std::string_view peer,
+                                        std::string_view random,
+                                        MonoTime now) const;
+
+  // kUnauthenticated: the message tells the dialling node why.
+  absl::StatusOr<Granted> Prove(const Proof& proof, std::string_view peer,
+                                const std::vector<std::string>& secrets,
+                                uint64_t version, std::string_view random,
+                                MonoTime now) const;
+
+  // kUnauthenticated: the pass is not valid, or no longer.
+  absl::Status Check(std::string_view pass, std::string_view peer,
+                     uint64_t version, MonoTime now) const;
+
+ private:
+  std::string Stamp(MonoTime now) const;
+  // `stamped` begins with a Stamp().
+  bool IsOver(std::string_view stamped, absl::Duration valid,
+              MonoTime now) const;
+  std::string Seal(std::string_view what, std::string_view peer,
+                   std::string_view nonce, std::string_view plain) const;
+
+  const std::string key_;
+  const std::string address_;
+  // Secret. Without it a stamp would tell anybody how long the machine is up.
+  const uint64_t time_offset_;
+};
+
+}  // namespace vigil::replication
+
+#endif  // VIGIL_REPLICATION_AUTH_AUTHENTICATION_H_

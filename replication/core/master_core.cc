@@ -1,0 +1,176 @@
+#include "replication/core/master_core.h"
+
+#include <algorithm>
+#include <functional>
+#include <utility>
+
+namespace vigil::replication {
+
+MasterCore::MasterCore(const Configuration& configuration, NodeId self,
+                       const Epoch& epoch, uint64_t first_index, MonoTime now,
+                       uint64_t bytes)
+    : self_(self),
+      configuration_(configuration),
+      first_index_(first_index),
+      begun_(now),
+      point_{.epoch = epoch},
+      // Without the epoch's own record, which is nobody's write: otherwise a
+      // bound of one operation would refuse the first.
+      unreplicated_(first_index, bytes),
+      reads_(configuration, self) {
+  SetConfiguration(configuration, now);
+}
+
+bool MasterCore::SetConfiguration(const Configuration& configuration,
+                                  MonoTime now) {
+  configuration_ = configuration;
+  reads_.SetConfiguration(configuration);
+  std::erase_if(replicas_, [this](const auto& each) {
+    return !each.second.linked && !Votes(each.first);
+  });
+  point_.replicas = 0;
+  for (const Member& member : configuration_.voters()) {
+    if (member.id == self_) continue;
+    const auto [replica, fresh] = replicas_.try_emplace(member.id);
+    if (fresh) replica->second.heard = now;
+    ++point_.replicas;
+  }
+  // While one of seven members is replaced, there is one replica more than
+  // held_by has places.
+  point_.replicas =
+      std::min(point_.replicas, static_cast<int>(point_.held_by.size()));
+  return Recompute();
+}
+
+bool MasterCore::OnLocalHeld(uint64_t held) {
+  if (held <= local_held_) return false;
+  local_held_ = held;
+  return Recompute();
+}
+
+void MasterCore::OnLocalDurable(uint64_t durable) {
+  if (durable <= local_durable_) return;
+  local_durable_ = durable;
+  Recompute();
+}
+
+void MasterCore::OnAppended(uint64_t last, uint64_t bytes, MonoTime now) {
+  unreplicated_.OnAppended(last, bytes, now);
+}
+
+bool MasterCore::OnAck(NodeId from, const ReplicaAck& ack, MonoTime now) {
+  const auto it = replicas_.find(from);
+  if (it == replicas_.end() || ack.epoch != epoch()) return false;
+  ReplicaProgress& replica = it->second;
+  replica.heard = now;
+  if (!replica.formed)
+    replica.caught_up_at = std::max(point_.index, first_index_);
+  replica.formed = ack.formed;
+  if (!ack.formed) return false;
+  reads_.OnEcho(from, ack.round);
+  if (ack.held > replica.held && Votes(from) &&
+      Holders(ack.held) < configuration_.commit_quorum() - 1) {
+    replica.first_at = ack.held;
+  }
+  // Never goes back: a replica keeps what it has acknowledged in this epoch.
+  replica.held = std::max(replica.held, ack.held);
+  replica.durable = std::max(replica.durable, ack.durable);
+  return Recompute();
+}
+
+void MasterCore::OnLinked(NodeId id, MonoTime now, bool goes_on) {
+  if (id == self_) return;
+  ReplicaProgress& replica = replicas_[id];
+  replica.linked = true;
+  replica.formed = replica.formed && goes_on;
+  replica.heard = now;
+}
+
+void MasterCore::OnUnlinked(NodeId id, bool silent) {
+  const auto it = replicas_.find(id);
+  if (it == replicas_.end()) return;
+  it->second.linked = false;
+  if (!silent) it->second.formed = false;
+  if (!Votes(id)) replicas_.erase(it);
+}
+
+bool MasterCore::IsIsolated(MonoTime now, absl::Duration timeout) const {
+  return !configuration_.IsCommitQuorum([&](const Member& member) {
+    return member.id == self_ || now - replicas_.at(member.id).heard <= timeout;
+  });
+}
+
+uint64_t MasterCore::HeldBy(NodeId id) const {
+  const auto it = replicas_.find(id);
+  return it == replicas_.end() ? 0 : it->second.held;
+}
+
+int MasterCore::Holders(uint64_t index) const {
+  return static_cast<int>(
+      std::count_if(replicas_.begin(), replicas_.end(), [&](const auto& each) {
+        return each.second.held >= index && Votes(each.first);
+      }));
+}
+
+std::vector<NodeId> MasterCore::QuickReplicas() const {
+  if (configuration_.joint()) return {};
+  std::vector<std::pair<uint64_t, NodeId>> replicas;
+  for (const auto& [id, replica] : replicas_) {
+    if (replica.linked && replica.formed && Votes(id))
+      replicas.emplace_back(replica.first_at, id);
+  }
+  const auto needed = static_cast<size_t>(configuration_.commit_quorum() - 1);
+  if (replicas.size() < needed) return {};
+  std::sort(replicas.begin(), replicas.end(), std::greater<>());
+  std::vector<NodeId> quick;
+  for (size_t i = 0; i < needed; ++i) quick.push_back(replicas[i].second);
+  return quick;
+}
+
+int MasterCore::GoodReplicas(MonoTime now, absl::Duration max_lag) const {
+  return static_cast<int>(
+      std::count_if(replicas_.begin(), replicas_.end(), [&](const auto& each) {
+        const ReplicaProgress& replica = each.second;
+        return replica.formed && now - replica.heard <= max_lag &&
+               Votes(each.first);
+      }));
+}
+
+bool MasterCore::LacksReplicas(int needed, absl::Duration max_lag,
+                               MonoTime now) {
+  if (GoodReplicas(now, max_lag) >= needed) {
+    had_enough_ = true;
+    return false;
+  }
+  return had_enough_ || now - begun_ > max_lag;
+}
+
+uint64_t MasterCore::OfThisEpoch(uint64_t index) const {
+  return index < first_index_ ? 0 : index;
+}
+
+bool MasterCore::Recompute() {
+  std::vector<uint64_t> held;
+  for (const auto& [id, replica] : replicas_) {
+    if (Votes(id)) held.push_back(replica.held);
+  }
+  std::sort(held.begin(), held.end(), std::greater<>());
+  point_.held_by = {};
+  std::copy_n(held.begin(), std::min(held.size(), point_.held_by.size()),
+              point_.held_by.begin());
+  const uint64_t durable = configuration_.Agreed([&](const Member& member) {
+    return member.id == self_ ? local_durable_
+                              : replicas_.at(member.id).durable;
+  });
+  point_.durable = std::max(point_.durable, OfThisEpoch(durable));
+  const uint64_t commit =
+      OfThisEpoch(configuration_.Agreed([&](const Member& member) {
+        return member.id == self_ ? local_held_ : replicas_.at(member.id).held;
+      }));
+  if (commit <= point_.index) return false;
+  point_.index = commit;
+  unreplicated_.OnCommitted(commit);
+  return true;
+}
+
+}  // namespace vigil::replication

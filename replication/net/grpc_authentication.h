@@ -1,0 +1,62 @@
+// Authentication over gRPC: both ends of proto/admission.proto, and the check
+// with which every handler of every other service begins.
+#ifndef VIGIL_REPLICATION_NET_GRPC_AUTHENTICATION_H_
+#define VIGIL_REPLICATION_NET_GRPC_AUTHENTICATION_H_
+
+#include <grpcpp/grpcpp.h>
+
+#include <functional>
+#include <memory>
+#include <string>
+
+#include "absl/status/statusor.h"
+#include "absl/time/time.h"
+#include "engine/base/clock.h"
+#include "engine/base/logger.h"
+#include "replication/auth/credentials.h"
+#include "replication/net/grpc_service.h"
+
+namespace vigil::replication {
+
+// The dialled node's side.
+//
+// Thread-safe. Lifetime: it must outlive the services that call it. The
+// arguments of the factory must outlive it.
+class Authenticator : public GrpcService {
+ public:
+  // Every handler calls this first. OK if this node admits everybody, or if the
+  // caller was admitted on this connection under the current credentials.
+  // Otherwise the handler returns this status at once, so the caller has learnt
+  // and changed nothing.
+  virtual grpc::Status Admit(const grpc::ServerContextBase& context) = 0;
+};
+
+// `address` is where the other members reach this node. Logs refusals, each at
+// most once a minute.
+std::unique_ptr<Authenticator> MakeAuthenticator(const Credentials& credentials,
+                                                 std::string address,
+                                                 const Clock& clock,
+                                                 Logger logger);
+
+// The dialling node's side. It makes two calls, and gets a pass for the other
+// calls on that channel. Use it only if Security::admits().
+class AuthenticationCall {
+ public:
+  // Calls `done` once, on a thread of the loop, and at the latest a moment after
+  // `deadline` or Cancel(). kUnauthenticated: one side refused the other.
+  static std::shared_ptr<AuthenticationCall> Start(
+      GrpcLoop& loop, std::shared_ptr<grpc::Channel> channel,
+      std::shared_ptr<const Credentials::Version> credentials,
+      std::string address, absl::Time deadline,
+      std::function<void(absl::StatusOr<std::string> pass)> done);
+
+  virtual ~AuthenticationCall() = default;
+  virtual void Cancel() = 0;
+};
+
+// Sends the pass along with a call.
+void ShowPass(const std::string& pass, grpc::ClientContext& context);
+
+}  // namespace vigil::replication
+
+#endif  // VIGIL_REPLICATION_NET_GRPC_AUTHENTICATION_H_

@@ -1,0 +1,39 @@
+// LogRateLimiter: keeps the log readable when peers try again and again. A line that
+// was logged within the last minute is not logged again.
+//
+// Thread-safety: thread-compatible. Memory: bounded.
+#ifndef VIGIL_REPLICATION_NET_LOG_RATE_LIMITER_H_
+#define VIGIL_REPLICATION_NET_LOG_RATE_LIMITER_H_
+
+#include <cstddef>
+#include <map>
+#include <string>
+
+#include "absl/time/time.h"
+#include "engine/base/clock.h"
+
+namespace vigil::replication {
+
+class LogRateLimiter {
+ public:
+  static constexpr absl::Duration kQuiet = absl::Minutes(1);
+  // More different lines than the members can cause. When there are so many,
+  // all are forgotten.
+  static constexpr size_t kLinesMax = 100;
+
+  // Whether to log the line. If so, it counts as logged.
+  bool Say(const std::string& line, MonoTime now) {
+    const auto said = said_.find(line);
+    if (said != said_.end() && now - said->second < kQuiet) return false;
+    if (said_.size() >= kLinesMax) said_.clear();
+    said_[line] = now;
+    return true;
+  }
+
+ private:
+  std::map<std::string, MonoTime> said_;
+};
+
+}  // namespace vigil::replication
+
+#endif  // VIGIL_REPLICATION_NET_LOG_RATE_LIMITER_H_

@@ -1,0 +1,108 @@
+// StatusSnapshot: the state of the member, for the rest of the node to read at any
+// moment. The replicator writes it.
+//
+// Thread-safe. Takes no lock but its own, so readers never wait for the
+// replicator, whatever that does.
+#ifndef VIGIL_REPLICATION_STATUS_SNAPSHOT_H_
+#define VIGIL_REPLICATION_STATUS_SNAPSHOT_H_
+
+#include <atomic>
+#include <cstdint>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "engine/base/mutex.h"
+#include "replication/core/master_core.h"
+#include "replication/core/unreplicated.h"
+#include "replication/dropped/dropped_files.h"
+#include "replication/protocol/commit_point.h"
+#include "replication/protocol/log_facts.h"
+#include "replication/protocol/member_messages.h"
+#include "replication/protocol/position.h"
+
+namespace vigil::replication {
+
+struct ReplicatorStatus {
+  MemberView view;
+  // The master of `view.epoch`, if known.
+  std::string master_address;
+  bool settled_master = false;  // master, and its epoch record is committed
+  bool isolated = false;
+  int good_replicas = 0;
+  bool syncing = false;          // in a full sync or a rewind
+  uint64_t master_last = 0;      // replica: the master's log end, as last heard
+  uint64_t missing_records = 0;  // master: lost in the failover
+  uint64_t full_syncs = 0;
+  uint64_t rewinds = 0;
+  uint64_t resumed_syncs = 0;  // streams that resumed a full sync
+  bool chained = false;        // the log comes from another replica
+  DroppedCounters dropped;
+  std::string refusal;  // why the master refuses this node; or empty
+  std::string reason;   // why the role is what it is
+  // On a master: the other members, and the read replicas and newcomers that
+  // follow it. On a replica: the nodes that follow it.
+  std::vector<std::pair<Member, ReplicaProgress>> replicas;
+  std::string change_waits_for;  // why a change of members has not begun yet
+};
+
+// What a write must know before it begins, read together so that the values are
+// consistent.
+struct WriteTerms {
+  Epoch epoch;  // that this node is master of; {}: none
+  UnreplicatedFrom unreplicated;
+  int good_replicas = 0;
+  int replicas_needed = 0;      // min_replicas_to_write
+  bool lacks_replicas = false;  // and the time to get them is over
+};
+
+class StatusSnapshot {
+ public:
+  explicit StatusSnapshot(int replicas_needed)
+      : replicas_needed_(replicas_needed) {}
+
+  // --- Any thread.
+  // As of the last step, but with the position of a log that ends at
+  // `last_index`.
+  MemberView ViewAt(uint64_t last_index) const;
+  ReplicatorStatus status() const;
+  History history() const;
+  LogFacts log_facts() const;
+  WriteTerms write_terms() const;
+  CommitPoint commit_point() const;
+  bool isolated() const { return isolated_; }
+  uint64_t switches() const { return switches_; }  // see Replicator
+
+  // --- The replicator only.
+  // `leader` is nullptr on a replica. Returns the previous commit point.
+  CommitPoint SetCommitPoint(const CommitPoint& now, const MasterCore* leader);
+  // This node is no longer master of any epoch.
+  void EndEpoch();
+  void SetHistory(const History& history);
+  // A full sync or a rewind begins to replace the data, or has ended doing so.
+  void CountSwitch() { ++switches_; }
+  struct Changes {
+    bool role = false;  // a subscriber to the role, or a sentinel, would notice
+    bool log = false;   // log_facts() has changed
+  };
+  // `reason` is kept until the role changes again. Without a change of role it
+  // is ignored.
+  Changes SetStatus(ReplicatorStatus status, const std::string& reason,
+                    const History& history, bool lacks_replicas);
+
+ private:
+  const int replicas_needed_;
+  mutable Mutex mu_;
+  ReplicatorStatus status_ ABSL_GUARDED_BY(mu_);
+  History history_ ABSL_GUARDED_BY(mu_);
+  // On a replica: the master's commit index, in the epoch {}.
+  CommitPoint commit_point_ ABSL_GUARDED_BY(mu_);
+  UnreplicatedFrom unreplicated_ ABSL_GUARDED_BY(mu_);
+  bool lacks_replicas_ ABSL_GUARDED_BY(mu_) = false;
+  std::atomic<bool> isolated_{false};
+  std::atomic<uint64_t> switches_{0};
+};
+
+}  // namespace vigil::replication
+
+#endif  // VIGIL_REPLICATION_STATUS_SNAPSHOT_H_

@@ -1,0 +1,66 @@
+// MasterHealth: does the group have a master? What this sentinel thinks (its
+// opinion, subjectively down), and whether enough sentinels think so too
+// (objectively down).
+//
+// The master is absent when the group has no standing master (topology.h). An
+// absent master counts as down
+//
+//   at once      if the last master is subjectively down;
+//   as soon as   every member has answered since then or is down, if no promise
+//                is unused. The master restarted as a replica, its disk failed,
+//                or the group is new; no failover can be under way;
+//   after        down_after otherwise. A leader has fenced and may be about to
+//                promote; if it died, another one has to begin.
+//
+// It stays down until the group has a standing master again.
+//
+// Thread-safety: thread-compatible.
+#ifndef VIGIL_SENTINEL_DETECTION_MASTER_HEALTH_H_
+#define VIGIL_SENTINEL_DETECTION_MASTER_HEALTH_H_
+
+#include <optional>
+#include <string>
+
+#include "engine/base/clock.h"
+#include "sentinel/detection/topology.h"
+#include "sentinel/protocol/options.h"
+
+namespace vigil::sentinel {
+
+class MasterHealth {
+ public:
+  explicit MasterHealth(const Options& options) : options_(options) {}
+
+  // Judges the master again. `trusted` is false in TILT: then nothing is down.
+  void Update(const Topology& topology, bool trusted, MonoTime now);
+
+  bool down() const { return down_; }
+  bool odown() const { return odown_; }
+  // How many sentinels see the master down, this one included.
+  int agreeing() const { return agreeing_; }
+  // Why the master is down, in words; empty if it is not.
+  const std::string& why() const { return why_; }
+  // Since when there is no standing master.
+  std::optional<MonoTime> absent_since() const { return absent_since_; }
+  Opinion opinion(const Topology& topology) const {
+    return {down_, topology.newest_epoch(), topology.newest_master()};
+  }
+  MonoTime deadline() const { return deadline_; }
+
+ private:
+  std::string WhyDown(const Topology& topology, MonoTime now);
+  int CountAgreeing(const Topology& topology, MonoTime now);
+
+  Options options_;
+  Epoch about_;  // the epoch that is judged: the newest that had a master
+  std::optional<MonoTime> absent_since_;
+  bool down_ = false;
+  bool odown_ = false;
+  int agreeing_ = 0;
+  std::string why_;
+  MonoTime deadline_ = MonoTime::InfiniteFuture();
+};
+
+}  // namespace vigil::sentinel
+
+#endif  // VIGIL_SENTINEL_DETECTION_MASTER_HEALTH_H_

@@ -1,0 +1,240 @@
+// Tests of walks over a data set: where they begin and resume, and what they
+// share; and of the receiver, which combines a walk with the log.
+#include "engine/snapshot/data_set_iterator.h"
+
+#include <gtest/gtest.h>
+
+#include <algorithm>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "engine/memory/page_pool.h"
+#include "engine/snapshot/staging.h"
+#include "tests/engine/engine_fixture.h"
+
+namespace vigil::engine {
+namespace {
+
+constexpr size_t kPiece = 1000;
+
+class SnapshotIteratorTest : public EngineTest {
+ protected:
+  void Fill(int keys) {
+    OpenInMemory();
+    engine_->OpenGate({});
+    for (int i = 0; i < keys; ++i)
+      Set("k" + std::to_string(i), std::string(40, 'v'));
+  }
+  // Makes various changes to some of the keys.
+  void Change(int keys) {
+    for (int i = 0; i < keys; i += 3) Set("k" + std::to_string(i), "changed");
+    for (int i = 1; i < keys; i += 7)
+      ASSERT_TRUE(engine_->Delete("k" + std::to_string(i), kForever).ok());
+    Set("new" + std::to_string(engine_->last_index()), "v");
+  }
+
+  static void Take(SnapshotIterator& walk, Content& content) {
+    Replay(walk.Next(kPiece), content);
+  }
+  static void TakeAll(SnapshotIterator& walk, Content& content) {
+    while (!walk.done()) Take(walk, content);
+  }
+  // Applies the log after `index` to `content`, and compares it with the
+  // engine.
+  void ExpectExact(Content content, uint64_t index) {
+    while (index < engine_->last_index()) {
+      const auto slice = engine_->ReadLog(index + 1, 1 << 20);
+      ASSERT_TRUE(slice.ok());
+      Replay(slice->records, content);
+      index = slice->last;
+    }
+    EXPECT_EQ(content, ContentOf(*engine_));
+  }
+};
+
+TEST_F(SnapshotIteratorTest, GoesOnWhereAnotherStopped) {
+  Fill(10'000);
+  Content content;
+  auto walk = engine_->Walk();
+  const uint64_t begin_index = walk->begin_index();
+  int walks = 0;
+  for (; !walk->done(); ++walks) {
+    Take(*walk, content);
+    const SnapshotResume resume{walk->begin(), walk->at()};
+    if (walk->done()) break;
+    walk.reset();
+    Change(10'000);
+    walk = engine_->Walk(resume);
+  }
+  EXPECT_GT(walks, 15);
+  EXPECT_EQ(walk->at(), walk->begin()) << "once round";
+  ExpectExact(std::move(content), begin_index);
+}
+
+// So the receiver can write them to its disk without sorting or merging.
+TEST_F(SnapshotIteratorTest, VisitsTheKeysInTheOrderOfTheStateOnDisk) {
+  options_.shards = 64;
+  OpenOnDisk();
+  engine_->OpenGate({});
+  for (int i = 0; i < 10'000; ++i) Set("k" + std::to_string(i), "v");
+  uint64_t before = 0;
+  const auto walk = engine_->Walk();
+  while (!walk->done()) {
+    uint64_t last = before;
+    const std::string records = walk->Next(kPiece);
+    const std::vector<EncodedRecord> decoded = *DecodeRecords(records);
+    for (const auto& [record, bytes] : decoded) {
+      const uint64_t place =
+          PlaceOf(HashKey(record.database, record.key, walk->hash_seed()));
+      EXPECT_GE(place, before);
+      last = std::max(last, place);
+    }
+    before = last;
+  }
+}
+
+TEST_F(SnapshotIteratorTest, ASecondOneBeginsWhereTheFirstIsAndSharesTheRest) {
+  Fill(20'000);
+  Content first;
+  Content second;
+  const auto a = engine_->Walk();
+  for (int i = 0; i < 10; ++i) Take(*a, first);
+  Change(20'000);
+  const auto b = engine_->Walk();
+  EXPECT_EQ(b->begin(), a->at());
+  while (!a->done() || !b->done()) {
+    if (!a->done()) Take(*a, first);
+    if (!b->done()) Take(*b, second);
+  }
+  EXPECT_GT(engine_->shared_walk_pieces(), 20u);
+  EXPECT_EQ(b->at(), b->begin());
+  Change(20'000);
+  ExpectExact(std::move(first), a->begin_index());
+  ExpectExact(std::move(second), b->begin_index());
+}
+
+TEST_F(SnapshotIteratorTest, WhoFallsBehindEncodesForItself) {
+  Fill(3000);
+  Content content;
+  const auto slow = engine_->Walk();
+  Content fast;
+  TakeAll(*engine_->Walk(), fast);
+  TakeAll(*slow, content);
+  EXPECT_EQ(content, fast);
+}
+
+// Data that were read before a walk began may lack changes that are not in the
+// log after its begin either.
+TEST_F(SnapshotIteratorTest, AnOlderPieceIsNotShared) {
+  Fill(100);
+  const auto a = engine_->Walk();
+  const auto b = engine_->Walk();
+  Content old;
+  TakeAll(*a, old);
+  Change(100);
+  const auto c = engine_->Walk(SnapshotResume{});
+  Content content;
+  TakeAll(*c, content);
+  EXPECT_EQ(content, ContentOf(*engine_));
+}
+
+TEST_F(SnapshotIteratorTest, APlaceThatIsNoneIsTheBeginning) {
+  Fill(100);
+  const SnapshotCursor no_shard{.shard = 4};
+  const SnapshotCursor no_position{.position = UINT64_MAX};
+  // A valid position, but not the beginning of a segment.
+  const SnapshotCursor between{.shard = 3, .position = (uint64_t{1} << 48) - 1};
+  const SnapshotResume bad[] = {{no_shard, {}},    {{}, no_shard},
+                                {no_position, {}}, {{}, no_position},
+                                {between, {}},     {between, between}};
+  for (const SnapshotResume& resume : bad) {
+    Content content;
+    TakeAll(*engine_->Walk(resume), content);
+    EXPECT_EQ(content, ContentOf(*engine_));
+  }
+}
+
+TEST_F(SnapshotIteratorTest, OfOneShardAndOneSegment) {
+  options_.shards = 1;
+  Fill(3);
+  Content content;
+  TakeAll(*engine_->Walk(), content);
+  EXPECT_EQ(content, ContentOf(*engine_));
+  OpenInMemory();
+  const auto walk = engine_->Walk();
+  EXPECT_EQ(walk->Next(kPiece), "");
+  EXPECT_TRUE(walk->done()) << "nothing is there";
+}
+
+// The walk keeps no old value in memory, however fast values are overwritten.
+TEST_F(SnapshotIteratorTest, LargeValuesAreThoseOfTheMomentOfTheirOwnPiece) {
+  options_.shards = 1;
+  OpenInMemory();
+  engine_->OpenGate({});
+  for (int i = 0; i < 8; ++i)
+    Set("k" + std::to_string(i), std::string(10'000, 'a'));
+  Content content;
+  const auto walk = engine_->Walk();
+  Take(*walk, content);  // visits all keys
+  EXPECT_EQ(walk->at(), walk->begin());
+  for (int i = 0; i < 4; ++i)
+    Set("k" + std::to_string(i), std::string(10'000, 'b'));
+  Set("k4", "short");
+  ASSERT_TRUE(engine_->Delete("k5", kForever).ok());
+  const uint64_t last = engine_->last_index();
+  Content rest;
+  TakeAll(*walk, rest);
+  EXPECT_GE(walk->floor(), last);
+  for (const auto& [key, value] : rest)
+    EXPECT_EQ(value, ContentOf(*engine_)[key]);
+  content.merge(rest);
+  ExpectExact(std::move(content), walk->begin_index());
+}
+
+// Regression test: until the end of the sync, each deleted key took memory.
+TEST(Staging, RemembersNoDeletedKeysAfterTheWalk) {
+  PagePool pool;
+  Staging staging(nullptr, Keyspaces({}, 4, pool), 0, 1 << 20);
+  ASSERT_TRUE(staging.AddLog(DeleteRecord(1, "k1")).ok());
+  EXPECT_EQ(staging.deleted_keys(), 1u);
+  ASSERT_TRUE(staging.AddEntries("", UINT64_MAX).ok());
+  ASSERT_TRUE(staging.AddLog(DeleteRecord(2, "k2")).ok());
+  EXPECT_EQ(staging.deleted_keys(), 0u);
+}
+
+TEST(Staging, TablesGrowToWhatIsExpectedOnlyUntilTheyAreTaken) {
+  const auto table_bytes = [](uint64_t staged, uint64_t later) {
+    PagePool pool;
+    Staging staging(nullptr, Keyspaces({}, 1, pool), 0, 1 << 20);
+    staging.Expect(300);
+    EXPECT_TRUE(staging.AddEntries(SetRecords(1, staged)).ok());
+    Keyspaces keyspaces = staging.TakeKeyspaces();
+    for (uint64_t i = staged + 1; i <= staged + later; ++i)
+      keyspaces.Apply({RecordType::kSet, i, {}, std::to_string(i), ""});
+    return keyspaces[0].bytes().table;
+  };
+  EXPECT_GE(table_bytes(30, 0), 300 * sizeof(uint64_t));
+  EXPECT_LT(table_bytes(1, 29), 100 * sizeof(uint64_t));
+}
+
+TEST(Staging, ForgetsWhatWasDeletedWhenTheWalkIsPastIt) {
+  PagePool pool;
+  Staging staging(nullptr, Keyspaces({}, 4, pool), 0, 1 << 20);
+  for (uint64_t i = 1; i <= 100; ++i) {
+    ASSERT_TRUE(
+        staging.AddLog(DeleteRecord(i, "k" + std::to_string(i % 10))).ok());
+  }
+  ASSERT_TRUE(staging.AddEntries(SetRecord(99, "k0", "old"), 95).ok());
+  EXPECT_EQ(staging.deleted_keys(), 5u);
+  ASSERT_TRUE(staging.AddEntries(SetRecord(98, "k9", "old"), 99).ok());
+  EXPECT_EQ(staging.deleted_keys(), 1u);
+  Keyspaces keyspaces = staging.TakeKeyspaces();
+  size_t keys = 0;
+  for (size_t i = 0; i < keyspaces.size(); ++i) keys += keyspaces[i].cells();
+  EXPECT_EQ(keys, 0u) << "none comes back";
+}
+
+}  // namespace
+}  // namespace vigil::engine

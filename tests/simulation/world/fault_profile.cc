@@ -1,0 +1,167 @@
+#include "tests/simulation/world/fault_profile.h"
+
+#include <algorithm>
+#include <cstdlib>
+#include <utility>
+
+#include "replication/protocol/configuration.h"
+
+namespace vigil::simulation {
+namespace {
+
+constexpr size_t kSmallLogMemory = 8 << 10;
+constexpr uint64_t kSmallLogDisk = 4 << 10;
+constexpr size_t kTinyLogMemory = 2 << 10;
+constexpr uint64_t kTinyLogDisk = 1 << 10;
+constexpr size_t kSmallMessage = 256;
+constexpr size_t kLittleMemory = 12 << 10;
+// Percent of the questions and answers between sentinels. It causes failovers
+// that are not needed, while the streams are intact.
+constexpr uint64_t kMuchLoss = 20;
+constexpr absl::Duration kSlowNetwork = absl::Milliseconds(20);
+
+// Kinds of fault that are a single member.
+constexpr std::pair<std::string_view, bool FaultProfile::*> kKinds[] = {
+    {"one_data_set", &FaultProfile::one_data_set},
+    {"partitions", &FaultProfile::partitions},
+    {"one_way_cuts", &FaultProfile::one_way_cuts},
+    {"broken_streams", &FaultProfile::broken_streams},
+    {"breaks_in_syncs", &FaultProfile::breaks_in_syncs},
+    {"replayed_welcomes", &FaultProfile::replayed_welcomes},
+    {"kills", &FaultProfile::kills},
+    {"power_cuts", &FaultProfile::power_cuts},
+    {"power_cut_everywhere", &FaultProfile::power_cut_everywhere},
+    {"relapses", &FaultProfile::relapses},
+    {"pauses", &FaultProfile::pauses},
+    {"crash_in_syncs", &FaultProfile::crash_in_syncs},
+    {"wrong_clocks", &FaultProfile::wrong_clocks},
+    {"slow_disks", &FaultProfile::slow_disks},
+    {"failing_disks", &FaultProfile::failing_disks},
+    {"bursts", &FaultProfile::bursts},
+    {"lulls", &FaultProfile::lulls},
+    {"storms", &FaultProfile::storms},
+};
+
+}  // namespace
+
+FaultProfile FaultProfile::Draw(Random& random) {
+  const auto one_in = [&](uint64_t n) { return random.Uniform(n) == 0; };
+  FaultProfile weather;
+  constexpr int kMembers[] = {3, 3, 3, 3, 5, 2, 4};
+  weather.members = kMembers[random.Uniform(7)];
+  constexpr engine::FsyncPolicy kPolicies[] = {
+      engine::FsyncPolicy::kEverySecond, engine::FsyncPolicy::kNever,
+      engine::FsyncPolicy::kAlways};
+  weather.fsync = kPolicies[random.Uniform(3)];
+  weather.down_after =
+      random.Between(absl::Milliseconds(100), absl::Milliseconds(500));
+  if (one_in(2)) weather.log_memory_bytes = kSmallLogMemory;
+  if (one_in(2)) weather.log_disk_bytes = kSmallLogDisk;
+  if (one_in(3)) weather.MakeSureOf("tiny_logs");
+  if (one_in(3)) weather.message_bytes = kSmallMessage;
+  if (one_in(8)) weather.MakeSureOf("syncs");
+  if (one_in(4)) weather.max_memory = kLittleMemory;
+  weather.checkpoint_period =
+      random.Between(absl::Milliseconds(100), absl::Seconds(3));
+  if (one_in(2)) weather.loss = random.Uniform(15);
+  if (one_in(2)) weather.duplicates = random.Uniform(20);
+  if (one_in(6)) weather.loss = kMuchLoss + random.Uniform(30);
+  if (one_in(3)) weather.delay_max = kSlowNetwork;
+  weather.partitions = one_in(2);
+  weather.one_way_cuts = one_in(3);
+  weather.broken_streams = one_in(2);
+  weather.breaks_in_syncs = weather.breaks_in_syncs || one_in(3);
+  weather.kills = one_in(2);
+  weather.power_cuts = one_in(2);
+  weather.power_cut_everywhere = weather.power_cuts && one_in(3);
+  weather.wipes = one_in(8);
+  weather.pauses = one_in(2);
+  if (one_in(2)) weather.crash_one_in = 300 + random.Uniform(3000);
+  weather.crash_in_syncs = one_in(4);
+  weather.wrong_clocks = one_in(3);
+  weather.slow_disks = one_in(3);
+  weather.failing_disks = one_in(4);
+  weather.bursts = one_in(3);
+  weather.storms = one_in(3);
+  if (one_in(8)) weather.min_replicas_to_write = 1;
+  if (one_in(8)) weather.MakeSureOf("many_members");
+  if (one_in(8)) weather.MakeSureOf("readers");
+  if (one_in(8)) weather.MakeSureOf("changes");
+  weather.refuse_writes_when_isolated = one_in(8);
+  return weather;
+}
+
+bool FaultProfile::MakeSureOf(std::string_view kind) {
+  for (const auto& [name, member] : kKinds) {
+    if (name != kind) continue;
+    this->*member = true;
+    return true;
+  }
+  if (kind == "changes") {
+    changes = true;
+    members |= 1;
+    wipes = false;
+  } else if (kind == "wipes") {
+    wipes = true;
+    changes = false;
+  } else if (kind == "memory_only") {
+    memory_only = true;
+    MakeSureOf("kills");
+    MakeSureOf("wipes");
+    // Simulation::Stop() sees to it that enough members are left. Nothing else
+    // may kill them, and there is no disk that could fail.
+    crash_one_in = 0;
+    crash_in_syncs = false;
+    failing_disks = false;
+    MakeSureOf("no_fsync");
+    // LogTree must be able to read each message after it was applied.
+    log_memory_bytes = std::max(log_memory_bytes, kSmallLogMemory);
+  } else if (kind == "small_messages") {
+    message_bytes = kSmallMessage;
+  } else if (kind == "small_logs") {
+    log_memory_bytes = kSmallLogMemory;
+    log_disk_bytes = kSmallLogDisk;
+  } else if (kind == "tiny_logs") {
+    log_memory_bytes = kTinyLogMemory;
+    log_disk_bytes = kTinyLogDisk;
+  } else if (kind == "syncs") {
+    MakeSureOf("tiny_logs");
+    MakeSureOf("small_messages");
+    MakeSureOf("breaks_in_syncs");
+  } else if (kind == "little_memory") {
+    max_memory = kLittleMemory;
+  } else if (kind == "few_members") {
+    members = members > 3 ? 3 : members;
+  } else if (kind == "many_members") {
+    members = replication::kMembersMax;
+  } else if (kind == "readers") {
+    readers = 2;
+  } else if (kind == "much_loss") {
+    loss = kMuchLoss + loss;
+  } else if (kind == "slow_network") {
+    delay_max = kSlowNetwork;
+  } else if (kind == "no_fsync") {
+    fsync = engine::FsyncPolicy::kNever;
+  } else {
+    return false;
+  }
+  return true;
+}
+
+FaultProfile FaultProfile::Draw(Random& random,
+                                const std::vector<std::string>& kinds) {
+  FaultProfile weather = Draw(random);
+  // These would undo some of the other kinds. From a copy of `random`, so that
+  // `--weather` changes nothing else about a seed.
+  Random rare = random;
+  for (const char* kind : {"one_data_set", "lulls", "memory_only",
+                           "replayed_welcomes", "relapses"}) {
+    if (kinds.empty() && rare.Uniform(16) == 0) weather.MakeSureOf(kind);
+  }
+  for (const std::string& kind : kinds) {
+    if (!weather.MakeSureOf(kind)) std::abort();  // bugs.txt has a wrong word
+  }
+  return weather;
+}
+
+}  // namespace vigil::simulation

@@ -1,0 +1,95 @@
+// FaultProfile: the size of the group in a run, and the faults that may happen.
+//
+// Each run draws its own selection of faults (swarm testing: Groce and others,
+// 2012). If every run had all of them, the faults that stop progress would hide
+// those that show only while there is progress.
+#ifndef VIGIL_TESTS_SIMULATION_WORLD_FAULT_PROFILE_H_
+#define VIGIL_TESTS_SIMULATION_WORLD_FAULT_PROFILE_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "absl/time/time.h"
+#include "engine/base/random.h"
+#include "engine/options.h"
+
+namespace vigil::simulation {
+
+struct FaultProfile {
+  // --- The group.
+  int members = 3;
+  // Read replicas, in a chain: each follows the node before it, and the first
+  // one follows a member.
+  int readers = 0;
+  engine::FsyncPolicy fsync = engine::FsyncPolicy::kEverySecond;
+  absl::Duration down_after = absl::Milliseconds(400);
+  // In a small log replicas fall behind its beginning, and need a full sync.
+  size_t log_memory_bytes = 1 << 20;
+  uint64_t log_disk_bytes = 1 << 20;
+  // Of a stream. With small messages a full sync or a rewind takes many steps.
+  size_t message_bytes = 2 << 10;
+  size_t max_memory = 0;  // 0: no limit; else keys that expire are evicted
+  // A full sync frees the old data first.
+  bool one_data_set = false;
+  // Members have no disk: whoever dies comes back as a newcomer.
+  bool memory_only = false;
+  int min_replicas_to_write = 0;
+  bool refuse_writes_when_isolated = false;
+  absl::Duration checkpoint_period = absl::Seconds(1);
+
+  // --- The network. `loss` and `duplicates`: percent of all questions and
+  // answers between sentinels.
+  uint64_t loss = 0;
+  uint64_t duplicates = 0;
+  absl::Duration delay_max = absl::Milliseconds(1);
+  bool partitions = false;
+  bool one_way_cuts = false;
+  bool broken_streams = false;
+  bool breaks_in_syncs = false;
+  // A process is sent the Welcome that was meant for an earlier one.
+  bool replayed_welcomes = false;
+
+  // --- Machines and processes.
+  bool kills = false;
+  bool power_cuts = false;
+  bool power_cut_everywhere = false;  // several machines at once, often
+  // A process starts anew, and soon afterwards its machine loses power and all
+  // that it has not synced: it is back where it began.
+  bool relapses = false;
+  bool wipes = false;  // never so many that a record held by a quorum is gone
+  // Now and then a member is removed, and added again later. REQUIRES: an odd
+  // number of members, so that the quorum is as large with one member fewer; no
+  // wipes, because a group of two cannot replace a member that is lost.
+  bool changes = false;
+  bool pauses = false;
+  uint64_t crash_one_in = 0;  // one crash in so many actions; 0: none
+  bool crash_in_syncs = false;
+  bool wrong_clocks = false;  // rates and jumps
+
+  // --- Disks.
+  bool slow_disks = false;
+  bool failing_disks = false;  // with an error, or full
+
+  bool bursts = false;  // of load
+  // For a while there are reads, but no writes.
+  bool lulls = false;
+  bool storms = false;  // for a while the faults follow each other quickly
+
+  static FaultProfile Draw(Random& random);
+  // Makes sure of a kind of fault, by the name of its member above, or
+  //   few_members, many_members, readers, no_fsync, small_messages, small_logs,
+  //   tiny_logs, little_memory, much_loss, slow_network, syncs (full ones, many
+  //   steps of them, and broken streams)
+  // False: there is no such kind.
+  bool MakeSureOf(std::string_view kind);
+  // Draws, and makes sure of each of `kinds`. REQUIRES: all kinds exist.
+  static FaultProfile Draw(Random& random,
+                           const std::vector<std::string>& kinds);
+};
+
+}  // namespace vigil::simulation
+
+#endif  // VIGIL_TESTS_SIMULATION_WORLD_FAULT_PROFILE_H_

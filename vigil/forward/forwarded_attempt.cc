@@ -1,0 +1,130 @@
+#include "vigil/forward/forwarded_attempt.h"
+
+#include <utility>
+
+#include "absl/algorithm/container.h"
+#include "absl/strings/str_cat.h"
+#include "absl/types/span.h"
+#include "engine/base/back_pressure.h"
+#include "vigil/write/ack.h"
+#include "vigil/write/outcome.h"
+#include "vigil/write/write_errors.h"
+
+namespace vigil {
+namespace {
+
+using Kind = ForwardReply::Kind;
+
+// The reply to a copy that was not decided. A node that is closing, or whose
+// disk has failed, soon stops being master, so the sender should ask the next
+// one.
+Kind KindOf(const absl::Status& refused) {
+  if (absl::IsFailedPrecondition(refused) || absl::IsCancelled(refused) ||
+      absl::IsInternal(refused)) {
+    return Kind::kNotMaster;
+  }
+  return engine::IsBackPressure(refused) ? Kind::kNoRoom : Kind::kRefused;
+}
+
+// Operations on whole databases have no results.
+bool ChangedAny(absl::Span<const engine::MutationResult> results) {
+  return results.empty() ||
+         absl::c_any_of(results, [](const auto& each) { return each.applied; });
+}
+
+}  // namespace
+
+engine::DedupEntry ForwardedAttempt::NoteOf(const ForwardRequest& request,
+                                            uint64_t gate, WallTime now) {
+  const uint64_t sequence = request.sequence;
+  return {
+      .key = SessionKey(request.session, request.slot),
+      .expires_at = {now.ms + absl::ToInt64Milliseconds(kSessionTtl)},
+      .gate = gate,
+      // With a quorum Ack, a write that changes nothing waits for the quorum,
+      // too, and needs a record for that.
+      .always = request.in_doubt || IsQuorum(request.command->ack),
+      .check = [this,
+                sequence](const engine::KeyState& present) -> absl::Status {
+        if (!present.exists) return absl::OkStatus();
+        auto entry = DecodeSessionEntry(present.value);
+        if (!entry.ok()) return entry.status();
+        if (entry->sequence < sequence) {
+          done_again_ = std::move(entry->done_again);
+          return absl::OkStatus();
+        }
+        found_ = *std::move(entry);
+        found_at_ = present.version;
+        return absl::AlreadyExistsError("it has been decided");
+      },
+      .value =
+          [this, sequence, in_doubt = request.in_doubt](
+              const absl::Status& verdict,
+              absl::Span<const engine::MutationResult> results) {
+            std::vector<uint64_t> done_again = done_again_;
+            if (in_doubt) done_again.push_back(sequence);
+            if (done_again.size() > SessionEntry::kDoneAgainMax)
+              done_again.erase(done_again.begin());
+            reply.outcome = EncodeOutcome(ToOutcome(results));
+            changed_ = verdict.ok() && ChangedAny(results);
+            return EncodeSessionEntry({.sequence = sequence,
+                                       .verdict = verdict,
+                                       .changed = changed_,
+                                       .outcome = reply.outcome,
+                                       .done_again = std::move(done_again)});
+          },
+      .index = 0};
+}
+
+uint64_t ForwardedAttempt::Evaluate(uint64_t sequence, absl::Status error,
+                                    uint64_t noted) {
+  if (found_) return Recall(sequence);
+  if (noted == 0) {
+    Refuse(std::move(error));
+  } else {
+    verdict_ = std::move(error);
+  }
+  return noted;
+}
+
+// The write was decided before, and that decision counts.
+uint64_t ForwardedAttempt::Recall(uint64_t sequence) {
+  const SessionEntry& entry = *found_;
+  if (entry.sequence != sequence) {
+    reply.kind = Kind::kDone;
+    reply.status = absl::DeadlineExceededError(
+        "the sender has given up this write: its outcome is unknown");
+    return 0;
+  }
+  reply.once_more = true;
+  reply.outcome = entry.outcome;
+  changed_ = entry.changed;
+  verdict_ = entry.verdict;
+  if (entry.verdict.ok() && !entry.kept) {
+    verdict_ = absl::DeadlineExceededError(
+        absl::StrCat(entry.changed ? "the write was applied, once"
+                                   : "the write changed nothing",
+                     "; its result was lost, and was too large to be kept"));
+  }
+  return found_at_;
+}
+
+void ForwardedAttempt::Refuse(absl::Status why) {
+  reply.kind = KindOf(why);
+  reply.status = std::move(why);
+}
+
+void ForwardedAttempt::Complete(const absl::StatusOr<Receipt>& receipt) {
+  if (receipt.ok()) {
+    reply.kind = Kind::kDone;
+    reply.status = verdict_;
+    // An error has a receipt only if the write was applied nevertheless.
+    if (verdict_.ok() || changed_) reply.receipt = *receipt;
+  } else {
+    reply.kind = Kind::kUnknown;
+    reply.status = receipt.status();
+    reply.receipt = ReceiptOf(receipt.status()).value_or(Receipt{});
+  }
+}
+
+}  // namespace vigil

@@ -1,0 +1,58 @@
+// DeadlineTimer: ends waits whose answer is overdue.
+//
+// Usually the replicator ends late waits, at its ticks. But it has no ticks
+// while its disk hangs, and a wait without a thread of its own would then
+// outlast its time-out.
+//
+// Thread-safety: thread-safe. Lifetime: `executor` and `clock` must outlive it.
+#ifndef VIGIL_TASKS_DEADLINE_TIMER_H_
+#define VIGIL_TASKS_DEADLINE_TIMER_H_
+
+#include <atomic>
+#include <functional>
+#include <memory>
+#include <utility>
+
+#include "absl/time/time.h"
+#include "engine/base/clock.h"
+#include "vigil/tasks/callback_gate.h"
+#include "vigil/tasks/executor.h"
+
+namespace vigil {
+
+class DeadlineTimer {
+ public:
+  // How long after its deadline a wait is left to the replicator.
+  static constexpr absl::Duration kGrace = absl::Milliseconds(500);
+  // Ends the waits that were due by `due`. Returns whether others still wait.
+  using EndLate = std::function<bool(MonoTime due)>;
+
+  DeadlineTimer(Executor& executor, const Clock& clock, EndLate end_late)
+      : executor_(executor),
+        clock_(clock),
+        end_late_(std::move(end_late)),
+        look_(CallbackGate::Guard(gate_, std::function([this] { Look(); }))) {}
+  ~DeadlineTimer() { gate_->Close(); }
+
+  // To be called when a wait has begun and `end_late` can find it.
+  void Began() {
+    if (!looks_.exchange(true)) executor_.PostAfter(kGrace, look_);
+  }
+
+ private:
+  void Look() {
+    looks_ = false;
+    if (end_late_(clock_.Mono() + -kGrace)) Began();
+  }
+
+  Executor& executor_;
+  const Clock& clock_;
+  const EndLate end_late_;
+  const std::shared_ptr<CallbackGate> gate_ = std::make_shared<CallbackGate>();
+  const std::function<void()> look_;
+  std::atomic<bool> looks_{false};  // a look is posted
+};
+
+}  // namespace vigil
+
+#endif  // VIGIL_TASKS_DEADLINE_TIMER_H_

@@ -1,0 +1,64 @@
+#include "vigil/tasks/exclusive_task.h"
+
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+
+namespace vigil {
+
+absl::StatusOr<std::shared_ptr<BlockingTask>> ExclusiveTask::Start(
+    const Limit& limit, Task task) {
+  if (stopped_) return absl::CancelledError("the node is being destroyed");
+  if (current_ != nullptr && current_->running()) {
+    return absl::UnavailableError(absl::StrCat(
+        "another ", what_, " is under way; retry when it has ended"));
+  }
+  current_ = BlockingTask::Begin(thread_, absl::StrCat("the ", what_), limit,
+                                 std::move(task.work), std::move(task.undo));
+  return current_;
+}
+
+absl::Status ExclusiveTask::Do(const Limit& limit, Task task) {
+  absl::StatusOr<std::shared_ptr<BlockingTask>> errand;
+  {
+    const MutexLock lock(mu_);
+    errand = Start(limit, std::move(task));
+  }
+  return errand.ok() ? (*errand)->Await() : errand.status();
+}
+
+absl::StatusOr<std::shared_ptr<Cancellable>> ExclusiveTask::Begin(
+    const Limit& limit, Task task, Done done) {
+  const MutexLock lock(mu_);
+  const auto errand = Start(limit, std::move(task));
+  if (!errand.ok()) return errand.status();
+  // This joins the previous thread, which ends soon: its errand is over.
+  waiter_ = Thread("vigil-await", [errand = *errand, done = std::move(done)] {
+    done(errand->Await());
+  });
+  return *errand;
+}
+
+void ExclusiveTask::Stop() {
+  Thread waiter;
+  std::shared_ptr<BlockingTask> current;
+  {
+    const MutexLock lock(mu_);
+    stopped_ = true;
+    current = current_;
+    waiter = std::move(waiter_);
+  }
+  if (current != nullptr) current->Cancel();
+  waiter.Join();
+}
+
+void ExclusiveTask::AwaitEnd() {
+  std::shared_ptr<BlockingTask> last;
+  {
+    const MutexLock lock(mu_);
+    last = current_;
+  }
+  if (last != nullptr) last->AwaitEnd();
+}
+
+}  // namespace vigil

@@ -1,0 +1,183 @@
+#include "vigil/write/ack_waiter.h"
+
+#include <utility>
+
+#include "absl/status/status.h"
+#include "absl/strings/str_cat.h"
+
+namespace vigil {
+
+AckWaiter::AckWaiter(Progress progress, Signal& disk, Executor& executor,
+                     const Clock& clock, size_t places, const char* thread)
+    : progress_(std::move(progress)),
+      disk_(disk),
+      executor_(executor),
+      clock_(clock),
+      places_(places),
+      thread_(thread, [this] { Run(); }) {}
+
+absl::Status AckWaiter::TakePlace() {
+  MutexLock lock(mu_);
+  if (stopped_) {
+    return absl::CancelledError(
+        "the node is being destroyed; nothing was applied");
+  }
+  if (outstanding_ >= places_) {
+    return absl::ResourceExhaustedError(
+        absl::StrCat("async_operations_max operations (", places_,
+                     ") are outstanding; nothing was applied"));
+  }
+  ++outstanding_;
+  ++beginning_;
+  return absl::OkStatus();
+}
+
+void AckWaiter::Began() {
+  if (--beginning_ == 0) settled_.NotifyAll();
+}
+
+void AckWaiter::Answer(Done done, absl::StatusOr<Receipt> result) {
+  AckQueue::Answer answer{std::move(done), std::move(result)};
+  MutexLock lock(mu_);
+  Add(answer);
+  Began();
+}
+
+uint64_t AckWaiter::Await(PendingAck ack, MonoTime deadline, Done done) {
+  if (ack.reached()) {
+    Answer(std::move(done), AnswerOf(ack));
+    return 0;
+  }
+  uint64_t number = 0;
+  bool wake = false;
+  {
+    MutexLock lock(mu_);
+    if (stopped_) {
+      AckQueue::Answer answer{std::move(done), Cancelled(ack)};
+      Add(answer);
+      Began();
+      return 0;
+    }
+    Began();
+    number = queue_.Add(ack, deadline, std::move(done));
+    waited_for_ = true;
+    wake = deadline < sleeps_until_ || (ack.to_disk && !sleeps_on_disk_);
+  }
+  // A watermark that moved before the write was in the queue did not wake the
+  // thread. With this fence and the one in Moved(), one side always sees the
+  // other.
+  std::atomic_thread_fence(std::memory_order_seq_cst);
+  if (wake || Evaluate(ack, progress_())) Wake();
+  return number;
+}
+
+void AckWaiter::Cancel(uint64_t waiter) {
+  MutexLock lock(mu_);
+  if (stopped_) return;
+  if (auto answer = queue_.Cancel(waiter)) Add(*answer);
+}
+
+void AckWaiter::OncePerGroup(std::function<void()> hurry) {
+  if (!executor_.IsCurrentThread() || !after_group_) return hurry();
+  after_group_ = std::move(hurry);
+}
+
+void AckWaiter::Moved() {
+  std::atomic_thread_fence(std::memory_order_seq_cst);
+  if (!waited_for_) return;
+  {
+    MutexLock lock(mu_);
+    if (stopped_) return;
+    Look();
+    if (!BeginDelivering()) return;
+  }
+  // Not under the lock: the executor needs it at once, and may get this core.
+  executor_.Post([this] { Deliver(); });
+}
+
+void AckWaiter::Look() {
+  if (!queue_.empty()) {
+    ++looks_;
+    // The progress is read under the lock, so after every Add().
+    for (AckQueue::Answer& each : queue_.Advance(progress_(), clock_.Mono()))
+      answers_.push_back(std::move(each));
+  }
+  waited_for_ = !queue_.empty();
+}
+
+void AckWaiter::Wake() {
+  bell_.Notify();
+  if (sleeps_on_disk_) disk_.Notify();
+}
+
+void AckWaiter::Stop() {
+  {
+    MutexLock lock(mu_);
+    for (AckQueue::Answer& answer : queue_.CancelAll()) Add(answer);
+    // On a later call, from the destructor, `disk_` may be gone.
+    if (std::exchange(stopped_, true)) return;
+  }
+  Wake();
+  thread_.Join();
+  MutexLock lock(mu_);
+  while (beginning_ > 0 || delivering_) settled_.Wait(mu_);
+}
+
+void AckWaiter::Run() {
+  bool on_disk = false;
+  for (;;) {
+    Signal& signal = on_disk ? disk_ : bell_;
+    const uint64_t seen = signal.Seen();
+    MonoTime until;
+    {
+      MutexLock lock(mu_);
+      if (stopped_) return;
+      Look();
+      if (BeginDelivering()) executor_.Post([this] { Deliver(); });
+      until = sleeps_until_ = queue_.next_deadline();
+      sleeps_on_disk_ = queue_.awaits_disk();
+      // Change to the other signal. It is notified of every movement from now
+      // on; another look sees what has moved before.
+      if (on_disk != sleeps_on_disk_) {
+        on_disk = sleeps_on_disk_;
+        continue;
+      }
+    }
+    signal.WaitPast(seen, until);
+  }
+}
+
+void AckWaiter::Add(AckQueue::Answer& answer) {
+  answers_.push_back(std::move(answer));
+  if (BeginDelivering()) executor_.Post([this] { Deliver(); });
+}
+
+bool AckWaiter::BeginDelivering() {
+  return !answers_.empty() && !std::exchange(delivering_, true);
+}
+
+// Delivers one group; then the other tasks of the executor get their turn.
+void AckWaiter::Deliver() {
+  std::vector<AckQueue::Answer> group;
+  {
+    MutexLock lock(mu_);
+    group.swap(answers_);
+  }
+  after_group_ = [] {};
+  for (AckQueue::Answer& each : group) {
+    // Before the call: it may begin the next operation.
+    --outstanding_;
+    const Done done = std::move(each.done);
+    done(std::move(each.result));
+  }
+  (*std::exchange(after_group_, std::nullopt))();
+  MutexLock lock(mu_);
+  if (!answers_.empty()) {
+    executor_.Post([this] { Deliver(); });
+    return;
+  }
+  delivering_ = false;
+  settled_.NotifyAll();
+}
+
+}  // namespace vigil
