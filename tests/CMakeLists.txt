@@ -35,7 +35,7 @@ vigil_pch(vigil_test_pch <gmock/gmock.h> <gtest/gtest.h>)
 target_link_libraries(vigil_test_pch PRIVATE GTest::gmock)
 
 # `tests/run LABEL` builds LABEL_tests.
-foreach(label IN ITEMS unit model simulation cluster smoke slow)
+foreach(label IN ITEMS unit model simulation tidy install cluster smoke slow)
   add_custom_target(${label}_tests)
 endforeach()
 

@@ -10,3 +10,4 @@ add_test(NAME install.consumer COMMAND ${CMAKE_COMMAND}
   -D PYTHON=${Python3_EXECUTABLE}
   -P ${CMAKE_CURRENT_SOURCE_DIR}/install_test.cmake)
 set_tests_properties(install.consumer PROPERTIES LABELS install TIMEOUT 300)
+add_dependencies(install_tests vigil)

@@ -22,16 +22,15 @@ else()
   message(STATUS "No tidy.format test: it needs clang-format 14, found: ${version}")
 endif()
 
-# Each header compiles alone: one source file a header, built when the test runs, with
-# Ninja's dependencies and ccache, so that only what changed is compiled again. A header of
-# the library that its own source file includes first has been compiled alone with that, and is
-# left out.
-function(tidy_headers target)
+# Each header, and each source file of the library, compiles alone: the unity build and the
+# precompiled header hide a missing include. Built when the test runs. A header that its own
+# source file includes first has been compiled alone with that, and is left out.
+function(tidy_alone target)
   set(sources "")
-  foreach(header IN LISTS ARGN)
-    string(MAKE_C_IDENTIFIER ${header} name)
+  foreach(file IN LISTS ARGN)
+    string(MAKE_C_IDENTIFIER ${file} name)
     set(source ${CMAKE_CURRENT_BINARY_DIR}/alone/${name}.cc)
-    file(CONFIGURE OUTPUT ${source} CONTENT "#include \"${header}\"\n" @ONLY)
+    file(CONFIGURE OUTPUT ${source} CONTENT "#include \"${file}\"\n" @ONLY)
     list(APPEND sources ${source})
   endforeach()
   add_library(${target} OBJECT EXCLUDE_FROM_ALL ${sources})
@@ -40,9 +39,11 @@ function(tidy_headers target)
   target_link_libraries(${target} PRIVATE ${layers} vigil_warnings GTest::gmock)
   # Nothing runs it: quick to compile is all that counts.
   target_compile_options(${target} PRIVATE -O0 -g0)
+  target_compile_definitions(${target} PRIVATE VIGIL_VERSION="")
+  target_include_directories(${target} PRIVATE ${VIGIL_XXHASH_INCLUDE})
   tidy_test(${target} ${CMAKE_COMMAND} --build ${PROJECT_BINARY_DIR} --target ${target})
   # Two Ninjas in one tree would trip over each other.
-  set_tests_properties(tidy.${target} PROPERTIES RESOURCE_LOCK build_tree)
+  set_tests_properties(tidy.${target} PROPERTIES LABELS slow TIMEOUT 3600 RUN_SERIAL TRUE)
 endfunction()
 
 file(GLOB_RECURSE headers CONFIGURE_DEPENDS RELATIVE ${PROJECT_SOURCE_DIR}
@@ -59,7 +60,10 @@ foreach(header IN LISTS headers)
     endif()
   endif()
 endforeach()
-tidy_headers(headers_alone ${headers})
-tidy_headers(header_not_alone_is_found tests/tidy/testdata/not_alone.h)
+file(GLOB_RECURSE sources CONFIGURE_DEPENDS RELATIVE ${PROJECT_SOURCE_DIR}
+  ${PROJECT_SOURCE_DIR}/engine/*.cc ${PROJECT_SOURCE_DIR}/replication/*.cc
+  ${PROJECT_SOURCE_DIR}/sentinel/*.cc ${PROJECT_SOURCE_DIR}/vigil/*.cc)
+tidy_alone(files_alone ${headers} ${sources})
+tidy_alone(header_not_alone_is_found tests/tidy/testdata/not_alone.h)
 set_tests_properties(tidy.header_not_alone_is_found PROPERTIES
   PASS_REGULAR_EXPRESSION "not_alone.h:5.*std")

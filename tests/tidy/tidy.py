@@ -18,6 +18,16 @@ import sys
 # anything; nothing uses them.
 LAYERS = ["proto", "engine", "replication", "sentinel", "vigil"]
 USERS = ["tests", "examples"]
+# Within a layer, a folder includes only folders that stand before it. "" is the layer's own
+# folder: its coordinator, which uses all others; in vigil/ the API, which all others use.
+FOLDERS = {
+    "engine": ["base", "memory", "record", "stats", "storage", "mutation", "keyspace", "log",
+               "rocksdb/files", "rocksdb/wal", "rocksdb", "snapshot", "housekeeping", ""],
+    "replication": ["protocol", "auth", "net", "core", "dropped", "stream", "rpc", ""],
+    "sentinel": ["protocol", "detection", "failover", "rpc", ""],
+    "vigil": ["", "tasks", "config", "write", "forward", "read", "watch", "metrics", "admin",
+              "node"],
+}
 # In these a file is a core, unless its name says edge or shells.txt says shell.
 CORE_LAYERS = ["engine", "replication", "sentinel"]
 SHELLS_FILE = "tests/tidy/shells.txt"
@@ -26,6 +36,8 @@ SHELLS_FILE = "tests/tidy/shells.txt"
 # behind the header stands the machine's clock or random device.
 PORTS = ["engine/base/clock", "engine/base/random"]
 
+# The files that may know gRPC, OpenSSL, protobuf or RocksDB, without their extension.
+EDGE = r"/(grpc_|openssl_|wire$)|^engine/rocksdb/"
 # An edge whose functions are pure: same arguments, same result.
 PURE_EDGES = ["replication/auth/openssl_hmac"]
 
@@ -86,11 +98,8 @@ class Source:
             for number, line in enumerate(self.text.splitlines(), 1)
             if self.is_cpp and (match := re.match(r'\s*#\s*include\s+(<.+?>|".+?")', line))]
 
-    def is_edge(self):
-        return re.match(r"(grpc_|openssl_|rocksdb_|wire\.)", self.name) is not None
-
     def is_core(self):
-        return (self.is_cpp and self.folder in CORE_LAYERS and not self.is_edge()
+        return (self.is_cpp and self.folder in CORE_LAYERS and not re.search(EDGE, self.stem)
                 and self.stem not in SHELLS and self.stem not in PORTS)
 
     def find(self, pattern, text=None):
@@ -165,6 +174,20 @@ def include_direction(_tree, source):
             yield number, f"{source.folder}/ does not look up to {include}"
 
 
+def folder_order(_tree, source):
+    order = FOLDERS.get(source.folder)
+    if not order or not source.is_cpp:
+        return
+    mine = "/".join(source.path.split("/")[1:-1])
+    if mine not in order:
+        yield 1, f"give {source.folder}/{mine}/ its place in FOLDERS of tests/tidy/tidy.py"
+        return
+    for number, include in source.includes:
+        layer, *parts = include[1:-1].split("/")
+        if layer == source.folder and "/".join(parts[:-1]) in order[order.index(mine) + 1:]:
+            yield number, f"{source.folder}/{mine} comes before {include}"
+
+
 def edge_include(_tree, source):
     for number, include in source.includes:
         if source.folder not in LAYERS:
@@ -172,8 +195,8 @@ def edge_include(_tree, source):
         path = include[1:-1]
         if path.startswith("openssl/") and not source.name.startswith("openssl_"):
             yield number, f"{include} belongs into an openssl_* file"
-        elif path.startswith("rocksdb/") and not source.name.startswith("rocksdb_"):
-            yield number, f"{include} belongs into a rocksdb_* file"
+        elif path.startswith("rocksdb/") and not source.path.startswith("engine/rocksdb/"):
+            yield number, f"{include} belongs into engine/rocksdb/"
         elif ((path.startswith(("grpc/", "grpcpp/")) or path.endswith(".grpc.pb.h"))
               and not source.name.startswith("grpc_")):
             yield number, f"{include} belongs into a grpc_* file"
@@ -192,8 +215,7 @@ def pure_core(_tree, source):
         if NOT_INCLUDED_BY_A_CORE.fullmatch(include):
             yield number, f"a core does not include {include}"
         stem, _, _ = include[1:-1].partition(".")
-        edge = (re.search(r"/(grpc_|openssl_|rocksdb_|wire$)", stem)
-                and stem not in PURE_EDGES)
+        edge = re.search(EDGE, stem) and stem not in PURE_EDGES
         if include[0] == '"' and (stem in SHELLS or edge):
             yield number, f"a core does not include the shell or edge {include}"
 
@@ -210,6 +232,8 @@ def library_manners(_tree, source):
 
 def public_header(tree, source):
     if source.path not in tree.public_headers:
+        if source.is_cpp and source.path == f"vigil/{source.name}":
+            yield 1, "vigil/ itself holds only the API: what vigil/vigil.h includes"
         return
     for number, include in source.includes:
         if not PUBLIC_INCLUDE.fullmatch(include) or include.endswith('.pb.h"'):
@@ -248,8 +272,8 @@ def thread_name(tree, source):
             yield number, f"{name}: Linux keeps 15 bytes of a thread's name"
 
 
-RULES = [include_direction, edge_include, pure_core, library_manners, public_header,
-         unfinished, disabled_test, sleep_in_unit_test, thread_name]
+RULES = [include_direction, folder_order, edge_include, pure_core, library_manners,
+         public_header, unfinished, disabled_test, sleep_in_unit_test, thread_name]
 
 
 def check(root):

@@ -18,6 +18,12 @@ SEEDED = {
         ("vigil/node.cc", '#include "tests/fake.h"\n', 1),
         ("engine/log/log.cc", '  #  include "examples/hello/hello.h"\n', 1),
     ],
+    "folder-order": [
+        ("engine/record/hash.h", '#include "engine/keyspace/cell.h"\n', 1),
+        ("engine/log/log.cc", '\n#include "engine/engine.h"\n', 2),
+        ("engine/rocksdb/wal/manifest.cc", '#include "engine/rocksdb/open.h"\n', 1),
+        ("engine/attic/things.h", "", 1),
+    ],
     "edge-include": [
         ("engine/storage.cc", "\n#include <rocksdb/db.h>\n", 2),
         ("engine/grpc_storage.cc", '#include "rocksdb/db.h"\n', 1),
@@ -50,6 +56,7 @@ SEEDED = {
         ("vigil/node.cc", "if (fork() == 0) return;\n", 1),
     ],
     "public-header": [
+        ("vigil/private.h", "", 1),
         ("vigil/node.h", '#include "engine/engine.h"\n', 1),
         ("vigil/options.h", "#include <grpcpp/grpcpp.h>\n", 1),
         ("vigil/options.h", '#include "absl/container/flat_hash_map.h"\n', 1),
@@ -84,8 +91,8 @@ CLEAN = {
     "vigil/node.h": '#include <string>\n\n#include "absl/status/statusor.h"\n',
     "vigil/options.h": '#include "absl/time/time.h"\n',
     "vigil/README.md": "| `vigil-flush` | engine | `vigil-much_too_long` |\n",
-    "vigil/roles.cc": 'std::thread::id caller;\nauto t = Thread("vigil-flush", f);\n',
-    "vigil/front_door.h": '#include "engine/engine.h"\n#include "sentinel/monitor.h"\n',
+    "vigil/watch/roles.cc": 'std::thread::id caller;\nauto t = Thread("vigil-flush", f);\n',
+    "vigil/node/front_door.h": '#include "engine/engine.h"\n#include "sentinel/monitor.h"\n',
     "engine/rocksdb/storage.cc": "#include <rocksdb/db.h>\n",
     "engine/base/mutex.h": "#include <mutex>\nstd::mutex mu_;\n",
     "engine/base/clock.h": "class SystemClock {};\n",
