@@ -108,6 +108,9 @@ function(vigil_sources target)
     set(ARG_PCH vigil_pch)
   endif()
   target_precompile_headers(${target} REUSE_FROM ${ARG_PCH})
+  # A precompiled header is valid only with the options that it was made with.
+  get_target_property(options ${ARG_PCH} COMPILE_OPTIONS)
+  target_compile_options(${target} PRIVATE ${options})
 endfunction()
 
 # vigil_layer(NAME SOURCES... [PUBLIC targets...] [PRIVATE targets...])

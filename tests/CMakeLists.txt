@@ -31,11 +31,14 @@ function(vigil_links_edge result)
   set(${result} FALSE PARENT_SCOPE)
 endfunction()
 
+# Assertions make much code that runs once: less optimization compiles it much sooner.
+set(test_optimization $<IF:$<CXX_COMPILER_ID:GNU>,-Og,-O0>)
 vigil_pch(vigil_test_pch <gmock/gmock.h> <gtest/gtest.h>)
 target_link_libraries(vigil_test_pch PRIVATE GTest::gmock)
+target_compile_options(vigil_test_pch PRIVATE ${test_optimization})
 
 # `tests/run LABEL` builds LABEL_tests.
-foreach(label IN ITEMS unit model simulation tidy install cluster smoke slow)
+foreach(label IN ITEMS unit crash model simulation tidy install cluster smoke slow)
   add_custom_target(${label}_tests)
 endforeach()
 
@@ -51,12 +54,14 @@ function(vigil_run name labels program)
   endforeach()
 endfunction()
 
-# vigil_test(NAME LABELS SOURCES... LINK targets... [SLOW filter]): a program of GoogleTest.
-# SOURCES is that of vigil_sources(). The cases that match SLOW get the label "slow" instead.
+# vigil_test(NAME LABELS SOURCES... LINK targets... [SLOW|CRASH|MODEL|SIMULATION patterns...])
+# A program of GoogleTest; SOURCES is that of vigil_sources(). A case that matches one of the
+# patterns gets the first such keyword as its label, in place of LABELS.
 # What needs an edge (gRPC, RocksDB) is a program of its own, so that the rest can run under
 # ThreadSanitizer.
 function(vigil_test name labels)
-  cmake_parse_arguments(ARG "" "" "LINK;SLOW" ${ARGN})
+  set(kinds SLOW CRASH MODEL SIMULATION)
+  cmake_parse_arguments(ARG "" "" "LINK;${kinds}" ${ARGN})
   if(VIGIL_SANITIZE STREQUAL "thread")
     vigil_links_edge(edge ${ARG_LINK})
     if(edge)
@@ -65,20 +70,22 @@ function(vigil_test name labels)
   endif()
   vigil_program(${name} ${ARG_UNPARSED_ARGUMENTS} PCH vigil_test_pch
     LINK ${ARG_LINK} GTest::gmock GTest::gtest_main)
-  # Assertions make much code that runs once: this compiles it in two thirds of the time.
-  target_compile_options(${name} PRIVATE $<$<CXX_COMPILER_ID:GNU>:-Og>)
   target_compile_definitions(${name} PRIVATE VIGIL_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
-  list(JOIN ARG_SLOW ":" slow)
-  vigil_run(${name} "${labels}" ${name} --gtest_filter=-${slow})
-  if(slow)
-    vigil_run(${name}.slow slow ${name} --gtest_filter=${slow})
-  endif()
+  set(entries ${name})
+  set(taken "")
+  foreach(kind IN LISTS kinds)
+    if(ARG_${kind})
+      string(TOLOWER ${kind} label)
+      list(JOIN ARG_${kind} ":" patterns)
+      vigil_run(${name}.${label} ${label} ${name} --gtest_filter=${patterns}-${taken})
+      list(APPEND entries ${name}.${label})
+      string(APPEND taken "${patterns}:")
+    endif()
+  endforeach()
+  vigil_run(${name} "${labels}" ${name} --gtest_filter=-${taken})
   if("cluster" IN_LIST labels)
     # Several processes and real time: nothing else shall run beside it.
-    set_tests_properties(${name} PROPERTIES RUN_SERIAL TRUE)
-    if(slow)
-      set_tests_properties(${name}.slow PROPERTIES RUN_SERIAL TRUE)
-    endif()
+    set_tests_properties(${entries} PROPERTIES RUN_SERIAL TRUE)
   endif()
 endfunction()
 

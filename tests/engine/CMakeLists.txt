@@ -4,11 +4,14 @@ vigil_library(vigil_engine_model SOURCES model/model_mutations.cc model/model_st
 
 vigil_test(engine_test unit
   SOURCES *.cc */*.cc EXCEPT "/engine/rocksdb/[^/]+$|/model_(mutations|store).cc$"
-  LINK vigil_engine_model vigil_memory_storage)
+  LINK vigil_engine_model vigil_memory_storage
+  MODEL EngineModel.*)
 
 vigil_test(engine_rocksdb_test unit
   SOURCES rocksdb/*.cc EXCEPT "_main.cc$"
-  LINK vigil_engine_rocksdb vigil_memory_storage)
+  LINK vigil_engine_rocksdb vigil_memory_storage
+  CRASH *Crash* *Kill* RocksDbDamage.*
+  SLOW */RocksDbCrash.*/2 */RocksDbCrash.*/3)
 # The process that it kills.
 if(TARGET engine_rocksdb_test)
   vigil_program(engine_writer SOURCES rocksdb/engine_writer_main.cc
