@@ -1,5 +1,5 @@
 # The smallest program, and the demo that ./examples/demo builds and runs.
-add_executable(hello hello/hello.cc)
+add_executable(hello hello.cc)
 target_link_libraries(hello PRIVATE vigil::vigil vigil_warnings)
 
 # The parts of the demo that need no node: tests link them without the rest.
