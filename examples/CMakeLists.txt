@@ -1,6 +1,8 @@
-# The smallest program, and the demo that ./examples/demo builds and runs.
-add_executable(hello hello.cc)
-target_link_libraries(hello PRIVATE vigil::vigil vigil_warnings)
+# Programs to copy, one file each. tests/install runs them.
+foreach(name IN ITEMS hello cache counter change_stream)
+  add_executable(${name} ${name}.cc)
+  target_link_libraries(${name} PRIVATE vigil::vigil vigil_warnings)
+endforeach()
 
 # The parts of the demo that need no node: tests link them without the rest.
 add_library(vigil_demo_parts STATIC
