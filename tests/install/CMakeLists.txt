@@ -1,13 +1,16 @@
-# Installs into a temporary prefix; builds, links and runs an application against it.
-if(NOT TARGET vigil OR NOT VIGIL_INSTALL)
-  return()
+# What a new user does first: installs the library, copies code from the documents, and runs
+# the examples.
+function(install_test name)
+  add_test(NAME install.${name}
+    COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/${name}_test.py ${ARGN})
+  set_tests_properties(install.${name} PROPERTIES LABELS install TIMEOUT 300)
+endfunction()
+
+if(VIGIL_INSTALL)
+  install_test(consumer ${CMAKE_COMMAND} ${CMAKE_CXX_COMPILER} ${PROJECT_BINARY_DIR})
+  add_dependencies(install_tests vigil)
 endif()
-add_test(NAME install.consumer COMMAND ${CMAKE_COMMAND}
-  -D SOURCE=${PROJECT_SOURCE_DIR}
-  -D BUILD=${PROJECT_BINARY_DIR}
-  -D WORK=${CMAKE_CURRENT_BINARY_DIR}/work
-  -D CXX=${CMAKE_CXX_COMPILER}
-  -D PYTHON=${Python3_EXECUTABLE}
-  -P ${CMAKE_CURRENT_SOURCE_DIR}/install_test.cmake)
-set_tests_properties(install.consumer PROPERTIES LABELS install TIMEOUT 300)
-add_dependencies(install_tests vigil)
+if(VIGIL_BUILD_EXAMPLES)
+  install_test(examples $<TARGET_FILE_DIR:hello>)
+  add_dependencies(install_tests hello cache counter change_stream)
+endif()

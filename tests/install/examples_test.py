@@ -1,0 +1,58 @@
+"""Runs the programs of examples/, and checks what they print.
+
+    examples_test.py DIRECTORY_OF_THE_PROGRAMS
+"""
+
+import pathlib
+import re
+import sys
+import unittest
+
+import programs
+
+EXAMPLES = pathlib.Path(sys.argv[1]).resolve()
+
+
+class Examples(programs.ProgramTest):
+    TIMEOUT_SECONDS = 60
+
+    def output_of(self, name):
+        return self.finish(self.start(EXAMPLES / name, *programs.free_addresses(1)))
+
+    def test_hello(self):
+        self.assertEqual(self.output_of("hello"), "hello, world\n")
+
+    def test_cache_evicts_and_mostly_hits(self):
+        hits, misses, evicted = map(int, re.findall(r"\d+", self.output_of("cache")))
+        self.assertGreater(hits, misses)
+        self.assertGreater(evicted, 0)
+
+    def test_change_stream_reports_the_watched_keys(self):
+        self.assertCountEqual(
+            self.output_of("change_stream").splitlines(),
+            ["session:1 = ada", "session:2 = bob", "session:1 was removed", "session:2 expired"])
+
+    def test_counter_survives_its_master_and_repeats_no_number(self):
+        addresses = programs.free_addresses(3)
+        counters = {name: self.start(EXAMPLES / "counter", name, *addresses) for name in "abc"}
+        tickets = []
+
+        def await_master(counter, candidates):
+            """Collects tickets up to one that names one of these masters, and returns it."""
+            for line in counter.stdout:
+                ticket, master = re.fullmatch(r"ticket (\d+) \(master (\w?)\)\n", line).groups()
+                tickets.append(ticket)
+                if master in candidates:
+                    return master
+            self.fail("the counter has ended")
+
+        for counter in counters.values():
+            master = await_master(counter, counters)
+        counters.pop(master).kill()
+        for counter in counters.values():
+            await_master(counter, counters)
+        self.assertCountEqual(tickets, set(tickets))
+
+
+if __name__ == "__main__":
+    unittest.main(argv=sys.argv[:1])
