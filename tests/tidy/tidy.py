@@ -140,8 +140,9 @@ class Tree:
     """All sources below a root, by path, and what follows from them together."""
 
     def __init__(self, root):
+        self.root = root
         paths = [path for path in root.iterdir() if path.is_file() and path.suffix]
-        for folder in LAYERS + USERS + [".ci"]:
+        for folder in LAYERS + USERS + [".ci", "docs"]:
             paths += [path for path in (root / folder).rglob("*") if path.is_file()]
         names = [str(path.relative_to(root)) for path in sorted(paths)
                  if path.suffix in TEXT and "__pycache__" not in path.parts]
@@ -272,8 +273,28 @@ def thread_name(tree, source):
             yield number, f"{name}: Linux keeps 15 bytes of a thread's name"
 
 
+def anchors(path):
+    """The anchors that GitHub gives to the headings of a Markdown file."""
+    headings = re.findall(r"^#+ (.*)", path.read_text(encoding="utf-8"), re.MULTILINE)
+    return [re.sub(r"[^\w -]", "", heading).lower().replace(" ", "-") for heading in headings]
+
+
+def broken_link(tree, source):
+    if source.extension != "md":
+        return
+    here = tree.root / source.path
+    for number, line in enumerate(source.text.splitlines(), 1):
+        # A URL has a colon, and the parameters of a lambda have a space.
+        for file, anchor in re.findall(r"\]\((?!\))([^\s:#)]*)#?([^\s:)]*)\)", line):
+            target = here.parent / file if file else here
+            if not target.exists():
+                yield number, f"there is no {file}"
+            elif anchor and target.suffix == ".md" and anchor not in anchors(target):
+                yield number, f"{target.name} has no heading #{anchor}"
+
+
 RULES = [include_direction, folder_order, edge_include, pure_core, library_manners,
-         public_header, unfinished, disabled_test, sleep_in_unit_test, thread_name]
+         public_header, unfinished, disabled_test, sleep_in_unit_test, thread_name, broken_link]
 
 
 def check(root):

@@ -77,6 +77,11 @@ SEEDED = {
         ("engine/log/log_writer.cc", 'thread_ = Thread("vigil-much_too_long", [] {});\n', 1),
         ("engine/log/log_writer.cc", 'thread_ = Thread("vigil-no-body", [] {});\n', 1),
     ],
+    "broken-link": [
+        ("README.md", "\n[fine](docs/guide.md), [gone](docs/manual.md)\n", 2),
+        ("docs/operations.md", "[reads](guide.md#reads)\n", 1),
+        ("docs/operations.md", "# Backups\n[below](#restoring)\n", 2),
+    ],
     "sleep-in-unit-test": [
         ("tests/engine/log/log_test.cc", "\nstd::this_thread::sleep_for(x);\n", 2),
         ("tests/sentinel/step_test.cc", "absl::SleepFor(x);\n", 1),
@@ -87,6 +92,8 @@ SEEDED = {
 
 # Looks like a violation and is none.
 CLEAN = {
+    "docs/guide.md": ("## What `Set` means\n[a](#what-set-means) [b](../vigil) [c](https://c.org)\n"
+                      "[](int n) {}; [&]() {};\n"),
     "vigil/vigil.h": '#include "vigil/node.h"\n#include "vigil/options.h"\n',
     "vigil/node.h": '#include <string>\n\n#include "absl/status/statusor.h"\n',
     "vigil/options.h": '#include "absl/time/time.h"\n',
