@@ -19,7 +19,8 @@ namespace {
 // For the operator, where it may be that no promotion will ever be possible.
 constexpr char kWayOut[] =
     ". If too many members are gone for good, begin a new group with the data "
-    "of one that is left (vigil/README.md: When a majority is gone for good)";
+    "of one that is left (docs/operations.md: When a majority is gone for "
+    "good)";
 
 }  // namespace
 

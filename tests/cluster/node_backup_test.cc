@@ -103,7 +103,7 @@ TEST_F(NodeBackup, AGroupBeginsAgainFromOneRestoredMember) {
 }
 
 // Two of three machines are lost for good, so no master can be elected any
-// more. This is the recovery that vigil/README.md describes.
+// more. This is the recovery that docs/operations.md describes.
 TEST_F(NodeBackup, WhoIsLeftOfALostMajorityBeginsAgainAlone) {
   std::map<std::string, std::string> data;
   {
