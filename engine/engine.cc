@@ -18,17 +18,17 @@ absl::StatusOr<std::unique_ptr<Engine>> Engine::Open(
     const EngineOptions& options, std::unique_ptr<Storage> storage,
     const Clock& clock, Logger logger, TaskRegistry::Listener on_progress,
     const Limit& limit) {
-  auto works = std::make_unique<TaskRegistry>(clock, std::move(on_progress));
+  auto tasks = std::make_unique<TaskRegistry>(clock, std::move(on_progress));
   const auto shards = static_cast<size_t>(options.shards);
   auto pool = std::make_unique<PagePool>();
-  auto reclaimer = std::make_shared<Reclaimer>(pool->bell());
-  const KeyspaceOptions keyspace = {.hash_seed = storage == nullptr
-                                                     ? RandomFromSystem()
-                                                     : storage->hash_seed(),
-                                    .track_changes = storage != nullptr,
-                                    .eviction = options.eviction,
-                                    .large_memory = reclaimer};
-  Recovered recovered{Keyspaces(keyspace, shards, *pool), LogRing(0)};
+  auto reclaimer = std::make_shared<Reclaimer>(pool->wakeup());
+  const ShardOptions shard = {.hash_seed = storage == nullptr
+                                               ? RandomFromSystem()
+                                               : storage->hash_seed(),
+                              .track_changes = storage != nullptr,
+                              .eviction = options.eviction,
+                              .large_memory = reclaimer};
+  Recovered recovered{ShardSet(shard, shards, *pool), LogRing(0)};
   MetaMap values;
   if (storage != nullptr) {
     absl::StatusOr<MetaMap> stored = storage->ReadMeta();
@@ -36,8 +36,8 @@ absl::StatusOr<std::unique_ptr<Engine>> Engine::Open(
     values = *std::move(stored);
     pool->BeginLoading();
     absl::StatusOr<Recovered> loaded =
-        Recover(*storage, std::move(recovered.keyspaces),
-                options.log_memory_bytes, *works, limit);
+        Recover(*storage, std::move(recovered.shard_set),
+                options.log_memory_bytes, *tasks, limit);
     pool->EndLoading();
     if (!loaded.ok()) return loaded.status();
     recovered = *std::move(loaded);
@@ -47,7 +47,7 @@ absl::StatusOr<std::unique_ptr<Engine>> Engine::Open(
                      ", checkpoint at ", storage->checkpoint()));
   }
   return std::unique_ptr<Engine>(new Engine(std::make_unique<Impl>(
-      options, std::move(storage), std::move(works), std::move(pool),
+      options, std::move(storage), std::move(tasks), std::move(pool),
       std::move(reclaimer), std::move(recovered), std::move(values), clock)));
 }
 
@@ -89,8 +89,8 @@ absl::Status Engine::Apply(std::string_view records) {
   // Wait a moment if too much memory of large values is still to be freed. No
   // longer, because this thread has other messages to answer, too; the master
   // does not wait for the memory of its replicas.
-  if (!impl.reclaimer->HasRoom()) {
-    impl.reclaimer->AwaitRoom(impl.clock.Mono() + absl::Milliseconds(100))
+  if (!impl.reclaimer->HasCapacity()) {
+    impl.reclaimer->AwaitCapacity(impl.clock.Mono() + absl::Milliseconds(100))
         .IgnoreError();
   }
 
@@ -128,11 +128,11 @@ absl::Status Engine::BeginStaging(uint64_t begin_index, uint64_t keys_estimate,
       impl_->FreeData();
     }
   }
-  impl_->sync_work.emplace(*impl_->works, "full_sync", keys_estimate, 0);
+  impl_->sync_task.emplace(*impl_->tasks, "full_sync", keys_estimate, 0);
   impl_->pool->BeginLoading();
   impl_->staging.emplace(
       impl_->storage.get(),
-      Keyspaces(impl_->keyspace_options(), impl_->data.shards(), *impl_->pool),
+      ShardSet(impl_->shard_options(), impl_->data.shards(), *impl_->pool),
       begin_index, impl_->options.log_memory_bytes);
   impl_->staging->Expect(keys_estimate);
   return absl::OkStatus();
@@ -145,7 +145,7 @@ absl::Status Engine::StageEntries(std::string records, uint64_t floor) {
   const absl::StatusOr<size_t> added =
       impl_->rewind ? impl_->rewind->AddEntries(records)
                     : impl_->staging->AddEntries(std::move(records), floor);
-  if (added.ok()) impl_->sync_work->Add(*added, bytes);
+  if (added.ok()) impl_->sync_task->Add(*added, bytes);
   return impl_->Staged(added.status());
 }
 
@@ -156,7 +156,7 @@ absl::Status Engine::StageLog(std::string_view records) {
                                            : impl_->staging->AddLog(records);
   // Only bytes: the estimate of keys does not include what is written during
   // the sync.
-  if (added.ok()) impl_->sync_work->Add(0, records.size());
+  if (added.ok()) impl_->sync_task->Add(0, records.size());
   return impl_->Staged(added);
 }
 
@@ -175,22 +175,22 @@ absl::Status Engine::CommitStaging(const MetaMap& meta) {
     }
   }
   impl.meta.Adopt(meta);
-  impl.walk_share.BeginDataSet();
+  impl.snapshot_cache.BeginDataSet();
   // Set before readers see any of the new data: see visible_index().
   impl.applying = std::max<uint64_t>(impl.applying, impl.staging->last_index());
-  impl.data.Replace(impl.staging->TakeKeyspaces());
+  impl.data.Replace(impl.staging->TakeShards());
   impl.log.Replace(impl.staging->TakeRing());
   impl.pool->EndLoading();
   impl.applying = impl.log.last_index();
   impl.staging.reset();
   impl.staging_bytes = 0;
-  impl.sync_work.reset();
+  impl.sync_task.reset();
   return absl::OkStatus();
 }
 
 void Engine::DropStaging() {
   impl_->staging_bytes = 0;
-  impl_->sync_work.reset();
+  impl_->sync_task.reset();
   if (!impl_->staging && !impl_->rewind) return;
   impl_->rewind.reset();
   if (impl_->staging) {
@@ -203,7 +203,7 @@ void Engine::DropStaging() {
   impl_->LoadData();
 }
 
-bool Engine::loading() const { return impl_->data.hollow(); }
+bool Engine::loading() const { return impl_->data.unloaded(); }
 
 // --- The log
 
@@ -221,7 +221,7 @@ uint64_t Engine::visible_index() const {
 }
 uint64_t Engine::appended_bytes() const { return impl_->log.appended_bytes(); }
 
-void Engine::PersistNow() { impl_->log.Hurry(); }
+void Engine::PersistNow() { impl_->log.PersistNow(); }
 
 void Engine::SetProgressWakeups(bool wake) {
   impl_->log.SetProgressWakeups(wake);
@@ -248,21 +248,21 @@ std::optional<LogSlice> Engine::ReadRecentLog(uint64_t from,
   return impl_->log.ReadRecent(from, bytes_max);
 }
 
-std::unique_ptr<SnapshotIterator> Engine::Walk(
+std::unique_ptr<SnapshotIterator> Engine::NewSnapshotIterator(
     const std::optional<SnapshotResume>& resume) const {
   return std::make_unique<DataSetIterator>(impl_->data, impl_->log,
-                                           impl_->walk_share, resume);
+                                           impl_->snapshot_cache, resume);
 }
 
-uint64_t Engine::shared_walk_pieces() const {
-  return impl_->walk_share.taken();
+uint64_t Engine::shared_snapshot_chunks() const {
+  return impl_->snapshot_cache.taken();
 }
 
 Signal& Engine::appended() const { return impl_->log.appended(); }
 Signal& Engine::persisted() const { return impl_->log.persisted(); }
 Signal& Engine::progress() const { return impl_->log.progress(); }
 Signal& Engine::durable() const { return impl_->log.durable(); }
-SyncWaiters& Engine::sync_turns() const { return impl_->log.sync_turns(); }
+SyncWaiters& Engine::sync_waiters() const { return impl_->log.sync_waiters(); }
 
 // --- Named values
 
@@ -318,15 +318,15 @@ absl::Status Engine::Backup(const std::string& dir, const MetaMap& labels,
   const uint64_t keys =
       loading() ? impl_->storage->size().state_keys : status().keys;
   all_labels[std::string(kKeysLabel)] = absl::StrCat(keys);
-  ProgressItem work(*impl_->works);
-  return impl_->storage->Backup(dir, all_labels, work.listener(), limit);
+  ProgressTask task(*impl_->tasks);
+  return impl_->storage->Backup(dir, all_labels, task.listener(), limit);
 }
 
-std::vector<Work> Engine::works() const { return impl_->works->list(); }
+std::vector<TaskStatus> Engine::tasks() const { return impl_->tasks->list(); }
 
 absl::Status Engine::Checkpoint() {
   if (memory_only()) return absl::OkStatus();
-  // A pass waits until the log is persisted; without a flusher it would wait
+  // A pass waits until the log is persisted; without a log writer it would wait
   // for ever.
   if (absl::Status s = Persist(); !s.ok()) return s;
   return impl_->checkpointer->RunOnce();

@@ -2,7 +2,7 @@
 //
 //   Set/Delete ─▶ shard (locked) ─▶ log: next index, encode ─▶ apply
 //                                    │
-//                         flusher ─▶ storage: persisted, then durable
+//                         log writer ─▶ storage: persisted, then durable
 //
 // Watermarks, each the index of a record. They fall only when a full sync or a
 // rewind replaces the data set:
@@ -77,8 +77,8 @@ struct WritePressure {
 struct EngineStatus {
   uint64_t keys = 0;  // in all databases; expired ones until deleted
   // By the application's database number.
-  std::vector<Keyspace::Database> databases;
-  KeyspaceBytes bytes;
+  std::vector<Shard::Database> databases;
+  ShardBytes bytes;
   size_t idle_page_bytes = 0;  // free pages, kept for reuse
   size_t staging_bytes = 0;    // of a running full sync or rewind
   size_t max_memory = 0;
@@ -191,7 +191,8 @@ class Engine {
   std::optional<std::string> RandomKey(int database = 0) const;
   // Counts expired keys until they are deleted.
   uint64_t KeyCount(int database = 0) const;
-  // Returns the note (dedup_entry.h) with this key, if it has not expired.
+  // Returns the dedup entry (dedup_entry.h) with this key, if it has not
+  // expired.
   std::optional<std::string> ReadDedupEntry(std::string_view key) const;
   // Visits every live entry, a few hundred at a time. While there are writes,
   // the entries are not all from the same moment.
@@ -199,8 +200,8 @@ class Engine {
       absl::FunctionRef<void(std::string_view key, const Entry&)> visit,
       int database = 0) const;
   EngineStatus status() const;
-  const Stats& insight() const;
-  std::vector<Work> works() const;  // running long operations
+  const Stats& stats() const;
+  std::vector<TaskStatus> tasks() const;  // running long operations
   // The largest keys that the housekeeper found in its last complete survey.
   std::vector<BigKeys::BigKey> big_keys() const;
 
@@ -212,12 +213,12 @@ class Engine {
   // kResourceExhausted   memory is full and eviction cannot help; or the disk
   //                      fell behind, and there was no room until `deadline`
   // kInternal            the storage failed
-  // On error nothing was applied. `note` (dedup_entry.h), if not null, is stored in
-  // the same record; an error of its check() is returned. With DedupEntry::always it
-  // is stored even if the mutation itself has an error.
+  // On error nothing was applied. `dedup` (dedup_entry.h), if not null, is
+  // stored in the same record; an error of its check() is returned. With
+  // DedupEntry::always it is stored even if the mutation itself has an error.
   absl::StatusOr<MutationResult> Mutate(const Mutation& mutation,
                                         MonoTime deadline,
-                                        DedupEntry* note = nullptr);
+                                        DedupEntry* dedup = nullptr);
   // Applies all mutations or none, in one record: in memory, in the log, on
   // disk and on replicas. The results have the index of that record.
   //   kAborted   a condition does not hold
@@ -225,7 +226,7 @@ class Engine {
   //   others     as above
   absl::StatusOr<std::vector<MutationResult>> MutateMany(
       absl::Span<const Mutation> mutations, MonoTime deadline,
-      DedupEntry* note = nullptr);
+      DedupEntry* dedup = nullptr);
   absl::StatusOr<uint64_t> Set(std::string_view key, std::string_view value,
                                WallTime expires_at, MonoTime deadline);
   struct Deleted {
@@ -238,10 +239,11 @@ class Engine {
   // Empties databases. Readers see that at once; the memory is freed in the
   // background. Returns the index of the record.
   absl::StatusOr<uint64_t> Flush(absl::Span<const int> databases,
-                                 MonoTime deadline, DedupEntry* note = nullptr);
+                                 MonoTime deadline,
+                                 DedupEntry* dedup = nullptr);
   // Exchanges the keys of two databases. Returns the index of the record.
   absl::StatusOr<uint64_t> SwapDatabases(int a, int b, MonoTime deadline,
-                                         DedupEntry* note = nullptr);
+                                         DedupEntry* dedup = nullptr);
 
   // From now on new writes, and those that wait for the disk, return
   // kCancelled; nothing was applied. For a shutdown while other threads may
@@ -273,10 +275,11 @@ class Engine {
   // kFailedPrecondition (loading()).
   absl::Status Apply(std::string_view records);
 
-  // Begins a full sync, which builds a second data set from a walk that began
-  // at `begin_index`; reads see the old one until the commit, or nothing
+  // Begins a full sync, which builds a second data set from a snapshot that
+  // began at `begin_index`; reads see the old one until the commit, or nothing
   // (loading()). `keys_estimate`: about how many entries will come; 0: unknown.
-  // `hash_seed`: that of the walk (SnapshotIterator); 0: unknown, which costs time.
+  // `hash_seed`: that of the snapshot (SnapshotIterator); 0: unknown, which
+  // costs time.
   absl::Status BeginStaging(uint64_t begin_index, uint64_t keys_estimate = 0,
                             uint64_t hash_seed = 0);
   // Begins a rewind (rewind.h), which replaces only what the records above
@@ -338,12 +341,13 @@ class Engine {
   // Likewise, but never reads the disk: nullopt if the next record is only
   // there, or is larger than `bytes_max`.
   std::optional<LogSlice> ReadRecentLog(uint64_t from, size_t bytes_max) const;
-  // Begins a walk, or resumes one. Walks that run at the same time share their
-  // work where they can.
-  std::unique_ptr<SnapshotIterator> Walk(
+  // Begins a snapshot, or resumes one. Snapshots that run at the same time
+  // share their work where they can.
+  std::unique_ptr<SnapshotIterator> NewSnapshotIterator(
       const std::optional<SnapshotResume>& resume = std::nullopt) const;
-  // How many pieces walks have taken from each other instead of encoding them.
-  uint64_t shared_walk_pieces() const;
+  // How many pieces snapshots have taken from each other instead of encoding
+  // them.
+  uint64_t shared_snapshot_chunks() const;
   // Looks up `keys` (encoded kDeletes, as BeginRewind returns them). Calls
   // send(records) with their entries as encoded kSets, about `bytes_max` at a
   // time, until it returns false. Keys that do not exist are left out.
@@ -357,7 +361,7 @@ class Engine {
   Signal& progress() const;   // the same, for one thread
   Signal& durable() const;    // durable_index, health
   // For many threads that each wait for an index to be durable.
-  SyncWaiters& sync_turns() const;
+  SyncWaiters& sync_waiters() const;
 
   // --- Named values, synced by every write; only in memory without a storage.
   absl::Status WriteMeta(std::string_view name, std::string_view value);

@@ -8,38 +8,38 @@ namespace vigil::engine {
 
 template <typename Effects>
 absl::StatusOr<uint64_t> Engine::Impl::WriteOwn(MonoTime deadline,
-                                                DedupEntry* note,
+                                                DedupEntry* dedup,
                                                 Effects effects) {
   // Wait before taking the locks: whoever holds them must not wait.
   if (absl::Status s = log.Admit(deadline); !s.ok()) return s;
   const auto written = data.WriteMany(
       data.AllShards(), [&](auto at) -> absl::StatusOr<uint64_t> {
         std::string value = effects(at);
-        if (note != nullptr) {
-          const uint64_t hash = data.Hash(kOwnDatabase, note->key);
-          absl::Status s = note->check(
+        if (dedup != nullptr) {
+          const uint64_t hash = data.Hash(kOwnDatabase, dedup->key);
+          absl::Status s = dedup->check(
               StateOf(at(ShardOf(hash, data.shards()))
-                          .Find(hash, kOwnDatabase, note->key, clock.Wall())));
+                          .Find(hash, kOwnDatabase, dedup->key, clock.Wall())));
           if (!s.ok()) return s;
-          AddDedupEntry(*note, note->value(absl::OkStatus(), {}), value);
+          AddDedupEntry(*dedup, dedup->value(absl::OkStatus(), {}), value);
         }
         RecordView record{.type = RecordType::kBatch, .value = value};
-        record.index = log.Append(record, note == nullptr ? 0 : note->gate);
+        record.index = log.Append(record, dedup == nullptr ? 0 : dedup->gate);
         if (record.index == 0) return NotMaster();
         data.ApplyLocked(record, at);
         return record.index;
       });
   if (!written.ok()) return written;
-  if (note != nullptr) note->index = *written;
+  if (dedup != nullptr) dedup->index = *written;
   log.Announce();
   return written;
 }
 
 absl::StatusOr<uint64_t> Engine::Flush(absl::Span<const int> databases,
-                                       MonoTime deadline, DedupEntry* note) {
-  const OperationTimer timer(impl_->insight, impl_->clock,
-                             OperationKind::kFlush, 0, {});
-  return impl_->WriteOwn(deadline, note, [&](const auto& at) {
+                                       MonoTime deadline, DedupEntry* dedup) {
+  const OperationTimer timer(impl_->stats, impl_->clock, OperationKind::kFlush,
+                             0, {});
+  return impl_->WriteOwn(deadline, dedup, [&](const auto& at) {
     std::string effects;
     for (const int database : databases) {
       AppendEffect({.type = RecordType::kSet,
@@ -52,10 +52,10 @@ absl::StatusOr<uint64_t> Engine::Flush(absl::Span<const int> databases,
 }
 
 absl::StatusOr<uint64_t> Engine::SwapDatabases(int a, int b, MonoTime deadline,
-                                               DedupEntry* note) {
-  const OperationTimer timer(impl_->insight, impl_->clock, OperationKind::kSwap,
+                                               DedupEntry* dedup) {
+  const OperationTimer timer(impl_->stats, impl_->clock, OperationKind::kSwap,
                              0, {});
-  return impl_->WriteOwn(deadline, note, [&](const auto& at) {
+  return impl_->WriteOwn(deadline, dedup, [&](const auto& at) {
     std::string map = at.MapBytes();
     std::swap(map[static_cast<size_t>(a)], map[static_cast<size_t>(b)]);
     std::string effects;

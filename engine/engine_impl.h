@@ -58,17 +58,17 @@ class Engine::Impl {
  public:
   Impl(const EngineOptions& engine_options,
        std::unique_ptr<Storage> engine_storage,
-       std::unique_ptr<TaskRegistry> board, std::unique_ptr<PagePool> pages,
+       std::unique_ptr<TaskRegistry> registry, std::unique_ptr<PagePool> pages,
        std::shared_ptr<Reclaimer> large_memory, Recovered recovered,
        MetaMap values, const Clock& engine_clock)
       : options(engine_options),
         clock(engine_clock),
         storage(std::move(engine_storage)),
-        works(std::move(board)),
+        tasks(std::move(registry)),
         meta(storage.get(), std::move(values)),
         pool(std::move(pages)),
         reclaimer(std::move(large_memory)),
-        data(std::move(recovered.keyspaces), options.max_memory > 0),
+        data(std::move(recovered.shard_set), options.max_memory > 0),
         log(std::move(recovered.ring), options.log_memory_bytes,
             /*memory_only=*/storage == nullptr,
             options.on_storage_failure == OnStorageFailure::kGoOnInMemory,
@@ -77,9 +77,9 @@ class Engine::Impl {
       blobs.emplace(log, *storage);
       syncer.emplace(log, *blobs, *storage, options.fsync);
       checkpointer.emplace(data, log, *storage, options.checkpoint_period,
-                           options.log_disk_bytes, gone_bytes_max());
+                           options.log_disk_bytes, tombstone_bytes_max());
     }
-    housekeeper.emplace(data, log, *pool, *reclaimer, *works, clock,
+    housekeeper.emplace(data, log, *pool, *reclaimer, *tasks, clock,
                         options.housekeeping_period, [this](MonoTime deadline) {
                           return EvictSurplus(deadline);
                         });
@@ -95,11 +95,11 @@ class Engine::Impl {
     // may keep their pins longer than the engine lives.
     reclaimer->Close();
     if (storage == nullptr) return;
-    // 2. Stop the checkpointer while the flusher still runs: a checkpoint may
-    // be waiting for it.
+    // 2. Stop the checkpointer while the log writer still runs: a checkpoint
+    // may be waiting for it.
     checkpointer->Stop();
     // 3. Write the rest of the log to the operating system, ...
-    if (flusher) flusher->Stop();
+    if (log_writer) log_writer->Stop();
     // 4. ... and sync it.
     syncer->Stop();
     if (log.healthy() && log.durable_index() < log.last_index()) {
@@ -112,8 +112,8 @@ class Engine::Impl {
   void StartWorkers() {
     if (storage != nullptr) {
       syncer->Start();
-      flusher.emplace(log, *blobs, *syncer,
-                      options.fsync == FsyncPolicy::kAlways);
+      log_writer.emplace(log, *blobs, *syncer,
+                         options.fsync == FsyncPolicy::kAlways);
       checkpointer->Start();
     }
     housekeeper->Start();
@@ -121,8 +121,8 @@ class Engine::Impl {
 
   // Persists everything in the log. False: the storage failed.
   bool PersistAll() {
-    // Without a flusher nobody else does it.
-    if (!flusher && blobs) blobs->WriteAll().IgnoreError();
+    // Without a log writer nobody else does it.
+    if (!log_writer && blobs) blobs->WriteAll().IgnoreError();
     return log.AwaitPersisted(log.last_index());
   }
 
@@ -169,22 +169,22 @@ class Engine::Impl {
   // `one`: there is a single mutation, whose condition may fail without an
   // error.
   absl::StatusOr<bool> TryMany(absl::Span<const Mutation> mutations, bool one,
-                               DedupEntry* note, Try& attempt);
+                               DedupEntry* dedup, Try& attempt);
   absl::StatusOr<std::vector<MutationResult>> WriteMany(
       absl::Span<const Mutation> mutations, bool one, MonoTime deadline,
-      DedupEntry* note);
+      DedupEntry* dedup);
   std::vector<size_t> ShardsOf(absl::Span<const Mutation> mutations,
-                               const DedupEntry* note) const;
+                               const DedupEntry* dedup) const;
   // Appends the effect of the note to the effects of its write.
-  static void AddDedupEntry(const DedupEntry& note, std::string value,
+  static void AddDedupEntry(const DedupEntry& dedup, std::string value,
                             std::string& effects);
   // See engine_memory.cc. Waits until the log has room for another write, and
   // until enough memory of old large values has been freed; at most until
   // `deadline`.
   absl::Status Admit(MonoTime deadline);
   bool Fits(const MemoryNeed& need) const;
-  // Whether evicting other keys than `spared` can free enough.
-  bool CanMakeRoom(const MemoryNeed& need, const ExemptKeys& spared) const;
+  // Whether evicting other keys than `exempt` can free enough.
+  bool CanMakeRoom(const MemoryNeed& need, const ExemptKeys& exempt) const;
   // Counts a write as refused, and returns its error.
   absl::Status MemoryIsFull(const MemoryNeed& need);
   // When the gate opens, more than max_memory may be in use: it was loaded, or
@@ -199,7 +199,7 @@ class Engine::Impl {
   absl::Status MakeRoom(const MemoryNeed& need,
                         absl::Span<const Mutation> mutations,
                         MonoTime deadline);
-  bool EvictOne(size_t shard, const ExemptKeys& spared);
+  bool EvictOne(size_t shard, const ExemptKeys& exempt);
   // See engine_rewind.cc. How much memory a rewind may take.
   size_t RewindBytesMax() const;
   absl::Status StageTail(std::string_view records);
@@ -216,7 +216,7 @@ class Engine::Impl {
   // See engine_databases.cc. Locks all shards, and appends and applies, as one
   // record, what effects(at) returns: effects on the engine's own database.
   template <typename Effects>
-  absl::StatusOr<uint64_t> WriteOwn(MonoTime deadline, DedupEntry* note,
+  absl::StatusOr<uint64_t> WriteOwn(MonoTime deadline, DedupEntry* dedup,
                                     Effects effects);
 
   static absl::Status NotMaster() {
@@ -236,7 +236,7 @@ class Engine::Impl {
     return log.health();
   }
 
-  KeyspaceOptions keyspace_options() const {
+  ShardOptions shard_options() const {
     return {.hash_seed = data.seed(),
             .track_changes = storage != nullptr,
             .eviction = options.eviction,
@@ -244,7 +244,7 @@ class Engine::Impl {
   }
   // How much memory the names of deleted keys may take until their rows on disk
   // are deleted: a share of max_memory that no cache will miss.
-  size_t gone_bytes_max() const {
+  size_t tombstone_bytes_max() const {
     return options.max_memory == 0 ? SIZE_MAX : options.max_memory / 32;
   }
   MutationLimits limits() const {
@@ -254,26 +254,26 @@ class Engine::Impl {
 
   const EngineOptions options;
   const Clock& clock;
-  mutable Stats insight{options.slow_log, clock};
+  mutable Stats stats{options.slow_log, clock};
   const std::unique_ptr<Storage> storage;  // null: memory only
-  const std::unique_ptr<TaskRegistry> works;
+  const std::unique_ptr<TaskRegistry> tasks;
   // max_memory, or more while a surplus is being evicted.
   std::atomic<size_t> memory_limit{options.max_memory};
   MetaTable meta;
   const std::unique_ptr<PagePool> pool;
   const std::shared_ptr<Reclaimer> reclaimer;  // shared with the cells
   DataSet data;
-  mutable SnapshotCache walk_share;
+  mutable SnapshotCache snapshot_cache;
   Log log;
   std::optional<BlobWriter> blobs;
   std::optional<Syncer> syncer;
-  std::optional<LogWriter> flusher;
+  std::optional<LogWriter> log_writer;
   std::optional<Checkpointer> checkpointer;
   std::optional<Housekeeper> housekeeper;
   // Used by the replica's side only.
   std::optional<Staging> staging;
   std::optional<Rewind> rewind;
-  std::optional<TaskRegistry::Item> sync_work;
+  std::optional<TaskRegistry::Task> sync_task;
   std::stop_source stop_loading;
   Thread loader;                         // of LoadData
   std::atomic<size_t> staging_bytes{0};  // of these; read by any thread

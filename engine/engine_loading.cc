@@ -7,15 +7,15 @@
 namespace vigil::engine {
 
 absl::Status Engine::Impl::HasData() const {
-  return data.hollow() ? absl::FailedPreconditionError(
-                             "the data set is on disk only, or being loaded")
-                       : absl::OkStatus();
+  return data.unloaded() ? absl::FailedPreconditionError(
+                               "the data set is on disk only, or being loaded")
+                         : absl::OkStatus();
 }
 
 // REQUIRES: the whole log is persisted, and LoadData() is not running.
 void Engine::Impl::FreeData() {
-  if (data.hollow()) return;
-  Keyspaces none(keyspace_options(), data.shards(), *pool);
+  if (data.unloaded()) return;
+  ShardSet none(shard_options(), data.shards(), *pool);
   // Subscribers to changes may still ask for the numbers of the databases.
   const std::string map = data.MapBytes();
   none.Load({.type = RecordType::kSet,
@@ -25,12 +25,12 @@ void Engine::Impl::FreeData() {
              .database = kOwnDatabase});
   // A pass that is under way must not find keys missing.
   const Checkpointer::Pause pause(*checkpointer);
-  walk_share.BeginDataSet();
-  data.Replace(std::move(none), /*hollow=*/true);
+  snapshot_cache.BeginDataSet();
+  data.Replace(std::move(none), /*unloaded=*/true);
 }
 
 void Engine::Impl::LoadData() {
-  if (!data.hollow()) return;
+  if (!data.unloaded()) return;
   stop_loading = std::stop_source();
   const auto load = [this, limit = Limit{.stop = stop_loading.get_token()}] {
     const absl::Status loaded = LoadDataNow(limit);
@@ -47,14 +47,14 @@ void Engine::Impl::LoadData() {
 absl::Status Engine::Impl::LoadDataNow(const Limit& limit) {
   pool->BeginLoading();
   absl::StatusOr<Recovered> loaded =
-      Recover(*storage, Keyspaces(keyspace_options(), data.shards(), *pool),
-              options.log_memory_bytes, *works, limit);
+      Recover(*storage, ShardSet(shard_options(), data.shards(), *pool),
+              options.log_memory_bytes, *tasks, limit);
   pool->EndLoading();
   if (!loaded.ok()) return loaded.status();
   if (loaded->ring.last_index() != log.last_index())
     return absl::DataLossError("the log on disk is not the one in memory");
-  walk_share.BeginDataSet();
-  data.Replace(std::move(loaded->keyspaces));
+  snapshot_cache.BeginDataSet();
+  data.Replace(std::move(loaded->shard_set));
   return absl::OkStatus();
 }
 

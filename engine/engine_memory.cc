@@ -36,8 +36,8 @@ ExemptKeys::Keys KeysNamedBy(absl::Span<const Mutation> mutations,
 
 absl::Status Engine::Impl::Admit(MonoTime deadline) {
   if (absl::Status s = log.Admit(deadline); !s.ok()) return s;
-  return reclaimer->HasRoom() ? absl::OkStatus()
-                              : reclaimer->AwaitRoom(deadline);
+  return reclaimer->HasCapacity() ? absl::OkStatus()
+                                  : reclaimer->AwaitCapacity(deadline);
 }
 
 bool Engine::Impl::Fits(const MemoryNeed& need) const {
@@ -46,7 +46,7 @@ bool Engine::Impl::Fits(const MemoryNeed& need) const {
 }
 
 bool Engine::Impl::CanMakeRoom(const MemoryNeed& need,
-                               const ExemptKeys& spared) const {
+                               const ExemptKeys& exempt) const {
   size_t bytes = 0;
   const auto suffices = [&](auto evictable_in) {
     // Not always the same shard first: all writers would meet there.
@@ -59,9 +59,9 @@ bool Engine::Impl::CanMakeRoom(const MemoryNeed& need,
     }
     return false;
   };
-  const auto lock_and_count = [&](size_t shard) {
-    return data.Read(shard, [&](const Keyspace& keyspace) {
-      return spared.EvictableBytes(shard, keyspace);
+  const auto lock_and_count = [&](size_t shard_id) {
+    return data.Read(shard_id, [&](const Shard& shard) {
+      return exempt.EvictableBytes(shard_id, shard);
     });
   };
   if (options.eviction == EvictionPolicy::kNoEviction) return Fits(need);
@@ -70,8 +70,9 @@ bool Engine::Impl::CanMakeRoom(const MemoryNeed& need,
   if (bytes == 0) return false;
   // Other writers may have filled shards that were counted already.
   return data.ReadMany(data.AllShards(), [&](auto at) {
-    return suffices(
-        [&](size_t shard) { return spared.EvictableBytes(shard, at(shard)); });
+    return suffices([&](size_t shard_id) {
+      return exempt.EvictableBytes(shard_id, at(shard_id));
+    });
   });
 }
 
@@ -95,7 +96,7 @@ bool Engine::Impl::EvictSurplus(MonoTime deadline) {
   size_t steps = 0;
   bool late = false;
   while (data.used_bytes() > options.max_memory && fruitless < data.shards() &&
-         log.gate_open() && log.HasRoom() && reclaimer->HasRoom()) {
+         log.gate_open() && log.HasCapacity() && reclaimer->HasCapacity()) {
     late = ++steps > kSurplusEvictionsMax || stopwatch.Mono() >= deadline;
     if (late) break;
     fruitless =
@@ -115,9 +116,9 @@ absl::Status Engine::Impl::MakeRoom(const MemoryNeed& need,
   // More steps than this room takes, however little each eviction frees. Beyond
   // them, other writers take the room as fast as it is made.
   const size_t patience = kStepsMin + need.growth() / kBytesPerStep;
-  const ExemptKeys spared(KeysNamedBy(mutations, data));
+  const ExemptKeys exempt(KeysNamedBy(mutations, data));
   bool possible = false;
-  size_t shard = 0;
+  size_t shard_id = 0;
   size_t fruitless = 0;
   for (size_t steps = 0; !Fits(need); ++steps) {
     if (steps > patience && clock.Mono() >= deadline) {
@@ -128,39 +129,39 @@ absl::Status Engine::Impl::MakeRoom(const MemoryNeed& need,
     // Erase flushed keys before refusing the write or evicting a key.
     if (data.flushed_cells() > 0) {
       data.Write(eviction_shard++ % data.shards(),
-                 [](Keyspace& keyspace) { keyspace.EraseSomeFlushed(); });
+                 [](Shard& shard) { shard.EraseSomeFlushed(); });
       continue;
     }
     if (!log.gate_open()) return NotMaster();
     // Like any write, an eviction appends a record and leaves memory to be
     // freed.
-    if (!log.HasRoom() || !reclaimer->HasRoom()) {
+    if (!log.HasCapacity() || !reclaimer->HasCapacity()) {
       if (absl::Status s = Admit(deadline); !s.ok()) return s;
     }
-    possible = possible || CanMakeRoom(need, spared);
+    possible = possible || CanMakeRoom(need, exempt);
     if (!possible || fruitless == data.shards()) return MemoryIsFull(need);
     // A search must see every shard, whichever other writers take meanwhile.
     const size_t next = eviction_shard++;
-    shard = (fruitless == 0 ? next : shard + 1) % data.shards();
-    fruitless = EvictOne(shard, spared) ? 0 : fruitless + 1;
+    shard_id = (fruitless == 0 ? next : shard_id + 1) % data.shards();
+    fruitless = EvictOne(shard_id, exempt) ? 0 : fruitless + 1;
   }
   return absl::OkStatus();
 }
 
-bool Engine::Impl::EvictOne(size_t shard, const ExemptKeys& spared) {
+bool Engine::Impl::EvictOne(size_t shard_id, const ExemptKeys& exempt) {
   bool recorded = false;
   bool searching = false;
-  const auto evict = [&](Keyspace& keyspace) {
+  const auto evict = [&](Shard& shard) {
     searching = false;
     // There was a flush meanwhile: its keys must not become victims.
-    if (keyspace.flushed_cells() > 0) {
-      keyspace.EraseSomeFlushed();
+    if (shard.flushed_cells() > 0) {
+      shard.EraseSomeFlushed();
       return true;
     }
-    const Cell* const victim = keyspace.VictimBut(spared.hashes());
+    const Cell* const victim = shard.VictimExcept(exempt.hashes());
     // SIEVE would go round for ever if only spared keys are left.
-    searching = victim == nullptr && keyspace.searching_victim() &&
-                spared.EvictableBytes(shard, keyspace) > 0;
+    searching = victim == nullptr && shard.searching_victim() &&
+                exempt.EvictableBytes(shard_id, shard) > 0;
     if (victim == nullptr) return false;
     RecordView record{.type = RecordType::kDelete,
                       .key = victim->key(),
@@ -169,11 +170,11 @@ bool Engine::Impl::EvictOne(size_t shard, const ExemptKeys& spared) {
     record.index = log.Append(record);
     if (record.index == 0) return false;
     recorded = true;
-    return keyspace.Apply(keyspace.HashOf(*victim), record);
+    return shard.Apply(shard.HashOf(*victim), record);
   };
   bool gone = false;
   do {
-    gone = data.Write(shard, evict);
+    gone = data.Write(shard_id, evict);
   } while (searching);
   if (!recorded) return gone;
   ++evicted;

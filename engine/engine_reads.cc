@@ -26,14 +26,14 @@ constexpr bool IsUse(OperationKind kind) {
 template <typename Use>
 auto Engine::Impl::WithCell(OperationTimer& timer, OperationKind kind,
                             std::string_view key, int database, Use use) const {
-  const auto read = [&](Keyspace& keyspace, auto at) {
-    Cell* cell = keyspace.FindStored(at.hash, at.database, key);
+  const auto read = [&](Shard& shard, auto at) {
+    Cell* cell = shard.FindStored(at.hash, at.database, key);
     if (cell != nullptr && cell->expires() && cell->ExpiredAt(clock.Wall()))
       cell = nullptr;
     timer.Found(cell != nullptr);
     if (cell != nullptr && timer.timed())
       timer.set_value_bytes(cell->value().size());
-    if (cell != nullptr && IsUse(kind)) keyspace.Touch(*cell);
+    if (cell != nullptr && IsUse(kind)) shard.Touch(*cell);
     return use(cell);
   };
   return data.ReadKey(database, key, read, [&] { timer.MayBeSlow(); });
@@ -42,14 +42,13 @@ auto Engine::Impl::WithCell(OperationTimer& timer, OperationKind kind,
 template <typename Use>
 auto Engine::Impl::WithCell(OperationKind kind, std::string_view key,
                             int database, Use use) const {
-  OperationTimer timer(insight, clock, kind, static_cast<uint8_t>(database),
-                       key);
+  OperationTimer timer(stats, clock, kind, static_cast<uint8_t>(database), key);
   return WithCell(timer, kind, key, database, use);
 }
 
 std::optional<Entry> Engine::Get(std::string_view key, int database) const {
   constexpr OperationKind kKind = OperationKind::kGet;
-  OperationTimer timer(impl_->insight, impl_->clock, kKind,
+  OperationTimer timer(impl_->stats, impl_->clock, kKind,
                        static_cast<uint8_t>(database), key);
   CellPin large;
   std::optional<Entry> entry =
@@ -110,9 +109,9 @@ namespace {
 // One of several keys that are looked up together.
 struct Probe {
   uint64_t hash;
-  size_t shard;
-  Keyspace* keyspace;  // valid while the shard is locked
-  Cell* likely;        // probably the key's cell; set by PrefetchCell
+  size_t shard_id;
+  Shard* shard;  // valid while the shard is locked
+  Cell* likely;  // probably the key's cell; set by PrefetchCell
 };
 
 // All of these keys, and their shards in ascending order.
@@ -123,9 +122,9 @@ struct Probes {
     absl::InlinedVector<uint64_t, 1> wanted((data.shards() + 63) / 64);
     for (size_t i = 0; i < keys.size(); ++i) {
       const uint64_t hash = data.Hash(physical, keys[i]);
-      const size_t shard = ShardOf(hash, data.shards());
-      of[i] = {hash, shard, nullptr, nullptr};
-      wanted[shard / 64] |= uint64_t{1} << shard % 64;
+      const size_t shard_id = ShardOf(hash, data.shards());
+      of[i] = {hash, shard_id, nullptr, nullptr};
+      wanted[shard_id / 64] |= uint64_t{1} << shard_id % 64;
     }
     for (size_t i = 0; i < wanted.size(); ++i) {
       for (uint64_t rest = wanted[i]; rest != 0; rest &= rest - 1)
@@ -152,15 +151,15 @@ void VisitStored(absl::Span<const std::string_view> keys, uint8_t physical,
   for (size_t step = 0; step < count + 2 * kAhead; ++step) {
     if (step < count) {
       Probe& probe = probes[step];
-      probe.keyspace = &at(probe.shard);
-      probe.keyspace->PrefetchBucket(probe.hash);
+      probe.shard = &at(probe.shard_id);
+      probe.shard->PrefetchBucket(probe.hash);
     }
     if (const size_t i = step - kAhead; i < count)
-      probes[i].likely = probes[i].keyspace->PrefetchCell(probes[i].hash);
+      probes[i].likely = probes[i].shard->PrefetchCell(probes[i].hash);
     if (const size_t i = step - 2 * kAhead; i < count) {
       const Probe& probe = probes[i];
-      Cell* const cell = probe.keyspace->FindStored(probe.hash, physical,
-                                                    keys[i], probe.likely);
+      Cell* const cell =
+          probe.shard->FindStored(probe.hash, physical, keys[i], probe.likely);
       if (cell != nullptr) found(i, *cell);
     }
   }
@@ -172,11 +171,11 @@ void Engine::VisitMany(
     absl::Span<const std::string_view> keys, int database,
     absl::FunctionRef<void(size_t, const EntryView&)> found) const {
   const Impl& impl = *impl_;
-  OperationTimer timer(impl.insight, impl.clock, OperationKind::kGetMany,
+  OperationTimer timer(impl.stats, impl.clock, OperationKind::kGetMany,
                        static_cast<uint8_t>(database), {});
   uint64_t hits = 0;
   std::vector<std::pair<size_t, CellPin>> large;
-  const auto tell = [&](size_t i, const Cell& cell) {
+  const auto report = [&](size_t i, const Cell& cell) {
     found(i, {cell.value(), cell.version(), cell.expires_at()});
   };
   // Read once, so that keys which expire together are gone together.
@@ -193,10 +192,10 @@ void Engine::VisitMany(
           if (now == WallTime{}) now = impl.clock.Wall();
           if (cell.ExpiredAt(now)) return;
         }
-        probes.of[i].keyspace->Touch(cell);
+        probes.of[i].shard->Touch(cell);
         ++hits;
         if (cell.bytes() <= kCopiedLockedMax) {
-          tell(i, cell);
+          report(i, cell);
         } else {
           large.emplace_back(i, CellPin(cell));
         }
@@ -208,13 +207,13 @@ void Engine::VisitMany(
       // Sample a random one of them: a caller may read the same keys again and
       // again.
       const auto drawn = static_cast<uint64_t>(impl.clock.Mono().ns);
-      impl.insight.hot.Sample(static_cast<uint8_t>(database),
-                              keys[drawn % keys.size()]);
+      impl.stats.hot.Sample(static_cast<uint8_t>(database),
+                            keys[drawn % keys.size()]);
     }
   }
-  for (const auto& [i, pin] : large) tell(i, *pin.get());
-  impl.insight.operations.CountHits(hits);
-  impl.insight.operations.CountMisses(keys.size() - hits);
+  for (const auto& [i, pin] : large) report(i, *pin.get());
+  impl.stats.operations.CountHits(hits);
+  impl.stats.operations.CountMisses(keys.size() - hits);
 }
 
 std::vector<std::optional<Entry>> Engine::GetMany(
@@ -236,21 +235,23 @@ namespace {
 constexpr int kShardShift = 48;
 
 // Visits one segment. Returns the cursor behind it, or 0 after the last one.
-// `in_turn`: lets waiting threads lock the shard after it; for callers that
-// visit all segments.
+// `low_priority`: lets waiting threads lock the shard after it; for callers
+// that visit all segments.
 template <typename Visit>
 uint64_t VisitAt(const DataSet& data, uint64_t cursor, Visit visit,
-                 bool in_turn = false) {
-  const size_t shard = cursor >> kShardShift;
-  if (shard >= data.shards()) return 0;  // not a cursor of this engine
+                 bool low_priority = false) {
+  const size_t shard_id = cursor >> kShardShift;
+  if (shard_id >= data.shards()) return 0;  // not a cursor of this engine
   uint64_t position = cursor & (Table::kPositionEnd - 1);
-  const auto read = [&](const Keyspace& keyspace) {
-    keyspace.VisitSome(position, visit);
+  const auto read = [&](const Shard& shard) {
+    shard.VisitSome(position, visit);
   };
-  in_turn ? data.ReadInTurn(shard, read) : data.Read(shard, read);
+  low_priority ? data.ReadLowPriority(shard_id, read)
+               : data.Read(shard_id, read);
   if (position < Table::kPositionEnd)
-    return uint64_t{shard} << kShardShift | position;
-  return shard + 1 < data.shards() ? uint64_t{shard + 1} << kShardShift : 0;
+    return uint64_t{shard_id} << kShardShift | position;
+  return shard_id + 1 < data.shards() ? uint64_t{shard_id + 1} << kShardShift
+                                      : 0;
 }
 
 }  // namespace
@@ -259,7 +260,7 @@ ScanPage Engine::Scan(const ScanRequest& request) const {
   // Segments without a key also take time, above all if they are full of flushed
   // keys that are not erased yet: some microseconds each.
   constexpr int kEmptyMax = 128;
-  const OperationTimer timer(impl_->insight, impl_->clock, OperationKind::kScan,
+  const OperationTimer timer(impl_->stats, impl_->clock, OperationKind::kScan,
                              static_cast<uint8_t>(request.database), {});
   const uint8_t physical = impl_->data.Physical(request.database);
   const WallTime now = impl_->clock.Wall();
@@ -286,7 +287,7 @@ namespace {
 
 // Returns a random key of one shard: it begins at a random segment and stops at
 // the first one with a key of this database.
-std::optional<std::string> RandomKeyIn(const DataSet& data, size_t shard,
+std::optional<std::string> RandomKeyIn(const DataSet& data, size_t shard_id,
                                        uint8_t physical, WallTime now,
                                        Random& random) {
   const uint64_t middle = random.Uniform(Table::kPositionEnd);
@@ -300,34 +301,32 @@ std::optional<std::string> RandomKeyIn(const DataSet& data, size_t shard,
   for (const auto& [from, to] : {std::pair(middle, Table::kPositionEnd),
                                  std::pair(uint64_t{0}, middle)}) {
     for (uint64_t position = from; position < to;) {
-      data.Read(shard, [&](const Keyspace& keyspace) {
-        keyspace.VisitSome(position, choose);
-      });
+      data.Read(shard_id,
+                [&](const Shard& shard) { shard.VisitSome(position, choose); });
       if (seen > 0) return chosen;
     }
   }
   return std::nullopt;
 }
 
-uint64_t KeysIn(const Keyspace& keyspace, uint8_t physical) {
-  const auto& databases = keyspace.databases();
+uint64_t KeysIn(const Shard& shard, uint8_t physical) {
+  const auto& databases = shard.databases();
   return physical < databases.size() ? databases[physical].keys : 0;
 }
 
 }  // namespace
 
 std::optional<std::string> Engine::RandomKey(int database) const {
-  const OperationTimer timer(impl_->insight, impl_->clock,
+  const OperationTimer timer(impl_->stats, impl_->clock,
                              OperationKind::kRandomKey,
                              static_cast<uint8_t>(database), {});
   const DataSet& data = impl_->data;
   const uint8_t physical = data.Physical(database);
   std::vector<uint64_t> keys(data.shards());
   uint64_t all = 0;
-  for (size_t shard = 0; shard < keys.size(); ++shard) {
-    all += keys[shard] = data.Read(shard, [&](const Keyspace& keyspace) {
-      return KeysIn(keyspace, physical);
-    });
+  for (size_t shard_id = 0; shard_id < keys.size(); ++shard_id) {
+    all += keys[shard_id] = data.Read(
+        shard_id, [&](const Shard& shard) { return KeysIn(shard, physical); });
   }
   if (all == 0) return std::nullopt;
   Random random(RandomFromSystem());
@@ -337,10 +336,10 @@ std::optional<std::string> Engine::RandomKey(int database) const {
   // Try the next shard if all keys of this one have expired, or were deleted
   // meanwhile.
   for (size_t i = 0; i < keys.size(); ++i) {
-    const size_t shard = (first + i) % keys.size();
-    if (keys[shard] == 0) continue;
+    const size_t shard_id = (first + i) % keys.size();
+    if (keys[shard_id] == 0) continue;
     if (auto key =
-            RandomKeyIn(data, shard, physical, impl_->clock.Wall(), random))
+            RandomKeyIn(data, shard_id, physical, impl_->clock.Wall(), random))
       return key;
   }
   return std::nullopt;
@@ -352,7 +351,7 @@ uint64_t Engine::KeyCount(int database) const {
   return impl_->data.ReadMany(shards, [&](auto at) {
     const uint8_t physical = at.Physical(database);
     uint64_t keys = 0;
-    for (const size_t shard : shards) keys += KeysIn(at(shard), physical);
+    for (const size_t shard_id : shards) keys += KeysIn(at(shard_id), physical);
     return keys;
   });
 }
@@ -361,8 +360,8 @@ std::optional<std::string> Engine::ReadDedupEntry(std::string_view key) const {
   const uint64_t hash = impl_->data.Hash(kOwnDatabase, key);
   const WallTime now = impl_->clock.Wall();
   return impl_->data.ReadHash(
-      hash, [&](const Keyspace& keyspace) -> std::optional<std::string> {
-        const Cell* const cell = keyspace.Find(hash, kOwnDatabase, key, now);
+      hash, [&](const Shard& shard) -> std::optional<std::string> {
+        const Cell* const cell = shard.Find(hash, kOwnDatabase, key, now);
         if (cell == nullptr) return std::nullopt;
         return std::string(cell->value());
       });
@@ -387,7 +386,7 @@ void Engine::ForEach(
             copies.emplace_back(cell.key(), CopyOf(cell));
           }
         },
-        /*in_turn=*/true);
+        /*low_priority=*/true);
     for (const auto& [key, entry] : copies) visit(key, entry);
     for (CellPin& pin : large) {
       const CellPin freed_afterwards = std::move(pin);
@@ -398,19 +397,19 @@ void Engine::ForEach(
 
 namespace {
 
-void AddTo(KeyspaceBytes& sum, const KeyspaceBytes& more) {
+void AddTo(ShardBytes& sum, const ShardBytes& more) {
   sum.cells += more.cells;
   sum.table += more.table;
   sum.directory += more.directory;
   sum.policy += more.policy;
-  sum.gone += more.gone;
+  sum.tombstones += more.tombstones;
   sum.pages += more.pages;
   sum.small_cells += more.small_cells;
 }
 
 }  // namespace
 
-const Stats& Engine::insight() const { return impl_->insight; }
+const Stats& Engine::stats() const { return impl_->stats; }
 
 std::vector<BigKeys::BigKey> Engine::big_keys() const {
   const DatabaseNumbers numbers(impl_->data.MapBytes());
@@ -425,13 +424,13 @@ EngineStatus Engine::status() const {
   EngineStatus status;
   status.databases.resize(static_cast<size_t>(impl.options.databases));
   const std::string map = impl.data.MapBytes();
-  for (size_t shard = 0; shard < impl.data.shards(); ++shard) {
-    impl.data.Read(shard, [&](const Keyspace& keyspace) {
-      AddTo(status.bytes, keyspace.bytes());
+  for (size_t shard_id = 0; shard_id < impl.data.shards(); ++shard_id) {
+    impl.data.Read(shard_id, [&](const Shard& shard) {
+      AddTo(status.bytes, shard.bytes());
       for (size_t i = 0; i < status.databases.size(); ++i) {
         const auto physical = static_cast<uint8_t>(map[i]);
-        if (physical >= keyspace.databases().size()) continue;
-        const Keyspace::Database& part = keyspace.databases()[physical];
+        if (physical >= shard.databases().size()) continue;
+        const Shard::Database& part = shard.databases()[physical];
         status.databases[i].keys += part.keys;
         status.databases[i].expiring += part.expiring;
         status.keys += part.keys;

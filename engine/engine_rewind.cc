@@ -42,9 +42,9 @@ absl::Status Engine::LookUp(
       return absl::DataLossError("the request names an invalid key");
     const uint64_t hash = impl_->data.Hash(asked.database, asked.key);
     CellPin large;  // encoded after the lock is released
-    impl_->data.ReadHash(hash, [&](const Keyspace& keyspace) {
+    impl_->data.ReadHash(hash, [&](const Shard& shard) {
       const Cell* const cell =
-          keyspace.FindStored(hash, asked.database, asked.key);
+          shard.FindStored(hash, asked.database, asked.key);
       if (cell == nullptr) return;
       if (IsLarge(*cell)) {
         large = CellPin(*cell);
@@ -68,10 +68,9 @@ absl::Status Engine::LookUp(
 size_t Engine::Impl::RewindBytesMax() const {
   constexpr size_t kMost = 1 << 30;
   size_t present = 0;
-  for (size_t shard = 0; shard < data.shards(); ++shard) {
-    present += data.Read(shard, [](const Keyspace& keyspace) {
-      return keyspace.bytes().used();
-    });
+  for (size_t shard_id = 0; shard_id < data.shards(); ++shard_id) {
+    present += data.Read(
+        shard_id, [](const Shard& shard) { return shard.bytes().used(); });
   }
   return std::max(options.log_memory_bytes, std::min(present / 3, kMost));
 }
@@ -98,7 +97,7 @@ absl::StatusOr<std::vector<std::string>> Engine::BeginRewind(uint64_t common,
     }
   }
   std::vector<std::string> keys = rewind.Keys(bytes_max);
-  impl_->sync_work.emplace(*impl_->works, "rewind", rewind.key_count(), 0);
+  impl_->sync_task.emplace(*impl_->tasks, "rewind", rewind.key_count(), 0);
   impl_->rewind.emplace(std::move(rewind));
   return keys;
 }
@@ -141,7 +140,7 @@ absl::Status Engine::Impl::CommitRewind(const MetaMap& values) {
     }
   }
   meta.Adopt(values);
-  walk_share.BeginDataSet();
+  snapshot_cache.BeginDataSet();
   // Set before readers see any of the new data: see visible_index().
   applying = std::max<uint64_t>(applying, rewind->last_index());
   // With all shards locked, so that no reader sees half a batch.
@@ -158,7 +157,7 @@ absl::Status Engine::Impl::CommitRewind(const MetaMap& values) {
   applying = log.last_index();
   rewind.reset();
   staging_bytes = 0;
-  sync_work.reset();
+  sync_task.reset();
   return absl::OkStatus();
 }
 

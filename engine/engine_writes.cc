@@ -60,15 +60,15 @@ Engine::Impl::Drafts Engine::Impl::DraftsOf(const Mutation& mutation) const {
                     .expires_at = mutation.expires_at,
                     .key = mutation.key,
                     .value = mutation.value};
-  const auto holds = [&](const Keyspace& keyspace, DataSet::Place at) {
-    const KeyState present = StateOf(
-        keyspace.Find(at.hash, at.database, mutation.key, clock.Wall()));
+  const auto holds = [&](const Shard& shard, DataSet::Location at) {
+    const KeyState present =
+        StateOf(shard.Find(at.hash, at.database, mutation.key, clock.Wall()));
     if (mutation.keep_expiry) record.expires_at = present.expires_at;
     return Holds(mutation, present);
   };
   if (!data.ReadKey(mutation.database, mutation.key, holds)) return {};
   Drafts drafts;
-  drafts.cell = Keyspace::Draft(record, reclaimer);
+  drafts.cell = Shard::Draft(record, reclaimer);
   if (LogRing::IsLarge(record)) drafts.record = LogRing::Draft(record);
   return drafts;
 }
@@ -80,8 +80,8 @@ absl::StatusOr<bool> Engine::Impl::TryOne(const Mutation& mutation,
   bool done = true;
   Effect effect;
   CellPin previous;  // if it is large
-  const auto write = [&](Keyspace& keyspace, DataSet::Place at) {
-    Cell* const found = keyspace.FindStored(at.hash, at.database, mutation.key);
+  const auto write = [&](Shard& shard, DataSet::Location at) {
+    Cell* const found = shard.FindStored(at.hash, at.database, mutation.key);
     const Cell* cell = found;
     WallTime now;
     if (mutation.kind == Mutation::Kind::kExpire ||
@@ -113,7 +113,7 @@ absl::StatusOr<bool> Engine::Impl::TryOne(const Mutation& mutation,
                       .database = at.database};
     record.index = log.Append(record, /*gate=*/0, std::move(drafts.record));
     if (record.index == 0) return NotMaster();
-    keyspace.Apply(at.hash, record, found, &drafts.cell);
+    shard.Apply(at.hash, record, found, &drafts.cell);
     result.index = record.index;
     return absl::OkStatus();
   };
@@ -127,13 +127,14 @@ absl::StatusOr<bool> Engine::Impl::TryOne(const Mutation& mutation,
 
 absl::StatusOr<MutationResult> Engine::Mutate(const Mutation& mutation,
                                               MonoTime deadline,
-                                              DedupEntry* note) {
+                                              DedupEntry* dedup) {
   Impl& impl = *impl_;
-  OperationTimer timer(impl.insight, impl.clock, KindOf(mutation),
+  OperationTimer timer(impl.stats, impl.clock, KindOf(mutation),
                        mutation.database, mutation.key);
   timer.set_value_bytes(mutation.value.size());
-  if (mutation.kind == Mutation::Kind::kRename || note != nullptr) {
-    auto results = impl.WriteMany({&mutation, 1}, /*one=*/true, deadline, note);
+  if (mutation.kind == Mutation::Kind::kRename || dedup != nullptr) {
+    auto results =
+        impl.WriteMany({&mutation, 1}, /*one=*/true, deadline, dedup);
     if (!results.ok()) return results.status();
     return std::move(results->front());
   }
@@ -192,7 +193,7 @@ absl::StatusOr<uint64_t> Engine::AppendEmpty(MonoTime deadline) {
 // The shards of all keys, in ascending order. The databases of the mutations
 // are physical numbers.
 std::vector<size_t> Engine::Impl::ShardsOf(absl::Span<const Mutation> mutations,
-                                           const DedupEntry* note) const {
+                                           const DedupEntry* dedup) const {
   std::vector<size_t> shards;
   const auto add = [&](uint8_t database, std::string_view key) {
     shards.push_back(ShardOf(data.Hash(database, key), data.shards()));
@@ -202,24 +203,24 @@ std::vector<size_t> Engine::Impl::ShardsOf(absl::Span<const Mutation> mutations,
     if (mutation.kind == Mutation::Kind::kRename)
       add(mutation.database, mutation.value);
   }
-  if (note != nullptr) add(kOwnDatabase, note->key);
+  if (dedup != nullptr) add(kOwnDatabase, dedup->key);
   std::sort(shards.begin(), shards.end());
   shards.erase(std::unique(shards.begin(), shards.end()), shards.end());
   return shards;
 }
 
-void Engine::Impl::AddDedupEntry(const DedupEntry& note, std::string value,
+void Engine::Impl::AddDedupEntry(const DedupEntry& dedup, std::string value,
                                  std::string& effects) {
   AppendEffect({.type = RecordType::kSet,
-                .expires_at = note.expires_at,
-                .key = note.key,
+                .expires_at = dedup.expires_at,
+                .key = dedup.key,
                 .value = value,
                 .database = kOwnDatabase},
                effects);
 }
 
 absl::StatusOr<bool> Engine::Impl::TryMany(absl::Span<const Mutation> mutations,
-                                           bool one, DedupEntry* note,
+                                           bool one, DedupEntry* dedup,
                                            Try& attempt) {
   std::vector<Mutation> physical(mutations.begin(), mutations.end());
   for (Mutation& mutation : physical)
@@ -238,8 +239,8 @@ absl::StatusOr<bool> Engine::Impl::TryMany(absl::Span<const Mutation> mutations,
       return StateOf(
           at(ShardOf(hash, data.shards())).Find(hash, database, key, now));
     };
-    if (note != nullptr) {
-      absl::Status s = note->check(lookup(kOwnDatabase, note->key));
+    if (dedup != nullptr) {
+      absl::Status s = dedup->check(lookup(kOwnDatabase, dedup->key));
       if (!s.ok()) return s;
     }
     Batch& batch = attempt.batch;
@@ -267,36 +268,36 @@ absl::StatusOr<bool> Engine::Impl::TryMany(absl::Span<const Mutation> mutations,
     }
     attempt.need = batch.Need(lookup);
     if (!Fits(attempt.need)) return false;
-    if (note != nullptr) {
-      std::string value = note->value(verdict, batch.results());
-      if (!effects.empty() || note->always)
-        AddDedupEntry(*note, std::move(value), effects);
+    if (dedup != nullptr) {
+      std::string value = dedup->value(verdict, batch.results());
+      if (!effects.empty() || dedup->always)
+        AddDedupEntry(*dedup, std::move(value), effects);
     }
     if (effects.empty()) return true;
     RecordView record{.type = RecordType::kBatch, .value = effects};
-    record.index = log.Append(record, note == nullptr ? 0 : note->gate);
+    record.index = log.Append(record, dedup == nullptr ? 0 : dedup->gate);
     if (record.index == 0) return NotMaster();
     data.ApplyLocked(record, at);
     attempt.index = record.index;
     return true;
   };
-  return data.WriteMany(ShardsOf(physical, note), write);
+  return data.WriteMany(ShardsOf(physical, dedup), write);
 }
 
 absl::StatusOr<std::vector<MutationResult>> Engine::Impl::WriteMany(
     absl::Span<const Mutation> mutations, bool one, MonoTime deadline,
-    DedupEntry* note) {
+    DedupEntry* dedup) {
   for (const Mutation& mutation : mutations) {
     if (absl::Status s = Validate(mutation, limits()); !s.ok()) return s;
   }
   if (absl::Status s = Admit(deadline); !s.ok()) return s;
   for (int rounds = 0;;) {
     Try attempt(*reclaimer);
-    const absl::StatusOr<bool> done = TryMany(mutations, one, note, attempt);
+    const absl::StatusOr<bool> done = TryMany(mutations, one, dedup, attempt);
     if (!done.ok()) return done.status();
     if (*done) {
       if (attempt.index != 0) log.Announce();
-      if (note != nullptr) note->index = attempt.index;
+      if (dedup != nullptr) dedup->index = attempt.index;
       if (!attempt.verdict.ok()) return attempt.verdict;
       // If the record has only a note, nothing was changed, and the results
       // have no index.
@@ -311,17 +312,18 @@ absl::StatusOr<std::vector<MutationResult>> Engine::Impl::WriteMany(
 }
 
 absl::StatusOr<std::vector<MutationResult>> Engine::MutateMany(
-    absl::Span<const Mutation> mutations, MonoTime deadline, DedupEntry* note) {
-  const OperationTimer timer(impl_->insight, impl_->clock,
-                             OperationKind::kBatch, 0, {});
+    absl::Span<const Mutation> mutations, MonoTime deadline,
+    DedupEntry* dedup) {
+  const OperationTimer timer(impl_->stats, impl_->clock, OperationKind::kBatch,
+                             0, {});
   if (timer.sampled() && !mutations.empty()) {
     // Sample a random one of them: a caller may write the same keys again and
     // again.
     const auto drawn = static_cast<uint64_t>(impl_->clock.Mono().ns);
     const Mutation& one = mutations[drawn % mutations.size()];
-    impl_->insight.hot.Sample(one.database, one.key);
+    impl_->stats.hot.Sample(one.database, one.key);
   }
-  return impl_->WriteMany(mutations, /*one=*/false, deadline, note);
+  return impl_->WriteMany(mutations, /*one=*/false, deadline, dedup);
 }
 
 }  // namespace vigil::engine

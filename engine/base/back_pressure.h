@@ -1,4 +1,4 @@
-// Marks a kResourceExhausted error as temporary: there will be room when the
+// Back-pressure: a kResourceExhausted error that is temporary. It ends when the
 // disk has caught up with the log, when the memory of large values has been
 // freed, or when the group has caught up with its master. The caller may wait
 // and try again.

@@ -38,11 +38,11 @@ class ProgressMeter {
 
   void Add(uint64_t bytes) {
     progress_.done_bytes += bytes;
-    if (progress_.done_bytes - told_bytes_ >= kStepBytes) Tell();
+    if (progress_.done_bytes - reported_bytes_ >= kStepBytes) Report();
   }
   // Reports the present progress.
-  void Tell() {
-    told_bytes_ = progress_.done_bytes;
+  void Report() {
+    reported_bytes_ = progress_.done_bytes;
     progress_.done_keys = KeysDone();
     if (on_progress_) on_progress_(progress_);
   }
@@ -63,7 +63,7 @@ class ProgressMeter {
 
   Progress progress_;
   const OnProgress on_progress_;
-  uint64_t told_bytes_ = 0;
+  uint64_t reported_bytes_ = 0;
 };
 
 }  // namespace vigil::engine

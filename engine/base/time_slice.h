@@ -1,4 +1,4 @@
-// The time slice of a thread: how long it may run before another has its turn.
+// The time slice of a thread: how long it may run before it is preempted.
 //
 // On a busy core, a thread that wakes waits until the slice of the running one
 // has ended and a tick has noticed that: several milliseconds. Since Linux 6.12,

@@ -15,16 +15,16 @@ constexpr int kSegmentsPerStep = 16;
 
 void BigKeyScanner::Step() {
   for (int i = 0; i < kSegmentsPerStep; ++i) {
-    data_.ReadInTurn(shard_, [this](const Keyspace& keyspace) {
-      keyspace.VisitSome(position_, [this](const Cell& cell) {
+    data_.ReadLowPriority(shard_id_, [this](const Shard& shard) {
+      shard.VisitSome(position_, [this](const Cell& cell) {
         if (cell.database() == kOwnDatabase) return;
         under_way_.Add(cell.database(), cell.key(), cell.value().size());
       });
     });
     if (position_ < Table::kPositionEnd) continue;
     position_ = 0;
-    if (++shard_ < data_.shards()) continue;
-    shard_ = 0;
+    if (++shard_id_ < data_.shards()) continue;
+    shard_id_ = 0;
     BigKeys done = std::exchange(under_way_, {});
     MutexLock lock(mu_);
     complete_ = std::move(done);

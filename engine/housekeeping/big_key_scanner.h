@@ -26,7 +26,7 @@ class BigKeyScanner {
 
  private:
   const DataSet& data_;
-  size_t shard_ = 0;
+  size_t shard_id_ = 0;
   uint64_t position_ = 0;
   BigKeys under_way_;
 

@@ -9,8 +9,8 @@ namespace {
 // How many keys are deleted without releasing a shard's lock: this takes less
 // than 10 microseconds, so waiting threads need not sleep (base/mutex.h).
 constexpr size_t kExpiredPerLock = 16;
-// How many segments are skipped without releasing the lock, because their notes
-// say that nothing has expired.
+// How many segments are skipped without releasing the lock, because their
+// summaries say that nothing has expired.
 constexpr int kHoldSegments = 256;
 
 }  // namespace
@@ -18,49 +18,49 @@ constexpr int kHoldSegments = 256;
 bool Expirer::RunUntil(MonoTime deadline) {
   const SystemClock stopwatch;
   const WallTime now = clock_.Wall();
-  while (shard_ < data_.shards()) {
+  while (shard_id_ < data_.shards()) {
     // Not possible now: the next round tries again.
     if (!DeleteSome(now)) return true;
     if (position_ == Table::kPositionEnd) {
-      ++shard_;
+      ++shard_id_;
       position_ = 0;
     }
     if (stopwatch.Mono() >= deadline) return false;
   }
-  shard_ = 0;
+  shard_id_ = 0;
   return true;
 }
 
 bool Expirer::DeleteSome(WallTime now) {
-  if (!log_.gate_open() || !log_.HasRoom() || !log_.accepts()) return false;
+  if (!log_.gate_open() || !log_.HasCapacity() || !log_.accepts()) return false;
   uint64_t deleted = 0;
-  uint64_t notes = 0;  // notes among them, which are not the application's keys
-  const bool possible = data_.WriteInTurn(shard_, [&](Keyspace& keyspace) {
+  uint64_t internal = 0;  // of these: dedup entries, not the application's keys
+  const bool possible = data_.WriteLowPriority(shard_id_, [&](Shard& shard) {
     bool open = true;
     // Stop after one segment whose keys had to be checked, whether or not any
     // had expired.
     bool looked = false;
     for (int i = 0; i < kHoldSegments && !looked; ++i) {
       if (position_ >= Table::kPositionEnd) break;
-      looked = keyspace.VisitExpired(
+      looked = shard.VisitExpired(
           position_, now, kExpiredPerLock, [&](const Cell& cell) {
             RecordView record{.type = RecordType::kDelete,
                               .key = cell.key(),
                               .database = cell.database(),
                               .cause = Cause::kExpired};
-            const uint64_t hash = keyspace.HashOf(cell);
+            const uint64_t hash = shard.HashOf(cell);
             const bool own = cell.database() == kOwnDatabase;
             record.index = log_.Append(record);
             open = record.index != 0;
-            const bool gone = open && keyspace.Apply(hash, record);
-            deleted += gone;
-            notes += gone && own;
+            const bool erased = open && shard.Apply(hash, record);
+            deleted += erased;
+            internal += erased && own;
             return open;
           });
     }
     return open;
   });
-  expired_ += deleted - notes;
+  expired_ += deleted - internal;
   if (deleted > 0) log_.Announce();
   return possible;
 }

@@ -1,8 +1,8 @@
 // Expirer: deletes expired keys, on the master.
 //
-// It goes through all shards, but looks only at segments whose notes say that a
-// key has expired. Each deletion is a record of its own. A shard is never
-// locked for longer than a part of one segment takes.
+// It goes through all shards, but looks only at segments whose summaries say
+// that a key has expired. Each deletion is a record of its own. A shard is
+// never locked for longer than a part of one segment takes.
 //
 // Time: keys expire by `clock`. Thread-safety: one caller at a time.
 // Lifetime: what the constructor gets outlives it.
@@ -26,7 +26,7 @@ class Expirer {
 
   // Goes on where the last call stopped. Returns false if `deadline`
   // (SystemClock) passed before all shards were visited. Returns true if they
-  // were, or if nothing can be deleted now: the log has no room, or this node
+  // were, or if nothing can be deleted now: the log is full, or this node
   // is not the master.
   bool RunUntil(MonoTime deadline);
 
@@ -39,7 +39,7 @@ class Expirer {
   DataSet& data_;
   Log& log_;
   const Clock& clock_;
-  size_t shard_ = 0;
+  size_t shard_id_ = 0;
   uint64_t position_ = 0;
   std::atomic<uint64_t> expired_{0};
 };

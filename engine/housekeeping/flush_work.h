@@ -1,4 +1,4 @@
-// FlushWork: shows on the TaskRegistry how far the erasing of flushed keys is.
+// FlushTask: reports the progress of erasing flushed keys as a task.
 //
 // Thread-compatible. Lifetime: what the constructor gets outlives it.
 #ifndef VIGIL_ENGINE_HOUSEKEEPING_FLUSH_WORK_H_
@@ -12,31 +12,31 @@
 
 namespace vigil::engine {
 
-class FlushWork {
+class FlushTask {
  public:
-  FlushWork(const DataSet& data, TaskRegistry& works)
-      : data_(data), works_(works) {}
+  FlushTask(const DataSet& data, TaskRegistry& tasks)
+      : data_(data), tasks_(tasks) {}
 
   // Updates the progress.
-  void Look() {
+  void Update() {
     const size_t left = data_.flushed_cells();
     if (left > left_) {
-      if (item_.has_value()) {
-        item_->AddTotal(left - left_);  // another flush
+      if (task_.has_value()) {
+        task_->AddTotal(left - left_);  // another flush
       } else {
-        item_.emplace(works_, "flush", left, 0);
+        task_.emplace(tasks_, "flush", left, 0);
       }
-    } else if (item_.has_value()) {
-      item_->Add(left_ - left, 0);
-      if (left == 0) item_.reset();
+    } else if (task_.has_value()) {
+      task_->Add(left_ - left, 0);
+      if (left == 0) task_.reset();
     }
     left_ = left;
   }
 
  private:
   const DataSet& data_;
-  TaskRegistry& works_;
-  std::optional<TaskRegistry::Item> item_;  // none: there is nothing to erase
+  TaskRegistry& tasks_;
+  std::optional<TaskRegistry::Task> task_;  // none: there is nothing to erase
   size_t left_ = 0;
 };
 

@@ -13,13 +13,13 @@ namespace {
 // with pieces of 5 ms: up to 5 ms, every second).
 constexpr absl::Duration kPiece = absl::Microseconds(500);
 constexpr int kRest = 3;
-// The tick of the eviction policy's clock, and of LookAround().
+// The tick of the eviction policy's clock: the period of Tick().
 constexpr int64_t kTickNs = 100'000'000;
 
 }  // namespace
 
 Housekeeper::Housekeeper(DataSet& data, Log& log, PagePool& pool,
-                         Reclaimer& reclaimer, TaskRegistry& works,
+                         Reclaimer& reclaimer, TaskRegistry& tasks,
                          const Clock& clock, absl::Duration period, Evict evict)
     : data_(data),
       log_(log),
@@ -29,8 +29,8 @@ Housekeeper::Housekeeper(DataSet& data, Log& log, PagePool& pool,
       evict_(std::move(evict)),
       expirer_(data, log, clock),
       sweeper_(data),
-      survey_(data),
-      flush_work_(data, works) {}
+      big_key_scanner_(data),
+      flush_task_(data, tasks) {}
 
 void Housekeeper::Start() {
   thread_ = Thread("vigil-keep", [this] { Run(); });
@@ -38,33 +38,33 @@ void Housekeeper::Start() {
 
 void Housekeeper::Stop() {
   stopping_ = true;
-  pool_.bell().Notify();
+  pool_.wakeup().Notify();
   thread_.Join();
 }
 
 void Housekeeper::Run() {
   // Freeing large values and preparing memory do not wait for a round.
-  Signal& bell = pool_.bell();
+  Signal& wakeup = pool_.wakeup();
   MonoTime next = stopwatch_.Mono() + period_;
-  MonoTime look_around = next;
+  MonoTime next_tick = next;
   while (!stopping_) {
-    const uint64_t seen = bell.Seen();
+    const uint64_t seen = wakeup.Seen();
     pool_.Prepare();
     pool_.ReturnIdle();
     reclaimer_.Drain();
     const MonoTime now = stopwatch_.Mono();
     if (now >= next) {
-      flush_work_.Look();
-      if (now >= look_around) {
-        LookAround();
-        look_around = now + absl::Nanoseconds(kTickNs);
+      flush_task_.Update();
+      if (now >= next_tick) {
+        Tick();
+        next_tick = now + absl::Nanoseconds(kTickNs);
       }
       const bool done = Round(stopwatch_.Mono() + kPiece);
-      flush_work_.Look();
+      flush_task_.Update();
       const MonoTime end = stopwatch_.Mono();
       next = end + RestAfter(end - now, done, period_);
     }
-    if (!stopping_) bell.WaitPast(seen, next);
+    if (!stopping_) wakeup.WaitPast(seen, next);
   }
 }
 
@@ -73,12 +73,12 @@ absl::Duration Housekeeper::RestAfter(absl::Duration worked, bool done,
   return done ? std::max(period, kRest * worked) : kRest * worked;
 }
 
-void Housekeeper::LookAround() {
+void Housekeeper::Tick() {
   MutexLock lock(mu_);
   const auto tick = static_cast<uint32_t>(stopwatch_.Mono().ns / kTickNs);
-  for (size_t shard = 0; shard < data_.shards(); ++shard)
-    data_.Write(shard, [&](Keyspace& keyspace) { keyspace.SetTick(tick); });
-  survey_.Step();
+  for (size_t shard_id = 0; shard_id < data_.shards(); ++shard_id)
+    data_.Write(shard_id, [&](Shard& shard) { shard.SetTick(tick); });
+  big_key_scanner_.Step();
 }
 
 bool Housekeeper::Round(MonoTime deadline) {
@@ -92,7 +92,7 @@ bool Housekeeper::Round(MonoTime deadline) {
 
 size_t Housekeeper::RunOnce() {
   const uint64_t before = expirer_.expired();
-  LookAround();
+  Tick();
   while (!Round(MonoTime::InfiniteFuture())) {
   }
   reclaimer_.Drain();

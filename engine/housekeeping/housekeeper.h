@@ -41,7 +41,7 @@ class Housekeeper {
 
   // `clock`: keys expire by it. `period`: the time between two rounds.
   Housekeeper(DataSet& data, Log& log, PagePool& pool, Reclaimer& reclaimer,
-              TaskRegistry& works, const Clock& clock, absl::Duration period,
+              TaskRegistry& tasks, const Clock& clock, absl::Duration period,
               Evict evict);
   ~Housekeeper() { Stop(); }
 
@@ -59,12 +59,12 @@ class Housekeeper {
                                   absl::Duration period);
 
   uint64_t expired() const { return expirer_.expired(); }
-  BigKeys big_keys() const { return survey_.big_keys(); }
+  BigKeys big_keys() const { return big_key_scanner_.big_keys(); }
 
  private:
   void Run();
   // The work of each tick of the eviction policy's clock.
-  void LookAround();
+  void Tick();
   // Returns whether everything is done.
   bool Round(MonoTime deadline);
 
@@ -80,8 +80,8 @@ class Housekeeper {
   Mutex mu_;  // held during a round, so each of these has one caller
   Expirer expirer_;
   Sweeper sweeper_ ABSL_GUARDED_BY(mu_);
-  BigKeyScanner survey_;
-  FlushWork flush_work_;  // thread_ only: it calls a listener, under no lock
+  BigKeyScanner big_key_scanner_;
+  FlushTask flush_task_;  // thread_ only: it calls a listener, under no lock
   Thread thread_;         // last: it uses all of the above
 };
 

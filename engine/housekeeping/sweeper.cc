@@ -15,77 +15,77 @@ constexpr size_t kEmptyBytesMin = 64 << 10;
 constexpr size_t kTableBytesPerCell = 20;
 
 // Estimates how many bytes a compaction can free.
-size_t EmptyBytes(const Keyspace& keyspace, const KeyspaceBytes& bytes) {
-  const size_t in_use = keyspace.cells() * kTableBytesPerCell;
+size_t EmptyBytes(const Shard& shard, const ShardBytes& bytes) {
+  const size_t in_use = shard.cells() * kTableBytesPerCell;
   return bytes.empty_pages() +
          (bytes.table > in_use ? bytes.table - in_use : 0);
 }
 
 }  // namespace
 
-Sweeper::Work Sweeper::Needed(const Keyspace& keyspace) {
-  if (keyspace.flushed_cells() > 0) return Work::kErase;
-  if (keyspace.untidy()) return Work::kTidy;
-  const KeyspaceBytes bytes = keyspace.bytes();
-  const size_t empty = EmptyBytes(keyspace, bytes);
-  size_t& left = left_empty_[shard_];
+Sweeper::Work Sweeper::Needed(const Shard& shard) {
+  if (shard.flushed_cells() > 0) return Work::kErase;
+  if (shard.needs_purge()) return Work::kPurge;
+  const ShardBytes bytes = shard.bytes();
+  const size_t empty = EmptyBytes(shard, bytes);
+  size_t& left = left_empty_[shard_id_];
   left = std::min(left, empty);
   return empty * kEmptyShare > bytes.pages && empty > left + kEmptyBytesMin
              ? Work::kCompact
              : Work::kNone;
 }
 
-void Sweeper::Step(Keyspace& keyspace) {
+void Sweeper::Step(Shard& shard) {
   switch (work_) {
     case Work::kNone:
-      work_ = Needed(keyspace);
+      work_ = Needed(shard);
       position_ = work_ == Work::kNone ? Table::kPositionEnd : 0;
-      if (work_ == Work::kCompact) Begin(keyspace);
+      if (work_ == Work::kCompact) Begin(shard);
       return;
     case Work::kErase:
-      keyspace.EraseSomeFlushed();
-      if (keyspace.flushed_cells() == 0) position_ = Table::kPositionEnd;
+      shard.EraseSomeFlushed();
+      if (shard.flushed_cells() == 0) position_ = Table::kPositionEnd;
       return;
-    case Work::kTidy:
-      keyspace.Tidy();
-      if (!keyspace.untidy()) position_ = Table::kPositionEnd;
+    case Work::kPurge:
+      shard.Purge();
+      if (!shard.needs_purge()) position_ = Table::kPositionEnd;
       return;
     case Work::kCompact:
-      keyspace.Compact(position_);
-      if (position_ == Table::kPositionEnd) End(keyspace);
+      shard.Compact(position_);
+      if (position_ == Table::kPositionEnd) End(shard);
       return;
   }
 }
 
-void Sweeper::Begin(Keyspace& keyspace) {
-  keyspace.BeginCompaction();
-  cells_at_begin_ = keyspace.cells();
-  empty_at_begin_ = EmptyBytes(keyspace, keyspace.bytes());
+void Sweeper::Begin(Shard& shard) {
+  shard.BeginCompaction();
+  cells_at_begin_ = shard.cells();
+  empty_at_begin_ = EmptyBytes(shard, shard.bytes());
 }
 
-void Sweeper::End(const Keyspace& keyspace) {
-  const size_t empty = EmptyBytes(keyspace, keyspace.bytes());
+void Sweeper::End(const Shard& shard) {
+  const size_t empty = EmptyBytes(shard, shard.bytes());
   // Keys deleted meanwhile may have left holes in segments that were
   // already compacted.
-  const bool changed = keyspace.cells() * 8 < cells_at_begin_ * 7;
+  const bool changed = shard.cells() * 8 < cells_at_begin_ * 7;
   const bool helped = empty * 4 < empty_at_begin_ * 3;
-  left_empty_[shard_] = changed || helped ? 0 : empty;
+  left_empty_[shard_id_] = changed || helped ? 0 : empty;
 }
 
 bool Sweeper::RunUntil(MonoTime deadline) {
   const SystemClock stopwatch;
-  while (shard_ < data_.shards()) {
-    data_.WriteInTurn(shard_, [this](Keyspace& keyspace) { Step(keyspace); });
+  while (shard_id_ < data_.shards()) {
+    data_.WriteLowPriority(shard_id_, [this](Shard& shard) { Step(shard); });
     if (position_ == Table::kPositionEnd) {
       // After the other kinds of work, the shard may be worth a compaction.
-      const bool again = work_ == Work::kErase || work_ == Work::kTidy;
+      const bool again = work_ == Work::kErase || work_ == Work::kPurge;
       work_ = Work::kNone;
       position_ = 0;
-      if (!again) ++shard_;
+      if (!again) ++shard_id_;
     }
     if (stopwatch.Mono() >= deadline) return false;
   }
-  shard_ = 0;
+  shard_id_ = 0;
   return true;
 }
 

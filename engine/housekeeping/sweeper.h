@@ -1,5 +1,5 @@
-// Sweeper: frees the memory of flushed keys, of the eviction policy's notes on
-// deleted keys, and of pages and segments that have become mostly empty.
+// Sweeper: frees the memory of flushed keys, of deleted keys in the eviction
+// queues, and of pages and segments that have become mostly empty.
 //
 // It writes no record: a master and a replica sweep alike, each for itself. A
 // shard is locked for one segment at a time.
@@ -27,20 +27,20 @@ class Sweeper {
   bool RunUntil(MonoTime deadline);
 
  private:
-  enum class Work { kNone, kErase, kTidy, kCompact };
-  // What shard_ needs.
-  Work Needed(const Keyspace& keyspace);
+  enum class Work { kNone, kErase, kPurge, kCompact };
+  // What shard_id_ needs.
+  Work Needed(const Shard& shard);
   // Called before and after the compaction of a shard.
-  void Begin(Keyspace& keyspace);
-  void End(const Keyspace& keyspace);
+  void Begin(Shard& shard);
+  void End(const Shard& shard);
   // Does a piece of work_: one segment, or about as much.
-  void Step(Keyspace& keyspace);
+  void Step(Shard& shard);
 
   DataSet& data_;
   // By shard: the empty bytes that the last compaction could not free.
   std::vector<size_t> left_empty_;
-  size_t shard_ = 0;
-  Work work_ = Work::kNone;  // under way in shard_
+  size_t shard_id_ = 0;
+  Work work_ = Work::kNone;  // under way in shard_id_
   uint64_t position_ = 0;
   size_t cells_at_begin_ = 0;
   size_t empty_at_begin_ = 0;

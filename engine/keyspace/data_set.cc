@@ -18,14 +18,12 @@ void DataSet::ApplyAll(absl::Span<const EncodedRecord> records) {
     std::array<uint64_t, kGroupSize> hashes;
     for (size_t i = 0; i < group.size(); ++i) {
       hashes[i] = Hash(group[i].record.database, group[i].record.key);
-      ReadHash(hashes[i], [&](const Keyspace& keyspace) {
-        keyspace.PrefetchBucket(hashes[i]);
-      });
+      ReadHash(hashes[i],
+               [&](const Shard& shard) { shard.PrefetchBucket(hashes[i]); });
     }
     for (size_t i = 0; i < group.size(); ++i) {
-      ReadHash(hashes[i], [&](const Keyspace& keyspace) {
-        keyspace.PrefetchCell(hashes[i]);
-      });
+      ReadHash(hashes[i],
+               [&](const Shard& shard) { shard.PrefetchCell(hashes[i]); });
     }
     for (const EncodedRecord& each : group) Apply(each.record);
   }
@@ -34,9 +32,9 @@ void DataSet::ApplyAll(absl::Span<const EncodedRecord> records) {
 void DataSet::Apply(const RecordView& record) {
   if (record.type != RecordType::kBatch && record.database != kOwnDatabase) {
     const uint64_t hash = Hash(record.database, record.key);
-    CellDraft draft = Keyspace::Draft(record, large_memory_);
-    WriteHash(hash, [&](Keyspace& keyspace) {
-      keyspace.Apply(hash, record, /*found=*/nullptr, &draft);
+    CellDraft draft = Shard::Draft(record, large_memory_);
+    WriteHash(hash, [&](Shard& shard) {
+      shard.Apply(hash, record, /*found=*/nullptr, &draft);
     });
     return;
   }
@@ -67,16 +65,16 @@ std::string DataSet::MapBytes() const {
 
 uint64_t DataSet::MapVersion() const {
   const uint64_t hash = Hash(kOwnDatabase, kMapKey);
-  return ReadHash(hash, [&](const Keyspace& keyspace) -> uint64_t {
-    const Cell* const map = keyspace.FindStored(hash, kOwnDatabase, kMapKey);
+  return ReadHash(hash, [&](const Shard& shard) -> uint64_t {
+    const Cell* const map = shard.FindStored(hash, kOwnDatabase, kMapKey);
     return map == nullptr ? 0 : map->version();
   });
 }
 
-std::string DataSet::MapIn(Keyspaces& keyspaces) {
-  const uint64_t hash = HashKey(kOwnDatabase, kMapKey, keyspaces.seed());
+std::string DataSet::MapIn(ShardSet& shard_set) {
+  const uint64_t hash = HashKey(kOwnDatabase, kMapKey, shard_set.seed());
   const Cell* const cell =
-      keyspaces[ShardOf(hash, keyspaces.size())].FindStored(hash, kOwnDatabase,
+      shard_set[ShardOf(hash, shard_set.size())].FindStored(hash, kOwnDatabase,
                                                             kMapKey);
   return cell == nullptr ? std::string() : std::string(cell->value());
 }

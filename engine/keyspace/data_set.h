@@ -38,14 +38,14 @@ class DataSet {
  public:
   // `metered`: used_bytes() is kept up to date, which costs a few nanoseconds
   // per write.
-  DataSet(Keyspaces keyspaces, bool metered)
-      : shards_(keyspaces.size()),
-        seed_(keyspaces.seed()),
-        large_memory_(keyspaces[0].large_memory()),
+  DataSet(ShardSet shard_set, bool metered)
+      : shards_(shard_set.size()),
+        seed_(shard_set.seed()),
+        large_memory_(shard_set[0].large_memory()),
         metered_(metered),
         arrays_{Array(shards_), Array(shards_)},
         present_(&arrays_[1]) {
-    Replace(std::move(keyspaces));
+    Replace(std::move(shard_set));
   }
 
   size_t shards() const { return shards_; }
@@ -54,17 +54,16 @@ class DataSet {
     return HashKey(database, key, seed_);
   }
 
-  // Calls use(keyspace) under the lock of one shard and returns what it returns.
+  // Calls use(shard) under the lock of one shard and returns what it returns.
   template <typename Use>
-  auto Read(size_t shard, Use use) const {
-    return Locked(shard,
-                  [&](const Keyspace& keyspace) { return use(keyspace); });
+  auto Read(size_t shard_id, Use use) const {
+    return Locked(shard_id, [&](const Shard& shard) { return use(shard); });
   }
   template <typename Use>
-  auto Write(size_t shard, Use use) {
-    return Locked(shard, [&](Keyspace& keyspace) {
-      const Written after(*this, keyspace);
-      return use(keyspace);
+  auto Write(size_t shard_id, Use use) {
+    return Locked(shard_id, [&](Shard& shard) {
+      const Written after(*this, shard);
+      return use(shard);
     });
   }
   // Likewise, for threads that go through a shard segment by segment in the
@@ -72,17 +71,17 @@ class DataSet {
   // (Without this some threads waited for 70 segments, because waking up takes
   // longer than locking again.)
   template <typename Use>
-  auto ReadInTurn(size_t shard, Use use) const {
-    const GiveWay afterwards(*this, shard);
-    return Read(shard, use);
+  auto ReadLowPriority(size_t shard_id, Use use) const {
+    const BackOff afterwards(*this, shard_id);
+    return Read(shard_id, use);
   }
   template <typename Use>
-  auto WriteInTurn(size_t shard, Use use) {
-    const GiveWay afterwards(*this, shard);
-    return Write(shard, use);
+  auto WriteLowPriority(size_t shard_id, Use use) {
+    const BackOff afterwards(*this, shard_id);
+    return Write(shard_id, use);
   }
-  // These two find the shard by the hash of a key. The keyspace is not const
-  // for reads either, because a read may note in a cell that it was read.
+  // These two find the shard by the hash of a key. The shard is not const
+  // for reads either, because a read may record in a cell that it was read.
   template <typename Use>
   auto ReadHash(uint64_t hash, Use use) const {
     return Locked(ShardOf(hash, shards_), use);
@@ -92,13 +91,13 @@ class DataSet {
     return Write(ShardOf(hash, shards_), use);
   }
 
-  // The place of a key, valid while its shard is locked.
-  struct Place {
+  // The location of a key, valid while its shard is locked.
+  struct Location {
     uint8_t database;  // physical
     uint64_t hash;
   };
   // Locks the shard of `key` in the application's database `database`, and
-  // calls use(keyspace, place). Databases are not swapped during the call.
+  // calls use(shard, location). Databases are not swapped during the call.
   // on_wait() is called first if another thread holds the lock.
   template <typename Use, typename OnWait>
   auto ReadKey(int database, std::string_view key, Use use,
@@ -111,14 +110,14 @@ class DataSet {
   }
   template <typename Use>
   auto WriteKey(int database, std::string_view key, Use use) {
-    const auto write = [&](Keyspace& keyspace, Place place) {
-      const Written after(*this, keyspace);
-      return use(keyspace, place);
+    const auto write = [&](Shard& shard, Location location) {
+      const Written after(*this, shard);
+      return use(shard, location);
     };
     return LockedKey(database, key, write, [] {});
   }
 
-  // Locks all of `shards` and calls use(at). at(shard) is the keyspace of one
+  // Locks all of `shards` and calls use(at). at(shard_id) is the shard of one
   // of them, and at.Physical(database) the physical database of an
   // application's number. Compare it with the one from which you computed the
   // shards: databases may have been swapped before the locks were taken.
@@ -179,62 +178,60 @@ class DataSet {
         std::max<int64_t>(0, flushed_.load(std::memory_order_relaxed)));
   }
 
-  // Replaces the whole data set. `hollow`: the keys of the new one are on disk
-  // only. REQUIRES: as many keyspaces as shards, with the same seed; one caller
-  // at a time.
-  void Replace(Keyspaces keyspaces, bool hollow = false) {
+  // Replaces the whole data set. `unloaded`: the keys of the new one are on
+  // disk only. REQUIRES: the same number of shards and the same seed; one
+  // caller at a time.
+  void Replace(ShardSet shard_set, bool unloaded = false) {
     // Set before any reader finds the new data set, and reset when none finds
     // the old one any more.
-    if (hollow) hollow_ = true;
+    if (unloaded) unloaded_ = true;
     Array& old = *present_.load();
     Array& next = &old == &arrays_[0] ? arrays_[1] : arrays_[0];
-    next.map.Set(MapIn(keyspaces));
+    next.map.Set(MapIn(shard_set));
     int64_t used = 0;
     int64_t flushed = 0;
     for (size_t i = 0; i < shards_; ++i) {
-      used += static_cast<int64_t>(keyspaces[i].bytes().used());
-      flushed += static_cast<int64_t>(keyspaces[i].flushed_cells());
+      used += static_cast<int64_t>(shard_set[i].bytes().used());
+      flushed += static_cast<int64_t>(shard_set[i].flushed_cells());
       MutexLock lock(next.shards[i].mu);
-      next.shards[i].keyspace.emplace(std::move(keyspaces[i]));
+      next.shards[i].shard.emplace(std::move(shard_set[i]));
     }
     present_ = &next;
     for (size_t i = 0; i < shards_; ++i) {
-      std::optional<Keyspace> freed;  // destroyed after the lock is released
-      Shard& shard = old.shards[i];
-      MutexLock lock(shard.mu);
-      if (!shard.keyspace.has_value()) continue;
-      used -= static_cast<int64_t>(shard.keyspace->bytes().used());
-      flushed -= static_cast<int64_t>(shard.keyspace->flushed_cells());
-      freed.emplace(std::move(*shard.keyspace));
-      shard.keyspace.reset();
+      std::optional<Shard> freed;  // destroyed after the lock is released
+      GuardedShard& guarded = old.shards[i];
+      MutexLock lock(guarded.mu);
+      if (!guarded.shard.has_value()) continue;
+      used -= static_cast<int64_t>(guarded.shard->bytes().used());
+      flushed -= static_cast<int64_t>(guarded.shard->flushed_cells());
+      freed.emplace(std::move(*guarded.shard));
+      guarded.shard.reset();
     }
     if (metered_) used_ += used;
     flushed_ += flushed;
-    if (!hollow) hollow_ = false;
+    if (!unloaded) unloaded_ = false;
   }
-  bool hollow() const { return hollow_; }
+  bool unloaded() const { return unloaded_; }
 
  private:
   // Each shard has its own cache line: neighbours would slow each other down.
-  struct alignas(64) Shard {
+  struct alignas(64) GuardedShard {
     Mutex mu;
     // None: retired.
-    std::optional<Keyspace> keyspace ABSL_GUARDED_BY(mu);
+    std::optional<Shard> shard ABSL_GUARDED_BY(mu);
   };
   struct Array {
-    explicit Array(size_t size) : shards(std::make_unique<Shard[]>(size)) {}
-    const std::unique_ptr<Shard[]> shards;
+    explicit Array(size_t size)
+        : shards(std::make_unique<GuardedShard[]>(size)) {}
+    const std::unique_ptr<GuardedShard[]> shards;
     DatabaseMap map;
   };
 
   // Updates the sums over all shards after a change, still under the lock.
   class Written {
    public:
-    Written(DataSet& data, Keyspace& keyspace)
-        : data_(data),
-          keyspace_(keyspace),
-          bytes_(Bytes()),
-          flushed_(Flushed()) {}
+    Written(DataSet& data, Shard& shard)
+        : data_(data), shard_(shard), bytes_(Bytes()), flushed_(Flushed()) {}
     ~Written() {
       Add(Bytes() - bytes_, data_.used_);
       Add(Flushed() - flushed_, data_.flushed_);
@@ -244,47 +241,48 @@ class DataSet {
 
    private:
     int64_t Bytes() const {
-      return data_.metered_ ? static_cast<int64_t>(keyspace_.bytes().used())
-                            : 0;
+      return data_.metered_ ? static_cast<int64_t>(shard_.bytes().used()) : 0;
     }
     int64_t Flushed() const {
-      return static_cast<int64_t>(keyspace_.flushed_cells());
+      return static_cast<int64_t>(shard_.flushed_cells());
     }
     static void Add(int64_t change, std::atomic<int64_t>& sum) {
       if (change != 0) sum.fetch_add(change, std::memory_order_relaxed);
     }
     DataSet& data_;
-    Keyspace& keyspace_;
+    Shard& shard_;
     const int64_t bytes_;
     const int64_t flushed_;
   };
 
-  class GiveWay {
+  class BackOff {
    public:
-    GiveWay(const DataSet& data, size_t shard) : data_(data), shard_(shard) {}
-    ~GiveWay() {
-      const Shard& shard = data_.present_.load()->shards[shard_];
+    BackOff(const DataSet& data, size_t shard_id)
+        : data_(data), shard_id_(shard_id) {}
+    ~BackOff() {
+      const GuardedShard& guarded = data_.present_.load()->shards[shard_id_];
       // Sleep, do not yield: the woken thread may be waiting for this core.
-      for (int i = 0; i < kNapsMax && shard.mu.Contended(); ++i)
-        std::this_thread::sleep_for(kNap);
+      for (int i = 0; i < kPollsMax && guarded.mu.Contended(); ++i)
+        std::this_thread::sleep_for(kPollInterval);
     }
-    GiveWay(const GiveWay&) = delete;
-    GiveWay& operator=(const GiveWay&) = delete;
+    BackOff(const BackOff&) = delete;
+    BackOff& operator=(const BackOff&) = delete;
 
    private:
-    static constexpr std::chrono::microseconds kNap{20};
-    static constexpr int kNapsMax = 20;
+    static constexpr std::chrono::microseconds kPollInterval{20};
+    static constexpr int kPollsMax = 20;
     const DataSet& data_;
-    const size_t shard_;
+    const size_t shard_id_;
   };
 
   template <typename Use>
   auto Locked(size_t number, Use use) const {
     for (;;) {
-      Shard& shard = present_.load(std::memory_order_acquire)->shards[number];
-      MutexLock lock(shard.mu);
-      if (!shard.keyspace.has_value()) continue;
-      return use(*shard.keyspace);
+      GuardedShard& guarded =
+          present_.load(std::memory_order_acquire)->shards[number];
+      MutexLock lock(guarded.mu);
+      if (!guarded.shard.has_value()) continue;
+      return use(*guarded.shard);
     }
   }
 
@@ -295,11 +293,11 @@ class DataSet {
       Array& array = *present_.load(std::memory_order_acquire);
       const uint8_t physical = array.map.Get(database);
       const uint64_t hash = Hash(physical, key);
-      Shard& shard = array.shards[ShardOf(hash, shards_)];
-      MutexLock lock(shard.mu, on_wait);
-      if (!shard.keyspace.has_value() || array.map.Get(database) != physical)
+      GuardedShard& guarded = array.shards[ShardOf(hash, shards_)];
+      MutexLock lock(guarded.mu, on_wait);
+      if (!guarded.shard.has_value() || array.map.Get(database) != physical)
         continue;
-      return use(*shard.keyspace, Place{physical, hash});
+      return use(*guarded.shard, Location{physical, hash});
     }
   }
 
@@ -307,8 +305,8 @@ class DataSet {
   class At {
    public:
     explicit At(Array& array) : array_(array) {}
-    Keyspace& operator()(size_t shard) const ABSL_NO_THREAD_SAFETY_ANALYSIS {
-      return *array_.shards[shard].keyspace;
+    Shard& operator()(size_t shard_id) const ABSL_NO_THREAD_SAFETY_ANALYSIS {
+      return *array_.shards[shard_id].shard;
     }
     uint8_t Physical(int logical) const { return array_.map.Get(logical); }
     std::string MapBytes() const { return array_.map.Bytes(); }
@@ -326,7 +324,7 @@ class DataSet {
                   Use use) const ABSL_NO_THREAD_SAFETY_ANALYSIS {
     class Locks {
      public:
-      Locks(Shard* shards, absl::Span<const size_t> of)
+      Locks(GuardedShard* shards, absl::Span<const size_t> of)
           : shards_(shards), of_(of) {
         for (const size_t i : of_) shards_[i].mu.Lock();
       }
@@ -335,13 +333,13 @@ class DataSet {
       }
       bool Retired() const ABSL_NO_THREAD_SAFETY_ANALYSIS {
         for (const size_t i : of_) {
-          if (!shards_[i].keyspace.has_value()) return true;
+          if (!shards_[i].shard.has_value()) return true;
         }
         return false;
       }
 
      private:
-      Shard* const shards_;
+      GuardedShard* const shards_;
       const absl::Span<const size_t> of_;
     };
     for (;;) {
@@ -352,17 +350,17 @@ class DataSet {
     }
   }
 
-  static std::string MapIn(Keyspaces& keyspaces);
+  static std::string MapIn(ShardSet& shard_set);
 
   const size_t shards_;
   const uint64_t seed_;
-  const std::shared_ptr<LargeMemory> large_memory_;  // that of the keyspaces
+  const std::shared_ptr<LargeMemory> large_memory_;  // that of the shards
   const bool metered_;
   std::atomic<int64_t> used_{0};
   std::atomic<int64_t> flushed_{0};
   Array arrays_[2];
   std::atomic<Array*> present_;
-  std::atomic<bool> hollow_{false};
+  std::atomic<bool> unloaded_{false};
 };
 
 }  // namespace vigil::engine

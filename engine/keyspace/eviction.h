@@ -1,9 +1,9 @@
 // Evictor: chooses the key of a shard that is evicted when memory is full.
 //
-// It is told when a key is inserted, read or erased, except for the engine's
-// own keys. It keeps what it needs to know in the 24 access bits of each cell,
-// and S3-FIFO and SIEVE also in queues beside the table. The other policies
-// have the names and the meaning that they have in Redis.
+// It is notified when a key is inserted, read or erased, except for the
+// engine's own keys. It keeps what it needs to know in the 24 access bits of
+// each cell, and S3-FIFO and SIEVE also in queues beside the table. The other
+// policies have the names and the meaning that they have in Redis.
 //
 // Time: ticks of a tenth of a second, set by SetTick. Randomness: seeded.
 // Thread-safety: thread-compatible. Lifetime: `table` is used only during a
@@ -57,13 +57,13 @@ class Evictor {
   // found in a bounded number of steps.
   virtual const Cell* Victim(const Table& table) = 0;
   // After Victim() returned nullptr: whether to call it again. The search met
-  // so many places of deleted keys that it stopped, to let others lock the
-  // shard; the next call goes on.
+  // so many queue positions of deleted keys that it stopped, to let others lock
+  // the shard; the next call goes on.
   virtual bool searching() const { return false; }
-  // Whether the policy still remembers many deleted keys. Tidy forgets some of
-  // them, which takes about ten microseconds. REQUIRES: untidy().
-  virtual bool untidy() const { return false; }
-  virtual void Tidy(const Table& table) { (void)table; }
+  // Whether the policy still remembers many deleted keys. Purge forgets some of
+  // them, which takes about ten microseconds. REQUIRES: needs_purge().
+  virtual bool needs_purge() const { return false; }
+  virtual void Purge(const Table& table) { (void)table; }
   virtual size_t bytes() const = 0;
 
   void SetTick(uint32_t tick) { tick_ = tick; }

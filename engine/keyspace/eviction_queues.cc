@@ -14,10 +14,10 @@ namespace {
 // on every trace of the benchmarks (rows hit_ratio_*).
 constexpr size_t kSmallShare = 20;
 constexpr uint32_t kReadsMax = 3;
-// How many keys one search spares: 64 take a few microseconds. If all of them
-// were read, the next one is evicted even if it was read, too: a write must not
-// fail because every key is in use.
-constexpr size_t kSparedMax = 64;
+// How many second chances one search gives: 64 take a few microseconds. If all
+// of them were read, the next one is evicted even if it was read, too: a write
+// must not fail because every key is in use.
+constexpr size_t kSecondChancesMax = 64;
 
 void CountRead(Cell& cell, uint32_t reads_max) {
   QueueMark mark = QueueMark::Of(cell);
@@ -26,62 +26,63 @@ void CountRead(Cell& cell, uint32_t reads_max) {
   mark.WriteTo(cell);
 }
 
-// How many places are tidied at a time, and at each insertion: more than one
-// there, so that tidying is faster than inserting.
-constexpr size_t kTidiedAtOnce = 128;
-constexpr size_t kTidiedAtInsert = 8;
-constexpr size_t kTidiedAhead = 8;  // places whose buckets are prefetched
+// How many positions are purged at a time, and at each insertion: more than one
+// there, so that purging is faster than inserting.
+constexpr size_t kPurgedAtOnce = 128;
+constexpr size_t kPurgedAtInsert = 8;
+constexpr size_t kPurgeAhead = 8;  // positions whose buckets are prefetched
 
 }  // namespace
 
 void HashQueue::Push(uint64_t hash, Cell& cell, uint32_t reads) {
-  const uint64_t place = first_place_ + hashes_.size();
+  const uint64_t position = first_position_ + hashes_.size();
   hashes_.push_back(hash);
   ++live_;
-  QueueMark{static_cast<uint32_t>(place & QueueMark::kPlaceMask), main_, reads}
+  QueueMark{static_cast<uint32_t>(position & QueueMark::kPositionMask), main_,
+            reads}
       .WriteTo(cell);
 }
 
 Cell* HashQueue::At(size_t i, const Table& table) const {
-  const auto place =
-      static_cast<uint32_t>((first_place_ + i) & QueueMark::kPlaceMask);
+  const auto position =
+      static_cast<uint32_t>((first_position_ + i) & QueueMark::kPositionMask);
   return table.FindByHash(hashes_[i], [&](const Cell& cell) {
     if (cell.database() == kOwnDatabase) return false;  // has no mark
     const QueueMark mark = QueueMark::Of(cell);
-    return mark.main == main_ && mark.place == place;
+    return mark.main == main_ && mark.position == position;
   });
 }
 
 void HashQueue::PopOldest() {
-  // What Tidy has emptied at the front is removed in one piece.
+  // What Purge has emptied at the front is removed in one piece.
   const size_t count = write_ == 0 && read_ > 0 ? read_ : 1;
   hashes_.erase(hashes_.begin(),
                 hashes_.begin() + static_cast<ptrdiff_t>(count));
-  first_place_ += count;
+  first_position_ += count;
   read_ -= std::min(read_, count);
   write_ -= std::min(write_, count);
 }
 
-bool HashQueue::untidy() const {
-  // At least half of the places are empty, and there are enough to be worth the
-  // work.
-  return read_ > 0 || (places() > 64 && places() > 2 * live());
+bool HashQueue::needs_purge() const {
+  // At least half of the positions are empty, and there are enough to be worth
+  // the work.
+  return read_ > 0 || (size() > 64 && size() > 2 * live());
 }
 
-size_t HashQueue::Tidy(const Table& table, size_t count, size_t follow) {
-  if (!untidy()) return follow;
+size_t HashQueue::Purge(const Table& table, size_t count, size_t follow) {
+  if (!needs_purge()) return follow;
   // `follow` is in the part that is empty: follow what comes after that.
   if (follow >= write_) follow = std::max(follow, read_);
   const size_t end = std::min(read_ + count, hashes_.size());
   for (; read_ < end; ++read_) {
-    if (read_ + kTidiedAhead < end)
-      table.PrefetchBucket(hashes_[read_ + kTidiedAhead]);
+    if (read_ + kPurgeAhead < end)
+      table.PrefetchBucket(hashes_[read_ + kPurgeAhead]);
     Cell* const cell = At(read_, table);
     if (follow == read_) follow = write_;  // even if that key was deleted
     if (cell == nullptr) continue;
     QueueMark mark = QueueMark::Of(*cell);
-    mark.place =
-        static_cast<uint32_t>((first_place_ + write_) & QueueMark::kPlaceMask);
+    mark.position = static_cast<uint32_t>((first_position_ + write_) &
+                                          QueueMark::kPositionMask);
     mark.WriteTo(*cell);
     hashes_[write_++] = hashes_[read_];
   }
@@ -91,8 +92,8 @@ size_t HashQueue::Tidy(const Table& table, size_t count, size_t follow) {
   return std::min(follow, std::exchange(write_, 0));
 }
 
-void Ghost::Grow(size_t places) {
-  if (places > marks_.size() + marks_.size() / 4) marks_.assign(places, 0);
+void Ghost::Grow(size_t size) {
+  if (size > marks_.size() + marks_.size() / 4) marks_.assign(size, 0);
 }
 
 void Ghost::Add(uint64_t hash) { marks_[IndexOf(hash)] = MarkOf(hash); }
@@ -109,7 +110,7 @@ void S3Fifo::Inserted(uint64_t hash, Cell& cell, bool loaded,
                       const Table& table) {
   HashQueue& queue = loaded || ghost_.Take(hash) ? main_ : small_;
   queue.Push(hash, cell, 0);
-  queue.Tidy(table, kTidiedAtInsert);
+  queue.Purge(table, kPurgedAtInsert);
 }
 
 void S3Fifo::Accessed(Cell& cell) { CountRead(cell, kReadsMax); }
@@ -118,22 +119,22 @@ void S3Fifo::Erased(uint64_t hash, const Cell& cell, bool evicted) {
   const bool main = QueueMark::Of(cell).main;
   (main ? main_ : small_).Left();
   if (!evicted || main) return;
-  // One place for each key that is present. More of them remember too much: a
-  // loop that is longer than the cache then replaces everything. The ghost's
-  // memory counts, and taking it at once would evict many keys. So it grows with
-  // the evictions, and seldom, because it forgets each time.
+  // One position for each key that is present. More of them remember too much:
+  // a loop that is longer than the cache then replaces everything. The ghost's
+  // memory counts, and taking it at once would evict many keys. So it grows
+  // with the evictions, and seldom, because it forgets each time.
   if (std::has_single_bit(++evictions_))
     ghost_.Grow(std::min(main_.live() + small_.live() + 1, 2 * evictions_));
   ghost_.Add(hash);
 }
 
-void S3Fifo::Tidy(const Table& table) {
-  small_.Tidy(table, kTidiedAtOnce);
-  main_.Tidy(table, kTidiedAtOnce);
+void S3Fifo::Purge(const Table& table) {
+  small_.Purge(table, kPurgedAtOnce);
+  main_.Purge(table, kPurgedAtOnce);
 }
 
 const Cell* S3Fifo::Victim(const Table& table) {
-  passed_ = 0;
+  skipped_ = 0;
   const size_t keys = small_.live() + main_.live();
   const bool small_is_full = small_.live() * kSmallShare >= keys;
   if (!small_is_full) {
@@ -146,17 +147,18 @@ const Cell* S3Fifo::Victim(const Table& table) {
 }
 
 const Cell* S3Fifo::FromSmall(const Table& table) {
-  size_t spared = 0;
-  while (small_.places() > 0 && spared < kSparedMax && !searching()) {
+  size_t second_chances = 0;
+  while (small_.size() > 0 && second_chances < kSecondChancesMax &&
+         !searching()) {
     Cell* const cell = small_.At(0, table);
     const uint64_t hash = small_.hash(0);
     if (cell != nullptr && QueueMark::Of(*cell).reads == 0) return cell;
     small_.PopOldest();
     if (cell == nullptr) {
-      ++passed_;
+      ++skipped_;
       continue;
     }
-    ++spared;
+    ++second_chances;
     small_.Left();
     main_.Push(hash, *cell, 0);
   }
@@ -164,18 +166,19 @@ const Cell* S3Fifo::FromSmall(const Table& table) {
 }
 
 const Cell* S3Fifo::FromMain(const Table& table) {
-  size_t spared = 0;
-  while (main_.places() > 0 && !searching()) {
+  size_t second_chances = 0;
+  while (main_.size() > 0 && !searching()) {
     Cell* const cell = main_.At(0, table);
     const uint64_t hash = main_.hash(0);
     const uint32_t reads = cell == nullptr ? 0 : QueueMark::Of(*cell).reads;
-    if (cell != nullptr && (reads == 0 || spared == kSparedMax)) return cell;
+    if (cell != nullptr && (reads == 0 || second_chances == kSecondChancesMax))
+      return cell;
     main_.PopOldest();
     if (cell == nullptr) {
-      ++passed_;
+      ++skipped_;
       continue;
     }
-    ++spared;
+    ++second_chances;
     main_.Left();
     main_.Push(hash, *cell, reads - 1);
   }
@@ -186,37 +189,37 @@ const Cell* S3Fifo::FromMain(const Table& table) {
 
 void Sieve::Inserted(uint64_t hash, Cell& cell, bool, const Table& table) {
   queue_.Push(hash, cell, 0);
-  hand_ = queue_.Tidy(table, kTidiedAtInsert, hand_);
+  hand_ = queue_.Purge(table, kPurgedAtInsert, hand_);
 }
 
 void Sieve::Accessed(Cell& cell) { CountRead(cell, 1); }
 
 void Sieve::Erased(uint64_t, const Cell&, bool) { queue_.Left(); }
 
-void Sieve::Tidy(const Table& table) {
-  hand_ = queue_.Tidy(table, kTidiedAtOnce, hand_);
+void Sieve::Purge(const Table& table) {
+  hand_ = queue_.Purge(table, kPurgedAtOnce, hand_);
 }
 
 const Cell* Sieve::Victim(const Table& table) {
-  size_t spared = 0;
-  passed_ = 0;
-  // At most two rounds: in the first one every key may be spared.
+  size_t second_chances = 0;
+  skipped_ = 0;
+  // At most two rounds: in the first one every key may get a second chance.
   while (queue_.live() > 0 && !searching()) {
-    if (hand_ >= queue_.places()) hand_ = 0;
+    if (hand_ >= queue_.size()) hand_ = 0;
     Cell* const cell = queue_.At(hand_, table);
     if (cell == nullptr) {
       ++hand_;
-      ++passed_;
+      ++skipped_;
       continue;
     }
     QueueMark mark = QueueMark::Of(*cell);
-    if (mark.reads == 0 || spared == kSparedMax) {
+    if (mark.reads == 0 || second_chances == kSecondChancesMax) {
       // After the youngest key comes the oldest, not the one that is inserted
       // next.
-      if (++hand_ == queue_.places()) hand_ = 0;
+      if (++hand_ == queue_.size()) hand_ = 0;
       return cell;
     }
-    ++spared;
+    ++second_chances;
     ++hand_;
     mark.reads = 0;
     mark.WriteTo(*cell);

@@ -7,13 +7,13 @@
 //   Yang et al., "FIFO queues are all you need for cache eviction", SOSP 2023.
 //
 //   SIEVE     new ─▶ one queue; a hand passes over it, from the oldest key on,
-//             spares keys that were read since it last passed, and evicts the
-//             first that was not.
+//             gives a second chance to keys that were read since it last
+//             passed, and evicts the first that was not.
 //   Zhang et al., "SIEVE is simpler than LRU", NSDI 2024.
 //
 // A read changes a bit or two in the cell and touches no queue. Queues hold
-// hashes. A cell and its place in a queue share a number; where no cell has the
-// number of a place, the key was deleted, and the place is skipped.
+// hashes. A cell and its position in a queue share a number; where no cell has
+// the number of a position, the key was deleted, and the position is skipped.
 //
 // Thread-safety: thread-compatible.
 #ifndef VIGIL_ENGINE_KEYSPACE_EVICTION_QUEUES_H_
@@ -30,10 +30,10 @@
 
 namespace vigil::engine {
 
-// The access bits of a cell: | place 20 | queue 1 | reads 3 |.
+// The access bits of a cell: | position 20 | queue 1 | reads 3 |.
 struct QueueMark {
-  static constexpr uint32_t kPlaceMask = (1 << 20) - 1;
-  uint32_t place = 0;
+  static constexpr uint32_t kPositionMask = (1 << 20) - 1;
+  uint32_t position = 0;
   bool main = false;
   uint32_t reads = 0;
 
@@ -42,14 +42,14 @@ struct QueueMark {
     return {bits >> 4, (bits & 8) != 0, bits & 7};
   }
   void WriteTo(Cell& cell) const {
-    cell.set_access(place << 4 | (main ? 8u : 0u) | reads);
+    cell.set_access(position << 4 | (main ? 8u : 0u) | reads);
   }
 };
 
-// How many places of deleted keys one search may skip: each takes a lookup. If
-// keys expire in the order of their insertion, any number of such places may be
-// in a row.
-inline constexpr size_t kPassedMax = 256;
+// How many positions of deleted keys one search may skip: each takes a lookup.
+// If keys expire in the order of their insertion, any number of such positions
+// may be in a row.
+inline constexpr size_t kSkippedMax = 256;
 
 // Hashes in the order of insertion.
 class HashQueue {
@@ -60,40 +60,40 @@ class HashQueue {
 
   // Adds `cell` as the youngest key, with `reads` as its count of reads.
   void Push(uint64_t hash, Cell& cell, uint32_t reads);
-  // The cell at place `i`, the oldest being 0; nullptr if it is no longer
+  // The cell at position `i`, the oldest being 0; nullptr if it is no longer
   // there.
   Cell* At(size_t i, const Table& table) const;
   uint64_t hash(size_t i) const { return hashes_[i]; }
   void PopOldest();
-  // Whether most places belong to deleted keys, or Tidy is removing them.
-  bool untidy() const;
-  // If it is untidy, checks up to `count` more places and removes those of
-  // deleted keys; the other cells get new places. Returns the new place of what
-  // was at `follow`, or else of what came after it.
-  size_t Tidy(const Table& table, size_t count, size_t follow = 0);
+  // Whether most positions belong to deleted keys, or Purge is removing them.
+  bool needs_purge() const;
+  // If needs_purge(), checks up to `count` more positions and removes those of
+  // deleted keys; the other cells get new positions. Returns the new position
+  // of what was at `follow`, or else of what came after it.
+  size_t Purge(const Table& table, size_t count, size_t follow = 0);
 
-  size_t places() const { return hashes_.size(); }
+  size_t size() const { return hashes_.size(); }
   size_t live() const { return live_; }
   void Left() { --live_; }
 
  private:
   const bool main_;
   std::deque<uint64_t, SlabAllocator<uint64_t>> hashes_;
-  uint64_t first_place_ = 0;
+  uint64_t first_position_ = 0;
   size_t live_ = 0;
-  // While Tidy is at work: places below `write_` are tidy, and those from there
+  // During a purge: positions below `write_` are purged, and those from there
   // up to `read_` are empty.
   size_t write_ = 0;
   size_t read_ = 0;
 };
 
-// The keys that were evicted last. Each has one place that it can take, so it
-// is remembered until another key takes that place.
+// The keys that were evicted last. Each has one slot that it can take, so it
+// is remembered until another key takes that slot.
 class Ghost {
  public:
-  // Makes room for `places`, unless there are nearly as many. All keys are
+  // Grows to `size` slots, unless it has nearly as many. All keys are
   // forgotten then.
-  void Grow(size_t places);
+  void Grow(size_t size);
   void Add(uint64_t hash);
   bool Take(uint64_t hash);  // whether it is known; forgets it
   size_t bytes() const { return marks_.capacity() * sizeof(uint32_t); }
@@ -115,9 +115,11 @@ class S3Fifo final : public Evictor {
   void Accessed(Cell& cell) override;
   void Erased(uint64_t hash, const Cell& cell, bool evicted) override;
   const Cell* Victim(const Table& table) override;
-  bool searching() const override { return passed_ >= kPassedMax; }
-  bool untidy() const override { return small_.untidy() || main_.untidy(); }
-  void Tidy(const Table& table) override;
+  bool searching() const override { return skipped_ >= kSkippedMax; }
+  bool needs_purge() const override {
+    return small_.needs_purge() || main_.needs_purge();
+  }
+  void Purge(const Table& table) override;
   size_t bytes() const override {
     return blocks_.used_bytes() + ghost_.bytes();
   }
@@ -134,7 +136,7 @@ class S3Fifo final : public Evictor {
   HashQueue main_{true, blocks_};
   Ghost ghost_;
   size_t evictions_ = 0;  // from small_
-  size_t passed_ = 0;     // places of deleted keys, in this search
+  size_t skipped_ = 0;    // positions of deleted keys, in this search
 };
 
 class Sieve final : public Evictor {
@@ -146,16 +148,16 @@ class Sieve final : public Evictor {
   void Accessed(Cell& cell) override;
   void Erased(uint64_t hash, const Cell& cell, bool evicted) override;
   const Cell* Victim(const Table& table) override;
-  bool searching() const override { return passed_ >= kPassedMax; }
-  bool untidy() const override { return queue_.untidy(); }
-  void Tidy(const Table& table) override;
+  bool searching() const override { return skipped_ >= kSkippedMax; }
+  bool needs_purge() const override { return queue_.needs_purge(); }
+  void Purge(const Table& table) override;
   size_t bytes() const override { return blocks_.used_bytes(); }
 
  private:
   DequeBlocks blocks_;
   HashQueue queue_{false, blocks_};
   size_t hand_ = 0;
-  size_t passed_ = 0;  // places of deleted keys, in this search
+  size_t skipped_ = 0;  // positions of deleted keys, in this search
 };
 
 }  // namespace vigil::engine

@@ -93,13 +93,13 @@ const Cell* SamplingEvictor::Victim(const Table& table) {
   return worst == nullptr && volatile_only_ ? FirstThatExpires(table) : worst;
 }
 
-// For when so few keys expire that the samples had none: the notes of the
+// For when so few keys expire that the samples had none: the summaries of the
 // segments tell which segments have some.
 const Cell* SamplingEvictor::FirstThatExpires(const Table& table) {
   const Cell* found = nullptr;
   for (uint64_t at = 0; at < Table::kPositionEnd && found == nullptr;) {
     Table::Group group = const_cast<Table&>(table).Step(at);
-    if (group.notes().earliest_expiry_ms == INT64_MAX) continue;
+    if (group.summary().earliest_expiry_ms == INT64_MAX) continue;
     group.ForEachExpiring([&](const Cell& cell) {
       if (cell.database() != kOwnDatabase) found = &cell;
       return found == nullptr;

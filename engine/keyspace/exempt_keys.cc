@@ -11,14 +11,12 @@ ExemptKeys::ExemptKeys(Keys keys) : keys_(std::move(keys)) {
   for (const Key& key : keys_) hashes_.push_back(key.hash);
 }
 
-size_t ExemptKeys::EvictableBytes(size_t shard,
-                                  const Keyspace& keyspace) const {
-  size_t bytes = keyspace.evictable_bytes();
+size_t ExemptKeys::EvictableBytes(size_t shard_id, const Shard& shard) const {
+  size_t bytes = shard.evictable_bytes();
   for (const Key& key : keys_) {
-    if (key.shard != shard) continue;
-    if (const Cell* cell =
-            keyspace.FindStored(key.hash, key.database, key.name))
-      bytes -= keyspace.EvictableBytes(*cell);
+    if (key.shard_id != shard_id) continue;
+    if (const Cell* cell = shard.FindStored(key.hash, key.database, key.name))
+      bytes -= shard.EvictableBytes(*cell);
   }
   return bytes;
 }

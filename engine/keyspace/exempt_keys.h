@@ -1,4 +1,4 @@
-// ExemptKeys: the keys that a write names. They are not evicted to make room
+// ExemptKeys: the keys that a write names. They are not evicted to free memory
 // for it, because it must find what it changes.
 //
 // Pure, immutable. Lifetime: the names outlive it.
@@ -19,7 +19,7 @@ class ExemptKeys {
  public:
   struct Key {
     uint64_t hash;
-    size_t shard;
+    size_t shard_id;
     uint8_t database;  // physical
     std::string_view name;
 
@@ -33,7 +33,7 @@ class ExemptKeys {
   // In ascending order.
   absl::Span<const uint64_t> hashes() const { return hashes_; }
   // The least memory that evicting all other keys of a shard frees.
-  size_t EvictableBytes(size_t shard, const Keyspace& keyspace) const;
+  size_t EvictableBytes(size_t shard_id, const Shard& shard) const;
 
  private:
   Keys keys_;  // each once

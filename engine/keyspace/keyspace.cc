@@ -21,15 +21,15 @@ Cell::Content ContentOf(const RecordView& effect) {
 
 }  // namespace
 
-Keyspace::Keyspace(const KeyspaceOptions& options, PageSource& pool)
+Shard::Shard(const ShardOptions& options, PageSource& pool)
     : options_(options),
       heap_(pool, options.large_memory),
       table_(options.hash_seed, pool),
       evictor_(MakeEvictor(options.eviction, options.hash_seed, pool)) {}
 
-Keyspace::Keyspace(Keyspace&&) noexcept = default;
+Shard::Shard(Shard&&) noexcept = default;
 
-Keyspace::~Keyspace() {
+Shard::~Shard() {
   // Small cells are freed with their pages.
   if (!heap_.has_large()) return;
   for (uint64_t at = 0; at < Table::kPositionEnd;) {
@@ -40,32 +40,32 @@ Keyspace::~Keyspace() {
   }
 }
 
-uint64_t Keyspace::HashOf(const Cell& cell) const {
+uint64_t Shard::HashOf(const Cell& cell) const {
   return HashKey(cell.database(), cell.key(), options_.hash_seed);
 }
 
 // --- Reading
 
-Cell* Keyspace::FindStored(uint64_t hash, uint8_t database,
-                           std::string_view key) const {
+Cell* Shard::FindStored(uint64_t hash, uint8_t database,
+                        std::string_view key) const {
   Cell* const cell = table_.Find(hash, database, key);
   return cell == nullptr || IsFlushed(*cell) ? nullptr : cell;
 }
 
-Cell* Keyspace::Find(uint64_t hash, uint8_t database, std::string_view key,
-                     WallTime now) const {
+Cell* Shard::Find(uint64_t hash, uint8_t database, std::string_view key,
+                  WallTime now) const {
   Cell* const cell = FindStored(hash, database, key);
   return cell == nullptr || cell->ExpiredAt(now) ? nullptr : cell;
 }
 
 // --- Changing
 
-Keyspace::Database& Keyspace::Of(uint8_t database) {
+Shard::Database& Shard::Of(uint8_t database) {
   if (database >= databases_.size()) databases_.resize(database + 1u);
   return databases_[database];
 }
 
-void Keyspace::Count(const Cell& cell, bool comes) {
+void Shard::Count(const Cell& cell, bool comes) {
   const size_t one = comes ? 1 : size_t(-1);
   evictable_bytes_ += one * EvictableBytes(cell);
   if (IsFlushed(cell)) {
@@ -77,20 +77,20 @@ void Keyspace::Count(const Cell& cell, bool comes) {
   if (cell.expires()) database.expiring += one;
 }
 
-Cell* Keyspace::CellOf(uint64_t hash, const RecordView& effect,
-                       Cell* found) const {
+Cell* Shard::CellOf(uint64_t hash, const RecordView& effect,
+                    Cell* found) const {
   return found != nullptr ? found
                           : table_.Find(hash, effect.database, effect.key);
 }
 
-CellDraft Keyspace::Draft(const RecordView& effect,
-                          const std::shared_ptr<LargeMemory>& large_memory) {
+CellDraft Shard::Draft(const RecordView& effect,
+                       const std::shared_ptr<LargeMemory>& large_memory) {
   if (effect.type != RecordType::kSet) return {};
   return CellDraft(ContentOf(effect), large_memory);
 }
 
-bool Keyspace::Apply(uint64_t hash, const RecordView& effect, Cell* found,
-                     CellDraft* draft) {
+bool Shard::Apply(uint64_t hash, const RecordView& effect, Cell* found,
+                  CellDraft* draft) {
   switch (effect.type) {
     case RecordType::kSet: {
       if (effect.index < Of(effect.database).floor) return false;
@@ -98,7 +98,7 @@ bool Keyspace::Apply(uint64_t hash, const RecordView& effect, Cell* found,
       if (cell == nullptr) return false;
       if (options_.track_changes && !cell->dirty()) {
         cell->set_dirty(true);
-        table_.NotesAt(hash).dirty = true;
+        table_.SummaryAt(hash).dirty = true;
       }
       return true;
     }
@@ -112,9 +112,9 @@ bool Keyspace::Apply(uint64_t hash, const RecordView& effect, Cell* found,
   return false;
 }
 
-void Keyspace::Load(uint64_t hash, const RecordView& entry) {
+void Shard::Load(uint64_t hash, const RecordView& entry) {
   if (entry.index < Of(entry.database).floor) {
-    if (options_.track_changes) AddGone(entry.database, entry.key);
+    if (options_.track_changes) AddTombstone(entry.database, entry.key);
     return;
   }
   Cell* cell = Store(hash, entry, nullptr, /*loaded=*/true);
@@ -123,15 +123,15 @@ void Keyspace::Load(uint64_t hash, const RecordView& entry) {
   cell->set_stored(true);
 }
 
-void Keyspace::Restore(uint64_t hash, uint8_t database, std::string_view key,
-                       const RecordView* entry) {
+void Shard::Restore(uint64_t hash, uint8_t database, std::string_view key,
+                    const RecordView* entry) {
   if (Cell* const cell = table_.Find(hash, database, key))
     Remove(hash, *cell, /*evicted=*/false);
   if (entry != nullptr) Load(hash, *entry);
 }
 
-Cell* Keyspace::Store(uint64_t hash, const RecordView& effect, Cell* found,
-                      bool loaded, CellDraft* draft) {
+Cell* Shard::Store(uint64_t hash, const RecordView& effect, Cell* found,
+                   bool loaded, CellDraft* draft) {
   // Not for the entry of a flush, which is stored just before Flush() is
   // called: otherwise Flush() would look at all cells of the shard.
   if (effect.database != kOwnDatabase)
@@ -143,8 +143,8 @@ Cell* Keyspace::Store(uint64_t hash, const RecordView& effect, Cell* found,
   return Overwrite(hash, *cell, content, draft);
 }
 
-Cell* Keyspace::Insert(uint64_t hash, const Cell::Content& content, bool loaded,
-                       CellDraft* draft) {
+Cell* Shard::Insert(uint64_t hash, const Cell::Content& content, bool loaded,
+                    CellDraft* draft) {
   Cell* const cell = heap_.Make(content, draft);
   table_.Insert(hash, cell);
   Count(*cell, true);
@@ -152,8 +152,8 @@ Cell* Keyspace::Insert(uint64_t hash, const Cell::Content& content, bool loaded,
   return cell;
 }
 
-Cell* Keyspace::Overwrite(uint64_t hash, Cell& cell,
-                          const Cell::Content& content, CellDraft* draft) {
+Cell* Shard::Overwrite(uint64_t hash, Cell& cell, const Cell::Content& content,
+                       CellDraft* draft) {
   Count(cell, false);
   Cell* fresh = &cell;
   if (!IsLarge(cell) && cell.Fits(content)) {
@@ -172,23 +172,23 @@ Cell* Keyspace::Overwrite(uint64_t hash, Cell& cell,
   return fresh;
 }
 
-bool Keyspace::Erase(uint64_t hash, const RecordView& effect, Cell* found) {
+bool Shard::Erase(uint64_t hash, const RecordView& effect, Cell* found) {
   Cell* const cell = CellOf(hash, effect, found);
   if (cell == nullptr || effect.index <= cell->version()) return false;
   Remove(hash, *cell, effect.cause == Cause::kEvicted);
   return true;
 }
 
-void Keyspace::Remove(uint64_t hash, Cell& cell, bool evicted) {
+void Shard::Remove(uint64_t hash, Cell& cell, bool evicted) {
   Count(cell, false);
   if (options_.track_changes && cell.stored())
-    AddGone(cell.database(), cell.key());
+    AddTombstone(cell.database(), cell.key());
   if (PolicyKnows(cell)) evictor_->Erased(hash, cell, evicted);
   table_.Erase(hash, &cell);
   heap_.Free(&cell);
 }
 
-void Keyspace::Flush(uint8_t number, uint64_t floor) {
+void Shard::Flush(uint8_t number, uint64_t floor) {
   Database& database = Of(number);
   if (floor <= database.floor) return;
   // Keys newer than the flush stay: a replay may apply a flush to a newer
@@ -208,15 +208,15 @@ void Keyspace::Flush(uint8_t number, uint64_t floor) {
   database = {.floor = floor, .keys = keys, .expiring = expiring};
 }
 
-const Cell* Keyspace::VictimBut(absl::Span<const uint64_t> spared) {
+const Cell* Shard::VictimExcept(absl::Span<const uint64_t> exempt) {
   const auto stays = [&](const Cell& cell) {
-    return std::binary_search(spared.begin(), spared.end(), HashOf(cell));
+    return std::binary_search(exempt.begin(), exempt.end(), HashOf(cell));
   };
   const Cell* victim = Victim();
-  if (spared.empty()) return victim;
+  if (exempt.empty()) return victim;
   // A key that was just used is usually not chosen again.
   for (int i = 0; victim != nullptr && stays(*victim); ++i) {
-    if (i == kRejectedMax) return AnyVictimBut(stays);
+    if (i == kRejectedMax) return AnyVictimExcept(stays);
     Touch(*FindStored(HashOf(*victim), victim->database(), victim->key()));
     victim = Victim();
   }
@@ -224,7 +224,7 @@ const Cell* Keyspace::VictimBut(absl::Span<const uint64_t> spared) {
 }
 
 // For when the policy chooses only keys that must stay.
-const Cell* Keyspace::AnyVictimBut(
+const Cell* Shard::AnyVictimExcept(
     absl::FunctionRef<bool(const Cell&)> stays) const {
   const Cell* found = nullptr;
   for (uint64_t at = 0; at < Table::kPositionEnd && found == nullptr;) {
@@ -237,18 +237,18 @@ const Cell* Keyspace::AnyVictimBut(
 
 // --- Segment by segment
 
-void Keyspace::VisitSome(uint64_t& position,
-                         absl::FunctionRef<void(const Cell&)> visit) const {
+void Shard::VisitSome(uint64_t& position,
+                      absl::FunctionRef<void(const Cell&)> visit) const {
   const_cast<Table&>(table_).Step(position).ForEach([&](const Cell& cell) {
     if (!IsFlushed(cell)) visit(cell);
   });
 }
 
-void Keyspace::VisitDirty(uint64_t& position,
-                          absl::FunctionRef<void(const Cell&)> visit) {
+void Shard::VisitDirty(uint64_t& position,
+                       absl::FunctionRef<void(const Cell&)> visit) {
   Table::Group group = table_.Step(position);
-  if (!group.notes().dirty) return;
-  group.notes().dirty = false;
+  if (!group.summary().dirty) return;
+  group.summary().dirty = false;
   group.Update([&](Cell* cell) {
     if (cell->dirty()) {
       cell->set_dirty(false);
@@ -261,11 +261,11 @@ void Keyspace::VisitDirty(uint64_t& position,
   });
 }
 
-bool Keyspace::VisitExpired(uint64_t& position, WallTime now, size_t max,
-                            absl::FunctionRef<bool(const Cell&)> expire) {
+bool Shard::VisitExpired(uint64_t& position, WallTime now, size_t max,
+                         absl::FunctionRef<bool(const Cell&)> expire) {
   uint64_t behind = position;
   Table::Group group = table_.Step(behind);
-  if (group.notes().earliest_expiry_ms > now.ms) {
+  if (group.summary().earliest_expiry_ms > now.ms) {
     position = behind;
     return false;
   }
@@ -279,18 +279,18 @@ bool Keyspace::VisitExpired(uint64_t& position, WallTime now, size_t max,
     }
     return due.size() < max;
   });
-  // Deleting does not move the segment, so its notes stay where they are.
-  Table::Notes& notes = group.notes();
+  // Deleting does not move the segment, so its summary stays valid.
+  Table::Summary& summary = group.summary();
   for (const Cell* cell : due) {
     if (!expire(*cell)) return true;
   }
   if (due.size() == max) return true;
-  notes.earliest_expiry_ms = earliest;
+  summary.earliest_expiry_ms = earliest;
   position = behind;
   return true;
 }
 
-void Keyspace::EraseSomeFlushed() {
+void Shard::EraseSomeFlushed() {
   if (flushed_ == 0) return;
   std::vector<Cell*> flushed;
   table_.Step(flushed_at_).Update([&](Cell* cell) {
@@ -301,7 +301,7 @@ void Keyspace::EraseSomeFlushed() {
   for (Cell* cell : flushed) Remove(HashOf(*cell), *cell, /*evicted=*/false);
 }
 
-void Keyspace::Compact(uint64_t& position) {
+void Shard::Compact(uint64_t& position) {
   const uint64_t at = position;
   table_.Step(position).Update([this](Cell* cell) {
     if (!heap_.SparseAt(*cell)) return cell;
@@ -312,12 +312,12 @@ void Keyspace::Compact(uint64_t& position) {
   table_.Compact(at);
 }
 
-KeyspaceBytes Keyspace::bytes() const {
+ShardBytes Shard::bytes() const {
   return {.cells = heap_.used_bytes(),
           .table = table_.bytes(),
           .directory = table_.directory_bytes(),
           .policy = evictor_ == nullptr ? 0 : evictor_->bytes(),
-          .gone = gone_.bytes(),
+          .tombstones = tombstones_.bytes(),
           .pages = heap_.page_bytes() + table_.page_bytes(),
           .small_cells = heap_.small_bytes()};
 }

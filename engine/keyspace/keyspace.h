@@ -1,18 +1,18 @@
-// Keyspace: the keys of one shard, and which of them the disk still lacks.
+// Shard: the keys of one range of hashes, and which of them the disk lacks.
 //
 // Pure: its content depends only on the effects applied. An effect is skipped
 // if its index is not above the version of the key's cell, or is below the
 // floor of its database. So a log can be replayed over a state that already has
 // some of it.
 //
-// Work on many keys (expiry, checkpoint, walk, scan) goes segment by segment, a few
-// hundred keys at a time, along positions of the Table.
+// Work on many keys (expiry, checkpoint, snapshot, scan) goes segment by
+// segment, a few hundred keys at a time, along positions of the Table.
 //
 // Time: an argument of reads; applying an effect never looks at a clock.
 // Thread-safety: thread-compatible.
 // Invariants: a cell whose content the state on disk does not have is dirty,
-// and the notes of its segment say so; if a deleted key still has a row on
-// disk, its name is in gone_.
+// and the summary of its segment says so; if a deleted key still has a row on
+// disk, its name is in tombstones_.
 #ifndef VIGIL_ENGINE_KEYSPACE_KEYSPACE_H_
 #define VIGIL_ENGINE_KEYSPACE_KEYSPACE_H_
 
@@ -37,7 +37,7 @@
 
 namespace vigil::engine {
 
-struct KeyspaceOptions {
+struct ShardOptions {
   uint64_t hash_seed = 0;
   // Whether changes are tracked for checkpoints. Without a storage there are
   // none.
@@ -48,23 +48,23 @@ struct KeyspaceOptions {
 };
 
 // Memory by what it is used for.
-struct KeyspaceBytes {
+struct ShardBytes {
   size_t cells = 0;
-  size_t table = 0;      // slots
-  size_t directory = 0;  // of the table's segments
-  size_t policy = 0;     // of the eviction policy
-  size_t gone = 0;       // names of deleted keys (Tombstones): not in used()
-  size_t pages = 0;      // taken from the system for small cells and the table
+  size_t table = 0;       // slots
+  size_t directory = 0;   // of the table's segments
+  size_t policy = 0;      // of the eviction policy
+  size_t tombstones = 0;  // names of deleted keys (Tombstones): not in used()
+  size_t pages = 0;       // taken from the system for small cells and the table
   size_t small_cells = 0;  // the part of `pages` that small cells use
 
   size_t empty_pages() const { return pages - small_cells - table; }
   // What max_memory limits. The names of deleted keys do not count: otherwise
-  // an eviction could add more than it frees, and making room would empty the
+  // an eviction could add more than it frees, and a write would empty the
   // store.
   size_t used() const { return cells + table + directory + policy; }
 };
 
-class Keyspace {
+class Shard {
  public:
   struct Database {
     uint64_t floor = 0;  // cells with a version below it have been flushed
@@ -73,10 +73,10 @@ class Keyspace {
   };
 
   // `pool` outlives it.
-  Keyspace(const KeyspaceOptions& options, PageSource& pool);
-  ~Keyspace();
-  Keyspace(Keyspace&&) noexcept;
-  Keyspace& operator=(Keyspace&&) = delete;
+  Shard(const ShardOptions& options, PageSource& pool);
+  ~Shard();
+  Shard(Shard&&) noexcept;
+  Shard& operator=(Shard&&) = delete;
 
   // --- Reading. `hash` is HashKey of the key. These return nullptr if there is
   // no such key; a cell is valid until the next change. FindStored also finds
@@ -126,13 +126,13 @@ class Keyspace {
   // Flushes `database`: its keys with a version below `floor` no longer exist.
   void Flush(uint8_t database, uint64_t floor);
   // The state on disk has a row of this key, which must be deleted.
-  void AddGone(uint8_t database, std::string_view key) {
-    gone_.Add(database, key);
+  void AddTombstone(uint8_t database, std::string_view key) {
+    tombstones_.Add(database, key);
   }
   // Stops tracking changes: nothing will be written to the disk any more.
   void EndTracking() {
     options_.track_changes = false;
-    gone_ = {};
+    tombstones_ = {};
   }
 
   // --- Segment by segment. Each call handles one segment and moves `position`
@@ -146,7 +146,7 @@ class Keyspace {
   // Calls expire(cell) for up to `max` expired keys. expire() must apply a
   // delete, or return false to end the visit. `position` stays if the segment
   // may have more of them. Returns whether any key was checked: usually the
-  // notes of the segment say that none has expired.
+  // summary of the segment says that none has expired.
   bool VisitExpired(uint64_t& position, WallTime now, size_t max,
                     absl::FunctionRef<bool(const Cell&)> expire);
   // Moves cells off sparse pages and shrinks sparse segments.
@@ -160,16 +160,16 @@ class Keyspace {
   // them.
   void EraseSomeFlushed();
 
-  Tombstones TakeGone() { return std::exchange(gone_, {}); }
+  Tombstones TakeTombstones() { return std::exchange(tombstones_, {}); }
 
   // --- Eviction. nullptr: nothing can be evicted.
   const Cell* Victim() const {
     // Without keys that expire, a volatile policy would search the whole table.
     return evictable_bytes_ > 0 ? evictor_->Victim(table_) : nullptr;
   }
-  // The same, but never a key with one of the hashes `spared`, which are in
+  // The same, but never a key with one of the hashes `exempt`, which are in
   // ascending order.
-  const Cell* VictimBut(absl::Span<const uint64_t> spared);
+  const Cell* VictimExcept(absl::Span<const uint64_t> exempt);
   // After Victim() returned nullptr: whether to call it again
   // (Evictor::searching).
   bool searching_victim() const {
@@ -185,16 +185,18 @@ class Keyspace {
   void SetTick(uint32_t tick) {
     if (evictor_ != nullptr) evictor_->SetTick(tick);
   }
-  // See Evictor::untidy() and Tidy().
-  bool untidy() const { return evictor_ != nullptr && evictor_->untidy(); }
-  void Tidy() { evictor_->Tidy(table_); }
+  // See Evictor::needs_purge() and Purge().
+  bool needs_purge() const {
+    return evictor_ != nullptr && evictor_->needs_purge();
+  }
+  void Purge() { evictor_->Purge(table_); }
 
   // By physical number, from 0 on. Databases that are not listed are empty.
   const std::vector<Database>& databases() const { return databases_; }
   // The cells of all databases, including flushed ones.
   size_t cells() const { return table_.size(); }
   size_t flushed_cells() const { return flushed_; }
-  KeyspaceBytes bytes() const;
+  ShardBytes bytes() const;
   uint64_t HashOf(const Cell& cell) const;
 
  private:
@@ -215,7 +217,7 @@ class Keyspace {
   Cell* CellOf(uint64_t hash, const RecordView& effect, Cell* found) const;
   void Remove(uint64_t hash, Cell& cell, bool evicted);
   void Count(const Cell& cell, bool comes);
-  const Cell* AnyVictimBut(absl::FunctionRef<bool(const Cell&)> stays) const;
+  const Cell* AnyVictimExcept(absl::FunctionRef<bool(const Cell&)> stays) const;
   bool PolicyKnows(const Cell& cell) const {
     return evictor_ != nullptr && cell.database() != kOwnDatabase;
   }
@@ -224,7 +226,7 @@ class Keyspace {
            (cell.expires() || !IsVolatile(options_.eviction));
   }
 
-  KeyspaceOptions options_;
+  ShardOptions options_;
   CellHeap heap_;
   Table table_;
   std::unique_ptr<Evictor> evictor_;
@@ -233,7 +235,7 @@ class Keyspace {
   size_t flushed_ = 0;       // flushed cells that are not erased yet
   uint64_t flushed_at_ = 0;  // where to look for them next
   size_t evictable_bytes_ = 0;
-  Tombstones gone_;
+  Tombstones tombstones_;
 };
 
 }  // namespace vigil::engine

@@ -1,4 +1,4 @@
-// Keyspaces: all shards of a data set, without locks, while it is loaded or
+// ShardSet: all shards of a data set, without locks, while it is loaded or
 // staged.
 //
 // Thread-safety: thread-compatible, but entries of different shards may be
@@ -20,7 +20,7 @@
 namespace vigil::engine {
 
 // Applies each effect of `record` to its shard: at(n) is the n-th of `shards`
-// keyspaces. A flush is applied to all of them.
+// shards. A flush is applied to all of them.
 template <typename At>
 void ApplyTo(const RecordView& record, uint64_t seed, size_t shards, At at) {
   ForEachEffect(record, [&](const RecordView& effect) {
@@ -33,9 +33,9 @@ void ApplyTo(const RecordView& record, uint64_t seed, size_t shards, At at) {
   });
 }
 
-class Keyspaces {
+class ShardSet {
  public:
-  Keyspaces(const KeyspaceOptions& options, size_t shards, PageSource& pool)
+  ShardSet(const ShardOptions& options, size_t shards, PageSource& pool)
       : seed_(options.hash_seed) {
     shards_.reserve(shards);
     for (size_t i = 0; i < shards; ++i) shards_.emplace_back(options, pool);
@@ -43,20 +43,20 @@ class Keyspaces {
 
   size_t size() const { return shards_.size(); }
   uint64_t seed() const { return seed_; }
-  Keyspace& operator[](size_t shard) { return shards_[shard]; }
+  Shard& operator[](size_t shard_id) { return shards_[shard_id]; }
   size_t used_bytes() const {
     size_t bytes = 0;
-    for (const Keyspace& keyspace : shards_) bytes += keyspace.bytes().used();
+    for (const Shard& shard : shards_) bytes += shard.bytes().used();
     return bytes;
   }
 
   void Apply(const RecordView& record) {
     ApplyTo(record, seed_, size(),
-            [&](size_t i) -> Keyspace& { return shards_[i]; });
+            [&](size_t i) -> Shard& { return shards_[i]; });
   }
   // So many keys are going to be loaded into all shards; 0: nobody knows.
   void Expect(size_t keys) {
-    for (Keyspace& keyspace : shards_) keyspace.Expect(keys / size());
+    for (Shard& shard : shards_) shard.Expect(keys / size());
   }
   // Inserts an entry of a stored state. An entry that flushes a database has no
   // effect by itself: the caller must call Flush() after loading.
@@ -70,12 +70,12 @@ class Keyspaces {
     shards_[ShardOf(hash, size())].PrefetchBucket(hash);
   }
   void Flush(uint8_t database, uint64_t floor) {
-    for (Keyspace& keyspace : shards_) keyspace.Flush(database, floor);
+    for (Shard& shard : shards_) shard.Flush(database, floor);
   }
 
  private:
   uint64_t seed_;
-  std::vector<Keyspace> shards_;
+  std::vector<Shard> shards_;
 };
 
 }  // namespace vigil::engine

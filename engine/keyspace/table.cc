@@ -15,7 +15,7 @@ namespace {
 constexpr size_t kBucketsMax = 62;
 constexpr size_t kBucketsMin = 2;
 // The buckets that may hold a slot: its home and the next seven. So a segment
-// is about 94 % full before a slot finds no place.
+// is about 94 % full before an insertion fails.
 constexpr size_t kProbes = 8;
 static_assert(kBucketsMax < kCacheLine, "the number stands below an address");
 // Segments of a growing table move to the next size all the time, and
@@ -34,7 +34,7 @@ struct alignas(kCacheLine) Table::Segment {
   uint16_t buckets;
   uint8_t depth;        // number of upper position bits that choose it
   uint64_t overflowed;  // bit i: a slot whose home is i (mod 64) is elsewhere
-  Notes notes;
+  Summary summary;
 
   uint64_t* slots() { return reinterpret_cast<uint64_t*>(this + 1); }
   const uint64_t* slots() const {
@@ -184,7 +184,7 @@ uint64_t* Table::FindSlot(const Segment& segment, uint64_t hash,
   return nullptr;
 }
 
-bool Table::Place(Segment& segment, uint64_t slot) {
+bool Table::TryInsert(Segment& segment, uint64_t slot) {
   const size_t home = segment.Home(slot >> kTagShift);
   for (size_t n = 0; n < segment.probes(); ++n) {
     uint64_t* const bucket =
@@ -202,10 +202,10 @@ bool Table::Place(Segment& segment, uint64_t slot) {
 
 void Table::Insert(uint64_t hash, Cell* cell) {
   const uint64_t position = hash & (kPositionEnd - 1);
-  while (!Place(SegmentAt(hash), SlotFor(hash, cell))) Grow(position);
+  while (!TryInsert(SegmentAt(hash), SlotFor(hash, cell))) Grow(position);
   ++size_;
   if (cell->expires()) {
-    int64_t& earliest = NotesAt(hash).earliest_expiry_ms;
+    int64_t& earliest = SummaryAt(hash).earliest_expiry_ms;
     earliest = std::min(earliest, cell->expires_at().ms);
   }
 }
@@ -214,7 +214,7 @@ void Table::Replace(uint64_t hash, const Cell* old, Cell* cell) {
   Segment& segment = SegmentAt(hash);
   *FindSlot(segment, hash, old) = SlotFor(hash, cell);
   if (cell->expires()) {
-    int64_t& earliest = segment.notes.earliest_expiry_ms;
+    int64_t& earliest = segment.summary.earliest_expiry_ms;
     earliest = std::min(earliest, cell->expires_at().ms);
   }
 }
@@ -226,7 +226,9 @@ void Table::Erase(uint64_t hash, const Cell* cell) {
   --size_;
 }
 
-Table::Notes& Table::NotesAt(uint64_t hash) { return SegmentAt(hash).notes; }
+Table::Summary& Table::SummaryAt(uint64_t hash) {
+  return SegmentAt(hash).summary;
+}
 
 // --- Growing
 
@@ -254,16 +256,16 @@ void Table::Rebuild(Segment& segment, uint64_t position, size_t buckets) {
   FreeSegment(&segment);
 }
 
-// Returns a segment with these slots and the notes of `old`. It is larger than
-// asked for if they do not fit, which a few equal tags in a row can cause;
+// Returns a segment with these slots and the summary of `old`. It is larger
+// than asked for if they do not fit, which a few equal tags in a row can cause;
 // nullptr if they do not even fit into the largest.
 Table::Segment* Table::Filled(absl::Span<const uint64_t> slots, size_t buckets,
                               const Segment& old) {
   if (buckets > kBucketsMax) return nullptr;
   Segment* const fresh = NewSegment(buckets);
-  fresh->notes = old.notes;
+  fresh->summary = old.summary;
   for (const uint64_t slot : slots) {
-    if (slot == 0 || Place(*fresh, slot)) continue;
+    if (slot == 0 || TryInsert(*fresh, slot)) continue;
     const size_t more = fresh->buckets + 1u;
     FreeSegment(fresh);
     return Filled(slots, more, old);
@@ -316,7 +318,7 @@ void Table::Split(Segment& segment, uint64_t position) {
 Table::Segment* Table::Copied(absl::Span<const uint64_t> slots,
                               const Segment& old) {
   Segment* const fresh = NewSegment(old.buckets);
-  fresh->notes = old.notes;
+  fresh->summary = old.summary;
   fresh->overflowed = old.overflowed;
   std::copy(slots.begin(), slots.end(), fresh->slots());
   const auto empty = std::count(slots.begin(), slots.end(), 0u);
@@ -334,13 +336,13 @@ void Table::Point(uint64_t position, Segment* segment) {
               Link(segment, segment->buckets));
 }
 
-// --- Walking
+// --- Scanning
 
 Table::Group Table::Step(uint64_t& position) {
   Segment& segment = *directory_[DirectoryIndex(position)].segment();
   const int shift = 48 - segment.depth;
   position = ((position >> shift) + 1) << shift;
-  return Group(segment.slots(), segment.slot_count(), &segment.notes);
+  return Group(segment.slots(), segment.slot_count(), &segment.summary);
 }
 
 size_t Table::Group::size() const {

@@ -19,8 +19,8 @@
 // reads no cell.
 //
 // A *position* is the lower 48 bits of a hash. A segment holds a range of
-// positions, and a range changes only by being cut in two. So a walk from
-// segment to segment sees every key that exists during the whole walk, whatever
+// positions, and a range changes only by being cut in two. So a scan from
+// segment to segment sees every key that exists during the whole scan, whatever
 // else happens meanwhile.
 //
 // Thread-safety: thread-compatible. Lifetime: the caller owns the cells.
@@ -88,12 +88,12 @@ class Table {
   size_t page_bytes() const { return heap_.page_bytes(); }
 
   // What is known about all cells of a segment.
-  struct Notes {
+  struct Summary {
     // A lower bound: no cell expires earlier.
     int64_t earliest_expiry_ms = INT64_MAX;
     bool dirty = false;  // some cells may be dirty
   };
-  Notes& NotesAt(uint64_t hash);
+  Summary& SummaryAt(uint64_t hash);
 
   // The cells of one segment. While a Group is in use, change the table
   // only through it.
@@ -109,13 +109,13 @@ class Table {
     template <typename Move>
     void Update(Move move);
     size_t size() const;
-    Notes& notes() { return *notes_; }
+    Summary& summary() { return *summary_; }
 
    private:
     friend class Table;
     static constexpr size_t kAhead = 16;  // slots whose cells are prefetched
-    Group(uint64_t* slots, size_t count, Notes* notes)
-        : slots_(slots), slot_count_(count), notes_(notes) {}
+    Group(uint64_t* slots, size_t count, Summary* summary)
+        : slots_(slots), slot_count_(count), summary_(summary) {}
     // The cell of slot i, if there is such a slot and it has one of `bits`.
     // Unless it is inlined, g++ drops the call as one without effect.
     [[gnu::always_inline]] void Prefetch(size_t i, uint64_t bits) const {
@@ -124,9 +124,9 @@ class Table {
     }
     uint64_t* slots_;
     size_t slot_count_;
-    Notes* notes_;
+    Summary* summary_;
   };
-  // One step of a walk: returns the segment that `position` lies in, and moves
+  // One step of a scan: returns the segment that `position` lies in, and moves
   // `position` to the next one. REQUIRES: position < kPositionEnd.
   Group Step(uint64_t& position);
   // Calls visit(cell) for up to `count` neighbouring cells of the segment at
@@ -192,7 +192,7 @@ class Table {
                   const Segment& old);
   void FreeSegment(Segment* segment);
   Segment* Copied(absl::Span<const uint64_t> slots, const Segment& old);
-  static bool Place(Segment& segment, uint64_t slot);
+  static bool TryInsert(Segment& segment, uint64_t slot);
   void Grow(uint64_t position);
   void Rebuild(Segment& segment, uint64_t position, size_t buckets);
   void Split(Segment& segment, uint64_t position);

@@ -3,7 +3,7 @@
 namespace vigil::engine {
 
 absl::StatusOr<size_t> BlobWriter::WriteNext() {
-  MutexLock turn(turn_);
+  MutexLock lock(mu_);
   const LogSlice blob = log_.Unpersisted(kBlobBytesMax);
   if (blob.first == 0) return 0;
   // Not synced here: a slow disk must not hold back `persisted`, on which the

@@ -1,6 +1,6 @@
-// BlobWriter: hands a master's log to the operating system, blob by blob.
+// BlobWriter: persists a master's log, blob by blob.
 //
-// Two threads use it, in turns: the flusher, which lets records gather, and the
+// Two threads share it: the log writer, which lets records gather, and the
 // syncer, which writes at once because a caller waits for the sync.
 //
 // Thread-safety: thread-safe. Lifetime: `log` and `storage` outlive it.
@@ -34,8 +34,8 @@ class BlobWriter {
  private:
   Log& log_;
   Storage& storage_;
-  // Held while the disk is written, so that the two threads take turns.
-  Mutex turn_;
+  // Held while the disk is written, which serialises the two threads.
+  Mutex mu_;
 };
 
 }  // namespace vigil::engine

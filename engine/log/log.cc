@@ -8,11 +8,11 @@
 
 namespace vigil::engine {
 
-Log::Log(LogRing ring, size_t memory_bytes, bool memory_only, bool go_on,
-         Reclaimer* reclaimer)
+Log::Log(LogRing ring, size_t memory_bytes, bool memory_only,
+         bool continue_in_memory, Reclaimer* reclaimer)
     : memory_bytes_(memory_bytes),
       memory_only_(memory_only),
-      go_on_(go_on),
+      continue_in_memory_(continue_in_memory),
       reclaimer_(reclaimer),
       ring_(std::move(ring)),
       last_(ring_.last_index()),
@@ -30,7 +30,7 @@ absl::Status Log::Admit(MonoTime deadline) {
     }
     if (ending_) return absl::CancelledError("the node is being destroyed");
     if (!accepts()) return health();
-    if (HasRoom()) return absl::OkStatus();
+    if (HasCapacity()) return absl::OkStatus();
     if (!wait.has_value() && SystemClock().Mono() < deadline)
       wait.emplace(delays_);
     if (!persisted_signal_.WaitPast(seen, deadline)) {
@@ -51,7 +51,7 @@ void Log::NotifyAll() {
   persisted_signal_.Notify();
   progress_signal_.Notify();
   durable_signal_.Notify();
-  sync_turns_.WakeAll();
+  sync_waiters_.WakeAll();
 }
 
 uint64_t Log::AppendLocked(const RecordView& record, LogRing::Draft draft) {
@@ -82,7 +82,7 @@ uint64_t Log::Append(const RecordView& record, uint64_t gate,
     MutexLock lock(mu_);
     if (!gate_open_ || (gate != 0 && gate != gate_)) return 0;
     index = AppendLocked(record, std::move(draft));
-    // Not left to the flusher: the ring would grow while the disk is busy.
+    // Not left to the log writer: the ring would grow while the disk is busy.
     reused = ring_.OldestIsReused();
     dropped_bytes = ring_.bytes();
     dropped = ring_.Trim(failed_ ? index : persisted_.load(), memory_bytes_);
@@ -100,8 +100,8 @@ void Log::Announce() {
   if (memory_only_ && progress_wakeups_) progress_signal_.Notify();
 }
 
-void Log::Hurry() {
-  hurry_.Notify();
+void Log::PersistNow() {
+  persist_requested_.Notify();
   if (memory_only_) progress_signal_.Notify();
 }
 
@@ -204,13 +204,13 @@ void Log::MarkDurable(const Mark& mark) {
 
 Log::Mark Log::BeginSync() {
   const Mark mark = persisted_mark();
-  sync_turns_.Begin(mark.index);
+  sync_waiters_.Begin(mark.index);
   return mark;
 }
 
 void Log::EndSync(const Mark& mark) {
   SetDurable(mark);
-  sync_turns_.End();
+  sync_waiters_.End();
   persisted_signal_.Notify();
   progress_signal_.Notify();
   durable_signal_.Notify();
@@ -243,7 +243,7 @@ absl::Status Log::AwaitPersisted(uint64_t index, const Limit& limit) {
     if (persisted_mark().index >= index) return absl::OkStatus();
     if (failed_) return health();
     if (absl::Status s = limit.Check(); !s.ok()) return s;
-    Hurry();
+    PersistNow();
     persisted_signal_.WaitPast(seen, limit.deadline);
   }
 }

@@ -1,6 +1,6 @@
 // Log: the sequenced log of one node, its watermarks, and the gate for writers.
 //
-//   writers ─▶ Append ─▶ [ ring ] ─▶ flusher ─▶ MarkPersisted ─▶ syncer ─▶ MarkDurable
+//   writers ─▶ Append ─▶ [ ring ] ─▶ LogWriter ─▶ MarkPersisted ─▶ Syncer ─▶ MarkDurable
 //                           └──────▶ Read (replica feeds)
 //
 // While the gate is closed, no writer may append. It is checked under the lock
@@ -49,15 +49,16 @@ class Log {
   };
 
   // All records in `ring` count as durable. `memory_only`: so does every new
-  // record at once. `go_on`: writers are still admitted after the storage has
-  // failed; what they write is then in memory only. `reclaimer` frees the old
-  // parts of the log for writers, and outlives the log. It may be null: then
-  // writers free them.
-  Log(LogRing ring, size_t memory_bytes, bool memory_only, bool go_on = false,
-      Reclaimer* reclaimer = nullptr);
+  // record at once. `continue_in_memory`: writers are still admitted after the
+  // storage has failed; what they write is then in memory only. `reclaimer`
+  // frees the old parts of the log for writers, and outlives the log. It may be
+  // null: then writers free them.
+  Log(LogRing ring, size_t memory_bytes, bool memory_only,
+      bool continue_in_memory = false, Reclaimer* reclaimer = nullptr);
 
   // --- Writers.
-  // Waits until the log has room. kFailedPrecondition: the gate is closed.
+  // Back-pressure: waits until HasCapacity(). kFailedPrecondition: the gate is
+  // closed.
   // kInternal: the storage failed. kResourceExhausted: `deadline` passed.
   // kCancelled: EndWaits() was called.
   absl::Status Admit(MonoTime deadline);
@@ -65,19 +66,20 @@ class Log {
   // waiting in it.
   void EndWaits();
   // Whether Admit() is sure to return without waiting.
-  bool HasRoom() const { return unpersisted_bytes_ < memory_bytes_ || failed_; }
+  bool HasCapacity() const {
+    return unpersisted_bytes_ < memory_bytes_ || failed_;
+  }
   // Appends `record` and returns its index. Returns 0 if the gate is
-  // closed, or if its present opening (see gate()) is not `gate`; 0 stands
-  // for any opening. `draft`: a copy of the record's key and value, if the
-  // caller has made one.
+  // closed, or if gate() is not `gate`; 0 matches any generation. `draft`: a
+  // copy of the record's key and value, if the caller has made one.
   uint64_t Append(const RecordView& record, uint64_t gate = 0,
                   LogRing::Draft draft = {});
   // Wakes the threads that wait for new records. Call it after Append(), when
   // no shard is locked any more.
   void Announce();
-  // Tells that somebody waits for progress: ends the flusher's nap or, without
-  // a storage, that of the thread that follows progress().
-  void Hurry();
+  // Wakes the log writer before its poll interval ends or, without a storage,
+  // the thread that follows progress(). For callers that wait for progress.
+  void PersistNow();
   // Whether progress() also moves when more of the log is persisted, which may
   // be at every write. After switching this on, the follower must look at the
   // log once more.
@@ -87,8 +89,7 @@ class Log {
   uint64_t OpenGate(const std::vector<RecordView>& markers);
   uint64_t CloseGate();
   bool gate_open() const { return gate_open_; }
-  // The number of the gate's present opening or, if it is closed, of the last
-  // one. Every opening has a number of its own, which is never 0.
+  // The generation of the gate: it grows whenever the gate opens. Never 0.
   uint64_t gate() const { return gate_; }
 
   // --- The replica's side. REQUIRES: the gate is closed, and the whole
@@ -110,12 +111,12 @@ class Log {
   Mark persisted_mark() const;
   void MarkDurable(const Mark& mark);
   // Like persisted_mark() and MarkDurable(), around a sync. But of the threads
-  // in sync_turns(), EndSync() wakes only those that wait for this sync.
+  // in sync_waiters(), EndSync() wakes only those that wait for this sync.
   Mark BeginSync();
   void EndSync(const Mark& mark);
   // The storage has failed. Only the first failure is kept. Wakes all
-  // waiting threads. From now on writers are refused or, with `go_on`, write
-  // to memory only.
+  // waiting threads. From now on writers are refused or, with
+  // `continue_in_memory`, write to memory only.
   void Fail(const absl::Status& cause);
 
   // Waits until `index` is persisted. False when the storage failed first.
@@ -134,13 +135,13 @@ class Log {
   uint64_t appended_bytes() const { return appended_bytes_; }
   bool healthy() const { return !failed_; }
   // Whether the state of the storage allows writes.
-  bool accepts() const { return !failed_ || go_on_; }
+  bool accepts() const { return !failed_ || continue_in_memory_; }
   // OK, or why the storage failed.
   absl::Status health() const;
   struct Pressure {
     size_t unpersisted_bytes = 0;
     Waits delays;          // in Admit
-    uint64_t refused = 0;  // by Admit: no room in time
+    uint64_t refused = 0;  // by Admit: timed out
   };
   Pressure pressure() const;
   // The records from `from` on, about `bytes_max`; empty if `from` is
@@ -151,10 +152,10 @@ class Log {
   std::optional<LogSlice> ReadRecent(uint64_t from, size_t bytes_max) const;
 
   Signal& appended() const { return appended_; }
-  // Moves when there are records for the flusher. AppendPersisted() does not
-  // move it, so a replica's flusher sleeps on.
+  // Moves when there are records for the log writer. AppendPersisted() does not
+  // move it, so a replica's log writer sleeps on.
   Signal& unpersisted() const { return unpersisted_; }
-  Signal& hurry() const { return hurry_; }
+  Signal& persist_requested() const { return persist_requested_; }
   // Moves when persisted_index, durable_index or health changes, and when the
   // gate closes. Does not move in AppendPersisted(), whose caller knows of the
   // change, nor without a storage, where nobody waits for it.
@@ -166,7 +167,7 @@ class Log {
   // threads which wait for a sync are not woken in vain.
   Signal& durable() const { return durable_signal_; }
   // For writers that each wait until their own index is durable.
-  SyncWaiters& sync_turns() const { return sync_turns_; }
+  SyncWaiters& sync_waiters() const { return sync_waiters_; }
 
  private:
   void NotifyAll();
@@ -176,7 +177,7 @@ class Log {
 
   const size_t memory_bytes_;
   const bool memory_only_;
-  const bool go_on_;
+  const bool continue_in_memory_;
   Reclaimer* const reclaimer_;
   const std::shared_ptr<BufferPool> spares_ = std::make_shared<BufferPool>();
 
@@ -202,11 +203,11 @@ class Log {
 
   mutable Signal appended_;
   mutable Signal unpersisted_;
-  mutable Signal hurry_;
+  mutable Signal persist_requested_;
   mutable Signal persisted_signal_;
   mutable Signal progress_signal_;
   mutable Signal durable_signal_;
-  mutable SyncWaiters sync_turns_;
+  mutable SyncWaiters sync_waiters_;
 };
 
 }  // namespace vigil::engine

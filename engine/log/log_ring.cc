@@ -38,7 +38,7 @@ LogRing::Chunk& LogRing::Begin(std::shared_ptr<Chunk> chunk) {
   return *chunks_.emplace_back(std::move(chunk));
 }
 
-LogRing::Chunk& LogRing::Room(size_t bytes) {
+LogRing::Chunk& LogRing::Reserve(size_t bytes) {
   if (!chunks_.empty()) {
     Chunk& newest = *chunks_.back();
     if (newest.bytes.capacity() - newest.bytes.size() >= bytes) return newest;
@@ -61,7 +61,8 @@ size_t LogRing::Appended(Chunk& chunk, size_t offset) {
 }
 
 size_t LogRing::Append(const RecordView& record) {
-  Chunk& chunk = Room(EncodedSizeMax(record.key.size(), record.value.size()));
+  Chunk& chunk =
+      Reserve(EncodedSizeMax(record.key.size(), record.value.size()));
   RecordView next = record;
   next.index = last_ + 1;
   const size_t offset = chunk.bytes.size();
@@ -79,7 +80,7 @@ size_t LogRing::Append(const RecordView& record, Draft draft) {
 }
 
 size_t LogRing::AppendEncoded(std::string_view record) {
-  Chunk& chunk = Room(record.size());
+  Chunk& chunk = Reserve(record.size());
   const size_t offset = chunk.bytes.size();
   chunk.bytes.append(record);
   return Appended(chunk, offset);

@@ -133,7 +133,7 @@ class LogRing {
   };
 
   // The chunk for the next record, which has up to `bytes`.
-  Chunk& Room(size_t bytes);
+  Chunk& Reserve(size_t bytes);
   // Makes `chunk` the newest one.
   Chunk& Begin(std::shared_ptr<Chunk> chunk);
   size_t Appended(Chunk& chunk, size_t offset);

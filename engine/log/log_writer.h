@@ -1,11 +1,12 @@
-// LogWriter: the thread that hands a master's log to the operating system.
+// LogWriter: the thread that persists a master's log: hands it to the operating
+// system.
 //
 // Group commit: while one blob is written, the next one gathers in the ring. A
-// thread that waits for `persisted` calls Log::Hurry(), and the flusher writes
-// at once. Otherwise the flusher naps for a millisecond after each blob. So
-// blobs are larger, and writers do not have to wake the flusher, which would
-// cost them more than the write itself. After 64 naps without a new record it
-// sleeps until the next one.
+// thread that waits for `persisted` calls Log::PersistNow(), and the log writer
+// writes at once. Otherwise it polls once a millisecond. So blobs are larger,
+// and writers do not have to wake the log writer, which would cost them more
+// than the write itself. After 64 polls without a new record it sleeps until
+// the next one.
 //
 // Thread-safety: the constructor and Stop() from one thread.
 // Lifetime: `log`, `blobs` and `syncer` outlive it, with all that they use.

@@ -1,8 +1,8 @@
 // SyncWaiters: wakes each writer that waits for a sync only when its own
 // sync has ended.
 //
-//   sync 7 of all up to 100 ───────▶ turn 7 wakes        sync 8 of all up to 102 ───▶ turn 8
-//       101, 102 come: turn 8                               103 comes: turn 9
+//   sync 7 covers up to 100 ─▶ wakes ticket 7    sync 8 covers up to 102 ─▶ wakes ticket 8
+//       101 and 102 arrive: ticket 8                 103 arrives: ticket 9
 //
 // A writer that comes while a sync runs has to wait for the next one. With a
 // single signal for all writers, the running sync would wake it in vain. With
@@ -25,28 +25,28 @@ class SyncWaiters {
  public:
   // The sync that a writer waits for. Get it before you check whether
   // you have to wait.
-  class Turn {
+  class Ticket {
    private:
     friend class SyncWaiters;
     uint64_t parity = 0;
     uint64_t seen = 0;
   };
-  // The turn of a writer that waits until `index` is durable.
-  Turn Of(uint64_t index) const {
-    // Read the signals first: from here on the end of either turn is not
+  // The ticket of a writer that waits until `index` is durable.
+  Ticket TicketFor(uint64_t index) const {
+    // Read the signals first: from here on the end of either sync is not
     // missed.
     const std::array<uint64_t, 2> seen = {signals_[0].Seen(),
                                           signals_[1].Seen()};
     const uint64_t running = running_;
-    Turn turn;
-    turn.parity = index <= running >> 1 ? running & 1 : (running & 1) ^ 1;
-    turn.seen = seen[turn.parity];
-    return turn;
+    Ticket ticket;
+    ticket.parity = index <= running >> 1 ? running & 1 : (running & 1) ^ 1;
+    ticket.seen = seen[ticket.parity];
+    return ticket;
   }
-  // Returns true as soon as the turn has ended, or WakeAll() was called; false
-  // if `deadline`, of SystemClock, passed first.
-  bool Await(const Turn& turn, MonoTime deadline) {
-    return signals_[turn.parity].WaitPast(turn.seen, deadline);
+  // Returns true as soon as the ticket's sync has ended, or WakeAll() was
+  // called; false if `deadline`, of SystemClock, passed first.
+  bool Await(const Ticket& ticket, MonoTime deadline) {
+    return signals_[ticket.parity].WaitPast(ticket.seen, deadline);
   }
 
   // A sync of all records up to `index` begins. REQUIRES: the one
@@ -63,7 +63,7 @@ class SyncWaiters {
   }
 
  private:
-  //  index 63 | the lowest bit of the turn's number |, changed in one piece.
+  //  index 63 | the lowest bit of the sync's number |, changed in one piece.
   std::atomic<uint64_t> running_{0};
   std::array<Signal, 2> signals_;
 };

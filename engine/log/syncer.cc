@@ -32,7 +32,7 @@ absl::Status Syncer::SyncNow() {
   return synced;
 }
 
-absl::Status Syncer::SyncInTurn() {
+absl::Status Syncer::SyncForWaiters() {
   if (absl::Status s = blobs_.WriteAll(); !s.ok()) return s;
   const Log::Mark mark = log_.BeginSync();
   const absl::Status synced = storage_.SyncLog();
@@ -68,7 +68,7 @@ void Syncer::Run() {
     const uint64_t durable = log_.durable_index();
     if (log_.last_index() > durable &&
         (due || outdated || requested_ > durable)) {
-      if (!SyncInTurn().ok()) return;
+      if (!SyncForWaiters().ok()) return;
       continue;
     }
     wake_.WaitPast(seen, every_second_ ? second : MonoTime::InfiniteFuture());

@@ -1,6 +1,6 @@
 // Syncer: the thread that makes the log durable, when the fsync policy says so
 // and when a write asks for it. One sync serves all writes that asked before it
-// began. The syncer does not wait until the flusher has persisted their
+// began. The syncer does not wait until the log writer has persisted their
 // records, but persists them itself.
 //
 // It is a thread of its own because an fsync may take any time, and only
@@ -45,7 +45,7 @@ class Syncer {
 
  private:
   void Run();
-  absl::Status SyncInTurn();
+  absl::Status SyncForWaiters();
 
   Log& log_;
   BlobWriter& blobs_;

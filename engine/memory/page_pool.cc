@@ -152,7 +152,7 @@ void* PagePool::Take() {
     page = present_.begin;
     present_.begin += kPageBytes;
   }
-  if (low) bell_.Notify();
+  if (low) wakeup_.Notify();
   return page;
 }
 
@@ -164,7 +164,7 @@ void PagePool::Give(void* page) {
     idle_.push_back(page);
     many = idle_.size() == IdleMax() + kReturnedAtOnce;
   }
-  if (many) bell_.Notify();
+  if (many) wakeup_.Notify();
 }
 
 size_t PagePool::IdleMax() const {

@@ -48,14 +48,14 @@ class PagePool final : public PageSource {
   void BeginLoading();
   void EndLoading();
 
-  // Prepares huge pages for the next calls of Take(). Call it when bell() has
-  // moved, from one thread at a time.
+  // Prepares huge pages for the next calls of Take(). Call it when wakeup() was
+  // notified, from one thread at a time.
   void Prepare();
   // Returns the memory of idle pages beyond the limit. Called like Prepare().
   void ReturnIdle();
-  // Rings when Prepare() or ReturnIdle() has something to do. Other parts of
-  // the data set may ring it, too, if the same thread works for them.
-  Signal& bell() { return bell_; }
+  // Notified when Prepare() or ReturnIdle() has something to do. Other parts of
+  // the data set may notify it, too, if the same thread works for them.
+  Signal& wakeup() { return wakeup_; }
 
   // Pages in use, and pages kept for reuse.
   size_t used_bytes() const;
@@ -89,7 +89,7 @@ class PagePool final : public PageSource {
   std::deque<void*> cold_
       ABSL_GUARDED_BY(mu_);               // given back to the system, too
   size_t used_ ABSL_GUARDED_BY(mu_) = 0;  // pages
-  Signal bell_;
+  Signal wakeup_;
 };
 
 }  // namespace vigil::engine

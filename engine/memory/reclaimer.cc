@@ -16,8 +16,8 @@ void Reclaimer::Give(void* memory, size_t bytes) {
       first_ = new (memory) Waiting{first_, bytes};
       ++waiting_;
       waiting_bytes_ += bytes;
-      // Under the lock, because the bell may be destroyed after Close().
-      bell_.Notify();
+      // Under the lock, because wakeup_ may be destroyed after Close().
+      wakeup_.Notify();
       return;
     }
   }
@@ -29,7 +29,7 @@ void Reclaimer::Take(std::shared_ptr<void> owner, size_t bytes) {
   if (closed_) return;  // `owner` is destroyed after the lock is released
   owned_.push_back({std::move(owner), bytes});
   waiting_bytes_ += bytes;
-  bell_.Notify();
+  wakeup_.Notify();
 }
 
 void Reclaimer::Drain() {
@@ -64,11 +64,11 @@ void Reclaimer::Close() {
   Drain();
 }
 
-absl::Status Reclaimer::AwaitRoom(MonoTime deadline) {
+absl::Status Reclaimer::AwaitCapacity(MonoTime deadline) {
   std::optional<WaitMeter::Wait> wait;
   for (;;) {
     const uint64_t seen = drained_.Seen();
-    if (HasRoom()) return absl::OkStatus();
+    if (HasCapacity()) return absl::OkStatus();
     if (!wait.has_value() && SystemClock().Mono() < deadline)
       wait.emplace(delays_);
     if (drained_.WaitPast(seen, deadline)) continue;

@@ -5,9 +5,9 @@
 //   writer: old log, copies ─▶ FreeLater ─▶ list ────────────────────────────────┘
 //
 // Give() only puts the memory on a list, however long that is; the housekeeper
-// frees it in Drain(). The list is bounded because writes wait in AwaitRoom()
-// while it is too long. Its memory was in use before, so the store never takes
-// more than it did at its largest, plus kWaitingMax.
+// frees it in Drain(). The list is bounded because writes wait in
+// AwaitCapacity() while it is too long. Its memory was in use before, so the
+// store never takes more than it did at its largest, plus kWaitingMax.
 //
 // Thread-safety: thread-safe.
 // Lifetime: shared with the cells, because a reader's pin may outlive the
@@ -37,9 +37,9 @@ class Reclaimer final : public LargeMemory {
   // Four of the largest values.
   static constexpr size_t kWaitingMax = 256 << 20;
 
-  // `bell` rings when there is something to drain. It must live until
+  // `wakeup` is notified when there is something to drain. It must live until
   // Close() returns.
-  explicit Reclaimer(Signal& bell) : bell_(bell) {}
+  explicit Reclaimer(Signal& wakeup) : wakeup_(wakeup) {}
   ~Reclaimer() override { Close(); }
 
   void Give(void* memory, size_t bytes) override;
@@ -56,16 +56,16 @@ class Reclaimer final : public LargeMemory {
   // on.
   void Close();
 
-  bool HasRoom() const { return waiting_bytes_ < kWaitingMax; }
-  // Waits until HasRoom().
-  absl::Status AwaitRoom(MonoTime deadline);
+  bool HasCapacity() const { return waiting_bytes_ < kWaitingMax; }
+  // Waits until HasCapacity().
+  absl::Status AwaitCapacity(MonoTime deadline);
 
   struct Counts {
     uint64_t waiting = 0;        // given, to be freed
     uint64_t waiting_bytes = 0;  // of them, and of what FreeLater() took
     uint64_t freed = 0;          // given, and freed by Drain
-    uint64_t refused = 0;        // by AwaitRoom
-    Waits delays;                // in AwaitRoom
+    uint64_t refused = 0;        // by AwaitCapacity
+    Waits delays;                // in AwaitCapacity
   };
   Counts counts() const;
 
@@ -83,7 +83,7 @@ class Reclaimer final : public LargeMemory {
 
   void Take(std::shared_ptr<void> owner, size_t bytes);
 
-  Signal& bell_;
+  Signal& wakeup_;
   Mutex mu_;
   Waiting* first_ ABSL_GUARDED_BY(mu_) = nullptr;
   std::vector<Owned> owned_ ABSL_GUARDED_BY(mu_);

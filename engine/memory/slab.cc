@@ -36,9 +36,9 @@ struct SlabPage {
   char* At(size_t offset) { return reinterpret_cast<char*>(this) + offset; }
 };
 
-SlabPages::SlabPages(SlabPages& other, Page** with_room)
+SlabPages::SlabPages(SlabPages& other, Page** partial)
     : pool_(other.pool_),
-      with_room_(with_room),
+      partial_(partial),
       classes_(other.classes_),
       full_(std::exchange(other.full_, nullptr)),
       used_bytes_(std::exchange(other.used_bytes_, 0)),
@@ -53,7 +53,7 @@ SlabPages::~SlabPages() {
       page = next;
     }
   };
-  for (size_t i = 0; i < classes_; ++i) give(with_room_[i]);
+  for (size_t i = 0; i < classes_; ++i) give(partial_[i]);
   give(full_);
 }
 
@@ -63,7 +63,7 @@ SlabPages::Page* SlabPages::PageOf(const void* slot) {
 }
 
 void SlabPages::Link(Page* page) {
-  Page*& first = with_room_[page->size_class];
+  Page*& first = partial_[page->size_class];
   page->previous = nullptr;
   page->next = first;
   if (first != nullptr) first->previous = page;
@@ -77,7 +77,7 @@ void SlabPages::Unlink(Page* page) {
   } else if (full_ == page) {
     full_ = page->next;
   } else {
-    with_room_[page->size_class] = page->next;
+    partial_[page->size_class] = page->next;
   }
 }
 
@@ -99,7 +99,7 @@ SlabPages::Page* SlabPages::NewPage(size_t size_class, size_t slot_bytes) {
 }
 
 void* SlabPages::Allocate(size_t size_class, size_t slot_bytes) {
-  Page* page = with_room_[size_class];
+  Page* page = partial_[size_class];
   if (page == nullptr) page = NewPage(size_class, slot_bytes);
   char* slot = nullptr;
   if (page->free_slot != 0) {
@@ -137,9 +137,9 @@ void SlabPages::Free(void* slot) {
   ASAN_POISON_MEMORY_REGION(slot, slot_bytes);
   page->free_slot =
       static_cast<uint32_t>(static_cast<char*>(slot) - page->At(0));
-  // The last page of a class with room is kept until the next OrderPages().
-  // Otherwise a key that is set and deleted in turn would take a page and give
-  // it back each time.
+  // The last page of a class with a free slot is kept until the next
+  // OrderPages(). Otherwise a key that is set and deleted in turn would take a
+  // page and give it back each time.
   if (--page->live == 0 &&
       (page->next != nullptr || page->previous != nullptr)) {
     Unlink(page);
@@ -157,10 +157,10 @@ void SlabPages::OrderPages() {
   std::vector<std::pair<uint16_t, Page*>> pages;  // each head is read once
   for (size_t i = 0; i < classes_; ++i) {
     pages.clear();
-    for (Page* page = with_room_[i]; page != nullptr; page = page->next)
+    for (Page* page = partial_[i]; page != nullptr; page = page->next)
       pages.emplace_back(page->live, page);
     std::sort(pages.begin(), pages.end());
-    with_room_[i] = nullptr;
+    partial_[i] = nullptr;
     for (const auto& [live, page] : pages) {
       if (live > 0) {
         Link(page);
@@ -173,7 +173,7 @@ void SlabPages::OrderPages() {
 
 bool SlabPages::SparseAt(const void* slot, unsigned percent) const {
   const Page* const page = PageOf(slot);
-  const Page* const first = with_room_[page->size_class];
+  const Page* const first = partial_[page->size_class];
   return page->live * 100u < page->capacity * percent && page != first &&
          first != nullptr;
 }

@@ -37,12 +37,12 @@ class SlabPages {
   static constexpr size_t kHeadBytes = 64;
   using Page = SlabPage;
 
-  // `with_room`: for each size class, the first page with a free slot.
-  SlabPages(PageSource& pool, Page** with_room, size_t classes)
-      : pool_(&pool), with_room_(with_room), classes_(classes) {}
+  // `partial`: for each size class, the first page with a free slot.
+  SlabPages(PageSource& pool, Page** partial, size_t classes)
+      : pool_(&pool), partial_(partial), classes_(classes) {}
   ~SlabPages();
-  // Takes over the pages of `other`. The caller has moved `with_room`.
-  SlabPages(SlabPages& other, Page** with_room);
+  // Takes over the pages of `other`. The caller has moved `partial`.
+  SlabPages(SlabPages& other, Page** partial);
 
   void* Allocate(size_t size_class, size_t slot_bytes);
   void OrderPages();
@@ -51,14 +51,14 @@ class SlabPages {
  private:
   static Page* PageOf(const void* slot);
   Page* NewPage(size_t size_class, size_t slot_bytes);
-  void Link(Page* page);    // as the first page with room
+  void Link(Page* page);    // as the first partial page
   void Unlink(Page* page);  // from the list that it is on
   void GiveBack(Page* page);
 
   PageSource* pool_;
-  Page** with_room_;
+  Page** partial_;
   size_t classes_;
-  Page* full_ = nullptr;  // pages without room, for the destructor
+  Page* full_ = nullptr;  // full pages, for the destructor
   size_t used_bytes_ = 0;
   size_t pages_ = 0;
 };
@@ -69,7 +69,7 @@ class SlabPages {
 //   ClassOf(bytes)  the class for objects of `bytes`, from 0
 //   BytesOf(class)  the size of its slots, at least 4
 template <typename Sizes>
-class Slab : private std::array<SlabPage*, Sizes::kClasses>,  // with room
+class Slab : private std::array<SlabPage*, Sizes::kClasses>,  // partial pages
              public SlabPages {
   using Lists = std::array<SlabPage*, Sizes::kClasses>;
 
@@ -106,11 +106,12 @@ class Slab : private std::array<SlabPage*, Sizes::kClasses>,  // with room
   using SlabPages::Free;
   using SlabPages::SlotBytesAt;
 
-  // Sorts the pages with room, the fullest first, so that Allocate() fills
+  // Sorts the partial pages, the fullest first, so that Allocate() fills
   // those while the others can become empty. Gives empty pages back.
   void OrderPages() { SlabPages::OrderPages(); }
   // Whether the object in `slot` is worth moving: less than `percent` of its
-  // page is in use, and another page, which will be filled first, has room.
+  // page is in use, and another page, which will be filled first, has a free
+  // slot.
   bool SparseAt(const void* slot, unsigned percent) const {
     return SlabPages::SparseAt(slot, percent);
   }

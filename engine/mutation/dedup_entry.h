@@ -3,14 +3,13 @@
 // neither. It makes it possible to recognise a write that arrives a second
 // time.
 //
-//   writer ─▶ locks: the keys', the note's ─▶ check(what the note was)
-//                                           ─▶ decide ─▶ value(what came of it)
-//                                           ─▶ one record: effects, note
+//   writer ─▶ lock the shards of the keys and of the entry ─▶ check(old entry)
+//          ─▶ decide ─▶ value(outcome) ─▶ one record: effects and entry
 //
-// Writing a note is never refused for max_memory and evicts no key: a write
-// that frees memory must not need memory first. Notes count towards
-// max_memory and cannot be evicted, so the code that writes them must bound
-// their number and size.
+// Writing a dedup entry is never refused for max_memory and evicts no key: a
+// write that frees memory must not need memory first. Dedup entries count
+// towards max_memory and cannot be evicted, so the code that writes them must
+// bound their number and size.
 //
 // Thread-safety: used by one writer. Its functions run while shards are locked:
 // they only look at their arguments, and return.
@@ -32,21 +31,21 @@ struct DedupEntry {
   std::string key;      // in kOwnDatabase; not ConcernsDatabases(key)
   WallTime expires_at;  // zero: never
   // Engine::gate() when the writer learned that it may write. The write enters
-  // the log before that opening of the gate ends, or not at all.
+  // the log before the gate closes again, or not at all.
   uint64_t gate = 0;
-  // Whether the note is written even if the write changes nothing, or
+  // Whether the entry is written even if the write changes nothing, or
   // fails by itself.
   bool always = false;
-  // Gets the present state of the note's key. If it returns an error, the write
+  // Gets the present state of `key`. If it returns an error, the write
   // fails with that error, and nothing is applied.
   std::function<absl::Status(const KeyState& present)> check;
-  // Returns the value of the note, given the outcome of the write. `verdict` is
-  // an error if the mutations themselves failed. Also called if the note is not
-  // written in the end.
+  // Returns the value of the entry, given the outcome of the write. `verdict`
+  // is an error if the mutations themselves failed. Also called if the entry is
+  // not written in the end.
   std::function<std::string(const absl::Status& verdict,
                             absl::Span<const MutationResult> results)>
       value;
-  // Output: the index of the record with the note; 0 if there is none.
+  // Output: the index of the record with the entry; 0 if there is none.
   uint64_t index = 0;
 };
 

@@ -13,7 +13,8 @@
 //   "map"                                       the physical number of each
 //                                               logical one, a byte each
 //
-// All other keys of kOwnDatabase are notes (dedup_entry.h), which concern no database.
+// All other keys of kOwnDatabase are dedup entries (dedup_entry.h), which
+// concern no database.
 //
 // Pure.
 #ifndef VIGIL_ENGINE_RECORD_DATABASES_H_
@@ -52,7 +53,7 @@ inline std::optional<uint8_t> FlushedBy(std::string_view own_key) {
 }
 
 // Whether a key of kOwnDatabase concerns whole databases, so that it is no
-// note.
+// dedup entry.
 inline bool ConcernsDatabases(std::string_view own_key) {
   return own_key == kMapKey || FlushedBy(own_key).has_value();
 }

@@ -6,7 +6,7 @@
 //     | shard, from above      |
 //
 // XXH3 with a secret seed, so that nobody can choose keys that collide. The
-// storage keeps the seed, because the state on disk is sorted by PlaceOf().
+// storage keeps the seed, because the state on disk is sorted by SortKeyOf().
 #ifndef VIGIL_ENGINE_RECORD_HASH_H_
 #define VIGIL_ENGINE_RECORD_HASH_H_
 
@@ -30,9 +30,9 @@ inline uint64_t FirstHashOf(int slice) {
   return static_cast<uint64_t>(slice) << (64 - kSliceBits);
 }
 
-// Sorts hashes in the order in which a walk over 64 shards visits them: slice,
-// then segment. Only the slice has the same bits as in the hash.
-inline uint64_t PlaceOf(uint64_t hash) {
+// Sorts hashes in the order in which a snapshot of 64 shards visits them:
+// slice, then segment. Only the slice has the same bits as in the hash.
+inline uint64_t SortKeyOf(uint64_t hash) {
   constexpr int kUnused = 16 - kSliceBits;  // bits between slice and segment
   constexpr uint64_t kSlice = ~uint64_t{0} << (64 - kSliceBits);
   return (hash & kSlice) | (hash << kUnused & ~kSlice) | (hash & ~kSlice) >> 48;

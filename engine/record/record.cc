@@ -25,7 +25,7 @@ constexpr uint8_t kFlagsKnown = kFlagExpires | kFlagDatabase | kFlagCauseMask;
 // size and checksum.
 constexpr size_t kFieldBytesMax = 2 + 4 * kVarintBytesMax + 1;
 // The same, with them.
-constexpr size_t kRoomBytes = kHeadBytes + kFieldBytesMax;
+constexpr size_t kHeadroomBytes = kHeadBytes + kFieldBytesMax;
 
 // Byte by byte, so that the format is the same on every machine; compilers turn
 // it into one instruction where they can.
@@ -180,11 +180,11 @@ uint64_t ChecksumOf(std::string_view records) {
 }
 
 size_t EncodedSizeMax(size_t key_bytes, size_t value_bytes) {
-  return kRoomBytes + key_bytes + value_bytes;
+  return kHeadroomBytes + key_bytes + value_bytes;
 }
 
 size_t EncodeRecord(const RecordView& record, std::string& out) {
-  char head[kRoomBytes];
+  char head[kHeadroomBytes];
   const char* const end = StoreFields(record, head + kHeadBytes);
   const size_t start = out.size();
   out.append(head, static_cast<size_t>(end - head));
@@ -197,7 +197,7 @@ size_t EncodeRecord(const RecordView& record, std::string& out) {
 std::string DraftRecord(const RecordView& record) {
   std::string draft;
   draft.reserve(EncodedSizeMax(record.key.size(), record.value.size()));
-  draft.append(kRoomBytes, '\0');
+  draft.append(kHeadroomBytes, '\0');
   draft.append(record.key);
   draft.append(record.value);
   return draft;
@@ -206,7 +206,7 @@ std::string DraftRecord(const RecordView& record) {
 size_t FinishDraft(const RecordView& record, std::string& draft) {
   char fields[kFieldBytesMax];
   const auto bytes = static_cast<size_t>(StoreFields(record, fields) - fields);
-  std::memcpy(draft.data() + kRoomBytes - bytes, fields, bytes);
+  std::memcpy(draft.data() + kHeadroomBytes - bytes, fields, bytes);
   const size_t start = kFieldBytesMax - bytes;
   StoreHead(start, draft);
   return start;

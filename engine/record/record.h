@@ -68,7 +68,7 @@ size_t EncodeRecord(const RecordView& record, std::string& out);
 size_t EncodedSizeMax(size_t key_bytes, size_t value_bytes);
 
 // EncodeRecord() in two steps, for a large record whose index is not known yet.
-// DraftRecord() returns its key and value, with room in front of them.
+// DraftRecord() returns its key and value, with headroom in front of them.
 // FinishDraft() adds the rest, and returns where the record begins in `draft`;
 // it ends where `draft` ends.
 std::string DraftRecord(const RecordView& record);

@@ -132,7 +132,7 @@ absl::Status MeasureFiles(const std::string& dir, const OnProgress& on_progress,
     if (absl::Status s = CheckIfTable(dir + "/" + name); !s.ok()) return s;
     manifest.files.push_back(*std::move(file));
   }
-  meter.Tell();
+  meter.Report();
   return SyncDirectory(dir);
 }
 
@@ -205,7 +205,7 @@ absl::Status CopyAll(const BackupManifest& manifest,
     if (absl::Status s = CheckFile(request.backup_dir, file, copied); !s.ok())
       return s;
   }
-  meter.Tell();
+  meter.Report();
   // The log of a backup that was made during writes may have a torn end.
   if (absl::Status s = SyncedMark::Create(to); !s.ok()) return s;
   if (absl::Status s = DropMeta(to, request.dropped_meta); !s.ok()) return s;
@@ -259,7 +259,7 @@ absl::StatusOr<BackupManifest> VerifyBackup(const std::string& dir,
     const auto read = MeasureFile(dir, file.name, /*sync=*/false, limit, meter);
     if (absl::Status s = CheckFile(dir, file, read); !s.ok()) return s;
   }
-  meter.Tell();
+  meter.Report();
   return manifest;
 }
 

@@ -48,7 +48,7 @@ rocksdb::DBOptions DatabaseOptions(WALRecoveryMode mode, rocksdb::Env* env) {
   options.wal_bytes_per_sync = 1 << 20;
   options.bytes_per_sync = 1 << 20;
   // A restored backup must get a new identity, so that its stamps do not count
-  // (rocksdb_wal_stamps.h): the copy of a growing log may have a gap before them.
+  // (wal_stamps.h): the copy of a growing log may have a gap before them.
   options.write_dbid_to_manifest = false;
   options.max_background_jobs = 2;
   // A long log has thousands of tables, and the descriptors are the
@@ -80,9 +80,10 @@ std::vector<rocksdb::ColumnFamilyDescriptor> Families(size_t write_buffer) {
   options.compression = rocksdb::kNoCompression;
   options.write_buffer_size = write_buffer;
   rocksdb::ColumnFamilyOptions state = options;
-  // Rows come in the order of their places, so each is inserted near the one
-  // before, which has the same first byte of the place. Deleted ranges must begin
-  // with keys shorter than this prefix: before 9.2, RocksDB mixes up their hints.
+  // Rows come in the order of their sort keys, so each is inserted near the one
+  // before, which has the same first byte of the sort key. Deleted ranges must
+  // begin with keys shorter than this prefix: before 9.2, RocksDB mixes up
+  // their hints.
   state.memtable_insert_with_hint_prefix_extractor.reset(
       rocksdb::NewFixedPrefixTransform(sizeof(uint64_t) + 1));
   return {{rocksdb::kDefaultColumnFamilyName, options},
@@ -91,7 +92,7 @@ std::vector<rocksdb::ColumnFamilyDescriptor> Families(size_t write_buffer) {
 }
 
 // A directory, and the options to open it with.
-struct Place {
+struct Target {
   const std::string& dir;
   const RocksDbOptions& options;
 
@@ -106,21 +107,21 @@ struct Opened {
   std::unique_ptr<RocksDb> db;
 };
 
-Opened OpenWith(const Place& place, WALRecoveryMode mode, bool read_only) {
-  const auto tables = std::make_shared<DirectTables>(place.file_system());
-  auto files = std::make_shared<WalFiles>(tables, place.dir);
+Opened OpenWith(const Target& target, WALRecoveryMode mode, bool read_only) {
+  const auto tables = std::make_shared<DirectTables>(target.file_system());
+  auto files = std::make_shared<WalFiles>(tables, target.dir);
   auto env = std::make_unique<RocksDbJobs>(files);
   rocksdb::DB* db = nullptr;
   std::vector<rocksdb::ColumnFamilyHandle*> families;
   rocksdb::DBOptions options = DatabaseOptions(mode, env.get());
   options.listeners.push_back(tables->listener());
-  const auto descriptors = Families(place.options.write_buffer_bytes);
+  const auto descriptors = Families(target.options.write_buffer_bytes);
   Opened opened;
   opened.status =
       read_only
-          ? rocksdb::DB::OpenForReadOnly(options, place.dir, descriptors,
+          ? rocksdb::DB::OpenForReadOnly(options, target.dir, descriptors,
                                          &families, &db)
-          : rocksdb::DB::Open(options, place.dir, descriptors, &families, &db);
+          : rocksdb::DB::Open(options, target.dir, descriptors, &families, &db);
   if (opened.status.ok()) {
     opened.db = std::make_unique<RocksDb>(std::move(files), std::move(env), db,
                                           std::move(families));
@@ -176,8 +177,8 @@ bool IsEmpty(rocksdb::DB* db, rocksdb::ColumnFamilyHandle* family) {
 // Refuses a directory that belongs to something else, before anything in it is
 // changed. An empty database is accepted: a node that died while it made its
 // database leaves one.
-absl::Status CheckOwner(const Place& place) {
-  const std::string& dir = place.dir;
+absl::Status CheckOwner(const Target& target) {
+  const std::string& dir = target.dir;
   const auto names = ListDirectory(dir);
   if (!names.ok()) return names.status();
   if (std::binary_search(names->begin(), names->end(), schema::kBackupFile)) {
@@ -198,7 +199,7 @@ absl::Status CheckOwner(const Place& place) {
   }
   std::vector<std::string> families;
   const std::unique_ptr<rocksdb::Env> env =
-      rocksdb::NewCompositeEnv(place.file_system());
+      rocksdb::NewCompositeEnv(target.file_system());
   const rocksdb::DBOptions options =
       DatabaseOptions(WALRecoveryMode::kPointInTimeRecovery, env.get());
   if (!rocksdb::DB::ListColumnFamilies(options, dir, &families).ok()) {
@@ -234,19 +235,19 @@ absl::Status CheckSynced(const std::string& dir, const RocksDb& db,
 
 // Checks that a cut of the write-ahead log at its break loses only what
 // was never synced.
-absl::Status CheckBreak(const Place& place) {
-  const Opened cut = OpenWith(place, WALRecoveryMode::kPointInTimeRecovery,
+absl::Status CheckBreak(const Target& target) {
+  const Opened cut = OpenWith(target, WALRecoveryMode::kPointInTimeRecovery,
                               /*read_only=*/true);
-  if (!cut.status.ok()) return Damaged(place.dir, cut.status);
-  if (!SyncedMark::Read(place.dir).has_value()) {
+  if (!cut.status.ok()) return Damaged(target.dir, cut.status);
+  if (!SyncedMark::Read(target.dir).has_value()) {
     return DirectoryDamaged(
-        place.dir,
+        target.dir,
         "the log is broken, and the file SYNCED, which says how much of it was "
         "synced, is missing or damaged");
   }
-  const auto stamped = WalStamps(*cut.db->get()).HighestIn(place.dir);
+  const auto stamped = WalStamps(*cut.db->get()).HighestIn(target.dir);
   if (!stamped.ok()) return stamped.status();
-  return CheckSynced(place.dir, *cut.db, *stamped);
+  return CheckSynced(target.dir, *cut.db, *stamped);
 }
 
 // Writes the format into a new database, or checks that of an old one.
@@ -282,15 +283,15 @@ absl::Status CheckFormat(const std::string& dir, const RocksDb& db) {
 
 absl::StatusOr<std::unique_ptr<RocksDb>> OpenRocksDb(
     const std::string& dir, const RocksDbOptions& options) {
-  const Place place{dir, options};
+  const Target target{dir, options};
   if (absl::Status s = CheckManifest(dir); !s.ok()) return s;
-  if (absl::Status s = CheckOwner(place); !s.ok()) return s;
-  Opened opened = OpenWith(place, WALRecoveryMode::kAbsoluteConsistency,
+  if (absl::Status s = CheckOwner(target); !s.ok()) return s;
+  Opened opened = OpenWith(target, WALRecoveryMode::kAbsoluteConsistency,
                            /*read_only=*/false);
   if (opened.status.IsCorruption()) {
-    if (absl::Status s = CheckBreak(place); !s.ok()) return s;
+    if (absl::Status s = CheckBreak(target); !s.ok()) return s;
     const std::string torn = opened.status.ToString();
-    opened = OpenWith(place, WALRecoveryMode::kPointInTimeRecovery,
+    opened = OpenWith(target, WALRecoveryMode::kPointInTimeRecovery,
                       /*read_only=*/false);
     if (opened.status.ok()) {
       vigil::LogMessage(

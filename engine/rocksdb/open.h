@@ -30,7 +30,7 @@ struct RocksDbOptions {
   std::shared_ptr<rocksdb::FileSystem> file_system;
   // A column family collects up to this much in memory before it writes a table.
   size_t write_buffer_bytes = 32 << 20;
-  Logger logger = {};  // told when a torn end of the log is cut off
+  Logger logger = {};  // reports a torn end of the log that is cut off
 };
 
 // An open database with its column families.

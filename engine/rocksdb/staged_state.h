@@ -1,18 +1,18 @@
 // StagedState: writes the state that a full sync stages, as finished tables.
 //
-//   entries of a walk ─▶ sorted, 32 MiB at a time ─▶ a file ─▶ a table of the
+//   snapshot entries  ─▶ sorted, 32 MiB at a time ─▶ a file ─▶ a table of the
 //                                                              database
 //
-// A walk visits the keys in the order of their rows, so each table has a range
-// of its own, and RocksDB only links it into its last level. It writes the rows
-// neither to its log nor to its table in memory, and never has to merge them.
-// That took more time than everything else in a full sync.
+// A snapshot visits the keys in the order of their rows, so each table has a
+// range of its own, and RocksDB only links it into its last level. It writes
+// the rows neither to its log nor to its table in memory, and never has to
+// merge them. That took more time than everything else in a full sync.
 //
 // Invariant: the range of a new table has no row, deleted or not. Otherwise
 // RocksDB would give the table a sequence number. This number would be missing
 // in the write-ahead log, and recovery ends at such a gap. So entries whose
-// place is covered already, because they were sent again, are written like any
-// others. So are a few entries alone, because a table costs two syncs.
+// sort key is covered already, because they were sent again, are written like
+// any others. So are a few entries alone, because a table costs two syncs.
 //
 // A thread of its own writes a table while the entries of the next one come.
 //

@@ -34,7 +34,7 @@ using schema::ToStatus;
 constexpr size_t kLoadReadahead = 2 << 20;
 // The most that a batch of one blob has beside the records. A batch made with
 // it never grows.
-constexpr size_t kBlobRoom = 128;
+constexpr size_t kBlobHeadroom = 128;
 
 // All writes go through RocksDB's one write-ahead log, so whatever a crash
 // leaves is a prefix of them over all column families: the state is never
@@ -120,7 +120,7 @@ class RocksDbStorage final : public Storage {
   const std::unique_ptr<RocksDb> db_;
   std::atomic<uint64_t> hash_seed_{0};
   // The state is of the first of these two generations; the log is of all from
-  // the first to the second (rocksdb_schema.h).
+  // the first to the second (schema.h).
   std::atomic<uint64_t> generation_{0};
   std::atomic<uint64_t> log_generation_{0};
   std::atomic<uint64_t> checkpoint_{0};
@@ -213,7 +213,7 @@ RocksDbStorage::Iterator RocksDbStorage::Iterate(
 
 absl::Status RocksDbStorage::AppendLog(uint64_t first, uint64_t last,
                                        std::string_view records, bool sync) {
-  WriteBatch batch(records.size() + kBlobRoom);
+  WriteBatch batch(records.size() + kBlobHeadroom);
   PutBlob(*db_, {log_generation_, first, last, log_bytes_, records}, batch);
   absl::Status s = Write(batch, sync);
   if (s.ok()) log_bytes_ += records.size();

@@ -12,8 +12,8 @@
 namespace vigil::engine {
 
 // Opens the data in `dir`, which is created if its parent exists. If a crash
-// tore the end of the log, that is cut off, and `logger` is told. Nothing else
-// is ever discarded.
+// tore the end of the log, that is cut off and reported to `logger`. Nothing
+// else is ever discarded.
 //   kFailedPrecondition  another node has it open, in this process or another;
 //                        or it holds something other than the data of a node
 //   kPermissionDenied    it cannot be created or written
@@ -21,7 +21,7 @@ namespace vigil::engine {
 absl::StatusOr<std::unique_ptr<Storage>> OpenRocksDbStorage(
     const std::string& dir, const Logger& logger = {});
 
-// For tests, which can choose more options (rocksdb_open.h).
+// For tests, which can choose more options (open.h).
 struct RocksDbOptions;
 absl::StatusOr<std::unique_ptr<Storage>> OpenRocksDbStorage(
     const std::string& dir, const RocksDbOptions& options);

@@ -40,7 +40,7 @@ absl::Status RocksDbWriter::Sync() {
 
 StateRow StateRowOf(uint64_t generation, uint64_t hash, uint8_t database,
                     std::string_view key, std::string_view record) {
-  return {schema::StateKey(generation, PlaceOf(hash), database, key), record};
+  return {schema::StateKey(generation, SortKeyOf(hash), database, key), record};
 }
 
 void SortRows(std::vector<StateRow>& rows) {

@@ -2,8 +2,8 @@
 //
 // After the first failure nothing more is written, because RocksDB's answer to
 // a write after a failed one cannot be trusted. How far the database was
-// certainly synced is noted in its directory (rocksdb_synced_mark.h), and in
-// each batch (rocksdb_wal_stamps.h).
+// certainly synced is recorded in its directory (synced_mark.h), and in
+// each batch (wal_stamps.h).
 //
 // Thread-safety: thread-safe. Lifetime: `db` outlives it.
 #ifndef VIGIL_ENGINE_ROCKSDB_WRITER_H_

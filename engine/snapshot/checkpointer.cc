@@ -20,13 +20,13 @@ constexpr absl::Duration kLook = absl::Milliseconds(100);
 
 Checkpointer::Checkpointer(DataSet& data, Log& log, Storage& storage,
                            absl::Duration period, uint64_t log_bytes_kept,
-                           size_t gone_bytes_max)
+                           size_t tombstone_bytes_max)
     : data_(data),
       log_(log),
       storage_(storage),
       period_(period),
       log_bytes_kept_(log_bytes_kept),
-      gone_bytes_max_(gone_bytes_max) {}
+      tombstone_bytes_max_(tombstone_bytes_max) {}
 
 void Checkpointer::Start() {
   thread_ = Thread("vigil-ckpt", [this] { Run(); });
@@ -46,7 +46,7 @@ void Checkpointer::Run() {
   MonoTime next = clock.Mono() + period_;
   absl::Status s;
   while (s.ok()) {
-    const MonoTime until = gone_bytes_max_ == SIZE_MAX
+    const MonoTime until = tombstone_bytes_max_ == SIZE_MAX
                                ? next
                                : std::min(next, clock.Mono() + kLook);
     {
@@ -60,13 +60,13 @@ void Checkpointer::Run() {
     } else {
       const Pause others(*this);
       s = log_.health();
-      if (s.ok()) s = BoundGone();
+      if (s.ok()) s = BoundTombstones();
     }
   }
   // No pass will take the names of deleted keys any more, but writers may go on
   // in memory: stop collecting names.
-  for (size_t shard = 0; shard < data_.shards(); ++shard)
-    data_.Write(shard, [](Keyspace& keyspace) { keyspace.EndTracking(); });
+  for (size_t shard_id = 0; shard_id < data_.shards(); ++shard_id)
+    data_.Write(shard_id, [](Shard& shard) { shard.EndTracking(); });
 }
 
 void Checkpointer::Enter() {
@@ -88,11 +88,11 @@ absl::Status Checkpointer::RunOnce() {
   if (absl::Status health = log_.health(); !health.ok()) return health;
   // The keys that have changed since the last pass are not here to be written:
   // the log on disk must keep them.
-  if (data_.hollow()) return absl::OkStatus();
+  if (data_.unloaded()) return absl::OkStatus();
   const uint64_t complete = log_.last_index();
-  for (size_t shard = 0; shard < data_.shards(); ++shard) {
-    if (absl::Status s = WriteShard(shard); !s.ok()) return s;
-    if (absl::Status s = BoundGone(); !s.ok()) return s;
+  for (size_t shard_id = 0; shard_id < data_.shards(); ++shard_id) {
+    if (absl::Status s = WriteShard(shard_id); !s.ok()) return s;
+    if (absl::Status s = BoundTombstones(); !s.ok()) return s;
   }
   if (complete == storage_.checkpoint()) return absl::OkStatus();
   // Wait for the whole log, not only up to `complete`. A key that was changed
@@ -106,37 +106,37 @@ absl::Status Checkpointer::RunOnce() {
 }
 
 // Also called during a pass, which may take long while evictions go on.
-absl::Status Checkpointer::BoundGone() {
-  if (gone_bytes_max_ == SIZE_MAX) return absl::OkStatus();
+absl::Status Checkpointer::BoundTombstones() {
+  if (tombstone_bytes_max_ == SIZE_MAX) return absl::OkStatus();
   size_t bytes = 0;
-  for (size_t shard = 0; shard < data_.shards(); ++shard) {
+  for (size_t shard_id = 0; shard_id < data_.shards(); ++shard_id) {
     bytes += data_.Read(
-        shard, [](const Keyspace& keyspace) { return keyspace.bytes().gone; });
+        shard_id, [](const Shard& shard) { return shard.bytes().tombstones; });
   }
-  if (bytes <= gone_bytes_max_) return absl::OkStatus();
-  for (size_t shard = 0; shard < data_.shards(); ++shard) {
-    if (absl::Status s = DeleteGone(shard); !s.ok()) return s;
+  if (bytes <= tombstone_bytes_max_) return absl::OkStatus();
+  for (size_t shard_id = 0; shard_id < data_.shards(); ++shard_id) {
+    if (absl::Status s = ApplyTombstones(shard_id); !s.ok()) return s;
   }
   return WritePending();
 }
 
-absl::Status Checkpointer::WriteShard(size_t shard) {
-  if (absl::Status s = DeleteGone(shard); !s.ok()) return s;
-  if (absl::Status s = WriteDirty(shard); !s.ok()) return s;
+absl::Status Checkpointer::WriteShard(size_t shard_id) {
+  if (absl::Status s = ApplyTombstones(shard_id); !s.ok()) return s;
+  if (absl::Status s = WriteDirty(shard_id); !s.ok()) return s;
   return WritePending();
 }
 
-absl::Status Checkpointer::DeleteGone(size_t shard) {
-  Tombstones gone = data_.WriteInTurn(
-      shard, [](Keyspace& keyspace) { return keyspace.TakeGone(); });
-  while (!gone.empty()) {
-    data_.WriteInTurn(shard, [&](Keyspace& keyspace) {
-      for (size_t i = 0; i < kCopiedPerLock && !gone.empty(); ++i) {
-        const auto [database, key] = gone.Take();
+absl::Status Checkpointer::ApplyTombstones(size_t shard_id) {
+  Tombstones tombstones = data_.WriteLowPriority(
+      shard_id, [](Shard& shard) { return shard.TakeTombstones(); });
+  while (!tombstones.empty()) {
+    data_.WriteLowPriority(shard_id, [&](Shard& shard) {
+      for (size_t i = 0; i < kCopiedPerLock && !tombstones.empty(); ++i) {
+        const auto [database, key] = tombstones.Take();
         const uint64_t hash = data_.Hash(database, key);
         // The key exists again, and the old row is its row now: it will be
         // deleted with the key.
-        if (Cell* const cell = keyspace.FindStored(hash, database, key)) {
+        if (Cell* const cell = shard.FindStored(hash, database, key)) {
           cell->set_stored(true);
           continue;
         }
@@ -156,7 +156,7 @@ absl::Status Checkpointer::DeleteGone(size_t shard) {
   return absl::OkStatus();
 }
 
-absl::Status Checkpointer::WriteDirty(size_t shard) {
+absl::Status Checkpointer::WriteDirty(size_t shard_id) {
   const auto add = [this](const Cell& cell) {
     StateChange& change = pending_.emplace_back();
     change.hash = HashKey(cell.database(), cell.key(), storage_.hash_seed());
@@ -173,8 +173,8 @@ absl::Status Checkpointer::WriteDirty(size_t shard) {
   };
   for (uint64_t position = 0; position < Table::kPositionEnd;) {
     std::vector<CellPin> large;
-    data_.WriteInTurn(shard, [&](Keyspace& keyspace) {
-      keyspace.VisitDirty(position, [&](const Cell& cell) {
+    data_.WriteLowPriority(shard_id, [&](Shard& shard) {
+      shard.VisitDirty(position, [&](const Cell& cell) {
         if (IsLarge(cell)) {
           large.emplace_back(cell);
         } else {

@@ -43,10 +43,10 @@ namespace vigil::engine {
 
 class Checkpointer {
  public:
-  // `gone_bytes_max`: if the names of deleted keys take more memory than this,
-  // their rows are deleted without waiting for the next pass.
+  // `tombstone_bytes_max`: if the names of deleted keys take more memory than
+  // this, their rows are deleted without waiting for the next pass.
   Checkpointer(DataSet& data, Log& log, Storage& storage, absl::Duration period,
-               uint64_t log_bytes_kept, size_t gone_bytes_max = SIZE_MAX);
+               uint64_t log_bytes_kept, size_t tombstone_bytes_max = SIZE_MAX);
   ~Checkpointer() { Stop(); }
 
   // One pass, on the caller's thread. kCancelled when stopped in the middle.
@@ -73,10 +73,10 @@ class Checkpointer {
   void Run();
   void Enter();
   void Leave();
-  absl::Status BoundGone();
-  absl::Status WriteShard(size_t shard);
-  absl::Status DeleteGone(size_t shard);
-  absl::Status WriteDirty(size_t shard);
+  absl::Status BoundTombstones();
+  absl::Status WriteShard(size_t shard_id);
+  absl::Status ApplyTombstones(size_t shard_id);
+  absl::Status WriteDirty(size_t shard_id);
   // Writes what pending_ holds.
   absl::Status WritePending();
   // Likewise, but only if there is enough for one write.
@@ -87,7 +87,7 @@ class Checkpointer {
   Storage& storage_;
   const absl::Duration period_;
   const uint64_t log_bytes_kept_;
-  const size_t gone_bytes_max_;
+  const size_t tombstone_bytes_max_;
 
   // The changes of the current pass that are not written yet; none is newer
   // than log index pending_newest_.

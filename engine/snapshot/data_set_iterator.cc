@@ -33,24 +33,24 @@ void Encode(const Cell& cell, std::string& out) {
 }  // namespace
 
 DataSetIterator::DataSetIterator(const DataSet& data, const Log& log,
-                                 SnapshotCache& share,
+                                 SnapshotCache& cache,
                                  const std::optional<SnapshotResume>& resume)
     : data_(data),
       log_(log),
-      share_(share),
-      entered_(share.Enter()),
+      cache_(cache),
+      registration_(cache.Register()),
       begin_index_(log.last_index()),
-      begin_(entered_.head),
+      begin_(registration_.head),
       floor_(begin_index_) {
   next_ = begin_;
   if (resume) {
-    // `resume` comes from outside. If its points are invalid, the walk begins
-    // at the beginning and covers everything.
-    const auto is_place = [&](const SnapshotCursor& point) {
+    // `resume` comes from outside. If its points are invalid, the iterator
+    // begins at the beginning and covers everything.
+    const auto is_valid = [&](const SnapshotCursor& point) {
       return point.shard < data.shards() &&
              point.position < Table::kPositionEnd;
     };
-    const bool good = is_place(resume->begin) && is_place(resume->at);
+    const bool good = is_valid(resume->begin) && is_valid(resume->at);
     begin_ = good ? resume->begin : SnapshotCursor{};
     next_ = good ? resume->at : SnapshotCursor{};
     if (next_ < begin_) wraps_ = 1;
@@ -61,19 +61,19 @@ DataSetIterator::DataSetIterator(const DataSet& data, const Log& log,
 std::string DataSetIterator::Next(size_t bytes_max) {
   if (!large_.empty()) return NextLarge();
   if (done()) return {};
-  std::string records = share_.Next(
-      entered_, next_, floor_,
-      [&](SnapshotCache::Piece& piece) {
+  std::string records = cache_.Next(
+      registration_, next_, floor_,
+      [&](SnapshotCache::Chunk& chunk) {
         // Taken before any entry is read.
-        piece.floor = log_.last_index();
-        piece.wraps = EncodeSome(bytes_max, piece.records);
-        piece.to = next_;
+        chunk.floor = log_.last_index();
+        chunk.wraps = EncodeSome(bytes_max, chunk.records);
+        chunk.to = next_;
         return large_.empty();
       },
-      [&](const SnapshotCache::Piece& piece) {
-        floor_ = piece.floor;
-        next_ = piece.to;
-        wraps_ += piece.wraps;
+      [&](const SnapshotCache::Chunk& chunk) {
+        floor_ = chunk.floor;
+        next_ = chunk.to;
+        wraps_ += chunk.wraps;
       });
   if (large_.empty()) at_ = next_;
   return records;
@@ -84,7 +84,7 @@ std::string DataSetIterator::Next(size_t bytes_max) {
 int DataSetIterator::EncodeSome(size_t bytes_max, std::string& out) {
   int wraps = 0;
   // The last segment may exceed `bytes_max`, by more than `bytes_max` itself if
-  // values have a kilobyte. Room that is not used costs nothing; growing does.
+  // values have a kilobyte. Unused capacity costs nothing; growing does.
   out.reserve(4 * std::min(bytes_max, kReserved / 4));
   for (int i = 0; i < kSegmentsMax; ++i) {
     EncodeSegment(out);
@@ -92,20 +92,21 @@ int DataSetIterator::EncodeSome(size_t bytes_max, std::string& out) {
       next_ = {.shard = (next_.shard + 1) % data_.shards()};
       if (next_.shard == 0) ++wraps;
     }
-    if (IsRound(wraps_ + wraps) || !large_.empty() || out.size() >= bytes_max)
+    if (IsComplete(wraps_ + wraps) || !large_.empty() ||
+        out.size() >= bytes_max)
       break;
   }
   return wraps;
 }
 
 void DataSetIterator::EncodeSegment(std::string& out) {
-  data_.ReadInTurn(next_.shard, [&](const Keyspace& keyspace) {
+  data_.ReadLowPriority(next_.shard, [&](const Shard& shard) {
     // A cell is encoded while the next one is on its way from memory.
     const Cell* previous = nullptr;
-    keyspace.VisitSome(next_.position, [&](const Cell& cell) {
+    shard.VisitSome(next_.position, [&](const Cell& cell) {
       if (IsLarge(cell)) {
         large_.push_back(
-            {keyspace.HashOf(cell), cell.database(), std::string(cell.key())});
+            {shard.HashOf(cell), cell.database(), std::string(cell.key())});
       } else {
         cell.PrefetchRest();
         if (previous != nullptr) Encode(*previous, out);
@@ -114,10 +115,10 @@ void DataSetIterator::EncodeSegment(std::string& out) {
     });
     if (previous != nullptr) Encode(*previous, out);
   });
-  // In the order of the walk, from the back.
+  // In reverse order: NextLarge() takes them from the back.
   std::sort(large_.begin(), large_.end(),
             [](const LargeKey& a, const LargeKey& b) {
-              return PlaceOf(a.hash) > PlaceOf(b.hash);
+              return SortKeyOf(a.hash) > SortKeyOf(b.hash);
             });
 }
 
@@ -129,9 +130,8 @@ std::string DataSetIterator::NextLarge() {
   floor_ = log_.last_index();
   CellPin pin;
   std::string out;
-  data_.ReadHash(key.hash, [&](const Keyspace& keyspace) {
-    const Cell* const cell =
-        keyspace.FindStored(key.hash, key.database, key.key);
+  data_.ReadHash(key.hash, [&](const Shard& shard) {
+    const Cell* const cell = shard.FindStored(key.hash, key.database, key.key);
     if (cell == nullptr) return;
     if (IsLarge(*cell)) {
       pin = CellPin(*cell);

@@ -1,8 +1,8 @@
 // DataSetIterator: the SnapshotIterator over a DataSet. It visits one segment after the
-// other, and goes once round from wherever it begins.
+// other, and wraps around to where it began.
 //
 // A shard is locked while the entries of one segment, a few hundred, are
-// encoded. Of large values only the keys are noted under the lock. Their
+// encoded. Of large values only the keys are copied under the lock. Their
 // present values are encoded afterwards, one at a time. So however fast they
 // are overwritten, only one of them is in memory twice.
 #ifndef VIGIL_ENGINE_SNAPSHOT_DATA_SET_ITERATOR_H_
@@ -27,10 +27,11 @@ class DataSetIterator final : public SnapshotIterator {
   // value: by a whole segment.
   static constexpr size_t kBeyondMax = size_t{1} << 20;
 
-  // `log` is the log of `data`. All arguments but `resume` outlive the walk.
-  DataSetIterator(const DataSet& data, const Log& log, SnapshotCache& share,
+  // `log` is the log of `data`. All arguments but `resume` outlive the
+  // iterator.
+  DataSetIterator(const DataSet& data, const Log& log, SnapshotCache& cache,
                   const std::optional<SnapshotResume>& resume);
-  ~DataSetIterator() override { share_.Leave(); }
+  ~DataSetIterator() override { cache_.Unregister(); }
 
   uint64_t begin_index() const override { return begin_index_; }
   uint64_t hash_seed() const override { return data_.seed(); }
@@ -38,7 +39,7 @@ class DataSetIterator final : public SnapshotIterator {
   SnapshotCursor at() const override { return at_; }
   uint64_t floor() const override { return floor_; }
   std::string Next(size_t bytes_max) override;
-  bool done() const override { return IsRound(wraps_) && large_.empty(); }
+  bool done() const override { return IsComplete(wraps_) && large_.empty(); }
 
  private:
   struct LargeKey {
@@ -46,11 +47,11 @@ class DataSetIterator final : public SnapshotIterator {
     uint8_t database;
     std::string key;
   };
-  // Whether the walk is complete when it has passed the last shard's end
+  // Whether the iteration is complete when it has passed the last shard's end
   // `wraps` times. (The first case is for a begin_ in the middle of the
-  // last segment, which only a resumed walk can have, and which next_
+  // last segment, which only a resumed iterator can have, and which next_
   // never reaches.)
-  bool IsRound(int wraps) const {
+  bool IsComplete(int wraps) const {
     return wraps > 1 || (wraps == 1 && next_ >= begin_);
   }
   int EncodeSome(size_t bytes_max, std::string& out);
@@ -59,9 +60,9 @@ class DataSetIterator final : public SnapshotIterator {
 
   const DataSet& data_;
   const Log& log_;
-  SnapshotCache& share_;
-  const SnapshotCache::Entered entered_;
-  const uint64_t begin_index_;  // read after entered_
+  SnapshotCache& cache_;
+  const SnapshotCache::Registration registration_;
+  const uint64_t begin_index_;  // read after registration_
   SnapshotCursor begin_;
   SnapshotCursor next_;  // the segment to be visited next
   int wraps_ = 0;        // how often it has passed the last shard's end

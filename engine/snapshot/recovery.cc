@@ -20,8 +20,8 @@ namespace {
 constexpr int kLoadersMax = 8;
 
 // Entries, and their bytes, between two checks of the limit: some milliseconds.
-constexpr uint64_t kLookEvery = 4096;
-constexpr uint64_t kLookEveryBytes = 1 << 20;
+constexpr uint64_t kCheckEvery = 4096;
+constexpr uint64_t kCheckEveryBytes = 1 << 20;
 
 // What one thread found in the slices that it loaded.
 struct Loaded {
@@ -31,28 +31,28 @@ struct Loaded {
 };
 
 // Fills the shards that slices [begin, end) belong to.
-void LoadSlices(Storage& storage, Keyspaces& keyspaces, int begin, int end,
-                TaskRegistry::Item& work, const Limit& limit, Loaded& loaded) {
+void LoadSlices(Storage& storage, ShardSet& shard_set, int begin, int end,
+                TaskRegistry::Task& task, const Limit& limit, Loaded& loaded) {
   // Counted in lumps; otherwise the threads would contend for the counters.
   uint64_t entries = 0;
   uint64_t bytes = 0;
   uint64_t newest = 0;
-  const auto tell = [&] {
-    work.Add(std::exchange(entries, 0), std::exchange(bytes, 0));
+  const auto report = [&] {
+    task.Add(std::exchange(entries, 0), std::exchange(bytes, 0));
   };
   loaded.status = storage.LoadState(begin, end, [&](const RecordView& entry) {
     if (entry.type != RecordType::kSet) {
       return absl::DataLossError("the state holds a record that is no entry");
     }
-    const uint64_t hash = HashKey(entry.database, entry.key, keyspaces.seed());
+    const uint64_t hash = HashKey(entry.database, entry.key, shard_set.seed());
     if (SliceOf(hash) < begin || SliceOf(hash) >= end) {
       return absl::DataLossError("the state holds an entry in the wrong slice");
     }
     newest = std::max(newest, entry.index);
-    keyspaces[ShardOf(hash, keyspaces.size())].Load(hash, entry);
+    shard_set[ShardOf(hash, shard_set.size())].Load(hash, entry);
     bytes += entry.key.size() + entry.value.size();
-    if (++entries >= kLookEvery || bytes >= kLookEveryBytes) {
-      tell();
+    if (++entries >= kCheckEvery || bytes >= kCheckEveryBytes) {
+      report();
       if (absl::Status s = limit.Check(); !s.ok()) return s;
     }
     if (entry.database == kOwnDatabase) {
@@ -61,15 +61,15 @@ void LoadSlices(Storage& storage, Keyspaces& keyspaces, int begin, int end,
     }
     return absl::OkStatus();
   });
-  tell();
+  report();
   loaded.newest_version = std::max(loaded.newest_version, newest);
 }
 
 // The number of threads that load: a power of two, so that they share the
 // slices evenly. Each has whole shards to itself.
-int LoadersFor(const Keyspaces& keyspaces) {
+int LoadersFor(const ShardSet& shard_set) {
   const int most = static_cast<int>(
-      std::min<size_t>({keyspaces.size(), kLoadersMax, Thread::Cores()}));
+      std::min<size_t>({shard_set.size(), kLoadersMax, Thread::Cores()}));
   int loaders = 1;
   while (loaders * 2 <= most) loaders *= 2;
   return loaders;
@@ -78,22 +78,22 @@ int LoadersFor(const Keyspaces& keyspaces) {
 // One recovery under way.
 class Loader {
  public:
-  Loader(Storage& storage, Keyspaces keyspaces, size_t log_memory_bytes)
+  Loader(Storage& storage, ShardSet shard_set, size_t log_memory_bytes)
       : storage_(storage),
         checkpoint_(storage.checkpoint()),
         log_memory_bytes_(log_memory_bytes),
-        keyspaces_(std::move(keyspaces)) {}
+        shard_set_(std::move(shard_set)) {}
 
-  absl::Status LoadState(TaskRegistry& works, const Limit& limit) {
+  absl::Status LoadState(TaskRegistry& tasks, const Limit& limit) {
     const StorageSize size = storage_.size();
-    TaskRegistry::Item work(works, "load", size.state_keys, size.state_bytes);
-    const int loaders = LoadersFor(keyspaces_);
+    TaskRegistry::Task task(tasks, "load", size.state_keys, size.state_bytes);
+    const int loaders = LoadersFor(shard_set_);
     std::vector<Loaded> parts(static_cast<size_t>(loaders));
     // A free thread takes the next slices: as many as share a shard.
     // With another seed, the keys of a slice are in all shards.
     const int together =
-        storage_.hash_seed() == keyspaces_.seed()
-            ? std::max(1, kStateSlices / static_cast<int>(keyspaces_.size()))
+        storage_.hash_seed() == shard_set_.seed()
+            ? std::max(1, kStateSlices / static_cast<int>(shard_set_.size()))
             : kStateSlices;
     std::atomic<int> next{0};
     {
@@ -103,7 +103,7 @@ class Loader {
           while (part.status.ok()) {
             const int begin = next.fetch_add(together);
             if (begin >= kStateSlices) return;
-            LoadSlices(storage_, keyspaces_, begin, begin + together, work,
+            LoadSlices(storage_, shard_set_, begin, begin + together, task,
                        limit, part);
           }
           next = kStateSlices;  // the others need not go on
@@ -115,16 +115,16 @@ class Loader {
       if (!part.status.ok()) return part.status;
       newest_version_ = std::max(newest_version_, part.newest_version);
       for (const auto& [database, floor] : part.floors)
-        keyspaces_.Flush(database, floor);
+        shard_set_.Flush(database, floor);
     }
     return absl::OkStatus();
   }
 
-  absl::Status LoadLog(TaskRegistry& works, const Limit& limit) {
-    TaskRegistry::Item work(works, "replay", 0, storage_.size().log_bytes);
-    Replayer replayer(keyspaces_, static_cast<size_t>(LoadersFor(keyspaces_)));
+  absl::Status LoadLog(TaskRegistry& tasks, const Limit& limit) {
+    TaskRegistry::Task task(tasks, "replay", 0, storage_.size().log_bytes);
+    Replayer replayer(shard_set_, static_cast<size_t>(LoadersFor(shard_set_)));
     absl::Status read = storage_.LoadLog([&](const LogSlice& slice) {
-      work.Add(slice.last - slice.first + 1, slice.records.size());
+      task.Add(slice.last - slice.first + 1, slice.records.size());
       const absl::Status within = limit.Check();
       return within.ok() ? AddLog(slice, replayer) : within;
     });
@@ -141,7 +141,7 @@ class Loader {
                                               known, ", but the log ends at ",
                                               ring_->last_index()));
     }
-    return Recovered{std::move(keyspaces_), *std::move(ring_)};
+    return Recovered{std::move(shard_set_), *std::move(ring_)};
   }
 
  private:
@@ -177,14 +177,14 @@ class Loader {
   Storage& storage_;
   const uint64_t checkpoint_;
   const size_t log_memory_bytes_;
-  Keyspaces keyspaces_;
+  ShardSet shard_set_;
   std::optional<LogRing> ring_;
   uint64_t newest_version_ = 0;
 };
 
 }  // namespace
 
-absl::Status WithWayForward(const absl::Status& s) {
+absl::Status WithRecoveryHint(const absl::Status& s) {
   if (!absl::IsDataLoss(s) || absl::StrContains(s.message(), "backup"))
     return s;
   return absl::DataLossError(
@@ -193,19 +193,19 @@ absl::Status WithWayForward(const absl::Status& s) {
                    "directory away and let the node join its group anew"));
 }
 
-absl::StatusOr<Recovered> Recover(Storage& storage, Keyspaces keyspaces,
-                                  size_t log_memory_bytes, TaskRegistry& works,
+absl::StatusOr<Recovered> Recover(Storage& storage, ShardSet shard_set,
+                                  size_t log_memory_bytes, TaskRegistry& tasks,
                                   const Limit& limit) {
-  Loader loader(storage, std::move(keyspaces), log_memory_bytes);
-  absl::Status loaded = loader.LoadState(works, limit);
-  if (loaded.ok()) loaded = loader.LoadLog(works, limit);
-  if (!loaded.ok()) return WithWayForward(loaded);
+  Loader loader(storage, std::move(shard_set), log_memory_bytes);
+  absl::Status loaded = loader.LoadState(tasks, limit);
+  if (loaded.ok()) loaded = loader.LoadLog(tasks, limit);
+  if (!loaded.ok()) return WithRecoveryHint(loaded);
   // After a killed process the log may be in the system's cache only.
   // It is synced, because everything that was recovered counts as
   // durable from now on.
   if (absl::Status synced = storage.SyncLog(); !synced.ok()) return synced;
   absl::StatusOr<Recovered> recovered = loader.Finish();
-  if (!recovered.ok()) return WithWayForward(recovered.status());
+  if (!recovered.ok()) return WithRecoveryHint(recovered.status());
   return recovered;
 }
 

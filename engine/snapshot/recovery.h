@@ -1,7 +1,7 @@
 // Recovery: loads the data set of a storage into memory.
 //
 // It loads the state, and then applies the log after the checkpoint with
-// the same Keyspace::Apply that live writes use. The result is exactly the
+// the same Shard::Apply that live writes use. The result is exactly the
 // data set after some record of the log. Keys that the log changed are
 // marked for the next checkpoint. The newest part of the log is in the ring
 // again, for replicas that were disconnected for a moment. All of it is
@@ -24,21 +24,21 @@
 namespace vigil::engine {
 
 struct Recovered {
-  Keyspaces keyspaces;
+  ShardSet shard_set;
   LogRing ring;
 };
 
-// `keyspaces` must be empty. With another hash seed than that of the storage, a
+// `shard_set` must be empty. With another hash seed than that of the storage, a
 // single thread loads the state.
 // kDataLoss: the storage is damaged, or its parts contradict each other.
 // kInternal: it cannot be synced.
 // kDeadlineExceeded, kCancelled: as `limit` says.
-absl::StatusOr<Recovered> Recover(Storage& storage, Keyspaces keyspaces,
-                                  size_t log_memory_bytes, TaskRegistry& works,
+absl::StatusOr<Recovered> Recover(Storage& storage, ShardSet shard_set,
+                                  size_t log_memory_bytes, TaskRegistry& tasks,
                                   const Limit& limit = {});
 
 // Adds to a kDataLoss error what an operator can do, unless it says so already.
-absl::Status WithWayForward(const absl::Status& s);
+absl::Status WithRecoveryHint(const absl::Status& s);
 
 }  // namespace vigil::engine
 

@@ -16,11 +16,11 @@ constexpr size_t kReplayedTogether = 16;
 
 }  // namespace
 
-// Effects whose places in the table are being prefetched.
+// Effects whose buckets are being prefetched.
 class Replayer::Group {
  public:
   void Add(const Effect& effect) {
-    effect.keyspace->PrefetchBucket(effect.hash);
+    effect.shard->PrefetchBucket(effect.hash);
     effects_[size_++] = effect;
     if (size_ == kReplayedTogether) Apply();
   }
@@ -28,9 +28,9 @@ class Replayer::Group {
   // Applies them in the order in which they were added.
   void Apply() {
     for (size_t i = 0; i < size_; ++i)
-      effects_[i].keyspace->PrefetchCell(effects_[i].hash);
+      effects_[i].shard->PrefetchCell(effects_[i].hash);
     for (size_t i = 0; i < size_; ++i)
-      effects_[i].keyspace->Apply(effects_[i].hash, effects_[i].record);
+      effects_[i].shard->Apply(effects_[i].hash, effects_[i].record);
     size_ = 0;
   }
 
@@ -39,15 +39,15 @@ class Replayer::Group {
   size_t size_ = 0;
 };
 
-Replayer::Replayer(Keyspaces& keyspaces, size_t threads)
-    : keyspaces_(keyspaces) {
-  const size_t shards = keyspaces.size();
+Replayer::Replayer(ShardSet& shard_set, size_t threads)
+    : shard_set_(shard_set) {
+  const size_t shards = shard_set.size();
   for (size_t i = 0; i < threads; ++i) {
     parts_.push_back(std::make_unique<Part>());
     Part& part = *parts_.back();
     part.begin = i * shards / threads;
     part.end = (i + 1) * shards / threads;
-    part.thread = Thread("vigil-load", [this, &part] { Work(part); });
+    part.thread = Thread("vigil-load", [this, &part] { TaskStatus(part); });
   }
 }
 
@@ -69,7 +69,7 @@ void Replayer::Finish() {
   for (const auto& part : parts_) part->thread.Join();
 }
 
-void Replayer::Work(Part& part) {
+void Replayer::TaskStatus(Part& part) {
   Group group;
   for (;;) {
     std::shared_ptr<const Run> run;
@@ -89,16 +89,16 @@ void Replayer::Apply(const Run& run, const Part& part, Group& group) {
   for (const EncodedRecord& each : run.records) {
     ForEachEffect(each.record, [&](const RecordView& effect) {
       const uint64_t hash =
-          HashKey(effect.database, effect.key, keyspaces_.seed());
-      const size_t shard = ShardOf(hash, keyspaces_.size());
-      if (part.begin <= shard && shard < part.end)
-        group.Add({hash, &keyspaces_[shard], effect});
+          HashKey(effect.database, effect.key, shard_set_.seed());
+      const size_t shard_id = ShardOf(hash, shard_set_.size());
+      if (part.begin <= shard_id && shard_id < part.end)
+        group.Add({hash, &shard_set_[shard_id], effect});
       if (effect.database != kOwnDatabase) return;
       const auto flushed = FlushedBy(effect.key);
       if (!flushed) return;
       group.Apply();
       for (size_t i = part.begin; i < part.end; ++i)
-        keyspaces_[i].Flush(*flushed, effect.index);
+        shard_set_[i].Flush(*flushed, effect.index);
     });
   }
   // The effects that are left point into the run.

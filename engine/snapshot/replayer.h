@@ -1,15 +1,15 @@
-// Replayer: applies a log to keyspaces that nobody else uses yet, on
+// Replayer: applies a log to shards that nobody else uses yet, on
 // several threads.
 //
 //   Add(records) ─▶ every thread reads all, and applies those of its own shards
 //
 // The order of the log is kept only within each shard. That suffices, because
-// nobody sees the keyspaces before the replay is complete. Each thread collects
-// a few effects and prefetches their places in the table before it applies the
+// nobody sees the shards before the replay is complete. Each thread collects
+// a few effects and prefetches their buckets before it applies the
 // first one, so that their cache misses overlap.
 //
 // Thread-safety: one caller. Threads: "vigil-load".
-// Lifetime: `keyspaces` outlives it, and is not used by anyone else
+// Lifetime: `shard_set` outlives it, and is not used by anyone else
 // until Finish().
 #ifndef VIGIL_ENGINE_SNAPSHOT_REPLAYER_H_
 #define VIGIL_ENGINE_SNAPSHOT_REPLAYER_H_
@@ -37,7 +37,7 @@ class Replayer {
   };
 
   // REQUIRES: 0 < threads <= keyspaces.size().
-  Replayer(Keyspaces& keyspaces, size_t threads);
+  Replayer(ShardSet& shard_set, size_t threads);
   ~Replayer() { Finish(); }
   Replayer(const Replayer&) = delete;
   Replayer& operator=(const Replayer&) = delete;
@@ -60,15 +60,15 @@ class Replayer {
   };
   struct Effect {
     uint64_t hash;
-    Keyspace* keyspace;
+    Shard* shard;
     RecordView record;
   };
   class Group;
 
-  void Work(Part& part);
+  void TaskStatus(Part& part);
   void Apply(const Run& run, const Part& part, Group& group);
 
-  Keyspaces& keyspaces_;
+  ShardSet& shard_set_;
   std::vector<std::unique_ptr<Part>> parts_;
 };
 

@@ -9,7 +9,7 @@
 // Only keys that the tail touched can differ from the group's: every other key
 // is as it was at `common`, the last record that both logs share. Entries
 // carry versions, so applying the group's log after `common` makes them exact,
-// as after a walk.
+// as after a snapshot.
 //
 // Of each key only the last effect is kept, so that the switch has little to do,
 // and a key that changes all the time costs no more than another. These effects

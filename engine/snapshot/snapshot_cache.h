@@ -1,15 +1,16 @@
-// SnapshotCache: lets walks that run at the same time share the entries
-// that they encode.
+// SnapshotCache: lets snapshot iterators that run at the same time share the
+// entries that they encode.
 //
-//   walk A  ──▶ encodes ──▶ [piece][piece][piece] ◀── head: where a new walk begins
-//   walk B  ──────────────────▶ takes               ──▶ and encodes when it is ahead
+//   A ──▶ encodes ──▶ [chunk][chunk][chunk] ◀── head: where a new one begins
+//   B ──────────────────▶ takes               ──▶ and encodes when it is ahead
 //
-// A walk goes once round, so it may begin anywhere. A new walk begins where the
-// last piece ended. From there on, the walk that comes first to a piece encodes
-// it for the others. Only a few pieces are kept. A walk that falls behind them
-// encodes for itself, so no walk waits for another one's network.
+// An iterator wraps around, so it may begin anywhere. A new iterator begins
+// where the last chunk ended. From there on, the iterator that comes first to a
+// chunk encodes it for the others. Only a few chunks are kept. An iterator that
+// falls behind them encodes for itself, so no iterator waits for another one's
+// network.
 //
-// Thread-safety: thread-safe. Walks that share pieces wait while one
+// Thread-safety: thread-safe. Iterators that share chunks wait while one
 // of them encodes.
 #ifndef VIGIL_ENGINE_SNAPSHOT_SNAPSHOT_CACHE_H_
 #define VIGIL_ENGINE_SNAPSHOT_SNAPSHOT_CACHE_H_
@@ -30,7 +31,7 @@ namespace vigil::engine {
 class SnapshotCache {
  public:
   // The encoded entries between two points.
-  struct Piece {
+  struct Chunk {
     SnapshotCursor from;
     SnapshotCursor to;
     int wraps = 0;       // how often the last shard's end is in between
@@ -38,89 +39,89 @@ class SnapshotCache {
     std::string records;
   };
 
-  // What a walk gets when it begins: the present data set, and the best
+  // What an iterator gets when it begins: the present data set, and the best
   // point to begin at.
-  struct Entered {
+  struct Registration {
     SnapshotCursor head;
     uint64_t data_set = 0;
   };
-  Entered Enter() {
+  Registration Register() {
     MutexLock lock(mu_);
-    if (++walks_ == 1) head_ = {};
+    if (++iterators_ == 1) head_ = {};
     return {head_, data_set_};
   }
-  void Leave() {
+  void Unregister() {
     MutexLock lock(mu_);
-    if (--walks_ <= 1) pieces_.clear();
+    if (--iterators_ <= 1) chunks_.clear();
   }
 
-  // Another data set replaces the present one. Walks over the old one that have
-  // not ended yet share nothing any more.
+  // Another data set replaces the present one. Iterators over the old one that
+  // have not ended yet share nothing any more.
   void BeginDataSet() {
     MutexLock lock(mu_);
     ++data_set_;
-    pieces_.clear();
+    chunks_.clear();
     head_ = {};
   }
 
-  // Returns the records from `from` on. They come from another walk's piece,
-  // if that was read when the log had reached `floor`, or else from
-  // encode(piece), which fills in the piece and returns whether other walks
-  // may use it. Calls took(piece) with the piece that was used; its records
+  // Returns the records from `from` on. They come from another iterator's
+  // chunk, if that was read when the log had reached `floor`, or else from
+  // encode(chunk), which fills in the chunk and returns whether other iterators
+  // may use it. Calls took(chunk) with the chunk that was used; its records
   // must not be read there.
   template <typename Encode, typename Took>
-  std::string Next(const Entered& walk, const SnapshotCursor& from,
+  std::string Next(const Registration& iterator, const SnapshotCursor& from,
                    uint64_t floor, Encode encode, Took took) {
-    if (walks_ == 1) {
-      Piece piece{.from = from};
-      encode(piece);
-      std::string records = std::move(piece.records);
-      took(piece);
+    if (iterators_ == 1) {
+      Chunk chunk{.from = from};
+      encode(chunk);
+      std::string records = std::move(chunk.records);
+      took(chunk);
       MutexLock lock(mu_);
-      if (walk.data_set == data_set_) head_ = piece.to;
+      if (iterator.data_set == data_set_) head_ = chunk.to;
       return records;
     }
     MutexLock lock(mu_);
-    if (walk.data_set != data_set_) {
-      Piece piece{.from = from};
-      encode(piece);
-      took(piece);
-      return std::move(piece.records);
+    if (iterator.data_set != data_set_) {
+      Chunk chunk{.from = from};
+      encode(chunk);
+      took(chunk);
+      return std::move(chunk.records);
     }
     const auto found =
-        std::find_if(pieces_.begin(), pieces_.end(), [&](const Piece& each) {
+        std::find_if(chunks_.begin(), chunks_.end(), [&](const Chunk& each) {
           return each.from == from && each.floor >= floor;
         });
-    if (found != pieces_.end()) {
+    if (found != chunks_.end()) {
       taken_.fetch_add(1, std::memory_order_relaxed);
       std::string records = found->records;
-      took(Piece{found->from, found->to, found->wraps, found->floor, {}});
+      took(Chunk{found->from, found->to, found->wraps, found->floor, {}});
       return records;
     }
-    Piece piece{.from = from};
-    const bool shared = encode(piece);
-    std::string records = piece.records;
-    head_ = piece.to;
+    Chunk chunk{.from = from};
+    const bool shared = encode(chunk);
+    std::string records = chunk.records;
+    head_ = chunk.to;
     if (shared) {
-      if (pieces_.size() == kPiecesMax) pieces_.pop_front();
-      pieces_.push_back(piece);
+      if (chunks_.size() == kChunksMax) chunks_.pop_front();
+      chunks_.push_back(chunk);
     }
-    took(piece);
+    took(chunk);
     return records;
   }
 
-  // The number of pieces that walks took from each other.
+  // The number of chunks that iterators took from each other.
   uint64_t taken() const { return taken_.load(std::memory_order_relaxed); }
 
  private:
-  // Some megabytes, with pieces of the size that a full sync sends.
-  static constexpr size_t kPiecesMax = 16;
+  // Some megabytes, with chunks of the size that a full sync sends.
+  static constexpr size_t kChunksMax = 16;
 
   Mutex mu_;
-  std::atomic<int> walks_{0};  // changed under mu_
+  std::atomic<int> iterators_{0};  // changed under mu_
   uint64_t data_set_ ABSL_GUARDED_BY(mu_) = 0;
   SnapshotCursor head_ ABSL_GUARDED_BY(mu_);
-  std::deque<Piece> pieces_ ABSL_GUARDED_BY(mu_);
+  std::deque<Chunk> chunks_ ABSL_GUARDED_BY(mu_);
   std::atomic<uint64_t> taken_{0};
 };
 

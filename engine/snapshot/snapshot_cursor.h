@@ -1,4 +1,4 @@
-// SnapshotCursor: a place in a walk over a data set.
+// SnapshotCursor: a position in a snapshot of a data set.
 #ifndef VIGIL_ENGINE_SNAPSHOT_SNAPSHOT_CURSOR_H_
 #define VIGIL_ENGINE_SNAPSHOT_SNAPSHOT_CURSOR_H_
 
@@ -7,8 +7,8 @@
 
 namespace vigil::engine {
 
-// It means the same to all walks over a data set, and nothing once another data
-// set has replaced that one.
+// It means the same to all iterators over a data set, and nothing once another
+// data set has replaced that one.
 struct SnapshotCursor {
   uint64_t shard = 0;
   uint64_t position = 0;
@@ -16,7 +16,7 @@ struct SnapshotCursor {
                           const SnapshotCursor&) = default;
 };
 
-// A walk that began at `begin` goes on at `at`.
+// An iterator that began at `begin` goes on at `at`.
 struct SnapshotResume {
   SnapshotCursor begin;
   SnapshotCursor at;

@@ -8,11 +8,11 @@
 
 namespace vigil::engine {
 
-Staging::Staging(Storage* storage, Keyspaces keyspaces, uint64_t begin_index,
+Staging::Staging(Storage* storage, ShardSet shard_set, uint64_t begin_index,
                  size_t log_memory_bytes)
     : storage_(storage),
       log_memory_bytes_(log_memory_bytes),
-      keyspaces_(std::move(keyspaces)),
+      shard_set_(std::move(shard_set)),
       ring_(begin_index) {}
 
 absl::StatusOr<size_t> Staging::AddEntries(std::string records,
@@ -28,7 +28,7 @@ absl::StatusOr<size_t> Staging::AddEntries(std::string records,
   constexpr size_t kAhead = 8;
   for (size_t i = 0; i < decoded->size(); ++i) {
     if (i + kAhead < decoded->size())
-      keyspaces_.PrefetchLoad((*decoded)[i + kAhead].record);
+      shard_set_.PrefetchLoad((*decoded)[i + kAhead].record);
     AddEntry((*decoded)[i].record);
   }
   if (storage_ != nullptr && !records.empty()) {
@@ -51,23 +51,23 @@ void Staging::ForgetDeleted() {
 }
 
 void Staging::AddEntry(const RecordView& entry) {
-  const auto gone =
+  const auto deleted =
       deleted_.empty()
           ? deleted_.end()
           : deleted_.find(Key(entry.database, std::string(entry.key)));
-  if (gone != deleted_.end() && gone->second > entry.index) {
+  if (deleted != deleted_.end() && deleted->second > entry.index) {
     // The state on disk has the entry now; the next checkpoint
     // deletes it again.
     if (storage_ == nullptr) return;
-    const uint64_t hash = HashKey(entry.database, entry.key, keyspaces_.seed());
-    keyspaces_[ShardOf(hash, keyspaces_.size())].AddGone(entry.database,
-                                                         entry.key);
+    const uint64_t hash = HashKey(entry.database, entry.key, shard_set_.seed());
+    shard_set_[ShardOf(hash, shard_set_.size())].AddTombstone(entry.database,
+                                                              entry.key);
     return;
   }
-  keyspaces_.Load(entry);
+  shard_set_.Load(entry);
   if (entry.database != kOwnDatabase) return;
   if (const auto flushed = FlushedBy(entry.key))
-    keyspaces_.Flush(*flushed, entry.index);
+    shard_set_.Flush(*flushed, entry.index);
 }
 
 absl::Status Staging::AddLog(std::string_view records) {
@@ -81,7 +81,7 @@ absl::Status Staging::AddLog(std::string_view records) {
     if (!s.ok()) return s;
   }
   for (const auto& [record, bytes] : *decoded) {
-    keyspaces_.Apply(record);
+    shard_set_.Apply(record);
     ForEachEffect(record, [this](const RecordView& effect) {
       if (effect.type != RecordType::kDelete || effect.index <= floor_) return;
       Key key(effect.database, std::string(effect.key));

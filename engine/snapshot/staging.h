@@ -1,10 +1,10 @@
 // Staging: the second data set that a full sync builds beside the present one.
 //
-// Entries of a walk and records of the log may arrive in any mixture, as long
-// as the log itself is in order. An entry that a later record has already
+// Entries of a snapshot and records of the log may arrive in any mixture, as
+// long as the log itself is in order. An entry that a later record has already
 // deleted is recognised by its version and does not come back. For that,
-// deleted keys are remembered until the walk is past them, which is soon if the
-// log arrives as fast as the walk.
+// deleted keys are remembered until the snapshot is past them, which is soon if
+// the log arrives as fast as the snapshot.
 //
 // Thread-safety: one caller. Lifetime: `storage` outlives it.
 // Invariants: the storage's second generation has everything that is
@@ -32,11 +32,11 @@ namespace vigil::engine {
 class Staging {
  public:
   // `storage` may be null. REQUIRES: its BeginStaging() was called.
-  Staging(Storage* storage, Keyspaces keyspaces, uint64_t begin_index,
+  Staging(Storage* storage, ShardSet shard_set, uint64_t begin_index,
           size_t log_memory_bytes);
 
   // About so many entries are going to come. Only a hint.
-  void Expect(size_t keys) { keyspaces_.Expect(keys); }
+  void Expect(size_t keys) { shard_set_.Expect(keys); }
   // Adds entries, and returns their number. `floor`: the entries that are still
   // to come were read when the log had reached this index; UINT64_MAX: none will
   // come. kDataLoss: not records, or not entries; nothing was added then.
@@ -49,14 +49,14 @@ class Staging {
   size_t deleted_keys() const { return deleted_at_.size(); }
   size_t bytes() const {
     constexpr size_t kDeletedBytes = 160;  // of a deleted key, about
-    return keyspaces_.used_bytes() + ring_.bytes() +
+    return shard_set_.used_bytes() + ring_.bytes() +
            deleted_at_.size() * kDeletedBytes;
   }
 
   // These move out what was built.
-  Keyspaces TakeKeyspaces() {
-    keyspaces_.Expect(0);
-    return std::move(keyspaces_);
+  ShardSet TakeShards() {
+    shard_set_.Expect(0);
+    return std::move(shard_set_);
   }
   LogRing TakeRing() { return std::move(ring_); }
 
@@ -68,10 +68,10 @@ class Staging {
 
   Storage* const storage_;
   const size_t log_memory_bytes_;
-  Keyspaces keyspaces_;
+  ShardSet shard_set_;
   LogRing ring_;
   uint64_t floor_ = 0;  // of the last entries
-  // Deleted keys that the walk may still bring, and the index of the record
+  // Deleted keys that the snapshot may still bring, and the index of the record
   // that deleted each.
   absl::flat_hash_map<Key, uint64_t> deleted_;
   std::deque<std::pair<uint64_t, Key>> deleted_at_;  // the same, by index

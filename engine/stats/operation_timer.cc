@@ -7,9 +7,9 @@ void OperationTimer::Finish() {
   // The other short reads are timed because they may be slow. With them, the
   // sample would make all reads look slower.
   if (sampled_ || !IsShortRead(kind_))
-    insight_.operations.RecordTime(kind_, took_ns);
-  insight_.slow.Note(kind_, took_ns, key_, value_bytes_);
-  if (sampled_ && !key_.empty()) insight_.hot.Sample(database_, key_);
+    stats_.operations.RecordTime(kind_, took_ns);
+  stats_.slow.Record(kind_, took_ns, key_, value_bytes_);
+  if (sampled_ && !key_.empty()) stats_.hot.Sample(database_, key_);
 }
 
 }  // namespace vigil::engine

@@ -1,7 +1,7 @@
 // OperationTimer: counts an operation and measures its time, until the end of
 // the scope. It is all that a call site needs.
 //
-//   OperationTimer timer(insight, clock, OperationKind::kGet, database, key);
+//   OperationTimer timer(stats, clock, OperationKind::kGet, database, key);
 //   const Slot* slot = ...;
 //   timer.Found(slot != nullptr);
 //
@@ -40,9 +40,9 @@ struct Stats {
 class OperationTimer {
  public:
   // `key`: empty when the operation has none, or several.
-  OperationTimer(Stats& insight, const Clock& clock, OperationKind kind,
+  OperationTimer(Stats& stats, const Clock& clock, OperationKind kind,
                  uint8_t database, std::string_view key)
-      : insight_(insight),
+      : stats_(stats),
         clock_(clock),
         key_(key),
         kind_(kind),
@@ -51,7 +51,7 @@ class OperationTimer {
     if (sampled_ || !IsShortRead(kind)) began_ = clock.Mono();
   }
   ~OperationTimer() {
-    insight_.operations.CountCall(kind_);
+    stats_.operations.CountCall(kind_);
     if (timed()) Finish();
   }
   OperationTimer(const OperationTimer&) = delete;
@@ -59,7 +59,7 @@ class OperationTimer {
 
   // For reads: whether the key was found.
   void Found(bool found) {
-    found ? insight_.operations.CountHits() : insight_.operations.CountMisses();
+    found ? stats_.operations.CountHits() : stats_.operations.CountMisses();
   }
   // To be called when a short read meets something that may take long, before
   // it begins.
@@ -77,7 +77,7 @@ class OperationTimer {
  private:
   void Finish();
 
-  Stats& insight_;
+  Stats& stats_;
   const Clock& clock_;
   const std::string_view key_;
   MonoTime began_;  // zero: not timed

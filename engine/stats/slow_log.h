@@ -1,7 +1,7 @@
 // SlowLog: the latest operations that were slower than a threshold, as
 // Redis' SLOWLOG.
 //
-// Thread-safety: thread-safe. Note() takes no lock unless the
+// Thread-safety: thread-safe. Record() takes no lock unless the
 // operation was slow.
 // Memory: at most max_length entries, each with up to kKeyBytes of its key.
 #ifndef VIGIL_ENGINE_STATS_SLOW_LOG_H_
@@ -40,8 +40,8 @@ class SlowLog {
   SlowLog(const SlowLogOptions& options, const Clock& clock);
 
   // To be called for each timed operation, when it has ended.
-  void Note(OperationKind kind, int64_t took_ns, std::string_view key,
-            size_t value_bytes) {
+  void Record(OperationKind kind, int64_t took_ns, std::string_view key,
+              size_t value_bytes) {
     if (took_ns >= threshold_ns_) Add(kind, took_ns, key, value_bytes);
   }
 

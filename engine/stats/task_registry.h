@@ -1,11 +1,11 @@
 // TaskRegistry: the long-running tasks under way ("load", "replay", "full_sync",
 // "rewind", "flush", "backup", "verify", "restore"). Anybody can list them, and
-// one listener is told of their progress about ten times a second.
+// one listener gets progress reports about ten times a second.
 //
-//   TaskRegistry::Item item(board, "load", total_bytes);
-//   item.Add(1, entry_bytes);           // any thread
+//   TaskRegistry::Task task(registry, "load", total_keys, total_bytes);
+//   task.Add(1, entry_bytes);  // any thread
 //
-// Thread-safety: thread-safe. Lifetime: outlives its items.
+// Thread-safety: thread-safe. Lifetime: outlives its tasks.
 #ifndef VIGIL_ENGINE_STATS_TASK_REGISTRY_H_
 #define VIGIL_ENGINE_STATS_TASK_REGISTRY_H_
 
@@ -24,7 +24,7 @@
 
 namespace vigil::engine {
 
-struct Work {
+struct TaskStatus {
   std::string what;
   uint64_t keys = 0;  // done
   uint64_t bytes = 0;
@@ -35,21 +35,21 @@ struct Work {
 
 class TaskRegistry {
  public:
-  using Listener = std::function<void(const Work&)>;
+  using Listener = std::function<void(const TaskStatus&)>;
 
   // `listener` may be empty. The threads that do the work call it, while the
-  // board is not locked; two of them may do so at the same time, also for
+  // registry is not locked; two of them may do so at the same time, also for
   // the same task.
   TaskRegistry(const Clock& clock, Listener listener)
       : clock_(clock), listener_(std::move(listener)) {}
 
-  class Item {
+  class Task {
    public:
-    Item(TaskRegistry& board, std::string what, uint64_t total_keys,
+    Task(TaskRegistry& registry, std::string what, uint64_t total_keys,
          uint64_t total_bytes);
-    ~Item();  // done: the listener is told once more
-    Item(const Item&) = delete;
-    Item& operator=(const Item&) = delete;
+    ~Task();  // done: the listener gets a last report
+    Task(const Task&) = delete;
+    Task& operator=(const Task&) = delete;
 
     void Add(uint64_t keys, uint64_t bytes);
     // There is more to do than was thought.
@@ -57,46 +57,48 @@ class TaskRegistry {
 
    private:
     friend class TaskRegistry;
-    Work work() const;
+    TaskStatus status() const;
 
-    TaskRegistry& board_;
+    TaskRegistry& registry_;
     const std::string what_;
     std::atomic<uint64_t> total_keys_;
     const uint64_t total_bytes_;
     const MonoTime began_;
     std::atomic<uint64_t> keys_{0};
     std::atomic<uint64_t> bytes_{0};
-    std::atomic<int64_t> tell_at_ns_;
+    std::atomic<int64_t> report_at_ns_;
   };
 
-  std::vector<Work> list() const;
+  std::vector<TaskStatus> list() const;
 
  private:
   const Clock& clock_;
   const Listener listener_;
   mutable Mutex mu_;
-  std::set<const Item*> items_ ABSL_GUARDED_BY(mu_);
+  std::set<const Task*> tasks_ ABSL_GUARDED_BY(mu_);
 };
 
-// An item for a task that reports through OnProgress. It is on the board from
-// the first report on, which has the totals, until this object is destroyed.
-// Thread-compatible. Lifetime: `board` and this object outlive the task.
-class ProgressItem {
+// A Task for an operation that reports through OnProgress. It is registered
+// from the first report on, which has the totals, until this object is
+// destroyed.
+// Thread-compatible. Lifetime: `registry` and this object outlive the
+// operation.
+class ProgressTask {
  public:
-  explicit ProgressItem(TaskRegistry& board) : board_(board) {}
-  ProgressItem(const ProgressItem&) = delete;
-  ProgressItem& operator=(const ProgressItem&) = delete;
+  explicit ProgressTask(TaskRegistry& registry) : registry_(registry) {}
+  ProgressTask(const ProgressTask&) = delete;
+  ProgressTask& operator=(const ProgressTask&) = delete;
 
   OnProgress listener() {
-    return [this](const Progress& progress) { Tell(progress); };
+    return [this](const Progress& progress) { Report(progress); };
   }
 
  private:
-  void Tell(const Progress& progress);
+  void Report(const Progress& progress);
 
-  TaskRegistry& board_;
-  std::optional<TaskRegistry::Item> item_;
-  Progress told_;
+  TaskRegistry& registry_;
+  std::optional<TaskRegistry::Task> task_;
+  Progress reported_;
 };
 
 }  // namespace vigil::engine

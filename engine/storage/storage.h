@@ -10,11 +10,11 @@
 //                Loading them and replaying the log after the checkpoint is
 //                exact, because entries carry versions
 //
-// The state is sorted by the hashes of the keys (PlaceOf), which the caller
+// The state is sorted by the hashes of the keys (SortKeyOf), which the caller
 // computes with hash_seed(). A data set with the same seed can be loaded by
 // several threads, each of which fills a part that no other one touches. And a
-// walk over it visits the keys in the order of the state, also on another node:
-// so a full sync brings the seed with it.
+// snapshot of it visits the keys in the order of the state, also on another
+// node: so a full sync brings the seed with it.
 //
 // Thread-safety: ReadLog, SyncLog, WriteMeta, LoadState, LoadLog and const
 // methods may be called from any thread. Each of these groups has one caller at
@@ -129,7 +129,7 @@ class Storage {
                                         uint64_t log_bytes_kept) = 0;
 
   // Copies everything that was written before this call to a new directory on
-  // the same machine, while others read and write (rocksdb_backup.h).
+  // the same machine, while others read and write (backup.h).
   // `labels` say whose data these are. May be called from any thread, one at
   // a time for each `dir`.
   //   kFailedPrecondition  `dir` is not empty; or this storage has no files
@@ -140,13 +140,13 @@ class Storage {
 
   // The staging methods build a second generation. The present one stays whole
   // until CommitStaging replaces it in one atomic, synced write. BeginStaging
-  // drops an unfinished one. `begin_index` is where the log ended when the walk
-  // of the state began: it is the checkpoint of the new generation, whose log
-  // starts right after it. `hash_seed` is that of its state.
+  // drops an unfinished one. `begin_index` is where the log ended when the
+  // snapshot of the state began: it is the checkpoint of the new generation,
+  // whose log starts right after it. `hash_seed` is that of its state.
   virtual absl::Status BeginStaging(uint64_t begin_index,
                                     uint64_t hash_seed) = 0;
   // Adds encoded kSet records, whose hashes the storage computes. Cheapest in
-  // the order of a walk.
+  // the order of a snapshot.
   virtual absl::Status StageState(std::string entries) = 0;
   virtual absl::Status StageLog(uint64_t first, uint64_t last,
                                 std::string_view records) = 0;

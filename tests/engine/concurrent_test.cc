@@ -61,7 +61,7 @@ class Owner {
                                  {.key = other, .value = key}};
         const auto results = engine.MutateMany(both, kForever);
         ASSERT_TRUE(results.ok()) << results.status();
-        return Note(results->front().index, {{key, text}, {other, key}});
+        return Record(results->front().index, {{key, text}, {other, key}});
       }
       default:
         return Do(engine, {.key = key, .value = text}, {{key, text}});
@@ -127,9 +127,9 @@ class Owner {
     const bool deletes = mutation.kind == Mutation::Kind::kDelete;
     ASSERT_EQ(result->applied,
               !deletes || present_.contains(std::string(mutation.key)));
-    if (result->index != 0) Note(result->index, changes);
+    if (result->index != 0) Record(result->index, changes);
   }
-  void Note(uint64_t index, const Changes& changes) {
+  void Record(uint64_t index, const Changes& changes) {
     for (const auto& [key, value] : changes) {
       journal_.push_back({index, key, value});
       if (value) {
@@ -260,8 +260,9 @@ class EngineUnderManyThreads : public EngineTest,
 
   EngineUnderManyThreads() {
     options_.shards = 16;
-    options_.log_memory_bytes = 100'000;  // so writers sometimes wait for room
-    options_.log_disk_bytes = 1 << 30;    // so no full sync is needed
+    options_.log_memory_bytes =
+        100'000;  // so writers sometimes meet back-pressure
+    options_.log_disk_bytes = 1 << 30;  // so no full sync is needed
     options_.checkpoint_period = absl::Milliseconds(1);
     options_.housekeeping_period = absl::Milliseconds(1);
     OpenOnDisk();

@@ -62,7 +62,7 @@ class EngineTest : public ::testing::Test {
     return entry.has_value() ? entry->value : "(none)";
   }
 
-  // Waits until the flusher has written record `index`.
+  // Waits until the log writer has written record `index`.
   void AwaitPersisted(uint64_t index) {
     for (;;) {
       const uint64_t seen = engine_->persisted().Seen();

@@ -89,13 +89,13 @@ TEST_F(EngineGate, WritersWaitForTheDiskAndNoLongerThanTheirDeadline) {
             options_.log_memory_bytes + 2000);
   EXPECT_EQ(Get("k").size(), 1000u) << "reads do not wait";
 
-  std::thread patient([&] { Set("patient", "v"); });
+  std::thread waiting([&] { Set("patient", "v"); });
   disk_->Hang(false);
-  patient.join();
+  waiting.join();
   EXPECT_EQ(Get("patient"), "v");
 }
 
-TEST_F(EngineGate, AWriterThatWaitsForRoomLearnsThatTheGateClosed) {
+TEST_F(EngineGate, AWriterUnderBackPressureLearnsThatTheGateClosed) {
   options_.log_memory_bytes = 64 << 10;
   OpenOnDisk();
   engine_->OpenGate({});

@@ -27,21 +27,21 @@ class HousekeepingTest : public ::testing::Test {
     record.index = log_.Append(record);
     data_.Apply(record);
   }
-  KeyspaceBytes bytes() {
-    KeyspaceBytes sum;
+  ShardBytes bytes() {
+    ShardBytes sum;
     for (size_t i = 0; i < data_.shards(); ++i) {
-      data_.Read(i, [&](const Keyspace& keyspace) {
-        sum.cells += keyspace.bytes().cells;
-        sum.table += keyspace.bytes().table;
-        sum.pages += keyspace.bytes().pages;
-        sum.small_cells += keyspace.bytes().small_cells;
+      data_.Read(i, [&](const Shard& shard) {
+        sum.cells += shard.bytes().cells;
+        sum.table += shard.bytes().table;
+        sum.pages += shard.bytes().pages;
+        sum.small_cells += shard.bytes().small_cells;
       });
     }
     return sum;
   }
 
   PagePool pool_;
-  DataSet data_{Keyspaces({.hash_seed = 1}, 4, pool_), /*metered=*/false};
+  DataSet data_{ShardSet({.hash_seed = 1}, 4, pool_), /*metered=*/false};
   Log log_{LogRing(0), 64 << 20, /*memory_only=*/true};
   ManualClock clock_;
 };
@@ -93,9 +93,9 @@ TEST_F(HousekeepingTest, TheExpirerWaitsForTheGate) {
 
 TEST_F(HousekeepingTest, TheSweeperGivesFlushedMemoryBack) {
   for (int i = 0; i < 20'000; ++i) Set(i);
-  const KeyspaceBytes full = bytes();
+  const ShardBytes full = bytes();
   for (size_t i = 0; i < data_.shards(); ++i)
-    data_.Write(i, [](Keyspace& keyspace) { keyspace.Flush(0, 1 << 30); });
+    data_.Write(i, [](Shard& shard) { shard.Flush(0, 1 << 30); });
   EXPECT_EQ(bytes().cells, full.cells) << "in the background";
   Sweeper sweeper(data_);
   int pieces = 1;
@@ -108,7 +108,7 @@ TEST_F(HousekeepingTest, TheSweeperGivesFlushedMemoryBack) {
 
 TEST_F(HousekeepingTest, TheSweeperEmptiesSparsePages) {
   for (int i = 0; i < 200'000; ++i) Set(i);
-  const KeyspaceBytes full = bytes();
+  const ShardBytes full = bytes();
   for (int i = 0; i < 200'000; ++i) {
     if (i % 10 == 0) continue;
     const std::string key = "k" + std::to_string(i);
@@ -125,8 +125,8 @@ TEST_F(HousekeepingTest, TheSweeperEmptiesSparsePages) {
   for (int i = 0; i < 200'000; i += 10) {
     const std::string key = "k" + std::to_string(i);
     const uint64_t hash = data_.Hash(0, key);
-    ASSERT_TRUE(data_.ReadHash(hash, [&](Keyspace& keyspace) {
-      return keyspace.FindStored(hash, 0, key) != nullptr;
+    ASSERT_TRUE(data_.ReadHash(hash, [&](Shard& shard) {
+      return shard.FindStored(hash, 0, key) != nullptr;
     }));
   }
 }

@@ -36,7 +36,7 @@ class EngineMaxMemoryOnDisk : public EngineTest {
     EXPECT_TRUE(engine_->Checkpoint().ok());
     return keys;
   }
-  size_t gone() const { return engine_->status().bytes.gone; }
+  size_t tombstones() const { return engine_->status().bytes.tombstones; }
   // Waits for a background thread that runs ten times a second.
   static bool Soon(const std::function<bool()>& done) {
     const SystemClock clock;
@@ -63,7 +63,7 @@ TEST_F(EngineMaxMemoryOnDisk, AWriteEvictsAboutAsMuchAsItTakes) {
   }
 }
 
-TEST_F(EngineMaxMemoryOnDisk, WhatIsDeletedOrFlushedMakesRoomAtOnce) {
+TEST_F(EngineMaxMemoryOnDisk, WhatIsDeletedOrFlushedFreesMemoryAtOnce) {
   Open(EvictionPolicy::kNoEviction);
   const int keys = FillAndCheckpoint();
   ASSERT_FALSE(Write(keys).ok());
@@ -79,7 +79,7 @@ TEST_F(EngineMaxMemoryOnDisk, TheRowsOfManyEvictedKeysGoBeforeTheCheckpoint) {
   Open(EvictionPolicy::kAllkeysLru);
   const int keys = FillAndCheckpoint();
   for (int i = 0; i < keys / 2; ++i) ASSERT_TRUE(Write(keys + i).ok());
-  EXPECT_TRUE(Soon([&] { return gone() <= kMemoryLimit / 32; }));
+  EXPECT_TRUE(Soon([&] { return tombstones() <= kMemoryLimit / 32; }));
   const Content content = ContentOf(*engine_);
   ASSERT_TRUE(engine_->Checkpoint().ok());
   OpenOnDisk();
@@ -92,14 +92,14 @@ TEST_F(EngineMaxMemoryOnDisk, WhenTheDiskHasFailedNothingIsKeptForIt) {
   const int keys = FillAndCheckpoint();
   disk_->FailWrites(absl::InternalError("input/output error"));
   for (int i = 0; i < keys; ++i) ASSERT_TRUE(Write(keys + i).ok());
-  EXPECT_TRUE(Soon([&] { return gone() == 0; }));
+  EXPECT_TRUE(Soon([&] { return tombstones() == 0; }));
   for (int i = 0; i < keys; ++i) ASSERT_TRUE(Write(i).ok());
-  EXPECT_EQ(gone(), 0u);
+  EXPECT_EQ(tombstones(), 0u);
 }
 
 // The engine is over its limit from the start, as after a restart with a lower
 // max_memory, or on a new master.
-TEST_F(EngineMaxMemoryOnDisk, WhatIsTooMuchFromBeforeIsNotTheNextWritersWork) {
+TEST_F(EngineMaxMemoryOnDisk, TheNextWriterDoesNotEvictAnInheritedSurplus) {
   Open(EvictionPolicy::kS3Fifo, 4 * kMemoryLimit);
   const int keys = FillAndCheckpoint();
   Open(EvictionPolicy::kS3Fifo);

@@ -148,7 +148,7 @@ TEST_F(EngineReads, TheTimeOfALargeGetIncludesItsCopy) {
   const std::string value(16 << 20, 'v');
   ASSERT_TRUE(engine->Set("k", value, {}, kForever).ok());
   std::thread([&] { EXPECT_TRUE(engine->Get("k").has_value()); }).join();
-  const SlowLog::Entry slow = engine->insight().slow.Newest(1).at(0);
+  const SlowLog::Entry slow = engine->stats().slow.Newest(1).at(0);
   EXPECT_EQ(slow.kind, OperationKind::kGet);
   EXPECT_EQ(slow.value_bytes, value.size());
   EXPECT_GT(slow.took, absl::Microseconds(100)) << "that were 160 GB a second";
@@ -180,7 +180,7 @@ TEST_F(EngineReads, AGetThatWaitsForALockIsTimed) {
     while (clock.reads() == before) std::this_thread::yield();
   });
   reader.join();
-  const auto slow = engine->insight().slow.Newest(SIZE_MAX);
+  const auto slow = engine->stats().slow.Newest(SIZE_MAX);
   EXPECT_TRUE(std::any_of(slow.begin(), slow.end(), [](const auto& each) {
     return each.kind == OperationKind::kGet && each.value_bytes == 1;
   }));

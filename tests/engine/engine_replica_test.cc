@@ -174,7 +174,7 @@ TEST_F(EngineReplica, StagingRefusesWhatIsNotRecords) {
   EXPECT_TRUE(engine_->StageLog(SetRecords(21, 23)).ok());
 }
 
-// The walk read the key before the record that deletes it, but its entry
+// The snapshot read the key before the record that deletes it, but its entry
 // arrives after that record.
 TEST_F(EngineReplica, AnEntryDoesNotComeBackAfterTheRecordThatDeletesIt) {
   OpenOnDisk();
@@ -194,7 +194,7 @@ TEST_F(EngineReplica, AnEntryDoesNotComeBackAfterTheRecordThatDeletesIt) {
   EXPECT_EQ(ContentOf(*engine_), (Content{{"new", "2@22"}}));
 }
 
-// --- Staging without room for two data sets
+// --- Staging without memory for two data sets
 
 class EngineReplicaOfLittleMemory : public EngineTest {
  protected:

@@ -67,7 +67,7 @@ TEST_F(EngineStorageFailure, ARequestedSyncThatFailsWakesTheWaiter) {
   ExpectFailed();
 }
 
-TEST_F(EngineStorageFailure, WritersThatWaitForRoomAreWoken) {
+TEST_F(EngineStorageFailure, WritersUnderBackPressureAreWoken) {
   options_.log_memory_bytes = 64 << 10;
   OpenOnDisk();
   engine_->OpenGate({});

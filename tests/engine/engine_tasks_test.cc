@@ -22,36 +22,36 @@ namespace {
 using testing::ElementsAre;
 using testing::IsEmpty;
 
-class EngineWorks : public EngineTest {
+class EngineTasks : public EngineTest {
  protected:
   void Open() {
     engine_ = *Engine::Open(options_, nullptr, clock_, nullptr,
-                            [this](const Work& work) {
+                            [this](const TaskStatus& task) {
                               MutexLock lock(mu_);
-                              told_.push_back(work);
+                              reported_.push_back(task);
                             });
   }
-  std::vector<Work> told() {
+  std::vector<TaskStatus> reported() {
     MutexLock lock(mu_);
-    return told_;
+    return reported_;
   }
   // "what keys/total bytes"
   std::vector<std::string> UnderWay() const {
-    std::vector<std::string> works;
-    for (const Work& work : engine_->works()) {
-      works.push_back(work.what + " " + std::to_string(work.keys) + "/" +
-                      std::to_string(work.total_keys) + " " +
-                      std::to_string(work.bytes));
+    std::vector<std::string> tasks;
+    for (const TaskStatus& task : engine_->tasks()) {
+      tasks.push_back(task.what + " " + std::to_string(task.keys) + "/" +
+                      std::to_string(task.total_keys) + " " +
+                      std::to_string(task.bytes));
     }
-    return works;
+    return tasks;
   }
 
  private:
   Mutex mu_;
-  std::vector<Work> told_ ABSL_GUARDED_BY(mu_);
+  std::vector<TaskStatus> reported_ ABSL_GUARDED_BY(mu_);
 };
 
-TEST_F(EngineWorks, AFullSyncTellsKeysOfHowManyAndBytes) {
+TEST_F(EngineTasks, AFullSyncReportsKeysAndBytes) {
   Open();
   ASSERT_TRUE(engine_->BeginStaging(20, 3).ok());
   EXPECT_THAT(UnderWay(), ElementsAre("full_sync 0/3 0"));
@@ -66,11 +66,11 @@ TEST_F(EngineWorks, AFullSyncTellsKeysOfHowManyAndBytes) {
                           std::to_string(entries.size() + log.size())));
   ASSERT_TRUE(engine_->CommitStaging({}).ok());
   EXPECT_THAT(UnderWay(), IsEmpty());
-  ASSERT_EQ(told().size(), 1u);
-  EXPECT_EQ(told()[0].keys, 2u);
+  ASSERT_EQ(reported().size(), 1u);
+  EXPECT_EQ(reported()[0].keys, 2u);
 }
 
-TEST_F(EngineWorks, ARewindDoesToo) {
+TEST_F(EngineTasks, ARewindReportsKeysAndBytes) {
   Open();
   ASSERT_TRUE(engine_->Apply(SetRecords(1, 15)).ok());
   ASSERT_TRUE(engine_->BeginRewind(12, 1000).ok());
@@ -84,7 +84,7 @@ TEST_F(EngineWorks, ARewindDoesToo) {
   EXPECT_THAT(UnderWay(), IsEmpty());
 }
 
-TEST_F(EngineWorks, WhatIsGivenUpIsUnderWayNoMore) {
+TEST_F(EngineTasks, ADroppedSyncIsNoLongerListed) {
   Open();
   ASSERT_TRUE(engine_->Apply(SetRecords(1, 15)).ok());
   ASSERT_TRUE(engine_->BeginRewind(12, 1000).ok());
@@ -95,44 +95,45 @@ TEST_F(EngineWorks, WhatIsGivenUpIsUnderWayNoMore) {
   EXPECT_THAT(UnderWay(), IsEmpty());
 }
 
-TEST(FlushWork, TellsWhatWasThereWhenItLookedFirstAndWhatIsErasedSince) {
+TEST(FlushTask, ReportsTheInitialTotalAndWhatIsErasedSince) {
   const SystemClock clock;
   PagePool pool;
-  Keyspaces keyspaces({}, 4, pool);
+  ShardSet shard_set({}, 4, pool);
   constexpr uint64_t kKeys = 20'000;
   for (uint64_t i = 1; i <= kKeys; ++i) {
     const std::string key = "k" + std::to_string(i);
-    keyspaces.Apply({.type = RecordType::kSet, .index = i, .key = key});
+    shard_set.Apply({.type = RecordType::kSet, .index = i, .key = key});
   }
-  DataSet data(std::move(keyspaces), /*metered=*/false);
-  TaskRegistry works(clock, nullptr);
-  FlushWork flush(data, works);
-  flush.Look();
-  EXPECT_THAT(works.list(), IsEmpty());
+  DataSet data(std::move(shard_set), /*metered=*/false);
+  TaskRegistry tasks(clock, nullptr);
+  FlushTask flush(data, tasks);
+  flush.Update();
+  EXPECT_THAT(tasks.list(), IsEmpty());
   const std::string key = FlushKey(0);
   data.Apply({.type = RecordType::kSet,
               .index = kKeys + 1,
               .key = key,
               .database = kOwnDatabase});
-  flush.Look();
-  ASSERT_EQ(works.list().size(), 1u);
-  EXPECT_EQ(works.list()[0].what, "flush");
-  EXPECT_EQ(works.list()[0].keys, 0u);
-  EXPECT_EQ(works.list()[0].total_keys, kKeys);
-  for (size_t shard = 0; data.flushed_cells() > 0; shard = (shard + 1) % 4) {
-    data.Write(shard, [](Keyspace& keyspace) { keyspace.EraseSomeFlushed(); });
-    flush.Look();
-    const std::vector<Work> left = works.list();
+  flush.Update();
+  ASSERT_EQ(tasks.list().size(), 1u);
+  EXPECT_EQ(tasks.list()[0].what, "flush");
+  EXPECT_EQ(tasks.list()[0].keys, 0u);
+  EXPECT_EQ(tasks.list()[0].total_keys, kKeys);
+  for (size_t shard_id = 0; data.flushed_cells() > 0;
+       shard_id = (shard_id + 1) % 4) {
+    data.Write(shard_id, [](Shard& shard) { shard.EraseSomeFlushed(); });
+    flush.Update();
+    const std::vector<TaskStatus> left = tasks.list();
     if (left.empty()) break;
     EXPECT_EQ(left[0].keys, kKeys - data.flushed_cells());
   }
   EXPECT_EQ(data.flushed_cells(), 0u);
-  EXPECT_THAT(works.list(), IsEmpty()) << "it has ended";
+  EXPECT_THAT(tasks.list(), IsEmpty()) << "it has ended";
 }
 
 // One flush at a time: if the housekeeper notices a flush in the middle of a
 // round, some of it is already erased.
-TEST_F(EngineWorks, ErasingWhatWasFlushedIsAWork) {
+TEST_F(EngineTasks, ErasingFlushedKeysIsATask) {
   options_.housekeeping_period = absl::Milliseconds(1);
   Open();
   engine_->OpenGate({});
@@ -144,11 +145,11 @@ TEST_F(EngineWorks, ErasingWhatWasFlushedIsAWork) {
     ASSERT_TRUE(engine_->Flush(std::vector<int>{0}, kForever).ok());
     while (engine_->status().bytes.cells > kKeys) std::this_thread::yield();
   }
-  while (!engine_->works().empty()) std::this_thread::yield();
-  for (const Work& work : told()) {
-    EXPECT_EQ(work.what, "flush");
-    EXPECT_LE(work.keys, work.total_keys);
-    if (work.keys == work.total_keys) keys += work.keys;
+  while (!engine_->tasks().empty()) std::this_thread::yield();
+  for (const TaskStatus& task : reported()) {
+    EXPECT_EQ(task.what, "flush");
+    EXPECT_LE(task.keys, task.total_keys);
+    if (task.keys == task.total_keys) keys += task.keys;
   }
   // Long work reports its end twice: as its last step, and as its end.
   EXPECT_GE(keys, kFlushes * kKeys / 4);
@@ -172,7 +173,7 @@ class EngineWritePressure : public EngineTest {
   WritePressure pressure() const { return engine_->status().pressure; }
 };
 
-TEST_F(EngineWritePressure, TheBacklogOfTheDiskIsTold) {
+TEST_F(EngineWritePressure, TheBacklogOfTheDiskIsReported) {
   AwaitPersisted(Set("k", "v"));
   EXPECT_EQ(pressure().unpersisted_bytes, 0u);
   EXPECT_EQ(pressure().unpersisted_bytes_max, 1000u);
@@ -200,7 +201,7 @@ TEST_F(EngineWritePressure, WritesThatWaitAreCountedAndHowLong) {
   EXPECT_EQ(pressure().refused_memory, 0u);
 }
 
-TEST_F(EngineWritePressure, WritesThatMemoryHasNoRoomForAreCounted) {
+TEST_F(EngineWritePressure, WritesRefusedForMemoryAreCounted) {
   options_.max_memory = 1 << 20;
   OpenInMemory();
   engine_->OpenGate({});

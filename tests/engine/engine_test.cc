@@ -269,9 +269,10 @@ TEST_F(EngineTest, MetaInMemory) {
   EXPECT_EQ(engine_->ReadMeta("vote"), "7");
 }
 
-// The guarantee that full syncs rely on: a walk includes every key that exists
-// during all of it, and the walk plus the log since its begin is the data set.
-TEST_F(EngineTest, AWalkUnderWritesPlusTheLogIsExact) {
+// The guarantee that full syncs rely on: a snapshot includes every key that
+// exists during all of it, and the snapshot plus the log since its begin is the
+// data set.
+TEST_F(EngineTest, ASnapshotUnderWritesPlusTheLogIsExact) {
   options_.log_memory_bytes = 256 << 20;
   OpenInMemory();
   engine_->OpenGate({});
@@ -287,16 +288,16 @@ TEST_F(EngineTest, AWalkUnderWritesPlusTheLogIsExact) {
       }
     }
   });
-  const auto walk = engine_->Walk();
+  const auto iterator = engine_->NewSnapshotIterator();
   Content content;
-  while (!walk->done()) {
-    const std::string part = walk->Next(1000);
+  while (!iterator->done()) {
+    const std::string part = iterator->Next(1000);
     EXPECT_LT(part.size(), 20'000u) << "of 60,000 in all: a segment more";
     Replay(part, content);
   }
   stop = true;
   writer.join();
-  uint64_t next = walk->begin_index() + 1;
+  uint64_t next = iterator->begin_index() + 1;
   while (next <= engine_->last_index()) {
     const auto slice = engine_->ReadLog(next, 1 << 20);
     ASSERT_TRUE(slice.ok());

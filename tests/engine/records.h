@@ -51,16 +51,16 @@ inline std::string SetRecords(uint64_t first, uint64_t last) {
   return bytes;
 }
 
-// Some keys, in the order of a walk.
+// Some keys, in the order of a snapshot.
 inline std::vector<std::string> KeysInOrder(int count, uint64_t hash_seed) {
   std::vector<std::string> keys;
   for (int i = 0; i < count; ++i) keys.push_back(std::to_string(i));
-  const auto place = [&](const std::string& key) {
-    return PlaceOf(HashKey(/*database=*/0, key, hash_seed));
+  const auto sort_key = [&](const std::string& key) {
+    return SortKeyOf(HashKey(/*database=*/0, key, hash_seed));
   };
   std::sort(keys.begin(), keys.end(),
             [&](const std::string& a, const std::string& b) {
-              return place(a) < place(b);
+              return sort_key(a) < sort_key(b);
             });
   return keys;
 }

@@ -8,14 +8,14 @@
 //             checkpoint          u64: of the present state
 //             meta/<name>         a named value
 //   log       generation u64, first u64  ─▶  last u64, offset u64, records
-//   state     generation u64, place u64, database u8, key  ─▶  encoded kSet record
+//   state     generation u64, order u64, database u8, key  ─▶  encoded kSet record
 //
-// All u64 are big-endian, so that keys sort by number. `place` is PlaceOf() the
-// key's hash. A full sync begins a new generation of both. A rewind begins one
-// of the log, whose records follow those that are left of the older ones: so the
-// blobs of all generations together are in the order of their records. `offset`
-// is the number of bytes in all blobs of the log before this one. So the size of
-// any part of the log is known without reading it.
+// All u64 are big-endian, so that keys sort by number. `order` is SortKeyOf()
+// the key's hash. A full sync begins a new generation of both. A rewind begins
+// one of the log, whose records follow those that are left of the older ones:
+// so the blobs of all generations together are in the order of their records.
+// `offset` is the number of bytes in all blobs of the log before this one. So
+// the size of any part of the log is known without reading it.
 #ifndef VIGIL_ENGINE_ROCKSDB_FILES_SCHEMA_H_
 #define VIGIL_ENGINE_ROCKSDB_FILES_SCHEMA_H_
 
@@ -78,11 +78,11 @@ inline std::string StateBegin(uint64_t generation, int slice) {
 
 inline constexpr size_t kStateKeyHeadBytes = 17;  // before the key itself
 
-inline std::string StateKey(uint64_t generation, uint64_t place,
+inline std::string StateKey(uint64_t generation, uint64_t order,
                             uint8_t database, std::string_view key) {
   std::string row;
   row.reserve(kStateKeyHeadBytes + key.size());
-  row.append(EncodeU64(generation)).append(EncodeU64(place));
+  row.append(EncodeU64(generation)).append(EncodeU64(order));
   row.append(1, static_cast<char>(database));
   return row.append(key);
 }

@@ -6,7 +6,7 @@
 // is missing only if something has removed it. It is written after each sync,
 // and synced itself once a second at most. So after a power cut its number may
 // be a second old, but is never too large; the stamps in the log cover that second
-// (rocksdb_wal_stamps.h).
+// (wal_stamps.h).
 //
 // Thread-safety: thread-safe.
 // Errors: those of Advance() are ignored. The data are as safe with an older
@@ -39,7 +39,7 @@ class SyncedMark {
   SyncedMark(const SyncedMark&) = delete;
   SyncedMark& operator=(const SyncedMark&) = delete;
 
-  // Notes that everything up to `number` is synced. A smaller number than
+  // Records that everything up to `number` is synced. A smaller number than
   // before is ignored.
   void Advance(uint64_t number);
   uint64_t number() const { return number_; }

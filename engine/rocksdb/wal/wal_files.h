@@ -2,7 +2,7 @@
 // write-ahead logs, and the manifest, which is the log of its tables.
 //
 //   1. Nothing is read beyond a gap. A power cut may take the end of an older
-//      log and leave a newer one whole (rocksdb_wal_sequence.h). Syncing each
+//      log and leave a newer one whole (wal_sequence.h). Syncing each
 //      log before the next one begins would help, too, but it held up every
 //      write for tens of milliseconds, once in 32 MB.
 //   2. A failed append or sync of a log is final. failure() reports it. RocksDB

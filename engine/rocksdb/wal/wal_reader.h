@@ -1,14 +1,14 @@
 // WalReader: reads a write-ahead log, and ends it at the first zeros.
 //
 // There are zeros after the records if they were written ahead
-// (rocksdb_wal_writer.h), and between records if the power failed before a page
+// (wal_writer.h), and between records if the power failed before a page
 // was written. RocksDB's own reader would take the latter for a gap, go on with
 // the next block, and lose the records between without a word. So WalReader
 // shows it a log that ends at the first zeros if only zeros follow, and
 // otherwise a log that is broken there.
 //
 // If records before this log are missing, it is shown as broken from its
-// beginning (rocksdb_wal_sequence.h).
+// beginning (wal_sequence.h).
 //
 // Thread-safety: thread-compatible.
 #ifndef VIGIL_ENGINE_ROCKSDB_WAL_WAL_READER_H_

@@ -4,7 +4,7 @@
 //     | 1..3, synced 0 | 4, synced 3 | ??????? | 10, synced 9 |
 //                                      └ not a torn end: 5..9 were synced
 //
-// The file SYNCED (rocksdb_synced_mark.h) may be a second old after a power cut.
+// The file SYNCED (synced_mark.h) may be a second old after a power cut.
 // Stamps become durable with the log itself, at no cost of a sync. So damage is
 // recognised whenever something survives that was written after its sync.
 //

@@ -34,13 +34,13 @@ void WalWriter::Grow(size_t bytes, const IOOptions& options,
                      IODebugContext* debug) {
   if (failure_->happened()) return;
   const uint64_t size = size_ += bytes;
-  if (!small_syncs_ || no_room_ || size < ahead_) return;
+  if (!small_syncs_ || disk_full_ || size < ahead_) return;
   ahead_ = (size / kWalBlockBytes + 1) * kWalBlockBytes + kAheadBytes;
   const std::string zeros(ahead_ - size, '\0');
   // An error here is not a failure of the log: whatever reached the file is
   // zeros. If the disk is full, the records may still find room in the blocks
   // that are allocated.
-  no_room_ = !file_->PositionedAppend(zeros, size, options, debug).ok();
+  disk_full_ = !file_->PositionedAppend(zeros, size, options, debug).ok();
 }
 
 IOStatus WalWriter::Flush(const IOOptions& options, IODebugContext* debug) {

@@ -1,5 +1,5 @@
 // WalWriter: writes a write-ahead log. It hides failures from RocksDB
-// (rocksdb_wal_files.h), and where syncs are small, it writes zeros ahead:
+// (wal_files.h), and where syncs are small, it writes zeros ahead:
 //
 //     | records ......... | zeros ........ |
 //                         size             written ahead
@@ -11,7 +11,7 @@
 // too, which pays only for many syncs of few bytes each. So after larger
 // syncs none are written.
 //
-// Readers of the log stop at the zeros (rocksdb_wal_reader.h).
+// Readers of the log stop at the zeros (wal_reader.h).
 //
 // Thread-safety: as RocksDB needs it: one thread appends; others may
 // sync meanwhile.
@@ -82,7 +82,7 @@ class WalWriter final : public rocksdb::FSWritableFileWrapper {
   std::atomic<uint64_t> synced_{0};  // size_ when the last sync began
   std::atomic<bool> small_syncs_{false};
   uint64_t ahead_ = 0;  // where the zeros end; 0: there were none
-  bool no_room_ = false;
+  bool disk_full_ = false;
 };
 
 }  // namespace vigil::engine

@@ -42,7 +42,7 @@ TEST(Signal, LosesNoWakeUp) {
   EXPECT_EQ(value, kRounds);
 }
 
-TEST(IndexSignal, WhoWaitsForAnyStepIsToldOfEach) {
+TEST(IndexSignal, AWaiterForAnyIndexIsWokenByEach) {
   IndexSignal signal;
   uint64_t seen = signal.Seen();
   signal.Notify(4, 5);

@@ -17,7 +17,7 @@ namespace vigil::engine {
 class Cache {
  public:
   explicit Cache(EvictionPolicy policy)
-      : keyspace_({.hash_seed = 7, .eviction = policy}, pool_) {}
+      : shard_({.hash_seed = 7, .eviction = policy}, pool_) {}
 
   void Set(std::string_view key, WallTime expires_at = {},
            uint8_t database = 0) {
@@ -29,19 +29,19 @@ class Cache {
   }
   // Adds a key as if it were loaded from disk.
   void Load(std::string_view key) {
-    keyspace_.Load(HashKey(0, key, 7), {.index = ++index_, .key = key});
+    shard_.Load(HashKey(0, key, 7), {.index = ++index_, .key = key});
   }
   void Delete(std::string_view key) {
     Apply({.type = RecordType::kDelete, .key = key});
   }
   bool Read(std::string_view key) {
-    Cell* const cell = keyspace_.FindStored(HashKey(0, key, 7), 0, key);
-    if (cell != nullptr) keyspace_.Touch(*cell);
+    Cell* const cell = shard_.FindStored(HashKey(0, key, 7), 0, key);
+    if (cell != nullptr) shard_.Touch(*cell);
     return cell != nullptr;
   }
   bool Has(std::string_view key, uint8_t database = 0) const {
     const uint64_t hash = HashKey(database, key, 7);
-    return keyspace_.FindStored(hash, database, key) != nullptr;
+    return shard_.FindStored(hash, database, key) != nullptr;
   }
   // Evicts a key and returns it.
   std::optional<std::string> Evict() {
@@ -49,8 +49,8 @@ class Cache {
     searches_ = 0;
     do {
       ++searches_;
-      victim = keyspace_.Victim();
-    } while (victim == nullptr && keyspace_.searching_victim());
+      victim = shard_.Victim();
+    } while (victim == nullptr && shard_.searching_victim());
     if (victim == nullptr) return std::nullopt;
     const std::string key(victim->key());
     Apply({.type = RecordType::kDelete,
@@ -63,29 +63,29 @@ class Cache {
   // or sets it after a miss. Returns whether it was a hit.
   bool Use(std::string_view key, size_t keys) {
     if (Read(key)) return true;
-    while (keyspace_.cells() >= keys && Evict()) {
+    while (shard_.cells() >= keys && Evict()) {
     }
     Set(key);
     return false;
   }
   // Does the periodic work of the housekeeper.
   void SetTick(uint32_t tick) {
-    keyspace_.SetTick(tick);
-    while (keyspace_.untidy()) keyspace_.Tidy();
+    shard_.SetTick(tick);
+    while (shard_.needs_purge()) shard_.Purge();
   }
-  size_t keys() const { return keyspace_.cells(); }
+  size_t keys() const { return shard_.cells(); }
   // The number of searches in the last Evict().
   size_t searches() const { return searches_; }
-  size_t policy_bytes() const { return keyspace_.bytes().policy; }
+  size_t policy_bytes() const { return shard_.bytes().policy; }
 
  private:
   void Apply(RecordView record) {
     record.index = ++index_;
-    keyspace_.Apply(HashKey(record.database, record.key, 7), record);
+    shard_.Apply(HashKey(record.database, record.key, 7), record);
   }
 
   PagePool pool_;
-  Keyspace keyspace_;
+  Shard shard_;
   uint64_t index_ = 0;
   size_t searches_ = 0;
 };

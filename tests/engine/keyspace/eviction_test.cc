@@ -98,7 +98,7 @@ TEST(Eviction, NoSearchPassesManyDeletedKeysUnderOneLock) {
     for (int i = 0; i < 2000; ++i) cache.Set(Key(i));
     for (int i = 0; i < 900; ++i) cache.Delete(Key(i));
     EXPECT_TRUE(cache.Evict().has_value());
-    EXPECT_GE(cache.searches(), 900 / kPassedMax) << static_cast<int>(policy);
+    EXPECT_GE(cache.searches(), 900 / kSkippedMax) << static_cast<int>(policy);
   }
 }
 
@@ -240,7 +240,7 @@ TEST(S3Fifo, WhatWasLoadedCountsAsOld) {
 
 // --- SIEVE
 
-TEST(Sieve, TheHandSparesWhatWasReadOnceARound) {
+TEST(Sieve, TheHandGivesOneSecondChanceARound) {
   Cache cache(Policy::kSieve);
   for (int i = 0; i < 4; ++i) cache.Set(Key(i));
   cache.Read(Key(0));
@@ -278,18 +278,18 @@ class ExactSieve {
  public:
   explicit ExactSieve(size_t keys) : keys_(keys) {}
   bool Use(const std::string& key) {
-    if (const auto it = places_.find(key); it != places_.end()) {
+    if (const auto it = nodes_.find(key); it != nodes_.end()) {
       it->second->read = true;
       return true;
     }
     if (queue_.size() == keys_) Evict();
     queue_.push_back({key, false});
-    places_[key] = std::prev(queue_.end());
+    nodes_[key] = std::prev(queue_.end());
     return false;
   }
 
  private:
-  struct Place {
+  struct Node {
     std::string key;
     bool read;
   };
@@ -299,17 +299,17 @@ class ExactSieve {
       if (!hand_->read) break;
       hand_->read = false;
     }
-    places_.erase(hand_->key);
+    nodes_.erase(hand_->key);
     hand_ = queue_.erase(hand_);
   }
 
   const size_t keys_;
-  std::list<Place> queue_;  // the oldest first
-  std::map<std::string, std::list<Place>::iterator> places_;
-  std::list<Place>::iterator hand_ = queue_.end();
+  std::list<Node> queue_;  // the oldest first
+  std::map<std::string, std::list<Node>::iterator> nodes_;
+  std::list<Node>::iterator hand_ = queue_.end();
 };
 
-// The cache also removes the places of deleted keys, which moves the hand.
+// The cache also removes the positions of deleted keys, which moves the hand.
 TEST(Sieve, HitsAsOftenAsTheAlgorithm) {
   constexpr size_t kKeys = 200;
   for (const bool tidied : {false, true}) {
@@ -340,7 +340,7 @@ TEST(EvictionQueues, MemoryIsBoundedWhileKeysComeAndGo) {
     for (int i = 0; i < 100 * kKeys; ++i) {
       cache.Delete(Key(i % kKeys));
       cache.Set(Key(i % kKeys));
-      // Tidy the queues as the housekeeper does. Otherwise a place remains
+      // Purge the queues as the housekeeper does. Otherwise a position remains
       // until memory is full.
       if (i % 1000 != 0) continue;
       cache.SetTick(1);
@@ -349,7 +349,7 @@ TEST(EvictionQueues, MemoryIsBoundedWhileKeysComeAndGo) {
   }
 }
 
-TEST(EvictionQueues, APlaceOfADeletedKeyIsNotThatOfItsSuccessor) {
+TEST(EvictionQueues, ThePositionOfADeletedKeyIsNotThatOfItsSuccessor) {
   for (const Policy policy : {Policy::kS3Fifo, Policy::kSieve}) {
     Cache cache(policy);
     for (int i = 0; i < 10; ++i) cache.Set(Key(i));

@@ -27,20 +27,20 @@ RecordView Delete(uint64_t index, std::string_view key) {
 }
 
 // A single shard, so that tests need no hashes.
-class KeyspaceTest : public ::testing::Test {
+class ShardTest : public ::testing::Test {
  protected:
   bool Apply(const RecordView& r) {
-    return keyspace_.Apply(HashKey(r.database, r.key, 0), r);
+    return shard_.Apply(HashKey(r.database, r.key, 0), r);
   }
   void Load(const RecordView& r) {
-    keyspace_.Load(HashKey(r.database, r.key, 0), r);
+    shard_.Load(HashKey(r.database, r.key, 0), r);
   }
   const Cell* Find(std::string_view key, WallTime now = kReadAt,
                    uint8_t database = 0) const {
-    return keyspace_.Find(HashKey(database, key, 0), database, key, now);
+    return shard_.Find(HashKey(database, key, 0), database, key, now);
   }
   const Cell* FindStored(std::string_view key) const {
-    return keyspace_.FindStored(HashKey(0, key, 0), 0, key);
+    return shard_.FindStored(HashKey(0, key, 0), 0, key);
   }
   std::string Value(std::string_view key, uint8_t database = 0) const {
     const Cell* cell = Find(key, kReadAt, database);
@@ -49,22 +49,22 @@ class KeyspaceTest : public ::testing::Test {
   std::set<std::string> TakeDirty() {
     std::set<std::string> keys;
     for (uint64_t at = 0; at < Table::kPositionEnd;) {
-      keyspace_.VisitDirty(at,
-                           [&](const Cell& cell) { keys.emplace(cell.key()); });
+      shard_.VisitDirty(at,
+                        [&](const Cell& cell) { keys.emplace(cell.key()); });
     }
     return keys;
   }
-  std::vector<std::string> TakeGone() {
+  std::vector<std::string> TakeTombstones() {
     std::vector<std::string> keys;
-    for (Tombstones gone = keyspace_.TakeGone(); !gone.empty();)
-      keys.emplace_back(gone.Take().name);
+    for (Tombstones tombstones = shard_.TakeTombstones(); !tombstones.empty();)
+      keys.emplace_back(tombstones.Take().name);
     return keys;
   }
   // Deletes all keys that have expired at `now`, `max` at a time.
   std::set<std::string> Expire(WallTime now, size_t max = 3) {
     std::set<std::string> keys;
     for (uint64_t at = 0; at < Table::kPositionEnd;) {
-      keyspace_.VisitExpired(at, now, max, [&](const Cell& cell) {
+      shard_.VisitExpired(at, now, max, [&](const Cell& cell) {
         keys.emplace(cell.key());
         return Apply(Delete(10'000, std::string(cell.key())));
       });
@@ -72,14 +72,14 @@ class KeyspaceTest : public ::testing::Test {
     return keys;
   }
   size_t keys(uint8_t database = 0) const {
-    return keyspace_.databases().at(database).keys;
+    return shard_.databases().at(database).keys;
   }
 
   PagePool pool_;
-  Keyspace keyspace_{{.track_changes = true}, pool_};
+  Shard shard_{{.track_changes = true}, pool_};
 };
 
-TEST_F(KeyspaceTest, HoldsWhatWasSet) {
+TEST_F(ShardTest, HoldsWhatWasSet) {
   EXPECT_TRUE(Apply(Set(7, "k", "v")));
   const Cell* cell = Find("k");
   ASSERT_NE(cell, nullptr);
@@ -88,7 +88,7 @@ TEST_F(KeyspaceTest, HoldsWhatWasSet) {
   EXPECT_EQ(Find("other"), nullptr);
 }
 
-TEST_F(KeyspaceTest, SkipsARecordThatIsNotAboveTheEntrysVersion) {
+TEST_F(ShardTest, SkipsARecordThatIsNotAboveTheEntrysVersion) {
   Apply(Set(7, "k", "new"));
   EXPECT_FALSE(Apply(Set(7, "k", "again")));
   EXPECT_FALSE(Apply(Set(6, "k", "old")));
@@ -96,14 +96,14 @@ TEST_F(KeyspaceTest, SkipsARecordThatIsNotAboveTheEntrysVersion) {
   EXPECT_EQ(Value("k"), "new");
 }
 
-TEST_F(KeyspaceTest, MarkersChangeNothing) {
+TEST_F(ShardTest, MarkersChangeNothing) {
   EXPECT_FALSE(Apply({RecordType::kEpoch, 1, {}, {}, "epoch"}));
   EXPECT_FALSE(Apply({RecordType::kConfiguration, 2, {}, {}, "c"}));
-  EXPECT_EQ(keyspace_.cells(), 0u);
+  EXPECT_EQ(shard_.cells(), 0u);
   EXPECT_THAT(TakeDirty(), IsEmpty());
 }
 
-TEST_F(KeyspaceTest, AValueOfAnyOtherSizeTakesItsPlace) {
+TEST_F(ShardTest, AValueOfAnyOtherSizeTakesItsPlace) {
   uint64_t index = 0;
   for (const size_t bytes : {1, 100, 99, 3000, 3000, 70'000, 200'000, 5, 0}) {
     const std::string value(bytes, 'v');
@@ -113,20 +113,20 @@ TEST_F(KeyspaceTest, AValueOfAnyOtherSizeTakesItsPlace) {
     EXPECT_EQ(Find("k")->expires_at(), WallTime{5000});
     EXPECT_EQ(Value("k"), value);
   }
-  EXPECT_EQ(keyspace_.cells(), 1u);
+  EXPECT_EQ(shard_.cells(), 1u);
 }
 
-TEST_F(KeyspaceTest, WhatIsDeletedLeavesNoBytes) {
-  const size_t empty = keyspace_.bytes().cells;
+TEST_F(ShardTest, WhatIsDeletedLeavesNoBytes) {
+  const size_t empty = shard_.bytes().cells;
   for (uint64_t i = 1; i <= 100; ++i)
     Apply(Set(i, "k" + std::to_string(i), std::string(i * 100, 'v')));
   for (uint64_t i = 1; i <= 100; ++i)
     Apply(Delete(1000 + i, "k" + std::to_string(i)));
-  EXPECT_EQ(keyspace_.bytes().cells, empty);
+  EXPECT_EQ(shard_.bytes().cells, empty);
   EXPECT_EQ(keys(), 0u);
 }
 
-TEST_F(KeyspaceTest, HidesAnExpiredEntryButKeepsIt) {
+TEST_F(ShardTest, HidesAnExpiredEntryButKeepsIt) {
   Apply(Set(1, "k", "v", {1000}));
   EXPECT_NE(Find("k", {999}), nullptr);
   EXPECT_EQ(Find("k", {1000}), nullptr);
@@ -134,7 +134,7 @@ TEST_F(KeyspaceTest, HidesAnExpiredEntryButKeepsIt) {
   EXPECT_EQ(keys(), 1u);
 }
 
-TEST_F(KeyspaceTest, ExpiresAllThatIsDueAFewAtATime) {
+TEST_F(ShardTest, ExpiresAllThatIsDueAFewAtATime) {
   for (uint64_t i = 0; i < 10; ++i)
     Apply(Set(i + 1, "k" + std::to_string(i), "v", {int64_t(i) * 100 + 1}));
   Apply(Set(11, "for ever", "v"));
@@ -144,28 +144,28 @@ TEST_F(KeyspaceTest, ExpiresAllThatIsDueAFewAtATime) {
   EXPECT_EQ(keys(), 1u);
 }
 
-TEST_F(KeyspaceTest, LooksAtNoKeyWhereNoneIsDue) {
+TEST_F(ShardTest, LooksAtNoKeyWhereNoneIsDue) {
   Apply(Set(1, "k", "v", {1000}));
   const auto none = [](const Cell&) { return true; };
   uint64_t at = 0;
-  EXPECT_FALSE(keyspace_.VisitExpired(at, {999}, 3, none));
+  EXPECT_FALSE(shard_.VisitExpired(at, {999}, 3, none));
   // After an expiry is extended, the segment is visited once too early.
   Apply(Set(2, "k", "v", {5000}));
   at = 0;
-  EXPECT_TRUE(keyspace_.VisitExpired(at, {1000}, 3, none));
+  EXPECT_TRUE(shard_.VisitExpired(at, {1000}, 3, none));
   at = 0;
-  EXPECT_FALSE(keyspace_.VisitExpired(at, {1000}, 3, none));
+  EXPECT_FALSE(shard_.VisitExpired(at, {1000}, 3, none));
 }
 
-TEST_F(KeyspaceTest, WhatCouldNotBeDeletedIsStillDue) {
+TEST_F(ShardTest, WhatCouldNotBeDeletedIsStillDue) {
   Apply(Set(1, "k", "v", {100}));
   uint64_t at = 0;
-  keyspace_.VisitExpired(at, kReadAt, 10, [](const Cell&) { return false; });
+  shard_.VisitExpired(at, kReadAt, 10, [](const Cell&) { return false; });
   EXPECT_EQ(at, 0u) << "the visit stays where it is";
   EXPECT_THAT(Expire(kReadAt), ElementsAre("k"));
 }
 
-TEST_F(KeyspaceTest, ExpiryFollowsTheLatestRecord) {
+TEST_F(ShardTest, ExpiryFollowsTheLatestRecord) {
   Apply(Set(1, "persisted", "v", {100}));
   Apply(Set(2, "persisted", "v"));
   Apply(Set(3, "prolonged", "v", {100}));
@@ -178,7 +178,7 @@ TEST_F(KeyspaceTest, ExpiryFollowsTheLatestRecord) {
 
 // --- What the disk does not have
 
-TEST_F(KeyspaceTest, WhatChangedIsDirtyUntilItIsVisited) {
+TEST_F(ShardTest, WhatChangedIsDirtyUntilItIsVisited) {
   Apply(Set(1, "a", "1"));
   Apply(Set(2, "a", "2"));
   Apply(Set(3, "b", "1"));
@@ -188,46 +188,46 @@ TEST_F(KeyspaceTest, WhatChangedIsDirtyUntilItIsVisited) {
   EXPECT_THAT(TakeDirty(), ElementsAre("a"));
 }
 
-TEST_F(KeyspaceTest, OnlyAKeyThatIsOnDiskHasToGoFromThere) {
+TEST_F(ShardTest, OnlyAKeyThatIsOnDiskHasToGoFromThere) {
   Apply(Set(1, "short-lived", "v"));
   Apply(Delete(2, "short-lived"));
   Apply(Set(3, "k", "v"));
   TakeDirty();
-  EXPECT_THAT(TakeGone(), IsEmpty());
+  EXPECT_THAT(TakeTombstones(), IsEmpty());
   Apply(Delete(4, "k"));
-  EXPECT_THAT(TakeGone(), ElementsAre("k"));
-  EXPECT_THAT(TakeGone(), IsEmpty());
+  EXPECT_THAT(TakeTombstones(), ElementsAre("k"));
+  EXPECT_THAT(TakeTombstones(), IsEmpty());
 }
 
-TEST_F(KeyspaceTest, LoadingAStateMarksNothing) {
+TEST_F(ShardTest, LoadingAStateMarksNothing) {
   Load(Set(9, "a", "1", {500}));
   EXPECT_THAT(TakeDirty(), IsEmpty());
   EXPECT_FALSE(Apply(Set(9, "a", "replayed")));
   EXPECT_THAT(Expire(kReadAt), ElementsAre("a"));
-  EXPECT_THAT(TakeGone(), ElementsAre("a")) << "its row is on disk";
+  EXPECT_THAT(TakeTombstones(), ElementsAre("a")) << "its row is on disk";
 }
 
-// As in a full sync, when the walk's entry arrives after a newer record.
-TEST_F(KeyspaceTest, TheRowOfALoadedEntryThatIsTooOldHasToGoWithItsKey) {
+// As in a full sync, when the scan's entry arrives after a newer record.
+TEST_F(ShardTest, TheRowOfALoadedEntryThatIsTooOldHasToGoWithItsKey) {
   Apply(Set(9, "a", "new"));
   Load(Set(5, "a", "old"));
   EXPECT_EQ(Value("a"), "new");
   Apply(Delete(10, "a"));
-  EXPECT_THAT(TakeGone(), ElementsAre("a"));
+  EXPECT_THAT(TakeTombstones(), ElementsAre("a"));
 }
 
-TEST_F(KeyspaceTest, WithoutTrackingNothingIsMarked) {
-  Keyspace untracked({}, pool_);
+TEST_F(ShardTest, WithoutTrackingNothingIsMarked) {
+  Shard untracked({}, pool_);
   untracked.Apply(HashKey(0, "a", 0), Set(1, "a", "1"));
   uint64_t at = 0;
   untracked.VisitDirty(at, [](const Cell&) { FAIL(); });
   untracked.Apply(HashKey(0, "a", 0), Delete(2, "a"));
-  EXPECT_TRUE(untracked.TakeGone().empty());
+  EXPECT_TRUE(untracked.TakeTombstones().empty());
 }
 
 // --- Databases
 
-TEST_F(KeyspaceTest, TheSameKeyInTwoDatabasesIsTwoKeys) {
+TEST_F(ShardTest, TheSameKeyInTwoDatabasesIsTwoKeys) {
   Apply(Set(1, "k", "zero"));
   Apply(Set(2, "k", "three", {}, 3));
   EXPECT_EQ(Value("k"), "zero");
@@ -236,35 +236,35 @@ TEST_F(KeyspaceTest, TheSameKeyInTwoDatabasesIsTwoKeys) {
   EXPECT_EQ(keys(3), 1u);
 }
 
-TEST_F(KeyspaceTest, AFlushHidesWhatIsOlderAtOnceAndErasesItLater) {
+TEST_F(ShardTest, AFlushHidesWhatIsOlderAtOnceAndErasesItLater) {
   Apply(Set(1, "old", "v", {5000}));
   Apply(Set(2, "elsewhere", "v", {}, 1));
-  keyspace_.Flush(0, 3);
+  shard_.Flush(0, 3);
   Apply(Set(4, "new", "v"));
   EXPECT_EQ(Value("old"), "(none)");
   EXPECT_EQ(FindStored("old"), nullptr);
   EXPECT_EQ(Value("elsewhere", 1), "v");
   EXPECT_EQ(keys(), 1u);
-  EXPECT_EQ(keyspace_.flushed_cells(), 1u);
-  while (keyspace_.flushed_cells() > 0) keyspace_.EraseSomeFlushed();
-  EXPECT_EQ(keyspace_.flushed_cells(), 0u);
-  EXPECT_EQ(keyspace_.cells(), 2u);
+  EXPECT_EQ(shard_.flushed_cells(), 1u);
+  while (shard_.flushed_cells() > 0) shard_.EraseSomeFlushed();
+  EXPECT_EQ(shard_.flushed_cells(), 0u);
+  EXPECT_EQ(shard_.cells(), 2u);
 }
 
-TEST_F(KeyspaceTest, AFlushedKeyThatIsSetAgainCountsOnce) {
+TEST_F(ShardTest, AFlushedKeyThatIsSetAgainCountsOnce) {
   Apply(Set(1, "k", "v", {5000}));
-  keyspace_.Flush(0, 2);
+  shard_.Flush(0, 2);
   Apply(Set(3, "k", "again"));
   EXPECT_EQ(Value("k"), "again");
   EXPECT_EQ(keys(), 1u);
-  EXPECT_EQ(keyspace_.databases()[0].expiring, 0u);
-  EXPECT_EQ(keyspace_.flushed_cells(), 0u);
+  EXPECT_EQ(shard_.databases()[0].expiring, 0u);
+  EXPECT_EQ(shard_.flushed_cells(), 0u);
 }
 
-TEST_F(KeyspaceTest, AFlushThatIsReplayedSparesWhatIsNewer) {
+TEST_F(ShardTest, AFlushThatIsReplayedKeepsWhatIsNewer) {
   Load(Set(1, "old", "v"));
   Load(Set(9, "new", "v"));
-  keyspace_.Flush(0, 5);
+  shard_.Flush(0, 5);
   EXPECT_EQ(Value("new"), "v");
   EXPECT_EQ(Value("old"), "(none)");
   EXPECT_EQ(keys(), 1u);
@@ -272,25 +272,24 @@ TEST_F(KeyspaceTest, AFlushThatIsReplayedSparesWhatIsNewer) {
   EXPECT_EQ(Value("replayed"), "(none)");
 }
 
-TEST_F(KeyspaceTest,
-       ARowOlderThanTheFlushGoesFromDiskInWhicheverOrderTheyLoad) {
+TEST_F(ShardTest, ARowOlderThanTheFlushGoesFromDiskInWhicheverOrderTheyLoad) {
   Load(Set(1, "before", "v"));
-  keyspace_.Flush(0, 5);
+  shard_.Flush(0, 5);
   Load(Set(2, "after", "v"));
-  while (keyspace_.flushed_cells() > 0) keyspace_.EraseSomeFlushed();
-  EXPECT_THAT(TakeGone(), UnorderedElementsAre("before", "after"));
+  while (shard_.flushed_cells() > 0) shard_.EraseSomeFlushed();
+  EXPECT_THAT(TakeTombstones(), UnorderedElementsAre("before", "after"));
 }
 
 // --- Many keys
 
-TEST_F(KeyspaceTest, AWalkSeesWhatIsThereTheWholeTimeWhateverElseHappens) {
+TEST_F(ShardTest, AScanSeesEveryKeyThatExistsThroughout) {
   for (uint64_t i = 1; i <= 5000; ++i)
     Apply(Set(i, "stays" + std::to_string(i), "v"));
   std::set<std::string> seen;
   uint64_t index = 5000;
   for (uint64_t at = 0; at < Table::kPositionEnd;) {
-    keyspace_.VisitSome(at, [&](const Cell& c) { seen.emplace(c.key()); });
-    // Segments are split and rebuilt between the steps of the walk.
+    shard_.VisitSome(at, [&](const Cell& c) { seen.emplace(c.key()); });
+    // Segments are split and rebuilt between the steps of the scan.
     for (int i = 0; i < 500; ++i) {
       ++index;
       Apply(Set(index, "new" + std::to_string(index), "v"));
@@ -301,17 +300,17 @@ TEST_F(KeyspaceTest, AWalkSeesWhatIsThereTheWholeTimeWhateverElseHappens) {
   EXPECT_EQ(stayed, 5000u);
 }
 
-TEST_F(KeyspaceTest, CompactionGivesPagesBackAndLosesNothing) {
+TEST_F(ShardTest, CompactionGivesPagesBackAndLosesNothing) {
   // Use cells of one size, because each size keeps a page that is not full.
   const auto key = [](uint64_t i) { return std::to_string(100'000 + i); };
   for (uint64_t i = 1; i <= 20'000; ++i)
     Apply(Set(i, key(i), std::string(100, 'v')));
   for (uint64_t i = 1; i <= 20'000; ++i)
     if (i % 20 != 0) Apply(Delete(50'000 + i, key(i)));
-  const KeyspaceBytes before = keyspace_.bytes();
-  keyspace_.BeginCompaction();
-  for (uint64_t at = 0; at < Table::kPositionEnd;) keyspace_.Compact(at);
-  const KeyspaceBytes after = keyspace_.bytes();
+  const ShardBytes before = shard_.bytes();
+  shard_.BeginCompaction();
+  for (uint64_t at = 0; at < Table::kPositionEnd;) shard_.Compact(at);
+  const ShardBytes after = shard_.bytes();
   EXPECT_LT(after.pages, before.pages / 5);
   EXPECT_LT(after.table, before.table / 4);
   EXPECT_EQ(after.cells, before.cells);
@@ -321,7 +320,7 @@ TEST_F(KeyspaceTest, CompactionGivesPagesBackAndLosesNothing) {
   EXPECT_EQ(keys(), 1000u);
 }
 
-TEST_F(KeyspaceTest, APinnedValueOutlivesItsKey) {
+TEST_F(ShardTest, APinnedValueOutlivesItsKey) {
   const std::string value(10'000, 'v');
   Apply(Set(1, "k", value));
   CellPin pin(*Find("k"));

@@ -18,26 +18,26 @@ constexpr size_t kKeys = 150'000;
 constexpr size_t kSegment = 62 * 8;
 constexpr WallTime kDue{1000};
 
-class KeyspaceWork : public ::testing::Test {
+class ShardWork : public ::testing::Test {
  protected:
   void Fill(WallTime expires_at = {}) {
     for (size_t i = 0; i < kKeys; ++i) {
       const std::string key = "key" + std::to_string(i);
-      keyspace_.Apply(HashKey(0, key, 0), {.type = RecordType::kSet,
-                                           .index = ++index_,
-                                           .expires_at = expires_at,
-                                           .key = key,
-                                           .value = "value"});
+      shard_.Apply(HashKey(0, key, 0), {.type = RecordType::kSet,
+                                        .index = ++index_,
+                                        .expires_at = expires_at,
+                                        .key = key,
+                                        .value = "value"});
     }
-    ASSERT_EQ(keyspace_.cells(), kKeys);
+    ASSERT_EQ(shard_.cells(), kKeys);
   }
 
   bool Delete(const Cell& cell, Cause cause) {
     const std::string key(cell.key());
-    return keyspace_.Apply(HashKey(0, key, 0), {.type = RecordType::kDelete,
-                                                .index = ++index_,
-                                                .key = key,
-                                                .cause = cause});
+    return shard_.Apply(HashKey(0, key, 0), {.type = RecordType::kDelete,
+                                             .index = ++index_,
+                                             .key = key,
+                                             .cause = cause});
   }
 
   // The largest result of step(position) in a round through the shard.
@@ -55,36 +55,36 @@ class KeyspaceWork : public ::testing::Test {
   }
 
   PagePool pool_;
-  Keyspace keyspace_{{.track_changes = true}, pool_};
+  Shard shard_{{.track_changes = true}, pool_};
   uint64_t index_ = 0;
 };
 
-TEST_F(KeyspaceWork, AWalkVisitsASegmentAtATime) {
+TEST_F(ShardWork, AScanVisitsASegmentAtATime) {
   Fill();
   EXPECT_LE(MostOfARound([&](uint64_t& at) {
               size_t visited = 0;
-              keyspace_.VisitSome(at, [&](const Cell&) { ++visited; });
+              shard_.VisitSome(at, [&](const Cell&) { ++visited; });
               return visited;
             }),
             kSegment);
 }
 
-TEST_F(KeyspaceWork, ACheckpointTakesASegmentAtATime) {
+TEST_F(ShardWork, ACheckpointTakesASegmentAtATime) {
   Fill();
   EXPECT_LE(MostOfARound([&](uint64_t& at) {
               size_t visited = 0;
-              keyspace_.VisitDirty(at, [&](const Cell&) { ++visited; });
+              shard_.VisitDirty(at, [&](const Cell&) { ++visited; });
               return visited;
             }),
             kSegment);
 }
 
-TEST_F(KeyspaceWork, ExpiryDeletesAsManyAsItWasTold) {
+TEST_F(ShardWork, ExpiryDeletesNoMoreThanItsLimit) {
   Fill(kDue);
   constexpr size_t kMost = 50;
   EXPECT_LE(MostOfARound([&](uint64_t& at) {
               size_t deleted = 0;
-              keyspace_.VisitExpired(at, kDue, kMost, [&](const Cell& cell) {
+              shard_.VisitExpired(at, kDue, kMost, [&](const Cell& cell) {
                 ++deleted;
                 return Delete(cell, Cause::kExpired);
               });
@@ -93,32 +93,32 @@ TEST_F(KeyspaceWork, ExpiryDeletesAsManyAsItWasTold) {
             kMost);
 }
 
-TEST_F(KeyspaceWork, AFlushTouchesNoneAndIsErasedASegmentAtATime) {
+TEST_F(ShardWork, AFlushTouchesNoneAndIsErasedASegmentAtATime) {
   Fill();
-  keyspace_.Flush(0, ++index_);
-  EXPECT_EQ(keyspace_.cells(), kKeys);
-  EXPECT_EQ(keyspace_.databases()[0].keys, 0u);
+  shard_.Flush(0, ++index_);
+  EXPECT_EQ(shard_.cells(), kKeys);
+  EXPECT_EQ(shard_.databases()[0].keys, 0u);
   size_t most = 0;
-  while (keyspace_.flushed_cells() > 0) {
-    const size_t before = keyspace_.cells();
-    keyspace_.EraseSomeFlushed();
-    most = std::max(most, before - keyspace_.cells());
+  while (shard_.flushed_cells() > 0) {
+    const size_t before = shard_.cells();
+    shard_.EraseSomeFlushed();
+    most = std::max(most, before - shard_.cells());
   }
-  EXPECT_EQ(keyspace_.cells(), 0u);
+  EXPECT_EQ(shard_.cells(), 0u);
   EXPECT_LE(most, kSegment);
 }
 
 // The change of the table's memory in one step: a segment is split, or the
 // directory doubles.
-TEST_F(KeyspaceWork, AKeyMoreGrowsTheTableByLittle) {
+TEST_F(ShardWork, AKeyMoreGrowsTheTableByLittle) {
   size_t most = 0;
   for (size_t i = 0; i < kKeys; ++i) {
-    const size_t before = keyspace_.bytes().table;
+    const size_t before = shard_.bytes().table;
     const std::string key = "key" + std::to_string(i);
-    keyspace_.Apply(HashKey(0, key, 0),
-                    {.type = RecordType::kSet, .index = ++index_, .key = key});
+    shard_.Apply(HashKey(0, key, 0),
+                 {.type = RecordType::kSet, .index = ++index_, .key = key});
     // The table may also shrink when a segment is split.
-    const size_t after = std::max(keyspace_.bytes().table, before);
+    const size_t after = std::max(shard_.bytes().table, before);
     most = std::max(most, after - before);
   }
   EXPECT_LE(most, 2 * (1 + 62) * 64u);

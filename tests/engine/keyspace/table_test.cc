@@ -51,12 +51,12 @@ TEST(Table, HoldsTheSameAsAMapUnderRandomChanges) {
         table.Compact(random.Uniform(Table::kPositionEnd));
     }
     EXPECT_EQ(table.size(), model.size());
-    std::map<std::string, std::string> walked;
+    std::map<std::string, std::string> visited;
     for (uint64_t at = 0; at < Table::kPositionEnd;) {
       table.Step(at).ForEach(
-          [&](const Cell& cell) { walked.emplace(cell.key(), cell.value()); });
+          [&](const Cell& cell) { visited.emplace(cell.key(), cell.value()); });
     }
-    EXPECT_EQ(walked, model);
+    EXPECT_EQ(visited, model);
   }
 }
 
@@ -134,7 +134,7 @@ TEST(Table, KnowsTheEarliestExpiryOfASegment) {
       actual = std::min(actual, cell.expires_at().ms);
       return true;
     });
-    EXPECT_LE(group.notes().earliest_expiry_ms, actual);
+    EXPECT_LE(group.summary().earliest_expiry_ms, actual);
     earliest = std::min(earliest, actual);
   }
   EXPECT_EQ(earliest, 9000);

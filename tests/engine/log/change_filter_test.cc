@@ -114,12 +114,12 @@ TEST(ChangeFilter, DatabaseIsOneOrAll) {
   EXPECT_EQ(Filtered({.database = 255}), Lines{});
 }
 
-TEST(ChangeFilter, EndsWhereItIsTold) {
+TEST(ChangeFilter, EndsAtTheGivenIndex) {
   EXPECT_EQ(Filtered({}, 11), (Lines{"11 db0 set user:1=one @77"}));
   EXPECT_EQ(Filtered({}, 9), Lines{});
 }
 
-TEST(ChangeFilter, TellsTheApplicationsNumbersAcrossASwap) {
+TEST(ChangeFilter, ReportsTheApplicationsNumbersAcrossASwap) {
   std::string swap;
   AppendEffect({.key = kMapKey, .value = {"\0\2\1", 3}, .database = 255}, swap);
   const std::string flush = FlushKey(1);
@@ -153,7 +153,7 @@ TEST(ChangeFilter, TellsTheApplicationsNumbersAcrossASwap) {
   EXPECT_EQ((*second)[1].key, "after");
 }
 
-TEST(ChangeFilter, DamagedBytesAreToldNotSkipped) {
+TEST(ChangeFilter, DamagedBytesAreReportedNotSkipped) {
   LogSlice slice = OneOfEach();
   slice.records.pop_back();
   DatabaseNumbers numbers;

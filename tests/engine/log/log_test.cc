@@ -41,7 +41,7 @@ void Write(Log& log, size_t bytes) {
     log.Append({.type = RecordType::kSet, .key = "key", .value = value});
 }
 
-TEST(Log, StaysWithinItsLimitWhileTheFlusherIsBusy) {
+TEST(Log, StaysWithinItsLimitWhileTheLogWriterIsBusy) {
   Log log(LogRing(0), kLimit, /*memory_only=*/false);
   log.OpenGate({});
   Write(log, kLimit);
@@ -66,8 +66,8 @@ TEST(Log, UsesItsChunksAgainAlsoThoseOfARingThatItWasGiven) {
       ring.Append({.type = RecordType::kSet, .key = "key", .value = value});
     return ring;
   };
-  Signal bell;
-  Reclaimer reclaimer(bell);
+  Signal wakeup;
+  Reclaimer reclaimer(wakeup);
   Log log(full_ring(), kLimit, /*memory_only=*/true, false, &reclaimer);
   log.OpenGate({});
   Write(log, 3 * kLimit);

@@ -8,49 +8,49 @@ namespace {
 constexpr MonoTime kAtOnce{};
 
 TEST(SyncWaiters, WhoseSyncRunsIsWokenByIt) {
-  SyncWaiters turns;
-  turns.Begin(100);
-  const auto turn = turns.Of(100);
-  EXPECT_FALSE(turns.Await(turn, kAtOnce));
-  turns.End();
-  EXPECT_TRUE(turns.Await(turn, kAtOnce));
+  SyncWaiters waiters;
+  waiters.Begin(100);
+  const auto ticket = waiters.TicketFor(100);
+  EXPECT_FALSE(waiters.Await(ticket, kAtOnce));
+  waiters.End();
+  EXPECT_TRUE(waiters.Await(ticket, kAtOnce));
 }
 
 TEST(SyncWaiters, WhoComesWhileOneRunsSleepsUntilTheNext) {
-  SyncWaiters turns;
-  turns.Begin(100);
-  const auto turn = turns.Of(101);
-  turns.End();
-  EXPECT_FALSE(turns.Await(turn, kAtOnce));
-  turns.Begin(102);
-  EXPECT_FALSE(turns.Await(turn, kAtOnce));
-  turns.End();
-  EXPECT_TRUE(turns.Await(turn, kAtOnce));
+  SyncWaiters waiters;
+  waiters.Begin(100);
+  const auto ticket = waiters.TicketFor(101);
+  waiters.End();
+  EXPECT_FALSE(waiters.Await(ticket, kAtOnce));
+  waiters.Begin(102);
+  EXPECT_FALSE(waiters.Await(ticket, kAtOnce));
+  waiters.End();
+  EXPECT_TRUE(waiters.Await(ticket, kAtOnce));
 }
 
 // Even if an earlier sync had the index, which may now belong to another data
 // set.
 TEST(SyncWaiters, WhileNoneRunsEverybodyWaitsForTheNext) {
-  SyncWaiters turns;
+  SyncWaiters waiters;
   for (int i = 0; i < 3; ++i) {
-    turns.Begin(100);
-    turns.End();
-    const auto turn = turns.Of(50);
-    EXPECT_FALSE(turns.Await(turn, kAtOnce));
-    turns.Begin(60);
-    turns.End();
-    EXPECT_TRUE(turns.Await(turn, kAtOnce));
+    waiters.Begin(100);
+    waiters.End();
+    const auto ticket = waiters.TicketFor(50);
+    EXPECT_FALSE(waiters.Await(ticket, kAtOnce));
+    waiters.Begin(60);
+    waiters.End();
+    EXPECT_TRUE(waiters.Await(ticket, kAtOnce));
   }
 }
 
-TEST(SyncWaiters, WakeAllWakesBothTurns) {
-  SyncWaiters turns;
-  turns.Begin(100);
-  const auto now = turns.Of(100);
-  const auto next = turns.Of(101);
-  turns.WakeAll();
-  EXPECT_TRUE(turns.Await(now, kAtOnce));
-  EXPECT_TRUE(turns.Await(next, kAtOnce));
+TEST(SyncWaiters, WakeAllWakesTheWaitersOfBothSyncs) {
+  SyncWaiters waiters;
+  waiters.Begin(100);
+  const auto now = waiters.TicketFor(100);
+  const auto next = waiters.TicketFor(101);
+  waiters.WakeAll();
+  EXPECT_TRUE(waiters.Await(now, kAtOnce));
+  EXPECT_TRUE(waiters.Await(next, kAtOnce));
 }
 
 }  // namespace

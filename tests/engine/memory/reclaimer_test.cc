@@ -22,13 +22,13 @@ constexpr size_t kBytes = LargeMemory::kBytesMin;
 constexpr MonoTime kPast{};
 
 TEST(Reclaimer, HoweverMuchIsGivenIsFreedByDrain) {
-  Signal bell;
-  Reclaimer reclaimer(bell);
+  Signal wakeup;
+  Reclaimer reclaimer(wakeup);
   constexpr uint64_t kMany = 3000;
   for (uint64_t i = 0; i < kMany; ++i) {
-    const uint64_t seen = bell.Seen();
+    const uint64_t seen = wakeup.Seen();
     reclaimer.Give(::operator new(kBytes), kBytes);
-    EXPECT_NE(bell.Seen(), seen);
+    EXPECT_NE(wakeup.Seen(), seen);
   }
   EXPECT_EQ(reclaimer.counts().waiting, kMany);
   EXPECT_EQ(reclaimer.counts().waiting_bytes, kMany * kBytes);
@@ -40,17 +40,18 @@ TEST(Reclaimer, HoweverMuchIsGivenIsFreedByDrain) {
 }
 
 TEST(Reclaimer, WhoeverWantsMoreWaitsWhileTooMuchIsToBeFreed) {
-  Signal bell;
-  Reclaimer reclaimer(bell);
-  EXPECT_TRUE(reclaimer.AwaitRoom(kPast).ok());
+  Signal wakeup;
+  Reclaimer reclaimer(wakeup);
+  EXPECT_TRUE(reclaimer.AwaitCapacity(kPast).ok());
   reclaimer.Give(::operator new(kBytes), Reclaimer::kWaitingMax - 1);
-  EXPECT_TRUE(reclaimer.AwaitRoom(kPast).ok());
+  EXPECT_TRUE(reclaimer.AwaitCapacity(kPast).ok());
   reclaimer.Give(::operator new(kBytes), kBytes);
-  EXPECT_EQ(reclaimer.AwaitRoom(kPast).code(),
+  EXPECT_EQ(reclaimer.AwaitCapacity(kPast).code(),
             absl::StatusCode::kResourceExhausted);
   EXPECT_EQ(reclaimer.counts().refused, 1u);
   EXPECT_EQ(reclaimer.counts().delays.ended, 0u) << "it has not waited";
-  std::thread waits([&] { EXPECT_TRUE(reclaimer.AwaitRoom(kForever).ok()); });
+  std::thread waits(
+      [&] { EXPECT_TRUE(reclaimer.AwaitCapacity(kForever).ok()); });
   while (reclaimer.counts().delays.now == 0) std::this_thread::yield();
   reclaimer.Drain();
   waits.join();
@@ -59,8 +60,8 @@ TEST(Reclaimer, WhoeverWantsMoreWaitsWhileTooMuchIsToBeFreed) {
 }
 
 TEST(Reclaimer, WhatOwnsMuchMemoryIsDestroyedByDrain) {
-  Signal bell;
-  Reclaimer reclaimer(bell);
+  Signal wakeup;
+  Reclaimer reclaimer(wakeup);
   const auto counted = std::make_shared<int>(0);
   std::vector<std::shared_ptr<int>> owner{counted};
   reclaimer.FreeLater(owner, kBytes - 1);
@@ -79,11 +80,11 @@ TEST(Reclaimer, WhatOwnsMuchMemoryIsDestroyedByDrain) {
 }
 
 TEST(Reclaimer, AfterItIsClosedWhoeverGivesFrees) {
-  auto bell = std::make_unique<Signal>();
-  Reclaimer reclaimer(*bell);
+  auto wakeup = std::make_unique<Signal>();
+  Reclaimer reclaimer(*wakeup);
   reclaimer.Give(::operator new(kBytes), kBytes);
   reclaimer.Close();
-  bell.reset();
+  wakeup.reset();
   EXPECT_EQ(reclaimer.counts().waiting, 0u);
   reclaimer.Give(::operator new(kBytes), kBytes);
   EXPECT_EQ(reclaimer.counts().waiting, 0u);
@@ -101,7 +102,7 @@ class CellReclaim : public testing::Test {
 
   PagePool pool_;
   std::shared_ptr<Reclaimer> reclaimer_ =
-      std::make_shared<Reclaimer>(pool_.bell());
+      std::make_shared<Reclaimer>(pool_.wakeup());
   CellHeap heap_{pool_, reclaimer_};
 };
 
@@ -154,7 +155,7 @@ TEST_F(CellReclaim, TheLastPinHandsOver) {
 TEST_F(CellReclaim, APinMayOutliveReclaimerAndHeap) {
   CellPin pin;
   {
-    auto reclaimer = std::make_shared<Reclaimer>(pool_.bell());
+    auto reclaimer = std::make_shared<Reclaimer>(pool_.wakeup());
     CellHeap heap(pool_, reclaimer);
     const std::string value(100'000, 'v');
     Cell* const cell = heap.Make({.key = "k", .value = value});

@@ -8,14 +8,14 @@ namespace vigil::engine {
 namespace {
 
 // Includes expired keys, because they are also on disk and on replicas.
-absl::StatusOr<ModelState> Walked(const Engine& engine,
-                                  const ModelState& expected) {
+absl::StatusOr<ModelState> ReadSnapshot(const Engine& engine,
+                                        const ModelState& expected) {
   ModelState state;
   state.databases.resize(expected.databases.size());
   state.physical = expected.physical;
-  const auto walk = engine.Walk();
-  while (!walk->done()) {
-    const std::string some = walk->Next(10'000);
+  const auto iterator = engine.NewSnapshotIterator();
+  while (!iterator->done()) {
+    const std::string some = iterator->Next(10'000);
     const auto records = DecodeRecords(some);
     if (!records.ok()) return records.status();
     for (const auto& [record, bytes] : *records) {
@@ -55,9 +55,10 @@ std::string CompareWhole(const Engine& engine, const ModelState& expected,
     });
   }
   if (visited != live) return "ForEach: " + Difference(live, visited);
-  const auto walked = Walked(engine, expected);
-  if (!walked.ok()) return "the walk: " + walked.status().ToString();
-  if (*walked != expected) return "the walk: " + Difference(expected, *walked);
+  const auto snapshot = ReadSnapshot(engine, expected);
+  if (!snapshot.ok()) return "the snapshot: " + snapshot.status().ToString();
+  if (*snapshot != expected)
+    return "the snapshot: " + Difference(expected, *snapshot);
   return "";
 }
 

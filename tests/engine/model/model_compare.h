@@ -16,7 +16,7 @@ namespace vigil::engine {
 // string.
 
 // Compares every key, value, version and expiry of every database, through
-// ForEach, KeyCount and a walk.
+// ForEach, KeyCount and a snapshot.
 std::string CompareWhole(const Engine& engine, const ModelState& expected,
                          int64_t now_ms);
 std::string CompareEntry(const std::optional<Entry>& actual,

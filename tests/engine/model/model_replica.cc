@@ -61,7 +61,7 @@ std::string ModelReplica::Step(const Engine& master, const ModelStore& model) {
 
 std::string ModelReplica::CatchUp(const Engine& master,
                                   const ModelStore& model) {
-  while (engine_->last_index() < master.last_index() || common_ || walk_) {
+  while (engine_->last_index() < master.last_index() || common_ || iterator_) {
     if (std::string wrong = GoOn(master); !wrong.empty()) return wrong;
   }
   return Compare(model);
@@ -69,7 +69,7 @@ std::string ModelReplica::CatchUp(const Engine& master,
 
 std::string ModelReplica::GoOn(const Engine& master) {
   if (rewinding_) return StepOfRewind(master);
-  return walk_ != nullptr ? StepOfSync(master) : Follow(master);
+  return iterator_ != nullptr ? StepOfSync(master) : Follow(master);
 }
 
 std::string ModelReplica::Compare(const ModelStore& model) const {
@@ -194,9 +194,9 @@ std::string ModelReplica::StepOfRewind(const Engine& master) {
 // --- By a full sync
 
 void ModelReplica::DropSync() {
-  walk_.reset();
+  iterator_.reset();
   held_back_.clear();
-  walked_ = false;
+  snapshot_done_ = false;
   rewinding_ = false;
   keys_.clear();
   engine_->DropStaging();
@@ -205,8 +205,8 @@ void ModelReplica::DropSync() {
 
 std::string ModelReplica::BeginSync(const Engine& master) {
   DropSync();
-  walk_ = master.Walk();
-  staged_ = walk_->begin_index();
+  iterator_ = master.NewSnapshotIterator();
+  staged_ = iterator_->begin_index();
   return Wrong("BeginStaging", engine_->BeginStaging(staged_));
 }
 
@@ -216,13 +216,13 @@ std::string ModelReplica::StepOfSync(const Engine& master) {
       return StageLog(master, 1 + random_.Uniform(10'000));
     case 1:
     case 2: {
-      std::string some = walk_->Next(1 + random_.Uniform(2000));
-      walked_ = walk_->done();
+      std::string some = iterator_->Next(1 + random_.Uniform(2000));
+      snapshot_done_ = iterator_->done();
       if (!some.empty()) held_back_.push_back(std::move(some));
       return "";
     }
     default: {
-      if (held_back_.empty()) return walked_ ? FinishSync(master) : "";
+      if (held_back_.empty()) return snapshot_done_ ? FinishSync(master) : "";
       std::swap(held_back_[random_.Uniform(held_back_.size())],
                 held_back_.back());
       const std::string some = std::move(held_back_.back());
@@ -251,13 +251,14 @@ std::string ModelReplica::StageLog(const Engine& master, size_t bytes_max) {
 }
 
 std::string ModelReplica::FinishSync(const Engine& master) {
-  while (walk_ != nullptr && walked_ && staged_ < master.last_index()) {
+  while (iterator_ != nullptr && snapshot_done_ &&
+         staged_ < master.last_index()) {
     if (std::string wrong = StageLog(master, 100'000); !wrong.empty())
       return wrong;
   }
-  if (!walked_) return "";  // the full sync began again
-  walk_.reset();
-  walked_ = false;
+  if (!snapshot_done_) return "";  // the full sync began again
+  iterator_.reset();
+  snapshot_done_ = false;
   ++full_syncs_;
   common_.reset();
   return Wrong("CommitStaging",

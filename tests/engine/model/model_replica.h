@@ -69,8 +69,8 @@ class ModelReplica {
   std::vector<std::string> keys_;
 
   // The state of the current full sync.
-  std::unique_ptr<SnapshotIterator> walk_;
-  bool walked_ = false;
+  std::unique_ptr<SnapshotIterator> iterator_;
+  bool snapshot_done_ = false;
   std::vector<std::string> held_back_;
   uint64_t staged_ = 0;  // index of the last staged record
   uint64_t full_syncs_ = 0;

@@ -145,15 +145,15 @@ StatusCode ModelStore::Validate(const Mutation& mutation) const {
 }
 
 std::optional<ModelEntry> ModelStore::Present(const Changes& changes,
-                                              const Place& place,
+                                              const QualifiedKey& name,
                                               int64_t now_ms) const {
-  const auto it = changes.find(place);
+  const auto it = changes.find(name);
   if (it != changes.end()) {
     const bool expired = it->second && it->second->expires_ms != 0 &&
                          it->second->expires_ms <= now_ms;
     return expired ? std::nullopt : it->second;
   }
-  const ModelEntry* entry = Find(place.first, place.second, now_ms);
+  const ModelEntry* entry = Find(name.first, name.second, now_ms);
   return entry == nullptr ? std::nullopt : std::optional(*entry);
 }
 
@@ -206,8 +206,8 @@ StatusCode ModelStore::Do(const Mutation& mutation, int64_t now_ms,
                           Changes& changes, MutationResult& result) const {
   if (mutation.kind == Mutation::Kind::kRename)
     return DoRename(mutation, now_ms, changes, result);
-  const Place place(mutation.database, mutation.key);
-  const std::optional<ModelEntry> present = Present(changes, place, now_ms);
+  const QualifiedKey name(mutation.database, mutation.key);
+  const std::optional<ModelEntry> present = Present(changes, name, now_ms);
   if (mutation.want_previous && present) {
     result.previous =
         Entry{present->value, present->version, WallTime{present->expires_ms}};
@@ -225,7 +225,7 @@ StatusCode ModelStore::Do(const Mutation& mutation, int64_t now_ms,
       break;
     case Mutation::Kind::kDelete:
       result.applied = present.has_value();
-      if (present) changes[place] = std::nullopt;
+      if (present) changes[name] = std::nullopt;
       return StatusCode::kOk;
     case Mutation::Kind::kExpire: {
       result.applied =
@@ -235,7 +235,7 @@ StatusCode ModelStore::Do(const Mutation& mutation, int64_t now_ms,
       if (!result.applied || entry.expires_ms == present->expires_ms)
         return StatusCode::kOk;
       if (!entry.LiveAt(now_ms)) {
-        changes[place] = std::nullopt;
+        changes[name] = std::nullopt;
         return StatusCode::kOk;
       }
       break;
@@ -248,15 +248,15 @@ StatusCode ModelStore::Do(const Mutation& mutation, int64_t now_ms,
       if (code != StatusCode::kOk) return code;
     }
   }
-  if (changed) changes[place] = std::move(entry);
+  if (changed) changes[name] = std::move(entry);
   return StatusCode::kOk;
 }
 
 StatusCode ModelStore::DoRename(const Mutation& mutation, int64_t now_ms,
                                 Changes& changes,
                                 MutationResult& result) const {
-  const Place from(mutation.database, mutation.key);
-  const Place to(mutation.database, mutation.value);
+  const QualifiedKey from(mutation.database, mutation.key);
+  const QualifiedKey to(mutation.database, mutation.value);
   std::optional<ModelEntry> moved = Present(changes, from, now_ms);
   if (!moved) return StatusCode::kNotFound;
   if (!Holds(mutation, Present(changes, to, now_ms)))
@@ -300,8 +300,8 @@ ModelStore::Answer ModelStore::MutateMany(
   }
   if (changes.empty()) return answer;
   size_t bytes = 0;
-  for (const auto& [place, entry] : changes)
-    bytes += place.second.size() + (entry ? entry->value.size() : 0);
+  for (const auto& [name, entry] : changes)
+    bytes += name.second.size() + (entry ? entry->value.size() : 0);
   const size_t bytes_max = 2 * limits_.key_bytes + limits_.value_bytes + 64;
   if (bytes > bytes_max) {
     answer.code = StatusCode::kInvalidArgument;
@@ -335,14 +335,14 @@ bool ModelStore::DeleteExpired(int database, std::string_view key,
   const auto it = entries.find(key);
   if (it == entries.end() || it->second.LiveAt(now_ms)) return false;
   Record record;
-  record.changes[Place(database, key)] = std::nullopt;
+  record.changes[QualifiedKey(database, key)] = std::nullopt;
   Append(std::move(record));
   return true;
 }
 
 uint64_t ModelStore::Append(Record record) {
   const uint64_t index = history_.size() + 1;
-  for (auto& [place, entry] : record.changes) {
+  for (auto& [name, entry] : record.changes) {
     if (entry) entry->version = index;
   }
   Replay(record, state_);
@@ -354,11 +354,11 @@ void ModelStore::Replay(const Record& record, ModelState& state) {
   const auto at = [&state](int database) -> ModelDatabase& {
     return state.databases[static_cast<size_t>(database)];
   };
-  for (const auto& [place, entry] : record.changes) {
+  for (const auto& [name, entry] : record.changes) {
     if (entry) {
-      at(place.first)[place.second] = *entry;
+      at(name.first)[name.second] = *entry;
     } else {
-      at(place.first).erase(place.second);
+      at(name.first).erase(name.second);
     }
   }
   for (const int database : record.flushed) at(database).clear();

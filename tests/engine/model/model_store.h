@@ -86,9 +86,9 @@ class ModelStore {
   void ForgetAfter(uint64_t index);
 
  private:
-  using Place = std::pair<int, std::string>;
+  using QualifiedKey = std::pair<int, std::string>;
   // The keys that a record changed; nullopt for a deleted key.
-  using Changes = std::map<Place, std::optional<ModelEntry>>;
+  using Changes = std::map<QualifiedKey, std::optional<ModelEntry>>;
   struct Record {
     Changes changes;
     std::vector<int> flushed;
@@ -98,7 +98,8 @@ class ModelStore {
   static void Replay(const Record& record, ModelState& state);
   uint64_t Append(Record record);
   // The entry as it is after `changes`.
-  std::optional<ModelEntry> Present(const Changes& changes, const Place& place,
+  std::optional<ModelEntry> Present(const Changes& changes,
+                                    const QualifiedKey& name,
                                     int64_t now_ms) const;
   absl::StatusCode Validate(const Mutation& mutation) const;
   // Applies a single mutation, or one of a batch. Returns kAborted if a

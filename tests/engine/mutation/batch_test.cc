@@ -13,14 +13,14 @@ using Kind = Mutation::Kind;
 
 class BatchTest : public ::testing::Test {
  protected:
-  using Place = std::pair<uint8_t, std::string>;
+  using QualifiedKey = std::pair<uint8_t, std::string>;
 
   absl::Status Decide(const std::vector<Mutation>& mutations) {
     batch_ = {};
     return batch_.Decide(
         mutations,
         [this](uint8_t database, std::string_view key) -> KeyState {
-          const auto it = present_.find(Place(database, key));
+          const auto it = present_.find(QualifiedKey(database, key));
           if (it == present_.end()) return {};
           return {true, it->second, 7, {5000}};
         },
@@ -45,7 +45,7 @@ class BatchTest : public ::testing::Test {
   }
   using Strings = std::vector<std::string>;
 
-  std::map<Place, std::string> present_;
+  std::map<QualifiedKey, std::string> present_;
   Batch batch_;
 };
 

@@ -1,4 +1,5 @@
-// Tests of notes: a note is in the same record as its write, or neither exists.
+// Tests of dedup entries: a dedup entry is in the same record as its write, or
+// neither exists.
 #include "engine/mutation/dedup_entry.h"
 
 #include <gtest/gtest.h>
@@ -21,8 +22,8 @@ class DedupEntryTest : public EngineTest {
     engine_->OpenGate({});
   }
 
-  // A note with the value "<text>", which is refused if it already exists with
-  // that value.
+  // A dedup entry with the value "<text>", which is refused if it already
+  // exists with that value.
   DedupEntry Once(std::string text, bool always = false) {
     return {.key = "once/1",
             .gate = engine_->gate(),
@@ -54,29 +55,30 @@ class DedupEntryTest : public EngineTest {
     }
     return effects;
   }
-  static LogEffect NoteAt(uint64_t index) {
+  static LogEffect DedupEntryAt(uint64_t index) {
     return {index, "once/1", kOwnDatabase};
   }
 
-  absl::StatusOr<MutationResult> Increment(DedupEntry& note) {
+  absl::StatusOr<MutationResult> Increment(DedupEntry& dedup) {
     return engine_->Mutate(
         {.kind = Mutation::Kind::kIncrement, .key = "n", .delta = 1}, kAtOnce,
-        &note);
+        &dedup);
   }
 };
 
 TEST_F(DedupEntryTest, IsInTheRecordOfItsWrite) {
-  DedupEntry note = Once("a");
+  DedupEntry dedup = Once("a");
   const uint64_t before = engine_->last_index();
-  const auto done = Increment(note);
+  const auto done = Increment(dedup);
   ASSERT_TRUE(done.ok()) << done.status();
   EXPECT_EQ(done->integer, 1);
-  EXPECT_EQ(done->index, note.index);
+  EXPECT_EQ(done->index, dedup.index);
   EXPECT_EQ(LogAfter(before),
-            (std::vector<LogEffect>{{note.index, "n", 0}, NoteAt(note.index)}));
+            (std::vector<LogEffect>{{dedup.index, "n", 0},
+                                    DedupEntryAt(dedup.index)}));
 }
 
-TEST_F(DedupEntryTest, ItsCheckEndsTheWriteAndTellsWhichRecordHasIt) {
+TEST_F(DedupEntryTest, ItsCheckEndsTheWriteAndSeesWhichRecordHasIt) {
   DedupEntry first = Once("a");
   ASSERT_TRUE(Increment(first).ok());
   DedupEntry again = Once("a");
@@ -92,8 +94,8 @@ TEST_F(DedupEntryTest,
   for (int synced = 0; synced < 2; ++synced) {
     const std::string text = absl::StrCat("t", synced);
     const std::string before = Get("n");
-    DedupEntry note = Once(text);
-    const auto done = Increment(note);
+    DedupEntry dedup = Once(text);
+    const auto done = Increment(dedup);
     ASSERT_TRUE(done.ok());
     if (synced != 0) {
       ASSERT_TRUE(engine_->Sync().ok());
@@ -118,11 +120,11 @@ TEST_F(DedupEntryTest, WhatChangesNothingHasOneOnlyIfAsked) {
   EXPECT_EQ(engine_->last_index(), before);
 
   DedupEntry always = Once("a", /*always=*/true);
-  const auto noted = engine_->Mutate(absent, kAtOnce, &always);
-  ASSERT_TRUE(noted.ok());
-  EXPECT_FALSE(noted->applied);
-  EXPECT_EQ(noted->index, 0u) << "nothing was changed";
-  EXPECT_EQ(LogAfter(before), std::vector<LogEffect>{NoteAt(before + 1)});
+  const auto recorded = engine_->Mutate(absent, kAtOnce, &always);
+  ASSERT_TRUE(recorded.ok());
+  EXPECT_FALSE(recorded->applied);
+  EXPECT_EQ(recorded->index, 0u) << "nothing was changed";
+  EXPECT_EQ(LogAfter(before), std::vector<LogEffect>{DedupEntryAt(before + 1)});
 }
 
 TEST_F(DedupEntryTest, SoHasAnErrorOfTheMutationItself) {
@@ -130,14 +132,14 @@ TEST_F(DedupEntryTest, SoHasAnErrorOfTheMutationItself) {
   DedupEntry plain = Once("a");
   EXPECT_TRUE(absl::IsInvalidArgument(Increment(plain).status()));
   EXPECT_EQ(plain.index, 0u);
-  absl::Status told;
+  absl::Status reported;
   DedupEntry always = Once("a", /*always=*/true);
   always.value = [&](const absl::Status& verdict, auto) {
-    told = verdict;
+    reported = verdict;
     return std::string("a");
   };
   EXPECT_TRUE(absl::IsInvalidArgument(Increment(always).status()));
-  EXPECT_TRUE(absl::IsInvalidArgument(told)) << told;
+  EXPECT_TRUE(absl::IsInvalidArgument(reported)) << reported;
   EXPECT_EQ(always.index, engine_->last_index());
   const Mutation batch[] = {{.key = "k", .value = "v"},
                             {.kind = Mutation::Kind::kCheck,
@@ -147,18 +149,18 @@ TEST_F(DedupEntryTest, SoHasAnErrorOfTheMutationItself) {
   const uint64_t before = engine_->last_index();
   EXPECT_TRUE(
       absl::IsAborted(engine_->MutateMany(batch, kAtOnce, &aborted).status()));
-  EXPECT_EQ(LogAfter(before), std::vector<LogEffect>{NoteAt(before + 1)});
+  EXPECT_EQ(LogAfter(before), std::vector<LogEffect>{DedupEntryAt(before + 1)});
   EXPECT_EQ(Get("k"), "(none)");
 }
 
-TEST_F(DedupEntryTest, AnotherOpeningOfTheGateIsNotTheOneThatTheWriterSaw) {
-  DedupEntry note = Once("a");
+TEST_F(DedupEntryTest, IsRefusedInAnotherGenerationOfTheGate) {
+  DedupEntry dedup = Once("a");
   engine_->CloseGate();
   engine_->OpenGate({});
-  EXPECT_TRUE(absl::IsFailedPrecondition(Increment(note).status()));
+  EXPECT_TRUE(absl::IsFailedPrecondition(Increment(dedup).status()));
   const int all[] = {0};
-  EXPECT_TRUE(
-      absl::IsFailedPrecondition(engine_->Flush(all, kAtOnce, &note).status()));
+  EXPECT_TRUE(absl::IsFailedPrecondition(
+      engine_->Flush(all, kAtOnce, &dedup).status()));
   DedupEntry now = Once("a");
   EXPECT_TRUE(Increment(now).ok());
 }
@@ -181,13 +183,14 @@ TEST_F(DedupEntryTest, GoesWithFlushAndSwapToo) {
 TEST_F(DedupEntryTest, IsRewoundWithItsWrite) {
   Set("k", "v");
   const uint64_t common = engine_->last_index();
-  DedupEntry note = Once("a");
-  ASSERT_TRUE(Increment(note).ok());
+  DedupEntry dedup = Once("a");
+  ASSERT_TRUE(Increment(dedup).ok());
   ASSERT_TRUE(engine_->Persist().ok());
   engine_->CloseGate();
   const auto keys = engine_->BeginRewind(common, 1 << 20);
   ASSERT_TRUE(keys.ok()) << keys.status();
-  // This is the answer of a master that has neither the key nor the note.
+  // This is the answer of a master that has neither the key nor the dedup
+  // entry.
   EXPECT_TRUE(
       engine_
           ->LookUp((*keys)[0], 1 << 20, [](const std::string&) { return true; })
@@ -203,9 +206,9 @@ TEST_F(DedupEntryTest, IsRewoundWithItsWrite) {
 }
 
 TEST_F(DedupEntryTest, ExpiresWithoutCountingAsAKey) {
-  DedupEntry note = Once("a");
-  note.expires_at = {clock_.Wall().ms + 1000};
-  ASSERT_TRUE(Increment(note).ok());
+  DedupEntry dedup = Once("a");
+  dedup.expires_at = {clock_.Wall().ms + 1000};
+  ASSERT_TRUE(Increment(dedup).ok());
   EXPECT_EQ(engine_->status().keys, 1u);
   clock_.Advance(absl::Seconds(2));
   engine_->DeleteExpired();
@@ -222,9 +225,9 @@ TEST_F(DedupEntryTest, TakesNoPartInMaxMemory) {
   const std::string value(10000, 'v');
   int keys = 0;
   while (engine_->Set(absl::StrCat(keys), value, {}, kAtOnce).ok()) ++keys;
-  DedupEntry note = Once("a");
+  DedupEntry dedup = Once("a");
   const auto deleted = engine_->Mutate(
-      {.kind = Mutation::Kind::kDelete, .key = "0"}, kAtOnce, &note);
+      {.kind = Mutation::Kind::kDelete, .key = "0"}, kAtOnce, &dedup);
   EXPECT_TRUE(deleted.ok()) << deleted.status();
 }
 

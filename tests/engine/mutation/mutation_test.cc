@@ -82,7 +82,7 @@ TEST(MutationConditions, Table) {
   }
 }
 
-TEST(MutationConditions, ThePreviousEntryIsToldEvenIfTheyDoNotHold) {
+TEST(MutationConditions, ThePreviousEntryIsReturnedEvenIfTheyDoNotHold) {
   Mutation mutation{.key = "k", .value = "new"};
   mutation.existence = Mutation::Existence::kAbsent;
   mutation.want_previous = true;

@@ -56,7 +56,7 @@ class RocksDbBackup : public ::testing::Test {
     if (!copy.ok()) return copy.status();
     return ReadBack(**copy);
   }
-  // Records what the copy contains, because the model can only judge it after
+  // Records what the copy contains, because the model can only check it after
   // its writer has stopped.
   void BackUpAndRestore() {
     const Promised least = model_.promised();
@@ -267,7 +267,7 @@ TEST_F(RocksDbBackup, WhatACrashedRestoreLeftIsReplaced) {
 
 // The first restore was given up while its disk hung. Later it would delete the
 // files of the second.
-TEST_F(RocksDbBackup, TwoRestoresDoNotWorkInOnePlace) {
+TEST_F(RocksDbBackup, TwoRestoresDoNotShareADirectory) {
   Run(20);
   ASSERT_TRUE(Backup().ok());
   {
@@ -280,19 +280,19 @@ TEST_F(RocksDbBackup, TwoRestoresDoNotWorkInOnePlace) {
   EXPECT_TRUE(Restore().ok());
 }
 
-TEST_F(RocksDbBackup, TellsItsProgress) {
+TEST_F(RocksDbBackup, ReportsItsProgress) {
   Run(100);
-  std::vector<Progress> told;
-  const OnProgress tell = [&](const Progress& p) { told.push_back(p); };
-  ASSERT_TRUE(storage_->Backup(backup(), kLabels, tell, {}).ok());
-  ASSERT_FALSE(told.empty());
-  EXPECT_EQ(told.back().what, "backup");
+  std::vector<Progress> reported;
+  const OnProgress report = [&](const Progress& p) { reported.push_back(p); };
+  ASSERT_TRUE(storage_->Backup(backup(), kLabels, report, {}).ok());
+  ASSERT_FALSE(reported.empty());
+  EXPECT_EQ(reported.back().what, "backup");
   const uint64_t bytes = Verify()->bytes();
-  EXPECT_EQ(told.back().done_bytes, bytes);
-  EXPECT_EQ(told.back().total_bytes_estimate, bytes);
-  ASSERT_TRUE(VerifyBackup(backup(), tell, {}).ok());
-  EXPECT_EQ(told.back().what, "verify");
-  EXPECT_EQ(told.back().done_bytes, bytes);
+  EXPECT_EQ(reported.back().done_bytes, bytes);
+  EXPECT_EQ(reported.back().total_bytes_estimate, bytes);
+  ASSERT_TRUE(VerifyBackup(backup(), report, {}).ok());
+  EXPECT_EQ(reported.back().what, "verify");
+  EXPECT_EQ(reported.back().done_bytes, bytes);
 }
 
 // Each file operation fails in turn: the result is a complete backup, or

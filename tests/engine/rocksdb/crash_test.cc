@@ -85,7 +85,7 @@ class RocksDbCrash : public ::testing::TestWithParam<uint64_t> {
     return absl::OkStatus();
   }
 
-  // Opens and judges what a crash left. Crashes again during the opening, up to
+  // Opens and checks what a crash left. Crashes again during the opening, up to
   // `depth` times.
   void Check(const Remains& remains, int depth) {
     const std::string& dir = remains.dir->path();
@@ -97,7 +97,7 @@ class RocksDbCrash : public ::testing::TestWithParam<uint64_t> {
         files->SetHook([&](FileChange, const std::string&) {
           MutexLock lock(mu_);
           if (opened || random_.Uniform(20) != 0) return;
-          // Opening acknowledges nothing, so the result is judged like the
+          // Opening acknowledges nothing, so the result is checked like the
           // first crash.
           CutNow(*files, Cut::kPower, remains.least, more);
           more.back().cut = remains.cut;

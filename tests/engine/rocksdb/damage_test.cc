@@ -153,21 +153,22 @@ TEST(RocksDbDamage, PowerCutAnywhereInTheUnsyncedPartKeepsWhatWasSynced) {
   }
 }
 
-TEST(RocksDbDamage, ATornEndIsTold) {
+TEST(RocksDbDamage, ATornEndIsLogged) {
   const RunningDirectory running(5, 5);
   for (const size_t torn : {0, 3}) {
     const TempDir copy;
     running.CopyTo(copy);
     const fs::path wal = NewestWal(copy.path());
     fs::resize_file(wal, RecordBytes(wal) - torn);
-    std::string told;
+    std::string reported;
     const auto storage = OpenRocksDbStorage(
-        copy.path(), [&](LogLevel, std::string_view line) { told += line; });
+        copy.path(),
+        [&](LogLevel, std::string_view line) { reported += line; });
     ASSERT_TRUE(storage.ok()) << storage.status();
     if (torn == 0) {
-      EXPECT_EQ(told, "");
+      EXPECT_EQ(reported, "");
     } else {
-      EXPECT_THAT(told, ::testing::HasSubstr("is cut off"));
+      EXPECT_THAT(reported, ::testing::HasSubstr("is cut off"));
     }
   }
 }

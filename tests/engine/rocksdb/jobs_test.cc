@@ -18,7 +18,7 @@ class NicenessJob {
   void Schedule(RocksDbJobs& jobs, Priority priority) {
     jobs.Schedule(
         [](void* job) {
-          static_cast<NicenessJob*>(job)->told_.set_value(
+          static_cast<NicenessJob*>(job)->reported_.set_value(
               getpriority(PRIO_PROCESS, 0));
         },
         this, priority, nullptr, nullptr);
@@ -30,8 +30,8 @@ class NicenessJob {
   int Await() { return niceness_.get(); }
 
  private:
-  std::promise<int> told_;
-  std::future<int> niceness_ = told_.get_future();
+  std::promise<int> reported_;
+  std::future<int> niceness_ = reported_.get_future();
 };
 
 TEST(RocksDbJobsTest, GiveWayToTheThreadThatOpened) {

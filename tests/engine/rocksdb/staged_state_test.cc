@@ -29,7 +29,7 @@ class StagedStateTest : public ::testing::Test {
 
   // Adds the keys from the `begin`-th to before the `end`-th, ten at a time. All
   // get `version`.
-  void Walk(size_t begin, size_t end, uint64_t version) {
+  void StageRange(size_t begin, size_t end, uint64_t version) {
     std::string some;
     for (size_t nth = begin; nth < end; ++nth) {
       some += SetRecord(version, keys_[nth], std::string(500, 'v'));
@@ -47,7 +47,7 @@ class StagedStateTest : public ::testing::Test {
       EXPECT_EQ(schema::TakeU64(key), kGeneration);
       const auto record = DecodeStateRow(it->key(), it->value());
       EXPECT_EQ(schema::TakeU64(key),
-                PlaceOf(HashKey(0, record->key, kMastersSeed)));
+                SortKeyOf(HashKey(0, record->key, kMastersSeed)));
       EXPECT_EQ(record->key, keys_[versions.size()]);
       versions.push_back(record->index);
     }
@@ -68,9 +68,9 @@ class StagedStateTest : public ::testing::Test {
   StagedState staged_;
 };
 
-TEST_F(StagedStateTest, AWalkBecomesTablesThatNeedNoMerging) {
+TEST_F(StagedStateTest, ASnapshotBecomesTablesThatNeedNoMerging) {
   const uint64_t before = (*db_)->GetLatestSequenceNumber();
-  Walk(0, 1000, 1);
+  StageRange(0, 1000, 1);
   ASSERT_TRUE(staged_.Flush().ok());
   EXPECT_EQ(Versions(), std::vector<uint64_t>(1000, 1));
   EXPECT_GT(Tables("6"), 5);
@@ -79,13 +79,13 @@ TEST_F(StagedStateTest, AWalkBecomesTablesThatNeedNoMerging) {
       << "a number that the write-ahead log lacks would end recovery";
 }
 
-// A walk that begins in the middle, and is resumed twice a little earlier.
+// A snapshot that begins in the middle, and is resumed twice a little earlier.
 TEST_F(StagedStateTest, OfAnEntryThatComesTwiceTheLaterOneCounts) {
-  Walk(500, 800, 1);
-  Walk(750, 1000, 2);
-  Walk(0, 300, 3);
+  StageRange(500, 800, 1);
+  StageRange(750, 1000, 2);
+  StageRange(0, 300, 3);
   ASSERT_TRUE(staged_.Flush().ok());
-  Walk(290, 510, 4);
+  StageRange(290, 510, 4);
   ASSERT_TRUE(staged_.Flush().ok());
   std::vector<uint64_t> want(1000, 1);
   std::fill(want.begin(), want.begin() + 290, 3);
@@ -96,7 +96,7 @@ TEST_F(StagedStateTest, OfAnEntryThatComesTwiceTheLaterOneCounts) {
 
 TEST_F(StagedStateTest, AFailureIsFinal) {
   std::filesystem::remove_all(dir_.path());
-  Walk(0, 100, 1);
+  StageRange(0, 100, 1);
   EXPECT_FALSE(staged_.Flush().ok());
   EXPECT_FALSE(writer_.failure().ok());
 }

@@ -30,7 +30,7 @@ class SyncedMarkTest : public ::testing::Test {
   const TempDir temp_;
 };
 
-TEST_F(SyncedMarkTest, SaysTheLargestNumberItWasTold) {
+TEST_F(SyncedMarkTest, HoldsTheLargestNumberRecorded) {
   EXPECT_EQ(SyncedMark::Read(temp_.path()), std::nullopt);
   ASSERT_TRUE(SyncedMark::Create(temp_.path()).ok());
   EXPECT_EQ(SyncedMark::Read(temp_.path()), 0u);

@@ -129,7 +129,7 @@ TEST_F(WalFilesTest, ABackupCopiesAllThatThereIs) {
   EXPECT_EQ(ReadWith(files_).size(), FileBytes());
 }
 
-TEST_F(WalFilesTest, NoRoomForZerosIsNoFailure) {
+TEST_F(WalFilesTest, NoSpaceForZerosIsNoFailure) {
   Append(Part(100));
   Sync();
   fault_files_->Fail(

@@ -1,5 +1,5 @@
-// Tests of walks over a data set: where they begin and resume, and what they
-// share; and of the receiver, which combines a walk with the log.
+// Tests of iterators over a data set: where they begin and resume, and what
+// they share; and of the receiver, which combines an iterator with the log.
 #include "engine/snapshot/data_set_iterator.h"
 
 #include <gtest/gtest.h>
@@ -17,7 +17,7 @@
 namespace vigil::engine {
 namespace {
 
-constexpr size_t kPiece = 1000;
+constexpr size_t kChunkBytes = 1000;
 
 class SnapshotIteratorTest : public EngineTest {
  protected:
@@ -35,11 +35,11 @@ class SnapshotIteratorTest : public EngineTest {
     Set("new" + std::to_string(engine_->last_index()), "v");
   }
 
-  static void Take(SnapshotIterator& walk, Content& content) {
-    Replay(walk.Next(kPiece), content);
+  static void Take(SnapshotIterator& iterator, Content& content) {
+    Replay(iterator.Next(kChunkBytes), content);
   }
-  static void TakeAll(SnapshotIterator& walk, Content& content) {
-    while (!walk.done()) Take(walk, content);
+  static void TakeAll(SnapshotIterator& iterator, Content& content) {
+    while (!iterator.done()) Take(iterator, content);
   }
   // Applies the log after `index` to `content`, and compares it with the
   // engine.
@@ -57,19 +57,19 @@ class SnapshotIteratorTest : public EngineTest {
 TEST_F(SnapshotIteratorTest, GoesOnWhereAnotherStopped) {
   Fill(10'000);
   Content content;
-  auto walk = engine_->Walk();
-  const uint64_t begin_index = walk->begin_index();
-  int walks = 0;
-  for (; !walk->done(); ++walks) {
-    Take(*walk, content);
-    const SnapshotResume resume{walk->begin(), walk->at()};
-    if (walk->done()) break;
-    walk.reset();
+  auto iterator = engine_->NewSnapshotIterator();
+  const uint64_t begin_index = iterator->begin_index();
+  int iterators = 0;
+  for (; !iterator->done(); ++iterators) {
+    Take(*iterator, content);
+    const SnapshotResume resume{iterator->begin(), iterator->at()};
+    if (iterator->done()) break;
+    iterator.reset();
     Change(10'000);
-    walk = engine_->Walk(resume);
+    iterator = engine_->NewSnapshotIterator(resume);
   }
-  EXPECT_GT(walks, 15);
-  EXPECT_EQ(walk->at(), walk->begin()) << "once round";
+  EXPECT_GT(iterators, 15);
+  EXPECT_EQ(iterator->at(), iterator->begin()) << "once round";
   ExpectExact(std::move(content), begin_index);
 }
 
@@ -80,16 +80,16 @@ TEST_F(SnapshotIteratorTest, VisitsTheKeysInTheOrderOfTheStateOnDisk) {
   engine_->OpenGate({});
   for (int i = 0; i < 10'000; ++i) Set("k" + std::to_string(i), "v");
   uint64_t before = 0;
-  const auto walk = engine_->Walk();
-  while (!walk->done()) {
+  const auto iterator = engine_->NewSnapshotIterator();
+  while (!iterator->done()) {
     uint64_t last = before;
-    const std::string records = walk->Next(kPiece);
+    const std::string records = iterator->Next(kChunkBytes);
     const std::vector<EncodedRecord> decoded = *DecodeRecords(records);
     for (const auto& [record, bytes] : decoded) {
-      const uint64_t place =
-          PlaceOf(HashKey(record.database, record.key, walk->hash_seed()));
-      EXPECT_GE(place, before);
-      last = std::max(last, place);
+      const uint64_t sort_key = SortKeyOf(
+          HashKey(record.database, record.key, iterator->hash_seed()));
+      EXPECT_GE(sort_key, before);
+      last = std::max(last, sort_key);
     }
     before = last;
   }
@@ -99,16 +99,16 @@ TEST_F(SnapshotIteratorTest, ASecondOneBeginsWhereTheFirstIsAndSharesTheRest) {
   Fill(20'000);
   Content first;
   Content second;
-  const auto a = engine_->Walk();
+  const auto a = engine_->NewSnapshotIterator();
   for (int i = 0; i < 10; ++i) Take(*a, first);
   Change(20'000);
-  const auto b = engine_->Walk();
+  const auto b = engine_->NewSnapshotIterator();
   EXPECT_EQ(b->begin(), a->at());
   while (!a->done() || !b->done()) {
     if (!a->done()) Take(*a, first);
     if (!b->done()) Take(*b, second);
   }
-  EXPECT_GT(engine_->shared_walk_pieces(), 20u);
+  EXPECT_GT(engine_->shared_snapshot_chunks(), 20u);
   EXPECT_EQ(b->at(), b->begin());
   Change(20'000);
   ExpectExact(std::move(first), a->begin_index());
@@ -118,29 +118,29 @@ TEST_F(SnapshotIteratorTest, ASecondOneBeginsWhereTheFirstIsAndSharesTheRest) {
 TEST_F(SnapshotIteratorTest, WhoFallsBehindEncodesForItself) {
   Fill(3000);
   Content content;
-  const auto slow = engine_->Walk();
+  const auto slow = engine_->NewSnapshotIterator();
   Content fast;
-  TakeAll(*engine_->Walk(), fast);
+  TakeAll(*engine_->NewSnapshotIterator(), fast);
   TakeAll(*slow, content);
   EXPECT_EQ(content, fast);
 }
 
-// Data that were read before a walk began may lack changes that are not in the
-// log after its begin either.
-TEST_F(SnapshotIteratorTest, AnOlderPieceIsNotShared) {
+// Data that were read before an iterator began may lack changes that are not in
+// the log after its begin either.
+TEST_F(SnapshotIteratorTest, AnOlderChunkIsNotShared) {
   Fill(100);
-  const auto a = engine_->Walk();
-  const auto b = engine_->Walk();
+  const auto a = engine_->NewSnapshotIterator();
+  const auto b = engine_->NewSnapshotIterator();
   Content old;
   TakeAll(*a, old);
   Change(100);
-  const auto c = engine_->Walk(SnapshotResume{});
+  const auto c = engine_->NewSnapshotIterator(SnapshotResume{});
   Content content;
   TakeAll(*c, content);
   EXPECT_EQ(content, ContentOf(*engine_));
 }
 
-TEST_F(SnapshotIteratorTest, APlaceThatIsNoneIsTheBeginning) {
+TEST_F(SnapshotIteratorTest, AnInvalidCursorMeansTheBeginning) {
   Fill(100);
   const SnapshotCursor no_shard{.shard = 4};
   const SnapshotCursor no_position{.position = UINT64_MAX};
@@ -151,7 +151,7 @@ TEST_F(SnapshotIteratorTest, APlaceThatIsNoneIsTheBeginning) {
                                 {between, {}},     {between, between}};
   for (const SnapshotResume& resume : bad) {
     Content content;
-    TakeAll(*engine_->Walk(resume), content);
+    TakeAll(*engine_->NewSnapshotIterator(resume), content);
     EXPECT_EQ(content, ContentOf(*engine_));
   }
 }
@@ -160,43 +160,44 @@ TEST_F(SnapshotIteratorTest, OfOneShardAndOneSegment) {
   options_.shards = 1;
   Fill(3);
   Content content;
-  TakeAll(*engine_->Walk(), content);
+  TakeAll(*engine_->NewSnapshotIterator(), content);
   EXPECT_EQ(content, ContentOf(*engine_));
   OpenInMemory();
-  const auto walk = engine_->Walk();
-  EXPECT_EQ(walk->Next(kPiece), "");
-  EXPECT_TRUE(walk->done()) << "nothing is there";
+  const auto iterator = engine_->NewSnapshotIterator();
+  EXPECT_EQ(iterator->Next(kChunkBytes), "");
+  EXPECT_TRUE(iterator->done()) << "nothing is there";
 }
 
-// The walk keeps no old value in memory, however fast values are overwritten.
-TEST_F(SnapshotIteratorTest, LargeValuesAreThoseOfTheMomentOfTheirOwnPiece) {
+// The iterator keeps no old value in memory, however fast values are
+// overwritten.
+TEST_F(SnapshotIteratorTest, LargeValuesAreAsOfTheirOwnChunk) {
   options_.shards = 1;
   OpenInMemory();
   engine_->OpenGate({});
   for (int i = 0; i < 8; ++i)
     Set("k" + std::to_string(i), std::string(10'000, 'a'));
   Content content;
-  const auto walk = engine_->Walk();
-  Take(*walk, content);  // visits all keys
-  EXPECT_EQ(walk->at(), walk->begin());
+  const auto iterator = engine_->NewSnapshotIterator();
+  Take(*iterator, content);  // visits all keys
+  EXPECT_EQ(iterator->at(), iterator->begin());
   for (int i = 0; i < 4; ++i)
     Set("k" + std::to_string(i), std::string(10'000, 'b'));
   Set("k4", "short");
   ASSERT_TRUE(engine_->Delete("k5", kForever).ok());
   const uint64_t last = engine_->last_index();
   Content rest;
-  TakeAll(*walk, rest);
-  EXPECT_GE(walk->floor(), last);
+  TakeAll(*iterator, rest);
+  EXPECT_GE(iterator->floor(), last);
   for (const auto& [key, value] : rest)
     EXPECT_EQ(value, ContentOf(*engine_)[key]);
   content.merge(rest);
-  ExpectExact(std::move(content), walk->begin_index());
+  ExpectExact(std::move(content), iterator->begin_index());
 }
 
 // Regression test: until the end of the sync, each deleted key took memory.
-TEST(Staging, RemembersNoDeletedKeysAfterTheWalk) {
+TEST(Staging, RemembersNoDeletedKeysAfterTheSnapshot) {
   PagePool pool;
-  Staging staging(nullptr, Keyspaces({}, 4, pool), 0, 1 << 20);
+  Staging staging(nullptr, ShardSet({}, 4, pool), 0, 1 << 20);
   ASSERT_TRUE(staging.AddLog(DeleteRecord(1, "k1")).ok());
   EXPECT_EQ(staging.deleted_keys(), 1u);
   ASSERT_TRUE(staging.AddEntries("", UINT64_MAX).ok());
@@ -207,21 +208,21 @@ TEST(Staging, RemembersNoDeletedKeysAfterTheWalk) {
 TEST(Staging, TablesGrowToWhatIsExpectedOnlyUntilTheyAreTaken) {
   const auto table_bytes = [](uint64_t staged, uint64_t later) {
     PagePool pool;
-    Staging staging(nullptr, Keyspaces({}, 1, pool), 0, 1 << 20);
+    Staging staging(nullptr, ShardSet({}, 1, pool), 0, 1 << 20);
     staging.Expect(300);
     EXPECT_TRUE(staging.AddEntries(SetRecords(1, staged)).ok());
-    Keyspaces keyspaces = staging.TakeKeyspaces();
+    ShardSet shard_set = staging.TakeShards();
     for (uint64_t i = staged + 1; i <= staged + later; ++i)
-      keyspaces.Apply({RecordType::kSet, i, {}, std::to_string(i), ""});
-    return keyspaces[0].bytes().table;
+      shard_set.Apply({RecordType::kSet, i, {}, std::to_string(i), ""});
+    return shard_set[0].bytes().table;
   };
   EXPECT_GE(table_bytes(30, 0), 300 * sizeof(uint64_t));
   EXPECT_LT(table_bytes(1, 29), 100 * sizeof(uint64_t));
 }
 
-TEST(Staging, ForgetsWhatWasDeletedWhenTheWalkIsPastIt) {
+TEST(Staging, ForgetsWhatWasDeletedWhenTheSnapshotIsPastIt) {
   PagePool pool;
-  Staging staging(nullptr, Keyspaces({}, 4, pool), 0, 1 << 20);
+  Staging staging(nullptr, ShardSet({}, 4, pool), 0, 1 << 20);
   for (uint64_t i = 1; i <= 100; ++i) {
     ASSERT_TRUE(
         staging.AddLog(DeleteRecord(i, "k" + std::to_string(i % 10))).ok());
@@ -230,9 +231,9 @@ TEST(Staging, ForgetsWhatWasDeletedWhenTheWalkIsPastIt) {
   EXPECT_EQ(staging.deleted_keys(), 5u);
   ASSERT_TRUE(staging.AddEntries(SetRecord(98, "k9", "old"), 99).ok());
   EXPECT_EQ(staging.deleted_keys(), 1u);
-  Keyspaces keyspaces = staging.TakeKeyspaces();
+  ShardSet shard_set = staging.TakeShards();
   size_t keys = 0;
-  for (size_t i = 0; i < keyspaces.size(); ++i) keys += keyspaces[i].cells();
+  for (size_t i = 0; i < shard_set.size(); ++i) keys += shard_set[i].cells();
   EXPECT_EQ(keys, 0u) << "none comes back";
 }
 

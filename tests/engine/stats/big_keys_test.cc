@@ -31,7 +31,7 @@ TEST(BigKeys, CutsLongKeysAndCountsThemWhole) {
   EXPECT_EQ(big.Top()[0].bytes, 5001u);
 }
 
-TEST(BigKeys, WithoutRoomItOnlyCounts) {
+TEST(BigKeys, WithoutCapacityItOnlyCounts) {
   BigKeys big(0);
   big.Add(0, "k", 9);
   EXPECT_TRUE(big.Top().empty());

@@ -57,9 +57,9 @@ TEST(Histogram, PercentilesAreWithinAThirtySecond) {
     const auto rank = static_cast<size_t>(
         std::ceil(percent / 100 * static_cast<double>(times.size())));
     const auto exact = static_cast<double>(times[rank - 1]);
-    const auto told =
+    const auto reported =
         static_cast<double>(absl::ToInt64Nanoseconds(all.Percentile(percent)));
-    EXPECT_NEAR(told, exact, exact / 32 + 1) << percent;
+    EXPECT_NEAR(reported, exact, exact / 32 + 1) << percent;
   }
   EXPECT_EQ(all.Percentile(100), absl::Nanoseconds(times.back()));
 }

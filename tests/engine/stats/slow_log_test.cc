@@ -16,10 +16,10 @@ constexpr int64_t kMillisecond = 1'000'000;
 TEST(SlowLog, KeepsWhatReachedTheThresholdNewestFirst) {
   ManualClock clock;
   SlowLog log({.threshold = absl::Milliseconds(10)}, clock);
-  log.Note(OperationKind::kSet, 10 * kMillisecond - 1, "fast", 1);
-  log.Note(OperationKind::kSet, 10 * kMillisecond, "first", 7);
+  log.Record(OperationKind::kSet, 10 * kMillisecond - 1, "fast", 1);
+  log.Record(OperationKind::kSet, 10 * kMillisecond, "first", 7);
   clock.Advance(absl::Seconds(1));
-  log.Note(OperationKind::kScan, 25 * kMillisecond, "", 0);
+  log.Record(OperationKind::kScan, 25 * kMillisecond, "", 0);
 
   const std::vector<SlowLog::Entry> entries = log.Newest(10);
   ASSERT_EQ(entries.size(), 2u);
@@ -37,7 +37,7 @@ TEST(SlowLog, DropsTheOldestAndCutsKeys) {
   ManualClock clock;
   SlowLog log({.threshold = absl::ZeroDuration(), .max_length = 3}, clock);
   const std::string key(1000, 'k');
-  for (int i = 0; i < 5; ++i) log.Note(OperationKind::kGet, i, key, 0);
+  for (int i = 0; i < 5; ++i) log.Record(OperationKind::kGet, i, key, 0);
   const std::vector<SlowLog::Entry> entries = log.Newest(10);
   ASSERT_EQ(entries.size(), 3u);
   EXPECT_EQ(entries.back().id, 2u);
@@ -48,31 +48,31 @@ TEST(SlowLog, DropsTheOldestAndCutsKeys) {
 TEST(SlowLog, IdsRiseAcrossAReset) {
   ManualClock clock;
   SlowLog log({.threshold = absl::ZeroDuration()}, clock);
-  log.Note(OperationKind::kGet, 1, "a", 0);
+  log.Record(OperationKind::kGet, 1, "a", 0);
   log.Reset();
   EXPECT_EQ(log.size(), 0u);
-  log.Note(OperationKind::kGet, 1, "b", 0);
+  log.Record(OperationKind::kGet, 1, "b", 0);
   EXPECT_EQ(log.Newest(1)[0].id, 1u);
 }
 
 TEST(SlowLog, InfinityAndNoLengthTurnItOff) {
   ManualClock clock;
   SlowLog never({.threshold = absl::InfiniteDuration()}, clock);
-  never.Note(OperationKind::kGet, INT64_MAX - 1, "a", 0);
+  never.Record(OperationKind::kGet, INT64_MAX - 1, "a", 0);
   EXPECT_EQ(never.size(), 0u);
-  SlowLog no_room({.threshold = absl::ZeroDuration(), .max_length = 0}, clock);
-  no_room.Note(OperationKind::kGet, 1, "a", 0);
-  EXPECT_EQ(no_room.size(), 0u);
+  SlowLog disabled({.threshold = absl::ZeroDuration(), .max_length = 0}, clock);
+  disabled.Record(OperationKind::kGet, 1, "a", 0);
+  EXPECT_EQ(disabled.size(), 0u);
 }
 
-TEST(SlowLog, TakesNotesFromManyThreads) {
+TEST(SlowLog, RecordsFromManyThreads) {
   ManualClock clock;
   SlowLog log({.threshold = absl::Milliseconds(1), .max_length = 16}, clock);
   std::vector<std::thread> threads;
   for (int t = 0; t < 4; ++t) {
     threads.emplace_back([&log] {
       for (int i = 0; i < 1000; ++i) {
-        log.Note(OperationKind::kSet, i % 2 * kMillisecond, "key", 1);
+        log.Record(OperationKind::kSet, i % 2 * kMillisecond, "key", 1);
         if (i % 100 == 0) {
           EXPECT_LE(log.Newest(100).size(), 16u);
         }

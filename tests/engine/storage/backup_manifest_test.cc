@@ -67,7 +67,7 @@ TEST(BackupManifest, EveryChangedByteAndEveryShorterTextIsRefused) {
   EXPECT_EQ(CodeOf(text + "\n"), absl::StatusCode::kDataLoss);
 }
 
-TEST(BackupManifest, TellsWhatIsNoneFromWhatIsDamaged) {
+TEST(BackupManifest, DistinguishesAForeignFileFromADamagedOne) {
   EXPECT_EQ(CodeOf(""), absl::StatusCode::kFailedPrecondition);
   EXPECT_EQ(CodeOf("something"), absl::StatusCode::kFailedPrecondition);
   EXPECT_EQ(CodeOf(Signed("vigil-backup 2\n")),
