@@ -77,7 +77,8 @@ void Feeder::AwaitClose() {
 bool Feeder::SendState(Welcome& welcome, const StagedSync& staged) {
   std::optional<engine::SnapshotResume> resume;
   if (welcome.resumed) resume = staged.at;
-  const std::unique_ptr<engine::SnapshotIterator> walk = engine_.Walk(resume);
+  const std::unique_ptr<engine::SnapshotIterator> walk =
+      engine_.NewSnapshotIterator(resume);
   // Configurations that were recorded after the Welcome was decided come only
   // with the log, so the log must begin no later than that.
   if (!welcome.resumed)

@@ -62,7 +62,7 @@ std::unique_ptr<Engine> Open(const Clock& clock) {
 
 std::string Walked(const Engine& engine) {
   std::vector<std::string> records;
-  const auto walk = engine.Walk();
+  const auto walk = engine.NewSnapshotIterator();
   while (!walk->done()) {
     const std::string piece = walk->Next(1);
     const auto decoded = engine::DecodeRecords(piece);

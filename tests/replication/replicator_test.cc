@@ -293,7 +293,7 @@ TEST(Replicator, TwoFullSyncsAtOnceShareTheWalk) {
   }
   group[1].disk->Hang(false);
   EXPECT_TRUE(group.Eventually(
-      [&] { return group[0].engine->shared_walk_pieces() > 0; }));
+      [&] { return group[0].engine->shared_snapshot_chunks() > 0; }));
   group[2].disk->Hang(false);
   for (size_t i : {1, 2}) {
     EXPECT_TRUE(group.AreLevel(group[0], group[i]));

@@ -59,7 +59,7 @@ replication::SharedOptions ToSharedOptions(const Options& options) {
           {"value_bytes_max", absl::StrCat(options.value_bytes_max)}};
 }
 
-WorkStatus ToWorkStatus(const engine::Work& work) {
+WorkStatus ToWorkStatus(const engine::TaskStatus& work) {
   WorkStatus status{.what = work.what,
                     .keys = work.keys,
                     .total = work.total_keys,

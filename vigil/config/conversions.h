@@ -23,7 +23,7 @@ replication::SharedOptions ToSharedOptions(const Options& options);
 MemberKind KindOf(const replication::Configuration& configuration,
                   const replication::Member& member);
 
-WorkStatus ToWorkStatus(const engine::Work& work);
+WorkStatus ToWorkStatus(const engine::TaskStatus& work);
 
 }  // namespace vigil
 

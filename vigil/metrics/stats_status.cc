@@ -70,7 +70,7 @@ std::string NameOf(Eviction policy) {
 
 void TellMemory(const engine::EngineStatus& engine, Eviction policy,
                 size_t forwarding_bytes, NodeStatus& status) {
-  const engine::KeyspaceBytes& bytes = engine.bytes;
+  const engine::ShardBytes& bytes = engine.bytes;
   status.memory = {.policy = NameOf(policy),
                    .limit_bytes = engine.max_memory,
                    .used_bytes = bytes.used(),
@@ -78,7 +78,7 @@ void TellMemory(const engine::EngineStatus& engine, Eviction policy,
                    .table_bytes = bytes.table + bytes.directory,
                    .overhead_bytes = bytes.policy,
                    .log_bytes = engine.log_memory_bytes,
-                   .gone_keys_bytes = bytes.gone,
+                   .gone_keys_bytes = bytes.tombstones,
                    .free_bytes = bytes.empty_pages() + engine.idle_page_bytes,
                    .storage_bytes = engine.storage.memory_bytes,
                    .staging_bytes = engine.staging_bytes,
@@ -98,7 +98,7 @@ void TellMemory(const engine::EngineStatus& engine, Eviction policy,
   }
   status.evicted_keys = engine.evicted_keys;
   for (size_t i = 0; i < engine.databases.size(); ++i) {
-    const engine::Keyspace::Database& database = engine.databases[i];
+    const engine::Shard::Database& database = engine.databases[i];
     if (database.keys == 0) continue;
     status.keyspaces.push_back({.database = static_cast<int>(i),
                                 .keys = database.keys,

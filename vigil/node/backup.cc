@@ -23,7 +23,7 @@ namespace {
 class Telling {
  public:
   explicit Telling(const OnWork& on_work)
-      : board_(clock_, [on_work](const engine::Work& work) {
+      : board_(clock_, [on_work](const engine::TaskStatus& work) {
           if (on_work) on_work(ToWorkStatus(work));
         }) {}
 
@@ -32,7 +32,7 @@ class Telling {
  private:
   const SystemClock clock_;
   engine::TaskRegistry board_;
-  engine::ProgressItem item_{board_};
+  engine::ProgressTask item_{board_};
 };
 
 absl::StatusOr<BackupInfo> ToInfo(const engine::BackupManifest& manifest) {

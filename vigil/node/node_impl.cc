@@ -95,7 +95,7 @@ absl::StatusOr<std::unique_ptr<Node>> NodeImpl::Open(const Options& options,
       [held] { held->reset(); });
   if (absl::Status started = errand->Await(); !started.ok()) {
     gate->Close();
-    return engine::WithWayForward(started);
+    return engine::WithRecoveryHint(started);
   }
   (*held)->executor_.Begin();
   return std::unique_ptr<Node>(std::move(*held));
@@ -216,7 +216,7 @@ absl::Status NodeImpl::OpenEngine(const Limit& limit) {
   }
   engine::TaskRegistry::Listener on_progress;
   if (options_.on_progress) {
-    on_progress = [this](const engine::Work& work) {
+    on_progress = [this](const engine::TaskStatus& work) {
       options_.on_progress(ToWorkStatus(work));
     };
   }

@@ -108,9 +108,9 @@ NodeStatus NodeImpl::status() const {
   if (from.view.lineage) to.lineage = ToString(from.view.lineage);
   TellMemory(engine, options_.eviction_policy(), forwarder_->bytes(), to);
   to.back_pressure = writer_->back_pressure(engine.pressure);
-  ReportStats(engine_->insight(), to);
+  ReportStats(engine_->stats(), to);
   to.big_keys = ToBigKeys(engine_->big_keys());
-  for (const engine::Work& work : engine_->works())
+  for (const engine::TaskStatus& work : engine_->tasks())
     to.works.push_back(ToWorkStatus(work));
   to.watchers = changes_->status();
   TellMembers(from, to);

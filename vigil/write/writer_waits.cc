@@ -223,12 +223,12 @@ absl::StatusOr<Receipt> Writer::AwaitAck(PendingAck ack, MonoTime deadline) {
   if (ack.reached()) return AnswerOf(ack);
   for (;;) {
     const bool to_disk = ack.to_disk;
-    const auto turn = engine_.sync_turns().Of(ack.receipt.index);
+    const auto turn = engine_.sync_waiters().TicketFor(ack.receipt.index);
     const uint64_t seen = replicator_.commit_moved().Seen();
     if (auto answer = Evaluate(ack, progress())) return *std::move(answer);
     if (ack.to_disk != to_disk) continue;  // synced: now wait for the group
     if (closed_) return Cancelled(ack);
-    if (to_disk ? !engine_.sync_turns().Await(turn, deadline)
+    if (to_disk ? !engine_.sync_waiters().Await(turn, deadline)
                 : !replicator_.commit_moved().WaitPast(seen, deadline,
                                                        ack.receipt.index)) {
       Note(ack, progress());

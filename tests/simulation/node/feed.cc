@@ -35,7 +35,7 @@ std::optional<Message> Feed::Take() {
 void Feed::NewSnapshotIterator(Welcome& welcome) {
   std::optional<engine::SnapshotResume> resume;
   if (welcome.resumed) resume = staged_.at;
-  walk_ = engine_.Walk(resume);
+  walk_ = engine_.NewSnapshotIterator(resume);
   if (!welcome.resumed)
     welcome.from = std::min(walk_->begin_index(), welcome.target);
   welcome.walk_begin = walk_->begin();
