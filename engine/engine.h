@@ -46,7 +46,7 @@
 #include "engine/base/signal.h"
 #include "engine/base/wait_meter.h"
 #include "engine/keyspace/cell_heap.h"
-#include "engine/keyspace/keyspace.h"
+#include "engine/keyspace/shard.h"
 #include "engine/log/sync_waiters.h"
 #include "engine/mutation/dedup_entry.h"
 #include "engine/mutation/mutation.h"

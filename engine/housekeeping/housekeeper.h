@@ -24,7 +24,7 @@
 #include "engine/base/thread.h"
 #include "engine/housekeeping/big_key_scanner.h"
 #include "engine/housekeeping/expirer.h"
-#include "engine/housekeeping/flush_work.h"
+#include "engine/housekeeping/flush_task.h"
 #include "engine/housekeeping/sweeper.h"
 #include "engine/keyspace/data_set.h"
 #include "engine/log/log.h"

@@ -28,8 +28,8 @@
 #include "absl/types/span.h"
 #include "engine/base/mutex.h"
 #include "engine/keyspace/database_map.h"
-#include "engine/keyspace/keyspace.h"
-#include "engine/keyspace/keyspaces.h"
+#include "engine/keyspace/shard.h"
+#include "engine/keyspace/shard_set.h"
 #include "engine/record/hash.h"
 
 namespace vigil::engine {

@@ -11,7 +11,7 @@
 
 #include "absl/container/inlined_vector.h"
 #include "absl/types/span.h"
-#include "engine/keyspace/keyspace.h"
+#include "engine/keyspace/shard.h"
 
 namespace vigil::engine {
 

@@ -6,7 +6,7 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
-#include "engine/base/varint.h"
+#include "engine/base/coding.h"
 
 #define XXH_INLINE_ALL
 #include "xxhash.h"

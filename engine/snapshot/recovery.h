@@ -16,7 +16,7 @@
 
 #include "absl/status/statusor.h"
 #include "engine/base/limit.h"
-#include "engine/keyspace/keyspaces.h"
+#include "engine/keyspace/shard_set.h"
 #include "engine/log/log_ring.h"
 #include "engine/stats/task_registry.h"
 #include "engine/storage/storage.h"

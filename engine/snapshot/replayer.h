@@ -23,7 +23,7 @@
 
 #include "engine/base/mutex.h"
 #include "engine/base/thread.h"
-#include "engine/keyspace/keyspaces.h"
+#include "engine/keyspace/shard_set.h"
 #include "engine/record/record.h"
 
 namespace vigil::engine {

@@ -22,7 +22,7 @@
 #include "absl/container/flat_hash_map.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "engine/keyspace/keyspaces.h"
+#include "engine/keyspace/shard_set.h"
 #include "engine/log/log_ring.h"
 #include "engine/record/record.h"
 #include "engine/storage/storage.h"

@@ -10,9 +10,9 @@
 #include <utility>
 #include <vector>
 
-#include "engine/housekeeping/flush_work.h"
+#include "engine/housekeeping/flush_task.h"
 #include "engine/keyspace/data_set.h"
-#include "engine/keyspace/keyspaces.h"
+#include "engine/keyspace/shard_set.h"
 #include "engine/memory/page_pool.h"
 #include "tests/engine/engine_fixture.h"
 

@@ -34,7 +34,7 @@ SEEDED = {
         ("sentinel/vote.h", "#include <google/protobuf/message.h>\n", 1),
     ],
     "pure-core": [
-        ("engine/keyspace/keyspace.h", "\n\nclass K { Mutex mu_; };\n", 3),
+        ("engine/keyspace/shard.h", "\n\nclass K { Mutex mu_; };\n", 3),
         ("sentinel/protocol/step.h", "#include <thread>\n", 1),
         ("sentinel/protocol/step.h", '#include "engine/base/mutex.h"\n', 1),
         ("sentinel/protocol/step.h", '#include "replication/rpc/grpc_replication.h"\n', 1),
@@ -103,7 +103,7 @@ CLEAN = {
     "engine/rocksdb/storage.cc": "#include <rocksdb/db.h>\n",
     "engine/base/mutex.h": "#include <mutex>\nstd::mutex mu_;\n",
     "engine/base/clock.h": "class SystemClock {};\n",
-    "engine/keyspace/keyspace.cc": ('#include "engine/base/clock.h"\n// std::mutex, absl::Now()\n'
+    "engine/keyspace/shard.cc": ('#include "engine/base/clock.h"\n// std::mutex, absl::Now()\n'
                            'auto s = "rand() std::thread";\nint n = 1\'000; char c = \'"\';\n'
                            "Time expiry_time(const Entry& e); auto t = e.time();\n"),
     "replication/rpc/wire.h": '#include "proto/replication.pb.h"\n',

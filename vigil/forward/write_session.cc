@@ -1,6 +1,6 @@
 #include "vigil/forward/write_session.h"
 
-#include "engine/base/varint.h"
+#include "engine/base/coding.h"
 
 namespace vigil {
 namespace {

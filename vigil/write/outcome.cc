@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "absl/status/status.h"
-#include "engine/base/varint.h"
+#include "engine/base/coding.h"
 #include "vigil/write/expiry.h"
 
 namespace vigil {

@@ -8,7 +8,7 @@
 #include <string>
 #include <string_view>
 
-#include "engine/keyspace/keyspace.h"
+#include "engine/keyspace/shard.h"
 #include "engine/memory/page_pool.h"
 #include "engine/record/hash.h"
 

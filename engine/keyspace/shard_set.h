@@ -3,8 +3,8 @@
 //
 // Thread-safety: thread-compatible, but entries of different shards may be
 // loaded at the same time.
-#ifndef VIGIL_ENGINE_KEYSPACE_KEYSPACES_H_
-#define VIGIL_ENGINE_KEYSPACE_KEYSPACES_H_
+#ifndef VIGIL_ENGINE_KEYSPACE_SHARD_SET_H_
+#define VIGIL_ENGINE_KEYSPACE_SHARD_SET_H_
 
 #include <cstddef>
 #include <cstdint>
@@ -12,7 +12,7 @@
 #include <utility>
 #include <vector>
 
-#include "engine/keyspace/keyspace.h"
+#include "engine/keyspace/shard.h"
 #include "engine/record/databases.h"
 #include "engine/record/hash.h"
 #include "engine/record/record.h"
@@ -80,4 +80,4 @@ class ShardSet {
 
 }  // namespace vigil::engine
 
-#endif  // VIGIL_ENGINE_KEYSPACE_KEYSPACES_H_
+#endif  // VIGIL_ENGINE_KEYSPACE_SHARD_SET_H_

@@ -1,8 +1,8 @@
 // FlushTask: reports the progress of erasing flushed keys as a task.
 //
 // Thread-compatible. Lifetime: what the constructor gets outlives it.
-#ifndef VIGIL_ENGINE_HOUSEKEEPING_FLUSH_WORK_H_
-#define VIGIL_ENGINE_HOUSEKEEPING_FLUSH_WORK_H_
+#ifndef VIGIL_ENGINE_HOUSEKEEPING_FLUSH_TASK_H_
+#define VIGIL_ENGINE_HOUSEKEEPING_FLUSH_TASK_H_
 
 #include <cstddef>
 #include <optional>
@@ -42,4 +42,4 @@ class FlushTask {
 
 }  // namespace vigil::engine
 
-#endif  // VIGIL_ENGINE_HOUSEKEEPING_FLUSH_WORK_H_
+#endif  // VIGIL_ENGINE_HOUSEKEEPING_FLUSH_TASK_H_

@@ -6,7 +6,7 @@
 #include <algorithm>
 #include <string>
 
-#include "engine/keyspace/keyspace.h"
+#include "engine/keyspace/shard.h"
 #include "engine/memory/page_pool.h"
 #include "engine/record/hash.h"
 

@@ -2,8 +2,8 @@
 // first, as in protobuf.
 //
 // Pure.
-#ifndef VIGIL_ENGINE_BASE_VARINT_H_
-#define VIGIL_ENGINE_BASE_VARINT_H_
+#ifndef VIGIL_ENGINE_BASE_CODING_H_
+#define VIGIL_ENGINE_BASE_CODING_H_
 
 #include <cstddef>
 #include <cstdint>
@@ -47,4 +47,4 @@ inline bool TakeVarint(std::string_view& in, uint64_t& value) {
 
 }  // namespace vigil::engine
 
-#endif  // VIGIL_ENGINE_BASE_VARINT_H_
+#endif  // VIGIL_ENGINE_BASE_CODING_H_

@@ -12,9 +12,9 @@ namespace {
 // before the deadline counts.
 constexpr size_t kBytesPerStep = 32;
 constexpr size_t kStepsMin = 1000;
-// Evictions of EvictSurplus in one call. The memory that they leave in the table and in
-// pages counts until the sweeper has compacted them, so it must have its turn in between:
-// otherwise far more keys go than have to.
+// Evictions of EvictSurplus in one call. The memory that they leave in the
+// table and in pages counts until the sweeper has compacted them, so it must
+// have its turn in between: otherwise far more keys go than have to.
 constexpr size_t kSurplusEvictionsMax = 1000;
 
 ExemptKeys::Keys KeysNamedBy(absl::Span<const Mutation> mutations,

@@ -13,8 +13,8 @@
 // Invariants: a cell whose content the state on disk does not have is dirty,
 // and the summary of its segment says so; if a deleted key still has a row on
 // disk, its name is in tombstones_.
-#ifndef VIGIL_ENGINE_KEYSPACE_KEYSPACE_H_
-#define VIGIL_ENGINE_KEYSPACE_KEYSPACE_H_
+#ifndef VIGIL_ENGINE_KEYSPACE_SHARD_H_
+#define VIGIL_ENGINE_KEYSPACE_SHARD_H_
 
 #include <cstddef>
 #include <cstdint>
@@ -240,4 +240,4 @@ class Shard {
 
 }  // namespace vigil::engine
 
-#endif  // VIGIL_ENGINE_KEYSPACE_KEYSPACE_H_
+#endif  // VIGIL_ENGINE_KEYSPACE_SHARD_H_

@@ -257,8 +257,8 @@ uint64_t VisitAt(const DataSet& data, uint64_t cursor, Visit visit,
 }  // namespace
 
 ScanPage Engine::Scan(const ScanRequest& request) const {
-  // Segments without a key also take time, above all if they are full of flushed
-  // keys that are not erased yet: some microseconds each.
+  // Segments without a key also take time, above all if they are full of
+  // flushed keys that are not erased yet: some microseconds each.
   constexpr int kEmptyMax = 128;
   const OperationTimer timer(impl_->stats, impl_->clock, OperationKind::kScan,
                              static_cast<uint8_t>(request.database), {});
@@ -345,7 +345,8 @@ std::optional<std::string> Engine::RandomKey(int database) const {
   return std::nullopt;
 }
 
-// All shards at once, or a batch that moves a key could count twice, or not at all.
+// All shards at once, or a batch that moves a key could count twice, or not at
+// all.
 uint64_t Engine::KeyCount(int database) const {
   const std::vector<size_t> shards = impl_->data.AllShards();
   return impl_->data.ReadMany(shards, [&](auto at) {

@@ -1,4 +1,4 @@
-#include "engine/keyspace/keyspace.h"
+#include "engine/keyspace/shard.h"
 
 #include <algorithm>
 
