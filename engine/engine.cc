@@ -1,18 +1,54 @@
 #include "engine/engine.h"
 
-#include <algorithm>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "engine/applier.h"
 #include "engine/base/random.h"
-#include "engine/engine_impl.h"
+#include "engine/housekeeping/housekeeper.h"
+#include "engine/keyspace/data_set.h"
+#include "engine/log/log.h"
+#include "engine/memory/page_pool.h"
+#include "engine/memory/reclaimer.h"
+#include "engine/memory_limit.h"
+#include "engine/persistence.h"
+#include "engine/resyncer.h"
 #include "engine/snapshot/data_set_iterator.h"
+#include "engine/snapshot/recovery.h"
+#include "engine/snapshot/snapshot_cache.h"
 #include "engine/storage/backup_manifest.h"
+#include "engine/storage/meta_table.h"
 
 namespace vigil::engine {
 
-Engine::Engine(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}
-Engine::~Engine() = default;
+// The parts of an engine. Each uses only those above it.
+struct Engine::Parts {
+  const EngineOptions options;
+  const Clock& clock;
+  const std::unique_ptr<Storage> storage;  // null: memory only
+  const std::unique_ptr<TaskRegistry> tasks;
+  const std::unique_ptr<PagePool> pool;
+  const std::shared_ptr<Reclaimer> reclaimer;  // shared with the cells
+  MetaTable meta;
+  DataSet data;
+  Log log;
+  Stats stats{options.slow_log, clock};
+  SnapshotCache snapshots{};
+  MemoryLimit memory{
+      options.max_memory, options.eviction, data, log, *reclaimer, clock};
+  Persistence persistence{options, data, log, storage.get()};
+  Housekeeper housekeeper{
+      data,
+      log,
+      *pool,
+      *reclaimer,
+      *tasks,
+      clock,
+      options.housekeeping_period,
+      [this](MonoTime deadline) { return memory.EvictSurplus(deadline); }};
+  Applier applier{data, log, persistence, *reclaimer, clock};
+  Resyncer resyncer{options, data, log, persistence, *pool, snapshots, *tasks};
+};
 
 absl::StatusOr<std::unique_ptr<Engine>> Engine::Open(
     const EngineOptions& options, std::unique_ptr<Storage> storage,
@@ -22,13 +58,13 @@ absl::StatusOr<std::unique_ptr<Engine>> Engine::Open(
   const auto shards = static_cast<size_t>(options.shards);
   auto pool = std::make_unique<PagePool>();
   auto reclaimer = std::make_shared<Reclaimer>(pool->wakeup());
-  const ShardOptions shard = {.hash_seed = storage == nullptr
-                                               ? RandomFromSystem()
-                                               : storage->hash_seed(),
-                              .track_changes = storage != nullptr,
-                              .eviction = options.eviction,
-                              .large_memory = reclaimer};
-  Recovered recovered{ShardSet(shard, shards, *pool), LogRing(0)};
+  const ShardOptions shard_options = {.hash_seed = storage == nullptr
+                                                       ? RandomFromSystem()
+                                                       : storage->hash_seed(),
+                                      .track_changes = storage != nullptr,
+                                      .eviction = options.eviction,
+                                      .large_memory = reclaimer};
+  Recovered recovered{ShardSet(shard_options, shards, *pool), LogRing(0)};
   MetaMap values;
   if (storage != nullptr) {
     absl::StatusOr<MetaMap> stored = storage->ReadMeta();
@@ -46,9 +82,68 @@ absl::StatusOr<std::unique_ptr<Engine>> Engine::Open(
         absl::StrCat("data loaded: log ends at ", recovered.ring.last_index(),
                      ", checkpoint at ", storage->checkpoint()));
   }
-  return std::unique_ptr<Engine>(new Engine(std::make_unique<Impl>(
-      options, std::move(storage), std::move(tasks), std::move(pool),
-      std::move(reclaimer), std::move(recovered), std::move(values), clock)));
+  Storage* const disk = storage.get();
+  return std::unique_ptr<Engine>(new Engine(std::unique_ptr<Parts>(new Parts{
+      .options = options,
+      .clock = clock,
+      .storage = std::move(storage),
+      .tasks = std::move(tasks),
+      .pool = std::move(pool),
+      .reclaimer = reclaimer,
+      .meta = MetaTable(disk, std::move(values)),
+      .data = DataSet(std::move(recovered.shard_set),
+                      /*metered=*/options.max_memory > 0),
+      .log = Log(std::move(recovered.ring), options.log_memory_bytes,
+                 /*memory_only=*/disk == nullptr,
+                 options.on_storage_failure == OnStorageFailure::kGoOnInMemory,
+                 reclaimer.get())})));
+}
+
+Engine::Engine(std::unique_ptr<Parts> parts)
+    : parts_(std::move(parts)),
+      reads_(parts_->data, parts_->stats, parts_->clock),
+      scanner_(parts_->data, parts_->stats, parts_->clock),
+      writes_({.key_bytes_max = parts_->options.key_bytes_max,
+               .value_bytes_max = parts_->options.value_bytes_max},
+              parts_->data, parts_->log, parts_->memory, *parts_->reclaimer,
+              parts_->stats, parts_->clock) {
+  if (!parts_->options.background) return;
+  parts_->persistence.Start();
+  parts_->housekeeper.Start();
+}
+
+Engine::~Engine() {
+  // 1. Stop whatever appends records or fills shards.
+  parts_->log.CloseGate();
+  parts_->housekeeper.Stop();
+  parts_->resyncer.Stop();
+  // 2. From now on whoever releases a large value last also frees it: readers
+  // may keep their pins longer than the engine lives.
+  parts_->reclaimer->Close();
+  // 3. Make the log durable.
+  parts_->persistence.Stop();
+}
+
+// --- Writes
+
+absl::StatusOr<uint64_t> Engine::Set(std::string_view key,
+                                     std::string_view value,
+                                     WallTime expires_at, MonoTime deadline) {
+  const auto result = Mutate({.kind = Mutation::Kind::kSet,
+                              .key = key,
+                              .value = value,
+                              .expires_at = expires_at},
+                             deadline);
+  if (!result.ok()) return result.status();
+  return result->index;
+}
+
+absl::StatusOr<Engine::Deleted> Engine::Delete(std::string_view key,
+                                               MonoTime deadline) {
+  const auto result =
+      Mutate({.kind = Mutation::Kind::kDelete, .key = key}, deadline);
+  if (!result.ok()) return result.status();
+  return Deleted{.index = result->index};
 }
 
 // --- The write gate
@@ -58,245 +153,104 @@ uint64_t Engine::OpenGate(const std::vector<Marker>& markers) {
   for (const Marker& marker : markers) {
     records.push_back({.type = marker.type, .value = marker.value});
   }
-  impl_->AcceptSurplus();
-  return impl_->log.OpenGate(records);
+  parts_->memory.AcceptSurplus();
+  return parts_->log.OpenGate(records);
 }
 
 uint64_t Engine::AppendMarker(const Marker& marker) {
   const uint64_t index =
-      impl_->log.Append({.type = marker.type, .value = marker.value});
-  impl_->log.Announce();
+      parts_->log.Append({.type = marker.type, .value = marker.value});
+  parts_->log.Announce();
   return index;
 }
 
-void Engine::EndWrites() { impl_->log.EndWaits(); }
-uint64_t Engine::CloseGate() { return impl_->log.CloseGate(); }
-
-uint64_t Engine::gate() const { return impl_->log.gate(); }
+void Engine::EndWrites() { parts_->log.EndWaits(); }
+uint64_t Engine::CloseGate() { return parts_->log.CloseGate(); }
+uint64_t Engine::gate() const { return parts_->log.gate(); }
 
 // --- The replica's side
 
 absl::Status Engine::Apply(std::string_view records) {
-  Impl& impl = *impl_;
-  if (absl::Status s = impl.HasData(); !s.ok()) return s;
-  // What this node wrote as a master may still be on its way to the disk.
-  if (!impl.PersistAll()) return impl.log.health();
-  const uint64_t first = impl.log.last_index() + 1;
-  const auto decoded = DecodeRun(records, first);
-  if (!decoded.ok()) return decoded.status();
-  if (decoded->empty()) return absl::OkStatus();
-  if (!impl.log.healthy()) return impl.log.health();
-  // Wait a moment if too much memory of large values is still to be freed. No
-  // longer, because this thread has other messages to answer, too; the master
-  // does not wait for the memory of its replicas.
-  if (!impl.reclaimer->HasCapacity()) {
-    impl.reclaimer->AwaitCapacity(impl.clock.Mono() + absl::Milliseconds(100))
-        .IgnoreError();
-  }
-
-  const bool sync = impl.options.fsync == FsyncPolicy::kAlways;
-  if (impl.storage != nullptr) {
-    const absl::Status written = impl.storage->AppendLog(
-        first, decoded->back().record.index, records, sync);
-    if (!written.ok()) {
-      impl.log.Fail(written);
-      return impl.log.health();
-    }
-  }
-  // Apply the records before they enter the log: a checkpoint relies on every
-  // record up to last_index() being in its shard.
-  impl.applying = decoded->back().record.index;
-  impl.data.ApplyAll(*decoded);
-  impl.log.AppendPersisted(*decoded, sync);
-  return absl::OkStatus();
+  return parts_->applier.Apply(records);
 }
 
 absl::Status Engine::BeginStaging(uint64_t begin_index, uint64_t keys_estimate,
                                   uint64_t hash_seed) {
-  if (hash_seed == 0) hash_seed = impl_->data.seed();
-  impl_->StopLoading();
-  impl_->staging.reset();
-  impl_->rewind.reset();
-  if (impl_->storage != nullptr) {
-    if (absl::Status s = impl_->storage->BeginStaging(begin_index, hash_seed);
-        !s.ok()) {
-      impl_->log.Fail(s);
-      return impl_->log.health();
-    }
-    if (!impl_->options.serve_during_full_sync) {
-      if (!impl_->PersistAll()) return impl_->log.health();
-      impl_->FreeData();
-    }
-  }
-  impl_->sync_task.emplace(*impl_->tasks, "full_sync", keys_estimate, 0);
-  impl_->pool->BeginLoading();
-  impl_->staging.emplace(
-      impl_->storage.get(),
-      ShardSet(impl_->shard_options(), impl_->data.shards(), *impl_->pool),
-      begin_index, impl_->options.log_memory_bytes);
-  impl_->staging->Expect(keys_estimate);
-  return absl::OkStatus();
+  return parts_->resyncer.BeginFullSync(begin_index, keys_estimate, hash_seed);
+}
+
+absl::StatusOr<std::vector<std::string>> Engine::BeginRewind(uint64_t common,
+                                                             size_t bytes_max) {
+  return parts_->resyncer.BeginRewind(common, bytes_max);
 }
 
 absl::Status Engine::StageEntries(std::string records, uint64_t floor) {
-  if (!impl_->rewind && !impl_->staging)
-    return absl::FailedPreconditionError("nothing is staged");
-  const size_t bytes = records.size();
-  const absl::StatusOr<size_t> added =
-      impl_->rewind ? impl_->rewind->AddEntries(records)
-                    : impl_->staging->AddEntries(std::move(records), floor);
-  if (added.ok()) impl_->sync_task->Add(*added, bytes);
-  return impl_->Staged(added.status());
+  return parts_->resyncer.AddEntries(std::move(records), floor);
 }
 
 absl::Status Engine::StageLog(std::string_view records) {
-  if (!impl_->rewind && !impl_->staging)
-    return absl::FailedPreconditionError("nothing is staged");
-  const absl::Status added = impl_->rewind ? impl_->StageTail(records)
-                                           : impl_->staging->AddLog(records);
-  // Only bytes: the estimate of keys does not include what is written during
-  // the sync.
-  if (added.ok()) impl_->sync_task->Add(0, records.size());
-  return impl_->Staged(added);
+  return parts_->resyncer.AddLog(records);
 }
 
 absl::Status Engine::CommitStaging(const MetaMap& meta) {
-  Impl& impl = *impl_;
-  if (impl.rewind) return impl.CommitRewind(meta);
-  if (!impl.staging) return absl::FailedPreconditionError("nothing is staged");
-  if (!impl.PersistAll()) return impl.log.health();
-  if (!impl.log.healthy()) return impl.log.health();
-  std::optional<Checkpointer::Pause> pause;
-  if (impl.storage != nullptr) {
-    pause.emplace(*impl.checkpointer);
-    if (absl::Status s = impl.storage->CommitStaging(meta); !s.ok()) {
-      impl.log.Fail(s);
-      return impl.log.health();
-    }
-  }
-  impl.meta.Adopt(meta);
-  impl.snapshot_cache.BeginDataSet();
-  // Set before readers see any of the new data: see visible_index().
-  impl.applying = std::max<uint64_t>(impl.applying, impl.staging->last_index());
-  impl.data.Replace(impl.staging->TakeShards());
-  impl.log.Replace(impl.staging->TakeRing());
-  impl.pool->EndLoading();
-  impl.applying = impl.log.last_index();
-  impl.staging.reset();
-  impl.staging_bytes = 0;
-  impl.sync_task.reset();
-  return absl::OkStatus();
+  return parts_->resyncer.Commit(meta, parts_->meta);
 }
 
-void Engine::DropStaging() {
-  impl_->staging_bytes = 0;
-  impl_->sync_task.reset();
-  if (!impl_->staging && !impl_->rewind) return;
-  impl_->rewind.reset();
-  if (impl_->staging) {
-    impl_->staging.reset();
-    impl_->pool->EndLoading();
-  }
-  if (impl_->storage == nullptr) return;
-  if (absl::Status s = impl_->storage->DropStaging(); !s.ok())
-    impl_->log.Fail(s);
-  impl_->LoadData();
+void Engine::DropStaging() { parts_->resyncer.Drop(); }
+bool Engine::loading() const { return parts_->data.unloaded(); }
+
+// --- Snapshots
+
+std::unique_ptr<SnapshotIterator> Engine::NewSnapshotIterator(
+    const std::optional<SnapshotResume>& resume) const {
+  return std::make_unique<DataSetIterator>(parts_->data, parts_->log,
+                                           parts_->snapshots, resume);
 }
 
-bool Engine::loading() const { return impl_->data.unloaded(); }
+uint64_t Engine::shared_snapshot_chunks() const {
+  return parts_->snapshots.taken();
+}
 
 // --- The log
 
-uint64_t Engine::last_swap_index() const { return impl_->data.MapVersion(); }
-
-std::string Engine::database_map() const { return impl_->data.MapBytes(); }
-
-uint64_t Engine::last_index() const { return impl_->log.last_index(); }
+uint64_t Engine::visible_index() const { return parts_->log.visible_index(); }
+uint64_t Engine::last_index() const { return parts_->log.last_index(); }
 uint64_t Engine::persisted_index() const {
-  return impl_->log.persisted_index();
+  return parts_->log.persisted_index();
 }
-uint64_t Engine::durable_index() const { return impl_->log.durable_index(); }
-uint64_t Engine::visible_index() const {
-  return std::max<uint64_t>(impl_->applying, impl_->log.last_index());
-}
-uint64_t Engine::appended_bytes() const { return impl_->log.appended_bytes(); }
+uint64_t Engine::durable_index() const { return parts_->log.durable_index(); }
+uint64_t Engine::appended_bytes() const { return parts_->log.appended_bytes(); }
 
-void Engine::PersistNow() { impl_->log.PersistNow(); }
+void Engine::PersistNow() { parts_->log.PersistNow(); }
 
 void Engine::SetProgressWakeups(bool wake) {
-  impl_->log.SetProgressWakeups(wake);
-}
-
-void Engine::RequestSync(uint64_t index) {
-  if (impl_->syncer.has_value()) impl_->syncer->Request(index);
-}
-
-absl::StatusOr<LogSlice> Engine::ReadLog(uint64_t from,
-                                         size_t bytes_max) const {
-  if (from > impl_->log.last_index()) return LogSlice{};
-  LogSlice slice = impl_->log.Read(from, bytes_max);
-  if (slice.first != 0) return slice;
-  if (impl_->storage == nullptr || from == 0) {
-    return absl::OutOfRangeError(
-        absl::StrCat("the log no longer has record ", from));
-  }
-  return impl_->storage->ReadLog(from, bytes_max);
+  parts_->log.SetProgressWakeups(wake);
 }
 
 std::optional<LogSlice> Engine::ReadRecentLog(uint64_t from,
                                               size_t bytes_max) const {
-  return impl_->log.ReadRecent(from, bytes_max);
+  return parts_->log.ReadRecent(from, bytes_max);
 }
 
-std::unique_ptr<SnapshotIterator> Engine::NewSnapshotIterator(
-    const std::optional<SnapshotResume>& resume) const {
-  return std::make_unique<DataSetIterator>(impl_->data, impl_->log,
-                                           impl_->snapshot_cache, resume);
+Signal& Engine::appended() const { return parts_->log.appended(); }
+Signal& Engine::persisted() const { return parts_->log.persisted(); }
+Signal& Engine::progress() const { return parts_->log.progress(); }
+Signal& Engine::durable() const { return parts_->log.durable(); }
+SyncWaiters& Engine::sync_waiters() const { return parts_->log.sync_waiters(); }
+
+// --- The storage
+
+absl::Status Engine::Persist() { return parts_->persistence.Persist(); }
+absl::Status Engine::Sync() { return parts_->persistence.Sync(); }
+absl::Status Engine::Checkpoint() { return parts_->persistence.Checkpoint(); }
+
+void Engine::RequestSync(uint64_t index) {
+  parts_->persistence.RequestSync(index);
 }
 
-uint64_t Engine::shared_snapshot_chunks() const {
-  return impl_->snapshot_cache.taken();
-}
-
-Signal& Engine::appended() const { return impl_->log.appended(); }
-Signal& Engine::persisted() const { return impl_->log.persisted(); }
-Signal& Engine::progress() const { return impl_->log.progress(); }
-Signal& Engine::durable() const { return impl_->log.durable(); }
-SyncWaiters& Engine::sync_waiters() const { return impl_->log.sync_waiters(); }
-
-// --- Named values
-
-absl::Status Engine::WriteMeta(std::string_view name, std::string_view value) {
-  const Log::Mark mark = impl_->log.persisted_mark();
-  if (absl::Status s = impl_->meta.Write(name, value); !s.ok()) {
-    impl_->log.Fail(s);
-    return impl_->log.health();
-  }
-  impl_->log.MarkDurable(mark);
-  return absl::OkStatus();
-}
-
-std::string Engine::ReadMeta(std::string_view name) const {
-  return impl_->meta.Read(name);
-}
-
-absl::Status Engine::health() const {
-  return impl_->log.accepts() ? absl::OkStatus() : impl_->log.health();
-}
-absl::Status Engine::storage_health() const {
-  return impl_->log.healthy() ? absl::OkStatus() : impl_->log.health();
-}
-bool Engine::memory_only() const { return impl_->storage == nullptr; }
-
-// --- What the threads do by themselves
-
-absl::Status Engine::Persist() {
-  return impl_->PersistAll() ? absl::OkStatus() : impl_->log.health();
-}
-
-absl::Status Engine::Sync() {
-  if (memory_only()) return absl::OkStatus();
-  return impl_->syncer->SyncNow().ok() ? absl::OkStatus() : impl_->log.health();
+absl::StatusOr<LogSlice> Engine::ReadLog(uint64_t from,
+                                         size_t bytes_max) const {
+  return parts_->persistence.ReadLog(from, bytes_max);
 }
 
 absl::Status Engine::Backup(const std::string& dir, const MetaMap& labels,
@@ -305,33 +259,101 @@ absl::Status Engine::Backup(const std::string& dir, const MetaMap& labels,
     return absl::FailedPreconditionError(
         "a node without data_dir has no files to back up");
   }
-  if (!impl_->options.background) {
-    if (absl::Status s = Persist(); !s.ok()) return s;
-  }
-  if (absl::Status s =
-          impl_->log.AwaitPersisted(impl_->log.last_index(), limit);
-      !s.ok()) {
-    return s;
-  }
+  if (absl::Status s = parts_->persistence.Persist(limit); !s.ok()) return s;
   MetaMap all_labels = labels;
   // While the keys are on disk only, the storage knows about how many there are.
   const uint64_t keys =
-      loading() ? impl_->storage->size().state_keys : status().keys;
+      loading() ? parts_->storage->size().state_keys : status().keys;
   all_labels[std::string(kKeysLabel)] = absl::StrCat(keys);
-  ProgressTask task(*impl_->tasks);
-  return impl_->storage->Backup(dir, all_labels, task.listener(), limit);
+  ProgressTask task(*parts_->tasks);
+  return parts_->storage->Backup(dir, all_labels, task.listener(), limit);
 }
 
-std::vector<TaskStatus> Engine::tasks() const { return impl_->tasks->list(); }
-
-absl::Status Engine::Checkpoint() {
-  if (memory_only()) return absl::OkStatus();
-  // A pass waits until the log is persisted; without a log writer it would wait
-  // for ever.
-  if (absl::Status s = Persist(); !s.ok()) return s;
-  return impl_->checkpointer->RunOnce();
+absl::Status Engine::WriteMeta(std::string_view name, std::string_view value) {
+  const Log::Mark mark = parts_->log.persisted_mark();
+  if (absl::Status s = parts_->meta.Write(name, value); !s.ok())
+    return parts_->log.FailWith(s);
+  parts_->log.MarkDurable(mark);
+  return absl::OkStatus();
 }
 
-size_t Engine::DeleteExpired() { return impl_->housekeeper->RunOnce(); }
+std::string Engine::ReadMeta(std::string_view name) const {
+  return parts_->meta.Read(name);
+}
+
+// --- Status
+
+EngineStatus Engine::status() const {
+  EngineStatus status;
+  status.databases.resize(static_cast<size_t>(parts_->options.databases));
+  const std::string map = parts_->data.MapBytes();
+  for (size_t shard_id = 0; shard_id < parts_->data.shards(); ++shard_id) {
+    parts_->data.Read(shard_id, [&](const Shard& shard) {
+      status.bytes += shard.bytes();
+      for (size_t i = 0; i < status.databases.size(); ++i) {
+        const auto physical = static_cast<uint8_t>(map[i]);
+        if (physical >= shard.databases().size()) continue;
+        const Shard::Database& part = shard.databases()[physical];
+        status.databases[i].keys += part.keys;
+        status.databases[i].expiring += part.expiring;
+        status.keys += part.keys;
+      }
+    });
+  }
+  status.idle_page_bytes =
+      parts_->pool->idle_bytes() + parts_->pool->ready_bytes();
+  status.staging_bytes = parts_->resyncer.bytes();
+  status.max_memory = parts_->options.max_memory;
+  // Read the lowest index first, so that they are in order although writers go
+  // on.
+  status.checkpoint_index = memory_only() ? 0 : parts_->storage->checkpoint();
+  status.durable_index = durable_index();
+  status.persisted_index = persisted_index();
+  status.last_index = last_index();
+  status.log_first_index = parts_->log.first_index();
+  status.log_memory_bytes = parts_->log.bytes();
+  if (!memory_only()) status.storage = parts_->storage->size();
+  status.expired_keys = parts_->housekeeper.expired();
+  status.evicted_keys = parts_->memory.evicted_keys();
+  const Log::Pressure log = parts_->log.pressure();
+  const Reclaimer::Counts freeing = parts_->reclaimer->counts();
+  status.pressure = {
+      .unpersisted_bytes = log.unpersisted_bytes,
+      .unpersisted_bytes_max = parts_->options.log_memory_bytes,
+      .delays = log.delays + freeing.delays,
+      .refused_log_full = log.refused,
+      .refused_memory = parts_->memory.refused_writes() + freeing.refused};
+  status.unfreed_values = freeing.waiting;
+  status.unfreed_bytes = freeing.waiting_bytes;
+  status.freed_values = freeing.freed;
+  status.health = parts_->log.health();
+  return status;
+}
+
+const Stats& Engine::stats() const { return parts_->stats; }
+
+std::vector<BigKeys::BigKey> Engine::big_keys() const {
+  const DatabaseNumbers numbers(parts_->data.MapBytes());
+  std::vector<BigKeys::BigKey> largest = parts_->housekeeper.big_keys().Top();
+  for (BigKeys::BigKey& big : largest)
+    big.database = numbers.Logical(big.database);
+  return largest;
+}
+
+std::vector<TaskStatus> Engine::tasks() const { return parts_->tasks->list(); }
+
+uint64_t Engine::last_swap_index() const { return parts_->data.MapVersion(); }
+
+std::string Engine::database_map() const { return parts_->data.MapBytes(); }
+
+absl::Status Engine::health() const {
+  return parts_->log.accepts() ? absl::OkStatus() : parts_->log.health();
+}
+absl::Status Engine::storage_health() const {
+  return parts_->log.healthy() ? absl::OkStatus() : parts_->log.health();
+}
+bool Engine::memory_only() const { return parts_->storage == nullptr; }
+
+size_t Engine::DeleteExpired() { return parts_->housekeeper.RunOnce(); }
 
 }  // namespace vigil::engine

@@ -1,66 +1,59 @@
-// Makes room in memory for a full sync: frees the present data set, which the
-// disk keeps until the switch, and loads it again if the sync is given up.
+#include "engine/reloader.h"
+
+#include <string>
 #include <utility>
 
-#include "engine/engine_impl.h"
+#include "engine/record/databases.h"
+#include "engine/snapshot/recovery.h"
 
 namespace vigil::engine {
 
-absl::Status Engine::Impl::HasData() const {
-  return data.unloaded() ? absl::FailedPreconditionError(
-                               "the data set is on disk only, or being loaded")
-                         : absl::OkStatus();
-}
-
-// REQUIRES: the whole log is persisted, and LoadData() is not running.
-void Engine::Impl::FreeData() {
-  if (data.unloaded()) return;
-  ShardSet none(shard_options(), data.shards(), *pool);
+void Reloader::Unload() {
+  if (data_.unloaded()) return;
+  ShardSet empty = data_.NewShardSet(pool_);
   // Subscribers to changes may still ask for the numbers of the databases.
-  const std::string map = data.MapBytes();
-  none.Load({.type = RecordType::kSet,
-             .index = data.MapVersion(),
-             .key = kMapKey,
-             .value = map,
-             .database = kOwnDatabase});
-  // A pass that is under way must not find keys missing.
-  const Checkpointer::Pause pause(*checkpointer);
-  snapshot_cache.BeginDataSet();
-  data.Replace(std::move(none), /*unloaded=*/true);
+  const std::string map = data_.MapBytes();
+  empty.Load({.type = RecordType::kSet,
+              .index = data_.MapVersion(),
+              .key = kMapKey,
+              .value = map,
+              .database = kOwnDatabase});
+  snapshots_.BeginDataSet();
+  data_.Replace(std::move(empty), /*unloaded=*/true);
 }
 
-void Engine::Impl::LoadData() {
-  if (!data.unloaded()) return;
-  stop_loading = std::stop_source();
-  const auto load = [this, limit = Limit{.stop = stop_loading.get_token()}] {
-    const absl::Status loaded = LoadDataNow(limit);
+void Reloader::Reload(Storage& storage) {
+  if (!data_.unloaded()) return;
+  stop_ = std::stop_source();
+  const auto load = [this, &storage, limit = Limit{.stop = stop_.get_token()}] {
+    const absl::Status loaded = Load(storage, limit);
     // Cancelled: by the next full sync, or because the engine ends.
-    if (!loaded.ok() && !absl::IsCancelled(loaded)) log.Fail(loaded);
+    if (!loaded.ok() && !absl::IsCancelled(loaded)) log_.Fail(loaded);
   };
-  if (options.background) {
-    loader = Thread("vigil-load", load);
+  if (options_.background) {
+    thread_ = Thread("vigil-load", load);
   } else {
     load();
   }
 }
 
-absl::Status Engine::Impl::LoadDataNow(const Limit& limit) {
-  pool->BeginLoading();
+absl::Status Reloader::Load(Storage& storage, const Limit& limit) {
+  pool_.BeginLoading();
   absl::StatusOr<Recovered> loaded =
-      Recover(*storage, ShardSet(shard_options(), data.shards(), *pool),
-              options.log_memory_bytes, *tasks, limit);
-  pool->EndLoading();
+      Recover(storage, data_.NewShardSet(pool_), options_.log_memory_bytes,
+              tasks_, limit);
+  pool_.EndLoading();
   if (!loaded.ok()) return loaded.status();
-  if (loaded->ring.last_index() != log.last_index())
+  if (loaded->ring.last_index() != log_.last_index())
     return absl::DataLossError("the log on disk is not the one in memory");
-  snapshot_cache.BeginDataSet();
-  data.Replace(std::move(loaded->shard_set));
+  snapshots_.BeginDataSet();
+  data_.Replace(std::move(loaded->shard_set));
   return absl::OkStatus();
 }
 
-void Engine::Impl::StopLoading() {
-  stop_loading.request_stop();
-  loader.Join();
+void Reloader::Cancel() {
+  stop_.request_stop();
+  thread_.Join();
 }
 
 }  // namespace vigil::engine

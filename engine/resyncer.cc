@@ -1,164 +1,149 @@
-// Rewinding (rewind.h): the master looks up the keys that a replica asks for;
-// the replica replaces the tail of its log by the group's.
-#include <algorithm>
-#include <string>
-#include <utility>
-#include <vector>
+#include "engine/resyncer.h"
 
-#include "engine/engine_impl.h"
-#include "engine/keyspace/cell_heap.h"
+#include <algorithm>
+#include <utility>
+
+#include "engine/snapshot/rewind.h"
+#include "engine/snapshot/staged_rewind.h"
+#include "engine/snapshot/staging.h"
 
 namespace vigil::engine {
 namespace {
 
 // How much of the tail is read at a time: it takes memory beside what is kept
 // of it.
-constexpr size_t kReadBytes = 1 << 20;
+constexpr size_t kTailReadBytes = 1 << 20;
 
-RecordView EntryOf(const Cell& cell) {
-  return {.type = RecordType::kSet,
-          .index = cell.version(),
-          .expires_at = cell.expires_at(),
-          .key = cell.key(),
-          .value = cell.value(),
-          .database = cell.database()};
+absl::Status NothingIsStaged() {
+  return absl::FailedPreconditionError("nothing is staged");
 }
 
 }  // namespace
 
-// --- The master's side
-
-absl::Status Engine::LookUp(
-    std::string_view keys, size_t bytes_max,
-    absl::FunctionRef<bool(std::string records)> send) const {
-  const auto decoded = DecodeRecords(keys);
-  if (!decoded.ok()) return decoded.status();
-  std::string found;
-  for (const EncodedRecord& each : *decoded) {
-    const RecordView& asked = each.record;
-    const bool of_databases =
-        asked.database == kOwnDatabase && ConcernsDatabases(asked.key);
-    if (asked.type != RecordType::kDelete || of_databases)
-      return absl::DataLossError("the request names an invalid key");
-    const uint64_t hash = impl_->data.Hash(asked.database, asked.key);
-    CellPin large;  // encoded after the lock is released
-    impl_->data.ReadHash(hash, [&](const Shard& shard) {
-      const Cell* const cell =
-          shard.FindStored(hash, asked.database, asked.key);
-      if (cell == nullptr) return;
-      if (IsLarge(*cell)) {
-        large = CellPin(*cell);
-      } else {
-        EncodeRecord(EntryOf(*cell), found);
-      }
-    });
-    if (large.get() != nullptr) EncodeRecord(EntryOf(*large.get()), found);
-    if (found.size() >= bytes_max && !send(std::exchange(found, {})))
-      return absl::OkStatus();
+absl::Status Resyncer::BeginFullSync(uint64_t begin_index,
+                                     uint64_t keys_estimate,
+                                     uint64_t hash_seed) {
+  if (hash_seed == 0) hash_seed = data_.seed();
+  reloader_.Cancel();
+  Reset();
+  Storage* const storage = persistence_.storage();
+  if (storage != nullptr) {
+    if (absl::Status s = storage->BeginStaging(begin_index, hash_seed); !s.ok())
+      return log_.FailWith(s);
+    if (!options_.serve_during_full_sync) {
+      if (absl::Status s = persistence_.Persist(); !s.ok()) return s;
+      // A running checkpoint must not find keys missing.
+      const auto pause = persistence_.PauseCheckpoints();
+      reloader_.Unload();
+    }
   }
-  if (!found.empty()) send(std::move(found));
+  task_.emplace(tasks_, "full_sync", keys_estimate, 0);
+  full_sync_ = true;
+  pool_.BeginLoading();
+  auto staging =
+      std::make_unique<Staging>(storage, data_.NewShardSet(pool_), begin_index,
+                                options_.log_memory_bytes);
+  staging->Expect(keys_estimate);
+  resync_ = std::move(staging);
   return absl::OkStatus();
 }
-
-// --- The replica's side
 
 // A rewind is applied in one go, while readers wait. So it is limited; if it
 // needs more, there is a full sync instead, which holds the whole data set a
 // second time.
-size_t Engine::Impl::RewindBytesMax() const {
+size_t Resyncer::RewindBytesMax() const {
   constexpr size_t kMost = 1 << 30;
   size_t present = 0;
-  for (size_t shard_id = 0; shard_id < data.shards(); ++shard_id) {
-    present += data.Read(
+  for (size_t shard_id = 0; shard_id < data_.shards(); ++shard_id) {
+    present += data_.Read(
         shard_id, [](const Shard& shard) { return shard.bytes().used(); });
   }
-  return std::max(options.log_memory_bytes, std::min(present / 3, kMost));
+  return std::max(options_.log_memory_bytes, std::min(present / 3, kMost));
 }
 
-absl::StatusOr<std::vector<std::string>> Engine::BeginRewind(uint64_t common,
-                                                             size_t bytes_max) {
-  DropStaging();
-  if (absl::Status s = impl_->HasData(); !s.ok()) return s;
+absl::StatusOr<std::vector<std::string>> Resyncer::BeginRewind(
+    uint64_t common, size_t bytes_max) {
+  Drop();
+  if (absl::Status s = data_.CheckLoaded(); !s.ok()) return s;
   // What this node wrote as a master may still be on its way to the disk, where
   // the new records will follow the common ones.
-  if (!impl_->PersistAll()) return impl_->log.health();
-  Rewind rewind(impl_->log.RingUpTo(common), impl_->options.log_memory_bytes,
-                impl_->RewindBytesMax());
-  for (uint64_t next = common + 1; next <= last_index();) {
-    const absl::StatusOr<LogSlice> tail = ReadLog(next, kReadBytes);
+  if (absl::Status s = persistence_.Persist(); !s.ok()) return s;
+  Rewind rewind(log_.RingUpTo(common), options_.log_memory_bytes,
+                RewindBytesMax());
+  for (uint64_t next = common + 1; next <= log_.last_index();) {
+    const auto tail = persistence_.ReadLog(next, kTailReadBytes);
     if (!tail.ok()) return tail.status();
     if (absl::Status s = rewind.AddTail(tail->records); !s.ok()) return s;
     next = tail->last + 1;
   }
-  if (impl_->storage != nullptr) {
-    if (absl::Status s = impl_->storage->BeginTail(common); !s.ok()) {
-      impl_->log.Fail(s);
-      return impl_->log.health();
-    }
+  Storage* const storage = persistence_.storage();
+  if (storage != nullptr) {
+    if (absl::Status s = storage->BeginTail(common); !s.ok())
+      return log_.FailWith(s);
   }
   std::vector<std::string> keys = rewind.Keys(bytes_max);
-  impl_->sync_task.emplace(*impl_->tasks, "rewind", rewind.key_count(), 0);
-  impl_->rewind.emplace(std::move(rewind));
+  task_.emplace(tasks_, "rewind", rewind.key_count(), 0);
+  resync_ = std::make_unique<StagedRewind>(storage, std::move(rewind));
   return keys;
 }
 
-// The log goes to the disk as it arrives, so that the switch has little to
-// write.
-absl::Status Engine::Impl::StageTail(std::string_view records) {
-  const uint64_t first = rewind->last_index() + 1;
-  if (absl::Status s = rewind->AddLog(records); !s.ok()) return s;
-  const uint64_t last = rewind->last_index();
-  return storage == nullptr || last < first
-             ? absl::OkStatus()
-             : storage->StageLog(first, last, records);
+absl::Status Resyncer::AddEntries(std::string records, uint64_t floor) {
+  if (resync_ == nullptr) return NothingIsStaged();
+  const size_t bytes = records.size();
+  const auto added = resync_->AddEntries(std::move(records), floor);
+  if (added.ok()) task_->Add(*added, bytes);
+  return AfterAdding(added.status());
 }
 
-// The present entries of the keys that the tail touched.
-std::vector<StateChange> Engine::Impl::TailChanges() const {
-  std::vector<StateChange> changes;
-  rewind->ForEach([&](const RecordView& effect, bool of_tail) {
-    if (!of_tail) return;
-    StateChange& change = changes.emplace_back();
-    change.hash = HashKey(effect.database, effect.key, storage->hash_seed());
-    change.database = effect.database;
-    change.key = effect.key;
-    if (effect.type == RecordType::kSet) EncodeRecord(effect, change.record);
-  });
-  return changes;
+absl::Status Resyncer::AddLog(std::string_view records) {
+  if (resync_ == nullptr) return NothingIsStaged();
+  const absl::Status added = resync_->AddLog(records);
+  // Only bytes: the estimate of keys does not include what is written during
+  // the sync.
+  if (added.ok()) task_->Add(0, records.size());
+  return AfterAdding(added);
 }
 
-absl::Status Engine::Impl::CommitRewind(const MetaMap& values) {
-  if (!PersistAll() || !log.healthy()) return log.health();
-  // No checkpoint may run between the switch on disk and that in memory.
-  std::optional<Checkpointer::Pause> pause;
-  if (storage != nullptr) {
-    pause.emplace(*checkpointer);
-    const absl::Status s = storage->ReplaceTail(TailChanges(), values);
-    if (!s.ok()) {
-      log.Fail(s);
-      return log.health();
-    }
+// Errors of the input are returned as they are; any other error means that the
+// storage has failed.
+absl::Status Resyncer::AfterAdding(const absl::Status& added) {
+  bytes_ = resync_->bytes();
+  if (added.ok() || absl::IsDataLoss(added) || absl::IsOutOfRange(added) ||
+      absl::IsResourceExhausted(added)) {
+    return added;
   }
+  return log_.FailWith(added);
+}
+
+absl::Status Resyncer::Commit(const MetaMap& values, MetaTable& meta) {
+  if (resync_ == nullptr) return NothingIsStaged();
+  if (!persistence_.Persist().ok() || !log_.healthy()) return log_.health();
+  // No checkpoint may run between the switch on disk and that in memory.
+  const auto pause = persistence_.PauseCheckpoints();
+  if (absl::Status s = resync_->CommitToStorage(values); !s.ok())
+    return log_.FailWith(s);
   meta.Adopt(values);
-  snapshot_cache.BeginDataSet();
-  // Set before readers see any of the new data: see visible_index().
-  applying = std::max<uint64_t>(applying, rewind->last_index());
-  // With all shards locked, so that no reader sees half a batch.
-  data.WriteMany(data.AllShards(), [&](auto at) {
-    rewind->ForEach([&](const RecordView& effect, bool of_tail) {
-      if (!of_tail) return data.ApplyLocked(effect, at);
-      const uint64_t hash = data.Hash(effect.database, effect.key);
-      at(ShardOf(hash, data.shards()))
-          .Restore(hash, effect.database, effect.key,
-                   effect.type == RecordType::kSet ? &effect : nullptr);
-    });
-  });
-  log.Replace(rewind->TakeRing());
-  applying = log.last_index();
-  rewind.reset();
-  staging_bytes = 0;
-  sync_task.reset();
+  snapshots_.BeginDataSet();
+  log_.MarkVisible(resync_->last_index());
+  log_.Replace(resync_->CommitToMemory(data_));
+  Reset();
   return absl::OkStatus();
+}
+
+void Resyncer::Drop() {
+  if (resync_ == nullptr) return;
+  Reset();
+  Storage* const storage = persistence_.storage();
+  if (storage == nullptr) return;
+  if (absl::Status s = storage->DropStaging(); !s.ok()) log_.Fail(s);
+  reloader_.Reload(*storage);
+}
+
+void Resyncer::Reset() {
+  resync_.reset();
+  if (std::exchange(full_sync_, false)) pool_.EndLoading();
+  bytes_ = 0;
+  task_.reset();
 }
 
 }  // namespace vigil::engine

@@ -1,11 +1,14 @@
-// The writes of an engine. Each is decided and applied under the locks of its
-// shards, and appends one record.
+#include "engine/write_path.h"
+
 #include <algorithm>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "engine/base/back_pressure.h"
-#include "engine/engine_impl.h"
+#include "engine/keyspace/data_set.h"
+#include "engine/log/log.h"
+#include "engine/memory/reclaimer.h"
+#include "engine/memory_limit.h"
 #include "engine/mutation/batch.h"
 
 namespace vigil::engine {
@@ -36,164 +39,31 @@ OperationKind KindOf(const Mutation& mutation) {
   return OperationKind::kBatch;
 }
 
-// A write starts again if others took the room that was made for it, or swapped
-// the databases. It does so at least this often, whatever its deadline is.
+// A write is retried if others took the memory that was freed for it, or
+// swapped the databases. It is retried at least this often, whatever its
+// deadline is.
 constexpr int kRoundsMin = 16;
 
-absl::Status OthersWereFaster() {
+absl::Status RetriesTimedOut() {
   return BackPressureError(
       "the write was retried until its time-out, because other writers took "
       "the freed memory or swapped the databases each time");
 }
 
-}  // namespace
-
-// --- One key
-
-Engine::Impl::Drafts Engine::Impl::DraftsOf(const Mutation& mutation) const {
-  if (mutation.kind != Mutation::Kind::kSet ||
-      mutation.value.size() < LargeMemory::kBytesMin ||
-      (options.max_memory != 0 && mutation.value.size() > options.max_memory)) {
-    return {};
-  }
-  RecordView record{.type = RecordType::kSet,
-                    .expires_at = mutation.expires_at,
-                    .key = mutation.key,
-                    .value = mutation.value};
-  const auto holds = [&](const Shard& shard, DataSet::Location at) {
-    const KeyState present =
-        StateOf(shard.Find(at.hash, at.database, mutation.key, clock.Wall()));
-    if (mutation.keep_expiry) record.expires_at = present.expires_at;
-    return Holds(mutation, present);
-  };
-  if (!data.ReadKey(mutation.database, mutation.key, holds)) return {};
-  Drafts drafts;
-  drafts.cell = Shard::Draft(record, reclaimer);
-  if (LogRing::IsLarge(record)) drafts.record = LogRing::Draft(record);
-  return drafts;
+// A key as a mutation sees it. `cell` is null if there is no such key.
+KeyState StateOf(const Cell* cell) {
+  if (cell == nullptr) return {};
+  return {.exists = true,
+          .value = cell->value(),
+          .version = cell->version(),
+          .expires_at = cell->expires_at()};
 }
-
-absl::StatusOr<bool> Engine::Impl::TryOne(const Mutation& mutation,
-                                          Drafts& drafts,
-                                          MutationResult& result,
-                                          MemoryNeed& need) {
-  bool done = true;
-  Effect effect;
-  CellPin previous;  // if it is large
-  const auto write = [&](Shard& shard, DataSet::Location at) {
-    Cell* const found = shard.FindStored(at.hash, at.database, mutation.key);
-    const Cell* cell = found;
-    WallTime now;
-    if (mutation.kind == Mutation::Kind::kExpire ||
-        (cell != nullptr && cell->expires())) {
-      now = clock.Wall();
-      if (cell != nullptr && cell->ExpiredAt(now)) cell = nullptr;
-    }
-    if (mutation.want_previous && cell != nullptr) {
-      if (cell->bytes() <= kCopiedLockedMax) {
-        result.previous = CopyOf(*cell);
-      } else {
-        previous = CellPin(*cell);
-      }
-    }
-    absl::Status s =
-        Decide(mutation, StateOf(cell), now, limits(), effect, result);
-    if (!s.ok() || !effect.type) return s;
-    if (*effect.type == RecordType::kSet) {
-      need.after = MemoryNeed::Of(mutation.key, effect.value);
-      if (found != nullptr)
-        need.before = MemoryNeed::Of(mutation.key, found->value());
-      done = Fits(need);
-      if (!done) return absl::OkStatus();
-    }
-    RecordView record{.type = *effect.type,
-                      .expires_at = effect.expires_at,
-                      .key = mutation.key,
-                      .value = effect.value,
-                      .database = at.database};
-    record.index = log.Append(record, /*gate=*/0, std::move(drafts.record));
-    if (record.index == 0) return NotMaster();
-    shard.Apply(at.hash, record, found, &drafts.cell);
-    result.index = record.index;
-    return absl::OkStatus();
-  };
-  const absl::Status s = data.WriteKey(mutation.database, mutation.key, write);
-  reclaimer->FreeLater(effect.built, effect.built.size());
-  if (!s.ok()) return s;
-  if (done && previous.get() != nullptr)
-    result.previous = CopyOf(*previous.get());
-  return done;
-}
-
-absl::StatusOr<MutationResult> Engine::Mutate(const Mutation& mutation,
-                                              MonoTime deadline,
-                                              DedupEntry* dedup) {
-  Impl& impl = *impl_;
-  OperationTimer timer(impl.stats, impl.clock, KindOf(mutation),
-                       mutation.database, mutation.key);
-  timer.set_value_bytes(mutation.value.size());
-  if (mutation.kind == Mutation::Kind::kRename || dedup != nullptr) {
-    auto results =
-        impl.WriteMany({&mutation, 1}, /*one=*/true, deadline, dedup);
-    if (!results.ok()) return results.status();
-    return std::move(results->front());
-  }
-  if (absl::Status s = Validate(mutation, impl.limits()); !s.ok()) return s;
-  if (absl::Status s = impl.Admit(deadline); !s.ok()) return s;
-  Impl::Drafts drafts = impl.DraftsOf(mutation);
-  for (int rounds = 0;;) {
-    MutationResult result;
-    MemoryNeed need;
-    const absl::StatusOr<bool> done =
-        impl.TryOne(mutation, drafts, result, need);
-    if (!done.ok()) return done.status();
-    if (*done) {
-      if (result.index != 0) impl.log.Announce();
-      return result;
-    }
-    // Without the shard's lock, because victims are in other shards, too.
-    if (absl::Status s = impl.MakeRoom(need, {&mutation, 1}, deadline); !s.ok())
-      return s;
-    if (++rounds > kRoundsMin && impl.clock.Mono() >= deadline)
-      return OthersWereFaster();
-  }
-}
-
-absl::StatusOr<uint64_t> Engine::Set(std::string_view key,
-                                     std::string_view value,
-                                     WallTime expires_at, MonoTime deadline) {
-  const auto result = Mutate({.kind = Mutation::Kind::kSet,
-                              .key = key,
-                              .value = value,
-                              .expires_at = expires_at},
-                             deadline);
-  if (!result.ok()) return result.status();
-  return result->index;
-}
-
-absl::StatusOr<Engine::Deleted> Engine::Delete(std::string_view key,
-                                               MonoTime deadline) {
-  const auto result =
-      Mutate({.kind = Mutation::Kind::kDelete, .key = key}, deadline);
-  if (!result.ok()) return result.status();
-  return Deleted{.index = result->index};
-}
-
-absl::StatusOr<uint64_t> Engine::AppendEmpty(MonoTime deadline) {
-  Impl& impl = *impl_;
-  if (absl::Status s = impl.Admit(deadline); !s.ok()) return s;
-  const uint64_t index = impl.log.Append({.type = RecordType::kBatch});
-  if (index == 0) return Impl::NotMaster();
-  impl.log.Announce();
-  return index;
-}
-
-// --- Several keys
 
 // The shards of all keys, in ascending order. The databases of the mutations
 // are physical numbers.
-std::vector<size_t> Engine::Impl::ShardsOf(absl::Span<const Mutation> mutations,
-                                           const DedupEntry* dedup) const {
+std::vector<size_t> ShardsOf(const DataSet& data,
+                             absl::Span<const Mutation> mutations,
+                             const DedupEntry* dedup) {
   std::vector<size_t> shards;
   const auto add = [&](uint8_t database, std::string_view key) {
     shards.push_back(ShardOf(data.Hash(database, key), data.shards()));
@@ -209,8 +79,9 @@ std::vector<size_t> Engine::Impl::ShardsOf(absl::Span<const Mutation> mutations,
   return shards;
 }
 
-void Engine::Impl::AddDedupEntry(const DedupEntry& dedup, std::string value,
-                                 std::string& effects) {
+// Appends the effect of a dedup entry to the effects of its write.
+void AddDedupEntry(const DedupEntry& dedup, std::string value,
+                   std::string& effects) {
   AppendEffect({.type = RecordType::kSet,
                 .expires_at = dedup.expires_at,
                 .key = dedup.key,
@@ -219,12 +90,161 @@ void Engine::Impl::AddDedupEntry(const DedupEntry& dedup, std::string value,
                effects);
 }
 
-absl::StatusOr<bool> Engine::Impl::TryMany(absl::Span<const Mutation> mutations,
-                                           bool one, DedupEntry* dedup,
-                                           Try& attempt) {
+}  // namespace
+
+// --- One key
+
+// The copies of a large value that a Set needs, made before its shard is
+// locked.
+struct WritePath::Drafts {
+  LogRing::Draft record;
+  CellDraft cell;
+};
+
+// Empty unless the mutation is a Set of a large value that will probably be
+// applied.
+WritePath::Drafts WritePath::DraftsOf(const Mutation& mutation) const {
+  if (mutation.kind != Mutation::Kind::kSet ||
+      mutation.value.size() < LargeMemory::kBytesMin ||
+      (memory_.max_memory() != 0 &&
+       mutation.value.size() > memory_.max_memory())) {
+    return {};
+  }
+  RecordView record{.type = RecordType::kSet,
+                    .expires_at = mutation.expires_at,
+                    .key = mutation.key,
+                    .value = mutation.value};
+  const auto holds = [&](const Shard& shard, DataSet::Location at) {
+    const KeyState present =
+        StateOf(shard.Find(at.hash, at.database, mutation.key, clock_.Wall()));
+    if (mutation.keep_expiry) record.expires_at = present.expires_at;
+    return Holds(mutation, present);
+  };
+  if (!data_.ReadKey(mutation.database, mutation.key, holds)) return {};
+  Drafts drafts;
+  drafts.cell = data_.Draft(record);
+  if (LogRing::IsLarge(record)) drafts.record = LogRing::Draft(record);
+  return drafts;
+}
+
+absl::StatusOr<bool> WritePath::TryOne(const Mutation& mutation, Drafts& drafts,
+                                       MutationResult& result,
+                                       MemoryNeed& need) {
+  bool done = true;
+  Effect effect;
+  CellPin previous;  // if it is large
+  const auto write = [&](Shard& shard, DataSet::Location at) {
+    Cell* const found = shard.FindStored(at.hash, at.database, mutation.key);
+    const Cell* cell = found;
+    WallTime now;
+    if (mutation.kind == Mutation::Kind::kExpire ||
+        (cell != nullptr && cell->expires())) {
+      now = clock_.Wall();
+      if (cell != nullptr && cell->ExpiredAt(now)) cell = nullptr;
+    }
+    if (mutation.want_previous && cell != nullptr) {
+      if (cell->bytes() <= kCopiedLockedMax) {
+        result.previous = CopyOf(*cell);
+      } else {
+        previous = CellPin(*cell);
+      }
+    }
+    absl::Status s =
+        Decide(mutation, StateOf(cell), now, limits_, effect, result);
+    if (!s.ok() || !effect.type) return s;
+    if (*effect.type == RecordType::kSet) {
+      need.after = MemoryNeed::Of(mutation.key, effect.value);
+      if (found != nullptr)
+        need.before = MemoryNeed::Of(mutation.key, found->value());
+      done = memory_.Fits(need);
+      if (!done) return absl::OkStatus();
+    }
+    RecordView record{.type = *effect.type,
+                      .expires_at = effect.expires_at,
+                      .key = mutation.key,
+                      .value = effect.value,
+                      .database = at.database};
+    record.index = log_.Append(record, /*gate=*/0, std::move(drafts.record));
+    if (record.index == 0) return GateClosedError();
+    shard.Apply(at.hash, record, found, &drafts.cell);
+    result.index = record.index;
+    return absl::OkStatus();
+  };
+  const absl::Status s = data_.WriteKey(mutation.database, mutation.key, write);
+  reclaimer_.FreeLater(effect.built, effect.built.size());
+  if (!s.ok()) return s;
+  if (done && previous.get() != nullptr)
+    result.previous = CopyOf(*previous.get());
+  return done;
+}
+
+absl::StatusOr<MutationResult> WritePath::Mutate(const Mutation& mutation,
+                                                 MonoTime deadline,
+                                                 DedupEntry* dedup) {
+  OperationTimer timer(stats_, clock_, KindOf(mutation), mutation.database,
+                       mutation.key);
+  timer.set_value_bytes(mutation.value.size());
+  if (mutation.kind == Mutation::Kind::kRename || dedup != nullptr) {
+    auto results = WriteMany({&mutation, 1}, /*one=*/true, deadline, dedup);
+    if (!results.ok()) return results.status();
+    return std::move(results->front());
+  }
+  if (absl::Status s = Validate(mutation, limits_); !s.ok()) return s;
+  if (absl::Status s = memory_.Admit(deadline); !s.ok()) return s;
+  Drafts drafts = DraftsOf(mutation);
+  for (int rounds = 0;;) {
+    MutationResult result;
+    MemoryNeed need;
+    const absl::StatusOr<bool> done = TryOne(mutation, drafts, result, need);
+    if (!done.ok()) return done.status();
+    if (*done) {
+      if (result.index != 0) log_.Announce();
+      return result;
+    }
+    // Without the shard's lock, because victims are in other shards, too.
+    if (absl::Status s = memory_.EvictFor(need, {&mutation, 1}, deadline);
+        !s.ok())
+      return s;
+    if (++rounds > kRoundsMin && clock_.Mono() >= deadline)
+      return RetriesTimedOut();
+  }
+}
+
+absl::StatusOr<uint64_t> WritePath::AppendEmpty(MonoTime deadline) {
+  if (absl::Status s = memory_.Admit(deadline); !s.ok()) return s;
+  const uint64_t index = log_.Append({.type = RecordType::kBatch});
+  if (index == 0) return GateClosedError();
+  log_.Announce();
+  return index;
+}
+
+// --- Several keys
+
+// One attempt at a batch. Its buffers may be large, so the reclaimer frees
+// them.
+struct WritePath::Attempt {
+  explicit Attempt(Reclaimer& frees) : reclaimer(frees) {}
+  ~Attempt() {
+    reclaimer.FreeLater(batch, need.after);
+    reclaimer.FreeLater(effects, effects.capacity());
+  }
+  Attempt(const Attempt&) = delete;
+  Attempt& operator=(const Attempt&) = delete;
+
+  Reclaimer& reclaimer;
+  Batch batch;
+  std::string effects;  // of the batch, encoded
+  uint64_t index = 0;
+  MemoryNeed need;
+  absl::Status verdict;  // not OK: a mutation failed, and none was applied
+};
+
+absl::StatusOr<bool> WritePath::TryMany(absl::Span<const Mutation> mutations,
+                                        bool one, DedupEntry* dedup,
+                                        Attempt& attempt) {
   std::vector<Mutation> physical(mutations.begin(), mutations.end());
   for (Mutation& mutation : physical)
-    mutation.database = data.Physical(mutation.database);
+    mutation.database = data_.Physical(mutation.database);
   const auto write = [&](auto at) -> absl::StatusOr<bool> {
     for (size_t i = 0; i < mutations.size(); ++i) {
       // The databases were swapped before the locks were taken: these are the
@@ -233,11 +253,11 @@ absl::StatusOr<bool> Engine::Impl::TryMany(absl::Span<const Mutation> mutations,
         return false;
     }
     // Under the locks, or a key that a reader has seen expire could come back.
-    const WallTime now = clock.Wall();
+    const WallTime now = clock_.Wall();
     const auto lookup = [&](uint8_t database, std::string_view key) {
-      const uint64_t hash = data.Hash(database, key);
+      const uint64_t hash = data_.Hash(database, key);
       return StateOf(
-          at(ShardOf(hash, data.shards())).Find(hash, database, key, now));
+          at(ShardOf(hash, data_.shards())).Find(hash, database, key, now));
     };
     if (dedup != nullptr) {
       absl::Status s = dedup->check(lookup(kOwnDatabase, dedup->key));
@@ -245,8 +265,8 @@ absl::StatusOr<bool> Engine::Impl::TryMany(absl::Span<const Mutation> mutations,
     }
     Batch& batch = attempt.batch;
     absl::Status& verdict = attempt.verdict;
-    verdict = one ? batch.DecideOne(physical[0], lookup, now, limits())
-                  : batch.Decide(physical, lookup, now, limits());
+    verdict = one ? batch.DecideOne(physical[0], lookup, now, limits_)
+                  : batch.Decide(physical, lookup, now, limits_);
     // If a single mutation's condition does not hold, that is a result, not an
     // error.
     if (one && absl::IsAborted(verdict)) {
@@ -256,18 +276,18 @@ absl::StatusOr<bool> Engine::Impl::TryMany(absl::Span<const Mutation> mutations,
     std::string& effects = attempt.effects;
     if (verdict.ok()) effects = batch.Encode();
     // Every link and buffer is made for batches up to this size.
-    if (effects.size() > limits().batch_bytes_max()) {
+    if (effects.size() > limits_.batch_bytes_max()) {
       verdict = absl::InvalidArgumentError(
           absl::StrCat("the batch has ", effects.size(),
-                       " bytes; allowed: ", limits().batch_bytes_max()));
+                       " bytes; allowed: ", limits_.batch_bytes_max()));
     }
     if (!verdict.ok()) {
       effects.clear();
-      reclaimer->FreeLater(batch, batch.Need(lookup).after);
+      reclaimer_.FreeLater(batch, batch.Need(lookup).after);
       batch.Become({});
     }
     attempt.need = batch.Need(lookup);
-    if (!Fits(attempt.need)) return false;
+    if (!memory_.Fits(attempt.need)) return false;
     if (dedup != nullptr) {
       std::string value = dedup->value(verdict, batch.results());
       if (!effects.empty() || dedup->always)
@@ -275,55 +295,119 @@ absl::StatusOr<bool> Engine::Impl::TryMany(absl::Span<const Mutation> mutations,
     }
     if (effects.empty()) return true;
     RecordView record{.type = RecordType::kBatch, .value = effects};
-    record.index = log.Append(record, dedup == nullptr ? 0 : dedup->gate);
-    if (record.index == 0) return NotMaster();
-    data.ApplyLocked(record, at);
+    record.index = log_.Append(record, dedup == nullptr ? 0 : dedup->gate);
+    if (record.index == 0) return GateClosedError();
+    data_.ApplyLocked(record, at);
     attempt.index = record.index;
     return true;
   };
-  return data.WriteMany(ShardsOf(physical, dedup), write);
+  return data_.WriteMany(ShardsOf(data_, physical, dedup), write);
 }
 
-absl::StatusOr<std::vector<MutationResult>> Engine::Impl::WriteMany(
+absl::StatusOr<std::vector<MutationResult>> WritePath::WriteMany(
     absl::Span<const Mutation> mutations, bool one, MonoTime deadline,
     DedupEntry* dedup) {
   for (const Mutation& mutation : mutations) {
-    if (absl::Status s = Validate(mutation, limits()); !s.ok()) return s;
+    if (absl::Status s = Validate(mutation, limits_); !s.ok()) return s;
   }
-  if (absl::Status s = Admit(deadline); !s.ok()) return s;
+  if (absl::Status s = memory_.Admit(deadline); !s.ok()) return s;
   for (int rounds = 0;;) {
-    Try attempt(*reclaimer);
+    Attempt attempt(reclaimer_);
     const absl::StatusOr<bool> done = TryMany(mutations, one, dedup, attempt);
     if (!done.ok()) return done.status();
     if (*done) {
-      if (attempt.index != 0) log.Announce();
+      if (attempt.index != 0) log_.Announce();
       if (dedup != nullptr) dedup->index = attempt.index;
       if (!attempt.verdict.ok()) return attempt.verdict;
-      // If the record has only a note, nothing was changed, and the results
-      // have no index.
+      // If the record has only a dedup entry, nothing was changed, and the
+      // results have no index.
       if (!attempt.batch.empty()) attempt.batch.SetIndex(attempt.index);
       return std::move(attempt.batch.results());
     }
-    if (absl::Status s = MakeRoom(attempt.need, mutations, deadline); !s.ok())
+    if (absl::Status s = memory_.EvictFor(attempt.need, mutations, deadline);
+        !s.ok())
       return s;
-    if (++rounds > kRoundsMin && clock.Mono() >= deadline)
-      return OthersWereFaster();
+    if (++rounds > kRoundsMin && clock_.Mono() >= deadline)
+      return RetriesTimedOut();
   }
 }
 
-absl::StatusOr<std::vector<MutationResult>> Engine::MutateMany(
+absl::StatusOr<std::vector<MutationResult>> WritePath::MutateMany(
     absl::Span<const Mutation> mutations, MonoTime deadline,
     DedupEntry* dedup) {
-  const OperationTimer timer(impl_->stats, impl_->clock, OperationKind::kBatch,
-                             0, {});
+  const OperationTimer timer(stats_, clock_, OperationKind::kBatch, 0, {});
   if (timer.sampled() && !mutations.empty()) {
     // Sample a random one of them: a caller may write the same keys again and
     // again.
-    const auto drawn = static_cast<uint64_t>(impl_->clock.Mono().ns);
+    const auto drawn = static_cast<uint64_t>(clock_.Mono().ns);
     const Mutation& one = mutations[drawn % mutations.size()];
-    impl_->stats.hot.Sample(one.database, one.key);
+    stats_.hot.Sample(one.database, one.key);
   }
-  return impl_->WriteMany(mutations, /*one=*/false, deadline, dedup);
+  return WriteMany(mutations, /*one=*/false, deadline, dedup);
+}
+
+// --- Whole databases
+
+absl::StatusOr<uint64_t> WritePath::WriteInternal(
+    MonoTime deadline, DedupEntry* dedup,
+    absl::FunctionRef<std::string(std::string map)> effects_of) {
+  // Wait before taking the locks: whoever holds them must not wait.
+  if (absl::Status s = log_.Admit(deadline); !s.ok()) return s;
+  const auto written = data_.WriteMany(
+      data_.AllShards(), [&](auto at) -> absl::StatusOr<uint64_t> {
+        std::string value = effects_of(at.MapBytes());
+        if (dedup != nullptr) {
+          const uint64_t hash = data_.Hash(kOwnDatabase, dedup->key);
+          absl::Status s = dedup->check(StateOf(
+              at(ShardOf(hash, data_.shards()))
+                  .Find(hash, kOwnDatabase, dedup->key, clock_.Wall())));
+          if (!s.ok()) return s;
+          AddDedupEntry(*dedup, dedup->value(absl::OkStatus(), {}), value);
+        }
+        RecordView record{.type = RecordType::kBatch, .value = value};
+        record.index = log_.Append(record, dedup == nullptr ? 0 : dedup->gate);
+        if (record.index == 0) return GateClosedError();
+        data_.ApplyLocked(record, at);
+        return record.index;
+      });
+  if (!written.ok()) return written;
+  if (dedup != nullptr) dedup->index = *written;
+  log_.Announce();
+  return written;
+}
+
+absl::StatusOr<uint64_t> WritePath::Flush(absl::Span<const int> databases,
+                                          MonoTime deadline,
+                                          DedupEntry* dedup) {
+  const OperationTimer timer(stats_, clock_, OperationKind::kFlush, 0, {});
+  return WriteInternal(deadline, dedup, [&](const std::string& map) {
+    std::string effects;
+    for (const int database : databases) {
+      const auto physical =
+          static_cast<uint8_t>(map[static_cast<size_t>(database)]);
+      AppendEffect({.type = RecordType::kSet,
+                    .key = FlushKey(physical),
+                    .database = kOwnDatabase},
+                   effects);
+    }
+    return effects;
+  });
+}
+
+absl::StatusOr<uint64_t> WritePath::SwapDatabases(int a, int b,
+                                                  MonoTime deadline,
+                                                  DedupEntry* dedup) {
+  const OperationTimer timer(stats_, clock_, OperationKind::kSwap, 0, {});
+  return WriteInternal(deadline, dedup, [&](std::string map) {
+    std::swap(map[static_cast<size_t>(a)], map[static_cast<size_t>(b)]);
+    std::string effects;
+    AppendEffect({.type = RecordType::kSet,
+                  .key = kMapKey,
+                  .value = map,
+                  .database = kOwnDatabase},
+                 effects);
+    return effects;
+  });
 }
 
 }  // namespace vigil::engine

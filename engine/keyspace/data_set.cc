@@ -32,7 +32,7 @@ void DataSet::ApplyAll(absl::Span<const EncodedRecord> records) {
 void DataSet::Apply(const RecordView& record) {
   if (record.type != RecordType::kBatch && record.database != kOwnDatabase) {
     const uint64_t hash = Hash(record.database, record.key);
-    CellDraft draft = Shard::Draft(record, large_memory_);
+    CellDraft draft = Draft(record);
     WriteHash(hash, [&](Shard& shard) {
       shard.Apply(hash, record, /*found=*/nullptr, &draft);
     });

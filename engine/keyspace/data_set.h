@@ -25,6 +25,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/status/status.h"
 #include "absl/types/span.h"
 #include "engine/base/mutex.h"
 #include "engine/keyspace/database_map.h"
@@ -41,7 +42,7 @@ class DataSet {
   DataSet(ShardSet shard_set, bool metered)
       : shards_(shard_set.size()),
         seed_(shard_set.seed()),
-        large_memory_(shard_set[0].large_memory()),
+        options_(shard_set[0].options()),
         metered_(metered),
         arrays_{Array(shards_), Array(shards_)},
         present_(&arrays_[1]) {
@@ -52,6 +53,15 @@ class DataSet {
   uint64_t seed() const { return seed_; }
   uint64_t Hash(uint8_t database, std::string_view key) const {
     return HashKey(database, key, seed_);
+  }
+
+  // Empty shards like those of this data set, to be filled for Replace().
+  ShardSet NewShardSet(PageSource& pool) const {
+    return {options_, shards_, pool};
+  }
+  // See Shard::Draft().
+  CellDraft Draft(const RecordView& effect) const {
+    return Shard::Draft(effect, options_.large_memory);
   }
 
   // Calls use(shard) under the lock of one shard and returns what it returns.
@@ -212,6 +222,11 @@ class DataSet {
     if (!unloaded) unloaded_ = false;
   }
   bool unloaded() const { return unloaded_; }
+  absl::Status CheckLoaded() const {
+    if (!unloaded_) return absl::OkStatus();
+    return absl::FailedPreconditionError(
+        "the data set is on disk only, or being loaded");
+  }
 
  private:
   // Each shard has its own cache line: neighbours would slow each other down.
@@ -354,7 +369,7 @@ class DataSet {
 
   const size_t shards_;
   const uint64_t seed_;
-  const std::shared_ptr<LargeMemory> large_memory_;  // that of the shards
+  const ShardOptions options_;
   const bool metered_;
   std::atomic<int64_t> used_{0};
   std::atomic<int64_t> flushed_{0};

@@ -33,6 +33,7 @@
 #include "engine/keyspace/tombstones.h"
 #include "engine/memory/page_source.h"
 #include "engine/record/databases.h"
+#include "engine/record/entry.h"
 #include "engine/record/record.h"
 
 namespace vigil::engine {
@@ -57,12 +58,41 @@ struct ShardBytes {
   size_t pages = 0;       // taken from the system for small cells and the table
   size_t small_cells = 0;  // the part of `pages` that small cells use
 
+  ShardBytes& operator+=(const ShardBytes& more) {
+    cells += more.cells;
+    table += more.table;
+    directory += more.directory;
+    policy += more.policy;
+    tombstones += more.tombstones;
+    pages += more.pages;
+    small_cells += more.small_cells;
+    return *this;
+  }
   size_t empty_pages() const { return pages - small_cells - table; }
   // What max_memory limits. The names of deleted keys do not count: otherwise
   // an eviction could add more than it frees, and a write would empty the
   // store.
   size_t used() const { return cells + table + directory + policy; }
 };
+
+// A cell as a kSet record, valid as long as the cell.
+inline RecordView RecordOf(const Cell& cell) {
+  return {.type = RecordType::kSet,
+          .index = cell.version(),
+          .expires_at = cell.expires_at(),
+          .key = cell.key(),
+          .value = cell.value(),
+          .database = cell.database()};
+}
+
+inline Entry CopyOf(const Cell& cell) {
+  return {std::string(cell.value()), cell.version(), cell.expires_at()};
+}
+
+// Cells with more bytes are copied after the shard's lock is released: a copy
+// of 16 MB takes some milliseconds. For smaller ones it is not worth counting
+// another reader.
+inline constexpr size_t kCopiedLockedMax = 16 << 10;
 
 class Shard {
  public:
@@ -111,9 +141,7 @@ class Shard {
   // have not locked the shard yet.
   static CellDraft Draft(const RecordView& effect,
                          const std::shared_ptr<LargeMemory>& large_memory);
-  const std::shared_ptr<LargeMemory>& large_memory() const {
-    return options_.large_memory;
-  }
+  const ShardOptions& options() const { return options_; }
   // So many keys are going to be loaded (Table::Expect).
   void Expect(size_t keys) { table_.Expect(keys); }
   // Inserts an entry of the stored state. Does not count as a change, because

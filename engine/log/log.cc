@@ -15,9 +15,7 @@ Log::Log(LogRing ring, size_t memory_bytes, bool memory_only,
       continue_in_memory_(continue_in_memory),
       reclaimer_(reclaimer),
       ring_(std::move(ring)),
-      last_(ring_.last_index()),
-      persisted_(ring_.last_index()),
-      durable_(ring_.last_index()) {
+      marks_(ring_.last_index()) {
   ring_.Reuse(spares_);
 }
 
@@ -25,9 +23,7 @@ absl::Status Log::Admit(MonoTime deadline) {
   std::optional<WaitMeter::Wait> wait;
   for (;;) {
     const uint64_t seen = persisted_signal_.Seen();
-    if (!gate_open_) {
-      return absl::FailedPreconditionError("this node is not the master");
-    }
+    if (!gate_open_) return GateClosedError();
     if (ending_) return absl::CancelledError("the node is being destroyed");
     if (!accepts()) return health();
     if (HasCapacity()) return absl::OkStatus();
@@ -58,13 +54,12 @@ uint64_t Log::AppendLocked(const RecordView& record, LogRing::Draft draft) {
   const size_t bytes = draft.empty() ? ring_.Append(record)
                                      : ring_.Append(record, std::move(draft));
   const uint64_t index = ring_.last_index();
-  last_ = index;
-  // After last_, so that a thread which reads the bytes first never gets more
+  marks_.SetLast(index);
+  // After that, so that a thread which reads the bytes first never gets more
   // than the records up to its index have.
   appended_bytes_ = appended_bytes_.load(std::memory_order_relaxed) + bytes;
   if (memory_only_) {
-    persisted_ = index;
-    durable_ = index;
+    marks_.SetAllDurable();
   } else {
     unpersisted_bytes_ += bytes;
   }
@@ -85,7 +80,7 @@ uint64_t Log::Append(const RecordView& record, uint64_t gate,
     // Not left to the log writer: the ring would grow while the disk is busy.
     reused = ring_.OldestIsReused();
     dropped_bytes = ring_.bytes();
-    dropped = ring_.Trim(failed_ ? index : persisted_.load(), memory_bytes_);
+    dropped = ring_.Trim(failed_ ? index : persisted_index(), memory_bytes_);
     dropped_bytes -= ring_.bytes();
   }
   // A single chunk that is used again need not be freed.
@@ -113,7 +108,7 @@ uint64_t Log::OpenGate(const std::vector<RecordView>& markers) {
     ++gate_;
   }
   Announce();
-  return last_;
+  return last_index();
 }
 
 uint64_t Log::CloseGate() {
@@ -121,7 +116,7 @@ uint64_t Log::CloseGate() {
   {
     MutexLock lock(mu_);
     gate_open_ = false;
-    last = last_;
+    last = last_index();
   }
   NotifyAll();  // wakes Admit(), and threads that wait for later records
   return last;
@@ -134,9 +129,9 @@ void Log::AppendPersisted(const std::vector<EncodedRecord>& records,
     MutexLock lock(mu_);
     for (const EncodedRecord& each : records) ring_.AppendEncoded(each.bytes);
     const uint64_t index = ring_.last_index();
-    last_ = index;
-    persisted_ = index;
-    if (durable || memory_only_) durable_ = index;
+    marks_.SetLast(index);
+    marks_.SetPersisted(index);
+    if (durable || memory_only_) marks_.SetAllDurable();
     dropped = ring_.Trim(index, memory_bytes_);
   }
   appended_.Notify();
@@ -148,11 +143,7 @@ void Log::Replace(LogRing ring) {
   {
     MutexLock lock(mu_);
     std::swap(ring_, ring);
-    const uint64_t index = ring_.last_index();
-    ++data_set_;
-    last_ = index;
-    persisted_ = index;
-    durable_ = index;
+    marks_.Reset(ring_.last_index());
     unpersisted_bytes_ = 0;
   }
   appended_.Notify();
@@ -168,8 +159,8 @@ LogSlice Log::Unpersisted(size_t bytes_max) const {
   LogRing::View view;
   {
     MutexLock lock(mu_);
-    if (persisted_ == last_ || failed_) return {};
-    view = ring_.Read(persisted_ + 1, bytes_max);
+    if (persisted_index() == last_index() || failed_) return {};
+    view = ring_.Read(persisted_index() + 1, bytes_max);
   }
   return view.Copy();
 }
@@ -178,7 +169,7 @@ void Log::MarkPersisted(const LogSlice& slice) {
   std::vector<LogRing::Keep> dropped;
   {
     MutexLock lock(mu_);
-    persisted_ = slice.last;
+    marks_.SetPersisted(slice.last);
     unpersisted_bytes_ -= slice.records.size();
     dropped = ring_.Trim(slice.last, memory_bytes_);
   }
@@ -188,14 +179,12 @@ void Log::MarkPersisted(const LogSlice& slice) {
 
 Log::Mark Log::persisted_mark() const {
   MutexLock lock(mu_);
-  return {persisted_, data_set_};
+  return marks_.persisted_mark();
 }
 
 bool Log::SetDurable(const Mark& mark) {
   MutexLock lock(mu_);
-  if (mark.data_set != data_set_ || mark.index <= durable_) return false;
-  durable_ = mark.index;
-  return true;
+  return marks_.SetDurable(mark);
 }
 
 void Log::MarkDurable(const Mark& mark) {
@@ -229,8 +218,9 @@ void Log::Fail(const absl::Status& cause) {
   NotifyAll();
 }
 
-bool Log::AwaitPersisted(uint64_t index) {
-  return AwaitPersisted(index, Limit{}).ok();
+absl::Status Log::FailWith(const absl::Status& cause) {
+  Fail(cause);
+  return health();
 }
 
 absl::Status Log::AwaitPersisted(uint64_t index, const Limit& limit) {
@@ -238,8 +228,9 @@ absl::Status Log::AwaitPersisted(uint64_t index, const Limit& limit) {
                                 [this] { persisted_signal_.Notify(); });
   for (;;) {
     const uint64_t seen = persisted_signal_.Seen();
-    // Under the lock, because `index` may come from last_, which
-    // AppendPersisted() moves before persisted_ and without waking anybody.
+    // Under the lock, because `index` may be last_index(), which
+    // AppendPersisted() moves before persisted_index() and without waking
+    // anybody.
     if (persisted_mark().index >= index) return absl::OkStatus();
     if (failed_) return health();
     if (absl::Status s = limit.Check(); !s.ok()) return s;

@@ -13,7 +13,6 @@
 // copied before it is taken, and old chunks are freed after it is released.
 //
 // Thread-safety: thread-safe. Nothing here touches a disk.
-// Invariants: durable <= persisted <= last. They fall only in Replace().
 #ifndef VIGIL_ENGINE_LOG_LOG_H_
 #define VIGIL_ENGINE_LOG_LOG_H_
 
@@ -33,20 +32,20 @@
 #include "engine/log/buffer_pool.h"
 #include "engine/log/log_ring.h"
 #include "engine/log/sync_waiters.h"
+#include "engine/log/watermarks.h"
 #include "engine/memory/reclaimer.h"
 #include "engine/record/record.h"
 #include "engine/storage/storage.h"
 
 namespace vigil::engine {
 
+inline absl::Status GateClosedError() {
+  return absl::FailedPreconditionError("this node is not the master");
+}
+
 class Log {
  public:
-  // The persisted index at some moment, and the data set that it belongs to: a
-  // sync says nothing about a data set that has replaced the synced one since.
-  struct Mark {
-    uint64_t index = 0;
-    uint64_t data_set = 0;
-  };
+  using Mark = Watermarks::Mark;
 
   // All records in `ring` count as durable. `memory_only`: so does every new
   // record at once. `continue_in_memory`: writers are still admitted after the
@@ -94,6 +93,9 @@ class Log {
 
   // --- The replica's side. REQUIRES: the gate is closed, and the whole
   // log is persisted.
+  // Call it before records up to `index` are applied that are not in the log
+  // yet.
+  void MarkVisible(uint64_t index) { marks_.SetVisible(index); }
   // Appends `records`, which the storage already holds: they are persisted, and
   // durable if `durable`.
   void AppendPersisted(const std::vector<EncodedRecord>& records, bool durable);
@@ -118,17 +120,18 @@ class Log {
   // waiting threads. From now on writers are refused or, with
   // `continue_in_memory`, write to memory only.
   void Fail(const absl::Status& cause);
+  // Likewise, and returns health().
+  absl::Status FailWith(const absl::Status& cause);
 
-  // Waits until `index` is persisted. False when the storage failed first.
-  bool AwaitPersisted(uint64_t index);
-  // Likewise, but returns the error of `limit` once it is reached.
-  absl::Status AwaitPersisted(uint64_t index, const Limit& limit);
+  // Waits until `index` is persisted, the storage fails, or `limit` is reached.
+  absl::Status AwaitPersisted(uint64_t index, const Limit& limit = {});
 
   // --- Readers.
   uint64_t first_index() const;
-  uint64_t last_index() const { return last_; }
-  uint64_t persisted_index() const { return persisted_; }
-  uint64_t durable_index() const { return durable_; }
+  uint64_t visible_index() const { return marks_.visible(); }
+  uint64_t last_index() const { return marks_.last(); }
+  uint64_t persisted_index() const { return marks_.persisted(); }
+  uint64_t durable_index() const { return marks_.durable(); }
   size_t bytes() const;
   // Bytes of all records appended by writers since the start, dropped
   // ones included.
@@ -183,16 +186,13 @@ class Log {
 
   mutable Mutex mu_;
   LogRing ring_ ABSL_GUARDED_BY(mu_);
-  uint64_t data_set_ ABSL_GUARDED_BY(mu_) = 1;
   absl::Status health_ ABSL_GUARDED_BY(mu_);
 
   // Written under mu_, read without it.
   std::atomic<bool> gate_open_{false};
   std::atomic<uint64_t> gate_{1};
   std::atomic<bool> failed_{false};
-  std::atomic<uint64_t> last_;
-  std::atomic<uint64_t> persisted_;
-  std::atomic<uint64_t> durable_;
+  Watermarks marks_;
   std::atomic<size_t> unpersisted_bytes_{0};
   std::atomic<uint64_t> appended_bytes_{0};
   // Also written without mu_.

@@ -99,7 +99,8 @@ absl::Status Checkpointer::RunOnce() {
   // before `complete` and deleted during the pass was no longer there to be
   // written. Its row is older than `complete` then, and only the record of the
   // deletion makes up for it.
-  if (!log_.AwaitPersisted(log_.last_index())) return log_.health();
+  if (absl::Status s = log_.AwaitPersisted(log_.last_index()); !s.ok())
+    return s;
   absl::Status s = storage_.FinishCheckpoint(complete, log_bytes_kept_);
   if (!s.ok()) log_.Fail(s);
   return s;
@@ -162,13 +163,7 @@ absl::Status Checkpointer::WriteDirty(size_t shard_id) {
     change.hash = HashKey(cell.database(), cell.key(), storage_.hash_seed());
     change.database = cell.database();
     change.key = cell.key();
-    EncodeRecord({.type = RecordType::kSet,
-                  .index = cell.version(),
-                  .expires_at = cell.expires_at(),
-                  .key = cell.key(),
-                  .value = cell.value(),
-                  .database = cell.database()},
-                 change.record);
+    EncodeRecord(RecordOf(cell), change.record);
     pending_bytes_ += change.key.size() + change.record.size();
   };
   for (uint64_t position = 0; position < Table::kPositionEnd;) {
@@ -202,7 +197,7 @@ absl::Status Checkpointer::WritePending() {
   pending_bytes_ = 0;
   if (stopping_) return absl::CancelledError("the engine is closing");
   if (changes.empty()) return absl::OkStatus();
-  if (!log_.AwaitPersisted(pending_newest_)) return log_.health();
+  if (absl::Status s = log_.AwaitPersisted(pending_newest_); !s.ok()) return s;
   absl::Status s = storage_.WriteState(changes);
   if (!s.ok()) log_.Fail(s);
   return s;

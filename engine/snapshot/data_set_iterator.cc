@@ -21,13 +21,7 @@ static_assert(62 * 8 * (CellSizes::kBytesMax + 32) <=
 constexpr size_t kReserved = 1 << 20;
 
 void Encode(const Cell& cell, std::string& out) {
-  EncodeRecord({.type = RecordType::kSet,
-                .index = cell.version(),
-                .expires_at = cell.expires_at(),
-                .key = cell.key(),
-                .value = cell.value(),
-                .database = cell.database()},
-               out);
+  EncodeRecord(RecordOf(cell), out);
 }
 
 }  // namespace

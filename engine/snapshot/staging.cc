@@ -94,4 +94,13 @@ absl::Status Staging::AddLog(std::string_view records) {
   return absl::OkStatus();
 }
 
+absl::Status Staging::CommitToStorage(const MetaMap& meta) {
+  return storage_ == nullptr ? absl::OkStatus() : storage_->CommitStaging(meta);
+}
+
+LogRing Staging::CommitToMemory(DataSet& data) {
+  data.Replace(TakeShards());
+  return std::move(ring_);
+}
+
 }  // namespace vigil::engine

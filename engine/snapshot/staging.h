@@ -25,11 +25,12 @@
 #include "engine/keyspace/shard_set.h"
 #include "engine/log/log_ring.h"
 #include "engine/record/record.h"
+#include "engine/snapshot/resync.h"
 #include "engine/storage/storage.h"
 
 namespace vigil::engine {
 
-class Staging {
+class Staging final : public Resync {
  public:
   // `storage` may be null. REQUIRES: its BeginStaging() was called.
   Staging(Storage* storage, ShardSet shard_set, uint64_t begin_index,
@@ -37,28 +38,26 @@ class Staging {
 
   // About so many entries are going to come. Only a hint.
   void Expect(size_t keys) { shard_set_.Expect(keys); }
-  // Adds entries, and returns their number. `floor`: the entries that are still
-  // to come were read when the log had reached this index; UINT64_MAX: none will
-  // come. kDataLoss: not records, or not entries; nothing was added then.
-  absl::StatusOr<size_t> AddEntries(std::string records, uint64_t floor = 0);
-  // Adds the next records of the log. kDataLoss: not records. kOutOfRange: a
-  // gap. Nothing was added then.
-  absl::Status AddLog(std::string_view records);
+  // On an error of the input nothing was added.
+  absl::StatusOr<size_t> AddEntries(std::string records,
+                                    uint64_t floor) override;
+  absl::Status AddLog(std::string_view records) override;
 
-  uint64_t last_index() const { return ring_.last_index(); }
+  uint64_t last_index() const override { return ring_.last_index(); }
   size_t deleted_keys() const { return deleted_at_.size(); }
-  size_t bytes() const {
+  size_t bytes() const override {
     constexpr size_t kDeletedBytes = 160;  // of a deleted key, about
     return shard_set_.used_bytes() + ring_.bytes() +
            deleted_at_.size() * kDeletedBytes;
   }
 
-  // These move out what was built.
+  absl::Status CommitToStorage(const MetaMap& meta) override;
+  LogRing CommitToMemory(DataSet& data) override;
+  // Moves out the shards that were built.
   ShardSet TakeShards() {
     shard_set_.Expect(0);
     return std::move(shard_set_);
   }
-  LogRing TakeRing() { return std::move(ring_); }
 
  private:
   using Key = std::pair<uint8_t, std::string>;

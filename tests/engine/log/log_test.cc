@@ -18,7 +18,7 @@ TEST(Log, WhoWaitsForWhatAReplicaAppendsIsNeverLeftBehind) {
   Log log(LogRing(0), 1 << 20, /*memory_only=*/false);
   std::atomic<bool> appended{false};
   const auto waiter = std::async(std::launch::async, [&] {
-    while (!appended) log.AwaitPersisted(log.last_index());
+    while (!appended) EXPECT_TRUE(log.AwaitPersisted(log.last_index()).ok());
   });
   for (uint64_t i = 1; i <= kRecords; ++i) {
     const std::string bytes = SetRecord(i, "k", "v");

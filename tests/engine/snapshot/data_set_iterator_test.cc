@@ -210,7 +210,7 @@ TEST(Staging, TablesGrowToWhatIsExpectedOnlyUntilTheyAreTaken) {
     PagePool pool;
     Staging staging(nullptr, ShardSet({}, 1, pool), 0, 1 << 20);
     staging.Expect(300);
-    EXPECT_TRUE(staging.AddEntries(SetRecords(1, staged)).ok());
+    EXPECT_TRUE(staging.AddEntries(SetRecords(1, staged), 0).ok());
     ShardSet shard_set = staging.TakeShards();
     for (uint64_t i = staged + 1; i <= staged + later; ++i)
       shard_set.Apply({RecordType::kSet, i, {}, std::to_string(i), ""});

@@ -1,0 +1,40 @@
+#include "engine/applier.h"
+
+#include <cstdint>
+
+#include "absl/time/time.h"
+#include "engine/record/record.h"
+
+namespace vigil::engine {
+
+absl::Status Applier::Apply(std::string_view records) {
+  if (absl::Status s = data_.CheckLoaded(); !s.ok()) return s;
+  // What this node wrote as a master may still be on its way to the disk.
+  if (absl::Status s = persistence_.Persist(); !s.ok()) return s;
+  const uint64_t first = log_.last_index() + 1;
+  const auto decoded = DecodeRun(records, first);
+  if (!decoded.ok()) return decoded.status();
+  if (decoded->empty()) return absl::OkStatus();
+  if (!log_.healthy()) return log_.health();
+  // Wait a moment if too much memory of large values is still to be freed. No
+  // longer, because this thread has other messages to answer, too; the master
+  // does not wait for the memory of its replicas.
+  if (!reclaimer_.HasCapacity())
+    reclaimer_.AwaitCapacity(clock_.Mono() + absl::Milliseconds(100))
+        .IgnoreError();
+
+  const uint64_t last = decoded->back().record.index;
+  const bool sync = persistence_.syncs_each_write();
+  if (Storage* const storage = persistence_.storage()) {
+    const absl::Status s = storage->AppendLog(first, last, records, sync);
+    if (!s.ok()) return log_.FailWith(s);
+  }
+  // Apply the records before they enter the log: a checkpoint relies on every
+  // record up to last_index() being in its shard.
+  log_.MarkVisible(last);
+  data_.ApplyAll(*decoded);
+  log_.AppendPersisted(*decoded, sync);
+  return absl::OkStatus();
+}
+
+}  // namespace vigil::engine

@@ -1,0 +1,73 @@
+// Watermarks: how far a log has come, each the index of a record.
+//
+//   visible    reads may have seen it; above `last` while a replica applies
+//   last       in the log in memory
+//   persisted  handed to the operating system: survives a killed process
+//   durable    synced: survives a crash of the machine
+//
+// Thread-safety: the indexes can be read from any thread. The Log's lock
+// serialises all else but SetVisible(), which has one caller at a time.
+// Invariants: durable <= persisted <= last <= visible. They fall only in
+// Reset().
+#ifndef VIGIL_ENGINE_LOG_WATERMARKS_H_
+#define VIGIL_ENGINE_LOG_WATERMARKS_H_
+
+#include <algorithm>
+#include <atomic>
+#include <cstdint>
+
+namespace vigil::engine {
+
+class Watermarks {
+ public:
+  // The persisted index at some moment, and the data set that it belongs to: a
+  // sync says nothing about a data set that has replaced the synced one since.
+  struct Mark {
+    uint64_t index = 0;
+    uint64_t data_set = 0;
+  };
+
+  explicit Watermarks(uint64_t index) { Reset(index); }
+
+  uint64_t visible() const { return std::max<uint64_t>(applying_, last_); }
+  uint64_t last() const { return last_; }
+  uint64_t persisted() const { return persisted_; }
+  uint64_t durable() const { return durable_; }
+  Mark persisted_mark() const { return {persisted_, data_set_}; }
+
+  void SetVisible(uint64_t index) {
+    applying_ = std::max<uint64_t>(applying_, index);
+  }
+  void SetLast(uint64_t index) { last_ = index; }
+  void SetPersisted(uint64_t index) { persisted_ = index; }
+  // Returns whether durable() has moved.
+  bool SetDurable(const Mark& mark) {
+    if (mark.data_set != data_set_ || mark.index <= durable_) return false;
+    durable_ = mark.index;
+    return true;
+  }
+  // The whole log is durable.
+  void SetAllDurable() {
+    const uint64_t index = last_;
+    persisted_ = index;
+    durable_ = index;
+  }
+  // Begins the log of another data set, which is durable up to `index`.
+  void Reset(uint64_t index) {
+    ++data_set_;
+    last_ = index;
+    SetAllDurable();
+    applying_ = index;
+  }
+
+ private:
+  std::atomic<uint64_t> applying_{0};
+  std::atomic<uint64_t> last_{0};
+  std::atomic<uint64_t> persisted_{0};
+  std::atomic<uint64_t> durable_{0};
+  uint64_t data_set_ = 0;
+};
+
+}  // namespace vigil::engine
+
+#endif  // VIGIL_ENGINE_LOG_WATERMARKS_H_

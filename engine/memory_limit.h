@@ -1,0 +1,96 @@
+// MemoryLimit: keeps writes within the node's memory. It applies back-pressure
+// while the log or the reclaimer is behind, and evicts keys for max_memory.
+//
+// When a node becomes the master, more than max_memory may be in use: the data
+// were loaded, or it was a replica, which does not evict. That surplus raises
+// the limit for a while, so that a writer evicts for its own write only, and
+// the housekeeper evicts the rest.
+//
+// Thread-safety: thread-safe. Only Fits() may be called with a shard locked.
+// Lifetime: what the constructor gets outlives it.
+#ifndef VIGIL_ENGINE_MEMORY_LIMIT_H_
+#define VIGIL_ENGINE_MEMORY_LIMIT_H_
+
+#include <atomic>
+#include <cstddef>
+#include <cstdint>
+
+#include "absl/status/status.h"
+#include "absl/types/span.h"
+#include "engine/base/clock.h"
+#include "engine/keyspace/data_set.h"
+#include "engine/keyspace/eviction.h"
+#include "engine/keyspace/exempt_keys.h"
+#include "engine/log/log.h"
+#include "engine/memory/reclaimer.h"
+#include "engine/mutation/memory_need.h"
+#include "engine/mutation/mutation.h"
+
+namespace vigil::engine {
+
+class MemoryLimit {
+ public:
+  // `max_memory`: in bytes; 0: no limit.
+  MemoryLimit(size_t max_memory, EvictionPolicy policy, DataSet& data, Log& log,
+              Reclaimer& reclaimer, const Clock& clock)
+      : max_memory_(max_memory),
+        policy_(policy),
+        data_(data),
+        log_(log),
+        reclaimer_(reclaimer),
+        clock_(clock),
+        limit_(max_memory) {}
+
+  // Waits until the log and the reclaimer have capacity for another write, at
+  // most until `deadline`. Errors: as Log::Admit().
+  absl::Status Admit(MonoTime deadline) {
+    if (absl::Status s = log_.Admit(deadline); !s.ok()) return s;
+    return reclaimer_.HasCapacity() ? absl::OkStatus()
+                                    : reclaimer_.AwaitCapacity(deadline);
+  }
+  bool Fits(const MemoryNeed& need) const {
+    return max_memory_ == 0 || need.growth() == 0 ||
+           data_.used_bytes() + need.growth() <= limit_;
+  }
+  // Evicts until Fits(need), but never a key that `mutations` name.
+  // kResourceExhausted: that cannot free enough; then nothing is evicted.
+  absl::Status EvictFor(const MemoryNeed& need,
+                        absl::Span<const Mutation> mutations,
+                        MonoTime deadline);
+  // Frees some memory of one shard. False: there was nothing to evict.
+  bool EvictOne(size_t shard_id, const ExemptKeys& exempt);
+
+  // Raises the limit to what is in use. Call it before the gate opens.
+  void AcceptSurplus();
+  // Evicts towards max_memory until `deadline` (SystemClock). False: call
+  // again.
+  bool EvictSurplus(MonoTime deadline);
+
+  size_t max_memory() const { return max_memory_; }
+  uint64_t evicted_keys() const { return evicted_; }
+  uint64_t refused_writes() const { return refused_; }
+
+ private:
+  bool HasCapacity() const {
+    return log_.HasCapacity() && reclaimer_.HasCapacity();
+  }
+  // Whether evicting other keys than `exempt` can free enough.
+  bool CanFree(const MemoryNeed& need, const ExemptKeys& exempt) const;
+  // Counts a write as refused, and returns its error.
+  absl::Status Refuse(const MemoryNeed& need);
+
+  const size_t max_memory_;
+  const EvictionPolicy policy_;
+  DataSet& data_;
+  Log& log_;
+  Reclaimer& reclaimer_;
+  const Clock& clock_;
+  std::atomic<size_t> limit_;  // max_memory_, or more while there is a surplus
+  std::atomic<size_t> next_shard_{0};  // evictions go round-robin
+  std::atomic<uint64_t> evicted_{0};
+  std::atomic<uint64_t> refused_{0};
+};
+
+}  // namespace vigil::engine
+
+#endif  // VIGIL_ENGINE_MEMORY_LIMIT_H_

@@ -1,0 +1,87 @@
+#include "engine/persistence.h"
+
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+
+namespace vigil::engine {
+
+Persistence::Persistence(const EngineOptions& options, DataSet& data, Log& log,
+                         Storage* storage)
+    : log_(log),
+      storage_(storage),
+      syncs_each_write_(options.fsync == FsyncPolicy::kAlways) {
+  if (storage == nullptr) return;
+  // Tombstones may take a share of max_memory that no cache will miss.
+  const size_t tombstone_bytes_max =
+      options.max_memory == 0 ? SIZE_MAX : options.max_memory / 32;
+  blobs_.emplace(log, *storage);
+  syncer_.emplace(log, *blobs_, *storage, options.fsync);
+  checkpointer_.emplace(data, log, *storage, options.checkpoint_period,
+                        options.log_disk_bytes, tombstone_bytes_max);
+}
+
+void Persistence::Start() {
+  if (storage_ == nullptr) return;
+  syncer_->Start();
+  log_writer_.emplace(log_, *blobs_, *syncer_, syncs_each_write_);
+  checkpointer_->Start();
+}
+
+void Persistence::Stop() {
+  if (storage_ == nullptr) return;
+  // 1. Stop the checkpointer while the log writer still runs: a checkpoint may
+  // be waiting for it.
+  checkpointer_->Stop();
+  // 2. Persist the rest of the log, ...
+  if (log_writer_) log_writer_->Stop();
+  // 3. ... and sync it.
+  syncer_->Stop();
+  if (log_.healthy() && log_.durable_index() < log_.last_index()) {
+    // There is no caller to report a failure to: whoever needed durability has
+    // waited for durable_index().
+    syncer_->SyncNow().IgnoreError();
+  }
+}
+
+absl::Status Persistence::Persist(const Limit& limit) {
+  // Without a log writer nobody else does it. The log reports a failure.
+  if (!log_writer_ && blobs_) blobs_->WriteAll().IgnoreError();
+  return log_.AwaitPersisted(log_.last_index(), limit);
+}
+
+absl::Status Persistence::Sync() {
+  if (storage_ == nullptr || syncer_->SyncNow().ok()) return absl::OkStatus();
+  return log_.health();
+}
+
+void Persistence::RequestSync(uint64_t index) {
+  if (storage_ != nullptr) syncer_->Request(index);
+}
+
+absl::Status Persistence::Checkpoint() {
+  if (storage_ == nullptr) return absl::OkStatus();
+  // A pass waits until the log is persisted; without a log writer it would wait
+  // for ever.
+  if (absl::Status s = Persist(); !s.ok()) return s;
+  return checkpointer_->RunOnce();
+}
+
+std::optional<Checkpointer::Pause> Persistence::PauseCheckpoints() {
+  if (storage_ == nullptr) return std::nullopt;
+  return std::optional<Checkpointer::Pause>(std::in_place, *checkpointer_);
+}
+
+absl::StatusOr<LogSlice> Persistence::ReadLog(uint64_t from,
+                                              size_t bytes_max) const {
+  if (from > log_.last_index()) return LogSlice{};
+  LogSlice slice = log_.Read(from, bytes_max);
+  if (slice.first != 0) return slice;
+  if (storage_ == nullptr || from == 0) {
+    return absl::OutOfRangeError(
+        absl::StrCat("the log no longer has record ", from));
+  }
+  return storage_->ReadLog(from, bytes_max);
+}
+
+}  // namespace vigil::engine

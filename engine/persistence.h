@@ -1,0 +1,76 @@
+// Persistence: the threads that take the log and the data set to the storage.
+//
+//   LogWriter ─▶ persisted     Syncer ─▶ durable     Checkpointer ─▶ state
+//
+// Without a storage there are none, and every call succeeds at once. Before
+// Start(), their work is done only by the calls below, on the caller's thread.
+//
+// Thread-safety: thread-safe, except for Start() and Stop().
+// Lifetime: what the constructor gets outlives it.
+// Errors: a failure of the storage is final; see Log::Fail().
+#ifndef VIGIL_ENGINE_PERSISTENCE_H_
+#define VIGIL_ENGINE_PERSISTENCE_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "engine/base/limit.h"
+#include "engine/keyspace/data_set.h"
+#include "engine/log/blob_writer.h"
+#include "engine/log/log.h"
+#include "engine/log/log_writer.h"
+#include "engine/log/syncer.h"
+#include "engine/options.h"
+#include "engine/snapshot/checkpointer.h"
+#include "engine/storage/storage.h"
+
+namespace vigil::engine {
+
+class Persistence {
+ public:
+  // `storage` may be null.
+  Persistence(const EngineOptions& options, DataSet& data, Log& log,
+              Storage* storage);
+
+  void Start();
+  // Persists and syncs the rest of the log, and ends the threads.
+  // REQUIRES: nothing appends to the log any more.
+  void Stop();
+
+  // Returns when everything in the log is persisted, or `limit` is reached.
+  absl::Status Persist(const Limit& limit = {});
+  // Returns when everything in the log is durable.
+  absl::Status Sync();
+  // Has the log up to `index` synced as soon as the disk can. Does not wait.
+  void RequestSync(uint64_t index);
+  // The state on disk gets all records up to now. Does nothing while the data
+  // set is unloaded.
+  absl::Status Checkpoint();
+  // No checkpoint runs while the result exists.
+  [[nodiscard]] std::optional<Checkpointer::Pause> PauseCheckpoints();
+
+  // Returns about `bytes_max` of records from `from` on, from memory or else
+  // from disk. An empty slice: `from` is not written yet. kOutOfRange: the log
+  // no longer holds it.
+  absl::StatusOr<LogSlice> ReadLog(uint64_t from, size_t bytes_max) const;
+
+  Storage* storage() const { return storage_; }  // null: memory only
+  bool syncs_each_write() const { return syncs_each_write_; }
+
+ private:
+  Log& log_;
+  Storage* const storage_;
+  const bool syncs_each_write_;
+  // These exist only with a storage, and the log writer only after Start().
+  std::optional<BlobWriter> blobs_;
+  std::optional<Syncer> syncer_;
+  std::optional<LogWriter> log_writer_;
+  std::optional<Checkpointer> checkpointer_;
+};
+
+}  // namespace vigil::engine
+
+#endif  // VIGIL_ENGINE_PERSISTENCE_H_

@@ -1,0 +1,109 @@
+// Resyncer: replaces a replica's data set and log by its master's, with a full
+// sync or a rewind.
+//
+//   BeginFullSync ─┬─▶ AddEntries, AddLog, ... ─┬─▶ Commit
+//   BeginRewind ───┘                            └─▶ Drop, or another Begin
+//
+// Until the commit, reads see the old data set, or nothing if a full sync has
+// unloaded it (reloader.h).
+//
+// Thread-safety: one caller at a time; bytes() from any thread.
+// Lifetime: what the constructor gets outlives it.
+// Errors: those of the input are the sender's fault (resync.h); kInternal means
+// that the storage has failed.
+#ifndef VIGIL_ENGINE_RESYNCER_H_
+#define VIGIL_ENGINE_RESYNCER_H_
+
+#include <atomic>
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "engine/keyspace/data_set.h"
+#include "engine/log/log.h"
+#include "engine/memory/page_pool.h"
+#include "engine/options.h"
+#include "engine/persistence.h"
+#include "engine/reloader.h"
+#include "engine/snapshot/resync.h"
+#include "engine/snapshot/snapshot_cache.h"
+#include "engine/stats/task_registry.h"
+#include "engine/storage/meta_table.h"
+
+namespace vigil::engine {
+
+class Resyncer {
+ public:
+  Resyncer(const EngineOptions& options, DataSet& data, Log& log,
+           Persistence& persistence, PagePool& pool, SnapshotCache& snapshots,
+           TaskRegistry& tasks)
+      : options_(options),
+        data_(data),
+        log_(log),
+        persistence_(persistence),
+        pool_(pool),
+        snapshots_(snapshots),
+        tasks_(tasks),
+        reloader_(options, data, log, pool, snapshots, tasks) {}
+
+  // Begins to build a second data set from a snapshot that began at
+  // `begin_index`. `keys_estimate`: about how many entries will come; 0:
+  // unknown. `hash_seed`: that of the SnapshotIterator; 0: unknown, which costs
+  // time.
+  absl::Status BeginFullSync(uint64_t begin_index, uint64_t keys_estimate,
+                             uint64_t hash_seed);
+  // Begins a rewind (rewind.h), which replaces only what the records above
+  // `common` have changed, and the log from there on. Returns the keys whose
+  // entries must be fetched from the master, each as an encoded kDelete, in
+  // pieces of about `bytes_max`.
+  //   kUnimplemented       the tail flushes or swaps databases (rewind.h)
+  //   kResourceExhausted   the tail is too long (rewind.h)
+  //   kOutOfRange          the log no longer holds the whole tail
+  //   kFailedPrecondition  the data set is unloaded
+  absl::StatusOr<std::vector<std::string>> BeginRewind(uint64_t common,
+                                                       size_t bytes_max);
+  // See Resync. kFailedPrecondition: nothing was begun.
+  absl::Status AddEntries(std::string records, uint64_t floor);
+  absl::Status AddLog(std::string_view records);
+  // Switches to the staged data, on disk (with `values` for `meta`, in one
+  // atomic write) and in memory, where readers see one moment. On error
+  // everything stays as it was.
+  // REQUIRES: the gate is closed; no SnapshotIterator exists; no reader
+  // continues from an earlier ReadLog(), because this begins another log.
+  absl::Status Commit(const MetaMap& values, MetaTable& meta);
+  // The old data set stays. If it was unloaded, it is loaded again.
+  void Drop();
+
+  // For the shutdown: ends the load that Drop() may have begun.
+  void Stop() { reloader_.Cancel(); }
+  size_t bytes() const { return bytes_; }  // of memory, for what is staged
+
+ private:
+  size_t RewindBytesMax() const;
+  absl::Status AfterAdding(const absl::Status& added);
+  void Reset();
+
+  const EngineOptions& options_;
+  DataSet& data_;
+  Log& log_;
+  Persistence& persistence_;
+  PagePool& pool_;
+  SnapshotCache& snapshots_;
+  TaskRegistry& tasks_;
+  Reloader reloader_;
+
+  std::unique_ptr<Resync> resync_;  // null: nothing is staged
+  bool full_sync_ = false;
+  std::optional<TaskRegistry::Task> task_;
+  std::atomic<size_t> bytes_{0};
+};
+
+}  // namespace vigil::engine
+
+#endif  // VIGIL_ENGINE_RESYNCER_H_

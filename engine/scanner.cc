@@ -1,0 +1,160 @@
+#include "engine/scanner.h"
+
+#include <utility>
+
+#include "engine/base/random.h"
+#include "engine/keyspace/data_set.h"
+#include "engine/record/glob.h"
+
+namespace vigil::engine {
+namespace {
+
+// A cursor is the number of a shard, shifted by this, and a position in it.
+constexpr int kShardShift = 48;
+
+// Visits one segment. Returns the cursor behind it, or 0 after the last one.
+// `low_priority`: lets waiting threads lock the shard after it; for callers
+// that visit all segments.
+template <typename Visit>
+uint64_t VisitAt(const DataSet& data, uint64_t cursor, Visit visit,
+                 bool low_priority = false) {
+  const size_t shard_id = cursor >> kShardShift;
+  if (shard_id >= data.shards()) return 0;  // not a cursor of this engine
+  uint64_t position = cursor & (Table::kPositionEnd - 1);
+  const auto read = [&](const Shard& shard) {
+    shard.VisitSome(position, visit);
+  };
+  low_priority ? data.ReadLowPriority(shard_id, read)
+               : data.Read(shard_id, read);
+  if (position < Table::kPositionEnd)
+    return uint64_t{shard_id} << kShardShift | position;
+  return shard_id + 1 < data.shards() ? uint64_t{shard_id + 1} << kShardShift
+                                      : 0;
+}
+
+// Returns a random key of one shard: it begins at a random segment and stops at
+// the first one with a key of this database.
+std::optional<std::string> RandomKeyIn(const DataSet& data, size_t shard_id,
+                                       uint8_t physical, WallTime now,
+                                       Random& random) {
+  const uint64_t middle = random.Uniform(Table::kPositionEnd);
+  std::string chosen;
+  uint64_t seen = 0;
+  const auto choose = [&](const Cell& cell) {
+    if (cell.database() != physical || cell.ExpiredAt(now)) return;
+    // Each of n with probability 1/n (reservoir sampling).
+    if (random.Uniform(++seen) == 0) chosen = cell.key();
+  };
+  for (const auto& [from, to] : {std::pair(middle, Table::kPositionEnd),
+                                 std::pair(uint64_t{0}, middle)}) {
+    for (uint64_t position = from; position < to;) {
+      data.Read(shard_id,
+                [&](const Shard& shard) { shard.VisitSome(position, choose); });
+      if (seen > 0) return chosen;
+    }
+  }
+  return std::nullopt;
+}
+
+uint64_t KeysIn(const Shard& shard, uint8_t physical) {
+  const auto& databases = shard.databases();
+  return physical < databases.size() ? databases[physical].keys : 0;
+}
+
+}  // namespace
+
+ScanPage Scanner::Scan(const ScanRequest& request) const {
+  // Segments without a key also take time, above all if they are full of
+  // flushed keys that are not erased yet: some microseconds each.
+  constexpr int kEmptyMax = 128;
+  const OperationTimer timer(stats_, clock_, OperationKind::kScan,
+                             static_cast<uint8_t>(request.database), {});
+  const uint8_t physical = data_.Physical(request.database);
+  const WallTime now = clock_.Wall();
+  ScanPage page{.cursor = request.cursor};
+  size_t seen = 0;
+  int empty = 0;
+  do {
+    const size_t before = seen;
+    page.cursor = VisitAt(data_, page.cursor, [&](const Cell& cell) {
+      ++seen;
+      const std::string_view key = cell.key();
+      if (cell.database() != physical || cell.ExpiredAt(now)) return;
+      if (key.substr(0, request.prefix.size()) != request.prefix) return;
+      if (!request.pattern.empty() && !GlobMatches(request.pattern, key))
+        return;
+      page.keys.emplace_back(key);
+    });
+    if (seen == before) ++empty;
+  } while (seen < request.count && empty < kEmptyMax && page.cursor != 0);
+  return page;
+}
+
+std::optional<std::string> Scanner::RandomKey(int database) const {
+  const OperationTimer timer(stats_, clock_, OperationKind::kRandomKey,
+                             static_cast<uint8_t>(database), {});
+  const uint8_t physical = data_.Physical(database);
+  std::vector<uint64_t> keys(data_.shards());
+  uint64_t all = 0;
+  for (size_t shard_id = 0; shard_id < keys.size(); ++shard_id) {
+    all += keys[shard_id] = data_.Read(
+        shard_id, [&](const Shard& shard) { return KeysIn(shard, physical); });
+  }
+  if (all == 0) return std::nullopt;
+  Random random(RandomFromSystem());
+  size_t first = 0;
+  for (uint64_t drawn = random.Uniform(all); drawn >= keys[first]; ++first)
+    drawn -= keys[first];
+  // Try the next shard if all keys of this one have expired, or were deleted
+  // meanwhile.
+  for (size_t i = 0; i < keys.size(); ++i) {
+    const size_t shard_id = (first + i) % keys.size();
+    if (keys[shard_id] == 0) continue;
+    if (auto key =
+            RandomKeyIn(data_, shard_id, physical, clock_.Wall(), random))
+      return key;
+  }
+  return std::nullopt;
+}
+
+// All shards at once, or a batch that moves a key could count twice, or not at
+// all.
+uint64_t Scanner::KeyCount(int database) const {
+  const std::vector<size_t> shards = data_.AllShards();
+  return data_.ReadMany(shards, [&](auto at) {
+    const uint8_t physical = at.Physical(database);
+    uint64_t keys = 0;
+    for (const size_t shard_id : shards) keys += KeysIn(at(shard_id), physical);
+    return keys;
+  });
+}
+
+void Scanner::ForEach(
+    absl::FunctionRef<void(std::string_view, const Entry&)> visit,
+    int database) const {
+  const uint8_t physical = data_.Physical(database);
+  const WallTime now = clock_.Wall();
+  uint64_t cursor = 0;
+  do {
+    std::vector<std::pair<std::string, Entry>> copies;
+    std::vector<CellPin> large;
+    cursor = VisitAt(
+        data_, cursor,
+        [&](const Cell& cell) {
+          if (cell.database() != physical || cell.ExpiredAt(now)) return;
+          if (IsLarge(cell)) {
+            large.emplace_back(cell);
+          } else {
+            copies.emplace_back(cell.key(), CopyOf(cell));
+          }
+        },
+        /*low_priority=*/true);
+    for (const auto& [key, entry] : copies) visit(key, entry);
+    for (CellPin& pin : large) {
+      const CellPin freed_afterwards = std::move(pin);
+      visit(freed_afterwards.get()->key(), CopyOf(*freed_afterwards.get()));
+    }
+  } while (cursor != 0);
+}
+
+}  // namespace vigil::engine

@@ -1,0 +1,112 @@
+// WritePath: the writes of a master. Each is decided and applied under the
+// locks of its shards, and appends one record.
+//
+//   validate ─▶ back-pressure ─▶ lock, decide ─▶ fits? ─▶ append, apply, unlock
+//                                     ▲            │ no
+//                                     └── evict ◀──┘ (no shard is locked)
+//
+// A write returns when its record is in the log and its effect is visible.
+// `dedup` (dedup_entry.h), if not null, is stored in the same record; an error
+// of its check() is returned. With DedupEntry::always it is stored even if the
+// mutation itself has an error.
+//
+// Thread-safety: thread-safe. Lifetime: what the constructor gets outlives it.
+// Errors: nothing was applied.
+//   kFailedPrecondition  the gate is closed: this node is not the master
+//   kInvalidArgument     key empty, key or value too long, value not a number
+//   kOutOfRange          the result of an increment is too large
+//   kResourceExhausted   memory is full and eviction cannot help; or
+//                        back-pressure lasted until `deadline`
+//   kInternal            the storage failed
+#ifndef VIGIL_ENGINE_WRITE_PATH_H_
+#define VIGIL_ENGINE_WRITE_PATH_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "absl/functional/function_ref.h"
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "absl/types/span.h"
+#include "engine/base/clock.h"
+#include "engine/mutation/dedup_entry.h"
+#include "engine/mutation/memory_need.h"
+#include "engine/mutation/mutation.h"
+#include "engine/stats/operation_timer.h"
+
+namespace vigil::engine {
+
+class DataSet;
+class Log;
+class MemoryLimit;
+class Reclaimer;
+
+class WritePath {
+ public:
+  WritePath(const MutationLimits& limits, DataSet& data, Log& log,
+            MemoryLimit& memory, Reclaimer& reclaimer, Stats& stats,
+            const Clock& clock)
+      : limits_(limits),
+        data_(data),
+        log_(log),
+        memory_(memory),
+        reclaimer_(reclaimer),
+        stats_(stats),
+        clock_(clock) {}
+
+  absl::StatusOr<MutationResult> Mutate(const Mutation& mutation,
+                                        MonoTime deadline, DedupEntry* dedup);
+  // Applies all mutations or none, in one record: in memory, in the log, on
+  // disk and on replicas. The results have the index of that record.
+  //   kAborted   a condition does not hold
+  //   kNotFound  a kRename of a key that does not exist
+  absl::StatusOr<std::vector<MutationResult>> MutateMany(
+      absl::Span<const Mutation> mutations, MonoTime deadline,
+      DedupEntry* dedup);
+  // Appends a record that changes nothing, and returns its index. Whoever has
+  // this record has all records before it.
+  absl::StatusOr<uint64_t> AppendEmpty(MonoTime deadline);
+  // Empties databases. Readers see that at once; the memory is freed in the
+  // background. Returns the index of the record.
+  absl::StatusOr<uint64_t> Flush(absl::Span<const int> databases,
+                                 MonoTime deadline, DedupEntry* dedup);
+  // Exchanges the keys of two databases. Returns the index of the record.
+  absl::StatusOr<uint64_t> SwapDatabases(int a, int b, MonoTime deadline,
+                                         DedupEntry* dedup);
+
+ private:
+  struct Drafts;
+  struct Attempt;
+
+  Drafts DraftsOf(const Mutation& mutation) const;
+  // These two return false if nothing was applied and the write must be
+  // retried: its memory need does not fit, or the databases were swapped.
+  absl::StatusOr<bool> TryOne(const Mutation& mutation, Drafts& drafts,
+                              MutationResult& result, MemoryNeed& need);
+  absl::StatusOr<bool> TryMany(absl::Span<const Mutation> mutations, bool one,
+                               DedupEntry* dedup, Attempt& attempt);
+  // `one`: there is a single mutation, whose condition may fail without an
+  // error.
+  absl::StatusOr<std::vector<MutationResult>> WriteMany(
+      absl::Span<const Mutation> mutations, bool one, MonoTime deadline,
+      DedupEntry* dedup);
+  // Locks all shards, and appends and applies, as one record, the effects on
+  // kOwnDatabase that effects_of(the mapping of databases) returns.
+  absl::StatusOr<uint64_t> WriteInternal(
+      MonoTime deadline, DedupEntry* dedup,
+      absl::FunctionRef<std::string(std::string map)> effects_of);
+
+  const MutationLimits limits_;
+  DataSet& data_;
+  Log& log_;
+  MemoryLimit& memory_;
+  Reclaimer& reclaimer_;
+  Stats& stats_;
+  const Clock& clock_;
+};
+
+}  // namespace vigil::engine
+
+#endif  // VIGIL_ENGINE_WRITE_PATH_H_
