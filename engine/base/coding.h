@@ -1,5 +1,8 @@
-// Varints: integers of as many bytes as they need, 7 bits a byte, the lowest
-// first, as in protobuf.
+// Coding: integers as bytes, the same on every machine.
+//
+//   varint         7 bits a byte, the lowest first, as in protobuf
+//   little-endian  fixed width: records, and RocksDB's write-ahead log
+//   big-endian     fixed width: keys that must sort by number
 //
 // Pure.
 #ifndef VIGIL_ENGINE_BASE_CODING_H_
@@ -11,6 +14,33 @@
 #include <string_view>
 
 namespace vigil::engine {
+
+// Byte by byte; compilers turn these into one instruction where they can.
+template <size_t kBytes>
+void StoreLittleEndian(uint64_t value, char* out) {
+  for (size_t i = 0; i < kBytes; ++i)
+    out[i] = static_cast<char>(value >> (8 * i));
+}
+
+template <size_t kBytes>
+uint64_t LoadLittleEndian(const char* in) {
+  uint64_t value = 0;
+  for (size_t i = 0; i < kBytes; ++i)
+    value |= uint64_t{static_cast<uint8_t>(in[i])} << (8 * i);
+  return value;
+}
+
+inline void StoreBigEndian64(uint64_t value, char* out) {
+  for (size_t i = 0; i < 8; ++i)
+    out[7 - i] = static_cast<char>(value >> (8 * i));
+}
+
+inline uint64_t LoadBigEndian64(const char* in) {
+  uint64_t value = 0;
+  for (size_t i = 0; i < 8; ++i)
+    value = value << 8 | static_cast<uint8_t>(in[i]);
+  return value;
+}
 
 inline constexpr size_t kVarintBytesMax = 10;
 

@@ -27,20 +27,6 @@ constexpr size_t kFieldBytesMax = 2 + 4 * kVarintBytesMax + 1;
 // The same, with them.
 constexpr size_t kHeadroomBytes = kHeadBytes + kFieldBytesMax;
 
-// Byte by byte, so that the format is the same on every machine; compilers turn
-// it into one instruction where they can.
-void StoreU32(uint32_t value, char* out) {
-  for (int i = 0; i < 4; ++i) out[i] = static_cast<char>(value >> (8 * i));
-}
-
-uint32_t LoadU32(const char* in) {
-  uint32_t value = 0;
-  for (int i = 0; i < 4; ++i) {
-    value |= static_cast<uint32_t>(static_cast<uint8_t>(in[i])) << (8 * i);
-  }
-  return value;
-}
-
 uint32_t Checksum(std::string_view body) {
   return static_cast<uint32_t>(XXH3_64bits(body.data(), body.size()));
 }
@@ -103,8 +89,8 @@ void StoreHead(size_t start, std::string& out) {
       std::string_view(out).substr(start + kHeadBytes);
   const auto size = static_cast<uint32_t>(body.size());
   const uint32_t checksum = Checksum(body);
-  StoreU32(size, out.data() + start);
-  StoreU32(checksum, out.data() + start + 4);
+  StoreLittleEndian<4>(size, out.data() + start);
+  StoreLittleEndian<4>(checksum, out.data() + start + 4);
 }
 
 // Removes the first effect from the value of a batch; false if it is
@@ -173,8 +159,8 @@ uint64_t ChecksumOf(std::string_view records) {
   uint64_t sum = records.size();
   while (records.size() >= kHeadBytes) {
     sum = XXH3_64bits_withSeed(records.data(), kHeadBytes, sum);
-    records.remove_prefix(
-        std::min(kHeadBytes + LoadU32(records.data()), records.size()));
+    records.remove_prefix(std::min<size_t>(
+        kHeadBytes + LoadLittleEndian<4>(records.data()), records.size()));
   }
   return sum;
 }
@@ -238,7 +224,7 @@ absl::StatusOr<RecordView> DecodeRecord(std::string_view& bytes) {
   if (bytes.size() < kHeadBytes) {
     return absl::OutOfRangeError("the bytes end within a record's head");
   }
-  const size_t size = LoadU32(bytes.data());
+  const size_t size = LoadLittleEndian<4>(bytes.data());
   if (size < kBodyBytesMin || size > kRecordBytesMax) {
     return absl::DataLossError(absl::StrCat("record with a size of ", size));
   }
@@ -246,7 +232,7 @@ absl::StatusOr<RecordView> DecodeRecord(std::string_view& bytes) {
     return absl::OutOfRangeError("the bytes end within a record's body");
   }
   const std::string_view body = bytes.substr(kHeadBytes, size);
-  if (Checksum(body) != LoadU32(bytes.data() + 4)) {
+  if (Checksum(body) != LoadLittleEndian<4>(bytes.data() + 4)) {
     return absl::DataLossError("record with a wrong checksum");
   }
   absl::StatusOr<RecordView> record = DecodeBody(body);
@@ -289,7 +275,7 @@ absl::StatusOr<std::vector<EncodedRecord>> DecodeRun(std::string_view bytes,
 void ForEachOfType(std::string_view bytes, RecordType type,
                    absl::FunctionRef<void(const RecordView&)> visit) {
   while (bytes.size() > kHeadBytes) {
-    const size_t size = LoadU32(bytes.data());
+    const size_t size = LoadLittleEndian<4>(bytes.data());
     if (size < kBodyBytesMin || size > bytes.size() - kHeadBytes) return;
     std::string_view one = bytes.substr(0, kHeadBytes + size);
     bytes.remove_prefix(one.size());

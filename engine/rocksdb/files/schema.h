@@ -26,6 +26,7 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
+#include "engine/base/coding.h"
 #include "engine/record/hash.h"
 #include "engine/storage/storage.h"
 #include "rocksdb/slice.h"
@@ -50,17 +51,14 @@ inline constexpr char kMetaPrefix[] = "meta/";
 
 inline std::string EncodeU64(uint64_t value) {
   std::string bytes(8, '\0');
-  for (size_t i = 0; i < 8; ++i)
-    bytes[7 - i] = static_cast<char>(value >> (8 * i));
+  StoreBigEndian64(value, bytes.data());
   return bytes;
 }
 
 // Removes a number from the front of `bytes`.
 inline std::optional<uint64_t> TakeU64(rocksdb::Slice& bytes) {
   if (bytes.size() < 8) return std::nullopt;
-  uint64_t value = 0;
-  for (size_t i = 0; i < 8; ++i)
-    value = value << 8 | static_cast<uint8_t>(bytes[i]);
+  const uint64_t value = LoadBigEndian64(bytes.data());
   bytes.remove_prefix(8);
   return value;
 }

@@ -12,6 +12,8 @@
 #include <cstdint>
 #include <string_view>
 
+#include "engine/base/coding.h"
+
 namespace vigil::engine {
 
 inline constexpr size_t kWalBlockBytes = 32 << 10;
@@ -28,13 +30,6 @@ constexpr bool IsWalType(uint8_t type) {
   return type >= kWalFull && type <= kWalLast;
 }
 
-inline uint64_t LittleEndian(std::string_view bytes) {
-  uint64_t number = 0;
-  for (size_t i = bytes.size(); i > 0; --i)
-    number = number << 8 | static_cast<unsigned char>(bytes[i - 1]);
-  return number;
-}
-
 inline bool IsZeros(std::string_view bytes) {
   return bytes.find_first_not_of('\0') == std::string_view::npos;
 }
@@ -42,8 +37,8 @@ inline bool IsZeros(std::string_view bytes) {
 struct WalHeader {
   // REQUIRES: `bytes` has kWalHeaderBytes or more.
   static WalHeader Of(std::string_view bytes) {
-    return {.checksum = static_cast<uint32_t>(LittleEndian(bytes.substr(0, 4))),
-            .length = LittleEndian(bytes.substr(4, 2)),
+    return {.checksum = static_cast<uint32_t>(LoadLittleEndian<4>(&bytes[0])),
+            .length = LoadLittleEndian<2>(&bytes[4]),
             .type = static_cast<uint8_t>(bytes[6])};
   }
 

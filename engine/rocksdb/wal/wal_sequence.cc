@@ -2,6 +2,7 @@
 
 #include <cstddef>
 
+#include "engine/base/coding.h"
 #include "engine/rocksdb/wal/wal_format.h"
 
 namespace vigil::engine {
@@ -26,10 +27,9 @@ bool WalSequence::Add(uint8_t type, std::string_view part) {
   if (head_.size() < kHeadBytes) {
     head_.append(part.substr(0, kHeadBytes - head_.size()));
     if (head_.size() < kHeadBytes) return true;
-    const std::string_view head = head_;
-    const uint64_t first = LittleEndian(head.substr(0, kCountAt));
+    const uint64_t first = LoadLittleEndian<8>(&head_[0]);
     if (fresh_log_ && !FollowsOn(first)) return false;
-    end_ = first + LittleEndian(head.substr(kCountAt));
+    end_ = first + LoadLittleEndian<4>(&head_[kCountAt]);
   }
   // A record without a last part was torn, and does not count.
   if (type != kWalFull && type != kWalLast) return true;
