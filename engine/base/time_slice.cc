@@ -5,7 +5,6 @@
 #include <unistd.h>
 
 #include <cstdint>
-#include <optional>
 
 namespace vigil {
 namespace {
@@ -22,28 +21,16 @@ struct Scheduling {
   uint64_t period_ns = 0;
 };
 
-// That of the calling thread, if it has the ordinary policy.
-std::optional<Scheduling> OrdinaryScheduling() {
-  Scheduling own;
-  if (syscall(SYS_sched_getattr, 0, &own, sizeof(own), 0) != 0 ||
-      own.policy != SCHED_OTHER) {
-    return std::nullopt;
-  }
-  return own;
-}
-
 }  // namespace
 
 void SetTimeSlice(absl::Duration slice) {
-  std::optional<Scheduling> own = OrdinaryScheduling();
-  if (!own.has_value()) return;
-  own->runtime_ns = static_cast<uint64_t>(absl::ToInt64Nanoseconds(slice));
-  syscall(SYS_sched_setattr, 0, &*own, 0);
-}
-
-absl::Duration TimeSlice() {
-  return absl::Nanoseconds(
-      OrdinaryScheduling().value_or(Scheduling{}).runtime_ns);
+  Scheduling own;
+  if (syscall(SYS_sched_getattr, 0, &own, sizeof(own), 0) != 0 ||
+      own.policy != SCHED_OTHER) {
+    return;
+  }
+  own.runtime_ns = static_cast<uint64_t>(absl::ToInt64Nanoseconds(slice));
+  syscall(SYS_sched_setattr, 0, &own, 0);
 }
 
 }  // namespace vigil

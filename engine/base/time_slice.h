@@ -16,9 +16,6 @@ namespace vigil {
 // hint. It keeps the niceness, and leaves a thread of a special policy alone.
 void SetTimeSlice(absl::Duration slice);
 
-// The slice of the calling thread; zero if the system does not tell.
-absl::Duration TimeSlice();
-
 }  // namespace vigil
 
 #endif  // VIGIL_ENGINE_BASE_TIME_SLICE_H_
