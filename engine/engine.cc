@@ -1,5 +1,6 @@
 #include "engine/engine.h"
 
+#include <functional>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -37,15 +38,14 @@ struct Engine::Parts {
   MemoryLimit memory{
       options.max_memory, options.eviction, data, log, *reclaimer, clock};
   Persistence persistence{options, data, log, storage.get()};
-  Housekeeper housekeeper{
-      data,
-      log,
-      *pool,
-      *reclaimer,
-      *tasks,
-      clock,
-      options.housekeeping_period,
-      [this](MonoTime deadline) { return memory.EvictSurplus(deadline); }};
+  Housekeeper housekeeper{data,
+                          log,
+                          *pool,
+                          *reclaimer,
+                          *tasks,
+                          clock,
+                          options.housekeeping_period,
+                          std::bind_front(&MemoryLimit::EvictSurplus, &memory)};
   Applier applier{data, log, persistence, *reclaimer, clock};
   Resyncer resyncer{options, data, log, persistence, *pool, snapshots, *tasks};
 };

@@ -144,6 +144,7 @@ class Engine {
     uint64_t index = 0;  // of the delete record; 0: there was no such key
   };
   absl::StatusOr<Deleted> Delete(std::string_view key, MonoTime deadline);
+
   // From now on new writes, and those that wait for the disk, return
   // kCancelled; nothing was applied. For a shutdown while other threads may
   // still be writing.

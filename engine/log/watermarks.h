@@ -1,6 +1,7 @@
 // Watermarks: how far a log has come, each the index of a record.
 //
-//   visible    reads may have seen it; above `last` while a replica applies
+//   visible    no read that has returned has seen a later record; above `last`
+//              while a replica applies records that are not in its log yet
 //   last       in the log in memory
 //   persisted  handed to the operating system: survives a killed process
 //   durable    synced: survives a crash of the machine
