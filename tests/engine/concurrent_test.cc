@@ -265,8 +265,7 @@ class EngineUnderManyThreads : public EngineTest,
     options_.log_disk_bytes = 1 << 30;  // so no full sync is needed
     options_.checkpoint_period = absl::Milliseconds(1);
     options_.housekeeping_period = absl::Milliseconds(1);
-    OpenOnDisk();
-    engine_->OpenGate({});
+    OpenMasterOnDisk();
     replica_ = *Engine::Open(QuietOptions(), nullptr, clock_, nullptr);
     for (int i = 0; i < kOwners; ++i) owners_.emplace_back(i, Seed(i));
     OpenAccounts(*engine_);

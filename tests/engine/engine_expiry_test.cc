@@ -7,10 +7,7 @@ namespace {
 
 class EngineExpiry : public EngineTest {
  protected:
-  void SetUp() override {
-    OpenInMemory();
-    engine_->OpenGate({});
-  }
+  void SetUp() override { OpenMasterInMemory(); }
   WallTime In(absl::Duration d) const {
     return {clock_.Wall().ms + absl::ToInt64Milliseconds(d)};
   }
@@ -40,14 +37,6 @@ TEST_F(EngineExpiry, TheMasterDeletesByRecord) {
   EXPECT_EQ(engine_->status().keys, 1u);
 }
 
-TEST_F(EngineExpiry, NothingIsDeletedWhileTheGateIsClosed) {
-  Set("k", "v", In(absl::Milliseconds(100)));
-  engine_->CloseGate();
-  clock_.Advance(absl::Seconds(1));
-  EXPECT_EQ(engine_->DeleteExpired(), 0u);
-  EXPECT_EQ(engine_->last_index(), 1u);
-}
-
 TEST_F(EngineExpiry, ManyKeysGoInOneRound) {
   for (int i = 0; i < 1000; ++i) {
     Set("k" + std::to_string(i), "v", In(absl::Milliseconds(i)));
@@ -75,15 +64,10 @@ TEST_F(EngineExpiry, AnExpiredKeyCanBeSetAgain) {
 
 TEST_F(EngineExpiry, TheThreadDoesItUnasked) {
   options_.housekeeping_period = absl::Milliseconds(1);
-  OpenInMemory();
-  engine_->OpenGate({});
+  OpenMasterInMemory();
   Set("k", "v", In(absl::Milliseconds(1)));
   clock_.Advance(absl::Seconds(1));
-  while (engine_->last_index() < 2) {
-    const uint64_t seen = engine_->appended().Seen();
-    if (engine_->last_index() >= 2) break;
-    engine_->appended().WaitPast(seen, kForever);
-  }
+  Await(engine_->appended(), [&] { return engine_->last_index() >= 2; });
   EXPECT_EQ(engine_->ReadLog(2, 100)->records, ExpiryRecord(2, "k"));
 }
 

@@ -8,8 +8,10 @@
 
 #include <memory>
 #include <string>
+#include <thread>
 #include <utility>
 
+#include "absl/functional/function_ref.h"
 #include "absl/time/time.h"
 #include "engine/engine.h"
 #include "tests/engine/records.h"
@@ -30,6 +32,23 @@ inline EngineOptions QuietOptions() {
   return options;
 }
 
+// Waits until done(), which may change whenever `signal` moves.
+inline void Await(Signal& signal, absl::FunctionRef<bool()> done) {
+  for (uint64_t seen = signal.Seen(); !done(); seen = signal.Seen())
+    signal.WaitPast(seen, kForever);
+}
+
+// Polls for the work of a thread that gives no signal. False: it never came.
+inline bool Soon(absl::FunctionRef<bool()> done) {
+  const SystemClock clock;
+  const MonoTime deadline = clock.Mono() + absl::Seconds(30);
+  while (!done()) {
+    if (clock.Mono() >= deadline) return false;
+    std::this_thread::yield();
+  }
+  return true;
+}
+
 class EngineTest : public ::testing::Test {
  protected:
   void OpenInMemory() {
@@ -42,6 +61,16 @@ class EngineTest : public ::testing::Test {
                                clock_, nullptr);
     ASSERT_TRUE(engine.ok()) << engine.status();
     engine_ = *std::move(engine);
+  }
+
+  // Likewise, and opens the gate.
+  void OpenMasterInMemory() {
+    OpenInMemory();
+    engine_->OpenGate({});
+  }
+  void OpenMasterOnDisk() {
+    OpenOnDisk();
+    engine_->OpenGate({});
   }
 
   // Cuts the power, which loses all unsynced data, and opens the engine again.
@@ -62,6 +91,12 @@ class EngineTest : public ::testing::Test {
     return entry.has_value() ? entry->value : "(none)";
   }
 
+  // Writes until the log applies back-pressure.
+  void FillLog(size_t value_bytes) {
+    while (engine_->Set("k", std::string(value_bytes, 'v'), {}, kAtOnce).ok()) {
+    }
+  }
+
   // Waits until the log writer has written record `index`.
   void AwaitPersisted(uint64_t index) {
     for (;;) {
@@ -71,6 +106,18 @@ class EngineTest : public ::testing::Test {
       engine_->PersistNow();
       engine_->persisted().WaitPast(seen, kForever);
     }
+  }
+
+  // Applies the log after `index` to `content`, and compares it with the
+  // engine.
+  void ExpectExact(Content content, uint64_t index) {
+    while (index < engine_->last_index()) {
+      const auto slice = engine_->ReadLog(index + 1, 1 << 20);
+      ASSERT_TRUE(slice.ok());
+      Replay(slice->records, content);
+      index = slice->last;
+    }
+    EXPECT_EQ(content, ContentOf(*engine_));
   }
 
   ManualClock clock_;

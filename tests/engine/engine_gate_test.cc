@@ -12,7 +12,7 @@
 namespace vigil::engine {
 namespace {
 
-class EngineGate : public EngineTest {};
+using EngineGate = EngineTest;
 
 TEST_F(EngineGate, MarkersComeFirst) {
   OpenInMemory();
@@ -34,8 +34,7 @@ TEST_F(EngineGate, AMarkerBetweenTheRecordsOfWriters) {
 }
 
 TEST_F(EngineGate, OpensAndClosesAgain) {
-  OpenInMemory();
-  engine_->OpenGate({});
+  OpenMasterInMemory();
   EXPECT_EQ(Set("k", "v"), 1u);
   EXPECT_EQ(engine_->CloseGate(), 1u);
   EXPECT_FALSE(engine_->Set("k", "v", {}, kForever).ok());
@@ -73,8 +72,7 @@ TEST_F(EngineGate, ClosingIsFinalWhateverWritersDo) {
 
 TEST_F(EngineGate, WritersWaitForTheDiskAndNoLongerThanTheirDeadline) {
   options_.log_memory_bytes = 64 << 10;
-  OpenOnDisk();
-  engine_->OpenGate({});
+  OpenMasterOnDisk();
   disk_->Hang(true);
   absl::StatusOr<uint64_t> index = 0;
   uint64_t written = 0;
@@ -89,19 +87,17 @@ TEST_F(EngineGate, WritersWaitForTheDiskAndNoLongerThanTheirDeadline) {
             options_.log_memory_bytes + 2000);
   EXPECT_EQ(Get("k").size(), 1000u) << "reads do not wait";
 
-  std::thread waiting([&] { Set("patient", "v"); });
+  std::thread waiting([&] { Set("waiting", "v"); });
   disk_->Hang(false);
   waiting.join();
-  EXPECT_EQ(Get("patient"), "v");
+  EXPECT_EQ(Get("waiting"), "v");
 }
 
 TEST_F(EngineGate, AWriterUnderBackPressureLearnsThatTheGateClosed) {
   options_.log_memory_bytes = 64 << 10;
-  OpenOnDisk();
-  engine_->OpenGate({});
+  OpenMasterOnDisk();
   disk_->Hang(true);
-  while (engine_->Set("k", std::string(1000, 'v'), {}, kAtOnce).ok()) {
-  }
+  FillLog(1000);
   absl::Status refused;
   std::thread writer(
       [&] { refused = engine_->Set("k", "v", {}, kForever).status(); });
@@ -113,8 +109,7 @@ TEST_F(EngineGate, AWriterUnderBackPressureLearnsThatTheGateClosed) {
 
 TEST_F(EngineGate, ManyWritersAndReadersAgreeOnTheLog) {
   options_.log_memory_bytes = 64 << 20;
-  OpenOnDisk();
-  engine_->OpenGate({});
+  OpenMasterOnDisk();
   std::vector<std::thread> threads;
   for (int w = 0; w < 4; ++w) {
     threads.emplace_back([&, w] {

@@ -30,12 +30,7 @@ class HousekeepingTest : public ::testing::Test {
   ShardBytes bytes() {
     ShardBytes sum;
     for (size_t i = 0; i < data_.shards(); ++i) {
-      data_.Read(i, [&](const Shard& shard) {
-        sum.cells += shard.bytes().cells;
-        sum.table += shard.bytes().table;
-        sum.pages += shard.bytes().pages;
-        sum.small_cells += shard.bytes().small_cells;
-      });
+      sum += data_.Read(i, [](const Shard& shard) { return shard.bytes(); });
     }
     return sum;
   }

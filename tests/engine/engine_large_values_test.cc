@@ -14,8 +14,7 @@ class EngineLargeValues : public EngineTest {
   // Without threads, nothing is freed before DeleteExpired() is called.
   void OpenWithoutThreads() {
     options_.background = false;
-    OpenInMemory();
-    engine_->OpenGate({});
+    OpenMasterInMemory();
   }
   // Whether writers have left at least `bytes` behind; frees them.
   bool HaveLeft(size_t bytes) {
@@ -30,8 +29,7 @@ class EngineLargeValues : public EngineTest {
 // The sizes are around those from which cells, and records, are copied in
 // advance.
 TEST_F(EngineLargeValues, AreSetLikeSmallOnes) {
-  OpenOnDisk();
-  engine_->OpenGate({});
+  OpenMasterOnDisk();
   const WallTime later{clock_.Wall().ms + 3'600'000};
   std::string before = "small";
   uint64_t version = Set("k", before, later);

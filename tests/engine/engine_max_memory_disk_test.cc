@@ -18,8 +18,7 @@ class EngineMaxMemoryOnDisk : public EngineTest {
   void Open(EvictionPolicy policy, size_t max_memory = kMemoryLimit) {
     options_.max_memory = max_memory;
     options_.eviction = policy;
-    OpenOnDisk();
-    engine_->OpenGate({});
+    OpenMasterOnDisk();
   }
   // A small value, so that the key takes most of the memory.
   absl::Status Write(int i, MonoTime deadline = kForever) {
@@ -37,16 +36,6 @@ class EngineMaxMemoryOnDisk : public EngineTest {
     return keys;
   }
   size_t tombstones() const { return engine_->status().bytes.tombstones; }
-  // Waits for a background thread that runs ten times a second.
-  static bool Soon(const std::function<bool()>& done) {
-    const SystemClock clock;
-    const MonoTime deadline = clock.Mono() + absl::Seconds(30);
-    while (!done()) {
-      if (clock.Mono() >= deadline) return false;
-      std::this_thread::yield();
-    }
-    return true;
-  }
 };
 
 TEST_F(EngineMaxMemoryOnDisk, AWriteEvictsAboutAsMuchAsItTakes) {

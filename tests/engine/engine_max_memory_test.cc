@@ -20,8 +20,7 @@ class EngineMaxMemory : public EngineTest {
   void Open(EvictionPolicy policy) {
     options_.max_memory = kMaxMemory;
     options_.eviction = policy;
-    OpenInMemory();
-    engine_->OpenGate({});
+    OpenMasterInMemory();
   }
   absl::Status Write(const std::string& key, size_t bytes = kValueBytes,
                      WallTime expires_at = {}) {
@@ -66,8 +65,7 @@ TEST_F(EngineMaxMemory, WithoutEvictionAWriteIsRefusedBeforeAnythingChanges) {
 // Regression test: the memory of the empty table always counted as too much.
 TEST_F(EngineMaxMemory, WithoutALimitAnEvictingPolicyEvictsNobody) {
   options_.eviction = EvictionPolicy::kAllkeysLru;
-  OpenInMemory();
-  engine_->OpenGate({});
+  OpenMasterInMemory();
   for (int i = 0; i < 1000; ++i) ASSERT_TRUE(Write(Key(i)).ok());
   for (int round = 0; round < 10; ++round) engine_->DeleteExpired();
   EXPECT_EQ(engine_->KeyCount(), 1000u);

@@ -14,10 +14,7 @@ namespace {
 
 class EngineReads : public EngineTest {
  protected:
-  void SetUp() override {
-    OpenInMemory();
-    engine_->OpenGate({});
-  }
+  void SetUp() override { OpenMasterInMemory(); }
 };
 
 TEST_F(EngineReads, GetManySeesABatchWholeOrNotAtAll) {

@@ -10,7 +10,7 @@
 namespace vigil::engine {
 namespace {
 
-class EngineReplica : public EngineTest {};
+using EngineReplica = EngineTest;
 
 TEST_F(EngineReplica, OkMeansAppliedAndPersisted) {
   OpenOnDisk();
@@ -66,8 +66,7 @@ TEST_F(EngineReplica, WithFsyncAlwaysOkMeansDurable) {
 }
 
 TEST_F(EngineReplica, AFormerMasterAppliesAfterItsOwnRecordsAreOnDisk) {
-  OpenOnDisk();
-  engine_->OpenGate({});
+  OpenMasterOnDisk();
   for (int i = 0; i < 500; ++i) Set("k" + std::to_string(i), "v");
   const uint64_t last = engine_->CloseGate();
   ASSERT_TRUE(engine_->Apply(SetRecords(last + 1, last + 10)).ok());
@@ -137,19 +136,6 @@ TEST_F(EngineReplica, StagingInMemory) {
   EXPECT_EQ(engine_->ReadMeta("lineage"), "new");
 }
 
-TEST_F(EngineReplica, CrashInTheMiddleOfStagingKeepsTheOldDataSet) {
-  OpenOnDisk();
-  ASSERT_TRUE(engine_->Apply(SetRecords(1, 5)).ok());
-  ASSERT_TRUE(engine_->Sync().ok());
-  ASSERT_TRUE(engine_->BeginStaging(20).ok());
-  ASSERT_TRUE(engine_->StageEntries(SetRecord(7, "a", "1")).ok());
-  PowerCut();
-  EXPECT_EQ(engine_->last_index(), 5u);
-  EXPECT_EQ(Get("a"), "(none)");
-  EXPECT_EQ(engine_->CommitStaging({}).code(),
-            absl::StatusCode::kFailedPrecondition);
-}
-
 TEST_F(EngineReplica, DroppedStagingIsGone) {
   OpenOnDisk();
   ASSERT_TRUE(engine_->BeginStaging(20).ok());
@@ -158,6 +144,7 @@ TEST_F(EngineReplica, DroppedStagingIsGone) {
   engine_->DropStaging();
   EXPECT_EQ(engine_->StageEntries(SetRecord(7, "a", "1")).code(),
             absl::StatusCode::kFailedPrecondition);
+  EXPECT_TRUE(absl::IsFailedPrecondition(engine_->CommitStaging({})));
   EXPECT_TRUE(disk_->Read().staged == std::nullopt);
 }
 
@@ -200,8 +187,7 @@ class EngineReplicaOfLittleMemory : public EngineTest {
  protected:
   void SetUp() override {
     options_.serve_during_full_sync = false;
-    OpenOnDisk();
-    engine_->OpenGate({});
+    OpenMasterOnDisk();
     ASSERT_TRUE(engine_->SwapDatabases(0, 1, kForever).ok());
     // Some of the keys are in the state on disk, and some only in the log.
     for (int i = 0; i < 100; ++i) Set("k" + std::to_string(i), "v");

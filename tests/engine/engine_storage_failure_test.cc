@@ -15,8 +15,7 @@ using ::testing::HasSubstr;
 class EngineStorageFailure : public EngineTest {
  protected:
   void SetUp() override {
-    OpenOnDisk();
-    engine_->OpenGate({});
+    OpenMasterOnDisk();
     Set("before", "v");
     ASSERT_TRUE(engine_->Sync().ok());
   }
@@ -69,11 +68,9 @@ TEST_F(EngineStorageFailure, ARequestedSyncThatFailsWakesTheWaiter) {
 
 TEST_F(EngineStorageFailure, WritersUnderBackPressureAreWoken) {
   options_.log_memory_bytes = 64 << 10;
-  OpenOnDisk();
-  engine_->OpenGate({});
+  OpenMasterOnDisk();
   disk_->Hang(true);
-  while (engine_->Set("k", std::string(1000, 'v'), {}, kAtOnce).ok()) {
-  }
+  FillLog(1000);
   absl::Status refused;
   std::thread writer(
       [&] { refused = engine_->Set("k", "v", {}, kForever).status(); });
@@ -142,17 +139,12 @@ class EngineGoesOnInMemory : public EngineTest {
   void SetUp() override {
     options_.on_storage_failure = OnStorageFailure::kGoOnInMemory;
     options_.log_memory_bytes = 64 << 10;
-    OpenOnDisk();
-    engine_->OpenGate({});
+    OpenMasterOnDisk();
     Set("before", "v");
     ASSERT_TRUE(engine_->Sync().ok());
     disk_->FailWrites(absl::InternalError("EIO"));
     const uint64_t index = Set("first", "v");
-    while (engine_->status().health.ok()) {
-      const uint64_t seen = engine_->persisted().Seen();
-      if (engine_->status().health.ok())
-        engine_->persisted().WaitPast(seen, kForever);
-    }
+    Await(engine_->persisted(), [&] { return !engine_->status().health.ok(); });
     EXPECT_EQ(engine_->persisted_index(), index - 1);
   }
 };

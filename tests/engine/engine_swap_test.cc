@@ -42,8 +42,7 @@ class EngineSwap : public EngineTest {
   void SetUp() override {
     options_.databases = kDatabasesMax;
     options_.log_memory_bytes = 256 << 20;  // keeps the whole log
-    OpenInMemory();
-    engine_->OpenGate({});
+    OpenMasterInMemory();
   }
   // Sets the same key in both databases in one batch, with enough other
   // mutations in between for a swap to happen meanwhile.

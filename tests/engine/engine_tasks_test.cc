@@ -36,7 +36,7 @@ class EngineTasks : public EngineTest {
     return reported_;
   }
   // "what keys/total bytes"
-  std::vector<std::string> UnderWay() const {
+  std::vector<std::string> Running() const {
     std::vector<std::string> tasks;
     for (const TaskStatus& task : engine_->tasks()) {
       tasks.push_back(task.what + " " + std::to_string(task.keys) + "/" +
@@ -54,18 +54,18 @@ class EngineTasks : public EngineTest {
 TEST_F(EngineTasks, AFullSyncReportsKeysAndBytes) {
   Open();
   ASSERT_TRUE(engine_->BeginStaging(20, 3).ok());
-  EXPECT_THAT(UnderWay(), ElementsAre("full_sync 0/3 0"));
+  EXPECT_THAT(Running(), ElementsAre("full_sync 0/3 0"));
   const std::string entries = SetRecord(7, "a", "1") + SetRecord(9, "b", "2");
   ASSERT_TRUE(engine_->StageEntries(entries).ok());
   const std::string bytes = std::to_string(entries.size());
-  EXPECT_THAT(UnderWay(), ElementsAre("full_sync 2/3 " + bytes));
+  EXPECT_THAT(Running(), ElementsAre("full_sync 2/3 " + bytes));
   const std::string log = SetRecord(21, "c", "3");
   ASSERT_TRUE(engine_->StageLog(log).ok());
-  EXPECT_THAT(UnderWay(),
+  EXPECT_THAT(Running(),
               ElementsAre("full_sync 2/3 " +
                           std::to_string(entries.size() + log.size())));
   ASSERT_TRUE(engine_->CommitStaging({}).ok());
-  EXPECT_THAT(UnderWay(), IsEmpty());
+  EXPECT_THAT(Running(), IsEmpty());
   ASSERT_EQ(reported().size(), 1u);
   EXPECT_EQ(reported()[0].keys, 2u);
 }
@@ -74,14 +74,14 @@ TEST_F(EngineTasks, ARewindReportsKeysAndBytes) {
   Open();
   ASSERT_TRUE(engine_->Apply(SetRecords(1, 15)).ok());
   ASSERT_TRUE(engine_->BeginRewind(12, 1000).ok());
-  EXPECT_THAT(UnderWay(), ElementsAre("rewind 0/3 0"));
+  EXPECT_THAT(Running(), ElementsAre("rewind 0/3 0"));
   const std::string entry = SetRecord(13, "k13", "theirs");
   ASSERT_TRUE(engine_->StageEntries(entry).ok());
-  EXPECT_THAT(UnderWay(),
+  EXPECT_THAT(Running(),
               ElementsAre("rewind 1/3 " + std::to_string(entry.size())));
   ASSERT_TRUE(engine_->StageLog(entry).ok());
   ASSERT_TRUE(engine_->CommitStaging({}).ok());
-  EXPECT_THAT(UnderWay(), IsEmpty());
+  EXPECT_THAT(Running(), IsEmpty());
 }
 
 TEST_F(EngineTasks, ADroppedSyncIsNoLongerListed) {
@@ -89,10 +89,10 @@ TEST_F(EngineTasks, ADroppedSyncIsNoLongerListed) {
   ASSERT_TRUE(engine_->Apply(SetRecords(1, 15)).ok());
   ASSERT_TRUE(engine_->BeginRewind(12, 1000).ok());
   engine_->DropStaging();
-  EXPECT_THAT(UnderWay(), IsEmpty());
+  EXPECT_THAT(Running(), IsEmpty());
   ASSERT_TRUE(engine_->BeginStaging(20, 3).ok());
   engine_->DropStaging();
-  EXPECT_THAT(UnderWay(), IsEmpty());
+  EXPECT_THAT(Running(), IsEmpty());
 }
 
 TEST(FlushTask, ReportsTheInitialTotalAndWhatIsErasedSince) {
@@ -161,15 +161,9 @@ class EngineWritePressure : public EngineTest {
  protected:
   void SetUp() override {
     options_.log_memory_bytes = 1000;
-    OpenOnDisk();
-    engine_->OpenGate({});
+    OpenMasterOnDisk();
   }
   void TearDown() override { disk_->Hang(false); }
-  // Writes until the log is full.
-  void FillLog() {
-    while (engine_->Set("k", std::string(100, 'v'), {}, kAtOnce).ok()) {
-    }
-  }
   WritePressure pressure() const { return engine_->status().pressure; }
 };
 
@@ -178,7 +172,7 @@ TEST_F(EngineWritePressure, TheBacklogOfTheDiskIsReported) {
   EXPECT_EQ(pressure().unpersisted_bytes, 0u);
   EXPECT_EQ(pressure().unpersisted_bytes_max, 1000u);
   disk_->Hang(true);
-  FillLog();
+  FillLog(100);
   EXPECT_GE(pressure().unpersisted_bytes, 1000u);
   disk_->Hang(false);
   AwaitPersisted(engine_->last_index());
@@ -188,7 +182,7 @@ TEST_F(EngineWritePressure, TheBacklogOfTheDiskIsReported) {
 TEST_F(EngineWritePressure, WritesThatWaitAreCountedAndHowLong) {
   EXPECT_EQ(pressure().delays.ended, 0u);
   disk_->Hang(true);
-  FillLog();
+  FillLog(100);
   EXPECT_EQ(pressure().refused_log_full, 1u);
   EXPECT_EQ(pressure().delays.ended, 0u) << "it has not waited";
   std::thread writer([&] { Set("waits", "v"); });
@@ -203,8 +197,7 @@ TEST_F(EngineWritePressure, WritesThatWaitAreCountedAndHowLong) {
 
 TEST_F(EngineWritePressure, WritesRefusedForMemoryAreCounted) {
   options_.max_memory = 1 << 20;
-  OpenInMemory();
-  engine_->OpenGate({});
+  OpenMasterInMemory();
   EXPECT_FALSE(engine_->Set("k", std::string(1 << 21, 'v'), {}, kForever).ok());
   while (engine_
              ->Set(std::to_string(engine_->last_index()),

@@ -26,8 +26,7 @@ TEST_F(EngineTest, AFreshOneIsEmptyAndClosed) {
 }
 
 TEST_F(EngineTest, SetsGetsAndDeletes) {
-  OpenInMemory();
-  engine_->OpenGate({});
+  OpenMasterInMemory();
   EXPECT_EQ(Set("a", "1"), 1u);
   EXPECT_EQ(Set("a", "2"), 2u);
   EXPECT_EQ(engine_->Get("a")->value, "2");
@@ -42,8 +41,7 @@ TEST_F(EngineTest, SetsGetsAndDeletes) {
 TEST_F(EngineTest, NamesTheLimitThatAKeyOrValueBreaks) {
   options_.key_bytes_max = 10;
   options_.value_bytes_max = 20;
-  OpenInMemory();
-  engine_->OpenGate({});
+  OpenMasterInMemory();
   const std::string long_key(11, 'k');
   for (const absl::Status& s :
        {engine_->Set("", "v", {}, kForever).status(),
@@ -63,8 +61,7 @@ TEST_F(EngineTest, NamesTheLimitThatAKeyOrValueBreaks) {
 }
 
 TEST_F(EngineTest, KeysAndValuesAreAnyBytes) {
-  OpenInMemory();
-  engine_->OpenGate({});
+  OpenMasterInMemory();
   const std::string key("\0\xff k", 4);
   Set(key, std::string("\0", 1));
   EXPECT_EQ(engine_->Get(key)->value, std::string("\0", 1));
@@ -72,16 +69,14 @@ TEST_F(EngineTest, KeysAndValuesAreAnyBytes) {
 }
 
 TEST_F(EngineTest, InMemoryEverythingIsPersistedAndDurableAtOnce) {
-  OpenInMemory();
-  engine_->OpenGate({});
+  OpenMasterInMemory();
   Set("a", "1");
   EXPECT_EQ(engine_->persisted_index(), 1u);
   EXPECT_EQ(engine_->durable_index(), 1u);
 }
 
 TEST_F(EngineTest, InMemoryAWriteWakesNobodyWhoDidNotAskForIt) {
-  OpenInMemory();
-  engine_->OpenGate({});
+  OpenMasterInMemory();
   uint64_t seen = engine_->progress().Seen();
   Set("a", "1");
   EXPECT_FALSE(engine_->progress().WaitPast(seen, kAtOnce));
@@ -114,8 +109,7 @@ TEST_F(EngineTest, ReadsItsLogAndSaysWhereItEnds) {
 
 TEST_F(EngineTest, InMemoryTheLogIsBoundedAndItsBeginningGoes) {
   options_.log_memory_bytes = 1 << 20;
-  OpenInMemory();
-  engine_->OpenGate({});
+  OpenMasterInMemory();
   for (int i = 0; i < 3000; ++i) Set("k", std::string(1000, 'v'));
   const EngineStatus status = engine_->status();
   EXPECT_LE(status.log_memory_bytes, options_.log_memory_bytes);
@@ -127,8 +121,7 @@ TEST_F(EngineTest, InMemoryTheLogIsBoundedAndItsBeginningGoes) {
 
 TEST_F(EngineTest, OnDiskTheLogReachesFurtherBackThanMemory) {
   options_.log_memory_bytes = 1 << 20;
-  OpenOnDisk();
-  engine_->OpenGate({});
+  OpenMasterOnDisk();
   for (int i = 0; i < 3000; ++i) Set("k", std::string(1000, 'v'));
   AwaitPersisted(3000);
   EXPECT_GT(engine_->status().log_first_index, 1u);
@@ -170,8 +163,7 @@ TEST_F(EngineTest, ComesBackWithItsDataLogAndMeta) {
 }
 
 TEST_F(EngineTest, ReplayedKeysAreInTheNextCheckpoint) {
-  OpenOnDisk();
-  engine_->OpenGate({});
+  OpenMasterOnDisk();
   Set("a", "1");
   OpenOnDisk();
   ASSERT_TRUE(engine_->Checkpoint().ok());
@@ -180,8 +172,7 @@ TEST_F(EngineTest, ReplayedKeysAreInTheNextCheckpoint) {
 }
 
 TEST_F(EngineTest, ACheckpointWritesAHotKeyOnce) {
-  OpenOnDisk();
-  engine_->OpenGate({});
+  OpenMasterOnDisk();
   for (int i = 0; i < 1000; ++i) Set("hot", std::to_string(i));
   Set("deleted", "v");
   ASSERT_TRUE(engine_->Checkpoint().ok());
@@ -193,8 +184,7 @@ TEST_F(EngineTest, ACheckpointWritesAHotKeyOnce) {
 }
 
 TEST_F(EngineTest, SyncMakesEverythingDurable) {
-  OpenOnDisk();
-  engine_->OpenGate({});
+  OpenMasterOnDisk();
   Set("a", "1");
   ASSERT_TRUE(engine_->Sync().ok());
   EXPECT_EQ(engine_->durable_index(), 1u);
@@ -204,45 +194,34 @@ TEST_F(EngineTest, SyncMakesEverythingDurable) {
 }
 
 TEST_F(EngineTest, ARequestedSyncMovesDurable) {
-  OpenOnDisk();
-  engine_->OpenGate({});
+  OpenMasterOnDisk();
   const uint64_t index = Set("a", "1");
   engine_->RequestSync(index);
-  while (engine_->durable_index() < index) {
-    const uint64_t seen = engine_->persisted().Seen();
-    if (engine_->durable_index() >= index) break;
-    engine_->persisted().WaitPast(seen, kForever);
-  }
+  Await(engine_->persisted(),
+        [&] { return engine_->durable_index() >= index; });
   PowerCut();
   EXPECT_EQ(Get("a"), "1");
 }
 
 TEST_F(EngineTest, WithFsyncAlwaysEveryWriteBecomesDurableUnasked) {
   options_.fsync = FsyncPolicy::kAlways;
-  OpenOnDisk();
-  engine_->OpenGate({});
+  OpenMasterOnDisk();
   for (int i = 0; i < 100; ++i) Set("a", std::to_string(i));
-  while (engine_->durable_index() < 100) {
-    const uint64_t seen = engine_->persisted().Seen();
-    if (engine_->durable_index() >= 100) break;
-    engine_->persisted().WaitPast(seen, kForever);
-  }
+  Await(engine_->persisted(), [&] { return engine_->durable_index() >= 100; });
   PowerCut();
   EXPECT_EQ(Get("a"), "99");
 }
 
 TEST_F(EngineTest, WithFsyncNeverAWriteThatDidNotAskForASyncIsNotDurable) {
   options_.fsync = FsyncPolicy::kNever;
-  OpenOnDisk();
-  engine_->OpenGate({});
+  OpenMasterOnDisk();
   AwaitPersisted(Set("a", "1"));
   PowerCut();
   EXPECT_EQ(Get("a"), "(none)");
 }
 
 TEST_F(EngineTest, ACleanCloseLosesNothing) {
-  OpenOnDisk();
-  engine_->OpenGate({});
+  OpenMasterOnDisk();
   for (int i = 0; i < 1000; ++i) Set("k" + std::to_string(i), "v");
   engine_.reset();
   disk_->PowerCut(0);
@@ -252,8 +231,7 @@ TEST_F(EngineTest, ACleanCloseLosesNothing) {
 }
 
 TEST_F(EngineTest, MetaIsDurableAndTakesTheLogAlong) {
-  OpenOnDisk();
-  engine_->OpenGate({});
+  OpenMasterOnDisk();
   Set("a", "1");
   AwaitPersisted(1);
   ASSERT_TRUE(engine_->WriteMeta("vote", "7").ok());
@@ -274,8 +252,7 @@ TEST_F(EngineTest, MetaInMemory) {
 // data set.
 TEST_F(EngineTest, ASnapshotUnderWritesPlusTheLogIsExact) {
   options_.log_memory_bytes = 256 << 20;
-  OpenInMemory();
-  engine_->OpenGate({});
+  OpenMasterInMemory();
   for (int i = 0; i < 2000; ++i) Set("k" + std::to_string(i), "v");
   std::atomic<bool> stop{false};
   std::thread writer([&] {
@@ -297,19 +274,11 @@ TEST_F(EngineTest, ASnapshotUnderWritesPlusTheLogIsExact) {
   }
   stop = true;
   writer.join();
-  uint64_t next = iterator->begin_index() + 1;
-  while (next <= engine_->last_index()) {
-    const auto slice = engine_->ReadLog(next, 1 << 20);
-    ASSERT_TRUE(slice.ok());
-    Replay(slice->records, content);
-    next = slice->last + 1;
-  }
-  EXPECT_EQ(content, ContentOf(*engine_));
+  ExpectExact(std::move(content), iterator->begin_index());
 }
 
 TEST_F(EngineTest, CheckpointsUnderWritesAreExact) {
-  OpenOnDisk();
-  engine_->OpenGate({});
+  OpenMasterOnDisk();
   std::atomic<bool> stop{false};
   std::thread writer([&] {
     for (int i = 0; !stop; ++i) {
@@ -333,8 +302,7 @@ TEST_F(EngineTest, CheckpointsUnderWritesAreExact) {
 // again before the checkpoint writes it.
 TEST_F(EngineTest, ADeletionInTheMiddleOfACheckpointIsNotForgotten) {
   options_.shards = 1;
-  OpenOnDisk();
-  engine_->OpenGate({});
+  OpenMasterOnDisk();
   constexpr int kKeys = 3000;
   const auto key = [](int i) { return "k" + std::to_string(i); };
   for (int round = 0; round < 5; ++round) {
@@ -356,8 +324,7 @@ TEST_F(EngineTest, ADeletionInTheMiddleOfACheckpointIsNotForgotten) {
 TEST_F(EngineTest, WithoutBackgroundEverythingIsDoneByTheCaller) {
   options_.background = false;
   options_.fsync = FsyncPolicy::kAlways;
-  OpenOnDisk();
-  engine_->OpenGate({});
+  OpenMasterOnDisk();
   Set("k", "1");
   EXPECT_EQ(engine_->persisted_index(), 0u);
   ASSERT_TRUE(engine_->Persist().ok());

@@ -177,7 +177,7 @@ TEST(Eviction, TtlTakesTheKeyThatExpiresFirst) {
   EXPECT_EQ(cache.Evict(), std::nullopt);
 }
 
-TEST(Eviction, RandomTakesEachKeySooner0rLater) {
+TEST(Eviction, RandomTakesEachKeySoonerOrLater) {
   std::set<std::string> first;
   for (const Policy policy :
        {Policy::kAllkeysRandom, Policy::kVolatileRandom}) {

@@ -170,21 +170,15 @@ TEST_F(CellReclaim, APinMayOutliveReclaimerAndHeap) {
 
 class EngineReclaim : public EngineTest {
  protected:
-  void SetUp() override {
-    OpenInMemory();
-    engine_->OpenGate({});
-  }
+  void SetUp() override { OpenMasterInMemory(); }
   static std::string Key(uint64_t i) { return "k" + std::to_string(i); }
   // Waits, because the housekeeper may still be freeing them, and old parts of
   // the log.
   void AwaitFreed(uint64_t values) {
-    const SystemClock clock;
-    const MonoTime deadline = clock.Mono() + absl::Seconds(60);
-    const auto freed = [&] {
+    EXPECT_TRUE(Soon([&] {
       const EngineStatus status = engine_->status();
       return status.freed_values >= values && status.unfreed_bytes == 0;
-    };
-    while (!freed() && clock.Mono() < deadline) std::this_thread::yield();
+    }));
   }
 };
 
@@ -219,8 +213,7 @@ TEST_F(EngineReclaim, NoValueIsFreedByTheOneWhoDeletesOrReadsIt) {
 // For AddressSanitizer and ThreadSanitizer.
 TEST_F(EngineReclaim, PinsAreLetGoWhileTheEngineEnds) {
   for (int round = 0; round < 20; ++round) {
-    OpenInMemory();
-    engine_->OpenGate({});
+    OpenMasterInMemory();
     Set("k", std::string(kBytes * 2, 'v'));
     std::atomic<int> holding{0};
     std::vector<std::thread> readers;

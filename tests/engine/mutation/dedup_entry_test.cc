@@ -17,10 +17,7 @@ namespace {
 
 class DedupEntryTest : public EngineTest {
  protected:
-  void SetUp() override {
-    OpenOnDisk();
-    engine_->OpenGate({});
-  }
+  void SetUp() override { OpenMasterOnDisk(); }
 
   // A dedup entry with the value "<text>", which is refused if it already
   // exists with that value.
@@ -220,8 +217,7 @@ TEST_F(DedupEntryTest, ExpiresWithoutCountingAsAKey) {
 TEST_F(DedupEntryTest, TakesNoPartInMaxMemory) {
   options_.max_memory = 1 << 20;
   options_.eviction = EvictionPolicy::kNoEviction;
-  OpenOnDisk();
-  engine_->OpenGate({});
+  OpenMasterOnDisk();
   const std::string value(10000, 'v');
   int keys = 0;
   while (engine_->Set(absl::StrCat(keys), value, {}, kAtOnce).ok()) ++keys;

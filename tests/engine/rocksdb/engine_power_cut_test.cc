@@ -2,7 +2,7 @@
 // or keep a torn part of it. Another thread of the engine or of RocksDB may be
 // writing at that moment, so a seed does not repeat a run exactly. To run one
 // many times:
-//   vigil_engine_crash_test --gtest_filter='*EngineCrash*/3' --gtest_repeat=100
+//   engine_rocksdb_test --gtest_filter='*EngineCrash*/3' --gtest_repeat=100
 #include "engine/rocksdb/open.h"
 #include "engine/rocksdb/storage.h"
 #include "tests/engine/engine_crash.h"

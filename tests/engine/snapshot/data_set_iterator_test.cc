@@ -22,8 +22,7 @@ constexpr size_t kChunkBytes = 1000;
 class SnapshotIteratorTest : public EngineTest {
  protected:
   void Fill(int keys) {
-    OpenInMemory();
-    engine_->OpenGate({});
+    OpenMasterInMemory();
     for (int i = 0; i < keys; ++i)
       Set("k" + std::to_string(i), std::string(40, 'v'));
   }
@@ -40,17 +39,6 @@ class SnapshotIteratorTest : public EngineTest {
   }
   static void TakeAll(SnapshotIterator& iterator, Content& content) {
     while (!iterator.done()) Take(iterator, content);
-  }
-  // Applies the log after `index` to `content`, and compares it with the
-  // engine.
-  void ExpectExact(Content content, uint64_t index) {
-    while (index < engine_->last_index()) {
-      const auto slice = engine_->ReadLog(index + 1, 1 << 20);
-      ASSERT_TRUE(slice.ok());
-      Replay(slice->records, content);
-      index = slice->last;
-    }
-    EXPECT_EQ(content, ContentOf(*engine_));
   }
 };
 
@@ -76,8 +64,7 @@ TEST_F(SnapshotIteratorTest, GoesOnWhereAnotherStopped) {
 // So the receiver can write them to its disk without sorting or merging.
 TEST_F(SnapshotIteratorTest, VisitsTheKeysInTheOrderOfTheStateOnDisk) {
   options_.shards = 64;
-  OpenOnDisk();
-  engine_->OpenGate({});
+  OpenMasterOnDisk();
   for (int i = 0; i < 10'000; ++i) Set("k" + std::to_string(i), "v");
   uint64_t before = 0;
   const auto iterator = engine_->NewSnapshotIterator();
@@ -172,8 +159,7 @@ TEST_F(SnapshotIteratorTest, OfOneShardAndOneSegment) {
 // overwritten.
 TEST_F(SnapshotIteratorTest, LargeValuesAreAsOfTheirOwnChunk) {
   options_.shards = 1;
-  OpenInMemory();
-  engine_->OpenGate({});
+  OpenMasterInMemory();
   for (int i = 0; i < 8; ++i)
     Set("k" + std::to_string(i), std::string(10'000, 'a'));
   Content content;

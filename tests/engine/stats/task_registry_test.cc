@@ -21,7 +21,7 @@ class TaskRegistryTest : public testing::Test {
       clock_, [this](const TaskStatus& task) { reported_.push_back(task); }};
 };
 
-TEST_F(TaskRegistryTest, ListsWhatIsUnderWay) {
+TEST_F(TaskRegistryTest, ListsRunningTasks) {
   TaskRegistry::Task load(registry_, "load", 100, 5000);
   load.Add(10, 700);
   load.AddTotal(20);
@@ -66,7 +66,7 @@ TEST_F(TaskRegistryTest, SoAreManyBytesWithoutKeys) {
   EXPECT_LE(reported_.size(), 11u);
 }
 
-TEST_F(TaskRegistryTest, AProgressIsAnItemFromItsFirstWordOn) {
+TEST_F(TaskRegistryTest, AProgressTaskIsListedFromItsFirstReportOn) {
   {
     ProgressTask task(registry_);
     const OnProgress report = task.listener();
