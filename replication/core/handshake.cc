@@ -77,21 +77,21 @@ std::variant<Welcome, Refused> DecideHandshake(const Hello& hello,
                                        "' has the log only up to ", common)};
   }
   const bool held = facts.log_holds_from <= common + 1;
-  const bool goes_on = held && common == hello.position.index;
-  // Only with the same master in the same epoch: a walk continues only over the
+  const bool continues = held && common == hello.position.index;
+  // Only with the same master in the same epoch: a snapshot resumes only over the
   // same data set.
   const bool resumed =
-      facts.is_master && !goes_on && hello.staged.has_value() &&
+      facts.is_master && !continues && hello.staged.has_value() &&
       hello.staged->epoch == facts.epoch &&
       hello.staged->last <= facts.last_index && facts.log_follows_staged;
   // With nothing in common, a rewind has nothing to keep.
   const bool rewind =
-      held && !goes_on && !resumed && common > 0 && !hello.no_rewind;
+      held && !continues && !resumed && common > 0 && !hello.no_rewind;
   return Welcome{.epoch = facts.epoch,
                  .lineage = mine.lineage,
                  .history = mine.history,
                  .configurations = mine.configurations,
-                 .full = !goes_on && !rewind,
+                 .full = !continues && !rewind,
                  .resumed = resumed,
                  .rewind = rewind,
                  .from = resumed ? hello.staged->last : common,

@@ -78,11 +78,11 @@ bool MasterCore::OnAck(NodeId from, const ReplicaAck& ack, MonoTime now) {
   return Recompute();
 }
 
-void MasterCore::OnLinked(NodeId id, MonoTime now, bool goes_on) {
+void MasterCore::OnLinked(NodeId id, MonoTime now, bool continues) {
   if (id == self_) return;
   ReplicaProgress& replica = replicas_[id];
   replica.linked = true;
-  replica.formed = replica.formed && goes_on;
+  replica.formed = replica.formed && continues;
   replica.heard = now;
 }
 

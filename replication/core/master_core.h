@@ -64,9 +64,9 @@ class MasterCore {
   void OnLocalDurable(uint64_t durable);
   // As Unreplicated::OnAppended.
   void OnAppended(uint64_t last, uint64_t bytes, MonoTime now);
-  // `goes_on`: it continues from what it had, so a replica that was formed still
+  // `continues`: it needs no resync, so a replica that was formed still
   // is. Otherwise it is not formed until it says so on this link.
-  void OnLinked(NodeId id, MonoTime now, bool goes_on = false);
+  void OnLinked(NodeId id, MonoTime now, bool continues = false);
   // `silent`: the link was closed because nothing was heard for long. The
   // replica may still be up, and remains a good replica until its lag is too
   // long.
@@ -100,7 +100,7 @@ class MasterCore {
   uint64_t commit() const { return point_.index; }
   const CommitPoint& commit_point() const { return point_; }
   const UnreplicatedFrom& unreplicated() const { return unreplicated_.from(); }
-  // The other members, and all other followers.
+  // The other members, and all other replicas.
   const std::map<NodeId, ReplicaProgress>& replicas() const {
     return replicas_;
   }

@@ -1,9 +1,11 @@
 #include "replication/core/replication_core.h"
 
+#include <algorithm>
 #include <utility>
+#include <variant>
 
+#include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/string_view.h"
 #include "replication/core/handshake.h"
 
 namespace vigil::replication {
@@ -15,7 +17,10 @@ ReplicationCore::ReplicationCore(const Options& options, MemberState state,
       random_(seed),
       state_(std::move(state)),
       log_{.last = last, .held = last, .durable = last},
-      follower_(options, nonce, state_) {
+      replica_(options, nonce, state_),
+      reads_(relay_, [this](uint64_t read, MonoTime now) {
+        RequestReadIndex(read, now);
+      }) {
   // Forget an epoch whose record did not reach the disk.
   state_.history.TrimTo(last);
 }
@@ -25,10 +30,14 @@ Actions ReplicationCore::Step(Event event, MonoTime now) {
   std::visit([&](auto& e) { On(e, now); }, event);
   // GateClosed comes in the middle of another step, which does the rest.
   if (std::holds_alternative<GateClosed>(event)) return {};
-  relay_.ComesOn(follower_.linked() ? follower_.link() : 0, actions_);
-  Settle();
-  AnswerReads(now);
-  AdvanceChange(now);
+  relay_.SetSource(replica_.linked() ? replica_.link() : 0, actions_);
+  SettleDroppedRecords();
+  AdvanceReads(now);
+  if (master_) {
+    master_->membership().Advance(log_.last, now, actions_);
+    if (master_->membership().MasterIsRemoved())
+      StepDown("it is no longer a member");
+  }
   return std::move(actions_);
 }
 
@@ -37,15 +46,15 @@ MemberView ReplicationCore::ViewAt(uint64_t last) const {
           .address = options_.address,
           .id = state_.id,
           .lineage = state_.lineage,
-          .role = leader_ ? Role::kMaster : Role::kReplica,
-          .epoch = leader_ ? leader_->epoch() : follower_.leader().epoch,
-          .master = leader_ ? state_.name : follower_.leader().name,
-          .linked = follower_.linked(),
+          .role = master_ ? Role::kMaster : Role::kReplica,
+          .epoch = epoch(),
+          .master = master_ ? state_.name : replica_.leader().name,
+          .linked = replica_.linked(),
           .promise = state_.promise,
           .position = state_.history.PositionAt(last),
           .commit = commit(),
           .formed = state_.formed,
-          .exact = !follower_.replacing() && !log_.loading,
+          .exact = !replica_.replacing() && !log_.loading,
           .healthy = healthy_,
           .nonce = nonce_,
           .priority = options_.priority,
@@ -56,25 +65,34 @@ MemberView ReplicationCore::ViewAt(uint64_t last) const {
 // The newest configuration of a master is in its log, or will be before the
 // master does anything else.
 const Configuration& ReplicationCore::configuration() const {
-  return leader_ ? state_.configurations.newest()
+  return master_ ? state_.configurations.newest()
                  : state_.configurations.At(log_.last);
 }
 
-uint64_t ReplicationCore::commit() const {
-  return leader_ ? leader_->commit() : follower_.commit();
+const Epoch& ReplicationCore::epoch() const {
+  return master_ ? master_->core().epoch() : replica_.leader().epoch;
 }
+
+uint64_t ReplicationCore::commit() const {
+  return master_ ? master_->core().commit() : replica_.commit();
+}
+
+const std::map<LinkId, Member>& ReplicationCore::replica_links() const {
+  static const auto* const kNone = new std::map<LinkId, Member>;
+  return master_ ? master_->links() : *kNone;
+}
+
+// --- The log and the clock
 
 void ReplicationCore::On(const LogProgressed& event, MonoTime now) {
   log_ = event;
   if (options_.all_synced) log_.held = log_.durable;
-  if (leader_) {
-    leader_->OnAppended(event.last, event.bytes, now);
-    leader_->OnLocalDurable(event.durable);
-    leader_->OnLocalHeld(log_.held);
+  if (master_) {
+    master_->OnProgress(log_, now);
   } else {
-    follower_.OnProgress(log_, now, actions_);
+    replica_.OnProgress(log_, now, actions_);
   }
-  if (reads_.AwaitRecords()) AnswerForRecords();
+  AdvanceReadsByReceipt();
 }
 
 void ReplicationCore::On(const GateClosed& event, MonoTime) {
@@ -87,49 +105,30 @@ void ReplicationCore::On(const StorageFailed&, MonoTime) {
   if (!healthy_) return;
   healthy_ = false;
   StepDown("the storage failed");
-  follower_.Stop("the storage failed", actions_);
+  replica_.Stop("the storage failed", actions_);
 }
 
 void ReplicationCore::On(const Ticked& event, MonoTime now) {
   if (event.stalled) {
     stalled_until_ = now;
-    follower_.OnStalled(now);
+    replica_.OnStalled(now);
   }
-  const bool judges_silence =
+  // After a stall, the peers get a full timeout to be heard again.
+  const bool checks_timeouts =
       !stalled_until_ || now - *stalled_until_ > options_.link_timeout;
   // A rewind may end where the log ended before. Then no LogProgressed comes.
-  if (reads_.AwaitRecords()) AnswerForRecords();
-  if (!leader_) {
-    follower_.OnTick(log_, now, actions_);
-    if (judges_silence) relay_.OnTick(now, options_.link_timeout, actions_);
-    return;
-  }
-  TakeBackMembers();
-  // As of the next tick, which would be too late.
-  isolated_ =
-      leader_->IsIsolated(now + options_.tick(), options_.isolation_timeout);
-  CountReplicas(now);
-  if (!judges_silence) return;
-  for (const auto& [link, follower] : std::map(replica_links_)) {
-    const auto replica = leader_->replicas().find(follower.id);
-    if (now - replica->second.heard <= options_.link_timeout) continue;
-    actions_.push_back(CloseLink{link, "the replica is silent"});
-    ForgetReplicaLink(link, /*silent=*/true);
+  AdvanceReadsByReceipt();
+  if (master_) {
+    master_->membership().ReinstateMembers(log_.last, actions_);
+    master_->OnTick(now, actions_);
+    if (checks_timeouts) master_->CloseSilentLinks(now, actions_);
+  } else {
+    replica_.OnTick(log_, now, actions_);
+    if (checks_timeouts) relay_.OnTick(now, options_.link_timeout, actions_);
   }
 }
 
-void ReplicationCore::CountReplicas(MonoTime now) {
-  const absl::Duration max_lag = options_.min_replicas_max_lag;
-  good_replicas_ = leader_->GoodReplicas(now, max_lag);
-  const bool lacks =
-      leader_->LacksReplicas(options_.min_replicas_to_write, max_lag, now);
-  if (lacks == std::exchange(lacks_replicas_, lacks)) return;
-  actions_.push_back(
-      Report{.warning = lacks,
-             .line = absl::StrCat(lacks ? "writes are refused" : "writes go on",
-                                  ": ", good_replicas_, " good replicas, ",
-                                  options_.min_replicas_to_write, " needed")});
-}
+// --- Changes of role
 
 void ReplicationCore::On(const FenceAsked& event, MonoTime) {
   const Epoch& epoch = event.request.epoch;
@@ -150,134 +149,19 @@ void ReplicationCore::On(const PromoteAsked& event, MonoTime now) {
 
 void ReplicationCore::On(const ReplicaOfAsked& event, MonoTime now) {
   const ReplicaOfRequest& request = event.request;
-  const bool own_epoch = leader_ && leader_->epoch() == request.epoch;
+  const bool own_epoch = master_ && epoch() == request.epoch;
   if (!request.epoch || request.epoch < state_.promise || own_epoch ||
       !healthy_ || request.master_id == state_.id) {
     actions_.push_back(AnswerReplicaOf{event.token, false});
     return;
   }
   RaisePromise(request.epoch, "told of a newer master");
-  follower_.Follow({.epoch = request.epoch,
-                    .name = request.master_name,
-                    .address = request.master_address,
-                    .id = request.master_id},
-                   log_.last, now, actions_);
+  replica_.Follow({.epoch = request.epoch,
+                   .name = request.master_name,
+                   .address = request.master_address,
+                   .id = request.master_id},
+                  log_.last, now, actions_);
   actions_.push_back(AnswerReplicaOf{event.token, true});
-}
-
-void ReplicationCore::On(MessageReceived& event, MonoTime now) {
-  if (const Hello* hello = std::get_if<Hello>(&event.message)) {
-    return OnHello(event, *hello, now);
-  }
-  if (RewindKeys* keys = std::get_if<RewindKeys>(&event.message)) {
-    if (replica_links_.contains(event.link))
-      actions_.push_back(FeedKeys{event.link, std::move(*keys)});
-    return;
-  }
-  if (const ReplicaAck* ack = std::get_if<ReplicaAck>(&event.message)) {
-    const auto link = replica_links_.find(event.link);
-    if (link == replica_links_.end()) {
-      relay_.OnAck(event.link, *ack, now);
-      return PassReads(event.link, now);
-    }
-    leader_->OnAck(link->second.id, *ack, now);
-    if (ack->epoch == leader_->epoch()) BeginRound(event.link, ack->read);
-    return;
-  }
-  if (!follower_.following() || event.link != follower_.link()) return;
-  if (const Refused* refused = std::get_if<Refused>(&event.message);
-      refused != nullptr && !follower_.asks_replica() &&
-      refused->promise > state_.promise) {
-    // The master knows of a newer epoch; the sentinel will say who leads it.
-    return RaisePromise(refused->promise, refused->why);
-  }
-  follower_.OnMessage(event, log_, now, actions_);
-  heard_end_ =
-      std::max(heard_end_, {follower_.leader().epoch, follower_.master_last()});
-}
-
-void ReplicationCore::On(const LinkClosed& event, MonoTime now) {
-  if (follower_.following() && event.link == follower_.link()) {
-    follower_.OnLinkClosed(event.why, now, actions_);
-  }
-  ForgetReplicaLink(event.link);
-  relay_.Unlink(event.link);
-}
-
-void ReplicationCore::On(TailRead& event, MonoTime now) {
-  if (follower_.following() && event.link == follower_.link())
-    follower_.OnTailRead(std::move(event.keys), now, actions_);
-}
-
-void ReplicationCore::On(const ApplyFailed& event, MonoTime now) {
-  settled_ = {};  // a SettleDropped after the failed action may be void
-  if (follower_.following() && event.link == follower_.link()) {
-    follower_.OnApplyFailed(event.why, now, actions_);
-  }
-}
-
-void ReplicationCore::OnHello(const MessageReceived& event, const Hello& hello,
-                              MonoTime now) {
-  const LinkId link = event.link;
-  if (replica_links_.contains(link) || relay_.Has(link)) {
-    actions_.push_back(CloseLink{link, "a second hello"});
-    relay_.Unlink(link);
-    return ForgetReplicaLink(link);
-  }
-  if (IsOfThisGroup(hello, state_) && hello.epoch > state_.promise &&
-      healthy_) {
-    RaisePromise(hello.epoch, absl::StrCat("'", hello.name, "' follows epoch ",
-                                           hello.epoch.number));
-  }
-  auto answer = DecideHandshake(
-      hello, {.state = state_,
-              .is_master = leader_ != nullptr,
-              .relays = follower_.linked(),
-              .epoch = leader_ ? leader_->epoch() : follower_.leader().epoch,
-              .last_index = log_.last,
-              .log_holds_from = event.log_holds_from,
-              .log_follows_staged = event.log_follows_staged,
-              .acknowledged = leader_ ? leader_->HeldBy(hello.id) : 0,
-              .options = options_.shared_options});
-  if (const Refused* refused = std::get_if<Refused>(&answer)) {
-    actions_.push_back(
-        Report{.warning = true,
-               .line = absl::StrCat("refused replica '", hello.name,
-                                    "': ", refused->why)});
-  } else if (!leader_) {
-    relay_.Link(link, {hello.name, hello.address, hello.id}, now, actions_);
-  } else {
-    // One stream for each replica: a new one means that the old one is dead.
-    for (const auto& [old, follower] : std::map(replica_links_)) {
-      if (follower.id != hello.id) continue;
-      actions_.push_back(CloseLink{old, "the replica came back"});
-      ForgetReplicaLink(old);
-    }
-    replica_links_[link] = {hello.name, hello.address, hello.id};
-    const Welcome& welcome = std::get<Welcome>(answer);
-    leader_->OnLinked(hello.id, now,
-                      /*goes_on=*/!welcome.full && !welcome.rewind);
-  }
-  Feed feed{link, std::move(answer), {}};
-  if (hello.staged) feed.staged = *hello.staged;
-  actions_.push_back(std::move(feed));
-}
-
-// Until the present epoch has committed a record, a member with a longer tail of
-// an older one can still win the next election.
-bool ReplicationCore::LossesAreFinal() const {
-  return leader_ ? leader_->commit() > 0
-                 : follower_.linked() && follower_.commit() > 0;
-}
-
-void ReplicationCore::Settle() {
-  if (!LossesAreFinal()) return;
-  const std::pair now{
-      leader_ ? leader_->epoch() : follower_.leader().epoch,
-      follower_.full_syncs() + follower_.resumed_syncs() + follower_.rewinds()};
-  if (now == settled_) return;
-  settled_ = now;
-  actions_.push_back(SettleDropped{state_.history});
 }
 
 // Stops everything below `epoch` at once. The promise is on disk before the
@@ -287,39 +171,18 @@ void ReplicationCore::RaisePromise(const Epoch& epoch, std::string_view why) {
   actions_.push_back(
       Report{.about_role = true,
              .line = absl::StrCat("promised epoch ", epoch.number, ": ",
-                                  absl::string_view(why.data(), why.size()))});
+                                  std::string(why))});
   StepDown(why);
-  follower_.Stop(why, actions_);
-  relay_.ComesOn(0, actions_);
+  replica_.Stop(why, actions_);
+  relay_.SetSource(0, actions_);
   state_.promise = epoch;
   actions_.push_back(Persist{state_});
 }
 
 void ReplicationCore::StepDown(std::string_view why) {
-  if (!leader_) return;
-  actions_.push_back(CloseGate{});
-  for (const auto& [link, follower] : replica_links_) {
-    actions_.push_back(CloseLink{link, "no longer master"});
-  }
-  actions_.push_back(Report{
-      .warning = true,
-      .about_role = true,
-      .line =
-          absl::StrCat("no longer master of epoch ", leader_->epoch().number,
-                       ": ", absl::string_view(why.data(), why.size()))});
-  replica_links_.clear();
-  leader_.reset();
-  state_.appending.reset();
-  AnswerChangeAsked(
-      change_ && change_->begun
-          ? absl::DeadlineExceededError(
-                "this node lost its role in the middle of the "
-                "change: whether it is made is decided by the "
-                "next master")
-          : absl::FailedPreconditionError("this node is no longer the master"));
-  isolated_ = false;
-  good_replicas_ = 0;
-  lacks_replicas_ = false;
+  if (!master_) return;
+  master_->StepDown(why, actions_);
+  master_.reset();
 }
 
 std::string ReplicationCore::RefusalToPromote(
@@ -335,8 +198,8 @@ std::string ReplicationCore::RefusalToPromote(
     return absl::StrCat("it is at ", ToString(at), ", not at ",
                         ToString(request.position));
   }
-  if (leader_) return "it is master already";
-  if (follower_.replacing())
+  if (master_) return "it is master already";
+  if (replica_.replacing())
     return "it is in the middle of a full sync or a rewind";
   if (log_.loading) return "it is still loading its data";
   if (!state_.formed && !request.all_members) return "it is not formed";
@@ -354,10 +217,10 @@ std::string ReplicationCore::RefusalToPromote(
 
 void ReplicationCore::BecomeMaster(const PromoteRequest& request,
                                    MonoTime now) {
-  follower_.Stop("promoted", actions_);
+  replica_.Stop("promoted", actions_);
   // Before the log has a record of this epoch, which must not go out on the old
   // streams.
-  relay_.ComesOn(0, actions_);
+  relay_.SetSource(0, actions_);
   const uint64_t first = log_.last + 1;
   std::string configuration_record;
   state_.configurations.TrimTo(log_.last);
@@ -367,18 +230,16 @@ void ReplicationCore::BecomeMaster(const PromoteRequest& request,
     configuration_record = EncodeConfiguration(members);
     state_.configurations.Append(first + 1, std::move(members));
   }
-  missing_ = heard_end_.epoch >= state_.history.last_epoch() &&
-                     heard_end_.index > log_.last
-                 ? heard_end_.index - log_.last
-                 : 0;
+  missing_records_ = announced_end_.epoch >= state_.history.last_epoch() &&
+                             announced_end_.index > log_.last
+                         ? announced_end_.index - log_.last
+                         : 0;
   if (!state_.lineage) state_.lineage = Lineage{random_.Next() | 1};
   state_.formed = true;
   state_.history.Append(request.epoch, first);
-  leader_ =
-      std::make_unique<MasterCore>(state_.configurations.newest(), state_.id,
-                                   request.epoch, first, now, log_.bytes);
+  master_ = std::make_unique<MasterRole>(options_, state_, log_, now);
   actions_.push_back(Persist{state_});
-  // Resets the read round of an older epoch.
+  // Resets the ReadIndex round of an older epoch.
   actions_.push_back(AskRound{});
   actions_.push_back(
       OpenGate{ToString(request.epoch), std::move(configuration_record)});
@@ -386,17 +247,193 @@ void ReplicationCore::BecomeMaster(const PromoteRequest& request,
       .about_role = true,
       .line = absl::StrCat(
           "master of epoch ", request.epoch.number, " from index ", first,
-          missing_ == 0 ? ""
-                        : absl::StrCat("; the previous master had ", missing_,
-                                       " more records"))});
+          missing_records_ == 0
+              ? ""
+              : absl::StrCat("; the previous master had ", missing_records_,
+                             " more records"))});
 }
 
-void ReplicationCore::ForgetReplicaLink(LinkId link, bool silent) {
-  const auto it = replica_links_.find(link);
-  if (it == replica_links_.end()) return;
-  leader_->OnUnlinked(it->second.id, silent);
-  leader_->reads().Forget(link);
-  replica_links_.erase(it);
+// Until the present epoch has committed a record, a member with a longer tail of
+// an older one can still win the next election.
+bool ReplicationCore::LossesAreFinal() const {
+  return (master_ || replica_.linked()) && commit() > 0;
+}
+
+void ReplicationCore::SettleDroppedRecords() {
+  if (!LossesAreFinal()) return;
+  const std::pair current{
+      epoch(),
+      replica_.full_syncs() + replica_.resumed_syncs() + replica_.rewinds()};
+  if (std::exchange(settled_, current) == current) return;
+  actions_.push_back(SettleDropped{state_.history});
+}
+
+// --- Changes of members
+
+void ReplicationCore::On(const ChangeAsked& event, MonoTime) {
+  if (master_) return master_->membership().Request(event, log_.last, actions_);
+  actions_.push_back(AnswerChange{
+      event.token,
+      absl::FailedPreconditionError("this node is not the master")});
+}
+
+void ReplicationCore::On(const ConfigurationAppended& event, MonoTime now) {
+  if (master_) master_->membership().OnAppended(event.index, now, actions_);
+}
+
+// --- Streams
+
+// The stream on which this node gets the log.
+bool ReplicationCore::IsUpstream(LinkId link) const {
+  return replica_.following() && link == replica_.link();
+}
+
+// A stream on which this node, as master, sends the log.
+bool ReplicationCore::IsDownstream(LinkId link) const {
+  return master_ && master_->links().contains(link);
+}
+
+void ReplicationCore::On(MessageReceived& event, MonoTime now) {
+  const LinkId link = event.link;
+  if (const Hello* hello = std::get_if<Hello>(&event.message))
+    return OnHello(event, *hello, now);
+  if (RewindKeys* keys = std::get_if<RewindKeys>(&event.message)) {
+    if (IsDownstream(link))
+      actions_.push_back(FeedKeys{link, std::move(*keys)});
+    return;
+  }
+  if (const ReplicaAck* ack = std::get_if<ReplicaAck>(&event.message)) {
+    if (IsDownstream(link))
+      return master_->OnAck(link, *ack, log_.last, now, actions_);
+    relay_.OnAck(link, *ack, now);
+    return reads_.AddChained(link, now);
+  }
+  if (!IsUpstream(link)) return;
+  if (const Refused* refused = std::get_if<Refused>(&event.message);
+      refused != nullptr && !replica_.dialled_replica() &&
+      refused->promise > state_.promise) {
+    // The master knows of a newer epoch; the sentinel will name its master.
+    return RaisePromise(refused->promise, refused->why);
+  }
+  replica_.OnMessage(event, log_, now, actions_);
+  announced_end_ = std::max(announced_end_, {epoch(), replica_.master_last()});
+}
+
+void ReplicationCore::OnHello(const MessageReceived& event, const Hello& hello,
+                              MonoTime now) {
+  const LinkId link = event.link;
+  if (IsDownstream(link) || relay_.Has(link)) {
+    actions_.push_back(CloseLink{link, "a second hello"});
+    return Unlink(link);
+  }
+  if (IsOfThisGroup(hello, state_) && hello.epoch > state_.promise &&
+      healthy_) {
+    RaisePromise(hello.epoch, absl::StrCat("'", hello.name, "' follows epoch ",
+                                           hello.epoch.number));
+  }
+  auto answer = DecideHandshake(
+      hello, {.state = state_,
+              .is_master = is_master(),
+              .relays = replica_.linked(),
+              .epoch = epoch(),
+              .last_index = log_.last,
+              .log_holds_from = event.log_holds_from,
+              .log_follows_staged = event.log_follows_staged,
+              .acknowledged = master_ ? master_->core().HeldBy(hello.id) : 0,
+              .options = options_.shared_options});
+  if (const Refused* refused = std::get_if<Refused>(&answer)) {
+    actions_.push_back(
+        Report{.warning = true,
+               .line = absl::StrCat("refused replica '", hello.name,
+                                    "': ", refused->why)});
+  } else if (master_) {
+    master_->Link(link, hello, std::get<Welcome>(answer), now, actions_);
+  } else {
+    relay_.Link(link, {hello.name, hello.address, hello.id}, now, actions_);
+  }
+  actions_.push_back(
+      Feed{link, std::move(answer), hello.staged.value_or(StagedSync{})});
+}
+
+void ReplicationCore::On(const LinkClosed& event, MonoTime now) {
+  if (IsUpstream(event.link)) replica_.OnLinkClosed(event.why, now, actions_);
+  Unlink(event.link);
+}
+
+void ReplicationCore::Unlink(LinkId link) {
+  if (master_) master_->Unlink(link);
+  relay_.Unlink(link);
+}
+
+void ReplicationCore::On(TailRead& event, MonoTime now) {
+  if (IsUpstream(event.link))
+    replica_.OnTailRead(std::move(event.keys), now, actions_);
+}
+
+void ReplicationCore::On(const ApplyFailed& event, MonoTime now) {
+  settled_ = {};  // a SettleDropped after the failed action may be void
+  if (IsUpstream(event.link)) replica_.OnApplyFailed(event.why, now, actions_);
+}
+
+// --- Reads
+
+void ReplicationCore::On(const ReadAsked& event, MonoTime now) {
+  reads_.Add(event, ReadSource(), now);
+}
+
+void ReplicationCore::On(const CommitAsked& event, MonoTime) {
+  reads_.Add(event, ReadSource(), actions_);
+}
+
+void ReplicationCore::On(const RecordAsked& event, MonoTime) {
+  reads_.Add(event, ReadSource());
+  AdvanceReadsByReceipt();
+}
+
+void ReplicationCore::On(const ReadGivenUp& event, MonoTime) {
+  reads_.Cancel(event.token);
+}
+
+ConsistentReads::Source ReplicationCore::ReadSource() const {
+  if (master_) return {epoch(), kOwnReads};
+  if (replica_.linked()) return {epoch(), replica_.link()};
+  return {};
+}
+
+void ReplicationCore::RequestReadIndex(uint64_t read, MonoTime now) {
+  if (master_)
+    return master_->RequestReadIndex(kOwnReads, read, log_.last, actions_);
+  replica_.RequestReadIndex(read, log_, now, actions_);
+}
+
+void ReplicationCore::AdvanceReads(MonoTime now) {
+  if (master_) {
+    for (const auto& [reader, read, index] :
+         master_->read_index().TakeConfirmed()) {
+      if (reader == kOwnReads) {
+        reads_.OnReadIndex(read, index);
+      } else {
+        actions_.push_back(TellRead{reader, read, index});
+      }
+    }
+  }
+  reads_.SetSource(ReadSource(), now, actions_);
+  if (!master_) {
+    const auto [read, index] = replica_.read_index();
+    reads_.OnReadIndex(read, index);
+  }
+  reads_.Advance(log_.last, commit(), is_isolated(), now, actions_);
+}
+
+// Call this only when the end of the log is known: in the step that replaces
+// the log it is not.
+void ReplicationCore::AdvanceReadsByReceipt() {
+  if (!reads_.awaits_records()) return;
+  if (LossesAreFinal()) reads_.FailLostRecords(state_.history, actions_);
+  // While the data are being loaded, the log has the record, but a read would
+  // find nothing.
+  if (!replica_.replacing() && !log_.loading)
+    reads_.ConfirmRecords(state_.history, log_.last, actions_);
 }
 
 }  // namespace vigil::replication

@@ -7,15 +7,19 @@
 //    └──────┘          Fence, ReplicaOf or Hello of a higher epoch;
 //    ReplicaOf, Fence  a broken disk
 //
+// This class keeps the promise, changes the role, and passes each event to the
+// part that it concerns: MasterRole, ReplicaCore, Relay or ConsistentReads.
+//
 // Rules, each with the invariant of protocol.md that it keeps:
 //   - the promise never falls, and is on disk before anyone is answered (4, 9);
 //   - a message of a higher epoch first raises the promise; one of a lower
 //     epoch is refused;
 //   - a member is promoted only in the epoch that it promised, only from the
-//     position and the start (nonce) that it told the leader, never twice (1);
+//     position and the start (nonce) that it reported to the leader of the
+//     failover, never twice (1);
 //   - a master that stepped down never writes in its old epoch again (2);
 //   - one change of members at a time, joint and then final, each recorded in
-//     the log and in force from its append on (replication_changes.cc);
+//     the log and in force from its append on (membership_change.h);
 //   - dropped records are reported when the epoch that they were dropped for
 //     has committed a record: before that, another master could bring them back
 //     (7).
@@ -31,14 +35,14 @@
 #include <string>
 #include <string_view>
 #include <utility>
-#include <vector>
 
 #include "engine/base/clock.h"
 #include "engine/base/random.h"
+#include "replication/core/consistent_reads.h"
 #include "replication/core/master_core.h"
+#include "replication/core/master_role.h"
 #include "replication/core/relay.h"
 #include "replication/core/replica_core.h"
-#include "replication/core/waiting_reads.h"
 #include "replication/protocol/action.h"
 #include "replication/protocol/member_state.h"
 #include "replication/protocol/options.h"
@@ -57,46 +61,37 @@ class ReplicationCore {
   // The state of the member if its log ends at `last`.
   MemberView ViewAt(uint64_t last) const;
 
-  bool is_master() const { return leader_ != nullptr; }
+  bool is_master() const { return master_ != nullptr; }
   // The epoch that it is master of; {} on a replica.
-  Epoch master_epoch() const { return leader_ ? leader_->epoch() : Epoch{}; }
+  Epoch master_epoch() const { return master_ ? epoch() : Epoch{}; }
   // As master: has the epoch record been committed? Only then are records of
-  // older epochs safe, and only then is the role told to the application.
-  bool is_settled_master() const { return leader_ && leader_->commit() > 0; }
-  bool is_isolated() const { return isolated_; }
+  // older epochs safe, and only then is the role reported to the application.
+  bool is_settled_master() const { return master_ && commit() > 0; }
+  bool is_isolated() const { return master_ && master_->isolated(); }
   // As master: records that the previous master had announced, and that no
   // member in reach had when this one was promoted.
-  uint64_t missing_records() const { return leader_ ? missing_ : 0; }
+  uint64_t missing_records() const { return master_ ? missing_records_ : 0; }
   // As master: the good replicas, and whether they are too few to accept
   // writes.
-  int good_replicas() const { return good_replicas_; }
-  bool lacks_replicas() const { return lacks_replicas_; }
+  int good_replicas() const { return master_ ? master_->good_replicas() : 0; }
+  bool lacks_replicas() const { return master_ && master_->lacks_replicas(); }
   uint64_t commit() const;
-  const MasterCore* leader() const { return leader_.get(); }
-  const ReplicaCore& follower() const { return follower_; }
+  const MasterCore* leader() const {
+    return master_ ? &master_->core() : nullptr;
+  }
+  const ReplicaCore& follower() const { return replica_; }
   const Relay& relay() const { return relay_; }
   const MemberState& state() const { return state_; }
-  // As master: the follower on each stream, member or not.
-  const std::map<LinkId, Member>& replica_links() const {
-    return replica_links_;
-  }
+  // As master: the replica on each stream, member or not.
+  const std::map<LinkId, Member>& replica_links() const;
   // The configuration that is in force.
   const Configuration& configuration() const;
-  // As master: why the requested change has not begun; empty: there is none, or
-  // it is on its way through the log.
-  std::string change_waits_for() const;
+  // As master: see MembershipChange::waits_for().
+  std::string change_waits_for() const {
+    return master_ ? master_->membership().waits_for() : "";
+  }
 
  private:
-  // A change of members that a caller waits for.
-  struct AskedChange {
-    Token token = 0;
-    ChangeRequest request;
-    MonoTime deadline;
-    uint64_t asked_at = 0;  // the end of the log then
-    bool begun = false;     // its first record is in the log, or on its way
-    std::string waits_for;  // why it has not begun
-  };
-
   void On(const LogProgressed& event, MonoTime now);
   void On(const GateClosed& event, MonoTime now);
   void On(const StorageFailed& event, MonoTime now);
@@ -115,30 +110,24 @@ class ReplicationCore {
   void On(TailRead& event, MonoTime now);
   void On(const ApplyFailed& event, MonoTime now);
 
+  // The epoch that this node is master of, or whose master it follows.
+  const Epoch& epoch() const;
+  bool IsUpstream(LinkId link) const;
+  bool IsDownstream(LinkId link) const;
   void OnHello(const MessageReceived& event, const Hello& hello, MonoTime now);
-  void CountReplicas(MonoTime now);
-  void Settle();
-  bool LossesAreFinal() const;
-  // The epoch in which reads can be confirmed now, and the stream to ask on;
-  // {}: none.
-  std::pair<Epoch, LinkId> ReadingFrom() const;
-  void BeginRound(LinkId reader, uint64_t read);
-  void AskMaster(uint64_t read, MonoTime now);
-  void AnswerReads(MonoTime now);
-  void PassReads(LinkId follower, MonoTime now);
-  void AnswerForRecords();
+  void Unlink(LinkId link);
+
   void RaisePromise(const Epoch& epoch, std::string_view why);
   void StepDown(std::string_view why);
   std::string RefusalToPromote(const PromoteRequest& request) const;
   void BecomeMaster(const PromoteRequest& request, MonoTime now);
-  void ForgetReplicaLink(LinkId link, bool silent = false);
-  void AdvanceChange(MonoTime now);
-  void BeginChange();
-  // `upto`: the index that a newcomer must hold.
-  std::string WhyNotYet(const Change& change, uint64_t upto) const;
-  void TakeBackMembers();
-  void Append(Configuration configuration);
-  void AnswerChangeAsked(const absl::Status& status);
+  bool LossesAreFinal() const;
+  void SettleDroppedRecords();
+
+  ConsistentReads::Source ReadSource() const;
+  void RequestReadIndex(uint64_t read, MonoTime now);
+  void AdvanceReads(MonoTime now);
+  void AdvanceReadsByReceipt();
 
   const Options options_;
   const uint64_t nonce_;
@@ -146,24 +135,16 @@ class ReplicationCore {
   MemberState state_;
   LogProgressed log_;
   bool healthy_ = true;
-  bool isolated_ = false;
   std::optional<MonoTime> stalled_until_;
-  Position heard_end_;    // the furthest log end that a master has told
-  uint64_t missing_ = 0;  // as master: see missing_records()
-  int good_replicas_ = 0;
-  bool lacks_replicas_ = false;
-
-  // The epoch, and the number of replaced data sets, at the last SettleDropped.
+  Position announced_end_;  // the furthest log end that a master has announced
+  uint64_t missing_records_ = 0;
+  // The epoch, and the number of resyncs, at the last SettleDropped.
   std::pair<Epoch, uint64_t> settled_;
 
-  WaitingReads reads_;
-  std::pair<Epoch, LinkId> reads_from_;  // the master that they wait for
-
-  ReplicaCore follower_;
-  Relay relay_;                             // while replica
-  std::unique_ptr<MasterCore> leader_;      // while master
-  std::map<LinkId, Member> replica_links_;  // while master
-  std::optional<AskedChange> change_;       // while master
+  std::unique_ptr<MasterRole> master_;  // while master
+  ReplicaCore replica_;
+  Relay relay_;
+  ConsistentReads reads_;
 
   Actions actions_;  // of the current step
 };

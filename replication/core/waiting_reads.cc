@@ -6,12 +6,12 @@ namespace vigil::replication {
 
 void WaitingReads::Add(const Waiter& waiter) {
   waiters_.push_back(waiter);
-  Mark(waiter);
+  UpdateBounds(waiter);
 }
 
-void WaitingReads::Mark(const Waiter& waiter) {
-  soonest_ = std::min(soonest_, waiter.deadline);
-  if (waiter.what == For::kMaster && waiter.index)
+void WaitingReads::UpdateBounds(const Waiter& waiter) {
+  earliest_deadline_ = std::min(earliest_deadline_, waiter.deadline);
+  if (waiter.what == For::kReadIndex && waiter.index)
     least_last_ = std::min(least_last_, *waiter.index);
   if (waiter.what == For::kCommit)
     least_commit_ = std::min(least_commit_, *waiter.index);
@@ -19,7 +19,7 @@ void WaitingReads::Mark(const Waiter& waiter) {
 }
 
 uint64_t WaitingReads::Ask(Token token, MonoTime now, MonoTime deadline) {
-  Add({.what = For::kMaster,
+  Add({.what = For::kReadIndex,
        .token = token,
        .deadline = deadline,
        .asked = now,
@@ -37,21 +37,21 @@ uint64_t WaitingReads::AskAgain() {
   const uint64_t read = reads_ + 1;
   answered_ = 0;
   for (Waiter& waiter : waiters_) {
-    if (waiter.what != For::kMaster) continue;
+    if (waiter.what != For::kReadIndex) continue;
     waiter.read = reads_ = read;
     waiter.index.reset();
   }
   return reads_ == read ? read : 0;
 }
 
-void WaitingReads::Answered(uint64_t read, uint64_t index) {
+void WaitingReads::SetReadIndex(uint64_t read, uint64_t index) {
   if (read == answered_) return;  // each message repeats the last answer
   answered_ = read;
   for (Waiter& waiter : waiters_) {
-    if (waiter.what != For::kMaster || waiter.read > read || waiter.index)
+    if (waiter.what != For::kReadIndex || waiter.read > read || waiter.index)
       continue;
     waiter.index = index;
-    Mark(waiter);
+    UpdateBounds(waiter);
   }
 }
 
@@ -71,23 +71,23 @@ void WaitingReads::AwaitRecord(Token token, uint64_t epoch, uint64_t index,
        .epoch = epoch});
 }
 
-void WaitingReads::GiveUp(Token token) {
+void WaitingReads::Cancel(Token token) {
   std::erase_if(waiters_,
                 [token](const Waiter& w) { return w.token == token; });
 }
 
 std::vector<WaitingReads::Waiter> WaitingReads::Take(
-    absl::FunctionRef<bool(const Waiter&)> over) {
+    absl::FunctionRef<bool(const Waiter&)> which) {
   std::vector<Waiter> taken;
-  soonest_ = MonoTime::InfiniteFuture();
+  earliest_deadline_ = MonoTime::InfiniteFuture();
   least_last_ = least_commit_ = UINT64_MAX;
   records_ = 0;
   std::erase_if(waiters_, [&](const Waiter& waiter) {
-    if (over(waiter)) {
+    if (which(waiter)) {
       taken.push_back(waiter);
       return true;
     }
-    Mark(waiter);
+    UpdateBounds(waiter);
     return false;
   });
   return taken;

@@ -43,8 +43,14 @@ void ConfigurationLog::Continue(const ConfigurationLog& other,
   }
 }
 
-bool ConfigurationLog::Has(const Entry& entry) const {
-  return std::find(entries_.begin(), entries_.end(), entry) != entries_.end();
+bool ConfigurationLog::AppendMissing(const std::vector<Entry>& entries) {
+  bool appended = false;
+  for (const Entry& entry : entries) {
+    if (std::ranges::find(entries_, entry) != entries_.end()) continue;
+    Append(entry.index, entry.configuration);
+    appended = true;
+  }
+  return appended;
 }
 
 const Configuration& ConfigurationLog::At(uint64_t last) const {

@@ -44,7 +44,9 @@ class ConfigurationLog {
   void TrimTo(uint64_t last);
   // Replaces the entries above `common` by those of `other`.
   void Continue(const ConfigurationLog& other, uint64_t common);
-  bool Has(const Entry& entry) const;
+  // Appends those of `entries` that it does not have. Returns whether there
+  // were any.
+  bool AppendMissing(const std::vector<Entry>& entries);
 
   // The configuration in force in a log that ends at `last`.
   const Configuration& At(uint64_t last) const;

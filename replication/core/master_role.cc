@@ -1,0 +1,92 @@
+#include "replication/core/master_role.h"
+
+#include <string>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+
+namespace vigil::replication {
+
+MasterRole::MasterRole(const Options& options, MemberState& state,
+                       const LogProgressed& log, MonoTime now)
+    : options_(options),
+      core_(state.configurations.newest(), state.id, state.history.last_epoch(),
+            log.last + 1, now, log.bytes),
+      membership_(state, core_, links_) {}
+
+void MasterRole::StepDown(std::string_view why, Actions& actions) {
+  actions.push_back(CloseGate{});
+  for (const auto& [link, replica] : links_)
+    actions.push_back(CloseLink{link, "no longer master"});
+  actions.push_back(Report{
+      .warning = true,
+      .about_role = true,
+      .line = absl::StrCat("no longer master of epoch ", core_.epoch().number,
+                           ": ", std::string(why))});
+  membership_.Abandon(actions);
+}
+
+void MasterRole::OnProgress(const LogProgressed& log, MonoTime now) {
+  core_.OnAppended(log.last, log.bytes, now);
+  core_.OnLocalDurable(log.durable);
+  core_.OnLocalHeld(log.held);
+}
+
+void MasterRole::OnTick(MonoTime now, Actions& actions) {
+  // As of the next tick, which would be too late.
+  isolated_ =
+      core_.IsIsolated(now + options_.tick(), options_.isolation_timeout);
+  const absl::Duration max_lag = options_.min_replicas_max_lag;
+  good_replicas_ = core_.GoodReplicas(now, max_lag);
+  const bool lacks =
+      core_.LacksReplicas(options_.min_replicas_to_write, max_lag, now);
+  if (lacks == std::exchange(lacks_replicas_, lacks)) return;
+  actions.push_back(
+      Report{.warning = lacks,
+             .line = absl::StrCat(lacks ? "writes are refused" : "writes go on",
+                                  ": ", good_replicas_, " good replicas, ",
+                                  options_.min_replicas_to_write, " needed")});
+}
+
+void MasterRole::Link(LinkId link, const Hello& hello, const Welcome& welcome,
+                      MonoTime now, Actions& actions) {
+  for (const auto& [old, replica] : std::map(links_)) {
+    if (replica.id != hello.id) continue;
+    actions.push_back(CloseLink{old, "the replica came back"});
+    Unlink(old);
+  }
+  links_[link] = {hello.name, hello.address, hello.id};
+  core_.OnLinked(hello.id, now, /*continues=*/!welcome.full && !welcome.rewind);
+}
+
+void MasterRole::Unlink(LinkId link, bool silent) {
+  const auto it = links_.find(link);
+  if (it == links_.end()) return;
+  core_.OnUnlinked(it->second.id, silent);
+  core_.reads().Forget(link);
+  links_.erase(it);
+}
+
+void MasterRole::CloseSilentLinks(MonoTime now, Actions& actions) {
+  for (const auto& [link, replica] : std::map(links_)) {
+    if (now - core_.replicas().at(replica.id).heard <= options_.link_timeout)
+      continue;
+    actions.push_back(CloseLink{link, "the replica is silent"});
+    Unlink(link, /*silent=*/true);
+  }
+}
+
+void MasterRole::OnAck(LinkId link, const ReplicaAck& ack, uint64_t last,
+                       MonoTime now, Actions& actions) {
+  core_.OnAck(links_.at(link).id, ack, now);
+  if (ack.epoch == core_.epoch())
+    RequestReadIndex(link, ack.read, last, actions);
+}
+
+void MasterRole::RequestReadIndex(LinkId reader, uint64_t read, uint64_t last,
+                                  Actions& actions) {
+  const uint64_t round = core_.reads().Ask(reader, read, last);
+  if (round != 0) actions.push_back(AskRound{round});
+}
+
+}  // namespace vigil::replication

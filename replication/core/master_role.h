@@ -1,0 +1,72 @@
+// MasterRole: a member's time as master of one epoch, from its promotion until
+// it steps down. It has the streams to the replicas, and decides at each tick
+// whether enough of them are in reach. MasterCore counts their
+// acknowledgements.
+//
+// Pure. Thread-compatible.
+#ifndef VIGIL_REPLICATION_CORE_MASTER_ROLE_H_
+#define VIGIL_REPLICATION_CORE_MASTER_ROLE_H_
+
+#include <cstdint>
+#include <map>
+#include <string_view>
+
+#include "engine/base/clock.h"
+#include "replication/core/master_core.h"
+#include "replication/core/membership_change.h"
+#include "replication/protocol/action.h"
+#include "replication/protocol/options.h"
+
+namespace vigil::replication {
+
+class MasterRole {
+ public:
+  // The epoch is the last one in the history of `state`; its record will follow
+  // `log`. `options` and `state` must outlive this object.
+  MasterRole(const Options& options, MemberState& state,
+             const LogProgressed& log, MonoTime now);
+  MasterRole(const MasterRole&) = delete;
+  MasterRole& operator=(const MasterRole&) = delete;
+
+  // The last call.
+  void StepDown(std::string_view why, Actions& actions);
+
+  void OnProgress(const LogProgressed& log, MonoTime now);
+  // Updates isolated(), good_replicas() and lacks_replicas().
+  void OnTick(MonoTime now, Actions& actions);
+
+  // Adds the stream of a replica, and closes an older one of the same node.
+  void Link(LinkId link, const Hello& hello, const Welcome& welcome,
+            MonoTime now, Actions& actions);
+  // `silent`: as in MasterCore::OnUnlinked. An unknown link is ignored.
+  void Unlink(LinkId link, bool silent = false);
+  void CloseSilentLinks(MonoTime now, Actions& actions);
+  // `last` is the end of the log. REQUIRES: `link` is in links().
+  void OnAck(LinkId link, const ReplicaAck& ack, uint64_t last, MonoTime now,
+             Actions& actions);
+  // Begins a ReadIndex round for the reads of `reader` up to the number `read`.
+  void RequestReadIndex(LinkId reader, uint64_t read, uint64_t last,
+                        Actions& actions);
+
+  const MasterCore& core() const { return core_; }
+  ReadIndex& read_index() { return core_.reads(); }
+  MembershipChange& membership() { return membership_; }
+  // The replica on each stream, member or not.
+  const std::map<LinkId, Member>& links() const { return links_; }
+  bool isolated() const { return isolated_; }
+  int good_replicas() const { return good_replicas_; }
+  bool lacks_replicas() const { return lacks_replicas_; }
+
+ private:
+  const Options& options_;
+  MasterCore core_;
+  std::map<LinkId, Member> links_;
+  MembershipChange membership_;
+  bool isolated_ = false;
+  int good_replicas_ = 0;
+  bool lacks_replicas_ = false;
+};
+
+}  // namespace vigil::replication
+
+#endif  // VIGIL_REPLICATION_CORE_MASTER_ROLE_H_

@@ -1,0 +1,171 @@
+#include "replication/core/membership_change.h"
+
+#include <utility>
+#include <vector>
+
+#include "absl/algorithm/container.h"
+#include "absl/strings/str_cat.h"
+#include "replication/protocol/change_request.h"
+
+namespace vigil::replication {
+
+void MembershipChange::Request(const ChangeAsked& event, uint64_t last,
+                               Actions& actions) {
+  if (!pending_) {
+    pending_ = Pending{.asked = event, .asked_at = last};
+    return;
+  }
+  actions.push_back(AnswerChange{
+      event.token, absl::UnavailableError(absl::StrCat(
+                       "another change is under way: ",
+                       ToString(pending_->asked.request), "; one at a time"))});
+}
+
+// Whether the epoch record and the current configuration are.
+bool MembershipChange::IsCommitted() const {
+  return master_.commit() > 0 &&
+         master_.commit() >= state_.configurations.newest_index();
+}
+
+// No change is on its way through the log.
+bool MembershipChange::IsStable() const {
+  return !state_.appending && IsCommitted() && !current().joint();
+}
+
+bool MembershipChange::MasterIsRemoved() const {
+  return IsStable() && current().Find(state_.id) == nullptr;
+}
+
+void MembershipChange::Advance(uint64_t last, MonoTime now, Actions& actions) {
+  if (state_.appending) return;
+  if (IsCommitted() && current().joint())
+    return Append(FinalOf(current()), last, actions);
+  if (!pending_) return;
+  if (IsCommitted() && pending_->begun)
+    return Answer(absl::OkStatus(), actions);
+  if (now < pending_->asked.deadline) {
+    if (IsCommitted()) Begin(last, actions);
+  } else if (pending_->begun) {
+    Answer(absl::DeadlineExceededError(
+               "the change is in the log, and not committed yet: it will "
+               "be made unless a failover takes it back"),
+           actions);
+  } else {
+    Answer(absl::UnavailableError(pending_->waits_for.empty()
+                                      ? "the previous change is not done"
+                                      : pending_->waits_for),
+           actions);
+  }
+}
+
+void MembershipChange::Begin(uint64_t last, Actions& actions) {
+  std::vector<Member> replicas;
+  for (const auto& [link, replica] : links_) replicas.push_back(replica);
+  absl::StatusOr<Change> change =
+      Decide(pending_->asked.request, current(), replicas);
+  // The newcomer may not follow yet.
+  if (absl::IsUnavailable(change.status())) {
+    pending_->waits_for = std::string(change.status().message());
+    return;
+  }
+  if (!change.ok()) return Answer(change.status(), actions);
+  pending_->waits_for = Obstacle(*change, pending_->asked_at, last);
+  if (!pending_->waits_for.empty()) return;
+  pending_->begun = true;
+  Append(std::move(change->target), last, actions);
+}
+
+// Why the change cannot begin yet; empty: it can. A newcomer must have caught
+// up (protocol.md). And the members in reach must be able to commit the change:
+// until it is committed, nothing else can be.
+std::string MembershipChange::Obstacle(const Change& change,
+                                       uint64_t catch_up_to,
+                                       uint64_t last) const {
+  const auto holds = [&replicas = master_.replicas()](NodeId id,
+                                                      uint64_t index) {
+    const auto it = replicas.find(id);
+    return it != replicas.end() && it->second.linked && it->second.formed &&
+           it->second.held >= index;
+  };
+  if (change.newcomer && !holds(change.newcomer, catch_up_to)) {
+    return absl::StrCat(
+        "the newcomer has not caught up: it holds the log up to ",
+        master_.HeldBy(change.newcomer), " of ", last);
+  }
+  const bool in_reach = change.target.IsCommitQuorum([&](const Member& member) {
+    return member.id == state_.id || holds(member.id, 0);
+  });
+  return in_reach ? "" : "too few members are in reach to commit the change";
+}
+
+// Name and address identify such a node: two processes cannot share an address.
+void MembershipChange::ReinstateMembers(uint64_t last, Actions& actions) {
+  if (pending_ || !IsStable()) return;
+  const auto& replicas = master_.replicas();
+  for (const auto& [link, replica] : links_) {
+    const auto is_old_identity = [&, &node = replica](const Member& member) {
+      const auto old = replicas.find(member.id);
+      return member.name == node.name && member.address == node.address &&
+             member.id != node.id && member.id != state_.id &&
+             (old == replicas.end() || !old->second.linked);
+    };
+    ChangeRequest request{.name = replica.name, .newcomer = replica.name};
+    if (absl::c_any_of(current().members, is_old_identity)) {
+      request.kind = ChangeRequest::Kind::kReplace;
+    } else if (absl::c_any_of(current().readers, is_old_identity)) {
+      request.kind = ChangeRequest::Kind::kAddReader;
+    } else {
+      continue;
+    }
+    absl::StatusOr<Change> change = Decide(request, current(), {replica});
+    const uint64_t catch_up_to = replicas.at(replica.id).caught_up_at;
+    if (change.ok() && Obstacle(*change, catch_up_to, last).empty())
+      return Append(std::move(change->target), last, actions);
+  }
+}
+
+// The configuration is on disk before it is in the log, but without its index.
+// After a crash in between, it is either found in the log after `last`, or was
+// never appended.
+void MembershipChange::Append(Configuration configuration, uint64_t last,
+                              Actions& actions) {
+  std::string record = EncodeConfiguration(configuration);
+  actions.push_back(Report{
+      .line = absl::StrCat(
+          configuration.joint() ? "changing the members to " : "members: ",
+          ToString(configuration), " (version ", configuration.version, ")")});
+  state_.appending = {last, std::move(configuration)};
+  actions.push_back(Persist{state_});
+  actions.push_back(AppendConfiguration{std::move(record)});
+}
+
+void MembershipChange::OnAppended(uint64_t index, MonoTime now,
+                                  Actions& actions) {
+  if (!state_.appending) return;
+  const Configuration configuration =
+      std::exchange(state_.appending, {})->configuration;
+  if (index != 0) {
+    state_.configurations.Append(index, configuration);
+    master_.SetConfiguration(configuration, now);
+  }
+  actions.push_back(Persist{state_});
+}
+
+void MembershipChange::Abandon(Actions& actions) {
+  state_.appending.reset();
+  if (!pending_) return;
+  Answer(pending_->begun ? absl::DeadlineExceededError(
+                               "this node lost its role in the middle of the "
+                               "change: whether it is made is decided by the "
+                               "next master")
+                         : absl::FailedPreconditionError(
+                               "this node is no longer the master"),
+         actions);
+}
+
+void MembershipChange::Answer(absl::Status status, Actions& actions) {
+  actions.push_back(AnswerChange{pending_->asked.token, std::move(status)});
+  pending_.reset();
+}
+
+}  // namespace vigil::replication

@@ -1,0 +1,79 @@
+// MembershipChange: how a master changes the members, by joint consensus
+// (Raft, section 6). One change at a time:
+//
+//   requested ─▶ caught up? ─▶ joint appended ─▶ committed ─▶ final appended ─▶ committed
+//                enough in reach?  in force at once              in force at once   └ answered
+//
+// A new master that finds a joint configuration in its log completes it in the
+// same way, whoever requested it. A new request waits until that is done.
+//
+// Pure. Thread-compatible.
+#ifndef VIGIL_REPLICATION_CORE_MEMBERSHIP_CHANGE_H_
+#define VIGIL_REPLICATION_CORE_MEMBERSHIP_CHANGE_H_
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+
+#include "absl/status/status.h"
+#include "engine/base/clock.h"
+#include "replication/core/master_core.h"
+#include "replication/protocol/action.h"
+
+namespace vigil::replication {
+
+// `last` is always the end of the master's log.
+class MembershipChange {
+ public:
+  // `links` has the replica on each stream. All must outlive this object.
+  MembershipChange(MemberState& state, MasterCore& master,
+                   const std::map<LinkId, Member>& links)
+      : state_(state), master_(master), links_(links) {}
+
+  void Request(const ChangeAsked& event, uint64_t last, Actions& actions);
+  // The outcome of AppendConfiguration; 0: it was not appended.
+  void OnAppended(uint64_t index, MonoTime now, Actions& actions);
+  // Takes the next step of the change, if one is possible.
+  void Advance(uint64_t last, MonoTime now, Actions& actions);
+  // A node that lost its identity (it has a new disk, or none at all), and
+  // follows again under its old name and address, gets its place back without a
+  // request.
+  void ReinstateMembers(uint64_t last, Actions& actions);
+  // The master steps down.
+  void Abandon(Actions& actions);
+
+  // A configuration without the master is committed: it must step down.
+  bool MasterIsRemoved() const;
+  // Why the requested change has not begun; empty: there is none, or it is on
+  // its way through the log.
+  std::string waits_for() const { return pending_ ? pending_->waits_for : ""; }
+
+ private:
+  struct Pending {
+    ChangeAsked asked;
+    uint64_t asked_at = 0;  // the end of the log then
+    bool begun = false;     // its first record is in the log, or on its way
+    std::string waits_for;  // why it has not begun
+  };
+
+  const Configuration& current() const {
+    return state_.configurations.newest();
+  }
+  bool IsCommitted() const;
+  bool IsStable() const;
+  void Begin(uint64_t last, Actions& actions);
+  std::string Obstacle(const Change& change, uint64_t catch_up_to,
+                       uint64_t last) const;
+  void Append(Configuration configuration, uint64_t last, Actions& actions);
+  void Answer(absl::Status status, Actions& actions);
+
+  MemberState& state_;
+  MasterCore& master_;
+  const std::map<LinkId, Member>& links_;
+  std::optional<Pending> pending_;
+};
+
+}  // namespace vigil::replication
+
+#endif  // VIGIL_REPLICATION_CORE_MEMBERSHIP_CHANGE_H_

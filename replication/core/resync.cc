@@ -1,0 +1,103 @@
+#include "replication/core/resync.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+
+namespace vigil::replication {
+
+Resync::Resync(const Welcome& welcome, LinkId link)
+    : welcome_(welcome),
+      link_(link),
+      last_(welcome.from),
+      cursor_(welcome.walk_begin) {}
+
+void Resync::Begin(const History& history, uint64_t last,
+                   Actions& actions) const {
+  const uint64_t common =
+      CommonIndex(history, last, welcome_.history, welcome_.target);
+  if (common < last) {
+    actions.push_back(Report{
+        .warning = true,
+        .line = absl::StrCat("this node has ", last - common,
+                             " records after index ", common,
+                             " that its group lacks; they are dropped")});
+    actions.push_back(KeepDropped{link_, common, history});
+  }
+  if (is_rewind()) return actions.push_back(BeginRewind{link_, welcome_.from});
+  actions.push_back(
+      BeginStaging{link_, welcome_.from, welcome_.keys, welcome_.hash_seed});
+}
+
+StagedSync Resync::ResumePoint() const {
+  return {.epoch = welcome_.epoch,
+          .last = last_,
+          .at = {.begin = welcome_.walk_begin, .at = cursor_},
+          .walked = exact_at_ != 0};
+}
+
+bool Resync::IsResumedBy(const Welcome& welcome) const {
+  return welcome.full && welcome.epoch == welcome_.epoch &&
+         welcome.from == last_;
+}
+
+void Resync::Resume(const Welcome& welcome, LinkId link) {
+  link_ = link;
+  const Welcome previous = std::exchange(welcome_, welcome);
+  welcome_.walk_begin = previous.walk_begin;
+  welcome_.target = std::max(previous.target, welcome.target);
+  if (exact_at_ != 0) exact_at_ = std::max(exact_at_, welcome_.target);
+}
+
+void Resync::RequestKeys(std::vector<std::string> pieces, Actions& actions) {
+  pieces_ = std::move(pieces);
+  RequestNextPiece(actions);
+}
+
+void Resync::RequestNextPiece(Actions& actions) {
+  RewindKeys piece{.records = std::move(pieces_.back())};
+  pieces_.pop_back();
+  piece.more = !pieces_.empty();
+  piece_requested_ = true;
+  actions.push_back(SendKeys{link_, std::move(piece)});
+}
+
+void Resync::OnEntries(Entries entries, Actions& actions) {
+  cursor_ = entries.at;
+  actions.push_back(
+      StageEntries{link_, std::move(entries.records), entries.floor});
+}
+
+void Resync::OnEntriesEnd(const EntriesEnd& end, Actions& actions) {
+  piece_requested_ = false;
+  if (!pieces_.empty()) return RequestNextPiece(actions);
+  // No entry follows, so the tombstones can go.
+  if (!is_rewind()) actions.push_back(StageEntries{link_, "", UINT64_MAX});
+  exact_at_ = std::max(end.last, welcome_.target);
+}
+
+// The configurations are persisted, and the records synced, by the switch.
+void Resync::OnRecords(
+    Records records, const std::vector<ConfigurationLog::Entry>& configurations,
+    Actions& actions) {
+  welcome_.configurations.AppendMissing(configurations);
+  actions.push_back(StageLog{link_, std::move(records.records)});
+  last_ = records.last;
+}
+
+bool Resync::IsExact() const { return exact_at_ != 0 && last_ >= exact_at_; }
+
+void Resync::Commit(MemberState& state, Actions& actions) const {
+  state.lineage = welcome_.lineage;
+  state.history = welcome_.history;
+  if (is_rewind()) {
+    state.configurations.Continue(welcome_.configurations, welcome_.from);
+  } else {
+    state.configurations = welcome_.configurations;
+  }
+  state.formed = true;
+  actions.push_back(CommitStaging{link_, state});
+}
+
+}  // namespace vigil::replication
