@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <utility>
+#include <variant>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
@@ -17,10 +18,20 @@ using replication::Role;
 namespace {
 
 // For the operator, where it may be that no promotion will ever be possible.
-constexpr char kWayOut[] =
+constexpr char kRecoveryHint[] =
     ". If too many members are gone for good, begin a new group with the data "
     "of one that is left (docs/operations.md: When a majority is gone for "
     "good)";
+
+// The view that an answer carries; nullptr for a vote.
+const MemberView* ViewIn(const Answer& answer) {
+  return std::visit(
+      [](const auto& reply) -> const MemberView* {
+        if constexpr (requires { reply.view; }) return &reply.view;
+        return nullptr;
+      },
+      answer);
+}
 
 }  // namespace
 
@@ -30,23 +41,24 @@ Sentinel::Sentinel(const Options& options, const PersistentState& state,
       outbox_(options),
       topology_(options, now),
       tilt_(options.tilt_threshold(), options.down_after),
-      watch_(options),
+      health_(options),
       election_(options, state, topology_, outbox_),
       failover_(options, topology_, outbox_),
+      filter_(options_, topology_, outbox_),
+      gossip_(options_, topology_, election_, outbox_, now),
       repoint_due_(now),
-      seek_due_(now),
       wake_(now) {}
 
 std::vector<Action> Sentinel::Step(const Event& event, const MemberView& own,
                                    MonoTime now) {
   NoticeStall(now);
-  LearnView(topology_.own(), own, now);
+  gossip_.LearnView(topology_.own(), own, now);
   // A running failover looks up the members that it asked: they must not go.
   if (!failover_.running()) topology_.FollowConfiguration(now);
   std::visit([&](const auto& happened) { Handle(happened, now); }, event);
-  Watch(now);
+  Evaluate(now);
   Act(now);
-  SendPings(now);
+  gossip_.SendPings(health_.opinion(topology_), now);
   wake_ = NextWake(now);
   tilt_.Arm(wake_);
   return outbox_.Take();
@@ -71,6 +83,51 @@ void Sentinel::NoticeStall(MonoTime now) {
   tilt_.Begin(topology_.newest_ping(), now);
 }
 
+void Sentinel::Handle(const QuestionAsked& asked, MonoTime now) {
+  if (absl::Status allowed = filter_.Check(asked.question); !allowed.ok())
+    return outbox_.Add(Reply{asked.token, std::move(allowed)});
+  switch (TopicOf(asked.question.body)) {
+    case Topic::kPing:
+      gossip_.OnPing(asked.question, now);
+      return outbox_.Add(
+          Reply{asked.token,
+                Answer(Pong{*topology_.own().view, election_.voter().epoch(),
+                            health_.opinion(topology_)})});
+    case Topic::kVote:
+      return election_.Vote(asked, situation(), now);
+    case Topic::kFence:
+    case Topic::kPromote:
+    case Topic::kReplicaOf:
+      return outbox_.Add(PassToMember{asked.token, asked.question});
+  }
+}
+
+void Sentinel::Handle(const Answered& answered, MonoTime now) {
+  if (TopicOf(answered.answer) == Topic::kPing)
+    return gossip_.OnPong(answered, now);
+  Instance* instance = topology_.Find(answered.from);
+  if (instance == nullptr) return;
+  if (const MemberView* view = ViewIn(answered.answer); view != nullptr) {
+    instance->ping.outdated = instance->ping.sent;
+    if (!instance->own) gossip_.LearnView(*instance, *view, now);
+  }
+  if (const auto* vote = std::get_if<VoteReply>(&answered.answer)) {
+    // Saving the vote may have held up its pongs.
+    if (instance->view.has_value() && vote->voter == instance->view->id)
+      instance->detector.Answered(now);
+    election_.OnReply(answered);
+  } else {
+    failover_.OnReply(answered, now);
+  }
+}
+
+void Sentinel::Handle(const AskFailed& failed, MonoTime now) {
+  if (failed.topic == Topic::kPing) return gossip_.OnPingFailed(failed, now);
+  if (topology_.Find(failed.to) == nullptr) return;
+  if (failed.topic == Topic::kVote) return election_.OnFailure(failed);
+  failover_.OnFailure(failed, now);
+}
+
 void Sentinel::Handle(const SaveFailed& failed, MonoTime) {
   election_.Retire(failed.why);
   failover_.Cancel();
@@ -78,7 +135,7 @@ void Sentinel::Handle(const SaveFailed& failed, MonoTime) {
                    absl::StrCat(options_.name, " votes no more: ", failed.why));
 }
 
-void Sentinel::Watch(MonoTime now) {
+void Sentinel::Evaluate(MonoTime now) {
   if (tilt_.TryEnd(topology_, now)) {
     outbox_.Announce(event_names::kTiltEnd, "heard from the peers again");
   }
@@ -100,16 +157,17 @@ void Sentinel::EvaluatePeers(MonoTime now) {
 }
 
 void Sentinel::EvaluateMaster(MonoTime now) {
-  const bool was_odown = watch_.odown();
-  watch_.Update(topology_, !tilt_.active(), now);
-  if (watch_.odown() != was_odown) {
+  const bool was_odown = health_.odown();
+  health_.Update(topology_, !tilt_.active(), now);
+  if (health_.odown() != was_odown) {
     const std::string& name = topology_.newest_master();
     const std::string master = absl::StrCat(
         "master ", name.empty() ? "-" : name, " ", topology_.HostAndPort(name));
-    if (watch_.odown()) {
-      outbox_.Announce(event_names::kOdown,
-                       absl::StrCat(master, " #quorum ", watch_.agreeing(), "/",
-                                    topology_.quorum(), " ", watch_.why()));
+    if (health_.odown()) {
+      outbox_.Announce(
+          event_names::kOdown,
+          absl::StrCat(master, " #quorum ", health_.agreeing(), "/",
+                       topology_.quorum(), " ", health_.why()));
     } else {
       outbox_.Announce(event_names::kOdownEnd, master);
     }
@@ -137,8 +195,8 @@ void Sentinel::EvaluateMaster(MonoTime now) {
 // --- Act.
 
 Election::Situation Sentinel::situation() const {
-  return {.master_down = watch_.down(),
-          .odown = watch_.odown(),
+  return {.master_down = health_.down(),
+          .odown = health_.odown(),
           .trusted = !tilt_.active(),
           .leads = failover_.running()};
 }
@@ -150,7 +208,7 @@ void Sentinel::Act(MonoTime now) {
     failover_.Begin(
         win->epoch, win->fresh_from,
         absl::StrCat("master ", master.empty() ? "-" : master, " down (",
-                     watch_.why(), "), seen by ", watch_.agreeing(), " of ",
+                     health_.why(), "), seen by ", health_.agreeing(), " of ",
                      topology_.size(), ", votes ", win->votes),
         now);
   }
@@ -166,7 +224,7 @@ void Sentinel::Act(MonoTime now) {
 void Sentinel::RepointOwnMember(MonoTime now) {
   const Instance* master = topology_.StandingMaster();
   if (master == nullptr || master->own) {
-    astray_since_.reset();
+    misdirected_since_.reset();
     return;
   }
   const MemberView& own = *topology_.own().view;
@@ -176,18 +234,18 @@ void Sentinel::RepointOwnMember(MonoTime now) {
   // A replica whose storage failed refuses. A master whose disk hangs must stop.
   const bool refuses = own.role == Role::kReplica && !own.healthy;
   if (follows || refuses || epoch < own.promise) {
-    astray_since_.reset();
+    misdirected_since_.reset();
     return;
   }
-  if (!astray_since_.has_value()) astray_since_ = now;
+  if (!misdirected_since_.has_value()) misdirected_since_ = now;
   // To a replica that was fenced for this epoch, and has not followed its master
   // yet, the leader's own ReplicaOf is probably on its way. (One that was killed
   // in a full sync looks the same, and waits in vain.)
   const bool expects = own.role == Role::kReplica && own.promise == epoch &&
                        own.history_epoch < epoch;
-  const absl::Duration patience =
+  const absl::Duration grace =
       expects ? options_.ping_period() : absl::ZeroDuration();
-  if (now < std::max(repoint_due_, *astray_since_ + patience)) return;
+  if (now < std::max(repoint_due_, *misdirected_since_ + grace)) return;
   repoint_due_ =
       now + (own.healthy ? options_.ping_period() : options_.failover_timeout);
   outbox_.Announce(own.role == Role::kMaster ? event_names::kConvertToReplica
@@ -201,39 +259,10 @@ void Sentinel::RepointOwnMember(MonoTime now) {
                  options_.failover_timeout);
 }
 
-void Sentinel::SendPings(MonoTime now) {
-  const Opinion opinion = watch_.opinion(topology_);
-  if (std::exchange(said_, opinion) != opinion) topology_.PingNow(now);
-  for (Instance& peer : topology_.instances()) {
-    if (peer.own || now < peer.ping.due) continue;
-    peer.ping.due = now + options_.ping_period();
-    peer.ping.sent = topology_.NextPing();
-    outbox_.AskFor(peer, peer.ping.sent,
-                   Ping{.epoch = election_.voter().epoch(),
-                        .opinion = opinion,
-                        .introduction = topology_.IntroductionFor(peer),
-                        .awaited = topology_.AwaitedEpoch()},
-                   options_.ping_timeout());
-  }
-  // Also if every member that this newcomer knows is gone.
-  const bool lost = topology_.joins() && topology_.ReachableViews().size() <= 1;
-  if ((topology_.seeking() || lost) && now >= seek_due_) Seek(now);
-}
-
-void Sentinel::Seek(MonoTime now) {
-  seek_due_ = now + options_.ping_period();
-  for (const std::string& address : options_.join) {
-    if (address == topology_.own().address) continue;
-    outbox_.AskAt(kSeed + address, address, 0,
-                  Ping{.epoch = election_.voter().epoch(), .opinion = {}},
-                  options_.ping_timeout());
-  }
-}
-
 MonoTime Sentinel::NextWake(MonoTime now) const {
   // Wake at least every ping period: a late wake-up is how a stall is noticed.
   MonoTime next = now + options_.ping_period();
-  next = std::min({next, tilt_.deadline(), watch_.deadline(),
+  next = std::min({next, tilt_.deadline(), health_.deadline(),
                    election_.deadline(), failover_.deadline()});
   for (const Instance& peer : topology_.instances()) {
     if (peer.own) continue;
@@ -249,7 +278,7 @@ std::string Sentinel::Obstacle() const {
     return absl::StrCat(
         "none of the nodes to join has told this node who the "
         "members are",
-        seed_refusal_.empty() ? "" : ": ", seed_refusal_);
+        gossip_.seed_failure().empty() ? "" : ": ", gossip_.seed_failure());
   }
   if (topology_.joins()) return {};
   if (!IsMember(members, options_.name, options_.id)) {
@@ -257,21 +286,21 @@ std::string Sentinel::Obstacle() const {
                         "' under another identity: this node has lost its "
                         "identity, so its vote does not count until a quorum "
                         "has recorded the new one",
-                        kWayOut);
+                        kRecoveryHint);
   }
-  if (!watch_.down()) return {};
+  if (!health_.down()) return {};
   const FencePlan plan = PlanFence(members, topology_.ReachableViews());
   if (plan.rule.has_value()) return {};
   const bool begun = members.version > 0;
-  return absl::StrCat(plan.why, begun ? kWayOut : "");
+  return absl::StrCat(plan.why, begun ? kRecoveryHint : "");
 }
 
 Status Sentinel::status(MonoTime now) const {
   Status status{.failover = std::string(ToString(failover_.state())),
                 .master = topology_.newest_master(),
                 .epoch = election_.voter().epoch(),
-                .master_down = watch_.down(),
-                .odown = watch_.odown(),
+                .master_down = health_.down(),
+                .odown = health_.odown(),
                 .tilt = tilt_.active(),
                 .peers = {},
                 .obstacle = Obstacle(),
@@ -281,7 +310,7 @@ Status Sentinel::status(MonoTime now) const {
     if (peer.own) continue;
     status.peers.push_back({peer.name, peer.address, peer.sdown,
                             now - peer.detector.quiet_since(),
-                            RefusalOf(peer)});
+                            gossip_.RefusalOf(peer)});
   }
   return status;
 }

@@ -1,14 +1,14 @@
-// Sentinel: the core. Watches the members of one group, agrees with the other
+// Sentinel: the core. Monitors the members of one group, agrees with the other
 // sentinels that the master is down, and, if elected, promotes the best
 // replica.
 //
-//    Event ──▶ ┌ monitor (always) ────────────────────────────┐
-//              │ Tilt  FailureDetector  Topology  MasterHealth  │ ──▶ Actions
+//    Event ──▶ ┌ monitor (always) ─────────────────────────────┐
+//              │ Gossip   Topology   Tilt   MasterHealth       │ ──▶ Actions
 //              ├ act (suspects nobody in TILT) ────────────────┤
 //              │ Election (Voter, Ballot)   Failover           │
 //              └───────────────────────────────────────────────┘
 //
-// This class only calls the parts in order; each has its own file and test.
+// This class only calls the parts in order.
 //
 // Pure: no thread, lock, socket or clock. The same options, state and calls give the
 // same actions.
@@ -24,7 +24,6 @@
 #define VIGIL_SENTINEL_SENTINEL_H_
 
 #include <optional>
-#include <set>
 #include <string>
 #include <vector>
 
@@ -36,10 +35,12 @@
 #include "sentinel/failover/election.h"
 #include "sentinel/failover/failover.h"
 #include "sentinel/failover/outbox.h"
+#include "sentinel/gossip.h"
 #include "sentinel/protocol/options.h"
 #include "sentinel/protocol/persistent_state.h"
 #include "sentinel/protocol/status.h"
 #include "sentinel/protocol/step.h"
+#include "sentinel/request_filter.h"
 
 namespace vigil::sentinel {
 
@@ -61,35 +62,18 @@ class Sentinel {
   Status status(MonoTime now) const;
 
  private:
-  // Begins the stand-in name of a node of which only the address is known. No
-  // real name contains this character.
-  static constexpr char kSeed = '@';
-
   void NoticeStall(MonoTime now);
   void Handle(const TimePassed&, MonoTime) {}
   void Handle(const QuestionAsked& asked, MonoTime now);
   void Handle(const Answered& answered, MonoTime now);
   void Handle(const AskFailed& failed, MonoTime now);
-  void HearRefusal(Instance& instance, const AskFailed& failed);
-  std::string OtherLineage(const Instance& peer) const;
-  std::string RefusalOf(const Instance& peer) const;
   void Handle(const SaveFailed& failed, MonoTime now);
 
-  void HandlePing(const QuestionAsked& asked, MonoTime now);
-  void HandlePong(Instance& instance, const Answered& answered, MonoTime now);
-  absl::Status Admit(const Question& question);
-  void LearnView(Instance& instance, const replication::MemberView& view,
-                 MonoTime now);
-  void Hear(Instance& instance, uint64_t epoch, const Opinion& opinion,
-            MonoTime now);
-
-  void Watch(MonoTime now);
+  void Evaluate(MonoTime now);
   void EvaluatePeers(MonoTime now);
   void EvaluateMaster(MonoTime now);
   void Act(MonoTime now);
   void RepointOwnMember(MonoTime now);
-  void SendPings(MonoTime now);
-  void Seek(MonoTime now);
   MonoTime NextWake(MonoTime now) const;
   Election::Situation situation() const;
   std::string Obstacle() const;
@@ -98,18 +82,17 @@ class Sentinel {
   Outbox outbox_;
   Topology topology_;
   Tilt tilt_;
-  MasterHealth watch_;
+  MasterHealth health_;
   Election election_;
   Failover failover_;
+  RequestFilter filter_;
+  Gossip gossip_;
 
   std::string announced_master_;  // of the last +switch-master
   Epoch announced_epoch_;
-  Opinion said_;  // the opinion that the peers were last told
-  std::optional<MonoTime> astray_since_;  // own member follows no master since
+  // Since when the own member does not follow the standing master.
+  std::optional<MonoTime> misdirected_since_;
   MonoTime repoint_due_;
-  MonoTime seek_due_;                // when to ask the `join` addresses again
-  std::string seed_refusal_;         // why one of them did not answer last
-  std::set<std::string> strangers_;  // already announced
   MonoTime wake_;
 };
 

@@ -1,0 +1,178 @@
+#include "sentinel/gossip.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "sentinel/protocol/event_names.h"
+
+namespace vigil::sentinel {
+
+using replication::MemberView;
+using replication::Role;
+
+void Gossip::SendPings(const Opinion& opinion, MonoTime now) {
+  if (std::exchange(last_sent_, opinion) != opinion) topology_.PingNow(now);
+  for (Instance& peer : topology_.instances()) {
+    if (peer.own || now < peer.ping.due) continue;
+    peer.ping.due = now + options_.ping_period();
+    peer.ping.sent = topology_.NextPing();
+    outbox_.AskFor(peer, peer.ping.sent,
+                   Ping{.epoch = election_.voter().epoch(),
+                        .opinion = opinion,
+                        .introduction = topology_.IntroductionFor(peer),
+                        .awaited = topology_.AwaitedEpoch()},
+                   options_.ping_timeout());
+  }
+  // Also if every member that this newcomer knows is gone.
+  const bool lost = topology_.joins() && topology_.ReachableViews().size() <= 1;
+  if ((topology_.seeking() || lost) && now >= seeds_due_) PingSeeds(now);
+}
+
+void Gossip::PingSeeds(MonoTime now) {
+  seeds_due_ = now + options_.ping_period();
+  for (const std::string& address : options_.join) {
+    if (address == topology_.own().address) continue;
+    outbox_.AskAt(kSeed + address, address, 0,
+                  Ping{.epoch = election_.voter().epoch(), .opinion = {}},
+                  options_.ping_timeout());
+  }
+}
+
+void Gossip::OnPing(const Question& question, MonoTime now) {
+  const auto& ping = std::get<Ping>(question.body);
+  // Ignore an introduction from a group that does not name this node. It may be
+  // the group that a backup was made of, still running next to the group that
+  // was restored from it.
+  if (ping.introduction && topology_.IsMeantBy(*ping.introduction))
+    topology_.Adopt(*ping.introduction);
+  if (ping.awaited &&
+      !IsMember(topology_.configuration(), question.from, question.id)) {
+    topology_.HearNewcomer(ping.awaited, now);
+    election_.Saw(ping.awaited.number);
+  }
+  // A node that is not monitored gets an answer, but its opinion is ignored. It
+  // may be joining the group. Or it was removed while it was away, and only
+  // this answer tells it so.
+  if (Instance* peer = topology_.Find(question.from); peer != nullptr) {
+    if (IsMember(topology_.configuration(), peer->name, question.id))
+      LearnOpinion(*peer, ping.epoch, ping.opinion, now);
+    peer->ping.opinion_outdated = peer->ping.sent;
+    // The peer is back, or new: ping it now instead of at the next period.
+    // Once a period: if answers come too late, each ping would cause the next.
+    if ((peer->sdown || !peer->detector.heard()) &&
+        now >= peer->ping.greet_at) {
+      peer->ping.due = now;
+      peer->ping.greet_at = now + options_.ping_period();
+    }
+  }
+}
+
+void Gossip::LearnOpinion(Instance& instance, uint64_t epoch,
+                          const Opinion& opinion, MonoTime now) {
+  const bool news = instance.opinion != opinion;
+  instance.opinion = opinion;
+  instance.opinion_at = now;
+  topology_.Learn(opinion);
+  election_.Saw(std::max(epoch, opinion.epoch.number));
+  // The peer sees the master down now: ping the master at once. Only once, and
+  // not if the master itself says that it is none: each answer would cause the
+  // next ping, for as long as there is no other master.
+  Instance* master = topology_.Find(topology_.newest_master());
+  if (news && opinion.master_down && master != nullptr && !master->sdown &&
+      master != &instance) {
+    master->ping.due = std::min(master->ping.due, now);
+  }
+}
+
+void Gossip::OnPong(const Answered& answered, MonoTime now) {
+  const Pong& pong = std::get<Pong>(answered.answer);
+  if (answered.from[0] == kSeed) {
+    seed_failure_.clear();
+    return topology_.Adopt(pong.view);
+  }
+  Instance* const peer = topology_.Find(answered.from);
+  if (peer == nullptr) return;
+  PingLog& log = peer->ping;
+  log.settled = std::max(log.settled, answered.round);
+  if (pong.view.name != peer->name) return;  // another node has its address
+  peer->detector.Answered(now);
+  peer->refusal.clear();
+  if (answered.round > log.opinion_outdated &&
+      IsMember(topology_.configuration(), peer->name, pong.view.id)) {
+    LearnOpinion(*peer, pong.epoch, pong.opinion, now);
+  }
+  const bool newest = answered.round > std::max(log.answered, log.outdated);
+  log.answered = std::max(log.answered, answered.round);
+  if (newest) LearnView(*peer, pong.view, now);
+}
+
+// Says that the peer holds data of another lineage; empty if it does not.
+std::string Gossip::OtherLineage(const Instance& peer) const {
+  const Lineage own = topology_.own().view->lineage;
+  if (!peer.view || !own || !peer.view->lineage || peer.view->lineage == own)
+    return {};
+  return absl::StrCat("; it holds data of another lineage (",
+                      vigil::ToString(peer.view->lineage), ", here ",
+                      vigil::ToString(own), ")");
+}
+
+// Why the peer rejects this node, or this node the peer; empty: neither does.
+std::string Gossip::RefusalOf(const Instance& peer) const {
+  if (!peer.refusal.empty() || !peer.view || topology_.Counts(peer))
+    return peer.refusal;
+  return absl::StrCat("this node does not count ", peer.address,
+                      ": the group knows '", peer.name,
+                      "' under another identity", OtherLineage(peer));
+}
+
+void Gossip::LearnView(Instance& instance, const MemberView& view,
+                       MonoTime now) {
+  const Topology::News news = topology_.Learn(instance, view, now);
+  if (news.identity_lost) {
+    outbox_.Announce(
+        event_names::kIdentityLost,
+        absl::StrCat(instance.name, " answers as ", vigil::ToString(view.id),
+                     ", which the group's configuration does not name",
+                     OtherLineage(instance)));
+  }
+  if (!topology_.Counts(instance)) return;
+  election_.Saw(std::max(view.promise.number, view.epoch.number));
+  if (news.rebooted) {
+    outbox_.Announce(event_names::kReboot, topology_.Describe(instance));
+  }
+  if (news.role_changed) {
+    outbox_.Announce(
+        event_names::kRoleChange,
+        absl::StrCat(topology_.Describe(instance), " new reported role is ",
+                     view.role == Role::kMaster ? "master" : "replica"));
+  }
+}
+
+void Gossip::OnPingFailed(const AskFailed& failed, MonoTime now) {
+  if (failed.to[0] == kSeed) seed_failure_ = failed.why;
+  Instance* instance = topology_.Find(failed.to);
+  if (instance == nullptr) return;
+  const bool newest = failed.round > instance->ping.settled;
+  instance->ping.settled = std::max(instance->ping.settled, failed.round);
+  if (newest) LearnRefusal(*instance, failed);
+  if (failed.failure != Failure::kRefused) return instance->detector.Failed();
+  instance->detector.Refused(failed.round, instance->ping.sent);
+  if (options_.fast_fail && instance->detector.refused_once()) {
+    instance->ping.due =
+        std::min(instance->ping.due, now + options_.refusal_retry());
+  }
+}
+
+// Records why a peer rejects this node. Any other failure clears the reason: it
+// is then unknown whether the peer still rejects this node.
+void Gossip::LearnRefusal(Instance& instance, const AskFailed& failed) {
+  if (failed.failure != Failure::kUnwelcome) return instance.refusal.clear();
+  if (instance.refusal == failed.why) return;
+  instance.refusal = failed.why;
+  outbox_.Announce(
+      event_names::kUnwelcome,
+      absl::StrCat(topology_.Describe(instance), " ", instance.refusal));
+}
+
+}  // namespace vigil::sentinel

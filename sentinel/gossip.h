@@ -1,0 +1,74 @@
+// Gossip: the pings between sentinels. They are the heartbeat, and they spread
+// each member's view, each sentinel's opinion and the highest epoch. This class
+// sends and answers them, and enters what they say into the Topology.
+//
+// A newcomer also pings the seeds, the addresses in Options::join, until one of
+// them has told it who the members are.
+//
+// Thread-safety: thread-compatible.
+#ifndef VIGIL_SENTINEL_GOSSIP_H_
+#define VIGIL_SENTINEL_GOSSIP_H_
+
+#include <cstdint>
+#include <string>
+
+#include "engine/base/clock.h"
+#include "replication/protocol/member_messages.h"
+#include "sentinel/detection/topology.h"
+#include "sentinel/failover/election.h"
+#include "sentinel/failover/outbox.h"
+#include "sentinel/protocol/options.h"
+#include "sentinel/protocol/step.h"
+
+namespace vigil::sentinel {
+
+class Gossip {
+ public:
+  // The references outlive it. `election` is told of every epoch number.
+  Gossip(const Options& options, Topology& topology, Election& election,
+         Outbox& outbox, MonoTime now)
+      : options_(options),
+        topology_(topology),
+        election_(election),
+        outbox_(outbox),
+        seeds_due_(now) {}
+
+  // Sends the pings that are due; all, if `opinion` has changed.
+  void SendPings(const Opinion& opinion, MonoTime now);
+  // Learns from a question whose body is a Ping. The caller answers it.
+  void OnPing(const Question& question, MonoTime now);
+  // The outcomes of this sentinel's pings.
+  void OnPong(const Answered& answered, MonoTime now);
+  void OnPingFailed(const AskFailed& failed, MonoTime now);
+
+  // Enters a view, wherever it comes from, and announces what is new in it.
+  void LearnView(Instance& instance, const replication::MemberView& view,
+                 MonoTime now);
+
+  // Why the peer rejects this node, or this node the peer; empty: neither does.
+  std::string RefusalOf(const Instance& peer) const;
+  // Why the last ping of a seed failed; empty: it did not.
+  const std::string& seed_failure() const { return seed_failure_; }
+
+ private:
+  // Begins the stand-in name of a seed. No real name contains this character.
+  static constexpr char kSeed = '@';
+
+  void PingSeeds(MonoTime now);
+  void LearnOpinion(Instance& instance, uint64_t epoch, const Opinion& opinion,
+                    MonoTime now);
+  void LearnRefusal(Instance& instance, const AskFailed& failed);
+  std::string OtherLineage(const Instance& peer) const;
+
+  const Options& options_;
+  Topology& topology_;
+  Election& election_;
+  Outbox& outbox_;
+  Opinion last_sent_;
+  MonoTime seeds_due_;
+  std::string seed_failure_;
+};
+
+}  // namespace vigil::sentinel
+
+#endif  // VIGIL_SENTINEL_GOSSIP_H_

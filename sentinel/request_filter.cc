@@ -1,0 +1,59 @@
+#include "sentinel/request_filter.h"
+
+#include <variant>
+
+#include "absl/strings/str_cat.h"
+#include "sentinel/protocol/event_names.h"
+
+namespace vigil::sentinel {
+namespace {
+
+// Anyone can make up names.
+constexpr size_t kAnnouncedMax = 16;
+
+// A leader may send requests only for the epoch that it won itself.
+bool IsForItsOwnEpoch(const Question& question) {
+  return std::visit(
+      [&](const auto& request) {
+        if constexpr (requires { request.epoch.leader; }) {
+          return request.epoch.leader == question.id;
+        } else {
+          return true;
+        }
+      },
+      question.body);
+}
+
+}  // namespace
+
+std::string RequestFilter::Objection(const Question& question) const {
+  if (question.group != options_.group) {
+    return absl::StrCat("is of group \"", question.group, "\", not \"",
+                        options_.group, "\"");
+  }
+  const std::string difference =
+      replication::Difference(options_.shared_options, question.options);
+  if (!difference.empty())
+    return absl::StrCat("has other options than this node: ", difference);
+  if (question.from == options_.name ||
+      (TopicOf(question.body) != Topic::kPing &&
+       topology_.Find(question.from) == nullptr)) {
+    return "is not another member of this group";
+  }
+  if (!IsForItsOwnEpoch(question))
+    return "sent a request for an epoch that another node leads";
+  return {};
+}
+
+absl::Status RequestFilter::Check(const Question& question) {
+  const std::string objection = Objection(question);
+  if (objection.empty()) return absl::OkStatus();
+  const std::string text = absl::StrCat(question.from, " ", objection);
+  if (announced_.size() < kAnnouncedMax &&
+      announced_.insert(question.from).second) {
+    outbox_.Announce(event_names::kStranger, text);
+  }
+  return absl::PermissionDeniedError(text);
+}
+
+}  // namespace vigil::sentinel

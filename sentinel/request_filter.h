@@ -1,0 +1,40 @@
+// RequestFilter: refuses the questions that no member of this group may ask.
+// Authentication shows only that the caller has the group's credentials.
+//
+// Thread-safety: thread-compatible.
+#ifndef VIGIL_SENTINEL_REQUEST_FILTER_H_
+#define VIGIL_SENTINEL_REQUEST_FILTER_H_
+
+#include <set>
+#include <string>
+
+#include "absl/status/status.h"
+#include "sentinel/detection/topology.h"
+#include "sentinel/failover/outbox.h"
+#include "sentinel/protocol/messages.h"
+#include "sentinel/protocol/options.h"
+
+namespace vigil::sentinel {
+
+class RequestFilter {
+ public:
+  // The arguments outlive it.
+  RequestFilter(const Options& options, const Topology& topology,
+                Outbox& outbox)
+      : options_(options), topology_(topology), outbox_(outbox) {}
+
+  // kPermissionDenied says why the question is refused.
+  absl::Status Check(const Question& question);
+
+ private:
+  std::string Objection(const Question& question) const;
+
+  const Options& options_;
+  const Topology& topology_;
+  Outbox& outbox_;
+  std::set<std::string> announced_;  // names of refused callers
+};
+
+}  // namespace vigil::sentinel
+
+#endif  // VIGIL_SENTINEL_REQUEST_FILTER_H_
