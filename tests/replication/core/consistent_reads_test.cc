@@ -1,8 +1,9 @@
 // Tests of linearizable reads, which see every acknowledged write, with the
 // cores alone.
+#include <optional>
+
 #include "gtest/gtest.h"
-#include "replication/core/replication_core.h"
-#include "tests/replication/core/core_test_values.h"
+#include "tests/replication/core/test_member.h"
 
 namespace vigil::replication {
 namespace {
@@ -14,21 +15,10 @@ constexpr Token kCommit = 42;
 constexpr Token kRecord = 43;
 constexpr MonoTime kForever = MonoTime::InfiniteFuture();
 
-class Member {
- public:
-  explicit Member(const std::string& name)
-      : core_(Options{.address = name + ":1"}, Formed(name, H({{1, 1}}), E(1)),
-              10, kNonce, 1) {}
+struct ReadingMember : TestMember {
+  using TestMember::TestMember;
 
-  const Actions& Step(Event event, int64_t ms = 0) {
-    return actions = core_.Step(std::move(event), At(ms));
-  }
-  const Actions& Progress(uint64_t end) {
-    return Step(LogProgressed{end, end, end});
-  }
-  const Actions& Receive(LinkId link, Message message) {
-    return Step(MessageReceived{.link = link, .message = std::move(message)});
-  }
+  // The answer to `token` in the last step.
   const AnswerRead* Answer(Token token) const {
     for (const Action& action : actions) {
       const auto* answer = std::get_if<AnswerRead>(&action);
@@ -36,13 +26,10 @@ class Member {
     }
     return nullptr;
   }
-  const ReplicationCore& operator*() const { return core_; }
-  const ReplicationCore* operator->() const { return &core_; }
-
-  Actions actions;
-
- private:
-  ReplicationCore core_;
+  std::optional<ReadOutcome> Outcome(Token token) const {
+    if (Answer(token) == nullptr) return std::nullopt;
+    return Answer(token)->outcome;
+  }
 };
 
 // "a" is the master of epoch 2, which begins at index 11. It has streams of "b"
@@ -50,27 +37,9 @@ class Member {
 class MasterReads : public testing::Test {
  protected:
   MasterReads() {
-    a.Step(FenceAsked{1, {E(2)}});
-    a.Step(PromoteAsked{2,
-                        {.epoch = E(2),
-                         .position = {E(1), 10},
-                         .nonce = kNonce,
-                         .configuration = Group(3)}});
-    a.Progress(11);
-    Hello("b", kLinkOfB);
-    Hello("c", kLinkOfC);
-  }
-  void Hello(const std::string& name, LinkId link) {
-    a.Step(MessageReceived{.link = link,
-                           .message = replication::Hello{.group = "g",
-                                                         .name = name,
-                                                         .id = IdOf(name),
-                                                         .lineage = kLineage,
-                                                         .epoch = E(2),
-                                                         .position = {E(1), 10},
-                                                         .history = H({{1, 1}}),
-                                                         .nonce = 5},
-                           .log_holds_from = 11});
+    a.BecomeMaster();
+    a.Receive(kLinkOfB, HelloOf("b"));
+    a.Receive(kLinkOfC, HelloOf("c"));
   }
   void Echo(LinkId link, uint64_t round, bool formed = true,
             uint64_t held = 10) {
@@ -80,11 +49,12 @@ class MasterReads : public testing::Test {
             .epoch = E(2), .held = held, .formed = formed, .round = round});
   }
   uint64_t AskRead() {
-    const auto* asked = Find<AskRound>(a.Step(ReadAsked{kRead, kForever}, 70));
+    a.now = At(70);
+    const auto* asked = Find<AskRound>(a.Step(ReadAsked{kRead, kForever}));
     return asked == nullptr ? 0 : asked->round;
   }
 
-  Member a{"a"};
+  ReadingMember a{"a"};
 };
 
 TEST_F(MasterReads, WaitForAReplicaThatHasPromisedNobodyElse) {
@@ -92,8 +62,7 @@ TEST_F(MasterReads, WaitForAReplicaThatHasPromisedNobodyElse) {
   EXPECT_GT(round, 0u);
   EXPECT_EQ(a.Answer(kRead), nullptr);
   Echo(kLinkOfB, round);
-  ASSERT_NE(a.Answer(kRead), nullptr);
-  EXPECT_EQ(a.Answer(kRead)->outcome, ReadOutcome::kConfirmed);
+  ASSERT_EQ(a.Outcome(kRead), ReadOutcome::kConfirmed);
   EXPECT_EQ(a.Answer(kRead)->epoch, E(2));
   EXPECT_EQ(a.Answer(kRead)->asked, At(70)) << "as fresh as when it was asked";
 }
@@ -119,8 +88,7 @@ TEST_F(MasterReads, AMasterThatStepsDownAnswersNoReadOfItsEpoch) {
   const uint64_t round = AskRead();
   a.Step(CommitAsked{kCommit, E(2), 11, kForever});
   a.Step(FenceAsked{3, {E(3)}});
-  ASSERT_NE(a.Answer(kCommit), nullptr);
-  EXPECT_EQ(a.Answer(kCommit)->outcome, ReadOutcome::kChanged);
+  EXPECT_EQ(a.Outcome(kCommit), ReadOutcome::kChanged);
   Echo(kLinkOfB, round);
   EXPECT_EQ(a.Answer(kRead), nullptr) << "it waits for the next master";
 }
@@ -129,32 +97,28 @@ TEST_F(MasterReads, WhatWasSeenHasToBeCommittedInThisEpoch) {
   a.Step(CommitAsked{kCommit, E(2), 11, kForever});
   EXPECT_EQ(a.Answer(kCommit), nullptr);
   Echo(kLinkOfB, 0, true, /*held=*/11);
-  ASSERT_NE(a.Answer(kCommit), nullptr);
-  EXPECT_EQ(a.Answer(kCommit)->outcome, ReadOutcome::kConfirmed);
+  EXPECT_EQ(a.Outcome(kCommit), ReadOutcome::kConfirmed);
   a.Step(CommitAsked{kCommit, E(1), 5, kForever});
-  ASSERT_NE(a.Answer(kCommit), nullptr);
-  EXPECT_EQ(a.Answer(kCommit)->outcome, ReadOutcome::kChanged)
+  EXPECT_EQ(a.Outcome(kCommit), ReadOutcome::kChanged)
       << "of an epoch that is over";
 }
 
 TEST_F(MasterReads, FailAtOnceWhenTheMasterIsIsolated) {
   AskRead();
-  a.Step(Ticked{}, 60'000);
-  ASSERT_NE(a.Answer(kRead), nullptr);
-  EXPECT_EQ(a.Answer(kRead)->outcome, ReadOutcome::kIsolated);
-  a.Step(ReadAsked{kRead, kForever}, 60'000);
-  ASSERT_NE(a.Answer(kRead), nullptr) << "also the one that comes later";
-  EXPECT_EQ(a.Answer(kRead)->outcome, ReadOutcome::kIsolated);
+  a.TickAt(60'000);
+  EXPECT_EQ(a.Outcome(kRead), ReadOutcome::kIsolated);
+  a.Step(ReadAsked{kRead, kForever});
+  EXPECT_EQ(a.Outcome(kRead), ReadOutcome::kIsolated)
+      << "also the one that comes later";
 }
 
 TEST_F(MasterReads, AreToldWhenTheyAreLate) {
-  a.Step(ReadAsked{kRead, At(100)}, 10);
-  a.Step(CommitAsked{kCommit, E(2), 11, At(200)}, 10);
-  a.Step(Ticked{}, 99);
+  a.Step(ReadAsked{kRead, At(100)});
+  a.Step(CommitAsked{kCommit, E(2), 11, At(200)});
+  a.TickAt(99);
   EXPECT_EQ(a.Answer(kRead), nullptr);
-  a.Step(Ticked{}, 100);
-  ASSERT_NE(a.Answer(kRead), nullptr);
-  EXPECT_EQ(a.Answer(kRead)->outcome, ReadOutcome::kLate);
+  a.TickAt(100);
+  EXPECT_EQ(a.Outcome(kRead), ReadOutcome::kLate);
   EXPECT_EQ(a.Answer(kCommit), nullptr);
 }
 
@@ -188,49 +152,35 @@ TEST(FirstMaster, AnswersWhoHasWaitedForIt) {
   Configuration alone = fresh.configurations.newest();
   alone.members.resize(1);
   fresh.configurations = alone;
-  ReplicationCore core(Options{.address = "a:1"}, fresh, 0, kNonce, 1);
-  core.Step(ReadAsked{kRead, kForever}, At(0));
-  core.Step(FenceAsked{1, {E(1)}}, At(1));
-  const Actions promoted = core.Step(PromoteAsked{2,
-                                                  {.epoch = E(1),
-                                                   .nonce = kNonce,
-                                                   .all_members = true,
-                                                   .configuration = Group(1)}},
-                                     At(2));
-  ASSERT_TRUE(Find<AnswerPromote>(promoted)->promoted)
-      << Find<AnswerPromote>(promoted)->refusal;
-  const Actions actions = core.Step(LogProgressed{2, 2, 2}, At(3));
-  ASSERT_NE(Find<AnswerRead>(actions), nullptr);
-  EXPECT_EQ(Find<AnswerRead>(actions)->outcome, ReadOutcome::kConfirmed);
+  ReadingMember a(fresh, 0);
+  a.Step(ReadAsked{kRead, kForever});
+  a.Fence(E(1));
+  ASSERT_EQ(a.Promote({.epoch = E(1),
+                       .nonce = kNonce,
+                       .all_members = true,
+                       .configuration = Group(1)}),
+            "");
+  a.Progress(2);
+  EXPECT_EQ(a.Outcome(kRead), ReadOutcome::kConfirmed);
 }
 
 // "b" follows "a", the master of epoch 2. The log of "b" ends at 12.
 class ReplicaReads : public testing::Test {
  protected:
   ReplicaReads() {
-    b.Step(ReplicaOfAsked{3, {E(2), "a", "a:1", IdOf("a")}});
-    Join(10);
+    b.Follow("a", WelcomeOf(history, 10, 12));
     b.Progress(12);
   }
-  const Actions& Join(uint64_t last) {
-    return b.Receive(link(), Welcome{.epoch = E(2),
-                                     .lineage = kLineage,
-                                     .history = H({{1, 1}, {2, 11}}),
-                                     .configurations = Group(3),
-                                     .from = last,
-                                     .target = 12,
-                                     .nonce = kNonce});
-  }
-  LinkId link() const { return b->follower().link(); }
-  void Told(uint64_t read, uint64_t index, uint64_t commit = 11) {
-    b.Receive(link(), Records{.epoch = E(2),
-                              .commit = commit,
-                              .end = index,
-                              .read = read,
-                              .read_index = index});
+  void ReceiveReadIndex(uint64_t read, uint64_t index, uint64_t commit = 11) {
+    b.FromUpstream(Records{.epoch = E(2),
+                           .commit = commit,
+                           .end = index,
+                           .read = read,
+                           .read_index = index});
   }
 
-  Member b{"b"};
+  const History history = H({{1, 1}, {2, 11}});
+  ReadingMember b{"b"};
 };
 
 TEST_F(ReplicaReads, AskTheMasterAtOnce) {
@@ -242,58 +192,55 @@ TEST_F(ReplicaReads, AskTheMasterAtOnce) {
 
 TEST_F(ReplicaReads, WaitUntilTheLogIsThere) {
   b.Step(ReadAsked{kRead, kForever});
-  Told(1, 14);
+  ReceiveReadIndex(1, 14);
   EXPECT_EQ(b.Answer(kRead), nullptr);
   b.Progress(13);
   EXPECT_EQ(b.Answer(kRead), nullptr);
   b.Progress(14);
-  ASSERT_NE(b.Answer(kRead), nullptr);
-  EXPECT_EQ(b.Answer(kRead)->outcome, ReadOutcome::kConfirmed);
+  EXPECT_EQ(b.Outcome(kRead), ReadOutcome::kConfirmed);
 }
 
 TEST_F(ReplicaReads, AnAnswerToAnEarlierReadIsNone) {
   b.Step(ReadAsked{40, kForever});
-  Told(1, 12);
+  ReceiveReadIndex(1, 12);
   b.Step(ReadAsked{kRead, kForever});
   EXPECT_EQ(b.Answer(kRead), nullptr);
-  Told(1, 12);
+  ReceiveReadIndex(1, 12);
   EXPECT_EQ(b.Answer(kRead), nullptr);
-  Told(2, 12);
+  ReceiveReadIndex(2, 12);
   EXPECT_NE(b.Answer(kRead), nullptr);
 }
 
 TEST_F(ReplicaReads, EchoARoundAtOnceAndOnce) {
   const Records round{.epoch = E(2), .end = 12, .round = 5};
-  const auto* ack = Find<SendAck>(b.Receive(link(), round));
+  const auto* ack = Find<SendAck>(b.FromUpstream(round));
   ASSERT_NE(ack, nullptr);
   EXPECT_EQ(ack->ack.round, 5u);
-  EXPECT_EQ(Count<SendAck>(b.Receive(link(), round)), 0);
+  EXPECT_EQ(Count<SendAck>(b.FromUpstream(round)), 0);
 }
 
 TEST_F(ReplicaReads, AskAgainOnTheNextStream) {
   b.Step(ReadAsked{kRead, At(5'000)});
   b.Step(CommitAsked{kCommit, E(2), 12, kForever});
-  Told(1, 14);
-  b.Step(LinkClosed{link(), "reset"});
-  ASSERT_NE(b.Answer(kCommit), nullptr);
-  EXPECT_EQ(b.Answer(kCommit)->outcome, ReadOutcome::kChanged);
+  ReceiveReadIndex(1, 14);
+  b.Step(LinkClosed{b.upstream(), "reset"});
+  EXPECT_EQ(b.Outcome(kCommit), ReadOutcome::kChanged);
   b.Progress(14);
   EXPECT_EQ(b.Answer(kRead), nullptr) << "what another stream said is void";
-  b.Step(Ticked{}, 1'000);  // dials
-  const auto* ack = Find<SendAck>(Join(14));
+  b.TickAt(1'000);  // dials
+  const auto* ack = Find<SendAck>(b.FromUpstream(WelcomeOf(history, 14, 12)));
   ASSERT_NE(ack, nullptr);
   const uint64_t again = ack->ack.read;
   EXPECT_GT(again, 1u);
-  Told(again, 14);
+  ReceiveReadIndex(again, 14);
   EXPECT_NE(b.Answer(kRead), nullptr);
 }
 
 TEST_F(ReplicaReads, WithoutAMasterTheyAreToldSo) {
   b.Step(ReadAsked{kRead, At(500)});
-  b.Step(LinkClosed{link(), "reset"});
-  b.Step(Ticked{}, 500);
-  ASSERT_NE(b.Answer(kRead), nullptr);
-  EXPECT_EQ(b.Answer(kRead)->outcome, ReadOutcome::kNoMaster);
+  b.Step(LinkClosed{b.upstream(), "reset"});
+  b.TickAt(500);
+  EXPECT_EQ(b.Outcome(kRead), ReadOutcome::kNoMaster);
 }
 
 TEST_F(ReplicaReads, ARecordIsWaitedFor) {
@@ -301,8 +248,7 @@ TEST_F(ReplicaReads, ARecordIsWaitedFor) {
   b.Progress(13);
   EXPECT_EQ(b.Answer(kRecord), nullptr);
   b.Progress(14);
-  ASSERT_NE(b.Answer(kRecord), nullptr);
-  EXPECT_EQ(b.Answer(kRecord)->outcome, ReadOutcome::kConfirmed);
+  EXPECT_EQ(b.Outcome(kRecord), ReadOutcome::kConfirmed);
 }
 
 // After a full sync that was given up. The log is complete, but not the data.
@@ -311,8 +257,7 @@ TEST_F(ReplicaReads, ARecordIsNotThereUntilTheDataAreLoaded) {
   b.Step(RecordAsked{kRecord, /*epoch=*/2, 14, kForever});
   EXPECT_EQ(b.Answer(kRecord), nullptr);
   b.Progress(14);
-  ASSERT_NE(b.Answer(kRecord), nullptr);
-  EXPECT_EQ(b.Answer(kRecord)->outcome, ReadOutcome::kConfirmed);
+  EXPECT_EQ(b.Outcome(kRecord), ReadOutcome::kConfirmed);
 }
 
 TEST_F(ReplicaReads, ARecordOfALaterEpochIsWaitedForOneThatWasReplacedIsLost) {
@@ -321,65 +266,55 @@ TEST_F(ReplicaReads, ARecordOfALaterEpochIsWaitedForOneThatWasReplacedIsLost) {
       << "this log may be the one that is replaced";
   b.Step(RecordAsked{kRecord, /*epoch=*/1, 12, kForever});
   EXPECT_EQ(b.Answer(kRecord), nullptr) << "epoch 2 has committed nothing";
-  Told(0, 12, /*commit=*/11);
+  ReceiveReadIndex(0, 12, /*commit=*/11);
   b.Step(Ticked{});
-  ASSERT_NE(b.Answer(kRecord), nullptr);
-  EXPECT_EQ(b.Answer(kRecord)->outcome, ReadOutcome::kLost);
+  EXPECT_EQ(b.Outcome(kRecord), ReadOutcome::kLost);
 }
 
 // Epoch 2 wrote at 12, and epoch 3 was won with a longer tail of epoch 1.
 TEST(LostRecord, MayHaveOneOfAnOlderEpochInItsPlace) {
-  Member b{"b"};
-  b.Step(ReplicaOfAsked{3, {E(3), "a", "a:1", IdOf("a")}});
-  const LinkId link = b->follower().link();
-  b.Receive(link, Welcome{.epoch = E(3),
-                          .lineage = kLineage,
-                          .history = H({{1, 1}, {3, 15}}),
-                          .configurations = Group(3),
-                          .from = 10,
-                          .target = 15,
-                          .nonce = kNonce});
+  ReadingMember b{"b"};
+  b.Follow("a", WelcomeOf(H({{1, 1}, {3, 15}}), 10, 15));
   b.Progress(15);
-  b.Receive(link, Records{.epoch = E(3), .commit = 15, .end = 15});
+  b.FromUpstream(Records{.epoch = E(3), .commit = 15, .end = 15});
   b.Step(RecordAsked{kRecord, /*epoch=*/2, 12, kForever});
-  ASSERT_NE(b.Answer(kRecord), nullptr);
-  EXPECT_EQ(b.Answer(kRecord)->outcome, ReadOutcome::kLost);
+  EXPECT_EQ(b.Outcome(kRecord), ReadOutcome::kLost);
 }
 
 // A read that meets a switch waits with this question.
 TEST_F(ReplicaReads, TheRecordBeforeTheFirstIsAlwaysThere) {
-  Told(0, 12, /*commit=*/11);
+  ReceiveReadIndex(0, 12, /*commit=*/11);
   b.Step(RecordAsked{kRecord, /*epoch=*/0, 0, kForever});
-  ASSERT_NE(b.Answer(kRecord), nullptr);
-  EXPECT_EQ(b.Answer(kRecord)->outcome, ReadOutcome::kConfirmed);
+  EXPECT_EQ(b.Outcome(kRecord), ReadOutcome::kConfirmed);
 }
 
 TEST_F(ReplicaReads, WhatWasSeenIsCommittedWhenTheMasterSaysSo) {
   b.Step(CommitAsked{kCommit, E(2), 12, kForever});
   EXPECT_EQ(b.Answer(kCommit), nullptr);
-  Told(0, 12, /*commit=*/12);
-  ASSERT_NE(b.Answer(kCommit), nullptr);
-  EXPECT_EQ(b.Answer(kCommit)->outcome, ReadOutcome::kConfirmed);
+  ReceiveReadIndex(0, 12, /*commit=*/12);
+  EXPECT_EQ(b.Outcome(kCommit), ReadOutcome::kConfirmed);
 }
+
+// "b" is at 10 of epoch 1, and has dialled a master whose epoch 2 begins at 5.
+class ReadsInAFullSync : public testing::Test {
+ protected:
+  ReadsInAFullSync() { b.ReplicaOf(E(2), "a"); }
+  // Ends with the tick that switches to a log which ends at `last`.
+  void SyncTo(uint64_t last) {
+    b.FromUpstream(WelcomeOf(H({{1, 1}, {2, 5}}), last, last, /*full=*/true));
+    b.FromUpstream(EntriesEnd{last});
+    ASSERT_NE(Find<CommitStaging>(b.TickAt(50)), nullptr);
+  }
+
+  ReadingMember b{"b"};
+};
 
 // Regression test: while a read waited, the step that replaced the log
 // acknowledged the end of the old log, which was longer. So the master assumed
 // that "b" held records that it had not even sent.
-TEST(DivergedReplica, AReadThatWaitsDoesNotAcknowledgeTheOldLogsEnd) {
-  Member b("b");  // at 10 of epoch 1
-  b.Step(ReplicaOfAsked{3, {E(2), "a", "a:1", IdOf("a")}});
-  const LinkId link = b->follower().link();
+TEST_F(ReadsInAFullSync, AReadThatWaitsDoesNotAcknowledgeTheOldLogsEnd) {
   b.Step(ReadAsked{kRead, kForever});
-  b.Receive(link, Welcome{.epoch = E(2),
-                          .lineage = kLineage,
-                          .history = H({{1, 1}, {2, 5}}),
-                          .configurations = Group(3),
-                          .full = true,
-                          .from = 8,
-                          .target = 8,
-                          .nonce = kNonce});
-  b.Receive(link, EntriesEnd{8});
-  ASSERT_NE(Find<CommitStaging>(b.Step(Ticked{}, 50)), nullptr);
+  SyncTo(8);
   EXPECT_EQ(Find<SendAck>(b.actions), nullptr) << "the tick that commits";
   ASSERT_NE(Find<SendAck>(b.Progress(8)), nullptr);
   EXPECT_EQ(Find<SendAck>(b.actions)->ack.held, 8u);
@@ -388,45 +323,20 @@ TEST(DivergedReplica, AReadThatWaitsDoesNotAcknowledgeTheOldLogsEnd) {
 
 // The same if the new log ends where the old one did, so that its end does not
 // change.
-TEST(DivergedReplica, AsksWithTheNextTickWhenItsLogHasTheSameEnd) {
-  Member b("b");
-  b.Step(ReplicaOfAsked{3, {E(2), "a", "a:1", IdOf("a")}});
-  const LinkId link = b->follower().link();
+TEST_F(ReadsInAFullSync, AsksWithTheNextTickWhenItsLogHasTheSameEnd) {
   b.Step(ReadAsked{kRead, kForever});
-  b.Receive(link, Welcome{.epoch = E(2),
-                          .lineage = kLineage,
-                          .history = H({{1, 1}, {2, 5}}),
-                          .configurations = Group(3),
-                          .full = true,
-                          .from = 10,
-                          .target = 10,
-                          .nonce = kNonce});
-  b.Receive(link, EntriesEnd{10});
-  ASSERT_NE(Find<CommitStaging>(b.Step(Ticked{}, 50)), nullptr);
-  ASSERT_NE(Find<SendAck>(b.Step(Ticked{}, 51)), nullptr);
+  SyncTo(10);
+  ASSERT_NE(Find<SendAck>(b.TickAt(51)), nullptr);
   EXPECT_NE(Find<SendAck>(b.actions)->ack.read, 0u);
 }
 
 // The new log has the same length, so its end does not change.
-TEST(DivergedReplica, FindsARecordInTheLogThatHasReplacedItsOwn) {
-  Member b("b");  // at 10 of epoch 1
-  b.Step(ReplicaOfAsked{3, {E(2), "a", "a:1", IdOf("a")}});
+TEST_F(ReadsInAFullSync, FindsARecordInTheLogThatHasReplacedItsOwn) {
   b.Step(RecordAsked{kRecord, /*epoch=*/2, 10, kForever});
-  const LinkId link = b->follower().link();
-  b.Receive(link, Welcome{.epoch = E(2),
-                          .lineage = kLineage,
-                          .history = H({{1, 1}, {2, 5}}),
-                          .configurations = Group(3),
-                          .full = true,
-                          .from = 10,
-                          .target = 10,
-                          .nonce = kNonce});
-  b.Receive(link, EntriesEnd{10});
-  ASSERT_NE(Find<CommitStaging>(b.Step(Ticked{}, 50)), nullptr);
+  SyncTo(10);
   EXPECT_EQ(b.Answer(kRecord), nullptr) << "the log's end is not known yet";
-  b.Step(Ticked{}, 100);
-  ASSERT_NE(b.Answer(kRecord), nullptr);
-  EXPECT_EQ(b.Answer(kRecord)->outcome, ReadOutcome::kConfirmed);
+  b.TickAt(100);
+  EXPECT_EQ(b.Outcome(kRecord), ReadOutcome::kConfirmed);
 }
 
 }  // namespace

@@ -70,6 +70,19 @@ inline MemberState Fresh(const std::string& name) {
       .group = "g", .name = name, .id = IdOf(name), .configurations = names};
 }
 
+// From the master of the last epoch of `history`, whose log ends at `target`.
+inline Welcome WelcomeOf(const History& history, uint64_t from, uint64_t target,
+                         bool full = false) {
+  return {.epoch = history.last_epoch(),
+          .lineage = kLineage,
+          .history = history,
+          .configurations = Group(3),
+          .full = full,
+          .from = from,
+          .target = target,
+          .nonce = kNonce};
+}
+
 inline MonoTime At(int64_t ms) { return MonoTime{} + absl::Milliseconds(ms); }
 
 // The first action of type T, or null.

@@ -1,7 +1,6 @@
 // Tests of how a master changes the members, with real cores, one at a time.
 #include "gtest/gtest.h"
-#include "replication/core/replication_core.h"
-#include "tests/replication/core/core_test_values.h"
+#include "tests/replication/core/test_member.h"
 
 namespace vigil::replication {
 namespace {
@@ -14,49 +13,28 @@ constexpr Token kAsked = 50;
 // members, "d" a newcomer. Records that "a" appends are in its log at once.
 class Changing : public testing::Test {
  protected:
-  Changing()
-      : core_({.address = "a:1"}, Formed("a", H({{1, 1}}), E(1)), 10, kNonce,
-              1) {
-    Step(FenceAsked{1, {E(2)}});
-    Step(PromoteAsked{2,
-                      {.epoch = E(2),
-                       .position = {E(1), 10},
-                       .nonce = kNonce,
-                       .configuration = Group(3)}});
-    Progress(11);
-  }
+  Changing() { a.BecomeMaster(); }
 
   void Step(Event event) {
-    actions_ = core_.Step(std::move(event), now_);
-    for (const Action& action : Actions(actions_)) {
-      if (const auto* persist = std::get_if<Persist>(&action))
-        on_disk_ = persist->state;
+    for (const Action& action : Actions(a.Step(std::move(event)))) {
       if (const auto* answer = std::get_if<AnswerChange>(&action))
         answers_.push_back(answer->status);
       if (const auto* append = std::get_if<AppendConfiguration>(&action)) {
         appended_.push_back(*DecodeConfiguration(append->record));
-        Step(ConfigurationAppended{++last_});
-        Progress(last_);
+        Step(ConfigurationAppended{a.last + 1});
+        Append();
       }
     }
   }
-  void Progress(uint64_t last) {
-    last_ = last;
-    Step(LogProgressed{last, last, last});
+  void Append() {
+    ++a.last;
+    Step(LogProgressed{a.last, a.last, a.last});
   }
   void Follow(const std::string& name) { Follow(name, IdOf(name)); }
   void Follow(const std::string& name, NodeId id) {
-    Step(MessageReceived{.link = id.value,
-                         .message = Hello{.group = "g",
-                                          .name = name,
-                                          .address = name + ":1",
-                                          .id = id,
-                                          .lineage = kLineage,
-                                          .epoch = E(2),
-                                          .position = {E(1), 10},
-                                          .history = H({{1, 1}}),
-                                          .nonce = 5},
-                         .log_holds_from = 1});
+    Hello hello = HelloOf(name);
+    hello.id = id;
+    Step(MessageReceived{id.value, hello, /*log_holds_from=*/1});
   }
   void Holds(const std::string& name, uint64_t index) {
     Step(MessageReceived{
@@ -68,22 +46,18 @@ class Changing : public testing::Test {
     Step(ChangeAsked{kAsked, {kind, name, by}, At(1000)});
   }
   void TickAt(int64_t ms) {
-    now_ = At(ms);
+    a.now = At(ms);
     Step(Ticked{});
   }
   // Lets b and c follow, and commits the epoch record.
   void Settle() {
     Follow("b");
     Follow("c");
-    Holds("b", last_);
-    Holds("c", last_);
+    Holds("b", a.last);
+    Holds("c", a.last);
   }
 
-  MonoTime now_ = At(0);
-  uint64_t last_ = 10;
-  ReplicationCore core_;
-  Actions actions_;
-  MemberState on_disk_;
+  TestMember a{"a"};
   std::vector<absl::Status> answers_;
   std::vector<Configuration> appended_;
 };
@@ -99,9 +73,9 @@ TEST_F(Changing, ANewcomerIsNamedWhenItHasCaughtUp) {
   Holds("d", 11);
   ASSERT_EQ(appended_.size(), 1u);
   EXPECT_TRUE(appended_[0].joint());
-  EXPECT_EQ(core_.configuration(), appended_[0]) << "in force from its append";
-  EXPECT_EQ(on_disk_.configurations.newest_index(), 12u);
-  EXPECT_FALSE(on_disk_.appending.has_value());
+  EXPECT_EQ(a->configuration(), appended_[0]) << "in force from its append";
+  EXPECT_EQ(a.on_disk.configurations.newest_index(), 12u);
+  EXPECT_FALSE(a.on_disk.appending.has_value());
 
   Holds("d", 12);
   EXPECT_EQ(appended_.size(), 1u) << "two of four";
@@ -167,11 +141,11 @@ TEST_F(Changing, AMasterThatIsRemovedStepsDownWhenThatIsCommitted) {
   Holds("b", 12);
   Holds("c", 12);
   ASSERT_EQ(appended_.size(), 2u);
-  EXPECT_TRUE(core_.is_master());
+  EXPECT_TRUE(a->is_master());
   Holds("b", 13);
-  EXPECT_TRUE(core_.is_master()) << "it does not count itself";
+  EXPECT_TRUE(a->is_master()) << "it does not count itself";
   Holds("c", 13);
-  EXPECT_FALSE(core_.is_master());
+  EXPECT_FALSE(a->is_master());
   ASSERT_EQ(answers_.size(), 1u);
   EXPECT_TRUE(answers_[0].ok());
 }
@@ -182,7 +156,7 @@ TEST_F(Changing, TheDeadlineSaysWhetherItHasBegun) {
   TickAt(1000);
   ASSERT_EQ(answers_.size(), 1u);
   EXPECT_TRUE(absl::IsUnavailable(answers_[0])) << answers_[0];
-  now_ = At(0);
+  a.now = At(0);
   Ask(Kind::kRemove, "c");
   TickAt(1000);
   ASSERT_EQ(answers_.size(), 2u);
@@ -193,7 +167,7 @@ TEST_F(Changing, TheDeadlineSaysWhetherItHasBegun) {
 
 TEST_F(Changing, NoneBeginsAfterItsDeadline) {
   Settle();
-  now_ = At(1000);
+  a.now = At(1000);
   Ask(Kind::kRemove, "c");
   EXPECT_TRUE(appended_.empty());
   ASSERT_EQ(answers_.size(), 1u);
@@ -219,38 +193,14 @@ TEST(InheritedChange, IsCompletedByTheNextMaster) {
   joint.before = joint.members;
   joint.members.pop_back();
   state.configurations.Append(10, joint);
-  ReplicationCore core({.address = "a:1"}, state, 10, kNonce, 1);
-  EXPECT_EQ(core.ViewAt(10).configuration, joint);
-  EXPECT_EQ(core.ViewAt(9).configuration, Group(3)) << "after a truncation";
-  core.Step(FenceAsked{1, {E(2)}}, At(0));
-  core.Step(PromoteAsked{2,
-                         {.epoch = E(2),
-                          .position = {E(1), 10},
-                          .nonce = kNonce,
-                          .configuration = Group(5)}},
-            At(0));
-  ASSERT_TRUE(core.is_master());
-  EXPECT_EQ(
-      Find<AppendConfiguration>(core.Step(LogProgressed{11, 11, 11}, At(1))),
-      nullptr);
-  core.Step(MessageReceived{.link = 2,
-                            .message = Hello{.group = "g",
-                                             .name = "b",
-                                             .id = IdOf("b"),
-                                             .lineage = kLineage,
-                                             .epoch = E(2),
-                                             .position = {E(1), 10},
-                                             .history = H({{1, 1}}),
-                                             .nonce = 5},
-                            .log_holds_from = 1},
-            At(1));
-  const Actions actions =
-      core.Step(MessageReceived{.link = 2,
-                                .message = ReplicaAck{.epoch = E(2),
-                                                      .held = 11,
-                                                      .durable = 11,
-                                                      .formed = true}},
-                At(2));
+  TestMember a(state, 10);
+  EXPECT_EQ(a->ViewAt(10).configuration, joint);
+  EXPECT_EQ(a->ViewAt(9).configuration, Group(3)) << "after a truncation";
+  a.BecomeMaster();
+  EXPECT_EQ(Find<AppendConfiguration>(a.actions), nullptr);
+  a.Receive(2, HelloOf("b"));
+  const Actions& actions =
+      a.Receive(2, ReplicaAck{E(2), 11, 11, /*formed=*/true});
   EXPECT_TRUE((Precedes<Persist, AppendConfiguration>(actions)))
       << "on disk before it is in the log";
   const auto* persist = Find<Persist>(actions);
@@ -263,9 +213,9 @@ TEST_F(Changing, AWipedMemberThatIsAlwaysALittleBehindGetsItsPlaceBack) {
   Follow("b");
   Follow("c", IdOf("x"));
   const auto write = [&] {
-    Progress(last_ + 1);
-    Holds("b", last_);
-    Holds("x", last_ - 1);
+    Append();
+    Holds("b", a.last);
+    Holds("x", a.last - 1);
     TickAt(1);
   };
   write();

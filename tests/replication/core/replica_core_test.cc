@@ -11,39 +11,36 @@ namespace {
 
 // Replica "b" follows "a", the master of epoch 3, which begins at index 20. The
 // log of "b" ends at 25. The test moves `last` as the engine would.
-class Follower : public testing::Test {
+class ReplicaTest : public testing::Test {
  protected:
-  explicit Follower(MemberState initial = Formed("b", H({{1, 1}, {3, 20}}),
-                                                 E(3)),
-                    uint64_t log_end = 25)
-      : state(std::move(initial)), last(log_end) {
-    core.Follow(master, last, At(0), actions);
+  explicit ReplicaTest(MemberState initial = Formed("b", H({{1, 1}, {3, 20}}),
+                                                    E(3)),
+                       uint64_t log_end = 25, const Options& with = {})
+      : options(with), state(std::move(initial)), last(log_end) {
+    Follow(master);
     link = core.link();
   }
 
-  // Passes a message to the core, and returns its actions.
+  // Each passes an event to the core, and returns the actions that it causes.
+  const Actions& Follow(const MasterInfo& whom, int64_t ms = 0) {
+    core.Follow(whom, last, At(ms), Cleared());
+    return actions;
+  }
   const Actions& Receive(Message message, int64_t ms = 1) {
-    actions.clear();
     MessageReceived event{.link = link, .message = std::move(message)};
-    core.OnMessage(event, {.last = last, .held = last, .durable = last}, At(ms),
-                   actions);
+    core.OnMessage(event, {last, last, last, 0, loading}, At(ms), Cleared());
     return actions;
   }
   const Actions& Tick(int64_t ms) {
+    core.OnTick({last, last, last}, At(ms), Cleared());
+    return actions;
+  }
+  Actions& Cleared() {
     actions.clear();
-    core.OnTick({.last = last, .held = last, .durable = last}, At(ms), actions);
     return actions;
   }
 
-  Welcome Continue() const {
-    return {.epoch = E(3),
-            .lineage = kLineage,
-            .history = H({{1, 1}, {3, 20}}),
-            .configurations = Group(3),
-            .from = last,
-            .target = 30,
-            .nonce = kNonce};
-  }
+  Welcome Continue() const { return WelcomeOf(H({{1, 1}, {3, 20}}), last, 30); }
   Welcome Full() const {
     Welcome welcome = Continue();
     welcome.full = true;
@@ -64,14 +61,15 @@ class Follower : public testing::Test {
   const MasterInfo master{E(3), "a", "a:1", IdOf("a")};
   MemberState state;
   uint64_t last;
+  bool loading = false;
   ReplicaCore core{options, kNonce, state};
   Actions actions;
   LinkId link = 0;
 };
 
-class UnformedFollower : public Follower {
+class UnformedReplica : public ReplicaTest {
  protected:
-  UnformedFollower() : Follower(Lost(), 25) {}
+  UnformedReplica() : ReplicaTest(Lost(), 25) {}
   static MemberState Lost() {
     MemberState state = Formed("b", H({{1, 1}, {3, 20}}), E(3));
     state.formed = false;
@@ -79,16 +77,17 @@ class UnformedFollower : public Follower {
   }
 };
 
-class NewFollower : public Follower {
+class NewReplica : public ReplicaTest {
  protected:
-  NewFollower() : Follower(Fresh("b"), 0) {}
+  NewReplica() : ReplicaTest(Fresh("b"), 0) {}
 };
 
 // An old master. In its epoch 2 it wrote the records 15 to 25, which the group
 // does not have.
-class DivergedFollower : public Follower {
+class DivergedReplica : public ReplicaTest {
  protected:
-  DivergedFollower() : Follower(Formed("b", H({{1, 1}, {2, 15}}), E(3)), 25) {}
+  DivergedReplica()
+      : ReplicaTest(Formed("b", H({{1, 1}, {2, 15}}), E(3)), 25) {}
 
   Welcome Rewind() const {
     Welcome welcome = Continue();
@@ -98,15 +97,15 @@ class DivergedFollower : public Follower {
   }
   // Reports the keys that the shell found in the tail.
   const Actions& TailRead(std::vector<std::string> keys, int64_t ms = 1) {
-    actions.clear();
-    core.OnTailRead(std::move(keys), At(ms), actions);
+    core.OnTailRead(std::move(keys), At(ms), Cleared());
     return actions;
   }
 };
 
 // A read replica "r" that follows "b" instead of "a", the master.
-class ChainedFollower : public testing::Test {
+class ChainedReplica : public ReplicaTest {
  protected:
+  ChainedReplica() : ReplicaTest(Reader(), 25, {.replicate_from = "b:1"}) {}
   static MemberState Reader() {
     MemberState state = Formed("r", H({{1, 1}, {3, 20}}), E(3));
     Configuration group = Group(3);
@@ -116,33 +115,17 @@ class ChainedFollower : public testing::Test {
   }
   // Returns the address that it dials in the tick at `ms`; empty if none.
   std::string DialsAt(int64_t ms) {
-    actions.clear();
-    core.OnTick({.last = 25, .held = 25, .durable = 25}, At(ms), actions);
-    const Dial* dial = Find<Dial>(actions);
+    const Dial* dial = Find<Dial>(Tick(ms));
     return dial == nullptr ? "" : dial->address;
   }
   void Welcomed(int64_t ms, bool full = false) {
-    MessageReceived event{
-        .link = core.link(),
-        .message = Welcome{.epoch = E(3),
-                           .lineage = kLineage,
-                           .history = H({{1, 1}, {3, 20}}),
-                           .configurations = Reader().configurations,
-                           .full = full,
-                           .from = 25,
-                           .target = 25,
-                           .nonce = kNonce}};
-    core.OnMessage(event, {.last = 25, .held = 25, .durable = 25}, At(ms),
-                   actions);
+    Welcome welcome = WelcomeOf(state.history, 25, 25, full);
+    welcome.configurations = Reader().configurations;
+    Receive(welcome, ms);
   }
-
-  MemberState state = Reader();
-  ReplicaCore core{Options{.replicate_from = "b:1"}, kNonce, state};
-  Actions actions;
 };
 
-TEST_F(ChainedFollower, DialsTheOtherReplicaAndTheMasterWhenThatOneIsAway) {
-  core.Follow({E(3), "a", "a:1", IdOf("a")}, 25, At(0), actions);
+TEST_F(ChainedReplica, DialsTheOtherReplicaAndTheMasterWhenThatOneIsAway) {
   const Dial* dial = Find<Dial>(actions);
   ASSERT_NE(dial, nullptr);
   EXPECT_EQ(dial->address, "b:1");
@@ -163,8 +146,7 @@ TEST_F(ChainedFollower, DialsTheOtherReplicaAndTheMasterWhenThatOneIsAway) {
   EXPECT_TRUE(core.chained());
 }
 
-TEST_F(ChainedFollower, AsAMemberItFollowsTheMaster) {
-  core.Follow({E(3), "a", "a:1", IdOf("a")}, 25, At(0), actions);
+TEST_F(ChainedReplica, AsAMemberItFollowsTheMaster) {
   Welcomed(1);
   ASSERT_TRUE(core.chained());
   // A record that arrives through the chain makes it a member.
@@ -174,15 +156,14 @@ TEST_F(ChainedFollower, AsAMemberItFollowsTheMaster) {
   EXPECT_EQ(DialsAt(200), "a:1");
 }
 
-TEST_F(ChainedFollower, ThatLostItsTailFollowsTheMaster) {
+TEST_F(ChainedReplica, ThatLostItsTailFollowsTheMaster) {
+  core.Stop("restarted", actions);
   state.formed = false;
-  core.Follow({E(3), "a", "a:1", IdOf("a")}, 25, At(0), actions);
-  EXPECT_EQ(Find<Dial>(actions)->address, "a:1");
+  EXPECT_EQ(Find<Dial>(Follow(master))->address, "a:1");
 }
 
 // With another source the full sync would have to begin again.
-TEST_F(ChainedFollower, GoesOnWithAFullSyncWhereItBegan) {
-  core.Follow({E(3), "a", "a:1", IdOf("a")}, 25, At(0), actions);
+TEST_F(ChainedReplica, GoesOnWithAFullSyncWhereItBegan) {
   core.OnLinkClosed("refused", At(1), actions);
   ASSERT_EQ(DialsAt(100), "a:1");
   Welcomed(100, /*full=*/true);
@@ -192,7 +173,7 @@ TEST_F(ChainedFollower, GoesOnWithAFullSyncWhereItBegan) {
   EXPECT_TRUE(Find<Dial>(actions)->hello.staged.has_value());
 }
 
-TEST_F(Follower, DialsWithWhatItIs) {
+TEST_F(ReplicaTest, DialsWithWhatItIs) {
   const Dial* dial = Find<Dial>(actions);
   ASSERT_NE(dial, nullptr);
   EXPECT_TRUE(dial->link & kOutboundLink);
@@ -204,20 +185,18 @@ TEST_F(Follower, DialsWithWhatItIs) {
   EXPECT_TRUE(dial->hello.formed);
 }
 
-TEST_F(Follower, ToldTheSameAgainItGoesOn) {
-  actions.clear();
-  core.Follow(master, last, At(1), actions);
+TEST_F(ReplicaTest, ToldTheSameAgainItGoesOn) {
+  Follow(master, 1);
   EXPECT_TRUE(actions.empty());
 }
 
-TEST_F(Follower, ToldOfAnotherItClosesTheLinkAndDials) {
-  actions.clear();
-  core.Follow({E(4), "c", "c:1", IdOf("c")}, last, At(1), actions);
+TEST_F(ReplicaTest, ToldOfAnotherItClosesTheLinkAndDials) {
+  Follow({E(4), "c", "c:1", IdOf("c")}, 1);
   EXPECT_TRUE((Precedes<CloseLink, Dial>(actions)));
   EXPECT_NE(core.link(), link);
 }
 
-TEST_F(Follower, ContinuesWhereItsLogEnds) {
+TEST_F(ReplicaTest, ContinuesWhereItsLogEnds) {
   EXPECT_EQ(Find<CloseLink>(Receive(Continue())), nullptr);
   EXPECT_TRUE(core.linked());
   const Apply* apply = Find<Apply>(Receive(Log(26, 28)));
@@ -227,7 +206,7 @@ TEST_F(Follower, ContinuesWhereItsLogEnds) {
   EXPECT_EQ(core.master_last(), 28u);
 }
 
-TEST_F(DivergedFollower, KeepsItsOldStateUntilTheNewOneIsExact) {
+TEST_F(DivergedReplica, KeepsItsOldStateUntilTheNewOneIsExact) {
   const MemberState before = state;
   const BeginStaging* begin = Find<BeginStaging>(Receive(Full()));
   ASSERT_NE(begin, nullptr);
@@ -253,13 +232,13 @@ TEST_F(DivergedFollower, KeepsItsOldStateUntilTheNewOneIsExact) {
   EXPECT_EQ(core.full_syncs(), 1u);
 }
 
-TEST_F(DivergedFollower, IsNotExactBelowTheIndexOfItsHello) {
+TEST_F(DivergedReplica, IsNotExactBelowTheIndexOfItsHello) {
   Receive(Full());
   Receive(EntriesEnd{30});
   Welcome ahead = Full();
   EXPECT_NE(Find<CommitStaging>(Tick(2)), nullptr);
 
-  // The master's log ended at 40 when it read the Hello, wherever its walk
+  // The master's log ended at 40 when it read the Hello, wherever its snapshot
   // began.
   core.OnLinkClosed("", At(3), actions);
   Tick(1000);
@@ -275,13 +254,12 @@ TEST_F(DivergedFollower, IsNotExactBelowTheIndexOfItsHello) {
 // Regression test: the state was changed in the step of the last StageLog. If
 // that action failed, the member had the new history with the old log, and
 // reported a position that it did not have.
-TEST_F(DivergedFollower, AFailureOfTheLastPieceLeavesTheOldState) {
+TEST_F(DivergedReplica, AFailureOfTheLastPieceLeavesTheOldState) {
   const MemberState before = state;
   Receive(Full());
   Receive(EntriesEnd{33});
   EXPECT_EQ(Find<CommitStaging>(Receive(Log(31, 33))), nullptr);
-  actions.clear();
-  core.OnApplyFailed("not records", At(1), actions);
+  core.OnApplyFailed("not records", At(1), Cleared());
   EXPECT_EQ(state, before);
   EXPECT_NE(Find<DropStaging>(actions), nullptr);
   EXPECT_EQ(Find<CommitStaging>(Tick(1000)), nullptr);
@@ -289,19 +267,18 @@ TEST_F(DivergedFollower, AFailureOfTheLastPieceLeavesTheOldState) {
 
 // Regression test: the end of the old log, which was longer than the new one,
 // was acknowledged in the new epoch.
-TEST_F(DivergedFollower, AcknowledgesTheNewLogOnlyWhenToldWhereItEnds) {
+TEST_F(DivergedReplica, AcknowledgesTheNewLogOnlyWhenToldWhereItEnds) {
   Receive(Full());
   Receive(EntriesEnd{30});
   EXPECT_EQ(Find<SendAck>(Tick(500)), nullptr) << "the tick that commits";
-  actions.clear();
-  core.OnProgress({.last = 30, .held = 30, .durable = 30}, At(501), actions);
+  core.OnProgress({.last = 30, .held = 30, .durable = 30}, At(501), Cleared());
   ASSERT_NE(Find<SendAck>(actions), nullptr);
   EXPECT_EQ(Find<SendAck>(actions)->ack.held, 30u);
 }
 
 // --- A full sync that goes on
 
-TEST_F(DivergedFollower, GoesOnWithAFullSyncWhoseStreamBroke) {
+TEST_F(DivergedReplica, GoesOnWithAFullSyncWhoseStreamBroke) {
   const engine::SnapshotCursor begin{.shard = 3, .position = 5};
   const engine::SnapshotCursor at{.shard = 7, .position = 9};
   Welcome welcome = Full();
@@ -310,8 +287,7 @@ TEST_F(DivergedFollower, GoesOnWithAFullSyncWhoseStreamBroke) {
   Receive(Log(31, 33));
   Receive(Entries{"entries", at, 33});
   EXPECT_EQ(Find<StageEntries>(actions)->floor, 33u);
-  actions.clear();
-  core.OnLinkClosed("gone", At(2), actions);
+  core.OnLinkClosed("gone", At(2), Cleared());
   EXPECT_EQ(Find<DropStaging>(actions), nullptr);
   EXPECT_FALSE(core.replacing());
 
@@ -342,21 +318,19 @@ TEST_F(DivergedFollower, GoesOnWithAFullSyncWhoseStreamBroke) {
   EXPECT_EQ(core.resumed_syncs(), 1u);
 }
 
-TEST_F(DivergedFollower, ToldTheSameAgainItGoesOnWithWhatIsStaged) {
+TEST_F(DivergedReplica, ToldTheSameAgainItGoesOnWithWhatIsStaged) {
   Receive(Full());
   core.OnLinkClosed("gone", At(2), actions);
-  actions.clear();
-  core.Follow(master, last, At(3), actions);  // the sentinel repeats this
+  Follow(master, 3);  // the sentinel repeats this
   EXPECT_EQ(Find<DropStaging>(actions), nullptr);
   ASSERT_NE(Find<Dial>(actions), nullptr) << "at once";
   EXPECT_TRUE(Find<Dial>(actions)->hello.staged.has_value());
 }
 
-TEST_F(DivergedFollower, AfterTheWalkOnlyTheLogIsMissing) {
+TEST_F(DivergedReplica, AfterTheSnapshotOnlyTheLogIsMissing) {
   Receive(Full());
   Receive(EntriesEnd{33});
-  actions.clear();
-  core.OnLinkClosed("gone", At(2), actions);
+  core.OnLinkClosed("gone", At(2), Cleared());
   EXPECT_TRUE(Find<Dial>(Tick(1000))->hello.staged->walked);
   Welcome welcome = Full();
   welcome.resumed = true;
@@ -365,7 +339,7 @@ TEST_F(DivergedFollower, AfterTheWalkOnlyTheLogIsMissing) {
   EXPECT_NE(Find<CommitStaging>(Tick(3)), nullptr);
 }
 
-TEST_F(DivergedFollower, WhatIsStagedIsDroppedWhenItIsOfNoUse) {
+TEST_F(DivergedReplica, WhatIsStagedIsDroppedWhenItIsOfNoUse) {
   struct Case {
     const char* why;
     std::function<void()> happens;
@@ -387,19 +361,14 @@ TEST_F(DivergedFollower, WhatIsStagedIsDroppedWhenItIsOfNoUse) {
        }},
       {"another master",
        [&] {
-         actions.clear();
-         core.Follow({E(4), "c", "c:1", IdOf("c")}, last, At(1), actions);
+         Follow({E(4), "c", "c:1", IdOf("c")}, 1);
        }},
-      {"a fence",
-       [&] {
-         actions.clear();
-         core.Stop("fenced", actions);
-       }},
+      {"a fence", [&] { core.Stop("fenced", Cleared()); }},
   };
   for (const Case& c : cases) {
     SCOPED_TRACE(c.why);
     core.Stop("the next case", actions);
-    core.Follow(master, last, At(0), actions);
+    Follow(master, 0);
     Receive(Full());
     core.OnLinkClosed("gone", At(2), actions);
     Tick(1000);
@@ -410,37 +379,30 @@ TEST_F(DivergedFollower, WhatIsStagedIsDroppedWhenItIsOfNoUse) {
   }
 }
 
-TEST_F(DivergedFollower, BadDataIsNotGoneOnWith) {
+TEST_F(DivergedReplica, BadDataIsNotGoneOnWith) {
   Receive(Full());
-  actions.clear();
-  core.OnApplyFailed("not entries", At(2), actions);
+  core.OnApplyFailed("not entries", At(2), Cleared());
   EXPECT_NE(Find<DropStaging>(actions), nullptr);
   EXPECT_FALSE(Find<Dial>(Tick(1000))->hello.staged.has_value());
 }
 
 // --- A replica that has freed its old data for a full sync
 
-TEST_F(DivergedFollower, WhileItLoadsItsOldDataItOnlyTakesAFullSync) {
+TEST_F(DivergedReplica, WhileItLoadsItsOldDataItOnlyTakesAFullSync) {
+  loading = true;
   for (const Welcome& welcome : {Continue(), Rewind()}) {
-    actions.clear();
-    MessageReceived event{.link = core.link(), .message = welcome};
-    const LogProgressed loading{
-        .last = last, .held = last, .durable = last, .loading = true};
-    core.OnMessage(event, loading, At(1), actions);
+    Receive(welcome);
     EXPECT_NE(Find<CloseLink>(actions), nullptr);
     EXPECT_EQ(Find<BeginRewind>(actions), nullptr);
     EXPECT_FALSE(core.linked());
     ASSERT_NE(Find<Dial>(Tick(100'000)), nullptr) << "it tries again";
   }
-  actions.clear();
-  MessageReceived event{.link = core.link(), .message = Full()};
-  core.OnMessage(event, {.last = last, .loading = true}, At(1), actions);
-  EXPECT_NE(Find<BeginStaging>(actions), nullptr);
+  EXPECT_NE(Find<BeginStaging>(Receive(Full())), nullptr);
 }
 
 // --- Rewinding
 
-TEST_F(DivergedFollower, RewindsKeyByKeyThenByTheLog) {
+TEST_F(DivergedReplica, RewindsKeyByKeyThenByTheLog) {
   const MemberState before = state;
   Receive(Rewind());
   ASSERT_TRUE((Precedes<KeepDropped, BeginRewind>(actions)));
@@ -473,7 +435,7 @@ TEST_F(DivergedFollower, RewindsKeyByKeyThenByTheLog) {
   EXPECT_EQ(core.full_syncs(), 0u);
 }
 
-TEST_F(DivergedFollower, ARewindIsNotExactBelowTheIndexOfItsHello) {
+TEST_F(DivergedReplica, ARewindIsNotExactBelowTheIndexOfItsHello) {
   Welcome welcome = Rewind();
   welcome.target = 40;
   Receive(welcome);
@@ -485,34 +447,31 @@ TEST_F(DivergedFollower, ARewindIsNotExactBelowTheIndexOfItsHello) {
   EXPECT_NE(Find<CommitStaging>(Tick(3)), nullptr);
 }
 
-TEST_F(DivergedFollower, AfterARewindThatFailedItAsksForAFullSync) {
+TEST_F(DivergedReplica, AfterARewindThatFailedItAsksForAFullSync) {
   const MemberState before = state;
   Receive(Rewind());
-  actions.clear();
-  core.OnApplyFailed("record 20 empties databases", At(1), actions);
+  core.OnApplyFailed("record 20 empties databases", At(1), Cleared());
   EXPECT_TRUE((Precedes<DropStaging, CloseLink>(actions)));
   EXPECT_EQ(state, before);
-  core.Follow(master, last, At(2), actions);  // the sentinel repeats this
+  Follow(master, 2);  // the sentinel repeats this
   const Dial* dial = Find<Dial>(actions);
   ASSERT_NE(dial, nullptr);
   EXPECT_TRUE(dial->hello.no_rewind);
   EXPECT_NE(Find<BeginStaging>(Receive(Full(), 1001)), nullptr);
 
-  actions.clear();
-  core.Follow({E(4), "c", "c:1", IdOf("c")}, last, At(1002), actions);
+  Follow({E(4), "c", "c:1", IdOf("c")}, 1002);
   EXPECT_FALSE(Find<Dial>(actions)->hello.no_rewind) << "another master";
 }
 
-TEST_F(DivergedFollower, ABrokenLinkIsNoReasonNotToRewind) {
+TEST_F(DivergedReplica, ABrokenLinkIsNoReasonNotToRewind) {
   Receive(Rewind());
   TailRead({"keys"});
-  actions.clear();
-  core.OnLinkClosed("gone", At(1), actions);
+  core.OnLinkClosed("gone", At(1), Cleared());
   EXPECT_NE(Find<DropStaging>(actions), nullptr);
   EXPECT_FALSE(Find<Dial>(Tick(1000))->hello.no_rewind);
 }
 
-TEST_F(DivergedFollower, ARewindToAnotherPlaceThanItsOwnIsRefused) {
+TEST_F(DivergedReplica, ARewindToAnotherPlaceThanItsOwnIsRefused) {
   for (const uint64_t from : {0, 13, 15, 25, 26}) {
     Welcome welcome = Rewind();
     welcome.from = from;
@@ -522,7 +481,7 @@ TEST_F(DivergedFollower, ARewindToAnotherPlaceThanItsOwnIsRefused) {
   }
 }
 
-TEST_F(DivergedFollower, WhatComesOutOfOrderEndsARewind) {
+TEST_F(DivergedReplica, WhatComesOutOfOrderEndsARewind) {
   struct Case {
     const char* why;
     enum { kBegun, kAsked, kAnswered } after;
@@ -558,36 +517,34 @@ Configuration Changed() {
   return changed;
 }
 
-TEST_F(Follower, AConfigurationIsOnDiskBeforeItsRecordIsApplied) {
+TEST_F(ReplicaTest, AConfigurationIsOnDiskBeforeItsRecordIsApplied) {
   Receive(Continue());
-  actions.clear();
   MessageReceived event{.link = link,
                         .message = Log(26, 28),
                         .configurations = {{27, Changed()}}};
   core.OnMessage(event, {.last = last, .held = last, .durable = last}, At(2),
-                 actions);
+                 Cleared());
   EXPECT_TRUE((Precedes<Persist, Apply>(actions)));
   EXPECT_EQ(state.configurations.At(26), Group(3)) << "not in the log yet";
   EXPECT_EQ(state.configurations.At(27), Changed());
 }
 
-TEST_F(Follower, AConfigurationThatTheWelcomeHadCostsNothing) {
+TEST_F(ReplicaTest, AConfigurationThatTheWelcomeHadCostsNothing) {
   Welcome welcome = Continue();
   welcome.configurations.Append(27, Changed());
   Receive(welcome);
-  actions.clear();
   MessageReceived event{.link = link,
                         .message = Log(26, 28),
                         .configurations = {{27, Changed()}}};
   core.OnMessage(event, {.last = last, .held = last, .durable = last}, At(2),
-                 actions);
+                 Cleared());
   EXPECT_EQ(Find<Persist>(actions), nullptr);
   EXPECT_NE(Find<Apply>(actions), nullptr);
 }
 
 // Regression test: a configuration that was recorded between the answer to the
-// Hello and the beginning of the walk was in neither.
-TEST_F(Follower, AFullSyncWhoseLogBeginsBehindItsHelloIsRefused) {
+// Hello and the beginning of the snapshot was in neither.
+TEST_F(ReplicaTest, AFullSyncWhoseLogBeginsBehindItsHelloIsRefused) {
   Welcome welcome = Full();
   welcome.from = welcome.target + 1;
   Receive(welcome);
@@ -595,7 +552,7 @@ TEST_F(Follower, AFullSyncWhoseLogBeginsBehindItsHelloIsRefused) {
   EXPECT_NE(Find<CloseLink>(actions), nullptr);
 }
 
-TEST_F(Follower, AWelcomeThatDoesNotFitEndsTheLink) {
+TEST_F(ReplicaTest, AWelcomeThatDoesNotFitEndsTheLink) {
   struct Case {
     const char* why;
     void (*change)(Welcome&);
@@ -625,10 +582,10 @@ TEST_F(Follower, AWelcomeThatDoesNotFitEndsTheLink) {
   }
 }
 
-TEST_F(Follower, WhatComesOutOfOrderEndsTheLink) {
+TEST_F(ReplicaTest, WhatComesOutOfOrderEndsTheLink) {
   struct Case {
     const char* why;
-    enum { kDialled, kStreaming, kStaging, kWalked } after;
+    enum { kDialled, kStreaming, kStaging, kSnapshotEnded } after;
     Message message;
   };
   Records other_epoch = Log(26, 26);
@@ -647,14 +604,14 @@ TEST_F(Follower, WhatComesOutOfOrderEndsTheLink) {
       {"an ack", Case::kStreaming, ReplicaAck{}},
       {"a gap in the staged log", Case::kStaging, Log(32, 32)},
       {"an end at nothing", Case::kStaging, EntriesEnd{0}},
-      {"entries after their end", Case::kWalked, Entries{"e"}},
-      {"a second end", Case::kWalked, EntriesEnd{40}},
+      {"entries after their end", Case::kSnapshotEnded, Entries{"e"}},
+      {"a second end", Case::kSnapshotEnded, EntriesEnd{40}},
   };
   for (const Case& c : cases) {
     SCOPED_TRACE(c.why);
     if (c.after == Case::kStreaming) Receive(Continue());
     if (c.after >= Case::kStaging) Receive(Full());
-    if (c.after == Case::kWalked) Receive(EntriesEnd{31});
+    if (c.after == Case::kSnapshotEnded) Receive(EntriesEnd{31});
     Receive(c.message);
     EXPECT_NE(Find<CloseLink>(actions), nullptr);
     EXPECT_EQ(Count<DropStaging>(actions), c.after >= Case::kStaging ? 1 : 0);
@@ -663,7 +620,7 @@ TEST_F(Follower, WhatComesOutOfOrderEndsTheLink) {
   }
 }
 
-TEST_F(Follower, APauseDoublesUntilAWelcome) {
+TEST_F(ReplicaTest, TheBackOffDoublesUntilAWelcome) {
   int64_t now = 1;
   for (int64_t pause : {20, 40, 80, 160, 320, 500, 500}) {
     Receive(Refused{.why = "not yet"}, now);
@@ -676,12 +633,12 @@ TEST_F(Follower, APauseDoublesUntilAWelcome) {
   EXPECT_NE(Find<Dial>(Tick(now + 20)), nullptr);
 }
 
-TEST_F(Follower, ReplicasThatLostTheirMasterDialAtDifferentMoments) {
+TEST_F(ReplicaTest, ReplicasThatLostTheirMasterDialAtDifferentMoments) {
   std::set<int64_t> moments;
   for (uint64_t nonce = 1; nonce <= 20; ++nonce) {
     ReplicaCore one(options, nonce, state);
     one.Follow(master, last, At(0), actions);
-    for (int round = 0; round < 4; ++round) {  // the pause then is 160 ms
+    for (int round = 0; round < 4; ++round) {  // the back-off then is 160 ms
       one.OnLinkClosed("gone", At(1000 * round), actions);
       for (int64_t ms = 1; ms <= 160; ++ms) {
         actions.clear();
@@ -696,12 +653,11 @@ TEST_F(Follower, ReplicasThatLostTheirMasterDialAtDifferentMoments) {
 }
 
 // Each new attempt costs the master work.
-TEST_F(Follower, ThePauseDoublesWhileNoFullSyncIsFinished) {
+TEST_F(ReplicaTest, TheBackOffDoublesWhileNoFullSyncIsFinished) {
   int64_t now = 1;
   for (int64_t pause : {20, 40, 80, 160, 320, 500, 500}) {
     Receive(Full(), now);
-    actions.clear();
-    core.OnApplyFailed("not entries", At(now), actions);
+    core.OnApplyFailed("not entries", At(now), Cleared());
     EXPECT_EQ(Find<Dial>(Tick(now + pause / 2 - 1)), nullptr) << pause;
     EXPECT_NE(Find<Dial>(Tick(now + pause)), nullptr) << pause;
     now += pause;
@@ -713,7 +669,7 @@ TEST_F(Follower, ThePauseDoublesWhileNoFullSyncIsFinished) {
   EXPECT_NE(Find<Dial>(Tick(now + 20)), nullptr);
 }
 
-TEST_F(Follower, ASilentMasterIsGivenUp) {
+TEST_F(ReplicaTest, ASilentMasterIsGivenUp) {
   Receive(Continue(), 1);
   EXPECT_EQ(Find<CloseLink>(Tick(1001)), nullptr);
   Receive(Records{.epoch = E(3)}, 1001);  // a heartbeat
@@ -721,7 +677,7 @@ TEST_F(Follower, ASilentMasterIsGivenUp) {
   EXPECT_NE(Find<CloseLink>(Tick(2002)), nullptr);
 }
 
-TEST_F(Follower, WaitsLongerForAMessageThatWasTooSlowUntilItHasCaughtUp) {
+TEST_F(ReplicaTest, WaitsLongerForAMessageThatWasTooSlowUntilItHasCaughtUp) {
   Receive(Continue(), 0);
   ASSERT_NE(Find<CloseLink>(Tick(1001)), nullptr);
   ASSERT_NE(Find<Dial>(Tick(2000)), nullptr);
@@ -736,24 +692,25 @@ TEST_F(Follower, WaitsLongerForAMessageThatWasTooSlowUntilItHasCaughtUp) {
   EXPECT_NE(Find<CloseLink>(Tick(7001)), nullptr);
 }
 
-TEST_F(Follower, AMasterWhoseLargeMessageIsArrivingIsNotSilent) {
+TEST_F(ReplicaTest, AMasterWhoseLargeMessageIsArrivingIsNotSilent) {
   Receive(Full(), 1);
   for (int64_t ms = 500; ms <= 5000; ms += 500) {
-    EXPECT_TRUE(Receive(Arriving{}, ms).empty());
+    MessageReceived part{.link = link, .message = Arriving{}};
+    core.OnMessage(part, {last, last, last}, At(ms), Cleared());
+    EXPECT_TRUE(actions.empty());
     EXPECT_EQ(Find<CloseLink>(Tick(ms)), nullptr);
   }
 }
 
-TEST_F(Follower, AMasterThatNeverAnswersIsGivenUp) {
-  // On a busy machine the master may need this long to admit the replica.
+TEST_F(ReplicaTest, AMasterThatNeverAnswersIsGivenUp) {
+  // On a busy machine the master may need this long to authenticate the replica.
   EXPECT_EQ(Find<CloseLink>(Tick(3000)), nullptr);
   EXPECT_NE(Find<CloseLink>(Tick(3001)), nullptr);
 }
 
-TEST_F(Follower, AcknowledgesProgressAndGivesSignsOfLife) {
+TEST_F(ReplicaTest, AcknowledgesProgressAndGivesSignsOfLife) {
   Receive(Continue());
-  actions.clear();
-  core.OnProgress({.last = 28, .held = 27, .durable = 26}, At(10), actions);
+  core.OnProgress({.last = 28, .held = 27, .durable = 26}, At(10), Cleared());
   const SendAck* ack = Find<SendAck>(actions);
   ASSERT_NE(ack, nullptr);
   EXPECT_EQ(ack->link, link);
@@ -765,7 +722,7 @@ TEST_F(Follower, AcknowledgesProgressAndGivesSignsOfLife) {
   EXPECT_NE(Find<SendAck>(Tick(110)), nullptr);
 }
 
-TEST_F(Follower, SyncsWhatItHoldsOfWhatItsMasterAsksFor) {
+TEST_F(ReplicaTest, SyncsWhatItHoldsOfWhatItsMasterAsksFor) {
   Receive(Continue());
   Records records = Log(26, 28);
   records.sync = 30;
@@ -784,41 +741,38 @@ TEST_F(Follower, SyncsWhatItHoldsOfWhatItsMasterAsksFor) {
   EXPECT_EQ(heartbeat->index, 29u);
 }
 
-TEST_F(Follower, IsAskedAnewByANewStream) {
+TEST_F(ReplicaTest, IsAskedAnewByANewStream) {
   Receive(Continue());
   const Records ask{.epoch = E(3), .sync = 25};
   EXPECT_NE(Find<RequestSync>(Receive(ask)), nullptr);
-  actions.clear();
-  core.OnLinkClosed("gone", At(2), actions);
+  core.OnLinkClosed("gone", At(2), Cleared());
   Tick(100);
   Receive(Continue(), 101);
   EXPECT_NE(Find<RequestSync>(Receive(ask, 102)), nullptr);
 }
 
-TEST_F(Follower, WhileStagingNothingIsSynced) {
+TEST_F(ReplicaTest, WhileStagingNothingIsSynced) {
   Receive(Full());
   Records records = Log(31, 32);
   records.sync = 32;
   EXPECT_EQ(Find<RequestSync>(Receive(records)), nullptr);
 }
 
-TEST_F(Follower, WhileStagingItGivesSignsOfLifeButAcknowledgesNothing) {
+TEST_F(ReplicaTest, WhileStagingItGivesSignsOfLifeButAcknowledgesNothing) {
   Receive(Full());
   // The first sign of life comes before any slow action.
   ASSERT_TRUE((Precedes<SendAck, BeginStaging>(actions)));
   EXPECT_FALSE(Find<SendAck>(actions)->ack.formed);
-  actions.clear();
-  core.OnProgress({.last = 25, .held = 25, .durable = 25}, At(10), actions);
+  core.OnProgress({.last = 25, .held = 25, .durable = 25}, At(10), Cleared());
   EXPECT_TRUE(actions.empty());
   const SendAck* ack = Find<SendAck>(Tick(200));
   ASSERT_NE(ack, nullptr);
   EXPECT_FALSE(ack->ack.formed);
 }
 
-TEST_F(UnformedFollower, IsFormedWhenItHoldsWhatItsMasterHadAtItsHello) {
+TEST_F(UnformedReplica, IsFormedWhenItHoldsWhatItsMasterHadAtItsHello) {
   Receive(Continue());  // its target is 30
-  actions.clear();
-  core.OnProgress({.last = 30, .held = 29, .durable = 0}, At(2), actions);
+  core.OnProgress({.last = 30, .held = 29, .durable = 0}, At(2), Cleared());
   EXPECT_FALSE(Find<SendAck>(actions)->ack.formed);
   EXPECT_EQ(Find<Persist>(actions), nullptr);
   core.OnProgress({.last = 30, .held = 30, .durable = 0}, At(3), actions);
@@ -828,7 +782,7 @@ TEST_F(UnformedFollower, IsFormedWhenItHoldsWhatItsMasterHadAtItsHello) {
       << "after it is on disk";
 }
 
-TEST_F(NewFollower, TakesLineageHistoryAndMembersAndHasThemOnDisk) {
+TEST_F(NewReplica, TakesLineageHistoryAndMembersAndHasThemOnDisk) {
   const Persist* persist = Find<Persist>(Receive(Continue()));
   ASSERT_NE(persist, nullptr);
   EXPECT_EQ(persist->state.lineage, kLineage);
@@ -837,7 +791,7 @@ TEST_F(NewFollower, TakesLineageHistoryAndMembersAndHasThemOnDisk) {
   EXPECT_FALSE(persist->state.formed);
 }
 
-TEST_F(NewFollower, RefusesAGroupWhoseMembersAreNotThoseOfItsOptions) {
+TEST_F(NewReplica, RefusesAGroupWhoseMembersAreNotThoseOfItsOptions) {
   Welcome welcome = Continue();
   welcome.from = last;
   Configuration theirs = Group(3);
@@ -851,10 +805,9 @@ TEST_F(NewFollower, RefusesAGroupWhoseMembersAreNotThoseOfItsOptions) {
             "options of this node say a at a:1, b at b:1, c at c:1");
 }
 
-TEST_F(Follower, StoppedInMidSyncItDropsWhatIsStaged) {
+TEST_F(ReplicaTest, StoppedInMidSyncItDropsWhatIsStaged) {
   Receive(Full());
-  actions.clear();
-  core.Stop("fenced", actions);
+  core.Stop("fenced", Cleared());
   EXPECT_TRUE((Precedes<DropStaging, CloseLink>(actions)));
   EXPECT_FALSE(core.following());
   EXPECT_TRUE(Tick(100'000).empty());
