@@ -61,9 +61,9 @@ void Gossip::OnPing(const Question& question, MonoTime now) {
     // The peer is back, or new: ping it now instead of at the next period.
     // Once a period: if answers come too late, each ping would cause the next.
     if ((peer->sdown || !peer->detector.heard()) &&
-        now >= peer->ping.greet_at) {
+        now >= peer->ping.ping_back_at) {
       peer->ping.due = now;
-      peer->ping.greet_at = now + options_.ping_period();
+      peer->ping.ping_back_at = now + options_.ping_period();
     }
   }
 }

@@ -8,7 +8,7 @@
 namespace vigil::sentinel {
 namespace {
 
-// No asker waits longer than this, or than failover_timeout: an expiry only
+// No caller waits longer than this, or than failover_timeout: an expiry only
 // cleans up.
 constexpr absl::Duration kReplyTimeout = absl::Seconds(10);
 
@@ -38,10 +38,10 @@ void Monitor::Stop() {
 void Monitor::Answer(
     Question question,
     std::function<void(absl::StatusOr<sentinel::Answer>)> reply) {
-  const absl::Duration patience =
+  const absl::Duration timeout =
       std::max(kReplyTimeout, options_.failover_timeout);
   const uint64_t token =
-      pending_->Add(std::move(reply), ports_.clock.Mono() + patience);
+      pending_->Add(std::move(reply), ports_.clock.Mono() + timeout);
   if (token != 0) queue_->Put(QuestionAsked{token, std::move(question)});
 }
 
@@ -124,7 +124,7 @@ void Monitor::Execute(sentinel::Announce& action) {
   ports_.announce(action.event);
 }
 
-// After a failed SaveState no action is executed, but askers get an error.
+// After a failed SaveState no action is executed, but callers get an error.
 void Monitor::Abandon(const Action& action) {
   const absl::Status why = absl::InternalError(save_failure_);
   if (const auto* reply = std::get_if<Reply>(&action)) {

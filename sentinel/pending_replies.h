@@ -24,7 +24,7 @@ class PendingReplies {
   using Reply = std::function<void(absl::StatusOr<Answer>)>;
 
   // Far more than a group of seven sentinels can have open at once. If there
-  // are more, some asker is not a sentinel.
+  // are more, some caller is not a sentinel.
   static constexpr size_t kPendingMax = 1024;
 
   // Returns the token of the question. Returns 0 if it has answered the

@@ -10,8 +10,8 @@
 //
 // This class only calls the parts in order.
 //
-// Pure: no thread, lock, socket or clock. The same options, state and calls give the
-// same actions.
+// Pure: no thread, lock, socket or clock. The same options, state and calls
+// give the same actions.
 //
 // Invariants: it votes once per epoch number. It sends Promote only in an epoch
 // that it won, and to one member only. It does both only after its vote is

@@ -1,6 +1,6 @@
-// Authentication: two nodes prove to each other that they belong to the same group,
-// before they exchange anything else. Pure: decides what is sent and what is
-// accepted.
+// Authentication: two nodes prove to each other that they belong to the same
+// group, before they exchange anything else. Pure: decides what is sent and
+// what is accepted.
 //
 //   dials                                   is dialled
 //     nonce ─────────────────────────────▶

@@ -24,8 +24,8 @@ struct Security {
   // The first is used, all are accepted. Empty: no secret is needed.
   std::vector<std::string> secrets;
 
-  // Whether a dialling node must be admitted first (authentication.h).
-  bool admits() const {
+  // Whether a dialling node must authenticate first (authentication.h).
+  bool requires_authentication() const {
     return !secrets.empty() || (tls && client_certificates);
   }
 };

@@ -1,8 +1,9 @@
 // MembershipChange: how a master changes the members, by joint consensus
 // (Raft, section 6). One change at a time:
 //
-//   requested ─▶ caught up? ─▶ joint appended ─▶ committed ─▶ final appended ─▶ committed
-//                enough in reach?  in force at once              in force at once   └ answered
+//   requested ─▶ joint appended ─▶ committed ─▶ final appended ─▶ committed
+//     │            └ in force at once             └ in force at once  └ answered
+//     └ waits until the newcomer has caught up, and a quorum is in reach
 //
 // A new master that finds a joint configuration in its log completes it in the
 // same way, whoever requested it. A new request waits until that is done.

@@ -2,10 +2,11 @@
 //
 //   master ──▶ b ──▶ read replica ──▶ read replica
 //
-// These chained replicas get what arrives on this replica's own stream, and only while
-// that stream lasts. When it ends (another master, another data set), this
-// replica closes theirs, and they begin anew. So a ring of replicas cannot last
-// either: a replica that changes its source closes the streams that it feeds.
+// These chained replicas get what arrives on this replica's own stream, and
+// only while that stream lasts. When it ends (another master, another data
+// set), this replica closes theirs, and they begin anew. So a ring of replicas
+// cannot last either: a replica that changes its source closes the streams that
+// it feeds.
 //
 // Their acknowledgements count for nothing. If a read of theirs needs a
 // read index, this replica asks as if the read were its own. Each of them

@@ -17,15 +17,15 @@ Unreplicated::Unreplicated(uint64_t index, uint64_t bytes)
 void Unreplicated::OnAppended(uint64_t last, uint64_t bytes, MonoTime now) {
   const uint64_t seen = pieces_.empty() ? from_.index : pieces_.back().last;
   if (last <= seen) return;
-  if (!pieces_.empty() && looks_in_last_ < looks_max_) {
+  if (!pieces_.empty() && samples_in_last_ < samples_max_) {
     pieces_.back().last = last;
     pieces_.back().bytes = bytes;
-    ++looks_in_last_;
+    ++samples_in_last_;
     return;
   }
   if (pieces_.size() == kPiecesMax) Halve();
   pieces_.push_back({.last = last, .bytes = bytes, .since = now});
-  looks_in_last_ = 1;
+  samples_in_last_ = 1;
   from_.since = pieces_.front().since;
 }
 
@@ -35,7 +35,7 @@ void Unreplicated::OnCommitted(uint64_t commit) {
     from_.bytes = pieces_.front().bytes;
     pieces_.pop_front();
   }
-  if (pieces_.empty()) looks_max_ = 1;
+  if (pieces_.empty()) samples_max_ = 1;
   from_.since =
       pieces_.empty() ? MonoTime::InfiniteFuture() : pieces_.front().since;
 }
@@ -50,7 +50,7 @@ void Unreplicated::Halve() {
     halved.push_back(piece);
   }
   pieces_.swap(halved);
-  looks_max_ *= 2;
+  samples_max_ *= 2;
 }
 
 }  // namespace vigil::replication

@@ -2,11 +2,11 @@
 // that is, what a failover could lose at this moment.
 //
 //   log     ... 40 | 41 42 43 | 44 45 46 47 | 48
-//                  └ commit   └ pieces: where the log ended when it was looked at,
+//                  └ commit   └ pieces: where the log ended when it was sampled,
 //                               how many bytes it had then, and since when
 //
 // The number of records is exact. Bytes and age are never too low, and too high
-// by one piece at most: by what was appended between two looks. If nothing is
+// by one piece at most: by what was appended between two samples. If nothing is
 // committed for long, pieces are merged, so that there are never many of them.
 //
 // Pure. Time: as an argument. Thread-compatible.
@@ -53,8 +53,8 @@ class Unreplicated {
   void Halve();
 
   UnreplicatedFrom from_;
-  uint64_t looks_max_ = 1;  // for one piece
-  uint64_t looks_in_last_ = 0;
+  uint64_t samples_max_ = 1;  // for one piece
+  uint64_t samples_in_last_ = 0;
   std::deque<Piece> pieces_;  // in the order of the log
 };
 

@@ -49,7 +49,7 @@ uint64_t FirstReadable(const engine::Engine& engine, uint64_t first,
 
 }  // namespace
 
-struct DroppedFiles::Survey {
+struct DroppedFiles::Losses {
   DroppedTail lost;  // without records that came back or are in an earlier item
   uint64_t came_back = 0;            // the last index that came back
   std::vector<uint64_t> done_again;  // rising indexes, few (write_session.h)
@@ -130,8 +130,8 @@ void DroppedFiles::Recover() {
   }
   for (size_t i = 0; i < items_.size(); ++i) {
     if (!items_[i].settled) continue;
-    const auto survey = Look(i, {});
-    survey.ok() ? Report(items_[i], *survey) : Warn(survey.status());
+    const auto losses = FindLosses(i, {});
+    losses.ok() ? Report(items_[i], *losses) : Warn(losses.status());
   }
 }
 
@@ -199,38 +199,38 @@ void DroppedFiles::Abandon() {
 
 // --- When it is certain
 
-absl::StatusOr<DroppedFiles::Survey> DroppedFiles::Look(
+absl::StatusOr<DroppedFiles::Losses> DroppedFiles::FindLosses(
     size_t nth, const History& history) {
   const Item& item = items_[nth];
-  Survey survey{.lost = item.tail};
-  DroppedTail& lost = survey.lost;
-  survey.came_back =
+  Losses losses{.lost = item.tail};
+  DroppedTail& lost = losses.lost;
+  losses.came_back =
       CommonIndex(item.tail.history, item.tail.last, history, UINT64_MAX);
-  lost.first = std::max(item.tail.first, survey.came_back + 1);
+  lost.first = std::max(item.tail.first, losses.came_back + 1);
   const uint64_t from = item.tail.first + item.tail.unread;
   lost.unread = from > lost.first ? from - lost.first : 0;
   lost.records = 0;
   lost.last = lost.first + lost.unread - 1;
-  absl::Status read = ForEachLost(nth, survey, [&](const auto& each) {
+  absl::Status read = ForEachLost(nth, losses, [&](const auto& each) {
     if (options_.done_again && options_.done_again(each.record))
-      return survey.done_again.push_back(each.record.index);
+      return losses.done_again.push_back(each.record.index);
     ++lost.records;
     lost.last = each.record.index;
     ForEachEffect(each.record, [&](const engine::RecordView& effect) {
       if (!IsWrite(effect)) return;
-      ++survey.writes;
-      survey.bytes += effect.key.size() + effect.value.size();
+      ++losses.writes;
+      losses.bytes += effect.key.size() + effect.value.size();
     });
   });
   if (!read.ok()) return read;
-  return survey;
+  return losses;
 }
 
 // Calls visit(record) for each lost record of an item: one that neither came
 // back nor is in an earlier item. (A record that came back and was dropped
 // again is in both items.)
 absl::Status DroppedFiles::ForEachLost(
-    size_t nth, const Survey& survey,
+    size_t nth, const Losses& losses,
     absl::FunctionRef<void(const engine::EncodedRecord&)> visit) {
   DroppedReader reader(SourceOf(items_[nth]));
   if (const auto head = reader.ReadHead(); !head.ok()) return head.status();
@@ -239,8 +239,8 @@ absl::Status DroppedFiles::ForEachLost(
     if (!next.ok()) return next.status();
     if (!next->has_value()) return absl::OkStatus();
     const uint64_t index = (*next)->record.index;
-    if (index <= survey.came_back ||
-        std::binary_search(survey.done_again.begin(), survey.done_again.end(),
+    if (index <= losses.came_back ||
+        std::binary_search(losses.done_again.begin(), losses.done_again.end(),
                            index)) {
       continue;
     }
@@ -281,29 +281,29 @@ void DroppedFiles::RetryIfDue() {
 }
 
 absl::Status DroppedFiles::SettleOne(size_t nth, const History& history) {
-  const absl::StatusOr<Survey> survey = Look(nth, history);
-  if (!survey.ok()) return survey.status();
+  const absl::StatusOr<Losses> losses = FindLosses(nth, history);
+  if (!losses.ok()) return losses.status();
   Item& item = items_[nth];
-  if (survey->nothing()) {
+  if (losses->nothing()) {
     item.settled = true;
-    *item.told = true;
+    *item.delivered = true;
     return absl::OkStatus();
   }
-  std::string bytes = EncodeDroppedTail(survey->lost);
+  std::string bytes = EncodeDroppedTail(losses->lost);
   if (!on_disk()) {
     absl::Status read = ForEachLost(
-        nth, *survey, [&](const auto& each) { bytes.append(each.bytes); });
+        nth, *losses, [&](const auto& each) { bytes.append(each.bytes); });
     if (!read.ok()) return read;
     item.bytes = std::make_shared<const std::string>(std::move(bytes));
   } else {
-    const Epoch epoch = item.tail.history.EpochAt(survey->lost.last);
+    const Epoch epoch = item.tail.history.EpochAt(losses->lost.last);
     const std::string name =
-        absl::StrCat(ToString(epoch), "-", survey->lost.first, "-",
-                     survey->lost.last, ".log");
+        absl::StrCat(ToString(epoch), "-", losses->lost.first, "-",
+                     losses->lost.last, ".log");
     DurableFile file(PathOf(name));
     file.Append(bytes);
     absl::Status made = ForEachLost(
-        nth, *survey, [&](const auto& each) { file.Append(each.bytes); });
+        nth, *losses, [&](const auto& each) { file.Append(each.bytes); });
     if (made.ok()) made = file.Finish();
     std::error_code ignored;
     if (!made.ok()) {
@@ -319,37 +319,37 @@ absl::Status DroppedFiles::SettleOne(size_t nth, const History& history) {
     if (saved.ok()) fs::remove(PathOf(pending), ignored);
   }
   item.settled = true;
-  Report(item, *survey);
+  Report(item, *losses);
   return absl::OkStatus();
 }
 
-void DroppedFiles::Report(const Item& item, const Survey& survey) {
-  counters_.writes += survey.writes;
-  counters_.bytes += survey.bytes;
-  counters_.unread += survey.lost.unread;
+void DroppedFiles::Report(const Item& item, const Losses& losses) {
+  counters_.writes += losses.writes;
+  counters_.bytes += losses.bytes;
+  counters_.unread += losses.lost.unread;
   const DroppedSource source = SourceOf(item);
   counters_.last_file = source.path;
   LogMessage(
       logger_, LogLevel::kWarning,
-      absl::StrCat(survey.writes,
+      absl::StrCat(losses.writes,
                    " writes of this node are not in its group and were dropped",
-                   survey.lost.unread > 0
-                       ? absl::StrCat(", and ", survey.lost.unread,
+                   losses.lost.unread > 0
+                       ? absl::StrCat(", and ", losses.lost.unread,
                                       " more records, no longer in the log")
                        : "",
                    source.path.empty() ? "" : "; they are in ", source.path));
-  const auto told = [flag = item.told] { *flag = true; };
+  const auto mark_delivered = [flag = item.delivered] { *flag = true; };
   if (options_.listener) {
-    options_.listener({.source = source, .told = told});
+    options_.listener({.source = source, .told = mark_delivered});
   } else {
-    told();
+    mark_delivered();
   }
 }
 
 void DroppedFiles::Tidy() {
   RetryIfDue();
   const auto done = [](const Item& item) {
-    return item.settled && item.told->load();
+    return item.settled && item.delivered->load();
   };
   if (std::none_of(items_.begin(), items_.end(), done)) return;
   std::vector<Item> gone;

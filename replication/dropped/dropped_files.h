@@ -101,23 +101,23 @@ class DroppedFiles {
     std::shared_ptr<const std::string> bytes;
     DroppedTail tail;  // as it was kept
     bool settled = false;
-    std::shared_ptr<std::atomic<bool>> told =
+    std::shared_ptr<std::atomic<bool>> delivered =
         std::make_shared<std::atomic<bool>>(false);
   };
-  struct Survey;  // which records of an item are lost
+  struct Losses;  // which records of an item are lost
 
   bool on_disk() const { return !options_.dir.empty(); }
   std::string PathOf(const std::string& name) const;
   DroppedSource SourceOf(const Item& item) const;
   std::string Names(const Item* added) const;
-  absl::StatusOr<Survey> Look(size_t nth, const History& history);
+  absl::StatusOr<Losses> FindLosses(size_t nth, const History& history);
   absl::Status ForEachLost(
-      size_t nth, const Survey& survey,
+      size_t nth, const Losses& losses,
       absl::FunctionRef<void(const engine::EncodedRecord&)> visit);
   bool SettleAll(const History& history);
   void RetryIfDue();
   absl::Status SettleOne(size_t nth, const History& history);
-  void Report(const Item& item, const Survey& survey);
+  void Report(const Item& item, const Losses& losses);
   absl::Status SaveNames();
   void Warn(const absl::Status& s) const;
 

@@ -41,8 +41,8 @@ struct DroppedTail {
   friend bool operator==(const DroppedTail&, const DroppedTail&) = default;
 };
 
-// Whether an effect is a write of the application: neither a marker nor a note
-// that went with a write (engine/mutation/dedup_entry.h).
+// Whether an effect is a write of the application: neither a marker nor the
+// deduplication entry of a write (engine/mutation/dedup_entry.h).
 bool IsWrite(const engine::RecordView& effect);
 
 // Encodes the head.

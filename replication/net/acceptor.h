@@ -58,7 +58,7 @@ class Acceptor {
   const Take take_;
   const Logger logger_;
   std::vector<Connection> connections_;  // some may have been closed
-  LogRateLimiter said_;
+  LogRateLimiter log_limiter_;
   std::atomic<bool> stopped_{false};
   Thread thread_;  // last: it uses the rest
 };

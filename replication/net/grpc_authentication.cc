@@ -21,12 +21,6 @@ namespace {
 // With the suffix "-bin" gRPC accepts any bytes.
 constexpr char kPass[] = "vigil-pass-bin";
 
-// gRPC and Abseil have the same numbers for their codes.
-grpc::Status ToGrpc(const absl::Status& status) {
-  return {static_cast<grpc::StatusCode>(status.code()),
-          std::string(status.message())};
-}
-
 std::string PassIn(const grpc::ServerContextBase& context) {
   const auto& metadata = context.client_metadata();
   const auto found = metadata.find(kPass);
@@ -47,7 +41,7 @@ class GrpcAuthenticator final : public Authenticator {
       : credentials_(credentials),
         clock_(clock),
         logger_(std::move(logger)),
-        admission_(RandomBytes(32), std::move(address)) {}
+        authentication_(RandomBytes(32), std::move(address)) {}
 
   grpc::Service* service() override { return &service_; }
 
@@ -64,16 +58,16 @@ class GrpcAuthenticator final : public Authenticator {
                const auto& finish) { finish(Decide(context, in, *out)); });
   }
 
-  grpc::Status Admit(const grpc::ServerContextBase& context) override {
+  grpc::Status Authenticate(const grpc::ServerContextBase& context) override {
     const auto now = credentials_.now();
-    if (!now->security.admits()) return grpc::Status::OK;
+    if (!now->security.requires_authentication()) return grpc::Status::OK;
     const std::string pass = PassIn(context);
-    const absl::Status admitted =
-        admission_.Check(pass, context.peer(), now->number, clock_.Mono());
-    if (admitted.ok()) return grpc::Status::OK;
+    const absl::Status checked =
+        authentication_.Check(pass, context.peer(), now->number, clock_.Mono());
+    if (checked.ok()) return grpc::Status::OK;
     // A pass that has expired is normal: the caller asks for another. No log
     // line.
-    if (!pass.empty()) return ToGrpc(admitted);
+    if (!pass.empty()) return ToGrpc(checked);
     return Refuse(context,
                   "it asks for a shared secret or a certificate, and "
                   "none was shown");
@@ -83,7 +77,7 @@ class GrpcAuthenticator final : public Authenticator {
   grpc::Status MakeChallenge(const grpc::ServerContextBase& context,
                              const v1::ChallengeRequest& in,
                              v1::ChallengeReply& out) {
-    absl::StatusOr<std::string> challenge = admission_.Challenge(
+    absl::StatusOr<std::string> challenge = authentication_.Challenge(
         in.nonce(), context.peer(), RandomBytes(kNonceBytes), clock_.Mono());
     if (challenge.ok()) out.set_challenge(*std::move(challenge));
     return ToGrpc(challenge.status());
@@ -99,19 +93,19 @@ class GrpcAuthenticator final : public Authenticator {
           Property(*shown, GRPC_X509_PEM_CERT_PROPERTY_NAME);
       const std::string chain =
           Property(*shown, GRPC_X509_PEM_CERT_CHAIN_PROPERTY_NAME);
-      const absl::Status believed =
+      const absl::Status verified =
           VerifyPeer({.certificate = certificate, .chain = chain},
                      security.material.authority, Side::kDials, std::nullopt);
-      if (!believed.ok())
-        return Refuse(context, std::string(believed.message()));
+      if (!verified.ok())
+        return Refuse(context, std::string(verified.message()));
     }
     absl::StatusOr<Authentication::Granted> granted =
-        admission_.Prove({.nonce = in.nonce(),
-                          .challenge = in.challenge(),
-                          .address = in.address(),
-                          .proof = in.proof()},
-                         context.peer(), security.secrets, now->number,
-                         RandomBytes(kNonceBytes), clock_.Mono());
+        authentication_.Prove({.nonce = in.nonce(),
+                               .challenge = in.challenge(),
+                               .address = in.address(),
+                               .proof = in.proof()},
+                              context.peer(), security.secrets, now->number,
+                              RandomBytes(kNonceBytes), clock_.Mono());
     if (!granted.ok())
       return Refuse(context, std::string(granted.status().message()));
     out.set_proof(std::move(granted->proof));
@@ -125,22 +119,22 @@ class GrpcAuthenticator final : public Authenticator {
     const std::string peer = context.peer();
     const std::string line =
         absl::StrCat("refused ", peer.substr(0, peer.rfind(':')), ": ", why);
-    bool say = false;
+    bool logs = false;
     {
       MutexLock lock(mu_);
-      say = said_.Say(line, clock_.Mono());
+      logs = log_limiter_.Say(line, clock_.Mono());
     }
-    if (say) LogMessage(logger_, LogLevel::kWarning, line);
+    if (logs) LogMessage(logger_, LogLevel::kWarning, line);
     return {grpc::StatusCode::UNAUTHENTICATED, why};
   }
 
   const Credentials& credentials_;
   const Clock& clock_;
   const Logger logger_;
-  const Authentication admission_;
+  const Authentication authentication_;
   v1::Admission::AsyncService service_;
   Mutex mu_;
-  LogRateLimiter said_ ABSL_GUARDED_BY(mu_);
+  LogRateLimiter log_limiter_ ABSL_GUARDED_BY(mu_);
 };
 
 // The callback of each step keeps it alive.

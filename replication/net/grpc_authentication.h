@@ -24,11 +24,11 @@ namespace vigil::replication {
 // arguments of the factory must outlive it.
 class Authenticator : public GrpcService {
  public:
-  // Every handler calls this first. OK if this node admits everybody, or if the
-  // caller was admitted on this connection under the current credentials.
-  // Otherwise the handler returns this status at once, so the caller has learnt
-  // and changed nothing.
-  virtual grpc::Status Admit(const grpc::ServerContextBase& context) = 0;
+  // Every handler calls this first. OK if no authentication is required, or if
+  // the caller has authenticated on this connection under the current
+  // credentials. Otherwise the handler returns this status at once, so the
+  // caller has learnt and changed nothing.
+  virtual grpc::Status Authenticate(const grpc::ServerContextBase& context) = 0;
 };
 
 // `address` is where the other members reach this node. Logs refusals, each at
@@ -39,7 +39,7 @@ std::unique_ptr<Authenticator> MakeAuthenticator(const Credentials& credentials,
                                                  Logger logger);
 
 // The dialling node's side. It makes two calls, and gets a pass for the other
-// calls on that channel. Use it only if Security::admits().
+// calls on that channel. Use it only if Security::requires_authentication().
 class AuthenticationCall {
  public:
   // Calls `done` once, on a thread of the loop, and at the latest a moment after

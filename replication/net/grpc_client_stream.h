@@ -59,7 +59,7 @@ class GrpcClientStream {
         address_(std::move(address)),
         handler_(handler),
         writer_(loop) {
-    loop_.Post([this] { LetIn(); });
+    loop_.Post([this] { Authenticate(); });
   }
 
   ~GrpcClientStream() {
@@ -74,7 +74,7 @@ class GrpcClientStream {
     writer_.Close();
     MutexLock lock(mu_);
     cancelled_ = true;
-    if (admission_ != nullptr) admission_->Cancel();
+    if (authentication_ != nullptr) authentication_->Cancel();
     context_.TryCancel();
   }
 
@@ -85,20 +85,20 @@ class GrpcClientStream {
   }
 
  private:
-  // How long the peer may take to admit this node.
+  // How long the peer may take to authenticate this node.
   static constexpr absl::Duration kAuthenticationTimeout = absl::Seconds(10);
 
-  void LetIn() {
-    if (!credentials_->security.admits()) return Open({});
+  void Authenticate() {
+    if (!credentials_->security.requires_authentication()) return Open({});
     // End() waits for the lock, so this object lives until it is released.
     MutexLock lock(mu_);
-    admission_ = AuthenticationCall::Start(
+    authentication_ = AuthenticationCall::Start(
         loop_, channel_, credentials_, address_,
         absl::Now() + kAuthenticationTimeout,
         [this](const absl::StatusOr<std::string>& pass) {
           pass.ok() ? Open(*pass) : End(pass.status());
         });
-    if (cancelled_) admission_->Cancel();
+    if (cancelled_) authentication_->Cancel();
   }
 
   void Open(const std::string& pass) {
@@ -163,7 +163,7 @@ class GrpcClientStream {
 
   Mutex mu_;
   CondVar changed_;
-  std::shared_ptr<AuthenticationCall> admission_ ABSL_GUARDED_BY(mu_);
+  std::shared_ptr<AuthenticationCall> authentication_ ABSL_GUARDED_BY(mu_);
   bool cancelled_ ABSL_GUARDED_BY(mu_) = false;
   bool ended_ ABSL_GUARDED_BY(mu_) = false;
 };

@@ -166,8 +166,10 @@ std::shared_ptr<grpc::Channel> MakeChannel(const std::string& address,
   // would take a busy connection for a dead one, and so runs only once a day.
   arguments.SetInt(GRPC_ARG_KEEPALIVE_TIMEOUT_MS, kUnacknowledgedMsMax);
   arguments.SetInt(GRPC_ARG_KEEPALIVE_TIME_MS, kDayMs);
-  // gRPC would repeat a call on a new connection, to a peer that has proved nothing.
-  if (security.admits()) arguments.SetInt(GRPC_ARG_ENABLE_RETRIES, 0);
+  // gRPC would repeat a call on a new connection, to a peer that has proved
+  // nothing.
+  if (security.requires_authentication())
+    arguments.SetInt(GRPC_ARG_ENABLE_RETRIES, 0);
   // Members connect directly, even if the environment names a proxy.
   arguments.SetInt(GRPC_ARG_ENABLE_HTTP_PROXY, 0);
   return grpc::CreateCustomChannel(
@@ -185,33 +187,33 @@ std::shared_ptr<grpc::ServerCredentials> MakeServerCredentials(
 // change, only the error message gets worse.
 absl::Status FailureInWords(const grpc::Status& status,
                             const std::string& address, bool tls) {
-  const std::string& said = status.error_message();
+  const std::string& message = status.error_message();
   const auto code = static_cast<absl::StatusCode>(status.error_code());
   if (code == absl::StatusCode::kUnauthenticated ||
       code == absl::StatusCode::kPermissionDenied) {
-    return {code, absl::StrCat(address, " refused this node: ", said)};
+    return {code, absl::StrCat(address, " refused this node: ", message)};
   }
-  if (code != absl::StatusCode::kUnavailable) return {code, said};
-  if (const size_t verdict = said.find(kVerdict);
+  if (code != absl::StatusCode::kUnavailable) return {code, message};
+  if (const size_t verdict = message.find(kVerdict);
       verdict != std::string::npos) {
     return absl::UnauthenticatedError(
         absl::StrCat("this node refused ", address, ": ",
-                     said.substr(verdict + sizeof(kVerdict) - 1)));
+                     message.substr(verdict + sizeof(kVerdict) - 1)));
   }
-  if (tls && Holds(said, "wrong version number")) {
+  if (tls && Holds(message, "wrong version number")) {
     return absl::UnauthenticatedError(
         absl::StrCat("this node refused ", address, ": it does not speak TLS"));
   }
-  const bool cut = Holds(said, "failed to connect") &&
-                   (Holds(said, "Socket closed") || Holds(said, "reset"));
+  const bool cut = Holds(message, "failed to connect") &&
+                   (Holds(message, "Socket closed") || Holds(message, "reset"));
   if (!tls && cut) {
     return absl::UnavailableError(absl::StrCat(
         address,
         " closed the connection before it answered: either it "
         "asks for TLS, which this node does not use, or it ended (",
-        said, ")"));
+        message, ")"));
   }
-  return absl::UnavailableError(said);
+  return absl::UnavailableError(message);
 }
 
 }  // namespace vigil::replication

@@ -3,7 +3,7 @@
 //
 // Who checks what: the dialling node checks the other's certificate in the TLS
 // handshake, so it sends nothing to a stranger. The dialled node completes the
-// handshake, and checks the certificate when the other asks for admission
+// handshake, and checks the certificate when the other authenticates
 // (grpc_authentication.h), before it answers anything else. If it broke off a TLS
 // 1.3 handshake instead, the other side would see only a closed connection, as
 // if the process had died, and gRPC would print the reason only to standard
@@ -36,6 +36,12 @@ std::shared_ptr<grpc::Channel> MakeChannel(const std::string& address,
 // `credentials` and the result must outlive the server.
 std::shared_ptr<grpc::ServerCredentials> MakeServerCredentials(
     const Credentials& credentials);
+
+// gRPC and Abseil have the same numbers for their codes.
+inline grpc::Status ToGrpc(const absl::Status& status) {
+  return {static_cast<grpc::StatusCode>(status.code()),
+          std::string(status.message())};
+}
 
 // Why a call failed, in words that say which side refused. kUnauthenticated:
 // one side did. Other errors that the peer returned keep their code.

@@ -84,47 +84,48 @@ void GrpcLoop::AddThread(bool polls) {
 }
 
 void GrpcLoop::Run() {
-  while (Watch()) Poll();
+  while (RunWatchdog()) Poll();
 }
 
-// Returns when the caller has lost the baton, or when the queue has ended.
+// Returns when another thread has taken over, or when the queue has ended.
 void GrpcLoop::Poll() {
   poller_ = std::this_thread::get_id();
   void* tag = nullptr;
   bool ok = false;
   while (queue_->Next(&tag, &ok)) {
-    const uint64_t work = baton_.Begin();
+    const uint64_t work = handoff_.Begin();
     static_cast<GrpcEvent*>(tag)->done(ok);
-    if (!baton_.End(work)) return;
+    if (!handoff_.End(work)) return;
   }
   MutexLock lock(mu_);
   ended_ = true;
   changed_.NotifyAll();
 }
 
-// Returns true when the caller has got the baton, and false when there is
+// Returns true when the caller has become the poller, and false when there is
 // nothing left to do.
-bool GrpcLoop::Watch() {
+bool GrpcLoop::RunWatchdog() {
   const SystemClock clock;
   MutexLock lock(mu_);
-  while (watched_ && !ended_) {
+  while (has_watchdog_ && !ended_) {
     ++spare_;
     changed_.Wait(mu_);
     --spare_;
   }
-  watched_ = true;
+  has_watchdog_ = true;
   uint64_t seen = 0;
-  absl::Duration pause = kPatience;
+  absl::Duration pause = kWatchdogPeriod;
   while (!ended_) {
     changed_.WaitUntil(mu_, clock.Mono() + pause);
     const uint64_t before = seen;
-    if (!baton_.TakeIfStuck(seen)) {
-      // An idle node is looked after less often.
-      pause = seen == before ? std::min(2 * pause, 5 * kPatience) : kPatience;
+    if (!handoff_.TakeIfStuck(seen)) {
+      // An idle node is checked less often.
+      pause = seen == before ? std::min(2 * pause, 5 * kWatchdogPeriod)
+                             : kWatchdogPeriod;
       continue;
     }
-    // Another thread must watch now.
-    watched_ = false;
+    // Another thread must be the watchdog now.
+    has_watchdog_ = false;
     if (spare_ > 0) {
       changed_.NotifyAll();  // the destructor may be waiting, too
     } else {

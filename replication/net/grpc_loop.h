@@ -1,7 +1,7 @@
 // GrpcLoop: does all network work of a node, one event after the other.
 //
 //   poller:    waits for an event ─▶ does what it asks for ─▶ waits ...
-//   watcher:   looks now and then whether the poller still waits or works
+//   watchdog:  checks now and then whether the poller still waits or works
 //   the rest:  begins writes (grpc_writer.h), or asks the poller, with Post()
 //
 // gRPC has one queue for the events of all calls here, and one thread that
@@ -10,9 +10,9 @@
 // watching. If several threads use one connection, gRPC gives the work to a
 // further one. Each of these thread switches takes as long as a small message.
 //
-// An event's handler may block, for example on a hanging disk. The watcher then
-// becomes the poller, so the other calls go on (loop_handoff.h). So a handler may run
-// while an earlier one of the same stream is still returning.
+// An event's handler may block, for example on a hanging disk. The watchdog then
+// becomes the poller, so the other calls go on (loop_handoff.h). So a handler
+// may run while an earlier one of the same stream is still returning.
 //
 // Thread-safety: thread-safe.
 // Lifetime: all calls to other nodes must have ended before it is destroyed.
@@ -46,7 +46,7 @@ class GrpcLoop {
  public:
   // How long a handler may hold up the other calls: once or twice this, or up to
   // six times after a pause in which nothing happened.
-  static constexpr absl::Duration kPatience = absl::Milliseconds(10);
+  static constexpr absl::Duration kWatchdogPeriod = absl::Milliseconds(10);
 
   GrpcLoop();
   ~GrpcLoop();
@@ -83,14 +83,14 @@ class GrpcLoop {
   void AddThread(bool polls) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void Run();
   void Poll();
-  bool Watch();
+  bool RunWatchdog();
   void RunPosted();
 
   grpc::ServerBuilder builder_;
   const std::unique_ptr<grpc::ServerCompletionQueue> queue_;
   // gRPC uses it until the queue has ended.
   std::unique_ptr<grpc::Server> server_;
-  LoopHandoff baton_;
+  LoopHandoff handoff_;
   std::atomic<std::thread::id> poller_;
 
   Mutex mu_;
@@ -99,7 +99,7 @@ class GrpcLoop {
   int server_calls_ ABSL_GUARDED_BY(mu_) = 0;
   std::vector<std::function<void()>> posted_ ABSL_GUARDED_BY(mu_);
   GrpcEvent posted_event_;
-  bool watched_ ABSL_GUARDED_BY(mu_) = false;  // by one of the threads
+  bool has_watchdog_ ABSL_GUARDED_BY(mu_) = false;
   bool ended_ ABSL_GUARDED_BY(mu_) = false;
   int spare_ ABSL_GUARDED_BY(mu_) = 0;  // threads that do neither
   std::vector<Thread> threads_ ABSL_GUARDED_BY(mu_);

@@ -1,5 +1,5 @@
-// LogRateLimiter: keeps the log readable when peers try again and again. A line that
-// was logged within the last minute is not logged again.
+// LogRateLimiter: keeps the log readable when peers try again and again. A line
+// that was logged within the last minute is not logged again.
 //
 // Thread-safety: thread-compatible. Memory: bounded.
 #ifndef VIGIL_REPLICATION_NET_LOG_RATE_LIMITER_H_
@@ -23,15 +23,15 @@ class LogRateLimiter {
 
   // Whether to log the line. If so, it counts as logged.
   bool Say(const std::string& line, MonoTime now) {
-    const auto said = said_.find(line);
-    if (said != said_.end() && now - said->second < kQuiet) return false;
-    if (said_.size() >= kLinesMax) said_.clear();
-    said_[line] = now;
+    const auto last = logged_at_.find(line);
+    if (last != logged_at_.end() && now - last->second < kQuiet) return false;
+    if (logged_at_.size() >= kLinesMax) logged_at_.clear();
+    logged_at_[line] = now;
     return true;
   }
 
  private:
-  std::map<std::string, MonoTime> said_;
+  std::map<std::string, MonoTime> logged_at_;
 };
 
 }  // namespace vigil::replication

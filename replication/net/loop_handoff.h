@@ -1,14 +1,14 @@
-// LoopHandoff: lets one thread at a time work, and another one take over when that
-// one is held up.
+// LoopHandoff: lets one thread at a time work, and another one take over when
+// that one is held up.
 //
 //   holder:   Begin ─ a piece of work ─ End ─ Begin ─ ...
-//   watcher:  TakeIfStuck ─ a pause ─ TakeIfStuck ─ ...
+//   watchdog: TakeIfStuck ─ a pause ─ TakeIfStuck ─ ...
 //
 // The holder pays two atomic operations for a piece of work, and wakes nobody.
 // (Go's scheduler finds threads that are blocked in a system call in the same
 // way: sysmon in runtime/proc.go.)
 //
-// Thread-safety: thread-safe. One thread watches at a time.
+// Thread-safety: thread-safe. One thread at a time is the watchdog.
 #ifndef VIGIL_REPLICATION_NET_LOOP_HANDOFF_H_
 #define VIGIL_REPLICATION_NET_LOOP_HANDOFF_H_
 
@@ -22,12 +22,12 @@ class LoopHandoff {
   // The holder begins a piece of work. Returns the number of that piece.
   uint64_t Begin() { return ++state_; }
 
-  // The work is done. False: another thread has taken the baton meanwhile.
+  // The work is done. False: another thread has taken over meanwhile.
   bool End(uint64_t work) {
     return state_.compare_exchange_strong(work, work + 1);
   }
 
-  // Takes the baton if the holder is still busy with the piece of work of which
+  // Takes over if the holder is still busy with the piece of work of which
   // the last call left the number in `seen`.
   bool TakeIfStuck(uint64_t& seen) {
     const uint64_t now = state_;

@@ -169,7 +169,7 @@ struct CloseLink {
   std::string why;
 };
 // Answers a Hello and, after a Welcome, feeds the link until it is closed. For
-// a full sync the feeder sets `from` to the index where its walk began.
+// a full sync the feeder sets `from` to the index where its snapshot began.
 struct Feed {
   LinkId link = 0;
   std::variant<Welcome, Refused> answer;
@@ -184,8 +184,8 @@ struct SendAck {
   LinkId link = 0;
   ReplicaAck ack;
 };
-// The feeders send the number of this read round (read_index.h), at once if it
-// is not 0. Rounds belong to one epoch; 0 begins a new one.
+// The feeders send the number of this ReadIndex round (read_index.h), at once
+// if it is not 0. Rounds belong to one epoch; 0 begins a new one.
 struct AskRound {
   uint64_t round = 0;
 };

@@ -27,19 +27,19 @@ bool HasName(const Members& members, const std::string& name) {
                      [&](const Member& m) { return m.name == name; });
 }
 
-// The follower of this name that is not a member.
+// The replica of this name that is not a member.
 absl::StatusOr<Member> Newcomer(const std::string& name,
                                 const Configuration& from,
-                                const Members& followers) {
+                                const Members& replicas) {
   const Member* found = nullptr;
-  for (const Member& follower : followers) {
-    if (follower.name != name || Names(from.members, follower.id)) continue;
-    if (found != nullptr && found->address != follower.address) {
+  for (const Member& replica : replicas) {
+    if (replica.name != name || Names(from.members, replica.id)) continue;
+    if (found != nullptr && found->address != replica.address) {
       return absl::UnavailableError(absl::StrCat(
           "two nodes '", name, "' follow the master, at ", found->address,
-          " and ", follower.address, ": close the one that is not meant"));
+          " and ", replica.address, ": close the one that is not meant"));
     }
-    if (found == nullptr) found = &follower;
+    if (found == nullptr) found = &replica;
   }
   if (found != nullptr) return *found;
   return absl::UnavailableError(
@@ -70,12 +70,12 @@ absl::StatusOr<Change> Joint(const Configuration& from, Members members,
 
 absl::StatusOr<Change> AddMember(const std::string& name,
                                  const Configuration& from,
-                                 const Members& followers) {
+                                 const Members& replicas) {
   if (HasName(from.members, name)) {
     return absl::AlreadyExistsError(
         absl::StrCat("'", name, "' is a member already"));
   }
-  absl::StatusOr<Member> newcomer = Newcomer(name, from, followers);
+  absl::StatusOr<Member> newcomer = Newcomer(name, from, replicas);
   if (!newcomer.ok()) return newcomer.status();
   Members members = from.members;
   members.push_back(*newcomer);
@@ -105,13 +105,13 @@ absl::StatusOr<Change> WithReader(const Configuration& from,
 
 absl::StatusOr<Change> AddReader(const std::string& name,
                                  const Configuration& from,
-                                 const Members& followers) {
+                                 const Members& replicas) {
   if (HasName(from.members, name)) {
     return absl::AlreadyExistsError(absl::StrCat(
         "'", name,
         "' is a member: remove it before adding it as a read replica"));
   }
-  absl::StatusOr<Member> newcomer = Newcomer(name, from, followers);
+  absl::StatusOr<Member> newcomer = Newcomer(name, from, replicas);
   if (!newcomer.ok()) return newcomer.status();
   return WithReader(from, name, *std::move(newcomer));
 }
@@ -130,20 +130,20 @@ absl::StatusOr<Change> Remove(const std::string& name,
 absl::StatusOr<Change> ReplaceReader(const std::string& name,
                                      const std::string& by,
                                      const Configuration& from,
-                                     const Members& followers) {
+                                     const Members& replicas) {
   // The old one may still run, under the same name.
-  Members others = followers;
+  Members others = replicas;
   std::erase_if(others,
                 [&](const Member& m) { return Names(from.readers, m.id); });
   absl::StatusOr<Member> newcomer =
-      Newcomer(by, from, HasName(others, by) ? others : followers);
+      Newcomer(by, from, HasName(others, by) ? others : replicas);
   if (!newcomer.ok()) return newcomer.status();
   return WithReader(from, name, *std::move(newcomer));
 }
 
 absl::StatusOr<Change> Replace(const std::string& name, const std::string& by,
                                const Configuration& from,
-                               const Members& followers) {
+                               const Members& replicas) {
   Members members = from.members;
   const auto place =
       std::find_if(members.begin(), members.end(),
@@ -156,10 +156,10 @@ absl::StatusOr<Change> Replace(const std::string& name, const std::string& by,
     return absl::AlreadyExistsError(
         absl::StrCat("'", by, "' is a member already"));
   }
-  if (place == members.end()) return ReplaceReader(name, by, from, followers);
-  absl::StatusOr<Member> newcomer = Newcomer(by, from, followers);
-  const auto namesakes = std::ranges::count(followers, name, &Member::name);
-  if (by == name && namesakes == 1 && Names(followers, place->id)) {
+  if (place == members.end()) return ReplaceReader(name, by, from, replicas);
+  absl::StatusOr<Member> newcomer = Newcomer(by, from, replicas);
+  const auto namesakes = std::ranges::count(replicas, name, &Member::name);
+  if (by == name && namesakes == 1 && Names(replicas, place->id)) {
     return absl::AlreadyExistsError(
         absl::StrCat("'", name, "' is a member that still has its identity"));
   }
@@ -172,16 +172,16 @@ absl::StatusOr<Change> Replace(const std::string& name, const std::string& by,
 
 absl::StatusOr<Change> Decide(const ChangeRequest& request,
                               const Configuration& from,
-                              const std::vector<Member>& followers) {
+                              const std::vector<Member>& replicas) {
   switch (request.kind) {
     case ChangeRequest::Kind::kAddMember:
-      return AddMember(request.name, from, followers);
+      return AddMember(request.name, from, replicas);
     case ChangeRequest::Kind::kAddReader:
-      return AddReader(request.name, from, followers);
+      return AddReader(request.name, from, replicas);
     case ChangeRequest::Kind::kRemove:
       return Remove(request.name, from);
     case ChangeRequest::Kind::kReplace:
-      return Replace(request.name, request.newcomer, from, followers);
+      return Replace(request.name, request.newcomer, from, replicas);
   }
   return absl::InvalidArgumentError("no change of a known kind");
 }

@@ -29,7 +29,7 @@ struct Change {
   NodeId newcomer;
 };
 
-// `followers` are the nodes that follow the master now. REQUIRES: `from` is not
+// `replicas` are the nodes that follow the master now. REQUIRES: `from` is not
 // joint.
 //   kInvalidArgument     too many members, or none would be left
 //   kAlreadyExists       the node has this role already
@@ -37,7 +37,7 @@ struct Change {
 //   kUnavailable         no node of this name follows the master, or two do
 absl::StatusOr<Change> Decide(const ChangeRequest& request,
                               const Configuration& from,
-                              const std::vector<Member>& followers);
+                              const std::vector<Member>& replicas);
 
 // The configuration to append when `joint` is committed.
 Configuration FinalOf(const Configuration& joint);

@@ -1,9 +1,9 @@
-// LogFacts: what a follower of this node's log must know besides the log
+// LogFacts: what a reader of this node's log must know besides the log
 // itself.
 //
 // While `generation` stays the same, the log is only appended to. So a reader
 // asks before and after a read: if it finds the same generation, and not
-// `replacing`, it has read the log that it follows.
+// `replacing`, it has read the log that it meant to.
 #ifndef VIGIL_REPLICATION_PROTOCOL_LOG_FACTS_H_
 #define VIGIL_REPLICATION_PROTOCOL_LOG_FACTS_H_
 

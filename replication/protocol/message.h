@@ -7,7 +7,7 @@
 //     RewindKeys ──────────────────────▶   rewind only: piece by piece, the next one
 //     ◀──────────── Entries* EntriesEnd    when the last one is answered
 //     ◀──────────────────────── Records*   empty ones are the heartbeat
-//     ReplicaAck* ────────────────────────────▶   and the other heartbeat
+//     ReplicaAck* ─────────────────────▶   and the other heartbeat
 #ifndef VIGIL_REPLICATION_PROTOCOL_MESSAGE_H_
 #define VIGIL_REPLICATION_PROTOCOL_MESSAGE_H_
 
@@ -28,10 +28,10 @@ inline constexpr uint32_t kProtocol = 2;
 
 // How far a full sync had come when its stream broke.
 struct StagedSync {
-  Epoch epoch;                // of the master: only its walk can continue
+  Epoch epoch;                // of the master: only it can resume its snapshot
   uint64_t last = 0;          // the end of the staged log
-  engine::SnapshotResume at;  // of the walk
-  bool walked = false;  // the walk had ended; only log records are missing
+  engine::SnapshotResume at;  // in the snapshot
+  bool walked = false;        // the snapshot is complete; only log is missing
 };
 
 struct Hello {
@@ -57,7 +57,7 @@ struct ReplicaAck {
   uint64_t held = 0;
   uint64_t durable = 0;
   bool formed = false;  // false: a sign of life, not an acknowledgement
-  // The latest read round that it has received on this stream, while its
+  // The latest ReadIndex round that it has received on this stream, while its
   // promise was `epoch`.
   uint64_t round = 0;
   // Its reads up to this number wait to be told which index they must see.
@@ -77,7 +77,7 @@ struct Welcome {
   uint64_t target = 0;   // the master's last index when it had read the Hello
   uint64_t nonce = 0;    // the Hello's
   uint64_t keys = 0;     // full sync: approximate number of entries; 0: unknown
-  engine::SnapshotCursor walk_begin;  // full sync: where the walk begins
+  engine::SnapshotCursor walk_begin;  // full sync: the first cursor
   uint64_t hash_seed = 0;  // full sync: of the hash that orders the entries
 };
 
@@ -88,13 +88,13 @@ struct Refused {
 
 struct Entries {
   std::string records;
-  // Full sync only: how far the walk is, and an index that the log had reached
-  // when these entries and all later ones were read.
+  // Full sync only: how far the snapshot is, and an index that the log had
+  // reached when these entries and all later ones were read.
   engine::SnapshotCursor at;
   uint64_t floor = 0;
 };
 
-// The master's last index when the walk, or the look-up of a piece of keys,
+// The master's last index when the snapshot, or the look-up of a piece of keys,
 // ended.
 struct EntriesEnd {
   uint64_t last = 0;

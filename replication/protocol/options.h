@@ -24,12 +24,12 @@ struct Options {
   // The interval of heartbeats on a quiet stream, in both directions.
   absl::Duration heartbeat = absl::Milliseconds(100);
   // A stream on which nothing arrives for this long is closed. A replica that
-  // is catching up doubles its patience each time, up to 16 times this.
+  // is catching up doubles its timeout each time, up to 16 times this.
   absl::Duration link_timeout = absl::Seconds(1);
   // A dialled master may take this long for its first message, if it is longer
-  // than link_timeout. The two nodes may have to admit each other first
-  // (authentication.h), and a busy machine that had to start again each time would
-  // never finish.
+  // than link_timeout. The two nodes may have to authenticate each other first
+  // (authentication.h), and a busy machine that had to start again each time
+  // would never finish.
   absl::Duration dial_timeout = absl::Seconds(3);
   // A master that reaches fewer than C members for this long is isolated.
   absl::Duration isolation_timeout = absl::Milliseconds(500);

@@ -6,9 +6,9 @@ namespace vigil::replication {
 
 std::string Difference(const SharedOptions& here, const SharedOptions& there) {
   for (const auto& [name, value] : here) {
-    const auto told = there.find(name);
-    if (told != there.end() && told->second != value) {
-      return absl::StrCat("option '", name, "' is ", told->second,
+    const auto theirs = there.find(name);
+    if (theirs != there.end() && theirs->second != value) {
+      return absl::StrCat("option '", name, "' is ", theirs->second,
                           " there and ", value, " here");
     }
   }

@@ -124,7 +124,7 @@ constexpr size_t kUnsentMax = 64;
 // What all accepted links share.
 struct Accepting {
   LinkAcceptor& acceptor;
-  Authenticator& door;
+  Authenticator& authenticator;
   const bool compress;
   v1::Replication::AsyncService service;
 };
@@ -159,7 +159,9 @@ class ServerLink final
 
   grpc::Status OnCall(grpc::ServerContext& context) override {
     std::make_shared<ServerLink>(loop(), accepting_)->Await();
-    if (grpc::Status s = accepting_.door.Admit(context); !s.ok()) return s;
+    if (grpc::Status s = accepting_.authenticator.Authenticate(context);
+        !s.ok())
+      return s;
     if (accepting_.compress)
       context.set_compression_algorithm(GRPC_COMPRESS_DEFLATE);
     id_ = accepting_.acceptor.OnAccepted(
@@ -190,8 +192,9 @@ class ServerLink final
 
 class GrpcLinkService final : public GrpcService {
  public:
-  GrpcLinkService(LinkAcceptor& acceptor, Authenticator& door, bool compress)
-      : accepting_{acceptor, door, compress, {}} {}
+  GrpcLinkService(LinkAcceptor& acceptor, Authenticator& authenticator,
+                  bool compress)
+      : accepting_{acceptor, authenticator, compress, {}} {}
 
   grpc::Service* service() override { return &accepting_.service; }
   void Serve(GrpcLoop& loop) override {
@@ -211,9 +214,9 @@ std::unique_ptr<Transport> MakeGrpcTransport(GrpcLoop& loop,
 }
 
 std::unique_ptr<GrpcService> MakeLinkService(LinkAcceptor& acceptor,
-                                             Authenticator& door,
+                                             Authenticator& authenticator,
                                              bool compress) {
-  return std::make_unique<GrpcLinkService>(acceptor, door, compress);
+  return std::make_unique<GrpcLinkService>(acceptor, authenticator, compress);
 }
 
 }  // namespace vigil::replication

@@ -31,7 +31,7 @@ class MasterHealth {
  public:
   explicit MasterHealth(const Options& options) : options_(options) {}
 
-  // Judges the master again. `trusted` is false in TILT: then nothing is down.
+  // Evaluates the master again. `trusted` is false in TILT: then nothing is down.
   void Update(const Topology& topology, bool trusted, MonoTime now);
 
   bool down() const { return down_; }
@@ -40,8 +40,6 @@ class MasterHealth {
   int agreeing() const { return agreeing_; }
   // Why the master is down, in words; empty if it is not.
   const std::string& why() const { return why_; }
-  // Since when there is no standing master.
-  std::optional<MonoTime> absent_since() const { return absent_since_; }
   Opinion opinion(const Topology& topology) const {
     return {down_, topology.newest_epoch(), topology.newest_master()};
   }
@@ -52,7 +50,7 @@ class MasterHealth {
   int CountAgreeing(const Topology& topology, MonoTime now);
 
   Options options_;
-  Epoch about_;  // the epoch that is judged: the newest that had a master
+  Epoch about_;  // the epoch that is evaluated: the newest that had a master
   std::optional<MonoTime> absent_since_;
   bool down_ = false;
   bool odown_ = false;

@@ -57,8 +57,8 @@ Instance Topology::MakeInstance(const Member& member, MonoTime now) const {
 // The nodes that the configuration names, and those that the configuration of
 // any reachable node names. A removed member may be the only node that still
 // has the record of its removal, because the others lost that record again. If
-// it were not watched, the others would go back to needing its vote.
-std::vector<Member> Topology::ToWatch() const {
+// it were not monitored, the others would go back to needing its vote.
+std::vector<Member> Topology::ToMonitor() const {
   std::vector<Member> all = configuration_.everybody();
   for (const Instance& instance : instances_) {
     if (!instance.reachable()) continue;
@@ -78,30 +78,30 @@ std::vector<Member> Topology::ToWatch() const {
 
 void Topology::FollowConfiguration(MonoTime now) {
   if (now >= newcomer_until_) newcomers_promise_ = {};
-  std::vector<Member> to_watch = ToWatch();
-  if (followed_ == to_watch) return;
-  followed_ = std::move(to_watch);
-  std::vector<Instance> watched;
-  for (const Member& member : followed_) {
+  std::vector<Member> to_monitor = ToMonitor();
+  if (monitored_ == to_monitor) return;
+  monitored_ = std::move(to_monitor);
+  std::vector<Instance> instances;
+  for (const Member& member : monitored_) {
     const auto has_name = [&](const Instance& i) {
       return i.name == member.name;
     };
-    // During a replacement two members may have one name: watch the new one.
-    if (std::any_of(watched.begin(), watched.end(), has_name)) continue;
+    // During a replacement two members may have one name: monitor the new one.
+    if (std::any_of(instances.begin(), instances.end(), has_name)) continue;
     const auto old =
         std::find_if(instances_.begin(), instances_.end(), has_name);
     if (old != instances_.end() &&
         (old->own || old->address == member.address)) {
-      watched.push_back(std::move(*old));
+      instances.push_back(std::move(*old));
       instances_.erase(old);
     } else {
-      watched.push_back(MakeInstance(member, now));
+      instances.push_back(MakeInstance(member, now));
     }
   }
   for (Instance& left : instances_) {
-    if (left.own) watched.push_back(std::move(left));
+    if (left.own) instances.push_back(std::move(left));
   }
-  instances_ = std::move(watched);
+  instances_ = std::move(instances);
   own_ = 0;
   while (!instances_[own_].own) ++own_;
   if (instances_[own_].address.empty()) {

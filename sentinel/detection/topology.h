@@ -1,4 +1,4 @@
-// Topology: the members of the group, and what each of them last said.
+// Topology: the members of the group, and what each of them last reported.
 //
 // Which members count. A member counts if its identity is the recorded one.
 // Before a configuration is recorded, the name is enough: that is how a group
@@ -16,7 +16,7 @@
 // a member: there is no standing master until a failover has begun a higher
 // epoch. The present master goes on until then.
 //
-// Which nodes are watched. All that the configuration names, read replicas too,
+// Which nodes are monitored. All that the configuration names, read replicas too,
 // and this node, which may be a newcomer. A newcomer asks the addresses in
 // Options::join until one of them tells it who the members are.
 //
@@ -44,7 +44,7 @@ bool IsMember(const replication::Configuration& configuration,
 // The pings to one peer, by number. All peers share one sequence of numbers.
 struct PingLog {
   MonoTime due;
-  MonoTime greet_at;      // from then on, a ping of a missed peer causes one
+  MonoTime ping_back_at;  // from then on, a missed peer's ping is returned
   uint64_t sent = 0;      // the newest
   uint64_t answered = 0;  // the newest with a valid answer
   uint64_t settled = 0;   // the newest with an answer or a failure
@@ -98,7 +98,7 @@ class Topology {
   // Whether the introduction's configuration names this node. For a node without
   // data, its name and address in that of a master are enough.
   bool IsMeantBy(const replication::MemberView& introduction) const;
-  // Updates the instances to the nodes that are to be watched now, and forgets
+  // Updates the instances to the nodes that are to be monitored now, and forgets
   // newcomers that no longer ask. Invalidates references to instances.
   void FollowConfiguration(MonoTime now);
   // This node joins a group, and nobody has told it yet who the members are.
@@ -112,8 +112,8 @@ class Topology {
   // A newcomer cannot follow a master of an epoch below `epoch`. This counts for
   // a while, so it has to say so again and again.
   void HearNewcomer(const Epoch& epoch, MonoTime now);
-  // This node is a master whose disk hangs. (With a disk that has failed, it would
-  // be a replica.)
+  // This node is a master whose disk hangs. (With a disk that has failed, it
+  // would be a replica.)
   bool own_disk_hangs() const {
     const auto& view = own().view;
     return view.has_value() && view->role == replication::Role::kMaster &&
@@ -178,7 +178,7 @@ class Topology {
 
  private:
   void Advance(const Epoch& epoch, const std::string& master);
-  std::vector<replication::Member> ToWatch() const;
+  std::vector<replication::Member> ToMonitor() const;
   void ChooseConfiguration();
   bool LeadsAMajority() const;
   Instance MakeInstance(const replication::Member& member, MonoTime now) const;
@@ -189,7 +189,7 @@ class Topology {
   replication::Configuration configuration_;
   // The newest view given to Adopt. None if its configuration has version 0.
   replication::MemberView adopted_;
-  std::vector<replication::Member> followed_;  // the nodes in instances_
+  std::vector<replication::Member> monitored_;  // the nodes in instances_
   Epoch newcomers_promise_;
   MonoTime newcomer_until_;
   Epoch newest_epoch_;

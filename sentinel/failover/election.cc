@@ -58,7 +58,7 @@ void Election::Hold(MonoTime until) {
 void Election::Idle() { phase_ = Phase::kIdle; }
 
 bool Election::MayTry(const Situation& situation, MonoTime now) {
-  if (!situation.odown) said_refused_ = said_infeasible_ = false;
+  if (!situation.odown) announced_refused_ = announced_infeasible_ = false;
   if (!situation.odown || !situation.trusted || situation.leads ||
       voter_.retired() || topology_.own_disk_hangs()) {
     return false;
@@ -78,7 +78,7 @@ bool Election::MayTry(const Situation& situation, MonoTime now) {
   // the missing member may be back in a moment.
   const FencePlan plan =
       PlanFence(topology_.configuration(), topology_.ReachableViews());
-  if (!plan.rule.has_value() && !std::exchange(said_infeasible_, true)) {
+  if (!plan.rule.has_value() && !std::exchange(announced_infeasible_, true)) {
     outbox_.Announce(event_names::kAbortNoGoodReplica, plan.why);
   }
   return plan.rule.has_value();
@@ -121,7 +121,7 @@ void Election::AdvanceBallot(MonoTime now) {
       Idle();
       Hold(now +
            random_.Between(options_.ping_period(), 2 * options_.ping_period()));
-      if (!std::exchange(said_refused_, true)) {
+      if (!std::exchange(announced_refused_, true)) {
         outbox_.Announce(event_names::kPreVoteRefused,
                          absl::StrCat("votes ", ballot_.ToString(), refusals_));
       }
@@ -173,15 +173,15 @@ void Election::AskAll(bool pre, uint64_t number, MonoTime now) {
   ++round_;
   refusals_.clear();
   // After a lost election, slow disks get more time to save a vote.
-  const absl::Duration patience =
+  const absl::Duration timeout =
       pre ? options_.election_timeout()
           : std::max(options_.election_timeout(), back_off_.pause());
-  until_ = now + patience;
+  until_ = now + timeout;
   ballot_ = Ballot(topology_.configuration(), topology_.quorum());
   ballot_.Grant(options_.name, options_.id);
   for (const Instance& instance : topology_.instances()) {
     if (instance.own || !topology_.IsNamed(instance)) continue;
-    outbox_.AskFor(instance, round_, VoteRequest{pre, number}, patience);
+    outbox_.AskFor(instance, round_, VoteRequest{pre, number}, timeout);
   }
 }
 

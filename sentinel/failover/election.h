@@ -115,8 +115,8 @@ class Election {
   MonoTime gave_way_until_{INT64_MIN};  // to a candidate with our pre-vote
   Epoch promise_;                       // the highest promise now
   MonoTime promise_since_;
-  bool said_refused_ = false;
-  bool said_infeasible_ = false;
+  bool announced_refused_ = false;
+  bool announced_infeasible_ = false;
   MonoTime deadline_ = MonoTime::InfiniteFuture();
 };
 

@@ -96,15 +96,15 @@ void Failover::AdvanceSelection(MonoTime now) {
     }
   }
   const FencePlan plan = PlanFence(ConfigurationAmong(fresh), fresh);
-  const MonoTime patience = entered_ + options_.straggler_grace();
+  const MonoTime grace_end = entered_ + options_.straggler_grace();
   if (all_here && !plan.rule.has_value()) {
     return Abort(event_names::kAbortNoGoodReplica, plan.why);
   }
-  if (plan.rule.has_value() && (all_here || now >= patience))
+  if (plan.rule.has_value() && (all_here || now >= grace_end))
     return Fence(plan, now);
   if (now >= deadline_)
     return Abort(event_names::kAbortNoGoodReplica, plan.why);
-  if (plan.rule.has_value()) deadline_ = patience;
+  if (plan.rule.has_value()) deadline_ = grace_end;
 }
 
 void Failover::Fence(const FencePlan& plan, MonoTime now) {
@@ -167,9 +167,9 @@ void Failover::AdvanceFences(MonoTime now) {
     return Abort(event_names::kAbortNotFenced, "not enough promised in time");
   }
   if (!enough) return;
-  const MonoTime patience = *enough_since_ + options_.straggler_grace();
-  if (now >= patience) return Promote(now);
-  deadline_ = patience;
+  const MonoTime grace_end = *enough_since_ + options_.straggler_grace();
+  if (now >= grace_end) return Promote(now);
+  deadline_ = grace_end;
 }
 
 void Failover::Promote(MonoTime now) {

@@ -28,12 +28,12 @@ struct Opinion {
 };
 
 struct Ping {
-  uint64_t epoch = 0;  // highest epoch number that the asker has seen
+  uint64_t epoch = 0;  // highest epoch number that the caller has seen
   Opinion opinion;
-  // The asker's view. Sent to a node that does not know the asker, because the
-  // asker became a member while that node was away.
+  // The caller's view. Sent to a node that does not know the caller, because the
+  // caller became a member while that node was away.
   std::optional<replication::MemberView> introduction = {};
-  // What the asker has promised, if it wants to join and cannot follow the
+  // What the caller has promised, if it wants to join and cannot follow the
   // present master because of it. {}: nothing keeps it.
   Epoch awaited = {};
 };
@@ -46,7 +46,7 @@ struct Pong {
 
 struct VoteRequest {
   bool pre = false;     // ask only whether the vote would be given
-  uint64_t number = 0;  // of the epoch that the asker wants to lead
+  uint64_t number = 0;  // of the epoch that the caller wants to lead
 };
 
 struct VoteReply {
@@ -62,10 +62,10 @@ struct Question {
       std::variant<Ping, VoteRequest, replication::FenceRequest,
                    replication::PromoteRequest, replication::ReplicaOfRequest>;
   std::string group;
-  std::string from;  // the asker's name
+  std::string from;  // the caller's name
   NodeId id;         // and identity
   Body body;
-  replication::SharedOptions options = {};  // the asker's
+  replication::SharedOptions options = {};  // the caller's
 };
 
 // A Body is answered by the alternative with the same index.

@@ -1,6 +1,6 @@
 // Options: the settings of a sentinel, and the times derived from them.
 //
-// The front door validates the user's options; Validate() here protects the
+// Node::Open validates the user's options; Validate() here protects the
 // core from a caller that did not.
 #ifndef VIGIL_SENTINEL_PROTOCOL_OPTIONS_H_
 #define VIGIL_SENTINEL_PROTOCOL_OPTIONS_H_

@@ -26,12 +26,6 @@ namespace {
 // A question or an answer takes a few hundred bytes.
 constexpr size_t kMessageBytesMax = 64 << 10;
 
-// The status codes of absl and gRPC have the same numbers.
-grpc::Status ToGrpc(const absl::Status& status) {
-  return {static_cast<grpc::StatusCode>(status.code()),
-          std::string(status.message())};
-}
-
 // gRPC has one code for "the process is gone" and "the host is unreachable";
 // only the text of the error tells them apart. A phrase missing here costs time
 // (down_after instead of two refusals). A phrase too many could take a network
@@ -54,6 +48,7 @@ Failure FailureOf(const absl::Status& why) {
 using replication::AuthenticationCall;
 using replication::Credentials;
 using replication::GrpcLoop;
+using replication::ToGrpc;
 
 // The connection to one member, made with one version of the credentials.
 struct Peer {
@@ -63,8 +58,8 @@ struct Peer {
   std::unique_ptr<v1::Sentinel::Stub> stub;
   std::optional<MonoTime> failing_since;  // under the lock of the transport
   Mutex mu;
-  // Empty: not admitted yet. It also says that the peer has proved itself, so it
-  // must not outlive the connection: a stranger may answer the next one.
+  // Empty: not authenticated yet. It also says that the peer has proved itself,
+  // so it must not outlive the connection: a stranger may answer the next one.
   std::string pass ABSL_GUARDED_BY(mu);
 
   void SetPass(std::string to) {
@@ -113,13 +108,13 @@ bool NeedsNewLookUp(Peer& peer) {
 }
 
 // One question in flight. If the peer demands a pass and there is none, the
-// call first asks to be admitted. If the peer does not know the pass (since
+// call first authenticates. If the peer does not know the pass (since
 // then it has restarted, or the credentials or the connection have changed),
-// the call asks to be admitted again, and repeats the question.
+// the call authenticates again, and repeats the question.
 //
-//   Begin ──▶ LetIn ──▶ Send ──▶ done
-//      └── has a pass ───▲ │
-//               LetIn ◀────┘ the pass is void
+//   Begin ──▶ Authenticate ──▶ Send ──▶ done
+//      └── has a pass ──────────▲ │
+//               Authenticate ◀────┘ the pass is void
 //
 // Thread-safety: its steps run one after the other; Cancel() may be called from
 // any thread.
@@ -135,7 +130,8 @@ class Call : public std::enable_shared_from_this<Call> {
   }
 
   void Begin() {
-    if (!peer_->credentials->security.admits()) return Send({});
+    if (!peer_->credentials->security.requires_authentication())
+      return Send({});
     if (peer_->channel->GetState(/*try_to_connect=*/false) !=
         GRPC_CHANNEL_READY)
       peer_->SetPass({});
@@ -144,21 +140,21 @@ class Call : public std::enable_shared_from_this<Call> {
       MutexLock lock(peer_->mu);
       pass = peer_->pass;
     }
-    if (pass.empty()) return LetIn();
+    if (pass.empty()) return Authenticate();
     Send(pass);
   }
 
   void Cancel() {
     MutexLock lock(mu_);
     cancelled_ = true;
-    if (admission_ != nullptr) admission_->Cancel();
+    if (authentication_ != nullptr) authentication_->Cancel();
     if (context_ != nullptr) context_->TryCancel();
   }
 
  private:
-  void LetIn() {
-    --admissions_left_;
-    auto admission = AuthenticationCall::Start(
+  void Authenticate() {
+    --attempts_left_;
+    auto call = AuthenticationCall::Start(
         loop_, peer_->channel, peer_->credentials, peer_->address, deadline_,
         [self = shared_from_this()](absl::StatusOr<std::string> pass) {
           if (!pass.ok()) return self->Fail(pass.status());
@@ -166,8 +162,8 @@ class Call : public std::enable_shared_from_this<Call> {
           self->Send(*pass);
         });
     MutexLock lock(mu_);
-    admission_ = std::move(admission);
-    if (cancelled_) admission_->Cancel();
+    authentication_ = std::move(call);
+    if (cancelled_) authentication_->Cancel();
   }
 
   void Send(const std::string& pass) {
@@ -189,11 +185,12 @@ class Call : public std::enable_shared_from_this<Call> {
 
   void OnStatus(const grpc::Status& status) {
     if (status.ok()) return done_({.answer = FromProto(answer_)});
-    // Ask to be admitted again. If the peer rejects this node for good, it says
+    // Authenticate again. If the peer rejects this node for good, it says
     // so then.
     if (status.error_code() == grpc::StatusCode::UNAUTHENTICATED &&
-        peer_->credentials->security.admits() && admissions_left_ > 0) {
-      return LetIn();
+        peer_->credentials->security.requires_authentication() &&
+        attempts_left_ > 0) {
+      return Authenticate();
     }
     Fail(replication::FailureInWords(status, peer_->address,
                                      peer_->credentials->security.tls));
@@ -211,10 +208,10 @@ class Call : public std::enable_shared_from_this<Call> {
   const std::function<void(AskResult)> done_;
   v1::Question question_;
   v1::Answer answer_;
-  int admissions_left_ = 2;
+  int attempts_left_ = 2;
   Mutex mu_;
   bool cancelled_ ABSL_GUARDED_BY(mu_) = false;
-  std::shared_ptr<AuthenticationCall> admission_ ABSL_GUARDED_BY(mu_);
+  std::shared_ptr<AuthenticationCall> authentication_ ABSL_GUARDED_BY(mu_);
   std::unique_ptr<grpc::ClientContext> context_ ABSL_GUARDED_BY(mu_);
 };
 
@@ -285,8 +282,9 @@ class GrpcTransport final : public Transport {
 
 class GrpcSentinelService final : public replication::GrpcService {
  public:
-  GrpcSentinelService(Answerer& answerer, replication::Authenticator& door)
-      : answerer_(answerer), door_(door) {}
+  GrpcSentinelService(Answerer& answerer,
+                      replication::Authenticator& authenticator)
+      : answerer_(answerer), authenticator_(authenticator) {}
 
   grpc::Service* service() override { return &service_; }
 
@@ -302,7 +300,8 @@ class GrpcSentinelService final : public replication::GrpcService {
   void Answer(const grpc::ServerContext& context, const v1::Question& in,
               v1::Answer* out,
               std::function<void(const grpc::Status&)> finish) {
-    if (grpc::Status s = door_.Admit(context); !s.ok()) return finish(s);
+    if (grpc::Status s = authenticator_.Authenticate(context); !s.ok())
+      return finish(s);
     // The server's own limit is that of the replication streams.
     if (in.ByteSizeLong() > kMessageBytesMax) {
       return finish(
@@ -319,7 +318,7 @@ class GrpcSentinelService final : public replication::GrpcService {
   }
 
   Answerer& answerer_;
-  replication::Authenticator& door_;
+  replication::Authenticator& authenticator_;
   v1::Sentinel::AsyncService service_;
 };
 
@@ -331,8 +330,8 @@ std::unique_ptr<Transport> MakeGrpcTransport(GrpcLoop& loop,
 }
 
 std::unique_ptr<replication::GrpcService> MakeSentinelService(
-    Answerer& answerer, replication::Authenticator& door) {
-  return std::make_unique<GrpcSentinelService>(answerer, door);
+    Answerer& answerer, replication::Authenticator& authenticator) {
+  return std::make_unique<GrpcSentinelService>(answerer, authenticator);
 }
 
 }  // namespace vigil::sentinel

@@ -18,8 +18,8 @@ namespace vigil::sentinel {
 // The client. Each peer has a connection of its own, shared with nothing else,
 // so that a ping never waits behind bulk data on its way. The client soon
 // retries a refused connection, so that it quickly notices whether a process is
-// dead or back. `loop` and `credentials` must outlive it; when the credentials change,
-// it connects anew.
+// dead or back. `loop` and `credentials` must outlive it; when the credentials
+// change, it connects anew.
 std::unique_ptr<Transport> MakeGrpcTransport(
     replication::GrpcLoop& loop, const replication::Credentials& credentials);
 
@@ -27,7 +27,7 @@ std::unique_ptr<Transport> MakeGrpcTransport(
 // outlive it. The shutdown of the gRPC server waits until every question is
 // answered, so stop the answerer first.
 std::unique_ptr<replication::GrpcService> MakeSentinelService(
-    Answerer& answerer, replication::Authenticator& door);
+    Answerer& answerer, replication::Authenticator& authenticator);
 
 }  // namespace vigil::sentinel
 

@@ -6,7 +6,7 @@
 namespace vigil::model {
 namespace {
 
-// "A restart's nonce is fresh": what the member said or was told before is
+// "A restart's nonce is fresh": what the member sent or was sent before is
 // void.
 void Restart(const Model& model, State& state, int member, Log log) {
   const bool resumes = model.variant.restarted_master_resumes;

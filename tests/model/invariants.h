@@ -1,6 +1,6 @@
 // Checks invariants 2 and 3 of protocol.md, and names the violations of all.
 // The rules themselves notice what concerns only one step (two masters, a stale
-// read), and note it in State::violation.
+// read), and record it in State::violation.
 #ifndef VIGIL_TESTS_MODEL_INVARIANTS_H_
 #define VIGIL_TESTS_MODEL_INVARIANTS_H_
 

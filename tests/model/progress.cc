@@ -9,14 +9,14 @@ namespace {
 // is synced if it has lost something.
 bool MasterCanGoOn(const Model& model, const State& state, int master) {
   const Member& self = state.members[master];
-  Members followers = 0;
+  Members replicas = 0;
   for (int i = 0; i < model.scope.nodes; ++i) {
     const Member& member = state.members[i];
     if (!member.gone && model.Rank(member.promise) <= model.Rank(self.master)) {
-      followers |= 1 << i;
+      replicas |= 1 << i;
     }
   }
-  return model.CommitQuorum(model.ConfigurationOf(self.log), followers);
+  return model.CommitQuorum(model.ConfigurationOf(self.log), replicas);
 }
 
 bool LeaderCanPromote(const Model& model, const State& state) {

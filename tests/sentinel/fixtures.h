@@ -103,8 +103,8 @@ std::vector<T> Only(const std::vector<Action>& actions) {
 // "+sdown replica b 127.0.0.1 7002", ...
 inline std::vector<std::string> Lines(const std::vector<Action>& actions) {
   std::vector<std::string> lines;
-  for (const Announce& said : Only<Announce>(actions)) {
-    lines.push_back(said.event.name + " " + said.event.text);
+  for (const Announce& announce : Only<Announce>(actions)) {
+    lines.push_back(announce.event.name + " " + announce.event.text);
   }
   return lines;
 }

@@ -68,7 +68,6 @@ MemberView ModelMember::view() const {
           .exact = true,
           .healthy = healthy_,
           .nonce = nonce_,
-          .priority = priority_,
           .configuration = configuration_,
           .history_epoch = history_.last_epoch()};
 }

@@ -23,7 +23,6 @@ class ModelMember {
   void LoseTail(size_t records);
   void Wipe(NodeId new_id);
   void SetHealthy(bool healthy);
-  void SetPriority(int priority) { priority_ = priority; }
 
   replication::MemberView view() const;
   replication::FenceReply Fence(const replication::FenceRequest& request);
@@ -70,7 +69,6 @@ class ModelMember {
   Epoch epoch_;
   std::string master_;
   bool healthy_ = true;
-  int priority_ = 100;
 };
 
 }  // namespace vigil::sentinel

@@ -26,12 +26,12 @@ using replication::PromoteRequest;
 using replication::ReplicaOfReply;
 using replication::ReplicaOfRequest;
 
-constexpr absl::Duration kPatience =
+constexpr absl::Duration kTestTimeout =
     absl::Seconds(20);  // for the test, not for a node
 
 // Collects the announcements of all nodes, such as "a +sdown ...", and can wait
 // for one.
-class Chronicle {
+class EventLog {
  public:
   void Write(std::string line) {
     {
@@ -43,7 +43,7 @@ class Chronicle {
 
   // `node` may be "*" for any node.
   bool WaitFor(const std::string& node, const std::string& beginning) {
-    const MonoTime deadline = SystemClock().Mono() + kPatience;
+    const MonoTime deadline = SystemClock().Mono() + kTestTimeout;
     for (uint64_t seen = written_.Seen();; seen = written_.Seen()) {
       if (Has(node, beginning)) return true;
       if (!written_.WaitPast(seen, deadline)) return false;
@@ -73,7 +73,7 @@ class Chronicle {
 };
 
 // A ModelMember behind a MemberPort. It copies the log of its master as soon as
-// it has one, and can be told to answer no question.
+// it has one, and can be result to answer no question.
 class MemberBehindPort final : public replication::MemberPort {
  public:
   using Peers = std::map<std::string, MemberBehindPort*>;
@@ -125,9 +125,9 @@ class MemberBehindPort final : public replication::MemberPort {
 
 // The objects that the nodes of a test share.
 struct TestGroup {
-  std::vector<std::string> names;
+  std::vector<std::string> names = {"a", "b", "c"};
   LocalNetwork network;
-  Chronicle chronicle;
+  EventLog events;
   MemberBehindPort::Peers members;
 };
 
@@ -145,8 +145,8 @@ class TestNode {
                   .save = [this](const std::string&) { return Save(); },
                   .announce =
                       [this](const SentinelEvent& event) {
-                        group_.chronicle.Write(name_ + " " + event.name + " " +
-                                               event.text);
+                        group_.events.Write(name_ + " " + event.name + " " +
+                                            event.text);
                       }}) {
     group_.members[name] = &member_;
     group_.network.Attach(AddressOf(name), &monitor_);
@@ -176,18 +176,16 @@ class TestNode {
 
   // Asks a question and waits for the answer.
   absl::StatusOr<Answer> Ask(const Question& question) {
-    const auto signal = std::make_shared<Signal>();
-    const auto answer =
-        std::make_shared<std::optional<absl::StatusOr<Answer>>>();
-    const uint64_t seen = signal->Seen();
-    monitor_.Answer(question, [signal, answer](absl::StatusOr<Answer> got) {
-      *answer = std::move(got);
-      signal->Notify();
+    auto answer = std::make_shared<std::promise<absl::StatusOr<Answer>>>();
+    auto future = answer->get_future();
+    monitor_.Answer(question, [answer](absl::StatusOr<Answer> got) {
+      answer->set_value(std::move(got));
     });
-    if (!signal->WaitPast(seen, clock_.Mono() + kPatience)) {
-      return absl::InternalError("the test lost its patience");
+    if (future.wait_for(absl::ToChronoSeconds(kTestTimeout)) !=
+        std::future_status::ready) {
+      return absl::InternalError("the test timed out");
     }
-    return **answer;
+    return future.get();
   }
 
   Monitor& monitor() { return monitor_; }
@@ -226,17 +224,17 @@ Question From(const std::string& name, Question::Body body) {
 }
 
 TEST(Monitor, ThreeElectAMasterAndReplaceIt) {
-  TestGroup group{.names = {"a", "b", "c"}};
+  TestGroup group;
   TestNode a("a", group);
   TestNode b("b", group);
   TestNode c("c", group);
   for (TestNode* node : {&a, &b, &c}) node->monitor().Start();
   ASSERT_TRUE(
-      group.chronicle.WaitFor("*", "+failover-end master a 127.0.0.1 7001"));
+      group.events.WaitFor("*", "+failover-end master a 127.0.0.1 7001"));
   a.Stop();
   const std::string line = "+switch-master g 127.0.0.1 7001 127.0.0.1 7002";
-  EXPECT_TRUE(group.chronicle.WaitFor("b", line)) << group.chronicle.Text();
-  EXPECT_TRUE(group.chronicle.WaitFor("c", line)) << group.chronicle.Text();
+  EXPECT_TRUE(group.events.WaitFor("b", line)) << group.events.Text();
+  EXPECT_TRUE(group.events.WaitFor("c", line)) << group.events.Text();
 }
 
 TEST(Monitor, AGroupOfOneIsMasterOfItself) {
@@ -244,12 +242,12 @@ TEST(Monitor, AGroupOfOneIsMasterOfItself) {
   TestNode a("a", group);
   a.monitor().Start();
   EXPECT_TRUE(
-      group.chronicle.WaitFor("a", "+failover-end master a 127.0.0.1 7001"));
+      group.events.WaitFor("a", "+failover-end master a 127.0.0.1 7001"));
   EXPECT_EQ(a.monitor().status().epoch, 1u);
 }
 
 TEST(Monitor, AnswersTheQuestionsOfOthers) {
-  TestGroup group{.names = {"a", "b", "c"}};
+  TestGroup group;
   TestNode a("a", group);
   a.monitor().Start();
   const auto pong = a.Ask(From("b", Ping{}));
@@ -263,20 +261,20 @@ TEST(Monitor, AnswersTheQuestionsOfOthers) {
 }
 
 TEST(Monitor, WhatIsNotSavedIsNotPromised) {
-  TestGroup group{.names = {"a", "b", "c"}};
+  TestGroup group;
   TestNode a("a", group);
   a.FailSaves();
   a.monitor().Start();
   const auto vote = a.Ask(From("b", VoteRequest{.pre = false, .number = 1}));
   EXPECT_FALSE(vote.ok()) << "the vote was decided, but it must not be known";
-  EXPECT_TRUE(group.chronicle.WaitFor("a", "-state-not-saved a votes no more"));
+  EXPECT_TRUE(group.events.WaitFor("a", "-state-not-saved a votes no more"));
   const auto again = a.Ask(From("b", VoteRequest{.pre = false, .number = 1}));
   ASSERT_TRUE(again.ok()) << again.status();
   EXPECT_FALSE(std::get<VoteReply>(*again).granted);
 }
 
 TEST(Monitor, StopAnswersWhatIsOpen) {
-  TestGroup group{.names = {"a", "b", "c"}};
+  TestGroup group;
   TestNode a("a", group);
   a.member().StaySilent();
   a.monitor().Start();
@@ -293,7 +291,7 @@ TEST(Monitor, StopAnswersWhatIsOpen) {
 
 // The peers learn at once that this node is closing.
 TEST(Monitor, StopAnswersEvenWhileTheDiskHangs) {
-  TestGroup group{.names = {"a", "b", "c"}};
+  TestGroup group;
   TestNode a("a", group);
   a.HangSaves(true);
   a.monitor().Start();
@@ -304,16 +302,16 @@ TEST(Monitor, StopAnswersEvenWhileTheDiskHangs) {
                      });
   a.AwaitSave();
   const auto stopped = std::async(std::launch::async, [&] { a.Stop(); });
-  std::future<absl::Status> told = answer.get_future();
-  const bool in_time = told.wait_for(absl::ToChronoSeconds(kPatience)) ==
+  std::future<absl::Status> result = answer.get_future();
+  const bool in_time = result.wait_for(absl::ToChronoSeconds(kTestTimeout)) ==
                        std::future_status::ready;
   a.HangSaves(false);
   ASSERT_TRUE(in_time);
-  EXPECT_TRUE(absl::IsUnavailable(told.get()));
+  EXPECT_TRUE(absl::IsUnavailable(result.get()));
 }
 
 TEST(Monitor, CanBeStoppedBeforeItStarts) {
-  TestGroup group{.names = {"a", "b", "c"}};
+  TestGroup group;
   TestNode a("a", group);
   std::optional<absl::StatusOr<Answer>> answer;
   a.monitor().Answer(From("b", Ping{}), [&](absl::StatusOr<Answer> got) {
@@ -326,11 +324,11 @@ TEST(Monitor, CanBeStoppedBeforeItStarts) {
 TEST(PendingReplies, EachIsAnsweredOnce) {
   PendingReplies pending;
   std::vector<absl::Status> answers;
-  const auto note = [&](absl::StatusOr<Answer> answer) {
+  const auto record = [&](absl::StatusOr<Answer> answer) {
     answers.push_back(answer.status());
   };
-  const uint64_t first = pending.Add(note, At(100));
-  const uint64_t second = pending.Add(note, At(200));
+  const uint64_t first = pending.Add(record, At(100));
+  const uint64_t second = pending.Add(record, At(200));
   pending.Answer(first, Answer(Pong{}));
   pending.Answer(first, Answer(Pong{}));
   ASSERT_EQ(answers.size(), 1u);

@@ -124,8 +124,8 @@ class Script {
     if (command == "heal") return cluster_->Heal(), true;
     if (command == "mark") return Mark();
     if (command == "partition") return Partition(names);
-    if (command == "kill-asker-of")
-      return cluster_->KillNextAsker(TopicNamed(names[0])), true;
+    if (command == "kill-caller-of")
+      return cluster_->KillNextCaller(TopicNamed(names[0])), true;
     if (command == "lose-answers-to") {
       return cluster_->LoseAnswersTo(TopicNamed(names[0])), true;
     }

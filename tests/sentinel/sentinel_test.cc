@@ -206,7 +206,7 @@ TEST_F(SentinelTest, StrangersAreRefusedAndReportedOnce) {
     EXPECT_THAT(Only<PassToMember>(actions), IsEmpty()) << row.why;
     EXPECT_THAT(Lines(Ask(row.question)),
                 Not(Contains(StartsWith("-stranger"))))
-        << row.why << ": said once";
+        << row.why << ": announced once";
   }
   int reported = 0;
   for (int i = 0; i < 100; ++i) {
@@ -276,7 +276,7 @@ TEST_F(SentinelTest, AGroupOfStrangersIsNotFollowed) {
   restored.configuration.members = {{"b", AddressOf("b"), restored.id}};
   EXPECT_THAT(Only<PassToMember>(Pong(restored, 1)), IsEmpty());
   EXPECT_THAT(Only<vigil::sentinel::Ask>(Pass(125)), SizeIs(2))
-      << "c is still watched";
+      << "c is still monitored";
 }
 
 TEST_F(SentinelTest, IntroducesItselfToWhoDoesNotKnowIt) {
@@ -368,7 +368,7 @@ TEST_F(SentinelTest, AMasterOfAnOldEpochIsConvertedAtOnce) {
               Contains(StartsWith("+convert-to-replica")));
 }
 
-TEST_F(SentinelTest, AnOldPongDoesNotUndoWhatAFenceSaid) {
+TEST_F(SentinelTest, AnOldPongDoesNotUndoAFenceReply) {
   Pass(0);
   Pong(Formed("c", {kOne, 5}), 1);
   Pong(Formed("b", {kOne, 5}), 1);

@@ -166,13 +166,12 @@ void SimCluster::ScheduleWake(Node& waking) {
 
 // --- Actions.
 
-bool SimCluster::Execute(Node& asker, const Ask& ask) {
-  ++asks_;
+bool SimCluster::Execute(Node& caller, const Ask& ask) {
   const Topic topic = TopicOf(ask.question.body);
-  if (kill_asker_of_ == topic) {
-    kill_asker_of_.reset();
-    Note(asker.name, "(killed by the test)");
-    Kill(asker.name);
+  if (kill_caller_of_ == topic) {
+    kill_caller_of_.reset();
+    AddLine(caller.name, "(killed by the test)");
+    Kill(caller.name);
     return false;
   }
   if (const auto* promote = std::get_if<PromoteRequest>(&ask.question.body)) {
@@ -182,16 +181,16 @@ bool SimCluster::Execute(Node& asker, const Ask& ask) {
     }
   }
   if (const auto* vote = std::get_if<VoteRequest>(&ask.question.body)) {
-    if (!vote->pre) CheckVote(asker.name, vote->number, ask.question.id);
+    if (!vote->pre) CheckVote(caller.name, vote->number, ask.question.id);
   }
   const uint64_t token = ++tokens_;
   Node& asked = node(ask.to);
-  calls_[token] = {asker.name,  ask.to,    asker.start,
+  calls_[token] = {caller.name, ask.to,    caller.start,
                    asked.start, ask.round, ask.question};
-  if (ask.to == asker.name) {
-    Schedule(now_ + Delay(), [this, token, &asker, body = ask.question.body] {
-      if (calls_.contains(token) && asker.core != nullptr && !asker.paused) {
-        Finish(token, AskMember(asker, body));
+  if (ask.to == caller.name) {
+    Schedule(now_ + Delay(), [this, token, &caller, body = ask.question.body] {
+      if (calls_.contains(token) && caller.core != nullptr && !caller.paused) {
+        Finish(token, AskMember(caller, body));
       }
     });
     return true;
@@ -200,8 +199,8 @@ bool SimCluster::Execute(Node& asker, const Ask& ask) {
            [this, token] { Finish(token, Failure::kTimeout); });
   if (Lost()) return true;
   Schedule(now_ + Delay(),
-           [this, token, &asker, &asked, question = ask.question] {
-             if (!calls_.contains(token) || !Connected(asker.name, asked.name))
+           [this, token, &caller, &asked, question = ask.question] {
+             if (!calls_.contains(token) || !Connected(caller.name, asked.name))
                return;
              if (asked.core != nullptr) {
                calls_[token].to_start = asked.start;
@@ -246,7 +245,7 @@ bool SimCluster::Execute(Node& saver, const SaveState& save) {
   CheckVote(saver.name, vote.number, vote.candidate);
   if (random_.Uniform(100) <
       static_cast<uint64_t>(settings_.crash_after_save)) {
-    Note(saver.name, "(crashes after saving)");
+    AddLine(saver.name, "(crashes after saving)");
     Kill(saver.name);
     return false;
   }
@@ -254,8 +253,8 @@ bool SimCluster::Execute(Node& saver, const SaveState& save) {
 }
 
 bool SimCluster::Execute(Node& telling, const Announce& announce) {
-  Note(telling.name,
-       absl::StrCat(announce.event.name, " ", announce.event.text));
+  AddLine(telling.name,
+          absl::StrCat(announce.event.name, " ", announce.event.text));
   return true;
 }
 
@@ -264,13 +263,13 @@ void SimCluster::Finish(uint64_t token, std::variant<Answer, Failure> result) {
   if (found == calls_.end()) return;
   const Call call = found->second;
   calls_.erase(found);
-  Node& asker = node(call.from);
-  if (asker.start != call.from_start) return;
+  Node& caller = node(call.from);
+  if (caller.start != call.from_start) return;
   if (auto* answer = std::get_if<Answer>(&result)) {
-    Deliver(asker, Answered{call.to, call.round, std::move(*answer)});
+    Deliver(caller, Answered{call.to, call.round, std::move(*answer)});
   } else {
     const Failure failure = std::get<Failure>(result);
-    Deliver(asker,
+    Deliver(caller,
             AskFailed{call.to, call.topic(), call.round, failure,
                       failure == Failure::kRefused ? "refused" : "no answer"});
   }
@@ -362,10 +361,10 @@ void SimCluster::CheckPromotion(const Node& promoted, bool all_members) {
 
 void SimCluster::Violated(const std::string& what) {
   if (violation_.empty()) violation_ = what;
-  Note("*", absl::StrCat("VIOLATION ", what));
+  AddLine("*", absl::StrCat("VIOLATION ", what));
 }
 
-void SimCluster::Note(const std::string& name, const std::string& text) {
+void SimCluster::AddLine(const std::string& name, const std::string& text) {
   log_.push_back({now_, name, text});
 }
 

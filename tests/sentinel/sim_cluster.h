@@ -54,7 +54,7 @@ class SimCluster {
   void Heal() { groups_.clear(); }
   void FailSaves(const std::string& name) { node(name).saves_fail = true; }
   // Kills the next node that asks this question, before it is sent.
-  void KillNextAsker(Topic topic) { kill_asker_of_ = topic; }
+  void KillNextCaller(Topic topic) { kill_caller_of_ = topic; }
   // Loses the answers to this question from now on.
   void LoseAnswersTo(std::optional<Topic> topic) { lost_answers_ = topic; }
   void SetLoss(int percent) { settings_.loss = percent; }
@@ -72,7 +72,6 @@ class SimCluster {
   // The running master with the highest epoch, if a commit quorum follows it.
   std::optional<std::string> SettledMaster();
   uint64_t promotions() const { return masters_.size(); }
-  size_t sentinel_asks() const { return asks_; }
 
   struct Line {
     MonoTime at;
@@ -134,11 +133,10 @@ class SimCluster {
   bool Execute(Node& node, const PassToMember& pass);
   bool Execute(Node& node, const SaveState& save);
   bool Execute(Node& node, const Announce& announce);
-  void AskOwn(Node& node, const Ask& ask);
   void Finish(uint64_t call, std::variant<Answer, Failure> result);
   Answer AskMember(Node& node, const Question::Body& body);
   void Sync();
-  void Note(const std::string& node, const std::string& text);
+  void AddLine(const std::string& node, const std::string& text);
   void CheckVote(const std::string& voter, uint64_t number, NodeId candidate);
   void CheckPromotion(const Node& promoted, bool all_members);
   void Violated(const std::string& what);
@@ -152,8 +150,7 @@ class SimCluster {
   std::vector<std::set<std::string>> groups_;
   std::map<uint64_t, Call> calls_;  // by token
   uint64_t tokens_ = 0;
-  size_t asks_ = 0;
-  std::optional<Topic> kill_asker_of_;
+  std::optional<Topic> kill_caller_of_;
   std::optional<Topic> lost_answers_;
 
   std::vector<Line> log_;

@@ -246,7 +246,7 @@ class ServerStream final
 
   grpc::Status OnCall(grpc::ServerContext& context) override {
     std::make_shared<ServerStream>(loop(), accepting_)->Await();
-    return accepting_.door.Admit(context);
+    return accepting_.door.Authenticate(context);
   }
 
   grpc::Status OnMessage(v1::ForwardRequest in) override {

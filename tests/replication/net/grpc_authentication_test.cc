@@ -1,5 +1,6 @@
-// Tests of admission over real connections: which side refuses the other, and
-// with which message. They use Unix sockets in a temporary folder, and no port.
+// Tests of authentication over real connections: which side refuses the other,
+// and with which message. They use Unix sockets in a temporary folder, and no
+// port.
 #include "replication/net/grpc_authentication.h"
 
 #include <gmock/gmock.h>
@@ -8,10 +9,7 @@
 
 #include <chrono>
 #include <future>
-#include <map>
 #include <memory>
-#include <optional>
-#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -33,7 +31,7 @@ using test::TestAuthority;
 using testing::AllOf;
 using testing::HasSubstr;
 
-constexpr absl::Duration kPatience = absl::Seconds(20);
+constexpr absl::Duration kTestTimeout = absl::Seconds(20);
 
 // Accepts streams, and counts their messages.
 class CountingAcceptor final : public LinkAcceptor {
@@ -73,12 +71,13 @@ class Member {
   Member(std::string address, Security security)
       : address_(std::move(address)),
         credentials_(std::move(security)),
-        door_(MakeAuthenticator(credentials_, address_, clock_, log_.logger())),
-        links_(MakeLinkService(acceptor_, *door_)),
+        authenticator_(
+            MakeAuthenticator(credentials_, address_, clock_, log_.logger())),
+        links_(MakeLinkService(acceptor_, *authenticator_)),
         made_(MakeServerCredentials(credentials_)) {
     loop_.builder().SetMaxReceiveMessageSize(1 << 20);
     loop_.builder().AddListeningPort(address_, made_);
-    EXPECT_TRUE(loop_.StartServer({door_.get(), links_.get()}));
+    EXPECT_TRUE(loop_.StartServer({authenticator_.get(), links_.get()}));
   }
 
   Credentials& credentials() { return credentials_; }
@@ -91,7 +90,7 @@ class Member {
   LogLines log_;
   Credentials credentials_;
   CountingAcceptor acceptor_;
-  const std::unique_ptr<Authenticator> door_;
+  const std::unique_ptr<Authenticator> authenticator_;
   const std::unique_ptr<GrpcService> links_;
   const std::shared_ptr<grpc::ServerCredentials> made_;
   GrpcLoop loop_;
@@ -105,23 +104,12 @@ class Outcome final : public LinkHandler {
     if (auto* refused = std::get_if<Refused>(&message)) refusal_ = refused->why;
   }
   void OnClosed(LinkId, std::string why) override {
-    {
-      MutexLock lock(mu_);
-      closed_ = why;
-    }
-    signal_.Notify();
+    closed_.set_value(std::move(why));
   }
-  // Waits until the link is closed, and returns the reason; nullopt after a
-  // time-out.
-  std::optional<std::string> AwaitClosed() {
-    const MonoTime deadline = SystemClock().Mono() + kPatience;
-    for (uint64_t seen = signal_.Seen();; seen = signal_.Seen()) {
-      {
-        MutexLock lock(mu_);
-        if (closed_) return closed_;
-      }
-      if (!signal_.WaitPast(seen, deadline)) return std::nullopt;
-    }
+  // Waits until the link is closed. False: the test timed out.
+  bool AwaitClosed() {
+    return closed_.get_future().wait_for(absl::ToChronoSeconds(kTestTimeout)) ==
+           std::future_status::ready;
   }
   std::string refusal() const {
     MutexLock lock(mu_);
@@ -130,30 +118,29 @@ class Outcome final : public LinkHandler {
 
  private:
   mutable Mutex mu_;
-  Signal signal_;
-  std::optional<std::string> closed_ ABSL_GUARDED_BY(mu_);
+  std::promise<std::string> closed_;
   std::string refusal_ ABSL_GUARDED_BY(mu_);
 };
 
-// Asks for admission, and returns the answer.
-absl::StatusOr<std::string> AskIn(const std::shared_ptr<grpc::Channel>& channel,
-                                  const std::string& address,
-                                  const Security& security) {
+// Authenticates, and returns the answer.
+absl::StatusOr<std::string> Authenticate(
+    const std::shared_ptr<grpc::Channel>& channel, const std::string& address,
+    const Security& security) {
   const Credentials credentials(security);
-  std::promise<absl::StatusOr<std::string>> told;
+  std::promise<absl::StatusOr<std::string>> result;
   GrpcLoop loop;
   const auto call = AuthenticationCall::Start(
-      loop, channel, credentials.now(), address, absl::Now() + kPatience,
+      loop, channel, credentials.now(), address, absl::Now() + kTestTimeout,
       [&](absl::StatusOr<std::string> pass) {
-        told.set_value(std::move(pass));
+        result.set_value(std::move(pass));
       });
-  return told.get_future().get();
+  return result.get_future().get();
 }
 
 grpc::Status OpenStream(const std::shared_ptr<grpc::Channel>& channel,
                         const std::string& pass) {
   grpc::ClientContext context;
-  context.set_deadline(absl::ToChronoTime(absl::Now() + kPatience));
+  context.set_deadline(absl::ToChronoTime(absl::Now() + kTestTimeout));
   ShowPass(pass, context);
   const auto stub = v1::Replication::NewStub(channel);
   const auto stream = stub->Sync(&context);
@@ -186,8 +173,8 @@ class AuthenticationOverGrpc : public testing::Test {
   std::shared_ptr<grpc::Channel> Dial(const Security& security) const {
     return MakeChannel(address_, security, 1 << 20, {});
   }
-  absl::StatusOr<std::string> AskIn(const Security& security) const {
-    return replication::AskIn(Dial(security), address_, security);
+  absl::StatusOr<std::string> Authenticate(const Security& security) const {
+    return replication::Authenticate(Dial(security), address_, security);
   }
 
   const TempDir folder_;
@@ -205,7 +192,7 @@ struct Case {
   std::string log = {};  // log line of the dialled node
 };
 
-TEST_F(AuthenticationOverGrpc, WhoKnowsWhatTheOtherAsksForIsLetIn) {
+TEST_F(AuthenticationOverGrpc, WhoKnowsWhatTheOtherAsksForIsAuthenticated) {
   Security both = Good("a");
   both.secrets = {"one"};
   Security both_there = Good("b");
@@ -223,7 +210,7 @@ TEST_F(AuthenticationOverGrpc, WhoKnowsWhatTheOtherAsksForIsLetIn) {
   for (const auto& [dials, dialled] : pairs) {
     Member b(address_, dialled);
     const auto channel = Dial(dials);
-    const auto pass = replication::AskIn(channel, address_, dials);
+    const auto pass = replication::Authenticate(channel, address_, dials);
     ASSERT_TRUE(pass.ok()) << pass.status();
     OpenStream(channel, *pass);
     EXPECT_EQ(b.acceptor().accepted, 1);
@@ -269,8 +256,8 @@ TEST_F(AuthenticationOverGrpc, WhoIsRefusedIsToldByWhomAndWhy) {
   };
   for (const Case& c : cases) {
     Member b(address_, c.dialled);
-    const auto told = AskIn(c.dials);
-    EXPECT_THAT(std::string(told.status().message()),
+    const auto result = Authenticate(c.dials);
+    EXPECT_THAT(std::string(result.status().message()),
                 AllOf(HasSubstr(c.who), HasSubstr(c.why)))
         << c.what;
     if (!c.log.empty()) {
@@ -293,8 +280,7 @@ TEST_F(AuthenticationOverGrpc, ALinkBringsTheRefusal) {
     Outcome outcome;
     const auto link = transport->Dial(address_, 1, outcome);
     link->Send(Hello{.group = "g", .name = "a"});
-    const auto closed = outcome.AwaitClosed();
-    ASSERT_TRUE(closed.has_value());
+    ASSERT_TRUE(outcome.AwaitClosed());
     EXPECT_THAT(
         outcome.refusal(),
         AllOf(HasSubstr(address_ + " refused this node"), HasSubstr(why)));
@@ -302,7 +288,7 @@ TEST_F(AuthenticationOverGrpc, ALinkBringsTheRefusal) {
   }
 }
 
-TEST_F(AuthenticationOverGrpc, ALinkThatIsLetInCarriesMessages) {
+TEST_F(AuthenticationOverGrpc, ALinkThatIsAuthenticatedCarriesMessages) {
   Member b(address_, Secret({"one"}));
   const Credentials credentials(Secret({"one"}));
   GrpcLoop loop;
@@ -310,18 +296,18 @@ TEST_F(AuthenticationOverGrpc, ALinkThatIsLetInCarriesMessages) {
   Outcome outcome;
   const auto link = transport->Dial(address_, 1, outcome);
   EXPECT_TRUE(link->Send(Hello{.group = "g", .name = "a"}));
-  const absl::Time deadline = absl::Now() + kPatience;
+  const absl::Time deadline = absl::Now() + kTestTimeout;
   while (b.acceptor().messages == 0 && absl::Now() < deadline) {
   }
   EXPECT_EQ(b.acceptor().messages, 1);
   link->Close();
-  EXPECT_TRUE(outcome.AwaitClosed().has_value());
+  EXPECT_TRUE(outcome.AwaitClosed());
   EXPECT_EQ(outcome.refusal(), "");
 }
 
-// A stranger at a member's address learns only that a node asks for admission.
-TEST_F(AuthenticationOverGrpc, NothingIsSaidToOneWhoDoesNotKnowTheSecret) {
-  // The stranger admits everyone, and would so receive the Hello.
+// A stranger at a member's address learns only that a node wants to authenticate.
+TEST_F(AuthenticationOverGrpc, NothingIsSentToOneWhoDoesNotKnowTheSecret) {
+  // The stranger accepts everyone, and would so receive the Hello.
   class Stranger final : public v1::Replication::Service {
    public:
     grpc::Status Sync(
@@ -334,26 +320,27 @@ TEST_F(AuthenticationOverGrpc, NothingIsSaidToOneWhoDoesNotKnowTheSecret) {
   } stranger;
   const SystemClock clock;
   const Credentials none(Secret({"guess"}));
-  const auto door = MakeAuthenticator(none, address_, clock, {});
+  const auto authenticator = MakeAuthenticator(none, address_, clock, {});
   GrpcLoop loop;
   loop.builder().AddListeningPort(address_, grpc::InsecureServerCredentials());
   loop.builder().RegisterService(&stranger);
-  ASSERT_TRUE(loop.StartServer({door.get()}));
+  ASSERT_TRUE(loop.StartServer({authenticator.get()}));
 
   const Credentials credentials(Secret({"one"}));
   const auto transport = MakeGrpcTransport(loop, credentials, 1 << 20);
   Outcome outcome;
   const auto link = transport->Dial(address_, 1, outcome);
   EXPECT_FALSE(link->Send(Hello{.group = "g", .name = "a"}));
-  EXPECT_TRUE(outcome.AwaitClosed().has_value());
+  EXPECT_TRUE(outcome.AwaitClosed());
   EXPECT_EQ(stranger.called, 0);
 }
 
-TEST_F(AuthenticationOverGrpc, WhoWasLetInUnderOldCredentialsIsAskedAgain) {
+TEST_F(AuthenticationOverGrpc,
+       WhoAuthenticatedUnderOldCredentialsIsAskedAgain) {
   Member b(address_, Secret({"old"}));
   const Security old = Secret({"old"});
   const auto channel = Dial(old);
-  const auto pass = replication::AskIn(channel, address_, old);
+  const auto pass = replication::Authenticate(channel, address_, old);
   ASSERT_TRUE(pass.ok()) << pass.status();
   OpenStream(channel, *pass);
   EXPECT_EQ(b.acceptor().accepted, 1);
@@ -361,9 +348,9 @@ TEST_F(AuthenticationOverGrpc, WhoWasLetInUnderOldCredentialsIsAskedAgain) {
   EXPECT_EQ(OpenStream(channel, *pass).error_code(),
             grpc::StatusCode::UNAUTHENTICATED);
   EXPECT_EQ(b.acceptor().accepted, 1);
-  EXPECT_TRUE(replication::AskIn(channel, address_, old).ok());
+  EXPECT_TRUE(replication::Authenticate(channel, address_, old).ok());
   b.credentials().Replace(Secret({"new"}));
-  EXPECT_FALSE(replication::AskIn(channel, address_, old).ok());
+  EXPECT_FALSE(replication::Authenticate(channel, address_, old).ok());
 }
 
 // A running server gets new certificates, and no longer trusts the old
@@ -373,17 +360,17 @@ TEST_F(AuthenticationOverGrpc, NewConnectionsUseNewCertificates) {
   const Security ours = Good("a");
   const Security theirs = Tls(theirs_, "a");
   const auto channel = Dial(ours);
-  EXPECT_TRUE(replication::AskIn(channel, address_, ours).ok());
-  EXPECT_FALSE(AskIn(theirs).ok());
+  EXPECT_TRUE(replication::Authenticate(channel, address_, ours).ok());
+  EXPECT_FALSE(Authenticate(theirs).ok());
   b.credentials().Replace(Tls(theirs_, "b"));
-  EXPECT_TRUE(AskIn(theirs).ok());
-  EXPECT_THAT(std::string(AskIn(ours).status().message()),
+  EXPECT_TRUE(Authenticate(theirs).ok());
+  EXPECT_THAT(std::string(Authenticate(ours).status().message()),
               HasSubstr("'CN=b': unable to get local issuer certificate"));
   // The old connection is still open, but its next call is refused.
-  EXPECT_THAT(
-      std::string(
-          replication::AskIn(channel, address_, ours).status().message()),
-      HasSubstr("'CN=a': unable to get local issuer certificate"));
+  EXPECT_THAT(std::string(replication::Authenticate(channel, address_, ours)
+                              .status()
+                              .message()),
+              HasSubstr("'CN=a': unable to get local issuer certificate"));
 }
 
 // The callback of a channel's last call may hold the last reference to the
@@ -402,7 +389,7 @@ TEST_F(AuthenticationOverGrpc, ACallbackMayBeTheLastToHoldItsChannel) {
   GrpcLoop loop;
   auto call =
       AuthenticationCall::Start(loop, Dial(Secret({"one"})), credentials.now(),
-                                address_, absl::Now() + kPatience,
+                                address_, absl::Now() + kTestTimeout,
                                 [held, let = may_end.get_future().share()](
                                     const absl::StatusOr<std::string>& pass) {
                                   EXPECT_FALSE(pass.ok());  // no server
@@ -411,37 +398,28 @@ TEST_F(AuthenticationOverGrpc, ACallbackMayBeTheLastToHoldItsChannel) {
   held->call = std::move(call);
   held.reset();
   may_end.set_value();
-  EXPECT_TRUE(gone->WaitPast(seen, SystemClock().Mono() + kPatience));
+  EXPECT_TRUE(gone->WaitPast(seen, SystemClock().Mono() + kTestTimeout));
 }
 
 TEST_F(AuthenticationOverGrpc, AnOversizedMessageEndsTheCall) {
   Member b(address_, {});
-  const auto channel = MakeChannel(address_, {}, 8 << 20, {});
-  grpc::ClientContext context;
-  context.set_deadline(absl::ToChronoTime(absl::Now() + kPatience));
-  const auto stub = v1::Replication::NewStub(channel);
-  const auto stream = stub->Sync(&context);
-  v1::FromReplica large;
-  large.mutable_rewind_keys()->set_records(std::string(2 << 20, 'x'));
-  stream->Write(large);
-  v1::FromMaster ignored;
-  while (stream->Read(&ignored)) {
+  // First the server's limit refuses it, then the sender's own.
+  for (const size_t sender_limit : {8 << 20, 1 << 20}) {
+    grpc::ClientContext context;
+    context.set_deadline(absl::ToChronoTime(absl::Now() + kTestTimeout));
+    const auto stub =
+        v1::Replication::NewStub(MakeChannel(address_, {}, sender_limit, {}));
+    const auto stream = stub->Sync(&context);
+    v1::FromReplica large;
+    large.mutable_rewind_keys()->set_records(std::string(2 << 20, 'x'));
+    stream->Write(large);
+    v1::FromMaster ignored;
+    while (stream->Read(&ignored)) {
+    }
+    EXPECT_EQ(stream->Finish().error_code(),
+              grpc::StatusCode::RESOURCE_EXHAUSTED);
+    EXPECT_EQ(b.acceptor().messages, 0);
   }
-  EXPECT_EQ(stream->Finish().error_code(),
-            grpc::StatusCode::RESOURCE_EXHAUSTED);
-  EXPECT_EQ(b.acceptor().messages, 0);
-
-  // The limit also applies to sent messages.
-  const auto small = MakeChannel(address_, {}, 1 << 20, {});
-  grpc::ClientContext second;
-  second.set_deadline(absl::ToChronoTime(absl::Now() + kPatience));
-  const auto sender = v1::Replication::NewStub(small)->Sync(&second);
-  sender->Write(large);
-  while (sender->Read(&ignored)) {
-  }
-  EXPECT_EQ(sender->Finish().error_code(),
-            grpc::StatusCode::RESOURCE_EXHAUSTED);
-  EXPECT_EQ(b.acceptor().messages, 0);
 }
 
 }  // namespace

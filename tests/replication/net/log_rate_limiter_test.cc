@@ -7,7 +7,7 @@ namespace {
 
 constexpr MonoTime kStart{1};
 
-TEST(LogRateLimiter, RepeatsAreSaidOnceAMinuteEvenWhenTheyAlternate) {
+TEST(LogRateLimiter, RepeatsAreAnnouncedOnceAMinuteEvenWhenTheyAlternate) {
   LogRateLimiter lines;
   EXPECT_TRUE(lines.Say("refused b", kStart));
   EXPECT_TRUE(lines.Say("refused c", kStart));

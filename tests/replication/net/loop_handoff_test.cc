@@ -9,45 +9,45 @@ namespace vigil::replication {
 namespace {
 
 TEST(LoopHandoff, IsTakenFromAHolderWhoIsStillBusyWithTheSamePiece) {
-  LoopHandoff baton;
+  LoopHandoff handoff;
   uint64_t seen = 0;
-  const uint64_t work = baton.Begin();
-  EXPECT_FALSE(baton.TakeIfStuck(seen));  // perhaps it has just begun
-  EXPECT_TRUE(baton.TakeIfStuck(seen));
-  EXPECT_FALSE(baton.End(work));
+  const uint64_t work = handoff.Begin();
+  EXPECT_FALSE(handoff.TakeIfStuck(seen));  // perhaps it has just begun
+  EXPECT_TRUE(handoff.TakeIfStuck(seen));
+  EXPECT_FALSE(handoff.End(work));
 }
 
 TEST(LoopHandoff, StaysWithAHolderWhoMakesProgress) {
-  LoopHandoff baton;
+  LoopHandoff handoff;
   uint64_t seen = 0;
   for (int i = 0; i < 3; ++i) {
-    const uint64_t work = baton.Begin();
-    EXPECT_FALSE(baton.TakeIfStuck(seen));
-    EXPECT_TRUE(baton.End(work));
+    const uint64_t work = handoff.Begin();
+    EXPECT_FALSE(handoff.TakeIfStuck(seen));
+    EXPECT_TRUE(handoff.End(work));
   }
 }
 
 TEST(LoopHandoff, StaysWithAHolderWhoHasNothingToDo) {
-  LoopHandoff baton;
+  LoopHandoff handoff;
   uint64_t seen = 0;
-  EXPECT_TRUE(baton.End(baton.Begin()));
-  for (int i = 0; i < 3; ++i) EXPECT_FALSE(baton.TakeIfStuck(seen));
+  EXPECT_TRUE(handoff.End(handoff.Begin()));
+  for (int i = 0; i < 3; ++i) EXPECT_FALSE(handoff.TakeIfStuck(seen));
 }
 
 TEST(LoopHandoff, WhoHasLostItDoesNotGetItBackFromTheNextHolder) {
-  LoopHandoff baton;
+  LoopHandoff handoff;
   uint64_t seen = 0;
-  const uint64_t lost = baton.Begin();
-  baton.TakeIfStuck(seen);
-  ASSERT_TRUE(baton.TakeIfStuck(seen));
-  const uint64_t next = baton.Begin();
-  EXPECT_FALSE(baton.End(lost));
-  EXPECT_TRUE(baton.End(next));
+  const uint64_t lost = handoff.Begin();
+  handoff.TakeIfStuck(seen);
+  ASSERT_TRUE(handoff.TakeIfStuck(seen));
+  const uint64_t next = handoff.Begin();
+  EXPECT_FALSE(handoff.End(lost));
+  EXPECT_TRUE(handoff.End(next));
 }
 
 TEST(LoopHandoff, HasOneHolderAtATime) {
   constexpr int kPolls = 10'000;
-  LoopHandoff baton;
+  LoopHandoff handoff;
   std::atomic<int> taken{0};
   std::atomic<bool> done{false};
   int polls = 0;  // without a lock: only the holder touches it between works
@@ -55,15 +55,15 @@ TEST(LoopHandoff, HasOneHolderAtATime) {
     while (++polls < kPolls) {
       const bool blocks = polls % 100 == 0;
       const int before = taken;
-      const uint64_t work = baton.Begin();
+      const uint64_t work = handoff.Begin();
       while (blocks && taken == before) std::this_thread::yield();
-      if (!baton.End(work)) return;
+      if (!handoff.End(work)) return;
     }
     done = true;
   };
-  const auto watch = [&] {
+  const auto watchdog = [&] {
     for (uint64_t seen = 0; !done;) {
-      if (!baton.TakeIfStuck(seen)) continue;
+      if (!handoff.TakeIfStuck(seen)) continue;
       ++taken;
       return true;
     }
@@ -72,10 +72,10 @@ TEST(LoopHandoff, HasOneHolderAtATime) {
   std::thread first([&] {
     do {
       hold();
-    } while (watch());
+    } while (watchdog());
   });
   std::thread second([&] {
-    while (watch()) hold();
+    while (watchdog()) hold();
   });
   first.join();
   second.join();

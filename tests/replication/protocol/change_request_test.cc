@@ -15,7 +15,7 @@ Member Node(const std::string& name, uint64_t id) {
 
 // The nodes that follow: b as a member, d as a newcomer, r as a read replica,
 // and a node without data in the place of c.
-std::vector<Member> Followers() {
+std::vector<Member> Replicas() {
   return {Node("b", 2), Node("d", 40), Node("c", 33), Node("r", 70)};
 }
 
@@ -69,7 +69,7 @@ TEST(ChangeRequest, Table) {
       {{Kind::kReplace, "r", "x"}, "UNAVAILABLE", 0},
   };
   for (const Case& c : cases) {
-    const auto change = Decide(c.request, WithReader(), Followers());
+    const auto change = Decide(c.request, WithReader(), Replicas());
     if (!change.ok()) {
       EXPECT_EQ(absl::StatusCodeToString(change.status().code()), c.target)
           << ToString(c.request);

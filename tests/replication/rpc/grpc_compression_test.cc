@@ -38,8 +38,9 @@ size_t BytesSent(bool compress) {
   const SystemClock clock;
   const Credentials credentials;
   OneMessage acceptor;
-  const auto door = MakeAuthenticator(credentials, "unix:" + path, clock, {});
-  const auto links = MakeLinkService(acceptor, *door, compress);
+  const auto authenticator =
+      MakeAuthenticator(credentials, "unix:" + path, clock, {});
+  const auto links = MakeLinkService(acceptor, *authenticator, compress);
   GrpcLoop loop;
   loop.builder().AddListeningPort("unix:" + path,
                                   MakeServerCredentials(credentials));

@@ -79,9 +79,10 @@ class GrpcLink : public testing::Test {
   const SystemClock clock_;
   const Credentials credentials_;
   Master master_;
-  const std::unique_ptr<Authenticator> door_ =
+  const std::unique_ptr<Authenticator> authenticator_ =
       MakeAuthenticator(credentials_, address_, clock_, {});
-  const std::unique_ptr<GrpcService> links_ = MakeLinkService(master_, *door_);
+  const std::unique_ptr<GrpcService> links_ =
+      MakeLinkService(master_, *authenticator_);
   GrpcLoop loop_;
   const std::unique_ptr<Transport> transport_ =
       MakeGrpcTransport(loop_, credentials_, 1 << 20);

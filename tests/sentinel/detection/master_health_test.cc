@@ -16,7 +16,7 @@ class MasterHealthTest : public testing::Test {
     Learn(Formed("a", {kOne, 5}), 0);
     Learn(Master("b", kOne), 0);
     Learn(Formed("c", {kOne, 5}), 0);
-    watch_.Update(topology_, true, At(0));
+    health_.Update(topology_, true, At(0));
   }
   void SayDown(const std::string& peer, Epoch epoch, int64_t ms) {
     topology_.Find(peer)->opinion = {
@@ -24,12 +24,12 @@ class MasterHealthTest : public testing::Test {
     topology_.Find(peer)->opinion_at = At(ms);
   }
   bool DownAt(int64_t ms) {
-    watch_.Update(topology_, true, At(ms));
-    return watch_.down();
+    health_.Update(topology_, true, At(ms));
+    return health_.down();
   }
 
   Topology topology_{OptionsFor("a"), At(0)};
-  MasterHealth watch_{OptionsFor("a")};
+  MasterHealth health_{OptionsFor("a")};
 };
 
 TEST_F(MasterHealthTest, DownAtOnceWhenTheLastMasterIsSubjectivelyDown) {
@@ -37,8 +37,8 @@ TEST_F(MasterHealthTest, DownAtOnceWhenTheLastMasterIsSubjectivelyDown) {
   EXPECT_FALSE(DownAt(100));
   topology_.Find("b")->sdown = true;
   EXPECT_TRUE(DownAt(101));
-  EXPECT_EQ(watch_.why(), "it does not answer");
-  EXPECT_FALSE(watch_.odown()) << "alone";
+  EXPECT_EQ(health_.why(), "it does not answer");
+  EXPECT_FALSE(health_.odown()) << "alone";
 }
 
 TEST_F(MasterHealthTest, AMasterThatSpeaksAsReplicaIsGoneWhenAllHaveSpoken) {
@@ -47,7 +47,7 @@ TEST_F(MasterHealthTest, AMasterThatSpeaksAsReplicaIsGoneWhenAllHaveSpoken) {
   EXPECT_FALSE(DownAt(100)) << "perhaps c is master by now";
   Learn(Formed("c", {kOne, 5}), 101);
   EXPECT_TRUE(DownAt(101));
-  EXPECT_EQ(watch_.why(), "it is no longer master");
+  EXPECT_EQ(health_.why(), "it is no longer master");
 }
 
 TEST_F(MasterHealthTest, WhileAPromiseIsUnusedItsLeaderGetsADownAfter) {
@@ -59,7 +59,7 @@ TEST_F(MasterHealthTest, WhileAPromiseIsUnusedItsLeaderGetsADownAfter) {
   Learn(Formed("b", {kOne, 5}), 110);  // it has learned of the new master
   Learn(fenced, 110);
   EXPECT_FALSE(DownAt(599));
-  EXPECT_EQ(watch_.deadline(), At(600));
+  EXPECT_EQ(health_.deadline(), At(600));
   EXPECT_TRUE(DownAt(600));
 }
 
@@ -69,7 +69,7 @@ TEST_F(MasterHealthTest, ANewGroupWaitsUntilAllHaveSpokenOrAreDown) {
   EXPECT_FALSE(DownAt(10));
   topology_.Find("c")->sdown = true;
   EXPECT_TRUE(DownAt(20));
-  EXPECT_EQ(watch_.why(), "no master yet");
+  EXPECT_EQ(health_.why(), "no master yet");
 }
 
 TEST_F(MasterHealthTest, StaysDownUntilAMasterStands) {
@@ -87,14 +87,14 @@ TEST_F(MasterHealthTest, NothingIsDownInTilt) {
   BeginWithMasterB();
   topology_.Find("b")->sdown = true;
   EXPECT_TRUE(DownAt(100));
-  watch_.Update(topology_, /*trusted=*/false, At(110));
-  EXPECT_FALSE(watch_.down());
-  EXPECT_FALSE(watch_.opinion(topology_).master_down);
+  health_.Update(topology_, /*trusted=*/false, At(110));
+  EXPECT_FALSE(health_.down());
+  EXPECT_FALSE(health_.opinion(topology_).master_down);
 }
 
 struct QuorumRow {
   Epoch about;
-  int64_t said_at;
+  int64_t reported_at;
   int64_t now;
   bool odown;
   const char* why;
@@ -110,12 +110,12 @@ TEST_F(MasterHealthTest, ObjectivelyDownTable) {
   };
   for (const QuorumRow& row : rows) {
     topology_ = Topology(OptionsFor("a"), At(0));
-    watch_ = MasterHealth(OptionsFor("a"));
+    health_ = MasterHealth(OptionsFor("a"));
     BeginWithMasterB();
     topology_.Find("b")->sdown = true;
-    SayDown("c", row.about, row.said_at);
+    SayDown("c", row.about, row.reported_at);
     EXPECT_TRUE(DownAt(row.now));
-    EXPECT_EQ(watch_.odown(), row.odown) << row.why;
+    EXPECT_EQ(health_.odown(), row.odown) << row.why;
   }
 }
 
@@ -127,7 +127,7 @@ TEST_F(MasterHealthTest, TheOpinionOfOneWithoutIdentityDoesNotCount) {
   topology_.Find("b")->sdown = true;
   SayDown("c", kOne, 100);
   EXPECT_TRUE(DownAt(100));
-  EXPECT_FALSE(watch_.odown());
+  EXPECT_FALSE(health_.odown());
 }
 
 }  // namespace

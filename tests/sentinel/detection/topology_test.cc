@@ -104,7 +104,7 @@ TEST_F(TopologyTest, ANameAloneIsNobodyOnceTheGroupIsRecorded) {
   EXPECT_FALSE(topology_.Counts(*topology_.Find("c")));
   EXPECT_EQ(Standing(), "b") << "the promise of a stranger does not count";
   EXPECT_TRUE(Learn(wiped).identity_lost);
-  EXPECT_FALSE(Learn(wiped).identity_lost) << "said once";
+  EXPECT_FALSE(Learn(wiped).identity_lost) << "announced once";
 }
 
 TEST_F(TopologyTest, TheConfigurationIsThatOfTheGreatestPosition) {
@@ -161,7 +161,7 @@ replication::MemberView Knowing(replication::MemberView view,
   return view;
 }
 
-TEST_F(TopologyTest, WatchesWhomTheConfigurationNames) {
+TEST_F(TopologyTest, MonitorsWhomTheConfigurationNames) {
   replication::Configuration changed = Recorded({"a", "b", "d"});
   changed.version = 3;
   changed.readers = {{"r", "r:1", IdOf("r")}};

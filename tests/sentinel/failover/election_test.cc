@@ -157,8 +157,8 @@ TEST_F(CandidateTest, AVoteThatIsNotAnsweredTimesOut) {
   EXPECT_THAT(Lines(outbox_.Take()), SizeIs(1));
 }
 
-TEST_F(CandidateTest, ARefusedPreVoteIsAskedAgainSoonAndSaidOnce) {
-  int said = 0;
+TEST_F(CandidateTest, ARefusedPreVoteIsAskedAgainSoonAndAnnouncedOnce) {
+  int announced = 0;
   MonoTime last = At(0);
   for (int i = 0; i < 5; ++i) {
     const auto asks = Only<Ask>(AdvanceUntilAsked(last.ns / 1'000'000));
@@ -167,11 +167,11 @@ TEST_F(CandidateTest, ARefusedPreVoteIsAskedAgainSoonAndSaidOnce) {
     Answer("a", asks[0].round, false);
     Answer("c", asks[0].round, false);
     election_.Advance(kOdown, asked_at_);
-    said += static_cast<int>(Lines(outbox_.Take()).size());
+    announced += static_cast<int>(Lines(outbox_.Take()).size());
     EXPECT_LE(asked_at_ - last, absl::Milliseconds(250 + 50));
     last = asked_at_;
   }
-  EXPECT_EQ(said, 1);
+  EXPECT_EQ(announced, 1);
 }
 
 TEST_F(CandidateTest, AnAnswerOfAnEarlierRoundDoesNotCount) {
@@ -214,7 +214,7 @@ TEST_F(CandidateTest, AsksForNothingThatCannotHelp) {
       Lines(Advance(0)),
       ElementsAre("-failover-abort-no-good-replica 1 formed of 2 present of 3; "
                   "needed: 2 formed, or all members"));
-  EXPECT_THAT(Advance(1000), IsEmpty()) << "said once, and no epoch spent";
+  EXPECT_THAT(Advance(1000), IsEmpty()) << "announced once, and no epoch spent";
   Learn(Formed("c", {kOne, 5}));
   EXPECT_THAT(Only<Ask>(AdvanceUntilAsked(1001)), SizeIs(2))
       << "and then at once";

@@ -74,6 +74,14 @@ class FailoverTest : public testing::Test {
     return Advance(2);
   }
 
+  // c answers that it is the master now.
+  void Promoted() {
+    const auto view = Master("c", kTwo, 8);
+    Learn(view);
+    failover_.OnReply({"c", 2, PromoteReply{.promoted = true, .view = view}},
+                      At(3));
+  }
+
   std::string Aborted() {
     for (const std::string& line : Lines(outbox_.Take())) {
       if (line.rfind("-failover-abort", 0) == 0) return line;
@@ -121,10 +129,7 @@ TEST_F(FailoverTest, PromotesTheGreatestPositionOnce) {
 
 TEST_F(FailoverTest, TellsTheOthersAndEnds) {
   BeginPromotion();
-  const auto promoted = Master("c", kTwo, 8);
-  Learn(promoted);
-  failover_.OnReply({"c", 2, PromoteReply{.promoted = true, .view = promoted}},
-                    At(3));
+  Promoted();
   const auto asks = Only<Ask>(Advance(3));
   ASSERT_THAT(asks, SizeIs(1)) << "a is down; its own sentinel will tell it";
   const auto& follow = std::get<ReplicaOfRequest>(asks[0].question.body);
@@ -154,10 +159,7 @@ TEST_F(FailoverTest, ANodeOfARestoredGroupIsNotToldToFollow) {
   restored.configuration.members = {{"a", AddressOf("a"), restored.id}};
   Learn(restored);
   topology_.Find("a")->sdown = false;
-  const auto promoted = Master("c", kTwo, 8);
-  Learn(promoted);
-  failover_.OnReply({"c", 2, PromoteReply{.promoted = true, .view = promoted}},
-                    At(3));
+  Promoted();
   const auto asks = Only<Ask>(Advance(3));
   ASSERT_THAT(asks, SizeIs(1));
   EXPECT_EQ(asks[0].to, "b");
@@ -165,10 +167,7 @@ TEST_F(FailoverTest, ANodeOfARestoredGroupIsNotToldToFollow) {
 
 TEST_F(FailoverTest, OneThatNeverAnswersReplicaOfEndsItByTimeOut) {
   BeginPromotion();
-  const auto promoted = Master("c", kTwo, 8);
-  Learn(promoted);
-  failover_.OnReply({"c", 2, PromoteReply{.promoted = true, .view = promoted}},
-                    At(3));
+  Promoted();
   Advance(3);
   const auto lines = Lines(Advance(10'003));
   EXPECT_THAT(lines, Contains(StartsWith("+failover-end-for-timeout")));
@@ -308,11 +307,6 @@ TEST_F(FailoverTest, AnAnswerOfAnEarlierEpochDoesNotCount) {
 }
 
 TEST_F(FailoverTest, AllMembersRuleFencesAllAndSaysSo) {
-  for (const char* name : {"a", "b", "c"}) {
-    topology_.Find(name)->sdown = false;
-    Learn(Empty(name));
-    topology_.Find(name)->ping.answered = kPing;
-  }
   topology_ = Topology(options_, At(0));
   for (const char* name : {"a", "b", "c"}) {
     Learn(Empty(name));

@@ -6,10 +6,11 @@
 #include <sys/un.h>
 #include <unistd.h>
 
+#include <chrono>
 #include <cstdlib>
 #include <cstring>
+#include <future>
 #include <memory>
-#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -26,7 +27,7 @@
 namespace vigil::sentinel {
 namespace {
 
-constexpr absl::Duration kPatience = absl::Seconds(20);
+constexpr absl::Duration kTestTimeout = absl::Seconds(20);
 
 using Reply = std::function<void(absl::StatusOr<sentinel::Answer>)>;
 
@@ -46,7 +47,7 @@ class TestAnswerer final : public Answerer {
   }
 
   bool WaitForKept() {
-    const MonoTime deadline = SystemClock().Mono() + kPatience;
+    const MonoTime deadline = SystemClock().Mono() + kTestTimeout;
     for (uint64_t seen = arrived_.Seen();; seen = arrived_.Seen()) {
       {
         MutexLock lock(mu_);
@@ -72,45 +73,6 @@ class TestAnswerer final : public Answerer {
   std::vector<Reply> kept_ ABSL_GUARDED_BY(mu_);
 };
 
-// The result of an Ask().
-class Outcome {
- public:
-  std::function<void(AskResult)> Done() {
-    return [state = state_](AskResult result) {
-      {
-        MutexLock lock(state->mu);
-        state->result = std::move(result);
-      }
-      state->arrived.Notify();
-    };
-  }
-  bool arrived() const {
-    MutexLock lock(state_->mu);
-    return state_->result.has_value();
-  }
-  AskResult Wait() const {
-    const MonoTime deadline = SystemClock().Mono() + kPatience;
-    for (uint64_t seen = state_->arrived.Seen();;
-         seen = state_->arrived.Seen()) {
-      {
-        MutexLock lock(state_->mu);
-        if (state_->result.has_value()) return *state_->result;
-      }
-      if (!state_->arrived.WaitPast(seen, deadline)) {
-        return {absl::InternalError("the test lost its patience")};
-      }
-    }
-  }
-
- private:
-  struct State {
-    Mutex mu;
-    Signal arrived;
-    std::optional<AskResult> result ABSL_GUARDED_BY(mu);
-  };
-  std::shared_ptr<State> state_ = std::make_shared<State>();
-};
-
 class GrpcSentinelTest : public testing::Test {
  protected:
   void SetUp() override { address_ = "unix:" + path_; }
@@ -119,12 +81,14 @@ class GrpcSentinelTest : public testing::Test {
 
   void StartServer() { StartServer(anybody_); }
   void StartServer(const replication::Credentials& credentials) {
-    door_ = replication::MakeAuthenticator(credentials, address_, clock_, {});
-    service_ = MakeSentinelService(answerer_, *door_);
+    authenticator_ =
+        replication::MakeAuthenticator(credentials, address_, clock_, {});
+    service_ = MakeSentinelService(answerer_, *authenticator_);
     server_loop_ = std::make_unique<replication::GrpcLoop>();
     server_loop_->builder().AddListeningPort(address_,
                                              grpc::InsecureServerCredentials());
-    ASSERT_TRUE(server_loop_->StartServer({door_.get(), service_.get()}));
+    ASSERT_TRUE(
+        server_loop_->StartServer({authenticator_.get(), service_.get()}));
   }
 
   void StopServer() {
@@ -144,11 +108,23 @@ class GrpcSentinelTest : public testing::Test {
     close(fd);
   }
 
-  AskResult Ask(Question::Body body, absl::Duration timeout = kPatience) {
-    Outcome outcome;
+  std::future<AskResult> BeginAsk(Question::Body body,
+                                  absl::Duration timeout = kTestTimeout) {
+    auto result = std::make_shared<std::promise<AskResult>>();
+    std::future<AskResult> future = result->get_future();
     transport_->Ask(address_, {"g", "a", IdOf("a"), std::move(body)}, timeout,
-                    outcome.Done());
-    return outcome.Wait();
+                    [result](AskResult r) { result->set_value(std::move(r)); });
+    return future;
+  }
+  AskResult Ask(Question::Body body, absl::Duration timeout = kTestTimeout) {
+    return Await(BeginAsk(std::move(body), timeout));
+  }
+  static AskResult Await(std::future<AskResult> result) {
+    if (result.wait_for(absl::ToChronoSeconds(kTestTimeout)) !=
+        std::future_status::ready) {
+      return {absl::InternalError("the test timed out")};
+    }
+    return result.get();
   }
 
   TempDir folder_;
@@ -159,7 +135,7 @@ class GrpcSentinelTest : public testing::Test {
   const replication::Credentials members_{
       {.secrets = {"known only to members"}}};
   const SystemClock clock_{};
-  std::unique_ptr<replication::Authenticator> door_;
+  std::unique_ptr<replication::Authenticator> authenticator_;
   std::unique_ptr<replication::GrpcService> service_;
   std::unique_ptr<replication::GrpcLoop> server_loop_;
   replication::GrpcLoop loop_;
@@ -212,7 +188,7 @@ TEST_F(GrpcSentinelTest, AServerThatComesBackIsFoundAgain) {
   EXPECT_FALSE(Ask(Ping{}).answer.ok());
   unlink(path_.c_str());
   StartServer();
-  const MonoTime deadline = SystemClock().Mono() + kPatience;
+  const MonoTime deadline = SystemClock().Mono() + kTestTimeout;
   bool found = false;
   while (!found && SystemClock().Mono() < deadline)
     found = Ask(Ping{}).answer.ok();
@@ -229,7 +205,7 @@ TEST_F(GrpcSentinelTest, WhoTakesOverTheAddressOfAMemberMustProveItself) {
   StartServer(anybody_);
   AskResult result;
   ASSERT_FALSE((result = Ask(Ping{})).answer.ok());
-  for (const MonoTime deadline = clock_.Mono() + kPatience;
+  for (const MonoTime deadline = clock_.Mono() + kTestTimeout;
        result.failure != Failure::kUnwelcome && clock_.Mono() < deadline;) {
     ASSERT_FALSE((result = Ask(Ping{})).answer.ok());
   }
@@ -238,22 +214,19 @@ TEST_F(GrpcSentinelTest, WhoTakesOverTheAddressOfAMemberMustProveItself) {
 
 TEST_F(GrpcSentinelTest, TheTransportWaitsForWhatIsUnderWay) {
   StartServer();
-  Outcome outcome;
-  transport_->Ask(address_, {"g", "a", IdOf("a"), replication::FenceRequest{}},
-                  kPatience, outcome.Done());
+  auto result = BeginAsk(replication::FenceRequest{});
   ASSERT_TRUE(answerer_.WaitForKept());
   transport_.reset();
-  EXPECT_TRUE(outcome.arrived()) << "cancelled, and nothing runs after";
+  EXPECT_EQ(result.wait_for(std::chrono::seconds(0)), std::future_status::ready)
+      << "cancelled, and nothing runs after";
 }
 
 TEST_F(GrpcSentinelTest, AServerThatStopsAnswersWhatIsOpen) {
   StartServer();
-  Outcome outcome;
-  transport_->Ask(address_, {"g", "a", IdOf("a"), replication::FenceRequest{}},
-                  kPatience, outcome.Done());
+  auto result = BeginAsk(replication::FenceRequest{});
   ASSERT_TRUE(answerer_.WaitForKept());
   StopServer();
-  EXPECT_EQ(outcome.Wait().failure, Failure::kRefused);
+  EXPECT_EQ(Await(std::move(result)).failure, Failure::kRefused);
 }
 
 }  // namespace
