@@ -1,4 +1,4 @@
-vigil_library(vigil_model SOURCES *.cc EXCEPT "_(main|test).cc$"
+vigil_library(vigil_model SOURCES *.cc rules/*.cc EXCEPT "_(main|test).cc$"
   LINK absl::flat_hash_set absl::hash absl::strings absl::str_format)
 vigil_program(model_search SOURCES model_main.cc LINK vigil_model)
 

@@ -8,7 +8,7 @@
 #include "sentinel/failover/replica_selection.h"
 #include "tests/model/cases.h"
 #include "tests/model/log.h"
-#include "tests/model/selection.h"
+#include "tests/model/rules/selection.h"
 
 namespace vigil::model {
 namespace {

@@ -1,6 +1,6 @@
 #include "tests/model/progress.h"
 
-#include "tests/model/selection.h"
+#include "tests/model/rules/selection.h"
 
 namespace vigil::model {
 namespace {

@@ -10,7 +10,7 @@
 #include "absl/hash/hash.h"
 #include "tests/model/invariants.h"
 #include "tests/model/progress.h"
-#include "tests/model/rules.h"
+#include "tests/model/rules/rules.h"
 
 namespace vigil::model {
 namespace {

@@ -1,9 +1,9 @@
 // Fencing and promotion. A leader is only its epoch, the answers to it and the
 // one Promote that it has sent. It may appear, stop and go on at any time, so
 // elections and time-outs need no steps of their own.
-#include "tests/model/member_rules.h"
-#include "tests/model/rules.h"
-#include "tests/model/selection.h"
+#include "tests/model/rules/member_rules.h"
+#include "tests/model/rules/rules.h"
+#include "tests/model/rules/selection.h"
 
 namespace vigil::model {
 namespace {

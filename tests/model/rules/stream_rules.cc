@@ -1,8 +1,8 @@
 // Writing, streaming, acknowledging; becoming formed and exact.
 #include <algorithm>
 
-#include "tests/model/member_rules.h"
-#include "tests/model/rules.h"
+#include "tests/model/rules/member_rules.h"
+#include "tests/model/rules/rules.h"
 
 namespace vigil::model {
 namespace {

@@ -1,4 +1,4 @@
-#include "tests/model/member_rules.h"
+#include "tests/model/rules/member_rules.h"
 
 #include <algorithm>
 

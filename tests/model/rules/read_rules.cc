@@ -2,8 +2,8 @@
 // acknowledged: a later master must have it.
 #include <algorithm>
 
-#include "tests/model/member_rules.h"
-#include "tests/model/rules.h"
+#include "tests/model/rules/member_rules.h"
+#include "tests/model/rules/rules.h"
 
 namespace vigil::model {
 namespace {

@@ -1,8 +1,8 @@
 // Changes of members: joint(old, new), then final(new).
 #include <bit>
 
-#include "tests/model/member_rules.h"
-#include "tests/model/rules.h"
+#include "tests/model/rules/member_rules.h"
+#include "tests/model/rules/rules.h"
 
 namespace vigil::model {
 namespace {

@@ -1,8 +1,8 @@
 // Which members a leader may promote, given the members' answers. This is the
 // same pure decision as in sentinel/failover/replica_selection.h, plus changes of
 // members.
-#ifndef VIGIL_TESTS_MODEL_SELECTION_H_
-#define VIGIL_TESTS_MODEL_SELECTION_H_
+#ifndef VIGIL_TESTS_MODEL_RULES_SELECTION_H_
+#define VIGIL_TESTS_MODEL_RULES_SELECTION_H_
 
 #include <array>
 
@@ -29,4 +29,4 @@ Selection Select(const Model& model, const State& state,
 
 }  // namespace vigil::model
 
-#endif  // VIGIL_TESTS_MODEL_SELECTION_H_
+#endif  // VIGIL_TESTS_MODEL_RULES_SELECTION_H_

@@ -1,4 +1,4 @@
-#include "tests/model/selection.h"
+#include "tests/model/rules/selection.h"
 
 namespace vigil::model {
 namespace {

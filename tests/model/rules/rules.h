@@ -1,7 +1,7 @@
 // The rules of protocol.md as transitions. Each function adds the steps that
 // are possible from `state`. Any of them may happen next, later, or never.
-#ifndef VIGIL_TESTS_MODEL_RULES_H_
-#define VIGIL_TESTS_MODEL_RULES_H_
+#ifndef VIGIL_TESTS_MODEL_RULES_RULES_H_
+#define VIGIL_TESTS_MODEL_RULES_RULES_H_
 
 #include "tests/model/model.h"
 #include "tests/model/step.h"
@@ -19,4 +19,4 @@ void AddMoves(const Model& model, const State& state, Moves& moves);
 
 }  // namespace vigil::model
 
-#endif  // VIGIL_TESTS_MODEL_RULES_H_
+#endif  // VIGIL_TESTS_MODEL_RULES_RULES_H_

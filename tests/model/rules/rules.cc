@@ -1,4 +1,4 @@
-#include "tests/model/rules.h"
+#include "tests/model/rules/rules.h"
 
 namespace vigil::model {
 

@@ -1,7 +1,7 @@
 // Kills, power cuts, wiped directories. A restart follows at once: being down
 // for a while is the same as receiving nothing, which is always possible.
-#include "tests/model/member_rules.h"
-#include "tests/model/rules.h"
+#include "tests/model/rules/member_rules.h"
+#include "tests/model/rules/rules.h"
 
 namespace vigil::model {
 namespace {

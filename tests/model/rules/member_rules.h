@@ -1,6 +1,6 @@
 // The changes inside one member that several rules share.
-#ifndef VIGIL_TESTS_MODEL_MEMBER_RULES_H_
-#define VIGIL_TESTS_MODEL_MEMBER_RULES_H_
+#ifndef VIGIL_TESTS_MODEL_RULES_MEMBER_RULES_H_
+#define VIGIL_TESTS_MODEL_RULES_MEMBER_RULES_H_
 
 #include "tests/model/model.h"
 
@@ -32,4 +32,4 @@ void BecomeMaster(const Model& model, State& state, int member, Epoch epoch,
 
 }  // namespace vigil::model
 
-#endif  // VIGIL_TESTS_MODEL_MEMBER_RULES_H_
+#endif  // VIGIL_TESTS_MODEL_RULES_MEMBER_RULES_H_
