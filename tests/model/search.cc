@@ -9,7 +9,6 @@
 #include "absl/container/flat_hash_set.h"
 #include "absl/hash/hash.h"
 #include "tests/model/invariants.h"
-#include "tests/model/progress.h"
 #include "tests/model/rules/rules.h"
 
 namespace vigil::model {

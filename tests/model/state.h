@@ -8,9 +8,11 @@
 #ifndef VIGIL_TESTS_MODEL_STATE_H_
 #define VIGIL_TESTS_MODEL_STATE_H_
 
+#include <algorithm>
 #include <array>
 #include <cstdint>
 #include <cstring>
+#include <type_traits>
 #include <utility>
 
 #include "tests/model/log.h"
@@ -100,7 +102,12 @@ struct State {
   uint8_t padding[3] = {};
 
   // Sorts members `from` to `to` - 1: symmetric states become equal.
-  void Sort(int from, int to);
+  void Sort(int from, int to) {
+    std::sort(members.begin() + from, members.begin() + to,
+              [](const Member& a, const Member& b) {
+                return std::memcmp(&a, &b, sizeof(Member)) < 0;
+              });
+  }
 
   friend bool operator==(const State& a, const State& b) {
     return std::memcmp(&a, &b, sizeof(State)) == 0;
@@ -111,6 +118,10 @@ struct State {
         std::move(h), reinterpret_cast<const unsigned char*>(&s), sizeof(s));
   }
 };
+
+// Compared and hashed as bytes.
+static_assert(std::has_unique_object_representations_v<Member>);
+static_assert(std::has_unique_object_representations_v<State>);
 
 }  // namespace vigil::model
 

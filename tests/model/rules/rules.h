@@ -14,8 +14,13 @@ void AddChangeMoves(const Model& model, const State& state, Moves& moves);
 void AddReadMoves(const Model& model, const State& state, Moves& moves);
 void AddFaultMoves(const Model& model, const State& state, Moves& moves);
 
-// All of the above.
-void AddMoves(const Model& model, const State& state, Moves& moves);
+inline void AddMoves(const Model& model, const State& state, Moves& moves) {
+  AddFailoverMoves(model, state, moves);
+  AddStreamMoves(model, state, moves);
+  AddChangeMoves(model, state, moves);
+  AddReadMoves(model, state, moves);
+  AddFaultMoves(model, state, moves);
+}
 
 }  // namespace vigil::model
 
