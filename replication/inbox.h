@@ -55,6 +55,11 @@ class Inbox {
     Insert(std::move(event), bytes + sizeof(Event));
   }
 
+  bool closed() {
+    MutexLock lock(mu_);
+    return closed_;
+  }
+
   // The number of events that have not been taken.
   size_t waiting() {
     MutexLock lock(mu_);

@@ -1,5 +1,6 @@
-// PendingRequests: the callers who wait for an answer from the replicator, by the token
-// that the core answers to.
+// PendingRequests: the callers who wait for an answer from the core. A request
+// enters the inbox as an event with a token; the answer names the token.
+// replicator.h documents each request.
 //
 // Each caller is answered at most once, by the thread that takes the token out.
 //
@@ -10,16 +11,16 @@
 #include <functional>
 #include <map>
 #include <utility>
-#include <vector>
 
 #include "absl/status/status.h"
 #include "engine/base/mutex.h"
+#include "replication/inbox.h"
 #include "replication/protocol/action.h"
 #include "replication/protocol/member_messages.h"
 
 namespace vigil::replication {
 
-// The answer to a reader's question.
+// The answer to a reader's request.
 struct ReadAnswer {
   ReadOutcome outcome = ReadOutcome::kNoMaster;
   Epoch epoch;  // AskRead, if confirmed: the epoch that confirmed it
@@ -36,31 +37,34 @@ struct PendingRequest {
 
 class PendingRequests {
  public:
-  Token Add(PendingRequest asker) {
-    MutexLock lock(mu_);
-    askers_.emplace(++tokens_, std::move(asker));
-    return tokens_;
+  // `inbox` must outlive this object.
+  explicit PendingRequests(Inbox& inbox) : inbox_(inbox) {}
+
+  // Queues the event `Asked{token, args...}`, and returns the token. If the
+  // inbox refuses it, a reader or an operator is answered at once. A sentinel
+  // gets no answer, as from a member whose disk hangs.
+  template <typename Asked, typename... Args>
+  Token Submit(PendingRequest request, const Args&... args) {
+    const Token token = Add(std::move(request));
+    if (!inbox_.Ask(Asked{token, args...})) Refuse(Take(token));
+    return token;
   }
+  void GiveUpRead(Token token);
 
   // Returns an empty PendingRequest if the token was taken before.
-  PendingRequest Take(Token token) {
-    MutexLock lock(mu_);
-    auto node = askers_.extract(token);
-    return node.empty() ? PendingRequest{} : std::move(node.mapped());
-  }
-
-  std::vector<PendingRequest> TakeAll() {
-    std::vector<PendingRequest> all;
-    MutexLock lock(mu_);
-    for (auto& [token, asker] : askers_) all.push_back(std::move(asker));
-    askers_.clear();
-    return all;
-  }
+  PendingRequest Take(Token token);
+  // Tells the readers and operators that no answer will come.
+  // REQUIRES: the inbox is closed.
+  void CancelAll();
 
  private:
+  Token Add(PendingRequest request);
+  void Refuse(const PendingRequest& request);
+
+  Inbox& inbox_;
   Mutex mu_;
-  std::map<Token, PendingRequest> askers_ ABSL_GUARDED_BY(mu_);
-  Token tokens_ ABSL_GUARDED_BY(mu_) = 0;
+  std::map<Token, PendingRequest> requests_ ABSL_GUARDED_BY(mu_);
+  Token last_token_ ABSL_GUARDED_BY(mu_) = 0;
 };
 
 }  // namespace vigil::replication

@@ -1,13 +1,12 @@
-// Replicator: the shell around ReplicationCore. One thread at a time owns the
-// core, takes one event after the other and executes what the core decided.
+// Replicator: the shell around ReplicationCore, and the node's one entry to
+// replication. It connects these parts:
 //
-//   services, sentinel ─▶ inbox ─▶ turn: core.Step ─▶ engine, links, answers
-//   links              ─▶                         └─▶ published: role, commit
+//   callers ─▶ PendingRequests ─▶ Inbox ─▶ EventLoop ─▶ CoreDriver
+//   links ───────────────────────▶                         │
+//      ▲                                                   ▼
+//      └──── LinkTable ◀──── ActionExecutor, StatusPublisher ─▶ role, commit
 //
-// Whose turn it is: the thread of a link that receives a message runs the core
-// itself, if no other thread is doing so, because waking another thread would
-// take longer than most messages do. Otherwise the replicator's own thread runs
-// it; that one also handles time-outs.
+// A "turn" is the time in which one thread runs the core (event_loop.h).
 //
 // Time: from `clock`. Thread-safety: all public methods may be called from any
 // thread.
@@ -19,35 +18,29 @@
 #ifndef VIGIL_REPLICATION_REPLICATOR_H_
 #define VIGIL_REPLICATION_REPLICATOR_H_
 
-#include <atomic>
 #include <cstdint>
 #include <functional>
 #include <memory>
 #include <string>
-#include <vector>
 
 #include "absl/status/status.h"
 #include "engine/base/clock.h"
 #include "engine/base/index_signal.h"
 #include "engine/base/logger.h"
-#include "engine/base/mutex.h"
-#include "engine/base/signal.h"
-#include "engine/base/thread.h"
 #include "engine/engine.h"
-#include "replication/core/replication_core.h"
-#include "replication/disk_watchdog.h"
+#include "replication/core_driver.h"
 #include "replication/dropped/dropped_files.h"
+#include "replication/event_loop.h"
 #include "replication/inbox.h"
-#include "replication/net/log_rate_limiter.h"
 #include "replication/pending_requests.h"
 #include "replication/protocol/commit_point.h"
 #include "replication/protocol/log_facts.h"
 #include "replication/protocol/member.h"
 #include "replication/protocol/options.h"
 #include "replication/protocol/transport.h"
+#include "replication/status_publisher.h"
 #include "replication/status_snapshot.h"
 #include "replication/stream/link_table.h"
-#include "replication/watchdog.h"
 
 namespace vigil::replication {
 
@@ -64,7 +57,7 @@ class Replicator final : public MemberPort, public LinkAcceptor {
              DroppedOptions dropped = {});
   ~Replicator() override;
 
-  void Start();
+  void Start() { loop_.Start(); }
   void Stop();  // idempotent
 
   // --- MemberPort
@@ -85,7 +78,7 @@ class Replicator final : public MemberPort, public LinkAcceptor {
   // The epoch that this node is master of; {} if it is not. Read it before the
   // write: a record that is appended afterwards belongs to this epoch, or does
   // not count.
-  Epoch master_epoch() const;
+  Epoch master_epoch() const { return commit_point().epoch; }
   // If the replicator's thread hangs, in the disk for example, these two soon
   // say that nobody is in reach.
   bool isolated() const;
@@ -93,7 +86,7 @@ class Replicator final : public MemberPort, public LinkAcceptor {
   // How far the group has replicated the log of this master's epoch. A record
   // written in that epoch is committed if its index is not above `index`. The
   // outcome of a record of another epoch is unknown.
-  CommitPoint commit_point() const { return published_.commit_point(); }
+  CommitPoint commit_point() const { return snapshot().commit_point(); }
   // Call these before waiting for commit_moved(). AskHeld: a caller waits for
   // single replicas to hold `index`. AskDurable: a caller waits for a quorum to
   // sync it, so the replicas are told to.
@@ -107,16 +100,16 @@ class Replicator final : public MemberPort, public LinkAcceptor {
   // Notified when the epoch or the index of commit_point() has changed, or a
   // value that AskHeld or AskDurable asked for. If only the index has changed,
   // only the waiters whose records are now committed wake up.
-  IndexSignal& commit_moved() const { return commit_moved_; }
+  IndexSignal& commit_moved() const { return publisher_.waiters().moved(); }
 
   // --- For readers.
   // This node's data have every write that was acknowledged before this time;
   // {}: not known yet. It rises with each confirmed AskRead, and about once a
   // second by itself.
-  MonoTime fresh_as_of() const { return {fresh_as_of_ns_}; }
+  MonoTime fresh_as_of() const { return snapshot().fresh_as_of(); }
   // Odd while a full sync or a rewind switches to its data. If it is even, and
   // the same before and after a read of data and log_facts(), they match.
-  uint64_t switches() const { return published_.switches(); }
+  uint64_t switches() const { return snapshot().switches(); }
   // Each answer to the questions below comes once, at the deadline at the
   // latest (to within a heartbeat), in a turn or from Stop(). None comes after
   // GiveUpRead(), unless it is under way. Answers must not block or call back
@@ -135,10 +128,10 @@ class Replicator final : public MemberPort, public LinkAcceptor {
                   ReadAnswered answer);
   // Answered when the switch that is under way has ended (switches()).
   Token AskSwitched(MonoTime deadline, ReadAnswered answer);
-  void GiveUpRead(Token token);
+  void GiveUpRead(Token token) { requests_.GiveUpRead(token); }
 
-  // --- For operators. Changes who the members are (replication_changes.cc has
-  // the steps). The answer comes once, at the deadline at the latest (to within
+  // --- For operators. Changes who the members are (configuration.h has the
+  // steps). The answer comes once, at the deadline at the latest (to within
   // a heartbeat), as for AskRead:
   //   kFailedPrecondition  this node is not the master
   //   kUnavailable         another change is under way; or, until the deadline,
@@ -150,115 +143,28 @@ class Replicator final : public MemberPort, public LinkAcceptor {
   void ChangeMembers(const ChangeRequest& request, MonoTime deadline,
                      std::function<void(const absl::Status&)> answer);
 
-  ReplicatorStatus status() const { return published_.status(); }
+  ReplicatorStatus status() const { return snapshot().status(); }
   // For followers of the engine's log. Never blocks.
-  LogFacts log_facts() const { return published_.log_facts(); }
+  LogFacts log_facts() const { return snapshot().log_facts(); }
   // Forgets the dropped writes that the application knows of, so that they are
   // not reported again. REQUIRES: stopped.
-  void ForgetTold() { dropped_.Tidy(); }
+  void ForgetTold() { driver_.dropped().Tidy(); }
   // The state for MarkClean (identity.h). REQUIRES: stopped.
-  const MemberState& state() const { return core_.state(); }
+  const MemberState& state() const { return driver_.core().state(); }
 
  private:
-  template <typename Question, typename Request>
-  void AskMember(PendingRequest asker, const Request& request);
-  template <typename Question, typename... Args>
-  Token AskAsReader(ReadAnswered answer, const Args&... args);
-  uint64_t HeldFromCommon(const Hello& hello) const;
-  void Run();
-  void Rest(uint64_t seen, MonoTime until);
-  void TakeTurn();
-  bool TakeEvent();
-  void StepAndExecute(Event event);
-  void Abandon(Action& action);
-  void StepProgress();
-  void PublishCommit();
-  void AwaitDisk(const MasterCore& leader);
-  void LookAtDisk(MonoTime now, bool stalled);
-  void LearnAge(MonoTime now);
-  void ChooseQuick(const MasterCore& leader);
-  bool IsAsked(const CommitPoint& before, const CommitPoint& now) const;
-  void TellFollowers();
-  void PublishStatus();
-  bool UpdateStatus();
-
-  // One overload for each action. False: it failed, and the rest of the step is
-  // skipped.
-  bool Execute(Persist& action);
-  bool Execute(CloseGate& action);
-  bool Execute(OpenGate& action);
-  bool Execute(Dial& action);
-  bool Execute(CloseLink& action);
-  bool Execute(Feed& action);
-  bool Execute(FeedKeys& action);
-  bool Execute(SendAck& action);
-  bool Execute(AskRound& action);
-  bool Execute(TellRead& action);
-  bool Execute(RequestSync& action);
-  bool Execute(SendKeys& action);
-  bool Execute(Apply& action);
-  bool Execute(KeepDropped& action);
-  bool Execute(BeginRewind& action);
-  bool Execute(BeginStaging& action);
-  bool Execute(StageEntries& action);
-  bool Execute(StageLog& action);
-  bool Execute(CommitStaging& action);
-  bool Execute(DropStaging& action);
-  bool Execute(SettleDropped& action);
-  bool Execute(AnswerFence& action);
-  bool Execute(AnswerPromote& action);
-  bool Execute(AnswerReplicaOf& action);
-  bool Execute(AnswerRead& action);
-  bool Execute(AnswerChange& action);
-  bool Execute(AppendConfiguration& action);
-  bool Execute(Report& action);
-  bool Check(const absl::Status& status, LinkId link);
-  bool CheckBarrier(const absl::Status& status);
+  const StatusSnapshot& snapshot() const { return publisher_.snapshot(); }
 
   const Options options_;
   engine::Engine& engine_;
   const Clock& clock_;
-  const Logger logger_;
-  const std::function<void()> on_role_;
-  const std::function<void()> on_log_;
-  // The thread sleeps on the engine's own signal, so that progress on disk and
-  // a new event wake it alike.
-  Signal& bell_;
-  // Without a disk: naps left before the thread sleeps until the next record,
-  // and the last index that the core was told of.
-  std::atomic<int> naps_{0};
-  std::atomic<uint64_t> told_last_{0};
   Inbox inbox_;
-  std::atomic<bool> stopped_{false};
-  mutable Watchdog pulse_;  // of the replicator's own thread
-
-  // Held by the thread that runs the core. Guards everything from here to
-  // dropped_, and links_ except for its thread-safe methods. It is held during
-  // disk writes, so only the replicator's own thread may wait for it.
-  Mutex turn_;
-  ReplicationCore core_;
-  LogProgressed told_;
-  bool disk_ahead_ = false;  // of told_, and a commit waits for it
-  bool told_settled_ = false;
-  MonoTime ticked_at_;
-  MonoTime age_asked_at_;
-  DiskWatchdog disk_watch_;
-  bool failure_told_ = false;  // of the storage
-  std::vector<LinkId> quick_;  // streams to the quickest replicas
-  std::string role_reason_;    // of the next change of role
-  LogRateLimiter said_;
-  std::vector<Event> outcomes_;  // of actions, to be stepped next
-  DroppedFiles dropped_;
-
-  PendingRequests askers_;
-  StatusSnapshot published_;
-  std::atomic<int64_t> fresh_as_of_ns_{0};  // written in a turn
-  std::atomic<uint64_t> held_asked_{0};
-  FeedMarks feed_marks_;              // of the current epoch
-  mutable IndexSignal commit_moved_;  // or the role changed
-
+  PendingRequests requests_;
+  FeedMarks marks_;
   LinkTable links_;
-  Thread thread_;
+  StatusPublisher publisher_;
+  CoreDriver driver_;
+  EventLoop loop_;
 };
 
 }  // namespace vigil::replication

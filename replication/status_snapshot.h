@@ -1,5 +1,5 @@
-// StatusSnapshot: the state of the member, for the rest of the node to read at any
-// moment. The replicator writes it.
+// StatusSnapshot: the state of the member, for the rest of the node to read at
+// any moment. StatusPublisher writes it.
 //
 // Thread-safe. Takes no lock but its own, so readers never wait for the
 // replicator, whatever that does.
@@ -12,6 +12,7 @@
 #include <utility>
 #include <vector>
 
+#include "engine/base/clock.h"
 #include "engine/base/mutex.h"
 #include "replication/core/master_core.h"
 #include "replication/core/unreplicated.h"
@@ -71,9 +72,11 @@ class StatusSnapshot {
   WriteTerms write_terms() const;
   CommitPoint commit_point() const;
   bool isolated() const { return isolated_; }
-  uint64_t switches() const { return switches_; }  // see Replicator
+  // See Replicator.
+  uint64_t switches() const { return switches_; }
+  MonoTime fresh_as_of() const { return {fresh_as_of_ns_}; }
 
-  // --- The replicator only.
+  // --- The thread that runs the core.
   // `leader` is nullptr on a replica. Returns the previous commit point.
   CommitPoint SetCommitPoint(const CommitPoint& now, const MasterCore* leader);
   // This node is no longer master of any epoch.
@@ -81,6 +84,9 @@ class StatusSnapshot {
   void SetHistory(const History& history);
   // A full sync or a rewind begins to replace the data, or has ended doing so.
   void CountSwitch() { ++switches_; }
+  void RaiseFreshness(MonoTime as_of) {
+    if (as_of.ns > fresh_as_of_ns_) fresh_as_of_ns_ = as_of.ns;
+  }
   struct Changes {
     bool role = false;  // a subscriber to the role, or a sentinel, would notice
     bool log = false;   // log_facts() has changed
@@ -101,6 +107,7 @@ class StatusSnapshot {
   bool lacks_replicas_ ABSL_GUARDED_BY(mu_) = false;
   std::atomic<bool> isolated_{false};
   std::atomic<uint64_t> switches_{0};
+  std::atomic<int64_t> fresh_as_of_ns_{0};
 };
 
 }  // namespace vigil::replication

@@ -1,10 +1,10 @@
 #include "replication/stream/feeder.h"
 
-#include <algorithm>
 #include <string>
 #include <utility>
 
 #include "engine/base/time_slice.h"
+#include "replication/stream/feed_cursors.h"
 
 namespace vigil::replication {
 namespace {
@@ -75,28 +75,15 @@ void Feeder::AwaitClose() {
 }
 
 bool Feeder::SendState(Welcome& welcome, const StagedSync& staged) {
-  std::optional<engine::SnapshotResume> resume;
-  if (welcome.resumed) resume = staged.at;
-  const std::unique_ptr<engine::SnapshotIterator> walk = engine_.Walk(resume);
-  // Configurations that were recorded after the Welcome was decided come only
-  // with the log, so the log must begin no later than that.
-  if (!welcome.resumed)
-    welcome.from = std::min(walk->begin_index(), welcome.target);
-  welcome.walk_begin = walk->begin();
-  welcome.hash_seed = walk->hash_seed();
-  welcome.keys = engine_.status().keys;
+  SnapshotCursor snapshot(engine_, welcome, staged);
   log_.Begin(welcome.epoch, welcome.from);
   if (!log_.Send(welcome)) return false;
-  if (welcome.resumed && staged.walked) return true;
-  while (!walk->done()) {
-    std::string records = walk->Next(options_.message_bytes);
-    const bool sent =
-        records.empty()
-            ? log_.Beat()
-            : log_.Send(Entries{std::move(records), walk->at(), walk->floor()});
-    if (!sent || !log_.SendSome(kLogMessagesMax)) return false;
+  while (!snapshot.done()) {
+    std::optional<Message> message = snapshot.Next(options_.message_bytes);
+    if (!(message ? log_.Send(*std::move(message)) : log_.Beat())) return false;
+    if (!snapshot.done() && !log_.SendSome(kLogMessagesMax)) return false;
   }
-  return log_.Send(EntriesEnd{engine_.visible_index()});
+  return true;
 }
 
 // --- A rewind

@@ -16,10 +16,9 @@ LinkId LinkTable::Accept(std::shared_ptr<Link> link) {
   return accepted_;
 }
 
-void LinkTable::Dial(LinkId link, const std::string& address, Hello hello,
-                     LinkHandler& handler) {
+void LinkTable::Dial(LinkId link, const std::string& address, Hello hello) {
   outbound_[link] =
-      std::make_unique<AckSender>(transport_.Dial(address, link, handler),
+      std::make_unique<AckSender>(transport_.Dial(address, link, handler_),
                                   std::move(hello), clock_, options_.heartbeat);
 }
 

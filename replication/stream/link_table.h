@@ -4,19 +4,17 @@
 // Closing a stream makes its thread end. The thread is joined only when it has
 // ended, so the replicator never waits for a peer.
 //
-// Thread-safety: Accept(), Acknowledged(), SendLogNow() and SendToQuorumNow() may be
-// called from any thread, the rest in a turn of the replicator.
+// Thread-safety: Accept(), Acknowledged(), SendLogNow() and SendToQuorumNow()
+// may be called from any thread, the rest by the thread that runs the core.
 // Lifetime: the arguments of the constructor must outlive it. The destructor
 // closes everything and waits for the threads.
 #ifndef VIGIL_REPLICATION_STREAM_LINK_TABLE_H_
 #define VIGIL_REPLICATION_STREAM_LINK_TABLE_H_
 
-#include <atomic>
 #include <cstdint>
 #include <map>
 #include <memory>
 #include <string>
-#include <variant>
 #include <vector>
 
 #include "engine/base/clock.h"
@@ -26,47 +24,43 @@
 #include "replication/protocol/transport.h"
 #include "replication/stream/ack_sender.h"
 #include "replication/stream/feeder.h"
+#include "replication/stream/links.h"
 
 namespace vigil::replication {
 
-class LinkTable {
+class LinkTable final : public Links {
  public:
-  // `marks` is what feeders tell the replicas.
+  // `handler` receives the messages of dialled streams. `marks` is what feeders
+  // tell the replicas.
   LinkTable(const Options& options, engine::Engine& engine,
-            Transport& transport, const Clock& clock, const FeedMarks& marks)
+            Transport& transport, LinkHandler& handler, const Clock& clock,
+            const FeedMarks& marks)
       : options_(options),
         engine_(engine),
         transport_(transport),
+        handler_(handler),
         clock_(clock),
         marks_(marks) {}
 
+  // --- Links
+  void Dial(LinkId link, const std::string& address, Hello hello) override;
+  void SendAck(LinkId link, const ReplicaAck& ack) override;
+  void SendKeys(LinkId link, RewindKeys keys) override;
+  void Feed(replication::Feed feed) override;
+  void FeedKeys(LinkId link, RewindKeys keys) override;
+  void TellRead(LinkId link, uint64_t read, uint64_t index) override;
+  void SendLogNow() override;
+  void SetQuick(const std::vector<LinkId>& quick) override;
+  void Close(LinkId link) override;
+
   // Registers a stream that a replica opened, and returns its number.
   LinkId Accept(std::shared_ptr<Link> link);
-  // Opens a stream to the master. `handler` receives its messages.
-  void Dial(LinkId link, const std::string& address, Hello hello,
-            LinkHandler& handler);
-
-  // Starts to answer and feed an accepted stream, if it is still open.
-  void Feed(replication::Feed feed);
-  // Keys for the feeder of that stream.
-  void FeedKeys(LinkId link, RewindKeys keys);
   // As LogFeed::Acknowledged.
   void Acknowledged(LinkId link, uint64_t held, uint64_t seen);
-  // A caller waits for the replicas to get the log, or what `marks` say.
-  void SendLogNow();
   // A caller waits for a quorum. On a few cores, each replica that gets a
   // record at once delays the others. So only the quickest ones get it at once,
   // and the rest within a millisecond, like records that nobody waits for.
   void SendToQuorumNow();
-  // The streams that SendToQuorumNow() hurries. Empty: all of them.
-  void SetQuick(const std::vector<LinkId>& quick);
-  // An answer for the replica's reads on that stream.
-  void TellRead(LinkId link, uint64_t read, uint64_t index);
-  // Send on a dialled stream, if it is still open.
-  void SendAck(LinkId link, const ReplicaAck& ack);
-  void SendKeys(LinkId link, RewindKeys keys);
-
-  void Close(LinkId link);
   // The transport has reported that `link` is closed: it no longer calls the
   // handler for it.
   void OnClosed(LinkId link);
@@ -87,6 +81,7 @@ class LinkTable {
   const Options options_;
   engine::Engine& engine_;
   Transport& transport_;
+  LinkHandler& handler_;
   const Clock& clock_;
   const FeedMarks& marks_;
 

@@ -21,13 +21,6 @@ constexpr size_t kLittleBytes = 16 << 10;
 // After that, reads that need an echo share the next message.
 constexpr uint64_t kUnseenMax = 4;
 
-// Whether `next` has a mark that somebody waits for, and that `told` did not
-// have.
-bool SaysMore(const Records& next, const Records& told) {
-  return next.sync > told.sync || next.round > told.round ||
-         next.read > told.read;
-}
-
 }  // namespace
 
 // --- Any thread
@@ -46,8 +39,7 @@ void LogFeed::Acknowledged(uint64_t held, uint64_t seen) {
 void LogFeed::TellRead(uint64_t read, uint64_t index) {
   {
     MutexLock lock(read_mu_);
-    read_ = read;
-    read_index_ = index;
+    read_ = {read, index};
   }
   Hurry();
 }
@@ -92,7 +84,7 @@ bool LogFeed::SendLittle() {
   std::optional<engine::LogSlice> slice = engine_.ReadRecentLog(
       next_, std::min(kLittleBytes, options_.message_bytes));
   if (slice.has_value() &&
-      SendSlice(*std::move(slice), /*tells_commit=*/false) == Sent::kFailed) {
+      SendSlice(*std::move(slice), /*reports_commit=*/false) == Sent::kFailed) {
     return false;
   }
   if (next_ > wanted) return true;
@@ -105,50 +97,32 @@ bool LogFeed::SendLittle() {
 bool LogFeed::SendNow(Message message) {
   if (std::holds_alternative<Records>(message)) ++told_count_;
   if (closed_ || !link_.Send(std::move(message))) return false;
-  sent_ = clock_.Mono();
+  cursor_.OnSent(clock_.Mono());
   return true;
 }
 
-// A message with the current marks. Without records it is a heartbeat.
-Records LogFeed::Marked() {
+ReadMark LogFeed::read_mark() {
   MutexLock lock(read_mu_);
-  return {.epoch = epoch_,
-          .commit = marks_.commit,
-          .end = std::max<uint64_t>(engine_.last_index(), marks_.master_last),
-          .sync = marks_.sync,
-          .round = marks_.round,
-          .read = read_,
-          .read_index = read_index_};
+  return read_;
 }
 
-LogFeed::Sent LogFeed::SendNext(bool tells_commit) {
+LogFeed::Sent LogFeed::SendNext(bool reports_commit) {
   const uint64_t wanted = TakeWanted();
   absl::StatusOr<engine::LogSlice> slice =
       engine_.ReadLog(next_, options_.message_bytes);
   if (!slice.ok()) return Sent::kFailed;
-  const Sent sent = SendSlice(*std::move(slice), tells_commit);
+  const Sent sent = SendSlice(*std::move(slice), reports_commit);
   // If a wanted record is left, it was too large for the rest of this message.
   return sent == Sent::kSome && next_ <= wanted ? Sent::kMoreReady : sent;
 }
 
-LogFeed::Sent LogFeed::SendSlice(engine::LogSlice slice, bool tells_commit) {
-  Records records = Marked();
+LogFeed::Sent LogFeed::SendSlice(engine::LogSlice slice, bool reports_commit) {
   const size_t bytes = slice.records.size();
-  const bool news = SaysMore(records, told_) ||
-                    (tells_commit && records.commit > told_.commit);
-  if (bytes == 0 && !news && clock_.Mono() < sent_ + options_.heartbeat)
-    return Sent::kNothing;
-  told_ = {.commit = records.commit,
-           .sync = records.sync,
-           .round = records.round,
-           .read = records.read};
-  if (bytes != 0) {
-    records.first = slice.first;
-    records.last = slice.last;
-    records.records = std::move(slice.records);
-    next_ = records.last + 1;
-  }
-  if (!SendNow(std::move(records))) return Sent::kFailed;
+  std::optional<Records> records = cursor_.Advance(
+      std::move(slice), read_mark(), reports_commit, clock_.Mono());
+  if (!records) return Sent::kNothing;
+  next_ = cursor_.next();
+  if (!SendNow(*std::move(records))) return Sent::kFailed;
   // A message that is half full counts as full: the next record may be too
   // large for the rest.
   return bytes >= options_.message_bytes / 2 ? Sent::kMoreReady : Sent::kSome;
@@ -158,8 +132,8 @@ LogFeed::Sent LogFeed::SendSlice(engine::LogSlice slice, bool tells_commit) {
 
 void LogFeed::Begin(const Epoch& epoch, uint64_t from) {
   MutexLock turn(turn_);
-  epoch_ = epoch;
-  next_ = from + 1;
+  cursor_.Begin(epoch, from);
+  next_ = cursor_.next();
 }
 
 bool LogFeed::Send(Message message) {
@@ -169,18 +143,19 @@ bool LogFeed::Send(Message message) {
 
 MonoTime LogFeed::beat_at() {
   MutexLock turn(turn_);
-  return sent_ + options_.heartbeat;
+  return cursor_.heartbeat_at();
 }
 
 bool LogFeed::Beat() {
   MutexLock turn(turn_);
-  return clock_.Mono() < sent_ + options_.heartbeat || SendNow(Marked());
+  return clock_.Mono() < cursor_.heartbeat_at() ||
+         SendNow(cursor_.Heartbeat(read_mark()));
 }
 
 bool LogFeed::SendSome(int messages_max) {
   MutexLock turn(turn_);
   for (int i = 0; i < messages_max; ++i) {
-    const Sent sent = SendNext(/*tells_commit=*/false);
+    const Sent sent = SendNext(/*reports_commit=*/false);
     if (sent != Sent::kMoreReady) return sent != Sent::kFailed;
   }
   return true;
@@ -201,7 +176,7 @@ void LogFeed::Follow(bool level) {
     Sent sent = Sent::kFailed;
     {
       MutexLock turn(turn_);
-      if (!closed_) sent = SendNext(/*tells_commit=*/pauses);
+      if (!closed_) sent = SendNext(/*reports_commit=*/pauses);
     }
     if (sent == Sent::kFailed) return;
     const MonoTime beat = beat_at();

@@ -26,7 +26,6 @@
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
-#include <memory>
 
 #include "absl/time/time.h"
 #include "engine/base/clock.h"
@@ -34,18 +33,9 @@
 #include "engine/base/signal.h"
 #include "engine/engine.h"
 #include "replication/protocol/transport.h"
+#include "replication/stream/feed_cursors.h"
 
 namespace vigil::replication {
-
-// What every message of a master says besides the records. Thread-safe.
-struct FeedMarks {
-  std::atomic<uint64_t> commit{0};
-  // A writer waits until the replicas have synced the log up to here.
-  std::atomic<uint64_t> sync{0};
-  std::atomic<uint64_t> round{0};  // a read waits for its echo
-  // On a replica: the end of its master's log, as last heard. Else 0.
-  std::atomic<uint64_t> master_last{0};
-};
 
 struct LogFeedOptions {
   absl::Duration heartbeat;  // the longest pause between messages
@@ -61,7 +51,7 @@ class LogFeed {
         link_(link),
         engine_(engine),
         clock_(clock),
-        marks_(marks) {}
+        cursor_(options.heartbeat, engine, marks) {}
 
   // --- Any thread.
   // A caller waits for the replicas to get what is now in the log, or in the
@@ -98,24 +88,22 @@ class LogFeed {
   bool IsDue() const;
   void SendIfDue();
   bool SendLittle() ABSL_EXCLUSIVE_LOCKS_REQUIRED(turn_);
-  // `tells_commit`: sends a message even if only the commit index is new.
-  Sent SendNext(bool tells_commit) ABSL_EXCLUSIVE_LOCKS_REQUIRED(turn_);
-  Sent SendSlice(engine::LogSlice slice, bool tells_commit)
+  // `reports_commit`: sends a message even if only the commit index is new.
+  Sent SendNext(bool reports_commit) ABSL_EXCLUSIVE_LOCKS_REQUIRED(turn_);
+  Sent SendSlice(engine::LogSlice slice, bool reports_commit)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(turn_);
   bool SendNow(Message message) ABSL_EXCLUSIVE_LOCKS_REQUIRED(turn_);
-  Records Marked() ABSL_EXCLUSIVE_LOCKS_REQUIRED(turn_);
+  ReadMark read_mark();
 
   const LogFeedOptions options_;
   Link& link_;
   engine::Engine& engine_;
   const Clock& clock_;
-  const FeedMarks& marks_;
 
   std::atomic<bool> closed_{false};
   std::atomic<bool> others_may_send_{false};
   std::atomic<bool> awaited_{false};
-  // the next index to send; written under turn_
-  std::atomic<uint64_t> next_{0};
+  std::atomic<uint64_t> next_{0};  // cursor_.next(), for use without the turn
   std::atomic<uint64_t> held_{0};
   std::atomic<uint64_t> told_count_{0};  // Records messages sent
   std::atomic<uint64_t> seen_{0};        // and read by the replica
@@ -124,13 +112,10 @@ class LogFeed {
   // Held by the thread that sends. A thread that finds it taken leaves its work
   // to the holder.
   Mutex turn_;
-  Epoch epoch_ ABSL_GUARDED_BY(turn_);
-  MonoTime sent_ ABSL_GUARDED_BY(turn_);  // of the last message
-  Records told_ ABSL_GUARDED_BY(turn_);   // the marks in that message
+  LogCursor cursor_ ABSL_GUARDED_BY(turn_);
 
   Mutex read_mu_;
-  uint64_t read_ ABSL_GUARDED_BY(read_mu_) = 0;
-  uint64_t read_index_ ABSL_GUARDED_BY(read_mu_) = 0;
+  ReadMark read_ ABSL_GUARDED_BY(read_mu_);
 };
 
 }  // namespace vigil::replication

@@ -179,6 +179,12 @@ TEST_F(LogFeedTest, WhatIsTooMuchForAnotherThreadIsLeftToTheFeeders) {
 
 // --- Several replicas
 
+// For a table that dials nobody.
+class NullHandler final : public LinkHandler {
+  void OnMessage(LinkId, Message) override {}
+  void OnClosed(LinkId, std::string) override {}
+};
+
 // A disk that answers no reader of the log until the test lets it, or for half
 // a minute, so that a test which waits for it fails.
 class SlowDisk final : public engine::MemoryStorage {
@@ -236,7 +242,8 @@ TEST(LinkTable, AReplicaThatIsFedFromDiskHoldsUpNobodyElse) {
   InProcessNetwork network;
   const auto transport = network.From("a:1");
   FeedMarks marks;
-  LinkTable links({}, *engine, *transport, clock, marks);
+  NullHandler handler;
+  LinkTable links({}, *engine, *transport, handler, clock, marks);
   const auto feed = [&](const std::shared_ptr<Replica>& replica,
                         uint64_t from) {
     const LinkId link = links.Accept(replica);
@@ -270,7 +277,8 @@ TEST(LinkTable, AStreamThatBringsNoHelloIsClosed) {
   const auto transport = network.From("a:1");
   const FeedMarks marks;
   const Options options;
-  LinkTable links(options, *engine, *transport, clock, marks);
+  NullHandler handler;
+  LinkTable links(options, *engine, *transport, handler, clock, marks);
   const auto mute = std::make_shared<Replica>();
   const auto fed = std::make_shared<Replica>();
   links.Accept(mute);

@@ -1,0 +1,253 @@
+#include "replication/action_executor.h"
+
+#include <string>
+#include <utility>
+#include <variant>
+
+#include "replication/identity.h"
+
+namespace vigil::replication {
+
+ActionExecutor::ActionExecutor(const Ports& ports, ReplicationCore& core,
+                               DroppedFiles& dropped, size_t message_bytes)
+    : engine_(ports.engine),
+      clock_(ports.clock),
+      logger_(ports.logger),
+      links_(ports.links),
+      requests_(ports.requests),
+      publisher_(ports.publisher),
+      observer_(ports.observer),
+      core_(core),
+      dropped_(dropped),
+      message_bytes_(message_bytes) {}
+
+std::vector<Event> ActionExecutor::Run(Actions& actions) {
+  bool succeeded = true;
+  for (Action& action : actions) {
+    if (succeeded && observer_ != nullptr) observer_->BeforeAction(action);
+    if (crashed()) break;
+    if (!succeeded) {
+      Skip(action);
+      continue;
+    }
+    succeeded = std::visit([&](auto& a) { return Execute(a); }, action);
+    if (observer_ != nullptr) observer_->AfterAction(action, succeeded);
+  }
+  return std::exchange(outcomes_, {});
+}
+
+// After a failed action, readers and operators still get their answers.
+void ActionExecutor::Skip(Action& action) {
+  if (auto* change = std::get_if<AnswerChange>(&action)) Execute(*change);
+  if (auto* read = std::get_if<AnswerRead>(&action)) {
+    read->outcome = ReadOutcome::kNoMaster;
+    Execute(*read);
+  }
+}
+
+// Tells failures apart: one of the storage ends this member's part; bad data
+// from the peer end only the link.
+bool ActionExecutor::Check(const absl::Status& status, LinkId link) {
+  if (status.ok()) return true;
+  if (engine_.storage_health().ok()) {
+    outcomes_.push_back(ApplyFailed{link, std::string(status.message())});
+  } else {
+    outcomes_.push_back(StorageFailed{});
+  }
+  return false;
+}
+
+bool ActionExecutor::CheckBarrier(const absl::Status& status) {
+  if (status.ok()) return true;
+  LogMessage(logger_, LogLevel::kWarning, std::string(status.message()));
+  outcomes_.push_back(StorageFailed{});
+  return false;
+}
+
+// --- The log and the member state
+
+bool ActionExecutor::Execute(Persist& action) {
+  return CheckBarrier(SaveMemberState(engine_, action.state));
+}
+
+bool ActionExecutor::Execute(CloseGate&) {
+  core_.Step(GateClosed{engine_.CloseGate()}, clock_.Mono());
+  return true;
+}
+
+bool ActionExecutor::Execute(OpenGate& action) {
+  std::vector<engine::Engine::Marker> markers = {
+      {engine::RecordType::kEpoch, action.epoch_record}};
+  if (!action.configuration_record.empty()) {
+    markers.push_back(
+        {engine::RecordType::kConfiguration, action.configuration_record});
+  }
+  // Before the epoch's first record can be read: its reader must know the
+  // epoch.
+  publisher_.snapshot().SetHistory(core_.state().history);
+  engine_.OpenGate(markers);
+  return true;
+}
+
+bool ActionExecutor::Execute(AppendConfiguration& action) {
+  outcomes_.push_back(ConfigurationAppended{engine_.AppendMarker(
+      {engine::RecordType::kConfiguration, std::move(action.record)})});
+  return true;
+}
+
+bool ActionExecutor::Execute(RequestSync& action) {
+  engine_.RequestSync(action.index);
+  return true;
+}
+
+bool ActionExecutor::Execute(Apply& action) {
+  if (!Check(engine_.Apply(action.records), action.link)) return false;
+  // The master's commit index may have been ahead of this log.
+  publisher_.NotifyLog();
+  return true;
+}
+
+// --- Full sync and rewind
+
+bool ActionExecutor::Execute(KeepDropped& action) {
+  return Check(dropped_.Keep(action.after, action.history), action.link);
+}
+
+bool ActionExecutor::Execute(BeginRewind& action) {
+  auto keys = engine_.BeginRewind(action.common, message_bytes_);
+  if (!Check(keys.status(), action.link)) return false;
+  outcomes_.push_back(TailRead{action.link, *std::move(keys)});
+  return true;
+}
+
+bool ActionExecutor::Execute(BeginStaging& action) {
+  return Check(engine_.BeginStaging(action.begin_index, action.keys_estimate,
+                                    action.hash_seed),
+               action.link);
+}
+
+bool ActionExecutor::Execute(StageEntries& action) {
+  return Check(engine_.StageEntries(std::move(action.records), action.floor),
+               action.link);
+}
+
+bool ActionExecutor::Execute(StageLog& action) {
+  return Check(engine_.StageLog(action.records), action.link);
+}
+
+bool ActionExecutor::Execute(CommitStaging& action) {
+  engine::MetaMap meta = dropped_.MetaOfSwitch();
+  meta.merge(MemberMeta(action.state));
+  publisher_.snapshot().CountSwitch();
+  const absl::Status switched = engine_.CommitStaging(meta);
+  if (switched.ok()) publisher_.snapshot().SetHistory(action.state.history);
+  publisher_.snapshot().CountSwitch();
+  if (!CheckBarrier(switched)) return false;
+  dropped_.Switched();
+  return true;
+}
+
+bool ActionExecutor::Execute(DropStaging&) {
+  engine_.DropStaging();
+  dropped_.Abandon();
+  return true;
+}
+
+bool ActionExecutor::Execute(SettleDropped& action) {
+  dropped_.Settle(action.history);
+  return true;
+}
+
+// --- Links
+
+bool ActionExecutor::Execute(Dial& action) {
+  links_.Dial(action.link, action.address, std::move(action.hello));
+  return true;
+}
+
+bool ActionExecutor::Execute(CloseLink& action) {
+  links_.Close(action.link);
+  return true;
+}
+
+bool ActionExecutor::Execute(Feed& action) {
+  links_.Feed(std::move(action));
+  return true;
+}
+
+bool ActionExecutor::Execute(FeedKeys& action) {
+  links_.FeedKeys(action.link, std::move(action.keys));
+  return true;
+}
+
+bool ActionExecutor::Execute(SendKeys& action) {
+  links_.SendKeys(action.link, std::move(action.keys));
+  return true;
+}
+
+bool ActionExecutor::Execute(SendAck& action) {
+  links_.SendAck(action.link, action.ack);
+  return true;
+}
+
+bool ActionExecutor::Execute(AskRound& action) {
+  publisher_.PublishRound(action.round);
+  return true;
+}
+
+bool ActionExecutor::Execute(TellRead& action) {
+  links_.TellRead(action.link, action.read, action.index);
+  return true;
+}
+
+// --- Answers
+
+bool ActionExecutor::Execute(AnswerFence& action) {
+  if (auto answer = requests_.Take(action.token).fence) {
+    answer({.promised = action.promised, .view = view()});
+  }
+  return true;
+}
+
+bool ActionExecutor::Execute(AnswerPromote& action) {
+  // A caller who learns of the promotion may write at once.
+  publisher_.PublishCommit(core_);
+  publisher_.PublishStatus(core_, dropped_.counters());
+  if (auto answer = requests_.Take(action.token).promote) {
+    answer({.promoted = action.promoted,
+            .refusal = std::move(action.refusal),
+            .view = view()});
+  }
+  return true;
+}
+
+bool ActionExecutor::Execute(AnswerReplicaOf& action) {
+  if (auto answer = requests_.Take(action.token).replica_of) {
+    answer({.accepted = action.accepted, .view = view()});
+  }
+  return true;
+}
+
+bool ActionExecutor::Execute(AnswerRead& action) {
+  if (action.outcome == ReadOutcome::kConfirmed)
+    publisher_.snapshot().RaiseFreshness(action.asked);
+  if (auto answer = requests_.Take(action.token).read)
+    answer({action.outcome, action.epoch});
+  return true;
+}
+
+bool ActionExecutor::Execute(AnswerChange& action) {
+  if (auto answer = requests_.Take(action.token).change) answer(action.status);
+  return true;
+}
+
+bool ActionExecutor::Execute(Report& action) {
+  if (log_limiter_.Say(action.line, clock_.Mono())) {
+    LogMessage(logger_, action.warning ? LogLevel::kWarning : LogLevel::kNotice,
+               action.line);
+  }
+  if (action.about_role) publisher_.set_role_reason(std::move(action.line));
+  return true;
+}
+
+}  // namespace vigil::replication

@@ -1,0 +1,112 @@
+#include "replication/core_driver.h"
+
+#include <string>
+#include <utility>
+#include <variant>
+
+namespace vigil::replication {
+namespace {
+
+// How often a node asks how old its data are. Each probe costs a round of the
+// master (read_index.h): in a small group, less than the heartbeats do.
+constexpr absl::Duration kProbePeriod = absl::Seconds(1);
+// A probe is answered when this node has caught up with where the master was,
+// so a replica that lags needs more than a period.
+constexpr absl::Duration kProbeTimeout = absl::Minutes(1);
+
+}  // namespace
+
+MessageReceived ToEvent(LinkId link, Message message,
+                        const engine::Engine& engine,
+                        const StatusSnapshot& snapshot) {
+  MessageReceived event{.link = link, .message = std::move(message)};
+  if (const Hello* hello = std::get_if<Hello>(&event.message)) {
+    // If a promotion changes the history meanwhile, the core notices that it
+    // expects another index.
+    const History history = snapshot.history();
+    const uint64_t common = CommonIndex(hello->history, hello->position.index,
+                                        history, engine.last_index());
+    if (engine.ReadLog(common + 1, 1).ok()) event.log_holds_from = common + 1;
+    event.log_follows_staged =
+        hello->staged && engine.ReadLog(hello->staged->last + 1, 1).ok();
+  }
+  if (const Records* records = std::get_if<Records>(&event.message))
+    event.configurations = ConfigurationsIn(records->records);
+  return event;
+}
+
+CoreDriver::CoreDriver(const Options& options, MemberState state,
+                       uint64_t nonce, uint64_t seed, DroppedOptions dropped,
+                       const ActionExecutor::Ports& ports)
+    : options_(options),
+      engine_(ports.engine),
+      clock_(ports.clock),
+      logger_(ports.logger),
+      publisher_(ports.publisher),
+      core_(options, std::move(state), engine_.last_index(), nonce, seed),
+      dropped_(engine_, std::move(dropped), logger_),
+      executor_(ports, core_, dropped_, options.message_bytes),
+      log_(engine_) {
+  publisher_.Initialize(core_);
+}
+
+bool CoreDriver::ReportProgress() {
+  const LogProgressed log = log_.Read();
+  if (!engine_.storage_health().ok() && !std::exchange(storage_failed_, true)) {
+    LogMessage(logger_, LogLevel::kWarning,
+               std::string(engine_.storage_health().message()));
+  }
+  if (!engine_.health().ok()) Step(StorageFailed{});
+  if (!log_.Advance(log)) return false;
+  Step(log);
+  return true;
+}
+
+void CoreDriver::Process(Event event) {
+  if (std::holds_alternative<Ticked>(event)) return Tick();
+  Step(std::move(event));
+}
+
+void CoreDriver::Tick() {
+  const MonoTime now = clock_.Mono();
+  const bool stalled = now - ticked_at_ > options_.link_timeout / 2;
+  ticked_at_ = now;
+  WatchDisk(now, stalled);
+  Step(Ticked{.stalled = stalled});
+  ProbeFreshness(now);
+  if (executor_.crashed()) return;
+  dropped_.Tidy();
+  publisher_.PublishStatus(core_, dropped_.counters());
+}
+
+// A master's disk counts as hanging only while the group commits without it:
+// otherwise nobody else could be promoted.
+void CoreDriver::WatchDisk(MonoTime now, bool stalled) {
+  const LogProgressed& log = log_.reported();
+  const uint64_t held = options_.all_synced ? log.durable : log.held;
+  const bool awaited =
+      core_.is_master() && core_.leader()->commit() > held && !storage_failed_;
+  disk_watchdog_.Look(now, held, awaited && !stalled);
+  publisher_.set_disk_hangs(disk_watchdog_.Hangs(2 * options_.link_timeout));
+}
+
+// Asks like a reader, so that local reads can tell how old their data are though
+// no reader has asked. The answer has no caller; it only raises fresh_as_of().
+void CoreDriver::ProbeFreshness(MonoTime now) {
+  if (now - probed_at_ < kProbePeriod) return;
+  probed_at_ = now;
+  Step(ReadAsked{.token = 0, .deadline = now + kProbeTimeout});
+}
+
+void CoreDriver::Step(Event event) {
+  Actions actions = core_.Step(std::move(event), clock_.Mono());
+  // Before anything is published: what did not reach the disk must not be seen.
+  for (Event& outcome : executor_.Run(actions)) Step(std::move(outcome));
+  if (executor_.crashed()) return;
+  publisher_.PublishCommit(core_);
+  if (core_.is_master()) log_.AwaitDisk(core_.leader()->commit_point());
+  if (!actions.empty() || publisher_.SettledChanged(core_))
+    publisher_.PublishStatus(core_, dropped_.counters());
+}
+
+}  // namespace vigil::replication

@@ -1,0 +1,76 @@
+// CoreDriver: owns the replication core, and takes it through one step after
+// the other:
+//
+//   event ─▶ core.Step ─▶ ActionExecutor ─▶ StatusPublisher
+//               ▲              │
+//               └── outcomes ──┘
+//
+// Thread-compatible. It has no thread: EventLoop calls it in the product, the
+// scheduler in the simulation.
+// Lifetime: what `ports` refers to must outlive it.
+#ifndef VIGIL_REPLICATION_CORE_DRIVER_H_
+#define VIGIL_REPLICATION_CORE_DRIVER_H_
+
+#include <cstdint>
+
+#include "engine/base/clock.h"
+#include "engine/base/logger.h"
+#include "engine/engine.h"
+#include "replication/action_executor.h"
+#include "replication/core/replication_core.h"
+#include "replication/disk_watchdog.h"
+#include "replication/dropped/dropped_files.h"
+#include "replication/log_tracker.h"
+#include "replication/protocol/options.h"
+#include "replication/status_publisher.h"
+
+namespace vigil::replication {
+
+// The event for a message, with what the core must know of the log to handle
+// it. Thread-safe: it may read the disk, which should not delay the core.
+MessageReceived ToEvent(LinkId link, Message message,
+                        const engine::Engine& engine,
+                        const StatusSnapshot& snapshot);
+
+class CoreDriver {
+ public:
+  // `state`, `nonce`, `seed`: as for ReplicationCore.
+  CoreDriver(const Options& options, MemberState state, uint64_t nonce,
+             uint64_t seed, DroppedOptions dropped,
+             const ActionExecutor::Ports& ports);
+
+  // Tells the core how far the log has come. False: nothing has changed.
+  bool ReportProgress();
+  // REQUIRES: ReportProgress() was called after `event` arrived. The core then
+  // knows the log at least as far as the sender of the event did; Welcome's
+  // target and the handshake rely on this.
+  void Process(Event event);
+
+  const ReplicationCore& core() const { return core_; }
+  DroppedFiles& dropped() { return dropped_; }
+  LogTracker& log() { return log_; }
+
+ private:
+  void Tick();
+  void WatchDisk(MonoTime now, bool stalled);
+  void ProbeFreshness(MonoTime now);
+  void Step(Event event);
+
+  const Options options_;
+  engine::Engine& engine_;
+  const Clock& clock_;
+  const Logger logger_;
+  StatusPublisher& publisher_;
+  ReplicationCore core_;
+  DroppedFiles dropped_;
+  ActionExecutor executor_;
+  LogTracker log_;
+  DiskWatchdog disk_watchdog_;
+  bool storage_failed_ = false;  // and that was logged
+  MonoTime ticked_at_;
+  MonoTime probed_at_;
+};
+
+}  // namespace vigil::replication
+
+#endif  // VIGIL_REPLICATION_CORE_DRIVER_H_

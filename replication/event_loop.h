@@ -1,0 +1,74 @@
+// EventLoop: decides which thread runs the core. One thread at a time has the
+// turn, and takes events from the inbox to the CoreDriver.
+//
+// The thread of a link that receives a message takes the turn itself, if it is
+// free, because waking another thread would take longer than most messages do.
+// The loop's own thread does the rest, and makes the ticks.
+//
+// Thread-safe. The arguments of the constructor must outlive it.
+#ifndef VIGIL_REPLICATION_EVENT_LOOP_H_
+#define VIGIL_REPLICATION_EVENT_LOOP_H_
+
+#include <atomic>
+#include <cstdint>
+
+#include "absl/time/time.h"
+#include "engine/base/clock.h"
+#include "engine/base/mutex.h"
+#include "engine/base/thread.h"
+#include "engine/engine.h"
+#include "replication/core_driver.h"
+#include "replication/inbox.h"
+#include "replication/stream/link_table.h"
+#include "replication/watchdog.h"
+
+namespace vigil::replication {
+
+class EventLoop {
+ public:
+  // The thread sleeps on engine.progress(), so that progress on disk and a new
+  // event wake it alike. REQUIRES: `inbox` notifies that signal.
+  EventLoop(absl::Duration tick, engine::Engine& engine, const Clock& clock,
+            Inbox& inbox, CoreDriver& driver, LinkTable& links)
+      : tick_(tick),
+        engine_(engine),
+        clock_(clock),
+        inbox_(inbox),
+        driver_(driver),
+        links_(links) {}
+
+  void Start();
+  // Closes the inbox, and returns when no thread runs the core or ever will.
+  void Stop();
+  // For a network thread that has put a message into the inbox.
+  void TakeTurn();
+
+  // Beats with each tick that reaches the core.
+  Watchdog& watchdog() const { return watchdog_; }
+
+ private:
+  void Run();
+  void Sleep(uint64_t seen, MonoTime until);
+  bool ProcessNext() ABSL_EXCLUSIVE_LOCKS_REQUIRED(turn_);
+
+  const absl::Duration tick_;
+  engine::Engine& engine_;
+  const Clock& clock_;
+  Inbox& inbox_;
+  // Guards driver_, and links_ except for its thread-safe methods. It is held
+  // during disk writes, so only the loop's own thread may wait for it.
+  Mutex turn_;
+  CoreDriver& driver_;
+  LinkTable& links_;
+  // Without a disk: polls left before the thread sleeps until the next record,
+  // and the last index that was reported to the core.
+  std::atomic<int> polls_left_{0};
+  std::atomic<uint64_t> reported_last_{0};
+  std::atomic<bool> stopped_{false};
+  mutable Watchdog watchdog_;
+  Thread thread_;
+};
+
+}  // namespace vigil::replication
+
+#endif  // VIGIL_REPLICATION_EVENT_LOOP_H_

@@ -1,0 +1,126 @@
+#include "replication/status_publisher.h"
+
+#include <map>
+#include <utility>
+#include <vector>
+
+#include "absl/algorithm/container.h"
+
+namespace vigil::replication {
+namespace {
+
+// ReplicatorStatus::replicas.
+std::vector<std::pair<Member, ReplicaProgress>> ReplicasOf(
+    const ReplicationCore& core) {
+  std::vector<std::pair<Member, ReplicaProgress>> replicas;
+  if (const MasterCore* master = core.leader()) {
+    std::map<NodeId, Member> names;
+    for (const auto& [link, replica] : core.replica_links())
+      names[replica.id] = replica;
+    for (const Member& member : core.configuration().everybody())
+      names[member.id] = member;
+    for (const auto& [id, progress] : master->replicas()) {
+      if (names.contains(id)) replicas.emplace_back(names[id], progress);
+    }
+  }
+  for (const auto& [link, replica] : core.relay().followers())
+    replicas.emplace_back(replica.member, replica.progress);
+  return replicas;
+}
+
+}  // namespace
+
+StatusPublisher::StatusPublisher(const Options& options,
+                                 const engine::Engine& engine, Links& links,
+                                 FeedMarks& marks,
+                                 std::function<void()> on_role,
+                                 std::function<void()> on_log)
+    : address_(options.address),
+      engine_(engine),
+      links_(links),
+      marks_(marks),
+      on_role_(std::move(on_role)),
+      on_log_(std::move(on_log)),
+      snapshot_(options.min_replicas_to_write),
+      waiters_(marks) {}
+
+void StatusPublisher::PublishCommit(const ReplicationCore& core) {
+  marks_.master_last = core.follower().master_last();
+  const MasterCore* master = core.leader();
+  const CommitPoint now = master != nullptr
+                              ? master->commit_point()
+                              : CommitPoint{.index = core.commit()};
+  // A new epoch voids what writers asked for. Reset that before the epoch is
+  // published: writers that see it ask again.
+  if (now.epoch != snapshot_.commit_point().epoch) waiters_.ForgetWanted();
+  const CommitPoint before = snapshot_.SetCommitPoint(now, master);
+  if (master != nullptr) ChooseQuick(core);
+  if (now == before) return;
+  marks_.commit = now.index;
+  if (waiters_.Notify(before, now)) NotifyLog();
+}
+
+void StatusPublisher::ChooseQuick(const ReplicationCore& core) {
+  const std::vector<NodeId> replicas = core.leader()->QuickReplicas();
+  std::vector<LinkId> quick;
+  for (const auto& [link, replica] : core.replica_links()) {
+    if (absl::c_linear_search(replicas, replica.id)) quick.push_back(link);
+  }
+  if (quick == quick_) return;
+  quick_ = std::move(quick);
+  links_.SetQuick(quick_);
+}
+
+void StatusPublisher::PublishRound(uint64_t round) {
+  marks_.round = round;
+  if (round != 0) links_.SendLogNow();
+}
+
+void StatusPublisher::NotifyLog() const {
+  if (on_log_) on_log_();
+}
+
+void StatusPublisher::EndEpoch() {
+  snapshot_.EndEpoch();
+  waiters_.moved().Notify();
+}
+
+void StatusPublisher::PublishStatus(const ReplicationCore& core,
+                                    const DroppedCounters& dropped) {
+  if (UpdateStatus(core, dropped)) on_role_();
+}
+
+// Returns whether on_role_ must be called.
+bool StatusPublisher::UpdateStatus(const ReplicationCore& core,
+                                   const DroppedCounters& dropped) {
+  const ReplicaCore& replica = core.follower();
+  ReplicatorStatus status{
+      .view = core.ViewAt(engine_.last_index()),
+      .master_address = core.is_master() ? address_ : replica.leader().address,
+      .settled_master = core.is_settled_master(),
+      .isolated = core.is_isolated(),
+      .good_replicas = core.good_replicas(),
+      .syncing = replica.replacing(),
+      .master_last = replica.master_last(),
+      .missing_records = core.missing_records(),
+      .full_syncs = replica.full_syncs(),
+      .rewinds = replica.rewinds(),
+      .resumed_syncs = replica.resumed_syncs(),
+      .chained = replica.chained(),
+      .dropped = dropped,
+      .refusal = replica.refusal(),
+      .replicas = ReplicasOf(core)};
+  if (core.is_master()) {
+    // To the sentinels its disk has failed, so they promote another member.
+    if (disk_hangs_) status.view.healthy = false;
+    status.change_waits_for = core.change_waits_for();
+  }
+  reported_settled_ = status.settled_master;
+  const StatusSnapshot::Changes changes =
+      snapshot_.SetStatus(std::move(status), role_reason_, core.state().history,
+                          core.lacks_replicas());
+  if (changes.log) NotifyLog();
+  return changes.role;
+}
+
+}  // namespace vigil::replication

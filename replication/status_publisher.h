@@ -1,0 +1,83 @@
+// StatusPublisher: tells the rest of the node what the core has decided.
+//
+//   core ─▶ commit point ─▶ snapshot, waiting writers, feed marks, on_log
+//        └▶ status       ─▶ snapshot, on_role, on_log
+//
+// Thread-safety: snapshot() and waiters() are thread-safe. The rest is for the
+// thread that runs the core.
+// Lifetime: the references given to the constructor must outlive it.
+#ifndef VIGIL_REPLICATION_STATUS_PUBLISHER_H_
+#define VIGIL_REPLICATION_STATUS_PUBLISHER_H_
+
+#include <functional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "engine/engine.h"
+#include "replication/commit_waiters.h"
+#include "replication/core/replication_core.h"
+#include "replication/dropped/dropped_files.h"
+#include "replication/protocol/options.h"
+#include "replication/status_snapshot.h"
+#include "replication/stream/feed_cursors.h"
+#include "replication/stream/links.h"
+
+namespace vigil::replication {
+
+class StatusPublisher {
+ public:
+  // `on_role`, `on_log`: as for Replicator.
+  StatusPublisher(const Options& options, const engine::Engine& engine,
+                  Links& links, FeedMarks& marks, std::function<void()> on_role,
+                  std::function<void()> on_log);
+
+  StatusSnapshot& snapshot() { return snapshot_; }
+  const StatusSnapshot& snapshot() const { return snapshot_; }
+  CommitWaiters& waiters() { return waiters_; }
+  const CommitWaiters& waiters() const { return waiters_; }
+
+  // The first status. Does not call `on_role`.
+  void Initialize(const ReplicationCore& core) { UpdateStatus(core, {}); }
+  // Cheap: for every step.
+  void PublishCommit(const ReplicationCore& core);
+  // Copies the configuration: not for every acknowledgement.
+  void PublishStatus(const ReplicationCore& core,
+                     const DroppedCounters& dropped);
+  // A master settles in a step without actions, which must be published, too.
+  bool SettledChanged(const ReplicationCore& core) const {
+    return core.is_settled_master() != reported_settled_;
+  }
+  // Has the replicas echo a ReadIndex round (AskRound).
+  void PublishRound(uint64_t round);
+  // Followers of the log may be able to continue.
+  void NotifyLog() const;
+  // The member has stopped: writers learn that their commit will not come.
+  void EndEpoch();
+
+  // For the next status.
+  void set_role_reason(std::string why) { role_reason_ = std::move(why); }
+  void set_disk_hangs(bool hangs) { disk_hangs_ = hangs; }
+
+ private:
+  void ChooseQuick(const ReplicationCore& core);
+  bool UpdateStatus(const ReplicationCore& core,
+                    const DroppedCounters& dropped);
+
+  const std::string address_;
+  const engine::Engine& engine_;
+  Links& links_;
+  FeedMarks& marks_;
+  const std::function<void()> on_role_;
+  const std::function<void()> on_log_;
+  StatusSnapshot snapshot_;
+  CommitWaiters waiters_;
+  std::vector<LinkId> quick_;  // streams to the quickest replicas
+  std::string role_reason_ = "started";
+  bool disk_hangs_ = false;
+  bool reported_settled_ = false;
+};
+
+}  // namespace vigil::replication
+
+#endif  // VIGIL_REPLICATION_STATUS_PUBLISHER_H_
