@@ -11,6 +11,9 @@
 
 namespace vigil::simulation {
 
+// How long a part of a process takes to run after it was woken.
+inline constexpr absl::Duration kContextSwitch = absl::Microseconds(20);
+
 class Host {
  public:
   virtual ~Host() = default;
@@ -43,8 +46,8 @@ class Host {
 
   // --- What a part tells the other parts.
   virtual void OnRoleChanged() = 0;
-  virtual void
-  OnProgress() = 0;  // of the log: in memory, on disk or in the group
+  // Of the log: in memory, on disk or in the group.
+  virtual void OnProgress() = 0;
   virtual void BeforeGateCloses() = 0;  // the last moment for a write
   virtual void OnDataReplaced() = 0;
 

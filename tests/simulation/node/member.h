@@ -1,38 +1,33 @@
-// Member: a single-threaded replacement for replication/replicator.h. It drives
-// the real ReplicationCore, engine and DroppedFiles, on virtual streams.
-//
-// It does what Replicator does, in the same order. Where Replicator has a
-// thread (a feeder, the flusher), it has a part that is woken (Feed,
-// DiskWorker). The process may die between any two actions.
+// Member: stands for Replicator. It connects the same parts (CoreDriver with
+// the ActionExecutor, StatusPublisher, PendingRequests, Inbox), but the
+// scheduler takes the place of EventLoop, and VirtualLinks that of LinkTable.
+// The process may die between any two actions.
 //
 // Thread-compatible.
 #ifndef VIGIL_TESTS_SIMULATION_NODE_MEMBER_H_
 #define VIGIL_TESTS_SIMULATION_NODE_MEMBER_H_
 
 #include <cstdint>
-#include <deque>
 #include <functional>
-#include <map>
-#include <memory>
 #include <string>
-#include <vector>
+#include <utility>
 
 #include "engine/engine.h"
-#include "replication/core/replication_core.h"
-#include "replication/dropped/dropped_files.h"
-#include "replication/protocol/commit_point.h"
-#include "replication/protocol/log_facts.h"
+#include "replication/core_driver.h"
 #include "replication/protocol/member.h"
 #include "replication/replicator.h"
 #include "tests/simulation/node/disk_worker.h"
-#include "tests/simulation/node/feed.h"
 #include "tests/simulation/node/host.h"
+#include "tests/simulation/node/member_probe.h"
+#include "tests/simulation/node/virtual_links.h"
 #include "tests/simulation/world/node_clock.h"
 #include "tests/simulation/world/world.h"
 
 namespace vigil::simulation {
 
-class Member final : public replication::MemberPort, public StreamEnd {
+class Member final : public replication::MemberPort,
+                     public StreamEnd,
+                     private replication::ActionObserver {
  public:
   struct Surroundings {
     World& world;
@@ -62,18 +57,23 @@ class Member final : public replication::MemberPort, public StreamEnd {
 
   // --- StreamEnd
   int machine() const override { return host_.machine(); }
-  bool reads() const override { return !host_.paused() && inbox_.size() < 16; }
+  bool reads() const override {
+    return !host_.paused() && inbox_.waiting() < 16;
+  }
   LinkId OnAccepted() override { return ++links_accepted_; }
   void OnMessage(LinkId link, Message message) override;
   void OnClosed(LinkId link, const std::string& why) override;
-  void OnRoom(LinkId link) override;
+  void OnRoom(LinkId link) override { links_.Wake(link); }
 
   // The engine's watermarks have moved.
   void OnLogMoved();
 
-  // --- For writers: the state last published.
+  // --- For writers, as in Replicator.
   const replication::CommitPoint& commit_point() const { return commit_point_; }
-  bool isolated() const { return isolated_; }
+  bool isolated() const { return publisher_.snapshot().isolated(); }
+  replication::WriteTerms write_terms() const {
+    return publisher_.snapshot().write_terms();
+  }
   void AskDurable(uint64_t index);
 
   // --- For readers, as in Replicator. The answers come in a later turn of the
@@ -84,118 +84,60 @@ class Member final : public replication::MemberPort, public StreamEnd {
                  ReadAnswered answer);
   void AskRecord(uint64_t epoch, uint64_t index, MonoTime deadline,
                  ReadAnswered answer);
-  replication::LogFacts log_facts() const;
+  replication::LogFacts log_facts() const {
+    return publisher_.snapshot().log_facts();
+  }
 
   // For operators; answered likewise.
   void ChangeMembers(const replication::ChangeRequest& request,
                      MonoTime deadline,
                      std::function<void(const absl::Status&)> answer);
 
-  const replication::ReplicationCore& core() const { return core_; }
-  Branch branch() const;
-  // The recorded configuration names this member with its identity, or none is
-  // recorded.
-  bool counts() const;
-  uint64_t syncs() const {
-    const replication::ReplicaCore& follower = core_.follower();
-    return follower.full_syncs() + follower.resumed_syncs() +
-           follower.rewinds();
-  }
+  const replication::ReplicationCore& core() const { return driver_.core(); }
+  Branch branch() const { return probe_.branch(); }
+  bool counts() const { return probe_.counts(); }
 
  private:
-  struct Asker {
-    std::function<void(replication::FenceReply)> fence;
-    std::function<void(replication::PromoteReply)> promote;
-    std::function<void(replication::ReplicaOfReply)> replica_of;
-    ReadAnswered read;
-    std::function<void(const absl::Status&)> change;
-  };
-  using Token = replication::Token;
-  Token Register(Asker asker);
-  Asker TakeAsker(Token token);
+  // --- ActionObserver
+  void BeforeAction(const replication::Action& action) override;
+  void AfterAction(const replication::Action& action, bool succeeded) override;
+  bool crashed() const override { return host_.dead(); }
 
-  void Replay(replication::Welcome& welcome);
+  template <typename Asked, typename... Args>
+  void Submit(replication::PendingRequest request, const Args&... args) {
+    requests_.Submit<Asked>(std::move(request), args...);
+    Wake();
+  }
   void Put(replication::Event event);
   void Wake();
   void Tick();
-  void Run();
-  void StepProgress();
-  void StepAndExecute(replication::Event event);
-  void Abandon(replication::Action& action);
-  void PublishCommit();
-  void PublishStatus();
-
-  // One overload for each action. False: the action failed, and the rest of the
-  // step is void.
-  bool Execute(replication::Persist& action);
-  bool Execute(replication::CloseGate& action);
-  bool Execute(replication::OpenGate& action);
-  bool Execute(replication::Dial& action);
-  bool Execute(replication::CloseLink& action);
-  bool Execute(replication::Feed& action);
-  bool Execute(replication::FeedKeys& action);
-  bool Execute(replication::SendAck& action);
-  bool Execute(replication::AskRound& action);
-  bool Execute(replication::TellRead& action);
-  bool Execute(replication::AnswerRead& action);
-  bool Execute(replication::AnswerChange& action);
-  bool Execute(replication::AppendConfiguration& action);
-  bool Execute(replication::RequestSync& action);
-  bool Execute(replication::SendKeys& action);
-  bool Execute(replication::Apply& action);
-  bool Execute(replication::KeepDropped& action);
-  bool Execute(replication::BeginRewind& action);
-  bool Execute(replication::BeginStaging& action);
-  bool Execute(replication::StageEntries& action);
-  bool Execute(replication::StageLog& action);
-  bool Execute(replication::CommitStaging& action);
-  bool Execute(replication::DropStaging& action);
-  bool Execute(replication::SettleDropped& action);
-  bool Execute(replication::AnswerFence& action);
-  bool Execute(replication::AnswerPromote& action);
-  bool Execute(replication::AnswerReplicaOf& action);
-  bool Execute(replication::Report& action);
-  bool Check(const absl::Status& status, LinkId link);
-  bool CheckBarrier(const absl::Status& status);
-  // The engine's log now has the lineage and history of the core's state.
-  void NameLog();
-  // Checks that the state which others are about to learn is on disk.
-  void CheckTold();
+  void ProcessNext();
+  void AfterStep();
+  void OnRole();
+  void OnCommit();
+  void MaybeReplay(replication::Welcome& welcome);
+  void MaybeInterruptSync();
 
   World& world_;
   Host& host_;
   engine::Engine& engine_;
   DiskWorker& disk_;
   const NodeClock& clock_;
-  const std::function<int(const std::string&)> machine_at_;
-  const replication::Options options_;
+  const absl::Duration tick_;
 
-  replication::ReplicationCore core_;
-  std::deque<replication::Event> inbox_;
-  bool woken_ = false;
-  absl::Duration busy_;  // how long the current step keeps the disk busy
-  Checks::Promotion promotion_;  // what the last Promote asked for
-  replication::LogProgressed told_;
-  bool told_settled_ = false;
-  std::vector<replication::Event> outcomes_;
-  replication::DroppedFiles dropped_;
+  // The parts of Replicator.
+  mutable replication::Inbox inbox_;
+  replication::PendingRequests requests_{inbox_};
+  VirtualLinks links_;
+  replication::StatusPublisher publisher_;
+  replication::CoreDriver driver_;
 
-  std::map<Token, Asker> askers_;
-  Token tokens_ = 0;
-
-  // Of the engine's log. During a switch to another log the core is ahead.
-  Lineage log_lineage_;
-  History log_history_;
-
-  // StatusSnapshot.
-  replication::MemberView view_;
-  History history_;
-  replication::CommitPoint commit_point_;
-  bool isolated_ = false;
-
+  MemberProbe probe_;
+  replication::CommitPoint commit_point_;  // as last shown to the writers
   LinkId links_accepted_ = 0;
-  FeedMarks marks_;
-  std::map<LinkId, std::unique_ptr<Feed>> feeds_;
+  bool woken_ = false;
+  bool acted_ = false;   // since the probe last saw the status
+  absl::Duration busy_;  // how long the current step keeps the disk busy
 };
 
 }  // namespace vigil::simulation

@@ -1,0 +1,142 @@
+#include "tests/simulation/node/member_probe.h"
+
+#include <variant>
+
+#include "absl/strings/str_cat.h"
+
+namespace vigil::simulation {
+
+MemberProbe::MemberProbe(World& world, Host& host, const engine::Engine& engine,
+                         const replication::ReplicationCore& core)
+    : world_(world), host_(host), engine_(engine), core_(core) {
+  AdoptHistory();
+}
+
+bool MemberProbe::counts() const {
+  const replication::Configuration& members = core_.configuration();
+  return members.version == 0 ? members.Find(host_.name()) != nullptr
+                              : members.Find(core_.state().id) != nullptr;
+}
+
+// The engine's log now has the lineage and history of the core's state.
+void MemberProbe::AdoptHistory() {
+  lineage_ = core_.state().lineage;
+  history_ = core_.state().history;
+}
+
+// The state that others are about to learn must be on disk, unless they also
+// learn that the disk is broken.
+void MemberProbe::CheckPersisted() {
+  if (!engine_.health().ok()) return;
+  world_.checks.OnTold(core_.state(), core_.is_master(),
+                       engine_.ReadMeta("member"));
+}
+
+void MemberProbe::OnStatus() {
+  AdoptHistory();
+  // The state of a member with a broken disk does not count.
+  if (!engine_.health().ok()) return;
+  const Branch log = branch();
+  const replication::Configuration& members =
+      core_.state().configurations.At(log.last);
+  world_.checks.OnState(host_.machine(), core_.state().formed && counts(), log);
+  if (members.version != 0)
+    world_.checks.fences.OnLog(members, history_.PositionAt(log.last));
+}
+
+void MemberProbe::BeforeEvent(const replication::Event& event) {
+  if (const auto* promote = std::get_if<replication::PromoteAsked>(&event)) {
+    promotion_ = {.all_members = promote->request.all_members,
+                  .was_unformed = !core_.state().formed};
+  }
+}
+
+void MemberProbe::BeforeAction(const replication::Action& action) {
+  std::visit([this](const auto& each) { Before(each); }, action);
+}
+
+void MemberProbe::AfterAction(const replication::Action& action,
+                              bool succeeded) {
+  // Even if the sync has failed, the next start may find a promotion.
+  if (const auto* persist = std::get_if<replication::Persist>(&action))
+    AfterPersist(persist->state);
+  if (succeeded && std::holds_alternative<replication::CommitStaging>(action))
+    AdoptHistory();
+}
+
+void MemberProbe::AfterPersist(const replication::MemberState& state) {
+  const uint64_t last = engine_.last_index();
+  if (!core_.is_master() || state.history.EpochAt(last) >= core_.master_epoch())
+    return;
+  for (const auto& member : core_.configuration().members)
+    promotion_.members |= uint32_t{1} << (member.name[0] - 'a');
+  world_.checks.fences.OnLog(core_.configuration(), history_.PositionAt(last));
+  world_.checks.OnPromoted(core_.master_epoch(), branch(), promotion_);
+}
+
+void MemberProbe::Before(const replication::OpenGate&) {
+  AdoptHistory();
+  CheckPersisted();
+  const Epoch epoch = core_.master_epoch();
+  world_.checks.OnMaster(host_.machine(), epoch, branch(), promotion_);
+  world_.trace.Say(host_.name(), absl::StrCat("master of ", ToString(epoch)));
+}
+
+void MemberProbe::Before(const replication::AppendConfiguration& action) {
+  world_.checks.appended = *replication::DecodeConfiguration(action.record);
+}
+
+void MemberProbe::Before(const replication::Dial&) { CheckPersisted(); }
+
+void MemberProbe::Before(const replication::Feed& action) {
+  CheckPersisted();
+  const auto* welcome = std::get_if<replication::Welcome>(&action.answer);
+  if (welcome == nullptr || !welcome->resumed) return;
+  world_.trace.Say(host_.name(),
+                   absl::StrCat("resumes a full sync at ", welcome->from));
+  ++world_.resumed_syncs;
+}
+
+void MemberProbe::Before(const replication::SendAck& action) {
+  CheckPersisted();
+  host_.Observe();
+  world_.checks.OnAckSent(action.ack.epoch, core_.state().promise);
+}
+
+void MemberProbe::Before(const replication::BeginRewind& action) {
+  world_.trace.Say(host_.name(), absl::StrCat("rewinds to ", action.common));
+  ++world_.rewinds;
+}
+
+void MemberProbe::Before(const replication::BeginStaging& action) {
+  world_.trace.Say(host_.name(),
+                   absl::StrCat("full sync at ", action.begin_index));
+  ++world_.full_syncs;
+}
+
+void MemberProbe::Before(const replication::SettleDropped&) {
+  host_.Observe();
+  world_.checks.OnSettled(core_.ViewAt(engine_.last_index()).epoch);
+}
+
+void MemberProbe::Before(const replication::AnswerFence& action) {
+  CheckPersisted();
+  if (action.promised)
+    world_.checks.fences.OnFenced(core_.state().promise, core_.state().id);
+}
+
+void MemberProbe::Before(const replication::AnswerPromote&) {
+  CheckPersisted();
+}
+
+void MemberProbe::Before(const replication::AnswerReplicaOf&) {
+  CheckPersisted();
+}
+
+void MemberProbe::Before(const replication::AnswerRead&) { host_.Observe(); }
+
+void MemberProbe::Before(const replication::Report& action) {
+  world_.trace.Say(host_.name(), action.line);
+}
+
+}  // namespace vigil::simulation

@@ -1,0 +1,67 @@
+// VirtualLinks: the port Links on virtual streams. It stands for LinkTable and
+// the threads of its feeders; what a feed sends is decided by the product's
+// cursors.
+//
+// Thread-compatible.
+#ifndef VIGIL_TESTS_SIMULATION_NODE_VIRTUAL_LINKS_H_
+#define VIGIL_TESTS_SIMULATION_NODE_VIRTUAL_LINKS_H_
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "engine/engine.h"
+#include "replication/protocol/options.h"
+#include "replication/stream/feed_cursors.h"
+#include "replication/stream/links.h"
+#include "tests/simulation/node/host.h"
+#include "tests/simulation/world/streams.h"
+
+namespace vigil::simulation {
+
+class VirtualLinks final : public replication::Links {
+ public:
+  struct Surroundings {
+    Streams& streams;
+    StreamEnd& end;  // this process
+    Host& host;
+    engine::Engine& engine;
+    const Clock& clock;
+    std::function<int(const std::string&)> machine_at;
+  };
+  VirtualLinks(Surroundings surroundings, const replication::Options& options);
+  ~VirtualLinks() override;
+
+  // --- Links
+  void Dial(LinkId link, const std::string& address,
+            replication::Hello hello) override;
+  void SendAck(LinkId link, const replication::ReplicaAck& ack) override;
+  void SendKeys(LinkId link, replication::RewindKeys keys) override;
+  void Feed(replication::Feed feed) override;
+  void FeedKeys(LinkId link, replication::RewindKeys keys) override;
+  void TellRead(LinkId link, uint64_t read, uint64_t index) override;
+  void SendLogNow() override;
+  void SetQuick(const std::vector<LinkId>&) override {}  // all send at once
+  void Close(LinkId link) override;
+
+  // Lets the feed of `link` send soon, while its stream has room.
+  void Wake(LinkId link);
+  replication::FeedMarks& marks() { return marks_; }
+
+ private:
+  class Feeder;
+  Feeder* Find(LinkId link);
+  void Pump(LinkId link);
+
+  const Surroundings in_;
+  const replication::Options options_;
+  replication::FeedMarks marks_;
+  std::map<LinkId, std::unique_ptr<Feeder>> feeders_;
+};
+
+}  // namespace vigil::simulation
+
+#endif  // VIGIL_TESTS_SIMULATION_NODE_VIRTUAL_LINKS_H_
