@@ -3,14 +3,8 @@ vigil_library(vigil_engine_group SOURCES engine_group.cc PCH vigil_test_pch
   LINK vigil_fakes GTest::gmock)
 
 vigil_test(replication_test unit
-  SOURCES *.cc */*.cc EXCEPT "${VIGIL_GRPC_FILES}|/(engine_group|virtual_.*|random_cluster_test).cc$"
+  SOURCES *.cc */*.cc EXCEPT "${VIGIL_GRPC_FILES}|/engine_group.cc$"
   LINK vigil_engine_group)
-
-# Real cores on a virtual network, one seed after the other. To replay one:
-#   VIGIL_SEED=n replication_random_test --gtest_filter=...
-vigil_test(replication_random_test simulation
-  SOURCES random_cluster_test.cc virtual_*.cc
-  LINK vigil_replication)
 
 # The edge: real connections, over Unix sockets.
 vigil_test(replication_grpc_test unit

@@ -34,7 +34,7 @@ Simulation::Simulation(uint64_t seed, const Options& options)
     : world_(seed, options.weather, options.trace), dir_(Folder(seed)) {
   fs::create_directory(dir_);
   replication::Configuration members;
-  for (int i = 0; i < world_.weather.members; ++i) {
+  for (int i = 0; i < world_.weather.founders(); ++i) {
     const std::string name(1, static_cast<char>('a' + i));
     members.members.push_back({name, name, {}});
   }
@@ -162,6 +162,10 @@ void Simulation::Misfortune() {
         world_.random.Between(-absl::Seconds(5), absl::Seconds(5)));
   });
   may(weather.failing_disks && process.alive(), [&] { FailDisk(process); });
+  may(weather.rogue_leaders, [&] {
+    for (uint64_t n = 1 + world_.random.Uniform(3); n > 0; --n)
+      rogue_leaders_.Start();
+  });
   may(weather.bursts, [&] {
     world_.Fault("burst", "*");
     clients_.Burst(100);

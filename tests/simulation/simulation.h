@@ -19,6 +19,7 @@
 #include "tests/simulation/world/calls.h"
 #include "tests/simulation/world/clients.h"
 #include "tests/simulation/world/forward_calls.h"
+#include "tests/simulation/world/rogue_leaders.h"
 #include "tests/simulation/world/subscribers.h"
 #include "tests/simulation/world/world.h"
 
@@ -87,6 +88,7 @@ class Simulation {
   std::vector<std::unique_ptr<Process>> processes_;
   Clients clients_{world_, processes_};
   Subscribers subscribers_{world_, processes_};
+  RogueLeaders rogue_leaders_{world_, processes_};
   int storm_ = 0;  // faults of this storm that are still to come
   uint64_t changes_made_ = 0;
   MonoTime last_removal_;  // when the last removal of a member was asked for

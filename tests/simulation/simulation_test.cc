@@ -31,6 +31,11 @@ void RunSeeds(uint64_t seeds, const std::vector<std::string>& weather,
                 });
 }
 
+uint64_t Count(const Outcome& outcome, const std::string& fault) {
+  const auto it = outcome.faults.find(fault);
+  return it == outcome.faults.end() ? 0 : it->second;
+}
+
 TEST(Simulation, KeepsTheInvariantsAndHeals) {
   uint64_t promotions = 0;
   uint64_t acknowledged = 0;
@@ -72,10 +77,8 @@ TEST(Simulation, FullSyncsMayFreeTheOldDataFirst) {
 
 TEST(Simulation, MembersMayHaveNoDisk) {
   uint64_t wipes = 0;
-  RunSeeds(kSlow ? 20 : 100, {"memory_only"}, [&](const Outcome& outcome) {
-    const auto of_run = outcome.faults.find("wipe");
-    wipes += of_run == outcome.faults.end() ? 0 : of_run->second;
-  });
+  RunSeeds(kSlow ? 20 : 100, {"memory_only"},
+           [&](const Outcome& outcome) { wipes += Count(outcome, "wipe"); });
   EXPECT_GT(wipes, 0u);
 }
 
@@ -86,6 +89,26 @@ TEST(Simulation, MembersComeAndGo) {
   });
   EXPECT_GT(changes, kSlow ? 20u : 200u);
 }
+
+// The members keep the data safe even if elections go wrong.
+class WithRogueLeaders : public testing::TestWithParam<const char*> {};
+
+TEST_P(WithRogueLeaders, KeepsTheInvariantsAndHeals) {
+  constexpr uint64_t kRuns = kSlow ? 10 : 40;
+  uint64_t promotions = 0;
+  RunSeeds(kRuns, {"rogue_leaders", "damaged_messages", "kills", GetParam()},
+           [&](const Outcome& outcome) {
+             promotions += Count(outcome, "rogue_promotion");
+           });
+  EXPECT_GT(promotions, kRuns / 2);
+}
+
+INSTANTIATE_TEST_SUITE_P(Simulation, WithRogueLeaders,
+                         testing::Values("tiny_logs", "power_cuts", "wipes",
+                                         "changes", "one_founder"),
+                         [](const auto& kind) {
+                           return std::string(kind.param);
+                         });
 
 // Two false alarms of the checkers. A change of timing makes these ordinary seeds.
 TEST(Simulation, ANewcomerCountsBeforeItKnows) {

@@ -33,7 +33,7 @@ namespace vigil::simulation {
 
 class Checks {
  public:
-  // `members`: the size of the group.
+  // `members`: the size of the group at its start.
   explicit Checks(int members) : held_(members / 2 + 1) {}
 
   const std::string& violation() const { return violation_; }
@@ -79,6 +79,15 @@ class Checks {
       Fail(quorum_.OnFormed(machine, branch, held_));
     quorum_.OnLog(machine, branch);
     formed_.OnState(machine, formed, branch.history.PositionAt(branch.last));
+  }
+  // `in_force`: the members that a node with the log `branch` goes by.
+  void OnConfiguration(const replication::Configuration& in_force,
+                       const Branch& branch) {
+    const replication::Configuration* last = tree.LastConfiguration(branch);
+    if (last != nullptr ? in_force == *last : in_force.version == 0) return;
+    Fail(absl::StrCat("2: version ", in_force.version,
+                      " of the members is in force, and the log has version ",
+                      last != nullptr ? last->version : 0));
   }
   // A node reports the writes that were dropped for `epoch`.
   void OnSettled(const Epoch& epoch) { Fail(held_.OnEpochCommitted(epoch)); }
@@ -127,8 +136,8 @@ class Checks {
     read.position = position;
     OnCommitted(position, in, /*durable=*/false);
   }
-  // A failover must not take back what a stream, or the answer to a forwarded
-  // write, told as committed.
+  // A failover must not take back what a master, a stream, or the answer to a
+  // forwarded write told as committed.
   void OnToldAsCommitted(const Position& at, const Epoch& in,
                          bool durable = false) {
     OnCommitted(at, in, durable);

@@ -38,6 +38,25 @@ std::optional<size_t> LogTree::IndexOf(const Lineage& lineage,
   return found->second;
 }
 
+void LogTree::Add(const Position& at, size_t before,
+                  const engine::EncodedRecord& encoded) {
+  Record record{at, before, std::string(encoded.bytes)};
+  if (encoded.record.type == engine::RecordType::kConfiguration) {
+    record.configuration = std::make_shared<replication::Configuration>(
+        *replication::DecodeConfiguration(encoded.record.value));
+  } else if (before != kNone) {
+    record.configuration = records_[before].configuration;
+  }
+  records_.push_back(std::move(record));
+}
+
+const replication::Configuration* LogTree::LastConfiguration(
+    const Branch& branch) const {
+  const auto last =
+      IndexOf(branch.lineage, branch.history.PositionAt(branch.last));
+  return last ? records_[*last].configuration.get() : nullptr;
+}
+
 std::string LogTree::Learn(const engine::Engine& engine, const Branch& branch,
                            uint64_t first) {
   size_t before = kNone;
@@ -62,7 +81,7 @@ std::string LogTree::Learn(const engine::Engine& engine, const Branch& branch,
       const auto [known, is_new] =
           index_.emplace(std::pair(branch.lineage, at), records_.size());
       if (is_new) {
-        records_.push_back({at, before, std::string(each.bytes)});
+        Add(at, before, each);
       } else if (const Record& there = records_[known->second];
                  there.before != before || there.bytes != each.bytes) {
         return absl::StrCat("two logs differ at ", ToString(at));

@@ -14,6 +14,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <map>
+#include <memory>
 #include <optional>
 #include <string>
 #include <utility>
@@ -21,6 +22,7 @@
 
 #include "engine/engine.h"
 #include "engine/record/record.h"
+#include "replication/protocol/configuration.h"
 #include "replication/protocol/position.h"
 
 namespace vigil::simulation {
@@ -57,6 +59,9 @@ class LogTree {
 
   // The record's bytes; nullptr: nobody ever had it.
   const std::string* Find(const Lineage& lineage, const Position& at) const;
+  // Of the branch's last configuration record; nullptr: it has none.
+  const replication::Configuration* LastConfiguration(
+      const Branch& branch) const;
   Content ContentAt(const Branch& branch) const;
   // Calls visit(record) with all records of the branch, in their order.
   template <typename Visit>
@@ -75,7 +80,11 @@ class LogTree {
     Position at;
     size_t before = kNone;
     std::string bytes;
+    // Of the last configuration record up to here; null: there is none.
+    std::shared_ptr<const replication::Configuration> configuration;
   };
+  void Add(const Position& at, size_t before,
+           const engine::EncodedRecord& encoded);
   std::optional<size_t> IndexOf(const Lineage& lineage,
                                 const Position& at) const;
   std::vector<size_t> PathTo(const Branch& branch) const;

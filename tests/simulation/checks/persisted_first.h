@@ -34,7 +34,9 @@ class PersistedFirst {
         kept.state.history.last_epoch() != told.history.last_epoch())
       return "9: an epoch is told and not on disk";
     Epoch& highest = promised_[told.id];
-    highest = std::max(highest, told.promise);
+    if (told.promise < highest)
+      return absl::StrCat("9: promise ", ToString(highest), " is taken back");
+    highest = told.promise;
     return {};
   }
   std::string OnStarted(const replication::MemberState& state) {

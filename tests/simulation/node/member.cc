@@ -15,6 +15,8 @@ namespace {
 constexpr uint64_t kSyncCrash = 10;
 // Likewise, the stream breaks.
 constexpr uint64_t kSyncBreak = 6;
+// One in so many messages with records is damaged.
+constexpr uint64_t kDamage = 50;
 
 template <typename... Kinds>
 bool Is(const Action& action) {
@@ -106,6 +108,9 @@ void Member::ChangeMembers(const ChangeRequest& request, MonoTime deadline,
 
 void Member::OnMessage(LinkId link, Message message) {
   if (Welcome* welcome = std::get_if<Welcome>(&message)) MaybeReplay(*welcome);
+  if (Records* log = std::get_if<Records>(&message)) MaybeDamage(log->records);
+  if (Entries* data = std::get_if<Entries>(&message))
+    MaybeDamage(data->records);
   Put(ToEvent(link, std::move(message), engine_, publisher_.snapshot()));
 }
 
@@ -124,6 +129,14 @@ void Member::MaybeReplay(Welcome& welcome) {
   if (first.nonce == welcome.nonce || !world_.Bad(2)) return;
   world_.Fault("replayed_welcome", host_.name());
   welcome = first;
+}
+
+void Member::MaybeDamage(std::string& records) {
+  if (!world_.weather.damaged_messages || records.empty() ||
+      !world_.Bad(kDamage))
+    return;
+  world_.Fault("damaged_message", host_.name());
+  records.pop_back();
 }
 
 // --- In place of EventLoop
@@ -181,6 +194,7 @@ void Member::OnRole() {
 void Member::OnCommit() {
   const CommitPoint now = publisher_.snapshot().commit_point();
   if (host_.dead() || std::exchange(commit_point_, now) == now) return;
+  probe_.OnCommit(now);
   host_.OnProgress();
 }
 

@@ -116,6 +116,7 @@ class Member final : public replication::MemberPort,
   void OnRole();
   void OnCommit();
   void MaybeReplay(replication::Welcome& welcome);
+  void MaybeDamage(std::string& records);
   void MaybeInterruptSync();
 
   World& world_;

@@ -42,6 +42,19 @@ void MemberProbe::OnStatus() {
   world_.checks.OnState(host_.machine(), core_.state().formed && counts(), log);
   if (members.version != 0)
     world_.checks.fences.OnLog(members, history_.PositionAt(log.last));
+  host_.Observe();
+  world_.checks.OnConfiguration(members, log);
+}
+
+// What a master counts as committed must survive, even if no client learns of it.
+void MemberProbe::OnCommit(const replication::CommitPoint& commit) {
+  if (!commit.epoch || commit.index == 0) return;
+  host_.Observe();
+  world_.checks.OnToldAsCommitted(history_.PositionAt(commit.index),
+                                  commit.epoch);
+  if (commit.durable == 0) return;
+  world_.checks.OnToldAsCommitted(history_.PositionAt(commit.durable),
+                                  commit.epoch, /*durable=*/true);
 }
 
 void MemberProbe::BeforeEvent(const replication::Event& event) {

@@ -6,6 +6,7 @@
 
 #include "engine/engine.h"
 #include "replication/core/replication_core.h"
+#include "replication/protocol/commit_point.h"
 #include "tests/simulation/node/host.h"
 #include "tests/simulation/world/world.h"
 
@@ -19,8 +20,9 @@ class MemberProbe {
   void BeforeEvent(const replication::Event& event);
   void BeforeAction(const replication::Action& action);
   void AfterAction(const replication::Action& action, bool succeeded);
-  // The member has published its status.
+  // The member has published its status, or a new commit point.
   void OnStatus();
+  void OnCommit(const replication::CommitPoint& commit);
 
   Branch branch() const { return {lineage_, history_, engine_.last_index()}; }
   // The recorded configuration names this member with its identity, or none is

@@ -117,9 +117,8 @@ void Process::Start() {
 
 replication::MemberState Process::OpenState() {
   engine::Engine& engine = *parts_->engine;
-  // A read replica joins the group, which tells it the members.
   const replication::Configuration members =
-      reader() ? replication::Configuration{} : members_;
+      joins() ? replication::Configuration{} : members_;
   const std::string boot = world_.weather.fsync == engine::FsyncPolicy::kAlways
                                ? "-"
                                : absl::StrCat("boot-", boots_);
@@ -255,11 +254,11 @@ sentinel::Options Process::WatcherOptions() {
   to.id = own.id;
   to.address = name_;
   to.members = own.configuration.members;
-  if (reader()) {
+  if (joins()) {
     for (const auto& member : members_.members)
       to.join.push_back(member.address);
   }
-  to.quorum = reader() ? 0 : own.configuration.size() / 2 + 1;
+  to.quorum = joins() ? 0 : own.configuration.size() / 2 + 1;
   to.down_after = world_.weather.down_after;
   to.failover_timeout = absl::Seconds(1);
   to.seed = world_.random.Next();
@@ -296,6 +295,8 @@ void Process::OnDropped(const replication::DroppedReport& report) {
     const std::string* bytes = world_.checks.tree.Find(lineage, at);
     if (bytes == nullptr || *bytes != (*next)->bytes)
       world_.checks.Fail("7: told as dropped what was never written");
+    if (!parts_->reported_dropped.insert(at).second)
+      world_.checks.Fail("7: one process told the same write as dropped twice");
     world_.checks.writes.OnDropped(at);
   }
   Post(kApplicationThinks, report.told);

@@ -13,6 +13,7 @@
 #include <deque>
 #include <functional>
 #include <memory>
+#include <set>
 #include <string>
 
 #include "replication/protocol/configuration.h"
@@ -33,8 +34,8 @@ namespace vigil::simulation {
 
 class Process final : public Host {
  public:
-  // `members`: in the order of the machines, without identities. The machines
-  // after them are read replicas. `dir`: for files of dropped writes.
+  // `members`: the founders, in the order of the machines, without identities.
+  // The machines after them join the group. `dir`: for files of dropped writes.
   Process(World& world, Calls& calls, ForwardCalls& forward_calls,
           const replication::Configuration& members, int machine,
           const std::string& dir);
@@ -59,7 +60,7 @@ class Process final : public Host {
   bool alive() const { return parts_ != nullptr; }
   // A member that has lost its identity, and is not replaced yet.
   bool wiped() const { return wiped_; }
-  bool reader() const { return machine_ >= members_.size(); }
+  bool reader() const { return machine_ >= world_.weather.members; }
   // Whether the configuration of `master` has this read replica. True for a
   // member. REQUIRES: `master` is alive.
   bool IsRecordedBy(Process& master) const;
@@ -103,7 +104,10 @@ class Process final : public Host {
     std::unique_ptr<ServePath> serves;
     std::unique_ptr<ForwardPath> forwards;
     std::unique_ptr<Watcher> watcher;
+    std::set<Position> reported_dropped;  // by this process
   };
+  // It learns the members from the group, not from its options.
+  bool joins() const { return machine_ >= members_.size(); }
   replication::Options MemberOptions() const;
   sentinel::Options WatcherOptions();
   replication::MemberState OpenState();

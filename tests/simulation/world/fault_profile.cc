@@ -28,6 +28,8 @@ constexpr std::pair<std::string_view, bool FaultProfile::*> kKinds[] = {
     {"broken_streams", &FaultProfile::broken_streams},
     {"breaks_in_syncs", &FaultProfile::breaks_in_syncs},
     {"replayed_welcomes", &FaultProfile::replayed_welcomes},
+    {"damaged_messages", &FaultProfile::damaged_messages},
+    {"rogue_leaders", &FaultProfile::rogue_leaders},
     {"kills", &FaultProfile::kills},
     {"power_cuts", &FaultProfile::power_cuts},
     {"power_cut_everywhere", &FaultProfile::power_cut_everywhere},
@@ -101,6 +103,9 @@ bool FaultProfile::MakeSureOf(std::string_view kind) {
     changes = true;
     members |= 1;
     wipes = false;
+  } else if (kind == "one_founder") {
+    one_founder = true;
+    MakeSureOf("changes");
   } else if (kind == "wipes") {
     wipes = true;
     changes = false;
@@ -154,8 +159,9 @@ FaultProfile FaultProfile::Draw(Random& random,
   // These would undo some of the other kinds. From a copy of `random`, so that
   // `--weather` changes nothing else about a seed.
   Random rare = random;
-  for (const char* kind : {"one_data_set", "lulls", "memory_only",
-                           "replayed_welcomes", "relapses"}) {
+  for (const char* kind :
+       {"one_data_set", "lulls", "memory_only", "replayed_welcomes", "relapses",
+        "damaged_messages", "rogue_leaders"}) {
     if (kinds.empty() && rare.Uniform(16) == 0) weather.MakeSureOf(kind);
   }
   for (const std::string& kind : kinds) {

@@ -24,6 +24,8 @@ struct FaultProfile {
   // Read replicas, in a chain: each follows the node before it, and the first
   // one follows a member.
   int readers = 0;
+  // The first member founds the group alone; the others join and are added.
+  bool one_founder = false;
   engine::FsyncPolicy fsync = engine::FsyncPolicy::kEverySecond;
   absl::Duration down_after = absl::Milliseconds(400);
   // In a small log replicas fall behind its beginning, and need a full sync.
@@ -51,6 +53,9 @@ struct FaultProfile {
   bool breaks_in_syncs = false;
   // A process is sent the Welcome that was meant for an earlier one.
   bool replayed_welcomes = false;
+  // Records or entries arrive cut short, so that the replica cannot apply them.
+  bool damaged_messages = false;
+  bool rogue_leaders = false;  // rogue_leaders.h
 
   // --- Machines and processes.
   bool kills = false;
@@ -77,6 +82,9 @@ struct FaultProfile {
   // For a while there are reads, but no writes.
   bool lulls = false;
   bool storms = false;  // for a while the faults follow each other quickly
+
+  // The members that the group begins with.
+  int founders() const { return one_founder ? 1 : members; }
 
   static FaultProfile Draw(Random& random);
   // Makes sure of a kind of fault, by the name of its member above, or

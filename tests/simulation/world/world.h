@@ -43,7 +43,7 @@ struct World {
   std::map<std::string, uint64_t> faults;  // by kind
   Network network{weather, random, faults};
   Streams streams{scheduler, network, random};
-  Checks checks{weather.members};
+  Checks checks{weather.founders()};
   // For FaultProfile::replayed_welcomes: the first one by machine, epoch and `from`.
   std::map<std::tuple<int, Epoch, uint64_t>, replication::Welcome> welcomes;
   uint64_t full_syncs = 0;  // begun
