@@ -22,7 +22,7 @@
 #include "tests/simulation/node/member.h"
 #include "tests/simulation/node/read_path.h"
 #include "tests/simulation/node/serve_path.h"
-#include "tests/simulation/node/watcher.h"
+#include "tests/simulation/node/virtual_monitor.h"
 #include "tests/simulation/node/write_path.h"
 #include "tests/simulation/world/calls.h"
 #include "tests/simulation/world/forward_calls.h"

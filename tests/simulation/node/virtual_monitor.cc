@@ -1,4 +1,4 @@
-#include "tests/simulation/node/watcher.h"
+#include "tests/simulation/node/virtual_monitor.h"
 
 #include <utility>
 #include <variant>

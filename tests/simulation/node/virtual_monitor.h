@@ -2,8 +2,8 @@
 // real core of a sentinel, on virtual calls.
 //
 // Thread-compatible.
-#ifndef VIGIL_TESTS_SIMULATION_NODE_WATCHER_H_
-#define VIGIL_TESTS_SIMULATION_NODE_WATCHER_H_
+#ifndef VIGIL_TESTS_SIMULATION_NODE_VIRTUAL_MONITOR_H_
+#define VIGIL_TESTS_SIMULATION_NODE_VIRTUAL_MONITOR_H_
 
 #include <cstdint>
 #include <functional>
@@ -73,4 +73,4 @@ class Watcher final : public Callee {
 
 }  // namespace vigil::simulation
 
-#endif  // VIGIL_TESTS_SIMULATION_NODE_WATCHER_H_
+#endif  // VIGIL_TESTS_SIMULATION_NODE_VIRTUAL_MONITOR_H_
