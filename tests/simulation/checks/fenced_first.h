@@ -35,6 +35,18 @@ class FencedFirst {
     logs_.push_back({configuration, end});
   }
 
+  // The leader of a failover went by `used` when it chose a member whose log ends
+  // at `end`. REQUIRES: that log has a configuration.
+  std::string OnChosen(const replication::Configuration& used,
+                       const Position& end) const {
+    for (const Log& log : logs_) {
+      if (log.end >= end && log.configuration == used) return {};
+    }
+    return absl::StrCat("3: a failover went by version ", used.version,
+                        " of the members, which is outdated at ",
+                        ToString(end));
+  }
+
   // REQUIRES: OnLog() was told of the new master's log, which ends at `end`.
   std::string OnPromoted(const Epoch& epoch, const Position& end) const {
     for (const Log& log : logs_) {

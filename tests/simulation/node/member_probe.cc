@@ -42,6 +42,10 @@ void MemberProbe::OnStatus() {
   world_.checks.OnState(host_.machine(), core_.state().formed && counts(), log);
   if (members.version != 0)
     world_.checks.fences.OnLog(members, history_.PositionAt(log.last));
+  // ConfigurationLog keeps only the last few entries. A log that is behind them
+  // all goes by the oldest.
+  const auto& kept = core_.state().configurations.entries();
+  if (!kept.empty() && log.last < kept.front().index) return;
   host_.Observe();
   world_.checks.OnConfiguration(members, log);
 }
@@ -58,9 +62,16 @@ void MemberProbe::OnCommit(const replication::CommitPoint& commit) {
 }
 
 void MemberProbe::BeforeEvent(const replication::Event& event) {
-  if (const auto* promote = std::get_if<replication::PromoteAsked>(&event)) {
-    promotion_ = {.all_members = promote->request.all_members,
-                  .was_unformed = !core_.state().formed};
+  const auto* promote = std::get_if<replication::PromoteAsked>(&event);
+  if (promote == nullptr) return;
+  const replication::PromoteRequest& request = promote->request;
+  promotion_ = {.all_members = request.all_members,
+                .was_unformed = !core_.state().formed};
+  const replication::MemberView own = core_.ViewAt(engine_.last_index());
+  if (own.healthy && own.position == request.position &&
+      own.configuration.version != 0) {
+    world_.checks.Fail(
+        world_.checks.fences.OnChosen(request.configuration, own.position));
   }
 }
 
