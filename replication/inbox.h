@@ -22,15 +22,16 @@ namespace vigil::replication {
 // Thread-safe.
 class Inbox {
  public:
-  // Notifies `bell` of every event that is not data. `bell` must outlive the
+  // Notifies `wakeup` of every event that is not data. `wakeup` must outlive the
   // inbox.
-  Inbox(size_t bytes_max, Signal& bell) : bytes_max_(bytes_max), bell_(bell) {}
+  Inbox(size_t bytes_max, Signal& wakeup)
+      : bytes_max_(bytes_max), wakeup_(wakeup) {}
 
   // Far more than a node's readers and sentinels ever have under way.
   static constexpr size_t kEventsMax = 20'000;
 
   void Put(Event event) {
-    if (Insert(std::move(event), 0)) bell_.Notify();
+    if (Insert(std::move(event), 0)) wakeup_.Notify();
   }
 
   // False: too many events wait, or the inbox is closed.
@@ -44,7 +45,7 @@ class Inbox {
   }
 
   // Blocks while more than bytes_max bytes wait. Drops the event once closed.
-  // Does not notify `bell`: the caller must take the event, or make sure that
+  // Does not notify `wakeup`: the caller must take the event, or make sure that
   // another thread does.
   void PutData(Event event, size_t bytes) {
     {
@@ -96,7 +97,7 @@ class Inbox {
   }
 
   const size_t bytes_max_;
-  Signal& bell_;
+  Signal& wakeup_;
   Mutex mu_;
   CondVar room_;
   std::deque<std::pair<Event, size_t>> events_ ABSL_GUARDED_BY(mu_);

@@ -147,7 +147,7 @@ void Replicator::AskHeld(uint64_t index) {
 }
 
 void Replicator::AskQuorum() {
-  // Without replicas only the disk is left. Otherwise a feed hurries it.
+  // Without replicas only the disk is left. Otherwise a feed flushes it.
   if (commit_point().replicas == 0) return engine_.PersistNow();
   links_.SendToQuorumNow();
 }

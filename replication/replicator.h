@@ -48,7 +48,7 @@ class Replicator final : public MemberPort, public LinkAcceptor {
  public:
   // Calls `on_role` after the role, the epoch, the master or
   // is_settled_master() has changed, and `on_log` after log_facts() has changed
-  // so that a follower of the log can continue. Both are called in a turn, one
+  // so that a reader of the log can continue. Both are called in a turn, one
   // call at a time, and must not block or call back in. `dropped`: what happens
   // to writes that the group does not have.
   Replicator(const Options& options, MemberState state, engine::Engine& engine,
@@ -144,7 +144,7 @@ class Replicator final : public MemberPort, public LinkAcceptor {
                      std::function<void(const absl::Status&)> answer);
 
   ReplicatorStatus status() const { return snapshot().status(); }
-  // For followers of the engine's log. Never blocks.
+  // For readers of the engine's log. Never blocks.
   LogFacts log_facts() const { return snapshot().log_facts(); }
   // Forgets the dropped writes that the application knows of, so that they are
   // not reported again. REQUIRES: stopped.

@@ -50,7 +50,7 @@ class StatusPublisher {
   }
   // Has the replicas echo a ReadIndex round (AskRound).
   void PublishRound(uint64_t round);
-  // Followers of the log may be able to continue.
+  // Readers of the log may be able to continue.
   void NotifyLog() const;
   // The member has stopped: writers learn that their commit will not come.
   void EndEpoch();

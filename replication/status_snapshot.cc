@@ -62,9 +62,9 @@ CommitPoint StatusSnapshot::commit_point() const {
 }
 
 CommitPoint StatusSnapshot::SetCommitPoint(const CommitPoint& now,
-                                           const MasterCore* leader) {
+                                           const MasterCore* master) {
   MutexLock lock(mu_);
-  if (leader != nullptr) unreplicated_ = leader->unreplicated();
+  if (master != nullptr) unreplicated_ = master->unreplicated();
   return std::exchange(commit_point_, now);
 }
 

@@ -77,8 +77,8 @@ class StatusSnapshot {
   MonoTime fresh_as_of() const { return {fresh_as_of_ns_}; }
 
   // --- The thread that runs the core.
-  // `leader` is nullptr on a replica. Returns the previous commit point.
-  CommitPoint SetCommitPoint(const CommitPoint& now, const MasterCore* leader);
+  // `master` is nullptr on a replica. Returns the previous commit point.
+  CommitPoint SetCommitPoint(const CommitPoint& now, const MasterCore* master);
   // This node is no longer master of any epoch.
   void EndEpoch();
   void SetHistory(const History& history);

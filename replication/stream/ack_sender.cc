@@ -22,8 +22,8 @@ AckSender::~AckSender() {
 
 void AckSender::Send(const ReplicaAck& ack) {
   MutexLock lock(mu_);
-  const bool begins = !ack.formed && !sign_;
-  sign_ = ack.formed ? std::nullopt : std::optional(ack);
+  const bool begins = !ack.formed && !keepalive_;
+  keepalive_ = ack.formed ? std::nullopt : std::optional(ack);
   // Never overtake a message that is waiting.
   if (!sending_ && !latest_ && !keys_ && link_->Offer(ack)) {
     if (begins) changed_.NotifyOne();  // the thread slept without a time-out
@@ -56,13 +56,14 @@ void AckSender::Run(const Hello& hello) {
       sending_ = false;
       bool in_time = true;
       while (!latest_ && !keys_ && !closed_ && in_time) {
-        in_time = changed_.WaitUntil(mu_, sign_ ? clock_.Mono() + heartbeat_
-                                                : MonoTime::InfiniteFuture());
+        in_time =
+            changed_.WaitUntil(mu_, keepalive_ ? clock_.Mono() + heartbeat_
+                                               : MonoTime::InfiniteFuture());
       }
       if (closed_) return;
       keys = std::exchange(keys_, std::nullopt);
       ack = std::exchange(latest_, std::nullopt);
-      if (!keys && !ack) ack = sign_;
+      if (!keys && !ack) ack = keepalive_;
       sending_ = true;
     }
     if (keys && !link_->Send(*std::move(keys))) return;

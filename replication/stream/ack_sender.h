@@ -7,8 +7,8 @@
 // another thread takes longer than the way to the master. The rest is sent by a
 // thread that may block.
 //
-// A ReplicaAck that acknowledges nothing, as during a full sync, is only a sign of
-// life. The thread repeats it by itself, because the disk may hold up the
+// A ReplicaAck that acknowledges nothing, as during a full sync, is only a
+// keepalive. The thread repeats it by itself, because the disk may hold up the
 // replicator's thread for longer than the master waits.
 #ifndef VIGIL_REPLICATION_STREAM_ACK_SENDER_H_
 #define VIGIL_REPLICATION_STREAM_ACK_SENDER_H_
@@ -48,8 +48,8 @@ class AckSender {
   CondVar changed_;
   std::optional<ReplicaAck> latest_ ABSL_GUARDED_BY(mu_);
   std::optional<RewindKeys> keys_ ABSL_GUARDED_BY(mu_);
-  // a sign of life, to be repeated
-  std::optional<ReplicaAck> sign_ ABSL_GUARDED_BY(mu_);
+  // an acknowledgement of nothing, to be repeated
+  std::optional<ReplicaAck> keepalive_ ABSL_GUARDED_BY(mu_);
   bool sending_ ABSL_GUARDED_BY(mu_) = true;  // the thread is; first the Hello
   bool closed_ ABSL_GUARDED_BY(mu_) = false;
   std::atomic<bool> done_{false};

@@ -9,7 +9,7 @@
 namespace vigil::replication {
 namespace {
 
-// How many messages of the log may be sent between two pieces of the walk, so
+// How many messages of the log may be sent between two pieces of the snapshot, so
 // that both make progress. One would not do: writers may be faster, and the
 // unsent log would keep growing.
 constexpr int kLogMessagesMax = 16;
@@ -51,10 +51,10 @@ void Feeder::Run(Feed& feed) {
   }
   Welcome& welcome = std::get<Welcome>(feed.answer);
   log_.Begin(welcome.epoch, welcome.from);
-  // Not the slice of the thread that started this one: a walk locks shards, and
+  // Not the slice of the thread that started this one: a snapshot locks shards, and
   // writers would wait while it is interrupted.
   SetTimeSlice(absl::ZeroDuration());
-  const bool begun = welcome.full     ? SendState(welcome, feed.staged)
+  const bool begun = welcome.full     ? SendSnapshot(welcome, feed.staged)
                      : welcome.rewind ? AnswerKeys(welcome)
                                       : log_.Send(welcome);
   if (!begun) return;
@@ -74,13 +74,14 @@ void Feeder::AwaitClose() {
   }
 }
 
-bool Feeder::SendState(Welcome& welcome, const StagedSync& staged) {
+bool Feeder::SendSnapshot(Welcome& welcome, const StagedSync& staged) {
   SnapshotCursor snapshot(engine_, welcome, staged);
   log_.Begin(welcome.epoch, welcome.from);
   if (!log_.Send(welcome)) return false;
   while (!snapshot.done()) {
     std::optional<Message> message = snapshot.Next(options_.message_bytes);
-    if (!(message ? log_.Send(*std::move(message)) : log_.Beat())) return false;
+    if (!(message ? log_.Send(*std::move(message)) : log_.SendHeartbeatIfDue()))
+      return false;
     if (!snapshot.done() && !log_.SendSome(kLogMessagesMax)) return false;
   }
   return true;
@@ -106,8 +107,8 @@ std::optional<RewindKeys> Feeder::AwaitKeys() {
       MutexLock lock(mu_);
       if (keys_.has_value()) return keys_;
     }
-    if (!log_.Beat()) break;
-    engine_.appended().WaitPast(seen, log_.beat_at());
+    if (!log_.SendHeartbeatIfDue()) break;
+    engine_.appended().WaitPast(seen, log_.heartbeat_at());
   }
   return std::nullopt;
 }

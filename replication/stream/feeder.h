@@ -47,7 +47,7 @@ class Feeder {
  private:
   void Run(Feed& feed);
   void AwaitClose();
-  bool SendState(Welcome& welcome, const StagedSync& staged);
+  bool SendSnapshot(Welcome& welcome, const StagedSync& staged);
   bool AnswerKeys(const Welcome& welcome);
   std::optional<RewindKeys> AwaitKeys();
 

@@ -57,7 +57,7 @@ void LinkTable::SendLogNow() {
       if (inbound.feeder) feeders.push_back(inbound.feeder);
     }
   }
-  for (const auto& feeder : feeders) feeder->log().Hurry();
+  for (const auto& feeder : feeders) feeder->log().FlushNow();
 }
 
 void LinkTable::SendToQuorumNow() {
@@ -73,7 +73,7 @@ void LinkTable::SendToQuorumNow() {
     if (feeders.size() < quick_.size()) feeders.clear();
   }
   if (feeders.empty()) return SendLogNow();
-  for (const auto& feeder : feeders) feeder->log().Hurry();
+  for (const auto& feeder : feeders) feeder->log().FlushNow();
 }
 
 void LinkTable::SetQuick(const std::vector<LinkId>& quick) {

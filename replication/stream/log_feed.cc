@@ -10,11 +10,11 @@ namespace {
 
 // How long a record waits for others to share its message, unless somebody
 // waits for it.
-constexpr absl::Duration kFeedNap = absl::Milliseconds(1);
-// After so many naps without a record, the feeder's thread sleeps until the
+constexpr absl::Duration kPollInterval = absl::Milliseconds(1);
+// After so many polls without a record, the feeder's thread sleeps until the
 // next record. To wake it for each record would cost the writer more than the
 // write.
-constexpr int kFeedNaps = 128;
+constexpr int kIdlePolls = 128;
 // The most that another thread may send: less than any socket takes at once.
 constexpr size_t kLittleBytes = 16 << 10;
 // Other threads may send while the replica has fewer unread messages than this.
@@ -25,7 +25,7 @@ constexpr uint64_t kUnseenMax = 4;
 
 // --- Any thread
 
-void LogFeed::Hurry() {
+void LogFeed::FlushNow() {
   awaited_ = true;
   SendIfDue();
 }
@@ -41,25 +41,25 @@ void LogFeed::TellRead(uint64_t read, uint64_t index) {
     MutexLock lock(read_mu_);
     read_ = {read, index};
   }
-  Hurry();
+  FlushNow();
 }
 
 void LogFeed::Close() {
   closed_ = true;
   link_.Close();
-  bell_.Notify();
+  wakeup_.Notify();
   engine_.appended().Notify();  // the thread may be waiting for records
 }
 
 // Whether somebody waits, and this thread can send without blocking.
 bool LogFeed::IsDue() const {
   return awaited_ && others_may_send_ && !closed_ && held_ + 1 >= next_ &&
-         told_count_ < seen_ + kUnseenMax;
+         sent_count_ < seen_ + kUnseenMax;
 }
 
 // A thread that finds the turn taken returns. The holder checks again after it
 // has released the turn, as this loop does, so nothing that is due is left
-// behind. (If the holder misses it all the same, it is sent one nap later.)
+// behind. (If the holder misses it all the same, it is sent at the next poll.)
 void LogFeed::SendIfDue() {
   while (IsDue()) {
     if (!turn_.TryLock()) return;
@@ -88,14 +88,14 @@ bool LogFeed::SendLittle() {
     return false;
   }
   if (next_ > wanted) return true;
-  bell_.Notify();  // the feeder's thread may block
+  wakeup_.Notify();  // the feeder's thread may block
   return false;
 }
 
 // --- In a turn
 
 bool LogFeed::SendNow(Message message) {
-  if (std::holds_alternative<Records>(message)) ++told_count_;
+  if (std::holds_alternative<Records>(message)) ++sent_count_;
   if (closed_ || !link_.Send(std::move(message))) return false;
   cursor_.OnSent(clock_.Mono());
   return true;
@@ -141,12 +141,12 @@ bool LogFeed::Send(Message message) {
   return SendNow(std::move(message));
 }
 
-MonoTime LogFeed::beat_at() {
+MonoTime LogFeed::heartbeat_at() {
   MutexLock turn(turn_);
   return cursor_.heartbeat_at();
 }
 
-bool LogFeed::Beat() {
+bool LogFeed::SendHeartbeatIfDue() {
   MutexLock turn(turn_);
   return clock_.Mono() < cursor_.heartbeat_at() ||
          SendNow(cursor_.Heartbeat(read_mark()));
@@ -164,14 +164,14 @@ bool LogFeed::SendSome(int messages_max) {
 void LogFeed::Follow(bool level) {
   if (level) held_ = next_ - 1;
   others_may_send_ = true;
-  int naps = 0;  // left before it sleeps until the next record
+  int polls_left = 0;  // before it sleeps until the next record
   uint64_t looked_from = next_;
   // The commit index travels with the next records. After the last ones, only a
   // heartbeat would bring it to the replica; so it is sent on its own when
   // writers pause.
   bool pauses = false;
   for (;;) {
-    const uint64_t rung = bell_.Seen();
+    const uint64_t wakeups = wakeup_.Seen();
     const uint64_t appended = engine_.appended().Seen();
     Sent sent = Sent::kFailed;
     {
@@ -179,7 +179,7 @@ void LogFeed::Follow(bool level) {
       if (!closed_) sent = SendNext(/*reports_commit=*/pauses);
     }
     if (sent == Sent::kFailed) return;
-    const MonoTime beat = beat_at();
+    const MonoTime heartbeat = heartbeat_at();
     // a thread that found the turn taken left its work to this one
     SendIfDue();
     if (sent == Sent::kMoreReady) continue;
@@ -188,13 +188,14 @@ void LogFeed::Follow(bool level) {
     pauses = next == looked_from;
     if (!pauses) {
       looked_from = next;
-      naps = kFeedNaps;
+      polls_left = kIdlePolls;
     }
-    if (naps > 0) {
-      --naps;
-      bell_.WaitPast(rung, std::min(beat, clock_.Mono() + kFeedNap));
+    if (polls_left > 0) {
+      --polls_left;
+      wakeup_.WaitPast(wakeups,
+                       std::min(heartbeat, clock_.Mono() + kPollInterval));
     } else {
-      engine_.appended().WaitPast(appended, beat);
+      engine_.appended().WaitPast(appended, heartbeat);
     }
   }
 }

@@ -1,6 +1,6 @@
 // LogFeed: sends the log to one replica, on any thread that has a reason to.
 //
-//   a writer waits for replicas ──▶ Hurry ────────┐
+//   a writer waits for replicas ──▶ FlushNow ─────┐
 //   an acknowledgement has come ──▶ Acknowledged ─┼─▶ the next records ─▶ link
 //   the feeder's thread, now and then ────────────┘
 //
@@ -56,7 +56,7 @@ class LogFeed {
   // --- Any thread.
   // A caller waits for the replicas to get what is now in the log, or in the
   // marks.
-  void Hurry();
+  void FlushNow();
   // The replica has read `seen` Records messages of this stream, and holds the
   // log up to `held`; 0: it does not say.
   void Acknowledged(uint64_t held, uint64_t seen);
@@ -70,9 +70,9 @@ class LogFeed {
   void Begin(const Epoch& epoch, uint64_t from);
   bool Send(Message message);
   // Sends a heartbeat if one is due.
-  bool Beat();
+  bool SendHeartbeatIfDue();
   // When the next heartbeat is due.
-  MonoTime beat_at();
+  MonoTime heartbeat_at();
   // Sends the new records, in `messages_max` messages at most.
   bool SendSome(int messages_max);
   // Sends new records until the stream ends, or until the log no longer holds
@@ -105,9 +105,9 @@ class LogFeed {
   std::atomic<bool> awaited_{false};
   std::atomic<uint64_t> next_{0};  // cursor_.next(), for use without the turn
   std::atomic<uint64_t> held_{0};
-  std::atomic<uint64_t> told_count_{0};  // Records messages sent
+  std::atomic<uint64_t> sent_count_{0};  // Records messages sent
   std::atomic<uint64_t> seen_{0};        // and read by the replica
-  Signal bell_;                          // wakes the feeder's thread from a nap
+  Signal wakeup_;  // wakes the feeder's thread between polls
 
   // Held by the thread that sends. A thread that finds it taken leaves its work
   // to the holder.

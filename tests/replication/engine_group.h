@@ -83,7 +83,7 @@ class EngineGroup {
   void Open(Node& node);
   void Close(Node& node);
 
-  // Does what a leader would do. Fails the test if there is no answer.
+  // Does what the leader of a failover would do. Fails the test if there is no answer.
   FenceReply Fence(Node& node, const Epoch& epoch);
   bool Promote(Node& node, const Epoch& epoch, const FenceReply& fenced,
                bool all_members = false);

@@ -11,14 +11,14 @@ namespace vigil::replication {
 namespace {
 
 TEST(Inbox, EventsComeOutInOrderWhateverTheyAre) {
-  Signal bell;
-  Inbox inbox(1024, bell);
+  Signal wakeup;
+  Inbox inbox(1024, wakeup);
   inbox.Put(LinkClosed{1, "why"});
   EXPECT_TRUE(inbox.Ask(ReadAsked{7, MonoTime{}}));
-  EXPECT_EQ(bell.Seen(), 2u);
+  EXPECT_EQ(wakeup.Seen(), 2u);
   inbox.PutData(MessageReceived{.link = 2, .message = ReplicaAck{}}, 0);
   // PutData() does not ring: the thread that brings data also handles it.
-  EXPECT_EQ(bell.Seen(), 2u);
+  EXPECT_EQ(wakeup.Seen(), 2u);
   EXPECT_EQ(inbox.waiting(), 3u);
   EXPECT_TRUE(std::holds_alternative<LinkClosed>(*inbox.Take()));
   EXPECT_TRUE(std::holds_alternative<ReadAsked>(*inbox.Take()));
@@ -27,8 +27,8 @@ TEST(Inbox, EventsComeOutInOrderWhateverTheyAre) {
 }
 
 TEST(Inbox, AQuestionTooManyIsRefusedUntilOneIsTaken) {
-  Signal bell;
-  Inbox inbox(1024, bell);
+  Signal wakeup;
+  Inbox inbox(1024, wakeup);
   for (size_t i = 0; i < Inbox::kEventsMax; ++i)
     ASSERT_TRUE(inbox.Ask(ReadAsked{i, MonoTime{}})) << i;
   EXPECT_FALSE(inbox.Ask(ReadAsked{0, MonoTime{}}));
@@ -46,8 +46,8 @@ TEST(Inbox, MessagesWithoutDataTakeMemoryToo) {
   // The event that exceeds the limit is still accepted.
   constexpr uint64_t kFit = kBytes / sizeof(Event) + 1;
   static_assert(kFit < kMessages);
-  Signal bell;
-  Inbox inbox(kBytes, bell);
+  Signal wakeup;
+  Inbox inbox(kBytes, wakeup);
   std::thread replica([&] {
     for (size_t i = 0; i < kMessages; ++i)
       inbox.PutData(MessageReceived{.link = 1, .message = ReplicaAck{}}, 0);
@@ -61,8 +61,8 @@ TEST(Inbox, MessagesWithoutDataTakeMemoryToo) {
 }
 
 TEST(Inbox, ClosedItTakesNothingAndHoldsNobody) {
-  Signal bell;
-  Inbox inbox(0, bell);
+  Signal wakeup;
+  Inbox inbox(0, wakeup);
   inbox.PutData(MessageReceived{.link = 1, .message = ReplicaAck{}}, 1);
   std::thread waits([&] {
     inbox.PutData(MessageReceived{.link = 1, .message = ReplicaAck{}}, 1);

@@ -272,7 +272,7 @@ TEST(Replicator, WhoReadsTheLogLearnsOfASwitchAfterAResumedSync) {
   EXPECT_GT(c.replicator->log_facts().generation, generation);
 }
 
-TEST(Replicator, TwoFullSyncsAtOnceShareTheWalk) {
+TEST(Replicator, TwoFullSyncsAtOnceShareTheSnapshot) {
   EngineGroup group(LittleLog());
   group.Bootstrap();
   for (size_t i : {1, 2}) ASSERT_TRUE(group.AreLevel(group[0], group[i]));

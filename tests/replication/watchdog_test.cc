@@ -12,20 +12,20 @@ MonoTime AtSecond(int64_t seconds) {
 }
 
 TEST(Watchdog, IsMissingWhenTheThreadHasNotBeatenForLong) {
-  Watchdog pulse;
+  Watchdog watchdog;
   for (int i = 10; i <= 14; ++i)
-    EXPECT_FALSE(pulse.Missing(AtSecond(i), kPatience)) << i;
-  EXPECT_TRUE(pulse.Missing(AtSecond(15), kPatience));
-  pulse.Beat(AtSecond(16));
-  EXPECT_FALSE(pulse.Missing(AtSecond(16), kPatience));
-  EXPECT_EQ(pulse.Silence(AtSecond(18)), absl::Seconds(2));
+    EXPECT_FALSE(watchdog.Missing(AtSecond(i), kPatience)) << i;
+  EXPECT_TRUE(watchdog.Missing(AtSecond(15), kPatience));
+  watchdog.Beat(AtSecond(16));
+  EXPECT_FALSE(watchdog.Missing(AtSecond(16), kPatience));
+  EXPECT_EQ(watchdog.Silence(AtSecond(18)), absl::Seconds(2));
 }
 
 TEST(Watchdog, AProcessThatStoodStillProvesNothing) {
-  Watchdog pulse;
-  EXPECT_FALSE(pulse.Missing(AtSecond(10), kPatience));
-  EXPECT_FALSE(pulse.Missing(AtSecond(100), kPatience));
-  EXPECT_FALSE(pulse.Missing(AtSecond(102), kPatience));
+  Watchdog watchdog;
+  EXPECT_FALSE(watchdog.Missing(AtSecond(10), kPatience));
+  EXPECT_FALSE(watchdog.Missing(AtSecond(100), kPatience));
+  EXPECT_FALSE(watchdog.Missing(AtSecond(102), kPatience));
 }
 
 }  // namespace

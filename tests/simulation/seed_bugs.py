@@ -19,7 +19,7 @@ class Bug:
         self.name = name
         self.pitfall = ''
         self.what = ''
-        self.weather = []
+        self.faults = []
         self.changes = []  # of Change
 
 
@@ -61,8 +61,8 @@ def parse(path):
             (change.old if line[0] == '-' else change.new).append(line[1:])
         elif word == 'pitfall':
             bugs[-1].pitfall = rest
-        elif word == 'weather':
-            bugs[-1].weather = rest.split()
+        elif word == 'faults':
+            bugs[-1].faults = rest.split()
         else:
             bugs[-1].what += (' ' if bugs[-1].what else '') + line
     return bugs
@@ -97,7 +97,7 @@ def quoted(text):
 def listing(bugs):
     rows = ''.join(
         f'      {{{quoted(bug.name)}, {quoted(bug.pitfall)}, {quoted(bug.what)},\n'
-        f'       {{{", ".join(map(quoted, bug.weather))}}}}},\n' for bug in bugs)
+        f'       {{{", ".join(map(quoted, bug.faults))}}}}},\n' for bug in bugs)
     return ('#include "tests/simulation/seeded.h"\n\n'
             'namespace vigil::seeded {\n\n'
             'const std::vector<Bug>& Bugs() {\n'

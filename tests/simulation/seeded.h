@@ -16,8 +16,8 @@ struct Bug {
   std::string name;
   std::string pitfall;
   std::string what;
-  // Kinds of fault that its runs always have (weather.h).
-  std::vector<std::string> weather;
+  // Kinds of fault that its runs always have (fault_profile.h).
+  std::vector<std::string> faults;
 };
 
 // The bugs that are compiled in.

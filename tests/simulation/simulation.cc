@@ -31,14 +31,14 @@ std::string Folder(uint64_t seed) {
 }  // namespace
 
 Simulation::Simulation(uint64_t seed, const Options& options)
-    : world_(seed, options.weather, options.trace), dir_(Folder(seed)) {
+    : world_(seed, options.faults, options.trace), dir_(Folder(seed)) {
   fs::create_directory(dir_);
   replication::Configuration members;
-  for (int i = 0; i < world_.weather.founders(); ++i) {
+  for (int i = 0; i < world_.profile.founders(); ++i) {
     const std::string name(1, static_cast<char>('a' + i));
     members.members.push_back({name, name, {}});
   }
-  for (int i = 0; i < world_.weather.members + world_.weather.readers; ++i) {
+  for (int i = 0; i < world_.profile.members + world_.profile.readers; ++i) {
     processes_.push_back(std::make_unique<Process>(
         world_, calls_, forward_calls_, members, i, dir_));
     processes_.back()->last_moment = [this](Process& process) {
@@ -60,10 +60,10 @@ Outcome Simulation::Run() {
   for (const auto& process : processes_) process->Start();
   clients_.Start(3);
   subscribers_.Start(4);
-  PlanMisfortune();
-  if (world_.weather.wipes) PlanReplacements();
-  if (world_.weather.changes) PlanChanges();
-  if (world_.weather.readers > 0) PlanReaders();
+  PlanFaults();
+  if (world_.profile.wipes) PlanReplacements();
+  if (world_.profile.changes) PlanChanges();
+  if (world_.profile.readers > 0) PlanReaders();
   RunFor(kSafety + world_.random.Between({}, absl::Seconds(4)));
   if (!Violated()) Heal();
   if (!Violated() && !waits_) CheckAtEnd();
@@ -72,7 +72,7 @@ Outcome Simulation::Run() {
       .waits_for_operator = waits_,
       .operations = world_.checks.operations.size() + world_.checks.reads,
       .reads = world_.checks.reads,
-      .changes = subscribers_.told(),
+      .changes = subscribers_.delivered(),
       .promotions = world_.checks.promotions,
       .dropped = world_.checks.writes.dropped(),
       .full_syncs = world_.full_syncs,
@@ -112,26 +112,26 @@ Process* Simulation::Master() {
   return master;
 }
 
-void Simulation::PlanMisfortune() {
+void Simulation::PlanFaults() {
   absl::Duration pause =
       world_.random.Between(absl::Milliseconds(40), absl::Milliseconds(300));
   if (storm_ > 0) {
     --storm_;
     pause =
         world_.random.Between(absl::Milliseconds(1), absl::Milliseconds(40));
-  } else if (world_.weather.storms && world_.random.Uniform(6) == 0) {
+  } else if (world_.profile.storms && world_.random.Uniform(6) == 0) {
     storm_ = static_cast<int>(2 + world_.random.Uniform(8));
   }
   world_.scheduler.After(pause, [this] {
     if (world_.calm) return;
-    Misfortune();
-    PlanMisfortune();
+    InjectFault();
+    PlanFaults();
   });
 }
 
-// Draws only from the kinds of fault that the weather has.
-void Simulation::Misfortune() {
-  const FaultProfile& weather = world_.weather;
+// Draws only from the kinds of fault that the profile has.
+void Simulation::InjectFault() {
+  const FaultProfile& profile = world_.profile;
   Process& process = Any();
   if (process.alive() && !process.paused())
     world_.checks.Fail(WholeBatches::Check(process.engine()));
@@ -144,29 +144,29 @@ void Simulation::Misfortune() {
   const auto may = [&](bool has, std::function<void()> what) {
     if (has) kinds.push_back(std::move(what));
   };
-  may(weather.kills, [&] { Stop(process, /*power=*/false); });
-  may(weather.power_cuts, [&] { Stop(process, /*power=*/true); });
-  may(weather.power_cuts &&
-          (weather.power_cut_everywhere || world_.random.Uniform(4) == 0),
+  may(profile.kills, [&] { Stop(process, /*power=*/false); });
+  may(profile.power_cuts, [&] { Stop(process, /*power=*/true); });
+  may(profile.power_cuts &&
+          (profile.power_cut_everywhere || world_.random.Uniform(4) == 0),
       [&] { CutPowerOfMany(); });
-  may(weather.relapses && !weather.memory_only, [&] { Relapse(process); });
-  may(weather.pauses, [&] { Pause(process); });
-  may(weather.partitions || weather.one_way_cuts, [&] { Partition(); });
-  may(weather.partitions || weather.one_way_cuts, [&] { Partition(); });
-  may(weather.broken_streams, [&] {
+  may(profile.relapses && !profile.memory_only, [&] { Relapse(process); });
+  may(profile.pauses, [&] { Pause(process); });
+  may(profile.partitions || profile.one_way_cuts, [&] { Partition(); });
+  may(profile.partitions || profile.one_way_cuts, [&] { Partition(); });
+  may(profile.broken_streams, [&] {
     if (world_.streams.BreakOne()) world_.Fault("broken_stream", "*");
   });
-  may(weather.wrong_clocks, [&] {
+  may(profile.wrong_clocks, [&] {
     world_.Fault("clock_jump", process.name());
     process.JumpClock(
         world_.random.Between(-absl::Seconds(5), absl::Seconds(5)));
   });
-  may(weather.failing_disks && process.alive(), [&] { FailDisk(process); });
-  may(weather.rogue_leaders, [&] {
+  may(profile.failing_disks && process.alive(), [&] { FailDisk(process); });
+  may(profile.rogue_leaders, [&] {
     for (uint64_t n = 1 + world_.random.Uniform(3); n > 0; --n)
       rogue_leaders_.Start();
   });
-  may(weather.bursts, [&] {
+  may(profile.bursts, [&] {
     world_.Fault("burst", "*");
     clients_.Burst(100);
   });
@@ -213,7 +213,7 @@ void Simulation::CutPowerOfMany() {
   for (const auto& each : processes_) {
     if (!all && world_.random.Uniform(3) == 0) continue;
     Stop(*each, /*power=*/true);
-    if (!world_.weather.power_cut_everywhere) continue;
+    if (!world_.profile.power_cut_everywhere) continue;
     world_.scheduler.After(world_.random.Between({}, absl::Milliseconds(300)),
                            [process = each.get()] { process->Start(); });
   }
@@ -221,8 +221,8 @@ void Simulation::CutPowerOfMany() {
 
 void Simulation::Partition() {
   const bool one_way =
-      world_.weather.one_way_cuts &&
-      (!world_.weather.partitions || world_.random.Uniform(2) == 0);
+      world_.profile.one_way_cuts &&
+      (!world_.profile.partitions || world_.random.Uniform(2) == 0);
   if (world_.random.Uniform(2) == 0) return CutOff(Any().machine(), one_way);
   world_.Fault(one_way ? "one_way_cut" : "partition", "*");
   const auto n = static_cast<int>(processes_.size());
@@ -254,15 +254,15 @@ void Simulation::CutOff(int machine, bool one_way) {
 }
 
 void Simulation::Stop(Process& process, bool power) {
-  const FaultProfile& weather = world_.weather;
-  if (weather.memory_only && !MayWipe(process)) return;
+  const FaultProfile& profile = world_.profile;
+  if (profile.memory_only && !MayWipe(process)) return;
   if (power) {
     process.CutPower();
   } else {
     process.Kill("kill");
   }
-  if (weather.memory_only ||
-      (weather.wipes && world_.random.Uniform(3) == 0 && MayWipe(process))) {
+  if (profile.memory_only ||
+      (profile.wipes && world_.random.Uniform(3) == 0 && MayWipe(process))) {
     process.Wipe();
   }
 }
@@ -271,7 +271,7 @@ void Simulation::Stop(Process& process, bool power) {
 bool Simulation::MayWipe(const Process& process) const {
   if (process.reader()) return true;
   if (process.wiped()) return false;
-  const int n = world_.weather.members;
+  const int n = world_.profile.members;
   int wiped = 0;
   for (const auto& each : processes_) wiped += each->wiped() ? 1 : 0;
   return wiped < n - (n / 2 + 1);
@@ -376,7 +376,7 @@ void Simulation::Heal() {
   world_.network.Calm();
   for (const auto& process : processes_) process->MendDisk();
   clients_.Stop();
-  const Convergence group(processes_, world_.weather.members);
+  const Convergence group(processes_, world_.profile.members);
   const MonoTime end = world_.scheduler.now() + kHealing;
   while (world_.scheduler.now() < end && !Violated()) {
     for (const auto& process : processes_) {

@@ -45,8 +45,8 @@ struct Outcome {
 class Simulation {
  public:
   struct Options {
-    std::vector<std::string> weather;  // kinds for FaultProfile::MakeSureOf
-    std::FILE* trace = nullptr;        // the trace goes here; nullptr: nowhere
+    std::vector<std::string> faults;  // kinds for FaultProfile::Force
+    std::FILE* trace = nullptr;       // the trace goes here; nullptr: nowhere
   };
   Simulation(uint64_t seed, const Options& options);
   explicit Simulation(uint64_t seed) : Simulation(seed, Options{}) {}
@@ -60,8 +60,8 @@ class Simulation {
   Process& Any();
   // The master of the highest epoch; nullptr: there is none.
   Process* Master();
-  void PlanMisfortune();
-  void Misfortune();
+  void PlanFaults();
+  void InjectFault();
   void Recover(Process& process);
   void Relapse(Process& process);
   void Pause(Process& process);

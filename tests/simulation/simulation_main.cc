@@ -25,7 +25,7 @@ struct Arguments {
   bool trace = false;
   bool list = false;
   std::string bug;
-  std::vector<std::string> weather;
+  std::vector<std::string> faults;
 };
 
 bool Parse(int argc, char** argv, Arguments& arguments) {
@@ -45,9 +45,9 @@ bool Parse(int argc, char** argv, Arguments& arguments) {
       arguments.trace = std::string_view(value) != "0";
     } else if (flag == "--bug") {
       arguments.bug = value;
-    } else if (flag == "--weather") {
-      if (!FaultProfile{}.MakeSureOf(value)) return false;
-      arguments.weather.emplace_back(value);
+    } else if (flag == "--faults") {
+      if (!FaultProfile{}.Force(value)) return false;
+      arguments.faults.emplace_back(value);
     } else {
       return false;
     }
@@ -64,13 +64,13 @@ void List() {
 
 // False: there is no such bug.
 bool Choose(const Arguments& arguments, Simulation::Options& options) {
-  options.weather = arguments.weather;
+  options.faults = arguments.faults;
   if (arguments.bug.empty()) return true;
   for (const seeded::Bug& bug : seeded::Bugs()) {
     if (bug.name != arguments.bug) continue;
     seeded::chosen = bug.name;
-    options.weather.insert(options.weather.end(), bug.weather.begin(),
-                           bug.weather.end());
+    options.faults.insert(options.faults.end(), bug.faults.begin(),
+                          bug.faults.end());
     return true;
   }
   return false;
@@ -82,8 +82,8 @@ std::string Replay(const Arguments& arguments, uint64_t seed) {
       absl::StrCat("tests/simulation/run --seed ", seed, " --trace 1");
   if (!arguments.bug.empty())
     absl::StrAppend(&command, " --bug ", arguments.bug);
-  for (const std::string& kind : arguments.weather)
-    absl::StrAppend(&command, " --weather ", kind);
+  for (const std::string& kind : arguments.faults)
+    absl::StrAppend(&command, " --faults ", kind);
   return command;
 }
 

@@ -33,7 +33,7 @@ TEST_P(SeededBug, IsFound) {
   const seeded::Bug& bug = GetParam();
   const Chosen chosen(bug.name);
   for (uint64_t seed = 1; seed <= kSeedsOfBugMax; ++seed) {
-    const Outcome outcome = Simulation(seed, {.weather = bug.weather}).Run();
+    const Outcome outcome = Simulation(seed, {.faults = bug.faults}).Run();
     if (outcome.violation.empty()) continue;
     RecordProperty("seed", static_cast<int>(seed));
     RecordProperty("violation", outcome.violation);
@@ -56,13 +56,13 @@ TEST(SeededBugs, NothingIsFoundWhereNoneIsChosen) {
   }
 }
 
-// The weather of a bug must not cause a violation by itself.
+// The fault profile of a bug must not cause a violation by itself.
 TEST(SeededBugs, NothingIsFoundInTheirFaultProfileWithoutThem) {
   for (const seeded::Bug& bug : seeded::Bugs()) {
-    if (bug.weather.empty()) continue;
+    if (bug.faults.empty()) continue;
     for (uint64_t seed = 1; seed <= kSeeds / 50; ++seed) {
-      EXPECT_EQ(Simulation(seed, {.weather = bug.weather}).Run().violation, "")
-          << "seed " << seed << " in the weather of " << bug.name;
+      EXPECT_EQ(Simulation(seed, {.faults = bug.faults}).Run().violation, "")
+          << "seed " << seed << " with the faults of " << bug.name;
     }
   }
 }

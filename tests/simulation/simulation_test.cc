@@ -17,12 +17,12 @@ namespace vigil::simulation {
 namespace {
 
 // Runs the first seeds, which must find nothing, and calls `add` for each.
-void RunSeeds(uint64_t seeds, const std::vector<std::string>& weather,
+void RunSeeds(uint64_t seeds, const std::vector<std::string>& faults,
               const std::function<void(const Outcome&)>& add) {
   std::string replay = "tests/simulation/run";
-  for (const std::string& kind : weather)
-    absl::StrAppend(&replay, " --weather ", kind);
-  EachSeed::Run(1, seeds, {.weather = weather},
+  for (const std::string& kind : faults)
+    absl::StrAppend(&replay, " --faults ", kind);
+  EachSeed::Run(1, seeds, {.faults = faults},
                 [&](uint64_t seed, const Outcome& outcome) {
                   EXPECT_EQ(outcome.violation, "")
                       << replay << " --seed " << seed << " --trace 1";
@@ -60,7 +60,7 @@ TEST(Simulation, KeepsTheInvariantsAndHeals) {
   EXPECT_LT(waiting, kSeeds / 10);
 }
 
-// Resumed full syncs are rare in other weather.
+// Resumed full syncs are rare with other fault profiles.
 TEST(Simulation, FullSyncsGoOnAfterBrokenStreams) {
   uint64_t resumed = 0;
   RunSeeds(kSlow ? 20 : 100, {"syncs"},

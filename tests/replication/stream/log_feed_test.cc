@@ -123,7 +123,7 @@ TEST_F(LogFeedTest, WhatNobodyWaitsForComesAllTheSame) {
 TEST_F(LogFeedTest, OneWhoWaitsAfterTheOtherFindsTheWayFree) {
   for (int i = 0; i < 1000; ++i) {
     const uint64_t index = Set();
-    feed_.Hurry();
+    feed_.FlushNow();
     replica_.Await(index);
     feed_.Acknowledged(index, replica_.seen());
   }
@@ -136,7 +136,7 @@ TEST_F(LogFeedTest, WhileSomethingIsOnItsWayMoreGathers) {
   const MonoTime begun = clock_.Mono();
   for (int i = 0; i < kSets; ++i) {
     Set();
-    feed_.Hurry();
+    feed_.FlushNow();
   }
   const absl::Duration took = clock_.Mono() - begun;
   EXPECT_LE(replica_.with_records(), 3 + took / absl::Milliseconds(2));
@@ -151,7 +151,7 @@ TEST_F(LogFeedTest, ManyWritersAndAcknowledgementsAtOnceLoseNothing) {
     writers.emplace_back([&] {
       for (uint64_t i = 0; i < kSets; ++i) {
         Set();
-        feed_.Hurry();
+        feed_.FlushNow();
       }
     });
   }
@@ -163,7 +163,7 @@ TEST_F(LogFeedTest, ManyWritersAndAcknowledgementsAtOnceLoseNothing) {
 TEST_F(LogFeedTest, AMarkIsToldWithoutARecord) {
   for (uint64_t round = 1; round <= 100; ++round) {
     marks_.round = round;
-    feed_.Hurry();
+    feed_.FlushNow();
     replica_.AwaitRound(round);
     feed_.Acknowledged(0, replica_.seen());
   }
@@ -173,7 +173,7 @@ TEST_F(LogFeedTest, WhatIsTooMuchForAnotherThreadIsLeftToTheFeeders) {
   const std::string large(1 << 20, 'v');
   const auto index =
       engine_->Set("large", large, {}, MonoTime::InfiniteFuture());
-  feed_.Hurry();
+  feed_.FlushNow();
   replica_.Await(*index);
 }
 

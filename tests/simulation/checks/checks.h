@@ -65,14 +65,14 @@ class Checks {
   }
   void OnTold(const replication::MemberState& state, bool is_master,
               const std::string& disk) {
-    Fail(told_.OnTold(state, is_master, disk));
+    Fail(persisted_.OnTold(state, is_master, disk));
   }
   void OnVote(NodeId voter, uint64_t number, NodeId candidate,
               const std::string& disk) {
-    Fail(told_.OnVote(voter, number, candidate, disk));
+    Fail(persisted_.OnVote(voter, number, candidate, disk));
   }
   void OnStarted(const replication::MemberState& state) {
-    Fail(told_.OnStarted(state));
+    Fail(persisted_.OnStarted(state));
   }
   void OnState(int machine, bool formed, const Branch& branch) {
     if (formed && !formed_.IsFormed(machine))
@@ -204,7 +204,7 @@ class Checks {
   OneMaster one_master_;
   QuorumSurvival quorum_;
   FormedPromoted formed_;
-  PersistedFirst told_;
+  PersistedFirst persisted_;
 };
 
 }  // namespace vigil::simulation

@@ -24,7 +24,7 @@ class DeliveredChanges {
       return absl::StrCat("changes: told of ", ToString(at), " where ", next_,
                           " should have come");
     }
-    told_[next_++] = at.epoch;
+    delivered_[next_++] = at.epoch;
     return {};
   }
   // The stream continues with index `next`.
@@ -33,14 +33,15 @@ class DeliveredChanges {
       return absl::StrCat("changes: a gap from ", gap.first_missing, " to ",
                           gap.last_missing, ", between ", next_, " and ", next);
     }
-    told_.erase(told_.lower_bound(gap.first_missing), told_.end());
+    delivered_.erase(delivered_.lower_bound(gap.first_missing),
+                     delivered_.end());
     next_ = next;
     return {};
   }
 
   std::string Check(const Branch& branch,
                     absl::FunctionRef<bool(const Position&)> excused) const {
-    for (const auto& [index, epoch] : told_) {
+    for (const auto& [index, epoch] : delivered_) {
       const Position at{epoch, index};
       // A record that was not told yet is no error: the node may be behind.
       if (branch.Holds(at) || excused(at)) continue;
@@ -52,7 +53,7 @@ class DeliveredChanges {
 
  private:
   uint64_t next_ = 1;
-  std::map<uint64_t, Epoch> told_;
+  std::map<uint64_t, Epoch> delivered_;
 };
 
 }  // namespace vigil::simulation

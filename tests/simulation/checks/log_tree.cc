@@ -10,12 +10,12 @@ namespace {
 constexpr size_t kReadBytes = 1 << 20;
 // What a master remembers of forwarded writes (engine/mutation/dedup_entry.h) stands beside the
 // keys of the application, none of which begins like this.
-constexpr char kNote = '\xff';
+constexpr char kDedupPrefix = '\xff';
 
 void Apply(const engine::RecordView& record, Content& content) {
   engine::ForEachEffect(record, [&](const engine::RecordView& effect) {
     std::string key(effect.key);
-    if (effect.database != 0) key.insert(key.begin(), kNote);
+    if (effect.database != 0) key.insert(key.begin(), kDedupPrefix);
     if (effect.type == engine::RecordType::kSet) {
       content[key] = {std::string(effect.value), record.index,
                       effect.expires_at.ms};
@@ -109,9 +109,10 @@ std::string LogTree::Compare(const engine::Engine& engine, const Branch& branch,
     return each.second.expires_ms != 0 && each.second.expires_ms <= wall.ms;
   });
   for (const auto& [key, value] : want) {
-    if (key[0] == kNote) {
+    if (key[0] == kDedupPrefix) {
       if (engine.ReadDedupEntry(key.substr(1)) == value.value) continue;
-      return absl::StrCat("the note of ", value.version, " is another");
+      return absl::StrCat("the deduplication entry of ", value.version,
+                          " is another");
     }
     const auto at = have.find(key);
     if (at == have.end()) return absl::StrCat("key ", key, " is missing");

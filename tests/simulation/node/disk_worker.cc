@@ -7,7 +7,7 @@ namespace vigil::simulation {
 namespace {
 
 // As in engine/log/log_writer.cc.
-constexpr absl::Duration kNap = absl::Milliseconds(1);
+constexpr absl::Duration kFlushInterval = absl::Milliseconds(1);
 constexpr absl::Duration kHousekeeping = absl::Milliseconds(100);
 
 }  // namespace
@@ -17,10 +17,10 @@ DiskWorker::DiskWorker(World& world, Host& host, engine::Engine& engine,
     : world_(world), host_(host), engine_(engine), moved_(std::move(moved)) {}
 
 void DiskWorker::Start() {
-  const FaultProfile& weather = world_.weather;
-  if (weather.fsync == engine::FsyncPolicy::kEverySecond)
+  const FaultProfile& profile = world_.profile;
+  if (profile.fsync == engine::FsyncPolicy::kEverySecond)
     Every(absl::Seconds(1), [this] { RequestSync(engine_.last_index()); });
-  Every(weather.checkpoint_period, [this] {
+  Every(profile.checkpoint_period, [this] {
     if (!engine_.Checkpoint().ok()) moved_();
   });
   Every(kHousekeeping, [this] {
@@ -38,7 +38,7 @@ void DiskWorker::Every(absl::Duration period, std::function<void()> work) {
 absl::Duration DiskWorker::Latency() {
   const absl::Duration quick =
       world_.random.Between(absl::Microseconds(20), absl::Microseconds(2000));
-  if (!world_.weather.slow_disks || !world_.Bad(10)) return quick;
+  if (!world_.profile.slow_disks || !world_.Bad(10)) return quick;
   world_.Fault("slow_disk", host_.name());
   return world_.random.Between(absl::Milliseconds(20),
                                absl::Milliseconds(1500));
@@ -46,18 +46,18 @@ absl::Duration DiskWorker::Latency() {
 
 void DiskWorker::OnAppended() {
   moved_();
-  Flush(kNap);
+  Flush(kFlushInterval);
 }
 
-void DiskWorker::Flush(absl::Duration nap) {
+void DiskWorker::Flush(absl::Duration delay) {
   if (flushing_) return;
   flushing_ = true;
   const absl::Duration slow =
-      world_.weather.slow_disks ? Latency() : absl::Microseconds(50);
-  host_.Post(nap + slow, [this] {
+      world_.profile.slow_disks ? Latency() : absl::Microseconds(50);
+  host_.Post(delay + slow, [this] {
     flushing_ = false;
     engine_.Persist().IgnoreError();  // health() reports it
-    if (world_.weather.fsync == engine::FsyncPolicy::kAlways)
+    if (world_.profile.fsync == engine::FsyncPolicy::kAlways)
       RequestSync(engine_.persisted_index());
     moved_();
   });

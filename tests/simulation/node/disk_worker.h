@@ -1,4 +1,4 @@
-// DiskWorker: does the work of the engine's threads (flusher, syncer,
+// DiskWorker: does the work of the engine's threads (log writer, syncer,
 // checkpointer, housekeeper) at virtual times, on a disk that may be slow.
 //
 // Thread-compatible.
@@ -22,14 +22,14 @@ class DiskWorker {
 
   void Start();
   void OnAppended();
-  void Hurry() { Flush(absl::ZeroDuration()); }
+  void FlushNow() { Flush(absl::ZeroDuration()); }
   void RequestSync(uint64_t index);
 
   // How long the next sync takes.
   absl::Duration Latency();
 
  private:
-  void Flush(absl::Duration nap);
+  void Flush(absl::Duration delay);
   void Sync();
   void Every(absl::Duration period, std::function<void()> work);
 

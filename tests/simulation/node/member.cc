@@ -122,7 +122,7 @@ void Member::OnClosed(LinkId link, const std::string& why) {
 // it: that for an earlier process of this machine, at the same place of the same
 // log. TCP alone never does that, but the protocol must not rely on it.
 void Member::MaybeReplay(Welcome& welcome) {
-  if (!world_.weather.replayed_welcomes) return;
+  if (!world_.profile.replayed_welcomes) return;
   const auto place = std::tuple(machine(), welcome.epoch, welcome.from);
   const Welcome& first =
       world_.welcomes.try_emplace(place, welcome).first->second;
@@ -132,7 +132,7 @@ void Member::MaybeReplay(Welcome& welcome) {
 }
 
 void Member::MaybeDamage(std::string& records) {
-  if (!world_.weather.damaged_messages || records.empty() ||
+  if (!world_.profile.damaged_messages || records.empty() ||
       !world_.Bad(kDamage))
     return;
   world_.Fault("damaged_message", host_.name());
@@ -202,7 +202,7 @@ void Member::OnCommit() {
 
 void Member::BeforeAction(const Action& action) {
   if (host_.dead()) return;
-  const uint64_t crash_one_in = world_.weather.crash_one_in;
+  const uint64_t crash_one_in = world_.profile.crash_one_in;
   if (crash_one_in > 0 && world_.Bad(crash_one_in))
     return host_.Crash("between_actions");
   acted_ = true;
@@ -228,9 +228,9 @@ void Member::AfterAction(const Action& action, bool succeeded) {
 }
 
 void Member::MaybeInterruptSync() {
-  if (world_.weather.crash_in_syncs && world_.Bad(kSyncCrash))
+  if (world_.profile.crash_in_syncs && world_.Bad(kSyncCrash))
     return host_.Crash("in_sync");
-  if (world_.weather.breaks_in_syncs && world_.Bad(kSyncBreak)) {
+  if (world_.profile.breaks_in_syncs && world_.Bad(kSyncBreak)) {
     world_.Fault("broken_sync", host_.name());
     world_.streams.Break(*this, core().follower().link());
   }

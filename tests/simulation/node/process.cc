@@ -22,7 +22,7 @@ int MachineAt(const std::string& address) { return address[0] - 'a'; }
 NodeClock ClockOf(World& world) {
   const auto offset = static_cast<int64_t>(world.random.Uniform(100'000));
   int64_t fast_ppm = 0;
-  if (world.weather.wrong_clocks)
+  if (world.profile.wrong_clocks)
     fast_ppm = static_cast<int64_t>(world.random.Uniform(100'000)) - 50'000;
   return NodeClock(world.scheduler, offset, fast_ppm);
 }
@@ -57,21 +57,21 @@ void Process::Start() {
   held_.clear();
   life_ = std::make_shared<bool>(true);
   MendDisk();
-  const FaultProfile& weather = world_.weather;
-  engine::EngineOptions options{.fsync = weather.fsync,
+  const FaultProfile& profile = world_.profile;
+  engine::EngineOptions options{.fsync = profile.fsync,
                                 .shards = 1,
                                 .background = false,
-                                .log_memory_bytes = weather.log_memory_bytes,
-                                .log_disk_bytes = weather.log_disk_bytes};
-  options.serve_during_full_sync = !weather.one_data_set;
-  if (weather.max_memory > 0) {
+                                .log_memory_bytes = profile.log_memory_bytes,
+                                .log_disk_bytes = profile.log_disk_bytes};
+  options.serve_during_full_sync = !profile.one_data_set;
+  if (profile.max_memory > 0) {
     // Evict only keys that expire: accounts and counters must stay.
-    options.max_memory = weather.max_memory;
+    options.max_memory = profile.max_memory;
     options.eviction = engine::EvictionPolicy::kVolatileTtl;
   }
   auto parts = std::make_unique<Parts>();
   std::unique_ptr<engine::Storage> storage;
-  if (!weather.memory_only)
+  if (!profile.memory_only)
     storage = std::make_unique<engine::MemoryStorage>(disk_);
   auto engine = engine::Engine::Open(options, std::move(storage), clock_, {});
   if (!engine.ok())
@@ -91,7 +91,7 @@ void Process::Start() {
                            clock_, MachineAt},
       MemberOptions(), std::move(state), DroppedFilesOptions());
   parts_->writes = std::make_unique<WritePath>(
-      *this, *parts_->engine, *parts_->member, *parts_->disk, clock_, weather);
+      *this, *parts_->engine, *parts_->member, *parts_->disk, clock_, profile);
   parts_->reads = std::make_unique<ReadPath>(*parts_->engine, *parts_->member,
                                              *parts_->disk);
   parts_->serves = std::make_unique<ServePath>(
@@ -99,10 +99,10 @@ void Process::Start() {
                               *parts_->writes, clock_});
   parts_->forwards = std::make_unique<ForwardPath>(ForwardPath::Surroundings{
       world_, *this, forward_calls_, *parts_->member, clock_, MachineAt});
-  parts_->watcher = std::make_unique<Watcher>(
-      Watcher::Surroundings{world_, *this, calls_, *parts_->engine,
-                            *parts_->member, clock_, MachineAt},
-      WatcherOptions());
+  parts_->monitor = std::make_unique<VirtualMonitor>(
+      VirtualMonitor::Surroundings{world_, *this, calls_, *parts_->engine,
+                                   *parts_->member, clock_, MachineAt},
+      MonitorOptions());
   opening_ = false;
   const Branch branch = member().branch();
   world_.checks.writes.OnRecovered(machine_, branch);
@@ -111,7 +111,7 @@ void Process::Start() {
   CheckData();
   parts_->disk->Start();
   member().Start();
-  parts_->watcher->Start();
+  parts_->monitor->Start();
   forward_calls_.Listen(machine_, parts_->serves.get());
 }
 
@@ -119,7 +119,7 @@ replication::MemberState Process::OpenState() {
   engine::Engine& engine = *parts_->engine;
   const replication::Configuration members =
       joins() ? replication::Configuration{} : members_;
-  const std::string boot = world_.weather.fsync == engine::FsyncPolicy::kAlways
+  const std::string boot = world_.profile.fsync == engine::FsyncPolicy::kAlways
                                ? "-"
                                : absl::StrCat("boot-", boots_);
   if (engine.ReadMeta(kMemberMeta).empty()) {
@@ -230,23 +230,23 @@ bool Process::disk_failed() const {
 // --- Options, as vigil/node/node_impl.cc makes them
 
 replication::Options Process::MemberOptions() const {
-  const FaultProfile& weather = world_.weather;
+  const FaultProfile& profile = world_.profile;
   replication::Options to;
   to.address = name_;
   if (reader())
     to.replicate_from = std::string(1, static_cast<char>(name_[0] - 1));
-  to.all_synced = weather.fsync == engine::FsyncPolicy::kAlways;
-  to.isolation_timeout = weather.down_after / 2;
+  to.all_synced = profile.fsync == engine::FsyncPolicy::kAlways;
+  to.isolation_timeout = profile.down_after / 2;
   to.heartbeat = std::clamp(to.isolation_timeout / 5, absl::Milliseconds(5),
                             absl::Milliseconds(100));
-  to.link_timeout = std::max(weather.down_after, 10 * to.heartbeat);
-  to.message_bytes = weather.message_bytes;
-  to.min_replicas_to_write = weather.min_replicas_to_write;
-  to.min_replicas_max_lag = weather.down_after;
+  to.link_timeout = std::max(profile.down_after, 10 * to.heartbeat);
+  to.message_bytes = profile.message_bytes;
+  to.min_replicas_to_write = profile.min_replicas_to_write;
+  to.min_replicas_max_lag = profile.down_after;
   return to;
 }
 
-sentinel::Options Process::WatcherOptions() {
+sentinel::Options Process::MonitorOptions() {
   const replication::MemberView own = member().view();
   sentinel::Options to;
   to.group = "g";
@@ -259,7 +259,7 @@ sentinel::Options Process::WatcherOptions() {
       to.join.push_back(member.address);
   }
   to.quorum = joins() ? 0 : own.configuration.size() / 2 + 1;
-  to.down_after = world_.weather.down_after;
+  to.down_after = world_.profile.down_after;
   to.failover_timeout = absl::Seconds(1);
   to.seed = world_.random.Next();
   return to;
@@ -269,7 +269,7 @@ sentinel::Options Process::WatcherOptions() {
 
 replication::DroppedOptions Process::DroppedFilesOptions() {
   return {
-      .dir = world_.weather.memory_only ? "" : dir_,
+      .dir = world_.profile.memory_only ? "" : dir_,
       .listener = [this](const auto& report) { OnDropped(report); },
       .done_again =
           [this](const auto& record) { return IsDoneAgain(engine(), record); }};
@@ -306,7 +306,7 @@ void Process::OnDropped(const replication::DroppedReport& report) {
 
 void Process::OnRoleChanged() {
   if (opening_) return;
-  parts_->watcher->MemberChanged();
+  parts_->monitor->MemberChanged();
   parts_->forwards->OnRoleChanged();
 }
 

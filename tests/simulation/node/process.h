@@ -3,7 +3,7 @@
 //
 //   MemoryDisk ── Engine ── DiskWorker        The disk, the machine's clock,
 //                   ├── Member ── WritePath   and the files of dropped writes
-//                   └── Watcher               outlive the process.
+//                   └── VirtualMonitor        outlive the process.
 //
 // Thread-compatible.
 #ifndef VIGIL_TESTS_SIMULATION_NODE_PROCESS_H_
@@ -60,7 +60,7 @@ class Process final : public Host {
   bool alive() const { return parts_ != nullptr; }
   // A member that has lost its identity, and is not replaced yet.
   bool wiped() const { return wiped_; }
-  bool reader() const { return machine_ >= world_.weather.members; }
+  bool reader() const { return machine_ >= world_.profile.members; }
   // Whether the configuration of `master` has this read replica. True for a
   // member. REQUIRES: `master` is alive.
   bool IsRecordedBy(Process& master) const;
@@ -103,13 +103,13 @@ class Process final : public Host {
     std::unique_ptr<ReadPath> reads;
     std::unique_ptr<ServePath> serves;
     std::unique_ptr<ForwardPath> forwards;
-    std::unique_ptr<Watcher> watcher;
+    std::unique_ptr<VirtualMonitor> monitor;
     std::set<Position> reported_dropped;  // by this process
   };
   // It learns the members from the group, not from its options.
   bool joins() const { return machine_ >= members_.size(); }
   replication::Options MemberOptions() const;
-  sentinel::Options WatcherOptions();
+  sentinel::Options MonitorOptions();
   replication::MemberState OpenState();
   replication::DroppedOptions DroppedFilesOptions();
   void OnDropped(const replication::DroppedReport& report);

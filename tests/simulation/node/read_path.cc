@@ -37,7 +37,7 @@ void ReadPath::AwaitCommit(const Shared& request, const Epoch& epoch) {
   request->read();
   const uint64_t seen = engine_.visible_index();
   const Position at = member_.log_facts().history.PositionAt(seen);
-  disk_.Hurry();
+  disk_.FlushNow();
   member_.AskCommit(
       epoch, seen, request->deadline,
       [this, request, at](const ReadAnswer& answer) {

@@ -25,7 +25,7 @@ void ServePath::Do(const Shared& copy) {
   engine::DedupEntry note = served.NoteOf(request, gate, with_.clock.Wall());
   const absl::Status applied = Apply(copy, note);
   if (applied.ok()) {
-    if (with_.world.weather.crash_one_in > 0 && with_.world.Bad(kCrash)) {
+    if (with_.world.profile.crash_one_in > 0 && with_.world.Bad(kCrash)) {
       with_.host.Post(with_.world.random.Between({}, absl::Milliseconds(5)),
                       [this] { with_.host.Crash("before_answer"); });
     }

@@ -18,8 +18,8 @@ sentinel::PersistentState SavedState(const engine::Engine& engine) {
 
 }  // namespace
 
-Watcher::Watcher(const Surroundings& surroundings,
-                 const sentinel::Options& options)
+VirtualMonitor::VirtualMonitor(const Surroundings& surroundings,
+                               const sentinel::Options& options)
     : world_(surroundings.world),
       host_(surroundings.host),
       calls_(surroundings.calls),
@@ -30,28 +30,29 @@ Watcher::Watcher(const Surroundings& surroundings,
       options_(options),
       core_(options, SavedState(engine_), clock_.Mono()) {}
 
-void Watcher::Start() {
+void VirtualMonitor::Start() {
   calls_.Listen(host_.machine(), this);
   Put(sentinel::TimePassed{});
 }
 
-void Watcher::OnQuestion(const sentinel::Question& question, Reply reply) {
+void VirtualMonitor::OnQuestion(const sentinel::Question& question,
+                                Reply reply) {
   const uint64_t token = ++tokens_;
   replies_[token] = {question, std::move(reply)};
   Put(sentinel::QuestionAsked{token, question});
 }
 
-void Watcher::Put(sentinel::Event event) {
+void VirtualMonitor::Put(sentinel::Event event) {
   host_.Post(absl::Microseconds(10),
              [this, event = std::move(event)] { Step(event); });
 }
 
-void Watcher::Step(const sentinel::Event& event) {
+void VirtualMonitor::Step(const sentinel::Event& event) {
   std::vector<sentinel::Action> actions =
       core_.Step(event, member_.view(), clock_.Mono());
   for (sentinel::Action& action : actions) {
-    if (world_.weather.crash_one_in > 0 &&
-        world_.Bad(world_.weather.crash_one_in)) {
+    if (world_.profile.crash_one_in > 0 &&
+        world_.Bad(world_.profile.crash_one_in)) {
       return host_.Crash("between_actions");
     }
     if (!save_failure_.empty()) continue;
@@ -63,7 +64,7 @@ void Watcher::Step(const sentinel::Event& event) {
   PlanWake();
 }
 
-void Watcher::PlanWake() {
+void VirtualMonitor::PlanWake() {
   const MonoTime at = std::max(clock_.When(core_.wake()),
                                world_.scheduler.now() + absl::Microseconds(1));
   if (std::exchange(wake_, at) == at) return;  // planned already
@@ -72,7 +73,7 @@ void Watcher::PlanWake() {
   });
 }
 
-void Watcher::Execute(sentinel::Ask& action) {
+void VirtualMonitor::Execute(sentinel::Ask& action) {
   if (action.to == options_.name) {
     return AskOwnMember(
         action.question, [this, from = action.to,
@@ -97,28 +98,29 @@ void Watcher::Execute(sentinel::Ask& action) {
              action.timeout, host_.Guarded<sentinel::AskResult>(done));
 }
 
-void Watcher::Execute(sentinel::Reply& action) {
+void VirtualMonitor::Execute(sentinel::Reply& action) {
   Answer(action.token, std::move(action.answer));
 }
 
-void Watcher::Execute(sentinel::PassToMember& action) {
+void VirtualMonitor::Execute(sentinel::PassToMember& action) {
   AskOwnMember(action.question,
                [this, token = action.token](sentinel::Answer answer) {
                  Answer(token, std::move(answer));
                });
 }
 
-void Watcher::Execute(sentinel::SaveState& action) {
+void VirtualMonitor::Execute(sentinel::SaveState& action) {
   const absl::Status saved = engine_.WriteMeta(kMeta, action.bytes);
   if (!saved.ok()) save_failure_ = saved.ToString();
 }
 
-void Watcher::Execute(sentinel::Announce& action) {
+void VirtualMonitor::Execute(sentinel::Announce& action) {
   world_.trace.Say(host_.name(),
                    absl::StrCat(action.event.name, " ", action.event.text));
 }
 
-void Watcher::Answer(uint64_t token, absl::StatusOr<sentinel::Answer> answer) {
+void VirtualMonitor::Answer(uint64_t token,
+                            absl::StatusOr<sentinel::Answer> answer) {
   auto reply = replies_.extract(token);
   if (reply.empty()) return;
   const auto& [question, tell] = reply.mapped();
@@ -130,12 +132,12 @@ void Watcher::Answer(uint64_t token, absl::StatusOr<sentinel::Answer> answer) {
   tell(std::move(answer));
 }
 
-void Watcher::TellVote(uint64_t number, NodeId candidate) {
+void VirtualMonitor::TellVote(uint64_t number, NodeId candidate) {
   world_.checks.OnVote(options_.id, number, candidate, engine_.ReadMeta(kMeta));
 }
 
-void Watcher::AskOwnMember(const sentinel::Question& question,
-                           std::function<void(sentinel::Answer)> done) {
+void VirtualMonitor::AskOwnMember(const sentinel::Question& question,
+                                  std::function<void(sentinel::Answer)> done) {
   using replication::FenceRequest;
   using replication::PromoteRequest;
   using replication::ReplicaOfRequest;

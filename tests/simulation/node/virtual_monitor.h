@@ -1,4 +1,4 @@
-// Watcher: a single-threaded replacement for sentinel/monitor.h. It drives the
+// VirtualMonitor: a single-threaded replacement for sentinel/monitor.h. It drives the
 // real core of a sentinel, on virtual calls.
 //
 // Thread-compatible.
@@ -21,7 +21,7 @@
 
 namespace vigil::simulation {
 
-class Watcher final : public Callee {
+class VirtualMonitor final : public Callee {
  public:
   struct Surroundings {
     World& world;
@@ -33,7 +33,8 @@ class Watcher final : public Callee {
     std::function<int(const std::string&)> machine_at;
   };
   // Listens for calls; the process stops the listening when it dies.
-  Watcher(const Surroundings& surroundings, const sentinel::Options& options);
+  VirtualMonitor(const Surroundings& surroundings,
+                 const sentinel::Options& options);
 
   void Start();
   void MemberChanged() { Put(sentinel::TimePassed{}); }

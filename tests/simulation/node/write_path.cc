@@ -24,7 +24,7 @@ absl::StatusOr<WritePath::Applied> WritePath::Write(
   if (absl::Status may = Check(ack); !may.ok()) return may;
   if (member_.core().lacks_replicas())
     return absl::UnavailableError("too few good replicas");
-  if (weather_.refuse_writes_when_isolated && member_.isolated())
+  if (profile_.refuse_writes_when_isolated && member_.isolated())
     return absl::UnavailableError("too few members are in reach");
   Applied written{.epoch = member_.commit_point().epoch};
   if (mutations.size() == 1) {
@@ -60,10 +60,10 @@ void WritePath::Await(PendingAck pending, Ack ack, absl::Duration timeout,
                       AckQueue::Done done) {
   const uint64_t index = pending.receipt.index;
   pending.to_disk =
-      ack == Ack::kDisk || weather_.fsync == engine::FsyncPolicy::kAlways;
+      ack == Ack::kDisk || profile_.fsync == engine::FsyncPolicy::kAlways;
   if (ack != Ack::kDisk) pending.to_group = ack;
   if (pending.to_disk) disk_.RequestSync(index);
-  if (pending.to_group == Ack::kQuorum) disk_.Hurry();
+  if (pending.to_group == Ack::kQuorum) disk_.FlushNow();
   if (pending.to_group == Ack::kQuorumDurable) {
     member_.AskDurable(index);
     disk_.RequestSync(index);

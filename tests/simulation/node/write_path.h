@@ -25,13 +25,13 @@ class WritePath {
  public:
   WritePath(Host& host, engine::Engine& engine, Member& member,
             DiskWorker& disk, const NodeClock& clock,
-            const FaultProfile& weather)
+            const FaultProfile& profile)
       : host_(host),
         engine_(engine),
         member_(member),
         disk_(disk),
         clock_(clock),
-        weather_(weather) {}
+        profile_(profile) {}
 
   struct Applied {
     Epoch epoch;
@@ -63,7 +63,7 @@ class WritePath {
   Member& member_;
   DiskWorker& disk_;
   const NodeClock& clock_;
-  const FaultProfile& weather_;
+  const FaultProfile& profile_;
   AckQueue queue_;
 };
 

@@ -40,7 +40,7 @@ void Clients::Next(int client) {
 }
 
 bool Clients::IsLull() {
-  if (!world_.weather.lulls) return false;
+  if (!world_.profile.lulls) return false;
   const MonoTime now = world_.scheduler.now();
   if (now < lull_until_) return true;
   if (world_.random.Uniform(30) == 0) {

@@ -48,52 +48,52 @@ constexpr std::pair<std::string_view, bool FaultProfile::*> kKinds[] = {
 
 FaultProfile FaultProfile::Draw(Random& random) {
   const auto one_in = [&](uint64_t n) { return random.Uniform(n) == 0; };
-  FaultProfile weather;
+  FaultProfile profile;
   constexpr int kMembers[] = {3, 3, 3, 3, 5, 2, 4};
-  weather.members = kMembers[random.Uniform(7)];
+  profile.members = kMembers[random.Uniform(7)];
   constexpr engine::FsyncPolicy kPolicies[] = {
       engine::FsyncPolicy::kEverySecond, engine::FsyncPolicy::kNever,
       engine::FsyncPolicy::kAlways};
-  weather.fsync = kPolicies[random.Uniform(3)];
-  weather.down_after =
+  profile.fsync = kPolicies[random.Uniform(3)];
+  profile.down_after =
       random.Between(absl::Milliseconds(100), absl::Milliseconds(500));
-  if (one_in(2)) weather.log_memory_bytes = kSmallLogMemory;
-  if (one_in(2)) weather.log_disk_bytes = kSmallLogDisk;
-  if (one_in(3)) weather.MakeSureOf("tiny_logs");
-  if (one_in(3)) weather.message_bytes = kSmallMessage;
-  if (one_in(8)) weather.MakeSureOf("syncs");
-  if (one_in(4)) weather.max_memory = kLittleMemory;
-  weather.checkpoint_period =
+  if (one_in(2)) profile.log_memory_bytes = kSmallLogMemory;
+  if (one_in(2)) profile.log_disk_bytes = kSmallLogDisk;
+  if (one_in(3)) profile.Force("tiny_logs");
+  if (one_in(3)) profile.message_bytes = kSmallMessage;
+  if (one_in(8)) profile.Force("syncs");
+  if (one_in(4)) profile.max_memory = kLittleMemory;
+  profile.checkpoint_period =
       random.Between(absl::Milliseconds(100), absl::Seconds(3));
-  if (one_in(2)) weather.loss = random.Uniform(15);
-  if (one_in(2)) weather.duplicates = random.Uniform(20);
-  if (one_in(6)) weather.loss = kMuchLoss + random.Uniform(30);
-  if (one_in(3)) weather.delay_max = kSlowNetwork;
-  weather.partitions = one_in(2);
-  weather.one_way_cuts = one_in(3);
-  weather.broken_streams = one_in(2);
-  weather.breaks_in_syncs = weather.breaks_in_syncs || one_in(3);
-  weather.kills = one_in(2);
-  weather.power_cuts = one_in(2);
-  weather.power_cut_everywhere = weather.power_cuts && one_in(3);
-  weather.wipes = one_in(8);
-  weather.pauses = one_in(2);
-  if (one_in(2)) weather.crash_one_in = 300 + random.Uniform(3000);
-  weather.crash_in_syncs = one_in(4);
-  weather.wrong_clocks = one_in(3);
-  weather.slow_disks = one_in(3);
-  weather.failing_disks = one_in(4);
-  weather.bursts = one_in(3);
-  weather.storms = one_in(3);
-  if (one_in(8)) weather.min_replicas_to_write = 1;
-  if (one_in(8)) weather.MakeSureOf("many_members");
-  if (one_in(8)) weather.MakeSureOf("readers");
-  if (one_in(8)) weather.MakeSureOf("changes");
-  weather.refuse_writes_when_isolated = one_in(8);
-  return weather;
+  if (one_in(2)) profile.loss = random.Uniform(15);
+  if (one_in(2)) profile.duplicates = random.Uniform(20);
+  if (one_in(6)) profile.loss = kMuchLoss + random.Uniform(30);
+  if (one_in(3)) profile.delay_max = kSlowNetwork;
+  profile.partitions = one_in(2);
+  profile.one_way_cuts = one_in(3);
+  profile.broken_streams = one_in(2);
+  profile.breaks_in_syncs = profile.breaks_in_syncs || one_in(3);
+  profile.kills = one_in(2);
+  profile.power_cuts = one_in(2);
+  profile.power_cut_everywhere = profile.power_cuts && one_in(3);
+  profile.wipes = one_in(8);
+  profile.pauses = one_in(2);
+  if (one_in(2)) profile.crash_one_in = 300 + random.Uniform(3000);
+  profile.crash_in_syncs = one_in(4);
+  profile.wrong_clocks = one_in(3);
+  profile.slow_disks = one_in(3);
+  profile.failing_disks = one_in(4);
+  profile.bursts = one_in(3);
+  profile.storms = one_in(3);
+  if (one_in(8)) profile.min_replicas_to_write = 1;
+  if (one_in(8)) profile.Force("many_members");
+  if (one_in(8)) profile.Force("readers");
+  if (one_in(8)) profile.Force("changes");
+  profile.refuse_writes_when_isolated = one_in(8);
+  return profile;
 }
 
-bool FaultProfile::MakeSureOf(std::string_view kind) {
+bool FaultProfile::Force(std::string_view kind) {
   for (const auto& [name, member] : kKinds) {
     if (name != kind) continue;
     this->*member = true;
@@ -105,20 +105,20 @@ bool FaultProfile::MakeSureOf(std::string_view kind) {
     wipes = false;
   } else if (kind == "one_founder") {
     one_founder = true;
-    MakeSureOf("changes");
+    Force("changes");
   } else if (kind == "wipes") {
     wipes = true;
     changes = false;
   } else if (kind == "memory_only") {
     memory_only = true;
-    MakeSureOf("kills");
-    MakeSureOf("wipes");
+    Force("kills");
+    Force("wipes");
     // Simulation::Stop() sees to it that enough members are left. Nothing else
     // may kill them, and there is no disk that could fail.
     crash_one_in = 0;
     crash_in_syncs = false;
     failing_disks = false;
-    MakeSureOf("no_fsync");
+    Force("no_fsync");
     // LogTree must be able to read each message after it was applied.
     log_memory_bytes = std::max(log_memory_bytes, kSmallLogMemory);
   } else if (kind == "small_messages") {
@@ -130,9 +130,9 @@ bool FaultProfile::MakeSureOf(std::string_view kind) {
     log_memory_bytes = kTinyLogMemory;
     log_disk_bytes = kTinyLogDisk;
   } else if (kind == "syncs") {
-    MakeSureOf("tiny_logs");
-    MakeSureOf("small_messages");
-    MakeSureOf("breaks_in_syncs");
+    Force("tiny_logs");
+    Force("small_messages");
+    Force("breaks_in_syncs");
   } else if (kind == "little_memory") {
     max_memory = kLittleMemory;
   } else if (kind == "few_members") {
@@ -155,19 +155,19 @@ bool FaultProfile::MakeSureOf(std::string_view kind) {
 
 FaultProfile FaultProfile::Draw(Random& random,
                                 const std::vector<std::string>& kinds) {
-  FaultProfile weather = Draw(random);
+  FaultProfile profile = Draw(random);
   // These would undo some of the other kinds. From a copy of `random`, so that
-  // `--weather` changes nothing else about a seed.
+  // `--faults` changes nothing else about a seed.
   Random rare = random;
   for (const char* kind :
        {"one_data_set", "lulls", "memory_only", "replayed_welcomes", "relapses",
         "damaged_messages", "rogue_leaders"}) {
-    if (kinds.empty() && rare.Uniform(16) == 0) weather.MakeSureOf(kind);
+    if (kinds.empty() && rare.Uniform(16) == 0) profile.Force(kind);
   }
   for (const std::string& kind : kinds) {
-    if (!weather.MakeSureOf(kind)) std::abort();  // bugs.txt has a wrong word
+    if (!profile.Force(kind)) std::abort();  // bugs.txt has a wrong word
   }
-  return weather;
+  return profile;
 }
 
 }  // namespace vigil::simulation

@@ -87,13 +87,13 @@ struct FaultProfile {
   int founders() const { return one_founder ? 1 : members; }
 
   static FaultProfile Draw(Random& random);
-  // Makes sure of a kind of fault, by the name of its member above, or
+  // Forces a kind of fault, by the name of its member above, or
   //   few_members, many_members, readers, no_fsync, small_messages, small_logs,
   //   tiny_logs, little_memory, much_loss, slow_network, syncs (full ones, many
   //   steps of them, and broken streams)
   // False: there is no such kind.
-  bool MakeSureOf(std::string_view kind);
-  // Draws, and makes sure of each of `kinds`. REQUIRES: all kinds exist.
+  bool Force(std::string_view kind);
+  // Draws, and forces each of `kinds`. REQUIRES: all kinds exist.
   static FaultProfile Draw(Random& random,
                            const std::vector<std::string>& kinds);
 };

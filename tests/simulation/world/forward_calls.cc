@@ -25,7 +25,7 @@ void ForwardCalls::Call(int from, int to, const ForwardRequest& request,
   const uint64_t id = ++called_;
   waiting_[id] = {to, std::move(answered)};
   absl::Duration delay = world_.network.Delay();
-  if (world_.weather.broken_streams && world_.Bad(kBreaks)) {
+  if (world_.profile.broken_streams && world_.Bad(kBreaks)) {
     world_.Fault("broken_call", "*");
     Break(id);
     delay += world_.random.Between({}, kLate);

@@ -18,9 +18,9 @@ namespace vigil::simulation {
 class Network {
  public:
   // Counts in `faults` what it does to messages.
-  Network(const FaultProfile& weather, Random& random,
+  Network(const FaultProfile& profile, Random& random,
           std::map<std::string, uint64_t>& faults)
-      : weather_(weather), random_(random), faults_(faults) {}
+      : profile_(profile), random_(random), faults_(faults) {}
 
   bool Reaches(int from, int to) const { return !cuts_.contains({from, to}); }
   void Cut(int from, int to) { cuts_.insert({from, to}); }
@@ -30,12 +30,12 @@ class Network {
 
   absl::Duration Delay() {
     const absl::Duration most =
-        calm_ ? absl::Milliseconds(1) : weather_.delay_max;
+        calm_ ? absl::Milliseconds(1) : profile_.delay_max;
     return random_.Between(absl::Microseconds(50), most);
   }
-  bool Loses() { return Happens("lost_message", weather_.loss); }
+  bool Loses() { return Happens("lost_message", profile_.loss); }
   bool Duplicates() {
-    return Happens("duplicate_message", weather_.duplicates);
+    return Happens("duplicate_message", profile_.duplicates);
   }
 
  private:
@@ -45,7 +45,7 @@ class Network {
     return happens;
   }
 
-  const FaultProfile& weather_;
+  const FaultProfile& profile_;
   Random& random_;
   std::map<std::string, uint64_t>& faults_;
   bool calm_ = false;

@@ -68,7 +68,7 @@ bool Subscribers::Step(Subscriber& subscriber, Process& process) {
   const uint64_t upto = std::min(slice->last, end);
   for (uint64_t i = cursor.next(); i <= upto; ++i) {
     const Position at = facts.history.PositionAt(i);
-    ++told_;
+    ++delivered_;
     world_.checks.Fail(subscriber.changes.OnTold(at));
     if (!subscriber.uncommitted)
       world_.checks.OnToldAsCommitted(at, facts.history.last_epoch());

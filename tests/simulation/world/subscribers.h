@@ -27,7 +27,7 @@ class Subscribers {
   void Start(int subscribers);
   // Checks what all subscribers were told against the final log.
   void CheckAtEnd(const Branch& branch);
-  uint64_t told() const { return told_; }
+  uint64_t delivered() const { return delivered_; }
 
  private:
   struct Subscriber {
@@ -44,7 +44,7 @@ class Subscribers {
   World& world_;
   std::vector<std::unique_ptr<Process>>& processes_;
   std::vector<Subscriber> subscribers_;
-  uint64_t told_ = 0;
+  uint64_t delivered_ = 0;
 };
 
 }  // namespace vigil::simulation

@@ -22,11 +22,11 @@ namespace vigil::simulation {
 struct World {
   World(uint64_t seed, const std::vector<std::string>& kinds, std::FILE* out)
       : random(seed),
-        weather(FaultProfile::Draw(random, kinds)),
+        profile(FaultProfile::Draw(random, kinds)),
         trace(scheduler, out) {
     // These last for the whole run.
-    if (weather.delay_max > FaultProfile{}.delay_max) ++faults["slow_network"];
-    if (weather.wrong_clocks) ++faults["clock_rates"];
+    if (profile.delay_max > FaultProfile{}.delay_max) ++faults["slow_network"];
+    if (profile.wrong_clocks) ++faults["clock_rates"];
   }
 
   // True about once in `n` calls; never in the healing phase.
@@ -38,12 +38,12 @@ struct World {
 
   Scheduler scheduler;
   Random random;
-  const FaultProfile weather;
+  const FaultProfile profile;
   Trace trace;
   std::map<std::string, uint64_t> faults;  // by kind
-  Network network{weather, random, faults};
+  Network network{profile, random, faults};
   Streams streams{scheduler, network, random};
-  Checks checks{weather.founders()};
+  Checks checks{profile.founders()};
   // For FaultProfile::replayed_welcomes: the first one by machine, epoch and `from`.
   std::map<std::tuple<int, Epoch, uint64_t>, replication::Welcome> welcomes;
   uint64_t full_syncs = 0;  // begun
