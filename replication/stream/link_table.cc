@@ -16,10 +16,9 @@ LinkId LinkTable::Accept(std::shared_ptr<Link> link) {
   return accepted_;
 }
 
-void LinkTable::Dial(LinkId link, const std::string& address, Hello hello,
-                     LinkHandler& handler) {
+void LinkTable::Dial(LinkId link, const std::string& address, Hello hello) {
   outbound_[link] =
-      std::make_unique<AckSender>(transport_.Dial(address, link, handler),
+      std::make_unique<AckSender>(transport_.Dial(address, link, handler_),
                                   std::move(hello), clock_, options_.heartbeat);
 }
 
@@ -58,7 +57,7 @@ void LinkTable::SendLogNow() {
       if (inbound.feeder) feeders.push_back(inbound.feeder);
     }
   }
-  for (const auto& feeder : feeders) feeder->log().Hurry();
+  for (const auto& feeder : feeders) feeder->log().FlushNow();
 }
 
 void LinkTable::SendToQuorumNow() {
@@ -74,7 +73,7 @@ void LinkTable::SendToQuorumNow() {
     if (feeders.size() < quick_.size()) feeders.clear();
   }
   if (feeders.empty()) return SendLogNow();
-  for (const auto& feeder : feeders) feeder->log().Hurry();
+  for (const auto& feeder : feeders) feeder->log().FlushNow();
 }
 
 void LinkTable::SetQuick(const std::vector<LinkId>& quick) {

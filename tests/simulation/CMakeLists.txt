@@ -24,8 +24,8 @@ endif()
 
 # Two processes, so that what depends on addresses or on a process' own hash differs.
 add_test(NAME simulation_repeats COMMAND bash -c
-  [=[one=$("$0" --seeds 100 --weather tiny_logs) &&
-     two=$("$0" --seeds 100 --weather tiny_logs) && echo "$one" && [ "$one" = "$two" ]]=]
+  [=[one=$("$0" --seeds 100 --faults tiny_logs) &&
+     two=$("$0" --seeds 100 --faults tiny_logs) && echo "$one" && [ "$one" = "$two" ]]=]
   $<TARGET_FILE:simulation_run>)
 set_tests_properties(simulation_repeats PROPERTIES LABELS simulation TIMEOUT 600
   PROCESSORS ${cores})
@@ -57,7 +57,7 @@ add_dependencies(simulation_tests vigil_seed_bugs)
 list(TRANSFORM originals REPLACE "[^/]+$" "*.cc" OUTPUT_VARIABLE folders)
 list(REMOVE_DUPLICATES folders)
 file(GLOB neighbours CONFIGURE_DEPENDS ${folders})
-list(FILTER neighbours EXCLUDE REGEX ${VIGIL_GRPC_FILES})
+list(FILTER neighbours EXCLUDE REGEX "${VIGIL_GRPC_FILES}|/tests/support/")
 list(REMOVE_ITEM neighbours ${originals})
 add_library(vigil_seeded OBJECT EXCLUDE_FROM_ALL ${copies} ${neighbours} ${seeded}/seeded_bugs.cc)
 foreach(source IN LISTS copies neighbours)

@@ -17,18 +17,23 @@ namespace vigil::simulation {
 namespace {
 
 // Runs the first seeds, which must find nothing, and calls `add` for each.
-void RunSeeds(uint64_t seeds, const std::vector<std::string>& weather,
+void RunSeeds(uint64_t seeds, const std::vector<std::string>& faults,
               const std::function<void(const Outcome&)>& add) {
   std::string replay = "tests/simulation/run";
-  for (const std::string& kind : weather)
-    absl::StrAppend(&replay, " --weather ", kind);
-  EachSeed::Run(1, seeds, {.weather = weather},
+  for (const std::string& kind : faults)
+    absl::StrAppend(&replay, " --faults ", kind);
+  EachSeed::Run(1, seeds, {.faults = faults},
                 [&](uint64_t seed, const Outcome& outcome) {
                   EXPECT_EQ(outcome.violation, "")
                       << replay << " --seed " << seed << " --trace 1";
                   add(outcome);
                   return outcome.violation.empty();
                 });
+}
+
+uint64_t Count(const Outcome& outcome, const std::string& fault) {
+  const auto it = outcome.faults.find(fault);
+  return it == outcome.faults.end() ? 0 : it->second;
 }
 
 TEST(Simulation, KeepsTheInvariantsAndHeals) {
@@ -55,7 +60,7 @@ TEST(Simulation, KeepsTheInvariantsAndHeals) {
   EXPECT_LT(waiting, kSeeds / 10);
 }
 
-// Resumed full syncs are rare in other weather.
+// Resumed full syncs are rare with other fault profiles.
 TEST(Simulation, FullSyncsGoOnAfterBrokenStreams) {
   uint64_t resumed = 0;
   RunSeeds(kSlow ? 20 : 100, {"syncs"},
@@ -72,10 +77,8 @@ TEST(Simulation, FullSyncsMayFreeTheOldDataFirst) {
 
 TEST(Simulation, MembersMayHaveNoDisk) {
   uint64_t wipes = 0;
-  RunSeeds(kSlow ? 20 : 100, {"memory_only"}, [&](const Outcome& outcome) {
-    const auto of_run = outcome.faults.find("wipe");
-    wipes += of_run == outcome.faults.end() ? 0 : of_run->second;
-  });
+  RunSeeds(kSlow ? 20 : 100, {"memory_only"},
+           [&](const Outcome& outcome) { wipes += Count(outcome, "wipe"); });
   EXPECT_GT(wipes, 0u);
 }
 
@@ -86,6 +89,26 @@ TEST(Simulation, MembersComeAndGo) {
   });
   EXPECT_GT(changes, kSlow ? 20u : 200u);
 }
+
+// The members keep the data safe even if elections go wrong.
+class WithRogueLeaders : public testing::TestWithParam<const char*> {};
+
+TEST_P(WithRogueLeaders, KeepsTheInvariantsAndHeals) {
+  constexpr uint64_t kRuns = kSlow ? 10 : 40;
+  uint64_t promotions = 0;
+  RunSeeds(kRuns, {"rogue_leaders", "damaged_messages", "kills", GetParam()},
+           [&](const Outcome& outcome) {
+             promotions += Count(outcome, "rogue_promotion");
+           });
+  EXPECT_GT(promotions, kRuns / 2);
+}
+
+INSTANTIATE_TEST_SUITE_P(Simulation, WithRogueLeaders,
+                         testing::Values("tiny_logs", "power_cuts", "wipes",
+                                         "changes", "one_founder"),
+                         [](const auto& kind) {
+                           return std::string(kind.param);
+                         });
 
 // Two false alarms of the checkers. A change of timing makes these ordinary seeds.
 TEST(Simulation, ANewcomerCountsBeforeItKnows) {

@@ -123,7 +123,7 @@ TEST_F(LogFeedTest, WhatNobodyWaitsForComesAllTheSame) {
 TEST_F(LogFeedTest, OneWhoWaitsAfterTheOtherFindsTheWayFree) {
   for (int i = 0; i < 1000; ++i) {
     const uint64_t index = Set();
-    feed_.Hurry();
+    feed_.FlushNow();
     replica_.Await(index);
     feed_.Acknowledged(index, replica_.seen());
   }
@@ -136,7 +136,7 @@ TEST_F(LogFeedTest, WhileSomethingIsOnItsWayMoreGathers) {
   const MonoTime begun = clock_.Mono();
   for (int i = 0; i < kSets; ++i) {
     Set();
-    feed_.Hurry();
+    feed_.FlushNow();
   }
   const absl::Duration took = clock_.Mono() - begun;
   EXPECT_LE(replica_.with_records(), 3 + took / absl::Milliseconds(2));
@@ -151,7 +151,7 @@ TEST_F(LogFeedTest, ManyWritersAndAcknowledgementsAtOnceLoseNothing) {
     writers.emplace_back([&] {
       for (uint64_t i = 0; i < kSets; ++i) {
         Set();
-        feed_.Hurry();
+        feed_.FlushNow();
       }
     });
   }
@@ -163,7 +163,7 @@ TEST_F(LogFeedTest, ManyWritersAndAcknowledgementsAtOnceLoseNothing) {
 TEST_F(LogFeedTest, AMarkIsToldWithoutARecord) {
   for (uint64_t round = 1; round <= 100; ++round) {
     marks_.round = round;
-    feed_.Hurry();
+    feed_.FlushNow();
     replica_.AwaitRound(round);
     feed_.Acknowledged(0, replica_.seen());
   }
@@ -173,11 +173,17 @@ TEST_F(LogFeedTest, WhatIsTooMuchForAnotherThreadIsLeftToTheFeeders) {
   const std::string large(1 << 20, 'v');
   const auto index =
       engine_->Set("large", large, {}, MonoTime::InfiniteFuture());
-  feed_.Hurry();
+  feed_.FlushNow();
   replica_.Await(*index);
 }
 
 // --- Several replicas
+
+// For a table that dials nobody.
+class NullHandler final : public LinkHandler {
+  void OnMessage(LinkId, Message) override {}
+  void OnClosed(LinkId, std::string) override {}
+};
 
 // A disk that answers no reader of the log until the test lets it, or for half
 // a minute, so that a test which waits for it fails.
@@ -236,7 +242,8 @@ TEST(LinkTable, AReplicaThatIsFedFromDiskHoldsUpNobodyElse) {
   InProcessNetwork network;
   const auto transport = network.From("a:1");
   FeedMarks marks;
-  LinkTable links({}, *engine, *transport, clock, marks);
+  NullHandler handler;
+  LinkTable links({}, *engine, *transport, handler, clock, marks);
   const auto feed = [&](const std::shared_ptr<Replica>& replica,
                         uint64_t from) {
     const LinkId link = links.Accept(replica);
@@ -270,7 +277,8 @@ TEST(LinkTable, AStreamThatBringsNoHelloIsClosed) {
   const auto transport = network.From("a:1");
   const FeedMarks marks;
   const Options options;
-  LinkTable links(options, *engine, *transport, clock, marks);
+  NullHandler handler;
+  LinkTable links(options, *engine, *transport, handler, clock, marks);
   const auto mute = std::make_shared<Replica>();
   const auto fed = std::make_shared<Replica>();
   links.Accept(mute);

@@ -33,7 +33,7 @@ namespace vigil::simulation {
 
 class Checks {
  public:
-  // `members`: the size of the group.
+  // `members`: the size of the group at its start.
   explicit Checks(int members) : held_(members / 2 + 1) {}
 
   const std::string& violation() const { return violation_; }
@@ -65,20 +65,29 @@ class Checks {
   }
   void OnTold(const replication::MemberState& state, bool is_master,
               const std::string& disk) {
-    Fail(told_.OnTold(state, is_master, disk));
+    Fail(persisted_.OnTold(state, is_master, disk));
   }
   void OnVote(NodeId voter, uint64_t number, NodeId candidate,
               const std::string& disk) {
-    Fail(told_.OnVote(voter, number, candidate, disk));
+    Fail(persisted_.OnVote(voter, number, candidate, disk));
   }
   void OnStarted(const replication::MemberState& state) {
-    Fail(told_.OnStarted(state));
+    Fail(persisted_.OnStarted(state));
   }
   void OnState(int machine, bool formed, const Branch& branch) {
     if (formed && !formed_.IsFormed(machine))
       Fail(quorum_.OnFormed(machine, branch, held_));
     quorum_.OnLog(machine, branch);
     formed_.OnState(machine, formed, branch.history.PositionAt(branch.last));
+  }
+  // `in_force`: the members that a node with the log `branch` goes by.
+  void OnConfiguration(const replication::Configuration& in_force,
+                       const Branch& branch) {
+    const replication::Configuration* last = tree.LastConfiguration(branch);
+    if (last != nullptr ? in_force == *last : in_force.version == 0) return;
+    Fail(absl::StrCat("2: version ", in_force.version,
+                      " of the members is in force, and the log has version ",
+                      last != nullptr ? last->version : 0));
   }
   // A node reports the writes that were dropped for `epoch`.
   void OnSettled(const Epoch& epoch) { Fail(held_.OnEpochCommitted(epoch)); }
@@ -127,8 +136,8 @@ class Checks {
     read.position = position;
     OnCommitted(position, in, /*durable=*/false);
   }
-  // A failover must not take back what a stream, or the answer to a forwarded
-  // write, told as committed.
+  // A failover must not take back what a master, a stream, or the answer to a
+  // forwarded write told as committed.
   void OnToldAsCommitted(const Position& at, const Epoch& in,
                          bool durable = false) {
     OnCommitted(at, in, durable);
@@ -195,7 +204,7 @@ class Checks {
   OneMaster one_master_;
   QuorumSurvival quorum_;
   FormedPromoted formed_;
-  PersistedFirst told_;
+  PersistedFirst persisted_;
 };
 
 }  // namespace vigil::simulation

@@ -10,12 +10,12 @@ namespace {
 constexpr size_t kReadBytes = 1 << 20;
 // What a master remembers of forwarded writes (engine/mutation/dedup_entry.h) stands beside the
 // keys of the application, none of which begins like this.
-constexpr char kNote = '\xff';
+constexpr char kDedupPrefix = '\xff';
 
 void Apply(const engine::RecordView& record, Content& content) {
   engine::ForEachEffect(record, [&](const engine::RecordView& effect) {
     std::string key(effect.key);
-    if (effect.database != 0) key.insert(key.begin(), kNote);
+    if (effect.database != 0) key.insert(key.begin(), kDedupPrefix);
     if (effect.type == engine::RecordType::kSet) {
       content[key] = {std::string(effect.value), record.index,
                       effect.expires_at.ms};
@@ -36,6 +36,25 @@ std::optional<size_t> LogTree::IndexOf(const Lineage& lineage,
   const auto found = index_.find({lineage, at});
   if (found == index_.end()) return std::nullopt;
   return found->second;
+}
+
+void LogTree::Add(const Position& at, size_t before,
+                  const engine::EncodedRecord& encoded) {
+  Record record{at, before, std::string(encoded.bytes)};
+  if (encoded.record.type == engine::RecordType::kConfiguration) {
+    record.configuration = std::make_shared<replication::Configuration>(
+        *replication::DecodeConfiguration(encoded.record.value));
+  } else if (before != kNone) {
+    record.configuration = records_[before].configuration;
+  }
+  records_.push_back(std::move(record));
+}
+
+const replication::Configuration* LogTree::LastConfiguration(
+    const Branch& branch) const {
+  const auto last =
+      IndexOf(branch.lineage, branch.history.PositionAt(branch.last));
+  return last ? records_[*last].configuration.get() : nullptr;
 }
 
 std::string LogTree::Learn(const engine::Engine& engine, const Branch& branch,
@@ -62,7 +81,7 @@ std::string LogTree::Learn(const engine::Engine& engine, const Branch& branch,
       const auto [known, is_new] =
           index_.emplace(std::pair(branch.lineage, at), records_.size());
       if (is_new) {
-        records_.push_back({at, before, std::string(each.bytes)});
+        Add(at, before, each);
       } else if (const Record& there = records_[known->second];
                  there.before != before || there.bytes != each.bytes) {
         return absl::StrCat("two logs differ at ", ToString(at));
@@ -90,9 +109,10 @@ std::string LogTree::Compare(const engine::Engine& engine, const Branch& branch,
     return each.second.expires_ms != 0 && each.second.expires_ms <= wall.ms;
   });
   for (const auto& [key, value] : want) {
-    if (key[0] == kNote) {
+    if (key[0] == kDedupPrefix) {
       if (engine.ReadDedupEntry(key.substr(1)) == value.value) continue;
-      return absl::StrCat("the note of ", value.version, " is another");
+      return absl::StrCat("the deduplication entry of ", value.version,
+                          " is another");
     }
     const auto at = have.find(key);
     if (at == have.end()) return absl::StrCat("key ", key, " is missing");

@@ -1,9 +1,9 @@
-// Watcher: a single-threaded replacement for sentinel/monitor.h. It drives the
+// VirtualMonitor: a single-threaded replacement for sentinel/monitor.h. It drives the
 // real core of a sentinel, on virtual calls.
 //
 // Thread-compatible.
-#ifndef VIGIL_TESTS_SIMULATION_NODE_WATCHER_H_
-#define VIGIL_TESTS_SIMULATION_NODE_WATCHER_H_
+#ifndef VIGIL_TESTS_SIMULATION_NODE_VIRTUAL_MONITOR_H_
+#define VIGIL_TESTS_SIMULATION_NODE_VIRTUAL_MONITOR_H_
 
 #include <cstdint>
 #include <functional>
@@ -21,7 +21,7 @@
 
 namespace vigil::simulation {
 
-class Watcher final : public Callee {
+class VirtualMonitor final : public Callee {
  public:
   struct Surroundings {
     World& world;
@@ -33,7 +33,8 @@ class Watcher final : public Callee {
     std::function<int(const std::string&)> machine_at;
   };
   // Listens for calls; the process stops the listening when it dies.
-  Watcher(const Surroundings& surroundings, const sentinel::Options& options);
+  VirtualMonitor(const Surroundings& surroundings,
+                 const sentinel::Options& options);
 
   void Start();
   void MemberChanged() { Put(sentinel::TimePassed{}); }
@@ -73,4 +74,4 @@ class Watcher final : public Callee {
 
 }  // namespace vigil::simulation
 
-#endif  // VIGIL_TESTS_SIMULATION_NODE_WATCHER_H_
+#endif  // VIGIL_TESTS_SIMULATION_NODE_VIRTUAL_MONITOR_H_
