@@ -242,7 +242,7 @@ bool ActionExecutor::Execute(AnswerChange& action) {
 }
 
 bool ActionExecutor::Execute(Report& action) {
-  if (log_limiter_.Say(action.line, clock_.Mono())) {
+  if (log_limiter_.ShouldLog(action.line, clock_.Mono())) {
     LogMessage(logger_, action.warning ? LogLevel::kWarning : LogLevel::kNotice,
                action.line);
   }

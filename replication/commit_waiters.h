@@ -12,7 +12,7 @@
 
 #include "engine/base/index_signal.h"
 #include "replication/protocol/commit_point.h"
-#include "replication/stream/feed_cursors.h"
+#include "replication/stream/feed_sources.h"
 
 namespace vigil::replication {
 

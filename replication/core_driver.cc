@@ -85,7 +85,7 @@ void CoreDriver::WatchDisk(MonoTime now, bool stalled) {
   const LogProgressed& log = log_.reported();
   const uint64_t held = options_.all_synced ? log.durable : log.held;
   const bool awaited =
-      core_.is_master() && core_.leader()->commit() > held && !storage_failed_;
+      core_.is_master() && core_.master()->commit() > held && !storage_failed_;
   disk_watchdog_.Look(now, held, awaited && !stalled);
   publisher_.set_disk_hangs(disk_watchdog_.Hangs(2 * options_.link_timeout));
 }
@@ -104,7 +104,7 @@ void CoreDriver::Step(Event event) {
   for (Event& outcome : executor_.Run(actions)) Step(std::move(outcome));
   if (executor_.crashed()) return;
   publisher_.PublishCommit(core_);
-  if (core_.is_master()) log_.AwaitDisk(core_.leader()->commit_point());
+  if (core_.is_master()) log_.AwaitDisk(core_.master()->commit_point());
   if (!actions.empty() || publisher_.SettledChanged(core_))
     publisher_.PublishStatus(core_, dropped_.counters());
 }

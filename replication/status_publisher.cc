@@ -13,7 +13,7 @@ namespace {
 std::vector<std::pair<Member, ReplicaProgress>> ReplicasOf(
     const ReplicationCore& core) {
   std::vector<std::pair<Member, ReplicaProgress>> replicas;
-  if (const MasterCore* master = core.leader()) {
+  if (const MasterCore* master = core.master()) {
     std::map<NodeId, Member> names;
     for (const auto& [link, replica] : core.replica_links())
       names[replica.id] = replica;
@@ -23,7 +23,7 @@ std::vector<std::pair<Member, ReplicaProgress>> ReplicasOf(
       if (names.contains(id)) replicas.emplace_back(names[id], progress);
     }
   }
-  for (const auto& [link, replica] : core.relay().followers())
+  for (const auto& [link, replica] : core.relay().replicas())
     replicas.emplace_back(replica.member, replica.progress);
   return replicas;
 }
@@ -45,8 +45,8 @@ StatusPublisher::StatusPublisher(const Options& options,
       waiters_(marks) {}
 
 void StatusPublisher::PublishCommit(const ReplicationCore& core) {
-  marks_.master_last = core.follower().master_last();
-  const MasterCore* master = core.leader();
+  marks_.master_last = core.replica().master_last();
+  const MasterCore* master = core.master();
   const CommitPoint now = master != nullptr
                               ? master->commit_point()
                               : CommitPoint{.index = core.commit()};
@@ -61,7 +61,7 @@ void StatusPublisher::PublishCommit(const ReplicationCore& core) {
 }
 
 void StatusPublisher::ChooseQuick(const ReplicationCore& core) {
-  const std::vector<NodeId> replicas = core.leader()->QuickReplicas();
+  const std::vector<NodeId> replicas = core.master()->QuickReplicas();
   std::vector<LinkId> quick;
   for (const auto& [link, replica] : core.replica_links()) {
     if (absl::c_linear_search(replicas, replica.id)) quick.push_back(link);
@@ -93,10 +93,10 @@ void StatusPublisher::PublishStatus(const ReplicationCore& core,
 // Returns whether on_role_ must be called.
 bool StatusPublisher::UpdateStatus(const ReplicationCore& core,
                                    const DroppedCounters& dropped) {
-  const ReplicaCore& replica = core.follower();
+  const ReplicaCore& replica = core.replica();
   ReplicatorStatus status{
       .view = core.ViewAt(engine_.last_index()),
-      .master_address = core.is_master() ? address_ : replica.leader().address,
+      .master_address = core.is_master() ? address_ : replica.master().address,
       .settled_master = core.is_settled_master(),
       .isolated = core.is_isolated(),
       .good_replicas = core.good_replicas(),

@@ -20,7 +20,7 @@
 #include "replication/dropped/dropped_files.h"
 #include "replication/protocol/options.h"
 #include "replication/status_snapshot.h"
-#include "replication/stream/feed_cursors.h"
+#include "replication/stream/feed_sources.h"
 #include "replication/stream/links.h"
 
 namespace vigil::replication {

@@ -56,7 +56,7 @@ class Relay {
   // Passes the master's answer on: the reads must see the log up to `index`.
   void OnReadIndex(LinkId link, uint64_t index, Actions& actions);
 
-  const std::map<LinkId, Replica>& followers() const { return replicas_; }
+  const std::map<LinkId, Replica>& replicas() const { return replicas_; }
 
  private:
   void Close(LinkId link, std::string_view why, Actions& actions);

@@ -81,7 +81,7 @@ class ReplicaCore {
     return stream_.read_index;
   }
 
-  const MasterInfo& leader() const { return upstream_.master(); }
+  const MasterInfo& master() const { return upstream_.master(); }
   bool following() const { return static_cast<bool>(epoch()); }
   // The stream is up, and this node acknowledges what it holds.
   bool linked() const { return phase_ == Phase::kStreaming; }

@@ -48,7 +48,7 @@ MemberView ReplicationCore::ViewAt(uint64_t last) const {
           .lineage = state_.lineage,
           .role = master_ ? Role::kMaster : Role::kReplica,
           .epoch = epoch(),
-          .master = master_ ? state_.name : replica_.leader().name,
+          .master = master_ ? state_.name : replica_.master().name,
           .linked = replica_.linked(),
           .promise = state_.promise,
           .position = state_.history.PositionAt(last),
@@ -70,7 +70,7 @@ const Configuration& ReplicationCore::configuration() const {
 }
 
 const Epoch& ReplicationCore::epoch() const {
-  return master_ ? master_->core().epoch() : replica_.leader().epoch;
+  return master_ ? master_->core().epoch() : replica_.master().epoch;
 }
 
 uint64_t ReplicationCore::commit() const {

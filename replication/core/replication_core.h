@@ -76,10 +76,10 @@ class ReplicationCore {
   int good_replicas() const { return master_ ? master_->good_replicas() : 0; }
   bool lacks_replicas() const { return master_ && master_->lacks_replicas(); }
   uint64_t commit() const;
-  const MasterCore* leader() const {
+  const MasterCore* master() const {
     return master_ ? &master_->core() : nullptr;
   }
-  const ReplicaCore& follower() const { return replica_; }
+  const ReplicaCore& replica() const { return replica_; }
   const Relay& relay() const { return relay_; }
   const MemberState& state() const { return state_; }
   // As master: the replica on each stream, member or not.

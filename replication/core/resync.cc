@@ -11,7 +11,7 @@ Resync::Resync(const Welcome& welcome, LinkId link)
     : welcome_(welcome),
       link_(link),
       last_(welcome.from),
-      cursor_(welcome.walk_begin) {}
+      cursor_(welcome.snapshot_begin) {}
 
 void Resync::Begin(const History& history, uint64_t last,
                    Actions& actions) const {
@@ -33,8 +33,8 @@ void Resync::Begin(const History& history, uint64_t last,
 StagedSync Resync::ResumePoint() const {
   return {.epoch = welcome_.epoch,
           .last = last_,
-          .at = {.begin = welcome_.walk_begin, .at = cursor_},
-          .walked = exact_at_ != 0};
+          .at = {.begin = welcome_.snapshot_begin, .at = cursor_},
+          .snapshot_complete = exact_at_ != 0};
 }
 
 bool Resync::IsResumedBy(const Welcome& welcome) const {
@@ -45,7 +45,7 @@ bool Resync::IsResumedBy(const Welcome& welcome) const {
 void Resync::Resume(const Welcome& welcome, LinkId link) {
   link_ = link;
   const Welcome previous = std::exchange(welcome_, welcome);
-  welcome_.walk_begin = previous.walk_begin;
+  welcome_.snapshot_begin = previous.snapshot_begin;
   welcome_.target = std::max(previous.target, welcome.target);
   if (exact_at_ != 0) exact_at_ = std::max(exact_at_, welcome_.target);
 }

@@ -340,7 +340,7 @@ void DroppedFiles::Report(const Item& item, const Losses& losses) {
                    source.path.empty() ? "" : "; they are in ", source.path));
   const auto mark_delivered = [flag = item.delivered] { *flag = true; };
   if (options_.listener) {
-    options_.listener({.source = source, .told = mark_delivered});
+    options_.listener({.source = source, .mark_delivered = mark_delivered});
   } else {
     mark_delivered();
   }

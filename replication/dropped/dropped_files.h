@@ -17,7 +17,7 @@
 // Without a directory everything is kept in memory. It takes no more than the
 // log did.
 //
-// Thread-safety: one caller at a time, except for DroppedReport::told.
+// Thread-safety: one caller at a time, except for DroppedReport::mark_delivered.
 // Lifetime: `engine` must outlive this object.
 #ifndef VIGIL_REPLICATION_DROPPED_DROPPED_FILES_H_
 #define VIGIL_REPLICATION_DROPPED_DROPPED_FILES_H_
@@ -47,7 +47,7 @@ inline constexpr char kDroppedMeta[] = "dropped";
 struct DroppedReport {
   DroppedSource source;
   // Call this, from any thread, when the application knows of them.
-  std::function<void()> told;
+  std::function<void()> mark_delivered;
 };
 
 struct DroppedOptions {

@@ -103,7 +103,7 @@ bool Acceptor::HasRoomFor(const std::string& host) {
 }
 
 void Acceptor::Warn(const std::string& line) {
-  if (log_limiter_.Say(line, SystemClock().Mono()))
+  if (log_limiter_.ShouldLog(line, SystemClock().Mono()))
     LogMessage(logger_, LogLevel::kWarning, line);
 }
 

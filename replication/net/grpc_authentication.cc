@@ -122,7 +122,7 @@ class GrpcAuthenticator final : public Authenticator {
     bool logs = false;
     {
       MutexLock lock(mu_);
-      logs = log_limiter_.Say(line, clock_.Mono());
+      logs = log_limiter_.ShouldLog(line, clock_.Mono());
     }
     if (logs) LogMessage(logger_, LogLevel::kWarning, line);
     return {grpc::StatusCode::UNAUTHENTICATED, why};

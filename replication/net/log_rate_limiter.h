@@ -22,7 +22,7 @@ class LogRateLimiter {
   static constexpr size_t kLinesMax = 100;
 
   // Whether to log the line. If so, it counts as logged.
-  bool Say(const std::string& line, MonoTime now) {
+  bool ShouldLog(const std::string& line, MonoTime now) {
     const auto last = logged_at_.find(line);
     if (last != logged_at_.end() && now - last->second < kQuiet) return false;
     if (logged_at_.size() >= kLinesMax) logged_at_.clear();

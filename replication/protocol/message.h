@@ -31,7 +31,7 @@ struct StagedSync {
   Epoch epoch;                // of the master: only it can resume its snapshot
   uint64_t last = 0;          // the end of the staged log
   engine::SnapshotResume at;  // in the snapshot
-  bool walked = false;        // the snapshot is complete; only log is missing
+  bool snapshot_complete = false;  // only log records are missing
 };
 
 struct Hello {
@@ -77,7 +77,7 @@ struct Welcome {
   uint64_t target = 0;   // the master's last index when it had read the Hello
   uint64_t nonce = 0;    // the Hello's
   uint64_t keys = 0;     // full sync: approximate number of entries; 0: unknown
-  engine::SnapshotCursor walk_begin;  // full sync: the first cursor
+  engine::SnapshotCursor snapshot_begin;  // full sync: the first cursor
   uint64_t hash_seed = 0;  // full sync: of the hash that orders the entries
 };
 

@@ -82,14 +82,14 @@ void Write(const StagedSync& from, v1::StagedSync* to) {
   to->set_last(from.last);
   Write(from.at.begin, to->mutable_begin());
   Write(from.at.at, to->mutable_at());
-  to->set_walked(from.walked);
+  to->set_walked(from.snapshot_complete);
 }
 
 StagedSync Read(const v1::StagedSync& from) {
   return {.epoch = FromProto(from.epoch()),
           .last = from.last(),
           .at = {Read(from.begin()), Read(from.at())},
-          .walked = from.walked()};
+          .snapshot_complete = from.walked()};
 }
 
 }  // namespace
@@ -332,7 +332,7 @@ bool ToProto(Message from, v1::FromMaster* to) {
     out->set_rewind(welcome->rewind);
     out->set_keys(welcome->keys);
     out->set_resumed(welcome->resumed);
-    Write(welcome->walk_begin, out->mutable_walk_begin());
+    Write(welcome->snapshot_begin, out->mutable_walk_begin());
     out->set_hash_seed(welcome->hash_seed);
     return true;
   }
@@ -413,7 +413,7 @@ absl::StatusOr<Message> FromProto(v1::FromMaster&& from) {
                      .target = in.target(),
                      .nonce = in.nonce(),
                      .keys = in.keys(),
-                     .walk_begin = Read(in.walk_begin()),
+                     .snapshot_begin = Read(in.walk_begin()),
                      .hash_seed = in.hash_seed()};
     }
     case v1::FromMaster::kRefused:

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "engine/base/time_slice.h"
-#include "replication/stream/feed_cursors.h"
+#include "replication/stream/feed_sources.h"
 
 namespace vigil::replication {
 namespace {

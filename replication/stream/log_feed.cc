@@ -97,7 +97,7 @@ bool LogFeed::SendLittle() {
 bool LogFeed::SendNow(Message message) {
   if (std::holds_alternative<Records>(message)) ++sent_count_;
   if (closed_ || !link_.Send(std::move(message))) return false;
-  cursor_.OnSent(clock_.Mono());
+  source_.OnSent(clock_.Mono());
   return true;
 }
 
@@ -118,10 +118,10 @@ LogFeed::Sent LogFeed::SendNext(bool reports_commit) {
 
 LogFeed::Sent LogFeed::SendSlice(engine::LogSlice slice, bool reports_commit) {
   const size_t bytes = slice.records.size();
-  std::optional<Records> records = cursor_.Advance(
+  std::optional<Records> records = source_.Advance(
       std::move(slice), read_mark(), reports_commit, clock_.Mono());
   if (!records) return Sent::kNothing;
-  next_ = cursor_.next();
+  next_ = source_.next();
   if (!SendNow(*std::move(records))) return Sent::kFailed;
   // A message that is half full counts as full: the next record may be too
   // large for the rest.
@@ -132,8 +132,8 @@ LogFeed::Sent LogFeed::SendSlice(engine::LogSlice slice, bool reports_commit) {
 
 void LogFeed::Begin(const Epoch& epoch, uint64_t from) {
   MutexLock turn(turn_);
-  cursor_.Begin(epoch, from);
-  next_ = cursor_.next();
+  source_.Begin(epoch, from);
+  next_ = source_.next();
 }
 
 bool LogFeed::Send(Message message) {
@@ -143,13 +143,13 @@ bool LogFeed::Send(Message message) {
 
 MonoTime LogFeed::heartbeat_at() {
   MutexLock turn(turn_);
-  return cursor_.heartbeat_at();
+  return source_.heartbeat_at();
 }
 
 bool LogFeed::SendHeartbeatIfDue() {
   MutexLock turn(turn_);
-  return clock_.Mono() < cursor_.heartbeat_at() ||
-         SendNow(cursor_.Heartbeat(read_mark()));
+  return clock_.Mono() < source_.heartbeat_at() ||
+         SendNow(source_.Heartbeat(read_mark()));
 }
 
 bool LogFeed::SendSome(int messages_max) {

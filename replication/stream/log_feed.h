@@ -33,7 +33,7 @@
 #include "engine/base/signal.h"
 #include "engine/engine.h"
 #include "replication/protocol/transport.h"
-#include "replication/stream/feed_cursors.h"
+#include "replication/stream/feed_sources.h"
 
 namespace vigil::replication {
 
@@ -51,7 +51,7 @@ class LogFeed {
         link_(link),
         engine_(engine),
         clock_(clock),
-        cursor_(options.heartbeat, engine, marks) {}
+        source_(options.heartbeat, engine, marks) {}
 
   // --- Any thread.
   // A caller waits for the replicas to get what is now in the log, or in the
@@ -103,7 +103,7 @@ class LogFeed {
   std::atomic<bool> closed_{false};
   std::atomic<bool> others_may_send_{false};
   std::atomic<bool> awaited_{false};
-  std::atomic<uint64_t> next_{0};  // cursor_.next(), for use without the turn
+  std::atomic<uint64_t> next_{0};  // source_.next(), for use without the turn
   std::atomic<uint64_t> held_{0};
   std::atomic<uint64_t> sent_count_{0};  // Records messages sent
   std::atomic<uint64_t> seen_{0};        // and read by the replica
@@ -112,7 +112,7 @@ class LogFeed {
   // Held by the thread that sends. A thread that finds it taken leaves its work
   // to the holder.
   Mutex turn_;
-  LogSource cursor_ ABSL_GUARDED_BY(turn_);
+  LogSource source_ ABSL_GUARDED_BY(turn_);
 
   Mutex read_mu_;
   ReadMark read_ ABSL_GUARDED_BY(read_mu_);

@@ -522,7 +522,7 @@ class OldMaster : public testing::Test {
       const std::vector<std::string> writes = Read(report.source);
       MutexLock lock(mu_);
       reported_.insert(reported_.end(), writes.begin(), writes.end());
-      report.told();
+      report.mark_delivered();
     };
   }
 

@@ -139,7 +139,7 @@ class Telling : public std::enable_shared_from_this<Telling> {
     if (piece.more) {
       executor_.Post([self = shared_from_this()] { self->Tell(0); });
     } else if (error_.ok() || absl::IsDataLoss(error_)) {
-      report_.told();  // the next start would find the same damage
+      report_.mark_delivered();  // the next start would find the same damage
     }
   }
   bool HasNext() {

@@ -107,7 +107,7 @@ TEST(Refusing, AReplicasWordRaisesNoPromise) {
   r.FromUpstream(Refused{.promise = E(7), .why = "no"});
   EXPECT_EQ(r->state().promise, E(2))
       << "b may have been fenced by a failover that came to nothing";
-  EXPECT_TRUE(r->follower().following());
+  EXPECT_TRUE(r->replica().following());
 }
 
 TEST_F(Relaying, ASilentChainedReplicaIsClosed) {

@@ -282,7 +282,7 @@ TEST_F(DivergedReplica, GoesOnWithAFullSyncWhoseStreamBroke) {
   const engine::SnapshotCursor begin{.shard = 3, .position = 5};
   const engine::SnapshotCursor at{.shard = 7, .position = 9};
   Welcome welcome = Full();
-  welcome.walk_begin = begin;
+  welcome.snapshot_begin = begin;
   Receive(welcome);
   Receive(Log(31, 33));
   Receive(Entries{"entries", at, 33});
@@ -298,7 +298,7 @@ TEST_F(DivergedReplica, GoesOnWithAFullSyncWhoseStreamBroke) {
   EXPECT_EQ(dial->hello.staged->last, 33u);
   EXPECT_EQ(dial->hello.staged->at.begin, begin);
   EXPECT_EQ(dial->hello.staged->at.at, at);
-  EXPECT_FALSE(dial->hello.staged->walked);
+  EXPECT_FALSE(dial->hello.staged->snapshot_complete);
 
   welcome.resumed = true;
   welcome.from = 33;
@@ -331,7 +331,7 @@ TEST_F(DivergedReplica, AfterTheSnapshotOnlyTheLogIsMissing) {
   Receive(Full());
   Receive(EntriesEnd{33});
   core.OnLinkClosed("gone", At(2), Cleared());
-  EXPECT_TRUE(Find<Dial>(Tick(1000))->hello.staged->walked);
+  EXPECT_TRUE(Find<Dial>(Tick(1000))->hello.staged->snapshot_complete);
   Welcome welcome = Full();
   welcome.resumed = true;
   Receive(welcome);

@@ -17,7 +17,7 @@ struct TestMaster : TestMember {
     Receive(link, ReplicaAck{E(2), index, index, /*formed=*/true});
   }
   bool Linked(const std::string& name) const {
-    return (*this)->leader()->replicas().at(IdOf(name)).linked;
+    return (*this)->master()->replicas().at(IdOf(name)).linked;
   }
 };
 
@@ -85,7 +85,7 @@ TEST(Promise, IsRaisedByARefusalThatKnowsAHigherOne) {
   ASSERT_TRUE(core.ReplicaOf(E(2), "b"));
   core.FromUpstream(Refused{.promise = E(7), .why = "old"});
   EXPECT_EQ(core.on_disk.promise, E(7));
-  EXPECT_FALSE(core->follower().following());
+  EXPECT_FALSE(core->replica().following());
 }
 
 TEST(Promise, AnotherGroupsHelloDoesNotRaiseIt) {
@@ -187,7 +187,7 @@ TEST(Promotion, OfAnUnformedMemberNeedsAllMembers) {
 
 TEST(Promotion, InMidSyncIsRefusedEvenWithAllMembers) {
   TestReplica core(/*full=*/true);
-  ASSERT_TRUE(core->follower().replacing());
+  ASSERT_TRUE(core->replica().replacing());
   PromoteRequest request = core.RequestFor(E(2));
   request.all_members = true;
   EXPECT_NE(core.Promote(request).find("full sync"), std::string::npos);
@@ -470,7 +470,7 @@ TEST(Following, ABrokenDiskEndsTheStream) {
   TestReplica core;
   core.Step(StorageFailed{});
   EXPECT_NE(Find<CloseLink>(core.actions), nullptr);
-  EXPECT_FALSE(core->follower().following());
+  EXPECT_FALSE(core->replica().following());
 }
 
 // Regression test: "a" has just become a member, but the master died before "a"

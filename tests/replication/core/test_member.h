@@ -94,7 +94,7 @@ class TestMember {
   }
 
   MemberView view() const { return core_.ViewAt(last); }
-  LinkId upstream() const { return core_.follower().link(); }
+  LinkId upstream() const { return core_.replica().link(); }
   const ReplicationCore* operator->() const { return &core_; }
 
   MonoTime now = At(0);

@@ -159,7 +159,7 @@ TEST_F(DroppedFilesTest, AProcessThatDiesAfterItsSwitchTellsAtTheNextStart) {
   ASSERT_EQ(reports_.size(), 2u);
   EXPECT_EQ(reports_[1].source.path, reports_[0].source.path);
   EXPECT_EQ(files_->counters().writes, 6u);
-  reports_[1].told();
+  reports_[1].mark_delivered();
   files_->Tidy();
   Restart();
   EXPECT_EQ(reports_.size(), 2u);
@@ -172,7 +172,7 @@ TEST_F(DroppedFilesTest, WhatAFailedDiskCannotRecordIsToldNowAndAfterTheStart) {
   files_->Settle(group_);  // creates the file, but cannot save its name
   ASSERT_EQ(reports_.size(), 1u);
   EXPECT_EQ(Read(reports_[0].source).size(), 6u);
-  reports_[0].told();
+  reports_[0].mark_delivered();
   files_->Settle(group_);
   EXPECT_EQ(reports_.size(), 1u) << "once in each process";
   disk_->FailWrites(absl::OkStatus());

@@ -9,20 +9,20 @@ constexpr MonoTime kStart{1};
 
 TEST(LogRateLimiter, RepeatsAreAnnouncedOnceAMinuteEvenWhenTheyAlternate) {
   LogRateLimiter lines;
-  EXPECT_TRUE(lines.Say("refused b", kStart));
-  EXPECT_TRUE(lines.Say("refused c", kStart));
-  EXPECT_FALSE(lines.Say("refused b", kStart + absl::Seconds(1)));
-  EXPECT_FALSE(lines.Say("refused c", kStart + absl::Seconds(59)));
-  EXPECT_TRUE(lines.Say("refused b", kStart + absl::Seconds(60)));
+  EXPECT_TRUE(lines.ShouldLog("refused b", kStart));
+  EXPECT_TRUE(lines.ShouldLog("refused c", kStart));
+  EXPECT_FALSE(lines.ShouldLog("refused b", kStart + absl::Seconds(1)));
+  EXPECT_FALSE(lines.ShouldLog("refused c", kStart + absl::Seconds(59)));
+  EXPECT_TRUE(lines.ShouldLog("refused b", kStart + absl::Seconds(60)));
 }
 
 TEST(LogRateLimiter, MemoryIsBounded) {
   LogRateLimiter lines;
-  EXPECT_TRUE(lines.Say("first", kStart));
+  EXPECT_TRUE(lines.ShouldLog("first", kStart));
   for (size_t i = 1; i <= LogRateLimiter::kLinesMax; ++i) {
-    EXPECT_TRUE(lines.Say(std::to_string(i), kStart));
+    EXPECT_TRUE(lines.ShouldLog(std::to_string(i), kStart));
   }
-  EXPECT_TRUE(lines.Say("first", kStart)) << "forgotten with the others";
+  EXPECT_TRUE(lines.ShouldLog("first", kStart)) << "forgotten with the others";
 }
 
 }  // namespace

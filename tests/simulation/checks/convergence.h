@@ -40,7 +40,7 @@ class Convergence {
       const auto& core = process->member().core();
       if (have.last != want.last || !(have.history == want.history) ||
           !core.state().formed ||
-          (process.get() != master && !core.follower().linked())) {
+          (process.get() != master && !core.replica().linked())) {
         return false;
       }
     }

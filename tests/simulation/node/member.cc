@@ -232,7 +232,7 @@ void Member::MaybeInterruptSync() {
     return host_.Crash("in_sync");
   if (world_.profile.breaks_in_syncs && world_.Bad(kSyncBreak)) {
     world_.Fault("broken_sync", host_.name());
-    world_.streams.Break(*this, core().follower().link());
+    world_.streams.Break(*this, core().replica().link());
   }
 }
 

@@ -299,7 +299,7 @@ void Process::OnDropped(const replication::DroppedReport& report) {
       world_.checks.Fail("7: one process told the same write as dropped twice");
     world_.checks.writes.OnDropped(at);
   }
-  Post(kApplicationThinks, report.told);
+  Post(kApplicationThinks, report.mark_delivered);
 }
 
 // --- What the parts tell

@@ -15,7 +15,7 @@
 
 #include "engine/engine.h"
 #include "replication/protocol/options.h"
-#include "replication/stream/feed_cursors.h"
+#include "replication/stream/feed_sources.h"
 #include "replication/stream/links.h"
 #include "tests/simulation/node/host.h"
 #include "tests/simulation/world/streams.h"

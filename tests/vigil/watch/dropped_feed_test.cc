@@ -38,7 +38,8 @@ class DroppedFeed : public testing::Test {
     Executor executor;
     const auto feed = MakeDroppedFeed(
         executor, [&](const DroppedWrites& piece) { call.set_value(piece); });
-    feed({.source = {.path = path}, .told = [this] { off_the_list_ = true; }});
+    feed({.source = {.path = path},
+          .mark_delivered = [this] { off_the_list_ = true; }});
     std::promise<void> idle;
     executor.Post([&] { idle.set_value(); });
     idle.get_future().wait();

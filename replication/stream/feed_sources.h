@@ -3,8 +3,8 @@
 // LogFeed send what they return, and so does the simulation.
 //
 // Thread-compatible. The references given to a constructor must outlive it.
-#ifndef VIGIL_REPLICATION_STREAM_FEED_CURSORS_H_
-#define VIGIL_REPLICATION_STREAM_FEED_CURSORS_H_
+#ifndef VIGIL_REPLICATION_STREAM_FEED_SOURCES_H_
+#define VIGIL_REPLICATION_STREAM_FEED_SOURCES_H_
 
 #include <atomic>
 #include <cstddef>
@@ -88,4 +88,4 @@ class SnapshotSource {
 
 }  // namespace vigil::replication
 
-#endif  // VIGIL_REPLICATION_STREAM_FEED_CURSORS_H_
+#endif  // VIGIL_REPLICATION_STREAM_FEED_SOURCES_H_

@@ -1,4 +1,4 @@
-#include "replication/stream/feed_cursors.h"
+#include "replication/stream/feed_sources.h"
 
 #include <algorithm>
 #include <string>
@@ -41,17 +41,17 @@ std::optional<Records> LogSource::Advance(engine::LogSlice slice,
   return records;
 }
 
-SnapshotSource::SnapshotCursor(engine::Engine& engine, Welcome& welcome,
+SnapshotSource::SnapshotSource(engine::Engine& engine, Welcome& welcome,
                                const StagedSync& staged)
     : engine_(engine),
-      iterator_(engine.NewSnapshotIterator(welcome.resumed ? std::optional(staged.at)
-                                            : std::nullopt)),
-      done_(welcome.resumed && staged.walked) {
+      iterator_(engine.NewSnapshotIterator(
+          welcome.resumed ? std::optional(staged.at) : std::nullopt)),
+      done_(welcome.resumed && staged.snapshot_complete) {
   // Configurations that were recorded after the Welcome was decided come only
   // with the log, so the log must begin no later than that.
   if (!welcome.resumed)
     welcome.from = std::min(iterator_->begin_index(), welcome.target);
-  welcome.walk_begin = iterator_->begin();
+  welcome.snapshot_begin = iterator_->begin();
   welcome.hash_seed = iterator_->hash_seed();
   welcome.keys = engine.status().keys;
 }
