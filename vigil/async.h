@@ -78,7 +78,7 @@ class [[nodiscard]] AsyncOperation {
   void Cancel() const;
 
  private:
-  friend class AsyncWriter;
+  friend class AsyncImpl;
   explicit AsyncOperation(absl::Status status) : status_(std::move(status)) {}
   AsyncOperation(std::weak_ptr<Cancellable> waits, uint64_t number)
       : waits_(std::move(waits)), number_(number) {}

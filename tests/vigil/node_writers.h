@@ -15,7 +15,7 @@
 #include "vigil/admin/live_security.h"
 #include "vigil/forward/forward_server.h"
 #include "vigil/forward/forwarder.h"
-#include "vigil/node/async_writer.h"
+#include "vigil/node/async_impl.h"
 #include "vigil/tasks/executor.h"
 #include "vigil/write/ack_waiter.h"
 #include "vigil/write/writer.h"
@@ -125,7 +125,7 @@ class NodeWriters {
  public:
   const std::shared_ptr<Forwarder> forwarder;
   ForwardServer server;
-  AsyncWriter async;
+  AsyncImpl async;
 };
 
 // Cuts the master of a group of three off from its replicas, and reconnects

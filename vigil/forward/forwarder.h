@@ -1,7 +1,7 @@
 // Forwarder: sends the writes of this node to its master. The shell of
 // ForwardCore.
 //
-//   NodeImpl, AsyncWriter ─▶ Begin ─▶ ForwardCore ─▶ ForwardTransport ─▶ the master
+//   NodeImpl, AsyncImpl ─▶ Begin ─▶ ForwardCore ─▶ ForwardTransport ─▶ the master
 //                                        ▲  │                               │
 //        roles, vigil-forward: the time ─┘  └─ this node's log has it ◀─────┘
 //                                                  └─▶ done

@@ -299,9 +299,8 @@ absl::Status NodeImpl::OpenReplicator() {
                          : made);
             });
       });
-  async_ =
-      std::make_unique<AsyncWriter>(*writer_, forwarder_, reader_, *backups_,
-                                    *security_, member_changes_, acks_);
+  async_ = std::make_unique<AsyncImpl>(*writer_, forwarder_, reader_, *backups_,
+                                       *security_, member_changes_, acks_);
   return absl::OkStatus();
 }
 

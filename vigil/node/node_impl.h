@@ -35,7 +35,7 @@
 #include "vigil/forward/forwarder.h"
 #include "vigil/forward/grpc_forwarding.h"
 #include "vigil/node.h"
-#include "vigil/node/async_writer.h"
+#include "vigil/node/async_impl.h"
 #include "vigil/read/fresh_reader.h"
 #include "vigil/tasks/callback_gate.h"
 #include "vigil/tasks/executor.h"
@@ -214,7 +214,7 @@ class NodeImpl final : public Node {
   std::unique_ptr<Backups> backups_;
   std::shared_ptr<MemberChanges> member_changes_;
   std::shared_ptr<AckWaiter> acks_;
-  std::unique_ptr<AsyncWriter> async_;
+  std::unique_ptr<AsyncImpl> async_;
   std::unique_ptr<sentinel::Transport> sentinel_links_;
   std::unique_ptr<sentinel::Monitor> monitor_;
   std::unique_ptr<replication::Authenticator> door_;

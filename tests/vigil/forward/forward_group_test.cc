@@ -222,7 +222,7 @@ TEST_F(Forwarding, ALostWriteIsAppliedBeforeTheNextOne) {
   Promised<SetResult> older;
   Promised<SetResult> newer;
   const SetOptions options{.timeout = kPatience};
-  AsyncWriter& async = nodes_[1]->async;
+  AsyncImpl& async = nodes_[1]->async;
   EXPECT_TRUE(async.Set("k", "older", options, older.done()).accepted());
   EXPECT_TRUE(async.Set("k", "newer", options, newer.done()).accepted());
   EXPECT_TRUE(older.Get().ok());

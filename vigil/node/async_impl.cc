@@ -1,4 +1,4 @@
-#include "vigil/node/async_writer.h"
+#include "vigil/node/async_impl.h"
 
 #include "absl/status/status.h"
 
@@ -21,9 +21,9 @@ void AsyncOperation::Cancel() const {
 }
 
 template <typename Result>
-AsyncOperation AsyncWriter::Begin(Done<Result> done, absl::Duration timeout,
-                                  absl::FunctionRef<WrittenOr<Result>()> write,
-                                  absl::FunctionRef<Command()> command) {
+AsyncOperation AsyncImpl::Begin(Done<Result> done, absl::Duration timeout,
+                                absl::FunctionRef<WrittenOr<Result>()> write,
+                                absl::FunctionRef<Command()> command) {
   if (absl::Status place = acks_->TakePlace(); !place.ok())
     return AsyncOperation(std::move(place));
   WrittenOr<Result> written = write();
@@ -52,7 +52,7 @@ AsyncOperation AsyncWriter::Begin(Done<Result> done, absl::Duration timeout,
 
 // The answer gives the place back.
 template <typename Result>
-AsyncOperation AsyncWriter::Forward(Command command, Done<Result> done) {
+AsyncOperation AsyncImpl::Forward(Command command, Done<Result> done) {
   const auto answer = [acks = acks_, done = std::move(done)](
                           absl::StatusOr<ForwardReply> reply) {
     acks->Answer(
@@ -67,64 +67,63 @@ AsyncOperation AsyncWriter::Forward(Command command, Done<Result> done) {
   return {forwarder_, number};
 }
 
-AsyncOperation AsyncWriter::Set(std::string_view key, std::string_view value,
-                                const SetOptions& options,
-                                Done<SetResult> done) {
+AsyncOperation AsyncImpl::Set(std::string_view key, std::string_view value,
+                              const SetOptions& options, Done<SetResult> done) {
   return Begin<SetResult>(
       std::move(done), options.timeout,
       [&] { return writer_.Set(key, value, options, AsyncMode()); },
       [&] { return Command::Set(key, value, options); });
 }
 
-AsyncOperation AsyncWriter::Delete(std::string_view key,
-                                   const WriteOptions& options,
-                                   Done<DeleteResult> done) {
+AsyncOperation AsyncImpl::Delete(std::string_view key,
+                                 const WriteOptions& options,
+                                 Done<DeleteResult> done) {
   return Begin<DeleteResult>(
       std::move(done), options.timeout,
       [&] { return writer_.Delete(key, options, AsyncMode()); },
       [&] { return Command::Delete(key, options); });
 }
 
-AsyncOperation AsyncWriter::DeleteMany(
-    const std::vector<std::string_view>& keys, const WriteOptions& options,
-    Done<DeleteManyResult> done) {
+AsyncOperation AsyncImpl::DeleteMany(const std::vector<std::string_view>& keys,
+                                     const WriteOptions& options,
+                                     Done<DeleteManyResult> done) {
   return Begin<DeleteManyResult>(
       std::move(done), options.timeout,
       [&] { return writer_.DeleteMany(keys, options, AsyncMode()); },
       [&] { return Command::DeleteMany(keys, options); });
 }
 
-AsyncOperation AsyncWriter::Increment(std::string_view key, int64_t delta,
-                                      const WriteOptions& options,
-                                      Done<IncrementResult> done) {
+AsyncOperation AsyncImpl::Increment(std::string_view key, int64_t delta,
+                                    const WriteOptions& options,
+                                    Done<IncrementResult> done) {
   return Begin<IncrementResult>(
       std::move(done), options.timeout,
       [&] { return writer_.Increment(key, delta, options, AsyncMode()); },
       [&] { return Command::Increment(key, delta, options); });
 }
 
-AsyncOperation AsyncWriter::IncrementFloat(std::string_view key, double delta,
-                                           const WriteOptions& options,
-                                           Done<IncrementFloatResult> done) {
+AsyncOperation AsyncImpl::IncrementFloat(std::string_view key, double delta,
+                                         const WriteOptions& options,
+                                         Done<IncrementFloatResult> done) {
   return Begin<IncrementFloatResult>(
       std::move(done), options.timeout,
       [&] { return writer_.IncrementFloat(key, delta, options, AsyncMode()); },
       [&] { return Command::IncrementFloat(key, delta, options); });
 }
 
-AsyncOperation AsyncWriter::Append(std::string_view key, std::string_view value,
-                                   const WriteOptions& options,
-                                   Done<SizeResult> done) {
+AsyncOperation AsyncImpl::Append(std::string_view key, std::string_view value,
+                                 const WriteOptions& options,
+                                 Done<SizeResult> done) {
   return Begin<SizeResult>(
       std::move(done), options.timeout,
       [&] { return writer_.Append(key, value, options, AsyncMode()); },
       [&] { return Command::Append(key, value, options); });
 }
 
-AsyncOperation AsyncWriter::SetRange(std::string_view key, uint64_t offset,
-                                     std::string_view value,
-                                     const WriteOptions& options,
-                                     Done<SizeResult> done) {
+AsyncOperation AsyncImpl::SetRange(std::string_view key, uint64_t offset,
+                                   std::string_view value,
+                                   const WriteOptions& options,
+                                   Done<SizeResult> done) {
   return Begin<SizeResult>(
       std::move(done), options.timeout,
       [&] {
@@ -133,88 +132,86 @@ AsyncOperation AsyncWriter::SetRange(std::string_view key, uint64_t offset,
       [&] { return Command::SetRange(key, offset, value, options); });
 }
 
-AsyncOperation AsyncWriter::Rename(std::string_view key,
-                                   std::string_view new_key,
-                                   const RenameOptions& options,
-                                   Done<ChangeResult> done) {
+AsyncOperation AsyncImpl::Rename(std::string_view key, std::string_view new_key,
+                                 const RenameOptions& options,
+                                 Done<ChangeResult> done) {
   return Begin<ChangeResult>(
       std::move(done), options.timeout,
       [&] { return writer_.Rename(key, new_key, options, AsyncMode()); },
       [&] { return Command::Rename(key, new_key, options); });
 }
 
-AsyncOperation AsyncWriter::Expire(std::string_view key, absl::Duration ttl,
-                                   const ExpireOptions& options,
-                                   Done<ChangeResult> done) {
+AsyncOperation AsyncImpl::Expire(std::string_view key, absl::Duration ttl,
+                                 const ExpireOptions& options,
+                                 Done<ChangeResult> done) {
   return Begin<ChangeResult>(
       std::move(done), options.timeout,
       [&] { return writer_.Expire(key, ttl, options, AsyncMode()); },
       [&] { return Command::Expire(key, ttl, options); });
 }
 
-AsyncOperation AsyncWriter::ExpireAt(std::string_view key, absl::Time at,
-                                     const ExpireOptions& options,
-                                     Done<ChangeResult> done) {
+AsyncOperation AsyncImpl::ExpireAt(std::string_view key, absl::Time at,
+                                   const ExpireOptions& options,
+                                   Done<ChangeResult> done) {
   return Begin<ChangeResult>(
       std::move(done), options.timeout,
       [&] { return writer_.ExpireAt(key, at, options, AsyncMode()); },
       [&] { return Command::ExpireAt(key, at, options); });
 }
 
-AsyncOperation AsyncWriter::Persist(std::string_view key,
-                                    const WriteOptions& options,
-                                    Done<ChangeResult> done) {
+AsyncOperation AsyncImpl::Persist(std::string_view key,
+                                  const WriteOptions& options,
+                                  Done<ChangeResult> done) {
   return Begin<ChangeResult>(
       std::move(done), options.timeout,
       [&] { return writer_.Persist(key, options, AsyncMode()); },
       [&] { return Command::Persist(key, options); });
 }
 
-AsyncOperation AsyncWriter::Write(const Batch& batch,
-                                  const WriteOptions& options,
-                                  Done<BatchResult> done) {
+AsyncOperation AsyncImpl::Write(const Batch& batch, const WriteOptions& options,
+                                Done<BatchResult> done) {
   return Begin<BatchResult>(
       std::move(done), options.timeout,
       [&] { return writer_.Write(batch, options, AsyncMode()); },
       [&] { return Command::Write(batch, options); });
 }
 
-AsyncOperation AsyncWriter::FlushDatabase(const WriteOptions& options,
-                                          Done<Receipt> done) {
+AsyncOperation AsyncImpl::FlushDatabase(const WriteOptions& options,
+                                        Done<Receipt> done) {
   return Begin<Receipt>(
       std::move(done), options.timeout,
       [&] { return writer_.FlushDatabase(options, AsyncMode()); },
       [&] { return Command::FlushDatabase(options); });
 }
 
-AsyncOperation AsyncWriter::FlushAll(const WriteOptions& options,
-                                     Done<Receipt> done) {
+AsyncOperation AsyncImpl::FlushAll(const WriteOptions& options,
+                                   Done<Receipt> done) {
   return Begin<Receipt>(
       std::move(done), options.timeout,
       [&] { return writer_.FlushAll(options, AsyncMode()); },
       [&] { return Command::FlushAll(options); });
 }
 
-AsyncOperation AsyncWriter::SwapDatabases(int a, int b,
-                                          const WriteOptions& options,
-                                          Done<Receipt> done) {
+AsyncOperation AsyncImpl::SwapDatabases(int a, int b,
+                                        const WriteOptions& options,
+                                        Done<Receipt> done) {
   return Begin<Receipt>(
       std::move(done), options.timeout,
       [&] { return writer_.SwapDatabases(a, b, options, AsyncMode()); },
       [&] { return Command::SwapDatabases(a, b, options); });
 }
 
-AsyncOperation AsyncWriter::Wait(const Receipt& receipt, Ack ack,
-                                 absl::Duration timeout, Done<Receipt> done) {
+AsyncOperation AsyncImpl::Wait(const Receipt& receipt, Ack ack,
+                               absl::Duration timeout, Done<Receipt> done) {
   return Begin<Receipt>(
       std::move(done), timeout,
       [&] { return writer_.Wait(receipt, ack, timeout); },
       [&] { return Command::Wait(receipt, ack, timeout); });
 }
 
-AsyncOperation AsyncWriter::Read(const Freshness& freshness,
-                                 std::function<void()> read,
-                                 absl::Duration timeout, Done<ReadPoint> done) {
+AsyncOperation AsyncImpl::Read(const Freshness& freshness,
+                               std::function<void()> read,
+                               absl::Duration timeout, Done<ReadPoint> done) {
   if (absl::Status place = acks_->TakePlace(); !place.ok())
     return AsyncOperation(std::move(place));
   const uint64_t number = reader_->Begin(
@@ -229,7 +226,7 @@ AsyncOperation AsyncWriter::Read(const Freshness& freshness,
   return {reader_, number};
 }
 
-std::function<void(const absl::Status&)> AsyncWriter::Telling(
+std::function<void(const absl::Status&)> AsyncImpl::Telling(
     std::function<void(absl::Status)> done) const {
   return [acks = acks_, done = std::move(done)](const absl::Status& made) {
     acks->Answer(
@@ -240,7 +237,7 @@ std::function<void(const absl::Status&)> AsyncWriter::Telling(
   };
 }
 
-AsyncOperation AsyncWriter::Send(
+AsyncOperation AsyncImpl::Send(
     std::function<void(absl::Status)> done,
     absl::FunctionRef<absl::StatusOr<std::shared_ptr<Cancellable>>(
         ExclusiveTask::Done answer)>
@@ -254,16 +251,16 @@ AsyncOperation AsyncWriter::Send(
   return AsyncOperation(absl::OkStatus());
 }
 
-AsyncOperation AsyncWriter::Backup(const std::string& dir,
-                                   const WorkOptions& options,
-                                   std::function<void(absl::Status)> done) {
+AsyncOperation AsyncImpl::Backup(const std::string& dir,
+                                 const WorkOptions& options,
+                                 std::function<void(absl::Status)> done) {
   return Send(std::move(done), [&](ExclusiveTask::Done answer) {
     return backups_.Begin(dir, Limit::In(options.timeout, options.cancel),
                           std::move(answer));
   });
 }
 
-AsyncOperation AsyncWriter::UpdateSecurity(
+AsyncOperation AsyncImpl::UpdateSecurity(
     const SecurityOptions& security, absl::Duration timeout,
     std::function<void(absl::Status)> done) {
   return Send(std::move(done), [&](ExclusiveTask::Done answer) {
@@ -274,36 +271,36 @@ AsyncOperation AsyncWriter::UpdateSecurity(
 
 // --- Members
 
-AsyncOperation AsyncWriter::Change(const replication::ChangeRequest& request,
-                                   absl::Duration timeout,
-                                   std::function<void(absl::Status)> done) {
+AsyncOperation AsyncImpl::Change(const replication::ChangeRequest& request,
+                                 absl::Duration timeout,
+                                 std::function<void(absl::Status)> done) {
   if (absl::Status place = acks_->TakePlace(); !place.ok())
     return AsyncOperation(std::move(place));
   return {changes_,
           changes_->Begin(request, timeout, Telling(std::move(done)))};
 }
 
-AsyncOperation AsyncWriter::AddMember(const std::string& name,
-                                      absl::Duration timeout,
-                                      std::function<void(absl::Status)> done) {
+AsyncOperation AsyncImpl::AddMember(const std::string& name,
+                                    absl::Duration timeout,
+                                    std::function<void(absl::Status)> done) {
   return Change({MembersChange::kAddMember, name, {}}, timeout,
                 std::move(done));
 }
 
-AsyncOperation AsyncWriter::AddReadReplica(
+AsyncOperation AsyncImpl::AddReadReplica(
     const std::string& name, absl::Duration timeout,
     std::function<void(absl::Status)> done) {
   return Change({MembersChange::kAddReader, name, {}}, timeout,
                 std::move(done));
 }
 
-AsyncOperation AsyncWriter::RemoveMember(
-    const std::string& name, absl::Duration timeout,
-    std::function<void(absl::Status)> done) {
+AsyncOperation AsyncImpl::RemoveMember(const std::string& name,
+                                       absl::Duration timeout,
+                                       std::function<void(absl::Status)> done) {
   return Change({MembersChange::kRemove, name, {}}, timeout, std::move(done));
 }
 
-AsyncOperation AsyncWriter::ReplaceMember(
+AsyncOperation AsyncImpl::ReplaceMember(
     const std::string& name, const std::string& newcomer,
     absl::Duration timeout, std::function<void(absl::Status)> done) {
   return Change({MembersChange::kReplace, name, newcomer}, timeout,

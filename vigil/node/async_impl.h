@@ -1,11 +1,11 @@
-// AsyncWriter: implements Async. It applies a write and leaves the wait for the
+// AsyncImpl: implements Async. It applies a write and leaves the wait for the
 // Ack to AckWaiter, or leaves the whole write to the Forwarder if another node
 // is master. Fresh reads, backups, updates of the security options and changes
 // of members also take a place in AckWaiter, and are answered through it.
 //
 // Thread-safe. Lifetime: `writer`, `backups` and `security` must outlive it.
-#ifndef VIGIL_NODE_ASYNC_WRITER_H_
-#define VIGIL_NODE_ASYNC_WRITER_H_
+#ifndef VIGIL_NODE_ASYNC_IMPL_H_
+#define VIGIL_NODE_ASYNC_IMPL_H_
 
 #include <functional>
 #include <memory>
@@ -27,12 +27,12 @@
 
 namespace vigil {
 
-class AsyncWriter final : public Async {
+class AsyncImpl final : public Async {
  public:
-  AsyncWriter(Writer& writer, std::shared_ptr<Forwarder> forwarder,
-              std::shared_ptr<FreshReader> reader, Backups& backups,
-              LiveSecurity& security, std::shared_ptr<MemberChanges> changes,
-              std::shared_ptr<AckWaiter> acks)
+  AsyncImpl(Writer& writer, std::shared_ptr<Forwarder> forwarder,
+            std::shared_ptr<FreshReader> reader, Backups& backups,
+            LiveSecurity& security, std::shared_ptr<MemberChanges> changes,
+            std::shared_ptr<AckWaiter> acks)
       : writer_(writer),
         forwarder_(std::move(forwarder)),
         reader_(std::move(reader)),
@@ -133,4 +133,4 @@ class AsyncWriter final : public Async {
 
 }  // namespace vigil
 
-#endif  // VIGIL_NODE_ASYNC_WRITER_H_
+#endif  // VIGIL_NODE_ASYNC_IMPL_H_
