@@ -16,5 +16,3 @@ vigil_layer(vigil
   PUBLIC absl::status absl::statusor absl::time
   PRIVATE vigil_front_grpc vigil_sentinel_grpc vigil_engine_rocksdb)
 target_compile_definitions(vigil PRIVATE VIGIL_VERSION="${PROJECT_VERSION}")
-# GCC 12 takes NodeImpl's destroying operator delete for a mismatch when it inlines the call.
-target_compile_options(vigil PRIVATE $<$<CXX_COMPILER_ID:GNU>:-Wno-mismatched-new-delete>)

@@ -21,11 +21,10 @@
 #include <cstddef>
 #include <cstdint>
 #include <optional>
-#include <string>
 #include <string_view>
-#include <vector>
 
 #include "absl/time/time.h"
+#include "vigil/command.h"
 #include "vigil/operation.h"
 
 namespace vigil {
@@ -44,72 +43,73 @@ struct BatchSetOptions {
 class Batch {
  public:
   // Chooses the database of the operations that follow; 0 at first.
-  Batch& In(int database);
+  Batch& In(int database) {
+    database_ = database;
+    return *this;
+  }
 
   Batch& Set(std::string_view key, std::string_view value,
-             const BatchSetOptions& options = {});
-  Batch& Delete(std::string_view key);
-  Batch& Increment(std::string_view key, int64_t delta = 1);
-  Batch& IncrementFloat(std::string_view key, double delta);
-  Batch& Append(std::string_view key, std::string_view value);
+             const BatchSetOptions& options = {}) {
+    return Add(Operation::Set(key, value,
+                              {.ttl = options.ttl,
+                               .expires_at = options.expires_at,
+                               .keep_ttl = options.keep_ttl,
+                               .when = options.when,
+                               .if_version = options.if_version}));
+  }
+  Batch& Delete(std::string_view key) { return Add(Operation::Delete(key)); }
+  Batch& Increment(std::string_view key, int64_t delta = 1) {
+    return Add(Operation::Increment(key, delta));
+  }
+  Batch& IncrementFloat(std::string_view key, double delta) {
+    return Add(Operation::IncrementFloat(key, delta));
+  }
+  Batch& Append(std::string_view key, std::string_view value) {
+    return Add(Operation::Append(key, value));
+  }
   Batch& SetRange(std::string_view key, uint64_t offset,
-                  std::string_view value);
+                  std::string_view value) {
+    return Add(Operation::SetRange(key, offset, value));
+  }
   // The batch fails if `key` does not exist.
   Batch& Rename(std::string_view key, std::string_view new_key,
-                bool only_if_absent = false);
-  Batch& Expire(std::string_view key, absl::Time at);
-  Batch& Persist(std::string_view key);
+                bool only_if_absent = false) {
+    return Add(Operation::Rename(key, new_key, only_if_absent));
+  }
+  Batch& Expire(std::string_view key, absl::Time at) {
+    return Add(Operation::ExpireAt(key, at));
+  }
+  Batch& Persist(std::string_view key) { return Add(Operation::Persist(key)); }
 
   // These change nothing, but the batch fails unless the key has this version
   // (0: does not exist), exists, or does not exist. A key that the batch itself
   // has changed before has no version yet.
-  Batch& Check(std::string_view key, uint64_t version);
-  Batch& CheckExists(std::string_view key);
-  Batch& CheckAbsent(std::string_view key);
+  Batch& Check(std::string_view key, uint64_t version) {
+    return Add({.kind = Kind::kCheck, .key = key, .if_version = version});
+  }
+  Batch& CheckExists(std::string_view key) {
+    return Add({.kind = Kind::kCheck, .key = key, .when = When::kIfPresent});
+  }
+  Batch& CheckAbsent(std::string_view key) {
+    return Add({.kind = Kind::kCheck, .key = key, .when = When::kIfAbsent});
+  }
 
   size_t size() const { return operations_.size(); }
 
  private:
-  friend class Writer;
-  friend struct Command;
-  enum class Kind {
-    kSet,
-    kDelete,
-    kExpire,
-    kIncrement,
-    kIncrementFloat,
-    kAppend,
-    kSetRange,
-    kRename,
-    kCheck,
-  };
-  struct Operation {
-    Kind kind;
-    int database;
-    std::string key;
-    std::string value;
-    BatchSetOptions options;
-    int64_t delta = 0;
-    double delta_float = 0;
-    uint64_t offset = 0;
-  };
-  Operation& Add(Kind kind, std::string_view key);
+  friend class Async;
+  friend class WriteCommands;
+  using Operation = internal::Operation;
+  using Kind = Operation::Kind;
+
+  Batch& Add(Operation operation) {
+    operation.database = database_;
+    operations_.Add(operation);
+    return *this;
+  }
 
   int database_ = 0;
-  std::vector<Operation> operations_;
-};
-
-// The result of one operation of a batch.
-struct OperationResult {
-  bool applied = false;  // false: nothing to delete, expire or persist
-  int64_t integer = 0;   // Increment: the value after it
-  double real = 0;       // IncrementFloat: the value after it
-  uint64_t size = 0;     // Append, SetRange: the size of the value after it
-};
-
-struct BatchResult {
-  std::vector<OperationResult> results;  // in the order of the batch
-  Receipt receipt;                       // if nothing changed: the log's end
+  internal::OperationList operations_;
 };
 
 }  // namespace vigil

@@ -1,4 +1,4 @@
-// The options and results of operations on single keys. Plain values.
+// The arguments, options and results of operations on keys. Plain values.
 #ifndef VIGIL_OPERATION_H_
 #define VIGIL_OPERATION_H_
 
@@ -7,6 +7,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "absl/time/time.h"
@@ -169,6 +170,19 @@ struct ChangeResult {
   Receipt receipt;
 };
 
+// The result of one operation of a batch.
+struct OperationResult {
+  bool applied = false;  // false: nothing to delete, expire or persist
+  int64_t integer = 0;   // Increment: the value after it
+  double real = 0;       // IncrementFloat: the value after it
+  uint64_t size = 0;     // Append, SetRange: the size of the value after it
+};
+
+struct BatchResult {
+  std::vector<OperationResult> results;  // in the order of the batch
+  Receipt receipt;                       // if nothing changed: the log's end
+};
+
 // Whether the key's present expiry may be replaced. kAlways: yes. kNever: only
 // if the key never expires so far (Redis' NX). kAlready: only if it has an
 // expiry already (XX). kGreater: only by a later one (GT). kLess: only by an
@@ -206,6 +220,143 @@ struct ScanPage {
   uint64_t cursor = 0;  // for the next call; 0: the scan is complete
 };
 
+// Not part of the API: how the library passes an operation and its result on.
+namespace internal {
+
+// One change to a key, on its own or in a batch. It does not own its bytes.
+struct Operation {
+  // The numbers are sent over the wire, and are those of engine::Mutation.
+  enum class Kind : uint8_t {
+    kSet,
+    kDelete,
+    kExpire,
+    kIncrement,
+    kIncrementFloat,
+    kAppend,
+    kSetRange,
+    kRename,
+    kCheck,
+  };
+  static constexpr Kind kLastKind = Kind::kCheck;
+
+  Kind kind = Kind::kSet;
+  int database = 0;
+  std::string_view key = {};
+  std::string_view value = {};
+  // Expiry and conditions: as in SetOptions and ExpireOptions.
+  absl::Duration ttl = absl::InfiniteDuration();
+  absl::Time expires_at = absl::InfiniteFuture();
+  bool keep_ttl = false;
+  When when = When::kAlways;
+  std::optional<uint64_t> if_version = {};
+  bool return_previous = false;
+  ExpireIf expire_if = ExpireIf::kAlways;
+  int64_t delta = 0;
+  double delta_float = 0;
+  uint64_t offset = 0;
+
+  static Operation Set(std::string_view key, std::string_view value,
+                       const SetOptions& options) {
+    return {.kind = Kind::kSet,
+            .key = key,
+            .value = value,
+            .ttl = options.ttl,
+            .expires_at = options.expires_at,
+            .keep_ttl = options.keep_ttl,
+            .when = options.when,
+            .if_version = options.if_version,
+            .return_previous = options.return_previous};
+  }
+  static Operation Delete(std::string_view key) {
+    return {.kind = Kind::kDelete, .key = key};
+  }
+  static Operation ExpireAt(std::string_view key, absl::Time at,
+                            ExpireIf condition = ExpireIf::kAlways) {
+    return {.kind = Kind::kExpire,
+            .key = key,
+            .expires_at = at,
+            .expire_if = condition};
+  }
+  static Operation Persist(std::string_view key) {
+    return ExpireAt(key, absl::InfiniteFuture());
+  }
+  static Operation Increment(std::string_view key, int64_t delta) {
+    return {.kind = Kind::kIncrement, .key = key, .delta = delta};
+  }
+  static Operation IncrementFloat(std::string_view key, double delta) {
+    return {.kind = Kind::kIncrementFloat, .key = key, .delta_float = delta};
+  }
+  static Operation Append(std::string_view key, std::string_view value) {
+    return {.kind = Kind::kAppend, .key = key, .value = value};
+  }
+  static Operation SetRange(std::string_view key, uint64_t offset,
+                            std::string_view value) {
+    return {
+        .kind = Kind::kSetRange, .key = key, .value = value, .offset = offset};
+  }
+  static Operation Rename(std::string_view key, std::string_view new_key,
+                          bool only_if_absent) {
+    return {.kind = Kind::kRename,
+            .key = key,
+            .value = new_key,
+            .when = only_if_absent ? When::kIfAbsent : When::kAlways};
+  }
+};
+
+// The result of any write.
+struct Outcome {
+  // One for each operation. A single operation that is applied on this node
+  // fills in only `first`, which takes no allocation.
+  std::vector<OperationResult> results = {};
+  OperationResult first = {};
+  std::optional<Value> previous = {};  // of a Set that asked for it
+  Receipt receipt = {};
+
+  // Converts it to the result of a typed call.
+  template <typename Result>
+  Result As() &&;
+};
+
+template <>
+inline SetResult Outcome::As() && {
+  return {first.applied, std::move(previous), receipt};
+}
+template <>
+inline DeleteResult Outcome::As() && {
+  return {first.applied, receipt};
+}
+template <>
+inline DeleteManyResult Outcome::As() && {
+  uint64_t deleted = 0;
+  for (const OperationResult& each : results) deleted += each.applied;
+  return {deleted, receipt};
+}
+template <>
+inline IncrementResult Outcome::As() && {
+  return {first.integer, receipt};
+}
+template <>
+inline IncrementFloatResult Outcome::As() && {
+  return {first.real, receipt};
+}
+template <>
+inline SizeResult Outcome::As() && {
+  return {first.size, receipt};
+}
+template <>
+inline ChangeResult Outcome::As() && {
+  return {first.applied, receipt};
+}
+template <>
+inline BatchResult Outcome::As() && {
+  return {std::move(results), receipt};
+}
+template <>
+inline Receipt Outcome::As() && {
+  return receipt;
+}
+
+}  // namespace internal
 }  // namespace vigil
 
 #endif  // VIGIL_OPERATION_H_

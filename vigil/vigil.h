@@ -16,5 +16,6 @@
 #include "vigil/options.h"         // IWYU pragma: export
 #include "vigil/status.h"          // IWYU pragma: export
 #include "vigil/values.h"          // IWYU pragma: export
+#include "vigil/write_commands.h"  // IWYU pragma: export
 
 #endif  // VIGIL_VIGIL_H_

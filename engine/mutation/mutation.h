@@ -23,6 +23,7 @@
 namespace vigil::engine {
 
 struct Mutation {
+  // In the order of vigil::internal::Operation::Kind.
   enum class Kind : uint8_t {
     kSet,  // to `value`
     kDelete,
@@ -34,6 +35,7 @@ struct Mutation {
     kRename,          // to the key `value`; the conditions are on that key
     kCheck,           // nothing but the conditions
   };
+  static constexpr Kind kLastKind = Kind::kCheck;
   enum class Existence : uint8_t { kAny, kAbsent, kPresent };
   enum class ExpireIf : uint8_t {
     kAlways,

@@ -39,20 +39,25 @@ void TryOne(std::string_view bytes) {
 
 std::vector<std::string> Seeds() {
   const WriteOptions quorum{.ack = Ack::kQuorum, .database = 3};
+  const SetOptions set{
+      .ttl = absl::Seconds(1), .if_version = 4, .return_previous = true};
+  const OperationList deletes = OperationList::Deletes({"a", "b"}, 0);
+  OperationList batch;
+  batch.Add(Operation::Set("a", "1", {}));
+  batch.Add(
+      {.kind = Operation::Kind::kCheck, .key = "b", .when = When::kIfAbsent});
   const Command commands[] = {
-      Command::Set(
-          "k", "v",
-          {.ttl = absl::Seconds(1), .if_version = 4, .return_previous = true}),
-      Command::Increment("n", -1, quorum),
-      Command::IncrementFloat("n", 0.5, quorum),
-      Command::SetRange("k", 7, "v", {}),
-      Command::Rename("k", "l", {.only_if_absent = true}),
+      Command::Of(Operation::Set("k", "v", set), set),
+      Command::Of(Operation::Increment("n", -1), quorum),
+      Command::Of(Operation::IncrementFloat("n", 0.5), quorum),
+      Command::Of(Operation::SetRange("k", 7, "v"), {}),
+      Command::Of(Operation::Rename("k", "l", /*only_if_absent=*/true), {}),
       Command::Expire("k", absl::Minutes(1), {.when = ExpireIf::kLess}),
-      Command::ExpireAt("k", absl::InfinitePast(), {}),
-      Command::DeleteMany({"a", "b"}, {}),
-      Command::Write(Batch().Set("a", "1").CheckAbsent("b"), quorum),
+      Command::Of(Operation::ExpireAt("k", absl::InfinitePast()), {}),
+      Command::Of(Command::Kind::kDeleteMany, {}, &deletes),
+      Command::Of(Command::Kind::kBatch, quorum, &batch),
       Command::SwapDatabases(1, 2, {.ack = Ack::Replicas(2)}),
-      Command::FlushAll({}),
+      Command::Of(Command::Kind::kFlushAll, {}),
       Command::Wait({.epoch = 1, .index = 2}, Ack::kDisk, absl::Seconds(1))};
   std::vector<std::string> seeds;
   for (const Command& command : commands) {
@@ -62,7 +67,7 @@ std::vector<std::string> Seeds() {
                        .sequence = 4,
                        .epoch = {5, {6}},
                        .in_doubt = true,
-                       .command = std::make_shared<Command>(command),
+                       .command = CopyCommand(command),
                        .time_left = absl::Seconds(1)}));
   }
   seeds.push_back(Bytes<v1::ForwardReply>(

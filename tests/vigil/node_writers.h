@@ -13,17 +13,15 @@
 #include "tests/support/fakes/in_process_forwarding.h"
 #include "vigil/admin/backups.h"
 #include "vigil/admin/live_security.h"
-#include "vigil/forward/forward_server.h"
-#include "vigil/forward/forwarder.h"
 #include "vigil/node/async_impl.h"
+#include "vigil/node/command_executor.h"
 #include "vigil/tasks/executor.h"
-#include "vigil/write/ack_waiter.h"
-#include "vigil/write/writer.h"
+#include "vigil/write_commands.h"
 
 namespace vigil {
 
 // Lifetime: the node must outlive it.
-class NodeWriters {
+class NodeWriters final : public WriteCommands {
  public:
   // With `forwarding`, a replica forwards its writes to the master; with null
   // they fail.
@@ -31,100 +29,72 @@ class NodeWriters {
                        const WriterOptions& options = {},
                        InProcessForwarding* forwarding = nullptr)
       : node_(node),
-        forwarding_(forwarding),
-        writer(*node.engine, *node.replicator, clock_, options,
-               [] { return absl::FailedPreconditionError("not the master"); }),
-        acks(std::make_shared<AckWaiter>([this] { return writer.progress(); },
-                                         node.engine->durable(), executor_,
-                                         clock_, /*places=*/1000)),
+        network_(forwarding == nullptr ? nowhere_ : *forwarding),
+        transport_(network_.From(node.address)),
+        commands(
+            {*node.engine, *node.replicator, *transport_, executor_, clock_,
+             [] { return absl::FailedPreconditionError("not the master"); }},
+            {.writer = options,
+             .forwarder = {.enabled = forwarding != nullptr,
+                           .session = {1, static_cast<uint64_t>(node.name[0])}},
+             .async_operations_max = 1000}),
         backups([&node](const std::string& dir, const Limit& limit) {
           return node.engine->Backup(dir, {}, limit);
         }),
         security(*LiveSecurity::Make({}, clock_, {})),
         reader(std::make_shared<FreshReader>(*node.engine, *node.replicator,
                                              executor_, clock_)),
-        port_((forwarding == nullptr ? nowhere_ : *forwarding)
-                  .From(node.address)),
-        forwarder(std::make_shared<Forwarder>(
-            ForwarderOptions{
-                .enabled = forwarding != nullptr,
-                .session = {1, static_cast<uint64_t>(node.name[0])}},
-            *port_,
-            [&node](const Receipt& receipt, MonoTime deadline,
-                    std::function<void()> then) {
-              node.replicator->AskRecord(
-                  receipt.epoch, receipt.index, deadline,
-                  [then = std::move(then)](const auto&) { then(); });
-            },
-            clock_)),
-        server(*node.engine, *node.replicator, writer, clock_, /*places=*/1000),
-        async(writer, forwarder, reader, backups, *security,
-              /*changes=*/nullptr, acks) {
-    node.on_log = [this] {
-      acks->Moved();
-      server.Moved();
-    };
-    if (forwarding_ == nullptr) return;
-    forwarding_->Listen(node.address, server);
+        async(commands, reader, backups, *security, /*changes=*/nullptr) {
+    node.on_log = [this] { commands.OnCommitMoved(); };
+    network_.Listen(node.address, server());
+    if (forwarding == nullptr) return;
     node.on_role = [this] { TakeRole(); };
     TakeRole();
   }
-  ~NodeWriters() {
+  ~NodeWriters() override {
     node_.on_role = nullptr;
     backups.Stop();
     security->Stop();
-    forwarder->Stop();
+    forwarder().Stop();
     reader->Stop();
-    acks->Stop();
-    if (forwarding_ != nullptr) forwarding_->Unlisten(node_.address);
-    server.Stop();
-    port_->Close();
+    commands.acks()->Stop();
+    network_.Unlisten(node_.address);
+    server().Stop();
+    transport_->Close();
     node_.replicator->Stop();
     executor_.Stop();
   }
 
-  // Like Node::Increment: applies the write here, or forwards it to the master.
-  absl::StatusOr<IncrementResult> Increment(const std::string& key,
-                                            const WriteOptions& options) {
-    auto written = writer.Increment(key, 1, options, OnFull::kAwait);
-    if (forwarder->Takes(written.status(), options.timeout)) {
-      return forwarder->Await<IncrementResult>(
-          Command::Increment(key, 1, options));
-    }
-    return writer.Await(std::move(written));
-  }
-  template <typename Result>
-  absl::StatusOr<Result> Forward(Command command) {
-    return forwarder->Await<Result>(std::move(command));
+  Forwarder& forwarder() { return commands.forwarder(); }
+  ForwardServer& server() { return commands.server(); }
+  UnreplicatedStatus unreplicated() const {
+    return commands.admission().unreplicated();
   }
 
  private:
+  absl::StatusOr<Outcome> Execute(const Command& command) override {
+    return commands.Execute(command);
+  }
   void TakeRole() {
     const replication::ReplicatorStatus status = node_.status();
-    if (status.master_address.empty()) return forwarder->SetRoute(std::nullopt);
-    forwarder->SetRoute(ForwardRoute{.epoch = status.view.epoch,
-                                     .address = status.master_address});
+    if (status.master_address.empty())
+      return forwarder().SetRoute(std::nullopt);
+    forwarder().SetRoute(ForwardRoute{.epoch = status.view.epoch,
+                                      .address = status.master_address});
   }
 
   replication::EngineGroup::Node& node_;
-  InProcessForwarding* const forwarding_;
   InProcessForwarding nowhere_;
+  InProcessForwarding& network_;
+  const std::unique_ptr<ForwardTransport> transport_;
   const SystemClock clock_;
   Executor executor_;
 
  public:
-  Writer writer;
-  const std::shared_ptr<AckWaiter> acks;
+  CommandExecutor commands;
   Backups backups;
   const std::unique_ptr<LiveSecurity> security;
   const std::shared_ptr<FreshReader> reader;
-
- private:
-  const std::unique_ptr<ForwardTransport> port_;
-
- public:
-  const std::shared_ptr<Forwarder> forwarder;
-  ForwardServer server;
   AsyncImpl async;
 };
 

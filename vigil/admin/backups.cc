@@ -3,7 +3,24 @@
 #include <filesystem>
 #include <system_error>
 
+#include "replication/identity.h"
+
 namespace vigil {
+
+absl::Status BackUpEngine(engine::Engine& engine, const std::string& dir,
+                          const Limit& limit) {
+  const auto labels = replication::BackupLabels(engine);
+  if (!labels.ok()) return labels.status();
+  if (absl::Status s = engine.Backup(dir, *labels, limit); !s.ok()) return s;
+  const auto after = replication::BackupLabels(engine);
+  if (!after.ok()) return after.status();
+  if (*after == *labels) return absl::OkStatus();
+  // The labels may not describe the log that was copied.
+  std::error_code ignored;
+  std::filesystem::remove_all(dir, ignored);
+  return absl::AbortedError(
+      "this node's epoch or role changed while the backup was made; try again");
+}
 
 ExclusiveTask::Task Backups::TaskOf(const std::string& dir) const {
   return {.work = [this, dir](const Limit& until) { return make_(dir, until); },

@@ -15,9 +15,15 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "engine/base/limit.h"
+#include "engine/engine.h"
 #include "vigil/tasks/exclusive_task.h"
 
 namespace vigil {
+
+// Copies the data and their labels to `dir`, or leaves nothing there. Errors: as
+// Node::Backup.
+absl::Status BackUpEngine(engine::Engine& engine, const std::string& dir,
+                          const Limit& limit);
 
 class Backups {
  public:

@@ -1,15 +1,7 @@
-// ForwardServer: applies forwarded writes on the master, each of them once,
-// however many copies arrive.
+// ForwardServer: serves forwarded writes on the master. It is the shell of
+// ForwardedAttempt, which applies each of them once, however many copies arrive.
 //
-//   Serve ─▶ master of that epoch? ─▶ Run(command, Writer, note) ─▶ AckWaiter ─▶ answer
-//                                        │ the slot's entry (forwarded_attempt.h)
-//                                        └ has it already ─▶ its outcome, when its Ack is
-//                                                            reached
-//
-// A copy is applied only in the epoch for which it was sent, and only if the
-// write gate has stayed open since that epoch was checked. So a late copy does
-// nothing: in its own epoch it finds the entry of the decision, and after that
-// epoch it is refused.
+//   Serve ─▶ ForwardedAttempt ─▶ AckWaiter ─▶ answer
 //
 // Thread-safety: thread-safe. Serve() does not wait for the disk or for other
 // members.
@@ -20,7 +12,6 @@
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
-#include <memory>
 
 #include "engine/base/clock.h"
 #include "engine/base/mutex.h"
@@ -58,18 +49,6 @@ class ForwardServer final : public ForwardHandler {
   }
 
  private:
-  struct Copy {
-    Answer answer;
-    ForwardedAttempt served;
-  };
-  WrittenOr<Receipt> Do(const ForwardRequest& request,
-                        ForwardedAttempt& served);
-  WrittenOr<Receipt> DoWait(const ForwardRequest& request,
-                            ForwardedAttempt& served);
-  WrittenOr<Receipt> Rejoin(const ForwardRequest& request, uint64_t index,
-                            ForwardedAttempt& served);
-
-  engine::Engine& engine_;
   replication::Replicator& replicator_;
   Writer& writer_;
   const Clock& clock_;

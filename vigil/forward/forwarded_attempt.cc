@@ -34,8 +34,57 @@ bool ChangedAny(absl::Span<const engine::MutationResult> results) {
 
 }  // namespace
 
-engine::DedupEntry ForwardedAttempt::NoteOf(const ForwardRequest& request,
-                                            uint64_t gate, WallTime now) {
+std::optional<Written> ForwardedAttempt::Apply(
+    const ForwardRequest& request, Writer& writer, WallTime now,
+    absl::FunctionRef<bool()> register_session) {
+  // Read before the epoch, so that it is never the gate of a later epoch.
+  const uint64_t gate = writer.gate();
+  if (!request.epoch || writer.master_epoch() != request.epoch)
+    return std::nullopt;  // the reply says kNotMaster
+  Command command = *request.command;
+  command.timeout = request.time_left;
+  if (command.kind == Command::Kind::kWait)
+    return ApplyWait(command, request.epoch, writer);
+  if (!register_session()) {
+    return Refuse(absl::ResourceExhaustedError(
+        "too many nodes have forwarded writes in the last hour; "
+        "nothing was applied"));
+  }
+  engine::DedupEntry dedup = DedupEntryOf(request, gate, now);
+  absl::StatusOr<Written> written = writer.Apply(command, {.dedup = &dedup});
+  if (written.ok()) return *std::move(written);
+  const uint64_t decided =
+      FindDecision(request.sequence, written.status(), dedup.index);
+  if (decided == 0) return std::nullopt;
+  written = writer.Rejoin(decided, command.ack, command.timeout);
+  if (!written.ok()) return Refuse(written.status());
+  // In another epoch this may be another log.
+  if (written->ack.epoch != request.epoch)
+    return Refuse(
+        absl::FailedPreconditionError("not the master of that epoch"));
+  written->ack.applied = changed_;
+  return *std::move(written);
+}
+
+std::optional<Written> ForwardedAttempt::ApplyWait(const Command& command,
+                                                   const Epoch& epoch,
+                                                   Writer& writer) {
+  reply.outcome = EncodeOutcome({});
+  absl::StatusOr<Written> written = writer.Apply(command, {});
+  if (written.ok()) return *std::move(written);
+  Refuse(written.status());
+  // Only a node that is still master, and of a later epoch than the receipt's,
+  // can say that the write is lost.
+  if (command.receipt.epoch > epoch.number || writer.master_epoch() != epoch) {
+    reply.kind = Kind::kNotMaster;
+  } else if (command.receipt.epoch < epoch.number) {
+    reply.kind = Kind::kDone;
+  }
+  return std::nullopt;
+}
+
+engine::DedupEntry ForwardedAttempt::DedupEntryOf(const ForwardRequest& request,
+                                                  uint64_t gate, WallTime now) {
   const uint64_t sequence = request.sequence;
   return {
       .key = SessionKey(request.session, request.slot),
@@ -76,15 +125,19 @@ engine::DedupEntry ForwardedAttempt::NoteOf(const ForwardRequest& request,
       .index = 0};
 }
 
-uint64_t ForwardedAttempt::Evaluate(uint64_t sequence, absl::Status error,
-                                    uint64_t noted) {
+// For a write that has failed with `error`. Returns the record that has the
+// decision; 0: there is none, and the reply is complete. Even an error waits for
+// the Ack of that record, because a failover could promote a node that has
+// applied another copy.
+uint64_t ForwardedAttempt::FindDecision(uint64_t sequence, absl::Status error,
+                                        uint64_t recorded_at) {
   if (found_) return Recall(sequence);
-  if (noted == 0) {
+  if (recorded_at == 0) {
     Refuse(std::move(error));
   } else {
     verdict_ = std::move(error);
   }
-  return noted;
+  return recorded_at;
 }
 
 // The write was decided before, and that decision counts.
@@ -109,9 +162,10 @@ uint64_t ForwardedAttempt::Recall(uint64_t sequence) {
   return found_at_;
 }
 
-void ForwardedAttempt::Refuse(absl::Status why) {
+std::nullopt_t ForwardedAttempt::Refuse(absl::Status why) {
   reply.kind = KindOf(why);
   reply.status = std::move(why);
+  return std::nullopt;
 }
 
 void ForwardedAttempt::Complete(const absl::StatusOr<Receipt>& receipt) {

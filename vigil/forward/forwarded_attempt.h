@@ -1,13 +1,18 @@
 // ForwardedAttempt: one copy of a forwarded write, as its master decides it. It
-// recognises a write that was decided before, by the note that was stored with
-// it (write_session.h), and makes the reply.
+// recognises a write that was decided before, by the dedup entry that was stored
+// with it (write_session.h), and makes the reply.
 //
-//   NoteOf ─▶ the engine applies the write ─ OK ─────────────────────▶ Complete
-//                │ an error                                            ▲
-//                └▶ Evaluate ─ decided, now or before: in this record ─ its Ack
-//                     └ not decided: the reply is complete
+//   Apply ─▶ master of that epoch? ─▶ Writer, with the entry ─ OK ─┬─▶ its Ack ─▶ Complete
+//                                       │ an error                 │
+//                                       ├ decided, now or before ──┘
+//                                       └ not decided: the reply is complete
 //
-// Pure. Thread-compatible.
+// A copy is applied only in the epoch for which it was sent, and only if the
+// write gate has stayed open since that epoch was checked. So a late copy does
+// nothing: in its own epoch it finds the entry of the decision, and after that
+// epoch it is refused.
+//
+// Thread-compatible. It has no thread or lock, and never blocks.
 #ifndef VIGIL_FORWARD_FORWARDED_ATTEMPT_H_
 #define VIGIL_FORWARD_FORWARDED_ATTEMPT_H_
 
@@ -15,41 +20,41 @@
 #include <optional>
 #include <vector>
 
+#include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "engine/base/clock.h"
 #include "engine/mutation/dedup_entry.h"
 #include "vigil/forward/forward_message.h"
 #include "vigil/forward/write_session.h"
+#include "vigil/write/writer.h"
 
 namespace vigil {
 
 class ForwardedAttempt {
  public:
-  // Returns the note to be stored with the write. With it, the engine refuses a
-  // write that was decided before. `gate`: see DedupEntry::gate. `now`: the master's
-  // wall clock. Lifetime: this object must outlive the note.
-  engine::DedupEntry NoteOf(const ForwardRequest& request, uint64_t gate,
-                            WallTime now);
-
-  // Call this if the write has failed with `error`. `noted`: DedupEntry::index.
-  // Returns the record that has the decision: the reply must wait for its Ack.
-  // Even an error waits, because a failover could promote a node that has
-  // applied another copy. 0: the reply is complete.
-  uint64_t Evaluate(uint64_t sequence, absl::Status error, uint64_t noted);
-
-  // Each completes the reply. Refuse: this copy did nothing, because of `why`.
-  // Complete: the wait for the Ack has ended like this.
-  void Refuse(absl::Status why);
+  // Returns the write whose Ack the reply must wait for; nullopt: the reply is
+  // complete. `now`: the master's wall clock. `register_session` returns false
+  // if there are too many sessions.
+  std::optional<Written> Apply(const ForwardRequest& request, Writer& writer,
+                               WallTime now,
+                               absl::FunctionRef<bool()> register_session);
+  // Completes the reply, when the wait for the Ack has ended like this.
   void Complete(const absl::StatusOr<Receipt>& receipt);
-
-  // False: the write found nothing to change.
-  bool changed() const { return changed_; }
 
   ForwardReply reply;
 
  private:
+  std::optional<Written> ApplyWait(const Command& command, const Epoch& epoch,
+                                   Writer& writer);
+  // With this entry, the engine refuses a write that was decided before.
+  engine::DedupEntry DedupEntryOf(const ForwardRequest& request, uint64_t gate,
+                                  WallTime now);
+  uint64_t FindDecision(uint64_t sequence, absl::Status error,
+                        uint64_t recorded_at);
   uint64_t Recall(uint64_t sequence);
+  // Completes the reply: this copy did nothing, because of `why`.
+  std::nullopt_t Refuse(absl::Status why);
 
   // The entry of the slot, if it belongs to this write or to a later one.
   std::optional<SessionEntry> found_;
@@ -57,7 +62,7 @@ class ForwardedAttempt {
   std::vector<uint64_t> done_again_;  // for the new entry of the slot
   // The answer, once the record has reached the Ack.
   absl::Status verdict_;
-  bool changed_ = true;
+  bool changed_ = true;  // false: the write found nothing to change
 };
 
 }  // namespace vigil

@@ -1,5 +1,6 @@
 #include "vigil/forward/forwarder.h"
 
+#include <future>
 #include <variant>
 
 #include "absl/strings/str_cat.h"
@@ -9,6 +10,13 @@ namespace {
 
 // How many actions a caller carries out at most; they may be those of others.
 constexpr size_t kActionsMax = 64;
+
+absl::StatusOr<Outcome> OutcomeOf(const absl::StatusOr<ForwardReply>& reply) {
+  if (!reply.ok()) return reply.status();
+  absl::StatusOr<Outcome> outcome = DecodeOutcome(reply->outcome);
+  if (outcome.ok()) outcome->receipt = reply->receipt;
+  return outcome;
+}
 
 }  // namespace
 
@@ -30,8 +38,17 @@ void Forwarder::SetRoute(std::optional<ForwardRoute> route) {
   changed_.NotifyAll();
 }
 
-uint64_t Forwarder::Begin(Command command, bool await_room, Done done) {
-  const size_t bytes = command.bytes();
+absl::StatusOr<Outcome> Forwarder::Await(const Command& command) {
+  // Shared: set_value() may still be running when get() has returned.
+  const auto promise =
+      std::make_shared<std::promise<absl::StatusOr<Outcome>>>();
+  Begin(command, OnFull::kWait,
+        [promise](auto outcome) { promise->set_value(std::move(outcome)); });
+  return promise->get_future().get();
+}
+
+uint64_t Forwarder::Begin(const Command& command, OnFull on_full, Done done) {
+  const size_t bytes = BytesOf(command);
   if (bytes > options_.command_bytes_max) {
     done(absl::InvalidArgumentError(absl::StrCat(
         "the write has ", bytes,
@@ -40,13 +57,13 @@ uint64_t Forwarder::Begin(Command command, bool await_room, Done done) {
   }
   absl::StatusOr<uint64_t> number =
       absl::CancelledError("the node is being destroyed; nothing was applied");
-  const absl::Duration timeout = command.timeout;
-  auto shared = std::make_shared<const Command>(std::move(command));
+  std::shared_ptr<const Command> copy = CopyCommand(command);
   Step([&](MonoTime now) ABSL_NO_THREAD_SAFETY_ANALYSIS {
     if (stopped_) return;
-    number = core_.Begin(now + timeout, await_room, bytes, now);
+    number = core_.Begin(now + command.timeout, on_full == OnFull::kWait, bytes,
+                         now);
     if (number.ok())
-      pending_.emplace(*number, Pending{std::move(shared), std::move(done)});
+      pending_.emplace(*number, Pending{std::move(copy), std::move(done)});
   });
   if (number.ok()) return *number;
   done(std::move(number).status());
@@ -165,7 +182,7 @@ void Forwarder::Execute(ForwardCore::Finish& finish) {
     done = std::move(it->second.done);
     pending_.erase(it);
   }
-  done(std::move(finish.result));
+  done(OutcomeOf(finish.result));
 }
 
 void Forwarder::Execute(ForwardCore::KeepOnly& keep) {

@@ -1,7 +1,7 @@
 // Forwarder: sends the writes of this node to its master. The shell of
 // ForwardCore.
 //
-//   NodeImpl, AsyncImpl ─▶ Begin ─▶ ForwardCore ─▶ ForwardTransport ─▶ the master
+//         CommandExecutor ─▶ Begin ─▶ ForwardCore ─▶ ForwardTransport ─▶ the master
 //                                        ▲  │                               │
 //        roles, vigil-forward: the time ─┘  └─ this node's log has it ◀─────┘
 //                                                  └─▶ done
@@ -25,7 +25,6 @@
 #include <cstdint>
 #include <deque>
 #include <functional>
-#include <future>
 #include <memory>
 #include <optional>
 #include <string>
@@ -44,6 +43,7 @@
 #include "vigil/tasks/cancellable.h"
 #include "vigil/write/command.h"
 #include "vigil/write/outcome.h"
+#include "vigil/write/write_admission.h"
 
 namespace vigil {
 
@@ -57,7 +57,7 @@ struct ForwarderOptions {
 
 class Forwarder final : public Cancellable {
  public:
-  using Done = std::function<void(absl::StatusOr<ForwardReply>)>;
+  using Done = std::function<void(absl::StatusOr<Outcome>)>;
   // Calls `then`, at most once, when this node's log has the record or never
   // will, or at the deadline.
   using AwaitRecord = std::function<void(const Receipt&, MonoTime deadline,
@@ -77,19 +77,11 @@ class Forwarder final : public Cancellable {
   void SetRoute(std::optional<ForwardRoute> route);
 
   // Sends the command and waits for the result, no longer than its timeout.
-  template <typename Result>
-  absl::StatusOr<Result> Await(Command command) {
-    // Shared: set_value() may still be running when get() has returned.
-    const auto told =
-        std::make_shared<std::promise<absl::StatusOr<ForwardReply>>>();
-    Begin(std::move(command), /*await_room=*/true,
-          [told](auto result) { told->set_value(std::move(result)); });
-    return ToResult<Result>(told->get_future().get());
-  }
-  // Sends the command. `done` is called exactly once, perhaps before this
+  absl::StatusOr<Outcome> Await(const Command& command);
+  // Sends a copy of the command. `done` is called exactly once, perhaps before this
   // returns. Returns the number for Cancel(). REQUIRES: the caller bounds the
   // number of writes under way.
-  uint64_t Begin(Command command, bool await_room, Done done);
+  uint64_t Begin(const Command& command, OnFull on_full, Done done);
   void Cancel(uint64_t write) override;
   // Answers kCancelled to the writes that wait, and to all that begin later.
   // Idempotent.
@@ -98,17 +90,6 @@ class Forwarder final : public Cancellable {
   ForwardCounters counters() const;
   // The size of the writes that are being forwarded.
   size_t bytes() const;
-
-  template <typename Result>
-  static absl::StatusOr<Result> ToResult(absl::StatusOr<ForwardReply> reply) {
-    if (!reply.ok()) return std::move(reply).status();
-    absl::StatusOr<Outcome> outcome = DecodeOutcome(reply->outcome);
-    if (!outcome.ok()) return std::move(outcome).status();
-    Result result{};
-    FromOutcome(*std::move(outcome), result);
-    ReceiptIn(result) = reply->receipt;
-    return result;
-  }
 
  private:
   struct Pending {

@@ -26,7 +26,7 @@ class SessionTable {
   explicit SessionTable(size_t max = kSessionsMax) : max_(max) {}
 
   // Returns false if there are too many other sessions.
-  bool Admit(const SessionId& session, MonoTime now) {
+  bool Register(const SessionId& session, MonoTime now) {
     const auto known = heard_.find(session);
     if (known != heard_.end()) {
       known->second = now;

@@ -45,37 +45,35 @@ absl::Time FromMilliseconds(int64_t from) {
   return from == INT64_MIN ? absl::InfinitePast() : absl::FromUnixMillis(from);
 }
 
-void ToProto(const Command::Operation& from, v1::WriteOperation* to) {
+void ToProto(const Operation& from, v1::WriteOperation* to) {
   to->set_kind(static_cast<uint32_t>(from.kind));
   to->set_database(ToDatabase(from.database));
-  to->set_key(from.key);
-  to->set_value(from.value);
-  const BatchSetOptions& options = from.options;
-  to->set_ttl(ToNanoseconds(options.ttl));
-  if (options.expires_at != absl::InfiniteFuture())
-    to->set_expires_at(ToMilliseconds(options.expires_at));
-  to->set_keep_ttl(options.keep_ttl);
-  to->set_when(static_cast<uint32_t>(options.when));
-  if (options.if_version) to->set_if_version(*options.if_version);
+  to->mutable_key()->assign(from.key);
+  to->mutable_value()->assign(from.value);
+  to->set_ttl(ToNanoseconds(from.ttl));
+  if (from.expires_at != absl::InfiniteFuture())
+    to->set_expires_at(ToMilliseconds(from.expires_at));
+  to->set_keep_ttl(from.keep_ttl);
+  to->set_when(static_cast<uint32_t>(from.when));
+  if (from.if_version) to->set_if_version(*from.if_version);
   to->set_delta(from.delta);
   to->set_delta_float(from.delta_float);
   to->set_offset(from.offset);
 }
 
-bool FromProto(v1::WriteOperation&& from, Command::Operation& to) {
+// All but the key and the value.
+bool FromProto(const v1::WriteOperation& from, Operation& to) {
   to.database = FromDatabase(from.database());
-  to.key = std::move(*from.mutable_key());
-  to.value = std::move(*from.mutable_value());
-  to.options.ttl = FromNanoseconds(from.ttl());
+  to.ttl = FromNanoseconds(from.ttl());
   if (from.has_expires_at())
-    to.options.expires_at = FromMilliseconds(from.expires_at());
-  to.options.keep_ttl = from.keep_ttl();
-  if (from.has_if_version()) to.options.if_version = from.if_version();
+    to.expires_at = FromMilliseconds(from.expires_at());
+  to.keep_ttl = from.keep_ttl();
+  if (from.has_if_version()) to.if_version = from.if_version();
   to.delta = from.delta();
   to.delta_float = from.delta_float();
   to.offset = from.offset();
-  return Read(from.kind(), Command::OperationKind::kCheck, to.kind) &&
-         Read(from.when(), When::kIfPresent, to.options.when);
+  return Read(from.kind(), Operation::kLastKind, to.kind) &&
+         Read(from.when(), When::kIfPresent, to.when);
 }
 
 void ToProto(const Receipt& from, v1::Receipt* to) {
@@ -97,33 +95,40 @@ void ToProto(const Command& from, v1::WriteCommand* to) {
   to->set_ack_level(static_cast<uint32_t>(from.ack.level));
   to->set_ack_replicas(from.ack.replicas);
   to->set_database(ToDatabase(from.database));
-  for (const Command::Operation& each : from.operations)
+  ForEachOperation(from, [to](const Operation& each) {
     ToProto(each, to->add_operations());
-  to->set_return_previous(from.return_previous);
-  to->set_expire_if(static_cast<uint32_t>(from.expire_if));
+  });
+  to->set_return_previous(from.operation.return_previous);
+  to->set_expire_if(static_cast<uint32_t>(from.operation.expire_if));
   to->set_ttl(ToNanoseconds(from.ttl));
   to->set_other_database(ToDatabase(from.other_database));
   ToProto(from.receipt, to->mutable_receipt());
 }
 
-bool FromProto(v1::WriteCommand&& from, Command& to) {
-  bool good = Read(from.kind(), Command::Kind::kWait, to.kind) &&
-              from.kind() != 0 &&
-              Read(from.ack_level(), Ack::kQuorumDurable, to.ack.level) &&
-              Read(from.expire_if(), ExpireIf::kLess, to.expire_if) &&
-              FromProto(from.receipt(), to.receipt);
+// Null: not a valid command.
+std::shared_ptr<const Command> CommandFromProto(v1::WriteCommand&& from) {
+  Command to;
+  // On the wire, these two options of a single operation are in the command.
+  Operation defaults{.return_previous = from.return_previous()};
+  if (!Read(from.kind(), Command::Kind::kWait, to.kind) || from.kind() == 0 ||
+      !Read(from.ack_level(), Ack::kQuorumDurable, to.ack.level) ||
+      !Read(from.expire_if(), ExpireIf::kLess, defaults.expire_if) ||
+      !FromProto(from.receipt(), to.receipt)) {
+    return nullptr;
+  }
+  if (!to.has_one_operation()) defaults = {};
   to.ack.replicas = from.ack_replicas();
   to.database = FromDatabase(from.database());
-  to.return_previous = from.return_previous();
   to.ttl = FromNanoseconds(from.ttl());
   to.other_database = FromDatabase(from.other_database());
-  to.operations.resize(static_cast<size_t>(from.operations_size()));
-  for (int i = 0; i < from.operations_size(); ++i) {
-    good = FromProto(std::move(*from.mutable_operations(i)),
-                     to.operations[static_cast<size_t>(i)]) &&
-           good;
+  OperationList operations;
+  for (v1::WriteOperation& each : *from.mutable_operations()) {
+    Operation operation = defaults;
+    if (!FromProto(each, operation)) return nullptr;
+    operations.Add(operation, std::move(*each.mutable_key()),
+                   std::move(*each.mutable_value()));
   }
-  return good;
+  return OwningCommand(to, std::move(operations));
 }
 
 }  // namespace
@@ -140,11 +145,9 @@ void ToProto(const ForwardRequest& from, v1::ForwardRequest* to) {
 }
 
 absl::StatusOr<ForwardRequest> FromProto(v1::ForwardRequest&& from) {
-  auto command = std::make_shared<Command>();
-  if (!FromProto(std::move(*from.mutable_command()), *command) ||
-      from.slot() >= kSessionSlots || from.sequence() == 0) {
+  auto command = CommandFromProto(std::move(*from.mutable_command()));
+  if (!command || from.slot() >= kSessionSlots || from.sequence() == 0)
     return Foreign();
-  }
   ForwardRequest to;
   to.session = {from.session_high(), from.session_low()};
   to.slot = from.slot();

@@ -21,6 +21,7 @@
 #include <cstdint>
 #include <functional>
 #include <optional>
+#include <utility>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -58,6 +59,16 @@ class AckWaiter final : public Cancellable {
   // number for Cancel().
   void Answer(Done done, absl::StatusOr<Receipt> result);
   uint64_t Await(PendingAck ack, MonoTime deadline, Done done);
+  // As Answer(), for a result of any type. `done` may be empty.
+  template <typename Callback, typename Result>
+  void AnswerWith(Callback done, Result result) {
+    Answer(
+        [done = std::move(done),
+         result = std::move(result)](const absl::StatusOr<Receipt>&) mutable {
+          if (done) done(std::move(result));
+        },
+        Receipt{});
+  }
 
   // Answers kCancelled if the operation still waits.
   void Cancel(uint64_t waiter) override;

@@ -1,266 +1,181 @@
 #include "vigil/write/command.h"
 
-#include <string>
+#include <numeric>
 #include <utility>
 
-#include "absl/status/status.h"
+#include "absl/functional/function_ref.h"
+#include "absl/strings/str_cat.h"
+#include "vigil/write/expiry.h"
 
 namespace vigil {
 namespace {
 
-template <typename Options>
-Command Make(Command::Kind kind, const Options& options) {
-  Command command;
-  command.kind = kind;
-  command.ack = options.ack;
-  command.timeout = options.timeout;
-  command.database = options.database;
-  return command;
-}
+using engine::Mutation;
 
-using Did = Command::OperationKind;
+// These enumerations are converted by their numbers.
+static_assert(static_cast<int>(Operation::kLastKind) ==
+              static_cast<int>(Mutation::kLastKind));
+static_assert(static_cast<int>(When::kIfPresent) ==
+              static_cast<int>(Mutation::Existence::kPresent));
+static_assert(static_cast<int>(ExpireIf::kLess) ==
+              static_cast<int>(Mutation::ExpireIf::kLess));
 
-// A command with one operation on one key. The caller completes the operation.
-template <typename Options>
-Command One(Did kind, std::string_view key, const Options& options) {
-  Command command = Make(Command::Kind::kOperation, options);
-  command.operations.push_back(
-      {.kind = kind, .database = options.database, .key = std::string(key)});
-  return command;
-}
+// What a command and an operation count as, besides keys and values. They bound
+// the size of a forwarded batch, so they do not follow the size of a struct.
+constexpr size_t kCommandBytes = 104;
+constexpr size_t kOperationBytes = 144;
 
-WriteOptions WriteOptionsOf(const Command& command, absl::Duration timeout) {
-  return {.ack = command.ack, .timeout = timeout, .database = command.database};
-}
-
-ExpireOptions ExpireOptionsOf(const Command& command, absl::Duration timeout) {
-  return {.when = command.expire_if,
-          .ack = command.ack,
-          .timeout = timeout,
-          .database = command.database};
-}
-
-SetOptions SetOptionsOf(const Command& command, absl::Duration timeout) {
-  const BatchSetOptions& options = command.operations[0].options;
-  return {.ttl = options.ttl,
-          .expires_at = options.expires_at,
-          .keep_ttl = options.keep_ttl,
-          .when = options.when,
-          .if_version = options.if_version,
-          .return_previous = command.return_previous,
-          .ack = command.ack,
-          .timeout = timeout,
-          .database = command.database};
-}
-
-// Drops the result; only the receipt is needed, which the wait brings.
-template <typename Result>
-WrittenOr<Receipt> Bare(WrittenOr<Result> written) {
-  if (!written.ok()) return std::move(written).status();
-  return Written<Receipt>{
-      .result = {}, .ack = written->ack, .deadline = written->deadline};
-}
-
-absl::Status Unknown() {
+absl::Status UnknownCommand() {
   return absl::InvalidArgumentError(
       "this node does not know this kind of write");
 }
 
-WrittenOr<Receipt> RunOne(const Command& command, absl::Duration timeout,
-                          Writer& writer, const WriteMode& mode) {
-  const Command::Operation& operation = command.operations[0];
-  const std::string& key = operation.key;
-  const WriteOptions options = WriteOptionsOf(command, timeout);
-  switch (operation.kind) {
-    case Did::kSet:
-      return Bare(writer.Set(key, operation.value,
-                             SetOptionsOf(command, timeout), mode));
-    case Did::kDelete:
-      return Bare(writer.Delete(key, options, mode));
-    case Did::kExpire:
-      return Bare(writer.ExpireAt(key, operation.options.expires_at,
-                                  ExpireOptionsOf(command, timeout), mode));
-    case Did::kIncrement:
-      return Bare(writer.Increment(key, operation.delta, options, mode));
-    case Did::kIncrementFloat:
-      return Bare(
-          writer.IncrementFloat(key, operation.delta_float, options, mode));
-    case Did::kAppend:
-      return Bare(writer.Append(key, operation.value, options, mode));
-    case Did::kSetRange:
-      return Bare(writer.SetRange(key, operation.offset, operation.value,
-                                  options, mode));
-    case Did::kRename:
-      return Bare(writer.Rename(
-          key, operation.value,
-          {.only_if_absent = operation.options.when == When::kIfAbsent,
-           .ack = command.ack,
-           .timeout = timeout,
-           .database = command.database},
-          mode));
-    case Did::kCheck:
-      break;
-  }
-  return Unknown();
+absl::Status CheckDatabase(int database, int databases) {
+  if (database >= 0 && database < databases) return absl::OkStatus();
+  return absl::InvalidArgumentError(absl::StrCat(
+      "database is ", database, "; allowed: 0 to ", databases - 1));
+}
+
+// Fills in `to`, which saves every Set a copy of it.
+absl::Status ToMutation(const Operation& from, int databases,
+                        absl::FunctionRef<WallTime()> now, Mutation& to) {
+  if (absl::Status s = CheckDatabase(from.database, databases); !s.ok())
+    return s;
+  const auto expires_at =
+      ExpiryOf(from.ttl, from.expires_at, from.keep_ttl, now);
+  if (!expires_at.ok()) return expires_at.status();
+  to = {.kind = static_cast<Mutation::Kind>(from.kind),
+        .database = static_cast<uint8_t>(from.database),
+        .key = from.key,
+        .value = from.value,
+        .existence = static_cast<Mutation::Existence>(from.when),
+        .version = from.if_version,
+        .expires_at = *expires_at,
+        .keep_expiry = from.keep_ttl,
+        .expire_if = static_cast<Mutation::ExpireIf>(from.expire_if),
+        .delta = from.delta,
+        .delta_float = from.delta_float,
+        .offset = from.offset,
+        .want_previous = from.return_previous};
+  return absl::OkStatus();
 }
 
 }  // namespace
 
-size_t Command::bytes() const {
-  size_t bytes = sizeof(*this);
-  for (const Operation& each : operations)
-    bytes += sizeof(each) + each.key.size() + each.value.size();
-  return bytes;
-}
-
-Command Command::Set(std::string_view key, std::string_view value,
-                     const SetOptions& options) {
-  Command command = One(Did::kSet, key, options);
-  command.return_previous = options.return_previous;
-  command.operations[0].value = value;
-  command.operations[0].options = {.ttl = options.ttl,
-                                   .expires_at = options.expires_at,
-                                   .keep_ttl = options.keep_ttl,
-                                   .when = options.when,
-                                   .if_version = options.if_version};
-  return command;
-}
-
-Command Command::Delete(std::string_view key, const WriteOptions& options) {
-  return One(Did::kDelete, key, options);
-}
-
-Command Command::DeleteMany(const std::vector<std::string_view>& keys,
-                            const WriteOptions& options) {
-  Batch batch;
-  batch.In(options.database);
-  for (const std::string_view key : keys) batch.Delete(key);
-  Command command = Write(batch, options);
-  command.kind = Command::Kind::kDeleteMany;
-  return command;
-}
-
-Command Command::Increment(std::string_view key, int64_t delta,
-                           const WriteOptions& options) {
-  Command command = One(Did::kIncrement, key, options);
-  command.operations[0].delta = delta;
-  return command;
-}
-
-Command Command::IncrementFloat(std::string_view key, double delta,
-                                const WriteOptions& options) {
-  Command command = One(Did::kIncrementFloat, key, options);
-  command.operations[0].delta_float = delta;
-  return command;
-}
-
-Command Command::Append(std::string_view key, std::string_view value,
-                        const WriteOptions& options) {
-  Command command = One(Did::kAppend, key, options);
-  command.operations[0].value = value;
-  return command;
-}
-
-Command Command::SetRange(std::string_view key, uint64_t offset,
-                          std::string_view value, const WriteOptions& options) {
-  Command command = One(Did::kSetRange, key, options);
-  command.operations[0].offset = offset;
-  command.operations[0].value = value;
-  return command;
-}
-
-Command Command::Rename(std::string_view key, std::string_view new_key,
-                        const RenameOptions& options) {
-  Command command = One(Did::kRename, key, options);
-  command.operations[0].value = new_key;
-  if (options.only_if_absent)
-    command.operations[0].options.when = When::kIfAbsent;
-  return command;
-}
-
-Command Command::Expire(std::string_view key, absl::Duration ttl,
-                        const ExpireOptions& options) {
-  Command command = ExpireAt(key, absl::InfiniteFuture(), options);
-  command.kind = Command::Kind::kExpireIn;
-  command.ttl = ttl;
-  return command;
-}
-
-Command Command::ExpireAt(std::string_view key, absl::Time at,
-                          const ExpireOptions& options) {
-  Command command = One(Did::kExpire, key, options);
-  command.expire_if = options.when;
-  command.operations[0].options.expires_at = at;
-  return command;
-}
-
-Command Command::Persist(std::string_view key, const WriteOptions& options) {
-  return One(Did::kExpire, key, options);  // at the infinite future
-}
-
-Command Command::Write(const Batch& batch, const WriteOptions& options) {
-  Command command = Make(Command::Kind::kBatch, options);
-  command.operations = batch.operations_;
-  return command;
-}
-
-Command Command::FlushDatabase(const WriteOptions& options) {
-  return Make(Command::Kind::kFlushDatabase, options);
-}
-
-Command Command::FlushAll(const WriteOptions& options) {
-  return Make(Command::Kind::kFlushAll, options);
-}
-
-Command Command::SwapDatabases(int a, int b, const WriteOptions& options) {
-  Command command = Make(Command::Kind::kSwapDatabases, options);
-  command.database = a;
-  command.other_database = b;
-  return command;
-}
-
-Command Command::Wait(const Receipt& receipt, Ack ack, absl::Duration timeout) {
-  Command command;
-  command.kind = Command::Kind::kWait;
-  command.ack = ack;
-  command.timeout = timeout;
-  command.receipt = receipt;
-  return command;
-}
-
-Batch Command::ToBatch() const {
-  Batch batch;
-  batch.operations_ = operations;
-  return batch;
-}
-
-WrittenOr<Receipt> Run(const Command& command, absl::Duration timeout,
-                       Writer& writer, const WriteMode& mode) {
-  const WriteOptions options = WriteOptionsOf(command, timeout);
-  const bool one = command.operations.size() == 1;
-  switch (command.kind) {
+absl::Status PreparedCommand::Prepare(const Clock& clock) {
+  switch (command_.kind) {
     case Command::Kind::kOperation:
-      return one ? RunOne(command, timeout, writer, mode) : Unknown();
-    case Command::Kind::kExpireIn:
-      if (!one) break;
-      return Bare(writer.Expire(command.operations[0].key, command.ttl,
-                                ExpireOptionsOf(command, timeout), mode));
-    case Command::Kind::kDeleteMany:
+      return PrepareOne(command_.operation, clock);
+    case Command::Kind::kExpireIn: {
+      Operation expire = command_.operation;
+      expire.expires_at = absl::FromUnixMillis(clock.Wall().ms) + command_.ttl;
+      return PrepareOne(expire, clock);
+    }
     case Command::Kind::kBatch:
-      // Each operation names its own database.
-      return Bare(writer.Write(command.ToBatch(),
-                               {.ack = command.ack, .timeout = timeout}, mode));
+      if (command_.database != 0) {
+        return absl::InvalidArgumentError(
+            absl::StrCat("database is ", command_.database,
+                         "; allowed for a batch: 0 (use Batch::In() instead)"));
+      }
+      return PrepareBatch(clock.Wall());
+    case Command::Kind::kDeleteMany:
+      return PrepareBatch(clock.Wall());
     case Command::Kind::kFlushDatabase:
-      return writer.FlushDatabase(options, mode);
+      return CheckDatabase(command_.database, databases_);
     case Command::Kind::kFlushAll:
-      return writer.FlushAll(options, mode);
+      return absl::OkStatus();
     case Command::Kind::kSwapDatabases:
-      return writer.SwapDatabases(command.database, command.other_database,
-                                  options, mode);
+      if (absl::Status s = CheckDatabase(command_.database, databases_);
+          !s.ok())
+        return s;
+      return CheckDatabase(command_.other_database, databases_);
     case Command::Kind::kWait:
-      return writer.Wait(command.receipt, command.ack, timeout);
+      break;
   }
-  return Unknown();
+  return UnknownCommand();
+}
+
+absl::Status PreparedCommand::PrepareOne(const Operation& operation,
+                                         const Clock& clock) {
+  // Only a malformed message has several operations here, or a lone check.
+  if (command_.batch != nullptr || operation.kind == Operation::Kind::kCheck)
+    return UnknownCommand();
+  return ToMutation(
+      operation, databases_, [&] { return clock.Wall(); }, one_);
+}
+
+// One `now` for all, so that keys with the same ttl expire together.
+absl::Status PreparedCommand::PrepareBatch(WallTime now) {
+  batch_.resize(command_.batch->size());
+  for (size_t i = 0; i < batch_.size(); ++i) {
+    absl::Status s = ToMutation((*command_.batch)[i], databases_,
+                                [now] { return now; }, batch_[i]);
+    if (!s.ok()) return s;
+  }
+  return absl::OkStatus();
+}
+
+absl::StatusOr<uint64_t> PreparedCommand::ApplyTo(engine::Engine& engine,
+                                                  MonoTime deadline,
+                                                  engine::DedupEntry* dedup,
+                                                  Outcome& outcome) const {
+  switch (command_.kind) {
+    case Command::Kind::kOperation:
+    case Command::Kind::kExpireIn: {
+      auto result = engine.Mutate(one_, deadline, dedup);
+      if (!result.ok()) return result.status();
+      outcome.first = ToOperationResult(*result);
+      if (result->previous)
+        outcome.previous = ToValue(*std::move(result->previous));
+      return result->index;
+    }
+    case Command::Kind::kDeleteMany:
+    case Command::Kind::kBatch: {
+      const auto results = engine.MutateMany(batch_, deadline, dedup);
+      if (!results.ok()) return results.status();
+      outcome = ToOutcome(*results);
+      return results->empty() ? 0 : results->front().index;
+    }
+    case Command::Kind::kFlushDatabase:
+      return engine.Flush({command_.database}, deadline, dedup);
+    case Command::Kind::kFlushAll: {
+      std::vector<int> all(static_cast<size_t>(databases_));
+      std::iota(all.begin(), all.end(), 0);
+      return engine.Flush(all, deadline, dedup);
+    }
+    case Command::Kind::kSwapDatabases:
+      return engine.SwapDatabases(command_.database, command_.other_database,
+                                  deadline, dedup);
+    case Command::Kind::kWait:
+      break;
+  }
+  return UnknownCommand();
+}
+
+std::shared_ptr<const Command> CopyCommand(const Command& command) {
+  OperationList operations;
+  ForEachOperation(command,
+                   [&](const Operation& each) { operations.Add(each); });
+  return OwningCommand(command, std::move(operations));
+}
+
+std::shared_ptr<const Command> OwningCommand(const Command& command,
+                                             OperationList operations) {
+  const auto owner = std::make_shared<std::pair<Command, OperationList>>(
+      command, std::move(operations));
+  auto& [owning, list] = *owner;
+  const bool one = command.has_one_operation() && list.size() == 1;
+  owning.operation = one ? list[0] : Operation{};
+  owning.batch = one ? nullptr : &list;
+  return {owner, &owning};
+}
+
+size_t BytesOf(const Command& command) {
+  size_t bytes = kCommandBytes;
+  ForEachOperation(command, [&](const Operation& each) {
+    bytes += kOperationBytes + each.key.size() + each.value.size();
+  });
+  return bytes;
 }
 
 }  // namespace vigil

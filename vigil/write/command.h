@@ -1,94 +1,76 @@
-// Command: a write as a value, with its arguments and options, so that a
-// replica can send it to the master.
-//
-//   replica: Command ─▶ wire ─▶ master: Run(command, its Writer)
-//
-// Times are as the caller gave them: a relative time is added to the master's
-// clock.
-//
-// Plain value.
+// What the library does with a Command (vigil/command.h): it translates it for
+// the engine, or copies it in order to forward it.
 #ifndef VIGIL_WRITE_COMMAND_H_
 #define VIGIL_WRITE_COMMAND_H_
 
 #include <cstddef>
 #include <cstdint>
-#include <string_view>
+#include <memory>
 #include <vector>
 
-#include "absl/time/time.h"
-#include "vigil/batch.h"
-#include "vigil/operation.h"
-#include "vigil/write/writer.h"
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "engine/base/clock.h"
+#include "engine/engine.h"
+#include "vigil/command.h"
+#include "vigil/write/outcome.h"
 
 namespace vigil {
 
-struct Command {
-  using Operation = Batch::Operation;
-  using OperationKind = Batch::Kind;
-  static constexpr int kOperationKinds =
-      static_cast<int>(OperationKind::kCheck) + 1;
+using internal::Command;
+using internal::Operation;
+using internal::OperationList;
 
-  // The method of vigil/node.h. The numbers are sent over the wire.
-  enum class Kind : uint8_t {
-    kOperation = 1,  // Set, Delete, Increment, ...: `operations` has it
-    kExpireIn = 2,   // Expire: after `ttl`
-    kDeleteMany = 3,
-    kBatch = 4,
-    kFlushDatabase = 5,
-    kFlushAll = 6,
-    kSwapDatabases = 7,
-    kWait = 8,
-  };
+// A command in the engine's terms: its databases are checked, and its expiry
+// times are absolute. Lifetime: the command must outlive it.
+class PreparedCommand {
+ public:
+  // `databases`: how many there are. REQUIRES: the command is not a kWait.
+  PreparedCommand(const Command& command, int databases, const Clock& clock)
+      : command_(command), databases_(databases), status_(Prepare(clock)) {}
 
-  Kind kind = Kind::kOperation;
-  Ack ack;
-  absl::Duration timeout;
-  int database = 0;
-  std::vector<Operation> operations;
-  bool return_previous = false;  // of a Set
-  ExpireIf expire_if = ExpireIf::kAlways;
-  absl::Duration ttl;      // of kExpireIn
-  int other_database = 0;  // of kSwapDatabases
-  Receipt receipt;         // of kWait
+  // kInvalidArgument: an argument is out of range, or this version does not
+  // know the command.
+  const absl::Status& status() const { return status_; }
 
-  // The size in memory, which is about the size on the wire.
-  size_t bytes() const;
+  // Returns the index of the record, or 0 if nothing changed. Fills in
+  // `outcome`, except for its receipt. The other arguments and the errors are
+  // those of Engine::Mutate. REQUIRES: status().ok().
+  absl::StatusOr<uint64_t> ApplyTo(engine::Engine& engine, MonoTime deadline,
+                                   engine::DedupEntry* dedup,
+                                   Outcome& outcome) const;
 
-  static Command Set(std::string_view key, std::string_view value,
-                     const SetOptions& options);
-  static Command Delete(std::string_view key, const WriteOptions& options);
-  static Command DeleteMany(const std::vector<std::string_view>& keys,
-                            const WriteOptions& options);
-  static Command Increment(std::string_view key, int64_t delta,
-                           const WriteOptions& options);
-  static Command IncrementFloat(std::string_view key, double delta,
-                                const WriteOptions& options);
-  static Command Append(std::string_view key, std::string_view value,
-                        const WriteOptions& options);
-  static Command SetRange(std::string_view key, uint64_t offset,
-                          std::string_view value, const WriteOptions& options);
-  static Command Rename(std::string_view key, std::string_view new_key,
-                        const RenameOptions& options);
-  static Command Expire(std::string_view key, absl::Duration ttl,
-                        const ExpireOptions& options);
-  static Command ExpireAt(std::string_view key, absl::Time at,
-                          const ExpireOptions& options);
-  static Command Persist(std::string_view key, const WriteOptions& options);
-  static Command Write(const Batch& batch, const WriteOptions& options);
-  static Command FlushDatabase(const WriteOptions& options);
-  static Command FlushAll(const WriteOptions& options);
-  static Command SwapDatabases(int a, int b, const WriteOptions& options);
-  static Command Wait(const Receipt& receipt, Ack ack, absl::Duration timeout);
+ private:
+  absl::Status Prepare(const Clock& clock);
+  absl::Status PrepareOne(const Operation& operation, const Clock& clock);
+  absl::Status PrepareBatch(WallTime now);
 
-  Batch ToBatch() const;
+  const Command& command_;
+  const int databases_;
+  engine::Mutation one_;
+  std::vector<engine::Mutation> batch_;
+  const absl::Status status_;  // last: Prepare() fills in the rest
 };
 
-// Applies the command as its method does, but with `timeout` in place of the
-// command's own. The result is not returned; the note in `mode` gets it. Errors
-// are those of the method; and kInvalidArgument if this version does not know
-// the command.
-WrittenOr<Receipt> Run(const Command& command, absl::Duration timeout,
-                       Writer& writer, const WriteMode& mode);
+// Returns a command that owns all that it refers to: a copy of `command`, or
+// `command` with `operations` in the stead of its own.
+std::shared_ptr<const Command> CopyCommand(const Command& command);
+std::shared_ptr<const Command> OwningCommand(const Command& command,
+                                             OperationList operations);
+
+// Calls visit(operation) for each operation of the command.
+template <typename Visit>
+void ForEachOperation(const Command& command, Visit visit) {
+  if (command.batch != nullptr) {
+    for (size_t i = 0; i < command.batch->size(); ++i)
+      visit((*command.batch)[i]);
+  } else if (command.has_one_operation()) {
+    visit(command.operation);
+  }
+}
+
+// About the size of a copy, in memory and on the wire.
+size_t BytesOf(const Command& command);
 
 }  // namespace vigil
 

@@ -1,6 +1,5 @@
 #include "vigil/write/outcome.h"
 
-#include <algorithm>
 #include <bit>
 #include <cstdint>
 #include <utility>
@@ -75,23 +74,16 @@ bool TakePrevious(std::string_view& in, std::optional<Value>& previous) {
   return true;
 }
 
-const OperationResult& First(const Outcome& outcome) {
-  static constexpr OperationResult kNone;
-  return outcome.results.empty() ? kNone : outcome.results.front();
-}
-
 }  // namespace
 
 Outcome ToOutcome(absl::Span<const engine::MutationResult> results) {
   Outcome outcome;
   for (const engine::MutationResult& each : results) {
-    outcome.results.push_back({.applied = each.applied,
-                               .integer = each.integer,
-                               .real = each.real,
-                               .size = each.size});
+    outcome.results.push_back(ToOperationResult(each));
     if (each.previous)
       outcome.previous = ToValue(engine::Entry(*each.previous));
   }
+  if (!results.empty()) outcome.first = outcome.results[0];
   return outcome;
 }
 
@@ -118,35 +110,8 @@ absl::StatusOr<Outcome> DecodeOutcome(std::string_view bytes) {
     good = Take(bytes, outcome.results[i]);
   if (!good || !TakePrevious(bytes, outcome.previous))
     return absl::DataLossError("not the outcome of a write");
+  if (count > 0) outcome.first = outcome.results[0];
   return outcome;
-}
-
-void FromOutcome(Outcome&& outcome, SetResult& result) {
-  result.applied = First(outcome).applied;
-  result.previous = std::move(outcome.previous);
-}
-void FromOutcome(Outcome&& outcome, DeleteResult& result) {
-  result.existed = First(outcome).applied;
-}
-void FromOutcome(Outcome&& outcome, DeleteManyResult& result) {
-  result.deleted = static_cast<uint64_t>(
-      std::count_if(outcome.results.begin(), outcome.results.end(),
-                    [](const OperationResult& each) { return each.applied; }));
-}
-void FromOutcome(Outcome&& outcome, IncrementResult& result) {
-  result.value = First(outcome).integer;
-}
-void FromOutcome(Outcome&& outcome, IncrementFloatResult& result) {
-  result.value = First(outcome).real;
-}
-void FromOutcome(Outcome&& outcome, SizeResult& result) {
-  result.size = First(outcome).size;
-}
-void FromOutcome(Outcome&& outcome, ChangeResult& result) {
-  result.applied = First(outcome).applied;
-}
-void FromOutcome(Outcome&& outcome, BatchResult& result) {
-  result.results = std::move(outcome.results);
 }
 
 }  // namespace vigil

@@ -13,7 +13,7 @@ ForwardPath::ForwardPath(const Surroundings& surroundings)
       session_{with_.world.random.Next(), with_.world.random.Next()},
       core_({.slots = 2}, with_.world.random.Next()) {}
 
-// As RouteTo in vigil/node/node_impl.cc.
+// As RouteTo in vigil/node/node_parts.cc.
 std::optional<ForwardRoute> ForwardPath::Route() const {
   const replication::ReplicationCore& core = with_.member.core();
   if (core.is_master() && !core.is_settled_master()) return std::nullopt;
@@ -30,13 +30,12 @@ void ForwardPath::OnRoleChanged() {
   });
 }
 
-void ForwardPath::Write(Command command, Done done) {
+void ForwardPath::Write(const Command& command, Done done) {
   const MonoTime now = with_.clock.Mono();
   const auto number = core_.Begin(now + command.timeout, /*await_room=*/true,
-                                  command.bytes(), now);
+                                  BytesOf(command), now);
   if (!number.ok()) return done(number.status());
-  pending_[*number] = {std::make_shared<const Command>(std::move(command)),
-                       std::move(done)};
+  pending_[*number] = {CopyCommand(command), std::move(done)};
   CarryOut();
 }
 

@@ -36,7 +36,7 @@ class ForwardPath {
   explicit ForwardPath(const Surroundings& surroundings);
 
   void OnRoleChanged();
-  void Write(Command command, Done done);
+  void Write(const Command& command, Done done);
 
  private:
   struct Pending {

@@ -133,6 +133,16 @@ void Member::OnClosed(LinkId link, const std::string& why) {
   Put(LinkClosed{link, why});
 }
 
+WriteTerms Member::write_terms() const {
+  const MasterCore* leader = core_.leader();
+  return {.epoch = commit_point_.epoch,
+          .unreplicated =
+              leader != nullptr ? leader->unreplicated() : UnreplicatedFrom{},
+          .good_replicas = core_.good_replicas(),
+          .replicas_needed = options_.min_replicas_to_write,
+          .lacks_replicas = core_.lacks_replicas()};
+}
+
 void Member::AskDurable(uint64_t index) {
   if (marks_.sync >= index) return;
   marks_.sync = index;

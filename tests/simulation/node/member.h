@@ -74,6 +74,7 @@ class Member final : public replication::MemberPort, public StreamEnd {
   // --- For writers: the state last published.
   const replication::CommitPoint& commit_point() const { return commit_point_; }
   bool isolated() const { return isolated_; }
+  replication::WriteTerms write_terms() const;
   void AskDurable(uint64_t index);
 
   // --- For readers, as in Replicator. The answers come in a later turn of the

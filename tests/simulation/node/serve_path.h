@@ -1,12 +1,9 @@
-// ServePath: a single-threaded replacement for vigil/forward/forward_server.h. It
-// applies the writes that other nodes have forwarded. ForwardedAttempt, which
-// recognises a write that was applied before, is the real one.
+// ServePath: runs the product's ForwardedAttempt without threads, as
+// ForwardServer does, and reports to the checks what it applies.
 //
 // Thread-compatible.
 #ifndef VIGIL_TESTS_SIMULATION_NODE_SERVE_PATH_H_
 #define VIGIL_TESTS_SIMULATION_NODE_SERVE_PATH_H_
-
-#include <memory>
 
 #include "engine/engine.h"
 #include "tests/simulation/node/host.h"
@@ -35,16 +32,8 @@ class ServePath final : public ForwardHandler {
   void Serve(const ForwardRequest& request, Answer answer) override;
 
  private:
-  struct Copy {
-    ForwardRequest request;
-    Answer answer;
-    ForwardedAttempt served;
-  };
-  using Shared = std::shared_ptr<Copy>;
-
-  void Do(const Shared& copy);
-  absl::Status Apply(const Shared& copy, engine::DedupEntry& note);
-  void Complete(Copy& copy, const absl::StatusOr<Receipt>& receipt);
+  void Apply(const ForwardRequest& request, const Answer& answer);
+  void OnApplied(const Command& command, const Written& written);
 
   const Surroundings with_;
 };

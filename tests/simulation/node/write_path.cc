@@ -2,89 +2,74 @@
 
 #include <utility>
 
+#include "vigil/write/expiry.h"
+
 namespace vigil::simulation {
+namespace {
 
-absl::Status WritePath::Check(Ack ack) const {
-  const replication::CommitPoint& group = member_.commit_point();
-  if (!group.epoch) return absl::FailedPreconditionError("not the master");
-  const bool durable = ack == Ack::kDisk || ack == Ack::kQuorumDurable;
-  if (durable && engine_.memory_only())
-    return absl::InvalidArgumentError("there is no disk");
-  if (ack.level == Ack::kReplicas && ack.replicas > group.replicas)
-    return absl::InvalidArgumentError("too many replicas");
-  if (IsQuorum(ack) && member_.isolated())
-    return absl::UnavailableError("too few members are in reach");
-  return absl::OkStatus();
+// So low that bursts and slow networks reach each of them.
+constexpr WriteBounds kLowBounds{
+    .operations = 12, .bytes = 512, .time = absl::Milliseconds(150)};
+
+// Only what the clients use.
+internal::Operation OperationOf(const engine::Mutation& from) {
+  return {.kind = static_cast<internal::Operation::Kind>(from.kind),
+          .key = from.key,
+          .value = from.value,
+          .expires_at = ToTime(from.expires_at),
+          .when = static_cast<When>(from.existence),
+          .if_version = from.version,
+          .delta = from.delta};
 }
 
-absl::StatusOr<WritePath::Applied> WritePath::Write(
+}  // namespace
+
+WritePath::WritePath(Host& host, engine::Engine& engine, Member& member,
+                     DiskWorker& disk, const NodeClock& clock,
+                     const FaultProfile& faults)
+    : host_(host),
+      member_(member),
+      disk_(disk),
+      clock_(clock),
+      writer_(engine, *this, clock,
+              {.sync_all = faults.fsync == engine::FsyncPolicy::kAlways,
+               .bounds = faults.write_bounds ? kLowBounds : WriteBounds{},
+               .refuses_when_isolated = faults.refuse_writes_when_isolated}) {}
+
+absl::Status WritePath::Write(
     absl::Span<const engine::Mutation> mutations, Ack ack,
-    absl::Duration timeout, std::function<void(const Applied&)> applied,
-    AckQueue::Done done, engine::DedupEntry* note) {
-  if (absl::Status may = Check(ack); !may.ok()) return may;
-  if (member_.core().lacks_replicas())
-    return absl::UnavailableError("too few good replicas");
-  if (weather_.refuse_writes_when_isolated && member_.isolated())
-    return absl::UnavailableError("too few members are in reach");
-  Applied written{.epoch = member_.commit_point().epoch};
-  if (mutations.size() == 1) {
-    auto result = engine_.Mutate(mutations[0], MonoTime{}, note);
-    if (!result.ok()) return result.status();
-    written.result = *std::move(result);
-  } else {
-    auto results = engine_.MutateMany(mutations, MonoTime{});
-    if (!results.ok()) return results.status();
-    written.result = std::move(results->front());
-  }
-  written.index =
-      written.result.index != 0 ? written.result.index : engine_.last_index();
-  applied(written);
-  disk_.OnAppended();
-  Await({.epoch = written.epoch,
-         .receipt = {.epoch = written.epoch.number, .index = written.index}},
-        ack, timeout, std::move(done));
-  return written;
-}
-
-absl::Status WritePath::Rejoin(uint64_t index, Ack ack, absl::Duration timeout,
-                               AckQueue::Done done) {
-  if (absl::Status may = Check(ack); !may.ok()) return may;
-  const Epoch by = member_.log_facts().history.EpochAt(index);
-  Await({.epoch = member_.commit_point().epoch,
-         .receipt = {.epoch = by.number, .index = index}},
-        ack, timeout, std::move(done));
+    absl::Duration timeout, const std::function<void(const Applied&)>& applied,
+    AckQueue::Done done) {
+  OperationList batch;
+  for (const engine::Mutation& each : mutations) batch.Add(OperationOf(each));
+  const WriteOptions options{.ack = ack, .timeout = timeout};
+  const absl::StatusOr<Written> written = writer_.Apply(
+      batch.size() == 1 ? Command::Of(batch[0], options)
+                        : Command::Of(Command::Kind::kBatch, options, &batch),
+      {});
+  if (!written.ok()) return written.status();
+  const OperationResult& first = written->outcome.first;
+  applied({.epoch = written->ack.epoch,
+           .result = {
+               .index = written->ack.applied ? written->ack.receipt.index : 0,
+               .integer = first.integer,
+               .size = first.size}});
+  Await(*written, std::move(done));
   return absl::OkStatus();
 }
 
-void WritePath::Await(PendingAck pending, Ack ack, absl::Duration timeout,
-                      AckQueue::Done done) {
-  const uint64_t index = pending.receipt.index;
-  pending.to_disk =
-      ack == Ack::kDisk || weather_.fsync == engine::FsyncPolicy::kAlways;
-  if (ack != Ack::kDisk) pending.to_group = ack;
-  if (pending.to_disk) disk_.RequestSync(index);
-  if (pending.to_group == Ack::kQuorum) disk_.Hurry();
-  if (pending.to_group == Ack::kQuorumDurable) {
-    member_.AskDurable(index);
-    disk_.RequestSync(index);
-  }
-  if (pending.reached()) return done(pending.receipt);
-  queue_.Add(pending, clock_.Mono() + timeout, std::move(done));
-  host_.Post(timeout, [this] { Advance(); });
+void WritePath::Await(const Written& written, AckQueue::Done done) {
+  disk_.OnAppended();
+  if (written.ack.reached()) return done(AnswerOf(written.ack));
+  queue_.Add(written.ack, written.deadline, std::move(done));
+  host_.Post(written.deadline - clock_.Mono(), [this] { Advance(); });
   Advance();
-}
-
-AckProgress WritePath::progress() const {
-  const uint64_t durable = engine_.durable_index();
-  return {.durable = durable,
-          .group = member_.commit_point(),
-          .health = engine_.health(),
-          .disk = engine_.storage_health()};
 }
 
 void WritePath::Advance() {
   if (queue_.empty()) return;
-  for (AckQueue::Answer& answer : queue_.Advance(progress(), clock_.Mono()))
+  for (AckQueue::Answer& answer :
+       queue_.Advance(writer_.progress(), clock_.Mono()))
     answer.done(std::move(answer.result));
 }
 

@@ -1,13 +1,12 @@
-// WritePath: a single-threaded replacement for vigil/write/writer.h. It checks
-// whether the node may write, applies the write, and waits for its Ack.
-// AckQueue and its judgement are the real ones.
+// WritePath: runs the product's Writer and AckQueue without threads, as
+// CommandExecutor does for asynchronous writes.
 //
 // Thread-compatible.
 #ifndef VIGIL_TESTS_SIMULATION_NODE_WRITE_PATH_H_
 #define VIGIL_TESTS_SIMULATION_NODE_WRITE_PATH_H_
 
 #include <cstdint>
-#include <vector>
+#include <functional>
 
 #include "absl/status/statusor.h"
 #include "absl/types/span.h"
@@ -18,52 +17,64 @@
 #include "tests/simulation/world/fault_profile.h"
 #include "tests/simulation/world/node_clock.h"
 #include "vigil/write/ack_queue.h"
+#include "vigil/write/replication_port.h"
+#include "vigil/write/writer.h"
 
 namespace vigil::simulation {
 
-class WritePath {
+class WritePath final : private ReplicationPort {
  public:
   WritePath(Host& host, engine::Engine& engine, Member& member,
             DiskWorker& disk, const NodeClock& clock,
-            const FaultProfile& weather)
-      : host_(host),
-        engine_(engine),
-        member_(member),
-        disk_(disk),
-        clock_(clock),
-        weather_(weather) {}
+            const FaultProfile& faults);
 
   struct Applied {
     Epoch epoch;
     engine::MutationResult result;  // of the first mutation
-    uint64_t index = 0;             // whose Ack the write waits for
   };
-  // One mutation, or a batch of them. `note`: is stored with one mutation.
-  // `done` may be called before it returns.
-  absl::StatusOr<Applied> Write(absl::Span<const engine::Mutation> mutations,
-                                Ack ack, absl::Duration timeout,
-                                std::function<void(const Applied&)> applied,
-                                AckQueue::Done done,
-                                engine::DedupEntry* note = nullptr);
-  // Waits for the Ack of a record that is in the log already, whoever wrote it.
-  // On an error `done` is not called.
-  absl::Status Rejoin(uint64_t index, Ack ack, absl::Duration timeout,
-                      AckQueue::Done done);
+  // One mutation, or a batch of them. `done` may be called before it returns; on
+  // an error it is not called.
+  absl::Status Write(absl::Span<const engine::Mutation> mutations, Ack ack,
+                     absl::Duration timeout,
+                     const std::function<void(const Applied&)>& applied,
+                     AckQueue::Done done);
+  // Waits for the Ack of what writer() has decided.
+  void Await(const Written& written, AckQueue::Done done);
   // Answers the writes that have reached their Ack, or their time-out.
   void Advance();
 
+  Writer& writer() { return writer_; }
+
  private:
-  absl::Status Check(Ack ack) const;
-  void Await(PendingAck pending, Ack ack, absl::Duration timeout,
-             AckQueue::Done done);
-  AckProgress progress() const;
+  // --- ReplicationPort
+  replication::WriteTerms write_terms() const override {
+    return member_.write_terms();
+  }
+  replication::CommitPoint commit_point() const override {
+    return member_.commit_point();
+  }
+  bool isolated() const override { return member_.isolated(); }
+  Epoch EpochAt(uint64_t index) const override {
+    return member_.log_facts().history.EpochAt(index);
+  }
+  absl::Status NotMaster() const override {
+    return absl::FailedPreconditionError("not the master");
+  }
+  void RequestSync(uint64_t index) override { disk_.RequestSync(index); }
+  void AskHeld(uint64_t) override {}  // Member reports every acknowledgement
+  void AskDurable(uint64_t index) override { member_.AskDurable(index); }
+  void AskQuorum() override {
+    host_.Post({}, [this] { disk_.Hurry(); });
+  }
+  void AwaitCommits(MonoTime, absl::FunctionRef<bool()> done) override {
+    done();
+  }
 
   Host& host_;
-  engine::Engine& engine_;
   Member& member_;
   DiskWorker& disk_;
   const NodeClock& clock_;
-  const FaultProfile& weather_;
+  Writer writer_;
   AckQueue queue_;
 };
 

@@ -191,8 +191,10 @@ void Clients::WriteAnywhere() {
   const std::string value = absl::StrCat("v", ++written_, ";");
   world_.checks.once.OnSent(value, world_.scheduler.now());
   process.forwards().Write(
-      Command::Append(absl::StrCat("forwarded/", world_.random.Uniform(3)),
-                      value, {.ack = AnyAck(), .timeout = kLongTimeout}),
+      Command::Of(
+          internal::Operation::Append(
+              absl::StrCat("forwarded/", world_.random.Uniform(3)), value),
+          {.ack = AnyAck(), .timeout = kLongTimeout}),
       [this, value](const absl::StatusOr<ForwardReply>& reply) {
         Checks& checks = world_.checks;
         if (!reply.ok()) {

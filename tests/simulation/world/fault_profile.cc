@@ -23,6 +23,7 @@ constexpr absl::Duration kSlowNetwork = absl::Milliseconds(20);
 // Kinds of fault that are a single member.
 constexpr std::pair<std::string_view, bool FaultProfile::*> kKinds[] = {
     {"one_data_set", &FaultProfile::one_data_set},
+    {"write_bounds", &FaultProfile::write_bounds},
     {"partitions", &FaultProfile::partitions},
     {"one_way_cuts", &FaultProfile::one_way_cuts},
     {"broken_streams", &FaultProfile::broken_streams},
@@ -155,7 +156,7 @@ FaultProfile FaultProfile::Draw(Random& random,
   // `--weather` changes nothing else about a seed.
   Random rare = random;
   for (const char* kind : {"one_data_set", "lulls", "memory_only",
-                           "replayed_welcomes", "relapses"}) {
+                           "replayed_welcomes", "relapses", "write_bounds"}) {
     if (kinds.empty() && rare.Uniform(16) == 0) weather.MakeSureOf(kind);
   }
   for (const std::string& kind : kinds) {

@@ -38,6 +38,7 @@ struct FaultProfile {
   bool memory_only = false;
   int min_replicas_to_write = 0;
   bool refuse_writes_when_isolated = false;
+  bool write_bounds = false;  // low max_unreplicated_ bounds
   absl::Duration checkpoint_period = absl::Seconds(1);
 
   // --- The network. `loss` and `duplicates`: percent of all questions and

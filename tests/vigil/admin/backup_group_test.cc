@@ -120,7 +120,7 @@ TEST_F(HangingBackup, TheEndOfTheNodeTellsWhoWaitsWithoutWaitingForTheDisk) {
                           })
                   .accepted());
   a.backups.Stop();
-  a.acks->Stop();
+  a.commands.acks()->Stop();
   EXPECT_EQ(told, 1);
   EXPECT_TRUE(absl::IsCancelled(a.backups.MakeNow("/unused", {})));
   EXPECT_FALSE(a.async.Backup("/unused", {}, nullptr).accepted());

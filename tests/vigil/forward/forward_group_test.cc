@@ -38,6 +38,10 @@ GroupOptions Patient() {
   return options;
 }
 
+std::shared_ptr<const Command> AnIncrement() {
+  return CopyCommand(Command::Of(Operation::Increment("n", 1), {}));
+}
+
 // A group whose nodes forward to each other.
 class Forwarding : public ::testing::Test {
  protected:
@@ -85,96 +89,70 @@ class Forwarding : public ::testing::Test {
 
 TEST_F(Forwarding, AWriteOnAReplicaIsDoneByTheMasterAndSeenHereAtOnce) {
   for (int i = 1; i <= 20; ++i) {
-    const auto done = nodes_[1]->Increment("n", {.timeout = kPatience});
+    const auto done = nodes_[1]->Increment("n", 1, {.timeout = kPatience});
     ASSERT_TRUE(done.ok()) << done.status();
     EXPECT_EQ(done->value, i);
     EXPECT_EQ(done->receipt.epoch, kFirst.number);
     EXPECT_EQ(On(1, "n"), absl::StrCat(i)) << "read your own writes";
   }
-  EXPECT_EQ(nodes_[1]->forwarder->counters().sent, 20u);
-  EXPECT_EQ(nodes_[0]->server.counters().received, 20u);
-  EXPECT_EQ(nodes_[0]->server.counters().once_more, 0u);
+  EXPECT_EQ(nodes_[1]->forwarder().counters().sent, 20u);
+  EXPECT_EQ(nodes_[0]->server().counters().received, 20u);
+  EXPECT_EQ(nodes_[0]->server().counters().once_more, 0u);
 }
 
 TEST_F(Forwarding, EveryOperationGivesWhatItGivesOnTheMaster) {
   NodeWriters& b = *nodes_[1];
   const WriteOptions quorum = Quorum();
-  const auto set = b.Forward<SetResult>(
-      Command::Set("k", "5", {.return_previous = true, .ack = Ack::kQuorum}));
+  const auto set =
+      b.Set("k", "5", {.return_previous = true, .ack = Ack::kQuorum});
   ASSERT_TRUE(set.ok()) << set.status();
   EXPECT_TRUE(set->applied);
   EXPECT_FALSE(set->previous.has_value());
   EXPECT_EQ(set->receipt.reached, Ack::kQuorum);
-  const auto refused = b.Forward<SetResult>(Command::Set(
-      "k", "6", {.when = When::kIfAbsent, .return_previous = true}));
+  const auto refused =
+      b.Set("k", "6", {.when = When::kIfAbsent, .return_previous = true});
   EXPECT_FALSE(refused->applied);
   EXPECT_EQ(refused->previous->data, "5");
   EXPECT_EQ(refused->previous->version, set->receipt.index);
-  EXPECT_EQ(
-      b.Forward<IncrementResult>(Command::Increment("k", 3, quorum))->value, 8);
-  EXPECT_EQ(
-      b.Forward<IncrementFloatResult>(Command::IncrementFloat("k", 0.5, quorum))
-          ->value,
-      8.5);
-  EXPECT_EQ(
-      b.Forward<SizeResult>(Command::Append("k", "00", {.ack = Ack::kDisk}))
-          ->receipt.reached,
-      Ack::kDisk);
-  EXPECT_EQ(b.Forward<SizeResult>(Command::SetRange("k", 0, "9", {}))->size,
-            5u);
-  EXPECT_TRUE(b.Forward<ChangeResult>(Command::Rename("k", "n", {}))->applied);
+  EXPECT_EQ(b.Increment("k", 3, quorum)->value, 8);
+  EXPECT_EQ(b.IncrementFloat("k", 0.5, quorum)->value, 8.5);
+  EXPECT_EQ(b.Append("k", "00", {.ack = Ack::kDisk})->receipt.reached,
+            Ack::kDisk);
+  EXPECT_EQ(b.SetRange("k", 0, "9")->size, 5u);
+  EXPECT_TRUE(b.Rename("k", "n")->applied);
   EXPECT_EQ(On(1, "n"), "9.500");
-  EXPECT_TRUE(absl::IsNotFound(
-      b.Forward<ChangeResult>(Command::Rename("k", "n", {})).status()));
-  EXPECT_TRUE(b.Forward<ChangeResult>(Command::Expire("n", absl::Hours(1), {}))
-                  ->applied);
+  EXPECT_TRUE(absl::IsNotFound(b.Rename("k", "n").status()));
+  EXPECT_TRUE(b.Expire("n", absl::Hours(1))->applied);
   EXPECT_NE(group_[1].engine->Get("n")->expires_at, WallTime{});
   EXPECT_FALSE(
-      b.Forward<ChangeResult>(
-           Command::Expire("n", absl::Hours(2), {.when = ExpireIf::kNever}))
-          ->applied);
-  EXPECT_TRUE(b.Forward<ChangeResult>(Command::Persist("n", {}))->applied);
-  EXPECT_TRUE(
-      b.Forward<ChangeResult>(Command::ExpireAt("n", absl::InfinitePast(), {}))
-          ->applied);
+      b.Expire("n", absl::Hours(2), {.when = ExpireIf::kNever})->applied);
+  EXPECT_TRUE(b.Persist("n")->applied);
+  EXPECT_TRUE(b.ExpireAt("n", absl::InfinitePast())->applied);
   EXPECT_EQ(On(1, "n"), "(none)");
-  const auto batch = b.Forward<BatchResult>(Command::Write(
-      Batch().Set("x", "1").Set("y", "2").Increment("x"), quorum));
+  const auto batch =
+      b.Write(Batch().Set("x", "1").Set("y", "2").Increment("x"), quorum);
   ASSERT_EQ(batch->results.size(), 3u);
   EXPECT_EQ(batch->results[2].integer, 2);
+  EXPECT_TRUE(absl::IsAborted(b.Write(Batch().CheckAbsent("x")).status()));
+  EXPECT_EQ(b.Wait(batch->receipt, Ack::kDisk, kPatience)->reached, Ack::kDisk);
   EXPECT_TRUE(absl::IsAborted(
-      b.Forward<BatchResult>(Command::Write(Batch().CheckAbsent("x"), {}))
-          .status()));
-  EXPECT_EQ(
-      b.Forward<Receipt>(Command::Wait(batch->receipt, Ack::kDisk, kPatience))
-          ->reached,
-      Ack::kDisk);
-  EXPECT_TRUE(
-      absl::IsAborted(b.Forward<Receipt>(Command::Wait({.epoch = 0, .index = 1},
-                                                       Ack::kDisk, kPatience))
-                          .status()));
-  EXPECT_TRUE(b.Forward<DeleteResult>(Command::Delete("x", {}))->existed);
-  ASSERT_TRUE(
-      b.Forward<SetResult>(Command::Set("x", "v", {.database = 3})).ok());
-  EXPECT_EQ(b.Forward<DeleteManyResult>(
-                 Command::DeleteMany({"x", "y"}, {.database = 3}))
-                ->deleted,
-            1u);
-  EXPECT_EQ(
-      b.Forward<DeleteManyResult>(Command::DeleteMany({"x", "y", "y"}, {}))
-          ->deleted,
-      1u);
-  ASSERT_TRUE(
-      b.Forward<SetResult>(Command::Set("z", "v", {.database = 1})).ok());
-  EXPECT_TRUE(b.Forward<Receipt>(Command::SwapDatabases(0, 1, quorum)).ok());
+      b.Wait({.epoch = 0, .index = 1}, Ack::kDisk, kPatience).status()));
+  EXPECT_TRUE(b.Delete("x")->existed);
+  ASSERT_TRUE(b.Set("x", "v", {.database = 3}).ok());
+  EXPECT_EQ(b.DeleteMany({"x", "y"}, {.database = 3})->deleted, 1u);
+  EXPECT_EQ(b.DeleteMany({"x", "y", "y"})->deleted, 1u);
+  ASSERT_TRUE(b.Set("z", "v", {.database = 1}).ok());
+  EXPECT_TRUE(b.SwapDatabases(0, 1, quorum).ok());
   EXPECT_EQ(On(1, "z"), "v");
-  EXPECT_TRUE(b.Forward<Receipt>(Command::FlushDatabase({})).ok());
+  EXPECT_TRUE(b.FlushDatabase().ok());
   EXPECT_EQ(On(1, "z"), "(none)");
-  EXPECT_TRUE(b.Forward<Receipt>(Command::FlushAll(quorum)).ok());
+  EXPECT_TRUE(b.FlushAll(quorum).ok());
+  EXPECT_TRUE(absl::IsInvalidArgument(b.Set("", "v").status()));
+  // Past the replica's own check: the master may have fewer databases.
   EXPECT_TRUE(absl::IsInvalidArgument(
-      b.Forward<SetResult>(Command::Set("", "v", {})).status()));
-  EXPECT_TRUE(absl::IsInvalidArgument(
-      b.Forward<SetResult>(Command::Set("k", "v", {.database = 16})).status()));
+      b.forwarder()
+          .Await(Command::Of(Operation::Delete("k"), {.database = 16}))
+          .status()));
 }
 
 TEST_F(Forwarding, SoDoAsynchronousWrites) {
@@ -201,20 +179,20 @@ TEST_F(Forwarding, SoDoAsynchronousWrites) {
 
 TEST_F(Forwarding, AnAnswerThatIsLostIsGivenAgainAndNothingIsDoneTwice) {
   net_.LoseAnswers(3);
-  const auto done = nodes_[1]->Increment("n", {.timeout = kPatience});
+  const auto done = nodes_[1]->Increment("n", 1, {.timeout = kPatience});
   ASSERT_TRUE(done.ok()) << done.status();
   EXPECT_EQ(done->value, 1);
   EXPECT_EQ(On(0, "n"), "1");
   EXPECT_EQ(done->receipt.index, group_[0].engine->Get("n")->version)
       << "of the write, not of the answer";
-  EXPECT_EQ(nodes_[0]->server.counters().once_more, 3u);
-  EXPECT_EQ(nodes_[1]->forwarder->counters().retried, 3u);
+  EXPECT_EQ(nodes_[0]->server().counters().once_more, 3u);
+  EXPECT_EQ(nodes_[1]->forwarder().counters().retried, 3u);
 }
 
 TEST_F(Forwarding, ARequestThatIsLostIsDoneByTheNextCopy) {
   net_.LoseRequests(2);
-  EXPECT_EQ(nodes_[1]->Increment("n", {.timeout = kPatience})->value, 1);
-  EXPECT_EQ(nodes_[0]->server.counters().once_more, 0u);
+  EXPECT_EQ(nodes_[1]->Increment("n", 1, {.timeout = kPatience})->value, 1);
+  EXPECT_EQ(nodes_[0]->server().counters().once_more, 0u);
 }
 
 TEST_F(Forwarding, ALostWriteIsAppliedBeforeTheNextOne) {
@@ -232,15 +210,15 @@ TEST_F(Forwarding, ALostWriteIsAppliedBeforeTheNextOne) {
 
 TEST_F(Forwarding, WhatWasNotAppliedInDoubtIsNotAppliedByACopyThatComesLate) {
   net_.LoseRequests(1);
-  const auto refused = nodes_[1]->Forward<SetResult>(
-      Command::Set("k", "v", {.when = When::kIfPresent, .timeout = kPatience}));
+  const auto refused = nodes_[1]->Set(
+      "k", "v", {.when = When::kIfPresent, .timeout = kPatience});
   ASSERT_TRUE(refused.ok()) << refused.status();
   EXPECT_FALSE(refused->applied);
   // The condition holds now, and the delayed copy of the request arrives.
   group_[0].Set("k", "there");
   const ForwardRequest late = net_.requests()[0];
   std::promise<ForwardReply> told;
-  nodes_[0]->server.Serve(late, [&](ForwardReply r) { told.set_value(r); });
+  nodes_[0]->server().Serve(late, [&](ForwardReply r) { told.set_value(r); });
   const ForwardReply reply = told.get_future().get();
   EXPECT_TRUE(reply.once_more);
   EXPECT_EQ(On(0, "k"), "there");
@@ -250,11 +228,11 @@ TEST_F(Forwarding, AnErrorInDoubtStaysThatErrorToo) {
   group_[0].Set("n", "no number");
   net_.LoseRequests(1);
   EXPECT_TRUE(absl::IsInvalidArgument(
-      nodes_[1]->Increment("n", {.timeout = kPatience}).status()));
+      nodes_[1]->Increment("n", 1, {.timeout = kPatience}).status()));
   group_[0].Set("n", "1");
   std::promise<ForwardReply> told;
-  nodes_[0]->server.Serve(net_.requests()[0],
-                          [&](ForwardReply r) { told.set_value(r); });
+  nodes_[0]->server().Serve(net_.requests()[0],
+                            [&](ForwardReply r) { told.set_value(r); });
   EXPECT_TRUE(absl::IsInvalidArgument(told.get_future().get().status));
   EXPECT_EQ(On(0, "n"), "1");
 }
@@ -270,7 +248,7 @@ TEST_F(Forwarding, AnErrorInDoubtIsToldOnlyWhenItsAckIsReached) {
       nodes_[1]->async.Increment("n", 1, Quorum(), told.done()).accepted());
   ASSERT_TRUE(group_.Eventually(
       [&] { return group_[0].engine->last_index() > before; }));
-  EXPECT_EQ(nodes_[1]->forwarder->counters().under_way, 1u);
+  EXPECT_EQ(nodes_[1]->forwarder().counters().under_way, 1u);
   Join(group_);
   EXPECT_TRUE(absl::IsInvalidArgument(told.Get().status()));
   EXPECT_GT(group_[0].replicator->commit_point().index, before);
@@ -286,7 +264,8 @@ TEST_F(Forwarding, ACopyForAnEpochThatIsOverDoesNothing) {
   const size_t master = FailOver({2, NodeId{9}}, {0, 1, 2});
   for (size_t i = 0; i < 3; ++i) {
     std::promise<ForwardReply> answer;
-    nodes_[i]->server.Serve(copy, [&](ForwardReply r) { answer.set_value(r); });
+    nodes_[i]->server().Serve(copy,
+                              [&](ForwardReply r) { answer.set_value(r); });
     EXPECT_EQ(answer.get_future().get().kind, ForwardReply::Kind::kNotMaster);
   }
   net_.HoldAnswers(false);
@@ -312,13 +291,13 @@ TEST_F(Forwarding, AfterAFailoverTheNewMasterKnowsWhatItHasOfTheOld) {
   EXPECT_EQ(done->value, 1);
   EXPECT_EQ(done->receipt.epoch, kFirst.number) << "that is who wrote it";
   EXPECT_EQ(On(master, "n"), "1");
-  EXPECT_EQ(nodes_[master]->server.counters().once_more, 1u);
+  EXPECT_EQ(nodes_[master]->server().counters().once_more, 1u);
 }
 
 // With the epoch of the new master it would be the receipt of a lost write.
 TEST_F(Forwarding, TheReceiptOfAnUnknownOutcomeNamesTheMasterThatWroteIt) {
   const auto done = nodes_[1]->Increment(
-      "n", {.ack = Ack::Replicas(2), .timeout = kPatience});
+      "n", 1, {.ack = Ack::Replicas(2), .timeout = kPatience});
   ASSERT_TRUE(done.ok()) << done.status();
   nodes_[0].reset();
   group_.Close(group_[0]);
@@ -332,8 +311,8 @@ TEST_F(Forwarding, TheReceiptOfAnUnknownOutcomeNamesTheMasterThatWroteIt) {
   copy.in_doubt = true;
   copy.time_left = absl::Milliseconds(20);
   std::promise<ForwardReply> told;
-  nodes_[master]->server.Serve(copy,
-                               [&](ForwardReply r) { told.set_value(r); });
+  nodes_[master]->server().Serve(copy,
+                                 [&](ForwardReply r) { told.set_value(r); });
   const ForwardReply reply = told.get_future().get();
   EXPECT_EQ(reply.kind, ForwardReply::Kind::kUnknown) << reply.status;
   EXPECT_EQ(reply.receipt.epoch, kFirst.number);
@@ -375,12 +354,12 @@ TEST_F(Forwarding, AWriteWaitsForTheMasterThatIsToCome) {
 // During a clean shutdown a node serves forwarded writes a little longer than
 // its own callers.
 TEST_F(Forwarding, AMasterThatEndsLeavesTheWritesOfOthersToTheNextOne) {
-  nodes_[0]->writer.Close();
+  nodes_[0]->commands.Close();
   Promised<IncrementResult> told;
   EXPECT_TRUE(
       nodes_[1]->async.Increment("n", 1, Quorum(), told.done()).accepted());
   ASSERT_TRUE(group_.Eventually(
-      [&] { return nodes_[1]->forwarder->counters().retried > 0; }));
+      [&] { return nodes_[1]->forwarder().counters().retried > 0; }));
   nodes_[0].reset();
   group_.Close(group_[0]);
   FailOver({2, NodeId{9}}, {1, 2});
@@ -393,14 +372,14 @@ TEST_F(Forwarding, WithoutAMasterTheErrorSaysThatNothingWasApplied) {
   nodes_[0].reset();
   group_.Close(group_[0]);
   const auto late =
-      nodes_[1]->Increment("n", {.timeout = absl::Milliseconds(50)});
+      nodes_[1]->Increment("n", 1, {.timeout = absl::Milliseconds(50)});
   // The write was sent to the old master's address, so its outcome may be
   // unknown.
   EXPECT_TRUE(absl::IsDeadlineExceeded(late.status()) ||
               absl::IsUnavailable(late.status()))
       << late.status();
   const auto at_once =
-      nodes_[1]->Increment("n", {.timeout = absl::ZeroDuration()});
+      nodes_[1]->Increment("n", 1, {.timeout = absl::ZeroDuration()});
   EXPECT_TRUE(absl::IsFailedPrecondition(at_once.status())) << at_once.status();
 }
 
@@ -415,7 +394,7 @@ TEST_F(Forwarding, TheEndOfTheNodeTellsWhoWaits) {
 
 TEST_F(Forwarding, AChangeStreamAndTheKeysOfTheApplicationDoNotKnowOfSessions) {
   net_.LoseRequests(1);
-  ASSERT_TRUE(nodes_[1]->Increment("n", Quorum()).ok());
+  ASSERT_TRUE(nodes_[1]->Increment("n", 1, Quorum()).ok());
   ASSERT_TRUE(group_.AreLevel(group_[0], group_[1]));
   for (size_t i = 0; i < 2; ++i) EXPECT_EQ(group_[i].engine->status().keys, 1u);
 }
@@ -423,15 +402,14 @@ TEST_F(Forwarding, AChangeStreamAndTheKeysOfTheApplicationDoNotKnowOfSessions) {
 TEST_F(Forwarding, CopiesThatComeTogetherAreOneWrite) {
   constexpr uint64_t kWrites = 100;
   constexpr int kCopies = 4;
-  const auto command = std::make_shared<const Command>(
-      Command::Increment("n", 1, {.timeout = kPatience}));
+  const auto command = AnIncrement();
   for (uint64_t i = 1; i <= kWrites; ++i) {
     std::atomic<int> answers{0};
     std::atomic<int> wrong{0};
     std::vector<std::thread> copies;
     for (int c = 0; c < kCopies; ++c) {
       copies.emplace_back([&] {
-        nodes_[0]->server.Serve(
+        nodes_[0]->server().Serve(
             {.session = {7, 7},
              .slot = 1,
              .sequence = i,
@@ -452,25 +430,24 @@ TEST_F(Forwarding, CopiesThatComeTogetherAreOneWrite) {
     EXPECT_EQ(wrong, 0) << "all are told the same";
   }
   EXPECT_EQ(On(0, "n"), absl::StrCat(kWrites));
-  EXPECT_EQ(nodes_[0]->server.counters().once_more, kWrites * (kCopies - 1));
+  EXPECT_EQ(nodes_[0]->server().counters().once_more, kWrites * (kCopies - 1));
 }
 
 // If the present master applied a write again, the old master's copy is not a
 // lost write, however much the sender has written since.
 TEST_F(Forwarding, WhatWasDoneAgainStaysKnown) {
   const SessionId session{7, 7};
-  const auto command = std::make_shared<const Command>(
-      Command::Increment("n", 1, {.timeout = kPatience}));
+  const auto command = AnIncrement();
   for (const uint64_t sequence : {1, 2, 3, 4}) {
     std::promise<void> told;
-    nodes_[0]->server.Serve({.session = session,
-                             .slot = 1,
-                             .sequence = sequence,
-                             .epoch = kFirst,
-                             .in_doubt = sequence == 2,
-                             .command = command,
-                             .time_left = kPatience},
-                            [&](const ForwardReply&) { told.set_value(); });
+    nodes_[0]->server().Serve({.session = session,
+                               .slot = 1,
+                               .sequence = sequence,
+                               .epoch = kFirst,
+                               .in_doubt = sequence == 2,
+                               .command = command,
+                               .time_left = kPatience},
+                              [&](const ForwardReply&) { told.set_value(); });
     told.get_future().wait();
   }
   const auto done_again = [&](uint64_t sequence) {
@@ -491,14 +468,13 @@ TEST_F(Forwarding, WhatWasDoneAgainStaysKnown) {
 TEST_F(Forwarding, AWriteThatItsSenderHasGivenUpDoesNothingBehindTheNextOne) {
   const auto serve = [&](uint64_t sequence) {
     std::promise<ForwardReply> told;
-    nodes_[0]->server.Serve({.session = {7, 7},
-                             .slot = 1,
-                             .sequence = sequence,
-                             .epoch = kFirst,
-                             .command = std::make_shared<const Command>(
-                                 Command::Increment("n", 1, {})),
-                             .time_left = kPatience},
-                            [&](ForwardReply r) { told.set_value(r); });
+    nodes_[0]->server().Serve({.session = {7, 7},
+                               .slot = 1,
+                               .sequence = sequence,
+                               .epoch = kFirst,
+                               .command = AnIncrement(),
+                               .time_left = kPatience},
+                              [&](ForwardReply r) { told.set_value(r); });
     return told.get_future().get();
   };
   EXPECT_TRUE(serve(5).status.ok());
@@ -512,11 +488,10 @@ TEST_F(Forwarding, AWriteThatItsSenderHasGivenUpDoesNothingBehindTheNextOne) {
 TEST_F(Forwarding, WhatChangedNothingHasNoReceiptWhenItsOutcomeIsUnknown) {
   group_[0].Set("lock", "another's");
   Separate(group_);
-  const auto told = nodes_[1]->Forward<SetResult>(
-      Command::Set("lock", "mine",
-                   {.when = When::kIfAbsent,
-                    .ack = Ack::kQuorum,
-                    .timeout = absl::Milliseconds(300)}));
+  const auto told = nodes_[1]->Set("lock", "mine",
+                                   {.when = When::kIfAbsent,
+                                    .ack = Ack::kQuorum,
+                                    .timeout = absl::Milliseconds(300)});
   EXPECT_TRUE(absl::IsDeadlineExceeded(told.status())) << told.status();
   EXPECT_FALSE(ReceiptOf(told.status()).has_value());
   Join(group_);
@@ -524,14 +499,14 @@ TEST_F(Forwarding, WhatChangedNothingHasNoReceiptWhenItsOutcomeIsUnknown) {
 
 TEST_F(Forwarding, OfALargePreviousValueOnlyThatItWasIsRemembered) {
   group_[0].Set("k", std::string(kOutcomeBytesMax + 1, 'x'));
-  const auto told = nodes_[1]->Forward<SetResult>(
-      Command::Set("k", "1", {.return_previous = true, .timeout = kPatience}));
+  const auto told =
+      nodes_[1]->Set("k", "1", {.return_previous = true, .timeout = kPatience});
   ASSERT_TRUE(told.ok()) << told.status();
   EXPECT_EQ(told->previous->data.size(), kOutcomeBytesMax + 1);
   group_[0].Set("k", std::string(kOutcomeBytesMax + 1, 'x'));
   net_.LoseAnswers(1);
-  const auto lost = nodes_[1]->Forward<SetResult>(
-      Command::Set("k", "2", {.return_previous = true, .timeout = kPatience}));
+  const auto lost =
+      nodes_[1]->Set("k", "2", {.return_previous = true, .timeout = kPatience});
   EXPECT_TRUE(absl::IsDeadlineExceeded(lost.status())) << lost.status();
   ASSERT_TRUE(ReceiptOf(lost.status()).has_value());
   EXPECT_EQ(ReceiptOf(lost.status())->index,
@@ -546,7 +521,7 @@ class ForwardingToABoundedMaster : public Forwarding {
 
 TEST_F(ForwardingToABoundedMaster, WhoWaitsWaitsForRoomThere) {
   Separate(group_);
-  ASSERT_TRUE(nodes_[0]->writer.Set("k", "v", {}, OnFull::kRefuse).ok());
+  ASSERT_TRUE(nodes_[0]->Set("k", "v").ok());
   Promised<IncrementResult> refused;
   EXPECT_TRUE(
       nodes_[1]
@@ -554,14 +529,14 @@ TEST_F(ForwardingToABoundedMaster, WhoWaitsWaitsForRoomThere) {
           .accepted());
   EXPECT_TRUE(absl::IsResourceExhausted(refused.Get().status()));
   const auto late =
-      nodes_[1]->Increment("n", {.timeout = absl::Milliseconds(50)});
+      nodes_[1]->Increment("n", 1, {.timeout = absl::Milliseconds(50)});
   // A copy may be under way at the deadline: then the outcome is unknown.
   EXPECT_TRUE(absl::IsResourceExhausted(late.status()) ||
               absl::IsDeadlineExceeded(late.status()))
       << late.status();
   EXPECT_EQ(On(0, "n"), "(none)");
   std::thread waits([&] {
-    EXPECT_TRUE(nodes_[1]->Increment("n", {.timeout = kPatience}).ok());
+    EXPECT_TRUE(nodes_[1]->Increment("n", 1, {.timeout = kPatience}).ok());
   });
   Join(group_);
   waits.join();
@@ -584,7 +559,7 @@ TEST_F(Forwarding, ManyIncrementsOverManyFailoversAreAppliedOnceEach) {
     threads.emplace_back([&, t] {
       const std::string key = absl::StrCat("n", t);
       while (!stop) {
-        const auto result = nodes_[1]->Increment(key, Quorum());
+        const auto result = nodes_[1]->Increment(key, 1, Quorum());
         if (result.ok()) {
           ++done[t];
         } else if (absl::IsDeadlineExceeded(result.status())) {

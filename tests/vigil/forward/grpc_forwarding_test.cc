@@ -52,7 +52,7 @@ TEST(GrpcForwarding, ABrokenStreamIsReplacedWhenAllItsRequestsHaveTheirErrors) {
 
   const ForwardRequest request{
       .sequence = 1,
-      .command = std::make_shared<const Command>(Command::Delete("k", {}))};
+      .command = CopyCommand(Command::Of(Operation::Delete("k"), {}))};
   std::atomic<bool> second_told{false};
   std::promise<bool> third_told_in_order;
   std::promise<absl::Status> third;
@@ -78,8 +78,8 @@ class FrozenMaster : public testing::Test {
   // The answer to the first of so many requests.
   absl::Status FirstOf(size_t requests, const std::string& value) {
     const ForwardRequest request{.sequence = 1,
-                                 .command = std::make_shared<const Command>(
-                                     Command::Set("k", value, {}))};
+                                 .command = CopyCommand(Command::Of(
+                                     Operation::Set("k", value, {}), {}))};
     std::promise<absl::Status> first;
     const auto transport =
         MakeGrpcForwardTransport(loop_, credentials_, 1 << 20, 1 << 20);

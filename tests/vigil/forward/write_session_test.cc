@@ -95,11 +95,11 @@ TEST(Outcome, AnyBeginningOfOneIsNone) {
 TEST(SessionTable, NewSessionsAreBoundedUntilOldOnesHaveExpired) {
   SessionTable table(/*max=*/2);
   const MonoTime start{1};
-  EXPECT_TRUE(table.Admit({0, 1}, start));
-  EXPECT_TRUE(table.Admit({0, 2}, start + kSessionTtl / 2));
-  EXPECT_FALSE(table.Admit({0, 3}, start + kSessionTtl));
-  EXPECT_TRUE(table.Admit({0, 2}, start + kSessionTtl)) << "it is known";
-  EXPECT_TRUE(table.Admit({0, 3}, start + kSessionTtl + absl::Seconds(1)));
+  EXPECT_TRUE(table.Register({0, 1}, start));
+  EXPECT_TRUE(table.Register({0, 2}, start + kSessionTtl / 2));
+  EXPECT_FALSE(table.Register({0, 3}, start + kSessionTtl));
+  EXPECT_TRUE(table.Register({0, 2}, start + kSessionTtl)) << "it is known";
+  EXPECT_TRUE(table.Register({0, 3}, start + kSessionTtl + absl::Seconds(1)));
   EXPECT_EQ(table.size(), 2u);
 }
 

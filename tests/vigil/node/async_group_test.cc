@@ -287,13 +287,11 @@ TEST(Async, WhereWritesGoOnWithoutTheDiskOnlyThoseThatWaitForItAreRefused) {
   EXPECT_TRUE(absl::IsInternal(told)) << told;
   EXPECT_TRUE(ReceiptOf(told).has_value()) << "applied before the disk failed";
 
-  const auto refused =
-      a.writer.Await(a.writer.Set("k", "no", disk, OnFull::kAwait));
+  const auto refused = a.Set("k", "no", disk);
   EXPECT_TRUE(absl::IsInternal(refused.status())) << refused.status();
   EXPECT_FALSE(ReceiptOf(refused.status()).has_value());
   EXPECT_EQ(group[0].engine->Get("k")->value, "v");
-  const auto memory =
-      a.writer.Await(a.writer.Set("k", "w", {}, OnFull::kAwait));
+  const auto memory = a.Set("k", "w", {});
   EXPECT_TRUE(memory.ok()) << memory.status();
   EXPECT_EQ(memory->receipt.reached, Ack::kMemory);
 }
@@ -315,7 +313,7 @@ TEST(Async, ManyOutstandingWritesShareTheirWakeUps) {
     for (auto& write : writes) EXPECT_TRUE(write.Get().ok());
   }
   // There must not be one look for each write.
-  EXPECT_LT(a.acks->looks(), kRounds * kWrites);
+  EXPECT_LT(a.commands.acks()->looks(), kRounds * kWrites);
 }
 
 }  // namespace

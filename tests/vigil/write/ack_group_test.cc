@@ -31,13 +31,12 @@ GroupOptions PatientWithoutSyncs() {
 absl::StatusOr<SetResult> Set(NodeWriters& node, const std::string& key,
                               const Ack& ack = {},
                               absl::Duration timeout = absl::Seconds(30)) {
-  return node.writer.Await(node.writer.Set(
-      key, "v", {.ack = ack, .timeout = timeout}, OnFull::kAwait));
+  return node.Set(key, "v", {.ack = ack, .timeout = timeout});
 }
 
 absl::StatusOr<Receipt> Wait(NodeWriters& node, const Receipt& receipt,
                              const Ack& ack) {
-  return node.writer.Await(node.writer.Wait(receipt, ack, absl::Seconds(30)));
+  return node.Wait(receipt, ack, absl::Seconds(30));
 }
 
 TEST(AckLevels, EachIsReachedByAWriteByAWaitAndAsynchronously) {
@@ -139,11 +138,15 @@ TEST(AckLevels, AReceiptNeverNamesTheEpochBeforeThatOfTheRecord) {
     ASSERT_TRUE(
         group.Eventually([&] { return master.master_epoch() == epoch; }));
   };
-  Writer writer(*group[0].engine, master, clock,
-                {.bounds = {.time = absl::Hours(1)}},
-                [] { return absl::FailedPreconditionError("not the master"); });
-  const auto set = [&] {
-    return writer.Await(writer.Set("k", "v", {}, OnFull::kAwait));
+  ReplicatorPort port(*group[0].engine, master, [] {
+    return absl::FailedPreconditionError("not the master");
+  });
+  Writer writer(*group[0].engine, port, clock,
+                {.bounds = {.time = absl::Hours(1)}});
+  const auto set = [&]() -> absl::StatusOr<Receipt> {
+    const auto written =
+        writer.Apply(Command::Of(Operation::Set("k", "v", {}), {}), {});
+    return written.ok() ? AnswerOf(written->ack) : written.status();
   };
   const absl::Status unknown = set().status();
   EXPECT_TRUE(absl::IsDeadlineExceeded(unknown)) << unknown;
@@ -153,7 +156,7 @@ TEST(AckLevels, AReceiptNeverNamesTheEpochBeforeThatOfTheRecord) {
   clock.on_look = nullptr;
   const auto known = set();
   ASSERT_TRUE(known.ok()) << known.status();
-  EXPECT_EQ(known->receipt.epoch, epoch.number);
+  EXPECT_EQ(known->epoch, epoch.number);
 }
 
 TEST(AckLevels, QuorumDurableIsSyncedByAMajority) {
@@ -206,10 +209,9 @@ TEST(AckLevels, WhatChangesNothingWaitsForTheQuorumToo) {
   group.Bootstrap();
   NodeWriters a(group[0]);
   const auto set_if_absent = [&](absl::Duration timeout) {
-    return a.writer.Await(a.writer.Set(
+    return a.Set(
         "k", "other",
-        {.when = When::kIfAbsent, .ack = Ack::kQuorum, .timeout = timeout},
-        OnFull::kAwait));
+        {.when = When::kIfAbsent, .ack = Ack::kQuorum, .timeout = timeout});
   };
   const auto set = Set(a, "k", Ack::kQuorum);
   ASSERT_TRUE(set.ok()) << set.status();
@@ -219,24 +221,19 @@ TEST(AckLevels, WhatChangesNothingWaitsForTheQuorumToo) {
   EXPECT_GT(there->receipt.index, set->receipt.index);
   EXPECT_EQ(there->receipt.reached, Ack(Ack::kQuorum));
   EXPECT_EQ(group[0].engine->Get("k")->value, "v");
-  for (const char* replica : {"b:1", "c:1"}) {
-    group.network().Refuse("a:1", replica, true);
-    group.network().Cut("a:1", replica);
-  }
+  Separate(group);
   const auto alone = set_if_absent(absl::Milliseconds(50));
   EXPECT_TRUE(absl::IsUnavailable(alone.status())) << alone.status();
   EXPECT_EQ(ReceiptOf(alone.status()), std::nullopt) << "nothing was applied";
   // An error that depends on the data waits for the quorum, too.
-  const auto aborted = a.writer.Await(
-      a.writer.Write(Batch().Set("k", "other", {.when = When::kIfAbsent}),
-                     {.ack = Ack::kQuorum, .timeout = absl::Milliseconds(50)},
-                     OnFull::kAwait));
+  const auto aborted =
+      a.Write(Batch().Set("k", "other", {.when = When::kIfAbsent}),
+              {.ack = Ack::kQuorum, .timeout = absl::Milliseconds(50)});
   EXPECT_TRUE(absl::IsUnavailable(aborted.status())) << aborted.status();
   EXPECT_EQ(ReceiptOf(aborted.status()), std::nullopt);
   // With a weaker Ack the answer comes at once, and no record is written.
   const uint64_t last = group[0].engine->last_index();
-  const auto memory = a.writer.Await(
-      a.writer.Set("k", "other", {.when = When::kIfAbsent}, OnFull::kAwait));
+  const auto memory = a.Set("k", "other", {.when = When::kIfAbsent});
   ASSERT_TRUE(memory.ok()) << memory.status();
   EXPECT_EQ(memory->receipt.index, last);
   EXPECT_EQ(group[0].engine->last_index(), last);
@@ -251,9 +248,8 @@ TEST(AckLevels, OfTooFewReplicasTheReceiptTellsHowManyThereWere) {
   group.network().Cut("a:1", "c:1");
   const auto set = Set(a, "k", Ack::Replicas(1));
   ASSERT_TRUE(set.ok()) << set.status();
-  const auto late =
-      a.writer.Await(a.writer.Wait(set->receipt, Ack::Replicas(2),
-                                   /*timeout=*/absl::Milliseconds(1)));
+  const auto late = a.Wait(set->receipt, Ack::Replicas(2),
+                           /*timeout=*/absl::Milliseconds(1));
   EXPECT_TRUE(absl::IsDeadlineExceeded(late.status())) << late.status();
   EXPECT_TRUE(absl::StrContains(late.status().message(), "is unknown"));
   const auto receipt = ReceiptOf(late.status());
@@ -292,7 +288,7 @@ TEST(RefusedWrites, AreCountedUnlessTheyAreForwarded) {
   group.Bootstrap();
   NodeWriters b(group[1], {.forwards = true});
   const auto counted = [&] {
-    return b.writer.back_pressure({}).refused.not_master;
+    return b.commands.admission().back_pressure({}).refused.not_master;
   };
   EXPECT_TRUE(absl::IsFailedPrecondition(Set(b, "k").status()));
   EXPECT_EQ(counted(), 0u) << "the caller forwards it";
@@ -336,8 +332,8 @@ class Bounded : public testing::Test {
     group_.Bootstrap();
     a_.emplace(group_[0], WriterOptions{.bounds = bounds});
     EXPECT_TRUE(Set(*a_, "k", Ack::Replicas(2)).ok());
-    EXPECT_TRUE(group_.Eventually(
-        [&] { return a_->writer.unreplicated().operations == 0; }));
+    EXPECT_TRUE(
+        group_.Eventually([&] { return a_->unreplicated().operations == 0; }));
     Separate(group_);
     return *a_;
   }
@@ -363,8 +359,8 @@ TEST_F(Bounded, NoMoreOperationsThanAllowedAreAccepted) {
       << refused;
   EXPECT_FALSE(Set(a, "other", {}, absl::ZeroDuration()).ok());
   EXPECT_FALSE(group_[0].engine->Exists("other")) << "nothing was applied";
-  EXPECT_EQ(a.writer.unreplicated().operations, 5u);
-  EXPECT_GT(a.writer.unreplicated().bytes, 5u);
+  EXPECT_EQ(a.unreplicated().operations, 5u);
+  EXPECT_GT(a.unreplicated().bytes, 5u);
 
   Promised<SetResult> told;
   EXPECT_TRUE(
@@ -374,9 +370,9 @@ TEST_F(Bounded, NoMoreOperationsThanAllowedAreAccepted) {
       << "an asynchronous one never waits";
   Join(group_);
   EXPECT_TRUE(Set(a, "other").ok()) << "it waits until there is room";
-  EXPECT_TRUE(group_.Eventually(
-      [&] { return a.writer.unreplicated().operations == 0; }));
-  EXPECT_EQ(a.writer.unreplicated().age, absl::ZeroDuration());
+  EXPECT_TRUE(
+      group_.Eventually([&] { return a.unreplicated().operations == 0; }));
+  EXPECT_EQ(a.unreplicated().age, absl::ZeroDuration());
 }
 
 TEST_F(Bounded, WithRefuseNobodyWaits) {
@@ -395,8 +391,8 @@ TEST_F(Bounded, BytesAreBounded) {
   EXPECT_LT(accepted, 100) << "each has some tens of bytes";
   EXPECT_TRUE(absl::StrContains(refused.message(), "max_unreplicated_bytes"))
       << refused;
-  EXPECT_GE(a_->writer.unreplicated().bytes, 1000u);
-  EXPECT_LT(a_->writer.unreplicated().bytes, 1100u);
+  EXPECT_GE(a_->unreplicated().bytes, 1000u);
+  EXPECT_LT(a_->unreplicated().bytes, 1100u);
 }
 
 TEST_F(Bounded, TimeIsBounded) {
@@ -409,7 +405,7 @@ TEST_F(Bounded, TimeIsBounded) {
   }));
   EXPECT_TRUE(absl::StrContains(refused.message(), "max_unreplicated_time"))
       << refused;
-  EXPECT_GE(a.writer.unreplicated().age, absl::Milliseconds(50));
+  EXPECT_GE(a.unreplicated().age, absl::Milliseconds(50));
 }
 
 TEST_F(Bounded, AWriterThatWaitsLearnsThatItsNodeIsMasterNoMore) {

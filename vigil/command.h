@@ -1,0 +1,131 @@
+// Command: any write as one value. Not part of the API: the typed calls of
+// WriteCommands and Async build one, and pass it to a single entry point.
+//
+//   Set, Increment, ... ─▶ Command ─▶ Execute ─▶ Outcome ─▶ SetResult, ...
+//
+// Time: a relative time is added to the master's clock.
+// Lifetime: a command refers to the arguments of its call, and is valid only
+// during that call.
+#ifndef VIGIL_COMMAND_H_
+#define VIGIL_COMMAND_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "absl/time/time.h"
+#include "vigil/operation.h"
+
+namespace vigil::internal {
+
+// Operations that own their keys and values.
+class OperationList {
+ public:
+  void Add(const Operation& operation) {
+    Add(operation, std::string(operation.key), std::string(operation.value));
+  }
+  // Takes `key` and `value` instead of those of `operation`.
+  void Add(const Operation& operation, std::string key, std::string value) {
+    entries_.push_back({operation, std::move(key), std::move(value)});
+  }
+
+  size_t size() const { return entries_.size(); }
+  // Valid until the list is changed or destroyed.
+  Operation operator[](size_t i) const {
+    Operation operation = entries_[i].operation;
+    operation.key = entries_[i].key;
+    operation.value = entries_[i].value;
+    return operation;
+  }
+
+  static OperationList Deletes(const std::vector<std::string_view>& keys,
+                               int database) {
+    OperationList list;
+    for (const std::string_view key : keys)
+      list.Add(
+          {.kind = Operation::Kind::kDelete, .database = database, .key = key});
+    return list;
+  }
+
+ private:
+  struct Entry {
+    Operation operation;  // its views are stale
+    std::string key;
+    std::string value;
+  };
+  std::vector<Entry> entries_;
+};
+
+struct Command {
+  // The numbers are sent over the wire.
+  enum class Kind : uint8_t {
+    kOperation = 1,   // `operation`
+    kExpireIn = 2,    // `operation`, a kExpire, after `ttl`
+    kDeleteMany = 3,  // `batch`
+    kBatch = 4,       // `batch`
+    kFlushDatabase = 5,
+    kFlushAll = 6,
+    kSwapDatabases = 7,  // `database` and `other_database`
+    kWait = 8,           // for the write of `receipt`
+  };
+
+  Kind kind = Kind::kOperation;
+  Ack ack = {};
+  absl::Duration timeout = {};
+  int database = 0;
+  Operation operation = {};
+  const OperationList* batch = nullptr;
+  absl::Duration ttl = {};
+  int other_database = 0;
+  Receipt receipt = {};
+
+  bool has_one_operation() const {
+    return kind == Kind::kOperation || kind == Kind::kExpireIn;
+  }
+
+  template <typename Options = WriteOptions>
+  static Command Of(const Operation& operation, const Options& options) {
+    Command command{.ack = options.ack,
+                    .timeout = options.timeout,
+                    .database = options.database,
+                    .operation = operation};
+    command.operation.database = options.database;
+    return command;
+  }
+  static Command Of(Kind kind, const WriteOptions& options,
+                    const OperationList* batch = nullptr) {
+    return {.kind = kind,
+            .ack = options.ack,
+            .timeout = options.timeout,
+            .database = options.database,
+            .batch = batch};
+  }
+  static Command Expire(std::string_view key, absl::Duration ttl,
+                        const ExpireOptions& options) {
+    Command command =
+        Of(Operation::ExpireAt(key, absl::InfiniteFuture(), options.when),
+           options);
+    command.kind = Kind::kExpireIn;
+    command.ttl = ttl;
+    return command;
+  }
+  static Command SwapDatabases(int a, int b, const WriteOptions& options) {
+    Command command = Of(Kind::kSwapDatabases, options);
+    command.database = a;
+    command.other_database = b;
+    return command;
+  }
+  static Command Wait(const Receipt& receipt, Ack ack, absl::Duration timeout) {
+    return {.kind = Kind::kWait,
+            .ack = ack,
+            .timeout = timeout,
+            .receipt = receipt};
+  }
+};
+
+}  // namespace vigil::internal
+
+#endif  // VIGIL_COMMAND_H_

@@ -1,0 +1,109 @@
+#include "vigil/node/command_executor.h"
+
+#include <utility>
+
+namespace vigil {
+namespace {
+
+Forwarder::AwaitRecord AwaitRecordOf(replication::Replicator& replicator) {
+  return [&replicator](const Receipt& receipt, MonoTime deadline,
+                       std::function<void()> then) {
+    replicator.AskRecord(receipt.epoch, receipt.index, deadline,
+                         [then = std::move(then)](const auto&) { then(); });
+  };
+}
+
+}  // namespace
+
+CommandExecutor::CommandExecutor(const Ports& ports, const Options& options)
+    : engine_(ports.engine),
+      replicator_(ports.replicator),
+      port_(engine_, replicator_, ports.not_master),
+      writer_(engine_, port_, ports.clock, options.writer),
+      forwarder_(std::make_shared<Forwarder>(options.forwarder, ports.transport,
+                                             AwaitRecordOf(replicator_),
+                                             ports.clock)),
+      acks_(std::make_shared<AckWaiter>(
+          [this] { return writer_.progress(); }, engine_.durable(),
+          ports.callbacks, ports.clock, options.async_operations_max)),
+      server_(engine_, replicator_, writer_, ports.clock,
+              options.forwarder.core.writes_max) {}
+
+absl::StatusOr<Outcome> CommandExecutor::Execute(const Command& command) {
+  absl::StatusOr<Written> written =
+      writer_.Apply(command, {.on_full = OnFull::kWait});
+  if (!written.ok()) {
+    if (forwarder_->Takes(written.status(), command.timeout))
+      return forwarder_->Await(command);
+    return std::move(written).status();
+  }
+  absl::StatusOr<Receipt> receipt = AwaitAck(written->ack, written->deadline);
+  if (!receipt.ok()) return std::move(receipt).status();
+  written->outcome.receipt = *receipt;
+  return std::move(written->outcome);
+}
+
+absl::StatusOr<Receipt> CommandExecutor::AwaitAck(PendingAck& ack,
+                                                  MonoTime deadline) {
+  if (ack.reached()) return AnswerOf(ack);
+  for (;;) {
+    const bool to_disk = ack.to_disk;
+    const auto turn = engine_.sync_turns().Of(ack.receipt.index);
+    const uint64_t seen = replicator_.commit_moved().Seen();
+    if (auto answer = Evaluate(ack, writer_.progress()))
+      return *std::move(answer);
+    if (ack.to_disk != to_disk) continue;  // synced: now wait for the group
+    if (admission().closed()) return Cancelled(ack);
+    if (to_disk ? !engine_.sync_turns().Await(turn, deadline)
+                : !replicator_.commit_moved().WaitPast(seen, deadline,
+                                                       ack.receipt.index)) {
+      Note(ack, writer_.progress());
+      return TimedOut(ack);
+    }
+  }
+}
+
+AsyncOperation CommandExecutor::Begin(const Command& command,
+                                      Async::Done<Outcome> done) {
+  if (absl::Status permit = acks_->TakePlace(); !permit.ok())
+    return AsyncOperation(std::move(permit));
+  absl::StatusOr<Written> written =
+      writer_.Apply(command, {.on_full = OnFull::kRefuse, .defer_send = true});
+  if (forwarder_->Takes(written.status(), command.timeout)) {
+    auto answer = [acks = acks_, done = std::move(done)](
+                      absl::StatusOr<Outcome> outcome) mutable {
+      acks->AnswerWith(std::move(done), std::move(outcome));
+    };
+    return {forwarder_,
+            forwarder_->Begin(command, OnFull::kRefuse, std::move(answer))};
+  }
+  if (!written.ok()) {
+    acks_->AnswerWith(std::move(done), written.status());
+    return AsyncOperation(absl::OkStatus());
+  }
+  if (written->ack.to_group == Ack::kQuorum)
+    acks_->OncePerGroup([this] { port_.AskQuorum(); });
+  auto answer = [done = std::move(done), outcome = std::move(written->outcome)](
+                    absl::StatusOr<Receipt> receipt) mutable {
+    if (!done) return;
+    if (!receipt.ok()) return done(std::move(receipt).status());
+    outcome.receipt = *receipt;
+    done(std::move(outcome));
+  };
+  return {acks_,
+          acks_->Await(written->ack, written->deadline, std::move(answer))};
+}
+
+void CommandExecutor::OnCommitMoved() {
+  acks_->Moved();
+  server_.Moved();
+}
+
+void CommandExecutor::Close() {
+  writer_.admission().Close();
+  engine_.EndWrites();  // wakes the threads that wait for the disk
+  replicator_.commit_moved().Notify();
+  forwarder_->Stop();
+}
+
+}  // namespace vigil

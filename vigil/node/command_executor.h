@@ -1,0 +1,81 @@
+// CommandExecutor: the one entry point for all writes of a node.
+//
+//   Execute ─┬▶ Writer ─ applied ─┬▶ this thread waits for the Ack
+//   Begin ───┘    │               └▶ AckWaiter ─▶ callback thread
+//                 └ not the master ─▶ Forwarder ─▶ ForwardServer of the master
+//
+// Thread-safety: thread-safe.
+// Lifetime: all that `Ports` refers to must outlive it. Before it is destroyed,
+// the transport must be closed and the replicator stopped: both call back.
+#ifndef VIGIL_NODE_COMMAND_EXECUTOR_H_
+#define VIGIL_NODE_COMMAND_EXECUTOR_H_
+
+#include <cstddef>
+#include <functional>
+#include <memory>
+
+#include "absl/status/statusor.h"
+#include "engine/base/clock.h"
+#include "engine/engine.h"
+#include "replication/replicator.h"
+#include "vigil/async.h"
+#include "vigil/forward/forward_server.h"
+#include "vigil/forward/forwarder.h"
+#include "vigil/node/replicator_port.h"
+#include "vigil/tasks/executor.h"
+#include "vigil/write/ack_waiter.h"
+#include "vigil/write/writer.h"
+
+namespace vigil {
+
+class CommandExecutor {
+ public:
+  struct Ports {
+    engine::Engine& engine;
+    replication::Replicator& replicator;
+    ForwardTransport& transport;
+    Executor& callbacks;
+    const Clock& clock;
+    std::function<absl::Status()>
+        not_master;  // the error that names the master
+  };
+  struct Options {
+    WriterOptions writer;
+    ForwarderOptions forwarder;
+    size_t async_operations_max = 0;
+  };
+  CommandExecutor(const Ports& ports, const Options& options);
+
+  // As the methods of WriteCommands, and of Async.
+  absl::StatusOr<Outcome> Execute(const Command& command);
+  AsyncOperation Begin(const Command& command, Async::Done<Outcome> done);
+
+  // As AckWaiter::Moved.
+  void OnCommitMoved();
+  // Begins no more writes, and ends blocking and forwarded ones with kCancelled
+  // (with a receipt if the write was applied). So a callback that is waiting in
+  // a write returns. Does not wait for the callback thread. Idempotent.
+  void Close();
+
+  const WriteAdmission& admission() const { return writer_.admission(); }
+  Forwarder& forwarder() { return *forwarder_; }
+  ForwardServer& server() { return server_; }
+  // Has the permits of all asynchronous operations, not only of writes.
+  const std::shared_ptr<AckWaiter>& acks() { return acks_; }
+
+ private:
+  absl::StatusOr<Receipt> AwaitAck(PendingAck& ack, MonoTime deadline);
+
+  engine::Engine& engine_;
+  replication::Replicator& replicator_;
+  ReplicatorPort port_;
+  Writer writer_;
+  // Shared with the handles of asynchronous operations.
+  const std::shared_ptr<Forwarder> forwarder_;
+  const std::shared_ptr<AckWaiter> acks_;
+  ForwardServer server_;
+};
+
+}  // namespace vigil
+
+#endif  // VIGIL_NODE_COMMAND_EXECUTOR_H_

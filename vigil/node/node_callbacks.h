@@ -1,0 +1,49 @@
+// NodeCallbacks: all the ways in which a node calls the application.
+//
+// Thread-safe. It is built before the other parts of a node, and outlives them.
+#ifndef VIGIL_NODE_NODE_CALLBACKS_H_
+#define VIGIL_NODE_NODE_CALLBACKS_H_
+
+#include <memory>
+#include <string_view>
+#include <utility>
+
+#include "engine/base/logger.h"
+#include "vigil/options.h"
+#include "vigil/tasks/callback_gate.h"
+#include "vigil/tasks/executor.h"
+#include "vigil/watch/dropped_feed.h"
+#include "vigil/watch/event_feed.h"
+#include "vigil/watch/role_feed.h"
+
+namespace vigil {
+
+struct NodeCallbacks {
+  explicit NodeCallbacks(const Options& options)
+      : logger(MakeLogger(CallbackGate::Guard(gate, options.logger))),
+        on_progress(CallbackGate::Guard(gate, options.on_progress)),
+        on_dropped_writes(CallbackGate::Guard(gate, options.on_dropped_writes)),
+        events(executor, CallbackGate::Guard(gate, options.on_event)) {}
+
+  // Once it is closed, no callback of the options is called.
+  const std::shared_ptr<CallbackGate> gate = std::make_shared<CallbackGate>();
+  const Logger logger;
+  const decltype(Options::on_progress) on_progress;
+  const DroppedListener on_dropped_writes;
+  // Begins to run callbacks when the node is open.
+  Executor executor{"vigil-callback", /*begun=*/false};
+  RoleFeed roles{executor};
+  EventFeed events;
+
+ private:
+  static Logger MakeLogger(decltype(Options::logger) log) {
+    if (!log) return {};
+    return [log = std::move(log)](LogLevel level, std::string_view line) {
+      log(static_cast<LogSeverity>(level), line);
+    };
+  }
+};
+
+}  // namespace vigil
+
+#endif  // VIGIL_NODE_NODE_CALLBACKS_H_

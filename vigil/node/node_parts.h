@@ -1,0 +1,87 @@
+// NodeParts: builds the parts of a node, connects them, and ends them in order.
+// It decides nothing itself.
+//
+//   CommandExecutor ─▶ Engine ◀─ Replicator ◀─ gRPC ─▶ other members
+//                        │           ▲          │
+//                      RocksDB     Monitor ◀────┘
+//   NodeCallbacks ◀─ roles, events, changes, results
+//
+// Thread-safety: Start(), EndCallbacks() and the destructor are called one after
+// the other. In between the pointers do not change, and the parts are
+// thread-safe. No part calls back before Start() has built them all.
+#ifndef VIGIL_NODE_NODE_PARTS_H_
+#define VIGIL_NODE_NODE_PARTS_H_
+
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "engine/base/clock.h"
+#include "engine/base/limit.h"
+#include "engine/engine.h"
+#include "replication/replicator.h"
+#include "sentinel/monitor.h"
+#include "vigil/admin/backups.h"
+#include "vigil/admin/live_security.h"
+#include "vigil/admin/member_changes.h"
+#include "vigil/node/async_impl.h"
+#include "vigil/node/command_executor.h"
+#include "vigil/node/node_callbacks.h"
+#include "vigil/node/node_network.h"
+#include "vigil/options.h"
+#include "vigil/read/data_presence.h"
+#include "vigil/read/fresh_reader.h"
+#include "vigil/watch/change_stream.h"
+
+namespace vigil {
+
+using OpenStorage =
+    std::function<absl::StatusOr<std::unique_ptr<engine::Storage>>(
+        const std::string& data_dir, const Logger& logger)>;
+
+class NodeParts {
+ public:
+  explicit NodeParts(const Options& valid) : options(valid), callbacks(valid) {}
+  // Ends all parts, however long the disk takes.
+  ~NodeParts();
+
+  // Call it once. After an error only some of the parts exist: destroy them.
+  absl::Status Start(const OpenStorage& open_storage, const Limit& limit);
+  // The first steps of the destructor: those that do not wait for the disk.
+  // Idempotent.
+  void EndCallbacks();
+
+  // In the order of construction. Each uses only those above it, except through
+  // the replicator's callbacks, so once stopped they are destroyed in reverse.
+  const Options options;
+  const SystemClock clock;
+  NodeCallbacks callbacks;
+  std::unique_ptr<LiveSecurity> security;
+  std::unique_ptr<engine::Engine> engine;
+  std::optional<DataPresence> presence;
+  std::optional<NodeTransports> transports;
+  std::optional<replication::Replicator> replicator;
+  std::optional<ChangeStream> changes;
+  std::optional<CommandExecutor> commands;
+  std::shared_ptr<FreshReader> reader;
+  std::optional<Backups> backups;
+  std::shared_ptr<MemberChanges> member_changes;
+  std::optional<AsyncImpl> async;
+  std::optional<sentinel::Monitor> monitor;
+  std::optional<NodeServices> services;
+
+ private:
+  absl::Status OpenEngine(const OpenStorage& open_storage, const Limit& limit);
+  absl::Status OpenReplicator();
+  void OpenOperations();
+  absl::Status OpenMonitor();
+  void PublishRole();
+  absl::Status NotMaster() const;
+};
+
+}  // namespace vigil
+
+#endif  // VIGIL_NODE_NODE_PARTS_H_

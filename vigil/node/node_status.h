@@ -1,0 +1,20 @@
+// What a node reports about itself.
+#ifndef VIGIL_NODE_NODE_STATUS_H_
+#define VIGIL_NODE_NODE_STATUS_H_
+
+#include "engine/base/clock.h"
+#include "replication/status_snapshot.h"
+#include "vigil/status.h"
+
+namespace vigil {
+
+class NodeParts;
+
+RoleView ToRoleView(const replication::ReplicatorStatus& status);
+
+// `opened`: when the node began to open. REQUIRES: the parts have started.
+NodeStatus CollectStatus(NodeParts& parts, MonoTime opened);
+
+}  // namespace vigil
+
+#endif  // VIGIL_NODE_NODE_STATUS_H_

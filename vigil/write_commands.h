@@ -1,0 +1,243 @@
+// WriteCommands: the blocking writes of a Node. Each builds a Command and passes
+// it to Execute(), so an implementation provides only that.
+//
+// Thread-safety: all methods may be called from any thread.
+#ifndef VIGIL_WRITE_COMMANDS_H_
+#define VIGIL_WRITE_COMMANDS_H_
+
+#include <cstdint>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "absl/time/time.h"
+#include "vigil/batch.h"
+#include "vigil/command.h"
+#include "vigil/operation.h"
+
+namespace vigil {
+
+class WriteCommands {
+ public:
+  virtual ~WriteCommands() = default;
+  WriteCommands(const WriteCommands&) = delete;
+  WriteCommands& operator=(const WriteCommands&) = delete;
+
+  // The master applies a write, whichever node it is called on. OK
+  // means that the write has reached `options.ack`, and that every read on this
+  // node sees it. (A replica may not have it yet if it is more than a second
+  // behind, or if the time-out ends; Freshness::AtLeast(receipt) waits for it.)
+  //
+  // A replica forwards its writes to the master. If there is none, a write
+  // waits for one until its time-out. Retries after broken connections and
+  // failovers do not apply it twice. Writes of one thread are applied in the
+  // order of the calls. (Asynchronous ones that are being forwarded may change
+  // their order if this node becomes the master, or if the master refuses one
+  // for a temporary reason and it is sent again.) Errors of all writes:
+  //   kFailedPrecondition  this node is not the master, and forward_writes is
+  //                        off or the time-out is zero or less; nothing was
+  //                        applied; MasterOf(status) names the master
+  //   kUnavailable         too few members are in reach for kQuorum or
+  //                        kQuorumDurable (refuse_writes_when_isolated: for any
+  //                        Ack); or there are fewer good replicas than
+  //                        min_replicas_to_write; or a replica found no master
+  //                        in time; nothing was applied; retry later
+  //   kInvalidArgument     the key is empty or too long, the value is too long,
+  //                        or an option is out of range; or the Ack is kDisk or
+  //                        kQuorumDurable without a data_dir, or asks for more
+  //                        replicas than there are; nothing was applied
+  //   kResourceExhausted   max_memory is reached and eviction cannot help; or
+  //                        until the time-out the disk was behind, the memory
+  //                        of deleted large values was not yet freed, or a
+  //                        max_unreplicated_ bound was reached; or the writes
+  //                        being forwarded exceed async_operations_max or
+  //                        log_memory_bytes; nothing was applied; back off
+  //   kDeadlineExceeded    the outcome is unknown: the write was applied, but
+  //                        did not reach its Ack in time or before this node
+  //                        lost its role; or it was forwarded, and no answer
+  //                        came in time. If it is known to have been applied,
+  //                        ReceiptOf(status) returns its receipt
+  //   kCancelled           the node is being destroyed. With a
+  //                        ReceiptOf(status) the write was applied, and its
+  //                        outcome is unknown. Without one nothing was applied,
+  //                        unless the message says that the outcome is unknown
+  //                        (of a forwarded write)
+  //   kInternal            the storage failed. Writes are refused until the
+  //                        node is opened again, even if the disk recovers
+  //                        (OnStorageFailure). With a ReceiptOf(status) the
+  //                        write was applied here, and its outcome is unknown;
+  //                        without one nothing was applied
+  // A write whose condition does not hold is not an error: `applied` is false.
+  // (In a batch it is an error, because a batch is applied as a whole or not at
+  // all.) With kQuorum and kQuorumDurable, a quorum first confirms the result
+  // of a write that changed nothing, and the errors kAborted, kNotFound and
+  // kOutOfRange, so that no failover contradicts them; if that takes too long,
+  // the error is kUnavailable, or kDeadlineExceeded if the write was forwarded.
+  // With a time-out of zero or less, a write does not wait. A write that is
+  // invalid, whose condition does not hold, or for which no room can be made,
+  // evicts nothing, unless another writer causes that after room was made.
+
+  // Replaces the value of the key, and its expiry unless `options` keep it.
+  virtual absl::StatusOr<SetResult> Set(std::string_view key,
+                                        std::string_view value,
+                                        const SetOptions& options = {}) {
+    return Call<SetResult>(Operation::Set(key, value, options), options);
+  }
+  // A key that does not exist is not an error: `existed` is false.
+  virtual absl::StatusOr<DeleteResult> Delete(
+      std::string_view key, const WriteOptions& options = {}) {
+    return Call<DeleteResult>(Operation::Delete(key), options);
+  }
+  // Deletes all `keys` at once, as a batch, whose limits apply (Write). A key
+  // that is named twice counts once. An empty list is not an error.
+  virtual absl::StatusOr<DeleteManyResult> DeleteMany(
+      const std::vector<std::string_view>& keys,
+      const WriteOptions& options = {}) {
+    const auto deletes =
+        internal::OperationList::Deletes(keys, options.database);
+    return Call<DeleteManyResult>(
+        Command::Of(Command::Kind::kDeleteMany, options, &deletes));
+  }
+
+  // Adds `delta` to the decimal number in the value. A key that does not exist
+  // counts as 0. Keeps the expiry.
+  //   kInvalidArgument  also: the value is not a 64-bit integer (Increment), or
+  //                     not a number (IncrementFloat)
+  //   kOutOfRange       the sum does not fit into 64 bits, or is not finite;
+  //                     nothing was applied
+  virtual absl::StatusOr<IncrementResult> Increment(
+      std::string_view key, int64_t delta = 1,
+      const WriteOptions& options = {}) {
+    return Call<IncrementResult>(Operation::Increment(key, delta), options);
+  }
+  virtual absl::StatusOr<IncrementFloatResult> IncrementFloat(
+      std::string_view key, double delta, const WriteOptions& options = {}) {
+    return Call<IncrementFloatResult>(Operation::IncrementFloat(key, delta),
+                                      options);
+  }
+
+  // Append writes at the end of the value, SetRange from byte `offset` on; a
+  // gap before `offset` is filled with zero bytes. Both keep the expiry, and
+  // create the key if it does not exist. But SetRange with an empty value
+  // changes nothing and creates no key. The log, the disk and the replicas get
+  // the whole new value each time, as they do after Rename or a new expiry:
+  // spread long values over several keys.
+  virtual absl::StatusOr<SizeResult> Append(std::string_view key,
+                                            std::string_view value,
+                                            const WriteOptions& options = {}) {
+    return Call<SizeResult>(Operation::Append(key, value), options);
+  }
+  virtual absl::StatusOr<SizeResult> SetRange(
+      std::string_view key, uint64_t offset, std::string_view value,
+      const WriteOptions& options = {}) {
+    return Call<SizeResult>(Operation::SetRange(key, offset, value), options);
+  }
+
+  // Renames the key, and replaces the key that has the new name, if any. The
+  // value keeps its expiry and gets a new version. Renaming a key to its own
+  // name changes nothing, and `applied` is true (false with only_if_absent).
+  // kNotFound: `key` does not exist.
+  virtual absl::StatusOr<ChangeResult> Rename(
+      std::string_view key, std::string_view new_key,
+      const RenameOptions& options = {}) {
+    return Call<ChangeResult>(
+        Operation::Rename(key, new_key, options.only_if_absent), options);
+  }
+
+  // Deletes the key after `ttl`, or at the time `at`: at once if `ttl` is zero
+  // or less, or `at` is past; never if it is infinite. `applied` is false if
+  // the key does not exist, if the condition does not hold, or if the key never
+  // expires and the new expiry is infinite, too. A new expiry gives the value a
+  // new version. Setting the same expiry again changes nothing, and `applied`
+  // is true. Unit: milliseconds, rounded up.
+  virtual absl::StatusOr<ChangeResult> Expire(
+      std::string_view key, absl::Duration ttl,
+      const ExpireOptions& options = {}) {
+    return Call<ChangeResult>(Command::Expire(key, ttl, options));
+  }
+  virtual absl::StatusOr<ChangeResult> ExpireAt(
+      std::string_view key, absl::Time at, const ExpireOptions& options = {}) {
+    return Call<ChangeResult>(Operation::ExpireAt(key, at, options.when),
+                              options);
+  }
+  // Removes the expiry. `applied` is false if the key has none or does not
+  // exist.
+  virtual absl::StatusOr<ChangeResult> Persist(
+      std::string_view key, const WriteOptions& options = {}) {
+    return Call<ChangeResult>(Operation::Persist(key), options);
+  }
+
+  // Applies all of `batch` or nothing. Batch::In chooses the databases;
+  // options.database must be 0.
+  //   kAborted   a condition does not hold; nothing was applied
+  //   kNotFound  the key of a Rename does not exist; nothing was applied
+  //   others     as for all writes, and for the operations in the batch
+  // All changes together may take 2 * key_bytes_max + value_bytes_max bytes;
+  // more is kInvalidArgument. On a replica the forwarded message is limited,
+  // too, to about a hundred thousand short keys.
+  virtual absl::StatusOr<BatchResult> Write(const Batch& batch,
+                                            const WriteOptions& options = {}) {
+    return Call<BatchResult>(
+        Command::Of(Command::Kind::kBatch, options, &batch.operations_));
+  }
+
+  // Empties the database of `options`, or all of them. All keys disappear at
+  // once; their memory is freed in the background.
+  virtual absl::StatusOr<Receipt> FlushDatabase(
+      const WriteOptions& options = {}) {
+    return Call<Receipt>(Command::Of(Command::Kind::kFlushDatabase, options));
+  }
+  virtual absl::StatusOr<Receipt> FlushAll(const WriteOptions& options = {}) {
+    return Call<Receipt>(Command::Of(Command::Kind::kFlushAll, options));
+  }
+  // Exchanges the keys of two databases at once. A write that runs at the same
+  // time may go to either.
+  virtual absl::StatusOr<Receipt> SwapDatabases(
+      int a, int b, const WriteOptions& options = {}) {
+    return Call<Receipt>(Command::SwapDatabases(a, b, options));
+  }
+
+  // Waits until an earlier write has reached `ack`, and returns its receipt
+  // with that Ack in `reached`. A replica asks the master.
+  //   kAborted      the write is lost: after a failover the present master does
+  //                 not have it
+  //   kUnavailable  also: this node is still master of an older epoch than the
+  //                 receipt's, or a new master cannot tell yet; try again
+  //   others        as for all writes; but this write was applied already
+  [[nodiscard]] virtual absl::StatusOr<Receipt> Wait(
+      const Receipt& receipt, Ack ack,
+      absl::Duration timeout = absl::Seconds(5)) {
+    return Call<Receipt>(Command::Wait(receipt, ack, timeout));
+  }
+
+ protected:
+  using Command = internal::Command;
+  using Operation = internal::Operation;
+
+  WriteCommands() = default;
+
+ private:
+  // Not pure, so that an application's test double need only override the
+  // methods above.
+  virtual absl::StatusOr<internal::Outcome> Execute(const Command&) {
+    return absl::UnimplementedError("this object executes no commands");
+  }
+
+  template <typename Result>
+  absl::StatusOr<Result> Call(const Command& command) {
+    absl::StatusOr<internal::Outcome> outcome = Execute(command);
+    if (!outcome.ok()) return std::move(outcome).status();
+    return std::move(*outcome).As<Result>();
+  }
+  template <typename Result, typename Options>
+  absl::StatusOr<Result> Call(const Operation& operation,
+                              const Options& options) {
+    return Call<Result>(Command::Of(operation, options));
+  }
+};
+
+}  // namespace vigil
+
+#endif  // VIGIL_WRITE_COMMANDS_H_
