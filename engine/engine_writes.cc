@@ -11,31 +11,6 @@
 namespace vigil::engine {
 namespace {
 
-OperationKind KindOf(const Mutation& mutation) {
-  switch (mutation.kind) {
-    case Mutation::Kind::kSet:
-      return OperationKind::kSet;
-    case Mutation::Kind::kDelete:
-      return OperationKind::kDelete;
-    case Mutation::Kind::kExpire:
-      return mutation.expires_at == WallTime{} ? OperationKind::kPersist
-                                               : OperationKind::kExpire;
-    case Mutation::Kind::kIncrement:
-      return OperationKind::kIncrement;
-    case Mutation::Kind::kIncrementFloat:
-      return OperationKind::kIncrementFloat;
-    case Mutation::Kind::kAppend:
-      return OperationKind::kAppend;
-    case Mutation::Kind::kSetRange:
-      return OperationKind::kSetRange;
-    case Mutation::Kind::kRename:
-      return OperationKind::kRename;
-    case Mutation::Kind::kCheck:
-      break;
-  }
-  return OperationKind::kBatch;
-}
-
 // A write starts again if others took the room that was made for it, or swapped
 // the databases. It does so at least this often, whatever its deadline is.
 constexpr int kRoundsMin = 16;

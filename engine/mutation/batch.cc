@@ -129,7 +129,7 @@ std::string Batch::Encode() const {
     bytes_max += EncodedSizeMax(key.second.size(), change.value.size());
   std::string bytes;
   // Somewhat more, so that a large batch is not copied again when the writer
-  // adds a note.
+  // adds a dedup entry.
   bytes.reserve(bytes_max + bytes_max / 16);
   for (const Key& key : order_) {
     const Change& change = changes_.find(key)->second;

@@ -42,7 +42,7 @@ class Batch {
   absl::Status DecideOne(const Mutation& mutation, Lookup lookup, WallTime now,
                          const MutationLimits& limits);
 
-  // Tells the index of the batch's record. That is the version of everything
+  // Sets the index of the batch's record. That is the version of everything
   // that the batch changed, also where the result of a later mutation of the
   // batch shows it as the previous entry.
   void SetIndex(uint64_t index);

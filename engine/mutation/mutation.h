@@ -67,6 +67,25 @@ struct Mutation {
   bool want_previous = false;
 };
 
+// The names under which mutations are counted: those of Redis' commandstats, in
+// the order in which they are reported. A kExpire that never expires has the
+// second name of its kind.
+struct MutationName {
+  Mutation::Kind kind;
+  std::string_view name;
+};
+inline constexpr MutationName kMutationNames[] = {
+    {Mutation::Kind::kSet, "set"},
+    {Mutation::Kind::kDelete, "del"},
+    {Mutation::Kind::kIncrement, "incrby"},
+    {Mutation::Kind::kIncrementFloat, "incrbyfloat"},
+    {Mutation::Kind::kAppend, "append"},
+    {Mutation::Kind::kSetRange, "setrange"},
+    {Mutation::Kind::kExpire, "pexpire"},
+    {Mutation::Kind::kExpire, "persist"},
+    {Mutation::Kind::kRename, "rename"},
+};
+
 struct MutationResult {
   // False: a condition did not hold, or there was no such key to change.
   bool applied = false;

@@ -17,23 +17,7 @@ std::string_view NameOf(OperationKind kind) {
     case OperationKind::kRandomKey:
       return "randomkey";
     case OperationKind::kSet:
-      return "set";
-    case OperationKind::kDelete:
-      return "del";
-    case OperationKind::kIncrement:
-      return "incrby";
-    case OperationKind::kIncrementFloat:
-      return "incrbyfloat";
-    case OperationKind::kAppend:
-      return "append";
-    case OperationKind::kSetRange:
-      return "setrange";
-    case OperationKind::kExpire:
-      return "pexpire";
-    case OperationKind::kPersist:
-      return "persist";
-    case OperationKind::kRename:
-      return "rename";
+      break;
     case OperationKind::kTouch:
       return "touch";
     case OperationKind::kBatch:
@@ -43,7 +27,9 @@ std::string_view NameOf(OperationKind kind) {
     case OperationKind::kSwap:
       return "swapdb";
   }
-  return "unknown";
+  const size_t nth =
+      static_cast<size_t>(kind) - static_cast<size_t>(OperationKind::kSet);
+  return nth < std::size(kMutationNames) ? kMutationNames[nth].name : "unknown";
 }
 
 }  // namespace vigil::engine

@@ -11,9 +11,11 @@
 #include <array>
 #include <cstddef>
 #include <cstdint>
+#include <iterator>
 #include <string_view>
 
 #include "engine/base/striped_counters.h"
+#include "engine/mutation/mutation.h"
 #include "engine/stats/histogram.h"
 
 namespace vigil::engine {
@@ -27,23 +29,27 @@ enum class OperationKind : uint8_t {
   kGetMany,
   kScan,
   kRandomKey,
-  // Writes.
+  // Writes. First one for each of kMutationNames: see KindOf().
   kSet,
-  kDelete,
-  kIncrement,
-  kIncrementFloat,
-  kAppend,
-  kSetRange,
-  kExpire,
-  kPersist,
-  kRename,
-  kTouch,
+  kTouch = kSet + std::size(kMutationNames),
   kBatch,
   kFlush,
   kSwap,
 };
 inline constexpr size_t kOperationKinds =
     static_cast<size_t>(OperationKind::kSwap) + 1;
+
+inline OperationKind KindOf(const Mutation& mutation) {
+  const bool persists = mutation.kind == Mutation::Kind::kExpire &&
+                        mutation.expires_at == WallTime{};
+  auto kind = static_cast<size_t>(OperationKind::kSet);
+  for (const MutationName& each : kMutationNames) {
+    if (each.kind == mutation.kind)
+      return static_cast<OperationKind>(kind + persists);
+    ++kind;
+  }
+  return OperationKind::kBatch;  // a check
+}
 
 // Names as in Redis' commandstats: "get", "mget", "del", "incrby", "exec"
 // for a batch, ...

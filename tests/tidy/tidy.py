@@ -21,7 +21,7 @@ USERS = ["tests", "examples"]
 # Within a layer, a folder includes only folders that stand before it. "" is the layer's own
 # folder: its coordinator, which uses all others; in vigil/ the API, which all others use.
 FOLDERS = {
-    "engine": ["base", "memory", "record", "stats", "storage", "mutation", "keyspace", "log",
+    "engine": ["base", "memory", "record", "mutation", "stats", "storage", "keyspace", "log",
                "rocksdb/files", "rocksdb/wal", "rocksdb", "snapshot", "housekeeping", ""],
     "replication": ["protocol", "auth", "net", "core", "dropped", "stream", "rpc", ""],
     "sentinel": ["protocol", "detection", "failover", "rpc", ""],
