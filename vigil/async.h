@@ -7,7 +7,7 @@
 //
 // On the master, a call applies the write as the Node method of that name does:
 // on the caller's thread, before it returns. On a replica it sends the write to
-// the master and returns. A call never blocks: if the log has no room at the
+// the master and returns. A call never blocks: if the log is full at the
 // moment, or a max_unreplicated_ bound is reached, the result is
 // kResourceExhausted and nothing was applied. Only the wait for the Ack goes on
 // after the return, until the time-out.

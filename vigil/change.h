@@ -35,12 +35,12 @@ struct LogPosition {
 
 // Each kind is one bit, so that they can be joined by |.
 enum class ChangeKind : uint32_t {
-  kSet = 1,       // now has this value and expiry, by whatever command
-  kDeleted = 2,   // deleted by a command
-  kExpired = 4,   // deleted because its time was over; not told if a command
-                  // wrote the key again before it was deleted, usually within a
-                  // tenth of a second
-  kEvicted = 8,   // deleted because memory was needed
+  kSet = 1,      // now has this value and expiry, by whatever command
+  kDeleted = 2,  // deleted by a command
+  kExpired = 4,  // deleted because its time was over; not reported if a command
+                 // wrote the key again before it was deleted, usually within a
+                 // tenth of a second
+  kEvicted = 8,  // deleted because memory was needed
   kFlushed = 16,  // the whole database was emptied; no key is named
   kSwapped = 32,  // the database now has all keys of another; none is named
 };

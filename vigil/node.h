@@ -7,7 +7,7 @@
 // Thread-safety: all methods may be called from any thread, including from
 // callbacks. Plain reads and status() do not wait. Writes, and reads that ask
 // for freshness, wait no longer than their time-out, with two exceptions: such
-// a read may take half a second more, and a write that waits for room while
+// a read may take half a second more, and a write that back-pressure holds up while
 // this node loses its role may take its time-out twice.
 //
 // Callbacks: a single thread of the node runs them, one at a time. So a
@@ -255,7 +255,7 @@ class Node : public WriteCommands {
       const std::string& dir, const WorkOptions& options = {}) = 0;
 
   // Replaces Options::security. New connections use the new certificates and
-  // secrets. A peer that was admitted under the old ones must be admitted again
+  // secrets. A peer that was authenticated under the old ones must be authenticated again
   // before its next call. A stream that is already open stays open until it
   // ends, even if the new credentials refuse the peer.
   //   kInvalidArgument     an option is out of range, or the certificates and

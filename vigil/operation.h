@@ -74,7 +74,7 @@ struct ReadOptions {
 
 struct WriteOptions {
   Ack ack = Ack::kMemory;
-  // How long the call may wait: for room (in the log, or under a
+  // How long the call may wait: under back-pressure (a full log, or a
   // max_unreplicated_ bound), and for the Ack. If the Ack is not reached by
   // then, the outcome is unknown. Zero or less: the call does not wait.
   absl::Duration timeout = absl::Seconds(5);

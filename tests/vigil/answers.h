@@ -16,7 +16,7 @@ namespace vigil {
 // Thread-safety: thread-safe. Lifetime: it must outlive the operations.
 class Answers {
  public:
-  struct Told {
+  struct Answer {
     int name;
     absl::Status status;
   };
@@ -24,26 +24,26 @@ class Answers {
   auto For(int name) {
     return [this, name](const auto& result) {
       MutexLock lock(mu_);
-      told_.push_back({name, result.status()});
+      answers_.push_back({name, result.status()});
       changed_.NotifyAll();
     };
   }
 
   // Waits until there are `n` results, and returns them. Returns fewer after 30
   // s.
-  std::vector<Told> Await(size_t n) {
+  std::vector<Answer> Await(size_t n) {
     const MonoTime deadline = SystemClock().Mono() + absl::Seconds(30);
     MutexLock lock(mu_);
-    while (told_.size() < n && changed_.WaitUntil(mu_, deadline)) {
+    while (answers_.size() < n && changed_.WaitUntil(mu_, deadline)) {
     }
-    return told_;
+    return answers_;
   }
-  std::vector<Told> Now() { return Await(0); }
+  std::vector<Answer> Now() { return Await(0); }
 
  private:
   Mutex mu_;
   CondVar changed_;
-  std::vector<Told> told_ ABSL_GUARDED_BY(mu_);
+  std::vector<Answer> answers_ ABSL_GUARDED_BY(mu_);
 };
 
 }  // namespace vigil

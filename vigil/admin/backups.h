@@ -34,26 +34,26 @@ class Backups {
   explicit Backups(Make make_one) : make_(std::move(make_one)) {}
   ~Backups() {
     Stop();
-    errand_.AwaitEnd();
+    task_.AwaitEnd();
   }
 
   // As ExclusiveTask::Do and Begin. A backup that was given up leaves nothing
   // in `dir`, either.
   absl::Status MakeNow(const std::string& dir, const Limit& limit) {
-    return errand_.Do(limit, TaskOf(dir));
+    return task_.Do(limit, TaskOf(dir));
   }
   absl::StatusOr<std::shared_ptr<Cancellable>> Begin(const std::string& dir,
                                                      const Limit& limit,
                                                      ExclusiveTask::Done done) {
-    return errand_.Begin(limit, TaskOf(dir), std::move(done));
+    return task_.Begin(limit, TaskOf(dir), std::move(done));
   }
-  void Stop() { errand_.Stop(); }
+  void Stop() { task_.Stop(); }
 
  private:
   ExclusiveTask::Task TaskOf(const std::string& dir) const;
 
   const Make make_;
-  ExclusiveTask errand_{"vigil-backup", "backup"};
+  ExclusiveTask task_{"vigil-backup", "backup"};
 };
 
 }  // namespace vigil

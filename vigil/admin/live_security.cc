@@ -79,7 +79,7 @@ LiveSecurity::LiveSecurity(const SecurityOptions& options, Security security,
       logger_(std::move(logger)),
       credentials_(std::move(security)),
       options_(options) {
-  if (options.tls) watcher_ = Thread("vigil-certs", [this] { Watch(); });
+  if (options.tls) reloader_ = Thread("vigil-certs", [this] { RunReloads(); });
 }
 
 LiveSecurity::~LiveSecurity() {
@@ -88,7 +88,7 @@ LiveSecurity::~LiveSecurity() {
     ended_ = true;
     changed_.NotifyAll();
   }
-  watcher_.Join();
+  reloader_.Join();
 }
 
 ExclusiveTask::Task LiveSecurity::Reading(const SecurityOptions& options,
@@ -136,19 +136,19 @@ absl::Status LiveSecurity::Take(const SecurityOptions& options,
   return absl::OkStatus();
 }
 
-void LiveSecurity::Watch() {
-  MonoTime looked = clock_.Mono();
-  while (const auto tls = AwaitTurn(looked)) {
-    LookAgain(*tls);
-    looked = clock_.Mono();
+void LiveSecurity::RunReloads() {
+  MonoTime last_reload = clock_.Mono();
+  while (const auto tls = AwaitNextReload(last_reload)) {
+    Reload(*tls);
+    last_reload = clock_.Mono();
   }
 }
 
-std::optional<TlsOptions> LiveSecurity::AwaitTurn(MonoTime looked) {
+std::optional<TlsOptions> LiveSecurity::AwaitNextReload(MonoTime last_reload) {
   MutexLock lock(mu_);
   while (!ended_) {
     const MonoTime due = FromFiles(*options_.tls)
-                             ? looked + options_.tls->reload_period
+                             ? last_reload + options_.tls->reload_period
                              : MonoTime::InfiniteFuture();
     if (clock_.Mono() >= due) return options_.tls;
     changed_.WaitUntil(mu_, due);
@@ -156,7 +156,7 @@ std::optional<TlsOptions> LiveSecurity::AwaitTurn(MonoTime looked) {
   return std::nullopt;
 }
 
-void LiveSecurity::LookAgain(const TlsOptions& tls) {
+void LiveSecurity::Reload(const TlsOptions& tls) {
   const auto material = Load(tls);
   if (!material.ok()) {
     const std::string complaint(material.status().message());

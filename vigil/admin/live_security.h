@@ -53,11 +53,11 @@ class LiveSecurity {
       std::shared_ptr<replication::Security> read);
   absl::Status Take(const SecurityOptions& options,
                     replication::Security security);
-  void Watch();
-  // Waits until it is time to look at the files again. Returns nullopt when the
+  void RunReloads();
+  // Waits until it is time to read the files again. Returns nullopt when the
   // object is being destroyed.
-  std::optional<TlsOptions> AwaitTurn(MonoTime looked);
-  void LookAgain(const TlsOptions& tls);
+  std::optional<TlsOptions> AwaitNextReload(MonoTime last_reload);
+  void Reload(const TlsOptions& tls);
 
   const Clock& clock_;
   const Logger logger_;
@@ -66,9 +66,9 @@ class LiveSecurity {
   CondVar changed_;
   SecurityOptions options_ ABSL_GUARDED_BY(mu_);
   bool ended_ ABSL_GUARDED_BY(mu_) = false;
-  std::string complaint_;  // the last one logged; of the watching thread
+  std::string complaint_;  // the last one logged; of the reloading thread
   ExclusiveTask updates_{"vigil-read", "update of the security"};
-  Thread watcher_;  // last: it uses the rest
+  Thread reloader_;  // last: it uses the rest
 };
 
 }  // namespace vigil

@@ -43,7 +43,7 @@ uint64_t MemberChanges::Begin(const replication::ChangeRequest& request,
   late_.Began();
   ask_(request, deadline,
        [weak = weak_from_this(), number](const absl::Status& status) {
-         if (const auto self = weak.lock()) self->Tell(number, status);
+         if (const auto self = weak.lock()) self->Finish(number, status);
        });
   return number;
 }
@@ -59,11 +59,11 @@ absl::Status MemberChanges::Make(const replication::ChangeRequest& request,
   const auto patience =
       absl::ToChronoMilliseconds(timeout + DeadlineTimer::kGrace);
   if (answer.wait_for(patience) == std::future_status::timeout)
-    Tell(number, ChangeUnanswered());
+    Finish(number, ChangeUnanswered());
   return answer.get();
 }
 
-void MemberChanges::Tell(uint64_t number, const absl::Status& status) {
+void MemberChanges::Finish(uint64_t number, const absl::Status& status) {
   Answer answer;
   {
     const MutexLock lock(mu_);
@@ -84,12 +84,12 @@ bool MemberChanges::EndLate(MonoTime due) {
       if (waiting.deadline <= due) late.push_back(number);
     }
   }
-  for (const uint64_t number : late) Tell(number, ChangeUnanswered());
+  for (const uint64_t number : late) Finish(number, ChangeUnanswered());
   return any;
 }
 
 void MemberChanges::Cancel(uint64_t number) {
-  Tell(number, GivenUp("the change was cancelled"));
+  Finish(number, GivenUp("the change was cancelled"));
 }
 
 void MemberChanges::Stop() {

@@ -57,7 +57,7 @@ class MemberChanges final : public Cancellable,
     MonoTime deadline;
     Answer answer;
   };
-  void Tell(uint64_t number, const absl::Status& status);
+  void Finish(uint64_t number, const absl::Status& status);
   bool EndLate(MonoTime due);
 
   const Clock& clock_;

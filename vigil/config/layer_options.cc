@@ -55,7 +55,7 @@ replication::Options MakeReplicationOptions(const Options& options) {
 }
 
 size_t MessageBytesMax(const Options& options) {
-  return MakeReplicationOptions(options).message_bytes + kMessageRoom +
+  return MakeReplicationOptions(options).message_bytes + kMessageOverhead +
          std::max(engine::DataSetIterator::kBeyondMax,
                   options.key_bytes_max + options.value_bytes_max);
 }

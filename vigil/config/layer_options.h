@@ -26,9 +26,9 @@ replication::Options MakeReplicationOptions(const Options& options);
 sentinel::Options MakeSentinelOptions(const Options& options,
                                       const replication::MemberPort& member);
 
-// A message of a stream has room for this much beside its records. It holds at
+// A message of a stream may be this much larger than its records. It holds at
 // least one record, however large.
-inline constexpr size_t kMessageRoom = 64 << 10;
+inline constexpr size_t kMessageOverhead = 64 << 10;
 size_t MessageBytesMax(const Options& options);
 
 // The most that the options key_bytes_max and value_bytes_max may be.

@@ -32,8 +32,9 @@ ForwardCore::ForwardCore(const ForwardCoreOptions& options, uint64_t seed)
   for (uint32_t slot = options.slots; slot-- > 0;) free_slots_.push_back(slot);
 }
 
-absl::StatusOr<uint64_t> ForwardCore::Begin(MonoTime deadline, bool await_room,
-                                            size_t bytes, MonoTime now) {
+absl::StatusOr<uint64_t> ForwardCore::Begin(MonoTime deadline,
+                                            bool wait_if_full, size_t bytes,
+                                            MonoTime now) {
   const bool much = !writes_.empty() && bytes_ + bytes > options_.bytes_max;
   if (much || writes_.size() >= options_.writes_max) {
     ++counters_.refused;
@@ -44,7 +45,7 @@ absl::StatusOr<uint64_t> ForwardCore::Begin(MonoTime deadline, bool await_room,
   const uint64_t number = ++numbers_;
   Write& write = writes_[number];
   write.caller_deadline = deadline;
-  write.await_room = await_room;
+  write.wait_if_full = wait_if_full;
   write.bytes = bytes;
   bytes_ += bytes;
   SetDeadline(number, write, deadline);
@@ -112,9 +113,10 @@ void ForwardCore::TakeAnswer(uint64_t number, Write& write,
       write.last = absl::UnavailableError(
           "no master accepted the write in time; nothing was applied");
       return Retry(number, write, now);
-    case Kind::kNoRoom:
+    case Kind::kBackPressure:
       write.last = std::move(reply.status);
-      if (write.in_doubt || write.await_room) return Retry(number, write, now);
+      if (write.in_doubt || write.wait_if_full)
+        return Retry(number, write, now);
       return End(number, write.last);
     case Kind::kRefused:
       write.last = std::move(reply.status);

@@ -6,7 +6,7 @@
 //              ▼          ▼ a slot is free
 //          ┌─ idle ◀── its time comes ◀── back-off ◀─┐
 //          │   │  a master is known                  │ not master, no answer: in doubt,
-//          │   ▼                                     │ no room, Ack not reached
+//          │   ▼                                     │ back-pressure, Ack not reached
 //          │ under way ─────────────── answer ───────┤
 //          │   │                                     └─ done ─▶ this node has it ─▶ Finish
 //          │   └─ another master: in doubt, idle at once
@@ -105,9 +105,9 @@ class ForwardCore {
   ForwardCore(const ForwardCoreOptions& options, uint64_t seed);
 
   // Returns the number of the write. kResourceExhausted: too many writes, or
-  // bytes, are being forwarded. `await_room`: when the master has no room, try
+  // bytes, are being forwarded. `wait_if_full`: under back-pressure at the master, try
   // again until the deadline.
-  absl::StatusOr<uint64_t> Begin(MonoTime deadline, bool await_room,
+  absl::StatusOr<uint64_t> Begin(MonoTime deadline, bool wait_if_full,
                                  size_t bytes, MonoTime now);
   void OnRoute(const std::optional<ForwardRoute>& route, MonoTime now);
   void OnAnswer(uint64_t write, uint64_t copy,
@@ -137,7 +137,7 @@ class ForwardCore {
     State state = State::kWaiting;
     MonoTime deadline;  // of the present state
     MonoTime caller_deadline;
-    bool await_room = false;
+    bool wait_if_full = false;
     bool in_doubt = false;
     // The connection broke before the answer to the last copy, which may not
     // have arrived.

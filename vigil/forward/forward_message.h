@@ -33,11 +33,11 @@ struct ForwardRequest {
 
 struct ForwardReply {
   enum class Kind : uint8_t {
-    kDone = 1,       // decided for good, with `status`; the Ack is reached
-    kUnknown = 2,    // applied, but the Ack is not reached
-    kNotMaster = 3,  // not the master of that epoch; nothing was done
-    kRefused = 4,    // this copy did nothing, because of `status`
-    kNoRoom = 5,     // likewise, but only for lack of room; try again
+    kDone = 1,          // decided for good, with `status`; the Ack is reached
+    kUnknown = 2,       // applied, but the Ack is not reached
+    kNotMaster = 3,     // not the master of that epoch; nothing was done
+    kRefused = 4,       // this copy did nothing, because of `status`
+    kBackPressure = 5,  // likewise, but only for the moment; try again
   };
   Kind kind = Kind::kNotMaster;
   bool once_more = false;  // decided before, by an earlier copy

@@ -9,12 +9,12 @@ namespace vigil {
 
 ForwardServer::ForwardServer(engine::Engine& engine,
                              replication::Replicator& replicator,
-                             Writer& writer, const Clock& clock, size_t places)
+                             Writer& writer, const Clock& clock, size_t permits)
     : replicator_(replicator),
       writer_(writer),
       clock_(clock),
       acks_([&writer] { return writer.progress(); }, engine.durable(),
-            executor_, clock, places, "vigil-fwd-acks") {}
+            executor_, clock, permits, "vigil-fwd-acks") {}
 
 void ForwardServer::Stop() {
   acks_.Stop();
@@ -23,11 +23,11 @@ void ForwardServer::Stop() {
 
 void ForwardServer::Serve(const ForwardRequest& request, Answer answer) {
   ++received_;
-  if (absl::Status place = acks_.TakePlace(); !place.ok()) {
-    const bool stopped = absl::IsCancelled(place);
+  if (absl::Status permit = acks_.AcquirePermit(); !permit.ok()) {
+    const bool stopped = absl::IsCancelled(permit);
     return answer({.kind = stopped ? ForwardReply::Kind::kNotMaster
-                                   : ForwardReply::Kind::kNoRoom,
-                   .status = std::move(place)});
+                                   : ForwardReply::Kind::kBackPressure,
+                   .status = std::move(permit)});
   }
   ForwardedAttempt attempt;
   const std::optional<Written> written =

@@ -33,9 +33,9 @@ class ForwardServer final : public ForwardHandler {
     uint64_t once_more = 0;  // of these: decided before
   };
 
-  // At most `places` writes wait for their Ack.
+  // At most `permits` writes wait for their Ack.
   ForwardServer(engine::Engine& engine, replication::Replicator& replicator,
-                Writer& writer, const Clock& clock, size_t places);
+                Writer& writer, const Clock& clock, size_t permits);
   ~ForwardServer() override { Stop(); }
 
   void Serve(const ForwardRequest& request, Answer answer) override;

@@ -23,7 +23,7 @@ Kind KindOf(const absl::Status& refused) {
       absl::IsInternal(refused)) {
     return Kind::kNotMaster;
   }
-  return engine::IsBackPressure(refused) ? Kind::kNoRoom : Kind::kRefused;
+  return engine::IsBackPressure(refused) ? Kind::kBackPressure : Kind::kRefused;
 }
 
 // Operations on whole databases have no results.

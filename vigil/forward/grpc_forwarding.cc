@@ -228,7 +228,7 @@ class GrpcForwardTransport final : public ForwardTransport {
 // What all accepted streams share.
 struct Accepting {
   ForwardHandler& handler;
-  replication::Authenticator& door;
+  replication::Authenticator& authenticator;
   v1::Forwarding::AsyncService service;
 };
 
@@ -246,7 +246,7 @@ class ServerStream final
 
   grpc::Status OnCall(grpc::ServerContext& context) override {
     std::make_shared<ServerStream>(loop(), accepting_)->Await();
-    return accepting_.door.Admit(context);
+    return accepting_.authenticator.Admit(context);
   }
 
   grpc::Status OnMessage(v1::ForwardRequest in) override {
@@ -278,8 +278,9 @@ class ServerStream final
 
 class GrpcForwardService final : public replication::GrpcService {
  public:
-  GrpcForwardService(ForwardHandler& handler, replication::Authenticator& door)
-      : accepting_{handler, door, {}} {}
+  GrpcForwardService(ForwardHandler& handler,
+                     replication::Authenticator& authenticator)
+      : accepting_{handler, authenticator, {}} {}
 
   grpc::Service* service() override { return &accepting_.service; }
   void Serve(GrpcLoop& loop) override {
@@ -300,8 +301,8 @@ std::unique_ptr<ForwardTransport> MakeGrpcForwardTransport(
 }
 
 std::unique_ptr<replication::GrpcService> MakeForwardService(
-    ForwardHandler& handler, replication::Authenticator& door) {
-  return std::make_unique<GrpcForwardService>(handler, door);
+    ForwardHandler& handler, replication::Authenticator& authenticator) {
+  return std::make_unique<GrpcForwardService>(handler, authenticator);
 }
 
 }  // namespace vigil

@@ -26,10 +26,10 @@ std::unique_ptr<ForwardTransport> MakeGrpcForwardTransport(
     replication::GrpcLoop& loop, const replication::Credentials& credentials,
     size_t message_bytes_max, size_t unanswered_bytes_max);
 
-// The master's end. Both arguments must outlive it. `door` decides who may use
+// The master's end. Both arguments must outlive it. `authenticator` decides who may use
 // it.
 std::unique_ptr<replication::GrpcService> MakeForwardService(
-    ForwardHandler& handler, replication::Authenticator& door);
+    ForwardHandler& handler, replication::Authenticator& authenticator);
 
 }  // namespace vigil
 

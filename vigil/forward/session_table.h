@@ -4,7 +4,7 @@
 // A new master begins with an empty table: until the entries of older sessions
 // have expired, there may be twice as many.
 //
-// Pure. Time: told. Thread-compatible.
+// Pure. Time: passed by the caller. Thread-compatible.
 #ifndef VIGIL_FORWARD_SESSION_TABLE_H_
 #define VIGIL_FORWARD_SESSION_TABLE_H_
 

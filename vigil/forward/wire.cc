@@ -171,7 +171,7 @@ void ToProto(const ForwardReply& from, v1::ForwardReply* to) {
 absl::StatusOr<ForwardReply> FromProto(v1::ForwardReply&& from) {
   ForwardReply to;
   absl::StatusCode code = absl::StatusCode::kOk;
-  if (!Read(from.kind(), ForwardReply::Kind::kNoRoom, to.kind) ||
+  if (!Read(from.kind(), ForwardReply::Kind::kBackPressure, to.kind) ||
       from.kind() == 0 ||
       !Read(from.code(), absl::StatusCode::kUnauthenticated, code) ||
       !FromProto(from.receipt(), to.receipt)) {

@@ -10,8 +10,9 @@
 // enough. A write with the sequence of the entry is the same write sent again.
 // A lower sequence is a late copy of a write that its sender has given up. A
 // higher one is a new write; its sender no longer needs the older entry. The
-// entry is a note (engine/mutation/dedup_entry.h), stored in the record of its write: the log,
-// the disk, a full sync, a rewind and a failover keep both or neither.
+// entry is a dedup entry (engine/mutation/dedup_entry.h), stored in the record of
+// its write: the log, the disk, a full sync, a rewind and a failover keep both or
+// neither.
 //
 // An entry lives for kSessionTtl after its write, by the master's wall clock.
 // No node sends a write again after kRetryFor.

@@ -8,7 +8,7 @@ namespace vigil {
 namespace {
 
 // As many as fit on a screen.
-constexpr size_t kHotKeysTold = 16;
+constexpr size_t kHotKeysReported = 16;
 
 std::vector<LatencyBucket> BucketsOf(const engine::Histogram::Snapshot& times) {
   std::vector<LatencyBucket> buckets;
@@ -68,8 +68,8 @@ std::string NameOf(Eviction policy) {
 
 }  // namespace
 
-void TellMemory(const engine::EngineStatus& engine, Eviction policy,
-                size_t forwarding_bytes, NodeStatus& status) {
+void ReportMemory(const engine::EngineStatus& engine, Eviction policy,
+                  size_t forwarding_bytes, NodeStatus& status) {
   const engine::KeyspaceBytes& bytes = engine.bytes;
   status.memory = {.policy = NameOf(policy),
                    .limit_bytes = engine.max_memory,
@@ -106,17 +106,17 @@ void TellMemory(const engine::EngineStatus& engine, Eviction policy,
   }
 }
 
-void ReportStats(const engine::Stats& insight, NodeStatus& status) {
-  status.hits = insight.operations.hits();
-  status.misses = insight.operations.misses();
+void ReportStats(const engine::Stats& stats, NodeStatus& status) {
+  status.hits = stats.operations.hits();
+  status.misses = stats.operations.misses();
   status.operations.clear();
   for (size_t i = 0; i < engine::kOperationKinds; ++i) {
     const auto kind = static_cast<engine::OperationKind>(i);
-    if (insight.operations.calls(kind) == 0) continue;
-    status.operations.push_back(ToStatus(insight.operations, kind));
+    if (stats.operations.calls(kind) == 0) continue;
+    status.operations.push_back(ToStatus(stats.operations, kind));
   }
   status.slow_log.clear();
-  for (engine::SlowLog::Entry& slow : insight.slow.Newest(SIZE_MAX)) {
+  for (engine::SlowLog::Entry& slow : stats.slow.Newest(SIZE_MAX)) {
     status.slow_log.push_back(
         {.id = slow.id,
          .ended = absl::FromUnixMillis(slow.ended.ms),
@@ -127,7 +127,7 @@ void ReportStats(const engine::Stats& insight, NodeStatus& status) {
          .value_bytes = slow.value_bytes});
   }
   status.hot_keys.clear();
-  for (engine::HotKeys::HotKey& hot : insight.hot.Top(kHotKeysTold)) {
+  for (engine::HotKeys::HotKey& hot : stats.hot.Top(kHotKeysReported)) {
     status.hot_keys.push_back({.database = hot.database,
                                .key = std::move(hot.key),
                                .share = hot.share,

@@ -15,12 +15,12 @@ namespace vigil {
 
 // Sets operations, hits, misses, slow_log and hot_keys. Takes some 10
 // microseconds for each kind of operation that was called.
-void ReportStats(const engine::Stats& insight, NodeStatus& status);
+void ReportStats(const engine::Stats& stats, NodeStatus& status);
 
 // Sets memory, keyspaces and evicted_keys. `forwarding_bytes`: of writes that
 // are being forwarded.
-void TellMemory(const engine::EngineStatus& engine, Eviction policy,
-                size_t forwarding_bytes, NodeStatus& status);
+void ReportMemory(const engine::EngineStatus& engine, Eviction policy,
+                  size_t forwarding_bytes, NodeStatus& status);
 
 std::vector<BigKey> ToBigKeys(std::vector<engine::BigKeys::BigKey> found);
 

@@ -26,8 +26,8 @@ void AsyncOperation::Cancel() const {
 AsyncOperation AsyncImpl::Read(const Freshness& freshness,
                                std::function<void()> read,
                                absl::Duration timeout, Done<ReadPoint> done) {
-  if (absl::Status place = commands_.acks()->TakePlace(); !place.ok())
-    return AsyncOperation(std::move(place));
+  if (absl::Status permit = commands_.acks()->AcquirePermit(); !permit.ok())
+    return AsyncOperation(std::move(permit));
   return {reader_,
           reader_->Begin(freshness, std::move(read), timeout,
                          Answering(commands_.acks(), std::move(done)))};
@@ -38,8 +38,8 @@ AsyncOperation AsyncImpl::BeginTask(
     absl::FunctionRef<absl::StatusOr<std::shared_ptr<Cancellable>>(
         ExclusiveTask::Done answer)>
         begin) {
-  if (absl::Status place = commands_.acks()->TakePlace(); !place.ok())
-    return AsyncOperation(std::move(place));
+  if (absl::Status permit = commands_.acks()->AcquirePermit(); !permit.ok())
+    return AsyncOperation(std::move(permit));
   const auto answer = Answering(commands_.acks(), std::move(done));
   const auto begun = begin(answer);
   if (begun.ok()) return {*begun, 0};
@@ -70,8 +70,8 @@ AsyncOperation AsyncImpl::UpdateSecurity(
 AsyncOperation AsyncImpl::Change(const replication::ChangeRequest& request,
                                  absl::Duration timeout,
                                  std::function<void(absl::Status)> done) {
-  if (absl::Status place = commands_.acks()->TakePlace(); !place.ok())
-    return AsyncOperation(std::move(place));
+  if (absl::Status permit = commands_.acks()->AcquirePermit(); !permit.ok())
+    return AsyncOperation(std::move(permit));
   return {changes_,
           changes_->Begin(request, timeout,
                           Answering(commands_.acks(), std::move(done)))};

@@ -20,10 +20,10 @@ namespace vigil {
 namespace {
 
 // Reports the progress of work that runs without a node.
-class Telling {
+class ProgressReporter {
  public:
-  explicit Telling(const OnWork& on_work)
-      : board_(clock_, [on_work](const engine::Work& work) {
+  explicit ProgressReporter(const OnWork& on_work)
+      : registry_(clock_, [on_work](const engine::Work& work) {
           if (on_work) on_work(ToWorkStatus(work));
         }) {}
 
@@ -31,8 +31,8 @@ class Telling {
 
  private:
   const SystemClock clock_;
-  engine::TaskRegistry board_;
-  engine::ProgressItem item_{board_};
+  engine::TaskRegistry registry_;
+  engine::ProgressItem item_{registry_};
 };
 
 absl::StatusOr<BackupInfo> ToInfo(const engine::BackupManifest& manifest) {
@@ -73,13 +73,13 @@ absl::StatusOr<BackupInfo> Restore(const std::string& dir, const Options& node,
                                    const OnWork& on_work, const Limit& limit) {
   std::vector<std::string> dropped = replication::IdentityMeta();
   dropped.push_back(kSentinelMeta);
-  Telling telling(on_work);
+  ProgressReporter reporter(on_work);
   const auto manifest =
       engine::RestoreBackup({.backup_dir = dir,
                              .data_dir = node.data_dir,
                              .expected_labels = {{"group", node.group}},
                              .dropped_meta = std::move(dropped)},
-                            telling.listener(), limit);
+                            reporter.listener(), limit);
   if (!manifest.ok()) return manifest.status();
   // If the process ends before this, the directory has data but no identity,
   // and Node::Open refuses it.
@@ -104,16 +104,16 @@ absl::StatusOr<BackupInfo> Bounded(const Task& task, const WorkOptions& options,
                                    const OnWork& on_work, Doing doing) {
   const auto gate = std::make_shared<CallbackGate>();
   const auto info = std::make_shared<BackupInfo>();
-  const OnWork tell = CallbackGate::Guard(gate, on_work);
-  const auto errand = BlockingTask::Begin(
+  const OnWork guarded = CallbackGate::Guard(gate, on_work);
+  const auto blocking = BlockingTask::Begin(
       task.thread, task.what, Limit::In(options.timeout, options.cancel),
-      [info, tell, doing = std::move(doing)](const Limit& limit) {
-        const absl::StatusOr<BackupInfo> done = doing(tell, limit);
+      [info, guarded, doing = std::move(doing)](const Limit& limit) {
+        const absl::StatusOr<BackupInfo> done = doing(guarded, limit);
         if (done.ok()) *info = *done;
         return done.status();
       },
       task.undo);
-  const absl::Status done = errand->Await();
+  const absl::Status done = blocking->Await();
   gate->Close();
   if (!done.ok()) return done;
   return *info;
@@ -126,11 +126,11 @@ absl::StatusOr<BackupInfo> VerifyBackup(const std::string& dir,
                                         const WorkOptions& options) {
   return Bounded({.thread = "vigil-verify", .what = "the check of the backup"},
                  options, on_work,
-                 [dir](const OnWork& tell,
+                 [dir](const OnWork& guarded,
                        const Limit& limit) -> absl::StatusOr<BackupInfo> {
-                   Telling telling(tell);
+                   ProgressReporter reporter(guarded);
                    const auto manifest =
-                       engine::VerifyBackup(dir, telling.listener(), limit);
+                       engine::VerifyBackup(dir, reporter.listener(), limit);
                    if (!manifest.ok()) return manifest.status();
                    return ToInfo(*manifest);
                  });
@@ -149,8 +149,8 @@ absl::StatusOr<BackupInfo> RestoreBackup(const std::string& dir,
                   .what = "the restore",
                   .undo = [data_dir = node.data_dir] { Remove(data_dir); }},
                  options, on_work,
-                 [dir, node](const OnWork& tell, const Limit& limit) {
-                   return Restore(dir, node, tell, limit);
+                 [dir, node](const OnWork& guarded, const Limit& limit) {
+                   return Restore(dir, node, guarded, limit);
                  });
 }
 

@@ -57,7 +57,7 @@ absl::StatusOr<Receipt> CommandExecutor::AwaitAck(PendingAck& ack,
     if (to_disk ? !engine_.sync_turns().Await(turn, deadline)
                 : !replicator_.commit_moved().WaitPast(seen, deadline,
                                                        ack.receipt.index)) {
-      Note(ack, writer_.progress());
+      UpdateAck(ack, writer_.progress());
       return TimedOut(ack);
     }
   }
@@ -65,7 +65,7 @@ absl::StatusOr<Receipt> CommandExecutor::AwaitAck(PendingAck& ack,
 
 AsyncOperation CommandExecutor::Begin(const Command& command,
                                       Async::Done<Outcome> done) {
-  if (absl::Status permit = acks_->TakePlace(); !permit.ok())
+  if (absl::Status permit = acks_->AcquirePermit(); !permit.ok())
     return AsyncOperation(std::move(permit));
   absl::StatusOr<Written> written =
       writer_.Apply(command, {.on_full = OnFull::kRefuse, .defer_send = true});

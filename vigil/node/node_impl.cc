@@ -46,7 +46,7 @@ absl::StatusOr<std::unique_ptr<Node>> NodeImpl::Open(const Options& options,
   const auto gate = node->parts_->callbacks.gate;
   const auto held =
       std::make_shared<std::unique_ptr<NodeImpl>>(std::move(node));
-  const auto errand = BlockingTask::Begin(
+  const auto task = BlockingTask::Begin(
       "vigil-open", "the start", Limit::In(work.timeout, work.cancel),
       [held, open_storage = std::move(open_storage)](const Limit& limit) {
         const absl::Status started =
@@ -55,7 +55,7 @@ absl::StatusOr<std::unique_ptr<Node>> NodeImpl::Open(const Options& options,
         return started;
       },
       [held] { held->reset(); });
-  if (absl::Status started = errand->Await(); !started.ok()) {
+  if (absl::Status started = task->Await(); !started.ok()) {
     gate->Close();
     return engine::WithWayForward(started);
   }

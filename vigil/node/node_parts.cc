@@ -32,7 +32,7 @@ CommandExecutor::Options MakeCommandOptions(const Options& options) {
                     .session = {RandomFromSystem(), RandomFromSystem()},
                     .seed = RandomFromSystem(),
                     .command_bytes_max =
-                        MessageBytesMax(options) - kMessageRoom,
+                        MessageBytesMax(options) - kMessageOverhead,
                     .core = {.writes_max = forwarded_max,
                              .bytes_max = options.log_memory_bytes}},
       .async_operations_max = options.async_operations_max};
@@ -268,9 +268,9 @@ absl::Status NodeParts::OpenMonitor() {
   const auto announce = [this](const sentinel::SentinelEvent& event) {
     LogMessage(callbacks.logger, LogLevel::kNotice,
                absl::StrCat(event.name, " ", event.text));
-    callbacks.events.Tell({.name = event.name,
-                           .text = event.text,
-                           .time = absl::FromUnixMillis(clock.Wall().ms)});
+    callbacks.events.Publish({.name = event.name,
+                              .text = event.text,
+                              .time = absl::FromUnixMillis(clock.Wall().ms)});
   };
   monitor.emplace(
       to, state,

@@ -16,7 +16,7 @@ uint64_t Behind(uint64_t ahead, uint64_t here) {
   return ahead > here ? ahead - here : 0;
 }
 
-void TellMembers(const replication::ReplicatorStatus& from, NodeStatus& to) {
+void ReportMembers(const replication::ReplicatorStatus& from, NodeStatus& to) {
   const replication::Configuration& members = from.view.configuration;
   to.kind = KindOf(members, {.id = from.view.id});
   to.members_version = members.version;
@@ -140,15 +140,15 @@ NodeStatus CollectStatus(NodeParts& parts, MonoTime opened) {
       .state_disk_bytes = engine.storage.state_bytes,
       .log_disk_bytes = engine.storage.log_bytes};
   if (from.view.lineage) to.lineage = ToString(from.view.lineage);
-  TellMemory(engine, parts.options.eviction_policy(),
-             commands.forwarder().bytes(), to);
+  ReportMemory(engine, parts.options.eviction_policy(),
+               commands.forwarder().bytes(), to);
   to.back_pressure = commands.admission().back_pressure(engine.pressure);
   ReportStats(parts.engine->insight(), to);
   to.big_keys = ToBigKeys(parts.engine->big_keys());
   for (const engine::Work& work : parts.engine->works())
     to.works.push_back(ToWorkStatus(work));
   to.watchers = parts.changes->status();
-  TellMembers(from, to);
+  ReportMembers(from, to);
   ReportReplicas(from, parts.clock.Mono(), to);
   ReportSentinel(parts.monitor->status(), to);
   return to;

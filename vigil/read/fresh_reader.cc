@@ -57,7 +57,7 @@ absl::StatusOr<ReadPoint> FreshReader::Read(const Freshness& freshness,
            .deadline = deadline,
            .read = read,
            .run = [steps](auto step) { steps->Add(std::move(step)); },
-           .done = [&](auto told) { result = std::move(told); }});
+           .done = [&](auto point) { result = std::move(point); }});
   // If `read` throws, nobody runs the remaining steps.
   const absl::Cleanup forget = [&] {
     if (!result.has_value()) Forget(number);

@@ -11,12 +11,12 @@ std::shared_ptr<BlockingTask> BlockingTask::Begin(const std::string& thread,
                                                   std::string what, Limit limit,
                                                   Work work,
                                                   std::function<void()> undo) {
-  auto errand = std::make_shared<BlockingTask>(std::move(what), limit);
-  Thread(thread, [errand, work = std::move(work),
+  auto task = std::make_shared<BlockingTask>(std::move(what), limit);
+  Thread(thread, [task, work = std::move(work),
                   undo = std::move(undo)]() mutable {
-    errand->Run(std::exchange(work, nullptr), std::exchange(undo, nullptr));
+    task->Run(std::exchange(work, nullptr), std::exchange(undo, nullptr));
   }).Detach();
-  return errand;
+  return task;
 }
 
 BlockingTask::BlockingTask(std::string what, const Limit& limit)

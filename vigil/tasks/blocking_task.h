@@ -11,7 +11,7 @@
 // answers or the process ends.
 //
 // Thread-safety: thread-safe.
-// Lifetime: the thread keeps the errand alive, and destroys `work` and `undo`
+// Lifetime: the thread keeps the task alive, and destroys `work` and `undo`
 // before AwaitEnd() returns.
 // Invariant: work that succeeds after Await() has given it up is undone.
 #ifndef VIGIL_TASKS_BLOCKING_TASK_H_
@@ -64,7 +64,7 @@ class BlockingTask final : public Cancellable {
   std::optional<absl::Status> result_ ABSL_GUARDED_BY(mu_);
   bool given_up_ ABSL_GUARDED_BY(mu_) = false;
   bool ended_ ABSL_GUARDED_BY(mu_) = false;
-  // Cancels the errand when the caller's token is cancelled. Last: it uses
+  // Cancels the task when the caller's token is cancelled. Last: it uses
   // stop_.
   const std::stop_callback<std::function<void()>> linked_;
 };

@@ -31,17 +31,18 @@ class DeadlineTimer {
       : executor_(executor),
         clock_(clock),
         end_late_(std::move(end_late)),
-        look_(CallbackGate::Guard(gate_, std::function([this] { Look(); }))) {}
+        check_(CallbackGate::Guard(gate_, std::function([this] { Check(); }))) {
+  }
   ~DeadlineTimer() { gate_->Close(); }
 
   // To be called when a wait has begun and `end_late` can find it.
   void Began() {
-    if (!looks_.exchange(true)) executor_.PostAfter(kGrace, look_);
+    if (!posted_.exchange(true)) executor_.PostAfter(kGrace, check_);
   }
 
  private:
-  void Look() {
-    looks_ = false;
+  void Check() {
+    posted_ = false;
     if (end_late_(clock_.Mono() + -kGrace)) Began();
   }
 
@@ -49,8 +50,8 @@ class DeadlineTimer {
   const Clock& clock_;
   const EndLate end_late_;
   const std::shared_ptr<CallbackGate> gate_ = std::make_shared<CallbackGate>();
-  const std::function<void()> look_;
-  std::atomic<bool> looks_{false};  // a look is posted
+  const std::function<void()> check_;
+  std::atomic<bool> posted_{false};  // a check is in the queue of the executor
 };
 
 }  // namespace vigil

@@ -19,24 +19,24 @@ absl::StatusOr<std::shared_ptr<BlockingTask>> ExclusiveTask::Start(
 }
 
 absl::Status ExclusiveTask::Do(const Limit& limit, Task task) {
-  absl::StatusOr<std::shared_ptr<BlockingTask>> errand;
+  absl::StatusOr<std::shared_ptr<BlockingTask>> started;
   {
     const MutexLock lock(mu_);
-    errand = Start(limit, std::move(task));
+    started = Start(limit, std::move(task));
   }
-  return errand.ok() ? (*errand)->Await() : errand.status();
+  return started.ok() ? (*started)->Await() : started.status();
 }
 
 absl::StatusOr<std::shared_ptr<Cancellable>> ExclusiveTask::Begin(
     const Limit& limit, Task task, Done done) {
   const MutexLock lock(mu_);
-  const auto errand = Start(limit, std::move(task));
-  if (!errand.ok()) return errand.status();
-  // This joins the previous thread, which ends soon: its errand is over.
-  waiter_ = Thread("vigil-await", [errand = *errand, done = std::move(done)] {
-    done(errand->Await());
+  const auto started = Start(limit, std::move(task));
+  if (!started.ok()) return started.status();
+  // This joins the previous thread, which ends soon: its task is over.
+  waiter_ = Thread("vigil-await", [started = *started, done = std::move(done)] {
+    done(started->Await());
   });
-  return *errand;
+  return *started;
 }
 
 void ExclusiveTask::Stop() {

@@ -1,7 +1,7 @@
-// ExclusiveTask: runs errands of one kind (blocking_task.h), one at a time. The
+// ExclusiveTask: runs blocking tasks of one kind (blocking_task.h), one at a time. The
 // caller waits for the result, or gets it in a callback.
 //
-//   Do (this thread) ────┐               ┌─ the errand's thread: works
+//   Do (this thread) ────┐               ┌─ the task's thread: works
 //   Begin ─ vigil-await ─┴─▶ until ──────┘
 //                            the limit
 //
@@ -37,23 +37,23 @@ class ExclusiveTask {
   ~ExclusiveTask() { Stop(); }
 
   // Runs the task and waits for it. Errors: those of the task, and
-  //   kUnavailable       another errand is under way, perhaps one that was
+  //   kUnavailable       another task is under way, perhaps one that was
   //                      given up and hangs in the disk
   //   kDeadlineExceeded  the task was given up; it is undone when the disk has
   //                      answered
   //   kCancelled         likewise, by the token of `limit` or by Stop()
   absl::Status Do(const Limit& limit, Task task);
   // Like Do(), but passes the result to `done`. Returns a handle to cancel the
-  // errand; `done` is then called exactly once, and must not call this object.
+  // task; `done` is then called exactly once, and must not call this object.
   // Or returns kUnavailable or kCancelled, and does not call `done`.
   absl::StatusOr<std::shared_ptr<Cancellable>> Begin(const Limit& limit,
                                                      Task task, Done done);
 
-  // Lets no errand begin any more, and ends the wait for the present one with
+  // Lets no task begin any more, and ends the wait for the present one with
   // kCancelled. `done` has returned when this returns. Does not wait for the
   // disk. Idempotent.
   void Stop();
-  // Waits until the last errand is over, or undone, for as long as that takes.
+  // Waits until the last task is over, or undone, for as long as that takes.
   void AwaitEnd();
 
  private:

@@ -89,7 +89,7 @@ struct ChangeStream::Watcher {
         uncommitted(options.uncommitted),
         callback(std::move(call)),
         cursor(after),
-        told(after.index) {}
+        delivered(after.index) {}
 
   const engine::ChangeFilter filter;
   const bool values;
@@ -100,7 +100,7 @@ struct ChangeStream::Watcher {
   bool fell_out = false;  // of the log, and has read nothing since
   // The index up to which changes were delivered, and the number of gaps. Other
   // threads read them, too.
-  std::atomic<uint64_t> told;
+  std::atomic<uint64_t> delivered;
   std::atomic<uint64_t> gaps{0};
   // The database numbers at the cursor, if they are known.
   std::optional<engine::DatabaseNumbers> numbers;
@@ -119,14 +119,14 @@ struct ChangeStream::State {
   std::thread::id caller ABSL_GUARDED_BY(mu);
   bool stopped ABSL_GUARDED_BY(mu) = false;
   // The thread sleeps on `log`, the engine's signal, while a subscriber wants
-  // uncommitted changes, and otherwise on `bell`, so that writers do not pay
+  // uncommitted changes, and otherwise on `wakeup`, so that writers do not pay
   // for waking it.
   bool sleeps_on_log ABSL_GUARDED_BY(mu) = false;
   Signal& log;
-  Signal bell;
+  Signal wakeup;
 
   void Wake() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu) {
-    bell.Notify();
+    wakeup.Notify();
     if (sleeps_on_log) log.Notify();
   }
 };
@@ -178,10 +178,10 @@ std::vector<WatcherStatus> ChangeStream::status() const {
   std::vector<WatcherStatus> all;
   MutexLock lock(state_->mu);
   for (const std::shared_ptr<Watcher>& watcher : state_->watchers) {
-    const uint64_t told = watcher->told;
+    const uint64_t delivered = watcher->delivered;
     const uint64_t last = engine_.last_index();
-    all.push_back({.index = told,
-                   .behind = last > told ? last - told : 0,
+    all.push_back({.index = delivered,
+                   .behind = last > delivered ? last - delivered : 0,
                    .gaps = watcher->gaps});
   }
   return all;
@@ -199,7 +199,7 @@ void ChangeStream::Stop() {
 void ChangeStream::Run() {
   State& state = *state_;
   while (true) {
-    Signal* signal = &state.bell;
+    Signal* signal = &state.wakeup;
     uint64_t seen = 0;
     std::vector<std::shared_ptr<Watcher>> ready;
     {
@@ -240,7 +240,7 @@ bool ChangeStream::Step(const std::shared_ptr<Watcher>& watcher) {
   if (!watcher->numbers)
     watcher->numbers = NumbersAt(engine_, cursor.next() - 1);
   if (watcher->numbers) return Read(watcher, facts, end);
-  // The changes up to the last swap would be told under wrong numbers.
+  // The changes up to the last swap would be delivered under wrong numbers.
   const uint64_t swap = engine_.last_swap_index();
   if (swap < cursor.next() || swap > end) return false;
   Deliver(watcher, {.gap = cursor.SkipTo(swap + 1, facts.history)});
@@ -280,7 +280,8 @@ bool ChangeStream::Read(const std::shared_ptr<Watcher>& watcher,
   }
   cursor.Advance(std::min(slice->last, end), facts.history);
   const bool silent =
-      views->empty() && cursor.next() - 1 < watcher->told + kSilentRecordsMax;
+      views->empty() &&
+      cursor.next() - 1 < watcher->delivered + kSilentRecordsMax;
   if (silent) return true;
   ChangeBatch batch;
   batch.changes.reserve(views->size());
@@ -294,7 +295,7 @@ bool ChangeStream::Read(const std::shared_ptr<Watcher>& watcher,
 void ChangeStream::Deliver(const std::shared_ptr<Watcher>& watcher,
                            ChangeBatch batch) {
   batch.position = watcher->cursor.position();
-  watcher->told = batch.position.index;
+  watcher->delivered = batch.position.index;
   if (batch.gap.has_value()) {
     ++watcher->gaps;
     watcher->numbers = NumbersAt(engine_, batch.position.index);

@@ -56,7 +56,7 @@ DroppedWrite ToDroppedWrite(const RecordView& effect, const DroppedTail& tail,
   return write;
 }
 
-// Only forwarded writes have a note (write_session.h).
+// Only forwarded writes have a dedup entry (write_session.h).
 bool IsDedupEntry(const RecordView& effect) {
   return effect.database == engine::kOwnDatabase &&
          effect.type == engine::RecordType::kSet &&
@@ -109,10 +109,10 @@ class WriteReader {
 
 // Delivers one report, one piece in each task, so that other tasks get their
 // turn and the node can end in between.
-class Telling : public std::enable_shared_from_this<Telling> {
+class Delivery : public std::enable_shared_from_this<Delivery> {
  public:
-  Telling(Executor& executor, DroppedListener listener,
-          replication::DroppedReport report)
+  Delivery(Executor& executor, DroppedListener listener,
+           replication::DroppedReport report)
       : executor_(executor),
         listener_(std::move(listener)),
         report_(std::move(report)),
@@ -121,11 +121,11 @@ class Telling : public std::enable_shared_from_this<Telling> {
   void Begin() {
     const absl::StatusOr<uint64_t> unread = writes_.Begin();
     error_ = unread.status();
-    Tell(unread.value_or(0));
+    Deliver(unread.value_or(0));
   }
 
  private:
-  void Tell(uint64_t unread) {
+  void Deliver(uint64_t unread) {
     DroppedWrites piece{.file = report_.source.path, .unread_records = unread};
     size_t bytes = 0;
     while (piece.writes.size() < kDroppedWritesMax &&
@@ -137,7 +137,7 @@ class Telling : public std::enable_shared_from_this<Telling> {
     piece.error = error_;
     if (!piece.writes.empty() || unread > 0 || !error_.ok()) listener_(piece);
     if (piece.more) {
-      executor_.Post([self = shared_from_this()] { self->Tell(0); });
+      executor_.Post([self = shared_from_this()] { self->Deliver(0); });
     } else if (error_.ok() || absl::IsDataLoss(error_)) {
       report_.told();  // the next start would find the same damage
     }
@@ -181,13 +181,13 @@ absl::Status ReadDroppedWrites(
   // what `visit` holds.
   const auto guarded = CallbackGate::Guard(
       gate, std::function<void(const DroppedWrite&)>(std::cref(visit)));
-  const auto errand =
+  const auto blocking =
       BlockingTask::Begin("vigil-dropped", "the reading of the dropped writes",
                           Limit::In(options.timeout, options.cancel),
                           [file, guarded](const Limit& limit) {
                             return VisitAll(file, guarded, limit);
                           });
-  absl::Status read = errand->Await();
+  absl::Status read = blocking->Await();
   gate->Close();
   return read;
 }
@@ -197,9 +197,9 @@ bool IsDoneAgain(const engine::Engine& engine, const RecordView& record) {
   ForEachEffect(record, [&](const RecordView& effect) {
     if (!IsDedupEntry(effect)) return;
     const auto dropped = DecodeSessionEntry(effect.value);
-    const auto note = engine.ReadDedupEntry(effect.key);
-    if (!dropped.ok() || !note) return;
-    const auto present = DecodeSessionEntry(*note);
+    const auto stored = engine.ReadDedupEntry(effect.key);
+    if (!dropped.ok() || !stored) return;
+    const auto present = DecodeSessionEntry(*stored);
     again = again || (present.ok() && present->Decided(dropped->sequence));
   });
   return again;
@@ -210,8 +210,9 @@ std::function<void(const replication::DroppedReport&)> MakeDroppedFeed(
   if (!listener) return {};
   return [&executor, listener = std::move(listener)](
              const replication::DroppedReport& report) {
-    const auto telling = std::make_shared<Telling>(executor, listener, report);
-    executor.Post([telling] { telling->Begin(); });
+    const auto delivery =
+        std::make_shared<Delivery>(executor, listener, report);
+    executor.Post([delivery] { delivery->Begin(); });
   };
 }
 

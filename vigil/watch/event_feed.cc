@@ -2,7 +2,7 @@
 
 namespace vigil {
 
-void EventFeed::Tell(Event event) {
+void EventFeed::Publish(Event event) {
   if (!listener_) return;
   MutexLock lock(mu_);
   if (events_.size() == kEventsMax) {

@@ -32,7 +32,7 @@ class EventFeed {
   EventFeed(Executor& executor, Listener listener)
       : executor_(executor), listener_(std::move(listener)) {}
 
-  void Tell(Event event);
+  void Publish(Event event);
 
  private:
   void Deliver();

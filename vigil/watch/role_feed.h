@@ -1,4 +1,4 @@
-// RoleFeed: tells subscribers the role of a node.
+// RoleFeed: delivers the role of a node to subscribers.
 //
 // Level-triggered: each subscriber gets the present view when it subscribes and
 // the latest view after that, never an old one after a newer one. A slow

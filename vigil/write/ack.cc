@@ -78,7 +78,7 @@ uint64_t IndexAt(size_t mark, const AckProgress& progress) {
   }
 }
 
-void Note(PendingAck& ack, const AckProgress& progress) {
+void UpdateAck(PendingAck& ack, const AckProgress& progress) {
   if (ack.reached() || progress.group.epoch != ack.epoch) return;
   const uint64_t index = ack.receipt.index;
   if (ack.to_disk) {
@@ -91,7 +91,7 @@ void Note(PendingAck& ack, const AckProgress& progress) {
     ack.receipt.reached = std::exchange(ack.to_group, Ack::kMemory);
     return;
   }
-  // DedupEntry what is reached so far: the error has it if the rest does not come in
+  // Record what is reached so far: the error has it if the rest does not come in
   // time.
   if (ack.to_group == Ack::kQuorumDurable && progress.group.index >= index)
     ack.receipt.reached = Ack::kQuorum;
@@ -121,7 +121,7 @@ std::optional<absl::StatusOr<Receipt>> Evaluate(PendingAck& ack,
             : progress.health,
         ack);
   }
-  Note(ack, progress);
+  UpdateAck(ack, progress);
   if (ack.reached()) return AnswerOf(ack);
   if (!progress.health.ok()) return Unreached(progress.health, ack);
   if (ack.to_disk && !progress.disk.ok()) return Unreached(progress.disk, ack);

@@ -74,12 +74,12 @@ uint64_t IndexAt(size_t mark, const AckProgress& progress);
 
 // Updates the receipt and what the write still waits for. Does nothing if the
 // epoch has changed.
-void Note(PendingAck& ack, const AckProgress& progress);
+void UpdateAck(PendingAck& ack, const AckProgress& progress);
 
 // The answer to a write that has reached its Ack.
 absl::StatusOr<Receipt> AnswerOf(const PendingAck& ack);
 
-// Calls Note(), and returns the answer, or nullopt if the write must go on
+// Calls UpdateAck(), and returns the answer, or nullopt if the write must go on
 // waiting. An error carries the receipt of what was applied.
 std::optional<absl::StatusOr<Receipt>> Evaluate(PendingAck& ack,
                                                 const AckProgress& progress);

@@ -29,7 +29,7 @@ std::vector<AckQueue::Answer> AckQueue::Advance(const AckProgress& progress,
   while (!deadlines_.empty() && deadlines_.begin()->first <= now) {
     const uint64_t number = deadlines_.begin()->second;
     PendingAck ack = waiters_.at(number).ack;
-    Note(ack, progress);
+    UpdateAck(ack, progress);
     answers.push_back(Take(number, TimedOut(ack)));
   }
   return answers;

@@ -8,23 +8,23 @@
 namespace vigil {
 
 AckWaiter::AckWaiter(Progress progress, Signal& disk, Executor& executor,
-                     const Clock& clock, size_t places, const char* thread)
+                     const Clock& clock, size_t permits, const char* thread)
     : progress_(std::move(progress)),
       disk_(disk),
       executor_(executor),
       clock_(clock),
-      places_(places),
+      permits_(permits),
       thread_(thread, [this] { Run(); }) {}
 
-absl::Status AckWaiter::TakePlace() {
+absl::Status AckWaiter::AcquirePermit() {
   MutexLock lock(mu_);
   if (stopped_) {
     return absl::CancelledError(
         "the node is being destroyed; nothing was applied");
   }
-  if (outstanding_ >= places_) {
+  if (outstanding_ >= permits_) {
     return absl::ResourceExhaustedError(
-        absl::StrCat("async_operations_max operations (", places_,
+        absl::StrCat("async_operations_max operations (", permits_,
                      ") are outstanding; nothing was applied"));
   }
   ++outstanding_;
@@ -77,9 +77,9 @@ void AckWaiter::Cancel(uint64_t waiter) {
   if (auto answer = queue_.Cancel(waiter)) Add(*answer);
 }
 
-void AckWaiter::OncePerGroup(std::function<void()> hurry) {
-  if (!executor_.IsCurrentThread() || !after_group_) return hurry();
-  after_group_ = std::move(hurry);
+void AckWaiter::OncePerGroup(std::function<void()> send) {
+  if (!executor_.IsCurrentThread() || !after_group_) return send();
+  after_group_ = std::move(send);
 }
 
 void AckWaiter::Moved() {
@@ -88,16 +88,16 @@ void AckWaiter::Moved() {
   {
     MutexLock lock(mu_);
     if (stopped_) return;
-    Look();
+    Poll();
     if (!BeginDelivering()) return;
   }
   // Not under the lock: the executor needs it at once, and may get this core.
   executor_.Post([this] { Deliver(); });
 }
 
-void AckWaiter::Look() {
+void AckWaiter::Poll() {
   if (!queue_.empty()) {
-    ++looks_;
+    ++polls_;
     // The progress is read under the lock, so after every Add().
     for (AckQueue::Answer& each : queue_.Advance(progress_(), clock_.Mono()))
       answers_.push_back(std::move(each));
@@ -106,7 +106,7 @@ void AckWaiter::Look() {
 }
 
 void AckWaiter::Wake() {
-  bell_.Notify();
+  wakeup_.Notify();
   if (sleeps_on_disk_) disk_.Notify();
 }
 
@@ -126,18 +126,18 @@ void AckWaiter::Stop() {
 void AckWaiter::Run() {
   bool on_disk = false;
   for (;;) {
-    Signal& signal = on_disk ? disk_ : bell_;
+    Signal& signal = on_disk ? disk_ : wakeup_;
     const uint64_t seen = signal.Seen();
     MonoTime until;
     {
       MutexLock lock(mu_);
       if (stopped_) return;
-      Look();
+      Poll();
       if (BeginDelivering()) executor_.Post([this] { Deliver(); });
       until = sleeps_until_ = queue_.next_deadline();
       sleeps_on_disk_ = queue_.awaits_disk();
       // Change to the other signal. It is notified of every movement from now
-      // on; another look sees what has moved before.
+      // on; another poll sees what has moved before.
       if (on_disk != sleeps_on_disk_) {
         on_disk = sleeps_on_disk_;
         continue;

@@ -11,7 +11,7 @@
 // lock.
 // Lifetime: `disk`, `executor`, `clock` and what `progress` uses must live
 // until Stop() has returned. Cancel() may be called even later.
-// Invariant: an operation that got a place is answered exactly once, even if
+// Invariant: an operation that got a permit is answered exactly once, even if
 // Stop() is called meanwhile. One that got none is never answered.
 #ifndef VIGIL_WRITE_ACK_WAITER_H_
 #define VIGIL_WRITE_ACK_WAITER_H_
@@ -42,19 +42,19 @@ class AckWaiter final : public Cancellable {
   // May be called from any thread, and never blocks.
   using Progress = std::function<AckProgress()>;
 
-  // `disk` is notified whenever the durable index moves. At most `places`
+  // `disk` is notified whenever the durable index moves. At most `permits`
   // operations are outstanding.
   AckWaiter(Progress progress, Signal& disk, Executor& executor,
-            const Clock& clock, size_t places,
+            const Clock& clock, size_t permits,
             const char* thread = "vigil-acks");
   ~AckWaiter() override { Stop(); }
 
-  // Takes a place for an operation that is to begin; its answer gives the place
-  // back. On an error the operation must not begin, and is never answered:
-  //   kResourceExhausted  no place is left
+  // Acquires a permit for an operation that is to begin; answering it releases
+  // the permit. On an error the operation must not begin, and is never answered:
+  //   kResourceExhausted  no permit is left
   //   kCancelled          Stop() was called
-  absl::Status TakePlace();
-  // Call exactly one of these for each place: Answer() with the result, or
+  absl::Status AcquirePermit();
+  // Call exactly one of these for each permit: Answer() with the result, or
   // Await() with the Ack that the operation waits for. Await() returns the
   // number for Cancel().
   void Answer(Done done, absl::StatusOr<Receipt> result);
@@ -73,10 +73,10 @@ class AckWaiter final : public Cancellable {
   // Answers kCancelled if the operation still waits.
   void Cancel(uint64_t waiter) override;
 
-  // Calls `hurry` at once; but from a `done`, when the last `done` of its group
-  // has returned, and then only the latest `hurry`. So writes that these begin
+  // Calls `send` at once; but from a `done`, when the last `done` of its group
+  // has returned, and then only the latest `send`. So writes that these begin
   // share a message, instead of the first one travelling alone.
-  void OncePerGroup(std::function<void()> hurry);
+  void OncePerGroup(std::function<void()> send);
 
   // To be called when the committed index or the epoch has changed. The caller
   // ends the writes that this concerns, which takes less time than waking the
@@ -89,16 +89,16 @@ class AckWaiter final : public Cancellable {
   // REQUIRES: the executor runs, and the caller is not on its thread.
   void Stop();
 
-  // Operations that have a place.
+  // Operations that have a permit.
   size_t outstanding() const { return outstanding_; }
-  // How often the watermarks were looked at.
-  uint64_t looks() const { return looks_; }
+  // How often the watermarks were polled.
+  uint64_t polls() const { return polls_; }
 
  private:
   void Run();
   void Wake();
   // Moves the writes that have ended to answers_.
-  void Look() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  void Poll() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   // True: the caller must post Deliver().
   bool BeginDelivering() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void Began() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
@@ -109,9 +109,9 @@ class AckWaiter final : public Cancellable {
   Signal& disk_;
   Executor& executor_;
   const Clock& clock_;
-  const size_t places_;
+  const size_t permits_;
   std::atomic<size_t> outstanding_{0};
-  std::atomic<uint64_t> looks_{0};
+  std::atomic<uint64_t> polls_{0};
   // Of the executor's thread: set while it delivers a group.
   std::optional<std::function<void()>> after_group_;
 
@@ -119,7 +119,7 @@ class AckWaiter final : public Cancellable {
   CondVar settled_;  // beginning_ is 0, or delivering_ is false
   AckQueue queue_ ABSL_GUARDED_BY(mu_);
   std::vector<AckQueue::Answer> answers_ ABSL_GUARDED_BY(mu_);
-  // Operations that have a place, and no Answer() or Await() yet.
+  // Operations that have a permit, and no Answer() or Await() yet.
   size_t beginning_ ABSL_GUARDED_BY(mu_) = 0;
   bool delivering_ ABSL_GUARDED_BY(mu_) = false;  // or posted
   bool stopped_ ABSL_GUARDED_BY(mu_) = false;
@@ -128,10 +128,10 @@ class AckWaiter final : public Cancellable {
   // When the thread wakes up by itself.
   MonoTime sleeps_until_ ABSL_GUARDED_BY(mu_) = MonoTime::InfiniteFuture();
   // The thread sleeps on `disk_` while a write waits for the disk, and
-  // otherwise on `bell_`: on a node without a disk, `disk_` is notified with
+  // otherwise on `wakeup_`: on a node without a disk, `disk_` is notified with
   // every write.
   std::atomic<bool> sleeps_on_disk_{false};
-  Signal bell_;
+  Signal wakeup_;
   Thread thread_;  // last: it uses the rest
 };
 

@@ -38,8 +38,8 @@ absl::StatusOr<WallTime> ExpiryOf(absl::Duration ttl, absl::Time expires_at,
   if (!has_ttl) return WallTime{};
   const int64_t ttl_ms = absl::ToInt64Milliseconds(absl::Ceil(ttl, kUnit));
   const int64_t now_ms = now().ms;
-  const int64_t room = std::numeric_limits<int64_t>::max() - now_ms;
-  return At(now_ms + std::min(ttl_ms, room));
+  const int64_t ttl_ms_max = std::numeric_limits<int64_t>::max() - now_ms;
+  return At(now_ms + std::min(ttl_ms, ttl_ms_max));
 }
 
 absl::Time ToTime(WallTime expires_at) {

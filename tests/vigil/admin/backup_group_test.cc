@@ -82,17 +82,17 @@ TEST_F(HangingBackup, IsCancelledByItsTokenAndByItsHandle) {
     std::this_thread::yield();
   group_[0].disk->Hang(true);
 
-  std::promise<absl::Status> told;
+  std::promise<absl::Status> result;
   const AsyncOperation operation = a.async.Backup(
-      "/unused", {}, [&](const absl::Status& s) { told.set_value(s); });
+      "/unused", {}, [&](const absl::Status& s) { result.set_value(s); });
   ASSERT_TRUE(operation.accepted());
   operation.Cancel();
-  EXPECT_TRUE(absl::IsCancelled(told.get_future().get()));
+  EXPECT_TRUE(absl::IsCancelled(result.get_future().get()));
   operation.Cancel();
   group_[0].disk->Hang(false);
 }
 
-TEST_F(HangingBackup, TheTwinTellsDeadlinesAndRefusalsOnTheCallbackThread) {
+TEST_F(HangingBackup, TheTwinGivesDeadlinesAndRefusalsOnTheCallbackThread) {
   NodeWriters a(group_[0]);
   std::promise<absl::Status> late;
   std::promise<absl::Status> second;
@@ -109,19 +109,19 @@ TEST_F(HangingBackup, TheTwinTellsDeadlinesAndRefusalsOnTheCallbackThread) {
   group_[0].disk->Hang(false);
 }
 
-TEST_F(HangingBackup, TheEndOfTheNodeTellsWhoWaitsWithoutWaitingForTheDisk) {
+TEST_F(HangingBackup, TheEndOfTheNodeGivesWhoWaitsWithoutWaitingForTheDisk) {
   NodeWriters a(group_[0]);
-  std::atomic<int> told{0};
+  std::atomic<int> result{0};
   EXPECT_TRUE(a.async
                   .Backup("/unused", {},
                           [&](const absl::Status& s) {
                             EXPECT_TRUE(absl::IsCancelled(s)) << s;
-                            ++told;
+                            ++result;
                           })
                   .accepted());
   a.backups.Stop();
   a.commands.acks()->Stop();
-  EXPECT_EQ(told, 1);
+  EXPECT_EQ(result, 1);
   EXPECT_TRUE(absl::IsCancelled(a.backups.MakeNow("/unused", {})));
   EXPECT_FALSE(a.async.Backup("/unused", {}, nullptr).accepted());
   group_[0].disk->Hang(false);

@@ -32,8 +32,8 @@ const absl::Status kBroken = absl::UnavailableError("broken");
 
 class ForwardCoreTest : public ::testing::Test {
  protected:
-  uint64_t Begin(bool await_room = true, size_t bytes = 100) {
-    const auto number = core_.Begin(now_ + kTimeout, await_room, bytes, now_);
+  uint64_t Begin(bool wait_if_full = true, size_t bytes = 100) {
+    const auto number = core_.Begin(now_ + kTimeout, wait_if_full, bytes, now_);
     EXPECT_TRUE(number.ok()) << number.status();
     return number.value_or(0);
   }
@@ -45,7 +45,7 @@ class ForwardCoreTest : public ::testing::Test {
       if (auto* send = std::get_if<ForwardCore::Send>(&action)) {
         sends.push_back(*send);
       } else if (auto* finish = std::get_if<ForwardCore::Finish>(&action)) {
-        EXPECT_FALSE(ended_) << "told twice";
+        EXPECT_FALSE(ended_) << "answered twice";
         ended_ = std::move(finish->result);
       } else if (auto* wait = std::get_if<ForwardCore::CatchUp>(&action)) {
         catch_up_ = *wait;
@@ -241,7 +241,7 @@ TEST_F(ForwardCoreTest, ARefusalEndsAWriteOnlyIfNoOtherCopyCanBeApplied) {
   struct Case {
     const char* name;
     ForwardReply reply;
-    bool await_room;
+    bool wait_if_full;
     // The expected status; nullopt if the write is retried.
     std::optional<absl::StatusCode> first;  // no earlier copy was sent
     std::optional<absl::StatusCode> in_doubt;
@@ -257,10 +257,10 @@ TEST_F(ForwardCoreTest, ARefusalEndsAWriteOnlyIfNoOtherCopyCanBeApplied) {
        absl::StatusCode::kUnavailable, std::nullopt},
       {"memory is full", Refused(full), true,
        absl::StatusCode::kResourceExhausted, std::nullopt},
-      {"no room, and it waits", Refused(full, Kind::kNoRoom), true,
+      {"back-pressure, and it waits", Refused(full, Kind::kBackPressure), true,
        std::nullopt, std::nullopt},
-      {"no room, and it does not", Refused(full, Kind::kNoRoom), false,
-       absl::StatusCode::kResourceExhausted, std::nullopt},
+      {"back-pressure, and it does not", Refused(full, Kind::kBackPressure),
+       false, absl::StatusCode::kResourceExhausted, std::nullopt},
       {"not master", Refused(unavailable, Kind::kNotMaster), false,
        std::nullopt, std::nullopt},
       {"decided to be wrong", Refused(invalid, Kind::kDone), true,
@@ -272,7 +272,7 @@ TEST_F(ForwardCoreTest, ARefusalEndsAWriteOnlyIfNoOtherCopyCanBeApplied) {
       core_ = ForwardCore(options_, 1);
       ended_.reset();
       core_.OnRoute(kA, now_);
-      Begin(c.await_room);
+      Begin(c.wait_if_full);
       auto send = TheSend();
       if (in_doubt) {
         Answer(send, kBroken);
@@ -293,7 +293,8 @@ TEST_F(ForwardCoreTest, ARefusalEndsAWriteOnlyIfNoOtherCopyCanBeApplied) {
   }
 }
 
-TEST_F(ForwardCoreTest, AnAckThatIsNotReachedIsAskedForAgainAndToldAtTheEnd) {
+TEST_F(ForwardCoreTest,
+       AnAckThatIsNotReachedIsAskedForAgainAndReturnedAtTheEnd) {
   core_.OnRoute(kA, now_);
   Begin();
   Answer(TheSend(), ForwardReply{.kind = Kind::kUnknown,
@@ -310,7 +311,7 @@ TEST_F(ForwardCoreTest, AnAckThatIsNotReachedIsAskedForAgainAndToldAtTheEnd) {
 }
 
 // The write may be lost with the old master, and be applied by the new one.
-TEST_F(ForwardCoreTest, AnOldMastersReceiptIsNotToldOnceAnotherIsAsked) {
+TEST_F(ForwardCoreTest, AnOldMastersReceiptIsNotReturnedOnceAnotherIsAsked) {
   core_.OnRoute(kA, now_);
   Begin();
   Answer(TheSend(), ForwardReply{.kind = Kind::kUnknown,

@@ -156,10 +156,10 @@ TEST_F(Forwarding, EveryOperationGivesWhatItGivesOnTheMaster) {
 }
 
 TEST_F(Forwarding, SoDoAsynchronousWrites) {
-  Promised<IncrementResult> told;
+  Promised<IncrementResult> result;
   EXPECT_TRUE(
-      nodes_[1]->async.Increment("n", 2, Quorum(), told.done()).accepted());
-  const auto done = told.Get();
+      nodes_[1]->async.Increment("n", 2, Quorum(), result.done()).accepted());
+  const auto done = result.Get();
   ASSERT_TRUE(done.ok()) << done.status();
   EXPECT_EQ(done->value, 2);
   EXPECT_EQ(done->receipt.reached, Ack::kQuorum);
@@ -217,9 +217,9 @@ TEST_F(Forwarding, WhatWasNotAppliedInDoubtIsNotAppliedByACopyThatComesLate) {
   // The condition holds now, and the delayed copy of the request arrives.
   group_[0].Set("k", "there");
   const ForwardRequest late = net_.requests()[0];
-  std::promise<ForwardReply> told;
-  nodes_[0]->server().Serve(late, [&](ForwardReply r) { told.set_value(r); });
-  const ForwardReply reply = told.get_future().get();
+  std::promise<ForwardReply> result;
+  nodes_[0]->server().Serve(late, [&](ForwardReply r) { result.set_value(r); });
+  const ForwardReply reply = result.get_future().get();
   EXPECT_TRUE(reply.once_more);
   EXPECT_EQ(On(0, "k"), "there");
 }
@@ -230,35 +230,35 @@ TEST_F(Forwarding, AnErrorInDoubtStaysThatErrorToo) {
   EXPECT_TRUE(absl::IsInvalidArgument(
       nodes_[1]->Increment("n", 1, {.timeout = kPatience}).status()));
   group_[0].Set("n", "1");
-  std::promise<ForwardReply> told;
+  std::promise<ForwardReply> result;
   nodes_[0]->server().Serve(net_.requests()[0],
-                            [&](ForwardReply r) { told.set_value(r); });
-  EXPECT_TRUE(absl::IsInvalidArgument(told.get_future().get().status));
+                            [&](ForwardReply r) { result.set_value(r); });
+  EXPECT_TRUE(absl::IsInvalidArgument(result.get_future().get().status));
   EXPECT_EQ(On(0, "n"), "1");
 }
 
 // Another copy may be in the log of a node that could be elected.
-TEST_F(Forwarding, AnErrorInDoubtIsToldOnlyWhenItsAckIsReached) {
+TEST_F(Forwarding, AnErrorInDoubtIsReturnedOnlyWhenItsAckIsReached) {
   group_[0].Set("n", "no number");
   Separate(group_);
   net_.LoseRequests(1);
   const uint64_t before = group_[0].engine->last_index();
-  Promised<IncrementResult> told;
+  Promised<IncrementResult> result;
   EXPECT_TRUE(
-      nodes_[1]->async.Increment("n", 1, Quorum(), told.done()).accepted());
+      nodes_[1]->async.Increment("n", 1, Quorum(), result.done()).accepted());
   ASSERT_TRUE(group_.Eventually(
       [&] { return group_[0].engine->last_index() > before; }));
   EXPECT_EQ(nodes_[1]->forwarder().counters().under_way, 1u);
   Join(group_);
-  EXPECT_TRUE(absl::IsInvalidArgument(told.Get().status()));
+  EXPECT_TRUE(absl::IsInvalidArgument(result.Get().status()));
   EXPECT_GT(group_[0].replicator->commit_point().index, before);
 }
 
 TEST_F(Forwarding, ACopyForAnEpochThatIsOverDoesNothing) {
   net_.HoldAnswers(true);
-  Promised<IncrementResult> told;
+  Promised<IncrementResult> result;
   EXPECT_TRUE(
-      nodes_[1]->async.Increment("n", 1, Quorum(), told.done()).accepted());
+      nodes_[1]->async.Increment("n", 1, Quorum(), result.done()).accepted());
   ASSERT_TRUE(group_.Eventually([&] { return On(2, "n") == "1"; }));
   const ForwardRequest copy = net_.requests()[0];
   const size_t master = FailOver({2, NodeId{9}}, {0, 1, 2});
@@ -269,7 +269,7 @@ TEST_F(Forwarding, ACopyForAnEpochThatIsOverDoesNothing) {
     EXPECT_EQ(answer.get_future().get().kind, ForwardReply::Kind::kNotMaster);
   }
   net_.HoldAnswers(false);
-  EXPECT_EQ(told.Get()->value, 1);
+  EXPECT_EQ(result.Get()->value, 1);
   EXPECT_EQ(On(master, "n"), "1");
 }
 
@@ -277,16 +277,16 @@ TEST_F(Forwarding, AfterAFailoverTheNewMasterKnowsWhatItHasOfTheOld) {
   // The master dies while its answer is in flight; both replicas have the
   // write.
   net_.HoldAnswers(true);
-  Promised<IncrementResult> told;
+  Promised<IncrementResult> result;
   EXPECT_TRUE(
-      nodes_[1]->async.Increment("n", 1, Quorum(), told.done()).accepted());
+      nodes_[1]->async.Increment("n", 1, Quorum(), result.done()).accepted());
   ASSERT_TRUE(group_.Eventually(
       [&] { return On(1, "n") == "1" && On(2, "n") == "1"; }));
   nodes_[0].reset();
   group_.Close(group_[0]);
   const size_t master = FailOver({2, NodeId{9}}, {1, 2});
   net_.HoldAnswers(false);
-  const auto done = told.Get();
+  const auto done = result.Get();
   ASSERT_TRUE(done.ok()) << done.status();
   EXPECT_EQ(done->value, 1);
   EXPECT_EQ(done->receipt.epoch, kFirst.number) << "that is who wrote it";
@@ -310,10 +310,10 @@ TEST_F(Forwarding, TheReceiptOfAnUnknownOutcomeNamesTheMasterThatWroteIt) {
   copy.epoch = second;
   copy.in_doubt = true;
   copy.time_left = absl::Milliseconds(20);
-  std::promise<ForwardReply> told;
+  std::promise<ForwardReply> result;
   nodes_[master]->server().Serve(copy,
-                                 [&](ForwardReply r) { told.set_value(r); });
-  const ForwardReply reply = told.get_future().get();
+                                 [&](ForwardReply r) { result.set_value(r); });
+  const ForwardReply reply = result.get_future().get();
   EXPECT_EQ(reply.kind, ForwardReply::Kind::kUnknown) << reply.status;
   EXPECT_EQ(reply.receipt.epoch, kFirst.number);
   EXPECT_EQ(reply.receipt.index, done->receipt.index);
@@ -322,13 +322,13 @@ TEST_F(Forwarding, TheReceiptOfAnUnknownOutcomeNamesTheMasterThatWroteIt) {
 TEST_F(Forwarding, AWriteThatIsLostWithTheOldMasterIsDoneByTheNewOne) {
   Separate(group_);
   net_.HoldAnswers(true);
-  Promised<IncrementResult> told;
+  Promised<IncrementResult> result;
   EXPECT_TRUE(
-      nodes_[1]->async.Increment("n", 1, Quorum(), told.done()).accepted());
+      nodes_[1]->async.Increment("n", 1, Quorum(), result.done()).accepted());
   ASSERT_TRUE(group_.Eventually([&] { return On(0, "n") == "1"; }));
   const size_t master = FailOver({2, NodeId{9}}, {1, 2});
   net_.HoldAnswers(false);
-  const auto done = told.Get();
+  const auto done = result.Get();
   ASSERT_TRUE(done.ok()) << done.status();
   EXPECT_EQ(done->receipt.epoch, 2u);
   // The old master returns, and drops its own copy.
@@ -342,11 +342,11 @@ TEST_F(Forwarding, AWriteThatIsLostWithTheOldMasterIsDoneByTheNewOne) {
 
 TEST_F(Forwarding, AWriteWaitsForTheMasterThatIsToCome) {
   group_.Fence(group_[0], {2, NodeId{9}});
-  Promised<IncrementResult> told;
+  Promised<IncrementResult> result;
   EXPECT_TRUE(
-      nodes_[0]->async.Increment("n", 1, Quorum(), told.done()).accepted());
+      nodes_[0]->async.Increment("n", 1, Quorum(), result.done()).accepted());
   FailOver({3, NodeId{9}}, {0, 1, 2});
-  const auto done = told.Get();
+  const auto done = result.Get();
   ASSERT_TRUE(done.ok()) << done.status();
   EXPECT_EQ(done->value, 1);
 }
@@ -355,15 +355,15 @@ TEST_F(Forwarding, AWriteWaitsForTheMasterThatIsToCome) {
 // its own callers.
 TEST_F(Forwarding, AMasterThatEndsLeavesTheWritesOfOthersToTheNextOne) {
   nodes_[0]->commands.Close();
-  Promised<IncrementResult> told;
+  Promised<IncrementResult> result;
   EXPECT_TRUE(
-      nodes_[1]->async.Increment("n", 1, Quorum(), told.done()).accepted());
+      nodes_[1]->async.Increment("n", 1, Quorum(), result.done()).accepted());
   ASSERT_TRUE(group_.Eventually(
       [&] { return nodes_[1]->forwarder().counters().retried > 0; }));
   nodes_[0].reset();
   group_.Close(group_[0]);
   FailOver({2, NodeId{9}}, {1, 2});
-  const auto done = told.Get();
+  const auto done = result.Get();
   ASSERT_TRUE(done.ok()) << done.status();
   EXPECT_EQ(done->value, 1);
 }
@@ -383,13 +383,13 @@ TEST_F(Forwarding, WithoutAMasterTheErrorSaysThatNothingWasApplied) {
   EXPECT_TRUE(absl::IsFailedPrecondition(at_once.status())) << at_once.status();
 }
 
-TEST_F(Forwarding, TheEndOfTheNodeTellsWhoWaits) {
+TEST_F(Forwarding, TheEndOfTheNodeAnswersWaitingWrites) {
   net_.HoldAnswers(true);
-  Promised<IncrementResult> told;
+  Promised<IncrementResult> result;
   EXPECT_TRUE(
-      nodes_[1]->async.Increment("n", 1, Quorum(), told.done()).accepted());
+      nodes_[1]->async.Increment("n", 1, Quorum(), result.done()).accepted());
   nodes_[1].reset();
-  EXPECT_TRUE(absl::IsCancelled(told.Get().status()));
+  EXPECT_TRUE(absl::IsCancelled(result.Get().status()));
 }
 
 TEST_F(Forwarding, AChangeStreamAndTheKeysOfTheApplicationDoNotKnowOfSessions) {
@@ -427,7 +427,7 @@ TEST_F(Forwarding, CopiesThatComeTogetherAreOneWrite) {
     }
     for (std::thread& copy : copies) copy.join();
     ASSERT_TRUE(group_.Eventually([&] { return answers == kCopies; }));
-    EXPECT_EQ(wrong, 0) << "all are told the same";
+    EXPECT_EQ(wrong, 0) << "all get the same answer";
   }
   EXPECT_EQ(On(0, "n"), absl::StrCat(kWrites));
   EXPECT_EQ(nodes_[0]->server().counters().once_more, kWrites * (kCopies - 1));
@@ -439,7 +439,7 @@ TEST_F(Forwarding, WhatWasDoneAgainStaysKnown) {
   const SessionId session{7, 7};
   const auto command = AnIncrement();
   for (const uint64_t sequence : {1, 2, 3, 4}) {
-    std::promise<void> told;
+    std::promise<void> result;
     nodes_[0]->server().Serve({.session = session,
                                .slot = 1,
                                .sequence = sequence,
@@ -447,8 +447,8 @@ TEST_F(Forwarding, WhatWasDoneAgainStaysKnown) {
                                .in_doubt = sequence == 2,
                                .command = command,
                                .time_left = kPatience},
-                              [&](const ForwardReply&) { told.set_value(); });
-    told.get_future().wait();
+                              [&](const ForwardReply&) { result.set_value(); });
+    result.get_future().wait();
   }
   const auto done_again = [&](uint64_t sequence) {
     const std::string key = SessionKey(session, 1);
@@ -467,15 +467,15 @@ TEST_F(Forwarding, WhatWasDoneAgainStaysKnown) {
 
 TEST_F(Forwarding, AWriteThatItsSenderHasGivenUpDoesNothingBehindTheNextOne) {
   const auto serve = [&](uint64_t sequence) {
-    std::promise<ForwardReply> told;
+    std::promise<ForwardReply> result;
     nodes_[0]->server().Serve({.session = {7, 7},
                                .slot = 1,
                                .sequence = sequence,
                                .epoch = kFirst,
                                .command = AnIncrement(),
                                .time_left = kPatience},
-                              [&](ForwardReply r) { told.set_value(r); });
-    return told.get_future().get();
+                              [&](ForwardReply r) { result.set_value(r); });
+    return result.get_future().get();
   };
   EXPECT_TRUE(serve(5).status.ok());
   EXPECT_TRUE(absl::IsDeadlineExceeded(serve(4).status));
@@ -488,21 +488,21 @@ TEST_F(Forwarding, AWriteThatItsSenderHasGivenUpDoesNothingBehindTheNextOne) {
 TEST_F(Forwarding, WhatChangedNothingHasNoReceiptWhenItsOutcomeIsUnknown) {
   group_[0].Set("lock", "another's");
   Separate(group_);
-  const auto told = nodes_[1]->Set("lock", "mine",
-                                   {.when = When::kIfAbsent,
-                                    .ack = Ack::kQuorum,
-                                    .timeout = absl::Milliseconds(300)});
-  EXPECT_TRUE(absl::IsDeadlineExceeded(told.status())) << told.status();
-  EXPECT_FALSE(ReceiptOf(told.status()).has_value());
+  const auto result = nodes_[1]->Set("lock", "mine",
+                                     {.when = When::kIfAbsent,
+                                      .ack = Ack::kQuorum,
+                                      .timeout = absl::Milliseconds(300)});
+  EXPECT_TRUE(absl::IsDeadlineExceeded(result.status())) << result.status();
+  EXPECT_FALSE(ReceiptOf(result.status()).has_value());
   Join(group_);
 }
 
 TEST_F(Forwarding, OfALargePreviousValueOnlyThatItWasIsRemembered) {
   group_[0].Set("k", std::string(kOutcomeBytesMax + 1, 'x'));
-  const auto told =
+  const auto result =
       nodes_[1]->Set("k", "1", {.return_previous = true, .timeout = kPatience});
-  ASSERT_TRUE(told.ok()) << told.status();
-  EXPECT_EQ(told->previous->data.size(), kOutcomeBytesMax + 1);
+  ASSERT_TRUE(result.ok()) << result.status();
+  EXPECT_EQ(result->previous->data.size(), kOutcomeBytesMax + 1);
   group_[0].Set("k", std::string(kOutcomeBytesMax + 1, 'x'));
   net_.LoseAnswers(1);
   const auto lost =
@@ -519,7 +519,7 @@ class ForwardingToABoundedMaster : public Forwarding {
   ForwardingToABoundedMaster() : Forwarding({.bounds = {.operations = 1}}) {}
 };
 
-TEST_F(ForwardingToABoundedMaster, WhoWaitsWaitsForRoomThere) {
+TEST_F(ForwardingToABoundedMaster, ABlockingWriteWaitsOutItsBackPressure) {
   Separate(group_);
   ASSERT_TRUE(nodes_[0]->Set("k", "v").ok());
   Promised<IncrementResult> refused;

@@ -42,9 +42,9 @@ TEST(GrpcForwarding, ABrokenStreamIsReplacedWhenAllItsRequestsHaveTheirErrors) {
   const SystemClock clock;
   const replication::Credentials credentials;
   SlowMaster master;
-  const auto door =
+  const auto authenticator =
       replication::MakeAuthenticator(credentials, address, clock, {});
-  const auto service = MakeForwardService(master, *door);
+  const auto service = MakeForwardService(master, *authenticator);
   replication::GrpcLoop loop;
   loop.builder().AddListeningPort(
       address, replication::MakeServerCredentials(credentials));
@@ -53,21 +53,22 @@ TEST(GrpcForwarding, ABrokenStreamIsReplacedWhenAllItsRequestsHaveTheirErrors) {
   const ForwardRequest request{
       .sequence = 1,
       .command = CopyCommand(Command::Of(Operation::Delete("k"), {}))};
-  std::atomic<bool> second_told{false};
-  std::promise<bool> third_told_in_order;
+  std::atomic<bool> second_answered{false};
+  std::promise<bool> third_answered_in_order;
   std::promise<absl::Status> third;
   const auto transport =
       MakeGrpcForwardTransport(loop, credentials, 1 << 20, 1 << 20);
   transport->Call(address, request, [&](const auto&) {
     transport->Call(address, request, [&](const auto& answer) {
-      third_told_in_order.set_value(second_told);
+      third_answered_in_order.set_value(second_answered);
       third.set_value(answer.status());
     });
   });
-  transport->Call(address, request, [&](const auto&) { second_told = true; });
+  transport->Call(address, request,
+                  [&](const auto&) { second_answered = true; });
   master.two_came_.get_future().wait();
   transport->KeepOnly("another address");  // closes the stream
-  EXPECT_TRUE(third_told_in_order.get_future().get());
+  EXPECT_TRUE(third_answered_in_order.get_future().get());
   EXPECT_TRUE(absl::IsUnavailable(third.get_future().get()));
   transport->Close();
 }

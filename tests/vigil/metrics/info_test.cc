@@ -118,7 +118,7 @@ NodeStatus Master() {
   return s;
 }
 
-TEST(Info, TellsAllOfAMaster) {
+TEST(Info, ReportsAllOfAMaster) {
   EXPECT_EQ(InfoText(Master()), R"(# Server
 vigil_version:0.1.0
 process_id:4711
@@ -251,7 +251,7 @@ big0:db=0,bytes=1048576,key="b"
 )");
 }
 
-TEST(Info, TellsAReplicasMasterAndItsLink) {
+TEST(Info, ReportsAReplicasMasterAndItsLink) {
   NodeStatus s = Master();
   s.role.role = NodeRole::kReplica;
   s.replicas.clear();

@@ -10,21 +10,21 @@ namespace {
 using engine::OperationKind;
 using engine::OperationTimer;
 
-TEST(StatsStatus, TellsWhatWasCalledAndHowLongItTook) {
+TEST(StatsStatus, ReportsWhatWasCalledAndHowLongItTook) {
   ManualClock clock;
-  engine::Stats insight({}, clock);
+  engine::Stats stats({}, clock);
   for (int i = 0; i < 4000; ++i) {
-    OperationTimer timer(insight, clock, OperationKind::kSet, 2, "hot");
+    OperationTimer timer(stats, clock, OperationKind::kSet, 2, "hot");
     timer.set_value_bytes(7);
     clock.Advance(i == 0 ? absl::Milliseconds(20) : absl::Microseconds(2));
   }
   for (const bool found : {true, false, false}) {
-    OperationTimer timer(insight, clock, OperationKind::kGetMany, 0, "");
+    OperationTimer timer(stats, clock, OperationKind::kGetMany, 0, "");
     timer.Found(found);
   }
   NodeStatus status;
-  ReportStats(insight, status);
-  ReportStats(insight, status);  // replaces the old values
+  ReportStats(stats, status);
+  ReportStats(stats, status);  // replaces the old values
 
   EXPECT_EQ(status.hits, 1u);
   EXPECT_EQ(status.misses, 2u);
@@ -53,12 +53,12 @@ TEST(StatsStatus, TellsWhatWasCalledAndHowLongItTook) {
 
 TEST(StatsStatus, WritesThatAreForwardedTakeMemory) {
   NodeStatus status;
-  TellMemory({}, Eviction::kNoEviction, 13, status);
+  ReportMemory({}, Eviction::kNoEviction, 13, status);
   EXPECT_EQ(status.memory.forwarding_bytes, 13u);
   EXPECT_EQ(status.memory.total_bytes, 13u);
 }
 
-TEST(StatsStatus, TellsTheLargestFirst) {
+TEST(StatsStatus, ReportsTheLargestFirst) {
   engine::BigKeys found;
   found.Add(0, "small", 1);
   found.Add(3, "big", 100);

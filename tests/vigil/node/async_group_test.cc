@@ -19,7 +19,7 @@ using replication::GroupOptions;
 
 constexpr Epoch kSecond{2, NodeId{9}};
 
-TEST(Async, EveryOperationTellsWhatItsTwinReturns) {
+TEST(Async, EveryOperationReturnsWhatItsBlockingTwinDoes) {
   EngineGroup group;
   group.Bootstrap();
   NodeWriters a(group[0]);
@@ -112,7 +112,7 @@ TEST(Async, EveryOperationTellsWhatItsTwinReturns) {
   EXPECT_EQ(group[0].engine->KeyCount(1), 0u);
 }
 
-TEST(Async, ErrorsAreToldToo) {
+TEST(Async, ErrorsAreReturnedToo) {
   EngineGroup group;
   group.Bootstrap();
   NodeWriters a(group[0]);
@@ -140,9 +140,9 @@ TEST(Async, ErrorsAreToldToo) {
        absl::StatusCode::kFailedPrecondition},
   };
   for (const Case& c : cases) {
-    Promised<SetResult> told;
-    c.call(told.done());
-    EXPECT_EQ(told.Get().status().code(), c.code) << c.name;
+    Promised<SetResult> result;
+    c.call(result.done());
+    EXPECT_EQ(result.Get().status().code(), c.code) << c.name;
   }
   Promised<BatchResult> rejected;
   EXPECT_TRUE(
@@ -215,9 +215,9 @@ TEST(Async, TheEndOfTheNodeCancelsWhatWaitsAndAHandleMayOutliveIt) {
     }
   }
   ASSERT_EQ(answers.Now().size(), 100u);
-  for (const auto& told : answers.Now()) {
-    EXPECT_TRUE(absl::IsCancelled(told.status)) << told.status;
-    EXPECT_TRUE(ReceiptOf(told.status).has_value());
+  for (const auto& result : answers.Now()) {
+    EXPECT_TRUE(absl::IsCancelled(result.status)) << result.status;
+    EXPECT_TRUE(ReceiptOf(result.status).has_value());
   }
   operation.Cancel();
 }
@@ -241,21 +241,21 @@ TEST(Async, AFullLogRefusesAtOnceAndAHangingDiskIsWaitedForByNobody) {
   }
   EXPECT_TRUE(a.async.SwapDatabases(0, 1, {}, answers.For(calls++)).accepted());
   const auto early = answers.Await(100);
-  for (const auto& told : early) {
-    EXPECT_TRUE(absl::IsResourceExhausted(told.status)) << told.status;
+  for (const auto& result : early) {
+    EXPECT_TRUE(absl::IsResourceExhausted(result.status)) << result.status;
   }
   group[0].disk->Hang(false);
-  const auto told = answers.Await(static_cast<size_t>(calls));
-  ASSERT_EQ(told.size(), static_cast<size_t>(calls));
+  const auto result = answers.Await(static_cast<size_t>(calls));
+  ASSERT_EQ(result.size(), static_cast<size_t>(calls));
   size_t applied = 0;
-  for (const auto& each : told) applied += each.status.ok() ? 1 : 0;
+  for (const auto& each : result) applied += each.status.ok() ? 1 : 0;
   EXPECT_GE(applied, 60u);
   EXPECT_LE(applied, 66u);
 }
 
 // Asynchronous writes that wait for the disk report its failure, as blocking
 // writes do.
-TEST(Async, AFailedDiskIsTold) {
+TEST(Async, AFailedDiskIsReturned) {
   GroupOptions options;
   options.members = 1;
   EngineGroup group(options);
@@ -267,9 +267,9 @@ TEST(Async, AFailedDiskIsTold) {
                   .Set("k", "v", {.ack = Ack::kDisk, .timeout = absl::Hours(1)},
                        set.done())
                   .accepted());
-  const absl::Status told = set.Get().status();
-  EXPECT_TRUE(absl::IsInternal(told)) << told;
-  EXPECT_TRUE(ReceiptOf(told).has_value());
+  const absl::Status result = set.Get().status();
+  EXPECT_TRUE(absl::IsInternal(result)) << result;
+  EXPECT_TRUE(ReceiptOf(result).has_value());
 }
 
 TEST(Async, WhereWritesGoOnWithoutTheDiskOnlyThoseThatWaitForItAreRefused) {
@@ -283,9 +283,10 @@ TEST(Async, WhereWritesGoOnWithoutTheDiskOnlyThoseThatWaitForItAreRefused) {
   const SetOptions disk{.ack = Ack::kDisk, .timeout = absl::Hours(1)};
   Promised<SetResult> set;
   EXPECT_TRUE(a.async.Set("k", "v", disk, set.done()).accepted());
-  const absl::Status told = set.Get().status();
-  EXPECT_TRUE(absl::IsInternal(told)) << told;
-  EXPECT_TRUE(ReceiptOf(told).has_value()) << "applied before the disk failed";
+  const absl::Status result = set.Get().status();
+  EXPECT_TRUE(absl::IsInternal(result)) << result;
+  EXPECT_TRUE(ReceiptOf(result).has_value())
+      << "applied before the disk failed";
 
   const auto refused = a.Set("k", "no", disk);
   EXPECT_TRUE(absl::IsInternal(refused.status())) << refused.status();
@@ -312,8 +313,8 @@ TEST(Async, ManyOutstandingWritesShareTheirWakeUps) {
     group[0].disk->Hang(false);
     for (auto& write : writes) EXPECT_TRUE(write.Get().ok());
   }
-  // There must not be one look for each write.
-  EXPECT_LT(a.commands.acks()->looks(), kRounds * kWrites);
+  // There must not be one poll for each write.
+  EXPECT_LT(a.commands.acks()->polls(), kRounds * kWrites);
 }
 
 }  // namespace

@@ -271,12 +271,12 @@ TEST_F(FreshReads, AReadThatArrivesDuringTheSwitchOfARewindWaitsForIt) {
   FailOver();
   const Receipt written = Set(b_.node, "new");
   std::vector<std::string> values;
-  Promised<ReadPoint> told;
+  Promised<ReadPoint> result;
   a_.node.in_switch = [&] {
     a_.reader.Begin(
         Freshness::Local(),
         [&] { values.push_back(a_.node.engine->Get("k")->value); }, kLong,
-        told.done());
+        result.done());
     // The switch goes on when the read has taken its first step.
     const auto begun = std::make_shared<std::promise<void>>();
     a_.executor.Post([begun] { begun->set_value(); });
@@ -284,7 +284,7 @@ TEST_F(FreshReads, AReadThatArrivesDuringTheSwitchOfARewindWaitsForIt) {
   };
   Join(group_);
   group_.Follow(a_.node, b_.node, b_.node.replicator->master_epoch());
-  const auto point = told.Get();
+  const auto point = result.Get();
   ASSERT_TRUE(point.ok()) << point.status();
   EXPECT_EQ(point->epoch, written.epoch);
   EXPECT_EQ(values, std::vector<std::string>{"new"});
@@ -297,34 +297,34 @@ TEST_F(FreshReads, WithoutAThreadThatWaits) {
        {Freshness::Local(), Freshness::MaxStaleness(absl::ZeroDuration()),
         Freshness::Linearizable()}) {
     std::string value;
-    Promised<ReadPoint> told;
+    Promised<ReadPoint> result;
     b_.reader.Begin(
         freshness, [&] { value = b_.node.engine->Get("k")->value; }, kLong,
-        told.done());
-    EXPECT_TRUE(told.Get().ok());
+        result.done());
+    EXPECT_TRUE(result.Get().ok());
     EXPECT_EQ(value, "v");
   }
 }
 
-TEST_F(FreshReads, WhoIsCancelledIsToldOnce) {
+TEST_F(FreshReads, WhoIsCancelledIsAnsweredOnce) {
   std::atomic<bool> read{false};
-  Promised<ReadPoint> told;
+  Promised<ReadPoint> result;
   const uint64_t number = b_.reader.Begin(
-      Freshness::AtLeast(kNever), [&] { read = true; }, kLong, told.done());
+      Freshness::AtLeast(kNever), [&] { read = true; }, kLong, result.done());
   b_.reader.Cancel(number);
-  EXPECT_EQ(told.Get().status().code(), absl::StatusCode::kCancelled);
+  EXPECT_EQ(result.Get().status().code(), absl::StatusCode::kCancelled);
   b_.reader.Cancel(number);
   EXPECT_FALSE(read);
 }
 
-TEST_F(FreshReads, WhoWaitsIsToldWhenTheNodeCloses) {
-  Promised<ReadPoint> told;
+TEST_F(FreshReads, WhoWaitsIsAnsweredWhenTheNodeCloses) {
+  Promised<ReadPoint> result;
   b_.reader.Begin(
-      Freshness::AtLeast(kNever), [] {}, kLong, told.done());
+      Freshness::AtLeast(kNever), [] {}, kLong, result.done());
   std::thread closing([&] { b_.reader.Stop(); });
   EXPECT_EQ(b_.Get(Freshness::AtLeast(kNever)).status().code(),
             absl::StatusCode::kCancelled);
-  EXPECT_EQ(told.Get().status().code(), absl::StatusCode::kCancelled);
+  EXPECT_EQ(result.Get().status().code(), absl::StatusCode::kCancelled);
   closing.join();
   EXPECT_EQ(b_.Get(Freshness::Local()).status().code(),
             absl::StatusCode::kCancelled)

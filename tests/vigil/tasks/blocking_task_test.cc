@@ -37,32 +37,32 @@ TEST(BlockingTask, ReturnsTheResultOfTheWork) {
        {absl::OkStatus(), absl::InternalError("broken")}) {
     Disk disk;
     disk.answer.set_value();
-    const auto errand = disk.Begin({}, result);
-    EXPECT_EQ(errand->Await(), result);
-    errand->AwaitEnd();
+    const auto task = disk.Begin({}, result);
+    EXPECT_EQ(task->Await(), result);
+    task->AwaitEnd();
     EXPECT_EQ(disk.undone, 0);
   }
 }
 
 TEST(BlockingTask, WhoWaitsLeavesAtTheDeadlineAndTheResultIsUndone) {
   Disk disk;
-  const auto errand =
+  const auto task =
       disk.Begin(Limit::In(absl::Milliseconds(1)), absl::OkStatus());
-  EXPECT_TRUE(absl::IsDeadlineExceeded(errand->Await()));
-  EXPECT_TRUE(errand->running());
+  EXPECT_TRUE(absl::IsDeadlineExceeded(task->Await()));
+  EXPECT_TRUE(task->running());
   disk.answer.set_value();
-  errand->AwaitEnd();
-  EXPECT_FALSE(errand->running());
+  task->AwaitEnd();
+  EXPECT_FALSE(task->running());
   EXPECT_EQ(disk.undone, 1);
 }
 
 TEST(BlockingTask, WhatFailedIsNotUndone) {
   Disk disk;
-  const auto errand = disk.Begin(Limit::In(absl::ZeroDuration()),
-                                 absl::InternalError("broken"));
-  EXPECT_TRUE(absl::IsDeadlineExceeded(errand->Await()));
+  const auto task = disk.Begin(Limit::In(absl::ZeroDuration()),
+                               absl::InternalError("broken"));
+  EXPECT_TRUE(absl::IsDeadlineExceeded(task->Await()));
   disk.answer.set_value();
-  errand->AwaitEnd();
+  task->AwaitEnd();
   EXPECT_EQ(disk.undone, 0);
 }
 
@@ -70,33 +70,32 @@ TEST(BlockingTask, IsCancelledByItsHandleAndByTheCallersToken) {
   for (const bool by_token : {false, true}) {
     Disk disk;
     std::stop_source stop;
-    const auto errand =
-        disk.Begin({.stop = stop.get_token()}, absl::OkStatus());
+    const auto task = disk.Begin({.stop = stop.get_token()}, absl::OkStatus());
     std::thread other([&] {
       disk.entered.get_future().wait();
-      by_token ? static_cast<void>(stop.request_stop()) : errand->Cancel();
+      by_token ? static_cast<void>(stop.request_stop()) : task->Cancel();
     });
-    EXPECT_TRUE(absl::IsCancelled(errand->Await()));
+    EXPECT_TRUE(absl::IsCancelled(task->Await()));
     other.join();
     disk.answer.set_value();
-    errand->AwaitEnd();
+    task->AwaitEnd();
     EXPECT_EQ(disk.undone, 1);
   }
 }
 
-TEST(BlockingTask, TheWorkIsToldThatNobodyWaits) {
+TEST(BlockingTask, TheWorkLearnsThatNobodyWaits) {
   std::promise<void> entered;
-  const auto errand = BlockingTask::Begin("vigil-backup", "the work", {},
-                                          [&](const Limit& limit) {
-                                            entered.set_value();
-                                            while (limit.Check().ok())
-                                              std::this_thread::yield();
-                                            return limit.Check();
-                                          });
+  const auto task = BlockingTask::Begin("vigil-backup", "the work", {},
+                                        [&](const Limit& limit) {
+                                          entered.set_value();
+                                          while (limit.Check().ok())
+                                            std::this_thread::yield();
+                                          return limit.Check();
+                                        });
   entered.get_future().wait();
-  errand->Cancel();
-  EXPECT_TRUE(absl::IsCancelled(errand->Await()));
-  errand->AwaitEnd();
+  task->Cancel();
+  EXPECT_TRUE(absl::IsCancelled(task->Await()));
+  task->AwaitEnd();
 }
 
 TEST(CallbackGate, ClosesBehindTheCallThatRuns) {

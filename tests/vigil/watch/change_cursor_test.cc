@@ -43,7 +43,7 @@ struct Lost {
   ChangeGap gap;
 };
 
-TEST(ChangeCursor, IsToldAGapWhenItsRecordsAreNotOnTheLog) {
+TEST(ChangeCursor, GetsAGapWhenItsRecordsAreNotOnTheLog) {
   const Lost table[] = {
       // The old master of epoch 1 kept writing up to 105; 100 to 105 were
       // dropped.

@@ -36,8 +36,8 @@ class NodeStream {
     executor_.Stop();
   }
 
-  Subscription Watch(const WatchOptions& options, CollectedChanges& told) {
-    return *stream_.Watch(options, std::ref(told));
+  Subscription Watch(const WatchOptions& options, CollectedChanges& received) {
+    return *stream_.Watch(options, std::ref(received));
   }
 
  private:
@@ -64,23 +64,24 @@ EngineGroup::Node& FailOver(EngineGroup& group) {
   return master;
 }
 
-TEST(ChangeStreamGroup, CommittedChangesAreToldOnceOnEveryNodeAcrossAFailover) {
+TEST(ChangeStreamGroup,
+     CommittedChangesAreDeliveredOnceOnEveryNodeAcrossAFailover) {
   EngineGroup group;
   NodeStream b(group[1]);
   NodeStream c(group[2]);
   group.Bootstrap();
-  CollectedChanges told_b;
-  CollectedChanges told_c;
-  const Subscription on_b = b.Watch({.prefix = "k"}, told_b);
-  const Subscription on_c = c.Watch({.prefix = "k"}, told_c);
+  CollectedChanges received_b;
+  CollectedChanges received_c;
+  const Subscription on_b = b.Watch({.prefix = "k"}, received_b);
+  const Subscription on_c = c.Watch({.prefix = "k"}, received_c);
   for (int i = 0; i < 100; ++i) group[0].Set("k" + std::to_string(i), "old");
-  EXPECT_EQ(told_b.Lines(100).size(), 100u);
+  EXPECT_EQ(received_b.Lines(100).size(), 100u);
 
   Separate(group, true);
   EngineGroup::Node& master = FailOver(group);
   for (int i = 0; i < 100; ++i) master.Set("k" + std::to_string(i), "new");
-  const Lines lines = told_b.Lines(200);
-  EXPECT_EQ(lines, told_c.Lines(200));
+  const Lines lines = received_b.Lines(200);
+  EXPECT_EQ(lines, received_c.Lines(200));
   ASSERT_EQ(lines.size(), 200u);
   for (size_t i = 0; i < 200; ++i) {
     EXPECT_TRUE(absl::EndsWith(
@@ -94,26 +95,26 @@ TEST(ChangeStreamGroup, APositionOfOneNodeIsGoodOnAnother) {
   NodeStream b(group[1]);
   NodeStream c(group[2]);
   group.Bootstrap();
-  CollectedChanges told_b;
+  CollectedChanges received_b;
   {
     const Subscription on_b =
-        b.Watch({.prefix = "k", .after = LogPosition{}}, told_b);
+        b.Watch({.prefix = "k", .after = LogPosition{}}, received_b);
     group[0].Set("k1", "v");
-    told_b.Lines(1);
+    received_b.Lines(1);
   }
   Separate(group, true);
   FailOver(group).Set("k2", "v");
   // A node that has less than the subscriber has seen would tell of a gap.
   ASSERT_TRUE(group.AreLevel(group[1], group[2]));
-  CollectedChanges told_c;
+  CollectedChanges received_c;
   const Subscription on_c =
-      c.Watch({.prefix = "k", .after = told_b.position()}, told_c);
-  const Lines lines = told_c.Lines(1);
+      c.Watch({.prefix = "k", .after = received_b.position()}, received_c);
+  const Lines lines = received_c.Lines(1);
   ASSERT_EQ(lines.size(), 1u);
   EXPECT_TRUE(absl::EndsWith(lines[0], " set k2=v")) << lines[0];
 }
 
-TEST(ChangeStreamGroup, WhatAFailoverTakesBackIsToldByAGap) {
+TEST(ChangeStreamGroup, WhatAFailoverTakesBackIsReportedAsAGap) {
   EngineGroup group;
   NodeStream a(group[0]);
   group.Bootstrap();
@@ -147,7 +148,7 @@ TEST(ChangeStreamGroup, WhatAFailoverTakesBackIsToldByAGap) {
   }
 }
 
-TEST(ChangeStreamGroup, WhoWasAwayTooLongIsToldTheGapAfterTheFullSync) {
+TEST(ChangeStreamGroup, WhoWasAwayTooLongGetsTheGapAfterTheFullSync) {
   GroupOptions options;
   options.engine.log_memory_bytes = 64 << 10;
   options.engine.log_disk_bytes = 0;
@@ -163,14 +164,15 @@ TEST(ChangeStreamGroup, WhoWasAwayTooLongIsToldTheGapAfterTheFullSync) {
   ASSERT_FALSE(group[0].engine->ReadLog(100, 1).ok()) << "no longer held";
   group.Open(group[2]);
   NodeStream c(group[2]);
-  CollectedChanges told;
-  const Subscription watch = c.Watch({.prefix = "k", .values = false}, told);
+  CollectedChanges received;
+  const Subscription watch =
+      c.Watch({.prefix = "k", .values = false}, received);
   group.Follow(group[2], group[0], kFirst);
   ASSERT_TRUE(group.AreLevel(group[0], group[2]));
-  EXPECT_TRUE(absl::StartsWith(told.Lines(1)[0], "gap "));
+  EXPECT_TRUE(absl::StartsWith(received.Lines(1)[0], "gap "));
   const uint64_t last = group[0].Set("klast", "v");
-  told.AwaitPosition(last);
-  EXPECT_EQ(told.Lines(0).back(), absl::StrCat(last, " set klast="));
+  received.AwaitPosition(last);
+  EXPECT_EQ(received.Lines(0).back(), absl::StrCat(last, " set klast="));
 }
 
 }  // namespace

@@ -66,8 +66,8 @@ class ChangeStreamTest : public engine::EngineTest {
   void Delete(std::string_view key) {
     EXPECT_TRUE(engine_->Delete(key, engine::kForever).ok());
   }
-  Subscription Watch(const WatchOptions& options, CollectedChanges& told) {
-    auto watch = stream_->Watch(options, std::ref(told));
+  Subscription Watch(const WatchOptions& options, CollectedChanges& received) {
+    auto watch = stream_->Watch(options, std::ref(received));
     EXPECT_TRUE(watch.ok()) << watch.status();
     return *std::move(watch);
   }
@@ -77,41 +77,41 @@ class ChangeStreamTest : public engine::EngineTest {
   std::unique_ptr<ChangeStream> stream_;
 };
 
-TEST_F(ChangeStreamTest, TellsWhatIsWrittenFromNowOn) {
+TEST_F(ChangeStreamTest, DeliversWhatIsWrittenFromNowOn) {
   Set("before", "x");
-  CollectedChanges told;
-  const Subscription watch = Watch({.uncommitted = true}, told);
+  CollectedChanges received;
+  const Subscription watch = Watch({.uncommitted = true}, received);
   Set("a", "one");
   Delete("a");
-  EXPECT_EQ(told.Lines(2), (Lines{"2 set a=one", "3 gone a"}));
-  EXPECT_EQ(told.position(), (LogPosition{1, 9, 3}));
+  EXPECT_EQ(received.Lines(2), (Lines{"2 set a=one", "3 gone a"}));
+  EXPECT_EQ(received.position(), (LogPosition{1, 9, 3}));
 }
 
-TEST_F(ChangeStreamTest, TellsByDefaultOnlyWhatIsCommitted) {
-  CollectedChanges told;
-  const Subscription watch = Watch({}, told);
+TEST_F(ChangeStreamTest, DeliversByDefaultOnlyWhatIsCommitted) {
+  CollectedChanges received;
+  const Subscription watch = Watch({}, received);
   Set("a", "1");
   Set("b", "2");
   Set("c", "3");
   Commit(2);
-  EXPECT_EQ(told.Lines(2), (Lines{"1 set a=1", "2 set b=2"}));
+  EXPECT_EQ(received.Lines(2), (Lines{"1 set a=1", "2 set b=2"}));
   Commit(3);
-  EXPECT_EQ(told.Lines(3).back(), "3 set c=3");
+  EXPECT_EQ(received.Lines(3).back(), "3 set c=3");
 }
 
-TEST_F(ChangeStreamTest, ACommitAheadOfThisLogTellsNoMoreThanThereIs) {
-  CollectedChanges told;
-  const Subscription watch = Watch({}, told);
+TEST_F(ChangeStreamTest, ACommitAheadOfThisLogDeliversNoMoreThanThereIs) {
+  CollectedChanges received;
+  const Subscription watch = Watch({}, received);
   Commit(2);
   Set("a", "1");
   stream_->Wake();
-  EXPECT_EQ(told.Lines(1), (Lines{"1 set a=1"}));
+  EXPECT_EQ(received.Lines(1), (Lines{"1 set a=1"}));
   Set("b", "2");
   stream_->Wake();
-  EXPECT_EQ(told.Lines(2).back(), "2 set b=2");
+  EXPECT_EQ(received.Lines(2).back(), "2 set b=2");
 }
 
-TEST_F(ChangeStreamTest, TellsEachWhatItAskedFor) {
+TEST_F(ChangeStreamTest, DeliversEachWhatItAskedFor) {
   CollectedChanges users;
   CollectedChanges deletes;
   CollectedChanges names;
@@ -146,10 +146,10 @@ TEST_F(ChangeStreamTest, GoesOnFromAPositionAfterwards) {
 
 TEST_F(ChangeStreamTest, BeginsWithTheLogIfAsked) {
   Set("a", "1");
-  CollectedChanges told;
+  CollectedChanges received;
   const Subscription watch =
-      Watch({.after = LogPosition{}, .uncommitted = true}, told);
-  EXPECT_EQ(told.Lines(1), (Lines{"1 set a=1"}));
+      Watch({.after = LogPosition{}, .uncommitted = true}, received);
+  EXPECT_EQ(received.Lines(1), (Lines{"1 set a=1"}));
 }
 
 // There are far more changes than fit into one group while the callback blocks.
@@ -164,7 +164,7 @@ TEST_F(ChangeStreamTest, ASlowSubscriberFallsBehindInTheLogAndMissesNothing) {
   std::promise<void> release;
   bool first = true;
   size_t largest = 0;
-  CollectedChanges told;
+  CollectedChanges received;
   auto watch =
       stream_->Watch({.uncommitted = true}, [&](const ChangeBatch& batch) {
         if (std::exchange(first, false)) {
@@ -174,20 +174,20 @@ TEST_F(ChangeStreamTest, ASlowSubscriberFallsBehindInTheLogAndMissesNothing) {
         size_t bytes = 0;
         for (const Change& change : batch.changes) bytes += change.value.size();
         largest = std::max(largest, bytes);
-        told(batch);
+        received(batch);
       });
   Set("k", "v");
   entered.get_future().wait();
   const std::string value(1000, 'v');
   for (int i = 0; i < 3000; ++i) Set("k", value);
   release.set_value();
-  EXPECT_EQ(told.Lines(3001).size(), 3001u);
+  EXPECT_EQ(received.Lines(3001).size(), 3001u);
   EXPECT_LE(largest, ChangeStream::kGroupBytes);
-  EXPECT_GE(told.calls(),
+  EXPECT_GE(received.calls(),
             3000 * 1000 / static_cast<int>(ChangeStream::kGroupBytes));
 }
 
-TEST_F(ChangeStreamTest, WhoFallsOutOfTheLogIsToldTheGapAndGoesOn) {
+TEST_F(ChangeStreamTest, WhoFallsOutOfTheLogGetsTheGapAndGoesOn) {
   options_.log_memory_bytes = 1 << 20;
   stream_.reset();
   OpenInMemory();
@@ -196,10 +196,10 @@ TEST_F(ChangeStreamTest, WhoFallsOutOfTheLogIsToldTheGapAndGoesOn) {
   for (int i = 0; i < 500; ++i) Set("k", value);
   const uint64_t held = engine_->status().log_first_index;
   ASSERT_GT(held, 1u);
-  CollectedChanges told;
+  CollectedChanges received;
   const Subscription watch = Watch(
-      {.after = LogPosition{}, .values = false, .uncommitted = true}, told);
-  const Lines lines = told.Lines(1 + 500 - (held - 1));
+      {.after = LogPosition{}, .values = false, .uncommitted = true}, received);
+  const Lines lines = received.Lines(1 + 500 - (held - 1));
   EXPECT_EQ(lines.front(), absl::StrCat("gap 1-", held - 1));
   EXPECT_EQ(lines[1], absl::StrCat(held, " set k="));
   EXPECT_EQ(lines.back(), "500 set k=");
@@ -214,10 +214,10 @@ TEST_F(ChangeStreamTest, WhatIsNoLongerInMemoryComesFromTheDisk) {
   for (int i = 0; i < 500; ++i) Set("k", value);
   AwaitPersisted(500);
   ASSERT_GT(engine_->status().log_first_index, 1u);
-  CollectedChanges told;
+  CollectedChanges received;
   const Subscription watch = Watch(
-      {.after = LogPosition{}, .values = false, .uncommitted = true}, told);
-  EXPECT_EQ(told.Lines(500).front(), "1 set k=");
+      {.after = LogPosition{}, .values = false, .uncommitted = true}, received);
+  EXPECT_EQ(received.Lines(500).front(), "1 set k=");
 }
 
 TEST_F(ChangeStreamTest, AGapEndsWhereTheLogOnDiskBegins) {
@@ -233,10 +233,10 @@ TEST_F(ChangeStreamTest, AGapEndsWhereTheLogOnDiskBegins) {
   const uint64_t in_memory = engine_->status().log_first_index;
   ASSERT_FALSE(engine_->ReadLog(1, 1).ok());
   ASSERT_TRUE(engine_->ReadLog(in_memory - 100, 1).ok());
-  CollectedChanges told;
+  CollectedChanges received;
   const Subscription watch = Watch(
-      {.after = LogPosition{}, .values = false, .uncommitted = true}, told);
-  const Lines lines = told.Lines(1 + 900 - (in_memory - 100));
+      {.after = LogPosition{}, .values = false, .uncommitted = true}, received);
+  const Lines lines = received.Lines(1 + 900 - (in_memory - 100));
   uint64_t gone = 0;
   ASSERT_TRUE(absl::SimpleAtoi(lines.front().substr(6), &gone)) << lines[0];
   EXPECT_LT(gone, in_memory - 100);
@@ -257,28 +257,28 @@ TEST_F(ChangeStreamTest, ASlowReloadDoesNotCauseOneGapAfterTheOther) {
     EXPECT_TRUE(engine_->Checkpoint().ok());
   };
   write_and_trim(90);
-  CollectedChanges told;
+  CollectedChanges received;
   const auto watch = stream_->Watch(
       {.after = LogPosition{}, .values = false, .uncommitted = true},
       [&](const ChangeBatch& batch) {
         if (batch.gap) write_and_trim(15);
-        told(batch);
+        received(batch);
       });
-  const Lines lines = told.Lines(3);
+  const Lines lines = received.Lines(3);
   EXPECT_TRUE(lines[1].starts_with("gap")) << lines[1];
   EXPECT_TRUE(lines[2].ends_with("set k=")) << lines[2];
 }
 
 // A master wrote up to 3 in epoch 1, and was replaced at 2. A full sync then
 // replaces its log by that of epoch 2.
-TEST_F(ChangeStreamTest, AFullSyncThatDropsWhatWasToldIsAGap) {
+TEST_F(ChangeStreamTest, AFullSyncThatDropsWhatWasDeliveredIsAGap) {
   Set("a", "1");
   Set("b", "2");
-  CollectedChanges told;
+  CollectedChanges received;
   const Subscription watch =
-      Watch({.after = LogPosition{}, .uncommitted = true}, told);
+      Watch({.after = LogPosition{}, .uncommitted = true}, received);
   Set("c", "dropped");
-  told.Lines(3);
+  received.Lines(3);
 
   facts_.Change([](LogFacts& facts) {
     facts.generation = 2;
@@ -293,17 +293,17 @@ TEST_F(ChangeStreamTest, AFullSyncThatDropsWhatWasToldIsAGap) {
       engine_->StageLog(SetRecord(3, "d", "3") + SetRecord(4, "e", "4")).ok());
   ASSERT_TRUE(engine_->CommitStaging({}).ok());
   stream_->Wake();
-  EXPECT_EQ(told.Lines(3).size(), 3u)
+  EXPECT_EQ(received.Lines(3).size(), 3u)
       << "nothing of the new log before its history is known";
   facts_.Change([](LogFacts& facts) {
     facts.replacing = false;
     facts.history = History({{kOne, 1}, {kTwo, 3}});
   });
   stream_->Wake();
-  EXPECT_EQ(told.Lines(4).back(), "gap 3-4");
-  EXPECT_EQ(told.position(), (LogPosition{2, 9, 4}));
+  EXPECT_EQ(received.Lines(4).back(), "gap 3-4");
+  EXPECT_EQ(received.position(), (LogPosition{2, 9, 4}));
   ASSERT_TRUE(engine_->Apply(SetRecord(5, "f", "5")).ok());
-  EXPECT_EQ(told.Lines(5).back(), "5 set f=5");
+  EXPECT_EQ(received.Lines(5).back(), "5 set f=5");
 }
 
 TEST_F(ChangeStreamTest, APositionThatAFailoverDroppedIsAGap) {
@@ -312,12 +312,12 @@ TEST_F(ChangeStreamTest, APositionThatAFailoverDroppedIsAGap) {
   });
   Set("a", "1");
   Set("b", "2");
-  CollectedChanges told;
+  CollectedChanges received;
   const Subscription watch =
-      Watch({.after = LogPosition{1, 9, 2}, .uncommitted = true}, told);
-  EXPECT_EQ(told.Lines(1), (Lines{"gap 2-2"}));
+      Watch({.after = LogPosition{1, 9, 2}, .uncommitted = true}, received);
+  EXPECT_EQ(received.Lines(1), (Lines{"gap 2-2"}));
   Set("c", "3");
-  EXPECT_EQ(told.Lines(2).back(), "3 set c=3");
+  EXPECT_EQ(received.Lines(2).back(), "3 set c=3");
 }
 
 TEST_F(ChangeStreamTest, ASwapWhileTheSubscriberWasAwayIsAGap) {
@@ -338,14 +338,14 @@ TEST_F(ChangeStreamTest, ASwapWhileTheSubscriberWasAwayIsAGap) {
 }
 
 TEST_F(ChangeStreamTest, SilenceMovesThePosition) {
-  CollectedChanges told;
+  CollectedChanges received;
   const Subscription watch =
-      Watch({.prefix = "nothing", .uncommitted = true}, told);
+      Watch({.prefix = "nothing", .uncommitted = true}, received);
   for (uint64_t i = 0; i < ChangeStream::kSilentRecordsMax + 10'000; ++i) {
     Set("k", "");
   }
-  told.AwaitPosition(ChangeStream::kSilentRecordsMax);
-  EXPECT_TRUE(told.Lines(0).empty());
+  received.AwaitPosition(ChangeStream::kSilentRecordsMax);
+  EXPECT_TRUE(received.Lines(0).empty());
 }
 
 TEST_F(ChangeStreamTest, RefusesOptionsOutOfRange) {

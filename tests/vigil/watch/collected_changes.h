@@ -63,7 +63,7 @@ class CollectedChanges {
     const MonoTime deadline = SystemClock().Mono() + absl::Seconds(30);
     MutexLock lock(mu_);
     while (!condition()) {
-      ASSERT_TRUE(changed_.WaitUntil(mu_, deadline)) << "not told in time";
+      ASSERT_TRUE(changed_.WaitUntil(mu_, deadline)) << "not delivered in time";
     }
   }
 

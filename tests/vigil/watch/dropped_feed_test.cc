@@ -1,4 +1,4 @@
-// Tests of what on_dropped_writes is told about a file of dropped writes.
+// Tests of what on_dropped_writes receives about a file of dropped writes.
 #include "vigil/watch/dropped_feed.h"
 
 #include <gtest/gtest.h>
@@ -54,11 +54,11 @@ class DroppedFeed : public testing::Test {
 };
 
 TEST_F(DroppedFeed, EachWriteHasTheLevelThatItReached) {
-  const DroppedWrites told = CollectedChanges(FileOf(SetRecords(1, 3)));
-  ASSERT_EQ(told.writes.size(), 3u);
-  EXPECT_EQ(told.writes[0].reached, Ack::kDisk);
-  EXPECT_EQ(told.writes[1].reached, Ack::kMemory);
-  EXPECT_TRUE(told.error.ok()) << told.error;
+  const DroppedWrites received = CollectedChanges(FileOf(SetRecords(1, 3)));
+  ASSERT_EQ(received.writes.size(), 3u);
+  EXPECT_EQ(received.writes[0].reached, Ack::kDisk);
+  EXPECT_EQ(received.writes[1].reached, Ack::kMemory);
+  EXPECT_TRUE(received.error.ok()) << received.error;
   EXPECT_TRUE(off_the_list_);
 }
 
@@ -72,29 +72,29 @@ TEST_F(DroppedFeed, AForwardedWriteIsMarked) {
                         .value = EncodeSessionEntry({.sequence = 1}),
                         .database = engine::kOwnDatabase},
                        effects);
-  const DroppedWrites told = CollectedChanges(
+  const DroppedWrites received = CollectedChanges(
       FileOf(SetRecords(1, 1) +
              engine::Encoded(
                  {.type = RecordType::kBatch, .index = 2, .value = effects}) +
              SetRecords(3, 3)));
   std::vector<bool> forwarded;
-  for (const DroppedWrite& write : told.writes)
+  for (const DroppedWrite& write : received.writes)
     forwarded.push_back(write.forwarded);
   EXPECT_EQ(forwarded, (std::vector{false, true, false}));
 }
 
-TEST_F(DroppedFeed, DamageIsToldWithWhatCameBeforeIt) {
-  const DroppedWrites told = CollectedChanges(FileOf(SetRecords(1, 2)));
-  EXPECT_EQ(told.writes.size(), 2u);
-  EXPECT_TRUE(absl::IsDataLoss(told.error)) << told.error;
-  EXPECT_FALSE(told.more);
+TEST_F(DroppedFeed, DamageIsDeliveredWithWhatCameBeforeIt) {
+  const DroppedWrites received = CollectedChanges(FileOf(SetRecords(1, 2)));
+  EXPECT_EQ(received.writes.size(), 2u);
+  EXPECT_TRUE(absl::IsDataLoss(received.error)) << received.error;
+  EXPECT_FALSE(received.more);
   EXPECT_TRUE(off_the_list_);
 }
 
 // A directory can be opened, but not read.
-TEST_F(DroppedFeed, AReadErrorIsToldAndLeavesTheReportToTheNextStart) {
-  const DroppedWrites told = CollectedChanges(folder_.path());
-  EXPECT_TRUE(absl::IsUnavailable(told.error)) << told.error;
+TEST_F(DroppedFeed, AReadErrorIsDeliveredAndLeavesTheReportToTheNextStart) {
+  const DroppedWrites received = CollectedChanges(folder_.path());
+  EXPECT_TRUE(absl::IsUnavailable(received.error)) << received.error;
   EXPECT_FALSE(off_the_list_);
 }
 

@@ -19,8 +19,8 @@ Event Named(const std::string& name) { return {.name = name}; }
 class Slow {
  public:
   void operator()(const Event& event) {
-    told_.push_back(event);
-    if (told_.size() == 1) {
+    received_.push_back(event);
+    if (received_.size() == 1) {
       entered_.set_value();
       release_.get_future().wait();
     }
@@ -30,29 +30,30 @@ class Slow {
   std::vector<Event> Release() {
     release_.set_value();
     last_.get_future().wait();
-    return told_;
+    return received_;
   }
 
  private:
-  std::vector<Event> told_;
+  std::vector<Event> received_;
   std::promise<void> entered_;
   std::promise<void> release_;
   std::promise<void> last_;
 };
 
-TEST(EventFeed, TellsEachInOrderAndTakesOnePlace) {
+TEST(EventFeed, DeliversEachInOrderAndPostsOneTask) {
   Slow slow;
   Executor executor;
   EventFeed feed(executor, std::ref(slow));
-  feed.Tell(Named("first"));
+  feed.Publish(Named("first"));
   slow.AwaitEntered();
-  for (int i = 0; i < 100; ++i) feed.Tell(Named(absl::StrCat(i)));
-  feed.Tell(Named("last"));
+  for (int i = 0; i < 100; ++i) feed.Publish(Named(absl::StrCat(i)));
+  feed.Publish(Named("last"));
   EXPECT_EQ(executor.waiting(), 1u);
-  const std::vector<Event> told = slow.Release();
-  ASSERT_EQ(told.size(), 102u);
-  for (size_t i = 0; i < 100; ++i) EXPECT_EQ(told[i + 1].name, absl::StrCat(i));
-  for (const Event& event : told) EXPECT_EQ(event.missed, 0u);
+  const std::vector<Event> received = slow.Release();
+  ASSERT_EQ(received.size(), 102u);
+  for (size_t i = 0; i < 100; ++i)
+    EXPECT_EQ(received[i + 1].name, absl::StrCat(i));
+  for (const Event& event : received) EXPECT_EQ(event.missed, 0u);
   executor.Stop();
 }
 
@@ -60,23 +61,23 @@ TEST(EventFeed, SaysHowManyAreMissingWhenTheApplicationIsTooSlow) {
   Slow slow;
   Executor executor;
   EventFeed feed(executor, std::ref(slow));
-  feed.Tell(Named("first"));
+  feed.Publish(Named("first"));
   slow.AwaitEntered();
   for (size_t i = 0; i < EventFeed::kEventsMax + 4; ++i)
-    feed.Tell(Named(absl::StrCat(i)));
-  feed.Tell(Named("last"));
-  const std::vector<Event> told = slow.Release();
-  ASSERT_EQ(told.size(), EventFeed::kEventsMax + 1);
-  EXPECT_EQ(told[1].name, "5");
-  EXPECT_EQ(told[1].missed, 5u);
-  EXPECT_EQ(told[2].missed, 0u);
+    feed.Publish(Named(absl::StrCat(i)));
+  feed.Publish(Named("last"));
+  const std::vector<Event> received = slow.Release();
+  ASSERT_EQ(received.size(), EventFeed::kEventsMax + 1);
+  EXPECT_EQ(received[1].name, "5");
+  EXPECT_EQ(received[1].missed, 5u);
+  EXPECT_EQ(received[2].missed, 0u);
   executor.Stop();
 }
 
 TEST(EventFeed, WithoutAListenerNothingWaits) {
   Executor executor;
   EventFeed feed(executor, nullptr);
-  feed.Tell(Named("e"));
+  feed.Publish(Named("e"));
   EXPECT_EQ(executor.waiting(), 0u);
 }
 

@@ -36,7 +36,7 @@ class Seen {
   std::vector<uint64_t> epochs_ ABSL_GUARDED_BY(mu_);
 };
 
-TEST(RoleFeed, TellsThePresentViewAtOnce) {
+TEST(RoleFeed, DeliversThePresentViewAtOnce) {
   Executor executor;
   RoleFeed feed(executor);
   feed.Publish(Epoch(7));
@@ -87,7 +87,7 @@ TEST(RoleFeed, ViewsThatWaitTakeOnePlaceAndTheLastIsNeverLost) {
   EXPECT_EQ(seen.UntilEpoch(100), (std::vector<uint64_t>{100}));
 }
 
-TEST(RoleFeed, SameViewIsToldOnce) {
+TEST(RoleFeed, SameViewIsDeliveredOnce) {
   Executor executor;
   RoleFeed feed(executor);
   Seen seen;

@@ -48,9 +48,9 @@ TEST(AckLevels, EachIsReachedByAWriteByAWaitAndAsynchronously) {
     ASSERT_TRUE(set.ok()) << ToString(ack) << ": " << set.status();
     EXPECT_EQ(set->receipt.reached, ack) << ToString(ack);
 
-    Promised<SetResult> told;
-    EXPECT_TRUE(a.async.Set("k", "v", {.ack = ack}, told.done()).accepted());
-    EXPECT_EQ(told.Get()->receipt.reached, ack) << ToString(ack);
+    Promised<SetResult> result;
+    EXPECT_TRUE(a.async.Set("k", "v", {.ack = ack}, result.done()).accepted());
+    EXPECT_EQ(result.Get()->receipt.reached, ack) << ToString(ack);
 
     const Receipt receipt = Set(a, "k")->receipt;
     const auto waited = Wait(a, receipt, ack);
@@ -107,22 +107,22 @@ TEST(AckLevels, ALaterMasterAnswersForWhatItHas) {
   EXPECT_TRUE(absl::IsAborted(Wait(b, lost, Ack::kQuorum).status()));
 }
 
-// Calls a function whenever somebody looks at the time.
-class ToldClock final : public Clock {
+// Calls a function whenever somebody reads the time.
+class HookedClock final : public Clock {
  public:
   MonoTime Mono() const override {
-    if (on_look) on_look();
+    if (on_read) on_read();
     return clock_.Mono();
   }
   WallTime Wall() const override { return clock_.Wall(); }
 
-  std::function<void()> on_look;
+  std::function<void()> on_read;
 
  private:
   SystemClock clock_;
 };
 
-// A writer looks at the time before it asks for the epoch, and again before it
+// A writer reads the time before it asks for the epoch, and again before it
 // writes. Each time, the node loses its role and gets it back.
 TEST(AckLevels, AReceiptNeverNamesTheEpochBeforeThatOfTheRecord) {
   GroupOptions options = PatientWithoutSyncs();
@@ -130,9 +130,9 @@ TEST(AckLevels, AReceiptNeverNamesTheEpochBeforeThatOfTheRecord) {
   EngineGroup group(options);
   group.Bootstrap();
   replication::Replicator& master = *group[0].replicator;
-  ToldClock clock;
+  HookedClock clock;
   Epoch epoch{1, NodeId{9}};
-  clock.on_look = [&] {
+  clock.on_read = [&] {
     ++epoch.number;
     ASSERT_TRUE(group.Promote(group[0], epoch, group.Fence(group[0], epoch)));
     ASSERT_TRUE(
@@ -153,7 +153,7 @@ TEST(AckLevels, AReceiptNeverNamesTheEpochBeforeThatOfTheRecord) {
   EXPECT_EQ(ReceiptOf(unknown), std::nullopt);
   EXPECT_EQ(epoch.number, 4u);
 
-  clock.on_look = nullptr;
+  clock.on_read = nullptr;
   const auto known = set();
   ASSERT_TRUE(known.ok()) << known.status();
   EXPECT_EQ(known->epoch, epoch.number);
@@ -239,7 +239,7 @@ TEST(AckLevels, WhatChangesNothingWaitsForTheQuorumToo) {
   EXPECT_EQ(group[0].engine->last_index(), last);
 }
 
-TEST(AckLevels, OfTooFewReplicasTheReceiptTellsHowManyThereWere) {
+TEST(AckLevels, OfTooFewReplicasTheReceiptGivesHowManyThereWere) {
   EngineGroup group(PatientWithoutSyncs());
   group.Bootstrap();
   NodeWriters a(group[0]);
@@ -362,14 +362,14 @@ TEST_F(Bounded, NoMoreOperationsThanAllowedAreAccepted) {
   EXPECT_EQ(a.unreplicated().operations, 5u);
   EXPECT_GT(a.unreplicated().bytes, 5u);
 
-  Promised<SetResult> told;
+  Promised<SetResult> result;
   EXPECT_TRUE(
-      a.async.Set("other", "v", {.timeout = absl::Hours(1)}, told.done())
+      a.async.Set("other", "v", {.timeout = absl::Hours(1)}, result.done())
           .accepted());
-  EXPECT_TRUE(absl::IsResourceExhausted(told.Get().status()))
+  EXPECT_TRUE(absl::IsResourceExhausted(result.Get().status()))
       << "an asynchronous one never waits";
   Join(group_);
-  EXPECT_TRUE(Set(a, "other").ok()) << "it waits until there is room";
+  EXPECT_TRUE(Set(a, "other").ok()) << "it waits until it is under the bound";
   EXPECT_TRUE(
       group_.Eventually([&] { return a.unreplicated().operations == 0; }));
   EXPECT_EQ(a.unreplicated().age, absl::ZeroDuration());
@@ -412,8 +412,8 @@ TEST_F(Bounded, AWriterThatWaitsLearnsThatItsNodeIsMasterNoMore) {
   NodeWriters& a = CutOff({.operations = 1});
   ASSERT_TRUE(Set(a, "k").ok());
   std::thread writer([&] {
-    const absl::Status told = Set(a, "k").status();
-    EXPECT_TRUE(absl::IsFailedPrecondition(told)) << told;
+    const absl::Status result = Set(a, "k").status();
+    EXPECT_TRUE(absl::IsFailedPrecondition(result)) << result;
   });
   group_.Fence(group_[0], Epoch{2, NodeId{9}});
   writer.join();

@@ -134,20 +134,20 @@ class AckQueueTest : public testing::Test {
   uint64_t Add(const std::string& name, const PendingAck& ack,
                MonoTime deadline = MonoTime::InfiniteFuture()) {
     return queue_.Add(ack, deadline, [this, name](absl::StatusOr<Receipt> r) {
-      absl::StrAppend(&told_, name, r.ok() ? "" : "!", " ");
+      absl::StrAppend(&result_, name, r.ok() ? "" : "!", " ");
     });
   }
-  std::string Tell(std::vector<AckQueue::Answer> answers) {
-    told_.clear();
+  std::string Describe(std::vector<AckQueue::Answer> answers) {
+    result_.clear();
     for (auto& each : answers) each.done(std::move(each.result));
-    return told_;
+    return result_;
   }
   std::string Advance(const AckProgress& progress, MonoTime now = kNow) {
-    return Tell(queue_.Advance(progress, now));
+    return Describe(queue_.Advance(progress, now));
   }
 
   AckQueue queue_;
-  std::string told_;
+  std::string result_;
 };
 
 TEST_F(AckQueueTest, OneStepTakesAllUpToTheWatermarkInTheOrderOfTheLog) {
@@ -178,14 +178,15 @@ TEST_F(AckQueueTest, EachLevelHasItsOwnMark) {
   EXPECT_TRUE(queue_.empty());
 }
 
-TEST_F(AckQueueTest, ATimeOutTellsWhatThereWas) {
-  std::optional<Receipt> told;
-  queue_.Add(
-      To(Ack::Replicas(3), 5), {2000},
-      [&](const absl::StatusOr<Receipt>& r) { told = ReceiptOf(r.status()); });
+TEST_F(AckQueueTest, ATimeOutGivesWhatThereWas) {
+  std::optional<Receipt> result;
+  queue_.Add(To(Ack::Replicas(3), 5), {2000},
+             [&](const absl::StatusOr<Receipt>& r) {
+               result = ReceiptOf(r.status());
+             });
   EXPECT_EQ(Advance(Group(9, 9, {9, 4, 4}), {1999}), "");
   Advance(Group(9, 9, {9, 9, 4}), {2000});
-  EXPECT_EQ(told, (Receipt{1, 5, Ack::Replicas(2)}));
+  EXPECT_EQ(result, (Receipt{1, 5, Ack::Replicas(2)}));
 }
 
 TEST_F(AckQueueTest, WhoNeedsTheDiskAndTheQuorumWaitsForOneAfterTheOther) {
@@ -230,7 +231,7 @@ TEST_F(AckQueueTest, AFailedStorageEndsAll) {
   EXPECT_EQ(Advance(At(0, 0, kFirst, absl::InternalError("disk"))), "b! a! ");
 }
 
-TEST_F(AckQueueTest, ACancelledWaiterIsToldOnce) {
+TEST_F(AckQueueTest, ACancelledWaiterIsAnsweredOnce) {
   const uint64_t a = Add("a", To(Ack::kDisk, 5), {2000});
   Add("b", To(Ack::kDisk, 5), {2000});
   auto answer = queue_.Cancel(a);
@@ -241,7 +242,7 @@ TEST_F(AckQueueTest, ACancelledWaiterIsToldOnce) {
   EXPECT_EQ(Advance(At(5, 5), {9000}), "b ");
   Add("c", To(Ack::kDisk, 8));
   Add("d", To(Ack::kQuorum, 8));
-  EXPECT_EQ(Tell(queue_.CancelAll()), "c! d! ");
+  EXPECT_EQ(Describe(queue_.CancelAll()), "c! d! ");
   EXPECT_TRUE(queue_.empty());
   EXPECT_FALSE(queue_.awaits_disk());
 }
@@ -252,7 +253,7 @@ TEST_F(AckQueueTest, EndsWhatJudgingEachWaiterWouldEnd) {
     std::mt19937 random(seed);
     AckQueue queue;
     std::map<int, std::pair<PendingAck, MonoTime>> model;
-    std::map<int, std::string> told;
+    std::map<int, std::string> result;
     AckProgress at = At(0, 0);
     uint64_t last = 0;
     for (int step = 0; step < 2000; ++step) {
@@ -263,8 +264,8 @@ TEST_F(AckQueueTest, EndsWhatJudgingEachWaiterWouldEnd) {
         const PendingAck ack = To(levels[random() % std::size(levels)], last,
                                   at.group.epoch, random() % 4 == 0);
         const MonoTime deadline{step + static_cast<int64_t>(random() % 300)};
-        queue.Add(ack, deadline, [&told, step](absl::StatusOr<Receipt> r) {
-          EXPECT_TRUE(told.emplace(step, r.status().message()).second);
+        queue.Add(ack, deadline, [&result, step](absl::StatusOr<Receipt> r) {
+          EXPECT_TRUE(result.emplace(step, r.status().message()).second);
         });
         model.emplace(step, std::make_pair(ack, deadline));
         continue;
@@ -279,7 +280,7 @@ TEST_F(AckQueueTest, EndsWhatJudgingEachWaiterWouldEnd) {
         group.held_by[i] += random() % (up_to - group.held_by[i] + 1);
       }
       if (random() % 100 == 0) ++group.epoch.number;
-      told.clear();
+      result.clear();
       const MonoTime now{step};
       for (auto& each : queue.Advance(at, now)) each.done(each.result);
       std::map<int, std::string> expected;
@@ -294,7 +295,7 @@ TEST_F(AckQueueTest, EndsWhatJudgingEachWaiterWouldEnd) {
         expected.emplace(i->first, answer->status().message());
         i = model.erase(i);
       }
-      ASSERT_EQ(told, expected) << "seed " << seed << ", step " << step;
+      ASSERT_EQ(result, expected) << "seed " << seed << ", step " << step;
       ASSERT_EQ(queue.size(), model.size());
     }
   }

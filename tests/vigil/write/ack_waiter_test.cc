@@ -1,4 +1,4 @@
-// Tests of the watch that serves many waiters: when it looks, how often, and how
+// Tests of AckWaiter: when it polls, how often, and how
 // it ends.
 #include "vigil/write/ack_waiter.h"
 
@@ -20,15 +20,16 @@ constexpr Epoch kEpoch{1, NodeId{9}};
 
 class AckWaiterTest : public testing::Test {
  protected:
-  void TearDown() override { watch_.Stop(); }
+  void TearDown() override { waiter_.Stop(); }
 
   void Await(Ack ack, uint64_t index, MonoTime deadline, AckWaiter::Done done) {
-    ASSERT_TRUE(watch_.TakePlace().ok());
-    number_ = watch_.Await({.epoch = kEpoch,
-                            .receipt = {.epoch = 1, .index = index},
-                            .to_disk = ack == Ack::kDisk,
-                            .to_group = ack == Ack::kDisk ? Ack::kMemory : ack},
-                           deadline, std::move(done));
+    ASSERT_TRUE(waiter_.AcquirePermit().ok());
+    number_ =
+        waiter_.Await({.epoch = kEpoch,
+                       .receipt = {.epoch = 1, .index = index},
+                       .to_disk = ack == Ack::kDisk,
+                       .to_group = ack == Ack::kDisk ? Ack::kMemory : ack},
+                      deadline, std::move(done));
   }
   void Await(Ack ack, uint64_t index, int name) {
     Await(ack, index, MonoTime::InfiniteFuture(), answers_.For(name));
@@ -42,60 +43,60 @@ class AckWaiterTest : public testing::Test {
   ManualClock clock_;
   Signal disk_;
   Executor executor_;
-  AckWaiter watch_{[this] {
-                     return AckProgress{
-                         .durable = durable_,
-                         .group = {.epoch = kEpoch, .index = committed_},
-                         .health = {},
-                         .disk = {}};
-                   },
-                   disk_, executor_, clock_, /*places=*/100};
+  AckWaiter waiter_{[this] {
+                      return AckProgress{
+                          .durable = durable_,
+                          .group = {.epoch = kEpoch, .index = committed_},
+                          .health = {},
+                          .disk = {}};
+                    },
+                    disk_, executor_, clock_, /*permits=*/100};
   std::atomic<uint64_t> number_{0};  // the last operation's
 };
 
 TEST_F(AckWaiterTest, SixtyFourWritesAreServedAsOneGroup) {
   for (const Ack ack : {Ack::kDisk, Ack::kQuorum}) {
-    const size_t told = answers_.Now().size();
+    const size_t result = answers_.Now().size();
     const uint64_t from = durable_;
     for (int i = 1; i <= 64; ++i) Await(ack, from + i, i);
-    const uint64_t before = watch_.looks();
+    const uint64_t before = waiter_.polls();
     (ack == Ack::kDisk ? durable_ : committed_) = from + 64;
-    ack == Ack::kDisk ? disk_.Notify() : watch_.Moved();
-    const auto answers = answers_.Await(told + 64);
-    ASSERT_EQ(answers.size(), told + 64);
+    ack == Ack::kDisk ? disk_.Notify() : waiter_.Moved();
+    const auto answers = answers_.Await(result + 64);
+    ASSERT_EQ(answers.size(), result + 64);
     for (size_t i = 0; i < 64; ++i) {
-      EXPECT_EQ(answers[told + i].name, static_cast<int>(i + 1));
-      EXPECT_TRUE(answers[told + i].status.ok());
+      EXPECT_EQ(answers[result + i].name, static_cast<int>(i + 1));
+      EXPECT_TRUE(answers[result + i].status.ok());
     }
-    // One look serves the group. At most two more may follow from the first
+    // One poll serves the group. At most two more may follow from the first
     // writes.
-    EXPECT_LE(watch_.looks() - before, 3u);
+    EXPECT_LE(waiter_.polls() - before, 3u);
     durable_ = committed_ = from + 64;
   }
 }
 
 TEST_F(AckWaiterTest, TheCallbacksOfAGroupHurryOnceWhenAllHaveRun) {
   int called = 0;
-  std::promise<int> hurried_after;  // throws if it is set twice
+  std::promise<int> sent_after;  // throws if it is set twice
   for (uint64_t index = 1; index <= 3; ++index) {
     Await(Ack::kQuorum, index, MonoTime::InfiniteFuture(), [&](const auto&) {
       ++called;
-      watch_.OncePerGroup([&] { hurried_after.set_value(called); });
+      waiter_.OncePerGroup([&] { sent_after.set_value(called); });
     });
   }
   committed_ = 3;
-  watch_.Moved();
-  EXPECT_EQ(hurried_after.get_future().get(), 3);
-  watch_.Stop();
+  waiter_.Moved();
+  EXPECT_EQ(sent_after.get_future().get(), 3);
+  waiter_.Stop();
 }
 
 TEST_F(AckWaiterTest, AnyOtherCallerHurriesAtOnce) {
-  bool hurried = false;
-  watch_.OncePerGroup([&] { hurried = true; });
-  EXPECT_TRUE(hurried);
+  bool sent = false;
+  waiter_.OncePerGroup([&] { sent = true; });
+  EXPECT_TRUE(sent);
 }
 
-TEST_F(AckWaiterTest, WhatIsReachedAlreadyIsToldAtOnce) {
+TEST_F(AckWaiterTest, WhatIsReachedAlreadyIsAnsweredAtOnce) {
   durable_ = committed_ = 9;
   Await(Ack::kMemory, 9, 1);
   Await(Ack::kDisk, 9, 2);
@@ -103,15 +104,15 @@ TEST_F(AckWaiterTest, WhatIsReachedAlreadyIsToldAtOnce) {
   EXPECT_EQ(answers_.Await(3).size(), 3u);
 }
 
-TEST_F(AckWaiterTest, ADeadlineIsTold) {
+TEST_F(AckWaiterTest, ADeadlineIsAnswered) {
   Await(Ack::kDisk, 5, clock_.Mono() + absl::Seconds(5), answers_.For(1));
   Await(Ack::kQuorum, 5, clock_.Mono() + absl::Seconds(9), answers_.For(2));
   clock_.Advance(absl::Seconds(5));
-  watch_.Moved();
+  waiter_.Moved();
   ASSERT_EQ(answers_.Await(1).size(), 1u);
   EXPECT_TRUE(absl::IsDeadlineExceeded(answers_.Now()[0].status));
   clock_.Advance(absl::Seconds(5));
-  watch_.Moved();
+  waiter_.Moved();
   EXPECT_EQ(answers_.Await(2).size(), 2u);
 }
 
@@ -119,8 +120,8 @@ TEST_F(AckWaiterTest, CancellingEndsOneWaitAndOnlyOnce) {
   Await(Ack::kDisk, 5, 1);
   const uint64_t first = number_;
   Await(Ack::kDisk, 5, 2);
-  watch_.Cancel(first);
-  watch_.Cancel(first);
+  waiter_.Cancel(first);
+  waiter_.Cancel(first);
   ASSERT_EQ(answers_.Await(1).size(), 1u);
   EXPECT_TRUE(absl::IsCancelled(answers_.Now()[0].status));
   durable_ = 5;
@@ -128,17 +129,17 @@ TEST_F(AckWaiterTest, CancellingEndsOneWaitAndOnlyOnce) {
   ASSERT_EQ(answers_.Await(2).size(), 2u);
   EXPECT_EQ(answers_.Now()[1].name, 2);
   EXPECT_TRUE(answers_.Now()[1].status.ok());
-  watch_.Cancel(first);
+  waiter_.Cancel(first);
 }
 
-TEST_F(AckWaiterTest, AFullHouseIsSaidAndAnAnswerMakesRoom) {
+TEST_F(AckWaiterTest, WithoutAPermitACallIsRefusedAndAnAnswerReleasesOne) {
   for (int i = 0; i < 100; ++i) Await(Ack::kDisk, 5, i);
-  EXPECT_TRUE(absl::IsResourceExhausted(watch_.TakePlace()));
+  EXPECT_TRUE(absl::IsResourceExhausted(waiter_.AcquirePermit()));
   durable_ = 5;
   disk_.Notify();
   EXPECT_EQ(answers_.Await(100).size(), 100u);
-  EXPECT_TRUE(watch_.TakePlace().ok());
-  watch_.Answer(answers_.For(100), Receipt{});
+  EXPECT_TRUE(waiter_.AcquirePermit().ok());
+  waiter_.Answer(answers_.For(100), Receipt{});
   EXPECT_EQ(answers_.Await(101).size(), 101u);
 }
 
@@ -148,12 +149,12 @@ TEST_F(AckWaiterTest, RefusalsOfAFullHouseDoNotGatherBehindABlockedCallback) {
   executor_.Post([&] { release.get_future().wait(); });
   for (int i = 0; i < 100; ++i) Await(Ack::kMemory, 1, i);
   for (int i = 0; i < 100'000; ++i)
-    EXPECT_TRUE(absl::IsResourceExhausted(watch_.TakePlace()));
+    EXPECT_TRUE(absl::IsResourceExhausted(waiter_.AcquirePermit()));
   EXPECT_LE(executor_.waiting(), 2u);
   release.set_value();
   EXPECT_EQ(answers_.Await(100).size(), 100u);
-  EXPECT_TRUE(watch_.TakePlace().ok());
-  watch_.Answer(answers_.For(100), Receipt{});
+  EXPECT_TRUE(waiter_.AcquirePermit().ok());
+  waiter_.Answer(answers_.For(100), Receipt{});
 }
 
 TEST_F(AckWaiterTest, AnOperationMayBeginTheNextOneInItsAnswer) {
@@ -169,51 +170,52 @@ TEST_F(AckWaiterTest, AnOperationMayBeginTheNextOneInItsAnswer) {
   last.get_future().wait();
 }
 
-TEST_F(AckWaiterTest, StopTellsAllOnTheCallbackThreadAndAcceptsNothingMore) {
+TEST_F(AckWaiterTest, StopGivesAllOnTheCallbackThreadAndAcceptsNothingMore) {
   bool on_its_thread = false;
   Await(Ack::kDisk, 5, MonoTime::InfiniteFuture(),
         [&](const absl::StatusOr<Receipt>& answer) {
           on_its_thread = executor_.IsCurrentThread();
           EXPECT_TRUE(absl::IsCancelled(answer.status()));
           // Some callers retry after each failure.
-          EXPECT_TRUE(absl::IsCancelled(watch_.TakePlace()));
+          EXPECT_TRUE(absl::IsCancelled(waiter_.AcquirePermit()));
         });
   Await(Ack::kQuorum, 5, 1);
-  watch_.Stop();
+  waiter_.Stop();
   EXPECT_TRUE(on_its_thread);
   ASSERT_EQ(answers_.Now().size(), 1u);
   EXPECT_TRUE(absl::IsCancelled(answers_.Now()[0].status));
-  watch_.Stop();
-  watch_.Cancel(number_);
+  waiter_.Stop();
+  waiter_.Cancel(number_);
 }
 
 // A write that is in progress while the node is destroyed already has its
-// place. So its callback is called, and the destructor waits for that.
-TEST_F(AckWaiterTest, WhatBeganBeforeTheEndIsToldHoweverLateItComes) {
-  ASSERT_TRUE(watch_.TakePlace().ok());
-  ASSERT_TRUE(watch_.TakePlace().ok());
-  ASSERT_TRUE(watch_.TakePlace().ok());
+// permit. So its callback is called, and the destructor waits for that.
+TEST_F(AckWaiterTest, WhatBeganBeforeTheEndIsAnsweredHoweverLateItComes) {
+  ASSERT_TRUE(waiter_.AcquirePermit().ok());
+  ASSERT_TRUE(waiter_.AcquirePermit().ok());
+  ASSERT_TRUE(waiter_.AcquirePermit().ok());
   std::atomic<bool> stopped{false};
   std::thread end([&] {
-    watch_.Stop();
+    waiter_.Stop();
     stopped = true;
   });
-  while (watch_.TakePlace().ok()) watch_.Answer([](const auto&) {}, Receipt{});
+  while (waiter_.AcquirePermit().ok())
+    waiter_.Answer([](const auto&) {}, Receipt{});
   EXPECT_FALSE(stopped);
-  watch_.Answer(answers_.For(1), absl::InternalError("refused"));
-  watch_.Await({.epoch = kEpoch, .receipt = {.epoch = 1, .index = 7}},
-               clock_.Mono(), answers_.For(2));
+  waiter_.Answer(answers_.For(1), absl::InternalError("refused"));
+  waiter_.Await({.epoch = kEpoch, .receipt = {.epoch = 1, .index = 7}},
+                clock_.Mono(), answers_.For(2));
   EXPECT_FALSE(stopped);
-  watch_.Await(
+  waiter_.Await(
       {.epoch = kEpoch, .receipt = {.epoch = 1, .index = 8}, .to_disk = true},
       MonoTime::InfiniteFuture(), answers_.For(3));
   end.join();
-  const auto told = answers_.Now();
-  ASSERT_EQ(told.size(), 3u);
-  EXPECT_TRUE(absl::IsInternal(told[0].status));
-  EXPECT_TRUE(told[1].status.ok());
-  EXPECT_TRUE(absl::IsCancelled(told[2].status));
-  EXPECT_EQ(ReceiptOf(told[2].status)->index, 8u);
+  const auto result = answers_.Now();
+  ASSERT_EQ(result.size(), 3u);
+  EXPECT_TRUE(absl::IsInternal(result[0].status));
+  EXPECT_TRUE(result[1].status.ok());
+  EXPECT_TRUE(absl::IsCancelled(result[2].status));
+  EXPECT_EQ(ReceiptOf(result[2].status)->index, 8u);
 }
 
 // Three threads add waiters while both watermarks move: every waiter is
@@ -225,14 +227,14 @@ TEST_F(AckWaiterTest, NoneIsForgotten) {
   for (int t = 0; t < 2; ++t) {
     threads.emplace_back([&, t] {
       for (int i = 0; i < kEach; ++i) {
-        while (!watch_.TakePlace().ok()) std::this_thread::yield();
-        const uint64_t number =
-            watch_.Await({.epoch = kEpoch,
-                          .receipt = {.epoch = 1, .index = ++last},
-                          .to_disk = t == 0,
-                          .to_group = i % 2 == 0 ? Ack::kQuorum : Ack::kMemory},
-                         MonoTime::InfiniteFuture(), answers_.For(i));
-        if (i % 7 == 0) watch_.Cancel(number);
+        while (!waiter_.AcquirePermit().ok()) std::this_thread::yield();
+        const uint64_t number = waiter_.Await(
+            {.epoch = kEpoch,
+             .receipt = {.epoch = 1, .index = ++last},
+             .to_disk = t == 0,
+             .to_group = i % 2 == 0 ? Ack::kQuorum : Ack::kMemory},
+            MonoTime::InfiniteFuture(), answers_.For(i));
+        if (i % 7 == 0) waiter_.Cancel(number);
       }
     });
   }
@@ -240,7 +242,7 @@ TEST_F(AckWaiterTest, NoneIsForgotten) {
   threads.emplace_back([&] {
     while (!stop) {
       committed_ = last.load();
-      watch_.Moved();
+      waiter_.Moved();
       durable_ = last.load();
       disk_.Notify();
       std::this_thread::yield();
