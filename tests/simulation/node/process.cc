@@ -228,7 +228,7 @@ bool Process::disk_failed() const {
   return alive() && !parts_->engine->health().ok();
 }
 
-// --- Options, as vigil/node/node_impl.cc makes them
+// --- Options, as vigil/node/node_parts.cc makes them
 
 replication::Options Process::MemberOptions() const {
   const FaultProfile& weather = world_.weather;
