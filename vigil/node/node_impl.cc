@@ -69,13 +69,13 @@ NodeImpl::~NodeImpl() {
   const auto gate = parts_->callbacks.gate;
   const Logger logger = parts_->callbacks.logger;
   const absl::Duration timeout = parts_->options.close_timeout;
-  parts_->EndCallbacks();  // until it returns, callbacks may call this object
-  const auto end = BlockingTask::Begin(
-      "vigil-end", "the end of the node", Limit::In(timeout),
-      [parts = parts_.release()](const Limit&) {
-        delete parts;
-        return absl::OkStatus();
-      });
+  parts_->EndCallbacks();
+  const auto end =
+      BlockingTask::Begin("vigil-end", "the end of the node",
+                          Limit::In(timeout), [parts = parts_](const Limit&) {
+                            delete parts;
+                            return absl::OkStatus();
+                          });
   if (absl::Status ended = end->Await(); !ended.ok())
     LogMessage(logger, LogLevel::kWarning, ended.ToString());
   gate->Close();

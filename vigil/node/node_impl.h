@@ -22,8 +22,7 @@ class NodeImpl final : public Node {
                                                     const WorkOptions& work,
                                                     OpenStorage open_storage);
 
-  explicit NodeImpl(const Options& options)
-      : parts_(std::make_unique<NodeParts>(options)) {}
+  explicit NodeImpl(const Options& options) : parts_(new NodeParts(options)) {}
   // Returns after close_timeout at the latest.
   ~NodeImpl() override;
 
@@ -85,7 +84,7 @@ class NodeImpl final : public Node {
     return parts_->presence->NotFound(had_data);
   }
 
-  std::unique_ptr<NodeParts> parts_;
+  NodeParts* const parts_;  // owned, but another thread deletes it
   const MonoTime opened_ = parts_->clock.Mono();
 };
 

@@ -53,7 +53,7 @@ class PreparedCommand {
 };
 
 // Returns a command that owns all that it refers to: a copy of `command`, or
-// `command` with `operations` in the stead of its own.
+// `command` with `operations` instead of its own.
 std::shared_ptr<const Command> CopyCommand(const Command& command);
 std::shared_ptr<const Command> OwningCommand(const Command& command,
                                              OperationList operations);

@@ -255,7 +255,7 @@ TEST(Async, AFullLogRefusesAtOnceAndAHangingDiskIsWaitedForByNobody) {
 
 // Asynchronous writes that wait for the disk report its failure, as blocking
 // writes do.
-TEST(Async, AFailedDiskIsReturned) {
+TEST(Async, AFailedDiskIsReported) {
   GroupOptions options;
   options.members = 1;
   EngineGroup group(options);

@@ -26,7 +26,7 @@ std::optional<ChangeGap> Settle(const Position& position) {
   return cursor.Settle(Facts(), kLast);
 }
 
-TEST(ChangeCursor, GoesOnFromAPlaceOnTheLog) {
+TEST(ChangeCursor, GoesOnFromAPositionOnTheLog) {
   for (const Position& position :
        {Position{kOldEpoch, 1}, Position{kOldEpoch, 99},
         Position{kNewEpoch, 100}, Position{kThree, 120},

@@ -68,7 +68,7 @@ TEST(RoleFeed, SlowListenerMissesViewsInBetweenButNeverTheLast) {
 
 // Views that wait for a busy callback thread take a single place in its queue,
 // and the last one is always delivered, however many other callbacks wait.
-TEST(RoleFeed, ViewsThatWaitTakeOnePlaceAndTheLastIsNeverLost) {
+TEST(RoleFeed, ViewsThatWaitPostOneTaskAndTheLastIsNeverLost) {
   Executor executor;
   RoleFeed feed(executor);
   Seen seen;

@@ -239,7 +239,7 @@ TEST(AckLevels, WhatChangesNothingWaitsForTheQuorumToo) {
   EXPECT_EQ(group[0].engine->last_index(), last);
 }
 
-TEST(AckLevels, OfTooFewReplicasTheReceiptGivesHowManyThereWere) {
+TEST(AckLevels, OfTooFewReplicasTheReceiptSaysHowManyThereWere) {
   EngineGroup group(PatientWithoutSyncs());
   group.Bootstrap();
   NodeWriters a(group[0]);

@@ -178,7 +178,7 @@ TEST_F(AckQueueTest, EachLevelHasItsOwnMark) {
   EXPECT_TRUE(queue_.empty());
 }
 
-TEST_F(AckQueueTest, ATimeOutGivesWhatThereWas) {
+TEST_F(AckQueueTest, ATimeOutReportsWhatWasReached) {
   std::optional<Receipt> result;
   queue_.Add(To(Ack::Replicas(3), 5), {2000},
              [&](const absl::StatusOr<Receipt>& r) {
@@ -248,7 +248,7 @@ TEST_F(AckQueueTest, ACancelledWaiterIsAnsweredOnce) {
 }
 
 // Compares the queue with a list of waiters that are all checked at each step.
-TEST_F(AckQueueTest, EndsWhatJudgingEachWaiterWouldEnd) {
+TEST_F(AckQueueTest, EndsWhatEvaluatingEachWaiterWouldEnd) {
   for (uint32_t seed = 1; seed <= 20; ++seed) {
     std::mt19937 random(seed);
     AckQueue queue;

@@ -75,7 +75,7 @@ TEST_F(AckWaiterTest, SixtyFourWritesAreServedAsOneGroup) {
   }
 }
 
-TEST_F(AckWaiterTest, TheCallbacksOfAGroupHurryOnceWhenAllHaveRun) {
+TEST_F(AckWaiterTest, TheCallbacksOfAGroupSendOnceWhenAllHaveRun) {
   int called = 0;
   std::promise<int> sent_after;  // throws if it is set twice
   for (uint64_t index = 1; index <= 3; ++index) {
@@ -90,7 +90,7 @@ TEST_F(AckWaiterTest, TheCallbacksOfAGroupHurryOnceWhenAllHaveRun) {
   waiter_.Stop();
 }
 
-TEST_F(AckWaiterTest, AnyOtherCallerHurriesAtOnce) {
+TEST_F(AckWaiterTest, AnyOtherCallerSendsAtOnce) {
   bool sent = false;
   waiter_.OncePerGroup([&] { sent = true; });
   EXPECT_TRUE(sent);
@@ -144,7 +144,8 @@ TEST_F(AckWaiterTest, WithoutAPermitACallIsRefusedAndAnAnswerReleasesOne) {
 }
 
 // Refused operations take no memory, however long the callback thread is busy.
-TEST_F(AckWaiterTest, RefusalsOfAFullHouseDoNotGatherBehindABlockedCallback) {
+TEST_F(AckWaiterTest,
+       RefusalsForLackOfPermitsDoNotGatherBehindABlockedCallback) {
   std::promise<void> release;
   executor_.Post([&] { release.get_future().wait(); });
   for (int i = 0; i < 100; ++i) Await(Ack::kMemory, 1, i);
@@ -170,7 +171,7 @@ TEST_F(AckWaiterTest, AnOperationMayBeginTheNextOneInItsAnswer) {
   last.get_future().wait();
 }
 
-TEST_F(AckWaiterTest, StopGivesAllOnTheCallbackThreadAndAcceptsNothingMore) {
+TEST_F(AckWaiterTest, StopAnswersAllOnTheCallbackThreadAndAcceptsNothingMore) {
   bool on_its_thread = false;
   Await(Ack::kDisk, 5, MonoTime::InfiniteFuture(),
         [&](const absl::StatusOr<Receipt>& answer) {
