@@ -23,6 +23,7 @@
 namespace vigil::engine {
 
 struct Mutation {
+  // In the order of vigil::internal::Operation::Kind.
   enum class Kind : uint8_t {
     kSet,  // to `value`
     kDelete,
@@ -34,6 +35,7 @@ struct Mutation {
     kRename,          // to the key `value`; the conditions are on that key
     kCheck,           // nothing but the conditions
   };
+  static constexpr Kind kLastKind = Kind::kCheck;
   enum class Existence : uint8_t { kAny, kAbsent, kPresent };
   enum class ExpireIf : uint8_t {
     kAlways,
@@ -63,6 +65,25 @@ struct Mutation {
   double delta_float = 0;
   uint64_t offset = 0;
   bool want_previous = false;
+};
+
+// The names under which mutations are counted: those of Redis' commandstats, in
+// the order in which they are reported. A kExpire that never expires has the
+// second name of its kind.
+struct MutationName {
+  Mutation::Kind kind;
+  std::string_view name;
+};
+inline constexpr MutationName kMutationNames[] = {
+    {Mutation::Kind::kSet, "set"},
+    {Mutation::Kind::kDelete, "del"},
+    {Mutation::Kind::kIncrement, "incrby"},
+    {Mutation::Kind::kIncrementFloat, "incrbyfloat"},
+    {Mutation::Kind::kAppend, "append"},
+    {Mutation::Kind::kSetRange, "setrange"},
+    {Mutation::Kind::kExpire, "pexpire"},
+    {Mutation::Kind::kExpire, "persist"},
+    {Mutation::Kind::kRename, "rename"},
 };
 
 struct MutationResult {

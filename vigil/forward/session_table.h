@@ -4,7 +4,7 @@
 // A new master begins with an empty table: until the entries of older sessions
 // have expired, there may be twice as many.
 //
-// Pure. Time: told. Thread-compatible.
+// Pure. Time: passed by the caller. Thread-compatible.
 #ifndef VIGIL_FORWARD_SESSION_TABLE_H_
 #define VIGIL_FORWARD_SESSION_TABLE_H_
 
@@ -26,7 +26,7 @@ class SessionTable {
   explicit SessionTable(size_t max = kSessionsMax) : max_(max) {}
 
   // Returns false if there are too many other sessions.
-  bool Admit(const SessionId& session, MonoTime now) {
+  bool Register(const SessionId& session, MonoTime now) {
     const auto known = heard_.find(session);
     if (known != heard_.end()) {
       known->second = now;

@@ -42,9 +42,9 @@ TEST(GrpcForwarding, ABrokenStreamIsReplacedWhenAllItsRequestsHaveTheirErrors) {
   const SystemClock clock;
   const replication::Credentials credentials;
   SlowMaster master;
-  const auto door =
+  const auto authenticator =
       replication::MakeAuthenticator(credentials, address, clock, {});
-  const auto service = MakeForwardService(master, *door);
+  const auto service = MakeForwardService(master, *authenticator);
   replication::GrpcLoop loop;
   loop.builder().AddListeningPort(
       address, replication::MakeServerCredentials(credentials));
@@ -52,22 +52,23 @@ TEST(GrpcForwarding, ABrokenStreamIsReplacedWhenAllItsRequestsHaveTheirErrors) {
 
   const ForwardRequest request{
       .sequence = 1,
-      .command = std::make_shared<const Command>(Command::Delete("k", {}))};
-  std::atomic<bool> second_told{false};
-  std::promise<bool> third_told_in_order;
+      .command = CopyCommand(Command::Of(Operation::Delete("k"), {}))};
+  std::atomic<bool> second_answered{false};
+  std::promise<bool> third_answered_in_order;
   std::promise<absl::Status> third;
   const auto transport =
       MakeGrpcForwardTransport(loop, credentials, 1 << 20, 1 << 20);
   transport->Call(address, request, [&](const auto&) {
     transport->Call(address, request, [&](const auto& answer) {
-      third_told_in_order.set_value(second_told);
+      third_answered_in_order.set_value(second_answered);
       third.set_value(answer.status());
     });
   });
-  transport->Call(address, request, [&](const auto&) { second_told = true; });
+  transport->Call(address, request,
+                  [&](const auto&) { second_answered = true; });
   master.two_came_.get_future().wait();
   transport->KeepOnly("another address");  // closes the stream
-  EXPECT_TRUE(third_told_in_order.get_future().get());
+  EXPECT_TRUE(third_answered_in_order.get_future().get());
   EXPECT_TRUE(absl::IsUnavailable(third.get_future().get()));
   transport->Close();
 }
@@ -78,8 +79,8 @@ class FrozenMaster : public testing::Test {
   // The answer to the first of so many requests.
   absl::Status FirstOf(size_t requests, const std::string& value) {
     const ForwardRequest request{.sequence = 1,
-                                 .command = std::make_shared<const Command>(
-                                     Command::Set("k", value, {}))};
+                                 .command = CopyCommand(Command::Of(
+                                     Operation::Set("k", value, {}), {}))};
     std::promise<absl::Status> first;
     const auto transport =
         MakeGrpcForwardTransport(loop_, credentials_, 1 << 20, 1 << 20);

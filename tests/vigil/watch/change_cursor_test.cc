@@ -26,7 +26,7 @@ std::optional<ChangeGap> Settle(const Position& position) {
   return cursor.Settle(Facts(), kLast);
 }
 
-TEST(ChangeCursor, GoesOnFromAPlaceOnTheLog) {
+TEST(ChangeCursor, GoesOnFromAPositionOnTheLog) {
   for (const Position& position :
        {Position{kOldEpoch, 1}, Position{kOldEpoch, 99},
         Position{kNewEpoch, 100}, Position{kThree, 120},
@@ -43,7 +43,7 @@ struct Lost {
   ChangeGap gap;
 };
 
-TEST(ChangeCursor, IsToldAGapWhenItsRecordsAreNotOnTheLog) {
+TEST(ChangeCursor, GetsAGapWhenItsRecordsAreNotOnTheLog) {
   const Lost table[] = {
       // The old master of epoch 1 kept writing up to 105; 100 to 105 were
       // dropped.

@@ -1,0 +1,78 @@
+// AsyncImpl: implements Async. Writes go to the CommandExecutor. Fresh reads,
+// backups, updates of the security options and changes of members take a permit
+// of its AckWaiter, too, and are answered through it.
+//
+// Thread-safe. Lifetime: `commands`, `backups` and `security` must outlive it.
+#ifndef VIGIL_NODE_ASYNC_IMPL_H_
+#define VIGIL_NODE_ASYNC_IMPL_H_
+
+#include <functional>
+#include <memory>
+#include <string>
+#include <utility>
+
+#include "absl/functional/function_ref.h"
+#include "vigil/admin/backups.h"
+#include "vigil/admin/live_security.h"
+#include "vigil/admin/member_changes.h"
+#include "vigil/async.h"
+#include "vigil/node/command_executor.h"
+#include "vigil/read/fresh_reader.h"
+
+namespace vigil {
+
+class AsyncImpl final : public Async {
+ public:
+  AsyncImpl(CommandExecutor& commands, std::shared_ptr<FreshReader> reader,
+            Backups& backups, LiveSecurity& security,
+            std::shared_ptr<MemberChanges> changes)
+      : commands_(commands),
+        reader_(std::move(reader)),
+        backups_(backups),
+        security_(security),
+        changes_(std::move(changes)) {}
+
+  AsyncOperation Read(const Freshness& freshness, std::function<void()> read,
+                      absl::Duration timeout, Done<ReadPoint> done) override;
+  AsyncOperation Backup(const std::string& dir, const WorkOptions& options,
+                        std::function<void(absl::Status)> done) override;
+  AsyncOperation UpdateSecurity(
+      const SecurityOptions& security, absl::Duration timeout,
+      std::function<void(absl::Status)> done) override;
+  AsyncOperation AddMember(const std::string& name, absl::Duration timeout,
+                           std::function<void(absl::Status)> done) override;
+  AsyncOperation AddReadReplica(
+      const std::string& name, absl::Duration timeout,
+      std::function<void(absl::Status)> done) override;
+  AsyncOperation RemoveMember(const std::string& name, absl::Duration timeout,
+                              std::function<void(absl::Status)> done) override;
+  AsyncOperation ReplaceMember(const std::string& name,
+                               const std::string& newcomer,
+                               absl::Duration timeout,
+                               std::function<void(absl::Status)> done) override;
+
+ private:
+  AsyncOperation Execute(const Command& command, Done<Outcome> done) override {
+    return commands_.Begin(command, std::move(done));
+  }
+  // Takes a permit and begins a blocking task: begin(answer) calls
+  // ExclusiveTask::Begin().
+  AsyncOperation BeginTask(
+      std::function<void(absl::Status)> done,
+      absl::FunctionRef<absl::StatusOr<std::shared_ptr<Cancellable>>(
+          ExclusiveTask::Done answer)>
+          begin);
+  AsyncOperation Change(const replication::ChangeRequest& request,
+                        absl::Duration timeout,
+                        std::function<void(absl::Status)> done);
+
+  CommandExecutor& commands_;
+  const std::shared_ptr<FreshReader> reader_;
+  Backups& backups_;
+  LiveSecurity& security_;
+  const std::shared_ptr<MemberChanges> changes_;
+};
+
+}  // namespace vigil
+
+#endif  // VIGIL_NODE_ASYNC_IMPL_H_
