@@ -8,7 +8,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
-#include "examples/three_node_demo/mono_ns.h"
+#include "tests/support/process/mono_ns.h"
 
 namespace vigil::demo {
 namespace {

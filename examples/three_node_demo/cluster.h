@@ -20,7 +20,7 @@
 #include "examples/three_node_demo/ledger.h"
 #include "examples/three_node_demo/member.h"
 #include "examples/three_node_demo/node_process_options.h"
-#include "examples/three_node_demo/poller.h"
+#include "tests/support/process/event_loop.h"
 #include "examples/three_node_demo/screen.h"
 
 namespace vigil::demo {

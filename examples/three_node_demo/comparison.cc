@@ -3,7 +3,7 @@
 #include <set>
 
 #include "absl/strings/str_cat.h"
-#include "examples/three_node_demo/data_set.h"
+#include "tests/support/process/data_set.h"
 
 namespace vigil::demo {
 namespace {

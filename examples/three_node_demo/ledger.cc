@@ -4,7 +4,7 @@
 #include <functional>
 
 #include "absl/container/flat_hash_set.h"
-#include "examples/three_node_demo/data_set.h"
+#include "tests/support/process/data_set.h"
 
 namespace vigil::demo {
 namespace {

@@ -1,9 +1,9 @@
-#include "examples/three_node_demo/line_server.h"
+#include "tests/support/process/parent.h"
 
 #include <poll.h>
 #include <unistd.h>
 
-#include "examples/three_node_demo/line_buffer.h"
+#include "tests/support/process/line_buffer.h"
 
 namespace vigil::demo {
 

@@ -12,7 +12,7 @@
 
 #include "absl/status/status.h"
 #include "examples/three_node_demo/outbox.h"
-#include "examples/three_node_demo/package_file.h"
+#include "examples/three_node_demo/input.h"
 #include "vigil/vigil.h"
 
 namespace vigil::demo {

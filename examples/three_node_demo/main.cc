@@ -15,15 +15,15 @@
 #include "absl/strings/str_join.h"
 #include "examples/three_node_demo/cluster.h"
 #include "examples/three_node_demo/console.h"
-#include "examples/three_node_demo/free_port.h"
+#include "tests/support/process/free_port.h"
 #include "examples/three_node_demo/interactive.h"
 #include "examples/three_node_demo/node_process.h"
 #include "examples/three_node_demo/options.h"
-#include "examples/three_node_demo/package_file.h"
+#include "examples/three_node_demo/input.h"
 #include "examples/three_node_demo/scenario.h"
 #include "examples/three_node_demo/screen.h"
 #include "examples/three_node_demo/signals.h"
-#include "examples/three_node_demo/workspace.h"
+#include "tests/support/process/workspace.h"
 
 namespace vigil::demo {
 namespace {

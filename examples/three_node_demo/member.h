@@ -8,8 +8,8 @@
 #include <optional>
 #include <string>
 
-#include "examples/three_node_demo/child.h"
-#include "examples/three_node_demo/line_buffer.h"
+#include "tests/support/process/child.h"
+#include "tests/support/process/line_buffer.h"
 #include "examples/three_node_demo/message.h"
 #include "examples/three_node_demo/screen.h"
 

@@ -9,12 +9,12 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
-#include "examples/three_node_demo/data_set.h"
-#include "examples/three_node_demo/line_server.h"
+#include "tests/support/process/data_set.h"
+#include "tests/support/process/parent.h"
 #include "examples/three_node_demo/loader.h"
 #include "examples/three_node_demo/message.h"
 #include "examples/three_node_demo/outbox.h"
-#include "examples/three_node_demo/package_file.h"
+#include "examples/three_node_demo/input.h"
 #include "examples/three_node_demo/workload.h"
 #include "vigil/vigil.h"
 

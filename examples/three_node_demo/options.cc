@@ -1,7 +1,7 @@
 #include "examples/three_node_demo/options.h"
 
 #include "absl/strings/str_cat.h"
-#include "examples/three_node_demo/flags.h"
+#include "tests/support/process/flags.h"
 
 namespace vigil::demo {
 namespace {

@@ -8,7 +8,7 @@
 
 #include "absl/status/status.h"
 #include "absl/time/time.h"
-#include "examples/three_node_demo/mono_ns.h"
+#include "tests/support/process/mono_ns.h"
 #include "examples/three_node_demo/outbox.h"
 #include "vigil/vigil.h"
 

@@ -6,7 +6,7 @@
 
 #include <string>
 
-#include "examples/three_node_demo/unique_fd.h"
+#include "tests/support/process/unique_fd.h"
 
 namespace vigil::demo {
 

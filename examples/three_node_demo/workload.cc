@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "examples/three_node_demo/mono_ns.h"
+#include "tests/support/process/mono_ns.h"
 #include "examples/three_node_demo/reported_write.h"
 
 namespace vigil::demo {

@@ -16,16 +16,16 @@
 #include <vector>
 
 #include "absl/strings/numbers.h"
-#include "examples/three_node_demo/line_codec.h"
-#include "examples/three_node_demo/line_server.h"
+#include "tests/support/process/line_codec.h"
+#include "tests/support/process/parent.h"
 #include "examples/three_node_demo/outbox.h"
-#include "tests/benchmarks/latency.h"
+#include "tests/benchmarks/harness/latency.h"
 #include "tests/benchmarks/member_message.h"
 #include "tests/benchmarks/member_options.h"
 #include "tests/benchmarks/member_writer.h"
-#include "tests/benchmarks/must.h"
-#include "tests/benchmarks/stopwatch.h"
-#include "tests/benchmarks/workload.h"
+#include "tests/benchmarks/harness/must.h"
+#include "tests/benchmarks/harness/stopwatch.h"
+#include "tests/benchmarks/harness/workload.h"
 #include "vigil/vigil.h"
 
 namespace vigil::bench::member {

@@ -4,7 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
-#include "examples/three_node_demo/flags.h"
+#include "tests/support/process/flags.h"
 
 namespace vigil::bench::member {
 namespace {

@@ -8,9 +8,9 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "examples/three_node_demo/line_codec.h"
-#include "examples/three_node_demo/poller.h"
-#include "tests/benchmarks/must.h"
+#include "tests/support/process/line_codec.h"
+#include "tests/support/process/event_loop.h"
+#include "tests/benchmarks/harness/must.h"
 
 namespace vigil::bench {
 namespace {

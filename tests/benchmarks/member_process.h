@@ -13,8 +13,8 @@
 #include <variant>
 
 #include "absl/time/time.h"
-#include "examples/three_node_demo/child.h"
-#include "examples/three_node_demo/line_buffer.h"
+#include "tests/support/process/child.h"
+#include "tests/support/process/line_buffer.h"
 #include "tests/benchmarks/member_message.h"
 #include "tests/benchmarks/member_options.h"
 

@@ -3,8 +3,8 @@
 #include <chrono>
 
 #include "absl/strings/str_cat.h"
-#include "tests/benchmarks/stopwatch.h"
-#include "tests/benchmarks/workload.h"
+#include "tests/benchmarks/harness/stopwatch.h"
+#include "tests/benchmarks/harness/workload.h"
 
 namespace vigil::bench::member {
 

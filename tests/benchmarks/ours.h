@@ -10,7 +10,7 @@
 #include <utility>
 
 #include "absl/status/statusor.h"
-#include "tests/benchmarks/must.h"
+#include "tests/benchmarks/harness/must.h"
 #include "vigil/vigil.h"
 
 namespace vigil::bench {

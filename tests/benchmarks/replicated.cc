@@ -4,8 +4,8 @@
 #include <string_view>
 
 #include "absl/strings/str_cat.h"
-#include "examples/three_node_demo/free_port.h"
-#include "tests/benchmarks/must.h"
+#include "tests/support/process/free_port.h"
+#include "tests/benchmarks/harness/must.h"
 #include "tests/benchmarks/ours.h"
 
 namespace vigil::bench {

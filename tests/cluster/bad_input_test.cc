@@ -19,11 +19,11 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "examples/three_node_demo/child.h"
-#include "examples/three_node_demo/free_port.h"
-#include "examples/three_node_demo/line_buffer.h"
+#include "tests/support/process/child.h"
+#include "tests/support/process/free_port.h"
+#include "tests/support/process/line_buffer.h"
 #include "examples/three_node_demo/node_process_options.h"
-#include "examples/three_node_demo/unique_fd.h"
+#include "tests/support/process/unique_fd.h"
 #include "tests/cluster/live_node.h"
 #include "tests/support/temp_dir.h"
 

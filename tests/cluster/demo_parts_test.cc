@@ -9,15 +9,15 @@
 
 #include "examples/three_node_demo/comparison.h"
 #include "examples/three_node_demo/escape.h"
-#include "examples/three_node_demo/flags.h"
+#include "tests/support/process/flags.h"
 #include "examples/three_node_demo/gap_meter.h"
 #include "examples/three_node_demo/latency.h"
 #include "examples/three_node_demo/ledger.h"
-#include "examples/three_node_demo/line_buffer.h"
+#include "tests/support/process/line_buffer.h"
 #include "examples/three_node_demo/member.h"
 #include "examples/three_node_demo/message.h"
 #include "examples/three_node_demo/outcome.h"
-#include "examples/three_node_demo/package_file.h"
+#include "examples/three_node_demo/input.h"
 #include "examples/three_node_demo/screen.h"
 
 namespace vigil::demo {

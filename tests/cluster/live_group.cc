@@ -6,7 +6,7 @@
 #include <thread>
 
 #include "absl/strings/str_cat.h"
-#include "examples/three_node_demo/free_port.h"
+#include "tests/support/process/free_port.h"
 
 namespace vigil::test {
 

@@ -7,8 +7,8 @@
 #include <vector>
 
 #include "absl/time/time.h"
-#include "examples/three_node_demo/child.h"
-#include "examples/three_node_demo/line_buffer.h"
+#include "tests/support/process/child.h"
+#include "tests/support/process/line_buffer.h"
 #include "tests/support/temp_dir.h"
 
 namespace vigil::test {

@@ -12,7 +12,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "proto/replication.grpc.pb.h"
-#include "tests/benchmarks/must.h"
+#include "tests/benchmarks/harness/must.h"
 
 namespace vigil::bench {
 namespace {

@@ -16,7 +16,7 @@
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
-#include "tests/benchmarks/must.h"
+#include "tests/benchmarks/harness/must.h"
 
 namespace vigil::bench {
 namespace {

@@ -5,7 +5,7 @@
 #include <rocksdb/slice.h>
 
 #include "absl/status/status.h"
-#include "tests/benchmarks/must.h"
+#include "tests/benchmarks/harness/must.h"
 
 namespace vigil::bench {
 namespace {

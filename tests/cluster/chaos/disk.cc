@@ -12,7 +12,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "examples/three_node_demo/unique_fd.h"
+#include "tests/support/process/unique_fd.h"
 
 namespace vigil::chaos {
 namespace {

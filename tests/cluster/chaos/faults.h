@@ -11,8 +11,8 @@
 #include "absl/status/status.h"
 #include "absl/time/time.h"
 #include "tests/cluster/chaos/group.h"
-#include "tests/cluster/chaos/network.h"
-#include "tests/cluster/chaos/tally.h"
+#include "tests/support/process/network.h"
+#include "tests/cluster/chaos/results.h"
 
 namespace vigil::chaos {
 

@@ -6,7 +6,7 @@
 #include <variant>
 
 #include "absl/strings/str_cat.h"
-#include "examples/three_node_demo/mono_ns.h"
+#include "tests/support/process/mono_ns.h"
 
 namespace vigil::chaos {
 namespace {

@@ -19,14 +19,14 @@
 
 #include "absl/status/status.h"
 #include "absl/time/time.h"
-#include "examples/three_node_demo/poller.h"
-#include "tests/cluster/chaos/accounts.h"
-#include "tests/cluster/chaos/deaths.h"
+#include "tests/support/process/event_loop.h"
+#include "tests/cluster/chaos/checker.h"
+#include "tests/cluster/chaos/crashes.h"
 #include "tests/cluster/chaos/message.h"
-#include "tests/cluster/chaos/network.h"
+#include "tests/support/process/network.h"
 #include "tests/cluster/chaos/node_options.h"
 #include "tests/cluster/chaos/peer.h"
-#include "tests/cluster/chaos/tally.h"
+#include "tests/cluster/chaos/results.h"
 
 namespace vigil::chaos {
 

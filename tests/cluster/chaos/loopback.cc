@@ -2,8 +2,8 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "examples/three_node_demo/free_port.h"
-#include "tests/cluster/chaos/network.h"
+#include "tests/support/process/free_port.h"
+#include "tests/support/process/network.h"
 
 namespace vigil::chaos {
 namespace {

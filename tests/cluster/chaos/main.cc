@@ -16,15 +16,15 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
-#include "examples/three_node_demo/flags.h"
+#include "tests/support/process/flags.h"
 #include "examples/three_node_demo/signals.h"
-#include "examples/three_node_demo/workspace.h"
+#include "tests/support/process/workspace.h"
 #include "tests/cluster/chaos/faults.h"
 #include "tests/cluster/chaos/group.h"
 #include "tests/cluster/chaos/namespaces.h"
-#include "tests/cluster/chaos/network.h"
-#include "tests/cluster/chaos/sandbox.h"
-#include "tests/cluster/chaos/storm.h"
+#include "tests/support/process/network.h"
+#include "tests/support/process/sandbox.h"
+#include "tests/cluster/chaos/scenario.h"
 
 namespace vigil::chaos {
 namespace {

@@ -1,6 +1,6 @@
 #include "tests/cluster/chaos/message.h"
 
-#include "examples/three_node_demo/line_codec.h"
+#include "tests/support/process/line_codec.h"
 
 namespace vigil::chaos {
 

@@ -19,8 +19,8 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "examples/three_node_demo/unique_fd.h"
-#include "tests/cluster/chaos/network.h"
+#include "tests/support/process/unique_fd.h"
+#include "tests/support/process/network.h"
 
 namespace vigil::chaos {
 

@@ -9,9 +9,9 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "examples/three_node_demo/child.h"
-#include "examples/three_node_demo/line_buffer.h"
-#include "tests/cluster/chaos/accounts.h"
+#include "tests/support/process/child.h"
+#include "tests/support/process/line_buffer.h"
+#include "tests/cluster/chaos/checker.h"
 #include "tests/cluster/chaos/disk.h"
 #include "tests/cluster/chaos/message.h"
 

@@ -10,7 +10,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/string_view.h"
-#include "examples/three_node_demo/child.h"
+#include "tests/support/process/child.h"
 
 namespace vigil::chaos {
 namespace {

@@ -11,7 +11,7 @@
 #include <string>
 #include <thread>
 
-#include "examples/three_node_demo/unique_fd.h"
+#include "tests/support/process/unique_fd.h"
 
 namespace vigil::test {
 

@@ -1,0 +1,20 @@
+// The measurements of the suite "replication". Each function has a file of its
+// own.
+#ifndef VIGIL_TESTS_BENCHMARKS_ROWS_REPLICATION_ROWS_H_
+#define VIGIL_TESTS_BENCHMARKS_ROWS_REPLICATION_ROWS_H_
+
+#include <vector>
+
+#include "tests/benchmarks/harness/measurement.h"
+
+namespace vigil::bench {
+
+std::vector<Measurement> QuorumRows();
+std::vector<Measurement> StreamRows();
+std::vector<Measurement> FullSyncRows();
+std::vector<Measurement> RewindRows();
+std::vector<Measurement> CutRows();
+
+}  // namespace vigil::bench
+
+#endif  // VIGIL_TESTS_BENCHMARKS_ROWS_REPLICATION_ROWS_H_

@@ -1,0 +1,103 @@
+// Accounts: records each attempted write and what its result promised. Check()
+// then compares them, write by write, with the data and with the files of
+// dropped writes.
+//
+//   acknowledged  kQuorum, kCount  is in the data, or a later write of its key
+//                 kDisk            likewise, or is in a file
+//                 kMemory          likewise, or lost with a process (deaths.h)
+//   unknown       may be in the data, in a file, or nowhere
+//   refused       is nowhere
+//
+// Two numbers are counted independently and must be equal: *reported*, the
+// acknowledged writes that are in a file, and *measured*, the acknowledged
+// writes that the data lack and that no death of a process explains. A dropped
+// write whose key was written again later cannot be measured, and is counted
+// separately. A file must contain exactly what was written: key, value and
+// position in the log.
+//
+// If the answer to a forwarded write is lost, the write may be applied twice,
+// and the first time be dropped. Such a *copy* has an older epoch than the
+// receipt.
+//
+// Pure. Thread-safety: none.
+#ifndef VIGIL_TESTS_CLUSTER_CHAOS_CHECKER_H_
+#define VIGIL_TESTS_CLUSTER_CHAOS_CHECKER_H_
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <tuple>
+#include <vector>
+
+#include "absl/container/flat_hash_map.h"
+#include "tests/cluster/chaos/crashes.h"
+#include "tests/cluster/chaos/write.h"
+
+namespace vigil::chaos {
+
+// An entry in the data of a node.
+struct Present {
+  std::string key;
+  std::string value;
+  uint64_t version = 0;
+};
+
+// A write in a node's files of dropped writes.
+struct Dropped {
+  int node = 0;
+  std::string key;
+  std::string value;
+  uint64_t epoch = 0;
+  uint64_t index = 0;
+};
+
+struct Balance {
+  uint64_t operations = 0;  // attempted writes
+  uint64_t acknowledged = 0;
+  uint64_t refused = 0;
+  uint64_t unknown = 0;
+  uint64_t lost = 0;  // acknowledged by a quorum, but not in the data
+  // Acknowledged by less than a quorum: in a file; and missing in the data.
+  uint64_t reported = 0;
+  uint64_t measured = 0;
+  // In a file, but of unknown outcome, or a copy, or overwritten since.
+  uint64_t reported_unknown = 0;
+  uint64_t gone_with_process = 0;
+  std::vector<std::string> violations;  // descriptions
+
+  bool holds() const {
+    return violations.empty() && lost == 0 && reported == measured;
+  }
+};
+
+class Accounts {
+ public:
+  void OnTried(const std::string& key, uint64_t number, Promise promise);
+  // `epoch` and `index` are those of the receipt, or 0 if there is none.
+  void OnAnswered(const std::string& key, uint64_t number, Outcome outcome,
+                  uint64_t epoch, uint64_t index);
+
+  // `data` may come from any node, since all must be equal. REQUIRES: no write
+  // is in flight.
+  Balance Check(const std::vector<Present>& data,
+                const std::vector<Dropped>& dropped,
+                const Deaths& deaths) const;
+
+ private:
+  struct Write {
+    Promise promise = Promise::kMemory;
+    Outcome outcome = Outcome::kUnknown;
+    uint64_t epoch = 0;
+    uint64_t index = 0;
+  };
+  using History = std::map<uint64_t, Write>;  // writes to a key, by number
+  class Audit;
+
+  absl::flat_hash_map<std::string, History> keys_;
+};
+
+}  // namespace vigil::chaos
+
+#endif  // VIGIL_TESTS_CLUSTER_CHAOS_CHECKER_H_

@@ -1,0 +1,94 @@
+// NodeModel: applies random operations, of all kinds in node.h, to a node with
+// a real disk and to the model in tests/engine/model/model_store.h, and compares the
+// two. The node may be restarted in between.
+//
+// A node uses the system's clock, while the time of the model stands still. So
+// that both have the same keys, every expiry time is either in the past or an
+// hour ahead. (tests/engine/model/model_test.cc tests expiry itself, with a manual
+// clock.)
+#ifndef VIGIL_TESTS_CLUSTER_NODE_NODE_MODEL_H_
+#define VIGIL_TESTS_CLUSTER_NODE_NODE_MODEL_H_
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "engine/base/random.h"
+#include "tests/cluster/live_group.h"
+#include "tests/engine/model/model_mutations.h"
+#include "tests/engine/model/model_store.h"
+#include "vigil/vigil.h"
+
+namespace vigil::test {
+
+class NodeModel {
+ public:
+  explicit NodeModel(uint64_t seed);
+
+  void Step();
+  // Closes the node, opens it again, and compares everything.
+  void Reopen();
+
+  // The first difference that was found, and its step; empty if there was none.
+  const std::string& violation() const { return violation_; }
+  uint64_t changes() const { return index_of_.size(); }
+  uint64_t refused() const { return refused_; }
+
+ private:
+  using Mutation = engine::Mutation;
+
+  Node& node() { return group_.master(); }
+
+  void WriteOne();
+  void WriteBatch();
+  void DeleteMany();
+  void WriteDatabases();
+  void ReadOne();
+  void ReadMany();
+  void ReadDatabase();
+
+  // A random mutation, restricted to what node.h can express.
+  Mutation NextMutation(bool in_batch);
+  Mutation Sayable(Mutation mutation, bool in_batch) const;
+  // Applies a mutation to the node, and returns the result in the model's
+  // terms.
+  absl::StatusOr<engine::MutationResult> Do(const Mutation& mutation,
+                                            Receipt& receipt);
+  absl::StatusOr<engine::MutationResult> DoExpire(const Mutation& mutation,
+                                                  Receipt& receipt);
+  void AddTo(Batch& batch, const Mutation& mutation) const;
+  WriteOptions HowToWrite(int database);
+
+  // Records the index that the node gave to the model's last record. Does
+  // nothing if the model wrote none since `last_before`.
+  void Note(uint64_t last_before, uint64_t index);
+  // Converts a version of the model to that of the node.
+  uint64_t VersionOf(uint64_t model_version) const;
+  const engine::ModelEntry* Find(int database, std::string_view key) const {
+    return model_.Find(database, key, now_ms_);
+  }
+  std::string Compare(const std::optional<Value>& actual,
+                      const engine::ModelEntry* expected) const;
+  void CompareWhole(int database);
+  // Records a violation unless `wrong` is empty.
+  void Blame(const std::string& what, const std::string& wrong);
+  void Check(const std::string& what, bool holds) {
+    Blame(what, holds ? "" : "wrong");
+  }
+
+  const int64_t now_ms_;  // of the model
+  LiveGroup group_;
+  engine::ModelStore model_;
+  Random random_;
+  engine::MutationMaker maker_;
+  std::vector<uint64_t> index_of_;  // node's indexes by the model's
+  uint64_t step_ = 0;
+  uint64_t refused_ = 0;
+  std::string violation_;
+};
+
+}  // namespace vigil::test
+
+#endif  // VIGIL_TESTS_CLUSTER_NODE_NODE_MODEL_H_
