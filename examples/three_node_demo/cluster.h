@@ -1,103 +1,76 @@
-// Cluster: the group as the supervisor sees it: the processes of the nodes, and
-// one loop that reads their reports, the signals and the keyboard.
-//
-// Everything happens inside Await(): nothing else waits, and every Await() has
-// a deadline.
-//
-// Thread-safety: none; use one thread.
-// Lifetime: the destructor kills every process.
+// Cluster: the supervisor of the demo. It keeps the ledger of writes, measures
+// the gaps, and shows what the nodes report.
 #ifndef VIGIL_EXAMPLES_THREE_NODE_DEMO_CLUSTER_H_
 #define VIGIL_EXAMPLES_THREE_NODE_DEMO_CLUSTER_H_
 
-#include <functional>
+#include <cstdint>
 #include <optional>
-#include <string>
+#include <string_view>
 #include <vector>
 
 #include "absl/status/status.h"
-#include "absl/time/time.h"
 #include "examples/three_node_demo/gap_meter.h"
 #include "examples/three_node_demo/ledger.h"
-#include "examples/three_node_demo/member.h"
-#include "examples/three_node_demo/node_process_options.h"
-#include "tests/support/process/event_loop.h"
+#include "examples/three_node_demo/message.h"
 #include "examples/three_node_demo/screen.h"
+#include "tests/support/process/event_loop.h"
+#include "tests/support/process/network.h"
+#include "tests/support/process/node_protocol.h"
+#include "tests/support/process/supervisor.h"
 
 namespace vigil::demo {
 
-class Cluster {
- public:
-  // Starts nothing yet. `common` has the options that all nodes share; the
-  // others are filled in for each node. `screen` must outlive the cluster.
-  Cluster(std::vector<Member> members, NodeProcessOptions common,
-          Screen& screen);
+// What the application in one process has reported.
+struct Member {
+  std::optional<Loaded> loaded;
+  std::optional<LoadFailed> load_failed;
+  std::optional<uint64_t> caught_up_epoch;  // the last in which it had no lag
+  uint64_t get_ns_median = 0;
+  uint64_t reads_per_second = 0;
+  uint64_t writes_per_second = 0;
+  // The beginning of the present second, and the counters then.
+  int64_t second_began_ns = 0;
+  Counters then;
 
-  int size() const { return static_cast<int>(members_.size()); }
+  void OnState(const process::NodeState& state);
+  void OnCounters(const Counters& counters, int64_t now_ns);
+};
+
+class Cluster : public process::Supervisor {
+ public:
+  // All references must outlive the cluster.
+  Cluster(process::EventLoop& loop, process::Network& network,
+          process::SupervisorOptions options, Screen& screen);
+
   const Member& member(int node) const {
     return members_[static_cast<size_t>(node)];
   }
 
-  // ---- processes: the change shows in member() during a later Await ----
-  absl::Status Start(int node);  // REQUIRES: it is down
-  void Kill(int node);
-  void Pause(int node);
-  void Resume(int node);
-  absl::Status Quit(int node);  // by itself
-
-  // `nodes` are about to be stopped: measure how long no write succeeds.
-  void MarkFault(const std::vector<int>& nodes);
-
-  // ---- commands ----
-  absl::Status Send(int node, const Command& command);
-  // Starts or stops the load on all nodes, including those that start later.
-  absl::Status SetRunning(bool running);
+  // `victims` are about to be stopped: measure how long no write succeeds.
+  void MarkFault(const std::vector<int>& victims);
   // Tells the node to write the records of its input file. The result shows in
   // member() later.
   absl::Status LoadInput(int node);
 
-  // ---- waiting ----
-  // Reads reports until `done` returns true. An error says that there was "no
-  // <what> within <timeout>", that a node ended or failed, or (kCancelled) that
-  // Cancel() was called.
-  absl::Status Await(const std::string& what, absl::Duration timeout,
-                     const std::function<bool()>& done);
-  // Reads reports for `time`.
-  absl::Status Pass(absl::Duration time);
-  // During Await, calls `on_readable` when `fd` is readable.
-  void Watch(int fd, std::function<void()> on_readable);
-  void Unwatch(int fd);
-  void Cancel(const std::string& why);
-
-  // ---- what was seen ----
-  // The node that says it is master, in the highest epoch; none if nobody does.
-  std::optional<int> master() const;
   // All nodes run, one is master, and the others have caught up with it.
-  bool InStep() const;
-  // InStep(), and all nodes have stood at the same index since they halted.
-  bool Level() const;
+  bool InSync() const;
+  // InSync(), and all nodes have halted at the same index.
+  bool Converged() const;
+
   int promotions() const { return promotions_; }
   const Ledger& ledger() const { return ledger_; }
   const GapMeter& gaps() const { return gaps_; }
   std::vector<NodeRow> Rows() const;
 
  private:
-  void PollOnce(absl::Duration at_most);
-  void DrawIfDue();
-  void ReadFrom(int node);
-  void OnReport(int node, const Report& report);
-  void OnEnd(int node);
-  void CountPromotion(const Member& member);
-  void Fail(absl::Status why);
+  void OnStart(int node) override;
+  void OnState(int node, const process::NodeState& previous) override;
+  absl::Status OnReport(int node, std::string_view line) override;
+  void OnExit(int node) override;
+  void OnMaster(uint64_t epoch);
 
-  Member& at(int node) { return members_[static_cast<size_t>(node)]; }
-
-  std::vector<Member> members_;
-  const NodeProcessOptions common_;
   Screen& screen_;
-  std::vector<Watched> watched_;
-  absl::Status failure_;  // the first one; ends every Await()
-  bool running_ = false;
-  int64_t drawn_ns_ = 0;
+  std::vector<Member> members_;
   Ledger ledger_;
   GapMeter gaps_;
   int promotions_ = 0;

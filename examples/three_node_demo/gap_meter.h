@@ -5,9 +5,11 @@
 #ifndef VIGIL_EXAMPLES_THREE_NODE_DEMO_GAP_METER_H_
 #define VIGIL_EXAMPLES_THREE_NODE_DEMO_GAP_METER_H_
 
+#include <algorithm>
 #include <cstdint>
 #include <optional>
 #include <set>
+#include <utility>
 #include <vector>
 
 namespace vigil::demo {
@@ -46,6 +48,34 @@ class GapMeter {
   int64_t latest_ = 0;
   std::vector<Gap> gaps_;
 };
+
+inline void GapMeter::OnAcknowledged(Incarnation by, int64_t ns) {
+  latest_ = std::max(latest_, ns);
+  if (gaps_.empty()) return;
+  Gap& gap = gaps_.back();
+  // What a stopped process reports now, it has written before it stopped. After
+  // the recovery that no longer holds, because a paused process continues.
+  const bool stopped = !gap.first_after && gap.stopped.contains(by);
+  if (ns <= gap.fault || stopped) {
+    gap.last_before = std::max(gap.last_before, ns);
+  } else if (!gap.first_after || ns < *gap.first_after) {
+    gap.first_after = ns;
+  }
+}
+
+inline void GapMeter::OnFault(int64_t ns, std::set<Incarnation> stopped) {
+  gaps_.push_back({ns, std::move(stopped), latest_, std::nullopt});
+}
+
+inline std::vector<double> GapMeter::gaps_ms() const {
+  std::vector<double> out;
+  for (const Gap& gap : gaps_) {
+    if (!gap.first_after) continue;
+    out.push_back(static_cast<double>(*gap.first_after - gap.last_before) /
+                  1e6);
+  }
+  return out;
+}
 
 }  // namespace vigil::demo
 

@@ -1,31 +1,39 @@
 #include "examples/three_node_demo/interactive.h"
 
+#include <unistd.h>
+
 #include "absl/strings/str_cat.h"
 
 namespace vigil::demo {
-namespace {
 
-// Await() needs a deadline; this one is long enough for anybody.
-constexpr absl::Duration kPlayTimeout = absl::Hours(24 * 30);
+absl::StatusOr<std::unique_ptr<Console>> Console::Open() {
+  termios before;
+  if (tcgetattr(STDIN_FILENO, &before) != 0) {
+    return absl::FailedPreconditionError(
+        "--interactive: stdin is not a terminal");
+  }
+  termios raw = before;
+  // ISIG stays set, so that Ctrl-C remains a signal.
+  raw.c_lflag &= ~static_cast<tcflag_t>(ICANON | ECHO);
+  tcsetattr(STDIN_FILENO, TCSANOW, &raw);
+  return std::unique_ptr<Console>(new Console(before));
+}
 
-}  // namespace
-
-Interactive::Interactive(Cluster& cluster, Console& console, Screen& screen)
-    : cluster_(cluster), console_(console), screen_(screen) {}
+Console::~Console() { tcsetattr(STDIN_FILENO, TCSANOW, &before_); }
 
 absl::Status Interactive::Play() {
   screen_.Headline(
       absl::StrCat("keys: 1-", cluster_.size(),
                    " choose a node, then k kill, p pause, c continue, "
                    "r restart; q quit"));
-  cluster_.Watch(console_.fd(), [this] {
-    const std::string keys = console_.Read();
-    if (keys.empty()) over_ = true;  // the terminal is gone
-    for (const char key : keys) Press(key);
+  cluster_.loop().Watch(STDIN_FILENO, [this] {
+    char key;
+    // If the terminal is gone, quit.
+    Press(read(STDIN_FILENO, &key, 1) == 1 ? key : 'q');
   });
-  const absl::Status status =
-      cluster_.Await("key q", kPlayTimeout, [this] { return over_; });
-  cluster_.Unwatch(console_.fd());
+  const absl::Status status = cluster_.Await("key q", absl::InfiniteDuration(),
+                                             [this] { return over_; });
+  cluster_.loop().Unwatch(STDIN_FILENO);
   return status;
 }
 
@@ -36,7 +44,7 @@ void Interactive::Say(const std::string& text) {
 void Interactive::Press(char key) {
   if (key >= '1' && key < '1' + cluster_.size()) {
     chosen_ = key - '1';
-    Say("node " + cluster_.member(chosen_).name);
+    Say("node " + cluster_.at(chosen_).name);
   } else if (key == 'q') {
     over_ = true;
   } else {
@@ -45,8 +53,8 @@ void Interactive::Press(char key) {
 }
 
 void Interactive::Act(char letter) {
-  const Member& member = cluster_.member(chosen_);
-  const bool runs = member.child != nullptr && !member.ending();
+  const process::SupervisedNode& member = cluster_.at(chosen_);
+  const bool runs = member.child != nullptr && !member.exiting();
   const bool is_master = cluster_.master() == chosen_;
   if (letter == 'k' && runs) {
     Say("kill " + member.name);

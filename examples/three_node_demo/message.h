@@ -1,8 +1,5 @@
-// Messages between the supervisor and the process of a node, one line each: a
-// verb and its fields, separated by tabs. A field may hold any bytes.
-//
-//   supervisor ── Command ──▶ stdin   node's process
-//   supervisor ◀── Report ── stdout   node's process
+// What the supervisor and a node's process tell each other besides
+// node_protocol.h.
 #ifndef VIGIL_EXAMPLES_THREE_NODE_DEMO_MESSAGE_H_
 #define VIGIL_EXAMPLES_THREE_NODE_DEMO_MESSAGE_H_
 
@@ -10,11 +7,23 @@
 #include <string>
 #include <string_view>
 #include <tuple>
-#include <variant>
 
-#include "absl/status/statusor.h"
+#include "absl/time/time.h"
 
 namespace vigil::demo {
+
+// The application's part of the command line of a node's process.
+struct WorkloadOptions {
+  static constexpr std::string_view kVerb = "workload";
+  std::string input;  // what Load loads; empty: nothing
+  absl::Duration down_after;
+  int writers = 0;
+  int writes_per_second = 0;
+  uint64_t seed = 0;
+  auto Fields() {
+    return std::tie(input, down_after, writers, writes_per_second, seed);
+  }
+};
 
 // ---- Commands ---------------------------------------------------------------
 
@@ -22,106 +31,42 @@ namespace vigil::demo {
 // LoadFailed follows.
 struct Load {
   static constexpr std::string_view kVerb = "load";
-  static constexpr auto Fields() { return std::tuple<>(); }
 };
-
-// Read, and whenever this node is the master also write, until Halt.
-struct Run {
-  static constexpr std::string_view kVerb = "run";
-  static constexpr auto Fields() { return std::tuple<>(); }
-};
-
-// End Run. Halted follows when the last write has returned.
-struct Halt {
-  static constexpr std::string_view kVerb = "halt";
-  static constexpr auto Fields() { return std::tuple<>(); }
-};
-
-// Write all keys and values to a file (data_set.h). Dumped or Failed follows.
-struct Dump {
-  static constexpr std::string_view kVerb = "dump";
-  std::string path;
-  static constexpr auto Fields() { return std::tuple(&Dump::path); }
-};
-
-// Close the node and exit. The end of stdin means the same.
-struct Quit {
-  static constexpr std::string_view kVerb = "quit";
-  static constexpr auto Fields() { return std::tuple<>(); }
-};
-
-using Command = std::variant<Load, Run, Halt, Dump, Quit>;
 
 // ---- Reports ----------------------------------------------------------------
-
-// The node is open: it can be read and reached.
-struct Opened {
-  static constexpr std::string_view kVerb = "opened";
-  static constexpr auto Fields() { return std::tuple<>(); }
-};
-
-// The process cannot carry out a command, and ends.
-struct Failed {
-  static constexpr std::string_view kVerb = "failed";
-  std::string why;
-  static constexpr auto Fields() { return std::tuple(&Failed::why); }
-};
 
 struct RoleChanged {
   static constexpr std::string_view kVerb = "role";
   bool master = false;
   uint64_t epoch = 0;
-  std::string master_name;  // empty: none known
   std::string reason;
-  static constexpr auto Fields() {
-    return std::tuple(&RoleChanged::master, &RoleChanged::epoch,
-                      &RoleChanged::master_name, &RoleChanged::reason);
-  }
+  auto Fields() { return std::tie(master, epoch, reason); }
 };
 
 // Sent several times a second. Counts are since the start of the process.
-struct StatusReport {
-  static constexpr std::string_view kVerb = "status";
-  bool master = false;
-  uint64_t epoch = 0;
-  std::string master_name;
-  uint64_t last_index = 0;
-  uint64_t lag = 0;
-  bool linked = false;
-  bool syncing = false;
-  uint64_t keys = 0;
-  uint64_t dropped_writes = 0;
-  std::string health;  // empty: well
+struct Counters {
+  static constexpr std::string_view kVerb = "counters";
   uint64_t reads = 0;
   uint64_t writes = 0;         // acknowledged
   uint64_t get_ns_median = 0;  // of reads that found their key; 0: none yet
-  static constexpr auto Fields() {
-    using S = StatusReport;
-    return std::tuple(&S::master, &S::epoch, &S::master_name, &S::last_index,
-                      &S::lag, &S::linked, &S::syncing, &S::keys,
-                      &S::dropped_writes, &S::health, &S::reads, &S::writes,
-                      &S::get_ns_median);
-  }
+  auto Fields() { return std::tie(reads, writes, get_ns_median); }
 };
 
 struct SentinelEvent {
   static constexpr std::string_view kVerb = "event";
   std::string name;
   std::string text;
-  static constexpr auto Fields() {
-    return std::tuple(&SentinelEvent::name, &SentinelEvent::text);
-  }
+  auto Fields() { return std::tie(name, text); }
 };
 
 // A write begins. Sent before the node gets the write, so that a process that
-// is killed in the middle leaves no value that nobody can explain.
+// is killed in the middle leaves no value that nobody can explain. Unless one
+// of the next two follows, the outcome is unknown.
 struct WriteTried {
   static constexpr std::string_view kVerb = "tried";
   std::string key;
   std::string value;
-  static constexpr auto Fields() {
-    return std::tuple(&WriteTried::key, &WriteTried::value);
-  }
+  auto Fields() { return std::tie(key, value); }
 };
 
 // The write was acknowledged with Ack::kQuorum. `mono_ns` is CLOCK_MONOTONIC,
@@ -130,65 +75,28 @@ struct WriteAcknowledged {
   static constexpr std::string_view kVerb = "acked";
   int64_t mono_ns = 0;
   std::string key;
-  static constexpr auto Fields() {
-    return std::tuple(&WriteAcknowledged::mono_ns, &WriteAcknowledged::key);
-  }
+  auto Fields() { return std::tie(mono_ns, key); }
 };
 
 // The write was refused: nothing was applied.
 struct WriteRefused {
   static constexpr std::string_view kVerb = "refused";
   std::string key;
-  static constexpr auto Fields() { return std::tuple(&WriteRefused::key); }
-};
-
-// The outcome of the write is unknown.
-struct WriteUnknown {
-  static constexpr std::string_view kVerb = "unknown";
-  std::string key;
-  static constexpr auto Fields() { return std::tuple(&WriteUnknown::key); }
+  auto Fields() { return std::tie(key); }
 };
 
 struct Loaded {
   static constexpr std::string_view kVerb = "loaded";
   uint64_t records = 0;
-  static constexpr auto Fields() { return std::tuple(&Loaded::records); }
+  auto Fields() { return std::tie(records); }
 };
 
 struct LoadFailed {
   static constexpr std::string_view kVerb = "loadfailed";
   bool retry = false;  // another master may do better
   std::string why;
-  static constexpr auto Fields() {
-    return std::tuple(&LoadFailed::retry, &LoadFailed::why);
-  }
+  auto Fields() { return std::tie(retry, why); }
 };
-
-struct Halted {
-  static constexpr std::string_view kVerb = "halted";
-  static constexpr auto Fields() { return std::tuple<>(); }
-};
-
-struct Dumped {
-  static constexpr std::string_view kVerb = "dumped";
-  uint64_t keys = 0;
-  static constexpr auto Fields() { return std::tuple(&Dumped::keys); }
-};
-
-using Report =
-    std::variant<Opened, Failed, RoleChanged, StatusReport, SentinelEvent,
-                 WriteTried, WriteAcknowledged, WriteRefused, WriteUnknown,
-                 Loaded, LoadFailed, Halted, Dumped>;
-
-// ---- Lines ------------------------------------------------------------------
-
-// One line with its newline.
-std::string Encode(const Command& command);
-std::string Encode(const Report& report);
-
-// One line without its newline. kInvalidArgument shows the line.
-absl::StatusOr<Command> DecodeCommand(std::string_view line);
-absl::StatusOr<Report> DecodeReport(std::string_view line);
 
 }  // namespace vigil::demo
 

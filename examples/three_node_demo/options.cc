@@ -1,25 +1,23 @@
 #include "examples/three_node_demo/options.h"
 
+#include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
 #include "tests/support/process/flags.h"
 
 namespace vigil::demo {
 namespace {
 
-FlagSet Declare(DemoOptions& o) {
-  FlagSet flags;
+process::FlagSet Declare(DemoOptions& o) {
+  process::FlagSet flags;
   flags.Add("nodes", &o.nodes, 3, 5, "How many nodes the group has: 3 or 5.");
   flags.Add("rounds", &o.rounds, 0, 1000, "How many times the fault happens.");
   flags.AddChoice(
       "fault", {"kill", "pause", "replica", "two", "all"}, "kill",
       [&o](size_t choice) { o.fault = static_cast<Fault>(choice); },
       "What happens in each round. kill: SIGKILL of the master, which is "
-      "started "
-      "again later. pause: SIGSTOP of the master for longer than down_after, "
-      "then "
-      "SIGCONT. replica: SIGKILL of a replica. two: SIGKILL of the master and "
-      "a "
-      "replica. all: SIGKILL of every node.");
+      "started again later. pause: SIGSTOP of the master for longer than "
+      "down_after, then SIGCONT. replica: SIGKILL of a replica. two: SIGKILL "
+      "of the master and a replica. all: SIGKILL of every node.");
   flags.Add("round-time", &o.round_time, absl::Milliseconds(500),
             absl::Hours(1),
             "How long the load runs undisturbed before each fault.");

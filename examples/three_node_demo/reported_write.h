@@ -8,8 +8,9 @@
 
 #include "absl/status/status.h"
 #include "absl/time/time.h"
+#include "examples/three_node_demo/message.h"
 #include "tests/support/process/mono_ns.h"
-#include "examples/three_node_demo/outbox.h"
+#include "tests/support/process/parent.h"
 #include "vigil/vigil.h"
 
 namespace vigil::demo {
@@ -18,27 +19,23 @@ namespace vigil::demo {
 // but short enough that a master without its group soon reports an error.
 inline constexpr absl::Duration kWriteTimeout = absl::Seconds(2);
 
-// OK: acknowledged. kDeadlineExceeded, kInternal: unknown. Other errors:
-// refused, and nothing was applied.
-inline absl::Status ReportedSet(Node& node, Outbox& outbox,
-                                const std::string& key,
+// Such a write may have been applied. After any other error it was not.
+inline bool OutcomeIsUnknown(const absl::Status& status) {
+  return absl::IsDeadlineExceeded(status) || absl::IsInternal(status);
+}
+
+inline absl::Status ReportedSet(Node& node, const std::string& key,
                                 const std::string& value) {
-  outbox.Send(WriteTried{key, value});
-  const auto receipt =
-      node.Set(key, value, {.ack = Ack::kQuorum, .timeout = kWriteTimeout});
-  const int64_t now = MonoNs();
-  switch (receipt.status().code()) {
-    case absl::StatusCode::kOk:
-      outbox.Send(WriteAcknowledged{now, key});
-      break;
-    case absl::StatusCode::kDeadlineExceeded:
-    case absl::StatusCode::kInternal:
-      outbox.Send(WriteUnknown{key});
-      break;
-    default:
-      outbox.Send(WriteRefused{key});
+  process::SendReport(WriteTried{key, value});
+  const absl::Status status =
+      node.Set(key, value, {.ack = Ack::kQuorum, .timeout = kWriteTimeout})
+          .status();
+  if (status.ok()) {
+    process::SendReport(WriteAcknowledged{process::MonoNs(), key});
+  } else if (!OutcomeIsUnknown(status)) {
+    process::SendReport(WriteRefused{key});
   }
-  return receipt.status();
+  return status;
 }
 
 }  // namespace vigil::demo

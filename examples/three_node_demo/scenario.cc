@@ -1,24 +1,24 @@
 #include "examples/three_node_demo/scenario.h"
 
 #include <algorithm>
+#include <cstdint>
 #include <string>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
-#include "examples/three_node_demo/comparison.h"
 
 namespace vigil::demo {
 namespace {
 
 // Far above what each step should take on a busy machine: they only end waits
 // for something that never happens.
-constexpr absl::Duration kProcessTimeout = absl::Seconds(30);  // start, or end
+constexpr absl::Duration kProcessTimeout = absl::Seconds(30);
 constexpr absl::Duration kMasterTimeout = absl::Seconds(30);
 constexpr absl::Duration kLoadTimeout = absl::Minutes(10);
 constexpr absl::Duration kRejoinTimeout = absl::Seconds(60);
-constexpr absl::Duration kLevelTimeout = absl::Seconds(30);
+constexpr absl::Duration kConvergeTimeout = absl::Seconds(30);
 constexpr absl::Duration kDumpTimeout = absl::Minutes(5);
 
 bool StopsTheMaster(Fault fault) { return fault != Fault::kReplica; }
@@ -37,25 +37,14 @@ absl::Duration Scenario::Between(absl::Duration low, absl::Duration high) {
                    random_() % static_cast<uint64_t>(span)));
 }
 
-absl::Status Scenario::AwaitAll(
-    const std::string& what, absl::Duration timeout,
-    const std::function<bool(const Member&)>& done) {
-  return cluster_.Await(what, timeout, [&] {
-    for (int node = 0; node < cluster_.size(); ++node) {
-      if (!done(cluster_.member(node))) return false;
-    }
-    return true;
-  });
-}
-
 absl::Status Scenario::AwaitMaster() {
   return cluster_.Await("master", kMasterTimeout,
                         [&] { return cluster_.master().has_value(); });
 }
 
-absl::Status Scenario::AwaitInStep() {
-  return cluster_.Await("group with all nodes in step", kRejoinTimeout,
-                        [&] { return cluster_.InStep(); });
+absl::Status Scenario::AwaitInSync() {
+  return cluster_.Await("group with all nodes in sync", kRejoinTimeout,
+                        [&] { return cluster_.InSync(); });
 }
 
 // ---- from nothing to a running load -----------------------------------------
@@ -67,13 +56,14 @@ absl::Status Scenario::Begin() {
   for (int node = 0; node < cluster_.size(); ++node) {
     if (absl::Status s = cluster_.Start(node); !s.ok()) return s;
   }
-  if (absl::Status s = AwaitAll("opened nodes", kProcessTimeout,
-                                [](const Member& m) { return m.seen.opened; });
+  if (absl::Status s =
+          cluster_.AwaitAll("opened nodes", kProcessTimeout,
+                            [](const auto& n) { return n.opened; });
       !s.ok()) {
     return s;
   }
   if (absl::Status s = LoadInput(); !s.ok()) return s;
-  if (absl::Status s = AwaitInStep(); !s.ok()) return s;
+  if (absl::Status s = AwaitInSync(); !s.ok()) return s;
   return cluster_.SetRunning(true);
 }
 
@@ -84,7 +74,7 @@ absl::Status Scenario::LoadInput() {
     const absl::StatusOr<bool> loaded = LoadAtMaster();
     if (!loaded.ok()) return loaded.status();
     if (*loaded) return absl::OkStatus();
-    if (absl::Status s = cluster_.Pass(absl::Milliseconds(500)); !s.ok())
+    if (absl::Status s = cluster_.RunFor(absl::Milliseconds(500)); !s.ok())
       return s;
   }
 }
@@ -92,24 +82,24 @@ absl::Status Scenario::LoadInput() {
 absl::StatusOr<bool> Scenario::LoadAtMaster() {
   const int node = *cluster_.master();
   const Member& member = cluster_.member(node);
+  const std::string& name = cluster_.at(node).name;
   screen_.Headline(
-      absl::StrCat("the master, ", member.name, ", loads ",
+      absl::StrCat("the master, ", name, ", loads ",
                    options_.input.empty() ? "nothing" : options_.input));
   if (absl::Status s = cluster_.LoadInput(node); !s.ok()) return s;
-  if (absl::Status s = cluster_.Await(
-          "end of the load", kLoadTimeout,
-          [&] { return member.seen.loaded || member.seen.load_failed; });
+  if (absl::Status s =
+          cluster_.Await("end of the load", kLoadTimeout,
+                         [&] { return member.loaded || member.load_failed; });
       !s.ok()) {
     return s;
   }
-  if (member.seen.loaded) {
-    screen_.Event(absl::StrCat(member.name, "  loaded ",
-                               member.seen.loaded->records,
+  if (member.loaded) {
+    screen_.Event(absl::StrCat(name, "  loaded ", member.loaded->records,
                                " records, each held by a majority"));
     return true;
   }
-  const LoadFailed& failed = *member.seen.load_failed;
-  screen_.Event(absl::StrCat(member.name, "  ", failed.why));
+  const LoadFailed& failed = *member.load_failed;
+  screen_.Event(absl::StrCat(name, "  ", failed.why));
   if (failed.retry) return false;
   return absl::FailedPreconditionError(
       absl::StrCat("cannot load: ", failed.why));
@@ -123,7 +113,7 @@ absl::Status Scenario::PlayRounds() {
         absl::StrFormat("round %d of %d: all is well", round, options_.rounds));
     const absl::Duration time =
         Between(options_.round_time, options_.round_time * 1.2);
-    if (absl::Status s = cluster_.Pass(time); !s.ok()) return s;
+    if (absl::Status s = cluster_.RunFor(time); !s.ok()) return s;
     if (absl::Status s = PlayRound(round); !s.ok()) return s;
   }
   return absl::OkStatus();
@@ -134,14 +124,14 @@ absl::Status Scenario::PlayRound(int round) {
   const std::vector<int> victims = ChooseVictims();
   const std::string names =
       absl::StrJoin(victims, " and ", [&](std::string* out, int node) {
-        absl::StrAppend(out, cluster_.member(node).name);
+        absl::StrAppend(out, cluster_.at(node).name);
       });
   const auto headline = [&](const char* what) {
     screen_.Headline(absl::StrFormat("round %d of %d: %s %s", round,
                                      options_.rounds, names, what));
   };
   headline(options_.fault == Fault::kPause ? "paused" : "killed");
-  if (absl::Status s = Strike(victims); !s.ok()) return s;
+  if (absl::Status s = InjectFault(victims); !s.ok()) return s;
 
   const int left = cluster_.size() - static_cast<int>(victims.size());
   if (left > cluster_.size() / 2) {
@@ -151,12 +141,12 @@ absl::Status Scenario::PlayRound(int round) {
   // some writes.
   const absl::Duration away =
       Between(options_.down_after, options_.down_after * 2);
-  if (absl::Status s = cluster_.Pass(away); !s.ok()) return s;
+  if (absl::Status s = cluster_.RunFor(away); !s.ok()) return s;
 
   headline(options_.fault == Fault::kPause ? "resumed" : "started again");
-  if (absl::Status s = BringBack(victims); !s.ok()) return s;
+  if (absl::Status s = Recover(victims); !s.ok()) return s;
   if (absl::Status s = AwaitRecovery(); !s.ok()) return s;
-  return AwaitInStep();
+  return AwaitInSync();
 }
 
 std::vector<int> Scenario::ChooseVictims() {
@@ -181,7 +171,7 @@ std::vector<int> Scenario::ChooseVictims() {
   return {};
 }
 
-absl::Status Scenario::Strike(const std::vector<int>& victims) {
+absl::Status Scenario::InjectFault(const std::vector<int>& victims) {
   cluster_.MarkFault(victims);
   for (const int node : victims) {
     if (options_.fault == Fault::kPause) {
@@ -191,11 +181,10 @@ absl::Status Scenario::Strike(const std::vector<int>& victims) {
     }
   }
   if (options_.fault == Fault::kPause) return absl::OkStatus();
-  return AwaitAll("end of a killed process", kProcessTimeout,
-                  [](const Member& m) { return !m.ending(); });
+  return cluster_.AwaitExits();
 }
 
-absl::Status Scenario::BringBack(const std::vector<int>& victims) {
+absl::Status Scenario::Recover(const std::vector<int>& victims) {
   for (const int node : victims) {
     if (options_.fault == Fault::kPause) {
       cluster_.Resume(node);
@@ -215,53 +204,40 @@ absl::Status Scenario::AwaitRecovery() {
 // ---- the end ----------------------------------------------------------------
 
 absl::StatusOr<Outcome> Scenario::End() {
-  if (absl::Status s = BringEveryoneBack(); !s.ok()) return s;
+  if (absl::Status s = RecoverAll(); !s.ok()) return s;
   screen_.Headline("the load ends");
   if (absl::Status s = cluster_.SetRunning(false); !s.ok()) return s;
-  if (absl::Status s =
-          cluster_.Await("group with all nodes at the same index",
-                         kLevelTimeout, [&] { return cluster_.Level(); });
+  if (absl::Status s = cluster_.Await("group with all nodes at the same index",
+                                      kConvergeTimeout,
+                                      [&] { return cluster_.Converged(); });
       !s.ok()) {
     return s;
   }
   screen_.Headline("every node reads all that it holds");
-  for (int node = 0; node < cluster_.size(); ++node) {
-    const Dump dump{cluster_.member(node).dump_path()};
-    if (absl::Status s = cluster_.Send(node, dump); !s.ok()) return s;
-  }
-  if (absl::Status s = AwaitAll("dumps of all nodes", kDumpTimeout,
-                                [](const Member& m) { return m.seen.dumped; });
-      !s.ok()) {
-    return s;
-  }
+  if (absl::Status s = cluster_.DumpAll(kDumpTimeout); !s.ok()) return s;
   auto outcome = Conclude();
   if (!outcome.ok()) return outcome;
-  if (absl::Status s = CloseEveryone(); !s.ok()) return s;
+  if (absl::Status s = CloseAll(); !s.ok()) return s;
   return outcome;
 }
 
-absl::Status Scenario::BringEveryoneBack() {
-  if (absl::Status s = AwaitAll("end of all killed processes", kProcessTimeout,
-                                [](const Member& m) { return !m.ending(); });
-      !s.ok()) {
-    return s;
-  }
+absl::Status Scenario::RecoverAll() {
+  if (absl::Status s = cluster_.AwaitExits(); !s.ok()) return s;
   for (int node = 0; node < cluster_.size(); ++node) {
-    if (cluster_.member(node).paused) cluster_.Resume(node);
-    if (cluster_.member(node).child != nullptr) continue;
+    if (cluster_.at(node).paused) cluster_.Resume(node);
+    if (cluster_.at(node).child != nullptr) continue;
     if (absl::Status s = cluster_.Start(node); !s.ok()) return s;
   }
-  return AwaitInStep();
+  return AwaitInSync();
 }
 
-absl::Status Scenario::CloseEveryone() {
+absl::Status Scenario::CloseAll() {
   screen_.Headline("the nodes close");
   screen_.Finish(cluster_.Rows());
   for (int node = 0; node < cluster_.size(); ++node) {
     if (absl::Status s = cluster_.Quit(node); !s.ok()) return s;
   }
-  return AwaitAll("end of all processes", kProcessTimeout,
-                  [](const Member& m) { return m.child == nullptr; });
+  return cluster_.AwaitExits();
 }
 
 absl::StatusOr<Outcome> Scenario::Conclude() {
@@ -274,21 +250,17 @@ absl::StatusOr<Outcome> Scenario::Conclude() {
     outcome.failovers_expected = options_.rounds;
   }
   std::vector<double> medians;
+  std::vector<DumpedNode> nodes;
   for (int node = 0; node < cluster_.size(); ++node) {
-    const StatusReport& status = cluster_.member(node).seen.status;
-    outcome.epoch = std::max(outcome.epoch, status.epoch);
-    outcome.keys = std::max(outcome.keys, status.keys);
-    if (status.get_ns_median > 0) {
-      medians.push_back(static_cast<double>(status.get_ns_median));
-    }
+    const process::SupervisedNode& n = cluster_.at(node);
+    outcome.epoch = std::max(outcome.epoch, n.state.epoch);
+    outcome.keys = std::max(outcome.keys, n.state.keys);
+    nodes.push_back({n.name, n.dump_path()});
+    if (const uint64_t ns = cluster_.member(node).get_ns_median; ns > 0)
+      medians.push_back(static_cast<double>(ns));
   }
   outcome.get_ns_median = static_cast<uint64_t>(Median(medians));
 
-  std::vector<DumpedNode> nodes;
-  for (int node = 0; node < cluster_.size(); ++node) {
-    nodes.push_back(
-        {cluster_.member(node).name, cluster_.member(node).dump_path()});
-  }
   auto comparison = Compare(cluster_.ledger(), nodes);
   if (!comparison.ok()) return comparison.status();
   outcome.lost = comparison->lost;

@@ -8,12 +8,12 @@
 #ifndef VIGIL_EXAMPLES_THREE_NODE_DEMO_SCENARIO_H_
 #define VIGIL_EXAMPLES_THREE_NODE_DEMO_SCENARIO_H_
 
-#include <functional>
 #include <random>
 #include <vector>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "absl/time/time.h"
 #include "examples/three_node_demo/cluster.h"
 #include "examples/three_node_demo/options.h"
 #include "examples/three_node_demo/outcome.h"
@@ -37,21 +37,19 @@ class Scenario {
   absl::StatusOr<Outcome> End();
 
  private:
-  absl::Status AwaitAll(const std::string& what, absl::Duration timeout,
-                        const std::function<bool(const Member&)>& done);
   absl::Status AwaitMaster();
-  absl::Status AwaitInStep();
+  absl::Status AwaitInSync();
   absl::Status LoadInput();
   absl::StatusOr<bool> LoadAtMaster();  // false: try again
 
   absl::Status PlayRound(int round);
   std::vector<int> ChooseVictims();
-  absl::Status Strike(const std::vector<int>& victims);
-  absl::Status BringBack(const std::vector<int>& victims);
+  absl::Status InjectFault(const std::vector<int>& victims);
+  absl::Status Recover(const std::vector<int>& victims);
   absl::Status AwaitRecovery();
 
-  absl::Status BringEveryoneBack();
-  absl::Status CloseEveryone();
+  absl::Status RecoverAll();
+  absl::Status CloseAll();
 
   absl::StatusOr<Outcome> Conclude();
 

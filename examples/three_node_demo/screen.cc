@@ -47,7 +47,8 @@ std::vector<std::string> RenderTable(const std::vector<NodeRow>& rows) {
 }
 
 Screen::Screen(bool plain)
-    : redraws_(!plain && isatty(STDOUT_FILENO) == 1), start_ns_(MonoNs()) {}
+    : redraws_(!plain && isatty(STDOUT_FILENO) == 1),
+      start_ns_(process::MonoNs()) {}
 
 void Screen::Print(const std::string& line) {
   std::fwrite(line.data(), 1, line.size(), stdout);
@@ -56,8 +57,9 @@ void Screen::Print(const std::string& line) {
 }
 
 std::string Screen::Stamped(const std::string& text) const {
-  return absl::StrFormat("%8.3f  %s",
-                         static_cast<double>(MonoNs() - start_ns_) / 1e9, text);
+  return absl::StrFormat(
+      "%8.3f  %s", static_cast<double>(process::MonoNs() - start_ns_) / 1e9,
+      text);
 }
 
 void Screen::Headline(const std::string& text) {
@@ -81,7 +83,7 @@ void Screen::Event(const std::string& text) {
 
 void Screen::Nodes(const std::vector<NodeRow>& rows) {
   if (finished_) return;
-  const int64_t now = MonoNs();
+  const int64_t now = process::MonoNs();
   if (redraws_) {
     if (now - drawn_ns_ < kRedrawNs) return;
     Redraw(rows);

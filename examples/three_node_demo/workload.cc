@@ -1,16 +1,23 @@
 #include "examples/three_node_demo/workload.h"
 
 #include <random>
+#include <string>
 #include <utility>
 
+#include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
-#include "tests/support/process/mono_ns.h"
+#include "absl/time/time.h"
 #include "examples/three_node_demo/reported_write.h"
+#include "tests/support/process/line_codec.h"
+#include "tests/support/process/mono_ns.h"
+#include "tests/support/process/parent.h"
 
 namespace vigil::demo {
 namespace {
 
-using Clock = std::chrono::steady_clock;
+using SteadyClock = std::chrono::steady_clock;
+
+constexpr absl::Duration kStatePeriod = absl::Milliseconds(100);
 
 // The latency of Get() is measured with values of this size.
 constexpr size_t kValueBytes = 100;
@@ -39,13 +46,26 @@ std::string ValueFor(const std::string& key, int incarnation, uint64_t n) {
 
 }  // namespace
 
-Workload::Workload(Node& node, Outbox& outbox, WorkloadOptions options)
+int RunNodeProcess(const process::NodeConfig& config,
+                   const WorkloadOptions& options) {
+  Options o = process::ToOptions(config, "demo");
+  o.sentinel.down_after = options.down_after;
+  o.on_event = [](const Event& event) {
+    process::SendReport(SentinelEvent{event.name, event.text});
+  };
+  const int nodes = static_cast<int>(o.members.size());
+  return process::RunNode(o, kStatePeriod, [&](Node& node) {
+    return std::make_unique<Workload>(node, nodes, config, options);
+  });
+}
+
+Workload::Workload(Node& node, int nodes, process::NodeConfig config,
+                   WorkloadOptions options)
     : node_(node),
-      outbox_(outbox),
+      nodes_(nodes),
+      config_(std::move(config)),
       options_(std::move(options)),
       next_(static_cast<size_t>(options_.writers)) {}
-
-Workload::~Workload() { Stop(); }
 
 void Workload::Start() {
   for (int i = 0; i < options_.writers; ++i) {
@@ -60,10 +80,29 @@ void Workload::Stop() {
   threads_.clear();  // joins
 }
 
-void Workload::SetMaster(bool master) {
+absl::Status Workload::Execute(std::string_view command) {
+  return process::Dispatch(command, [this](const Load&) {
+    absl::StatusOr<std::vector<InputRecord>> records =
+        std::vector<InputRecord>();
+    if (!options_.input.empty()) records = ReadInput(options_.input);
+    if (!records.ok())
+      return process::SendReport(
+          LoadFailed{false, records.status().ToString()});
+    loader_.reset();  // the previous one ends first
+    loader_ = std::make_unique<Loader>(node_, *std::move(records));
+  });
+}
+
+void Workload::OnRole(const RoleView& view) {
+  const bool master = view.role == NodeRole::kMaster;
+  process::SendReport(RoleChanged{master, view.epoch, view.reason});
   std::lock_guard lock(mu_);
   master_ = master;
   changed_.notify_all();
+}
+
+void Workload::OnTick() {
+  process::SendReport(Counters{reads_, writes_, latency_.MedianNs()});
 }
 
 bool Workload::WaitUntilMaster(const std::stop_token& stop) {
@@ -72,58 +111,60 @@ bool Workload::WaitUntilMaster(const std::stop_token& stop) {
 }
 
 bool Workload::SleepUntil(const std::stop_token& stop,
-                          Clock::time_point until) {
+                          SteadyClock::time_point until) {
   std::unique_lock lock(mu_);
   changed_.wait_until(lock, stop, until, [] { return false; });
   return !stop.stop_requested();
 }
 
 void Workload::Write(const std::stop_token& stop, int thread) {
-  const Clock::duration period = std::chrono::nanoseconds(
+  const SteadyClock::duration period = std::chrono::nanoseconds(
       1'000'000'000LL * options_.writers / options_.writes_per_second);
   uint64_t& n = next_[static_cast<size_t>(thread)];
-  Clock::time_point due = Clock::now();
+  SteadyClock::time_point due = SteadyClock::now();
   while (WaitUntilMaster(stop) && SleepUntil(stop, due)) {
     const std::string key =
-        n % 2 == 0 ? absl::StrCat("w:", options_.node, ":",
-                                  options_.incarnation, ":", thread, ":", n)
-                   : HotKey(options_.node, thread, n / 2 % kHotSlots);
-    const absl::Status status = ReportedSet(
-        node_, outbox_, key, ValueFor(key, options_.incarnation, n));
+        n % 2 == 0 ? absl::StrCat("w:", config_.name(), ":",
+                                  config_.incarnation, ":", thread, ":", n)
+                   : HotKey(config_.name(), thread, n / 2 % kHotSlots);
+    const absl::Status status =
+        ReportedSet(node_, key, ValueFor(key, config_.incarnation, n));
     // After a stall, do not catch up with a burst: the load should be steady.
-    due = std::max(due + period, Clock::now() - period);
+    due = std::max(due + period, SteadyClock::now() - period);
     if (status.ok()) {
       ++writes_;
       ++n;
-    } else if (absl::IsDeadlineExceeded(status) || absl::IsInternal(status)) {
+    } else if (OutcomeIsUnknown(status)) {
       ++n;  // perhaps applied, so never written again
     } else {
-      due = Clock::now() + kRefusedPause;  // the same write again
+      due = SteadyClock::now() + kRefusedPause;  // the same write again
     }
   }
 }
 
 void Workload::Read(const std::stop_token& stop) {
   std::vector<std::string> keys;
-  for (const std::string& node : options_.nodes) {
+  for (int node = 0; node < nodes_; ++node) {
     for (int thread = 0; thread < options_.writers; ++thread) {
       for (int slot = 0; slot < kHotSlots; ++slot) {
-        keys.push_back(HotKey(node, thread, static_cast<uint64_t>(slot)));
+        keys.push_back(HotKey(process::NodeName(node), thread,
+                              static_cast<uint64_t>(slot)));
       }
     }
   }
-  std::mt19937_64 random(options_.seed);
-  for (Clock::time_point due = Clock::now(); SleepUntil(stop, due);) {
+  std::mt19937_64 random(options_.seed + static_cast<uint64_t>(config_.index));
+  for (SteadyClock::time_point due = SteadyClock::now();
+       SleepUntil(stop, due);) {
     for (int i = 0; i < kReadsPerBurst; ++i) {
       const std::string& key = keys[random() % keys.size()];
-      const int64_t begin = MonoNs();
+      const int64_t begin = process::MonoNs();
       const bool found = node_.Get(key).ok();
-      const int64_t end = MonoNs();
+      const int64_t end = process::MonoNs();
       // Finding that a key does not exist is quicker, and does not count.
       if (found) latency_.Add(static_cast<uint64_t>(end - begin));
     }
     reads_ += kReadsPerBurst;
-    due = std::max(due + kReadPeriod, Clock::now());
+    due = std::max(due + kReadPeriod, SteadyClock::now());
   }
 }
 

@@ -12,45 +12,72 @@
 #ifndef VIGIL_EXAMPLES_THREE_NODE_DEMO_WORKLOAD_H_
 #define VIGIL_EXAMPLES_THREE_NODE_DEMO_WORKLOAD_H_
 
+#include <algorithm>
+#include <array>
 #include <atomic>
+#include <chrono>
 #include <condition_variable>
 #include <cstdint>
+#include <cstdlib>
+#include <memory>
 #include <mutex>
 #include <stop_token>
-#include <string>
+#include <string_view>
 #include <thread>
 #include <vector>
 
-#include "examples/three_node_demo/latency.h"
-#include "examples/three_node_demo/outbox.h"
+#include "absl/status/status.h"
+#include "examples/three_node_demo/loader.h"
+#include "examples/three_node_demo/message.h"
+#include "tests/support/process/node_process.h"
+#include "tests/support/process/node_protocol.h"
 #include "vigil/vigil.h"
 
 namespace vigil::demo {
 
-struct WorkloadOptions {
-  std::string node;                // the name of this node
-  std::vector<std::string> nodes;  // of all nodes; this one reads their keys
-  int incarnation = 0;             // how often this node was started before
-  int writers = 4;
-  int writes_per_second = 2000;
-  uint64_t seed = 1;
+// The median duration of many short calls, in nanoseconds. One thread may call
+// Add(), any thread the rest.
+class Latency {
+ public:
+  void Add(uint64_t ns) {
+    auto& bucket = buckets_[std::min<size_t>(ns / kBucketNs, kBuckets - 1)];
+    // One writer: no read-modify-write is needed.
+    bucket.store(bucket.load(std::memory_order_relaxed) + 1,
+                 std::memory_order_relaxed);
+  }
+
+  // The upper end of the bucket that holds the median; 0 if nothing was added.
+  uint64_t MedianNs() const {
+    uint64_t total = 0;
+    for (const auto& b : buckets_) total += b.load(std::memory_order_relaxed);
+    uint64_t below = 0;
+    for (size_t i = 0; i < kBuckets; ++i) {
+      below += buckets_[i].load(std::memory_order_relaxed);
+      if (total > 0 && 2 * below >= total) return (i + 1) * kBucketNs;
+    }
+    return 0;
+  }
+
+ private:
+  static constexpr uint64_t kBucketNs = 10;  // finer than a clock reading costs
+  // Up to 100 us; the last holds the rest.
+  static constexpr size_t kBuckets = 10'000;
+
+  std::array<std::atomic<uint64_t>, kBuckets> buckets_{};
 };
 
-class Workload {
+class Workload : public process::Application {
  public:
-  // `node` and `outbox` must outlive the workload.
-  Workload(Node& node, Outbox& outbox, WorkloadOptions options);
-  ~Workload();
+  // `node` must outlive the workload. `nodes` is the size of its group.
+  Workload(Node& node, int nodes, process::NodeConfig config,
+           WorkloadOptions options);
+  ~Workload() override { Stop(); }
 
-  void Start();  // REQUIRES: not running
-  void Stop();   // does nothing if not running
-
-  // The writers write only while `master` is true.
-  void SetMaster(bool master);
-
-  uint64_t reads() const { return reads_; }
-  uint64_t writes() const { return writes_; }
-  uint64_t get_ns_median() const { return latency_.MedianNs(); }
+  void Start() override;
+  void Stop() override;
+  absl::Status Execute(std::string_view command) override;
+  void OnRole(const RoleView& view) override;
+  void OnTick() override;
 
  private:
   void Write(const std::stop_token& stop, int thread);
@@ -61,7 +88,8 @@ class Workload {
                   std::chrono::steady_clock::time_point until);
 
   Node& node_;
-  Outbox& outbox_;
+  const int nodes_;
+  const process::NodeConfig config_;
   const WorkloadOptions options_;
 
   std::mutex mu_;
@@ -76,7 +104,12 @@ class Workload {
   std::atomic<uint64_t> writes_{0};
   Latency latency_;
   std::vector<std::jthread> threads_;
+  std::unique_ptr<Loader> loader_;
 };
+
+// The main function of a node's process. Returns the exit status.
+int RunNodeProcess(const process::NodeConfig& config,
+                   const WorkloadOptions& options);
 
 }  // namespace vigil::demo
 

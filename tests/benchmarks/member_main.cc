@@ -4,28 +4,25 @@
 
 #include <atomic>
 #include <csignal>
-#include <cstdio>
+#include <cstdint>
 #include <cstdlib>
 #include <memory>
-#include <mutex>
 #include <string>
 #include <string_view>
 #include <thread>
 #include <utility>
-#include <variant>
-#include <vector>
 
 #include "absl/strings/numbers.h"
-#include "tests/support/process/line_codec.h"
-#include "tests/support/process/parent.h"
-#include "examples/three_node_demo/outbox.h"
+#include "absl/time/time.h"
 #include "tests/benchmarks/harness/latency.h"
-#include "tests/benchmarks/member_message.h"
-#include "tests/benchmarks/member_options.h"
-#include "tests/benchmarks/member_writer.h"
 #include "tests/benchmarks/harness/must.h"
 #include "tests/benchmarks/harness/stopwatch.h"
 #include "tests/benchmarks/harness/workload.h"
+#include "tests/benchmarks/member_message.h"
+#include "tests/benchmarks/member_writer.h"
+#include "tests/support/process/line_codec.h"
+#include "tests/support/process/node_process.h"
+#include "tests/support/process/parent.h"
 #include "vigil/vigil.h"
 
 namespace vigil::bench::member {
@@ -67,119 +64,71 @@ class AgeWatch {
   std::thread thread_;  // last: it uses the other members
 };
 
-class MemberProcess {
+// Measures full syncs and rewinds by the lines that they log.
+class SyncTimer {
  public:
-  explicit MemberProcess(const MemberOptions& options)
-      : options_(options), outbox_(STDOUT_FILENO) {}
+  void OnLog(std::string_view line) {
+    const auto has = [&](std::string_view text) {
+      return line.find(text) != std::string_view::npos;
+    };
+    if (!has("full sync from '") && !has("rewind from '")) return;
+    if (has("' at index ")) began_ns_ = MonoNs();
+    if (has("' is exact at ")) last_ns_ = MonoNs() - began_ns_;
+  }
 
-  void Open();
-  void Serve();
+  int64_t last_ns() const { return last_ns_; }
 
  private:
-  void OnLog(LogSeverity severity, std::string_view line);
-  void Send(const Report& report) {
-    outbox_.SendLine(demo::line_codec::Encode(report));
-  }
-  void Do(const Look&);
-  void Do(const WatchAge& watch);
-  void Do(const TellAge&);
-  void Do(const Write& write);
-  void Do(const TellWritten& tell);
-  void Do(const FillKeys& fill);
-
-  const MemberOptions options_;
-  demo::Outbox outbox_;
-  int64_t sync_began_ns_ = 0;  // used by the replicator's thread only
-  std::atomic<int64_t> synced_ns_{0};
-  std::mutex mu_;  // guards writer_, which callbacks may use early
-  std::unique_ptr<Node> node_;
-  std::unique_ptr<MemberWriter> writer_;
-  std::unique_ptr<AgeWatch> age_;
+  int64_t began_ns_ = 0;  // used by the replicator's thread only
+  std::atomic<int64_t> last_ns_{0};
 };
 
-void MemberProcess::OnLog(LogSeverity severity, std::string_view line) {
-  if (severity == LogSeverity::kDebug) return;
-  std::fprintf(stderr, "%.*s\n", static_cast<int>(line.size()), line.data());
-  const auto has = [&](std::string_view text) {
-    return line.find(text) != std::string_view::npos;
-  };
-  if (!has("full sync from '") && !has("rewind from '")) return;
-  if (has("' at index ")) sync_began_ns_ = MonoNs();
-  if (has("' is exact at ")) synced_ns_ = MonoNs() - sync_began_ns_;
-}
-
-void MemberProcess::Open() {
-  Options o = ToOptions(options_);
-  o.logger = [this](LogSeverity severity, std::string_view line) {
-    OnLog(severity, line);
-  };
-  o.on_dropped_writes = [this](const DroppedWrites& dropped) {
-    std::lock_guard lock(mu_);
-    if (writer_ != nullptr) writer_->OnDropped(dropped);
-  };
-  node_ = Must(Node::Open(o));
-  std::lock_guard lock(mu_);
-  writer_ = std::make_unique<MemberWriter>(*node_);
-}
-
-void MemberProcess::Do(const Look&) {
-  const NodeStatus s = node_->status();
-  Send(Seen{.master = s.role.role == NodeRole::kMaster,
-            .epoch = s.role.epoch,
-            .linked = s.linked,
-            .syncing = s.syncing,
-            .last_index = s.last_index,
-            .commit_index = s.commit_index,
-            .persisted_index = s.persisted_index,
-            .checkpoint_index = s.checkpoint_index,
-            .full_syncs = s.full_syncs,
-            .rewinds = s.rewinds,
-            .dropped_writes = s.dropped_writes,
-            .keys = s.keys,
-            .synced_ns = synced_ns_});
-}
-
-void MemberProcess::Do(const WatchAge& watch) {
-  age_ = std::make_unique<AgeWatch>(*node_, watch.key);
-}
-
-void MemberProcess::Do(const TellAge&) {
-  if (age_ != nullptr) Send(age_->Stop());
-  age_ = nullptr;
-}
-
-void MemberProcess::Do(const Write& write) { writer_->Start(write.pause_us); }
-
-void MemberProcess::Do(const TellWritten& tell) {
-  Send(writer_->Account(tell.after_ns));
-}
-
-void MemberProcess::Do(const FillKeys& fill) {
+void Fill(Node& node, const FillKeys& fill) {
   const Values values(fill.bytes);
   char key[kKeyBytes];
   for (uint64_t i = fill.first; i < fill.first + fill.count; ++i) {
     WriteKey(i, key, sizeof(key));
-    Must(node_->Set({key, sizeof(key)}, values[i]).status());
+    Must(node.Set({key, sizeof(key)}, values[i]).status());
   }
-  Send(Filled{});
 }
 
-void MemberProcess::Serve() {
-  demo::ServeLines(
-      absl::Hours(1),
-      [this](std::string_view line) {
-        std::visit([this](const auto& command) { Do(command); },
-                   Must(demo::line_codec::Decode<Command>(line)));
-        return true;
-      },
-      [] {});
-}
-
-int Main(const std::vector<std::string>& arguments) {
+[[noreturn]] void Serve(const MemberOptions& member) {
+  using process::SendReport;
   std::signal(SIGPIPE, SIG_IGN);  // report a closed pipe as a failed write
-  MemberProcess process(Must(ParseMemberOptions(arguments)));
-  process.Open();
-  process.Serve();
+  SyncTimer syncs;
+  MemberWriter writer;
+  Options options = ToOptions(member);
+  options.logger = [&](LogSeverity severity, std::string_view line) {
+    process::LogToStderr(severity, line);
+    if (severity != LogSeverity::kDebug) syncs.OnLog(line);
+  };
+  options.on_dropped_writes = [&](const DroppedWrites& dropped) {
+    writer.OnDropped(dropped);
+  };
+  const std::unique_ptr<Node> node = Must(Node::Open(options));
+  std::unique_ptr<AgeWatch> age;
+
+  const auto execute = [&](std::string_view line) {
+    Must(process::Dispatch(
+        line,
+        [&](const GetState&) {
+          SendReport(MemberState{process::StateOf(*node), syncs.last_ns()});
+        },
+        [&](const WatchAge& watch) {
+          age = std::make_unique<AgeWatch>(*node, watch.key);
+        },
+        [&](const GetAge&) { SendReport(age->Stop()); },
+        [&](const Write& write) { writer.Start(*node, write.pause_us); },
+        [&](const GetWritten& get) {
+          SendReport(writer.Account(*node, get.after_ns));
+        },
+        [&](const FillKeys& fill) {
+          Fill(*node, fill);
+          SendReport(Filled{});
+        }));
+    return true;
+  };
+  process::ServeCommands(absl::InfiniteDuration(), execute, [] {});
   // No clean shutdown is needed: the measurement deletes the directory.
   _exit(EXIT_SUCCESS);
 }
@@ -188,6 +137,8 @@ int Main(const std::vector<std::string>& arguments) {
 }  // namespace vigil::bench::member
 
 int main(int argc, char** argv) {
-  return vigil::bench::member::Main(
-      std::vector<std::string>(argv + 1, argv + argc));
+  namespace member = vigil::bench::member;
+  if (argc != 2) return 2;
+  member::Serve(vigil::bench::Must(
+      vigil::process::Decode<member::MemberOptions>(argv[1])));
 }

@@ -10,46 +10,77 @@
 #include <string>
 #include <string_view>
 #include <tuple>
-#include <variant>
+
+#include "absl/time/time.h"
+#include "tests/support/process/node_process.h"
+#include "tests/support/process/node_protocol.h"
 
 namespace vigil::bench::member {
 
-// ---- Commands ---------------------------------------------------------------
-
-// Asks for the member's state; the answer is Seen. A member reports nothing
-// without being asked: the measurement does not read all the time, and a full
-// pipe would block the member.
-struct Look {
-  static constexpr std::string_view kVerb = "look";
-  static constexpr auto Fields() { return std::tuple<>(); }
+// The command line of the process. The measurement's own member takes the same
+// options. Zero means the default.
+struct MemberOptions : process::NodeConfig {
+  int priority = 100;
+  absl::Duration checkpoint_period;
+  uint64_t log_disk_mib = 0;
+  uint64_t unreplicated_mib = 0;
+  bool refuses_when_isolated = false;
+  bool forwards_writes = true;
+  auto Fields() {
+    return std::tuple_cat(
+        NodeConfig::Fields(),
+        std::tie(priority, checkpoint_period, log_disk_mib, unreplicated_mib,
+                 refuses_when_isolated, forwards_writes));
+  }
 };
 
-// Measures repeatedly, until TellAge, how old the value of `key` is. The writer
+inline Options ToOptions(const MemberOptions& o) {
+  Options options = process::ToOptions(o, "benchmark");
+  options.priority = o.priority;
+  if (o.checkpoint_period > absl::ZeroDuration())
+    options.checkpoint_period = o.checkpoint_period;
+  if (o.log_disk_mib > 0) options.log_disk_bytes = o.log_disk_mib << 20;
+  if (o.unreplicated_mib > 0)
+    options.max_unreplicated_bytes = o.unreplicated_mib << 20;
+  options.refuse_writes_when_isolated = o.refuses_when_isolated;
+  options.forward_writes = o.forwards_writes;
+  return options;
+}
+
+// ---- Commands ---------------------------------------------------------------
+
+// Asks for the member's state; the answer is MemberState. A member reports
+// nothing without being asked: the measurement does not read all the time, and
+// a full pipe would block the member.
+struct GetState {
+  static constexpr std::string_view kVerb = "get_state";
+};
+
+// Measures repeatedly, until GetAge, how old the value of `key` is. The writer
 // of `key` sets it to its clock (MonoNs).
 struct WatchAge {
   static constexpr std::string_view kVerb = "watch_age";
   std::string key;
-  static constexpr auto Fields() { return std::tuple(&WatchAge::key); }
+  auto Fields() { return std::tie(key); }
 };
 
 // Ends WatchAge; the answer is Age.
-struct TellAge {
-  static constexpr std::string_view kVerb = "tell_age";
-  static constexpr auto Fields() { return std::tuple<>(); }
+struct GetAge {
+  static constexpr std::string_view kVerb = "get_age";
 };
 
-// Writes new keys with kMemory, one after the other, until TellWritten.
+// Writes new keys with kMemory, one after the other, until GetWritten.
 struct Write {
   static constexpr std::string_view kVerb = "write";
   int pause_us = 0;  // pause after each write
-  static constexpr auto Fields() { return std::tuple(&Write::pause_us); }
+  auto Fields() { return std::tie(pause_us); }
 };
 
 // Ends Write, and asks what became of the writes; the answer is Written.
-struct TellWritten {
-  static constexpr std::string_view kVerb = "tell_written";
+struct GetWritten {
+  static constexpr std::string_view kVerb = "get_written";
   int64_t after_ns = 0;  // in MonoNs; writes accepted later are counted apart
-  static constexpr auto Fields() { return std::tuple(&TellWritten::after_ns); }
+  auto Fields() { return std::tie(after_ns); }
 };
 
 // Sets `count` values of `bytes` bytes with kMemory, to the keys `first`,
@@ -59,41 +90,18 @@ struct FillKeys {
   uint64_t first = 0;
   uint64_t count = 0;
   uint64_t bytes = 0;
-  static constexpr auto Fields() {
-    return std::tuple(&FillKeys::first, &FillKeys::count, &FillKeys::bytes);
-  }
+  auto Fields() { return std::tie(first, count, bytes); }
 };
-
-using Command =
-    std::variant<Look, WatchAge, TellAge, Write, TellWritten, FillKeys>;
 
 // ---- Reports ----------------------------------------------------------------
 
-struct Seen {
-  static constexpr std::string_view kVerb = "seen";
-  bool master = false;
-  uint64_t epoch = 0;
-  bool linked = false;
-  bool syncing = false;
-  uint64_t last_index = 0;
-  uint64_t commit_index = 0;
-  uint64_t persisted_index = 0;
-  uint64_t checkpoint_index = 0;
-  uint64_t full_syncs = 0;
-  uint64_t rewinds = 0;
-  uint64_t dropped_writes = 0;
-  uint64_t keys = 0;
-  // How long the last full sync or rewind took, from the master's answer to the Hello.
+struct MemberState : process::NodeState {
+  // How long the last full sync or rewind took, from the master's answer to the
+  // Hello.
   int64_t synced_ns = 0;
-  static constexpr auto Fields() {
-    using S = Seen;
-    return std::tuple(&S::master, &S::epoch, &S::linked, &S::syncing,
-                      &S::last_index, &S::commit_index, &S::persisted_index,
-                      &S::checkpoint_index, &S::full_syncs, &S::rewinds,
-                      &S::dropped_writes, &S::keys, &S::synced_ns);
+  auto Fields() {
+    return std::tuple_cat(NodeState::Fields(), std::tie(synced_ns));
   }
-  // Whether it is a replica that follows its master.
-  bool follows() const { return !master && linked && !syncing; }
 };
 
 struct Age {
@@ -102,9 +110,7 @@ struct Age {
   double p99_ns = 0;
   double max_ns = 0;
   uint64_t samples = 0;
-  static constexpr auto Fields() {
-    return std::tuple(&Age::p50_ns, &Age::p99_ns, &Age::max_ns, &Age::samples);
-  }
+  auto Fields() { return std::tie(p50_ns, p99_ns, max_ns, samples); }
 };
 
 struct Written {
@@ -118,19 +124,15 @@ struct Written {
   // (Options::on_dropped_writes), and those that were handed back.
   uint64_t missing = 0;
   uint64_t handed_back = 0;
-  static constexpr auto Fields() {
-    using W = Written;
-    return std::tuple(&W::accepted, &W::refused, &W::last_before_ns,
-                      &W::accepted_after, &W::missing, &W::handed_back);
+  auto Fields() {
+    return std::tie(accepted, refused, last_before_ns, accepted_after, missing,
+                    handed_back);
   }
 };
 
 struct Filled {
   static constexpr std::string_view kVerb = "filled";
-  static constexpr auto Fields() { return std::tuple<>(); }
 };
-
-using Report = std::variant<Seen, Age, Written, Filled>;
 
 }  // namespace vigil::bench::member
 

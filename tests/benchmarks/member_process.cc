@@ -1,16 +1,16 @@
 #include "tests/benchmarks/member_process.h"
 
 #include <chrono>
+#include <cstdlib>
 #include <filesystem>
 #include <fstream>
 #include <iostream>
 #include <thread>
-#include <utility>
 
+#include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
-#include "tests/support/process/line_codec.h"
-#include "tests/support/process/event_loop.h"
 #include "tests/benchmarks/harness/must.h"
+#include "tests/support/process/line_codec.h"
 
 namespace vigil::bench {
 namespace {
@@ -25,49 +25,31 @@ std::string MemberProgram() {
 }  // namespace
 
 MemberProcess::MemberProcess(const member::MemberOptions& options,
-                             std::string log)
-    : options_(options), log_(std::move(log)) {
+                             const std::string& dir)
+    : options_(options), log_(dir + "/" + options.name() + ".log") {
   Restart();
 }
 
 void MemberProcess::Restart() {
-  lines_ = {};
-  child_ = Must(
-      demo::Child::Spawn(MemberProgram(), member::ToArguments(options_), log_));
+  child_ = Must(process::Child::Spawn(MemberProgram(),
+                                      {process::Encode(options_)}, log_));
 }
 
 void MemberProcess::Kill() { child_ = nullptr; }
 
-void MemberProcess::Send(const member::Command& command) {
-  Must(child_->Write(demo::line_codec::Encode(command)));
+member::MemberState MemberProcess::GetState() {
+  Send(member::GetState{});
+  return Answer<member::MemberState>();
 }
 
-member::Report MemberProcess::NextReport(absl::Duration timeout) {
-  const absl::Time deadline = absl::Now() + timeout;
-  for (;;) {
-    if (const auto line = lines_.Next())
-      return Must(demo::line_codec::Decode<member::Report>(*line));
-    const absl::Duration left = deadline - absl::Now();
-    if (left <= absl::ZeroDuration()) Fail("does not answer");
-    bool readable = false;
-    demo::PollOnce({{child_->output_fd(), [&] { readable = true; }}}, left);
-    if (readable && !child_->Read(lines_)) Fail(child_->Reap());
-  }
-}
-
-member::Seen MemberProcess::Look() {
-  Send(member::Look{});
-  return Answer<member::Seen>();
-}
-
-member::Seen MemberProcess::Await(
+member::MemberState MemberProcess::Await(
     const std::string& what,
-    const std::function<bool(const member::Seen&)>& done,
+    const std::function<bool(const member::MemberState&)>& done,
     absl::Duration timeout) {
   const absl::Time deadline = absl::Now() + timeout;
   for (;;) {
-    const member::Seen seen = Look();
-    if (done(seen)) return seen;
+    const member::MemberState state = GetState();
+    if (done(state)) return state;
     if (absl::Now() > deadline) Fail("no " + what);
     std::this_thread::sleep_for(std::chrono::milliseconds(2));
   }
@@ -75,8 +57,8 @@ member::Seen MemberProcess::Await(
 
 void MemberProcess::Fail(const std::string& why) {
   std::cerr << std::ifstream(log_).rdbuf();
-  Must(
-      absl::InternalError(absl::StrCat("member '", options_.node, "': ", why)));
+  Must(absl::InternalError(
+      absl::StrCat("member '", options_.name(), "': ", why)));
   std::abort();  // not reached
 }
 

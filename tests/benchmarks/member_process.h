@@ -10,20 +10,21 @@
 #include <functional>
 #include <memory>
 #include <string>
-#include <variant>
+#include <utility>
 
+#include "absl/time/clock.h"
 #include "absl/time/time.h"
-#include "tests/support/process/child.h"
-#include "tests/support/process/line_buffer.h"
+#include "tests/benchmarks/harness/must.h"
 #include "tests/benchmarks/member_message.h"
-#include "tests/benchmarks/member_options.h"
+#include "tests/support/process/child.h"
+#include "tests/support/process/line_codec.h"
 
 namespace vigil::bench {
 
 class MemberProcess {
  public:
-  // Starts the process, which logs to the file `log`.
-  MemberProcess(const member::MemberOptions& options, std::string log);
+  // Starts the process, whose log goes to the folder `dir`.
+  MemberProcess(const member::MemberOptions& options, const std::string& dir);
 
   // Starts the process again. REQUIRES: Kill() was called.
   void Restart();
@@ -31,33 +32,34 @@ class MemberProcess {
   void Kill();
   bool runs() const { return child_ != nullptr; }
 
-  void Send(const member::Command& command);
+  template <typename Command>
+  void Send(Command command) {
+    Must(child_->Send(std::move(command)));
+  }
 
   // Returns the answer to the last command.
   template <typename Report>
-  Report Answer(absl::Duration timeout = absl::Seconds(60)) {
-    const member::Report report = NextReport(timeout);
-    const auto* wanted = std::get_if<Report>(&report);
-    if (wanted == nullptr) Fail("another answer was expected");
-    return *wanted;
+  Report Answer() {
+    const auto line = child_->AwaitLine(absl::Now() + absl::Seconds(60));
+    if (!line) Fail("has ended, or does not answer");
+    return Must(process::Decode<Report>(*line));
   }
 
-  member::Seen Look();
-  // Sends Look every two milliseconds until `done` returns true. `what` names
-  // the condition in the error message.
-  member::Seen Await(const std::string& what,
-                     const std::function<bool(const member::Seen&)>& done,
-                     absl::Duration timeout = absl::Seconds(60));
+  member::MemberState GetState();
+  // Sends GetState every two milliseconds until `done` returns true. `what`
+  // names the condition in the error message.
+  member::MemberState Await(
+      const std::string& what,
+      const std::function<bool(const member::MemberState&)>& done,
+      absl::Duration timeout = absl::Seconds(60));
   const member::MemberOptions& options() const { return options_; }
 
  private:
-  member::Report NextReport(absl::Duration timeout);
   [[noreturn]] void Fail(const std::string& why);
 
   const member::MemberOptions options_;
   const std::string log_;
-  std::unique_ptr<demo::Child> child_;
-  demo::LineBuffer lines_;
+  std::unique_ptr<process::Child> child_;
 };
 
 }  // namespace vigil::bench

@@ -1,6 +1,7 @@
 #include "tests/benchmarks/member_writer.h"
 
 #include <chrono>
+#include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "tests/benchmarks/harness/stopwatch.h"
@@ -8,16 +9,16 @@
 
 namespace vigil::bench::member {
 
-void MemberWriter::Start(int pause_us) {
-  thread_ = std::thread([this, pause_us] { Run(pause_us); });
+void MemberWriter::Start(Node& node, int pause_us) {
+  thread_ = std::thread([this, &node, pause_us] { Run(node, pause_us); });
 }
 
-void MemberWriter::Run(int pause_us) {
+void MemberWriter::Run(Node& node, int pause_us) {
   const Values values;
   for (uint64_t i = 0; !stopped_; ++i) {
     std::string key = absl::StrCat("written ", i);
     const bool accepted =
-        node_.Set(key, values[i], {.timeout = absl::ZeroDuration()}).ok();
+        node.Set(key, values[i], {.timeout = absl::ZeroDuration()}).ok();
     if (accepted) {
       accepted_.push_back({std::move(key), MonoNs()});
     } else {
@@ -38,7 +39,7 @@ void MemberWriter::OnDropped(const DroppedWrites& dropped) {
     handed_back_.insert(write.key);
 }
 
-Written MemberWriter::Account(int64_t after_ns) {
+Written MemberWriter::Account(const Node& node, int64_t after_ns) {
   Stop();
   Written written{.accepted = accepted_.size(), .refused = refused_};
   std::lock_guard lock(mu_);
@@ -50,7 +51,7 @@ Written MemberWriter::Account(int64_t after_ns) {
     }
     if (handed_back_.count(write.key) > 0) {
       ++written.handed_back;
-    } else if (!node_.Get(write.key).ok()) {
+    } else if (!node.Get(write.key).ok()) {
       ++written.missing;
     }
   }

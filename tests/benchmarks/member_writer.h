@@ -3,17 +3,17 @@
 // node accepted.
 //
 // Thread-safety: one thread; OnDropped() may be called from any thread.
-// Lifetime: the node must outlive it.
+// Lifetime: the node must outlive the writing.
 #ifndef VIGIL_TESTS_BENCHMARKS_MEMBER_WRITER_H_
 #define VIGIL_TESTS_BENCHMARKS_MEMBER_WRITER_H_
 
 #include <atomic>
 #include <cstdint>
+#include <cstdlib>
 #include <mutex>
 #include <set>
 #include <string>
 #include <thread>
-#include <utility>
 #include <vector>
 
 #include "tests/benchmarks/member_message.h"
@@ -23,13 +23,12 @@ namespace vigil::bench::member {
 
 class MemberWriter {
  public:
-  explicit MemberWriter(Node& node) : node_(node) {}
   ~MemberWriter() { Stop(); }
 
-  void Start(int pause_us);
+  void Start(Node& node, int pause_us);
   // Stops writing, and counts what became of the writes. REQUIRES: the node
   // holds all data of its group.
-  Written Account(int64_t after_ns);
+  Written Account(const Node& node, int64_t after_ns);
 
   void OnDropped(const DroppedWrites& dropped);
 
@@ -39,10 +38,9 @@ class MemberWriter {
     int64_t at_ns;
   };
 
-  void Run(int pause_us);
+  void Run(Node& node, int pause_us);
   void Stop();
 
-  Node& node_;
   std::vector<Accepted> accepted_;  // used by thread_ until it has ended
   uint64_t refused_ = 0;
   std::mutex mu_;  // guards handed_back_

@@ -3,27 +3,28 @@
 #include <iostream>
 #include <string_view>
 
-#include "absl/strings/str_cat.h"
-#include "tests/support/process/free_port.h"
+#include "absl/time/time.h"
 #include "tests/benchmarks/harness/must.h"
 #include "tests/benchmarks/ours.h"
 
 namespace vigil::bench {
 
+std::vector<member::MemberOptions> GroupOptions(const process::Network& network,
+                                                const std::string& dir) {
+  std::vector<member::MemberOptions> all;
+  for (int i = 0; i < network.size(); ++i) {
+    member::MemberOptions& member = all.emplace_back();
+    member.index = i;
+    member.addresses = network.addresses();
+    if (!dir.empty()) member.data_dir = dir + "/" + member.name();
+    member.priority = i == 0 ? 1 : 1000;
+  }
+  return all;
+}
+
 std::vector<member::MemberOptions> GroupOptions(int members,
                                                 const std::string& dir) {
-  const std::vector<int> ports = Must(demo::FreePorts(members));
-  std::string list;
-  std::vector<member::MemberOptions> all(static_cast<size_t>(members));
-  for (size_t i = 0; i < all.size(); ++i) {
-    all[i].node = std::string(1, static_cast<char>('a' + i));
-    if (!dir.empty()) all[i].data_dir = absl::StrCat(dir, "/", all[i].node);
-    all[i].priority = i == 0 ? 1 : 1000;
-    absl::StrAppend(&list, i == 0 ? "" : ",", all[i].node,
-                    "=127.0.0.1:", ports[i]);
-  }
-  for (member::MemberOptions& each : all) each.members = list;
-  return all;
+  return GroupOptions(*Must(process::MakeLoopback(members)), dir);
 }
 
 Replicated::Replicated(int replicas, const std::string& parent, bool on_disk,
@@ -36,18 +37,17 @@ Replicated::Replicated(int replicas, const std::string& parent, bool on_disk,
   }
   // Start the processes first, while this process still has only one thread.
   for (size_t i = 1; i < all.size(); ++i) {
-    replicas_.push_back(std::make_unique<MemberProcess>(
-        all[i], absl::StrCat(dir_.path(), "/", all[i].node, ".log")));
+    replicas_.push_back(std::make_unique<MemberProcess>(all[i], dir_.path()));
   }
   Options options = member::ToOptions(all[0]);
   options.logger = [](LogSeverity severity, std::string_view line) {
     if (severity == LogSeverity::kWarning) std::cerr << line << std::endl;
   };
   master_ = OpenMaster(options);
-  AwaitLevel();
+  AwaitInSync();
 }
 
-void Replicated::AwaitLevel() {
+void Replicated::AwaitInSync() {
   if (replicas_.empty()) return;
   const auto marked = master_->Set("level", "");
   Must(marked.status());

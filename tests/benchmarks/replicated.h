@@ -12,16 +12,18 @@
 #include <string>
 #include <vector>
 
-#include "tests/benchmarks/member_options.h"
 #include "tests/benchmarks/member_process.h"
+#include "tests/support/process/network.h"
 #include "tests/support/temp_dir.h"
 #include "vigil/vigil.h"
 
 namespace vigil::bench {
 
-// Options for the members of a group: names, addresses on free ports, and
-// directories below `dir` unless that is empty. The first member is to become
-// the first master.
+// Options for a member at each address of `network`, with directories below
+// `dir` unless that is empty. The first member is to become the first master.
+std::vector<member::MemberOptions> GroupOptions(const process::Network& network,
+                                                const std::string& dir);
+// The same on free ports of the loopback device.
 std::vector<member::MemberOptions> GroupOptions(int members,
                                                 const std::string& dir);
 
@@ -39,7 +41,7 @@ class Replicated {
   MemberProcess& replica(size_t i) { return *replicas_[i]; }
   size_t replicas() const { return replicas_.size(); }
   // Waits until every replica holds all of the master's log.
-  void AwaitLevel();
+  void AwaitInSync();
 
  private:
   const TempDir dir_;

@@ -7,10 +7,10 @@
 #include <sys/socket.h>
 
 #include <chrono>
+#include <cstdint>
 #include <cstdlib>
 #include <filesystem>
 #include <fstream>
-#include <future>
 #include <memory>
 #include <random>
 #include <string>
@@ -19,25 +19,25 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "tests/support/process/child.h"
-#include "tests/support/process/free_port.h"
-#include "tests/support/process/line_buffer.h"
-#include "examples/three_node_demo/node_process_options.h"
-#include "tests/support/process/unique_fd.h"
+#include "absl/time/clock.h"
+#include "absl/time/time.h"
 #include "tests/cluster/live_node.h"
+#include "tests/cluster/program_run.h"
+#include "tests/support/process/free_port.h"
+#include "tests/support/process/unique_fd.h"
 #include "tests/support/temp_dir.h"
 
 namespace vigil::test {
 namespace {
 
 namespace fs = std::filesystem;
-using demo::UniqueFd;
+using process::UniqueFd;
 using testing::HasSubstr;
 
 class BadInput : public testing::Test {
  protected:
   void SetUp() override {
-    auto ports = demo::FreePorts(3);
+    auto ports = process::FreePorts(3);
     ASSERT_TRUE(ports.ok()) << ports.status();
     ports_ = *std::move(ports);
   }
@@ -94,24 +94,10 @@ TEST_F(BadInput, DirectoryInUseIsRefusedInThisProcess) {
 TEST_F(BadInput, DirectoryInUseIsRefusedInAnotherProcess) {
   LiveNode node(Single());
   ASSERT_TRUE(node.status().ok()) << node.status();
-  const demo::NodeProcessOptions options{
-      .node = "a",
-      .members = absl::StrCat("a=127.0.0.1:", ports_[1]),
-      .data_dir = Single().data_dir};
-  auto child = demo::Child::Spawn(VIGIL_DEMO_BINARY, demo::ToArguments(options),
-                                  folder_ + "/stderr");
-  ASSERT_TRUE(child.ok()) << child.status();
-  demo::LineBuffer lines;
-  std::string said;
-  pollfd output{(*child)->output_fd(), POLLIN, 0};
-  for (bool open = true; open && poll(&output, 1, 20'000) > 0;) {
-    open = (*child)->Read(lines);
-    while (const auto line = lines.Next()) said += std::string(*line) + "\n";
-  }
-  (*child)->Reap();
-  EXPECT_EQ((*child)->exit_status(), EXIT_FAILURE);
-  EXPECT_THAT(said, HasSubstr("failed\tFAILED_PRECONDITION"));
-  EXPECT_THAT(said, HasSubstr(options.data_dir));
+  ProgramRun other(VIGIL_LONE_WRITER, {folder_, "0", absl::StrCat(ports_[1])});
+  EXPECT_EQ(other.AwaitEnd(absl::Seconds(20)), EXIT_FAILURE);
+  EXPECT_THAT(other.Output(), HasSubstr("FAILED_PRECONDITION"));
+  EXPECT_THAT(other.Output(), HasSubstr(Single().data_dir));
 }
 
 TEST_F(BadInput, DirectoryBelowAFileIsRefused) {

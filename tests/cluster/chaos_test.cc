@@ -1,17 +1,16 @@
-// A short chaos run with a fixed seed (chaos/main.cc), and the ways to end one.
+// Short chaos runs with fixed seeds (chaos/main.cc), and the ways to end one.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include <chrono>
 #include <filesystem>
 #include <fstream>
 #include <iostream>
 #include <sstream>
 #include <string>
-#include <thread>
 #include <vector>
 
 #include "absl/strings/str_join.h"
+#include "absl/time/time.h"
 #include "tests/cluster/program_run.h"
 
 namespace vigil::test {
@@ -39,8 +38,9 @@ void ExpectAllKept(ChaosRun& run) {
 }
 
 void ExpectAllKeptUnder(const std::vector<std::string>& faults, int seed,
-                        int dropped_min = 0) {
-  ChaosRun run({"--seconds=20", "--seed=" + std::to_string(seed),
+                        int seconds, int dropped_min = 0) {
+  ChaosRun run({"--seconds=" + std::to_string(seconds),
+                "--seed=" + std::to_string(seed),
                 "--faults=" + absl::StrJoin(faults, ",")});
   ExpectAllKept(run);
   if (run.Field("network") != "\"namespaces\"") return;
@@ -49,16 +49,21 @@ void ExpectAllKeptUnder(const std::vector<std::string>& faults, int seed,
     EXPECT_THAT(run.LastLine(), ::testing::HasSubstr("\"" + fault + "\":"));
 }
 
+TEST(Chaos, OneFaultOfProcessNetworkAndDiskLosesNothing) {
+  ExpectAllKeptUnder({"kill", "isolate", "full_disk"}, /*seed=*/1,
+                     /*seconds=*/6);
+}
+
 TEST(Chaos, NothingIsLostAndWhatIsDroppedIsReported) {
   ExpectAllKeptUnder({"kill", "kill_two", "kill_all", "restart", "pause",
                       "isolate", "unplug", "reset", "slow_link", "full_disk"},
-                     /*seed=*/1, /*dropped_min=*/1);
+                     /*seed=*/1, /*seconds=*/20, /*dropped_min=*/1);
 }
 
 TEST(Chaos, CutsInOneDirectionAndKillsDuringASyncLoseNothing) {
   ExpectAllKeptUnder({"cut_one_way", "cut_between_two", "loss",
                       "kill_in_full_sync", "kill_in_rewind"},
-                     /*seed=*/5);
+                     /*seed=*/5, /*seconds=*/20);
 }
 
 TEST(Chaos, WithoutNamespacesProcessesAreKilledAllTheSame) {
@@ -70,12 +75,6 @@ TEST(Chaos, WithoutNamespacesProcessesAreKilledAllTheSame) {
 
 // ---- ways to end ------------------------------------------------------------
 
-void AwaitNodes(const ChaosRun& run, size_t count) {
-  for (int i = 0; i < 400 && run.Nodes().size() != count; ++i)
-    std::this_thread::sleep_for(std::chrono::milliseconds(50));
-  EXPECT_EQ(run.Nodes().size(), count) << run.Output();
-}
-
 std::string Mounts() {
   std::ostringstream text;
   text << std::ifstream("/proc/mounts").rdbuf();
@@ -84,21 +83,21 @@ std::string Mounts() {
 
 TEST(ChaosEnd, InterruptedLeavesNothingBehind) {
   ChaosRun run({"--seed=3"});
-  AwaitNodes(run, 3);
+  EXPECT_TRUE(run.AwaitNodes(3)) << run.Output();
   run.process().Terminate();
   EXPECT_EQ(run.AwaitEnd(absl::Seconds(20)), 130) << run.Output();
-  AwaitNodes(run, 0);
+  EXPECT_TRUE(run.AwaitNodes(0)) << run.Output();
   EXPECT_TRUE(std::filesystem::is_empty(run.folder() + "/tmp"));
 }
 
 TEST(ChaosEnd, KilledItTakesItsNodesAndDisksAlong) {
   ChaosRun run({"--seed=4"});
-  AwaitNodes(run, 3);
+  EXPECT_TRUE(run.AwaitNodes(3)) << run.Output();
   EXPECT_EQ(Mounts().find(run.folder()), std::string::npos)
       << "nobody else sees its disks";
   run.process().Kill();
   EXPECT_EQ(run.AwaitEnd(absl::Seconds(20)), -1);
-  AwaitNodes(run, 0);
+  EXPECT_TRUE(run.AwaitNodes(0)) << run.Output();
 }
 
 TEST(ChaosEnd, WrongOptionsAreNamed) {

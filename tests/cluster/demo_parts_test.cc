@@ -3,22 +3,20 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <cstdint>
 #include <fstream>
 #include <string>
 #include <vector>
 
-#include "examples/three_node_demo/comparison.h"
-#include "examples/three_node_demo/escape.h"
-#include "tests/support/process/flags.h"
+#include "examples/three_node_demo/cluster.h"
 #include "examples/three_node_demo/gap_meter.h"
-#include "examples/three_node_demo/latency.h"
+#include "examples/three_node_demo/input.h"
 #include "examples/three_node_demo/ledger.h"
-#include "tests/support/process/line_buffer.h"
-#include "examples/three_node_demo/member.h"
 #include "examples/three_node_demo/message.h"
 #include "examples/three_node_demo/outcome.h"
-#include "examples/three_node_demo/input.h"
 #include "examples/three_node_demo/screen.h"
+#include "examples/three_node_demo/workload.h"
+#include "tests/support/process/line_codec.h"
 
 namespace vigil::demo {
 namespace {
@@ -26,75 +24,6 @@ namespace {
 using testing::ElementsAre;
 using testing::HasSubstr;
 using testing::IsEmpty;
-
-std::string Bytes(std::initializer_list<int> values) {
-  std::string out;
-  for (const int v : values) out += static_cast<char>(v);
-  return out;
-}
-
-// ---- messages ---------------------------------------------------------------
-
-TEST(Message, AnyBytesComeBack) {
-  std::string every;
-  for (int i = 0; i < 256; ++i) every += static_cast<char>(i);
-  const std::string line = Encode(Report(WriteTried{every, "\\t"}));
-  EXPECT_EQ(line.find('\n'), line.size() - 1);
-  const auto decoded = DecodeReport(line.substr(0, line.size() - 1));
-  ASSERT_TRUE(decoded.ok()) << decoded.status();
-  EXPECT_EQ(std::get<WriteTried>(*decoded).key, every);
-  EXPECT_EQ(std::get<WriteTried>(*decoded).value, "\\t");
-}
-
-TEST(Message, AllFieldsOfAStatusComeBack) {
-  const StatusReport sent{.master = true,
-                          .epoch = 3,
-                          .master_name = "b",
-                          .last_index = UINT64_MAX,
-                          .lag = 4,
-                          .linked = true,
-                          .keys = 5,
-                          .health = "disk\tfull",
-                          .reads = 6,
-                          .writes = 7,
-                          .get_ns_median = 8};
-  std::string line = Encode(Report(sent));
-  line.pop_back();
-  const auto decoded = DecodeReport(line);
-  ASSERT_TRUE(decoded.ok()) << decoded.status();
-  EXPECT_EQ(Encode(*decoded), line + "\n");
-  EXPECT_EQ(std::get<StatusReport>(*decoded).last_index, UINT64_MAX);
-  EXPECT_EQ(std::get<StatusReport>(*decoded).health, "disk\tfull");
-}
-
-TEST(Message, WhatIsNoneIsRefusedAndShown) {
-  for (const std::string line :
-       {"", "unheard of", "acked", "acked\tx\tkey", "acked\t1\tk\textra",
-        "role\t2\t0\t\t", "tried\tk\tbad\\escape",
-        "acked\t99999999999999999999\tk"}) {
-    const auto decoded = DecodeReport(line);
-    EXPECT_FALSE(decoded.ok()) << line;
-    EXPECT_THAT(decoded.status().ToString(), HasSubstr("\"" + line + "\""));
-  }
-}
-
-TEST(Message, CommandsComeBack) {
-  const auto decoded = DecodeCommand("dump\t/tmp/a b");
-  ASSERT_TRUE(decoded.ok());
-  EXPECT_EQ(std::get<Dump>(*decoded).path, "/tmp/a b");
-  EXPECT_EQ(Encode(Command(Quit{})), "quit\n");
-}
-
-TEST(LineBuffer, GivesWholeLinesOnly) {
-  LineBuffer lines;
-  lines.Append("one\ntw");
-  EXPECT_EQ(lines.Next(), "one");
-  EXPECT_EQ(lines.Next(), std::nullopt);
-  lines.Append("o\n\nunfinished");
-  EXPECT_EQ(lines.Next(), "two");
-  EXPECT_EQ(lines.Next(), "");
-  EXPECT_EQ(lines.Next(), std::nullopt);
-}
 
 // ---- input ------------------------------------------------------------------
 
@@ -194,9 +123,8 @@ TEST(Ledger, KeyThatNobodyWroteIsUnexpected) {
 }
 
 TEST(Ledger, BytesAreComparedUnescaped) {
-  const std::string value = Bytes({0, 9, 10, 92, 255});
-  std::string line = "k\t7\t0\t";
-  AppendEscaped(line, value);
+  const std::string value = {'\0', '\t', '\n', '\\', '\xff'};
+  const std::string line = "k\t7\t0\t" + process::Escape(value);
   Ledger ledger;
   ledger.Tried("k", value);
   ledger.Acknowledged("k");
@@ -348,53 +276,19 @@ TEST(Screen, OneLineANode) {
 TEST(Member, RatesAreOfTheLastSecond) {
   constexpr int64_t kSecond = 1'000'000'000;
   Member member;
-  member.name = "a";
-  member.Apply(StatusReport{.reads = 100, .writes = 10}, 5 * kSecond);
-  member.Apply(StatusReport{.reads = 1100, .writes = 30}, 7 * kSecond);
-  EXPECT_EQ(member.seen.reads_per_second, 500u);
-  EXPECT_EQ(member.seen.writes_per_second, 10u);
+  member.OnCounters({.reads = 100, .writes = 10}, 5 * kSecond);
+  member.OnCounters({.reads = 1100, .writes = 30}, 7 * kSecond);
+  EXPECT_EQ(member.reads_per_second, 500u);
+  EXPECT_EQ(member.writes_per_second, 10u);
 }
 
 TEST(Member, CaughtUpIsRememberedWithItsEpoch) {
   Member member;
-  member.Apply(StatusReport{.epoch = 4, .linked = true}, 0);
-  member.Apply(StatusReport{.epoch = 4, .lag = 3, .linked = true}, 0);
-  EXPECT_EQ(member.seen.caught_up_epoch, 4u);
-  member.Apply(StatusReport{.epoch = 5, .linked = true, .syncing = true}, 0);
-  EXPECT_EQ(member.seen.caught_up_epoch, 4u);
-}
-
-// ---- command line -----------------------------------------------------------
-
-TEST(Flags, BothFormsAreUnderstood) {
-  int number = 1;
-  std::string text;
-  bool on = false;
-  FlagSet flags;
-  flags.Add("number", &number, 0, 9, "");
-  flags.Add("text", &text, "TEXT", "");
-  flags.Add("on", &on, "");
-  ASSERT_TRUE(flags.Parse({"--number", "5", "--text=a=b", "--on"}).ok());
-  EXPECT_EQ(number, 5);
-  EXPECT_EQ(text, "a=b");
-  EXPECT_TRUE(on);
-}
-
-TEST(Flags, ErrorsNameOptionValueAndRange) {
-  int number = 1;
-  bool on = false;
-  FlagSet flags;
-  flags.Add("number", &number, 0, 9, "");
-  flags.Add("on", &on, "");
-  const auto error = [&](std::vector<std::string> arguments) {
-    return flags.Parse(arguments).ToString();
-  };
-  EXPECT_THAT(error({"--number=10"}),
-              HasSubstr("--number: \"10\" is not a number from 0 to 9"));
-  EXPECT_THAT(error({"--number"}), HasSubstr("--number needs a value"));
-  EXPECT_THAT(error({"--on=yes"}), HasSubstr("--on: \"yes\" is not wanted"));
-  EXPECT_THAT(error({"--what"}), HasSubstr("--what: no such option"));
-  EXPECT_EQ(number, 1);
+  member.OnState({.epoch = 4, .linked = true});
+  member.OnState({.epoch = 4, .lag = 3, .linked = true});
+  EXPECT_EQ(member.caught_up_epoch, 4u);
+  member.OnState({.epoch = 5, .linked = true, .syncing = true});
+  EXPECT_EQ(member.caught_up_epoch, 4u);
 }
 
 }  // namespace

@@ -7,16 +7,17 @@
 #include <iostream>
 #include <memory>
 #include <string>
-#include <thread>
+#include <utility>
 #include <vector>
 
+#include "absl/time/time.h"
 #include "tests/cluster/program_run.h"
 
 namespace vigil::test {
 namespace {
 
 // Many times the duration of a run on a busy machine.
-constexpr absl::Duration kRunTimeout = absl::Minutes(2);
+constexpr absl::Duration kDemoTimeout = absl::Minutes(2);
 
 class DemoRun : public ProgramRun {
  public:
@@ -31,7 +32,7 @@ class Demo : public testing::Test {
   void Run(std::vector<std::string> arguments) {
     arguments.insert(arguments.end(), {"--plain", "--round-time=1s"});
     run_ = std::make_unique<DemoRun>(arguments);
-    const int exit_status = run_->AwaitEnd(kRunTimeout);
+    const int exit_status = run_->AwaitEnd(kDemoTimeout);
     std::cout << run_->LastLine() << "\n";  // the figures
     EXPECT_EQ(exit_status, 0);
     EXPECT_EQ(run_->Field("lost"), "0");
@@ -94,13 +95,6 @@ TEST_F(Demo, LoadsKeysAndValuesOfAFile) {
 
 // ---- ways to end ------------------------------------------------------------
 
-void AwaitNoNodes(const DemoRun& run) {
-  for (int i = 0; i < 200 && !run.Nodes().empty(); ++i) {
-    std::this_thread::sleep_for(std::chrono::milliseconds(50));
-  }
-  EXPECT_TRUE(run.Nodes().empty());
-}
-
 TEST(DemoEnd, InterruptedLeavesNothingBehind) {
   DemoRun run({"--plain", "--seed=18", "--rounds=100"});
   ASSERT_TRUE(run.AwaitLine("round 1 of 100", absl::Seconds(60)))
@@ -108,7 +102,7 @@ TEST(DemoEnd, InterruptedLeavesNothingBehind) {
   EXPECT_EQ(run.Nodes().size(), 3u);
   run.process().Terminate();
   EXPECT_EQ(run.AwaitEnd(absl::Seconds(20)), 130) << run.Output();
-  AwaitNoNodes(run);
+  EXPECT_TRUE(run.AwaitNodes(0));
   EXPECT_TRUE(std::filesystem::is_empty(run.folder() + "/tmp"));
 }
 
@@ -118,7 +112,7 @@ TEST(DemoEnd, KilledSupervisorTakesItsNodesAlong) {
       << run.Output();
   run.process().Kill();
   EXPECT_EQ(run.AwaitEnd(absl::Seconds(20)), -1);
-  AwaitNoNodes(run);
+  EXPECT_TRUE(run.AwaitNodes(0));
 }
 
 TEST(DemoEnd, WrongOptionIsNamedWithItsValueAndRange) {

@@ -1,13 +1,9 @@
 // Tests of a master that writes while it is alone, is killed with SIGKILL, and
 // returns. It hands back exactly the writes that survived on its disk and are
 // not in the group's log.
-#include <fcntl.h>
 #include <gtest/gtest.h>
-#include <signal.h>
-#include <sys/wait.h>
-#include <unistd.h>
 
-#include <filesystem>
+#include <cstdint>
 #include <map>
 #include <memory>
 #include <mutex>
@@ -15,8 +11,9 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "tests/support/process/free_port.h"
 #include "tests/cluster/live_group.h"
+#include "tests/support/process/child.h"
+#include "tests/support/process/free_port.h"
 #include "tests/support/temp_dir.h"
 
 namespace vigil::test {
@@ -27,56 +24,28 @@ class LoneWriter {
  public:
   LoneWriter(const std::string& folder, size_t index,
              const std::vector<int>& ports) {
-    std::vector<std::string> words = {VIGIL_LONE_WRITER, folder,
-                                      absl::StrCat(index)};
+    std::vector<std::string> words = {folder, absl::StrCat(index)};
     for (const int port : ports) words.push_back(absl::StrCat(port));
-    std::vector<char*> arguments;
-    for (std::string& word : words) arguments.push_back(word.data());
-    arguments.push_back(nullptr);
-    int ends[2] = {-1, -1};
-    EXPECT_EQ(pipe(ends), 0);
-    pid_ = fork();
-    if (pid_ == 0) {
-      dup2(ends[1], STDOUT_FILENO);
-      close(ends[0]);
-      close(ends[1]);
-      execv(VIGIL_LONE_WRITER, arguments.data());
-      _exit(127);
-    }
-    close(ends[1]);
-    from_ = ends[0];
-    EXPECT_EQ(fcntl(from_, F_SETFL, O_NONBLOCK), 0);
-  }
-  ~LoneWriter() {
-    Kill();
-    close(from_);
+    process_ = process::Child::Spawn(VIGIL_LONE_WRITER, words).value();
   }
 
   void Kill() {
-    if (pid_ <= 0) return;
-    kill(pid_, SIGKILL);
-    waitpid(pid_, nullptr, 0);
-    pid_ = 0;
+    process_->Kill();
+    process_->Reap();
   }
 
   // The index of each write that was printed before this call, by its number.
   const std::map<int, uint64_t>& written() {
-    char bytes[4096];
-    for (ssize_t n; (n = read(from_, bytes, sizeof bytes)) > 0;) {
-      rest_.append(bytes, static_cast<size_t>(n));
-      for (size_t end; (end = rest_.find('\n')) != std::string::npos;
-           rest_.erase(0, end + 1)) {
-        const size_t blank = rest_.find(' ');
-        written_[std::stoi(rest_)] = std::stoull(rest_.substr(blank));
-      }
+    process_->Read();  // takes all that a pipe holds
+    while (const auto line = process_->NextLine()) {
+      const std::string text(*line);
+      written_[std::stoi(text)] = std::stoull(text.substr(text.find(' ')));
     }
     return written_;
   }
 
  private:
-  pid_t pid_ = 0;
-  int from_ = -1;
-  std::string rest_;  // a line that is not complete yet
+  std::unique_ptr<process::Child> process_;
   std::map<int, uint64_t> written_;
 };
 
@@ -92,7 +61,7 @@ uint64_t LoadedUpTo(const std::string& log) {
 TEST(NodeKilled, AMasterThatWroteAloneHandsBackWhatItsDiskKept) {
   const TempDir temp;
   const std::string& folder = temp.path();
-  const auto ports = demo::FreePorts(3);
+  const auto ports = process::FreePorts(3);
   ASSERT_TRUE(ports.ok());
   LoneWriter writer(folder, 0, *ports);
   std::vector<std::unique_ptr<LiveNode>> nodes(3);
@@ -124,7 +93,7 @@ TEST(NodeKilled, AMasterThatWroteAloneHandsBackWhatItsDiskKept) {
   ASSERT_TRUE(master.Set("after", "value").ok());
 
   std::mutex mu;
-  std::map<std::string, std::string> told;
+  std::map<std::string, std::string> handed_back;
   bool ended = false;
   open(0, [&](Options& o) {
     o.on_dropped_writes = [&](const DroppedWrites& dropped) {
@@ -132,9 +101,10 @@ TEST(NodeKilled, AMasterThatWroteAloneHandsBackWhatItsDiskKept) {
       EXPECT_EQ(dropped.unread_records, 0u);
       for (const DroppedWrite& w : dropped.writes) {
         EXPECT_TRUE(
-            told.emplace(w.key, absl::StrCat(w.position.index, " ", w.value))
+            handed_back
+                .emplace(w.key, absl::StrCat(w.position.index, " ", w.value))
                 .second)
-            << w.key << " is told twice";
+            << w.key << " is handed back twice";
       }
       ended = !dropped.more;
     };
@@ -155,10 +125,11 @@ TEST(NodeKilled, AMasterThatWroteAloneHandsBackWhatItsDiskKept) {
     const std::lock_guard lock(mu);
     // The process may have been killed after its last write, but before it
     // printed the line for it.
-    if (told.size() == expected.size() + 1) {
-      told.erase(absl::StrCat("w", writer.written().rbegin()->first + 1));
+    if (handed_back.size() == expected.size() + 1) {
+      handed_back.erase(
+          absl::StrCat("w", writer.written().rbegin()->first + 1));
     }
-    EXPECT_EQ(told, expected);
+    EXPECT_EQ(handed_back, expected);
     EXPECT_GE(expected.size(), 400u)
         << "of 500: the last hundred may not be on disk yet";
   }

@@ -11,7 +11,7 @@
 namespace vigil::test {
 
 LiveGroup::LiveGroup(int members, const Change& change) {
-  const auto ports = demo::FreePorts(members);
+  const auto ports = process::FreePorts(members);
   EXPECT_TRUE(ports.ok()) << ports.status();
   for (size_t i = 0; i < static_cast<size_t>(members); ++i) {
     options_.push_back(OptionsOf(*ports, i, folder_.path()));

@@ -1,18 +1,19 @@
-// The program that node_killed_test kills: a node that writes without end once
+// The program that killed_master_test kills: a node that writes without end once
 // it is master. It prints a line "number index" for each write. Every hundredth
 // waits for the disk, which then has all before it, too.
 //
 //   lone_writer <folder> <index of the node> <port>...
-#include <unistd.h>
 
 #include <chrono>
 #include <cstdlib>
-#include <string>
+#include <iostream>
 #include <thread>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "absl/time/time.h"
 #include "tests/cluster/live_node.h"
+#include "tests/support/process/parent.h"
 #include "vigil/vigil.h"
 
 int main(int argc, char** argv) {
@@ -23,16 +24,18 @@ int main(int argc, char** argv) {
       ports, static_cast<size_t>(std::atoi(argv[2])), argv[1]);
   options.priority = 1;  // makes it the first master
   vigil::test::LiveNode node(options);
-  if (!node.status().ok() || !node.AwaitRole(vigil::NodeRole::kMaster))
+  if (!node.status().ok()) {
+    std::cerr << node.status() << "\n";
     return 1;
+  }
+  if (!node.AwaitRole(vigil::NodeRole::kMaster)) return 1;
   for (int i = 0;; ++i) {
     const auto set = node->Set(
         absl::StrCat("w", i), absl::StrCat("value", i),
         {.ack = i % 100 == 0 ? vigil::Ack::kDisk : vigil::Ack::kMemory,
          .timeout = absl::Seconds(60)});
     if (!set.ok()) return 1;
-    const std::string line = absl::StrCat(i, " ", set->receipt.index, "\n");
-    if (write(STDOUT_FILENO, line.data(), line.size()) < 0) return 1;
+    vigil::process::SendLine(absl::StrCat(i, " ", set->receipt.index, "\n"));
     std::this_thread::sleep_for(std::chrono::microseconds(300));
   }
 }

@@ -1,15 +1,18 @@
 #include "tests/cluster/program_run.h"
 
 #include <gtest/gtest.h>
-#include <poll.h>
 
 #include <cmath>
 #include <cstdlib>
 #include <filesystem>
 #include <fstream>
 #include <sstream>
+#include <system_error>
+#include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "absl/time/clock.h"
+#include "tests/cluster/live_group.h"
 
 namespace vigil::test {
 namespace fs = std::filesystem;
@@ -30,7 +33,7 @@ ProgramRun::ProgramRun(const std::string& program,
   std::vector<std::string> command{"TMPDIR=" + folder() + "/tmp", program};
   command.insert(command.end(), arguments.begin(), arguments.end());
   auto process =
-      demo::Child::Spawn("/usr/bin/env", command, folder() + "/stderr");
+      process::Child::Spawn("/usr/bin/env", command, folder() + "/stderr");
   EXPECT_TRUE(process.ok()) << process.status();
   process_ = *std::move(process);
 }
@@ -42,32 +45,23 @@ ProgramRun::~ProgramRun() {
   AwaitEnd(absl::Seconds(20));
 }
 
-bool ProgramRun::ReadMore(absl::Time deadline) {
-  const absl::Duration left = deadline - absl::Now();
-  if (left <= absl::ZeroDuration()) return false;
-  pollfd output{process_->output_fd(), POLLIN, 0};
-  poll(&output, 1, static_cast<int>(absl::ToInt64Milliseconds(left)) + 1);
-  const bool open = output.revents == 0 || process_->Read(buffer_);
-  while (const auto line = buffer_.Next()) lines_.emplace_back(*line);
-  return open;
+bool ProgramRun::ReadLine(absl::Time deadline) {
+  const auto line = process_->AwaitLine(deadline);
+  if (line) lines_.emplace_back(*line);
+  return line.has_value();
 }
 
 bool ProgramRun::AwaitLine(const std::string& text, absl::Duration timeout) {
   const absl::Time deadline = absl::Now() + timeout;
-  size_t next = 0;
-  bool open = true;
-  while (open || next < lines_.size()) {
-    for (; next < lines_.size(); ++next) {
-      if (lines_[next].find(text) != std::string::npos) return true;
-    }
-    open = ReadMore(deadline);
+  for (size_t i = 0; i < lines_.size() || ReadLine(deadline); ++i) {
+    if (lines_[i].find(text) != std::string::npos) return true;
   }
   return false;
 }
 
 int ProgramRun::AwaitEnd(absl::Duration timeout) {
   const absl::Time deadline = absl::Now() + timeout;
-  while (ReadMore(deadline)) {
+  while (ReadLine(deadline)) {
   }
   if (absl::Now() >= deadline) process_->Kill();
   process_->Reap();
@@ -112,6 +106,10 @@ std::vector<int> ProgramRun::Nodes() const {
     }
   }
   return pids;
+}
+
+bool ProgramRun::AwaitNodes(size_t count) const {
+  return Eventually([&] { return Nodes().size() == count; });
 }
 
 }  // namespace vigil::test

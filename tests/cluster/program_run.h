@@ -8,7 +8,6 @@
 
 #include "absl/time/time.h"
 #include "tests/support/process/child.h"
-#include "tests/support/process/line_buffer.h"
 #include "tests/support/temp_dir.h"
 
 namespace vigil::test {
@@ -29,7 +28,7 @@ class ProgramRun {
   // Returns the exit status, or -1 if the program did not exit by itself.
   int AwaitEnd(absl::Duration timeout);
 
-  demo::Child& process() { return *process_; }
+  process::Child& process() { return *process_; }
   const std::string& folder() const { return folder_.path(); }
 
   // All output, stderr last, for the message of a failed test.
@@ -44,13 +43,14 @@ class ProgramRun {
   // The pids of the nodes: processes whose command line contains this run's
   // folder.
   std::vector<int> Nodes() const;
+  // Returns false if their number does not become `count` soon.
+  bool AwaitNodes(size_t count) const;
 
  private:
-  bool ReadMore(absl::Time deadline);
+  bool ReadLine(absl::Time deadline);
 
   const TempDir folder_;
-  std::unique_ptr<demo::Child> process_;
-  demo::LineBuffer buffer_;
+  std::unique_ptr<process::Child> process_;
   std::vector<std::string> lines_;
 };
 

@@ -3,13 +3,32 @@
 #define VIGIL_TESTS_BENCHMARKS_HARNESS_MEASUREMENT_H_
 
 #include <functional>
+#include <string>
 #include <vector>
 
 #include "tests/benchmarks/harness/report.h"
 #include "tests/benchmarks/harness/row.h"
-#include "tests/benchmarks/settings.h"
 
 namespace vigil::bench {
+
+// The command-line options that all measurements share.
+struct Settings {
+  // Uses fewer keys, rounds and seconds, to check that everything runs. The
+  // numbers are not comparable to those of a full run.
+  bool quick = false;
+
+  // Measures only the rows whose name contains this.
+  std::string row;
+
+  // The parent of the data directories. It must be on a real disk: in a tmpfs a
+  // sync costs nothing.
+  std::string dir = "/var/tmp";
+
+  template <typename T>
+  T Choose(T full, T short_form) const {
+    return quick ? short_form : full;
+  }
+};
 
 struct Measurement {
   std::vector<RowSpec> rows;

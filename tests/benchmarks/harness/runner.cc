@@ -1,52 +1,17 @@
 #include "tests/benchmarks/harness/runner.h"
 
 #include <iostream>
-#include <optional>
 #include <string>
-#include <string_view>
 #include <utility>
 
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
 #include "tests/benchmarks/harness/isolated.h"
 #include "tests/benchmarks/harness/table.h"
+#include "tests/support/process/flags.h"
 
 namespace vigil::bench {
 namespace {
-
-constexpr std::string_view kUsage =
-    "options:\n"
-    "  --row NAME  only rows whose name contains NAME\n"
-    "  --quick     fewer keys, rounds and seconds: to see that it runs\n"
-    "  --strict    exit with 1 if a target is missed\n"
-    "  --dir DIR   where data goes; not a tmpfs (default /var/tmp)\n"
-    "  --list      print the names of the rows\n";
-
-struct CommandLine {
-  Settings settings;
-  bool strict = false;
-  bool list = false;
-};
-
-std::optional<CommandLine> Parse(int argc, char** argv) {
-  CommandLine line;
-  for (int i = 1; i < argc; ++i) {
-    const std::string_view word = argv[i];
-    const bool has_value = i + 1 < argc;
-    if (word == "--quick") {
-      line.settings.quick = true;
-    } else if (word == "--strict") {
-      line.strict = true;
-    } else if (word == "--list") {
-      line.list = true;
-    } else if (word == "--row" && has_value) {
-      line.settings.row = argv[++i];
-    } else if (word == "--dir" && has_value) {
-      line.settings.dir = argv[++i];
-    } else {
-      return std::nullopt;
-    }
-  }
-  return line;
-}
 
 class Run {
  public:
@@ -103,30 +68,44 @@ class Run {
 }  // namespace
 
 int RunSuite(int argc, char** argv,
-             const std::vector<Measurement>& measurements) {
-  const std::optional<CommandLine> line = Parse(argc, argv);
-  if (!line) {
-    std::cerr << kUsage;
+             const std::vector<std::vector<Measurement> (*)()>& suite) {
+  Settings settings;
+  bool strict = false;
+  bool list = false;
+  process::FlagSet flags;
+  flags.Add("row", &settings.row, "NAME",
+            "Only rows whose name contains NAME.");
+  flags.Add("quick", &settings.quick,
+            "Fewer keys, rounds and seconds: to see that it runs.");
+  flags.Add("strict", &strict, "Exit with 1 if a target is missed.");
+  flags.Add("dir", &settings.dir, "DIR", "Where data goes; not a tmpfs.");
+  flags.Add("list", &list, "Print the names of the rows.");
+  if (!flags.Parse({argv + 1, argv + argc}).ok()) {
+    std::cerr << "options:\n" << flags.Help();
     return 2;
   }
-  Run run(line->settings);
+  std::vector<Measurement> measurements;
+  for (const auto& group : suite) {
+    for (Measurement& m : group()) measurements.push_back(std::move(m));
+  }
+  Run run(settings);
   bool any = false;
   for (const Measurement& m : measurements) {
     bool wanted = false;
     for (const RowSpec& spec : m.rows) {
       if (!run.Wanted(spec.name)) continue;
       wanted = true;
-      if (line->list) std::cout << spec.name << "\n";
+      if (list) std::cout << spec.name << "\n";
     }
     any = any || wanted;
-    if (wanted && !line->list) run.Measure(m);
+    if (wanted && !list) run.Measure(m);
   }
   if (!any) {
-    std::cerr << "no row contains " << line->settings.row << "; see --list\n";
+    std::cerr << "no row contains " << settings.row << "; see --list\n";
     return 2;
   }
-  if (!line->list) std::cout << "\n" << Table(run.rows()) << std::flush;
-  return run.ExitStatus(line->strict);
+  if (!list) std::cout << "\n" << Table(run.rows()) << std::flush;
+  return run.ExitStatus(strict);
 }
 
 }  // namespace vigil::bench

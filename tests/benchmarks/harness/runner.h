@@ -14,7 +14,7 @@ namespace vigil::bench {
 // failed, or if a target was missed with --strict; 2 for a bad command line.
 // REQUIRES: this process has one thread.
 int RunSuite(int argc, char** argv,
-             const std::vector<Measurement>& measurements);
+             const std::vector<std::vector<Measurement> (*)()>& suite);
 
 }  // namespace vigil::bench
 

@@ -6,6 +6,8 @@
 
 #include <cstdint>
 
+#include "tests/support/process/mono_ns.h"
+
 namespace vigil::bench {
 
 inline int64_t ReadClockNs(clockid_t clock) {
@@ -14,7 +16,7 @@ inline int64_t ReadClockNs(clockid_t clock) {
   return t.tv_sec * 1'000'000'000 + t.tv_nsec;
 }
 
-inline int64_t MonoNs() { return ReadClockNs(CLOCK_MONOTONIC); }
+using process::MonoNs;
 
 // The CPU time of this thread, which other processes do not affect.
 inline int64_t ThreadCpuNs() { return ReadClockNs(CLOCK_THREAD_CPUTIME_ID); }

@@ -1,18 +1,16 @@
 #include "tests/benchmarks/peers/grpc_echo.h"
 
 #include <grpcpp/grpcpp.h>
-#include <signal.h>
-#include <sys/prctl.h>
-#include <sys/wait.h>
-#include <unistd.h>
 
-#include <cerrno>
 #include <string>
 #include <utility>
 
+#include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
 #include "proto/replication.grpc.pb.h"
 #include "tests/benchmarks/harness/must.h"
+#include "tests/support/process/child.h"
+#include "tests/support/process/parent.h"
 
 namespace vigil::bench {
 namespace {
@@ -32,9 +30,8 @@ class Service final : public v1::Replication::Service {
   }
 };
 
-[[noreturn]] void Serve(int output, pid_t parent) {
-  prctl(PR_SET_PDEATHSIG, SIGKILL);
-  if (getppid() != parent) _exit(1);
+// Prints its port.
+void Serve() {
   Service service;
   int port = 0;
   grpc::ServerBuilder builder;
@@ -42,16 +39,15 @@ class Service final : public v1::Replication::Service {
                            &port);
   builder.RegisterService(&service);
   const std::unique_ptr<grpc::Server> server = builder.BuildAndStart();
-  if (server == nullptr || write(output, &port, sizeof(port)) != sizeof(port))
-    _exit(1);
+  if (server == nullptr) return;
+  process::SendLine(absl::StrCat(port, "\n"));
   server->Wait();
-  _exit(0);
 }
 
 }  // namespace
 
 struct GrpcEcho::Impl {
-  pid_t server = 0;
+  std::unique_ptr<process::Child> server;
   grpc::ClientContext context;
   std::unique_ptr<v1::Replication::Stub> stub;
   std::unique_ptr<grpc::ClientReaderWriter<v1::FromReplica, v1::FromMaster>>
@@ -59,27 +55,17 @@ struct GrpcEcho::Impl {
 };
 
 GrpcEcho::GrpcEcho() : impl_(std::make_unique<Impl>()) {
-  int fds[2];
-  if (pipe(fds) != 0) Must(absl::InternalError("pipe"));
-  const pid_t parent = getpid();
-  impl_->server = fork();
-  if (impl_->server == 0) Serve(fds[1], parent);
-  close(fds[1]);
-  int port = 0;
-  if (impl_->server < 0 || read(fds[0], &port, sizeof(port)) != sizeof(port))
-    Must(absl::InternalError("no gRPC server"));
-  close(fds[0]);
+  impl_->server = Must(process::Child::Fork([] { Serve(); }));
+  const auto port = impl_->server->AwaitLine();
+  if (!port) Must(absl::InternalError("no gRPC server"));
   impl_->stub = v1::Replication::NewStub(grpc::CreateChannel(
-      absl::StrCat("127.0.0.1:", port), grpc::InsecureChannelCredentials()));
+      "127.0.0.1:" + std::string(*port), grpc::InsecureChannelCredentials()));
   impl_->stream = impl_->stub->Sync(&impl_->context);
 }
 
 GrpcEcho::~GrpcEcho() {
   impl_->context.TryCancel();
   impl_->stream->Finish();
-  kill(impl_->server, SIGKILL);
-  while (waitpid(impl_->server, nullptr, 0) < 0 && errno == EINTR) {
-  }
 }
 
 void GrpcEcho::RoundTrip(size_t bytes) {

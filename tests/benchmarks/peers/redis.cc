@@ -1,15 +1,8 @@
 #include "tests/benchmarks/peers/redis.h"
 
-#include <fcntl.h>
 #include <hiredis/hiredis.h>
-#include <signal.h>
-#include <sys/prctl.h>
-#include <sys/wait.h>
-#include <unistd.h>
 
-#include <cerrno>
 #include <chrono>
-#include <cstring>
 #include <thread>
 #include <utility>
 
@@ -17,6 +10,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 #include "tests/benchmarks/harness/must.h"
+#include "tests/support/process/child.h"
 
 namespace vigil::bench {
 namespace {
@@ -35,47 +29,13 @@ absl::string_view Abseil(std::string_view text) {
   return {text.data(), text.size()};
 }
 
-// Runs between fork and exec. It must not take a lock or allocate, because
-// other threads may have held locks during the fork.
-[[noreturn]] void Become(char* const* argv, int log, pid_t parent) {
-  prctl(PR_SET_PDEATHSIG, SIGKILL);
-  if (getppid() != parent) _exit(127);
-  dup2(log, STDOUT_FILENO);
-  dup2(log, STDERR_FILENO);
-  execvp(argv[0], argv);
-  _exit(127);
-}
-
-absl::StatusOr<pid_t> Spawn(const std::vector<std::string>& words,
-                            const std::string& log_file) {
-  std::vector<char*> argv;
-  for (const std::string& word : words) {
-    argv.push_back(const_cast<char*>(word.c_str()));
-  }
-  argv.push_back(nullptr);
-  const int log =
-      open(log_file.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0644);
-  if (log < 0) {
-    return absl::InternalError(
-        absl::StrCat(log_file, ": ", std::strerror(errno)));
-  }
-  const pid_t parent = getpid();
-  const pid_t pid = fork();
-  if (pid == 0) Become(argv.data(), log, parent);
-  close(log);
-  if (pid < 0) {
-    return absl::InternalError(absl::StrCat("fork: ", std::strerror(errno)));
-  }
-  return pid;
-}
-
 // Waits until the server listens, or has exited.
-absl::StatusOr<Context> Connect(const std::string& socket, pid_t& server) {
+absl::StatusOr<Context> Connect(const std::string& socket,
+                                process::Child& server) {
   for (int tries = 0; tries < 1000; ++tries) {
     Context context(redisConnectUnix(socket.c_str()));
     if (context != nullptr && context->err == 0) return context;
-    if (waitpid(server, nullptr, WNOHANG) == server) {
-      server = 0;
+    if (!server.Read()) {
       return absl::UnavailableError(
           "redis-server does not run (apt: redis-server)");
     }
@@ -87,14 +47,12 @@ absl::StatusOr<Context> Connect(const std::string& socket, pid_t& server) {
 }  // namespace
 
 struct Redis::Impl {
-  pid_t server = 0;  // 0: exited, or never started
+  std::unique_ptr<process::Child> server;
   Context context;
 
   ~Impl() {
-    if (server == 0) return;
-    kill(server, SIGTERM);
-    while (waitpid(server, nullptr, 0) < 0 && errno == EINTR) {
-    }
+    server->Terminate();
+    server->Reap();
   }
 
   Reply Read() const {
@@ -116,16 +74,16 @@ Redis::~Redis() = default;
 absl::StatusOr<std::unique_ptr<Redis>> Redis::Start(
     const std::string& dir, const std::vector<std::string>& configuration) {
   const std::string socket = dir + "/redis.sock";
-  std::vector<std::string> words = {
-      "redis-server", "--port",      "0", "--unixsocket",
-      socket,         "--save",      "",  "--appendonly",
-      "no",           "--daemonize", "no"};
+  const std::string log = dir + "/redis.log";
+  std::vector<std::string> words = {"--port",      "0",  "--unixsocket", socket,
+                                    "--save",      "",   "--appendonly", "no",
+                                    "--daemonize", "no", "--logfile",    log};
   words.insert(words.end(), configuration.begin(), configuration.end());
-  auto impl = std::make_unique<Impl>();
-  absl::StatusOr<pid_t> server = Spawn(words, dir + "/redis.log");
+  auto server = process::Child::Spawn("redis-server", words, log);
   if (!server.ok()) return server.status();
-  impl->server = *server;
-  absl::StatusOr<Context> context = Connect(socket, impl->server);
+  auto impl = std::make_unique<Impl>();
+  impl->server = *std::move(server);
+  absl::StatusOr<Context> context = Connect(socket, *impl->server);
   if (!context.ok()) return context.status();
   impl->context = *std::move(context);
   return std::unique_ptr<Redis>(new Redis(std::move(impl)));

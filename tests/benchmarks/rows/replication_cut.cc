@@ -2,19 +2,22 @@
 // from its group and returns: how long the master accepts writes, and what
 // becomes of them.
 #include <chrono>
+#include <cstdint>
 #include <memory>
 #include <string>
 #include <thread>
 #include <vector>
 
-#include "absl/strings/str_cat.h"
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
 #include "absl/strings/str_format.h"
-#include "tests/benchmarks/member_process.h"
+#include "absl/time/time.h"
 #include "tests/benchmarks/harness/must.h"
+#include "tests/benchmarks/harness/stopwatch.h"
+#include "tests/benchmarks/member_process.h"
 #include "tests/benchmarks/replicated.h"
 #include "tests/benchmarks/rows/replication_rows.h"
-#include "tests/benchmarks/harness/stopwatch.h"
-#include "tests/cluster/chaos/namespaces.h"
+#include "tests/support/process/network.h"
 #include "tests/support/process/sandbox.h"
 #include "tests/support/temp_dir.h"
 
@@ -29,14 +32,14 @@ constexpr int kMembers = 3;
 // same time.
 constexpr absl::Duration kIsolation = absl::Milliseconds(500);
 
-void Pass(double seconds) {
+void SleepSeconds(double seconds) {
   std::this_thread::sleep_for(std::chrono::duration<double>(seconds));
 }
 
-absl::StatusOr<std::unique_ptr<chaos::Network>> MakeNetwork(
+absl::StatusOr<std::unique_ptr<process::Network>> MakeNetwork(
     const std::string& folder) {
-  if (absl::Status s = chaos::EnterSandbox(); !s.ok()) return s;
-  return chaos::Namespaces::Make(kMembers, folder);
+  if (absl::Status s = process::EnterSandbox(); !s.ok()) return s;
+  return process::MakeNamespaces(kMembers, folder);
 }
 
 void MeasureCut(const Settings& settings, Report& report) {
@@ -48,46 +51,35 @@ void MeasureCut(const Settings& settings, Report& report) {
     return;
   }
 
-  std::vector<member::MemberOptions> options =
-      GroupOptions(kMembers, dir.path());
-  std::string list;
-  for (int i = 0; i < kMembers; ++i) {
-    absl::StrAppend(&list, i == 0 ? "" : ",",
-                    options[static_cast<size_t>(i)].node, "=",
-                    (*network)->AddressOf(i));
-  }
   std::vector<std::unique_ptr<MemberProcess>> members;
-  for (int i = 0; i < kMembers; ++i) {
-    member::MemberOptions& own = options[static_cast<size_t>(i)];
-    own.members = list;
+  for (member::MemberOptions& own : GroupOptions(**network, dir.path())) {
     own.refuses_when_isolated = true;
     // After its return the old master must refuse writes, not forward them.
-    own.keeps_writes = true;
-    Must((*network)->In(i, [&] {
-      members.push_back(std::make_unique<MemberProcess>(
-          own, absl::StrCat(dir.path(), "/", own.node, ".log")));
+    own.forwards_writes = false;
+    Must((*network)->RunIn(own.index, [&] {
+      members.push_back(std::make_unique<MemberProcess>(own, dir.path()));
       return absl::OkStatus();
     }));
   }
   MemberProcess& cut = *members[0];  // the one with the best priority
-  cut.Await("master", [](const member::Seen& s) { return s.master; });
+  cut.Await("master", [](const member::MemberState& s) { return s.master; });
   for (size_t i = 1; i < members.size(); ++i) {
     members[i]->Await("replica",
-                      [](const member::Seen& s) { return s.follows(); });
+                      [](const member::MemberState& s) { return s.follows(); });
   }
 
   cut.Send(member::Write{.pause_us = 1000});
-  Pass(2);
+  SleepSeconds(2);
   const int64_t cut_at = MonoNs();
   Must((*network)->Unplug(0));
-  Pass(settings.Choose(10, 4));
+  SleepSeconds(settings.Choose(10, 4));
   const int64_t healed_at = MonoNs();
   Must((*network)->Heal());
-  cut.Await("return", [](const member::Seen& s) { return s.follows(); });
+  cut.Await("return", [](const member::MemberState& s) { return s.follows(); });
   // The client still writes. The dropped writes are reported once the group has
   // newer records.
-  Pass(settings.Choose(5, 2));
-  cut.Send(member::TellWritten{.after_ns = healed_at});
+  SleepSeconds(settings.Choose(5, 2));
+  cut.Send(member::GetWritten{.after_ns = healed_at});
   const auto written = cut.Answer<member::Written>();
 
   const double ms = static_cast<double>(written.last_before_ns - cut_at) / 1e6;

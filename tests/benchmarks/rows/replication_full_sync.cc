@@ -12,17 +12,17 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
-#include "tests/support/process/free_port.h"
 #include "tests/benchmarks/harness/alternating.h"
 #include "tests/benchmarks/harness/isolated.h"
 #include "tests/benchmarks/harness/must.h"
 #include "tests/benchmarks/harness/own_time.h"
-#include "tests/benchmarks/peers/redis.h"
-#include "tests/benchmarks/replicated.h"
-#include "tests/benchmarks/rows/replication_rows.h"
 #include "tests/benchmarks/harness/resident_memory.h"
 #include "tests/benchmarks/harness/stopwatch.h"
 #include "tests/benchmarks/harness/workload.h"
+#include "tests/benchmarks/peers/redis.h"
+#include "tests/benchmarks/replicated.h"
+#include "tests/benchmarks/rows/replication_rows.h"
+#include "tests/support/process/free_port.h"
 #include "tests/support/temp_dir.h"
 
 namespace vigil::bench {
@@ -101,14 +101,16 @@ class SyncedGroup {
     std::thread worker([&] {
       while (!synced) work();
     });
-    const member::Seen seen = replica().Await(
+    const member::MemberState state = replica().Await(
         "full sync",
-        [](const member::Seen& s) { return s.full_syncs > 0 && s.follows(); },
+        [](const member::MemberState& s) {
+          return s.full_syncs > 0 && s.follows();
+        },
         absl::Seconds(300));
     seconds = watch.seconds();
     synced = true;
     worker.join();
-    if (seen.keys < keys_) Must(absl::InternalError("the replica lacks keys"));
+    if (state.keys < keys_) Must(absl::InternalError("the replica lacks keys"));
     return seconds;
   }
 
@@ -124,7 +126,7 @@ class SyncedRedis {
   static absl::StatusOr<std::unique_ptr<SyncedRedis>> Start(
       const std::string& parent, uint64_t keys) {
     std::unique_ptr<SyncedRedis> made(new SyncedRedis(parent));
-    const std::vector<int> ports = Must(demo::FreePorts(2));
+    const std::vector<int> ports = Must(process::FreePorts(2));
     made->port_ = ports[0];
     for (size_t i = 0; i < 2; ++i) {
       auto redis = Redis::Start(

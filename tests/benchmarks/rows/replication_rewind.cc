@@ -1,17 +1,20 @@
 // Rows about a master that returns with writes that its group does not have:
 // how long it takes to follow the group again.
+#include <cstdint>
 #include <memory>
 #include <string>
 #include <vector>
 
-#include "absl/strings/str_cat.h"
+#include "absl/status/status.h"
 #include "absl/strings/str_format.h"
+#include "absl/time/clock.h"
+#include "absl/time/time.h"
 #include "tests/benchmarks/harness/alternating.h"
-#include "tests/benchmarks/member_process.h"
 #include "tests/benchmarks/harness/must.h"
+#include "tests/benchmarks/harness/workload.h"
+#include "tests/benchmarks/member_process.h"
 #include "tests/benchmarks/replicated.h"
 #include "tests/benchmarks/rows/replication_rows.h"
-#include "tests/benchmarks/harness/workload.h"
 #include "tests/support/temp_dir.h"
 
 namespace vigil::bench {
@@ -29,20 +32,20 @@ size_t AwaitMaster(Members& members) {
   while (absl::Now() < deadline) {
     for (size_t i = 0; i < members.size(); ++i) {
       if (!members[i]->runs()) continue;
-      const member::Seen seen = members[i]->Look();
-      if (seen.master && seen.commit_index >= seen.last_index) return i;
+      const member::MemberState state = members[i]->GetState();
+      if (state.master && state.commit_index >= state.last_index) return i;
     }
   }
   Must(absl::DeadlineExceededError("no master"));
   return 0;
 }
 
-void AwaitLevel(Members& members, size_t master) {
-  const member::Seen goal = members[master]->Look();
+void AwaitInSync(Members& members, size_t master) {
+  const member::MemberState goal = members[master]->GetState();
   for (size_t i = 0; i < members.size(); ++i) {
     if (i == master) continue;
-    members[i]->Await("level replica", [&](const member::Seen& seen) {
-      return seen.follows() && seen.last_index >= goal.last_index;
+    members[i]->Await("replica in sync", [&](const member::MemberState& state) {
+      return state.follows() && state.last_index >= goal.last_index;
     });
   }
 }
@@ -56,14 +59,14 @@ void Fill(MemberProcess& member, uint64_t first, uint64_t count) {
 // data before and after it.
 double Rewind(Members& members, uint64_t round) {
   const size_t old = AwaitMaster(members);
-  AwaitLevel(members, old);
+  AwaitInSync(members, old);
   for (size_t i = 0; i < members.size(); ++i) {
     if (i != old) members[i]->Kill();
   }
   Fill(*members[old], round * kDropped, kDropped);
-  const uint64_t last = members[old]->Look().last_index;
-  members[old]->Await("end of writing", [&](const member::Seen& seen) {
-    return seen.persisted_index >= last;
+  const uint64_t last = members[old]->GetState().last_index;
+  members[old]->Await("end of writing", [&](const member::MemberState& state) {
+    return state.persisted_index >= last;
   });
   members[old]->Kill();
   for (size_t i = 0; i < members.size(); ++i) {
@@ -71,15 +74,16 @@ double Rewind(Members& members, uint64_t round) {
   }
   const size_t master = AwaitMaster(members);
   members[old]->Restart();
-  const member::Seen seen = members[old]->Await(
-      "rewind",
-      [](const member::Seen& s) { return s.rewinds > 0 && s.follows(); });
-  members[old]->Await("dropped writes", [](const member::Seen& s) {
+  const member::MemberState state =
+      members[old]->Await("rewind", [](const member::MemberState& s) {
+        return s.rewinds > 0 && s.follows();
+      });
+  members[old]->Await("dropped writes", [](const member::MemberState& s) {
     return s.dropped_writes == kDropped;
   });
-  if (seen.full_syncs > 0) Must(absl::InternalError("a full sync"));
-  AwaitLevel(members, master);
-  return static_cast<double>(seen.synced_ns) / 1e6;
+  if (state.full_syncs > 0) Must(absl::InternalError("a full sync"));
+  AwaitInSync(members, master);
+  return static_cast<double>(state.synced_ns) / 1e6;
 }
 
 void MeasureRewind(const Settings& settings, Report& report) {
@@ -87,8 +91,7 @@ void MeasureRewind(const Settings& settings, Report& report) {
   const TempDir dir(settings.dir);
   Members members;
   for (const member::MemberOptions& options : GroupOptions(3, dir.path())) {
-    members.push_back(std::make_unique<MemberProcess>(
-        options, absl::StrCat(dir.path(), "/", options.node, ".log")));
+    members.push_back(std::make_unique<MemberProcess>(options, dir.path()));
   }
   Fill(*members[AwaitMaster(members)], 0, keys);
   std::vector<double> ms;

@@ -11,16 +11,16 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
-#include "tests/support/process/free_port.h"
 #include "tests/benchmarks/harness/alternating.h"
 #include "tests/benchmarks/harness/isolated.h"
 #include "tests/benchmarks/harness/must.h"
-#include "tests/benchmarks/peers/redis.h"
-#include "tests/benchmarks/replicated.h"
-#include "tests/benchmarks/rows/replication_rows.h"
 #include "tests/benchmarks/harness/stolen_time.h"
 #include "tests/benchmarks/harness/stopwatch.h"
 #include "tests/benchmarks/harness/workload.h"
+#include "tests/benchmarks/peers/redis.h"
+#include "tests/benchmarks/replicated.h"
+#include "tests/benchmarks/rows/replication_rows.h"
+#include "tests/support/process/free_port.h"
 #include "tests/support/temp_dir.h"
 
 namespace vigil::bench {
@@ -80,7 +80,7 @@ double OurRate(const Settings& settings, const Load& load, int replicas,
           for (size_t i = begin; i < end; ++i)
             Must(group.master().Set(load.keys[i], load.values[i]).status());
         },
-        [&] { group.AwaitLevel(); });
+        [&] { group.AwaitInSync(); });
   });
 }
 
@@ -93,7 +93,7 @@ struct RedisGroup {
 };
 
 absl::Status Start(RedisGroup& group, bool append_only) {
-  const std::vector<int> ports = Must(demo::FreePorts(1 + kReplicas));
+  const std::vector<int> ports = Must(process::FreePorts(1 + kReplicas));
   for (size_t i = 0; i < ports.size(); ++i) {
     group.dirs.push_back(std::make_unique<TempDir>(group.dir.path()));
     std::vector<std::string> words = {"--port",
@@ -171,7 +171,7 @@ absl::StatusOr<member::Age> AgeAt(const Settings& settings, const Load& load,
   // Set all keys first, as in the measurement of the rate.
   for (size_t i = 0; i < load.keys.size(); ++i)
     Must(group.master().Set(load.keys[i], load.values[i]).status());
-  group.AwaitLevel();
+  group.AwaitInSync();
   write_for(1);
   for (size_t i = 0; i < group.replicas(); ++i)
     group.replica(i).Send(member::WatchAge{kClock});
@@ -179,7 +179,7 @@ absl::StatusOr<member::Age> AgeAt(const Settings& settings, const Load& load,
   const double late_ms = write_for(seconds);
   member::Age worst;
   for (size_t i = 0; i < group.replicas(); ++i) {
-    group.replica(i).Send(member::TellAge{});
+    group.replica(i).Send(member::GetAge{});
     const auto age = group.replica(i).Answer<member::Age>();
     if (age.p99_ns >= worst.p99_ns) worst = age;
   }

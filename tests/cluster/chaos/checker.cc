@@ -1,7 +1,10 @@
 #include "tests/cluster/chaos/checker.h"
 
-#include <algorithm>
 #include <charconv>
+#include <optional>
+#include <set>
+#include <system_error>
+#include <tuple>
 #include <utility>
 
 #include "absl/strings/numbers.h"
@@ -23,18 +26,18 @@ std::optional<uint64_t> NumberIn(const std::string& key,
   return number;
 }
 
-std::string Place(uint64_t epoch, uint64_t index) {
+std::string PositionText(uint64_t epoch, uint64_t index) {
   return absl::StrCat("(", epoch, ", ", index, ")");
 }
 
 }  // namespace
 
-void Accounts::OnTried(const std::string& key, uint64_t number,
-                       Promise promise) {
+void Checker::OnInvoked(const std::string& key, uint64_t number,
+                        Promise promise) {
   keys_[key][number] = {.promise = promise};
 }
 
-void Accounts::OnAnswered(const std::string& key, uint64_t number,
+void Checker::OnCompleted(const std::string& key, uint64_t number,
                           Outcome outcome, uint64_t epoch, uint64_t index) {
   Write& write = keys_[key][number];
   write.outcome = outcome;
@@ -43,59 +46,60 @@ void Accounts::OnAnswered(const std::string& key, uint64_t number,
 }
 
 // The steps of one Check().
-class Accounts::Audit {
+class Checker::Audit {
  public:
-  Audit(const Accounts& accounts, const Deaths& deaths)
-      : accounts_(accounts), deaths_(deaths) {}
+  Audit(const Checker& checker, const Crashes& crashes)
+      : checker_(checker), crashes_(crashes) {}
 
-  void Read(const Present& present);
+  void Read(const StoredEntry& present);
   void Read(const Dropped& dropped);
-  void Settle(const std::string& key, const History& history);
-  Balance Take() { return std::move(balance_); }
+  void Verify(const std::string& key, const History& history);
+  Verdict Take() { return std::move(verdict_); }
 
  private:
   using Which = std::pair<std::string, uint64_t>;  // key and number
 
   void Violated(std::string what) {
-    balance_.violations.push_back(std::move(what));
+    verdict_.violations.push_back(std::move(what));
   }
-  void SettleCount(const std::string& key, const History& history);
-  void SettleMissing(const std::string& key, uint64_t number,
+  void VerifyCount(const std::string& key, const History& history);
+  void VerifyMissing(const std::string& key, uint64_t number,
                      const Write& write);
   const Write* Find(const std::string& key, uint64_t number) const;
 
-  const Accounts& accounts_;
-  const Deaths& deaths_;
-  Balance balance_;
-  absl::flat_hash_map<std::string, Present> data_;
+  const Checker& checker_;
+  const Crashes& crashes_;
+  Verdict verdict_;
+  absl::flat_hash_map<std::string, StoredEntry> data_;
   // Acknowledged writes that a file has at the position of their receipt.
   std::set<Which> reported_;
   std::set<std::tuple<int, std::string, uint64_t, uint64_t>> seen_;
 };
 
-const Accounts::Write* Accounts::Audit::Find(const std::string& key,
-                                             uint64_t number) const {
-  const auto history = accounts_.keys_.find(key);
-  if (history == accounts_.keys_.end()) return nullptr;
+const Checker::Write* Checker::Audit::Find(const std::string& key,
+                                           uint64_t number) const {
+  const auto history = checker_.keys_.find(key);
+  if (history == checker_.keys_.end()) return nullptr;
   const auto write = history->second.find(number);
   return write == history->second.end() ? nullptr : &write->second;
 }
 
-void Accounts::Audit::Read(const Present& present) {
-  if (!accounts_.keys_.contains(present.key))
+void Checker::Audit::Read(const StoredEntry& present) {
+  if (!checker_.keys_.contains(present.key))
     Violated(absl::StrCat(present.key, " is there and nobody wrote it"));
   data_[present.key] = present;
 }
 
-void Accounts::Audit::Read(const Dropped& d) {
-  const std::string what = absl::StrCat("node ", d.node, " dropped ", d.key,
-                                        " ", Place(d.epoch, d.index), ": ");
+void Checker::Audit::Read(const Dropped& d) {
+  const std::string what =
+      absl::StrCat("node ", d.node, " dropped ", d.key, " ",
+                   PositionText(d.epoch, d.index), ": ");
   if (!seen_.emplace(d.node, d.key, d.epoch, d.index).second)
     return Violated(what + "twice");
-  const auto history = accounts_.keys_.find(d.key);
-  if (history != accounts_.keys_.end() && !history->second.empty() &&
+  const auto history = checker_.keys_.find(d.key);
+  if (history != checker_.keys_.end() && !history->second.empty() &&
       history->second.begin()->second.promise == Promise::kCount) {
-    ++balance_.reported_unknown;  // a counter: see SettleCount
+    ++verdict_.reported_unknown;  // a counter: see VerifyCount
     return;
   }
   const auto number = NumberIn(d.key, d.value);
@@ -106,7 +110,7 @@ void Accounts::Audit::Read(const Dropped& d) {
     case Outcome::kRefused:
       return Violated(what + "its write was refused");
     case Outcome::kUnknown:
-      ++balance_.reported_unknown;
+      ++verdict_.reported_unknown;
       return;
     case Outcome::kAcknowledged:
       break;
@@ -116,22 +120,22 @@ void Accounts::Audit::Read(const Dropped& d) {
     if (write->promise == Promise::kQuorum)
       Violated(what + "it was acknowledged by a quorum");
   } else if (d.epoch < write->epoch) {
-    ++balance_.reported_unknown;  // a copy
+    ++verdict_.reported_unknown;  // a copy
   } else {
     Violated(absl::StrCat(what, "its receipt says ",
-                          Place(write->epoch, write->index)));
+                          PositionText(write->epoch, write->index)));
   }
 }
 
-void Accounts::Audit::Settle(const std::string& key, const History& history) {
+void Checker::Audit::Verify(const std::string& key, const History& history) {
   for (const auto& [number, write] : history) {
-    ++balance_.operations;
-    balance_.acknowledged += write.outcome == Outcome::kAcknowledged;
-    balance_.refused += write.outcome == Outcome::kRefused;
-    balance_.unknown += write.outcome == Outcome::kUnknown;
+    ++verdict_.operations;
+    verdict_.acknowledged += write.outcome == Outcome::kAcknowledged;
+    verdict_.refused += write.outcome == Outcome::kRefused;
+    verdict_.unknown += write.outcome == Outcome::kUnknown;
   }
   if (history.begin()->second.promise == Promise::kCount)
-    return SettleCount(key, history);
+    return VerifyCount(key, history);
 
   const auto present = data_.find(key);
   std::optional<uint64_t> final;
@@ -146,49 +150,49 @@ void Accounts::Audit::Settle(const std::string& key, const History& history) {
       Violated(absl::StrCat(key, " has the refused write ", *final));
     if (write->second.outcome == Outcome::kAcknowledged &&
         write->second.index != present->second.version) {
-      Violated(absl::StrCat(key, " has version ", present->second.version,
-                            ", its receipt says ",
-                            Place(write->second.epoch, write->second.index)));
+      Violated(absl::StrCat(
+          key, " has version ", present->second.version, ", its receipt says ",
+          PositionText(write->second.epoch, write->second.index)));
     }
   }
   for (const auto& [number, write] : history) {
     if (write.outcome != Outcome::kAcknowledged) continue;
     if (!final || number > *final) {
-      SettleMissing(key, number, write);
+      VerifyMissing(key, number, write);
     } else if (reported_.contains({key, number})) {
       if (number == *final) {
-        ++balance_.reported;  // but not measured
+        ++verdict_.reported;  // but not measured
         Violated(absl::StrCat(key, ": ", number,
                               " is in the data and was reported as dropped"));
       } else {
-        ++balance_.reported_unknown;
+        ++verdict_.reported_unknown;
       }
     }
   }
 }
 
-void Accounts::Audit::SettleMissing(const std::string& key, uint64_t number,
-                                    const Write& write) {
-  const std::string what =
-      absl::StrCat(key, ": ", number, " ", Place(write.epoch, write.index));
+void Checker::Audit::VerifyMissing(const std::string& key, uint64_t number,
+                                   const Write& write) {
+  const std::string what = absl::StrCat(key, ": ", number, " ",
+                                        PositionText(write.epoch, write.index));
   if (write.promise == Promise::kQuorum) {
-    ++balance_.lost;
+    ++verdict_.lost;
     return Violated(what + " was acknowledged by a quorum and is not there");
   }
   if (reported_.contains({key, number})) {
-    ++balance_.reported;
-    ++balance_.measured;
+    ++verdict_.reported;
+    ++verdict_.measured;
   } else if (write.promise == Promise::kMemory &&
-             deaths_.Explains(write.epoch, write.index)) {
-    ++balance_.gone_with_process;
+             crashes_.Explains(write.epoch, write.index)) {
+    ++verdict_.gone_with_process;
   } else {
-    ++balance_.measured;
+    ++verdict_.measured;
     Violated(what + " is not there, and nobody said so");
   }
 }
 
-void Accounts::Audit::SettleCount(const std::string& key,
-                                  const History& history) {
+void Checker::Audit::VerifyCount(const std::string& key,
+                                 const History& history) {
   uint64_t acknowledged = 0;
   uint64_t unknown = 0;
   for (const auto& [number, write] : history) {
@@ -200,19 +204,19 @@ void Accounts::Audit::SettleCount(const std::string& key,
   if (present != data_.end() && !absl::SimpleAtoi(present->second.value, &sum))
     return Violated(absl::StrCat(key, " is no number"));
   if (sum >= acknowledged && sum <= acknowledged + unknown) return;
-  if (sum < acknowledged) balance_.lost += acknowledged - sum;
+  if (sum < acknowledged) verdict_.lost += acknowledged - sum;
   Violated(absl::StrCat(key, " is ", sum, " after ", acknowledged,
                         " acknowledged increments and ", unknown,
                         " of unknown outcome"));
 }
 
-Balance Accounts::Check(const std::vector<Present>& data,
-                        const std::vector<Dropped>& dropped,
-                        const Deaths& deaths) const {
-  Audit audit(*this, deaths);
-  for (const Present& present : data) audit.Read(present);
+Verdict Checker::Check(const std::vector<StoredEntry>& data,
+                       const std::vector<Dropped>& dropped,
+                       const Crashes& crashes) const {
+  Audit audit(*this, crashes);
+  for (const StoredEntry& present : data) audit.Read(present);
   for (const Dropped& d : dropped) audit.Read(d);
-  for (const auto& [key, history] : keys_) audit.Settle(key, history);
+  for (const auto& [key, history] : keys_) audit.Verify(key, history);
   return audit.Take();
 }
 

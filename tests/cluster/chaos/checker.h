@@ -1,16 +1,16 @@
-// Accounts: records each attempted write and what its result promised. Check()
+// Checker: records each attempted write and what its result promised. Check()
 // then compares them, write by write, with the data and with the files of
 // dropped writes.
 //
 //   acknowledged  kQuorum, kCount  is in the data, or a later write of its key
 //                 kDisk            likewise, or is in a file
-//                 kMemory          likewise, or lost with a process (deaths.h)
+//                 kMemory          likewise, or lost with a process (crashes.h)
 //   unknown       may be in the data, in a file, or nowhere
 //   refused       is nowhere
 //
 // Two numbers are counted independently and must be equal: *reported*, the
 // acknowledged writes that are in a file, and *measured*, the acknowledged
-// writes that the data lack and that no death of a process explains. A dropped
+// writes that the data lack and that no crash of a process explains. A dropped
 // write whose key was written again later cannot be measured, and is counted
 // separately. A file must contain exactly what was written: key, value and
 // position in the log.
@@ -25,10 +25,7 @@
 
 #include <cstdint>
 #include <map>
-#include <optional>
-#include <set>
 #include <string>
-#include <tuple>
 #include <vector>
 
 #include "absl/container/flat_hash_map.h"
@@ -38,7 +35,7 @@
 namespace vigil::chaos {
 
 // An entry in the data of a node.
-struct Present {
+struct StoredEntry {
   std::string key;
   std::string value;
   uint64_t version = 0;
@@ -51,9 +48,11 @@ struct Dropped {
   std::string value;
   uint64_t epoch = 0;
   uint64_t index = 0;
+
+  friend auto operator<=>(const Dropped&, const Dropped&) = default;
 };
 
-struct Balance {
+struct Verdict {
   uint64_t operations = 0;  // attempted writes
   uint64_t acknowledged = 0;
   uint64_t refused = 0;
@@ -72,18 +71,18 @@ struct Balance {
   }
 };
 
-class Accounts {
+class Checker {
  public:
-  void OnTried(const std::string& key, uint64_t number, Promise promise);
+  void OnInvoked(const std::string& key, uint64_t number, Promise promise);
   // `epoch` and `index` are those of the receipt, or 0 if there is none.
-  void OnAnswered(const std::string& key, uint64_t number, Outcome outcome,
-                  uint64_t epoch, uint64_t index);
+  void OnCompleted(const std::string& key, uint64_t number, Outcome outcome,
+                   uint64_t epoch, uint64_t index);
 
   // `data` may come from any node, since all must be equal. REQUIRES: no write
   // is in flight.
-  Balance Check(const std::vector<Present>& data,
+  Verdict Check(const std::vector<StoredEntry>& data,
                 const std::vector<Dropped>& dropped,
-                const Deaths& deaths) const;
+                const Crashes& crashes) const;
 
  private:
   struct Write {

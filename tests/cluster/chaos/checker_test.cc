@@ -1,12 +1,15 @@
-// Tests of the accounts of a chaos run: which losses they accept, and that they
-// report all others.
+// Tests of the checker of a chaos run: which losses it accepts, and that it
+// reports all others.
+#include "tests/cluster/chaos/checker.h"
+
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <cstdint>
 #include <string>
+#include <utility>
 #include <vector>
 
-#include "tests/cluster/chaos/checker.h"
 #include "tests/cluster/chaos/crashes.h"
 
 namespace vigil::chaos {
@@ -18,12 +21,12 @@ using testing::HasSubstr;
 constexpr int kA = 0;  // nodes
 constexpr int kB = 1;
 
-class ChaosAccounts : public testing::Test {
+class ChaosChecker : public testing::Test {
  protected:
   void Write(const std::string& key, uint64_t number, Promise promise,
              Outcome outcome, uint64_t epoch = 0, uint64_t index = 0) {
-    accounts_.OnTried(key, number, promise);
-    accounts_.OnAnswered(key, number, outcome, epoch, index);
+    checker_.OnInvoked(key, number, promise);
+    checker_.OnCompleted(key, number, outcome, epoch, index);
   }
   void Acknowledge(const std::string& key, uint64_t number, Promise promise,
                    uint64_t epoch, uint64_t index) {
@@ -36,7 +39,7 @@ class ChaosAccounts : public testing::Test {
             uint64_t index) {
     dropped_.push_back({node, key, ValueOf(key, number), epoch, index});
   }
-  Balance Check() const { return accounts_.Check(data_, dropped_, deaths_); }
+  Verdict Check() const { return checker_.Check(data_, dropped_, crashes_); }
   void ExpectHolds() const {
     EXPECT_THAT(Check().violations, ElementsAre());
     EXPECT_TRUE(Check().holds());
@@ -46,13 +49,13 @@ class ChaosAccounts : public testing::Test {
     EXPECT_FALSE(Check().holds());
   }
 
-  Accounts accounts_;
-  Deaths deaths_;
-  std::vector<Present> data_;
+  Checker checker_;
+  Crashes crashes_;
+  std::vector<StoredEntry> data_;
   std::vector<Dropped> dropped_;
 };
 
-TEST_F(ChaosAccounts, WhatIsThereHolds) {
+TEST_F(ChaosChecker, WhatIsThereHolds) {
   Acknowledge("q", 1, Promise::kQuorum, 1, 10);
   Acknowledge("m", 1, Promise::kMemory, 1, 11);
   Have("q", 1, 10);
@@ -62,13 +65,13 @@ TEST_F(ChaosAccounts, WhatIsThereHolds) {
   EXPECT_EQ(Check().acknowledged, 2u);
 }
 
-TEST_F(ChaosAccounts, AQuorumWriteThatIsNotThereIsLost) {
+TEST_F(ChaosChecker, AQuorumWriteThatIsNotThereIsLost) {
   Acknowledge("q", 1, Promise::kQuorum, 1, 10);
   ExpectViolation("acknowledged by a quorum");
   EXPECT_EQ(Check().lost, 1u);
 }
 
-TEST_F(ChaosAccounts, AQuorumWriteThatIsOlderThanItWasIsLost) {
+TEST_F(ChaosChecker, AQuorumWriteThatIsOlderThanItWasIsLost) {
   Acknowledge("q", 1, Promise::kQuorum, 1, 10);
   Acknowledge("q", 2, Promise::kQuorum, 1, 11);
   Have("q", 1, 10);
@@ -76,14 +79,14 @@ TEST_F(ChaosAccounts, AQuorumWriteThatIsOlderThanItWasIsLost) {
   EXPECT_FALSE(Check().holds());
 }
 
-TEST_F(ChaosAccounts, ALaterWriteStandsForTheOnesBefore) {
+TEST_F(ChaosChecker, ALaterWriteStandsForTheOnesBefore) {
   Acknowledge("q", 1, Promise::kQuorum, 1, 10);
   Write("q", 2, Promise::kQuorum, Outcome::kUnknown);
   Have("q", 2, 11);
   ExpectHolds();
 }
 
-TEST_F(ChaosAccounts, AQuorumWriteInAFileIsWrongEvenIfItWasOverwritten) {
+TEST_F(ChaosChecker, AQuorumWriteInAFileIsWrongEvenIfItWasOverwritten) {
   Acknowledge("q", 1, Promise::kQuorum, 1, 10);
   Acknowledge("q", 2, Promise::kQuorum, 2, 10);
   Have("q", 2, 10);
@@ -91,7 +94,7 @@ TEST_F(ChaosAccounts, AQuorumWriteInAFileIsWrongEvenIfItWasOverwritten) {
   ExpectViolation("it was acknowledged by a quorum");
 }
 
-TEST_F(ChaosAccounts, AMemoryWriteIsThereOrReported) {
+TEST_F(ChaosChecker, AMemoryWriteIsThereOrReported) {
   Acknowledge("m", 1, Promise::kMemory, 1, 10);
   ExpectViolation("nobody said so");
   EXPECT_EQ(Check().measured, 1u);
@@ -102,7 +105,7 @@ TEST_F(ChaosAccounts, AMemoryWriteIsThereOrReported) {
   EXPECT_EQ(Check().reported, 1u);
 }
 
-TEST_F(ChaosAccounts, SeveralNodesMayHaveDroppedIt) {
+TEST_F(ChaosChecker, SeveralNodesMayHaveDroppedIt) {
   Acknowledge("m", 1, Promise::kMemory, 1, 10);
   Drop(kA, "m", 1, 1, 10);
   Drop(kB, "m", 1, 1, 10);
@@ -110,14 +113,14 @@ TEST_F(ChaosAccounts, SeveralNodesMayHaveDroppedIt) {
   EXPECT_EQ(Check().reported, 1u);
 }
 
-TEST_F(ChaosAccounts, ButNoneOfThemTwice) {
+TEST_F(ChaosChecker, ButNoneOfThemTwice) {
   Acknowledge("m", 1, Promise::kMemory, 1, 10);
   Drop(kA, "m", 1, 1, 10);
   Drop(kA, "m", 1, 1, 10);
   ExpectViolation("twice");
 }
 
-TEST_F(ChaosAccounts, WhatIsThereWasNotDropped) {
+TEST_F(ChaosChecker, WhatIsThereWasNotDropped) {
   Acknowledge("m", 1, Promise::kMemory, 1, 10);
   Have("m", 1, 10);
   Drop(kA, "m", 1, 1, 10);
@@ -126,19 +129,19 @@ TEST_F(ChaosAccounts, WhatIsThereWasNotDropped) {
   EXPECT_EQ(Check().measured, 0u);
 }
 
-TEST_F(ChaosAccounts, TheFileSaysWhatWasWritten) {
+TEST_F(ChaosChecker, TheFileSaysWhatWasWritten) {
   Acknowledge("m", 1, Promise::kMemory, 1, 10);
   dropped_.push_back({kA, "m", "something", 1, 10});
   ExpectViolation("nobody wrote something");
 }
 
-TEST_F(ChaosAccounts, AndWhere) {
+TEST_F(ChaosChecker, AndWhere) {
   Acknowledge("m", 1, Promise::kMemory, 1, 10);
   Drop(kA, "m", 1, 1, 11);
   ExpectViolation("its receipt says (1, 10)");
 }
 
-TEST_F(ChaosAccounts, ACopyOfAnOlderEpochMayBeDropped) {
+TEST_F(ChaosChecker, ACopyOfAnOlderEpochMayBeDropped) {
   Acknowledge("m", 1, Promise::kMemory, 2, 10);
   Have("m", 1, 10);
   Drop(kA, "m", 1, 1, 10);
@@ -146,7 +149,7 @@ TEST_F(ChaosAccounts, ACopyOfAnOlderEpochMayBeDropped) {
   EXPECT_EQ(Check().reported_unknown, 1u);
 }
 
-TEST_F(ChaosAccounts, ARefusedWriteIsNowhere) {
+TEST_F(ChaosChecker, ARefusedWriteIsNowhere) {
   Write("m", 1, Promise::kMemory, Outcome::kRefused);
   ExpectHolds();
   Have("m", 1, 10);
@@ -156,7 +159,7 @@ TEST_F(ChaosAccounts, ARefusedWriteIsNowhere) {
   ExpectViolation("was refused");
 }
 
-TEST_F(ChaosAccounts, AnUnknownOneMayBeAnywhere) {
+TEST_F(ChaosChecker, AnUnknownOneMayBeAnywhere) {
   Write("m", 1, Promise::kMemory, Outcome::kUnknown);
   ExpectHolds();
   Drop(kA, "m", 1, 1, 10);
@@ -166,18 +169,18 @@ TEST_F(ChaosAccounts, AnUnknownOneMayBeAnywhere) {
   ExpectHolds();
 }
 
-TEST_F(ChaosAccounts, NobodyElseWrites) {
+TEST_F(ChaosChecker, NobodyElseWrites) {
   Have("x", 1, 10);
   ExpectViolation("nobody wrote it");
 }
 
-TEST_F(ChaosAccounts, TheVersionIsThatOfTheReceipt) {
+TEST_F(ChaosChecker, TheVersionIsThatOfTheReceipt) {
   Acknowledge("q", 1, Promise::kQuorum, 1, 10);
   Have("q", 1, 12);
   ExpectViolation("has version 12");
 }
 
-TEST_F(ChaosAccounts, ACounterHasWhatWasAcknowledgedAndAtMostTheUnknown) {
+TEST_F(ChaosChecker, ACounterHasWhatWasAcknowledgedAndAtMostTheUnknown) {
   Acknowledge("c", 1, Promise::kCount, 1, 10);
   Acknowledge("c", 2, Promise::kCount, 1, 11);
   Write("c", 3, Promise::kCount, Outcome::kUnknown);
@@ -191,63 +194,63 @@ TEST_F(ChaosAccounts, ACounterHasWhatWasAcknowledgedAndAtMostTheUnknown) {
 
 // ---- what goes with a process -----------------------------------------------
 
-class ChaosDeaths : public ChaosAccounts {
+class ChaosCrashes : public ChaosChecker {
  protected:
-  ChaosDeaths() {
+  ChaosCrashes() {
     Acknowledge("m", 1, Promise::kMemory, 3, 50);
-    deaths_.OnMaster({kA, 0}, 3, 40);
+    crashes_.OnMaster({kA, 0}, 3, 40);
   }
 };
 
-TEST_F(ChaosDeaths, AKilledMasterTakesWhatItsDiskDoesNotHave) {
-  deaths_.OnDeath({kA, 0});
-  deaths_.OnLoaded({kA, 1}, 49);
+TEST_F(ChaosCrashes, AKilledMasterTakesWhatItsDiskDoesNotHave) {
+  crashes_.OnCrash({kA, 0});
+  crashes_.OnLoaded({kA, 1}, 49);
   ExpectHolds();
   EXPECT_EQ(Check().gone_with_process, 1u);
   EXPECT_EQ(Check().measured, 0u);
 }
 
-TEST_F(ChaosDeaths, ButNotWhatItHas) {
-  deaths_.OnDeath({kA, 0});
-  deaths_.OnLoaded({kA, 1}, 50);
+TEST_F(ChaosCrashes, ButNotWhatItHas) {
+  crashes_.OnCrash({kA, 0});
+  crashes_.OnLoaded({kA, 1}, 50);
   ExpectViolation("nobody said so");
 }
 
-TEST_F(ChaosDeaths, NotWhatItHadHandedOver) {
-  deaths_.OnMaster({kA, 0}, 3, 50);
-  deaths_.OnMaster({kA, 0}, 3, 50);  // still master in the next report
-  deaths_.OnDeath({kA, 0});
-  deaths_.OnLoaded({kA, 1}, 49);
+TEST_F(ChaosCrashes, NotWhatItHadHandedOver) {
+  crashes_.OnMaster({kA, 0}, 3, 50);
+  crashes_.OnMaster({kA, 0}, 3, 50);  // still master in the next report
+  crashes_.OnCrash({kA, 0});
+  crashes_.OnLoaded({kA, 1}, 49);
   ExpectViolation("nobody said so");
 }
 
-TEST_F(ChaosDeaths, NotWhatWasSynced) {
+TEST_F(ChaosCrashes, NotWhatWasSynced) {
   Acknowledge("d", 1, Promise::kDisk, 3, 50);
-  deaths_.OnDeath({kA, 0});
-  deaths_.OnLoaded({kA, 1}, 49);
+  crashes_.OnCrash({kA, 0});
+  crashes_.OnLoaded({kA, 1}, 49);
   ExpectViolation("d: 1 (3, 50) is not there");
 }
 
-TEST_F(ChaosDeaths, NotIfAnotherNodeDied) {
-  deaths_.OnDeath({kB, 0});
-  deaths_.OnLoaded({kB, 1}, 10);
+TEST_F(ChaosCrashes, NotIfAnotherNodeDied) {
+  crashes_.OnCrash({kB, 0});
+  crashes_.OnLoaded({kB, 1}, 10);
   ExpectViolation("nobody said so");
 }
 
-TEST_F(ChaosDeaths, NotIfItWasALaterProcess) {
-  deaths_.OnDeath({kA, 1});
-  deaths_.OnLoaded({kA, 1}, 60);
-  deaths_.OnLoaded({kA, 2}, 10);
+TEST_F(ChaosCrashes, NotIfItWasALaterProcess) {
+  crashes_.OnCrash({kA, 1});
+  crashes_.OnLoaded({kA, 1}, 60);
+  crashes_.OnLoaded({kA, 2}, 10);
   ExpectViolation("nobody said so");
 }
 
-TEST_F(ChaosDeaths, NotIfNobodyDied) { ExpectViolation("nobody said so"); }
+TEST_F(ChaosCrashes, NotIfNobodyDied) { ExpectViolation("nobody said so"); }
 
-TEST_F(ChaosDeaths, OneWhoDiedBeforeItSpokeIsKnownFromTheOthers) {
+TEST_F(ChaosCrashes, OneWhoDiedBeforeItSpokeIsKnownFromTheOthers) {
   Acknowledge("m", 2, Promise::kMemory, 4, 70);
-  deaths_.OnNamed(kB, 4);
-  deaths_.OnDeath({kB, 0});
-  deaths_.OnLoaded({kB, 1}, 60);
+  crashes_.OnNamed(kB, 4);
+  crashes_.OnCrash({kB, 0});
+  crashes_.OnLoaded({kB, 1}, 60);
   Drop(kA, "m", 1, 3, 50);
   ExpectHolds();
 }

@@ -1,4 +1,4 @@
-// Deaths: decides which writes may have been lost because a process died.
+// Crashes: decides which writes may have been lost because a process died.
 //
 // kMemory promises only that a write is in the master's memory. A moment later
 // it is handed to the operating system, and survives a SIGKILL from then on. So
@@ -26,64 +26,67 @@ namespace vigil::chaos {
 // One process of a node: the node, and the number of the process.
 using Incarnation = std::pair<int, int>;
 
-class Deaths {
+class Crashes {
  public:
   // The process reported that it is master of `epoch`, and that it has handed
   // over its log up to `persisted`.
   void OnMaster(Incarnation process, uint64_t epoch, uint64_t persisted) {
-    Reign& reign = reigns_[epoch];
-    reign.masters.insert(process);
+    Epoch& known = epochs_[epoch];
+    known.masters.insert(process);
     // Count `persisted` only after the next report that it is still master: one
     // report of a process that was paused may combine the old role with the end
     // of another log.
-    if (reign.said) reign.persisted = std::max(reign.persisted, *reign.said);
-    reign.said = persisted;
+    if (known.unconfirmed)
+      known.persisted = std::max(known.persisted, *known.unconfirmed);
+    known.unconfirmed = persisted;
   }
   // Another node named `node` as the master. This matters if the master is
   // killed before it can report that itself.
-  void OnNamed(int node, uint64_t epoch) { reigns_[epoch].named.insert(node); }
+  void OnNamed(int node, uint64_t epoch) { epochs_[epoch].named.insert(node); }
 
   // The process was killed, or ended after its disk had failed. (A clean end
   // loses nothing.)
-  void OnDeath(Incarnation process) { dead_.insert(process); }
+  void OnCrash(Incarnation process) { crashed_.insert(process); }
   // The process found a log up to `log_end` on its disk.
   void OnLoaded(Incarnation process, uint64_t log_end) {
     loaded_[process] = log_end;
   }
 
   bool Explains(uint64_t epoch, uint64_t index) const {
-    const auto found = reigns_.find(epoch);
-    if (found == reigns_.end()) return false;
-    const Reign& reign = found->second;
-    if (index <= reign.persisted) return false;
-    if (!reign.masters.empty()) {
-      return std::any_of(
-          reign.masters.begin(), reign.masters.end(),
-          [&](const Incarnation& master) { return Took(master, index); });
+    const auto found = epochs_.find(epoch);
+    if (found == epochs_.end()) return false;
+    const Epoch& known = found->second;
+    if (index <= known.persisted) return false;
+    if (!known.masters.empty()) {
+      return std::any_of(known.masters.begin(), known.masters.end(),
+                         [&](const Incarnation& master) {
+                           return LostInCrash(master, index);
+                         });
     }
-    return std::any_of(
-        dead_.begin(), dead_.end(), [&](const Incarnation& dead) {
-          return reign.named.contains(dead.first) && Took(dead, index);
-        });
+    return std::any_of(crashed_.begin(), crashed_.end(),
+                       [&](const Incarnation& crashed) {
+                         return known.named.contains(crashed.first) &&
+                                LostInCrash(crashed, index);
+                       });
   }
 
  private:
-  struct Reign {
+  struct Epoch {
     std::set<Incarnation> masters;  // processes that reported to be master
     std::set<int> named;
-    std::optional<uint64_t> said;
+    std::optional<uint64_t> unconfirmed;
     uint64_t persisted = 0;
   };
 
-  bool Took(const Incarnation& process, uint64_t index) const {
-    if (!dead_.contains(process)) return false;
+  bool LostInCrash(const Incarnation& process, uint64_t index) const {
+    if (!crashed_.contains(process)) return false;
     const auto next = loaded_.upper_bound(process);
     return next != loaded_.end() && next->first.first == process.first &&
            next->second < index;
   }
 
-  std::map<uint64_t, Reign> reigns_;  // by epoch
-  std::set<Incarnation> dead_;
+  std::map<uint64_t, Epoch> epochs_;
+  std::set<Incarnation> crashed_;
   std::map<Incarnation, uint64_t> loaded_;
 };
 

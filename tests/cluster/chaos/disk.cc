@@ -6,10 +6,10 @@
 #include <unistd.h>
 
 #include <cerrno>
+#include <cstdint>
 #include <cstring>
 #include <filesystem>
 #include <system_error>
-#include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "tests/support/process/unique_fd.h"
@@ -29,7 +29,7 @@ absl::Status DiskFailed(const std::string& what) {
 absl::StatusOr<std::unique_ptr<Disk>> Disk::Make(const std::string& path,
                                                  bool own) {
   std::error_code error;
-  if (!std::filesystem::create_directory(path, error))
+  if (!std::filesystem::create_directories(path, error))
     return absl::InternalError(absl::StrCat(path, ": ", error.message()));
   if (own && mount("tmpfs", path.c_str(), "tmpfs", 0, kSize) != 0)
     return DiskFailed("tmpfs at " + path);
@@ -41,9 +41,9 @@ Disk::~Disk() {
 }
 
 absl::Status Disk::Fill() {
-  const demo::UniqueFd file(
-      open(balloon().c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0644));
-  if (!file.valid()) return DiskFailed(balloon());
+  const process::UniqueFd file(
+      open(ballast().c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0644));
+  if (!file.valid()) return DiskFailed(ballast());
   // Retry with less, because the node may have taken some of the free space.
   for (uint64_t but_bytes = 0;; but_bytes += 64 << 10) {
     struct statvfs room;
@@ -54,14 +54,14 @@ absl::Status Disk::Fill() {
     const int error = posix_fallocate(file.get(), 0, bytes);
     if (error == 0) return absl::OkStatus();
     errno = error;
-    if (error != ENOSPC) return DiskFailed(balloon());
+    if (error != ENOSPC) return DiskFailed(ballast());
   }
 }
 
 absl::Status Disk::Empty() {
-  return unlink(balloon().c_str()) == 0 || errno == ENOENT
+  return unlink(ballast().c_str()) == 0 || errno == ENOENT
              ? absl::OkStatus()
-             : DiskFailed(balloon());
+             : DiskFailed(ballast());
 }
 
 }  // namespace vigil::chaos

@@ -33,11 +33,13 @@ class Disk {
 
  private:
   Disk(std::string path, bool own) : path_(std::move(path)), own_(own) {}
-  std::string balloon() const { return path_ + "/balloon"; }
+  std::string ballast() const { return path_ + "/ballast"; }
 
   const std::string path_;
   const bool own_;
 };
+
+using Disks = std::vector<std::unique_ptr<Disk>>;  // by node
 
 }  // namespace vigil::chaos
 

@@ -1,9 +1,10 @@
 #include "tests/cluster/chaos/faults.h"
 
 #include <algorithm>
-#include <utility>
+#include <cstdint>
+#include <optional>
 
-#include "absl/strings/str_cat.h"
+#include "tests/cluster/chaos/message.h"
 
 namespace vigil::chaos {
 namespace {
@@ -11,7 +12,7 @@ namespace {
 constexpr absl::Duration kShort = absl::Milliseconds(100);
 // How long a fault waits for its opportunity. If that does not come, the fault
 // is not counted, and this is no error.
-constexpr absl::Duration kPatience = absl::Seconds(10);
+constexpr absl::Duration kOpportunityTimeout = absl::Seconds(10);
 
 // Twice as much as the log on disk holds.
 constexpr uint64_t kFloodWrites = 2 * kLogBytes / kFloodBytes;
@@ -22,15 +23,17 @@ bool TimedOut(const absl::Status& status) {
 
 }  // namespace
 
-Faults::Faults(Group& group, Network& network, Tally& tally,
-               std::mt19937_64& random, absl::Duration longest)
+Faults::Faults(Group& group, process::Network& network, const Disks& disks,
+               Results& results, std::mt19937_64& random,
+               absl::Duration longest)
     : group_(group),
       network_(network),
-      tally_(tally),
+      disks_(disks),
+      results_(results),
       random_(random),
       longest_(longest) {}
 
-const std::vector<Faults::Kind>& Faults::Catalogue() {
+const std::vector<Faults::Kind>& Faults::Catalog() {
   static const std::vector<Kind> kinds = {
       {"kill", Needs::kProcesses, &Faults::Killed},
       {"kill_two", Needs::kProcesses, &Faults::TwoKilled},
@@ -53,23 +56,22 @@ const std::vector<Faults::Kind>& Faults::Catalogue() {
 
 std::vector<std::string> Faults::AllKinds() {
   std::vector<std::string> names;
-  for (const Kind& kind : Catalogue()) names.push_back(kind.name);
+  for (const Kind& kind : Catalog()) names.push_back(kind.name);
   return names;
 }
 
 std::vector<std::string> Faults::Kinds() const {
   std::vector<std::string> names;
-  for (const Kind& kind : Catalogue()) {
+  for (const Kind& kind : Catalog()) {
     if (kind.needs == Needs::kNetwork && !network_.has_faults()) continue;
-    if (kind.needs == Needs::kDisk && !group_.at(0).disk->can_be_full())
-      continue;
+    if (kind.needs == Needs::kDisk && !disks_[0]->can_be_full()) continue;
     names.push_back(kind.name);
   }
   return names;
 }
 
-absl::Status Faults::Play(const std::string& name) {
-  const auto kind = std::find_if(Catalogue().begin(), Catalogue().end(),
+absl::Status Faults::Inject(const std::string& name) {
+  const auto kind = std::find_if(Catalog().begin(), Catalog().end(),
                                  [&](const Kind& k) { return k.name == name; });
   absl::Status played = (this->*kind->play)();
   if (!played.ok()) return played;
@@ -84,12 +86,12 @@ absl::Duration Faults::Within(absl::Duration from, absl::Duration to) {
              Below(static_cast<int>(absl::ToInt64Milliseconds(to - from)) + 1));
 }
 
-int Faults::Somebody() {
+int Faults::PickNode() {
   const int any = Below(group_.size());
   return Below(2) == 0 ? group_.master().value_or(any) : any;
 }
 
-int Faults::Another(int node) {
+int Faults::PickOther(int node) {
   return (node + 1 + Below(group_.size() - 1)) % group_.size();
 }
 
@@ -103,20 +105,30 @@ std::vector<int> Faults::Others(int node) const {
 
 absl::Status Faults::Hold(absl::Duration at_most) {
   const absl::Duration time = Within(kShort, at_most);
-  if (Below(4) != 0) return group_.Pass(time);
-  if (absl::Status s = group_.Pass(time / 2); !s.ok()) return s;
+  if (Below(4) != 0) return group_.RunFor(time);
+  if (absl::Status s = group_.RunFor(time / 2); !s.ok()) return s;
   if (absl::Status s = Killed(); !s.ok()) return s;
-  return group_.Pass(time / 2);
+  return group_.RunFor(time / 2);
 }
 
 // ---- processes --------------------------------------------------------------
 
+absl::Status Faults::Kill(int node) {
+  group_.Kill(node);
+  return group_.AwaitExits();
+}
+
+absl::Status Faults::Quit(int node) {
+  if (absl::Status s = group_.Quit(node); !s.ok()) return s;
+  return group_.AwaitExits();
+}
+
 absl::Status Faults::KillAll(const std::vector<int>& nodes,
                              absl::Duration down) {
   for (const int node : nodes) {
-    if (absl::Status s = group_.Kill(node); !s.ok()) return s;
+    if (absl::Status s = Kill(node); !s.ok()) return s;
   }
-  if (absl::Status s = group_.Pass(down); !s.ok()) return s;
+  if (absl::Status s = group_.RunFor(down); !s.ok()) return s;
   for (const int node : nodes) {
     if (absl::Status s = group_.Start(node); !s.ok()) return s;
   }
@@ -125,7 +137,7 @@ absl::Status Faults::KillAll(const std::vector<int>& nodes,
 
 absl::Status Faults::Killed() {
   Count("kill");
-  return KillAll({Somebody()}, Within(absl::ZeroDuration(), longest_ / 2));
+  return KillAll({PickNode()}, Within(absl::ZeroDuration(), longest_ / 2));
 }
 
 absl::Status Faults::TwoKilled() {
@@ -141,19 +153,21 @@ absl::Status Faults::AllKilled() {
 
 absl::Status Faults::Paused() {
   Count("pause");
-  const int node = Somebody();
+  const int node = PickNode();
   group_.Pause(node);
-  if (absl::Status s = group_.Pass(Within(kShort, longest_)); !s.ok()) return s;
+  if (absl::Status s = group_.RunFor(Within(kShort, longest_)); !s.ok())
+    return s;
   group_.Resume(node);
   return absl::OkStatus();
 }
 
 absl::Status Faults::Restarted() {
   Count("restart");
-  const int node = Somebody();
-  if (!group_.at(node).answers()) return absl::OkStatus();
-  if (absl::Status s = group_.Quit(node); !s.ok()) return s;
-  if (absl::Status s = group_.Pass(Within(absl::ZeroDuration(), longest_ / 2));
+  const int node = PickNode();
+  if (!group_.at(node).responsive()) return absl::OkStatus();
+  if (absl::Status s = Quit(node); !s.ok()) return s;
+  if (absl::Status s =
+          group_.RunFor(Within(absl::ZeroDuration(), longest_ / 2));
       !s.ok())
     return s;
   return group_.Start(node);
@@ -173,19 +187,19 @@ absl::Status Faults::Isolate(int node) {
 
 absl::Status Faults::Isolated() {
   Count("isolate");
-  if (absl::Status s = Isolate(Somebody()); !s.ok()) return s;
+  if (absl::Status s = Isolate(PickNode()); !s.ok()) return s;
   return Hold(longest_);
 }
 
 absl::Status Faults::CutOneWay() {
   Count("cut_one_way");
-  const int node = Somebody();
-  const bool deaf = Below(2) == 0;  // else the others do not receive from it
+  const int node = PickNode();
+  const bool inbound = Below(2) == 0;  // else the others do not receive from it
   std::vector<int> peers = Others(node);
-  if (Below(2) == 0) peers = {Another(node)};
+  if (Below(2) == 0) peers = {PickOther(node)};
   for (const int other : peers) {
     absl::Status s =
-        deaf ? network_.Cut(other, node) : network_.Cut(node, other);
+        inbound ? network_.Cut(other, node) : network_.Cut(node, other);
     if (!s.ok()) return s;
   }
   return Hold(longest_);
@@ -193,8 +207,8 @@ absl::Status Faults::CutOneWay() {
 
 absl::Status Faults::CutBetweenTwo() {
   Count("cut_between_two");
-  const int node = Somebody();
-  const int other = Another(node);
+  const int node = PickNode();
+  const int other = PickOther(node);
   for (absl::Status s :
        {network_.Cut(node, other), network_.Cut(other, node)}) {
     if (!s.ok()) return s;
@@ -212,20 +226,20 @@ absl::Status Faults::Lossy() {
 
 absl::Status Faults::Refused() {
   Count("reset");
-  if (absl::Status s = network_.Reset(Somebody()); !s.ok()) return s;
+  if (absl::Status s = network_.Reset(PickNode()); !s.ok()) return s;
   return Hold(longest_);
 }
 
 absl::Status Faults::Slowed() {
   Count("slow_link");
-  absl::Status s = network_.Slow(Somebody(), 64 << Below(6));
+  absl::Status s = network_.Slow(PickNode(), 64 << Below(6));
   if (!s.ok()) return s;
   return Hold(longest_);
 }
 
 absl::Status Faults::Unplugged() {
   Count("unplug");
-  if (absl::Status s = network_.Unplug(Somebody()); !s.ok()) return s;
+  if (absl::Status s = network_.Unplug(PickNode()); !s.ok()) return s;
   return Hold(longest_);
 }
 
@@ -233,56 +247,62 @@ absl::Status Faults::Unplugged() {
 
 absl::Status Faults::FullDisk() {
   Count("full_disk");
-  const int node = Somebody();
-  Peer& peer = group_.at(node);
-  peer.may_fail = !peer.answers();
-  if (absl::Status s = peer.disk->Fill(); !s.ok()) return s;
-  if (absl::Status s = group_.Pass(Within(kShort, longest_)); !s.ok()) return s;
-  if (absl::Status s = peer.disk->Empty(); !s.ok()) return s;
+  const int node = PickNode();
+  Disk& disk = *disks_[static_cast<size_t>(node)];
+  process::SupervisedNode& target = group_.at(node);
+  target.may_fail = !target.responsive();
+  if (absl::Status s = disk.Fill(); !s.ok()) return s;
+  if (absl::Status s = group_.RunFor(Within(kShort, longest_)); !s.ok())
+    return s;
+  if (absl::Status s = disk.Empty(); !s.ok()) return s;
   // A failed storage recovers only when its node is opened again.
-  if (Below(2) == 0 || !peer.answers()) return KillAll({node}, kShort);
-  if (absl::Status s = group_.Quit(node); !s.ok()) return s;
+  if (Below(2) == 0 || !target.responsive()) return KillAll({node}, kShort);
+  if (absl::Status s = Quit(node); !s.ok()) return s;
   return group_.Start(node);
 }
 
 // ---- in the middle of taking over -------------------------------------------
 
 absl::Status Faults::KillWhileSyncing(int node) {
-  const Peer& peer = group_.at(node);
-  const auto taken = [&] { return peer.seen.full_syncs + peer.seen.rewinds; };
+  const process::SupervisedNode& target = group_.at(node);
+  const auto taken = [&] {
+    return target.state.full_syncs + target.state.rewinds;
+  };
   const uint64_t before = taken();
   bool syncing = false;
-  absl::Status met = group_.Await("sync", kPatience, [&] {
-    syncing = peer.answers() && peer.seen.syncing;
+  absl::Status met = group_.Await("sync", kOpportunityTimeout, [&] {
+    syncing = target.responsive() && target.state.syncing;
     return syncing || taken() != before;
   });
   if (TimedOut(met)) return absl::OkStatus();
   if (!met.ok() || !syncing) return met;
   const absl::Duration into = Within(absl::ZeroDuration(), 3 * kShort);
-  if (absl::Status s = group_.Pass(into); !s.ok()) return s;
-  if (peer.seen.syncing)
-    Count(peer.seen.in_full_sync ? "kill_in_full_sync" : "kill_in_rewind");
+  if (absl::Status s = group_.RunFor(into); !s.ok()) return s;
+  if (target.state.syncing)
+    Count(target.state.in_full_sync ? "kill_in_full_sync" : "kill_in_rewind");
   // Sometimes kill the master instead, from which the node gets the data.
   const int victim = Below(4) == 0 ? group_.master().value_or(node) : node;
   return KillAll({victim}, Within(absl::ZeroDuration(), 3 * kShort));
 }
 
 absl::Status Faults::KilledInFullSync() {
-  const auto in_step = [&] { return group_.InStep(); };
-  absl::Status ready = group_.Await("group in step", kPatience, in_step);
+  const auto in_sync = [&] { return group_.InSync(); };
+  absl::Status ready =
+      group_.Await("group in sync", kOpportunityTimeout, in_sync);
   if (TimedOut(ready)) return absl::OkStatus();
   if (!ready.ok()) return ready;
   const int master = *group_.master();
-  const int node = Another(master);
-  if (absl::Status s = group_.Kill(node); !s.ok()) return s;
-  group_.at(master).flooding = true;
+  const int node = PickOther(master);
+  if (absl::Status s = Kill(node); !s.ok()) return s;
+  group_.peer(master).flooding = true;
   if (absl::Status s = group_.Send(master, Flood{kFloodWrites}); !s.ok())
     return s;
-  absl::Status flooded = group_.Await(
-      "end of a flood", kPatience, [&] { return !group_.at(master).flooding; });
+  absl::Status flooded =
+      group_.Await("end of a flood", kOpportunityTimeout,
+                   [&] { return !group_.peer(master).flooding; });
   if (!flooded.ok() && !TimedOut(flooded)) return flooded;
   // Wait for a checkpoint, after which the log is cut.
-  if (absl::Status s = group_.Pass(absl::Seconds(1)); !s.ok()) return s;
+  if (absl::Status s = group_.RunFor(absl::Seconds(1)); !s.ok()) return s;
   if (network_.has_faults()) {
     absl::Status s = network_.Slow(master, 10'000);
     if (!s.ok()) return s;
@@ -296,7 +316,7 @@ absl::Status Faults::KilledInRewind() {
   if (!master) return absl::OkStatus();
   if (absl::Status s = Isolate(*master); !s.ok()) return s;
   // The isolated master keeps writing until the others have a new one.
-  absl::Status gone = group_.Await("another master", kPatience, [&] {
+  absl::Status gone = group_.Await("another master", kOpportunityTimeout, [&] {
     return group_.master().value_or(*master) != *master;
   });
   if (!gone.ok() && !TimedOut(gone)) return gone;

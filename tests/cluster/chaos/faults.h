@@ -10,9 +10,10 @@
 
 #include "absl/status/status.h"
 #include "absl/time/time.h"
+#include "tests/cluster/chaos/disk.h"
 #include "tests/cluster/chaos/group.h"
-#include "tests/support/process/network.h"
 #include "tests/cluster/chaos/results.h"
+#include "tests/support/process/network.h"
 
 namespace vigil::chaos {
 
@@ -20,8 +21,8 @@ class Faults {
  public:
   // All references must outlive this object. No fault lasts longer than
   // `longest`.
-  Faults(Group& group, Network& network, Tally& tally, std::mt19937_64& random,
-         absl::Duration longest);
+  Faults(Group& group, process::Network& network, const Disks& disks,
+         Results& results, std::mt19937_64& random, absl::Duration longest);
 
   // The names of all kinds of faults, and of those that are possible on this
   // machine.
@@ -30,7 +31,7 @@ class Faults {
   // Injects a fault and repairs it. Afterwards every process runs and the
   // network works, but the group may not have recovered yet. REQUIRES: `kind`
   // is one of Kinds().
-  absl::Status Play(const std::string& kind);
+  absl::Status Inject(const std::string& kind);
 
  private:
   using Step = absl::Status (Faults::*)();
@@ -40,7 +41,7 @@ class Faults {
     Needs needs;
     Step play;
   };
-  static const std::vector<Kind>& Catalogue();
+  static const std::vector<Kind>& Catalog();
 
   absl::Status Killed();
   absl::Status TwoKilled();
@@ -61,25 +62,29 @@ class Faults {
   // Lets a fault last for a random time. Sometimes kills another process
   // meanwhile.
   absl::Status Hold(absl::Duration at_most);
+  // Both wait until the process has ended.
+  absl::Status Kill(int node);
+  absl::Status Quit(int node);
   absl::Status KillAll(const std::vector<int>& nodes, absl::Duration down);
   absl::Status Isolate(int node);
   // Waits until `node` is in a full sync or a rewind, then kills and restarts
   // it or the master.
   absl::Status KillWhileSyncing(int node);
-  void Count(const char* kind) { ++tally_.faults[kind]; }
+  void Count(const char* kind) { ++results_.faults[kind]; }
 
   int Below(int end) {
     return std::uniform_int_distribution<int>(0, end - 1)(random_);
   }
   absl::Duration Within(absl::Duration from, absl::Duration to);
   // A random node; the master in half of the cases.
-  int Somebody();
-  int Another(int node);  // other than `node`
+  int PickNode();
+  int PickOther(int node);  // other than `node`
   std::vector<int> Others(int node) const;
 
   Group& group_;
-  Network& network_;
-  Tally& tally_;
+  process::Network& network_;
+  const Disks& disks_;
+  Results& results_;
   std::mt19937_64& random_;
   const absl::Duration longest_;
 };

@@ -2,29 +2,32 @@
 // each with a network and a disk of its own, under a steady load, and injects
 // faults. See --help.
 #include <algorithm>
+#include <cstdint>
 #include <cstdio>
 #include <cstdlib>
-#include <filesystem>
-#include <fstream>
 #include <memory>
 #include <random>
 #include <string>
-#include <system_error>
 #include <utility>
 #include <vector>
 
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
-#include "tests/support/process/flags.h"
-#include "examples/three_node_demo/signals.h"
-#include "tests/support/process/workspace.h"
+#include "absl/time/time.h"
 #include "tests/cluster/chaos/faults.h"
 #include "tests/cluster/chaos/group.h"
-#include "tests/cluster/chaos/namespaces.h"
-#include "tests/support/process/network.h"
-#include "tests/support/process/sandbox.h"
 #include "tests/cluster/chaos/scenario.h"
+#include "tests/cluster/chaos/writers.h"
+#include "tests/support/process/event_loop.h"
+#include "tests/support/process/flags.h"
+#include "tests/support/process/line_codec.h"
+#include "tests/support/process/network.h"
+#include "tests/support/process/node_protocol.h"
+#include "tests/support/process/sandbox.h"
+#include "tests/support/process/workspace.h"
 
 namespace vigil::chaos {
 namespace {
@@ -41,12 +44,12 @@ struct Flags {
   uint64_t seed = 0;
   std::string faults;
   std::string dir;
-  absl::Duration longest = StormOptions().longest;
+  absl::Duration longest = ScenarioOptions().longest;
   int writes_per_second = 600;
 };
 
-demo::FlagSet Declare(Flags& f) {
-  demo::FlagSet flags;
+process::FlagSet Declare(Flags& f) {
+  process::FlagSet flags;
   flags.Add("help", &f.help, "Prints this.");
   flags.Add("seconds", &f.seconds, 1, 86'400,
             "Duration of the faults; the checks take additional time.");
@@ -70,84 +73,34 @@ demo::FlagSet Declare(Flags& f) {
   return flags;
 }
 
-void Say(const std::string& line) {
-  std::fprintf(
-      stderr, "%s %s\n",
-      absl::FormatTime("%H:%M:%E3S", absl::Now(), absl::LocalTimeZone())
-          .c_str(),
-      line.c_str());
-}
-
 int Complain(const absl::Status& status, int exit_status) {
   std::fprintf(stderr, "chaos: %s\n", status.ToString().c_str());
   return exit_status;
 }
 
-// The program lies beside this one.
-std::string NodeProgram() {
-  std::error_code error;
-  const auto self = std::filesystem::read_symlink("/proc/self/exe", error);
-  return (self.parent_path() / "chaos_node").string();
-}
-
 // Creates a network in a sandbox, or on the loopback device if the machine does
 // not allow a sandbox. `sandbox` tells which.
-absl::StatusOr<std::unique_ptr<Network>> MakeNetwork(const Flags& flags,
-                                                     const std::string& folder,
-                                                     bool& sandbox) {
-  if (flags.loopback) return MakeLoopback(kNodes);
-  absl::Status possible = EnterSandbox();
+absl::StatusOr<std::unique_ptr<process::Network>> MakeNetwork(
+    const Flags& flags, const std::string& folder, bool& sandbox) {
+  if (flags.loopback) return process::MakeLoopback(kNodes);
+  absl::Status possible = process::EnterSandbox();
   sandbox = possible.ok();
   if (sandbox) {
-    auto network = Namespaces::Make(kNodes, folder);
+    auto network = process::MakeNamespaces(kNodes, folder);
     if (network.ok()) return network;
     possible = network.status();
   }
-  Say(absl::StrCat("No namespaces here (", std::string(possible.message()),
+  PrintEvent(
+      absl::StrCat("No namespaces here (", std::string(possible.message()),
                    "): using the loopback device, without network faults."));
-  return MakeLoopback(kNodes);
+  return process::MakeLoopback(kNodes);
 }
 
-absl::StatusOr<std::vector<Peer>> MakePeers(const std::string& folder,
-                                            bool own_disks) {
-  std::vector<Peer> peers(kNodes);
-  for (size_t i = 0; i < peers.size(); ++i) {
-    peers[i].name = std::string(1, static_cast<char>('a' + i));
-    peers[i].dir = absl::StrCat(folder, "/", peers[i].name);
-    std::error_code error;
-    if (!std::filesystem::create_directory(peers[i].dir, error)) {
-      return absl::InternalError(
-          absl::StrCat(peers[i].dir, ": ", error.message()));
-    }
-    auto disk = Disk::Make(peers[i].dir + "/disk", own_disks);
-    if (!disk.ok()) return disk.status();
-    peers[i].disk = *std::move(disk);
-  }
-  return peers;
-}
-
-// Prints the last log lines of the nodes, since the folder is removed at the
-// end.
-void PrintLogs(const Group& group) {
-  constexpr size_t kLines = 40;
-  for (int node = 0; node < group.size(); ++node) {
-    std::ifstream log(group.at(node).log_path());
-    std::vector<std::string> lines;
-    for (std::string line; std::getline(log, line);)
-      lines.push_back(std::move(line));
-    const size_t first = lines.size() > kLines ? lines.size() - kLines : 0;
-    std::fprintf(stderr, "-- log of %s, last lines\n",
-                 group.at(node).name.c_str());
-    for (size_t i = first; i < lines.size(); ++i)
-      std::fprintf(stderr, "%s\n", lines[i].c_str());
-  }
-}
-
-void PrintWrong(const Tally& tally) {
+void PrintWrong(const Results& results) {
   constexpr size_t kShown = 30;
-  std::vector<std::string> wrong = tally.wrong;
-  wrong.insert(wrong.end(), tally.balance.violations.begin(),
-               tally.balance.violations.end());
+  std::vector<std::string> wrong = results.wrong;
+  wrong.insert(wrong.end(), results.verdict.violations.begin(),
+               results.verdict.violations.end());
   for (size_t i = 0; i < wrong.size() && i < kShown; ++i)
     std::fprintf(stderr, "WRONG %s\n", wrong[i].c_str());
   if (wrong.size() > kShown)
@@ -169,58 +122,69 @@ absl::Status CheckFaults(const Flags& flags) {
 // `arguments` are the command-line arguments from which `flags` was parsed.
 int Supervise(Flags flags, const std::vector<std::string>& arguments) {
   if (flags.seed == 0) flags.seed = std::random_device()();
-  Say(absl::StrCat("seed ", flags.seed));
+  PrintEvent(absl::StrCat("seed ", flags.seed));
 
   // The order matters: these are destroyed in reverse, so that all processes
   // have ended before their disks are unmounted, and the disks are unmounted
   // before the folder is removed.
-  demo::Signals signals;
-  auto workspace = demo::Workspace::Create(flags.dir);
+  process::EventLoop loop;
+  const auto workspace = process::Workspace::Create(flags.dir);
   if (!workspace.ok()) return Complain(workspace.status(), kWrongOptions);
   const std::string& folder = (*workspace)->path();
   bool sandbox = false;
-  auto network = MakeNetwork(flags, folder, sandbox);
+  const auto network = MakeNetwork(flags, folder, sandbox);
   if (!network.ok()) return Complain(network.status(), EXIT_FAILURE);
-  auto peers = MakePeers(folder, sandbox);
-  if (!peers.ok()) return Complain(peers.status(), EXIT_FAILURE);
-
-  NodeOptions common{.writes_per_second = flags.writes_per_second};
+  Disks disks;
   for (int node = 0; node < kNodes; ++node) {
-    absl::StrAppend(&common.members, node == 0 ? "" : ",",
-                    (*peers)[static_cast<size_t>(node)].name, "=",
-                    (*network)->AddressOf(node));
+    auto disk =
+        Disk::Make(folder + "/" + process::NodeName(node) + "/disk", sandbox);
+    if (!disk.ok()) return Complain(disk.status(), EXIT_FAILURE);
+    disks.push_back(*std::move(disk));
   }
-  Tally tally{.network = (*network)->name(), .seed = flags.seed};
-  Group group(NodeProgram(), *std::move(peers), common, **network, tally);
-  group.Watch(signals.fd(), [&] { group.Cancel(signals.Take()); });
-  StormOptions options{.time = absl::Seconds(flags.seconds),
-                       .longest = flags.longest};
+  Results results{
+      .network = (*network)->has_faults() ? "namespaces" : "loopback",
+      .seed = flags.seed};
+  Group group(
+      loop, **network,
+      {.folder = folder,
+       .data_dir = "disk/data",
+       .application = process::Encode(WriterOptions{flags.writes_per_second})},
+      results);
+
+  ScenarioOptions options{.time = absl::Seconds(flags.seconds),
+                          .longest = flags.longest};
   if (flags.failovers > 0) {
     options.time = absl::InfiniteDuration();
     options.failovers = static_cast<uint64_t>(flags.failovers);
   }
   if (!flags.faults.empty()) options.kinds = absl::StrSplit(flags.faults, ',');
-  Storm storm(group, **network, tally, flags.seed, options, Say);
+  Scenario scenario(group, **network, disks, results, flags.seed, options);
 
-  const absl::Status status = storm.Run();
+  const absl::Status status = scenario.Run();
   if (absl::IsCancelled(status)) return Complain(status, kInterrupted);
-  if (!status.ok()) tally.wrong.push_back(status.ToString());
-  const bool passed = tally.passed();
+  if (!status.ok()) results.wrong.push_back(status.ToString());
+  const bool passed = results.passed();
   if (!passed) {
-    PrintLogs(group);
-    PrintWrong(tally);
-    Say(absl::StrCat("chaos: ", status.ToString()));
+    group.PrintLogs(/*lines=*/40);  // the folder is removed soon
+    PrintWrong(results);
+    PrintEvent(absl::StrCat("chaos: ", status.ToString()));
     // If the arguments contain --seed=0, the last --seed wins.
-    Say(absl::StrCat("again: tests/cluster/run ", absl::StrJoin(arguments, " "),
-                     " --seed ", flags.seed));
+    PrintEvent(absl::StrCat("again: tests/cluster/run ",
+                            absl::StrJoin(arguments, " "), " --seed ",
+                            flags.seed));
   }
-  std::printf("%s\n", Json(tally).c_str());
+  std::printf("%s\n", Json(results).c_str());
   return passed ? EXIT_SUCCESS : EXIT_FAILURE;
 }
 
 int Main(const std::vector<std::string>& arguments) {
+  if (process::IsNodeProcess(arguments)) {
+    return RunNodeProcess(
+        process::Decode<process::NodeConfig>(arguments[1]).value(),
+        process::Decode<WriterOptions>(arguments[2]).value());
+  }
   Flags flags;
-  const demo::FlagSet declared = Declare(flags);
+  const process::FlagSet declared = Declare(flags);
   if (absl::Status s = declared.Parse(arguments); !s.ok())
     return Complain(s, kWrongOptions);
   if (absl::Status s = CheckFaults(flags); !s.ok())

@@ -1,4 +1,4 @@
-// Tally: the results of a chaos run, printed as one line of JSON.
+// Results: what a chaos run counted and found, printed as one line of JSON.
 #ifndef VIGIL_TESTS_CLUSTER_CHAOS_RESULTS_H_
 #define VIGIL_TESTS_CLUSTER_CHAOS_RESULTS_H_
 
@@ -6,6 +6,7 @@
 #include <map>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
@@ -14,15 +15,14 @@
 
 namespace vigil::chaos {
 
-struct Tally {
+struct Results {
   std::string network;
   uint64_t seed = 0;
   double seconds = 0;                 // with faults
   std::map<std::string, int> faults;  // by kind
-  Balance balance;                    // of the last check
+  Verdict verdict;                    // of the last check
   uint64_t reads = 0;                 // correct linearizable reads
   uint64_t stale = 0;                 // incorrect ones
-  uint64_t untold = 0;  // dropped records that could not be reported
   uint64_t checks = 0;
   uint64_t epochs = 0;          // the highest epoch number
   std::set<uint64_t> mastered;  // epochs that had a master
@@ -38,18 +38,18 @@ struct Tally {
   std::vector<std::string> wrong;  // descriptions of violations
 
   bool passed() const {
-    return checks > 0 && equal && wrong.empty() && balance.holds();
+    return checks > 0 && equal && wrong.empty() && verdict.holds();
   }
 };
 
 // Without its newline.
-inline std::string Json(const Tally& t) {
+inline std::string Json(const Results& t) {
   const std::string faults =
       absl::StrJoin(t.faults, ",",
                     [](std::string* out, const std::pair<std::string, int>& f) {
                       absl::StrAppend(out, "\"", f.first, "\":", f.second);
                     });
-  const Balance& b = t.balance;
+  const Verdict& b = t.verdict;
   return absl::StrCat(
       "{\"operations\":", b.operations, ",\"acknowledged\":", b.acknowledged,
       ",\"refused\":", b.refused, ",\"unknown\":", b.unknown,

@@ -1,29 +1,30 @@
-// Storm: the course of a chaos run. It injects one fault after the other,
+// Scenario: the course of a chaos run. It injects one fault after the other,
 // chosen by the seed. At intervals it repairs everything, stops all writers,
 // and checks all data.
 //
-//   form ─▶ { faults ... ─▶ in step ─▶ halt ─▶ level ─▶ dump, compare, account ─▶ go on }
+//   form ─▶ { faults ... ─▶ in sync ─▶ halt ─▶ converged ─▶ dump ─▶ check } ...
 //
 // The seed decides which faults come, but not their exact timing: a repeated
 // run has the same faults, but rarely the same outcome.
 #ifndef VIGIL_TESTS_CLUSTER_CHAOS_SCENARIO_H_
 #define VIGIL_TESTS_CLUSTER_CHAOS_SCENARIO_H_
 
-#include <functional>
+#include <cstdint>
 #include <random>
 #include <string>
 #include <vector>
 
 #include "absl/status/status.h"
+#include "absl/status/statusor.h"
 #include "absl/time/time.h"
 #include "tests/cluster/chaos/faults.h"
 #include "tests/cluster/chaos/group.h"
-#include "tests/support/process/network.h"
 #include "tests/cluster/chaos/results.h"
+#include "tests/support/process/network.h"
 
 namespace vigil::chaos {
 
-struct StormOptions {
+struct ScenarioOptions {
   absl::Duration time;  // with faults; the checks take additional time
   uint64_t failovers = UINT64_MAX;  // ends the run after that many
   // The limit for each fault. The default is several times down_after and the
@@ -33,14 +34,16 @@ struct StormOptions {
   std::vector<std::string> kinds;  // of faults; empty: all
 };
 
-class Storm {
- public:
-  // `say` is called with a line about each event.
-  Storm(Group& group, Network& network, Tally& tally, uint64_t seed,
-        const StormOptions& options,
-        std::function<void(const std::string&)> say);
+// Prints a line to stderr, with the time.
+void PrintEvent(const std::string& line);
 
-  // Returns OK if the run was completed; the tally has the results. Otherwise
+class Scenario {
+ public:
+  // All references must outlive this object.
+  Scenario(Group& group, process::Network& network, const Disks& disks,
+           Results& results, uint64_t seed, const ScenarioOptions& options);
+
+  // Returns OK if the run was completed; `results` has the findings. Otherwise
   // the group did not recover, a node ended by itself, a check failed, or the
   // machine lacks something.
   absl::Status Run();
@@ -48,22 +51,21 @@ class Storm {
  private:
   // Waits until all nodes follow one master, and, while the writers run, until
   // a quorum has acknowledged a new write of each node.
-  absl::Status AwaitInStep();
+  absl::Status AwaitInSync();
   absl::Status Check();
   // Reads the dropped writes of all nodes, once their files are final and were
   // reported to the application.
-  absl::Status AwaitDropped(std::vector<Dropped>& dropped);
-  absl::Status CompareData(std::vector<Present>& data);
+  absl::StatusOr<std::vector<Dropped>> AwaitDropped();
+  // Compares the data of all nodes, and returns that of the first.
+  absl::StatusOr<std::vector<StoredEntry>> CompareData();
   // Returns the next kind of fault: all kinds in random order, then again.
   std::string NextKind();
 
   Group& group_;
-  Network& network_;
-  Tally& tally_;
-  const StormOptions options_;
+  Results& results_;
+  const ScenarioOptions options_;
   std::mt19937_64 random_;
   Faults faults_;
-  std::function<void(const std::string&)> say_;
   std::vector<std::string> kinds_;
   std::vector<std::string> left_;
 };

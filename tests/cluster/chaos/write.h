@@ -1,5 +1,5 @@
 // Write: the definitions that the writers in the nodes' processes share with
-// the accounts in the supervisor. Each key has a single writer, which numbers
+// the checker in the supervisor. Each key has a single writer, which numbers
 // its writes to the key. Both sides compute the value from key and number.
 //
 // Pure.
@@ -33,6 +33,10 @@ enum class Outcome {
   kAcknowledged,
   kRefused,  // nothing was applied
 };
+
+// The limit of a node's log on disk. It is short, so that after a flood of
+// writes a replica that was away needs a full sync.
+inline constexpr uint64_t kLogBytes = 4 << 20;
 
 // The prefix of keys with large values, which fill up the log.
 inline constexpr char kFloodPrefix[] = "flood:";

@@ -1,10 +1,19 @@
 #include "tests/cluster/chaos/writers.h"
 
+#include <memory>
+#include <utility>
+
+#include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
-#include "examples/three_node_demo/outbox.h"
+#include "tests/support/process/line_codec.h"
+#include "tests/support/process/parent.h"
 
 namespace vigil::chaos {
 namespace {
+
+// Much shorter than a full sync over a slow link, so that the supervisor sees
+// it.
+constexpr absl::Duration kStatePeriod = absl::Milliseconds(20);
 
 constexpr size_t kSlots = 16;  // keys of one thread that are overwritten
 
@@ -42,24 +51,67 @@ Outcome OutcomeOf(const absl::Status& status) {
   }
 }
 
-Answered ToAnswered(const std::string& key, uint64_t number, Promise promise,
-                    const absl::Status& status, const Receipt& receipt) {
-  return {.key = key,
-          .number = number,
-          .promise = static_cast<int>(promise),
-          .outcome = static_cast<int>(OutcomeOf(status)),
-          .epoch = receipt.epoch,
-          .index = receipt.index};
+// Reports the result of a Set or an Increment, and returns its outcome.
+template <typename Result>
+Outcome Complete(const Invoked& write, const absl::StatusOr<Result>& result) {
+  const Outcome outcome = OutcomeOf(result.status());
+  const Receipt receipt = result.ok()
+                              ? result->receipt
+                              : ReceiptOf(result.status()).value_or(Receipt{});
+  process::SendReport(Completed{write.key, write.number, write.promise, outcome,
+                                receipt.epoch, receipt.index});
+  return outcome;
+}
+
+void OnLog(LogSeverity severity, std::string_view line) {
+  process::LogToStderr(severity, line);
+  // No other log line contains these words.
+  constexpr std::string_view kLoaded = "data loaded: log ends at ";
+  const size_t at = line.find(kLoaded);
+  if (at == std::string_view::npos) return;
+  line.remove_prefix(at + kLoaded.size());
+  Loaded loaded;
+  if (process::ParseField(line.substr(0, line.find_first_not_of("0123456789")),
+                          loaded.log_end))
+    process::SendReport(loaded);
+}
+
+void OnDropped(const DroppedWrites& dropped) {
+  if (dropped.unread_records > 0)
+    process::SendReport(UnreadableDrops{dropped.unread_records});
+  for (const DroppedWrite& write : dropped.writes) {
+    process::SendReport(HandedBack{write.key, write.value, write.position.epoch,
+                                   write.position.index});
+  }
 }
 
 }  // namespace
 
-Writers::Writers(Node& node, demo::Outbox& outbox, const NodeOptions& options)
-    : node_(node), outbox_(outbox), options_(options) {
-  for (Hand* hand : {&memory_, &quorum_, &flood_}) hand->hot.resize(kSlots);
+int RunNodeProcess(const process::NodeConfig& config,
+                   const WriterOptions& options) {
+  Options o = process::ToOptions(config, "chaos");
+  o.sentinel.down_after = absl::Milliseconds(500);
+  o.value_bytes_max = 1 << 20;
+  o.log_memory_bytes = kLogBytes;
+  o.log_disk_bytes = kLogBytes;
+  // The log on disk is only cut after a checkpoint.
+  o.checkpoint_period = absl::Milliseconds(500);
+  o.close_timeout = absl::Seconds(5);
+  o.logger = OnLog;
+  o.on_dropped_writes = OnDropped;
+  return process::RunNode(o, kStatePeriod, [&](Node& node) {
+    return std::make_unique<Writers>(node, config, options);
+  });
 }
 
-Writers::~Writers() { Stop(); }
+Writers::Writers(Node& node, process::NodeConfig config, WriterOptions options)
+    : node_(node),
+      config_(std::move(config)),
+      // Three threads share the rate.
+      period_(absl::Seconds(3) / options.writes_per_second) {
+  for (ThreadState* state : {&memory_, &quorum_, &flood_})
+    state->hot.resize(kSlots);
+}
 
 void Writers::Start() {
   constexpr Plan kMemoryPlan{"m", "n", Promise::kMemory};
@@ -73,9 +125,11 @@ void Writers::Start() {
   threads_.emplace_back([this](const std::stop_token& stop) { Count(stop); });
 }
 
-void Writers::StartFlood(uint64_t writes) {
-  threads_.emplace_back([this, writes](const std::stop_token& stop) {
-    WriteFlood(stop, writes);
+absl::Status Writers::Execute(std::string_view command) {
+  return process::Dispatch(command, [this](const Flood& flood) {
+    threads_.emplace_back([this, flood](const std::stop_token& stop) {
+      WriteFlood(stop, flood.writes);
+    });
   });
 }
 
@@ -83,8 +137,6 @@ void Writers::Stop() {
   for (std::jthread& thread : threads_) thread.request_stop();
   threads_.clear();  // joins
 }
-
-void Writers::Send(const Report& report) { outbox_.SendLine(Encode(report)); }
 
 bool Writers::Pause(const std::stop_token& stop, absl::Duration time) {
   std::unique_lock lock(mu_);
@@ -94,25 +146,23 @@ bool Writers::Pause(const std::stop_token& stop, absl::Duration time) {
 }
 
 std::string Writers::Own(const char* prefix) const {
-  return absl::StrCat(prefix, ":", options_.node, ":", options_.incarnation);
+  return absl::StrCat(prefix, ":", config_.name(), ":", config_.incarnation);
 }
 
-void Writers::Write(const std::stop_token& stop, const Plan& plan, Hand& hand) {
-  // Three threads share the rate.
-  const absl::Duration period =
-      absl::Seconds(3) / static_cast<double>(options_.writes_per_second);
-  absl::Duration pause = period;
+void Writers::Write(const std::stop_token& stop, const Plan& plan,
+                    ThreadState& state) {
+  absl::Duration pause = period_;
   while (Pause(stop, pause)) {
-    const uint64_t n = hand.fresh++;
+    const uint64_t n = state.fresh++;
     Outcome outcome;
     if (n % 2 == 0) {
       const bool disk = plan.promise == Promise::kMemory && n % 16 == 0;
       const std::string key = absl::StrCat(Own(plan.fresh), ":", n);
       outcome = Set(key, n, disk ? Promise::kDisk : plan.promise);
     } else {
-      outcome = WriteHot(plan.hot, plan.promise, n / 2 % kSlots, hand);
+      outcome = WriteHot(plan.hot, plan.promise, n / 2 % kSlots, state);
     }
-    pause = outcome == Outcome::kAcknowledged ? period : kErrorPause;
+    pause = outcome == Outcome::kAcknowledged ? period_ : kErrorPause;
   }
 }
 
@@ -123,12 +173,12 @@ void Writers::WriteFlood(const std::stop_token& stop, uint64_t writes) {
         WriteHot(prefix.c_str(), Promise::kQuorum, i % kSlots, flood_);
     if (outcome != Outcome::kAcknowledged && !Pause(stop, kErrorPause)) break;
   }
-  Send(Flooded{});
+  process::SendReport(Flooded{});
 }
 
 Outcome Writers::WriteHot(const char* prefix, Promise promise, size_t slot,
-                          Hand& hand) {
-  HotKey& hot = hand.hot[slot];
+                          ThreadState& state) {
+  HotKey& hot = state.hot[slot];
   const std::string key =
       absl::StrCat(Own(prefix), ":", slot, ":", hot.generation);
   const Outcome outcome = Set(key, ++hot.number, promise);
@@ -137,43 +187,39 @@ Outcome Writers::WriteHot(const char* prefix, Promise promise, size_t slot,
 }
 
 Outcome Writers::Set(const std::string& key, uint64_t number, Promise promise) {
-  Send(Tried{key, number, static_cast<int>(promise)});
-  const auto set = node_.Set(key, ValueOf(key, number),
-                             {.ack = AckOf(promise), .timeout = kTimeout});
-  const Receipt receipt =
-      set.ok() ? set->receipt : ReceiptOf(set.status()).value_or(Receipt{});
-  Send(ToAnswered(key, number, promise, set.status(), receipt));
-  if (set.ok() && promise == Promise::kQuorum && number % 8 == 1)
+  const Invoked write{key, number, promise};
+  process::SendReport(write);
+  const Outcome outcome =
+      Complete(write, node_.Set(key, ValueOf(key, number),
+                                {.ack = AckOf(promise), .timeout = kTimeout}));
+  if (outcome == Outcome::kAcknowledged && promise == Promise::kQuorum &&
+      number % 8 == 1)
     ReadBack(key, number);
-  return OutcomeOf(set.status());
+  return outcome;
 }
 
 void Writers::ReadBack(const std::string& key, uint64_t number) {
   const auto value =
       node_.Get(key, Freshness::Linearizable(), ReadOptions{}, kTimeout);
   if (value.ok() && value->data == ValueOf(key, number)) {
-    Send(Read{1});
+    process::SendReport(CorrectRead{});
   } else if (value.ok() || absl::IsNotFound(value.status())) {
-    Send(Stale{absl::StrCat(
+    process::SendReport(StaleRead{absl::StrCat(
         key, " was read after the acknowledgement of its write ", number, ": ",
         value.ok() ? value->data.substr(0, 80) : value.status().ToString())});
   }  // other errors: the read did not take place
 }
 
 void Writers::Count(const std::stop_token& stop) {
-  const absl::Duration period =
-      absl::Seconds(3) / static_cast<double>(options_.writes_per_second);
   const std::string key = Own("c");
-  absl::Duration pause = period;
+  absl::Duration pause = period_;
   while (Pause(stop, pause)) {
-    const uint64_t number = ++counted_;
-    Send(Tried{key, number, static_cast<int>(Promise::kCount)});
-    const auto sum =
-        node_.Increment(key, 1, {.ack = Ack::kQuorum, .timeout = kTimeout});
-    const Receipt receipt =
-        sum.ok() ? sum->receipt : ReceiptOf(sum.status()).value_or(Receipt{});
-    Send(ToAnswered(key, number, Promise::kCount, sum.status(), receipt));
-    pause = sum.ok() ? period : kErrorPause;
+    const Invoked write{key, ++counted_, Promise::kCount};
+    process::SendReport(write);
+    const Outcome outcome = Complete(
+        write,
+        node_.Increment(key, 1, {.ack = Ack::kQuorum, .timeout = kTimeout}));
+    pause = outcome == Outcome::kAcknowledged ? period_ : kErrorPause;
   }
 }
 

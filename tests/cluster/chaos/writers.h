@@ -20,32 +20,31 @@
 #include <condition_variable>
 #include <cstdint>
 #include <mutex>
-#include <optional>
 #include <stop_token>
 #include <string>
+#include <string_view>
 #include <thread>
 #include <vector>
 
+#include "absl/status/status.h"
+#include "absl/time/time.h"
 #include "tests/cluster/chaos/message.h"
-#include "tests/cluster/chaos/node_options.h"
 #include "tests/cluster/chaos/write.h"
+#include "tests/support/process/node_process.h"
+#include "tests/support/process/node_protocol.h"
 #include "vigil/vigil.h"
-
-namespace vigil::demo {
-class Outbox;
-}  // namespace vigil::demo
 
 namespace vigil::chaos {
 
-class Writers {
+class Writers : public process::Application {
  public:
-  // `node` and `outbox` must outlive this object.
-  Writers(Node& node, demo::Outbox& outbox, const NodeOptions& options);
-  ~Writers();
+  // `node` must outlive this object.
+  Writers(Node& node, process::NodeConfig config, WriterOptions options);
+  ~Writers() override { Stop(); }
 
-  void Start();
-  void Stop();
-  void StartFlood(uint64_t writes);
+  void Start() override;
+  void Stop() override;  // also ends a flood
+  absl::Status Execute(std::string_view command) override;
 
  private:
   // A key that is overwritten repeatedly, and its next number.
@@ -55,7 +54,7 @@ class Writers {
   };
   // The state of one thread. It is kept across Stop(), so that no combination
   // of key and number is used twice.
-  struct Hand {
+  struct ThreadState {
     uint64_t fresh = 0;
     std::vector<HotKey> hot;
   };
@@ -65,30 +64,33 @@ class Writers {
     Promise promise;
   };
 
-  void Write(const std::stop_token& stop, const Plan& plan, Hand& hand);
+  void Write(const std::stop_token& stop, const Plan& plan, ThreadState& state);
   void Count(const std::stop_token& stop);
   void WriteFlood(const std::stop_token& stop, uint64_t writes);
   // Writes the next value to an overwritten key.
   Outcome WriteHot(const char* prefix, Promise promise, size_t slot,
-                   Hand& hand);
+                   ThreadState& state);
   Outcome Set(const std::string& key, uint64_t number, Promise promise);
   void ReadBack(const std::string& key, uint64_t number);
-  void Send(const Report& report);
   // Returns false if the thread must stop.
   bool Pause(const std::stop_token& stop, absl::Duration time);
   std::string Own(const char* prefix) const;  // "m:a:3"
 
   Node& node_;
-  demo::Outbox& outbox_;
-  const NodeOptions options_;
-  Hand memory_;
-  Hand quorum_;
-  Hand flood_;
+  const process::NodeConfig config_;
+  const absl::Duration period_;  // between two writes of a thread
+  ThreadState memory_;
+  ThreadState quorum_;
+  ThreadState flood_;
   uint64_t counted_ = 0;  // increments so far
   std::mutex mu_;
   std::condition_variable_any stopped_;
   std::vector<std::jthread> threads_;
 };
+
+// The main function of a node's process. Returns the exit status.
+int RunNodeProcess(const process::NodeConfig& config,
+                   const WriterOptions& options);
 
 }  // namespace vigil::chaos
 

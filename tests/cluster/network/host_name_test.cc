@@ -11,9 +11,9 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "tests/cluster/live_group.h"
 #include "tests/support/process/free_port.h"
 #include "tests/support/process/sandbox.h"
-#include "tests/cluster/live_group.h"
 #include "tests/support/temp_dir.h"
 
 namespace vigil::test {
@@ -27,7 +27,7 @@ bool SeesDown(const Node& node, const std::string& name) {
 
 // Makes `file` the /etc/hosts of this process, where the machine allows that.
 bool ReplaceHosts(const std::string& file) {
-  return chaos::EnterSandbox().ok() &&
+  return process::EnterSandbox().ok() &&
          mount(file.c_str(), "/etc/hosts", nullptr, MS_BIND, nullptr) == 0;
 }
 
@@ -40,7 +40,7 @@ TEST(HostName, AMemberThatReturnsAtAnotherIpAddressIsFoundSoon) {
   put_b_at("127.0.0.2");
   const bool moves = ReplaceHosts(hosts);
   if (!moves) std::cerr << "no namespaces here: b returns at localhost\n";
-  const std::vector<int> ports = *demo::FreePorts(2);
+  const std::vector<int> ports = *process::FreePorts(2);
   const auto open = [&](size_t i) {
     Options options = OptionsOf(ports, i, folder.path());
     for (size_t m = 0; m < ports.size(); ++m) {

@@ -14,12 +14,12 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
-#include "tests/support/process/free_port.h"
 #include "replication/net/grpc_authentication.h"
 #include "replication/net/grpc_credentials.h"
 #include "replication/net/grpc_loop.h"
 #include "tests/cluster/live_group.h"
 #include "tests/support/fakes/test_authority.h"
+#include "tests/support/process/free_port.h"
 
 namespace vigil::test {
 namespace {
@@ -40,7 +40,7 @@ TlsOptions Pem(const TestAuthority& authority, const std::string& name) {
 class Nodes {
  public:
   explicit Nodes(const LiveGroup::Change& change) {
-    const auto ports = demo::FreePorts(3);
+    const auto ports = process::FreePorts(3);
     EXPECT_TRUE(ports.ok()) << ports.status();
     for (size_t i = 0; i < 3; ++i) {
       options.push_back(OptionsOf(*ports, i, folder_.path()));
@@ -406,7 +406,7 @@ TEST(NodeSecurity, ANodeIsNotOpenedWithWhatNobodyWouldBelieve) {
   const TestAuthority authority;
   const Files files;
   const TempDir folder;
-  const auto ports = demo::FreePorts(1);
+  const auto ports = process::FreePorts(1);
   ASSERT_TRUE(ports.ok()) << ports.status();
   const auto why = [&](const TlsOptions& tls) {
     Options o = OptionsOf(*ports, 0, folder.path());

@@ -15,10 +15,10 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
-#include "tests/support/process/unique_fd.h"
 #include "replication/net/grpc_credentials.h"
 #include "replication/net/grpc_loop.h"
 #include "replication/rpc/grpc_replication.h"
+#include "tests/support/process/unique_fd.h"
 
 namespace vigil::replication {
 namespace {
@@ -60,7 +60,8 @@ class Silent : public testing::Test {
     return absl::StrCat("127.0.0.1:", ntohs(address_.sin_port));
   }
 
-  const demo::UniqueFd silent_{socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0)};
+  const process::UniqueFd silent_{
+      socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0)};
   sockaddr_in address_{};
 };
 
@@ -88,7 +89,7 @@ TEST_P(SilentPeer, DialAndCloseDoNotWaitForIt) {
 // Otherwise a sentinel's ping would wait behind the bulk data of a full sync.
 TEST_F(Silent, EachChannelHasAConnectionOfItsOwn) {
   std::vector<std::shared_ptr<grpc::Channel>> channels;
-  std::vector<demo::UniqueFd> connections;
+  std::vector<process::UniqueFd> connections;
   for (int i = 0; i < 2; ++i) {
     channels.push_back(MakeChannel(address(), Security{}, 1 << 20, {}));
     channels.back()->GetState(/*try_to_connect=*/true);
@@ -121,7 +122,7 @@ TEST_F(Silent, AConnectionThatACutHasStalledIsGivenUpSoon) {
   const auto channel =
       MakeChannel(address(), Security{}, 1 << 20, grpc::ChannelArguments());
   channel->GetState(/*try_to_connect=*/true);
-  const demo::UniqueFd accepted(accept(silent_.get(), nullptr, nullptr));
+  const process::UniqueFd accepted(accept(silent_.get(), nullptr, nullptr));
   ASSERT_TRUE(accepted.valid());
   // Without this limit TCP pauses for up to two minutes between retries.
   const int ms = UnacknowledgedMsMax(address_);

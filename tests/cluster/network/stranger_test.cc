@@ -22,14 +22,14 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
-#include "tests/support/process/free_port.h"
-#include "tests/support/process/unique_fd.h"
 #include "proto/admission.pb.h"
 #include "proto/sentinel.pb.h"
 #include "replication/net/acceptor.h"
 #include "replication/net/grpc_credentials.h"
 #include "tests/cluster/live_group.h"
 #include "tests/support/fakes/test_authority.h"
+#include "tests/support/process/free_port.h"
+#include "tests/support/process/unique_fd.h"
 #include "tests/support/temp_dir.h"
 
 namespace vigil::test {
@@ -123,14 +123,14 @@ grpc::ByteBuffer BufferOf(const std::string& bytes) {
   return grpc::ByteBuffer(&slice, 1);
 }
 
-struct Told {
+struct CallResult {
   int messages = 0;
   grpc::Status status;
 };
 
-Told Call(const std::shared_ptr<grpc::Channel>& channel,
-          const std::string& method, const grpc::ByteBuffer& request,
-          const std::string& pass, bool compress = false) {
+CallResult Call(const std::shared_ptr<grpc::Channel>& channel,
+                const std::string& method, const grpc::ByteBuffer& request,
+                const std::string& pass, bool compress = false) {
   grpc::GenericStub stub(channel);
   grpc::ClientContext context;
   context.set_deadline(absl::ToChronoTime(absl::Now() + absl::Seconds(30)));
@@ -144,7 +144,7 @@ Told Call(const std::shared_ptr<grpc::Channel>& channel,
   };
   void* const tag = &queue;
   const auto call = stub.PrepareCall(&context, method, &queue);
-  Told told;
+  CallResult result;
   call->StartCall(tag);
   if (next()) {
     call->WriteLast(request, grpc::WriteOptions(), tag);
@@ -152,12 +152,12 @@ Told Call(const std::shared_ptr<grpc::Channel>& channel,
     for (grpc::ByteBuffer in;;) {
       call->Read(&in, tag);
       if (!next()) break;
-      ++told.messages;
+      ++result.messages;
     }
   }
-  call->Finish(&told.status, tag);
+  call->Finish(&result.status, tag);
   next();
-  return told;
+  return result;
 }
 
 // Only node a of a group of three is open. It waits for the other two, so any
@@ -165,7 +165,7 @@ Told Call(const std::shared_ptr<grpc::Channel>& channel,
 class Stranger : public testing::Test {
  protected:
   void Open(const SecurityOptions& security) {
-    const auto ports = demo::FreePorts(3);
+    const auto ports = process::FreePorts(3);
     ASSERT_TRUE(ports.ok()) << ports.status();
     Options options = OptionsOf(*ports, 0, folder_.path());
     options.security = security;
@@ -197,20 +197,21 @@ class Stranger : public testing::Test {
     EXPECT_GE(called, 30);
   }
 
-  static void Evaluate(const MethodDescriptor* method, const Told& told) {
+  static void Evaluate(const MethodDescriptor* method,
+                       const CallResult& result) {
     const std::string why =
-        absl::StrCat(method->full_name(), ": ", told.status.error_message());
+        absl::StrCat(method->full_name(), ": ", result.status.error_message());
     if (kOpen.contains(method->full_name())) {
       // Even these fail, because the nonce is too short or the proof is
       // missing.
-      EXPECT_FALSE(told.status.ok()) << why;
+      EXPECT_FALSE(result.status.ok()) << why;
     } else {
-      EXPECT_EQ(told.status.error_code(), grpc::StatusCode::UNAUTHENTICATED)
+      EXPECT_EQ(result.status.error_code(), grpc::StatusCode::UNAUTHENTICATED)
           << why;
     }
-    EXPECT_EQ(told.messages, 0) << why;
+    EXPECT_EQ(result.messages, 0) << why;
     for (const char* word : {"test", "127.0.0.1", "'a'", "'b'", "epoch"})
-      EXPECT_THAT(told.status.error_message(), Not(testing::HasSubstr(word)));
+      EXPECT_THAT(result.status.error_message(), Not(testing::HasSubstr(word)));
   }
 
   bool Answers() const {
@@ -285,12 +286,12 @@ TEST_F(Stranger, CannotHaveAMessageInflated) {
   const std::string before = State();
   // An unknown field of 10,000 zero bytes, so that compression is worthwhile.
   const std::string padding = "\xc2\x3e\x90\x4e" + std::string(10'000, '\0');
-  const Told told =
+  const CallResult result =
       Call(replication::MakeChannel(address_, {}, 1 << 20, {}),
            "/vigil.v1.Sentinel/Ask", BufferOf(AFence() + padding), "",
            /*compress=*/true);
-  EXPECT_FALSE(told.status.ok());
-  EXPECT_EQ(told.messages, 0);
+  EXPECT_FALSE(result.status.ok());
+  EXPECT_EQ(result.messages, 0);
   EXPECT_EQ(State(), before);
 }
 
@@ -299,12 +300,12 @@ TEST_F(Stranger, CannotFillTheMemoryWithAHugeMessage) {
   Open({.secrets = {"what only members know"}});
   const std::vector<grpc::Slice> mebibytes(
       1900, grpc::Slice(std::string(1 << 20, '\0')));
-  const Told told =
+  const CallResult result =
       Call(grpc::CreateChannel(address_, grpc::InsecureChannelCredentials()),
            "/vigil.v1.Sentinel/Ask",
            grpc::ByteBuffer(mebibytes.data(), mebibytes.size()), "");
-  EXPECT_EQ(told.status.error_code(), grpc::StatusCode::RESOURCE_EXHAUSTED)
-      << told.status.error_message();
+  EXPECT_EQ(result.status.error_code(), grpc::StatusCode::RESOURCE_EXHAUSTED)
+      << result.status.error_message();
   rusage usage{};
   getrusage(RUSAGE_SELF, &usage);
   EXPECT_LT(usage.ru_maxrss, 1 << 20) << "KiB";
@@ -340,7 +341,7 @@ class Flood {
   }
 
  private:
-  std::vector<demo::UniqueFd> sockets_;
+  std::vector<process::UniqueFd> sockets_;
 };
 
 TEST_F(Stranger, CannotUseUpTheDescriptors) {
@@ -380,10 +381,11 @@ TEST_F(Stranger, IsAnsweredAgainAfterTheProcessHadNoDescriptorLeft) {
 TEST_F(Stranger, LearnsAndChangesWhereNobodyIsAsked) {
   Open({});
   const std::string before = State();
-  const Told told = Call(replication::MakeChannel(address_, {}, 1 << 20, {}),
-                         "/vigil.v1.Sentinel/Ask", BufferOf(AFence()), "");
-  EXPECT_TRUE(told.status.ok()) << told.status.error_message();
-  EXPECT_EQ(told.messages, 1);
+  const CallResult result =
+      Call(replication::MakeChannel(address_, {}, 1 << 20, {}),
+           "/vigil.v1.Sentinel/Ask", BufferOf(AFence()), "");
+  EXPECT_TRUE(result.status.ok()) << result.status.error_message();
+  EXPECT_EQ(result.messages, 1);
   EXPECT_TRUE(Eventually([&] { return State() != before; }));
 }
 

@@ -53,13 +53,13 @@ TEST(NodeAcks, WhatAMasterAloneAcceptsIsBoundedAndTold) {
       master.Set("late", "v", {.timeout = absl::Milliseconds(50)});
   const absl::Duration took = clock.Mono() - began;
   EXPECT_TRUE(absl::IsResourceExhausted(late.status())) << late.status();
-  const BackPressureStatus told = master.status().back_pressure;
-  EXPECT_EQ(told.refused.unreplicated, 1u);
-  EXPECT_EQ(told.delayed_writes, 1u);
+  const BackPressureStatus reported = master.status().back_pressure;
+  EXPECT_EQ(reported.refused.unreplicated, 1u);
+  EXPECT_EQ(reported.delayed_writes, 1u);
   // `delayed` is the rest of the time-out when the write began to wait.
   EXPECT_GE(took, absl::Milliseconds(50));
-  EXPECT_GT(told.delayed, absl::ZeroDuration());
-  EXPECT_LE(told.delayed, took);
+  EXPECT_GT(reported.delayed, absl::ZeroDuration());
+  EXPECT_LE(reported.delayed, took);
   EXPECT_FALSE(master.Exists("late"));
   EXPECT_EQ(unreplicated().operations, kBound);
   EXPECT_GT(unreplicated().bytes, 0u);

@@ -11,9 +11,9 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "tests/support/process/free_port.h"
 #include "tests/cluster/live_group.h"
 #include "tests/cluster/live_node.h"
+#include "tests/support/process/free_port.h"
 #include "tests/support/temp_dir.h"
 
 namespace vigil::test {
@@ -27,7 +27,7 @@ class NodeBackup : public ::testing::Test {
   // Options of a new group of `members` nodes, with data below this test's
   // folder.
   std::vector<Options> NewGroup(int members) const {
-    const auto ports = demo::FreePorts(members);
+    const auto ports = process::FreePorts(members);
     EXPECT_TRUE(ports.ok()) << ports.status();
     std::vector<Options> options;
     for (size_t i = 0; i < static_cast<size_t>(members); ++i)
@@ -53,14 +53,14 @@ TEST_F(NodeBackup, HasWhatWasWrittenBeforeAndIsWholeThoughWritesGoOn) {
   writer.join();
   ASSERT_TRUE(made.ok()) << made;
 
-  int told = 0;
+  int reported = 0;
   const auto checked =
-      VerifyBackup(Dir("backup"), [&](const WorkStatus&) { ++told; });
+      VerifyBackup(Dir("backup"), [&](const WorkStatus&) { ++reported; });
   ASSERT_TRUE(checked.ok()) << checked.status();
   EXPECT_GT(checked->bytes, 0u);
   EXPECT_GE(checked->position.index, 1000u);
   EXPECT_EQ(checked->position.epoch, node.status().role.epoch);
-  EXPECT_GT(told, 0);
+  EXPECT_GT(reported, 0);
 
   const Options restored = NewGroup(1)[0];
   const auto from = RestoreBackup(Dir("backup"), restored);

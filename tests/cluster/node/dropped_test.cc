@@ -30,34 +30,34 @@ class HandedBack {
     return [this](Options& o) {
       o.on_dropped_writes = [this, name = o.node_id](const DroppedWrites& d) {
         const std::lock_guard lock(mu_);
-        Told& told = told_[name];
+        Reported& reported = reported_[name];
         for (const DroppedWrite& w : d.writes) {
-          told.writes.push_back(
+          reported.writes.push_back(
               Describe(w.kind, w.database, w.key, w.value, w.position.index));
         }
-        told.files.push_back(d.file);
-        told.ended = told.ended || !d.more;
+        reported.files.push_back(d.file);
+        reported.ended = reported.ended || !d.more;
       };
     };
   }
 
-  struct Told {
+  struct Reported {
     std::vector<std::string> writes;
     std::vector<std::string> files;
     bool ended = false;
   };
-  Told of(const std::string& node) {
+  Reported of(const std::string& node) {
     const std::lock_guard lock(mu_);
-    return told_[node];
+    return reported_[node];
   }
   size_t nodes() {
     const std::lock_guard lock(mu_);
-    return told_.size();
+    return reported_.size();
   }
 
  private:
   std::mutex mu_;
-  std::map<std::string, Told> told_;
+  std::map<std::string, Reported> reported_;
 };
 
 // Waits until all three nodes have the same log end and data as node
@@ -136,8 +136,8 @@ TEST(NodeDropped, AMasterThatWroteAloneHandsItBackAndRewinds) {
   EXPECT_FALSE(group.live(old)->Exists("n1"));
   EXPECT_EQ(group.live(old)->Get("k3")->data, "new");
 
-  const HandedBack::Told told = back.of(name);
-  EXPECT_EQ(told.writes, alone);
+  const HandedBack::Reported reported = back.of(name);
+  EXPECT_EQ(reported.writes, alone);
   EXPECT_EQ(back.nodes(), 1u) << "nobody else lost anything";
   // The callback runs on another thread, before or after the status changes.
   EXPECT_TRUE(Eventually([&] {
@@ -147,7 +147,7 @@ TEST(NodeDropped, AMasterThatWroteAloneHandsItBackAndRewinds) {
   EXPECT_EQ(status.rewinds, 1u);
   EXPECT_EQ(status.full_syncs, 0u);
   ASSERT_FALSE(status.dropped_file.empty());
-  EXPECT_EQ(told.files.front(), status.dropped_file);
+  EXPECT_EQ(reported.files.front(), status.dropped_file);
   std::vector<std::string> in_file;
   const absl::Status read =
       ReadDroppedWrites(status.dropped_file, [&](const DroppedWrite& w) {

@@ -89,8 +89,8 @@ TEST_F(NodeExpiry, KeysOfABatchExpireTogetherAndSubscribersAreTold) {
   std::set<absl::Time> expiries;
   std::atomic<int> expired{0};
   auto watch = node().Watch({.kinds = ChangeKind::kSet | ChangeKind::kExpired},
-                            [&](const ChangeBatch& told) {
-                              for (const Change& change : told.changes) {
+                            [&](const ChangeBatch& batch) {
+                              for (const Change& change : batch.changes) {
                                 if (change.kind == ChangeKind::kSet)
                                   expiries.insert(change.expires_at);
                                 if (change.kind == ChangeKind::kExpired)

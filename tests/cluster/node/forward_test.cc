@@ -56,12 +56,12 @@ TEST(NodeForward, EveryWriteOnAReplicaIsTheMastersAndIsSeenHere) {
   ASSERT_TRUE(flushed.ok());
   EXPECT_EQ(here.Wait(*flushed, Ack::kQuorumDurable)->reached,
             Ack::kQuorumDurable);
-  std::promise<absl::StatusOr<IncrementResult>> told;
+  std::promise<absl::StatusOr<IncrementResult>> reported;
   EXPECT_TRUE(here.async()
                   .Increment("n", 3, kPatient,
-                             [&](auto r) { told.set_value(std::move(r)); })
+                             [&](auto r) { reported.set_value(std::move(r)); })
                   .accepted());
-  EXPECT_EQ(told.get_future().get()->value, 3);
+  EXPECT_EQ(reported.get_future().get()->value, 3);
   EXPECT_EQ(here.Get("n")->data, "3");
 
   const NodeStatus status = here.status();

@@ -8,10 +8,10 @@
 #include <thread>
 #include <vector>
 
-#include "tests/support/process/free_port.h"
 #include "tests/cluster/live_group.h"
 #include "tests/cluster/live_node.h"
 #include "tests/support/fakes/memory_storage.h"
+#include "tests/support/process/free_port.h"
 #include "vigil/node/node_impl.h"
 
 namespace vigil::test {
@@ -23,7 +23,7 @@ using engine::MemoryStorage;
 class NodeHangingDisk : public ::testing::Test {
  protected:
   void SetUp() override {
-    const auto ports = demo::FreePorts(1);
+    const auto ports = process::FreePorts(1);
     ASSERT_TRUE(ports.ok()) << ports.status();
     options_ = OptionsOf(*ports, 0, "/unused");
     options_.close_timeout = absl::Milliseconds(200);
@@ -177,7 +177,7 @@ TEST_F(NodeHangingDisk, TheDestructorGetsBackACallbackThatWaitsInACall) {
 
 // The disk reports no error, and the master still answers its peers.
 TEST(NodeHangingMaster, IsReplacedAndReturnsAsAReplica) {
-  const auto ports = demo::FreePorts(3);
+  const auto ports = process::FreePorts(3);
   ASSERT_TRUE(ports.ok()) << ports.status();
   std::vector<std::shared_ptr<MemoryDisk>> disks;
   std::vector<std::unique_ptr<Node>> nodes;

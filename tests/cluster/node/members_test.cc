@@ -13,8 +13,8 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "tests/support/process/free_port.h"
 #include "tests/cluster/live_group.h"
+#include "tests/support/process/free_port.h"
 #include "tests/support/temp_dir.h"
 
 namespace vigil::test {
@@ -26,7 +26,7 @@ class GrowingGroup {
   // `adjust` may modify the options of each node.
   explicit GrowingGroup(
       int nodes, std::function<void(Options&)> adjust = [](Options&) {})
-      : ports_(*demo::FreePorts(nodes)), adjust_(std::move(adjust)) {
+      : ports_(*process::FreePorts(nodes)), adjust_(std::move(adjust)) {
     nodes_.resize(static_cast<size_t>(nodes));
     Open(0);
     EXPECT_EQ(AwaitMasterIndex(), 0u);
@@ -146,7 +146,7 @@ bool Becomes(Node& node, MemberKind kind) {
 
 TEST(NodeMembers, BeforeItsFirstSyncANodeDoesNotSayThatThereIsNoKey) {
   const TempDir folder;
-  const std::vector<int> ports = *demo::FreePorts(2);
+  const std::vector<int> ports = *process::FreePorts(2);
   Options o = OptionsOf(ports, 0, folder.path());
   o.members = {o.members[0]};
   o.join = {absl::StrCat("127.0.0.1:", ports[1])};  // where no node runs yet
@@ -159,7 +159,7 @@ TEST(NodeMembers, BeforeItsFirstSyncANodeDoesNotSayThatThereIsNoKey) {
 // It was opened without `join` by mistake, the first time.
 TEST(NodeMembers, ANodeWithAGroupOfItsOwnSaysThatItJoinsNoOther) {
   const TempDir folder;
-  const std::vector<int> ports = *demo::FreePorts(2);
+  const std::vector<int> ports = *process::FreePorts(2);
   Options o = OptionsOf(ports, 0, folder.path());
   o.members = {o.members[0]};
   {

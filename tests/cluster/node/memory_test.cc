@@ -36,23 +36,24 @@ class NodeMemory : public testing::Test {
       ASSERT_TRUE(node_.Set(absl::StrCat("key", i), value).ok());
   }
 
-  // At most a tenth is missing or told in excess. (40 runs of each test on a
+  // At most a tenth is missing or reported in excess. (40 runs of each test on a
   // busy machine were at most 5 % off in the end.)
   void ExpectItTellsTheTruth() {
-    double told = 0;
+    double reported = 0;
     double resident = 0;
     // RocksDB needs more memory for the moment in which it writes a table.
     const bool equal = Eventually([&] {
-      told = static_cast<double>(node_.status().memory.total_bytes - told_);
+      reported =
+          static_cast<double>(node_.status().memory.total_bytes - reported_);
       resident = static_cast<double>(ResidentBytes() - resident_);
-      return told > 0.9 * resident && told < 1.1 * resident;
+      return reported > 0.9 * resident && reported < 1.1 * resident;
     });
-    EXPECT_TRUE(equal) << told << " of " << resident;
+    EXPECT_TRUE(equal) << reported << " of " << resident;
   }
 
   LiveGroup group_;
   Node& node_ = group_.master();
-  const uint64_t told_ = node_.status().memory.total_bytes;
+  const uint64_t reported_ = node_.status().memory.total_bytes;
   const uint64_t resident_ = ResidentBytes();
 };
 

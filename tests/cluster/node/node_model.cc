@@ -251,7 +251,7 @@ void NodeModel::WriteOne() {
            (actual->previous->value == result.previous->value &&
             actual->previous->version == VersionOf(result.previous->version) &&
             actual->previous->expires_at == result.previous->expires_at)));
-  Note(last, receipt.index);
+  RecordWrite(last, receipt.index);
 }
 
 void NodeModel::AddTo(Batch& batch, const Mutation& mutation) const {
@@ -339,7 +339,7 @@ void NodeModel::WriteBatch() {
           one.applied == other.applied && one.integer == other.integer &&
               one.real == other.real && one.size == other.size);
   }
-  Note(last, actual->receipt.index);
+  RecordWrite(last, actual->receipt.index);
 }
 
 void NodeModel::DeleteMany() {
@@ -361,7 +361,7 @@ void NodeModel::DeleteMany() {
       std::count_if(expected.results.begin(), expected.results.end(),
                     [](const MutationResult& each) { return each.applied; }));
   Check("DeleteMany: how many", actual->deleted == deleted);
-  Note(last, actual->receipt.index);
+  RecordWrite(last, actual->receipt.index);
 }
 
 void NodeModel::WriteDatabases() {
@@ -386,7 +386,7 @@ void NodeModel::WriteDatabases() {
       receipt = node().SwapDatabases(a, b, HowToWrite(0));
   }
   if (!receipt.ok()) return Blame("databases", receipt.status().ToString());
-  Note(last, receipt->index);
+  RecordWrite(last, receipt->index);
   const auto waited = node().Wait(*receipt, Ack::kQuorum, absl::Seconds(30));
   Check("Wait", waited.ok() && waited->index == receipt->index);
 }
@@ -502,7 +502,7 @@ void NodeModel::CompareWhole(int database) {
 
 // --- The model's terms
 
-void NodeModel::Note(uint64_t last_before, uint64_t index) {
+void NodeModel::RecordWrite(uint64_t last_before, uint64_t index) {
   if (model_.last_index() == last_before) return;
   Check("receipt", index_of_.empty() || index > index_of_.back());
   index_of_.push_back(index);

@@ -63,7 +63,7 @@ class NodeModel {
 
   // Records the index that the node gave to the model's last record. Does
   // nothing if the model wrote none since `last_before`.
-  void Note(uint64_t last_before, uint64_t index);
+  void RecordWrite(uint64_t last_before, uint64_t index);
   // Converts a version of the model to that of the node.
   uint64_t VersionOf(uint64_t model_version) const;
   const engine::ModelEntry* Find(int database, std::string_view key) const {

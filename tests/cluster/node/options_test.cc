@@ -52,7 +52,7 @@ TEST_P(NodeEviction, WritesGoOnAndKeysGo) {
   EXPECT_GT(left, 1000u);
   EXPECT_LT(left, 2100u);
   EXPECT_TRUE(Eventually([&] { return evicted == kKeys - left; }))
-      << evicted << " told, " << left << " left";
+      << evicted << " reported, " << left << " left";
 }
 
 INSTANTIATE_TEST_SUITE_P(
@@ -95,12 +95,12 @@ TEST(NodeMemory, WithoutEvictionAFullNodeRefusesAndChangesNothing) {
             StatusCode::kResourceExhausted);
   EXPECT_EQ(code(node.Write(Batch().Set("k0", "v").Append("k1", more))),
             StatusCode::kResourceExhausted);
-  std::promise<StatusCode> told;
+  std::promise<StatusCode> reported;
   EXPECT_TRUE(node.async()
                   .Set("new", kValue, {},
-                       [&](const auto& set) { told.set_value(code(set)); })
+                       [&](const auto& set) { reported.set_value(code(set)); })
                   .accepted());
-  EXPECT_EQ(told.get_future().get(), StatusCode::kResourceExhausted);
+  EXPECT_EQ(reported.get_future().get(), StatusCode::kResourceExhausted);
   EXPECT_EQ(node.status().last_index, last);
   EXPECT_EQ(node.KeyCount(), static_cast<uint64_t>(keys));
   EXPECT_EQ(node.Get("k0")->data, kValue);
@@ -182,14 +182,14 @@ TEST(NodeDisk, FsyncAlwaysMakesEveryWriteWaitForTheDisk) {
   EXPECT_EQ(node.Set("k", "v")->receipt.reached, Ack::kDisk);
   EXPECT_EQ(node.Set("k", "v", {.ack = Ack::kQuorum})->receipt.reached,
             Ack::kQuorum);
-  std::promise<Ack> told;
+  std::promise<Ack> reported;
   EXPECT_TRUE(node.async()
                   .Set("k", "v", {},
                        [&](absl::StatusOr<SetResult> set) {
-                         told.set_value(set->receipt.reached);
+                         reported.set_value(set->receipt.reached);
                        })
                   .accepted());
-  EXPECT_EQ(told.get_future().get(), Ack::kDisk);
+  EXPECT_EQ(reported.get_future().get(), Ack::kDisk);
 }
 
 TEST(NodeDisk, EverythingIsThereAfterARestart) {
@@ -278,13 +278,13 @@ TEST(NodeWatch, TellsWhatHappenedInOrder) {
   LiveGroup group(1);
   Node& node = group.master();
   std::mutex mu;
-  std::vector<std::string> told;
+  std::vector<std::string> reported;
   const auto watch = node.Watch({.prefix = "k"}, [&](const ChangeBatch& batch) {
     const std::lock_guard lock(mu);
     for (const Change& change : batch.changes) {
-      told.push_back(absl::StrCat(static_cast<uint32_t>(change.kind), " ",
-                                  change.database, change.key, "=",
-                                  change.value));
+      reported.push_back(absl::StrCat(static_cast<uint32_t>(change.kind), " ",
+                                      change.database, change.key, "=",
+                                      change.value));
     }
   });
   ASSERT_TRUE(watch.ok());
@@ -297,11 +297,11 @@ TEST(NodeWatch, TellsWhatHappenedInOrder) {
   ASSERT_TRUE(node.FlushDatabase().ok());
   EXPECT_TRUE(Eventually([&] {
     const std::lock_guard lock(mu);
-    return !told.empty() && told.back() == "16 0=";
+    return !reported.empty() && reported.back() == "16 0=";
   }));
   const std::lock_guard lock(mu);
-  EXPECT_THAT(told, ElementsAre("1 0k1=1", "1 0k2=2", "2 0k1=", "1 0k3=1",
-                                "2 0k2=", "1 0k=v", "4 0k=", "16 0="));
+  EXPECT_THAT(reported, ElementsAre("1 0k1=1", "1 0k2=2", "2 0k1=", "1 0k3=1",
+                                    "2 0k2=", "1 0k=v", "4 0k=", "16 0="));
   EXPECT_EQ(node.Watch({.kinds = 0}, [](const ChangeBatch&) {}).status().code(),
             StatusCode::kInvalidArgument);
 }
@@ -312,11 +312,11 @@ TEST(NodeWatch, TellsTheApplicationsNumbersAfterASwap) {
   Node& node = group.master();
   ASSERT_TRUE(node.SwapDatabases(3, 4).ok());
   std::mutex mu;
-  std::vector<std::string> told;
+  std::vector<std::string> reported;
   const auto watch = node.Watch({}, [&](const ChangeBatch& batch) {
     const std::lock_guard lock(mu);
     for (const Change& change : batch.changes)
-      told.push_back(absl::StrCat(change.database, change.key));
+      reported.push_back(absl::StrCat(change.database, change.key));
   });
   ASSERT_TRUE(node.Set("a", "v", {.database = 3}).ok());
   ASSERT_TRUE(node.SwapDatabases(3, 5).ok());
@@ -324,11 +324,11 @@ TEST(NodeWatch, TellsTheApplicationsNumbersAfterASwap) {
   ASSERT_TRUE(node.FlushDatabase({.database = 5}).ok());
   EXPECT_TRUE(Eventually([&] {
     const std::lock_guard lock(mu);
-    return told.size() == 5;
+    return reported.size() == 5;
   }));
   const std::lock_guard lock(mu);
   // "5" and "3": the second swap. The last "5": the flush.
-  EXPECT_THAT(told, ElementsAre("3a", "5", "3", "5b", "5"));
+  EXPECT_THAT(reported, ElementsAre("3a", "5", "3", "5b", "5"));
 }
 
 TEST(NodeAsync,
@@ -338,14 +338,14 @@ TEST(NodeAsync,
   constexpr int kCalls = 500;
   int accepted = 0;
   std::atomic<int> done{0};
-  std::vector<std::atomic<int>> told(kCalls);
+  std::vector<std::atomic<int>> reported(kCalls);
   std::vector<bool> refused(kCalls);
   for (int i = 0; i < kCalls; ++i) {
     const AsyncOperation operation =
         node.async().Set(absl::StrCat("k", i), "v", {.ack = Ack::kDisk},
                          [&, i](const absl::StatusOr<SetResult>& set) {
                            EXPECT_TRUE(set.ok()) << set.status();
-                           ++told[i];
+                           ++reported[i];
                            ++done;
                          });
     if (operation.accepted()) {
@@ -356,7 +356,8 @@ TEST(NodeAsync,
     EXPECT_TRUE(absl::IsResourceExhausted(operation.status()));
   }
   ASSERT_TRUE(Eventually([&] { return done == accepted; }));
-  for (int i = 0; i < kCalls; ++i) EXPECT_EQ(told[i], refused[i] ? 0 : 1) << i;
+  for (int i = 0; i < kCalls; ++i)
+    EXPECT_EQ(reported[i], refused[i] ? 0 : 1) << i;
   EXPECT_EQ(node.KeyCount(), static_cast<uint64_t>(accepted));
   EXPECT_GE(accepted, 4);
   EXPECT_LT(accepted, kCalls);
@@ -367,23 +368,23 @@ TEST(NodeAsync,
 // destructor returns.
 TEST(NodeAsync, ANodeEndsInTheMiddleOfManyOperations) {
   std::atomic<int> accepted{0};
-  std::atomic<int> told{0};
+  std::atomic<int> reported{0};
   {
     LiveGroup group(1);
     Node& node = group.master();
     std::function<void()> begin = [&] {
       const AsyncOperation operation = node.async().Set(
           "k", "v", {.ack = Ack::kDisk}, [&](const absl::StatusOr<SetResult>&) {
-            ++told;
+            ++reported;
             begin();
           });
       if (operation.accepted()) ++accepted;
     };
     for (int i = 0; i < 64; ++i) begin();
-    ASSERT_TRUE(Eventually([&] { return told > 1000; }));
+    ASSERT_TRUE(Eventually([&] { return reported > 1000; }));
     group.Close(0);
   }
-  EXPECT_EQ(accepted, told);
+  EXPECT_EQ(accepted, reported);
 }
 
 }  // namespace

@@ -11,13 +11,13 @@
 namespace vigil::test {
 namespace {
 
-demo::UniqueFd NewSocket() {
-  return demo::UniqueFd(socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0));
+process::UniqueFd NewSocket() {
+  return process::UniqueFd(socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0));
 }
 
 // `call` is bind or connect.
 template <typename Call>
-bool At(Call call, const demo::UniqueFd& fd, const std::string& path) {
+bool At(Call call, const process::UniqueFd& fd, const std::string& path) {
   sockaddr_un address{};
   address.sun_family = AF_UNIX;
   path.copy(address.sun_path, sizeof(address.sun_path) - 1);
@@ -43,12 +43,12 @@ void SlowLink::Accept() {
     const int client = accept4(listener_.get(), nullptr, nullptr, SOCK_CLOEXEC);
     if (client < 0) return;
     connections.emplace_back(
-        [this, client] { Connect(demo::UniqueFd(client)); });
+        [this, client] { Connect(process::UniqueFd(client)); });
   }
 }
 
-void SlowLink::Connect(demo::UniqueFd client) {
-  const demo::UniqueFd server = NewSocket();
+void SlowLink::Connect(process::UniqueFd client) {
+  const process::UniqueFd server = NewSocket();
   if (!At(connect, server, to_)) return;
   const std::jthread there(
       [&] { Copy(client.get(), server.get(), /*back=*/false); });

@@ -27,12 +27,12 @@ class SlowLink {
 
  private:
   void Accept();
-  void Connect(demo::UniqueFd client);
+  void Connect(process::UniqueFd client);
   // Copies until either end is closed.
   void Copy(int from, int to, bool back);
 
   const std::string to_;
-  const demo::UniqueFd listener_;
+  const process::UniqueFd listener_;
   std::atomic<int64_t> limit_{0};
   std::atomic<int64_t> bytes_{0};
   std::jthread thread_;  // last: it uses the rest

@@ -1,6 +1,7 @@
 #include "tests/support/process/child.h"
 
 #include <fcntl.h>
+#include <poll.h>
 #include <signal.h>
 #include <sys/prctl.h>
 #include <sys/wait.h>
@@ -11,8 +12,9 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "absl/time/clock.h"
 
-namespace vigil::demo {
+namespace vigil::process {
 namespace {
 
 struct Pipe {
@@ -24,64 +26,61 @@ struct Pipe {
 // would never be seen.
 absl::StatusOr<Pipe> MakePipe() {
   int fds[2];
-  if (pipe2(fds, O_CLOEXEC) != 0) {
-    return absl::InternalError(absl::StrCat("pipe: ", std::strerror(errno)));
-  }
+  if (pipe2(fds, O_CLOEXEC) != 0) return absl::ErrnoToStatus(errno, "pipe");
   return Pipe{UniqueFd(fds[0]), UniqueFd(fds[1])};
-}
-
-// Runs between fork and exec, so it makes only async-signal-safe calls: other
-// threads of the parent may have held locks.
-[[noreturn]] void Become(char* const* argv, int input, int output, int log,
-                         pid_t parent) {
-  // The child dies with its parent, even if the parent died before this line.
-  prctl(PR_SET_PDEATHSIG, SIGKILL);
-  if (getppid() != parent) _exit(127);
-  // A group of its own: Ctrl-C is for the supervisor, which ends its children
-  // itself.
-  setpgid(0, 0);
-  sigset_t none;
-  sigemptyset(&none);
-  sigprocmask(SIG_SETMASK, &none, nullptr);
-  dup2(input, STDIN_FILENO);
-  dup2(output, STDOUT_FILENO);
-  dup2(log, STDERR_FILENO);
-  execv(argv[0], argv);
-  _exit(127);
 }
 
 }  // namespace
 
-absl::StatusOr<std::unique_ptr<Child>> Child::Spawn(
-    const std::string& program, const std::vector<std::string>& arguments,
-    const std::string& log) {
+absl::StatusOr<std::unique_ptr<Child>> Child::Fork(
+    absl::FunctionRef<void()> run) {
   auto to_child = MakePipe();
   if (!to_child.ok()) return to_child.status();
   auto from_child = MakePipe();
   if (!from_child.ok()) return from_child.status();
-  const UniqueFd log_fd(
-      open(log.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0644));
-  if (!log_fd.valid()) {
-    return absl::InternalError(absl::StrCat(log, ": ", std::strerror(errno)));
-  }
-  std::vector<char*> argv{const_cast<char*>(program.c_str())};
-  for (const std::string& a : arguments)
-    argv.push_back(const_cast<char*>(a.c_str()));
-  argv.push_back(nullptr);
 
   const pid_t parent = getpid();
   const pid_t pid = fork();
-  if (pid < 0) {
-    return absl::InternalError(absl::StrCat("fork: ", std::strerror(errno)));
-  }
+  if (pid < 0) return absl::ErrnoToStatus(errno, "fork");
   if (pid == 0) {
-    Become(argv.data(), to_child->read.get(), from_child->write.get(),
-           log_fd.get(), parent);
+    // Only async-signal-safe calls: other threads may have held locks.
+    // The child dies with its parent, even if that died before this line.
+    prctl(PR_SET_PDEATHSIG, SIGKILL);
+    if (getppid() != parent) _exit(127);
+    // A group of its own: Ctrl-C is for the parent, which ends its children.
+    setpgid(0, 0);
+    sigset_t none;
+    sigemptyset(&none);
+    sigprocmask(SIG_SETMASK, &none, nullptr);
+    dup2(to_child->read.get(), STDIN_FILENO);
+    dup2(from_child->write.get(), STDOUT_FILENO);
+    run();
+    _exit(0);  // the destructors of statics belong to the parent
   }
   fcntl(from_child->read.get(), F_SETFL, O_NONBLOCK);
   fcntl(to_child->write.get(), F_SETFL, O_NONBLOCK);
   return std::unique_ptr<Child>(
       new Child(pid, std::move(to_child->write), std::move(from_child->read)));
+}
+
+absl::StatusOr<std::unique_ptr<Child>> Child::Spawn(
+    const std::string& program, const std::vector<std::string>& arguments,
+    const std::string& log) {
+  UniqueFd log_fd;
+  if (!log.empty()) {
+    log_fd = UniqueFd(
+        open(log.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0644));
+    if (!log_fd.valid()) return absl::ErrnoToStatus(errno, log);
+  }
+  std::vector<char*> argv{const_cast<char*>(program.c_str())};
+  for (const std::string& a : arguments)
+    argv.push_back(const_cast<char*>(a.c_str()));
+  argv.push_back(nullptr);
+  return Fork([&] {
+    if (log_fd.valid()) dup2(log_fd.get(), STDERR_FILENO);
+    execvp(argv[0], argv.data());
+    _exit(127);
+  });
 }
 
 Child::Child(pid_t pid, UniqueFd input, UniqueFd output)
@@ -92,11 +91,22 @@ Child::~Child() {
   Reap();
 }
 
-bool Child::Read(LineBuffer& lines) {
+bool Child::Read() {
   char bytes[1 << 16];
   const ssize_t size = read(output_.get(), bytes, sizeof(bytes));
-  if (size > 0) lines.Append({bytes, static_cast<size_t>(size)});
+  if (size > 0) lines_.Append({bytes, static_cast<size_t>(size)});
   return size > 0 || (size < 0 && (errno == EAGAIN || errno == EINTR));
+}
+
+std::optional<std::string_view> Child::AwaitLine(absl::Time deadline) {
+  for (;;) {
+    if (const auto line = NextLine()) return line;
+    const absl::Duration left = deadline - absl::Now();
+    if (left <= absl::ZeroDuration()) return std::nullopt;
+    pollfd output{output_.get(), POLLIN, 0};
+    poll(&output, 1, PollTimeout(left));
+    if (!Read()) return std::nullopt;
+  }
 }
 
 absl::Status Child::Write(std::string_view text) {
@@ -132,4 +142,4 @@ const std::string& Child::Reap() {
   return ending_;
 }
 
-}  // namespace vigil::demo
+}  // namespace vigil::process

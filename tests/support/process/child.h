@@ -9,23 +9,34 @@
 #include <sys/types.h>
 
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
+#include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "absl/time/time.h"
 #include "tests/support/process/line_buffer.h"
+#include "tests/support/process/line_codec.h"
 #include "tests/support/process/unique_fd.h"
 
-namespace vigil::demo {
+namespace vigil::process {
 
 class Child {
  public:
-  // Runs `program` with `arguments`; its stderr is appended to the file `log`.
+  // Runs `program`, a path or a name in PATH. Its stderr is appended to the
+  // file `log`, or is ours if `log` is empty.
   static absl::StatusOr<std::unique_ptr<Child>> Spawn(
       const std::string& program, const std::vector<std::string>& arguments,
-      const std::string& log);
+      const std::string& log = "");
+
+  // Calls `run` in a fork of this process, which then exits with status 0.
+  // REQUIRES: this process has one thread, unless `run` is async-signal-safe.
+  static absl::StatusOr<std::unique_ptr<Child>> Fork(
+      absl::FunctionRef<void()> run);
 
   // Kills the process if it still runs.
   ~Child();
@@ -39,10 +50,22 @@ class Child {
 
   // Reads what there is of its stdout, without waiting. Returns false when the
   // output has ended: nothing more will come, and Reap() will not wait long.
-  bool Read(LineBuffer& lines);
+  bool Read();
 
-  // Writes to its stdin. kUnavailable: the process does not read, or is gone.
-  absl::Status Write(std::string_view text);
+  // The next whole line of what was read, valid until the next Read().
+  std::optional<std::string_view> NextLine() { return lines_.Next(); }
+
+  // Reads until there is a next line. nullopt: the output has ended, or the
+  // deadline has passed.
+  std::optional<std::string_view> AwaitLine(
+      absl::Time deadline = absl::InfiniteFuture());
+
+  // Writes a message (line_codec.h) to its stdin. kUnavailable: the process
+  // does not read, or is gone.
+  template <typename Message>
+  absl::Status Send(Message message) {
+    return Write(Encode(std::move(message)) + '\n');
+  }
 
   void Kill();       // SIGKILL
   void Pause();      // SIGSTOP
@@ -58,16 +81,18 @@ class Child {
 
  private:
   Child(pid_t pid, UniqueFd input, UniqueFd output);
+  absl::Status Write(std::string_view text);
   void Signal(int number) const;
 
   const pid_t pid_;
   UniqueFd input_;
   UniqueFd output_;
+  LineBuffer lines_;
   // Empty until the process is reaped; until then the pid cannot be reused.
   std::string ending_;
   int exit_status_ = -1;
 };
 
-}  // namespace vigil::demo
+}  // namespace vigil::process
 
 #endif  // VIGIL_TESTS_SUPPORT_PROCESS_CHILD_H_

@@ -2,8 +2,6 @@
 
 #include <algorithm>
 #include <cerrno>
-#include <charconv>
-#include <cstring>
 #include <fstream>
 #include <optional>
 #include <string_view>
@@ -11,41 +9,25 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
-#include "examples/three_node_demo/escape.h"
+#include "tests/support/process/line_codec.h"
 
-namespace vigil::demo {
+namespace vigil::process {
 namespace {
 
-absl::Status FileError(const std::string& path) {
-  return absl::InternalError(absl::StrCat(path, ": ", std::strerror(errno)));
-}
-
 std::string LineOf(std::string_view key, const Value& value) {
-  std::string line;
-  AppendEscaped(line, key);
-  absl::StrAppend(&line, "\t", value.version, "\t",
-                  value.expires_at == absl::InfiniteFuture()
-                      ? 0
-                      : absl::ToUnixMillis(value.expires_at),
-                  "\t");
-  AppendEscaped(line, value.data);
-  line += '\n';
-  return line;
+  const bool expires = value.expires_at != absl::InfiniteFuture();
+  return absl::StrCat(Escape(key), "\t", value.version, "\t",
+                      expires ? absl::ToUnixMillis(value.expires_at) : 0, "\t",
+                      Escape(value.data), "\n");
 }
 
 std::optional<DataSetEntry> EntryOf(std::string_view line) {
-  const size_t first = line.find('\t');
-  const size_t last = line.rfind('\t');
-  if (first == std::string_view::npos || first == last) return std::nullopt;
-  auto key = Unescaped(line.substr(0, first));
-  auto value = Unescaped(line.substr(last + 1));
-  uint64_t version = 0;
-  const char* number = line.data() + first + 1;
-  const auto [rest, error] =
-      std::from_chars(number, line.data() + last, version);
-  if (!key || !value || error != std::errc() || *rest != '\t')
-    return std::nullopt;
-  return DataSetEntry{*std::move(key), *std::move(value), version};
+  const std::vector<std::string_view> parts = SplitAtTabs(line);
+  DataSetEntry entry;
+  if (parts.size() == 4 && ParseField(parts[0], entry.key) &&
+      ParseField(parts[1], entry.version) && ParseField(parts[3], entry.value))
+    return entry;
+  return std::nullopt;
 }
 
 std::string Shortened(const std::string& line) {
@@ -55,8 +37,7 @@ std::string Shortened(const std::string& line) {
 
 }  // namespace
 
-absl::StatusOr<uint64_t> DumpDataSet(const Node& node,
-                                     const std::string& path) {
+absl::Status DumpDataSet(const Node& node, const std::string& path) {
   std::vector<std::string> keys;
   node.ForEach(
       [&](std::string_view key, const Value&) { keys.emplace_back(key); });
@@ -73,15 +54,14 @@ absl::StatusOr<uint64_t> DumpDataSet(const Node& node,
     file << LineOf(key, *value);
   }
   file.close();
-  if (!file) return FileError(path);
-  return keys.size();
+  return file ? absl::OkStatus() : absl::ErrnoToStatus(errno, path);
 }
 
 absl::Status ReadDataSet(
     const std::string& path,
     const std::function<void(const DataSetEntry&)>& visit) {
   std::ifstream file(path, std::ios::binary);
-  if (!file) return FileError(path);
+  if (!file) return absl::ErrnoToStatus(errno, path);
   for (std::string line; std::getline(file, line);) {
     const auto entry = EntryOf(line);
     if (!entry) {
@@ -90,21 +70,21 @@ absl::Status ReadDataSet(
     }
     visit(*entry);
   }
-  return file.bad() ? FileError(path) : absl::OkStatus();
+  return file.bad() ? absl::ErrnoToStatus(errno, path) : absl::OkStatus();
 }
 
 absl::StatusOr<std::string> FirstDifference(const std::string& path,
                                             const std::string& other) {
   std::ifstream left(path, std::ios::binary);
   std::ifstream right(other, std::ios::binary);
-  if (!left) return FileError(path);
-  if (!right) return FileError(other);
+  if (!left) return absl::ErrnoToStatus(errno, path);
+  if (!right) return absl::ErrnoToStatus(errno, other);
   std::string a, b;
   for (int number = 1;; ++number) {
     const bool more_left = static_cast<bool>(std::getline(left, a));
     const bool more_right = static_cast<bool>(std::getline(right, b));
-    if (left.bad()) return FileError(path);
-    if (right.bad()) return FileError(other);
+    if (left.bad()) return absl::ErrnoToStatus(errno, path);
+    if (right.bad()) return absl::ErrnoToStatus(errno, other);
     if (!more_left && !more_right) return std::string();
     if (more_left && more_right && a == b) continue;
     return absl::StrFormat("line %d: %s | %s", number,
@@ -113,4 +93,4 @@ absl::StatusOr<std::string> FirstDifference(const std::string& path,
   }
 }
 
-}  // namespace vigil::demo
+}  // namespace vigil::process

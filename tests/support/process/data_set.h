@@ -12,11 +12,11 @@
 #include "absl/status/statusor.h"
 #include "vigil/vigil.h"
 
-namespace vigil::demo {
+namespace vigil::process {
 
 // Lists the node's keys, reads each one as an application would, and writes the
-// file. Returns the number of keys. REQUIRES: nobody writes meanwhile.
-absl::StatusOr<uint64_t> DumpDataSet(const Node& node, const std::string& path);
+// file. REQUIRES: nobody writes meanwhile.
+absl::Status DumpDataSet(const Node& node, const std::string& path);
 
 struct DataSetEntry {
   std::string key;
@@ -33,6 +33,6 @@ absl::Status ReadDataSet(const std::string& path,
 absl::StatusOr<std::string> FirstDifference(const std::string& path,
                                             const std::string& other);
 
-}  // namespace vigil::demo
+}  // namespace vigil::process
 
 #endif  // VIGIL_TESTS_SUPPORT_PROCESS_DATA_SET_H_

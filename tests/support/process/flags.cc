@@ -9,7 +9,7 @@
 #include "absl/strings/str_split.h"
 #include "absl/strings/string_view.h"
 
-namespace vigil::demo {
+namespace vigil::process {
 namespace {
 
 absl::Status Bad(const std::string& name, const std::string& value,
@@ -161,4 +161,4 @@ std::string FlagSet::Help() const {
   return out;
 }
 
-}  // namespace vigil::demo
+}  // namespace vigil::process

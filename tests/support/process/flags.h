@@ -15,7 +15,7 @@
 #include "absl/status/status.h"
 #include "absl/time/time.h"
 
-namespace vigil::demo {
+namespace vigil::process {
 
 // The targets must outlive the set; their values at the time of Add are the
 // defaults that Help() shows.
@@ -51,6 +51,6 @@ class FlagSet {
   std::vector<Flag> flags_;
 };
 
-}  // namespace vigil::demo
+}  // namespace vigil::process
 
 #endif  // VIGIL_TESTS_SUPPORT_PROCESS_FLAGS_H_

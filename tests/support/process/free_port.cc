@@ -10,7 +10,7 @@
 #include "absl/strings/str_cat.h"
 #include "tests/support/process/unique_fd.h"
 
-namespace vigil::demo {
+namespace vigil::process {
 namespace {
 
 constexpr int kLowest = 10'000;  // well-known services use lower ports
@@ -61,4 +61,4 @@ absl::StatusOr<std::vector<int>> FreePorts(int count) {
   return ports;
 }
 
-}  // namespace vigil::demo
+}  // namespace vigil::process

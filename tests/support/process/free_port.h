@@ -6,7 +6,7 @@
 
 #include "absl/status/statusor.h"
 
-namespace vigil::demo {
+namespace vigil::process {
 
 // Returns `count` different ports on which nobody listens at the moment. All
 // are below the range from which the kernel picks local ports for outgoing
@@ -15,6 +15,6 @@ namespace vigil::demo {
 // its own, and be connected to itself.
 absl::StatusOr<std::vector<int>> FreePorts(int count);
 
-}  // namespace vigil::demo
+}  // namespace vigil::process
 
 #endif  // VIGIL_TESTS_SUPPORT_PROCESS_FREE_PORT_H_

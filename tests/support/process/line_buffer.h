@@ -6,7 +6,7 @@
 #include <string>
 #include <string_view>
 
-namespace vigil::demo {
+namespace vigil::process {
 
 class LineBuffer {
  public:
@@ -33,6 +33,6 @@ class LineBuffer {
   size_t begin_ = 0;  // of the first line that was not returned yet
 };
 
-}  // namespace vigil::demo
+}  // namespace vigil::process
 
 #endif  // VIGIL_TESTS_SUPPORT_PROCESS_LINE_BUFFER_H_

@@ -7,7 +7,7 @@
 
 #include <cstdint>
 
-namespace vigil::demo {
+namespace vigil::process {
 
 inline int64_t MonoNs() {
   timespec now;
@@ -15,6 +15,6 @@ inline int64_t MonoNs() {
   return int64_t{now.tv_sec} * 1'000'000'000 + now.tv_nsec;
 }
 
-}  // namespace vigil::demo
+}  // namespace vigil::process
 
 #endif  // VIGIL_TESTS_SUPPORT_PROCESS_MONO_NS_H_

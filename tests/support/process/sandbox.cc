@@ -15,21 +15,21 @@
 #include "absl/strings/str_cat.h"
 #include "tests/support/process/unique_fd.h"
 
-namespace vigil::chaos {
+namespace vigil::process {
 namespace {
 
 absl::Status NotAllowed(const char* what) {
   return absl::UnavailableError(absl::StrCat(what, ": ", std::strerror(errno)));
 }
 
-absl::Status Write(const char* path, const std::string& text) {
+absl::Status WriteFile(const char* path, const std::string& text) {
   std::ofstream file(path);
   file << text << std::flush;
   return file ? absl::OkStatus() : NotAllowed(path);
 }
 
 absl::Status RaiseLoopback() {
-  const demo::UniqueFd fd(socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0));
+  const UniqueFd fd(socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0));
   ifreq request{};
   std::strcpy(request.ifr_name, "lo");
   request.ifr_flags = IFF_UP;
@@ -50,9 +50,9 @@ absl::Status EnterSandbox() {
   if (user != 0) {
     // The kernel accepts a gid_map only after setgroups is denied.
     const absl::Status steps[] = {
-        Write("/proc/self/setgroups", "deny"),
-        Write("/proc/self/uid_map", absl::StrCat("0 ", user, " 1")),
-        Write("/proc/self/gid_map", absl::StrCat("0 ", group, " 1"))};
+        WriteFile("/proc/self/setgroups", "deny"),
+        WriteFile("/proc/self/uid_map", absl::StrCat("0 ", user, " 1")),
+        WriteFile("/proc/self/gid_map", absl::StrCat("0 ", group, " 1"))};
     for (const absl::Status& step : steps) {
       if (!step.ok()) return step;
     }
@@ -63,4 +63,4 @@ absl::Status EnterSandbox() {
   return absl::OkStatus();
 }
 
-}  // namespace vigil::chaos
+}  // namespace vigil::process

@@ -7,7 +7,7 @@
 
 #include "absl/status/status.h"
 
-namespace vigil::chaos {
+namespace vigil::process {
 
 // Moves this process, and all children that it starts from now on, into a
 // sandbox whose network has a loopback device. A user other than root becomes
@@ -15,6 +15,6 @@ namespace vigil::chaos {
 // not possible. REQUIRES: this process has one thread.
 absl::Status EnterSandbox();
 
-}  // namespace vigil::chaos
+}  // namespace vigil::process
 
 #endif  // VIGIL_TESTS_SUPPORT_PROCESS_SANDBOX_H_

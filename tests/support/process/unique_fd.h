@@ -4,9 +4,12 @@
 
 #include <unistd.h>
 
+#include <algorithm>
 #include <utility>
 
-namespace vigil::demo {
+#include "absl/time/time.h"
+
+namespace vigil::process {
 
 class UniqueFd {
  public:
@@ -32,6 +35,13 @@ class UniqueFd {
   int fd_ = -1;
 };
 
-}  // namespace vigil::demo
+// `time` as an argument of poll(). Rounded up, so that the last millisecond
+// before a deadline is not spent spinning.
+inline int PollTimeout(absl::Duration time) {
+  return static_cast<int>(absl::ToInt64Milliseconds(
+      absl::Ceil(std::min(time, absl::Hours(1)), absl::Milliseconds(1))));
+}
+
+}  // namespace vigil::process
 
 #endif  // VIGIL_TESTS_SUPPORT_PROCESS_UNIQUE_FD_H_

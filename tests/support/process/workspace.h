@@ -4,12 +4,20 @@
 #ifndef VIGIL_TESTS_SUPPORT_PROCESS_WORKSPACE_H_
 #define VIGIL_TESTS_SUPPORT_PROCESS_WORKSPACE_H_
 
+#include <cerrno>
+#include <cstdlib>
+#include <cstring>
+#include <filesystem>
 #include <memory>
 #include <string>
+#include <system_error>
+#include <utility>
 
+#include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "absl/strings/str_cat.h"
 
-namespace vigil::demo {
+namespace vigil::process {
 
 class Workspace {
  public:
@@ -33,6 +41,37 @@ class Workspace {
   const bool temporary_;
 };
 
-}  // namespace vigil::demo
+inline absl::StatusOr<std::unique_ptr<Workspace>> Workspace::Create(
+    const std::string& dir) {
+  namespace fs = std::filesystem;
+  std::error_code error;
+  if (dir.empty()) {
+    std::string path =
+        (fs::temp_directory_path(error) / "vigil-XXXXXX").string();
+    if (error || mkdtemp(path.data()) == nullptr) {
+      return absl::InternalError(absl::StrCat(
+          path, ": ", error ? error.message() : std::strerror(errno)));
+    }
+    return std::unique_ptr<Workspace>(new Workspace(path, true));
+  }
+  fs::create_directories(dir, error);
+  if (!error && !fs::is_empty(dir, error) && !error) {
+    return absl::InvalidArgumentError(
+        absl::StrCat("--dir: \"", dir, "\" is not an empty or new folder"));
+  }
+  if (error) {
+    return absl::InvalidArgumentError(
+        absl::StrCat("--dir: \"", dir, "\": ", error.message()));
+  }
+  return std::unique_ptr<Workspace>(new Workspace(dir, false));
+}
+
+inline Workspace::~Workspace() {
+  if (!temporary_) return;
+  std::error_code ignored;  // nothing more can be done
+  std::filesystem::remove_all(path_, ignored);
+}
+
+}  // namespace vigil::process
 
 #endif  // VIGIL_TESTS_SUPPORT_PROCESS_WORKSPACE_H_
