@@ -8,11 +8,11 @@ vigil_test(engine_test unit
 
 vigil_test(engine_rocksdb_test unit
   SOURCES rocksdb/*.cc EXCEPT "_main.cc$"
-  LINK vigil_engine_rocksdb vigil_memory_storage)
+  LINK vigil_engine_rocksdb vigil_memory_storage vigil_process)
 # The process that it kills.
 if(TARGET engine_rocksdb_test)
   vigil_program(engine_writer SOURCES rocksdb/engine_writer_main.cc
-    LINK vigil_engine_rocksdb GTest::gtest)
+    LINK vigil_engine_rocksdb vigil_process GTest::gtest)
   add_dependencies(engine_rocksdb_test engine_writer)
   target_compile_definitions(engine_rocksdb_test PRIVATE
     VIGIL_ENGINE_WRITER="$<TARGET_FILE:engine_writer>")

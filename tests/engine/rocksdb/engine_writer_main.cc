@@ -1,9 +1,8 @@
 // engine_writer DIR SEED [BYTES]: a process for tests to kill. It writes the
 // workload of SEED to the engine in DIR, from where the last process ended, and
-// reports on standard output, as two numbers of 8 bytes, how much is persisted
-// and how much is durable. With BYTES no file can grow beyond that size, as on
-// a full disk. The exit status is 5 if the engine reported a storage failure
-// and was closed.
+// reports on standard output how much is persisted and how much is durable.
+// With BYTES no file can grow beyond that size, as on a full disk. The exit
+// status is 5 if the engine reported a storage failure and was closed.
 #include <signal.h>
 #include <sys/resource.h>
 #include <unistd.h>
@@ -15,7 +14,9 @@
 
 #include "engine/engine.h"
 #include "engine/rocksdb/storage.h"
+#include "tests/engine/rocksdb/writer_process.h"
 #include "tests/engine/workload.h"
+#include "tests/support/process/parent.h"
 
 int main(int argc, char** argv) {
   using namespace vigil;
@@ -47,10 +48,8 @@ int main(int argc, char** argv) {
   for (;;) {
     if (!Workload::Perform(workload.Next(), **engine)) break;
     if (workload.index() % 500 == 0) (*engine)->RequestSync(workload.index());
-    const uint64_t report[2] = {(*engine)->persisted_index(),
-                                (*engine)->durable_index()};
-    if (write(STDOUT_FILENO, report, sizeof(report)) != sizeof(report))
-      return 0;
+    process::SendReport(WriterProcess::Report{(*engine)->persisted_index(),
+                                              (*engine)->durable_index()});
   }
   engine->reset();
   return 5;
