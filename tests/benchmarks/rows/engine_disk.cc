@@ -8,12 +8,12 @@
 
 #include "absl/strings/str_cat.h"
 #include "tests/benchmarks/harness/alternating.h"
-#include "tests/benchmarks/rows/engine_rows.h"
 #include "tests/benchmarks/harness/isolated.h"
-#include "tests/benchmarks/ours.h"
-#include "tests/benchmarks/peers/rocksdb_map.h"
 #include "tests/benchmarks/harness/stopwatch.h"
 #include "tests/benchmarks/harness/workload.h"
+#include "tests/benchmarks/ours.h"
+#include "tests/benchmarks/peers/rocksdb_map.h"
+#include "tests/benchmarks/rows/engine_rows.h"
 #include "tests/support/temp_dir.h"
 
 namespace vigil::bench {

@@ -14,13 +14,13 @@
 #include "absl/strings/str_join.h"
 #include "absl/time/clock.h"
 #include "tests/benchmarks/harness/alternating.h"
-#include "tests/benchmarks/rows/engine_rows.h"
 #include "tests/benchmarks/harness/isolated.h"
-#include "tests/benchmarks/ours.h"
 #include "tests/benchmarks/harness/own_time.h"
 #include "tests/benchmarks/harness/resident_memory.h"
 #include "tests/benchmarks/harness/stopwatch.h"
 #include "tests/benchmarks/harness/workload.h"
+#include "tests/benchmarks/ours.h"
+#include "tests/benchmarks/rows/engine_rows.h"
 #include "vigil/info.h"
 
 namespace vigil::bench {

@@ -8,12 +8,12 @@
 
 #include "absl/strings/str_format.h"
 #include "tests/benchmarks/harness/alternating.h"
-#include "tests/benchmarks/rows/engine_rows.h"
+#include "tests/benchmarks/harness/workload.h"
 #include "tests/benchmarks/ours.h"
 #include "tests/benchmarks/peers/sharded_map.h"
 #include "tests/benchmarks/peers/tbb_map.h"
+#include "tests/benchmarks/rows/engine_rows.h"
 #include "tests/benchmarks/rows/reads.h"
-#include "tests/benchmarks/harness/workload.h"
 
 namespace vigil::bench {
 namespace {

@@ -10,11 +10,11 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "tests/benchmarks/rows/engine_rows.h"
-#include "tests/benchmarks/ours.h"
-#include "tests/benchmarks/peers/redis.h"
 #include "tests/benchmarks/harness/trace.h"
 #include "tests/benchmarks/harness/workload.h"
+#include "tests/benchmarks/ours.h"
+#include "tests/benchmarks/peers/redis.h"
+#include "tests/benchmarks/rows/engine_rows.h"
 #include "tests/support/temp_dir.h"
 
 namespace vigil::bench {

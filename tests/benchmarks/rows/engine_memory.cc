@@ -12,13 +12,13 @@
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
-#include "tests/benchmarks/rows/engine_rows.h"
 #include "tests/benchmarks/harness/isolated.h"
-#include "tests/benchmarks/ours.h"
-#include "tests/benchmarks/peers/sharded_map.h"
 #include "tests/benchmarks/harness/resident_memory.h"
 #include "tests/benchmarks/harness/stopwatch.h"
 #include "tests/benchmarks/harness/workload.h"
+#include "tests/benchmarks/ours.h"
+#include "tests/benchmarks/peers/sharded_map.h"
+#include "tests/benchmarks/rows/engine_rows.h"
 #include "tests/support/temp_dir.h"
 
 namespace vigil::bench {

@@ -7,13 +7,13 @@
 #include <vector>
 
 #include "tests/benchmarks/harness/alternating.h"
-#include "tests/benchmarks/rows/engine_rows.h"
 #include "tests/benchmarks/harness/latency.h"
-#include "tests/benchmarks/ours.h"
-#include "tests/benchmarks/peers/redis.h"
-#include "tests/benchmarks/rows/reads.h"
 #include "tests/benchmarks/harness/stopwatch.h"
 #include "tests/benchmarks/harness/workload.h"
+#include "tests/benchmarks/ours.h"
+#include "tests/benchmarks/peers/redis.h"
+#include "tests/benchmarks/rows/engine_rows.h"
+#include "tests/benchmarks/rows/reads.h"
 #include "tests/support/temp_dir.h"
 
 namespace vigil::bench {

@@ -6,14 +6,14 @@
 
 #include "absl/strings/str_format.h"
 #include "tests/benchmarks/harness/alternating.h"
-#include "tests/benchmarks/rows/engine_rows.h"
 #include "tests/benchmarks/harness/latency.h"
-#include "tests/benchmarks/ours.h"
-#include "tests/benchmarks/peers/sharded_map.h"
-#include "tests/benchmarks/rows/reads.h"
 #include "tests/benchmarks/harness/resident_memory.h"
 #include "tests/benchmarks/harness/stopwatch.h"
 #include "tests/benchmarks/harness/workload.h"
+#include "tests/benchmarks/ours.h"
+#include "tests/benchmarks/peers/sharded_map.h"
+#include "tests/benchmarks/rows/engine_rows.h"
+#include "tests/benchmarks/rows/reads.h"
 #include "tests/support/temp_dir.h"
 
 namespace vigil::bench {

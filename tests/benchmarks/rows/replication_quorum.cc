@@ -12,12 +12,12 @@
 #include "tests/benchmarks/harness/alternating.h"
 #include "tests/benchmarks/harness/latency.h"
 #include "tests/benchmarks/harness/must.h"
-#include "tests/benchmarks/peers/grpc_echo.h"
-#include "tests/benchmarks/replicated.h"
-#include "tests/benchmarks/rows/replication_rows.h"
 #include "tests/benchmarks/harness/stolen_time.h"
 #include "tests/benchmarks/harness/stopwatch.h"
 #include "tests/benchmarks/harness/workload.h"
+#include "tests/benchmarks/peers/grpc_echo.h"
+#include "tests/benchmarks/replicated.h"
+#include "tests/benchmarks/rows/replication_rows.h"
 
 namespace vigil::bench {
 namespace {

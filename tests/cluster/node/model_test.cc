@@ -1,13 +1,12 @@
 // Random sequences of all operations of node.h on a real node, compared with
 // the same model as the engine, live and after restarts. VIGIL_SEED=n runs seed
 // n.
-#include "tests/cluster/node/node_model.h"
-
 #include <gtest/gtest.h>
 
 #include <cstdlib>
 
 #include "absl/strings/str_cat.h"
+#include "tests/cluster/node/node_model.h"
 
 namespace vigil::test {
 namespace {
