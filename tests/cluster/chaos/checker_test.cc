@@ -1,0 +1,259 @@
+// Tests of the checker of a chaos run: which losses it accepts, and that it
+// reports all others.
+#include "tests/cluster/chaos/checker.h"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <cstdint>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "tests/cluster/chaos/crashes.h"
+
+namespace vigil::chaos {
+namespace {
+
+using testing::ElementsAre;
+using testing::HasSubstr;
+
+constexpr int kA = 0;  // nodes
+constexpr int kB = 1;
+
+class ChaosChecker : public testing::Test {
+ protected:
+  void Write(const std::string& key, uint64_t number, Promise promise,
+             Outcome outcome, uint64_t epoch = 0, uint64_t index = 0) {
+    checker_.OnInvoked(key, number, promise);
+    checker_.OnCompleted(key, number, outcome, epoch, index);
+  }
+  void Acknowledge(const std::string& key, uint64_t number, Promise promise,
+                   uint64_t epoch, uint64_t index) {
+    Write(key, number, promise, Outcome::kAcknowledged, epoch, index);
+  }
+  void Have(const std::string& key, uint64_t number, uint64_t version) {
+    data_.push_back({key, ValueOf(key, number), version});
+  }
+  void Drop(int node, const std::string& key, uint64_t number, uint64_t epoch,
+            uint64_t index) {
+    dropped_.push_back({node, key, ValueOf(key, number), epoch, index});
+  }
+  Verdict Check() const { return checker_.Check(data_, dropped_, crashes_); }
+  void ExpectHolds() const {
+    EXPECT_THAT(Check().violations, ElementsAre());
+    EXPECT_TRUE(Check().holds());
+  }
+  void ExpectViolation(const std::string& what) const {
+    EXPECT_THAT(Check().violations, testing::Contains(HasSubstr(what)));
+    EXPECT_FALSE(Check().holds());
+  }
+
+  Checker checker_;
+  Crashes crashes_;
+  std::vector<StoredEntry> data_;
+  std::vector<Dropped> dropped_;
+};
+
+TEST_F(ChaosChecker, WhatIsThereHolds) {
+  Acknowledge("q", 1, Promise::kQuorum, 1, 10);
+  Acknowledge("m", 1, Promise::kMemory, 1, 11);
+  Have("q", 1, 10);
+  Have("m", 1, 11);
+  ExpectHolds();
+  EXPECT_EQ(Check().operations, 2u);
+  EXPECT_EQ(Check().acknowledged, 2u);
+}
+
+TEST_F(ChaosChecker, AQuorumWriteThatIsNotThereIsLost) {
+  Acknowledge("q", 1, Promise::kQuorum, 1, 10);
+  ExpectViolation("acknowledged by a quorum");
+  EXPECT_EQ(Check().lost, 1u);
+}
+
+TEST_F(ChaosChecker, AQuorumWriteThatIsOlderThanItWasIsLost) {
+  Acknowledge("q", 1, Promise::kQuorum, 1, 10);
+  Acknowledge("q", 2, Promise::kQuorum, 1, 11);
+  Have("q", 1, 10);
+  EXPECT_EQ(Check().lost, 1u);
+  EXPECT_FALSE(Check().holds());
+}
+
+TEST_F(ChaosChecker, ALaterWriteStandsForTheOnesBefore) {
+  Acknowledge("q", 1, Promise::kQuorum, 1, 10);
+  Write("q", 2, Promise::kQuorum, Outcome::kUnknown);
+  Have("q", 2, 11);
+  ExpectHolds();
+}
+
+TEST_F(ChaosChecker, AQuorumWriteInAFileIsWrongEvenIfItWasOverwritten) {
+  Acknowledge("q", 1, Promise::kQuorum, 1, 10);
+  Acknowledge("q", 2, Promise::kQuorum, 2, 10);
+  Have("q", 2, 10);
+  Drop(kA, "q", 1, 1, 10);
+  ExpectViolation("it was acknowledged by a quorum");
+}
+
+TEST_F(ChaosChecker, AMemoryWriteIsThereOrReported) {
+  Acknowledge("m", 1, Promise::kMemory, 1, 10);
+  ExpectViolation("nobody said so");
+  EXPECT_EQ(Check().measured, 1u);
+  EXPECT_EQ(Check().reported, 0u);
+  Drop(kA, "m", 1, 1, 10);
+  ExpectHolds();
+  EXPECT_EQ(Check().measured, 1u);
+  EXPECT_EQ(Check().reported, 1u);
+}
+
+TEST_F(ChaosChecker, SeveralNodesMayHaveDroppedIt) {
+  Acknowledge("m", 1, Promise::kMemory, 1, 10);
+  Drop(kA, "m", 1, 1, 10);
+  Drop(kB, "m", 1, 1, 10);
+  ExpectHolds();
+  EXPECT_EQ(Check().reported, 1u);
+}
+
+TEST_F(ChaosChecker, ButNoneOfThemTwice) {
+  Acknowledge("m", 1, Promise::kMemory, 1, 10);
+  Drop(kA, "m", 1, 1, 10);
+  Drop(kA, "m", 1, 1, 10);
+  ExpectViolation("twice");
+}
+
+TEST_F(ChaosChecker, WhatIsThereWasNotDropped) {
+  Acknowledge("m", 1, Promise::kMemory, 1, 10);
+  Have("m", 1, 10);
+  Drop(kA, "m", 1, 1, 10);
+  ExpectViolation("is in the data and was reported");
+  EXPECT_EQ(Check().reported, 1u);
+  EXPECT_EQ(Check().measured, 0u);
+}
+
+TEST_F(ChaosChecker, TheFileSaysWhatWasWritten) {
+  Acknowledge("m", 1, Promise::kMemory, 1, 10);
+  dropped_.push_back({kA, "m", "something", 1, 10});
+  ExpectViolation("nobody wrote something");
+}
+
+TEST_F(ChaosChecker, AndWhere) {
+  Acknowledge("m", 1, Promise::kMemory, 1, 10);
+  Drop(kA, "m", 1, 1, 11);
+  ExpectViolation("its receipt says (1, 10)");
+}
+
+TEST_F(ChaosChecker, ACopyOfAnOlderEpochMayBeDropped) {
+  Acknowledge("m", 1, Promise::kMemory, 2, 10);
+  Have("m", 1, 10);
+  Drop(kA, "m", 1, 1, 10);
+  ExpectHolds();
+  EXPECT_EQ(Check().reported_unknown, 1u);
+}
+
+TEST_F(ChaosChecker, ARefusedWriteIsNowhere) {
+  Write("m", 1, Promise::kMemory, Outcome::kRefused);
+  ExpectHolds();
+  Have("m", 1, 10);
+  ExpectViolation("has the refused write");
+  data_.clear();
+  Drop(kA, "m", 1, 1, 10);
+  ExpectViolation("was refused");
+}
+
+TEST_F(ChaosChecker, AnUnknownOneMayBeAnywhere) {
+  Write("m", 1, Promise::kMemory, Outcome::kUnknown);
+  ExpectHolds();
+  Drop(kA, "m", 1, 1, 10);
+  ExpectHolds();
+  dropped_.clear();
+  Have("m", 1, 10);
+  ExpectHolds();
+}
+
+TEST_F(ChaosChecker, NobodyElseWrites) {
+  Have("x", 1, 10);
+  ExpectViolation("nobody wrote it");
+}
+
+TEST_F(ChaosChecker, TheVersionIsThatOfTheReceipt) {
+  Acknowledge("q", 1, Promise::kQuorum, 1, 10);
+  Have("q", 1, 12);
+  ExpectViolation("has version 12");
+}
+
+TEST_F(ChaosChecker, ACounterHasWhatWasAcknowledgedAndAtMostTheUnknown) {
+  Acknowledge("c", 1, Promise::kCount, 1, 10);
+  Acknowledge("c", 2, Promise::kCount, 1, 11);
+  Write("c", 3, Promise::kCount, Outcome::kUnknown);
+  Write("c", 4, Promise::kCount, Outcome::kRefused);
+  for (const auto& [sum, holds] :
+       {std::pair("1", false), {"2", true}, {"3", true}, {"4", false}}) {
+    data_ = {{"c", sum, 12}};
+    EXPECT_EQ(Check().holds(), holds) << sum;
+  }
+}
+
+// ---- what goes with a process -----------------------------------------------
+
+class ChaosCrashes : public ChaosChecker {
+ protected:
+  ChaosCrashes() {
+    Acknowledge("m", 1, Promise::kMemory, 3, 50);
+    crashes_.OnMaster({kA, 0}, 3, 40);
+  }
+};
+
+TEST_F(ChaosCrashes, AKilledMasterTakesWhatItsDiskDoesNotHave) {
+  crashes_.OnCrash({kA, 0});
+  crashes_.OnLoaded({kA, 1}, 49);
+  ExpectHolds();
+  EXPECT_EQ(Check().gone_with_process, 1u);
+  EXPECT_EQ(Check().measured, 0u);
+}
+
+TEST_F(ChaosCrashes, ButNotWhatItHas) {
+  crashes_.OnCrash({kA, 0});
+  crashes_.OnLoaded({kA, 1}, 50);
+  ExpectViolation("nobody said so");
+}
+
+TEST_F(ChaosCrashes, NotWhatItHadHandedOver) {
+  crashes_.OnMaster({kA, 0}, 3, 50);
+  crashes_.OnMaster({kA, 0}, 3, 50);  // still master in the next report
+  crashes_.OnCrash({kA, 0});
+  crashes_.OnLoaded({kA, 1}, 49);
+  ExpectViolation("nobody said so");
+}
+
+TEST_F(ChaosCrashes, NotWhatWasSynced) {
+  Acknowledge("d", 1, Promise::kDisk, 3, 50);
+  crashes_.OnCrash({kA, 0});
+  crashes_.OnLoaded({kA, 1}, 49);
+  ExpectViolation("d: 1 (3, 50) is not there");
+}
+
+TEST_F(ChaosCrashes, NotIfAnotherNodeDied) {
+  crashes_.OnCrash({kB, 0});
+  crashes_.OnLoaded({kB, 1}, 10);
+  ExpectViolation("nobody said so");
+}
+
+TEST_F(ChaosCrashes, NotIfItWasALaterProcess) {
+  crashes_.OnCrash({kA, 1});
+  crashes_.OnLoaded({kA, 1}, 60);
+  crashes_.OnLoaded({kA, 2}, 10);
+  ExpectViolation("nobody said so");
+}
+
+TEST_F(ChaosCrashes, NotIfNobodyDied) { ExpectViolation("nobody said so"); }
+
+TEST_F(ChaosCrashes, OneWhoDiedBeforeItSpokeIsKnownFromTheOthers) {
+  Acknowledge("m", 2, Promise::kMemory, 4, 70);
+  crashes_.OnNamed(kB, 4);
+  crashes_.OnCrash({kB, 0});
+  crashes_.OnLoaded({kB, 1}, 60);
+  Drop(kA, "m", 1, 3, 50);
+  ExpectHolds();
+}
+
+}  // namespace
+}  // namespace vigil::chaos
