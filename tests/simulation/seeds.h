@@ -19,7 +19,7 @@ inline constexpr bool kSlow = false;
 inline constexpr bool kSlow = false;
 #endif
 
-inline constexpr uint64_t kSeeds = kSlow ? 50 : 1000;
+inline constexpr uint64_t kSeeds = kSlow ? 50 : 250;
 // Each seeded bug must be found within this many seeds. (With sanitizers the
 // test does not demand it.)
 inline constexpr uint64_t kSeedsOfBugMax = kSlow ? 10 : 300;

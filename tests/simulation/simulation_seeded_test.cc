@@ -50,7 +50,7 @@ INSTANTIATE_TEST_SUITE_P(Each, SeededBug, testing::ValuesIn(seeded::Bugs()),
                          [](const auto& bug) { return bug.param.name; });
 
 TEST(SeededBugs, NothingIsFoundWhereNoneIsChosen) {
-  for (uint64_t seed = 1; seed <= kSeeds / 20; ++seed) {
+  for (uint64_t seed = 1; seed <= 50; ++seed) {
     EXPECT_EQ(Simulation(seed).Run().violation, "")
         << "tests/simulation/run --seed " << seed;
   }
@@ -60,7 +60,7 @@ TEST(SeededBugs, NothingIsFoundWhereNoneIsChosen) {
 TEST(SeededBugs, NothingIsFoundInTheirFaultProfileWithoutThem) {
   for (const seeded::Bug& bug : seeded::Bugs()) {
     if (bug.faults.empty()) continue;
-    for (uint64_t seed = 1; seed <= kSeeds / 50; ++seed) {
+    for (uint64_t seed = 1; seed <= 20; ++seed) {
       EXPECT_EQ(Simulation(seed, {.faults = bug.faults}).Run().violation, "")
           << "seed " << seed << " with the faults of " << bug.name;
     }

@@ -16,13 +16,14 @@
 namespace vigil::simulation {
 namespace {
 
-// Runs the first seeds, which must find nothing, and calls `add` for each.
+// Runs seeds, which must find nothing, and calls `add` for each.
 void RunSeeds(uint64_t seeds, const std::vector<std::string>& faults,
-              const std::function<void(const Outcome&)>& add) {
+              const std::function<void(const Outcome&)>& add,
+              uint64_t first = 1) {
   std::string replay = "tests/simulation/run";
   for (const std::string& kind : faults)
     absl::StrAppend(&replay, " --faults ", kind);
-  EachSeed::Run(1, seeds, {.faults = faults},
+  EachSeed::Run(first, seeds, {.faults = faults},
                 [&](uint64_t seed, const Outcome& outcome) {
                   EXPECT_EQ(outcome.violation, "")
                       << replay << " --seed " << seed << " --trace 1";
@@ -58,6 +59,11 @@ TEST(Simulation, KeepsTheInvariantsAndHeals) {
   EXPECT_GT(dropped, 0u);
   EXPECT_GT(full_syncs, kSeeds / 10);
   EXPECT_LT(waiting, kSeeds / 10);
+}
+
+TEST(Simulation, SoDoMoreSeeds) {
+  RunSeeds(
+      3 * kSeeds, {}, [](const Outcome&) {}, /*first=*/kSeeds + 1);
 }
 
 // Resumed full syncs are rare with other fault profiles.

@@ -484,24 +484,24 @@ TEST_F(DivergedReplica, ARewindToAnotherPlaceThanItsOwnIsRefused) {
 TEST_F(DivergedReplica, WhatComesOutOfOrderEndsARewind) {
   struct Case {
     const char* why;
-    enum { kBegun, kAsked, kAnswered } after;
+    enum { kBegun, kRequested, kAnswered } after;
     Message message;
   };
   const Case cases[] = {
       {"entries that nobody asked for", Case::kBegun, Entries{"e"}},
       {"their end", Case::kBegun, EntriesEnd{30}},
-      {"records before the entries", Case::kAsked, Log(15, 15)},
-      {"an end at nothing", Case::kAsked, EntriesEnd{0}},
+      {"records before the entries", Case::kRequested, Log(15, 15)},
+      {"an end at nothing", Case::kRequested, EntriesEnd{0}},
       {"entries after their end", Case::kAnswered, Entries{"e"}},
       {"a second end", Case::kAnswered, EntriesEnd{30}},
       {"a gap", Case::kAnswered, Log(16, 16)},
       {"a second welcome", Case::kAnswered, Rewind()},
-      {"keys", Case::kAsked, RewindKeys{"k"}},
+      {"keys", Case::kRequested, RewindKeys{"k"}},
   };
   for (const Case& c : cases) {
     SCOPED_TRACE(c.why);
     Receive(Rewind());
-    if (c.after >= Case::kAsked) TailRead({"keys"});
+    if (c.after >= Case::kRequested) TailRead({"keys"});
     if (c.after >= Case::kAnswered) Receive(EntriesEnd{30});
     Receive(c.message);
     EXPECT_NE(Find<CloseLink>(actions), nullptr);
