@@ -21,7 +21,7 @@ if(TEST node_api_test.slow)
 endif()
 # A process of its own, whose memory is measured.
 vigil_test(node_memory_test cluster SOURCES node/memory_test.cc LINK vigil_live
-  SLOW NodeMemory.LargeValues* NodeMemoryWithALimit.*)
+  SLOW NodeMemory.LargeValues*)
 
 # network/: who is let in and who is not, slow links, silent peers.
 vigil_test(network_test cluster SOURCES network/*.cc EXCEPT "/host_name_test.cc$"
@@ -34,7 +34,7 @@ vigil_test(host_name_test cluster SOURCES network/host_name_test.cc LINK vigil_l
 # Tests that start other programs.
 vigil_test(process_test cluster SOURCES *_test.cc EXCEPT "_parts_test.cc$" LINK vigil_live
   SLOW Chaos.NothingIsLost* Chaos.CutsInOneDirection* Chaos.WithoutNamespaces*
-    Demo.MasterPaused* Demo.Replica* Demo.MasterAndReplica* Demo.AllKilled* Demo.FiveNodes*)
+    Demo.Replica* Demo.MasterAndReplica* Demo.AllKilled* Demo.FiveNodes*)
 vigil_program(lone_writer SOURCES lone_writer_main.cc LINK vigil_live)
 add_dependencies(process_test chaos lone_writer three_node_demo)
 target_compile_definitions(process_test PRIVATE
