@@ -90,6 +90,28 @@ inline replication::MemberView Master(const std::string& name, Epoch epoch,
   return view;
 }
 
+inline replication::MemberView Unformed(replication::MemberView view) {
+  view.formed = false;
+  return view;
+}
+
+inline replication::MemberView Fenced(replication::MemberView view,
+                                      Epoch promise) {
+  view.promise = promise;
+  return view;
+}
+
+// A member that has lost its disk, and with it its id.
+inline replication::MemberView Wiped(const std::string& name) {
+  replication::MemberView view = Empty(name);
+  view.id = {99};
+  return view;
+}
+
+inline Question From(const std::string& name, Question::Body body) {
+  return {"g", name, IdOf(name), std::move(body)};
+}
+
 // The actions of one kind, in order.
 template <typename T>
 std::vector<T> Only(const std::vector<Action>& actions) {

@@ -73,7 +73,7 @@ class EventLog {
 };
 
 // A ModelMember behind a MemberPort. It copies the log of its master as soon as
-// it has one, and can be result to answer no question.
+// it has one, and can be told to answer no question.
 class MemberBehindPort final : public replication::MemberPort {
  public:
   using Peers = std::map<std::string, MemberBehindPort*>;
@@ -218,10 +218,6 @@ class TestNode {
   bool save_begun_ ABSL_GUARDED_BY(mu_) = false;
   Monitor monitor_;
 };
-
-Question From(const std::string& name, Question::Body body) {
-  return {"g", name, IdOf(name), std::move(body)};
-}
 
 TEST(Monitor, ThreeElectAMasterAndReplaceIt) {
   TestGroup group;

@@ -23,27 +23,28 @@ using testing::Not;
 using testing::SizeIs;
 using testing::StartsWith;
 
+std::vector<std::string> Addressees(const std::vector<Action>& actions) {
+  std::vector<std::string> names;
+  for (const Ask& ask : Only<Ask>(actions)) names.push_back(ask.to);
+  return names;
+}
+
 class SentinelTest : public testing::Test {
  protected:
   std::vector<Action> Step(const Event& event, int64_t ms) {
     return sentinel_.Step(event, own_, At(ms));
   }
-  std::vector<Action> Ask(const Question& question, int64_t ms = 1) {
+  std::vector<Action> Receive(const Question& question, int64_t ms = 1) {
     return Step(QuestionAsked{1, question}, ms);
   }
-  static Question From(const std::string& name, Question::Body body) {
-    return {"g", name, IdOf(name), std::move(body)};
-  }
   // Answers the newest ping to `view.name`.
-  std::vector<Action> Pong(const MemberView& view, int64_t ms) {
-    return Step(
-        Answered{view.name, pings_.at(view.name), vigil::sentinel::Pong{view}},
-        ms);
+  std::vector<Action> ReceivePong(const MemberView& view, int64_t ms) {
+    return Step(Answered{view.name, pings_.at(view.name), Pong{view}}, ms);
   }
   // Advances the time, and remembers the pings that the core sends.
   std::vector<Action> Pass(int64_t ms) {
     std::vector<Action> actions = Step(TimePassed{}, ms);
-    for (const auto& ask : Only<vigil::sentinel::Ask>(actions)) {
+    for (const auto& ask : Only<Ask>(actions)) {
       if (std::holds_alternative<Ping>(ask.question.body))
         pings_[ask.to] = ask.round;
     }
@@ -52,7 +53,7 @@ class SentinelTest : public testing::Test {
   // Advances the time. True if a ping carries an introduction.
   bool Introduces(int64_t ms) {
     bool any = false;
-    for (const auto& ask : Only<vigil::sentinel::Ask>(Pass(ms))) {
+    for (const auto& ask : Only<Ask>(Pass(ms))) {
       const auto* ping = std::get_if<Ping>(&ask.question.body);
       any = any || (ping != nullptr && ping->introduction.has_value());
     }
@@ -65,22 +66,22 @@ class SentinelTest : public testing::Test {
 };
 
 TEST_F(SentinelTest, PingsEveryPeerEveryPeriod) {
-  EXPECT_THAT(Only<vigil::sentinel::Ask>(Pass(0)), SizeIs(2));
-  EXPECT_THAT(Only<vigil::sentinel::Ask>(Pass(124)), IsEmpty());
+  EXPECT_THAT(Only<Ask>(Pass(0)), SizeIs(2));
+  EXPECT_THAT(Only<Ask>(Pass(124)), IsEmpty());
   EXPECT_EQ(sentinel_.wake(), At(125));
-  EXPECT_THAT(Only<vigil::sentinel::Ask>(Pass(125)), SizeIs(2));
+  EXPECT_THAT(Only<Ask>(Pass(125)), SizeIs(2));
 }
 
 // Regression test: a group that could not elect a master pinged the last one
 // again with each of its answers.
 TEST_F(SentinelTest, PingsTheMasterAtOnceWhenAPeerBeginsToMissIt) {
   Pass(0);
-  Pong(Formed("c", {kOne, 5}), 1);
-  Pong(Master("b", kOne), 1);
+  ReceivePong(Formed("c", {kOne, 5}), 1);
+  ReceivePong(Master("b", kOne), 1);
   const Ping misses{
       .opinion = {.master_down = true, .epoch = kOne, .master = "b"}};
   const auto asked = [&](const std::string& from, int64_t ms) {
-    return Only<vigil::sentinel::Ask>(Ask(From(from, misses), ms));
+    return Only<Ask>(Receive(From(from, misses), ms));
   };
   EXPECT_THAT(asked("c", 2), SizeIs(1));
   EXPECT_THAT(asked("c", 3), IsEmpty()) << "it says so in each message";
@@ -89,32 +90,31 @@ TEST_F(SentinelTest, PingsTheMasterAtOnceWhenAPeerBeginsToMissIt) {
 
 TEST_F(SentinelTest, PingsAMissedPeerBackOnlyOnceAPeriod) {
   Pass(0);
-  EXPECT_THAT(Only<vigil::sentinel::Ask>(Ask(From("b", Ping{}), 1)), SizeIs(1));
-  EXPECT_THAT(Only<vigil::sentinel::Ask>(Ask(From("b", Ping{}), 2)), IsEmpty());
+  EXPECT_THAT(Only<Ask>(Receive(From("b", Ping{}), 1)), SizeIs(1));
+  EXPECT_THAT(Only<Ask>(Receive(From("b", Ping{}), 2)), IsEmpty());
 }
 
 TEST_F(SentinelTest, AnswersAPingWithItsMember) {
-  const auto replies = Only<Reply>(Ask(From("b", Ping{})));
+  const auto replies = Only<Reply>(Receive(From("b", Ping{})));
   ASSERT_THAT(replies, SizeIs(1));
   ASSERT_TRUE(replies[0].answer.ok());
-  EXPECT_EQ(std::get<vigil::sentinel::Pong>(*replies[0].answer).view.position,
-            own_.position);
+  EXPECT_EQ(std::get<Pong>(*replies[0].answer).view.position, own_.position);
 }
 
 // This includes a node that believes to be a member. Regression test: a node
 // that had been removed while it was down was refused as a stranger, and so
 // never learned of its removal.
 TEST_F(SentinelTest, WhoIsNoMemberIsAnsweredAndNotHeard) {
-  const auto actions = Ask({"g", "x", {99}, Ping{.epoch = 77, .opinion = {}}});
+  const auto actions =
+      Receive({"g", "x", {99}, Ping{.epoch = 77, .opinion = {}}});
   const auto replies = Only<Reply>(actions);
   ASSERT_THAT(replies, SizeIs(1));
   ASSERT_TRUE(replies[0].answer.ok());
-  EXPECT_EQ(std::get<vigil::sentinel::Pong>(*replies[0].answer)
-                .view.configuration.members.size(),
-            3u);
+  EXPECT_EQ(
+      std::get<Pong>(*replies[0].answer).view.configuration.members.size(), 3u);
   EXPECT_LT(sentinel_.status(At(1)).epoch, 77u);
   EXPECT_TRUE(absl::IsPermissionDenied(
-      Only<Reply>(Ask({"g", "x", {99}, VoteRequest{.number = 2}}))[0]
+      Only<Reply>(Receive({"g", "x", {99}, VoteRequest{.number = 2}}))[0]
           .answer.status()));
 }
 
@@ -125,16 +125,15 @@ TEST(SentinelOfANewcomer, AsksWhomItWasToldOfAndThenTheMembers) {
   options.join = {"b:1"};
   Sentinel sentinel(options, {}, At(0));
   const MemberView own = Empty("d");
-  auto asks =
-      Only<vigil::sentinel::Ask>(sentinel.Step(TimePassed{}, own, At(0)));
+  auto asks = Only<Ask>(sentinel.Step(TimePassed{}, own, At(0)));
   ASSERT_THAT(asks, SizeIs(1));
   EXPECT_EQ(asks[0].address, "b:1");
   EXPECT_TRUE(std::holds_alternative<Ping>(asks[0].question.body));
   EXPECT_NE(sentinel.status(At(0)).obstacle, "");
-  sentinel.Step(Answered{asks[0].to, asks[0].round,
-                         vigil::sentinel::Pong{Formed("b", {kOne, 5})}},
-                own, At(10));
-  asks = Only<vigil::sentinel::Ask>(sentinel.Step(TimePassed{}, own, At(11)));
+  sentinel.Step(
+      Answered{asks[0].to, asks[0].round, Pong{Formed("b", {kOne, 5})}}, own,
+      At(10));
+  asks = Only<Ask>(sentinel.Step(TimePassed{}, own, At(11)));
   ASSERT_THAT(asks, SizeIs(3)) << "a, b and c";
   for (const auto& ask : asks) {
     EXPECT_TRUE(std::holds_alternative<Ping>(ask.question.body));
@@ -149,9 +148,9 @@ TEST_F(SentinelTest, ANewcomerThatCannotFollowTheMasterBringsAFailover) {
   const auto is_down_while = [&](const Question& asks) {
     for (const int64_t end = ms + 1000; ms < end; ms += 125) {
       Pass(ms);
-      Ask(asks, ms);
-      Pong(Master("b", kOne), ms + 1);
-      Pong(Formed("c", {kOne, 5}), ms + 1);
+      Receive(asks, ms);
+      ReceivePong(Master("b", kOne), ms + 1);
+      ReceivePong(Formed("c", {kOne, 5}), ms + 1);
     }
     return sentinel_.status(At(ms)).master_down;
   };
@@ -198,20 +197,20 @@ TEST_F(SentinelTest, StrangersAreRefusedAndReportedOnce) {
       {From("c", ReplicaOfRequest{.epoch = kTwo}), "repoints for it"},
   };
   for (const StrangerRow& row : rows) {
-    const auto actions = Ask(row.question);
+    const auto actions = Receive(row.question);
     const auto replies = Only<Reply>(actions);
     ASSERT_THAT(replies, SizeIs(1)) << row.why;
     EXPECT_TRUE(absl::IsPermissionDenied(replies[0].answer.status()))
         << row.why;
     EXPECT_THAT(Only<PassToMember>(actions), IsEmpty()) << row.why;
-    EXPECT_THAT(Lines(Ask(row.question)),
+    EXPECT_THAT(Lines(Receive(row.question)),
                 Not(Contains(StartsWith("-stranger"))))
         << row.why << ": announced once";
   }
   int reported = 0;
   for (int i = 0; i < 100; ++i) {
     const auto lines =
-        Lines(Ask({"g", "x" + std::to_string(i), {99}, VoteRequest{}}));
+        Lines(Receive({"g", "x" + std::to_string(i), {99}, VoteRequest{}}));
     reported += static_cast<int>(lines.size());
   }
   EXPECT_LT(reported, 20)
@@ -225,7 +224,7 @@ TEST_F(SentinelTest, OneThatDoesNotLetUsInIsToldOnceAndNotTakenForDead) {
                 ms);
   };
   Pass(0);
-  Pong(Formed("b", {kOne, 5}), 1);
+  ReceivePong(Formed("b", {kOne, 5}), 1);
   int told = 0;
   for (int64_t ms = 125; ms <= 250; ms += 125) {
     Pass(ms);
@@ -240,7 +239,7 @@ TEST_F(SentinelTest, OneThatDoesNotLetUsInIsToldOnceAndNotTakenForDead) {
   EXPECT_EQ(b.refusal, "b:1 refused this node: no");
   EXPECT_FALSE(b.sdown) << "it is there";
   Pass(375);
-  Pong(Formed("b", {kOne, 5}), 376);
+  ReceivePong(Formed("b", {kOne, 5}), 376);
   EXPECT_EQ(sentinel_.status(At(377)).peers[0].refusal, "");
 }
 
@@ -248,22 +247,18 @@ TEST_F(SentinelTest, OneThatDoesNotLetUsInIsToldOnceAndNotTakenForDead) {
 // no running member, and would refuse d for ever.
 TEST_F(SentinelTest, WhoBecameAMemberMeanwhileIntroducesItself) {
   const MemberView d = Formed("d", {kOne, 9}, {"a", "b", "d"});
-  Ask(From("d", Ping{.introduction = d}));
-  std::vector<std::string> asked;
-  for (const auto& ask : Only<vigil::sentinel::Ask>(Step(TimePassed{}, 2)))
-    asked.push_back(ask.to);
+  Receive(From("d", Ping{.introduction = d}));
+  const auto asked = Addressees(Step(TimePassed{}, 2));
   EXPECT_THAT(asked, Contains("d"));
   EXPECT_THAT(asked, Not(Contains("c")));
-  EXPECT_TRUE(
-      Only<Reply>(Ask(From("d", VoteRequest{.number = 2}), 3))[0].answer.ok());
+  EXPECT_TRUE(Only<Reply>(Receive(From("d", VoteRequest{.number = 2}), 3))[0]
+                  .answer.ok());
 }
 
 // A backup of this data set was restored, while the original group continues.
 TEST_F(SentinelTest, AGroupWithoutThisNodeChangesNothingHere) {
-  Ask(From("x", Ping{.introduction = Formed("x", {kTwo, 99}, {"x", "b"})}));
-  std::vector<std::string> asked;
-  for (const auto& ask : Only<vigil::sentinel::Ask>(Pass(250)))
-    asked.push_back(ask.to);
+  Receive(From("x", Ping{.introduction = Formed("x", {kTwo, 99}, {"x", "b"})}));
+  const auto asked = Addressees(Pass(250));
   EXPECT_THAT(asked, Not(Contains("x")));
   EXPECT_THAT(asked, Contains("c"));
 }
@@ -274,29 +269,27 @@ TEST_F(SentinelTest, AGroupOfStrangersIsNotFollowed) {
   MemberView restored = Master("b", kTwo);
   restored.id = NodeId{99};
   restored.configuration.members = {{"b", AddressOf("b"), restored.id}};
-  EXPECT_THAT(Only<PassToMember>(Pong(restored, 1)), IsEmpty());
-  EXPECT_THAT(Only<vigil::sentinel::Ask>(Pass(125)), SizeIs(2))
-      << "c is still monitored";
+  EXPECT_THAT(Only<PassToMember>(ReceivePong(restored, 1)), IsEmpty());
+  EXPECT_THAT(Only<Ask>(Pass(125)), SizeIs(2)) << "c is still monitored";
 }
 
 TEST_F(SentinelTest, IntroducesItselfToWhoDoesNotKnowIt) {
   EXPECT_FALSE(Introduces(0));
-  Pong(Formed("b", {kOne, 5}), 1);
+  ReceivePong(Formed("b", {kOne, 5}), 1);
   EXPECT_FALSE(Introduces(125));
-  Pong(Formed("b", {kOne, 3}, {"b", "c", "e"}), 126);
+  ReceivePong(Formed("b", {kOne, 3}, {"b", "c", "e"}), 126);
   EXPECT_TRUE(Introduces(250));
 }
 
 // The options of b are from a time before this node was a member.
 TEST_F(SentinelTest, OnlyAMasterWithAMajorityIntroducesItselfToAWipedMember) {
-  MemberView wiped = Empty("b");
-  wiped.id = NodeId{99};
+  MemberView wiped = Wiped("b");
   wiped.configuration = Names({"b", "e"});
   Pass(0);
-  Pong(wiped, 1);
+  ReceivePong(wiped, 1);
   own_ = Master("a", kOne);
   EXPECT_FALSE(Introduces(125)) << "c has not answered";
-  Pong(Formed("c", {kOne, 5}), 126);
+  ReceivePong(Formed("c", {kOne, 5}), 126);
   EXPECT_TRUE(Introduces(250));
   own_ = Formed("a", {kOne, 5});
   EXPECT_FALSE(Introduces(375));
@@ -307,12 +300,13 @@ TEST_F(SentinelTest, ALeadersWordsGoToTheMember) {
        {Question::Body(FenceRequest{kTwo}),
         Question::Body(PromoteRequest{.epoch = kTwo}),
         Question::Body(ReplicaOfRequest{.epoch = kTwo})}) {
-    EXPECT_THAT(Only<PassToMember>(Ask(From("b", body))), SizeIs(1));
+    EXPECT_THAT(Only<PassToMember>(Receive(From("b", body))), SizeIs(1));
   }
 }
 
 TEST_F(SentinelTest, AVoteIsSavedBeforeItIsAnswered) {
-  const auto actions = Ask(From("b", VoteRequest{.pre = false, .number = 2}));
+  const auto actions =
+      Receive(From("b", VoteRequest{.pre = false, .number = 2}));
   size_t saved = actions.size();
   size_t replied = 0;
   for (size_t i = 0; i < actions.size(); ++i) {
@@ -326,27 +320,27 @@ TEST_F(SentinelTest, AfterAFailedSaveNoVoteIsGiven) {
   EXPECT_THAT(Lines(Step(SaveFailed{"disk full"}, 1)),
               Contains("-state-not-saved a votes no more: disk full"));
   const auto replies =
-      Only<Reply>(Ask(From("b", VoteRequest{.pre = false, .number = 2})));
+      Only<Reply>(Receive(From("b", VoteRequest{.pre = false, .number = 2})));
   EXPECT_FALSE(std::get<VoteReply>(*replies.at(0).answer).granted);
 }
 
 TEST_F(SentinelTest, AFencedMemberFirstWaitsForTheLeadersWord) {
   own_.promise = kTwo;
   Pass(0);
-  Pong(Formed("c", {kOne, 5}), 1);
+  ReceivePong(Formed("c", {kOne, 5}), 1);
   const auto is_told = Contains(StartsWith("+fix-replica-config replica a"));
-  EXPECT_THAT(Lines(Pong(Master("b", kTwo), 1)), Not(is_told));
+  EXPECT_THAT(Lines(ReceivePong(Master("b", kTwo), 1)), Not(is_told));
   EXPECT_THAT(Lines(Pass(100)), Not(is_told));
   EXPECT_THAT(Lines(Pass(130)), is_told);
 }
 
 TEST_F(SentinelTest, RepointsItsOwnMember) {
   Pass(0);
-  Pong(Formed("c", {kOne, 5}), 1);
-  const auto actions = Pong(Master("b", kTwo), 1);
+  ReceivePong(Formed("c", {kOne, 5}), 1);
+  const auto actions = ReceivePong(Master("b", kTwo), 1);
   EXPECT_THAT(Lines(actions),
               Contains(StartsWith("+fix-replica-config replica a")));
-  const auto asks = Only<vigil::sentinel::Ask>(actions);
+  const auto asks = Only<Ask>(actions);
   ASSERT_THAT(asks, Not(IsEmpty()));
   EXPECT_EQ(asks[0].to, "a");
   const auto& follow = std::get<ReplicaOfRequest>(asks[0].question.body);
@@ -363,21 +357,20 @@ TEST_F(SentinelTest, RepointsItsOwnMember) {
 TEST_F(SentinelTest, AMasterOfAnOldEpochIsConvertedAtOnce) {
   own_ = Master("a", kOne);
   Pass(0);
-  Pong(Formed("c", {kTwo, 6}), 1);
-  EXPECT_THAT(Lines(Pong(Master("b", kTwo), 1)),
+  ReceivePong(Formed("c", {kTwo, 6}), 1);
+  EXPECT_THAT(Lines(ReceivePong(Master("b", kTwo), 1)),
               Contains(StartsWith("+convert-to-replica")));
 }
 
 TEST_F(SentinelTest, AnOldPongDoesNotUndoAFenceReply) {
   Pass(0);
-  Pong(Formed("c", {kOne, 5}), 1);
-  Pong(Formed("b", {kOne, 5}), 1);
+  ReceivePong(Formed("c", {kOne, 5}), 1);
+  ReceivePong(Formed("b", {kOne, 5}), 1);
   Pass(125);  // asked before the fence...
-  MemberView fenced = Formed("b", {kOne, 5});
-  fenced.promise = kTwo;
+  const MemberView fenced = Fenced(Formed("b", {kOne, 5}), kTwo);
   Step(Answered{"b", 2, replication::FenceReply{true, fenced}}, 130);
-  Pong(Formed("b", {kOne, 5}), 131);  // ...and answered after it
-  const auto lines = Lines(Pong(Master("c", kOne), 132));
+  ReceivePong(Formed("b", {kOne, 5}), 131);  // ...and answered after it
+  const auto lines = Lines(ReceivePong(Master("c", kOne), 132));
   EXPECT_THAT(lines, Not(Contains(StartsWith("+switch-master"))))
       << "c is not master as long as b has promised more";
 }
@@ -385,7 +378,7 @@ TEST_F(SentinelTest, AnOldPongDoesNotUndoAFenceReply) {
 TEST_F(SentinelTest, AnotherNodeAtAPeersAddressIsNoAnswer) {
   Pass(0);
   MemberView other = Formed("c", {kOne, 5});
-  Step(Answered{"b", pings_["b"], vigil::sentinel::Pong{other}}, 1);
+  Step(Answered{"b", pings_["b"], Pong{other}}, 1);
   EXPECT_THAT(Lines(Pass(125)), IsEmpty());
   Pass(250);
   Pass(375);
@@ -394,14 +387,14 @@ TEST_F(SentinelTest, AnotherNodeAtAPeersAddressIsNoAnswer) {
 
 TEST_F(SentinelTest, AStallSuspectsNobody) {
   Pass(0);
-  Pong(Formed("b", {kOne, 5}), 1);
-  Pong(Formed("c", {kOne, 5}), 1);
+  ReceivePong(Formed("b", {kOne, 5}), 1);
+  ReceivePong(Formed("c", {kOne, 5}), 1);
   const auto lines = Lines(Pass(5000));
   EXPECT_THAT(lines, Contains(StartsWith("+tilt stood still for 4.874s")));
   EXPECT_THAT(lines, Not(Contains(StartsWith("+sdown"))));
   EXPECT_TRUE(sentinel_.status(At(5000)).tilt);
-  Pong(Formed("b", {kOne, 5}), 5001);
-  EXPECT_THAT(Lines(Pong(Formed("c", {kOne, 5}), 5001)),
+  ReceivePong(Formed("b", {kOne, 5}), 5001);
+  EXPECT_THAT(Lines(ReceivePong(Formed("c", {kOne, 5}), 5001)),
               Contains(StartsWith("-tilt")));
 }
 

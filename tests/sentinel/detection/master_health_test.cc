@@ -52,8 +52,7 @@ TEST_F(MasterHealthTest, AMasterThatSpeaksAsReplicaIsGoneWhenAllHaveSpoken) {
 
 TEST_F(MasterHealthTest, WhileAPromiseIsUnusedItsLeaderGetsADownAfter) {
   BeginWithMasterB();
-  replication::MemberView fenced = Formed("c", {kOne, 5});
-  fenced.promise = kTwo;
+  const auto fenced = Fenced(Formed("c", {kOne, 5}), kTwo);
   Learn(fenced, 100);
   EXPECT_FALSE(DownAt(100));
   Learn(Formed("b", {kOne, 5}), 110);  // it has learned of the new master
@@ -121,9 +120,7 @@ TEST_F(MasterHealthTest, ObjectivelyDownTable) {
 
 TEST_F(MasterHealthTest, TheOpinionOfOneWithoutIdentityDoesNotCount) {
   BeginWithMasterB();
-  replication::MemberView wiped = Empty("c");
-  wiped.id = {99};
-  Learn(wiped, 50);
+  Learn(Wiped("c"), 50);
   topology_.Find("b")->sdown = true;
   SayDown("c", kOne, 100);
   EXPECT_TRUE(DownAt(100));

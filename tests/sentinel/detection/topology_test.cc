@@ -27,9 +27,7 @@ TEST_F(TopologyTest, AMasterStandsUnlessAReachableMemberPromisedMore) {
   Learn(Formed("c", {kOne, 5}));
   EXPECT_EQ(Standing(), "b");
 
-  replication::MemberView fenced = Formed("c", {kOne, 5});
-  fenced.promise = kTwo;
-  Learn(fenced);
+  Learn(Fenced(Formed("c", {kOne, 5}), kTwo));
   EXPECT_EQ(Standing(), "none");
   EXPECT_TRUE(topology_.PromiseIsUnused());
 
@@ -57,9 +55,7 @@ TEST_F(TopologyTest, ANewcomerThatPromisedMoreIsWaitedForWhileItAsks) {
 
 TEST_F(TopologyTest, OnlyANewcomerThatTheMasterIsTooOldForWaits) {
   Learn(Master("b", kOne));
-  replication::MemberView own = Formed("a", {kOne, 5});
-  own.promise = kTwo;
-  Learn(own);
+  Learn(Fenced(Formed("a", {kOne, 5}), kTwo));
   EXPECT_EQ(topology_.AwaitedEpoch(), Epoch{}) << "a member";
 
   replication::MemberView master = Master("b", kOne, 9);
@@ -76,9 +72,7 @@ TEST_F(TopologyTest, OnlyANewcomerThatTheMasterIsTooOldForWaits) {
 
 TEST_F(TopologyTest, TheEpochIsComparedWhole) {
   Learn(Master("b", {2, {11}}));
-  replication::MemberView other = Formed("c", {kOne, 5});
-  other.promise = {2, {12}};
-  Learn(other);
+  Learn(Fenced(Formed("c", {kOne, 5}), {2, {12}}));
   EXPECT_EQ(Standing(), "none");
 }
 
@@ -94,9 +88,7 @@ TEST_F(TopologyTest, AMasterThatIsDownOrBrokenDoesNotStand) {
 }
 
 TEST_F(TopologyTest, ANameAloneIsNobodyOnceTheGroupIsRecorded) {
-  replication::MemberView wiped = Empty("c");
-  wiped.id = {99};
-  wiped.promise = kThree;
+  const auto wiped = Fenced(Wiped("c"), kThree);
   EXPECT_FALSE(Learn(wiped).identity_lost) << "nothing is recorded yet";
   EXPECT_TRUE(topology_.Counts(*topology_.Find("c")));
 

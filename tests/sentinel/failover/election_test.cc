@@ -182,9 +182,8 @@ TEST_F(CandidateTest, AnAnswerOfAnEarlierRoundDoesNotCount) {
 }
 
 TEST_F(CandidateTest, WaitsWhileAnotherHasItsVote) {
-  election_.Vote(
-      {1, {"g", "c", IdOf("c"), VoteRequest{.pre = false, .number = 2}}},
-      kOdown, At(0));
+  election_.Vote({1, From("c", VoteRequest{.pre = false, .number = 2})}, kOdown,
+                 At(0));
   outbox_.Take();
   Advance(1);
   EXPECT_EQ(election_.deadline(), At(500))
@@ -194,22 +193,17 @@ TEST_F(CandidateTest, WaitsWhileAnotherHasItsVote) {
 }
 
 TEST_F(CandidateTest, WaitsWhileAPromiseIsUnused) {
-  replication::MemberView fenced = Formed("c", {kOne, 5});
-  fenced.promise = {2, IdOf("c")};
-  Learn(fenced);
+  Learn(Fenced(Formed("c", {kOne, 5}), {2, IdOf("c")}));
   Advance(10);
   EXPECT_EQ(election_.deadline(), At(510));
   // An unused promise to the candidate itself does not delay it.
-  fenced.promise = {2, IdOf("b")};
-  Learn(fenced);
+  Learn(Fenced(Formed("c", {kOne, 5}), {2, IdOf("b")}));
   Advance(20);
   EXPECT_LE(election_.deadline(), At(70));
 }
 
 TEST_F(CandidateTest, AsksForNothingThatCannotHelp) {
-  replication::MemberView unformed = Formed("c", {kOne, 5});
-  unformed.formed = false;
-  Learn(unformed);
+  Learn(Unformed(Formed("c", {kOne, 5})));
   EXPECT_THAT(
       Lines(Advance(0)),
       ElementsAre("-failover-abort-no-good-replica 1 formed of 2 present of 3; "

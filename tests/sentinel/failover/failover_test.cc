@@ -59,8 +59,7 @@ class FailoverTest : public testing::Test {
   }
 
   void Promised(const std::string& name, Position position, int64_t ms) {
-    replication::MemberView view = Formed(name, position);
-    view.promise = kTwo;
+    const auto view = Fenced(Formed(name, position), kTwo);
     Learn(view);
     failover_.OnReply({name, 2, FenceReply{.promised = true, .view = view}},
                       At(ms));
@@ -210,9 +209,7 @@ TEST_F(FailoverTest, AbortsWhenTheMasterReturnsBeforeAnyFence) {
 }
 
 TEST_F(FailoverTest, AbortsWhenTooFewAreFormed) {
-  replication::MemberView unformed = Formed("c", {kOne, 7});
-  unformed.formed = false;
-  Learn(unformed);
+  Learn(Unformed(Formed("c", {kOne, 7})));
   topology_.Find("c")->ping.answered = kPing;
   failover_.Begin(kTwo, kPing, "why", At(0));
   failover_.Advance(At(0));
@@ -222,8 +219,7 @@ TEST_F(FailoverTest, AbortsWhenTooFewAreFormed) {
 
 TEST_F(FailoverTest, AbortsOnAHigherPromise) {
   BeginFencing();
-  replication::MemberView view = Formed("c", {kOne, 7});
-  view.promise = {3, {12}};
+  const auto view = Fenced(Formed("c", {kOne, 7}), {3, {12}});
   failover_.OnReply({"c", 2, FenceReply{.promised = false, .view = view}},
                     At(1));
   EXPECT_EQ(Aborted(),
@@ -316,8 +312,7 @@ TEST_F(FailoverTest, AllMembersRuleFencesAllAndSaysSo) {
   for (const char* name : {"a", "b", "c"}) {
     EXPECT_THAT(AskedFor<PromoteRequest>(Advance(1)), IsEmpty())
         << "all, not fewer";
-    replication::MemberView view = Empty(name);
-    view.promise = kTwo;
+    const auto view = Fenced(Empty(name), kTwo);
     failover_.OnReply({name, 2, FenceReply{.promised = true, .view = view}},
                       At(1));
   }

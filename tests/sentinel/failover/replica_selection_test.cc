@@ -25,14 +25,8 @@ MemberView NotExact(MemberView view) {
 MemberView Unhealthy(MemberView view) {
   return With(view, [](MemberView& v) { v.healthy = false; });
 }
-MemberView Unformed(MemberView view) {
-  return With(view, [](MemberView& v) { v.formed = false; });
-}
 MemberView Priority(MemberView view, int priority) {
   return With(view, [&](MemberView& v) { v.priority = priority; });
-}
-MemberView Wiped(const std::string& name) {
-  return With(Empty(name), [](MemberView& v) { v.id = {99}; });
 }
 
 struct Row {

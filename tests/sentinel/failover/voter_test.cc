@@ -17,28 +17,29 @@ Voter AfterVote(uint64_t number, NodeId candidate) {
                      .vote = {.number = number, .candidate = candidate}});
 }
 
+auto AskVote(Voter& voter, uint64_t number, NodeId candidate) {
+  return voter.Evaluate({.pre = false, .number = number}, candidate, {});
+}
+
 TEST(Election, OneVotePerEpoch) {
   Voter voter(kMe, {});
-  const auto first = voter.Evaluate({.pre = false, .number = 3}, kOther, {});
+  const auto first = AskVote(voter, 3, kOther);
   EXPECT_TRUE(first.reply.granted);
   EXPECT_TRUE(first.must_save);
   EXPECT_EQ(first.reply.voter, kMe);
   EXPECT_EQ(voter.state().vote, (Vote{3, kOther}));
 
-  EXPECT_FALSE(
-      voter.Evaluate({.pre = false, .number = 3}, kLow, {}).reply.granted);
-  const auto again = voter.Evaluate({.pre = false, .number = 3}, kOther, {});
+  EXPECT_FALSE(AskVote(voter, 3, kLow).reply.granted);
+  const auto again = AskVote(voter, 3, kOther);
   EXPECT_TRUE(again.reply.granted) << "the first answer may have been lost";
   EXPECT_FALSE(again.must_save);
-  EXPECT_FALSE(
-      voter.Evaluate({.pre = false, .number = 2}, kLow, {}).reply.granted);
-  EXPECT_TRUE(
-      voter.Evaluate({.pre = false, .number = 4}, kLow, {}).reply.granted);
+  EXPECT_FALSE(AskVote(voter, 2, kLow).reply.granted);
+  EXPECT_TRUE(AskVote(voter, 4, kLow).reply.granted);
 }
 
 TEST(Election, SecondVoteInSameEpochIsRefusedAfterRestart) {
   Voter voter = AfterVote(3, kOther);
-  const auto verdict = voter.Evaluate({.pre = false, .number = 3}, kLow, {});
+  const auto verdict = AskVote(voter, 3, kLow);
   EXPECT_FALSE(verdict.reply.granted);
   EXPECT_EQ(verdict.reply.refusal, "voted for 0000000000000008");
 }
@@ -46,12 +47,11 @@ TEST(Election, SecondVoteInSameEpochIsRefusedAfterRestart) {
 TEST(Election, ACandidateBehindTheEpochSeenIsRefusedAndTold) {
   Voter voter(kMe, {});
   voter.Saw(6);
-  const auto behind = voter.Evaluate({.pre = false, .number = 5}, kOther, {});
+  const auto behind = AskVote(voter, 5, kOther);
   EXPECT_FALSE(behind.reply.granted);
   EXPECT_EQ(behind.reply.epoch, 6u);
   // This node may know the number from a ping of the candidate itself.
-  EXPECT_TRUE(
-      voter.Evaluate({.pre = false, .number = 6}, kOther, {}).reply.granted);
+  EXPECT_TRUE(AskVote(voter, 6, kOther).reply.granted);
 }
 
 struct PreRow {
@@ -107,7 +107,7 @@ TEST(Election, AVoteIsGivenEvenByOneThatSeesTheMaster) {
 TEST(Election, ARetiredVoterRefuses) {
   Voter voter(kMe, {});
   voter.Retire("disk full");
-  const auto verdict = voter.Evaluate({.pre = false, .number = 1}, kOther, {});
+  const auto verdict = AskVote(voter, 1, kOther);
   EXPECT_FALSE(verdict.reply.granted);
   EXPECT_EQ(verdict.reply.refusal, "no voter: disk full");
 }
@@ -117,8 +117,7 @@ TEST(Election, TheOwnVoteTakesANewNumber) {
   voter.Saw(7);
   EXPECT_EQ(voter.VoteForSelf(), 8u);
   EXPECT_EQ(voter.state().vote, (Vote{8, kMe}));
-  EXPECT_FALSE(
-      voter.Evaluate({.pre = false, .number = 8}, kLow, {}).reply.granted);
+  EXPECT_FALSE(AskVote(voter, 8, kLow).reply.granted);
 }
 
 }  // namespace
