@@ -146,14 +146,20 @@ class Owner {
   std::vector<Change> journal_;
 };
 
+// prefix0, prefix1, ...
+std::vector<std::string> Numbered(const char* prefix, size_t count) {
+  std::vector<std::string> names;
+  for (size_t i = 0; i < count; ++i) names.push_back(absl::StrCat(prefix, i));
+  return names;
+}
+
 std::string Account(uint64_t number) {
   return absl::StrCat("account:", number);
 }
 
 // The sum of all accounts at one moment; nullopt before they are opened.
 std::optional<int64_t> Money(const Engine& engine) {
-  std::vector<std::string> names;
-  for (uint64_t i = 0; i < kAccounts; ++i) names.push_back(Account(i));
+  const std::vector<std::string> names = Numbered("account:", kAccounts);
   const std::vector<std::string_view> keys(names.begin(), names.end());
   int64_t sum = 0;
   for (const auto& entry : engine.GetMany(keys)) {
@@ -165,8 +171,7 @@ std::optional<int64_t> Money(const Engine& engine) {
 }
 
 void OpenAccounts(Engine& engine) {
-  std::vector<std::string> names;
-  for (uint64_t i = 0; i < kAccounts; ++i) names.push_back(Account(i));
+  const std::vector<std::string> names = Numbered("account:", kAccounts);
   const std::string money = absl::StrCat(kMoney);
   std::vector<Mutation> batch;
   for (const std::string& name : names)
@@ -199,15 +204,9 @@ void Transfer(Engine& engine, Random& random, std::atomic<uint64_t>& refused) {
   ASSERT_TRUE(results.ok()) << results.status();
 }
 
-std::vector<std::string> KeptNames() {
-  std::vector<std::string> names;
-  for (size_t i = 0; i < kKept; ++i) names.push_back(absl::StrCat("kept:", i));
-  return names;
-}
-
 // Sets all keys of database 1 to the same value, and then swaps or flushes it.
 void Keep(Engine& engine, Random& random, int round) {
-  const std::vector<std::string> names = KeptNames();
+  const std::vector<std::string> names = Numbered("kept:", kKept);
   const std::string value = absl::StrCat(round);
   std::vector<Mutation> batch;
   for (const std::string& name : names)
@@ -230,7 +229,7 @@ void Keep(Engine& engine, Random& random, int round) {
 
 // Checks that batches, flushes and swaps are never seen half done.
 void RequireOneRound(const Engine& engine, int database) {
-  const std::vector<std::string> names = KeptNames();
+  const std::vector<std::string> names = Numbered("kept:", kKept);
   const std::vector<std::string_view> keys(names.begin(), names.end());
   const auto entries = engine.GetMany(keys, database);
   for (const auto& entry : entries) {

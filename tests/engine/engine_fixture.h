@@ -97,6 +97,13 @@ class EngineTest : public ::testing::Test {
     }
   }
 
+  // Opens the engine again, which must then hold the same data.
+  void ExpectSameAfterReopening() {
+    const Content before = ContentOf(*engine_);
+    OpenOnDisk();
+    EXPECT_EQ(ContentOf(*engine_), before);
+  }
+
   // Waits until the log writer has written record `index`.
   void AwaitPersisted(uint64_t index) {
     for (;;) {

@@ -129,9 +129,7 @@ TEST_F(EngineGate, ManyWritersAndReadersAgreeOnTheLog) {
   Replay(engine_->ReadLog(1, 64 << 20)->records, replayed);
   EXPECT_EQ(replayed, ContentOf(*engine_));
   EXPECT_EQ(engine_->last_index(), 12'000u);
-  const Content before = ContentOf(*engine_);
-  OpenOnDisk();
-  EXPECT_EQ(ContentOf(*engine_), before);
+  ExpectSameAfterReopening();
 }
 
 }  // namespace

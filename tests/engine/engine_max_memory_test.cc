@@ -17,6 +17,8 @@ constexpr size_t kWriteBytes = kValueBytes + (16 << 10);
 
 class EngineMaxMemory : public EngineTest {
  protected:
+  using enum EvictionPolicy;
+
   void Open(EvictionPolicy policy) {
     options_.max_memory = kMaxMemory;
     options_.eviction = policy;
@@ -26,6 +28,9 @@ class EngineMaxMemory : public EngineTest {
                      WallTime expires_at = {}) {
     return engine_->Set(key, std::string(bytes, 'v'), expires_at, kForever)
         .status();
+  }
+  absl::Status WriteBatch(const std::vector<Mutation>& batch) {
+    return engine_->MutateMany(batch, kForever).status();
   }
   static std::string Key(int i) { return "k" + std::to_string(i); }
   // Fills the memory. Returns the number of keys.
@@ -38,7 +43,7 @@ class EngineMaxMemory : public EngineTest {
 };
 
 TEST_F(EngineMaxMemory, WithoutEvictionAWriteIsRefusedBeforeAnythingChanges) {
-  Open(EvictionPolicy::kNoEviction);
+  Open(kNoEviction);
   const int keys = Fill();
   EXPECT_GT(keys, 500);
   EXPECT_LE(used(), kMaxMemory + kWriteBytes);
@@ -49,14 +54,10 @@ TEST_F(EngineMaxMemory, WithoutEvictionAWriteIsRefusedBeforeAnythingChanges) {
   EXPECT_EQ(Write(Key(0), 3 * kValueBytes).code(),
             absl::StatusCode::kResourceExhausted);
   const std::string value(kValueBytes, 'w');
-  EXPECT_EQ(
-      engine_
-          ->MutateMany(std::vector<Mutation>{{.key = Key(0), .value = value},
-                                             {.key = "b", .value = value}},
-                       kForever)
-          .status()
-          .code(),
-      absl::StatusCode::kResourceExhausted);
+  EXPECT_EQ(WriteBatch(
+                {{.key = Key(0), .value = value}, {.key = "b", .value = value}})
+                .code(),
+            absl::StatusCode::kResourceExhausted);
   EXPECT_EQ(engine_->last_index(), last);
   EXPECT_TRUE(ContentOf(*engine_) == before);
   EXPECT_EQ(engine_->status().evicted_keys, 0u);
@@ -64,7 +65,7 @@ TEST_F(EngineMaxMemory, WithoutEvictionAWriteIsRefusedBeforeAnythingChanges) {
 
 // Regression test: the memory of the empty table always counted as too much.
 TEST_F(EngineMaxMemory, WithoutALimitAnEvictingPolicyEvictsNobody) {
-  options_.eviction = EvictionPolicy::kAllkeysLru;
+  options_.eviction = kAllkeysLru;
   OpenMasterInMemory();
   for (int i = 0; i < 1000; ++i) ASSERT_TRUE(Write(Key(i)).ok());
   for (int round = 0; round < 10; ++round) engine_->DeleteExpired();
@@ -72,22 +73,17 @@ TEST_F(EngineMaxMemory, WithoutALimitAnEvictingPolicyEvictsNobody) {
 }
 
 TEST_F(EngineMaxMemory, WhatTakesNoMoreThanBeforeIsAlwaysAllowed) {
-  Open(EvictionPolicy::kNoEviction);
+  Open(kNoEviction);
   Fill();
   EXPECT_TRUE(Write(Key(0), kValueBytes).ok());
   EXPECT_TRUE(Write(Key(0), 1).ok());
   // In one batch, one value shrinks by more than the other grows.
   const std::string value(kValueBytes / 2, 'w');
-  EXPECT_TRUE(
-      engine_
-          ->MutateMany(std::vector<Mutation>{{.key = Key(1)},
-                                             {.key = "b", .value = value}},
-                       kForever)
-          .ok());
+  EXPECT_TRUE(WriteBatch({{.key = Key(1)}, {.key = "b", .value = value}}).ok());
 }
 
 TEST_F(EngineMaxMemory, DeletingAndExpiringIsAlwaysAllowed) {
-  Open(EvictionPolicy::kNoEviction);
+  Open(kNoEviction);
   Fill();
   EXPECT_TRUE(engine_->Delete(Key(0), kForever).ok());
   EXPECT_TRUE(engine_->Delete(Key(1), kForever).ok());
@@ -105,8 +101,7 @@ TEST_F(EngineMaxMemory, DeletingAndExpiringIsAlwaysAllowed) {
 
 TEST_F(EngineMaxMemory, FlushedKeysGoBeforeAnythingIsRefusedOrEvicted) {
   for (const EvictionPolicy policy :
-       {EvictionPolicy::kNoEviction, EvictionPolicy::kVolatileLru,
-        EvictionPolicy::kAllkeysLru, EvictionPolicy::kS3Fifo}) {
+       {kNoEviction, kVolatileLru, kAllkeysLru, kS3Fifo}) {
     SCOPED_TRACE(static_cast<int>(policy));
     Open(policy);
     // Keys with an expiry, and as many in another database, which is flushed.
@@ -130,7 +125,7 @@ TEST_F(EngineMaxMemory, FlushedKeysGoBeforeAnythingIsRefusedOrEvicted) {
 }
 
 TEST_F(EngineMaxMemory, WhatIsNotAppliedEvictsNobody) {
-  Open(EvictionPolicy::kAllkeysLru);
+  Open(kAllkeysLru);
   for (int i = 0; i < 2000; ++i) ASSERT_TRUE(Write(Key(i)).ok());
   ASSERT_TRUE(engine_->Get("k1999").has_value());
   const uint64_t last = engine_->last_index();
@@ -158,10 +153,8 @@ TEST_F(EngineMaxMemory, WhatIsNotAppliedEvictsNobody) {
 // Regression test: the oldest key was evicted for its own increment, which then
 // began again at 1.
 TEST_F(EngineMaxMemory, AWriteDoesNotEvictItsOwnKeys) {
-  for (const EvictionPolicy policy :
-       {EvictionPolicy::kAllkeysLru, EvictionPolicy::kAllkeysLfu,
-        EvictionPolicy::kAllkeysRandom, EvictionPolicy::kVolatileTtl,
-        EvictionPolicy::kS3Fifo, EvictionPolicy::kSieve}) {
+  for (const EvictionPolicy policy : {kAllkeysLru, kAllkeysLfu, kAllkeysRandom,
+                                      kVolatileTtl, kS3Fifo, kSieve}) {
     SCOPED_TRACE(static_cast<int>(policy));
     Open(policy);
     constexpr int kOwn = 200;
@@ -181,8 +174,7 @@ TEST_F(EngineMaxMemory, AWriteDoesNotEvictItsOwnKeys) {
                          .value = more,
                          .existence = Mutation::Existence::kPresent});
     }
-    const auto done = engine_->MutateMany(appends, kForever);
-    EXPECT_TRUE(done.ok()) << done.status();
+    EXPECT_EQ(WriteBatch(appends), absl::OkStatus());
     EXPECT_GT(engine_->status().evicted_keys, 0u);
   }
 }
@@ -190,7 +182,7 @@ TEST_F(EngineMaxMemory, AWriteDoesNotEvictItsOwnKeys) {
 TEST_F(EngineMaxMemory, ABatchLargerThanARecordMayBeEvictsNobody) {
   options_.key_bytes_max = 1000;
   options_.value_bytes_max = 100'000;
-  Open(EvictionPolicy::kAllkeysLru);
+  Open(kAllkeysLru);
   for (int i = 0; i < 2000; ++i) ASSERT_TRUE(Write(Key(i)).ok());
   const uint64_t last = engine_->last_index();
   const std::string value(900, 'x');
@@ -199,16 +191,13 @@ TEST_F(EngineMaxMemory, ABatchLargerThanARecordMayBeEvictsNobody) {
   for (int i = 0; i < 200; ++i) names.push_back("b" + Key(i));
   for (const std::string& name : names)
     batch.push_back({.key = name, .value = value});
-  EXPECT_EQ(engine_->MutateMany(batch, kForever).status().code(),
-            absl::StatusCode::kInvalidArgument);
+  EXPECT_EQ(WriteBatch(batch).code(), absl::StatusCode::kInvalidArgument);
   EXPECT_EQ(engine_->last_index(), last);
 }
 
 TEST_F(EngineMaxMemory, EvictionGoesOnUntilTheWriteFits) {
   for (const EvictionPolicy policy :
-       {EvictionPolicy::kAllkeysLru, EvictionPolicy::kAllkeysLfu,
-        EvictionPolicy::kAllkeysRandom, EvictionPolicy::kS3Fifo,
-        EvictionPolicy::kSieve}) {
+       {kAllkeysLru, kAllkeysLfu, kAllkeysRandom, kS3Fifo, kSieve}) {
     Open(policy);
     for (int i = 0; i < 3000; ++i) {
       ASSERT_TRUE(Write(Key(i)).ok()) << i;
@@ -251,7 +240,7 @@ TEST_F(EngineMaxMemory, WhatOnlyAsksAboutAKeyDoesNotCountAsARead) {
   };
   options_.shards = 1;
   for (const auto& row : table) {
-    Open(EvictionPolicy::kSieve);
+    Open(kSieve);
     // The very first keys may be evicted before the queries.
     constexpr int kFirst = 10;
     constexpr int kOldest = 50;  // fewer than a policy may skip at once
@@ -268,7 +257,7 @@ TEST_F(EngineMaxMemory, WhatOnlyAsksAboutAKeyDoesNotCountAsARead) {
 }
 
 TEST_F(EngineMaxMemory, AnEvictionIsARecordThatSaysSo) {
-  Open(EvictionPolicy::kSieve);
+  Open(kSieve);
   for (int i = 0; engine_->status().evicted_keys == 0; ++i) {
     ASSERT_TRUE(Write(Key(i)).ok());
   }
@@ -287,8 +276,7 @@ TEST_F(EngineMaxMemory, AnEvictionIsARecordThatSaysSo) {
 }
 
 TEST_F(EngineMaxMemory, AValueLargerThanTheLimitIsRefused) {
-  for (const EvictionPolicy policy :
-       {EvictionPolicy::kNoEviction, EvictionPolicy::kS3Fifo}) {
+  for (const EvictionPolicy policy : {kNoEviction, kS3Fifo}) {
     Open(policy);
     ASSERT_TRUE(Write("other").ok());
     EXPECT_EQ(Write("k", kMaxMemory + 1).code(),
@@ -300,8 +288,7 @@ TEST_F(EngineMaxMemory, AValueLargerThanTheLimitIsRefused) {
 }
 
 TEST_F(EngineMaxMemory, AWriteThatDoesNotFitBesideTheTablesEvictsNobody) {
-  for (const EvictionPolicy policy :
-       {EvictionPolicy::kAllkeysLru, EvictionPolicy::kS3Fifo}) {
+  for (const EvictionPolicy policy : {kAllkeysLru, kS3Fifo}) {
     SCOPED_TRACE(static_cast<int>(policy));
     Open(policy);
     for (int i = 0; engine_->status().evicted_keys == 0; ++i)
@@ -316,7 +303,6 @@ TEST_F(EngineMaxMemory, AWriteThatDoesNotFitBesideTheTablesEvictsNobody) {
 }
 
 TEST_F(EngineMaxMemory, ABatchThatIsRefusedHasEvictedNobodyHoweverCloseItWas) {
-  using enum EvictionPolicy;
   constexpr WallTime kLate{int64_t{1} << 50};
   const std::string large(kMaxMemory, 'w');
   for (const EvictionPolicy policy :
@@ -332,8 +318,7 @@ TEST_F(EngineMaxMemory, ABatchThatIsRefusedHasEvictedNobodyHoweverCloseItWas) {
         {.kind = Mutation::Kind::kCheck, .key = "checked"},
         {.key = "large", .value = large}};
     std::string_view& value = batch.back().value;
-    for (; !engine_->MutateMany(batch, kForever).ok();
-         value.remove_suffix(1000)) {
+    for (; !WriteBatch(batch).ok(); value.remove_suffix(1000)) {
       ASSERT_EQ(engine_->last_index(), last) << value.size();
       ASSERT_GT(value.size(), kMaxMemory / 3) << "there is room for this";
     }
@@ -342,14 +327,14 @@ TEST_F(EngineMaxMemory, ABatchThatIsRefusedHasEvictedNobodyHoweverCloseItWas) {
 }
 
 TEST_F(EngineMaxMemory, VolatilePoliciesRefuseWhenNoKeyExpires) {
-  Open(EvictionPolicy::kVolatileTtl);
+  Open(kVolatileTtl);
   const int keys = Fill();
   for (int i = 0; i < keys; ++i) EXPECT_TRUE(engine_->Exists(Key(i)));
   EXPECT_EQ(engine_->status().evicted_keys, 0u);
 }
 
 TEST_F(EngineMaxMemory, WritersTogetherAreOverTheLimitByAWriteEachAtMost) {
-  Open(EvictionPolicy::kS3Fifo);
+  Open(kS3Fifo);
   constexpr int kThreads = 4;
   std::atomic<bool> stop{false};
   std::vector<std::thread> writers;

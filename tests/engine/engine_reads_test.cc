@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <atomic>
 #include <cstdint>
+#include <stop_token>
 #include <thread>
 
 #include "tests/engine/engine_fixture.h"
@@ -19,9 +20,8 @@ class EngineReads : public EngineTest {
 
 TEST_F(EngineReads, GetManySeesABatchWholeOrNotAtAll) {
   const std::vector<std::string_view> keys = {"a", "b", "c", "d", "e", "a"};
-  std::atomic<bool> stop{false};
-  std::thread writer([&] {
-    for (int i = 0; !stop; ++i) {
+  const std::jthread writer([&](std::stop_token stop) {
+    for (int i = 0; !stop.stop_requested(); ++i) {
       const std::string value = std::to_string(i);
       std::vector<Mutation> batch;
       for (size_t k = 0; k < 5; ++k)
@@ -39,8 +39,6 @@ TEST_F(EngineReads, GetManySeesABatchWholeOrNotAtAll) {
       ASSERT_EQ(entry->version, entries[0]->version);
     }
   }
-  stop = true;
-  writer.join();
 }
 
 // A clock that moves on whenever it is read.
@@ -119,10 +117,9 @@ TEST_F(EngineReads, APinnedValueOutlivesItsKeyAndTheEngine) {
 }
 
 TEST_F(EngineReads, PinnedValuesAreWholeWhileTheirKeyChanges) {
-  std::atomic<bool> stop{false};
   Set("k", std::string(5000, 'a'));
-  std::thread writer([&] {
-    for (int i = 0; !stop; ++i)
+  const std::jthread writer([&](std::stop_token stop) {
+    for (int i = 0; !stop.stop_requested(); ++i)
       Set("k", std::string(3000 + static_cast<size_t>(i % 5) * 30'000,
                            static_cast<char>('a' + i % 26)));
   });
@@ -132,8 +129,6 @@ TEST_F(EngineReads, PinnedValuesAreWholeWhileTheirKeyChanges) {
     const std::string_view value = pinned->value();
     ASSERT_EQ(value.find_first_not_of(value[0]), value.npos);
   }
-  stop = true;
-  writer.join();
 }
 
 // The first reads of a new thread are not sampled.

@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include <atomic>
+#include <stop_token>
 #include <thread>
 
 #include "tests/engine/engine_fixture.h"
@@ -70,10 +71,8 @@ TEST_F(EngineReplica, AFormerMasterAppliesAfterItsOwnRecordsAreOnDisk) {
   for (int i = 0; i < 500; ++i) Set("k" + std::to_string(i), "v");
   const uint64_t last = engine_->CloseGate();
   ASSERT_TRUE(engine_->Apply(SetRecords(last + 1, last + 10)).ok());
-  const Content before = ContentOf(*engine_);
-  OpenOnDisk();
+  ExpectSameAfterReopening();
   EXPECT_EQ(engine_->last_index(), last + 10);
-  EXPECT_EQ(ContentOf(*engine_), before);
 }
 
 TEST_F(EngineReplica, CheckpointsAsAMasterDoes) {
@@ -87,9 +86,7 @@ TEST_F(EngineReplica, CheckpointsAsAMasterDoes) {
   }
   stop = true;
   checkpoints.join();
-  const Content before = ContentOf(*engine_);
-  OpenOnDisk();
-  EXPECT_EQ(ContentOf(*engine_), before);
+  ExpectSameAfterReopening();
 }
 
 // --- Staging
@@ -290,9 +287,8 @@ TEST_F(EngineReplicaOfLittleMemory, WithoutADiskTheOldDataStay) {
 TEST_F(EngineReplica, ReadersSeeTheOldOrTheNewDataSetNeverNeither) {
   OpenInMemory();
   ASSERT_TRUE(engine_->Apply(SetRecords(1, 100)).ok());
-  std::atomic<bool> stop{false};
-  std::thread reader([&] {
-    for (uint64_t i = 0; !stop; ++i) {
+  const std::jthread reader([&](std::stop_token stop) {
+    for (uint64_t i = 0; !stop.stop_requested(); ++i) {
       ASSERT_TRUE(engine_->Exists("k" + std::to_string(i % 100 + 1)));
     }
   });
@@ -301,8 +297,6 @@ TEST_F(EngineReplica, ReadersSeeTheOldOrTheNewDataSetNeverNeither) {
     ASSERT_TRUE(engine_->StageEntries(SetRecords(1, 100)).ok());
     ASSERT_TRUE(engine_->CommitStaging({}).ok());
   }
-  stop = true;
-  reader.join();
 }
 
 }  // namespace

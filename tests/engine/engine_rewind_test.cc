@@ -50,6 +50,12 @@ class EngineRewind : public EngineTest {
     ASSERT_TRUE(log.ok() && engine_->StageLog(log->records).ok());
   }
 
+  void RewindToMaster() {
+    Stage();
+    ASSERT_TRUE(engine_->CommitStaging({}).ok());
+    ExpectLikeMaster();
+  }
+
   void ExpectLikeMaster() {
     EXPECT_EQ(engine_->last_index(), master_->last_index());
     EXPECT_EQ(ContentOf(*engine_), ContentOf(*master_));
@@ -195,9 +201,7 @@ TEST_F(EngineRewind, ATailOfNothingButMarkersAsksForNoKey) {
                   .ok());
   ASSERT_TRUE(master_->Apply(SetRecords(11, 12)).ok());
   EXPECT_EQ(*engine_->BeginRewind(10, 100), std::vector<std::string>{""});
-  Stage();
-  ASSERT_TRUE(engine_->CommitStaging({}).ok());
-  ExpectLikeMaster();
+  RewindToMaster();
 }
 
 TEST_F(EngineRewind, WithoutADiskToo) {
@@ -205,9 +209,7 @@ TEST_F(EngineRewind, WithoutADiskToo) {
   ASSERT_TRUE(engine_->Apply(SetRecords(1, 10)).ok());
   ASSERT_TRUE(engine_->Apply(SetRecord(11, "k1", "dropped")).ok());
   ASSERT_TRUE(master_->Apply(SetRecords(11, 12)).ok());
-  Stage();
-  ASSERT_TRUE(engine_->CommitStaging({}).ok());
-  ExpectLikeMaster();
+  RewindToMaster();
   EXPECT_EQ(engine_->ReadLog(1, kPlenty)->last, 12u)
       << "it can go on feeding others";
 }
@@ -224,9 +226,7 @@ TEST_F(EngineRewind, LargeValuesAndExpiryComeAsTheyAre) {
                           SetRecord(12, "k2", "brief", soon))
                   .ok());
   clock_.Advance(absl::Milliseconds(20));
-  Stage();
-  ASSERT_TRUE(engine_->CommitStaging({}).ok());
-  ExpectLikeMaster();
+  RewindToMaster();
   EXPECT_EQ(Get("k1"), large);
   EXPECT_EQ(engine_->status().keys, 10u) << "k2 is expired, and there";
 }

@@ -57,11 +57,7 @@ TEST_F(EngineStorageFailure, ARequestedSyncThatFailsWakesTheWaiter) {
   disk_->FailSyncs(absl::InternalError("EIO"));
   const uint64_t index = Set("k", "v");
   engine_->RequestSync(index);
-  for (;;) {
-    const uint64_t seen = engine_->persisted().Seen();
-    if (!engine_->health().ok()) break;
-    engine_->persisted().WaitPast(seen, kForever);
-  }
+  Await(engine_->persisted(), [&] { return !engine_->health().ok(); });
   EXPECT_LT(engine_->durable_index(), index);
   ExpectFailed();
 }

@@ -3,7 +3,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include <atomic>
+#include <stop_token>
 #include <thread>
 
 #include "tests/engine/engine_fixture.h"
@@ -143,9 +143,7 @@ TEST_F(EngineTest, ComesBackWithItsDataLogAndMeta) {
   Set("c", "3");
   engine_->Delete("a", kForever).IgnoreError();
   ASSERT_TRUE(engine_->WriteMeta("identity", "me").ok());
-  const Content before = ContentOf(*engine_);
-  OpenOnDisk();
-  EXPECT_EQ(ContentOf(*engine_), before);
+  ExpectSameAfterReopening();
   EXPECT_EQ(engine_->last_index(), 5u);
   EXPECT_EQ(engine_->persisted_index(), 5u);
   EXPECT_EQ(engine_->durable_index(), 5u);
@@ -247,6 +245,21 @@ TEST_F(EngineTest, MetaInMemory) {
   EXPECT_EQ(engine_->ReadMeta("vote"), "7");
 }
 
+// Sets `keys` keys in turn, and deletes every `nth` instead, until the thread is
+// stopped.
+std::jthread Churn(Engine& engine, int keys, int nth) {
+  return std::jthread([&engine, keys, nth](std::stop_token stop) {
+    for (int i = 0; !stop.stop_requested(); ++i) {
+      const std::string key = "k" + std::to_string(i % keys);
+      if (i % nth == 0) {
+        engine.Delete(key, kForever).IgnoreError();
+      } else {
+        engine.Set(key, std::to_string(i), {}, kForever).IgnoreError();
+      }
+    }
+  });
+}
+
 // The guarantee that full syncs rely on: a snapshot includes every key that
 // exists during all of it, and the snapshot plus the log since its begin is the
 // data set.
@@ -254,17 +267,7 @@ TEST_F(EngineTest, ASnapshotUnderWritesPlusTheLogIsExact) {
   options_.log_memory_bytes = 256 << 20;
   OpenMasterInMemory();
   for (int i = 0; i < 2000; ++i) Set("k" + std::to_string(i), "v");
-  std::atomic<bool> stop{false};
-  std::thread writer([&] {
-    for (int i = 0; !stop; ++i) {
-      const std::string key = "k" + std::to_string(i % 3000);
-      if (i % 7 == 0) {
-        engine_->Delete(key, kForever).IgnoreError();
-      } else {
-        engine_->Set(key, std::to_string(i), {}, kForever).IgnoreError();
-      }
-    }
-  });
+  std::jthread writer = Churn(*engine_, /*keys=*/3000, /*nth=*/7);
   const auto iterator = engine_->NewSnapshotIterator();
   Content content;
   while (!iterator->done()) {
@@ -272,30 +275,18 @@ TEST_F(EngineTest, ASnapshotUnderWritesPlusTheLogIsExact) {
     EXPECT_LT(part.size(), 20'000u) << "of 60,000 in all: a segment more";
     Replay(part, content);
   }
-  stop = true;
+  writer.request_stop();
   writer.join();
   ExpectExact(std::move(content), iterator->begin_index());
 }
 
 TEST_F(EngineTest, CheckpointsUnderWritesAreExact) {
   OpenMasterOnDisk();
-  std::atomic<bool> stop{false};
-  std::thread writer([&] {
-    for (int i = 0; !stop; ++i) {
-      const std::string key = "k" + std::to_string(i % 500);
-      if (i % 5 == 0) {
-        engine_->Delete(key, kForever).IgnoreError();
-      } else {
-        engine_->Set(key, std::to_string(i), {}, kForever).IgnoreError();
-      }
-    }
-  });
+  std::jthread writer = Churn(*engine_, /*keys=*/500, /*nth=*/5);
   for (int i = 0; i < 50; ++i) ASSERT_TRUE(engine_->Checkpoint().ok());
-  stop = true;
+  writer.request_stop();
   writer.join();
-  const Content before = ContentOf(*engine_);
-  OpenOnDisk();
-  EXPECT_EQ(ContentOf(*engine_), before);
+  ExpectSameAfterReopening();
 }
 
 // A key is deleted, set again before the checkpoint visits it, and deleted

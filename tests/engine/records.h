@@ -51,6 +51,12 @@ inline std::string SetRecords(uint64_t first, uint64_t last) {
   return bytes;
 }
 
+// `bytes` with one bit the other way round.
+inline std::string Flipped(std::string bytes, size_t bit) {
+  bytes[bit / 8] ^= static_cast<char>(1 << bit % 8);
+  return bytes;
+}
+
 // Some keys, in the order of a snapshot.
 inline std::vector<std::string> KeysInOrder(int count, uint64_t hash_seed) {
   std::vector<std::string> keys;

@@ -40,13 +40,14 @@ class ShardWork : public ::testing::Test {
                                              .cause = cause});
   }
 
-  // The largest result of step(position) in a round through the shard.
+  // The most that one step(position, count) counts in a round through the shard.
   template <typename Step>
   size_t MostOfARound(Step step) {
     size_t most = 0;
     size_t all = 0;
     for (uint64_t at = 0; at < Table::kPositionEnd;) {
-      const size_t done = step(at);
+      size_t done = 0;
+      step(at, done);
       most = std::max(most, done);
       all += done;
     }
@@ -61,36 +62,30 @@ class ShardWork : public ::testing::Test {
 
 TEST_F(ShardWork, AScanVisitsASegmentAtATime) {
   Fill();
-  EXPECT_LE(MostOfARound([&](uint64_t& at) {
-              size_t visited = 0;
-              shard_.VisitSome(at, [&](const Cell&) { ++visited; });
-              return visited;
-            }),
-            kSegment);
+  const auto scan = [&](uint64_t& at, size_t& visited) {
+    shard_.VisitSome(at, [&](const Cell&) { ++visited; });
+  };
+  EXPECT_LE(MostOfARound(scan), kSegment);
 }
 
 TEST_F(ShardWork, ACheckpointTakesASegmentAtATime) {
   Fill();
-  EXPECT_LE(MostOfARound([&](uint64_t& at) {
-              size_t visited = 0;
-              shard_.VisitDirty(at, [&](const Cell&) { ++visited; });
-              return visited;
-            }),
-            kSegment);
+  const auto take = [&](uint64_t& at, size_t& visited) {
+    shard_.VisitDirty(at, [&](const Cell&) { ++visited; });
+  };
+  EXPECT_LE(MostOfARound(take), kSegment);
 }
 
 TEST_F(ShardWork, ExpiryDeletesNoMoreThanItsLimit) {
   Fill(kDue);
   constexpr size_t kMost = 50;
-  EXPECT_LE(MostOfARound([&](uint64_t& at) {
-              size_t deleted = 0;
-              shard_.VisitExpired(at, kDue, kMost, [&](const Cell& cell) {
-                ++deleted;
-                return Delete(cell, Cause::kExpired);
-              });
-              return deleted;
-            }),
-            kMost);
+  const auto expire = [&](uint64_t& at, size_t& deleted) {
+    shard_.VisitExpired(at, kDue, kMost, [&](const Cell& cell) {
+      ++deleted;
+      return Delete(cell, Cause::kExpired);
+    });
+  };
+  EXPECT_LE(MostOfARound(expire), kMost);
 }
 
 TEST_F(ShardWork, AFlushTouchesNoneAndIsErasedASegmentAtATime) {

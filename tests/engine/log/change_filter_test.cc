@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include <map>
 #include <string>
 #include <vector>
 
@@ -12,6 +13,16 @@
 
 namespace vigil::engine {
 namespace {
+
+// Gives the records their indexes.
+LogSlice LogOf(const std::vector<RecordView>& records, uint64_t first) {
+  LogSlice slice{.first = first, .last = first - 1};
+  for (RecordView record : records) {
+    record.index = ++slice.last;
+    slice.records += Encoded(record);
+  }
+  return slice;
+}
 
 // One record of each kind, from index 10 on.
 LogSlice OneOfEach() {
@@ -37,13 +48,7 @@ LogSlice OneOfEach() {
       {.type = RecordType::kDelete, .key = flush_3, .database = 255},
       {.key = "flush/3", .value = "an application's key"},
   };
-  LogSlice slice{.first = 10, .last = 9 + records.size()};
-  uint64_t index = slice.first;
-  for (RecordView record : records) {
-    record.index = index++;
-    slice.records += Encoded(record);
-  }
-  return slice;
+  return LogOf(records, /*first=*/10);
 }
 
 std::vector<std::string> Filtered(const ChangeFilter& filter,
@@ -52,33 +57,16 @@ std::vector<std::string> Filtered(const ChangeFilter& filter,
   DatabaseNumbers numbers;
   const auto changes = FilterChanges(slice, upto, filter, numbers);
   EXPECT_TRUE(changes.ok()) << changes.status();
+  const std::map<ChangeKind, std::string> kinds = {
+      {ChangeKind::kSet, "set"},         {ChangeKind::kDeleted, "deleted"},
+      {ChangeKind::kExpired, "expired"}, {ChangeKind::kEvicted, "evicted"},
+      {ChangeKind::kFlushed, "flushed"}, {ChangeKind::kSwapped, "swapped"}};
   std::vector<std::string> lines;
   for (const ChangeView& change : *changes) {
-    std::string kind;
-    switch (change.kind) {
-      case ChangeKind::kSet:
-        kind = "set";
-        break;
-      case ChangeKind::kDeleted:
-        kind = "deleted";
-        break;
-      case ChangeKind::kExpired:
-        kind = "expired";
-        break;
-      case ChangeKind::kEvicted:
-        kind = "evicted";
-        break;
-      case ChangeKind::kFlushed:
-        kind = "flushed";
-        break;
-      case ChangeKind::kSwapped:
-        kind = "swapped";
-        break;
-    }
-    lines.push_back(absl::StrCat(change.index, " db", change.database, " ",
-                                 kind, " ", std::string(change.key), "=",
-                                 std::string(change.value), " @",
-                                 change.expires_at.ms));
+    lines.push_back(
+        absl::StrCat(change.index, " db", change.database, " ",
+                     kinds.at(change.kind), " ", std::string(change.key), "=",
+                     std::string(change.value), " @", change.expires_at.ms));
   }
   return lines;
 }
@@ -129,11 +117,7 @@ TEST(ChangeFilter, ReportsTheApplicationsNumbersAcrossASwap) {
       {.key = "after", .database = 1},
       {.key = flush, .database = 255},
   };
-  LogSlice slice{.first = 1};
-  for (RecordView record : records) {
-    record.index = ++slice.last;
-    slice.records += Encoded(record);
-  }
+  const LogSlice slice = LogOf(records, /*first=*/1);
   DatabaseNumbers numbers;
   const auto all = FilterChanges(slice, 4, {}, numbers);
   ASSERT_EQ(all->size(), 5u);

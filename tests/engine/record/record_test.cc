@@ -83,8 +83,7 @@ TEST(Record, EveryTruncationIsATornTail) {
 TEST(Record, EveryBitFlipIsFound) {
   const std::string bytes = SetRecord(300, "key", "some value", {77});
   for (size_t bit = 0; bit < bytes.size() * 8; ++bit) {
-    std::string damaged = bytes;
-    damaged[bit / 8] = static_cast<char>(damaged[bit / 8] ^ (1 << (bit % 8)));
+    const std::string damaged = Flipped(bytes, bit);
     std::string_view view = damaged;
     // A flipped bit in the size may also make the record look incomplete.
     EXPECT_FALSE(DecodeRecord(view).ok()) << "bit " << bit;
@@ -114,16 +113,14 @@ TEST(Record, AbsurdSizeIsDamageAndNotATornTail) {
 }
 
 TEST(Record, ChecksumOfARunRevealsEveryChangeThatItsRecordsDoNot) {
-  std::string a, b, c;
-  EncodeRecord({RecordType::kSet, 1, {}, "a", "value"}, a);
-  EncodeRecord({RecordType::kSet, 2, {}, "b", "value"}, b);
-  EncodeRecord({RecordType::kSet, 3, {}, "c", "value"}, c);
+  const std::string a = SetRecord(1, "a", "value");
+  const std::string b = SetRecord(2, "b", "value");
+  const std::string c = SetRecord(3, "c", "value");
   const std::string run = a + b + c;
   for (const std::string& other : {a + b, a + c, b + a + c, a + a + c})
     EXPECT_NE(ChecksumOf(other), ChecksumOf(run));
   for (size_t bit = 0; bit < 8 * run.size(); ++bit) {
-    std::string flipped = run;
-    flipped[bit / 8] ^= static_cast<char>(1 << bit % 8);
+    const std::string flipped = Flipped(run, bit);
     EXPECT_TRUE(ChecksumOf(flipped) != ChecksumOf(run) ||
                 !DecodeRecords(flipped).ok())
         << "bit " << bit;

@@ -6,7 +6,6 @@
 #include <atomic>
 #include <filesystem>
 #include <fstream>
-#include <iterator>
 #include <string>
 #include <thread>
 #include <vector>
@@ -15,6 +14,7 @@
 #include "engine/rocksdb/open.h"
 #include "engine/rocksdb/storage.h"
 #include "tests/engine/rocksdb/fault_files.h"
+#include "tests/engine/rocksdb/file_bytes.h"
 #include "tests/engine/rocksdb/storage_model.h"
 #include "tests/support/temp_dir.h"
 
@@ -28,13 +28,6 @@ const MetaMap kLabels = {{"group", "g"}, {"lineage", "l1"}};
 
 class RocksDbBackup : public ::testing::Test {
  protected:
-  RocksDbBackup() { Open(); }
-
-  void Open() {
-    storage_.reset();
-    storage_ = *OpenRocksDbStorage(
-        data(), RocksDbOptions{.write_buffer_bytes = 64 << 10});
-  }
   void Run(int steps) {
     for (int i = 0; i < steps; ++i) ASSERT_TRUE(model_.Step(*storage_).ok());
   }
@@ -88,7 +81,8 @@ class RocksDbBackup : public ::testing::Test {
   TempDir temp_;
   StorageModel model_{1};
   std::vector<Copy> found_;
-  std::unique_ptr<Storage> storage_;
+  std::unique_ptr<Storage> storage_ = *OpenRocksDbStorage(
+      data(), RocksDbOptions{.write_buffer_bytes = 64 << 10});
 };
 
 TEST_F(RocksDbBackup, RestoresExactlyWhatThereWasWithoutTheNodesIdentity) {
@@ -147,11 +141,7 @@ TEST_F(RocksDbBackup, EveryDamagedOrMissingFileIsNamedAndNotRestored) {
       fs::copy_file(aside, path);
       if (change == "bit") {
         if (file.bytes == 0) continue;
-        std::fstream stream(path, std::ios::in | std::ios::out);
-        stream.seekg(static_cast<std::streamoff>(file.bytes / 2));
-        const int byte = stream.get();
-        stream.seekp(static_cast<std::streamoff>(file.bytes / 2));
-        stream.put(static_cast<char>(byte ^ 1));
+        FlipBits(path, file.bytes / 2);
       } else if (change == "short") {
         if (file.bytes == 0) continue;
         fs::resize_file(path, file.bytes - 1);
@@ -182,13 +172,9 @@ TEST_F(RocksDbBackup, RefusesADamagedAnUnfinishedAndAForeignOne) {
   EXPECT_EQ(Restore({{"tenant", "t"}}).status().code(),
             absl::StatusCode::kFailedPrecondition);
   const fs::path manifest = fs::path(backup()) / "BACKUP";
-  std::string text;
-  {
-    std::ifstream in(manifest);
-    text.assign(std::istreambuf_iterator<char>(in), {});
-  }
+  const std::string text = ReadFile(manifest);
   const auto with = [&](const std::string& bytes) {
-    std::ofstream(manifest, std::ios::trunc) << bytes;
+    Overwrite(manifest, bytes);
     EXPECT_EQ(Restore().status().code(), Verify().status().code());
     return Verify().status().code();
   };
@@ -340,23 +326,19 @@ TEST_F(RocksDbBackup, EndsWithItsLimitAndLeavesNothing) {
   cancelled.stop = stop.get_token();
   EXPECT_EQ(storage_->Backup(backup(), kLabels, cancel, cancelled).code(),
             absl::StatusCode::kCancelled);
-  EXPECT_FALSE(std::filesystem::exists(backup()));
+  EXPECT_FALSE(fs::exists(backup()));
 
   ASSERT_TRUE(Backup().ok());
   EXPECT_EQ(VerifyBackup(backup(), nullptr, late).status().code(),
             absl::StatusCode::kDeadlineExceeded);
   stop = std::stop_source();
   cancelled.stop = stop.get_token();
-  EXPECT_EQ(RestoreBackup({.backup_dir = backup(),
-                           .data_dir = restored(),
-                           .expected_labels = {},
-                           .dropped_meta = {}},
+  EXPECT_EQ(RestoreBackup({.backup_dir = backup(), .data_dir = restored()},
                           cancel, cancelled)
                 .status()
                 .code(),
             absl::StatusCode::kCancelled);
-  EXPECT_FALSE(std::filesystem::exists(restored()));
-  EXPECT_FALSE(std::filesystem::exists(restored() + ".restoring"));
+  EXPECT_TRUE(NothingRestored());
 }
 
 }  // namespace

@@ -8,8 +8,6 @@
 #include <gtest/gtest.h>
 
 #include <filesystem>
-#include <fstream>
-#include <iterator>
 #include <memory>
 #include <string>
 #include <thread>
@@ -18,6 +16,7 @@
 #include "engine/rocksdb/open.h"
 #include "engine/rocksdb/storage.h"
 #include "tests/engine/rocksdb/fault_files.h"
+#include "tests/engine/rocksdb/file_bytes.h"
 #include "tests/engine/rocksdb/storage_model.h"
 #include "tests/support/temp_dir.h"
 
@@ -46,6 +45,13 @@ absl::StatusOr<std::unique_ptr<Storage>> Open(
   return OpenRocksDbStorage(dir,
                             RocksDbOptions{.file_system = std::move(files),
                                            .write_buffer_bytes = 64 << 10});
+}
+
+// Opens what a crash left, and reads all of it.
+absl::StatusOr<Found> ReadRemains(const std::string& dir) {
+  const auto storage = Open(dir, std::make_shared<FaultFiles>(dir));
+  if (!storage.ok()) return storage.status();
+  return ReadBack(**storage);
 }
 
 class RocksDbCrash : public ::testing::TestWithParam<uint64_t> {
@@ -108,10 +114,7 @@ class RocksDbCrash : public ::testing::TestWithParam<uint64_t> {
         MutexLock lock(mu_);
         opened = true;
       }
-      if (!storage.ok()) {
-        ADD_FAILURE() << "does not open: " << storage.status();
-        return;
-      }
+      ASSERT_TRUE(storage.ok()) << "does not open: " << storage.status();
       const auto found = ReadBack(**storage);
       ASSERT_TRUE(found.ok()) << found.status();
       const std::string wrong = model_.Evaluate(
@@ -193,11 +196,7 @@ TEST_P(RocksDbCrash, AFailureIsFinalAndLosesNothing) {
     for (const Cut cut : {Cut::kKill, Cut::kPower, Cut::kPower}) {
       std::vector<Remains> remains;
       CutNow(*files, cut, model.promised(), remains);
-      const auto again =
-          Open(remains[0].dir->path(),
-               std::make_shared<FaultFiles>(remains[0].dir->path()));
-      ASSERT_TRUE(again.ok()) << again.status();
-      const auto found = ReadBack(**again);
+      const auto found = ReadRemains(remains[0].dir->path());
       ASSERT_TRUE(found.ok()) << found.status();
       EXPECT_EQ(model.Evaluate(*found, remains[0].least, model.promised(),
                                cut == Cut::kPower),
@@ -227,21 +226,18 @@ TEST_P(RocksDbCrash, SyncsBesideAFailingWriteAreErrors) {
     std::thread voter([&] {
       while ((*storage)->WriteMeta("vote", "1").ok()) continue;
     });
-    uint64_t persisted = 0;
-    while ((*storage)
-               ->AppendLog(persisted + 1, persisted + 1,
-                           SetRecords(persisted + 1, persisted + 1), false)
-               .ok()) {
-      ++persisted;
-    }
+    uint64_t next = 1;
+    while (
+        (*storage)->AppendLog(next, next, SetRecords(next, next), false).ok())
+      ++next;
+    const uint64_t persisted = next - 1;
     syncer.join();
     voter.join();
     const TempDir copy(TempDir::FastParent());
     files->CopyAfterKill(copy.path());
-    const auto again =
-        Open(copy.path(), std::make_shared<FaultFiles>(copy.path()));
-    ASSERT_TRUE(again.ok()) << again.status();
-    EXPECT_GE(ReadBack(**again)->last, persisted);
+    const auto found = ReadRemains(copy.path());
+    ASSERT_TRUE(found.ok()) << found.status();
+    EXPECT_GE(found->last, persisted);
   }
 }
 
@@ -263,11 +259,6 @@ TEST_P(RocksDbCrash, FailuresOfAnyFileLoseNothing) {
     CutNow(*files_, Cut::kKill, least, remains_);
   }
   CheckAll();
-}
-
-std::string ReadAll(const fs::path& path) {
-  std::ifstream in(path, std::ios::binary);
-  return {std::istreambuf_iterator<char>(in), {}};
 }
 
 // Flips one bit anywhere in the synced data: it is detected, or has no effect.
@@ -292,17 +283,14 @@ TEST_P(RocksDbCrash, AFlippedBitIsNeverCutOffSilently) {
     const TempDir copy(TempDir::FastParent());
     fs::copy(remains_[0].dir->path(), copy.path(), fs::copy_options::recursive);
     const fs::path path = paths[random_.Uniform(paths.size())].filename();
-    std::string bytes = ReadAll(copy.path() / path);
-    const size_t at = random_.Uniform(bytes.size());
-    bytes[at] = static_cast<char>(bytes[at] ^ (1 << random_.Uniform(8)));
-    std::ofstream(copy.path() / path, std::ios::binary) << bytes;
+    const size_t size = fs::file_size(copy.path() / path);
+    const size_t at = random_.Uniform(size);
+    FlipBits(copy.path() / path, at,
+             static_cast<char>(1 << random_.Uniform(8)));
     SCOPED_TRACE(absl::StrCat("seed ", GetParam(), " ", path.string(), " byte ",
-                              at, " of ", bytes.size()));
+                              at, " of ", size));
 
-    const auto storage =
-        Open(copy.path(), std::make_shared<FaultFiles>(copy.path()));
-    const auto found = storage.ok() ? ReadBack(**storage)
-                                    : absl::StatusOr<Found>(storage.status());
+    const auto found = ReadRemains(copy.path());
     if (found.ok()) {
       EXPECT_EQ(model_.Evaluate(*found, all, model_.promised(), true), "");
     } else {

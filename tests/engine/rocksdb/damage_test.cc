@@ -6,8 +6,6 @@
 
 #include <algorithm>
 #include <filesystem>
-#include <fstream>
-#include <iterator>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -23,6 +21,7 @@
 #include "engine/rocksdb/wal/wal_stamps.h"
 #include "tests/engine/records.h"
 #include "tests/engine/rocksdb/fault_files.h"
+#include "tests/engine/rocksdb/file_bytes.h"
 #include "tests/support/temp_dir.h"
 
 namespace vigil::engine {
@@ -31,15 +30,6 @@ namespace {
 namespace fs = std::filesystem;
 
 constexpr uint64_t kBlob = 50;  // records
-
-std::string ReadFile(const fs::path& path) {
-  std::ifstream in(path, std::ios::binary);
-  return {std::istreambuf_iterator<char>(in), {}};
-}
-
-void Overwrite(const fs::path& path, const std::string& bytes) {
-  std::ofstream(path, std::ios::binary | std::ios::trunc) << bytes;
-}
 
 fs::path NewestWal(const std::string& dir) {
   fs::path newest;
@@ -68,9 +58,22 @@ std::vector<size_t> HeadersIn(std::string_view file) {
   return headers;
 }
 
-std::string Flipped(std::string bytes, size_t bit) {
-  bytes[bit / 8] ^= static_cast<char>(1 << bit % 8);
-  return bytes;
+// What the disk holds of `dir` if the machine stops now.
+class CopiedDirectory : public TempDir {
+ public:
+  explicit CopiedDirectory(const std::string& dir) {
+    fs::copy(dir, path(), fs::copy_options::recursive);
+  }
+  fs::path wal() const { return NewestWal(path()); }
+};
+
+// Opens `dir` that many times, and appends one synced record each time.
+// Each opening writes tables.
+void AppendInOpenings(const std::string& dir, uint64_t openings) {
+  for (uint64_t i = 1; i <= openings; ++i) {
+    const auto storage = *OpenRocksDbStorage(dir);
+    ASSERT_TRUE(storage->AppendLog(i, i, SetRecords(i, i), true).ok());
+  }
 }
 
 // The directory of a running node, with `synced` synced blobs and `unsynced`
@@ -86,10 +89,7 @@ class RunningDirectory {
     Append(unsynced);
   }
 
-  // Copies what the disk holds if the machine stops now.
-  void CopyTo(const TempDir& copy) const {
-    fs::copy(dir_.path(), copy.path(), fs::copy_options::recursive);
-  }
+  CopiedDirectory Copy() const { return CopiedDirectory(dir_.path()); }
   fs::path wal() const { return NewestWal(dir_.path()); }
   uint64_t durable() const { return durable_; }
   uint64_t last() const { return last_; }
@@ -120,12 +120,8 @@ absl::StatusOr<uint64_t> LastIndex(const std::string& dir) {
   uint64_t last = 0;
   const absl::Status loaded = (*storage)->LoadLog([&](const LogSlice& slice) {
     if (slice.first != last + 1) return absl::DataLossError("gap");
-    if (absl::Status s = DecodeRun(slice.records, slice.first).status();
-        !s.ok()) {
-      return s;
-    }
     last = slice.last;
-    return absl::OkStatus();
+    return DecodeRun(slice.records, slice.first).status();
   });
   if (!loaded.ok()) return loaded;
   return last;
@@ -133,16 +129,14 @@ absl::StatusOr<uint64_t> LastIndex(const std::string& dir) {
 
 TEST(RocksDbDamage, PowerCutAnywhereInTheUnsyncedPartKeepsWhatWasSynced) {
   const RunningDirectory running(5, 5);
-  TempDir whole;
-  running.CopyTo(whole);
-  const fs::path whole_wal = NewestWal(whole.path());
+  const CopiedDirectory whole = running.Copy();
+  const fs::path whole_wal = whole.wal();
   const size_t size = RecordBytes(whole_wal);
   ASSERT_GT(size, running.synced_bytes());
   ASSERT_GT(fs::file_size(whole_wal), size) << "zeros were written ahead";
   for (size_t cut = running.synced_bytes(); cut < size; cut += 197) {
-    const TempDir copy;
-    running.CopyTo(copy);
-    const fs::path wal = NewestWal(copy.path());
+    const CopiedDirectory copy = running.Copy();
+    const fs::path wal = copy.wal();
     fs::resize_file(wal, cut);
     if (cut % 2 == 0) fs::resize_file(wal, fs::file_size(whole_wal));
     const auto last = LastIndex(copy.path());
@@ -156,10 +150,8 @@ TEST(RocksDbDamage, PowerCutAnywhereInTheUnsyncedPartKeepsWhatWasSynced) {
 TEST(RocksDbDamage, ATornEndIsLogged) {
   const RunningDirectory running(5, 5);
   for (const size_t torn : {0, 3}) {
-    const TempDir copy;
-    running.CopyTo(copy);
-    const fs::path wal = NewestWal(copy.path());
-    fs::resize_file(wal, RecordBytes(wal) - torn);
+    const CopiedDirectory copy = running.Copy();
+    fs::resize_file(copy.wal(), RecordBytes(copy.wal()) - torn);
     std::string reported;
     const auto storage = OpenRocksDbStorage(
         copy.path(),
@@ -176,18 +168,14 @@ TEST(RocksDbDamage, ATornEndIsLogged) {
 TEST(RocksDbDamage, UnsyncedPagesThatNeverReachedTheDiskAreCutOff) {
   const RunningDirectory running(5, 5);
   for (const int fill : {0x00, 0xff, 0x5a}) {
-    const TempDir copy;
-    running.CopyTo(copy);
-    const fs::path wal = NewestWal(copy.path());
-    std::string bytes = ReadFile(wal);
+    const CopiedDirectory copy = running.Copy();
+    std::string bytes = ReadFile(copy.wal());
     // A hole in the middle of the unsynced part.
-    const size_t size = RecordBytes(wal);
+    const size_t size = RecordBytes(copy.wal());
     const size_t from = (running.synced_bytes() + size) / 2;
-    std::fill(
-        bytes.begin() + static_cast<ptrdiff_t>(from),
-        bytes.begin() + static_cast<ptrdiff_t>(std::min(from + 700, size)),
-        static_cast<char>(fill));
-    Overwrite(wal, bytes);
+    std::fill_n(&bytes[from], std::min<size_t>(700, size - from),
+                static_cast<char>(fill));
+    Overwrite(copy.wal(), bytes);
     const auto last = LastIndex(copy.path());
     ASSERT_TRUE(last.ok()) << last.status();
     EXPECT_GE(*last, running.durable());
@@ -232,12 +220,9 @@ TEST(RocksDbDamage, APageOfZerosExactlyBetweenRecordsIsABreak) {
 TEST(RocksDbDamage, InTheSyncedPartIsReportedAndNothingIsCutOff) {
   const RunningDirectory running(5, 5);
   for (size_t at = 200; at < running.synced_bytes() - 100; at += 503) {
-    const TempDir copy;
-    running.CopyTo(copy);
-    const fs::path wal = NewestWal(copy.path());
-    std::string bytes = ReadFile(wal);
-    bytes[at] = static_cast<char>(bytes[at] ^ 0x10);
-    Overwrite(wal, bytes);
+    const CopiedDirectory copy = running.Copy();
+    const fs::path wal = copy.wal();
+    const std::string bytes = FlipBits(wal, at, 0x10);
     for (int attempt = 0; attempt < 2; ++attempt) {
       const auto last = LastIndex(copy.path());
       EXPECT_EQ(last.status().code(), absl::StatusCode::kDataLoss)
@@ -252,13 +237,10 @@ TEST(RocksDbDamage, InTheSyncedPartIsReportedAndNothingIsCutOff) {
 TEST(RocksDbDamage, InTheMiddleIsReportedEvenIfThePowerCutLeftAnOldMark) {
   const RunningDirectory running(5, 1);
   for (size_t at = 200; at < RecordBytes(running.wal()); at += 211) {
-    const TempDir copy;
-    running.CopyTo(copy);
+    const CopiedDirectory copy = running.Copy();
     fs::remove(copy.path() + "/SYNCED");
     ASSERT_TRUE(SyncedMark::Create(copy.path()).ok());
-    std::string bytes = ReadFile(NewestWal(copy.path()));
-    bytes[at] ^= 1;
-    Overwrite(NewestWal(copy.path()), bytes);
+    FlipBits(copy.wal(), at);
     EXPECT_EQ(LastIndex(copy.path()).status().code(),
               at < running.synced_bytes() ? absl::StatusCode::kDataLoss
                                           : absl::StatusCode::kOk)
@@ -272,9 +254,8 @@ TEST(RocksDbDamage, OfAnyBitOfARecordsHeaderIsReportedAndNothingIsCutOff) {
   const std::vector<size_t> headers = HeadersIn(whole);  // the blobs are last
   ASSERT_GE(headers.size(), 3u);
   for (size_t bit = 0; bit < 8 * kWalHeaderBytes; ++bit) {
-    const TempDir copy;
-    running.CopyTo(copy);
-    const fs::path wal = NewestWal(copy.path());
+    const CopiedDirectory copy = running.Copy();
+    const fs::path wal = copy.wal();
     const std::string bytes =
         Flipped(whole, 8 * headers[headers.size() - 3] + bit);
     Overwrite(wal, bytes);
@@ -311,16 +292,12 @@ TEST(RocksDbDamage, OfALogWithoutAMarkIsReported) {
   const RunningDirectory running(5, 5);
   for (const bool damaged : {false, true}) {
     SCOPED_TRACE(damaged);
-    const TempDir copy;
-    running.CopyTo(copy);
+    const CopiedDirectory copy = running.Copy();
     const fs::path mark = copy.path() + "/SYNCED";
     damaged ? Overwrite(mark, "noise") : static_cast<void>(fs::remove(mark));
-    const TempDir intact;
-    fs::copy(copy.path(), intact.path(), fs::copy_options::recursive);
-    const fs::path wal = NewestWal(copy.path());
-    std::string bytes = ReadFile(wal);
-    bytes[running.synced_bytes() / 2] ^= 1;
-    Overwrite(wal, bytes);
+    const CopiedDirectory intact(copy.path());
+    const fs::path wal = copy.wal();
+    const std::string bytes = FlipBits(wal, running.synced_bytes() / 2);
     const auto last = LastIndex(copy.path());
     EXPECT_EQ(last.status().code(), absl::StatusCode::kDataLoss);
     EXPECT_THAT(std::string(last.status().message()),
@@ -341,11 +318,9 @@ TEST(RocksDbDamage, OfAMetaValueIsReported) {
     ASSERT_TRUE(storage->AppendLog(1, 1, SetRecords(1, 1), false).ok());
   }
   const fs::path wal = NewestWal(temp.path());
-  std::string bytes = ReadFile(wal);
-  const size_t at = bytes.find("the epoch");
+  const size_t at = ReadFile(wal).find("the epoch");
   ASSERT_NE(at, std::string::npos);
-  bytes[at] ^= 1;
-  Overwrite(wal, bytes);
+  FlipBits(wal, at);
   EXPECT_EQ(OpenRocksDbStorage(temp.path()).status().code(),
             absl::StatusCode::kDataLoss);
 }
@@ -353,12 +328,11 @@ TEST(RocksDbDamage, OfAMetaValueIsReported) {
 TEST(RocksDbDamage, ALogThatEndsEarlyOrIsGoneIsReported) {
   const RunningDirectory running(5, 5);
   for (const bool gone : {false, true}) {
-    const TempDir copy;
-    running.CopyTo(copy);
+    const CopiedDirectory copy = running.Copy();
     if (gone) {
-      fs::remove(NewestWal(copy.path()));
+      fs::remove(copy.wal());
     } else {
-      fs::resize_file(NewestWal(copy.path()), running.synced_bytes() / 2);
+      fs::resize_file(copy.wal(), running.synced_bytes() / 2);
     }
     EXPECT_EQ(LastIndex(copy.path()).status().code(),
               absl::StatusCode::kDataLoss);
@@ -367,17 +341,12 @@ TEST(RocksDbDamage, ALogThatEndsEarlyOrIsGoneIsReported) {
 
 TEST(RocksDbDamage, OfATableFileIsReported) {
   const TempDir temp;
-  for (uint64_t first = 1; first <= 3; ++first) {  // each opening writes tables
-    const auto storage = *OpenRocksDbStorage(temp.path());
-    ASSERT_TRUE(
-        storage->AppendLog(first, first, SetRecords(first, first), true).ok());
-  }
+  AppendInOpenings(temp.path(), 3);
   int tables = 0;
   for (const auto& file : fs::directory_iterator(temp.path())) {
     if (file.path().extension() != ".sst") continue;
-    std::string bytes = ReadFile(file.path());
-    bytes[bytes.find("v1") == std::string::npos ? 10 : bytes.find("v1")] ^= 1;
-    Overwrite(file.path(), bytes);
+    const size_t value = ReadFile(file.path()).find("v1");
+    FlipBits(file.path(), value == std::string::npos ? 10 : value);
     ++tables;
   }
   ASSERT_GT(tables, 0);
@@ -424,11 +393,10 @@ TEST(RocksDbDamage, OfOneTableAmongOthersIsNeitherSkippedNorBackedUp) {
   for (const std::string& table : tables) {
     for (const bool footer : {false, true}) {
       SCOPED_TRACE(table + (footer ? ", footer" : ", first block"));
-      const TempDir copy, backup;
-      fs::copy(whole.path(), copy.path(), fs::copy_options::recursive);
-      std::string bytes = ReadFile(copy.path() + table);
-      (footer ? bytes.back() : bytes[10]) ^= 1;
-      Overwrite(copy.path() + table, bytes);
+      const CopiedDirectory copy(whole.path());
+      const TempDir backup;
+      const fs::path path = copy.path() + table;
+      FlipBits(path, footer ? fs::file_size(path) - 1 : 10);
       EXPECT_EQ(LoadStateAndLog(copy.path()).code(),
                 absl::StatusCode::kDataLoss);
       const auto db = OpenRocksDb(copy.path(), {});
@@ -491,12 +459,7 @@ TEST(RocksDbDamage, NoneIsDoneIfTheManifestFailsToSyncATableOfAFullSync) {
 TEST(RocksDbDamage, OfTheManifestOrAMissingFileIsReported) {
   for (const std::string prefix : {"MANIFEST", "CURRENT", ".sst"}) {
     const TempDir temp;
-    for (uint64_t first = 1; first <= 3; ++first) {
-      const auto storage = *OpenRocksDbStorage(temp.path());
-      ASSERT_TRUE(
-          storage->AppendLog(first, first, SetRecords(first, first), true)
-              .ok());
-    }
+    AppendInOpenings(temp.path(), 3);
     for (const auto& file : fs::directory_iterator(temp.path())) {
       const std::string name = file.path().filename().string();
       if (prefix == ".sst" && file.path().extension() == prefix) {
@@ -514,11 +477,7 @@ TEST(RocksDbDamage, OfTheManifestOrAMissingFileIsReported) {
 // RocksDB would take such a directory for a new one and delete the rest.
 TEST(RocksDbDamage, AMissingCurrentFileIsReportedAndNothingIsDeleted) {
   const TempDir temp;
-  for (uint64_t first = 1; first <= 3; ++first) {
-    const auto storage = *OpenRocksDbStorage(temp.path());
-    ASSERT_TRUE(
-        storage->AppendLog(first, first, SetRecords(first, first), true).ok());
-  }
+  AppendInOpenings(temp.path(), 3);
   const std::string current = ReadFile(temp.path() + "/CURRENT");
   fs::remove(temp.path() + "/CURRENT");
   for (int start = 0; start < 2; ++start) {
@@ -536,10 +495,7 @@ TEST(RocksDbDamage, AMissingCurrentFileIsReportedAndNothingIsDeleted) {
 // from damage, and refuses to open.
 TEST(RocksDbDamage, AManifestThatEndsInNoiseIsReported) {
   const TempDir temp;
-  {
-    const auto storage = *OpenRocksDbStorage(temp.path());
-    ASSERT_TRUE(storage->AppendLog(1, 1, SetRecords(1, 1), true).ok());
-  }
+  AppendInOpenings(temp.path(), 1);
   for (const auto& file : fs::directory_iterator(temp.path())) {
     if (file.path().filename().string().rfind("MANIFEST", 0) != 0) continue;
     std::string bytes = ReadFile(file.path());
@@ -552,10 +508,7 @@ TEST(RocksDbDamage, AManifestThatEndsInNoiseIsReported) {
 
 TEST(RocksDbDamage, EveryRefusalSaysWhatTheOperatorCanDo) {
   const TempDir temp;
-  {
-    const auto storage = *OpenRocksDbStorage(temp.path());
-    ASSERT_TRUE(storage->AppendLog(1, 1, SetRecords(1, 1), true).ok());
-  }
+  AppendInOpenings(temp.path(), 1);
   fs::remove(NewestWal(temp.path()));
   const std::string message(LastIndex(temp.path()).status().message());
   EXPECT_THAT(message, ::testing::HasSubstr("restore a backup"));
@@ -613,9 +566,7 @@ TEST(RocksDbDamage, OfATableDoesNotUncoverATailThatARewindHasReplaced) {
         .code();
   };
   ASSERT_EQ(visit_up_to(kReplaced), absl::StatusCode::kOk);
-  std::string bytes = ReadFile(table);
-  bytes.back() ^= 1;
-  Overwrite(table, bytes);
+  FlipBits(table, fs::file_size(table) - 1);
   EXPECT_EQ(visit_up_to(kReplaced), absl::StatusCode::kDataLoss);
   EXPECT_EQ(visit_up_to(kReplaced + 1), absl::StatusCode::kDataLoss);
 }
@@ -645,8 +596,7 @@ TEST(RocksDbDamage,
     for (size_t bit = 0; bit < 8 * kWalHeaderBytes; ++bit) {
       SCOPED_TRACE(testing::Message()
                    << "header at " << header << ", bit " << bit);
-      const TempDir copy;
-      fs::copy(temp.path(), copy.path(), fs::copy_options::recursive);
+      const CopiedDirectory copy(temp.path());
       Overwrite(copy.path() + name, Flipped(whole, 8 * header + bit));
       const auto files = FilesIn(copy.path());
       EXPECT_EQ(OpenRocksDb(copy.path(), {}).status().code(),

@@ -6,12 +6,12 @@
 #include <fstream>
 #include <map>
 #include <memory>
-#include <sstream>
 #include <string>
 #include <vector>
 
 #include "engine/rocksdb/storage.h"
 #include "rocksdb/db.h"
+#include "tests/engine/rocksdb/file_bytes.h"
 #include "tests/engine/rocksdb/writer_process.h"
 #include "tests/support/temp_dir.h"
 
@@ -64,11 +64,8 @@ TEST(RocksDbDirectory, ThatCannotBeWrittenIsRefused) {
 // record lock that RocksDB has on it.
 std::map<std::string, std::string> ReadAll(const std::string& dir) {
   std::map<std::string, std::string> files;
-  for (const auto& entry : std::filesystem::directory_iterator(dir)) {
-    std::ostringstream content;
-    content << std::ifstream(entry.path()).rdbuf();
-    files[entry.path().filename()] = content.str();
-  }
+  for (const auto& entry : std::filesystem::directory_iterator(dir))
+    files[entry.path().filename()] = ReadFile(entry.path());
   return files;
 }
 

@@ -13,15 +13,30 @@
 namespace vigil::engine {
 namespace {
 
+// Opens an engine on what a writer with `seed` left, and expects exactly the data
+// after one of its writes. Sets `last` to the index of that write.
+void RecoverAPrefix(const std::string& dir, uint64_t seed, uint64_t& last) {
+  auto storage = OpenRocksDbStorage(dir);
+  ASSERT_TRUE(storage.ok()) << storage.status();
+  const SystemClock clock;
+  const auto engine =
+      Engine::Open(EngineOptions(), *std::move(storage), clock, nullptr);
+  ASSERT_TRUE(engine.ok()) << engine.status();
+  last = (*engine)->last_index();
+  Workload workload(seed);
+  workload.SkipTo(last);
+  EXPECT_TRUE(ContentOf(**engine) == workload.content()) << "at " << last;
+}
+
 class EngineKill : public ::testing::TestWithParam<uint64_t> {};
 
 TEST_P(EngineKill, RecoversExactlyAPrefixThatHoldsWhatWasPersisted) {
   const uint64_t seed = GetParam();
   const TempDir dir;
   Random random(seed);
-  const SystemClock clock;
-  uint64_t last_before = 0;
+  uint64_t last = 0;
   for (int life = 0; life < 5; ++life) {
+    SCOPED_TRACE(testing::Message() << "seed " << seed << ", life " << life);
     WriterProcess::Report report;
     {
       WriterProcess writer(VIGIL_ENGINE_WRITER, dir.path(), seed);
@@ -31,19 +46,10 @@ TEST_P(EngineKill, RecoversExactlyAPrefixThatHoldsWhatWasPersisted) {
       while (writer.Next(report)) {  // the reports before it died
       }
     }
-    auto storage = OpenRocksDbStorage(dir.path());
-    ASSERT_TRUE(storage.ok()) << storage.status();
-    const auto engine =
-        Engine::Open(EngineOptions(), *std::move(storage), clock, nullptr);
-    ASSERT_TRUE(engine.ok()) << engine.status();
-    const uint64_t last = (*engine)->last_index();
-    EXPECT_GE(last, report.persisted) << "seed " << seed << ", life " << life;
+    const uint64_t last_before = last;
+    ASSERT_NO_FATAL_FAILURE(RecoverAPrefix(dir.path(), seed, last));
+    EXPECT_GE(last, report.persisted);
     EXPECT_GE(last, last_before) << "what came back once is durable";
-    Workload workload(seed);
-    workload.SkipTo(last);
-    EXPECT_TRUE(ContentOf(**engine) == workload.content())
-        << "seed " << seed << ", life " << life << ", at " << last;
-    last_before = last;
   }
 }
 
@@ -60,16 +66,9 @@ TEST(EngineFullDisk, EndsInAnErrorAndLosesNothingThatWasPersisted) {
     EXPECT_EQ(writer.Wait(), 5);
   }
   EXPECT_GT(report.persisted, 0u);
-  auto storage = OpenRocksDbStorage(dir.path());
-  ASSERT_TRUE(storage.ok()) << storage.status();
-  const SystemClock clock;
-  const auto engine =
-      Engine::Open(EngineOptions(), *std::move(storage), clock, nullptr);
-  ASSERT_TRUE(engine.ok()) << engine.status();
-  EXPECT_GE((*engine)->last_index(), report.persisted);
-  Workload workload(kSeed);
-  workload.SkipTo((*engine)->last_index());
-  EXPECT_TRUE(ContentOf(**engine) == workload.content());
+  uint64_t last = 0;
+  ASSERT_NO_FATAL_FAILURE(RecoverAPrefix(dir.path(), kSeed, last));
+  EXPECT_GE(last, report.persisted);
 }
 
 INSTANTIATE_TEST_SUITE_P(Seeds, EngineKill, ::testing::Range<uint64_t>(1, 4));

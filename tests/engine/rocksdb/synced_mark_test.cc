@@ -3,11 +3,11 @@
 
 #include <gtest/gtest.h>
 
-#include <fstream>
-#include <iterator>
 #include <optional>
 #include <string>
 
+#include "tests/engine/records.h"
+#include "tests/engine/rocksdb/file_bytes.h"
 #include "tests/support/temp_dir.h"
 
 namespace vigil::engine {
@@ -18,12 +18,8 @@ class SyncedMarkTest : public ::testing::Test {
   std::string path() const {
     return temp_.path() + "/" + SyncedMark::kFileName;
   }
-  std::string Bytes() const {
-    std::ifstream in(path(), std::ios::binary);
-    return {std::istreambuf_iterator<char>(in), {}};
-  }
   std::optional<uint64_t> ReadOf(const std::string& bytes) const {
-    std::ofstream(path(), std::ios::binary) << bytes;
+    Overwrite(path(), bytes);
     return SyncedMark::Read(temp_.path());
   }
 
@@ -49,15 +45,12 @@ TEST_F(SyncedMarkTest, HoldsTheLargestNumberRecorded) {
 TEST_F(SyncedMarkTest, AFileThatIsNotWhatWasWrittenSaysNothing) {
   ASSERT_TRUE(SyncedMark::Create(temp_.path()).ok());
   SyncedMark(temp_.path()).Advance(0x0102030405060708);
-  const std::string whole = Bytes();
+  const std::string whole = ReadFile(path());
   ASSERT_EQ(ReadOf(whole), 0x0102030405060708u);
   for (size_t size = 0; size < whole.size(); ++size)
     EXPECT_EQ(ReadOf(whole.substr(0, size)), std::nullopt) << size;
-  for (size_t bit = 0; bit < 8 * whole.size(); ++bit) {
-    std::string turned = whole;
-    turned[bit / 8] = static_cast<char>(turned[bit / 8] ^ (1 << bit % 8));
-    EXPECT_EQ(ReadOf(turned), std::nullopt) << bit;
-  }
+  for (size_t bit = 0; bit < 8 * whole.size(); ++bit)
+    EXPECT_EQ(ReadOf(Flipped(whole, bit)), std::nullopt) << bit;
 }
 
 }  // namespace

@@ -44,6 +44,10 @@ class StorageContract : public ::testing::TestWithParam<
         storage_->AppendLog(first, last, SetRecords(first, last), false).ok());
   }
 
+  void StageLog(uint64_t first, uint64_t last) {
+    ASSERT_TRUE(storage_->StageLog(first, last, SetRecords(first, last)).ok());
+  }
+
   using State = std::map<std::string, uint64_t>;  // key to version
 
   State LoadState(int slice_begin, int slice_end) {
@@ -151,8 +155,7 @@ TEST_P(StorageContract, LoadsTheStateAndTheLogAfterIt) {
   for (int round = 0; round < 2; ++round) {
     EXPECT_EQ(storage_->checkpoint(), 12u);
     const Loaded loaded = Load();
-    EXPECT_EQ(loaded.state,
-              (std::map<std::string, uint64_t>{{"a", 7}, {"b", 14}}));
+    EXPECT_EQ(loaded.state, (State{{"a", 7}, {"b", 14}}));
     EXPECT_LE(loaded.first, 13u);
     EXPECT_EQ(loaded.last, 20u);
     Reopen();
@@ -180,12 +183,7 @@ TEST_P(StorageContract, ReplacesTheTailOfTheLog) {
     ASSERT_TRUE(storage_->WriteState(Present(30, "gone")).ok());
     ASSERT_TRUE(storage_->FinishCheckpoint(c.checkpoint, 1 << 20).ok());
     ASSERT_TRUE(storage_->BeginTail(c.common).ok());
-    if (c.last > c.common) {
-      ASSERT_TRUE(
-          storage_
-              ->StageLog(c.common + 1, c.last, SetRecords(c.common + 1, c.last))
-              .ok());
-    }
+    if (c.last > c.common) StageLog(c.common + 1, c.last);
     EXPECT_EQ(storage_->ReadLog(1, 1 << 20)->last, 30u) << "until the switch";
     std::vector<StateChange> changes = Present(3, "back");
     changes.push_back({.key = "gone"});
@@ -224,15 +222,8 @@ TEST_P(StorageContract, ReplacesTheTailAgainAndAgain) {
        {Case{20, 40}, {35, 50}, {36, 60}, {8, 25}, {22, 24}, {23, 70}}) {
     const uint64_t middle = (c.common + 1 + c.last) / 2;
     ASSERT_TRUE(storage_->BeginTail(c.common).ok());
-    ASSERT_TRUE(
-        storage_
-            ->StageLog(c.common + 1, middle, SetRecords(c.common + 1, middle))
-            .ok());
-    if (middle < c.last) {
-      ASSERT_TRUE(
-          storage_->StageLog(middle + 1, c.last, SetRecords(middle + 1, c.last))
-              .ok());
-    }
+    StageLog(c.common + 1, middle);
+    if (middle < c.last) StageLog(middle + 1, c.last);
     ASSERT_TRUE(storage_->ReplaceTail(none, {}).ok());
     Append(c.last + 1, c.last + 2);
     for (int round = 0; round < 2; ++round) {
@@ -255,7 +246,7 @@ TEST_P(StorageContract, ReplacesTheTailAgainAndAgain) {
     Reopen();
   }
   ASSERT_TRUE(storage_->BeginStaging(100, kSeed).ok());
-  ASSERT_TRUE(storage_->StageLog(101, 110, SetRecords(101, 110)).ok());
+  StageLog(101, 110);
   ASSERT_TRUE(storage_->CommitStaging({}).ok());
   Reopen();
   EXPECT_FALSE(storage_->ReadLog(70, 10).ok());
@@ -265,11 +256,11 @@ TEST_P(StorageContract, ReplacesTheTailAgainAndAgain) {
 TEST_P(StorageContract, ATailThatIsNotPutInForceLeavesNothing) {
   Append(1, 30);
   ASSERT_TRUE(storage_->BeginTail(20).ok());
-  ASSERT_TRUE(storage_->StageLog(21, 40, SetRecords(21, 40)).ok());
+  StageLog(21, 40);
   Reopen();
   EXPECT_EQ(storage_->ReadLog(1, 1 << 20)->last, 30u);
   ASSERT_TRUE(storage_->BeginTail(20).ok());
-  ASSERT_TRUE(storage_->StageLog(21, 40, SetRecords(21, 40)).ok());
+  StageLog(21, 40);
   ASSERT_TRUE(storage_->DropStaging().ok());
   EXPECT_EQ(storage_->ReadLog(1, 1 << 20)->last, 30u);
   ASSERT_TRUE(storage_->BeginTail(25).ok());
@@ -282,7 +273,7 @@ TEST_P(StorageContract, ATailThatIsNotPutInForceLeavesNothing) {
 TEST_P(StorageContract, TheLogMayBeTrimmedWhileATailIsStaged) {
   for (uint64_t first = 1; first <= 21; first += 10) Append(first, first + 9);
   ASSERT_TRUE(storage_->BeginTail(5).ok());
-  ASSERT_TRUE(storage_->StageLog(6, 15, SetRecords(6, 15)).ok());
+  StageLog(6, 15);
   ASSERT_TRUE(storage_->FinishCheckpoint(25, 0).ok());
   EXPECT_EQ(Load().first, 21u);
   ASSERT_TRUE(storage_->ReplaceTail({}, {}).ok());
@@ -380,14 +371,11 @@ TEST_P(StorageContract, ARowThatNamesAnotherKeyOrDatabaseIsDamage) {
       {.database = 1, .key = "a", .record = SetRecord(5, "a", "v")},
       {.key = "a", .record = SetRecord(5, "a", "v") + "x"},
       {.key = "", .record = "no record"}};
+  const auto accept = [](const RecordView&) { return absl::OkStatus(); };
   for (const StateChange& row : rows) {
     ASSERT_TRUE(storage_->WriteState({row}).ok());
-    EXPECT_EQ(
-        storage_
-            ->LoadState(0, kStateSlices,
-                        [](const RecordView&) { return absl::OkStatus(); })
-            .code(),
-        absl::StatusCode::kDataLoss);
+    EXPECT_EQ(storage_->LoadState(0, kStateSlices, accept).code(),
+              absl::StatusCode::kDataLoss);
     ASSERT_TRUE(
         storage_->WriteState({{.database = row.database, .key = row.key}})
             .ok());
@@ -434,7 +422,7 @@ TEST_P(StorageContract, KnowsItsSize) {
     Reopen();
   }
   ASSERT_TRUE(storage_->BeginStaging(5000, kSeed).ok());
-  ASSERT_TRUE(storage_->StageLog(5001, 5010, SetRecords(5001, 5010)).ok());
+  StageLog(5001, 5010);
   ASSERT_TRUE(storage_->CommitStaging({}).ok());
   for (int round = 0; round < 2; ++round) {
     EXPECT_EQ(storage_->size().log_bytes, SetRecords(5001, 5010).size());
@@ -484,16 +472,16 @@ TEST_P(StorageContract, CommitsAStagedGeneration) {
   ASSERT_TRUE(storage_->WriteMeta("kept", "k").ok());
   ASSERT_TRUE(storage_->BeginStaging(100, kSeed).ok());
   ASSERT_TRUE(storage_->StageState(SetRecord(90, "new", "v")).ok());
-  ASSERT_TRUE(storage_->StageLog(101, 110, SetRecords(101, 110)).ok());
+  StageLog(101, 110);
   EXPECT_EQ(Load().last, 10u) << "nothing shows before the commit";
   ASSERT_TRUE(storage_->CommitStaging({{"lineage", "l"}}).ok());
-  ASSERT_TRUE(storage_->AppendLog(111, 120, SetRecords(111, 120), false).ok());
+  Append(111, 120);
   for (int round = 0; round < 2; ++round) {
     EXPECT_EQ(storage_->checkpoint(), 100u);
     EXPECT_EQ(*storage_->ReadMeta(),
               (MetaMap{{"kept", "k"}, {"lineage", "l"}}));
     const Loaded loaded = Load();
-    EXPECT_EQ(loaded.state, (std::map<std::string, uint64_t>{{"new", 90}}));
+    EXPECT_EQ(loaded.state, (State{{"new", 90}}));
     EXPECT_EQ(loaded.first, 101u);
     EXPECT_EQ(loaded.last, 120u);
     EXPECT_FALSE(storage_->ReadLog(5, 10).ok());
@@ -505,7 +493,7 @@ TEST_P(StorageContract, StagingThatWasNotCommittedIsGoneAfterACrash) {
   Append(1, 10);
   ASSERT_TRUE(storage_->BeginStaging(100, kSeed).ok());
   ASSERT_TRUE(storage_->StageState(SetRecord(90, "new", "v")).ok());
-  ASSERT_TRUE(storage_->StageLog(101, 110, SetRecords(101, 110)).ok());
+  StageLog(101, 110);
   Reopen();
   EXPECT_EQ(Load().last, 10u);
   // The old data do not come back with the next staging.
@@ -529,7 +517,7 @@ TEST_P(StorageContract, DroppedOrRepeatedStagingLeavesNothing) {
   ASSERT_TRUE(storage_->BeginStaging(100, kSeed).ok());
   ASSERT_TRUE(storage_->StageState(SetRecord(92, "third", "v")).ok());
   ASSERT_TRUE(storage_->CommitStaging({}).ok());
-  EXPECT_EQ(Load().state, (std::map<std::string, uint64_t>{{"third", 92}}));
+  EXPECT_EQ(Load().state, (State{{"third", 92}}));
 }
 
 }  // namespace vigil::engine

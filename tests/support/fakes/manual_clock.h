@@ -22,8 +22,6 @@ class ManualClock final : public Clock {
     mono_ns_ += absl::ToInt64Nanoseconds(d);
     wall_ms_ += absl::ToInt64Milliseconds(d);
   }
-  // Sets the wall clock only, forward or backward.
-  void SetWall(WallTime t) { wall_ms_ = t.ms; }
 
  private:
   std::atomic<int64_t> mono_ns_{1'000'000'000};
