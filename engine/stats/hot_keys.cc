@@ -32,10 +32,4 @@ std::vector<HotKeys::HotKey> HotKeys::Top(size_t n) const {
   return keys;
 }
 
-void HotKeys::Reset() {
-  MutexLock lock(mu_);
-  counts_.Clear();
-  since_halved_ = 0;
-}
-
 }  // namespace vigil::engine

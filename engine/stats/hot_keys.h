@@ -39,7 +39,6 @@ class HotKeys {
   // Returns up to `n` keys, the hottest first. Keys that were sampled less than
   // kSeenMin times are noise, and left out.
   std::vector<HotKey> Top(size_t n) const;
-  void Reset();
 
  private:
   static constexpr uint64_t kSeenMin = 4;

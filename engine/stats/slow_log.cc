@@ -37,9 +37,4 @@ size_t SlowLog::size() const {
   return entries_.size();
 }
 
-void SlowLog::Reset() {
-  MutexLock lock(mu_);
-  entries_.clear();
-}
-
 }  // namespace vigil::engine

@@ -27,7 +27,7 @@ class SlowLog {
   static constexpr size_t kKeyBytes = 128;
 
   struct Entry {
-    uint64_t id = 0;  // rises by one, also across Reset()
+    uint64_t id = 0;  // rises by one
     WallTime ended;
     absl::Duration took;
     OperationKind kind = OperationKind::kGet;
@@ -48,7 +48,6 @@ class SlowLog {
   // Newest first.
   std::vector<Entry> Newest(size_t max) const;
   size_t size() const;
-  void Reset();
 
  private:
   void Add(OperationKind kind, int64_t took_ns, std::string_view key,

@@ -56,14 +56,6 @@ void SpaceSaving::Halve() {
   }
 }
 
-void SpaceSaving::Clear() {
-  total_ = 0;
-  counts_.clear();
-  hashes_.clear();
-  counters_.clear();
-  index_.clear();
-}
-
 std::vector<SpaceSaving::Counter> SpaceSaving::Top(size_t n) const {
   std::vector<Counter> top = counters_;
   for (size_t i = 0; i < top.size(); ++i) top[i].count = counts_[i];

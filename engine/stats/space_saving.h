@@ -41,7 +41,6 @@ class SpaceSaving {
   void Add(uint8_t database, std::string_view key);
   // Halves all counts, so that keys that were frequent once fade.
   void Halve();
-  void Clear();
 
   // The `n` most frequent keys, sorted by count - error, the part of the count
   // that is certain.

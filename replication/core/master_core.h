@@ -95,7 +95,6 @@ class MasterCore {
   ReadIndex& reads() { return reads_; }
 
   const Epoch& epoch() const { return point_.epoch; }
-  uint64_t first_index() const { return first_index_; }
   // 0 before the epoch record is committed.
   uint64_t commit() const { return point_.index; }
   const CommitPoint& commit_point() const { return point_; }

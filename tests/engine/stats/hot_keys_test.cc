@@ -51,8 +51,6 @@ TEST(HotKeys, WhatWasHotIsForgotten) {
   const std::vector<HotKeys::HotKey> top = hot.Top(2);
   EXPECT_EQ(top[0].key, "present");
   EXPECT_LT(top[1].share, 0.1);
-  hot.Reset();
-  EXPECT_TRUE(hot.Top(1).empty());
 }
 
 TEST(HotKeys, SamplesComeFromManyThreads) {

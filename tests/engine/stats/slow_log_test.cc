@@ -45,16 +45,6 @@ TEST(SlowLog, DropsTheOldestAndCutsKeys) {
   EXPECT_EQ(entries[0].key_bytes, 1000u);
 }
 
-TEST(SlowLog, IdsRiseAcrossAReset) {
-  ManualClock clock;
-  SlowLog log({.threshold = absl::ZeroDuration()}, clock);
-  log.Record(OperationKind::kGet, 1, "a", 0);
-  log.Reset();
-  EXPECT_EQ(log.size(), 0u);
-  log.Record(OperationKind::kGet, 1, "b", 0);
-  EXPECT_EQ(log.Newest(1)[0].id, 1u);
-}
-
 TEST(SlowLog, InfinityAndNoLengthTurnItOff) {
   ManualClock clock;
   SlowLog never({.threshold = absl::InfiniteDuration()}, clock);
