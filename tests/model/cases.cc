@@ -3,34 +3,7 @@
 namespace vigil::model {
 namespace {
 
-constexpr Case kCases[] = {
-    {"pair", ""},
-    {"three", ""},
-    {"three_kill", ""},
-    {"three_power", ""},
-    {"three_two_cuts", ""},
-    {"three_wipe", ""},
-    {"three_epochs", ""},
-    {"four", ""},
-    {"four_power", ""},
-    {"rivals_pair", ""},
-    {"rivals_three", ""},
-    {"rivals_four", ""},
-    {"bootstrap", ""},
-    {"blackout", ""},
-    {"full_sync", ""},
-    {"newcomer", ""},
-    {"reads", ""},
-    {"grow_pair", ""},
-    {"grow_pair_power", ""},
-    {"grow_three", ""},
-    {"shrink_three", ""},
-    {"shrink_four", ""},
-    {"replace", ""},
-    {"replace_pair", ""},
-    {"two_changes", ""},
-    {"raft_changes", ""},
-
+constexpr Case kVariantCases[] = {
     {"three_kill", "promise_not_durable", Violation::kLostWrite, 7},
     {"three", "position_by_index_only", Violation::kLostWrite, 10},
     {"three", "fence_quorum_too_small", Violation::kLostWrite, 5},
@@ -68,7 +41,12 @@ constexpr Case kCases[] = {
 
 }  // namespace
 
-std::span<const Case> Cases() { return kCases; }
+std::vector<Case> Cases() {
+  std::vector<Case> cases;
+  for (const Scope& scope : Scopes()) cases.push_back({scope.name, ""});
+  for (const Case& each : kVariantCases) cases.push_back(each);
+  return cases;
+}
 
 Model ModelOf(std::string_view scope, std::string_view variant) {
   Model model{.scope = *FindScope(scope)};

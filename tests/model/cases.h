@@ -4,9 +4,9 @@
 #define VIGIL_TESTS_MODEL_CASES_H_
 
 #include <cstddef>
-#include <span>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "tests/model/model.h"
 
@@ -19,7 +19,8 @@ struct Case {
   int steps = 0;  // of the shortest trace
 };
 
-std::span<const Case> Cases();
+// The design in every scope, then the variants.
+std::vector<Case> Cases();
 
 // REQUIRES: both exist; the variant may be "".
 Model ModelOf(std::string_view scope, std::string_view variant);

@@ -52,16 +52,6 @@ INSTANTIATE_TEST_SUITE_P(Table, ModelCase, testing::ValuesIn(Cases()),
                                                      std::string(param.scope));
                          });
 
-TEST(ModelTable, TheDesignIsSearchedInEveryScope) {
-  std::set<std::string_view> searched;
-  for (const Case& each : Cases()) {
-    if (each.variant.empty()) searched.insert(each.scope);
-  }
-  for (const Scope& scope : Scopes()) {
-    EXPECT_TRUE(searched.contains(scope.name)) << scope.name;
-  }
-}
-
 TEST(ModelTable, EveryVariantHasToBeCaught) {
   std::set<std::string_view> caught;
   for (const Case& each : Cases()) {
