@@ -138,12 +138,12 @@ absl::StatusOr<uint64_t> Engine::Set(std::string_view key,
   return result->index;
 }
 
-absl::StatusOr<Engine::Deleted> Engine::Delete(std::string_view key,
-                                               MonoTime deadline) {
+absl::StatusOr<uint64_t> Engine::Delete(std::string_view key,
+                                        MonoTime deadline) {
   const auto result =
       Mutate({.kind = Mutation::Kind::kDelete, .key = key}, deadline);
   if (!result.ok()) return result.status();
-  return Deleted{.index = result->index};
+  return result->index;
 }
 
 // --- The write gate

@@ -140,10 +140,8 @@ class Engine {
   // Shorthands for Mutate().
   absl::StatusOr<uint64_t> Set(std::string_view key, std::string_view value,
                                WallTime expires_at, MonoTime deadline);
-  struct Deleted {
-    uint64_t index = 0;  // of the delete record; 0: there was no such key
-  };
-  absl::StatusOr<Deleted> Delete(std::string_view key, MonoTime deadline);
+  // Returns the index of the record; 0: there was no such key.
+  absl::StatusOr<uint64_t> Delete(std::string_view key, MonoTime deadline);
 
   // From now on new writes, and those that wait for the disk, return
   // kCancelled; nothing was applied. For a shutdown while other threads may

@@ -32,9 +32,9 @@ TEST_F(EngineTest, SetsGetsAndDeletes) {
   EXPECT_EQ(engine_->Get("a")->value, "2");
   EXPECT_EQ(engine_->Get("a")->version, 2u);
   EXPECT_TRUE(engine_->Exists("a"));
-  EXPECT_EQ(engine_->Delete("a", kForever)->index, 3u);
+  EXPECT_EQ(*engine_->Delete("a", kForever), 3u);
   EXPECT_FALSE(engine_->Exists("a"));
-  EXPECT_EQ(engine_->Delete("a", kForever)->index, 0u) << "nothing to delete";
+  EXPECT_EQ(*engine_->Delete("a", kForever), 0u) << "nothing to delete";
   EXPECT_EQ(engine_->last_index(), 3u);
 }
 

@@ -56,17 +56,11 @@ class Workload {
   // engine refuses it because its storage failed.
   static bool Perform(const Write& write, Engine& engine) {
     constexpr MonoTime kNoDeadline = MonoTime::InfiniteFuture();
-    uint64_t index = 0;
-    if (write.is_delete) {
-      const auto deleted = engine.Delete(write.key, kNoDeadline);
-      if (!deleted.ok()) return false;
-      index = deleted->index;
-    } else {
-      const auto set = engine.Set(write.key, write.value, {}, kNoDeadline);
-      if (!set.ok()) return false;
-      index = *set;
-    }
-    if (index != write.index) ADD_FAILURE() << index << " for " << write.index;
+    const auto index =
+        write.is_delete ? engine.Delete(write.key, kNoDeadline)
+                        : engine.Set(write.key, write.value, {}, kNoDeadline);
+    if (!index.ok()) return false;
+    EXPECT_EQ(*index, write.index);
     return true;
   }
 

@@ -46,7 +46,6 @@ std::string ModelReplica::Step(const Engine& master, const ModelStore& model) {
     case 3:
       return disk_ ? Crash(model) : "";
     case 4:
-      DropSync();
       return BeginSync(master);
     case 5:
     case 6:
@@ -235,18 +234,13 @@ std::string ModelReplica::StepOfSync(const Engine& master) {
 std::string ModelReplica::StageLog(const Engine& master, size_t bytes_max) {
   const auto slice = master.ReadLog(staged_ + 1, bytes_max);
   // The master has cut its log meanwhile: begin again.
-  if (absl::IsOutOfRange(slice.status())) {
-    DropSync();
-    return BeginSync(master);
-  }
+  if (absl::IsOutOfRange(slice.status())) return BeginSync(master);
   if (!slice.ok()) return Wrong("ReadLog", slice.status());
   if (slice->first == 0) return "";
   staged_ = slice->last;
   const absl::Status staged = engine_->StageLog(slice->records);
-  if (absl::IsResourceExhausted(staged)) {  // too much for a rewind
-    DropSync();
-    return BeginSync(master);
-  }
+  // It may be too much for a rewind.
+  if (absl::IsResourceExhausted(staged)) return BeginSync(master);
   return Wrong("StageLog", staged);
 }
 

@@ -38,7 +38,7 @@ std::string Describe(const Mutation& mutation) {
 
 }  // namespace
 
-ModelRun::ModelRun(uint64_t seed, Disk disk)
+ModelRun::ModelRun(uint64_t seed, Disk disk, Tally& tally)
     : random_(seed),
       options_(SmallOptions(random_, disk)),
       disk_(disk == Disk::kNone ? nullptr
@@ -46,7 +46,8 @@ ModelRun::ModelRun(uint64_t seed, Disk disk)
       model_(kDatabases, MutationMaker::kLimits),
       maker_(random_, model_),
       replica_(std::make_unique<ModelReplica>(
-          SmallOptions(random_, disk), disk_ != nullptr, clock_, random_)) {
+          SmallOptions(random_, disk), disk_ != nullptr, clock_, random_)),
+      tally_(tally) {
   Open();
 }
 
@@ -111,8 +112,8 @@ void ModelRun::Step() {
 void ModelRun::Finish() {
   Check("at the end", CompareWhole(*engine_, model_.state(), now_ms()));
   Check("at the end", replica_->CatchUp(*engine_, model_));
-  tally_.full_syncs = replica_->full_syncs();
-  tally_.rewinds = replica_->rewinds();
+  tally_.full_syncs += replica_->full_syncs();
+  tally_.rewinds += replica_->rewinds();
 }
 
 // --- Writes
@@ -140,18 +141,13 @@ ModelRun::Answer ModelRun::Done(const Mutation& mutation) {
 }
 
 ModelRun::Answer ModelRun::DoneShort(const Mutation& mutation) {
-  MutationResult result{.applied = true};
-  if (mutation.kind == Mutation::Kind::kSet) {
-    const auto index = engine_->Set(mutation.key, mutation.value,
-                                    mutation.expires_at, kForever);
-    if (!index.ok()) return index.status();
-    result.index = *index;
-  } else {
-    const auto deleted = engine_->Delete(mutation.key, kForever);
-    if (!deleted.ok()) return deleted.status();
-    result.index = deleted->index;
-    result.applied = deleted->index != 0;
-  }
+  const auto index = mutation.kind == Mutation::Kind::kSet
+                         ? engine_->Set(mutation.key, mutation.value,
+                                        mutation.expires_at, kForever)
+                         : engine_->Delete(mutation.key, kForever);
+  if (!index.ok()) return index.status();
+  MutationResult result{.applied = *index != 0};
+  result.index = *index;
   return std::vector<MutationResult>{result};
 }
 
@@ -222,11 +218,8 @@ void ModelRun::MoveGate() {
 void ModelRun::DeleteExpired() {
   // Wait until the log is on disk: the housekeeper stops if the log has no
   // room.
-  for (;;) {
-    const uint64_t seen = engine_->persisted().Seen();
-    if (engine_->persisted_index() == engine_->last_index()) break;
-    engine_->persisted().WaitPast(seen, kForever);
-  }
+  Await(engine_->persisted(),
+        [&] { return engine_->persisted_index() == engine_->last_index(); });
   const size_t due = model_.CountExpired(now_ms());
   const size_t deleted = engine_->DeleteExpired();
   tally_.expired += deleted;

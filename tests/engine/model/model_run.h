@@ -42,7 +42,8 @@ class ModelRun {
     kBusy,   // the checkpointer's thread runs continuously
   };
 
-  ModelRun(uint64_t seed, Disk disk);
+  // Adds what it does to `tally`, which must outlive it.
+  ModelRun(uint64_t seed, Disk disk, Tally& tally);
 
   void Step();
   // Ends the run: lets the replica catch up, and compares everything once more.
@@ -50,7 +51,6 @@ class ModelRun {
 
   // The first difference that was found, and its step; empty if there was none.
   const std::string& violation() const { return violation_; }
-  const Tally& tally() const { return tally_; }
 
  private:
   using Answer = absl::StatusOr<std::vector<MutationResult>>;
@@ -95,7 +95,7 @@ class ModelRun {
   std::optional<Scanning> scanning_;
   uint64_t step_ = 0;
   std::string violation_;
-  Tally tally_;
+  Tally& tally_;
 };
 
 }  // namespace vigil::engine

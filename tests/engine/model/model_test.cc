@@ -43,18 +43,10 @@ TEST_P(EngineModel, AgreesWithTheEngine) {
                                          : GetParam().seeds);
   ModelRun::Tally sum;
   for (uint64_t seed = first; seed <= last; ++seed) {
-    ModelRun run(seed, GetParam().disk);
+    ModelRun run(seed, GetParam().disk, sum);
     for (int i = 0; i < kSteps && run.violation().empty(); ++i) run.Step();
     if (run.violation().empty()) run.Finish();
     ASSERT_EQ(run.violation(), "") << Repeat(seed);
-    sum.changes += run.tally().changes;
-    sum.refused += run.tally().refused;
-    sum.crashes += run.tally().crashes;
-    sum.lost_records += run.tally().lost_records;
-    sum.expired += run.tally().expired;
-    sum.scans += run.tally().scans;
-    sum.full_syncs += run.tally().full_syncs;
-    sum.rewinds += run.tally().rewinds;
   }
   for (const auto& [what, count] : {std::pair("changes", sum.changes),
                                     {"refused", sum.refused},
