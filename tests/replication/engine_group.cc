@@ -53,6 +53,21 @@ class HookedStorage final : public engine::MemoryStorage {
 
 }  // namespace
 
+GroupOptions LittleLog() {
+  GroupOptions options;
+  options.engine.log_memory_bytes = 64 << 10;
+  options.engine.log_disk_bytes = 0;
+  options.engine.checkpoint_period = absl::Milliseconds(5);
+  options.replication.message_bytes = 2 << 10;
+  return options;
+}
+
+GroupOptions Patient() {
+  GroupOptions options;
+  options.replication.isolation_timeout = absl::Minutes(10);
+  return options;
+}
+
 uint64_t EngineGroup::Node::Set(const std::string& key,
                                 const std::string& value) {
   const auto index = engine->Set(key, value, {}, In(kPatience));
@@ -172,6 +187,35 @@ void EngineGroup::Bootstrap() {
     Follow(*nodes_[i], *nodes_[0], epoch);
   }
   ASSERT_TRUE(Eventually([&] { return nodes_[0]->status().settled_master; }));
+}
+
+size_t EngineGroup::FailOver(const Epoch& epoch,
+                             const std::vector<size_t>& alive) {
+  size_t best = alive[0];
+  FenceReply fenced;
+  for (const size_t i : alive) {
+    const FenceReply reply = Fence(*nodes_[i], epoch);
+    if (i != alive[0] && reply.view.position <= fenced.view.position) continue;
+    best = i;
+    fenced = reply;
+  }
+  EXPECT_TRUE(Promote(*nodes_[best], epoch, fenced));
+  for (const size_t i : alive) {
+    if (i != best) Follow(*nodes_[i], *nodes_[best], epoch);
+  }
+  return best;
+}
+
+void EngineGroup::Separate() {
+  for (const char* replica : {"b:1", "c:1"}) {
+    network_.Refuse("a:1", replica, true);
+    network_.Cut("a:1", replica);
+  }
+}
+
+void EngineGroup::Join() {
+  for (const char* replica : {"b:1", "c:1"})
+    network_.Refuse("a:1", replica, false);
 }
 
 bool EngineGroup::Eventually(const std::function<bool()>& condition) {

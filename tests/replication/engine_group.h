@@ -31,6 +31,13 @@ struct GroupOptions {
   std::string folder;
 };
 
+// A small log in memory and none on disk, so that a replica that was away needs
+// a full sync; and small messages, so that the sync needs many of them.
+GroupOptions LittleLog();
+
+// No master considers itself isolated, however slow a loaded machine is.
+GroupOptions Patient();
+
 // A callback for changes of the role or of the log. It may be set while it is
 // running.
 class Hook {
@@ -90,6 +97,14 @@ class EngineGroup {
   void Follow(Node& node, Node& master, const Epoch& epoch);
   // Fences all members, promotes the first, and makes the others its replicas.
   void Bootstrap();
+  // Fences the nodes `alive`, promotes the one with the greatest position, and
+  // makes the others its replicas. Returns the index of the new master.
+  size_t FailOver(const Epoch& epoch,
+                  const std::vector<size_t>& alive = {1, 2});
+
+  // Cuts the first of three nodes off from the others, and reconnects it.
+  void Separate();
+  void Join();
 
   // Waits until `condition` is true. Returns false after a generous deadline.
   bool Eventually(const std::function<bool()>& condition);

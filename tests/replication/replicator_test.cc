@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <atomic>
 #include <future>
+#include <memory>
 #include <optional>
 #include <string>
 #include <thread>
@@ -20,17 +21,6 @@ namespace {
 constexpr Epoch kFirst{1, NodeId{9}};
 constexpr Epoch kSecond{2, NodeId{9}};
 
-// A small log in memory and none on disk, so that a replica that was away needs
-// a full sync; and small messages, so that the sync needs many of them.
-GroupOptions LittleLog() {
-  GroupOptions options;
-  options.engine.log_memory_bytes = 64 << 10;
-  options.engine.log_disk_bytes = 0;
-  options.engine.checkpoint_period = absl::Milliseconds(5);
-  options.replication.message_bytes = 2 << 10;
-  return options;
-}
-
 // Writes `keys` values, and goes on until the log no longer has the first of them.
 // A number of writes does not ensure that: the log is cut later, and only between
 // blobs.
@@ -46,16 +36,51 @@ bool WriteMoreThanTheLogKeeps(EngineGroup& group, EngineGroup::Node& master,
   });
 }
 
-// Fails over from the first node to the better of the other two, and lets the
-// third follow it. Returns the index of the new master.
-size_t FailOver(EngineGroup& group) {
-  const FenceReply b = group.Fence(group[1], kSecond);
-  const FenceReply c = group.Fence(group[2], kSecond);
-  const size_t chosen = c.view.position > b.view.position ? 2 : 1;
-  const size_t other = 3 - chosen;
-  EXPECT_TRUE(group.Promote(group[chosen], kSecond, chosen == 1 ? b : c));
-  group.Follow(group[other], group[chosen], kSecond);
-  return chosen;
+// Forms the group, and closes c while the master writes more than its log
+// keeps. So c needs a full sync when it returns.
+bool LeaveCBehind(EngineGroup& group, int keys = 3000,
+                  size_t value_bytes = 100) {
+  group.Bootstrap();
+  if (!group.AreLevel(group[0], group[2])) return false;
+  group.Close(group[2]);
+  return WriteMoreThanTheLogKeeps(group, group[0], keys, value_bytes);
+}
+
+// Opens a node again, as a replica of the first master.
+void Reopen(EngineGroup& group, EngineGroup::Node& node) {
+  group.Open(node);
+  group.Follow(node, group[0], kFirst);
+}
+
+// Reopens a node, and waits until its full sync has begun. Then its disk hangs.
+bool ReopenAndHangInSync(EngineGroup& group, EngineGroup::Node& node) {
+  const auto hung = std::make_shared<std::atomic<bool>>(false);
+  node.on_role = [&node, hung] {
+    if (!node.replicator->status().syncing || hung->exchange(true)) return;
+    node.disk->Hang(true);
+  };
+  Reopen(group, node);
+  return group.Eventually([&] { return hung->load(); });
+}
+
+// Stops all messages to a node as soon as its sync has begun.
+void FreezeInSync(EngineGroup& group, EngineGroup::Node& node) {
+  node.on_role = [&group, &node] {
+    if (node.replicator->status().syncing)
+      group.network().Freeze(node.address, true);
+  };
+}
+
+// Ends FreezeInSync() of c, which then catches up in a third epoch.
+void ExpectThatCCatchesUp(EngineGroup& group) {
+  group.network().Freeze("c:1", false);
+  const Epoch third{3, NodeId{9}};
+  group.Fence(group[1], third);
+  ASSERT_TRUE(group.Promote(group[0], third, group.Fence(group[0], third)));
+  group.Follow(group[1], group[0], third);
+  group[2].on_role = nullptr;
+  group.Follow(group[2], group[0], third);
+  EXPECT_TRUE(group.AreLevel(group[0], group[2]));
 }
 
 TEST(Replicator, WritesReachReplicasAndAreCommitted) {
@@ -118,10 +143,7 @@ TEST(Replicator, WithoutADiskItFollowsTheLog) {
 TEST(Replicator, TheCommitPointStandsStillWithoutAQuorumAndEndsWithItsEpoch) {
   EngineGroup group;
   group.Bootstrap();
-  for (const char* replica : {"b:1", "c:1"}) {
-    group.network().Refuse("a:1", replica, true);
-    group.network().Cut("a:1", replica);
-  }
+  group.Separate();
   const uint64_t index = group[0].Set("key", "value");
   EXPECT_FALSE(group[0].AwaitCommit(index, absl::Milliseconds(20)));
   EXPECT_TRUE(group.Eventually([&] { return group[0].status().isolated; }));
@@ -185,8 +207,7 @@ TEST(Replicator, AFullSyncWhileWritingIsExact) {
       group[0].Set("key" + std::to_string(i % 4000), std::to_string(i));
     }
   });
-  group.Open(group[2]);
-  group.Follow(group[2], group[0], kFirst);
+  Reopen(group, group[2]);
   EXPECT_TRUE(group.Eventually([&] {
     const ReplicatorStatus status = group[2].status();
     return status.full_syncs > 0 && status.view.linked;
@@ -203,10 +224,7 @@ TEST(Replicator, AFullSyncGoesOnAfterABrokenStream) {
   // The log of the master reaches back to the beginning of the full sync.
   options.engine.log_memory_bytes = 4 << 20;
   EngineGroup group(options);
-  group.Bootstrap();
-  ASSERT_TRUE(group.AreLevel(group[0], group[2]));
-  group.Close(group[2]);
-  ASSERT_TRUE(WriteMoreThanTheLogKeeps(group, group[0], 8000, 1000));
+  ASSERT_TRUE(LeaveCBehind(group, 8000, 1000));
   // Limit the writes to what the master's log holds. Otherwise the full sync
   // would have to begin again.
   std::atomic<int> writes = 0;
@@ -222,8 +240,7 @@ TEST(Replicator, AFullSyncGoesOnAfterABrokenStream) {
     }
   });
   EngineGroup::Node& c = group[2];
-  group.Open(c);
-  group.Follow(c, group[0], kFirst);
+  Reopen(group, c);
   for (int cuts = 0; cuts < 5; ++cuts) {
     writes += 5000;
     const uint64_t before = c.status().resumed_syncs;
@@ -244,19 +261,9 @@ TEST(Replicator, WhoReadsTheLogLearnsOfASwitchAfterAResumedSync) {
   GroupOptions options = LittleLog();
   options.engine.log_memory_bytes = 4 << 20;
   EngineGroup group(options);
-  group.Bootstrap();
-  ASSERT_TRUE(group.AreLevel(group[0], group[2]));
-  group.Close(group[2]);
-  ASSERT_TRUE(WriteMoreThanTheLogKeeps(group, group[0], 16'000, 1000));
+  ASSERT_TRUE(LeaveCBehind(group, 16'000, 1000));
   EngineGroup::Node& c = group[2];
-  std::atomic<bool> hung = false;
-  c.on_role = [&] {
-    if (!c.replicator->status().syncing || hung.exchange(true)) return;
-    c.disk->Hang(true);
-  };
-  group.Open(c);
-  group.Follow(c, group[0], kFirst);
-  ASSERT_TRUE(group.Eventually([&] { return hung.load(); }));
+  ASSERT_TRUE(ReopenAndHangInSync(group, c));
   // Break the stream in the middle of the sync, and refuse a new one for a
   // while.
   group.network().Refuse("a:1", "c:1", true);
@@ -280,17 +287,7 @@ TEST(Replicator, TwoFullSyncsAtOnceShareTheSnapshot) {
   ASSERT_TRUE(WriteMoreThanTheLogKeeps(group, group[0], 16'000, 1000));
   // The second full sync begins in the middle of the first, which is suspended
   // there.
-  std::atomic<bool> hung[3] = {};
-  for (size_t i : {1, 2}) {
-    EngineGroup::Node& node = group[i];
-    node.on_role = [&node, &was_hung = hung[i]] {
-      if (!node.replicator->status().syncing || was_hung.exchange(true)) return;
-      node.disk->Hang(true);
-    };
-    group.Open(node);
-    group.Follow(node, group[0], kFirst);
-    EXPECT_TRUE(group.Eventually([&] { return hung[i].load(); }));
-  }
+  for (size_t i : {1, 2}) EXPECT_TRUE(ReopenAndHangInSync(group, group[i]));
   group[1].disk->Hang(false);
   EXPECT_TRUE(group.Eventually(
       [&] { return group[0].engine->shared_snapshot_chunks() > 0; }));
@@ -303,17 +300,10 @@ TEST(Replicator, TwoFullSyncsAtOnceShareTheSnapshot) {
 
 TEST(Replicator, AFenceInMidSyncFallsBackToTheOldDataSet) {
   EngineGroup group(LittleLog());
-  group.Bootstrap();
-  ASSERT_TRUE(group.AreLevel(group[0], group[2]));
-  group.Close(group[2]);
-  ASSERT_TRUE(WriteMoreThanTheLogKeeps(group, group[0]));
-  // Stop all messages to c as soon as its full sync has begun.
+  ASSERT_TRUE(LeaveCBehind(group));
   EngineGroup::Node& c = group[2];
-  c.on_role = [&] {
-    if (c.replicator->status().syncing) group.network().Freeze("c:1", true);
-  };
-  group.Open(c);
-  group.Follow(c, group[0], kFirst);
+  FreezeInSync(group, c);
+  Reopen(group, c);
   ASSERT_TRUE(group.Eventually([&] { return c.status().syncing; }));
   // Read this only now: c may first have followed until the log that it needed
   // was trimmed.
@@ -326,14 +316,7 @@ TEST(Replicator, AFenceInMidSyncFallsBackToTheOldDataSet) {
   EXPECT_EQ(fenced.view.position.index, last);
   EXPECT_EQ(c.engine->last_index(), last);
 
-  group.network().Freeze("c:1", false);
-  const Epoch third{3, NodeId{9}};
-  group.Fence(group[1], third);
-  ASSERT_TRUE(group.Promote(group[0], third, group.Fence(group[0], third)));
-  group.Follow(group[1], group[0], third);
-  c.on_role = nullptr;
-  group.Follow(c, group[0], third);
-  EXPECT_TRUE(group.AreLevel(group[0], c));
+  ExpectThatCCatchesUp(group);
 }
 
 // The same without memory for two data sets: the old one comes back from the
@@ -348,11 +331,8 @@ TEST(Replicator, AFenceInMidSyncBringsBackTheOldDataThatWereFreed) {
   group.Close(group[2]);
   ASSERT_TRUE(WriteMoreThanTheLogKeeps(group, group[0]));
   EngineGroup::Node& c = group[2];
-  c.on_role = [&] {
-    if (c.replicator->status().syncing) group.network().Freeze("c:1", true);
-  };
-  group.Open(c);
-  group.Follow(c, group[0], kFirst);
+  FreezeInSync(group, c);
+  Reopen(group, c);
   ASSERT_TRUE(group.Eventually([&] { return c.status().syncing; }));
   EXPECT_TRUE(c.engine->loading());
   EXPECT_FALSE(c.engine->Exists("old"));
@@ -369,14 +349,7 @@ TEST(Replicator, AFenceInMidSyncBringsBackTheOldDataThatWereFreed) {
   EXPECT_EQ(c.engine->last_index(), last);
   EXPECT_EQ(c.engine->Get("old")->value, "value");
 
-  group.network().Freeze("c:1", false);
-  const Epoch third{3, NodeId{9}};
-  group.Fence(group[1], third);
-  ASSERT_TRUE(group.Promote(group[0], third, group.Fence(group[0], third)));
-  group.Follow(group[1], group[0], third);
-  c.on_role = nullptr;
-  group.Follow(c, group[0], third);
-  EXPECT_TRUE(group.AreLevel(group[0], c));
+  ExpectThatCCatchesUp(group);
 }
 
 // The replicator's thread, which sends the acknowledgements, waits for the
@@ -385,19 +358,9 @@ TEST(Replicator, AReplicaThatItsDiskHoldsUpInAFullSyncIsNotGivenUp) {
   GroupOptions options = LittleLog();
   options.replication.link_timeout = absl::Milliseconds(500);
   EngineGroup group(options);
-  group.Bootstrap();
-  ASSERT_TRUE(group.AreLevel(group[0], group[2]));
-  group.Close(group[2]);
-  ASSERT_TRUE(WriteMoreThanTheLogKeeps(group, group[0]));
+  ASSERT_TRUE(LeaveCBehind(group));
   EngineGroup::Node& c = group[2];
-  std::atomic<bool> hung = false;
-  c.on_role = [&] {
-    if (!c.replicator->status().syncing || hung.exchange(true)) return;
-    c.disk->Hang(true);
-  };
-  group.Open(c);
-  group.Follow(c, group[0], kFirst);
-  ASSERT_TRUE(group.Eventually([&] { return hung.load(); }));
+  ASSERT_TRUE(ReopenAndHangInSync(group, c));
   const MonoTime until =
       SystemClock().Mono() + 3 * options.replication.link_timeout;
   ASSERT_TRUE(group.Eventually([&] { return SystemClock().Mono() > until; }));
@@ -460,7 +423,7 @@ TEST(Replicator, AMasterWithABrokenDiskStepsDown) {
   EXPECT_FALSE(group.Fence(group[0], kSecond).promised);
   EXPECT_TRUE(group[0].engine->Get("key").has_value()) << "reads go on";
 
-  const size_t master = FailOver(group);
+  const size_t master = group.FailOver(kSecond);
   EXPECT_TRUE(group.AreLevel(group[1], group[2]));
   EXPECT_TRUE(group[master].engine->Get("key").has_value());
 }
@@ -517,20 +480,13 @@ class OldMaster : public testing::Test {
     for (int i = 0; i < 300; ++i)
       last_ = group_[0].Set("key" + std::to_string(i), "value");
     EXPECT_TRUE(group_[0].AwaitCommit(last_, absl::Seconds(30)));
-    Join(false);
+    group_.Separate();
     group_[0].on_dropped = [this](const DroppedReport& report) {
       const std::vector<std::string> writes = Read(report.source);
       MutexLock lock(mu_);
       reported_.insert(reported_.end(), writes.begin(), writes.end());
       report.mark_delivered();
     };
-  }
-
-  void Join(bool join) {
-    for (const char* replica : {"b:1", "c:1"}) {
-      group_.network().Refuse("a:1", replica, !join);
-      if (!join) group_.network().Cut("a:1", replica);
-    }
   }
 
   // Makes writes that reach no replica, some of them to keys that all nodes
@@ -546,10 +502,10 @@ class OldMaster : public testing::Test {
 
   // Lets a new master take over and write, and lets the old one follow it.
   EngineGroup::Node& FailOverAndWrite() {
-    EngineGroup::Node& master = group_[FailOver(group_)];
+    EngineGroup::Node& master = group_[group_.FailOver(kSecond)];
     for (int i = 0; i < 200; ++i)
       master.Set("key" + std::to_string(3 * i), "new" + std::to_string(i));
-    Join(true);
+    group_.Join();
     return master;
   }
 
@@ -627,11 +583,7 @@ TEST_F(OldMaster, APowerCutInTheMiddleOfTheRewindIsRepeated) {
   ASSERT_TRUE(old.engine->Sync().ok());
   EngineGroup::Node& master = FailOverAndWrite();
   for (int round = 0; round < 3; ++round) {
-    // Stop all messages to it as soon as its sync has begun.
-    old.on_role = [&] {
-      if (old.replicator->status().syncing)
-        group_.network().Freeze("a:1", true);
-    };
+    FreezeInSync(group_, old);
     group_.Follow(old, master, kSecond);
     ASSERT_TRUE(group_.Eventually([&] { return old.status().syncing; }));
     EXPECT_EQ(old.engine->Get("lost1")->value, "lost1") << "reads go on";
@@ -654,9 +606,7 @@ TEST_F(OldMaster, AFenceInTheMiddleOfTheRewindFallsBack) {
   EngineGroup::Node& old = group_[0];
   const uint64_t end = old.engine->last_index();
   EngineGroup::Node& master = FailOverAndWrite();
-  old.on_role = [&] {
-    if (old.replicator->status().syncing) group_.network().Freeze("a:1", true);
-  };
+  FreezeInSync(group_, old);
   group_.Follow(old, master, kSecond);
   ASSERT_TRUE(group_.Eventually([&] { return old.status().syncing; }));
   const FenceReply fenced = group_.Fence(old, Epoch{3, NodeId{9}});

@@ -1,5 +1,5 @@
 // NodeWriters: the writers of one member of an EngineGroup, connected as in a
-// node; and functions that the tests of groups share.
+// node. Promised: the result of one of their asynchronous operations.
 #ifndef VIGIL_TESTS_VIGIL_NODE_WRITERS_H_
 #define VIGIL_TESTS_VIGIL_NODE_WRITERS_H_
 
@@ -97,20 +97,6 @@ class NodeWriters final : public WriteCommands {
   const std::shared_ptr<FreshReader> reader;
   AsyncImpl async;
 };
-
-// Cuts the master of a group of three off from its replicas, and reconnects
-// them.
-inline void Separate(replication::EngineGroup& group) {
-  for (const char* replica : {"b:1", "c:1"}) {
-    group.network().Refuse("a:1", replica, true);
-    group.network().Cut("a:1", replica);
-  }
-}
-
-inline void Join(replication::EngineGroup& group) {
-  for (const char* replica : {"b:1", "c:1"})
-    group.network().Refuse("a:1", replica, false);
-}
 
 // Waits for the result of an asynchronous operation.
 template <typename Result>

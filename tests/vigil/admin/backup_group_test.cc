@@ -25,11 +25,7 @@ class HangingBackup : public testing::Test {
   // Let the disk answer before the objects that use it are destroyed.
   void TearDown() override { group_[0].disk->Hang(false); }
 
-  EngineGroup group_{[] {
-    replication::GroupOptions options;
-    options.members = 1;
-    return options;
-  }()};
+  EngineGroup group_{replication::GroupOptions{.members = 1}};
 };
 
 // The backup hangs in a disk operation, which cannot be interrupted.

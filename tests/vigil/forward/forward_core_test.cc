@@ -25,6 +25,12 @@ constexpr absl::Duration kTimeout = absl::Seconds(5);
 ForwardReply DoneAt(uint64_t index) {
   return {.kind = Kind::kDone, .receipt = {.epoch = 1, .index = index}};
 }
+// The write was applied, but has not reached its Ack.
+ForwardReply UnknownAt(uint64_t index) {
+  return {.kind = Kind::kUnknown,
+          .status = absl::DeadlineExceededError("d"),
+          .receipt = {.epoch = 1, .index = index}};
+}
 ForwardReply Refused(absl::Status status, Kind kind = Kind::kRefused) {
   return {.kind = kind, .status = std::move(status)};
 }
@@ -32,6 +38,15 @@ const absl::Status kBroken = absl::UnavailableError("broken");
 
 class ForwardCoreTest : public ::testing::Test {
  protected:
+  void SetUp() override { Restart(kA); }
+
+  // Begins with a new core, which knows `master` if there is one.
+  void Restart(const std::optional<ForwardRoute>& master) {
+    core_ = ForwardCore(options_, 1);
+    ended_.reset();
+    if (master) core_.OnRoute(*master, now_);
+  }
+
   uint64_t Begin(bool wait_if_full = true, size_t bytes = 100) {
     const auto number = core_.Begin(now_ + kTimeout, wait_if_full, bytes, now_);
     EXPECT_TRUE(number.ok()) << number.status();
@@ -81,7 +96,6 @@ class ForwardCoreTest : public ::testing::Test {
 };
 
 TEST_F(ForwardCoreTest, ADoneWriteEndsWhenThisNodesLogHasIt) {
-  core_.OnRoute(kA, now_);
   Begin();
   const auto send = TheSend();
   EXPECT_EQ(send.route, kA);
@@ -100,7 +114,6 @@ TEST_F(ForwardCoreTest, ADoneWriteEndsWhenThisNodesLogHasIt) {
 }
 
 TEST_F(ForwardCoreTest, ANodeThatIsFarBehindDoesNotHoldTheAnswerForLong) {
-  core_.OnRoute(kA, now_);
   Begin();
   Answer(TheSend(), DoneAt(7));
   const MonoTime answered = now_;
@@ -111,6 +124,7 @@ TEST_F(ForwardCoreTest, ANodeThatIsFarBehindDoesNotHoldTheAnswerForLong) {
 }
 
 TEST_F(ForwardCoreTest, WithoutAMasterItWaitsAndSaysThatNothingWasApplied) {
+  Restart(std::nullopt);
   Begin();
   EXPECT_TRUE(Sends().empty());
   Wait();
@@ -122,7 +136,6 @@ TEST_F(ForwardCoreTest, WithoutAMasterItWaitsAndSaysThatNothingWasApplied) {
 }
 
 TEST_F(ForwardCoreTest, WhenNoAnswerComesItIsTheSameWriteAgainInDoubt) {
-  core_.OnRoute(kA, now_);
   Begin();
   const auto first = TheSend();
   Answer(first, kBroken);
@@ -140,7 +153,6 @@ TEST_F(ForwardCoreTest, WhenNoAnswerComesItIsTheSameWriteAgainInDoubt) {
 }
 
 TEST_F(ForwardCoreTest, ALostWriteIsNotOvertaken) {
-  core_.OnRoute(kA, now_);
   Begin();
   const auto older = TheSend();
   Answer(older, kBroken);
@@ -155,7 +167,6 @@ TEST_F(ForwardCoreTest, ALostWriteIsNotOvertaken) {
 }
 
 TEST_F(ForwardCoreTest, WhatWasToBeSentBehindALostWriteIsHeldUp) {
-  core_.OnRoute(kA, now_);
   Begin();
   Begin();
   const auto sends = Sends();
@@ -171,9 +182,7 @@ TEST_F(ForwardCoreTest, WhatWasToBeSentBehindALostWriteIsHeldUp) {
 TEST_F(ForwardCoreTest, TheEndOfALostWriteLetsTheLaterOnesGoOn) {
   for (const bool cancelled : {false, true}) {
     SCOPED_TRACE(cancelled);
-    core_ = ForwardCore(options_, 1);
-    ended_.reset();
-    core_.OnRoute(kA, now_);
+    Restart(kA);
     const MonoTime soon = now_ + options_.retry_min / 10;
     ASSERT_TRUE(core_.Begin(soon, true, 1, now_).ok());
     const auto lost = TheSend();
@@ -192,7 +201,6 @@ TEST_F(ForwardCoreTest, TheEndOfALostWriteLetsTheLaterOnesGoOn) {
 }
 
 TEST_F(ForwardCoreTest, WhatNeverWentOutBehindALostWriteWasNotApplied) {
-  core_.OnRoute(kA, now_);
   ASSERT_TRUE(core_.Begin(MonoTime::InfiniteFuture(), true, 1, now_).ok());
   Answer(TheSend(), kBroken);
   const MonoTime soon = now_ + options_.retry_min / 10;
@@ -204,17 +212,13 @@ TEST_F(ForwardCoreTest, WhatNeverWentOutBehindALostWriteWasNotApplied) {
 
 // The master has it, so a later one comes behind it anyway.
 TEST_F(ForwardCoreTest, AnAckThatIsNotReachedHoldsNobodyUp) {
-  core_.OnRoute(kA, now_);
   Begin();
-  Answer(TheSend(), ForwardReply{.kind = Kind::kUnknown,
-                                 .status = absl::DeadlineExceededError("d"),
-                                 .receipt = {.epoch = 1, .index = 8}});
+  Answer(TheSend(), UnknownAt(8));
   const uint64_t later = Begin();
   EXPECT_EQ(TheSend().write, later);
 }
 
 TEST_F(ForwardCoreTest, AnotherMasterIsAskedAtOnceAndLateAnswersAreNoAnswers) {
-  core_.OnRoute(kA, now_);
   Begin();
   const auto first = TheSend();
   core_.OnRoute(kB, now_);
@@ -228,7 +232,6 @@ TEST_F(ForwardCoreTest, AnotherMasterIsAskedAtOnceAndLateAnswersAreNoAnswers) {
 }
 
 TEST_F(ForwardCoreTest, WhileNoMasterIsKnownTheOldOneMayStillAnswer) {
-  core_.OnRoute(kA, now_);
   Begin();
   const auto send = TheSend();
   core_.OnRoute(std::nullopt, now_);
@@ -269,9 +272,7 @@ TEST_F(ForwardCoreTest, ARefusalEndsAWriteOnlyIfNoOtherCopyCanBeApplied) {
   for (const Case& c : cases) {
     for (const bool in_doubt : {false, true}) {
       SCOPED_TRACE(absl::StrCat(c.name, in_doubt ? ", in doubt" : ""));
-      core_ = ForwardCore(options_, 1);
-      ended_.reset();
-      core_.OnRoute(kA, now_);
+      Restart(kA);
       Begin(c.wait_if_full);
       auto send = TheSend();
       if (in_doubt) {
@@ -295,11 +296,8 @@ TEST_F(ForwardCoreTest, ARefusalEndsAWriteOnlyIfNoOtherCopyCanBeApplied) {
 
 TEST_F(ForwardCoreTest,
        AnAckThatIsNotReachedIsAskedForAgainAndReturnedAtTheEnd) {
-  core_.OnRoute(kA, now_);
   Begin();
-  Answer(TheSend(), ForwardReply{.kind = Kind::kUnknown,
-                                 .status = absl::DeadlineExceededError("d"),
-                                 .receipt = {.epoch = 1, .index = 8}});
+  Answer(TheSend(), UnknownAt(8));
   Wait();
   EXPECT_TRUE(TheSend().in_doubt);
   Wait();
@@ -312,11 +310,8 @@ TEST_F(ForwardCoreTest,
 
 // The write may be lost with the old master, and be applied by the new one.
 TEST_F(ForwardCoreTest, AnOldMastersReceiptIsNotReturnedOnceAnotherIsAsked) {
-  core_.OnRoute(kA, now_);
   Begin();
-  Answer(TheSend(), ForwardReply{.kind = Kind::kUnknown,
-                                 .status = absl::DeadlineExceededError("d"),
-                                 .receipt = {.epoch = 1, .index = 8}});
+  Answer(TheSend(), UnknownAt(8));
   core_.OnRoute(kB, now_);
   TheSend();
   Wait();
@@ -326,7 +321,6 @@ TEST_F(ForwardCoreTest, AnOldMastersReceiptIsNotReturnedOnceAnotherIsAsked) {
 }
 
 TEST_F(ForwardCoreTest, TheNextWriteOfASlotHasTheNextSequence) {
-  core_.OnRoute(kA, now_);
   Begin();
   const auto first = TheSend();
   Answer(first, DoneAt(1));
@@ -337,7 +331,6 @@ TEST_F(ForwardCoreTest, TheNextWriteOfASlotHasTheNextSequence) {
 }
 
 TEST_F(ForwardCoreTest, WhatHasNoSlotWaitsInOrderAndIsBounded) {
-  core_.OnRoute(kA, now_);
   for (int i = 0; i < 4; ++i) Begin();
   const auto sends = Sends();
   ASSERT_EQ(sends.size(), 2u);
@@ -357,13 +350,11 @@ TEST_F(ForwardCoreTest, WhatHasNoSlotWaitsInOrderAndIsBounded) {
 }
 
 TEST_F(ForwardCoreTest, OneAloneMayBeLargerThanTheBound) {
-  core_.OnRoute(kA, now_);
   Begin(true, 5000);
   EXPECT_EQ(Sends().size(), 1u);
 }
 
 TEST_F(ForwardCoreTest, NobodyAsksForAWriteAgainWhenItsEntryMayHaveExpired) {
-  core_.OnRoute(kA, now_);
   ASSERT_TRUE(core_.Begin(MonoTime::InfiniteFuture(), true, 1, now_).ok());
   auto send = TheSend();
   now_ = now_ + kRetryFor + absl::Seconds(1);
@@ -373,7 +364,6 @@ TEST_F(ForwardCoreTest, NobodyAsksForAWriteAgainWhenItsEntryMayHaveExpired) {
 }
 
 TEST_F(ForwardCoreTest, NorIsAnotherMasterAskedThen) {
-  core_.OnRoute(kA, now_);
   ASSERT_TRUE(core_.Begin(MonoTime::InfiniteFuture(), true, 1, now_).ok());
   Sends();
   now_ = now_ + kRetryFor + absl::Seconds(1);
@@ -382,6 +372,7 @@ TEST_F(ForwardCoreTest, NorIsAnotherMasterAskedThen) {
 }
 
 TEST_F(ForwardCoreTest, ACancelledWriteSaysWhetherItMayHaveBeenApplied) {
+  Restart(std::nullopt);
   const uint64_t waits = Begin();
   core_.Cancel(waits, now_);
   EXPECT_EQ(Ended().message(), "the write was cancelled; nothing was applied");
@@ -394,7 +385,6 @@ TEST_F(ForwardCoreTest, ACancelledWriteSaysWhetherItMayHaveBeenApplied) {
 }
 
 TEST_F(ForwardCoreTest, AnAnsweredWriteEndsWithItsResultEvenIfItIsCancelled) {
-  core_.OnRoute(kA, now_);
   const uint64_t answered = Begin();
   Answer(TheSend(), DoneAt(7));
   core_.Cancel(answered, now_);
@@ -403,7 +393,6 @@ TEST_F(ForwardCoreTest, AnAnsweredWriteEndsWithItsResultEvenIfItIsCancelled) {
 }
 
 TEST_F(ForwardCoreTest, PausesGrowUpToTheirBoundAndVary) {
-  core_.OnRoute(kA, now_);
   ASSERT_TRUE(core_.Begin(MonoTime::InfiniteFuture(), true, 1, now_).ok());
   auto send = TheSend();
   absl::Duration last;

@@ -26,27 +26,28 @@ namespace {
 
 using replication::EngineGroup;
 using replication::FenceReply;
-using replication::GroupOptions;
 
 constexpr Epoch kFirst{1, NodeId{9}};
 constexpr absl::Duration kPatience = absl::Seconds(30);
 
-// No master considers itself isolated, however slow a loaded machine is.
-GroupOptions Patient() {
-  GroupOptions options;
-  options.replication.isolation_timeout = absl::Minutes(10);
-  return options;
-}
+constexpr SessionId kSession{7, 7};
 
-std::shared_ptr<const Command> AnIncrement() {
-  return CopyCommand(Command::Of(Operation::Increment("n", 1), {}));
+// A request to the first master to increment "n", in slot 1 of kSession.
+ForwardRequest AnIncrement(uint64_t sequence, bool in_doubt = false) {
+  return {.session = kSession,
+          .slot = 1,
+          .sequence = sequence,
+          .epoch = kFirst,
+          .in_doubt = in_doubt,
+          .command = CopyCommand(Command::Of(Operation::Increment("n", 1), {})),
+          .time_left = kPatience};
 }
 
 // A group whose nodes forward to each other.
 class Forwarding : public ::testing::Test {
  protected:
   explicit Forwarding(WriterOptions writer = {})
-      : writer_(writer), group_(Patient()) {
+      : writer_(writer), group_(replication::Patient()) {
     group_.Bootstrap();
     for (size_t i = 0; i < 3; ++i) OpenWriters(i);
   }
@@ -55,22 +56,23 @@ class Forwarding : public ::testing::Test {
     nodes_[i] = std::make_unique<NodeWriters>(group_[i], writer_, &net_);
   }
 
-  // Fences the other nodes, and promotes the one with the greatest position.
-  size_t FailOver(const Epoch& epoch, const std::vector<size_t>& alive) {
-    size_t best = alive[0];
-    FenceReply fenced;
-    for (const size_t i : alive) {
-      FenceReply reply = group_.Fence(group_[i], epoch);
-      if (i != alive[0] && reply.view.position <= fenced.view.position)
-        continue;
-      best = i;
-      fenced = reply;
-    }
-    EXPECT_TRUE(group_.Promote(group_[best], epoch, fenced));
-    for (const size_t i : alive) {
-      if (i != best) group_.Follow(group_[i], group_[best], epoch);
-    }
-    return best;
+  void Close(size_t i) {
+    nodes_[i].reset();
+    group_.Close(group_[i]);
+  }
+
+  // Increments "n" asynchronously, at kQuorum. `increment_` gets the result.
+  void BeginIncrementOn(size_t i) {
+    EXPECT_TRUE(nodes_[i]
+                    ->async.Increment("n", 1, Quorum(), increment_.done())
+                    .accepted());
+  }
+  // Hands a request to node `i`, past the network.
+  ForwardReply Serve(size_t i, const ForwardRequest& request) {
+    std::promise<ForwardReply> reply;
+    nodes_[i]->server().Serve(request,
+                              [&](ForwardReply r) { reply.set_value(r); });
+    return reply.get_future().get();
   }
 
   std::string On(size_t i, const std::string& key) {
@@ -82,6 +84,7 @@ class Forwarding : public ::testing::Test {
   }
 
   const WriterOptions writer_;
+  Promised<IncrementResult> increment_;
   InProcessForwarding net_;
   EngineGroup group_;
   std::array<std::unique_ptr<NodeWriters>, 3> nodes_;
@@ -216,11 +219,7 @@ TEST_F(Forwarding, WhatWasNotAppliedInDoubtIsNotAppliedByACopyThatComesLate) {
   EXPECT_FALSE(refused->applied);
   // The condition holds now, and the delayed copy of the request arrives.
   group_[0].Set("k", "there");
-  const ForwardRequest late = net_.requests()[0];
-  std::promise<ForwardReply> result;
-  nodes_[0]->server().Serve(late, [&](ForwardReply r) { result.set_value(r); });
-  const ForwardReply reply = result.get_future().get();
-  EXPECT_TRUE(reply.once_more);
+  EXPECT_TRUE(Serve(0, net_.requests()[0]).once_more);
   EXPECT_EQ(On(0, "k"), "there");
 }
 
@@ -230,46 +229,35 @@ TEST_F(Forwarding, AnErrorInDoubtStaysThatErrorToo) {
   EXPECT_TRUE(absl::IsInvalidArgument(
       nodes_[1]->Increment("n", 1, {.timeout = kPatience}).status()));
   group_[0].Set("n", "1");
-  std::promise<ForwardReply> result;
-  nodes_[0]->server().Serve(net_.requests()[0],
-                            [&](ForwardReply r) { result.set_value(r); });
-  EXPECT_TRUE(absl::IsInvalidArgument(result.get_future().get().status));
+  EXPECT_TRUE(absl::IsInvalidArgument(Serve(0, net_.requests()[0]).status));
   EXPECT_EQ(On(0, "n"), "1");
 }
 
 // Another copy may be in the log of a node that could be elected.
 TEST_F(Forwarding, AnErrorInDoubtIsReturnedOnlyWhenItsAckIsReached) {
   group_[0].Set("n", "no number");
-  Separate(group_);
+  group_.Separate();
   net_.LoseRequests(1);
   const uint64_t before = group_[0].engine->last_index();
-  Promised<IncrementResult> result;
-  EXPECT_TRUE(
-      nodes_[1]->async.Increment("n", 1, Quorum(), result.done()).accepted());
+  BeginIncrementOn(1);
   ASSERT_TRUE(group_.Eventually(
       [&] { return group_[0].engine->last_index() > before; }));
   EXPECT_EQ(nodes_[1]->forwarder().counters().under_way, 1u);
-  Join(group_);
-  EXPECT_TRUE(absl::IsInvalidArgument(result.Get().status()));
+  group_.Join();
+  EXPECT_TRUE(absl::IsInvalidArgument(increment_.Get().status()));
   EXPECT_GT(group_[0].replicator->commit_point().index, before);
 }
 
 TEST_F(Forwarding, ACopyForAnEpochThatIsOverDoesNothing) {
   net_.HoldAnswers(true);
-  Promised<IncrementResult> result;
-  EXPECT_TRUE(
-      nodes_[1]->async.Increment("n", 1, Quorum(), result.done()).accepted());
+  BeginIncrementOn(1);
   ASSERT_TRUE(group_.Eventually([&] { return On(2, "n") == "1"; }));
   const ForwardRequest copy = net_.requests()[0];
-  const size_t master = FailOver({2, NodeId{9}}, {0, 1, 2});
-  for (size_t i = 0; i < 3; ++i) {
-    std::promise<ForwardReply> answer;
-    nodes_[i]->server().Serve(copy,
-                              [&](ForwardReply r) { answer.set_value(r); });
-    EXPECT_EQ(answer.get_future().get().kind, ForwardReply::Kind::kNotMaster);
-  }
+  const size_t master = group_.FailOver({2, NodeId{9}}, {0, 1, 2});
+  for (size_t i = 0; i < 3; ++i)
+    EXPECT_EQ(Serve(i, copy).kind, ForwardReply::Kind::kNotMaster);
   net_.HoldAnswers(false);
-  EXPECT_EQ(result.Get()->value, 1);
+  EXPECT_EQ(increment_.Get()->value, 1);
   EXPECT_EQ(On(master, "n"), "1");
 }
 
@@ -277,16 +265,13 @@ TEST_F(Forwarding, AfterAFailoverTheNewMasterKnowsWhatItHasOfTheOld) {
   // The master dies while its answer is in flight; both replicas have the
   // write.
   net_.HoldAnswers(true);
-  Promised<IncrementResult> result;
-  EXPECT_TRUE(
-      nodes_[1]->async.Increment("n", 1, Quorum(), result.done()).accepted());
+  BeginIncrementOn(1);
   ASSERT_TRUE(group_.Eventually(
       [&] { return On(1, "n") == "1" && On(2, "n") == "1"; }));
-  nodes_[0].reset();
-  group_.Close(group_[0]);
-  const size_t master = FailOver({2, NodeId{9}}, {1, 2});
+  Close(0);
+  const size_t master = group_.FailOver({2, NodeId{9}});
   net_.HoldAnswers(false);
-  const auto done = result.Get();
+  const auto done = increment_.Get();
   ASSERT_TRUE(done.ok()) << done.status();
   EXPECT_EQ(done->value, 1);
   EXPECT_EQ(done->receipt.epoch, kFirst.number) << "that is who wrote it";
@@ -299,10 +284,9 @@ TEST_F(Forwarding, TheReceiptOfAnUnknownOutcomeNamesTheMasterThatWroteIt) {
   const auto done = nodes_[1]->Increment(
       "n", 1, {.ack = Ack::Replicas(2), .timeout = kPatience});
   ASSERT_TRUE(done.ok()) << done.status();
-  nodes_[0].reset();
-  group_.Close(group_[0]);
+  Close(0);
   const Epoch second{2, NodeId{9}};
-  const size_t master = FailOver(second, {1, 2});
+  const size_t master = group_.FailOver(second);
   ASSERT_TRUE(group_.Eventually(
       [&] { return group_[master].replicator->master_epoch() == second; }));
   // Another copy arrives there, and can no longer reach its Ack.
@@ -310,29 +294,24 @@ TEST_F(Forwarding, TheReceiptOfAnUnknownOutcomeNamesTheMasterThatWroteIt) {
   copy.epoch = second;
   copy.in_doubt = true;
   copy.time_left = absl::Milliseconds(20);
-  std::promise<ForwardReply> result;
-  nodes_[master]->server().Serve(copy,
-                                 [&](ForwardReply r) { result.set_value(r); });
-  const ForwardReply reply = result.get_future().get();
+  const ForwardReply reply = Serve(master, copy);
   EXPECT_EQ(reply.kind, ForwardReply::Kind::kUnknown) << reply.status;
   EXPECT_EQ(reply.receipt.epoch, kFirst.number);
   EXPECT_EQ(reply.receipt.index, done->receipt.index);
 }
 
 TEST_F(Forwarding, AWriteThatIsLostWithTheOldMasterIsDoneByTheNewOne) {
-  Separate(group_);
+  group_.Separate();
   net_.HoldAnswers(true);
-  Promised<IncrementResult> result;
-  EXPECT_TRUE(
-      nodes_[1]->async.Increment("n", 1, Quorum(), result.done()).accepted());
+  BeginIncrementOn(1);
   ASSERT_TRUE(group_.Eventually([&] { return On(0, "n") == "1"; }));
-  const size_t master = FailOver({2, NodeId{9}}, {1, 2});
+  const size_t master = group_.FailOver({2, NodeId{9}});
   net_.HoldAnswers(false);
-  const auto done = result.Get();
+  const auto done = increment_.Get();
   ASSERT_TRUE(done.ok()) << done.status();
   EXPECT_EQ(done->receipt.epoch, 2u);
   // The old master returns, and drops its own copy.
-  Join(group_);
+  group_.Join();
   group_.Fence(group_[0], {2, NodeId{9}});
   group_.Follow(group_[0], group_[master], {2, NodeId{9}});
   ASSERT_TRUE(group_.AreLevel(group_[0], group_[master]));
@@ -342,11 +321,9 @@ TEST_F(Forwarding, AWriteThatIsLostWithTheOldMasterIsDoneByTheNewOne) {
 
 TEST_F(Forwarding, AWriteWaitsForTheMasterThatIsToCome) {
   group_.Fence(group_[0], {2, NodeId{9}});
-  Promised<IncrementResult> result;
-  EXPECT_TRUE(
-      nodes_[0]->async.Increment("n", 1, Quorum(), result.done()).accepted());
-  FailOver({3, NodeId{9}}, {0, 1, 2});
-  const auto done = result.Get();
+  BeginIncrementOn(0);
+  group_.FailOver({3, NodeId{9}}, {0, 1, 2});
+  const auto done = increment_.Get();
   ASSERT_TRUE(done.ok()) << done.status();
   EXPECT_EQ(done->value, 1);
 }
@@ -355,22 +332,18 @@ TEST_F(Forwarding, AWriteWaitsForTheMasterThatIsToCome) {
 // its own callers.
 TEST_F(Forwarding, AMasterThatEndsLeavesTheWritesOfOthersToTheNextOne) {
   nodes_[0]->commands.Close();
-  Promised<IncrementResult> result;
-  EXPECT_TRUE(
-      nodes_[1]->async.Increment("n", 1, Quorum(), result.done()).accepted());
+  BeginIncrementOn(1);
   ASSERT_TRUE(group_.Eventually(
       [&] { return nodes_[1]->forwarder().counters().retried > 0; }));
-  nodes_[0].reset();
-  group_.Close(group_[0]);
-  FailOver({2, NodeId{9}}, {1, 2});
-  const auto done = result.Get();
+  Close(0);
+  group_.FailOver({2, NodeId{9}});
+  const auto done = increment_.Get();
   ASSERT_TRUE(done.ok()) << done.status();
   EXPECT_EQ(done->value, 1);
 }
 
 TEST_F(Forwarding, WithoutAMasterTheErrorSaysThatNothingWasApplied) {
-  nodes_[0].reset();
-  group_.Close(group_[0]);
+  Close(0);
   const auto late =
       nodes_[1]->Increment("n", 1, {.timeout = absl::Milliseconds(50)});
   // The write was sent to the old master's address, so its outcome may be
@@ -385,11 +358,9 @@ TEST_F(Forwarding, WithoutAMasterTheErrorSaysThatNothingWasApplied) {
 
 TEST_F(Forwarding, TheEndOfTheNodeAnswersWaitingWrites) {
   net_.HoldAnswers(true);
-  Promised<IncrementResult> result;
-  EXPECT_TRUE(
-      nodes_[1]->async.Increment("n", 1, Quorum(), result.done()).accepted());
+  BeginIncrementOn(1);
   nodes_[1].reset();
-  EXPECT_TRUE(absl::IsCancelled(result.Get().status()));
+  EXPECT_TRUE(absl::IsCancelled(increment_.Get().status()));
 }
 
 TEST_F(Forwarding, AChangeStreamAndTheKeysOfTheApplicationDoNotKnowOfSessions) {
@@ -402,27 +373,19 @@ TEST_F(Forwarding, AChangeStreamAndTheKeysOfTheApplicationDoNotKnowOfSessions) {
 TEST_F(Forwarding, CopiesThatComeTogetherAreOneWrite) {
   constexpr uint64_t kWrites = 100;
   constexpr int kCopies = 4;
-  const auto command = AnIncrement();
   for (uint64_t i = 1; i <= kWrites; ++i) {
+    const ForwardRequest request = AnIncrement(i, /*in_doubt=*/true);
     std::atomic<int> answers{0};
     std::atomic<int> wrong{0};
     std::vector<std::thread> copies;
     for (int c = 0; c < kCopies; ++c) {
       copies.emplace_back([&] {
-        nodes_[0]->server().Serve(
-            {.session = {7, 7},
-             .slot = 1,
-             .sequence = i,
-             .epoch = kFirst,
-             .in_doubt = true,
-             .command = command,
-             .time_left = kPatience},
-            [&](const ForwardReply& reply) {
-              const auto outcome = DecodeOutcome(reply.outcome);
-              wrong += !outcome.ok() ||
-                       outcome->results[0].integer != static_cast<int64_t>(i);
-              ++answers;
-            });
+        nodes_[0]->server().Serve(request, [&](const ForwardReply& reply) {
+          const auto outcome = DecodeOutcome(reply.outcome);
+          wrong += !outcome.ok() ||
+                   outcome->results[0].integer != static_cast<int64_t>(i);
+          ++answers;
+        });
       });
     }
     for (std::thread& copy : copies) copy.join();
@@ -436,22 +399,10 @@ TEST_F(Forwarding, CopiesThatComeTogetherAreOneWrite) {
 // If the present master applied a write again, the old master's copy is not a
 // lost write, however much the sender has written since.
 TEST_F(Forwarding, WhatWasDoneAgainStaysKnown) {
-  const SessionId session{7, 7};
-  const auto command = AnIncrement();
-  for (const uint64_t sequence : {1, 2, 3, 4}) {
-    std::promise<void> result;
-    nodes_[0]->server().Serve({.session = session,
-                               .slot = 1,
-                               .sequence = sequence,
-                               .epoch = kFirst,
-                               .in_doubt = sequence == 2,
-                               .command = command,
-                               .time_left = kPatience},
-                              [&](const ForwardReply&) { result.set_value(); });
-    result.get_future().wait();
-  }
+  for (const uint64_t sequence : {1, 2, 3, 4})
+    Serve(0, AnIncrement(sequence, /*in_doubt=*/sequence == 2));
   const auto done_again = [&](uint64_t sequence) {
-    const std::string key = SessionKey(session, 1);
+    const std::string key = SessionKey(kSession, 1);
     const std::string entry = EncodeSessionEntry({.sequence = sequence});
     return IsDoneAgain(*group_[0].engine, {.type = engine::RecordType::kSet,
                                            .key = key,
@@ -466,35 +417,24 @@ TEST_F(Forwarding, WhatWasDoneAgainStaysKnown) {
 }
 
 TEST_F(Forwarding, AWriteThatItsSenderHasGivenUpDoesNothingBehindTheNextOne) {
-  const auto serve = [&](uint64_t sequence) {
-    std::promise<ForwardReply> result;
-    nodes_[0]->server().Serve({.session = {7, 7},
-                               .slot = 1,
-                               .sequence = sequence,
-                               .epoch = kFirst,
-                               .command = AnIncrement(),
-                               .time_left = kPatience},
-                              [&](ForwardReply r) { result.set_value(r); });
-    return result.get_future().get();
-  };
-  EXPECT_TRUE(serve(5).status.ok());
-  EXPECT_TRUE(absl::IsDeadlineExceeded(serve(4).status));
+  EXPECT_TRUE(Serve(0, AnIncrement(5)).status.ok());
+  EXPECT_TRUE(absl::IsDeadlineExceeded(Serve(0, AnIncrement(4)).status));
   EXPECT_EQ(On(0, "n"), "1");
-  EXPECT_TRUE(serve(6).status.ok());
+  EXPECT_TRUE(Serve(0, AnIncrement(6)).status.ok());
   EXPECT_EQ(On(0, "n"), "2");
 }
 
 // A receipt would mean that the caller has the lock.
 TEST_F(Forwarding, WhatChangedNothingHasNoReceiptWhenItsOutcomeIsUnknown) {
   group_[0].Set("lock", "another's");
-  Separate(group_);
+  group_.Separate();
   const auto result = nodes_[1]->Set("lock", "mine",
                                      {.when = When::kIfAbsent,
                                       .ack = Ack::kQuorum,
                                       .timeout = absl::Milliseconds(300)});
   EXPECT_TRUE(absl::IsDeadlineExceeded(result.status())) << result.status();
   EXPECT_FALSE(ReceiptOf(result.status()).has_value());
-  Join(group_);
+  group_.Join();
 }
 
 TEST_F(Forwarding, OfALargePreviousValueOnlyThatItWasIsRemembered) {
@@ -520,7 +460,7 @@ class ForwardingToABoundedMaster : public Forwarding {
 };
 
 TEST_F(ForwardingToABoundedMaster, ABlockingWriteWaitsOutItsBackPressure) {
-  Separate(group_);
+  group_.Separate();
   ASSERT_TRUE(nodes_[0]->Set("k", "v").ok());
   Promised<IncrementResult> refused;
   EXPECT_TRUE(
@@ -538,7 +478,7 @@ TEST_F(ForwardingToABoundedMaster, ABlockingWriteWaitsOutItsBackPressure) {
   std::thread waits([&] {
     EXPECT_TRUE(nodes_[1]->Increment("n", 1, {.timeout = kPatience}).ok());
   });
-  Join(group_);
+  group_.Join();
   waits.join();
   EXPECT_EQ(On(0, "n"), "1");
 }
@@ -575,14 +515,13 @@ TEST_F(Forwarding, ManyIncrementsOverManyFailoversAreAppliedOnceEach) {
   size_t master = 0;
   bool was_master = false;
   for (int round = 0; round < kRounds; ++round) {
-    const Epoch epoch{static_cast<uint64_t>(2 + round), NodeId{9}};
+    Epoch epoch{static_cast<uint64_t>(2 + round), NodeId{9}};
     const int target = done[0] + 5;
     EXPECT_TRUE(group_.Eventually([&] { return done[0] >= target; }));
     net_.LoseAnswers(static_cast<int>(random.Uniform(4)));
-    nodes_[master].reset();
-    group_.Close(group_[master]);
+    Close(master);
     const size_t other = 2 - master;
-    const FenceReply fenced = group_.Fence(group_[other], epoch);
+    FenceReply fenced = group_.Fence(group_[other], epoch);
     const FenceReply forwards = group_.Fence(group_[1], epoch);
     // Node 1 must not stay master. If the other node is behind, it first
     // catches up with node 1.
@@ -594,25 +533,17 @@ TEST_F(Forwarding, ManyIncrementsOverManyFailoversAreAppliedOnceEach) {
           group_.Promote(group_[1], first, group_.Fence(group_[1], first)));
       group_.Follow(group_[other], group_[1], first);
       ASSERT_TRUE(group_.AreLevel(group_[1], group_[other]));
-      const Epoch second{epoch.number, NodeId{11}};
-      group_.Fence(group_[1], second);
-      ASSERT_TRUE(group_.Promote(group_[other], second,
-                                 group_.Fence(group_[other], second)));
-      group_.Follow(group_[1], group_[other], second);
-      master = other;
-      group_.Open(group_[2 - master]);
-      OpenWriters(2 - master);
-      group_.Fence(group_[2 - master], second);
-      group_.Follow(group_[2 - master], group_[master], second);
-    } else {
-      ASSERT_TRUE(group_.Promote(group_[other], epoch, fenced));
-      group_.Follow(group_[1], group_[other], epoch);
-      master = other;
-      group_.Open(group_[2 - master]);
-      OpenWriters(2 - master);
-      group_.Fence(group_[2 - master], epoch);
-      group_.Follow(group_[2 - master], group_[master], epoch);
+      epoch = {epoch.number, NodeId{11}};
+      group_.Fence(group_[1], epoch);
+      fenced = group_.Fence(group_[other], epoch);
     }
+    ASSERT_TRUE(group_.Promote(group_[other], epoch, fenced));
+    group_.Follow(group_[1], group_[other], epoch);
+    master = other;
+    group_.Open(group_[2 - master]);
+    OpenWriters(2 - master);
+    group_.Fence(group_[2 - master], epoch);
+    group_.Follow(group_[2 - master], group_[master], epoch);
     ASSERT_TRUE(group_.Eventually(
         [&] { return group_[2 - master].status().view.formed; }));
   }

@@ -2,8 +2,8 @@
 // process. They have the same guarantees as blocking writes.
 #include <gtest/gtest.h>
 
-#include <functional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "tests/replication/engine_group.h"
@@ -117,33 +117,15 @@ TEST(Async, ErrorsAreReturnedToo) {
   group.Bootstrap();
   NodeWriters a(group[0]);
   NodeWriters b(group[1]);
-  struct Case {
-    const char* name;
-    std::function<void(Async::Done<SetResult>)> call;
-    absl::StatusCode code;
-  };
-  const Case cases[] = {
-      {"no key",
-       [&](auto done) {
-         EXPECT_TRUE(a.async.Set("", "v", {}, done).accepted());
-       },
-       absl::StatusCode::kInvalidArgument},
-      {"no such database",
-       [&](auto done) {
-         EXPECT_TRUE(a.async.Set("k", "v", {.database = 16}, done).accepted());
-       },
-       absl::StatusCode::kInvalidArgument},
-      {"a replica",
-       [&](auto done) {
-         EXPECT_TRUE(b.async.Set("k", "v", {}, done).accepted());
-       },
-       absl::StatusCode::kFailedPrecondition},
-  };
-  for (const Case& c : cases) {
+  const auto set = [](NodeWriters& node, std::string_view key, int database) {
     Promised<SetResult> result;
-    c.call(result.done());
-    EXPECT_EQ(result.Get().status().code(), c.code) << c.name;
-  }
+    EXPECT_TRUE(node.async.Set(key, "v", {.database = database}, result.done())
+                    .accepted());
+    return result.Get().status();
+  };
+  EXPECT_TRUE(absl::IsInvalidArgument(set(a, "", 0))) << "no key";
+  EXPECT_TRUE(absl::IsInvalidArgument(set(a, "k", 16))) << "no such database";
+  EXPECT_TRUE(absl::IsFailedPrecondition(set(b, "k", 0))) << "a replica";
   Promised<BatchResult> rejected;
   EXPECT_TRUE(
       a.async
@@ -161,11 +143,9 @@ TEST(Async, ErrorsAreReturnedToo) {
 }
 
 TEST(Async, AWriteWithoutQuorumEndsWithItsDeadlineItsCancellationOrItsEpoch) {
-  GroupOptions options;
-  options.replication.isolation_timeout = absl::Minutes(10);
-  EngineGroup group(options);
+  EngineGroup group(replication::Patient());
   group.Bootstrap();
-  Separate(group);
+  group.Separate();
   NodeWriters a(group[0]);
   const SetOptions patient{.ack = Ack::kQuorum,
                            .timeout = absl::InfiniteDuration()};
@@ -199,11 +179,9 @@ TEST(Async, AWriteWithoutQuorumEndsWithItsDeadlineItsCancellationOrItsEpoch) {
 }
 
 TEST(Async, TheEndOfTheNodeCancelsWhatWaitsAndAHandleMayOutliveIt) {
-  GroupOptions options;
-  options.replication.isolation_timeout = absl::Minutes(10);
-  EngineGroup group(options);
+  EngineGroup group(replication::Patient());
   group.Bootstrap();
-  Separate(group);
+  group.Separate();
   Answers answers;
   AsyncOperation operation;
   {
@@ -256,9 +234,7 @@ TEST(Async, AFullLogRefusesAtOnceAndAHangingDiskIsWaitedForByNobody) {
 // Asynchronous writes that wait for the disk report its failure, as blocking
 // writes do.
 TEST(Async, AFailedDiskIsReported) {
-  GroupOptions options;
-  options.members = 1;
-  EngineGroup group(options);
+  EngineGroup group({.members = 1});
   group.Bootstrap();
   NodeWriters a(group[0]);
   group[0].disk->FailSyncs(absl::InternalError("broken"));

@@ -72,7 +72,7 @@ class FreshReads : public testing::Test {
   }
   // Cuts off "a", promotes "b" in epoch 2, and makes "c" its replica.
   void FailOver() {
-    Separate(group_);
+    group_.Separate();
     const Epoch epoch{2, NodeId{7}};
     const auto fenced = group_.Fence(b_.node, epoch);
     group_.Fence(c_.node, epoch);
@@ -144,7 +144,7 @@ TEST_F(FreshReads, ALinearizableReadWaitsForTheNextMaster) {
   Set(a_.node, "v");
   ASSERT_TRUE(group_.AreLevel(a_.node, b_.node));
   ASSERT_TRUE(group_.AreLevel(a_.node, c_.node));
-  Separate(group_);
+  group_.Separate();
   std::thread failover([&] { FailOver(); });
   EXPECT_EQ(c_.Get(Freshness::Linearizable()).value(), "v");
   EXPECT_EQ(c_.seen.epoch, 2u);
@@ -183,7 +183,7 @@ TEST_F(FreshReads, WhoKnowsThatItsDataAreFreshEnoughDoesNotAsk) {
   ASSERT_TRUE(group_.AreLevel(a_.node, b_.node));
   EXPECT_EQ(b_.Get(Freshness::MaxStaleness(absl::Hours(1))).value(), "v");
   EXPECT_LT(b_.seen.age, absl::Hours(1));
-  Separate(group_);
+  group_.Separate();
   // It need not ask the master again, and could not.
   EXPECT_TRUE(b_.Get(Freshness::MaxStaleness(absl::Hours(1))).ok());
   EXPECT_EQ(b_.Get(Freshness::MaxStaleness(absl::ZeroDuration()),
@@ -196,7 +196,7 @@ TEST_F(FreshReads, WhoKnowsThatItsDataAreFreshEnoughDoesNotAsk) {
 TEST_F(FreshReads, DataThatHaveGrownOlderThanTheBoundAreNotRead) {
   constexpr absl::Duration kBound = absl::Milliseconds(20);
   ASSERT_TRUE(b_.Get(Freshness::Linearizable()).ok());
-  Separate(group_);
+  group_.Separate();
   ASSERT_TRUE(group_.Eventually([&] {
     return b_.clock.Mono() - b_.node.replicator->fresh_as_of() > kBound;
   }));
@@ -236,7 +236,7 @@ TEST_F(FreshReads, AreRefusedWhileAFullSyncHasFreedTheData) {
 }
 
 TEST_F(FreshReads, AReceiptThatAFailoverLostIsSaidToBeLost) {
-  Separate(group_);
+  group_.Separate();
   const Receipt lost = Set(a_.node, "alone");
   FailOver();
   EXPECT_EQ(b_.Get(Freshness::AtLeast(lost)).status().code(),
@@ -244,7 +244,7 @@ TEST_F(FreshReads, AReceiptThatAFailoverLostIsSaidToBeLost) {
 }
 
 TEST_F(FreshReads, AReadThatARewindOverlapsIsRepeated) {
-  Separate(group_);
+  group_.Separate();
   Set(a_.node, "alone");
   FailOver();
   const Receipt written = Set(b_.node, "new");
@@ -254,7 +254,7 @@ TEST_F(FreshReads, AReadThatARewindOverlapsIsRepeated) {
       [&] {
         value = a_.node.engine->Get("k")->value;
         if (value != "alone") return;
-        Join(group_);
+        group_.Join();
         group_.Follow(a_.node, b_.node, b_.node.replicator->master_epoch());
         EXPECT_TRUE(group_.AreLevel(a_.node, b_.node));
       },
@@ -266,7 +266,7 @@ TEST_F(FreshReads, AReadThatARewindOverlapsIsRepeated) {
 }
 
 TEST_F(FreshReads, AReadThatArrivesDuringTheSwitchOfARewindWaitsForIt) {
-  Separate(group_);
+  group_.Separate();
   Set(a_.node, "alone");
   FailOver();
   const Receipt written = Set(b_.node, "new");
@@ -282,7 +282,7 @@ TEST_F(FreshReads, AReadThatArrivesDuringTheSwitchOfARewindWaitsForIt) {
     a_.executor.Post([begun] { begun->set_value(); });
     begun->get_future().wait();
   };
-  Join(group_);
+  group_.Join();
   group_.Follow(a_.node, b_.node, b_.node.replicator->master_epoch());
   const auto point = result.Get();
   ASSERT_TRUE(point.ok()) << point.status();

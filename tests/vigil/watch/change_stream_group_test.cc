@@ -14,8 +14,6 @@ namespace vigil {
 namespace {
 
 using replication::EngineGroup;
-using replication::FenceReply;
-using replication::GroupOptions;
 
 constexpr Epoch kFirst{1, NodeId{9}};
 constexpr Epoch kSecond{2, NodeId{9}};
@@ -46,24 +44,6 @@ class NodeStream {
   ChangeStream stream_;
 };
 
-void Separate(EngineGroup& group, bool apart) {
-  for (const char* replica : {"b:1", "c:1"}) {
-    group.network().Refuse("a:1", replica, apart);
-    if (apart) group.network().Cut("a:1", replica);
-  }
-}
-
-// Promotes the better of b and c, and makes the other one its replica.
-EngineGroup::Node& FailOver(EngineGroup& group) {
-  const FenceReply b = group.Fence(group[1], kSecond);
-  const FenceReply c = group.Fence(group[2], kSecond);
-  const bool c_is_better = c.view.position > b.view.position;
-  EngineGroup::Node& master = group[c_is_better ? 2 : 1];
-  EXPECT_TRUE(group.Promote(master, kSecond, c_is_better ? c : b));
-  group.Follow(group[c_is_better ? 1 : 2], master, kSecond);
-  return master;
-}
-
 TEST(ChangeStreamGroup,
      CommittedChangesAreDeliveredOnceOnEveryNodeAcrossAFailover) {
   EngineGroup group;
@@ -77,8 +57,8 @@ TEST(ChangeStreamGroup,
   for (int i = 0; i < 100; ++i) group[0].Set("k" + std::to_string(i), "old");
   EXPECT_EQ(received_b.Lines(100).size(), 100u);
 
-  Separate(group, true);
-  EngineGroup::Node& master = FailOver(group);
+  group.Separate();
+  EngineGroup::Node& master = group[group.FailOver(kSecond)];
   for (int i = 0; i < 100; ++i) master.Set("k" + std::to_string(i), "new");
   const Lines lines = received_b.Lines(200);
   EXPECT_EQ(lines, received_c.Lines(200));
@@ -102,8 +82,8 @@ TEST(ChangeStreamGroup, APositionOfOneNodeIsGoodOnAnother) {
     group[0].Set("k1", "v");
     received_b.Lines(1);
   }
-  Separate(group, true);
-  FailOver(group).Set("k2", "v");
+  group.Separate();
+  group[group.FailOver(kSecond)].Set("k2", "v");
   // A node that has less than the subscriber has seen would tell of a gap.
   ASSERT_TRUE(group.AreLevel(group[1], group[2]));
   CollectedChanges received_c;
@@ -125,12 +105,12 @@ TEST(ChangeStreamGroup, WhatAFailoverTakesBackIsReportedAsAGap) {
   const Subscription committed = a.Watch({.prefix = "k"}, patient);
   const uint64_t kept = group[0].Set("kept", "v");
   patient.Lines(1);
-  Separate(group, true);
+  group.Separate();
   for (int i = 0; i < 5; ++i) group[0].Set("klost", std::to_string(i));
   EXPECT_EQ(hasty.Lines(6).size(), 6u);
 
-  EngineGroup::Node& master = FailOver(group);
-  Separate(group, false);
+  EngineGroup::Node& master = group[group.FailOver(kSecond)];
+  group.Join();
   master.Set("knew", "v");
   group.Follow(group[0], master, kSecond);
   ASSERT_TRUE(group.AreLevel(group[0], master));
@@ -149,12 +129,7 @@ TEST(ChangeStreamGroup, WhatAFailoverTakesBackIsReportedAsAGap) {
 }
 
 TEST(ChangeStreamGroup, WhoWasAwayTooLongGetsTheGapAfterTheFullSync) {
-  GroupOptions options;
-  options.engine.log_memory_bytes = 64 << 10;
-  options.engine.log_disk_bytes = 0;
-  options.engine.checkpoint_period = absl::Milliseconds(5);
-  options.replication.message_bytes = 2 << 10;
-  EngineGroup group(options);
+  EngineGroup group(replication::LittleLog());
   group.Bootstrap();
   group.Close(group[2]);
   for (int i = 0; i < 3000; ++i) {

@@ -22,8 +22,7 @@ const Ack kLevels[] = {Ack::kMemory,     Ack::kDisk,   Ack::Replicas(1),
 
 // Records are synced only on request, and no master considers itself isolated.
 GroupOptions PatientWithoutSyncs() {
-  GroupOptions options;
-  options.replication.isolation_timeout = absl::Minutes(10);
+  GroupOptions options = replication::Patient();
   options.engine.fsync = engine::FsyncPolicy::kNever;
   return options;
 }
@@ -71,7 +70,7 @@ TEST(AckLevels, AnIsolatedMasterAnswersForWhatWasCommittedBefore) {
   NodeWriters a(group[0]);
   const Receipt held = Set(a, "k")->receipt;
   ASSERT_TRUE(group[0].AwaitCommit(held.index, absl::Seconds(30)));
-  Separate(group);
+  group.Separate();
   ASSERT_TRUE(
       group.Eventually([&] { return group[0].replicator->isolated(); }));
   const auto waited = Wait(a, held, Ack::kQuorum);
@@ -221,7 +220,7 @@ TEST(AckLevels, WhatChangesNothingWaitsForTheQuorumToo) {
   EXPECT_GT(there->receipt.index, set->receipt.index);
   EXPECT_EQ(there->receipt.reached, Ack(Ack::kQuorum));
   EXPECT_EQ(group[0].engine->Get("k")->value, "v");
-  Separate(group);
+  group.Separate();
   const auto alone = set_if_absent(absl::Milliseconds(50));
   EXPECT_TRUE(absl::IsUnavailable(alone.status())) << alone.status();
   EXPECT_EQ(ReceiptOf(alone.status()), std::nullopt) << "nothing was applied";
@@ -308,7 +307,7 @@ TEST(MinReplicas, AMasterWithoutThemRefusesWritesUntilTheyAreBack) {
   ASSERT_TRUE(Set(a, "k").ok()) << "a new master has time to get them";
   const auto good = [&] { return group[0].status().good_replicas; };
   ASSERT_TRUE(group.Eventually([&] { return good() == 2; }));
-  Separate(group);
+  group.Separate();
   absl::Status refused;
   ASSERT_TRUE(group.Eventually([&] {
     refused = Set(a, "k").status();
@@ -319,7 +318,7 @@ TEST(MinReplicas, AMasterWithoutThemRefusesWritesUntilTheyAreBack) {
       << refused;
   EXPECT_FALSE(Set(a, "other").ok());
   EXPECT_FALSE(group[0].engine->Exists("other")) << "nothing was applied";
-  Join(group);
+  group.Join();
   EXPECT_TRUE(group.Eventually([&] { return Set(a, "k").ok(); }));
 }
 
@@ -334,7 +333,7 @@ class Bounded : public testing::Test {
     EXPECT_TRUE(Set(*a_, "k", Ack::Replicas(2)).ok());
     EXPECT_TRUE(
         group_.Eventually([&] { return a_->unreplicated().operations == 0; }));
-    Separate(group_);
+    group_.Separate();
     return *a_;
   }
   // Returns the number of writes that are accepted before one is refused.
@@ -368,7 +367,7 @@ TEST_F(Bounded, NoMoreOperationsThanAllowedAreAccepted) {
           .accepted());
   EXPECT_TRUE(absl::IsResourceExhausted(result.Get().status()))
       << "an asynchronous one never waits";
-  Join(group_);
+  group_.Join();
   EXPECT_TRUE(Set(a, "other").ok()) << "it waits until it is under the bound";
   EXPECT_TRUE(
       group_.Eventually([&] { return a.unreplicated().operations == 0; }));
