@@ -1,19 +1,13 @@
-// Tests of Delete, Rename, and changes of numbers and bytes, as node.h
-// documents them.
+// Tests of Delete and Rename, as node.h documents them. NodeModel covers the
+// changes of numbers and bytes.
 #include <gtest/gtest.h>
 
-#include <cmath>
 #include <cstdint>
-#include <limits>
-#include <string>
 
-#include "absl/strings/str_cat.h"
 #include "tests/cluster/node/one_node.h"
 
 namespace vigil::test {
 namespace {
-
-constexpr int64_t kMax = std::numeric_limits<int64_t>::max();
 
 class NodeChange : public OneNode {};
 
@@ -42,77 +36,6 @@ TEST_F(NodeChange, DeleteManyIsOneRecord) {
   EXPECT_EQ(node().DeleteMany({"none"})->deleted, 0u);
   EXPECT_EQ(Last(), last + 1);
   EXPECT_EQ(node().DeleteMany({"a"}, {.database = 1})->deleted, 1u);
-}
-
-TEST_F(NodeChange, Increment) {
-  EXPECT_EQ(node().Increment("n")->value, 1);
-  EXPECT_EQ(node().Increment("n", 41)->value, 42);
-  EXPECT_EQ(node().Increment("n", -50)->value, -8);
-  EXPECT_EQ(Read("n"), "-8");
-  ASSERT_TRUE(node().Expire("n", absl::Hours(1)).ok());
-  EXPECT_EQ(node().Increment("n", 0)->value, -8);
-  EXPECT_GT(Ttl("n"), absl::Minutes(59)) << "keeps the expiry";
-
-  ASSERT_TRUE(node().Set("n", absl::StrCat(kMax)).ok());
-  const uint64_t last = Last();
-  EXPECT_EQ(StatusName(node().Increment("n")), "OUT_OF_RANGE");
-  EXPECT_EQ(Read("n"), absl::StrCat(kMax));
-  EXPECT_EQ(node().Increment("n", -kMax)->value, 0);
-  EXPECT_EQ(node().Increment("n", std::numeric_limits<int64_t>::min())->value,
-            std::numeric_limits<int64_t>::min());
-  EXPECT_EQ(StatusName(node().Increment("n", -1)), "OUT_OF_RANGE");
-  EXPECT_EQ(Last(), last + 2);
-  for (const char* text : {"", "x", "1x", " 1", "1.5", "9223372036854775808"}) {
-    ASSERT_TRUE(node().Set("s", text).ok());
-    EXPECT_EQ(StatusName(node().Increment("s")), "INVALID_ARGUMENT") << text;
-    EXPECT_EQ(Read("s"), text);
-  }
-}
-
-TEST_F(NodeChange, IncrementFloat) {
-  EXPECT_EQ(node().IncrementFloat("n", 10.5)->value, 10.5);
-  EXPECT_EQ(node().IncrementFloat("n", -0.25)->value, 10.25);
-  EXPECT_EQ(Read("n"), "10.25");
-  ASSERT_TRUE(node().Set("n", "5.0e3").ok());
-  EXPECT_EQ(node().IncrementFloat("n", 200)->value, 5200);
-  EXPECT_EQ(Read("n"), "5200");
-  ASSERT_TRUE(node().Set("n", "1.7e308").ok());
-  EXPECT_EQ(StatusName(node().IncrementFloat("n", 1.7e308)), "OUT_OF_RANGE");
-  EXPECT_EQ(StatusName(node().IncrementFloat("n", NAN)), "OUT_OF_RANGE");
-  EXPECT_EQ(StatusName(node().IncrementFloat("n", INFINITY)), "OUT_OF_RANGE");
-  EXPECT_EQ(Read("n"), "1.7e308");
-  for (const char* text : {"", "x", "1 ", "nan", "inf"}) {
-    ASSERT_TRUE(node().Set("s", text).ok());
-    EXPECT_EQ(StatusName(node().IncrementFloat("s", 1)), "INVALID_ARGUMENT")
-        << text;
-  }
-}
-
-TEST_F(NodeChange, AppendAndRanges) {
-  EXPECT_EQ(node().Append("k", "Hello")->size, 5u);
-  ASSERT_TRUE(node().Expire("k", absl::Hours(1)).ok());
-  EXPECT_EQ(node().Append("k", " World")->size, 11u);
-  EXPECT_EQ(node().Append("k", "")->size, 11u);
-  EXPECT_EQ(node().SetRange("k", 6, "Redis")->size, 11u);
-  EXPECT_EQ(Read("k"), "Hello Redis");
-  EXPECT_GT(Ttl("k"), absl::Minutes(59)) << "keep the expiry";
-  EXPECT_EQ(*node().GetRange("k", 0, 5), "Hello");
-  EXPECT_EQ(*node().GetRange("k", 6, UINT64_MAX), "Redis");
-  EXPECT_EQ(*node().GetRange("k", 10, 5), "s");
-  EXPECT_EQ(*node().GetRange("k", 11, 5), "");
-  EXPECT_EQ(*node().GetRange("k", UINT64_MAX, UINT64_MAX), "");
-  EXPECT_EQ(*node().GetRange("k", 3, 0), "");
-  EXPECT_EQ(StatusName(node().GetRange("none", 0, 5)), "NOT_FOUND");
-
-  EXPECT_EQ(node().SetRange("gap", 3, "x")->size, 4u);
-  EXPECT_EQ(Read("gap"), std::string("\0\0\0x", 4));
-  const uint64_t last = Last();
-  EXPECT_EQ(node().SetRange("none", 5, "")->size, 0u);
-  EXPECT_EQ(node().SetRange("k", 100, "")->size, 11u);
-  EXPECT_EQ(Last(), last) << "nothing to write writes nothing";
-  EXPECT_FALSE(node().Exists("none"));
-  EXPECT_EQ(node().Append("none", "")->size, 0u);
-  EXPECT_TRUE(node().Exists("none"));
 }
 
 TEST_F(NodeChange, Rename) {

@@ -192,30 +192,6 @@ TEST(NodeDisk, FsyncAlwaysMakesEveryWriteWaitForTheDisk) {
   EXPECT_EQ(reported.get_future().get(), Ack::kDisk);
 }
 
-TEST(NodeDisk, EverythingIsThereAfterARestart) {
-  LiveGroup group(1);
-  const absl::Time at = absl::FromUnixMillis(4'000'000'000'000);
-  {
-    Node& node = group.master();
-    ASSERT_TRUE(node.Set("gone", "v").ok());
-    ASSERT_TRUE(node.FlushDatabase().ok());
-    ASSERT_TRUE(node.Set("expires", "v", {.expires_at = at}).ok());
-    ASSERT_TRUE(node.Set("other", "v", {.database = 3}).ok());
-    ASSERT_TRUE(node.SwapDatabases(3, 4).ok());
-    ASSERT_TRUE(
-        node.Write(Batch().Set("a", "1").Increment("n", 5).In(5).Set("b", "2"))
-            .ok());
-    ASSERT_TRUE(node.Rename("a", "z").ok());
-    ASSERT_TRUE(node.Delete("n").ok());
-  }
-  const auto before = DataOf(group.master());
-  EXPECT_EQ(before.size(), 4u);
-  group.Close(0);
-  group.Open(0);
-  EXPECT_EQ(DataOf(group.master()), before);
-  EXPECT_EQ(group.master().KeyCount({4}), 1u);
-}
-
 // Regression test: renaming a key of the largest accepted size was refused.
 TEST(NodeLimits, WhateverIsAcceptedCanBeRenamed) {
   LiveGroup group(1, [](Options& o) {

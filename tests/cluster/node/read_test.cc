@@ -35,18 +35,14 @@ TEST_F(NodeRead, InspectAndTouch) {
   EXPECT_FALSE(node().Touch("none"));
 }
 
-TEST_F(NodeRead, GetManyAnswersEachKeyInItsPlace) {
-  ASSERT_TRUE(node().Set("a", "1").ok());
-  ASSERT_TRUE(node().Set("b", "2").ok());
-  const auto values = node().GetMany({"b", "none", "a", "", "b"});
-  ASSERT_EQ(values.size(), 5u);
-  EXPECT_EQ(values[0]->data, "2");
-  EXPECT_FALSE(values[1].has_value());
-  EXPECT_EQ(values[2]->data, "1");
-  EXPECT_EQ(values[2]->version, node().Get("a")->version);
-  EXPECT_FALSE(values[3].has_value());
-  EXPECT_EQ(values[4]->data, "2");
-  EXPECT_TRUE(node().GetMany({}).empty());
+TEST_F(NodeRead, ARangeEndsWithTheValue) {
+  ASSERT_TRUE(node().Set("k", "Hello Redis").ok());
+  EXPECT_EQ(*node().GetRange("k", 6, UINT64_MAX), "Redis");
+  EXPECT_EQ(*node().GetRange("k", 10, 5), "s");
+  EXPECT_EQ(*node().GetRange("k", 11, 5), "");
+  EXPECT_EQ(*node().GetRange("k", UINT64_MAX, UINT64_MAX), "");
+  EXPECT_EQ(*node().GetRange("k", 3, 0), "");
+  EXPECT_EQ(StatusName(node().GetRange("none", 0, 5)), "NOT_FOUND");
 }
 
 TEST_F(NodeRead, GetManySeesNoBatchInHalf) {

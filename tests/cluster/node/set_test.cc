@@ -1,4 +1,5 @@
 // Tests of Set, Wait, and the errors of all writes, as node.h documents them.
+// NodeModel covers the conditions of Set, and the previous value.
 #include <gtest/gtest.h>
 
 #include <cstdint>
@@ -102,50 +103,6 @@ TEST_F(NodeSet, AnExpiredKeyIsGoneForEveryReadAndWrite) {
   ASSERT_TRUE(node().Set("k", "5", {.ttl = absl::Milliseconds(1)}).ok());
   EXPECT_TRUE(Eventually([] { return node().KeyCount() == 0; }))
       << "the master deletes it";
-}
-
-TEST_F(NodeSet, SetUnderConditions) {
-  const auto absent = node().Set("k", "1", {.when = When::kIfPresent});
-  ASSERT_TRUE(absent.ok());
-  EXPECT_FALSE(absent->applied);
-  EXPECT_EQ(absent->receipt.index, Last());
-  EXPECT_EQ(Read("k"), "(NOT_FOUND)");
-  EXPECT_TRUE(node().Set("k", "1", {.when = When::kIfAbsent})->applied);
-  EXPECT_FALSE(node().Set("k", "2", {.when = When::kIfAbsent})->applied);
-  EXPECT_TRUE(node().Set("k", "3", {.when = When::kIfPresent})->applied);
-  EXPECT_EQ(Read("k"), "3");
-
-  const uint64_t version = node().Get("k")->version;
-  EXPECT_TRUE(node().Set("k", "4", {.if_version = version})->applied);
-  EXPECT_FALSE(node().Set("k", "5", {.if_version = version})->applied);
-  EXPECT_FALSE(node().Set("k", "5", {.if_version = 0})->applied);
-  EXPECT_TRUE(node().Set("new", "1", {.if_version = 0})->applied);
-  EXPECT_FALSE(node().Set("other", "1", {.if_version = 7})->applied);
-  EXPECT_EQ(Read("k"), "4");
-
-  // Both conditions must hold.
-  const uint64_t now = node().Get("k")->version;
-  EXPECT_FALSE(node()
-                   .Set("k", "5", {.when = When::kIfAbsent, .if_version = now})
-                   ->applied);
-}
-
-TEST_F(NodeSet, SetReturnsWhatWasThere) {
-  const absl::Time at = absl::FromUnixMillis(4'000'000'000'000);
-  const auto first = node().Set("k", "1", {.return_previous = true});
-  EXPECT_FALSE(first->previous.has_value());
-  ASSERT_TRUE(node().Set("k", "2", {.expires_at = at}).ok());
-  const uint64_t version = node().Get("k")->version;
-  const auto set = node().Set("k", "3", {.return_previous = true});
-  ASSERT_TRUE(set->previous.has_value());
-  EXPECT_EQ(set->previous->data, "2");
-  EXPECT_EQ(set->previous->version, version);
-  EXPECT_EQ(set->previous->expires_at, at);
-  const auto refused =
-      node().Set("k", "4", {.when = When::kIfAbsent, .return_previous = true});
-  EXPECT_FALSE(refused->applied);
-  EXPECT_EQ(refused->previous->data, "3");
-  EXPECT_FALSE(node().Set("k", "5")->previous.has_value()) << "not asked for";
 }
 
 TEST_F(NodeSet, WhatIsOutOfRangeChangesNothing) {

@@ -259,6 +259,7 @@ TEST(Mutation, IncrementFloat) {
       {"1e308", 1e308, StatusCode::kOutOfRange, ""},
       {"1", std::numeric_limits<double>::quiet_NaN(), StatusCode::kOutOfRange,
        ""},
+      {"1", INFINITY, StatusCode::kOutOfRange, ""},
       {"inf", 1, StatusCode::kInvalidArgument, ""},
       {"nan", 1, StatusCode::kInvalidArgument, ""},
       {"1e400", 1, StatusCode::kInvalidArgument, ""},
