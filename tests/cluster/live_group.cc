@@ -6,16 +6,13 @@
 #include <thread>
 
 #include "absl/strings/str_cat.h"
-#include "tests/support/process/free_port.h"
 
 namespace vigil::test {
 
-LiveGroup::LiveGroup(int members, const Change& change) {
-  const auto ports = process::FreePorts(members);
-  EXPECT_TRUE(ports.ok()) << ports.status();
-  for (size_t i = 0; i < static_cast<size_t>(members); ++i) {
-    options_.push_back(OptionsOf(*ports, i, folder_.path()));
-    if (change) change(options_.back());
+LiveGroup::LiveGroup(int members, const Change& change)
+    : options_(OptionsOfGroup(members, folder_.path())) {
+  for (size_t i = 0; i < options_.size(); ++i) {
+    if (change) change(options_[i]);
     nodes_.emplace_back();
     Open(i);
   }
@@ -26,6 +23,18 @@ LiveGroup::LiveGroup(int members, const Change& change) {
 void LiveGroup::Open(size_t i) {
   nodes_[i] = std::make_unique<LiveNode>(options_[i]);
   EXPECT_TRUE(nodes_[i]->status().ok()) << nodes_[i]->status();
+}
+
+void LiveGroup::CloseReplicas() {
+  for (size_t i = 0; i < nodes_.size(); ++i) {
+    if (i != master_index()) Close(i);
+  }
+}
+
+void LiveGroup::OpenReplicas() {
+  for (size_t i = 0; i < nodes_.size(); ++i) {
+    if (i != master_index()) Open(i);
+  }
 }
 
 Node& LiveGroup::master() { return **nodes_[static_cast<size_t>(master_)]; }
@@ -45,6 +54,14 @@ bool Eventually(const std::function<bool()>& condition) {
     std::this_thread::sleep_for(std::chrono::milliseconds(5));
   }
   return true;
+}
+
+absl::Status SetKeys(Node& node, const std::string& prefix, int keys,
+                     const std::string& value, const SetOptions& options) {
+  absl::Status status;
+  for (int i = 0; i < keys && status.ok(); ++i)
+    status = node.Set(absl::StrCat(prefix, i), value, options).status();
+  return status;
 }
 
 std::map<std::string, std::string> DataOf(const Node& node, int databases) {

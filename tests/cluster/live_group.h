@@ -27,10 +27,16 @@ class LiveGroup {
   Node& master();
   size_t master_index() const { return static_cast<size_t>(master_); }
   std::vector<Node*> replicas();
+  // Waits until one of the open nodes is master, and returns its index, or -1.
+  // master() stays the first one.
+  int AwaitNextMaster() { return AwaitMaster(nodes_, absl::Seconds(30)); }
   LiveNode& live(size_t i) { return *nodes_[i]; }
   // Close and reopen node `i`.
   void Close(size_t i) { nodes_[i].reset(); }
   void Open(size_t i);
+  // The same for all nodes but master().
+  void CloseReplicas();
+  void OpenReplicas();
   Options& options(size_t i) { return options_[i]; }  // for the next Open()
 
  private:
@@ -42,6 +48,11 @@ class LiveGroup {
 
 // Waits until `condition` is true. Returns false after a generous time-out.
 bool Eventually(const std::function<bool()>& condition);
+
+// Sets the keys `prefix`0, `prefix`1, ..., up to the first error.
+absl::Status SetKeys(Node& node, const std::string& prefix, int keys,
+                     const std::string& value = "v",
+                     const SetOptions& options = {});
 
 // All data of a node, as a map from "database key" to "value version expiry".
 std::map<std::string, std::string> DataOf(const Node& node, int databases = 16);

@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "tests/support/process/free_port.h"
 
 namespace vigil::test {
 
@@ -37,6 +38,14 @@ Options OptionsOf(const std::vector<int>& ports, size_t index,
   if (!folder.empty()) o.data_dir = folder + "/" + o.node_id;
   o.sentinel.down_after = absl::Milliseconds(500);
   return o;
+}
+
+std::vector<Options> OptionsOfGroup(int members, const std::string& folder) {
+  const std::vector<int> ports = process::FreePorts(members).value();
+  std::vector<Options> options;
+  for (size_t i = 0; i < ports.size(); ++i)
+    options.push_back(OptionsOf(ports, i, folder));
+  return options;
 }
 
 LiveNode::LiveNode(Options options) : watched_(std::make_shared<Watched>()) {
@@ -84,7 +93,8 @@ int AwaitMaster(std::vector<std::unique_ptr<LiveNode>>& nodes,
   const absl::Time deadline = absl::Now() + timeout;
   while (absl::Now() < deadline) {
     for (size_t i = 0; i < nodes.size(); ++i) {
-      if (nodes[i]->AwaitRole(NodeRole::kMaster, absl::Milliseconds(20))) {
+      if (nodes[i] &&
+          nodes[i]->AwaitRole(NodeRole::kMaster, absl::Milliseconds(20))) {
         return static_cast<int>(i);
       }
     }

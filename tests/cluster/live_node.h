@@ -18,6 +18,9 @@ namespace vigil::test {
 Options OptionsOf(const std::vector<int>& ports, size_t index,
                   const std::string& folder);
 
+// The options of all nodes of such a group, on free ports.
+std::vector<Options> OptionsOfGroup(int members, const std::string& folder);
+
 class LiveNode {
  public:
   // Opens the node; status() tells whether that succeeded.
@@ -44,7 +47,7 @@ class LiveNode {
 };
 
 // Waits until one of the nodes is master, and returns its index, or -1 after
-// `timeout`.
+// `timeout`. Closed nodes are null.
 int AwaitMaster(std::vector<std::unique_ptr<LiveNode>>& nodes,
                 absl::Duration timeout = absl::Seconds(20));
 

@@ -19,7 +19,6 @@
 #include "replication/net/grpc_loop.h"
 #include "tests/cluster/live_group.h"
 #include "tests/support/fakes/test_authority.h"
-#include "tests/support/process/free_port.h"
 
 namespace vigil::test {
 namespace {
@@ -40,12 +39,8 @@ TlsOptions Pem(const TestAuthority& authority, const std::string& name) {
 class Nodes {
  public:
   explicit Nodes(const LiveGroup::Change& change) {
-    const auto ports = process::FreePorts(3);
-    EXPECT_TRUE(ports.ok()) << ports.status();
-    for (size_t i = 0; i < 3; ++i) {
-      options.push_back(OptionsOf(*ports, i, folder_.path()));
-      change(options.back());
-    }
+    options = OptionsOfGroup(3, folder_.path());
+    for (Options& o : options) change(o);
   }
   // Opens all nodes, and makes a first write: a group is formed by all its
   // members.
@@ -406,10 +401,8 @@ TEST(NodeSecurity, ANodeIsNotOpenedWithWhatNobodyWouldBelieve) {
   const TestAuthority authority;
   const Files files;
   const TempDir folder;
-  const auto ports = process::FreePorts(1);
-  ASSERT_TRUE(ports.ok()) << ports.status();
   const auto why = [&](const TlsOptions& tls) {
-    Options o = OptionsOf(*ports, 0, folder.path());
+    Options o = OptionsOfGroup(1, folder.path())[0];
     o.security.tls = tls;
     const LiveNode node(o);
     EXPECT_EQ(node.status().code(), absl::StatusCode::kInvalidArgument);
@@ -480,14 +473,8 @@ TEST(NodeUnixSocket, AGroupOnUnixSocketsReplicatesAndFailsOver) {
   ASSERT_TRUE(group.master().Set("k", "v", {.ack = Ack::kQuorum}).ok());
   const size_t master = group.master_index();
   group.Close(master);
-  size_t next = master;
-  ASSERT_TRUE(Eventually([&] {
-    for (size_t i = 0; i < 3; ++i) {
-      if (i != master && group.live(i)->status().role.role == NodeRole::kMaster)
-        next = i;
-    }
-    return next != master;
-  }));
+  const int next = group.AwaitNextMaster();
+  ASSERT_GE(next, 0);
   EXPECT_EQ(group.live(next)->Get("k")->data, "v");
   group.Open(master);
   EXPECT_TRUE(Eventually([&] { return group.live(master)->Exists("k"); }));

@@ -28,7 +28,6 @@
 #include "replication/net/grpc_credentials.h"
 #include "tests/cluster/live_group.h"
 #include "tests/support/fakes/test_authority.h"
-#include "tests/support/process/free_port.h"
 #include "tests/support/process/unique_fd.h"
 #include "tests/support/temp_dir.h"
 
@@ -165,9 +164,7 @@ CallResult Call(const std::shared_ptr<grpc::Channel>& channel,
 class Stranger : public testing::Test {
  protected:
   void Open(const SecurityOptions& security) {
-    const auto ports = process::FreePorts(3);
-    ASSERT_TRUE(ports.ok()) << ports.status();
-    Options options = OptionsOf(*ports, 0, folder_.path());
+    Options options = OptionsOfGroup(3, folder_.path())[0];
     options.security = security;
     address_ = options.members[0].address;
     node_ = std::make_unique<LiveNode>(options);

@@ -42,9 +42,7 @@ TEST(NodeAcks, WhatAMasterAloneAcceptsIsBoundedAndTold) {
   ASSERT_TRUE(master.Set("k", "v", {.ack = Ack::Replicas(2)}).ok());
   const auto unreplicated = [&] { return master.status().unreplicated; };
   ASSERT_TRUE(Eventually([&] { return unreplicated().operations == 0; }));
-  for (size_t i = 0; i < 3; ++i) {
-    if (i != group.master_index()) group.Close(i);
-  }
+  group.CloseReplicas();
   for (uint64_t i = 0; i < kBound; ++i)
     ASSERT_TRUE(master.Set("k", "v").ok()) << i;
   const SystemClock clock;
@@ -68,9 +66,7 @@ TEST(NodeAcks, WhatAMasterAloneAcceptsIsBoundedAndTold) {
       Eventually([&] { return unreplicated().age >= absl::Milliseconds(50); }));
   EXPECT_TRUE(absl::StrContains(InfoText(master.status(), "replication"),
                                 "unreplicated_operations:10\n"));
-  for (size_t i = 0; i < 3; ++i) {
-    if (i != group.master_index()) group.Open(i);
-  }
+  group.OpenReplicas();
   EXPECT_TRUE(master.Set("late", "v", {.timeout = absl::Seconds(20)}).ok());
 }
 
@@ -83,9 +79,7 @@ TEST(NodeAcks, AMasterWithoutEnoughReplicasRefusesWrites) {
   Node& master = group.master();
   ASSERT_TRUE(master.Set("k", "v").ok()) << "a new one has time to get them";
   ASSERT_TRUE(Eventually([&] { return master.status().good_replicas == 2; }));
-  for (size_t i = 0; i < 3; ++i) {
-    if (i != group.master_index()) group.Close(i);
-  }
+  group.CloseReplicas();
   absl::Status refused;
   ASSERT_TRUE(Eventually([&] {
     refused = master.Set("k", "v").status();
@@ -95,9 +89,7 @@ TEST(NodeAcks, AMasterWithoutEnoughReplicasRefusesWrites) {
   EXPECT_GT(master.status().back_pressure.refused.replicas, 0u);
   EXPECT_TRUE(
       absl::StrContains(refused.message(), "0 good replicas, 1 needed"));
-  for (size_t i = 0; i < 3; ++i) {
-    if (i != group.master_index()) group.Open(i);
-  }
+  group.OpenReplicas();
   EXPECT_TRUE(Eventually([&] { return master.Set("k", "v").ok(); }));
 }
 

@@ -13,7 +13,6 @@
 #include "absl/strings/str_cat.h"
 #include "tests/cluster/live_group.h"
 #include "tests/cluster/live_node.h"
-#include "tests/support/process/free_port.h"
 #include "tests/support/temp_dir.h"
 
 namespace vigil::test {
@@ -27,12 +26,7 @@ class NodeBackup : public ::testing::Test {
   // Options of a new group of `members` nodes, with data below this test's
   // folder.
   std::vector<Options> NewGroup(int members) const {
-    const auto ports = process::FreePorts(members);
-    EXPECT_TRUE(ports.ok()) << ports.status();
-    std::vector<Options> options;
-    for (size_t i = 0; i < static_cast<size_t>(members); ++i)
-      options.push_back(OptionsOf(*ports, i, folder_.path()));
-    return options;
+    return OptionsOfGroup(members, folder_.path());
   }
 
   const TempDir folder_;
@@ -41,8 +35,7 @@ class NodeBackup : public ::testing::Test {
 TEST_F(NodeBackup, HasWhatWasWrittenBeforeAndIsWholeThoughWritesGoOn) {
   LiveGroup group(1);
   Node& node = group.master();
-  for (int i = 0; i < 1000; ++i)
-    ASSERT_TRUE(node.Set(absl::StrCat("before", i), "v").ok());
+  ASSERT_TRUE(SetKeys(node, "before", 1000).ok());
   std::atomic<bool> stop{false};
   std::thread writer([&] {
     for (int i = 0; !stop; ++i)
@@ -78,11 +71,8 @@ TEST_F(NodeBackup, AGroupBeginsAgainFromOneRestoredMember) {
   std::map<std::string, std::string> data;
   {
     LiveGroup group(3);
-    for (int i = 0; i < 100; ++i) {
-      ASSERT_TRUE(group.master()
-                      .Set(absl::StrCat("k", i), "v", {.ack = Ack::kQuorum})
-                      .ok());
-    }
+    ASSERT_TRUE(
+        SetKeys(group.master(), "k", 100, "v", {.ack = Ack::kQuorum}).ok());
     data = DataOf(group.master());
     const absl::Status made = group.master().Backup(Dir("backup"));
     ASSERT_TRUE(made.ok()) << made;
@@ -206,8 +196,7 @@ TEST_F(NodeBackup, WithoutADirectoryThereIsNothingToBackUp) {
 
 TEST_F(NodeBackup, VerifyAndRestoreTellKeysAndBytesOfHowMany) {
   LiveGroup group(1);
-  for (int i = 0; i < 2000; ++i)
-    ASSERT_TRUE(group.master().Set(absl::StrCat("k", i), "v").ok());
+  ASSERT_TRUE(SetKeys(group.master(), "k", 2000).ok());
   ASSERT_TRUE(group.master().Backup(Dir("backup")).ok());
   for (const std::string what : {"verify", "restore"}) {
     WorkStatus last;
@@ -227,8 +216,7 @@ TEST_F(NodeBackup, VerifyAndRestoreTellKeysAndBytesOfHowMany) {
 
 TEST_F(NodeBackup, OpeningTellsHowFarItIs) {
   LiveGroup group(1);
-  for (int i = 0; i < 2000; ++i)
-    ASSERT_TRUE(group.master().Set(absl::StrCat("k", i), "v").ok());
+  ASSERT_TRUE(SetKeys(group.master(), "k", 2000).ok());
   ASSERT_TRUE(group.master().Backup(Dir("backup")).ok());
   Options restored = NewGroup(1)[0];
   ASSERT_TRUE(RestoreBackup(Dir("backup"), restored).ok());

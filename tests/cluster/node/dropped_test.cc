@@ -77,19 +77,14 @@ TEST(NodeDropped, AMasterThatWroteAloneHandsItBackAndRewinds) {
   LiveGroup group(3, back.Listen());
   Node& master = group.master();
   const size_t old = group.master_index();
-  for (int i = 0; i < 2000; ++i)
-    ASSERT_TRUE(master.Set(absl::StrCat("k", i), "common").ok());
+  ASSERT_TRUE(SetKeys(master, "k", 2000, "common").ok());
   const auto common = master.Set("last", "common", {.ack = Ack::kQuorum});
   ASSERT_TRUE(common.ok()) << common.status();
-  std::vector<size_t> others;
-  for (size_t i = 0; i < 3; ++i) {
-    if (i != old) others.push_back(i);
-  }
   for (Node* replica : group.replicas()) {
     ASSERT_TRUE(Eventually(
         [&] { return replica->status().last_index >= common->receipt.index; }));
   }
-  for (const size_t i : others) group.Close(i);
+  group.CloseReplicas();
 
   // The master accepts these alone.
   std::vector<std::string> alone;
@@ -117,14 +112,9 @@ TEST(NodeDropped, AMasterThatWroteAloneHandsItBackAndRewinds) {
   add(Kind::kDeleted, "k3", "", batch->receipt.index);
   group.Close(old);
 
-  for (const size_t i : others) group.Open(i);
-  size_t now = 3;
-  ASSERT_TRUE(Eventually([&] {
-    for (const size_t i : others) {
-      if (group.live(i)->status().role.role == NodeRole::kMaster) now = i;
-    }
-    return now < 3;
-  }));
+  group.OpenReplicas();
+  const int now = group.AwaitNextMaster();
+  ASSERT_GE(now, 0);
   for (int i = 0; i < 500; ++i) {
     ASSERT_TRUE(group.live(now)->Set(absl::StrCat("k", 3 * i), "new").ok());
   }

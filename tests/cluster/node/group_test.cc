@@ -63,8 +63,7 @@ TEST(NodeGroup, AReplicaThatWasAwayForLongContinuesFromTheLogOnDisk) {
   const size_t away = (group.master_index() + 1) % 3;
   group.Close(away);
   const std::string value(1000, 'v');
-  for (int i = 0; i < 10'000; ++i)
-    ASSERT_TRUE(group.master().Set(absl::StrCat("k", i), value).ok());
+  ASSERT_TRUE(SetKeys(group.master(), "k", 10'000, value).ok());
   ASSERT_GT(group.master().status().log_first_index, 1000u);
   group.Open(away);
   ExpectAlike(group);
@@ -77,8 +76,7 @@ TEST(NodeGroup, AReplicaContinuesFromTheDiskOfAMasterThatHasRestarted) {
   ASSERT_TRUE(group.master().Set("first", "v").ok());
   ExpectAlike(group);
   group.Close(away);
-  for (int i = 0; i < 1000; ++i)
-    ASSERT_TRUE(group.master().Set(absl::StrCat("k", i), "v").ok());
+  ASSERT_TRUE(SetKeys(group.master(), "k", 1000).ok());
   for (const size_t step : {2, 1}) group.Close((away + step) % 3);
   for (const size_t step : {1, 2, 3}) group.Open((away + step) % 3);
   Node& replica = *group.live(away);
@@ -90,20 +88,12 @@ TEST(NodeGroup, AReplicaContinuesFromTheDiskOfAMasterThatHasRestarted) {
 TEST(NodeGroup, AMasterThatIsStoppedLeavesItsWritesToTheOthers) {
   constexpr int kKeys = 50'000;
   LiveGroup group(3);
-  const size_t first = group.master_index();
   for (int i = 0; i < kKeys; ++i)
     ASSERT_TRUE(group.master().Set(absl::StrCat(i), "v").ok());
-  group.Close(first);
-  Node* next = nullptr;
-  ASSERT_TRUE(Eventually([&] {
-    for (size_t i = 0; i < 3; ++i) {
-      if (i == first) continue;
-      next = &*group.live(i);
-      if (next->status().role.role == NodeRole::kMaster) return true;
-    }
-    return false;
-  }));
-  EXPECT_EQ(next->KeyCount(), static_cast<uint64_t>(kKeys));
+  group.Close(group.master_index());
+  const int next = group.AwaitNextMaster();
+  ASSERT_GE(next, 0);
+  EXPECT_EQ(group.live(next)->KeyCount(), static_cast<uint64_t>(kKeys));
 }
 
 TEST(NodeGroup, BatchesFlushesSwapsAndRenamesAreAlikeEverywhere) {
@@ -260,10 +250,7 @@ TEST(NodeGroup, TheEndOfTheNodeCancelsItsAsynchronousWrites) {
     o.sentinel.down_after = absl::Seconds(20);
     o.sentinel.failover_timeout = absl::Seconds(30);
   });
-  const size_t master = group.master_index();
-  for (size_t i = 0; i < 3; ++i) {
-    if (i != master) group.Close(i);
-  }
+  group.CloseReplicas();
   std::atomic<int> cancelled{0};
   AsyncOperation operation;
   for (int i = 0; i < 100; ++i) {
@@ -280,7 +267,7 @@ TEST(NodeGroup, TheEndOfTheNodeCancelsItsAsynchronousWrites) {
   EXPECT_EQ(cancelled, 0);
   operation.Cancel();
   EXPECT_TRUE(Eventually([&] { return cancelled == 1; }));
-  group.Close(master);
+  group.Close(group.master_index());
   EXPECT_EQ(cancelled, 100);
   operation.Cancel();
 }

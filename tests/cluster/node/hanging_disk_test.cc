@@ -11,7 +11,6 @@
 #include "tests/cluster/live_group.h"
 #include "tests/cluster/live_node.h"
 #include "tests/support/fakes/memory_storage.h"
-#include "tests/support/process/free_port.h"
 #include "vigil/node/node_impl.h"
 
 namespace vigil::test {
@@ -20,12 +19,19 @@ namespace {
 using engine::MemoryDisk;
 using engine::MemoryStorage;
 
+absl::StatusOr<std::unique_ptr<Node>> OpenOn(std::shared_ptr<MemoryDisk> disk,
+                                             const Options& options,
+                                             const WorkOptions& work = {}) {
+  return NodeImpl::Open(options, work,
+                        [disk](const std::string&, const Logger&) {
+                          return std::make_unique<MemoryStorage>(disk);
+                        });
+}
+
 class NodeHangingDisk : public ::testing::Test {
  protected:
   void SetUp() override {
-    const auto ports = process::FreePorts(1);
-    ASSERT_TRUE(ports.ok()) << ports.status();
-    options_ = OptionsOf(*ports, 0, "/unused");
+    options_ = OptionsOfGroup(1, "/unused")[0];
     options_.close_timeout = absl::Milliseconds(200);
     options_.logger = [this](LogSeverity, std::string_view) { ++calls_; };
     options_.on_event = [this](const Event&) { ++calls_; };
@@ -37,10 +43,7 @@ class NodeHangingDisk : public ::testing::Test {
   }
 
   absl::StatusOr<std::unique_ptr<Node>> Open(const WorkOptions& work = {}) {
-    return NodeImpl::Open(options_, work,
-                          [disk = disk_](const std::string&, const Logger&) {
-                            return std::make_unique<MemoryStorage>(disk);
-                          });
+    return OpenOn(disk_, options_, work);
   }
 
   Options options_;
@@ -177,17 +180,11 @@ TEST_F(NodeHangingDisk, TheDestructorGetsBackACallbackThatWaitsInACall) {
 
 // The disk reports no error, and the master still answers its peers.
 TEST(NodeHangingMaster, IsReplacedAndReturnsAsAReplica) {
-  const auto ports = process::FreePorts(3);
-  ASSERT_TRUE(ports.ok()) << ports.status();
   std::vector<std::shared_ptr<MemoryDisk>> disks;
   std::vector<std::unique_ptr<Node>> nodes;
-  for (size_t i = 0; i < 3; ++i) {
+  for (const Options& options : OptionsOfGroup(3, "/unused")) {
     disks.push_back(std::make_shared<MemoryDisk>());
-    auto node =
-        NodeImpl::Open(OptionsOf(*ports, i, "/unused"), {},
-                       [disk = disks[i]](const std::string&, const Logger&) {
-                         return std::make_unique<MemoryStorage>(disk);
-                       });
+    auto node = OpenOn(disks.back(), options);
     ASSERT_TRUE(node.ok()) << node.status();
     nodes.push_back(*std::move(node));
   }

@@ -48,6 +48,15 @@ class GrowingGroup {
     nodes_[i] = std::make_unique<LiveNode>(o);
     ASSERT_TRUE(nodes_[i]->status().ok()) << nodes_[i]->status();
   }
+  // Opens nodes and adds them to the group of one, up to the first error.
+  absl::Status GrowTo(size_t members) {
+    absl::Status added;
+    for (size_t i = 1; i < members && added.ok(); ++i) {
+      Open(i);
+      added = node(0).AddMember(NameOf(i));
+    }
+    return added;
+  }
   void Close(size_t i) { nodes_[i].reset(); }
   void Wipe(size_t i) {
     Close(i);
@@ -67,17 +76,6 @@ class GrowingGroup {
       return false;
     }));
     return found;
-  }
-  Node& master() { return node(AwaitMasterIndex()); }
-  // Makes a change of members, and retries it while there is no master.
-  template <typename Ask>
-  absl::Status Change(Ask ask) {
-    absl::Status status;
-    const bool done = Eventually([&] {
-      status = ask(master());
-      return !absl::IsFailedPrecondition(status);
-    });
-    return done ? status : absl::UnknownError("no master");
   }
 
  private:
@@ -123,9 +121,8 @@ class Writer {
  private:
   void Run() {
     for (int i = 0; !stop_; ++i) {
-      SetOptions options;
-      options.ack = Ack::kQuorum;
-      options.timeout = absl::Seconds(5);
+      const SetOptions options{.ack = Ack::kQuorum,
+                               .timeout = absl::Seconds(5)};
       if (!node_.Set(absl::StrCat("w", i), "x", options).ok()) continue;
       written_.push_back(i);
       ++acknowledged_;
@@ -175,11 +172,7 @@ TEST(NodeMembers, ANodeWithAGroupOfItsOwnSaysThatItJoinsNoOther) {
 TEST(NodeMembers, AGroupGrowsFromOneToFiveAndLosesNoQuorumWrite) {
   GrowingGroup group(5);
   Writer writer(group.node(0));
-  for (size_t i = 1; i < 5; ++i) {
-    group.Open(i);
-    const absl::Status added = group.node(0).AddMember(GrowingGroup::NameOf(i));
-    ASSERT_TRUE(added.ok()) << added;
-  }
+  ASSERT_EQ(group.GrowTo(5), absl::OkStatus());
   EXPECT_EQ(MembersOf(group.node(0)), "a b c d e");
   EXPECT_EQ(group.node(0).status().members_version, 9u);
   const int so_far = writer.acknowledged();
@@ -196,11 +189,7 @@ TEST(NodeMembers, AGroupGrowsFromOneToFiveAndLosesNoQuorumWrite) {
 
 TEST(NodeMembers, AMemberIsRemovedAndTheRestGoesOn) {
   GrowingGroup group(3);
-  for (size_t i = 1; i < 3; ++i) {
-    group.Open(i);
-    const absl::Status added = group.node(0).AddMember(GrowingGroup::NameOf(i));
-    ASSERT_TRUE(added.ok()) << added;
-  }
+  ASSERT_EQ(group.GrowTo(3), absl::OkStatus());
   EXPECT_TRUE(absl::IsNotFound(group.node(0).RemoveMember("x")));
   EXPECT_TRUE(absl::IsAlreadyExists(group.node(0).AddMember("b")));
   const absl::Status removed = group.node(0).RemoveMember("c");
@@ -208,8 +197,7 @@ TEST(NodeMembers, AMemberIsRemovedAndTheRestGoesOn) {
   EXPECT_EQ(MembersOf(group.node(0)), "a b");
   EXPECT_TRUE(Becomes(group.node(2), MemberKind::kNewcomer));
   group.Close(2);
-  SetOptions quorum;
-  quorum.ack = Ack::kQuorum;
+  const SetOptions quorum{.ack = Ack::kQuorum};
   EXPECT_TRUE(group.node(0).Set("k", "v", quorum).ok());
   // A master may remove itself; another member then takes over.
   const absl::Status self = group.node(0).RemoveMember("a");
@@ -225,13 +213,8 @@ TEST(NodeMembers, AMemberIsRemovedAndTheRestGoesOn) {
 
 TEST(NodeMembers, AWipedMemberGetsItsPlaceBack) {
   GrowingGroup group(3);
-  for (size_t i = 1; i < 3; ++i) {
-    group.Open(i);
-    const absl::Status added = group.node(0).AddMember(GrowingGroup::NameOf(i));
-    ASSERT_TRUE(added.ok()) << added;
-  }
-  SetOptions quorum;
-  quorum.ack = Ack::kQuorum;
+  ASSERT_EQ(group.GrowTo(3), absl::OkStatus());
+  const SetOptions quorum{.ack = Ack::kQuorum};
   ASSERT_TRUE(group.node(0).Set("before", "v", quorum).ok());
   Writer writer(group.node(0));
   group.Wipe(2);
@@ -255,11 +238,7 @@ TEST(NodeMembers, AWipedMemberWhoseOptionsNameNoPresentMemberIsFound) {
     options.join.clear();
     options.members.push_back({"gone", "127.0.0.1:1"});
   });
-  for (size_t i = 1; i < 3; ++i) {
-    group.Open(i);
-    const absl::Status added = group.node(0).AddMember(GrowingGroup::NameOf(i));
-    ASSERT_TRUE(added.ok()) << added;
-  }
+  ASSERT_EQ(group.GrowTo(3), absl::OkStatus());
   ASSERT_TRUE(group.node(0).Set("before", "v").ok());
   group.Wipe(2);
   outdated = true;
@@ -271,11 +250,7 @@ TEST(NodeMembers, AWipedMemberWhoseOptionsNameNoPresentMemberIsFound) {
 
 TEST(NodeMembers, AnotherNodeTakesThePlaceOfAMember) {
   GrowingGroup group(4);
-  for (size_t i = 1; i < 3; ++i) {
-    group.Open(i);
-    const absl::Status added = group.node(0).AddMember(GrowingGroup::NameOf(i));
-    ASSERT_TRUE(added.ok()) << added;
-  }
+  ASSERT_EQ(group.GrowTo(3), absl::OkStatus());
   group.Close(2);
   group.Open(3);
   const absl::Status replaced = group.node(0).ReplaceMember("c", "d");
@@ -290,9 +265,7 @@ TEST(NodeMembers, AMemoryOnlyGroupLivesThroughARollingRestart) {
     o.data_dir.clear();
     o.fsync = Fsync::kAlways;  // has no effect without a disk
   });
-  SetOptions quorum;
-  quorum.ack = Ack::kQuorum;
-  quorum.timeout = absl::Seconds(30);
+  const SetOptions quorum{.ack = Ack::kQuorum, .timeout = absl::Seconds(30)};
   ASSERT_TRUE(group.master().Set("before", "v", quorum).ok());
   for (size_t i = 0; i < 3; ++i) {
     group.Close(i);
@@ -316,8 +289,7 @@ TEST(NodeMembers, AReadReplicaFollowsAndCountsForNothing) {
   const absl::Status added = group.node(0).AddReadReplica("b");
   ASSERT_TRUE(added.ok()) << added;
   EXPECT_EQ(MembersOf(group.node(0)), "a b:read_replica");
-  SetOptions quorum;
-  quorum.ack = Ack::kQuorum;
+  const SetOptions quorum{.ack = Ack::kQuorum};
   ASSERT_TRUE(group.node(0).Set("k", "v", quorum).ok());
   EXPECT_TRUE(Eventually([&] { return group.node(1).Exists("k"); }));
   EXPECT_TRUE(Becomes(group.node(1), MemberKind::kReadReplica));
@@ -412,14 +384,11 @@ TEST(NodeMembers, ANewcomerGetsManySmallValuesWhereLongOnesAreNotAccepted) {
   });
   constexpr int kKeys = 20'000;
   const std::string value(1500, 'v');
-  for (int i = 0; i < kKeys; ++i)
-    ASSERT_TRUE(group.node(0).Set(absl::StrCat("k", i), value).ok());
+  ASSERT_TRUE(SetKeys(group.node(0), "k", kKeys, value).ok());
   // Wait until the log has dropped them.
   ASSERT_TRUE(Eventually(
       [&] { return group.node(0).status().log_disk_bytes < 4 << 20; }));
-  group.Open(1);
-  const absl::Status added = group.node(0).AddMember("b");
-  ASSERT_TRUE(added.ok()) << added;
+  ASSERT_EQ(group.GrowTo(2), absl::OkStatus());
   EXPECT_EQ(group.node(1).status().full_syncs, 1u);
   EXPECT_EQ(group.node(1).KeyCount(), static_cast<uint64_t>(kKeys));
 }

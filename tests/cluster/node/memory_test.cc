@@ -8,7 +8,6 @@
 #include <fstream>
 #include <string>
 
-#include "absl/strings/str_cat.h"
 #include "tests/cluster/live_group.h"
 
 namespace vigil::test {
@@ -31,9 +30,8 @@ class NodeMemory : public testing::Test {
       : group_(1, change) {}
 
   void Write(int keys, size_t value_bytes) {
-    const std::string value(value_bytes, 'v');
-    for (int i = 0; i < keys; ++i)
-      ASSERT_TRUE(node_.Set(absl::StrCat("key", i), value).ok());
+    ASSERT_TRUE(
+        SetKeys(node_, "key", keys, std::string(value_bytes, 'v')).ok());
   }
 
   // At most a tenth is missing or reported in excess. (40 runs of each test on a

@@ -27,14 +27,18 @@ const std::string kValue(1000, 'v');
 
 // --- Memory
 
+LiveGroup::Change TwoMiBWith(Eviction eviction) {
+  return [eviction](Options& o) {
+    o.max_memory = 2 * kMiB;
+    o.eviction = eviction;
+  };
+}
+
 class NodeEviction : public testing::TestWithParam<Eviction> {};
 
 // Writes three times as much as max_memory allows.
 TEST_P(NodeEviction, WritesGoOnAndKeysGo) {
-  LiveGroup group(1, [](Options& o) {
-    o.max_memory = 2 * kMiB;
-    o.eviction = GetParam();
-  });
+  LiveGroup group(1, TwoMiBWith(GetParam()));
   Node& node = group.master();
   std::atomic<uint64_t> evicted{0};
   const auto watch = node.Watch(
@@ -66,18 +70,14 @@ INSTANTIATE_TEST_SUITE_P(
 TEST(NodeMemory, WithALimitAndNoPolicyItIsACacheWithS3Fifo) {
   LiveGroup group(1, [](Options& o) { o.max_memory = 2 * kMiB; });
   Node& node = group.master();
-  for (int i = 0; i < 3000; ++i)
-    ASSERT_TRUE(node.Set(absl::StrCat("k", i), kValue).ok());
+  ASSERT_TRUE(SetKeys(node, "k", 3000, kValue).ok());
   EXPECT_GT(node.status().evicted_keys, 1000u);
   EXPECT_EQ(node.status().memory.policy, "s3-fifo");
   EXPECT_EQ(node.status().back_pressure.refused.memory, 0u);
 }
 
 TEST(NodeMemory, WithoutEvictionAFullNodeRefusesAndChangesNothing) {
-  LiveGroup group(1, [](Options& o) {
-    o.max_memory = 2 * kMiB;
-    o.eviction = Eviction::kNoEviction;
-  });
+  LiveGroup group(1, TwoMiBWith(Eviction::kNoEviction));
   Node& node = group.master();
   absl::Status full;
   int keys = 0;
@@ -112,18 +112,10 @@ TEST(NodeMemory, WithoutEvictionAFullNodeRefusesAndChangesNothing) {
 }
 
 TEST(NodeMemory, TheVolatilePoliciesTakeOnlyWhatExpires) {
-  LiveGroup group(1, [](Options& o) {
-    o.max_memory = 2 * kMiB;
-    o.eviction = Eviction::kVolatileTtl;
-  });
+  LiveGroup group(1, TwoMiBWith(Eviction::kVolatileTtl));
   Node& node = group.master();
-  for (int i = 0; i < 500; ++i) {
-    ASSERT_TRUE(node.Set(absl::StrCat("stay", i), kValue).ok());
-  }
-  for (int i = 0; i < 4000; ++i) {
-    ASSERT_TRUE(
-        node.Set(absl::StrCat("go", i), kValue, {.ttl = absl::Hours(1)}).ok());
-  }
+  ASSERT_TRUE(SetKeys(node, "stay", 500, kValue).ok());
+  ASSERT_TRUE(SetKeys(node, "go", 4000, kValue, {.ttl = absl::Hours(1)}).ok());
   for (int i = 0; i < 500; ++i) {
     EXPECT_TRUE(node.Exists(absl::StrCat("stay", i)));
   }
@@ -135,14 +127,9 @@ TEST(NodeMemory, TheVolatilePoliciesTakeOnlyWhatExpires) {
 
 // Regression test: keys were evicted before the write was checked.
 TEST(NodeMemory, WhatCanNeverBeDoneEvictsNobody) {
-  LiveGroup group(1, [](Options& o) {
-    o.max_memory = 2 * kMiB;
-    o.eviction = Eviction::kAllkeysLru;
-  });
+  LiveGroup group(1, TwoMiBWith(Eviction::kAllkeysLru));
   Node& node = group.master();
-  for (int i = 0; i < 1000; ++i) {
-    ASSERT_TRUE(node.Set(absl::StrCat("k", i), kValue).ok());
-  }
+  ASSERT_TRUE(SetKeys(node, "k", 1000, kValue).ok());
   EXPECT_EQ(node.SetRange("k0", uint64_t{1} << 60, "v").status().code(),
             StatusCode::kInvalidArgument);
   EXPECT_EQ(node.SetRange("k0", UINT64_MAX, "").status().code(),
