@@ -68,6 +68,9 @@ function(vigil_test name labels)
       return()
     endif()
   endif()
+  if(VIGIL_SANITIZE AND labels STREQUAL "cluster")
+    set(ARG_SLOW "")  # not labelled "smoke": no case of it runs with a sanitizer
+  endif()
   vigil_program(${name} ${ARG_UNPARSED_ARGUMENTS} PCH vigil_test_pch
     LINK ${ARG_LINK} GTest::gmock GTest::gtest_main)
   target_compile_definitions(${name} PRIVATE VIGIL_SOURCE_DIR="${PROJECT_SOURCE_DIR}")

@@ -16,9 +16,6 @@ vigil_test(node_api_test "cluster;smoke" SOURCES node/*.cc EXCEPT "/memory_test.
   LINK vigil_live vigil_engine_model vigil_fakes
   SLOW NodeBackup.WhoIsLeft* NodeForward.LargeAndMany* NodeGroup.TheEndOfTheNode*
     NodeGroup.TheLargestRecord*)
-if(TEST node_api_test.slow)
-  set_property(TEST node_api_test.slow APPEND PROPERTY LABELS smoke)
-endif()
 # A process of its own, whose memory is measured.
 vigil_test(node_memory_test cluster SOURCES node/memory_test.cc LINK vigil_live
   SLOW NodeMemory.LargeValues*)

@@ -3,4 +3,9 @@ vigil_library(vigil_model SOURCES *.cc rules/*.cc EXCEPT "_(main|test).cc$"
 vigil_program(model_search SOURCES model_main.cc LINK vigil_model)
 
 # Every scope and variant of the table, and that the model decides as the product does.
-vigil_test(model_test model SOURCES *_test.cc LINK vigil_model vigil_sentinel)
+# Sanitizers have nothing to find in the long searches, which run none of the product.
+set(tests *_test.cc)
+if(VIGIL_SANITIZE)
+  set(tests faithful_test.cc)
+endif()
+vigil_test(model_test model SOURCES ${tests} LINK vigil_model vigil_sentinel)
