@@ -102,89 +102,102 @@ class Async {
 
   virtual AsyncOperation Set(std::string_view key, std::string_view value,
                              const SetOptions& options, Done<SetResult> done) {
-    return Call(Operation::Set(key, value, options), options, std::move(done));
+    return ExecuteAs(internal::Operation::Set(key, value, options), options,
+                     std::move(done));
   }
   virtual AsyncOperation Delete(std::string_view key,
                                 const WriteOptions& options,
                                 Done<DeleteResult> done) {
-    return Call(Operation::Delete(key), options, std::move(done));
+    return ExecuteAs(internal::Operation::Delete(key), options,
+                     std::move(done));
   }
   virtual AsyncOperation DeleteMany(const std::vector<std::string_view>& keys,
                                     const WriteOptions& options,
                                     Done<DeleteManyResult> done) {
     const auto deletes =
         internal::OperationList::Deletes(keys, options.database);
-    return Call(Command::Of(Command::Kind::kDeleteMany, options, &deletes),
-                std::move(done));
+    return ExecuteAs(internal::Command::Of(internal::Command::Kind::kDeleteMany,
+                                           options, &deletes),
+                     std::move(done));
   }
   virtual AsyncOperation Increment(std::string_view key, int64_t delta,
                                    const WriteOptions& options,
                                    Done<IncrementResult> done) {
-    return Call(Operation::Increment(key, delta), options, std::move(done));
+    return ExecuteAs(internal::Operation::Increment(key, delta), options,
+                     std::move(done));
   }
   virtual AsyncOperation IncrementFloat(std::string_view key, double delta,
                                         const WriteOptions& options,
                                         Done<IncrementFloatResult> done) {
-    return Call(Operation::IncrementFloat(key, delta), options,
-                std::move(done));
+    return ExecuteAs(internal::Operation::IncrementFloat(key, delta), options,
+                     std::move(done));
   }
   virtual AsyncOperation Append(std::string_view key, std::string_view value,
                                 const WriteOptions& options,
                                 Done<SizeResult> done) {
-    return Call(Operation::Append(key, value), options, std::move(done));
+    return ExecuteAs(internal::Operation::Append(key, value), options,
+                     std::move(done));
   }
   virtual AsyncOperation SetRange(std::string_view key, uint64_t offset,
                                   std::string_view value,
                                   const WriteOptions& options,
                                   Done<SizeResult> done) {
-    return Call(Operation::SetRange(key, offset, value), options,
-                std::move(done));
+    return ExecuteAs(internal::Operation::SetRange(key, offset, value), options,
+                     std::move(done));
   }
   virtual AsyncOperation Rename(std::string_view key, std::string_view new_key,
                                 const RenameOptions& options,
                                 Done<ChangeResult> done) {
-    return Call(Operation::Rename(key, new_key, options.only_if_absent),
-                options, std::move(done));
+    return ExecuteAs(
+        internal::Operation::Rename(key, new_key, options.only_if_absent),
+        options, std::move(done));
   }
   virtual AsyncOperation Expire(std::string_view key, absl::Duration ttl,
                                 const ExpireOptions& options,
                                 Done<ChangeResult> done) {
-    return Call(Command::Expire(key, ttl, options), std::move(done));
+    return ExecuteAs(internal::Command::Expire(key, ttl, options),
+                     std::move(done));
   }
   virtual AsyncOperation ExpireAt(std::string_view key, absl::Time at,
                                   const ExpireOptions& options,
                                   Done<ChangeResult> done) {
-    return Call(Operation::ExpireAt(key, at, options.when), options,
-                std::move(done));
+    return ExecuteAs(internal::Operation::ExpireAt(key, at, options.when),
+                     options, std::move(done));
   }
   virtual AsyncOperation Persist(std::string_view key,
                                  const WriteOptions& options,
                                  Done<ChangeResult> done) {
-    return Call(Operation::Persist(key), options, std::move(done));
+    return ExecuteAs(internal::Operation::Persist(key), options,
+                     std::move(done));
   }
   virtual AsyncOperation Write(const Batch& batch, const WriteOptions& options,
                                Done<BatchResult> done) {
-    return Call(Command::Of(Command::Kind::kBatch, options, &batch.operations_),
-                std::move(done));
+    return ExecuteAs(internal::Command::Of(internal::Command::Kind::kBatch,
+                                           options, &batch.operations_),
+                     std::move(done));
   }
   virtual AsyncOperation FlushDatabase(const WriteOptions& options,
                                        Done<Receipt> done) {
-    return Call(Command::Of(Command::Kind::kFlushDatabase, options),
-                std::move(done));
+    return ExecuteAs(
+        internal::Command::Of(internal::Command::Kind::kFlushDatabase, options),
+        std::move(done));
   }
   virtual AsyncOperation FlushAll(const WriteOptions& options,
                                   Done<Receipt> done) {
-    return Call(Command::Of(Command::Kind::kFlushAll, options),
-                std::move(done));
+    return ExecuteAs(
+        internal::Command::Of(internal::Command::Kind::kFlushAll, options),
+        std::move(done));
   }
   virtual AsyncOperation SwapDatabases(int a, int b,
                                        const WriteOptions& options,
                                        Done<Receipt> done) {
-    return Call(Command::SwapDatabases(a, b, options), std::move(done));
+    return ExecuteAs(internal::Command::SwapDatabases(a, b, options),
+                     std::move(done));
   }
   virtual AsyncOperation Wait(const Receipt& receipt, Ack ack,
                               absl::Duration timeout, Done<Receipt> done) {
-    return Call(Command::Wait(receipt, ack, timeout), std::move(done));
+    return ExecuteAs(internal::Command::Wait(receipt, ack, timeout),
+                     std::move(done));
   }
 
   // As Node::Read, but `read` runs on the node's callback thread. A time-out
@@ -220,31 +233,32 @@ class Async {
       absl::Duration timeout, std::function<void(absl::Status)> done) = 0;
 
  protected:
-  using Command = internal::Command;
-  using Operation = internal::Operation;
-
   Async() = default;
 
  private:
   // The entry point of all writes. Not pure, as in WriteCommands.
-  virtual AsyncOperation Execute(const Command&, Done<internal::Outcome>) {
+  virtual AsyncOperation ExecuteCommand(const internal::Command&,
+                                        Done<internal::Outcome>) {
     return AsyncOperation(
         absl::UnimplementedError("this object executes no commands"));
   }
 
   template <typename Result>
-  AsyncOperation Call(const Command& command, Done<Result> done) {
-    if (!done) return Execute(command, nullptr);
-    return Execute(command, [done = std::move(done)](
-                                absl::StatusOr<internal::Outcome> outcome) {
-      if (!outcome.ok()) return done(std::move(outcome).status());
-      done(std::move(*outcome).As<Result>());
-    });
+  AsyncOperation ExecuteAs(const internal::Command& command,
+                           Done<Result> done) {
+    if (!done) return ExecuteCommand(command, nullptr);
+    return ExecuteCommand(
+        command,
+        [done = std::move(done)](absl::StatusOr<internal::Outcome> outcome) {
+          if (!outcome.ok()) return done(std::move(outcome).status());
+          done(std::move(*outcome).As<Result>());
+        });
   }
   template <typename Result, typename Options>
-  AsyncOperation Call(const Operation& operation, const Options& options,
-                      Done<Result> done) {
-    return Call(Command::Of(operation, options), std::move(done));
+  AsyncOperation ExecuteAs(const internal::Operation& operation,
+                           const Options& options, Done<Result> done) {
+    return ExecuteAs(internal::Command::Of(operation, options),
+                     std::move(done));
   }
 };
 

@@ -1,7 +1,7 @@
 // Command: any write as one value. Not part of the API: the typed calls of
 // WriteCommands and Async build one, and pass it to a single entry point.
 //
-//   Set, Increment, ... ─▶ Command ─▶ Execute ─▶ Outcome ─▶ SetResult, ...
+//   Set, Increment, ... ─▶ Command ─▶ ExecuteCommand ─▶ Outcome ─▶ SetResult, ...
 //
 // Time: a relative time is added to the master's clock.
 // Lifetime: a command refers to the arguments of its call, and is valid only

@@ -1,5 +1,5 @@
 // WriteCommands: the blocking writes of a Node. Each builds a Command and passes
-// it to Execute(), so an implementation provides only that.
+// it to ExecuteCommand(), so an implementation provides only that.
 //
 // Thread-safety: all methods may be called from any thread.
 #ifndef VIGIL_WRITE_COMMANDS_H_
@@ -83,12 +83,13 @@ class WriteCommands {
   virtual absl::StatusOr<SetResult> Set(std::string_view key,
                                         std::string_view value,
                                         const SetOptions& options = {}) {
-    return Call<SetResult>(Operation::Set(key, value, options), options);
+    return ExecuteAs<SetResult>(internal::Operation::Set(key, value, options),
+                                options);
   }
   // A key that does not exist is not an error: `existed` is false.
   virtual absl::StatusOr<DeleteResult> Delete(
       std::string_view key, const WriteOptions& options = {}) {
-    return Call<DeleteResult>(Operation::Delete(key), options);
+    return ExecuteAs<DeleteResult>(internal::Operation::Delete(key), options);
   }
   // Deletes all `keys` at once, as a batch, whose limits apply (Write). A key
   // that is named twice counts once. An empty list is not an error.
@@ -97,8 +98,8 @@ class WriteCommands {
       const WriteOptions& options = {}) {
     const auto deletes =
         internal::OperationList::Deletes(keys, options.database);
-    return Call<DeleteManyResult>(
-        Command::Of(Command::Kind::kDeleteMany, options, &deletes));
+    return ExecuteAs<DeleteManyResult>(internal::Command::Of(
+        internal::Command::Kind::kDeleteMany, options, &deletes));
   }
 
   // Adds `delta` to the decimal number in the value. A key that does not exist
@@ -110,12 +111,13 @@ class WriteCommands {
   virtual absl::StatusOr<IncrementResult> Increment(
       std::string_view key, int64_t delta = 1,
       const WriteOptions& options = {}) {
-    return Call<IncrementResult>(Operation::Increment(key, delta), options);
+    return ExecuteAs<IncrementResult>(
+        internal::Operation::Increment(key, delta), options);
   }
   virtual absl::StatusOr<IncrementFloatResult> IncrementFloat(
       std::string_view key, double delta, const WriteOptions& options = {}) {
-    return Call<IncrementFloatResult>(Operation::IncrementFloat(key, delta),
-                                      options);
+    return ExecuteAs<IncrementFloatResult>(
+        internal::Operation::IncrementFloat(key, delta), options);
   }
 
   // Append writes at the end of the value, SetRange from byte `offset` on; a
@@ -127,12 +129,14 @@ class WriteCommands {
   virtual absl::StatusOr<SizeResult> Append(std::string_view key,
                                             std::string_view value,
                                             const WriteOptions& options = {}) {
-    return Call<SizeResult>(Operation::Append(key, value), options);
+    return ExecuteAs<SizeResult>(internal::Operation::Append(key, value),
+                                 options);
   }
   virtual absl::StatusOr<SizeResult> SetRange(
       std::string_view key, uint64_t offset, std::string_view value,
       const WriteOptions& options = {}) {
-    return Call<SizeResult>(Operation::SetRange(key, offset, value), options);
+    return ExecuteAs<SizeResult>(
+        internal::Operation::SetRange(key, offset, value), options);
   }
 
   // Renames the key, and replaces the key that has the new name, if any. The
@@ -142,8 +146,9 @@ class WriteCommands {
   virtual absl::StatusOr<ChangeResult> Rename(
       std::string_view key, std::string_view new_key,
       const RenameOptions& options = {}) {
-    return Call<ChangeResult>(
-        Operation::Rename(key, new_key, options.only_if_absent), options);
+    return ExecuteAs<ChangeResult>(
+        internal::Operation::Rename(key, new_key, options.only_if_absent),
+        options);
   }
 
   // Deletes the key after `ttl`, or at the time `at`: at once if `ttl` is zero
@@ -155,18 +160,19 @@ class WriteCommands {
   virtual absl::StatusOr<ChangeResult> Expire(
       std::string_view key, absl::Duration ttl,
       const ExpireOptions& options = {}) {
-    return Call<ChangeResult>(Command::Expire(key, ttl, options));
+    return ExecuteAs<ChangeResult>(
+        internal::Command::Expire(key, ttl, options));
   }
   virtual absl::StatusOr<ChangeResult> ExpireAt(
       std::string_view key, absl::Time at, const ExpireOptions& options = {}) {
-    return Call<ChangeResult>(Operation::ExpireAt(key, at, options.when),
-                              options);
+    return ExecuteAs<ChangeResult>(
+        internal::Operation::ExpireAt(key, at, options.when), options);
   }
   // Removes the expiry. `applied` is false if the key has none or does not
   // exist.
   virtual absl::StatusOr<ChangeResult> Persist(
       std::string_view key, const WriteOptions& options = {}) {
-    return Call<ChangeResult>(Operation::Persist(key), options);
+    return ExecuteAs<ChangeResult>(internal::Operation::Persist(key), options);
   }
 
   // Applies all of `batch` or nothing. Batch::In chooses the databases;
@@ -179,24 +185,26 @@ class WriteCommands {
   // too, to about a hundred thousand short keys.
   virtual absl::StatusOr<BatchResult> Write(const Batch& batch,
                                             const WriteOptions& options = {}) {
-    return Call<BatchResult>(
-        Command::Of(Command::Kind::kBatch, options, &batch.operations_));
+    return ExecuteAs<BatchResult>(internal::Command::Of(
+        internal::Command::Kind::kBatch, options, &batch.operations_));
   }
 
   // Empties the database of `options`, or all of them. All keys disappear at
   // once; their memory is freed in the background.
   virtual absl::StatusOr<Receipt> FlushDatabase(
       const WriteOptions& options = {}) {
-    return Call<Receipt>(Command::Of(Command::Kind::kFlushDatabase, options));
+    return ExecuteAs<Receipt>(internal::Command::Of(
+        internal::Command::Kind::kFlushDatabase, options));
   }
   virtual absl::StatusOr<Receipt> FlushAll(const WriteOptions& options = {}) {
-    return Call<Receipt>(Command::Of(Command::Kind::kFlushAll, options));
+    return ExecuteAs<Receipt>(
+        internal::Command::Of(internal::Command::Kind::kFlushAll, options));
   }
   // Exchanges the keys of two databases at once. A write that runs at the same
   // time may go to either.
   virtual absl::StatusOr<Receipt> SwapDatabases(
       int a, int b, const WriteOptions& options = {}) {
-    return Call<Receipt>(Command::SwapDatabases(a, b, options));
+    return ExecuteAs<Receipt>(internal::Command::SwapDatabases(a, b, options));
   }
 
   // Waits until an earlier write has reached `ack`, and returns its receipt
@@ -209,32 +217,30 @@ class WriteCommands {
   [[nodiscard]] virtual absl::StatusOr<Receipt> Wait(
       const Receipt& receipt, Ack ack,
       absl::Duration timeout = absl::Seconds(5)) {
-    return Call<Receipt>(Command::Wait(receipt, ack, timeout));
+    return ExecuteAs<Receipt>(internal::Command::Wait(receipt, ack, timeout));
   }
 
  protected:
-  using Command = internal::Command;
-  using Operation = internal::Operation;
-
   WriteCommands() = default;
 
  private:
   // Not pure, so that an application's test double need only override the
   // methods above.
-  virtual absl::StatusOr<internal::Outcome> Execute(const Command&) {
+  virtual absl::StatusOr<internal::Outcome> ExecuteCommand(
+      const internal::Command&) {
     return absl::UnimplementedError("this object executes no commands");
   }
 
   template <typename Result>
-  absl::StatusOr<Result> Call(const Command& command) {
-    absl::StatusOr<internal::Outcome> outcome = Execute(command);
+  absl::StatusOr<Result> ExecuteAs(const internal::Command& command) {
+    absl::StatusOr<internal::Outcome> outcome = ExecuteCommand(command);
     if (!outcome.ok()) return std::move(outcome).status();
     return std::move(*outcome).As<Result>();
   }
   template <typename Result, typename Options>
-  absl::StatusOr<Result> Call(const Operation& operation,
-                              const Options& options) {
-    return Call<Result>(Command::Of(operation, options));
+  absl::StatusOr<Result> ExecuteAs(const internal::Operation& operation,
+                                   const Options& options) {
+    return ExecuteAs<Result>(internal::Command::Of(operation, options));
   }
 };
 

@@ -72,7 +72,7 @@ class NodeWriters final : public WriteCommands {
   }
 
  private:
-  absl::StatusOr<Outcome> Execute(const Command& command) override {
+  absl::StatusOr<Outcome> ExecuteCommand(const Command& command) override {
     return commands.Execute(command);
   }
   void TakeRole() {

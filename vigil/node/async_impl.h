@@ -52,7 +52,8 @@ class AsyncImpl final : public Async {
                                std::function<void(absl::Status)> done) override;
 
  private:
-  AsyncOperation Execute(const Command& command, Done<Outcome> done) override {
+  AsyncOperation ExecuteCommand(const Command& command,
+                                Done<Outcome> done) override {
     return commands_.Begin(command, std::move(done));
   }
   // Takes a permit and begins a blocking task: begin(answer) calls

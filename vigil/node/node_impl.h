@@ -72,7 +72,7 @@ class NodeImpl final : public Node {
       std::function<void(const ChangeBatch&)> callback) override;
 
  private:
-  absl::StatusOr<Outcome> Execute(const Command& command) override {
+  absl::StatusOr<Outcome> ExecuteCommand(const Command& command) override {
     return parts_->commands->Execute(command);
   }
   bool HasDatabase(const ReadOptions& options) const {
