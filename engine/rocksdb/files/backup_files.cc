@@ -203,6 +203,7 @@ absl::StatusOr<DirectoryLock> ClaimDirectory(const std::string& dir) {
                      "cancelled and has not ended yet"));
   }
   if (!lock.ok()) return lock;
+  if (chmod(dir.c_str(), 0700) != 0) return Failed(dir, "made private", errno);
   const auto names = ListDirectory(dir);
   if (!names.ok()) return names.status();
   for (const std::string& name : *names) {

@@ -14,7 +14,8 @@
 namespace vigil::engine {
 
 // Exclusive ownership of a directory, among all processes and within this one,
-// until the destructor or the end of the process.
+// until the destructor, or until the process has ended, and every child that it
+// forked without an exec.
 //
 // RocksDB's own lock does not give that. It is a POSIX record lock, which
 // belongs to the process: a second opener in the same process gets it, too, if
