@@ -148,7 +148,7 @@ class Replicator final : public MemberPort, public LinkAcceptor {
   LogFacts log_facts() const { return snapshot().log_facts(); }
   // Forgets the dropped writes that the application knows of, so that they are
   // not reported again. REQUIRES: stopped.
-  void ForgetTold() { driver_.dropped().Tidy(); }
+  void ForgetReportedWrites() { driver_.dropped().Tidy(); }
   // The state for MarkClean (identity.h). REQUIRES: stopped.
   const MemberState& state() const { return driver_.core().state(); }
 

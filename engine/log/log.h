@@ -80,7 +80,7 @@ class Log {
   // the thread that follows progress(). For callers that wait for progress.
   void PersistNow();
   // Whether progress() also moves when more of the log is persisted, which may
-  // be at every write. After switching this on, the follower must look at the
+  // be at every write. After switching this on, the reader must look at the
   // log once more.
   void SetProgressWakeups(bool wake) { progress_wakeups_ = wake; }
 

@@ -60,13 +60,13 @@ std::unique_ptr<Engine> Open(const Clock& clock) {
   return *std::move(engine);
 }
 
-std::string Walked(const Engine& engine) {
+std::string SnapshotOf(const Engine& engine) {
   std::vector<std::string> records;
-  const auto walk = engine.NewSnapshotIterator();
-  while (!walk->done()) {
-    const std::string piece = walk->Next(1);
+  const auto snapshot = engine.NewSnapshotIterator();
+  while (!snapshot->done()) {
+    const std::string piece = snapshot->Next(1);
     const auto decoded = engine::DecodeRecords(piece);
-    Require(decoded.ok(), "a walk returns records");
+    Require(decoded.ok(), "a snapshot returns records");
     for (const engine::EncodedRecord& each : *decoded)
       records.emplace_back(each.bytes);
   }
@@ -100,12 +100,12 @@ void TryOne(std::string_view bytes) {
 
   const auto synced = Open(clock);
   Require(synced->BeginStaging(0).ok(), "staging begins");
-  Require(synced->StageEntries(Walked(*followed)).ok(), "entries");
+  Require(synced->StageEntries(SnapshotOf(*followed)).ok(), "entries");
   Require(synced->StageLog(log).ok(), "the log");
   Require(synced->CommitStaging({}).ok(), "the commit");
   ReadAll(*synced);
-  Require(Walked(*synced) == Walked(*followed),
-          "a walk and the log are exact together");
+  Require(SnapshotOf(*synced) == SnapshotOf(*followed),
+          "a snapshot and the log are exact together");
 
   const auto raw = Open(clock);
   raw->Apply(bytes).IgnoreError();

@@ -72,7 +72,7 @@ std::vector<std::string> Seeds() {
   }
   seeds.push_back(Bytes<v1::ForwardReply>(
       ForwardReply{.kind = ForwardReply::Kind::kDone,
-                   .once_more = true,
+                   .duplicate = true,
                    .receipt = {.epoch = 1, .index = 2, .reached = Ack::kQuorum},
                    .outcome = "outcome"}));
   seeds.push_back(Bytes<v1::ForwardReply>(

@@ -14,7 +14,7 @@ endif()
 vigil_test(simulation_test simulation
   SOURCES simulation_test.cc checks/*_test.cc
   LINK vigil_simulation
-  SLOW Simulation.SoDoMoreSeeds)
+  SLOW Simulation.KeepsTheInvariantsWithMoreSeeds)
 cmake_host_system_information(RESULT cores QUERY NUMBER_OF_LOGICAL_CORES)
 set_tests_properties(simulation_test PROPERTIES PROCESSORS ${cores})  # each_seed.h
 

@@ -61,7 +61,7 @@ TEST(Simulation, KeepsTheInvariantsAndHeals) {
   EXPECT_LT(waiting, kSeeds / 10);
 }
 
-TEST(Simulation, SoDoMoreSeeds) {
+TEST(Simulation, KeepsTheInvariantsWithMoreSeeds) {
   RunSeeds(
       3 * kSeeds, {}, [](const Outcome&) {}, /*first=*/kSeeds + 1);
 }

@@ -98,7 +98,7 @@ void ForwardCore::TakeAnswer(uint64_t number, Write& write,
     return Retry(number, write, now);
   }
   ForwardReply& reply = *answer;
-  if (reply.once_more) ++counters_.once_more;
+  if (reply.duplicate) ++counters_.duplicates;
   switch (reply.kind) {
     case Kind::kDone:
       return Done(number, write, std::move(reply), now);

@@ -67,13 +67,13 @@ struct ForwardCoreOptions {
 };
 
 struct ForwardCounters {
-  uint64_t sent = 0;       // first copies
-  uint64_t retried = 0;    // more copies
-  uint64_t once_more = 0;  // answered with the outcome of an earlier copy
-  uint64_t refused = 0;    // ended with an error and nothing applied
-  uint64_t unknown = 0;    // ended with an unknown outcome
-  uint64_t under_way = 0;  // at the master at this moment
-  uint64_t waiting = 0;    // for a master, a slot, or their next try
+  uint64_t sent = 0;        // first copies
+  uint64_t retried = 0;     // more copies
+  uint64_t duplicates = 0;  // answered with the outcome of an earlier copy
+  uint64_t refused = 0;     // ended with an error and nothing applied
+  uint64_t unknown = 0;     // ended with an unknown outcome
+  uint64_t under_way = 0;   // at the master at this moment
+  uint64_t waiting = 0;     // for a master, a slot, or their next try
 };
 
 class ForwardCore {

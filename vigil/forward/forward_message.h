@@ -40,7 +40,7 @@ struct ForwardReply {
     kBackPressure = 5,  // likewise, but only for the moment; try again
   };
   Kind kind = Kind::kNotMaster;
-  bool once_more = false;  // decided before, by an earlier copy
+  bool duplicate = false;  // decided before, by an earlier copy
   absl::Status status;     // OK only for kDone
   Receipt receipt;         // of kDone and kUnknown; {}: nothing was applied
   std::string outcome;     // of kDone, if OK (outcome.h)

@@ -35,7 +35,7 @@ void ForwardServer::Serve(const ForwardRequest& request, Answer answer) {
         MutexLock lock(mu_);
         return sessions_.Register(request.session, clock_.Mono());
       });
-  if (attempt.reply.once_more) ++once_more_;
+  if (attempt.reply.duplicate) ++duplicates_;
   if (!written)
     return acks_.AnswerWith(std::move(answer), std::move(attempt.reply));
   replicator_.ReplicateNow();  // the sender waits until its node has the write

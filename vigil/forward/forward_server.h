@@ -30,7 +30,7 @@ class ForwardServer final : public ForwardHandler {
  public:
   struct Counters {
     uint64_t received = 0;
-    uint64_t once_more = 0;  // of these: decided before
+    uint64_t duplicates = 0;  // of these: decided before
   };
 
   // At most `permits` writes wait for their Ack.
@@ -45,7 +45,7 @@ class ForwardServer final : public ForwardHandler {
   void Stop();
 
   Counters counters() const {
-    return {.received = received_, .once_more = once_more_};
+    return {.received = received_, .duplicates = duplicates_};
   }
 
  private:
@@ -55,7 +55,7 @@ class ForwardServer final : public ForwardHandler {
   Executor executor_{"vigil-served"};
   AckWaiter acks_;
   std::atomic<uint64_t> received_{0};
-  std::atomic<uint64_t> once_more_{0};
+  std::atomic<uint64_t> duplicates_{0};
   Mutex mu_;
   SessionTable sessions_ ABSL_GUARDED_BY(mu_);
 };

@@ -149,7 +149,7 @@ uint64_t ForwardedAttempt::Recall(uint64_t sequence) {
         "the sender has given up this write: its outcome is unknown");
     return 0;
   }
-  reply.once_more = true;
+  reply.duplicate = true;
   reply.outcome = entry.outcome;
   changed_ = entry.changed;
   verdict_ = entry.verdict;

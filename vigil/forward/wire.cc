@@ -161,7 +161,7 @@ absl::StatusOr<ForwardRequest> FromProto(v1::ForwardRequest&& from) {
 
 void ToProto(const ForwardReply& from, v1::ForwardReply* to) {
   to->set_kind(static_cast<uint32_t>(from.kind));
-  to->set_once_more(from.once_more);
+  to->set_duplicate(from.duplicate);
   to->set_code(static_cast<uint32_t>(from.status.code()));
   to->set_words(std::string(from.status.message()));
   ToProto(from.receipt, to->mutable_receipt());
@@ -177,7 +177,7 @@ absl::StatusOr<ForwardReply> FromProto(v1::ForwardReply&& from) {
       !FromProto(from.receipt(), to.receipt)) {
     return Foreign();
   }
-  to.once_more = from.once_more();
+  to.duplicate = from.duplicate();
   to.status = absl::Status(code, from.words());
   // Only kDone can be a success, even if an older master sends no error.
   if (to.kind != ForwardReply::Kind::kDone && to.status.ok())

@@ -48,13 +48,13 @@ absl::StatusOr<Receipt> CommandExecutor::AwaitAck(PendingAck& ack,
   if (ack.reached()) return AnswerOf(ack);
   for (;;) {
     const bool to_disk = ack.to_disk;
-    const auto turn = engine_.sync_waiters().TicketFor(ack.receipt.index);
+    const auto ticket = engine_.sync_waiters().TicketFor(ack.receipt.index);
     const uint64_t seen = replicator_.commit_moved().Seen();
     if (auto answer = Evaluate(ack, writer_.progress()))
       return *std::move(answer);
     if (ack.to_disk != to_disk) continue;  // synced: now wait for the group
     if (admission().closed()) return Cancelled(ack);
-    if (to_disk ? !engine_.sync_waiters().Await(turn, deadline)
+    if (to_disk ? !engine_.sync_waiters().Await(ticket, deadline)
                 : !replicator_.commit_moved().WaitPast(seen, deadline,
                                                        ack.receipt.index)) {
       UpdateAck(ack, writer_.progress());

@@ -84,7 +84,7 @@ void AwaitQuorumBeforeClose(const engine::Engine& engine,
 void SyncAndMarkClean(engine::Engine& engine,
                       replication::Replicator& replicator, MonoTime deadline,
                       const Logger& logger) {
-  replicator.ForgetTold();
+  replicator.ForgetReportedWrites();
   const uint64_t last = engine.last_index();
   engine.RequestSync(last);
   for (uint64_t seen = engine.durable().Seen(); engine.durable_index() < last;

@@ -73,13 +73,13 @@ ForwardingStatus ForwardingStatusOf(CommandExecutor& commands) {
   const ForwardServer::Counters server = commands.server().counters();
   return {.sent = from.sent,
           .retried = from.retried,
-          .recognised = from.once_more,
+          .recognised = from.duplicates,
           .refused = from.refused,
           .unknown = from.unknown,
           .under_way = from.under_way,
           .waiting = from.waiting,
           .received = server.received,
-          .duplicates = server.once_more};
+          .duplicates = server.duplicates};
 }
 
 }  // namespace

@@ -7,7 +7,7 @@ namespace {
 
 constexpr MonoTime kStart{1};
 
-TEST(LogRateLimiter, RepeatsAreAnnouncedOnceAMinuteEvenWhenTheyAlternate) {
+TEST(LogRateLimiter, RepeatsAreLoggedOnceAMinuteEvenWhenTheyAlternate) {
   LogRateLimiter lines;
   EXPECT_TRUE(lines.ShouldLog("refused b", kStart));
   EXPECT_TRUE(lines.ShouldLog("refused c", kStart));

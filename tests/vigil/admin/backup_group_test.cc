@@ -88,7 +88,8 @@ TEST_F(HangingBackup, IsCancelledByItsTokenAndByItsHandle) {
   group_[0].disk->Hang(false);
 }
 
-TEST_F(HangingBackup, TheTwinGivesDeadlinesAndRefusalsOnTheCallbackThread) {
+TEST_F(HangingBackup,
+       TheAsyncFormReportsDeadlinesAndRefusalsOnTheCallbackThread) {
   NodeWriters a(group_[0]);
   std::promise<absl::Status> late;
   std::promise<absl::Status> second;
@@ -105,7 +106,7 @@ TEST_F(HangingBackup, TheTwinGivesDeadlinesAndRefusalsOnTheCallbackThread) {
   group_[0].disk->Hang(false);
 }
 
-TEST_F(HangingBackup, TheEndOfTheNodeGivesWhoWaitsWithoutWaitingForTheDisk) {
+TEST_F(HangingBackup, TheEndOfTheNodeAnswersCallersWithoutWaitingForTheDisk) {
   NodeWriters a(group_[0]);
   std::atomic<int> result{0};
   EXPECT_TRUE(a.async

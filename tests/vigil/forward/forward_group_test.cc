@@ -100,7 +100,7 @@ TEST_F(Forwarding, AWriteOnAReplicaIsDoneByTheMasterAndSeenHereAtOnce) {
   }
   EXPECT_EQ(nodes_[1]->forwarder().counters().sent, 20u);
   EXPECT_EQ(nodes_[0]->server().counters().received, 20u);
-  EXPECT_EQ(nodes_[0]->server().counters().once_more, 0u);
+  EXPECT_EQ(nodes_[0]->server().counters().duplicates, 0u);
 }
 
 TEST_F(Forwarding, EveryOperationGivesWhatItGivesOnTheMaster) {
@@ -188,14 +188,14 @@ TEST_F(Forwarding, AnAnswerThatIsLostIsGivenAgainAndNothingIsDoneTwice) {
   EXPECT_EQ(On(0, "n"), "1");
   EXPECT_EQ(done->receipt.index, group_[0].engine->Get("n")->version)
       << "of the write, not of the answer";
-  EXPECT_EQ(nodes_[0]->server().counters().once_more, 3u);
+  EXPECT_EQ(nodes_[0]->server().counters().duplicates, 3u);
   EXPECT_EQ(nodes_[1]->forwarder().counters().retried, 3u);
 }
 
 TEST_F(Forwarding, ARequestThatIsLostIsDoneByTheNextCopy) {
   net_.LoseRequests(2);
   EXPECT_EQ(nodes_[1]->Increment("n", 1, {.timeout = kPatience})->value, 1);
-  EXPECT_EQ(nodes_[0]->server().counters().once_more, 0u);
+  EXPECT_EQ(nodes_[0]->server().counters().duplicates, 0u);
 }
 
 TEST_F(Forwarding, ALostWriteIsAppliedBeforeTheNextOne) {
@@ -219,7 +219,7 @@ TEST_F(Forwarding, WhatWasNotAppliedInDoubtIsNotAppliedByACopyThatComesLate) {
   EXPECT_FALSE(refused->applied);
   // The condition holds now, and the delayed copy of the request arrives.
   group_[0].Set("k", "there");
-  EXPECT_TRUE(Serve(0, net_.requests()[0]).once_more);
+  EXPECT_TRUE(Serve(0, net_.requests()[0]).duplicate);
   EXPECT_EQ(On(0, "k"), "there");
 }
 
@@ -276,7 +276,7 @@ TEST_F(Forwarding, AfterAFailoverTheNewMasterKnowsWhatItHasOfTheOld) {
   EXPECT_EQ(done->value, 1);
   EXPECT_EQ(done->receipt.epoch, kFirst.number) << "that is who wrote it";
   EXPECT_EQ(On(master, "n"), "1");
-  EXPECT_EQ(nodes_[master]->server().counters().once_more, 1u);
+  EXPECT_EQ(nodes_[master]->server().counters().duplicates, 1u);
 }
 
 // With the epoch of the new master it would be the receipt of a lost write.
@@ -393,7 +393,7 @@ TEST_F(Forwarding, CopiesThatComeTogetherAreOneWrite) {
     EXPECT_EQ(wrong, 0) << "all get the same answer";
   }
   EXPECT_EQ(On(0, "n"), absl::StrCat(kWrites));
-  EXPECT_EQ(nodes_[0]->server().counters().once_more, kWrites * (kCopies - 1));
+  EXPECT_EQ(nodes_[0]->server().counters().duplicates, kWrites * (kCopies - 1));
 }
 
 // If the present master applied a write again, the old master's copy is not a
