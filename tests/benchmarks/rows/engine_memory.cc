@@ -132,7 +132,7 @@ Growth GrowFromNothing(Store& store, uint64_t keys,
   Worst worst;
   int64_t longest_pause = 0;
   int64_t begin = ThreadCpuNs();
-  const auto judge = [&](const auto& name) {
+  const auto check = [&](const auto& name) {
     const int64_t end = ThreadCpuNs();
     const double ms = static_cast<double>(end - begin) / 1e6;
     if (ms > worst.ms) worst = {ms, absl::StrCat(name)};
@@ -143,11 +143,11 @@ Growth GrowFromNothing(Store& store, uint64_t keys,
   for (uint64_t i = 0; i < keys; ++i) {
     WriteKey(i, key, sizeof(key));
     store.Set({key, sizeof(key)}, values[i]);
-    judge(i);
+    check(i);
     if (i % kOtherEvery != 0) continue;
     for (const Other& other : others) {
       other.run({key, sizeof(key)});
-      judge(other.name);
+      check(other.name);
     }
   }
   return {worst, static_cast<double>(longest_pause) / 1e6};
