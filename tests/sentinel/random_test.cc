@@ -132,7 +132,7 @@ class Chaos {
 
 void RunSeed(uint64_t seed) {
   SCOPED_TRACE(testing::Message()
-               << "VIGIL_SEED=" << seed << " sentinel_random_test");
+               << "VIGIL_SEED=" << seed << " sentinel_test");
   Chaos chaos(seed);
   chaos.Run();
   SimCluster& cluster = chaos.cluster();
