@@ -113,7 +113,7 @@ absl::StatusOr<MemberState> OpenMemberState(engine::Engine& engine,
 }
 
 absl::Status MarkClean(engine::Engine& engine, MemberState state) {
-  state.boot = kAllSynced;
+  state.boot = std::string(kAllSynced);
   return SaveMemberState(engine, state);
 }
 

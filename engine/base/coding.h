@@ -55,8 +55,9 @@ inline char* StoreVarint(uint64_t value, char* out) {
 }
 
 inline void AppendVarint(uint64_t value, std::string& out) {
-  char bytes[kVarintBytesMax];
-  out.append(bytes, static_cast<size_t>(StoreVarint(value, bytes) - bytes));
+  for (; value >= 0x80; value >>= 7)
+    out.push_back(static_cast<char>(value | 0x80));
+  out.push_back(static_cast<char>(value));
 }
 
 // Removes a varint from the front of `in`; false if it has no end or

@@ -13,7 +13,7 @@ namespace vigil::bench {
 Options OneMember(const std::string& data_dir) {
   Options o;
   o.group = "benchmark";
-  o.node_id = "a";
+  o.node_id = std::string("a");
   o.members = {
       {"a", absl::StrCat("127.0.0.1:", Must(process::FreePorts(1))[0])}};
   o.data_dir = data_dir;
