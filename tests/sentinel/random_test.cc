@@ -3,7 +3,7 @@
 // partitions. SimCluster checks the safety rules during the run. At the end the
 // faults stop, and a master must be elected in bounded time.
 //
-// To repeat a seed: VIGIL_SEED=17 sentinel_random_test
+// To repeat a seed: VIGIL_SEED=17 sentinel_test
 #include <cstdlib>
 #include <set>
 #include <string>
@@ -131,8 +131,7 @@ class Chaos {
 };
 
 void RunSeed(uint64_t seed) {
-  SCOPED_TRACE(testing::Message()
-               << "VIGIL_SEED=" << seed << " sentinel_test");
+  SCOPED_TRACE(testing::Message() << "VIGIL_SEED=" << seed << " sentinel_test");
   Chaos chaos(seed);
   chaos.Run();
   SimCluster& cluster = chaos.cluster();

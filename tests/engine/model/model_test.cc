@@ -25,8 +25,8 @@ class EngineModel : public ::testing::TestWithParam<Scenario> {};
 std::string Repeat(uint64_t seed) {
   const auto* info = ::testing::UnitTest::GetInstance()->current_test_info();
   return absl::StrCat("\nVIGIL_SEED=", seed,
-                      " vigil_engine_test --gtest_filter=",
-                      info->test_suite_name(), ".", info->name());
+                      " engine_test --gtest_filter=", info->test_suite_name(),
+                      ".", info->name());
 }
 
 uint64_t FromEnvironment(const char* name, uint64_t otherwise) {
