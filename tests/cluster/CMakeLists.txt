@@ -28,6 +28,9 @@ vigil_test(network_test cluster SOURCES network/*.cc EXCEPT "/host_name_test.cc$
 # A process of its own, which gets another /etc/hosts.
 vigil_test(host_name_test cluster SOURCES network/host_name_test.cc LINK vigil_live)
 
+# guest/: a node in somebody else's process, on their disk and in their network.
+vigil_test(guest_test cluster SOURCES guest/*.cc LINK vigil_live vigil_fakes SLOW *Slow.*)
+
 # Tests that start other programs.
 vigil_test(process_test cluster SOURCES *_test.cc EXCEPT "_parts_test.cc$" LINK vigil_live
   SLOW Chaos.NothingIsLost* Chaos.CutsInOneDirection* Chaos.WithoutNamespaces*
