@@ -79,6 +79,8 @@ std::vector<rocksdb::ColumnFamilyDescriptor> Families(size_t write_buffer) {
   rocksdb::ColumnFamilyOptions options;
   options.compression = rocksdb::kNoCompression;
   options.write_buffer_size = write_buffer;
+  // The default changed in RocksDB 8.4. The same tables with every version.
+  options.level_compaction_dynamic_level_bytes = false;
   rocksdb::ColumnFamilyOptions state = options;
   // Rows come in the order of their sort keys, so each is inserted near the one
   // before, which has the same first byte of the sort key. Deleted ranges must
@@ -111,7 +113,7 @@ Opened OpenWith(const Target& target, WALRecoveryMode mode, bool read_only) {
   const auto tables = std::make_shared<DirectTables>(target.file_system());
   auto files = std::make_shared<WalFiles>(tables, target.dir);
   auto env = std::make_unique<RocksDbJobs>(files);
-  rocksdb::DB* db = nullptr;
+  DbPointer db = nullptr;
   std::vector<rocksdb::ColumnFamilyHandle*> families;
   rocksdb::DBOptions options = DatabaseOptions(mode, env.get());
   options.listeners.push_back(tables->listener());
@@ -123,8 +125,8 @@ Opened OpenWith(const Target& target, WALRecoveryMode mode, bool read_only) {
                                          &families, &db)
           : rocksdb::DB::Open(options, target.dir, descriptors, &families, &db);
   if (opened.status.ok()) {
-    opened.db = std::make_unique<RocksDb>(std::move(files), std::move(env), db,
-                                          std::move(families));
+    opened.db = std::make_unique<RocksDb>(std::move(files), std::move(env),
+                                          std::move(db), std::move(families));
     // WalFiles hides a failed write of the log from RocksDB.
     const absl::Status failure = opened.db->wal_files().failure();
     if (!failure.ok()) {
@@ -212,11 +214,11 @@ absl::Status CheckOwner(const Target& target) {
     }
   }
   if (families.size() == 3) return absl::OkStatus();
-  rocksdb::DB* raw = nullptr;
+  DbPointer opened = nullptr;
   rocksdb::Options plain(options, rocksdb::ColumnFamilyOptions());
-  if (!rocksdb::DB::OpenForReadOnly(plain, dir, &raw).ok())
+  if (!rocksdb::DB::OpenForReadOnly(plain, dir, &opened).ok())
     return absl::OkStatus();
-  const std::unique_ptr<rocksdb::DB> db(raw);
+  const std::unique_ptr<rocksdb::DB> db(std::move(opened));
   if (IsEmpty(db.get(), db->DefaultColumnFamily())) return absl::OkStatus();
   return Foreign(dir, "another RocksDB database");
 }

@@ -17,6 +17,7 @@
 
 #include "absl/status/statusor.h"
 #include "engine/base/logger.h"
+#include "engine/rocksdb/files/db_pointer.h"
 #include "engine/rocksdb/files/jobs.h"
 #include "engine/rocksdb/wal/wal_files.h"
 #include "rocksdb/db.h"
@@ -37,10 +38,10 @@ struct RocksDbOptions {
 class RocksDb {
  public:
   RocksDb(std::shared_ptr<WalFiles> wal_files, std::unique_ptr<RocksDbJobs> env,
-          rocksdb::DB* db, std::vector<rocksdb::ColumnFamilyHandle*> families)
+          DbPointer db, std::vector<rocksdb::ColumnFamilyHandle*> families)
       : wal_files_(std::move(wal_files)),
         env_(std::move(env)),
-        db_(db),
+        db_(std::move(db)),
         families_(std::move(families)) {}
   ~RocksDb() {
     for (auto* family : families_) db_->DestroyColumnFamilyHandle(family);

@@ -4,7 +4,6 @@
 #include <vector>
 
 #include "absl/status/status.h"
-#include "absl/strings/ascii.h"
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
@@ -29,11 +28,14 @@ bool ReadLine(const std::vector<std::string>& words, DroppedTail& tail,
   }
   if (words.size() != 2) return false;
   if (word == "databases") {
-    for (const char c : words[1]) {
-      if (!absl::ascii_isxdigit(static_cast<unsigned char>(c))) return false;
+    const std::string_view hex = words[1];
+    tail.databases.clear();
+    for (size_t at = 0; at < hex.size(); at += 2) {
+      const auto byte = ParseHex(hex.substr(at, 2));
+      if (!byte) return false;
+      tail.databases.push_back(static_cast<char>(*byte));
     }
-    tail.databases = absl::HexStringToBytes(words[1]);
-    return words[1].size() % 2 == 0;
+    return hex.size() % 2 == 0;
   }
   const auto number = ParseNumber(words[1]);
   if (!number) return false;

@@ -4,7 +4,11 @@
 #include <rocksdb/options.h>
 #include <rocksdb/slice.h>
 
+#include <memory>
+#include <utility>
+
 #include "absl/status/status.h"
+#include "engine/rocksdb/files/db_pointer.h"
 #include "tests/benchmarks/harness/must.h"
 
 namespace vigil::bench {
@@ -21,9 +25,9 @@ RocksdbMap::RocksdbMap(const std::string& dir) {
   options.create_if_missing = true;
   options.compression = rocksdb::kNoCompression;
   options.write_buffer_size = 256 << 20;  // large enough to avoid a flush
-  rocksdb::DB* db = nullptr;
+  engine::DbPointer db = nullptr;
   MustBeOk(rocksdb::DB::Open(options, dir, &db));
-  db_.reset(db);
+  db_ = std::unique_ptr<rocksdb::DB>(std::move(db));
 }
 
 RocksdbMap::~RocksdbMap() = default;

@@ -9,6 +9,7 @@
 #include <string>
 #include <vector>
 
+#include "engine/rocksdb/files/db_pointer.h"
 #include "engine/rocksdb/storage.h"
 #include "rocksdb/db.h"
 #include "tests/engine/rocksdb/file_bytes.h"
@@ -133,9 +134,9 @@ TEST(RocksDbDirectory, WithSomebodysFilesIsRefusedAndLeftAlone) {
 void MakeForeignDatabase(const std::string& dir, const std::string& family) {
   rocksdb::Options options;
   options.create_if_missing = true;
-  rocksdb::DB* raw = nullptr;
-  ASSERT_TRUE(rocksdb::DB::Open(options, dir, &raw).ok());
-  const std::unique_ptr<rocksdb::DB> db(raw);
+  DbPointer opened = nullptr;
+  ASSERT_TRUE(rocksdb::DB::Open(options, dir, &opened).ok());
+  const std::unique_ptr<rocksdb::DB> db(std::move(opened));
   ASSERT_TRUE(db->Put(rocksdb::WriteOptions(), "their", "data").ok());
   if (family.empty()) return;
   rocksdb::ColumnFamilyHandle* handle = nullptr;
@@ -162,9 +163,9 @@ TEST(RocksDbDirectory, WhereANodeDiedWhileItMadeItsDatabaseIsUsed) {
   const TempDir temp;
   rocksdb::Options options;
   options.create_if_missing = true;
-  rocksdb::DB* raw = nullptr;
-  ASSERT_TRUE(rocksdb::DB::Open(options, temp.path(), &raw).ok());
-  delete raw;
+  DbPointer opened = nullptr;
+  ASSERT_TRUE(rocksdb::DB::Open(options, temp.path(), &opened).ok());
+  std::unique_ptr<rocksdb::DB>(std::move(opened)).reset();
   EXPECT_TRUE(Open(temp.path()).ok());
 }
 
@@ -177,10 +178,11 @@ TEST(RocksDbDirectory, OfAnotherFormatIsRefused) {
     for (const char* name : {"default", "log", "state"})
       families.emplace_back(name, options);
     std::vector<rocksdb::ColumnFamilyHandle*> handles;
-    rocksdb::DB* raw = nullptr;
+    DbPointer opened = nullptr;
     ASSERT_TRUE(
-        rocksdb::DB::Open(options, temp.path(), families, &handles, &raw).ok());
-    const std::unique_ptr<rocksdb::DB> db(raw);
+        rocksdb::DB::Open(options, temp.path(), families, &handles, &opened)
+            .ok());
+    const std::unique_ptr<rocksdb::DB> db(std::move(opened));
     EXPECT_TRUE(db->Put({}, "format", "1").ok());
     for (auto* handle : handles) db->DestroyColumnFamilyHandle(handle);
   }
