@@ -1,5 +1,5 @@
 cmake_minimum_required(VERSION 3.25)
-project(vigil VERSION 0.1.0 LANGUAGES C CXX
+project(vigil VERSION 0.1.0 LANGUAGES CXX
   DESCRIPTION "Embedded, replicated, in-memory key-value store: Redis with Sentinel, as a library")
 
 option(VIGIL_BUILD_TESTS "Build the tests" ${PROJECT_IS_TOP_LEVEL})
@@ -12,7 +12,7 @@ set(VIGIL_SANITIZE "" CACHE STRING "Sanitizers for everything: address,undefined
 set(CMAKE_CXX_STANDARD 20)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
 set(CMAKE_CXX_EXTENSIONS OFF)
-if(NOT CMAKE_BUILD_TYPE AND NOT CMAKE_CONFIGURATION_TYPES)
+if(PROJECT_IS_TOP_LEVEL AND NOT CMAKE_BUILD_TYPE AND NOT CMAKE_CONFIGURATION_TYPES)
   set(CMAKE_BUILD_TYPE Release)
 endif()
 # Dev: fast enough for real tests, quick to compile, asserts on, stacks readable.
@@ -23,10 +23,9 @@ set(CMAKE_CXX_FLAGS_DEV "-O1 -g1 -fno-omit-frame-pointer")
 if(NOT DEFINED CMAKE_UNITY_BUILD)
   set(CMAKE_UNITY_BUILD ON)
 endif()
-# For every target, so that all can share a precompiled header.
-add_compile_options(-fPIC -pthread)
-# Without this, GCC inlines no exported function in position-independent code.
-add_compile_options($<$<CONFIG:Release,RelWithDebInfo>:-fno-semantic-interposition>)
+# For every target, so that all can share a precompiled header. The headers of the API make
+# their own names visible.
+add_compile_options(-fPIC -pthread -fvisibility=hidden -fvisibility-inlines-hidden)
 
 find_program(VIGIL_CCACHE ccache)
 if(VIGIL_CCACHE AND PROJECT_IS_TOP_LEVEL AND NOT CMAKE_CXX_COMPILER_LAUNCHER)
@@ -34,9 +33,10 @@ if(VIGIL_CCACHE AND PROJECT_IS_TOP_LEVEL AND NOT CMAKE_CXX_COMPILER_LAUNCHER)
   set(CMAKE_CXX_COMPILER_LAUNCHER env CCACHE_SLOPPINESS=pch_defines,time_macros ${VIGIL_CCACHE})
   add_compile_options("$<$<CXX_COMPILER_ID:Clang>:SHELL:-Xclang -fno-pch-timestamp>")
 endif()
-find_program(VIGIL_LLD ld.lld)
-if(VIGIL_LLD AND PROJECT_IS_TOP_LEVEL)
-  add_link_options(-fuse-ld=lld)
+if(PROJECT_IS_TOP_LEVEL)
+  include(CheckLinkerFlag)
+  check_linker_flag(CXX -fuse-ld=lld VIGIL_HAS_LLD)
+  add_link_options($<$<BOOL:${VIGIL_HAS_LLD}>:-fuse-ld=lld>)
 endif()
 if(VIGIL_SANITIZE)
   add_compile_options(-fsanitize=${VIGIL_SANITIZE} -fno-sanitize-recover=all)
@@ -47,13 +47,7 @@ if(VIGIL_FUZZ)
   add_compile_options(-fsanitize=fuzzer-no-link)
 endif()
 
-find_package(Threads REQUIRED)
-find_package(absl CONFIG REQUIRED)
-find_package(Protobuf REQUIRED)  # module mode: Debian ships no config file for it
-find_package(gRPC CONFIG REQUIRED)
-find_package(RocksDB CONFIG REQUIRED)
-find_package(OpenSSL REQUIRED)
-find_path(VIGIL_XXHASH_INCLUDE xxhash.h REQUIRED)
+include(vigil/package/dependencies.cmake)
 
 # Warnings are errors in our code, and only in the trees that tests are built in: with more
 # optimisation a compiler sees what is not there, and nobody's build is to end for that.
@@ -114,21 +108,15 @@ function(vigil_sources target)
 endfunction()
 
 # vigil_layer(NAME SOURCES... [PUBLIC targets...] [PRIVATE targets...])
-# One static library: the core and shell of a layer, or its edge. SOURCES is as above. All
-# of them are collected in the global property VIGIL_TARGETS.
+# The core and shell of a layer, or its edge, as a static library for its tests. SOURCES is as
+# above. The global property VIGIL_LAYERS lists them all; their objects make libvigil.
 function(vigil_layer name)
   cmake_parse_arguments(ARG "" "" "PUBLIC;PRIVATE" ${ARGN})
   add_library(${name} STATIC)
-  add_library(vigil::${name} ALIAS ${name})
   vigil_sources(${name} ${ARG_UNPARSED_ARGUMENTS})
-  target_include_directories(${name}
-    PUBLIC $<BUILD_INTERFACE:${PROJECT_SOURCE_DIR}>
-    PRIVATE ${VIGIL_XXHASH_INCLUDE})
-  target_compile_features(${name} PUBLIC cxx_std_20)
-  target_link_libraries(${name}
-    PUBLIC ${ARG_PUBLIC}
-    PRIVATE ${ARG_PRIVATE} $<BUILD_INTERFACE:vigil_warnings>)
-  set_property(GLOBAL APPEND PROPERTY VIGIL_TARGETS ${name})
+  target_include_directories(${name} PUBLIC ${PROJECT_SOURCE_DIR} PRIVATE ${VIGIL_XXHASH_INCLUDE})
+  target_link_libraries(${name} PUBLIC ${ARG_PUBLIC} PRIVATE ${ARG_PRIVATE} vigil_warnings)
+  set_property(GLOBAL APPEND PROPERTY VIGIL_LAYERS ${name})
 endfunction()
 
 # vigil_library(NAME SOURCES... [LINK targets...]), vigil_program(the same): of the examples
@@ -153,9 +141,7 @@ add_subdirectory(engine)
 add_subdirectory(replication)
 add_subdirectory(sentinel)
 add_subdirectory(vigil)
-if(VIGIL_INSTALL)
-  include(vigil/install.cmake)
-endif()
+add_subdirectory(vigil/package)
 
 if(VIGIL_BUILD_TESTS OR VIGIL_BUILD_EXAMPLES OR VIGIL_BUILD_BENCHMARKS)
   add_subdirectory(tests/support/process)

@@ -9,4 +9,4 @@ vigil_layer(vigil_engine
 vigil_layer(vigil_engine_rocksdb
   SOURCES rocksdb/*.cc rocksdb/*/*.cc
   PUBLIC vigil_engine
-  PRIVATE absl::cleanup RocksDB::rocksdb-shared)
+  PRIVATE absl::cleanup ${VIGIL_ROCKSDB})

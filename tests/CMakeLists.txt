@@ -38,7 +38,7 @@ target_link_libraries(vigil_test_pch PRIVATE GTest::gmock)
 target_compile_options(vigil_test_pch PRIVATE ${test_optimization})
 
 # `tests/run LABEL` builds LABEL_tests.
-foreach(label IN ITEMS unit crash model simulation tidy install cluster smoke slow)
+foreach(label IN ITEMS unit crash model simulation tidy install cluster demo smoke slow)
   add_custom_target(${label}_tests)
 endforeach()
 

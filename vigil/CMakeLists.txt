@@ -11,8 +11,7 @@ vigil_layer(vigil_front_grpc
   PUBLIC vigil_front vigil_replication_grpc)
 
 # The front door, with all edges behind it.
-vigil_layer(vigil
+vigil_layer(vigil_node
   SOURCES node/*.cc ONLY ${node_files}
-  PUBLIC absl::status absl::statusor absl::time
   PRIVATE vigil_front_grpc vigil_sentinel_grpc vigil_engine_rocksdb)
-target_compile_definitions(vigil PRIVATE VIGIL_VERSION="${PROJECT_VERSION}")
+target_compile_definitions(vigil_node PRIVATE VIGIL_VERSION="${PROJECT_VERSION}")

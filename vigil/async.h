@@ -53,6 +53,7 @@
 #include "vigil/security.h"
 #include "vigil/work.h"
 
+#pragma GCC visibility push(default)
 namespace vigil {
 
 class Cancellable;
@@ -263,5 +264,6 @@ class Async {
 };
 
 }  // namespace vigil
+#pragma GCC visibility pop
 
 #endif  // VIGIL_ASYNC_H_

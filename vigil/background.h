@@ -25,6 +25,7 @@
 #include "vigil/options.h"
 #include "vigil/work.h"
 
+#pragma GCC visibility push(default)
 namespace vigil {
 
 // As Node::Open. `done` owns the node, and may destroy it.
@@ -45,5 +46,6 @@ void ReadDroppedWritesAsync(
     const WorkOptions& options, std::function<void(absl::Status)> done);
 
 }  // namespace vigil
+#pragma GCC visibility pop
 
 #endif  // VIGIL_BACKGROUND_H_

@@ -20,6 +20,7 @@
 #include "vigil/status.h"
 #include "vigil/work.h"
 
+#pragma GCC visibility push(default)
 namespace vigil {
 
 struct BackupInfo {
@@ -70,5 +71,6 @@ absl::StatusOr<BackupInfo> RestoreBackup(const std::string& dir,
                                          const WorkOptions& options = {});
 
 }  // namespace vigil
+#pragma GCC visibility pop
 
 #endif  // VIGIL_BACKUP_H_

@@ -27,6 +27,7 @@
 #include "vigil/command.h"
 #include "vigil/operation.h"
 
+#pragma GCC visibility push(default)
 namespace vigil {
 
 // Conditions and expiry of one Set in a batch: as in SetOptions.
@@ -35,7 +36,7 @@ struct BatchSetOptions {
   absl::Time expires_at = absl::InfiniteFuture();
   bool keep_ttl = false;
   When when = When::kAlways;
-  std::optional<uint64_t> if_version;
+  std::optional<uint64_t> if_version = {};
 };
 
 // Each method adds an operation that does what the method of the same name of
@@ -113,5 +114,6 @@ class Batch {
 };
 
 }  // namespace vigil
+#pragma GCC visibility pop
 
 #endif  // VIGIL_BATCH_H_

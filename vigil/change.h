@@ -21,6 +21,7 @@
 
 #include "absl/time/time.h"
 
+#pragma GCC visibility push(default)
 namespace vigil {
 
 // A place in the log of a group: after the record `index`, which was written in
@@ -88,14 +89,14 @@ struct ChangeBatch {
 struct WatchOptions {
   // Report only keys that begin with this. kFlushed and kSwapped are reported
   // whatever the prefix is.
-  std::string prefix;
+  std::string prefix = {};
 
   // Report only these kinds: ChangeKinds joined by |. Not empty.
   uint32_t kinds = kAllChanges;
 
   // Report only this database; default: all. Range: 0 to
   // Options::databases - 1.
-  std::optional<int> database;
+  std::optional<int> database = {};
 
   // Begin with the first change after this position, for example the last
   // ChangeBatch::position received. {} is the beginning of the log, which
@@ -103,7 +104,7 @@ struct WatchOptions {
   // still behind it, and a position from before the last SwapDatabases.
   // Default: now, so that everything written after Watch has returned is
   // reported.
-  std::optional<LogPosition> after;
+  std::optional<LogPosition> after = {};
 
   // Whether changes carry the value. Without it there is less to copy, which
   // suits a subscriber that only invalidates a cache.
@@ -117,5 +118,6 @@ struct WatchOptions {
 };
 
 }  // namespace vigil
+#pragma GCC visibility pop
 
 #endif  // VIGIL_CHANGE_H_

@@ -19,6 +19,7 @@
 #include "absl/time/time.h"
 #include "vigil/operation.h"
 
+#pragma GCC visibility push(default)
 namespace vigil::internal {
 
 // Operations that own their keys and values.
@@ -127,5 +128,6 @@ struct Command {
 };
 
 }  // namespace vigil::internal
+#pragma GCC visibility pop
 
 #endif  // VIGIL_COMMAND_H_

@@ -33,6 +33,7 @@
 #include "vigil/operation.h"
 #include "vigil/work.h"
 
+#pragma GCC visibility push(default)
 namespace vigil {
 
 // One key of one write. A batch gives one DroppedWrite for each key, all with
@@ -92,5 +93,6 @@ absl::Status ReadDroppedWrites(
     const WorkOptions& options = {});
 
 }  // namespace vigil
+#pragma GCC visibility pop
 
 #endif  // VIGIL_DROPPED_WRITES_H_

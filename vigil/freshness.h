@@ -8,6 +8,7 @@
 #include "absl/time/time.h"
 #include "vigil/operation.h"
 
+#pragma GCC visibility push(default)
 namespace vigil {
 
 // What a read, or several reads together, have seen: the log up to `index`.
@@ -68,5 +69,6 @@ struct Freshness {
 };
 
 }  // namespace vigil
+#pragma GCC visibility pop
 
 #endif  // VIGIL_FRESHNESS_H_

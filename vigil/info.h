@@ -16,6 +16,7 @@
 
 #include "vigil/status.h"
 
+#pragma GCC visibility push(default)
 namespace vigil {
 
 // Returns all sections, or the one of this name, in upper or lower case:
@@ -26,5 +27,6 @@ namespace vigil {
 std::string InfoText(const NodeStatus& status, std::string_view section = {});
 
 }  // namespace vigil
+#pragma GCC visibility pop
 
 #endif  // VIGIL_INFO_H_

@@ -51,6 +51,7 @@
 #include "vigil/work.h"
 #include "vigil/write_commands.h"
 
+#pragma GCC visibility push(default)
 namespace vigil {
 
 // Ends the subscription when destroyed: its callback is never called again. The
@@ -364,5 +365,6 @@ std::optional<MasterHint> MasterOf(const absl::Status& status);
 std::optional<Receipt> ReceiptOf(const absl::Status& status);
 
 }  // namespace vigil
+#pragma GCC visibility pop
 
 #endif  // VIGIL_NODE_H_

@@ -12,6 +12,7 @@
 
 #include "absl/time/time.h"
 
+#pragma GCC visibility push(default)
 namespace vigil {
 
 // How safe a write is when the call returns: `{.ack = Ack::kQuorum}`,
@@ -105,7 +106,7 @@ struct SetOptions {
   // a lost update would do harm, take the version from a Get with
   // Freshness::Linearizable(), or from the receipt of a kQuorum write: such a
   // version is not used again. The same holds for Batch::Check.
-  std::optional<uint64_t> if_version;
+  std::optional<uint64_t> if_version = {};
   bool return_previous = false;  // works even if the condition does not hold
   Ack ack = Ack::kMemory;
   absl::Duration timeout = absl::Seconds(5);
@@ -204,11 +205,11 @@ struct RenameOptions {
 };
 
 struct ScanOptions {
-  uint64_t cursor = 0;  // 0: from the beginning
-  std::string prefix;   // keys must begin with it
+  uint64_t cursor = 0;      // 0: from the beginning
+  std::string prefix = {};  // keys must begin with it
   // If not empty, keys must match it: a pattern as in Redis, with * ? [a-z] \.
-  std::string pattern;
-  std::optional<ValueType> type;  // only keys whose value is of this type
+  std::string pattern = {};
+  std::optional<ValueType> type = {};  // only keys whose value is of this type
   // About how many keys to examine per call. Keys that do not match and keys of
   // other databases count, too. (Keys are stored in groups of some hundred.)
   size_t count = 10;
@@ -358,5 +359,6 @@ inline Receipt Outcome::As() && {
 
 }  // namespace internal
 }  // namespace vigil
+#pragma GCC visibility pop
 
 #endif  // VIGIL_OPERATION_H_

@@ -18,6 +18,7 @@
 #include "vigil/security.h"
 #include "vigil/status.h"
 
+#pragma GCC visibility push(default)
 namespace vigil {
 
 // One voting member of the group.
@@ -92,7 +93,7 @@ struct SentinelOptions {
   // makes suspicion quicker. If the group has fewer members than this, all of
   // them must agree. Range: 1 to the number of members; with `join`, to 7.
   // Default: a majority of the present members.
-  std::optional<int> quorum;
+  std::optional<int> quorum = {};
 
   // How long a node may be silent before this sentinel considers it down. A
   // shorter time fails over sooner, but also suspects a busy machine sooner.
@@ -123,15 +124,15 @@ enum class LogSeverity { kDebug, kNotice, kWarning };
 struct Options {
   // The group's name. Nodes of different groups refuse each other. Not empty,
   // up to 64 of A-Z a-z 0-9 . - _
-  std::string group;
+  std::string group = {};
 
   // This node's name: one of those in `members`. Same alphabet.
-  std::string node_id;
+  std::string node_id = {};
 
   // "host:port" to listen on, for example "127.0.0.1:7001", or "unix:/path".
   // Empty: this node's address in `members`. A socket file that a killed
   // process left there is replaced.
-  std::string listen;
+  std::string listen = {};
 
   // The voting members of the group, this node included: 1 to 7, the same list
   // on all nodes. Use an odd number; an even one tolerates no more failures
@@ -139,7 +140,7 @@ struct Options {
   // master until all of them are running. After that the members recorded in
   // the log count, which Node::AddMember and the like change; a member's own
   // address must stay. With `join`: this node alone.
-  std::vector<MemberAddress> members;
+  std::vector<MemberAddress> members = {};
 
   // Addresses of nodes in an existing group that this node is to join. It
   // follows the master and serves reads as a newcomer, until Node::AddMember or
@@ -152,7 +153,7 @@ struct Options {
   // `members` are running (one that is alone there: at once), even if they
   // belonged to a group that has grown since, unless its master finds them
   // first. So after the first change of members, open every node with `join`.
-  std::vector<std::string> join;
+  std::vector<std::string> join = {};
 
   // Address of another replica from which this node gets the log, instead of
   // from the master. Used only while this node is a read replica
@@ -160,7 +161,7 @@ struct Options {
   // each, but have each write one step later. While the other replica is down,
   // or does not get the log itself, this node follows the master. Spelt as in
   // that replica's `members`. Empty: the master.
-  std::string replicate_from;
+  std::string replicate_from = {};
 
   // The directory for this node's data, identity and promises. Each node needs
   // its own; it is created if its parent exists. Empty: memory only. A
@@ -172,13 +173,13 @@ struct Options {
   //
   // Never put back an older copy of a node's directory: the node would pretend
   // to have the writes that it has acknowledged since. Give it an empty one.
-  std::string data_dir;
+  std::string data_dir = {};
 
   // Certificates and a shared secret. Without them, anyone who reaches the port
   // can act as a member.
-  SecurityOptions security;
+  SecurityOptions security = {};
 
-  SentinelOptions sentinel;
+  SentinelOptions sentinel = {};
 
   // Among nodes with equal data, a failover prefers the one with the lowest
   // priority. Range: 1 to 1000.
@@ -189,7 +190,7 @@ struct Options {
   // instead of letting them time out. It may notice up to an eighth sooner.
   // Range: 20 ms to less than sentinel.down_after. Default: half of
   // sentinel.down_after.
-  std::optional<absl::Duration> isolation_timeout;
+  std::optional<absl::Duration> isolation_timeout = {};
 
   // Whether such a master refuses all other writes, too. A cut then loses only
   // the writes of one isolation_timeout, but there are no writes while a
@@ -262,7 +263,7 @@ struct Options {
   // replicas alone looks unused. The policy of the present master applies: set
   // the same one on all nodes. Default: kS3Fifo if there is a max_memory;
   // without one there is nothing to evict.
-  std::optional<Eviction> eviction;
+  std::optional<Eviction> eviction = {};
 
   // Whether this node keeps its old data in memory during a full sync, and
   // serves them until the new data are complete. It then needs memory for both.
@@ -335,17 +336,17 @@ struct Options {
 
   // Receives the lines of the node's log, from any of its threads. It must be
   // thread-safe, and must not call the node. Empty: no log.
-  std::function<void(LogSeverity, std::string_view)> logger;
+  std::function<void(LogSeverity, std::string_view)> logger = {};
 
   // Receives the progress of long operations (load, full sync, backup), about
   // ten times a second and at their end. Runs on the threads that do the work,
   // perhaps on several at once: it must be thread-safe, must not call the node,
   // and must return soon.
-  std::function<void(const WorkStatus&)> on_progress;
+  std::function<void(const WorkStatus&)> on_progress = {};
 
   // Sentinel events as they happen, in order, on the node's callback thread.
   // May call the node; must not destroy it.
-  std::function<void(const Event&)> on_event;
+  std::function<void(const Event&)> on_event = {};
 
   // Called with the writes of this node that its group does not have. They are
   // found when the node follows a new master (dropped_writes.h). Runs on the
@@ -353,7 +354,7 @@ struct Options {
   // disk has failed, it is repeated after the next start, if there is a
   // data_dir. May call the node; must not destroy it. Empty: such writes are
   // only in the file, if there is a data_dir.
-  std::function<void(const DroppedWrites&)> on_dropped_writes;
+  std::function<void(const DroppedWrites&)> on_dropped_writes = {};
 
   // `eviction`, or its default.
   Eviction eviction_policy() const;
@@ -363,5 +364,6 @@ struct Options {
 };
 
 }  // namespace vigil
+#pragma GCC visibility pop
 
 #endif  // VIGIL_OPTIONS_H_

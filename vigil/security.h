@@ -21,6 +21,7 @@
 #include "absl/status/status.h"
 #include "absl/time/time.h"
 
+#pragma GCC visibility push(default)
 namespace vigil {
 
 // TLS on every connection between nodes, in both directions. Certificates and
@@ -33,13 +34,13 @@ struct TlsOptions {
   // authority: the certificates of one or more authorities. Anyone with a
   // certificate of such an authority is a member. So use an authority of the
   // group's own; if you share one with others, set a secret, too.
-  std::string certificate_file;
-  std::string key_file;
-  std::string authority_file;
+  std::string certificate_file = {};
+  std::string key_file = {};
+  std::string authority_file = {};
 
-  std::string certificate_pem;
-  std::string key_pem;
-  std::string authority_pem;
+  std::string certificate_pem = {};
+  std::string key_pem = {};
+  std::string authority_pem = {};
 
   // How often the node checks whether the files have changed. If the new ones
   // fit together, new connections use them; if not, the error is logged and the
@@ -62,7 +63,7 @@ struct TlsOptions {
 
 struct SecurityOptions {
   // Empty: connections are not encrypted. The same on all nodes.
-  std::optional<TlsOptions> tls;
+  std::optional<TlsOptions> tls = {};
 
   // The secret that all members share. It is never sent: before anything else,
   // both ends prove by a keyed hash that they know it. Use at least 32 random
@@ -75,7 +76,7 @@ struct SecurityOptions {
   // nodes one after the other, in three rounds: {old, new}, then {new, old},
   // then {new}. Empty: no proof is required. Range: up to 2 secrets, of 16 to
   // 1024 bytes each.
-  std::vector<std::string> secrets;
+  std::vector<std::string> secrets = {};
 
   // kInvalidArgument names the first option that is out of range. Does not read
   // the files.
@@ -83,5 +84,6 @@ struct SecurityOptions {
 };
 
 }  // namespace vigil
+#pragma GCC visibility pop
 
 #endif  // VIGIL_SECURITY_H_

@@ -12,6 +12,7 @@
 #include "absl/status/status.h"
 #include "absl/time/time.h"
 
+#pragma GCC visibility push(default)
 namespace vigil {
 
 enum class NodeRole {
@@ -333,5 +334,6 @@ struct NodeStatus {
 };
 
 }  // namespace vigil
+#pragma GCC visibility pop
 
 #endif  // VIGIL_STATUS_H_

@@ -17,6 +17,7 @@
 
 #include "absl/time/time.h"
 
+#pragma GCC visibility push(default)
 namespace vigil {
 
 struct ValueView {
@@ -74,5 +75,6 @@ class Values {
 };
 
 }  // namespace vigil
+#pragma GCC visibility pop
 
 #endif  // VIGIL_VALUES_H_

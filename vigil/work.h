@@ -16,6 +16,7 @@
 
 #include "absl/time/time.h"
 
+#pragma GCC visibility push(default)
 namespace vigil {
 
 struct WorkOptions {
@@ -24,9 +25,10 @@ struct WorkOptions {
   // wait for ever.
   absl::Duration timeout = absl::Hours(1);
 
-  std::stop_token cancel;
+  std::stop_token cancel = {};
 };
 
 }  // namespace vigil
+#pragma GCC visibility pop
 
 #endif  // VIGIL_WORK_H_

@@ -17,6 +17,7 @@
 #include "vigil/command.h"
 #include "vigil/operation.h"
 
+#pragma GCC visibility push(default)
 namespace vigil {
 
 class WriteCommands {
@@ -245,5 +246,6 @@ class WriteCommands {
 };
 
 }  // namespace vigil
+#pragma GCC visibility pop
 
 #endif  // VIGIL_WRITE_COMMANDS_H_

@@ -19,7 +19,7 @@ find_package(benchmark CONFIG REQUIRED)
 
 # Vigil and its peers. Where one is missing, its *_absent.cc says so at run time.
 vigil_library(vigil_benchmark SOURCES ours.cc peers/rocksdb_map.cc
-  LINK vigil_benchmark_harness vigil_node_process benchmark::benchmark RocksDB::rocksdb-shared
+  LINK vigil_benchmark_harness vigil_node_process benchmark::benchmark ${VIGIL_ROCKSDB}
     absl::flat_hash_map absl::hash)
 find_package(TBB CONFIG QUIET)
 if(TBB_FOUND)

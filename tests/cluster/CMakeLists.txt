@@ -41,3 +41,6 @@ target_compile_definitions(process_test PRIVATE
   VIGIL_CHAOS_BINARY="$<TARGET_FILE:chaos>"
   VIGIL_DEMO_BINARY="$<TARGET_FILE:three_node_demo>"
   VIGIL_LONE_WRITER="$<TARGET_FILE:lone_writer>")
+
+# For a tree in which nothing else is built. It fails if a write is lost.
+vigil_run(demo demo three_node_demo --plain --rounds=2 --round-time=1s)

@@ -1,16 +1,24 @@
 # What a new user does first: installs the library, copies code from the documents, and runs
 # the examples.
-function(install_test name)
+
+# install_test(NAME LABEL SCRIPT arguments...)
+function(install_test name label script)
   add_test(NAME install.${name}
-    COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/${name}_test.py ${ARGN})
-  set_tests_properties(install.${name} PROPERTIES LABELS install TIMEOUT 300)
+    COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/${script} ${ARGN})
+  set_tests_properties(install.${name} PROPERTIES LABELS ${label} TIMEOUT 900)
 endfunction()
 
 if(VIGIL_INSTALL)
-  install_test(consumer ${CMAKE_COMMAND} ${CMAKE_CXX_COMPILER} ${PROJECT_BINARY_DIR})
+  install_test(package install package_test.py ${PROJECT_BINARY_DIR} Installed Sources)
   add_dependencies(install_tests vigil)
+  # Libraries from elsewhere are in no package that it could depend on.
+  if(RocksDB_DIR MATCHES "^/usr/lib/")
+    install_test(deb install package_test.py ${PROJECT_BINARY_DIR} Debian)
+  endif()
+  install_test(fetched slow package_test.py ${PROJECT_BINARY_DIR} Fetched)
+  set_tests_properties(install.fetched PROPERTIES RUN_SERIAL TRUE)
 endif()
 if(VIGIL_BUILD_EXAMPLES)
-  install_test(examples $<TARGET_FILE_DIR:hello>)
+  install_test(examples install examples_test.py $<TARGET_FILE_DIR:hello>)
   add_dependencies(install_tests hello cache counter change_stream)
 endif()

@@ -35,7 +35,7 @@ function(tidy_alone target)
   endforeach()
   add_library(${target} OBJECT EXCLUDE_FROM_ALL ${sources})
   set_target_properties(${target} PROPERTIES UNITY_BUILD OFF)
-  get_property(layers GLOBAL PROPERTY VIGIL_TARGETS)
+  get_property(layers GLOBAL PROPERTY VIGIL_LAYERS)
   target_link_libraries(${target} PRIVATE ${layers} vigil_warnings GTest::gmock)
   # Nothing runs it: quick to compile is all that counts.
   target_compile_options(${target} PRIVATE -O0 -g0)

@@ -74,6 +74,7 @@ NOT_IN_THE_LIBRARY = [
 SLEEP = r"\b(sleep_for|sleep_until|SleepFor|usleep|nanosleep)\b|(?<![\w.>:])sleep\s*\("
 UNFINISHED = r"\b(TODO|FIXME|XXX|HACK)\b"
 DISABLED = r"\bDISABLED_|\bGTEST_SKIP\b"
+EXPORT = "#pragma GCC visibility push(default)"
 PUBLIC_INCLUDE = re.compile(
     r'<[a-z_0-9]+>|"absl/(status|time)/[a-z_]+\.h"|"vigil/[a-z_]+\.h"')
 
@@ -239,6 +240,13 @@ def public_header(tree, source):
     for number, include in source.includes:
         if not PUBLIC_INCLUDE.fullmatch(include) or include.endswith('.pb.h"'):
             yield number, f"an application shall not see {include}"
+    for number, _ in source.find("^namespace vigil"):
+        if source.code.splitlines()[number - 2] != EXPORT:
+            yield number, f"libvigil.so exports only what follows {EXPORT}"
+    for options in re.finditer(r"^struct \w*Options \{.*?^\};", source.code, re.M | re.S):
+        above = source.code.count("\n", 0, options.start())
+        for number, _ in source.find(r"^  \w[^=]* \w+(?<! const);", options[0]):
+            yield above + number, "give it a default, or -Wextra warns of {.another = 1}"
 
 
 def unfinished(_tree, source):

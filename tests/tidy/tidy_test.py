@@ -57,6 +57,8 @@ SEEDED = {
     ],
     "public-header": [
         ("vigil/private.h", "", 1),
+        ("vigil/node.h", "\nstruct GetOptions {\n  std::string prefix;\n};\n", 3),
+        ("vigil/node.h", "\nnamespace vigil {}\n", 2),
         ("vigil/node.h", '#include "engine/engine.h"\n', 1),
         ("vigil/options.h", "#include <grpcpp/grpcpp.h>\n", 1),
         ("vigil/options.h", '#include "absl/container/flat_hash_map.h"\n', 1),

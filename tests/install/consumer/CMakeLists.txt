@@ -1,11 +1,17 @@
-# An application outside the source tree. consumer_test.py extracts its sources from the
-# documents, into the build directory.
+# An application outside the source tree. documents.py extracts its sources from the documents,
+# into the build directory.
 cmake_minimum_required(VERSION 3.25)
 project(consumer LANGUAGES CXX)
 set(CMAKE_CXX_STANDARD 20)
-find_package(vigil CONFIG REQUIRED)
-# GCC warns of every option that {.ack = ...} leaves out; README.md says so.
-add_compile_options(-Wall -Wextra -Werror -Wno-missing-field-initializers)
+
+if(FETCH_FROM)
+  include(FetchContent)
+  FetchContent_Declare(vigil SOURCE_DIR ${FETCH_FROM})
+  FetchContent_MakeAvailable(vigil)
+else()
+  find_package(vigil CONFIG REQUIRED)
+endif()
+add_compile_options(-Wall -Wextra -Werror)
 
 add_executable(shop ${PROJECT_BINARY_DIR}/shop.cc)
 target_link_libraries(shop PRIVATE vigil::vigil)

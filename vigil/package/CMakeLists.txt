@@ -1,0 +1,87 @@
+# vigil::vigil, the one library that an application links, and its packages for CMake,
+# pkg-config and Debian.
+
+# What the headers of the API include, and what else the layers use.
+set(absl_public status statusor time)
+set(absl_private btree cleanup cord flat_hash_map flat_hash_set hash str_format strings)
+list(TRANSFORM absl_public PREPEND absl:: OUTPUT_VARIABLE public)
+list(TRANSFORM absl_private PREPEND absl:: OUTPUT_VARIABLE private)
+
+add_library(vigil)
+add_library(vigil::vigil ALIAS vigil)
+get_property(layers GLOBAL PROPERTY VIGIL_LAYERS)
+foreach(layer IN LISTS layers)
+  target_sources(vigil PRIVATE $<TARGET_OBJECTS:${layer}>)
+endforeach()
+target_compile_features(vigil PUBLIC cxx_std_20)
+target_link_libraries(vigil
+  PUBLIC ${public}
+  PRIVATE ${private} gRPC::grpc++ protobuf::libprotobuf ${VIGIL_ROCKSDB} OpenSSL::Crypto
+    Threads::Threads)
+# Within another project as SYSTEM, which is searched last: it may have an engine/ of its own.
+if(NOT PROJECT_IS_TOP_LEVEL)
+  set(system SYSTEM)
+endif()
+target_include_directories(vigil ${system} INTERFACE $<BUILD_INTERFACE:${PROJECT_SOURCE_DIR}>)
+if(BUILD_SHARED_LIBS)
+  set(exports ${CMAKE_CURRENT_SOURCE_DIR}/exports.map)
+  target_link_options(vigil PRIVATE LINKER:--version-script=${exports})
+  # Before 1.0 a new minor version may change the interface.
+  set_target_properties(vigil PROPERTIES
+    VERSION ${PROJECT_VERSION}
+    SOVERSION ${PROJECT_VERSION_MAJOR}.${PROJECT_VERSION_MINOR}
+    INSTALL_RPATH_USE_LINK_PATH ON
+    LINK_DEPENDS ${exports})
+endif()
+
+if(NOT VIGIL_INSTALL)
+  return()
+endif()
+
+include(GNUInstallDirs)
+file(GLOB headers CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/vigil/*.h)
+install(FILES ${headers} DESTINATION ${CMAKE_INSTALL_INCLUDEDIR}/vigil)
+install(TARGETS vigil EXPORT vigilTargets INCLUDES DESTINATION ${CMAKE_INSTALL_INCLUDEDIR})
+
+# find_package(vigil CONFIG)
+include(CMakePackageConfigHelpers)
+set(package_dir ${CMAKE_INSTALL_LIBDIR}/cmake/vigil)
+install(EXPORT vigilTargets NAMESPACE vigil:: DESTINATION ${package_dir})
+configure_package_config_file(vigilConfig.cmake.in vigilConfig.cmake
+  INSTALL_DESTINATION ${package_dir})
+write_basic_package_version_file(vigilConfigVersion.cmake COMPATIBILITY SameMinorVersion)
+install(FILES ${CMAKE_CURRENT_BINARY_DIR}/vigilConfig.cmake
+  ${CMAKE_CURRENT_BINARY_DIR}/vigilConfigVersion.cmake DESTINATION ${package_dir})
+
+# pkg-config vigil. The file finds the headers from its own place, so the prefix can move.
+set(requires ${absl_public})
+if(NOT BUILD_SHARED_LIBS)
+  list(APPEND requires ${absl_private})
+  set(static_requires " grpc++ protobuf rocksdb libcrypto")
+endif()
+list(TRANSFORM requires PREPEND absl_)
+list(JOIN requires " " requires)
+cmake_path(RELATIVE_PATH CMAKE_INSTALL_FULL_INCLUDEDIR
+  BASE_DIRECTORY ${CMAKE_INSTALL_FULL_LIBDIR} OUTPUT_VARIABLE lib_to_include)
+configure_file(vigil.pc.in vigil.pc @ONLY)
+install(FILES ${CMAKE_CURRENT_BINARY_DIR}/vigil.pc DESTINATION ${CMAKE_INSTALL_LIBDIR}/pkgconfig)
+
+# cpack: libvigil-dev_*.deb
+if(PROJECT_IS_TOP_LEVEL)
+  install(FILES ${PROJECT_SOURCE_DIR}/LICENSE
+    DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/libvigil-dev RENAME copyright)
+  set(CPACK_GENERATOR DEB)
+  set(CPACK_PACKAGE_NAME libvigil-dev)
+  set(CPACK_PACKAGE_CONTACT "The Vigil authors")
+  set(CPACK_DEBIAN_FILE_NAME DEB-DEFAULT)
+  set(CPACK_DEBIAN_PACKAGE_SECTION libdevel)
+  set(CPACK_DEBIAN_PACKAGE_DEPENDS libabsl-dev)
+  if(BUILD_SHARED_LIBS)
+    set(CPACK_DEBIAN_PACKAGE_SHLIBDEPS ON)
+  else()
+    # gRPC's CMake package fails without its plug-in for protoc.
+    string(APPEND CPACK_DEBIAN_PACKAGE_DEPENDS
+      ", libgrpc++-dev, protobuf-compiler-grpc, libprotobuf-dev, librocksdb-dev, libssl-dev")
+  endif()
+  include(CPack)
+endif()
