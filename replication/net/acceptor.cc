@@ -87,7 +87,7 @@ bool Acceptor::Accept(int socket) {
     return true;
   }
   connections_.push_back({descriptor, InodeOf(descriptor), std::move(host)});
-  take_(descriptor);
+  take_(socket, descriptor);
   return true;
 }
 

@@ -35,8 +35,8 @@ class Acceptor {
   static constexpr size_t kConnectionsMax = 256;
 
   // Gets the descriptor of a connection, which does not block, and must close it
-  // some time.
-  using Take = std::function<void(int descriptor)>;
+  // some time. `listener` is the socket that accepted it.
+  using Take = std::function<void(int listener, int descriptor)>;
 
   Acceptor(std::unique_ptr<ListeningSockets> sockets, Take take, Logger logger);
   ~Acceptor();

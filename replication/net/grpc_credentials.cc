@@ -3,11 +3,14 @@
 #include <grpc/grpc.h>
 #include <grpc/grpc_security.h>
 #include <grpcpp/security/tls_credentials_options.h>
+#include <grpcpp/version_info.h>
 
 #include <functional>
 #include <optional>
 #include <string_view>
+#include <type_traits>
 #include <utility>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "engine/base/mutex.h"
@@ -61,19 +64,39 @@ class DialledVerifier final : public tls::ExternalCertificateVerifier {
   const std::optional<std::string> host_;
 };
 
-std::shared_ptr<grpc::ChannelCredentials> ChannelCredentialsOf(
-    const Security& security, const std::string& address) {
-  if (!security.tls) return grpc::InsecureChannelCredentials();
+// gRPC has renamed all of this, and deprecated the old names.
+void SetMaterial(const Security& security,
+                 tls::TlsChannelCredentialsOptions& options) {
   const TlsMaterial& material = security.material;
+#if GRPC_CPP_VERSION_MAJOR > 1 || GRPC_CPP_VERSION_MINOR >= 83
+  // The material has passed CheckMaterial(). Without it a handshake would fail.
+  const auto provider = std::make_shared<tls::InMemoryCertificateProvider>();
+  provider->UpdateRoot(material.authority).IgnoreError();
+  options.set_root_certificate_provider(provider);
+  if (!security.client_certificates) return;
+  const std::vector<tls::IdentityKeyOrSignerCertPair> identity = {
+      {material.key, material.certificate}};
+  provider->UpdateIdentityKeyCertPair(identity).IgnoreError();
+  options.set_identity_certificate_provider(provider);
+#else
   std::vector<tls::IdentityKeyCertPair> identity;
   if (security.client_certificates)
     identity.push_back({material.key, material.certificate});
-  tls::TlsChannelCredentialsOptions options;
   options.set_certificate_provider(
       std::make_shared<tls::StaticDataCertificateProvider>(material.authority,
                                                            identity));
   options.watch_root_certs();
   if (!identity.empty()) options.watch_identity_key_cert_pairs();
+#endif
+}
+
+// Not the stable SslCredentials(): it cannot do without the check of the host.
+std::shared_ptr<grpc::ChannelCredentials> ChannelCredentialsOf(
+    const Security& security, const std::string& address) {
+  if (!security.tls) return grpc::InsecureChannelCredentials();
+  const TlsMaterial& material = security.material;
+  tls::TlsChannelCredentialsOptions options;
+  SetMaterial(security, options);
   // DialledVerifier checks instead: gRPC's own check says "verify failed",
   // whatever the reason.
   options.set_verify_server_certs(false);
@@ -85,12 +108,20 @@ std::shared_ptr<grpc::ChannelCredentials> ChannelCredentialsOf(
   return tls::TlsCredentials(options);
 }
 
-// gRPC's C++ classes reload only files, once a second at most. Its C core asks
-// for the material at each handshake; this class does the same.
-class ReloadedServerCredentials final : public grpc::ServerCredentials {
+// Makes C++ credentials of those of gRPC's C API, and owns them. gRPC has a
+// constructor for that ...
+template <typename Base, bool = std::is_abstract_v<Base>>
+class FromCApi : public Base {
  public:
-  explicit ReloadedServerCredentials(const Credentials& credentials)
-      : credentials_(credentials) {}
+  explicit FromCApi(grpc_server_credentials* made) : Base(made) {}
+};
+
+// ... but in 1.51 the class is an interface.
+template <typename Base>
+class FromCApi<Base, true> : public Base {
+ public:
+  explicit FromCApi(grpc_server_credentials* made) : made_(made) {}
+  ~FromCApi() override { grpc_server_credentials_release(made_); }
 
   void SetAuthMetadataProcessor(
       const std::shared_ptr<grpc::AuthMetadataProcessor>&) override {}
@@ -98,18 +129,28 @@ class ReloadedServerCredentials final : public grpc::ServerCredentials {
  private:
   int AddPortToServer(const std::string& address,
                       grpc_server* server) override {
-    const bool ask = credentials_.now()->security.client_certificates;
-    grpc_server_credentials* made =
-        grpc_ssl_server_credentials_create_with_options(
-            grpc_ssl_server_credentials_create_options_using_config_fetcher(
-                ask ? GRPC_SSL_REQUEST_CLIENT_CERTIFICATE_BUT_DONT_VERIFY
-                    : GRPC_SSL_DONT_REQUEST_CLIENT_CERTIFICATE,
-                &ReloadedServerCredentials::Fetch, this));
-    const int port = grpc_server_add_http2_port(server, address.c_str(), made);
-    grpc_server_credentials_release(made);
-    return port;
+    return grpc_server_add_http2_port(server, address.c_str(), made_);
   }
 
+  grpc_server_credentials* const made_;
+};
+
+// The C++ API of gRPC 1.51 reloads only files, once a second at most, with a
+// thread of its own. The C API asks for the material at each handshake.
+class ReloadedServerCredentials {
+ public:
+  explicit ReloadedServerCredentials(const Credentials& credentials)
+      : credentials_(credentials),
+        made_(grpc_ssl_server_credentials_create_with_options(
+            grpc_ssl_server_credentials_create_options_using_config_fetcher(
+                credentials.now()->security.client_certificates
+                    ? GRPC_SSL_REQUEST_CLIENT_CERTIFICATE_BUT_DONT_VERIFY
+                    : GRPC_SSL_DONT_REQUEST_CLIENT_CERTIFICATE,
+                &ReloadedServerCredentials::Fetch, this))) {}
+
+  grpc::ServerCredentials* get() { return &made_; }
+
+ private:
   static grpc_ssl_certificate_config_reload_status Fetch(
       void* self, grpc_ssl_server_certificate_config** config) {
     return static_cast<ReloadedServerCredentials*>(self)->Fetch(config);
@@ -133,6 +174,7 @@ class ReloadedServerCredentials final : public grpc::ServerCredentials {
   const Credentials& credentials_;
   Mutex mu_;
   uint64_t fetched_ ABSL_GUARDED_BY(mu_) = 0;
+  FromCApi<grpc::ServerCredentials> made_;
 };
 
 // Longer than a lossy network takes for a packet, and far shorter than TCP's
@@ -180,7 +222,8 @@ std::shared_ptr<grpc::ServerCredentials> MakeServerCredentials(
     const Credentials& credentials) {
   if (!credentials.now()->security.tls)
     return grpc::InsecureServerCredentials();
-  return std::make_shared<ReloadedServerCredentials>(credentials);
+  const auto owner = std::make_shared<ReloadedServerCredentials>(credentials);
+  return {owner, owner->get()};
 }
 
 // gRPC tells only in words what happened in a TLS handshake. If the words

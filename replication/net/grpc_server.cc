@@ -13,12 +13,38 @@
 namespace vigil::replication {
 namespace {
 
-using Intake = grpc::experimental::ExternalConnectionAcceptor;
-
 // What unread requests may take: for small ones and the connections, and so
 // many of the largest size.
 constexpr size_t kBufferBytes = 128 << 20;
 constexpr size_t kMessagesAtOnce = 16;
+
+// How the server gets the connections that the Acceptor has accepted. gRPC has
+// no stable call for that with TLS. Newer versions still have the older call, but
+// there it leaks the descriptor of a connection that the peer has reset.
+Acceptor::Take AddIntake(grpc::ServerBuilder& builder,
+                         std::shared_ptr<grpc::ServerCredentials> credentials) {
+#if __has_include(<grpcpp/passive_listener.h>)
+  std::unique_ptr<grpc::experimental::PassiveListener> added;
+  builder.experimental().AddPassiveListener(std::move(credentials), added);
+  return [intake = std::shared_ptr(std::move(added))](int, int descriptor) {
+    // It fails only after the server's shutdown, which the Acceptor precedes.
+    intake->AcceptConnectedFd(descriptor).IgnoreError();
+  };
+#else
+  using Intake = grpc::experimental::ExternalConnectionAcceptor;
+  const std::shared_ptr<Intake> intake =
+      builder.experimental().AddExternalConnectionAcceptor(
+          grpc::ServerBuilder::experimental_type::ExternalConnectionType::
+              FROM_FD,
+          std::move(credentials));
+  return [intake](int listener, int descriptor) {
+    Intake::NewConnectionParameters connection;
+    connection.listener_fd = listener;
+    connection.fd = descriptor;
+    intake->HandleNewConnection(&connection);
+  };
+#endif
+}
 
 }  // namespace
 
@@ -44,21 +70,11 @@ absl::Status GrpcServer::Listen(const std::string& address,
   builder.AddChannelArgument(GRPC_ARG_ENABLE_PER_MESSAGE_DECOMPRESSION, 0);
   builder.SetMaxSendMessageSize(static_cast<int>(message_bytes_max));
   credentials_ = MakeServerCredentials(credentials);
-  const std::shared_ptr<Intake> intake =
-      builder.experimental().AddExternalConnectionAcceptor(
-          grpc::ServerBuilder::experimental_type::ExternalConnectionType::
-              FROM_FD,
-          credentials_);
+  Acceptor::Take take = AddIntake(builder, credentials_);
   if (!loop_->StartServer(services))
     return CannotListen(address, "gRPC does not start");
-  acceptor_ = std::make_unique<Acceptor>(
-      *std::move(sockets),
-      [intake](int descriptor) {
-        Intake::NewConnectionParameters connection;
-        connection.fd = descriptor;
-        intake->HandleNewConnection(&connection);
-      },
-      std::move(logger));
+  acceptor_ = std::make_unique<Acceptor>(*std::move(sockets), std::move(take),
+                                         std::move(logger));
   listens_ = true;
   return absl::OkStatus();
 }

@@ -20,6 +20,7 @@
 #include "proto/replication.grpc.pb.h"
 #include "replication/net/grpc_credentials.h"
 #include "replication/net/grpc_loop.h"
+#include "replication/net/grpc_server.h"
 #include "replication/rpc/grpc_replication.h"
 #include "tests/support/fakes/test_authority.h"
 #include "tests/support/temp_dir.h"
@@ -73,11 +74,10 @@ class Member {
         credentials_(std::move(security)),
         authenticator_(
             MakeAuthenticator(credentials_, address_, clock_, log_.logger())),
-        links_(MakeLinkService(acceptor_, *authenticator_)),
-        made_(MakeServerCredentials(credentials_)) {
-    loop_.builder().SetMaxReceiveMessageSize(1 << 20);
-    loop_.builder().AddListeningPort(address_, made_);
-    EXPECT_TRUE(loop_.StartServer({authenticator_.get(), links_.get()}));
+        links_(MakeLinkService(acceptor_, *authenticator_)) {
+    EXPECT_EQ(server_.Listen(address_, {authenticator_.get(), links_.get()},
+                             credentials_, 1 << 20, log_.logger()),
+              absl::OkStatus());
   }
 
   Credentials& credentials() { return credentials_; }
@@ -92,8 +92,7 @@ class Member {
   CountingAcceptor acceptor_;
   const std::unique_ptr<Authenticator> authenticator_;
   const std::unique_ptr<GrpcService> links_;
-  const std::shared_ptr<grpc::ServerCredentials> made_;
-  GrpcLoop loop_;
+  GrpcServer server_;
 };
 
 // The events of one link.
