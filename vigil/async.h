@@ -53,10 +53,14 @@
 #include "vigil/security.h"
 #include "vigil/work.h"
 
+namespace vigil {
+class AsyncImpl;
+class Cancellable;
+class CommandExecutor;
+}  // namespace vigil
+
 #pragma GCC visibility push(default)
 namespace vigil {
-
-class Cancellable;
 
 // A handle to an asynchronous call. Copies refer to the same call; destroying a
 // handle does not end the call.

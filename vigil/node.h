@@ -51,6 +51,10 @@
 #include "vigil/work.h"
 #include "vigil/write_commands.h"
 
+namespace vigil {
+class NodeImpl;
+}
+
 #pragma GCC visibility push(default)
 namespace vigil {
 

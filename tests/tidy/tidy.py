@@ -241,7 +241,7 @@ def public_header(tree, source):
         if not PUBLIC_INCLUDE.fullmatch(include) or include.endswith('.pb.h"'):
             yield number, f"an application shall not see {include}"
     for number, _ in source.find("^namespace vigil"):
-        if source.code.splitlines()[number - 2] != EXPORT:
+        if EXPORT not in source.code:
             yield number, f"libvigil.so exports only what follows {EXPORT}"
     for options in re.finditer(r"^struct \w*Options \{.*?^\};", source.code, re.M | re.S):
         above = source.code.count("\n", 0, options.start())

@@ -25,7 +25,8 @@ endif()
 target_include_directories(vigil ${system} INTERFACE $<BUILD_INTERFACE:${PROJECT_SOURCE_DIR}>)
 if(BUILD_SHARED_LIBS)
   set(exports ${CMAKE_CURRENT_SOURCE_DIR}/exports.map)
-  target_link_options(vigil PRIVATE LINKER:--version-script=${exports})
+  target_link_options(vigil PRIVATE LINKER:--version-script=${exports}
+    $<$<NOT:$<BOOL:${VIGIL_SANITIZE}>>:LINKER:--no-undefined>)
   # Before 1.0 a new minor version may change the interface.
   set_target_properties(vigil PROPERTIES
     VERSION ${PROJECT_VERSION}
