@@ -726,7 +726,7 @@ TEST(Replicator, StopsInTheMiddleOfEverything) {
       }
     });
     std::thread trouble([&] {
-      for (int i = 0; !stop; ++i) group.network().Cut("a:1", "b:1");
+      while (!stop) group.network().Cut("a:1", "b:1");
     });
     ASSERT_TRUE(
         group.Eventually([&] { return group[0].engine->last_index() > 500; }));
