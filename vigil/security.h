@@ -10,7 +10,8 @@
 //
 // If one node refuses another, both report which side refused and why: in the
 // log, in the event -unwelcome, in NodeStatus::refusal and PeerStatus::refusal.
-// (Only the caller does so if the other's certificate is for another host.)
+// Only the caller can say why it refuses a certificate: a node whose own is
+// refused in the handshake sees a closed connection.
 #ifndef VIGIL_SECURITY_H_
 #define VIGIL_SECURITY_H_
 
@@ -48,8 +49,8 @@ struct TlsOptions {
   absl::Duration reload_period = absl::Seconds(10);
 
   // Mutual TLS: a node that opens a connection must show a valid certificate,
-  // too. If this is off, only the node that is called proves its identity, so
-  // set a secret. The same on all nodes.
+  // too. If this is off, only the node that is called proves its identity, and
+  // a secret is required. The same on all nodes.
   bool client_certificates = true;
 
   // Whether the certificate of a called node must name the host of its address

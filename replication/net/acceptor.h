@@ -1,5 +1,6 @@
-// Acceptor: a thread that accepts a node's connections, up to a bound, and hands
-// them on.
+// Acceptor: a thread that accepts a node's connections, hands them on, and keeps
+// them within the bounds of a ConnectionTable. It sleeps while all have
+// authenticated.
 //
 // gRPC 1.51 would accept any number, so a stranger could use up the descriptors
 // of the process, which the disk and the application need, too. And after one
@@ -10,17 +11,14 @@
 #ifndef VIGIL_REPLICATION_NET_ACCEPTOR_H_
 #define VIGIL_REPLICATION_NET_ACCEPTOR_H_
 
-#include <sys/types.h>
-
 #include <atomic>
-#include <cstddef>
 #include <functional>
 #include <memory>
 #include <string>
-#include <vector>
 
 #include "engine/base/logger.h"
 #include "engine/base/thread.h"
+#include "replication/net/connection_table.h"
 #include "replication/net/listening_sockets.h"
 #include "replication/net/log_rate_limiter.h"
 
@@ -28,38 +26,32 @@ namespace vigil::replication {
 
 class Acceptor {
  public:
-  // The largest group has 38 other nodes, each with three connections, perhaps
-  // all from one host. A stranger on another host leaves room for them.
-  static constexpr size_t kOfOneHostMax = 128;
-  // A quarter of the descriptors that a process usually may have.
-  static constexpr size_t kConnectionsMax = 256;
-
   // Gets the descriptor of a connection, which does not block, and must close it
   // some time. `listener` is the socket that accepted it.
   using Take = std::function<void(int listener, int descriptor)>;
 
-  Acceptor(std::unique_ptr<ListeningSockets> sockets, Take take, Logger logger);
+  // `connections` must outlive it.
+  Acceptor(std::unique_ptr<ListeningSockets> sockets,
+           ConnectionTable& connections, Take take, Logger logger);
   ~Acceptor();
 
  private:
-  struct Connection {
-    int descriptor;
-    ino_t inode;  // tells it from a later use of the descriptor
-    std::string host;
-  };
-
   void Run();
-  // False: the process has no descriptor or no memory left.
+  // Accepts all that wait and have room. False: the process has no descriptor or
+  // no memory left.
   bool Accept(int socket);
-  bool HasRoomFor(const std::string& host);
-  void Warn(const std::string& line);
+  // Logs each `why` once a minute, however many hosts a stranger has.
+  void Warn(const std::string& what, const std::string& why);
 
   const std::unique_ptr<ListeningSockets> sockets_;
+  ConnectionTable& connections_;
   const Take take_;
   const Logger logger_;
-  std::vector<Connection> connections_;  // some may have been closed
   LogRateLimiter log_limiter_;
   std::atomic<bool> stopped_{false};
+  // An eventfd, or -1. Linux also wakes the thread when a socket is shut down,
+  // but not every sandbox does.
+  const int wake_;
   Thread thread_;  // last: it uses the rest
 };
 

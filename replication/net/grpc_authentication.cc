@@ -20,6 +20,8 @@ namespace {
 
 // With the suffix "-bin" gRPC accepts any bytes.
 constexpr char kPass[] = "vigil-pass-bin";
+// A proof has about a hundred bytes, and an address.
+constexpr size_t kProofBytesMax = 4 << 10;
 
 std::string PassIn(const grpc::ServerContextBase& context) {
   const auto& metadata = context.client_metadata();
@@ -41,26 +43,38 @@ class GrpcAuthenticator final : public Authenticator {
       : credentials_(credentials),
         clock_(clock),
         logger_(std::move(logger)),
-        authentication_(RandomBytes(32), std::move(address)) {}
+        authentication_(RandomBytes(32), std::move(address)),
+        connections_(credentials) {}
 
   grpc::Service* service() override { return &service_; }
+  ConnectionTable& connections() override { return connections_; }
 
   void Serve(GrpcLoop& loop) override {
-    using Service = v1::Admission::AsyncService;
-    ServeUnary(loop, service_, &Service::RequestChallenge,
-               [this](const auto& context, const auto& in, auto* out,
-                      const auto& finish) {
-                 finish(MakeChallenge(context, in, *out));
-               });
-    ServeUnary(
+    const auto anybody = [](const auto&) { return grpc::Status::OK; };
+    ServeUnary<v1::ChallengeRequest, v1::ChallengeReply>(
+        loop, service_, &Service::RequestChallenge,
+        {.admit = anybody,
+         .request_bytes_max = kProofBytesMax,
+         .answer = [this](const auto& context, const auto& in, auto* out,
+                          const auto& finish) {
+           finish(MakeChallenge(context, in, *out));
+         }});
+    ServeUnary<v1::ProveRequest, v1::ProveReply>(
         loop, service_, &Service::RequestProve,
-        [this](const auto& context, const auto& in, auto* out,
-               const auto& finish) { finish(Decide(context, in, *out)); });
+        {.admit = anybody,
+         .request_bytes_max = kProofBytesMax,
+         .answer = [this](const auto& context, const auto& in, auto* out,
+                          const auto& finish) {
+           finish(Decide(context, in, *out));
+         }});
   }
 
   grpc::Status Authenticate(const grpc::ServerContextBase& context) override {
     const auto now = credentials_.now();
-    if (!now->security.requires_authentication()) return grpc::Status::OK;
+    if (!now->security.requires_authentication()) {
+      connections_.Authenticated(context.peer());
+      return grpc::Status::OK;
+    }
     const std::string pass = PassIn(context);
     const absl::Status checked =
         authentication_.Check(pass, context.peer(), now->number, clock_.Mono());
@@ -74,6 +88,9 @@ class GrpcAuthenticator final : public Authenticator {
   }
 
  private:
+  using Service = v1::Admission::WithRawMethod_Challenge<
+      v1::Admission::WithRawMethod_Prove<v1::Admission::Service>>;
+
   grpc::Status MakeChallenge(const grpc::ServerContextBase& context,
                              const v1::ChallengeRequest& in,
                              v1::ChallengeReply& out) {
@@ -87,6 +104,8 @@ class GrpcAuthenticator final : public Authenticator {
                       const v1::ProveRequest& in, v1::ProveReply& out) {
     const auto now = credentials_.now();
     const Security& security = now->security;
+    // Again: since the handshake the authority may have been replaced, or the
+    // certificate may have expired.
     if (security.tls && security.client_certificates) {
       const auto shown = context.auth_context();
       const std::string certificate =
@@ -108,6 +127,7 @@ class GrpcAuthenticator final : public Authenticator {
                               RandomBytes(kNonceBytes), clock_.Mono());
     if (!granted.ok())
       return Refuse(context, std::string(granted.status().message()));
+    connections_.Authenticated(context.peer());
     out.set_proof(std::move(granted->proof));
     out.set_pass(std::move(granted->pass));
     return grpc::Status::OK;
@@ -132,7 +152,8 @@ class GrpcAuthenticator final : public Authenticator {
   const Clock& clock_;
   const Logger logger_;
   const Authentication authentication_;
-  v1::Admission::AsyncService service_;
+  ConnectionTable connections_;
+  Service service_;
   Mutex mu_;
   LogRateLimiter log_limiter_ ABSL_GUARDED_BY(mu_);
 };

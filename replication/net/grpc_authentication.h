@@ -14,6 +14,7 @@
 #include "engine/base/clock.h"
 #include "engine/base/logger.h"
 #include "replication/auth/credentials.h"
+#include "replication/net/connection_table.h"
 #include "replication/net/grpc_service.h"
 
 namespace vigil::replication {
@@ -29,6 +30,9 @@ class Authenticator : public GrpcService {
   // credentials. Otherwise the handler returns this status at once, so the
   // caller has learnt and changed nothing.
   virtual grpc::Status Authenticate(const grpc::ServerContextBase& context) = 0;
+
+  // For the server. It learns here which connections have authenticated.
+  virtual ConnectionTable& connections() = 0;
 };
 
 // `address` is where the other members reach this node. Logs refusals, each at

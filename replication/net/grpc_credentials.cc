@@ -144,7 +144,7 @@ class ReloadedServerCredentials {
         made_(grpc_ssl_server_credentials_create_with_options(
             grpc_ssl_server_credentials_create_options_using_config_fetcher(
                 credentials.now()->security.client_certificates
-                    ? GRPC_SSL_REQUEST_CLIENT_CERTIFICATE_BUT_DONT_VERIFY
+                    ? GRPC_SSL_REQUEST_AND_REQUIRE_CLIENT_CERTIFICATE_AND_VERIFY
                     : GRPC_SSL_DONT_REQUEST_CLIENT_CERTIFICATE,
                 &ReloadedServerCredentials::Fetch, this))) {}
 
@@ -249,12 +249,12 @@ absl::Status FailureInWords(const grpc::Status& status,
   }
   const bool cut = Holds(message, "failed to connect") &&
                    (Holds(message, "Socket closed") || Holds(message, "reset"));
-  if (!tls && cut) {
+  if (cut) {
     return absl::UnavailableError(absl::StrCat(
-        address,
-        " closed the connection before it answered: either it "
-        "asks for TLS, which this node does not use, or it ended (",
-        message, ")"));
+        address, " closed the connection before it answered: either it ",
+        tls ? "does not accept this node's certificate"
+            : "asks for TLS, which this node does not use",
+        ", or it ended (", message, ")"));
   }
   return absl::UnavailableError(message);
 }

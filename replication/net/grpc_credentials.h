@@ -1,14 +1,11 @@
 // Makes all gRPC channels and server credentials: insecure, or TLS with the
 // current material of a Credentials.
 //
-// Who checks what: the dialling node checks the other's certificate in the TLS
-// handshake, so it sends nothing to a stranger. The dialled node completes the
-// handshake, and checks the certificate when the other authenticates
-// (grpc_authentication.h), before it answers anything else. If it broke off a TLS
-// 1.3 handshake instead, the other side would see only a closed connection, as
-// if the process had died, and gRPC would print the reason only to standard
-// error. In both cases the handshake proves that the other side holds the
-// certificate's key.
+// Each side checks the other's certificate in the TLS handshake, so nothing is
+// sent to a stranger, and nothing of a stranger reaches HTTP/2. The dialling node
+// can say why it refuses. If it is refused itself, it may see only a closed
+// connection, as if the process had died, and gRPC prints the reason to the
+// other's standard error.
 #ifndef VIGIL_REPLICATION_NET_GRPC_CREDENTIALS_H_
 #define VIGIL_REPLICATION_NET_GRPC_CREDENTIALS_H_
 

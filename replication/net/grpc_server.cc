@@ -2,9 +2,12 @@
 
 #include <grpcpp/grpcpp.h>
 #include <grpcpp/resource_quota.h>
+#include <netinet/in.h>
+#include <sys/socket.h>
 
 #include <utility>
 
+#include "absl/algorithm/container.h"
 #include "replication/net/acceptor.h"
 #include "replication/net/grpc_credentials.h"
 #include "replication/net/grpc_loop.h"
@@ -17,6 +20,23 @@ namespace {
 // many of the largest size.
 constexpr size_t kBufferBytes = 128 << 20;
 constexpr size_t kMessagesAtOnce = 16;
+// Calls at once on one connection; a gRPC client lets further ones wait. A
+// sentinel has about four pings and a request under way.
+constexpr int kCallsMax = 32;
+
+bool IsReachableFromOtherMachines(int socket) {
+  sockaddr_storage name{};
+  socklen_t bytes = sizeof(name);
+  getsockname(socket, reinterpret_cast<sockaddr*>(&name), &bytes);
+  if (name.ss_family == AF_INET) {
+    const in_addr ip = reinterpret_cast<const sockaddr_in*>(&name)->sin_addr;
+    return ntohl(ip.s_addr) >> IN_CLASSA_NSHIFT != IN_LOOPBACKNET;
+  }
+  if (name.ss_family != AF_INET6) return false;
+  const in6_addr& ip = reinterpret_cast<const sockaddr_in6*>(&name)->sin6_addr;
+  if (IN6_IS_ADDR_V4MAPPED(&ip)) return ip.s6_addr[12] != IN_LOOPBACKNET;
+  return !IN6_IS_ADDR_LOOPBACK(&ip);
+}
 
 // How the server gets the connections that the Acceptor has accepted. gRPC has
 // no stable call for that with TLS. Newer versions still have the older call, but
@@ -54,6 +74,7 @@ GrpcServer::~GrpcServer() = default;
 
 absl::Status GrpcServer::Listen(const std::string& address,
                                 const std::vector<GrpcService*>& services,
+                                ConnectionTable& connections,
                                 const Credentials& credentials,
                                 size_t message_bytes_max, Logger logger) {
   auto sockets = ListeningSockets::Open(address);
@@ -65,6 +86,7 @@ absl::Status GrpcServer::Listen(const std::string& address,
   // Members need far less: each has two streams, read a message at a time.
   builder.SetResourceQuota(grpc::ResourceQuota().Resize(
       kBufferBytes + kMessagesAtOnce * message_bytes_max));
+  builder.AddChannelArgument(GRPC_ARG_MAX_CONCURRENT_STREAMS, kCallsMax);
   // No node compresses its requests. gRPC would inflate a stranger's message to
   // any size before a handler could refuse the caller.
   builder.AddChannelArgument(GRPC_ARG_ENABLE_PER_MESSAGE_DECOMPRESSION, 0);
@@ -73,8 +95,16 @@ absl::Status GrpcServer::Listen(const std::string& address,
   Acceptor::Take take = AddIntake(builder, credentials_);
   if (!loop_->StartServer(services))
     return CannotListen(address, "gRPC does not start");
-  acceptor_ = std::make_unique<Acceptor>(*std::move(sockets), std::move(take),
-                                         std::move(logger));
+  if (!credentials.now()->security.requires_authentication() &&
+      absl::c_any_of((*sockets)->descriptors(), IsReachableFromOtherMachines)) {
+    LogMessage(
+        logger, LogLevel::kWarning,
+        "listens on " + address +
+            " without authentication: anyone who reaches it can read and "
+            "change all data. Set security.secrets or security.tls");
+  }
+  acceptor_ = std::make_unique<Acceptor>(*std::move(sockets), connections,
+                                         std::move(take), std::move(logger));
   listens_ = true;
   return absl::OkStatus();
 }

@@ -20,6 +20,7 @@ class ServerCredentials;
 namespace vigil::replication {
 
 class Acceptor;
+class ConnectionTable;
 
 // Lifetime: all that uses loop() must have ended before it is destroyed.
 class GrpcServer {
@@ -32,8 +33,10 @@ class GrpcServer {
   // Listens on `address`. Call it once. The services and the credentials must
   // live until Shutdown() has returned. kUnavailable: the port is taken, the
   // address is not this machine's, or the Unix socket cannot be used.
+  // `connections` are those of the services' Authenticator.
   absl::Status Listen(const std::string& address,
                       const std::vector<GrpcService*>& services,
+                      ConnectionTable& connections,
                       const Credentials& credentials, size_t message_bytes_max,
                       Logger logger);
   bool listens() const { return listens_; }

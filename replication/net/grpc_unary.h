@@ -4,6 +4,7 @@
 
 #include <grpcpp/grpcpp.h>
 
+#include <cstddef>
 #include <functional>
 #include <memory>
 #include <utility>
@@ -40,10 +41,12 @@ void CallUnary(std::unique_ptr<grpc::ClientAsyncResponseReader<Reply>> call,
 template <typename In, typename Out>
 struct UnaryMethod {
   using Finish = std::function<void(const grpc::Status&)>;
-  using Responder = grpc::ServerAsyncResponseWriter<Out>;
 
-  // Asks the server for the next call.
-  std::function<void(grpc::ServerContext*, In*, Responder*, void* tag)> request;
+  // An error refuses the call.
+  std::function<grpc::Status(const grpc::ServerContext&)> admit;
+  // A request is parsed only if it is admitted and no larger: as objects it can
+  // take thirty times its size.
+  size_t request_bytes_max = 0;
   // Fills the reply, and calls `finish` once, now or later, on any thread.
   // Until then the reply lives.
   std::function<void(const grpc::ServerContext&, const In&, Out* reply,
@@ -51,64 +54,90 @@ struct UnaryMethod {
       answer;
 };
 
+using RawResponder = grpc::ServerAsyncResponseWriter<grpc::ByteBuffer>;
+
 // One call of a method, which deletes itself at its end.
 template <typename In, typename Out>
 class UnaryCall {
  public:
+  struct Method : UnaryMethod<In, Out> {
+    // Asks the server for the next call.
+    std::function<void(grpc::ServerContext*, grpc::ByteBuffer*, RawResponder*,
+                       void* tag)>
+        request;
+  };
+
   // Awaits a call, and then the next one, until the server is shut down.
-  static void Await(GrpcLoop& loop,
-                    std::shared_ptr<const UnaryMethod<In, Out>> method) {
+  static void Await(GrpcLoop& loop, std::shared_ptr<const Method> method) {
     auto* const call = new UnaryCall(loop, std::move(method));
-    call->method_->request(&call->context_, &call->in_, &call->responder_,
+    call->method_->request(&call->context_, &call->request_, &call->responder_,
                            &call->accepted_);
   }
 
  private:
-  UnaryCall(GrpcLoop& loop, std::shared_ptr<const UnaryMethod<In, Out>> method)
+  UnaryCall(GrpcLoop& loop, std::shared_ptr<const Method> method)
       : loop_(loop), method_(std::move(method)) {}
 
   void OnAccepted(bool ok) {
     if (!ok) return delete this;  // the server is shut down
     Await(loop_, method_);
-    // `finish` may free this call before answer() returns. StopServer() waits for
+    // Finish() may free this call before answer() returns. StopServer() waits for
     // both.
     const GrpcLoop::ServerCall answering(loop_);
     const auto method = method_;
-    method->answer(context_, in_, &out_, [this](const grpc::Status& status) {
-      status.ok() ? responder_.Finish(out_, status, &finished_)
-                  : responder_.FinishWithError(status, &finished_);
-    });
+    grpc::Status status = method->admit(context_);
+    if (status.ok()) status = Parse();
+    request_.Clear();
+    if (!status.ok()) return Finish(status);
+    method->answer(context_, in_, &out_,
+                   [this](const grpc::Status& answered) { Finish(answered); });
+  }
+
+  grpc::Status Parse() {
+    if (request_.Length() > method_->request_bytes_max)
+      return {grpc::StatusCode::RESOURCE_EXHAUSTED, "the request is too large"};
+    grpc::Slice bytes;
+    if (!request_.DumpToSingleSlice(&bytes).ok() ||
+        !in_.ParseFromArray(bytes.begin(), static_cast<int>(bytes.size()))) {
+      return {grpc::StatusCode::INVALID_ARGUMENT, "the request is malformed"};
+    }
+    return grpc::Status::OK;
+  }
+
+  void Finish(const grpc::Status& status) {
+    if (!status.ok()) return responder_.FinishWithError(status, &finished_);
+    const grpc::Slice reply(out_.SerializeAsString());
+    responder_.Finish(grpc::ByteBuffer(&reply, 1), status, &finished_);
   }
 
   GrpcLoop& loop_;
   const GrpcLoop::ServerCall counted_{loop_};
-  const std::shared_ptr<const UnaryMethod<In, Out>> method_;
+  const std::shared_ptr<const Method> method_;
   grpc::ServerContext context_;
+  grpc::ByteBuffer request_;
   In in_;
   Out out_;
-  grpc::ServerAsyncResponseWriter<Out> responder_{&context_};
+  RawResponder responder_{&context_};
   GrpcEvent accepted_{[this](bool ok) { OnAccepted(ok); }};
   GrpcEvent finished_{[this](bool) { delete this; }};
 };
 
 // Takes the calls of a method until the server is shut down. `request`: the
-// function of the AsyncService with that name.
-template <typename Service, typename Base, typename In, typename Out>
+// function with that name of the generated WithRawMethod class. An AsyncService
+// would parse the request of anybody.
+template <typename In, typename Out, typename Service, typename Base>
 void ServeUnary(GrpcLoop& loop, Service& service,
-                void (Base::*request)(grpc::ServerContext*, In*,
-                                      grpc::ServerAsyncResponseWriter<Out>*,
-                                      grpc::CompletionQueue*,
+                void (Base::*request)(grpc::ServerContext*, grpc::ByteBuffer*,
+                                      RawResponder*, grpc::CompletionQueue*,
                                       grpc::ServerCompletionQueue*, void*),
-                decltype(UnaryMethod<In, Out>::answer) answer) {
-  UnaryMethod<In, Out> method{
-      .request =
-          [&service, request, queue = loop.queue()](auto* context, auto* in,
-                                                    auto* out, void* tag) {
-            (service.*request)(context, in, out, queue, queue, tag);
-          },
-      .answer = std::move(answer)};
-  UnaryCall<In, Out>::Await(
-      loop, std::make_shared<const UnaryMethod<In, Out>>(std::move(method)));
+                UnaryMethod<In, Out> method) {
+  using Call = UnaryCall<In, Out>;
+  typename Call::Method served{
+      std::move(method), [&service, request, queue = loop.queue()](
+                             auto* context, auto* in, auto* out, void* tag) {
+        (service.*request)(context, in, out, queue, queue, tag);
+      }};
+  Call::Await(loop, std::make_shared<typename Call::Method>(std::move(served)));
 }
 
 }  // namespace vigil::replication

@@ -1,8 +1,8 @@
 #include "replication/net/listening_sockets.h"
 
+#include <linux/tcp.h>
 #include <netdb.h>
 #include <netinet/in.h>
-#include <netinet/tcp.h>
 #include <sys/socket.h>
 #include <sys/un.h>
 #include <unistd.h>
@@ -26,7 +26,7 @@ void SetTcpOptions(int descriptor) {
   set(IPPROTO_IPV6, IPV6_V6ONLY, 0);  // "[::]" is every address, of IPv4 too
   set(IPPROTO_TCP, TCP_NODELAY, 1);
   // A peer that has vanished without a word would keep its place among the
-  // connections (acceptor.h). It loses it after 20 seconds.
+  // connections (connection_table.h). It loses it after 20 seconds.
   set(SOL_SOCKET, SO_KEEPALIVE, 1);
   set(IPPROTO_TCP, TCP_KEEPIDLE, 10);
   set(IPPROTO_TCP, TCP_KEEPINTVL, 2);

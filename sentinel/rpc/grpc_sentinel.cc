@@ -289,24 +289,23 @@ class GrpcSentinelService final : public replication::GrpcService {
   grpc::Service* service() override { return &service_; }
 
   void Serve(GrpcLoop& loop) override {
-    replication::ServeUnary(
-        loop, service_, &v1::Sentinel::AsyncService::RequestAsk,
-        [this](const auto& context, const auto& in, auto* out, auto finish) {
-          Answer(context, in, out, std::move(finish));
-        });
+    replication::ServeUnary<v1::Question, v1::Answer>(
+        loop, service_, &Service::RequestAsk,
+        {.admit =
+             [this](const auto& context) {
+               return authenticator_.Authenticate(context);
+             },
+         .request_bytes_max = kMessageBytesMax,
+         .answer = [this](
+                       const auto&, const auto& in, auto* out,
+                       auto finish) { Answer(in, out, std::move(finish)); }});
   }
 
  private:
-  void Answer(const grpc::ServerContext& context, const v1::Question& in,
-              v1::Answer* out,
+  using Service = v1::Sentinel::WithRawMethod_Ask<v1::Sentinel::Service>;
+
+  void Answer(const v1::Question& in, v1::Answer* out,
               std::function<void(const grpc::Status&)> finish) {
-    if (grpc::Status s = authenticator_.Authenticate(context); !s.ok())
-      return finish(s);
-    // The server's own limit is that of the replication streams.
-    if (in.ByteSizeLong() > kMessageBytesMax) {
-      return finish(
-          {grpc::StatusCode::RESOURCE_EXHAUSTED, "the question is too large"});
-    }
     absl::StatusOr<Question> question = FromProto(in);
     if (!question.ok()) return finish(ToGrpc(question.status()));
     answerer_.Answer(*std::move(question),
@@ -319,7 +318,7 @@ class GrpcSentinelService final : public replication::GrpcService {
 
   Answerer& answerer_;
   replication::Authenticator& authenticator_;
-  v1::Sentinel::AsyncService service_;
+  Service service_;
 };
 
 }  // namespace

@@ -22,7 +22,7 @@ vigil_test(node_memory_test cluster SOURCES node/memory_test.cc LINK vigil_live
 
 # network/: who is let in and who is not, slow links, silent peers.
 vigil_test(network_test cluster SOURCES network/*.cc EXCEPT "/host_name_test.cc$"
-  LINK vigil_live vigil_fakes vigil_replication_grpc
+  LINK vigil_live vigil_fakes vigil_replication_grpc OpenSSL::SSL
   SLOW NodeFullSync.OneThatLasts* NodeFullSync.OrFrees* */NodeFullSyncBytes.*/0
     NodeSecurity.CertificatesInMemory*)
 # A process of its own, which gets another /etc/hosts.

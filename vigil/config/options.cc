@@ -299,6 +299,11 @@ Eviction Options::eviction_policy() const {
 absl::Status SecurityOptions::Validate() const {
   if (tls) {
     if (auto s = CheckTls(*tls); !s.ok()) return s;
+    // It would look secure, and let anybody in.
+    if (!tls->client_certificates && secrets.empty()) {
+      return Wrong("security.tls.client_certificates", "false",
+                   "true, or false together with security.secrets");
+    }
   }
   if (secrets.size() > kSecretsMax) {
     return Wrong("security.secrets", absl::StrCat(secrets.size(), " secrets"),

@@ -42,7 +42,8 @@ absl::Status NodeServices::ListenOn(replication::GrpcServer& server) {
   return server.Listen(address,
                        {authenticator_.get(), replication_.get(),
                         sentinel_.get(), forwarding_.get()},
-                       credentials_, MessageBytesMax(options_), logger_);
+                       authenticator_->connections(), credentials_,
+                       MessageBytesMax(options_), logger_);
 }
 
 }  // namespace vigil

@@ -137,7 +137,7 @@ TEST(NodeSecurity, AGroupWithCertificatesAndASecretReplicatesAndFailsOver) {
 
 // Only c has a certificate of another authority; c trusts the group's
 // authority, too.
-TEST(NodeSecurity, ANodeOfAnotherAuthorityIsRefusedAndBothSidesSayWhy) {
+TEST(NodeSecurity, ANodeOfAnotherAuthorityIsRefusedAndTheOthersSayWhy) {
   const TestAuthority ours;
   const TestAuthority theirs("their authority");
   Nodes group([&](Options& o) { o.security.tls = Pem(ours, o.node_id); });
@@ -148,14 +148,7 @@ TEST(NodeSecurity, ANodeOfAnotherAuthorityIsRefusedAndBothSidesSayWhy) {
   });
   const std::string why =
       "the certificate of 'CN=c': unable to get local issuer certificate";
-  // c learns the reason from the node that it dials ...
-  EXPECT_TRUE(
-      Eventually([&] { return !group.at(2)->status().refusal.empty(); }));
-  EXPECT_THAT(group.at(2)->status().refusal,
-              AllOf(HasSubstr("refused this node"), HasSubstr(why)));
-  EXPECT_TRUE(group.at(2).AwaitLog("-unwelcome"));
-  EXPECT_TRUE(group.at(0).AwaitLog("refused ipv4:127.0.0.1: " + why));
-  // ... and a notices it when it dials c.
+  // c is refused in the handshake, which gives no reason. a has one when it dials c.
   EXPECT_TRUE(Eventually([&] { return !group.RefusalAt(0, "c").empty(); }));
   EXPECT_THAT(group.RefusalAt(0, "c"),
               AllOf(HasSubstr("this node refused " +
@@ -431,7 +424,7 @@ TEST(NodeSecurity, AnUpdateThatDoesNotFitChangesNothing) {
             absl::StatusCode::kFailedPrecondition);
   TlsOptions one_way = Pem(authority, "a");
   one_way.client_certificates = false;
-  EXPECT_EQ(node.UpdateSecurity({.tls = one_way}).code(),
+  EXPECT_EQ(node.UpdateSecurity({.tls = one_way, .secrets = {kSecret}}).code(),
             absl::StatusCode::kFailedPrecondition);
   TlsOptions mixed = Pem(authority, "a");
   mixed.key_pem = authority.Issue("a").key;

@@ -4,31 +4,26 @@
 #include <gmock/gmock.h>
 #include <google/protobuf/descriptor.h>
 #include <google/protobuf/dynamic_message.h>
-#include <grpcpp/generic/generic_stub.h>
 #include <grpcpp/grpcpp.h>
 #include <gtest/gtest.h>
-#include <netinet/in.h>
-#include <poll.h>
 #include <sys/resource.h>
-#include <sys/socket.h>
 
-#include <algorithm>
+#include <cstdlib>
 #include <filesystem>
-#include <functional>
 #include <memory>
 #include <set>
 #include <string>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "absl/time/clock.h"
 #include "proto/admission.pb.h"
 #include "proto/sentinel.pb.h"
-#include "replication/net/acceptor.h"
 #include "replication/net/grpc_credentials.h"
 #include "tests/cluster/live_group.h"
+#include "tests/cluster/network/generic_call.h"
+#include "tests/cluster/network/raw_peer.h"
 #include "tests/support/fakes/test_authority.h"
-#include "tests/support/process/unique_fd.h"
+#include "tests/support/process/sandbox.h"
 #include "tests/support/temp_dir.h"
 
 namespace vigil::test {
@@ -117,48 +112,6 @@ std::vector<std::string> RequestsOf(const Descriptor* type) {
   return requests;
 }
 
-grpc::ByteBuffer BufferOf(const std::string& bytes) {
-  const grpc::Slice slice(bytes);
-  return grpc::ByteBuffer(&slice, 1);
-}
-
-struct CallResult {
-  int messages = 0;
-  grpc::Status status;
-};
-
-CallResult Call(const std::shared_ptr<grpc::Channel>& channel,
-                const std::string& method, const grpc::ByteBuffer& request,
-                const std::string& pass, bool compress = false) {
-  grpc::GenericStub stub(channel);
-  grpc::ClientContext context;
-  context.set_deadline(absl::ToChronoTime(absl::Now() + absl::Seconds(30)));
-  if (!pass.empty()) context.AddMetadata("vigil-pass-bin", pass);
-  if (compress) context.set_compression_algorithm(GRPC_COMPRESS_GZIP);
-  grpc::CompletionQueue queue;
-  const auto next = [&] {
-    void* tag = nullptr;
-    bool ok = false;
-    return queue.Next(&tag, &ok) && ok;
-  };
-  void* const tag = &queue;
-  const auto call = stub.PrepareCall(&context, method, &queue);
-  CallResult result;
-  call->StartCall(tag);
-  if (next()) {
-    call->WriteLast(request, grpc::WriteOptions(), tag);
-    next();
-    for (grpc::ByteBuffer in;;) {
-      call->Read(&in, tag);
-      if (!next()) break;
-      ++result.messages;
-    }
-  }
-  call->Finish(&result.status, tag);
-  next();
-  return result;
-}
-
 // Only node a of a group of three is open. It waits for the other two, so any
 // effect of a message in their name would be visible.
 class Stranger : public testing::Test {
@@ -186,7 +139,7 @@ class Stranger : public testing::Test {
       for (const std::string& request : RequestsOf(method->input_type())) {
         for (const char* pass : {"", "a pass of its own"}) {
           ++called;
-          Evaluate(method,
+          Evaluate(method, security.tls,
                    Call(channel, Path(method), BufferOf(request), pass));
         }
       }
@@ -194,11 +147,17 @@ class Stranger : public testing::Test {
     EXPECT_GE(called, 30);
   }
 
-  static void Evaluate(const MethodDescriptor* method,
+  static void Evaluate(const MethodDescriptor* method, bool tls,
                        const CallResult& result) {
     const std::string why =
         absl::StrCat(method->full_name(), ": ", result.status.error_message());
-    if (kOpen.contains(method->full_name())) {
+    EXPECT_EQ(result.messages, 0) << why;
+    if (tls) {  // the handshake fails, and the words are the caller's own
+      EXPECT_EQ(result.status.error_code(), grpc::StatusCode::UNAVAILABLE)
+          << why;
+      return;
+    }
+    if (kOpen.contains(std::string(method->full_name()))) {
       // Even these fail, because the nonce is too short or the proof is
       // missing.
       EXPECT_FALSE(result.status.ok()) << why;
@@ -206,7 +165,6 @@ class Stranger : public testing::Test {
       EXPECT_EQ(result.status.error_code(), grpc::StatusCode::UNAUTHENTICATED)
           << why;
     }
-    EXPECT_EQ(result.messages, 0) << why;
     for (const char* word : {"test", "127.0.0.1", "'a'", "'b'", "epoch"})
       EXPECT_THAT(result.status.error_message(), Not(testing::HasSubstr(word)));
   }
@@ -301,72 +259,35 @@ TEST_F(Stranger, CannotFillTheMemoryWithAHugeMessage) {
       Call(grpc::CreateChannel(address_, grpc::InsecureChannelCredentials()),
            "/vigil.v1.Sentinel/Ask",
            grpc::ByteBuffer(mebibytes.data(), mebibytes.size()), "");
-  EXPECT_EQ(result.status.error_code(), grpc::StatusCode::RESOURCE_EXHAUSTED)
-      << result.status.error_message();
+  EXPECT_FALSE(result.status.ok());
   rusage usage{};
   getrusage(RUSAGE_SELF, &usage);
   EXPECT_LT(usage.ru_maxrss, 1 << 20) << "KiB";
   CallEverything({});  // it still answers
 }
 
-// Connections to a node, on which nothing is sent.
-class Flood {
- public:
-  // From 127.0.0.`host`. Calls before_connect() for each.
-  void Add(
-      const std::string& address, uint32_t host, size_t connections,
-      const std::function<void()>& before_connect = [] {}) {
-    sockaddr_in from{.sin_family = AF_INET};
-    from.sin_addr.s_addr = htonl(INADDR_LOOPBACK - 1 + host);
-    sockaddr_in to{.sin_family = AF_INET};
-    to.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
-    to.sin_port = htons(std::stoi(address.substr(address.rfind(':') + 1)));
-    for (size_t i = 0; i < connections; ++i) {
-      const int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
-      sockets_.emplace_back(fd);
-      ASSERT_EQ(bind(fd, reinterpret_cast<sockaddr*>(&from), sizeof(from)), 0);
-      before_connect();
-      ASSERT_EQ(connect(fd, reinterpret_cast<sockaddr*>(&to), sizeof(to)), 0);
-    }
-  }
-  // Those that the node has not closed.
-  size_t open() const {
-    return std::count_if(sockets_.begin(), sockets_.end(), [](const auto& fd) {
-      pollfd closed{.fd = fd.get(), .events = POLLRDHUP};
-      return poll(&closed, 1, /*timeout=*/0) == 0;
-    });
-  }
-
- private:
-  std::vector<process::UniqueFd> sockets_;
-};
-
-TEST_F(Stranger, CannotUseUpTheDescriptors) {
+TEST_F(Stranger, IsRefusedBeforeItsRequestIsParsed) {
   Open({.secrets = {"what only members know"}});
-  {
-    Flood flood;
-    flood.Add(address_, /*host=*/2, 200);
-    EXPECT_TRUE(Eventually(
-        [&] { return flood.open() == replication::Acceptor::kOfOneHostMax; }));
-    CallEverything({});  // it answers other hosts
-    flood.Add(address_, /*host=*/3, 100);
-    flood.Add(address_, /*host=*/4, 100);
-    EXPECT_TRUE(Eventually([&] {
-      return flood.open() <= replication::Acceptor::kConnectionsMax;
-    }));
+  const auto code = [&](const std::string& method, size_t bytes) {
+    return Call(replication::MakeChannel(address_, {}, 1 << 20, {}),
+                "/vigil.v1." + method, BufferOf(std::string(bytes, '\xff')), "")
+        .status.error_code();
+  };
+  EXPECT_EQ(code("Sentinel/Ask", 100), grpc::StatusCode::UNAUTHENTICATED);
+  for (const char* open : {"Admission/Challenge", "Admission/Prove"}) {
+    EXPECT_EQ(code(open, 100), grpc::StatusCode::INVALID_ARGUMENT);
+    EXPECT_EQ(code(open, 5000), grpc::StatusCode::RESOURCE_EXHAUSTED);
   }
-  EXPECT_TRUE(Eventually([&] { return Answers(); })) << "the places are free";
 }
 
 TEST_F(Stranger, IsAnsweredAgainAfterTheProcessHadNoDescriptorLeft) {
   Open({.secrets = {"what only members know"}});
   rlimit before{};
   ASSERT_EQ(getrlimit(RLIMIT_NOFILE, &before), 0);
-  Flood flood;
-  flood.Add(address_, /*host=*/2, 1, [&] {
-    const rlimit none{.rlim_cur = 3, .rlim_max = before.rlim_max};
-    ASSERT_EQ(setrlimit(RLIMIT_NOFILE, &none), 0);
-  });
+  const RawPeer peer;
+  const rlimit none{.rlim_cur = 3, .rlim_max = before.rlim_max};
+  ASSERT_EQ(setrlimit(RLIMIT_NOFILE, &none), 0);
+  peer.Connect(address_);
   const bool failed = node_->AwaitLog("cannot accept connections for now");
   ASSERT_EQ(setrlimit(RLIMIT_NOFILE, &before), 0);
   EXPECT_TRUE(failed);
@@ -384,6 +305,32 @@ TEST_F(Stranger, LearnsAndChangesWhereNobodyIsAsked) {
   EXPECT_TRUE(result.status.ok()) << result.status.error_message();
   EXPECT_EQ(result.messages, 1);
   EXPECT_TRUE(Eventually([&] { return State() != before; }));
+}
+
+// Opens a node on `host`, and tells whether it warns of strangers as `expected`.
+bool WarnsAs(bool expected, const std::string& host,
+             const SecurityOptions& security = {}) {
+  constexpr char kWarning[] = "without authentication";
+  Options options = OptionsOfGroup(1, "")[0];
+  const std::string& own = options.members[0].address;
+  options.listen = host + own.substr(own.rfind(':'));
+  options.security = security;
+  LiveNode node(options);
+  if (expected) return node.AwaitLog(kWarning);
+  return node.AwaitLog("+promoted") &&
+         node.LogText().find(kWarning) == std::string::npos;
+}
+
+TEST(OpenPort, BeyondLoopbackIsWarnedOf) {
+  GTEST_FLAG_SET(death_test_style, "threadsafe");
+  const auto run = [] {
+    // Where that is allowed, nobody can reach these nodes.
+    process::EnterSandbox().IgnoreError();
+    return WarnsAs(true, "0.0.0.0") && WarnsAs(true, "[::]") &&
+           WarnsAs(false, "127.0.0.1") &&
+           WarnsAs(false, "0.0.0.0", {.secrets = {"what only members know"}});
+  };
+  EXPECT_EXIT(std::_Exit(run() ? 0 : 1), testing::ExitedWithCode(0), "");
 }
 
 }  // namespace

@@ -76,7 +76,8 @@ class Member {
             MakeAuthenticator(credentials_, address_, clock_, log_.logger())),
         links_(MakeLinkService(acceptor_, *authenticator_)) {
     EXPECT_EQ(server_.Listen(address_, {authenticator_.get(), links_.get()},
-                             credentials_, 1 << 20, log_.logger()),
+                             authenticator_->connections(), credentials_,
+                             1 << 20, log_.logger()),
               absl::OkStatus());
   }
 
@@ -220,6 +221,8 @@ TEST_F(AuthenticationOverGrpc, WhoKnowsWhatTheOtherAsksForIsAuthenticated) {
 TEST_F(AuthenticationOverGrpc, WhoIsRefusedIsToldByWhomAndWhy) {
   const std::string by_b = address_ + " refused this node: ";
   const std::string by_a = "this node refused " + address_ + ": ";
+  const std::string closed = address_ + " closed the connection";
+  const std::string unaccepted = "does not accept this node's certificate";
   Security no_certificate = Good("a");
   no_certificate.client_certificates = false;
   no_certificate.secrets = {"one"};
@@ -228,14 +231,11 @@ TEST_F(AuthenticationOverGrpc, WhoIsRefusedIsToldByWhomAndWhy) {
   Security with_secret = Good("b");
   with_secret.secrets = {"two"};
   const Case cases[] = {
-      {"a certificate of another authority", Foreign("a"), Good("b"), by_b,
-       "the certificate of 'CN=a': unable to get local issuer certificate",
-       "the certificate of 'CN=a': unable to get"},
+      {"a certificate of another authority", Foreign("a"), Good("b"), closed,
+       unaccepted},
       {"an expired certificate", Tls(ours_, "a", {.ends = -absl::Minutes(1)}),
-       Good("b"), by_b, "the certificate of 'CN=a': certificate has expired",
-       "'CN=a': certificate has expired"},
-      {"no certificate", no_certificate, Good("b"), by_b,
-       "no certificate was shown", "no certificate was shown"},
+       Good("b"), closed, unaccepted},
+      {"no certificate", no_certificate, Good("b"), closed, unaccepted},
       {"the dialled one is of another authority", Good("a"), Foreign("b"), by_a,
        "the certificate of 'CN=b': unable to get local issuer certificate"},
       {"the dialled one has expired", Good("a"),
@@ -243,8 +243,8 @@ TEST_F(AuthenticationOverGrpc, WhoIsRefusedIsToldByWhomAndWhy) {
        "the certificate of 'CN=b': certificate has expired"},
       {"TLS to one without", Good("a"), Secret({"one"}), by_a,
        "it does not speak TLS"},
-      {"no TLS to one with", Secret({"one"}), Good("b"),
-       address_ + " closed the connection", "it asks for TLS"},
+      {"no TLS to one with", Secret({"one"}), Good("b"), closed,
+       "it asks for TLS"},
       {"another secret", Secret({"one"}), Secret({"two"}), by_b,
        "the shared secret does not match", "the shared secret does not match"},
       {"another secret, over TLS", other_secret, with_secret, by_b,

@@ -169,6 +169,15 @@ std::vector<Refusal> Refusals() {
                                      .reload_period = absl::Milliseconds(99)};
        },
        "security.tls.reload_period", "99ms", "100ms to 1h"},
+      {"TlsThatLetsAnybodyIn",
+       [](Options& o) {
+         o.security.tls = TlsOptions{.certificate_file = "c",
+                                     .key_file = "k",
+                                     .authority_file = "a",
+                                     .client_certificates = false};
+       },
+       "security.tls.client_certificates", "false",
+       "true, or false together with security.secrets"},
       {"ThreeSecrets",
        [=](Options& o) {
          o.security.secrets = {sixteen, sixteen + "b", sixteen + "c"};

@@ -1,0 +1,181 @@
+#include "replication/net/connection_table.h"
+
+#include <fcntl.h>
+#include <linux/tcp.h>
+#include <netinet/in.h>
+#include <sys/socket.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <climits>
+#include <map>
+#include <utility>
+
+#include "absl/algorithm/container.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
+#include "absl/strings/strip.h"
+
+namespace vigil::replication {
+namespace {
+
+// The members on one host rarely have more connections that have yet to
+// authenticate.
+constexpr size_t kUsualOfOneHost = 16;
+
+// 0: the descriptor is closed, or is no socket.
+ino_t InodeOf(int descriptor) {
+  struct stat found {};
+  if (fstat(descriptor, &found) != 0 || !S_ISSOCK(found.st_mode)) return 0;
+  return found.st_ino;
+}
+
+uint64_t ReceivedBytes(int descriptor) {
+  tcp_info info{};
+  socklen_t bytes = sizeof(info);
+  getsockopt(descriptor, IPPROTO_TCP, TCP_INFO, &info, &bytes);
+  return info.tcpi_bytes_received;
+}
+
+// gRPC then sees the end of the connection, and closes the descriptor. False:
+// it has done so already, or the process has no descriptor left.
+bool ShutDown(int descriptor, ino_t inode) {
+  // At any moment the number may become that of a socket of the application.
+  // That of a copy cannot.
+  const int copy = fcntl(descriptor, F_DUPFD_CLOEXEC, 0);
+  if (copy < 0) return false;
+  const bool same = InodeOf(copy) == inode;
+  if (same) {
+    shutdown(copy, SHUT_RDWR);
+    // Discards what has arrived, which gRPC would still work through.
+    recv(copy, nullptr, INT_MAX, MSG_TRUNC | MSG_DONTWAIT);
+  }
+  close(copy);
+  return same;
+}
+
+// The same for all spellings of a peer: "::ffff:10.0.0.1:80" and
+// "ipv4:10.0.0.1:80"; "fe80::1%eth0:80" and "ipv6:%5Bfe80::1%252%5D:80".
+std::pair<std::string, std::string> HostAndPortOfPeer(const std::string& peer) {
+  const std::string plain = absl::StrReplaceAll(
+      peer, {{"ipv4:", ""}, {"ipv6:", ""}, {"%5B", ""}, {"[", ""}});
+  const size_t colon = plain.rfind(':');
+  const std::string host(absl::StripPrefix(plain.substr(0, colon), "::ffff:"));
+  return {host.substr(0, host.find_first_of("%]")), plain.substr(colon + 1)};
+}
+
+}  // namespace
+
+bool ConnectionTable::needs_sweeps() const {
+  return absl::c_any_of(connections_, [](const Connection& each) {
+    return each.state != State::kAuthenticated;
+  });
+}
+
+void ConnectionTable::Add(int descriptor, const std::string& peer,
+                          MonoTime now) {
+  auto [host, port] = HostAndPortOfPeer(peer);
+  const bool stays = peer.empty() && CountOpen() < kConnectionsMax;
+  connections_.push_back(
+      {.descriptor = descriptor,
+       .inode = InodeOf(descriptor),
+       .host = peer.empty() ? "this machine" : std::move(host),
+       .port = std::move(port),
+       .accepted = now,
+       .state = stays ? State::kAuthenticated : State::kUnauthenticated});
+  MutexLock lock(mu_);
+  collects_ = true;
+}
+
+void ConnectionTable::Authenticated(std::string peer) {
+  MutexLock lock(mu_);
+  if (collects_) authenticated_.insert(std::move(peer));
+}
+
+std::vector<ConnectionTable::Closed> ConnectionTable::Sweep(MonoTime now) {
+  Refresh();
+  std::vector<Closed> closed;
+  const auto shut = [&](Connection& connection, const auto&... why) {
+    if (!ShutDown(connection.descriptor, connection.inode)) return false;
+    connection.state = State::kClosing;
+    closed.push_back({connection.host, absl::StrCat(why...)});
+    return true;
+  };
+  const bool asks = credentials_.now()->security.requires_authentication();
+  for (Connection& each : connections_) {
+    if (each.state != State::kUnauthenticated) continue;
+    if (asks && each.received_bytes > kUnauthenticatedBytesMax) {
+      shut(each, "it sent more than ", kUnauthenticatedBytesMax,
+           " bytes before it authenticated");
+    } else if (now - each.accepted > kUnauthenticatedTimeMax) {
+      shut(each, asks ? "it did not authenticate" : "it made no call",
+           " within ", absl::FormatDuration(kUnauthenticatedTimeMax));
+    }
+  }
+  for (size_t open = CountOpen(); open > kConnectionsMax; --open) {
+    Connection* const victim = ChooseVictim();
+    if (victim == nullptr ||
+        !shut(*victim, "more than ", kConnectionsMax,
+              " connections are open, and this one has not authenticated")) {
+      break;
+    }
+  }
+  MutexLock lock(mu_);
+  collects_ = needs_sweeps();
+  return closed;
+}
+
+void ConnectionTable::Refresh() {
+  std::erase_if(connections_, [](const Connection& each) {
+    return InodeOf(each.descriptor) != each.inode;
+  });
+  // The bytes first: a member may send many as soon as it has authenticated.
+  for (Connection& each : connections_) {
+    if (each.state == State::kUnauthenticated)
+      each.received_bytes = ReceivedBytes(each.descriptor);
+  }
+  std::set<std::string> peers;
+  {
+    MutexLock lock(mu_);
+    peers.swap(authenticated_);
+  }
+  for (const std::string& peer : peers) {
+    const auto [host, port] = HostAndPortOfPeer(peer);
+    for (Connection& each : connections_) {
+      if (each.state == State::kUnauthenticated && each.port == port &&
+          each.host == host) {
+        each.state = State::kAuthenticated;
+      }
+    }
+  }
+}
+
+size_t ConnectionTable::CountOpen() const {
+  return static_cast<size_t>(absl::c_count_if(
+      connections_,
+      [](const Connection& each) { return each.state != State::kClosing; }));
+}
+
+// The oldest, because a member authenticates at once. But a host that opens
+// connections quickly displaces only its own.
+ConnectionTable::Connection* ConnectionTable::ChooseVictim() {
+  struct OfHost {
+    Connection* oldest = nullptr;
+    size_t count = 0;
+  };
+  std::map<std::string, OfHost> hosts;
+  Connection* victim = nullptr;
+  size_t most = kUsualOfOneHost;
+  for (Connection& each : connections_) {
+    if (each.state != State::kUnauthenticated) continue;
+    if (victim == nullptr) victim = &each;
+    OfHost& host = hosts.try_emplace(each.host, OfHost{&each}).first->second;
+    if (++host.count > most) {
+      most = host.count;
+      victim = host.oldest;
+    }
+  }
+  return victim;
+}
+
+}  // namespace vigil::replication

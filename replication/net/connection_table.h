@@ -1,0 +1,100 @@
+// ConnectionTable: the connections that a node has accepted, and which of them
+// must be closed.
+//
+//   Add ─▶ unauthenticated ── Authenticated() ─▶ stays until its peer closes it
+//               └── too old, has sent too much, or its place is needed ─▶ closed
+//
+// gRPC 1.51 has no such bounds: it looks at the size of a message when it has
+// all of it, and limits streams and metadata only for a peer that acknowledges
+// the limits. A bound on the bytes of a connection covers all of these.
+//
+// gRPC owns the descriptors. It does not tell when it closes one, and has no call
+// that closes a connection. So the table looks at the sockets, and shuts them
+// down.
+//
+// The peers of a Unix socket cannot be told apart. They count as authenticated
+// here: the permissions of its folder say who may connect.
+//
+// Thread-safety: Authenticated() is thread-safe; the rest is for one thread.
+#ifndef VIGIL_REPLICATION_NET_CONNECTION_TABLE_H_
+#define VIGIL_REPLICATION_NET_CONNECTION_TABLE_H_
+
+#include <sys/types.h>
+
+#include <cstddef>
+#include <cstdint>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "absl/time/time.h"
+#include "engine/base/clock.h"
+#include "engine/base/mutex.h"
+#include "replication/auth/credentials.h"
+
+namespace vigil::replication {
+
+class ConnectionTable {
+ public:
+  // A quarter of the descriptors that a process usually may have. The largest
+  // group has 38 other nodes, each with three connections.
+  static constexpr size_t kConnectionsMax = 256;
+  // Those that gRPC has yet to close come on top.
+  static constexpr size_t kDescriptorsMax = kConnectionsMax + 32;
+  // A member needs a TLS handshake and two small calls to authenticate: a few
+  // KiB. It gives up after this time itself.
+  static constexpr uint64_t kUnauthenticatedBytesMax = 32 << 10;
+  static constexpr absl::Duration kUnauthenticatedTimeMax = absl::Seconds(10);
+
+  // `credentials` must outlive it. While they ask for no authentication, a peer's
+  // first call counts as that, and may have any size.
+  explicit ConnectionTable(const Credentials& credentials)
+      : credentials_(credentials) {}
+
+  bool full() const { return connections_.size() >= kDescriptorsMax; }
+  // Whether Sweep() may have work to do, even if nothing is added.
+  bool needs_sweeps() const;
+
+  // `peer` is "IP address:port", or empty for a Unix socket. Call it before gRPC
+  // gets the descriptor. REQUIRES: !full().
+  void Add(int descriptor, const std::string& peer, MonoTime now);
+
+  // `peer` is as gRPC names it. Call it before the peer is told.
+  void Authenticated(std::string peer);
+
+  struct Closed {
+    std::string host;
+    std::string why;
+  };
+  // Closes the connections that are beyond a bound.
+  std::vector<Closed> Sweep(MonoTime now);
+
+ private:
+  enum class State { kUnauthenticated, kAuthenticated, kClosing };
+  struct Connection {
+    int descriptor;
+    ino_t inode;  // tells it from a later use of the descriptor
+    std::string host;
+    std::string port;
+    MonoTime accepted;
+    State state;
+    uint64_t received_bytes = 0;
+  };
+
+  void Refresh();
+  size_t CountOpen() const;
+  // Null: all have authenticated.
+  Connection* ChooseVictim();
+
+  const Credentials& credentials_;
+  std::vector<Connection> connections_;  // the oldest first
+
+  Mutex mu_;
+  // Since the last sweep. Collected only while a further one is certain.
+  std::set<std::string> authenticated_ ABSL_GUARDED_BY(mu_);
+  bool collects_ ABSL_GUARDED_BY(mu_) = false;
+};
+
+}  // namespace vigil::replication
+
+#endif  // VIGIL_REPLICATION_NET_CONNECTION_TABLE_H_
