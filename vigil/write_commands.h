@@ -106,7 +106,7 @@ class WriteCommands {
   // Adds `delta` to the decimal number in the value. A key that does not exist
   // counts as 0. Keeps the expiry.
   //   kInvalidArgument  also: the value is not a 64-bit integer (Increment), or
-  //                     not a number (IncrementFloat)
+  //                     it or `delta` is not a number (IncrementFloat)
   //   kOutOfRange       the sum does not fit into 64 bits, or is not finite;
   //                     nothing was applied
   virtual absl::StatusOr<IncrementResult> Increment(
@@ -115,6 +115,8 @@ class WriteCommands {
     return ExecuteAs<IncrementResult>(
         internal::Operation::Increment(key, delta), options);
   }
+  // Computes as Redis' INCRBYFLOAT does: in long double, and stores up to 17
+  // decimals and no exponent. So 0.1 + 0.2 is "0.3", and 1e-18 is "0".
   virtual absl::StatusOr<IncrementFloatResult> IncrementFloat(
       std::string_view key, double delta, const WriteOptions& options = {}) {
     return ExecuteAs<IncrementFloatResult>(

@@ -5,6 +5,7 @@
 #include <cmath>
 
 #include "absl/strings/str_cat.h"
+#include "engine/mutation/decimal.h"
 
 namespace vigil::engine {
 namespace {
@@ -29,8 +30,7 @@ absl::Status CheckValue(uint64_t bytes, const MutationLimits& limits) {
 }
 
 // Allows nothing before or after the number, as in Redis.
-template <typename Number>
-bool Parse(std::string_view text, Number& number) {
+bool Parse(std::string_view text, int64_t& number) {
   const char* const end = text.data() + text.size();
   const auto parsed = std::from_chars(text.data(), end, number);
   return parsed.ec == std::errc() && parsed.ptr == end;
@@ -48,7 +48,8 @@ void Builds(Effect& effect, std::string value, WallTime expires_at) {
 }
 
 absl::Status Increment(const Mutation& mutation, const KeyState& present,
-                       Effect& effect, MutationResult& result) {
+                       const MutationLimits& limits, Effect& effect,
+                       MutationResult& result) {
   int64_t sum = 0;
   // Leading zeros and "-0" are refused, too: it reads only what an
   // increment writes.
@@ -59,32 +60,28 @@ absl::Status Increment(const Mutation& mutation, const KeyState& present,
   if (__builtin_add_overflow(sum, mutation.delta, &sum)) {
     return absl::OutOfRangeError("the sum is not a 64-bit integer");
   }
+  std::string text = std::to_string(sum);
+  if (absl::Status s = CheckValue(text.size(), limits); !s.ok()) return s;
   result.integer = sum;
-  Builds(effect, std::to_string(sum), present.expires_at);
+  Builds(effect, std::move(text), present.expires_at);
   return absl::OkStatus();
 }
 
 absl::Status IncrementFloat(const Mutation& mutation, const KeyState& present,
-                            Effect& effect, MutationResult& result) {
-  double sum = 0;
-  if (present.exists && (!Parse(present.value, sum) || !std::isfinite(sum))) {
-    return absl::InvalidArgumentError("the value is not a finite number");
-  }
-  sum += mutation.delta_float;
+                            const MutationLimits& limits, Effect& effect,
+                            MutationResult& result) {
+  const auto value = ParseDecimal(present.exists ? present.value : "0");
+  if (!value) return absl::InvalidArgumentError("the value is not a number");
+  const auto delta = ToDecimal(mutation.delta_float);
+  if (!delta) return absl::InvalidArgumentError("the delta is not a number");
+  const long double sum = *value + *delta;
   if (!std::isfinite(sum)) {
     return absl::OutOfRangeError("the sum is not a finite number");
   }
-  result.real = sum;
-  // The shortest text that reads back as the same number; without an exponent
-  // unless the number is very large or small, so that Increment() reads it, too.
-  const double size = std::abs(sum);
-  const bool plain = size == 0 || (size >= 1e-5 && size < 1e19);
-  char text[32];
-  char* const end = text + sizeof text;
-  const std::to_chars_result written =
-      plain ? std::to_chars(text, end, sum, std::chars_format::fixed)
-            : std::to_chars(text, end, sum);
-  Builds(effect, std::string(text, written.ptr), present.expires_at);
+  std::string text = FormatDecimal(sum);
+  if (absl::Status s = CheckValue(text.size(), limits); !s.ok()) return s;
+  result.real = ToDouble(text);
+  Builds(effect, std::move(text), present.expires_at);
   return absl::OkStatus();
 }
 
@@ -205,9 +202,9 @@ absl::Status Decide(const Mutation& mutation, const KeyState& present,
       Expire(mutation, present, now, effect, result);
       return absl::OkStatus();
     case Mutation::Kind::kIncrement:
-      return Increment(mutation, present, effect, result);
+      return Increment(mutation, present, limits, effect, result);
     case Mutation::Kind::kIncrementFloat:
-      return IncrementFloat(mutation, present, effect, result);
+      return IncrementFloat(mutation, present, limits, effect, result);
     case Mutation::Kind::kAppend:
       return Append(mutation, present, limits, effect, result);
     case Mutation::Kind::kSetRange:

@@ -99,7 +99,7 @@ Mutation MutationMaker::Next(int64_t now_ms) {
   mutation.delta = OneIn(6) ? static_cast<int64_t>(random_.Next())
                             : static_cast<int64_t>(random_.Uniform(9)) - 4;
   mutation.delta_float =
-      OneIn(8) ? 1e308 : (static_cast<double>(random_.Uniform(99)) - 44) / 4;
+      OneIn(8) ? 1e308 : (static_cast<double>(random_.Uniform(99)) - 44) / 10;
   mutation.offset =
       OneIn(12) ? random_.Next() >> random_.Uniform(64) : random_.Uniform(80);
   mutation.want_previous = OneIn(2);

@@ -26,35 +26,27 @@ std::optional<int64_t> ParseInteger(const std::string& text) {
   return number;
 }
 
-std::optional<double> ParseReal(const std::string& text) {
-  if (text.empty() || text.find_first_not_of("-.e+0123456789") != text.npos)
+// These two follow Redis' INCRBYFLOAT.
+std::optional<long double> ParseReal(const std::string& text) {
+  if (text.empty() || text.size() >= 5120 || text[0] == ' ')
     return std::nullopt;
-  if (text[0] == '+') return std::nullopt;
   char* end = nullptr;
-  const double number = std::strtod(text.c_str(), &end);
-  if (*end != '\0' || end == text.c_str() || !std::isfinite(number))
+  errno = 0;
+  const long double number = std::strtold(text.c_str(), &end);
+  if (end != text.c_str() + text.size() || std::isnan(number) ||
+      (errno == ERANGE && (std::isinf(number) || number == 0))) {
     return std::nullopt;
+  }
   return number;
 }
 
-// The shortest text that parses to the same number, without an exponent if the
-// number is neither very large nor very small.
-std::string RealText(double number) {
-  const double size = std::fabs(number);
-  const bool plain = size == 0 || (size >= 1e-5 && size < 1e15);
-  std::string best;
-  for (const char* format : {"%.*f", "%.*e"}) {
-    if (plain && !best.empty()) break;
-    for (int digits = 0; digits <= (plain ? 25 : 17); ++digits) {
-      char text[400];
-      std::snprintf(text, sizeof text, format, digits, number);
-      if (std::strtod(text, nullptr) != number) continue;
-      if (best.empty() || std::string_view(text).size() < best.size())
-        best = text;
-      break;
-    }
-  }
-  return best;
+std::string RealText(long double number) {
+  char buffer[5120];
+  std::snprintf(buffer, sizeof buffer, "%.17Lf", number);
+  std::string text = buffer;
+  while (text.back() == '0') text.pop_back();
+  if (text.back() == '.') text.pop_back();
+  return text == "-0" ? "0" : text;
 }
 
 ModelState Empty(size_t databases) {
@@ -174,11 +166,14 @@ StatusCode ModelStore::DoValue(const Mutation& mutation, ModelEntry& entry,
     }
     case Mutation::Kind::kIncrementFloat: {
       const auto number =
-          exists ? ParseReal(entry.value) : std::optional<double>(0);
+          exists ? ParseReal(entry.value) : std::optional<long double>(0);
       if (!number) return StatusCode::kInvalidArgument;
-      result.real = *number + mutation.delta_float;
-      if (!std::isfinite(result.real)) return StatusCode::kOutOfRange;
-      entry.value = RealText(result.real);
+      // The deltas of the tests have at most six digits, as StrCat prints.
+      const long double sum =
+          *number + *ParseReal(absl::StrCat(mutation.delta_float));
+      if (!std::isfinite(sum)) return StatusCode::kOutOfRange;
+      entry.value = RealText(sum);
+      result.real = std::strtod(entry.value.c_str(), nullptr);
       break;
     }
     case Mutation::Kind::kAppend:

@@ -240,6 +240,7 @@ TEST(Mutation, Increment) {
   }
 }
 
+// The answers are those of Redis 7.0.
 TEST(Mutation, IncrementFloat) {
   const struct {
     const char* before;
@@ -253,16 +254,31 @@ TEST(Mutation, IncrementFloat) {
       {"5e3", 1, StatusCode::kOk, "5001"},
       {"99999", 1, StatusCode::kOk, "100000"},  // not 1e+05
       {"9e18", 0, StatusCode::kOk, "9000000000000000000"},
-      {"1e20", 0, StatusCode::kOk, "1e+20"},
-      {"0", 0.00001, StatusCode::kOk, "0.00001"},
-      {"0", -0.0, StatusCode::kOk, "0"},
-      {"1e308", 1e308, StatusCode::kOutOfRange, ""},
-      {"1", std::numeric_limits<double>::quiet_NaN(), StatusCode::kOutOfRange,
-       ""},
+      {"0.1", 0.2, StatusCode::kOk, "0.3"},
+      {"1.1", 2.2, StatusCode::kOk, "3.3"},
+      {"9007199254740992", 1, StatusCode::kOk, "9007199254740993"},
+      {"9223372036854775807", 1, StatusCode::kOk, "9223372036854775808"},
+      {"+1.5", 1, StatusCode::kOk, "2.5"},
+      {".5", 0, StatusCode::kOk, "0.5"},
+      {"007.", 0, StatusCode::kOk, "7"},
+      {"0x10", 1, StatusCode::kOk, "17"},
+      {"1e19", 0, StatusCode::kOk, "10000000000000000000"},
+      {"0", 1e-7, StatusCode::kOk, "0.0000001"},
+      {"0", 1e-17, StatusCode::kOk, "0.00000000000000001"},
+      {"0", -1e-18, StatusCode::kOk, "0"},
+      {"-0", -0.0, StatusCode::kOk, "0"},
+      {"1e-4940", 1, StatusCode::kOk, "1"},  // subnormal
       {"1", INFINITY, StatusCode::kOutOfRange, ""},
-      {"inf", 1, StatusCode::kInvalidArgument, ""},
+      {"inf", 1, StatusCode::kOutOfRange, ""},
+      {"inf", -INFINITY, StatusCode::kOutOfRange, ""},
+      {"1", NAN, StatusCode::kInvalidArgument, ""},
       {"nan", 1, StatusCode::kInvalidArgument, ""},
-      {"1e400", 1, StatusCode::kInvalidArgument, ""},
+      {"1e5000", 1, StatusCode::kInvalidArgument, ""},
+      {"1e-5000", 1, StatusCode::kInvalidArgument, ""},
+      {"1,5", 1, StatusCode::kInvalidArgument, ""},
+      {"1e", 1, StatusCode::kInvalidArgument, ""},
+      {"+-1", 1, StatusCode::kInvalidArgument, ""},
+      {" 1", 1, StatusCode::kInvalidArgument, ""},
       {"1 ", 1, StatusCode::kInvalidArgument, ""},
       {"", 1, StatusCode::kInvalidArgument, ""},
   };
@@ -275,6 +291,24 @@ TEST(Mutation, IncrementFloat) {
     EXPECT_EQ(decided.effect, row.code == StatusCode::kOk
                                   ? std::string("set ") + row.after
                                   : "none");
+    if (row.code == StatusCode::kOk) {
+      EXPECT_EQ(decided.result.real, std::stod(row.after));
+    }
+  }
+}
+
+// Regression test: a sum could be longer than value_bytes_max.
+TEST(Mutation, ASumIsNoLongerThanAnyOtherValue) {
+  for (const Kind kind : {Kind::kIncrement, Kind::kIncrementFloat}) {
+    const Mutation mutation{
+        .kind = kind, .key = "k", .delta = 1, .delta_float = 1};
+    Effect effect;
+    MutationResult result;
+    EXPECT_EQ(
+        Decide(mutation, Present("99"), {}, {1, 2}, effect, result).code(),
+        StatusCode::kInvalidArgument);
+    EXPECT_TRUE(
+        Decide(mutation, Present("98"), {}, {1, 2}, effect, result).ok());
   }
 }
 
