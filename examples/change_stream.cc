@@ -1,7 +1,5 @@
 // Follows the keys with a prefix: prints who logs in, who logs out, and whose
 // session expires. In a larger group the same callback works on every node.
-//
-//   change_stream [ADDRESS]
 #include <vigil/vigil.h>
 
 #include <iostream>
@@ -58,12 +56,8 @@ absl::Status Run(vigil::Node& node) {
 
 }  // namespace
 
-int main(int argc, char** argv) {
-  vigil::Options options;
-  options.group = "sessions";
-  options.node_id = "a";
-  options.members = {{"a", argc > 1 ? argv[1] : "127.0.0.1:7001"}};
-  auto node = vigil::Node::Open(options);
+int main() {
+  auto node = vigil::Node::Open({});
   const absl::Status status = node.ok() ? Run(**node) : node.status();
   if (!status.ok()) {
     std::cerr << status << "\n";

@@ -15,23 +15,56 @@ constexpr std::string_view kAllSynced = "-";
 constexpr char kGroupLabel[] = "group";
 constexpr char kStateLabel[] = "member_state";
 
+bool IsPrivate(const Identity& identity) { return identity.group.empty(); }
+
+void TakeNames(const Identity& identity, MemberState& state) {
+  if (!IsPrivate(identity)) {
+    state.group = identity.group;
+    state.name = identity.name;
+  } else if (state.group.empty()) {
+    state.group = state.name = kUnnamed;
+  }
+}
+
+Configuration FirstMembers(const Identity& identity, const MemberState& state) {
+  if (!IsPrivate(identity)) return identity.members;
+  return {.members = {{.name = state.name}}};
+}
+
 // Whether the directory is the one that the options mean.
-absl::Status CheckFits(const MemberState& state, const Identity& identity) {
+absl::Status CheckFits(const MemberState& state, bool alone,
+                       const Identity& identity) {
   const std::string prefix =
       absl::StrCat("data_dir '", identity.data_dir, "' belongs to ");
-  if (state.group != identity.group) {
+  if (IsPrivate(identity)) {
+    if (alone) return absl::OkStatus();
+    return absl::FailedPreconditionError(absl::StrCat(
+        prefix, "node_id '", state.name, "' of group '", state.group,
+        "', which has other nodes. Open it with its group, node_id and "
+        "members"));
+  }
+  const bool named = state.group != kUnnamed;
+  if (named && state.group != identity.group) {
     return absl::FailedPreconditionError(absl::StrCat(
         prefix, "group '", state.group, "', not to '", identity.group, "'"));
   }
-  if (state.name != identity.name) {
+  if (named && state.name != identity.name) {
     return absl::FailedPreconditionError(absl::StrCat(
         prefix, "node_id '", state.name, "', not to '", identity.name, "'"));
+  }
+  const Configuration& recorded = state.configurations.newest();
+  if (alone) {
+    if (recorded.version != 1 || identity.members.size() <= 1)
+      return absl::OkStatus();
+    return absl::FailedPreconditionError(absl::StrCat(
+        prefix, "a group of one; the options say ", ToString(identity.members),
+        ". Open it as the only member, open the others with join, and call "
+        "AddMember for each"));
   }
   // After the first change of members their list no longer counts. And a
   // configuration that does not name this node belongs to the older group whose
   // backup was restored: this node's log has not reached the configuration of
   // its own group yet.
-  const Configuration& recorded = state.configurations.newest();
   if (recorded.version == 1 && recorded.Find(state.id) != nullptr &&
       identity.members.size() > 0 && !SameMembers(recorded, identity.members)) {
     return absl::FailedPreconditionError(
@@ -42,12 +75,12 @@ absl::Status CheckFits(const MemberState& state, const Identity& identity) {
   // and a copy of its directory would acknowledge writes in its name.
   const Member* const self = recorded.Find(state.id);
   const Member* const given = identity.members.Find(state.name);
-  if (self != nullptr && given != nullptr && given->address != self->address) {
-    return absl::FailedPreconditionError(
-        absl::StrCat(prefix, "the member at ", self->address,
-                     "; the options say ", given->address,
-                     ". Give it the former in members (listen may differ). To "
-                     "move it, replace the member, or restore a backup"));
+  const std::string& address = given ? given->address : identity.address;
+  if (self != nullptr && !address.empty() && address != self->address) {
+    return absl::FailedPreconditionError(absl::StrCat(
+        prefix, "the member at ", self->address, "; the options say ", address,
+        ". Give it the former in members (listen may differ). To "
+        "move it, replace the member, or restore a backup"));
   }
   return absl::OkStatus();
 }
@@ -87,20 +120,21 @@ absl::StatusOr<MemberState> OpenMemberState(engine::Engine& engine,
       return absl::DataLossError(
           "data_dir holds data, but the identity that belongs to it is gone");
     }
-    state.group = identity.group;
-    state.name = identity.name;
+    TakeNames(identity, state);
     state.id = NodeId{RandomFromSystem()};
-    state.configurations = identity.members;
+    state.configurations = FirstMembers(identity, state);
   } else {
     absl::StatusOr<MemberState> read = DecodeMemberState(bytes);
     if (!read.ok()) return read.status();
     state = *std::move(read);
-    if (absl::Status fits = CheckFits(state, identity); !fits.ok()) return fits;
+    const bool alone = IsAlone(state, engine.last_index());
+    if (absl::Status s = CheckFits(state, alone, identity); !s.ok()) return s;
+    TakeNames(identity, state);
     if (absl::Status s = FindAppended(engine, state); !s.ok()) return s;
     state.configurations.TrimTo(engine.last_index());
     // Before the group has recorded its members, the options are the only list.
     if (state.configurations.newest().version == 0)
-      state.configurations = identity.members;
+      state.configurations = FirstMembers(identity, state);
     if (state.boot != kAllSynced && state.boot != identity.boot) {
       state.formed = false;
     }
@@ -110,6 +144,27 @@ absl::StatusOr<MemberState> OpenMemberState(engine::Engine& engine,
     return saved;
   }
   return state;
+}
+
+bool IsAlone(const MemberState& state, uint64_t last) {
+  const auto is_alone_in = [&](const Configuration& configuration) {
+    if (configuration.everybody().size() != 1) return false;
+    return configuration.version == 0
+               ? configuration.Find(state.name) != nullptr
+               : configuration.Find(state.id) != nullptr;
+  };
+  return !state.appending && is_alone_in(state.configurations.At(last)) &&
+         is_alone_in(state.configurations.newest());
+}
+
+std::string ExpectedAddress(const engine::Engine& engine) {
+  // OpenMemberState reports a state that is damaged.
+  const auto state = DecodeMemberState(engine.ReadMeta(kMetaName));
+  if (!state.ok() || IsAlone(*state, engine.last_index())) return {};
+  for (const Member& member : state->configurations.newest().everybody()) {
+    if (member.id == state->id) return member.address;
+  }
+  return {};
 }
 
 absl::Status MarkClean(engine::Engine& engine, MemberState state) {
@@ -125,7 +180,8 @@ absl::StatusOr<engine::MetaMap> BackupLabels(const engine::Engine& engine) {
   const std::string bytes = engine.ReadMeta(kMetaName);
   const absl::StatusOr<MemberState> state = DecodeMemberState(bytes);
   if (!state.ok()) return state.status();
-  return engine::MetaMap{{kGroupLabel, state->group}, {kStateLabel, bytes}};
+  const std::string group = state->group == kUnnamed ? "" : state->group;
+  return engine::MetaMap{{kGroupLabel, group}, {kStateLabel, bytes}};
 }
 
 absl::StatusOr<MemberState> FromBackupLabels(const engine::MetaMap& labels) {
@@ -139,10 +195,9 @@ absl::StatusOr<MemberState> FromBackupLabels(const engine::MetaMap& labels) {
 MemberState RestoredState(const MemberState& backed_up,
                           const Identity& identity) {
   MemberState state;
-  state.group = identity.group;
-  state.name = identity.name;
+  TakeNames(identity, state);
   state.id = NodeId{RandomFromSystem()};
-  state.configurations = identity.members;
+  state.configurations = FirstMembers(identity, state);
   state.boot = identity.boot;
   state.lineage = backed_up.lineage;
   state.history = backed_up.history;

@@ -12,12 +12,18 @@
 
 namespace vigil::replication {
 
-// What the options say about this member.
+// The group and the name of a private store that has never had others. No
+// option can spell it.
+inline constexpr char kUnnamed[] = "(private)";
+
+// What the options say about this member. A private store has no group, name and
+// members.
 struct Identity {
   std::string group;
   std::string name;
-  std::string data_dir;   // for messages
-  Configuration members;  // version 0
+  std::string address = {};  // for a node that joins, and so has no `members`
+  std::string data_dir;      // for messages
+  Configuration members;     // version 0
   // Identifies the current boot of the machine; "-" if every record is synced
   // before it is acknowledged.
   std::string boot;
@@ -25,11 +31,20 @@ struct Identity {
 
 // Reads the state, or writes a first one with a new random id.
 // kFailedPrecondition: the directory belongs to another group or name, or its
-// group has other members, or other addresses, than the options say.
+// group has other members, or other addresses, than the options say. A member
+// that is alone may change its address, and take a name if it has none.
 // If the machine went down after the member had last written unsynced data, the
 // member is not formed.
 absl::StatusOr<MemberState> OpenMemberState(engine::Engine& engine,
                                             const Identity& identity);
+
+// Whether the member is the only node of its group, if its log ends at `last`.
+// Then it needs nobody to be master, and nobody depends on its address.
+bool IsAlone(const MemberState& state, uint64_t last);
+
+// The address at which other nodes expect the member whose state the engine has.
+// Empty: none do.
+std::string ExpectedAddress(const engine::Engine& engine);
 
 // Call this on a clean close, after everything has been synced: the member then
 // stays formed whatever happens to the machine.

@@ -24,7 +24,7 @@
 namespace vigil {
 
 struct BackupInfo {
-  std::string group;     // that was backed up
+  std::string group;     // that was backed up; empty: a private store
   std::string lineage;   // identity of the data set
   LogPosition position;  // the end of its log (WatchOptions::after)
   uint64_t files = 0;
@@ -54,7 +54,8 @@ absl::StatusOr<BackupInfo> VerifyBackup(const std::string& dir,
 // mount point, because a copy made beside it is renamed to it. The node that is
 // opened on it has the data and a new identity. Its group forms once all of
 // node.members are running, each of them empty or restored in the same way; the
-// one with the newest data becomes master.
+// one with the newest data becomes master. The backup of a private store fits
+// any group, and any backup fits a private store.
 //   kInvalidArgument     an option is out of range, or there is no data_dir
 //   kFailedPrecondition  as for VerifyBackup; or the backup belongs to another
 //                        group; or the data_dir is not empty, a symbolic link,

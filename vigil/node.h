@@ -1,4 +1,4 @@
-// Node: one member of a group, in this process.
+// Node: a private store, or one member of a group, in this process.
 //
 // Every node serves reads from its own memory. Writes go to the master; a
 // replica forwards them to it (Options::forward_writes). The nodes also watch
@@ -106,8 +106,14 @@ class PinnedValue {
   absl::Time expires_at_ = absl::InfiniteFuture();
 };
 
+// Fetches the value of a key that the node does not have (Node::GetOrLoad).
+using Loader = std::function<absl::StatusOr<std::string>()>;
+
 class Node : public WriteCommands {
  public:
+  // Open({}) makes a private store (options.h). It is master when Open returns,
+  // and so is any node that is alone in its group.
+  //
   // Loads the data and joins the group. Returns as soon as the node serves
   // reads and the other nodes can reach it. A master may not be known yet, and
   // a node that is new to its group has no data before its first sync
@@ -179,6 +185,28 @@ class Node : public WriteCommands {
   // own, and only the master evicts: on a replica, use Expire instead.
   virtual bool Touch(std::string_view key,
                      const ReadOptions& options = {}) const = 0;
+
+  // Read-through: returns the value of the key; if there is none, calls `loader`
+  // and stores what it returns. Threads that miss the same key on this node
+  // meanwhile wait for that one call, and share its value or its error. An
+  // error is not stored. The loader runs on the caller's thread, under no lock,
+  // and may call the node. If it throws, the exception passes to the caller.
+  //
+  // A value that is written while the loader runs is kept, and returned. If
+  // this node is asked to delete the key meanwhile, the loaded value is returned
+  // but not kept. (A delete of the missing key on another node goes unnoticed:
+  // in a group, Set the new value instead, or use a ttl.) Nor is it an error if
+  // the value cannot be stored, because there is no master or no room for it.
+  //   kInvalidArgument     the key is empty or too long, or an option is out of
+  //                        range; the loader was not called
+  //   kDeadlineExceeded    another thread's loader did not return in time
+  //   kAborted             another thread's loader threw; try again
+  //   kFailedPrecondition  the caller is the loader of this key
+  //   kCancelled           the node is being destroyed
+  //   others               the loader's
+  virtual absl::StatusOr<std::string> GetOrLoad(
+      std::string_view key, const Loader& loader,
+      const LoadOptions& options = {}) = 0;
 
   // Returns some keys, and a cursor for the next call. A key that exists during
   // the whole scan is returned, however the store changes or grows meanwhile;
@@ -285,7 +313,7 @@ class Node : public WriteCommands {
   // the call waits until it has caught up; writes go on meanwhile. OK means
   // that the change is committed.
   //   kFailedPrecondition  this node is not the master; MasterOf(status) names
-  //                        it; nothing was changed
+  //                        it. Or it is a private store. Nothing was changed
   //   kNotFound            no member has this name (RemoveMember: and no read
   //                        replica)
   //   kAlreadyExists       the node is a member already, or, for

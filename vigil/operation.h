@@ -113,6 +113,15 @@ struct SetOptions {
   int database = 0;
 };
 
+// Of Node::GetOrLoad.
+struct LoadOptions {
+  absl::Duration ttl = absl::InfiniteDuration();  // of the loaded value
+  // How long the call may wait for another thread's loader, or for its own
+  // write. A loader is never interrupted.
+  absl::Duration timeout = absl::Seconds(5);
+  int database = 0;
+};
+
 struct Value {
   std::string data;
   uint64_t version = 0;  // index of the write that set it
@@ -156,7 +165,9 @@ struct IncrementResult {
 };
 
 struct IncrementFloatResult {
-  double value = 0;  // the new value
+  // The new value, to the nearest double; an infinity beyond that type's range.
+  // Get returns all its digits.
+  double value = 0;
   Receipt receipt;
 };
 

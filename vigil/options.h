@@ -121,9 +121,17 @@ struct Event {
 
 enum class LogSeverity { kDebug, kNotice, kWarning };
 
+// Without `group`, `node_id` and `members`, a node is a *private store*: it has
+// no network and no sentinel. Its data_dir can later be opened with these three,
+// as the only member, and the group can then grow (`join`).
 struct Options {
-  // The group's name. Nodes of different groups refuse each other. Not empty,
-  // up to 64 of A-Z a-z 0-9 . - _
+  // A private store that evicts keys at `max_memory`, and prefers speed and
+  // availability to its disk, should it get a data_dir: it does not sync its
+  // log, and goes on if the disk fails. Add members to make it a shared cache.
+  static Options ForCache(size_t max_memory);
+
+  // The group's name. Nodes of different groups refuse each other. 1 to 64 of
+  // A-Z a-z 0-9 . - _
   std::string group = {};
 
   // This node's name: one of those in `members`. Same alphabet.
@@ -131,7 +139,8 @@ struct Options {
 
   // "host:port" to listen on, for example "127.0.0.1:7001", or "unix:/path".
   // Empty: this node's address in `members`. A socket file that a killed
-  // process left there is replaced.
+  // process left there is replaced. Port 0: any free one, which
+  // ServerStatus::port names.
   std::string listen = {};
 
   // The voting members of the group, this node included: 1 to 7, the same list
@@ -140,6 +149,11 @@ struct Options {
   // master until all of them are running. After that the members recorded in
   // the log count, which Node::AddMember and the like change; a member's own
   // address must stay. With `join`: this node alone.
+  //
+  // A node that is alone in its group may be opened at another address. If this
+  // list has only this node, its port may be 0: the one that it listens on
+  // (ServerStatus::address). Once its group has other nodes, it gets the same
+  // port at every start from its data_dir.
   std::vector<MemberAddress> members = {};
 
   // Addresses of nodes in an existing group that this node is to join. It
@@ -355,6 +369,10 @@ struct Options {
   // data_dir. May call the node; must not destroy it. Empty: such writes are
   // only in the file, if there is a data_dir.
   std::function<void(const DroppedWrites&)> on_dropped_writes = {};
+
+  bool is_private() const {
+    return group.empty() && node_id.empty() && members.empty();
+  }
 
   // `eviction`, or its default.
   Eviction eviction_policy() const;

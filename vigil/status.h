@@ -24,7 +24,8 @@ enum class NodeRole {
 struct RoleView {
   NodeRole role = NodeRole::kReplica;
   uint64_t epoch = 0;  // number of the epoch in which this is so
-  std::string master;  // name of the master; empty: none known
+  // Name of the master; empty: none known. "(private)" if it has no name.
+  std::string master;
   std::string master_address;
   std::string reason;  // why the role changed, in words
   friend bool operator==(const RoleView&, const RoleView&) = default;
@@ -104,9 +105,10 @@ struct PeerStatus {
 // The node and its process.
 struct ServerStatus {
   std::string version;  // of the library
-  std::string group;
+  std::string group;    // empty in a private store, like the next two
   std::string node_id;
   std::string address;  // where the other nodes reach it
+  int port = 0;         // the TCP port that it listens on; 0: none
   int64_t process_id = 0;
   absl::Duration uptime;  // since the node was opened
 };

@@ -167,7 +167,7 @@ absl::Status CheckLabels(const std::string& dir, const MetaMap& labels,
     const auto label = labels.find(name);
     if (label == labels.end())
       return Refused(dir, absl::StrCat("is a backup without a ", name));
-    if (label->second != value) {
+    if (!label->second.empty() && label->second != value) {
       return Refused(dir, absl::StrCat("is a backup of ", name, " '",
                                        label->second, "', not '", value, "'"));
     }

@@ -52,7 +52,8 @@ struct RestoreRequest {
   // Must be empty, or not exist. The copy is made in "<data_dir>.restoring";
   // what an earlier attempt left there is removed first.
   std::string data_dir;
-  // The backup must have these labels with these values; it may have more.
+  // The backup must have these labels with these values, or with empty ones; it
+  // may have more.
   MetaMap expected_labels;
   // Named values that the restored node does not keep.
   std::vector<std::string> dropped_meta;

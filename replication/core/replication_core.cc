@@ -9,6 +9,19 @@
 #include "replication/core/handshake.h"
 
 namespace vigil::replication {
+namespace {
+
+// Whether the only node of a group has a new name or address. No quorum changes
+// with them, so one record is enough, and the version stays.
+bool HasMoved(NodeId id, const Configuration& from, const Configuration& to) {
+  const auto is_alone_in = [id](const Configuration& configuration) {
+    return configuration.everybody().size() == 1 &&
+           configuration.Find(id) != nullptr;
+  };
+  return is_alone_in(from) && is_alone_in(to) && from.members != to.members;
+}
+
+}  // namespace
 
 ReplicationCore::ReplicationCore(const Options& options, MemberState state,
                                  uint64_t last, uint64_t nonce, uint64_t seed)
@@ -224,8 +237,10 @@ void ReplicationCore::BecomeMaster(const PromoteRequest& request,
   const uint64_t first = log_.last + 1;
   std::string configuration_record;
   state_.configurations.TrimTo(log_.last);
-  if (configuration().version == 0) {
-    Configuration members{.version = 1,
+  if (const Configuration& recorded = configuration();
+      recorded.version == 0 ||
+      HasMoved(state_.id, recorded, request.configuration)) {
+    Configuration members{.version = std::max<uint64_t>(recorded.version, 1),
                           .members = request.configuration.members};
     configuration_record = EncodeConfiguration(members);
     state_.configurations.Append(first + 1, std::move(members));

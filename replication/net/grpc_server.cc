@@ -72,13 +72,19 @@ GrpcServer::GrpcServer() : loop_(std::make_unique<GrpcLoop>()) {}
 
 GrpcServer::~GrpcServer() = default;
 
+absl::Status GrpcServer::Bind(const std::string& address) {
+  auto sockets = ListeningSockets::Open(address);
+  if (!sockets.ok()) return sockets.status();
+  sockets_ = *std::move(sockets);
+  port_ = sockets_->port();
+  return absl::OkStatus();
+}
+
 absl::Status GrpcServer::Listen(const std::string& address,
                                 const std::vector<GrpcService*>& services,
                                 ConnectionTable& connections,
                                 const Credentials& credentials,
                                 size_t message_bytes_max, Logger logger) {
-  auto sockets = ListeningSockets::Open(address);
-  if (!sockets.ok()) return sockets.status();
   grpc::ServerBuilder& builder = loop_->builder();
   builder.SetMaxReceiveMessageSize(static_cast<int>(message_bytes_max));
   // gRPC compares a message with that bound only when all of it has arrived, and
@@ -96,16 +102,15 @@ absl::Status GrpcServer::Listen(const std::string& address,
   if (!loop_->StartServer(services))
     return CannotListen(address, "gRPC does not start");
   if (!credentials.now()->security.requires_authentication() &&
-      absl::c_any_of((*sockets)->descriptors(), IsReachableFromOtherMachines)) {
+      absl::c_any_of(sockets_->descriptors(), IsReachableFromOtherMachines)) {
     LogMessage(
         logger, LogLevel::kWarning,
         "listens on " + address +
             " without authentication: anyone who reaches it can read and "
             "change all data. Set security.secrets or security.tls");
   }
-  acceptor_ = std::make_unique<Acceptor>(*std::move(sockets), connections,
+  acceptor_ = std::make_unique<Acceptor>(std::move(sockets_), connections,
                                          std::move(take), std::move(logger));
-  listens_ = true;
   return absl::OkStatus();
 }
 

@@ -21,6 +21,7 @@ namespace vigil::replication {
 
 class Acceptor;
 class ConnectionTable;
+class ListeningSockets;
 
 // Lifetime: all that uses loop() must have ended before it is destroyed.
 class GrpcServer {
@@ -30,16 +31,20 @@ class GrpcServer {
 
   GrpcLoop& loop() { return *loop_; }
 
-  // Listens on `address`. Call it once. The services and the credentials must
-  // live until Shutdown() has returned. kUnavailable: the port is taken, the
+  // Takes `address`, so that port() is known before the services are built.
+  // Connections wait until Listen(). kUnavailable: the port is taken, the
   // address is not this machine's, or the Unix socket cannot be used.
-  // `connections` are those of the services' Authenticator.
+  absl::Status Bind(const std::string& address);
+  int port() const { return port_; }  // 0: a Unix socket
+
+  // Serves on `address`. Call it once, after Bind(address). The services and the
+  // credentials must live until Shutdown() has returned. `connections` are those
+  // of the services' Authenticator.
   absl::Status Listen(const std::string& address,
                       const std::vector<GrpcService*>& services,
                       ConnectionTable& connections,
                       const Credentials& credentials, size_t message_bytes_max,
                       Logger logger);
-  bool listens() const { return listens_; }
 
   // Refuses new calls, cancels those under way, and waits for their handlers.
   // Idempotent.
@@ -48,8 +53,9 @@ class GrpcServer {
  private:
   std::shared_ptr<grpc::ServerCredentials> credentials_;
   const std::unique_ptr<GrpcLoop> loop_;
+  std::unique_ptr<ListeningSockets> sockets_;  // until the acceptor has them
   std::unique_ptr<Acceptor> acceptor_;
-  bool listens_ = false;
+  int port_ = 0;
 };
 
 }  // namespace vigil::replication

@@ -33,6 +33,20 @@ void SetTcpOptions(int descriptor) {
   set(IPPROTO_TCP, TCP_USER_TIMEOUT, 20'000);
 }
 
+// REQUIRES: `name` is of IPv4 or IPv6.
+in_port_t& PortIn(sockaddr* name) {
+  return name->sa_family == AF_INET6
+             ? reinterpret_cast<sockaddr_in6*>(name)->sin6_port
+             : reinterpret_cast<sockaddr_in*>(name)->sin_port;
+}
+
+int BoundPort(int descriptor) {
+  sockaddr_storage storage{};
+  auto* const name = reinterpret_cast<sockaddr*>(&storage);
+  socklen_t bytes = sizeof(storage);
+  return getsockname(descriptor, name, &bytes) == 0 ? ntohs(PortIn(name)) : 0;
+}
+
 }  // namespace
 
 absl::StatusOr<std::unique_ptr<ListeningSockets>> ListeningSockets::Open(
@@ -88,8 +102,10 @@ absl::Status ListeningSockets::OpenTcp(const std::string& address) {
   for (const addrinfo* each = found; each != nullptr && error != EADDRINUSE;
        each = each->ai_next) {
     const char* const name = reinterpret_cast<const char*>(each->ai_addr);
-    if (tried.emplace(name, each->ai_addrlen).second)
-      error = Add(each->ai_addr, each->ai_addrlen);
+    if (!tried.emplace(name, each->ai_addrlen).second) continue;
+    if (port_ != 0) PortIn(each->ai_addr) = htons(static_cast<uint16_t>(port_));
+    error = Add(each->ai_addr, each->ai_addrlen);
+    if (error == 0) port_ = BoundPort(descriptors_.back());
   }
   freeaddrinfo(found);
   if (error == EADDRINUSE) return CannotListen(address, "the port is taken");

@@ -33,6 +33,8 @@ class ListeningSockets {
 
   // They do not block. Never empty.
   const std::vector<int>& descriptors() const { return descriptors_; }
+  // The same for all; the system's choice if the address says 0. 0: Unix socket.
+  int port() const { return port_; }
 
  private:
   ListeningSockets() = default;
@@ -42,6 +44,7 @@ class ListeningSockets {
   int Add(const sockaddr* name, size_t name_bytes);
 
   std::vector<int> descriptors_;
+  int port_ = 0;
   std::string path_;  // of a Unix socket
 };
 

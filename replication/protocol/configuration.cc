@@ -13,6 +13,9 @@ namespace {
 
 using Members = std::vector<Member>;
 
+// In the text, for the member of a private store.
+constexpr char kNoAddress[] = "-";
+
 int CommitQuorum(const Members& members) {
   return static_cast<int>(members.size()) / 2 + 1;
 }
@@ -46,7 +49,8 @@ void AppendLines(std::string_view word, const Members& members,
                  std::string& text) {
   for (const Member& m : members) {
     absl::StrAppend(&text, absl::string_view(word.data(), word.size()), " ",
-                    m.name, " ", m.address, " ", ToString(m.id), "\n");
+                    m.name, " ", m.address.empty() ? kNoAddress : m.address,
+                    " ", ToString(m.id), "\n");
   }
 }
 
@@ -147,7 +151,8 @@ absl::StatusOr<Configuration> DecodeConfiguration(std::string_view bytes) {
     } else if (words.size() == 4 && list != nullptr) {
       const auto id = ParseHex(words[3]);
       if (!id) return absl::DataLossError("configuration: bad member id");
-      list->push_back({words[1], words[2], NodeId{*id}});
+      list->push_back(
+          {words[1], words[2] == kNoAddress ? "" : words[2], NodeId{*id}});
     } else {
       return absl::DataLossError("configuration: unknown line");
     }

@@ -73,6 +73,8 @@ std::vector<Member> Topology::ToMonitor() const {
       if (std::none_of(all.begin(), all.end(), has_name)) all.push_back(member);
     }
   }
+  // A log may begin with the configuration of a private store.
+  std::erase_if(all, [](const Member& m) { return m.address.empty(); });
   return all;
 }
 

@@ -181,15 +181,13 @@ TEST_F(BadInput, OtherMembersThanTheDirectoryWasFormedWithAreRefused) {
     LiveNode node(options);
     ASSERT_TRUE(node.AwaitRole(NodeRole::kMaster)) << node.LogText();
   }
-  const std::string recorded = options.members[0].address;
-  const std::string moved = absl::StrCat("127.0.0.1:", ports_[1]);
-  options.members[0].address = moved;
-  options.listen = moved;
+  const std::string added = absl::StrCat("127.0.0.1:", ports_[1]);
+  options.members.push_back({"b", added});
   LiveNode refused(options);
   EXPECT_EQ(refused.status().code(), absl::StatusCode::kFailedPrecondition);
   EXPECT_THAT(refused.status().ToString(), HasSubstr(options.data_dir));
-  EXPECT_THAT(refused.status().ToString(), HasSubstr(recorded));
-  EXPECT_THAT(refused.status().ToString(), HasSubstr(moved));
+  EXPECT_THAT(refused.status().ToString(), HasSubstr(added));
+  EXPECT_THAT(refused.status().ToString(), HasSubstr("AddMember"));
 }
 
 // ---- garbage ----------------------------------------------------------------

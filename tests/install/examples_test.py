@@ -17,7 +17,7 @@ class Examples(programs.ProgramTest):
     TIMEOUT_SECONDS = 60
 
     def output_of(self, name):
-        return self.finish(self.start(EXAMPLES / name, *programs.free_addresses(1)))
+        return self.finish(self.start(EXAMPLES / name))
 
     def test_hello(self):
         self.assertEqual(self.output_of("hello"), "hello, world\n")

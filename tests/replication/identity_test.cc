@@ -151,6 +151,17 @@ TEST_F(MemberIdentity, AtAnotherAddressIsRefusedAfterAChangeOfMembersToo) {
   ExpectRefusal(moved, "at h:1", "other:1");
 }
 
+// Regression test: with `join`, any address was accepted.
+TEST_F(MemberIdentity, AtAnotherAddressIsRefusedWithoutAListOfMembersToo) {
+  RecordMembers();
+  Identity joins = Mine();
+  joins.members = {};
+  joins.address = "h:1";
+  EXPECT_TRUE(Open(joins).ok());
+  joins.address = "other:1";
+  ExpectRefusal(joins, "at h:1", "other:1");
+}
+
 TEST_F(MemberIdentity, IsNotFormedAfterTheMachineWentDown) {
   RecordMembers();
   EXPECT_TRUE(Open(Mine())->formed);  // only the process ended

@@ -10,6 +10,7 @@
 #include "absl/time/time.h"
 #include "replication/protocol/configuration.h"
 #include "vigil/config/layer_options.h"
+#include "vigil/config/ports.h"
 
 namespace vigil {
 namespace {
@@ -81,7 +82,8 @@ absl::Status CheckUnixAddress(std::string_view option,
                             " bytes without space, ?, # and %"));
 }
 
-absl::Status CheckAddress(std::string_view option, std::string_view address) {
+absl::Status CheckAddress(std::string_view option, std::string_view address,
+                          int port_min = 1) {
   constexpr std::string_view kAllowed =
       "host:port, with a port of 1 to 65535, or unix:/path";
   if (address.starts_with(kUnix)) return CheckUnixAddress(option, address);
@@ -93,8 +95,9 @@ absl::Status CheckAddress(std::string_view option, std::string_view address) {
   const std::string_view port = address.substr(colon + 1);
   const bool digits = !port.empty() && port.size() <= 5 &&
                       port.find_first_not_of("0123456789") == std::string::npos;
-  const int number = digits ? std::stoi(std::string(port)) : 0;
-  if (number < 1 || number > 65535) return Wrong(option, address, kAllowed);
+  const int number = digits ? std::stoi(std::string(port)) : -1;
+  if (number < port_min || number > 65535)
+    return Wrong(option, address, kAllowed);
   return absl::OkStatus();
 }
 
@@ -103,11 +106,16 @@ absl::Status CheckMembers(const Options& options) {
   if (count < 1 || count > kMembersMax) {
     return Wrong("members", absl::StrCat(count, " members"), "1 to 7 members");
   }
+  // Other members could not know which port was chosen.
+  const bool any_port =
+      count == 1 && (options.listen.empty() || PortOf(options.listen));
   std::set<std::string> names;
   std::set<std::string> addresses;
   for (const MemberAddress& member : options.members) {
     if (auto s = CheckName("members[].name", member.name); !s.ok()) return s;
-    if (auto s = CheckAddress("members[].address", member.address); !s.ok()) {
+    if (auto s =
+            CheckAddress("members[].address", member.address, any_port ? 0 : 1);
+        !s.ok()) {
       return s;
     }
     if (!names.insert(member.name).second) {
@@ -155,6 +163,35 @@ absl::Status CheckJoin(const Options& options) {
   return absl::OkStatus();
 }
 
+absl::Status CheckPrivate(const Options& options) {
+  constexpr std::string_view kAllowed =
+      "empty, unless group, node_id and members are set";
+  if (!options.listen.empty()) return Wrong("listen", options.listen, kAllowed);
+  if (!options.join.empty()) return Wrong("join[]", options.join[0], kAllowed);
+  if (!options.replicate_from.empty())
+    return Wrong("replicate_from", options.replicate_from, kAllowed);
+  return absl::OkStatus();
+}
+
+absl::Status CheckGroup(const Options& options) {
+  if (options.is_private()) return CheckPrivate(options);
+  if (auto s = CheckName("group", options.group); !s.ok()) return s;
+  if (auto s = CheckName("node_id", options.node_id); !s.ok()) return s;
+  if (!options.listen.empty()) {
+    auto s = CheckAddress("listen", options.listen, /*port_min=*/0);
+    if (!s.ok()) return s;
+  }
+  if (auto s = CheckMembers(options); !s.ok()) return s;
+  if (auto s = CheckJoin(options); !s.ok()) return s;
+  return CheckReplicateFrom(options);
+}
+
+// The most members that the options lead to without a change of members.
+int MembersMax(const Options& options) {
+  if (!options.join.empty()) return kMembersMax;
+  return std::max(static_cast<int>(options.members.size()), 1);
+}
+
 absl::Status CheckTls(const TlsOptions& tls) {
   const struct {
     const char* name;
@@ -180,9 +217,8 @@ absl::Status CheckTls(const TlsOptions& tls) {
 
 absl::Status CheckSentinel(const Options& options) {
   const SentinelOptions& sentinel = options.sentinel;
-  const int count = static_cast<int>(options.members.size());
   if (sentinel.quorum) {
-    const int high = options.join.empty() ? count : kMembersMax;
+    const int high = MembersMax(options);
     auto s = CheckRange("sentinel.quorum", *sentinel.quorum, 1, high);
     if (!s.ok()) return s;
   }
@@ -209,9 +245,7 @@ absl::Status CheckReplication(const Options& options) {
                  absl::StrCat("20ms to less than sentinel.down_after (",
                               absl::FormatDuration(down_after), ")"));
   }
-  const int others = options.join.empty()
-                         ? static_cast<int>(options.members.size()) - 1
-                         : kMembersMax - 1;
+  const int others = MembersMax(options) - 1;
   if (auto s = CheckRange("min_replicas_to_write",
                           options.min_replicas_to_write, 0, others);
       !s.ok()) {
@@ -291,6 +325,15 @@ absl::Status CheckStore(const Options& options) {
 
 }  // namespace
 
+Options Options::ForCache(size_t max_memory) {
+  Options options;
+  options.fsync = Fsync::kNever;
+  options.max_memory = max_memory;
+  options.eviction = Eviction::kS3Fifo;
+  options.on_storage_failure = OnStorageFailure::kGoOnInMemory;
+  return options;
+}
+
 Eviction Options::eviction_policy() const {
   if (eviction) return *eviction;
   return max_memory > 0 ? Eviction::kS3Fifo : Eviction::kNoEviction;
@@ -323,14 +366,7 @@ absl::Status SecurityOptions::Validate() const {
 }
 
 absl::Status Options::Validate() const {
-  if (auto s = CheckName("group", group); !s.ok()) return s;
-  if (auto s = CheckName("node_id", node_id); !s.ok()) return s;
-  if (!listen.empty()) {
-    if (auto s = CheckAddress("listen", listen); !s.ok()) return s;
-  }
-  if (auto s = CheckMembers(*this); !s.ok()) return s;
-  if (auto s = CheckJoin(*this); !s.ok()) return s;
-  if (auto s = CheckReplicateFrom(*this); !s.ok()) return s;
+  if (auto s = CheckGroup(*this); !s.ok()) return s;
   if (auto s = security.Validate(); !s.ok()) return s;
   if (auto s = CheckSentinel(*this); !s.ok()) return s;
   if (auto s = CheckReplication(*this); !s.ok()) return s;

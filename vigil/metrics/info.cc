@@ -74,6 +74,7 @@ void Server(const NodeStatus& s, Lines& lines) {
   lines.Add("group", s.server.group);
   lines.Add("node_id", s.server.node_id);
   lines.Add("address", s.server.address);
+  lines.Add("tcp_port", s.server.port);
   lines.Add("uptime_in_seconds", uptime);
   lines.Add("uptime_in_days", uptime / 86400);
 }
@@ -260,8 +261,10 @@ void Errorstats(const NodeStatus& s, Lines& lines) {
   }
 }
 
-// The sentinel in this process, which watches one group.
+// The sentinel in this process, which watches one group. A private store has
+// none.
 void Sentinel(const NodeStatus& s, Lines& lines) {
+  if (s.server.group.empty()) return lines.Add("sentinel_masters", 0);
   const auto down = [&](const std::string& name) {
     return std::any_of(
         s.peers.begin(), s.peers.end(),

@@ -39,7 +39,7 @@ absl::StatusOr<BackupInfo> ToInfo(const engine::BackupManifest& manifest) {
   const auto state = replication::FromBackupLabels(manifest.labels);
   if (!state.ok()) return state.status();
   return BackupInfo{
-      .group = state->group,
+      .group = state->group == replication::kUnnamed ? "" : state->group,
       .lineage = ToString(state->lineage),
       .position = ToLogPosition(state->history.PositionAt(manifest.last_index)),
       .files = manifest.files.size(),
@@ -73,11 +73,13 @@ absl::StatusOr<BackupInfo> Restore(const std::string& dir, const Options& node,
                                    const OnWork& on_work, const Limit& limit) {
   std::vector<std::string> dropped = replication::IdentityMeta();
   dropped.push_back(kSentinelMeta);
+  engine::MetaMap expected;
+  if (!node.is_private()) expected["group"] = node.group;
   ProgressReporter reporter(on_work);
   const auto manifest =
       engine::RestoreBackup({.backup_dir = dir,
                              .data_dir = node.data_dir,
-                             .expected_labels = {{"group", node.group}},
+                             .expected_labels = std::move(expected),
                              .dropped_meta = std::move(dropped)},
                             reporter.listener(), limit);
   if (!manifest.ok()) return manifest.status();

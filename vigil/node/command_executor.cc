@@ -18,6 +18,7 @@ Forwarder::AwaitRecord AwaitRecordOf(replication::Replicator& replicator) {
 CommandExecutor::CommandExecutor(const Ports& ports, const Options& options)
     : engine_(ports.engine),
       replicator_(ports.replicator),
+      on_command_(ports.on_command),
       port_(engine_, replicator_, ports.not_master),
       writer_(engine_, port_, ports.clock, options.writer),
       forwarder_(std::make_shared<Forwarder>(options.forwarder, ports.transport,
@@ -30,6 +31,7 @@ CommandExecutor::CommandExecutor(const Ports& ports, const Options& options)
               options.forwarder.core.writes_max) {}
 
 absl::StatusOr<Outcome> CommandExecutor::Execute(const Command& command) {
+  if (on_command_) on_command_(command);
   absl::StatusOr<Written> written =
       writer_.Apply(command, {.on_full = OnFull::kWait});
   if (!written.ok()) {
@@ -67,6 +69,7 @@ AsyncOperation CommandExecutor::Begin(const Command& command,
                                       Async::Done<Outcome> done) {
   if (absl::Status permit = acks_->AcquirePermit(); !permit.ok())
     return AsyncOperation(std::move(permit));
+  if (on_command_) on_command_(command);
   absl::StatusOr<Written> written =
       writer_.Apply(command, {.on_full = OnFull::kRefuse, .defer_send = true});
   if (forwarder_->Takes(written.status(), command.timeout)) {

@@ -38,6 +38,8 @@ class CommandExecutor {
     const Clock& clock;
     std::function<absl::Status()>
         not_master;  // the error that names the master
+    // Optional. Called before each command of this node; must not block.
+    std::function<void(const Command&)> on_command = {};
   };
   struct Options {
     WriterOptions writer;
@@ -68,6 +70,7 @@ class CommandExecutor {
 
   engine::Engine& engine_;
   replication::Replicator& replicator_;
+  const std::function<void(const Command&)> on_command_;
   ReplicatorPort port_;
   Writer writer_;
   // Shared with the handles of asynchronous operations.

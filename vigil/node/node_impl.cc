@@ -159,6 +159,12 @@ bool NodeImpl::Touch(std::string_view key, const ReadOptions& options) const {
   return HasDatabase(options) && parts_->engine->Touch(key, options.database);
 }
 
+absl::StatusOr<std::string> NodeImpl::GetOrLoad(std::string_view key,
+                                                const Loader& loader,
+                                                const LoadOptions& options) {
+  return parts_->loads->GetOrLoad(*this, key, loader, options);
+}
+
 absl::StatusOr<ScanPage> NodeImpl::Scan(const ScanOptions& options) const {
   if (options.type && !IsValueType(*options.type)) {
     return absl::InvalidArgumentError(

@@ -41,6 +41,9 @@ class NodeImpl final : public Node {
   absl::StatusOr<absl::Duration> TimeToLive(
       std::string_view key, const ReadOptions& options) const override;
   bool Touch(std::string_view key, const ReadOptions& options) const override;
+  absl::StatusOr<std::string> GetOrLoad(std::string_view key,
+                                        const Loader& loader,
+                                        const LoadOptions& options) override;
   absl::StatusOr<ScanPage> Scan(const ScanOptions& options) const override;
   absl::StatusOr<std::string> RandomKey(
       const ReadOptions& options) const override;

@@ -46,7 +46,7 @@ class NodeServices {
                const Handlers& handlers, const Clock& clock,
                const Logger& logger);
 
-  // Errors: as GrpcServer::Listen.
+  // Errors: as GrpcServer::Listen. REQUIRES: the server is bound.
   absl::Status ListenOn(replication::GrpcServer& server);
 
  private:

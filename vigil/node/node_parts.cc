@@ -1,6 +1,7 @@
 #include "vigil/node/node_parts.h"
 
 #include <algorithm>
+#include <stop_token>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -9,6 +10,7 @@
 #include "vigil/config/boot_identity.h"
 #include "vigil/config/conversions.h"
 #include "vigil/config/layer_options.h"
+#include "vigil/config/ports.h"
 #include "vigil/forward/write_session.h"
 #include "vigil/node/node_status.h"
 #include "vigil/watch/dropped_feed.h"
@@ -22,13 +24,14 @@ CommandExecutor::Options MakeCommandOptions(const Options& options) {
   // meant to limit them: so allow one for each slot.
   const size_t forwarded_max =
       std::max<size_t>(options.async_operations_max, kSessionSlots);
+  const bool forwards = options.forward_writes && !options.is_private();
   return {
       .writer = {.sync_all = options.fsync == Fsync::kAlways,
                  .databases = options.databases,
                  .bounds = BoundsIn(options),
-                 .forwards = options.forward_writes,
+                 .forwards = forwards,
                  .refuses_when_isolated = options.refuse_writes_when_isolated},
-      .forwarder = {.enabled = options.forward_writes,
+      .forwarder = {.enabled = forwards,
                     .session = {RandomFromSystem(), RandomFromSystem()},
                     .seed = RandomFromSystem(),
                     .command_bytes_max =
@@ -49,12 +52,19 @@ std::optional<ForwardRoute> RouteTo(
                       .address = status.master_address};
 }
 
-// Whether this node is the whole group. Then it needs nobody to be master, and
-// never looks for another group.
-bool IsWholeGroup(const replication::MemberState& state) {
-  const replication::Configuration& recorded = state.configurations.newest();
-  return recorded.version > 0 && recorded.everybody().size() == 1 &&
-         recorded.Find(state.id) != nullptr;
+// Whether a write would be applied, and seen here, without waiting for a
+// failover or a sync.
+bool ReachesMaster(const replication::Replicator& replicator) {
+  if (replicator.master_epoch()) return true;
+  const replication::MemberView view = replicator.view();
+  return view.linked && view.formed && view.exact;
+}
+
+absl::Status NoMembersInAPrivateStore() {
+  return absl::FailedPreconditionError(
+      "a private store has no address and no other members; nothing was "
+      "changed. Open its data_dir with a group, a node_id and itself in "
+      "members, and the new node with join");
 }
 
 // A failover would lose the writes that this master has accepted but a quorum
@@ -108,20 +118,21 @@ absl::Status NodeParts::Start(const OpenStorage& open_storage,
   if (!made.ok()) return made.status();
   security = *std::move(made);
   if (absl::Status s = OpenEngine(open_storage, limit); !s.ok()) return s;
-  transports.emplace(options, security->credentials());
+  if (absl::Status s = OpenTransports(); !s.ok()) return s;
   if (absl::Status s = OpenReplicator(); !s.ok()) return s;
   OpenOperations();
   if (absl::Status s = OpenMonitor(); !s.ok()) return s;
   if (absl::Status s = limit.Check(); !s.ok()) return s;
   PublishRole();  // before other nodes can change the role
-  services.emplace(
-      options, security->credentials(),
-      NodeServices::Handlers{*replicator, *monitor, commands->server()}, clock,
-      callbacks.logger);
-  if (absl::Status s = services->ListenOn(transports->server); !s.ok())
-    return s;
+  if (promotion) promotion->Advance(replicator->status().view);
+  if (absl::Status s = OpenServices(); !s.ok()) return s;
   replicator->Start();
-  monitor->Start();
+  started_ = true;
+  // Before the sentinel starts, which would compete with it.
+  if (promotion) {
+    if (absl::Status s = AwaitMastership(limit); !s.ok()) return s;
+  }
+  if (monitor) monitor->Start();
   return absl::OkStatus();
 }
 
@@ -130,6 +141,7 @@ void NodeParts::EndCallbacks() {
   //    Writes come first: a callback may be waiting in one, and the other Stop()
   //    calls wait for the callback thread.
   if (commands) commands->Close();
+  if (loads) loads->Stop();
   if (backups) backups->Stop();
   if (security) security->Stop();
   if (member_changes) member_changes->Stop();
@@ -143,10 +155,9 @@ void NodeParts::EndCallbacks() {
 // Each step ends what could still call into the parts that end after it.
 NodeParts::~NodeParts() {
   EndCallbacks();
-  const bool listened = transports && transports->server.listens();
   const absl::Duration half = options.close_timeout / 2;
   // No write begins any more, and the replicas still have their master.
-  if (listened) AwaitQuorumBeforeClose(*engine, *replicator, clock, half);
+  if (started_) AwaitQuorumBeforeClose(*engine, *replicator, clock, half);
   // 3. The sentinel: it asks nobody any more, and answers that it is closing.
   if (monitor) monitor->Stop();
   // 4. The services: running handlers are cancelled and waited for. Then the
@@ -160,7 +171,7 @@ NodeParts::~NodeParts() {
   // 6. The change stream: it reads the log for the application no more.
   if (changes) changes->Stop();
   // 7. The disk: everything is synced, and the state is marked as clean.
-  if (listened)
+  if (started_)
     SyncAndMarkClean(*engine, *replicator, clock.Mono() + half,
                      callbacks.logger);
   // 8. The members, in reverse. `backups` waits for a backup that hangs on the
@@ -190,16 +201,36 @@ absl::Status NodeParts::OpenEngine(const OpenStorage& open_storage,
   return absl::OkStatus();
 }
 
+// Binds the port before any part is told this node's address.
+absl::Status NodeParts::OpenTransports() {
+  if (options.is_private()) return absl::OkStatus();
+  const std::string own = AddressOf(options, options.node_id);
+  const bool any_port = PortOf(own) == 0;
+  std::string listen = options.listen.empty() ? own : options.listen;
+  if (any_port && PortOf(listen) == 0) {
+    const auto expected = PortOf(replication::ExpectedAddress(*engine));
+    listen = WithPort(listen, expected.value_or(0));
+  }
+  transports.emplace(options, security->credentials());
+  replication::GrpcServer& server = transports->server;
+  if (absl::Status s = server.Bind(listen); !s.ok()) return s;
+  // With a port of 0, this node is the only one in the list.
+  if (any_port) options.members[0].address = WithPort(own, server.port());
+  return absl::OkStatus();
+}
+
 absl::Status NodeParts::OpenReplicator() {
   auto state = replication::OpenMemberState(
       *engine,
       {.group = options.group,
        .name = options.node_id,
+       .address = AddressOf(options, options.node_id),
        .data_dir = options.data_dir,
        .members = ToConfiguration(options),
        .boot = options.fsync == Fsync::kAlways ? "-" : BootIdentity()});
   if (!state.ok()) return state.status();
-  if (!options.join.empty() && IsWholeGroup(*state)) {
+  const bool alone = replication::IsAlone(*state, engine->last_index());
+  if (!options.join.empty() && alone) {
     LogMessage(
         callbacks.logger, LogLevel::kWarning,
         "join is ignored: this node has a group of its own, with no other "
@@ -207,10 +238,11 @@ absl::Status NodeParts::OpenReplicator() {
   }
   replicator.emplace(
       MakeReplicationOptions(options), *std::move(state), *engine,
-      *transports->streams, clock, callbacks.logger,
+      transports ? *transports->streams : no_network, clock, callbacks.logger,
       [this] {
         PublishRole();
-        monitor->MemberChanged();
+        if (monitor) return monitor->MemberChanged();
+        promotion->Advance(replicator->status().view);
       },
       [this] {
         changes->Wake();
@@ -223,6 +255,7 @@ absl::Status NodeParts::OpenReplicator() {
           .done_again = [this](const auto& record) {
             return IsDoneAgain(*engine, record);
           }});
+  if (alone) promotion.emplace(*replicator);
   return absl::OkStatus();
 }
 
@@ -232,9 +265,14 @@ void NodeParts::OpenOperations() {
   changes.emplace(
       *engine, [this] { return replicator->log_facts(); }, executor,
       options.databases);
+  loads = std::make_shared<ReadThrough>(
+      options, [this] { return ReachesMaster(*replicator); });
   commands.emplace(
-      CommandExecutor::Ports{*engine, *replicator, *transports->to_master,
-                             executor, clock, [this] { return NotMaster(); }},
+      CommandExecutor::Ports{
+          *engine, *replicator,
+          transports ? *transports->to_master : no_network, executor, clock,
+          [this] { return NotMaster(); },
+          [this](const Command& command) { loads->OnCommand(command); }},
       MakeCommandOptions(options));
   reader = std::make_shared<FreshReader>(*engine, *replicator, executor, clock);
   backups.emplace([this](const std::string& dir, const Limit& limit) {
@@ -243,6 +281,7 @@ void NodeParts::OpenOperations() {
   member_changes = std::make_shared<MemberChanges>(
       executor, clock,
       [this](const auto& request, MonoTime deadline, auto answer) {
+        if (options.is_private()) return answer(NoMembersInAPrivateStore());
         replicator->ChangeMembers(
             request, deadline,
             [this, answer = std::move(answer)](const absl::Status& made) {
@@ -253,6 +292,7 @@ void NodeParts::OpenOperations() {
 }
 
 absl::Status NodeParts::OpenMonitor() {
+  if (options.is_private()) return absl::OkStatus();
   sentinel::PersistentState state;
   if (const std::string saved = engine->ReadMeta(kSentinelMeta);
       !saved.empty()) {
@@ -282,11 +322,36 @@ absl::Status NodeParts::OpenMonitor() {
   return absl::OkStatus();
 }
 
+absl::Status NodeParts::OpenServices() {
+  if (options.is_private()) return absl::OkStatus();
+  services.emplace(
+      options, security->credentials(),
+      NodeServices::Handlers{*replicator, *monitor, commands->server()}, clock,
+      callbacks.logger);
+  return services->ListenOn(transports->server);
+}
+
+absl::Status NodeParts::AwaitMastership(const Limit& limit) {
+  const std::stop_callback wake(limit.stop,
+                                [this] { role_published_.Notify(); });
+  for (;;) {
+    const uint64_t seen = role_published_.Seen();
+    if (callbacks.roles.latest().role == NodeRole::kMaster)
+      return absl::OkStatus();
+    if (absl::Status s = engine->storage_health(); !s.ok()) return s;
+    if (!replicator->status().view.healthy)
+      return absl::InternalError("the disk failed; the log says how");
+    if (absl::Status s = limit.Check(); !s.ok()) return s;
+    role_published_.WaitPast(seen, limit.deadline);
+  }
+}
+
 void NodeParts::PublishRole() {
   const replication::ReplicatorStatus status = replicator->status();
   presence->OnStatus(status);
   callbacks.roles.Publish(ToRoleView(status));
   commands->forwarder().SetRoute(RouteTo(status));
+  role_published_.Notify();
 }
 
 absl::Status NodeParts::NotMaster() const {

@@ -6,6 +6,8 @@
 //                      RocksDB     Monitor ◀────┘
 //   NodeCallbacks ◀─ roles, events, changes, results
 //
+// A private store has no transports, monitor and services.
+//
 // Thread-safety: Start(), EndCallbacks() and the destructor are called one after
 // the other. In between the pointers do not change, and the parts are
 // thread-safe. No part calls back before Start() has built them all.
@@ -21,19 +23,23 @@
 #include "absl/status/statusor.h"
 #include "engine/base/clock.h"
 #include "engine/base/limit.h"
+#include "engine/base/signal.h"
 #include "engine/engine.h"
 #include "replication/replicator.h"
+#include "replication/self_promotion.h"
 #include "sentinel/monitor.h"
 #include "vigil/admin/backups.h"
 #include "vigil/admin/live_security.h"
 #include "vigil/admin/member_changes.h"
 #include "vigil/node/async_impl.h"
 #include "vigil/node/command_executor.h"
+#include "vigil/node/no_network.h"
 #include "vigil/node/node_callbacks.h"
 #include "vigil/node/node_network.h"
 #include "vigil/options.h"
 #include "vigil/read/data_presence.h"
 #include "vigil/read/fresh_reader.h"
+#include "vigil/read/read_through.h"
 #include "vigil/watch/change_stream.h"
 
 namespace vigil {
@@ -56,15 +62,18 @@ class NodeParts {
 
   // In the order of construction. Each uses only those above it, except through
   // the replicator's callbacks, so once stopped they are destroyed in reverse.
-  const Options options;
+  Options options;  // only Start() changes them: it fills in a port of 0
   const SystemClock clock;
   NodeCallbacks callbacks;
   std::unique_ptr<LiveSecurity> security;
   std::unique_ptr<engine::Engine> engine;
   std::optional<DataPresence> presence;
   std::optional<NodeTransports> transports;
+  NoNetwork no_network;
   std::optional<replication::Replicator> replicator;
+  std::optional<replication::SelfPromotion> promotion;  // if it starts alone
   std::optional<ChangeStream> changes;
+  std::shared_ptr<ReadThrough> loads;
   std::optional<CommandExecutor> commands;
   std::shared_ptr<FreshReader> reader;
   std::optional<Backups> backups;
@@ -75,11 +84,17 @@ class NodeParts {
 
  private:
   absl::Status OpenEngine(const OpenStorage& open_storage, const Limit& limit);
+  absl::Status OpenTransports();
   absl::Status OpenReplicator();
   void OpenOperations();
   absl::Status OpenMonitor();
+  absl::Status OpenServices();
+  absl::Status AwaitMastership(const Limit& limit);
   void PublishRole();
   absl::Status NotMaster() const;
+
+  bool started_ = false;  // the replicator runs
+  Signal role_published_;
 };
 
 }  // namespace vigil

@@ -150,7 +150,9 @@ NodeStatus CollectStatus(NodeParts& parts, MonoTime opened) {
   to.watchers = parts.changes->status();
   ReportMembers(from, to);
   ReportReplicas(from, parts.clock.Mono(), to);
-  ReportSentinel(parts.monitor->status(), to);
+  ReportSentinel(parts.monitor ? parts.monitor->status() : sentinel::Status{},
+                 to);
+  if (parts.transports) to.server.port = parts.transports->server.port();
   return to;
 }
 

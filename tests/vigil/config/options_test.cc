@@ -29,6 +29,13 @@ TEST(Options, DefaultsWithGroupAndMembersAreValid) {
   EXPECT_TRUE(Valid().Validate().ok());
 }
 
+TEST(Options, TheDefaultsAndThoseOfACacheAreAPrivateStore) {
+  for (const Options& o : {Options(), Options::ForCache(1 << 20)}) {
+    EXPECT_TRUE(o.is_private());
+    EXPECT_TRUE(o.Validate().ok()) << o.Validate();
+  }
+}
+
 TEST(Options, UnixSocketsAreAddresses) {
   Options o = Valid();
   o.members[0].address = "unix:/run/shop/a";
@@ -122,6 +129,18 @@ std::vector<Refusal> Refusals() {
        "members[].address", "127.0.0.1:7002", "each address once"},
       {"PortZero", [](Options& o) { o.members[1].address = "127.0.0.1:0"; },
        "members[].address", "127.0.0.1:0", kAddress},
+      {"PortZeroBehindAUnixSocket",
+       [](Options& o) {
+         o.members = {{"a", "127.0.0.1:0"}};
+         o.listen = "unix:/run/a";
+       },
+       "members[].address", "127.0.0.1:0", kAddress},
+      {"PrivateStoreThatListens",
+       [](Options& o) { o = {.listen = "127.0.0.1:7001"}; }, "listen",
+       "127.0.0.1:7001", "empty, unless group, node_id and members are set"},
+      {"PrivateStoreThatJoins",
+       [](Options& o) { o = {.join = {"127.0.0.1:7001"}}; }, "join[]",
+       "127.0.0.1:7001", "empty, unless group, node_id and members are set"},
       {"PortTooLarge",
        [](Options& o) { o.members[1].address = "127.0.0.1:65536"; },
        "members[].address", "127.0.0.1:65536", kAddress},

@@ -53,6 +53,7 @@ NodeStatus Master() {
               .group = "orders",
               .node_id = "a",
               .address = "127.0.0.1:7001",
+              .port = 7001,
               .process_id = 4711,
               .uptime = absl::Hours(49)};
   s.memory = {.policy = "s3-fifo",
@@ -125,6 +126,7 @@ process_id:4711
 group:orders
 node_id:a
 address:127.0.0.1:7001
+tcp_port:7001
 uptime_in_seconds:176400
 uptime_in_days:2
 
