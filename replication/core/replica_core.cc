@@ -285,7 +285,11 @@ void ReplicaCore::OnRecords(
     upstream_.ResetTimeout();
   if (records.records.empty()) {  // a heartbeat
     if (!linked()) return;
-    if (new_round) Acknowledge(progress, now, actions);
+    // The replica's own heartbeat goes out now rather than at a tick: both nodes
+    // are awake anyway.
+    const bool due =
+        !stream_.switched && now - acked_ >= options_.heartbeat / 2;
+    if (new_round || due) Acknowledge(progress, now, actions);
     return Sync(std::min(records.sync, progress.last), actions);
   }
   if (replacing() && !resync_->AcceptsRecords())

@@ -2,12 +2,29 @@
 
 #include <algorithm>
 #include <chrono>
+#include <system_error>
 #include <utility>
 
 #include "engine/base/clock.h"
 #include "engine/base/time_slice.h"
 
 namespace vigil::replication {
+namespace {
+
+// The watchdog's next pause, from what LoopHandoff showed at its last two looks.
+// A look costs an idle node about as much as an event, so the watchdog looks once
+// for several of them. With a short down_after there are more pings, and so more
+// looks.
+absl::Duration NextWatchdogPause(absl::Duration pause, uint64_t before,
+                                 uint64_t seen) {
+  constexpr absl::Duration kMin = GrpcLoop::kWatchdogPeriod;
+  constexpr uint64_t kEventsPerLook = 16;
+  if (LoopHandoff::IsWorking(seen)) return kMin;
+  const bool many = LoopHandoff::Pieces(before, seen) > kEventsPerLook;
+  return std::clamp(many ? pause / 2 : pause * 2, kMin, 10 * kMin);
+}
+
+}  // namespace
 
 GrpcLoop::GrpcLoop()
     : queue_(builder_.AddCompletionQueue()), posted_event_{[this](bool) {
@@ -107,10 +124,9 @@ void GrpcLoop::Poll() {
 bool GrpcLoop::RunWatchdog() {
   const SystemClock clock;
   MutexLock lock(mu_);
-  while (has_watchdog_ && !ended_) {
-    ++spare_;
-    changed_.Wait(mu_);
-    --spare_;
+  if (has_watchdog_) {
+    Retire();
+    return false;
   }
   has_watchdog_ = true;
   uint64_t seen = 0;
@@ -119,21 +135,27 @@ bool GrpcLoop::RunWatchdog() {
     changed_.WaitUntil(mu_, clock.Mono() + pause);
     const uint64_t before = seen;
     if (!handoff_.TakeIfStuck(seen)) {
-      // An idle node is checked less often.
-      pause = seen == before ? std::min(2 * pause, 5 * kWatchdogPeriod)
-                             : kWatchdogPeriod;
+      pause = NextWatchdogPause(pause, before, seen);
       continue;
     }
     // Another thread must be the watchdog now.
     has_watchdog_ = false;
-    if (spare_ > 0) {
-      changed_.NotifyAll();  // the destructor may be waiting, too
-    } else {
+    try {
       AddThread(/*polls=*/false);
+    } catch (const std::system_error&) {
+      // The thread that was held up will be, when it returns.
     }
     return true;
   }
   return false;
+}
+
+// The calling thread is one too many, and is about to end.
+void GrpcLoop::Retire() {
+  const auto own = std::ranges::find_if(threads_, &Thread::IsCurrent);
+  if (own == threads_.end()) return;  // the destructor is joining it
+  own->Detach();
+  threads_.erase(own);
 }
 
 }  // namespace vigil::replication

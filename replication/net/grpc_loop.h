@@ -44,8 +44,8 @@ struct GrpcEvent {
 
 class GrpcLoop {
  public:
-  // How long a handler may hold up the other calls: once or twice this, or up to
-  // six times after a pause in which nothing happened.
+  // How long a handler may hold up the other calls: once or twice this while
+  // there are many events, and up to eleven times while there are few.
   static constexpr absl::Duration kWatchdogPeriod = absl::Milliseconds(10);
 
   GrpcLoop();
@@ -84,6 +84,7 @@ class GrpcLoop {
   void Run();
   void Poll();
   bool RunWatchdog();
+  void Retire() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void RunPosted();
 
   grpc::ServerBuilder builder_;
@@ -101,7 +102,6 @@ class GrpcLoop {
   GrpcEvent posted_event_;
   bool has_watchdog_ ABSL_GUARDED_BY(mu_) = false;
   bool ended_ ABSL_GUARDED_BY(mu_) = false;
-  int spare_ ABSL_GUARDED_BY(mu_) = 0;  // threads that do neither
   std::vector<Thread> threads_ ABSL_GUARDED_BY(mu_);
 
   Mutex alarm_mu_;

@@ -31,9 +31,16 @@ class LoopHandoff {
   // the last call left the number in `seen`.
   bool TakeIfStuck(uint64_t& seen) {
     const uint64_t now = state_;
-    const bool stuck = now % 2 == 1 && now == seen;
+    const bool stuck = IsWorking(now) && now == seen;
     seen = now;
     return stuck && End(now);
+  }
+
+  // What the values of `seen` say: whether the holder was working, and about how
+  // many pieces it did between two calls.
+  static bool IsWorking(uint64_t seen) { return seen % 2 == 1; }
+  static uint64_t Pieces(uint64_t before, uint64_t seen) {
+    return (seen - before) / 2;
   }
 
  private:

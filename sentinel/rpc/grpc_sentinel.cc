@@ -78,6 +78,9 @@ std::shared_ptr<Peer> Dial(
   arguments.SetInt(GRPC_ARG_MAX_RECONNECT_BACKOFF_MS, 100);
   // Despite its name: how long one attempt to connect may take.
   arguments.SetInt(GRPC_ARG_MIN_RECONNECT_BACKOFF_MS, 1000);
+  // Questions are too small to need a larger window, and gRPC's probes for one
+  // would be more messages than the pings.
+  arguments.SetInt(GRPC_ARG_HTTP2_BDP_PROBE, 0);
   auto peer = std::make_shared<Peer>();
   peer->address = address;
   peer->channel = replication::MakeChannel(address, credentials->security,

@@ -669,6 +669,14 @@ TEST_F(ReplicaTest, TheBackOffDoublesWhileNoFullSyncIsFinished) {
   EXPECT_NE(Find<Dial>(Tick(now + 20)), nullptr);
 }
 
+TEST_F(ReplicaTest, AnswersAHeartbeatSoThatNoTickHasTo) {
+  Receive(Continue(), 0);
+  EXPECT_NE(Find<SendAck>(Receive(Records{.epoch = E(3)}, 99)), nullptr);
+  EXPECT_EQ(Find<SendAck>(Receive(Records{.epoch = E(3)}, 100)), nullptr);
+  EXPECT_EQ(Find<SendAck>(Tick(150)), nullptr);
+  EXPECT_NE(Find<SendAck>(Tick(200)), nullptr);
+}
+
 TEST_F(ReplicaTest, ASilentMasterIsGivenUp) {
   Receive(Continue(), 1);
   EXPECT_EQ(Find<CloseLink>(Tick(1001)), nullptr);
