@@ -109,7 +109,7 @@ Engine::Engine(std::unique_ptr<Parts> parts)
               parts_->stats, parts_->clock) {
   if (!parts_->options.background) return;
   parts_->persistence.Start();
-  parts_->housekeeper.Start();
+  parts_->housekeeper.Start([this] { parts_->persistence.Tick(); });
 }
 
 Engine::~Engine() {

@@ -28,6 +28,13 @@ void Persistence::Start() {
   checkpointer_->Start();
 }
 
+void Persistence::Tick() {
+  if (storage_ == nullptr) return;
+  log_writer_->Tick();
+  syncer_->Tick();
+  checkpointer_->Tick();
+}
+
 void Persistence::Stop() {
   if (storage_ == nullptr) return;
   // 1. Stop the checkpointer while the log writer still runs: a checkpoint may

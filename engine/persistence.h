@@ -5,7 +5,7 @@
 // Without a storage there are none, and every call succeeds at once. Before
 // Start(), their work is done only by the calls below, on the caller's thread.
 //
-// Thread-safety: thread-safe, except for Start() and Stop().
+// Thread-safety: thread-safe, except for Start(), Tick() and Stop().
 // Lifetime: what the constructor gets outlives it.
 // Errors: a failure of the storage is final; see Log::Fail().
 #ifndef VIGIL_ENGINE_PERSISTENCE_H_
@@ -36,6 +36,10 @@ class Persistence {
               Storage* storage);
 
   void Start();
+  // To be called about ten times a second after Start(), by one thread: starts
+  // the threads whose time has come. Waits for the disk only if the system
+  // refuses them.
+  void Tick();
   // Persists and syncs the rest of the log, and ends the threads.
   // REQUIRES: nothing appends to the log any more.
   void Stop();

@@ -19,12 +19,12 @@ constexpr int kEventsPerTurnMax = 16;
 
 }  // namespace
 
-void EventLoop::Start() {
+void EventLoop::Start(std::function<void()> on_tick) {
   {
     const MutexLock turn(turn_);  // links may exist already
     driver_.dropped().Recover();
   }
-  thread_ = Thread("vigil-repl", [this] { Run(); });
+  thread_ = Thread("vigil-repl", [this, on_tick] { Run(on_tick); });
 }
 
 void EventLoop::Stop() {
@@ -35,7 +35,7 @@ void EventLoop::Stop() {
   const MutexLock last_turn(turn_);  // of a network thread
 }
 
-void EventLoop::Run() {
+void EventLoop::Run(const std::function<void()>& on_tick) {
   MonoTime tick_at = clock_.Mono();
   while (!stopped_) {
     const uint64_t seen = engine_.progress().Seen();
@@ -55,6 +55,7 @@ void EventLoop::Run() {
       // Not on a network thread: this waits for threads of links to end.
       if (ticks) links_.Reap();
     }
+    if (ticks && on_tick) on_tick();
     // A network thread that found the turn taken has left its event in the
     // inbox.
     if (inbox_.waiting() == 0) Sleep(seen, tick_at);

@@ -11,6 +11,7 @@
 
 #include <atomic>
 #include <cstdint>
+#include <functional>
 
 #include "absl/time/time.h"
 #include "engine/base/clock.h"
@@ -37,7 +38,7 @@ class EventLoop {
         driver_(driver),
         links_(links) {}
 
-  void Start();
+  void Start(std::function<void()> on_tick);
   // Closes the inbox, and returns when no thread runs the core or ever will.
   void Stop();
   // For a network thread that has put a message into the inbox.
@@ -47,7 +48,7 @@ class EventLoop {
   Watchdog& watchdog() const { return watchdog_; }
 
  private:
-  void Run();
+  void Run(const std::function<void()>& on_tick);
   void Sleep(uint64_t seen, MonoTime until);
   bool ProcessNext() ABSL_EXCLUSIVE_LOCKS_REQUIRED(turn_);
 

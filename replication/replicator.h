@@ -57,7 +57,10 @@ class Replicator final : public MemberPort, public LinkAcceptor {
              DroppedOptions dropped = {});
   ~Replicator() override;
 
-  void Start() { loop_.Start(); }
+  // `on_tick` is called with each tick, and must not block. It may be empty.
+  void Start(std::function<void()> on_tick = nullptr) {
+    loop_.Start(std::move(on_tick));
+  }
   void Stop();  // idempotent
 
   // --- MemberPort

@@ -73,7 +73,7 @@ class [[nodiscard]] AsyncOperation {
   // not called:
   //   kResourceExhausted  Options::async_operations_max operations are
   //                       outstanding, or wait for their callback; wait for
-  //                       some to end
+  //                       some to end. Or no thread could be started.
   //   kCancelled          the node is being destroyed
   const absl::Status& status() const { return status_; }
   bool accepted() const { return status_.ok(); }

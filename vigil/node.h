@@ -10,10 +10,11 @@
 // a read may take half a second more, and a write that back-pressure holds up while
 // this node loses its role may take its time-out twice.
 //
-// Callbacks: a single thread of the node runs them, one at a time. So a
+// Callbacks: the node's callback thread runs them, one at a time. So a
 // callback must never wait for something that another callback delivers, such
 // as the result of a call of async(). Only Options::logger and on_progress run
-// on other threads; they must not call the node.
+// on other threads; they must not call the node. These threads end when they
+// are idle, so thread_local objects may not last from one call to the next.
 //
 // Lifetime: stop your own threads before you destroy the node. The destructor
 // cancels the calls that are waiting, and waits for the running callback to
@@ -23,7 +24,9 @@
 // the log is synced. So a planned stop loses no write if the other members are
 // up. If the disk hangs, the threads and the directory of the node, and perhaps
 // its port, stay in use until the disk answers, and unsynced data are left as a
-// crash would leave them. Never destroy a node in one of its own callbacks.
+// crash would leave them. The rest of that time, or half a second, is for logger
+// and on_progress; a call of theirs that has not returned by then is left
+// behind. Never destroy a node in one of its own callbacks.
 #ifndef VIGIL_NODE_H_
 #define VIGIL_NODE_H_
 

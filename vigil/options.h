@@ -348,14 +348,17 @@ struct Options {
   // what its callback holds. Range: 1 to 10,000,000.
   size_t async_operations_max = 100'000;
 
-  // Receives the lines of the node's log, from any of its threads. It must be
-  // thread-safe, and must not call the node. Empty: no log.
+  // Receives the lines of the node's log, one at a time and in order, on a thread
+  // that does nothing else. It must not call the node. If it is so slow that 256
+  // lines wait, the oldest are dropped, as is a line for which it throws; they
+  // are counted in NodeStatus::dropped_log_lines, and in a warning when it has
+  // caught up. Empty: warnings go to standard error, up to ten a minute.
   std::function<void(LogSeverity, std::string_view)> logger = {};
 
   // Receives the progress of long operations (load, full sync, backup), about
-  // ten times a second and at their end. Runs on the threads that do the work,
-  // perhaps on several at once: it must be thread-safe, must not call the node,
-  // and must return soon.
+  // ten times a second and at their end. Runs on a thread of its own, like
+  // `logger`, and must not call the node. The work does not wait for it: if it
+  // is slow, it misses older reports.
   std::function<void(const WorkStatus&)> on_progress = {};
 
   // Sentinel events as they happen, in order, on the node's callback thread.

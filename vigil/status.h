@@ -317,14 +317,15 @@ struct NodeStatus {
   ServerStatus server;
   std::string lineage;  // identity of the data set; empty: not formed yet
   MemoryStatus memory;
-  bool persistent = false;        // the node has a data_dir
-  uint64_t checkpoint_index = 0;  // the state on disk includes the log to here
-  uint64_t log_first_index = 0;   // oldest record still in memory
-  uint64_t state_disk_bytes = 0;  // estimated size of the entries on disk
-  uint64_t log_disk_bytes = 0;    // size of the log records kept on disk
-  uint64_t hits = 0;              // keys that reads have found
-  uint64_t misses = 0;            // and not found
-  uint64_t evicted_keys = 0;      // deleted by this node to free memory
+  bool persistent = false;         // the node has a data_dir
+  uint64_t checkpoint_index = 0;   // the state on disk includes the log to here
+  uint64_t log_first_index = 0;    // oldest record still in memory
+  uint64_t state_disk_bytes = 0;   // estimated size of the entries on disk
+  uint64_t log_disk_bytes = 0;     // size of the log records kept on disk
+  uint64_t hits = 0;               // keys that reads have found
+  uint64_t misses = 0;             // and not found
+  uint64_t evicted_keys = 0;       // deleted by this node to free memory
+  uint64_t dropped_log_lines = 0;  // see Options::logger
   BackPressureStatus back_pressure;
   std::vector<OperationStatus> operations;  // those called since the start
   std::vector<KeyspaceStatus> keyspaces;    // ordered by database

@@ -32,8 +32,8 @@ Housekeeper::Housekeeper(DataSet& data, Log& log, PagePool& pool,
       big_key_scanner_(data),
       flush_task_(data, tasks) {}
 
-void Housekeeper::Start() {
-  thread_ = Thread("vigil-keep", [this] { Run(); });
+void Housekeeper::Start(std::function<void()> on_tick) {
+  thread_ = Thread("vigil-keep", [this, on_tick] { Run(on_tick); });
 }
 
 void Housekeeper::Stop() {
@@ -42,11 +42,12 @@ void Housekeeper::Stop() {
   thread_.Join();
 }
 
-void Housekeeper::Run() {
+void Housekeeper::Run(const std::function<void()>& on_tick) {
   // Freeing large values and preparing memory do not wait for a round.
   Signal& wakeup = pool_.wakeup();
   MonoTime next = stopwatch_.Mono() + period_;
   MonoTime next_tick = next;
+  MonoTime next_on_tick;
   while (!stopping_) {
     const uint64_t seen = wakeup.Seen();
     pool_.Prepare();
@@ -64,7 +65,13 @@ void Housekeeper::Run() {
       const MonoTime end = stopwatch_.Mono();
       next = end + RestAfter(end - now, done, period_);
     }
-    if (!stopping_) wakeup.WaitPast(seen, next);
+    const absl::Duration tick = absl::Nanoseconds(kTickNs);
+    if (now >= next_on_tick) {
+      on_tick();
+      next_on_tick = now + tick;
+    }
+    if (!stopping_)
+      wakeup.WaitPast(seen, std::min(next, stopwatch_.Mono() + tick));
   }
 }
 

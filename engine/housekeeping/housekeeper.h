@@ -45,8 +45,8 @@ class Housekeeper {
               Evict evict);
   ~Housekeeper() { Stop(); }
 
-  // Starts the thread.
-  void Start();
+  // Starts the thread. It calls `on_tick` ten times a second, whatever the period.
+  void Start(std::function<void()> on_tick);
   void Stop();
 
   // One round without a limit, on the caller's thread. Returns how many keys
@@ -62,7 +62,7 @@ class Housekeeper {
   BigKeys big_keys() const { return big_key_scanner_.big_keys(); }
 
  private:
-  void Run();
+  void Run(const std::function<void()>& on_tick);
   // The work of each tick of the eviction policy's clock.
   void Tick();
   // Returns whether everything is done.

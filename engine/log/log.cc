@@ -91,7 +91,7 @@ uint64_t Log::Append(const RecordView& record, uint64_t gate,
 
 void Log::Announce() {
   appended_.Notify();
-  unpersisted_.Notify();
+  if (writer_ != nullptr) writer_->Wake();
   if (memory_only_ && progress_wakeups_) progress_signal_.Notify();
 }
 
@@ -214,7 +214,6 @@ void Log::Fail(const absl::Status& cause) {
     failed_ = true;
   }
   appended_.Notify();
-  unpersisted_.Notify();
   NotifyAll();
 }
 

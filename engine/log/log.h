@@ -29,6 +29,7 @@
 #include "engine/base/mutex.h"
 #include "engine/base/signal.h"
 #include "engine/base/wait_meter.h"
+#include "engine/base/worker.h"
 #include "engine/log/buffer_pool.h"
 #include "engine/log/log_ring.h"
 #include "engine/log/sync_waiters.h"
@@ -155,9 +156,10 @@ class Log {
   std::optional<LogSlice> ReadRecent(uint64_t from, size_t bytes_max) const;
 
   Signal& appended() const { return appended_; }
-  // Moves when there are records for the log writer. AppendPersisted() does not
-  // move it, so a replica's log writer sleeps on.
-  Signal& unpersisted() const { return unpersisted_; }
+  // Who is woken when there are records to persist; may be null. Not by
+  // AppendPersisted(), so a replica has no such thread.
+  // REQUIRES: no other thread appends meanwhile.
+  void set_writer(Worker* writer) { writer_ = writer; }
   Signal& persist_requested() const { return persist_requested_; }
   // Moves when persisted_index, durable_index or health changes, and when the
   // gate closes. Does not move in AppendPersisted(), whose caller knows of the
@@ -202,7 +204,7 @@ class Log {
   WaitMeter delays_;
 
   mutable Signal appended_;
-  mutable Signal unpersisted_;
+  Worker* writer_ = nullptr;
   mutable Signal persist_requested_;
   mutable Signal persisted_signal_;
   mutable Signal progress_signal_;

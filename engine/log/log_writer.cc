@@ -15,32 +15,30 @@ constexpr int kIdlePolls = 64;
 LogWriter::LogWriter(Log& log, BlobWriter& blobs, Syncer& syncer,
                      bool sync_each)
     : log_(log), blobs_(blobs), syncer_(syncer), sync_each_(sync_each) {
-  thread_ = Thread("vigil-flush", [this] { Run(); });
+  log_.set_writer(&worker_);
+}
+
+void LogWriter::Tick() {
+  if (worker_.Retry() || !blobs_.WriteAll().ok()) return;
+  if (sync_each_) syncer_.Request(log_.persisted_index());
 }
 
 void LogWriter::Stop() {
-  stopping_ = true;
-  log_.unpersisted().Notify();
+  if (stopping_.exchange(true)) return;
   log_.PersistNow();
-  thread_.Join();
+  worker_.Stop();
+  log_.set_writer(nullptr);
+  blobs_.WriteAll().IgnoreError();  // the log reports a failure
 }
 
-void LogWriter::Run() {
+MonoTime LogWriter::Run() {
   const SystemClock clock;
   int polls = 0;  // left before it sleeps until the next record
   for (;;) {
-    const uint64_t unpersisted = log_.unpersisted().Seen();
     const uint64_t requested = log_.persist_requested().Seen();
-    // Read before the log: what was appended before Stop() is written.
-    const bool last_round = stopping_;
+    if (stopping_) return Worker::kIdle;
     const absl::StatusOr<size_t> written = blobs_.WriteNext();
-    if (!written.ok()) return;
-    if (*written == 0 && last_round) return;
-    if (*written == 0 && polls == 0) {
-      log_.unpersisted().WaitPast(unpersisted, MonoTime::InfiniteFuture());
-      polls = kIdlePolls;
-      continue;
-    }
+    if (!written.ok() || (*written == 0 && polls == 0)) return Worker::kIdle;
     if (*written != 0) {
       if (sync_each_) syncer_.Request(log_.persisted_index());
       polls = kIdlePolls;
@@ -48,7 +46,7 @@ void LogWriter::Run() {
       --polls;
     }
     // After a large blob the next one is probably waiting already.
-    if (*written < BlobWriter::kBlobBytesMax / 2 && !stopping_)
+    if (*written < BlobWriter::kBlobBytesMax / 2)
       log_.persist_requested().WaitPast(requested,
                                         clock.Mono() + kPollInterval);
   }

@@ -6,17 +6,17 @@
 // writes at once. Otherwise it polls once a millisecond. So blobs are larger,
 // and writers do not have to wake the log writer, which would cost them more
 // than the write itself. After 64 polls without a new record it sleeps until
-// the next one.
+// the next one, and soon ends (worker.h).
 //
 // Thread-safety: the constructor and Stop() from one thread.
 // Lifetime: `log`, `blobs` and `syncer` outlive it, with all that they use.
-// Errors: the first one ends the thread.
+// Errors: they go to Log::Fail().
 #ifndef VIGIL_ENGINE_LOG_LOG_WRITER_H_
 #define VIGIL_ENGINE_LOG_LOG_WRITER_H_
 
 #include <atomic>
 
-#include "engine/base/thread.h"
+#include "engine/base/worker.h"
 #include "engine/log/blob_writer.h"
 #include "engine/log/log.h"
 #include "engine/log/syncer.h"
@@ -29,18 +29,21 @@ class LogWriter {
   LogWriter(Log& log, BlobWriter& blobs, Syncer& syncer, bool sync_each);
   ~LogWriter() { Stop(); }
 
+  // To be called regularly. Does the thread's work while the system refuses it.
+  void Tick();
   // Writes what is in the log now, and ends the thread.
   void Stop();
 
  private:
-  void Run();
+  MonoTime Run();
 
   Log& log_;
   BlobWriter& blobs_;
   Syncer& syncer_;
   const bool sync_each_;
   std::atomic<bool> stopping_{false};
-  Thread thread_;  // last: it uses all of the above
+  // Last: it uses all of the above.
+  Worker worker_{"vigil-flush", [this] { return Run(); }};
 };
 
 }  // namespace vigil::engine

@@ -21,7 +21,7 @@ void Syncer::Request(uint64_t index) {
   uint64_t before = requested_;
   while (before < index && !requested_.compare_exchange_weak(before, index)) {
   }
-  wake_.Notify();
+  if (background_) worker_.Wake();
 }
 
 absl::Status Syncer::SyncNow() {
@@ -41,24 +41,30 @@ absl::Status Syncer::SyncForWaiters() {
 }
 
 void Syncer::Start() {
-  thread_ = Thread("vigil-sync", [this] { Run(); });
+  second_ = SystemClock().Mono() + kEverySecond;
+  background_ = true;
 }
 
 void Syncer::Stop() {
-  stopping_ = true;
-  wake_.Notify();
-  thread_.Join();
+  background_ = false;
+  worker_.Stop();
 }
 
-void Syncer::Run() {
-  const SystemClock clock;
-  MonoTime second = clock.Mono() + kEverySecond;
-  for (;;) {
-    const uint64_t seen = wake_.Seen();
-    if (stopping_) return;
-    const MonoTime now = clock.Mono();
-    const bool due = every_second_ && now >= second;
-    if (due) second = now + kEverySecond;
+void Syncer::Tick() {
+  if (!log_.healthy()) return;
+  if (const MonoTime now = SystemClock().Mono();
+      every_second_ && now >= second_) {
+    second_ = now + kEverySecond;
+    if (const uint64_t last = log_.last_index(); last > log_.durable_index())
+      Request(last);
+  }
+  // The log reports a failure.
+  if (!worker_.Retry() && requested_ > log_.durable_index())
+    SyncNow().IgnoreError();
+}
+
+MonoTime Syncer::Run() {
+  while (background_ && log_.healthy()) {
     // A request above last_index() was for a longer log, which the present one
     // has replaced. It may have hidden a request for the present log, so sync
     // as if there was one.
@@ -66,13 +72,11 @@ void Syncer::Run() {
     const bool outdated = requested > log_.last_index() &&
                           requested_.compare_exchange_strong(requested, 0);
     const uint64_t durable = log_.durable_index();
-    if (log_.last_index() > durable &&
-        (due || outdated || requested_ > durable)) {
-      if (!SyncForWaiters().ok()) return;
-      continue;
-    }
-    wake_.WaitPast(seen, every_second_ ? second : MonoTime::InfiniteFuture());
+    const bool wanted = outdated || requested_ > durable;
+    if (!wanted || log_.last_index() <= durable || !SyncForWaiters().ok())
+      break;
   }
+  return Worker::kIdle;
 }
 
 }  // namespace vigil::engine

@@ -10,7 +10,7 @@
 // Time: the machine's monotonic clock.
 // Thread-safety: Request() from any thread.
 // Lifetime: `log`, `blobs` and `storage` outlive it.
-// Errors: the first one goes to Log::Fail() and ends the thread.
+// Errors: the first one goes to Log::Fail(); no sync runs after it.
 #ifndef VIGIL_ENGINE_LOG_SYNCER_H_
 #define VIGIL_ENGINE_LOG_SYNCER_H_
 
@@ -18,8 +18,8 @@
 #include <cstdint>
 
 #include "absl/status/status.h"
-#include "engine/base/signal.h"
-#include "engine/base/thread.h"
+#include "engine/base/clock.h"
+#include "engine/base/worker.h"
 #include "engine/log/blob_writer.h"
 #include "engine/log/fsync_policy.h"
 #include "engine/log/log.h"
@@ -39,12 +39,15 @@ class Syncer {
   // before is durable.
   absl::Status SyncNow();
 
-  // Starts and ends the thread.
+  // Between these, there is a thread while there is something to sync.
   void Start();
   void Stop();
+  // To be called regularly in between, by one thread. Asks for the sync of each
+  // second, and does the thread's work while the system refuses it.
+  void Tick();
 
  private:
-  void Run();
+  MonoTime Run();
   absl::Status SyncForWaiters();
 
   Log& log_;
@@ -52,9 +55,10 @@ class Syncer {
   Storage& storage_;
   const bool every_second_;
   std::atomic<uint64_t> requested_{0};
-  Signal wake_;
-  std::atomic<bool> stopping_{false};
-  Thread thread_;  // last: it uses all of the above
+  MonoTime second_;                      // when Tick() asks for the next sync
+  std::atomic<bool> background_{false};  // started, and not stopped
+  // Last: it uses all of the above.
+  Worker worker_{"vigil-sync", [this] { return Run(); }};
 };
 
 }  // namespace vigil::engine

@@ -13,8 +13,6 @@ constexpr size_t kBatchBytes = 1 << 20;
 // How many keys are looked up without releasing a shard's lock: some tens of
 // microseconds.
 constexpr size_t kCopiedPerLock = 64;
-// How often the thread checks the memory that the names of deleted keys take.
-constexpr absl::Duration kLook = absl::Milliseconds(100);
 
 }  // namespace
 
@@ -28,45 +26,41 @@ Checkpointer::Checkpointer(DataSet& data, Log& log, Storage& storage,
       log_bytes_kept_(log_bytes_kept),
       tombstone_bytes_max_(tombstone_bytes_max) {}
 
-void Checkpointer::Start() {
-  thread_ = Thread("vigil-ckpt", [this] { Run(); });
-}
+void Checkpointer::Start() { next_ = SystemClock().Mono() + period_; }
 
 void Checkpointer::Stop() {
-  {
-    MutexLock lock(mu_);
-    stopping_ = true;
-  }
-  moved_.NotifyAll();
-  thread_.Join();
+  stopping_ = true;
+  worker_.Stop();
 }
 
-void Checkpointer::Run() {
+void Checkpointer::Tick() {
+  if (IsDue()) worker_.Wake();
+}
+
+bool Checkpointer::IsDue() const {
+  return !ended_ &&
+         (SystemClock().Mono() >= next_.load() || HasTooManyTombstones());
+}
+
+MonoTime Checkpointer::Run() {
+  if (!IsDue()) return Worker::kIdle;
   const SystemClock clock;
-  MonoTime next = clock.Mono() + period_;
   absl::Status s;
-  while (s.ok()) {
-    const MonoTime until = tombstone_bytes_max_ == SIZE_MAX
-                               ? next
-                               : std::min(next, clock.Mono() + kLook);
-    {
-      MutexLock lock(mu_);
-      while (!stopping_ && clock.Mono() < until) moved_.WaitUntil(mu_, until);
-      if (stopping_) return;
-    }
-    if (clock.Mono() >= next) {
-      s = RunOnce();
-      next = clock.Mono() + period_;
-    } else {
-      const Pause others(*this);
-      s = log_.health();
-      if (s.ok()) s = BoundTombstones();
-    }
+  if (clock.Mono() >= next_.load()) {
+    s = RunOnce();
+    next_ = clock.Mono() + period_;
+  } else {
+    const Pause others(*this);
+    s = log_.health();
+    if (s.ok()) s = BoundTombstones();
   }
+  if (s.ok()) return Worker::kIdle;
+  ended_ = true;
   // No pass will take the names of deleted keys any more, but writers may go on
   // in memory: stop collecting names.
   for (size_t shard_id = 0; shard_id < data_.shards(); ++shard_id)
     data_.Write(shard_id, [](Shard& shard) { shard.EndTracking(); });
+  return Worker::kIdle;
 }
 
 void Checkpointer::Enter() {
@@ -106,15 +100,19 @@ absl::Status Checkpointer::RunOnce() {
   return s;
 }
 
-// Also called during a pass, which may take long while evictions go on.
-absl::Status Checkpointer::BoundTombstones() {
-  if (tombstone_bytes_max_ == SIZE_MAX) return absl::OkStatus();
+bool Checkpointer::HasTooManyTombstones() const {
+  if (tombstone_bytes_max_ == SIZE_MAX) return false;
   size_t bytes = 0;
   for (size_t shard_id = 0; shard_id < data_.shards(); ++shard_id) {
     bytes += data_.Read(
         shard_id, [](const Shard& shard) { return shard.bytes().tombstones; });
   }
-  if (bytes <= tombstone_bytes_max_) return absl::OkStatus();
+  return bytes > tombstone_bytes_max_;
+}
+
+// Also called during a pass, which may take long while evictions go on.
+absl::Status Checkpointer::BoundTombstones() {
+  if (!HasTooManyTombstones()) return absl::OkStatus();
   for (size_t shard_id = 0; shard_id < data_.shards(); ++shard_id) {
     if (absl::Status s = ApplyTombstones(shard_id); !s.ok()) return s;
   }

@@ -34,7 +34,7 @@
 #include "absl/status/status.h"
 #include "absl/time/time.h"
 #include "engine/base/mutex.h"
-#include "engine/base/thread.h"
+#include "engine/base/worker.h"
 #include "engine/keyspace/data_set.h"
 #include "engine/log/log.h"
 #include "engine/storage/storage.h"
@@ -65,12 +65,16 @@ class Checkpointer {
     Checkpointer& of_;
   };
 
-  // Starts the thread that runs the passes.
+  // Between Start() and Stop(), Tick() is to be called regularly. It starts the
+  // thread when there is something to do, and does not wait for the disk.
   void Start();
+  void Tick();
   void Stop();
 
  private:
-  void Run();
+  bool IsDue() const;
+  bool HasTooManyTombstones() const;
+  MonoTime Run();
   void Enter();
   void Leave();
   absl::Status BoundTombstones();
@@ -99,7 +103,10 @@ class Checkpointer {
   CondVar moved_;
   bool busy_ ABSL_GUARDED_BY(mu_) = false;
   std::atomic<bool> stopping_{false};
-  Thread thread_;  // last: it uses all of the above
+  std::atomic<MonoTime> next_{};    // of the next pass
+  std::atomic<bool> ended_{false};  // by an error
+  // Last: it uses all of the above.
+  Worker worker_{"vigil-ckpt", [this] { return Run(); }};
 };
 
 }  // namespace vigil::engine

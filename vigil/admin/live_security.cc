@@ -78,18 +78,7 @@ LiveSecurity::LiveSecurity(const SecurityOptions& options, Security security,
     : clock_(clock),
       logger_(std::move(logger)),
       credentials_(std::move(security)),
-      options_(options) {
-  if (options.tls) reloader_ = Thread("vigil-certs", [this] { RunReloads(); });
-}
-
-LiveSecurity::~LiveSecurity() {
-  {
-    MutexLock lock(mu_);
-    ended_ = true;
-    changed_.NotifyAll();
-  }
-  reloader_.Join();
-}
+      options_(options) {}
 
 ExclusiveTask::Task LiveSecurity::Reading(const SecurityOptions& options,
                                           std::shared_ptr<Security> read) {
@@ -132,28 +121,27 @@ absl::Status LiveSecurity::Take(const SecurityOptions& options,
   }
   options_ = options;
   credentials_.Replace(std::move(security));
-  changed_.NotifyAll();
   return absl::OkStatus();
 }
 
-void LiveSecurity::RunReloads() {
-  MonoTime last_reload = clock_.Mono();
-  while (const auto tls = AwaitNextReload(last_reload)) {
-    Reload(*tls);
-    last_reload = clock_.Mono();
-  }
+void LiveSecurity::Tick() {
+  if (DueReload()) reloader_.Wake();
 }
 
-std::optional<TlsOptions> LiveSecurity::AwaitNextReload(MonoTime last_reload) {
+std::optional<TlsOptions> LiveSecurity::DueReload() {
   MutexLock lock(mu_);
-  while (!ended_) {
-    const MonoTime due = FromFiles(*options_.tls)
-                             ? last_reload + options_.tls->reload_period
-                             : MonoTime::InfiniteFuture();
-    if (clock_.Mono() >= due) return options_.tls;
-    changed_.WaitUntil(mu_, due);
+  const bool due = options_.tls && FromFiles(*options_.tls) &&
+                   clock_.Mono() >= reloaded_at_ + options_.tls->reload_period;
+  return due ? options_.tls : std::nullopt;
+}
+
+MonoTime LiveSecurity::ReloadIfDue() {
+  if (const std::optional<TlsOptions> tls = DueReload()) {
+    Reload(*tls);
+    MutexLock lock(mu_);
+    reloaded_at_ = clock_.Mono();
   }
-  return std::nullopt;
+  return Worker::kIdle;
 }
 
 void LiveSecurity::Reload(const TlsOptions& tls) {

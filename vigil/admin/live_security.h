@@ -14,7 +14,7 @@
 #include "engine/base/clock.h"
 #include "engine/base/logger.h"
 #include "engine/base/mutex.h"
-#include "engine/base/thread.h"
+#include "engine/base/worker.h"
 #include "replication/auth/credentials.h"
 #include "vigil/security.h"
 #include "vigil/tasks/exclusive_task.h"
@@ -27,7 +27,10 @@ class LiveSecurity {
   // be read, or do not fit together.
   static absl::StatusOr<std::unique_ptr<LiveSecurity>> Make(
       const SecurityOptions& options, const Clock& clock, Logger logger);
-  ~LiveSecurity();
+
+  // To be called regularly: has the files read again when it is time for that.
+  // Does not block.
+  void Tick();
 
   // Replaces the credentials for new connections. On an error nothing is
   // changed. Errors: those of Make(); those of ExclusiveTask::Do and Begin,
@@ -53,22 +56,21 @@ class LiveSecurity {
       std::shared_ptr<replication::Security> read);
   absl::Status Take(const SecurityOptions& options,
                     replication::Security security);
-  void RunReloads();
-  // Waits until it is time to read the files again. Returns nullopt when the
-  // object is being destroyed.
-  std::optional<TlsOptions> AwaitNextReload(MonoTime last_reload);
+  // The files to read again; nullopt if it is not time for that.
+  std::optional<TlsOptions> DueReload();
+  MonoTime ReloadIfDue();
   void Reload(const TlsOptions& tls);
 
   const Clock& clock_;
   const Logger logger_;
   replication::Credentials credentials_;
   Mutex mu_;
-  CondVar changed_;
   SecurityOptions options_ ABSL_GUARDED_BY(mu_);
-  bool ended_ ABSL_GUARDED_BY(mu_) = false;
+  MonoTime reloaded_at_ ABSL_GUARDED_BY(mu_) = clock_.Mono();
   std::string complaint_;  // the last one logged; of the reloading thread
   ExclusiveTask updates_{"vigil-read", "update of the security"};
-  Thread reloader_;  // last: it uses the rest
+  // Last: it uses the rest.
+  Worker reloader_{"vigil-certs", [this] { return ReloadIfDue(); }};
 };
 
 }  // namespace vigil

@@ -14,12 +14,7 @@ ForwardServer::ForwardServer(engine::Engine& engine,
       writer_(writer),
       clock_(clock),
       acks_([&writer] { return writer.progress(); }, engine.durable(),
-            executor_, clock, permits, "vigil-fwd-acks") {}
-
-void ForwardServer::Stop() {
-  acks_.Stop();
-  executor_.Stop();
-}
+            /*executor=*/nullptr, clock, permits, "vigil-served") {}
 
 void ForwardServer::Serve(const ForwardRequest& request, Answer answer) {
   ++received_;

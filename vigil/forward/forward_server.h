@@ -20,7 +20,6 @@
 #include "vigil/forward/forward_transport.h"
 #include "vigil/forward/forwarded_attempt.h"
 #include "vigil/forward/session_table.h"
-#include "vigil/tasks/executor.h"
 #include "vigil/write/ack_waiter.h"
 #include "vigil/write/writer.h"
 
@@ -42,7 +41,7 @@ class ForwardServer final : public ForwardHandler {
   // As AckWaiter::Moved.
   void Moved() { acks_.Moved(); }
   // Answers the writes that wait, and serves no more. Idempotent.
-  void Stop();
+  void Stop() { acks_.Stop(); }
 
   Counters counters() const {
     return {.received = received_, .duplicates = duplicates_};
@@ -52,7 +51,6 @@ class ForwardServer final : public ForwardHandler {
   replication::Replicator& replicator_;
   Writer& writer_;
   const Clock& clock_;
-  Executor executor_{"vigil-served"};
   AckWaiter acks_;
   std::atomic<uint64_t> received_{0};
   std::atomic<uint64_t> duplicates_{0};

@@ -27,15 +27,18 @@ Forwarder::Forwarder(const ForwarderOptions& options,
       transport_(transport),
       await_record_(std::move(await_record)),
       clock_(clock),
-      core_(options.core, options.seed) {
-  if (options_.enabled) thread_ = Thread("vigil-forward", [this] { Run(); });
-}
+      core_(options.core, options.seed) {}
 
 void Forwarder::SetRoute(std::optional<ForwardRoute> route) {
   MutexLock lock(mu_);
   route_ = std::move(route);
   route_is_new_ = true;
-  changed_.NotifyAll();
+  // Otherwise there is no write to send again, and no connection to close.
+  if (used_) worker_.Wake();
+}
+
+void Forwarder::ApplyRoute(MonoTime now) {
+  if (std::exchange(route_is_new_, false)) core_.OnRoute(route_, now);
 }
 
 absl::StatusOr<Outcome> Forwarder::Await(const Command& command) {
@@ -60,10 +63,16 @@ uint64_t Forwarder::Begin(const Command& command, OnFull on_full, Done done) {
   std::shared_ptr<const Command> copy = CopyCommand(command);
   Step([&](MonoTime now) ABSL_NO_THREAD_SAFETY_ANALYSIS {
     if (stopped_) return;
+    if (absl::Status held = worker_.Hold(); !held.ok()) {
+      number = std::move(held);
+      return;
+    }
+    used_ = true;
+    ApplyRoute(now);
     number = core_.Begin(now + command.timeout, on_full == OnFull::kWait, bytes,
                          now);
-    if (number.ok())
-      pending_.emplace(*number, Pending{std::move(copy), std::move(done)});
+    if (!number.ok()) return worker_.Release();
+    pending_.emplace(*number, Pending{std::move(copy), std::move(done)});
   });
   if (number.ok()) return *number;
   done(std::move(number).status());
@@ -79,14 +88,12 @@ void Forwarder::Stop() {
   Step([&](MonoTime now) ABSL_NO_THREAD_SAFETY_ANALYSIS {
     stopped_ = true;
     core_.CancelAll(now);
-    changed_.NotifyAll();
   });
+  worker_.Stop();
+  if (TakeLeftActions()) CarryOut(SIZE_MAX);
   // Another thread may still be carrying out the last actions.
-  {
-    MutexLock lock(mu_);
-    while (carrying_out_) changed_.Wait(mu_);
-  }
-  thread_.Join();
+  MutexLock lock(mu_);
+  while (carrying_out_) changed_.Wait(mu_);
 }
 
 ForwardCounters Forwarder::counters() const {
@@ -106,17 +113,22 @@ void Forwarder::Step(absl::FunctionRef<void(MonoTime now)> change, Then then) {
     change(stopped_ ? MonoTime{} : clock_.Mono());
     for (ForwardCore::Action& each : core_.TakeActions())
       actions_.push_back(std::move(each));
-    if (core_.next_time() < sleeps_until_) changed_.NotifyAll();
+    if (core_.next_time() < sleeps_until_) worker_.Wake();
     if (carrying_out_ || actions_.empty()) return;
     carrying_out_ = true;
-    if (then == Then::kLeaveIt) return LeaveToThread();
+    if (then == Then::kLeaveIt && !stopped_) return LeaveToThread();
   }
   CarryOut(kActionsMax);
 }
 
 void Forwarder::LeaveToThread() {
   by_thread_ = true;
-  changed_.NotifyAll();
+  worker_.Wake();
+}
+
+bool Forwarder::TakeLeftActions() {
+  MutexLock lock(mu_);
+  return std::exchange(by_thread_, false);
 }
 
 void Forwarder::CarryOut(size_t actions_max) {
@@ -129,7 +141,7 @@ void Forwarder::CarryOut(size_t actions_max) {
         if (stopped_) changed_.NotifyAll();
         return;
       }
-      if (i == actions_max) return LeaveToThread();
+      if (i == actions_max && !stopped_) return LeaveToThread();
       action.emplace(std::move(actions_.front()));
       actions_.pop_front();
     }
@@ -181,6 +193,7 @@ void Forwarder::Execute(ForwardCore::Finish& finish) {
     const auto it = pending_.find(finish.write);
     done = std::move(it->second.done);
     pending_.erase(it);
+    worker_.Release();
   }
   done(OutcomeOf(finish.result));
 }
@@ -189,38 +202,16 @@ void Forwarder::Execute(ForwardCore::KeepOnly& keep) {
   transport_.KeepOnly(keep.address);
 }
 
-// After Stop() the thread stays while others carry out actions, because they
-// may leave the rest to it.
-bool Forwarder::HasWork() const {
-  if (by_thread_) return true;
-  if (stopped_) return !carrying_out_;
-  return route_is_new_ || clock_.Mono() >= core_.next_time();
-}
-
-void Forwarder::Run() {
-  for (;;) {
-    bool carry_out = false;
-    {
-      MutexLock lock(mu_);
-      while (!HasWork()) {
-        sleeps_until_ =
-            stopped_ ? MonoTime::InfiniteFuture() : core_.next_time();
-        changed_.WaitUntil(mu_, sleeps_until_);
-      }
-      sleeps_until_ = MonoTime::InfiniteFuture();
-      carry_out = std::exchange(by_thread_, false);
-      if (stopped_ && !carry_out) return;
-    }
-    if (carry_out) {
-      CarryOut(SIZE_MAX);
-      continue;
-    }
-    Step([&](MonoTime now) ABSL_NO_THREAD_SAFETY_ANALYSIS {
-      if (stopped_) return;
-      if (std::exchange(route_is_new_, false)) core_.OnRoute(route_, now);
-      core_.OnTime(now);
-    });
-  }
+MonoTime Forwarder::Run() {
+  if (TakeLeftActions()) CarryOut(SIZE_MAX);
+  Step([&](MonoTime now) ABSL_NO_THREAD_SAFETY_ANALYSIS {
+    if (stopped_) return;
+    sleeps_until_ = MonoTime{};  // it is awake, and need not be woken
+    ApplyRoute(now);
+    if (now >= core_.next_time()) core_.OnTime(now);
+  });
+  MutexLock lock(mu_);
+  return sleeps_until_ = core_.next_time();
 }
 
 }  // namespace vigil

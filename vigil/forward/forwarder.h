@@ -36,7 +36,7 @@
 #include "absl/status/statusor.h"
 #include "engine/base/clock.h"
 #include "engine/base/mutex.h"
-#include "engine/base/thread.h"
+#include "engine/base/worker.h"
 #include "vigil/forward/forward_core.h"
 #include "vigil/forward/forward_transport.h"
 #include "vigil/status.h"
@@ -73,7 +73,7 @@ class Forwarder final : public Cancellable {
     return options_.enabled && absl::IsFailedPrecondition(refused) &&
            timeout > absl::ZeroDuration();
   }
-  // Only stores the route; the thread applies it.
+  // Only stores the route; the thread or the next write applies it.
   void SetRoute(std::optional<ForwardRoute> route);
 
   // Sends the command and waits for the result, no longer than its timeout.
@@ -108,8 +108,9 @@ class Forwarder final : public Cancellable {
   void Execute(ForwardCore::CatchUp& wait);
   void Execute(ForwardCore::Finish& finish);
   void Execute(ForwardCore::KeepOnly& keep);
-  bool HasWork() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
-  void Run();
+  void ApplyRoute(MonoTime now) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  bool TakeLeftActions();
+  MonoTime Run();
 
   const ForwarderOptions options_;
   ForwardTransport& transport_;
@@ -122,12 +123,14 @@ class Forwarder final : public Cancellable {
   std::unordered_map<uint64_t, Pending> pending_ ABSL_GUARDED_BY(mu_);
   std::deque<ForwardCore::Action> actions_ ABSL_GUARDED_BY(mu_);
   bool carrying_out_ ABSL_GUARDED_BY(mu_) = false;  // or about to
-  bool by_thread_ ABSL_GUARDED_BY(mu_) = false;     // left to thread_
+  bool by_thread_ ABSL_GUARDED_BY(mu_) = false;     // left to worker_
   std::optional<ForwardRoute> route_ ABSL_GUARDED_BY(mu_);
   bool route_is_new_ ABSL_GUARDED_BY(mu_) = false;
+  bool used_ ABSL_GUARDED_BY(mu_) = false;  // a write has begun
   bool stopped_ ABSL_GUARDED_BY(mu_) = false;
   MonoTime sleeps_until_ ABSL_GUARDED_BY(mu_) = MonoTime::InfiniteFuture();
-  Thread thread_;  // last: it uses the rest
+  // Held by each pending write. Last: it uses the rest.
+  Worker worker_{"vigil-forward", [this] { return Run(); }};
 };
 
 }  // namespace vigil

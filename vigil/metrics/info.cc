@@ -151,6 +151,7 @@ void Stats(const NodeStatus& s, Lines& lines) {
   lines.Add("total_commands_processed", calls);
   lines.Add("keyspace_hits", s.hits);
   lines.Add("keyspace_misses", s.misses);
+  lines.Add("dropped_log_lines", s.dropped_log_lines);
   lines.Add("expired_keys", s.expired_keys);
   lines.Add("evicted_keys", s.evicted_keys);
   lines.Add("waiting_writes", s.back_pressure.waiting_writes);

@@ -5,8 +5,6 @@
 #define VIGIL_NODE_NODE_CALLBACKS_H_
 
 #include <memory>
-#include <string_view>
-#include <utility>
 
 #include "engine/base/logger.h"
 #include "vigil/options.h"
@@ -14,34 +12,27 @@
 #include "vigil/tasks/executor.h"
 #include "vigil/watch/dropped_feed.h"
 #include "vigil/watch/event_feed.h"
+#include "vigil/watch/reporter.h"
 #include "vigil/watch/role_feed.h"
 
 namespace vigil {
 
 struct NodeCallbacks {
   explicit NodeCallbacks(const Options& options)
-      : logger(MakeLogger(CallbackGate::Guard(gate, options.logger))),
-        on_progress(CallbackGate::Guard(gate, options.on_progress)),
+      : reporter(options),
         on_dropped_writes(CallbackGate::Guard(gate, options.on_dropped_writes)),
         events(executor, CallbackGate::Guard(gate, options.on_event)) {}
 
-  // Once it is closed, no callback of the options is called.
+  // Once it is closed, on_event and on_dropped_writes are not called.
   const std::shared_ptr<CallbackGate> gate = std::make_shared<CallbackGate>();
-  const Logger logger;
-  const decltype(Options::on_progress) on_progress;
+  const Reporter reporter;
+  const Logger logger = reporter.logger();
+  const decltype(Options::on_progress) on_progress = reporter.on_progress();
   const DroppedListener on_dropped_writes;
   // Begins to run callbacks when the node is open.
   Executor executor{"vigil-callback", /*begun=*/false};
   RoleFeed roles{executor};
   EventFeed events;
-
- private:
-  static Logger MakeLogger(decltype(Options::logger) log) {
-    if (!log) return {};
-    return [log = std::move(log)](LogLevel level, std::string_view line) {
-      log(static_cast<LogSeverity>(level), line);
-    };
-  }
 };
 
 }  // namespace vigil

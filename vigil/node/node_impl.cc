@@ -16,6 +16,10 @@ namespace {
 
 using MembersChange = replication::ChangeRequest::Kind;
 
+// How long a logger is waited for where no time is meant for it: enough for one
+// that keeps up, even on a busy machine.
+constexpr absl::Duration kReportGrace = absl::Milliseconds(500);
+
 bool IsValueType(ValueType type) {
   switch (type) {
     case ValueType::kString:
@@ -44,6 +48,7 @@ absl::StatusOr<std::unique_ptr<Node>> NodeImpl::Open(const Options& options,
                                                      OpenStorage open_storage) {
   auto node = std::make_unique<NodeImpl>(options);
   const auto gate = node->parts_->callbacks.gate;
+  const Reporter reporter = node->parts_->callbacks.reporter;
   const auto held =
       std::make_shared<std::unique_ptr<NodeImpl>>(std::move(node));
   const auto task = BlockingTask::Begin(
@@ -57,8 +62,11 @@ absl::StatusOr<std::unique_ptr<Node>> NodeImpl::Open(const Options& options,
       [held] { held->reset(); });
   if (absl::Status started = task->Await(); !started.ok()) {
     gate->Close();
+    reporter.Close(kReportGrace);
     return engine::WithRecoveryHint(started);
   }
+  // The lines of the start are in the log before the application goes on.
+  reporter.Flush(kReportGrace);
   (*held)->parts_->callbacks.executor.Begin();
   return std::unique_ptr<Node>(std::move(*held));
 }
@@ -68,8 +76,10 @@ absl::StatusOr<std::unique_ptr<Node>> NodeImpl::Open(const Options& options,
 NodeImpl::~NodeImpl() {
   const auto gate = parts_->callbacks.gate;
   const Logger logger = parts_->callbacks.logger;
+  const Reporter reporter = parts_->callbacks.reporter;
   const absl::Duration timeout = parts_->options.close_timeout;
   parts_->EndCallbacks();
+  const MonoTime deadline = SystemClock().Mono() + timeout;
   const auto end =
       BlockingTask::Begin("vigil-end", "the end of the node",
                           Limit::In(timeout), [parts = parts_](const Limit&) {
@@ -79,6 +89,7 @@ NodeImpl::~NodeImpl() {
   if (absl::Status ended = end->Await(); !ended.ok())
     LogMessage(logger, LogLevel::kWarning, ended.ToString());
   gate->Close();
+  reporter.Close(std::max(deadline - SystemClock().Mono(), kReportGrace));
 }
 
 // --- Reads

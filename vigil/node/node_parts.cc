@@ -126,7 +126,7 @@ absl::Status NodeParts::Start(const OpenStorage& open_storage,
   PublishRole();  // before other nodes can change the role
   if (promotion) promotion->Advance(replicator->status().view);
   if (absl::Status s = OpenServices(); !s.ok()) return s;
-  replicator->Start();
+  replicator->Start([this] { Tick(); });
   started_ = true;
   // Before the sentinel starts, which would compete with it.
   if (promotion) {
@@ -344,6 +344,15 @@ absl::Status NodeParts::AwaitMastership(const Limit& limit) {
     if (absl::Status s = limit.Check(); !s.ok()) return s;
     role_published_.WaitPast(seen, limit.deadline);
   }
+}
+
+// Starts the threads whose work is due, and those that the system has refused.
+void NodeParts::Tick() {
+  security->Tick();
+  callbacks.reporter.Retry();
+  callbacks.executor.Retry();
+  changes->Retry();
+  commands->acks()->Retry();
 }
 
 void NodeParts::PublishRole() {

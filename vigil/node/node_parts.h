@@ -90,6 +90,7 @@ class NodeParts {
   absl::Status OpenMonitor();
   absl::Status OpenServices();
   absl::Status AwaitMastership(const Limit& limit);
+  void Tick();
   void PublishRole();
   absl::Status NotMaster() const;
 

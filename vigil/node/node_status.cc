@@ -147,6 +147,7 @@ NodeStatus CollectStatus(NodeParts& parts, MonoTime opened) {
   to.big_keys = ToBigKeys(parts.engine->big_keys());
   for (const engine::TaskStatus& work : parts.engine->tasks())
     to.works.push_back(ToWorkStatus(work));
+  to.dropped_log_lines = parts.callbacks.reporter.dropped_lines();
   to.watchers = parts.changes->status();
   ReportMembers(from, to);
   ReportReplicas(from, parts.clock.Mono(), to);

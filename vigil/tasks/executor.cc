@@ -5,17 +5,19 @@
 namespace vigil {
 
 Executor::Executor(const char* thread, bool begun)
-    : begun_(begun), thread_(thread, [this] { Run(); }) {}
+    : begun_(begun),
+      worker_(std::make_shared<Worker>(thread, [this] { return Run(); })) {}
 
 void Executor::Post(std::function<void()> task) {
-  const std::shared_ptr<Signal> changed = changed_;
+  const std::shared_ptr<Worker> worker = worker_;
   {
     MutexLock lock(mu_);
     if (stopped_) return;
     tasks_.push_back(std::move(task));
+    if (!begun_) return;
   }
   // Not under the lock: the thread needs it at once, and may get this core.
-  changed->Notify();
+  worker->Wake();
 }
 
 void Executor::PostAfter(absl::Duration delay, std::function<void()> task) {
@@ -23,13 +25,13 @@ void Executor::PostAfter(absl::Duration delay, std::function<void()> task) {
   MutexLock lock(mu_);
   if (stopped_) return;
   later_.emplace(time, std::move(task));
-  changed_->Notify();
+  worker_->Wake();
 }
 
 void Executor::Begin() {
   MutexLock lock(mu_);
   begun_ = true;
-  changed_->Notify();
+  if (!tasks_.empty()) worker_->Wake();
 }
 
 void Executor::Stop() {
@@ -41,9 +43,8 @@ void Executor::Stop() {
     stopped_ = true;
     dropped.swap(tasks_);
     dropped_later.swap(later_);
-    changed_->Notify();
   }
-  thread_.Join();
+  worker_->Stop();
 }
 
 size_t Executor::waiting() const {
@@ -58,26 +59,18 @@ void Executor::TakeDue() {
     tasks_.push_back(std::move(it->second));
 }
 
-void Executor::Run() {
+MonoTime Executor::Run() {
   while (true) {
-    const uint64_t seen = changed_->Seen();
     std::function<void()> task;
-    MonoTime until = MonoTime::InfiniteFuture();
     {
       MutexLock lock(mu_);
-      if (stopped_) return;
       TakeDue();
-      if (!later_.empty()) until = later_.begin()->first;
-      if (begun_ && !tasks_.empty()) {
-        task = std::move(tasks_.front());
-        tasks_.pop_front();
-      }
+      if (!begun_ || tasks_.empty())
+        return later_.empty() ? Worker::kIdle : later_.begin()->first;
+      task = std::move(tasks_.front());
+      tasks_.pop_front();
     }
-    if (task) {
-      task();
-    } else {
-      changed_->WaitPast(seen, until);
-    }
+    task();
   }
 }
 

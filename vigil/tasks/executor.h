@@ -1,5 +1,6 @@
 // Executor: the one thread on which a node calls the application back. A
-// callback that takes its time delays only other callbacks.
+// callback that takes its time delays only other callbacks. The thread ends
+// while there are none (worker.h).
 //
 // No task is ever dropped, so whoever posts tasks must bound how many wait. For
 // the role, one task in the queue is enough, because it reports the latest
@@ -13,11 +14,11 @@
 #include <map>
 #include <memory>
 
+#include "absl/status/status.h"
 #include "absl/time/time.h"
 #include "engine/base/clock.h"
 #include "engine/base/mutex.h"
-#include "engine/base/signal.h"
-#include "engine/base/thread.h"
+#include "engine/base/worker.h"
 
 namespace vigil {
 
@@ -37,21 +38,24 @@ class Executor {
   // Waits for the running task, and destroys the others without running them.
   // Idempotent.
   void Stop();
-  bool IsCurrentThread() const { return thread_.IsCurrent(); }
+  // As those of Worker.
+  absl::Status Hold() { return worker_->Hold(); }
+  void Release() { worker_->Release(); }
+  void Retry() { worker_->Retry(); }
+  bool IsCurrentThread() const { return worker_->IsCurrent(); }
   size_t waiting() const;
 
  private:
-  void Run();
+  MonoTime Run();
   void TakeDue() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
 
-  // Shared with Post(): its task may end this object before it has returned.
-  const std::shared_ptr<Signal> changed_ = std::make_shared<Signal>();
   mutable Mutex mu_;
   std::deque<std::function<void()>> tasks_ ABSL_GUARDED_BY(mu_);
   std::multimap<MonoTime, std::function<void()>> later_ ABSL_GUARDED_BY(mu_);
   bool begun_ ABSL_GUARDED_BY(mu_);
   bool stopped_ ABSL_GUARDED_BY(mu_) = false;
-  Thread thread_;  // last: it uses the rest
+  // Shared with Post(): its task may end this object before it has returned.
+  const std::shared_ptr<Worker> worker_;
 };
 
 }  // namespace vigil

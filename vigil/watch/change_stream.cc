@@ -11,6 +11,7 @@
 #include "absl/strings/str_cat.h"
 #include "engine/base/mutex.h"
 #include "engine/base/signal.h"
+#include "engine/base/worker.h"
 #include "engine/log/change_filter.h"
 #include "engine/record/databases.h"
 #include "vigil/watch/change_cursor.h"
@@ -109,7 +110,8 @@ struct ChangeStream::Watcher {
 };
 
 struct ChangeStream::State {
-  explicit State(Signal& appended) : log(appended) {}
+  State(Signal& appended, Worker::Step step)
+      : log(appended), worker("vigil-watch", std::move(step)) {}
 
   Mutex mu;
   CondVar call_ended;
@@ -119,14 +121,14 @@ struct ChangeStream::State {
   std::thread::id caller ABSL_GUARDED_BY(mu);
   bool stopped ABSL_GUARDED_BY(mu) = false;
   // The thread sleeps on `log`, the engine's signal, while a subscriber wants
-  // uncommitted changes, and otherwise on `wakeup`, so that writers do not pay
+  // uncommitted changes, and otherwise in `worker`, so that writers do not pay
   // for waking it.
   bool sleeps_on_log ABSL_GUARDED_BY(mu) = false;
   Signal& log;
-  Signal wakeup;
+  Worker worker;
 
   void Wake() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu) {
-    wakeup.Notify();
+    worker.Wake();
     if (sleeps_on_log) log.Notify();
   }
 };
@@ -137,8 +139,8 @@ ChangeStream::ChangeStream(engine::Engine& engine, Facts facts,
       facts_(std::move(facts)),
       executor_(executor),
       databases_(databases),
-      state_(std::make_shared<State>(engine.appended())),
-      thread_("vigil-watch", [this] { Run(); }) {}
+      state_(std::make_shared<State>(engine.appended(),
+                                     [this] { return Run(); })) {}
 
 absl::StatusOr<Subscription> ChangeStream::Watch(const WatchOptions& options,
                                                  Callback callback) {
@@ -174,6 +176,8 @@ void ChangeStream::Wake() {
   if (!state_->watchers.empty()) state_->Wake();
 }
 
+void ChangeStream::Retry() { state_->worker.Retry(); }
+
 std::vector<WatcherStatus> ChangeStream::status() const {
   std::vector<WatcherStatus> all;
   MutexLock lock(state_->mu);
@@ -191,35 +195,35 @@ void ChangeStream::Stop() {
   {
     MutexLock lock(state_->mu);
     state_->stopped = true;
-    state_->Wake();
+    if (state_->sleeps_on_log) state_->log.Notify();
   }
-  thread_.Join();
+  state_->worker.Stop();
 }
 
-void ChangeStream::Run() {
+MonoTime ChangeStream::Run() {
   State& state = *state_;
   while (true) {
-    Signal* signal = &state.wakeup;
-    uint64_t seen = 0;
+    std::optional<uint64_t> seen;  // of the log, if the thread sleeps on it
     std::vector<std::shared_ptr<Watcher>> ready;
     {
       MutexLock lock(state.mu);
       state.sleeps_on_log = false;
       // So a callback that ends after Stop() does not touch the engine's
       // signal.
-      if (state.stopped) return;
+      if (state.stopped) return Worker::kIdle;
       for (const std::shared_ptr<Watcher>& watcher : state.watchers) {
         if (watcher->uncommitted) state.sleeps_on_log = true;
         if (!watcher->in_flight) ready.push_back(watcher);
       }
-      if (state.sleeps_on_log) signal = &state.log;
-      seen = signal->Seen();
+      if (state.sleeps_on_log) seen = state.log.Seen();
     }
     bool moved = false;
     for (const std::shared_ptr<Watcher>& watcher : ready) {
       if (Step(watcher)) moved = true;
     }
-    if (!moved) signal->WaitPast(seen, MonoTime::InfiniteFuture());
+    if (moved) continue;
+    if (!seen) return Worker::kIdle;
+    state.log.WaitPast(*seen, MonoTime::InfiniteFuture());
   }
 }
 

@@ -25,7 +25,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "engine/base/thread.h"
+#include "engine/base/clock.h"
 #include "engine/engine.h"
 #include "replication/protocol/log_facts.h"
 #include "vigil/change.h"
@@ -60,6 +60,8 @@ class ChangeStream {
   // To be called when the facts have changed: more is committed, or a full sync
   // has begun or ended. Does not block, and does nothing without subscribers.
   void Wake();
+  // As Worker::Retry.
+  void Retry();
 
   // One entry for each subscriber, the oldest first.
   std::vector<WatcherStatus> status() const;
@@ -71,7 +73,7 @@ class ChangeStream {
   struct Watcher;
   struct State;
 
-  void Run();
+  MonoTime Run();
   bool Step(const std::shared_ptr<Watcher>& watcher);
   bool Read(const std::shared_ptr<Watcher>& watcher,
             const replication::LogFacts& facts, uint64_t end);
@@ -84,7 +86,6 @@ class ChangeStream {
   Executor& executor_;
   const int databases_;
   const std::shared_ptr<State> state_;
-  Thread thread_;  // last: it uses the rest
 };
 
 }  // namespace vigil

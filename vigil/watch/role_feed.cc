@@ -65,7 +65,8 @@ Subscription RoleFeed::Subscribe(
 void RoleFeed::Post() {
   {
     MutexLock lock(state_->mu);
-    if (std::exchange(state_->posted, true)) return;
+    if (state_->listeners.empty() || std::exchange(state_->posted, true))
+      return;
   }
   executor_.Post([state = state_] {
     {

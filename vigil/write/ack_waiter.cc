@@ -7,14 +7,14 @@
 
 namespace vigil {
 
-AckWaiter::AckWaiter(Progress progress, Signal& disk, Executor& executor,
+AckWaiter::AckWaiter(Progress progress, Signal& disk, Executor* executor,
                      const Clock& clock, size_t permits, const char* thread)
     : progress_(std::move(progress)),
       disk_(disk),
       executor_(executor),
       clock_(clock),
       permits_(permits),
-      thread_(thread, [this] { Run(); }) {}
+      worker_(thread, [this] { return Run(); }) {}
 
 absl::Status AckWaiter::AcquirePermit() {
   MutexLock lock(mu_);
@@ -26,6 +26,11 @@ absl::Status AckWaiter::AcquirePermit() {
     return absl::ResourceExhaustedError(
         absl::StrCat("async_operations_max operations (", permits_,
                      ") are outstanding; nothing was applied"));
+  }
+  // From here on the answer is owed, so its thread must not end.
+  if (absl::Status held = executor_ ? executor_->Hold() : worker_.Hold();
+      !held.ok()) {
+    return held;
   }
   ++outstanding_;
   ++beginning_;
@@ -78,7 +83,8 @@ void AckWaiter::Cancel(uint64_t waiter) {
 }
 
 void AckWaiter::OncePerGroup(std::function<void()> send) {
-  if (!executor_.IsCurrentThread() || !after_group_) return send();
+  if (!executor_ || !executor_->IsCurrentThread() || !after_group_)
+    return send();
   after_group_ = std::move(send);
 }
 
@@ -92,7 +98,7 @@ void AckWaiter::Moved() {
     if (!BeginDelivering()) return;
   }
   // Not under the lock: the executor needs it at once, and may get this core.
-  executor_.Post([this] { Deliver(); });
+  PostDeliver();
 }
 
 void AckWaiter::Poll() {
@@ -106,8 +112,13 @@ void AckWaiter::Poll() {
 }
 
 void AckWaiter::Wake() {
-  wakeup_.Notify();
+  worker_.Wake();
   if (sleeps_on_disk_) disk_.Notify();
+}
+
+void AckWaiter::PostDeliver() {
+  if (!executor_) return Wake();
+  executor_->Post([this] { Deliver(); });
 }
 
 void AckWaiter::Stop() {
@@ -116,40 +127,38 @@ void AckWaiter::Stop() {
     for (AckQueue::Answer& answer : queue_.CancelAll()) Add(answer);
     // On a later call, from the destructor, `disk_` may be gone.
     if (std::exchange(stopped_, true)) return;
+    if (sleeps_on_disk_) disk_.Notify();
+    while (beginning_ > 0 || delivering_) settled_.Wait(mu_);
   }
-  Wake();
-  thread_.Join();
-  MutexLock lock(mu_);
-  while (beginning_ > 0 || delivering_) settled_.Wait(mu_);
+  worker_.Stop();
 }
 
-void AckWaiter::Run() {
-  bool on_disk = false;
+MonoTime AckWaiter::Run() {
   for (;;) {
-    Signal& signal = on_disk ? disk_ : wakeup_;
-    const uint64_t seen = signal.Seen();
+    const uint64_t seen = disk_.Seen();
     MonoTime until;
+    bool delivers = false;
     {
       MutexLock lock(mu_);
-      if (stopped_) return;
       Poll();
-      if (BeginDelivering()) executor_.Post([this] { Deliver(); });
+      if (BeginDelivering() && executor_) PostDeliver();
+      delivers = delivering_ && !executor_;
       until = sleeps_until_ = queue_.next_deadline();
       sleeps_on_disk_ = queue_.awaits_disk();
-      // Change to the other signal. It is notified of every movement from now
-      // on; another poll sees what has moved before.
-      if (on_disk != sleeps_on_disk_) {
-        on_disk = sleeps_on_disk_;
-        continue;
-      }
     }
-    signal.WaitPast(seen, until);
+    if (delivers) {
+      Deliver();
+    } else if (sleeps_on_disk_) {
+      disk_.WaitPast(seen, until);
+    } else {
+      return until;
+    }
   }
 }
 
 void AckWaiter::Add(AckQueue::Answer& answer) {
   answers_.push_back(std::move(answer));
-  if (BeginDelivering()) executor_.Post([this] { Deliver(); });
+  if (BeginDelivering()) PostDeliver();
 }
 
 bool AckWaiter::BeginDelivering() {
@@ -169,13 +178,11 @@ void AckWaiter::Deliver() {
     --outstanding_;
     const Done done = std::move(each.done);
     done(std::move(each.result));
+    executor_ ? executor_->Release() : worker_.Release();
   }
   (*std::exchange(after_group_, std::nullopt))();
   MutexLock lock(mu_);
-  if (!answers_.empty()) {
-    executor_.Post([this] { Deliver(); });
-    return;
-  }
+  if (!answers_.empty()) return PostDeliver();
   delivering_ = false;
   settled_.NotifyAll();
 }

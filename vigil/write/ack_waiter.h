@@ -7,8 +7,8 @@
 //   Cancel ─────┴────────────────┴─▶ answers ─▶ one task ─▶ Executor: done, done, ...
 //
 // Time: from `clock`.
-// Thread-safety: thread-safe. `done` runs on the executor's thread, under no
-// lock.
+// Thread-safety: thread-safe. `done` runs on the executor's thread, or without
+// an executor on the waiter's own, under no lock.
 // Lifetime: `disk`, `executor`, `clock` and what `progress` uses must live
 // until Stop() has returned. Cancel() may be called even later.
 // Invariant: an operation that got a permit is answered exactly once, even if
@@ -29,7 +29,7 @@
 #include "engine/base/clock.h"
 #include "engine/base/mutex.h"
 #include "engine/base/signal.h"
-#include "engine/base/thread.h"
+#include "engine/base/worker.h"
 #include "vigil/tasks/cancellable.h"
 #include "vigil/tasks/executor.h"
 #include "vigil/write/ack_queue.h"
@@ -43,15 +43,15 @@ class AckWaiter final : public Cancellable {
   using Progress = std::function<AckProgress()>;
 
   // `disk` is notified whenever the durable index moves. At most `permits`
-  // operations are outstanding.
-  AckWaiter(Progress progress, Signal& disk, Executor& executor,
+  // operations are outstanding. `executor` may be null if no `done` ever blocks.
+  AckWaiter(Progress progress, Signal& disk, Executor* executor,
             const Clock& clock, size_t permits,
             const char* thread = "vigil-acks");
   ~AckWaiter() override { Stop(); }
 
   // Acquires a permit for an operation that is to begin; answering it releases
   // the permit. On an error the operation must not begin, and is never answered:
-  //   kResourceExhausted  no permit is left
+  //   kResourceExhausted  no permit is left, or no thread for the answer
   //   kCancelled          Stop() was called
   absl::Status AcquirePermit();
   // Call exactly one of these for each permit: Answer() with the result, or
@@ -83,6 +83,10 @@ class AckWaiter final : public Cancellable {
   // thread. Does not block, and takes no lock unless something waits, so every
   // write can afford it.
   void Moved();
+  // To be called regularly. Does the thread's work while the system refuses it.
+  void Retry() {
+    if (!worker_.Retry()) Moved();
+  }
 
   // Lets no operation begin any more, answers kCancelled to those that wait,
   // and returns when every `done` has returned. Idempotent.
@@ -95,11 +99,12 @@ class AckWaiter final : public Cancellable {
   uint64_t polls() const { return polls_; }
 
  private:
-  void Run();
+  MonoTime Run();
   void Wake();
+  void PostDeliver();
   // Moves the writes that have ended to answers_.
   void Poll() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
-  // True: the caller must post Deliver().
+  // True: the caller must call PostDeliver().
   bool BeginDelivering() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void Began() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void Add(AckQueue::Answer& answer) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
@@ -107,7 +112,7 @@ class AckWaiter final : public Cancellable {
 
   const Progress progress_;
   Signal& disk_;
-  Executor& executor_;
+  Executor* const executor_;
   const Clock& clock_;
   const size_t permits_;
   std::atomic<size_t> outstanding_{0};
@@ -128,11 +133,10 @@ class AckWaiter final : public Cancellable {
   // When the thread wakes up by itself.
   MonoTime sleeps_until_ ABSL_GUARDED_BY(mu_) = MonoTime::InfiniteFuture();
   // The thread sleeps on `disk_` while a write waits for the disk, and
-  // otherwise on `wakeup_`: on a node without a disk, `disk_` is notified with
+  // otherwise in `worker_`: on a node without a disk, `disk_` is notified with
   // every write.
   std::atomic<bool> sleeps_on_disk_{false};
-  Signal wakeup_;
-  Thread thread_;  // last: it uses the rest
+  Worker worker_;  // last: it uses the rest
 };
 
 }  // namespace vigil

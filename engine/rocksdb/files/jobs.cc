@@ -2,6 +2,10 @@
 
 #include <sys/resource.h>
 
+#include <utility>
+
+#include "absl/time/clock.h"
+
 namespace vigil::engine {
 namespace {
 
@@ -12,35 +16,72 @@ constexpr int kNicer = 5;
 // Linux has a niceness for each thread.
 constexpr id_t kThisThread = 0;
 
+// Between two attempts to start a thread.
+constexpr absl::Duration kStartPause = absl::Milliseconds(20);
+
+int NicerThanThisThread() {
+  return getpriority(PRIO_PROCESS, kThisThread) + kNicer;
+}
+
 }  // namespace
+
+RocksDbJobs::Queue::Queue(const char* thread, int niceness, bool open)
+    : niceness_(niceness),
+      open_(open),
+      worker_(thread, [this] { return Run(); }) {}
+
+void RocksDbJobs::Queue::Add(std::function<void()> job) {
+  {
+    MutexLock lock(mu_);
+    jobs_.push_back(std::move(job));
+  }
+  WakeIfReady();
+}
+
+void RocksDbJobs::Queue::Open() {
+  if (!open_ && !open_.exchange(true)) WakeIfReady();
+}
+
+void RocksDbJobs::Queue::WakeIfReady() {
+  {
+    MutexLock lock(mu_);
+    if (!open_ || jobs_.empty()) return;
+  }
+  // RocksDB cannot be told that a job was refused, and would wait for it for
+  // ever. So until there is a thread, the storage is like a disk that hangs.
+  while (!worker_.Wake()) absl::SleepFor(kStartPause);
+}
+
+MonoTime RocksDbJobs::Queue::Run() {
+  setpriority(PRIO_PROCESS, kThisThread, niceness_);  // only a hint
+  for (;;) {
+    std::function<void()> job;
+    {
+      MutexLock lock(mu_);
+      if (jobs_.empty()) return Worker::kIdle;
+      job = std::move(jobs_.front());
+      jobs_.pop_front();
+    }
+    job();
+  }
+}
 
 RocksDbJobs::RocksDbJobs(const std::shared_ptr<rocksdb::FileSystem>& files)
     : rocksdb::EnvWrapper(rocksdb::NewCompositeEnv(files)),
-      niceness_(getpriority(PRIO_PROCESS, kThisThread) + kNicer),
-      flushes_(rocksdb::NewThreadPool(1)),
-      compactions_(rocksdb::NewThreadPool(0)) {
+      flushes_("vigil-table", NicerThanThisThread(), /*open=*/true),
+      compactions_("vigil-compact", NicerThanThisThread(), /*open=*/false) {
   // The wrapper's own file system and clock would reach the target through the
   // old interface.
   file_system_ = target()->GetFileSystem();
   system_clock_ = target()->GetSystemClock();
 }
 
-RocksDbJobs::~RocksDbJobs() {
-  flushes_->JoinAllThreads();
-  compactions_->JoinAllThreads();
-}
-
-void RocksDbJobs::Begin() {
-  if (!begun_ && !begun_.exchange(true)) compactions_->SetBackgroundThreads(1);
-}
+void RocksDbJobs::Begin() { compactions_.Open(); }
 
 void RocksDbJobs::Schedule(void (*function)(void*), void* argument,
                            Priority priority, void*, void (*)(void*)) {
-  auto& pool = priority == Priority::HIGH ? flushes_ : compactions_;
-  pool->SubmitJob([function, argument, niceness = niceness_] {
-    setpriority(PRIO_PROCESS, kThisThread, niceness);  // only a hint
-    function(argument);
-  });
+  Queue& queue = priority == Priority::HIGH ? flushes_ : compactions_;
+  queue.Add([function, argument] { function(argument); });
 }
 
 // RocksDB calls this when it closes, and then waits for the jobs that were not

@@ -1,5 +1,6 @@
 // RocksDbJobs: a RocksDB environment that runs the background jobs of one
 // database, on two threads of its own: one writes tables, the other compacts.
+// Each exists only while it has jobs (worker.h).
 //
 // The threads give way to others. All members get the same bytes, and so write
 // their tables at the same moment; on busy cores that would hold up the stream
@@ -16,18 +17,20 @@
 #define VIGIL_ENGINE_ROCKSDB_FILES_JOBS_H_
 
 #include <atomic>
+#include <deque>
+#include <functional>
 #include <memory>
 
+#include "engine/base/mutex.h"
+#include "engine/base/worker.h"
 #include "rocksdb/env.h"
 #include "rocksdb/file_system.h"
-#include "rocksdb/threadpool.h"
 
 namespace vigil::engine {
 
 class RocksDbJobs final : public rocksdb::EnvWrapper {
  public:
   explicit RocksDbJobs(const std::shared_ptr<rocksdb::FileSystem>& files);
-  ~RocksDbJobs() override;
 
   // Lets compactions run from now on. Call it before a write, which may have
   // to wait for one.
@@ -40,10 +43,26 @@ class RocksDbJobs final : public rocksdb::EnvWrapper {
   void IncBackgroundThreadsIfNeeded(int, Priority) override {}
 
  private:
-  const int niceness_;  // of the threads
-  const std::unique_ptr<rocksdb::ThreadPool> flushes_;
-  const std::unique_ptr<rocksdb::ThreadPool> compactions_;
-  std::atomic<bool> begun_{false};
+  // Runs jobs one after the other, once it is open.
+  class Queue {
+   public:
+    Queue(const char* thread, int niceness, bool open);
+    void Add(std::function<void()> job);
+    void Open();
+
+   private:
+    void WakeIfReady();
+    MonoTime Run();
+
+    const int niceness_;  // of the thread
+    std::atomic<bool> open_;
+    Mutex mu_;
+    std::deque<std::function<void()>> jobs_ ABSL_GUARDED_BY(mu_);
+    Worker worker_;  // last: it uses the rest
+  };
+
+  Queue flushes_;
+  Queue compactions_;
 };
 
 }  // namespace vigil::engine

@@ -172,6 +172,7 @@ work1:what=flush,keys=3,bytes=0,keys_per_sec=0,bytes_per_sec=0
 total_commands_processed:1001
 keyspace_hits:90
 keyspace_misses:10
+dropped_log_lines:0
 expired_keys:4
 evicted_keys:5
 waiting_writes:2

@@ -50,7 +50,7 @@ class AckWaiterTest : public testing::Test {
                           .health = {},
                           .disk = {}};
                     },
-                    disk_, executor_, clock_, /*permits=*/100};
+                    disk_, &executor_, clock_, /*permits=*/100};
   std::atomic<uint64_t> number_{0};  // the last operation's
 };
 
