@@ -81,26 +81,16 @@ TEST(Threads, ThoseOfAGroupEndWhenTheirWorkIsDone) {
       << threads.text();
 }
 
-TEST(Threads, AStoreWithoutADirectoryHasTwoAndOneForCallbacks) {
+TEST(Threads, APrivateStoreHasTwoAndOneForCallbacks) {
   const NewThreads threads;
-  const auto own = [&] {
-    std::vector<std::string> names = threads.names();
-    for (const char* of_a_member :
-         {"vigil-net", "vigil-accept", "vigil-sentinel"})
-      std::erase(names, of_a_member);
-    return names;
-  };
-  Options options = OptionsOfGroup(1, "")[0];
-  std::atomic<int> lines{0};
-  options.logger = [&](LogSeverity, std::string_view) { ++lines; };
-  const auto node = Node::Open(options);
+  const auto node = Node::Open({});
   ASSERT_TRUE(node.ok()) << node.status();
   ASSERT_TRUE((*node)->Set("k", "v", {.ttl = absl::Minutes(1)}).ok());
   EXPECT_TRUE((*node)->Get("k").ok());
-  ASSERT_TRUE(Eventually([&] { return lines > 0 && own().size() <= 2; }))
+  ASSERT_TRUE(Eventually([&] { return threads.count() <= 2; }))
       << threads.text();
   EXPECT_TRUE(SetAsync(**node, {}).ok());
-  EXPECT_LE(own().size(), 3u) << threads.text();
+  EXPECT_LE(threads.count(), 3u) << threads.text();
 }
 
 TEST(Threads, WhileTheSystemRefusesThemWritesGoOnOrAreRefused) {
