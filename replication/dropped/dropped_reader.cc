@@ -1,5 +1,6 @@
 #include "replication/dropped/dropped_reader.h"
 
+#include <cstdio>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -16,13 +17,13 @@ DroppedReader::DroppedReader(DroppedSource source)
   if (source_.path.empty()) {
     if (source_.bytes != nullptr) rest_ = *source_.bytes;
   } else {
-    file_.open(source_.path, std::ios::binary);
+    file_ = OpenInputFile(source_.path);
   }
 }
 
 absl::Status DroppedReader::Named(const absl::Status& s) const {
   if (source_.path.empty()) return s;
-  if (file_.bad())
+  if (file_ != nullptr && std::ferror(file_.get()))
     return absl::UnavailableError(absl::StrCat(source_.path, ": read error"));
   // A file that ends within a record was cut off.
   return absl::DataLossError(absl::StrCat(source_.path, ": ", s.message()));
@@ -30,18 +31,18 @@ absl::Status DroppedReader::Named(const absl::Status& s) const {
 
 // False at the end of the file.
 bool DroppedReader::Refill() {
-  if (!file_.is_open() || !file_.good()) return false;
+  if (file_ == nullptr || std::ferror(file_.get())) return false;
   buffer_.erase(0, buffer_.size() - rest_.size());
   const size_t had = buffer_.size();
   buffer_.resize(had + kReadBytes);
-  file_.read(buffer_.data() + had, kReadBytes);
-  buffer_.resize(had + static_cast<size_t>(file_.gcount()));
+  buffer_.resize(had +
+                 std::fread(buffer_.data() + had, 1, kReadBytes, file_.get()));
   rest_ = buffer_;
   return buffer_.size() > had;
 }
 
 absl::StatusOr<DroppedTail> DroppedReader::ReadHead() {
-  if (!source_.path.empty() && !file_.is_open())
+  if (!source_.path.empty() && file_ == nullptr)
     return absl::NotFoundError(absl::StrCat(source_.path, ": cannot be read"));
   absl::StatusOr<DroppedTail> tail = TakeDroppedTail(rest_);
   while (absl::IsOutOfRange(tail.status()) && Refill())

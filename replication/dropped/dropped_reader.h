@@ -6,7 +6,6 @@
 #define VIGIL_REPLICATION_DROPPED_DROPPED_READER_H_
 
 #include <cstdint>
-#include <fstream>
 #include <memory>
 #include <optional>
 #include <string>
@@ -14,6 +13,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "engine/base/input_file.h"
 #include "engine/record/record.h"
 #include "replication/dropped/dropped_tail.h"
 
@@ -43,7 +43,7 @@ class DroppedReader {
   absl::Status Named(const absl::Status& s) const;
 
   const DroppedSource source_;
-  std::ifstream file_;
+  InputFile file_;
   std::string buffer_;
   std::string_view rest_;
   uint64_t records_left_ = 0;

@@ -1,15 +1,15 @@
 #include "vigil/config/boot_identity.h"
 
-#include <fstream>
-
 #include "absl/strings/str_cat.h"
+#include "engine/base/input_file.h"
 #include "engine/base/random.h"
 
 namespace vigil {
 
 std::string BootIdentity() {
-  std::string word;
-  std::ifstream("/proc/sys/kernel/random/boot_id") >> word;
+  const std::string line =
+      ReadWholeFile("/proc/sys/kernel/random/boot_id").value_or("");
+  const std::string word = line.substr(0, line.find('\n'));
   return word.empty() ? absl::StrCat("unknown-", RandomFromSystem()) : word;
 }
 

@@ -1,0 +1,37 @@
+// InputFile: a file that is open for reading. Not std::ifstream, whose
+// descriptor the programs that the application starts would inherit.
+#ifndef VIGIL_ENGINE_BASE_INPUT_FILE_H_
+#define VIGIL_ENGINE_BASE_INPUT_FILE_H_
+
+#include <cstdio>
+#include <memory>
+#include <optional>
+#include <string>
+
+namespace vigil {
+
+struct CloseInputFile {
+  void operator()(std::FILE* file) const { std::fclose(file); }
+};
+using InputFile = std::unique_ptr<std::FILE, CloseInputFile>;
+
+// Null: it cannot be opened.
+inline InputFile OpenInputFile(const std::string& path) {
+  return InputFile(std::fopen(path.c_str(), "rbe"));  // e: O_CLOEXEC
+}
+
+// nullopt: it cannot be opened or read.
+inline std::optional<std::string> ReadWholeFile(const std::string& path) {
+  const InputFile file = OpenInputFile(path);
+  if (file == nullptr) return std::nullopt;
+  std::string content;
+  char piece[4096];
+  while (const size_t bytes = std::fread(piece, 1, sizeof(piece), file.get()))
+    content.append(piece, bytes);
+  if (std::ferror(file.get())) return std::nullopt;
+  return content;
+}
+
+}  // namespace vigil
+
+#endif  // VIGIL_ENGINE_BASE_INPUT_FILE_H_
