@@ -112,7 +112,14 @@ Engine::Engine(std::unique_ptr<Parts> parts)
   parts_->housekeeper.Start([this] { parts_->persistence.Tick(); });
 }
 
-Engine::~Engine() {
+Engine::~Engine() { StopThreads(); }
+
+void Engine::Halt() {
+  StopThreads();
+  if (parts_->storage != nullptr) parts_->storage->Halt();
+}
+
+void Engine::StopThreads() {
   // 1. Stop whatever appends records or fills shards.
   parts_->log.CloseGate();
   parts_->housekeeper.Stop();

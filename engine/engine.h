@@ -63,6 +63,9 @@ class Engine {
       const Clock& clock, Logger logger,
       TaskRegistry::Listener on_progress = nullptr, const Limit& limit = {});
   ~Engine();
+  // Syncs the log and ends all threads, the storage's too, but frees nothing:
+  // reads go on. For a process that exits.
+  void Halt();
 
   // --- Reads by key (read_path.h).
   std::optional<Entry> Get(std::string_view key, int database = 0) const {
@@ -244,6 +247,8 @@ class Engine {
   size_t DeleteExpired();
 
  private:
+  void StopThreads();
+
   struct Parts;
   explicit Engine(std::unique_ptr<Parts> parts);
 

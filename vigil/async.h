@@ -75,6 +75,7 @@ class [[nodiscard]] AsyncOperation {
   //                       outstanding, or wait for their callback; wait for
   //                       some to end. Or no thread could be started.
   //   kCancelled          the node is being destroyed
+  //   kFailedPrecondition the node was opened before fork()
   const absl::Status& status() const { return status_; }
   bool accepted() const { return status_.ok(); }
 

@@ -7,6 +7,8 @@
 // same results and errors. `done` is called exactly once, on a thread that the
 // library starts for this call: at the latest when WorkOptions::timeout has
 // passed, or WorkOptions::cancel is requested. It may block, and may be empty.
+// If the system refuses that thread, `done` gets kResourceExhausted on the
+// caller's, before the call returns.
 //
 // Thread-safety: thread-safe.
 // Lifetime: the arguments are copied. Wait for `done` before main() returns.

@@ -27,6 +27,14 @@
 // crash would leave them. The rest of that time, or half a second, is for logger
 // and on_progress; a call of theirs that has not returned by then is left
 // behind. Never destroy a node in one of its own callbacks.
+//
+// exit(), or the return from main, closes a node that is still open in the same
+// way, before the static objects that are older than the node are destroyed.
+// From then on reads still work, and writes return kCancelled.
+//
+// fork(): the node belongs to the parent. In the child every call returns
+// kFailedPrecondition ("opened before fork"), or finds nothing if it returns no
+// status. The child may destroy the node and its handles, exit, or exec.
 #ifndef VIGIL_NODE_H_
 #define VIGIL_NODE_H_
 
@@ -127,7 +135,10 @@ class Node : public WriteCommands {
   //   kUnavailable         the address cannot be listened on
   //   kFailedPrecondition  the directory is in use, or belongs to another group
   //                        or node, or to a group whose members have other
-  //                        names or addresses
+  //                        names or addresses; or this process is a fork of
+  //                        one that used nodes (docs/guide.md)
+  //   kResourceExhausted   the process lacks descriptors, threads or memory;
+  //                        the message names the limit
   //   kPermissionDenied    the directory cannot be created or written
   //   kDataLoss            the directory is damaged; no data were discarded
   //   kInternal            the disk failed

@@ -1,7 +1,6 @@
 #include "engine/base/worker.h"
 
 #include <algorithm>
-#include <system_error>
 
 namespace vigil {
 namespace {
@@ -35,11 +34,9 @@ bool Worker::IsCurrent() const { return current_worker == this; }
 bool Worker::Start() {
   MutexLock lock(mu_);
   if (running_ || stopped_) return true;
-  try {
-    thread_ = Thread(name_, [this] { Run(); });
+  if (auto started = Thread::Start(name_, [this] { Run(); }); started.ok()) {
+    thread_ = *std::move(started);
     running_ = true;
-  } catch (const std::system_error&) {
-    // The caller is told.
   }
   refused_ = !running_;
   return running_;

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "engine/base/mutex.h"
 #include "engine/rocksdb/backup.h"
 #include "engine/rocksdb/blobs.h"
 #include "engine/rocksdb/files/directory.h"
@@ -80,6 +81,12 @@ class RocksDbStorage final : public Storage {
   absl::Status Backup(const std::string& dir, const MetaMap& labels,
                       const OnProgress& on_progress,
                       const Limit& limit) override;
+  void Halt() override {
+    db_->jobs().Begin();  // a job that is held back would be waited for
+    rocksdb::CancelAllBackgroundWork(db_->get(), /*wait=*/true);
+    MutexLock lock(halted_mu_);
+    halted_ = true;
+  }
   absl::Status BeginStaging(uint64_t begin_index, uint64_t hash_seed) override;
   absl::Status StageState(std::string entries) override;
   absl::Status StageLog(uint64_t first, uint64_t last,
@@ -134,6 +141,11 @@ class RocksDbStorage final : public Storage {
   uint64_t staged_checkpoint_ = 0;  // for a rewind: the common index
   uint64_t staged_log_begin_ = 0;   // offset of the first staged blob
   uint64_t staged_log_bytes_ = 0;   // offset of the next one
+
+  // The application may ask for the size until the process is gone, but exit()
+  // destroys RocksDB's table of properties.
+  mutable Mutex halted_mu_;
+  bool halted_ ABSL_GUARDED_BY(halted_mu_) = false;
 
   RocksDbWriter writer_;
   std::optional<StagedState> staged_state_;
@@ -305,6 +317,8 @@ absl::Status RocksDbStorage::WriteMeta(std::string_view name,
 }
 
 StorageSize RocksDbStorage::size() const {
+  MutexLock lock(halted_mu_);
+  if (halted_) return {.log_bytes = log_bytes_ - log_begin_};
   using Properties = rocksdb::DB::Properties;
   const auto property = [this](const std::string& name) {
     uint64_t value = 0;

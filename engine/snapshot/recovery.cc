@@ -9,6 +9,7 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "engine/base/out_of_memory.h"
 #include "engine/base/thread.h"
 #include "engine/record/record.h"
 #include "engine/snapshot/replayer.h"
@@ -103,8 +104,11 @@ class Loader {
           while (part.status.ok()) {
             const int begin = next.fetch_add(together);
             if (begin >= kStateSlices) return;
-            LoadSlices(storage_, shard_set_, begin, begin + together, task,
-                       limit, part);
+            part.status = CatchOutOfMemory([&] {
+              LoadSlices(storage_, shard_set_, begin, begin + together, task,
+                         limit, part);
+              return part.status;
+            });
           }
           next = kStateSlices;  // the others need not go on
         });
@@ -128,7 +132,7 @@ class Loader {
       const absl::Status within = limit.Check();
       return within.ok() ? AddLog(slice, replayer) : within;
     });
-    replayer.Finish();
+    read.Update(replayer.Finish());
     return read;
   }
 

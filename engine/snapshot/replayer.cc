@@ -3,6 +3,7 @@
 #include <array>
 #include <utility>
 
+#include "engine/base/out_of_memory.h"
 #include "engine/record/databases.h"
 #include "engine/record/hash.h"
 
@@ -60,13 +61,18 @@ void Replayer::Add(std::shared_ptr<const Run> run) {
   }
 }
 
-void Replayer::Finish() {
+absl::Status Replayer::Finish() {
   for (const auto& part : parts_) {
     MutexLock lock(part->mu);
     part->finished = true;
     part->moved.NotifyAll();
   }
-  for (const auto& part : parts_) part->thread.Join();
+  absl::Status applied;
+  for (const auto& part : parts_) {
+    part->thread.Join();
+    applied.Update(part->applied);
+  }
+  return applied;
 }
 
 void Replayer::TaskStatus(Part& part) {
@@ -81,7 +87,11 @@ void Replayer::TaskStatus(Part& part) {
       part.runs.pop_front();
       part.moved.NotifyAll();
     }
-    Apply(*run, part, group);
+    if (!part.applied.ok()) continue;  // Add() waits for room in the queue
+    part.applied = CatchOutOfMemory([&] {
+      Apply(*run, part, group);
+      return absl::OkStatus();
+    });
   }
 }
 

@@ -21,6 +21,7 @@
 #include <string>
 #include <vector>
 
+#include "absl/status/status.h"
 #include "engine/base/mutex.h"
 #include "engine/base/thread.h"
 #include "engine/keyspace/shard_set.h"
@@ -38,14 +39,15 @@ class Replayer {
 
   // REQUIRES: 0 < threads <= keyspaces.size().
   Replayer(ShardSet& shard_set, size_t threads);
-  ~Replayer() { Finish(); }
+  ~Replayer() { Finish().IgnoreError(); }
   Replayer(const Replayer&) = delete;
   Replayer& operator=(const Replayer&) = delete;
 
   // Waits while a thread is a few runs behind, which bounds the memory.
   void Add(std::shared_ptr<const Run> run);
   // Returns when everything added is applied. Nothing can be added afterwards.
-  void Finish();
+  // kResourceExhausted: memory ran out, and the shards are incomplete.
+  absl::Status Finish();
 
  private:
   // One thread and its queue. It applies what concerns the shards [begin, end).
@@ -56,6 +58,7 @@ class Replayer {
     CondVar moved;
     std::deque<std::shared_ptr<const Run>> runs ABSL_GUARDED_BY(mu);
     bool finished ABSL_GUARDED_BY(mu) = false;
+    absl::Status applied;  // of the thread, until it is joined
     Thread thread;
   };
   struct Effect {

@@ -138,6 +138,10 @@ class Storage {
                               const OnProgress& on_progress,
                               const Limit& limit) = 0;
 
+  // Ends the work in the background for good, and waits for it. Only reads may
+  // follow. For a process that exits, and does not destroy the storage.
+  virtual void Halt() {}
+
   // The staging methods build a second generation. The present one stays whole
   // until CommitStaging replaces it in one atomic, synced write. BeginStaging
   // drops an unfinished one. `begin_index` is where the log ended when the

@@ -13,6 +13,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "engine/base/clock.h"
+#include "engine/base/fork.h"
 
 namespace vigil::replication {
 namespace {
@@ -85,6 +86,7 @@ bool Acceptor::Accept(int socket) {
            std::generic_category().message(error));
       return false;
     }
+    CloseOnFork(descriptor);
     connections_.Add(descriptor, PeerIn(peer, bytes), SystemClock().Mono());
     take_(socket, descriptor);
   }

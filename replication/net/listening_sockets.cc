@@ -12,6 +12,7 @@
 #include <system_error>
 #include <utility>
 
+#include "engine/base/fork.h"
 #include "replication/net/unix_socket.h"
 
 namespace vigil::replication {
@@ -121,6 +122,7 @@ int ListeningSockets::Add(const sockaddr* name, size_t name_bytes) {
   const int descriptor =
       socket(name->sa_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
   if (descriptor < 0) return errno;
+  CloseOnFork(descriptor);
   if (name->sa_family != AF_UNIX) SetTcpOptions(descriptor);
   if (bind(descriptor, name, static_cast<socklen_t>(name_bytes)) != 0 ||
       listen(descriptor, SOMAXCONN) != 0) {

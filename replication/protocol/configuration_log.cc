@@ -54,8 +54,8 @@ bool ConfigurationLog::AppendMissing(const std::vector<Entry>& entries) {
 }
 
 const Configuration& ConfigurationLog::At(uint64_t last) const {
-  static const Configuration kNone;
-  if (entries_.empty()) return kNone;
+  static const auto* const kNone = new Configuration;
+  if (entries_.empty()) return *kNone;
   const auto after = std::upper_bound(
       entries_.begin(), entries_.end(), last,
       [](uint64_t i, const Entry& entry) { return i < entry.index; });

@@ -65,7 +65,8 @@ class PackageTest(programs.ProgramTest):
         defined |= set(re.findall(r"(\w+)\(", api))
         symbols = run("nm", "--dynamic", "--defined-only", "--demangle", "--just-symbols", library)
         self.assertIn("vigil::Node::Open", symbols)
-        for symbol in symbols.splitlines():
+        # The exception: engine/rocksdb/files/timer_at_exit.cc.
+        for symbol in set(symbols.splitlines()) - {"rocksdb::Timer::~Timer()"}:
             name = re.search(r"vigil::(?:internal::)?(\w+)", symbol)
             self.assertTrue(name and name[1] in defined, symbol)
 

@@ -4,6 +4,7 @@
 #include <system_error>
 
 #include "replication/identity.h"
+#include "vigil/config/absolute_paths.h"
 
 namespace vigil {
 
@@ -22,7 +23,8 @@ absl::Status BackUpEngine(engine::Engine& engine, const std::string& dir,
       "this node's epoch or role changed while the backup was made; try again");
 }
 
-ExclusiveTask::Task Backups::TaskOf(const std::string& dir) const {
+ExclusiveTask::Task Backups::TaskOf(const std::string& given) const {
+  const std::string dir = AbsolutePath(given);
   return {.work = [this, dir](const Limit& until) { return make_(dir, until); },
           .undo =
               [dir] {

@@ -32,10 +32,7 @@ class Backups {
       std::function<absl::Status(const std::string& dir, const Limit& limit)>;
 
   explicit Backups(Make make_one) : make_(std::move(make_one)) {}
-  ~Backups() {
-    Stop();
-    task_.AwaitEnd();
-  }
+  ~Backups() { StopAndAwait(); }
 
   // As ExclusiveTask::Do and Begin. A backup that was given up leaves nothing
   // in `dir`, either.
@@ -48,6 +45,10 @@ class Backups {
     return task_.Begin(limit, TaskOf(dir), std::move(done));
   }
   void Stop() { task_.Stop(); }
+  void StopAndAwait() {
+    Stop();
+    task_.AwaitEnd();
+  }
 
  private:
   ExclusiveTask::Task TaskOf(const std::string& dir) const;

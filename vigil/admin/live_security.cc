@@ -1,11 +1,11 @@
 #include "vigil/admin/live_security.h"
 
-#include <fstream>
-#include <sstream>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "engine/base/input_file.h"
 #include "replication/auth/openssl_certificate.h"
+#include "vigil/config/absolute_paths.h"
 
 namespace vigil {
 namespace {
@@ -15,14 +15,12 @@ using replication::TlsMaterial;
 
 absl::StatusOr<std::string> ReadFile(const char* option,
                                      const std::string& path) {
-  std::ifstream file(path, std::ios::binary);
-  std::ostringstream content;
-  if (file) content << file.rdbuf();
-  if (!file || !content) {
+  std::optional<std::string> content = ReadWholeFile(path);
+  if (!content || content->empty()) {
     return absl::InvalidArgumentError(absl::StrCat(
         "security.tls.", option, " is '", path, "', which cannot be read"));
   }
-  return content.str();
+  return *std::move(content);
 }
 
 bool FromFiles(const TlsOptions& tls) { return !tls.certificate_file.empty(); }
@@ -89,8 +87,9 @@ ExclusiveTask::Task LiveSecurity::Reading(const SecurityOptions& options,
   }};
 }
 
-absl::Status LiveSecurity::Update(const SecurityOptions& options,
+absl::Status LiveSecurity::Update(const SecurityOptions& given,
                                   const Limit& limit) {
+  const SecurityOptions options = WithAbsolutePaths(given);
   if (absl::Status s = options.Validate(); !s.ok()) return s;
   const auto read = std::make_shared<Security>();
   const absl::Status done = updates_.Do(limit, Reading(options, read));
@@ -98,8 +97,9 @@ absl::Status LiveSecurity::Update(const SecurityOptions& options,
 }
 
 absl::StatusOr<std::shared_ptr<Cancellable>> LiveSecurity::BeginUpdate(
-    const SecurityOptions& options, const Limit& limit,
+    const SecurityOptions& given, const Limit& limit,
     ExclusiveTask::Done done) {
+  const SecurityOptions options = WithAbsolutePaths(given);
   if (absl::Status s = options.Validate(); !s.ok()) return s;
   const auto read = std::make_shared<Security>();
   return updates_.Begin(

@@ -43,6 +43,8 @@ class LiveSecurity {
       ExclusiveTask::Done done);
   // Lets no update begin any more, and ends the wait for one. Idempotent.
   void Stop() { updates_.Stop(); }
+  // Reads the files no more. May wait for the disk. Idempotent.
+  void StopReloading() { reloader_.Stop(); }
 
   const replication::Credentials& credentials() const { return credentials_; }
 

@@ -20,7 +20,8 @@ auto Answering(std::shared_ptr<AckWaiter> acks,
 using MembersChange = replication::ChangeRequest::Kind;
 
 void AsyncOperation::Cancel() const {
-  if (const auto waits = waits_.lock()) waits->Cancel(number_);
+  const auto waits = waits_.lock();
+  if (waits != nullptr && !waits->forked()) waits->Cancel(number_);
 }
 
 AsyncOperation AsyncImpl::Read(const Freshness& freshness,

@@ -1,8 +1,10 @@
 #include "vigil/background.h"
 
+#include <memory>
 #include <utility>
 
 #include "engine/base/thread.h"
+#include "vigil/config/absolute_paths.h"
 
 namespace vigil {
 namespace {
@@ -10,39 +12,51 @@ namespace {
 // The thread never hangs: each of these calls leaves the disk to a BlockingTask.
 template <typename Call, typename Done>
 void InBackground(Call call, Done done) {
-  Thread("vigil-await", [call = std::move(call), done = std::move(done)] {
+  const auto answer = std::make_shared<const Done>(std::move(done));
+  auto thread = Thread::Start("vigil-await", [call = std::move(call), answer] {
     auto result = call();
-    if (done) done(std::move(result));
-  }).Detach();
+    if (*answer) (*answer)(std::move(result));
+  });
+  if (thread.ok()) return thread->Detach();
+  if (*answer) (*answer)(thread.status());
 }
 
 }  // namespace
 
 void OpenAsync(const Options& options, const WorkOptions& work,
                Async::Done<std::unique_ptr<Node>> done) {
-  InBackground([=] { return Node::Open(options, work); }, std::move(done));
+  InBackground([work, fixed = WithAbsolutePaths(
+                          options)] { return Node::Open(fixed, work); },
+               std::move(done));
 }
 
 void VerifyBackupAsync(const std::string& dir, const OnWork& on_work,
                        const WorkOptions& options,
                        Async::Done<BackupInfo> done) {
-  InBackground([=] { return VerifyBackup(dir, on_work, options); },
+  InBackground([=, from = AbsolutePath(
+                       dir)] { return VerifyBackup(from, on_work, options); },
                std::move(done));
 }
 
 void RestoreBackupAsync(const std::string& dir, const Options& node,
                         const OnWork& on_work, const WorkOptions& options,
                         Async::Done<BackupInfo> done) {
-  InBackground([=] { return RestoreBackup(dir, node, on_work, options); },
-               std::move(done));
+  InBackground(
+      [=, from = AbsolutePath(dir), to = WithAbsolutePaths(node)] {
+        return RestoreBackup(from, to, on_work, options);
+      },
+      std::move(done));
 }
 
 void ReadDroppedWritesAsync(
     const std::string& file,
     const std::function<void(const DroppedWrite&)>& visit,
     const WorkOptions& options, std::function<void(absl::Status)> done) {
-  InBackground([=] { return ReadDroppedWrites(file, visit, options); },
-               std::move(done));
+  InBackground(
+      [=, path = AbsolutePath(file)] {
+        return ReadDroppedWrites(path, visit, options);
+      },
+      std::move(done));
 }
 
 }  // namespace vigil

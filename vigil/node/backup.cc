@@ -11,7 +11,9 @@
 #include "engine/rocksdb/storage.h"
 #include "engine/stats/task_registry.h"
 #include "replication/identity.h"
+#include "vigil/config/absolute_paths.h"
 #include "vigil/config/conversions.h"
+#include "vigil/config/headroom.h"
 #include "vigil/tasks/blocking_task.h"
 #include "vigil/tasks/callback_gate.h"
 #include "vigil/watch/change_cursor.h"
@@ -104,6 +106,7 @@ using Doing = std::function<absl::StatusOr<BackupInfo>(const OnWork& on_work,
 // allow.
 absl::StatusOr<BackupInfo> Bounded(const Task& task, const WorkOptions& options,
                                    const OnWork& on_work, Doing doing) {
+  if (absl::Status s = CheckHeadroom(kStorageFootprint); !s.ok()) return s;
   const auto gate = std::make_shared<CallbackGate>();
   const auto info = std::make_shared<BackupInfo>();
   const OnWork guarded = CallbackGate::Guard(gate, on_work);
@@ -128,11 +131,12 @@ absl::StatusOr<BackupInfo> VerifyBackup(const std::string& dir,
                                         const WorkOptions& options) {
   return Bounded({.thread = "vigil-verify", .what = "the check of the backup"},
                  options, on_work,
-                 [dir](const OnWork& guarded,
-                       const Limit& limit) -> absl::StatusOr<BackupInfo> {
+                 [from = AbsolutePath(dir)](
+                     const OnWork& guarded,
+                     const Limit& limit) -> absl::StatusOr<BackupInfo> {
                    ProgressReporter reporter(guarded);
                    const auto manifest =
-                       engine::VerifyBackup(dir, reporter.listener(), limit);
+                       engine::VerifyBackup(from, reporter.listener(), limit);
                    if (!manifest.ok()) return manifest.status();
                    return ToInfo(*manifest);
                  });
@@ -147,12 +151,14 @@ absl::StatusOr<BackupInfo> RestoreBackup(const std::string& dir,
     return absl::InvalidArgumentError(
         "data_dir is empty; allowed: a directory");
   }
+  const Options to = WithAbsolutePaths(node);
   return Bounded({.thread = "vigil-restore",
                   .what = "the restore",
-                  .undo = [data_dir = node.data_dir] { Remove(data_dir); }},
+                  .undo = [data_dir = to.data_dir] { Remove(data_dir); }},
                  options, on_work,
-                 [dir, node](const OnWork& guarded, const Limit& limit) {
-                   return Restore(dir, node, guarded, limit);
+                 [from = AbsolutePath(dir), to](const OnWork& guarded,
+                                                const Limit& limit) {
+                   return Restore(from, to, guarded, limit);
                  });
 }
 

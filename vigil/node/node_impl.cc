@@ -5,8 +5,13 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
+#include "engine/base/fork.h"
+#include "engine/base/out_of_memory.h"
 #include "engine/rocksdb/storage.h"
 #include "engine/snapshot/recovery.h"
+#include "vigil/config/absolute_paths.h"
+#include "vigil/config/headroom.h"
+#include "vigil/node/node_guard.h"
 #include "vigil/node/node_status.h"
 #include "vigil/tasks/blocking_task.h"
 #include "vigil/write/expiry.h"
@@ -32,6 +37,19 @@ bool IsValueType(ValueType type) {
   return false;
 }
 
+void EndWithin(absl::Duration timeout, const Logger& logger,
+               const std::function<void()>& end) {
+  const auto task =
+      BlockingTask::Begin("vigil-end", "the end of the node",
+                          Limit::In(timeout), [end](const Limit&) {
+                            end();
+                            return absl::OkStatus();
+                          });
+  const absl::Status ended = task->Await();
+  if (absl::IsResourceExhausted(ended)) return end();  // there was no thread
+  if (!ended.ok()) LogMessage(logger, LogLevel::kWarning, ended.ToString());
+}
+
 }  // namespace
 
 absl::StatusOr<std::unique_ptr<Node>> Node::Open(const Options& options,
@@ -46,7 +64,8 @@ absl::StatusOr<std::unique_ptr<Node>> Node::Open(const Options& options,
 absl::StatusOr<std::unique_ptr<Node>> NodeImpl::Open(const Options& options,
                                                      const WorkOptions& work,
                                                      OpenStorage open_storage) {
-  auto node = std::make_unique<NodeImpl>(options);
+  if (absl::Status s = CheckHeadroomToOpen(options); !s.ok()) return s;
+  auto node = std::make_unique<NodeImpl>(WithAbsolutePaths(options));
   const auto gate = node->parts_->callbacks.gate;
   const Reporter reporter = node->parts_->callbacks.reporter;
   const auto held =
@@ -54,8 +73,8 @@ absl::StatusOr<std::unique_ptr<Node>> NodeImpl::Open(const Options& options,
   const auto task = BlockingTask::Begin(
       "vigil-open", "the start", Limit::In(work.timeout, work.cancel),
       [held, open_storage = std::move(open_storage)](const Limit& limit) {
-        const absl::Status started =
-            (*held)->parts_->Start(open_storage, limit);
+        const absl::Status started = CatchOutOfMemory(
+            [&] { return (*held)->parts_->Start(open_storage, limit); });
         if (!started.ok()) held->reset();
         return started;
       },
@@ -68,7 +87,7 @@ absl::StatusOr<std::unique_ptr<Node>> NodeImpl::Open(const Options& options,
   // The lines of the start are in the log before the application goes on.
   reporter.Flush(kReportGrace);
   (*held)->parts_->callbacks.executor.Begin();
-  return std::unique_ptr<Node>(std::move(*held));
+  return std::make_unique<NodeGuard>(std::move(*held));
 }
 
 // The end of the parts may hang on the disk, and nothing can interrupt that. So
@@ -80,16 +99,24 @@ NodeImpl::~NodeImpl() {
   const absl::Duration timeout = parts_->options.close_timeout;
   parts_->EndCallbacks();
   const MonoTime deadline = SystemClock().Mono() + timeout;
-  const auto end =
-      BlockingTask::Begin("vigil-end", "the end of the node",
-                          Limit::In(timeout), [parts = parts_](const Limit&) {
-                            delete parts;
-                            return absl::OkStatus();
-                          });
-  if (absl::Status ended = end->Await(); !ended.ok())
-    LogMessage(logger, LogLevel::kWarning, ended.ToString());
+  EndWithin(timeout, logger, [parts = parts_] { delete parts; });
   gate->Close();
   reporter.Close(std::max(deadline - SystemClock().Mono(), kReportGrace));
+}
+
+void NodeImpl::Halt() {
+  EndWithin(close_timeout(), parts_->callbacks.logger,
+            [parts = parts_, in_callback = InCallback()] {
+              // A callback that has called exit() never returns.
+              if (!in_callback) parts->EndCallbacks();
+              parts->Halt();
+            });
+  parts_->callbacks.reporter.Close(kReportGrace);
+}
+
+bool NodeImpl::InCallback() const {
+  return parts_->callbacks.executor.IsCurrentThread() ||
+         parts_->callbacks.gate->IsInside();
 }
 
 // --- Reads
@@ -111,10 +138,12 @@ absl::StatusOr<PinnedValue> NodeImpl::GetPinned(
   auto entry = parts_->engine->GetPinned(key, options.database);
   if (!entry) return NotFound(had_data);
   PinnedValue value;
-  auto keep = std::make_shared<const engine::PinnedEntry>(*std::move(entry));
-  value.data_ = keep->value();
-  value.version_ = keep->version();
-  value.expires_at_ = ToTime(keep->expires_at());
+  // To release a large value takes a lock of the engine.
+  auto keep = std::make_shared<const ProcessLocal<engine::PinnedEntry>>(
+      *std::move(entry));
+  value.data_ = (*keep)->value();
+  value.version_ = (*keep)->version();
+  value.expires_at_ = ToTime((*keep)->expires_at());
   value.keep_ = std::move(keep);
   return value;
 }

@@ -25,6 +25,12 @@ class NodeImpl final : public Node {
   explicit NodeImpl(const Options& options) : parts_(new NodeParts(options)) {}
   // Returns after close_timeout at the latest.
   ~NodeImpl() override;
+  // Instead of the destructor (NodeParts::Halt), and within the same time, even
+  // if a callback never returns.
+  void Halt();
+  // Whether this thread is in a callback of this node.
+  bool InCallback() const;
+  absl::Duration close_timeout() const { return parts_->options.close_timeout; }
 
   absl::StatusOr<Value> Get(std::string_view key,
                             const ReadOptions& options) const override;
@@ -75,6 +81,8 @@ class NodeImpl final : public Node {
       std::function<void(const ChangeBatch&)> callback) override;
 
  private:
+  friend class NodeGuard;
+
   absl::StatusOr<Outcome> ExecuteCommand(const Command& command) override {
     return parts_->commands->Execute(command);
   }

@@ -27,9 +27,9 @@ struct NodeTransports {
                  const replication::Credentials& credentials);
 
   replication::GrpcServer server;  // first: its loop carries the others
-  const std::unique_ptr<replication::Transport> streams;
+  std::unique_ptr<replication::Transport> streams;
   const std::unique_ptr<ForwardTransport> to_master;
-  const std::unique_ptr<sentinel::Transport> to_sentinels;
+  std::unique_ptr<sentinel::Transport> to_sentinels;
 };
 
 // Lifetime: the arguments must outlive it. Shut the server down before it is

@@ -152,9 +152,27 @@ void NodeParts::EndCallbacks() {
   callbacks.executor.Stop();
 }
 
-// Each step ends what could still call into the parts that end after it.
 NodeParts::~NodeParts() {
   EndCallbacks();
+  Stop();
+  // 8. The members, in reverse. `backups` waits for a backup that hangs on the
+  //    disk.
+}
+
+void NodeParts::Halt() {
+  commands->Close();
+  security->Stop();
+  Stop();
+  // Their channels would go on connecting. Those who used them have stopped.
+  if (transports) transports->to_sentinels.reset();
+  if (transports) transports->streams.reset();
+  security->StopReloading();
+  backups->StopAndAwait();
+  engine->Halt();
+}
+
+// Each step ends what could still call into the parts that end after it.
+void NodeParts::Stop() {
   const absl::Duration half = options.close_timeout / 2;
   // No write begins any more, and the replicas still have their master.
   if (started_) AwaitQuorumBeforeClose(*engine, *replicator, clock, half);
@@ -174,8 +192,6 @@ NodeParts::~NodeParts() {
   if (started_)
     SyncAndMarkClean(*engine, *replicator, clock.Mono() + half,
                      callbacks.logger);
-  // 8. The members, in reverse. `backups` waits for a backup that hangs on the
-  //    disk.
 }
 
 absl::Status NodeParts::OpenEngine(const OpenStorage& open_storage,

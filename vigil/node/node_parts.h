@@ -59,6 +59,10 @@ class NodeParts {
   // The first steps of the destructor: those that do not wait for the disk.
   // Idempotent.
   void EndCallbacks();
+  // Instead of the destructor, for a process that exits: syncs, and ends all use
+  // of gRPC, OpenSSL and RocksDB. The parts stay, so they may still be called.
+  // Does not wait for the callback thread. REQUIRES: Start() has succeeded.
+  void Halt();
 
   // In the order of construction. Each uses only those above it, except through
   // the replicator's callbacks, so once stopped they are destroyed in reverse.
@@ -83,6 +87,7 @@ class NodeParts {
   std::optional<NodeServices> services;
 
  private:
+  void Stop();
   absl::Status OpenEngine(const OpenStorage& open_storage, const Limit& limit);
   absl::Status OpenTransports();
   absl::Status OpenReplicator();

@@ -12,10 +12,15 @@ std::shared_ptr<BlockingTask> BlockingTask::Begin(const std::string& thread,
                                                   Work work,
                                                   std::function<void()> undo) {
   auto task = std::make_shared<BlockingTask>(std::move(what), limit);
-  Thread(thread, [task, work = std::move(work),
-                  undo = std::move(undo)]() mutable {
-    task->Run(std::exchange(work, nullptr), std::exchange(undo, nullptr));
-  }).Detach();
+  auto started = Thread::Start(
+      thread, [task, work = std::move(work), undo = std::move(undo)]() mutable {
+        task->Run(std::exchange(work, nullptr), std::exchange(undo, nullptr));
+      });
+  if (started.ok()) {
+    started->Detach();
+  } else {
+    task->Run([&](const Limit&) { return started.status(); }, nullptr);
+  }
   return task;
 }
 

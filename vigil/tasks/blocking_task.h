@@ -35,6 +35,7 @@ class BlockingTask final : public Cancellable {
   using Work = std::function<absl::Status(const Limit& limit)>;
 
   // `what` names the work in errors, as in "the backup". `undo` may be empty.
+  // If there is no thread for it, its result is kResourceExhausted.
   static std::shared_ptr<BlockingTask> Begin(
       const std::string& thread, std::string what, Limit limit, Work work,
       std::function<void()> undo = nullptr);

@@ -25,7 +25,9 @@ class CallbackGate {
     if (!call) return {};
     return [gate = std::move(gate), call = std::move(call)](Args... args) {
       if (!gate->Enter()) return;
+      const CallbackGate* const outer = std::exchange(inside_, gate.get());
       call(std::forward<Args>(args)...);
+      inside_ = outer;
       gate->Leave();
     };
   }
@@ -38,7 +40,12 @@ class CallbackGate {
     while (calls_ > 0) left_.Wait(mu_);
   }
 
+  // Whether this thread is in a call that the gate has let through.
+  bool IsInside() const { return inside_ == this; }
+
  private:
+  static inline constinit thread_local const CallbackGate* inside_ = nullptr;
+
   bool Enter() {
     MutexLock lock(mu_);
     if (!closed_) ++calls_;

@@ -5,6 +5,8 @@
 
 #include <cstdint>
 
+#include "engine/base/fork.h"
+
 namespace vigil {
 
 // Thread-safe.
@@ -13,6 +15,11 @@ class Cancellable {
   virtual ~Cancellable() = default;
   // Does nothing if the operation has ended already.
   virtual void Cancel(uint64_t number) = 0;
+  // Whether this is a copy in a forked child, which must not take its locks.
+  bool forked() const { return origin_.forked(); }
+
+ private:
+  const ForkDetector origin_;
 };
 
 }  // namespace vigil

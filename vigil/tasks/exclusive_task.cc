@@ -32,10 +32,16 @@ absl::StatusOr<std::shared_ptr<Cancellable>> ExclusiveTask::Begin(
   const MutexLock lock(mu_);
   const auto started = Start(limit, std::move(task));
   if (!started.ok()) return started.status();
+  auto waiter = Thread::Start(
+      "vigil-await",
+      [started = *started, done = std::move(done)] { done(started->Await()); });
+  if (!waiter.ok()) {
+    (*started)->Cancel();
+    (*started)->Await().IgnoreError();  // gives it up, at once
+    return waiter.status();
+  }
   // This joins the previous thread, which ends soon: its task is over.
-  waiter_ = Thread("vigil-await", [started = *started, done = std::move(done)] {
-    done(started->Await());
-  });
+  waiter_ = *std::move(waiter);
   return *started;
 }
 

@@ -45,7 +45,8 @@ class ExclusiveTask {
   absl::Status Do(const Limit& limit, Task task);
   // Like Do(), but passes the result to `done`. Returns a handle to cancel the
   // task; `done` is then called exactly once, and must not call this object.
-  // Or returns kUnavailable or kCancelled, and does not call `done`.
+  // Or returns kUnavailable, kCancelled or kResourceExhausted (no thread), and
+  // does not call `done`.
   absl::StatusOr<std::shared_ptr<Cancellable>> Begin(const Limit& limit,
                                                      Task task, Done done);
 

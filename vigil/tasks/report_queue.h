@@ -20,7 +20,6 @@
 #include <functional>
 #include <memory>
 #include <optional>
-#include <system_error>
 #include <utility>
 
 #include "absl/time/time.h"
@@ -94,14 +93,11 @@ class ReportQueue : public std::enable_shared_from_this<ReportQueue<Report>> {
  private:
   void Start() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_) {
     if (running_ || reports_.empty()) return;
-    try {
-      Thread(thread_, [self = this->shared_from_this()] {
-        self->Run();
-      }).Detach();
-      running_ = true;
-    } catch (const std::system_error&) {
-      // The reports wait for the next attempt.
-    }
+    auto started = Thread::Start(
+        thread_, [self = this->shared_from_this()] { self->Run(); });
+    if (!started.ok()) return;  // the reports wait for the next attempt
+    started->Detach();
+    running_ = true;
   }
 
   void Run() {

@@ -9,6 +9,7 @@
 #include "engine/record/databases.h"
 #include "engine/record/record.h"
 #include "replication/dropped/dropped_reader.h"
+#include "vigil/config/absolute_paths.h"
 #include "vigil/forward/write_session.h"
 #include "vigil/tasks/blocking_task.h"
 #include "vigil/tasks/callback_gate.h"
@@ -181,12 +182,12 @@ absl::Status ReadDroppedWrites(
   // what `visit` holds.
   const auto guarded = CallbackGate::Guard(
       gate, std::function<void(const DroppedWrite&)>(std::cref(visit)));
-  const auto blocking =
-      BlockingTask::Begin("vigil-dropped", "the reading of the dropped writes",
-                          Limit::In(options.timeout, options.cancel),
-                          [file, guarded](const Limit& limit) {
-                            return VisitAll(file, guarded, limit);
-                          });
+  const auto blocking = BlockingTask::Begin(
+      "vigil-dropped", "the reading of the dropped writes",
+      Limit::In(options.timeout, options.cancel),
+      [path = AbsolutePath(file), guarded](const Limit& limit) {
+        return VisitAll(path, guarded, limit);
+      });
   absl::Status read = blocking->Await();
   gate->Close();
   return read;

@@ -4,6 +4,7 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
+#include "engine/base/fork.h"
 
 namespace vigil {
 
@@ -17,6 +18,7 @@ AckWaiter::AckWaiter(Progress progress, Signal& disk, Executor* executor,
       worker_(thread, [this] { return Run(); }) {}
 
 absl::Status AckWaiter::AcquirePermit() {
+  if (forked()) return OpenedBeforeFork();
   MutexLock lock(mu_);
   if (stopped_) {
     return absl::CancelledError(

@@ -196,7 +196,7 @@ absl::Status RemoveTree(const std::string& dir) {
 absl::StatusOr<DirectoryLock> ClaimDirectory(const std::string& dir) {
   unlink(dir.c_str());  // a link: what it points to is not ours to empty
   absl::StatusOr<DirectoryLock> lock = DirectoryLock::Acquire(dir);
-  if (absl::IsFailedPrecondition(lock.status())) {
+  if (lock.status() == DirectoryInUse(dir)) {
     return absl::FailedPreconditionError(
         absl::StrCat("'", dir,
                      "' is in use: another restore is running, or was "

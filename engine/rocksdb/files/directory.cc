@@ -1,11 +1,13 @@
 #include "engine/rocksdb/files/directory.h"
 
 #include <fcntl.h>
+#include <pthread.h>
 #include <sys/file.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include <algorithm>
+#include <atomic>
 #include <cerrno>
 #include <filesystem>
 #include <system_error>
@@ -57,9 +59,24 @@ absl::Status CheckWritable(const std::string& dir) {
   return absl::OkStatus();
 }
 
+constinit std::atomic<int> locks_held{0};
+
+// All databases of a process share some of RocksDB's locks, and a thread. A child
+// that was forked while one was open would wait for them for ever.
+absl::Status CheckNoneHeldAtFork() {
+  static constinit std::atomic<bool> held_at_fork{false};
+  [[maybe_unused]] static const int registered =
+      pthread_atfork(nullptr, nullptr, [] { held_at_fork = locks_held > 0; });
+  if (!held_at_fork) return absl::OkStatus();
+  return absl::FailedPreconditionError(
+      "a data_dir was opened before fork(), and RocksDB does not work in the "
+      "child; fork while none is open, or exec in the child");
+}
+
 }  // namespace
 
 absl::StatusOr<DirectoryLock> DirectoryLock::Acquire(const std::string& dir) {
+  if (absl::Status s = CheckNoneHeldAtFork(); !s.ok()) return s;
   if (mkdir(dir.c_str(), 0700) == 0) {
     if (absl::Status s = SyncParent(dir); !s.ok()) return s;
   } else if (errno != EEXIST) {
@@ -77,17 +94,22 @@ absl::StatusOr<DirectoryLock> DirectoryLock::Acquire(const std::string& dir) {
   return lock;
 }
 
-DirectoryLock::DirectoryLock(int fd) : fd_(fd), owner_(getpid()) {}
+DirectoryLock::DirectoryLock(int fd) : fd_(fd) {
+  ++locks_held;
+  CloseOnFork(fd_);
+}
 
 DirectoryLock::DirectoryLock(DirectoryLock&& other) noexcept
-    : fd_(std::exchange(other.fd_, -1)), owner_(other.owner_) {}
+    : fd_(std::exchange(other.fd_, -1)), origin_(other.origin_) {}
 
-// A forked child shares the open file, and with it the lock. So closing is not
-// enough for the owner, and the child must do no more than that.
+// A child that has just been forked or spawned still shares the open file, and
+// with it the lock. So closing is not enough.
 DirectoryLock::~DirectoryLock() {
-  if (fd_ < 0) return;
-  if (getpid() == owner_) flock(fd_, LOCK_UN);
+  if (fd_ < 0 || origin_.forked()) return;
+  flock(fd_, LOCK_UN);
+  CancelCloseOnFork(fd_);
   close(fd_);
+  --locks_held;
 }
 
 absl::Status DirectoryInUse(const std::string& dir) {

@@ -2,20 +2,19 @@
 #ifndef VIGIL_ENGINE_ROCKSDB_FILES_DIRECTORY_H_
 #define VIGIL_ENGINE_ROCKSDB_FILES_DIRECTORY_H_
 
-#include <sys/types.h>
-
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "engine/base/fork.h"
 
 namespace vigil::engine {
 
 // Exclusive ownership of a directory, among all processes and within this one,
-// until the destructor, or until the process has ended, and every child that it
-// forked without an exec.
+// until the destructor, or until the process has ended. A forked child does not
+// keep it.
 //
 // RocksDB's own lock does not give that. It is a POSIX record lock, which
 // belongs to the process: a second opener in the same process gets it, too, if
@@ -25,7 +24,8 @@ class DirectoryLock {
  public:
   // Creates `dir`, durably, if its parent exists; locks it, without waiting;
   // and only then checks that files can be created in it.
-  //   kFailedPrecondition  somebody else holds the lock; nothing was touched
+  //   kFailedPrecondition  somebody else holds the lock; or this process was
+  //                        forked while its parent held any; nothing was touched
   //   kPermissionDenied    names the directory and has the system's message
   static absl::StatusOr<DirectoryLock> Acquire(const std::string& dir);
 
@@ -37,7 +37,7 @@ class DirectoryLock {
   explicit DirectoryLock(int fd);
 
   int fd_;
-  pid_t owner_;
+  ForkDetector origin_;
 };
 
 // Returns the kFailedPrecondition for a `dir` that somebody else owns.

@@ -1,0 +1,111 @@
+// The working directory and the signals belong to the application.
+#include <gtest/gtest.h>
+#include <signal.h>
+#include <time.h>
+#include <unistd.h>
+
+#include <filesystem>
+#include <future>
+#include <memory>
+#include <string>
+
+#include "tests/cluster/guest/process_scenario.h"
+
+namespace vigil::guest_process {
+namespace {
+
+using ProcessDirectory = ProcessScenario;
+using ProcessSignals = ProcessScenario;
+
+TEST_F(ProcessDirectory, RelativePathsOfANodeOutliveChdir) {
+  InFreshProcess([&] {
+    const test::TestAuthority authority;
+    std::filesystem::current_path(folder_);
+    Options options = Alone();
+    options.data_dir = "a";
+    options.security.tls = TlsFiles(authority, "first");
+    test::LiveNode node(options);
+    std::filesystem::current_path("/proc");
+
+    EXPECT_EQ(test::SetKeys(*node, "k", 12, std::string(1 << 20, 'v'),
+                            {.ack = Ack::kDisk}),
+              absl::OkStatus());
+    EXPECT_EQ(node->Backup(folder_ + "/backup"), absl::OkStatus());
+    TlsFiles(authority, folder_ + "/first");
+    EXPECT_TRUE(node.AwaitLog("read new certificates")) << node.LogText();
+
+    std::filesystem::current_path(folder_);
+    ASSERT_TRUE(
+        node->UpdateSecurity({.tls = TlsFiles(authority, "second")}).ok());
+    std::filesystem::remove("second.key");
+    std::filesystem::current_path("/proc");
+    EXPECT_TRUE(node.AwaitLog(folder_ + "/second.key")) << node.LogText();
+  });
+  EXPECT_EQ(MustOpen(Alone())->KeyCount(), 12u);
+}
+
+TEST_F(ProcessDirectory, WorkInProgressOutlivesChdir) {
+  InFreshProcess([&] {
+    const auto node = MustOpen(Alone());
+    ASSERT_TRUE(node->Set("k", "v").ok());
+    // Begins the work in the folder, and leaves that at once.
+    const auto away = [&](const auto& begin) {
+      const auto done = std::make_shared<std::promise<absl::Status>>();
+      std::filesystem::current_path(folder_);
+      begin([done](const auto& result) {
+        if constexpr (requires { result.status(); }) {
+          done->set_value(result.status());
+        } else {
+          done->set_value(result);
+        }
+      });
+      std::filesystem::current_path("/proc");
+      EXPECT_EQ(done->get_future().get(), absl::OkStatus());
+    };
+    Options copy = test::OptionsOfGroup(1, "")[0];
+    copy.data_dir = "copy";
+    away([&](auto done) { (void)node->async().Backup("backup", {}, done); });
+    away([&](auto done) { VerifyBackupAsync("backup", nullptr, {}, done); });
+    away([&](auto done) {
+      RestoreBackupAsync("backup", copy, nullptr, {}, done);
+    });
+    EXPECT_TRUE(std::filesystem::exists(folder_ + "/copy/CURRENT"));
+  });
+}
+
+TEST_F(ProcessSignals, NoThreadOfANodeTakesASignalThatTheApplicationAwaits) {
+  InFreshProcess([&] {
+    test::LiveGroup group(2);
+    ASSERT_TRUE(group.master().Set("k", "v", {.ack = Ack::kQuorum}).ok());
+    sigset_t awaited;
+    sigemptyset(&awaited);
+    sigaddset(&awaited, SIGTERM);
+    pthread_sigmask(SIG_BLOCK, &awaited, nullptr);
+    kill(getpid(), SIGTERM);
+    int taken = 0;
+    sigwait(&awaited, &taken);
+    EXPECT_EQ(taken, SIGTERM);
+  });
+}
+
+TEST_F(ProcessSignals, InterruptedWaitsGoOn) {
+  InFreshProcess([&] {
+    struct sigaction without_restart {};
+    without_restart.sa_handler = [](int) {};
+    sigaction(SIGUSR1, &without_restart, nullptr);
+    sigevent event{};
+    event.sigev_notify = SIGEV_SIGNAL;
+    event.sigev_signo = SIGUSR1;
+    timer_t timer{};
+    ASSERT_EQ(timer_create(CLOCK_MONOTONIC, &event, &timer), 0);
+    const itimerspec often{{0, 200'000}, {0, 200'000}};
+    ASSERT_EQ(timer_settime(timer, 0, &often, nullptr), 0);
+    EXPECT_EQ(
+        test::SetKeys(*MustOpen(Alone()), "k", 20, "v", {.ack = Ack::kDisk}),
+        absl::OkStatus());
+    timer_delete(timer);
+  });
+}
+
+}  // namespace
+}  // namespace vigil::guest_process

@@ -1,0 +1,59 @@
+#include "vigil/node/node_guard.h"
+
+#include <utility>
+
+namespace vigil {
+namespace {
+
+// To cancel a subscription takes a lock, and waits for the callback thread.
+Subscription CancelledInThisProcessOnly(Subscription subscription) {
+  auto held =
+      std::make_shared<ProcessLocal<Subscription>>(std::move(subscription));
+  return Subscription([held = std::move(held)]() mutable { held.reset(); });
+}
+
+}  // namespace
+
+NodeGuard::NodeGuard(std::unique_ptr<NodeImpl> node)
+    : node_(node.release()),
+      exit_hook_([halted = node_] { halted->Halt(); }, node_->close_timeout()) {
+}
+
+NodeGuard::~NodeGuard() {
+  if (forked()) return;
+  exit_hook_.Preempt([this] {
+    // A callback has called exit(), which destroys a static owner of the node.
+    if (node_->InCallback()) return node_->Halt();
+    delete node_;
+  });
+}
+
+RoleView NodeGuard::role() const {
+  if (!forked()) return node_->role();
+  return {.reason = std::string(OpenedBeforeFork().message())};
+}
+
+NodeStatus NodeGuard::status() const {
+  if (!forked()) return node_->status();
+  NodeStatus status;
+  status.role = role();
+  status.obstacle = status.role.reason;
+  status.health = OpenedBeforeFork();
+  return status;
+}
+
+Subscription NodeGuard::OnRole(std::function<void(const RoleView&)> listener) {
+  if (forked()) return {};
+  return CancelledInThisProcessOnly(node_->OnRole(std::move(listener)));
+}
+
+absl::StatusOr<Subscription> NodeGuard::Watch(
+    const WatchOptions& options,
+    std::function<void(const ChangeBatch&)> callback) {
+  if (forked()) return OpenedBeforeFork();
+  auto watching = node_->Watch(options, std::move(callback));
+  if (!watching.ok()) return watching;
+  return CancelledInThisProcessOnly(*std::move(watching));
+}
+
+}  // namespace vigil

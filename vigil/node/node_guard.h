@@ -1,0 +1,145 @@
+// NodeGuard: the Node that the application gets. It ties a NodeImpl to the
+// process that opened it.
+//
+//   in that process     passes every call on
+//   in a forked child   refuses every call, and touches nothing of the node
+//   at exit()           halts the node: it stops and syncs, but nothing is freed,
+//                       because the application's threads may still call it
+//
+// A method that is added to Node does not compile until it is guarded here.
+// Asynchronous calls are refused where they all take their permit (AckWaiter).
+#ifndef VIGIL_NODE_NODE_GUARD_H_
+#define VIGIL_NODE_NODE_GUARD_H_
+
+#include <functional>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <type_traits>
+#include <vector>
+
+#include "engine/base/fork.h"
+#include "vigil/node.h"
+#include "vigil/node/node_impl.h"
+#include "vigil/tasks/exit_hook.h"
+
+namespace vigil {
+
+class NodeGuard final : public Node {
+ public:
+  // REQUIRES: the node has started, and so has used its libraries.
+  explicit NodeGuard(std::unique_ptr<NodeImpl> node);
+  ~NodeGuard() override;
+
+  absl::StatusOr<Value> Get(std::string_view key,
+                            const ReadOptions& options) const override {
+    return Call(&NodeImpl::Get, key, options);
+  }
+  absl::StatusOr<PinnedValue> GetPinned(
+      std::string_view key, const ReadOptions& options) const override {
+    return Call(&NodeImpl::GetPinned, key, options);
+  }
+  Values GetMany(const std::vector<std::string_view>& keys,
+                 const ReadOptions& options) const override {
+    return forked() ? Values(keys.size()) : node_->GetMany(keys, options);
+  }
+  absl::StatusOr<std::string> GetRange(
+      std::string_view key, uint64_t offset, uint64_t length,
+      const ReadOptions& options) const override {
+    return Call(&NodeImpl::GetRange, key, offset, length, options);
+  }
+  bool Exists(std::string_view key, const ReadOptions& options) const override {
+    return !forked() && node_->Exists(key, options);
+  }
+  absl::StatusOr<KeyInfo> Inspect(std::string_view key,
+                                  const ReadOptions& options) const override {
+    return Call(&NodeImpl::Inspect, key, options);
+  }
+  absl::StatusOr<absl::Duration> TimeToLive(
+      std::string_view key, const ReadOptions& options) const override {
+    return Call(&NodeImpl::TimeToLive, key, options);
+  }
+  bool Touch(std::string_view key, const ReadOptions& options) const override {
+    return !forked() && node_->Touch(key, options);
+  }
+  absl::StatusOr<std::string> GetOrLoad(std::string_view key,
+                                        const Loader& loader,
+                                        const LoadOptions& options) override {
+    return Call(&NodeImpl::GetOrLoad, key, loader, options);
+  }
+  absl::StatusOr<ScanPage> Scan(const ScanOptions& options) const override {
+    return Call(&NodeImpl::Scan, options);
+  }
+  absl::StatusOr<std::string> RandomKey(
+      const ReadOptions& options) const override {
+    return Call(&NodeImpl::RandomKey, options);
+  }
+  uint64_t KeyCount(const ReadOptions& options) const override {
+    return forked() ? 0 : node_->KeyCount(options);
+  }
+  void ForEach(const std::function<void(std::string_view, const Value&)>& visit,
+               const ReadOptions& options) const override {
+    if (!forked()) node_->ForEach(visit, options);
+  }
+  Async& async() override { return node_->async(); }
+  absl::StatusOr<ReadPoint> Read(const Freshness& freshness,
+                                 const std::function<void()>& read,
+                                 absl::Duration timeout) const override {
+    return Call(&NodeImpl::Read, freshness, read, timeout);
+  }
+  absl::Status Backup(const std::string& dir,
+                      const WorkOptions& options) override {
+    return Call(&NodeImpl::Backup, dir, options);
+  }
+  absl::Status AddMember(const std::string& name,
+                         absl::Duration timeout) override {
+    return Call(&NodeImpl::AddMember, name, timeout);
+  }
+  absl::Status AddReadReplica(const std::string& name,
+                              absl::Duration timeout) override {
+    return Call(&NodeImpl::AddReadReplica, name, timeout);
+  }
+  absl::Status RemoveMember(const std::string& name,
+                            absl::Duration timeout) override {
+    return Call(&NodeImpl::RemoveMember, name, timeout);
+  }
+  absl::Status ReplaceMember(const std::string& name,
+                             const std::string& newcomer,
+                             absl::Duration timeout) override {
+    return Call(&NodeImpl::ReplaceMember, name, newcomer, timeout);
+  }
+  absl::Status UpdateSecurity(const SecurityOptions& security,
+                              absl::Duration timeout) override {
+    return Call(&NodeImpl::UpdateSecurity, security, timeout);
+  }
+  RoleView role() const override;
+  NodeStatus status() const override;
+  Subscription OnRole(std::function<void(const RoleView&)> listener) override;
+  absl::StatusOr<Subscription> Watch(
+      const WatchOptions& options,
+      std::function<void(const ChangeBatch&)> callback) override;
+
+ private:
+  absl::StatusOr<Outcome> ExecuteCommand(const Command& command) override {
+    if (forked()) return OpenedBeforeFork();
+    return node_->ExecuteCommand(command);
+  }
+
+  bool forked() const { return origin_.forked(); }
+  // For the methods that can return an error.
+  template <typename Method, typename... Args>
+  std::invoke_result_t<Method, NodeImpl*, const Args&...> Call(
+      Method method, const Args&... args) const {
+    if (forked()) [[unlikely]]
+      return OpenedBeforeFork();
+    return (node_->*method)(args...);
+  }
+
+  NodeImpl* const node_;  // owned, but freed neither in a child nor at exit
+  const ForkDetector origin_;
+  ExitHook exit_hook_;
+};
+
+}  // namespace vigil
+
+#endif  // VIGIL_NODE_NODE_GUARD_H_
