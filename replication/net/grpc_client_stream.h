@@ -1,7 +1,7 @@
 // GrpcClientStream: the dialling end of a bidirectional stream, on a GrpcLoop.
 //
-//   let in, if the peer demands it ─▶ Prepare ─▶ messages ─▶ OnEnd
-//      └── refused, or not in time ──────────────────────────▶ OnEnd
+//   let in, if the peer demands it ─▶ Prepare ─▶ connected ─▶ messages ─▶ OnEnd
+//      └── no address, no connection, refused, or not in time ───────────▶ OnEnd
 //
 // Messages that are sent before the stream has begun wait (grpc_writer.h).
 //
@@ -13,6 +13,7 @@
 
 #include <grpcpp/grpcpp.h>
 
+#include <atomic>
 #include <memory>
 #include <string>
 #include <utility>
@@ -22,8 +23,8 @@
 #include "absl/time/clock.h"
 #include "absl/time/time.h"
 #include "engine/base/mutex.h"
-#include "replication/auth/credentials.h"
 #include "replication/net/grpc_authentication.h"
+#include "replication/net/grpc_connection.h"
 #include "replication/net/grpc_credentials.h"
 #include "replication/net/grpc_loop.h"
 #include "replication/net/grpc_writer.h"
@@ -40,9 +41,10 @@ class GrpcClientStream {
   class Handler {
    public:
     virtual ~Handler() = default;
-    // Makes the call with the stub.
-    virtual std::unique_ptr<Rpc> Prepare(grpc::ClientContext& context,
-                                         grpc::CompletionQueue& queue) = 0;
+    // Makes the call with a stub.
+    virtual std::unique_ptr<Rpc> Prepare(
+        const std::shared_ptr<grpc::Channel>& channel,
+        grpc::ClientContext& context, grpc::CompletionQueue& queue) = 0;
     // May block, and the peer then waits. An error ends the stream.
     virtual absl::Status OnMessage(In message) = 0;
     // The last call. `why`: the error of OnMessage, or that of the call in words
@@ -50,13 +52,9 @@ class GrpcClientStream {
     virtual void OnEnd(const absl::Status& why) = 0;
   };
 
-  GrpcClientStream(GrpcLoop& loop, std::shared_ptr<grpc::Channel> channel,
-                   std::shared_ptr<const Credentials::Version> credentials,
-                   std::string address, Handler& handler)
+  GrpcClientStream(GrpcLoop& loop, GrpcConnection connection, Handler& handler)
       : loop_(loop),
-        channel_(std::move(channel)),
-        credentials_(std::move(credentials)),
-        address_(std::move(address)),
+        connection_(std::move(connection)),
         handler_(handler),
         writer_(loop) {
     loop_.Post([this] { Authenticate(); });
@@ -68,6 +66,10 @@ class GrpcClientStream {
   }
 
   Writer& writer() { return writer_; }
+  const GrpcConnection& connection() const { return connection_; }
+  // Whether the stream has begun, now or earlier. Until then no message has left
+  // this node.
+  bool has_begun() const { return has_begun_; }
 
   // Ends the stream soon. Does not block. Idempotent.
   void Cancel() {
@@ -89,12 +91,14 @@ class GrpcClientStream {
   static constexpr absl::Duration kAuthenticationTimeout = absl::Seconds(10);
 
   void Authenticate() {
-    if (!credentials_->security.requires_authentication()) return Open({});
+    if (connection_.channel() == nullptr) return End(connection_.Unresolved());
+    if (!connection_.credentials()->security.requires_authentication())
+      return Open({});
     // End() waits for the lock, so this object lives until it is released.
     MutexLock lock(mu_);
     authentication_ = AuthenticationCall::Start(
-        loop_, channel_, credentials_, address_,
-        absl::Now() + kAuthenticationTimeout,
+        loop_, connection_.channel(), connection_.credentials(),
+        connection_.address(), absl::Now() + kAuthenticationTimeout,
         [this](const absl::StatusOr<std::string>& pass) {
           pass.ok() ? Open(*pass) : End(pass.status());
         });
@@ -103,11 +107,15 @@ class GrpcClientStream {
 
   void Open(const std::string& pass) {
     ShowPass(pass, context_);
-    // The call's metadata are sent with the first message.
-    context_.set_initial_metadata_corked(true);
-    rpc_ = handler_.Prepare(context_, *loop_.queue());
-    rpc_->StartCall(nullptr);
-    writer_.Open(*rpc_);
+    rpc_ = handler_.Prepare(connection_.channel(), context_, *loop_.queue());
+    rpc_->StartCall(&started_);
+  }
+
+  void OnStarted(bool connected) {
+    if (connected) {
+      has_begun_ = true;
+      writer_.Open(*rpc_);
+    }
     Read();
   }
 
@@ -132,15 +140,16 @@ class GrpcClientStream {
   void OnFinished() {
     // A write may not have ended yet.
     writer_.Finish([this] {
-      End(error_.ok()
-              ? FailureInWords(status_, address_, credentials_->security.tls)
-              : error_);
+      End(error_.ok() ? FailureInWords(status_, connection_.address(),
+                                       connection_.credentials()->security.tls)
+                      : error_);
     });
   }
 
   void End(const absl::Status& why) {
     writer_.Close();
-    handler_.OnEnd(why);
+    if (!has_begun_ && !absl::IsUnauthenticated(why)) connection_.Failed();
+    handler_.OnEnd(connection_.Explain(why));
     // Hold the lock to the end: the destructor may go on as soon as it is free.
     MutexLock lock(mu_);
     ended_ = true;
@@ -148,9 +157,7 @@ class GrpcClientStream {
   }
 
   GrpcLoop& loop_;
-  const std::shared_ptr<grpc::Channel> channel_;
-  const std::shared_ptr<const Credentials::Version> credentials_;
-  const std::string address_;
+  const GrpcConnection connection_;
   Handler& handler_;
   Writer writer_;
   grpc::ClientContext context_;
@@ -158,6 +165,8 @@ class GrpcClientStream {
   In in_;
   absl::Status error_;   // of the handler
   grpc::Status status_;  // of the call
+  std::atomic<bool> has_begun_{false};
+  GrpcEvent started_{[this](bool ok) { OnStarted(ok); }};
   GrpcEvent read_{[this](bool ok) { OnRead(ok); }};
   GrpcEvent finished_{[this](bool) { OnFinished(); }};
 

@@ -192,7 +192,8 @@ std::shared_ptr<grpc::Channel> MakeChannel(const std::string& address,
                                            const Security& security,
                                            size_t message_bytes_max,
                                            grpc::ChannelArguments arguments,
-                                           bool decompress) {
+                                           bool decompress,
+                                           const std::string& target) {
   // gRPC limits the size of what it has inflated only afterwards.
   arguments.SetInt(GRPC_ARG_ENABLE_PER_MESSAGE_DECOMPRESSION, decompress);
   arguments.SetMaxReceiveMessageSize(static_cast<int>(message_bytes_max));
@@ -214,8 +215,9 @@ std::shared_ptr<grpc::Channel> MakeChannel(const std::string& address,
     arguments.SetInt(GRPC_ARG_ENABLE_RETRIES, 0);
   // Members connect directly, even if the environment names a proxy.
   arguments.SetInt(GRPC_ARG_ENABLE_HTTP_PROXY, 0);
-  return grpc::CreateCustomChannel(
-      address, ChannelCredentialsOf(security, address), arguments);
+  return grpc::CreateCustomChannel(target.empty() ? address : target,
+                                   ChannelCredentialsOf(security, address),
+                                   arguments);
 }
 
 std::shared_ptr<grpc::ServerCredentials> MakeServerCredentials(

@@ -22,12 +22,14 @@ namespace vigil::replication {
 
 // Makes a channel to a member, with a connection of its own.
 // `message_bytes_max` bounds messages in both directions. The channel keeps
-// these credentials: make another one for newer ones.
+// these credentials: make another one for newer ones. `target`, if given, is the
+// URI that gRPC dials in place of `address` (grpc_connection.h).
 std::shared_ptr<grpc::Channel> MakeChannel(const std::string& address,
                                            const Security& security,
                                            size_t message_bytes_max,
                                            grpc::ChannelArguments arguments,
-                                           bool decompress = false);
+                                           bool decompress = false,
+                                           const std::string& target = {});
 
 // Each connection uses the material that is current when it is accepted.
 // `credentials` and the result must outlive the server.

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <chrono>
-#include <system_error>
 #include <utility>
 
 #include "engine/base/clock.h"
@@ -31,8 +30,8 @@ GrpcLoop::GrpcLoop()
         RunPosted();
       }} {
   MutexLock lock(mu_);
-  AddThread(/*polls=*/true);
-  AddThread(/*polls=*/false);
+  threads_.emplace_back("vigil-net", Body(/*polls=*/true));
+  threads_.emplace_back("vigil-net", Body(/*polls=*/false));
 }
 
 GrpcLoop::~GrpcLoop() {
@@ -91,13 +90,13 @@ void GrpcLoop::RunPosted() {
   for (const auto& work : posted) work();
 }
 
-void GrpcLoop::AddThread(bool polls) {
-  threads_.emplace_back("vigil-net", [this, polls] {
+std::function<void()> GrpcLoop::Body(bool polls) {
+  return [this, polls] {
     // Short, but enough for a replica to apply a millisecond's records.
     SetTimeSlice(absl::Microseconds(400));
     if (polls) Poll();
     Run();
-  });
+  };
 }
 
 void GrpcLoop::Run() {
@@ -140,11 +139,9 @@ bool GrpcLoop::RunWatchdog() {
     }
     // Another thread must be the watchdog now.
     has_watchdog_ = false;
-    try {
-      AddThread(/*polls=*/false);
-    } catch (const std::system_error&) {
-      // The thread that was held up will be, when it returns.
-    }
+    // If the system refuses one, that which was held up will be, when it returns.
+    if (auto next = Thread::Start("vigil-net", Body(/*polls=*/false)); next.ok())
+      threads_.push_back(*std::move(next));
     return true;
   }
   return false;

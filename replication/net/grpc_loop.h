@@ -31,6 +31,7 @@
 #include "absl/time/time.h"
 #include "engine/base/mutex.h"
 #include "engine/base/thread.h"
+#include "replication/dns/resolver.h"
 #include "replication/net/grpc_service.h"
 #include "replication/net/loop_handoff.h"
 
@@ -52,6 +53,8 @@ class GrpcLoop {
   ~GrpcLoop();
 
   grpc::ServerCompletionQueue* queue() { return queue_.get(); }
+  // All connections of a node share what it knows about hosts.
+  Resolver& resolver() { return resolver_; }
 
   // Describe the server here, and then start it, once. False: it cannot listen.
   grpc::ServerBuilder& builder() { return builder_; }
@@ -80,13 +83,14 @@ class GrpcLoop {
 
  private:
   void Count(int calls);
-  void AddThread(bool polls) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  std::function<void()> Body(bool polls);  // of a thread
   void Run();
   void Poll();
   bool RunWatchdog();
   void Retire() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void RunPosted();
 
+  Resolver resolver_;
   grpc::ServerBuilder builder_;
   const std::unique_ptr<grpc::ServerCompletionQueue> queue_;
   // gRPC uses it until the queue has ended.

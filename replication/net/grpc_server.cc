@@ -77,6 +77,7 @@ absl::Status GrpcServer::Bind(const std::string& address) {
   if (!sockets.ok()) return sockets.status();
   sockets_ = *std::move(sockets);
   port_ = sockets_->port();
+  endpoints_ = sockets_->endpoints();
   return absl::OkStatus();
 }
 

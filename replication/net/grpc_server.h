@@ -45,6 +45,8 @@ class GrpcServer {
                       ConnectionTable& connections,
                       const Credentials& credentials, size_t message_bytes_max,
                       Logger logger);
+  // What Bind() has bound.
+  const std::vector<std::string>& endpoints() const { return endpoints_; }
 
   // Refuses new calls, cancels those under way, and waits for their handlers.
   // Idempotent.
@@ -56,6 +58,7 @@ class GrpcServer {
   std::unique_ptr<ListeningSockets> sockets_;  // until the acceptor has them
   std::unique_ptr<Acceptor> acceptor_;
   int port_ = 0;
+  std::vector<std::string> endpoints_;
 };
 
 }  // namespace vigil::replication

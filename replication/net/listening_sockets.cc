@@ -13,6 +13,7 @@
 #include <utility>
 
 #include "engine/base/fork.h"
+#include "replication/dns/address.h"
 #include "replication/net/unix_socket.h"
 
 namespace vigil::replication {
@@ -85,16 +86,15 @@ absl::Status ListeningSockets::OpenUnix(const std::string& address) {
 
 absl::Status ListeningSockets::OpenTcp(const std::string& address) {
   const size_t colon = address.rfind(':');
-  std::string host = address.substr(0, colon);
-  if (host.starts_with('[') && host.ends_with(']'))
-    host = host.substr(1, host.size() - 2);
+  const std::string host = HostIn(address);
   addrinfo hints{};
   hints.ai_socktype = SOCK_STREAM;
   addrinfo* found = nullptr;
-  if (const int error = getaddrinfo(
-          host.c_str(), address.substr(colon + 1).c_str(), &hints, &found)) {
-    return CannotListen(
-        address, std::string("the host is unknown: ") + gai_strerror(error));
+  if (const int error =
+          getaddrinfo(IsLocalhost(host) ? nullptr : host.c_str(),
+                      address.substr(colon + 1).c_str(), &hints, &found)) {
+    return CannotListen(address, std::string("the host is unknown to DNS: ") +
+                                     gai_strerror(error));
   }
   int error = 0;
   std::set<std::string> tried;  // a host may have the same address twice
@@ -116,6 +116,19 @@ absl::Status ListeningSockets::OpenTcp(const std::string& address) {
   return CannotListen(address, error == EADDRNOTAVAIL
                                    ? "the address is not this machine's"
                                    : std::generic_category().message(error));
+}
+
+std::vector<std::string> ListeningSockets::endpoints() const {
+  if (!path_.empty()) return {"unix:" + path_};
+  std::vector<std::string> endpoints;
+  for (const int descriptor : descriptors_) {
+    sockaddr_storage storage{};
+    sockaddr* const name = reinterpret_cast<sockaddr*>(&storage);
+    socklen_t name_bytes = sizeof(storage);
+    if (getsockname(descriptor, name, &name_bytes) == 0)
+      endpoints.push_back(EndpointOf(*name));
+  }
+  return endpoints;
 }
 
 int ListeningSockets::Add(const sockaddr* name, size_t name_bytes) {

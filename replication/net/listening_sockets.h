@@ -31,6 +31,9 @@ class ListeningSockets {
   // removes the file of a Unix socket. Idempotent.
   void Stop();
 
+  // What they are bound to (dns/address.h). REQUIRES: not stopped.
+  std::vector<std::string> endpoints() const;
+
   // They do not block. Never empty.
   const std::vector<int>& descriptors() const { return descriptors_; }
   // The same for all; the system's choice if the address says 0. 0: Unix socket.

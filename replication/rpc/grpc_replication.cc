@@ -8,7 +8,7 @@
 #include "proto/replication.grpc.pb.h"
 #include "replication/net/grpc_authentication.h"
 #include "replication/net/grpc_client_stream.h"
-#include "replication/net/grpc_credentials.h"
+#include "replication/net/grpc_connection.h"
 #include "replication/net/grpc_server_stream.h"
 #include "replication/rpc/grpc_parts.h"
 #include "replication/rpc/wire.h"
@@ -25,16 +25,12 @@ class ClientLink final
     : public Link,
       private GrpcClientStream<v1::FromReplica, v1::FromMaster>::Handler {
  public:
-  ClientLink(GrpcLoop& loop, std::shared_ptr<grpc::Channel> channel,
-             std::shared_ptr<const Credentials::Version> credentials,
-             const std::string& address, LinkId id, LinkHandler& handler,
-             size_t message_bytes_max)
-      : stub_(v1::Replication::NewStub(channel)),
-        id_(id),
+  ClientLink(GrpcLoop& loop, GrpcConnection connection, LinkId id,
+             LinkHandler& handler, size_t message_bytes_max)
+      : id_(id),
         handler_(handler),
         parts_(message_bytes_max),
-        stream_(loop, std::move(channel), std::move(credentials), address,
-                *this) {}
+        stream_(loop, std::move(connection), *this) {}
 
   bool Send(Message message) override {
     v1::FromReplica out;
@@ -52,8 +48,10 @@ class ClientLink final
  private:
   using Stream = GrpcClientStream<v1::FromReplica, v1::FromMaster>;
 
-  std::unique_ptr<Stream::Rpc> Prepare(grpc::ClientContext& context,
-                                       grpc::CompletionQueue& queue) override {
+  std::unique_ptr<Stream::Rpc> Prepare(
+      const std::shared_ptr<grpc::Channel>& channel,
+      grpc::ClientContext& context, grpc::CompletionQueue& queue) override {
+    stub_ = v1::Replication::NewStub(channel);
     return stub_->PrepareAsyncSync(&context, &queue);
   }
 
@@ -74,7 +72,7 @@ class ClientLink final
     handler_.OnClosed(id_, std::move(why));
   }
 
-  const std::unique_ptr<v1::Replication::Stub> stub_;
+  std::unique_ptr<v1::Replication::Stub> stub_;
   const LinkId id_;
   LinkHandler& handler_;
   PartCollector parts_;
@@ -91,7 +89,6 @@ class GrpcTransport final : public Transport {
 
   std::unique_ptr<Link> Dial(const std::string& address, LinkId link,
                              LinkHandler& handler) override {
-    auto credentials = credentials_.now();
     // Large frames cost less for bulk data. The window bounds what a master may
     // have in flight to a replica that does not read.
     grpc::ChannelArguments arguments;
@@ -99,10 +96,10 @@ class GrpcTransport final : public Transport {
     arguments.SetInt(GRPC_ARG_HTTP2_STREAM_LOOKAHEAD_BYTES, kWindowBytes);
     // Only a master's stream may be compressed. It has no larger messages,
     // because those are sent in parts (grpc_parts.h).
-    auto channel = MakeChannel(address, credentials->security, kWholeBytesMax,
-                               std::move(arguments), /*decompress=*/true);
-    return std::make_unique<ClientLink>(loop_, std::move(channel),
-                                        std::move(credentials), address, link,
+    GrpcConnection connection(loop_.resolver(), address, credentials_.now(),
+                              kWholeBytesMax, std::move(arguments),
+                              /*decompress=*/true);
+    return std::make_unique<ClientLink>(loop_, std::move(connection), link,
                                         handler, message_bytes_max_);
   }
 

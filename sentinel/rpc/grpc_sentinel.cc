@@ -2,20 +2,20 @@
 
 #include <grpcpp/grpcpp.h>
 
+#include <atomic>
 #include <cstddef>
 #include <map>
 #include <memory>
-#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "absl/time/clock.h"
 #include "absl/time/time.h"
-#include "engine/base/clock.h"
 #include "engine/base/mutex.h"
 #include "proto/sentinel.grpc.pb.h"
 #include "replication/net/grpc_authentication.h"
+#include "replication/net/grpc_connection.h"
 #include "replication/net/grpc_credentials.h"
 #include "replication/net/grpc_unary.h"
 #include "sentinel/rpc/wire.h"
@@ -47,16 +47,27 @@ Failure FailureOf(const absl::Status& why) {
 
 using replication::AuthenticationCall;
 using replication::Credentials;
+using replication::GrpcConnection;
 using replication::GrpcLoop;
 using replication::ToGrpc;
 
 // The connection to one member, made with one version of the credentials.
 struct Peer {
-  std::string address;
-  std::shared_ptr<const Credentials::Version> credentials;
-  std::shared_ptr<grpc::Channel> channel;
-  std::unique_ptr<v1::Sentinel::Stub> stub;
-  std::optional<MonoTime> failing_since;  // under the lock of the transport
+  explicit Peer(GrpcConnection made)
+      : connection(std::move(made)),
+        stub(connection.channel() == nullptr
+                 ? nullptr
+                 : v1::Sentinel::NewStub(connection.channel())) {}
+
+  const replication::Security& security() const {
+    return connection.credentials()->security;
+  }
+
+  const GrpcConnection connection;
+  const std::unique_ptr<v1::Sentinel::Stub> stub;
+  // The last question got no answer. Whatever the reason, the member may have
+  // moved: who refuses it may be another node that has its IP address now.
+  std::atomic<bool> failing{false};
   Mutex mu;
   // Empty: not authenticated yet. It also says that the peer has proved itself,
   // so it must not outlive the connection: a stranger may answer the next one.
@@ -69,7 +80,7 @@ struct Peer {
 };
 
 std::shared_ptr<Peer> Dial(
-    const std::string& address,
+    replication::Resolver& resolver, const std::string& address,
     std::shared_ptr<const Credentials::Version> credentials) {
   grpc::ChannelArguments arguments;
   // Retry a refused connection at nearly every ping. By default gRPC waits a
@@ -81,33 +92,8 @@ std::shared_ptr<Peer> Dial(
   // Questions are too small to need a larger window, and gRPC's probes for one
   // would be more messages than the pings.
   arguments.SetInt(GRPC_ARG_HTTP2_BDP_PROBE, 0);
-  auto peer = std::make_shared<Peer>();
-  peer->address = address;
-  peer->channel = replication::MakeChannel(address, credentials->security,
-                                           kMessageBytesMax, arguments);
-  peer->stub = v1::Sentinel::NewStub(peer->channel);
-  peer->credentials = std::move(credentials);
-  return peer;
-}
-
-bool HasHostName(const std::string& address) {
-  return !address.starts_with("unix:") && !address.starts_with('[') &&
-         address.find_first_not_of("0123456789.:") != std::string::npos;
-}
-
-// A channel looks a host name up again after half a minute at the earliest, and
-// after failed look-ups even later. A new channel does so at once, and finds a
-// member that has come back at another IP address.
-bool NeedsNewLookUp(Peer& peer) {
-  // Long enough for a failover by refusals, which end if the name is gone.
-  constexpr absl::Duration kFailingMax = absl::Seconds(2);
-  if (!HasHostName(peer.address)) return false;
-  const auto state = peer.channel->GetState(/*try_to_connect=*/false);
-  if (state == GRPC_CHANNEL_READY) peer.failing_since.reset();
-  if (state != GRPC_CHANNEL_TRANSIENT_FAILURE) return false;
-  const MonoTime now = SystemClock().Mono();
-  if (!peer.failing_since.has_value()) peer.failing_since = now;
-  return now - *peer.failing_since > kFailingMax;
+  return std::make_shared<Peer>(GrpcConnection(
+      resolver, address, std::move(credentials), kMessageBytesMax, arguments));
 }
 
 // One question in flight. If the peer demands a pass and there is none, the
@@ -133,11 +119,13 @@ class Call : public std::enable_shared_from_this<Call> {
   }
 
   void Begin() {
-    if (!peer_->credentials->security.requires_authentication())
-      return Send({});
-    if (peer_->channel->GetState(/*try_to_connect=*/false) !=
-        GRPC_CHANNEL_READY)
-      peer_->SetPass({});
+    if (peer_->stub == nullptr) {
+      return loop_.Post([self = shared_from_this()] {
+        self->Fail(self->peer_->connection.Unresolved());
+      });
+    }
+    if (!peer_->security().requires_authentication()) return Send({});
+    if (!IsIn(GRPC_CHANNEL_READY)) peer_->SetPass({});
     std::string pass;
     {
       MutexLock lock(peer_->mu);
@@ -155,10 +143,17 @@ class Call : public std::enable_shared_from_this<Call> {
   }
 
  private:
+  bool IsIn(grpc_connectivity_state state) const {
+    const auto& channel = peer_->connection.channel();
+    return channel != nullptr &&
+           channel->GetState(/*try_to_connect=*/false) == state;
+  }
+
   void Authenticate() {
     --attempts_left_;
     auto call = AuthenticationCall::Start(
-        loop_, peer_->channel, peer_->credentials, peer_->address, deadline_,
+        loop_, peer_->connection.channel(), peer_->connection.credentials(),
+        peer_->connection.address(), deadline_,
         [self = shared_from_this()](absl::StatusOr<std::string> pass) {
           if (!pass.ok()) return self->Fail(pass.status());
           self->peer_->SetPass(*pass);
@@ -187,22 +182,29 @@ class Call : public std::enable_shared_from_this<Call> {
   }
 
   void OnStatus(const grpc::Status& status) {
-    if (status.ok()) return done_({.answer = FromProto(answer_)});
+    if (status.ok()) {
+      peer_->failing = false;
+      peer_->connection.Reached();
+      return done_({.answer = FromProto(answer_)});
+    }
     // Authenticate again. If the peer rejects this node for good, it says
     // so then.
     if (status.error_code() == grpc::StatusCode::UNAUTHENTICATED &&
-        peer_->credentials->security.requires_authentication() &&
-        attempts_left_ > 0) {
+        peer_->security().requires_authentication() && attempts_left_ > 0) {
       return Authenticate();
     }
-    Fail(replication::FailureInWords(status, peer_->address,
-                                     peer_->credentials->security.tls));
+    Fail(replication::FailureInWords(status, peer_->connection.address(),
+                                     peer_->security().tls));
   }
 
   void Fail(const absl::Status& why) {
     // Not after a time-out: on a slow network only one call may fit into it.
     if (!absl::IsDeadlineExceeded(why)) peer_->SetPass({});
-    done_({.answer = why, .failure = FailureOf(why)});
+    const Failure failure = FailureOf(why);
+    if (failure != Failure::kUnwelcome && IsIn(GRPC_CHANNEL_TRANSIENT_FAILURE))
+      peer_->connection.Failed();
+    peer_->failing = true;
+    done_({.answer = peer_->connection.Explain(why), .failure = failure});
   }
 
   GrpcLoop& loop_;
@@ -257,9 +259,10 @@ class GrpcTransport final : public Transport {
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_) {
     auto credentials = credentials_.now();
     std::shared_ptr<Peer>& peer = peers_[address];
-    if (peer == nullptr || peer->credentials->number != credentials->number ||
-        NeedsNewLookUp(*peer)) {
-      peer = Dial(address, std::move(credentials));
+    if (peer == nullptr ||
+        peer->connection.credentials()->number != credentials->number ||
+        (peer->failing && peer->connection.IsOutdated())) {
+      peer = Dial(loop_.resolver(), address, std::move(credentials));
     }
     return peer;
   }

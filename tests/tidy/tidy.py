@@ -23,7 +23,7 @@ USERS = ["tests", "examples"]
 FOLDERS = {
     "engine": ["base", "memory", "record", "mutation", "stats", "storage", "keyspace", "log",
                "rocksdb/files", "rocksdb/wal", "rocksdb", "snapshot", "housekeeping", ""],
-    "replication": ["protocol", "auth", "net", "core", "dropped", "stream", "rpc", ""],
+    "replication": ["protocol", "auth", "dns", "net", "core", "dropped", "stream", "rpc", ""],
     "sentinel": ["protocol", "detection", "failover", "rpc", ""],
     "vigil": ["", "tasks", "config", "write", "forward", "read", "watch", "metrics", "admin",
               "node"],

@@ -24,6 +24,15 @@ absl::Duration ForTheMaster(absl::Duration left) {
   return left - std::min(left / 10, absl::Milliseconds(50));
 }
 
+// Why the last copy failed, as a remark. That nothing was applied holds for that
+// copy only, and must not be said of a write in doubt.
+std::string CauseIn(const absl::Status& last) {
+  std::string cause(last.message());
+  cause = cause.substr(0, cause.find("nothing was applied"));
+  cause.erase(cause.find_last_not_of("; ") + 1);
+  return cause.empty() ? "" : absl::StrCat(" (", cause, ")");
+}
+
 }  // namespace
 
 ForwardCore::ForwardCore(const ForwardCoreOptions& options, uint64_t seed)
@@ -92,9 +101,16 @@ void ForwardCore::TakeAnswer(uint64_t number, Write& write,
                              absl::StatusOr<ForwardReply> answer,
                              MonoTime now) {
   if (!answer.ok()) {
-    write.in_doubt = true;
     write.lost = true;
-    write.last = std::move(answer).status();
+    write.not_sent = IsNotSent(answer.status());
+    if (write.not_sent) {
+      write.last = absl::UnavailableError(
+          absl::StrCat("the master could not be reached in time (",
+                       answer.status().message(), "); nothing was applied"));
+    } else {
+      write.in_doubt = true;
+      write.last = std::move(answer).status();
+    }
     return Retry(number, write, now);
   }
   ForwardReply& reply = *answer;
@@ -246,7 +262,9 @@ bool ForwardCore::IsTooLate(const Write& write, MonoTime now) {
 }
 
 void ForwardCore::SendCopy(uint64_t number, Write& write, MonoTime now) {
-  ++(write.first_sent ? counters_.retried : counters_.sent);
+  // The copy that was not sent has been counted in its place.
+  if (!std::exchange(write.not_sent, false))
+    ++(write.first_sent ? counters_.retried : counters_.sent);
   if (!write.first_sent) write.first_sent = now;
   write.state = State::kUnderWay;
   write.lost = false;
@@ -316,8 +334,8 @@ void ForwardCore::EndUnknown(uint64_t number, const Write& write,
   ++counters_.unknown;
   absl::Status status = absl::DeadlineExceededError(
       absl::StrCat("the write was forwarded to the master, which did not "
-                   "confirm it: the outcome is unknown (",
-                   std::string(why.message()), ")"));
+                   "confirm it: the outcome is unknown",
+                   CauseIn(why)));
   if (write.receipt) status = WithReceipt(std::move(status), *write.receipt);
   End(number, std::move(status));
 }

@@ -16,7 +16,8 @@
 // that copy may have been applied. So the refusal of another copy no longer
 // means that nothing was applied. Only a decision tells the outcome, and the
 // master records it. A write keeps its slot and sequence until it ends, so
-// every master recognises it as the same write (write_session.h).
+// every master recognises it as the same write (write_session.h). A copy that
+// found no connection was not sent, and leaves no doubt.
 //
 // Writes are sent in the order in which they began. When the connection breaks,
 // the later ones wait until those that were lost have been sent again. Only a
@@ -53,6 +54,7 @@ namespace vigil {
 struct ForwardRoute {
   Epoch epoch;
   std::string address;
+  bool here = false;  // this node is that master
   friend bool operator==(const ForwardRoute&, const ForwardRoute&) = default;
 };
 
@@ -142,6 +144,7 @@ class ForwardCore {
     // The connection broke before the answer to the last copy, which may not
     // have arrived.
     bool lost = false;
+    bool not_sent = false;  // the last copy found no connection
     size_t bytes = 0;
     std::optional<uint32_t> slot;
     uint64_t sequence = 0;

@@ -46,6 +46,15 @@ struct ForwardReply {
   std::string outcome;     // of kDone, if OK (outcome.h)
 };
 
+// The error of a request that has not left this node, for lack of a connection.
+// After any other error the request may have arrived.
+inline absl::Status NotSentError(const std::string& why) {
+  return absl::FailedPreconditionError(why);
+}
+inline bool IsNotSent(const absl::Status& status) {
+  return absl::IsFailedPrecondition(status);
+}
+
 }  // namespace vigil
 
 #endif  // VIGIL_FORWARD_FORWARD_MESSAGE_H_

@@ -23,7 +23,8 @@ class ForwardTransport {
   // get an error, in their order, whether they were applied or not. There is no
   // new connection to that address before they all have it. `answered` is
   // called exactly once, on any thread, under no lock, perhaps before this
-  // returns.
+  // returns. A request does not wait for a connection to be made: it gets a
+  // NotSentError(), so that its sender always knows whether it may arrive.
   virtual void Call(const std::string& address, const ForwardRequest& request,
                     Answered answered) = 0;
   // Closes the connections to all other addresses.

@@ -21,10 +21,11 @@ absl::StatusOr<Outcome> OutcomeOf(const absl::StatusOr<ForwardReply>& reply) {
 }  // namespace
 
 Forwarder::Forwarder(const ForwarderOptions& options,
-                     ForwardTransport& transport, AwaitRecord await_record,
-                     const Clock& clock)
+                     ForwardTransport& transport, ForwardHandler& own_server,
+                     AwaitRecord await_record, const Clock& clock)
     : options_(options),
       transport_(transport),
+      own_server_(own_server),
       await_record_(std::move(await_record)),
       clock_(clock),
       core_(options.core, options.seed) {}
@@ -172,7 +173,10 @@ void Forwarder::Execute(ForwardCore::Send& send) {
     held_up = core_.IsHeldUp(send.write);
   }
   if (held_up) {
-    answered(absl::UnavailableError("the connection to the master broke"));
+    answered(NotSentError("an earlier write has to be sent first"));
+  } else if (send.route.here) {
+    // Not through the network: a node need not be able to reach its own address.
+    own_server_.Serve(request, answered);
   } else {
     transport_.Call(send.route.address, request, answered);
   }

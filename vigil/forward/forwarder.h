@@ -14,8 +14,8 @@
 //
 // Thread-safety: thread-safe. `done` is called under no lock, on any thread.
 // Lifetime: the arguments of the constructor must outlive it. Before it is
-// destroyed, `transport` must be closed, and `await_record` must have no
-// callback left.
+// destroyed, `transport` must be closed, and `own_server` and `await_record`
+// must have no callback left.
 // Invariant: each write that has begun is answered exactly once, by Stop() at
 // the latest.
 #ifndef VIGIL_FORWARD_FORWARDER_H_
@@ -63,8 +63,11 @@ class Forwarder final : public Cancellable {
   using AwaitRecord = std::function<void(const Receipt&, MonoTime deadline,
                                          std::function<void()> then)>;
 
+  // `own_server` takes the writes that wait when this node becomes master. It is
+  // not called before the first write, nor after Stop().
   Forwarder(const ForwarderOptions& options, ForwardTransport& transport,
-            AwaitRecord await_record, const Clock& clock);
+            ForwardHandler& own_server, AwaitRecord await_record,
+            const Clock& clock);
   ~Forwarder() override { Stop(); }
 
   // Whether to forward a write that this node has refused with `refused`: yes,
@@ -114,6 +117,7 @@ class Forwarder final : public Cancellable {
 
   const ForwarderOptions options_;
   ForwardTransport& transport_;
+  ForwardHandler& own_server_;
   const AwaitRecord await_record_;
   const Clock& clock_;
 

@@ -16,7 +16,7 @@
 #include "proto/forwarding.grpc.pb.h"
 #include "replication/net/grpc_authentication.h"
 #include "replication/net/grpc_client_stream.h"
-#include "replication/net/grpc_credentials.h"
+#include "replication/net/grpc_connection.h"
 #include "replication/net/grpc_server_stream.h"
 #include "vigil/forward/wire.h"
 
@@ -26,6 +26,7 @@ namespace {
 using Answered = ForwardTransport::Answered;
 using replication::Credentials;
 using replication::GrpcClientStream;
+using replication::GrpcConnection;
 using replication::GrpcLoop;
 using replication::GrpcServerStream;
 
@@ -47,21 +48,20 @@ absl::Status Broken(const std::string& why) {
 class ClientStream final
     : private GrpcClientStream<v1::ForwardRequest, v1::ForwardReply>::Handler {
  public:
-  ClientStream(GrpcLoop& loop, const std::string& address,
-               std::shared_ptr<const Credentials::Version> credentials,
-               size_t message_bytes_max)
-      : ClientStream(loop, address, credentials,
-                     replication::MakeChannel(address, credentials->security,
-                                              message_bytes_max, {})) {}
+  // `failure`: why the previous stream to that address ended, if there was one.
+  ClientStream(GrpcLoop& loop, GrpcConnection connection, std::string failure)
+      : failure_(std::move(failure)),
+        stream_(loop, std::move(connection), *this) {}
 
-  // Returns false if the stream has ended; nothing was sent then. On a broken
-  // stream the request gets its error after those that came before it.
+  // Returns false if the stream has not begun, or has ended; nothing was sent
+  // then. On a broken stream the request gets its error after those that came
+  // before it.
   bool Call(v1::ForwardRequest request, Answered& answered,
             size_t unanswered_bytes_max) {
     const size_t bytes = request.ByteSizeLong();
     {
       MutexLock lock(mu_);
-      if (ended_) return false;
+      if (ended_ || !stream_.has_begun()) return false;
       request.set_call(++calls_);
       unanswered_.emplace(calls_, Unanswered{std::move(answered), bytes});
       bytes_ += bytes;
@@ -77,11 +77,21 @@ class ClientStream final
   }
 
   void Close() { stream_.Cancel(); }
+  // An attempt to connect may take long to fail.
+  void CloseIfOutdated() {
+    if (!stream_.has_begun() && stream_.connection().IsOutdated()) Close();
+  }
   void AwaitEnd() { stream_.AwaitEnd(); }
 
   bool ended() const {
     MutexLock lock(mu_);
     return ended_;
+  }
+
+  // Why Call() returns false.
+  std::string failure() const {
+    MutexLock lock(mu_);
+    return failure_.empty() ? "the connection is being made" : failure_;
   }
 
  private:
@@ -91,15 +101,10 @@ class ClientStream final
     size_t bytes;
   };
 
-  ClientStream(GrpcLoop& loop, const std::string& address,
-               std::shared_ptr<const Credentials::Version> credentials,
-               std::shared_ptr<grpc::Channel> channel)
-      : stub_(v1::Forwarding::NewStub(channel)),
-        stream_(loop, std::move(channel), std::move(credentials), address,
-                *this) {}
-
-  std::unique_ptr<Stream::Rpc> Prepare(grpc::ClientContext& context,
-                                       grpc::CompletionQueue& queue) override {
+  std::unique_ptr<Stream::Rpc> Prepare(
+      const std::shared_ptr<grpc::Channel>& channel,
+      grpc::ClientContext& context, grpc::CompletionQueue& queue) override {
+    stub_ = v1::Forwarding::NewStub(channel);
     return stub_->PrepareAsyncForward(&context, &queue);
   }
 
@@ -111,11 +116,20 @@ class ClientStream final
       MutexLock lock(mu_);
       answered = Take(call);
     }
+    // Another node may have the master's former IP address.
+    const bool moved = reply.ok() &&
+                       reply->kind == ForwardReply::Kind::kNotMaster &&
+                       stream_.connection().IsOutdated();
     if (answered) answered(std::move(reply));
-    return absl::OkStatus();
+    return moved ? absl::UnavailableError("it has another IP address now")
+                 : absl::OkStatus();
   }
 
   void OnEnd(const absl::Status& why) override {
+    {
+      MutexLock lock(mu_);
+      failure_ = std::string(why.message());
+    }
     const absl::Status broken = Broken(std::string(why.message()));
     while (const Answered answered = NextUnanswered()) answered(broken);
   }
@@ -146,7 +160,7 @@ class ClientStream final
     return std::move(request.mapped().answered);
   }
 
-  const std::unique_ptr<v1::Forwarding::Stub> stub_;
+  std::unique_ptr<v1::Forwarding::Stub> stub_;
   mutable Mutex mu_;
   uint64_t calls_ ABSL_GUARDED_BY(mu_) = 0;
   // In the order of the calls, in which they are answered when the stream
@@ -154,6 +168,7 @@ class ClientStream final
   std::map<uint64_t, Unanswered> unanswered_ ABSL_GUARDED_BY(mu_);
   size_t bytes_ ABSL_GUARDED_BY(mu_) = 0;  // of these
   bool ended_ ABSL_GUARDED_BY(mu_) = false;
+  std::string failure_ ABSL_GUARDED_BY(mu_);
   Stream stream_;  // last: its handler uses the rest
 };
 
@@ -179,7 +194,10 @@ class GrpcForwardTransport final : public ForwardTransport {
         stream->Call(std::move(out), answered, unanswered_bytes_max_)) {
       return;
     }
-    answered(Broken("it was closed"));
+    if (stream == nullptr)
+      return answered(NotSentError("this node is closing"));
+    stream->CloseIfOutdated();
+    answered(NotSentError(stream->failure()));
   }
 
   void KeepOnly(const std::string& address) override {
@@ -208,7 +226,10 @@ class GrpcForwardTransport final : public ForwardTransport {
     std::shared_ptr<ClientStream>& stream = streams_[address];
     if (stream == nullptr || stream->ended()) {
       stream = std::make_shared<ClientStream>(
-          loop_, address, credentials_.now(), message_bytes_max_);
+          loop_,
+          GrpcConnection(loop_.resolver(), address, credentials_.now(),
+                         message_bytes_max_, {}),
+          stream == nullptr ? "" : stream->failure());
     }
     return stream;
   }

@@ -21,9 +21,9 @@ CommandExecutor::CommandExecutor(const Ports& ports, const Options& options)
       on_command_(ports.on_command),
       port_(engine_, replicator_, ports.not_master),
       writer_(engine_, port_, ports.clock, options.writer),
-      forwarder_(std::make_shared<Forwarder>(options.forwarder, ports.transport,
-                                             AwaitRecordOf(replicator_),
-                                             ports.clock)),
+      forwarder_(std::make_shared<Forwarder>(
+          options.forwarder, ports.transport, server_,
+          AwaitRecordOf(replicator_), ports.clock)),
       acks_(std::make_shared<AckWaiter>(
           [this] { return writer_.progress(); }, engine_.durable(),
           &ports.callbacks, ports.clock, options.async_operations_max)),

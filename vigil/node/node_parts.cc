@@ -49,7 +49,8 @@ std::optional<ForwardRoute> RouteTo(
     return std::nullopt;
   if (status.master_address.empty()) return std::nullopt;
   return ForwardRoute{.epoch = status.view.epoch,
-                      .address = status.master_address};
+                      .address = status.master_address,
+                      .here = status.settled_master};
 }
 
 // Whether a write would be applied, and seen here, without waiting for a

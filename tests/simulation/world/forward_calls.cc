@@ -37,7 +37,8 @@ void ForwardCalls::Call(int from, int to, const ForwardRequest& request,
 void ForwardCalls::Arrive(uint64_t id, int from, int to,
                           const ForwardRequest& request) {
   ForwardHandler* const handler = handlers_[to];
-  if (handler == nullptr || !world_.network.Reaches(from, to)) return Break(id);
+  if (!world_.network.Reaches(from, to)) return Break(id);
+  if (handler == nullptr) return Finish(id, NotSentError("connection refused"));
   handler->Serve(request, [this, id, from, to](ForwardReply reply) {
     if (!world_.network.Reaches(to, from)) return Break(id);
     world_.scheduler.After(

@@ -95,6 +95,41 @@ class ForwardCoreTest : public ::testing::Test {
   std::optional<ForwardCore::CatchUp> catch_up_;
 };
 
+TEST_F(ForwardCoreTest, AWriteThatWasNeverSentIsNotInDoubt) {
+  Begin();
+  for (auto sends = Sends(); !ended_; sends = Sends()) {
+    for (const auto& send : sends) {
+      EXPECT_FALSE(send.in_doubt);
+      Answer(send, NotSentError("refused"));
+    }
+    Wait();
+  }
+  EXPECT_EQ(Ended(),
+            absl::UnavailableError("the master could not be reached in "
+                                   "time (refused); nothing was applied"));
+  EXPECT_EQ(core_.counters().retried, 0u);
+}
+
+TEST_F(ForwardCoreTest, OfAWriteInDoubtNoErrorSaysThatNothingWasApplied) {
+  const absl::StatusOr<ForwardReply> answers[] = {
+      NotSentError("refused"), Refused({}, Kind::kNotMaster),
+      Refused(absl::UnavailableError("too few; nothing was applied")),
+      Refused(absl::UnavailableError("nothing was applied, because"),
+              Kind::kUnknown)};
+  for (const auto& answer : answers) {
+    Restart(kA);
+    Begin();
+    Answer(TheSend(), kBroken);
+    while (!ended_) {
+      Wait();
+      for (const auto& send : Sends()) Answer(send, answer);
+    }
+    const absl::Status ended = Ended();
+    EXPECT_TRUE(absl::IsDeadlineExceeded(ended)) << ended;
+    EXPECT_FALSE(absl::StrContains(ended.message(), "nothing was")) << ended;
+  }
+}
+
 TEST_F(ForwardCoreTest, ADoneWriteEndsWhenThisNodesLogHasIt) {
   Begin();
   const auto send = TheSend();

@@ -35,6 +35,19 @@ class SlowMaster final : public ForwardHandler {
   std::atomic<int> received_{0};
 };
 
+// Sends the request as soon as there is a connection.
+void CallWhenConnected(ForwardTransport& transport, const std::string& address,
+                       const ForwardRequest& request,
+                       const ForwardTransport::Answered& answered) {
+  const auto sent = std::make_shared<std::atomic<bool>>(false);
+  while (!sent->exchange(true)) {
+    transport.Call(address, request, [sent, answered](const auto& answer) {
+      if (!IsNotSent(answer.status())) return answered(answer);
+      *sent = false;
+    });
+  }
+}
+
 // Otherwise a new write could overtake those that were lost.
 TEST(GrpcForwarding, ABrokenStreamIsReplacedWhenAllItsRequestsHaveTheirErrors) {
   const TempDir folder;
@@ -58,7 +71,7 @@ TEST(GrpcForwarding, ABrokenStreamIsReplacedWhenAllItsRequestsHaveTheirErrors) {
   std::promise<absl::Status> third;
   const auto transport =
       MakeGrpcForwardTransport(loop, credentials, 1 << 20, 1 << 20);
-  transport->Call(address, request, [&](const auto&) {
+  CallWhenConnected(*transport, address, request, [&](const auto&) {
     transport->Call(address, request, [&](const auto& answer) {
       third_answered_in_order.set_value(second_answered);
       third.set_value(answer.status());
@@ -73,9 +86,32 @@ TEST(GrpcForwarding, ABrokenStreamIsReplacedWhenAllItsRequestsHaveTheirErrors) {
   transport->Close();
 }
 
-// A master that is frozen: the system accepts connections, and nobody reads.
-class FrozenMaster : public testing::Test {
+// The system accepts the connection, and nobody reads. If the request waited, its
+// sender could not tell at the deadline that nothing was applied.
+TEST(GrpcForwarding, ARequestDoesNotWaitForAConnection) {
+  const TempDir folder;
+  const std::string address = "unix:" + folder.path() + "/a";
+  const auto master = *replication::ListeningSockets::Open(address);
+  const replication::Credentials credentials;
+  replication::GrpcLoop loop;
+  absl::Status answer;
+  MakeGrpcForwardTransport(loop, credentials, 1 << 20, 1 << 20)
+      ->Call(address,
+             {.command = CopyCommand(Command::Of(Operation::Delete("k"), {}))},
+             [&](const auto& reply) { answer = reply.status(); });
+  EXPECT_TRUE(IsNotSent(answer)) << answer;
+}
+
+// A master that is connected, and answers nothing.
+class FrozenMaster : public testing::Test, private ForwardHandler {
  protected:
+  FrozenMaster() {
+    loop_.builder().AddListeningPort(
+        address_, replication::MakeServerCredentials(credentials_));
+    EXPECT_TRUE(loop_.StartServer({service_.get()}));
+  }
+  void Serve(const ForwardRequest&, Answer) override {}
+
   // The answer to the first of so many requests.
   absl::Status FirstOf(size_t requests, const std::string& value) {
     const ForwardRequest request{.sequence = 1,
@@ -84,7 +120,7 @@ class FrozenMaster : public testing::Test {
     std::promise<absl::Status> first;
     const auto transport =
         MakeGrpcForwardTransport(loop_, credentials_, 1 << 20, 1 << 20);
-    transport->Call(address_, request, [&](const auto& answer) {
+    CallWhenConnected(*transport, address_, request, [&](const auto& answer) {
       first.set_value(answer.status());
     });
     for (size_t i = 1; i < requests; ++i)
@@ -97,9 +133,12 @@ class FrozenMaster : public testing::Test {
 
   const TempDir folder_;
   const std::string address_ = "unix:" + folder_.path() + "/a";
-  const std::unique_ptr<replication::ListeningSockets> master_ =
-      *replication::ListeningSockets::Open(address_);
+  const SystemClock clock_{};
   const replication::Credentials credentials_;
+  const std::unique_ptr<replication::Authenticator> authenticator_ =
+      replication::MakeAuthenticator(credentials_, address_, clock_, {});
+  const std::unique_ptr<replication::GrpcService> service_ =
+      MakeForwardService(*this, *authenticator_);
   replication::GrpcLoop loop_;
 };
 

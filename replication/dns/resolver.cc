@@ -1,0 +1,120 @@
+#include "replication/dns/resolver.h"
+
+#include <algorithm>
+#include <optional>
+#include <system_error>
+#include <utility>
+
+#include "absl/status/status.h"
+#include "absl/strings/str_cat.h"
+#include "engine/base/thread.h"
+#include "replication/dns/address.h"
+
+namespace vigil::replication {
+namespace {
+
+void LookUpOnAThread(const std::string& address, Resolver::Found found) {
+  try {
+    Thread("vigil-dns", [address, found] {
+      found(LookUpEndpoints(address));
+    }).Detach();
+  } catch (const std::system_error& error) {
+    found(absl::UnavailableError(
+        absl::StrCat("no thread for the look-up: ", error.what())));
+  }
+}
+
+}  // namespace
+
+// Shared with its look-up.
+struct Resolver::Host {
+  explicit Host(std::vector<std::string> literal)
+      : needs_dns(literal.empty()),
+        endpoints(std::move(literal)),
+        in_use(endpoints.empty() ? "" : endpoints.front()) {}
+
+  bool BeginLookUp(MonoTime now) {
+    MutexLock lock(mu);
+    if (!needs_dns || asking || (asked_at && now - *asked_at < kLookUpPeriod))
+      return false;
+    asking = true;
+    asked_at = now;
+    return true;
+  }
+
+  void EndLookUp(absl::StatusOr<std::vector<std::string>> found) {
+    MutexLock lock(mu);
+    asking = false;
+    last_look_up = found.status();
+    if (!found.ok()) return;
+    endpoints = *std::move(found);
+    if (std::ranges::find(endpoints, in_use) != endpoints.end()) return;
+    in_use = endpoints.front();
+    answered_at.reset();
+  }
+
+  const bool needs_dns;
+  Mutex mu;
+  std::vector<std::string> endpoints ABSL_GUARDED_BY(mu);
+  std::string in_use ABSL_GUARDED_BY(mu);
+  std::optional<MonoTime> answered_at ABSL_GUARDED_BY(mu);  // at in_use
+  bool asking ABSL_GUARDED_BY(mu) = false;
+  std::optional<MonoTime> asked_at ABSL_GUARDED_BY(mu);
+  absl::Status last_look_up ABSL_GUARDED_BY(mu);
+};
+
+Resolver::Resolver() : Resolver(LookUpOnAThread) {}
+
+Resolver::Resolver(LookUp look_up) : look_up_(std::move(look_up)) {}
+
+std::shared_ptr<Resolver::Host> Resolver::HostAt(const std::string& address) {
+  MutexLock lock(mu_);
+  std::shared_ptr<Host>& host = hosts_[address];
+  if (host == nullptr) host = std::make_shared<Host>(LiteralEndpoints(address));
+  return host;
+}
+
+std::string Resolver::Resolve(const std::string& address, MonoTime now) {
+  const std::shared_ptr<Host> host = HostAt(address);
+  if (host->BeginLookUp(now)) {
+    look_up_(address,
+             [host](auto found) { host->EndLookUp(std::move(found)); });
+  }
+  MutexLock lock(host->mu);
+  return host->in_use;
+}
+
+void Resolver::Reached(const std::string& address, const std::string& endpoint,
+                       MonoTime now) {
+  const std::shared_ptr<Host> host = HostAt(address);
+  MutexLock lock(host->mu);
+  host->in_use = endpoint;
+  host->answered_at = now;
+}
+
+void Resolver::Failed(const std::string& address, const std::string& endpoint,
+                      MonoTime now) {
+  const std::shared_ptr<Host> host = HostAt(address);
+  MutexLock lock(host->mu);
+  const std::vector<std::string>& all = host->endpoints;
+  if (all.empty() || endpoint != host->in_use) return;
+  if (host->answered_at && now - *host->answered_at < kKeptAfterAnswer) return;
+  auto next = std::ranges::find(all, endpoint);
+  if (next != all.end()) ++next;
+  host->in_use = next != all.end() ? *next : all.front();
+  host->answered_at.reset();
+}
+
+std::string Resolver::DnsTrouble(const std::string& address, MonoTime now) {
+  const std::shared_ptr<Host> host = HostAt(address);
+  MutexLock lock(host->mu);
+  if (!host->last_look_up.ok()) {
+    return absl::StrCat("DNS gives no address for '", HostIn(address),
+                        "': ", host->last_look_up.message());
+  }
+  const bool slow = host->asking && now - *host->asked_at > kLookUpPeriod;
+  if (!slow && !host->in_use.empty()) return {};
+  return absl::StrCat("DNS has not answered yet for '", HostIn(address), "'");
+}
+
+}  // namespace vigil::replication

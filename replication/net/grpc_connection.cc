@@ -1,0 +1,79 @@
+#include "replication/net/grpc_connection.h"
+
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
+#include "engine/base/clock.h"
+#include "replication/dns/address.h"
+#include "replication/net/grpc_credentials.h"
+
+namespace vigil::replication {
+namespace {
+
+// The URI of gRPC's doc/naming.md.
+std::string TargetOf(const std::string& endpoint) {
+  if (endpoint.starts_with("unix:")) return endpoint;
+  if (!endpoint.starts_with('[')) return "ipv4:" + endpoint;
+  return "ipv6:" + absl::StrReplaceAll(endpoint, {{"%", "%25"}});
+}
+
+}  // namespace
+
+GrpcConnection::GrpcConnection(
+    Resolver& resolver, std::string address,
+    std::shared_ptr<const Credentials::Version> credentials,
+    size_t message_bytes_max, grpc::ChannelArguments arguments, bool decompress)
+    : resolver_(resolver),
+      address_(std::move(address)),
+      credentials_(std::move(credentials)),
+      endpoint_(resolver_.Resolve(address_, SystemClock().Mono())) {
+  if (endpoint_.empty()) return;
+  const std::string authority = AuthorityOf(address_);
+  // Also the server name of the TLS handshake.
+  if (!address_.starts_with("unix:"))
+    arguments.SetString(GRPC_ARG_DEFAULT_AUTHORITY, authority);
+  channel_ = MakeChannel(authority, credentials_->security, message_bytes_max,
+                         std::move(arguments), decompress, TargetOf(endpoint_));
+}
+
+absl::Status GrpcConnection::Unresolved() const {
+  const std::string trouble =
+      resolver_.DnsTrouble(address_, SystemClock().Mono());
+  return absl::UnavailableError(trouble.empty() ? "DNS has only just answered"
+                                                : trouble);
+}
+
+void GrpcConnection::Reached() const {
+  resolver_.Reached(address_, endpoint_, SystemClock().Mono());
+}
+
+void GrpcConnection::Failed() const {
+  resolver_.Failed(address_, endpoint_, SystemClock().Mono());
+}
+
+bool GrpcConnection::IsOutdated() const {
+  return resolver_.Resolve(address_, SystemClock().Mono()) != endpoint_;
+}
+
+absl::Status GrpcConnection::Explain(const absl::Status& why) const {
+  if (channel_ == nullptr) return why;
+  // It tried one address. And its "UNKNOWN" would read as the outcome of a write.
+  std::string text = absl::StrReplaceAll(
+      why.message(),
+      {{"failed to connect to all addresses; last error", "cannot connect"},
+       {"UNKNOWN: ", ""},
+       {"UNKNOWN:", ""},
+       {"UNAVAILABLE: ", ""}});
+  if (absl::IsDeadlineExceeded(why))
+    text = absl::StrCat("no answer from ", endpoint_, " in time");
+  const std::string trouble =
+      resolver_.DnsTrouble(address_, SystemClock().Mono());
+  if (!trouble.empty()) {
+    absl::StrAppend(&text, "; ", endpoint_, " is its last known address, and ",
+                    trouble);
+  }
+  return {why.code(), text};
+}
+
+}  // namespace vigil::replication

@@ -1,0 +1,60 @@
+// GrpcConnection: a channel to a node, at the endpoint that the resolver names
+// for its address now.
+//
+// gRPC gets one endpoint and no name to look up, so all its versions dial alike.
+// TLS still checks the certificate against the address.
+//
+// Thread-safety: thread-safe. Lifetime: the resolver must outlive the last call.
+#ifndef VIGIL_REPLICATION_NET_GRPC_CONNECTION_H_
+#define VIGIL_REPLICATION_NET_GRPC_CONNECTION_H_
+
+#include <grpcpp/grpcpp.h>
+
+#include <cstddef>
+#include <memory>
+#include <string>
+
+#include "absl/status/status.h"
+#include "replication/auth/credentials.h"
+#include "replication/dns/resolver.h"
+
+namespace vigil::replication {
+
+class GrpcConnection {
+ public:
+  // Does not block. The last three are as for MakeChannel().
+  GrpcConnection(Resolver& resolver, std::string address,
+                 std::shared_ptr<const Credentials::Version> credentials,
+                 size_t message_bytes_max, grpc::ChannelArguments arguments,
+                 bool decompress = false);
+
+  const std::string& address() const { return address_; }
+  const std::shared_ptr<const Credentials::Version>& credentials() const {
+    return credentials_;
+  }
+  // Null: the address has no endpoint yet, and Unresolved() says why.
+  const std::shared_ptr<grpc::Channel>& channel() const { return channel_; }
+  absl::Status Unresolved() const;
+
+  // As those of Resolver.
+  void Reached() const;
+  void Failed() const;
+  // Whether a new connection would go elsewhere. Ask only after a failure: the
+  // host is looked up again.
+  bool IsOutdated() const;
+
+  // Adds to the error of a call what gRPC does not know: where it waited in vain,
+  // and that DNS has failed.
+  absl::Status Explain(const absl::Status& why) const;
+
+ private:
+  Resolver& resolver_;
+  std::string address_;
+  std::shared_ptr<const Credentials::Version> credentials_;
+  std::string endpoint_;
+  std::shared_ptr<grpc::Channel> channel_;
+};
+
+}  // namespace vigil::replication
+
+#endif  // VIGIL_REPLICATION_NET_GRPC_CONNECTION_H_
