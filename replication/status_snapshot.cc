@@ -8,7 +8,7 @@ namespace {
 auto Noticeable(const ReplicatorStatus& s) {
   const MemberView& v = s.view;
   return std::tie(v.role, v.epoch, v.master, v.linked, v.promise, v.lineage,
-                  v.formed, v.exact, v.healthy, v.history_epoch,
+                  v.formed, v.exact, v.healthy, v.old_copy, v.history_epoch,
                   v.configuration, s.settled_master, s.isolated, s.refusal);
 }
 

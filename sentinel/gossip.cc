@@ -98,6 +98,7 @@ void Gossip::OnPong(const Answered& answered, MonoTime now) {
   if (pong.view.name != peer->name) return;  // another node has its address
   peer->detector.Answered(now);
   peer->refusal.clear();
+  peer->down_reason.clear();
   if (answered.round > log.opinion_outdated &&
       IsMember(topology_.configuration(), peer->name, pong.view.id)) {
     LearnOpinion(*peer, pong.epoch, pong.opinion, now);
@@ -121,6 +122,10 @@ std::string Gossip::OtherLineage(const Instance& peer) const {
 std::string Gossip::RefusalOf(const Instance& peer) const {
   if (!peer.refusal.empty() || !peer.view || topology_.Counts(peer))
     return peer.refusal;
+  if (peer.view->old_copy) {
+    return absl::StrCat("this node does not count ", peer.address,
+                        ": its data_dir is an old copy");
+  }
   return absl::StrCat("this node does not count ", peer.address,
                       ": the group knows '", peer.name,
                       "' under another identity", OtherLineage(peer));
@@ -129,7 +134,13 @@ std::string Gossip::RefusalOf(const Instance& peer) const {
 void Gossip::LearnView(Instance& instance, const MemberView& view,
                        MonoTime now) {
   const Topology::News news = topology_.Learn(instance, view, now);
-  if (news.identity_lost) {
+  if (news.identity_lost && view.old_copy) {
+    outbox_.Announce(
+        event_names::kIdentityLost,
+        absl::StrCat(instance.name,
+                     " has an old copy of its data_dir, and counts for nothing "
+                     "until it has an empty one"));
+  } else if (news.identity_lost) {
     outbox_.Announce(
         event_names::kIdentityLost,
         absl::StrCat(instance.name, " answers as ", vigil::ToString(view.id),
@@ -155,7 +166,10 @@ void Gossip::OnPingFailed(const AskFailed& failed, MonoTime now) {
   if (instance == nullptr) return;
   const bool newest = failed.round > instance->ping.settled;
   instance->ping.settled = std::max(instance->ping.settled, failed.round);
-  if (newest) LearnRefusal(*instance, failed);
+  if (newest) {
+    instance->down_reason = failed.why;
+    LearnRefusal(*instance, failed);
+  }
   if (failed.failure != Failure::kRefused) return instance->detector.Failed();
   instance->detector.Refused(failed.round, instance->ping.sent);
   if (options_.fast_fail && instance->detector.refused_once()) {

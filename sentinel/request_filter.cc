@@ -31,6 +31,10 @@ std::string RequestFilter::Objection(const Question& question) const {
     return absl::StrCat("is of group \"", question.group, "\", not \"",
                         options_.group, "\"");
   }
+  if (!question.to.empty() && question.to != options_.name) {
+    return absl::StrCat("means to reach '", question.to, "', and this is '",
+                        options_.name, "'");
+  }
   const std::string difference =
       replication::Difference(options_.shared_options, question.options);
   if (!difference.empty())

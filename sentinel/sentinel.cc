@@ -6,6 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
+#include "sentinel/obstacle.h"
 #include "sentinel/protocol/event_names.h"
 
 namespace vigil::sentinel {
@@ -16,12 +17,6 @@ using replication::ReplicaOfRequest;
 using replication::Role;
 
 namespace {
-
-// For the operator, where it may be that no promotion will ever be possible.
-constexpr char kRecoveryHint[] =
-    ". If too many members are gone for good, begin a new group with the data "
-    "of one that is left (docs/operations.md: When a majority is gone for "
-    "good)";
 
 // The view that an answer carries; nullptr for a vote.
 const MemberView* ViewIn(const Answer& answer) {
@@ -53,6 +48,10 @@ std::vector<Action> Sentinel::Step(const Event& event, const MemberView& own,
                                    MonoTime now) {
   NoticeStall(now);
   gossip_.LearnView(topology_.own(), own, now);
+  if (own.old_copy) {
+    election_.Retire("its data_dir is an old copy");
+    failover_.Cancel();
+  }
   // A running failover looks up the members that it asked: they must not go.
   if (!failover_.running()) topology_.FollowConfiguration(now);
   std::visit([&](const auto& happened) { Handle(happened, now); }, event);
@@ -151,8 +150,17 @@ void Sentinel::EvaluatePeers(MonoTime now) {
     // the end of TILT.
     if (down == instance.sdown || (down && tilt_.active())) continue;
     instance.sdown = down;
-    outbox_.Announce(down ? event_names::kSdown : event_names::kSdownEnd,
-                     topology_.Describe(instance));
+    if (!down) {
+      outbox_.Announce(event_names::kSdownEnd, topology_.Describe(instance));
+      continue;
+    }
+    if (instance.down_reason.empty()) {
+      instance.down_reason = absl::StrCat(
+          "no answer for ", absl::FormatDuration(options_.down_after));
+    }
+    outbox_.Announce(event_names::kSdown,
+                     absl::StrCat(topology_.Describe(instance), " (",
+                                  instance.down_reason, ")"));
   }
 }
 
@@ -232,7 +240,8 @@ void Sentinel::RepointOwnMember(MonoTime now) {
   const bool follows = own.role == Role::kReplica && own.epoch == epoch &&
                        own.master == master->name;
   // A replica whose storage failed refuses. A master whose disk hangs must stop.
-  const bool refuses = own.role == Role::kReplica && !own.healthy;
+  const bool refuses =
+      own.old_copy || (own.role == Role::kReplica && !own.healthy);
   if (follows || refuses || epoch < own.promise) {
     misdirected_since_.reset();
     return;
@@ -280,19 +289,16 @@ std::string Sentinel::Obstacle() const {
         "members are",
         gossip_.seed_failure().empty() ? "" : ": ", gossip_.seed_failure());
   }
-  if (topology_.joins()) return {};
-  if (!IsMember(members, options_.name, options_.id)) {
+  const std::optional<MemberView>& own = topology_.own().view;
+  if (own.has_value() && own->old_copy) return replication::kOldCopyAdvice;
+  if (!topology_.joins() && !IsMember(members, options_.name, options_.id)) {
     return absl::StrCat("the group knows '", options_.name,
                         "' under another identity: this node has lost its "
                         "identity, so its vote does not count until a quorum "
                         "has recorded the new one",
                         kRecoveryHint);
   }
-  if (!health_.down()) return {};
-  const FencePlan plan = PlanFence(members, topology_.ReachableViews());
-  if (plan.rule.has_value()) return {};
-  const bool begun = members.version > 0;
-  return absl::StrCat(plan.why, begun ? kRecoveryHint : "");
+  return ObstacleOfGroup(topology_, health_);
 }
 
 Status Sentinel::status(MonoTime now) const {
@@ -308,9 +314,9 @@ Status Sentinel::status(MonoTime now) const {
   if (election_.active()) status.failover = "wait_start";
   for (const Instance& peer : topology_.instances()) {
     if (peer.own) continue;
-    status.peers.push_back({peer.name, peer.address, peer.sdown,
-                            now - peer.detector.quiet_since(),
-                            gossip_.RefusalOf(peer)});
+    status.peers.push_back(
+        {peer.name, peer.address, peer.sdown, now - peer.detector.quiet_since(),
+         gossip_.RefusalOf(peer), peer.sdown ? peer.down_reason : ""});
   }
   return status;
 }

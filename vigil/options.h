@@ -187,6 +187,7 @@ struct Options {
   //
   // Never put back an older copy of a node's directory: the node would pretend
   // to have the writes that it has acknowledged since. Give it an empty one.
+  // (If the master notices, the node counts for nothing until you do.)
   std::string data_dir = {};
 
   // Certificates and a shared secret. Without them, anyone who reaches the port

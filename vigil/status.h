@@ -100,6 +100,8 @@ struct PeerStatus {
   // Why one of the two nodes refuses the other (certificate, secret, group,
   // options, identity, lineage), and which one does. Empty: neither does.
   std::string refusal;
+  // While sdown: why. It refuses connections, is silent, has no address in DNS, ...
+  std::string down_reason = {};
 };
 
 // The node and its process.
@@ -309,8 +311,8 @@ struct NodeStatus {
   // State of the failover that this node's sentinel runs: "none", "wait_start",
   // "select_replica", ...
   std::string failover;
-  // Why this node's sentinel cannot bring about a master, while there is none.
-  // Empty: nothing prevents it.
+  // Why there is no master that takes this node's writes, or none that can bring
+  // them to a quorum. Empty: there is one.
   std::string obstacle;
   absl::Status health;  // not OK: the storage failed, and why
 

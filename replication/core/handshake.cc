@@ -45,13 +45,6 @@ std::string RefusalOf(const Hello& hello, const HandshakeFacts& facts) {
                         "), which are never dropped for others: to have it "
                         "join this group, give it an empty data_dir");
   }
-  // A member that crashed may return with less, but then it is not formed.
-  if (hello.formed && hello.position.index < facts.acknowledged) {
-    return absl::StrCat("'", hello.name, "' ends at ", hello.position.index,
-                        " and had acknowledged ", facts.acknowledged,
-                        ": an old copy of its data_dir was put back; give it "
-                        "an empty one");
-  }
   return {};
 }
 
@@ -68,6 +61,16 @@ std::variant<Welcome, Refused> DecideHandshake(const Hello& hello,
     return Refused{
         .promise = IsOfThisGroup(hello, mine) ? mine.promise : Epoch{},
         .why = std::move(why)};
+  }
+  // A member that crashed may return with less, but then it is not formed.
+  if (hello.formed && hello.position.index < facts.acknowledged) {
+    return Refused{
+        .promise = mine.promise,
+        .why = absl::StrCat("'", hello.name, "' ends at ", hello.position.index,
+                            " and had acknowledged ", facts.acknowledged,
+                            ": an old copy of its data_dir was put back; give "
+                            "it an empty one"),
+        .old_copy = true};
   }
   const uint64_t common = CommonIndex(hello.history, hello.position.index,
                                       mine.history, facts.last_index);

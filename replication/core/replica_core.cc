@@ -29,7 +29,8 @@ ReplicaCore::ReplicaCore(const Options& options, uint64_t nonce,
     : options_(options),
       nonce_(nonce),
       state_(state),
-      upstream_(options_, nonce) {}
+      upstream_(options_, nonce),
+      refusal_(state.old_copy ? kOldCopyAdvice : "") {}
 
 // --- The connection
 
@@ -154,6 +155,7 @@ void ReplicaCore::OnMessage(MessageReceived& event,
   } else if (auto* refused = std::get_if<Refused>(message)) {
     OnLinkClosed(absl::StrCat("refused: ", refused->why), now, actions);
     refusal_ = std::move(refused->why);
+    if (refused->old_copy) RetireAsOldCopy(actions);
   } else if (auto* entries = std::get_if<Entries>(message)) {
     if (!awaits_entries) return Abort("entries out of order", now, actions);
     resync_->OnEntries(std::move(*entries), actions);
@@ -164,6 +166,17 @@ void ReplicaCore::OnMessage(MessageReceived& event,
   } else if (!std::holds_alternative<Arriving>(*message)) {
     Abort("a message that only a replica sends", now, actions);
   }
+}
+
+// For good: the next master could not tell, because it has not seen this member's
+// acknowledgements.
+void ReplicaCore::RetireAsOldCopy(Actions& actions) {
+  Stop("an old copy", actions);
+  state_.old_copy = true;
+  state_.formed = false;
+  actions.push_back(Persist{state_});
+  actions.push_back(
+      Report{.warning = true, .about_role = true, .line = kOldCopyAdvice});
 }
 
 bool ReplicaCore::Fits(const Welcome& welcome, uint64_t last) const {

@@ -132,6 +132,7 @@ class ReplicaCore {
   void Abort(std::string_view why, MonoTime now, Actions& actions);
   void DropResync(Actions& actions);
 
+  void RetireAsOldCopy(Actions& actions);
   bool Fits(const Welcome& welcome, uint64_t last) const;
   void OnWelcome(const Welcome& welcome, const LogProgressed& progress,
                  MonoTime now, Actions& actions);

@@ -69,6 +69,7 @@ MemberView ReplicationCore::ViewAt(uint64_t last) const {
           .formed = state_.formed,
           .exact = !replica_.replacing() && !log_.loading,
           .healthy = healthy_,
+          .old_copy = state_.old_copy,
           .nonce = nonce_,
           .priority = options_.priority,
           .configuration = state_.configurations.At(last),
@@ -145,7 +146,7 @@ void ReplicationCore::On(const Ticked& event, MonoTime now) {
 
 void ReplicationCore::On(const FenceAsked& event, MonoTime) {
   const Epoch& epoch = event.request.epoch;
-  if (!epoch || epoch < state_.promise || !healthy_) {
+  if (!epoch || epoch < state_.promise || !healthy_ || state_.old_copy) {
     actions_.push_back(AnswerFence{event.token, false});
     return;
   }
@@ -164,7 +165,7 @@ void ReplicationCore::On(const ReplicaOfAsked& event, MonoTime now) {
   const ReplicaOfRequest& request = event.request;
   const bool own_epoch = master_ && epoch() == request.epoch;
   if (!request.epoch || request.epoch < state_.promise || own_epoch ||
-      !healthy_ || request.master_id == state_.id) {
+      !healthy_ || state_.old_copy || request.master_id == state_.id) {
     actions_.push_back(AnswerReplicaOf{event.token, false});
     return;
   }
@@ -202,6 +203,7 @@ std::string ReplicationCore::RefusalToPromote(
     const PromoteRequest& request) const {
   const Position at = state_.history.PositionAt(log_.last);
   if (!healthy_) return "its storage failed";
+  if (state_.old_copy) return "its data_dir is an old copy";
   if (request.epoch != state_.promise) {
     return absl::StrCat("its promise is ", ToString(state_.promise), ", not ",
                         ToString(request.epoch));

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <optional>
-#include <system_error>
 #include <utility>
 
 #include "absl/status/status.h"
@@ -14,14 +13,10 @@ namespace vigil::replication {
 namespace {
 
 void LookUpOnAThread(const std::string& address, Resolver::Found found) {
-  try {
-    Thread("vigil-dns", [address, found] {
-      found(LookUpEndpoints(address));
-    }).Detach();
-  } catch (const std::system_error& error) {
-    found(absl::UnavailableError(
-        absl::StrCat("no thread for the look-up: ", error.what())));
-  }
+  auto started = Thread::Start(
+      "vigil-dns", [address, found] { found(LookUpEndpoints(address)); });
+  if (!started.ok()) return found(started.status());
+  started->Detach();
 }
 
 }  // namespace

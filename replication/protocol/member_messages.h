@@ -40,13 +40,20 @@ struct MemberView {
   // Not in the middle of a full sync or a rewind, and not loading its old data
   // after one.
   bool exact = false;
-  bool healthy = true;  // its disk works
-  uint64_t nonce = 0;   // random, one per start of the process
-  int priority = 100;   // lower is preferred
+  bool healthy = true;    // its disk works
+  bool old_copy = false;  // see MemberState::old_copy
+  uint64_t nonce = 0;     // random, one per start of the process
+  int priority = 100;     // lower is preferred
   Configuration configuration;
   // The highest epoch of its history, with or without a record.
   Epoch history_epoch;
 };
+
+// What a node with MemberView::old_copy says of itself.
+inline constexpr char kOldCopyAdvice[] =
+    "this node lacks writes that it has acknowledged: an old copy of its "
+    "data_dir was put back. It counts for nothing until it is opened with an "
+    "empty one";
 
 struct FenceRequest {
   Epoch epoch;

@@ -35,6 +35,10 @@ struct MemberState {
   // The member lost nothing that it acknowledged. False before it has a
   // lineage, and after the machine went down with unsynced data.
   bool formed = false;
+  // A master has found that the member lacks records which it has acknowledged,
+  // although it took itself for formed. It may have forgotten promises and votes
+  // as well, so its identity counts for nothing from then on (protocol.md).
+  bool old_copy = false;
   // The boot of the machine during which unsynced data may have been written;
   // "-" if everything is synced (after a clean close, or because every write
   // is).

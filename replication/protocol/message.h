@@ -84,6 +84,7 @@ struct Welcome {
 struct Refused {
   Epoch promise;  // the refusing member's
   std::string why;
+  bool old_copy = false;  // see MemberState::old_copy
 };
 
 struct Entries {

@@ -169,6 +169,7 @@ void ToProto(const MemberView& from, v1::MemberView* to) {
   to->set_formed(from.formed);
   to->set_exact(from.exact);
   to->set_healthy(from.healthy);
+  to->set_old_copy(from.old_copy);
   to->set_nonce(from.nonce);
   to->set_priority(from.priority);
   ToProto(from.configuration, to->mutable_configuration());
@@ -191,6 +192,7 @@ MemberView FromProto(const v1::MemberView& from) {
       .formed = from.formed(),
       .exact = from.exact(),
       .healthy = from.healthy(),
+      .old_copy = from.old_copy(),
       .nonce = from.nonce(),
       .priority = from.priority(),
       .configuration = FromProto(from.configuration()),
@@ -339,6 +341,7 @@ bool ToProto(Message from, v1::FromMaster* to) {
   if (const auto* refused = std::get_if<Refused>(&from)) {
     ToProto(refused->promise, to->mutable_refused()->mutable_promise());
     to->mutable_refused()->set_why(refused->why);
+    to->mutable_refused()->set_old_copy(refused->old_copy);
     return true;
   }
   if (auto* entries = std::get_if<Entries>(&from)) {
@@ -418,7 +421,8 @@ absl::StatusOr<Message> FromProto(v1::FromMaster&& from) {
     }
     case v1::FromMaster::kRefused:
       return Refused{.promise = FromProto(from.refused().promise()),
-                     .why = from.refused().why()};
+                     .why = from.refused().why(),
+                     .old_copy = from.refused().old_copy()};
     case v1::FromMaster::kEntries: {
       v1::Entries& in = *from.mutable_entries();
       if (in.checksum() != engine::ChecksumOf(in.records()))

@@ -266,7 +266,7 @@ void Topology::ChooseConfiguration() {
 }
 
 bool Topology::Counts(const Instance& instance) const {
-  return instance.view.has_value() &&
+  return instance.view.has_value() && !instance.view->old_copy &&
          IsMember(configuration_, instance.name, instance.view->id);
 }
 

@@ -3,7 +3,7 @@
 // Which members count. A member counts if its identity is the recorded one.
 // Before a configuration is recorded, the name is enough: that is how a group
 // forms. A member that came back without its identity still answers, but its
-// answers do not count.
+// answers do not count. Nor do those of a member whose directory is an old copy.
 //
 // Which member is master. The "standing master" is the reachable member that
 // reports itself master of an epoch which is not below the promise of any
@@ -65,6 +65,8 @@ struct Instance {
   std::optional<Opinion> opinion;
   MonoTime opinion_at;
   bool sdown = false;
+  // Why its last ping failed, or else that it is silent. Empty: it answers.
+  std::string down_reason;
   bool identity_lost = false;  // already announced
   std::string refusal;  // why the peer rejects this node; empty: it does not
   MonoTime heard_at;    // when its last view came

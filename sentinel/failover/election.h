@@ -73,7 +73,8 @@ class Election {
 
   // Some node has mentioned this epoch number.
   void Saw(uint64_t number);
-  // The state cannot be saved: this sentinel no longer votes or stands.
+  // The state cannot be saved, or trusted: this sentinel no longer votes or
+  // stands.
   void Retire(const std::string& why);
 
   const Voter& voter() const { return voter_; }

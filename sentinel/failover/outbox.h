@@ -7,6 +7,7 @@
 
 #include <string>
 #include <utility>
+#include <variant>
 #include <vector>
 
 #include "sentinel/detection/topology.h"
@@ -26,7 +27,9 @@ class Outbox {
   void AskFor(const Instance& to, uint64_t round, Question::Body body,
               absl::Duration timeout) {
     AskAt(to.name, to.address, round, std::move(body), timeout);
+    std::get<Ask>(actions_.back()).question.to = to.name;
   }
+  // Asks whichever node has the address.
   void AskAt(const std::string& name, const std::string& address,
              uint64_t round, Question::Body body, absl::Duration timeout) {
     actions_.push_back(Ask{name,

@@ -21,7 +21,8 @@ std::vector<MemberView> Members(const Configuration& configuration,
                                 const std::vector<MemberView>& views) {
   std::vector<MemberView> members;
   for (const MemberView& view : views) {
-    if (IsMember(configuration, view.name, view.id)) members.push_back(view);
+    if (!view.old_copy && IsMember(configuration, view.name, view.id))
+      members.push_back(view);
   }
   return members;
 }

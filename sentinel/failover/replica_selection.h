@@ -27,7 +27,8 @@ namespace vigil::sentinel {
 
 enum class PromotionRule { kFenceQuorum, kAllMembers };
 
-// All functions in this file ignore views of nodes that are not members.
+// All functions in this file ignore views of nodes that are not members, or are
+// old copies.
 
 struct FencePlan {
   std::optional<PromotionRule> rule;  // nullopt: nobody could be promoted

@@ -55,7 +55,7 @@ class Voter {
   // Notes an epoch number. Returns true if it is the highest seen so far.
   bool Saw(uint64_t number);
 
-  // The state could not be saved: this voter grants no more votes.
+  // The state cannot be saved, or trusted: this voter grants no more votes.
   void Retire(const std::string& why) { retired_ = why; }
   bool retired() const { return !retired_.empty(); }
 

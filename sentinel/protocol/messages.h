@@ -66,6 +66,8 @@ struct Question {
   NodeId id;         // and identity
   Body body;
   replication::SharedOptions options = {};  // the caller's
+  // The name of the node that is meant; empty: whichever has the address.
+  std::string to = {};
 };
 
 // A Body is answered by the alternative with the same index.

@@ -17,6 +17,7 @@ struct PeerStatus {
   // Time since its last valid answer, or since the start if there was none.
   absl::Duration last_seen;
   std::string refusal;  // why one node rejects the other; empty: neither does
+  std::string down_reason = {};  // empty unless sdown
 };
 
 struct Status {
@@ -27,7 +28,7 @@ struct Status {
   bool odown = false;
   bool tilt = false;
   std::vector<PeerStatus> peers;
-  std::string obstacle;     // why it can get no master promoted; empty: it can
+  std::string obstacle;     // why no master can commit writes; empty: one can
   std::string explanation;  // of the last failover led here; empty: none
 };
 

@@ -59,6 +59,9 @@ Opinion OpinionFromProto(const v1::Opinion& from) {
 absl::Status Check(const v1::Question& from) {
   if (absl::Status s = CheckName("group", from.group()); !s.ok()) return s;
   if (absl::Status s = CheckName("from", from.from()); !s.ok()) return s;
+  if (!from.to().empty()) {
+    if (absl::Status s = CheckName("to", from.to()); !s.ok()) return s;
+  }
   switch (from.body_case()) {
     case v1::Question::kPing:
       if (from.ping().has_introduction()) {
@@ -109,6 +112,7 @@ absl::Status Check(const v1::Answer& from) {
 void ToProto(const Question& from, v1::Question* to) {
   to->set_group(from.group);
   to->set_from(from.from);
+  to->set_to(from.to);
   to->set_id(from.id.value);
   ToProto(from.options, to->mutable_options());
   if (const auto* ping = std::get_if<Ping>(&from.body)) {
@@ -160,7 +164,8 @@ absl::StatusOr<Question> FromProto(const v1::Question& from) {
               .from = from.from(),
               .id = NodeId{from.id()},
               .body = {},
-              .options = replication::FromProto(from.options())};
+              .options = replication::FromProto(from.options()),
+              .to = from.to()};
   switch (from.body_case()) {
     case v1::Question::kPing: {
       Ping ping{from.ping().epoch(), OpinionFromProto(from.ping().opinion())};

@@ -165,7 +165,8 @@ TEST_F(BadInput, AGroupThatLostTooManyDirectoriesSaysSo) {
   const auto deadline =
       std::chrono::steady_clock::now() + std::chrono::seconds(20);
   std::string obstacle;
-  while (obstacle.empty() && std::chrono::steady_clock::now() < deadline) {
+  while (obstacle.find("gone for good") == std::string::npos &&
+         std::chrono::steady_clock::now() < deadline) {
     obstacle = (*nodes[master])->status().obstacle;
     std::this_thread::sleep_for(std::chrono::milliseconds(5));
   }

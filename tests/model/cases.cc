@@ -27,6 +27,7 @@ constexpr Case kVariantCases[] = {
     {"three_wipe", "full_sync_gives_up_old_log", Violation::kNoWayOn, 3},
     {"three_kill", "restarted_master_resumes", Violation::kTwoContents, 6},
     {"three_wipe", "newcomer_keeps_identity", Violation::kLostWrite, 8},
+    {"three_wipe", "old_copy_counts", Violation::kLostWrite, 7},
     {"grow_pair", "change_in_one_record", Violation::kLostWrite, 5},
     {"shrink_three", "change_in_one_record", Violation::kLostWrite, 8},
     {"replace", "change_in_one_record", Violation::kLostWrite, 6},

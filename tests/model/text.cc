@@ -94,7 +94,9 @@ std::string ToString(const Scope& scope, const Step& step) {
       return absl::StrCat(node, " loses power, restarts with ", number,
                           " records");
     case Action::kWipe:
-      return absl::StrCat(node, " is wiped");
+      if (number == 0) return absl::StrCat(node, " is wiped");
+      return absl::StrCat(node, " restarts from an old copy with ", number,
+                          " records");
     case Action::kBeginRound:
       return absl::StrCat(node, " begins a round");
     case Action::kReadArrives:

@@ -47,6 +47,8 @@ constexpr NamedVariant kVariants[] = {
      "a master that restarts goes on in its epoch"},
     {"newcomer_keeps_identity", &Variant::newcomer_keeps_identity,
      "a wiped node is taken for the member of its name"},
+    {"old_copy_counts", &Variant::old_copy_counts,
+     "a member that was told that it is an old copy goes on as before"},
     {"change_in_one_record", &Variant::change_in_one_record,
      "a change of members is in force at once, without the joint phase"},
     {"two_changes_at_once", &Variant::two_changes_at_once,

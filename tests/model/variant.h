@@ -33,6 +33,7 @@ struct Variant {
   // Restart and loss.
   bool restarted_master_resumes = false;
   bool newcomer_keeps_identity = false;
+  bool old_copy_counts = false;
   // Changes of members.
   bool change_in_one_record = false;
   bool two_changes_at_once = false;

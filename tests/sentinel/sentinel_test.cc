@@ -138,7 +138,7 @@ TEST(SentinelOfANewcomer, AsksWhomItWasToldOfAndThenTheMembers) {
   for (const auto& ask : asks) {
     EXPECT_TRUE(std::holds_alternative<Ping>(ask.question.body));
   }
-  EXPECT_EQ(sentinel.status(At(11)).obstacle, "");
+  EXPECT_THAT(sentinel.status(At(11)).obstacle, Not(HasSubstr("to join")));
 }
 
 // Regression test: a node that had promised a higher epoch in a failover that
@@ -167,6 +167,49 @@ TEST_F(SentinelTest, WhoIsLeftAloneIsToldAWayOut) {
   EXPECT_THAT(obstacle, HasSubstr("begin a new group"));
 }
 
+TEST_F(SentinelTest, ItSaysWhyEachPeerIsDown) {
+  for (int64_t ms = 0; ms < 500; ms += 125) Pass(ms);
+  Step(AskFailed{"b", Topic::kPing, pings_.at("b"), Failure::kOther, "no DNS"},
+       400);
+  EXPECT_EQ(sentinel_.status(At(400)).peers[0].down_reason, "") << "not yet";
+  const std::vector<std::string> lines = Lines(Pass(500));
+  EXPECT_THAT(lines, Contains(testing::EndsWith(" (no DNS)")));
+  EXPECT_THAT(lines, Contains(testing::EndsWith(" (no answer for 500ms)")));
+  EXPECT_EQ(sentinel_.status(At(500)).peers[0].down_reason, "no DNS");
+  ReceivePong(Formed("b", {kOne, 5}), 501);
+  EXPECT_EQ(sentinel_.status(At(501)).peers[0].down_reason, "");
+}
+
+TEST_F(SentinelTest, ThereIsAnObstacleUntilAMasterHasAQuorumInReach) {
+  Pass(0);
+  ReceivePong(Formed("c", {kOne, 5}), 1);
+  EXPECT_THAT(sentinel_.status(At(1)).obstacle,
+              HasSubstr("b has not answered yet"));
+  ReceivePong(Master("b", kOne), 2);
+  EXPECT_EQ(sentinel_.status(At(2)).obstacle, "");
+}
+
+TEST_F(SentinelTest, AnOldCopyGivesNoVote) {
+  own_.old_copy = true;
+  const auto replies =
+      Only<Reply>(Receive(From("b", VoteRequest{.number = 2})));
+  ASSERT_THAT(replies, SizeIs(1));
+  EXPECT_THAT(std::get<VoteReply>(*replies[0].answer).refusal,
+              HasSubstr("old copy"));
+}
+
+TEST_F(SentinelTest, AnOldCopyIsNotOneOfAllMembers) {
+  own_.formed = false;
+  MemberView old = Formed("b", {kOne, 5});
+  old.formed = false;
+  old.old_copy = true;
+  Pass(0);
+  ReceivePong(old, 1);
+  ReceivePong(Formed("c", {kOne, 5}), 1);
+  EXPECT_THAT(sentinel_.status(At(1)).obstacle,
+              StartsWith("1 formed of 2 present of 3; needed"));
+}
+
 // Nodes without a disk that restart together lose their votes together.
 TEST(SentinelOfAReborn, IsToldAWayOut) {
   Options options = OptionsFor("b");
@@ -192,6 +235,7 @@ TEST_F(SentinelTest, StrangersAreRefusedAndReportedOnce) {
        "differs in an option of the group"},
       {{"g", "x", {99}, VoteRequest{.number = 2}}, "no member"},
       {{"g", "a", IdOf("a"), Ping{}}, "this node itself"},
+      {{"g", "b", IdOf("b"), Ping{}, {}, "c"}, "is meant for another node"},
       {From("c", FenceRequest{kTwo}), "fences for an epoch that b leads"},
       {From("c", PromoteRequest{.epoch = kTwo}), "promotes for it"},
       {From("c", ReplicaOfRequest{.epoch = kTwo}), "repoints for it"},

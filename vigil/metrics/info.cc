@@ -292,6 +292,9 @@ void Sentinel(const NodeStatus& s, Lines& lines) {
             ",last-ok-ping-reply=", absl::ToInt64Milliseconds(peer.last_seen)));
     if (!peer.refusal.empty())
       lines.AddWords(absl::StrFormat("member%d_refusal", i), peer.refusal);
+    if (!peer.down_reason.empty())
+      lines.AddWords(absl::StrFormat("member%d_down_reason", i),
+                     peer.down_reason);
   }
 }
 

@@ -246,6 +246,10 @@ absl::Status NodeParts::OpenReplicator() {
        .members = ToConfiguration(options),
        .boot = options.fsync == Fsync::kAlways ? "-" : BootIdentity()});
   if (!state.ok()) return state.status();
+  if (state->old_copy) {
+    LogMessage(callbacks.logger, LogLevel::kWarning,
+               replication::kOldCopyAdvice);
+  }
   const bool alone = replication::IsAlone(*state, engine->last_index());
   if (!options.join.empty() && alone) {
     LogMessage(

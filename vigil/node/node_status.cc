@@ -3,7 +3,9 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <string>
 
+#include "absl/strings/str_cat.h"
 #include "vigil/config/conversions.h"
 #include "vigil/config/layer_options.h"
 #include "vigil/metrics/stats_status.h"
@@ -54,9 +56,31 @@ void ReportSentinel(const sentinel::Status& from, NodeStatus& to) {
                         .address = peer.address,
                         .sdown = peer.sdown,
                         .last_seen = peer.last_seen,
-                        .refusal = peer.refusal});
+                        .refusal = peer.refusal,
+                        .down_reason = peer.down_reason});
     if (to.refusal.empty() && to.role.master.empty()) to.refusal = peer.refusal;
   }
+}
+
+// What a sentinel does not see: the group has a master, and yet this node's writes
+// fail.
+std::string ObstacleOfNode(const replication::ReplicatorStatus& from,
+                           const Options& options) {
+  if (from.view.role == replication::Role::kReplica) {
+    if (!from.view.healthy) return "this node's storage has failed";
+    return from.master_address.empty() ? "this node follows no master yet" : "";
+  }
+  if (!from.settled_master)
+    return "this node was promoted, and waits for a quorum to follow it";
+  if (from.good_replicas < options.min_replicas_to_write) {
+    return absl::StrCat(
+        "this node is master, but has ", from.good_replicas,
+        " good replicas; needed: ", options.min_replicas_to_write,
+        " (min_replicas_to_write)");
+  }
+  return from.isolated
+             ? "this node is master, but too few members follow it for a quorum"
+             : "";
 }
 
 ServerStatus ServerStatusOf(const Options& options, absl::Duration uptime) {
@@ -154,6 +178,7 @@ NodeStatus CollectStatus(NodeParts& parts, MonoTime opened) {
   ReportSentinel(parts.monitor ? parts.monitor->status() : sentinel::Status{},
                  to);
   if (parts.transports) to.server.port = parts.transports->server.port();
+  if (to.obstacle.empty()) to.obstacle = ObstacleOfNode(from, parts.options);
   return to;
 }
 

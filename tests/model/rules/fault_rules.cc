@@ -71,6 +71,21 @@ void Wipe(const Model& model, const State& state, int member, Moves& moves) {
   moves.Add({Action::kWipe, static_cast<uint8_t>(member)}, next);
 }
 
+// "A member that is told that it is an old copy counts for nothing": in the
+// design that is a Wipe. Without the rule it is back with a part of its log.
+void PutBackOldCopy(const Model& model, const State& state, int member,
+                    Moves& moves) {
+  const Member& self = state.members[member];
+  for (int size = 1; size < self.log.size(); ++size) {
+    State next = state;
+    --next.left.wipes;
+    Restart(model, next, member, self.log.Prefix(size));
+    moves.Add({Action::kWipe, static_cast<uint8_t>(member), 0,
+               static_cast<uint8_t>(size)},
+              next);
+  }
+}
+
 }  // namespace
 
 void AddFaultMoves(const Model& model, const State& state, Moves& moves) {
@@ -79,6 +94,8 @@ void AddFaultMoves(const Model& model, const State& state, Moves& moves) {
     if (state.left.kills > 0) Kill(model, state, i, moves);
     if (state.left.power_cuts > 0) PowerCut(model, state, i, moves);
     if (state.left.wipes > 0) Wipe(model, state, i, moves);
+    if (state.left.wipes > 0 && model.variant.old_copy_counts)
+      PutBackOldCopy(model, state, i, moves);
   }
 }
 

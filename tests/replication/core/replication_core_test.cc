@@ -371,11 +371,29 @@ TEST(Mastering, AReplicaThatPretendsToHaveLostNothingIsRefused) {
   core.Receive(2, hello);  // at 10 again
   const Feed* feed = Find<Feed>(core.actions);
   ASSERT_NE(feed, nullptr);
-  EXPECT_TRUE(std::holds_alternative<Refused>(feed->answer));
+  ASSERT_TRUE(std::holds_alternative<Refused>(feed->answer));
+  EXPECT_TRUE(std::get<Refused>(feed->answer).old_copy);
   EXPECT_FALSE(core.Linked("b"));
   hello.formed = false;
   core.Receive(3, hello);
   EXPECT_TRUE(core.Linked("b"));
+}
+
+TEST(OldCopy, NeitherPromisesNorFollowsNorLeadsAlsoAfterARestart) {
+  TestMember told("b");
+  ASSERT_TRUE(told.ReplicaOf(E(2), "a"));
+  told.FromUpstream(Refused{.promise = E(2), .why = "old", .old_copy = true});
+  TestMember restarted(*DecodeMemberState(EncodeMemberState(told.on_disk)), 10);
+  for (TestMember* core : {&told, &restarted}) {
+    EXPECT_TRUE(core->view().old_copy);
+    EXPECT_FALSE(core->view().formed);
+    EXPECT_EQ(Find<Dial>(core->TickAt(10'000)), nullptr);
+    PromoteRequest request = core->RequestFor(E(2));
+    request.all_members = true;
+    EXPECT_NE(core->Promote(request), "");
+    EXPECT_FALSE(core->Fence(E(3)));
+    EXPECT_FALSE(core->ReplicaOf(E(3), "c"));
+  }
 }
 
 // Regression test: the acknowledgements on a link counted for the sender of the

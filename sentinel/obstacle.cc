@@ -1,0 +1,82 @@
+#include "sentinel/obstacle.h"
+
+#include "absl/strings/str_cat.h"
+#include "sentinel/failover/ballot.h"
+#include "sentinel/failover/replica_selection.h"
+
+namespace vigil::sentinel {
+namespace {
+
+// The members that are of no use now, each with its reason.
+std::string Absentees(const Topology& topology) {
+  std::string text;
+  for (const Instance& member : topology.instances()) {
+    if (!topology.IsNamed(member)) continue;
+    if (member.sdown) {
+      absl::StrAppend(&text, "; ", member.name, " is down (",
+                      member.down_reason, ")");
+    } else if (!member.view.has_value()) {
+      absl::StrAppend(&text, "; ", member.name, " has not answered yet");
+    } else if (member.view->old_copy) {
+      absl::StrAppend(&text, "; ", member.name,
+                      " has an old copy of its data_dir");
+    } else if (!member.view->healthy) {
+      absl::StrAppend(&text, "; ", member.name, " has a failed disk");
+    }
+  }
+  return text;
+}
+
+// The best that an election could do now.
+Ballot VotesInReach(const Topology& topology) {
+  Ballot ballot(topology.configuration(), topology.quorum());
+  for (const Instance& member : topology.instances()) {
+    if (member.reachable() && topology.Counts(member))
+      ballot.Grant(member.name, member.view->id);
+  }
+  return ballot;
+}
+
+std::string WhyNoMaster(const Topology& topology, const MasterHealth& health) {
+  const replication::Configuration& members = topology.configuration();
+  const char* const hint =
+      health.down() && members.version > 0 ? kRecoveryHint : "";
+  const FencePlan plan = PlanFence(members, topology.ReachableViews());
+  if (!plan.rule.has_value())
+    return absl::StrCat(plan.why, Absentees(topology), hint);
+  if (const Ballot votes = VotesInReach(topology); !votes.won()) {
+    return absl::StrCat("too few votes are in reach to elect a master: ",
+                        votes.ToString(), Absentees(topology), hint);
+  }
+  if (!health.down()) {
+    return absl::StrCat("no master answers, and this sentinel waits for one",
+                        Absentees(topology));
+  }
+  if (!health.odown()) {
+    return absl::StrCat("only ", health.agreeing(),
+                        " sentinels see the master down; needed: ",
+                        topology.quorum(), Absentees(topology));
+  }
+  return absl::StrCat("a master is being elected: ", health.why(),
+                      Absentees(topology));
+}
+
+}  // namespace
+
+std::string ObstacleOfGroup(const Topology& topology,
+                            const MasterHealth& health) {
+  const Instance* const master = topology.StandingMaster();
+  if (master == nullptr) return WhyNoMaster(topology, health);
+  const auto can_hold = [&](const replication::Member& member) {
+    const Instance* const instance = topology.Find(member.name);
+    return instance != nullptr && instance->reachable() &&
+           topology.Counts(*instance) && instance->view->healthy;
+  };
+  if (topology.configuration().IsCommitQuorum(can_hold)) return {};
+  return absl::StrCat(master->name,
+                      " is master, but too few members are in reach for a "
+                      "quorum",
+                      Absentees(topology));
+}
+
+}  // namespace vigil::sentinel

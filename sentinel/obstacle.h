@@ -1,0 +1,25 @@
+// Why the group has no master that can commit writes, as one sentinel sees it, in
+// words for the operator. Pure.
+#ifndef VIGIL_SENTINEL_OBSTACLE_H_
+#define VIGIL_SENTINEL_OBSTACLE_H_
+
+#include <string>
+
+#include "sentinel/detection/master_health.h"
+#include "sentinel/detection/topology.h"
+
+namespace vigil::sentinel {
+
+// For the operator, where it may be that no promotion will ever be possible.
+inline constexpr char kRecoveryHint[] =
+    ". If too many members are gone for good, begin a new group with the data "
+    "of one that is left (docs/operations.md: When a majority is gone for "
+    "good)";
+
+// Empty: there is a standing master, and a commit quorum is in reach.
+std::string ObstacleOfGroup(const Topology& topology,
+                            const MasterHealth& health);
+
+}  // namespace vigil::sentinel
+
+#endif  // VIGIL_SENTINEL_OBSTACLE_H_

@@ -1,0 +1,112 @@
+// What writes and the status say when members are out of reach, or must not count.
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <filesystem>
+#include <string>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "tests/cluster/live_group.h"
+
+namespace vigil::guest_network {
+namespace {
+
+using test::Eventually;
+using test::LiveGroup;
+using testing::HasSubstr;
+using testing::Not;
+
+testing::AssertionResult ObstacleBecomes(const Node& node,
+                                         const std::string& words) {
+  if (Eventually(
+          [&] { return absl::StrContains(node.status().obstacle, words); }))
+    return testing::AssertionSuccess();
+  return testing::AssertionFailure() << "it is: " << node.status().obstacle;
+}
+
+// As behind a NAT that does not lead back inside.
+TEST(Network, ANodeThatCannotReachItsOwnAddressWritesRightAfterOpen) {
+  for (int i = 0; i < 5; ++i) {
+    Options options = test::OptionsOfGroup(1, "")[0];
+    options.listen = options.members[0].address;
+    options.members[0].address = "127.0.0.1:1";
+    const auto node = Node::Open(options);
+    ASSERT_TRUE(node.ok()) << node.status();
+    ASSERT_EQ((*node)->Set("k", "v").status(), absl::OkStatus());
+    EXPECT_TRUE((*node)->Exists("k"));
+  }
+}
+
+TEST(Network, TheLastSurvivorKnowsThatNothingWasAppliedAndWhy) {
+  LiveGroup group(2);
+  Node& survivor = *group.replicas()[0];
+  ASSERT_TRUE(survivor.Set("k", "v", {.ack = Ack::kQuorum}).ok());
+  EXPECT_TRUE(Eventually([&] { return survivor.status().obstacle.empty(); }));
+  group.Close(group.master_index());
+  EXPECT_TRUE(ObstacleBecomes(survivor, "too few votes"));
+  EXPECT_TRUE(ObstacleBecomes(survivor, "Connection refused"));
+  const absl::Status set =
+      survivor.Set("k", "w", {.timeout = absl::Milliseconds(200)}).status();
+  EXPECT_TRUE(absl::IsUnavailable(set)) << set;
+  EXPECT_THAT(set.ToString(), HasSubstr("nothing was applied"));
+  EXPECT_THAT(absl::AsciiStrToLower(set.message()), Not(HasSubstr("unknown")));
+}
+
+TEST(Network, AMasterThatRefusesWritesSaysWhyInItsObstacle) {
+  LiveGroup group(3,
+                  [](Options& options) { options.min_replicas_to_write = 2; });
+  Node& master = group.master();
+  EXPECT_TRUE(Eventually([&] { return master.status().obstacle.empty(); }));
+  group.Close((group.master_index() + 1) % 3);
+  EXPECT_TRUE(ObstacleBecomes(master, "min_replicas_to_write"));
+  group.Close((group.master_index() + 2) % 3);
+  EXPECT_TRUE(ObstacleBecomes(master, "too few members are in reach"));
+}
+
+// Regression test: it and a member that had been away elected a master without the
+// quorum writes.
+TEST(Network, AnOldCopyCountsForNothingUntilItIsEmptied) {
+  namespace fs = std::filesystem;
+  LiveGroup group(3);
+  const size_t master = group.master_index();
+  const size_t old = (master + 1) % 3;
+  const size_t away = (master + 2) % 3;
+  const std::string dir = group.options(old).data_dir;
+  ASSERT_TRUE(group.master().Set("k", "v", {.ack = Ack::Replicas(2)}).ok());
+  group.Close(old);
+  fs::copy(dir, dir + ".copy", fs::copy_options::recursive);
+  group.Open(old);
+  ASSERT_TRUE(Eventually([&] { return group.live(old)->status().linked; }));
+  group.Close(away);
+  ASSERT_TRUE(Eventually([&] {
+    return group.master().Set("quorum", "v", {.ack = Ack::kQuorum}).ok();
+  }));
+  group.Close(old);
+  fs::remove_all(dir);
+  fs::rename(dir + ".copy", dir);
+  group.Open(old);
+  ASSERT_TRUE(ObstacleBecomes(*group.live(old), "an old copy"));
+
+  group.Close(old);
+  group.Close(master);
+  group.Open(old);
+  group.Open(away);
+  EXPECT_THAT(group.live(old)->status().refusal, HasSubstr("an old copy"));
+  EXPECT_TRUE(ObstacleBecomes(*group.live(away), "gone for good"));
+  EXPECT_TRUE(ObstacleBecomes(*group.live(away), "has an old copy"));
+
+  group.Open(master);
+  EXPECT_TRUE(Eventually([&] { return group.live(away)->Exists("quorum"); }));
+  group.Close(old);
+  fs::remove_all(dir);
+  group.Open(old);
+  EXPECT_TRUE(Eventually([&] {
+    return group.live(old)->Exists("quorum") &&
+           group.live(old)->status().kind == MemberKind::kMember;
+  }));
+}
+
+}  // namespace
+}  // namespace vigil::guest_network
