@@ -22,6 +22,8 @@ absl::Status Applier::Apply(std::string_view records) {
   if (!reclaimer_.HasCapacity())
     reclaimer_.AwaitCapacity(clock_.Mono() + absl::Milliseconds(100))
         .IgnoreError();
+  // Likewise if the log on disk is at its limit.
+  log_.AwaitQuota(absl::Milliseconds(100));
 
   const uint64_t last = decoded->back().record.index;
   const bool sync = persistence_.syncs_each_write();

@@ -96,7 +96,8 @@ absl::StatusOr<std::unique_ptr<Engine>> Engine::Open(
       .log = Log(std::move(recovered.ring), options.log_memory_bytes,
                  /*memory_only=*/disk == nullptr,
                  options.on_storage_failure == OnStorageFailure::kGoOnInMemory,
-                 reclaimer.get())})));
+                 reclaimer.get(),
+                 disk == nullptr ? nullptr : disk->shortage())})));
 }
 
 Engine::Engine(std::unique_ptr<Parts> parts)
@@ -122,6 +123,7 @@ void Engine::Halt() {
 void Engine::StopThreads() {
   // 1. Stop whatever appends records or fills shards.
   parts_->log.CloseGate();
+  parts_->log.EndWaits();
   parts_->housekeeper.Stop();
   parts_->resyncer.Stop();
   // 2. From now on whoever releases a large value last also frees it: readers
@@ -334,6 +336,7 @@ EngineStatus Engine::status() const {
   status.unfreed_bytes = freeing.waiting_bytes;
   status.freed_values = freeing.freed;
   status.health = parts_->log.health();
+  status.health.Update(shortage());
   return status;
 }
 
@@ -359,6 +362,7 @@ absl::Status Engine::health() const {
 absl::Status Engine::storage_health() const {
   return parts_->log.healthy() ? absl::OkStatus() : parts_->log.health();
 }
+absl::Status Engine::shortage() const { return parts_->log.shortage(); }
 bool Engine::memory_only() const { return parts_->storage == nullptr; }
 
 size_t Engine::DeleteExpired() { return parts_->housekeeper.RunOnce(); }

@@ -16,7 +16,8 @@
 // EngineOptions::serve_during_full_sync says, frees the present one first.
 // Errors: once the storage has failed, `persisted` and `durable` never move
 // again, but reads go on. Writes return kInternal with the cause, or go on in
-// memory (EngineOptions::on_storage_failure).
+// memory (EngineOptions::on_storage_failure). A full disk is no failure: writes
+// wait, and resume (storage/shortage.h).
 #ifndef VIGIL_ENGINE_ENGINE_H_
 #define VIGIL_ENGINE_ENGINE_H_
 
@@ -148,7 +149,7 @@ class Engine {
 
   // From now on new writes, and those that wait for the disk, return
   // kCancelled; nothing was applied. For a shutdown while other threads may
-  // still be writing.
+  // still be writing. A storage that waits for the end of a shortage fails.
   void EndWrites();
 
   // --- The write gate.
@@ -240,6 +241,8 @@ class Engine {
   // Not OK: the storage failed, and nothing becomes durable any more. Writes
   // may still be accepted (OnStorageFailure::kGoOnInMemory).
   absl::Status storage_health() const;
+  // Not OK: the storage lacks space or descriptors for the time being.
+  absl::Status shortage() const;
   bool memory_only() const;
 
   // One round of housekeeping, on the caller's thread. Returns how many keys

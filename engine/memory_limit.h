@@ -43,8 +43,8 @@ class MemoryLimit {
 
   // Waits until the log and the reclaimer have capacity for another write, at
   // most until `deadline`. Errors: as Log::Admit().
-  absl::Status Admit(MonoTime deadline) {
-    if (absl::Status s = log_.Admit(deadline); !s.ok()) return s;
+  absl::Status Admit(MonoTime deadline, bool adds = true) {
+    if (absl::Status s = log_.Admit(deadline, adds); !s.ok()) return s;
     return reclaimer_.HasCapacity() ? absl::OkStatus()
                                     : reclaimer_.AwaitCapacity(deadline);
   }

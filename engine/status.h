@@ -49,7 +49,7 @@ struct EngineStatus {
   uint64_t unfreed_values = 0;
   uint64_t unfreed_bytes = 0;
   uint64_t freed_values = 0;
-  absl::Status health;  // not OK: why the storage failed
+  absl::Status health;  // not OK: why the storage failed, or what it lacks
 };
 
 }  // namespace vigil::engine

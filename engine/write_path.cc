@@ -65,6 +65,14 @@ void AddDedupEntry(const DedupEntry& dedup, std::string value,
                effects);
 }
 
+// Deletions are the way out of a volume that the data have filled.
+bool MayAdd(absl::Span<const Mutation> mutations) {
+  return std::ranges::any_of(mutations, [](const Mutation& mutation) {
+    return mutation.kind != Mutation::Kind::kDelete &&
+           mutation.kind != Mutation::Kind::kCheck;
+  });
+}
+
 }  // namespace
 
 // --- One key
@@ -165,7 +173,8 @@ absl::StatusOr<MutationResult> WritePath::Mutate(const Mutation& mutation,
     return std::move(results->front());
   }
   if (absl::Status s = Validate(mutation, limits_); !s.ok()) return s;
-  if (absl::Status s = memory_.Admit(deadline); !s.ok()) return s;
+  if (absl::Status s = memory_.Admit(deadline, MayAdd({&mutation, 1})); !s.ok())
+    return s;
   Drafts drafts = DraftsOf(mutation);
   for (int rounds = 0;;) {
     MutationResult result;
@@ -186,7 +195,8 @@ absl::StatusOr<MutationResult> WritePath::Mutate(const Mutation& mutation,
 }
 
 absl::StatusOr<uint64_t> WritePath::AppendEmpty(MonoTime deadline) {
-  if (absl::Status s = memory_.Admit(deadline); !s.ok()) return s;
+  if (absl::Status s = memory_.Admit(deadline, /*adds=*/false); !s.ok())
+    return s;
   const uint64_t index = log_.Append({.type = RecordType::kBatch});
   if (index == 0) return GateClosedError();
   log_.Announce();
@@ -285,7 +295,8 @@ absl::StatusOr<std::vector<MutationResult>> WritePath::WriteMany(
   for (const Mutation& mutation : mutations) {
     if (absl::Status s = Validate(mutation, limits_); !s.ok()) return s;
   }
-  if (absl::Status s = memory_.Admit(deadline); !s.ok()) return s;
+  if (absl::Status s = memory_.Admit(deadline, MayAdd(mutations)); !s.ok())
+    return s;
   for (int rounds = 0;;) {
     Attempt attempt(reclaimer_);
     const absl::StatusOr<bool> done = TryMany(mutations, one, dedup, attempt);
@@ -327,7 +338,7 @@ absl::StatusOr<uint64_t> WritePath::WriteInternal(
     MonoTime deadline, DedupEntry* dedup,
     absl::FunctionRef<std::string(std::string map)> effects_of) {
   // Wait before taking the locks: whoever holds them must not wait.
-  if (absl::Status s = log_.Admit(deadline); !s.ok()) return s;
+  if (absl::Status s = log_.Admit(deadline, /*adds=*/false); !s.ok()) return s;
   const auto written = data_.WriteMany(
       data_.AllShards(), [&](auto at) -> absl::StatusOr<uint64_t> {
         std::string value = effects_of(at.MapBytes());

@@ -80,12 +80,18 @@ void CoreDriver::Tick() {
 }
 
 // A master's disk counts as hanging only while the group commits without it:
-// otherwise nobody else could be promoted.
+// otherwise nobody else could be promoted. A full disk counts, too, unless it has
+// been full since the promotion: then they probably all are, and a master must
+// stay to take deletions.
 void CoreDriver::WatchDisk(MonoTime now, bool stalled) {
   const LogProgressed& log = log_.reported();
   const uint64_t held = options_.all_synced ? log.durable : log.held;
-  const bool awaited =
-      core_.is_master() && core_.master()->commit() > held && !storage_failed_;
+  const bool lacks = !engine_.shortage().ok();
+  had_room_as_master_ = core_.is_master() && (had_room_as_master_ || !lacks);
+  const bool ran_out = had_room_as_master_ && lacks &&
+                       core_.master()->commit_point().replicas >= 2;
+  const bool awaited = core_.is_master() && !storage_failed_ &&
+                       (core_.master()->commit() > held || ran_out);
   disk_watchdog_.Look(now, held, awaited && !stalled);
   publisher_.set_disk_hangs(disk_watchdog_.Hangs(2 * options_.link_timeout));
 }

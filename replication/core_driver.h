@@ -66,6 +66,7 @@ class CoreDriver {
   ActionExecutor executor_;
   LogTracker log_;
   DiskWatchdog disk_watchdog_;
+  bool had_room_as_master_ = false;
   bool storage_failed_ = false;  // and that was logged
   MonoTime ticked_at_;
   MonoTime probed_at_;

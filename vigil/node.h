@@ -140,6 +140,7 @@ class Node : public WriteCommands {
   //   kResourceExhausted   the process lacks descriptors, threads or memory;
   //                        the message names the limit
   //   kPermissionDenied    the directory cannot be created or written
+  //   kResourceExhausted   the disk is full; free some space and try again
   //   kDataLoss            the directory is damaged; no data were discarded
   //   kInternal            the disk failed
   //   kDeadlineExceeded    work.timeout has passed
@@ -291,6 +292,7 @@ class Node : public WriteCommands {
   //                        meanwhile; nothing is left behind; try again
   //   kDataLoss            a file of the data_dir is damaged; nothing is left
   //                        behind. Back up another node
+  //   kResourceExhausted   the node's own disk is full (NodeStatus::health)
   //   kInternal            the disk failed; nothing is left behind
   //   kUnavailable         another backup of this node is running, or was given
   //                        up but still waits for the disk; try again later

@@ -63,18 +63,22 @@ enum class Eviction {
   kSieve,
 };
 
-// What writes do after the disk has failed (full, gone, broken). Reads go on.
-// This holds until the node is opened again, even if the disk recovers: only a
-// new start shows which of the last writes the disk has kept. Free some space
-// first: a node cannot be opened on a full disk. If a member's file system had
-// to be mounted again or repaired, restart the machine or empty the data_dir:
-// otherwise the member cannot know that it may have lost writes that it held.
+// What writes do after the disk has failed (an I/O error, a failed fsync). Reads
+// go on. This holds until the node is opened again, even if the disk recovers:
+// only a new start shows which of the last writes the disk has kept. If a
+// member's file system had to be mounted again or repaired, restart the machine
+// or empty the data_dir: otherwise the member cannot know that it may have lost
+// writes that it held.
+//
+// A full disk, or a process without a free descriptor, is no failure: writes
+// wait up to their time-out, get kResourceExhausted, and resume by themselves.
 enum class OnStorageFailure {
-  // All writes get kInternal. (In Redis, stop-writes-on-bgsave-error ends by
-  // itself.)
+  // All writes get kInternal.
   kRefuseWrites,
   // Writes go on in this node's memory, and are lost with the process. Those
-  // with Ack::kDisk get kInternal. NodeStatus::health reports the failure.
+  // with Ack::kDisk get kInternal. NodeStatus::health reports the failure. Writes
+  // do not wait for a full disk either: it counts as failed when the log can
+  // hold no more of them.
   kGoOnInMemory,
 };
 
@@ -312,8 +316,11 @@ struct Options {
   size_t log_memory_bytes = 64 << 20;
 
   // Size of the part of the log that is kept on disk, so that a replica that
-  // was away gets only what it missed, not all data. Range: at least
-  // log_memory_bytes.
+  // was away gets only what it missed, not all data. The log stays shorter if it
+  // would take more of its volume than it leaves free, and its oldest eighth is
+  // dropped at once. A data_dir takes at most twice the data, this, and 128 MiB;
+  // to keep to that, a short log makes checkpoints frequent, and writers may
+  // wait for them. Range: at least 1 MiB.
   uint64_t log_disk_bytes = uint64_t{1} << 30;
 
   // Whether a master compresses what it sends to replicas. This takes CPU time
@@ -321,8 +328,9 @@ struct Options {
   // sites. Nodes may differ in it.
   bool compress_replication = false;
 
-  // How often changed keys are written to the state on disk. A shorter time
-  // makes a restart quicker, but writes more. Range: 100 ms to 1 h.
+  // How often, at least, changed keys are written to the state on disk. A
+  // shorter time makes a restart quicker and frees the space of deleted keys
+  // sooner, but writes more. Range: 100 ms to 1 h.
   absl::Duration checkpoint_period = absl::Seconds(30);
 
   // Operations that take at least this long are recorded in

@@ -314,7 +314,9 @@ struct NodeStatus {
   // Why there is no master that takes this node's writes, or none that can bring
   // them to a quorum. Empty: there is one.
   std::string obstacle;
-  absl::Status health;  // not OK: the storage failed, and why
+  // kInternal: the storage failed, and why. kResourceExhausted: it lacks space or
+  // descriptors, and takes writes again when that is over.
+  absl::Status health;
 
   ServerStatus server;
   std::string lineage;  // identity of the data set; empty: not formed yet

@@ -50,9 +50,9 @@ class WriteCommands {
   //                        kQuorumDurable without a data_dir, or asks for more
   //                        replicas than there are; nothing was applied
   //   kResourceExhausted   max_memory is reached and eviction cannot help; or
-  //                        until the time-out the disk was behind, the memory
-  //                        of deleted large values was not yet freed, or a
-  //                        max_unreplicated_ bound was reached; or the writes
+  //                        until the time-out the disk was behind or full, the
+  //                        memory of deleted large values was not yet freed, or
+  //                        a max_unreplicated_ bound was reached; or the writes
   //                        being forwarded exceed async_operations_max or
   //                        log_memory_bytes; nothing was applied; back off
   //   kDeadlineExceeded    the outcome is unknown: the write was applied, but

@@ -1,5 +1,6 @@
 #include "engine/log/log.h"
 
+#include <algorithm>
 #include <optional>
 #include <utility>
 
@@ -9,37 +10,74 @@
 namespace vigil::engine {
 
 Log::Log(LogRing ring, size_t memory_bytes, bool memory_only,
-         bool continue_in_memory, Reclaimer* reclaimer)
+         bool continue_in_memory, Reclaimer* reclaimer, Shortage* shortage)
     : memory_bytes_(memory_bytes),
       memory_only_(memory_only),
       continue_in_memory_(continue_in_memory),
       reclaimer_(reclaimer),
+      shortage_(shortage),
       ring_(std::move(ring)),
       marks_(ring_.last_index()) {
   ring_.Reuse(spares_);
 }
 
-absl::Status Log::Admit(MonoTime deadline) {
+absl::Status Log::Admit(MonoTime deadline, bool adds) {
   std::optional<WaitMeter::Wait> wait;
   for (;;) {
     const uint64_t seen = persisted_signal_.Seen();
     if (!gate_open_) return GateClosedError();
     if (ending_) return absl::CancelledError("the node is being destroyed");
     if (!accepts()) return health();
-    if (HasCapacity()) return absl::OkStatus();
-    if (!wait.has_value() && SystemClock().Mono() < deadline)
-      wait.emplace(delays_);
-    if (!persisted_signal_.WaitPast(seen, deadline)) {
+    if (HasCapacity(adds)) return absl::OkStatus();
+    if (continue_in_memory_ && shortage_ != nullptr && shortage_->blocked()) {
+      if (const absl::Status lack = shortage(); !lack.ok()) Fail(lack);
+      continue;
+    }
+    const MonoTime now = SystemClock().Mono();
+    if (!wait.has_value() && now < deadline) wait.emplace(delays_);
+    // No signal moves when a shortage begins or ends.
+    const MonoTime until =
+        shortage_ == nullptr
+            ? deadline
+            : std::min(deadline, now + Shortage::kPollInterval);
+    if (!persisted_signal_.WaitPast(seen, until) && until == deadline) {
       ++refused_;
-      return BackPressureError(
-          absl::StrCat("the disk is behind: ", unpersisted_bytes_.load(),
-                       " bytes of the log are not written yet"));
+      return WhyNoCapacity();
     }
   }
 }
 
+absl::Status Log::WhyNoCapacity() const {
+  if (const absl::Status lack = shortage(); !lack.ok())
+    return BackPressureError(
+        absl::StrCat(lack.message(), "; nothing was applied"));
+  if (quota_.exhausted()) {
+    return BackPressureError(
+        "the disk is behind: the log has reached log_disk_bytes, and a "
+        "checkpoint has not ended yet; nothing was applied");
+  }
+  return BackPressureError(
+      absl::StrCat("the disk is behind: ", unpersisted_bytes_.load(),
+                   " bytes of the log are not written yet"));
+}
+
+void Log::AwaitQuota(absl::Duration patience) {
+  if (!quota_.exhausted()) return;
+  const MonoTime deadline = SystemClock().Mono() + patience;
+  for (uint64_t seen = persisted_signal_.Seen(); quota_.exhausted() && !failed_;
+       seen = persisted_signal_.Seen()) {
+    if (!persisted_signal_.WaitPast(seen, deadline)) return;
+  }
+}
+
+void Log::GrantQuota(int64_t warning, int64_t end) {
+  quota_.Grant(warning, end);
+  persisted_signal_.Notify();
+}
+
 void Log::EndWaits() {
   ending_ = true;
+  if (shortage_ != nullptr) shortage_->EndWaits();
   NotifyAll();
 }
 
@@ -62,6 +100,7 @@ uint64_t Log::AppendLocked(const RecordView& record, LogRing::Draft draft) {
     marks_.SetAllDurable();
   } else {
     unpersisted_bytes_ += bytes;
+    quota_.Take(bytes);
   }
   return index;
 }
@@ -127,13 +166,17 @@ void Log::AppendPersisted(const std::vector<EncodedRecord>& records,
   std::vector<LogRing::Keep> dropped;
   {
     MutexLock lock(mu_);
-    for (const EncodedRecord& each : records) ring_.AppendEncoded(each.bytes);
+    size_t bytes = 0;
+    for (const EncodedRecord& each : records)
+      bytes += ring_.AppendEncoded(each.bytes);
     const uint64_t index = ring_.last_index();
     marks_.SetLast(index);
     marks_.SetPersisted(index);
     if (durable || memory_only_) marks_.SetAllDurable();
+    quota_.Take(bytes);
     dropped = ring_.Trim(index, memory_bytes_);
   }
+  quota_.Announce();
   appended_.Notify();
   if (durable || memory_only_) durable_signal_.Notify();
 }
@@ -173,6 +216,7 @@ void Log::MarkPersisted(const LogSlice& slice) {
     unpersisted_bytes_ -= slice.records.size();
     dropped = ring_.Trim(slice.last, memory_bytes_);
   }
+  quota_.Announce();
   persisted_signal_.Notify();
   if (progress_wakeups_) progress_signal_.Notify();
 }
@@ -213,6 +257,7 @@ void Log::Fail(const absl::Status& cause) {
         absl::StrCat("the storage failed: ", cause.ToString()));
     failed_ = true;
   }
+  if (shortage_ != nullptr) shortage_->EndWaits();
   appended_.Notify();
   NotifyAll();
 }
@@ -251,6 +296,10 @@ size_t Log::bytes() const {
 absl::Status Log::health() const {
   MutexLock lock(mu_);
   return health_;
+}
+
+absl::Status Log::shortage() const {
+  return shortage_ == nullptr ? absl::OkStatus() : shortage_->status();
 }
 
 Log::Pressure Log::pressure() const {

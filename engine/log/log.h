@@ -7,7 +7,8 @@
 // that assigns indexes, so no writer gets one after CloseGate(). While
 // log_memory_bytes of the log are not persisted, writers wait in Admit(),
 // before they lock a shard. So the unpersisted log exceeds that limit by at
-// most one record per writer.
+// most one record per writer. They also wait while the log on disk is at its
+// limit (log_quota.h), and during a shortage of the storage (shortage.h).
 //
 // All writers wait for the lock that assigns indexes. So a large record is
 // copied before it is taken, and old chunks are freed after it is released.
@@ -24,6 +25,7 @@
 #include <vector>
 
 #include "absl/status/status.h"
+#include "absl/time/time.h"
 #include "engine/base/clock.h"
 #include "engine/base/limit.h"
 #include "engine/base/mutex.h"
@@ -31,11 +33,13 @@
 #include "engine/base/wait_meter.h"
 #include "engine/base/worker.h"
 #include "engine/log/buffer_pool.h"
+#include "engine/log/log_quota.h"
 #include "engine/log/log_ring.h"
 #include "engine/log/sync_waiters.h"
 #include "engine/log/watermarks.h"
 #include "engine/memory/reclaimer.h"
 #include "engine/record/record.h"
+#include "engine/storage/shortage.h"
 #include "engine/storage/storage.h"
 
 namespace vigil::engine {
@@ -52,22 +56,27 @@ class Log {
   // record at once. `continue_in_memory`: writers are still admitted after the
   // storage has failed; what they write is then in memory only. `reclaimer`
   // frees the old parts of the log for writers, and outlives the log. It may be
-  // null: then writers free them.
+  // null: then writers free them. So may `shortage`, which is the storage's.
   Log(LogRing ring, size_t memory_bytes, bool memory_only,
-      bool continue_in_memory = false, Reclaimer* reclaimer = nullptr);
+      bool continue_in_memory = false, Reclaimer* reclaimer = nullptr,
+      Shortage* shortage = nullptr);
 
   // --- Writers.
   // Back-pressure: waits until HasCapacity(). kFailedPrecondition: the gate is
   // closed.
   // kInternal: the storage failed. kResourceExhausted: `deadline` passed.
   // kCancelled: EndWaits() was called.
-  absl::Status Admit(MonoTime deadline);
+  // Unless the write `adds` nothing to the data, it also waits while the volume
+  // is low.
+  absl::Status Admit(MonoTime deadline, bool adds = true);
   // Makes Admit() fail from now on, also for the writers that are
-  // waiting in it.
+  // waiting in it. Nor does the storage wait for the end of a shortage any more.
   void EndWaits();
   // Whether Admit() is sure to return without waiting.
-  bool HasCapacity() const {
-    return unpersisted_bytes_ < memory_bytes_ || failed_;
+  bool HasCapacity(bool adds = false) const {
+    return (unpersisted_bytes_ < memory_bytes_ && !quota_.exhausted() &&
+            !HeldByShortage(adds)) ||
+           failed_;
   }
   // Appends `record` and returns its index. Returns 0 if the gate is
   // closed, or if gate() is not `gate`; 0 matches any generation. `draft`: a
@@ -97,6 +106,8 @@ class Log {
   // Call it before records up to `index` are applied that are not in the log
   // yet.
   void MarkVisible(uint64_t index) { marks_.SetVisible(index); }
+  // Waits while the quota is exhausted, but no longer than `patience`.
+  void AwaitQuota(absl::Duration patience);
   // Appends `records`, which the storage already holds: they are persisted, and
   // durable if `durable`.
   void AppendPersisted(const std::vector<EncodedRecord>& records, bool durable);
@@ -117,6 +128,9 @@ class Log {
   // in sync_waiters(), EndSync() wakes only those that wait for this sync.
   Mark BeginSync();
   void EndSync(const Mark& mark);
+  // LogQuota::Grant(), and wakes the writers that wait for it.
+  void GrantQuota(int64_t warning, int64_t end);
+  LogQuota& quota() { return quota_; }
   // The storage has failed. Only the first failure is kept. Wakes all
   // waiting threads. From now on writers are refused or, with
   // `continue_in_memory`, write to memory only.
@@ -142,6 +156,8 @@ class Log {
   bool accepts() const { return !failed_ || continue_in_memory_; }
   // OK, or why the storage failed.
   absl::Status health() const;
+  // OK, or what the storage lacks for the time being.
+  absl::Status shortage() const;
   struct Pressure {
     size_t unpersisted_bytes = 0;
     Waits delays;          // in Admit
@@ -175,6 +191,12 @@ class Log {
   SyncWaiters& sync_waiters() const { return sync_waiters_; }
 
  private:
+  // With continue_in_memory_, writers use the log in memory to its end.
+  bool HeldByShortage(bool adds) const {
+    return shortage_ != nullptr && !continue_in_memory_ &&
+           (adds ? shortage_->any() : shortage_->blocked());
+  }
+  absl::Status WhyNoCapacity() const;
   void NotifyAll();
   bool SetDurable(const Mark& mark);
   uint64_t AppendLocked(const RecordView& record, LogRing::Draft draft)
@@ -184,6 +206,7 @@ class Log {
   const bool memory_only_;
   const bool continue_in_memory_;
   Reclaimer* const reclaimer_;
+  Shortage* const shortage_;
   const std::shared_ptr<BufferPool> spares_ = std::make_shared<BufferPool>();
 
   mutable Mutex mu_;
@@ -197,6 +220,7 @@ class Log {
   Watermarks marks_;
   std::atomic<size_t> unpersisted_bytes_{0};
   std::atomic<uint64_t> appended_bytes_{0};
+  LogQuota quota_;
   // Also written without mu_.
   std::atomic<bool> progress_wakeups_{false};
   std::atomic<bool> ending_{false};

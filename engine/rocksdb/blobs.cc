@@ -1,5 +1,6 @@
 #include "engine/rocksdb/blobs.h"
 
+#include <algorithm>
 #include <optional>
 
 #include "absl/strings/str_cat.h"
@@ -40,7 +41,15 @@ BlobCursor::BlobCursor(const RocksDb& db, uint64_t oldest, uint64_t newest)
     : newest_(newest),
       begin_(EncodeU64(oldest)),
       end_(EncodeU64(newest + 1)),
-      it_(db->NewIterator(ReadOnce(), db.log())) {}
+      it_(db->NewIterator(ReadOnce(), db.log())) {
+  // After the iterator is made: the tables before this key are deleted in any
+  // order, and it must not see the gaps between them.
+  std::string trimmed;
+  const rocksdb::Status got =
+      db->Get(rocksdb::ReadOptions(), db.main(), schema::kLogBegin, &trimmed);
+  if (!got.IsNotFound()) begin_status_ = schema::ToStatus(got);
+  begin_ = std::max(begin_, trimmed);
+}
 
 void BlobCursor::SeekToFirst() {
   it_->Seek(begin_);
@@ -96,7 +105,8 @@ void BlobCursor::Next() {
 
 void BlobCursor::Settle() {
   status_ = schema::ToStatus(it_->status());
-  valid_ = it_->Valid() && it_->key().compare(begin_) >= 0 &&
+  status_.Update(begin_status_);
+  valid_ = status_.ok() && it_->Valid() && it_->key().compare(begin_) >= 0 &&
            it_->key().compare(end_) < 0;
   if (!valid_) return;
   absl::StatusOr<Blob> blob = DecodeBlob(it_->key(), it_->value());

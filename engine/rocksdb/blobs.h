@@ -20,7 +20,7 @@ namespace vigil::engine {
 void PutBlob(const RocksDb& db, const Blob& blob, rocksdb::WriteBatch& batch);
 
 // Iterates over the blobs that the log has when the cursor is made: those of the
-// generations `oldest` to `newest`.
+// generations `oldest` to `newest`, from where the log was trimmed.
 class BlobCursor {
  public:
   BlobCursor(const RocksDb& db, uint64_t oldest, uint64_t newest);
@@ -49,9 +49,10 @@ class BlobCursor {
   void Settle();
 
   const uint64_t newest_;
-  const std::string begin_;  // of the rows of these generations
+  std::string begin_;  // of the rows of these blobs
   const std::string end_;
   const std::unique_ptr<rocksdb::Iterator> it_;
+  absl::Status begin_status_;  // of reading where the log was trimmed
   Blob blob_;
   bool valid_ = false;
   absl::Status status_;

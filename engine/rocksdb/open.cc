@@ -11,7 +11,10 @@
 #include "engine/base/random.h"
 #include "engine/rocksdb/files/direct_tables.h"
 #include "engine/rocksdb/files/directory.h"
+#include "engine/rocksdb/files/patient_files.h"
+#include "engine/rocksdb/files/private_files.h"
 #include "engine/rocksdb/files/schema.h"
+#include "engine/rocksdb/files/volume.h"
 #include "engine/rocksdb/wal/manifest.h"
 #include "engine/rocksdb/wal/synced_mark.h"
 #include "engine/rocksdb/wal/wal_stamps.h"
@@ -41,9 +44,6 @@ rocksdb::DBOptions DatabaseOptions(WALRecoveryMode mode, rocksdb::Env* env) {
   // synced at once, because after a killed process the log may be in the
   // system's cache only.
   options.avoid_flush_during_recovery = false;
-  // The write-ahead log is read again after a crash, so its size bounds the
-  // time of opening.
-  options.max_total_wal_size = 128 << 20;
   // Spreads the write-back, so that an fsync finds little left to do.
   options.wal_bytes_per_sync = 1 << 20;
   options.bytes_per_sync = 1 << 20;
@@ -53,7 +53,8 @@ rocksdb::DBOptions DatabaseOptions(WALRecoveryMode mode, rocksdb::Env* env) {
   options.max_background_jobs = 2;
   // A long log has thousands of tables, and the descriptors are the
   // application's, of which it often has only 1,024.
-  options.max_open_files = 256;
+  options.max_open_files = 64;
+  options.table_cache_numshardbits = 2;  // each shard has a limit of its own
   options.avoid_unnecessary_blocking_io = true;
   // No info log: on a full disk, RocksDB's file for it trips an assertion,
   // which ends the process. Errors come back as a status anyway.
@@ -93,6 +94,36 @@ std::vector<rocksdb::ColumnFamilyDescriptor> Families(size_t write_buffer) {
           {schema::kStateFamily, state}};
 }
 
+// Bounds what the database has on disk beside its live rows, in units of the
+// volume. Compactor and DiskBudget do the rest.
+void BoundSpace(uint64_t unit, rocksdb::DBOptions& options,
+                std::vector<rocksdb::ColumnFamilyDescriptor>& families) {
+  // Also bounds the time of opening, which reads it again.
+  options.max_total_wal_size = unit + unit / 2;
+  options.max_manifest_file_size = unit / 4;
+  options.allow_fallocate = false;  // a whole write buffer for each log
+  for (rocksdb::ColumnFamilyDescriptor& family : families) {
+    rocksdb::ColumnFamilyOptions& of = family.options;
+    // A compaction has its input and its output on disk at once.
+    of.target_file_size_base = unit;
+    of.max_compaction_bytes = 4 * unit;
+    if (family.name == schema::kLogFamily) {
+      // Its tables do not overlap. They move to level 1 at once, where they can
+      // be deleted, and stay there.
+      of.level0_file_num_compaction_trigger = 1;
+      of.level_compaction_dynamic_level_bytes = false;
+      of.max_bytes_for_level_base = uint64_t{1} << 44;
+    } else if (family.name == schema::kStateFamily) {
+      // Nine tenths are in the last level, whatever the size.
+      of.level_compaction_dynamic_level_bytes = true;
+      of.max_bytes_for_level_base = 4 * unit;
+      // These would also stall the log. Checkpoints wait for compactions sooner.
+      of.level0_slowdown_writes_trigger *= 4;
+      of.level0_stop_writes_trigger *= 4;
+    }
+  }
+}
+
 // A directory, and the options to open it with.
 struct Target {
   const std::string& dir;
@@ -110,14 +141,21 @@ struct Opened {
 };
 
 Opened OpenWith(const Target& target, WALRecoveryMode mode, bool read_only) {
-  const auto tables = std::make_shared<DirectTables>(target.file_system());
+  std::shared_ptr<rocksdb::FileSystem> below =
+      std::make_shared<PrivateFiles>(target.file_system());
+  if (const auto& shortage = target.options.shortage)
+    below = std::make_shared<PatientFiles>(below, target.dir, shortage);
+  const auto tables = std::make_shared<DirectTables>(below);
   auto files = std::make_shared<WalFiles>(tables, target.dir);
   auto env = std::make_unique<RocksDbJobs>(files);
   DbPointer db = nullptr;
   std::vector<rocksdb::ColumnFamilyHandle*> families;
   rocksdb::DBOptions options = DatabaseOptions(mode, env.get());
   options.listeners.push_back(tables->listener());
-  const auto descriptors = Families(target.options.write_buffer_bytes);
+  const uint64_t unit = VolumeUnitBytes(target.dir);
+  auto descriptors =
+      Families(std::min<uint64_t>(target.options.write_buffer_bytes, unit));
+  BoundSpace(unit, options, descriptors);
   Opened opened;
   opened.status =
       read_only
@@ -139,6 +177,12 @@ Opened OpenWith(const Target& target, WALRecoveryMode mode, bool read_only) {
 
 absl::Status Damaged(const std::string& dir, const rocksdb::Status& s) {
   return DirectoryDamaged(dir, s.ToString());
+}
+
+absl::Status Lacking(const std::string& dir, const rocksdb::Status& s) {
+  return absl::ResourceExhaustedError(
+      absl::StrCat("data_dir '", dir, "' cannot be opened now: ", s.ToString(),
+                   "; its data are intact: free some, and try again"));
 }
 
 absl::Status Foreign(const std::string& dir, std::string_view why) {
@@ -169,6 +213,23 @@ bool IsOurFile(const std::string& name) {
          absl::EndsWith(name, ".sst") || absl::EndsWith(name, ".dbtmp");
 }
 
+// Whether a file system has that name in its root by itself: ext4, and those with
+// snapshots.
+bool IsOfVolume(const std::string& name) {
+  return name == "lost+found" || name == ".snapshot" || name == ".snapshots" ||
+         name == ".zfs";
+}
+
+// For files that were copied here, and LOCK, which RocksDB creates in its own way.
+absl::Status MakeOurFilesPrivate(const std::string& dir) {
+  const auto names = ListDirectory(dir);
+  if (!names.ok()) return names.status();
+  for (const std::string& name : *names) {
+    if (IsOurFile(name)) MakePrivate(dir + "/" + name);
+  }
+  return absl::OkStatus();
+}
+
 bool IsEmpty(rocksdb::DB* db, rocksdb::ColumnFamilyHandle* family) {
   const std::unique_ptr<rocksdb::Iterator> it(
       db->NewIterator(rocksdb::ReadOptions(), family));
@@ -190,6 +251,7 @@ absl::Status CheckOwner(const Target& target) {
   if (!std::binary_search(names->begin(), names->end(), "CURRENT")) {
     bool has_data = false;
     for (const std::string& name : *names) {
+      if (IsOfVolume(name)) continue;
       if (!IsOurFile(name)) return Foreign(dir, "there is a file " + name);
       // These exist only after CURRENT does.
       has_data = has_data || absl::EndsWith(name, ".log") ||
@@ -240,6 +302,7 @@ absl::Status CheckSynced(const std::string& dir, const RocksDb& db,
 absl::Status CheckBreak(const Target& target) {
   const Opened cut = OpenWith(target, WALRecoveryMode::kPointInTimeRecovery,
                               /*read_only=*/true);
+  if (IsShortage(cut.status)) return Lacking(target.dir, cut.status);
   if (!cut.status.ok()) return Damaged(target.dir, cut.status);
   if (!SyncedMark::Read(target.dir).has_value()) {
     return DirectoryDamaged(
@@ -305,6 +368,7 @@ absl::StatusOr<std::unique_ptr<RocksDb>> OpenRocksDb(
     }
   }
   if (!opened.status.ok()) {
+    if (IsShortage(opened.status)) return Lacking(dir, opened.status);
     if (IsInUse(dir)) return DirectoryInUse(dir);
     if (opened.status.IsCorruption() || opened.status.IsPathNotFound()) {
       return Damaged(dir, opened.status);
@@ -318,6 +382,7 @@ absl::StatusOr<std::unique_ptr<RocksDb>> OpenRocksDb(
   // Before the first write to the new log, which a power cut may tear.
   if (absl::Status s = SyncedMark::Create(dir); !s.ok()) return s;
   if (absl::Status s = CheckFormat(dir, *opened.db); !s.ok()) return s;
+  if (absl::Status s = MakeOurFilesPrivate(dir); !s.ok()) return s;
   return std::move(opened.db);
 }
 

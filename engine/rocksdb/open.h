@@ -20,6 +20,7 @@
 #include "engine/rocksdb/files/db_pointer.h"
 #include "engine/rocksdb/files/jobs.h"
 #include "engine/rocksdb/wal/wal_files.h"
+#include "engine/storage/shortage.h"
 #include "rocksdb/db.h"
 #include "rocksdb/file_system.h"
 
@@ -29,9 +30,12 @@ namespace vigil::engine {
 struct RocksDbOptions {
   // Null: RocksDB's default.
   std::shared_ptr<rocksdb::FileSystem> file_system;
-  // A column family collects up to this much in memory before it writes a table.
+  // A column family collects up to this much in memory before it writes a table,
+  // but no more than a unit of the volume (files/volume.h).
   size_t write_buffer_bytes = 32 << 20;
   Logger logger = {};  // reports a torn end of the log that is cut off
+  // Where operations on files wait. Null: they do not.
+  std::shared_ptr<Shortage> shortage = {};
 };
 
 // An open database with its column families.

@@ -1,6 +1,6 @@
 // StagedState: writes the state that a full sync stages, as finished tables.
 //
-//   snapshot entries  ─▶ sorted, 32 MiB at a time ─▶ a file ─▶ a table of the
+//   snapshot entries  ─▶ sorted, 16 MiB at a time ─▶ a file ─▶ a table of the
 //                                                              database
 //
 // A snapshot visits the keys in the order of their rows, so each table has a

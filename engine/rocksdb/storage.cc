@@ -10,13 +10,16 @@
 #include "engine/base/mutex.h"
 #include "engine/rocksdb/backup.h"
 #include "engine/rocksdb/blobs.h"
+#include "engine/rocksdb/compactor.h"
 #include "engine/rocksdb/files/directory.h"
 #include "engine/rocksdb/files/schema.h"
+#include "engine/rocksdb/files/volume.h"
 #include "engine/rocksdb/open.h"
 #include "engine/rocksdb/rows.h"
 #include "engine/rocksdb/staged_state.h"
 #include "engine/rocksdb/writer.h"
 #include "engine/storage/log_collector.h"
+#include "engine/storage/shortage.h"
 #include "rocksdb/convenience.h"
 #include "rocksdb/write_batch.h"
 
@@ -46,10 +49,12 @@ constexpr size_t kBlobHeadroom = 128;
 class RocksDbStorage final : public Storage {
  public:
   RocksDbStorage(const std::string& dir, DirectoryLock lock,
-                 std::unique_ptr<RocksDb> db)
+                 std::unique_ptr<RocksDb> db,
+                 std::shared_ptr<Shortage> shortage)
       : dir_(dir),
         lock_(std::move(lock)),
         db_(std::move(db)),
+        shortage_(std::move(shortage)),
         writer_(dir, *db_) {}
 
   // Reads generations, checkpoint and size of the log, and drops what an
@@ -78,6 +83,9 @@ class RocksDbStorage final : public Storage {
   absl::Status WriteState(const std::vector<StateChange>& changes) override;
   absl::Status FinishCheckpoint(uint64_t index,
                                 uint64_t log_bytes_kept) override;
+  absl::StatusOr<bool> CompactState(uint64_t data_bytes) override;
+  StorageRoom MeasureRoom() override;
+  Shortage* shortage() override { return shortage_.get(); }
   absl::Status Backup(const std::string& dir, const MetaMap& labels,
                       const OnProgress& on_progress,
                       const Limit& limit) override;
@@ -125,6 +133,9 @@ class RocksDbStorage final : public Storage {
   const std::string dir_;
   const DirectoryLock lock_;  // outlives db_
   const std::unique_ptr<RocksDb> db_;
+  const std::shared_ptr<Shortage> shortage_;
+  Volume volume_{dir_, *shortage_};
+  Compactor compactor_{*db_};
   std::atomic<uint64_t> hash_seed_{0};
   // The state is of the first of these two generations; the log is of all from
   // the first to the second (schema.h).
@@ -191,6 +202,7 @@ absl::Status RocksDbStorage::Init() {
     DeleteFiles(db_->state(), EncodeU64(*generation + 1),
                 EncodeU64(next_generation_));
   }
+  if (volume_.MeasureFree() >= 0) compactor_.MergeSmallTables();
   return MeasureLog();
 }
 
@@ -225,6 +237,7 @@ RocksDbStorage::Iterator RocksDbStorage::Iterate(
 
 absl::Status RocksDbStorage::AppendLog(uint64_t first, uint64_t last,
                                        std::string_view records, bool sync) {
+  volume_.AwaitRoom(records.size());
   WriteBatch batch(records.size() + kBlobHeadroom);
   PutBlob(*db_, {log_generation_, first, last, log_bytes_, records}, batch);
   absl::Status s = Write(batch, sync);
@@ -241,26 +254,50 @@ absl::Status RocksDbStorage::WriteState(
 
 absl::Status RocksDbStorage::FinishCheckpoint(uint64_t index,
                                               uint64_t log_bytes_kept) {
-  BlobCursor cursor = Blobs();
+  // Optional, because it keeps the tables that it sees on the disk.
+  std::optional<BlobCursor> cursor(std::in_place, *db_, generation_,
+                                   log_generation_);
   const auto keep_from =
-      OldestToKeep(cursor, index, log_bytes_, log_bytes_kept);
+      OldestToKeep(*cursor, index, log_bytes_, log_bytes_kept);
   if (!keep_from.ok()) return keep_from.status();
   const bool trim = *keep_from != 0;
-  const std::string begin = LogKey(generation_, 0);
+  const std::string begin;  // also what is left of older generations
   // The cursor is at the oldest blob to keep.
   const std::string end =
-      trim ? LogKey(cursor.blob().generation, *keep_from) : begin;
+      trim ? LogKey(cursor->blob().generation, *keep_from) : begin;
+  const uint64_t offset = cursor->blob().offset;
+  cursor.reset();
   WriteBatch batch;
   batch.Put(db_->main(), schema::kCheckpoint, EncodeU64(index));
-  if (trim) batch.DeleteRange(db_->log(), begin, end);
+  // Not a deleted range: its table would overlap all others, and RocksDB would
+  // write the whole log again to merge them.
+  if (trim) batch.Put(db_->main(), schema::kLogBegin, end);
   // Synced if files are deleted right after it. Otherwise a power cut could
   // bring back the older checkpoint, but not the files that it needs.
   if (absl::Status s = Write(batch, /*sync=*/trim); !s.ok()) return s;
-  checkpoint_ = index;
+  if (checkpoint_.exchange(index) != index) compactor_.OnCheckpoint();
   if (!trim) return absl::OkStatus();
-  log_begin_ = cursor.blob().offset;  // where the search ended
+  const uint64_t dropped = offset - log_begin_.exchange(offset);
+  if (absl::Status s = writer_.Keep(compactor_.SinkLog(end, dropped)); !s.ok())
+    return s;
   DeleteFiles(db_->log(), begin, end);
   return absl::OkStatus();
+}
+
+absl::StatusOr<bool> RocksDbStorage::CompactState(uint64_t data_bytes) {
+  if (absl::Status failed = writer_.failure(); !failed.ok()) return failed;
+  if (!compactor_.StateIsBloated(generation_, data_bytes)) return false;
+  const absl::Status s =
+      writer_.Keep(compactor_.CompactStatePart(generation_, data_bytes));
+  if (!s.ok()) return s;
+  return true;
+}
+
+StorageRoom RocksDbStorage::MeasureRoom() {
+  const uint64_t log_begin = log_begin_;
+  return {.free_bytes = volume_.MeasureFree(),
+          .log_bytes = static_cast<int64_t>(log_bytes_ - log_begin),
+          .unit_bytes = volume_.unit_bytes()};
 }
 
 void RocksDbStorage::DeleteFiles(rocksdb::ColumnFamilyHandle* family,
@@ -377,6 +414,11 @@ absl::Status RocksDbStorage::Backup(const std::string& dir,
                                     const OnProgress& on_progress,
                                     const Limit& limit) {
   if (absl::Status failed = writer_.failure(); !failed.ok()) return failed;
+  // It begins by writing tables, and would wait for that beyond its limit.
+  if (shortage_->blocked()) {
+    if (absl::Status lack = shortage_->status(); !lack.ok()) return lack;
+  }
+  if (!shortage_->low()) compactor_.MergeSmallTables();
   return CreateBackup(*db_, dir, labels, on_progress, limit).status();
 }
 
@@ -467,11 +509,13 @@ absl::Status RocksDbStorage::BeginStaging(uint64_t begin_index,
 }
 
 absl::Status RocksDbStorage::StageState(std::string entries) {
+  volume_.AwaitRoom(entries.size());
   return staged_state_->Add(std::move(entries));
 }
 
 absl::Status RocksDbStorage::StageLog(uint64_t first, uint64_t last,
                                       std::string_view records) {
+  volume_.AwaitRoom(records.size());
   WriteBatch batch;
   PutBlob(*db_, {staged_generation_, first, last, staged_log_bytes_, records},
           batch);
@@ -527,10 +571,12 @@ absl::StatusOr<std::unique_ptr<Storage>> OpenRocksDbStorage(
     const std::string& dir, const RocksDbOptions& options) {
   absl::StatusOr<DirectoryLock> lock = DirectoryLock::Acquire(dir);
   if (!lock.ok()) return lock.status();
-  absl::StatusOr<std::unique_ptr<RocksDb>> db = OpenRocksDb(dir, options);
+  RocksDbOptions waiting = options;
+  waiting.shortage = std::make_shared<Shortage>(options.logger);
+  absl::StatusOr<std::unique_ptr<RocksDb>> db = OpenRocksDb(dir, waiting);
   if (!db.ok()) return db.status();
-  auto storage =
-      std::make_unique<RocksDbStorage>(dir, *std::move(lock), *std::move(db));
+  auto storage = std::make_unique<RocksDbStorage>(
+      dir, *std::move(lock), *std::move(db), waiting.shortage);
   if (absl::Status s = storage->Init(); !s.ok()) return storage->Explain(s);
   return storage;
 }

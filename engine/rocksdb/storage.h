@@ -17,6 +17,7 @@ namespace vigil::engine {
 //   kFailedPrecondition  another node has it open, in this process or another;
 //                        or it holds something other than the data of a node
 //   kPermissionDenied    it cannot be created or written
+//   kResourceExhausted   there is no space or no descriptor for it now
 //   kDataLoss            it is damaged: data that were durable are unreadable
 absl::StatusOr<std::unique_ptr<Storage>> OpenRocksDbStorage(
     const std::string& dir, const Logger& logger = {});

@@ -13,20 +13,30 @@ constexpr size_t kBatchBytes = 1 << 20;
 // How many keys are looked up without releasing a shard's lock: some tens of
 // microseconds.
 constexpr size_t kCopiedPerLock = 64;
+// The period while the volume is low: a pass frees the space of deleted keys,
+// and notices that somebody else has freed some.
+constexpr absl::Duration kPeriodWhileLow = absl::Milliseconds(250);
+// Lets a thread in that waits for a Pause.
+constexpr absl::Duration kBetweenCompactions = absl::Milliseconds(5);
 
 }  // namespace
 
 Checkpointer::Checkpointer(DataSet& data, Log& log, Storage& storage,
-                           absl::Duration period, uint64_t log_bytes_kept,
+                           absl::Duration period, uint64_t log_disk_bytes,
                            size_t tombstone_bytes_max)
     : data_(data),
       log_(log),
       storage_(storage),
       period_(period),
-      log_bytes_kept_(log_bytes_kept),
-      tombstone_bytes_max_(tombstone_bytes_max) {}
+      tombstone_bytes_max_(tombstone_bytes_max),
+      budget_(data, log, storage, log_disk_bytes) {}
 
-void Checkpointer::Start() { next_ = SystemClock().Mono() + period_; }
+void Checkpointer::Start() {
+  log_.quota().OnWanted([this] { worker_.Wake(); });
+  budget_.Enforce();
+  next_ = SystemClock().Mono() + Period();
+  worker_.Wake();  // the last run may have left something to compact
+}
 
 void Checkpointer::Stop() {
   stopping_ = true;
@@ -34,7 +44,7 @@ void Checkpointer::Stop() {
 }
 
 void Checkpointer::Tick() {
-  if (IsDue()) worker_.Wake();
+  IsDue() ? worker_.Wake() : worker_.Retry();
 }
 
 bool Checkpointer::IsDue() const {
@@ -43,24 +53,36 @@ bool Checkpointer::IsDue() const {
 }
 
 MonoTime Checkpointer::Run() {
-  if (!IsDue()) return Worker::kIdle;
+  if (ended_) return Worker::kIdle;
   const SystemClock clock;
-  absl::Status s;
-  if (clock.Mono() >= next_.load()) {
-    s = RunOnce();
+  absl::Status passed;
+  if (clock.Mono() >= next_.load() || budget_.checkpoint_due()) {
+    passed = RunOnce();
     next_ = clock.Mono() + period_;
-  } else {
-    const Pause others(*this);
-    s = log_.health();
-    if (s.ok()) s = BoundTombstones();
   }
-  if (s.ok()) return Worker::kIdle;
+  const absl::StatusOr<bool> more = passed.ok() ? Tidy() : passed;
+  if (more.ok()) {
+    const MonoTime now = clock.Mono();
+    next_ = std::min(next_.load(), now + Period());
+    return *more ? now + kBetweenCompactions : Worker::kIdle;
+  }
   ended_ = true;
   // No pass will take the names of deleted keys any more, but writers may go on
   // in memory: stop collecting names.
   for (size_t shard_id = 0; shard_id < data_.shards(); ++shard_id)
     data_.Write(shard_id, [](Shard& shard) { shard.EndTracking(); });
   return Worker::kIdle;
+}
+
+absl::StatusOr<bool> Checkpointer::Tidy() {
+  const Pause others(*this);
+  if (absl::Status s = log_.health(); !s.ok()) return s;
+  if (absl::Status s = BoundTombstones(); !s.ok()) return s;
+  return budget_.Reclaim();
+}
+
+absl::Duration Checkpointer::Period() const {
+  return budget_.low() ? std::min(period_, kPeriodWhileLow) : period_;
 }
 
 void Checkpointer::Enter() {
@@ -83,21 +105,12 @@ absl::Status Checkpointer::RunOnce() {
   // The keys that have changed since the last pass are not here to be written:
   // the log on disk must keep them.
   if (data_.unloaded()) return absl::OkStatus();
-  const uint64_t complete = log_.last_index();
+  const uint64_t complete = budget_.BeginCheckpoint();
   for (size_t shard_id = 0; shard_id < data_.shards(); ++shard_id) {
     if (absl::Status s = WriteShard(shard_id); !s.ok()) return s;
     if (absl::Status s = BoundTombstones(); !s.ok()) return s;
   }
-  if (complete == storage_.checkpoint()) return absl::OkStatus();
-  // Wait for the whole log, not only up to `complete`. A key that was changed
-  // before `complete` and deleted during the pass was no longer there to be
-  // written. Its row is older than `complete` then, and only the record of the
-  // deletion makes up for it.
-  if (absl::Status s = log_.AwaitPersisted(log_.last_index()); !s.ok())
-    return s;
-  absl::Status s = storage_.FinishCheckpoint(complete, log_bytes_kept_);
-  if (!s.ok()) log_.Fail(s);
-  return s;
+  return budget_.FinishCheckpoint(complete);
 }
 
 bool Checkpointer::HasTooManyTombstones() const {
@@ -198,7 +211,7 @@ absl::Status Checkpointer::WritePending() {
   if (absl::Status s = log_.AwaitPersisted(pending_newest_); !s.ok()) return s;
   absl::Status s = storage_.WriteState(changes);
   if (!s.ok()) log_.Fail(s);
-  return s;
+  return s.ok() ? budget_.Reclaim().status() : s;
 }
 
 }  // namespace vigil::engine

@@ -17,6 +17,9 @@
 // deletes that row. So a pass ends when the log has persisted everything that
 // was written until its end, not only up to C.
 //
+// A pass runs once in a period, and sooner if the log on disk grows too long.
+// Between passes and within them, the thread frees space (disk_budget.h).
+//
 // Time: the machine's monotonic clock.
 // Thread-safety: RunOnce() and Pause from any thread; only one pass runs at a
 // time.
@@ -32,11 +35,13 @@
 #include <vector>
 
 #include "absl/status/status.h"
+#include "absl/status/statusor.h"
 #include "absl/time/time.h"
 #include "engine/base/mutex.h"
 #include "engine/base/worker.h"
 #include "engine/keyspace/data_set.h"
 #include "engine/log/log.h"
+#include "engine/snapshot/disk_budget.h"
 #include "engine/storage/storage.h"
 
 namespace vigil::engine {
@@ -46,7 +51,7 @@ class Checkpointer {
   // `tombstone_bytes_max`: if the names of deleted keys take more memory than
   // this, their rows are deleted without waiting for the next pass.
   Checkpointer(DataSet& data, Log& log, Storage& storage, absl::Duration period,
-               uint64_t log_bytes_kept, size_t tombstone_bytes_max = SIZE_MAX);
+               uint64_t log_disk_bytes, size_t tombstone_bytes_max = SIZE_MAX);
   ~Checkpointer() { Stop(); }
 
   // One pass, on the caller's thread. kCancelled when stopped in the middle.
@@ -75,6 +80,9 @@ class Checkpointer {
   bool IsDue() const;
   bool HasTooManyTombstones() const;
   MonoTime Run();
+  // The work between two passes. True: there is more of it.
+  absl::StatusOr<bool> Tidy();
+  absl::Duration Period() const;
   void Enter();
   void Leave();
   absl::Status BoundTombstones();
@@ -90,8 +98,8 @@ class Checkpointer {
   Log& log_;
   Storage& storage_;
   const absl::Duration period_;
-  const uint64_t log_bytes_kept_;
   const size_t tombstone_bytes_max_;
+  DiskBudget budget_;
 
   // The changes of the current pass that are not written yet; none is newer
   // than log index pending_newest_.

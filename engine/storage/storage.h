@@ -18,11 +18,12 @@
 //
 // Thread-safety: ReadLog, SyncLog, WriteMeta, LoadState, LoadLog and const
 // methods may be called from any thread. Each of these groups has one caller at
-// a time: AppendLog; WriteState and FinishCheckpoint; the staging methods and
-// ReplaceTail. While CommitStaging or ReplaceTail runs, no method of the first
+// a time: AppendLog; WriteState, FinishCheckpoint, CompactState and MeasureRoom;
+// the staging methods and ReplaceTail. While CommitStaging or ReplaceTail runs, no method of the first
 // two groups does, nor a load.
 // Errors: after a write or sync has failed, every later write fails, too (a
-// failed fsync cannot be retried: the kernel may have dropped the pages).
+// failed fsync cannot be retried: the kernel may have dropped the pages). A lack
+// of space or descriptors is no failure: the call waits (shortage.h).
 #ifndef VIGIL_ENGINE_STORAGE_STORAGE_H_
 #define VIGIL_ENGINE_STORAGE_STORAGE_H_
 
@@ -45,6 +46,8 @@ struct Limit;  // engine/base/limit.h
 }
 
 namespace vigil::engine {
+
+class Shortage;  // engine/storage/shortage.h
 
 // A run of whole records, encoded. Empty when first == 0.
 struct LogSlice {
@@ -72,6 +75,18 @@ struct StorageSize {
   uint64_t state_bytes = 0;
   uint64_t log_bytes = 0;
   uint64_t memory_bytes = 0;  // that the storage itself takes
+};
+
+// How much a storage may still grow.
+struct StorageRoom {
+  static constexpr int64_t kUnlimited = int64_t{1} << 60;
+  static constexpr int64_t kUnitBytesMax = 16 << 20;
+
+  // On its volume, beyond its reserve. Negative: so much of that is missing.
+  int64_t free_bytes = kUnlimited;
+  int64_t log_bytes = 0;
+  // Space is freed in steps of about this size. Less on a small volume.
+  int64_t unit_bytes = kUnitBytesMax;
 };
 
 using MetaMap = std::map<std::string, std::string>;
@@ -127,6 +142,16 @@ class Storage {
   // are neither above `index` nor among the newest `log_bytes_kept` bytes.
   virtual absl::Status FinishCheckpoint(uint64_t index,
                                         uint64_t log_bytes_kept) = 0;
+
+  // The next three are for a storage whose space can run out.
+  // Frees a part of the space of deleted and overwritten rows, if that is much
+  // for live rows of about `data_bytes`. True: call it again.
+  virtual absl::StatusOr<bool> CompactState(uint64_t /*data_bytes*/) {
+    return false;
+  }
+  // Also tells shortage() whether the volume is low.
+  virtual StorageRoom MeasureRoom() { return {}; }
+  virtual Shortage* shortage() { return nullptr; }
 
   // Copies everything that was written before this call to a new directory on
   // the same machine, while others read and write (backup.h).

@@ -295,9 +295,9 @@ absl::Status CheckStore(const Options& options) {
       !s.ok()) {
     return s;
   }
-  if (options.log_disk_bytes < options.log_memory_bytes) {
+  if (options.log_disk_bytes < kMiB) {
     return Wrong("log_disk_bytes", absl::StrCat(options.log_disk_bytes),
-                 "log_memory_bytes or more");
+                 absl::StrCat(kMiB, " or more"));
   }
   if (auto s = CheckDuration("checkpoint_period", options.checkpoint_period,
                              absl::Milliseconds(100), absl::Hours(1));

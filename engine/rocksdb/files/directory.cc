@@ -125,6 +125,13 @@ absl::Status DirectoryDamaged(const std::string& dir, std::string_view what) {
       "and let the node synchronise from its group"));
 }
 
+std::string_view NameIn(std::string_view dir, std::string_view path) {
+  const size_t name = path.rfind('/') + 1;
+  const bool in =
+      path.starts_with(dir) && path.find_first_not_of('/', dir.size()) == name;
+  return in ? path.substr(name) : std::string_view();
+}
+
 absl::StatusOr<std::vector<std::string>> ListDirectory(const std::string& dir) {
   std::error_code error;
   std::vector<std::string> names;

@@ -47,6 +47,9 @@ absl::Status DirectoryInUse(const std::string& dir);
 // operator can do.
 absl::Status DirectoryDamaged(const std::string& dir, std::string_view what);
 
+// The name of the file `path` if it lies in `dir` itself; otherwise empty.
+std::string_view NameIn(std::string_view dir, std::string_view path);
+
 // The names in `dir`, without "." and "..", sorted.
 absl::StatusOr<std::vector<std::string>> ListDirectory(const std::string& dir);
 

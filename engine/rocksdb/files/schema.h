@@ -6,6 +6,8 @@
 //             log_generation      u64: the newest of the log
 //             next_generation     u64: above all that were ever used
 //             checkpoint          u64: of the present state
+//             log_begin           a key of the log: rows before it are dead.
+//                                 Missing until the log is trimmed
 //             meta/<name>         a named value
 //   log       generation u64, first u64  ─▶  last u64, offset u64, records
 //   state     generation u64, order u64, database u8, key  ─▶  encoded kSet record
@@ -47,6 +49,7 @@ inline constexpr char kGeneration[] = "generation";
 inline constexpr char kLogGeneration[] = "log_generation";
 inline constexpr char kNextGeneration[] = "next_generation";
 inline constexpr char kCheckpoint[] = "checkpoint";
+inline constexpr char kLogBegin[] = "log_begin";
 inline constexpr char kMetaPrefix[] = "meta/";
 
 inline std::string EncodeU64(uint64_t value) {

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "engine/rocksdb/files/directory.h"
 #include "engine/rocksdb/wal/wal_reader.h"
 #include "engine/rocksdb/wal/wal_writer.h"
 
@@ -62,10 +63,7 @@ WalFiles::WalFiles(const std::shared_ptr<rocksdb::FileSystem>& target,
       failure_(std::make_shared<WalFailure>()) {}
 
 std::string_view WalFiles::OwnName(std::string_view path) const {
-  const size_t name = path.rfind('/') + 1;
-  const bool own = path.starts_with(dir_) &&
-                   path.find_first_not_of('/', dir_.size()) == name;
-  return own ? path.substr(name) : std::string_view();
+  return NameIn(dir_, path);
 }
 
 IOStatus WalFiles::NewWritableFile(const std::string& path,

@@ -250,15 +250,14 @@ absl::Status Faults::FullDisk() {
   const int node = PickNode();
   Disk& disk = *disks_[static_cast<size_t>(node)];
   process::SupervisedNode& target = group_.at(node);
-  target.may_fail = !target.responsive();
+  const bool opening = !target.responsive();
+  target.may_fail = opening;
   if (absl::Status s = disk.Fill(); !s.ok()) return s;
   if (absl::Status s = group_.RunFor(Within(kShort, longest_)); !s.ok())
     return s;
   if (absl::Status s = disk.Empty(); !s.ok()) return s;
-  // A failed storage recovers only when its node is opened again.
-  if (Below(2) == 0 || !target.responsive()) return KillAll({node}, kShort);
-  if (absl::Status s = Quit(node); !s.ok()) return s;
-  return group_.Start(node);
+  // A node that was open resumes by itself.
+  return opening ? KillAll({node}, kShort) : absl::OkStatus();
 }
 
 // ---- in the middle of taking over -------------------------------------------

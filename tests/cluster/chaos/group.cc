@@ -57,7 +57,9 @@ void Group::OnState(int node, const process::NodeState& previous) {
   results_.full_syncs += state.full_syncs - previous.full_syncs;
   results_.rewinds += state.rewinds - previous.rewinds;
   results_.epochs = std::max(results_.epochs, state.epoch);
-  if (!state.health.empty()) peer(node).storage_failed = true;
+  // A full disk is no failure.
+  if (!state.health.empty() && !state.health.starts_with("RESOURCE_EXHAUSTED"))
+    peer(node).storage_failed = true;
   if (state.master) {
     results_.mastered.insert(state.epoch);
     crashes_.OnMaster({node, at(node).incarnation}, state.epoch,

@@ -7,6 +7,8 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <cerrno>
+#include <cstring>
 #include <filesystem>
 #include <memory>
 #include <string>
@@ -15,6 +17,7 @@
 
 #include "engine/rocksdb/open.h"
 #include "engine/rocksdb/storage.h"
+#include "engine/storage/shortage.h"
 #include "tests/engine/rocksdb/fault_files.h"
 #include "tests/engine/rocksdb/file_bytes.h"
 #include "tests/engine/rocksdb/storage_model.h"
@@ -259,6 +262,90 @@ TEST_P(RocksDbCrash, FailuresOfAnyFileLoseNothing) {
     CutNow(*files_, Cut::kKill, least, remains_);
   }
   CheckAll();
+}
+
+// As RocksDB reports them.
+IOStatus AnyShortage(Random& random) {
+  constexpr int kErrors[] = {EDQUOT, EMFILE, ENFILE, ENOMEM};
+  if (random.Uniform(3) == 0) return IOStatus::NoSpace("full");
+  return IOStatus::IOError("While open a file",
+                           std::strerror(kErrors[random.Uniform(4)]));
+}
+
+bool IsNoSync(FileChange change, const std::string&) {
+  return change != FileChange::kSync && change != FileChange::kSyncDirectory;
+}
+
+// In the log, a checkpoint, a compaction, a full sync or a vote; and the power
+// may fail meanwhile.
+TEST_P(RocksDbCrash, AShortageOfAnyFileIsOutlastedAndLosesNothing) {
+  Random faults(GetParam());
+  CutEvery(60);
+  const auto storage = Open(dir_.path(), files_);
+  ASSERT_TRUE(storage.ok()) << storage.status();
+  (*storage)->shortage()->BeginWaits();
+  for (int i = 0; i < kSteps; ++i) {
+    if (i % 25 == 0) {
+      // Most changes are appends to the write-ahead log.
+      const bool of_log = i % 75 == 0;
+      files_->Fail(
+          [of_log](FileChange change, const std::string& path) {
+            return IsNoSync(change, path) &&
+                   of_log == (IsLog(path) && change == FileChange::kAppend);
+          },
+          faults.Uniform(10), 1 + faults.Uniform(2), AnyShortage(faults));
+    }
+    const absl::Status s = model_.Step(**storage);
+    ASSERT_TRUE(s.ok()) << "step " << i << ": " << s;
+  }
+  EXPECT_GE(files_->failed(), 4u);
+  files_->SetHook(nullptr);
+  {
+    MutexLock lock(mu_);
+    CutNow(*files_, Cut::kKill, model_.promised(), remains_);
+  }
+  CheckAll();
+}
+
+TEST_P(RocksDbCrash, AShortageThatLastsUntilTheEndLosesNothing) {
+  const auto storage = Open(dir_.path(), files_);
+  ASSERT_TRUE(storage.ok()) << storage.status();
+  Shortage& shortage = *(*storage)->shortage();
+  shortage.BeginWaits();
+  const uint64_t nth = random_.Uniform(kSteps / 2);
+  files_->Fail(IsNoSync, nth, UINT64_MAX, AnyShortage(random_));
+  absl::Status ran;
+  std::thread writer([&] { ran = Run(**storage); });
+  while (!shortage.blocked()) std::this_thread::yield();
+  EXPECT_TRUE(absl::IsResourceExhausted(shortage.status()));
+  shortage.EndWaits();
+  writer.join();
+  EXPECT_FALSE(ran.ok());
+  CutNow(*files_, Cut::kPower, model_.promised(), remains_);
+  CutNow(*files_, Cut::kKill, model_.promised(), remains_);
+  CheckAll();
+}
+
+TEST(RocksDbShortage, ASyncThatLacksSpaceIsNotRepeated) {
+  const TempDir dir(TempDir::FastParent());
+  const auto files = std::make_shared<FaultFiles>(dir.path());
+  const auto storage = *Open(dir.path(), files);
+  storage->shortage()->BeginWaits();
+  files->Fail([](FileChange change,
+                 const std::string&) { return change == FileChange::kSync; },
+              /*nth=*/0, /*times=*/1, IOStatus::NoSpace("full"));
+  EXPECT_FALSE(storage->AppendLog(1, 1, SetRecords(1, 1), /*sync=*/true).ok());
+  EXPECT_FALSE(storage->SyncLog().ok());
+}
+
+TEST(RocksDbShortage, OpeningDoesNotWaitButSaysWhatIsLacking) {
+  const TempDir dir(TempDir::FastParent());
+  ASSERT_TRUE(Open(dir.path(), nullptr).ok());
+  const auto files = std::make_shared<FaultFiles>(dir.path());
+  files->Fail(IsNoSync, /*nth=*/0, UINT64_MAX, IOStatus::NoSpace("full"));
+  const absl::Status full = Open(dir.path(), files).status();
+  EXPECT_TRUE(absl::IsResourceExhausted(full)) << full;
+  EXPECT_TRUE(Open(dir.path(), nullptr).ok());
 }
 
 // Flips one bit anywhere in the synced data: it is detected, or has no effect.

@@ -372,8 +372,10 @@ std::vector<std::string> WriteLevelsOfTables(const std::string& dir) {
     EXPECT_TRUE((*db)->CompactRange({}, family, nullptr, nullptr).ok());
     rocksdb::ColumnFamilyMetaData files;
     (*db)->GetColumnFamilyMetaData(family, &files);
-    EXPECT_EQ(files.levels[1].files.size(), kTables);
-    for (const auto& file : files.levels[1].files) tables.push_back(file.name);
+    const auto& level =
+        family == db->log() ? files.levels[1] : files.levels.back();
+    EXPECT_EQ(level.files.size(), kTables);
+    for (const auto& file : level.files) tables.push_back(file.name);
   }
   return tables;
 }
@@ -533,6 +535,10 @@ std::string WriteLogTable(const RocksDb& db, rocksdb::WriteBatch batch,
 // on the disk. Returns the path of a table before the one that hides it.
 std::string WriteRewoundLog(const std::string& dir, uint64_t replaced) {
   const auto db = *OpenRocksDb(dir, {});
+  EXPECT_TRUE(
+      (*db)
+          ->SetOptions(db->log(), {{"disable_auto_compactions", "true"}})
+          .ok());
   db->jobs().Begin();
   const auto blob = [&](uint64_t generation, uint64_t index) {
     rocksdb::WriteBatch batch;

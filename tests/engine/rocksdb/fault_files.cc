@@ -9,6 +9,9 @@
 #include <fstream>
 #include <utility>
 
+#include "engine/rocksdb/wal/wal_format.h"
+#include "engine/rocksdb/wal/wal_writer.h"
+
 namespace vigil::engine {
 namespace {
 
@@ -24,8 +27,9 @@ bool IsOthers(const fs::path& path) {
   return name == "SYNCED" || name == "LOCK";
 }
 
-std::string ReadNode(int fd, size_t bytes) {
-  std::string content(bytes, '\0');
+// The rest of `length` is zeros, which closing the file may have cut off.
+std::string ReadNode(int fd, size_t bytes, size_t length) {
+  std::string content(length, '\0');
   const ssize_t got = pread(fd, content.data(), bytes, 0);
   EXPECT_EQ(got, static_cast<ssize_t>(bytes));
   return content;
@@ -52,15 +56,12 @@ class FaultFiles::Writer final : public rocksdb::FSWritableFileOwnerWrapper {
 
   IOStatus Append(const rocksdb::Slice& data, const IOOptions& options,
                   IODebugContext* debug) override {
-    const IOStatus error = files_.Begin(FileChange::kAppend, path_);
-    MutexLock lock(files_.mu_);
-    const size_t bytes = error.ok() ? data.size() : data.size() / 2;
-    IOStatus s =
-        target()->Append(rocksdb::Slice(data.data(), bytes), options, debug);
-    node_->size += bytes;
-    node_->length = std::max(node_->length, node_->size);
-    node_->ends.push_back(node_->size);
-    return error.ok() ? s : error;
+    uint64_t size = 0;
+    {
+      MutexLock lock(files_.mu_);
+      size = node_->size;
+    }
+    return PositionedAppend(data, size, options, debug);
   }
   IOStatus Append(const rocksdb::Slice& data, const IOOptions& options,
                   const rocksdb::DataVerificationInfo&,
@@ -72,12 +73,18 @@ class FaultFiles::Writer final : public rocksdb::FSWritableFileOwnerWrapper {
                             IODebugContext* debug) override {
     const IOStatus error = files_.Begin(FileChange::kAppend, path_);
     MutexLock lock(files_.mu_);
-    EXPECT_EQ(offset, node_->size) << "only right behind what was appended";
-    EXPECT_EQ(data.ToString().find_first_not_of('\0'), std::string::npos);
+    EXPECT_LE(offset, node_->size) << "no hole";
+    EXPECT_GE(offset + data.size(), node_->size) << "only the end is repeated";
     const size_t bytes = error.ok() ? data.size() : data.size() / 2;
     IOStatus s = target()->PositionedAppend(rocksdb::Slice(data.data(), bytes),
                                             offset, options, debug);
     node_->length = std::max<size_t>(node_->length, offset + bytes);
+    const bool ahead =
+        data.size() >= WalWriter::kAheadBytes && IsZeros(data.ToStringView());
+    if (!ahead) {
+      node_->size = std::max<size_t>(node_->size, offset + bytes);
+      node_->ends.push_back(node_->size);
+    }
     return error.ok() ? s : error;
   }
   IOStatus Truncate(uint64_t size, const IOOptions& options,
@@ -286,7 +293,8 @@ IOStatus FaultFiles::LinkFile(const std::string& from, const std::string& to,
 void FaultFiles::CopyAfterKill(const std::string& to) const {
   MutexLock lock(mu_);
   for (const auto& [path, node] : present_) {
-    WriteFile(to / fs::path(path).filename(), ReadNode(node->fd, node->length));
+    WriteFile(to / fs::path(path).filename(),
+              ReadNode(node->fd, node->size, node->length));
   }
   std::error_code none;
   fs::copy(dir_ + "/SYNCED", to + "/SYNCED", none);
@@ -305,7 +313,7 @@ void FaultFiles::Forget(const Node& node, size_t from, size_t to, bool noise,
 std::string FaultFiles::Surviving(const Node& node, bool torn_only,
                                   Random& random) {
   const size_t unsynced = node.size - node.synced;
-  std::string content = ReadNode(node.fd, node.length);
+  std::string content = ReadNode(node.fd, node.size, node.length);
   if (unsynced == 0) return content;
   const auto end_of_an_append = [&] {
     const size_t end = node.ends[random.Uniform(node.ends.size())];

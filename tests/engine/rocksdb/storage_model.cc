@@ -91,7 +91,8 @@ absl::Status StorageModel::Checkpoint(Storage& storage) {
     if (absl::Status s = Append(storage, /*sync=*/false); !s.ok()) return s;
   }
   if (absl::Status s = write(); !s.ok()) return s;
-  return storage.FinishCheckpoint(complete, random_.Uniform(20'000));
+  absl::Status s = storage.FinishCheckpoint(complete, random_.Uniform(20'000));
+  return s.ok() ? storage.CompactState(/*data_bytes=*/0).status() : s;
 }
 
 absl::Status StorageModel::Vote(Storage& storage) {

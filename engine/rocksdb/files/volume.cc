@@ -1,0 +1,74 @@
+#include "engine/rocksdb/files/volume.h"
+
+#include <sys/statvfs.h>
+
+#include <algorithm>
+
+#include "absl/strings/str_cat.h"
+#include "engine/storage/storage.h"
+
+namespace vigil::engine {
+namespace {
+
+constexpr int64_t kReserveUnits = 6;
+constexpr int64_t kFloorUnits = 2;
+
+struct VolumeBytes {
+  int64_t all = StorageRoom::kUnlimited;
+  int64_t free = StorageRoom::kUnlimited;
+};
+
+// Some file systems do not tell their size.
+VolumeBytes BytesOfVolume(const std::string& dir) {
+  struct statvfs volume = {};
+  if (statvfs(dir.c_str(), &volume) != 0 || volume.f_blocks == 0 ||
+      volume.f_frsize == 0) {
+    return {};
+  }
+  const auto bytes = [&](uint64_t blocks) {
+    const uint64_t most = uint64_t{StorageRoom::kUnlimited} / volume.f_frsize;
+    return static_cast<int64_t>(std::min(blocks, most) * volume.f_frsize);
+  };
+  return {.all = bytes(volume.f_blocks), .free = bytes(volume.f_bavail)};
+}
+
+}  // namespace
+
+uint64_t VolumeUnitBytes(const std::string& dir) {
+  // RocksDB has no smaller write buffers.
+  constexpr int64_t kUnitBytesMin = 64 << 10;
+  return static_cast<uint64_t>(std::clamp(
+      BytesOfVolume(dir).all / 32, kUnitBytesMin, StorageRoom::kUnitBytesMax));
+}
+
+Volume::Volume(const std::string& dir, Shortage& shortage)
+    : dir_(dir),
+      shortage_(shortage),
+      unit_bytes_(static_cast<int64_t>(VolumeUnitBytes(dir))) {}
+
+int64_t Volume::MeasureFree() {
+  const int64_t free = BytesOfVolume(dir_).free;
+  const int64_t beyond = free - kReserveUnits * unit_bytes_;
+  shortage_.SetLow(beyond < 0 ? Lack(free) + ", or delete keys" : "");
+  return beyond;
+}
+
+void Volume::AwaitRoom(size_t bytes) {
+  // Not at each write: on a network file system a look is a round trip.
+  if ((unmeasured_bytes_ += static_cast<int64_t>(bytes)) < unit_bytes_ / 16)
+    return;
+  unmeasured_bytes_ = 0;
+  shortage_.Retry([this] {
+    const int64_t free = BytesOfVolume(dir_).free;
+    return free < kFloorUnits * unit_bytes_ ? Lack(free) : "";
+  });
+}
+
+std::string Volume::Lack(int64_t free_bytes) const {
+  return absl::StrCat("the volume of data_dir '", dir_,
+                      "' is full: ", free_bytes >> 10, " KiB are free, and ",
+                      kReserveUnits * unit_bytes_ >> 10,
+                      " KiB are needed; free some space");
+}
+
+}  // namespace vigil::engine

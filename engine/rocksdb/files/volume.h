@@ -1,0 +1,55 @@
+// Volume: the file system that holds a data directory, and how much of it a
+// storage may use.
+//
+// What RocksDB has on disk beside live data is bounded in units (open.cc): a unit
+// is 16 MiB, or a 32nd of a volume below 512 MiB. A storage never fills its
+// volume by itself, because it needs space to free space, and to be opened:
+//
+//   | used ................ | free ....... | reserve: 6 units    |
+//                                          │            | floor: 2 |
+//                     only deletions are admitted      the log and a full sync wait
+//
+// Between the two there is room for what was admitted before, and for a
+// compaction. The floor is for the tables that opening makes of the write-ahead
+// log.
+//
+// Thread-safety: thread-safe.
+#ifndef VIGIL_ENGINE_ROCKSDB_FILES_VOLUME_H_
+#define VIGIL_ENGINE_ROCKSDB_FILES_VOLUME_H_
+
+#include <atomic>
+#include <cstddef>
+#include <cstdint>
+#include <string>
+
+#include "engine/storage/shortage.h"
+
+namespace vigil::engine {
+
+// The unit for the volume of `dir`.
+uint64_t VolumeUnitBytes(const std::string& dir);
+
+class Volume {
+ public:
+  // `shortage` outlives it.
+  Volume(const std::string& dir, Shortage& shortage);
+
+  int64_t unit_bytes() const { return unit_bytes_; }
+  // Returns the free bytes beyond the reserve; negative: so many are missing,
+  // and the shortage is told that the volume is low.
+  int64_t MeasureFree();
+  // Call it before `bytes` are added. Waits while the volume is down to its floor.
+  void AwaitRoom(size_t bytes);
+
+ private:
+  std::string Lack(int64_t free_bytes) const;
+
+  const std::string dir_;
+  Shortage& shortage_;
+  const int64_t unit_bytes_;
+  std::atomic<int64_t> unmeasured_bytes_{0};  // added since the last look
+};
+
+}  // namespace vigil::engine
+
+#endif  // VIGIL_ENGINE_ROCKSDB_FILES_VOLUME_H_

@@ -1,0 +1,310 @@
+// Tests of a node on somebody else's disk: a small volume, one that others fill,
+// and a process without a free descriptor. Each runs in a process of its own.
+#include <fcntl.h>
+#include <gtest/gtest.h>
+#include <sys/mount.h>
+#include <sys/resource.h>
+#include <sys/stat.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cstdint>
+#include <cstdlib>
+#include <filesystem>
+#include <functional>
+#include <iostream>
+#include <iterator>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "tests/cluster/live_group.h"
+#include "tests/cluster/live_node.h"
+#include "tests/support/process/sandbox.h"
+#include "tests/support/process/unique_fd.h"
+#include "tests/support/temp_dir.h"
+#include "vigil/vigil.h"
+
+namespace vigil::guest_disk {
+namespace {
+
+using test::Eventually;
+using test::LiveNode;
+using Nodes = std::vector<std::unique_ptr<LiveNode>>;
+
+constexpr uint64_t kMiB = 1 << 20;
+constexpr int kNoSandbox = 77;
+
+// GoogleTest's assertions say nothing in the child of a death test.
+void Require(bool holds, const std::string& what) {
+  if (holds) return;
+  std::cerr << "failed: " << what << "\n";
+  std::_Exit(1);
+}
+void Require(const absl::Status& s) { Require(s.ok(), s.ToString()); }
+
+// Runs `scenario` in a sandbox. It gets a folder that ends with it.
+void InSandbox(const std::function<void(const std::string&)>& scenario) {
+  GTEST_FLAG_SET(death_test_style, "threadsafe");
+  const auto run = [&] {
+    const std::string folder = TempDir::FastParent();
+    if (!process::EnterSandbox().ok() ||
+        mount("tmpfs", folder.c_str(), "tmpfs", 0, "size=4g") != 0) {
+      std::_Exit(kNoSandbox);
+    }
+    scenario(folder);
+    std::_Exit(0);
+  };
+  int code = -1;
+  const auto ended = [&](int status) {
+    if (WIFEXITED(status)) code = WEXITSTATUS(status);
+    return code == 0 || code == kNoSandbox;
+  };
+  EXPECT_EXIT(run(), ended, "");
+  if (code == kNoSandbox) std::cerr << "not tested: no namespaces here\n";
+}
+
+void MountVolume(const std::string& dir, uint64_t mib) {
+  mkdir(dir.c_str(), 0755);
+  const std::string size = absl::StrCat("size=", mib, "m");
+  Require(mount("tmpfs", dir.c_str(), "tmpfs", 0, size.c_str()) == 0, dir);
+}
+
+// Returns the file that takes all free space of the volume.
+std::string FillVolume(const std::string& dir) {
+  const std::string path = dir + "/ballast";
+  const process::UniqueFd file(open(path.c_str(), O_WRONLY | O_CREAT, 0600));
+  const std::string block(64 << 10, 'b');
+  while (write(file.get(), block.data(), block.size()) > 0) continue;
+  return path;
+}
+
+uint64_t BytesOn(const std::string& volume) {
+  const std::filesystem::space_info space = std::filesystem::space(volume);
+  return space.capacity - space.free;
+}
+
+Nodes OpenAll(const std::vector<Options>& group) {
+  Nodes nodes;
+  for (const Options& options : group) {
+    nodes.push_back(std::make_unique<LiveNode>(options));
+    Require(nodes.back()->status());
+  }
+  Require(test::AwaitMaster(nodes) >= 0, "a first master");
+  return nodes;
+}
+
+// Sets values of 1 KiB, in turn for `keys` keys. Returns the most that `volume`
+// held meanwhile.
+uint64_t Overwrite(Node& node, uint64_t keys, uint64_t mib,
+                   const std::string& volume) {
+  const std::string value(1024, 'v');
+  uint64_t peak = 0;
+  for (uint64_t i = 0; i < mib * 1024; ++i) {
+    Require(node.Set(absl::StrCat("k", i % keys), value,
+                     {.timeout = absl::Seconds(30)})
+                .status());
+    if (i % 256 == 0) peak = std::max(peak, BytesOn(volume));
+  }
+  return peak;
+}
+
+// Sets new keys until a write is refused. Returns how many were not.
+uint64_t WriteUntilRefused(Node& node, const std::string& because) {
+  const std::string value(16 << 10, 'v');
+  for (uint64_t keys = 0;;) {
+    const absl::Status s = node.Set(absl::StrCat("new", keys), value,
+                                    {.timeout = absl::Milliseconds(20)})
+                               .status();
+    if (s.ok()) {
+      ++keys;
+      continue;
+    }
+    Require(absl::IsResourceExhausted(s), s.ToString());
+    if (absl::StrContains(s.message(), because)) return keys;
+  }
+}
+
+void RequireWritable(Node& node, const Ack& ack) {
+  Require(Eventually([&] { return node.Set("k", "v", {.ack = ack}).ok(); }),
+          "writes resume");
+  Require(Eventually([&] { return node.status().health.ok(); }), "health");
+}
+
+void StaysWithinTheBound(uint64_t keys, uint64_t mib) {
+  InSandbox([&](const std::string& folder) {
+    std::vector<Options> group = test::OptionsOfGroup(1, folder);
+    group[0].log_disk_bytes = kMiB;
+    const Nodes nodes = OpenAll(group);
+    const uint64_t peak = Overwrite(**nodes[0], keys, mib, folder);
+    std::cout << "at most " << peak / kMiB << " MiB on disk" << std::endl;
+    Require(peak <= 2 * keys * 1024 + kMiB + 128 * kMiB, "the bound");
+  });
+}
+
+void NeverFills(uint64_t volume_mib, uint64_t mib) {
+  InSandbox([&](const std::string& folder) {
+    const std::vector<Options> group = test::OptionsOfGroup(1, folder);
+    const std::string& volume = group[0].data_dir;
+    MountVolume(volume, volume_mib);
+    const uint64_t peak = Overwrite(**OpenAll(group)[0], 1000, mib, volume);
+    std::cout << "at most " << peak / kMiB << " MiB on disk" << std::endl;
+    Require(peak < volume_mib * kMiB * 3 / 4, "room to spare");
+    Require((*OpenAll(group)[0])->KeyCount() == 1000, "all keys");
+  });
+}
+
+TEST(GuestDisk, UseIsBoundedAtAnyRateOfWrites) {
+  StaysWithinTheBound(1000, 160);
+}
+TEST(GuestDiskSlow, UseIsBoundedWithFewData) {
+  StaysWithinTheBound(1000, 2000);
+}
+TEST(GuestDiskSlow, UseIsBoundedWithMoreData) {
+  StaysWithinTheBound(70'000, 1000);
+}
+TEST(GuestDiskSlow, UseIsBoundedWithMuchData) {
+  StaysWithinTheBound(300'000, 1500);
+}
+TEST(GuestDisk, DefaultOptionsFitASmallVolume) { NeverFills(64, 80); }
+TEST(GuestDiskSlow, DefaultOptionsFitAVolumeOf256MiB) { NeverFills(256, 2000); }
+
+TEST(GuestDisk, ANodeWhoseDataFillTheVolumeOpensAndIsRelievedByDeletions) {
+  InSandbox([](const std::string& folder) {
+    const std::vector<Options> group = test::OptionsOfGroup(1, folder);
+    const std::string& volume = group[0].data_dir;
+    MountVolume(volume, 32);
+    const uint64_t keys = WriteUntilRefused(**OpenAll(group)[0], "is full");
+    Require(keys * (16 << 10) > 12 * kMiB,
+            absl::StrCat("only ", keys, " keys"));
+    const Nodes nodes = OpenAll(group);
+    Node& node = **nodes[0];
+    Require(node.KeyCount() == keys, "all keys");
+    WriteUntilRefused(node, "is full");
+    Require(node.FlushAll().status());
+    RequireWritable(node, Ack::kDisk);
+  });
+}
+
+TEST(GuestDiskSlow, SpaceComesBackAfterFlushAll) {
+  InSandbox([](const std::string& folder) {
+    std::vector<Options> group = test::OptionsOfGroup(1, folder);
+    group[0].log_disk_bytes = kMiB;
+    group[0].checkpoint_period = absl::Milliseconds(100);
+    const std::string& volume = group[0].data_dir;
+    MountVolume(volume, 64);
+    const Nodes nodes = OpenAll(group);
+    Require(Overwrite(**nodes[0], 24 << 10, 24, volume) > 20 * kMiB, "data");
+    Require((*nodes[0])->FlushAll().status());
+    Require(Eventually([&] { return BytesOn(volume) < 10 * kMiB; }), "space");
+  });
+}
+
+TEST(GuestDisk, WritesResumeWhenSomebodyElseFreesTheDisk) {
+  InSandbox([](const std::string& folder) {
+    const std::vector<Options> group = test::OptionsOfGroup(1, folder);
+    MountVolume(group[0].data_dir, 32);
+    Nodes nodes = OpenAll(group);
+    const std::string ballast = FillVolume(group[0].data_dir);
+    const uint64_t keys = WriteUntilRefused(**nodes[0], "takes no writes");
+    Require(absl::IsResourceExhausted((*nodes[0])->status().health), "health");
+    unlink(ballast.c_str());
+    RequireWritable(**nodes[0], Ack::kDisk);
+    Require(nodes[0]->AwaitLog("takes writes again"), nodes[0]->LogText());
+    nodes.clear();
+    Require((*OpenAll(group)[0])->KeyCount() == keys + 1, "all keys");
+  });
+}
+
+// It has not run out of blocks, only of its reserve.
+TEST(GuestDiskSlow, AMasterWhoseVolumeIsLowIsReplacedAndReturns) {
+  InSandbox([](const std::string& folder) {
+    std::vector<Options> group = test::OptionsOfGroup(3, folder);
+    for (Options& options : group) {
+      options.checkpoint_period = absl::Milliseconds(100);
+      MountVolume(options.data_dir, 32);
+    }
+    Nodes nodes = OpenAll(group);
+    const auto old = static_cast<size_t>(test::AwaitMaster(nodes));
+    Node& other = **nodes[(old + 1) % 3];
+    RequireWritable(other, Ack::kQuorumDurable);
+    const std::string ballast = group[old].data_dir + "/ballast";
+    const process::UniqueFd file(
+        open(ballast.c_str(), O_WRONLY | O_CREAT, 0600));
+    Require(posix_fallocate(file.get(), 0, 28 * kMiB) == 0, "ballast");
+    Require(nodes[old]->AwaitRole(NodeRole::kReplica), nodes[old]->LogText());
+    RequireWritable(other, Ack::kQuorum);
+    Require(ftruncate(file.get(), 0) == 0, "room");
+    RequireWritable(**nodes[old], Ack::Replicas(2));
+  });
+}
+
+// The application has no descriptor left until a node has noticed.
+void OutlastsALackOfDescriptors(int members, absl::Duration at_least) {
+  InSandbox([&](const std::string& folder) {
+    const std::vector<Options> group = test::OptionsOfGroup(members, folder);
+    Nodes nodes = OpenAll(group);
+    Node& node = **nodes[static_cast<size_t>(test::AwaitMaster(nodes))];
+    RequireWritable(node, members == 1 ? Ack::kDisk : Ack::Replicas(2));
+    const rlimit few{512, 512};
+    Require(setrlimit(RLIMIT_NOFILE, &few) == 0, "a limit");
+    std::vector<process::UniqueFd> hoard;
+    const absl::Time end = absl::Now() + at_least;
+    const std::string value(64 << 10, 'v');
+    std::vector<std::string> kept;
+    const auto noticed = [](const auto& live) {
+      return absl::IsResourceExhausted((*live)->status().health);
+    };
+    for (int i = 0; absl::Now() < end || !std::ranges::any_of(nodes, noticed);
+         ++i) {
+      for (int fd; (fd = dup(0)) >= 0;) hoard.emplace_back(fd);
+      const std::string key = absl::StrCat("new", i);
+      const SetOptions how{.ack = Ack::kQuorum,
+                           .timeout = absl::Milliseconds(100)};
+      const absl::Status s = node.Set(key, value, how).status();
+      Require(!absl::IsInternal(s), s.ToString());
+      if (s.ok()) kept.push_back(key);
+    }
+    hoard.clear();
+    for (const auto& live : nodes) RequireWritable(**live, Ack::kQuorumDurable);
+    RequireWritable(node, members == 1 ? Ack::kDisk : Ack::Replicas(2));
+    nodes.clear();
+    for (const auto& live : OpenAll(group)) {
+      for (const std::string& key : kept) Require((*live)->Exists(key), key);
+    }
+  });
+}
+
+TEST(GuestDescriptors, ANodeResumesWhenItGetsOneAgain) {
+  OutlastsALackOfDescriptors(1, absl::ZeroDuration());
+}
+TEST(GuestDescriptors, SoDoesAGroup) {
+  OutlastsALackOfDescriptors(3, absl::Seconds(1));
+}
+TEST(GuestDescriptorsSlow, AlsoAfterItsSentinelsHaveGivenUpOnTheMaster) {
+  OutlastsALackOfDescriptors(3, absl::Seconds(10));
+}
+
+TEST(GuestDescriptorsSlow, NeitherTheyNorFilesPileUp) {
+  InSandbox([](const std::string& folder) {
+    const auto entries = [](const std::string& dir) {
+      return std::distance(std::filesystem::directory_iterator(dir), {});
+    };
+    const std::vector<Options> group = test::OptionsOfGroup(1, folder);
+    const Nodes nodes = OpenAll(group);
+    const auto before = entries("/proc/self/fd");
+    const uint64_t peak = Overwrite(**nodes[0], 1000, 2500, folder);
+    const auto descriptors = entries("/proc/self/fd") - before;
+    const auto files = entries(group[0].data_dir);
+    std::cout << peak / kMiB << " MiB, " << files << " files, " << descriptors
+              << " more descriptors" << std::endl;
+    Require(peak <= (2 + 1024 + 128) * kMiB, "the bound");
+    Require(descriptors <= 70 && files <= 400, "no pile");
+  });
+}
+
+}  // namespace
+}  // namespace vigil::guest_disk
