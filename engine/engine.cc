@@ -56,8 +56,9 @@ absl::StatusOr<std::unique_ptr<Engine>> Engine::Open(
     const Limit& limit) {
   auto tasks = std::make_unique<TaskRegistry>(clock, std::move(on_progress));
   const auto shards = static_cast<size_t>(options.shards);
-  auto pool = std::make_unique<PagePool>();
-  auto reclaimer = std::make_shared<Reclaimer>(pool->wakeup());
+  auto pool = std::make_unique<PagePool>(options.max_memory);
+  auto reclaimer =
+      std::make_shared<Reclaimer>(pool->wakeup(), options.max_memory);
   const ShardOptions shard_options = {.hash_seed = storage == nullptr
                                                        ? RandomFromSystem()
                                                        : storage->hash_seed(),
@@ -96,8 +97,8 @@ absl::StatusOr<std::unique_ptr<Engine>> Engine::Open(
       .log = Log(std::move(recovered.ring), options.log_memory_bytes,
                  /*memory_only=*/disk == nullptr,
                  options.on_storage_failure == OnStorageFailure::kGoOnInMemory,
-                 reclaimer.get(),
-                 disk == nullptr ? nullptr : disk->shortage())})));
+                 reclaimer, options.log_shrinks,
+ disk == nullptr ? nullptr : disk->shortage())})));
 }
 
 Engine::Engine(std::unique_ptr<Parts> parts)
@@ -332,6 +333,7 @@ EngineStatus Engine::status() const {
       .delays = log.delays + freeing.delays,
       .refused_log_full = log.refused,
       .refused_memory = parts_->memory.refused_writes() + freeing.refused};
+  status.idle_page_bytes += freeing.free_bytes;
   status.unfreed_values = freeing.waiting;
   status.unfreed_bytes = freeing.waiting_bytes;
   status.freed_values = freeing.freed;

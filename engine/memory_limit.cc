@@ -16,6 +16,10 @@ constexpr size_t kStepsMin = 1000;
 // table and in pages counts until the sweeper has compacted them, so it must
 // run in between: otherwise far more keys are evicted than necessary.
 constexpr size_t kSurplusEvictionsMax = 1000;
+// A shard with fewer keys may have hot ones only. Then the victim is chosen
+// among the keys of as many shards as have kCandidates together.
+constexpr size_t kFewKeys = 32;
+constexpr size_t kCandidates = 64;
 
 ExemptKeys::Keys KeysNamedBy(absl::Span<const Mutation> mutations,
                              const DataSet& data) {
@@ -128,11 +132,29 @@ absl::Status MemoryLimit::EvictFor(const MemoryNeed& need,
     possible = possible || CanFree(need, exempt);
     if (!possible || misses == data_.shards()) return Refuse(need);
     // A search must see every shard, whichever other writers take meanwhile.
-    const size_t next = next_shard_++;
-    shard_id = (misses == 0 ? next : shard_id + 1) % data_.shards();
+    shard_id = misses == 0 ? ChooseShard() : (shard_id + 1) % data_.shards();
     misses = EvictOne(shard_id, exempt) ? 0 : misses + 1;
   }
   return absl::OkStatus();
+}
+
+size_t MemoryLimit::ChooseShard() {
+  const size_t first = next_shard_++;
+  size_t chosen = first % data_.shards();
+  if (!few_keys_) return chosen;
+  Shard::Ranking best;
+  for (size_t i = 0; i < data_.shards() && best.keys < kCandidates; ++i) {
+    const size_t shard_id = (first + i) % data_.shards();
+    const Shard::Ranking ranking = data_.Read(shard_id, [](const Shard& shard) {
+      return shard.RankVictims(kCandidates);
+    });
+    if (ranking.keys > 0 && (best.keys == 0 || ranking.rank > best.rank)) {
+      chosen = shard_id;
+      best.rank = ranking.rank;
+    }
+    best.keys += ranking.keys;
+  }
+  return chosen;
 }
 
 bool MemoryLimit::EvictOne(size_t shard_id, const ExemptKeys& exempt) {
@@ -145,6 +167,10 @@ bool MemoryLimit::EvictOne(size_t shard_id, const ExemptKeys& exempt) {
       shard.EraseSomeFlushed();
       return true;
     }
+    if (Compactor& compactor = compactors_[shard_id]; compactor.Needed(shard))
+      compactor.Step(shard);
+    const bool few_keys = shard.application_cells() < kFewKeys;
+    if (few_keys_ != few_keys) few_keys_ = few_keys;
     const Cell* const victim = shard.VictimExcept(exempt.hashes());
     // SIEVE would loop for ever if only exempt keys are left.
     searching = victim == nullptr && shard.searching_victim() &&

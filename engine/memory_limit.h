@@ -14,10 +14,12 @@
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "absl/types/span.h"
 #include "engine/base/clock.h"
+#include "engine/keyspace/compactor.h"
 #include "engine/keyspace/data_set.h"
 #include "engine/keyspace/eviction.h"
 #include "engine/keyspace/exempt_keys.h"
@@ -39,7 +41,8 @@ class MemoryLimit {
         log_(log),
         reclaimer_(reclaimer),
         clock_(clock),
-        limit_(max_memory) {}
+        limit_(max_memory),
+        compactors_(data.shards(), Compactor(kEmptyPercent)) {}
 
   // Waits until the log and the reclaimer have capacity for another write, at
   // most until `deadline`. Errors: as Log::Admit().
@@ -71,6 +74,13 @@ class MemoryLimit {
   uint64_t refused_writes() const { return refused_; }
 
  private:
+  // When the sizes of values shift, evictions leave holes that the new values do
+  // not fit into, faster than the housekeeper compacts. From this share of empty
+  // memory on, each eviction does some of that work.
+  static constexpr size_t kEmptyPercent = 16;
+
+  // The shard in which to evict next.
+  size_t ChooseShard();
   bool HasCapacity() const {
     return log_.HasCapacity() && reclaimer_.HasCapacity();
   }
@@ -87,6 +97,8 @@ class MemoryLimit {
   const Clock& clock_;
   std::atomic<size_t> limit_;  // max_memory_, or more while there is a surplus
   std::atomic<size_t> next_shard_{0};  // evictions go round-robin
+  std::atomic<bool> few_keys_{true};   // in the shard of the last eviction
+  std::vector<Compactor> compactors_;  // each under the lock of its shard
   std::atomic<uint64_t> evicted_{0};
   std::atomic<uint64_t> refused_{0};
 };

@@ -39,6 +39,8 @@ struct EngineOptions {
   // Size of the log in memory. Writers wait while this much of it is
   // not on disk yet.
   size_t log_memory_bytes = 64 << 20;
+  // Whether it is dropped when most of the data set is gone (log_shrinker.h).
+  bool log_shrinks = false;
   // Size of the log on disk, which is kept for replicas that were disconnected
   // (snapshot/disk_budget.h).
   uint64_t log_disk_bytes = uint64_t{1} << 30;

@@ -11,6 +11,39 @@ namespace {
 
 // A cursor is the number of a shard, shifted by this, and a position in it.
 constexpr int kShardShift = 48;
+// The most that key_bytes_max may ever have been.
+constexpr size_t kStoredKeyBytesMax = 64 << 10;
+
+// The keys of one segment, kept for after its shard is unlocked.
+class SegmentKeys {
+ public:
+  void Add(const Cell& cell) {
+    if (cell.key().size() > CellSizes::kBytesMax) {
+      long_.emplace_back(cell);
+    } else {
+      copied_.append(cell.key());
+      ends_.push_back(copied_.size());
+    }
+  }
+  // Calls use(key) for each, and forgets them.
+  template <typename Use>
+  void Drain(Use use) {
+    size_t begin = 0;
+    for (const size_t end : ends_) {
+      use(std::string_view(copied_).substr(begin, end - begin));
+      begin = end;
+    }
+    for (const CellPin& pin : long_) use(pin.get()->key());
+    copied_.clear();
+    ends_.clear();
+    long_.clear();
+  }
+
+ private:
+  std::string copied_;
+  std::vector<size_t> ends_;
+  std::vector<CellPin> long_;
+};
 
 // Visits one segment. Returns the cursor behind it, or 0 after the last one.
 // `low_priority`: lets waiting threads lock the shard after it; for callers
@@ -72,18 +105,22 @@ ScanPage Scanner::Scan(const ScanRequest& request) const {
   const uint8_t physical = data_.Physical(request.database);
   const WallTime now = clock_.Wall();
   ScanPage page{.cursor = request.cursor};
+  std::optional<Glob> glob;
+  if (!request.pattern.empty())
+    glob.emplace(request.pattern, kStoredKeyBytesMax);
+  SegmentKeys keys;
   size_t seen = 0;
   int empty = 0;
   do {
     const size_t before = seen;
     page.cursor = VisitAt(data_, page.cursor, [&](const Cell& cell) {
       ++seen;
-      const std::string_view key = cell.key();
-      if (cell.database() != physical || cell.ExpiredAt(now)) return;
-      if (key.substr(0, request.prefix.size()) != request.prefix) return;
-      if (!request.pattern.empty() && !GlobMatches(request.pattern, key))
-        return;
-      page.keys.emplace_back(key);
+      if (cell.database() == physical && !cell.ExpiredAt(now)) keys.Add(cell);
+    });
+    // Not under the lock: the caller's pattern decides how long this takes.
+    keys.Drain([&](std::string_view key) {
+      if (key.starts_with(request.prefix) && (!glob || glob->Matches(key)))
+        page.keys.emplace_back(key);
     });
     if (seen == before) ++empty;
   } while (seen < request.count && empty < kEmptyMax && page.cursor != 0);

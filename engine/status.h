@@ -45,7 +45,7 @@ struct EngineStatus {
   WritePressure pressure;
   // Large values that were deleted or replaced: their memory still has to be
   // freed (unfreed), or has been (freed). unfreed_bytes includes what writers
-  // have left: copies of large values, and old parts of the log.
+  // have left: copies of large values.
   uint64_t unfreed_values = 0;
   uint64_t unfreed_bytes = 0;
   uint64_t freed_values = 0;

@@ -85,12 +85,11 @@ struct WritePath::Drafts {
 };
 
 // Empty unless the mutation is a Set of a large value that will probably be
-// applied.
+// applied, and that fits: the keys that it evicts go first, so that their memory
+// can be used for it.
 WritePath::Drafts WritePath::DraftsOf(const Mutation& mutation) const {
   if (mutation.kind != Mutation::Kind::kSet ||
-      mutation.value.size() < LargeMemory::kBytesMin ||
-      (memory_.max_memory() != 0 &&
-       mutation.value.size() > memory_.max_memory())) {
+      mutation.value.size() < LargeMemory::kBytesMin) {
     return {};
   }
   RecordView record{.type = RecordType::kSet,
@@ -101,12 +100,16 @@ WritePath::Drafts WritePath::DraftsOf(const Mutation& mutation) const {
     const KeyState present =
         StateOf(shard.Find(at.hash, at.database, mutation.key, clock_.Wall()));
     if (mutation.keep_expiry) record.expires_at = present.expires_at;
-    return Holds(mutation, present);
+    const MemoryNeed need{
+        .before =
+            present.exists ? MemoryNeed::Of(mutation.key, present.value) : 0,
+        .after = MemoryNeed::Of(mutation.key, mutation.value)};
+    return Holds(mutation, present) && memory_.Fits(need);
   };
   if (!data_.ReadKey(mutation.database, mutation.key, holds)) return {};
   Drafts drafts;
   drafts.cell = data_.Draft(record);
-  if (LogRing::IsLarge(record)) drafts.record = LogRing::Draft(record);
+  if (LogRing::IsLarge(record)) drafts.record = log_.Draft(record);
   return drafts;
 }
 
@@ -191,6 +194,7 @@ absl::StatusOr<MutationResult> WritePath::Mutate(const Mutation& mutation,
       return s;
     if (++rounds > kRoundsMin && clock_.Mono() >= deadline)
       return RetriesTimedOut();
+    if (drafts.cell.empty()) drafts = DraftsOf(mutation);
   }
 }
 

@@ -268,8 +268,10 @@ struct Options {
 
   Fsync fsync = Fsync::kEverySecond;
 
-  // Limit for the memory of keys, values and their bookkeeping. The log is not
-  // included (log_memory_bytes). A write may exceed the limit by a few KiB, and
+  // Limit for the memory of keys, values and their bookkeeping. The log and all
+  // buffers are not included, but follow it: the process grows by at most 1.25
+  // times the limit + 24 MiB, and by 64 MiB more with a data_dir (see "Memory" in
+  // docs/operations.md). A write may exceed the limit by a few KiB, and
   // writes in progress at the same time also by their own size. At the limit
   // the master evicts keys, whatever their Ack was: for data that must stay,
   // set `eviction` to kNoEviction. A replica holds what the master holds, even
@@ -309,11 +311,16 @@ struct Options {
   size_t key_bytes_max = 64 << 10;
   size_t value_bytes_max = 16 << 20;
 
-  // Size of the part of the log that is kept in memory. When so much of the log
-  // is not yet written to disk, writers wait. Replicas that are further behind
-  // are served from disk. Range: 1 MiB to 64 GiB, and at least twice
-  // value_bytes_max.
-  size_t log_memory_bytes = 64 << 20;
+  // Size of the part of the log that is kept in memory; a record of more than
+  // half of it comes on top. When so much of the log is not yet written to disk, writers wait.
+  // Replicas that are further behind are served from disk; without a data_dir
+  // they need a full sync. Range: 0, or 1 MiB to 64 GiB.
+  //
+  // Zero: it follows the data. It is 64 MiB or twice value_bytes_max, whichever
+  // is more; with a max_memory at most a sixteenth of that, but 4 MiB at least.
+  // And two seconds after most of the data are gone, as after FlushAll, the log
+  // up to there leaves memory, too, if it is larger than what is left of them.
+  size_t log_memory_bytes = 0;
 
   // Size of the part of the log that is kept on disk, so that a replica that
   // was away gets only what it missed, not all data. The log stays shorter if it

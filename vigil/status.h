@@ -152,18 +152,18 @@ struct MemoryStatus {
   // Names of deleted keys that are still to be deleted on disk. This is done
   // once per checkpoint_period and, with a max_memory, when there are many.
   uint64_t gone_keys_bytes = 0;
-  uint64_t free_bytes = 0;        // unused parts of the pages for entries
-  uint64_t storage_bytes = 0;     // RocksDB's memory, mostly unflushed writes
-  uint64_t staging_bytes = 0;     // for a running full sync or rewind
+  uint64_t free_bytes = 0;     // unused parts of the pages for entries and log
+  uint64_t storage_bytes = 0;  // RocksDB's memory, mostly unflushed writes
+  uint64_t staging_bytes = 0;  // for a running full sync or rewind
   uint64_t forwarding_bytes = 0;  // writes that this node is forwarding
   // All of the above and unfreed_bytes: about what the node adds to its
   // process. Not included: messages on their way to other nodes, outstanding
   // asynchronous operations, the slow log and the histograms, thread stacks,
-  // up to 1 MiB of spare buffers for the log, and what the application holds.
+  // and what the application holds.
   uint64_t total_bytes = 0;
   // Deleted large values, whose memory is returned to the system in the
   // background: not yet returned, and returned since the node started.
-  // unfreed_bytes includes copies of large values, and old parts of the log.
+  // unfreed_bytes includes copies of large values.
   uint64_t unfreed_values = 0;
   uint64_t unfreed_bytes = 0;
   uint64_t freed_values = 0;

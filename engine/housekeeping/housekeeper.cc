@@ -64,6 +64,7 @@ void Housekeeper::Run(const std::function<void()>& on_tick) {
       flush_task_.Update();
       const MonoTime end = stopwatch_.Mono();
       next = end + RestAfter(end - now, done, period_);
+      if (over_limit_) next = end + (end - now) / kRest;
     }
     const absl::Duration tick = absl::Nanoseconds(kTickNs);
     if (now >= next_on_tick) {
@@ -86,15 +87,39 @@ void Housekeeper::Tick() {
   for (size_t shard_id = 0; shard_id < data_.shards(); ++shard_id)
     data_.Write(shard_id, [&](Shard& shard) { shard.SetTick(tick); });
   big_key_scanner_.Step();
+  done_.reset();
 }
 
 bool Housekeeper::Round(MonoTime deadline) {
   MutexLock lock(mu_);
+  while (!done_.all()) {
+    const auto job = static_cast<Job>(turn_++ % kJobs);
+    if (done_[job]) continue;
+    done_[job] = RunJob(job, deadline);
+    if (job != kSweep) done_[kSweep] = false;  // deletions leave work for it
+    if (!done_[job]) return false;
+  }
+  done_.reset();
+  turn_ = 0;
+  const uint64_t outlived =
+      log_shrinker_.Update({.data_bytes = sweeper_.data_bytes(),
+                            .log_bytes = log_.bytes(),
+                            .last_index = log_.last_index()},
+                           stopwatch_.Mono());
+  if (outlived != 0) log_.Shrink(outlived);
+  reclaimer_.Trim();
+  return true;
+}
+
+bool Housekeeper::RunJob(Job job, MonoTime deadline) {
+  if (job == kSweep) return sweeper_.RunUntil(deadline);
   // A replica does not expire or evict keys by itself, but deletions that it
   // applies leave unused memory, too.
-  const bool expired = !log_.gate_open() || expirer_.RunUntil(deadline);
-  const bool evicted = !log_.gate_open() || evict_(deadline);
-  return sweeper_.RunUntil(deadline) && expired && evicted;
+  if (job == kEvict) {
+    over_limit_ = log_.gate_open() && !evict_(deadline);
+    return !over_limit_;
+  }
+  return !log_.gate_open() || expirer_.RunUntil(deadline);
 }
 
 size_t Housekeeper::RunOnce() {

@@ -5,7 +5,8 @@
 // clock of the eviction policy.
 //
 // Rounds take at most a quarter of one core: after each piece of work the
-// thread rests three times as long, however much is left to do. Large values
+// thread rests three times as long, however much is left to do. Only above
+// max_memory, which the machine may not have, it takes three quarters. Large values
 // are freed and memory is prepared as fast as writers need it.
 //
 // Time: the machine's monotonic clock. Thread-safety: thread-safe.
@@ -14,6 +15,7 @@
 #define VIGIL_ENGINE_HOUSEKEEPING_HOUSEKEEPER_H_
 
 #include <atomic>
+#include <bitset>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -25,6 +27,7 @@
 #include "engine/housekeeping/big_key_scanner.h"
 #include "engine/housekeeping/expirer.h"
 #include "engine/housekeeping/flush_task.h"
+#include "engine/housekeeping/log_shrinker.h"
 #include "engine/housekeeping/sweeper.h"
 #include "engine/keyspace/data_set.h"
 #include "engine/log/log.h"
@@ -67,6 +70,10 @@ class Housekeeper {
   void Tick();
   // Returns whether everything is done.
   bool Round(MonoTime deadline);
+  // The jobs of a round take turns, so that a long one does not starve the others.
+  enum Job { kExpire, kEvict, kSweep, kJobs };
+  // Returns whether it is done.
+  bool RunJob(Job job, MonoTime deadline) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
 
   DataSet& data_;
   Log& log_;
@@ -76,10 +83,14 @@ class Housekeeper {
   const Evict evict_;
   const SystemClock stopwatch_;
   std::atomic<bool> stopping_{false};
+  std::atomic<bool> over_limit_{false};  // and there is more to evict
 
   Mutex mu_;  // held during a round, so each of these has one caller
   Expirer expirer_;
   Sweeper sweeper_ ABSL_GUARDED_BY(mu_);
+  LogShrinker log_shrinker_ ABSL_GUARDED_BY(mu_);
+  std::bitset<kJobs> done_ ABSL_GUARDED_BY(mu_);  // in this round and tick
+  size_t turn_ ABSL_GUARDED_BY(mu_) = 0;
   BigKeyScanner big_key_scanner_;
   FlushTask flush_task_;  // thread_ only: it calls a listener, under no lock
   Thread thread_;         // last: it uses all of the above

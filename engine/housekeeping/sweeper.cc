@@ -1,38 +1,25 @@
 #include "engine/housekeeping/sweeper.h"
 
-#include <algorithm>
+#include <numeric>
 
 namespace vigil::engine {
 namespace {
 
-// A shard is compacted when this share of its pages is empty, and this many
-// bytes more than the last compaction left. Less is normal, because sizes do
-// not fill their pages.
-constexpr size_t kEmptyShare = 8;  // an eighth
-constexpr size_t kEmptyBytesMin = 64 << 10;
-// A table in use takes about 10 bytes per cell. Bytes above this limit
-// count as empty.
-constexpr size_t kTableBytesPerCell = 20;
-
-// Estimates how many bytes a compaction can free.
-size_t EmptyBytes(const Shard& shard, const ShardBytes& bytes) {
-  const size_t in_use = shard.cells() * kTableBytesPerCell;
-  return bytes.empty_pages() +
-         (bytes.table > in_use ? bytes.table - in_use : 0);
-}
+// A shard is compacted when this share of its memory is empty.
+constexpr size_t kSweptEmptyPercent = 12;
 
 }  // namespace
 
-Sweeper::Work Sweeper::Needed(const Shard& shard) {
+Sweeper::Sweeper(DataSet& data)
+    : data_(data),
+      compactors_(data.shards(), Compactor(kSweptEmptyPercent)),
+      used_bytes_(data.shards(), 0) {}
+
+Sweeper::Work Sweeper::Needed(Shard& shard) {
+  used_bytes_[shard_id_] = shard.bytes().used();
   if (shard.flushed_cells() > 0) return Work::kErase;
   if (shard.needs_purge()) return Work::kPurge;
-  const ShardBytes bytes = shard.bytes();
-  const size_t empty = EmptyBytes(shard, bytes);
-  size_t& left = left_empty_[shard_id_];
-  left = std::min(left, empty);
-  return empty * kEmptyShare > bytes.pages && empty > left + kEmptyBytesMin
-             ? Work::kCompact
-             : Work::kNone;
+  return compactors_[shard_id_].Needed(shard) ? Work::kCompact : Work::kNone;
 }
 
 void Sweeper::Step(Shard& shard) {
@@ -40,7 +27,6 @@ void Sweeper::Step(Shard& shard) {
     case Work::kNone:
       work_ = Needed(shard);
       position_ = work_ == Work::kNone ? Table::kPositionEnd : 0;
-      if (work_ == Work::kCompact) Begin(shard);
       return;
     case Work::kErase:
       shard.EraseSomeFlushed();
@@ -51,25 +37,14 @@ void Sweeper::Step(Shard& shard) {
       if (!shard.needs_purge()) position_ = Table::kPositionEnd;
       return;
     case Work::kCompact:
-      shard.Compact(position_);
-      if (position_ == Table::kPositionEnd) End(shard);
+      compactors_[shard_id_].Step(shard);
+      if (!compactors_[shard_id_].running()) position_ = Table::kPositionEnd;
       return;
   }
 }
 
-void Sweeper::Begin(Shard& shard) {
-  shard.BeginCompaction();
-  cells_at_begin_ = shard.cells();
-  empty_at_begin_ = EmptyBytes(shard, shard.bytes());
-}
-
-void Sweeper::End(const Shard& shard) {
-  const size_t empty = EmptyBytes(shard, shard.bytes());
-  // Keys deleted meanwhile may have left holes in segments that were
-  // already compacted.
-  const bool changed = shard.cells() * 8 < cells_at_begin_ * 7;
-  const bool helped = empty * 4 < empty_at_begin_ * 3;
-  left_empty_[shard_id_] = changed || helped ? 0 : empty;
+size_t Sweeper::data_bytes() const {
+  return std::accumulate(used_bytes_.begin(), used_bytes_.end(), size_t{0});
 }
 
 bool Sweeper::RunUntil(MonoTime deadline) {

@@ -13,37 +13,34 @@
 #include <vector>
 
 #include "engine/base/clock.h"
+#include "engine/keyspace/compactor.h"
 #include "engine/keyspace/data_set.h"
 
 namespace vigil::engine {
 
 class Sweeper {
  public:
-  explicit Sweeper(DataSet& data)
-      : data_(data), left_empty_(data.shards(), 0) {}
+  explicit Sweeper(DataSet& data);
 
   // Returns true when nothing is left to do, false if `deadline`, of
   // SystemClock, passed first.
   bool RunUntil(MonoTime deadline);
+  // The size of the data set, as it was when each shard was last looked at.
+  size_t data_bytes() const;
 
  private:
   enum class Work { kNone, kErase, kPurge, kCompact };
   // What shard_id_ needs.
-  Work Needed(const Shard& shard);
-  // Called before and after the compaction of a shard.
-  void Begin(Shard& shard);
-  void End(const Shard& shard);
+  Work Needed(Shard& shard);
   // Does a piece of work_: one segment, or about as much.
   void Step(Shard& shard);
 
   DataSet& data_;
-  // By shard: the empty bytes that the last compaction could not free.
-  std::vector<size_t> left_empty_;
+  std::vector<Compactor> compactors_;  // by shard
+  std::vector<size_t> used_bytes_;     // by shard
   size_t shard_id_ = 0;
   Work work_ = Work::kNone;  // under way in shard_id_
   uint64_t position_ = 0;
-  size_t cells_at_begin_ = 0;
-  size_t empty_at_begin_ = 0;
 };
 
 }  // namespace vigil::engine

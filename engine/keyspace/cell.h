@@ -98,6 +98,10 @@ class Cell {
   bool stored() const { return (flags() & kStored) != 0; }
   void set_stored(bool on) { SetFlag(kStored, on); }
 
+  // A small cell that is not in a slab (cell_heap.h).
+  bool overflow() const { return (flags() & kOverflow) != 0; }
+  void set_overflow(bool on) { SetFlag(kOverflow, on); }
+
   // What the eviction policy remembers about accesses to the key.
   uint32_t access() const {
     return static_cast<uint32_t>(Load<2>(access_) | Load<1>(access_ + 2) << 16);
@@ -109,6 +113,7 @@ class Cell {
   static constexpr uint8_t kWide = 2;
   static constexpr uint8_t kDirty = 4;
   static constexpr uint8_t kStored = 8;
+  static constexpr uint8_t kOverflow = 16;
   static constexpr size_t kHeadBytes = 12;
   static constexpr size_t kNarrowSizes = 3;
   static constexpr size_t kWideSizes = 8;

@@ -1,5 +1,7 @@
 #include "engine/keyspace/cell_heap.h"
 
+#include <algorithm>
+#include <cstddef>
 #include <cstdint>
 #include <cstring>
 #include <new>
@@ -7,14 +9,24 @@
 namespace vigil::engine {
 namespace {
 
-// What malloc and the reference count add to a shared allocation.
-constexpr size_t kSharedBytes = 32;
+// What the reference count, its allocator and the alignment add to a shared
+// allocation.
+constexpr size_t kSharedBytes = 64;
+// Only cells on pages that are less full than this are moved. So after a
+// compaction, pages take at most a quarter more than their cells.
+constexpr unsigned kSparseCellsPercent = 80;
+// The same for large cells; some holes between blocks of many sizes are normal.
+constexpr double kFragmentationMax = 0.125;
+// Cells overflow while a slab has so many empty bytes (4 MiB in 64 shards), and
+// such a share: more than the eighth that the largest slots leave of a page.
+constexpr size_t kEmptyPageBytesMax = 4 * PageSource::kPageBytes;
+constexpr size_t kEmptyPageShare = 7;
 
 // The shard's own reference to a large cell stands in front of it, in the same
 // allocation.
 using Share = std::shared_ptr<void>;
 
-// An allocator that frees memory through a LargeMemory. Each allocation holds a
+// An allocator on a LargeMemory. Each allocation holds a
 // copy of the allocator, which keeps the LargeMemory alive as long as there are
 // pins.
 template <typename T>
@@ -27,7 +39,7 @@ class Returning {
   Returning(const Returning<U>& other) : to_(other.to()) {}
 
   T* allocate(size_t n) {
-    return static_cast<T*>(::operator new(n * sizeof(T)));
+    return static_cast<T*>(to_->Allocate(n * sizeof(T)));
   }
   void deallocate(T* memory, size_t n) { to_->Give(memory, n * sizeof(T)); }
 
@@ -45,9 +57,9 @@ bool IsVeryLarge(size_t cell_bytes) {
   return cell_bytes >= LargeMemory::kBytesMin;
 }
 
-Share Allocate(size_t bytes, bool very_large,
-               const std::shared_ptr<LargeMemory>& large_memory) {
-  if (!very_large || large_memory == nullptr)
+Share AllocateShared(size_t bytes,
+                     const std::shared_ptr<LargeMemory>& large_memory) {
+  if (large_memory == nullptr)
     return std::make_shared_for_overwrite<char[]>(bytes);
   return std::allocate_shared_for_overwrite<char[]>(
       Returning<char>(large_memory), bytes);
@@ -66,15 +78,18 @@ Cell* CellIn(const Share& memory) {
 // A large cell. In front of it there is room for the shard's own reference.
 Share MakeLarge(const Cell::Content& content, size_t bytes,
                 const std::shared_ptr<LargeMemory>& large_memory) {
-  Share memory =
-      Allocate(sizeof(Share) + bytes, IsVeryLarge(bytes), large_memory);
+  Share memory = AllocateShared(sizeof(Share) + bytes, large_memory);
   Cell::Make(CellIn(memory), content);
   return memory;
 }
 
 size_t LargeBytes(const Cell& cell) {
-  return cell.bytes() + sizeof(Share) + kSharedBytes +
-         (IsVeryLarge(cell.bytes()) ? sizeof(Returning<char>) : 0);
+  return cell.bytes() + sizeof(Share) + kSharedBytes;
+}
+
+size_t OverflowBytes(size_t cell_bytes) {
+  constexpr size_t kAlignment = alignof(std::max_align_t);
+  return (cell_bytes + kAlignment - 1) / kAlignment * kAlignment;
 }
 
 }  // namespace
@@ -88,34 +103,79 @@ CellDraft::CellDraft(const Cell::Content& content,
 }
 
 size_t CellHeap::BytesOf(const Cell& cell) {
+  if (cell.overflow()) return OverflowBytes(cell.bytes());
   return IsLarge(cell) ? LargeBytes(cell) : Slab<CellSizes>::SlotBytesAt(&cell);
+}
+
+template <typename MakeIn>
+Cell* CellHeap::MakeSmall(size_t bytes, MakeIn make) {
+  const size_t pages = slab_.page_bytes();
+  const bool wasteful = pages - slab_.used_bytes() >
+                        std::max(kEmptyPageBytesMax, pages / kEmptyPageShare);
+  void* const slot = wasteful && large_memory_ != nullptr
+                         ? slab_.TryAllocate(bytes)
+                         : slab_.Allocate(bytes);
+  Cell* const cell =
+      make(slot != nullptr ? slot : large_memory_->Allocate(bytes));
+  cell->set_overflow(slot == nullptr);
+  if (slot == nullptr) large_bytes_ += OverflowBytes(bytes);
+  return cell;
 }
 
 Cell* CellHeap::Make(const Cell::Content& content, CellDraft* draft) {
   const size_t bytes = Cell::BytesFor(content);
   if (bytes <= CellSizes::kBytesMax) {
-    return Cell::Make(slab_.Allocate(bytes), content);
+    return MakeSmall(bytes, [&](void* at) { return Cell::Make(at, content); });
   }
   Share memory;
   if (draft != nullptr) memory = std::move(draft->memory_);
   if (memory == nullptr || CellIn(memory)->expires_at() != content.expires_at)
     memory = MakeLarge(content, bytes, large_memory_);
+  CellIn(memory)->SetVersion(content.database, content.version);
+  return Adopt(memory);
+}
+
+Cell* CellHeap::Adopt(const Share& memory) {
   Cell* const cell = CellIn(memory);
-  cell->SetVersion(content.database, content.version);
   large_bytes_ += LargeBytes(*cell);
   new (memory.get()) Share(memory);
   return cell;
 }
 
 Cell* CellHeap::Copy(const Cell& cell) {
-  void* const memory = slab_.Allocate(cell.bytes());
-  std::memcpy(memory, static_cast<const void*>(&cell), cell.bytes());
-  return static_cast<Cell*>(memory);
+  const auto copy_to = [&](void* memory) {
+    std::memcpy(memory, static_cast<const void*>(&cell), cell.bytes());
+    return static_cast<Cell*>(memory);
+  };
+  if (!IsLarge(cell)) return MakeSmall(cell.bytes(), copy_to);
+  const Share memory =
+      AllocateShared(sizeof(Share) + cell.bytes(), large_memory_);
+  copy_to(CellIn(memory));
+  return Adopt(memory);
+}
+
+bool CellHeap::SparseAt(const Cell& cell) const {
+  if (IsInSlab(cell)) return slab_.SparseAt(&cell, kSparseCellsPercent);
+  // A very large cell shares only a small part of its pages.
+  return large_memory_ != nullptr && !IsVeryLarge(cell.bytes()) &&
+         large_memory_->fragmentation() > kFragmentationMax &&
+         large_memory_->SparseAt(&cell, cell.bytes());
+}
+
+size_t CellHeap::large_hole_bytes() const {
+  if (!has_large() || large_memory_ == nullptr) return 0;
+  return static_cast<size_t>(static_cast<double>(large_bytes_) *
+                             large_memory_->fragmentation());
 }
 
 void CellHeap::Free(Cell* cell) {
-  if (!IsLarge(*cell)) {
+  if (IsInSlab(*cell)) {
     slab_.Free(cell);
+    return;
+  }
+  if (cell->overflow()) {
+    large_bytes_ -= OverflowBytes(cell->bytes());
+    large_memory_->Free(cell, cell->bytes());
     return;
   }
   large_bytes_ -= LargeBytes(*cell);

@@ -1,8 +1,13 @@
 // CellHeap: allocates the cells of one shard, and counts their bytes.
 //
 // Small cells live in slabs. A large cell has its own allocation, shared by the
-// shard and the readers that have pinned it. Whoever releases it last frees it;
-// very large ones are freed through LargeMemory.
+// shard and the readers that have pinned it. Whoever releases it last gives it
+// back to LargeMemory.
+//
+// Values of many sizes would have a page for each size in each shard, most of it
+// empty: more than a small max_memory. So while much of its slab is empty, a
+// small cell that finds no slot *overflows* into LargeMemory, which all shards
+// share.
 //
 // Thread-safety: thread-compatible; CellPin is thread-safe once it exists.
 #ifndef VIGIL_ENGINE_KEYSPACE_CELL_HEAP_H_
@@ -57,6 +62,10 @@ inline bool IsLarge(const Cell& cell) {
   return cell.bytes() > CellSizes::kBytesMax;
 }
 
+inline bool IsInSlab(const Cell& cell) {
+  return !IsLarge(cell) && !cell.overflow();
+}
+
 // Keeps a large cell alive, even when its key is deleted or the engine
 // destroyed.
 class CellPin {
@@ -80,6 +89,7 @@ class CellDraft {
   // Stays empty if the cell is so small that making it under the lock is fine.
   CellDraft(const Cell::Content& content,
             const std::shared_ptr<LargeMemory>& large_memory);
+  bool empty() const { return memory_ == nullptr; }
 
  private:
   friend class CellHeap;
@@ -88,8 +98,7 @@ class CellDraft {
 
 class CellHeap {
  public:
-  // `large_memory` may be null: then very large cells are freed like other
-  // ones.
+  // `large_memory` may be null: then large cells come from `new`.
   explicit CellHeap(PageSource& pool,
                     std::shared_ptr<LargeMemory> large_memory = nullptr)
       : slab_(pool), large_memory_(std::move(large_memory)) {}
@@ -105,29 +114,34 @@ class CellHeap {
   // `draft`, if not null, is empty or has the same key and value. It is used if
   // it also has the same expiry.
   Cell* Make(const Cell::Content& content, CellDraft* draft = nullptr);
-  // Copies a small cell to another place. The caller frees `cell`.
+  // Copies a cell to another place. The caller frees `cell`.
   Cell* Copy(const Cell& cell);
   void Free(Cell* cell);
 
   // The memory that all cells take, with their allocations.
   size_t used_bytes() const { return slab_.used_bytes() + large_bytes_; }
+  // Of those in the slab.
   size_t small_bytes() const { return slab_.used_bytes(); }
   // Memory taken from the system for small cells.
   size_t page_bytes() const { return slab_.page_bytes(); }
+  // Whether any cell is outside the slab.
   bool has_large() const { return large_bytes_ != 0; }
 
   void OrderPages() { slab_.OrderPages(); }
-  bool SparseAt(const Cell& cell) const {
-    return !IsLarge(cell) && slab_.SparseAt(&cell, kSparsePercent);
-  }
+  // Whether moving `cell` helps to free pages.
+  bool SparseAt(const Cell& cell) const;
+  // This heap's share of the holes in LargeMemory.
+  size_t large_hole_bytes() const;
 
  private:
-  // Only cells on pages that are less full than this are moved. Keys come and
-  // go, so fuller pages would soon have as many holes again.
-  static constexpr unsigned kSparsePercent = 50;
+  // Calls make(memory), which returns the cell that it has written there.
+  template <typename MakeIn>
+  Cell* MakeSmall(size_t bytes, MakeIn make);
+  // Adds the heap's own reference to a large cell.
+  Cell* Adopt(const std::shared_ptr<void>& memory);
 
   Slab<CellSizes> slab_;
-  size_t large_bytes_ = 0;
+  size_t large_bytes_ = 0;  // of large and overflow cells
   std::shared_ptr<LargeMemory> large_memory_;
 };
 

@@ -13,6 +13,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <limits>
 #include <memory>
 
 #include "engine/keyspace/cell.h"
@@ -44,6 +45,8 @@ constexpr bool IsVolatile(EvictionPolicy policy) {
 
 class Evictor {
  public:
+  static constexpr double kRankMin = std::numeric_limits<double>::lowest();
+
   virtual ~Evictor() = default;
 
   // `cell` was just inserted into the table. `loaded`: it comes from disk or
@@ -56,6 +59,9 @@ class Evictor {
   // Returns the cell to evict next. nullptr: no key may be evicted, or none was
   // found in a bounded number of steps.
   virtual const Cell* Victim(const Table& table) = 0;
+  // Compares keys of different shards: the one with the higher rank should be
+  // evicted first. Changes nothing.
+  virtual double Rank(const Cell& cell) const = 0;
   // After Victim() returned nullptr: whether to call it again. The search met
   // so many queue positions of deleted keys that it stopped, to let others lock
   // the shard; the next call goes on.

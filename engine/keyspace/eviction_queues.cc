@@ -19,11 +19,17 @@ constexpr uint32_t kReadsMax = 3;
 // must not fail because every key is in use.
 constexpr size_t kSecondChancesMax = 64;
 
-void CountRead(Cell& cell, uint32_t reads_max) {
-  QueueMark mark = QueueMark::Of(cell);
-  if (mark.reads >= reads_max) return;  // most reads of hot keys write nothing
-  ++mark.reads;
-  mark.WriteTo(cell);
+// SIEVE's values of QueueMark::reads. It evicts a spared key like one that was
+// never read; only Rank() tells them apart.
+constexpr uint32_t kVisited = 1;
+constexpr uint32_t kSpared = 2;
+
+// Keys that were never read go first, the oldest first. The others are equal:
+// their reads count only against the keys of their own shard, where they fade.
+double RankInQueue(const Cell& cell) {
+  const QueueMark mark = QueueMark::Of(cell);
+  return mark.main || mark.reads != 0 ? Evictor::kRankMin
+                                      : -static_cast<double>(cell.version());
 }
 
 // How many positions are purged at a time, and at each insertion: more than one
@@ -113,7 +119,14 @@ void S3Fifo::Inserted(uint64_t hash, Cell& cell, bool loaded,
   queue.Purge(table, kPurgedAtInsert);
 }
 
-void S3Fifo::Accessed(Cell& cell) { CountRead(cell, kReadsMax); }
+void S3Fifo::Accessed(Cell& cell) {
+  QueueMark mark = QueueMark::Of(cell);
+  if (mark.reads >= kReadsMax) return;  // most reads of hot keys write nothing
+  ++mark.reads;
+  mark.WriteTo(cell);
+}
+
+double S3Fifo::Rank(const Cell& cell) const { return RankInQueue(cell); }
 
 void S3Fifo::Erased(uint64_t hash, const Cell& cell, bool evicted) {
   const bool main = QueueMark::Of(cell).main;
@@ -192,7 +205,14 @@ void Sieve::Inserted(uint64_t hash, Cell& cell, bool, const Table& table) {
   hand_ = queue_.Purge(table, kPurgedAtInsert, hand_);
 }
 
-void Sieve::Accessed(Cell& cell) { CountRead(cell, 1); }
+void Sieve::Accessed(Cell& cell) {
+  QueueMark mark = QueueMark::Of(cell);
+  if (mark.reads == kVisited) return;
+  mark.reads = kVisited;
+  mark.WriteTo(cell);
+}
+
+double Sieve::Rank(const Cell& cell) const { return RankInQueue(cell); }
 
 void Sieve::Erased(uint64_t, const Cell&, bool) { queue_.Left(); }
 
@@ -213,7 +233,7 @@ const Cell* Sieve::Victim(const Table& table) {
       continue;
     }
     QueueMark mark = QueueMark::Of(*cell);
-    if (mark.reads == 0 || second_chances == kSecondChancesMax) {
+    if (mark.reads != kVisited || second_chances == kSecondChancesMax) {
       // After the youngest key comes the oldest, not the one that is inserted
       // next.
       if (++hand_ == queue_.size()) hand_ = 0;
@@ -221,7 +241,7 @@ const Cell* Sieve::Victim(const Table& table) {
     }
     ++second_chances;
     ++hand_;
-    mark.reads = 0;
+    mark.reads = kSpared;
     mark.WriteTo(*cell);
   }
   return nullptr;

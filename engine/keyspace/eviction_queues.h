@@ -115,6 +115,7 @@ class S3Fifo final : public Evictor {
   void Accessed(Cell& cell) override;
   void Erased(uint64_t hash, const Cell& cell, bool evicted) override;
   const Cell* Victim(const Table& table) override;
+  double Rank(const Cell& cell) const override;
   bool searching() const override { return skipped_ >= kSkippedMax; }
   bool needs_purge() const override {
     return small_.needs_purge() || main_.needs_purge();
@@ -148,6 +149,7 @@ class Sieve final : public Evictor {
   void Accessed(Cell& cell) override;
   void Erased(uint64_t hash, const Cell& cell, bool evicted) override;
   const Cell* Victim(const Table& table) override;
+  double Rank(const Cell& cell) const override;
   bool searching() const override { return skipped_ >= kSkippedMax; }
   bool needs_purge() const override { return queue_.needs_purge(); }
   void Purge(const Table& table) override;

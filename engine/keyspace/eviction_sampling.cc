@@ -15,7 +15,7 @@ constexpr int kSampledSegmentsMax = 64;
 constexpr uint32_t kLfuInit = 5;
 constexpr double kLfuLogFactor = 10;
 constexpr uint32_t kLfuMax = 255;
-constexpr uint32_t kTickMask = 0xffffff;
+constexpr uint32_t kRecencyMask = 0xffffff;
 
 }  // namespace
 
@@ -27,7 +27,7 @@ SamplingEvictor::SamplingEvictor(EvictionPolicy policy, uint64_t seed)
       random_(seed) {}
 
 void SamplingEvictor::Inserted(uint64_t, Cell& cell, bool, const Table&) {
-  cell.set_access(lfu_ ? Minute() << 8 | kLfuInit : tick_ & kTickMask);
+  cell.set_access(lfu_ ? Minute() << 8 | kLfuInit : Recency(false));
 }
 
 uint32_t SamplingEvictor::DecayedCounter(const Cell& cell) const {
@@ -38,8 +38,7 @@ uint32_t SamplingEvictor::DecayedCounter(const Cell& cell) const {
 
 void SamplingEvictor::Accessed(Cell& cell) {
   if (!lfu_) {
-    if (cell.access() != (tick_ & kTickMask))
-      cell.set_access(tick_ & kTickMask);
+    if (cell.access() != Recency(true)) cell.set_access(Recency(true));
     return;
   }
   uint32_t counter = DecayedCounter(cell);
@@ -52,11 +51,11 @@ void SamplingEvictor::Accessed(Cell& cell) {
   cell.set_access(Minute() << 8 | counter);
 }
 
-double SamplingEvictor::Badness(const Cell& cell) {
+double SamplingEvictor::Rank(const Cell& cell) const {
   switch (policy_) {
     case EvictionPolicy::kAllkeysLru:
     case EvictionPolicy::kVolatileLru:
-      return (tick_ - cell.access()) & kTickMask;
+      return (Recency(true) - cell.access()) & kRecencyMask;
     case EvictionPolicy::kAllkeysLfu:
     case EvictionPolicy::kVolatileLfu:
       return kLfuMax - DecayedCounter(cell);
@@ -82,7 +81,7 @@ const Cell* SamplingEvictor::Victim(const Table& table) {
                  [&](const Cell& cell) {
                    // Never evict the engine's own keys.
                    if (cell.database() == kOwnDatabase) return;
-                   const double bad = Badness(cell);
+                   const double bad = Rank(cell);
                    if (worst == nullptr || bad > badness) {
                      worst = &cell;
                      badness = bad;

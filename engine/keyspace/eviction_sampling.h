@@ -23,14 +23,18 @@ class SamplingEvictor final : public Evictor {
   void Accessed(Cell& cell) override;
   void Erased(uint64_t, const Cell&, bool) override {}
   const Cell* Victim(const Table& table) override;
+  double Rank(const Cell& cell) const override;
   size_t bytes() const override { return 0; }
 
  private:
   // A key that expires at some time; nullptr if there is none.
   static const Cell* FirstThatExpires(const Table& table);
-  // The key with the highest badness is evicted.
-  double Badness(const Cell& cell);
   uint32_t DecayedCounter(const Cell& cell) const;
+  // What LRU keeps: the tick, and below it whether the key was used again. A
+  // small cache can be replaced within one tick.
+  uint32_t Recency(bool used_again) const {
+    return (tick_ << 1 | used_again) & 0xffffff;
+  }
   uint32_t Minute() const { return tick_ / 600 & 0xffff; }
 
   const EvictionPolicy policy_;

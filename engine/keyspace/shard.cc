@@ -10,6 +10,9 @@ namespace {
 
 // How often the policy is asked again if it chooses a key that must stay.
 constexpr int kRejectedMax = 16;
+// Bytes of large cells that one call of Compact() copies: some tens of
+// microseconds.
+constexpr size_t kMovedBytesMax = 128 << 10;
 
 Cell::Content ContentOf(const RecordView& effect) {
   return {.database = effect.database,
@@ -30,11 +33,11 @@ Shard::Shard(const ShardOptions& options, PageSource& pool)
 Shard::Shard(Shard&&) noexcept = default;
 
 Shard::~Shard() {
-  // Small cells are freed with their pages.
+  // Cells in the slab are freed with their pages.
   if (!heap_.has_large()) return;
   for (uint64_t at = 0; at < Table::kPositionEnd;) {
     table_.Step(at).Update([this](Cell* cell) {
-      if (IsLarge(*cell)) heap_.Free(cell);
+      if (!IsInSlab(*cell)) heap_.Free(cell);
       return cell;
     });
   }
@@ -223,6 +226,21 @@ const Cell* Shard::VictimExcept(absl::Span<const uint64_t> exempt) {
   return victim;
 }
 
+Shard::Ranking Shard::RankVictims(size_t keys_max) const {
+  Ranking ranking;
+  if (evictable_bytes_ == 0) return ranking;
+  size_t seen = 0;
+  for (uint64_t at = 0; at < Table::kPositionEnd && seen < keys_max;) {
+    VisitSome(at, [&](const Cell& cell) {
+      ++seen;
+      if (!MayEvict(cell)) return;
+      ranking.rank = std::max(ranking.rank, evictor_->Rank(cell));
+      ++ranking.keys;
+    });
+  }
+  return ranking;
+}
+
 // For when the policy chooses only keys that must stay.
 const Cell* Shard::AnyVictimExcept(
     absl::FunctionRef<bool(const Cell&)> stays) const {
@@ -303,13 +321,23 @@ void Shard::EraseSomeFlushed() {
 
 void Shard::Compact(uint64_t& position) {
   const uint64_t at = position;
-  table_.Step(position).Update([this](Cell* cell) {
-    if (!heap_.SparseAt(*cell)) return cell;
+  const size_t skipped = std::exchange(compacted_, 0);
+  size_t nth = 0;
+  size_t moved_bytes = 0;
+  table_.Step(position).Update([&](Cell* cell) {
+    if (++nth <= skipped || compacted_ != 0 || !heap_.SparseAt(*cell))
+      return cell;
+    if (IsLarge(*cell)) moved_bytes += cell->bytes();
+    if (moved_bytes >= kMovedBytesMax) compacted_ = nth;
     Cell* const moved = heap_.Copy(*cell);
     heap_.Free(cell);
     return moved;
   });
-  table_.Compact(at);
+  if (compacted_ != 0) {
+    position = at;
+  } else {
+    table_.Compact(at);
+  }
 }
 
 ShardBytes Shard::bytes() const {

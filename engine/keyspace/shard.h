@@ -44,7 +44,7 @@ struct ShardOptions {
   // none.
   bool track_changes = false;
   EvictionPolicy eviction = EvictionPolicy::kNoEviction;
-  // Frees very large values (cell_heap.h); may be null.
+  // For large cells, tombstones and the log; may be null.
   std::shared_ptr<LargeMemory> large_memory = nullptr;
 };
 
@@ -155,7 +155,7 @@ class Shard {
   void Flush(uint8_t database, uint64_t floor);
   // The state on disk has a row of this key, which must be deleted.
   void AddTombstone(uint8_t database, std::string_view key) {
-    tombstones_.Add(database, key);
+    tombstones_.Add(database, key, options_.large_memory);
   }
   // Stops tracking changes: nothing will be written to the disk any more.
   void EndTracking() {
@@ -177,7 +177,8 @@ class Shard {
   // summary of the segment says that none has expired.
   bool VisitExpired(uint64_t& position, WallTime now, size_t max,
                     absl::FunctionRef<bool(const Cell&)> expire);
-  // Moves cells off sparse pages and shrinks sparse segments.
+  // Moves cells off sparse pages and shrinks sparse segments. `position` stays
+  // if the segment has more large cells to move than one call may copy.
   void Compact(uint64_t& position);
   void BeginCompaction() {
     heap_.OrderPages();
@@ -198,6 +199,18 @@ class Shard {
   // The same, but never a key with one of the hashes `exempt`, which are in
   // ascending order.
   const Cell* VictimExcept(absl::Span<const uint64_t> exempt);
+  // For choosing among shards that have few keys: the highest Evictor::Rank()
+  // of up to about `keys_max` keys, and how many were looked at.
+  struct Ranking {
+    double rank = Evictor::kRankMin;
+    size_t keys = 0;
+  };
+  Ranking RankVictims(size_t keys_max) const;
+  // The cells of the application's keys.
+  size_t application_cells() const {
+    const bool own = kOwnDatabase < databases_.size();
+    return cells() - (own ? databases_[kOwnDatabase].keys : 0);
+  }
   // After Victim() returned nullptr: whether to call it again
   // (Evictor::searching).
   bool searching_victim() const {
@@ -225,6 +238,7 @@ class Shard {
   size_t cells() const { return table_.size(); }
   size_t flushed_cells() const { return flushed_; }
   ShardBytes bytes() const;
+  size_t large_hole_bytes() const { return heap_.large_hole_bytes(); }
   uint64_t HashOf(const Cell& cell) const;
 
  private:
@@ -262,6 +276,7 @@ class Shard {
   uint64_t newest_ = 0;      // highest version of an application's key
   size_t flushed_ = 0;       // flushed cells that are not erased yet
   uint64_t flushed_at_ = 0;  // where to look for them next
+  size_t compacted_ = 0;  // cells of a segment at which Compact() has stopped
   size_t evictable_bytes_ = 0;
   Tombstones tombstones_;
 };

@@ -11,9 +11,12 @@
 #include <cstddef>
 #include <cstdint>
 #include <cstring>
-#include <deque>
-#include <string>
+#include <list>
+#include <memory>
 #include <string_view>
+
+#include "engine/memory/buffer.h"
+#include "engine/memory/large_memory.h"
 
 namespace vigil::engine {
 
@@ -24,30 +27,29 @@ class Tombstones {
     std::string_view name;
   };
 
-  void Add(uint8_t database, std::string_view name) {
+  void Add(uint8_t database, std::string_view name,
+           const std::shared_ptr<LargeMemory>& memory) {
     const auto size = static_cast<uint32_t>(name.size());
     const size_t needed = sizeof(database) + sizeof(size) + size;
-    if (blocks_.empty() ||
-        blocks_.back().capacity() - blocks_.back().size() < needed) {
-      blocks_.emplace_back().reserve(std::max(kBlockBytes, needed));
-      bytes_ += sizeof(std::string) + blocks_.back().capacity();
+    if (blocks_.empty() || blocks_.back().room() < needed) {
+      blocks_.emplace_back(std::max(kBlockBytes, needed), memory);
+      bytes_ += sizeof(Buffer) + blocks_.back().capacity();
     }
-    std::string& block = blocks_.back();
-    block.push_back(static_cast<char>(database));
-    block.append(reinterpret_cast<const char*>(&size), sizeof(size));
-    block.append(name);
+    Buffer& block = blocks_.back();
+    block.Append({reinterpret_cast<const char*>(&database), sizeof(database)});
+    block.Append({reinterpret_cast<const char*>(&size), sizeof(size)});
+    block.Append(name);
   }
 
   // Removes and returns the oldest key, which is valid until the next call.
   // REQUIRES: !empty().
   Key Take() {
     if (read_ == blocks_.front().size()) {
-      bytes_ -= sizeof(std::string) + blocks_.front().capacity();
+      bytes_ -= sizeof(Buffer) + blocks_.front().capacity();
       blocks_.pop_front();
       read_ = 0;
     }
-    const std::string_view rest =
-        std::string_view(blocks_.front()).substr(read_);
+    const std::string_view rest = blocks_.front().view().substr(read_);
     uint32_t size;
     std::memcpy(&size, rest.data() + 1, sizeof(size));
     read_ += 1 + sizeof(size) + size;
@@ -65,7 +67,7 @@ class Tombstones {
   // grows.
   static constexpr size_t kBlockBytes = 1000;
 
-  std::deque<std::string> blocks_;
+  std::list<Buffer> blocks_;
   size_t read_ = 0;  // position in the first block
   size_t bytes_ = 0;
 };

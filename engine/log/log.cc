@@ -10,15 +10,17 @@
 namespace vigil::engine {
 
 Log::Log(LogRing ring, size_t memory_bytes, bool memory_only,
-         bool continue_in_memory, Reclaimer* reclaimer, Shortage* shortage)
+         bool continue_in_memory, std::shared_ptr<LargeMemory> memory,
+         bool shrinks, Shortage* shortage)
     : memory_bytes_(memory_bytes),
       memory_only_(memory_only),
       continue_in_memory_(continue_in_memory),
-      reclaimer_(reclaimer),
+      shrinks_(shrinks),
+      memory_(std::move(memory)),
       shortage_(shortage),
       ring_(std::move(ring)),
       marks_(ring_.last_index()) {
-  ring_.Reuse(spares_);
+  ring_.AllocateFrom(memory_);
 }
 
 absl::Status Log::Admit(MonoTime deadline, bool adds) {
@@ -105,26 +107,28 @@ uint64_t Log::AppendLocked(const RecordView& record, LogRing::Draft draft) {
   return index;
 }
 
+LogRing::Draft Log::Draft(const RecordView& record) {
+  std::vector<LogRing::Keep> dropped;
+  {
+    MutexLock lock(mu_);
+    dropped = ring_.Trim(droppable_index(), memory_bytes_, record.value.size());
+  }
+  dropped.clear();
+  return LogRing::Draft(record, memory_);
+}
+
 uint64_t Log::Append(const RecordView& record, uint64_t gate,
                      LogRing::Draft draft) {
-  if (draft.empty() && LogRing::IsLarge(record)) draft = LogRing::Draft(record);
+  if (draft.empty() && LogRing::IsLarge(record)) draft = Draft(record);
   std::vector<LogRing::Keep> dropped;
-  size_t dropped_bytes = 0;
-  bool reused = false;
   uint64_t index = 0;
   {
     MutexLock lock(mu_);
     if (!gate_open_ || (gate != 0 && gate != gate_)) return 0;
     index = AppendLocked(record, std::move(draft));
     // Not left to the log writer: the ring would grow while the disk is busy.
-    reused = ring_.OldestIsReused();
-    dropped_bytes = ring_.bytes();
-    dropped = ring_.Trim(failed_ ? index : persisted_index(), memory_bytes_);
-    dropped_bytes -= ring_.bytes();
+    dropped = ring_.Trim(droppable_index(), memory_bytes_);
   }
-  // A single chunk that is used again need not be freed.
-  if (dropped.size() > (reused ? 1 : 0) && reclaimer_ != nullptr)
-    reclaimer_->FreeLater(dropped, dropped_bytes);
   return index;
 }
 
@@ -182,7 +186,7 @@ void Log::AppendPersisted(const std::vector<EncodedRecord>& records,
 }
 
 void Log::Replace(LogRing ring) {
-  ring.Reuse(spares_);
+  ring.AllocateFrom(memory_);
   {
     MutexLock lock(mu_);
     std::swap(ring_, ring);
@@ -219,6 +223,13 @@ void Log::MarkPersisted(const LogSlice& slice) {
   quota_.Announce();
   persisted_signal_.Notify();
   if (progress_wakeups_) progress_signal_.Notify();
+}
+
+void Log::Shrink(uint64_t index) {
+  if (!shrinks_) return;
+  std::vector<LogRing::Keep> dropped;  // freed after the lock is released
+  MutexLock lock(mu_);
+  dropped = ring_.Trim(std::min(index, droppable_index()), 0);
 }
 
 Log::Mark Log::persisted_mark() const {

@@ -32,12 +32,11 @@
 #include "engine/base/signal.h"
 #include "engine/base/wait_meter.h"
 #include "engine/base/worker.h"
-#include "engine/log/buffer_pool.h"
 #include "engine/log/log_quota.h"
 #include "engine/log/log_ring.h"
 #include "engine/log/sync_waiters.h"
 #include "engine/log/watermarks.h"
-#include "engine/memory/reclaimer.h"
+#include "engine/memory/large_memory.h"
 #include "engine/record/record.h"
 #include "engine/storage/shortage.h"
 #include "engine/storage/storage.h"
@@ -54,12 +53,12 @@ class Log {
 
   // All records in `ring` count as durable. `memory_only`: so does every new
   // record at once. `continue_in_memory`: writers are still admitted after the
-  // storage has failed; what they write is then in memory only. `reclaimer`
-  // frees the old parts of the log for writers, and outlives the log. It may be
-  // null: then writers free them. So may `shortage`, which is the storage's.
+  // storage has failed; what they write is then in memory only. `memory`: for
+  // the chunks; may be null. `shrinks`: Shrink() has an effect. `shortage` is the
+  // storage's, or null.
   Log(LogRing ring, size_t memory_bytes, bool memory_only,
-      bool continue_in_memory = false, Reclaimer* reclaimer = nullptr,
-      Shortage* shortage = nullptr);
+      bool continue_in_memory = false,
+      std::shared_ptr<LargeMemory> memory = nullptr, bool shrinks = false, Shortage* shortage = nullptr);
 
   // --- Writers.
   // Back-pressure: waits until HasCapacity(). kFailedPrecondition: the gate is
@@ -78,6 +77,9 @@ class Log {
             !HeldByShortage(adds)) ||
            failed_;
   }
+  // Copies a large record for Append(). First drops the old records that it is
+  // going to displace, so that they are not in memory together.
+  LogRing::Draft Draft(const RecordView& record);
   // Appends `record` and returns its index. Returns 0 if the gate is
   // closed, or if gate() is not `gate`; 0 matches any generation. `draft`: a
   // copy of the record's key and value, if the caller has made one.
@@ -122,6 +124,8 @@ class Log {
   // storage failed.
   LogSlice Unpersisted(size_t bytes_max) const;
   void MarkPersisted(const LogSlice& slice);
+  // Drops the records up to `index` from memory, as far as they are persisted.
+  void Shrink(uint64_t index);
   Mark persisted_mark() const;
   void MarkDurable(const Mark& mark);
   // Like persisted_mark() and MarkDurable(), around a sync. But of the threads
@@ -198,6 +202,10 @@ class Log {
   }
   absl::Status WhyNoCapacity() const;
   void NotifyAll();
+  // Records up to here need not stay in memory for the disk.
+  uint64_t droppable_index() const {
+    return failed_ ? last_index() : persisted_index();
+  }
   bool SetDurable(const Mark& mark);
   uint64_t AppendLocked(const RecordView& record, LogRing::Draft draft)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
@@ -205,9 +213,9 @@ class Log {
   const size_t memory_bytes_;
   const bool memory_only_;
   const bool continue_in_memory_;
-  Reclaimer* const reclaimer_;
+  const bool shrinks_;
+  const std::shared_ptr<LargeMemory> memory_;
   Shortage* const shortage_;
-  const std::shared_ptr<BufferPool> spares_ = std::make_shared<BufferPool>();
 
   mutable Mutex mu_;
   LogRing ring_ ABSL_GUARDED_BY(mu_);

@@ -14,42 +14,32 @@ LogSlice LogRing::View::Copy() const {
   return slice;
 }
 
-LogRing::Draft::Draft(const RecordView& record)
-    : chunk_(std::make_shared<Chunk>()) {
-  chunk_->bytes = DraftRecord(record);
-}
-
-void LogRing::Reuse(std::shared_ptr<BufferSource> source) {
-  source_ = std::move(source);
-  for (const auto& chunk : chunks_) {
-    // One that is shared with another ring (UpTo) may have its source.
-    if (chunk->source == nullptr && chunk->bytes.capacity() <= kChunkBytes)
-      chunk->source = source_;
-  }
+LogRing::Draft::Draft(const RecordView& record,
+                      std::shared_ptr<LargeMemory> memory)
+    : chunk_(std::make_shared<Chunk>(
+          EncodedSizeMax(record.key.size(), record.value.size()),
+          std::move(memory))) {
+  DraftRecord(record, chunk_->bytes.data());
+  chunk_->bytes.Extend(chunk_->bytes.room());
 }
 
 LogRing::Chunk& LogRing::Begin(std::shared_ptr<Chunk> chunk) {
   if (!chunks_.empty()) {
     Chunk& full = *chunks_.back();
-    full.unused = full.bytes.capacity() - full.bytes.size();
+    full.unused = full.bytes.room();
     bytes_ += full.unused;
   }
   chunk->first = last_ + 1;
+  largest_ = std::max(largest_, chunk->bytes.capacity());
   return *chunks_.emplace_back(std::move(chunk));
 }
 
 LogRing::Chunk& LogRing::Reserve(size_t bytes) {
   if (!chunks_.empty()) {
     Chunk& newest = *chunks_.back();
-    if (newest.bytes.capacity() - newest.bytes.size() >= bytes) return newest;
+    if (newest.bytes.room() >= bytes) return newest;
   }
-  auto chunk = std::make_shared<Chunk>();
-  if (source_ != nullptr && bytes <= kChunkBytes) {
-    chunk->source = source_;
-    chunk->bytes = source_->Take();
-  }
-  chunk->bytes.reserve(std::max(bytes, kChunkBytes));
-  return Begin(std::move(chunk));
+  return Begin(std::make_shared<Chunk>(std::max(bytes, kChunkBytes), memory_));
 }
 
 size_t LogRing::Appended(Chunk& chunk, size_t offset) {
@@ -66,7 +56,7 @@ size_t LogRing::Append(const RecordView& record) {
   RecordView next = record;
   next.index = last_ + 1;
   const size_t offset = chunk.bytes.size();
-  EncodeRecord(next, chunk.bytes);
+  chunk.bytes.Extend(EncodeRecord(next, chunk.bytes.end()));
   return Appended(chunk, offset);
 }
 
@@ -74,7 +64,7 @@ size_t LogRing::Append(const RecordView& record, Draft draft) {
   Chunk& chunk = Begin(std::move(draft.chunk_));
   RecordView next = record;
   next.index = last_ + 1;
-  const size_t offset = FinishDraft(next, chunk.bytes);
+  const size_t offset = FinishDraft(next, chunk.bytes.data());
   bytes_ += offset;  // in front of the record: held, but no part of it
   return Appended(chunk, offset);
 }
@@ -82,13 +72,15 @@ size_t LogRing::Append(const RecordView& record, Draft draft) {
 size_t LogRing::AppendEncoded(std::string_view record) {
   Chunk& chunk = Reserve(record.size());
   const size_t offset = chunk.bytes.size();
-  chunk.bytes.append(record);
+  chunk.bytes.Append(record);
   return Appended(chunk, offset);
 }
 
 LogRing LogRing::UpTo(uint64_t last) const {
   const uint64_t end = std::min(last, last_);
   LogRing prefix(end);
+  prefix.memory_ = memory_;
+  prefix.largest_ = largest_;
   for (const auto& chunk : chunks_) {
     if (chunk->first > end) break;
     if (chunk->last() < end) {
@@ -97,10 +89,10 @@ LogRing LogRing::UpTo(uint64_t last) const {
       // Copied, because this chunk may be read, or appended to.
       const size_t records = end + 1 - chunk->first;
       const size_t bytes = chunk->End(records - 1);
-      auto begin = std::make_shared<Chunk>();
+      auto begin =
+          std::make_shared<Chunk>(std::max(bytes, kChunkBytes), memory_);
       begin->first = chunk->first;
-      begin->bytes.reserve(std::max(bytes, kChunkBytes));
-      begin->bytes.append(chunk->bytes, 0, bytes);
+      begin->bytes.Append(chunk->bytes.view().substr(0, bytes));
       begin->offsets.assign(
           chunk->offsets.begin(),
           chunk->offsets.begin() + static_cast<ptrdiff_t>(records));
@@ -142,8 +134,7 @@ LogRing::View LogRing::Read(uint64_t from, size_t bytes_max) const {
     }
     if (taken == nth) break;
     const size_t end = chunk.End(taken - 1);
-    view.parts_.push_back(
-        std::string_view(chunk.bytes).substr(begin, end - begin));
+    view.parts_.push_back(chunk.bytes.view().substr(begin, end - begin));
     view.keep_.push_back(*it);
     view.last_ = chunk.first + taken - 1;
     if (taken < chunk.offsets.size()) break;
@@ -152,11 +143,27 @@ LogRing::View LogRing::Read(uint64_t from, size_t bytes_max) const {
   return view;
 }
 
-std::vector<LogRing::Keep> LogRing::Trim(uint64_t upto, size_t bytes_max) {
+std::vector<LogRing::Keep> LogRing::Trim(uint64_t upto, size_t bytes_max,
+                                         size_t coming) {
   std::vector<Keep> dropped;
-  while (bytes_ > bytes_max && chunks_.size() > 1 &&
-         chunks_.front()->last() <= upto) {
-    bytes_ -= chunks_.front()->held();
+  const size_t counted_max = bytes_max / 2 + 1;
+  const auto uncounted = [&](const Chunk& chunk) {
+    return chunk.large() ? chunk.held() - std::min(chunk.held(), counted_max)
+                         : 0;
+  };
+  const auto may_drop = [&] {
+    return !chunks_.empty() && chunks_.front()->last() <= upto &&
+           (chunks_.size() > 1 || (coming > 0 && chunks_.front()->large()));
+  };
+  size_t counted = bytes_ + std::min(coming, counted_max);
+  if (counted <= bytes_max || !may_drop()) return dropped;
+  if (largest_ > counted_max) {
+    for (const auto& chunk : chunks_) counted -= uncounted(*chunk);
+  }
+  while (counted > bytes_max && may_drop()) {
+    const Chunk& oldest = *chunks_.front();
+    counted -= oldest.held() - uncounted(oldest);
+    bytes_ -= oldest.held();
     dropped.push_back(std::move(chunks_.front()));
     chunks_.pop_front();
   }

@@ -16,12 +16,12 @@
 #include <cstdint>
 #include <deque>
 #include <memory>
-#include <string>
 #include <string_view>
 #include <utility>
 #include <vector>
 
-#include "engine/log/buffer_source.h"
+#include "engine/memory/buffer.h"
+#include "engine/memory/large_memory.h"
 #include "engine/record/record.h"
 #include "engine/storage/storage.h"
 
@@ -57,7 +57,7 @@ class LogRing {
   class Draft {
    public:
     Draft() = default;  // empty
-    explicit Draft(const RecordView& record);
+    Draft(const RecordView& record, std::shared_ptr<LargeMemory> memory);
     bool empty() const { return chunk_ == nullptr; }
 
    private:
@@ -72,12 +72,9 @@ class LogRing {
   // Empty; the first record will be last_index + 1.
   explicit LogRing(uint64_t last_index) : last_(last_index) {}
 
-  // From now on, chunks of the usual size get their memory from `source`, and
-  // give it back. So do those that the ring has already.
-  void Reuse(std::shared_ptr<BufferSource> source);
-  // Whether the chunk that is dropped next gives its memory back like this.
-  bool OldestIsReused() const {
-    return !chunks_.empty() && chunks_.front()->source != nullptr;
+  // Where new chunks get their memory. Null, as at first: from `new`.
+  void AllocateFrom(std::shared_ptr<LargeMemory> memory) {
+    memory_ = std::move(memory);
   }
 
   uint64_t first_index() const {
@@ -109,20 +106,26 @@ class LogRing {
   // Removes the oldest chunks until bytes() is at most `bytes_max`, but never
   // the newest chunk, nor one with a record above `upto`. The caller frees the
   // removed chunks when it holds no lock.
-  [[nodiscard]] std::vector<Keep> Trim(uint64_t upto, size_t bytes_max);
+  //
+  // A large record counts as little more than half of `bytes_max` at most.
+  // Otherwise it would push out the records before it, and the next would push
+  // it out, before any replica could read them.
+  //
+  // `coming`: trims as if a large record of this size had been appended.
+  [[nodiscard]] std::vector<Keep> Trim(uint64_t upto, size_t bytes_max,
+                                       size_t coming = 0);
 
  private:
   struct Chunk {
-    ~Chunk() {
-      if (source != nullptr) source->Give(std::move(bytes));
-    }
+    Chunk(size_t capacity, std::shared_ptr<LargeMemory> memory)
+        : bytes(capacity, std::move(memory)) {}
 
-    std::shared_ptr<BufferSource> source;  // of `bytes`, if any
     uint64_t first = 0;
-    std::string bytes;              // reserved once, so that it never moves
+    Buffer bytes;
     std::vector<uint32_t> offsets;  // where each record begins
 
     uint64_t last() const { return first + offsets.size() - 1; }
+    bool large() const { return bytes.capacity() > kChunkBytes; }
     size_t unused = 0;  // bytes at its end, once the next chunk has begun
     size_t held() const {
       return bytes.size() + unused + offsets.size() * sizeof(offsets[0]);
@@ -140,8 +143,9 @@ class LogRing {
 
   uint64_t last_;
   size_t bytes_ = 0;
+  size_t largest_ = 0;  // capacity of any chunk so far
   std::deque<std::shared_ptr<Chunk>> chunks_;
-  std::shared_ptr<BufferSource> source_;
+  std::shared_ptr<LargeMemory> memory_;
 };
 
 }  // namespace vigil::engine

@@ -1,8 +1,10 @@
-// LargeMemory: the port through which the memory of very large cells is freed.
+// LargeMemory: the port through which large cells, the chunks of the log and
+// other buffers get their memory.
 //
-// Returning such memory to the system takes long (a millisecond for 16 MiB). So
-// the last user of a cell, a writer or a reader with a pin, does not free the
-// memory but hands it over here.
+// Returning memory to the system takes long (a millisecond for 16 MiB). So the
+// last user of a block, a writer or a reader with a pin, only hands it over.
+//
+// Thread-safety: any thread may call it, also under a shard's lock.
 #ifndef VIGIL_ENGINE_MEMORY_LARGE_MEMORY_H_
 #define VIGIL_ENGINE_MEMORY_LARGE_MEMORY_H_
 
@@ -12,15 +14,21 @@ namespace vigil::engine {
 
 class LargeMemory {
  public:
-  // Smaller blocks are freed at once by their last user, which takes less than
-  // 10 microseconds.
+  // From here on a value is very large: to copy it, or to return its memory,
+  // takes more than 10 microseconds.
   static constexpr size_t kBytesMin = 64 << 10;
 
   virtual ~LargeMemory() = default;
-  // Takes ownership of `memory`, which has `bytes` and came from `operator
-  // new`. May be called from any thread, also under a shard's lock.
-  // REQUIRES: bytes >= kBytesMin.
+  // Throws std::bad_alloc if the system has no memory, as `new` does.
+  virtual void* Allocate(size_t bytes) = 0;
+  // `bytes`: as allocated.
+  virtual void Free(void* memory, size_t bytes) = 0;
+  // Free() for the memory of a value. Very large ones are counted.
   virtual void Give(void* memory, size_t bytes) = 0;
+
+  // As in BlockHeap.
+  virtual bool SparseAt(const void* inner, size_t bytes) const = 0;
+  virtual double fragmentation() const = 0;
 };
 
 }  // namespace vigil::engine

@@ -17,6 +17,8 @@ constexpr size_t kLargestRegion = 64 << 20;
 // keys. A small store has fewer: one for each kUsedPerAhead bytes in use.
 constexpr size_t kAheadMax = 3;
 constexpr size_t kUsedPerAhead = 8 << 20;
+// They may never be used, so a small max_memory allows for only one.
+constexpr size_t kLimitPerAhead = 64 << 20;
 // Pages kept for reuse, so that a store that shrinks and grows does not ask the
 // system each time.
 constexpr size_t kIdlePagesMin = 64;
@@ -88,9 +90,16 @@ void PagePool::EndLoading() {
     madvise(region.begin, region.bytes(), MADV_NOHUGEPAGE);
 }
 
+size_t PagePool::AheadMax() const {
+  const size_t used = used_ * kPageBytes;
+  const size_t ahead = std::min(kAheadMax, used / kUsedPerAhead);
+  if (max_memory_ == 0) return ahead;
+  const size_t room = max_memory_ - std::min(max_memory_, used);
+  return std::min({ahead, room / kHugePage, 1 + max_memory_ / kLimitPerAhead});
+}
+
 bool PagePool::Low() const {
-  const size_t wanted = std::min(kAheadMax, used_ * kPageBytes / kUsedPerAhead);
-  return ready_.size() < wanted &&
+  return ready_.size() < AheadMax() &&
          static_cast<size_t>(back_ - front_) >= kHugePage;
 }
 
@@ -176,6 +185,14 @@ void PagePool::ReturnIdle() {
     std::vector<void*> pages;
     {
       MutexLock lock(mu_);
+      // The store has shrunk, and will use its cold pages first.
+      if (ready_.size() > AheadMax() && !cold_.empty()) {
+        for (char* at = ready_.back().begin; at < ready_.back().end;
+             at += kPageBytes) {
+          idle_.push_back(at);
+        }
+        ready_.pop_back();
+      }
       const size_t surplus = idle_.size() - std::min(idle_.size(), IdleMax());
       if (surplus == 0) return;
       const auto end = idle_.begin() + static_cast<ptrdiff_t>(

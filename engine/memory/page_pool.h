@@ -35,7 +35,8 @@ namespace vigil::engine {
 
 class PagePool final : public PageSource {
  public:
-  PagePool() = default;
+  // `max_memory`: it prepares no pages that this limit has no use for; 0: none.
+  explicit PagePool(size_t max_memory = 0) : max_memory_(max_memory) {}
   ~PagePool() override;
   PagePool(const PagePool&) = delete;
   PagePool& operator=(const PagePool&) = delete;
@@ -74,9 +75,11 @@ class PagePool final : public PageSource {
   void Grow() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void NextChunk() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   size_t IdleMax() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  size_t AheadMax() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   // Whether Prepare() has something to do.
   bool Low() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
 
+  const size_t max_memory_;
   mutable Mutex mu_;
   bool loading_ ABSL_GUARDED_BY(mu_) = false;
   std::vector<Chunk> regions_ ABSL_GUARDED_BY(mu_);  // as the system gave them

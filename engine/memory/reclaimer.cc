@@ -1,6 +1,6 @@
 #include "engine/memory/reclaimer.h"
 
-#include <new>
+#include <algorithm>
 #include <optional>
 #include <utility>
 
@@ -8,20 +8,49 @@
 #include "engine/base/back_pressure.h"
 
 namespace vigil::engine {
+namespace {
+
+// Idle memory saves writers page faults, which take longer than their copies.
+// This much is always kept: a few chunks of the log.
+constexpr size_t kIdleBytesMin = 1 << 20;
+
+// And this much between two calls of Trim().
+size_t IdleBytesMax(size_t max_memory) {
+  constexpr size_t kMost = 64 << 20;
+  if (max_memory == 0) return kMost;
+  return std::clamp(max_memory / 32, 2 * kIdleBytesMin, kMost);
+}
+
+}  // namespace
+
+Reclaimer::Reclaimer(Signal& wakeup, size_t max_memory)
+    : wakeup_(wakeup), heap_(IdleBytesMax(max_memory)) {}
+
+void Reclaimer::Free(void* memory, size_t bytes) {
+  heap_.Free(memory, bytes);
+  if (heap_.over_idle_max()) RequestDrain(0, 0);
+}
 
 void Reclaimer::Give(void* memory, size_t bytes) {
+  if (bytes < kBytesMin) return Free(memory, bytes);
+  heap_.Free(memory, bytes);
+  RequestDrain(1, bytes);
+}
+
+void Reclaimer::RequestDrain(uint64_t values, size_t bytes) {
   {
     MutexLock lock(mu_);
     if (!closed_) {
-      first_ = new (memory) Waiting{first_, bytes};
-      ++waiting_;
+      given_ += values;
+      given_bytes_ += bytes;
+      waiting_ += values;
       waiting_bytes_ += bytes;
       // Under the lock, because wakeup_ may be destroyed after Close().
       wakeup_.Notify();
       return;
     }
   }
-  ::operator delete(memory);
+  heap_.ReturnIdle(0);
 }
 
 void Reclaimer::Take(std::shared_ptr<void> owner, size_t bytes) {
@@ -33,11 +62,13 @@ void Reclaimer::Take(std::shared_ptr<void> owner, size_t bytes) {
 }
 
 void Reclaimer::Drain() {
-  Waiting* next = nullptr;
+  uint64_t given = 0;
+  size_t given_bytes = 0;
   std::vector<Owned> owned;
   {
     MutexLock lock(mu_);
-    next = std::exchange(first_, nullptr);
+    given = std::exchange(given_, 0);
+    given_bytes = std::exchange(given_bytes_, 0);
     owned.swap(owned_);
   }
   for (Owned& each : owned) {
@@ -45,16 +76,16 @@ void Reclaimer::Drain() {
     waiting_bytes_ -= each.bytes;
     drained_.Notify();
   }
-  while (next != nullptr) {
-    Waiting* const freed = std::exchange(next, next->next);
-    const size_t bytes = freed->bytes;
-    ::operator delete(freed);
-    --waiting_;
-    waiting_bytes_ -= bytes;
-    ++freed_;
-    drained_.Notify();
-  }
+  // Well below the maximum, or each further Free() would wake the caller.
+  if (heap_.over_idle_max()) heap_.ReturnIdle(heap_.idle_bytes_max() / 2);
+  if (given == 0) return;
+  waiting_ -= given;
+  waiting_bytes_ -= given_bytes;
+  freed_ += given;
+  drained_.Notify();
 }
+
+void Reclaimer::Trim() { heap_.ReturnIdle(kIdleBytesMin); }
 
 void Reclaimer::Close() {
   {
@@ -62,6 +93,7 @@ void Reclaimer::Close() {
     closed_ = true;
   }
   Drain();
+  heap_.ReturnIdle(0);
 }
 
 absl::Status Reclaimer::AwaitCapacity(MonoTime deadline) {
@@ -83,6 +115,7 @@ Reclaimer::Counts Reclaimer::counts() const {
   return {.waiting = waiting_,
           .waiting_bytes = waiting_bytes_,
           .freed = freed_,
+          .free_bytes = heap_.dirty_bytes(),
           .refused = refused_,
           .delays = delays_.waits()};
 }

@@ -1,13 +1,11 @@
-// Reclaimer: frees the memory of large values, and of their copies, in the
-// background.
+// Reclaimer: the LargeMemory of an engine. It returns the memory of large values,
+// and of their copies, to the system in the background.
 //
-//   writer, eviction, reader's pin ─▶ Give ─▶ list, through the memory itself ─▶ Drain
-//   writer: old log, copies ─▶ FreeLater ─▶ list ────────────────────────────────┘
+//   writer, eviction, reader's pin ─▶ Give, Free ─▶ idle in the BlockHeap ─▶ Drain
+//   writer: copies ─▶ FreeLater ─▶ list ─────────────────────────────────────┘
 //
-// Give() only puts the memory on a list, however long that is; the housekeeper
-// frees it in Drain(). The list is bounded because writes wait in
-// AwaitCapacity() while it is too long. Its memory was in use before, so the
-// store never takes more than it did at its largest, plus kWaitingMax.
+// What is given can be allocated again at once. The housekeeper calls Drain(),
+// and writes wait in AwaitCapacity() while it is more than kWaitingMax behind.
 //
 // Thread-safety: thread-safe.
 // Lifetime: shared with the cells, because a reader's pin may outlive the
@@ -28,6 +26,7 @@
 #include "engine/base/mutex.h"
 #include "engine/base/signal.h"
 #include "engine/base/wait_meter.h"
+#include "engine/memory/block_heap.h"
 #include "engine/memory/large_memory.h"
 
 namespace vigil::engine {
@@ -38,11 +37,18 @@ class Reclaimer final : public LargeMemory {
   static constexpr size_t kWaitingMax = 256 << 20;
 
   // `wakeup` is notified when there is something to drain. It must live until
-  // Close() returns.
-  explicit Reclaimer(Signal& wakeup) : wakeup_(wakeup) {}
+  // Close() returns. `max_memory`: of the engine; 0: no limit.
+  explicit Reclaimer(Signal& wakeup, size_t max_memory = 0);
   ~Reclaimer() override { Close(); }
 
+  void* Allocate(size_t bytes) override { return heap_.Allocate(bytes); }
+  void Free(void* memory, size_t bytes) override;
   void Give(void* memory, size_t bytes) override;
+  bool SparseAt(const void* inner, size_t bytes) const override {
+    return heap_.SparseAt(inner, bytes);
+  }
+  double fragmentation() const override { return heap_.fragmentation(); }
+
   // If `owner` owns as much memory as is worth it (`bytes`, about), moves it out
   // and destroys it in Drain(). If not, leaves it as it is.
   template <typename Owner>
@@ -50,10 +56,13 @@ class Reclaimer final : public LargeMemory {
     if (bytes >= kBytesMin)
       Take(std::make_shared<Owner>(std::move(owner)), bytes);
   }
-  // Frees what was given, on the caller's thread.
+  // Frees what was given, on the caller's thread. Keeps what busy writers are
+  // likely to allocate again.
   void Drain();
-  // Likewise, and makes Give() and FreeLater() free memory themselves from now
-  // on.
+  // Returns that to the system, too. Call it some times a second.
+  void Trim();
+  // Frees everything, and makes Give() and FreeLater() free memory themselves
+  // from now on.
   void Close();
 
   bool HasCapacity() const { return waiting_bytes_ < kWaitingMax; }
@@ -64,28 +73,29 @@ class Reclaimer final : public LargeMemory {
     uint64_t waiting = 0;        // given, to be freed
     uint64_t waiting_bytes = 0;  // of them, and of what FreeLater() took
     uint64_t freed = 0;          // given, and freed by Drain
+    size_t free_bytes = 0;       // resident in the heap, but not in use
     uint64_t refused = 0;        // by AwaitCapacity
     Waits delays;                // in AwaitCapacity
   };
   Counts counts() const;
 
  private:
-  // A node of the list, at the beginning of the memory that is to be freed.
-  struct Waiting {
-    Waiting* next;
-    size_t bytes;
-  };
   // What FreeLater() took.
   struct Owned {
     std::shared_ptr<void> owner;
     size_t bytes;
   };
 
+  // `values` with `bytes` were given.
+  void RequestDrain(uint64_t values, size_t bytes);
   void Take(std::shared_ptr<void> owner, size_t bytes);
 
   Signal& wakeup_;
+  BlockHeap heap_;
   Mutex mu_;
-  Waiting* first_ ABSL_GUARDED_BY(mu_) = nullptr;
+  // Very large values that were given since the last Drain().
+  uint64_t given_ ABSL_GUARDED_BY(mu_) = 0;
+  size_t given_bytes_ ABSL_GUARDED_BY(mu_) = 0;
   std::vector<Owned> owned_ ABSL_GUARDED_BY(mu_);
   bool closed_ ABSL_GUARDED_BY(mu_) = false;
   std::atomic<uint64_t> waiting_{0};

@@ -5,20 +5,7 @@
 #include <utility>
 #include <vector>
 
-// Freed slots are poisoned for AddressSanitizer, as malloc's are.
-#if defined(__SANITIZE_ADDRESS__)
-#define VIGIL_ASAN 1
-#elif defined(__has_feature)
-#if __has_feature(address_sanitizer)
-#define VIGIL_ASAN 1
-#endif
-#endif
-#ifdef VIGIL_ASAN
-#include <sanitizer/asan_interface.h>
-#else
-#define ASAN_POISON_MEMORY_REGION(address, bytes) ((void)(address))
-#define ASAN_UNPOISON_MEMORY_REGION(address, bytes) ((void)(address))
-#endif
+#include "engine/memory/poison.h"
 
 namespace vigil::engine {
 

@@ -93,6 +93,12 @@ class Slab : private std::array<SlabPage*, Sizes::kClasses>,  // partial pages
   // a new page. Not in a large slab: there the pages fill, and the larger slots
   // would cost more than they save.
   void* Allocate(size_t bytes) {
+    if (void* const slot = TryAllocate(bytes)) return slot;
+    const size_t best = Sizes::ClassOf(bytes);
+    return SlabPages::Allocate(best, Sizes::BytesOf(best));
+  }
+  // Likewise, but returns nullptr instead of taking a new page.
+  void* TryAllocate(size_t bytes) {
     const size_t best = Sizes::ClassOf(bytes);
     const bool small = page_bytes() < Sizes::kClasses * PageSource::kPageBytes;
     for (size_t i = best; i < Sizes::kClasses; ++i) {
@@ -101,7 +107,7 @@ class Slab : private std::array<SlabPage*, Sizes::kClasses>,  // partial pages
       if (Lists::operator[](i) != nullptr)
         return SlabPages::Allocate(i, slot_bytes);
     }
-    return SlabPages::Allocate(best, Sizes::BytesOf(best));
+    return nullptr;
   }
   using SlabPages::Free;
   using SlabPages::SlotBytesAt;

@@ -8,6 +8,11 @@ namespace {
 // The version of a key that the batch has changed, until SetIndex().
 constexpr uint64_t kVersionNotKnownYet = UINT64_MAX;
 
+// A batch holds up the readers of its shards while it is decided, and each of its
+// mutations may copy a whole value. This much takes about a tenth of a second,
+// and allows for four times the largest record.
+constexpr size_t kCopiedBytesMax = 256 << 20;
+
 // Like Holds(). A condition on the version of a key that the batch has changed
 // never holds, whatever version the caller names.
 bool HoldsInBatch(const Mutation& mutation, const KeyState& present) {
@@ -34,6 +39,12 @@ absl::Status Batch::Decide(absl::Span<const Mutation> mutations, Lookup lookup,
                        "the batch has ", value_bytes_,
                        " bytes so far; allowed: ", limits.batch_bytes_max())));
     }
+    if (copied_bytes_ > kCopiedBytesMax) {
+      return At(i, absl::InvalidArgumentError(absl::StrCat(
+                       "the batch has copied ", copied_bytes_,
+                       " bytes of values so far; allowed: ", kCopiedBytesMax,
+                       ". Nothing was applied; split the batch")));
+    }
   }
   return absl::OkStatus();
 }
@@ -53,6 +64,7 @@ absl::Status Batch::DecideNext(const Mutation& mutation, bool alone,
   if (!alone && !HoldsInBatch(mutation, present))
     return absl::AbortedError("its condition does not hold");
   result.previous = PreviousOf(mutation, present);
+  if (result.previous) copied_bytes_ += result.previous->value.size();
   Effect effect;
   const absl::Status decided =
       engine::Decide(mutation, present, now, limits, effect, result);
@@ -99,6 +111,7 @@ KeyState Batch::Look(Lookup lookup, uint8_t database, std::string_view key,
 void Batch::Put(uint8_t database, std::string_view key, Change change) {
   const auto [it, added] = changes_.try_emplace(Key(database, key));
   value_bytes_ += change.value.size() - it->second.value.size();
+  copied_bytes_ += change.value.size();
   // Not assigned: a string keeps its large buffer if it is given a short text.
   std::swap(it->second, change);
   if (added) order_.push_back(it->first);

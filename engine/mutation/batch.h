@@ -33,7 +33,8 @@ class Batch {
   // Decides `mutations` on the keys as `lookup` returns them. What it returns
   // must stay valid as long as this batch. On error there is no effect:
   //   kAborted  a condition did not hold; the message says of which mutation
-  //   kInvalidArgument  also: the new values are far too large for a record
+  //   kInvalidArgument  also: the new values are far too large for a record,
+  //                     or would have to be copied too often
   //   others    as Decide() in mutation.h
   absl::Status Decide(absl::Span<const Mutation> mutations, Lookup lookup,
                       WallTime now, const MutationLimits& limits);
@@ -78,8 +79,9 @@ class Batch {
 
   std::vector<MutationResult> results_;
   absl::flat_hash_map<Key, Change> changes_;
-  std::vector<Key> order_;  // in the order of their first change
-  size_t value_bytes_ = 0;  // of changes_
+  std::vector<Key> order_;   // in the order of their first change
+  size_t value_bytes_ = 0;   // of changes_
+  size_t copied_bytes_ = 0;  // of values, by all mutations so far
 };
 
 }  // namespace vigil::engine

@@ -82,15 +82,19 @@ char* StoreFields(const RecordView& record, char* end) {
   return StoreVarint(record.key.size(), end);
 }
 
-// Stores the size and the checksum of the record that begins at `start` and
-// ends where `out` ends.
-void StoreHead(size_t start, std::string& out) {
-  const std::string_view body =
-      std::string_view(out).substr(start + kHeadBytes);
+// Stores the size and the checksum of the record that has `bytes` from `start`.
+void StoreHead(char* start, size_t bytes) {
+  const std::string_view body(start + kHeadBytes, bytes - kHeadBytes);
   const auto size = static_cast<uint32_t>(body.size());
   const uint32_t checksum = Checksum(body);
-  StoreLittleEndian<4>(size, out.data() + start);
-  StoreLittleEndian<4>(checksum, out.data() + start + 4);
+  StoreLittleEndian<4>(size, start);
+  StoreLittleEndian<4>(checksum, start + 4);
+}
+
+// Returns the end of what it has stored.
+char* StoreKeyAndValue(const RecordView& record, char* end) {
+  end = std::copy(record.key.begin(), record.key.end(), end);
+  return std::copy(record.value.begin(), record.value.end(), end);
 }
 
 // Removes the first effect from the value of a batch; false if it is
@@ -176,25 +180,29 @@ size_t EncodeRecord(const RecordView& record, std::string& out) {
   out.append(head, static_cast<size_t>(end - head));
   out.append(record.key);
   out.append(record.value);
-  StoreHead(start, out);
+  StoreHead(out.data() + start, out.size() - start);
   return out.size() - start;
 }
 
-std::string DraftRecord(const RecordView& record) {
-  std::string draft;
-  draft.reserve(EncodedSizeMax(record.key.size(), record.value.size()));
-  draft.append(kHeadroomBytes, '\0');
-  draft.append(record.key);
-  draft.append(record.value);
-  return draft;
+size_t EncodeRecord(const RecordView& record, char* out) {
+  const char* const end =
+      StoreKeyAndValue(record, StoreFields(record, out + kHeadBytes));
+  const auto bytes = static_cast<size_t>(end - out);
+  StoreHead(out, bytes);
+  return bytes;
 }
 
-size_t FinishDraft(const RecordView& record, std::string& draft) {
+void DraftRecord(const RecordView& record, char* draft) {
+  StoreKeyAndValue(record, draft + kHeadroomBytes);
+}
+
+size_t FinishDraft(const RecordView& record, char* draft) {
   char fields[kFieldBytesMax];
   const auto bytes = static_cast<size_t>(StoreFields(record, fields) - fields);
-  std::memcpy(draft.data() + kHeadroomBytes - bytes, fields, bytes);
+  std::memcpy(draft + kHeadroomBytes - bytes, fields, bytes);
   const size_t start = kFieldBytesMax - bytes;
-  StoreHead(start, draft);
+  StoreHead(draft + start,
+            EncodedSizeMax(record.key.size(), record.value.size()) - start);
   return start;
 }
 

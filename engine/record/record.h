@@ -63,16 +63,18 @@ struct RecordView {
 
 // Appends the encoding of `record` to `out`. Returns the bytes added.
 size_t EncodeRecord(const RecordView& record, std::string& out);
+// Likewise, into memory with room for EncodedSizeMax().
+size_t EncodeRecord(const RecordView& record, char* out);
 
 // An upper bound of the bytes that EncodeRecord() adds.
 size_t EncodedSizeMax(size_t key_bytes, size_t value_bytes);
 
 // EncodeRecord() in two steps, for a large record whose index is not known yet.
-// DraftRecord() returns its key and value, with headroom in front of them.
-// FinishDraft() adds the rest, and returns where the record begins in `draft`;
-// it ends where `draft` ends.
-std::string DraftRecord(const RecordView& record);
-size_t FinishDraft(const RecordView& record, std::string& draft);
+// DraftRecord() writes its key and value, with headroom in front of them, into
+// exactly EncodedSizeMax() bytes. FinishDraft() adds the rest, and returns where
+// the record begins in them; it ends where they end.
+void DraftRecord(const RecordView& record, char* draft);
+size_t FinishDraft(const RecordView& record, char* draft);
 
 // Appends `effect` (its type, expiry, database, cause, key and value) to the
 // value of a batch that is being built. REQUIRES: kSet or kDelete.

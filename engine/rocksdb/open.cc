@@ -70,7 +70,6 @@ rocksdb::DBOptions DatabaseOptions(WALRecoveryMode mode, rocksdb::Env* env) {
 rocksdb::ColumnFamilyOptions InPieces(rocksdb::ColumnFamilyOptions options) {
   constexpr int kPieces = 4;
   options.write_buffer_size /= kPieces;
-  options.max_write_buffer_number *= kPieces;
   options.level0_slowdown_writes_trigger *= kPieces;
   options.level0_stop_writes_trigger *= kPieces;
   return options;
@@ -157,6 +156,8 @@ Opened OpenWith(const Target& target, WALRecoveryMode mode, bool read_only) {
       Families(std::min<uint64_t>(target.options.write_buffer_bytes, unit));
   BoundSpace(unit, options, descriptors);
   Opened opened;
+  descriptors[1].options.max_write_buffer_number =
+      target.options.log_pieces_max;
   opened.status =
       read_only
           ? rocksdb::DB::OpenForReadOnly(options, target.dir, descriptors,

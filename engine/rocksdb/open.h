@@ -26,7 +26,7 @@
 
 namespace vigil::engine {
 
-// Options that only tests change.
+// Options that only tests change, or that follow max_memory.
 struct RocksDbOptions {
   // Null: RocksDB's default.
   std::shared_ptr<rocksdb::FileSystem> file_system;
@@ -36,6 +36,8 @@ struct RocksDbOptions {
   Logger logger = {};  // reports a torn end of the log that is cut off
   // Where operations on files wait. Null: they do not.
   std::shared_ptr<Shortage> shortage = {};
+  // How many pieces of the log may be in memory; four make a write buffer.
+  int log_pieces_max = 8;
 };
 
 // An open database with its column families.

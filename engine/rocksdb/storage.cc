@@ -563,8 +563,20 @@ absl::Status RocksDbStorage::DropStaging() {
 }  // namespace
 
 absl::StatusOr<std::unique_ptr<Storage>> OpenRocksDbStorage(
-    const std::string& dir, const Logger& logger) {
-  return OpenRocksDbStorage(dir, RocksDbOptions{.logger = logger});
+    const std::string& dir, const Logger& logger, size_t max_memory) {
+  RocksDbOptions options{.logger = logger};
+  if (max_memory != 0) {
+    // Log and state have up to two write buffers each. Below the minimum, RocksDB
+    // would spend its time on small tables.
+    constexpr size_t kWriteBufferBytesMin = 8 << 20;
+    options.write_buffer_bytes =
+        std::min(options.write_buffer_bytes,
+                 std::max(max_memory / 64, kWriteBufferBytesMin));
+    // A piece holds at least one record, however large.
+    if (options.write_buffer_bytes == kWriteBufferBytesMin)
+      options.log_pieces_max = 4;
+  }
+  return OpenRocksDbStorage(dir, options);
 }
 
 absl::StatusOr<std::unique_ptr<Storage>> OpenRocksDbStorage(

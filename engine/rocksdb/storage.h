@@ -2,6 +2,7 @@
 #ifndef VIGIL_ENGINE_ROCKSDB_STORAGE_H_
 #define VIGIL_ENGINE_ROCKSDB_STORAGE_H_
 
+#include <cstddef>
 #include <memory>
 #include <string>
 
@@ -13,14 +14,14 @@ namespace vigil::engine {
 
 // Opens the data in `dir`, which is created if its parent exists. If a crash
 // tore the end of the log, that is cut off and reported to `logger`. Nothing
-// else is ever discarded.
+// else is ever discarded. Its buffers follow the engine's `max_memory`.
 //   kFailedPrecondition  another node has it open, in this process or another;
 //                        or it holds something other than the data of a node
 //   kPermissionDenied    it cannot be created or written
 //   kResourceExhausted   there is no space or no descriptor for it now
 //   kDataLoss            it is damaged: data that were durable are unreadable
 absl::StatusOr<std::unique_ptr<Storage>> OpenRocksDbStorage(
-    const std::string& dir, const Logger& logger = {});
+    const std::string& dir, const Logger& logger = {}, size_t max_memory = 0);
 
 // For tests, which can choose more options (open.h).
 struct RocksDbOptions;

@@ -157,7 +157,7 @@ absl::Status Checkpointer::ApplyTombstones(size_t shard_id) {
              .database = database,
              .key = std::string(key),
              .record = {}});
-        pending_bytes_ += key.size();
+        pending_bytes_ += sizeof(StateChange) + key.size();
       }
       // Deleted keys have no version, but the records that deleted them are in
       // the log by now.
@@ -175,7 +175,7 @@ absl::Status Checkpointer::WriteDirty(size_t shard_id) {
     change.database = cell.database();
     change.key = cell.key();
     EncodeRecord(RecordOf(cell), change.record);
-    pending_bytes_ += change.key.size() + change.record.size();
+    pending_bytes_ += sizeof(change) + change.key.size() + change.record.size();
   };
   for (uint64_t position = 0; position < Table::kPositionEnd;) {
     std::vector<CellPin> large;

@@ -157,6 +157,7 @@ class Loader {
                          ", but the log begins at ", slice.first));
       }
       ring_.emplace(slice.first - 1);
+      ring_->AllocateFrom(shard_set_[0].options().large_memory);
     }
     auto run = std::make_shared<Replayer::Run>();
     run->bytes = slice.records;

@@ -6,6 +6,7 @@
 
 #include "engine/housekeeping/expirer.h"
 #include "engine/housekeeping/housekeeper.h"
+#include "engine/housekeeping/log_shrinker.h"
 #include "engine/housekeeping/sweeper.h"
 #include "engine/memory/page_pool.h"
 #include "tests/engine/engine_fixture.h"
@@ -123,6 +124,49 @@ TEST_F(HousekeepingTest, TheSweeperEmptiesSparsePages) {
     ASSERT_TRUE(data_.ReadHash(hash, [&](Shard& shard) {
       return shard.FindStored(hash, 0, key) != nullptr;
     }));
+  }
+}
+
+using EngineHousekeeping = EngineTest;
+
+TEST_F(EngineHousekeeping, LargeValuesAreMovedOffPagesThatTheyShareWithHoles) {
+  options_.background = false;
+  OpenMasterInMemory();
+  constexpr int kKeys = 4000;
+  const auto value = [](int i) { return std::string(3000, 'a' + i % 26); };
+  for (int i = 0; i < kKeys; ++i) Set(std::to_string(i), value(i));
+  const PinnedEntry pin = *engine_->GetPinned("1");
+  for (int i = 0; i < kKeys; i += 2)
+    ASSERT_TRUE(engine_->Delete(std::to_string(i), kForever).ok());
+  EXPECT_GT(engine_->status().idle_page_bytes, kKeys / 2 * 3000u);
+  engine_->DeleteExpired();
+  EXPECT_LT(engine_->status().idle_page_bytes, kKeys / 4 * 3000u);
+  for (int i = 1; i < kKeys; i += 2)
+    ASSERT_EQ(Get(std::to_string(i)), value(i));
+  EXPECT_EQ(pin.value(), value(1));
+}
+
+TEST(LogShrinker, DropsTheLogAWhileAfterMostOfTheDataAreGone) {
+  const struct {
+    size_t mib_before, mib_after;
+    bool dropped;
+  } table[] = {{300, 0, true},
+               {100, 40, true},
+               {100, 60, false},   // not half
+               {300, 100, false},  // still larger than the log
+               {3, 0, false}};     // not worth it
+  for (const auto& row : table) {
+    LogShrinker shrinker;
+    const auto update = [&](size_t mib, uint64_t index, absl::Duration at) {
+      return shrinker.Update({mib << 20, 64 << 20, index}, MonoTime{} + at);
+    };
+    EXPECT_EQ(update(row.mib_before, 10, {}), 0u);
+    EXPECT_EQ(update(row.mib_after, 11, {}), 0u);
+    EXPECT_EQ(update(row.mib_after, 12, LogShrinker::kGrace / 2), 0u);
+    EXPECT_EQ(update(row.mib_after, 13, LogShrinker::kGrace),
+              row.dropped ? 11u : 0u)
+        << row.mib_before << " to " << row.mib_after;
+    EXPECT_EQ(update(row.mib_after, 14, 2 * LogShrinker::kGrace), 0u);
   }
 }
 

@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include <string>
+#include <vector>
 
 #include "tests/engine/engine_fixture.h"
 
@@ -68,6 +69,19 @@ TEST_F(EngineLargeValues, AreSetLikeSmallOnes) {
   EXPECT_TRUE(ContentOf(*engine_) == content);
 }
 
+// Each takes milliseconds, with the shard locked.
+TEST_F(EngineLargeValues, ABatchThatWouldCopyOneAgainAndAgainIsRefused) {
+  OpenWithoutThreads();
+  const uint64_t last = Set("k", std::string(1 << 20, 'v'));
+  std::vector<Mutation> appends(
+      300, {.kind = Mutation::Kind::kAppend, .key = "k", .value = "x"});
+  EXPECT_TRUE(
+      absl::IsInvalidArgument(engine_->MutateMany(appends, kForever).status()));
+  EXPECT_EQ(engine_->last_index(), last);
+  appends.resize(20);
+  EXPECT_TRUE(engine_->MutateMany(appends, kForever).ok());
+}
+
 TEST_F(EngineLargeValues, NoWriterFreesItsCopies) {
   OpenWithoutThreads();
   const std::string value(100'000, 'v');
@@ -87,11 +101,12 @@ TEST_F(EngineLargeValues, NoWriterFreesItsCopies) {
 TEST_F(EngineLargeValues, NoWriterFreesTheOldLog) {
   options_.log_memory_bytes = 1 << 10;
   OpenWithoutThreads();
-  // Chunks of the usual size are not freed at all, but used again.
-  const std::string large(300'000, 'v');
+  const std::string large(8 << 20, 'v');
   Set("large", large);
   while (engine_->status().log_first_index == 1) Set("k", "v");
-  EXPECT_TRUE(HaveLeft(large.size()));
+  EXPECT_GT(engine_->status().idle_page_bytes, large.size() / 2);
+  engine_->DeleteExpired();
+  EXPECT_LT(engine_->status().idle_page_bytes, large.size() / 2);
 }
 
 }  // namespace

@@ -213,6 +213,58 @@ TEST_F(EngineMaxMemory, EvictionGoesOnUntilTheWriteFits) {
   }
 }
 
+// Regression test: each shard in turn had to give up a key, even its only one.
+TEST_F(EngineMaxMemory, HotKeysStayAlthoughAShardHasOnlyOneKeyOrTwo) {
+  options_.shards = 64;
+  options_.background = false;
+  constexpr int kRounds = 3000;
+  for (const EvictionPolicy policy :
+       {kS3Fifo, kSieve, kAllkeysLfu, kAllkeysLru}) {
+    Open(policy);
+    const auto use = [&](const std::string& key) {
+      return engine_->Touch(key) || !Write(key, kMaxMemory / 80).ok();
+    };
+    int hits = 0;
+    for (int i = 0; i < kRounds; ++i) {
+      hits += use("hot" + Key(i % 10));
+      use(Key(i));
+    }
+    EXPECT_GE(hits, kRounds - 20) << static_cast<int>(policy);
+  }
+}
+
+TEST_F(EngineMaxMemory, KeysThatWereHotGiveWayToNewHotOnesInOtherShards) {
+  options_.shards = 64;
+  options_.background = false;
+  for (const EvictionPolicy policy : {kS3Fifo, kSieve}) {
+    Open(policy);
+    int hits = 0;
+    for (const auto& [name, keys] : {std::pair("old", 80), {"new", 30}}) {
+      hits = 0;
+      for (int i = 0; i < 100 * keys; ++i) {
+        const std::string key = name + Key(i % keys);
+        hits += engine_->Touch(key) || !Write(key, kMaxMemory / 80).ok();
+      }
+    }
+    EXPECT_GT(hits, 2700) << static_cast<int>(policy);
+  }
+}
+
+// Without the housekeeper, which is too slow for a busy writer.
+TEST_F(EngineMaxMemory, EvictionsCompactWhenTheSizeOfValuesShifts) {
+  options_.shards = 1;
+  options_.background = false;
+  Open(kAllkeysRandom);
+  int keys = 0;
+  for (const size_t bytes : {100, 400, 1500, 50}) {
+    for (size_t written = 0; written < 2 * kMaxMemory; written += bytes) {
+      ASSERT_TRUE(Write(Key(keys++), bytes).ok());
+      if (keys % 100 != 0) continue;
+      ASSERT_LT(engine_->status().bytes.pages, kMaxMemory * 14 / 10) << bytes;
+    }
+  }
+}
+
 // As in Redis, where EXISTS, TTL, TYPE and OBJECT do not touch the key.
 TEST_F(EngineMaxMemory, WhatOnlyAsksAboutAKeyDoesNotCountAsARead) {
   using Ask = void (*)(const Engine&, const std::string&);

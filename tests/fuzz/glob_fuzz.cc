@@ -57,7 +57,7 @@ void TryOne(std::string_view bytes) {
   const size_t end = std::min(bytes.find('\n'), bytes.size());
   const std::string_view pattern = bytes.substr(0, end);
   const std::string_view text = bytes.substr(std::min(end + 1, bytes.size()));
-  const bool matches = engine::GlobMatches(pattern, text);
+  const bool matches = engine::Glob(pattern, text.size()).Matches(text);
   if (std::count(pattern.begin(), pattern.end(), '*') > 3 || text.size() > 30)
     return;
   Require(matches == Matches(pattern, text), "the same as the recursion");

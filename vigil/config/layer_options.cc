@@ -15,12 +15,26 @@ std::string AddressOf(const Options& options, std::string_view name) {
   return {};
 }
 
+size_t LogMemoryBytes(const Options& options) {
+  if (options.log_memory_bytes != 0) return options.log_memory_bytes;
+  const size_t most = std::max<size_t>(64 << 20, 2 * options.value_bytes_max);
+  if (options.max_memory == 0) return most;
+  // The process may exceed max_memory by a quarter; most of that is for holes.
+  return std::clamp<size_t>(options.max_memory / 16, 4 << 20, most);
+}
+
+// Writes beyond it are refused, so a small log must not make it small.
+size_t ForwardedBytesMax(const Options& options) {
+  return std::max(LogMemoryBytes(options), 2 * options.value_bytes_max);
+}
+
 engine::EngineOptions MakeEngineOptions(const Options& options) {
   engine::EngineOptions engine;
   engine.fsync = static_cast<engine::FsyncPolicy>(options.fsync);
   engine.key_bytes_max = options.key_bytes_max;
   engine.value_bytes_max = options.value_bytes_max;
-  engine.log_memory_bytes = options.log_memory_bytes;
+  engine.log_memory_bytes = LogMemoryBytes(options);
+  engine.log_shrinks = options.log_memory_bytes == 0;
   engine.log_disk_bytes = options.log_disk_bytes;
   engine.checkpoint_period = options.checkpoint_period;
   engine.slow_log = {.threshold = options.slow_log_threshold,

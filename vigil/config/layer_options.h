@@ -19,6 +19,11 @@ namespace vigil {
 // The address of the member `name`; empty if there is none.
 std::string AddressOf(const Options& options, std::string_view name);
 
+// Options::log_memory_bytes, or its default.
+size_t LogMemoryBytes(const Options& options);
+// How many bytes of writes a node may be forwarding at a time.
+size_t ForwardedBytesMax(const Options& options);
+
 engine::EngineOptions MakeEngineOptions(const Options& options);
 replication::Options MakeReplicationOptions(const Options& options);
 // `member` knows the identity of this node, and the present members of the

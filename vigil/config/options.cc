@@ -289,8 +289,7 @@ absl::Status CheckStore(const Options& options) {
       !s.ok()) {
     return s;
   }
-  const size_t log_min = std::max(kMiB, 2 * options.value_bytes_max);
-  if (auto s = CheckRange("log_memory_bytes", options.log_memory_bytes, log_min,
+  if (auto s = CheckRange("log_memory_bytes", LogMemoryBytes(options), kMiB,
                           kLogBytesMax);
       !s.ok()) {
     return s;

@@ -56,8 +56,10 @@ absl::StatusOr<std::unique_ptr<Node>> Node::Open(const Options& options,
                                                  const WorkOptions& work) {
   if (absl::Status valid = options.Validate(); !valid.ok()) return valid;
   return NodeImpl::Open(options, work,
-                        [](const std::string& data_dir, const Logger& logger) {
-                          return engine::OpenRocksDbStorage(data_dir, logger);
+                        [max_memory = options.max_memory](
+                            const std::string& data_dir, const Logger& logger) {
+                          return engine::OpenRocksDbStorage(data_dir, logger,
+                                                            max_memory);
                         });
 }
 

@@ -46,7 +46,7 @@ NodeTransports::NodeTransports(const Options& options,
           server.loop(), credentials, MessageBytesMax(options),
           // Twice what may be in progress.
           /*unanswered_bytes_max=*/2 *
-              (options.log_memory_bytes + MessageBytesMax(options)))),
+              (ForwardedBytesMax(options) + MessageBytesMax(options)))),
       to_sentinels(sentinel::MakeGrpcTransport(server.loop(), credentials)) {}
 
 NodeServices::NodeServices(const Options& options,

@@ -37,7 +37,7 @@ CommandExecutor::Options MakeCommandOptions(const Options& options) {
                     .command_bytes_max =
                         MessageBytesMax(options) - kMessageOverhead,
                     .core = {.writes_max = forwarded_max,
-                             .bytes_max = options.log_memory_bytes}},
+                             .bytes_max = ForwardedBytesMax(options)}},
       .async_operations_max = options.async_operations_max};
 }
 

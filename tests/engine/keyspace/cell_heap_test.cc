@@ -2,11 +2,13 @@
 
 #include <gtest/gtest.h>
 
+#include <memory>
 #include <string>
 #include <thread>
 #include <vector>
 
 #include "engine/memory/page_pool.h"
+#include "engine/memory/reclaimer.h"
 
 namespace vigil::engine {
 namespace {
@@ -35,6 +37,25 @@ TEST_F(CellHeapTest, EveryByteIsAccountedForAndGivenBack) {
   for (Cell* cell : cells) heap_.Free(cell);
   EXPECT_EQ(heap_.used_bytes(), 0u);
   EXPECT_FALSE(heap_.has_large());
+}
+
+TEST(CellHeap, CellsOfManySizesDoNotTakeAPageForEach) {
+  PagePool pool;
+  CellHeap heap(pool, std::make_shared<Reclaimer>(pool.wakeup()));
+  std::vector<Cell*> cells;
+  size_t expected = 0;
+  for (size_t bytes = 2000; bytes > 0; bytes -= 20) {
+    Cell* const first =
+        heap.Make({.key = "k", .value = std::string(bytes, 'v')});
+    cells.push_back(heap.Copy(*first));
+    heap.Free(first);
+    EXPECT_EQ(cells.back()->value(), std::string(bytes, 'v'));
+    expected += CellHeap::BytesOf(*cells.back());
+  }
+  EXPECT_EQ(heap.used_bytes(), expected);
+  EXPECT_LE(heap.page_bytes(), 8 * PagePool::kPageBytes);
+  for (Cell* cell : cells) heap.Free(cell);
+  EXPECT_EQ(heap.used_bytes(), 0u);
 }
 
 TEST_F(CellHeapTest, APinOutlivesTheKey) {

@@ -7,7 +7,7 @@
 #include <string>
 #include <utility>
 
-#include "engine/log/buffer_pool.h"
+#include "engine/memory/reclaimer.h"
 #include "tests/engine/records.h"
 
 namespace vigil::engine {
@@ -84,7 +84,7 @@ TEST(LogRing, ALargeRecordMayBeCopiedInAdvance) {
   const RecordView large{.key = "big", .value = value};
   EXPECT_TRUE(LogRing::IsLarge(large));
   LogRing ring = Filled(1, 3);
-  LogRing::Draft draft(large);
+  LogRing::Draft draft(large, nullptr);
   ring.Append({.key = "small", .value = "s"});
   const std::string encoded = SetRecord(5, "big", value);
   EXPECT_EQ(ring.Append(large, std::move(draft)), encoded.size());
@@ -134,18 +134,23 @@ TEST(LogRing, AViewOutlivesTheTrimming) {
   EXPECT_TRUE(DecodeRun(view.Copy().records, 1).ok());
 }
 
-// A pool that counts the buffers that it could not supply.
-struct CountingPool final : BufferSource {
-  std::string Take() override {
-    std::string buffer = pool.Take();
-    if (buffer.capacity() < LogRing::kChunkBytes) ++allocated;
-    return buffer;
-  }
-  void Give(std::string buffer) override { pool.Give(std::move(buffer)); }
-
-  BufferPool pool;
-  int allocated = 0;
-};
+TEST(LogRing, ARecordLargerThanTheLogStaysAWhileWithThoseBeforeIt) {
+  constexpr size_t kLog = 1 << 20;
+  const std::string large(3 * kLog, 'b');
+  LogRing ring = Filled(1, 3);
+  const auto append = [&](std::string_view value) {
+    ring.Append({.key = "k", .value = value});
+    ring.Trim(ring.last_index(), kLog).clear();
+  };
+  append(large);
+  append("small");
+  EXPECT_EQ(ring.first_index(), 1u);
+  ring.Trim(5, kLog, /*coming=*/large.size()).clear();
+  EXPECT_EQ(ring.first_index(), 5u) << "never two of them";
+  append(large);
+  for (int i = 0; i < 1000; ++i) append(std::string(1000, 'v'));
+  EXPECT_LE(ring.bytes(), kLog);
+}
 
 // Appends twenty chunks to `ring`, and keeps it at about two.
 void GoRound(LogRing& ring, char letter) {
@@ -156,19 +161,10 @@ void GoRound(LogRing& ring, char letter) {
   }
 }
 
-TEST(LogRing, AFullRingAllocatesNoMoreChunks) {
-  const auto pool = std::make_shared<CountingPool>();
-  LogRing ring(0);
-  ring.Reuse(pool);
-  GoRound(ring, 'a');
-  EXPECT_GT(std::exchange(pool->allocated, 0), 0);
-  GoRound(ring, 'b');
-  EXPECT_EQ(pool->allocated, 0);
-}
-
 TEST(LogRing, AChunkIsNotUsedAgainWhileItIsRead) {
+  Signal wakeup;
   LogRing ring(0);
-  ring.Reuse(std::make_shared<BufferPool>());
+  ring.AllocateFrom(std::make_shared<Reclaimer>(wakeup));
   GoRound(ring, 'a');
   const LogRing::View view = ring.Read(ring.first_index(), 1 << 30);
   const std::string before = view.Copy().records;

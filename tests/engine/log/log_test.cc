@@ -7,6 +7,7 @@
 #include <future>
 #include <string>
 
+#include "engine/memory/reclaimer.h"
 #include "tests/engine/records.h"
 
 namespace vigil::engine {
@@ -57,8 +58,7 @@ TEST(Log, KeepsWhatIsNotPersistedBeyondItsLimit) {
   EXPECT_EQ(log.first_index(), 1u);
 }
 
-// What it did not use again, it would give to the reclaimer.
-TEST(Log, UsesItsChunksAgainAlsoThoseOfARingThatItWasGiven) {
+TEST(Log, UsesItsChunksAgainAlsoAfterARingThatItWasGiven) {
   const auto full_ring = [] {
     LogRing ring(0);
     const std::string value(1000, 'v');
@@ -67,14 +67,28 @@ TEST(Log, UsesItsChunksAgainAlsoThoseOfARingThatItWasGiven) {
     return ring;
   };
   Signal wakeup;
-  Reclaimer reclaimer(wakeup);
-  Log log(full_ring(), kLimit, /*memory_only=*/true, false, &reclaimer);
+  const auto memory = std::make_shared<Reclaimer>(wakeup);
+  Log log(full_ring(), kLimit, /*memory_only=*/true, false, memory);
   log.OpenGate({});
   Write(log, 3 * kLimit);
-  EXPECT_EQ(reclaimer.counts().waiting_bytes, 0u);
+  EXPECT_LE(memory->counts().free_bytes, 2 * LogRing::kChunkBytes);
   log.Replace(full_ring());
+  EXPECT_GT(memory->counts().free_bytes, 2 * LogRing::kChunkBytes);
   Write(log, 3 * kLimit);
-  EXPECT_EQ(reclaimer.counts().waiting_bytes, 0u);
+  EXPECT_LE(memory->counts().free_bytes, 2 * LogRing::kChunkBytes);
+}
+
+TEST(Log, ShrinksOnlyIfItMayAndOnlyByWhatIsPersisted) {
+  for (const bool shrinks : {false, true}) {
+    Log log(LogRing(0), kLimit, /*memory_only=*/false, false, nullptr, shrinks);
+    log.OpenGate({});
+    Write(log, kLimit * 3 / 4);
+    log.Shrink(log.last_index());
+    EXPECT_EQ(log.first_index(), 1u);
+    log.MarkPersisted(log.Unpersisted(SIZE_MAX));
+    log.Shrink(log.last_index());
+    EXPECT_EQ(log.bytes() < 2 * LogRing::kChunkBytes, shrinks);
+  }
 }
 
 }  // namespace

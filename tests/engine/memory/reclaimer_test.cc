@@ -6,7 +6,6 @@
 
 #include <atomic>
 #include <memory>
-#include <new>
 #include <string>
 #include <thread>
 #include <vector>
@@ -27,7 +26,7 @@ TEST(Reclaimer, HoweverMuchIsGivenIsFreedByDrain) {
   constexpr uint64_t kMany = 3000;
   for (uint64_t i = 0; i < kMany; ++i) {
     const uint64_t seen = wakeup.Seen();
-    reclaimer.Give(::operator new(kBytes), kBytes);
+    reclaimer.Give(reclaimer.Allocate(kBytes), kBytes);
     EXPECT_NE(wakeup.Seen(), seen);
   }
   EXPECT_EQ(reclaimer.counts().waiting, kMany);
@@ -43,9 +42,10 @@ TEST(Reclaimer, WhoeverWantsMoreWaitsWhileTooMuchIsToBeFreed) {
   Signal wakeup;
   Reclaimer reclaimer(wakeup);
   EXPECT_TRUE(reclaimer.AwaitCapacity(kPast).ok());
-  reclaimer.Give(::operator new(kBytes), Reclaimer::kWaitingMax - 1);
+  reclaimer.Give(reclaimer.Allocate(Reclaimer::kWaitingMax - 1),
+                 Reclaimer::kWaitingMax - 1);
   EXPECT_TRUE(reclaimer.AwaitCapacity(kPast).ok());
-  reclaimer.Give(::operator new(kBytes), kBytes);
+  reclaimer.Give(reclaimer.Allocate(kBytes), kBytes);
   EXPECT_EQ(reclaimer.AwaitCapacity(kPast).code(),
             absl::StatusCode::kResourceExhausted);
   EXPECT_EQ(reclaimer.counts().refused, 1u);
@@ -82,11 +82,11 @@ TEST(Reclaimer, WhatOwnsMuchMemoryIsDestroyedByDrain) {
 TEST(Reclaimer, AfterItIsClosedWhoeverGivesFrees) {
   auto wakeup = std::make_unique<Signal>();
   Reclaimer reclaimer(*wakeup);
-  reclaimer.Give(::operator new(kBytes), kBytes);
+  reclaimer.Give(reclaimer.Allocate(kBytes), kBytes);
   reclaimer.Close();
   wakeup.reset();
   EXPECT_EQ(reclaimer.counts().waiting, 0u);
-  reclaimer.Give(::operator new(kBytes), kBytes);
+  reclaimer.Give(reclaimer.Allocate(kBytes), kBytes);
   EXPECT_EQ(reclaimer.counts().waiting, 0u);
 }
 

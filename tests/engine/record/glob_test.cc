@@ -9,6 +9,10 @@
 namespace vigil::engine {
 namespace {
 
+bool GlobMatches(std::string_view pattern, std::string_view text) {
+  return Glob(pattern, text.size()).Matches(text);
+}
+
 TEST(Glob, Table) {
   const struct {
     const char* pattern;
@@ -74,6 +78,17 @@ TEST(Glob, BytesAreBytes) {
 }
 
 // Redis needed a fix for this one (CVE-2022-36021): it took exponential time.
+TEST(Glob, APatternOfManyWordsServesManyTexts) {
+  for (const size_t atoms : {62, 63, 64, 65, 128, 200}) {
+    const std::string run(atoms, 'a');
+    Glob glob("*" + run + "b*c", 1000);
+    EXPECT_TRUE(glob.Matches(run + "bc")) << atoms;
+    EXPECT_FALSE(glob.Matches("x" + run.substr(1) + "bxc")) << atoms;
+    EXPECT_TRUE(glob.Matches(run + run + "bxc")) << atoms;
+    EXPECT_FALSE(glob.Matches(run + "bcx")) << atoms;
+  }
+}
+
 TEST(Glob, ManyStarsTakeNoLongerThanPatternTimesText) {
   std::string pattern;
   for (int i = 0; i < 1000; ++i) pattern += "a*";

@@ -56,8 +56,10 @@ TEST(Record, ADraftThatIsFinishedIsTheEncodedRecord) {
   for (const RecordView& sample : Samples()) {
     RecordView unnumbered = sample;
     unnumbered.index = 0;
-    std::string draft = DraftRecord(unnumbered);
-    const size_t begin = FinishDraft(sample, draft);
+    std::string draft(EncodedSizeMax(sample.key.size(), sample.value.size()),
+                      0);
+    DraftRecord(unnumbered, draft.data());
+    const size_t begin = FinishDraft(sample, draft.data());
     EXPECT_TRUE(draft.substr(begin) == Encoded(sample)) << sample.index;
   }
 }

@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include <utility>
+
 namespace vigil {
 namespace {
 
@@ -21,6 +23,20 @@ TEST(MakeReplicationOptions, AMasterIsIsolatedAfterHalfOfDownAfterByDefault) {
   options.sentinel.down_after = absl::Seconds(4);
   EXPECT_EQ(MakeReplicationOptions(options).isolation_timeout,
             absl::Seconds(2));
+}
+
+TEST(LogMemoryBytes, FollowsMaxMemoryUnlessItIsSet) {
+  constexpr size_t kMiB = 1 << 20;
+  Options options;
+  for (const auto& [limit, log] :
+       {std::pair(0, 64), {1, 4}, {32, 4}, {256, 16}, {4096, 64}}) {
+    options.max_memory = limit * kMiB;
+    EXPECT_EQ(LogMemoryBytes(options), log * kMiB) << limit;
+  }
+  EXPECT_TRUE(MakeEngineOptions(options).log_shrinks);
+  options.log_memory_bytes = 100 * kMiB;
+  EXPECT_EQ(LogMemoryBytes(options), 100 * kMiB);
+  EXPECT_FALSE(MakeEngineOptions(options).log_shrinks);
 }
 
 }  // namespace

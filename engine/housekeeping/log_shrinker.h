@@ -1,0 +1,56 @@
+// LogShrinker: says when the log in memory has outlived the data that it is
+// about, as after FlushAll, and can be dropped.
+//
+// That is when the data set has lost half of its size, and is smaller than the
+// log. A replica that needs the dropped records reads them from disk, or gets a
+// full sync, which is then the shorter way.
+//
+// Pure. Thread-safety: thread-compatible.
+#ifndef VIGIL_ENGINE_HOUSEKEEPING_LOG_SHRINKER_H_
+#define VIGIL_ENGINE_HOUSEKEEPING_LOG_SHRINKER_H_
+
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+
+#include "absl/time/time.h"
+#include "engine/base/clock.h"
+
+namespace vigil::engine {
+
+class LogShrinker {
+ public:
+  // Time for replicas and subscribers that are connected to read the records.
+  static constexpr absl::Duration kGrace = absl::Seconds(2);
+  // A smaller loss of data is not worth it.
+  static constexpr size_t kLostBytesMin = 4 << 20;
+
+  struct Sizes {
+    size_t data_bytes = 0;
+    size_t log_bytes = 0;
+    uint64_t last_index = 0;
+  };
+
+  // Returns the index up to which the log is to be dropped now; 0: nothing.
+  uint64_t Update(const Sizes& sizes, MonoTime now) {
+    const size_t data = sizes.data_bytes;
+    peak_bytes_ = std::max(peak_bytes_, data);
+    if (peak_bytes_ >= data + std::max(data, kLostBytesMin)) {
+      peak_bytes_ = data;
+      upto_ = sizes.last_index;
+      due_ = now + kGrace;
+    }
+    if (now < due_) return 0;
+    due_ = MonoTime::InfiniteFuture();
+    return sizes.log_bytes > data ? upto_ : 0;
+  }
+
+ private:
+  size_t peak_bytes_ = 0;  // of the data set, since it last lost half
+  uint64_t upto_ = 0;
+  MonoTime due_ = MonoTime::InfiniteFuture();
+};
+
+}  // namespace vigil::engine
+
+#endif  // VIGIL_ENGINE_HOUSEKEEPING_LOG_SHRINKER_H_
