@@ -98,7 +98,7 @@ absl::StatusOr<std::unique_ptr<Engine>> Engine::Open(
                  /*memory_only=*/disk == nullptr,
                  options.on_storage_failure == OnStorageFailure::kGoOnInMemory,
                  reclaimer, options.log_shrinks,
- disk == nullptr ? nullptr : disk->shortage())})));
+                 disk == nullptr ? nullptr : disk->shortage())})));
 }
 
 Engine::Engine(std::unique_ptr<Parts> parts)

@@ -58,7 +58,8 @@ class Log {
   // storage's, or null.
   Log(LogRing ring, size_t memory_bytes, bool memory_only,
       bool continue_in_memory = false,
-      std::shared_ptr<LargeMemory> memory = nullptr, bool shrinks = false, Shortage* shortage = nullptr);
+      std::shared_ptr<LargeMemory> memory = nullptr, bool shrinks = false,
+      Shortage* shortage = nullptr);
 
   // --- Writers.
   // Back-pressure: waits until HasCapacity(). kFailedPrecondition: the gate is

@@ -43,9 +43,7 @@ void Checkpointer::Stop() {
   worker_.Stop();
 }
 
-void Checkpointer::Tick() {
-  IsDue() ? worker_.Wake() : worker_.Retry();
-}
+void Checkpointer::Tick() { IsDue() ? worker_.Wake() : worker_.Retry(); }
 
 bool Checkpointer::IsDue() const {
   return !ended_ &&

@@ -140,7 +140,8 @@ bool GrpcLoop::RunWatchdog() {
     // Another thread must be the watchdog now.
     has_watchdog_ = false;
     // If the system refuses one, that which was held up will be, when it returns.
-    if (auto next = Thread::Start("vigil-net", Body(/*polls=*/false)); next.ok())
+    if (auto next = Thread::Start("vigil-net", Body(/*polls=*/false));
+        next.ok())
       threads_.push_back(*std::move(next));
     return true;
   }

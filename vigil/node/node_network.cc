@@ -72,7 +72,8 @@ absl::Status NodeServices::ListenOn(replication::GrpcServer& server) {
       server.Listen(address,
                     {authenticator_.get(), replication_.get(), sentinel_.get(),
                      forwarding_.get()},
-                    authenticator_->connections(), credentials_, MessageBytesMax(options_), logger_);
+                    authenticator_->connections(), credentials_,
+                    MessageBytesMax(options_), logger_);
   if (listens.ok()) LogEndpoints(server.endpoints(), options_, logger_);
   return listens;
 }
