@@ -18,7 +18,7 @@ namespace {
 
 // What every node has. Its threads are listed in vigil/README.md.
 constexpr Footprint kNodeFootprint = {
-    .descriptors = 1, .threads = 10, .heap_bytes = 16 << 20};
+    .descriptors = 1, .threads = 3, .heap_bytes = 16 << 20};
 
 bool UsesNetwork(const Options& options) {
   return !options.members.empty() || !options.join.empty() ||
@@ -29,9 +29,10 @@ Footprint NetworkFootprint(const Options& options) {
   const size_t nodes = std::max(options.members.size(), options.join.size());
   const size_t grpc_threads = 4 + std::clamp<size_t>(Thread::Cores(), 4, 32);
   // Pollers, the resolver and listening sockets; three connections to each node
-  // and three from it. Four threads, and one that feeds each replica.
+  // and three from it. Eight threads for the network, the sentinel and
+  // forwarded writes, and one that feeds each replica.
   return {.descriptors = 10 + 6 * nodes,
-          .threads = grpc_threads + 4 + nodes,
+          .threads = grpc_threads + 8 + nodes,
           .heap_bytes = 32 << 20};
 }
 

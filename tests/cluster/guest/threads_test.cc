@@ -95,8 +95,10 @@ TEST(Threads, APrivateStoreHasTwoAndOneForCallbacks) {
 
 TEST(Threads, WhileTheSystemRefusesThemWritesGoOnOrAreRefused) {
   const NewThreads threads;
-  LiveGroup group(1);
-  Node& node = group.master();
+  const TempDir dir;
+  const auto opened = Node::Open({.data_dir = dir.path()});
+  ASSERT_TRUE(opened.ok()) << opened.status();
+  Node& node = **opened;
   const auto has = [&](const char* name) {
     return threads.text().find(name) != std::string::npos;
   };
