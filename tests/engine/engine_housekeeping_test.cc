@@ -139,7 +139,8 @@ TEST_F(EngineHousekeeping, LargeValuesAreMovedOffPagesThatTheyShareWithHoles) {
   for (int i = 0; i < kKeys; i += 2)
     ASSERT_TRUE(engine_->Delete(std::to_string(i), kForever).ok());
   EXPECT_GT(engine_->status().idle_page_bytes, kKeys / 2 * 3000u);
-  engine_->DeleteExpired();
+  // A round is one pass, and each move leaves a hole for the next one.
+  for (int round = 0; round < 3; ++round) engine_->DeleteExpired();
   EXPECT_LT(engine_->status().idle_page_bytes, kKeys / 4 * 3000u);
   for (int i = 1; i < kKeys; i += 2)
     ASSERT_EQ(Get(std::to_string(i)), value(i));

@@ -217,7 +217,7 @@ TEST_F(EngineMaxMemory, EvictionGoesOnUntilTheWriteFits) {
 TEST_F(EngineMaxMemory, HotKeysStayAlthoughAShardHasOnlyOneKeyOrTwo) {
   options_.shards = 64;
   options_.background = false;
-  constexpr int kRounds = 3000;
+  constexpr int kUses = 3000;
   for (const EvictionPolicy policy :
        {kS3Fifo, kSieve, kAllkeysLfu, kAllkeysLru}) {
     Open(policy);
@@ -225,11 +225,11 @@ TEST_F(EngineMaxMemory, HotKeysStayAlthoughAShardHasOnlyOneKeyOrTwo) {
       return engine_->Touch(key) || !Write(key, kMaxMemory / 80).ok();
     };
     int hits = 0;
-    for (int i = 0; i < kRounds; ++i) {
+    for (int i = 0; i < kUses; ++i) {
       hits += use("hot" + Key(i % 10));
       use(Key(i));
     }
-    EXPECT_GE(hits, kRounds - 20) << static_cast<int>(policy);
+    EXPECT_GE(hits, kUses - 20) << static_cast<int>(policy);
   }
 }
 
