@@ -19,6 +19,7 @@
 #include "engine/snapshot/snapshot_cache.h"
 #include "engine/storage/backup_manifest.h"
 #include "engine/storage/meta_table.h"
+#include "engine/storage/shortage.h"
 
 namespace vigil::engine {
 
@@ -125,6 +126,8 @@ void Engine::StopThreads() {
   // 1. Stop whatever appends records or fills shards.
   parts_->log.CloseGate();
   parts_->log.EndWaits();
+  if (parts_->storage != nullptr && parts_->storage->shortage() != nullptr)
+    parts_->storage->shortage()->EndWaits();
   parts_->housekeeper.Stop();
   parts_->resyncer.Stop();
   // 2. From now on whoever releases a large value last also frees it: readers

@@ -3,7 +3,6 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "engine/storage/shortage.h"
 
 namespace vigil::engine {
 
@@ -24,7 +23,6 @@ Persistence::Persistence(const EngineOptions& options, DataSet& data, Log& log,
 
 void Persistence::Start() {
   if (storage_ == nullptr) return;
-  if (Shortage* const shortage = storage_->shortage()) shortage->BeginWaits();
   syncer_->Start();
   log_writer_.emplace(log_, *blobs_, *syncer_, syncs_each_write_);
   checkpointer_->Start();

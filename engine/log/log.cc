@@ -79,7 +79,6 @@ void Log::GrantQuota(int64_t warning, int64_t end) {
 
 void Log::EndWaits() {
   ending_ = true;
-  if (shortage_ != nullptr) shortage_->EndWaits();
   NotifyAll();
 }
 

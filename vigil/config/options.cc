@@ -329,7 +329,6 @@ Options Options::ForCache(size_t max_memory) {
   options.fsync = Fsync::kNever;
   options.max_memory = max_memory;
   options.eviction = Eviction::kS3Fifo;
-  options.on_storage_failure = OnStorageFailure::kGoOnInMemory;
   return options;
 }
 

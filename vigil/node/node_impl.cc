@@ -109,9 +109,10 @@ NodeImpl::~NodeImpl() {
 void NodeImpl::Halt() {
   EndWithin(close_timeout(), parts_->callbacks.logger,
             [parts = parts_, in_callback = InCallback()] {
+              // First, because a callback may wait for what main has left.
+              parts->Halt();
               // A callback that has called exit() never returns.
               if (!in_callback) parts->EndCallbacks();
-              parts->Halt();
             });
   parts_->callbacks.reporter.Close(kReportGrace);
 }

@@ -6,6 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "engine/base/random.h"
+#include "engine/storage/shortage.h"
 #include "replication/identity.h"
 #include "vigil/config/boot_identity.h"
 #include "vigil/config/conversions.h"
@@ -92,6 +93,23 @@ void AwaitQuorumBeforeClose(const engine::Engine& engine,
   }
 }
 
+// Acknowledged writes may still be in memory only, while the disk lacks space or
+// descriptors for a moment. A disk that is merely slow is waited for later.
+void OutlastShortage(engine::Engine& engine, const engine::Shortage& shortage,
+                     const Clock& clock, MonoTime deadline) {
+  // Long enough for the sync to run into a shortage, if there is one.
+  constexpr absl::Duration kPollInterval = absl::Milliseconds(100);
+  const uint64_t last = engine.last_index();
+  engine.RequestSync(last);
+  for (int unblocked = 0; unblocked < 2 && clock.Mono() < deadline;) {
+    const uint64_t seen = engine.durable().Seen();
+    if (engine.durable_index() >= last || !engine.storage_health().ok()) return;
+    if (!engine.durable().WaitPast(
+            seen, std::min(deadline, clock.Mono() + kPollInterval)))
+      unblocked = shortage.blocked() ? 0 : unblocked + 1;
+  }
+}
+
 void SyncAndMarkClean(engine::Engine& engine,
                       replication::Replicator& replicator, MonoTime deadline,
                       const Logger& logger) {
@@ -133,6 +151,8 @@ absl::Status NodeParts::Start(const OpenStorage& open_storage,
   if (promotion) {
     if (absl::Status s = AwaitMastership(limit); !s.ok()) return s;
   }
+  // Only now: whoever opens a node wants an answer.
+  if (shortage_ != nullptr) shortage_->BeginWaits();
   if (monitor) monitor->Start();
   return absl::OkStatus();
 }
@@ -175,8 +195,13 @@ void NodeParts::Halt() {
 // Each step ends what could still call into the parts that end after it.
 void NodeParts::Stop() {
   const absl::Duration half = options.close_timeout / 2;
+  const MonoTime halfway = clock.Mono() + half;
   // No write begins any more, and the replicas still have their master.
   if (started_) AwaitQuorumBeforeClose(*engine, *replicator, clock, half);
+  if (shortage_ != nullptr) {
+    if (started_) OutlastShortage(*engine, *shortage_, clock, halfway);
+    shortage_->EndWaits();  // the threads that end below may be waiting
+  }
   // 3. The sentinel: it asks nobody any more, and answers that it is closing.
   if (monitor) monitor->Stop();
   // 4. The services: running handlers are cancelled and waited for. Then the
@@ -203,6 +228,7 @@ absl::Status NodeParts::OpenEngine(const OpenStorage& open_storage,
     if (!opened.ok()) return opened.status();
     storage = *std::move(opened);
   }
+  engine::Shortage* const shortage = storage ? storage->shortage() : nullptr;
   engine::TaskRegistry::Listener on_progress;
   if (callbacks.on_progress) {
     on_progress = [this](const engine::TaskStatus& work) {
@@ -214,6 +240,7 @@ absl::Status NodeParts::OpenEngine(const OpenStorage& open_storage,
       std::move(on_progress), limit);
   if (!opened.ok()) return opened.status();
   engine = *std::move(opened);
+  shortage_ = shortage;
   presence.emplace(*engine, options);
   return absl::OkStatus();
 }
@@ -286,8 +313,9 @@ void NodeParts::OpenOperations() {
   changes.emplace(
       *engine, [this] { return replicator->log_facts(); }, executor,
       options.databases);
-  loads = std::make_shared<ReadThrough>(
-      options, [this] { return ReachesMaster(*replicator); });
+  loads = std::make_shared<ReadThrough>(options, [this] {
+    return ReachesMaster(*replicator) && engine->shortage().ok();
+  });
   commands.emplace(
       CommandExecutor::Ports{
           *engine, *replicator,

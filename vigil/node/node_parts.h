@@ -99,7 +99,8 @@ class NodeParts {
   void PublishRole();
   absl::Status NotMaster() const;
 
-  bool started_ = false;  // the replicator runs
+  engine::Shortage* shortage_ = nullptr;  // that of the engine's storage
+  bool started_ = false;                  // the replicator runs
   Signal role_published_;
 };
 

@@ -17,10 +17,12 @@
 #include <iterator>
 #include <memory>
 #include <string>
+#include <thread>
 #include <vector>
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/time/clock.h"
 #include "tests/cluster/live_group.h"
 #include "tests/cluster/live_node.h"
 #include "tests/support/process/sandbox.h"
@@ -283,6 +285,24 @@ TEST(GuestDescriptors, ANodeResumesWhenItGetsOneAgain) {
 }
 TEST(GuestDescriptors, SoDoesAGroup) {
   OutlastsALackOfDescriptors(3, absl::Seconds(1));
+}
+TEST(GuestDescriptors, ANodeThatIsClosedMeanwhileWaitsAndLosesNothing) {
+  InSandbox([](const std::string& folder) {
+    const Options options{.data_dir = folder + "/data"};
+    std::unique_ptr<Node> node = Node::Open(options).value();
+    const rlimit few{256, 256};
+    Require(setrlimit(RLIMIT_NOFILE, &few) == 0, "setrlimit");
+    std::vector<process::UniqueFd> hoard;
+    for (int fd; (fd = dup(0)) >= 0;) hoard.emplace_back(fd);
+    const uint64_t keys = WriteUntilRefused(*node, "takes no writes");
+    std::thread relief([&] {
+      absl::SleepFor(absl::Milliseconds(300));  // the rest of the shortage
+      hoard.clear();
+    });
+    node.reset();
+    relief.join();
+    Require(Node::Open(options).value()->KeyCount() == keys, "all keys");
+  });
 }
 TEST(GuestDescriptorsSlow, AlsoAfterItsSentinelsHaveGivenUpOnTheMaster) {
   OutlastsALackOfDescriptors(3, absl::Seconds(10));

@@ -48,6 +48,7 @@ class TightStorage final : public MemoryStorage {
   absl::Status AppendLog(uint64_t first, uint64_t last,
                          std::string_view records, bool sync) override {
     bool lacks = false;
+    shortage_.BeginWaits();
     shortage_.Retry([&] { return (lacks = full) ? "no space" : ""; });
     if (lacks) return absl::InternalError("no space");
     return MemoryStorage::AppendLog(first, last, records, sync);
