@@ -130,6 +130,8 @@ TEST_F(HousekeepingTest, TheSweeperEmptiesSparsePages) {
 using EngineHousekeeping = EngineTest;
 
 TEST_F(EngineHousekeeping, LargeValuesAreMovedOffPagesThatTheyShareWithHoles) {
+  // The log is in the same heap, of which an eighth may be holes.
+  options_.log_memory_bytes = 64 << 10;
   options_.background = false;
   OpenMasterInMemory();
   constexpr int kKeys = 4000;

@@ -75,6 +75,7 @@ class Member {
         authenticator_(
             MakeAuthenticator(credentials_, address_, clock_, log_.logger())),
         links_(MakeLinkService(acceptor_, *authenticator_)) {
+    EXPECT_EQ(server_.Bind(address_), absl::OkStatus());
     EXPECT_EQ(server_.Listen(address_, {authenticator_.get(), links_.get()},
                              authenticator_->connections(), credentials_,
                              1 << 20, log_.logger()),
