@@ -509,13 +509,13 @@ absl::Status RocksDbStorage::BeginStaging(uint64_t begin_index,
 }
 
 absl::Status RocksDbStorage::StageState(std::string entries) {
-  volume_.AwaitRoom(entries.size());
+  if (absl::Status s = volume_.CheckRoom(entries.size()); !s.ok()) return s;
   return staged_state_->Add(std::move(entries));
 }
 
 absl::Status RocksDbStorage::StageLog(uint64_t first, uint64_t last,
                                       std::string_view records) {
-  volume_.AwaitRoom(records.size());
+  if (absl::Status s = volume_.CheckRoom(records.size()); !s.ok()) return s;
   WriteBatch batch;
   PutBlob(*db_, {staged_generation_, first, last, staged_log_bytes_, records},
           batch);

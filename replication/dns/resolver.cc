@@ -48,6 +48,16 @@ struct Resolver::Host {
     answered_at.reset();
   }
 
+  void MoveOnFrom(const std::string& failed, MonoTime now) {
+    MutexLock lock(mu);
+    if (endpoints.empty() || failed != in_use) return;
+    if (answered_at && now - *answered_at < kKeptAfterAnswer) return;
+    auto next = std::ranges::find(endpoints, failed);
+    if (next != endpoints.end()) ++next;
+    in_use = next != endpoints.end() ? *next : endpoints.front();
+    answered_at.reset();
+  }
+
   const bool needs_dns;
   Mutex mu;
   std::vector<std::string> endpoints ABSL_GUARDED_BY(mu);
@@ -89,15 +99,7 @@ void Resolver::Reached(const std::string& address, const std::string& endpoint,
 
 void Resolver::Failed(const std::string& address, const std::string& endpoint,
                       MonoTime now) {
-  const std::shared_ptr<Host> host = HostAt(address);
-  MutexLock lock(host->mu);
-  const std::vector<std::string>& all = host->endpoints;
-  if (all.empty() || endpoint != host->in_use) return;
-  if (host->answered_at && now - *host->answered_at < kKeptAfterAnswer) return;
-  auto next = std::ranges::find(all, endpoint);
-  if (next != all.end()) ++next;
-  host->in_use = next != all.end() ? *next : all.front();
-  host->answered_at.reset();
+  HostAt(address)->MoveOnFrom(endpoint, now);
 }
 
 std::string Resolver::DnsTrouble(const std::string& address, MonoTime now) {

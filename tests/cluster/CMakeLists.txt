@@ -1,7 +1,7 @@
 # Real processes, real sockets, real disks. Each feature has a case with the label "cluster";
 # those that take long and repeat it have the label "slow".
 vigil_library(vigil_live SOURCES live_*.cc program_run.cc PCH vigil_test_pch
-  LINK vigil_process vigil::vigil GTest::gmock)
+  LINK vigil_process vigil_node GTest::gmock)
 
 # chaos/: three processes with a network and a disk each, and everything that can go wrong.
 vigil_library(vigil_chaos SOURCES chaos/*.cc EXCEPT "/(main|checker_test).cc$"

@@ -54,14 +54,25 @@ int64_t Volume::MeasureFree() {
 }
 
 void Volume::AwaitRoom(size_t bytes) {
-  // Not at each write: on a network file system a look is a round trip.
+  if (IsLookDue(bytes)) shortage_.Retry([this] { return LackAtFloor(); });
+}
+
+absl::Status Volume::CheckRoom(size_t bytes) {
+  const std::string lack = IsLookDue(bytes) ? LackAtFloor() : "";
+  return lack.empty() ? absl::OkStatus() : absl::ResourceExhaustedError(lack);
+}
+
+// Not at each write: on a network file system a look is a round trip.
+bool Volume::IsLookDue(size_t bytes) {
   if ((unmeasured_bytes_ += static_cast<int64_t>(bytes)) < unit_bytes_ / 16)
-    return;
+    return false;
   unmeasured_bytes_ = 0;
-  shortage_.Retry([this] {
-    const int64_t free = BytesOfVolume(dir_).free;
-    return free < kFloorUnits * unit_bytes_ ? Lack(free) : "";
-  });
+  return true;
+}
+
+std::string Volume::LackAtFloor() const {
+  const int64_t free = BytesOfVolume(dir_).free;
+  return free < kFloorUnits * unit_bytes_ ? Lack(free) : "";
 }
 
 std::string Volume::Lack(int64_t free_bytes) const {

@@ -7,7 +7,7 @@
 //
 //   | used ................ | free ....... | reserve: 6 units    |
 //                                          │            | floor: 2 |
-//                     only deletions are admitted      the log and a full sync wait
+//                     only deletions are admitted      the log waits; a full sync ends
 //
 // Between the two there is room for what was admitted before, and for a
 // compaction. The floor is for the tables that opening makes of the write-ahead
@@ -22,6 +22,7 @@
 #include <cstdint>
 #include <string>
 
+#include "absl/status/status.h"
 #include "engine/storage/shortage.h"
 
 namespace vigil::engine {
@@ -40,8 +41,13 @@ class Volume {
   int64_t MeasureFree();
   // Call it before `bytes` are added. Waits while the volume is down to its floor.
   void AwaitRoom(size_t bytes);
+  // Returns kResourceExhausted instead. For a full sync, which may itself have
+  // filled the volume, and frees the space only by giving up.
+  absl::Status CheckRoom(size_t bytes);
 
  private:
+  bool IsLookDue(size_t bytes);
+  std::string LackAtFloor() const;  // empty: there is room
   std::string Lack(int64_t free_bytes) const;
 
   const std::string dir_;

@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <atomic>
 #include <cstdint>
 #include <cstdlib>
 #include <filesystem>
@@ -241,6 +242,38 @@ TEST(GuestDiskSlow, AMasterWhoseVolumeIsLowIsReplacedAndReturns) {
     RequireWritable(other, Ack::kQuorum);
     Require(ftruncate(file.get(), 0) == 0, "room");
     RequireWritable(**nodes[old], Ack::Replicas(2));
+  });
+}
+
+TEST(GuestDisk, AFullSyncThatDoesNotFitGivesItsSpaceBackAndIsRepeated) {
+  InSandbox([](const std::string& folder) {
+    constexpr uint64_t kKeys = 80 << 10;
+    const auto master = Node::Open({.group = "g",
+                                    .node_id = "a",
+                                    .members = {{"a", "127.0.0.1:0"}},
+                                    .log_memory_bytes = kMiB})
+                            .value();
+    Overwrite(*master, kKeys, kKeys >> 10, folder);
+    const std::string volume = folder + "/volume";
+    MountVolume(volume, 64);
+    std::atomic<bool> full{false};
+    const auto joiner =
+        Node::Open({.group = "g",
+                    .node_id = "b",
+                    .members = {{"b", "127.0.0.1:0"}},
+                    .join = {master->status().server.address},
+                    .data_dir = volume,
+                    .logger =
+                        [&](LogSeverity, std::string_view line) {
+                          if (line.find("is full") != line.npos) full = true;
+                        }})
+            .value();
+    Require(Eventually([&] { return full && BytesOn(volume) < 32 * kMiB; }),
+            "it says so, and gives up");
+    Require(mount("", volume.c_str(), "", MS_REMOUNT, "size=512m") == 0,
+            "room");
+    Require(Eventually([&] { return joiner->KeyCount() == kKeys; }),
+            "all keys");
   });
 }
 

@@ -317,7 +317,7 @@ bool WarnsAs(bool expected, const std::string& host,
   options.security = security;
   LiveNode node(options);
   if (expected) return node.AwaitLog(kWarning);
-  return node.AwaitLog("+promoted") &&
+  return node.AwaitLog("listening on") &&
          node.LogText().find(kWarning) == std::string::npos;
 }
 
