@@ -2,16 +2,24 @@
 vigil_library(vigil_engine_model SOURCES model/model_mutations.cc model/model_store.cc
   LINK vigil_engine)
 
+# Long cases in which a sanitizer has little to find that the others do not show it.
+if(VIGIL_SANITIZE STREQUAL "thread")
+  set(one_thread SLOW Table.* Eviction.* *.TheNextWriterDoesNotEvict* *.ABatchThatIsRefused*
+    *.HotKeysStay*)
+elseif(VIGIL_SANITIZE)
+  set(second_seed */RocksDbCrash.*/1)
+endif()
+
 vigil_test(engine_test unit
   SOURCES *.cc */*.cc EXCEPT "/engine/rocksdb/[^/]+$|/model_(mutations|store).cc$"
   LINK vigil_engine_model vigil_memory_storage
-  MODEL EngineModel.*)
+  MODEL EngineModel.* ${one_thread})
 
 vigil_test(engine_rocksdb_test unit
   SOURCES rocksdb/*.cc EXCEPT "_main.cc$"
   LINK vigil_engine_rocksdb vigil_memory_storage vigil_process
   CRASH *Crash* *Kill* RocksDbDamage.*
-  SLOW */RocksDbCrash.*/2 */RocksDbCrash.*/3)
+  SLOW ${second_seed} */RocksDbCrash.*/2 */RocksDbCrash.*/3)
 # The process that it kills.
 if(TARGET engine_rocksdb_test)
   vigil_program(engine_writer SOURCES rocksdb/engine_writer_main.cc
