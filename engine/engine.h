@@ -149,7 +149,7 @@ class Engine {
 
   // From now on new writes, and those that wait for the disk, return
   // kCancelled; nothing was applied. For a shutdown while other threads may
-  // still be writing. A storage that waits for the end of a shortage fails.
+  // still be writing.
   void EndWrites();
 
   // --- The write gate.

@@ -129,9 +129,8 @@ enum class LogSeverity { kDebug, kNotice, kWarning };
 // no network and no sentinel. Its data_dir can later be opened with these three,
 // as the only member, and the group can then grow (`join`).
 struct Options {
-  // A private store that evicts keys at `max_memory`, and prefers speed and
-  // availability to its disk, should it get a data_dir: it does not sync its
-  // log, and goes on if the disk fails. Add members to make it a shared cache.
+  // A private store that evicts keys at `max_memory`. Should it get a data_dir,
+  // it does not sync its log. Add members to make it a shared cache.
   static Options ForCache(size_t max_memory);
 
   // The group's name. Nodes of different groups refuse each other. 1 to 64 of

@@ -70,7 +70,7 @@ class Log {
   // is low.
   absl::Status Admit(MonoTime deadline, bool adds = true);
   // Makes Admit() fail from now on, also for the writers that are
-  // waiting in it. Nor does the storage wait for the end of a shortage any more.
+  // waiting in it.
   void EndWaits();
   // Whether Admit() is sure to return without waiting.
   bool HasCapacity(bool adds = false) const {

@@ -2,7 +2,7 @@
 // storage may use.
 //
 // What RocksDB has on disk beside live data is bounded in units (open.cc): a unit
-// is 16 MiB, or a 32nd of a volume below 512 MiB. A storage never fills its
+// is 16 MiB, or a 32nd of a volume below 512 MiB. A storage must not fill its
 // volume by itself, because it needs space to free space, and to be opened:
 //
 //   | used ................ | free ....... | reserve: 6 units    |
