@@ -4,6 +4,7 @@
 #include "tests/fuzz/fuzz_target.h"
 
 #define XXH_INLINE_ALL
+#define XXH_NO_INLINE_HINTS 1  // they do not compile with -Og
 #include "xxhash.h"
 
 namespace vigil::fuzz {

@@ -8,6 +8,7 @@
 #include <string_view>
 
 #define XXH_INLINE_ALL
+#define XXH_NO_INLINE_HINTS 1  // they do not compile with -Og
 #include "xxhash.h"
 
 namespace vigil::fuzz {

@@ -5,6 +5,7 @@
 #include <string>
 
 #define XXH_INLINE_ALL
+#define XXH_NO_INLINE_HINTS 1  // they do not compile with -Og
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "xxhash.h"
