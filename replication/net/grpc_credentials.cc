@@ -249,8 +249,11 @@ absl::Status FailureInWords(const grpc::Status& status,
     return absl::UnauthenticatedError(
         absl::StrCat("this node refused ", address, ": it does not speak TLS"));
   }
+  // A read meets the end or a reset, a write a reset or a broken pipe: whichever
+  // comes first.
   const bool cut = Holds(message, "failed to connect") &&
-                   (Holds(message, "Socket closed") || Holds(message, "reset"));
+                   (Holds(message, "Socket closed") ||
+                    Holds(message, "reset") || Holds(message, "Broken pipe"));
   if (cut) {
     return absl::UnavailableError(absl::StrCat(
         address, " closed the connection before it answered: either it ",
