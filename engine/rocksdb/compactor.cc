@@ -46,6 +46,14 @@ bool Compactor::StateIsBloated(uint64_t generation, uint64_t data_bytes) {
   return bloated;
 }
 
+bool Compactor::StateIsBehind(int64_t free_bytes) const {
+  uint64_t pending = 0;
+  db_->GetIntProperty(db_.state(),
+                      rocksdb::DB::Properties::kEstimatePendingCompactionBytes,
+                      &pending);
+  return static_cast<int64_t>(pending) > std::max<int64_t>(free_bytes, 0);
+}
+
 rocksdb::Status Compactor::CompactStatePart(uint64_t generation,
                                             uint64_t data_bytes) {
   const uint64_t parts = StateBytes(generation) / (4 * table_bytes_) + 1;
@@ -82,11 +90,13 @@ void Compactor::OnCheckpoint() {
   excess_bytes_ = std::min(excess_bytes_, excess_data_bytes_);
 }
 
-rocksdb::Status Compactor::SinkLog(const std::string& end, uint64_t bytes) {
-  if ((unsunk_bytes_ += bytes) < table_bytes_ / 4) return rocksdb::Status::OK();
-  unsunk_bytes_ = 0;
-  // The dead part of a long log has sunk long ago. Then this must not wait for
-  // its turn behind a compaction of the state.
+rocksdb::Status Compactor::CompactDeadLog(const std::string& end,
+                                          uint64_t bytes) {
+  if ((dead_log_bytes_ += bytes) < table_bytes_ / 4)
+    return rocksdb::Status::OK();
+  dead_log_bytes_ = 0;
+  // The dead part of a long log left level 0 long ago. Then this must not wait
+  // for its turn behind a compaction of the state.
   rocksdb::ColumnFamilyMetaData log;
   db_->GetColumnFamilyMetaData(db_.log(), &log);
   for (const rocksdb::LevelMetaData& level : log.levels) {

@@ -24,6 +24,10 @@ class Compactor {
   // Whether the tables of the state, up to `generation`, take too much for live
   // rows of about `data_bytes`.
   bool StateIsBloated(uint64_t generation, uint64_t data_bytes);
+  // Whether RocksDB owes the state more compaction than fits into `free_bytes`.
+  // Level 0 is compacted as a whole, so it must not grow any further then: that
+  // compaction would wait for space that only its own end frees.
+  bool StateIsBehind(int64_t free_bytes) const;
   // Compacts the next part of the state, round-robin: that takes a fraction of a
   // second, and little space.
   rocksdb::Status CompactStatePart(uint64_t generation, uint64_t data_bytes);
@@ -34,7 +38,7 @@ class Compactor {
   // Call it when `bytes` more of the log, which ends before the key `end`, are
   // dead. Moves them from memory and level 0 to where their tables can be
   // deleted.
-  rocksdb::Status SinkLog(const std::string& end, uint64_t bytes);
+  rocksdb::Status CompactDeadLog(const std::string& end, uint64_t bytes);
 
   // Merges runs of small tables. Each opening and each backup leaves some.
   // RocksDB itself reports an error at the next write.
@@ -46,7 +50,7 @@ class Compactor {
 
   RocksDb& db_;
   const uint64_t table_bytes_;  // of the state, as flushed from memory
-  uint64_t unsunk_bytes_ = 0;
+  uint64_t dead_log_bytes_ = 0;
 
   // The next part begins at this order (schema.h).
   uint64_t next_order_ = 0;

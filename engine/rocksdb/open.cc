@@ -11,8 +11,8 @@
 #include "engine/base/random.h"
 #include "engine/rocksdb/files/direct_tables.h"
 #include "engine/rocksdb/files/directory.h"
-#include "engine/rocksdb/files/patient_files.h"
 #include "engine/rocksdb/files/private_files.h"
+#include "engine/rocksdb/files/retrying_files.h"
 #include "engine/rocksdb/files/schema.h"
 #include "engine/rocksdb/files/volume.h"
 #include "engine/rocksdb/wal/manifest.h"
@@ -143,7 +143,7 @@ Opened OpenWith(const Target& target, WALRecoveryMode mode, bool read_only) {
   std::shared_ptr<rocksdb::FileSystem> below =
       std::make_shared<PrivateFiles>(target.file_system());
   if (const auto& shortage = target.options.shortage)
-    below = std::make_shared<PatientFiles>(below, target.dir, shortage);
+    below = std::make_shared<RetryingFiles>(below, target.dir, shortage);
   const auto tables = std::make_shared<DirectTables>(below);
   auto files = std::make_shared<WalFiles>(tables, target.dir);
   auto env = std::make_unique<RocksDbJobs>(files);

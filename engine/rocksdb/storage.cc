@@ -202,7 +202,7 @@ absl::Status RocksDbStorage::Init() {
     DeleteFiles(db_->state(), EncodeU64(*generation + 1),
                 EncodeU64(next_generation_));
   }
-  if (volume_.MeasureFree() >= 0) compactor_.MergeSmallTables();
+  if (volume_.FreeBytes() >= 0) compactor_.MergeSmallTables();
   return MeasureLog();
 }
 
@@ -278,7 +278,8 @@ absl::Status RocksDbStorage::FinishCheckpoint(uint64_t index,
   if (checkpoint_.exchange(index) != index) compactor_.OnCheckpoint();
   if (!trim) return absl::OkStatus();
   const uint64_t dropped = offset - log_begin_.exchange(offset);
-  if (absl::Status s = writer_.Keep(compactor_.SinkLog(end, dropped)); !s.ok())
+  if (absl::Status s = writer_.Keep(compactor_.CompactDeadLog(end, dropped));
+      !s.ok())
     return s;
   DeleteFiles(db_->log(), begin, end);
   return absl::OkStatus();
@@ -286,10 +287,15 @@ absl::Status RocksDbStorage::FinishCheckpoint(uint64_t index,
 
 absl::StatusOr<bool> RocksDbStorage::CompactState(uint64_t data_bytes) {
   if (absl::Status failed = writer_.failure(); !failed.ok()) return failed;
+  const auto compact = [&] {
+    return writer_.Keep(compactor_.CompactStatePart(generation_, data_bytes));
+  };
+  // Back-pressure: the caller is the only one who writes to the state.
+  while (compactor_.StateIsBehind(volume_.FreeBytes())) {
+    if (absl::Status s = compact(); !s.ok()) return s;
+  }
   if (!compactor_.StateIsBloated(generation_, data_bytes)) return false;
-  const absl::Status s =
-      writer_.Keep(compactor_.CompactStatePart(generation_, data_bytes));
-  if (!s.ok()) return s;
+  if (absl::Status s = compact(); !s.ok()) return s;
   return true;
 }
 

@@ -10,7 +10,7 @@
 namespace vigil::engine {
 namespace {
 
-constexpr int64_t kReserveUnits = 6;
+constexpr int64_t kReserveUnits = 16;
 constexpr int64_t kFloorUnits = 2;
 
 struct VolumeBytes {
@@ -38,7 +38,7 @@ uint64_t VolumeUnitBytes(const std::string& dir) {
   // RocksDB has no smaller write buffers.
   constexpr int64_t kUnitBytesMin = 64 << 10;
   return static_cast<uint64_t>(std::clamp(
-      BytesOfVolume(dir).all / 32, kUnitBytesMin, StorageRoom::kUnitBytesMax));
+      BytesOfVolume(dir).all / 64, kUnitBytesMin, StorageRoom::kUnitBytesMax));
 }
 
 Volume::Volume(const std::string& dir, Shortage& shortage)
@@ -46,9 +46,13 @@ Volume::Volume(const std::string& dir, Shortage& shortage)
       shortage_(shortage),
       unit_bytes_(static_cast<int64_t>(VolumeUnitBytes(dir))) {}
 
+int64_t Volume::FreeBytes() const {
+  return BytesOfVolume(dir_).free - kReserveUnits * unit_bytes_;
+}
+
 int64_t Volume::MeasureFree() {
-  const int64_t free = BytesOfVolume(dir_).free;
-  const int64_t beyond = free - kReserveUnits * unit_bytes_;
+  const int64_t beyond = FreeBytes();
+  const int64_t free = beyond + kReserveUnits * unit_bytes_;
   shortage_.SetLow(beyond < 0 ? Lack(free) + ", or delete keys" : "");
   return beyond;
 }

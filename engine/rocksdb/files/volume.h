@@ -2,16 +2,17 @@
 // storage may use.
 //
 // What RocksDB has on disk beside live data is bounded in units (open.cc): a unit
-// is 16 MiB, or a 32nd of a volume below 512 MiB. A storage must not fill its
+// is 16 MiB, or a 64th of a volume below 1 GiB. A storage must not fill its
 // volume by itself, because it needs space to free space, and to be opened:
 //
-//   | used ................ | free ....... | reserve: 6 units    |
+//   | used ................ | free ....... | reserve: 16 units   |
 //                                          │            | floor: 2 |
 //                     only deletions are admitted      the log waits; a full sync ends
 //
-// Between the two there is room for what was admitted before, and for a
-// compaction. The floor is for the tables that opening makes of the write-ahead
-// log.
+// Between the two there is room for what was admitted before (up to 4 units), and
+// for one compaction, which has its input and its output on disk at once (up to
+// 10, unless compactions are behind: Compactor::StateIsBehind). The floor is for
+// the tables that opening makes of the write-ahead log.
 //
 // Thread-safety: thread-safe.
 #ifndef VIGIL_ENGINE_ROCKSDB_FILES_VOLUME_H_
@@ -36,8 +37,10 @@ class Volume {
   Volume(const std::string& dir, Shortage& shortage);
 
   int64_t unit_bytes() const { return unit_bytes_; }
-  // Returns the free bytes beyond the reserve; negative: so many are missing,
-  // and the shortage is told that the volume is low.
+  // Returns the free bytes beyond the reserve; negative: so many are missing.
+  int64_t FreeBytes() const;
+  // Likewise, and tells the shortage whether the volume is low. If it is, the
+  // caller must repeat this until it is not.
   int64_t MeasureFree();
   // Call it before `bytes` are added. Waits while the volume is down to its floor.
   void AwaitRoom(size_t bytes);

@@ -175,9 +175,7 @@ TEST(GuestDiskSlow, UseIsBoundedWithMuchData) {
 TEST(GuestDisk, DefaultOptionsFitASmallVolume) { NeverFills(64, 80); }
 TEST(GuestDiskSlow, DefaultOptionsFitAVolumeOf256MiB) { NeverFills(256, 2000); }
 
-// Fails on a busy machine: when compactions fall behind, one of level 0 needs more
-// than the reserve, and waits for space that nobody frees.
-TEST(GuestDiskSlow, ANodeWhoseDataFillTheVolumeOpensAndIsRelievedByDeletions) {
+TEST(GuestDisk, ANodeWhoseDataFillTheVolumeOpensAndIsRelievedByDeletions) {
   InSandbox([](const std::string& folder) {
     const std::vector<Options> group = test::OptionsOfGroup(1, folder);
     const std::string& volume = group[0].data_dir;

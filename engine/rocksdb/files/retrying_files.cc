@@ -1,4 +1,4 @@
-#include "engine/rocksdb/files/patient_files.h"
+#include "engine/rocksdb/files/retrying_files.h"
 
 #include <cerrno>
 #include <cstdint>
@@ -17,7 +17,8 @@ using rocksdb::IOOptions;
 using rocksdb::IOStatus;
 using rocksdb::Slice;
 
-IOStatus Outlast(Shortage& shortage, absl::FunctionRef<IOStatus()> operation) {
+IOStatus RetryWhileShort(Shortage& shortage,
+                         absl::FunctionRef<IOStatus()> operation) {
   IOStatus s;
   shortage.Retry([&] {
     s = operation();
@@ -28,11 +29,11 @@ IOStatus Outlast(Shortage& shortage, absl::FunctionRef<IOStatus()> operation) {
 
 // An append that fails may have written any part of its bytes. So each is made
 // at an offset, where repeating it does no harm.
-class PatientWriter final : public rocksdb::FSWritableFileOwnerWrapper {
+class RetryingWriter final : public rocksdb::FSWritableFileOwnerWrapper {
  public:
   // `file` is new and empty.
-  PatientWriter(std::unique_ptr<FSWritableFile> file,
-                std::shared_ptr<Shortage> shortage)
+  RetryingWriter(std::unique_ptr<FSWritableFile> file,
+                 std::shared_ptr<Shortage> shortage)
       : rocksdb::FSWritableFileOwnerWrapper(std::move(file)),
         shortage_(std::move(shortage)) {}
 
@@ -50,7 +51,7 @@ class PatientWriter final : public rocksdb::FSWritableFileOwnerWrapper {
   IOStatus PositionedAppend(const Slice& data, uint64_t offset,
                             const IOOptions& options,
                             IODebugContext* debug) override {
-    return Outlast(*shortage_, [&] {
+    return RetryWhileShort(*shortage_, [&] {
       return target()->PositionedAppend(data, offset, options, debug);
     });
   }
@@ -79,40 +80,40 @@ bool IsShortage(const rocksdb::Status& s) {
   return false;
 }
 
-PatientFiles::PatientFiles(const std::shared_ptr<rocksdb::FileSystem>& target,
-                           std::string dir, std::shared_ptr<Shortage> shortage)
+RetryingFiles::RetryingFiles(const std::shared_ptr<rocksdb::FileSystem>& target,
+                             std::string dir,
+                             std::shared_ptr<Shortage> shortage)
     : rocksdb::FileSystemWrapper(target),
       dir_(std::move(dir)),
       shortage_(std::move(shortage)) {}
 
-IOStatus PatientFiles::Retry(const std::string& path,
-                             absl::FunctionRef<IOStatus()> operation) {
+IOStatus RetryingFiles::Retry(const std::string& path,
+                              absl::FunctionRef<IOStatus()> operation) {
   return NameIn(dir_, path).empty() ? operation()
-                                    : Outlast(*shortage_, operation);
+                                    : RetryWhileShort(*shortage_, operation);
 }
 
-IOStatus PatientFiles::NewWritableFile(const std::string& path,
-                                       const FileOptions& options,
-                                       std::unique_ptr<FSWritableFile>* file,
-                                       IODebugContext* debug) {
+IOStatus RetryingFiles::NewWritableFile(const std::string& path,
+                                        const FileOptions& options,
+                                        std::unique_ptr<FSWritableFile>* file,
+                                        IODebugContext* debug) {
   IOStatus s = Retry(path, [&] {
     return target()->NewWritableFile(path, options, file, debug);
   });
   if (s.ok() && !NameIn(dir_, path).empty())
-    *file = std::make_unique<PatientWriter>(std::move(*file), shortage_);
+    *file = std::make_unique<RetryingWriter>(std::move(*file), shortage_);
   return s;
 }
 
-IOStatus PatientFiles::ReopenWritableFile(const std::string& path,
-                                          const FileOptions& options,
-                                          std::unique_ptr<FSWritableFile>* file,
-                                          IODebugContext* debug) {
+IOStatus RetryingFiles::ReopenWritableFile(
+    const std::string& path, const FileOptions& options,
+    std::unique_ptr<FSWritableFile>* file, IODebugContext* debug) {
   return Retry(path, [&] {
     return target()->ReopenWritableFile(path, options, file, debug);
   });
 }
 
-IOStatus PatientFiles::NewSequentialFile(
+IOStatus RetryingFiles::NewSequentialFile(
     const std::string& path, const FileOptions& options,
     std::unique_ptr<rocksdb::FSSequentialFile>* file, IODebugContext* debug) {
   return Retry(path, [&] {
@@ -120,7 +121,7 @@ IOStatus PatientFiles::NewSequentialFile(
   });
 }
 
-IOStatus PatientFiles::NewRandomAccessFile(
+IOStatus RetryingFiles::NewRandomAccessFile(
     const std::string& path, const FileOptions& options,
     std::unique_ptr<rocksdb::FSRandomAccessFile>* file, IODebugContext* debug) {
   return Retry(path, [&] {
@@ -128,17 +129,17 @@ IOStatus PatientFiles::NewRandomAccessFile(
   });
 }
 
-IOStatus PatientFiles::RenameFile(const std::string& from,
-                                  const std::string& to,
-                                  const IOOptions& options,
-                                  IODebugContext* debug) {
+IOStatus RetryingFiles::RenameFile(const std::string& from,
+                                   const std::string& to,
+                                   const IOOptions& options,
+                                   IODebugContext* debug) {
   return Retry(to,
                [&] { return target()->RenameFile(from, to, options, debug); });
 }
 
-IOStatus PatientFiles::LinkFile(const std::string& from, const std::string& to,
-                                const IOOptions& options,
-                                IODebugContext* debug) {
+IOStatus RetryingFiles::LinkFile(const std::string& from, const std::string& to,
+                                 const IOOptions& options,
+                                 IODebugContext* debug) {
   return Retry(to,
                [&] { return target()->LinkFile(from, to, options, debug); });
 }

@@ -1,4 +1,4 @@
-// PatientFiles: RocksDB's file system, in which an operation that lacks space,
+// RetryingFiles: RocksDB's file system, in which an operation that lacks space,
 // descriptors or memory waits, and is repeated (engine/storage/shortage.h).
 //
 // RocksDB never learns of it. Its own recovery from a full disk does not cover
@@ -12,8 +12,8 @@
 // Files outside the database's directory, those of a backup, do not wait.
 //
 // Thread-safety: thread-safe.
-#ifndef VIGIL_ENGINE_ROCKSDB_FILES_PATIENT_FILES_H_
-#define VIGIL_ENGINE_ROCKSDB_FILES_PATIENT_FILES_H_
+#ifndef VIGIL_ENGINE_ROCKSDB_FILES_RETRYING_FILES_H_
+#define VIGIL_ENGINE_ROCKSDB_FILES_RETRYING_FILES_H_
 
 #include <memory>
 #include <string>
@@ -28,13 +28,13 @@ namespace vigil::engine {
 // Whether `s` is ENOSPC, EDQUOT, EMFILE, ENFILE or ENOMEM.
 bool IsShortage(const rocksdb::Status& s);
 
-class PatientFiles final : public rocksdb::FileSystemWrapper {
+class RetryingFiles final : public rocksdb::FileSystemWrapper {
  public:
   // For the database in `dir`.
-  PatientFiles(const std::shared_ptr<rocksdb::FileSystem>& target,
-               std::string dir, std::shared_ptr<Shortage> shortage);
+  RetryingFiles(const std::shared_ptr<rocksdb::FileSystem>& target,
+                std::string dir, std::shared_ptr<Shortage> shortage);
 
-  const char* Name() const override { return "VigilPatientFiles"; }
+  const char* Name() const override { return "VigilRetryingFiles"; }
   rocksdb::IOStatus NewWritableFile(
       const std::string& path, const rocksdb::FileOptions& options,
       std::unique_ptr<rocksdb::FSWritableFile>* file,
@@ -79,4 +79,4 @@ class PatientFiles final : public rocksdb::FileSystemWrapper {
 
 }  // namespace vigil::engine
 
-#endif  // VIGIL_ENGINE_ROCKSDB_FILES_PATIENT_FILES_H_
+#endif  // VIGIL_ENGINE_ROCKSDB_FILES_RETRYING_FILES_H_
