@@ -301,9 +301,13 @@ absl::StatusOr<bool> RocksDbStorage::CompactState(uint64_t data_bytes) {
 
 StorageRoom RocksDbStorage::MeasureRoom() {
   const uint64_t log_begin = log_begin_;
+  uint64_t table_bytes = 0;
+  (*db_)->GetIntProperty(db_->log(), rocksdb::DB::Properties::kLiveSstFilesSize,
+                         &table_bytes);
   return {.free_bytes = volume_.MeasureFree(),
           .log_bytes = static_cast<int64_t>(log_bytes_ - log_begin),
-          .unit_bytes = volume_.unit_bytes()};
+          .unit_bytes = volume_.unit_bytes(),
+          .log_file_bytes = static_cast<int64_t>(table_bytes)};
 }
 
 void RocksDbStorage::DeleteFiles(rocksdb::ColumnFamilyHandle* family,

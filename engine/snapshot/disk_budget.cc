@@ -14,8 +14,16 @@ LogBudget LogBudget::Of(uint64_t log_disk_bytes, const StorageRoom& room) {
   // However full the volume is, a rewind should find the end of the log.
   const int64_t fits =
       std::max(room.unit_bytes, (room.free_bytes + room.log_bytes) / 2);
-  const auto wanted = static_cast<int64_t>(
+  auto wanted = static_cast<int64_t>(
       std::min(log_disk_bytes, static_cast<uint64_t>(fits)));
+  // The option counts files, the quota counts records. A short log has up to two
+  // units of dropped records in its files, which say nothing about the ratio.
+  const int64_t files = room.log_file_bytes - 2 * room.unit_bytes;
+  if (files > room.log_bytes && room.log_bytes > 4 * room.unit_bytes) {
+    wanted = static_cast<int64_t>(static_cast<double>(wanted) *
+                                  static_cast<double>(room.log_bytes) /
+                                  static_cast<double>(files));
+  }
   const int64_t limit = wanted + room.unit_bytes;
   // A long log is trimmed in large steps: each costs a sync, and writers should
   // not notice a slow one.

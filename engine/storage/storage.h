@@ -87,6 +87,9 @@ struct StorageRoom {
   int64_t log_bytes = 0;
   // Space is freed in steps of about this size. Less on a small volume.
   int64_t unit_bytes = kUnitBytesMax;
+  // What the log's files take, with their keys and indexes, and with records
+  // that are dropped but not yet deleted.
+  int64_t log_file_bytes = 0;
 };
 
 using MetaMap = std::map<std::string, std::string>;
