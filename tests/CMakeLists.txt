@@ -48,7 +48,7 @@ function(vigil_run name labels program)
   set_tests_properties(${name} PROPERTIES
     LABELS "${labels}"
     TIMEOUT 900
-    ENVIRONMENT "GTEST_OUTPUT=xml:${PROJECT_BINARY_DIR}/test_cases/${name}.xml;${sanitizer_environment}")
+    ENVIRONMENT "GTEST_BRIEF=1;GTEST_OUTPUT=xml:${PROJECT_BINARY_DIR}/test_cases/${name}.xml;${sanitizer_environment}")
   foreach(label IN LISTS labels)
     add_dependencies(${label}_tests ${program})
   endforeach()
