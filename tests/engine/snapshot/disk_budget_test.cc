@@ -56,6 +56,7 @@ class TightStorage final : public MemoryStorage {
     return MemoryStorage::AppendLog(first, last, records, sync);
   }
   absl::Status WriteState(const std::vector<StateChange>& changes) override {
+    held_up = slow.load();
     slow.wait(true);
     return MemoryStorage::WriteState(changes);
   }
@@ -71,6 +72,7 @@ class TightStorage final : public MemoryStorage {
   std::atomic<bool> low{false};
   std::atomic<bool> full{false};
   std::atomic<bool> slow{false};
+  std::atomic<bool> held_up{false};
 
  private:
   Shortage shortage_;
@@ -113,7 +115,12 @@ TEST_F(EngineDiskBudget, TheLogStaysWithinItsLimitWithoutAPeriodicCheckpoint) {
 TEST_F(EngineDiskBudget, WritersWaitForACheckpointThatIsBehind) {
   OpenTight();
   storage_->slow = true;
-  FillLog(1000);
+  // Until the checkpoint is held up, a trim may still grant more.
+  ASSERT_TRUE(Soon([&] {
+    const bool held_up = storage_->held_up;
+    FillLog(1000);
+    return held_up;
+  }));
   EXPECT_LE(engine_->appended_bytes(), kLimit + 1100);
   const absl::Status refused = TrySet();
   EXPECT_TRUE(IsBackPressure(refused));
