@@ -38,6 +38,8 @@ constexpr Case kVariantCases[] = {
     {"reads", "read_by_earlier_round", Violation::kStaleRead, 9},
     {"reads", "read_before_commit", Violation::kLostWrite, 8},
     {"reads", "read_beyond_commit", Violation::kLostWrite, 8},
+    {"handover", "handover_without_drain", Violation::kLostWrite, 6},
+    {"handover", "handover_without_pause", Violation::kLostWrite, 6},
 };
 
 }  // namespace

@@ -27,6 +27,7 @@ struct Scope {
   // Not our design but Raft's: a change is one record, and F a majority.
   bool raft_changes = false;
   bool progress = false;  // a state from which the group cannot go on is wrong
+  bool handovers = false;
   Budget budget;
   // Memberships that a change may lead to; 0 ends the list.
   std::array<Members, kTargets> targets{};

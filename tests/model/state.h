@@ -69,7 +69,8 @@ struct Member {
   uint8_t gone : 1 = 0;       // wiped: what comes back is a newcomer
   uint8_t reader : 1 = 0;     // the master that a read waits at
   uint8_t confirmed : 1 = 0;  // has answered the read's round
-  uint8_t unused : 3 = 0;
+  uint8_t drained : 1 = 0;    // a master that has begun to hand over
+  uint8_t unused : 2 = 0;
   uint8_t padding[3] = {};
 
   Position position() const { return fuzzy ? kept : log.LastPosition(); }

@@ -30,6 +30,7 @@ enum class Action : uint8_t {
   kReadArrives,
   kConfirm,
   kAnswerRead,
+  kHandOver,
 };
 
 struct Step {

@@ -97,6 +97,9 @@ std::string ToString(const Scope& scope, const Step& step) {
       if (number == 0) return absl::StrCat(node, " is wiped");
       return absl::StrCat(node, " restarts from an old copy with ", number,
                           " records");
+    case Action::kHandOver:
+      return absl::StrCat(node, " has drained epoch ", epoch,
+                          ", and hands over");
     case Action::kBeginRound:
       return absl::StrCat(node, " begins a round");
     case Action::kReadArrives:

@@ -66,6 +66,10 @@ constexpr NamedVariant kVariants[] = {
      "a read shows what is not committed in this epoch"},
     {"read_beyond_commit", &Variant::read_beyond_commit,
      "once the epoch record is committed, a read shows the whole log"},
+    {"handover_without_drain", &Variant::handover_without_drain,
+     "a master hands over before its whole log is committed"},
+    {"handover_without_pause", &Variant::handover_without_pause,
+     "a master goes on writing while it hands over"},
 };
 
 }  // namespace

@@ -44,6 +44,9 @@ struct Variant {
   bool read_by_earlier_round = false;
   bool read_before_commit = false;
   bool read_beyond_commit = false;
+  // Handover.
+  bool handover_without_drain = false;
+  bool handover_without_pause = false;
 };
 
 struct NamedVariant {

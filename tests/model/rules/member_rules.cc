@@ -35,6 +35,7 @@ void StepDown(State& state, int member) {
     state.read_must_see = {};
   }
   self.master = 0;
+  self.drained = 0;
   self.held = 0;
 }
 

@@ -9,13 +9,33 @@ namespace {
 
 uint8_t Narrow(int value) { return static_cast<uint8_t>(value); }
 
+// "The master pauses its writes, and sends no Fence before its whole log is
+// committed." The fencing and the promotion are those of any failover. From now
+// on every write counts as acknowledged at kQuorum, whatever its Ack was.
+void HandOver(const Model& model, const State& state, int master,
+              Moves& moves) {
+  const Member& self = state.members[master];
+  if (state.committed[self.master] < self.log.size() &&
+      !model.variant.handover_without_drain) {
+    return;
+  }
+  State next = state;
+  next.members[master].drained = true;
+  next.committed[self.master] = Narrow(self.log.size());
+  moves.Add({Action::kHandOver, Narrow(master), self.master}, next);
+}
+
 void MasterMoves(const Model& model, const State& state, int master,
                  Moves& moves) {
   const Member& self = state.members[master];
-  if (state.left.writes > 0) {
+  if (model.scope.handovers && !self.drained)
+    HandOver(model, state, master, moves);
+  const bool paused = self.drained && !model.variant.handover_without_pause;
+  if (state.left.writes > 0 && !paused) {
     State next = state;
     --next.left.writes;
     Append(model, next, master, Kind::kWrite);
+    if (self.drained) next.committed[self.master] = Narrow(self.log.size() + 1);
     moves.Add({Action::kWrite, Narrow(master), self.master}, next);
   }
   // "Held means handed to the operating system." Records are streamed earlier.
