@@ -89,6 +89,19 @@ bool ActionExecutor::Execute(OpenGate& action) {
   return true;
 }
 
+bool ActionExecutor::Execute(ReopenGate&) {
+  engine_.OpenGate({});
+  return true;
+}
+
+bool ActionExecutor::Execute(ReplicateDurably&) {
+  const uint64_t last = engine_.last_index();
+  publisher_.waiters().WantDurable(last);
+  links_.SendLogNow();
+  outcomes_.push_back(ReplicationBegun{last});
+  return true;
+}
+
 bool ActionExecutor::Execute(AppendConfiguration& action) {
   outcomes_.push_back(ConfigurationAppended{engine_.AppendMarker(
       {engine::RecordType::kConfiguration, std::move(action.record)})});
@@ -201,6 +214,12 @@ bool ActionExecutor::Execute(TellRead& action) {
 }
 
 // --- Answers
+
+MemberView ActionExecutor::view() const {
+  MemberView view = core_.ViewAt(engine_.last_index());
+  view.application_healthy = publisher_.snapshot().application_healthy();
+  return view;
+}
 
 bool ActionExecutor::Execute(AnswerFence& action) {
   if (auto answer = requests_.Take(action.token).fence) {

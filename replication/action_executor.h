@@ -63,6 +63,8 @@ class ActionExecutor {
   bool Execute(Persist& action);
   bool Execute(CloseGate& action);
   bool Execute(OpenGate& action);
+  bool Execute(ReopenGate& action);
+  bool Execute(ReplicateDurably& action);
   bool Execute(AppendConfiguration& action);
   bool Execute(RequestSync& action);
   bool Execute(Apply& action);
@@ -91,7 +93,7 @@ class ActionExecutor {
   void Skip(Action& action);
   bool Check(const absl::Status& status, LinkId link);
   bool CheckBarrier(const absl::Status& status);
-  MemberView view() const { return core_.ViewAt(engine_.last_index()); }
+  MemberView view() const;
 
   engine::Engine& engine_;
   const Clock& clock_;

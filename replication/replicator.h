@@ -71,6 +71,13 @@ class Replicator final : public MemberPort, public LinkAcceptor {
                std::function<void(PromoteReply)> answer) override;
   void ReplicaOf(const ReplicaOfRequest& request,
                  std::function<void(ReplicaOfReply)> answer) override;
+  void Drain(const DrainRequest& request) override {
+    inbox_.Put(DrainAsked{request});
+  }
+  // Every later view says so. Returns whether it is a change.
+  bool SetApplicationHealthy(bool healthy) {
+    return publisher_.snapshot().SetApplicationHealthy(healthy);
+  }
 
   // --- LinkAcceptor
   LinkId OnAccepted(std::shared_ptr<Link> link) override;
@@ -90,6 +97,8 @@ class Replicator final : public MemberPort, public LinkAcceptor {
   // written in that epoch is committed if its index is not above `index`. The
   // outcome of a record of another epoch is unknown.
   CommitPoint commit_point() const { return snapshot().commit_point(); }
+  // The last commit point of the epoch that this node was last master of.
+  EndedEpoch ended_epoch() const { return snapshot().ended_epoch(); }
   // Call these before waiting for commit_moved(). AskHeld: a caller waits for
   // single replicas to hold `index`. AskDurable: a caller waits for a quorum to
   // sync it, so the replicas are told to.

@@ -53,6 +53,7 @@ void StatusPublisher::PublishCommit(const ReplicationCore& core) {
   // A new epoch voids what writers asked for. Reset that before the epoch is
   // published: writers that see it ask again.
   if (now.epoch != snapshot_.commit_point().epoch) waiters_.ForgetWanted();
+  if (master != nullptr) snapshot_.SetInterim(core.is_interim());
   const CommitPoint before = snapshot_.SetCommitPoint(now, master);
   if (master != nullptr) ChooseQuick(core);
   if (now == before) return;

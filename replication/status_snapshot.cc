@@ -9,7 +9,8 @@ auto Noticeable(const ReplicatorStatus& s) {
   const MemberView& v = s.view;
   return std::tie(v.role, v.epoch, v.master, v.linked, v.promise, v.lineage,
                   v.formed, v.exact, v.healthy, v.old_copy, v.history_epoch,
-                  v.configuration, s.settled_master, s.isolated, s.refusal);
+                  v.configuration, s.settled_master, s.isolated, s.refusal,
+                  v.interim, v.drain);
 }
 
 auto OfTheLog(const ReplicatorStatus& s) {
@@ -22,12 +23,15 @@ MemberView StatusSnapshot::ViewAt(uint64_t last_index) const {
   MutexLock lock(mu_);
   MemberView view = status_.view;
   view.position = history_.PositionAt(last_index);
+  view.application_healthy = application_healthy_;
   return view;
 }
 
 ReplicatorStatus StatusSnapshot::status() const {
   MutexLock lock(mu_);
-  return status_;
+  ReplicatorStatus status = status_;
+  status.view.application_healthy = application_healthy_;
+  return status;
 }
 
 History StatusSnapshot::history() const {
@@ -49,7 +53,7 @@ LogFacts StatusSnapshot::log_facts() const {
 
 WriteTerms StatusSnapshot::write_terms() const {
   MutexLock lock(mu_);
-  return {.epoch = commit_point_.epoch,
+  return {.epoch = interim_ ? Epoch{} : commit_point_.epoch,
           .unreplicated = unreplicated_,
           .good_replicas = status_.good_replicas,
           .replicas_needed = replicas_needed_,
@@ -61,10 +65,20 @@ CommitPoint StatusSnapshot::commit_point() const {
   return commit_point_;
 }
 
+EndedEpoch StatusSnapshot::ended_epoch() const {
+  MutexLock lock(mu_);
+  return ended_;
+}
+
 CommitPoint StatusSnapshot::SetCommitPoint(const CommitPoint& now,
                                            const MasterCore* master) {
   MutexLock lock(mu_);
-  if (master != nullptr) unreplicated_ = master->unreplicated();
+  if (commit_point_.epoch && now.epoch != commit_point_.epoch)
+    ended_ = {commit_point_, durable_as_master_};
+  if (master != nullptr) {
+    unreplicated_ = master->unreplicated();
+    durable_as_master_ = master->local_durable();
+  }
   return std::exchange(commit_point_, now);
 }
 

@@ -50,7 +50,7 @@ struct ReplicatorStatus {
 // What a write must know before it begins, read together so that the values are
 // consistent.
 struct WriteTerms {
-  Epoch epoch;  // that this node is master of; {}: none
+  Epoch epoch;  // that this node takes writes in; {}: none
   UnreplicatedFrom unreplicated;
   int good_replicas = 0;
   int replicas_needed = 0;      // min_replicas_to_write
@@ -71,16 +71,24 @@ class StatusSnapshot {
   LogFacts log_facts() const;
   WriteTerms write_terms() const;
   CommitPoint commit_point() const;
+  EndedEpoch ended_epoch() const;
   bool isolated() const { return isolated_; }
   // See Replicator.
   uint64_t switches() const { return switches_; }
   MonoTime fresh_as_of() const { return {fresh_as_of_ns_}; }
+  // For MemberView. Returns whether it has changed.
+  bool SetApplicationHealthy(bool healthy) {
+    return application_healthy_.exchange(healthy) != healthy;
+  }
+  bool application_healthy() const { return application_healthy_; }
 
   // --- The thread that runs the core.
   // `master` is nullptr on a replica. Returns the previous commit point.
   CommitPoint SetCommitPoint(const CommitPoint& now, const MasterCore* master);
   // This node is no longer master of any epoch.
   void EndEpoch();
+  // Before the commit point of a new epoch, which lets writers in.
+  void SetInterim(bool interim) { interim_ = interim; }
   void SetHistory(const History& history);
   // A full sync or a rewind begins to replace the data, or has ended doing so.
   void CountSwitch() { ++switches_; }
@@ -104,8 +112,12 @@ class StatusSnapshot {
   // On a replica: the master's commit index, in the epoch {}.
   CommitPoint commit_point_ ABSL_GUARDED_BY(mu_);
   UnreplicatedFrom unreplicated_ ABSL_GUARDED_BY(mu_);
+  uint64_t durable_as_master_ ABSL_GUARDED_BY(mu_) = 0;
+  EndedEpoch ended_ ABSL_GUARDED_BY(mu_);
   bool lacks_replicas_ ABSL_GUARDED_BY(mu_) = false;
   std::atomic<bool> isolated_{false};
+  std::atomic<bool> interim_{false};
+  std::atomic<bool> application_healthy_{true};
   std::atomic<uint64_t> switches_{0};
   std::atomic<int64_t> fresh_as_of_ns_{0};
 };

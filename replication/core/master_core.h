@@ -90,6 +90,8 @@ class MasterCore {
 
   // What that replica has acknowledged in this epoch.
   uint64_t HeldBy(NodeId id) const;
+  bool Votes(NodeId id) const { return configuration_.Find(id) != nullptr; }
+  uint64_t local_durable() const { return local_durable_; }
 
   // Reads that wait for a round.
   ReadIndex& reads() { return reads_; }
@@ -106,7 +108,6 @@ class MasterCore {
 
  private:
   bool Recompute();
-  bool Votes(NodeId id) const { return configuration_.Find(id) != nullptr; }
   int Holders(uint64_t index) const;  // replicas that vote
   uint64_t OfThisEpoch(uint64_t index) const;
 

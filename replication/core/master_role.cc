@@ -83,6 +83,21 @@ void MasterRole::OnAck(LinkId link, const ReplicaAck& ack, uint64_t last,
     RequestReadIndex(link, ack.read, last, actions);
 }
 
+void MasterRole::OnDrain(const DrainRequest& request, Actions& actions) {
+  if (request.epoch != core_.epoch()) return;
+  switch (request.kind) {
+    case DrainRequest::Kind::kBegin:
+      return drain_.Begin(request.successor, actions);
+    case DrainRequest::Kind::kCancel:
+      return drain_.Cancel(actions);
+    case DrainRequest::Kind::kEndInterim:
+      if (!std::exchange(interim_, false)) return;
+      actions.push_back(
+          Report{.about_role = true,
+                 .line = "no longer an interim master: takes writes"});
+  }
+}
+
 void MasterRole::RequestReadIndex(LinkId reader, uint64_t read, uint64_t last,
                                   Actions& actions) {
   const uint64_t round = core_.reads().Ask(reader, read, last);

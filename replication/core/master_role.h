@@ -12,6 +12,7 @@
 #include <string_view>
 
 #include "engine/base/clock.h"
+#include "replication/core/drain.h"
 #include "replication/core/master_core.h"
 #include "replication/core/membership_change.h"
 #include "replication/protocol/action.h"
@@ -47,10 +48,15 @@ class MasterRole {
   // Begins a ReadIndex round for the reads of `reader` up to the number `read`.
   void RequestReadIndex(LinkId reader, uint64_t read, uint64_t last,
                         Actions& actions);
+  void OnDrain(const DrainRequest& request, Actions& actions);
+  // See PromoteRequest::interim.
+  void BeginInterim() { interim_ = true; }
 
   const MasterCore& core() const { return core_; }
   ReadIndex& read_index() { return core_.reads(); }
   MembershipChange& membership() { return membership_; }
+  Drain& drain() { return drain_; }
+  bool interim() const { return interim_; }
   // The replica on each stream, member or not.
   const std::map<LinkId, Member>& links() const { return links_; }
   bool isolated() const { return isolated_; }
@@ -62,6 +68,8 @@ class MasterRole {
   MasterCore core_;
   std::map<LinkId, Member> links_;
   MembershipChange membership_;
+  Drain drain_{core_};
+  bool interim_ = false;
   bool isolated_ = false;
   int good_replicas_ = 0;
   bool lacks_replicas_ = false;

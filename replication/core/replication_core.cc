@@ -47,7 +47,10 @@ Actions ReplicationCore::Step(Event event, MonoTime now) {
   SettleDroppedRecords();
   AdvanceReads(now);
   if (master_) {
-    master_->membership().Advance(log_.last, now, actions_);
+    // A configuration is a record, too: it cannot pass a closed gate.
+    if (!master_->drain().paused())
+      master_->membership().Advance(log_.last, now, actions_);
+    master_->drain().Advance(now, actions_);
     if (master_->membership().MasterIsRemoved())
       StepDown("it is no longer a member");
   }
@@ -73,7 +76,9 @@ MemberView ReplicationCore::ViewAt(uint64_t last) const {
           .nonce = nonce_,
           .priority = options_.priority,
           .configuration = state_.configurations.At(last),
-          .history_epoch = state_.history.last_epoch()};
+          .history_epoch = state_.history.last_epoch(),
+          .interim = is_interim(),
+          .drain = master_ ? master_->drain().state() : DrainState::kNone};
 }
 
 // The newest configuration of a master is in its log, or will be before the
@@ -133,7 +138,8 @@ void ReplicationCore::On(const Ticked& event, MonoTime now) {
   // A rewind may end where the log ended before. Then no LogProgressed comes.
   AdvanceReadsByReceipt();
   if (master_) {
-    master_->membership().ReinstateMembers(log_.last, actions_);
+    if (!master_->drain().paused())
+      master_->membership().ReinstateMembers(log_.last, actions_);
     master_->OnTick(now, actions_);
     if (checks_timeouts) master_->CloseSilentLinks(now, actions_);
   } else {
@@ -176,6 +182,14 @@ void ReplicationCore::On(const ReplicaOfAsked& event, MonoTime now) {
                    .id = request.master_id},
                   log_.last, now, actions_);
   actions_.push_back(AnswerReplicaOf{event.token, true});
+}
+
+void ReplicationCore::On(const DrainAsked& event, MonoTime) {
+  if (master_) master_->OnDrain(event.request, actions_);
+}
+
+void ReplicationCore::On(const ReplicationBegun& event, MonoTime now) {
+  if (master_) master_->drain().OnReplicationBegun(event.last, now, actions_);
 }
 
 // Stops everything below `epoch` at once. The promise is on disk before the
@@ -256,18 +270,20 @@ void ReplicationCore::BecomeMaster(const PromoteRequest& request,
   state_.history.Append(request.epoch, first);
   master_ = std::make_unique<MasterRole>(options_, state_, log_, now);
   actions_.push_back(Persist{state_});
+  if (request.interim) master_->BeginInterim();
   // Resets the ReadIndex round of an older epoch.
   actions_.push_back(AskRound{});
   actions_.push_back(
       OpenGate{ToString(request.epoch), std::move(configuration_record)});
   actions_.push_back(Report{
       .about_role = true,
-      .line = absl::StrCat(
-          "master of epoch ", request.epoch.number, " from index ", first,
-          missing_records_ == 0
-              ? ""
-              : absl::StrCat("; the previous master had ", missing_records_,
-                             " more records"))});
+      .line =
+          absl::StrCat(request.interim ? "interim " : "", "master of epoch ",
+                       request.epoch.number, " from index ", first,
+                       missing_records_ == 0
+                           ? ""
+                           : absl::StrCat("; the previous master had ",
+                                          missing_records_, " more records"))});
 }
 
 // Until the present epoch has committed a record, a member with a longer tail of

@@ -68,6 +68,7 @@ class ReplicationCore {
   // older epochs safe, and only then is the role reported to the application.
   bool is_settled_master() const { return master_ && commit() > 0; }
   bool is_isolated() const { return master_ && master_->isolated(); }
+  bool is_interim() const { return master_ && master_->interim(); }
   // As master: records that the previous master had announced, and that no
   // member in reach had when this one was promoted.
   uint64_t missing_records() const { return master_ ? missing_records_ : 0; }
@@ -99,6 +100,8 @@ class ReplicationCore {
   void On(const FenceAsked& event, MonoTime now);
   void On(const PromoteAsked& event, MonoTime now);
   void On(const ReplicaOfAsked& event, MonoTime now);
+  void On(const DrainAsked& event, MonoTime now);
+  void On(const ReplicationBegun& event, MonoTime now);
   void On(const ReadAsked& event, MonoTime now);
   void On(const CommitAsked& event, MonoTime now);
   void On(const RecordAsked& event, MonoTime now);

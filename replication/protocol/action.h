@@ -66,6 +66,13 @@ struct ReplicaOfAsked {
   Token token;
   ReplicaOfRequest request;
 };
+struct DrainAsked {
+  DrainRequest request;
+};
+// The outcome of a ReplicateDurably action: the end of the log at that moment.
+struct ReplicationBegun {
+  uint64_t last = 0;
+};
 
 // A reader on this node wants data with every acknowledged write. Answered when
 // this node's log has them. If the master changes, the next one is asked, until
@@ -136,11 +143,11 @@ struct ApplyFailed {
   std::string why;
 };
 
-using Event =
-    std::variant<LogProgressed, GateClosed, StorageFailed, Ticked, FenceAsked,
-                 PromoteAsked, ReplicaOfAsked, ReadAsked, CommitAsked,
-                 RecordAsked, ReadGivenUp, ChangeAsked, ConfigurationAppended,
-                 MessageReceived, LinkClosed, TailRead, ApplyFailed>;
+using Event = std::variant<LogProgressed, GateClosed, StorageFailed, Ticked,
+                           FenceAsked, PromoteAsked, ReplicaOfAsked, ReadAsked,
+                           CommitAsked, RecordAsked, ReadGivenUp, ChangeAsked,
+                           ConfigurationAppended, MessageReceived, LinkClosed,
+                           TailRead, ApplyFailed, DrainAsked, ReplicationBegun>;
 
 // --- Actions
 
@@ -152,6 +159,10 @@ struct OpenGate {     // appends these records first
   std::string epoch_record;
   std::string configuration_record;  // empty: none
 };
+struct ReopenGate {};  // in the same epoch
+// Has the replicas sent the whole log now, and sync it. Answered by
+// ReplicationBegun before any other event.
+struct ReplicateDurably {};
 
 // Appends a configuration while the gate is open for writers. Answered by
 // ConfigurationAppended before any other event.
@@ -302,7 +313,7 @@ using Action =
                  KeepDropped, BeginRewind, BeginStaging, StageEntries, StageLog,
                  CommitStaging, DropStaging, SettleDropped, AnswerFence,
                  AnswerPromote, AnswerReplicaOf, AnswerRead, AnswerChange,
-                 AppendConfiguration, Report>;
+                 AppendConfiguration, Report, ReopenGate, ReplicateDurably>;
 using Actions = std::vector<Action>;
 
 }  // namespace vigil::replication

@@ -23,6 +23,12 @@ struct CommitPoint {
   friend bool operator==(const CommitPoint&, const CommitPoint&) = default;
 };
 
+// How far an epoch had come when this node ceased to be its master.
+struct EndedEpoch {
+  CommitPoint group;
+  uint64_t durable = 0;  // synced by this node
+};
+
 }  // namespace vigil::replication
 
 #endif  // VIGIL_REPLICATION_PROTOCOL_COMMIT_POINT_H_

@@ -24,6 +24,8 @@ class MemberPort {
                        std::function<void(PromoteReply)> answer) = 0;
   virtual void ReplicaOf(const ReplicaOfRequest& request,
                          std::function<void(ReplicaOfReply)> answer) = 0;
+  // Keeps its order with the requests above, and is never dropped.
+  virtual void Drain(const DrainRequest& request) = 0;
 };
 
 }  // namespace vigil::replication

@@ -22,6 +22,9 @@ namespace vigil::replication {
 
 enum class Role { kReplica, kMaster };
 
+// How far a master is with a DrainRequest (core/drain.h).
+enum class DrainState { kNone, kCatchingUp, kPaused, kDrained };
+
 // The current state of a member. Also the answer to a ping.
 struct MemberView {
   std::string name;
@@ -43,10 +46,13 @@ struct MemberView {
   bool healthy = true;    // its disk works
   bool old_copy = false;  // see MemberState::old_copy
   uint64_t nonce = 0;     // random, one per start of the process
-  int priority = 100;     // lower is preferred
+  int priority = 100;     // lower is preferred; 0: never takes writes
   Configuration configuration;
   // The highest epoch of its history, with or without a record.
   Epoch history_epoch;
+  bool application_healthy = true;  // Node::SetHealth
+  bool interim = false;             // a master: see PromoteRequest::interim
+  DrainState drain = DrainState::kNone;  // only its own sentinel learns it
 };
 
 // What a node with MemberView::old_copy says of itself.
@@ -75,12 +81,28 @@ struct PromoteRequest {
   // The members with their identities. Recorded in the log if no configuration
   // is yet.
   Configuration configuration;
+  // The member should not be master, but no better one has its position. It
+  // takes no writes, replicates its log, and hands over.
+  bool interim = false;
 };
 
 struct PromoteReply {
   bool promoted = false;
   std::string refusal;  // why not, in words
   MemberView view;
+};
+
+// From a master's own sentinel, before a handover. It has no answer: the view
+// shows the progress. Only the master of `epoch` obeys.
+struct DrainRequest {
+  enum class Kind {
+    kBegin,       // pause the writes, until `successor` has the whole log
+    kCancel,      // take writes again
+    kEndInterim,  // no successor was found: become an ordinary master
+  };
+  Kind kind = Kind::kBegin;
+  Epoch epoch;
+  NodeId successor = {};
 };
 
 struct ReplicaOfRequest {

@@ -174,6 +174,8 @@ void ToProto(const MemberView& from, v1::MemberView* to) {
   to->set_priority(from.priority);
   ToProto(from.configuration, to->mutable_configuration());
   ToProto(from.history_epoch, to->mutable_history_epoch());
+  to->set_application_unhealthy(!from.application_healthy);
+  to->set_interim(from.interim);
 }
 
 MemberView FromProto(const v1::MemberView& from) {
@@ -196,7 +198,9 @@ MemberView FromProto(const v1::MemberView& from) {
       .nonce = from.nonce(),
       .priority = from.priority(),
       .configuration = FromProto(from.configuration()),
-      .history_epoch = FromProto(from.history_epoch())};
+      .history_epoch = FromProto(from.history_epoch()),
+      .application_healthy = !from.application_unhealthy(),
+      .interim = from.interim()};
 }
 
 void ToProto(const FenceRequest& from, v1::FenceRequest* to) {
@@ -221,6 +225,7 @@ void ToProto(const PromoteRequest& from, v1::PromoteRequest* to) {
   ToProto(from.position, to->mutable_position());
   to->set_nonce(from.nonce);
   to->set_all_members(from.all_members);
+  to->set_interim(from.interim);
   ToProto(from.configuration, to->mutable_configuration());
 }
 
@@ -229,7 +234,8 @@ PromoteRequest FromProto(const v1::PromoteRequest& from) {
           .position = FromProto(from.position()),
           .nonce = from.nonce(),
           .all_members = from.all_members(),
-          .configuration = FromProto(from.configuration())};
+          .configuration = FromProto(from.configuration()),
+          .interim = from.interim()};
 }
 
 void ToProto(const PromoteReply& from, v1::PromoteReply* to) {

@@ -21,6 +21,7 @@ struct SilentMember final : MemberPort {
                std::function<void(PromoteReply)>) override {}
   void ReplicaOf(const ReplicaOfRequest&,
                  std::function<void(ReplicaOfReply)>) override {}
+  void Drain(const DrainRequest&) override {}
 
   std::vector<uint64_t> fenced;
 };
