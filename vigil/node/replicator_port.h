@@ -28,6 +28,9 @@ class ReplicatorPort final : public ReplicationPort {
   replication::CommitPoint commit_point() const override {
     return replicator_.commit_point();
   }
+  replication::EndedEpoch ended_epoch() const override {
+    return replicator_.ended_epoch();
+  }
   bool isolated() const override { return replicator_.isolated(); }
   Epoch EpochAt(uint64_t index) const override {
     return replicator_.log_facts().history.EpochAt(index);

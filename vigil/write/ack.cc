@@ -108,6 +108,9 @@ absl::StatusOr<Receipt> AnswerOf(const PendingAck& ack) {
 
 std::optional<absl::StatusOr<Receipt>> Evaluate(PendingAck& ack,
                                                 const AckProgress& progress) {
+  if (progress.ended.group.epoch)
+    UpdateAck(ack, {.durable = progress.ended.durable,
+                    .group = progress.ended.group});
   if (ack.reached()) return AnswerOf(ack);
   if (progress.group.epoch != ack.epoch) {
     if (!ack.applied && progress.health.ok())

@@ -31,6 +31,9 @@ struct AckProgress {
   replication::CommitPoint group;
   absl::Status health;  // not OK: the storage failed; writes are refused
   absl::Status disk;    // not OK: the disk failed; nothing more is synced
+  // If this node is no longer master. A write may have reached its Ack just
+  // before that, as all do in a handover, and its caller look only now.
+  replication::EndedEpoch ended = {};
 };
 
 // A write that was decided and now waits for its Ack.

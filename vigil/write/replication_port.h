@@ -22,6 +22,7 @@ class ReplicationPort {
   // As in Replicator.
   virtual replication::WriteTerms write_terms() const = 0;
   virtual replication::CommitPoint commit_point() const = 0;
+  virtual replication::EndedEpoch ended_epoch() const = 0;
   virtual bool isolated() const = 0;
   // The epoch that wrote the record `index` of this node's log.
   virtual Epoch EpochAt(uint64_t index) const = 0;

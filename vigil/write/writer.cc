@@ -49,8 +49,10 @@ absl::StatusOr<Written> Writer::Apply(const Command& command,
   if (!upto.ok()) return Refusal(upto.status(), command);
   // If the gate was opened again, the record may be of a later epoch. A receipt
   // that names `epoch` would then be that of a lost write. (The engine itself
-  // compares the gate of a dedup entry.)
-  if (mode.dedup == nullptr && engine_.gate() != gate) {
+  // compares the gate of a dedup entry. A cancelled handover opens it again in
+  // the same epoch.)
+  if (mode.dedup == nullptr && engine_.gate() != gate &&
+      master_epoch() != *epoch) {
     written.ack.verdict = absl::DeadlineExceededError(
         "this node lost its role during the write, and became master again: "
         "the outcome of the write is unknown");
@@ -153,10 +155,12 @@ PendingAck Writer::RequestAck(Ack ack, const Epoch& epoch, uint64_t index,
 
 AckProgress Writer::progress() const {
   const uint64_t durable = engine_.durable_index();
-  return {.durable = durable,
-          .group = port_.commit_point(),
-          .health = engine_.health(),
-          .disk = engine_.storage_health()};
+  AckProgress progress{.durable = durable,
+                       .group = port_.commit_point(),
+                       .health = engine_.health(),
+                       .disk = engine_.storage_health()};
+  if (!progress.group.epoch) progress.ended = port_.ended_epoch();
+  return progress;
 }
 
 }  // namespace vigil

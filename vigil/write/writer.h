@@ -67,7 +67,7 @@ class Writer {
   AckProgress progress() const;
   // As in Engine and Replicator.
   uint64_t gate() const { return engine_.gate(); }
-  Epoch master_epoch() const { return port_.commit_point().epoch; }
+  Epoch master_epoch() const { return port_.write_terms().epoch; }
   WriteAdmission& admission() { return admission_; }
   const WriteAdmission& admission() const { return admission_; }
 

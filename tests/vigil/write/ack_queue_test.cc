@@ -50,6 +50,19 @@ AckProgress Group(uint64_t committed, uint64_t durable,
   return progress;
 }
 
+TEST(Ack, ThatWasReachedBeforeTheRoleWasLostCounts) {
+  AckProgress progress = At(/*durable=*/9, /*committed=*/9, Epoch{});
+  progress.ended = {.group = {.epoch = kFirst, .index = 5}, .durable = 5};
+  for (const Ack ack : {Ack::kDisk, Ack::kQuorum}) {
+    PendingAck in_time = To(ack, 5);
+    EXPECT_TRUE(Evaluate(in_time, progress)->ok());
+    PendingAck late = To(ack, 6);
+    EXPECT_TRUE(absl::IsDeadlineExceeded(Evaluate(late, progress)->status()));
+    PendingAck of_another_epoch = To(ack, 5, kSecond);
+    EXPECT_FALSE(Evaluate(of_another_epoch, progress)->ok());
+  }
+}
+
 TEST(Ack, IsReachedByItsOwnWatermarkOnly) {
   const absl::Status broken = absl::InternalError("disk");
   struct Case {
