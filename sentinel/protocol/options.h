@@ -79,10 +79,11 @@ struct Options {
                     std::max(absl::Milliseconds(25), down_after / 4));
   }
   // The longest random delay before a candidacy. It keeps sentinels that see
-  // the master die in the same millisecond from splitting the votes.
+  // the master die in the same millisecond from splitting the votes. It is
+  // short, because writes wait for it, and a tie costs only a pre-vote.
   absl::Duration candidacy_delay_max() const {
     return std::min(absl::Seconds(1),
-                    std::max(absl::Milliseconds(10), down_after / 10));
+                    std::max(absl::Milliseconds(10), down_after / 40));
   }
   absl::Duration election_timeout() const {
     return std::min(failover_timeout, absl::Seconds(1));
