@@ -11,7 +11,9 @@ namespace vigil::sentinel {
 using replication::MemberView;
 using replication::Role;
 
-void Gossip::SendPings(const Opinion& opinion, MonoTime now) {
+void Gossip::SendPings(const Opinion& opinion,
+                       const std::optional<HandoverRequest>& handover,
+                       MonoTime now) {
   if (std::exchange(last_sent_, opinion) != opinion) topology_.PingNow(now);
   for (Instance& peer : topology_.instances()) {
     if (peer.own || now < peer.ping.due) continue;
@@ -21,7 +23,8 @@ void Gossip::SendPings(const Opinion& opinion, MonoTime now) {
                    Ping{.epoch = election_.voter().epoch(),
                         .opinion = opinion,
                         .introduction = topology_.IntroductionFor(peer),
-                        .awaited = topology_.AwaitedEpoch()},
+                        .awaited = topology_.AwaitedEpoch(),
+                        .handover = handover},
                    options_.ping_timeout());
   }
   // Also if every member that this newcomer knows is gone.
@@ -58,6 +61,7 @@ void Gossip::OnPing(const Question& question, MonoTime now) {
     if (IsMember(topology_.configuration(), peer->name, question.id))
       LearnOpinion(*peer, ping.epoch, ping.opinion, now);
     peer->ping.opinion_outdated = peer->ping.sent;
+    if (peer->sdown) peer->ping.returning_until = now + options_.down_after;
     // The peer is back, or new: ping it now instead of at the next period.
     // Once a period: if answers come too late, each ping would cause the next.
     if ((peer->sdown || !peer->detector.heard()) &&
@@ -97,6 +101,7 @@ void Gossip::OnPong(const Answered& answered, MonoTime now) {
   log.settled = std::max(log.settled, answered.round);
   if (pong.view.name != peer->name) return;  // another node has its address
   peer->detector.Answered(now);
+  log.returning_until = now;
   peer->refusal.clear();
   peer->down_reason.clear();
   if (answered.round > log.opinion_outdated &&
@@ -133,6 +138,11 @@ std::string Gossip::RefusalOf(const Instance& peer) const {
 
 void Gossip::LearnView(Instance& instance, const MemberView& view,
                        MonoTime now) {
+  // The stream from the master has broken, so it may have died: ask it now.
+  if (instance.own && instance.view && instance.view->linked && !view.linked) {
+    if (Instance* master = topology_.Find(instance.view->master))
+      master->ping.due = std::min(master->ping.due, now);
+  }
   const Topology::News news = topology_.Learn(instance, view, now);
   if (news.identity_lost && view.old_copy) {
     outbox_.Announce(

@@ -10,6 +10,7 @@
 #define VIGIL_SENTINEL_GOSSIP_H_
 
 #include <cstdint>
+#include <optional>
 #include <string>
 
 #include "engine/base/clock.h"
@@ -34,7 +35,8 @@ class Gossip {
         seeds_due_(now) {}
 
   // Sends the pings that are due; all, if `opinion` has changed.
-  void SendPings(const Opinion& opinion, MonoTime now);
+  void SendPings(const Opinion& opinion,
+                 const std::optional<HandoverRequest>& handover, MonoTime now);
   // Learns from a question whose body is a Ping. The caller answers it.
   void OnPing(const Question& question, MonoTime now);
   // The outcomes of this sentinel's pings.

@@ -45,6 +45,17 @@ void Monitor::Answer(
   if (token != 0) queue_->Put(QuestionAsked{token, std::move(question)});
 }
 
+void Monitor::AskFailover(std::string target, MonoTime deadline, bool leaving,
+                          std::function<void(absl::Status)> done) {
+  const uint64_t token = pending_->Add(
+      [done = std::move(done)](const absl::StatusOr<sentinel::Answer>& answer) {
+        done(answer.status());
+      },
+      deadline + kReplyTimeout);
+  if (token != 0)
+    queue_->Put(FailoverAsked{token, std::move(target), deadline, leaving});
+}
+
 Status Monitor::status() const {
   MutexLock lock(mu_);
   Status status = status_;

@@ -58,6 +58,11 @@ class Monitor final : public Answerer {
       Question question,
       std::function<void(absl::StatusOr<sentinel::Answer>)> reply) override;
 
+  // As FailoverAsked. `done` is called once, on any thread; late if the monitor's
+  // thread hangs in the disk.
+  void AskFailover(std::string target, MonoTime deadline, bool leaving,
+                   std::function<void(absl::Status)> done);
+
   Status status() const;
 
  private:
@@ -69,6 +74,7 @@ class Monitor final : public Answerer {
   void Execute(PassToMember& action);
   void Execute(SaveState& action);
   void Execute(sentinel::Announce& action);
+  void Execute(DrainMember& action) { ports_.member.Drain(action.request); }
   void Abandon(const Action& action);
   void AskOwnMember(const Question& question,
                     std::function<void(sentinel::Answer)> done);

@@ -67,6 +67,12 @@ std::string ObstacleOfGroup(const Topology& topology,
                             const MasterHealth& health) {
   const Instance* const master = topology.StandingMaster();
   if (master == nullptr) return WhyNoMaster(topology, health);
+  if (master->view->interim) {
+    return absl::StrCat(master->name,
+                        " has the newest data, but has priority 0 or is "
+                        "unhealthy, and waits for a member to hand over to",
+                        Absentees(topology));
+  }
   const auto can_hold = [&](const replication::Member& member) {
     const Instance* const instance = topology.Find(member.name);
     return instance != nullptr && instance->reachable() &&

@@ -57,7 +57,7 @@ std::vector<Action> Sentinel::Step(const Event& event, const MemberView& own,
   std::visit([&](const auto& happened) { Handle(happened, now); }, event);
   Evaluate(now);
   Act(now);
-  gossip_.SendPings(health_.opinion(topology_), now);
+  gossip_.SendPings(health_.opinion(topology_), calls_.request(), now);
   wake_ = NextWake(now);
   tilt_.Arm(wake_);
   return outbox_.Take();
@@ -88,6 +88,7 @@ void Sentinel::Handle(const QuestionAsked& asked, MonoTime now) {
   switch (TopicOf(asked.question.body)) {
     case Topic::kPing:
       gossip_.OnPing(asked.question, now);
+      HearHandoverRequest(asked.question, now);
       return outbox_.Add(
           Reply{asked.token,
                 Answer(Pong{*topology_.own().view, election_.voter().epoch(),
@@ -99,6 +100,14 @@ void Sentinel::Handle(const QuestionAsked& asked, MonoTime now) {
     case Topic::kReplicaOf:
       return outbox_.Add(PassToMember{asked.token, asked.question});
   }
+}
+
+// Anybody may ping, but only the nodes of the group may move its master.
+void Sentinel::HearHandoverRequest(const Question& ping, MonoTime now) {
+  const std::optional<HandoverRequest>& request =
+      std::get<Ping>(ping.body).handover;
+  if (request.has_value() && topology_.configuration().Names(ping.id))
+    handover_.Request(*request, absl::StrCat("asked by ", ping.from), now);
 }
 
 void Sentinel::Handle(const Answered& answered, MonoTime now) {
@@ -211,6 +220,7 @@ Election::Situation Sentinel::situation() const {
 
 void Sentinel::Act(MonoTime now) {
   election_.Advance(situation(), now);
+  handover_.Advance(now);
   if (std::optional<Election::Win> win = election_.TakeWin(); win.has_value()) {
     const std::string& master = topology_.newest_master();
     failover_.Begin(
@@ -224,6 +234,7 @@ void Sentinel::Act(MonoTime now) {
   if (failover_.TakeOutcome() == Failover::Outcome::kAborted) {
     election_.FailoverAborted(now);
   }
+  calls_.Advance(now);
   RepointOwnMember(now);
 }
 
@@ -272,7 +283,8 @@ MonoTime Sentinel::NextWake(MonoTime now) const {
   // Wake at least every ping period: a late wake-up is how a stall is noticed.
   MonoTime next = now + options_.ping_period();
   next = std::min({next, tilt_.deadline(), health_.deadline(),
-                   election_.deadline(), failover_.deadline()});
+                   election_.deadline(), failover_.deadline(),
+                   handover_.deadline(), calls_.deadline()});
   for (const Instance& peer : topology_.instances()) {
     if (peer.own) continue;
     next = std::min(next, peer.ping.due);
@@ -312,6 +324,7 @@ Status Sentinel::status(MonoTime now) const {
                 .obstacle = Obstacle(),
                 .explanation = failover_.explanation()};
   if (election_.active()) status.failover = "wait_start";
+  if (handover_.draining()) status.failover = "wait_drain";
   for (const Instance& peer : topology_.instances()) {
     if (peer.own) continue;
     status.peers.push_back(

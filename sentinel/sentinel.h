@@ -6,6 +6,7 @@
 //              │ Gossip   Topology   Tilt   MasterHealth       │ ──▶ Actions
 //              ├ act (suspects nobody in TILT) ────────────────┤
 //              │ Election (Voter, Ballot)   Failover           │
+//              │ Handover   FailoverCalls                      │
 //              └───────────────────────────────────────────────┘
 //
 // This class only calls the parts in order.
@@ -34,6 +35,8 @@
 #include "sentinel/detection/topology.h"
 #include "sentinel/failover/election.h"
 #include "sentinel/failover/failover.h"
+#include "sentinel/failover/failover_calls.h"
+#include "sentinel/failover/handover.h"
 #include "sentinel/failover/outbox.h"
 #include "sentinel/gossip.h"
 #include "sentinel/protocol/options.h"
@@ -68,6 +71,10 @@ class Sentinel {
   void Handle(const Answered& answered, MonoTime now);
   void Handle(const AskFailed& failed, MonoTime now);
   void Handle(const SaveFailed& failed, MonoTime now);
+  void Handle(const FailoverAsked& asked, MonoTime now) {
+    calls_.Add(asked, now);
+  }
+  void HearHandoverRequest(const Question& ping, MonoTime now);
 
   void Evaluate(MonoTime now);
   void EvaluatePeers(MonoTime now);
@@ -85,6 +92,8 @@ class Sentinel {
   MasterHealth health_;
   Election election_;
   Failover failover_;
+  Handover handover_{options_, topology_, election_, failover_, outbox_};
+  FailoverCalls calls_{options_, topology_, handover_, outbox_};
   RequestFilter filter_;
   Gossip gossip_;
 

@@ -45,6 +45,8 @@ bool IsMember(const replication::Configuration& configuration,
 struct PingLog {
   MonoTime due;
   MonoTime ping_back_at;  // from then on, a missed peer's ping is returned
+  // The peer is down, but has pinged this node since: it will soon answer.
+  MonoTime returning_until{INT64_MIN};
   uint64_t sent = 0;      // the newest
   uint64_t answered = 0;  // the newest with a valid answer
   uint64_t settled = 0;   // the newest with an answer or a failure

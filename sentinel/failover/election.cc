@@ -55,7 +55,15 @@ void Election::Hold(MonoTime until) {
   not_before_ = std::max(not_before_, until);
 }
 
-void Election::Idle() { phase_ = Phase::kIdle; }
+void Election::Idle() {
+  phase_ = Phase::kIdle;
+  for_handover_ = false;
+}
+
+void Election::StandNow(MonoTime now) {
+  for_handover_ = true;
+  BeginVote(now);
+}
 
 bool Election::MayTry(const Situation& situation, MonoTime now) {
   if (!situation.odown) announced_refused_ = announced_infeasible_ = false;
@@ -90,8 +98,8 @@ void Election::Advance(const Situation& situation, MonoTime now) {
     promise_ = highest;
     promise_since_ = now;
   }
-  if (topology_.StandingMaster() !=
-      nullptr) {  // there is nothing to wait for any more
+  if (topology_.StandingMaster() != nullptr && !for_handover_) {
+    // There is nothing to wait for any more.
     Idle();
     back_off_.Reset();
     not_before_ = {INT64_MIN};

@@ -59,6 +59,11 @@ class Election {
   void Advance(const Situation& situation, MonoTime now);
   void OnReply(const Answered& answered);
   void OnFailure(const AskFailed& failed);
+  // For a handover: asks for votes at once, although a master stands, and without
+  // a pre-vote (Raft's TimeoutNow). REQUIRES: !active(), and the voter has not
+  // retired.
+  void StandNow(MonoTime now);
+  void Withdraw() { Idle(); }
 
   struct Win {
     Epoch epoch;
@@ -104,6 +109,7 @@ class Election {
   BackOff back_off_;
 
   Phase phase_ = Phase::kIdle;
+  bool for_handover_ = false;
   uint64_t round_ = 0;
   uint64_t number_ = 0;  // the epoch number that this round is about
   Ballot ballot_;

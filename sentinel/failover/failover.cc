@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "sentinel/failover/successor.h"
 #include "sentinel/protocol/event_names.h"
 
 namespace vigil::sentinel {
@@ -33,8 +34,9 @@ std::string_view ToString(Failover::State state) {
 }
 
 void Failover::Begin(const Epoch& epoch, uint64_t fresh_from,
-                     std::string reasons, MonoTime now) {
+                     std::string reasons, MonoTime now, std::string successor) {
   epoch_ = epoch;
+  successor_ = std::move(successor);
   fresh_from_ = fresh_from;
   promised_.clear();
   chosen_.clear();
@@ -79,7 +81,8 @@ void Failover::Advance(MonoTime now) {
 }
 
 void Failover::AdvanceSelection(MonoTime now) {
-  if (const Instance* master = topology_.StandingMaster(); master != nullptr) {
+  if (const Instance* master = topology_.StandingMaster();
+      master != nullptr && (successor_.empty() || !master->own)) {
     return Abort(event_names::kAbortMasterReturned,
                  absl::StrCat(master->name, " is master of epoch ",
                               master->view->epoch.number));
@@ -158,6 +161,8 @@ void Failover::AdvanceFences(MonoTime now) {
   const bool enough =
       EnoughPromised(rule_, ConfigurationAmong(promised), promised);
   if (enough && !enough_since_.has_value()) enough_since_ = now;
+  // Nobody has more than the successor of a drained master.
+  if (enough && promised_.contains(successor_)) return Promote(now);
   if (!Waiting(waiting_)) {
     if (enough) return Promote(now);
     return Abort(event_names::kAbortNotFenced,
@@ -167,6 +172,7 @@ void Failover::AdvanceFences(MonoTime now) {
     return Abort(event_names::kAbortNotFenced, "not enough promised in time");
   }
   if (!enough) return;
+  if (waiting_.contains(successor_) && Waiting({successor_})) return;
   const MonoTime grace_end = *enough_since_ + options_.straggler_grace();
   if (now >= grace_end) return Promote(now);
   deadline_ = grace_end;
@@ -178,7 +184,9 @@ void Failover::Promote(MonoTime now) {
   for (const MemberView& view : promised) {
     Explain(absl::StrCat("fenced ", DescribeCandidate(view)));
   }
-  const Selection selection = SelectReplica(rule_, configuration, promised);
+  Selection selection = SelectReplica(rule_, configuration, promised);
+  if (const auto it = promised_.find(successor_); it != promised_.end())
+    PreferSuccessor(configuration, it->second, selection);
   if (!selection.chosen.has_value()) {
     return Abort(event_names::kAbortNoGoodReplica, selection.why);
   }
@@ -202,7 +210,8 @@ void Failover::Promote(MonoTime now) {
           .position = chosen.position,
           .nonce = chosen.nonce,
           .all_members = rule_ == PromotionRule::kAllMembers,
-          .configuration = ConfigurationToRecord(configuration, promised)},
+          .configuration = ConfigurationToRecord(configuration, promised),
+          .interim = IsInterim(configuration, chosen, promised)},
       options_.failover_timeout);
   Enter(State::kWaitPromotion, event_names::kWaitPromotion, now);
 }

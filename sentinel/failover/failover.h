@@ -60,8 +60,10 @@ class Failover {
   // saw the master down, and who voted.
   // REQUIRES: state() == kNone; this sentinel's vote for `epoch` is saved;
   // `epoch` was never begun before.
+  // With a `successor` it is a handover: the own member is a drained master, and
+  // the successor is promoted unless another member has more.
   void Begin(const Epoch& epoch, uint64_t fresh_from, std::string reasons,
-             MonoTime now);
+             MonoTime now, std::string successor = {});
 
   void OnReply(const Answered& answered, MonoTime now);
   void OnFailure(const AskFailed& failed, MonoTime now);
@@ -114,6 +116,7 @@ class Failover {
   std::map<std::string, replication::MemberView> promised_;
   std::optional<MonoTime> enough_since_;
   std::string chosen_;
+  std::string successor_;  // empty: this is no handover
   std::string explanation_;
   std::optional<Outcome> outcome_;
   MonoTime deadline_ = MonoTime::InfiniteFuture();

@@ -71,18 +71,19 @@ std::string Unfit(const MemberView& view) {
   if (!view.exact)
     return "is in the middle of a sync, or loads its data after one";
   if (!view.healthy) return "has a failed disk";
-  if (view.priority == 0) return "has priority 0";
   return "";
 }
 
 // Greatest position first. With equal positions: a member with a lineage, then
-// a formed one, then the lower priority, then the lower id.
+// a formed one, then a willing one, then the lower priority, then the lower id.
 bool Better(const MemberView& a, const MemberView& b) {
   if (a.position != b.position) return a.position > b.position;
   const bool a_lineage{a.lineage};
   const bool b_lineage{b.lineage};
   if (a_lineage != b_lineage) return a_lineage;
   if (a.formed != b.formed) return a.formed;
+  if (ReluctanceOf(a) != ReluctanceOf(b))
+    return ReluctanceOf(a) < ReluctanceOf(b);
   if (a.priority != b.priority) return a.priority < b.priority;
   return a.id < b.id;
 }
@@ -93,6 +94,7 @@ std::string DescribeCandidate(const MemberView& view) {
   const std::string unfit = Unfit(view);
   return absl::StrCat(view.name, " ", ToString(view.position), " priority ",
                       view.priority, Formed(view) ? " formed" : " not formed",
+                      view.application_healthy ? "" : " unhealthy",
                       unfit.empty() ? "" : " ", unfit);
 }
 

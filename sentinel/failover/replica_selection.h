@@ -27,6 +27,14 @@ namespace vigil::sentinel {
 
 enum class PromotionRule { kFenceQuorum, kAllMembers };
 
+// Why a member should not be master, from weak to strong. It is promoted all the
+// same if only it has the greatest position, and then hands over (successor.h).
+enum class Reluctance { kNone, kUnhealthy, kPriorityZero };
+inline Reluctance ReluctanceOf(const replication::MemberView& view) {
+  if (view.priority == 0) return Reluctance::kPriorityZero;
+  return view.application_healthy ? Reluctance::kNone : Reluctance::kUnhealthy;
+}
+
 // All functions in this file ignore views of nodes that are not members, or are
 // old copies.
 

@@ -48,6 +48,11 @@ inline constexpr char kFailoverEnd[] = "+failover-end";
 inline constexpr char kFailoverEndForTimeout[] = "+failover-end-for-timeout";
 inline constexpr char kExplanation[] = "+failover-explanation";
 
+// Handover, by the master that hands over (not in Redis).
+inline constexpr char kHandover[] = "+handover";
+inline constexpr char kHandoverDrained[] = "+handover-drained";
+inline constexpr char kHandoverAbort[] = "-handover-abort";
+
 // How an attempt fails. Only the first three are in Redis.
 inline constexpr char kAbortNotElected[] = "-failover-abort-not-elected";
 inline constexpr char kAbortNoGoodReplica[] = "-failover-abort-no-good-replica";

@@ -27,6 +27,13 @@ struct Opinion {
   friend bool operator==(const Opinion&, const Opinion&) = default;
 };
 
+// Asks the master of `epoch` to hand over. It means nothing to a later master,
+// so it can be repeated, and arrive late.
+struct HandoverRequest {
+  Epoch epoch;
+  std::string target;  // the name of the successor; empty: the best one
+};
+
 struct Ping {
   uint64_t epoch = 0;  // highest epoch number that the caller has seen
   Opinion opinion;
@@ -36,6 +43,7 @@ struct Ping {
   // What the caller has promised, if it wants to join and cannot follow the
   // present master because of it. {}: nothing keeps it.
   Epoch awaited = {};
+  std::optional<HandoverRequest> handover = {};
 };
 
 struct Pong {

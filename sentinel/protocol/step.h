@@ -8,6 +8,7 @@
 
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
+#include "engine/base/clock.h"
 #include "sentinel/protocol/messages.h"
 
 namespace vigil::sentinel {
@@ -58,8 +59,19 @@ struct SaveFailed {
   std::string why;
 };
 
-using Event =
-    std::variant<TimePassed, QuestionAsked, Answered, AskFailed, SaveFailed>;
+// The application asks for another master. A Reply with the same token answers
+// it, by the deadline; only its status counts (Node::Failover).
+struct FailoverAsked {
+  uint64_t token = 0;
+  std::string target;  // empty: the best member
+  MonoTime deadline;
+  // This node is about to close. It only has to get rid of the role, and only if
+  // the others can do without it.
+  bool leaving = false;
+};
+
+using Event = std::variant<TimePassed, QuestionAsked, Answered, AskFailed,
+                           SaveFailed, FailoverAsked>;
 
 // --- Actions: what to do, in the order of the list.
 
@@ -96,7 +108,13 @@ struct Announce {
   SentinelEvent event;
 };
 
-using Action = std::variant<Ask, Reply, PassToMember, SaveState, Announce>;
+// For the own member.
+struct DrainMember {
+  replication::DrainRequest request;
+};
+
+using Action =
+    std::variant<Ask, Reply, PassToMember, SaveState, Announce, DrainMember>;
 
 }  // namespace vigil::sentinel
 

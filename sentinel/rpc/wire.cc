@@ -122,6 +122,11 @@ void ToProto(const Question& from, v1::Question* to) {
       ToProto(*ping->introduction, to->mutable_ping()->mutable_introduction());
     if (ping->awaited)
       ToProto(ping->awaited, to->mutable_ping()->mutable_awaited());
+    if (ping->handover.has_value()) {
+      v1::HandoverRequest* const out = to->mutable_ping()->mutable_handover();
+      ToProto(ping->handover->epoch, out->mutable_epoch());
+      out->set_target(ping->handover->target);
+    }
   } else if (const auto* vote = std::get_if<VoteRequest>(&from.body)) {
     to->mutable_vote()->set_pre(vote->pre);
     to->mutable_vote()->set_number(vote->number);
@@ -172,6 +177,11 @@ absl::StatusOr<Question> FromProto(const v1::Question& from) {
       if (from.ping().has_introduction())
         ping.introduction = replication::FromProto(from.ping().introduction());
       ping.awaited = replication::FromProto(from.ping().awaited());
+      if (from.ping().has_handover()) {
+        const v1::HandoverRequest& in = from.ping().handover();
+        ping.handover = {replication::FromProto(in.epoch()),
+                         std::string(in.target())};
+      }
       to.body = std::move(ping);
       break;
     }

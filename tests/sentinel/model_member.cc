@@ -6,6 +6,8 @@
 namespace vigil::sentinel {
 
 using replication::Configuration;
+using replication::DrainRequest;
+using replication::DrainState;
 using replication::FenceReply;
 using replication::FenceRequest;
 using replication::MemberView;
@@ -47,6 +49,9 @@ void ModelMember::StepDown() {
   role_ = Role::kReplica;
   epoch_ = {};
   master_.clear();
+  interim_ = false;
+  drain_ = DrainState::kNone;
+  commit_ = 0;
 }
 
 Position ModelMember::position() const {
@@ -64,12 +69,17 @@ MemberView ModelMember::view() const {
           .linked = !master_.empty(),
           .promise = promise_,
           .position = position(),
+          .commit = commit_,
           .formed = formed_,
           .exact = true,
           .healthy = healthy_,
           .nonce = nonce_,
+          .priority = priority_,
           .configuration = configuration_,
-          .history_epoch = history_.last_epoch()};
+          .history_epoch = history_.last_epoch(),
+          .application_healthy = application_healthy_,
+          .interim = interim_,
+          .drain = drain_};
 }
 
 FenceReply ModelMember::Fence(const FenceRequest& request) {
@@ -96,6 +106,7 @@ PromoteReply ModelMember::Promote(const PromoteRequest& request) {
   if (configuration_.version == 0) configuration_ = request.configuration;
   formed_ = true;
   role_ = Role::kMaster;
+  interim_ = request.interim;
   epoch_ = request.epoch;
   master_ = name_;
   history_.Append(epoch_, log_.size() + 1);
@@ -113,7 +124,18 @@ ReplicaOfReply ModelMember::ReplicaOf(const ReplicaOfRequest& request) {
   return {true, view()};
 }
 
+void ModelMember::Drain(const DrainRequest& request) {
+  if (!is_master() || request.epoch != epoch_) return;
+  if (request.kind == DrainRequest::Kind::kEndInterim) {
+    interim_ = false;
+    return;
+  }
+  successor_ = request.successor;
+  drain_ = successor_ ? DrainState::kPaused : DrainState::kNone;
+}
+
 void ModelMember::Write(int records) {
+  if (interim_ || drain_ != DrainState::kNone) return;
   log_.insert(log_.end(), records, epoch_);
 }
 
@@ -131,6 +153,9 @@ bool ModelMember::SyncFrom(ModelMember& master) {
   history_ = master.history_;
   log_ = master.log_;
   configuration_ = master.configuration_;
+  master.commit_ = log_.size();
+  if (master.drain_ == DrainState::kPaused && master.successor_ == id_)
+    master.drain_ = DrainState::kDrained;
   formed_ = true;
   return true;
 }

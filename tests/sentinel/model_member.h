@@ -23,12 +23,16 @@ class ModelMember {
   void LoseTail(size_t records);
   void Wipe(NodeId new_id);
   void SetHealthy(bool healthy);
+  void SetApplicationHealthy(bool healthy) { application_healthy_ = healthy; }
+  void SetPriority(int priority) { priority_ = priority; }
 
   replication::MemberView view() const;
   replication::FenceReply Fence(const replication::FenceRequest& request);
   replication::PromoteReply Promote(const replication::PromoteRequest& request);
   replication::ReplicaOfReply ReplicaOf(
       const replication::ReplicaOfRequest& request);
+  // Pauses at once, and is drained when the successor has synced.
+  void Drain(const replication::DrainRequest& request);
 
   // Appends records. REQUIRES: is_master().
   void Write(int records);
@@ -69,6 +73,12 @@ class ModelMember {
   Epoch epoch_;
   std::string master_;
   bool healthy_ = true;
+  bool application_healthy_ = true;
+  int priority_ = 100;
+  bool interim_ = false;
+  replication::DrainState drain_ = replication::DrainState::kNone;
+  NodeId successor_;
+  uint64_t commit_ = 0;
 };
 
 }  // namespace vigil::sentinel

@@ -110,6 +110,7 @@ class MemberBehindPort final : public replication::MemberPort {
     model_.SyncFrom(master);
     answer({true, model_.view()});
   }
+  void Drain(const replication::DrainRequest&) override {}
 
  private:
   ModelMember Copy() const {

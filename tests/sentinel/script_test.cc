@@ -121,6 +121,21 @@ class Script {
     }
     if (command == "fail-saves")
       return each([&](auto& n) { cluster_->FailSaves(n); });
+    if (command == "lag") return each([&](auto& n) { cluster_->Lag(n); });
+    if (command == "catch-up")
+      return each([&](auto& n) { cluster_->CatchUp(n); });
+    if (command == "priority-0")
+      return each([&](auto& n) { cluster_->member(n).SetPriority(0); });
+    if (command == "healthy" || command == "unhealthy") {
+      return each([&](auto& n) {
+        cluster_->member(n).SetApplicationHealthy(command == "healthy");
+      });
+    }
+    if (command == "failover" || command == "leave") {
+      cluster_->Failover(names[0], names.size() > 1 ? names[1] : "",
+                         command == "leave");
+      return true;
+    }
     if (command == "heal") return cluster_->Heal(), true;
     if (command == "mark") return Mark();
     if (command == "partition") return Partition(names);
@@ -171,6 +186,12 @@ class Script {
       return Equal(absl::StrCat(cluster_->promotions()), text);
     if (what == "expect-follows")
       return Equal(cluster_->member(words[0]).master(), words[1]);
+    if (what == "expect-writes") {
+      const replication::MemberView view = cluster_->member(words[0]).view();
+      const bool held =
+          view.interim || view.drain != replication::DrainState::kNone;
+      return Equal(held ? "held" : "taken", words[1]);
+    }
     if (what == "expect-epoch") {
       return Equal(absl::StrCat(cluster_->status(words[0]).epoch), words[1]);
     }

@@ -88,6 +88,31 @@ TEST_F(SentinelTest, PingsTheMasterAtOnceWhenAPeerBeginsToMissIt) {
   EXPECT_THAT(asked("b", 4), IsEmpty()) << "the master itself";
 }
 
+TEST_F(SentinelTest, PingsTheMasterAtOnceWhenItsStreamBreaks) {
+  own_.master = "b";
+  own_.linked = true;
+  Pass(0);
+  own_.linked = false;
+  EXPECT_EQ(Addressees(Pass(1)), std::vector<std::string>{"b"});
+  EXPECT_THAT(Only<Ask>(Pass(2)), IsEmpty());
+}
+
+TEST_F(SentinelTest, HandsOverOnlyForANodeOfTheGroupThatMeansItsEpoch) {
+  own_ = Master("a", kOne);
+  Pass(0);
+  MemberView replica = Formed("b", own_.position);
+  replica.epoch = kOne;
+  replica.linked = true;
+  ReceivePong(replica, 1);
+  const auto begins = Contains(StartsWith("+handover"));
+  const Ping asks{.handover = HandoverRequest{kOne, "b"}};
+  EXPECT_THAT(Lines(Receive({"g", "x", {99}, asks})), Not(begins));
+  EXPECT_THAT(
+      Lines(Receive(From("b", Ping{.handover = HandoverRequest{{}, "b"}}))),
+      Not(begins));
+  EXPECT_THAT(Lines(Receive(From("b", asks))), begins);
+}
+
 TEST_F(SentinelTest, PingsAMissedPeerBackOnlyOnceAPeriod) {
   Pass(0);
   EXPECT_THAT(Only<Ask>(Receive(From("b", Ping{}), 1)), SizeIs(1));

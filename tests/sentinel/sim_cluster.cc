@@ -100,6 +100,13 @@ void SimCluster::Write(const std::string& name, int records) {
   if (node(name).member.is_master()) node(name).member.Write(records);
 }
 
+void SimCluster::Failover(const std::string& name, const std::string& target,
+                          bool leaving) {
+  failover_calls_.insert(++tokens_);
+  Deliver(node(name),
+          FailoverAsked{tokens_, target, now_ + absl::Seconds(5), leaving});
+}
+
 void SimCluster::AskFromOutside(const std::string& to, Question question) {
   const uint64_t token = ++tokens_;
   Deliver(node(to), QuestionAsked{token, std::move(question)});
@@ -213,6 +220,8 @@ bool SimCluster::Execute(Node& caller, const Ask& ask) {
 }
 
 bool SimCluster::Execute(Node& replier, const Reply& reply) {
+  if (failover_calls_.erase(reply.token) > 0)
+    AddLine(replier.name, "(failover) " + reply.answer.status().ToString());
   const auto call = calls_.find(reply.token);
   if (call == calls_.end()) return true;
   const Question& question = call->second.question;
@@ -258,6 +267,11 @@ bool SimCluster::Execute(Node& telling, const Announce& announce) {
   return true;
 }
 
+bool SimCluster::Execute(Node& draining, const DrainMember& drain) {
+  draining.member.Drain(drain.request);
+  return true;
+}
+
 void SimCluster::Finish(uint64_t token, std::variant<Answer, Failure> result) {
   const auto found = calls_.find(token);
   if (found == calls_.end()) return;
@@ -299,7 +313,7 @@ void SimCluster::Sync() {
     for (auto& [other, following] : nodes_) {
       if (other == name || following->core == nullptr || following->paused)
         continue;
-      if (!Connected(name, other) || Lost()) continue;
+      if (!Connected(name, other) || following->lags || Lost()) continue;
       if (following->member.SyncFrom(leading->member)) ++holders;
     }
     if (!leading->member.is_master()) continue;

@@ -60,6 +60,12 @@ class SimCluster {
   void SetLoss(int percent) { settings_.loss = percent; }
   void SetCrashAfterSave(int percent) { settings_.crash_after_save = percent; }
   void Write(const std::string& name, int records);
+  // The answer is a line of the log: "(failover) OK".
+  void Failover(const std::string& name, const std::string& target,
+                bool leaving);
+  // The node gets no records from its master until CatchUp().
+  void Lag(const std::string& name) { node(name).lags = true; }
+  void CatchUp(const std::string& name) { node(name).lags = false; }
   // Sends a question from a sentinel outside the group.
   void AskFromOutside(const std::string& to, Question question);
 
@@ -96,6 +102,7 @@ class SimCluster {
     uint64_t start = 0;
     bool paused = false;
     bool saves_fail = false;
+    bool lags = false;
     std::deque<Event> held;  // arrived while paused
     uint64_t wake_generation = 0;
   };
@@ -133,6 +140,7 @@ class SimCluster {
   bool Execute(Node& node, const PassToMember& pass);
   bool Execute(Node& node, const SaveState& save);
   bool Execute(Node& node, const Announce& announce);
+  bool Execute(Node& node, const DrainMember& drain);
   void Finish(uint64_t call, std::variant<Answer, Failure> result);
   Answer AskMember(Node& node, const Question::Body& body);
   void Sync();
@@ -150,6 +158,7 @@ class SimCluster {
   std::vector<std::set<std::string>> groups_;
   std::map<uint64_t, Call> calls_;  // by token
   uint64_t tokens_ = 0;
+  std::set<uint64_t> failover_calls_;  // their tokens
   std::optional<Topic> kill_caller_of_;
   std::optional<Topic> lost_answers_;
 

@@ -35,6 +35,7 @@ TEST(Wire, EveryQuestionComesBackAsItWas) {
       Ping{7, {true, kTwo, "b"}},
       Ping{.introduction = Formed("a", {kTwo, 9})},
       Ping{.awaited = kTwo},
+      Ping{.handover = HandoverRequest{kTwo, "b"}},
       VoteRequest{true, 8},
       FenceRequest{kTwo},
       PromoteRequest{.epoch = kTwo,

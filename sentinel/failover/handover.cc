@@ -1,0 +1,148 @@
+#include "sentinel/failover/handover.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "sentinel/failover/successor.h"
+#include "sentinel/protocol/event_names.h"
+
+namespace vigil::sentinel {
+
+using replication::DrainRequest;
+using replication::DrainState;
+
+namespace {
+
+// How long writes are held at most, in the hope of a successor. Longer than a
+// drain waits for stragglers, and less than half the default time-out of a write.
+constexpr absl::Duration kPauseMax = absl::Seconds(2);
+constexpr absl::Duration kFirstBackOff = absl::Milliseconds(200);
+
+}  // namespace
+
+Handover::Handover(const Options& options, Topology& topology,
+                   Election& election, Failover& failover, Outbox& outbox)
+    : options_(options),
+      topology_(topology),
+      election_(election),
+      failover_(failover),
+      outbox_(outbox),
+      term_{{}, {}, {}, BackOff(kFirstBackOff, options.failover_timeout)},
+      random_(options.seed) {}
+
+bool Handover::IsOwnMemberMaster() const {
+  return topology_.StandingMaster() == &topology_.own() &&
+         own().epoch == term_.epoch;
+}
+
+void Handover::Request(const HandoverRequest& request,
+                       const std::string& reason, MonoTime now) {
+  if (state_ != State::kNone || request.epoch != term_.epoch ||
+      !IsOwnMemberMaster() || own().drain != DrainState::kNone ||
+      now < term_.not_before || failover_.running() || election_.active() ||
+      election_.voter().retired()) {
+    return;
+  }
+  const Instance* const successor =
+      ChooseSuccessor(topology_, topology_.own(), request.target, now)
+          .successor;
+  if (successor == nullptr || successor->own) return;
+  state_ = State::kWaitVotes;
+  attempt_ = {successor->name, reason};
+  outbox_.Announce(event_names::kHandover,
+                   absl::StrCat(topology_.Describe(topology_.own()), " to ",
+                                successor->name, " (", reason, ")"));
+  election_.StandNow(now);
+}
+
+void Handover::Advance(MonoTime now) {
+  if (state_ == State::kWaitVotes || state_ == State::kWaitDrain)
+    return AdvanceAttempt(now);
+  if (running()) return;
+  state_ = State::kNone;
+  if (own().role != replication::Role::kMaster) return;
+  if (own().epoch != term_.epoch) {
+    term_.epoch = own().epoch;
+    term_.since = term_.not_before = now;
+    term_.back_off.Reset();
+  }
+  // The attempt is over. If it sent a Fence, the member gets that first.
+  if (own().drain != DrainState::kNone) Tell(DrainRequest::Kind::kCancel);
+  ShedRole(now);
+}
+
+// For a master with priority 0, or with an unhealthy application.
+void Handover::ShedRole(MonoTime now) {
+  const Reluctance reluctance = ReluctanceOf(own());
+  if (own().interim) {
+    const bool hopes = now < term_.since + kPauseMax;
+    if (hopes) PollPeers(topology_, now);
+    if (reluctance == Reluctance::kNone ||
+        (reluctance == Reluctance::kUnhealthy && !hopes) ||
+        topology_.configuration().voters().size() == 1) {
+      Tell(DrainRequest::Kind::kEndInterim);
+    }
+  }
+  if (reluctance == Reluctance::kNone) return;
+  Request({term_.epoch, ""},
+          reluctance == Reluctance::kPriorityZero
+              ? "it has priority 0"
+              : "its application is unhealthy",
+          now);
+}
+
+void Handover::AdvanceAttempt(MonoTime now) {
+  const std::optional<Election::Win> win = election_.TakeWin();
+  if (!IsOwnMemberMaster()) return Abort("it is no longer master", now);
+  if (election_.voter().retired()) return Abort("its vote was not saved", now);
+  const auto [successor, hindrance] =
+      ChooseSuccessor(topology_, topology_.own(), attempt_.successor, now);
+  if (successor == nullptr)
+    return Abort(std::string(hindrance.status.message()), now);
+  if (win.has_value()) {
+    attempt_.win = *win;
+    state_ = State::kWaitDrain;
+    deadline_ = now + options_.failover_timeout;
+    return Tell(DrainRequest::Kind::kBegin, successor->view->id);
+  }
+  if (state_ == State::kWaitVotes) {
+    if (!election_.active()) Abort("it was not elected", now);
+    return;
+  }
+  if (own().drain == DrainState::kDrained) {
+    state_ = State::kFailover;
+    deadline_ = MonoTime::InfiniteFuture();
+    term_.not_before = now + term_.back_off.Next(random_);  // in case it fails
+    outbox_.Announce(event_names::kHandoverDrained,
+                     absl::StrCat(topology_.Describe(topology_.own()),
+                                  " position ", ToString(own().position)));
+    // Writes are paused, so it does not wait for fresh views.
+    return failover_.Begin(
+        attempt_.win.epoch, /*fresh_from=*/0,
+        absl::StrCat("master ", options_.name, " hands over (", attempt_.reason,
+                     "), votes ", attempt_.win.votes),
+        now, attempt_.successor);
+  }
+  if (own().drain == DrainState::kPaused)
+    deadline_ = std::min(deadline_, now + kPauseMax);
+  if (now >= deadline_)
+    Abort(absl::StrCat(attempt_.successor,
+                       " or a quorum did not catch up in time"),
+          now);
+}
+
+void Handover::Abort(const std::string& why, MonoTime now) {
+  if (state_ == State::kWaitVotes) election_.Withdraw();
+  if (state_ == State::kWaitDrain) Tell(DrainRequest::Kind::kCancel);
+  state_ = State::kNone;
+  deadline_ = MonoTime::InfiniteFuture();
+  term_.not_before = now + term_.back_off.Next(random_);
+  outbox_.Announce(event_names::kHandoverAbort, why);
+}
+
+void Handover::Tell(DrainRequest::Kind kind, NodeId successor) {
+  outbox_.Add(DrainMember{{kind, term_.epoch, successor}});
+}
+
+}  // namespace vigil::sentinel

@@ -1,0 +1,187 @@
+#include "sentinel/failover/successor.h"
+
+#include <algorithm>
+#include <tuple>
+
+#include "absl/strings/str_cat.h"
+#include "sentinel/failover/ballot.h"
+
+namespace vigil::sentinel {
+
+using replication::Configuration;
+using replication::Member;
+using replication::MemberView;
+
+namespace {
+
+constexpr absl::Duration kPollInterval = absl::Milliseconds(10);
+
+// Stricter than reachable(): a peer that has just closed is not down yet.
+bool IsUp(const Instance& peer) {
+  return peer.reachable() && peer.down_reason.empty();
+}
+
+// Whether a peer that is not up may be so in a moment.
+bool IsReturning(const Instance& peer, MonoTime now) {
+  return peer.reachable() || (peer.sdown && now < peer.ping.returning_until);
+}
+
+// It does not count now, but has restarted, and will count again by itself.
+bool IsRejoining(const Topology& topology, const Instance& peer, MonoTime now) {
+  if (!IsUp(peer)) return IsReturning(peer, now);
+  const MemberView& view = *peer.view;
+  return !topology.Counts(peer) && view.healthy && !view.old_copy &&
+         (!view.lineage || view.lineage == topology.own().view->lineage);
+}
+
+Hindrance CheckCandidate(const Topology& topology, const MemberView& master,
+                         const Instance& candidate, MonoTime now) {
+  const auto unfit = [&](const char* why) {
+    return Hindrance{
+        absl::FailedPreconditionError(absl::StrCat(candidate.name, " ", why))};
+  };
+  const auto unavailable = [&](const std::string& why, bool transient) {
+    return Hindrance{
+        absl::UnavailableError(absl::StrCat(candidate.name, " ", why)),
+        transient};
+  };
+  if (!topology.IsNamed(candidate)) return unfit("is not a voting member");
+  if (!IsUp(candidate))
+    return unavailable("is down", IsReturning(candidate, now));
+  const MemberView& view = *candidate.view;
+  if (view.old_copy) return unfit("has an old copy of its data_dir");
+  if (!view.healthy) return unfit("has a failed disk");
+  if (view.priority == 0) return unfit("has priority 0");
+  // An unhealthy master is better than one that takes no writes.
+  if (!view.application_healthy && !(master.interim && master.priority == 0))
+    return unfit("has an unhealthy application");
+  if (!topology.Counts(candidate)) {
+    return unavailable("is not a member again yet",
+                       IsRejoining(topology, candidate, now));
+  }
+  if (!view.formed || !view.exact || !view.linked || view.epoch != master.epoch)
+    return unavailable("has not caught up with the master", true);
+  return {};
+}
+
+// A master must not be fenced unless the failover can succeed.
+Hindrance CheckGroup(const Topology& topology, MonoTime now) {
+  const Configuration& configuration = topology.configuration();
+  if (configuration.joint())
+    return {absl::UnavailableError("the members are being changed"), true};
+  Ballot votes(configuration, topology.quorum());
+  bool rejoining = false;
+  for (const Instance& member : topology.instances()) {
+    if (IsUp(member) && topology.Counts(member))
+      votes.Grant(member.name, member.view->id);
+    rejoining |= topology.IsNamed(member) && IsRejoining(topology, member, now);
+  }
+  if (!votes.won()) {
+    return {absl::UnavailableError(
+                absl::StrCat("too few votes are in reach: ", votes.ToString())),
+            rejoining};
+  }
+  const FencePlan plan = PlanFence(configuration, topology.ReachableViews());
+  if (plan.rule == PromotionRule::kFenceQuorum) return {};
+  return {absl::UnavailableError("too few members have caught up"), true};
+}
+
+bool IsBetterSuccessor(const MemberView& a, const MemberView& b) {
+  return std::tuple(ReluctanceOf(a), a.priority, b.position, a.id) <
+         std::tuple(ReluctanceOf(b), b.priority, a.position, b.id);
+}
+
+Succession ChooseBest(const Topology& topology, const Instance& master,
+                      MonoTime now) {
+  const Instance* best = nullptr;
+  std::string reasons = "no other member can be master";
+  absl::StatusCode code = absl::StatusCode::kFailedPrecondition;
+  bool transient = false;
+  for (const Instance& each : topology.instances()) {
+    if (&each == &master || !topology.IsNamed(each)) continue;
+    const Hindrance hindrance =
+        CheckCandidate(topology, *master.view, each, now);
+    if (hindrance.status.ok()) {
+      if (best == nullptr || IsBetterSuccessor(*each.view, *best->view))
+        best = &each;
+      continue;
+    }
+    absl::StrAppend(&reasons, "; ", hindrance.status.message());
+    if (absl::IsUnavailable(hindrance.status)) code = hindrance.status.code();
+    transient |= hindrance.transient;
+  }
+  if (best != nullptr) return {best};
+  return {nullptr, {absl::Status(code, reasons), transient}};
+}
+
+}  // namespace
+
+Succession ChooseSuccessor(const Topology& topology, const Instance& master,
+                           const std::string& target, MonoTime now) {
+  Succession succession;
+  if (target.empty()) {
+    succession = ChooseBest(topology, master, now);
+  } else if (const Instance* named = topology.Find(target)) {
+    succession = {named, CheckCandidate(topology, *master.view, *named, now)};
+  } else {
+    succession.hindrance = {absl::NotFoundError(
+        absl::StrCat("no member has the name '", target, "'"))};
+  }
+  if (succession.hindrance.status.ok())
+    succession.hindrance = CheckGroup(topology, now);
+  if (!succession.hindrance.status.ok()) succession.successor = nullptr;
+  return succession;
+}
+
+Hindrance CheckQuorumWithoutSelf(const Topology& topology, MonoTime now) {
+  const auto is_quorum = [&](bool with_self, bool with_rejoining) {
+    return topology.configuration().IsCommitQuorum([&](const Member& member) {
+      const Instance* const instance = topology.Find(member.name);
+      if (instance == nullptr) return false;
+      if (instance->own) return with_self;
+      return (IsUp(*instance) && topology.Counts(*instance) &&
+              instance->view->healthy) ||
+             (with_rejoining && IsRejoining(topology, *instance, now));
+    });
+  };
+  if (is_quorum(false, false)) return {};
+  // To record a new identity takes a quorum of the old ones.
+  return {absl::UnavailableError("the other members in reach are no quorum"),
+          is_quorum(false, true) && is_quorum(true, false)};
+}
+
+void PollPeers(Topology& topology, MonoTime now) {
+  for (Instance& peer : topology.instances()) {
+    if (peer.ping.settled == peer.ping.sent && IsReturning(peer, now)) {
+      peer.ping.due = std::min(peer.ping.due, now + kPollInterval);
+    }
+  }
+}
+
+void PreferSuccessor(const Configuration& configuration,
+                     const MemberView& successor, Selection& selection) {
+  if (!selection.chosen.has_value()) return;
+  const MemberView& chosen = *selection.chosen;
+  if (successor.position != chosen.position ||
+      successor.lineage != chosen.lineage || !successor.formed ||
+      !successor.exact || !successor.healthy ||
+      ReluctanceOf(successor) > ReluctanceOf(chosen) ||
+      !IsMember(configuration, successor.name, successor.id)) {
+    return;
+  }
+  selection.chosen = successor;
+  selection.why = absl::StrCat(
+      successor.name, " is the successor, and has the greatest position, ",
+      ToString(successor.position));
+}
+
+bool IsInterim(const Configuration& configuration, const MemberView& chosen,
+               const std::vector<MemberView>& promised) {
+  if (configuration.size() == 1) return false;
+  return chosen.priority == 0 ||
+         std::ranges::any_of(promised, [&](const MemberView& other) {
+           return ReluctanceOf(other) < ReluctanceOf(chosen);
+         });
+}
+
+}  // namespace vigil::sentinel
