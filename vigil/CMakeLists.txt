@@ -3,7 +3,7 @@ set(node_files "/vigil/node/(node_[a-z_]+|backup|background)\\.cc$")
 # What stands around the node: no gRPC, no RocksDB.
 vigil_layer(vigil_front
   SOURCES */*.cc EXCEPT "${VIGIL_GRPC_FILES}|${node_files}"
-  PUBLIC vigil_replication)
+  PUBLIC vigil_replication vigil_sentinel)
 
 # Edge: gRPC.
 vigil_layer(vigil_front_grpc

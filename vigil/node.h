@@ -20,8 +20,9 @@
 // cancels the calls that are waiting, and waits for the running callback to
 // return; after that only logger and on_progress are still called, until it
 // returns. It then takes at most Options::close_timeout: a master spends up to
-// half of it waiting until a quorum holds the writes that it accepted, and then
-// the log is synced. So a planned stop loses no write if the other members are
+// half of it handing over (see Failover), or, if the others are no quorum without
+// it, waiting until a quorum holds the writes that it accepted. Then the log is
+// synced. So a planned stop loses no write if the other members are
 // up. If the disk hangs, the threads and the directory of the node, and perhaps
 // its port, stay in use until the disk answers, and unsynced data are left as a
 // crash would leave them. The rest of that time, or half a second, is for logger
@@ -367,6 +368,40 @@ class Node : public WriteCommands {
   [[nodiscard]] virtual absl::Status ReplaceMember(
       const std::string& name, const std::string& newcomer,
       absl::Duration timeout = absl::Seconds(60)) = 0;
+
+  // --- Handover.
+
+  // Makes the member `target` the master; if it is empty, the other member with
+  // the lowest priority and the newest data. Call it on any member or read
+  // replica. The master lets its successor catch up, and then holds new writes
+  // for some milliseconds, until the successor takes them. No acknowledged write
+  // is lost, whatever its Ack, and no writer on any node sees an error, unless it
+  // does not let its write be forwarded (Options::forward_writes, a time-out of
+  // zero). OK means that the new master takes writes, also if `target` was the
+  // master already. A successor that is catching up is waited for.
+  //   kNotFound            no member has this name
+  //   kFailedPrecondition  the target, or every other member, cannot be master: it
+  //                        is a read replica, has priority 0, or is unhealthy. Or
+  //                        this is a private store
+  //   kUnavailable         the target is down, or too many members are; or until
+  //                        the time-out there was no master, or the target was in
+  //                        a sync. After these three nothing was changed
+  //   kAborted             one of these came about after the master was asked
+  //   kDeadlineExceeded    the master was asked, but the handover did not end in
+  //                        time; the master's log says why
+  //   kCancelled           the node is being destroyed. After these three the
+  //                        master may change all the same; role() will show it
+  [[nodiscard]] virtual absl::Status Failover(
+      const std::string& target = {},
+      absl::Duration timeout = absl::Seconds(10)) = 0;
+
+  // Tells the group whether the application in this process works. While `health`
+  // is not OK, this node hands over if it is master, and is not chosen as one. It
+  // goes on replicating, voting, reading and forwarding. If no healthy member can
+  // take over, it stays or becomes master all the same. Does not wait. The error
+  // is logged. A node is opened healthy, and does not take the role back when it
+  // is healthy again. No effect in a private store.
+  virtual void SetHealth(const absl::Status& health) = 0;
 
   // This node's role, and who the master is. Does not wait. OnRole reports each
   // change.

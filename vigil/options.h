@@ -200,7 +200,8 @@ struct Options {
   SentinelOptions sentinel = {};
 
   // Among nodes with equal data, a failover prefers the one with the lowest
-  // priority. Range: 1 to 1000.
+  // priority. 0: this member votes and holds data, but never becomes the master
+  // that takes writes, unless it is the only member. Range: 0 to 1000.
   int priority = 100;
 
   // A master that has not heard from a quorum of the members for this long
@@ -351,7 +352,7 @@ struct Options {
   size_t slow_log_length = 128;
 
   // The longest time that the node's destructor takes after the last callback.
-  // A master may use half of it to get the writes that it accepted to a quorum,
+  // A master may use half of it to hand over, or get its writes to a quorum,
   // and any node half of it for the last sync. node.h says what is left behind
   // if the time runs out. A shorter time returns sooner from a disk that hangs,
   // but if it cuts the sync short the next start is slower. Range: 100 ms to

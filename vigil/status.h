@@ -309,7 +309,7 @@ struct NodeStatus {
   std::string members_change;
   std::vector<PeerStatus> peers;
   // State of the failover that this node's sentinel runs: "none", "wait_start",
-  // "select_replica", ...
+  // "wait_drain" (in a handover), "select_replica", ...
   std::string failover;
   // Why there is no master that takes this node's writes, or none that can bring
   // them to a quorum. Empty: there is one.

@@ -232,7 +232,7 @@ absl::Status CheckSentinel(const Options& options) {
 }
 
 absl::Status CheckReplication(const Options& options) {
-  if (auto s = CheckRange("priority", options.priority, 1, kPriorityMax);
+  if (auto s = CheckRange("priority", options.priority, 0, kPriorityMax);
       !s.ok()) {
     return s;
   }

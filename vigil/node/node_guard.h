@@ -112,6 +112,13 @@ class NodeGuard final : public Node {
                               absl::Duration timeout) override {
     return Call(&NodeImpl::UpdateSecurity, security, timeout);
   }
+  absl::Status Failover(const std::string& target,
+                        absl::Duration timeout) override {
+    return Call(&NodeImpl::Failover, target, timeout);
+  }
+  void SetHealth(const absl::Status& health) override {
+    if (!forked()) node_->SetHealth(health);
+  }
   RoleView role() const override;
   NodeStatus status() const override;
   Subscription OnRole(std::function<void(const RoleView&)> listener) override;

@@ -294,6 +294,14 @@ absl::Status NodeImpl::ReplaceMember(const std::string& name,
                                       timeout);
 }
 
+absl::Status NodeImpl::Failover(const std::string& target,
+                                absl::Duration timeout) {
+  if (parts_->handovers) return parts_->handovers->Failover(target, timeout);
+  return absl::FailedPreconditionError(
+      "a private store has no other member to hand over to; nothing was "
+      "changed");
+}
+
 Subscription NodeImpl::OnRole(std::function<void(const RoleView&)> listener) {
   return parts_->callbacks.roles.Subscribe(std::move(listener));
 }

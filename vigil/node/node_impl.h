@@ -73,6 +73,11 @@ class NodeImpl final : public Node {
                              absl::Duration timeout) override;
   absl::Status UpdateSecurity(const SecurityOptions& security,
                               absl::Duration timeout) override;
+  absl::Status Failover(const std::string& target,
+                        absl::Duration timeout) override;
+  void SetHealth(const absl::Status& health) override {
+    if (parts_->handovers) parts_->handovers->SetHealth(health);
+  }
   RoleView role() const override { return parts_->callbacks.roles.latest(); }
   NodeStatus status() const override;
   Subscription OnRole(std::function<void(const RoleView&)> listener) override;

@@ -57,7 +57,7 @@ std::optional<ForwardRoute> RouteTo(
 // Whether a write would be applied, and seen here, without waiting for a
 // failover or a sync.
 bool ReachesMaster(const replication::Replicator& replicator) {
-  if (replicator.master_epoch()) return true;
+  if (replicator.write_terms().epoch) return true;
   const replication::MemberView view = replicator.view();
   return view.linked && view.formed && view.exact;
 }
@@ -69,17 +69,17 @@ absl::Status NoMembersInAPrivateStore() {
       "members, and the new node with join");
 }
 
-// A failover would lose the writes that this master has accepted but a quorum
-// does not hold yet: those of the last few milliseconds that did not wait for a
-// quorum. So wait for the quorum now. (Redis: shutdown-timeout.)
+// For a master that could not hand over. A failover would lose the writes that it
+// has accepted but a quorum does not hold yet: those of the last few milliseconds
+// that did not wait for a quorum. So wait for the quorum now. (Redis:
+// shutdown-timeout.)
 void AwaitQuorumBeforeClose(const engine::Engine& engine,
                             replication::Replicator& replicator,
-                            const Clock& clock, absl::Duration timeout) {
+                            const Clock& clock, MonoTime deadline) {
   // Isolation does not wake this thread, so it polls.
   constexpr absl::Duration kPollInterval = absl::Milliseconds(50);
   const Epoch epoch = replicator.master_epoch();
   const uint64_t last = engine.last_index();
-  const MonoTime deadline = clock.Mono() + timeout;
   replicator.AskQuorum();
   while (clock.Mono() < deadline) {
     const uint64_t seen = replicator.commit_moved().Seen();
@@ -154,6 +154,8 @@ absl::Status NodeParts::Start(const OpenStorage& open_storage,
   // Only now: whoever opens a node wants an answer.
   if (shortage_ != nullptr) shortage_->BeginWaits();
   if (monitor) monitor->Start();
+  if (monitor)
+    handovers.emplace(*replicator, *monitor, clock, callbacks.logger);
   return absl::OkStatus();
 }
 
@@ -166,6 +168,7 @@ void NodeParts::EndCallbacks() {
   if (backups) backups->Stop();
   if (security) security->Stop();
   if (member_changes) member_changes->Stop();
+  if (handovers) handovers->Stop();
   if (reader) reader->Stop();
   if (commands) commands->acks()->Stop();
   // 2. The callback thread: from now on only the application's logger and
@@ -182,6 +185,7 @@ NodeParts::~NodeParts() {
 
 void NodeParts::Halt() {
   commands->Close();
+  if (handovers) handovers->Stop();
   security->Stop();
   Stop();
   // Their channels would go on connecting. Those who used them have stopped.
@@ -197,7 +201,8 @@ void NodeParts::Stop() {
   const absl::Duration half = options.close_timeout / 2;
   const MonoTime halfway = clock.Mono() + half;
   // No write begins any more, and the replicas still have their master.
-  if (started_) AwaitQuorumBeforeClose(*engine, *replicator, clock, half);
+  if (handovers) handovers->Leave(half / 2);
+  if (started_) AwaitQuorumBeforeClose(*engine, *replicator, clock, halfway);
   if (shortage_ != nullptr) {
     if (started_) OutlastShortage(*engine, *shortage_, clock, halfway);
     shortage_->EndWaits();  // the threads that end below may be waiting

@@ -29,6 +29,7 @@
 #include "replication/self_promotion.h"
 #include "sentinel/monitor.h"
 #include "vigil/admin/backups.h"
+#include "vigil/admin/handovers.h"
 #include "vigil/admin/live_security.h"
 #include "vigil/admin/member_changes.h"
 #include "vigil/node/async_impl.h"
@@ -85,6 +86,7 @@ class NodeParts {
   std::optional<AsyncImpl> async;
   std::optional<sentinel::Monitor> monitor;
   std::optional<NodeServices> services;
+  std::optional<Handovers> handovers;  // once the monitor runs
 
  private:
   void Stop();

@@ -111,11 +111,11 @@ ForwardingStatus ForwardingStatusOf(CommandExecutor& commands) {
 RoleView ToRoleView(const replication::ReplicatorStatus& status) {
   // The promised epoch is the present one, whether or not it has a master.
   RoleView view{.epoch = status.view.promise.number, .reason = status.reason};
-  if (status.settled_master) view.role = NodeRole::kMaster;
   // A new master that has not caught up yet is not reported, not even by
-  // itself.
-  if (status.settled_master ||
-      status.view.role == replication::Role::kReplica) {
+  // itself. Nor is an interim master.
+  const bool master = status.settled_master && !status.view.interim;
+  if (master) view.role = NodeRole::kMaster;
+  if (master || status.view.role == replication::Role::kReplica) {
     view.master = status.view.master;
     view.master_address = status.master_address;
   }

@@ -62,6 +62,7 @@ void ExpectEveryCallIsRefused(Node& node, const std::string& folder) {
            node.Backup(folder + "/backup"),
            node.UpdateSecurity({}),
            node.AddMember("b"),
+           node.Failover(),
            node.AddReadReplica("b"),
            node.RemoveMember("a"),
            node.ReplaceMember("a", "b"),

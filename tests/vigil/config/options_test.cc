@@ -225,8 +225,8 @@ std::vector<Refusal> Refusals() {
          o.sentinel.failover_timeout = absl::Milliseconds(999);
        },
        "sentinel.failover_timeout", "999ms", "1s to 1h"},
-      {"PriorityZero", [](Options& o) { o.priority = 0; }, "priority", "'0'",
-       "1 to 1000"},
+      {"PriorityNegative", [](Options& o) { o.priority = -1; }, "priority",
+       "'-1'", "0 to 1000"},
       {"IsolationNotBelowDownAfter",
        [](Options& o) { o.isolation_timeout = absl::Seconds(1); },
        "isolation_timeout", "'1s'",

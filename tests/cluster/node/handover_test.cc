@@ -1,0 +1,195 @@
+// Tests of Failover, of the handover of a master that closes, of priority 0 and of
+// SetHealth, over real sockets and disks.
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <atomic>
+#include <cstdint>
+#include <future>
+#include <memory>
+#include <string>
+#include <thread>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "tests/cluster/live_group.h"
+
+namespace vigil::test {
+namespace {
+
+constexpr absl::Duration kHandoverTimeout = absl::Seconds(60);
+
+// No failover may happen but those that the test causes, however busy the machine.
+void NoFalseFailovers(Options& options) {
+  options.sentinel.down_after = absl::Seconds(4);
+  options.sentinel.failover_timeout = absl::Seconds(20);
+}
+
+// Increments the key "n" on one node: on a thread for each Ack, blocking and
+// asynchronously in turn. Every error fails the test.
+class Incrementers {
+ public:
+  Incrementers(Node& node, const std::vector<Ack>& acks,
+               std::atomic<int64_t>& acknowledged) {
+    for (const Ack ack : acks) {
+      threads_.emplace_back([&node, ack,
+                             &acknowledged](const std::stop_token& stop) {
+        const WriteOptions options{.ack = ack, .timeout = kHandoverTimeout};
+        while (!stop.stop_requested()) {
+          const auto done = std::make_shared<std::promise<absl::Status>>();
+          ASSERT_EQ(node.async()
+                        .Increment("n", 1, options,
+                                   [done](const auto& result) {
+                                     done->set_value(result.status());
+                                   })
+                        .status(),
+                    absl::OkStatus());
+          ASSERT_EQ(node.Increment("n", 1, options).status(), absl::OkStatus());
+          ASSERT_EQ(done->get_future().get(), absl::OkStatus());
+          acknowledged += 2;
+        }
+      });
+    }
+  }
+
+ private:
+  std::vector<std::jthread> threads_;
+};
+
+bool AwaitMoreWrites(const std::atomic<int64_t>& acknowledged) {
+  const int64_t before = acknowledged;
+  return Eventually([&] { return acknowledged > before + 100; });
+}
+
+bool IsMemberAgain(Node& node) {
+  const NodeStatus status = node.status();
+  return status.linked && status.kind == MemberKind::kMember;
+}
+
+void ExpectCounter(LiveGroup& group, int64_t acknowledged) {
+  for (size_t i = 0; i < 3; ++i) {
+    const auto read = group.live(i)->Get("n", Freshness::Linearizable(), {},
+                                         kHandoverTimeout);
+    ASSERT_TRUE(read.ok()) << read.status();
+    EXPECT_EQ(read->data, absl::StrCat(acknowledged));
+    EXPECT_EQ(group.live(i)->status().dropped_writes, 0u);
+  }
+}
+
+TEST(NodeHandover, NoWriterOnAnyNodeSeesAnErrorOrLosesAWrite) {
+  LiveGroup group(3, NoFalseFailovers);
+  for (Node* replica : group.replicas())
+    ASSERT_TRUE(Eventually([&] { return IsMemberAgain(*replica); }));
+  std::atomic<int64_t> acknowledged = 0;
+  {
+    const std::vector<Ack> acks = {Ack::kMemory, Ack::kDisk, Ack::Replicas(2),
+                                   Ack::kQuorum, Ack::kQuorumDurable};
+    const Incrementers a(*group.live(0), acks, acknowledged);
+    const Incrementers b(*group.live(1), acks, acknowledged);
+    const Incrementers c(*group.live(2), acks, acknowledged);
+    size_t master = group.master_index();
+    // The caller is the master, its successor, and the third.
+    for (size_t caller = 0; caller < 3; ++caller) {
+      ASSERT_TRUE(AwaitMoreWrites(acknowledged));
+      Node& node = *group.live((master + caller) % 3);
+      master = (master + 1) % 3;
+      ASSERT_EQ(node.Failover(group.options(master).node_id, kHandoverTimeout),
+                absl::OkStatus());
+      EXPECT_TRUE(group.live(master).AwaitRole(NodeRole::kMaster));
+    }
+    ASSERT_TRUE(AwaitMoreWrites(acknowledged));
+  }
+  ExpectCounter(group, acknowledged);
+}
+
+// The parameter: whether the nodes have directories.
+class NodeRollingRestart : public testing::TestWithParam<bool> {};
+
+TEST_P(NodeRollingRestart, ShowsNoErrorAndLosesNothing) {
+  LiveGroup group(3, [](Options& options) {
+    NoFalseFailovers(options);
+    if (!GetParam()) options.data_dir.clear();
+  });
+  for (Node* replica : group.replicas())
+    ASSERT_TRUE(Eventually([&] { return IsMemberAgain(*replica); }));
+  std::atomic<int64_t> acknowledged = 0;
+  std::unique_ptr<Incrementers> load[3];
+  const auto start = [&](size_t i) {
+    load[i] = std::make_unique<Incrementers>(
+        *group.live(i), std::vector<Ack>{Ack::kMemory, Ack::kQuorum},
+        acknowledged);
+  };
+  for (size_t i = 0; i < 3; ++i) start(i);
+  for (size_t i = 0; i < 3; ++i) {
+    ASSERT_TRUE(AwaitMoreWrites(acknowledged));
+    load[i].reset();
+    group.Close(i);
+    group.Open(i);
+    start(i);
+    ASSERT_TRUE(Eventually([&] { return IsMemberAgain(*group.live(i)); }));
+    EXPECT_THAT(group.live((i + 1) % 3).LogText(),
+                testing::Not(testing::HasSubstr("+sdown master")))
+        << "a master hands over before it goes";
+  }
+  for (auto& each : load) each.reset();
+  ExpectCounter(group, acknowledged);
+}
+
+INSTANTIATE_TEST_SUITE_P(Directories, NodeRollingRestart, testing::Bool());
+
+TEST(NodeHandover, PriorityZeroAndAnUnhealthyApplicationAreNotChosen) {
+  LiveGroup group(3, [](Options& options) {
+    NoFalseFailovers(options);
+    if (options.node_id == "a") options.priority = 1;
+    if (options.node_id == "b") options.priority = 0;
+  });
+  Node& a = *group.live(0);
+  Node& c = *group.live(2);
+  ASSERT_EQ(group.master_index(), 0u);
+  a.SetHealth(absl::InternalError("no database"));
+  ASSERT_TRUE(group.live(2).AwaitRole(NodeRole::kMaster));
+  EXPECT_TRUE(group.live(0).AwaitLog("no database"));
+  for (const char* target : {"a", "b", ""})
+    EXPECT_TRUE(absl::IsFailedPrecondition(c.Failover(target))) << target;
+  EXPECT_TRUE(absl::IsNotFound(c.Failover("d")));
+  a.SetHealth(absl::OkStatus());
+  EXPECT_EQ(c.Failover({}, kHandoverTimeout), absl::OkStatus());
+  EXPECT_TRUE(group.live(0).AwaitRole(NodeRole::kMaster));
+}
+
+TEST(NodeHandover, WhatOnlyAMemberWithPriorityZeroHasIsPassedOn) {
+  LiveGroup group(3, [](Options& options) {
+    if (options.node_id == "a") options.priority = 1;
+    if (options.node_id == "b") options.priority = 0;
+  });
+  ASSERT_TRUE(Eventually([&] { return IsMemberAgain(*group.live(2)); }));
+  std::atomic<bool> was_master = false;
+  const Subscription roles = group.live(1)->OnRole([&](const RoleView& view) {
+    if (view.role == NodeRole::kMaster) was_master = true;
+  });
+  const SetOptions patient{.ack = Ack::Replicas(2),
+                           .timeout = kHandoverTimeout};
+  ASSERT_TRUE(group.live(0)->Set("k", "old", patient).ok());
+  group.Close(2);
+  ASSERT_TRUE(group.live(0)
+                  ->Set("k", "new",
+                        {.ack = Ack::Replicas(1), .timeout = kHandoverTimeout})
+                  .ok());
+  group.Close(0);
+  group.Open(2);
+  ASSERT_TRUE(group.live(2).AwaitRole(NodeRole::kMaster))
+      << group.live(1).LogText();
+  EXPECT_EQ(group.live(2)->Get("k")->data, "new");
+  EXPECT_TRUE(group.live(1).AwaitLog("interim master"));
+  EXPECT_FALSE(was_master);
+}
+
+TEST(NodeHandover, APrivateStoreStaysMaster) {
+  const std::unique_ptr<Node> store = Node::Open({.priority = 0}).value();
+  store->SetHealth(absl::InternalError("no database"));
+  EXPECT_TRUE(absl::IsFailedPrecondition(store->Failover()));
+  EXPECT_TRUE(store->Set("k", "v").ok());
+}
+
+}  // namespace
+}  // namespace vigil::test
