@@ -166,6 +166,8 @@ void Simulation::InjectFault() {
     for (uint64_t n = 1 + world_.random.Uniform(3); n > 0; --n)
       rogue_leaders_.Start();
   });
+  may(profile.handovers && process.alive(), [&] { HandOver(process); });
+  may(profile.handovers && process.alive(), [&] { HandOver(process); });
   may(profile.bursts, [&] {
     world_.Fault("burst", "*");
     clients_.Burst(100);
@@ -205,6 +207,32 @@ void Simulation::FailDisk(Process& process) {
   world_.Fault(full ? "full_disk" : "failing_disk", process.name());
   process.FailDisk(full ? absl::ResourceExhaustedError("full")
                         : absl::InternalError("input/output error"));
+}
+
+// In one of the ways in which an application can cause it.
+void Simulation::HandOver(Process& process) {
+  const MonoTime deadline = process.clock().Mono() + kChangeTimeout;
+  switch (world_.random.Uniform(4)) {
+    case 0:
+      world_.Fault("health", process.name());
+      process.member().SetApplicationHealthy(
+          !process.member().view().application_healthy);
+      return process.monitor().MemberChanged();
+    case 1:
+      world_.Fault("close", process.name());
+      return process.monitor().AskFailover(
+          {}, deadline, /*leaving=*/true,
+          [this, &process](const absl::Status&) {
+            process.Post({}, [this, &process] {
+              if (!world_.calm) Stop(process, /*power=*/false);
+            });
+          });
+    default:
+      world_.Fault("failover_call", process.name());
+      process.monitor().AskFailover(
+          world_.random.Uniform(2) == 0 ? "" : Any().name(), deadline,
+          /*leaving=*/false, [](const absl::Status&) {});
+  }
 }
 
 // Cuts the power of all machines, or of some, which may or may not be a quorum.
@@ -383,6 +411,7 @@ void Simulation::Heal() {
       if (process->disk_failed()) process->Kill("restart");
       if (!process->alive()) process->Start();
       process->Resume();
+      if (process->alive()) process->member().SetApplicationHealthy(true);
     }
     RunFor(kLook);
     if (!Violated() && group.IsLevel()) return;

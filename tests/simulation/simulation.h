@@ -66,6 +66,7 @@ class Simulation {
   void Relapse(Process& process);
   void Pause(Process& process);
   void FailDisk(Process& process);
+  void HandOver(Process& process);
   void Partition();
   void CutOff(int machine, bool one_way);
   void Stop(Process& process, bool power);

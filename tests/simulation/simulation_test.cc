@@ -96,6 +96,15 @@ TEST(Simulation, MembersComeAndGo) {
   EXPECT_GT(changes, kSlow ? 20u : 200u);
 }
 
+TEST(Simulation, MastersHandOver) {
+  constexpr uint64_t kRuns = kSlow ? 10 : 40;
+  uint64_t handovers = 0;
+  RunSeeds(kRuns, {"handovers", "priority_zero"}, [&](const Outcome& outcome) {
+    handovers += Count(outcome, "handover");
+  });
+  EXPECT_GT(handovers, kRuns / 4);
+}
+
 // The members keep the data safe even if elections go wrong.
 class WithRogueLeaders : public testing::TestWithParam<const char*> {};
 

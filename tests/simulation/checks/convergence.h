@@ -20,7 +20,7 @@ class Convergence {
   bool IsLevel() const {
     Process* master = nullptr;
     for (const auto& process : processes_) {
-      if (!process->alive()) return false;
+      if (!process->alive() || process->monitor().hands_over()) return false;
       if (process->member().core().is_settled_master()) {
         if (master != nullptr) return false;
         master = process.get();
@@ -28,6 +28,10 @@ class Convergence {
     }
     if (master == nullptr) return false;
     if (master->member().core().lacks_replicas()) return false;
+    const replication::MemberView view = master->member().view();
+    if (view.priority == 0 || view.interim ||
+        view.drain != replication::DrainState::kNone)
+      return false;
     // All members are back, and none, such as the master, is just being removed.
     const replication::Configuration& members =
         master->member().core().configuration();

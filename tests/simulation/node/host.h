@@ -50,6 +50,7 @@ class Host {
   virtual void OnProgress() = 0;
   virtual void BeforeGateCloses() = 0;  // the last moment for a write
   virtual void OnDataReplaced() = 0;
+  virtual void OnHandoverDrained() = 0;  // the first Fence is about to be sent
 
  protected:
   std::shared_ptr<bool> life_;  // null once the process is dead

@@ -54,6 +54,12 @@ class Member final : public replication::MemberPort,
   void ReplicaOf(
       const replication::ReplicaOfRequest& request,
       std::function<void(replication::ReplicaOfReply)> answer) override;
+  void Drain(const replication::DrainRequest& request) override {
+    Put(replication::DrainAsked{request});
+  }
+  void SetApplicationHealthy(bool healthy) {
+    publisher_.snapshot().SetApplicationHealthy(healthy);
+  }
 
   // --- StreamEnd
   int machine() const override { return host_.machine(); }
@@ -73,6 +79,9 @@ class Member final : public replication::MemberPort,
   bool isolated() const { return publisher_.snapshot().isolated(); }
   replication::WriteTerms write_terms() const {
     return publisher_.snapshot().write_terms();
+  }
+  replication::EndedEpoch ended_epoch() const {
+    return publisher_.snapshot().ended_epoch();
   }
   void AskDurable(uint64_t index);
 

@@ -235,6 +235,7 @@ replication::Options Process::MemberOptions() const {
   to.address = name_;
   if (reader())
     to.replicate_from = std::string(1, static_cast<char>(name_[0] - 1));
+  if (profile.priority_zero && machine_ == 1) to.priority = 0;
   to.all_synced = profile.fsync == engine::FsyncPolicy::kAlways;
   to.isolation_timeout = profile.down_after / 2;
   to.heartbeat = std::clamp(to.isolation_timeout / 5, absl::Milliseconds(5),
@@ -324,6 +325,17 @@ void Process::OnDataReplaced() {
   had_noted_ = held_noted_ = synced_noted_ = 0;
   learned_ = engine().last_index();
   CheckData();
+}
+
+// No write of this master may be lost, whatever its Ack. So all that it has must
+// be committed, even if a client writes once more.
+void Process::OnHandoverDrained() {
+  world_.Fault("handover", name_);
+  if (last_moment) last_moment(*this);
+  Observe();
+  const Branch branch = member().branch();
+  world_.checks.OnToldAsCommitted(branch.history.PositionAt(branch.last),
+                                  branch.history.last_epoch());
 }
 
 void Process::Observe() {

@@ -71,6 +71,7 @@ class Process final : public Host {
   WritePath& writes() { return *parts_->writes; }
   ReadPath& reads() { return *parts_->reads; }
   ForwardPath& forwards() { return *parts_->forwards; }
+  VirtualMonitor& monitor() { return *parts_->monitor; }
   engine::Engine& engine() { return *parts_->engine; }
   const NodeClock& clock() const { return clock_; }
   // Checks that the log and the data are what LogTree has for this position.
@@ -89,6 +90,7 @@ class Process final : public Host {
   void OnProgress() override;
   void BeforeGateCloses() override;
   void OnDataReplaced() override;
+  void OnHandoverDrained() override;
 
   // Called at the last moment before the gate closes, for one more write.
   std::function<void(Process&)> last_moment;

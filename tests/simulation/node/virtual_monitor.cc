@@ -4,6 +4,7 @@
 #include <variant>
 
 #include "absl/strings/str_cat.h"
+#include "sentinel/protocol/event_names.h"
 
 namespace vigil::simulation {
 namespace {
@@ -42,6 +43,18 @@ void VirtualMonitor::OnQuestion(const sentinel::Question& question,
   Put(sentinel::QuestionAsked{token, question});
 }
 
+void VirtualMonitor::AskFailover(const std::string& target, MonoTime deadline,
+                                 bool leaving,
+                                 std::function<void(absl::Status)> done) {
+  const uint64_t token = ++tokens_;
+  ++failover_calls_;
+  replies_[token].second = [this, done = std::move(done)](const auto& answer) {
+    --failover_calls_;
+    done(answer.status());
+  };
+  Put(sentinel::FailoverAsked{token, target, deadline, leaving});
+}
+
 void VirtualMonitor::Put(sentinel::Event event) {
   host_.Post(absl::Microseconds(10),
              [this, event = std::move(event)] { Step(event); });
@@ -55,7 +68,11 @@ void VirtualMonitor::Step(const sentinel::Event& event) {
         world_.Bad(world_.profile.crash_one_in)) {
       return host_.Crash("between_actions");
     }
-    if (!save_failure_.empty()) continue;
+    if (!save_failure_.empty()) {
+      if (const auto* reply = std::get_if<sentinel::Reply>(&action))
+        Answer(reply->token, absl::InternalError(save_failure_));
+      continue;
+    }
     std::visit([&](auto& what) { Execute(what); }, action);
     if (host_.dead()) return;
   }
@@ -117,6 +134,8 @@ void VirtualMonitor::Execute(sentinel::SaveState& action) {
 void VirtualMonitor::Execute(sentinel::Announce& action) {
   world_.trace.Say(host_.name(),
                    absl::StrCat(action.event.name, " ", action.event.text));
+  if (action.event.name == sentinel::event_names::kHandoverDrained)
+    host_.OnHandoverDrained();
 }
 
 void VirtualMonitor::Answer(uint64_t token,

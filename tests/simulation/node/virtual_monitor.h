@@ -38,6 +38,14 @@ class VirtualMonitor final : public Callee {
 
   void Start();
   void MemberChanged() { Put(sentinel::TimePassed{}); }
+  // As Monitor::AskFailover.
+  void AskFailover(const std::string& target, MonoTime deadline, bool leaving,
+                   std::function<void(absl::Status)> done);
+  // A handover is under way, or is being asked for.
+  bool hands_over() const {
+    return failover_calls_ > 0 ||
+           core_.status(clock_.Mono()).failover != "none";
+  }
   void OnQuestion(
       const sentinel::Question& question,
       std::function<void(absl::StatusOr<sentinel::Answer>)> reply) override;
@@ -52,6 +60,7 @@ class VirtualMonitor final : public Callee {
   void Execute(sentinel::PassToMember& action);
   void Execute(sentinel::SaveState& action);
   void Execute(sentinel::Announce& action);
+  void Execute(sentinel::DrainMember& action) { member_.Drain(action.request); }
   void AskOwnMember(const sentinel::Question& question,
                     std::function<void(sentinel::Answer)> done);
   void TellVote(uint64_t number, NodeId candidate);
@@ -69,6 +78,7 @@ class VirtualMonitor final : public Callee {
   std::string save_failure_;
   std::map<uint64_t, std::pair<sentinel::Question, Reply>> replies_;
   uint64_t tokens_ = 0;
+  int failover_calls_ = 0;
   MonoTime wake_;  // by the scheduler; earlier plans are void
 };
 

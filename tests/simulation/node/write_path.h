@@ -53,6 +53,9 @@ class WritePath final : private ReplicationPort {
   replication::CommitPoint commit_point() const override {
     return member_.commit_point();
   }
+  replication::EndedEpoch ended_epoch() const override {
+    return member_.ended_epoch();
+  }
   bool isolated() const override { return member_.isolated(); }
   Epoch EpochAt(uint64_t index) const override {
     return member_.log_facts().history.EpochAt(index);

@@ -43,6 +43,8 @@ constexpr std::pair<std::string_view, bool FaultProfile::*> kKinds[] = {
     {"bursts", &FaultProfile::bursts},
     {"lulls", &FaultProfile::lulls},
     {"storms", &FaultProfile::storms},
+    {"handovers", &FaultProfile::handovers},
+    {"priority_zero", &FaultProfile::priority_zero},
 };
 
 }  // namespace
@@ -165,6 +167,8 @@ FaultProfile FaultProfile::Draw(Random& random,
         "damaged_messages", "rogue_leaders", "write_bounds"}) {
     if (kinds.empty() && rare.Uniform(16) == 0) profile.Force(kind);
   }
+  profile.handovers = kinds.empty() && rare.Uniform(4) == 0;
+  profile.priority_zero = kinds.empty() && rare.Uniform(8) == 0;
   for (const std::string& kind : kinds) {
     if (!profile.Force(kind)) std::abort();  // bugs.txt has a wrong word
   }

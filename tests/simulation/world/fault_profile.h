@@ -74,6 +74,9 @@ struct FaultProfile {
   uint64_t crash_one_in = 0;  // one crash in so many actions; 0: none
   bool crash_in_syncs = false;
   bool wrong_clocks = false;  // rates and jumps
+  // Calls of Failover, applications that turn unhealthy, nodes that close.
+  bool handovers = false;
+  bool priority_zero = false;  // of the second member
 
   // --- Disks.
   bool slow_disks = false;
