@@ -44,7 +44,7 @@ NodeRow RowOf(const process::SupervisedNode& n, const Member& member) {
 }  // namespace
 
 void Member::OnState(const process::NodeState& state) {
-  if (state.linked && !state.syncing && state.lag == 0)
+  if (state.linked && !state.syncing && state.lag == 0 && state.member)
     caught_up_epoch = state.epoch;
 }
 
@@ -76,6 +76,13 @@ void Cluster::MarkFault(const std::vector<int>& victims) {
   std::set<Incarnation> stopped;
   for (const int node : victims) stopped.insert({node, at(node).incarnation});
   gaps_.OnFault(process::MonoNs(), std::move(stopped));
+}
+
+void Cluster::MarkFaultEnd() { gaps_.OnFaultEnd(process::MonoNs()); }
+
+absl::Status Cluster::HandOver(int node) {
+  members_[static_cast<size_t>(node)].handed_over.reset();
+  return Send(node, demo::HandOver{});
 }
 
 absl::Status Cluster::LoadInput(int node) {
@@ -139,6 +146,7 @@ absl::Status Cluster::OnReport(int node, std::string_view line) {
       [&](const Counters& r) { m.OnCounters(r, process::MonoNs()); },
       [&](const Loaded& r) { m.loaded = r; },
       [&](const LoadFailed& r) { m.load_failed = r; },
+      [&](const HandedOver& r) { m.handed_over = r; },
       [&](const RoleChanged& r) {
         screen_.Event(absl::StrFormat("%s  is %s of epoch %d: %s", name,
                                       r.master ? "master" : "replica", r.epoch,

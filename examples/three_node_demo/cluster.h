@@ -24,6 +24,7 @@ namespace vigil::demo {
 struct Member {
   std::optional<Loaded> loaded;
   std::optional<LoadFailed> load_failed;
+  std::optional<HandedOver> handed_over;
   std::optional<uint64_t> caught_up_epoch;  // the last in which it had no lag
   uint64_t get_ns_median = 0;
   uint64_t reads_per_second = 0;
@@ -48,6 +49,9 @@ class Cluster : public process::Supervisor {
 
   // `victims` are about to be stopped: measure how long no write succeeds.
   void MarkFault(const std::vector<int>& victims);
+  void MarkFaultEnd();
+  // Tells the node to call Failover(). The result shows in member() later.
+  absl::Status HandOver(int node);
   // Tells the node to write the records of its input file. The result shows in
   // member() later.
   absl::Status LoadInput(int node);

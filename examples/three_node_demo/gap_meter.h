@@ -1,5 +1,9 @@
 // GapMeter: measures how long an application could not write after each fault:
-// from the last write acknowledged before the fault to the first one after it.
+// the longest time between two acknowledged writes, from the last one before the
+// fault to the first one of a process that the fault did not stop.
+//
+// It sorts all acknowledgements first, because their reports can be very late: a
+// paused process reports its last write when it is resumed.
 //
 // Time: CLOCK_MONOTONIC in nanoseconds, of any process of this machine.
 #ifndef VIGIL_EXAMPLES_THREE_NODE_DEMO_GAP_METER_H_
@@ -30,49 +34,56 @@ class GapMeter {
   // At `ns` or soon after, `stopped` are killed or paused.
   void OnFault(int64_t ns, std::set<Incarnation> stopped);
 
+  // The latest fault has lasted until `ns`. For one that does not stop the writes
+  // at once, as a handover.
+  void OnFaultEnd(int64_t ns) { faults_.back().end = ns; }
+
   // Whether there is a write after the latest fault, or no fault at all.
-  bool recovered() const { return gaps_.empty() || gaps_.back().first_after; }
+  bool recovered() const {
+    return faults_.empty() || faults_.back().first_after;
+  }
 
   // One gap for each fault, in order. A fault without a write after it is left
   // out.
   std::vector<double> gaps_ms() const;
 
  private:
-  struct Gap {
-    int64_t fault = 0;
+  struct Fault {
+    int64_t begin = 0;
+    int64_t end = 0;
     std::set<Incarnation> stopped;
-    int64_t last_before = 0;
     std::optional<int64_t> first_after;
   };
 
-  int64_t latest_ = 0;
-  std::vector<Gap> gaps_;
+  std::vector<int64_t> acknowledged_;
+  std::vector<Fault> faults_;
 };
 
 inline void GapMeter::OnAcknowledged(Incarnation by, int64_t ns) {
-  latest_ = std::max(latest_, ns);
-  if (gaps_.empty()) return;
-  Gap& gap = gaps_.back();
-  // What a stopped process reports now, it has written before it stopped. After
-  // the recovery that no longer holds, because a paused process continues.
-  const bool stopped = !gap.first_after && gap.stopped.contains(by);
-  if (ns <= gap.fault || stopped) {
-    gap.last_before = std::max(gap.last_before, ns);
-  } else if (!gap.first_after || ns < *gap.first_after) {
-    gap.first_after = ns;
-  }
+  acknowledged_.push_back(ns);
+  if (faults_.empty()) return;
+  Fault& fault = faults_.back();
+  if (ns > fault.begin && !fault.stopped.contains(by))
+    fault.first_after = std::min(fault.first_after.value_or(ns), ns);
 }
 
 inline void GapMeter::OnFault(int64_t ns, std::set<Incarnation> stopped) {
-  gaps_.push_back({ns, std::move(stopped), latest_, std::nullopt});
+  faults_.push_back({ns, ns, std::move(stopped), std::nullopt});
 }
 
 inline std::vector<double> GapMeter::gaps_ms() const {
+  std::vector<int64_t> times = acknowledged_;
+  std::sort(times.begin(), times.end());
   std::vector<double> out;
-  for (const Gap& gap : gaps_) {
-    if (!gap.first_after) continue;
-    out.push_back(static_cast<double>(*gap.first_after - gap.last_before) /
-                  1e6);
+  for (const Fault& fault : faults_) {
+    if (!fault.first_after) continue;
+    const int64_t end = std::max(fault.end, *fault.first_after);
+    auto next = std::upper_bound(times.begin(), times.end(), fault.begin);
+    int64_t previous = next == times.begin() ? fault.begin : *(next - 1);
+    int64_t longest = 0;
+    for (; next != times.end() && previous < end; previous = *next++)
+      longest = std::max(longest, *next - previous);
+    out.push_back(static_cast<double>(longest) / 1e6);
   }
   return out;
 }

@@ -35,6 +35,7 @@ class Ledger {
   void Refused(const std::string& key);
 
   uint64_t acknowledged() const { return acknowledged_; }
+  uint64_t refused() const { return refused_; }
   // Writes without an outcome; while the load runs, also those in flight.
   uint64_t unknown() const { return tried_ - acknowledged_ - refused_; }
 

@@ -83,9 +83,10 @@ int Supervise(DemoOptions options) {
   const auto network = process::MakeLoopback(options.nodes);
   if (!network.ok()) return Complain(network.status(), EXIT_FAILURE);
   Screen screen(options.plain);
-  const WorkloadOptions workload{options.input, options.down_after,
-                                 options.writers, options.writes_per_second,
-                                 options.seed};
+  const WorkloadOptions workload{options.input,      options.down_after,
+                                 options.writers,    options.writes_per_second,
+                                 options.seed,       IsPlanned(options.fault),
+                                 options.memory_only};
   Cluster cluster(loop, **network,
                   {.folder = (*workspace)->path(),
                    .application = process::Encode(workload)},

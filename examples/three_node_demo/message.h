@@ -20,8 +20,11 @@ struct WorkloadOptions {
   int writers = 0;
   int writes_per_second = 0;
   uint64_t seed = 0;
+  bool replicas_write = false;  // as the master does
+  bool memory_only = false;
   auto Fields() {
-    return std::tie(input, down_after, writers, writes_per_second, seed);
+    return std::tie(input, down_after, writers, writes_per_second, seed,
+                    replicas_write, memory_only);
   }
 };
 
@@ -31,6 +34,11 @@ struct WorkloadOptions {
 // LoadFailed follows.
 struct Load {
   static constexpr std::string_view kVerb = "load";
+};
+
+// Call Node::Failover(): HandedOver follows.
+struct HandOver {
+  static constexpr std::string_view kVerb = "handover";
 };
 
 // ---- Reports ----------------------------------------------------------------
@@ -83,6 +91,12 @@ struct WriteRefused {
   static constexpr std::string_view kVerb = "refused";
   std::string key;
   auto Fields() { return std::tie(key); }
+};
+
+struct HandedOver {
+  static constexpr std::string_view kVerb = "handedover";
+  std::string error;  // empty: there is a new master
+  auto Fields() { return std::tie(error); }
 };
 
 struct Loaded {

@@ -12,12 +12,16 @@ process::FlagSet Declare(DemoOptions& o) {
   flags.Add("nodes", &o.nodes, 3, 5, "How many nodes the group has: 3 or 5.");
   flags.Add("rounds", &o.rounds, 0, 1000, "How many times the fault happens.");
   flags.AddChoice(
-      "fault", {"kill", "pause", "replica", "two", "all"}, "kill",
-      [&o](size_t choice) { o.fault = static_cast<Fault>(choice); },
+      "fault",
+      {"kill", "pause", "replica", "two", "all", "handover", "rolling", "none"},
+      "kill", [&o](size_t choice) { o.fault = static_cast<Fault>(choice); },
       "What happens in each round. kill: SIGKILL of the master, which is "
       "started again later. pause: SIGSTOP of the master for longer than "
       "down_after, then SIGCONT. replica: SIGKILL of a replica. two: SIGKILL "
-      "of the master and a replica. all: SIGKILL of every node.");
+      "of the master and a replica. all: SIGKILL of every node. "
+      "handover: some node calls Failover(). rolling: every node in turn is "
+      "closed and opened again. In these two every node writes, and no write "
+      "may fail. none: only the load.");
   flags.Add("round-time", &o.round_time, absl::Milliseconds(500),
             absl::Hours(1),
             "How long the load runs undisturbed before each fault.");
@@ -38,6 +42,8 @@ process::FlagSet Declare(DemoOptions& o) {
       "dir", &o.dir, "DIR",
       "Keep data, logs and final dumps in DIR, which must be empty or new. "
       "Default: a temporary folder that is removed at the end.");
+  flags.Add("memory-only", &o.memory_only,
+            "The nodes have no data_dir: each start is that of a newcomer.");
   flags.Add(
       "interactive", &o.interactive,
       "You are the fault: kill, pause, resume and restart nodes by key until "
@@ -57,6 +63,10 @@ absl::StatusOr<DemoOptions> ParseDemoOptions(
   if (absl::Status s = Declare(o).Parse(arguments); !s.ok()) return s;
   if (o.nodes == 4) {
     return absl::InvalidArgumentError("--nodes: \"4\" is not 3 or 5");
+  }
+  if (o.memory_only && (o.fault == Fault::kTwo || o.fault == Fault::kAll)) {
+    return absl::InvalidArgumentError(
+        "--memory-only: with this --fault the group would lose its data");
   }
   if (o.input.empty()) {
     return absl::InvalidArgumentError(

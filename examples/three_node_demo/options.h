@@ -13,12 +13,20 @@ namespace vigil::demo {
 
 // What happens to the group in each round.
 enum class Fault {
-  kKill,     // the master is killed, later started again
-  kPause,    // the master is paused for longer than down_after
-  kReplica,  // a replica is killed, later started again
-  kTwo,      // the master and a replica are killed, later started again
-  kAll,      // every node is killed, then started again
+  kKill,      // the master is killed, later started again
+  kPause,     // the master is paused for longer than down_after
+  kReplica,   // a replica is killed, later started again
+  kTwo,       // the master and a replica are killed, later started again
+  kAll,       // every node is killed, then started again
+  kHandover,  // some node calls Failover()
+  kRolling,   // every node in turn is closed, and opened again
+  kNone,
 };
+
+// Then every node writes, and no write may fail.
+inline bool IsPlanned(Fault fault) {
+  return fault == Fault::kHandover || fault == Fault::kRolling;
+}
 
 inline constexpr char kPackageDatabase[] = "/var/lib/dpkg/status";
 
@@ -34,6 +42,7 @@ struct DemoOptions {
   uint64_t seed = 0;  // 0: a new one each time
   std::string dir;    // empty: a temporary one, removed at the end
   bool interactive = false;
+  bool memory_only = false;
   bool plain = false;
   bool help = false;
 };

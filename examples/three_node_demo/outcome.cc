@@ -28,8 +28,9 @@ double Median(std::vector<double> values) {
 std::string Summary(const Outcome& o) {
   std::string out;
   absl::StrAppendFormat(
-      &out, "Writes   %d acknowledged, %d lost, %d of unknown outcome\n",
-      o.acknowledged, o.lost, o.unknown);
+      &out,
+      "Writes   %d acknowledged, %d lost, %d of unknown outcome, %d refused\n",
+      o.acknowledged, o.lost, o.unknown, o.refused);
   absl::StrAppendFormat(
       &out, "Data     %d keys, %s on all nodes, last epoch %d\n", o.keys,
       o.data_equal ? "the same" : "NOT THE SAME", o.epoch);
@@ -59,12 +60,13 @@ std::string Summary(const Outcome& o) {
 
 std::string Json(const Outcome& o) {
   return absl::StrFormat(
-      "{\"acknowledged\":%d,\"lost\":%d,\"unknown\":%d,\"failovers\":%d,"
+      "{\"acknowledged\":%d,\"lost\":%d,\"unknown\":%d,\"refused\":%d,"
+      "\"failovers\":%d,"
       "\"gap_ms\":[%s],\"gap_ms_median\":%.1f,\"epoch\":%d,\"keys\":%d,"
       "\"data_equal\":%s,\"unexpected\":%d,\"get_ns_median\":%d,\"seed\":%d}",
-      o.acknowledged, o.lost, o.unknown, o.failovers, Joined(o.gaps_ms, ","),
-      Median(o.gaps_ms), o.epoch, o.keys, o.data_equal ? "true" : "false",
-      o.unexpected, o.get_ns_median, o.seed);
+      o.acknowledged, o.lost, o.unknown, o.refused, o.failovers,
+      Joined(o.gaps_ms, ","), Median(o.gaps_ms), o.epoch, o.keys,
+      o.data_equal ? "true" : "false", o.unexpected, o.get_ns_median, o.seed);
 }
 
 }  // namespace vigil::demo

@@ -9,12 +9,14 @@
 namespace vigil::demo {
 
 struct Outcome {
-  uint64_t acknowledged = 0;   // writes
-  uint64_t lost = 0;           // keys whose acknowledged value some node lacks
-  uint64_t unexpected = 0;     // keys with a value that no write explains
-  uint64_t unknown = 0;        // writes whose outcome nobody learned
-  int failovers = 0;           // promotions after the first
-  int failovers_expected = 0;  // at least so many
+  uint64_t acknowledged = 0;    // writes
+  uint64_t lost = 0;            // keys whose acknowledged value some node lacks
+  uint64_t unexpected = 0;      // keys with a value that no write explains
+  uint64_t unknown = 0;         // writes whose outcome nobody learned
+  uint64_t refused = 0;         // writes that were not applied
+  bool errors_expected = true;  // unknown or refused writes
+  int failovers = 0;            // promotions after the first
+  int failovers_expected = 0;   // at least so many
   std::vector<double> gaps_ms;
   uint64_t epoch = 0;
   uint64_t keys = 0;
@@ -26,7 +28,8 @@ struct Outcome {
 
   bool passed() const {
     return lost == 0 && unexpected == 0 && data_equal &&
-           failovers >= failovers_expected;
+           failovers >= failovers_expected &&
+           (errors_expected || unknown + refused == 0);
   }
 };
 

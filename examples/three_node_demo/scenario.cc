@@ -21,7 +21,9 @@ constexpr absl::Duration kRejoinTimeout = absl::Seconds(60);
 constexpr absl::Duration kConvergeTimeout = absl::Seconds(30);
 constexpr absl::Duration kDumpTimeout = absl::Minutes(5);
 
-bool StopsTheMaster(Fault fault) { return fault != Fault::kReplica; }
+bool StopsTheMaster(Fault fault) {
+  return fault != Fault::kReplica && fault != Fault::kNone;
+}
 
 }  // namespace
 
@@ -121,14 +123,18 @@ absl::Status Scenario::PlayRounds() {
 
 absl::Status Scenario::PlayRound(int round) {
   if (absl::Status s = AwaitMaster(); !s.ok()) return s;
+  const std::string title =
+      absl::StrFormat("round %d of %d: ", round, options_.rounds);
+  if (options_.fault == Fault::kNone) return absl::OkStatus();
+  if (options_.fault == Fault::kHandover) return HandOver(title);
+  if (options_.fault == Fault::kRolling) return RestartInTurn(title);
   const std::vector<int> victims = ChooseVictims();
   const std::string names =
       absl::StrJoin(victims, " and ", [&](std::string* out, int node) {
         absl::StrAppend(out, cluster_.at(node).name);
       });
   const auto headline = [&](const char* what) {
-    screen_.Headline(absl::StrFormat("round %d of %d: %s %s", round,
-                                     options_.rounds, names, what));
+    screen_.Headline(absl::StrCat(title, names, " ", what));
   };
   headline(options_.fault == Fault::kPause ? "paused" : "killed");
   if (absl::Status s = InjectFault(victims); !s.ok()) return s;
@@ -149,6 +155,38 @@ absl::Status Scenario::PlayRound(int round) {
   return AwaitInSync();
 }
 
+absl::Status Scenario::HandOver(const std::string& round) {
+  const int node = static_cast<int>(random_() % cluster_.nodes().size());
+  screen_.Headline(
+      absl::StrCat(round, cluster_.at(node).name, " calls Failover()"));
+  cluster_.MarkFault({});
+  if (absl::Status s = cluster_.HandOver(node); !s.ok()) return s;
+  const auto& result = cluster_.member(node).handed_over;
+  if (absl::Status s = cluster_.Await("end of the handover", kMasterTimeout,
+                                      [&] { return result.has_value(); });
+      !s.ok()) {
+    return s;
+  }
+  cluster_.MarkFaultEnd();
+  if (!result->error.empty()) return absl::InternalError(result->error);
+  return AwaitInSync();
+}
+
+absl::Status Scenario::RestartInTurn(const std::string& round) {
+  for (int node = 0; node < cluster_.size(); ++node) {
+    const bool master = cluster_.master() == node;
+    screen_.Headline(
+        absl::StrCat(round, cluster_.at(node).name, " is restarted"));
+    if (master) cluster_.MarkFault({node});
+    if (absl::Status s = cluster_.Quit(node); !s.ok()) return s;
+    if (absl::Status s = cluster_.AwaitExits(); !s.ok()) return s;
+    if (master) cluster_.MarkFaultEnd();
+    if (absl::Status s = cluster_.Start(node); !s.ok()) return s;
+    if (absl::Status s = AwaitInSync(); !s.ok()) return s;
+  }
+  return absl::OkStatus();
+}
+
 std::vector<int> Scenario::ChooseVictims() {
   const int master = *cluster_.master();
   std::vector<int> replicas;
@@ -167,6 +205,10 @@ std::vector<int> Scenario::ChooseVictims() {
     case Fault::kAll:
       replicas.insert(replicas.begin(), master);
       return replicas;
+    case Fault::kHandover:
+    case Fault::kRolling:
+    case Fault::kNone:
+      break;
   }
   return {};
 }
@@ -241,11 +283,14 @@ absl::Status Scenario::CloseAll() {
 }
 
 absl::StatusOr<Outcome> Scenario::Conclude() {
-  Outcome outcome{.acknowledged = cluster_.ledger().acknowledged(),
-                  .unknown = cluster_.ledger().unknown(),
-                  .failovers = cluster_.promotions() - 1,
-                  .gaps_ms = cluster_.gaps().gaps_ms(),
-                  .seed = options_.seed};
+  Outcome outcome{
+      .acknowledged = cluster_.ledger().acknowledged(),
+      .unknown = cluster_.ledger().unknown(),
+      .refused = cluster_.ledger().refused(),
+      .errors_expected = options_.interactive || !IsPlanned(options_.fault),
+      .failovers = cluster_.promotions() - 1,
+      .gaps_ms = cluster_.gaps().gaps_ms(),
+      .seed = options_.seed};
   if (!options_.interactive && StopsTheMaster(options_.fault)) {
     outcome.failovers_expected = options_.rounds;
   }

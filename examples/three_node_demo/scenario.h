@@ -9,6 +9,7 @@
 #define VIGIL_EXAMPLES_THREE_NODE_DEMO_SCENARIO_H_
 
 #include <random>
+#include <string>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -43,6 +44,8 @@ class Scenario {
   absl::StatusOr<bool> LoadAtMaster();  // false: try again
 
   absl::Status PlayRound(int round);
+  absl::Status HandOver(const std::string& round);
+  absl::Status RestartInTurn(const std::string& round);
   std::vector<int> ChooseVictims();
   absl::Status InjectFault(const std::vector<int>& victims);
   absl::Status Recover(const std::vector<int>& victims);

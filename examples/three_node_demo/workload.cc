@@ -50,6 +50,7 @@ int RunNodeProcess(const process::NodeConfig& config,
                    const WorkloadOptions& options) {
   Options o = process::ToOptions(config, "demo");
   o.sentinel.down_after = options.down_after;
+  if (options.memory_only) o.data_dir.clear();
   o.on_event = [](const Event& event) {
     process::SendReport(SentinelEvent{event.name, event.text});
   };
@@ -81,7 +82,11 @@ void Workload::Stop() {
 }
 
 absl::Status Workload::Execute(std::string_view command) {
-  return process::Dispatch(command, [this](const Load&) {
+  const auto hand_over = [this](const HandOver&) {
+    const absl::Status status = node_.Failover();
+    process::SendReport(HandedOver{status.ok() ? "" : status.ToString()});
+  };
+  return process::Dispatch(command, hand_over, [this](const Load&) {
     absl::StatusOr<std::vector<InputRecord>> records =
         std::vector<InputRecord>();
     if (!options_.input.empty()) records = ReadInput(options_.input);
@@ -105,9 +110,10 @@ void Workload::OnTick() {
   process::SendReport(Counters{reads_, writes_, latency_.MedianNs()});
 }
 
-bool Workload::WaitUntilMaster(const std::stop_token& stop) {
+bool Workload::WaitUntilWriting(const std::stop_token& stop) {
   std::unique_lock lock(mu_);
-  return changed_.wait(lock, stop, [&] { return master_; });
+  return changed_.wait(lock, stop,
+                       [&] { return master_ || options_.replicas_write; });
 }
 
 bool Workload::SleepUntil(const std::stop_token& stop,
@@ -122,7 +128,7 @@ void Workload::Write(const std::stop_token& stop, int thread) {
       1'000'000'000LL * options_.writers / options_.writes_per_second);
   uint64_t& n = next_[static_cast<size_t>(thread)];
   SteadyClock::time_point due = SteadyClock::now();
-  while (WaitUntilMaster(stop) && SleepUntil(stop, due)) {
+  while (WaitUntilWriting(stop) && SleepUntil(stop, due)) {
     const std::string key =
         n % 2 == 0 ? absl::StrCat("w:", config_.name(), ":",
                                   config_.incarnation, ":", thread, ":", n)

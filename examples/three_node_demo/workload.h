@@ -1,5 +1,6 @@
 // Workload: the application in the process of a node. While it runs, one thread
-// reads at a steady pace, and on the master several threads write.
+// reads at a steady pace, and several threads write: on the master, or on every
+// node.
 //
 // Each writer makes two kinds of writes in turn:
 //
@@ -83,7 +84,7 @@ class Workload : public process::Application {
   void Write(const std::stop_token& stop, int thread);
   void Read(const std::stop_token& stop);
   // Returns false when it is time to stop.
-  bool WaitUntilMaster(const std::stop_token& stop);
+  bool WaitUntilWriting(const std::stop_token& stop);
   bool SleepUntil(const std::stop_token& stop,
                   std::chrono::steady_clock::time_point until);
 

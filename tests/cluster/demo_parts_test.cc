@@ -201,6 +201,25 @@ TEST(GapMeter, LateWordOfAResumedNodeChangesNothing) {
   EXPECT_THAT(meter.gaps_ms(), ElementsAre(200));
 }
 
+// Regression test: the gap was 7 ms.
+TEST(GapMeter, LastWordOfAPausedNodeMayComeAfterTheRecovery) {
+  GapMeter meter;
+  meter.OnAcknowledged(kOld, 100 * kMs);
+  meter.OnFault(101 * kMs, {kOld});
+  meter.OnAcknowledged(kNew, 1007 * kMs);
+  meter.OnAcknowledged(kOld, 107 * kMs);
+  EXPECT_THAT(meter.gaps_ms(), ElementsAre(900));
+}
+
+TEST(GapMeter, WritesMayGoOnForAWhileBeforeTheGap) {
+  GapMeter meter;
+  meter.OnFault(100 * kMs, {});
+  for (const int64_t ms : {99, 101, 102, 122, 123, 500})
+    meter.OnAcknowledged(kNew, ms * kMs);
+  meter.OnFaultEnd(123 * kMs);
+  EXPECT_THAT(meter.gaps_ms(), ElementsAre(20));
+}
+
 TEST(Latency, MedianIsTheUpperEndOfItsBucket) {
   Latency latency;
   EXPECT_EQ(latency.MedianNs(), 0u);
@@ -230,7 +249,8 @@ Outcome Good() {
 TEST(Outcome, JsonHasTheFieldsInOrder) {
   EXPECT_EQ(
       Json(Good()),
-      "{\"acknowledged\":9,\"lost\":0,\"unknown\":2,\"failovers\":3,"
+      "{\"acknowledged\":9,\"lost\":0,\"unknown\":2,\"refused\":0,"
+      "\"failovers\":3,"
       "\"gap_ms\":[700.0,650.2,800.0],\"gap_ms_median\":700.0,\"epoch\":4,"
       "\"keys\":5,\"data_equal\":true,\"unexpected\":0,\"get_ns_median\":210,"
       "\"seed\":1}");
@@ -246,6 +266,9 @@ TEST(Outcome, PassesOnlyWithoutLossWithEqualDataAndTheFailovers) {
   EXPECT_FALSE(bad.passed());
   bad = Good();
   bad.data_equal = false;
+  EXPECT_FALSE(bad.passed());
+  bad = Good();
+  bad.errors_expected = false;
   EXPECT_FALSE(bad.passed());
   bad = Good();
   bad.failovers = 2;
@@ -284,10 +307,11 @@ TEST(Member, RatesAreOfTheLastSecond) {
 
 TEST(Member, CaughtUpIsRememberedWithItsEpoch) {
   Member member;
-  member.OnState({.epoch = 4, .linked = true});
-  member.OnState({.epoch = 4, .lag = 3, .linked = true});
+  member.OnState({.epoch = 4, .linked = true, .member = true});
+  member.OnState({.epoch = 4, .lag = 3, .linked = true, .member = true});
   EXPECT_EQ(member.caught_up_epoch, 4u);
-  member.OnState({.epoch = 5, .linked = true, .syncing = true});
+  member.OnState({.epoch = 5, .linked = true, .syncing = true, .member = true});
+  member.OnState({.epoch = 5, .linked = true, .member = false});
   EXPECT_EQ(member.caught_up_epoch, 4u);
 }
 

@@ -85,6 +85,22 @@ TEST_F(Demo, FiveNodesLoseTwo) {
   EXPECT_GE(run_->Number("failovers"), 1);
 }
 
+// The demo itself fails if a write does. With a long down_after, so that a busy
+// machine causes no other failover.
+TEST_F(Demo, PlannedHandovers) {
+  Run({"--fault=handover", "--rounds=2", "--seed=20", "--down-after=5s"});
+  EXPECT_EQ(run_->Number("failovers"), 2);
+}
+
+TEST_F(Demo, PlannedRollingRestart) {
+  Run({"--fault=rolling", "--rounds=1", "--seed=21", "--down-after=5s"});
+}
+
+TEST_F(Demo, PlannedRollingRestartWithoutDirectories) {
+  Run({"--fault=rolling", "--memory-only", "--rounds=1", "--seed=22",
+       "--down-after=5s"});
+}
+
 TEST_F(Demo, LoadsKeysAndValuesOfAFile) {
   const std::string input = testing::TempDir() + "/demo_input.tsv";
   std::ofstream(input, std::ios::binary) << "color\tblue\ntwo words\ta\\b\tc\n"

@@ -64,7 +64,8 @@ NodeState StateOf(const Node& node) {
           .keys = s.keys,
           .health = s.health.ok() ? "" : s.health.ToString(),
           .obstacle = absl::StrCat(s.refusal, s.refusal.empty() ? "" : "; ",
-                                   s.obstacle)};
+                                   s.obstacle),
+          .member = s.kind == MemberKind::kMember};
 }
 
 int RunNode(const Options& options, absl::Duration state_period,

@@ -104,11 +104,12 @@ struct NodeState {
   uint64_t keys = 0;
   std::string health;    // empty: OK
   std::string obstacle;  // why it is refused, or why there is no master
+  bool member = false;   // not a newcomer
   auto Fields() {
     return std::tie(master, epoch, master_name, last_index, persisted_index,
                     commit_index, lag, linked, syncing, in_full_sync,
-                    full_syncs, rewinds, dropped_writes, keys, health,
-                    obstacle);
+                    full_syncs, rewinds, dropped_writes, keys, health, obstacle,
+                    member);
   }
 
   // Whether it is a replica that follows its master.
