@@ -48,6 +48,24 @@ vigil_program(replication_benchmark
 vigil_program(benchmark_member SOURCES member_main.cc member_writer.cc LINK vigil_benchmark)
 add_dependencies(replication_benchmark benchmark_member)
 
+# It runs the demo, and so needs no node itself.
+if(VIGIL_BUILD_EXAMPLES)
+  vigil_program(failover_benchmark SOURCES rows/failover_*.cc LINK vigil_benchmark_harness)
+  if(VIGIL_HIREDIS_INCLUDE AND VIGIL_HIREDIS_LIBRARY)
+    target_sources(failover_benchmark PRIVATE peers/redis_sentinel.cc)
+    target_include_directories(failover_benchmark PRIVATE ${VIGIL_HIREDIS_INCLUDE})
+    target_link_libraries(failover_benchmark PRIVATE ${VIGIL_HIREDIS_LIBRARY})
+  else()
+    target_sources(failover_benchmark PRIVATE peers/redis_sentinel_absent.cc)
+  endif()
+  add_dependencies(failover_benchmark three_node_demo)
+  target_compile_definitions(failover_benchmark PRIVATE
+    VIGIL_DEMO_BINARY="$<TARGET_FILE:three_node_demo>")
+  if(VIGIL_BUILD_TESTS)
+    vigil_run(failover_benchmark_quick slow failover_benchmark --quick --row sigkill)
+  endif()
+endif()
+
 if(VIGIL_BUILD_TESTS)
   # That a suite runs, from its command line to its table.
   vigil_run(engine_benchmark_quick slow engine_benchmark --quick --row getmany)
