@@ -26,7 +26,8 @@ bool MasterCanGoOn(const Model& model, const State& state, int master) {
   Members replicas = 0;
   for (int i = 0; i < model.scope.nodes; ++i) {
     const Member& member = state.members[i];
-    if (!member.gone && model.Rank(member.promise) <= model.Rank(self.master)) {
+    if (!member.gone && member.IsRecordedIn(self.log) &&
+        model.Rank(member.promise) <= model.Rank(self.master)) {
       replicas |= 1 << i;
     }
   }
@@ -43,7 +44,8 @@ bool LeaderCanPromote(const Model& model, const State& state) {
     const bool formed =
         member.formed &&
         !(member.fuzzy && model.variant.full_sync_gives_up_old_log);
-    answers[i] = {true, formed, !member.fuzzy, member.position()};
+    answers[i] = {true, formed, !member.fuzzy, member.position(),
+                  member.new_identity != 0};
   }
   const Selection selection = Select(model, state, answers);
   return selection.eligible != 0 &&
@@ -72,8 +74,9 @@ Violation Check(const Model& model, const State& state) {
   // Invariant 3: "A write acknowledged at kQuorum is in every later master's
   // data."
   for (Epoch older = 1; older < model.scope.epochs; ++older) {
-    const Log acknowledged =
-        state.streams[older].Prefix(state.committed[older]);
+    // With unclean elections, only kQuorumDurable is promised.
+    const Log acknowledged = state.streams[older].Prefix(
+        model.scope.unclean ? 0 : state.committed[older]);
     const Log durably = state.streams[older].Prefix(state.durably[older]);
     for (Epoch later = older + 1; later <= model.scope.epochs; ++later) {
       const Log& stream = state.streams[later];

@@ -50,6 +50,14 @@ int Log::FirstIndexOf(Epoch epoch) const {
   return 0;
 }
 
+uint8_t Log::NewIdentities() const {
+  uint8_t identities = 0;
+  for (int i = size(); i > 0; --i) {
+    if (At(i).kind == Kind::kEpochRecord) identities |= At(i).target;
+  }
+  return identities;
+}
+
 void Log::Append(const Record& record) {
   assert(size() < kRecords);
   const uint64_t byte =

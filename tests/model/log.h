@@ -22,7 +22,9 @@ enum class Kind : uint8_t { kEpochRecord, kWrite, kJoint, kFinal };
 struct Record {
   Epoch epoch = 0;
   Kind kind = Kind::kEpochRecord;
-  uint8_t target = 0;  // kJoint, kFinal: an index of Scope::targets
+  // kJoint, kFinal: an index of Scope::targets. kEpochRecord: the new identities
+  // that it records (Member::new_identity).
+  uint8_t target = 0;
   friend bool operator==(const Record&, const Record&) = default;
 };
 
@@ -48,6 +50,8 @@ class Log {
   bool StartsWith(const Log& prefix) const;
   // The first index of `epoch`; 0: it has none.
   int FirstIndexOf(Epoch epoch) const;
+  // All that its epoch records have recorded.
+  uint8_t NewIdentities() const;
   // REQUIRES: size() < kRecords.
   void Append(const Record& record);
   // This log, followed by what `other` has after its end, up to `size`.

@@ -37,11 +37,10 @@ Configuration Model::ConfigurationOf(const Log& log) const {
   Configuration found{scope.members, scope.members};
   for (int i = 1; i <= log.size(); ++i) {
     const Record record = log.At(i);
-    const Members target = scope.targets[record.target];
     if (record.kind == Kind::kJoint) {
-      found = {found.of_new, target};
+      found = {found.of_new, scope.targets[record.target]};
     } else if (record.kind == Kind::kFinal) {
-      found = {target, target};
+      found = {scope.targets[record.target], scope.targets[record.target]};
     }
   }
   return found;

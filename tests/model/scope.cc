@@ -15,6 +15,31 @@ constexpr Step kTwoMastersOfFour[] = {
     {.action = Action::kPromote, .member = 1, .epoch = 2},
 };
 
+// A is unformed, and has the greatest position.
+constexpr Step kPowerCutOfMaster[] = {
+    {.action = Action::kWrite, .member = 0, .epoch = 1},
+    {.action = Action::kPowerCut, .member = 0, .number = 2}};
+
+// B and C commit in epoch 2. C is wiped, and is formed again by A, which still
+// takes itself for master. B loses power, and is promoted by the all-N rule.
+constexpr Step kWipedFollowsOldMaster[] = {
+    {.action = Action::kFence, .member = 1, .epoch = 2},
+    {.action = Action::kFence, .member = 2, .epoch = 2},
+    {.action = Action::kSendPromote, .member = 1, .epoch = 2, .number = 0b110},
+    {.action = Action::kPromote, .member = 1, .epoch = 2},
+    {.action = Action::kHold, .member = 1, .epoch = 2},
+    {.action = Action::kReceive, .member = 2, .epoch = 2, .number = 2},
+    {.action = Action::kWipe, .member = 2},
+    {.action = Action::kHello, .member = 2, .epoch = 1},
+    {.action = Action::kReceive, .member = 2, .epoch = 1, .number = 1},
+    {.action = Action::kPowerCut, .member = 1, .number = 2},
+    {.action = Action::kFence, .member = 0, .epoch = 3},
+    {.action = Action::kFence, .member = 1, .epoch = 3},
+    {.action = Action::kFence, .member = 2, .epoch = 3},
+    {.action = Action::kSendPromote, .member = 1, .epoch = 3, .number = 0b111},
+    {.action = Action::kPromote, .member = 1, .epoch = 3},
+};
+
 constexpr Scope kScopes[] = {
     {.name = "pair",
      .what = "two members; a kill and two power cuts",
@@ -41,6 +66,32 @@ constexpr Scope kScopes[] = {
      .what = "three members, one is wiped",
      .progress = true,
      .budget = {.writes = 1, .wipes = 1}},
+    {.name = "wipe_power",
+     .what = "three members, the master has lost power, one returns wiped",
+     .wiped_return = true,
+     .progress = true,
+     .budget = {.writes = 1, .power_cuts = 1, .wipes = 1},
+     .prefix = kPowerCutOfMaster},
+    {.name = "wipe_blackout",
+     .what = "three members, one returns wiped, two power cuts, two epochs",
+     .epochs = 2,
+     .wiped_return = true,
+     .progress = true,
+     .budget = {.power_cuts = 2, .wipes = 1}},
+    {.name = "wipe_old_master",
+     .what = "three members, one returns wiped and follows an old master",
+     .epochs = 4,
+     .wiped_return = true,
+     .progress = true,
+     .budget = {.power_cuts = 2, .wipes = 1},
+     .prefix = kWipedFollowsOldMaster},
+    {.name = "unclean",
+     .what = "three members, unclean elections, a wipe, a power cut; fsync",
+     .epochs = 2,
+     .fsync = true,
+     .wiped_return = true,
+     .unclean = true,
+     .budget = {.power_cuts = 1, .wipes = 1}},
     {.name = "three_epochs",
      .what = "three members, four epochs",
      .epochs = 4,

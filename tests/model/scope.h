@@ -26,6 +26,10 @@ struct Scope {
   bool fsync = false;       // durable records are distinguished from held ones
   // Not our design but Raft's: a change is one record, and F a majority.
   bool raft_changes = false;
+  // A wiped member answers at its address under a new identity. Otherwise it is
+  // gone, and a newcomer is another node. REQUIRES: at most two wipes.
+  bool wiped_return = false;
+  bool unclean = false;   // the option for unclean elections is set
   bool progress = false;  // a state from which the group cannot go on is wrong
   bool handovers = false;
   Budget budget;

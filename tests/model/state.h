@@ -1,4 +1,4 @@
-// State: the whole of a modelled group, as a value of 264 bytes.
+// State: the whole of a modelled group, as one value.
 //
 // It includes the messages in flight. Answers, Promotes, welcomes and the
 // streams of masters are never removed. That models loss (nobody reads them),
@@ -47,7 +47,8 @@ struct Dealings {
   uint8_t promote : 1 = 0;
   uint8_t promote_all : 1 = 0;  // by the all-N rule
   uint8_t promote_stale : 1 = 0;
-  uint8_t unused : 1 = 0;
+  uint8_t answered_wiped : 1 = 0;  // under the identity after the wipe
+  uint8_t promote_records = 0;     // new identities, as in Record::target
   // With the master, while it is master: the last index acknowledged to it.
   uint8_t acked = 0;
   // Where the master's log ended when it read the nonce of this start of the
@@ -71,9 +72,17 @@ struct Member {
   uint8_t confirmed : 1 = 0;  // has answered the read's round
   uint8_t drained : 1 = 0;    // a master that has begun to hand over
   uint8_t unused : 2 = 0;
+  // Scope::wiped_return. The bit that stands for its new identity in an epoch
+  // record (0: it has its first one), and what the old identity had promised.
+  uint8_t new_identity = 0;
+  Epoch lost_promise = 0;
   uint8_t padding[3] = {};
 
   Position position() const { return fuzzy ? kept : log.LastPosition(); }
+  // Whether this log names the identity that it has now.
+  bool IsRecordedIn(const Log& any) const {
+    return new_identity == 0 || (any.NewIdentities() & new_identity) != 0;
+  }
   bool HasBegun(Epoch epoch) const { return begun >> epoch & 1; }
 };
 

@@ -37,7 +37,7 @@ std::string Name(const Scope& scope, const Log& log) {
     const std::string target = Name(scope.targets[record.target]);
     switch (record.kind) {
       case Kind::kEpochRecord:
-        name += "e";
+        name += record.target == 0 ? "e" : "e+identity";
         break;
       case Kind::kWrite:
         name += "w";
@@ -119,6 +119,7 @@ std::string ToString(const Scope& scope, const State& state) {
     const Member& member = state.members[i];
     absl::StrAppend(&text, "     ", Node(i), "  ", Name(scope, member.log),
                     " | promise ", Name(scope, member.promise));
+    if (member.new_identity != 0) text += " | new identity";
     if (member.master != 0) {
       absl::StrAppend(&text, " | master of ", Name(scope, member.master));
     }

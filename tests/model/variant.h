@@ -34,6 +34,10 @@ struct Variant {
   bool restarted_master_resumes = false;
   bool newcomer_keeps_identity = false;
   bool old_copy_counts = false;
+  bool wiped_is_not_one_of_all = false;
+  bool lost_promise_ignored = false;
+  bool wiped_stays_formed = false;
+  bool unclean_counts_wiped = false;
   // Changes of members.
   bool change_in_one_record = false;
   bool two_changes_at_once = false;

@@ -17,6 +17,7 @@ void Answering(const Model& model, State& state, int member, Epoch epoch) {
       self.formed && !(self.fuzzy && model.variant.full_sync_gives_up_old_log);
   with.answered_exact = !self.fuzzy;
   with.answer_stale = false;
+  with.answered_wiped = self.new_identity != 0;
 }
 
 // "Promote(e, position, nonce): one member only, ever, per epoch."
@@ -37,8 +38,13 @@ void Fence(const Model& model, const State& state, int member, Epoch epoch,
   const Member& self = state.members[member];
   if (self.gone || self.HasBegun(epoch)) return;
   if (model.Rank(epoch) < model.Rank(self.promise)) return;
+  // "The votes put its epoch above all that the lost identity has promised."
+  if (epoch <= self.lost_promise) return;
   State next = state;
   RaisePromise(next, member, epoch);
+  // "A wiped member that is fenced is unformed."
+  if (!self.IsRecordedIn(self.log) && !model.variant.wiped_stays_formed)
+    next.members[member].formed = false;
   if (MaySendPromote(model, state, epoch)) {
     Answering(model, next, member, epoch);
   }
@@ -53,17 +59,20 @@ void ForgetAnswers(State& state, Epoch epoch) {
     with.answered_formed = false;
     with.answered_exact = false;
     with.answer_stale = false;
+    with.answered_wiped = false;
   }
 }
 
 void SendPromote(const Model& model, const State& state, Epoch epoch,
-                 int member, bool all_members, Members heard, Moves& moves) {
+                 int member, const Selection& selection, Members heard,
+                 Moves& moves) {
   if (state.members[member].with[epoch].promote) return;
   State next = state;
   Dealings& with = next.members[member].with[epoch];
   with.promote = true;
   with.promote_at = with.answered_at;
-  with.promote_all = all_members;
+  with.promote_all = selection.all_members;
+  with.promote_records = selection.new_identities;
   with.promote_stale = with.answer_stale;
   if (!MaySendPromote(model, next, epoch)) ForgetAnswers(next, epoch);
   moves.Add({Action::kSendPromote, static_cast<uint8_t>(member), epoch, heard},
@@ -78,12 +87,13 @@ void Lead(const Model& model, const State& state, Epoch epoch, Members heard,
     const Dealings& with = state.members[i].with[epoch];
     if (!(heard >> i & 1)) continue;
     answers[i] = {true, static_cast<bool>(with.answered_formed),
-                  static_cast<bool>(with.answered_exact), with.answered_at};
+                  static_cast<bool>(with.answered_exact), with.answered_at,
+                  static_cast<bool>(with.answered_wiped)};
   }
   const Selection selection = Select(model, state, answers);
   for (int i = 0; i < model.scope.nodes; ++i) {
     if (selection.eligible >> i & 1) {
-      SendPromote(model, state, epoch, i, selection.all_members, heard, moves);
+      SendPromote(model, state, epoch, i, selection, heard, moves);
     }
   }
 }

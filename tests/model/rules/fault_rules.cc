@@ -64,10 +64,15 @@ void Wipe(const Model& model, const State& state, int member, Moves& moves) {
   Restart(model, next, member, Log{});
   Member& self = next.members[member];
   if (self.master != 0) StepDown(next, member);
+  if (model.scope.wiped_return) {
+    self.new_identity = static_cast<uint8_t>(1 << next.left.wipes);
+    if (!model.variant.lost_promise_ignored) self.lost_promise = self.promise;
+  }
   self.promise = 0;
   self.begun = 0;
   self.formed = false;
-  self.gone = !model.variant.newcomer_keeps_identity;
+  self.gone =
+      !model.variant.newcomer_keeps_identity && !model.scope.wiped_return;
   moves.Add({Action::kWipe, static_cast<uint8_t>(member)}, next);
 }
 
@@ -93,7 +98,8 @@ void AddFaultMoves(const Model& model, const State& state, Moves& moves) {
     if (state.members[i].gone) continue;
     if (state.left.kills > 0) Kill(model, state, i, moves);
     if (state.left.power_cuts > 0) PowerCut(model, state, i, moves);
-    if (state.left.wipes > 0) Wipe(model, state, i, moves);
+    if (state.left.wipes > 0 && state.members[i].new_identity == 0)
+      Wipe(model, state, i, moves);
     if (state.left.wipes > 0 && model.variant.old_copy_counts)
       PutBackOldCopy(model, state, i, moves);
   }

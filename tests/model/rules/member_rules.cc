@@ -80,7 +80,9 @@ Members Fsynced(const Model& model, const State& state, Epoch epoch,
   Members fsynced = 0;
   for (int i = 0; i < model.scope.nodes; ++i) {
     const Member& member = state.members[i];
-    if (member.promise == epoch && member.durable >= index) fsynced |= 1 << i;
+    if (member.promise == epoch && member.durable >= index &&
+        member.IsRecordedIn(state.streams[epoch]))
+      fsynced |= 1 << i;
   }
   return fsynced;
 }
@@ -128,6 +130,10 @@ Violation Evaluate(const Model& model, const State& state, int member,
   for (int i = 0; i < model.scope.nodes; ++i) {
     const Member& other = state.members[i];
     if (i == member || other.gone || !configuration.Names(i)) continue;
+    // The leader has not compared what these have now.
+    if (model.scope.unclean || !other.IsRecordedIn(other.log) ||
+        (model.scope.wiped_return && other.promise != epoch))
+      continue;
     if (!self.formed && other.formed && !other.fuzzy &&
         other.position() >= self.position()) {
       return Violation::kUnformedMaster;
@@ -158,7 +164,8 @@ void BecomeMaster(const Model& model, State& state, int member, Epoch epoch,
   self.formed = true;
   self.fuzzy = false;
   self.kept = {};
-  Append(model, state, member, Kind::kEpochRecord);
+  Append(model, state, member, Kind::kEpochRecord,
+         self.with[epoch].promote_records);
 }
 
 }  // namespace vigil::model

@@ -65,12 +65,27 @@ Selection Select(const Model& model, const State& state,
   // never one it remembers." Logs with equal positions are equal.
   Selection selection;
   const Position newest = selector.GreatestOf(kEverybody);
-  selection.configuration = model.ConfigurationOf(
-      state.streams[newest.epoch()].Prefix(newest.index()));
+  const Log log = state.streams[newest.epoch()].Prefix(newest.index());
+  selection.configuration = model.ConfigurationOf(log);
   const Members all = selection.configuration.all();
 
+  // Who has answered under its recorded identity, and who under a newer one.
+  Members intact = 0;
+  Members wiped = 0;
+  uint8_t new_identities = 0;
+  for (int i = 0; i < kMembers; ++i) {
+    if (!Has(all, i) || !answers[i].given) continue;
+    const uint8_t identity = state.members[i].new_identity;
+    if (answers[i].wiped == ((log.NewIdentities() & identity) != 0)) {
+      intact |= 1 << i;
+    } else if (answers[i].wiped && !variant.wiped_is_not_one_of_all) {
+      wiped |= 1 << i;
+      new_identities |= identity;
+    }
+  }
+
   // "Unformed nodes do not count towards F."
-  const Members formed = selector.Where(all, [&](const Answer& answer) {
+  const Members formed = selector.Where(intact, [&](const Answer& answer) {
     return answer.formed || variant.unformed_counts;
   });
   if (model.FenceQuorum(selection.configuration, formed)) {
@@ -83,15 +98,22 @@ Selection Select(const Model& model, const State& state,
 
   // "When fewer than F members are formed but all N have promised e, the
   // leader may take the greatest position among all N; of several that have it a
-  // formed one."
-  const Members given = selector.Where(all, [](const Answer&) { return true; });
-  if (given != all) return selection;
+  // formed one." "A wiped member is one of all N." "An unclean election needs a
+  // majority, and F members that have kept their identities."
+  const Members given = intact | wiped;
+  const bool unclean =
+      model.scope.unclean &&
+      model.CommitQuorum(selection.configuration, given) &&
+      model.FenceQuorum(selection.configuration,
+                        variant.unclean_counts_wiped ? given : intact);
+  if (given != all && !unclean) return selection;
   if (variant.all_members_rule_for_unformed_only && formed != 0) {
     return selection;
   }
   selection.all_members = true;
-  const Position greatest = selector.GreatestOf(all);
-  const Members holders = selector.ExactAt(all, greatest);
+  selection.new_identities = new_identities;
+  const Position greatest = selector.GreatestOf(given);
+  const Members holders = selector.ExactAt(given, greatest);
   const bool formed_only = variant.formed_before_greatest && formed != 0;
   selection.eligible =
       (holders & formed) != 0 || formed_only ? holders & formed : holders;

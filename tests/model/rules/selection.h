@@ -15,12 +15,14 @@ struct Answer {
   bool formed = false;
   bool exact = false;
   Position position;
+  bool wiped = false;  // given under the identity after a wipe
 };
 using Answers = std::array<Answer, kMembers>;
 
 struct Selection {
-  Members eligible = 0;      // any of them may be promoted
-  bool all_members = false;  // by the all-N rule
+  Members eligible = 0;        // any of them may be promoted
+  bool all_members = false;    // by the all-N rule, or an unclean election
+  uint8_t new_identities = 0;  // to be recorded
   Configuration configuration;
 };
 

@@ -106,6 +106,7 @@ void Take(const Model& model, State& state, int member, Epoch epoch,
   // "Unformed nodes do not acknowledge."
   const int master = MasterOf(state, epoch);
   if (master < 0 || !self.formed) return;
+  if (!self.IsRecordedIn(state.members[master].log)) return;
   with.acked = std::max(with.acked, Narrow(log.size()));
   Commit(model, state, master);
 }
