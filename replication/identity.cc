@@ -109,6 +109,14 @@ absl::Status FindAppended(engine::Engine& engine, MemberState& state) {
   return absl::OkStatus();
 }
 
+// An unformed member may have acknowledged a change of members that its log has
+// lost. It remembers that, because an unclean election must not go by the members
+// before the change.
+void DropLostConfigurations(uint64_t last, MemberState& state) {
+  if (state.formed || state.configurations.At(last).version == 0)
+    state.configurations.TrimTo(last);
+}
+
 }  // namespace
 
 absl::StatusOr<MemberState> OpenMemberState(engine::Engine& engine,
@@ -131,13 +139,13 @@ absl::StatusOr<MemberState> OpenMemberState(engine::Engine& engine,
     if (absl::Status s = CheckFits(state, alone, identity); !s.ok()) return s;
     TakeNames(identity, state);
     if (absl::Status s = FindAppended(engine, state); !s.ok()) return s;
-    state.configurations.TrimTo(engine.last_index());
-    // Before the group has recorded its members, the options are the only list.
-    if (state.configurations.newest().version == 0)
-      state.configurations = FirstMembers(identity, state);
     if (state.boot != kAllSynced && state.boot != identity.boot) {
       state.formed = false;
     }
+    DropLostConfigurations(engine.last_index(), state);
+    // Before the group has recorded its members, the options are the only list.
+    if (state.configurations.newest().version == 0)
+      state.configurations = FirstMembers(identity, state);
   }
   state.boot = identity.boot;
   if (absl::Status saved = SaveMemberState(engine, state); !saved.ok()) {

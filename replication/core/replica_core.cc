@@ -154,8 +154,8 @@ void ReplicaCore::OnMessage(MessageReceived& event,
     OnWelcome(*welcome, progress, now, actions);
   } else if (auto* refused = std::get_if<Refused>(message)) {
     OnLinkClosed(absl::StrCat("refused: ", refused->why), now, actions);
-    refusal_ = std::move(refused->why);
     if (refused->old_copy) RetireAsOldCopy(actions);
+    refusal_ = std::move(refused->why);
   } else if (auto* entries = std::get_if<Entries>(message)) {
     if (!awaits_entries) return Abort("entries out of order", now, actions);
     resync_->OnEntries(std::move(*entries), actions);
@@ -172,6 +172,7 @@ void ReplicaCore::OnMessage(MessageReceived& event,
 // acknowledgements.
 void ReplicaCore::RetireAsOldCopy(Actions& actions) {
   Stop("an old copy", actions);
+  refusal_ = kOldCopyAdvice;
   state_.old_copy = true;
   state_.formed = false;
   actions.push_back(Persist{state_});

@@ -56,6 +56,8 @@ class ReplicaCore {
               Actions& actions);
   // Follows nobody. Drops an unfinished full sync.
   void Stop(std::string_view why, Actions& actions);
+  // Follows nobody ever again (MemberState::old_copy).
+  void RetireAsOldCopy(Actions& actions);
 
   // `progress` is the state of the log before the message.
   void OnMessage(MessageReceived& event, const LogProgressed& progress,
@@ -132,7 +134,6 @@ class ReplicaCore {
   void Abort(std::string_view why, MonoTime now, Actions& actions);
   void DropResync(Actions& actions);
 
-  void RetireAsOldCopy(Actions& actions);
   bool Fits(const Welcome& welcome, uint64_t last) const;
   void OnWelcome(const Welcome& welcome, const LogProgressed& progress,
                  MonoTime now, Actions& actions);

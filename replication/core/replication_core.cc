@@ -21,6 +21,17 @@ bool HasMoved(NodeId id, const Configuration& from, const Configuration& to) {
   return is_alone_in(from) && is_alone_in(to) && from.members != to.members;
 }
 
+// The configuration that a promotion appends after its epoch record, if any.
+std::optional<Configuration> ToRecord(NodeId id, const Configuration& recorded,
+                                      const PromoteRequest& request) {
+  if (request.next_configuration) return request.next_configuration;
+  if (recorded.version > 0 && !HasMoved(id, recorded, request.configuration))
+    return std::nullopt;
+  return Configuration{.version = std::max<uint64_t>(recorded.version, 1),
+                       .members = request.configuration.members,
+                       .recovery = recorded.recovery};
+}
+
 }  // namespace
 
 ReplicationCore::ReplicationCore(const Options& options, MemberState state,
@@ -78,7 +89,11 @@ MemberView ReplicationCore::ViewAt(uint64_t last) const {
           .configuration = state_.configurations.At(last),
           .history_epoch = state_.history.last_epoch(),
           .interim = is_interim(),
-          .drain = master_ ? master_->drain().state() : DrainState::kNone};
+          .drain = master_ ? master_->drain().state() : DrainState::kNone,
+          .memory_only = options_.memory_only,
+          .lacks_configuration =
+              !state_.formed && state_.configurations.newest_index() > last,
+          .possible_loss = master_ ? possible_loss_ : ""};
 }
 
 // The newest configuration of a master is in its log, or will be before the
@@ -157,6 +172,11 @@ void ReplicationCore::On(const FenceAsked& event, MonoTime) {
     return;
   }
   RaisePromise(epoch, "fenced");
+  if (event.request.wiped && state_.formed &&
+      state_.history.last_epoch() < epoch) {
+    state_.formed = false;
+    actions_.push_back(Persist{state_});
+  }
   actions_.push_back(AnswerFence{event.token, true});
 }
 
@@ -169,6 +189,10 @@ void ReplicationCore::On(const PromoteAsked& event, MonoTime now) {
 
 void ReplicationCore::On(const ReplicaOfAsked& event, MonoTime now) {
   const ReplicaOfRequest& request = event.request;
+  if (request.expelled && healthy_ && !state_.old_copy) {
+    StepDown("the group was recovered without it");
+    replica_.RetireAsOldCopy(actions_);
+  }
   const bool own_epoch = master_ && epoch() == request.epoch;
   if (!request.epoch || request.epoch < state_.promise || own_epoch ||
       !healthy_ || state_.old_copy || request.master_id == state_.id) {
@@ -236,8 +260,10 @@ std::string ReplicationCore::RefusalToPromote(
     return "its history has that epoch already";
   }
   const Configuration& recorded = configuration();
-  const Configuration& members =
-      recorded.version > 0 ? recorded : request.configuration;
+  const Configuration& members = request.next_configuration
+                                     ? *request.next_configuration
+                                 : recorded.version > 0 ? recorded
+                                                        : request.configuration;
   if (members.Find(state_.id) == nullptr) {
     return "the configuration does not name it with its identity";
   }
@@ -253,14 +279,11 @@ void ReplicationCore::BecomeMaster(const PromoteRequest& request,
   const uint64_t first = log_.last + 1;
   std::string configuration_record;
   state_.configurations.TrimTo(log_.last);
-  if (const Configuration& recorded = configuration();
-      recorded.version == 0 ||
-      HasMoved(state_.id, recorded, request.configuration)) {
-    Configuration members{.version = std::max<uint64_t>(recorded.version, 1),
-                          .members = request.configuration.members};
-    configuration_record = EncodeConfiguration(members);
-    state_.configurations.Append(first + 1, std::move(members));
+  if (auto members = ToRecord(state_.id, configuration(), request)) {
+    configuration_record = EncodeConfiguration(*members);
+    state_.configurations.Append(first + 1, *std::move(members));
   }
+  possible_loss_ = request.possible_loss;
   missing_records_ = announced_end_.epoch >= state_.history.last_epoch() &&
                              announced_end_.index > log_.last
                          ? announced_end_.index - log_.last
@@ -275,6 +298,9 @@ void ReplicationCore::BecomeMaster(const PromoteRequest& request,
   actions_.push_back(AskRound{});
   actions_.push_back(
       OpenGate{ToString(request.epoch), std::move(configuration_record)});
+  // A power cut must not take a forced recovery back.
+  if (configuration().recovery == request.epoch)
+    actions_.push_back(RequestSync{first + 1});
   actions_.push_back(Report{
       .about_role = true,
       .line =

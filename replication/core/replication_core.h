@@ -141,6 +141,7 @@ class ReplicationCore {
   std::optional<MonoTime> stalled_until_;
   Position announced_end_;  // the furthest log end that a master has announced
   uint64_t missing_records_ = 0;
+  std::string possible_loss_;  // of its last promotion
   // The epoch, and the number of resyncs, at the last SettleDropped.
   std::pair<Epoch, uint64_t> settled_;
 

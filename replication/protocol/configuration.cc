@@ -134,6 +134,8 @@ std::string ToString(const Configuration& configuration) {
 
 std::string EncodeConfiguration(const Configuration& configuration) {
   std::string text = absl::StrCat("version ", configuration.version, "\n");
+  if (configuration.recovery)
+    absl::StrAppend(&text, "recovery ", ToString(configuration.recovery), "\n");
   AppendLines("member", configuration.members, text);
   AppendLines("before", configuration.before, text);
   AppendLines("reader", configuration.readers, text);
@@ -148,6 +150,11 @@ absl::StatusOr<Configuration> DecodeConfiguration(std::string_view bytes) {
       const auto version = ParseNumber(words[1]);
       if (!version) return absl::DataLossError("configuration: bad version");
       configuration.version = *version;
+    } else if (words.size() == 2 && words[0] == "recovery") {
+      const auto epoch = ParseEpoch(words[1]);
+      if (!epoch || !*epoch)
+        return absl::DataLossError("configuration: bad recovery");
+      configuration.recovery = *epoch;
     } else if (words.size() == 4 && list != nullptr) {
       const auto id = ParseHex(words[3]);
       if (!id) return absl::DataLossError("configuration: bad member id");

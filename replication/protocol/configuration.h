@@ -47,6 +47,8 @@ struct Configuration {
   // During a change: the old voters, who still vote. Else empty.
   std::vector<Member> before = {};
   std::vector<Member> readers = {};  // read replicas: they never vote
+  // The epoch of the last forced recovery; {}: there was none.
+  Epoch recovery = {};
 
   bool joint() const { return !before.empty(); }
   int size() const { return static_cast<int>(members.size()); }

@@ -12,6 +12,7 @@
 #define VIGIL_REPLICATION_PROTOCOL_MEMBER_MESSAGES_H_
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -53,16 +54,24 @@ struct MemberView {
   bool application_healthy = true;  // Node::SetHealth
   bool interim = false;             // a master: see PromoteRequest::interim
   DrainState drain = DrainState::kNone;  // only its own sentinel learns it
+  bool memory_only = false;              // it has no directory
+  // It is unformed, and knows of a configuration beyond the end of its log.
+  bool lacks_configuration = false;
+  // Master: see PromoteRequest.
+  std::string possible_loss = {};
 };
 
 // What a node with MemberView::old_copy says of itself.
 inline constexpr char kOldCopyAdvice[] =
-    "this node lacks writes that it has acknowledged: an old copy of its "
-    "data_dir was put back. It counts for nothing until it is opened with an "
-    "empty one";
+    "either an old copy of this node's data_dir was put back, or its group was "
+    "recovered without it. It counts for nothing until it is opened with an "
+    "empty data_dir";
 
 struct FenceRequest {
   Epoch epoch;
+  // The member has lost its identity, and the promotion will record its new one.
+  // It becomes unformed: it may have been synced by an outdated master.
+  bool wiped = false;
 };
 
 struct FenceReply {
@@ -84,6 +93,12 @@ struct PromoteRequest {
   // The member should not be master, but no better one has its position. It
   // takes no writes, replicates its log, and hands over.
   bool interim = false;
+  // Recorded with the epoch record, and in force at once: the members with new
+  // identities, or the survivors of a forced recovery.
+  std::optional<Configuration> next_configuration = {};
+  // Which acknowledged writes may be missing, and why. Empty: none that a quorum
+  // held.
+  std::string possible_loss = {};
 };
 
 struct PromoteReply {
@@ -110,6 +125,9 @@ struct ReplicaOfRequest {
   std::string master_name;
   std::string master_address;
   NodeId master_id;
+  // That master's group was recovered without this member, which retires like an
+  // old copy instead of following. Never sent: only its own sentinel says so.
+  bool expelled = false;
 };
 
 struct ReplicaOfReply {

@@ -21,6 +21,7 @@ struct Options {
   // Every record is synced before it counts as held or is acknowledged, so this
   // member is formed after a power loss, too.
   bool all_synced = false;
+  bool memory_only = false;  // this member has no directory
   // The interval of heartbeats on a quiet stream, in both directions.
   absl::Duration heartbeat = absl::Milliseconds(100);
   // A stream on which nothing arrives for this long is closed. A replica that

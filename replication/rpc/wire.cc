@@ -92,6 +92,14 @@ StagedSync Read(const v1::StagedSync& from) {
           .snapshot_complete = from.walked()};
 }
 
+// For a text that goes into logs and events.
+std::string ReadSentence(std::string_view from) {
+  constexpr size_t kBytesMax = 1024;
+  std::string text(from.substr(0, kBytesMax));
+  std::erase_if(text, [](char c) { return c < ' ' || c >= 127; });
+  return text;
+}
+
 }  // namespace
 
 std::string ReadWord(const std::string& from) {
@@ -145,13 +153,15 @@ void ToProto(const Configuration& from, v1::Configuration* to) {
   WriteMembers(from.members, to->mutable_members());
   WriteMembers(from.before, to->mutable_before());
   WriteMembers(from.readers, to->mutable_readers());
+  if (from.recovery) ToProto(from.recovery, to->mutable_recovery());
 }
 
 Configuration FromProto(const v1::Configuration& from) {
   return {.version = from.version(),
           .members = ReadMembers(from.members()),
           .before = ReadMembers(from.before()),
-          .readers = ReadMembers(from.readers())};
+          .readers = ReadMembers(from.readers()),
+          .recovery = FromProto(from.recovery())};
 }
 
 void ToProto(const MemberView& from, v1::MemberView* to) {
@@ -176,6 +186,9 @@ void ToProto(const MemberView& from, v1::MemberView* to) {
   ToProto(from.history_epoch, to->mutable_history_epoch());
   to->set_application_unhealthy(!from.application_healthy);
   to->set_interim(from.interim);
+  to->set_memory_only(from.memory_only);
+  to->set_lacks_configuration(from.lacks_configuration);
+  to->set_possible_loss(from.possible_loss);
 }
 
 MemberView FromProto(const v1::MemberView& from) {
@@ -200,15 +213,19 @@ MemberView FromProto(const v1::MemberView& from) {
       .configuration = FromProto(from.configuration()),
       .history_epoch = FromProto(from.history_epoch()),
       .application_healthy = !from.application_unhealthy(),
-      .interim = from.interim()};
+      .interim = from.interim(),
+      .memory_only = from.memory_only(),
+      .lacks_configuration = from.lacks_configuration(),
+      .possible_loss = ReadSentence(from.possible_loss())};
 }
 
 void ToProto(const FenceRequest& from, v1::FenceRequest* to) {
   ToProto(from.epoch, to->mutable_epoch());
+  to->set_wiped(from.wiped);
 }
 
 FenceRequest FromProto(const v1::FenceRequest& from) {
-  return {.epoch = FromProto(from.epoch())};
+  return {.epoch = FromProto(from.epoch()), .wiped = from.wiped()};
 }
 
 void ToProto(const FenceReply& from, v1::FenceReply* to) {
@@ -226,6 +243,9 @@ void ToProto(const PromoteRequest& from, v1::PromoteRequest* to) {
   to->set_nonce(from.nonce);
   to->set_all_members(from.all_members);
   to->set_interim(from.interim);
+  if (from.next_configuration)
+    ToProto(*from.next_configuration, to->mutable_next_configuration());
+  to->set_possible_loss(from.possible_loss);
   ToProto(from.configuration, to->mutable_configuration());
 }
 
@@ -235,7 +255,12 @@ PromoteRequest FromProto(const v1::PromoteRequest& from) {
           .nonce = from.nonce(),
           .all_members = from.all_members(),
           .configuration = FromProto(from.configuration()),
-          .interim = from.interim()};
+          .interim = from.interim(),
+          .next_configuration =
+              from.has_next_configuration()
+                  ? std::optional(FromProto(from.next_configuration()))
+                  : std::nullopt,
+          .possible_loss = ReadSentence(from.possible_loss())};
 }
 
 void ToProto(const PromoteReply& from, v1::PromoteReply* to) {

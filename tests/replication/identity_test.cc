@@ -170,6 +170,21 @@ TEST_F(MemberIdentity, IsNotFormedAfterTheMachineWentDown) {
   EXPECT_FALSE(Open(rebooted)->formed);
 }
 
+TEST_F(MemberIdentity, RemembersAConfigurationThatAPowerCutTookFromItsLog) {
+  RecordMembers();
+  MemberState state = *Open(Mine());
+  Configuration changed = state.configurations.newest();
+  changed.version = 2;
+  state.configurations.Append(7, changed);
+  ASSERT_TRUE(SaveMemberState(*engine_, state).ok());
+  Identity rebooted = Mine();
+  rebooted.boot = "second";
+  const auto again = Open(rebooted);
+  ASSERT_TRUE(again.ok()) << again.status();
+  EXPECT_EQ(again->configurations.At(engine_->last_index()).version, 1u);
+  EXPECT_EQ(again->configurations.newest_index(), 7u);
+}
+
 TEST_F(MemberIdentity, IsFormedAfterACleanCloseWhateverTheMachineDid) {
   RecordMembers();
   ASSERT_TRUE(MarkClean(*engine_, *Open(Mine())).ok());
