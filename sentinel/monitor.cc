@@ -5,6 +5,8 @@
 #include <variant>
 #include <vector>
 
+#include "absl/strings/str_cat.h"
+
 namespace vigil::sentinel {
 namespace {
 
@@ -32,6 +34,11 @@ void Monitor::Stop() {
   queue_->Close();
   // Before the thread ends: it may hang in the disk, and the peers would wait.
   pending_->FailAll();
+  {
+    MutexLock lock(mu_);
+    stopped_ = true;
+    status_changed_.NotifyAll();
+  }
   thread_.Join();
 }
 
@@ -64,6 +71,40 @@ Status Monitor::status() const {
   return status;
 }
 
+absl::StatusOr<RecoveryPlan> Monitor::Recover(bool dry_run,
+                                              absl::Duration timeout) {
+  const MonoTime deadline = ports_.clock.Mono() + timeout;
+  MutexLock lock(mu_);
+  while (!stopped_ && absl::IsUnavailable(status_.recovery.status()) &&
+         status_changed_.WaitUntil(mu_, deadline)) {
+  }
+  if (stopped_)
+    return absl::CancelledError(
+        "the node is being destroyed; nothing was changed");
+  absl::StatusOr<RecoveryPlan> plan = status_.recovery;
+  if (!plan.ok()) {
+    return absl::Status(
+        plan.status().code(),
+        absl::StrCat(plan.status().message(), "; nothing was changed"));
+  }
+  if (dry_run) return plan;
+  queue_->Put(RecoveryAsked{plan->survivors, deadline - ports_.clock.Mono()});
+  while (!stopped_ && status_.recovered <= plan->previous &&
+         status_changed_.WaitUntil(mu_, deadline)) {
+  }
+  if (status_.recovered > plan->previous) {
+    plan->master = status_.master;
+    return plan;
+  }
+  if (stopped_)
+    return absl::CancelledError(
+        "the node is being destroyed; the outcome is unknown");
+  return absl::DeadlineExceededError(absl::StrCat(
+      "the recovery was not complete in time, and may still take effect: see "
+      "the members in the status",
+      status_.obstacle.empty() ? "" : "; ", status_.obstacle));
+}
+
 void Monitor::Run() {
   while (std::optional<Event> event = queue_->Take(core_.wake())) {
     StepAndExecute(*event);
@@ -78,6 +119,7 @@ void Monitor::StepAndExecute(const Event& event) {
     MutexLock lock(mu_);
     status_at_ = ports_.clock.Mono();
     status_ = core_.status(status_at_);
+    status_changed_.NotifyAll();
   }
   for (Action& action : actions) {
     if (save_failure_.empty()) {

@@ -65,6 +65,10 @@ class Monitor final : public Answerer {
 
   Status status() const;
 
+  // Plans a forced recovery and, unless `dry_run`, makes it. Blocks, at most for
+  // `timeout`. The errors are those of Node::Recover.
+  absl::StatusOr<RecoveryPlan> Recover(bool dry_run, absl::Duration timeout);
+
  private:
   void Run();
   void StepAndExecute(const Event& event);
@@ -92,6 +96,8 @@ class Monitor final : public Answerer {
   mutable Mutex mu_;
   Status status_ ABSL_GUARDED_BY(mu_);
   MonoTime status_at_ ABSL_GUARDED_BY(mu_);
+  bool stopped_ ABSL_GUARDED_BY(mu_) = false;
+  CondVar status_changed_;
 
   Thread thread_;  // last: it uses the rest
 };

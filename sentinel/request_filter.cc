@@ -24,6 +24,16 @@ bool IsForItsOwnEpoch(const Question& question) {
       question.body);
 }
 
+// The caller's name is in use, but it may be a lost member's, given to another.
+bool IsExpelled(const Question& question, const Topology& topology) {
+  const replication::Configuration& members = topology.configuration();
+  if (!members.recovery) return false;
+  const auto& view = topology.Find(question.from)->view;
+  return view.has_value() && view->id == question.id
+             ? Expels(members, *view)
+             : !IsMember(members, question.from, question.id);
+}
+
 }  // namespace
 
 std::string RequestFilter::Objection(const Question& question) const {
@@ -44,6 +54,8 @@ std::string RequestFilter::Objection(const Question& question) const {
        topology_.Find(question.from) == nullptr)) {
     return "is not another member of this group";
   }
+  if (TopicOf(question.body) != Topic::kPing && IsExpelled(question, topology_))
+    return "is of the group as it was before a forced recovery";
   if (!IsForItsOwnEpoch(question))
     return "sent a request for an epoch that another node leads";
   return {};

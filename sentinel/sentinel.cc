@@ -149,6 +149,7 @@ void Sentinel::Evaluate(MonoTime now) {
   }
   EvaluatePeers(now);
   EvaluateMaster(now);
+  quorum_loss_.Update(now);
 }
 
 void Sentinel::EvaluatePeers(MonoTime now) {
@@ -204,6 +205,11 @@ void Sentinel::EvaluateMaster(MonoTime now) {
                        topology_.HostAndPort(master->name)));
       announced_master_ = master->name;
     }
+    if (!master->view->possible_loss.empty()) {
+      possible_loss_ = absl::StrCat("epoch ", announced_epoch_.number, ": ",
+                                    master->view->possible_loss);
+      outbox_.Announce(event_names::kPossibleLoss, possible_loss_);
+    }
     Instance& promoted = *topology_.Find(master->name);
     if (!promoted.own) promoted.detector.Restart(now);
   }
@@ -212,16 +218,23 @@ void Sentinel::EvaluateMaster(MonoTime now) {
 // --- Act.
 
 Election::Situation Sentinel::situation() const {
-  return {.master_down = health_.down(),
-          .odown = health_.odown(),
+  // A master that can never commit again is as good as down.
+  const UncleanPlan* const unclean = quorum_loss_.plan();
+  return {.master_down = health_.down() || unclean != nullptr,
+          .odown = health_.odown() || unclean != nullptr,
           .trusted = !tilt_.active(),
-          .leads = failover_.running()};
+          .leads = failover_.running(),
+          .unclean = unclean};
 }
 
 void Sentinel::Act(MonoTime now) {
   election_.Advance(situation(), now);
   handover_.Advance(now);
-  if (std::optional<Election::Win> win = election_.TakeWin(); win.has_value()) {
+  std::optional<Election::Win> win = election_.TakeWin();
+  if (win.has_value() && win->unclean.has_value()) {
+    failover_.BeginUnclean(win->epoch, *std::move(win->unclean), win->votes,
+                           now);
+  } else if (win.has_value()) {
     const std::string& master = topology_.newest_master();
     failover_.Begin(
         win->epoch, win->fresh_from,
@@ -241,6 +254,8 @@ void Sentinel::Act(MonoTime now) {
 // Every sentinel looks after its own member. This is how a master that returns,
 // and a member that missed the leader's ReplicaOf, find the current master.
 void Sentinel::RepointOwnMember(MonoTime now) {
+  if (const Instance* expelling = topology_.ExpellingMaster())
+    return RetireOwnMember(*expelling, now);
   const Instance* master = topology_.StandingMaster();
   if (master == nullptr || master->own) {
     misdirected_since_.reset();
@@ -279,12 +294,29 @@ void Sentinel::RepointOwnMember(MonoTime now) {
                  options_.failover_timeout);
 }
 
+// For good, so only on the word of a master that has committed the recovery.
+void Sentinel::RetireOwnMember(const Instance& master, MonoTime now) {
+  if (topology_.own().view->old_copy || master.view->commit == 0 ||
+      now < repoint_due_) {
+    return;
+  }
+  repoint_due_ = now + options_.failover_timeout;
+  outbox_.Announce(
+      event_names::kExpelled,
+      absl::StrCat(options_.name,
+                   " was left out of a forced recovery; the master is ",
+                   master.name));
+  outbox_.AskFor(topology_.own(), 0, ReplicaOfRequest{.expelled = true},
+                 options_.failover_timeout);
+}
+
 MonoTime Sentinel::NextWake(MonoTime now) const {
   // Wake at least every ping period: a late wake-up is how a stall is noticed.
   MonoTime next = now + options_.ping_period();
   next = std::min({next, tilt_.deadline(), health_.deadline(),
                    election_.deadline(), failover_.deadline(),
-                   handover_.deadline(), calls_.deadline()});
+                   handover_.deadline(), calls_.deadline(),
+                   quorum_loss_.deadline()});
   for (const Instance& peer : topology_.instances()) {
     if (peer.own) continue;
     next = std::min(next, peer.ping.due);
@@ -304,13 +336,14 @@ std::string Sentinel::Obstacle() const {
   const std::optional<MemberView>& own = topology_.own().view;
   if (own.has_value() && own->old_copy) return replication::kOldCopyAdvice;
   if (!topology_.joins() && !IsMember(members, options_.name, options_.id)) {
-    return absl::StrCat("the group knows '", options_.name,
+    return absl::StrCat(quorum_loss_.WaitsFor(), "the group knows '",
+                        options_.name,
                         "' under another identity: this node has lost its "
                         "identity, so its vote does not count until a quorum "
                         "has recorded the new one",
                         kRecoveryHint);
   }
-  return ObstacleOfGroup(topology_, health_);
+  return quorum_loss_.WaitsFor() + ObstacleOfGroup(topology_, health_);
 }
 
 Status Sentinel::status(MonoTime now) const {
@@ -320,6 +353,9 @@ Status Sentinel::status(MonoTime now) const {
                 .master_down = health_.down(),
                 .odown = health_.odown(),
                 .tilt = tilt_.active(),
+                .possible_loss = possible_loss_,
+                .recovery = quorum_loss_.PlanRecovery(),
+                .recovered = quorum_loss_.Recovered(),
                 .peers = {},
                 .obstacle = Obstacle(),
                 .explanation = failover_.explanation()};

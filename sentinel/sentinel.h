@@ -38,6 +38,7 @@
 #include "sentinel/failover/failover_calls.h"
 #include "sentinel/failover/handover.h"
 #include "sentinel/failover/outbox.h"
+#include "sentinel/failover/quorum_loss.h"
 #include "sentinel/gossip.h"
 #include "sentinel/protocol/options.h"
 #include "sentinel/protocol/persistent_state.h"
@@ -67,6 +68,9 @@ class Sentinel {
  private:
   void NoticeStall(MonoTime now);
   void Handle(const TimePassed&, MonoTime) {}
+  void Handle(const RecoveryAsked& asked, MonoTime now) {
+    quorum_loss_.OnRecoveryAsked(asked, now);
+  }
   void Handle(const QuestionAsked& asked, MonoTime now);
   void Handle(const Answered& answered, MonoTime now);
   void Handle(const AskFailed& failed, MonoTime now);
@@ -81,6 +85,7 @@ class Sentinel {
   void EvaluateMaster(MonoTime now);
   void Act(MonoTime now);
   void RepointOwnMember(MonoTime now);
+  void RetireOwnMember(const Instance& master, MonoTime now);
   MonoTime NextWake(MonoTime now) const;
   Election::Situation situation() const;
   std::string Obstacle() const;
@@ -90,6 +95,7 @@ class Sentinel {
   Topology topology_;
   Tilt tilt_;
   MasterHealth health_;
+  QuorumLoss quorum_loss_{options_, topology_};
   Election election_;
   Failover failover_;
   Handover handover_{options_, topology_, election_, failover_, outbox_};
@@ -99,6 +105,7 @@ class Sentinel {
 
   std::string announced_master_;  // of the last +switch-master
   Epoch announced_epoch_;
+  std::string possible_loss_;  // of the last +possible-loss
   // Since when the own member does not follow the standing master.
   std::optional<MonoTime> misdirected_since_;
   MonoTime repoint_due_;

@@ -35,6 +35,16 @@ bool IsMember(const Configuration& configuration, std::string_view name,
                      is);
 }
 
+bool Expels(const Configuration& configuration, const MemberView& view) {
+  // A newcomer passes through configurations from before its time.
+  if (view.configuration.recovery >= configuration.recovery ||
+      !view.configuration.Names(view.id)) {
+    return false;
+  }
+  return !configuration.Names(view.id) ||
+         view.position.epoch > configuration.recovery;
+}
+
 Topology::Topology(const Options& options, MonoTime now) : options_(options) {
   instances_.push_back(MakeInstance({options.name, options.address, {}}, now));
   ChooseConfiguration();
@@ -118,6 +128,7 @@ bool Topology::IsOurs(const MemberView& view) const {
   if (view.lineage != mine.lineage) return false;
   // A node that catches up passes through configurations from before its time.
   if (!mine.configuration.Names(mine.id)) return true;
+  if (view.configuration.recovery < mine.configuration.recovery) return false;
   const auto is_known = [&](const Member& member) {
     return mine.configuration.Names(member.id);
   };
@@ -175,8 +186,9 @@ bool Topology::joins() const {
 
 Epoch Topology::AwaitedEpoch() const {
   const Instance* const master = joins() ? StandingMaster() : nullptr;
-  const bool waits =
-      master != nullptr && master->view->epoch < own().view->promise;
+  const bool waits = master != nullptr &&
+                     master->view->epoch < own().view->promise &&
+                     ExpellingMaster() == nullptr;
   return waits ? own().view->promise : Epoch{};
 }
 
@@ -247,6 +259,7 @@ void Topology::ChooseConfiguration() {
     // which is a read replica, was never committed. It must not block elections.
     if (!instance.reachable()) continue;
     const MemberView& view = *instance.view;
+    if (view.old_copy && !instance.own) continue;
     if (instance.own || (view.healthy && !view.configuration.IsReader(view.id)))
       consider(view);
   }
@@ -267,6 +280,7 @@ void Topology::ChooseConfiguration() {
 
 bool Topology::Counts(const Instance& instance) const {
   return instance.view.has_value() && !instance.view->old_copy &&
+         !Expels(configuration_, *instance.view) &&
          IsMember(configuration_, instance.name, instance.view->id);
 }
 
@@ -306,6 +320,17 @@ const Instance* Topology::StandingMaster() const {
     const MemberView& view = *instance.view;
     if (view.role == Role::kMaster && view.healthy && view.epoch >= highest &&
         Counts(instance)) {
+      return &instance;
+    }
+  }
+  return nullptr;
+}
+
+const Instance* Topology::ExpellingMaster() const {
+  for (const Instance& instance : instances_) {
+    if (instance.reachable() && instance.view->role == Role::kMaster &&
+        Expels(instance.view->configuration, *own().view) &&
+        IsOurs(*instance.view)) {
       return &instance;
     }
   }

@@ -41,6 +41,11 @@ namespace vigil::sentinel {
 bool IsMember(const replication::Configuration& configuration,
               std::string_view name, NodeId id);
 
+// True if `configuration` comes after a forced recovery which the node has missed:
+// it was left out, or its log went on in the old group.
+bool Expels(const replication::Configuration& configuration,
+            const replication::MemberView& view);
+
 // The pings to one peer, by number. All peers share one sequence of numbers.
 struct PingLog {
   MonoTime due;
@@ -144,7 +149,7 @@ class Topology {
   // node's lineage, if it has one, and has a node in common with its own. A group
   // that was restored from a backup has the same lineage and may have a greater
   // epoch, but all its identities are new. To follow it would undo every write
-  // since the backup.
+  // since the backup. Nor is a configuration from before a forced recovery.
   bool IsOurs(const replication::MemberView& view) const;
   // How many sentinels must see the master down.
   int quorum() const;
@@ -167,6 +172,8 @@ class Topology {
   // master: its leader is between Fence and Promote, or died there.
   bool PromiseIsUnused() const;
   const Instance* StandingMaster() const;
+  // A reachable master whose configuration expels this node; nullptr: none.
+  const Instance* ExpellingMaster() const;
 
   // The newest epoch known to have had a master, and the name of that master
   // ("" if not known). The epoch never goes back.

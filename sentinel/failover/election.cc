@@ -21,7 +21,7 @@ Election::Election(const Options& options, const PersistentState& state,
 void Election::Vote(const QuestionAsked& asked, const Situation& situation,
                     MonoTime now) {
   const auto& request = std::get<VoteRequest>(asked.question.body);
-  const auto& configuration = topology_.configuration();
+  const auto& configuration = Voters(situation);
   const Voter::Verdict verdict = voter_.Evaluate(
       request, asked.question.id,
       {.voter_is_member = IsMember(configuration, options_.name, options_.id),
@@ -51,6 +51,20 @@ void Election::Vote(const QuestionAsked& asked, const Situation& situation,
   }
 }
 
+const replication::Configuration& Election::Voters(
+    const Situation& situation) const {
+  return situation.unclean != nullptr ? situation.unclean->participants
+                                      : topology_.configuration();
+}
+
+Ballot Election::NewBallot() const {
+  if (!unclean_) return Ballot(topology_.configuration(), topology_.quorum());
+  // The operator's word stands for the votes.
+  if (unclean_->consent == Consent::kOperator)
+    return Ballot({.members = {{options_.name, "", options_.id}}}, 1);
+  return Ballot(unclean_->participants, unclean_->participants.size());
+}
+
 void Election::Hold(MonoTime until) {
   not_before_ = std::max(not_before_, until);
 }
@@ -62,6 +76,7 @@ void Election::Idle() {
 
 void Election::StandNow(MonoTime now) {
   for_handover_ = true;
+  unclean_.reset();
   BeginVote(now);
 }
 
@@ -71,8 +86,7 @@ bool Election::MayTry(const Situation& situation, MonoTime now) {
       voter_.retired() || topology_.own_disk_hangs()) {
     return false;
   }
-  if (!IsMember(topology_.configuration(), options_.name, options_.id))
-    return false;
+  if (!IsMember(Voters(situation), options_.name, options_.id)) return false;
 
   MonoTime from = not_before_;
   if (topology_.PromiseIsUnused() && promise_.leader != options_.id) {
@@ -82,6 +96,7 @@ bool Election::MayTry(const Situation& situation, MonoTime now) {
     deadline_ = from;
     return false;
   }
+  if (situation.unclean != nullptr) return true;
   // A failover that cannot succeed would cost an epoch and a back-off, while
   // the missing member may be back in a moment.
   const FencePlan plan =
@@ -98,7 +113,8 @@ void Election::Advance(const Situation& situation, MonoTime now) {
     promise_ = highest;
     promise_since_ = now;
   }
-  if (topology_.StandingMaster() != nullptr && !for_handover_) {
+  if (topology_.StandingMaster() != nullptr && !for_handover_ &&
+      situation.unclean == nullptr) {
     // There is nothing to wait for any more.
     Idle();
     back_off_.Reset();
@@ -116,7 +132,13 @@ void Election::Advance(const Situation& situation, MonoTime now) {
     }
   }
   deadline_ = until_;
-  if (now >= until_) BeginPreVote(now);
+  if (now < until_) return;
+  unclean_.reset();
+  if (situation.unclean != nullptr) {
+    unclean_ = *situation.unclean;
+    Saw(unclean_->promise.number);
+  }
+  BeginPreVote(now);
 }
 
 void Election::AdvanceBallot(MonoTime now) {
@@ -138,7 +160,8 @@ void Election::AdvanceBallot(MonoTime now) {
   }
   if (ballot_.won()) {
     Idle();
-    win_ = Win{{number_, options_.id}, fresh_from_, ballot_.ToString()};
+    win_ =
+        Win{{number_, options_.id}, fresh_from_, ballot_.ToString(), unclean_};
     outbox_.Announce(event_names::kElectedLeader,
                      absl::StrCat(options_.name, " ", number_, " votes ",
                                   ballot_.ToString()));
@@ -185,7 +208,7 @@ void Election::AskAll(bool pre, uint64_t number, MonoTime now) {
       pre ? options_.election_timeout()
           : std::max(options_.election_timeout(), back_off_.pause());
   until_ = now + timeout;
-  ballot_ = Ballot(topology_.configuration(), topology_.quorum());
+  ballot_ = NewBallot();
   ballot_.Grant(options_.name, options_.id);
   for (const Instance& instance : topology_.instances()) {
     if (instance.own || !topology_.IsNamed(instance)) continue;

@@ -32,6 +32,7 @@
 #include "sentinel/failover/back_off.h"
 #include "sentinel/failover/ballot.h"
 #include "sentinel/failover/outbox.h"
+#include "sentinel/failover/unclean_plan.h"
 #include "sentinel/failover/voter.h"
 #include "sentinel/protocol/options.h"
 
@@ -47,8 +48,9 @@ class Election {
   struct Situation {
     bool master_down = false;
     bool odown = false;
-    bool trusted = true;  // not in TILT
-    bool leads = false;   // a failover runs here
+    bool trusted = true;                   // not in TILT
+    bool leads = false;                    // a failover runs here
+    const UncleanPlan* unclean = nullptr;  // that is due
   };
 
   // As a voter: answers a question whose body is a VoteRequest.
@@ -69,6 +71,7 @@ class Election {
     Epoch epoch;
     uint64_t fresh_from = 0;  // the first ping of this attempt
     std::string votes;
+    std::optional<UncleanPlan> unclean = {};
   };
   // Returns the epoch that the last Advance won, once.
   std::optional<Win> TakeWin();
@@ -94,6 +97,8 @@ class Election {
   enum class Phase { kIdle, kDelay, kPreVote, kVote };
 
   bool MayTry(const Situation& situation, MonoTime now);
+  const replication::Configuration& Voters(const Situation& situation) const;
+  Ballot NewBallot() const;
   void AdvanceBallot(MonoTime now);
   void BeginPreVote(MonoTime now);
   void BeginVote(MonoTime now);
@@ -113,6 +118,8 @@ class Election {
   uint64_t round_ = 0;
   uint64_t number_ = 0;  // the epoch number that this round is about
   Ballot ballot_;
+  // Fixed before the votes are asked for (protocol.md, "Wiped members").
+  std::optional<UncleanPlan> unclean_;
   MonoTime until_;  // end of the delay or of the round
   std::string refusals_;
   uint64_t fresh_from_ = 0;

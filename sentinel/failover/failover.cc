@@ -45,6 +45,19 @@ void Failover::Begin(const Epoch& epoch, uint64_t fresh_from,
   Enter(State::kSelectReplica, event_names::kSelectReplica, now);
 }
 
+void Failover::BeginUnclean(const Epoch& epoch, UncleanPlan plan,
+                            const std::string& votes, MonoTime now) {
+  Begin(epoch, 0, absl::StrCat("no quorum, votes ", votes), now);
+  FencePlan fence{.rule = PromotionRule::kAllMembers, .why = plan.ToString()};
+  for (const replication::Member& member : plan.participants.members) {
+    if (topology_.Find(member.name) == nullptr)
+      return Abort(event_names::kAbortNotFenced, "the members have changed");
+    fence.targets.push_back(member.name);
+  }
+  unclean_ = std::move(plan);
+  Fence(fence, now);
+}
+
 void Failover::Enter(State state, const char* event, MonoTime now) {
   state_ = state;
   entered_ = now;
@@ -115,8 +128,10 @@ void Failover::Fence(const FencePlan& plan, MonoTime now) {
   Explain(plan.why);
   waiting_ = {plan.targets.begin(), plan.targets.end()};
   for (const std::string& name : plan.targets) {
-    outbox_.AskFor(*topology_.Find(name), epoch_.number, FenceRequest{epoch_},
-                   options_.failover_timeout);
+    const bool wiped = unclean_ && !unclean_->recorded.Names(
+                                       unclean_->participants.Find(name)->id);
+    outbox_.AskFor(*topology_.Find(name), epoch_.number,
+                   FenceRequest{epoch_, wiped}, options_.failover_timeout);
   }
   Enter(State::kWaitFences, event_names::kWaitFences, now);
 }
@@ -156,10 +171,15 @@ Configuration Failover::ConfigurationAmong(
   return best == nullptr ? topology_.configuration() : best->configuration;
 }
 
+// The members whose promises count.
+Configuration Failover::CountedAmong(
+    const std::vector<MemberView>& promised) const {
+  return unclean_ ? unclean_->participants : ConfigurationAmong(promised);
+}
+
 void Failover::AdvanceFences(MonoTime now) {
   const std::vector<MemberView> promised = Promised();
-  const bool enough =
-      EnoughPromised(rule_, ConfigurationAmong(promised), promised);
+  const bool enough = EnoughPromised(rule_, CountedAmong(promised), promised);
   if (enough && !enough_since_.has_value()) enough_since_ = now;
   // Nobody has more than the successor of a drained master.
   if (enough && promised_.contains(successor_)) return Promote(now);
@@ -180,23 +200,25 @@ void Failover::AdvanceFences(MonoTime now) {
 
 void Failover::Promote(MonoTime now) {
   const std::vector<MemberView> promised = Promised();
-  const Configuration configuration = ConfigurationAmong(promised);
+  const Configuration configuration =
+      unclean_ ? unclean_->recorded : ConfigurationAmong(promised);
   for (const MemberView& view : promised) {
     Explain(absl::StrCat("fenced ", DescribeCandidate(view)));
   }
-  Selection selection = SelectReplica(rule_, configuration, promised);
+  const Configuration counted = CountedAmong(promised);
+  Selection selection = SelectReplica(rule_, counted, promised);
   if (const auto it = promised_.find(successor_); it != promised_.end())
-    PreferSuccessor(configuration, it->second, selection);
+    PreferSuccessor(counted, it->second, selection);
   if (!selection.chosen.has_value()) {
     return Abort(event_names::kAbortNoGoodReplica, selection.why);
   }
   const MemberView& chosen = *selection.chosen;
   Explain(absl::StrCat("chosen ", chosen.name, ": ", selection.why));
-  if (rule_ == PromotionRule::kAllMembers && chosen.position != Position{}) {
-    Explain(
-        "too few members were formed: writes that were not synced before a "
-        "power loss may be missing");
-  }
+  if (unclean_ && !unclean_->Allows(chosen, promised))
+    return Abort(event_names::kAbortNotFenced, "the members have changed");
+  const std::string loss =
+      DescribeLoss(configuration, promised, chosen.position);
+  if (!loss.empty()) Explain(loss);
   chosen_ = chosen.name;
   const Instance& instance = *topology_.Find(chosen_);
   outbox_.Announce(event_names::kSelectedReplica,
@@ -211,7 +233,10 @@ void Failover::Promote(MonoTime now) {
           .nonce = chosen.nonce,
           .all_members = rule_ == PromotionRule::kAllMembers,
           .configuration = ConfigurationToRecord(configuration, promised),
-          .interim = IsInterim(configuration, chosen, promised)},
+          .interim = IsInterim(counted, chosen, promised),
+          .next_configuration =
+              unclean_ ? unclean_->Next(epoch_) : std::nullopt,
+          .possible_loss = loss},
       options_.failover_timeout);
   Enter(State::kWaitPromotion, event_names::kWaitPromotion, now);
 }
@@ -313,6 +338,7 @@ void Failover::End(bool timed_out) {
 
 void Failover::Cancel() {
   state_ = State::kNone;
+  unclean_.reset();
   waiting_.clear();
   deadline_ = MonoTime::InfiniteFuture();
 }

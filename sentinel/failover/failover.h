@@ -36,6 +36,7 @@
 #include "sentinel/detection/topology.h"
 #include "sentinel/failover/outbox.h"
 #include "sentinel/failover/replica_selection.h"
+#include "sentinel/failover/unclean_plan.h"
 #include "sentinel/protocol/options.h"
 
 namespace vigil::sentinel {
@@ -64,6 +65,10 @@ class Failover {
   // the successor is promoted unless another member has more.
   void Begin(const Epoch& epoch, uint64_t fresh_from, std::string reasons,
              MonoTime now, std::string successor = {});
+
+  // The same for an unclean plan, which says whom to fence.
+  void BeginUnclean(const Epoch& epoch, UncleanPlan plan,
+                    const std::string& votes, MonoTime now);
 
   void OnReply(const Answered& answered, MonoTime now);
   void OnFailure(const AskFailed& failed, MonoTime now);
@@ -100,6 +105,8 @@ class Failover {
   std::vector<replication::MemberView> Promised() const;
   replication::Configuration ConfigurationAmong(
       std::vector<replication::MemberView> views) const;
+  replication::Configuration CountedAmong(
+      const std::vector<replication::MemberView>& promised) const;
   void Explain(const std::string& line);
 
   Options options_;
@@ -111,6 +118,7 @@ class Failover {
   uint64_t fresh_from_ = 0;
   MonoTime entered_;
   PromotionRule rule_ = PromotionRule::kFenceQuorum;
+  std::optional<UncleanPlan> unclean_;
   // Members asked in this state that have neither answered nor failed yet.
   std::set<std::string> waiting_;
   std::map<std::string, replication::MemberView> promised_;

@@ -21,6 +21,7 @@ std::vector<MemberView> Members(const Configuration& configuration,
                                 const std::vector<MemberView>& views) {
   std::vector<MemberView> members;
   for (const MemberView& view : views) {
+    if (Expels(configuration, view)) continue;
     if (!view.old_copy && IsMember(configuration, view.name, view.id))
       members.push_back(view);
   }

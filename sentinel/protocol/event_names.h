@@ -29,6 +29,10 @@ inline constexpr char kIdentityLost[] = "-identity-lost";
 inline constexpr char kStranger[] = "-stranger";
 inline constexpr char kUnwelcome[] = "-unwelcome";
 inline constexpr char kStateNotSaved[] = "-state-not-saved";
+inline constexpr char kExpelled[] = "-expelled";
+
+// The new master may lack writes that a quorum had acknowledged (not in Redis).
+inline constexpr char kPossibleLoss[] = "+possible-loss";
 
 // Election. kPreVoteRefused is not in Redis, which has no pre-vote.
 inline constexpr char kPreVoteRefused[] = "-pre-vote-refused";

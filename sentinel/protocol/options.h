@@ -53,6 +53,10 @@ struct Options {
   // Whether a peer is down at once after two refused connections in a row.
   bool fast_fail = true;
 
+  // How long the group waits for missing members or directories before an
+  // unclean election.
+  absl::Duration unclean_election_after = absl::InfiniteDuration();
+
   // The options that all nodes of a group share. A question that carries
   // different ones is refused.
   replication::SharedOptions shared_options = {};

@@ -6,7 +6,9 @@
 #include <string>
 #include <vector>
 
+#include "absl/status/statusor.h"
 #include "absl/time/time.h"
+#include "sentinel/protocol/recovery.h"
 
 namespace vigil::sentinel {
 
@@ -27,6 +29,13 @@ struct Status {
   bool master_down = false;       // subjectively
   bool odown = false;
   bool tilt = false;
+  // Of the last promotion seen that may have lost writes of a quorum.
+  std::string possible_loss = {};
+  // What a forced recovery would do now. kUnavailable: not known yet.
+  // kFailedPrecondition: why there can be none.
+  absl::StatusOr<RecoveryPlan> recovery = absl::UnavailableError("");
+  // The last forced recovery, once every member has it and there is a master.
+  Epoch recovered = {};
   std::vector<PeerStatus> peers;
   std::string obstacle;     // why no master can commit writes; empty: one can
   std::string explanation;  // of the last failover led here; empty: none

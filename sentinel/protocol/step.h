@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <string>
 #include <variant>
+#include <vector>
 
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
@@ -59,6 +60,13 @@ struct SaveFailed {
   std::string why;
 };
 
+// The operator asks for a forced recovery. It is tried for `timeout`, whenever
+// Status::recovery has exactly these survivors.
+struct RecoveryAsked {
+  std::vector<replication::Member> survivors;
+  absl::Duration timeout;
+};
+
 // The application asks for another master. A Reply with the same token answers
 // it, by the deadline; only its status counts (Node::Failover).
 struct FailoverAsked {
@@ -71,7 +79,7 @@ struct FailoverAsked {
 };
 
 using Event = std::variant<TimePassed, QuestionAsked, Answered, AskFailed,
-                           SaveFailed, FailoverAsked>;
+                           SaveFailed, FailoverAsked, RecoveryAsked>;
 
 // --- Actions: what to do, in the order of the list.
 

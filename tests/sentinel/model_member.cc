@@ -79,7 +79,8 @@ MemberView ModelMember::view() const {
           .history_epoch = history_.last_epoch(),
           .application_healthy = application_healthy_,
           .interim = interim_,
-          .drain = drain_};
+          .drain = drain_,
+          .possible_loss = is_master() ? possible_loss_ : ""};
 }
 
 FenceReply ModelMember::Fence(const FenceRequest& request) {
@@ -104,6 +105,8 @@ PromoteReply ModelMember::Promote(const PromoteRequest& request) {
     return {false, why, view()};
   if (!lineage_) lineage_ = {request.epoch.number * 1000 + id_.value};
   if (configuration_.version == 0) configuration_ = request.configuration;
+  if (request.next_configuration) configuration_ = *request.next_configuration;
+  possible_loss_ = request.possible_loss;
   formed_ = true;
   role_ = Role::kMaster;
   interim_ = request.interim;

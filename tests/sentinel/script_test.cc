@@ -75,6 +75,8 @@ class Script {
     if (words[0] == "down_after") return Parse(value, &settings_.down_after);
     if (words[0] == "failover_timeout")
       return Parse(value, &settings_.failover_timeout);
+    if (words[0] == "unclean_election_after")
+      return Parse(value, &settings_.unclean_election_after);
     if (words[0] == "fast_fail") {
       settings_.fast_fail = value == "on";
       return "";
@@ -191,6 +193,11 @@ class Script {
       const bool held =
           view.interim || view.drain != replication::DrainState::kNone;
       return Equal(held ? "held" : "taken", words[1]);
+    }
+    if (what == "expect-obstacle") {
+      const std::string is =
+          absl::StrCat(words[0], " ", cluster_->status(words[0]).obstacle);
+      return is.starts_with(text) ? "" : Equal(is, text);
     }
     if (what == "expect-epoch") {
       return Equal(absl::StrCat(cluster_->status(words[0]).epoch), words[1]);

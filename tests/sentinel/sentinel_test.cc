@@ -188,8 +188,10 @@ TEST_F(SentinelTest, ANewcomerThatCannotFollowTheMasterBringsAFailover) {
 TEST_F(SentinelTest, WhoIsLeftAloneIsToldAWayOut) {
   for (int64_t ms = 0; ms <= 1000; ms += 125) Pass(ms);
   const std::string obstacle = sentinel_.status(At(1000)).obstacle;
-  EXPECT_THAT(obstacle, StartsWith("1 formed of 1 present of 3; needed: 2"));
-  EXPECT_THAT(obstacle, HasSubstr("begin a new group"));
+  EXPECT_THAT(
+      obstacle,
+      StartsWith("waiting for b, c: 1 formed of 1 present of 3; needed: 2"));
+  EXPECT_THAT(obstacle, HasSubstr("recover the group"));
 }
 
 TEST_F(SentinelTest, ItSaysWhyEachPeerIsDown) {
@@ -232,7 +234,7 @@ TEST_F(SentinelTest, AnOldCopyIsNotOneOfAllMembers) {
   ReceivePong(old, 1);
   ReceivePong(Formed("c", {kOne, 5}), 1);
   EXPECT_THAT(sentinel_.status(At(1)).obstacle,
-              StartsWith("1 formed of 2 present of 3; needed"));
+              StartsWith("waiting for b: 1 formed of 2 present of 3; needed"));
 }
 
 // Nodes without a disk that restart together lose their votes together.
@@ -244,8 +246,8 @@ TEST(SentinelOfAReborn, IsToldAWayOut) {
   own.id = options.id;
   sentinel.Step(TimePassed{}, own, At(0));
   const std::string obstacle = sentinel.status(At(0)).obstacle;
-  EXPECT_THAT(obstacle, StartsWith("the group knows 'b' under another id"));
-  EXPECT_THAT(obstacle, HasSubstr("begin a new group"));
+  EXPECT_THAT(obstacle, HasSubstr("the group knows 'b' under another id"));
+  EXPECT_THAT(obstacle, HasSubstr("recover the group"));
 }
 
 struct StrangerRow {

@@ -48,6 +48,7 @@ void SimCluster::Start(const std::string& name) {
                   .down_after = settings_.down_after,
                   .failover_timeout = settings_.failover_timeout,
                   .fast_fail = settings_.fast_fail,
+                  .unclean_election_after = settings_.unclean_election_after,
                   .seed = random_.Next()};
   for (size_t i = 0; i < settings_.names.size(); ++i) {
     options.members.push_back({settings_.names[i], PortOf(i), {}});

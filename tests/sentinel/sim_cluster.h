@@ -37,6 +37,7 @@ class SimCluster {
     absl::Duration down_after = absl::Milliseconds(500);
     absl::Duration failover_timeout = absl::Seconds(10);
     bool fast_fail = true;
+    absl::Duration unclean_election_after = absl::InfiniteDuration();
     uint64_t seed = 1;
     // Chances in percent.
     int loss = 0;              // of losing a question or an answer

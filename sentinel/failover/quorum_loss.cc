@@ -1,0 +1,139 @@
+#include "sentinel/failover/quorum_loss.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "sentinel/failover/replica_selection.h"
+
+namespace vigil::sentinel {
+
+using replication::Configuration;
+using replication::Member;
+using replication::MemberView;
+
+bool QuorumLoss::IsLost() const {
+  const Configuration& members = topology_.configuration();
+  if (members.version == 0) return false;
+  const auto is_intact = [&](const Member& member) {
+    const Instance* const instance = topology_.Find(member.name);
+    return instance != nullptr && instance->reachable() &&
+           instance->view->id == member.id && instance->view->healthy &&
+           topology_.Counts(*instance);
+  };
+  if (!members.IsCommitQuorum(is_intact)) return true;
+  if (topology_.StandingMaster() != nullptr) return false;
+  return std::ranges::count_if(members.voters(), is_intact) <
+             topology_.quorum() ||
+         !PlanFence(members, topology_.ReachableViews()).rule.has_value();
+}
+
+void QuorumLoss::Update(MonoTime now) {
+  plan_.reset();
+  deadline_ = MonoTime::InfiniteFuture();
+  const std::optional<MonoTime> since = std::exchange(grace_since_, {});
+  const Configuration& members = topology_.configuration();
+  // The operator's word is for one recovery: members that are added after it
+  // must not be expelled when they fail.
+  if (!members.joint() && members.members == survivors_) survivors_.clear();
+  lost_ = IsLost();
+  if (!lost_) return;
+  const std::vector<MemberView> views = topology_.ReachableViews();
+  plan_ = PlanUnclean(members, views, Consent::kNone);
+  if (plan_) return;
+  if (!survivors_.empty() && now < asked_until_) {
+    plan_ = PlanUnclean(members, views, Consent::kOperator);
+    if (plan_ && plan_->participants.members == survivors_) return;
+    plan_.reset();
+  }
+  if (options_.unclean_election_after == absl::InfiniteDuration()) return;
+  plan_ = PlanUnclean(members, views, Consent::kOption);
+  if (!plan_) return;
+  grace_since_ = since.value_or(now);
+  const MonoTime due = *grace_since_ + options_.unclean_election_after;
+  if (now >= due) return;
+  plan_.reset();
+  deadline_ = due;
+}
+
+void QuorumLoss::OnRecoveryAsked(const RecoveryAsked& asked, MonoTime now) {
+  survivors_ = asked.survivors;
+  asked_until_ = now + asked.timeout;
+}
+
+std::string QuorumLoss::WaitsFor() const {
+  if (!lost_ || plan_) return {};
+  const Configuration& members = topology_.configuration();
+  const std::vector<MemberView> views = topology_.ReachableViews();
+  std::string whom = absl::StrJoin(AbsentMembers(members, views), ", ");
+  if (whom.empty()) {
+    std::vector<std::string> wiped;
+    for (const MemberView& view : views) {
+      const Member* const member = members.Find(view.name);
+      if (member != nullptr && member->id != view.id && !view.memory_only)
+        wiped.push_back(view.name);
+    }
+    if (wiped.empty()) return {};
+    whom = absl::StrCat("the lost data_dir of ", absl::StrJoin(wiped, ", "));
+  }
+  if (grace_since_) {
+    absl::StrAppend(&whom, " (for ",
+                    absl::FormatDuration(options_.unclean_election_after),
+                    ", then an unclean election follows)");
+  }
+  return absl::StrCat("waiting for ", whom, ": ");
+}
+
+absl::StatusOr<RecoveryPlan> QuorumLoss::PlanRecovery() const {
+  for (const Instance& instance : topology_.instances()) {
+    if (instance.view.has_value() || instance.sdown) continue;
+    return absl::UnavailableError(
+        absl::StrCat("it is not known yet whether ", instance.name, " is up"));
+  }
+  const Configuration& members = topology_.configuration();
+  if (members.version == 0) {
+    return absl::FailedPreconditionError(
+        "no node in reach has data to recover: open those that are left with "
+        "only themselves in members");
+  }
+  if (!lost_ || (plan_ && plan_->consent == Consent::kNone)) {
+    return absl::FailedPreconditionError(
+        "the group has a master, or enough members to elect one; use "
+        "RemoveMember for a member that is gone");
+  }
+  const std::vector<MemberView> views = topology_.ReachableViews();
+  const auto plan = PlanUnclean(members, views, Consent::kOperator);
+  if (!plan || plan->participants.Find(options_.id) == nullptr) {
+    return absl::FailedPreconditionError(
+        "this node is no member, or its disk has failed, or the members in "
+        "reach have no data of one group: ask a surviving member, or restore "
+        "a backup");
+  }
+  const Selection selection =
+      SelectReplica(PromotionRule::kAllMembers, plan->participants, views);
+  if (!selection.chosen) return absl::UnavailableError(selection.why);
+  return RecoveryPlan{
+      .survivors = plan->participants.members,
+      .lost = AbsentMembers(members, views),
+      .master = selection.chosen->name,
+      .position = plan->position,
+      .possible_loss = DescribeLoss(members, views, plan->position),
+      .previous = members.recovery};
+}
+
+Epoch QuorumLoss::Recovered() const {
+  const Configuration& members = topology_.configuration();
+  if (!members.recovery) return {};
+  const Instance* const master = topology_.StandingMaster();
+  const auto has_it = [&](const Member& member) {
+    const Instance* const instance = topology_.Find(member.name);
+    return instance != nullptr && instance->view.has_value() &&
+           instance->view->configuration.recovery == members.recovery;
+  };
+  const bool done =
+      master != nullptr && master->view->commit > 0 && members.IsAll(has_it);
+  return done ? members.recovery : Epoch{};
+}
+
+}  // namespace vigil::sentinel

@@ -1,0 +1,197 @@
+#include "sentinel/failover/unclean_plan.h"
+
+#include <algorithm>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "sentinel/detection/topology.h"
+#include "sentinel/failover/replica_selection.h"
+
+namespace vigil::sentinel {
+
+using replication::Configuration;
+using replication::Member;
+using replication::MemberView;
+
+namespace {
+
+// Which node answers for each recorded member.
+class Attendance {
+ public:
+  Attendance(const Configuration& recorded,
+             const std::vector<MemberView>& views)
+      : recorded_(recorded), views_(views) {}
+
+  // nullptr: none that can take part.
+  const MemberView* Of(const Member& member) const {
+    const auto view = std::ranges::find(views_, member.name, &MemberView::name);
+    if (view == views_.end() || !view->healthy || view->old_copy ||
+        Expels(recorded_, *view)) {
+      return nullptr;
+    }
+    const bool fits = view->id == member.id ||
+                      (view->address == member.address && !IsForeign(*view));
+    return fits ? &*view : nullptr;
+  }
+
+  bool IsAll() const { return recorded_.IsAll(Where(Answers)); }
+  bool IsMajority() const { return recorded_.IsCommitQuorum(Where(Answers)); }
+  bool MajorityLostDirectories() const {
+    return recorded_.IsCommitQuorum(
+        Where([](const MemberView& view, bool wiped) {
+          return wiped && !view.memory_only;
+        }));
+  }
+  bool NoMajorityHasDirectories() const {
+    return recorded_.IsFenceQuorum(
+        Where([](const MemberView& view, bool wiped) {
+          return wiped || view.memory_only;
+        }));
+  }
+  // Whether one that answers has each record that a quorum has synced. With a
+  // configuration that one of them has lost, it may have been another quorum.
+  bool HasDurableWrites() const {
+    if (IsAll() && !NoMajorityHasDirectories()) return true;
+    return recorded_.IsFenceQuorum(
+        Where([](const MemberView& view, bool wiped) {
+          return !wiped && !view.lacks_configuration;
+        }));
+  }
+
+ private:
+  using Condition = bool (*)(const MemberView& view, bool wiped);
+  static bool Answers(const MemberView&, bool) { return true; }
+
+  struct Test {
+    const Attendance& attendance;
+    Condition condition;
+    bool operator()(const Member& member) const {
+      const MemberView* view = attendance.Of(member);
+      return view != nullptr && condition(*view, view->id != member.id);
+    }
+  };
+  Test Where(Condition condition) const { return {*this, condition}; }
+
+  // A member of another group of this name: one restored from a backup, say.
+  bool IsForeign(const MemberView& view) const {
+    return view.configuration.Names(view.id) &&
+           std::ranges::none_of(
+               view.configuration.everybody(),
+               [&](const Member& other) { return recorded_.Names(other.id); });
+  }
+
+  const Configuration& recorded_;
+  const std::vector<MemberView>& views_;
+};
+
+bool IsEnough(const Attendance& attendance, Consent consent, bool has_data) {
+  switch (consent) {
+    case Consent::kNone:
+      return attendance.IsAll() && !attendance.MajorityLostDirectories();
+    case Consent::kOption:
+      // A new lineage would shut the absent members out for good.
+      return attendance.IsAll() || (has_data && attendance.IsMajority() &&
+                                    (attendance.HasDurableWrites() ||
+                                     attendance.NoMajorityHasDirectories()));
+    case Consent::kOperator:
+      return has_data;
+  }
+  return false;
+}
+
+}  // namespace
+
+std::optional<UncleanPlan> PlanUnclean(const Configuration& recorded,
+                                       const std::vector<MemberView>& views,
+                                       Consent consent) {
+  const Attendance attendance(recorded, views);
+  UncleanPlan plan{.consent = consent, .recorded = recorded};
+  bool has_data = false;
+  for (const Member& member : recorded.voters()) {
+    const MemberView* view = attendance.Of(member);
+    if (view == nullptr || plan.participants.Find(view->id) != nullptr)
+      continue;
+    plan.participants.members.push_back(
+        {member.name, member.address, view->id});
+    plan.position = std::max(plan.position, view->position);
+    plan.promise = std::max(plan.promise, view->promise);
+    has_data = has_data || view->lineage;
+  }
+  if (!IsEnough(attendance, consent, has_data) ||
+      !EnoughPromised(PromotionRule::kAllMembers, plan.participants, views)) {
+    return std::nullopt;
+  }
+  return plan;
+}
+
+std::optional<Configuration> UncleanPlan::Next(const Epoch& epoch) const {
+  Configuration next = recorded;
+  if (consent == Consent::kOperator) {
+    next.members = participants.members;
+    next.before.clear();
+    next.recovery = epoch;
+  }
+  for (std::vector<Member>* list : {&next.members, &next.before}) {
+    for (Member& member : *list) {
+      const Member* now = participants.Find(member.name);
+      if (now != nullptr && now->address == member.address) member.id = now->id;
+    }
+  }
+  if (next == recorded) return std::nullopt;
+  ++next.version;
+  return next;
+}
+
+bool UncleanPlan::Allows(const MemberView& chosen,
+                         const std::vector<MemberView>& promised) const {
+  const bool members_changed =
+      chosen.position > position && chosen.configuration != recorded;
+  return !members_changed && PlanUnclean(recorded, promised, consent);
+}
+
+std::string UncleanPlan::ToString() const {
+  const auto name = [](std::string* out, const Member& member) {
+    out->append(member.name);
+  };
+  return absl::StrCat(consent == Consent::kNone     ? "all members answer: "
+                      : consent == Consent::kOption ? "unclean election among "
+                                                    : "forced recovery from ",
+                      absl::StrJoin(participants.members, " ", name));
+}
+
+std::vector<std::string> AbsentMembers(const Configuration& recorded,
+                                       const std::vector<MemberView>& views) {
+  const Attendance attendance(recorded, views);
+  std::vector<std::string> names;
+  for (const Member& member : recorded.voters()) {
+    if (attendance.Of(member) == nullptr) names.push_back(member.name);
+  }
+  return names;
+}
+
+std::string DescribeLoss(const Configuration& recorded,
+                         const std::vector<MemberView>& views,
+                         const Position& position) {
+  if (recorded.version == 0 ||
+      EnoughPromised(PromotionRule::kFenceQuorum, recorded, views)) {
+    return {};
+  }
+  const Attendance attendance(recorded, views);
+  std::string text = absl::StrCat(
+      "acknowledged writes after position ", ToString(position),
+      " may be missing",
+      attendance.HasDurableWrites() ? ", but none of kQuorumDurable" : "");
+  for (const Member& member : recorded.voters()) {
+    const MemberView* view = attendance.Of(member);
+    const char* const why =
+        view == nullptr ? " is absent"
+        : view->id == member.id
+            ? (view->formed ? nullptr : " may have lost what it had not synced")
+        : view->memory_only ? " has restarted without a directory"
+                            : " has lost its directory";
+    if (why != nullptr) absl::StrAppend(&text, "; ", member.name, why);
+  }
+  return text;
+}
+
+}  // namespace vigil::sentinel

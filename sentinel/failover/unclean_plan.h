@@ -1,0 +1,66 @@
+// Who takes part in a promotion when the recorded members cannot make one, and what
+// it may lose: pure functions of the members' answers.
+//
+// A member is *wiped* if another identity answers under its name and address: it
+// has a new disk, or has restarted without a directory. Two processes cannot share
+// an address, so the old identity is gone, and to wait for it saves nothing.
+//
+//   consent    who must answer
+//   none       all N, wiped or not, unless a majority has lost its directories:
+//              that may be a wrong mount, and the data may still exist
+//   option     all N; or a majority, if no kQuorumDurable write can be lost while
+//              a majority has its directories (Kafka's unclean leader election)
+//   operator   anybody. The others are members no more (a forced recovery)
+//
+// All that answer take part: each must vote and promise, and the one with the
+// greatest position is promoted. protocol.md says why that is safe.
+#ifndef VIGIL_SENTINEL_FAILOVER_UNCLEAN_PLAN_H_
+#define VIGIL_SENTINEL_FAILOVER_UNCLEAN_PLAN_H_
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "replication/protocol/member_messages.h"
+
+namespace vigil::sentinel {
+
+enum class Consent { kNone, kOption, kOperator };
+
+struct UncleanPlan {
+  Consent consent = Consent::kNone;
+  replication::Configuration recorded;
+  // One list, with the identities that they have now.
+  replication::Configuration participants;
+  // The greatest of the participants.
+  Position position;
+  Epoch promise;
+
+  // What the master of `epoch` records; nullopt: the members stay as they are.
+  std::optional<replication::Configuration> Next(const Epoch& epoch) const;
+  // Whether the answers to the fence still allow to promote `chosen`.
+  bool Allows(const replication::MemberView& chosen,
+              const std::vector<replication::MemberView>& promised) const;
+  // "all members answer: a b c"
+  std::string ToString() const;
+};
+
+// nullopt: those that answer are not enough. REQUIRES: `recorded` is recorded.
+std::optional<UncleanPlan> PlanUnclean(
+    const replication::Configuration& recorded,
+    const std::vector<replication::MemberView>& views, Consent consent);
+
+// The names of the voters that do not answer, or cannot take part.
+std::vector<std::string> AbsentMembers(
+    const replication::Configuration& recorded,
+    const std::vector<replication::MemberView>& views);
+
+// Which acknowledged writes a master at `position`, the greatest of `views`, may
+// lack, and why. Empty: none that a quorum held.
+std::string DescribeLoss(const replication::Configuration& recorded,
+                         const std::vector<replication::MemberView>& views,
+                         const Position& position);
+
+}  // namespace vigil::sentinel
+
+#endif  // VIGIL_SENTINEL_FAILOVER_UNCLEAN_PLAN_H_
