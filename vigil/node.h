@@ -57,6 +57,7 @@
 #include "vigil/freshness.h"
 #include "vigil/operation.h"
 #include "vigil/options.h"
+#include "vigil/recovery.h"
 #include "vigil/security.h"
 #include "vigil/status.h"
 #include "vigil/values.h"
@@ -363,8 +364,7 @@ class Node : public WriteCommands {
   // Replaces a member, or a read replica, by a newcomer in one step: the size of
   // the group and its quorums stay. Not needed for a node that returns under its
   // old name and address without its data: it becomes a member again by itself
-  // once it has caught up (NodeStatus::kind), if the other members in reach are
-  // a majority of the group.
+  // once it has caught up (NodeStatus::kind).
   [[nodiscard]] virtual absl::Status ReplaceMember(
       const std::string& name, const std::string& newcomer,
       absl::Duration timeout = absl::Seconds(60)) = 0;
@@ -402,6 +402,22 @@ class Node : public WriteCommands {
   // is logged. A node is opened healthy, and does not take the role back when it
   // is healthy again. No effect in a private store.
   virtual void SetHealth(const absl::Status& health) = 0;
+
+  // Forced recovery, for a group whose majority is gone for good: the members
+  // that this one reaches become the whole group, and the one with the newest
+  // data its master. Acknowledged writes that only the others had are lost, so
+  // look at a dry run first. Call it on any surviving member. OK means that
+  // there is a master, and that every survivor has the new list of members.
+  // A lost member that returns is refused until it has an empty data_dir. But
+  // lost members that still run, and reach no survivor, go on as a second group.
+  //   kFailedPrecondition  the group has a master or can elect one, this node is
+  //                        no member, or no survivor has data; nothing was changed
+  //   kUnavailable         until the time-out it was not known who is up, or the
+  //                        best survivor was still loading; nothing was changed
+  //   kDeadlineExceeded    the outcome is unknown; NodeStatus::members will show it
+  //   kCancelled           the node is being destroyed; the outcome is unknown
+  [[nodiscard]] virtual absl::StatusOr<RecoveryReport> Recover(
+      const RecoverOptions& options = {}) = 0;
 
   // This node's role, and who the master is. Does not wait. OnRole reports each
   // change.

@@ -35,7 +35,8 @@ struct MemberAddress {
 // When a node syncs its log to the disk without being asked to by a write
 // (Ack::kDisk). This also decides what a group needs after a power cut of a
 // majority of its machines, the master's among them: with kAlways it has a
-// master again when a majority is back, else only when all members are.
+// master again when a majority is back, else only when all members are (but see
+// SentinelOptions::unclean_election_after).
 enum class Fsync {
   kNever,        // the operating system decides; a power cut may lose minutes
   kEverySecond,  // a power cut may lose about a second, as in Redis
@@ -111,6 +112,15 @@ struct SentinelOptions {
   // Consider a node down as soon as it refuses two connections in a row (its
   // host answers, but the process is gone), instead of after down_after.
   bool fast_fail = true;
+
+  // Prefer having a master to keeping every write. After power cuts or restarts
+  // without a data_dir, a member that is down may be the only one with the last
+  // writes; and if a majority has lost its directories, they may only be
+  // unmounted. By default the group then waits (NodeStatus::obstacle). With this
+  // option it waits only so long, and then a majority goes on with the newest data
+  // that it has (NodeStatus::possible_loss). kQuorumDurable writes stay as long as
+  // a majority keeps its directories. Give all members the same. Range: 0 to 24 h.
+  std::optional<absl::Duration> unclean_election_after = {};
 };
 
 // What a node says about failures and failovers, with Redis' names.
@@ -130,7 +140,8 @@ enum class LogSeverity { kDebug, kNotice, kWarning };
 // as the only member, and the group can then grow (`join`).
 struct Options {
   // A private store that evicts keys at `max_memory`. Should it get a data_dir,
-  // it does not sync its log. Add members to make it a shared cache.
+  // it does not sync its log. Add members to make it a shared cache: it has
+  // unclean elections after 5 seconds.
   static Options ForCache(size_t max_memory);
 
   // The group's name. Nodes of different groups refuse each other. 1 to 64 of
@@ -183,7 +194,7 @@ struct Options {
   // The directory for this node's data, identity and promises. Each node needs
   // its own; it is created if its parent exists. Empty: memory only. A
   // memory-only node that restarts comes back as a newcomer: it votes and
-  // counts again once it has copied the group's data and a majority has
+  // counts again once it has copied the group's data and the group has
   // recorded it (NodeStatus::kind is kMember). Restart such nodes one at a
   // time, and wait for that after each: nodes that are down at the same time
   // lose the data that only they held.

@@ -294,6 +294,10 @@ struct NodeStatus {
   // back if it returns. Records that it wrote after its last message are not
   // counted.
   uint64_t missing_records = 0;
+  // Which acknowledged writes may be missing, and why, after the last promotion
+  // that could not rule it out: power cuts, lost directories, an unclean election,
+  // Node::Recover. Empty: this node has seen none since it started.
+  std::string possible_loss;
   int good_replicas = 0;            // master: see min_replicas_to_write
   UnreplicatedStatus unreplicated;  // master
   ForwardingStatus forwarding;

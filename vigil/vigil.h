@@ -14,6 +14,7 @@
 #include "vigil/node.h"            // IWYU pragma: export
 #include "vigil/operation.h"       // IWYU pragma: export
 #include "vigil/options.h"         // IWYU pragma: export
+#include "vigil/recovery.h"        // IWYU pragma: export
 #include "vigil/status.h"          // IWYU pragma: export
 #include "vigil/values.h"          // IWYU pragma: export
 #include "vigil/write_commands.h"  // IWYU pragma: export

@@ -57,6 +57,7 @@ replication::Options MakeReplicationOptions(const Options& options) {
   to.shared_options = ToSharedOptions(options);
   // Without a data_dir there is no disk to sync to.
   to.all_synced = options.fsync == Fsync::kAlways && !options.data_dir.empty();
+  to.memory_only = options.data_dir.empty();
   to.min_replicas_to_write = options.min_replicas_to_write;
   to.min_replicas_max_lag = options.min_replicas_max_lag;
   const absl::Duration down_after = options.sentinel.down_after;
@@ -96,6 +97,8 @@ sentinel::Options MakeSentinelOptions(const Options& options,
   to.down_after = options.sentinel.down_after;
   to.failover_timeout = options.sentinel.failover_timeout;
   to.fast_fail = options.sentinel.fast_fail;
+  to.unclean_election_after = options.sentinel.unclean_election_after.value_or(
+      absl::InfiniteDuration());
   to.seed = RandomFromSystem();
   return to;
 }

@@ -222,6 +222,11 @@ absl::Status CheckSentinel(const Options& options) {
     auto s = CheckRange("sentinel.quorum", *sentinel.quorum, 1, high);
     if (!s.ok()) return s;
   }
+  if (const auto& after = sentinel.unclean_election_after) {
+    auto s = CheckDuration("sentinel.unclean_election_after", *after,
+                           absl::ZeroDuration(), absl::Hours(24));
+    if (!s.ok()) return s;
+  }
   if (auto s = CheckDuration("sentinel.down_after", sentinel.down_after,
                              absl::Milliseconds(50), absl::Hours(1));
       !s.ok()) {
@@ -329,6 +334,8 @@ Options Options::ForCache(size_t max_memory) {
   options.fsync = Fsync::kNever;
   options.max_memory = max_memory;
   options.eviction = Eviction::kS3Fifo;
+  // Enough for a process to be restarted.
+  options.sentinel.unclean_election_after = absl::Seconds(5);
   return options;
 }
 

@@ -227,6 +227,8 @@ void Replication(const NodeStatus& s, Lines& lines) {
   if (!s.role.reason.empty()) lines.AddWords("role_reason", s.role.reason);
   if (!s.failover.empty()) lines.Add("failover_state", s.failover);
   if (!s.obstacle.empty()) lines.AddWords("failover_obstacle", s.obstacle);
+  if (!s.possible_loss.empty())
+    lines.AddWords("possible_loss", s.possible_loss);
   if (!s.refusal.empty()) lines.AddWords("master_refusal", s.refusal);
 }
 

@@ -108,6 +108,10 @@ class NodeGuard final : public Node {
                              absl::Duration timeout) override {
     return Call(&NodeImpl::ReplaceMember, name, newcomer, timeout);
   }
+  absl::StatusOr<RecoveryReport> Recover(
+      const RecoverOptions& options) override {
+    return Call(&NodeImpl::Recover, options);
+  }
   absl::Status UpdateSecurity(const SecurityOptions& security,
                               absl::Duration timeout) override {
     return Call(&NodeImpl::UpdateSecurity, security, timeout);

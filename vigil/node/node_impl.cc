@@ -302,6 +302,26 @@ absl::Status NodeImpl::Failover(const std::string& target,
       "changed");
 }
 
+absl::StatusOr<RecoveryReport> NodeImpl::Recover(
+    const RecoverOptions& options) {
+  if (!parts_->monitor) {
+    return absl::FailedPreconditionError(
+        "a private store has no group to recover; nothing was changed");
+  }
+  const auto plan = parts_->monitor->Recover(
+      options.dry_run,
+      std::clamp(options.timeout, absl::ZeroDuration(), absl::Hours(24)));
+  if (!plan.ok()) return plan.status();
+  RecoveryReport report{.lost = plan->lost,
+                        .master = plan->master,
+                        .epoch = plan->position.epoch.number,
+                        .index = plan->position.index,
+                        .possible_loss = plan->possible_loss};
+  for (const replication::Member& member : plan->survivors)
+    report.survivors.push_back(member.name);
+  return report;
+}
+
 Subscription NodeImpl::OnRole(std::function<void(const RoleView&)> listener) {
   return parts_->callbacks.roles.Subscribe(std::move(listener));
 }

@@ -71,6 +71,8 @@ class NodeImpl final : public Node {
   absl::Status ReplaceMember(const std::string& name,
                              const std::string& newcomer,
                              absl::Duration timeout) override;
+  absl::StatusOr<RecoveryReport> Recover(
+      const RecoverOptions& options) override;
   absl::Status UpdateSecurity(const SecurityOptions& security,
                               absl::Duration timeout) override;
   absl::Status Failover(const std::string& target,

@@ -51,6 +51,7 @@ void ReportReplicas(const replication::ReplicatorStatus& from, MonoTime now,
 void ReportSentinel(const sentinel::Status& from, NodeStatus& to) {
   to.failover = from.failover;
   to.obstacle = from.obstacle;
+  to.possible_loss = from.possible_loss;
   for (const sentinel::PeerStatus& peer : from.peers) {
     to.peers.push_back({.name = peer.name,
                         .address = peer.address,

@@ -93,7 +93,7 @@ TEST_F(NodeBackup, AGroupBeginsAgainFromOneRestoredMember) {
 }
 
 // Two of three machines are lost for good, so no master can be elected any
-// more. This is the recovery that docs/operations.md describes.
+// more. A backup of the survivor is the other way out, besides Node::Recover.
 TEST_F(NodeBackup, WhoIsLeftOfALostMajorityBeginsAgainAlone) {
   std::map<std::string, std::string> data;
   {

@@ -1,0 +1,122 @@
+// Tests of groups that have lost their quorum, and get a master again.
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <filesystem>
+#include <string>
+
+#include "absl/strings/str_cat.h"
+#include "tests/cluster/live_group.h"
+
+namespace vigil::test {
+namespace {
+
+using testing::ElementsAre;
+using testing::HasSubstr;
+
+bool TakesQuorumWrites(Node& node) {
+  return Eventually(
+      [&] { return node.Set("after", "v", {.ack = Ack::kQuorum}).ok(); });
+}
+
+bool SaysItWaitsFor(Node& node, const std::string& whom) {
+  return Eventually([&] {
+    return node.status().obstacle.starts_with("waiting for " + whom);
+  });
+}
+
+void WriteToAll(LiveGroup& group) {
+  ASSERT_TRUE(group.master().Set("k", "v", {.ack = Ack::Replicas(2)}).ok());
+}
+
+TEST(NodeRecovery, TwoOfThreeWithoutDirectoriesRestartTogether) {
+  LiveGroup group(3, [](Options& o) { o.data_dir.clear(); });
+  WriteToAll(group);
+  group.CloseReplicas();
+  group.OpenReplicas();
+  for (size_t i = 0; i < 3; ++i) {
+    Node& node = *group.live(i);
+    ASSERT_TRUE(Eventually([&] {
+      return node.Exists("k") && !node.status().possible_loss.empty();
+    })) << group.live(i).LogText();
+    EXPECT_THAT(node.status().possible_loss,
+                HasSubstr("restarted without a directory"));
+    EXPECT_TRUE(TakesQuorumWrites(node));
+  }
+}
+
+TEST(NodeRecovery, ACacheGoesOnWithOneMemberDownAndAnotherRestarted) {
+  LiveGroup group(3, [](Options& o) {
+    o.data_dir.clear();
+    o.sentinel.unclean_election_after = absl::Milliseconds(100);
+  });
+  WriteToAll(group);
+  const size_t restarted = (group.master_index() + 1) % 3;
+  group.CloseReplicas();
+  group.Open(restarted);
+  EXPECT_TRUE(Eventually([&] { return group.live(restarted)->Exists("k"); }));
+  EXPECT_TRUE(TakesQuorumWrites(*group.live(restarted)))
+      << group.live(restarted).LogText();
+  EXPECT_TRUE(Options::ForCache(1 << 20).sentinel.unclean_election_after);
+}
+
+TEST(NodeRecovery, TheSurvivorBecomesTheGroupAndTheLostAreRefused) {
+  LiveGroup group(3);
+  WriteToAll(group);
+  EXPECT_TRUE(absl::IsFailedPrecondition(group.master().Recover().status()));
+  const size_t left = (group.master_index() + 1) % 3;
+  const size_t lost[] = {(left + 1) % 3, (left + 2) % 3};
+  const std::string name = group.options(left).node_id;
+  for (const size_t i : lost) group.Close(i);
+  Node& survivor = *group.live(left);
+  ASSERT_TRUE(SaysItWaitsFor(survivor, absl::StrCat(left == 0 ? "b" : "a", ", ",
+                                                    left == 2 ? "b" : "c")));
+
+  const auto dry = survivor.Recover({.dry_run = true});
+  ASSERT_TRUE(dry.ok()) << dry.status();
+  EXPECT_THAT(dry->survivors, ElementsAre(name));
+  EXPECT_EQ(dry->lost.size(), 2u);
+  EXPECT_EQ(dry->index, survivor.status().last_index);
+  EXPECT_THAT(dry->possible_loss, HasSubstr("may be missing"));
+  EXPECT_EQ(survivor.status().members.size(), 3u);
+
+  const auto made = survivor.Recover();
+  ASSERT_TRUE(made.ok()) << made.status() << group.live(left).LogText();
+  EXPECT_EQ(made->master, name);
+  EXPECT_TRUE(survivor.Set("k", "new", {.ack = Ack::kQuorum}).ok());
+
+  // The lost majority returns first, and elects a master of its own.
+  group.Close(left);
+  for (const size_t i : lost) group.Open(i);
+  ASSERT_TRUE(TakesQuorumWrites(*group.live(lost[0])));
+  group.Open(left);
+  for (const size_t i : lost) {
+    ASSERT_TRUE(Eventually([&] {
+      return group.live(i)->status().refusal.find("recovered without it") !=
+             std::string::npos;
+    })) << group.live(i).LogText();
+    EXPECT_EQ(group.live(i)->role().role, NodeRole::kReplica);
+  }
+  Node& master = *group.live(left);
+  EXPECT_EQ(master.Get("k")->data, "new");
+  EXPECT_FALSE(master.Exists("after"));
+
+  group.Close(lost[0]);
+  std::filesystem::remove_all(group.options(lost[0]).data_dir);
+  group.Open(lost[0]);
+  const absl::Status added = master.AddMember(group.options(lost[0]).node_id);
+  ASSERT_TRUE(added.ok()) << added;
+
+  // One call is one recovery, even if its time-out has not run out.
+  group.Close(lost[0]);
+  EXPECT_TRUE(SaysItWaitsFor(master, group.options(lost[0]).node_id));
+  EXPECT_EQ(master.status().members.size(), 2u);
+}
+
+TEST(NodeRecovery, APrivateStoreHasNothingToRecover) {
+  LiveNode node({});
+  EXPECT_TRUE(absl::IsFailedPrecondition(node->Recover().status()));
+}
+
+}  // namespace
+}  // namespace vigil::test
