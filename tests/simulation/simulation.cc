@@ -2,6 +2,7 @@
 
 #include <unistd.h>
 
+#include <algorithm>
 #include <filesystem>
 #include <functional>
 #include <system_error>
@@ -9,7 +10,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "tests/simulation/checks/convergence.h"
+#include "tests/simulation/world/healing.h"
 
 namespace vigil::simulation {
 namespace {
@@ -17,10 +18,6 @@ namespace {
 namespace fs = std::filesystem;
 
 constexpr absl::Duration kSafety = absl::Seconds(8);
-// Elections, back-offs, full syncs and the last slow write of a disk take far
-// less than this.
-constexpr absl::Duration kHealing = absl::Seconds(30);
-constexpr absl::Duration kLook = absl::Milliseconds(100);
 constexpr absl::Duration kChangeTimeout = absl::Milliseconds(500);
 
 std::string Folder(uint64_t seed) {
@@ -66,10 +63,9 @@ Outcome Simulation::Run() {
   if (world_.profile.readers > 0) PlanReaders();
   RunFor(kSafety + world_.random.Between({}, absl::Seconds(4)));
   if (!Violated()) Heal();
-  if (!Violated() && !waits_) CheckAtEnd();
+  if (!Violated()) CheckAtEnd();
   Outcome outcome{
       .violation = world_.checks.violation(),
-      .waits_for_operator = waits_,
       .operations = world_.checks.operations.size() + world_.checks.reads,
       .reads = world_.checks.reads,
       .changes = subscribers_.delivered(),
@@ -243,7 +239,9 @@ void Simulation::CutPowerOfMany() {
     Stop(*each, /*power=*/true);
     if (!world_.profile.power_cut_everywhere) continue;
     world_.scheduler.After(world_.random.Between({}, absl::Milliseconds(300)),
-                           [process = each.get()] { process->Start(); });
+                           [this, process = each.get()] {
+                             if (!world_.calm) process->Start();
+                           });
   }
 }
 
@@ -292,17 +290,28 @@ void Simulation::Stop(Process& process, bool power) {
   if (profile.memory_only ||
       (profile.wipes && world_.random.Uniform(3) == 0 && MayWipe(process))) {
     process.Wipe();
+    if (WipedMembers() > (profile.members - 1) / 2)
+      world_.checks.OnMajorityWiped();
   }
 }
 
-// Whether the others have every record that a quorum holds.
+int Simulation::WipedMembers() const {
+  int wiped = 0;
+  for (const auto& each : processes_) wiped += each->wiped() ? 1 : 0;
+  return wiped;
+}
+
+// Whether the others have every record that a quorum holds; with wipes_of_many,
+// whether one of them has any.
 bool Simulation::MayWipe(const Process& process) const {
   if (process.reader()) return true;
   if (process.wiped()) return false;
   const int n = world_.profile.members;
-  int wiped = 0;
-  for (const auto& each : processes_) wiped += each->wiped() ? 1 : 0;
-  return wiped < n - (n / 2 + 1);
+  if (!world_.profile.wipes_of_many) return WipedMembers() < n - (n / 2 + 1);
+  return std::ranges::any_of(processes_, [&](const auto& other) {
+    return other.get() != &process && !other->reader() && !other->wiped() &&
+           other->alive() && other->member().view().configuration.version > 0;
+  });
 }
 
 // Now and then members that lost their directory are replaced, as an operator
@@ -404,22 +413,7 @@ void Simulation::Heal() {
   world_.network.Calm();
   for (const auto& process : processes_) process->MendDisk();
   clients_.Stop();
-  const Convergence group(processes_, world_.profile.members);
-  const MonoTime end = world_.scheduler.now() + kHealing;
-  while (world_.scheduler.now() < end && !Violated()) {
-    for (const auto& process : processes_) {
-      if (process->disk_failed()) process->Kill("restart");
-      if (!process->alive()) process->Start();
-      process->Resume();
-      if (process->alive()) process->member().SetApplicationHealthy(true);
-    }
-    RunFor(kLook);
-    if (!Violated() && group.IsLevel()) return;
-  }
-  if (Violated()) return;
-  waits_ = group.WaitsForOperator();
-  if (!waits_)
-    world_.checks.Fail("5: no settled master, or not all replicas level");
+  Healing(world_, processes_, clients_).Run();
 }
 
 void Simulation::CheckAtEnd() {

@@ -26,11 +26,10 @@
 namespace vigil::simulation {
 
 struct Outcome {
-  std::string violation;            // empty: none
-  bool waits_for_operator = false;  // see Convergence::WaitsForOperator
-  uint64_t operations = 0;          // reads and writes that were checked
-  uint64_t reads = 0;               // among the operations
-  uint64_t changes = 0;             // that subscribers were told
+  std::string violation;    // empty: none
+  uint64_t operations = 0;  // reads and writes that were checked
+  uint64_t reads = 0;       // among the operations
+  uint64_t changes = 0;     // that subscribers were told
   uint64_t acknowledged = 0;
   uint64_t promotions = 0;
   uint64_t dropped = 0;
@@ -70,6 +69,7 @@ class Simulation {
   void Partition();
   void CutOff(int machine, bool one_way);
   void Stop(Process& process, bool power);
+  int WipedMembers() const;
   bool MayWipe(const Process& process) const;
   void CutPowerOfMany();
   void PlanReplacements();
@@ -93,7 +93,6 @@ class Simulation {
   int storm_ = 0;  // faults of this storm that are still to come
   uint64_t changes_made_ = 0;
   MonoTime last_removal_;  // when the last removal of a member was asked for
-  bool waits_ = false;
 };
 
 }  // namespace vigil::simulation

@@ -90,7 +90,6 @@ std::string Replay(const Arguments& arguments, uint64_t seed) {
 struct Sum {
   Outcome of;
   uint64_t violations = 0;
-  uint64_t waiting = 0;
 
   void Add(const Outcome& run) {
     of.operations += run.operations;
@@ -104,7 +103,6 @@ struct Sum {
     of.resumed_syncs += run.resumed_syncs;
     of.rewinds += run.rewinds;
     for (const auto& [kind, times] : run.faults) of.faults[kind] += times;
-    waiting += run.waits_for_operator ? 1 : 0;
     violations += run.violation.empty() ? 0 : 1;
   }
 };
@@ -123,8 +121,7 @@ std::string Json(const Arguments& arguments, const Sum& sum) {
       ",\"promotions\":", sum.of.promotions, ",\"dropped\":", sum.of.dropped,
       ",\"full_syncs\":", sum.of.full_syncs,
       ",\"resumed_syncs\":", sum.of.resumed_syncs,
-      ",\"rewinds\":", sum.of.rewinds,
-      ",\"waiting_for_operator\":", sum.waiting, ",\"digest\":", sum.of.digest,
+      ",\"rewinds\":", sum.of.rewinds, ",\"digest\":", sum.of.digest,
       ",\"faults\":{", faults, "},\"violations\":", sum.violations, "}");
 }
 

@@ -41,24 +41,23 @@ TEST(Simulation, KeepsTheInvariantsAndHeals) {
   uint64_t promotions = 0;
   uint64_t acknowledged = 0;
   uint64_t dropped = 0;
-  uint64_t waiting = 0;
+  uint64_t minorities = 0;
   uint64_t full_syncs = 0;
   RunSeeds(kSeeds, {}, [&](const Outcome& outcome) {
     promotions += outcome.promotions;
     acknowledged += outcome.acknowledged;
     dropped += outcome.dropped;
-    waiting += outcome.waits_for_operator ? 1 : 0;
+    minorities += Count(outcome, "minority_stays_down");
     full_syncs += outcome.full_syncs;
   });
   RecordProperty("promotions", static_cast<int>(promotions));
   RecordProperty("acknowledged", static_cast<int>(acknowledged));
-  RecordProperty("waiting_for_operator", static_cast<int>(waiting));
   // A run in which nothing happens proves nothing.
   EXPECT_GT(promotions, kSeeds);
   EXPECT_GT(acknowledged, 100 * kSeeds);
   EXPECT_GT(dropped, 0u);
   EXPECT_GT(full_syncs, kSeeds / 10);
-  EXPECT_LT(waiting, kSeeds / 10);
+  EXPECT_GT(minorities, 0u);
 }
 
 TEST(Simulation, KeepsTheInvariantsWithMoreSeeds) {
@@ -86,6 +85,19 @@ TEST(Simulation, MembersMayHaveNoDisk) {
   RunSeeds(kSlow ? 20 : 100, {"memory_only"},
            [&](const Outcome& outcome) { wipes += Count(outcome, "wipe"); });
   EXPECT_GT(wipes, 0u);
+}
+
+TEST(Simulation, AGroupOutlivesTheLossOfItsMajority) {
+  uint64_t recoveries = 0;
+  const auto add = [&](const Outcome& outcome) {
+    recoveries += Count(outcome, "recovery");
+  };
+  constexpr uint64_t kRuns = kSlow ? 3 : 10;
+  RunSeeds(kRuns, {"memory_only", "wipes_of_many"}, add);
+  RunSeeds(kRuns, {"unclean_elections", "wipes_of_many", "power_cuts"}, add);
+  EXPECT_EQ(recoveries, 0u) << "these need no operator";
+  RunSeeds(kRuns, {"majority_is_lost"}, add);
+  EXPECT_GT(recoveries, 0u);
 }
 
 TEST(Simulation, MembersComeAndGo) {

@@ -54,10 +54,12 @@ class AccountedWrites {
     for (auto& [at, owners] : owners_) owners.have &= ~Bit(machine);
   }
 
+  // `epochs_lost`: a promotion may have lost the very epoch that a write was
+  // dropped for, and so have brought the write back.
   std::string Check(const std::vector<const Operation*>& applied,
-                    const Branch& branch) const {
+                    const Branch& branch, bool epochs_lost = false) const {
     for (const Position& at : dropped_) {
-      if (branch.Holds(at))
+      if (branch.Holds(at) && !epochs_lost)
         return absl::StrCat("7: the write at ", ToString(at),
                             " is there and was told as dropped");
     }

@@ -4,12 +4,14 @@
 //   1 OneMaster         2 LogTree            3 QuorumSurvival, HeldBy, FencedFirst
 //   4 LinearOrder       5 Convergence        6 FormedPromoted
 //   7 AccountedWrites   8 WholeBatches       9 PersistedFirst
+//   3 also ConsentGiven
 //   changes: DeliveredChanges                  once: AppliedOnce
 #ifndef VIGIL_TESTS_SIMULATION_CHECKS_CHECKS_H_
 #define VIGIL_TESTS_SIMULATION_CHECKS_CHECKS_H_
 
 #include <cstdint>
 #include <deque>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -18,6 +20,7 @@
 #include "replication/protocol/member_state.h"
 #include "tests/simulation/checks/accounted_writes.h"
 #include "tests/simulation/checks/applied_once.h"
+#include "tests/simulation/checks/consent_given.h"
 #include "tests/simulation/checks/fenced_first.h"
 #include "tests/simulation/checks/formed_promoted.h"
 #include "tests/simulation/checks/held_by.h"
@@ -44,12 +47,18 @@ class Checks {
   struct Promotion {
     bool all_members = false;
     bool was_unformed = false;
+    bool tells_of_loss = false;
     uint32_t members = 0;  // as in FormedPromoted
   };
   // A promotion is on disk, but has not begun: a crash may still end it.
-  void OnPromoted(const Epoch& epoch, const Branch& branch,
+  void OnPromoted(int machine, const Epoch& epoch, const Branch& branch,
                   const Promotion& how) {
-    if (how.all_members) quorum_.OnChosenByAll(epoch, branch, how.members);
+    if (given_up_ >> machine & 1) {
+      epochs_given_up_.insert(epoch);
+    } else if (how.all_members) {
+      Fail(
+          quorum_.OnChosenByAll(epoch, branch, how.members, how.tells_of_loss));
+    }
     Fail(fences.OnPromoted(epoch, branch.history.PositionAt(branch.last)));
   }
   void OnMaster(int machine, const Epoch& epoch, const Branch& branch,
@@ -99,6 +108,18 @@ class Checks {
   void OnWiped(int machine) {
     formed_.OnState(machine, false);
     held_.OnWiped(machine);
+    given_up_ &= ~(uint32_t{1} << machine);
+  }
+  // More members are without their directories than the group can miss.
+  void OnMajorityWiped() { quorum_.Waive(); }
+  bool majority_lost() const { return quorum_.waived(); }
+  // The operator recovers the group without `machines`, a bit for each. What
+  // they do among themselves is not the group's business.
+  void OnGivenUp(uint32_t machines, int survivors) {
+    quorum_.Waive();
+    consent.OnRecoveryAsked();
+    held_.SetQuorum(survivors / 2 + 1);
+    given_up_ = machines;
   }
   void OnHeld(int machine, const Position& at) { held_.OnHeld(machine, at); }
   void OnSynced(int machine, const Position& at) {
@@ -178,7 +199,7 @@ class Checks {
     }
     Fail(LinearOrder::CheckTimes(std::move(acked)));
     Fail(LinearOrder::CheckAnswers(applied, read, tree, branch));
-    Fail(writes.Check(applied, branch));
+    Fail(writes.Check(applied, branch, quorum_.LostAnEpoch(branch)));
     Fail(writes.CheckRecords(applied, tree, branch));
   }
 
@@ -186,6 +207,8 @@ class Checks {
   AccountedWrites writes;
   AppliedOnce once;
   FencedFirst fences;
+  ConsentGiven consent;
+  std::set<NodeId> reinstated;  // identities that a promotion has recorded
   replication::Configuration appended;  // the last change of any master
   std::deque<Operation> operations;     // a deque: references stay valid
   std::deque<ReadOperation> linear_reads;
@@ -194,12 +217,15 @@ class Checks {
 
  private:
   void OnCommitted(const Position& at, const Epoch& in, bool durable) {
+    if (epochs_given_up_.contains(in)) return;
     Fail(held_.OnAcked(at, durable));
     Fail(held_.OnEpochCommitted(in));
     Fail(quorum_.OnAcked(at, in, durable));
   }
 
   std::string violation_;
+  uint32_t given_up_ = 0;
+  std::set<Epoch> epochs_given_up_;
   HeldBy held_;
   OneMaster one_master_;
   QuorumSurvival quorum_;

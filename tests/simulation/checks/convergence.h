@@ -39,9 +39,9 @@ class Convergence {
     const Branch want = master->member().branch();
     for (const auto& process : processes_) {
       if (!process->IsRecordedBy(*master)) return false;
-      if (process->wiped()) continue;
       const Branch have = process->member().branch();
       const auto& core = process->member().core();
+      if (!members.Names(core.state().id)) return false;
       if (have.last != want.last || !(have.history == want.history) ||
           !core.state().formed ||
           (process.get() != master && !core.replica().linked())) {
@@ -49,28 +49,6 @@ class Convergence {
       }
     }
     return true;
-  }
-
-  // True if the group cannot recover by itself: more members have lost their
-  // power or their directory than the group can miss. The simulation has no
-  // operator.
-  bool WaitsForOperator() const {
-    int formed = 0;
-    int wiped = 0;
-    for (const auto& process : processes_) {
-      if (!process->alive()) return false;
-      // An old master that nobody follows any more can commit nothing.
-      const auto& core = process->member().core();
-      if (core.is_master() && !core.is_isolated()) return false;
-      if (process->wiped()) {
-        ++wiped;
-      } else if (core.state().formed && process->member().counts()) {
-        ++formed;
-      }
-    }
-    const int fence_quorum = members_ - (members_ / 2 + 1) + 1;
-    if (formed >= fence_quorum) return false;
-    return wiped > 0;
   }
 
  private:

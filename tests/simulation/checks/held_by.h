@@ -23,6 +23,9 @@ class HeldBy {
   // `quorum`: the commit quorum C.
   explicit HeldBy(int quorum) : quorum_(quorum) {}
 
+  // A forced recovery has made the group smaller.
+  void SetQuorum(int quorum) { quorum_ = quorum; }
+
   void OnHeld(int machine, const Position& at) {
     holders_[at].held |= Bit(machine);
     holders_[at].kept |= Bit(machine);
@@ -70,7 +73,7 @@ class HeldBy {
   };
   static uint32_t Bit(int machine) { return uint32_t{1} << machine; }
 
-  const int quorum_;
+  int quorum_;
   std::map<Position, Holders> holders_;
 };
 

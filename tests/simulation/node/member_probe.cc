@@ -66,7 +66,9 @@ void MemberProbe::BeforeEvent(const replication::Event& event) {
   if (promote == nullptr) return;
   const replication::PromoteRequest& request = promote->request;
   promotion_ = {.all_members = request.all_members,
-                .was_unformed = !core_.state().formed};
+                .was_unformed = !core_.state().formed,
+                .tells_of_loss = !request.possible_loss.empty()};
+  request_ = request;
   const replication::MemberView own = core_.ViewAt(engine_.last_index());
   if (own.healthy && own.position == request.position &&
       own.configuration.version != 0) {
@@ -94,8 +96,18 @@ void MemberProbe::AfterPersist(const replication::MemberState& state) {
     return;
   for (const auto& member : core_.configuration().members)
     promotion_.members |= uint32_t{1} << (member.name[0] - 'a');
-  world_.checks.fences.OnLog(core_.configuration(), history_.PositionAt(last));
-  world_.checks.OnPromoted(core_.master_epoch(), branch(), promotion_);
+  Checks& checks = world_.checks;
+  promotion_.members &= checks.consent.Fenced(core_.master_epoch());
+  if (request_.next_configuration) {
+    for (const auto& member : request_.next_configuration->members) {
+      if (!request_.configuration.Names(member.id))
+        checks.reinstated.insert(member.id);
+    }
+  }
+  checks.Fail(checks.consent.OnPromoted(request_, world_.profile));
+  checks.fences.OnLog(core_.configuration(), history_.PositionAt(last));
+  checks.OnPromoted(host_.machine(), core_.master_epoch(), branch(),
+                    promotion_);
 }
 
 void MemberProbe::Before(const replication::OpenGate&) {
@@ -145,8 +157,9 @@ void MemberProbe::Before(const replication::SettleDropped&) {
 
 void MemberProbe::Before(const replication::AnswerFence& action) {
   CheckPersisted();
-  if (action.promised)
-    world_.checks.fences.OnFenced(core_.state().promise, core_.state().id);
+  if (!action.promised) return;
+  world_.checks.fences.OnFenced(core_.state().promise, core_.state().id);
+  world_.checks.consent.OnFenced(core_.state().promise, host_.machine());
 }
 
 void MemberProbe::Before(const replication::AnswerPromote&) {

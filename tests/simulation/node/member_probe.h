@@ -52,7 +52,8 @@ class MemberProbe {
   Host& host_;
   const engine::Engine& engine_;
   const replication::ReplicationCore& core_;
-  Checks::Promotion promotion_;  // what the last Promote asked for
+  replication::PromoteRequest request_;  // the last one
+  Checks::Promotion promotion_;          // what the last Promote asked for
   // Of the engine's log. During a switch to another log the core is ahead.
   Lineage lineage_;
   History history_;

@@ -163,7 +163,7 @@ void Process::Crash(const std::string& when) {
   if (world_.random.Uniform(3) != 0) return;
   world_.scheduler.After(world_.random.Between({}, absl::Milliseconds(3)),
                          [this] {
-                           if (!alive()) Start();
+                           if (!alive() && !world_.calm) Start();
                          });
 }
 
@@ -237,6 +237,7 @@ replication::Options Process::MemberOptions() const {
     to.replicate_from = std::string(1, static_cast<char>(name_[0] - 1));
   if (profile.priority_zero && machine_ == 1) to.priority = 0;
   to.all_synced = profile.fsync == engine::FsyncPolicy::kAlways;
+  to.memory_only = profile.memory_only;
   to.isolation_timeout = profile.down_after / 2;
   to.heartbeat = std::clamp(to.isolation_timeout / 5, absl::Milliseconds(5),
                             absl::Milliseconds(100));
@@ -262,6 +263,8 @@ sentinel::Options Process::MonitorOptions() {
   to.quorum = joins() ? 0 : own.configuration.size() / 2 + 1;
   to.down_after = world_.profile.down_after;
   to.failover_timeout = absl::Seconds(1);
+  if (world_.profile.unclean_elections)
+    to.unclean_election_after = world_.profile.down_after;
   to.seed = world_.random.Next();
   return to;
 }
@@ -345,15 +348,13 @@ void Process::Observe() {
     while (noted < std::min(last, branch.last))
       tell(branch.history.PositionAt(++noted));
   };
-  // Nobody waits for what a wiped machine has copied since then.
-  if (!wiped_) {
-    note(had_noted_, branch.last,
-         [&](const Position& at) { checks.writes.OnHad(machine_, at); });
-  }
+  note(had_noted_, branch.last,
+       [&](const Position& at) { checks.writes.OnHad(machine_, at); });
   // What a wiped or removed member holds does not count. A newcomer counts as
   // soon as the master names it, which it learns only later.
-  if (member().counts() ||
-      checks.appended.Find(member().core().state().id) != nullptr) {
+  const NodeId id = member().core().state().id;
+  if (member().counts() || checks.appended.Find(id) != nullptr ||
+      checks.reinstated.contains(id)) {
     note(held_noted_, engine().persisted_index(),
          [&](const Position& at) { checks.OnHeld(machine_, at); });
     note(synced_noted_, engine().durable_index(),

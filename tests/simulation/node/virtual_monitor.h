@@ -46,6 +46,8 @@ class VirtualMonitor final : public Callee {
     return failover_calls_ > 0 ||
            core_.status(clock_.Mono()).failover != "none";
   }
+  sentinel::Status status() const { return core_.status(clock_.Mono()); }
+  void Recover(sentinel::RecoveryAsked asked) { Put(std::move(asked)); }
   void OnQuestion(
       const sentinel::Question& question,
       std::function<void(absl::StatusOr<sentinel::Answer>)> reply) override;

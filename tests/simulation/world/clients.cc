@@ -185,6 +185,23 @@ void Clients::WriteTo(Process& process) {
   Do(process, op, {mutation});
 }
 
+const Operation* Clients::Probe(Process& process) {
+  const auto& operations = world_.checks.operations;
+  const size_t before = operations.size();
+  Operation op{.key = "probe",
+               .value = absl::StrCat("v", ++written_),
+               .ack = Ack::kQuorum};
+  Do(process, op, {{.key = op.key, .value = op.value}});
+  if (operations.size() > before) return &operations[before];
+  op.value.clear();
+  process.engine().ForEach([&](std::string_view key, const engine::Entry&) {
+    if (key.starts_with("set/") && op.key < key) op.key = key;
+  });
+  if (op.key == "probe") return nullptr;
+  Do(process, op, {{.kind = Mutation::Kind::kDelete, .key = op.key}});
+  return operations.size() > before ? &operations[before] : nullptr;
+}
+
 void Clients::WriteAnywhere() {
   Process& process = *processes_[world_.random.Uniform(processes_.size())];
   if (!process.alive() || process.paused()) return;

@@ -34,6 +34,8 @@ class Clients {
   void Burst(int operations);
   // One more operation, on this node.
   void WriteTo(Process& process);
+  // A write at kQuorum that needs no memory if there is none. nullptr: refused.
+  const Operation* Probe(Process& process);
 
  private:
   void Next(int client);

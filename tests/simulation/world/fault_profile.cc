@@ -45,6 +45,8 @@ constexpr std::pair<std::string_view, bool FaultProfile::*> kKinds[] = {
     {"storms", &FaultProfile::storms},
     {"handovers", &FaultProfile::handovers},
     {"priority_zero", &FaultProfile::priority_zero},
+    {"unclean_elections", &FaultProfile::unclean_elections},
+    {"minority_stays_down", &FaultProfile::minority_stays_down},
 };
 
 }  // namespace
@@ -112,6 +114,13 @@ bool FaultProfile::Force(std::string_view kind) {
   } else if (kind == "wipes") {
     wipes = true;
     changes = false;
+  } else if (kind == "wipes_of_many") {
+    wipes_of_many = true;
+    Force("kills");
+    Force("wipes");
+  } else if (kind == "majority_is_lost") {
+    majority_is_lost = true;
+    changes = false;
   } else if (kind == "memory_only") {
     memory_only = true;
     Force("kills");
@@ -166,6 +175,12 @@ FaultProfile FaultProfile::Draw(Random& random,
        {"one_data_set", "lulls", "memory_only", "replayed_welcomes", "relapses",
         "damaged_messages", "rogue_leaders", "write_bounds"}) {
     if (kinds.empty() && rare.Uniform(16) == 0) profile.Force(kind);
+  }
+  for (const auto& [kind, one_in] : {std::pair("unclean_elections", 5),
+                                     {"minority_stays_down", 3},
+                                     {"wipes_of_many", 16},
+                                     {"majority_is_lost", 16}}) {
+    if (kinds.empty() && rare.Uniform(one_in) == 0) profile.Force(kind);
   }
   profile.handovers = kinds.empty() && rare.Uniform(4) == 0;
   profile.priority_zero = kinds.empty() && rare.Uniform(8) == 0;

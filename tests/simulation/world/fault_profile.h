@@ -38,6 +38,7 @@ struct FaultProfile {
   bool one_data_set = false;
   // Members have no disk: whoever dies comes back as a newcomer.
   bool memory_only = false;
+  bool unclean_elections = false;
   int min_replicas_to_write = 0;
   bool refuse_writes_when_isolated = false;
   bool write_bounds = false;  // low max_unreplicated_ bounds
@@ -66,6 +67,7 @@ struct FaultProfile {
   // that it has not synced: it is back where it began.
   bool relapses = false;
   bool wipes = false;  // never so many that a record held by a quorum is gone
+  bool wipes_of_many = false;  // of all members but one
   // Now and then a member is removed, and added again later. REQUIRES: an odd
   // number of members, so that the quorum is as large with one member fewer; no
   // wipes, because a group of two cannot replace a member that is lost.
@@ -86,6 +88,10 @@ struct FaultProfile {
   // For a while there are reads, but no writes.
   bool lulls = false;
   bool storms = false;  // for a while the faults follow each other quickly
+
+  // --- The healing phase (healing.h).
+  bool minority_stays_down = false;
+  bool majority_is_lost = false;
 
   // The members that the group begins with.
   int founders() const { return one_founder ? 1 : members; }

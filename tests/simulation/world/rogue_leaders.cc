@@ -6,6 +6,7 @@
 #include <string>
 
 #include "sentinel/failover/replica_selection.h"
+#include "sentinel/failover/unclean_plan.h"
 
 namespace vigil::simulation {
 
@@ -80,7 +81,9 @@ bool RogueLeaders::TryPromote(const std::shared_ptr<Leader>& leader) {
       .position = chosen->position,
       .nonce = chosen->nonce,
       .all_members = rule == sentinel::PromotionRule::kAllMembers,
-      .configuration = sentinel::ConfigurationToRecord(members, views)};
+      .configuration = sentinel::ConfigurationToRecord(members, views),
+      .possible_loss =
+          sentinel::DescribeLoss(members, views, chosen->position)};
   Process& to = *processes_[static_cast<size_t>(chosen->name[0] - 'a')];
   Send(to, [this, leader, request](Member& member) {
     member.Promote(request, [this, leader](const auto& reply) {

@@ -1,0 +1,262 @@
+#include "tests/simulation/world/healing.h"
+
+#include <algorithm>
+#include <bit>
+#include <utility>
+
+#include "tests/simulation/checks/convergence.h"
+
+namespace vigil::simulation {
+namespace {
+
+// Elections, back-offs, full syncs and the last slow write of a disk take far
+// less than this.
+constexpr absl::Duration kHealing = absl::Seconds(30);
+constexpr absl::Duration kLook = absl::Milliseconds(100);
+// Until every sentinel knows who is up, or a group has elected a master.
+constexpr absl::Duration kSettling = absl::Seconds(2);
+
+}  // namespace
+
+void Healing::Run() {
+  if (world_.profile.majority_is_lost && !world_.profile.memory_only) {
+    LoseAMajority();
+  } else if (world_.profile.minority_stays_down) {
+    HealWithoutAMinority();
+  }
+  down_ = 0;
+  const Convergence group(processes_, world_.profile.members);
+  const auto await_level = [&] {
+    return Await("5: no settled master, or not all replicas level", [&] {
+      Operate();
+      return group.IsLevel();
+    });
+  };
+  if (!await_level() || !AwaitWrite() || !await_level()) return;
+  // Also where the other checks excuse every loss.
+  if (!Master()->member().branch().Holds(written_))
+    world_.checks.Fail("3: the write of the healed group is gone");
+}
+
+// --- A minority stays down
+
+void Healing::HealWithoutAMinority() {
+  const int members = world_.profile.members;
+  if (members < 3 || world_.profile.changes) return;
+  if (world_.profile.memory_only) {
+    // Each death is a wipe: only those stay down that are.
+    for (const auto& process : processes_) {
+      if (!process->alive() && !process->reader())
+        down_ |= Machines{1} << process->machine();
+    }
+  } else {
+    KeepDown((members - 1) / 2);
+  }
+  StartTheOthers();
+  if (down_ == 0 || !OthersMustHeal()) return;
+  world_.Fault("minority_stays_down", "*");
+  AwaitWrite();
+}
+
+bool Healing::OthersMustHeal() const {
+  const FaultProfile& profile = world_.profile;
+  int up = 0;
+  int with_data = 0;
+  int intact = 0;
+  int formed = 0;
+  for (const auto& process : processes_) {
+    if (process->reader() || IsDown(*process)) continue;
+    ++up;
+    const replication::MemberView view = process->member().view();
+    if (view.configuration.version == 0) continue;
+    ++with_data;
+    if (process->wiped() || world_.checks.majority_lost()) continue;
+    if (view.formed) ++formed;
+    if (!view.lacks_configuration) ++intact;
+  }
+  const int majority = profile.members / 2 + 1;
+  if (!profile.unclean_elections) return formed >= majority;
+  if (profile.memory_only) return up >= majority && with_data > 0;
+  return std::max(formed, intact) >= majority;
+}
+
+// --- A majority is lost
+
+void Healing::LoseAMajority() {
+  const int members = world_.profile.members;
+  const int survivors =
+      1 + static_cast<int>(world_.random.Uniform(members / 2));
+  // min_replicas_to_write would refuse every write of too few survivors.
+  if (survivors <= world_.profile.min_replicas_to_write) return;
+  KeepDown(members - survivors);
+  RunFor(kSettling);
+  if (!Recover()) return;
+  world_.Fault("majority_is_lost", "*");
+  if (AwaitWrite()) BringBackTheLost();
+}
+
+// False: no survivor can do it.
+bool Healing::Recover() {
+  for (const auto& process : processes_) {
+    if (IsDown(*process) || !process->alive()) continue;
+    const auto plan = process->monitor().status().recovery;
+    if (!plan.ok()) continue;
+    world_.Fault("recovery", process->name());
+    recovered_ = true;
+    world_.checks.OnGivenUp(down_, static_cast<int>(plan->survivors.size()));
+    process->monitor().Recover({plan->survivors, kHealing});
+    return Await("5: a forced recovery does not end", [&] {
+      return process->monitor().status().recovered > plan->previous;
+    });
+  }
+  return false;
+}
+
+void Healing::BringBackTheLost() {
+  for (const auto& lost : processes_) {
+    if (!IsDown(*lost)) continue;
+    for (const auto& other : processes_) {
+      if (IsDown(*other)) continue;
+      world_.network.Cut(lost->machine(), other->machine());
+      world_.network.Cut(other->machine(), lost->machine());
+    }
+  }
+  // Each restart gives them a higher epoch, if they can elect a master.
+  for (uint64_t starts = 1 + world_.random.Uniform(3); starts > 0; --starts) {
+    for (const auto& lost : processes_) {
+      if (!IsDown(*lost)) continue;
+      lost->Kill("restart");
+      lost->Start();
+    }
+    RunFor(kSettling);
+  }
+  if (!Await("5: the recovered group has no master", [&] { return Master(); }))
+    return;
+  const replication::MemberView master = Master()->member().view();
+  // Those that can tell that the master is of their group.
+  std::vector<Process*> expelled;
+  for (const auto& lost : processes_) {
+    if (!IsDown(*lost)) continue;
+    const replication::MemberView view = lost->member().view();
+    if (view.configuration.Names(view.id) &&
+        view.configuration.Names(master.id)) {
+      expelled.push_back(lost.get());
+    }
+  }
+  world_.network.Mend();
+  RunFor(kSettling);
+  for (Process* lost : expelled) {
+    if (!lost->member().view().old_copy)
+      world_.checks.Fail("5: a lost member has returned, and is not refused");
+  }
+  if (Master() == nullptr || Master()->member().view().epoch != master.epoch ||
+      !Master()->member().branch().Holds(written_)) {
+    world_.checks.Fail("5: lost members have disturbed the recovered group");
+  }
+  for (const auto& lost : processes_) {
+    if (!IsDown(*lost)) continue;
+    lost->Kill("restart");
+    lost->Wipe();
+  }
+}
+
+// --- The operator
+
+void Healing::Operate() {
+  for (const auto& process : processes_) {
+    if (!process->alive()) return;
+    if (!recovered_ || !process->member().view().old_copy) continue;
+    process->Kill("restart");
+    return process->Wipe();
+  }
+  // Only the directories of a majority are waited for.
+  if (world_.checks.majority_lost() && !world_.profile.memory_only &&
+      !world_.profile.unclean_elections &&
+      processes_[0]->monitor().status().obstacle.starts_with(
+          "waiting for the lost data_dir")) {
+    Recover();
+  }
+  Process* const master = Master();
+  if (!recovered_ || master == nullptr) return;
+  for (const auto& process : processes_) {
+    if (process->reader() ||
+        master->member().core().configuration().Find(process->name()))
+      continue;
+    return master->member().ChangeMembers(
+        {.kind = replication::ChangeRequest::Kind::kAddMember,
+         .name = process->name()},
+        master->clock().Mono() + kSettling, [](const absl::Status&) {});
+  }
+}
+
+// --- Tools
+
+void Healing::KeepDown(int members) {
+  while (std::popcount(down_) < members) {
+    Process& process =
+        *processes_[world_.random.Uniform(world_.profile.members)];
+    process.Kill("kill");
+    down_ |= Machines{1} << process.machine();
+  }
+}
+
+void Healing::StartTheOthers() {
+  for (const auto& process : processes_) {
+    if (IsDown(*process)) continue;
+    if (process->disk_failed()) process->Kill("restart");
+    if (!process->alive()) process->Start();
+    process->Resume();
+    if (process->alive()) process->member().SetApplicationHealthy(true);
+  }
+}
+
+void Healing::RunFor(absl::Duration d) {
+  for (; d > absl::ZeroDuration(); d -= kLook) {
+    StartTheOthers();
+    world_.scheduler.RunUntil(world_.scheduler.now() + kLook, [this] {
+      return !world_.checks.violation().empty();
+    });
+  }
+}
+
+bool Healing::Await(const char* otherwise, absl::FunctionRef<bool()> done) {
+  const MonoTime end = world_.scheduler.now() + kHealing;
+  while (world_.scheduler.now() < end) {
+    RunFor(kLook);
+    if (!world_.checks.violation().empty()) return false;
+    if (done()) return true;
+  }
+  world_.checks.Fail(otherwise);
+  return false;
+}
+
+bool Healing::AwaitWrite() {
+  std::vector<const Operation*> tried;
+  return Await("5: no write is acknowledged", [&] {
+    for (const Operation* op : tried) {
+      if (!op->acked) continue;
+      written_ = op->at;
+      return true;
+    }
+    Process* const master = Master();
+    if (const Operation* op = master ? clients_.Probe(*master) : nullptr)
+      tried.push_back(op);
+    return false;
+  });
+}
+
+Process* Healing::Master() const {
+  Process* master = nullptr;
+  for (const auto& process : processes_) {
+    if (IsDown(*process) || !process->alive()) continue;
+    const replication::ReplicationCore& core = process->member().core();
+    if (core.is_settled_master() &&
+        (master == nullptr ||
+         core.master_epoch() > master->member().core().master_epoch())) {
+      master = process.get();
+    }
+  }
+  return master;
+}
+
+}  // namespace vigil::simulation
