@@ -237,6 +237,10 @@ class Async {
   virtual AsyncOperation ReplaceMember(
       const std::string& name, const std::string& newcomer,
       absl::Duration timeout, std::function<void(absl::Status)> done) = 0;
+  virtual AsyncOperation MoveMember(const std::string& name,
+                                    const std::string& address,
+                                    absl::Duration timeout,
+                                    std::function<void(absl::Status)> done) = 0;
 
  protected:
   Async() = default;

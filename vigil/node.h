@@ -56,6 +56,7 @@
 #include "vigil/change.h"
 #include "vigil/freshness.h"
 #include "vigil/operation.h"
+#include "vigil/option_changes.h"
 #include "vigil/options.h"
 #include "vigil/recovery.h"
 #include "vigil/security.h"
@@ -305,6 +306,17 @@ class Node : public WriteCommands {
   [[nodiscard]] virtual absl::Status Backup(
       const std::string& dir, const WorkOptions& options = {}) = 0;
 
+  // Changes options of this node: all that `changes` names, or none. Other nodes
+  // keep theirs, and nothing is stored: the next Open takes the options that it
+  // is given. Writes that begin afterwards obey the new values, and the other
+  // nodes learn of a new priority or new labels within a second.
+  //   kInvalidArgument  an option would be out of range; nothing was changed
+  [[nodiscard]] virtual absl::Status SetOptions(
+      const OptionChanges& changes) = 0;
+  // The options of Open, as SetOptions has changed them. (UpdateSecurity and
+  // changes of members do not show here.)
+  virtual Options GetOptions() const = 0;
+
   // Replaces Options::security. New connections use the new certificates and
   // secrets. A peer that was authenticated under the old ones must be authenticated again
   // before its next call. A stream that is already open stays open until it
@@ -367,6 +379,15 @@ class Node : public WriteCommands {
   // once it has caught up (NodeStatus::kind).
   [[nodiscard]] virtual absl::Status ReplaceMember(
       const std::string& name, const std::string& newcomer,
+      absl::Duration timeout = absl::Seconds(60)) = 0;
+  // Records a new address for a member or read replica, which keeps its identity
+  // and its data. It may be down, as long as a majority is up. Then open it at
+  // the new address, with Options::moved_from; until then it counts as down.
+  //   kAlreadyExists    it has this address already, or another node has
+  //   kInvalidArgument  `address` is not one, or `name` is the master: hand the
+  //                     role over first
+  [[nodiscard]] virtual absl::Status MoveMember(
+      const std::string& name, const std::string& address,
       absl::Duration timeout = absl::Seconds(60)) = 0;
 
   // --- Handover.

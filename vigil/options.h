@@ -26,9 +26,8 @@ struct MemberAddress {
   std::string name;  // the member's own Options::node_id
   // Where the other nodes reach it: "host:port", or "unix:/path" for a socket
   // on this machine. The path has up to 107 bytes; the permissions of its
-  // folder decide who may connect. The group records the address, which cannot
-  // change unless the member is replaced (Node::ReplaceMember). So use a host
-  // name if the IP address may change.
+  // folder decide who may connect. The group records the address, and only
+  // Node::MoveMember changes it. So use a host name if the IP address may change.
   std::string address;
 };
 
@@ -162,7 +161,7 @@ struct Options {
   // than one fewer. The list forms the group at its first start: there is no
   // master until all of them are running. After that the members recorded in
   // the log count, which Node::AddMember and the like change; a member's own
-  // address must stay. With `join`: this node alone.
+  // address must be the recorded one. With `join`: this node alone.
   //
   // A node that is alone in its group may be opened at another address. If this
   // list has only this node, its port may be 0: the one that it listens on
@@ -182,6 +181,19 @@ struct Options {
   // belonged to a group that has grown since, unless its master finds them
   // first. So after the first change of members, open every node with `join`.
   std::vector<std::string> join = {};
+
+  // This member's former address, if Node::MoveMember has given it a new one
+  // while it was down. Its data_dir does not know of that yet, and is otherwise
+  // refused at the new address, because it might be a copy. With this option you
+  // vouch that no node will run at the former address again. It does no harm
+  // once the member has caught up.
+  std::string moved_from = {};
+
+  // What this node publishes about itself, such as its zone or its other
+  // addresses. Every node sees them in NodeStatus::members; Vigil gives them no
+  // meaning. Up to 16. A name is like that of a group; a value is up to 255
+  // printable ASCII characters, without a comma.
+  Labels labels = {};
 
   // Address of another replica from which this node gets the log, instead of
   // from the master. Used only while this node is a read replica

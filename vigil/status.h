@@ -5,6 +5,8 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <map>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -48,12 +50,52 @@ enum class MemberKind {
 // "member", "joining", "leaving", "read_replica", "newcomer"
 std::string_view ToString(MemberKind kind);
 
+// What a node publishes about itself, by name: see Options::labels.
+using Labels = std::map<std::string, std::string>;
+
 // A member or read replica of the group, as recorded in the log.
 struct MemberStatus {
   std::string name;
   std::string address;
   MemberKind kind = MemberKind::kMember;
+  // These two are not in the log. They are what the node last told this one, and
+  // empty if it has not answered since this one was opened.
+  Labels labels = {};
+  std::string version = {};  // of its library
 };
+
+// A member or read replica, judged as the next master.
+struct Candidate {
+  std::string name;
+  // Its last record. The greatest position wins (the epoch counts first), then
+  // the lowest priority.
+  uint64_t epoch = 0;
+  uint64_t index = 0;
+  int priority = 0;
+  // Why it cannot be promoted: "is down (...)", "has a failed disk", ... Empty:
+  // it can.
+  std::string obstacle = {};
+};
+// "b at 2/120, priority 100: can be promoted"
+std::string ToString(const Candidate& candidate);
+
+// A failover, as the sentinel that led it explains it. The election of a group's
+// first master is one, too.
+struct FailoverReport {
+  uint64_t epoch = 0;           // that it began
+  std::string leader = {};      // the node whose sentinel led it
+  std::string old_master = {};  // empty: there was none, or it is not known
+  std::string new_master = {};  // empty: the attempt was aborted
+  absl::Time ended = {};        // by this node's clock
+  absl::Duration took = {};     // from the election of the leader
+  // Why it began: who saw the master down, and who voted.
+  std::string cause = {};
+  std::vector<Candidate> candidates = {};  // the members that were fenced
+  // What the leader decided, and why, in order.
+  std::vector<std::string> steps = {};
+};
+// Several lines for people, each ending with '\n'.
+std::string ToString(const FailoverReport& report);
 
 // Another node that follows this one, or should do so.
 struct ReplicaStatus {
@@ -193,6 +235,7 @@ struct OperationStatus {
   absl::Duration p999;
   absl::Duration max;
   std::vector<LatencyBucket> buckets;  // shortest first
+  absl::Duration total = {};           // the sum of the durations
 };
 
 // One numbered database that is not empty.
@@ -315,6 +358,17 @@ struct NodeStatus {
   // State of the failover that this node's sentinel runs: "none", "wait_start",
   // "wait_drain" (in a handover), "select_replica", ...
   std::string failover;
+  // Enough sentinels see the master down for a failover to begin.
+  bool odown = false;
+  // This process has stood still, so its sentinel suspects nobody until it has
+  // heard from its peers again.
+  bool tilt = false;
+  // The newest failover or attempt, whichever node led it. The nodes pass it on
+  // within a second, and keep it in memory only.
+  std::optional<FailoverReport> last_failover = {};
+  // Who could be promoted now, and why the others could not, as of their last
+  // answers to this node. Empty in a private store.
+  std::vector<Candidate> candidates = {};
   // Why there is no master that takes this node's writes, or none that can bring
   // them to a quorum. Empty: there is one.
   std::string obstacle;

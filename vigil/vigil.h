@@ -11,8 +11,10 @@
 #include "vigil/dropped_writes.h"  // IWYU pragma: export
 #include "vigil/freshness.h"       // IWYU pragma: export
 #include "vigil/info.h"            // IWYU pragma: export
+#include "vigil/metrics.h"         // IWYU pragma: export
 #include "vigil/node.h"            // IWYU pragma: export
 #include "vigil/operation.h"       // IWYU pragma: export
+#include "vigil/option_changes.h"  // IWYU pragma: export
 #include "vigil/options.h"         // IWYU pragma: export
 #include "vigil/recovery.h"        // IWYU pragma: export
 #include "vigil/status.h"          // IWYU pragma: export
