@@ -122,6 +122,12 @@ void Engine::Halt() {
   if (parts_->storage != nullptr) parts_->storage->Halt();
 }
 
+void Engine::SetOptions(const EngineOptions& options) {
+  parts_->memory.Set(options.max_memory, options.eviction);
+  parts_->pool->SetMaxMemory(options.max_memory);
+  parts_->stats.slow.SetOptions(options.slow_log);
+}
+
 void Engine::StopThreads() {
   // 1. Stop whatever appends records or fills shards.
   parts_->log.CloseGate();
@@ -316,7 +322,7 @@ EngineStatus Engine::status() const {
   status.idle_page_bytes =
       parts_->pool->idle_bytes() + parts_->pool->ready_bytes();
   status.staging_bytes = parts_->resyncer.bytes();
-  status.max_memory = parts_->options.max_memory;
+  status.max_memory = parts_->memory.max_memory();
   // Read the lowest index first, so that they are in order although writers go
   // on.
   status.checkpoint_index = memory_only() ? 0 : parts_->storage->checkpoint();

@@ -67,6 +67,9 @@ class Engine {
   // Syncs the log and ends all threads, the storage's too, but frees nothing:
   // reads go on. For a process that exits.
   void Halt();
+  // Takes max_memory, eviction and slow_log from `options`; the others stay. One
+  // caller at a time.
+  void SetOptions(const EngineOptions& options);
 
   // --- Reads by key (read_path.h).
   std::optional<Entry> Get(std::string_view key, int database = 0) const {

@@ -47,7 +47,7 @@ bool MemoryLimit::CanFree(const MemoryNeed& need,
     bytes = 0;
     for (size_t i = 0; i < data_.shards(); ++i) {
       bytes += evictable_in((first + i) % data_.shards());
-      if (data_.used_bytes() + need.growth() <= limit_ + bytes) return true;
+      if (data_.used_bytes() + need.growth() <= limit() + bytes) return true;
     }
     return false;
   };
@@ -72,17 +72,27 @@ absl::Status MemoryLimit::Refuse(const MemoryNeed& need) {
   ++refused_;
   return absl::ResourceExhaustedError(absl::StrCat(
       "memory is full: the write needs ", need.growth(), " bytes, ",
-      data_.used_bytes(), " are in use, max_memory is ", max_memory_,
+      data_.used_bytes(), " are in use, max_memory is ", max_memory(),
       ", and not enough can be evicted"));
 }
 
-void MemoryLimit::AcceptSurplus() {
-  limit_ = std::max(max_memory_, data_.used_bytes());
+// In this order no write meets a limit that neither the old nor the new options
+// have, nor a lower limit before the policy that can keep it.
+void MemoryLimit::Set(size_t max_memory, EvictionPolicy policy) {
+  if (max_memory != 0) data_.BeginMetering();
+  const size_t bytes = OrNoLimit(max_memory);
+  if (bytes > max_memory_) max_memory_ = bytes;
+  data_.SetEviction(policy);
+  policy_ = policy;
+  AcceptSurplus();
+  max_memory_ = bytes;
 }
 
+void MemoryLimit::AcceptSurplus() { accepted_ = data_.used_bytes(); }
+
 bool MemoryLimit::EvictSurplus(MonoTime deadline) {
-  size_t limit = limit_;
-  if (limit <= max_memory_) return true;
+  size_t accepted = accepted_;
+  if (accepted <= max_memory_) return true;
   const SystemClock stopwatch;
   size_t misses = 0;
   size_t steps = 0;
@@ -93,9 +103,9 @@ bool MemoryLimit::EvictSurplus(MonoTime deadline) {
     if (late) break;
     misses = EvictOne(next_shard_++ % data_.shards(), {}) ? 0 : misses + 1;
   }
-  // Unless the gate was opened again meanwhile, and another surplus accepted.
-  limit_.compare_exchange_strong(
-      limit, std::min(limit, std::max(max_memory_, data_.used_bytes())));
+  // Unless another surplus was accepted meanwhile.
+  accepted_.compare_exchange_strong(accepted,
+                                    std::min(accepted, data_.used_bytes()));
   return !late;  // the next round does what is not possible now
 }
 

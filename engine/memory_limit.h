@@ -2,15 +2,16 @@
 // while the log or the reclaimer is behind, and evicts keys for max_memory.
 //
 // When a node becomes the master, more than max_memory may be in use: the data
-// were loaded, or it was a replica, which does not evict. That surplus raises
-// the limit for a while, so that a writer evicts for its own write only, and
-// the housekeeper evicts the rest.
+// were loaded, or it was a replica, which does not evict. Likewise when
+// max_memory is lowered. That surplus raises the limit for a while, so that a
+// writer evicts for its own write only, and the housekeeper evicts the rest.
 //
 // Thread-safety: thread-safe. Only Fits() may be called with a shard locked.
 // Lifetime: what the constructor gets outlives it.
 #ifndef VIGIL_ENGINE_MEMORY_LIMIT_H_
 #define VIGIL_ENGINE_MEMORY_LIMIT_H_
 
+#include <algorithm>
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
@@ -35,13 +36,12 @@ class MemoryLimit {
   // `max_memory`: in bytes; 0: no limit.
   MemoryLimit(size_t max_memory, EvictionPolicy policy, DataSet& data, Log& log,
               Reclaimer& reclaimer, const Clock& clock)
-      : max_memory_(max_memory),
+      : max_memory_(OrNoLimit(max_memory)),
         policy_(policy),
         data_(data),
         log_(log),
         reclaimer_(reclaimer),
         clock_(clock),
-        limit_(max_memory),
         compactors_(data.shards(), Compactor(kEmptyPercent)) {}
 
   // Waits until the log and the reclaimer have capacity for another write, at
@@ -52,8 +52,8 @@ class MemoryLimit {
                                     : reclaimer_.AwaitCapacity(deadline);
   }
   bool Fits(const MemoryNeed& need) const {
-    return max_memory_ == 0 || need.growth() == 0 ||
-           data_.used_bytes() + need.growth() <= limit_;
+    return max_memory_ == kNoLimit || need.growth() == 0 ||
+           data_.used_bytes() + need.growth() <= limit();
   }
   // Evicts until Fits(need), but never a key that `mutations` name.
   // kResourceExhausted: that cannot free enough; then nothing is evicted.
@@ -63,13 +63,19 @@ class MemoryLimit {
   // Frees some memory of one shard. False: there was nothing to evict.
   bool EvictOne(size_t shard_id, const ExemptKeys& exempt);
 
+  // Replaces the arguments of the constructor. One caller at a time.
+  void Set(size_t max_memory, EvictionPolicy policy);
+
   // Raises the limit to what is in use. Call it before the gate opens.
   void AcceptSurplus();
   // Evicts towards max_memory until `deadline` (SystemClock). False: call
   // again.
   bool EvictSurplus(MonoTime deadline);
 
-  size_t max_memory() const { return max_memory_; }
+  size_t max_memory() const {
+    const size_t bytes = max_memory_;
+    return bytes == kNoLimit ? 0 : bytes;
+  }
   uint64_t evicted_keys() const { return evicted_; }
   uint64_t refused_writes() const { return refused_; }
 
@@ -78,6 +84,14 @@ class MemoryLimit {
   // not fit into, faster than the housekeeper compacts. From this share of empty
   // memory on, each eviction does some of that work.
   static constexpr size_t kEmptyPercent = 16;
+  // Not 0: an eviction that is under way when the limit is removed would take
+  // that for a limit, and empty the store.
+  static constexpr size_t kNoLimit = SIZE_MAX / 2;
+
+  static size_t OrNoLimit(size_t max_memory) {
+    return max_memory == 0 ? kNoLimit : std::min(max_memory, kNoLimit);
+  }
+  size_t limit() const { return std::max<size_t>(max_memory_, accepted_); }
 
   // The shard in which to evict next.
   size_t ChooseShard();
@@ -89,13 +103,13 @@ class MemoryLimit {
   // Counts a write as refused, and returns its error.
   absl::Status Refuse(const MemoryNeed& need);
 
-  const size_t max_memory_;
-  const EvictionPolicy policy_;
+  std::atomic<size_t> max_memory_;
+  std::atomic<EvictionPolicy> policy_;
   DataSet& data_;
   Log& log_;
   Reclaimer& reclaimer_;
   const Clock& clock_;
-  std::atomic<size_t> limit_;  // max_memory_, or more while there is a surplus
+  std::atomic<size_t> accepted_{0};    // above max_memory_: there is a surplus
   std::atomic<size_t> next_shard_{0};  // evictions go round-robin
   std::atomic<bool> few_keys_{true};   // in the shard of the last eviction
   std::vector<Compactor> compactors_;  // each under the lock of its shard

@@ -58,6 +58,23 @@ std::vector<size_t> DataSet::ShardsOf(const RecordView& record) const {
   return shards;
 }
 
+void DataSet::SetEviction(EvictionPolicy policy) {
+  const MutexLock no_replace(replace_mu_);
+  if (eviction_.exchange(policy) == policy) return;
+  for (size_t i = 0; i < shards_; ++i)
+    Write(i, [&](Shard& shard) { shard.SetEviction(policy); });
+}
+
+void DataSet::BeginMetering() {
+  const MutexLock no_replace(replace_mu_);
+  if (metered_) return;
+  ReadMany(AllShards(), [this](auto at) {
+    for (size_t i = 0; i < shards_; ++i)
+      used_ += static_cast<int64_t>(at(i).bytes().used());
+    metered_ = true;
+  });
+}
+
 std::string DataSet::MapBytes() const {
   const size_t any[] = {0};
   return ReadMany(any, [](auto at) { return at.MapBytes(); });

@@ -43,6 +43,7 @@ class DataSet {
       : shards_(shard_set.size()),
         seed_(shard_set.seed()),
         options_(shard_set[0].options()),
+        eviction_(options_.eviction),
         metered_(metered),
         arrays_{Array(shards_), Array(shards_)},
         present_(&arrays_[1]) {
@@ -57,7 +58,9 @@ class DataSet {
 
   // Empty shards like those of this data set, to be filled for Replace().
   ShardSet NewShardSet(PageSource& pool) const {
-    return {options_, shards_, pool};
+    ShardOptions options = options_;
+    options.eviction = eviction_;
+    return {options, shards_, pool};
   }
   // See Shard::Draft().
   CellDraft Draft(const RecordView& effect) const {
@@ -177,6 +180,11 @@ class DataSet {
   // The index of the last swap; 0: there was none.
   uint64_t MapVersion() const;
 
+  // Locks one shard after the other, each for a visit of all its cells.
+  void SetEviction(EvictionPolicy policy);
+  // From now on used_bytes() is kept up to date. Idempotent.
+  void BeginMetering();
+
   // Bytes in use by all shards; 0 if not metered.
   size_t used_bytes() const {
     return static_cast<size_t>(
@@ -192,6 +200,9 @@ class DataSet {
   // disk only. REQUIRES: the same number of shards and the same seed; one
   // caller at a time.
   void Replace(ShardSet shard_set, bool unloaded = false) {
+    const MutexLock replacing(replace_mu_);
+    // The policy may have changed while the new data set was built.
+    for (size_t i = 0; i < shards_; ++i) shard_set[i].SetEviction(eviction_);
     // Set before any reader finds the new data set, and reset when none finds
     // the old one any more.
     if (unloaded) unloaded_ = true;
@@ -369,8 +380,11 @@ class DataSet {
 
   const size_t shards_;
   const uint64_t seed_;
-  const ShardOptions options_;
-  const bool metered_;
+  const ShardOptions options_;  // but for the eviction policy
+  // Keeps Replace() and changes of the next two apart. Taken before any shard.
+  Mutex replace_mu_;
+  std::atomic<EvictionPolicy> eviction_;
+  bool metered_;  // changes only with all shards locked
   std::atomic<int64_t> used_{0};
   std::atomic<int64_t> flushed_{0};
   Array arrays_[2];

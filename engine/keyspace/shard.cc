@@ -28,7 +28,8 @@ Shard::Shard(const ShardOptions& options, PageSource& pool)
     : options_(options),
       heap_(pool, options.large_memory),
       table_(options.hash_seed, pool),
-      evictor_(MakeEvictor(options.eviction, options.hash_seed, pool)) {}
+      evictor_(MakeEvictor(options.eviction, options.hash_seed, pool)),
+      pool_(pool) {}
 
 Shard::Shard(Shard&&) noexcept = default;
 
@@ -209,6 +210,22 @@ void Shard::Flush(uint8_t number, uint64_t floor) {
   }
   flushed_ += database.keys - keys;
   database = {.floor = floor, .keys = keys, .expiring = expiring};
+}
+
+void Shard::SetEviction(EvictionPolicy policy) {
+  if (policy == options_.eviction) return;
+  options_.eviction = policy;
+  evictor_ = MakeEvictor(policy, options_.hash_seed, pool_);
+  evictable_bytes_ = 0;
+  if (evictor_ == nullptr) return;
+  for (uint64_t at = 0; at < Table::kPositionEnd;) {
+    table_.Step(at).Update([this](Cell* cell) {
+      evictable_bytes_ += EvictableBytes(*cell);
+      if (PolicyKnows(*cell))
+        evictor_->Inserted(HashOf(*cell), *cell, /*loaded=*/true, table_);
+      return cell;
+    });
+  }
 }
 
 const Cell* Shard::VictimExcept(absl::Span<const uint64_t> exempt) {

@@ -191,7 +191,10 @@ class Shard {
 
   Tombstones TakeTombstones() { return std::exchange(tombstones_, {}); }
 
-  // --- Eviction. nullptr: nothing can be evicted.
+  // --- Eviction.
+  // A new policy is told of every cell, as if it had just been loaded.
+  void SetEviction(EvictionPolicy policy);
+  // nullptr: nothing can be evicted.
   const Cell* Victim() const {
     // Without keys that expire, a volatile policy would search the whole table.
     return evictable_bytes_ > 0 ? evictor_->Victim(table_) : nullptr;
@@ -230,7 +233,9 @@ class Shard {
   bool needs_purge() const {
     return evictor_ != nullptr && evictor_->needs_purge();
   }
-  void Purge() { evictor_->Purge(table_); }
+  void Purge() {
+    if (evictor_ != nullptr) evictor_->Purge(table_);
+  }
 
   // By physical number, from 0 on. Databases that are not listed are empty.
   const std::vector<Database>& databases() const { return databases_; }
@@ -279,6 +284,7 @@ class Shard {
   size_t compacted_ = 0;  // cells of a segment at which Compact() has stopped
   size_t evictable_bytes_ = 0;
   Tombstones tombstones_;
+  PageSource& pool_;
 };
 
 }  // namespace vigil::engine

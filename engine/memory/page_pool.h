@@ -44,6 +44,11 @@ class PagePool final : public PageSource {
   void* Take() override;
   void Give(void* page) override;
 
+  void SetMaxMemory(size_t max_memory) {
+    MutexLock lock(mu_);
+    max_memory_ = max_memory;
+  }
+
   // A data set is being loaded, from disk or from a master, between
   // these two calls.
   void BeginLoading();
@@ -79,8 +84,8 @@ class PagePool final : public PageSource {
   // Whether Prepare() has something to do.
   bool Low() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
 
-  const size_t max_memory_;
   mutable Mutex mu_;
+  size_t max_memory_ ABSL_GUARDED_BY(mu_);
   bool loading_ ABSL_GUARDED_BY(mu_) = false;
   std::vector<Chunk> regions_ ABSL_GUARDED_BY(mu_);  // as the system gave them
   // The free part of the newest region.

@@ -6,11 +6,18 @@
 namespace vigil::engine {
 
 SlowLog::SlowLog(const SlowLogOptions& options, const Clock& clock)
-    : threshold_ns_(options.max_length == 0
-                        ? INT64_MAX
-                        : absl::ToInt64Nanoseconds(options.threshold)),
-      max_length_(options.max_length),
-      clock_(clock) {}
+    : clock_(clock) {
+  SetOptions(options);
+}
+
+void SlowLog::SetOptions(const SlowLogOptions& options) {
+  MutexLock lock(mu_);
+  max_length_ = options.max_length;
+  threshold_ns_ = max_length_ == 0
+                      ? INT64_MAX
+                      : absl::ToInt64Nanoseconds(options.threshold);
+  if (entries_.size() > max_length_) entries_.resize(max_length_);
+}
 
 void SlowLog::Add(OperationKind kind, int64_t took_ns, std::string_view key,
                   size_t value_bytes) {
@@ -22,8 +29,8 @@ void SlowLog::Add(OperationKind kind, int64_t took_ns, std::string_view key,
               .value_bytes = value_bytes};
   MutexLock lock(mu_);
   entry.id = next_id_++;
-  if (entries_.size() >= max_length_) entries_.pop_back();
   entries_.push_front(std::move(entry));
+  if (entries_.size() > max_length_) entries_.pop_back();
 }
 
 std::vector<SlowLog::Entry> SlowLog::Newest(size_t max) const {

@@ -7,6 +7,7 @@
 #ifndef VIGIL_ENGINE_STATS_SLOW_LOG_H_
 #define VIGIL_ENGINE_STATS_SLOW_LOG_H_
 
+#include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <deque>
@@ -39,10 +40,14 @@ class SlowLog {
   // `clock` outlives the log.
   SlowLog(const SlowLogOptions& options, const Clock& clock);
 
+  // Drops the oldest entries if there are too many now.
+  void SetOptions(const SlowLogOptions& options);
+
   // To be called for each timed operation, when it has ended.
   void Record(OperationKind kind, int64_t took_ns, std::string_view key,
               size_t value_bytes) {
-    if (took_ns >= threshold_ns_) Add(kind, took_ns, key, value_bytes);
+    if (took_ns >= threshold_ns_.load(std::memory_order_relaxed))
+      Add(kind, took_ns, key, value_bytes);
   }
 
   // Newest first.
@@ -53,11 +58,11 @@ class SlowLog {
   void Add(OperationKind kind, int64_t took_ns, std::string_view key,
            size_t value_bytes);
 
-  const int64_t threshold_ns_;
-  const size_t max_length_;
+  std::atomic<int64_t> threshold_ns_;
   const Clock& clock_;
 
   mutable Mutex mu_;
+  size_t max_length_ ABSL_GUARDED_BY(mu_) = 0;
   std::deque<Entry> entries_ ABSL_GUARDED_BY(mu_);  // newest first
   uint64_t next_id_ ABSL_GUARDED_BY(mu_) = 0;
 };

@@ -402,5 +402,81 @@ TEST_F(EngineMaxMemory, WritersTogetherAreOverTheLimitByAWriteEachAtMost) {
   for (std::thread& writer : writers) writer.join();
 }
 
+TEST_F(EngineMaxMemory, ALimitSetLaterIsReachedInTheBackgroundAndThenKept) {
+  OpenMasterInMemory();
+  for (int i = 0; i < 3000; ++i) ASSERT_TRUE(Write(Key(i)).ok());
+  options_.max_memory = kMaxMemory;
+  options_.eviction = kS3Fifo;
+  engine_->SetOptions(options_);
+  ASSERT_TRUE(Write("one").ok());
+  EXPECT_LT(engine_->status().evicted_keys, 20u) << "only for itself";
+  engine_->DeleteExpired();
+  EXPECT_LE(used(), kMaxMemory);
+  for (int i = 0; i < 3000; ++i) ASSERT_TRUE(Write(Key(i)).ok());
+  EXPECT_LE(used(), kMaxMemory + kWriteBytes);
+  EXPECT_GT(used(), kMaxMemory * 9 / 10);
+}
+
+TEST_F(EngineMaxMemory, ALimitThatIsRemovedEvictsNothingMore) {
+  Open(kAllkeysLru);
+  for (int i = 0; i < 2000; ++i) ASSERT_TRUE(Write(Key(i)).ok());
+  const uint64_t evicted = engine_->status().evicted_keys;
+  options_.max_memory = 0;
+  engine_->SetOptions(options_);
+  for (int i = 0; i < 2000; ++i) ASSERT_TRUE(Write(Key(i)).ok());
+  engine_->DeleteExpired();
+  EXPECT_EQ(engine_->status().evicted_keys, evicted);
+  EXPECT_EQ(engine_->status().max_memory, 0u);
+}
+
+TEST_F(EngineMaxMemory, EachPolicyCanEvictTheKeysThatAnotherHasStored) {
+  Open(kNoEviction);
+  int next = Fill();
+  for (const EvictionPolicy policy :
+       {kSieve, kAllkeysLfu, kS3Fifo, kVolatileLru, kSieve, kNoEviction,
+        kAllkeysLru}) {
+    options_.eviction = policy;
+    engine_->SetOptions(options_);
+    // No key expires. The value needs the room of half of the keys.
+    const bool evicts = policy != kNoEviction && policy != kVolatileLru;
+    ASSERT_EQ(Write("large", kMaxMemory / 2).ok(), evicts);
+    ASSERT_TRUE(engine_->Delete("large", kForever).ok());
+    for (int i = 0; evicts && i < 1000; ++i)
+      ASSERT_TRUE(Write(Key(next++)).ok());
+    EXPECT_LE(used(), kMaxMemory + kWriteBytes);
+  }
+}
+
+TEST_F(EngineMaxMemory, AFullSyncUnderWayGetsTheNewPolicy) {
+  OpenInMemory();
+  ASSERT_TRUE(engine_->BeginStaging(0).ok());
+  options_.max_memory = kMaxMemory;
+  options_.eviction = kS3Fifo;
+  engine_->SetOptions(options_);
+  ASSERT_TRUE(engine_->CommitStaging({}).ok());
+  engine_->OpenGate({});
+  for (int i = 0; i < 2000; ++i) ASSERT_TRUE(Write(Key(i)).ok());
+  EXPECT_LE(used(), kMaxMemory + kWriteBytes);
+}
+
+TEST_F(EngineMaxMemory, LimitsAndPoliciesChangeUnderWritersWithoutARefusal) {
+  options_.housekeeping_period = absl::Milliseconds(1);
+  OpenMasterInMemory();
+  std::atomic<bool> done{false};
+  std::thread writer([&] {
+    for (int i = 0; i < 20'000; ++i) EXPECT_TRUE(Write(Key(i % 5000)).ok());
+    done = true;
+  });
+  for (size_t i = 0; !done; ++i) {
+    constexpr EvictionPolicy kPolicies[] = {kNoEviction, kS3Fifo, kAllkeysLru,
+                                            kSieve};
+    options_.max_memory = i % 4 * kMaxMemory;
+    options_.eviction = kPolicies[i % 4];
+    engine_->SetOptions(options_);
+    std::this_thread::yield();
+  }
+  writer.join();
+}
+
 }  // namespace
 }  // namespace vigil::engine

@@ -73,5 +73,17 @@ TEST(SlowLog, RecordsFromManyThreads) {
   EXPECT_EQ(log.Newest(1)[0].id, 4u * 500 - 1);
 }
 
+TEST(SlowLog, NewOptionsCountAtOnce) {
+  ManualClock clock;
+  SlowLog log({.threshold = absl::Milliseconds(10)}, clock);
+  for (const char* key : {"a", "b", "c"})
+    log.Record(OperationKind::kSet, 10 * kMillisecond, key, 1);
+  log.SetOptions({.threshold = absl::Milliseconds(1), .max_length = 2});
+  EXPECT_EQ(log.Newest(10).back().key, "b");
+  log.Record(OperationKind::kSet, kMillisecond, "d", 1);
+  EXPECT_EQ(log.size(), 2u);
+  EXPECT_EQ(log.Newest(10).front().key, "d");
+}
+
 }  // namespace
 }  // namespace vigil::engine
