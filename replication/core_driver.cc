@@ -38,8 +38,7 @@ MessageReceived ToEvent(LinkId link, Message message,
 CoreDriver::CoreDriver(const Options& options, MemberState state,
                        uint64_t nonce, uint64_t seed, DroppedOptions dropped,
                        const ActionExecutor::Ports& ports)
-    : options_(options),
-      engine_(ports.engine),
+    : engine_(ports.engine),
       clock_(ports.clock),
       logger_(ports.logger),
       publisher_(ports.publisher),
@@ -64,12 +63,15 @@ bool CoreDriver::ReportProgress() {
 
 void CoreDriver::Process(Event event) {
   if (std::holds_alternative<Ticked>(event)) return Tick();
+  // A tick judges the replicas by the new options, and publishes the priority.
+  const bool then_tick = std::holds_alternative<OptionsChanged>(event);
   Step(std::move(event));
+  if (then_tick && !executor_.crashed()) Tick();
 }
 
 void CoreDriver::Tick() {
   const MonoTime now = clock_.Mono();
-  const bool stalled = now - ticked_at_ > options_.link_timeout / 2;
+  const bool stalled = now - ticked_at_ > core_.options().link_timeout / 2;
   ticked_at_ = now;
   WatchDisk(now, stalled);
   Step(Ticked{.stalled = stalled});
@@ -85,7 +87,7 @@ void CoreDriver::Tick() {
 // stay to take deletions.
 void CoreDriver::WatchDisk(MonoTime now, bool stalled) {
   const LogProgressed& log = log_.reported();
-  const uint64_t held = options_.all_synced ? log.durable : log.held;
+  const uint64_t held = core_.options().all_synced ? log.durable : log.held;
   const bool lacks = !engine_.shortage().ok();
   had_room_as_master_ = core_.is_master() && (had_room_as_master_ || !lacks);
   const bool ran_out = had_room_as_master_ && lacks &&
@@ -93,7 +95,8 @@ void CoreDriver::WatchDisk(MonoTime now, bool stalled) {
   const bool awaited = core_.is_master() && !storage_failed_ &&
                        (core_.master()->commit() > held || ran_out);
   disk_watchdog_.Look(now, held, awaited && !stalled);
-  publisher_.set_disk_hangs(disk_watchdog_.Hangs(2 * options_.link_timeout));
+  publisher_.set_disk_hangs(
+      disk_watchdog_.Hangs(2 * core_.options().link_timeout));
 }
 
 // Asks like a reader, so that local reads can tell how old their data are though

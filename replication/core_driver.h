@@ -56,7 +56,6 @@ class CoreDriver {
   void ProbeFreshness(MonoTime now);
   void Step(Event event);
 
-  const Options options_;
   engine::Engine& engine_;
   const Clock& clock_;
   const Logger logger_;

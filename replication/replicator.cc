@@ -40,7 +40,7 @@ Replicator::Replicator(const Options& options, MemberState state,
                        const Clock& clock, Logger logger,
                        std::function<void()> on_role,
                        std::function<void()> on_log, DroppedOptions dropped)
-    : options_(options),
+    : patience_(options),
       engine_(engine),
       clock_(clock),
       inbox_(kInboxBytes, engine.progress()),
@@ -69,14 +69,27 @@ void Replicator::Stop() {
   publisher_.EndEpoch();
 }
 
+void Replicator::Patience::Set(const Options& options) {
+  healthy_ms = absl::ToInt64Milliseconds(
+      std::max(kThreadPatience, 5 * options.link_timeout));
+  isolation_ms = absl::ToInt64Milliseconds(
+      std::max(options.isolation_timeout, options.link_timeout));
+  replicas_ms = absl::ToInt64Milliseconds(options.min_replicas_max_lag);
+}
+
+void Replicator::SetOptions(const Options& options) {
+  patience_.Set(options);
+  publisher_.snapshot().SetReplicasNeeded(options.min_replicas_to_write);
+  inbox_.Put(OptionsChanged{options});
+}
+
 // --- For sentinels and links
 
 MemberView Replicator::view() const {
   MemberView view = snapshot().ViewAt(engine_.last_index());
   // Then the published view is old, and nothing else will say so.
   if (loop_.watchdog().Missing(
-          clock_.Mono(),
-          std::max(kThreadPatience, 5 * options_.link_timeout))) {
+          clock_.Mono(), absl::Milliseconds(patience_.healthy_ms.load()))) {
     view.healthy = false;
   }
   return view;
@@ -126,7 +139,7 @@ void Replicator::OnClosed(LinkId link, std::string why) {
 bool Replicator::isolated() const {
   if (snapshot().isolated()) return true;
   return loop_.watchdog().Silence(clock_.Mono()) >
-             std::max(options_.isolation_timeout, options_.link_timeout) &&
+             absl::Milliseconds(patience_.isolation_ms.load()) &&
          commit_point().replicas > 0;
 }
 
@@ -134,7 +147,8 @@ bool Replicator::isolated() const {
 WriteTerms Replicator::write_terms() const {
   WriteTerms terms = snapshot().write_terms();
   if (terms.replicas_needed > 0 &&
-      loop_.watchdog().Silence(clock_.Mono()) > options_.min_replicas_max_lag) {
+      loop_.watchdog().Silence(clock_.Mono()) >
+          absl::Milliseconds(patience_.replicas_ms.load())) {
     terms.good_replicas = 0;
     terms.lacks_replicas = true;
   }

@@ -18,6 +18,7 @@
 #ifndef VIGIL_REPLICATION_REPLICATOR_H_
 #define VIGIL_REPLICATION_REPLICATOR_H_
 
+#include <atomic>
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -62,6 +63,9 @@ class Replicator final : public MemberPort, public LinkAcceptor {
     loop_.Start(std::move(on_tick));
   }
   void Stop();  // idempotent
+  // Does not wait. One caller at a time. REQUIRES: only priority, the two
+  // min_replicas_ options, link_timeout and isolation_timeout have changed.
+  void SetOptions(const Options& options);
 
   // --- MemberPort
   MemberView view() const override;
@@ -167,7 +171,16 @@ class Replicator final : public MemberPort, public LinkAcceptor {
  private:
   const StatusSnapshot& snapshot() const { return publisher_.snapshot(); }
 
-  const Options options_;
+  // How long the replicator's thread may be silent. Any thread reads these.
+  struct Patience {
+    explicit Patience(const Options& options) { Set(options); }
+    void Set(const Options& options);
+    std::atomic<int64_t> healthy_ms;    // for view()
+    std::atomic<int64_t> isolation_ms;  // for isolated()
+    std::atomic<int64_t> replicas_ms;   // for write_terms()
+  };
+
+  Patience patience_;
   engine::Engine& engine_;
   const Clock& clock_;
   Inbox inbox_;

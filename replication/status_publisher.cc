@@ -116,6 +116,7 @@ bool StatusPublisher::UpdateStatus(const ReplicationCore& core,
     if (disk_hangs_) status.view.healthy = false;
     status.change_waits_for = core.change_waits_for();
   }
+  status.replicas_needed = core.options().min_replicas_to_write;
   reported_settled_ = status.settled_master;
   const StatusSnapshot::Changes changes =
       snapshot_.SetStatus(std::move(status), role_reason_, core.state().history,

@@ -57,7 +57,14 @@ WriteTerms StatusSnapshot::write_terms() const {
           .unreplicated = unreplicated_,
           .good_replicas = status_.good_replicas,
           .replicas_needed = replicas_needed_,
-          .lacks_replicas = lacks_replicas_};
+          .lacks_replicas = status_.replicas_needed == replicas_needed_
+                                ? lacks_replicas_
+                                : status_.good_replicas < replicas_needed_};
+}
+
+void StatusSnapshot::SetReplicasNeeded(int replicas) {
+  MutexLock lock(mu_);
+  replicas_needed_ = replicas;
 }
 
 CommitPoint StatusSnapshot::commit_point() const {

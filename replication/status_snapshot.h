@@ -45,6 +45,7 @@ struct ReplicatorStatus {
   // follow it. On a replica: the nodes that follow it.
   std::vector<std::pair<Member, ReplicaProgress>> replicas;
   std::string change_waits_for;  // why a change of members has not begun yet
+  int replicas_needed = 0;       // the min_replicas_to_write that the core has
 };
 
 // What a write must know before it begins, read together so that the values are
@@ -73,6 +74,8 @@ class StatusSnapshot {
   CommitPoint commit_point() const;
   EndedEpoch ended_epoch() const;
   bool isolated() const { return isolated_; }
+  // Counts for write_terms() at once, before the core has it.
+  void SetReplicasNeeded(int replicas);
   // See Replicator.
   uint64_t switches() const { return switches_; }
   MonoTime fresh_as_of() const { return {fresh_as_of_ns_}; }
@@ -105,8 +108,8 @@ class StatusSnapshot {
                     const History& history, bool lacks_replicas);
 
  private:
-  const int replicas_needed_;
   mutable Mutex mu_;
+  int replicas_needed_ ABSL_GUARDED_BY(mu_);
   ReplicatorStatus status_ ABSL_GUARDED_BY(mu_);
   History history_ ABSL_GUARDED_BY(mu_);
   // On a replica: the master's commit index, in the epoch {}.

@@ -51,6 +51,11 @@ class ReplicaCore {
   ReplicaCore(const ReplicaCore&) = delete;
   ReplicaCore& operator=(const ReplicaCore&) = delete;
 
+  void SetOptions(const Options& options) {
+    options_ = options;
+    upstream_.ResetTimeout();
+  }
+
   // Follows `master`, and dials at once. `last` is the end of this node's log.
   void Follow(const MasterInfo& master, uint64_t last, MonoTime now,
               Actions& actions);
@@ -147,7 +152,7 @@ class ReplicaCore {
   void Acknowledge(const LogProgressed& progress, MonoTime now,
                    Actions& actions);
 
-  const Options options_;
+  Options options_;
   const uint64_t nonce_;
   MemberState& state_;
 

@@ -163,6 +163,11 @@ void ReplicationCore::On(const Ticked& event, MonoTime now) {
   }
 }
 
+void ReplicationCore::On(const OptionsChanged& event, MonoTime) {
+  options_ = event.options;
+  replica_.SetOptions(options_);
+}
+
 // --- Changes of role
 
 void ReplicationCore::On(const FenceAsked& event, MonoTime) {

@@ -83,6 +83,7 @@ class ReplicationCore {
   const ReplicaCore& replica() const { return replica_; }
   const Relay& relay() const { return relay_; }
   const MemberState& state() const { return state_; }
+  const Options& options() const { return options_; }
   // As master: the replica on each stream, member or not.
   const std::map<LinkId, Member>& replica_links() const;
   // The configuration that is in force.
@@ -97,6 +98,7 @@ class ReplicationCore {
   void On(const GateClosed& event, MonoTime now);
   void On(const StorageFailed& event, MonoTime now);
   void On(const Ticked& event, MonoTime now);
+  void On(const OptionsChanged& event, MonoTime now);
   void On(const FenceAsked& event, MonoTime now);
   void On(const PromoteAsked& event, MonoTime now);
   void On(const ReplicaOfAsked& event, MonoTime now);
@@ -132,7 +134,7 @@ class ReplicationCore {
   void AdvanceReads(MonoTime now);
   void AdvanceReadsByReceipt();
 
-  const Options options_;
+  Options options_;
   const uint64_t nonce_;
   Random random_;
   MemberState state_;

@@ -20,6 +20,7 @@
 #include "replication/protocol/member_messages.h"
 #include "replication/protocol/member_state.h"
 #include "replication/protocol/message.h"
+#include "replication/protocol/options.h"
 
 namespace vigil::replication {
 
@@ -52,6 +53,11 @@ struct Ticked {
   // The node itself was stalled since the last tick. It could not read messages
   // then, so a silent peer need not be dead.
   bool stalled = false;
+};
+
+// As Replicator::SetOptions.
+struct OptionsChanged {
+  Options options;
 };
 
 struct FenceAsked {
@@ -143,11 +149,12 @@ struct ApplyFailed {
   std::string why;
 };
 
-using Event = std::variant<LogProgressed, GateClosed, StorageFailed, Ticked,
-                           FenceAsked, PromoteAsked, ReplicaOfAsked, ReadAsked,
-                           CommitAsked, RecordAsked, ReadGivenUp, ChangeAsked,
-                           ConfigurationAppended, MessageReceived, LinkClosed,
-                           TailRead, ApplyFailed, DrainAsked, ReplicationBegun>;
+using Event =
+    std::variant<LogProgressed, GateClosed, StorageFailed, Ticked,
+                 OptionsChanged, FenceAsked, PromoteAsked, ReplicaOfAsked,
+                 ReadAsked, CommitAsked, RecordAsked, ReadGivenUp, ChangeAsked,
+                 ConfigurationAppended, MessageReceived, LinkClosed, TailRead,
+                 ApplyFailed, DrainAsked, ReplicationBegun>;
 
 // --- Actions
 
