@@ -61,6 +61,11 @@ absl::Status CheckFits(const MemberState& state, bool alone,
         ". Open it as the only member, open the others with join, and call "
         "AddMember for each"));
   }
+  const Member* const self = recorded.Find(state.id);
+  // It has not heard of the change of members that has moved it.
+  if (self != nullptr && !identity.moved_from.empty() &&
+      self->address == identity.moved_from)
+    return absl::OkStatus();
   // After the first change of members their list no longer counts. And a
   // configuration that does not name this node belongs to the older group whose
   // backup was restored: this node's log has not reached the configuration of
@@ -71,16 +76,15 @@ absl::Status CheckFits(const MemberState& state, bool alone,
         absl::StrCat(prefix, "a group of the members ", ToString(recorded),
                      "; the options say ", ToString(identity.members)));
   }
-  // A member's own address always counts. The group could not reach it elsewhere,
+  // A member's own address still counts. The group could not reach it elsewhere,
   // and a copy of its directory would acknowledge writes in its name.
-  const Member* const self = recorded.Find(state.id);
   const Member* const given = identity.members.Find(state.name);
   const std::string& address = given ? given->address : identity.address;
   if (self != nullptr && !address.empty() && address != self->address) {
     return absl::FailedPreconditionError(absl::StrCat(
         prefix, "the member at ", self->address, "; the options say ", address,
         ". Give it the former in members (listen may differ). To "
-        "move it, replace the member, or restore a backup"));
+        "move it, call MoveMember on the master, and set moved_from"));
   }
   return absl::OkStatus();
 }

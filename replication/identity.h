@@ -22,8 +22,9 @@ struct Identity {
   std::string group;
   std::string name;
   std::string address = {};  // for a node that joins, and so has no `members`
-  std::string data_dir;      // for messages
-  Configuration members;     // version 0
+  std::string moved_from = {};  // its former address, if it has moved
+  std::string data_dir;         // for messages
+  Configuration members;        // version 0
   // Identifies the current boot of the machine; "-" if every record is synced
   // before it is acknowledged.
   std::string boot;

@@ -16,9 +16,8 @@ bool HoldsOtherData(const Hello& hello, const MemberState& mine) {
 // Why this replica may not follow, or empty.
 std::string RefusalOf(const Hello& hello, const HandshakeFacts& facts) {
   const MemberState& mine = facts.state;
-  if (hello.protocol != kProtocol) {
-    return absl::StrCat("protocol ", hello.protocol, " is not ", kProtocol);
-  }
+  if (std::string why = ProtocolRefusal(hello.protocol); !why.empty())
+    return why;
   if (hello.group != mine.group) {
     return absl::StrCat("group '", hello.group, "' is not '", mine.group, "'");
   }
@@ -38,6 +37,14 @@ std::string RefusalOf(const Hello& hello, const HandshakeFacts& facts) {
   // It may have been a member that acknowledged more than this node has.
   if (!facts.is_master && !hello.formed)
     return absl::StrCat("'", hello.name, "' has to follow the master first");
+  // It may be a copy of the member, and must not acknowledge in its name.
+  if (const Member* recorded = mine.configurations.newest().Find(hello.id);
+      facts.is_master && recorded != nullptr && !hello.address.empty() &&
+      hello.address != recorded->address) {
+    return absl::StrCat("the group knows '", hello.name, "' at ",
+                        recorded->address, ", not at ", hello.address,
+                        ": open it there, or call MoveMember");
+  }
   if (HoldsOtherData(hello, mine)) {
     return absl::StrCat("'", hello.name, "' holds data of another lineage (",
                         ToString(hello.lineage), ", here ",

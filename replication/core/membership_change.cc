@@ -59,6 +59,17 @@ void MembershipChange::Advance(uint64_t last, MonoTime now, Actions& actions) {
 }
 
 void MembershipChange::Begin(uint64_t last, Actions& actions) {
+  // Nobody would find it any more.
+  if (const ChangeRequest& request = pending_->asked.request;
+      request.kind == ChangeRequest::Kind::kMove &&
+      request.name == state_.name) {
+    return Answer(absl::InvalidArgumentError(absl::StrCat(
+                      "'", request.name,
+                      "' is the master, which cannot move: make another member "
+                      "the master first, or, if it is alone, just open it at "
+                      "the new address; nothing was changed")),
+                  actions);
+  }
   std::vector<Member> replicas;
   for (const auto& [link, replica] : links_) replicas.push_back(replica);
   absl::StatusOr<Change> change =

@@ -168,6 +168,28 @@ absl::StatusOr<Change> Replace(const std::string& name, const std::string& by,
   return Joint(from, std::move(members), *std::move(newcomer));
 }
 
+// The identities stay, and so do all quorums: one record is enough.
+absl::StatusOr<Change> Move(const std::string& name, const std::string& address,
+                            const Configuration& from) {
+  Change change{.target = from, .newcomer = {}};
+  ++change.target.version;
+  bool found = false;
+  for (Members* list : {&change.target.members, &change.target.readers}) {
+    for (Member& member : *list) {
+      if (member.address == address) {
+        return absl::AlreadyExistsError(
+            absl::StrCat("'", member.name, "' is at ", address, " already"));
+      }
+      if (member.name != name) continue;
+      member.address = address;
+      found = true;
+    }
+  }
+  if (found) return change;
+  return absl::NotFoundError(
+      absl::StrCat("there is no member and no read replica '", name, "'"));
+}
+
 }  // namespace
 
 absl::StatusOr<Change> Decide(const ChangeRequest& request,
@@ -182,6 +204,8 @@ absl::StatusOr<Change> Decide(const ChangeRequest& request,
       return Remove(request.name, from);
     case ChangeRequest::Kind::kReplace:
       return Replace(request.name, request.newcomer, from, replicas);
+    case ChangeRequest::Kind::kMove:
+      return Move(request.name, request.address, from);
   }
   return absl::InvalidArgumentError("no change of a known kind");
 }
@@ -204,6 +228,8 @@ std::string ToString(const ChangeRequest& request) {
     case ChangeRequest::Kind::kReplace:
       return absl::StrCat("replace '", request.name, "' by '", request.newcomer,
                           "'");
+    case ChangeRequest::Kind::kMove:
+      return absl::StrCat("move '", request.name, "' to ", request.address);
   }
   return "";
 }

@@ -1,4 +1,4 @@
-// ChangeRequest: a request to add, remove or replace a member or a read
+// ChangeRequest: a request to add, remove, replace or move a member or a read
 // replica, and the pure decision which configuration it leads to.
 #ifndef VIGIL_REPLICATION_PROTOCOL_CHANGE_REQUEST_H_
 #define VIGIL_REPLICATION_PROTOCOL_CHANGE_REQUEST_H_
@@ -17,10 +17,12 @@ struct ChangeRequest {
     kAddReader,  // adds `name`, which follows the master, as a read replica
     kRemove,     // removes `name`, a member or a read replica
     kReplace,    // `newcomer` takes the place of `name`, and may have its name
+    kMove,       // `name`, a member or a read replica, gets `address`
   };
   Kind kind = Kind::kAddMember;
   std::string name;
   std::string newcomer;
+  std::string address = {};
 };
 
 struct Change {
@@ -32,7 +34,7 @@ struct Change {
 // `replicas` are the nodes that follow the master now. REQUIRES: `from` is not
 // joint.
 //   kInvalidArgument     too many members, or none would be left
-//   kAlreadyExists       the node has this role already
+//   kAlreadyExists       the node has this role already; the address is taken
 //   kNotFound            no member or read replica has this name
 //   kUnavailable         no node of this name follows the master, or two do
 absl::StatusOr<Change> Decide(const ChangeRequest& request,

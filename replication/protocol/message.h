@@ -20,11 +20,9 @@
 #include "replication/protocol/configuration_log.h"
 #include "replication/protocol/position.h"
 #include "replication/protocol/shared_options.h"
+#include "replication/protocol/version.h"
 
 namespace vigil::replication {
-
-// The version of the stream and of the records in it. A node refuses any other.
-inline constexpr uint32_t kProtocol = 2;
 
 // How far a full sync had come when its stream broke.
 struct StagedSync {

@@ -193,5 +193,15 @@ TEST_F(MemberIdentity, IsFormedAfterACleanCloseWhateverTheMachineDid) {
   EXPECT_TRUE(Open(rebooted)->formed);
 }
 
+TEST_F(MemberIdentity, AtAnotherAddressIsAcceptedIfItNamesTheFormerOne) {
+  RecordMembers();
+  Identity moved = Mine();
+  moved.members.members[0].address = "other:1";
+  moved.moved_from = "h:2";
+  ExpectRefusal(moved, "a at h:1", "other:1");
+  moved.moved_from = "h:1";
+  EXPECT_EQ(Open(moved)->id, Open(Mine())->id);
+}
+
 }  // namespace
 }  // namespace vigil::replication

@@ -39,6 +39,10 @@ TEST(Handshake, RefusesWhoeverMayNotFollow) {
   };
   const Case cases[] = {
       {"protocol 1", [](Hello& h, auto&) { h.protocol = 1; }},
+      {"one minor version",
+       [](Hello& h, auto&) { h.protocol = kProtocol + 2; }},
+      {"knows 'b' at b:1, not at b:2",
+       [](Hello& h, auto&) { h.address = "b:2"; }},
       {"group 'other'", [](Hello& h, auto&) { h.group = "other"; }},
       {"option 'databases' is 32 there and 16 here",
        [](Hello& h, HandshakeFacts& f) {
@@ -221,6 +225,14 @@ TEST(Handshake, ContinuesAPrefixRewindsATailAndSyncsTheRestInFull) {
     EXPECT_EQ(welcome->history, state.history);
     EXPECT_EQ(welcome->configurations, state.configurations);
   }
+}
+
+TEST(Handshake, WelcomesTheNextVersion) {
+  const MemberState state = MasterState();
+  Hello hello = HelloOfB();
+  hello.protocol = kProtocol + 1;
+  EXPECT_TRUE(
+      std::holds_alternative<Welcome>(DecideHandshake(hello, FactsOf(state))));
 }
 
 }  // namespace

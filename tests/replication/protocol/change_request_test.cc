@@ -107,5 +107,19 @@ TEST(ChangeRequest, AGroupHasOneToSevenMembers) {
       Decide({Kind::kAddMember, "z", ""}, Group(7), {Node("z", 99)}).status()));
 }
 
+TEST(ChangeRequest, AMoveChangesOneAddressInOneRecord) {
+  const auto move = [](const std::string& name, const std::string& address) {
+    return Decide({Kind::kMove, name, "", address}, WithReader(), {});
+  };
+  Configuration moved = WithReader();
+  ++moved.version;
+  moved.members[2].address = "new:1";
+  EXPECT_EQ(move("c", "new:1")->target, moved);
+  EXPECT_EQ(move("r", "new:1")->target.readers[0].address, "new:1");
+  EXPECT_TRUE(absl::IsAlreadyExists(move("c", "c:1").status()));
+  EXPECT_TRUE(absl::IsAlreadyExists(move("c", "r:1").status()));
+  EXPECT_TRUE(absl::IsNotFound(move("x", "new:1").status()));
+}
+
 }  // namespace
 }  // namespace vigil::replication
