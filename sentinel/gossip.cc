@@ -24,7 +24,8 @@ void Gossip::SendPings(const Opinion& opinion,
                         .opinion = opinion,
                         .introduction = topology_.IntroductionFor(peer),
                         .awaited = topology_.AwaitedEpoch(),
-                        .handover = handover},
+                        .handover = handover,
+                        .reported = last_failover_.epoch},
                    options_.ping_timeout());
   }
   // Also if every member that this newcomer knows is gone.
@@ -111,6 +112,24 @@ void Gossip::OnPong(const Answered& answered, MonoTime now) {
   const bool newest = answered.round > std::max(log.answered, log.outdated);
   log.answered = std::max(log.answered, answered.round);
   if (newest) LearnView(*peer, pong.view, now);
+  if (answered.round == log.answered) peer->profile = pong.profile;
+  // The epochs of another lineage mean nothing here.
+  if (pong.failover && topology_.Counts(*peer) && topology_.IsOurs(pong.view))
+    LearnFailover(*pong.failover, now);
+}
+
+void Gossip::LearnFailover(FailoverReport report, MonoTime now) {
+  if (report.epoch <= last_failover_.epoch) return;
+  last_failover_ = std::move(report);
+  last_failover_at_ = now;
+}
+
+std::optional<FailoverReport> Gossip::FailoverAfter(uint64_t known,
+                                                    MonoTime now) const {
+  if (last_failover_.epoch <= known) return std::nullopt;
+  FailoverReport report = last_failover_;
+  report.age += now - last_failover_at_;
+  return report;
 }
 
 // Says that the peer holds data of another lineage; empty if it does not.

@@ -1,6 +1,7 @@
 // Gossip: the pings between sentinels. They are the heartbeat, and they spread
-// each member's view, each sentinel's opinion and the highest epoch. This class
-// sends and answers them, and enters what they say into the Topology.
+// each member's view, each sentinel's opinion, the highest epoch and the report
+// of the last failover. This class sends and answers them, and enters what they
+// say into the Topology.
 //
 // A newcomer also pings the seeds, the addresses in Options::join, until one of
 // them has told it who the members are.
@@ -47,6 +48,12 @@ class Gossip {
   void LearnView(Instance& instance, const replication::MemberView& view,
                  MonoTime now);
 
+  // Keeps the report, unless one of a higher epoch is known.
+  void LearnFailover(FailoverReport report, MonoTime now);
+  // The newest report, if it is of an epoch above `known`.
+  std::optional<FailoverReport> FailoverAfter(uint64_t known,
+                                              MonoTime now) const;
+
   // Why the peer rejects this node, or this node the peer; empty: neither does.
   std::string RefusalOf(const Instance& peer) const;
   // Why the last ping of a seed failed; empty: it did not.
@@ -69,6 +76,8 @@ class Gossip {
   Opinion last_sent_;
   MonoTime seeds_due_;
   std::string seed_failure_;
+  FailoverReport last_failover_;  // epoch 0: none
+  MonoTime last_failover_at_;     // when it was learnt
 };
 
 }  // namespace vigil::sentinel

@@ -42,11 +42,16 @@ void Monitor::Stop() {
   thread_.Join();
 }
 
+void Monitor::SetOptions(const Options& options) {
+  failover_timeout_ms_ = absl::ToInt64Milliseconds(options.failover_timeout);
+  queue_->Put(OptionsChanged{options});
+}
+
 void Monitor::Answer(
     Question question,
     std::function<void(absl::StatusOr<sentinel::Answer>)> reply) {
   const absl::Duration timeout =
-      std::max(kReplyTimeout, options_.failover_timeout);
+      std::max(kReplyTimeout, absl::Milliseconds(failover_timeout_ms_.load()));
   const uint64_t token =
       pending_->Add(std::move(reply), ports_.clock.Mono() + timeout);
   if (token != 0) queue_->Put(QuestionAsked{token, std::move(question)});
@@ -68,6 +73,7 @@ Status Monitor::status() const {
   Status status = status_;
   const absl::Duration since = ports_.clock.Mono() - status_at_;
   for (PeerStatus& peer : status.peers) peer.last_seen += since;
+  if (status.last_failover) status.last_failover->age += since;
   return status;
 }
 

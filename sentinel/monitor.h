@@ -12,6 +12,8 @@
 #ifndef VIGIL_SENTINEL_MONITOR_H_
 #define VIGIL_SENTINEL_MONITOR_H_
 
+#include <atomic>
+#include <cstdint>
 #include <functional>
 #include <memory>
 #include <string>
@@ -50,6 +52,9 @@ class Monitor final : public Answerer {
 
   void Start();
   void Stop();  // idempotent
+  // Does not wait. REQUIRES: only quorum, down_after, failover_timeout and profile
+  // have changed, and are in their ranges.
+  void SetOptions(const Options& options);
 
   // The own member has changed: makes the monitor look at it now.
   void MemberChanged() { queue_->Nudge(); }
@@ -83,7 +88,9 @@ class Monitor final : public Answerer {
   void AskOwnMember(const Question& question,
                     std::function<void(sentinel::Answer)> done);
 
-  const Options options_;
+  const Options options_;  // as at the start
+  std::atomic<int64_t> failover_timeout_ms_{
+      absl::ToInt64Milliseconds(options_.failover_timeout)};
   const Ports ports_;
   // Shared with callbacks that may run after the monitor is gone.
   const std::shared_ptr<EventQueue> queue_ = std::make_shared<EventQueue>();

@@ -37,6 +37,9 @@ bool IsExpelled(const Question& question, const Topology& topology) {
 }  // namespace
 
 std::string RequestFilter::Objection(const Question& question) const {
+  if (const std::string why = replication::ProtocolRefusal(question.protocol);
+      !why.empty())
+    return absl::StrCat("is of another version: ", why);
   if (question.group != options_.group) {
     return absl::StrCat("is of group \"", question.group, "\", not \"",
                         options_.group, "\"");

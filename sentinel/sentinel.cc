@@ -82,6 +82,15 @@ void Sentinel::NoticeStall(MonoTime now) {
   tilt_.Begin(topology_.newest_ping(), now);
 }
 
+void Sentinel::Handle(const OptionsChanged& changed, MonoTime now) {
+  options_ = changed.options;
+  topology_.SetOptions(options_, now);
+  tilt_.SetTimes(options_.tilt_threshold(), options_.down_after);
+  health_.SetOptions(options_);
+  election_.SetOptions(options_);
+  failover_.SetOptions(options_);
+}
+
 void Sentinel::Handle(const QuestionAsked& asked, MonoTime now) {
   if (absl::Status allowed = filter_.Check(asked.question); !allowed.ok())
     return outbox_.Add(Reply{asked.token, std::move(allowed)});
@@ -91,8 +100,11 @@ void Sentinel::Handle(const QuestionAsked& asked, MonoTime now) {
       HearHandoverRequest(asked.question, now);
       return outbox_.Add(
           Reply{asked.token,
-                Answer(Pong{*topology_.own().view, election_.voter().epoch(),
-                            health_.opinion(topology_)})});
+                Answer(Pong{
+                    *topology_.own().view, election_.voter().epoch(),
+                    health_.opinion(topology_), options_.profile,
+                    gossip_.FailoverAfter(
+                        std::get<Ping>(asked.question.body).reported, now)})});
     case Topic::kVote:
       return election_.Vote(asked, situation(), now);
     case Topic::kFence:
@@ -247,6 +259,8 @@ void Sentinel::Act(MonoTime now) {
   if (failover_.TakeOutcome() == Failover::Outcome::kAborted) {
     election_.FailoverAborted(now);
   }
+  if (std::optional<FailoverReport> report = failover_.TakeReport(now))
+    gossip_.LearnFailover(*std::move(report), now);
   calls_.Advance(now);
   RepointOwnMember(now);
 }
@@ -358,14 +372,16 @@ Status Sentinel::status(MonoTime now) const {
                 .recovered = quorum_loss_.Recovered(),
                 .peers = {},
                 .obstacle = Obstacle(),
-                .explanation = failover_.explanation()};
+                .last_failover = gossip_.FailoverAfter(0, now),
+                .candidates = CandidatesIn(topology_)};
   if (election_.active()) status.failover = "wait_start";
   if (handover_.draining()) status.failover = "wait_drain";
   for (const Instance& peer : topology_.instances()) {
     if (peer.own) continue;
-    status.peers.push_back(
-        {peer.name, peer.address, peer.sdown, now - peer.detector.quiet_since(),
-         gossip_.RefusalOf(peer), peer.sdown ? peer.down_reason : ""});
+    status.peers.push_back({peer.name, peer.address, peer.sdown,
+                            now - peer.detector.quiet_since(),
+                            gossip_.RefusalOf(peer),
+                            peer.sdown ? peer.down_reason : "", peer.profile});
   }
   return status;
 }

@@ -71,6 +71,7 @@ class Sentinel {
   void Handle(const RecoveryAsked& asked, MonoTime now) {
     quorum_loss_.OnRecoveryAsked(asked, now);
   }
+  void Handle(const OptionsChanged& changed, MonoTime now);
   void Handle(const QuestionAsked& asked, MonoTime now);
   void Handle(const Answered& answered, MonoTime now);
   void Handle(const AskFailed& failed, MonoTime now);

@@ -36,15 +36,17 @@ class FailureDetector {
   // REQUIRES: the peer is not down (only an answer ends that).
   void Restart(MonoTime now);
 
-  bool Down(MonoTime now) const {
-    return refused_twice() || now >= quiet_since_ + down_after_;
-  }
+  // A peer that is up gets the whole new time from `now`: so far it may have been
+  // pinged less often than that. One that is down stays so until it answers.
+  void SetDownAfter(absl::Duration down_after, MonoTime now);
+
+  bool Down(MonoTime now) const { return refused_twice() || now >= deadline(); }
 
   bool refused_once() const { return refusals_ == 1; }
   bool heard() const { return heard_; }
   MonoTime quiet_since() const { return quiet_since_; }
   // When the peer is down if it stays silent.
-  MonoTime deadline() const { return quiet_since_ + down_after_; }
+  MonoTime deadline() const { return deadline_; }
 
  private:
   bool refused_twice() const { return fast_fail_ && heard_ && refusals_ >= 2; }
@@ -52,6 +54,7 @@ class FailureDetector {
   absl::Duration down_after_;
   bool fast_fail_;
   MonoTime quiet_since_;
+  MonoTime deadline_ = quiet_since_ + down_after_;
   bool heard_ = false;
   int refusals_ = 0;
   // Refusals of pings up to this number are one refusal, already counted.

@@ -30,6 +30,7 @@ namespace vigil::sentinel {
 class MasterHealth {
  public:
   explicit MasterHealth(const Options& options) : options_(options) {}
+  void SetOptions(const Options& options) { options_ = options; }
 
   // Evaluates the master again. `trusted` is false in TILT: then nothing is down.
   void Update(const Topology& topology, bool trusted, MonoTime now);

@@ -24,6 +24,10 @@ class Tilt {
  public:
   Tilt(absl::Duration threshold, absl::Duration longest)
       : threshold_(threshold), longest_(longest) {}
+  void SetTimes(absl::Duration threshold, absl::Duration longest) {
+    threshold_ = threshold;
+    longest_ = longest;
+  }
 
   // The next step is due at `wake` at the latest.
   void Arm(MonoTime wake) { armed_ = wake; }

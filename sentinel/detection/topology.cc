@@ -51,6 +51,13 @@ Topology::Topology(const Options& options, MonoTime now) : options_(options) {
   FollowConfiguration(now);
 }
 
+void Topology::SetOptions(const Options& options, MonoTime now) {
+  options_ = options;
+  for (Instance& instance : instances_)
+    instance.detector.SetDownAfter(options.down_after, now);
+  PingNow(now);
+}
+
 Instance Topology::MakeInstance(const Member& member, MonoTime now) const {
   return {
       .name = member.name,

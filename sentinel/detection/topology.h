@@ -79,6 +79,7 @@ struct Instance {
   MonoTime heard_at;    // when its last view came
   FailureDetector detector;
   PingLog ping;
+  Profile profile = {};
 
   bool reachable() const { return view.has_value() && (own || !sdown); }
 };
@@ -86,6 +87,7 @@ struct Instance {
 class Topology {
  public:
   Topology(const Options& options, MonoTime now);
+  void SetOptions(const Options& options, MonoTime now);
 
   // What is new in a view.
   struct News {

@@ -43,6 +43,10 @@ class Election {
   // `topology` and `outbox` outlive it.
   Election(const Options& options, const PersistentState& state,
            Topology& topology, Outbox& outbox);
+  void SetOptions(const Options& options) {
+    options_ = options;
+    back_off_ = BackOff(options.election_timeout(), options.failover_timeout);
+  }
 
   // What the rest of the sentinel knows.
   struct Situation {

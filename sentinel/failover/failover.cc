@@ -41,7 +41,12 @@ void Failover::Begin(const Epoch& epoch, uint64_t fresh_from,
   promised_.clear();
   chosen_.clear();
   enough_since_.reset();
-  explanation_ = absl::StrCat("epoch ", epoch.number, ": ", reasons);
+  report_ = {.epoch = epoch.number,
+             .leader = options_.name,
+             .old_master = topology_.newest_master(),
+             .cause = reasons,
+             .candidates = CandidatesIn(topology_)};
+  begun_ = now;
   Enter(State::kSelectReplica, event_names::kSelectReplica, now);
 }
 
@@ -65,7 +70,14 @@ void Failover::Enter(State state, const char* event, MonoTime now) {
 }
 
 void Failover::Explain(const std::string& line) {
-  absl::StrAppend(&explanation_, "; ", line);
+  report_.steps.push_back(line);
+}
+
+std::string Failover::explanation() const {
+  std::string text = absl::StrCat("epoch ", report_.epoch, ": ", report_.cause);
+  for (const std::string& step : report_.steps)
+    absl::StrAppend(&text, "; ", step);
+  return text;
 }
 
 void Failover::Advance(MonoTime now) {
@@ -199,6 +211,7 @@ void Failover::AdvanceFences(MonoTime now) {
 }
 
 void Failover::Promote(MonoTime now) {
+  report_.candidates = CandidatesIn(topology_);
   const std::vector<MemberView> promised = Promised();
   const Configuration configuration =
       unclean_ ? unclean_->recorded : ConfigurationAmong(promised);
@@ -248,6 +261,7 @@ void Failover::AdvancePromotion(MonoTime now) {
 }
 
 void Failover::Reconfigure(MonoTime now) {
+  report_.new_master = chosen_;
   const Instance& master = *topology_.Find(chosen_);
   outbox_.Announce(event_names::kPromotedReplica, topology_.Describe(master));
   Enter(State::kReconfReplicas, event_names::kReconfReplicas, now);
@@ -322,7 +336,7 @@ void Failover::OnFailure(const AskFailed& failed, MonoTime now) {
 void Failover::Abort(const char* event, const std::string& why) {
   Explain(absl::StrCat("aborted: ", why));
   outbox_.Announce(event, absl::StrCat("epoch ", epoch_.number, " ", why));
-  outbox_.Announce(event_names::kExplanation, explanation_);
+  outbox_.Announce(event_names::kExplanation, explanation());
   outcome_ = Outcome::kAborted;
   Cancel();
 }
@@ -331,7 +345,7 @@ void Failover::End(bool timed_out) {
   const std::string master = topology_.Describe(*topology_.Find(chosen_));
   if (timed_out) outbox_.Announce(event_names::kFailoverEndForTimeout, master);
   outbox_.Announce(event_names::kFailoverEnd, master);
-  outbox_.Announce(event_names::kExplanation, explanation_);
+  outbox_.Announce(event_names::kExplanation, explanation());
   outcome_ = Outcome::kDone;
   Cancel();
 }
@@ -341,6 +355,12 @@ void Failover::Cancel() {
   unclean_.reset();
   waiting_.clear();
   deadline_ = MonoTime::InfiniteFuture();
+}
+
+std::optional<FailoverReport> Failover::TakeReport(MonoTime now) {
+  if (running() || !begun_.has_value()) return std::nullopt;
+  report_.took = now - *std::exchange(begun_, std::nullopt);
+  return report_;
 }
 
 std::optional<Failover::Outcome> Failover::TakeOutcome() {

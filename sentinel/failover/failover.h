@@ -55,6 +55,7 @@ class Failover {
   // `topology` and `outbox` outlive it.
   Failover(const Options& options, Topology& topology, Outbox& outbox)
       : options_(options), topology_(topology), outbox_(outbox) {}
+  void SetOptions(const Options& options) { options_ = options; }
 
   // Begins the failover of `epoch`. Only views that answer ping number
   // `fresh_from` or a later one count. explanation() starts with `reasons`: who
@@ -78,6 +79,8 @@ class Failover {
 
   // Returns how the attempt ended, once.
   std::optional<Outcome> TakeOutcome();
+  // Returns the report of the attempt when it has ended, once.
+  std::optional<FailoverReport> TakeReport(MonoTime now);
 
   // Ends the attempt without an event. For when the state cannot be saved.
   void Cancel();
@@ -85,7 +88,7 @@ class Failover {
   State state() const { return state_; }
   bool running() const { return state_ != State::kNone; }
   // Of the current attempt, or of the last one.
-  const std::string& explanation() const { return explanation_; }
+  std::string explanation() const;
   MonoTime deadline() const { return deadline_; }
   // After a stall: gives the current step its full time again.
   void RestartTimeouts(MonoTime now) { entered_ = now; }
@@ -125,7 +128,8 @@ class Failover {
   std::optional<MonoTime> enough_since_;
   std::string chosen_;
   std::string successor_;  // empty: this is no handover
-  std::string explanation_;
+  FailoverReport report_;
+  std::optional<MonoTime> begun_;  // until the report is taken
   std::optional<Outcome> outcome_;
   MonoTime deadline_ = MonoTime::InfiniteFuture();
 };

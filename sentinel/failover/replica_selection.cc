@@ -99,6 +99,36 @@ std::string DescribeCandidate(const MemberView& view) {
                       unfit.empty() ? "" : " ", unfit);
 }
 
+std::vector<Candidate> CandidatesIn(const Topology& topology) {
+  const Instance* const master = topology.StandingMaster();
+  const auto obstacle = [&](const Instance& node) -> std::string {
+    if (&node == master) return "is the master";
+    if (node.sdown) return absl::StrCat("is down (", node.down_reason, ")");
+    if (!node.view.has_value()) return "has not answered yet";
+    if (topology.configuration().IsReader(node.view->id))
+      return "is a read replica";
+    if (!topology.IsNamed(node)) return "is not a member";
+    if (node.view->old_copy) return "has an old copy of its data_dir";
+    if (!topology.Counts(node))
+      return "has lost its data_dir, and is not recorded again yet";
+    if (std::string why = Unfit(*node.view); !why.empty()) return why;
+    // An unformed member can be promoted when no quorum of formed ones is left.
+    return Formed(*node.view) || master == nullptr
+               ? ""
+               : "may have lost writes, and has not caught up yet";
+  };
+  std::vector<Candidate> candidates;
+  for (const Instance& node : topology.instances()) {
+    Candidate& candidate = candidates.emplace_back(
+        Candidate{.name = node.name, .obstacle = obstacle(node)});
+    if (!node.view.has_value()) continue;
+    candidate.epoch = node.view->position.epoch.number;
+    candidate.index = node.view->position.index;
+    candidate.priority = node.view->priority;
+  }
+  return candidates;
+}
+
 FencePlan PlanFence(const Configuration& configuration,
                     const std::vector<MemberView>& views) {
   const std::vector<MemberView> members = Members(configuration, views);

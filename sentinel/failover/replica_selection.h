@@ -22,6 +22,8 @@
 #include <vector>
 
 #include "replication/protocol/member_messages.h"
+#include "sentinel/detection/topology.h"
+#include "sentinel/protocol/reports.h"
 
 namespace vigil::sentinel {
 
@@ -69,6 +71,9 @@ replication::Configuration ConfigurationToRecord(
 
 // "b 2/120 priority 100 formed"
 std::string DescribeCandidate(const replication::MemberView& view);
+
+// Every node that is monitored, with what keeps it from being promoted.
+std::vector<Candidate> CandidatesIn(const Topology& topology);
 
 }  // namespace vigil::sentinel
 

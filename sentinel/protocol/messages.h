@@ -14,6 +14,8 @@
 
 #include "replication/protocol/member_messages.h"
 #include "replication/protocol/shared_options.h"
+#include "replication/protocol/version.h"
+#include "sentinel/protocol/reports.h"
 
 namespace vigil::sentinel {
 
@@ -44,12 +46,15 @@ struct Ping {
   // present master because of it. {}: nothing keeps it.
   Epoch awaited = {};
   std::optional<HandoverRequest> handover = {};
+  uint64_t reported = 0;  // the epoch of the caller's newest FailoverReport
 };
 
 struct Pong {
   replication::MemberView view;
   uint64_t epoch = 0;  // highest epoch number that the answerer has seen
   Opinion opinion;
+  Profile profile = {};
+  std::optional<FailoverReport> failover = {};  // if newer than the caller's
 };
 
 struct VoteRequest {
@@ -76,6 +81,7 @@ struct Question {
   replication::SharedOptions options = {};  // the caller's
   // The name of the node that is meant; empty: whichever has the address.
   std::string to = {};
+  uint32_t protocol = replication::kProtocol;  // the caller's
 };
 
 // A Body is answered by the alternative with the same index.

@@ -14,6 +14,7 @@
 #include "absl/time/time.h"
 #include "replication/protocol/configuration.h"
 #include "replication/protocol/shared_options.h"
+#include "sentinel/protocol/reports.h"
 
 namespace vigil::sentinel {
 
@@ -63,6 +64,9 @@ struct Options {
 
   // Seed of the core's randomness: delays and jitter only.
   uint64_t seed = 1;
+
+  // Sent with every answer to a ping.
+  Profile profile = {};
 
   absl::Duration ping_period() const {
     return std::min(absl::Seconds(1), down_after / 4);

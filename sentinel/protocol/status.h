@@ -3,12 +3,14 @@
 #define VIGIL_SENTINEL_PROTOCOL_STATUS_H_
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
 #include "sentinel/protocol/recovery.h"
+#include "sentinel/protocol/reports.h"
 
 namespace vigil::sentinel {
 
@@ -20,6 +22,7 @@ struct PeerStatus {
   absl::Duration last_seen;
   std::string refusal;  // why one node rejects the other; empty: neither does
   std::string down_reason = {};  // empty unless sdown
+  Profile profile = {};          // of its last answer
 };
 
 struct Status {
@@ -37,8 +40,9 @@ struct Status {
   // The last forced recovery, once every member has it and there is a master.
   Epoch recovered = {};
   std::vector<PeerStatus> peers;
-  std::string obstacle;     // why no master can commit writes; empty: one can
-  std::string explanation;  // of the last failover led here; empty: none
+  std::string obstacle;  // why no master can commit writes; empty: one can
+  std::optional<FailoverReport> last_failover = {};  // wherever it was led
+  std::vector<Candidate> candidates = {};
 };
 
 }  // namespace vigil::sentinel

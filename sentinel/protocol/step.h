@@ -11,6 +11,7 @@
 #include "absl/time/time.h"
 #include "engine/base/clock.h"
 #include "sentinel/protocol/messages.h"
+#include "sentinel/protocol/options.h"
 
 namespace vigil::sentinel {
 
@@ -24,6 +25,11 @@ struct SentinelEvent {
 // --- Events: what happened.
 
 struct TimePassed {};
+
+// As Monitor::SetOptions.
+struct OptionsChanged {
+  Options options;
+};
 
 // Another sentinel asks a question. A Reply or PassToMember with the same token
 // answers it.
@@ -78,8 +84,8 @@ struct FailoverAsked {
   bool leaving = false;
 };
 
-using Event = std::variant<TimePassed, QuestionAsked, Answered, AskFailed,
-                           SaveFailed, FailoverAsked, RecoveryAsked>;
+using Event = std::variant<TimePassed, OptionsChanged, QuestionAsked, Answered,
+                           AskFailed, SaveFailed, FailoverAsked, RecoveryAsked>;
 
 // --- Actions: what to do, in the order of the list.
 

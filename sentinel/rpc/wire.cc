@@ -1,7 +1,9 @@
 #include "sentinel/rpc/wire.h"
 
 #include <algorithm>
+#include <optional>
 #include <string>
+#include <string_view>
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
@@ -54,6 +56,74 @@ Opinion OpinionFromProto(const v1::Opinion& from) {
   const bool named = CheckName("master", from.master()).ok();
   return {from.master_down(), replication::FromProto(from.epoch()),
           named ? from.master() : ""};
+}
+
+// Profiles and reports are kept, shown and passed on. So what exceeds these bounds
+// is cut, and the ping counts all the same.
+constexpr size_t kTextBytesMax = 512;
+constexpr int kListMax = 48;
+
+std::string Printable(std::string_view bytes) {
+  std::string text(bytes.substr(0, kTextBytesMax));
+  std::ranges::replace_if(
+      text, [](unsigned char c) { return !absl::ascii_isprint(c); }, '?');
+  return text;
+}
+
+void ProfileToProto(const Profile& from, v1::Pong* to) {
+  to->set_version(from.version);
+  for (const auto& [name, value] : from.labels) {
+    v1::Pong::Label* const label = to->add_labels();
+    label->set_name(name);
+    label->set_value(value);
+  }
+}
+
+Profile ProfileFromProto(const v1::Pong& from) {
+  Profile to{.version = Printable(from.version())};
+  for (int i = 0; i < std::min(from.labels_size(), kListMax); ++i)
+    to.labels[Printable(from.labels(i).name())] =
+        Printable(from.labels(i).value());
+  return to;
+}
+
+void ReportToProto(const FailoverReport& from, v1::FailoverExplanation* to) {
+  to->set_epoch(from.epoch);
+  to->set_leader(from.leader);
+  to->set_old_master(from.old_master);
+  to->set_new_master(from.new_master);
+  to->set_age_ns(absl::ToInt64Nanoseconds(from.age));
+  to->set_took_ns(absl::ToInt64Nanoseconds(from.took));
+  to->set_cause(from.cause);
+  for (const Candidate& each : from.candidates) {
+    v1::FailoverExplanation::Candidate* const candidate = to->add_candidates();
+    candidate->set_name(each.name);
+    candidate->set_epoch(each.epoch);
+    candidate->set_index(each.index);
+    candidate->set_priority(each.priority);
+    candidate->set_obstacle(each.obstacle);
+  }
+  for (const std::string& step : from.steps) to->add_steps(step);
+}
+
+std::optional<FailoverReport> ReportFromProto(const v1::Pong& pong) {
+  if (!pong.has_failover()) return std::nullopt;
+  const v1::FailoverExplanation& from = pong.failover();
+  FailoverReport to{.epoch = from.epoch(),
+                    .leader = Printable(from.leader()),
+                    .old_master = Printable(from.old_master()),
+                    .new_master = Printable(from.new_master()),
+                    .age = absl::Nanoseconds(from.age_ns()),
+                    .took = absl::Nanoseconds(from.took_ns()),
+                    .cause = Printable(from.cause())};
+  for (int i = 0; i < std::min(from.candidates_size(), kListMax); ++i) {
+    const v1::FailoverExplanation::Candidate& each = from.candidates(i);
+    to.candidates.push_back({Printable(each.name()), each.epoch(), each.index(),
+                             each.priority(), Printable(each.obstacle())});
+  }
+  for (int i = 0; i < std::min(from.steps_size(), kListMax); ++i)
+    to.steps.push_back(Printable(from.steps(i)));
+  return to;
 }
 
 absl::Status Check(const v1::Question& from) {
@@ -113,10 +183,12 @@ void ToProto(const Question& from, v1::Question* to) {
   to->set_group(from.group);
   to->set_from(from.from);
   to->set_to(from.to);
+  to->set_protocol(from.protocol);
   to->set_id(from.id.value);
   ToProto(from.options, to->mutable_options());
   if (const auto* ping = std::get_if<Ping>(&from.body)) {
     to->mutable_ping()->set_epoch(ping->epoch);
+    to->mutable_ping()->set_reported(ping->reported);
     OpinionToProto(ping->opinion, to->mutable_ping()->mutable_opinion());
     if (ping->introduction.has_value())
       ToProto(*ping->introduction, to->mutable_ping()->mutable_introduction());
@@ -147,6 +219,9 @@ void ToProto(const Answer& from, v1::Answer* to) {
     ToProto(pong->view, to->mutable_pong()->mutable_view());
     to->mutable_pong()->set_epoch(pong->epoch);
     OpinionToProto(pong->opinion, to->mutable_pong()->mutable_opinion());
+    ProfileToProto(pong->profile, to->mutable_pong());
+    if (pong->failover.has_value())
+      ReportToProto(*pong->failover, to->mutable_pong()->mutable_failover());
   } else if (const auto* vote = std::get_if<VoteReply>(&from)) {
     to->mutable_vote()->set_granted(vote->granted);
     to->mutable_vote()->set_epoch(vote->epoch);
@@ -170,7 +245,8 @@ absl::StatusOr<Question> FromProto(const v1::Question& from) {
               .id = NodeId{from.id()},
               .body = {},
               .options = replication::FromProto(from.options()),
-              .to = from.to()};
+              .to = from.to(),
+              .protocol = from.protocol() == 0 ? 2 : from.protocol()};
   switch (from.body_case()) {
     case v1::Question::kPing: {
       Ping ping{from.ping().epoch(), OpinionFromProto(from.ping().opinion())};
@@ -182,6 +258,7 @@ absl::StatusOr<Question> FromProto(const v1::Question& from) {
         ping.handover = {replication::FromProto(in.epoch()),
                          std::string(in.target())};
       }
+      ping.reported = from.ping().reported();
       to.body = std::move(ping);
       break;
     }
@@ -207,9 +284,10 @@ absl::StatusOr<Answer> FromProto(const v1::Answer& from) {
   if (absl::Status s = Check(from); !s.ok()) return s;
   switch (from.body_case()) {
     case v1::Answer::kPong:
-      return Answer(Pong{replication::FromProto(from.pong().view()),
-                         from.pong().epoch(),
-                         OpinionFromProto(from.pong().opinion())});
+      return Answer(
+          Pong{replication::FromProto(from.pong().view()), from.pong().epoch(),
+               OpinionFromProto(from.pong().opinion()),
+               ProfileFromProto(from.pong()), ReportFromProto(from.pong())});
     case v1::Answer::kVote:
       return Answer(VoteReply{from.vote().granted(), from.vote().epoch(),
                               NodeId{from.vote().voter()},

@@ -503,5 +503,14 @@ TEST(SentinelOptions, ErrorsNameTheOptionTheValueAndTheRange) {
             "failover_timeout is 499ms; range: down_after to 1h");
 }
 
+TEST_F(SentinelTest, AnswersTheNextVersionButNotTheOneAfter) {
+  Question ping = From("b", Ping{});
+  ping.protocol = replication::kProtocol + 1;
+  EXPECT_TRUE(Only<Reply>(Receive(ping))[0].answer.ok());
+  ++ping.protocol;
+  EXPECT_THAT(Only<Reply>(Receive(ping))[0].answer.status().ToString(),
+              HasSubstr("one minor version at a time"));
+}
+
 }  // namespace
 }  // namespace vigil::sentinel

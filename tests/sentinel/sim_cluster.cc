@@ -55,6 +55,7 @@ void SimCluster::Start(const std::string& name) {
   }
   PersistentState state;
   if (!starting.saved.empty()) state = *DecodePersistentState(starting.saved);
+  starting.options = options;
   starting.core = std::make_unique<Sentinel>(options, state, now_);
   StepNode(starting, TimePassed{});
 }

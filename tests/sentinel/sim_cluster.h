@@ -67,6 +67,12 @@ class SimCluster {
   // The node gets no records from its master until CatchUp().
   void Lag(const std::string& name) { node(name).lags = true; }
   void CatchUp(const std::string& name) { node(name).lags = false; }
+  // As Monitor::SetOptions, until the next start.
+  void ChangeOptions(const std::string& name,
+                     const std::function<void(Options&)>& change) {
+    change(node(name).options);
+    Deliver(node(name), OptionsChanged{node(name).options});
+  }
   // Sends a question from a sentinel outside the group.
   void AskFromOutside(const std::string& to, Question question);
 
@@ -98,6 +104,7 @@ class SimCluster {
     std::string name;
     ModelMember member;
     std::string saved;
+    Options options;
     std::unique_ptr<Sentinel> core;  // nullptr: not running
     // The number of starts. Messages to an earlier start are lost.
     uint64_t start = 0;
