@@ -63,8 +63,7 @@ struct OptionChanges {
 //   labels     "http=10.0.0.1:80,zone=west"
 using OptionTexts = std::map<std::string, std::string>;
 
-// All options but `security` and the callbacks. Where the default depends on
-// other options, the value in force.
+// All options but `security` and the callbacks.
 OptionTexts FormatOptions(const Options& options);
 
 // kInvalidArgument: a name is not that of a member of OptionChanges, or a text

@@ -90,7 +90,7 @@ struct FailoverReport {
   absl::Duration took = {};     // from the election of the leader
   // Why it began: who saw the master down, and who voted.
   std::string cause = {};
-  std::vector<Candidate> candidates = {};  // the members that were fenced
+  std::vector<Candidate> candidates = {};  // as the leader saw them then
   // What the leader decided, and why, in order.
   std::vector<std::string> steps = {};
 };

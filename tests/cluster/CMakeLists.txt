@@ -15,7 +15,7 @@ vigil_test(cluster_parts_test unit SOURCES *_parts_test.cc chaos/checker_test.cc
 vigil_test(node_api_test "cluster;smoke" SOURCES node/*.cc EXCEPT "/memory_test.cc$"
   LINK vigil_live vigil_engine_model vigil_fakes
   SLOW NodeBackup.WhoIsLeft* NodeForward.LargeAndMany* NodeGroup.TheEndOfTheNode*
-    NodeGroup.TheLargestRecord*)
+    NodeGroup.TheLargestRecord* NodePrometheus.*)
 # A process of its own, whose memory is measured.
 vigil_test(node_memory_test cluster SOURCES node/memory_test.cc LINK vigil_live
   SLOW NodeMemory.LargeValues*)

@@ -69,6 +69,18 @@ replication::Options MakeReplicationOptions(const Options& options) {
   return to;
 }
 
+replication::Options MakeReplicationOptions(const Options& options,
+                                            const Options& opened) {
+  const replication::Options first = MakeReplicationOptions(opened);
+  replication::Options to = MakeReplicationOptions(options);
+  to.heartbeat = first.heartbeat;
+  to.link_timeout = std::max(options.sentinel.down_after, 10 * to.heartbeat);
+  to.isolation_timeout =
+      std::max(to.isolation_timeout,
+               std::min(first.isolation_timeout, 5 * to.heartbeat));
+  return to;
+}
+
 size_t MessageBytesMax(const Options& options) {
   return MakeReplicationOptions(options).message_bytes + kMessageOverhead +
          std::max(engine::DataSetIterator::kBeyondMax,

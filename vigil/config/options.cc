@@ -11,6 +11,7 @@
 #include "replication/protocol/configuration.h"
 #include "vigil/config/layer_options.h"
 #include "vigil/config/ports.h"
+#include "vigil/config/validation.h"
 
 namespace vigil {
 namespace {
@@ -18,6 +19,8 @@ namespace {
 constexpr int kMembersMax = replication::kMembersMax;
 constexpr size_t kNameBytesMax = 64;
 constexpr size_t kJoinMax = 16;
+constexpr size_t kLabelsMax = 16;
+constexpr size_t kLabelBytesMax = 255;
 constexpr size_t kMiB = size_t{1} << 20;
 constexpr size_t kLogBytesMax = 64 * 1024 * kMiB;
 constexpr size_t kSlowLogLengthMax = 100'000;
@@ -183,13 +186,31 @@ absl::Status CheckGroup(const Options& options) {
   }
   if (auto s = CheckMembers(options); !s.ok()) return s;
   if (auto s = CheckJoin(options); !s.ok()) return s;
+  if (!options.moved_from.empty()) {
+    if (auto s = CheckAddress("moved_from", options.moved_from); !s.ok())
+      return s;
+  }
   return CheckReplicateFrom(options);
 }
 
-// The most members that the options lead to without a change of members.
-int MembersMax(const Options& options) {
+// The most members that the group has without a further change of members.
+int MembersMax(const Options& options, int present) {
   if (!options.join.empty()) return kMembersMax;
-  return std::max(static_cast<int>(options.members.size()), 1);
+  return std::max(static_cast<int>(options.members.size()), present);
+}
+
+absl::Status CheckLabels(const Labels& labels) {
+  if (labels.size() > kLabelsMax)
+    return Wrong("labels", absl::StrCat(labels.size(), " labels"), "up to 16");
+  const auto allowed = [](char c) { return c >= ' ' && c < 127 && c != ','; };
+  for (const auto& [name, value] : labels) {
+    if (auto s = CheckName("the name of a label", name); !s.ok()) return s;
+    if (value.size() > kLabelBytesMax || !std::ranges::all_of(value, allowed)) {
+      return Wrong(absl::StrCat("labels[", name, "]"), value,
+                   "up to 255 printable ASCII characters, without a comma");
+    }
+  }
+  return absl::OkStatus();
 }
 
 absl::Status CheckTls(const TlsOptions& tls) {
@@ -215,10 +236,10 @@ absl::Status CheckTls(const TlsOptions& tls) {
                        absl::Milliseconds(100), absl::Hours(1));
 }
 
-absl::Status CheckSentinel(const Options& options) {
+absl::Status CheckSentinel(const Options& options, int members) {
   const SentinelOptions& sentinel = options.sentinel;
   if (sentinel.quorum) {
-    const int high = MembersMax(options);
+    const int high = MembersMax(options, members);
     auto s = CheckRange("sentinel.quorum", *sentinel.quorum, 1, high);
     if (!s.ok()) return s;
   }
@@ -236,7 +257,7 @@ absl::Status CheckSentinel(const Options& options) {
                        sentinel.down_after, absl::Hours(1));
 }
 
-absl::Status CheckReplication(const Options& options) {
+absl::Status CheckReplication(const Options& options, int members) {
   if (auto s = CheckRange("priority", options.priority, 0, kPriorityMax);
       !s.ok()) {
     return s;
@@ -250,7 +271,7 @@ absl::Status CheckReplication(const Options& options) {
                  absl::StrCat("20ms to less than sentinel.down_after (",
                               absl::FormatDuration(down_after), ")"));
   }
-  const int others = MembersMax(options) - 1;
+  const int others = MembersMax(options, members) - 1;
   if (auto s = CheckRange("min_replicas_to_write",
                           options.min_replicas_to_write, 0, others);
       !s.ok()) {
@@ -370,12 +391,19 @@ absl::Status SecurityOptions::Validate() const {
   return absl::OkStatus();
 }
 
-absl::Status Options::Validate() const {
-  if (auto s = CheckGroup(*this); !s.ok()) return s;
-  if (auto s = security.Validate(); !s.ok()) return s;
-  if (auto s = CheckSentinel(*this); !s.ok()) return s;
-  if (auto s = CheckReplication(*this); !s.ok()) return s;
-  return CheckStore(*this);
+absl::Status Options::Validate() const { return ValidateInGroupOf(1, *this); }
+
+absl::Status ValidateInGroupOf(int members, const Options& options) {
+  if (auto s = CheckGroup(options); !s.ok()) return s;
+  if (auto s = CheckLabels(options.labels); !s.ok()) return s;
+  if (auto s = options.security.Validate(); !s.ok()) return s;
+  if (auto s = CheckSentinel(options, members); !s.ok()) return s;
+  if (auto s = CheckReplication(options, members); !s.ok()) return s;
+  return CheckStore(options);
+}
+
+absl::Status ValidateAddress(std::string_view what, std::string_view address) {
+  return CheckAddress(what, address);
 }
 
 }  // namespace vigil

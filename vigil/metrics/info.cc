@@ -274,13 +274,16 @@ void Sentinel(const NodeStatus& s, Lines& lines) {
         [&](const PeerStatus& p) { return p.name == name && p.sdown; });
   };
   lines.Add("sentinel_masters", 1);
+  lines.Add("sentinel_tilt", s.tilt ? 1 : 0);
   const size_t members = s.peers.size() + 1;
-  lines.Add("master0",
-            absl::StrCat(
-                "name=", s.server.group, ",status=",
-                s.role.master.empty() || down(s.role.master) ? "sdown" : "ok",
-                ",address=", s.role.master_address, ",slaves=", members - 1,
-                ",sentinels=", members));
+  lines.Add(
+      "master0",
+      absl::StrCat("name=", s.server.group, ",status=",
+                   s.odown                                        ? "odown"
+                   : s.role.master.empty() || down(s.role.master) ? "sdown"
+                                                                  : "ok",
+                   ",address=", s.role.master_address, ",slaves=", members - 1,
+                   ",sentinels=", members));
   for (size_t i = 0; i < s.peers.size(); ++i) {
     const PeerStatus& peer = s.peers[i];
     const HostPort at = Split(peer.address);

@@ -4,6 +4,8 @@
 #include <string>
 #include <utility>
 
+#include "vigil/config/option_table.h"
+
 namespace vigil {
 namespace {
 
@@ -36,34 +38,8 @@ OperationStatus ToStatus(const engine::OperationStats& stats,
           .p99 = times.Percentile(99),
           .p999 = times.Percentile(99.9),
           .max = absl::Nanoseconds(times.max_ns),
-          .buckets = BucketsOf(times)};
-}
-
-// The names of Redis' maxmemory-policy. Redis does not have the last two.
-std::string NameOf(Eviction policy) {
-  switch (policy) {
-    case Eviction::kNoEviction:
-      return "noeviction";
-    case Eviction::kAllkeysLru:
-      return "allkeys-lru";
-    case Eviction::kAllkeysLfu:
-      return "allkeys-lfu";
-    case Eviction::kAllkeysRandom:
-      return "allkeys-random";
-    case Eviction::kVolatileLru:
-      return "volatile-lru";
-    case Eviction::kVolatileLfu:
-      return "volatile-lfu";
-    case Eviction::kVolatileRandom:
-      return "volatile-random";
-    case Eviction::kVolatileTtl:
-      return "volatile-ttl";
-    case Eviction::kS3Fifo:
-      return "s3-fifo";
-    case Eviction::kSieve:
-      return "sieve";
-  }
-  return "unknown";
+          .buckets = BucketsOf(times),
+          .total = absl::Nanoseconds(times.sum_ns)};
 }
 
 }  // namespace

@@ -105,4 +105,12 @@ AsyncOperation AsyncImpl::ReplaceMember(
                 std::move(done));
 }
 
+AsyncOperation AsyncImpl::MoveMember(const std::string& name,
+                                     const std::string& address,
+                                     absl::Duration timeout,
+                                     std::function<void(absl::Status)> done) {
+  return Change({MembersChange::kMove, name, {}, address}, timeout,
+                std::move(done));
+}
+
 }  // namespace vigil

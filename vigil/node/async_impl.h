@@ -50,6 +50,9 @@ class AsyncImpl final : public Async {
                                const std::string& newcomer,
                                absl::Duration timeout,
                                std::function<void(absl::Status)> done) override;
+  AsyncOperation MoveMember(const std::string& name, const std::string& address,
+                            absl::Duration timeout,
+                            std::function<void(absl::Status)> done) override;
 
  private:
   AsyncOperation ExecuteCommand(const Command& command,

@@ -97,6 +97,11 @@ AsyncOperation CommandExecutor::Begin(const Command& command,
           acks_->Await(written->ack, written->deadline, std::move(answer))};
 }
 
+void CommandExecutor::SetBounds(const WriteBounds& bounds) {
+  writer_.admission().SetBounds(bounds);
+  replicator_.commit_moved().Notify();
+}
+
 void CommandExecutor::OnCommitMoved() {
   acks_->Moved();
   server_.Moved();

@@ -52,6 +52,9 @@ class CommandExecutor {
   absl::StatusOr<Outcome> Execute(const Command& command);
   AsyncOperation Begin(const Command& command, Async::Done<Outcome> done);
 
+  // Writes that wait at a bound are judged again.
+  void SetBounds(const WriteBounds& bounds);
+
   // As AckWaiter::Moved.
   void OnCommitMoved();
   // Begins no more writes, and ends blocking and forwarded ones with kCancelled

@@ -112,6 +112,16 @@ class NodeGuard final : public Node {
       const RecoverOptions& options) override {
     return Call(&NodeImpl::Recover, options);
   }
+  absl::Status MoveMember(const std::string& name, const std::string& address,
+                          absl::Duration timeout) override {
+    return Call(&NodeImpl::MoveMember, name, address, timeout);
+  }
+  absl::Status SetOptions(const OptionChanges& changes) override {
+    return Call(&NodeImpl::SetOptions, changes);
+  }
+  Options GetOptions() const override {
+    return forked() ? Options{} : node_->GetOptions();
+  }
   absl::Status UpdateSecurity(const SecurityOptions& security,
                               absl::Duration timeout) override {
     return Call(&NodeImpl::UpdateSecurity, security, timeout);

@@ -294,6 +294,13 @@ absl::Status NodeImpl::ReplaceMember(const std::string& name,
                                       timeout);
 }
 
+absl::Status NodeImpl::MoveMember(const std::string& name,
+                                  const std::string& address,
+                                  absl::Duration timeout) {
+  return parts_->member_changes->Make({MembersChange::kMove, name, {}, address},
+                                      timeout);
+}
+
 absl::Status NodeImpl::Failover(const std::string& target,
                                 absl::Duration timeout) {
   if (parts_->handovers) return parts_->handovers->Failover(target, timeout);
@@ -330,6 +337,11 @@ absl::StatusOr<Subscription> NodeImpl::Watch(
     const WatchOptions& options,
     std::function<void(const ChangeBatch&)> callback) {
   return parts_->changes->Watch(options, std::move(callback));
+}
+
+absl::Status NodeImpl::SetOptions(const OptionChanges& changes) {
+  return parts_->live_options->Set(
+      changes, parts_->replicator->view().configuration.size());
 }
 
 absl::Status NodeImpl::UpdateSecurity(const SecurityOptions& security,

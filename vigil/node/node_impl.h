@@ -73,6 +73,10 @@ class NodeImpl final : public Node {
                              absl::Duration timeout) override;
   absl::StatusOr<RecoveryReport> Recover(
       const RecoverOptions& options) override;
+  absl::Status MoveMember(const std::string& name, const std::string& address,
+                          absl::Duration timeout) override;
+  absl::Status SetOptions(const OptionChanges& changes) override;
+  Options GetOptions() const override { return *parts_->live_options->get(); }
   absl::Status UpdateSecurity(const SecurityOptions& security,
                               absl::Duration timeout) override;
   absl::Status Failover(const std::string& target,

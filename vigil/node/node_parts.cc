@@ -12,6 +12,7 @@
 #include "vigil/config/conversions.h"
 #include "vigil/config/layer_options.h"
 #include "vigil/config/ports.h"
+#include "vigil/config/validation.h"
 #include "vigil/forward/write_session.h"
 #include "vigil/node/node_status.h"
 #include "vigil/watch/dropped_feed.h"
@@ -40,6 +41,13 @@ CommandExecutor::Options MakeCommandOptions(const Options& options) {
                     .core = {.writes_max = forwarded_max,
                              .bytes_max = ForwardedBytesMax(options)}},
       .async_operations_max = options.async_operations_max};
+}
+
+sentinel::Options SentinelOptionsOf(const Options& options,
+                                    const replication::MemberPort& member) {
+  sentinel::Options to = MakeSentinelOptions(options, member);
+  to.profile = {.version = VIGIL_VERSION, .labels = options.labels};
+  return to;
 }
 
 // The route to the master, even if that is this node: a write that was sent to
@@ -141,6 +149,9 @@ absl::Status NodeParts::Start(const OpenStorage& open_storage,
   if (absl::Status s = OpenReplicator(); !s.ok()) return s;
   OpenOperations();
   if (absl::Status s = OpenMonitor(); !s.ok()) return s;
+  live_options.emplace(
+      options, [this](const Options& changed) { ApplyOptions(changed); },
+      callbacks.logger);
   if (absl::Status s = limit.Check(); !s.ok()) return s;
   PublishRole();  // before other nodes can change the role
   if (promotion) promotion->Advance(replicator->status().view);
@@ -274,6 +285,7 @@ absl::Status NodeParts::OpenReplicator() {
       {.group = options.group,
        .name = options.node_id,
        .address = AddressOf(options, options.node_id),
+       .moved_from = options.moved_from,
        .data_dir = options.data_dir,
        .members = ToConfiguration(options),
        .boot = options.fsync == Fsync::kAlways ? "-" : BootIdentity()});
@@ -336,6 +348,11 @@ void NodeParts::OpenOperations() {
       executor, clock,
       [this](const auto& request, MonoTime deadline, auto answer) {
         if (options.is_private()) return answer(NoMembersInAPrivateStore());
+        if (request.kind == replication::ChangeRequest::Kind::kMove) {
+          const absl::Status valid =
+              ValidateAddress("address", request.address);
+          if (!valid.ok()) return answer(valid);
+        }
         replicator->ChangeMembers(
             request, deadline,
             [this, answer = std::move(answer)](const absl::Status& made) {
@@ -354,7 +371,7 @@ absl::Status NodeParts::OpenMonitor() {
     if (!read.ok()) return read.status();
     state = *read;
   }
-  const sentinel::Options to = MakeSentinelOptions(options, *replicator);
+  const sentinel::Options to = SentinelOptionsOf(options, *replicator);
   if (absl::Status s = to.Validate(); !s.ok()) return s;
   const auto save = [this](const std::string& bytes) {
     return engine->WriteMeta(kSentinelMeta, bytes);
@@ -398,6 +415,13 @@ absl::Status NodeParts::AwaitMastership(const Limit& limit) {
     if (absl::Status s = limit.Check(); !s.ok()) return s;
     role_published_.WaitPast(seen, limit.deadline);
   }
+}
+
+void NodeParts::ApplyOptions(const Options& changed) {
+  engine->SetOptions(MakeEngineOptions(changed));
+  replicator->SetOptions(MakeReplicationOptions(changed, options));
+  commands->SetBounds(BoundsIn(changed));
+  if (monitor) monitor->SetOptions(SentinelOptionsOf(changed, *replicator));
 }
 
 // Starts the threads whose work is due, and those that the system has refused.

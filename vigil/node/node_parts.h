@@ -30,6 +30,7 @@
 #include "sentinel/monitor.h"
 #include "vigil/admin/backups.h"
 #include "vigil/admin/handovers.h"
+#include "vigil/admin/live_options.h"
 #include "vigil/admin/live_security.h"
 #include "vigil/admin/member_changes.h"
 #include "vigil/node/async_impl.h"
@@ -67,7 +68,8 @@ class NodeParts {
 
   // In the order of construction. Each uses only those above it, except through
   // the replicator's callbacks, so once stopped they are destroyed in reverse.
-  Options options;  // only Start() changes them: it fills in a port of 0
+  // As at Open; only Start() changes them: it fills in a port of 0.
+  Options options;
   const SystemClock clock;
   NodeCallbacks callbacks;
   std::unique_ptr<LiveSecurity> security;
@@ -85,6 +87,7 @@ class NodeParts {
   std::shared_ptr<MemberChanges> member_changes;
   std::optional<AsyncImpl> async;
   std::optional<sentinel::Monitor> monitor;
+  std::optional<LiveOptions> live_options;
   std::optional<NodeServices> services;
   std::optional<Handovers> handovers;  // once the monitor runs
 
@@ -97,6 +100,7 @@ class NodeParts {
   absl::Status OpenMonitor();
   absl::Status OpenServices();
   absl::Status AwaitMastership(const Limit& limit);
+  void ApplyOptions(const Options& changed);
   void Tick();
   void PublishRole();
   absl::Status NotMaster() const;

@@ -3,6 +3,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <memory>
 #include <string>
 
 #include "absl/strings/str_cat.h"
@@ -60,6 +61,47 @@ void ReportSentinel(const sentinel::Status& from, NodeStatus& to) {
                         .refusal = peer.refusal,
                         .down_reason = peer.down_reason});
     if (to.refusal.empty() && to.role.master.empty()) to.refusal = peer.refusal;
+  }
+}
+
+std::vector<Candidate> ToCandidates(
+    const std::vector<sentinel::Candidate>& from) {
+  std::vector<Candidate> to;
+  for (const sentinel::Candidate& c : from)
+    to.push_back({c.name, c.epoch, c.index, c.priority, c.obstacle});
+  return to;
+}
+
+void ReportFailover(const sentinel::Status& from, WallTime now,
+                    NodeStatus& to) {
+  to.odown = from.odown;
+  to.tilt = from.tilt;
+  to.candidates = ToCandidates(from.candidates);
+  if (!from.last_failover.has_value()) return;
+  const sentinel::FailoverReport& report = *from.last_failover;
+  to.last_failover = {.epoch = report.epoch,
+                      .leader = report.leader,
+                      .old_master = report.old_master,
+                      .new_master = report.new_master,
+                      .ended = absl::FromUnixMillis(now.ms) - report.age,
+                      .took = report.took,
+                      .cause = report.cause,
+                      .candidates = ToCandidates(report.candidates),
+                      .steps = report.steps};
+}
+
+void ReportProfiles(const sentinel::Status& from, const Options& options,
+                    NodeStatus& to) {
+  for (MemberStatus& member : to.members) {
+    const auto peer =
+        std::ranges::find(from.peers, member.name, &sentinel::PeerStatus::name);
+    if (peer != from.peers.end()) {
+      member.labels = peer->profile.labels;
+      member.version = peer->profile.version;
+    } else if (options.is_private() || member.name == options.node_id) {
+      member.labels = options.labels;
+      member.version = VIGIL_VERSION;
+    }
   }
 }
 
@@ -125,6 +167,7 @@ RoleView ToRoleView(const replication::ReplicatorStatus& status) {
 
 NodeStatus CollectStatus(NodeParts& parts, MonoTime opened) {
   CommandExecutor& commands = *parts.commands;
+  const std::shared_ptr<const Options> options = parts.live_options->get();
   const replication::ReplicatorStatus from = parts.replicator->status();
   // Read before the engine's status, so that it is not above last_index.
   const uint64_t commit =
@@ -165,8 +208,8 @@ NodeStatus CollectStatus(NodeParts& parts, MonoTime opened) {
       .state_disk_bytes = engine.storage.state_bytes,
       .log_disk_bytes = engine.storage.log_bytes};
   if (from.view.lineage) to.lineage = ToString(from.view.lineage);
-  ReportMemory(engine, parts.options.eviction_policy(),
-               commands.forwarder().bytes(), to);
+  ReportMemory(engine, options->eviction_policy(), commands.forwarder().bytes(),
+               to);
   to.back_pressure = commands.admission().back_pressure(engine.pressure);
   ReportStats(parts.engine->stats(), to);
   to.big_keys = ToBigKeys(parts.engine->big_keys());
@@ -176,10 +219,13 @@ NodeStatus CollectStatus(NodeParts& parts, MonoTime opened) {
   to.watchers = parts.changes->status();
   ReportMembers(from, to);
   ReportReplicas(from, parts.clock.Mono(), to);
-  ReportSentinel(parts.monitor ? parts.monitor->status() : sentinel::Status{},
-                 to);
+  const sentinel::Status monitor =
+      parts.monitor ? parts.monitor->status() : sentinel::Status{};
+  ReportSentinel(monitor, to);
+  ReportFailover(monitor, parts.clock.Wall(), to);
+  ReportProfiles(monitor, *options, to);
   if (parts.transports) to.server.port = parts.transports->server.port();
-  if (to.obstacle.empty()) to.obstacle = ObstacleOfNode(from, parts.options);
+  if (to.obstacle.empty()) to.obstacle = ObstacleOfNode(from, *options);
   return to;
 }
 

@@ -17,7 +17,7 @@ absl::StatusOr<Epoch> WriteAdmission::Admit(const Command& command,
   };
   if (!at_bound()) return epoch;
   if (on_full == OnFull::kWait &&
-      options_.bounds.then == OnUnreplicated::kWait) {
+      bounds_.Load().then == OnUnreplicated::kWait) {
     std::optional<WaitMeter::Wait> wait;
     if (clock_.Mono() < deadline) wait.emplace(meter_.delays());
     port_.AwaitCommits(deadline, [&] {
@@ -56,7 +56,7 @@ absl::StatusOr<Epoch> WriteAdmission::TryAdmit(const Command& command) {
     Count(refused, command);
     return refused;
   }
-  const WriteBounds& bounds = options_.bounds;
+  const WriteBounds bounds = bounds_.Load();
   if (!bounds.any()) return epoch;
   // Reading the clock costs a write 3 % of its time.
   const MonoTime now =

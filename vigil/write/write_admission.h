@@ -58,6 +58,9 @@ class WriteAdmission {
   // Counts an error with which the engine has refused an admitted write.
   void Count(const absl::Status& refusal, const Command& command);
 
+  // Replaces WriterOptions::bounds.
+  void SetBounds(const WriteBounds& bounds) { bounds_.Store(bounds); }
+
   // Refuses all writes from now on, with kCancelled.
   void Close() { closed_ = true; }
   bool closed() const { return closed_; }
@@ -80,6 +83,7 @@ class WriteAdmission {
   ReplicationPort& port_;
   const Clock& clock_;
   const WriterOptions options_;
+  AtomicWriteBounds bounds_{options_.bounds};
   WriteMeter meter_;
   std::atomic<bool> closed_{false};
 };

@@ -5,6 +5,7 @@
 #ifndef VIGIL_WRITE_WRITE_BOUNDS_H_
 #define VIGIL_WRITE_WRITE_BOUNDS_H_
 
+#include <atomic>
 #include <cstdint>
 #include <string>
 
@@ -28,6 +29,29 @@ struct WriteBounds {
   }
 };
 WriteBounds BoundsIn(const Options& options);
+
+// WriteBounds that change while writers read them, without a lock. A writer may
+// see some of the old bounds with some of the new ones.
+class AtomicWriteBounds {
+ public:
+  explicit AtomicWriteBounds(const WriteBounds& bounds) { Store(bounds); }
+
+  void Store(const WriteBounds& bounds) {
+    operations_ = bounds.operations;
+    bytes_ = bounds.bytes;
+    time_ns_ = absl::ToInt64Nanoseconds(bounds.time);
+    then_ = bounds.then;
+  }
+  WriteBounds Load() const {
+    return {operations_, bytes_, absl::Nanoseconds(time_ns_.load()), then_};
+  }
+
+ private:
+  std::atomic<uint64_t> operations_;
+  std::atomic<uint64_t> bytes_;
+  std::atomic<int64_t> time_ns_;
+  std::atomic<OnUnreplicated> then_;
+};
 
 // What is unreplicated after `from`, if the log ends at `last` and writers have
 // appended `bytes` in total.

@@ -4,6 +4,8 @@
 
 #include <string>
 
+#include "vigil/metrics.h"
+
 namespace vigil {
 namespace {
 
@@ -216,6 +218,7 @@ forwarded_writes_duplicates:7
 
 # Sentinel
 sentinel_masters:1
+sentinel_tilt:0
 master0:name=orders,status=ok,address=127.0.0.1:7001,slaves=2,sentinels=3
 member0:name=b,ip=127.0.0.1,port=7002,role=slave,status=ok,last-ok-ping-reply=40
 member1:name=c,ip=[::1],port=7003,role=slave,status=sdown,last-ok-ping-reply=9000
@@ -303,6 +306,7 @@ TEST(Info, SaysWhoIsMasterAndWhetherItIsDown) {
               .refusal = "it has\nanother secret"}};
   EXPECT_EQ(InfoText(s, "sentinel"), R"(# Sentinel
 sentinel_masters:1
+sentinel_tilt:0
 master0:name=orders,status=sdown,address=127.0.0.1:7002,slaves=1,sentinels=2
 member0:name=b,ip=127.0.0.1,port=7002,role=master,status=sdown,last-ok-ping-reply=0
 member0_refusal:it has\nanother secret
@@ -347,6 +351,52 @@ log_disk_bytes:0
 
 TEST(Info, AnUnknownSectionIsEmpty) {
   EXPECT_EQ(InfoText(Master(), "clients"), "");
+}
+
+TEST(Metrics, HaveBaseUnitsAndCumulativeBuckets) {
+  NodeStatus s = Master();
+  s.operations[0].total = absl::Microseconds(2);
+  const std::string text = Metrics(s);
+  for (const char* part :
+       {"# TYPE vigil_master gauge\nvigil_master{group=\"orders\",node=\"a\"} "
+        "1\n",
+        "vigil_unreplicated_age_seconds{group=\"orders\",node=\"a\"} 0.007\n",
+        "vigil_peer_up{group=\"orders\",node=\"a\",peer=\"c\"} 0\n",
+        "reason=\"replicas\"} 4\n", "operation=\"get\",le=\"2.56e-07\"} 5\n",
+        "operation=\"get\",le=\"1.024e-06\"} 7\n",
+        "operation=\"get\",le=\"+Inf\"} 8\n",
+        "_sum{group=\"orders\",node=\"a\",operation=\"get\"} 2e-06\n"}) {
+    EXPECT_NE(text.find(part), std::string::npos) << part << text;
+  }
+}
+
+TEST(Metrics, OfAPrivateStoreHaveNoGroupAndEscapeTheirLabels) {
+  NodeStatus s;
+  s.server.version = "a\"\\\n";
+  const std::string text = Metrics(s);
+  EXPECT_NE(text.find("\nvigil_keys 0\n"), std::string::npos);
+  EXPECT_NE(text.find(R"({version="a\"\\\n"} 1)"), std::string::npos);
+  EXPECT_EQ(text.find("sentinel"), std::string::npos);
+}
+
+TEST(FailoverReport, ReadsAsText) {
+  EXPECT_EQ(ToString(FailoverReport{
+                .epoch = 2,
+                .leader = "c",
+                .old_master = "a",
+                .new_master = "b",
+                .ended = absl::FromUnixMillis(1500),
+                .took = absl::Microseconds(4321),
+                .cause = "master a down",
+                .candidates = {{"a", 1, 9, 100, "is down"}, {"b", 1, 8, 50}},
+                .steps = {"chosen b"}}),
+            R"(epoch 2: b became master in place of a
+  when:  1970-01-01 00:00:01.500 UTC, led by c, in 4.3ms
+  cause: master a down
+  node:  a at 1/9, priority 100: is down
+  node:  b at 1/8, priority 50: can be promoted
+  step:  chosen b
+)");
 }
 
 }  // namespace
