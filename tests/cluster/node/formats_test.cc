@@ -1,0 +1,118 @@
+// Tests that this version reads what earlier ones have written to disk: the
+// folders in testdata/formats, whose README.md says when to add one.
+#include <gtest/gtest.h>
+
+#include <cstdlib>
+#include <filesystem>
+#include <map>
+#include <memory>
+#include <string>
+
+#include "tests/cluster/live_group.h"
+
+namespace vigil::test {
+namespace {
+
+constexpr char kFormatsFolder[] =
+    VIGIL_SOURCE_DIR "/tests/cluster/testdata/formats";
+constexpr int64_t kFormatsExpiry = 32'503'680'000;  // the year 3000
+
+// The addresses are recorded in the directory, so they cannot be free ports.
+void UseFixedAddresses(Options& options) {
+  for (MemberAddress& member : options.members)
+    member.address = "unix:/tmp/vigil_formats_" + member.name;
+}
+
+// Leaves the directory of a replica, and its backup, in `folder`. They have a vote,
+// a change of members, forwarded writes, each kind of record, rows of the state,
+// and records after the last checkpoint.
+void WriteFormats(const std::string& folder) {
+  LiveGroup group(3, [](Options& options) {
+    UseFixedAddresses(options);
+    options.checkpoint_period = absl::Milliseconds(100);
+  });
+  const size_t kept = group.master_index() == 0 ? 1 : 0;
+  Node& node = *group.live(kept);
+  ASSERT_TRUE(node.Set("flushed", "x", {.database = 3}).ok());
+  ASSERT_TRUE(node.FlushDatabase({.database = 3}).ok());
+  ASSERT_TRUE(node.Set("swapped", "s", {.database = 1}).ok());
+  ASSERT_TRUE(node.SwapDatabases(1, 2).ok());
+  ASSERT_TRUE(node.Set("deleted", "x").ok());
+  ASSERT_TRUE(node.Set("expiring", "e",
+                       {.expires_at = absl::FromUnixSeconds(kFormatsExpiry)})
+                  .ok());
+  ASSERT_TRUE(node.Set("long", std::string(3000, 'l')).ok());
+  const uint64_t last = node.status().last_index;
+  ASSERT_TRUE(
+      Eventually([&] { return node.status().checkpoint_index >= last; }));
+
+  group.Close(kept);
+  group.options(kept).checkpoint_period = absl::Hours(1);
+  group.Open(kept);
+  const size_t removed = 3 - kept - group.master_index();
+  ASSERT_TRUE(group.master().RemoveMember(group.options(removed).node_id).ok());
+  Batch batch;
+  batch.Delete("deleted");
+  batch.Increment("counter", 42);
+  ASSERT_TRUE(
+      group.live(kept)->Write(batch, {.ack = Ack::kQuorumDurable}).ok());
+  std::filesystem::create_directories(folder);
+  ASSERT_TRUE(group.live(kept)->Backup(folder + "/backup").ok());
+  group.Close(kept);
+  std::filesystem::copy(group.options(kept).data_dir,
+                        folder + "/" + group.options(kept).node_id,
+                        std::filesystem::copy_options::recursive);
+}
+
+void ExpectDataOfFormats(const Node& node) {
+  std::map<std::string, std::string> values = DataOf(node);
+  for (auto& [key, value] : values) value.resize(value.find(' '));
+  EXPECT_EQ(values, (std::map<std::string, std::string>{
+                        {"0 counter", "42"},
+                        {"0 expiring", "e"},
+                        {"0 long", std::string(3000, 'l')},
+                        {"2 swapped", "s"}}));
+  EXPECT_EQ(node.Get("expiring").value().expires_at,
+            absl::FromUnixSeconds(kFormatsExpiry));
+}
+
+void ExpectFormatsReadable(const std::filesystem::path& original) {
+  SCOPED_TRACE(original.string());
+  const TempDir copy;
+  std::filesystem::copy(original, copy.path(),
+                        std::filesystem::copy_options::recursive);
+  const size_t index = std::filesystem::exists(original / "a") ? 0 : 1;
+  Options options = OptionsOf({1, 2, 3}, index, copy.path());
+  UseFixedAddresses(options);
+  options.listen = "127.0.0.1:0";
+  LiveNode member(options);
+  ASSERT_EQ(member.status(), absl::OkStatus());
+  ExpectDataOfFormats(*member);
+  EXPECT_EQ(member->status().kind, MemberKind::kMember);
+  EXPECT_EQ(member->status().members.size(), 2u);
+
+  Options alone;
+  alone.data_dir = copy.path() + "/restored";
+  ASSERT_EQ(RestoreBackup(copy.path() + "/backup", alone).status(),
+            absl::OkStatus());
+  LiveNode restored(alone);
+  ASSERT_EQ(restored.status(), absl::OkStatus());
+  ExpectDataOfFormats(*restored);
+  EXPECT_TRUE(restored->Set("new", "v", {.ack = Ack::kDisk}).ok());
+}
+
+TEST(NodeFormats, DirectoriesAndBackupsOfEarlierVersionsOpen) {
+  if (const char* name = std::getenv("VIGIL_WRITE_FORMATS"))
+    WriteFormats(std::string(kFormatsFolder) + "/" + name);
+  int folders = 0;
+  for (const auto& entry :
+       std::filesystem::directory_iterator(kFormatsFolder)) {
+    if (!entry.is_directory()) continue;
+    ++folders;
+    ExpectFormatsReadable(entry.path());
+  }
+  EXPECT_GT(folders, 0);
+}
+
+}  // namespace
+}  // namespace vigil::test
