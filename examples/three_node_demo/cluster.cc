@@ -7,6 +7,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
+#include "absl/strings/str_split.h"
 #include "absl/time/time.h"
 #include "tests/support/process/child.h"
 #include "tests/support/process/line_codec.h"
@@ -152,6 +153,12 @@ absl::Status Cluster::OnReport(int node, std::string_view line) {
                                       r.master ? "master" : "replica", r.epoch,
                                       r.reason));
         if (r.master) OnMaster(r.epoch);
+      },
+      [&](const Explained& r) {
+        if (r.epoch <= explained_epoch_) return;  // by another node
+        explained_epoch_ = r.epoch;
+        for (const auto text : absl::StrSplit(r.text, '\n', absl::SkipEmpty()))
+          screen_.Event(absl::StrCat("   ", text));
       },
       [&](const SentinelEvent& r) {
         screen_.Event(absl::StrCat(name, "  ", r.name, " ", r.text));

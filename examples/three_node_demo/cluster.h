@@ -79,6 +79,7 @@ class Cluster : public process::Supervisor {
   GapMeter gaps_;
   int promotions_ = 0;
   uint64_t highest_master_epoch_ = 0;
+  uint64_t explained_epoch_ = 0;
 };
 
 }  // namespace vigil::demo

@@ -67,6 +67,14 @@ struct SentinelEvent {
   auto Fields() { return std::tie(name, text); }
 };
 
+// This node has learnt the explanation of a failover.
+struct Explained {
+  static constexpr std::string_view kVerb = "explained";
+  uint64_t epoch = 0;
+  std::string text;
+  auto Fields() { return std::tie(epoch, text); }
+};
+
 // A write begins. Sent before the node gets the write, so that a process that
 // is killed in the middle leaves no value that nobody can explain. Unless one
 // of the next two follows, the outcome is unknown.

@@ -1,5 +1,6 @@
 #include "examples/three_node_demo/workload.h"
 
+#include <optional>
 #include <random>
 #include <string>
 #include <utility>
@@ -52,6 +53,8 @@ int RunNodeProcess(const process::NodeConfig& config,
   o.sentinel.down_after = options.down_after;
   if (options.memory_only) o.data_dir.clear();
   o.on_event = [](const Event& event) {
+    // The status has the same, in a form that is easier to read: see OnTick().
+    if (event.name == "+failover-explanation") return;
     process::SendReport(SentinelEvent{event.name, event.text});
   };
   const int nodes = static_cast<int>(o.members.size());
@@ -108,6 +111,9 @@ void Workload::OnRole(const RoleView& view) {
 
 void Workload::OnTick() {
   process::SendReport(Counters{reads_, writes_, latency_.MedianNs()});
+  const std::optional<FailoverReport> last = node_.status().last_failover;
+  if (!last || std::exchange(explained_, last->epoch) == last->epoch) return;
+  process::SendReport(Explained{last->epoch, ToString(*last)});
 }
 
 bool Workload::WaitUntilWriting(const std::stop_token& stop) {

@@ -106,6 +106,8 @@ class Workload : public process::Application {
   Latency latency_;
   std::vector<std::jthread> threads_;
   std::unique_ptr<Loader> loader_;
+
+  uint64_t explained_ = 0;  // the epoch of the last failover reported
 };
 
 // The main function of a node's process. Returns the exit status.

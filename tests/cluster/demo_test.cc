@@ -54,6 +54,8 @@ TEST_F(Demo, MasterKilledThreeTimes) {
   EXPECT_LT(run_->Number("gap_ms_median"), 1000);
   EXPECT_GT(run_->Number("acknowledged"), 1000);
   EXPECT_GT(run_->Number("get_ns_median"), 0);
+  EXPECT_NE(run_->Output().find("became master in place of"),
+            std::string::npos);
 }
 
 TEST_F(Demo, MasterPausedThreeTimes) {
