@@ -62,6 +62,20 @@ struct TlsOptions {
   bool check_host = true;
 };
 
+// What a client (client.h, vigil-cli, any gRPC program) may do.
+enum class ClientAccess {
+  kReadOnly,   // read keys, the status, the topology and events
+  kReadWrite,  // and write keys
+  // And steer the group: change members and options, fail over, recover, and
+  // write backups to any directory that the node may write to.
+  kAdmin,
+};
+
+struct ClientSecret {
+  std::string secret = {};
+  ClientAccess access = ClientAccess::kReadOnly;
+};
+
 struct SecurityOptions {
   // Empty: connections are not encrypted. The same on all nodes.
   std::optional<TlsOptions> tls = {};
@@ -78,6 +92,11 @@ struct SecurityOptions {
   // then {new}. Empty: no proof is required. Range: up to 2 secrets, of 16 to
   // 1024 bytes each.
   std::vector<std::string> secrets = {};
+  // The secrets of clients. None of them lets its holder act as a member. They
+  // need `secrets`, because without those whoever may connect is a member. With
+  // client_certificates a client needs a certificate, too. The same on all nodes.
+  // Range: up to 16, of 16 to 1024 bytes, unlike each other and `secrets`.
+  std::vector<ClientSecret> clients = {};
 
   // kInvalidArgument names the first option that is out of range. Does not read
   // the files.

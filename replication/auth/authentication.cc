@@ -54,7 +54,25 @@ absl::Status NotAuthenticated(std::string why) {
   return absl::UnauthenticatedError(std::move(why));
 }
 
+absl::Status CheckAccess(Access granted, Access needed) {
+  if (granted >= needed) return absl::OkStatus();
+  return absl::PermissionDeniedError(absl::StrCat(
+      needed == Access::kMember  ? "a client's secret does not make a member"
+      : granted == Access::kRead ? "this secret is read-only"
+                                 : "this secret does not allow administration",
+      "; nothing was changed"));
+}
+
 }  // namespace
+
+absl::Status CheckToken(const std::vector<ClientCredential>& clients,
+                        std::string_view token, Access needed) {
+  for (const ClientCredential& client : clients) {
+    if (SameBytes(token, client.secret))
+      return CheckAccess(client.access, needed);
+  }
+  return NotAuthenticated("the token is no client's secret");
+}
 
 std::string ProofOfDialler(const std::vector<std::string>& secrets,
                            const Proof& what) {
@@ -105,7 +123,8 @@ absl::StatusOr<std::string> Authentication::Challenge(std::string_view nonce,
 absl::StatusOr<Authentication::Granted> Authentication::Prove(
     const Proof& proof, std::string_view peer,
     const std::vector<std::string>& secrets, uint64_t version,
-    std::string_view random, MonoTime now) const {
+    std::string_view random, MonoTime now,
+    const std::vector<ClientCredential>& clients) const {
   const std::string_view challenge = proof.challenge;
   if (challenge.size() != kNumberBytes + kNonceBytes + kMacBytes) {
     return NotAuthenticated("what it answers is no challenge of this node");
@@ -131,6 +150,11 @@ absl::StatusOr<Authentication::Granted> Authentication::Prove(
       if (SameBytes(proof.proof, DiallerMac(secret, proof)))
         granted.proof = DialledMac(secret, proof);
     }
+    for (const ClientCredential& client : clients) {
+      if (!SameBytes(proof.proof, DiallerMac(client.secret, proof))) continue;
+      granted.proof = DialledMac(client.secret, proof);
+      granted.access = client.access;
+    }
     if (granted.proof.empty())
       return NotAuthenticated("the shared secret does not match");
     if (proof.address != address_) {
@@ -140,15 +164,17 @@ absl::StatusOr<Authentication::Granted> Authentication::Prove(
   }
   std::string pass = Stamp(now) + Number(version);
   pass += random;
+  pass += static_cast<char>(granted.access);
   pass += Seal("pass", peer, {}, pass);
   granted.pass = std::move(pass);
   return granted;
 }
 
 absl::Status Authentication::Check(std::string_view pass, std::string_view peer,
-                                   uint64_t version, MonoTime now) const {
+                                   uint64_t version, MonoTime now,
+                                   Access needed) const {
   if (pass.empty()) return NotAuthenticated("this connection was not admitted");
-  constexpr size_t kPlainBytes = 2 * kNumberBytes + kNonceBytes;
+  constexpr size_t kPlainBytes = 2 * kNumberBytes + kNonceBytes + 1;
   if (pass.size() != kPlainBytes + kMacBytes ||
       !SameBytes(pass.substr(kPlainBytes),
                  Seal("pass", peer, {}, pass.substr(0, kPlainBytes)))) {
@@ -158,7 +184,7 @@ absl::Status Authentication::Check(std::string_view pass, std::string_view peer,
       IsOver(pass, kPassValid, now)) {
     return NotAuthenticated("the pass has expired");
   }
-  return absl::OkStatus();
+  return CheckAccess(static_cast<Access>(pass[kPlainBytes - 1]), needed);
 }
 
 }  // namespace vigil::replication

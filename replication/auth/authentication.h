@@ -24,6 +24,10 @@
 // restart. A pass also ends when the credentials that it was given under are
 // replaced.
 //
+// A client dials in the same way, with a secret of its own. Its pass names the
+// access of that secret, under the seal. Members dial with their own secret only,
+// so a client cannot pose as the dialled member either.
+//
 // Thread-safety: immutable.
 #ifndef VIGIL_REPLICATION_AUTH_AUTHENTICATION_H_
 #define VIGIL_REPLICATION_AUTH_AUTHENTICATION_H_
@@ -37,6 +41,7 @@
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
 #include "engine/base/clock.h"
+#include "replication/auth/security.h"
 
 namespace vigil::replication {
 
@@ -61,6 +66,11 @@ std::string ProofOfDialler(const std::vector<std::string>& secrets,
 bool IsProofOfDialled(const std::vector<std::string>& secrets,
                       const Proof& what, std::string_view proof);
 
+// For a client that shows its secret itself, because it cannot answer a challenge.
+// Errors: as Authentication::Check. A member's secret is never accepted this way.
+absl::Status CheckToken(const std::vector<ClientCredential>& clients,
+                        std::string_view token, Access needed);
+
 // The dialled node's side. `peer` is the other end of the connection.
 class Authentication {
  public:
@@ -71,6 +81,7 @@ class Authentication {
   struct Granted {
     std::string proof;
     std::string pass;
+    Access access = Access::kMember;
   };
 
   // REQUIRES: `random` has kNonceBytes. kInvalidArgument: the nonce has another
@@ -81,14 +92,17 @@ class Authentication {
                                         MonoTime now) const;
 
   // kUnauthenticated: the message tells the dialling node why.
-  absl::StatusOr<Granted> Prove(const Proof& proof, std::string_view peer,
-                                const std::vector<std::string>& secrets,
-                                uint64_t version, std::string_view random,
-                                MonoTime now) const;
+  absl::StatusOr<Granted> Prove(
+      const Proof& proof, std::string_view peer,
+      const std::vector<std::string>& secrets, uint64_t version,
+      std::string_view random, MonoTime now,
+      const std::vector<ClientCredential>& clients = {}) const;
 
-  // kUnauthenticated: the pass is not valid, or no longer.
+  // kUnauthenticated: the pass is not valid, or no longer. kPermissionDenied: it
+  // grants less than `needed`.
   absl::Status Check(std::string_view pass, std::string_view peer,
-                     uint64_t version, MonoTime now) const;
+                     uint64_t version, MonoTime now,
+                     Access needed = Access::kMember) const;
 
  private:
   std::string Stamp(MonoTime now) const;

@@ -123,9 +123,8 @@ absl::Status Wrong(std::string why) {
   return absl::InvalidArgumentError(std::move(why));
 }
 
-}  // namespace
-
-absl::Status CheckMaterial(const TlsMaterial& material, bool dials) {
+absl::Status CheckForSides(const TlsMaterial& material,
+                           std::initializer_list<Side> sides) {
   const NoErrorsLeft at_the_end;
   const auto chain = ReadCertificates(material.certificate);
   if (chain.empty()) return Wrong("the certificate is not PEM");
@@ -138,12 +137,27 @@ absl::Status CheckMaterial(const TlsMaterial& material, bool dials) {
   X509* const leaf = chain.front().get();
   const bool fits = X509_check_private_key(leaf, key.get()) == 1;
   if (!fits) return Wrong("the key is not the certificate's");
-  for (const Side side : {Side::kIsDialled, Side::kDials}) {
-    if (side == Side::kDials && !dials) break;
+  for (const Side side : sides) {
     if (absl::Status s = Verify(leaf, chain, authority, side); !s.ok())
       return Wrong(std::string(s.message()));
   }
   return absl::OkStatus();
+}
+
+}  // namespace
+
+absl::Status CheckMaterial(const TlsMaterial& material, bool dials) {
+  return dials ? CheckForSides(material, {Side::kIsDialled, Side::kDials})
+               : CheckForSides(material, {Side::kIsDialled});
+}
+
+absl::Status CheckClientMaterial(const TlsMaterial& material) {
+  if (!material.certificate.empty() || !material.key.empty())
+    return CheckForSides(material, {Side::kDials});
+  const NoErrorsLeft at_the_end;
+  return ReadCertificates(material.authority).empty()
+             ? Wrong("the authority's certificate is not PEM")
+             : absl::OkStatus();
 }
 
 absl::Status VerifyPeer(const PeerCertificate& peer, std::string_view authority,

@@ -20,6 +20,9 @@ namespace vigil::replication {
 // certificate now: when this node is dialled or, with `dials`, when it dials.
 absl::Status CheckMaterial(const TlsMaterial& material, bool dials);
 
+// The same for a client, which only dials, and may have no certificate and key.
+absl::Status CheckClientMaterial(const TlsMaterial& material);
+
 enum class Side { kDials, kIsDialled };
 
 // What a peer showed, in PEM.

@@ -3,6 +3,7 @@
 #ifndef VIGIL_REPLICATION_AUTH_SECURITY_H_
 #define VIGIL_REPLICATION_AUTH_SECURITY_H_
 
+#include <cstdint>
 #include <string>
 #include <vector>
 
@@ -16,6 +17,14 @@ struct TlsMaterial {
   friend bool operator==(const TlsMaterial&, const TlsMaterial&) = default;
 };
 
+// What a caller may do. Each level includes those before it.
+enum class Access : uint8_t { kRead, kWrite, kAdmin, kMember };
+
+struct ClientCredential {
+  std::string secret;
+  Access access = Access::kRead;  // below kMember
+};
+
 struct Security {
   bool tls = false;
   TlsMaterial material;
@@ -23,6 +32,7 @@ struct Security {
   bool check_host = true;
   // The first is used, all are accepted. Empty: no secret is needed.
   std::vector<std::string> secrets;
+  std::vector<ClientCredential> clients = {};  // accepted, never used
 
   // Whether a dialling node must authenticate first (authentication.h).
   bool requires_authentication() const {

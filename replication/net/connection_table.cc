@@ -68,7 +68,8 @@ std::pair<std::string, std::string> HostAndPortOfPeer(const std::string& peer) {
 
 bool ConnectionTable::needs_sweeps() const {
   return absl::c_any_of(connections_, [](const Connection& each) {
-    return each.state != State::kAuthenticated;
+    return each.state == State::kUnauthenticated ||
+           each.state == State::kClosing;
   });
 }
 
@@ -87,9 +88,9 @@ void ConnectionTable::Add(int descriptor, const std::string& peer,
   collects_ = true;
 }
 
-void ConnectionTable::Authenticated(std::string peer) {
+void ConnectionTable::Authenticated(std::string peer, bool client) {
   MutexLock lock(mu_);
-  if (collects_) authenticated_.insert(std::move(peer));
+  if (collects_) authenticated_.emplace(std::move(peer), client);
 }
 
 std::vector<ConnectionTable::Closed> ConnectionTable::Sweep(MonoTime now) {
@@ -102,7 +103,10 @@ std::vector<ConnectionTable::Closed> ConnectionTable::Sweep(MonoTime now) {
     return true;
   };
   const bool asks = credentials_.now()->security.requires_authentication();
+  size_t clients = 0;
   for (Connection& each : connections_) {
+    if (each.state == State::kClient && ++clients > kClientsMax)
+      shut(each, "clients have ", kClientsMax, " connections already");
     if (each.state != State::kUnauthenticated) continue;
     if (asks && each.received_bytes > kUnauthenticatedBytesMax) {
       shut(each, "it sent more than ", kUnauthenticatedBytesMax,
@@ -134,17 +138,17 @@ void ConnectionTable::Refresh() {
     if (each.state == State::kUnauthenticated)
       each.received_bytes = ReceivedBytes(each.descriptor);
   }
-  std::set<std::string> peers;
+  std::map<std::string, bool> peers;
   {
     MutexLock lock(mu_);
     peers.swap(authenticated_);
   }
-  for (const std::string& peer : peers) {
+  for (const auto& [peer, client] : peers) {
     const auto [host, port] = HostAndPortOfPeer(peer);
     for (Connection& each : connections_) {
       if (each.state == State::kUnauthenticated && each.port == port &&
           each.host == host) {
-        each.state = State::kAuthenticated;
+        each.state = client ? State::kClient : State::kAuthenticated;
       }
     }
   }

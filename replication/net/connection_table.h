@@ -23,7 +23,7 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <set>
+#include <map>
 #include <string>
 #include <vector>
 
@@ -39,6 +39,8 @@ class ConnectionTable {
   // A quarter of the descriptors that a process usually may have. The largest
   // group has 38 other nodes, each with three connections.
   static constexpr size_t kConnectionsMax = 256;
+  // Of these. Further clients are closed, so that they keep no member out.
+  static constexpr size_t kClientsMax = 120;
   // Those that gRPC has yet to close come on top.
   static constexpr size_t kDescriptorsMax = kConnectionsMax + 32;
   // A member needs a TLS handshake and two small calls to authenticate: a few
@@ -60,7 +62,7 @@ class ConnectionTable {
   void Add(int descriptor, const std::string& peer, MonoTime now);
 
   // `peer` is as gRPC names it. Call it before the peer is told.
-  void Authenticated(std::string peer);
+  void Authenticated(std::string peer, bool client = false);
 
   struct Closed {
     std::string host;
@@ -70,7 +72,7 @@ class ConnectionTable {
   std::vector<Closed> Sweep(MonoTime now);
 
  private:
-  enum class State { kUnauthenticated, kAuthenticated, kClosing };
+  enum class State { kUnauthenticated, kAuthenticated, kClient, kClosing };
   struct Connection {
     int descriptor;
     ino_t inode;  // tells it from a later use of the descriptor
@@ -90,8 +92,9 @@ class ConnectionTable {
   std::vector<Connection> connections_;  // the oldest first
 
   Mutex mu_;
-  // Since the last sweep. Collected only while a further one is certain.
-  std::set<std::string> authenticated_ ABSL_GUARDED_BY(mu_);
+  // Since the last sweep. Collected only while a further one is certain. True: a
+  // client.
+  std::map<std::string, bool> authenticated_ ABSL_GUARDED_BY(mu_);
   bool collects_ ABSL_GUARDED_BY(mu_) = false;
 };
 

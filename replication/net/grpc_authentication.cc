@@ -20,12 +20,13 @@ namespace {
 
 // With the suffix "-bin" gRPC accepts any bytes.
 constexpr char kPass[] = "vigil-pass-bin";
+constexpr std::string_view kBearer = "Bearer ";  // RFC 6750
 // A proof has about a hundred bytes, and an address.
 constexpr size_t kProofBytesMax = 4 << 10;
 
-std::string PassIn(const grpc::ServerContextBase& context) {
+std::string Header(const grpc::ServerContextBase& context, const char* name) {
   const auto& metadata = context.client_metadata();
-  const auto found = metadata.find(kPass);
+  const auto found = metadata.find(name);
   if (found == metadata.end()) return {};
   return {found->second.data(), found->second.size()};
 }
@@ -69,15 +70,27 @@ class GrpcAuthenticator final : public Authenticator {
          }});
   }
 
-  grpc::Status Authenticate(const grpc::ServerContextBase& context) override {
+  grpc::Status Authenticate(const grpc::ServerContextBase& context,
+                            Access needed) override {
     const auto now = credentials_.now();
     if (!now->security.requires_authentication()) {
-      connections_.Authenticated(context.peer());
+      // Only the method tells a client from a member here, and both write.
+      connections_.Authenticated(
+          context.peer(), needed == Access::kRead || needed == Access::kAdmin);
       return grpc::Status::OK;
     }
-    const std::string pass = PassIn(context);
-    const absl::Status checked =
-        authentication_.Check(pass, context.peer(), now->number, clock_.Mono());
+    if (const std::string token = Header(context, "authorization");
+        token.starts_with(kBearer)) {
+      const absl::Status checked = CheckToken(
+          now->security.clients, token.substr(kBearer.size()), needed);
+      if (absl::IsUnauthenticated(checked))
+        return Refuse(context, std::string(checked.message()));
+      connections_.Authenticated(context.peer(), /*client=*/true);
+      return ToGrpc(checked);
+    }
+    const std::string pass = Header(context, kPass);
+    const absl::Status checked = authentication_.Check(
+        pass, context.peer(), now->number, clock_.Mono(), needed);
     if (checked.ok()) return grpc::Status::OK;
     // A pass that has expired is normal: the caller asks for another. No log
     // line.
@@ -118,16 +131,17 @@ class GrpcAuthenticator final : public Authenticator {
       if (!verified.ok())
         return Refuse(context, std::string(verified.message()));
     }
-    absl::StatusOr<Authentication::Granted> granted =
-        authentication_.Prove({.nonce = in.nonce(),
-                               .challenge = in.challenge(),
-                               .address = in.address(),
-                               .proof = in.proof()},
-                              context.peer(), security.secrets, now->number,
-                              RandomBytes(kNonceBytes), clock_.Mono());
+    absl::StatusOr<Authentication::Granted> granted = authentication_.Prove(
+        {.nonce = in.nonce(),
+         .challenge = in.challenge(),
+         .address = in.address(),
+         .proof = in.proof()},
+        context.peer(), security.secrets, now->number, RandomBytes(kNonceBytes),
+        clock_.Mono(), security.clients);
     if (!granted.ok())
       return Refuse(context, std::string(granted.status().message()));
-    connections_.Authenticated(context.peer());
+    connections_.Authenticated(context.peer(),
+                               granted->access != Access::kMember);
     out.set_proof(std::move(granted->proof));
     out.set_pass(std::move(granted->pass));
     return grpc::Status::OK;

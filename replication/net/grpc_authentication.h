@@ -28,8 +28,10 @@ class Authenticator : public GrpcService {
   // Every handler calls this first. OK if no authentication is required, or if
   // the caller has authenticated on this connection under the current
   // credentials. Otherwise the handler returns this status at once, so the
-  // caller has learnt and changed nothing.
-  virtual grpc::Status Authenticate(const grpc::ServerContextBase& context) = 0;
+  // caller has learnt and changed nothing. PERMISSION_DENIED: the caller is a
+  // client, and has less access than `needed`.
+  virtual grpc::Status Authenticate(const grpc::ServerContextBase& context,
+                                    Access needed = Access::kMember) = 0;
 
   // For the server. It learns here which connections have authenticated.
   virtual ConnectionTable& connections() = 0;

@@ -49,7 +49,7 @@ struct UnaryMethod {
   size_t request_bytes_max = 0;
   // Fills the reply, and calls `finish` once, now or later, on any thread.
   // Until then the reply lives.
-  std::function<void(const grpc::ServerContext&, const In&, Out* reply,
+  std::function<void(grpc::ServerContext&, const In&, Out* reply,
                      Finish finish)>
       answer;
 };

@@ -52,7 +52,11 @@ absl::StatusOr<TlsMaterial> Load(const TlsOptions& tls) {
 }  // namespace
 
 absl::StatusOr<Security> LiveSecurity::Read(const SecurityOptions& options) {
+  using replication::Access;
+  static_assert(static_cast<Access>(ClientAccess::kAdmin) == Access::kAdmin);
   Security security{.secrets = options.secrets};
+  for (const auto& [secret, access] : options.clients)
+    security.clients.push_back({secret, static_cast<Access>(access)});
   if (!options.tls) return security;
   auto material = Load(*options.tls);
   if (!material.ok()) return material.status();

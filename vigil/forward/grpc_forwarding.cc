@@ -267,12 +267,19 @@ class ServerStream final
 
   grpc::Status OnCall(grpc::ServerContext& context) override {
     std::make_shared<ServerStream>(loop(), accepting_)->Await();
-    return accepting_.authenticator.Authenticate(context);
+    grpc::Status status = accepting_.authenticator.Authenticate(
+        context, replication::Access::kWrite);
+    if (status.error_code() != grpc::StatusCode::PERMISSION_DENIED)
+      return status;
+    // Each write gets the refusal: a stream that ends would leave it in doubt.
+    denied_ = absl::PermissionDeniedError(status.error_message());
+    return grpc::Status::OK;
   }
 
   grpc::Status OnMessage(v1::ForwardRequest in) override {
     const uint64_t call = in.call();
-    const absl::StatusOr<ForwardRequest> request = FromProto(std::move(in));
+    const absl::StatusOr<ForwardRequest> request =
+        denied_.ok() ? FromProto(std::move(in)) : denied_;
     if (request.ok()) {
       accepting_.handler.Serve(
           *request,
@@ -295,6 +302,7 @@ class ServerStream final
   }
 
   Accepting& accepting_;
+  absl::Status denied_;  // not OK: the peer is a read-only client
 };
 
 class GrpcForwardService final : public replication::GrpcService {

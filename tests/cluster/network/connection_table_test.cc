@@ -99,6 +99,18 @@ TEST_F(ConnectionTableTest, TheOldestStrangerMakesRoom) {
   EXPECT_EQ(Sweep(), (Hosts{"10.0.1.1", "10.0.1.2"}));
 }
 
+TEST_F(ConnectionTableTest, ClientsLeaveRoomForMembers) {
+  for (size_t i = 0; i <= ConnectionTable::kClientsMax; ++i) {
+    Add(absl::StrCat("10.0.1.", i, ":1"));
+    table_.Authenticated(absl::StrCat("ipv4:10.0.1.", i, ":1"),
+                         /*client=*/true);
+  }
+  Add("10.0.0.1:1");
+  table_.Authenticated("ipv4:10.0.0.1:1");
+  EXPECT_EQ(Sweep(),
+            Hosts{absl::StrCat("10.0.1.", ConnectionTable::kClientsMax)});
+}
+
 TEST_F(ConnectionTableTest, AHostWithManyConnectionsDisplacesItsOwn) {
   Add("10.0.0.1:1");
   for (size_t i = 0; i < ConnectionTable::kConnectionsMax; ++i)

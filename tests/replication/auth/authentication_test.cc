@@ -153,6 +153,29 @@ TEST_F(AuthenticationTest, APassIsGoodForItsConnectionVersionAndTime) {
   EXPECT_FALSE(restarted.Check(pass, kPeer, version_, now_).ok());
 }
 
+TEST_F(AuthenticationTest, AClientsPassGrantsItsAccessAndNoMore) {
+  const std::vector<ClientCredential> clients = {{"read", Access::kRead},
+                                                 {"write", Access::kWrite},
+                                                 {"admin", Access::kAdmin}};
+  for (const auto& [secret, access] : clients) {
+    const Proof proof = ProofWith({secret});
+    const auto granted =
+        b_.Prove(proof, kPeer, {"one"}, version_, kRandom, now_, clients);
+    ASSERT_TRUE(granted.ok()) << granted.status();
+    EXPECT_TRUE(IsProofOfDialled({secret}, proof, granted->proof));
+    for (const Access needed :
+         {Access::kRead, Access::kWrite, Access::kAdmin, Access::kMember}) {
+      const auto code = needed <= access ? absl::StatusCode::kOk
+                                         : absl::StatusCode::kPermissionDenied;
+      EXPECT_EQ(b_.Check(granted->pass, kPeer, version_, now_, needed).code(),
+                code);
+      EXPECT_EQ(CheckToken(clients, secret, needed).code(), code);
+    }
+  }
+  EXPECT_TRUE(
+      absl::IsUnauthenticated(CheckToken(clients, "one", Access::kRead)));
+}
+
 TEST_F(AuthenticationTest, EachChangedByteOfAPassIsNoticed) {
   const auto granted = Prove(ProofWith({"one"}), {"one"});
   ASSERT_TRUE(granted.ok()) << granted.status();
