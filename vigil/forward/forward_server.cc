@@ -28,7 +28,7 @@ void ForwardServer::Serve(const ForwardRequest& request, Answer answer) {
   const std::optional<Written> written =
       attempt.Apply(request, writer_, clock_.Wall(), [&] {
         MutexLock lock(mu_);
-        return sessions_.Register(request.session, clock_.Mono());
+        return sessions_.Register(request.session, request.slot, clock_.Mono());
       });
   if (attempt.reply.duplicate) ++duplicates_;
   if (!written)

@@ -47,7 +47,7 @@ std::optional<Written> ForwardedAttempt::Apply(
     return ApplyWait(command, request.epoch, writer);
   if (!register_session()) {
     return Refuse(absl::ResourceExhaustedError(
-        "too many nodes have forwarded writes in the last hour; "
+        "too many nodes and clients have written in the last hour; "
         "nothing was applied"));
   }
   engine::DedupEntry dedup = DedupEntryOf(request, gate, now);

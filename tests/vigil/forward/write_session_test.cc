@@ -93,14 +93,24 @@ TEST(Outcome, AnyBeginningOfOneIsNone) {
 }
 
 TEST(SessionTable, NewSessionsAreBoundedUntilOldOnesHaveExpired) {
-  SessionTable table(/*max=*/2);
+  SessionTable table(/*slots_max=*/2);
   const MonoTime start{1};
-  EXPECT_TRUE(table.Register({0, 1}, start));
-  EXPECT_TRUE(table.Register({0, 2}, start + kSessionTtl / 2));
-  EXPECT_FALSE(table.Register({0, 3}, start + kSessionTtl));
-  EXPECT_TRUE(table.Register({0, 2}, start + kSessionTtl)) << "it is known";
-  EXPECT_TRUE(table.Register({0, 3}, start + kSessionTtl + absl::Seconds(1)));
+  EXPECT_TRUE(table.Register({0, 1}, 0, start));
+  EXPECT_TRUE(table.Register({0, 2}, 0, start + kSessionTtl / 2));
+  EXPECT_FALSE(table.Register({0, 3}, 0, start + kSessionTtl));
+  EXPECT_TRUE(table.Register({0, 2}, 0, start + kSessionTtl)) << "it is known";
+  EXPECT_TRUE(
+      table.Register({0, 3}, 0, start + kSessionTtl + absl::Seconds(1)));
   EXPECT_EQ(table.size(), 2u);
+}
+
+TEST(SessionTable, ASessionCountsWithTheSlotsThatItHasUsed) {
+  SessionTable runs;
+  for (uint64_t i = 0; i < 5000; ++i) ASSERT_TRUE(runs.Register({1, i}, 0, {}));
+  SessionTable busy;
+  for (uint64_t i = 0; i < 1000; ++i)
+    ASSERT_TRUE(busy.Register({1, i}, kSessionSlots - 1, {}));
+  EXPECT_FALSE(busy.Register({2, 0}, 0, {}));
 }
 
 }  // namespace
