@@ -22,6 +22,20 @@ foreach(file IN LISTS protos)
   list(APPEND generated ${out}.pb.cc ${out}.grpc.pb.cc)
 endforeach()
 
+# admin/ gets no generated code, only descriptors (README.md).
+file(GLOB admin CONFIGURE_DEPENDS admin/*.proto)
+set(out ${include}/proto/admin_descriptors)
+add_custom_command(
+  OUTPUT ${out}.inc
+  COMMAND protobuf::protoc --proto_path=${PROJECT_SOURCE_DIR} --include_imports
+    --descriptor_set_out=${out}.bin ${admin}
+  COMMAND ${CMAKE_COMMAND} -DFROM=${out}.bin -DTO=${out}.inc
+    -P ${CMAKE_CURRENT_SOURCE_DIR}/admin/embed.cmake
+  DEPENDS ${admin} admin/embed.cmake
+  COMMENT "Generating admin_descriptors.inc"
+  VERBATIM)
+list(APPEND generated ${out}.inc)
+
 add_library(vigil_proto STATIC ${generated})
 target_include_directories(vigil_proto SYSTEM PUBLIC ${include})
 # Without NDEBUG, gRPC's stubs call a function that a release of Abseil lacks

@@ -26,6 +26,11 @@ namespace vigil {
 // there is no such section.
 std::string InfoText(const NodeStatus& status, std::string_view section = {});
 
+// The whole status as one line of JSON, with the names of status.h. Durations are
+// in seconds, times in seconds since 1970. What is infinite, absent or OK is null.
+// A key that is not UTF-8 has C's escapes.
+std::string InfoJson(const NodeStatus& status);
+
 }  // namespace vigil
 #pragma GCC visibility pop
 

@@ -24,6 +24,7 @@ function(vigil_fuzz name)
   endforeach()
 endfunction()
 
+vigil_fuzz(admin_wire LINK vigil_front_grpc)
 vigil_fuzz(apply LINK vigil_engine)
 vigil_fuzz(backup_manifest LINK vigil_engine)
 vigil_fuzz(cell LINK vigil_engine)

@@ -89,6 +89,7 @@ absl::StatusOr<std::unique_ptr<Node>> NodeImpl::Open(const Options& options,
   // The lines of the start are in the log before the application goes on.
   reporter.Flush(kReportGrace);
   (*held)->parts_->callbacks.executor.Begin();
+  (*held)->parts_->admin_server.Open(**held);
   return std::make_unique<NodeGuard>(std::move(*held));
 }
 

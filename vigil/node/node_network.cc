@@ -11,6 +11,7 @@
 #include "sentinel/rpc/grpc_sentinel.h"
 #include "vigil/config/layer_options.h"
 #include "vigil/forward/grpc_forwarding.h"
+#include "vigil/service/grpc_admin.h"
 
 namespace vigil {
 namespace {
@@ -62,7 +63,8 @@ NodeServices::NodeServices(const Options& options,
           handlers.replicator, *authenticator_, options.compress_replication)),
       sentinel_(
           sentinel::MakeSentinelService(handlers.monitor, *authenticator_)),
-      forwarding_(MakeForwardService(handlers.forwarding, *authenticator_)) {}
+      forwarding_(MakeForwardService(handlers.forwarding, *authenticator_)),
+      admin_(admin::MakeAdminService(handlers.admin, *authenticator_)) {}
 
 absl::Status NodeServices::ListenOn(replication::GrpcServer& server) {
   const std::string address = options_.listen.empty()
@@ -71,7 +73,7 @@ absl::Status NodeServices::ListenOn(replication::GrpcServer& server) {
   const absl::Status listens =
       server.Listen(address,
                     {authenticator_.get(), replication_.get(), sentinel_.get(),
-                     forwarding_.get()},
+                     forwarding_.get(), admin_.get()},
                     authenticator_->connections(), credentials_,
                     MessageBytesMax(options_), logger_);
   if (listens.ok()) LogEndpoints(server.endpoints(), options_, logger_);

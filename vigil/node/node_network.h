@@ -18,6 +18,7 @@
 #include "sentinel/monitor.h"
 #include "vigil/forward/forward_transport.h"
 #include "vigil/options.h"
+#include "vigil/service/admin_server.h"
 
 namespace vigil {
 
@@ -40,6 +41,7 @@ class NodeServices {
     replication::Replicator& replicator;
     sentinel::Monitor& monitor;
     ForwardHandler& forwarding;
+    admin::AdminServer& admin;
   };
   NodeServices(const Options& options,
                const replication::Credentials& credentials,
@@ -57,6 +59,7 @@ class NodeServices {
   const std::unique_ptr<replication::GrpcService> replication_;
   const std::unique_ptr<replication::GrpcService> sentinel_;
   const std::unique_ptr<replication::GrpcService> forwarding_;
+  const std::unique_ptr<replication::GrpcService> admin_;
 };
 
 }  // namespace vigil

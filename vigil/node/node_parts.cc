@@ -182,6 +182,7 @@ void NodeParts::EndCallbacks() {
   if (handovers) handovers->Stop();
   if (reader) reader->Stop();
   if (commands) commands->acks()->Stop();
+  admin_server.Stop();  // last: it waits for the calls that were just cancelled
   // 2. The callback thread: from now on only the application's logger and
   //    on_progress are called.
   callbacks.executor.Stop();
@@ -223,6 +224,7 @@ void NodeParts::Stop() {
   // 4. The services: running handlers are cancelled and waited for. Then the
   //    connection for forwarded writes is closed.
   if (commands) commands->server().Stop();
+  admin_server.Close();
   if (transports) transports->server.Shutdown();
   if (transports) transports->to_master->Close();
   // 5. The replicator: its links and its thread end, and the write gate closes.
@@ -379,9 +381,11 @@ absl::Status NodeParts::OpenMonitor() {
   const auto announce = [this](const sentinel::SentinelEvent& event) {
     LogMessage(callbacks.logger, LogLevel::kNotice,
                absl::StrCat(event.name, " ", event.text));
-    callbacks.events.Publish({.name = event.name,
-                              .text = event.text,
-                              .time = absl::FromUnixMillis(clock.Wall().ms)});
+    const Event published{.name = event.name,
+                          .text = event.text,
+                          .time = absl::FromUnixMillis(clock.Wall().ms)};
+    callbacks.events.Publish(published);
+    admin_server.polls().OnEvent(published);
   };
   monitor.emplace(
       to, state,
@@ -395,10 +399,10 @@ absl::Status NodeParts::OpenMonitor() {
 
 absl::Status NodeParts::OpenServices() {
   if (options.is_private()) return absl::OkStatus();
-  services.emplace(
-      options, security->credentials(),
-      NodeServices::Handlers{*replicator, *monitor, commands->server()}, clock,
-      callbacks.logger);
+  services.emplace(options, security->credentials(),
+                   NodeServices::Handlers{*replicator, *monitor,
+                                          commands->server(), admin_server},
+                   clock, callbacks.logger);
   return services->ListenOn(transports->server);
 }
 
@@ -438,6 +442,7 @@ void NodeParts::PublishRole() {
   presence->OnStatus(status);
   callbacks.roles.Publish(ToRoleView(status));
   commands->forwarder().SetRoute(RouteTo(status));
+  admin_server.polls().OnChange();
   role_published_.Notify();
 }
 

@@ -38,10 +38,12 @@
 #include "vigil/node/no_network.h"
 #include "vigil/node/node_callbacks.h"
 #include "vigil/node/node_network.h"
+#include "vigil/node/node_status.h"
 #include "vigil/options.h"
 #include "vigil/read/data_presence.h"
 #include "vigil/read/fresh_reader.h"
 #include "vigil/read/read_through.h"
+#include "vigil/service/admin_server.h"
 #include "vigil/watch/change_stream.h"
 
 namespace vigil {
@@ -72,6 +74,8 @@ class NodeParts {
   Options options;
   const SystemClock clock;
   NodeCallbacks callbacks;
+  // Calls the parts below only once the node is open.
+  admin::AdminServer admin_server{[this] { return CollectReport(*this); }};
   std::unique_ptr<LiveSecurity> security;
   std::unique_ptr<engine::Engine> engine;
   std::optional<DataPresence> presence;

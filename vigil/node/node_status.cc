@@ -229,4 +229,33 @@ NodeStatus CollectStatus(NodeParts& parts, MonoTime opened) {
   return to;
 }
 
+admin::NodeReport CollectReport(NodeParts& parts) {
+  const Options& options = parts.options;
+  const replication::ReplicatorStatus from = parts.replicator->status();
+  NodeStatus status{.role = ToRoleView(from)};
+  ReportMembers(from, status);
+  ReportSentinel(parts.monitor->status(), status);
+  if (status.obstacle.empty()) status.obstacle = ObstacleOfNode(from, options);
+  admin::NodeReport to{
+      .group = options.group,
+      .name = options.node_id,
+      .address = AddressOf(options, options.node_id),
+      .master = status.role.master,
+      .master_address = status.role.master_address,
+      .epoch = from.view.epoch.number,
+      .epoch_leader = from.view.epoch.leader.value,
+      .members = std::move(status.members),
+      .members_version = status.members_version,
+      .obstacle = status.obstacle,
+      .ready = status.obstacle.empty() && from.view.healthy &&
+               status.kind != MemberKind::kNewcomer &&
+               (from.settled_master ||
+                (from.view.linked && from.view.formed && !from.syncing)),
+      .command_bytes_max = MessageBytesMax(options) - kMessageOverhead};
+  for (const PeerStatus& peer : status.peers) {
+    if (peer.sdown) to.sdown.push_back(peer.name);
+  }
+  return to;
+}
+
 }  // namespace vigil

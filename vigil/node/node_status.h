@@ -4,6 +4,7 @@
 
 #include "engine/base/clock.h"
 #include "replication/status_snapshot.h"
+#include "vigil/service/admin_message.h"
 #include "vigil/status.h"
 
 namespace vigil {
@@ -14,6 +15,8 @@ RoleView ToRoleView(const replication::ReplicatorStatus& status);
 
 // `opened`: when the node began to open. REQUIRES: the parts have started.
 NodeStatus CollectStatus(NodeParts& parts, MonoTime opened);
+// What clients follow: far cheaper. REQUIRES: also, it is no private store.
+admin::NodeReport CollectReport(NodeParts& parts);
 
 }  // namespace vigil
 

@@ -20,16 +20,18 @@ inline grpc::ByteBuffer BufferOf(const std::string& bytes) {
 struct CallResult {
   int messages = 0;
   grpc::Status status;
+  std::string last;  // of the messages
 };
 
 inline CallResult Call(const std::shared_ptr<grpc::Channel>& channel,
                        const std::string& method,
                        const grpc::ByteBuffer& request, const std::string& pass,
-                       bool compress = false) {
+                       bool compress = false, const std::string& token = {}) {
   grpc::GenericStub stub(channel);
   grpc::ClientContext context;
   context.set_deadline(absl::ToChronoTime(absl::Now() + absl::Seconds(30)));
   if (!pass.empty()) context.AddMetadata("vigil-pass-bin", pass);
+  if (!token.empty()) context.AddMetadata("authorization", "Bearer " + token);
   if (compress) context.set_compression_algorithm(GRPC_COMPRESS_GZIP);
   grpc::CompletionQueue queue;
   const auto next = [&] {
@@ -48,6 +50,9 @@ inline CallResult Call(const std::shared_ptr<grpc::Channel>& channel,
       call->Read(&in, tag);
       if (!next()) break;
       ++result.messages;
+      grpc::Slice bytes;
+      if (in.DumpToSingleSlice(&bytes).ok())
+        result.last.assign(bytes.begin(), bytes.end());
     }
   }
   call->Finish(&result.status, tag);

@@ -1,0 +1,127 @@
+#include "vigil/service/node_calls.h"
+
+#include <algorithm>
+#include <set>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+
+namespace vigil::admin {
+namespace {
+
+// A client must not make the node copy all its data at once.
+constexpr size_t kGetManyBytesMax = 16 << 20;
+constexpr size_t kScanCountMax = 1000;
+
+absl::StatusOr<Reply> EmptyIfOk(const absl::Status& status) {
+  if (!status.ok()) return status;
+  return Empty{};
+}
+
+}  // namespace
+
+absl::StatusOr<Reply> NodeCalls::operator()(const StatusRequest&) const {
+  return node.status();
+}
+
+absl::StatusOr<Reply> NodeCalls::operator()(const GetRequest& request) const {
+  absl::StatusOr<PinnedValue> value;
+  const absl::StatusOr<ReadPoint> point = node.Read(
+      request.freshness,
+      [&] { value = node.GetPinned(request.key, {request.database}); },
+      timeout);
+  if (!point.ok()) return point.status();
+  if (!value.ok()) return value.status();
+  const std::string_view all = value->data();
+  const std::string_view part =
+      all.substr(std::min<uint64_t>(request.offset, all.size()),
+                 request.length.value_or(all.size()));
+  return GetReply{{std::string(part), value->version(), value->expires_at()},
+                  *point};
+}
+
+absl::StatusOr<Reply> NodeCalls::operator()(
+    const GetManyRequest& request) const {
+  const std::set<std::string_view> unique(request.keys.begin(),
+                                          request.keys.end());
+  const std::vector<std::string_view> keys(unique.begin(), unique.end());
+  size_t bytes = 0;
+  for (const std::string_view key : keys) {
+    const absl::StatusOr<KeyInfo> info = node.Inspect(key, {request.database});
+    if (absl::IsUnavailable(info.status())) return info.status();
+    if (info.ok()) bytes += info->size;
+  }
+  if (bytes > kGetManyBytesMax) {
+    return absl::ResourceExhaustedError(
+        absl::StrCat("the values have ", bytes,
+                     " bytes; allowed in one call: ", kGetManyBytesMax));
+  }
+  const Values values = node.GetMany(keys, {request.database});
+  GetManyReply reply;
+  for (size_t i = 0; i < keys.size(); ++i) {
+    if (!values[i]) continue;
+    const auto& [data, version, expires_at] = *values[i];
+    reply.found.push_back(
+        {std::string(keys[i]), {std::string(data), version, expires_at}});
+  }
+  return reply;
+}
+
+absl::StatusOr<Reply> NodeCalls::operator()(
+    const InspectRequest& request) const {
+  const absl::StatusOr<KeyInfo> info =
+      node.Inspect(request.key, {request.database});
+  if (!info.ok()) return info.status();
+  return InspectReply{
+      *info, std::max(info->expires_at - absl::Now(), absl::ZeroDuration())};
+}
+
+absl::StatusOr<Reply> NodeCalls::operator()(const ScanRequest& request) const {
+  ScanOptions options = request.options;
+  if (options.cursor != 0 && request.run != run) {
+    return absl::AbortedError(
+        "the cursor is of another node, or from before a restart; begin a new "
+        "scan");
+  }
+  options.count = std::clamp<size_t>(options.count, 1, kScanCountMax);
+  absl::StatusOr<ScanPage> page = node.Scan(options);
+  if (!page.ok()) return page.status();
+  return ScanReply{*std::move(page), run};
+}
+
+absl::StatusOr<Reply> NodeCalls::operator()(
+    const KeyCountRequest& request) const {
+  return KeyCountReply{node.KeyCount({request.database})};
+}
+
+absl::StatusOr<Reply> NodeCalls::operator()(
+    const ChangeMembersRequest& request) const {
+  switch (request.kind) {
+    case ChangeMembersRequest::Kind::kAddMember:
+      return EmptyIfOk(node.AddMember(request.name, timeout));
+    case ChangeMembersRequest::Kind::kAddReadReplica:
+      return EmptyIfOk(node.AddReadReplica(request.name, timeout));
+    case ChangeMembersRequest::Kind::kRemove:
+      return EmptyIfOk(node.RemoveMember(request.name, timeout));
+    case ChangeMembersRequest::Kind::kReplace:
+      return EmptyIfOk(
+          node.ReplaceMember(request.name, request.newcomer, timeout));
+  }
+  return absl::InvalidArgumentError("not a change of members");
+}
+
+absl::StatusOr<Reply> NodeCalls::operator()(
+    const BackupRequest& request) const {
+  // A client does not know the node's working directory.
+  if (!request.dir.starts_with('/')) {
+    return absl::InvalidArgumentError(
+        absl::StrCat("dir is '", request.dir,
+                     "'; allowed: an absolute path on the node's machine"));
+  }
+  return EmptyIfOk(node.Backup(request.dir, {.timeout = timeout}));
+}
+
+}  // namespace vigil::admin
