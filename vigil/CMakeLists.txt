@@ -1,8 +1,9 @@
 set(node_files "/vigil/node/(node_[a-z_]+|backup|background)\\.cc$")
+string(APPEND node_files "|/vigil/client/(client|client_parts|observer)\\.cc$")
 
 # What stands around the node: no gRPC, no RocksDB.
 vigil_layer(vigil_front
-  SOURCES */*.cc EXCEPT "${VIGIL_GRPC_FILES}|${node_files}"
+  SOURCES */*.cc EXCEPT "${VIGIL_GRPC_FILES}|${node_files}|/vigil/tools/[a-z_]+\\.cc$"
   PUBLIC vigil_replication vigil_sentinel)
 
 # Edge: gRPC.
@@ -12,6 +13,6 @@ vigil_layer(vigil_front_grpc
 
 # The front door, with all edges behind it.
 vigil_layer(vigil_node
-  SOURCES node/*.cc ONLY ${node_files}
+  SOURCES node/*.cc client/*.cc ONLY ${node_files}
   PRIVATE vigil_front_grpc vigil_sentinel_grpc vigil_engine_rocksdb)
 target_compile_definitions(vigil_node PRIVATE VIGIL_VERSION="${PROJECT_VERSION}")

@@ -8,11 +8,13 @@
 #include "vigil/backup.h"          // IWYU pragma: export
 #include "vigil/batch.h"           // IWYU pragma: export
 #include "vigil/change.h"          // IWYU pragma: export
+#include "vigil/client.h"          // IWYU pragma: export
 #include "vigil/dropped_writes.h"  // IWYU pragma: export
 #include "vigil/freshness.h"       // IWYU pragma: export
 #include "vigil/info.h"            // IWYU pragma: export
 #include "vigil/metrics.h"         // IWYU pragma: export
 #include "vigil/node.h"            // IWYU pragma: export
+#include "vigil/observer.h"        // IWYU pragma: export
 #include "vigil/operation.h"       // IWYU pragma: export
 #include "vigil/option_changes.h"  // IWYU pragma: export
 #include "vigil/options.h"         // IWYU pragma: export

@@ -9,6 +9,7 @@
 #include "absl/strings/string_view.h"
 #include "absl/time/time.h"
 #include "replication/protocol/configuration.h"
+#include "vigil/client.h"
 #include "vigil/config/layer_options.h"
 #include "vigil/config/ports.h"
 #include "vigil/config/validation.h"
@@ -21,6 +22,7 @@ constexpr size_t kNameBytesMax = 64;
 constexpr size_t kJoinMax = 16;
 constexpr size_t kLabelsMax = 16;
 constexpr size_t kLabelBytesMax = 255;
+constexpr size_t kClientAddressesMax = 64;
 constexpr size_t kMiB = size_t{1} << 20;
 constexpr size_t kLogBytesMax = 64 * 1024 * kMiB;
 constexpr size_t kSlowLogLengthMax = 100'000;
@@ -28,6 +30,7 @@ constexpr int kDatabasesMax = 128;
 constexpr size_t kAsyncOperationsMax = 10'000'000;
 constexpr int kPriorityMax = 1000;
 constexpr size_t kSecretsMax = 2;
+constexpr size_t kClientSecretsMax = 16;
 constexpr size_t kSecretBytesMin = 16;
 constexpr size_t kSecretBytesMax = 1024;
 constexpr std::string_view kUnix = "unix:";
@@ -236,6 +239,30 @@ absl::Status CheckTls(const TlsOptions& tls) {
                        absl::Milliseconds(100), absl::Hours(1));
 }
 
+absl::Status CheckClients(const SecurityOptions& security) {
+  const std::vector<ClientSecret>& clients = security.clients;
+  if (clients.size() > (security.secrets.empty() ? 0 : kClientSecretsMax)) {
+    return Wrong("security.clients", absl::StrCat(clients.size(), " secrets"),
+                 "up to 16, together with security.secrets");
+  }
+  std::set<std::string> seen(security.secrets.begin(), security.secrets.end());
+  for (const auto& [secret, access] : clients) {
+    if (secret.size() < kSecretBytesMin || secret.size() > kSecretBytesMax) {
+      return Wrong("security.clients[].secret",
+                   absl::StrCat(secret.size(), " bytes"), "16 to 1024 bytes");
+    }
+    if (!seen.insert(secret).second)
+      return Wrong("security.clients[].secret", "used twice",
+                   "each secret once");
+    if (access < ClientAccess::kReadOnly || access > ClientAccess::kAdmin) {
+      return Wrong("security.clients[].access",
+                   absl::StrCat(static_cast<int>(access)),
+                   "a value of ClientAccess");
+    }
+  }
+  return absl::OkStatus();
+}
+
 absl::Status CheckSentinel(const Options& options, int members) {
   const SentinelOptions& sentinel = options.sentinel;
   if (sentinel.quorum) {
@@ -388,7 +415,20 @@ absl::Status SecurityOptions::Validate() const {
   if (secrets.size() == 2 && secrets[0] == secrets[1]) {
     return Wrong("security.secrets[]", "twice the same", "each secret once");
   }
-  return absl::OkStatus();
+  return CheckClients(*this);
+}
+
+absl::Status ClientOptions::Validate() const {
+  if (addresses.empty() || addresses.size() > kClientAddressesMax) {
+    return Wrong("addresses", absl::StrCat(addresses.size(), " addresses"),
+                 "1 to 64 addresses");
+  }
+  for (const std::string& address : addresses) {
+    if (auto s = CheckAddress("addresses[]", address); !s.ok()) return s;
+  }
+  if (auto s = CheckName("group", group); !group.empty() && !s.ok()) return s;
+  if (timeout > absl::ZeroDuration()) return absl::OkStatus();
+  return Wrong("timeout", absl::FormatDuration(timeout), "more than 0");
 }
 
 absl::Status Options::Validate() const { return ValidateInGroupOf(1, *this); }

@@ -43,6 +43,11 @@ absl::Status NotMasterError(const RoleView& view) {
   return status;
 }
 
+bool IsNotMaster(const absl::Status& status) {
+  return absl::IsFailedPrecondition(status) &&
+         std::string(status.message()).starts_with("not the master");
+}
+
 absl::Status WithReceipt(absl::Status status, const Receipt& receipt) {
   status.SetPayload(
       kReceiptPayload,

@@ -213,6 +213,15 @@ std::vector<Refusal> Refusals() {
          o.security.secrets = {sixteen, sixteen};
        },
        "security.secrets[]", "twice the same", "each secret once"},
+      {"ClientSecretWithoutAMembersSecret",
+       [=](Options& o) { o.security.clients = {{sixteen}}; },
+       "security.clients", "1 secrets",
+       "up to 16, together with security.secrets"},
+      {"ClientSecretThatIsAMembers",
+       [=](Options& o) {
+         o.security = {.secrets = {sixteen}, .clients = {{sixteen}}};
+       },
+       "security.clients[].secret", "used twice", "each secret once"},
       {"QuorumZero", [](Options& o) { o.sentinel.quorum = 0; },
        "sentinel.quorum", "'0'", "1 to 3"},
       {"QuorumAboveSentinels", [](Options& o) { o.sentinel.quorum = 4; },

@@ -1,0 +1,159 @@
+// What clients, probes and strangers may ask of the admin service.
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <string>
+
+#include "replication/net/grpc_credentials.h"
+#include "tests/cluster/live_group.h"
+#include "tests/cluster/network/generic_call.h"
+#include "tests/support/fakes/test_authority.h"
+#include "vigil/service/grpc_bytes.h"
+#include "vigil/vigil.h"
+
+namespace vigil::test {
+namespace {
+
+class AdminAccess : public testing::Test {
+ protected:
+  static constexpr char kMembers[] = "what only members know";
+  static constexpr char kReaders[] = "what readers know";
+  static constexpr char kWriters[] = "what writers know";
+  static constexpr char kOperators[] = "what operators know";
+  static constexpr char kReflection[] =
+      "/grpc.reflection.v1.ServerReflection/ServerReflectionInfo";
+
+  // Node a of a group of `members`.
+  void Open(int members, const std::optional<TlsOptions>& tls = {}) {
+    options_ = OptionsOfGroup(members, "")[0];
+    options_.security = {.tls = tls,
+                         .secrets = {kMembers},
+                         .clients = {{kReaders},
+                                     {kWriters, ClientAccess::kReadWrite},
+                                     {kOperators, ClientAccess::kAdmin}}};
+    node_ = std::make_unique<LiveNode>(options_);
+    ASSERT_TRUE(node_->status().ok()) << node_->status();
+  }
+  absl::StatusOr<std::unique_ptr<Client>> Connect(
+      const char* secret, const std::optional<TlsOptions>& tls = {}) const {
+    return Client::Connect({.addresses = {options_.members[0].address},
+                            .secret = secret,
+                            .tls = tls},
+                           absl::Seconds(30));
+  }
+  // As grpcurl calls.
+  CallResult Ask(const std::string& path, const std::string& request,
+                 const std::string& token = {}) const {
+    return Call(
+        replication::MakeChannel(options_.members[0].address, {}, 1 << 20, {}),
+        path, BufferOf(request), "", false, token);
+  }
+  // 1: SERVING. 2: NOT_SERVING.
+  int Health(const std::string& service) const {
+    const std::string reply =
+        Ask("/grpc.health.v1.Health/Check",
+            std::string{'\x0a', static_cast<char>(service.size())} + service)
+            .last;
+    return reply.size() == 2 ? reply[1] : 0;
+  }
+
+  Options options_;
+  std::unique_ptr<LiveNode> node_;
+};
+
+TEST_F(AdminAccess, EachSecretAllowsWhatItSays) {
+  Open(1);
+  EXPECT_TRUE(absl::IsUnauthenticated(Connect("").status()));
+  EXPECT_TRUE(absl::IsUnauthenticated(Connect("what nobody knows").status()));
+  const auto writer = Connect(kWriters).value();
+  EXPECT_TRUE(writer->Set("k", "v").ok());
+  EXPECT_TRUE(absl::IsPermissionDenied(writer->RemoveMember("z")));
+  const auto reader = Connect(kReaders).value();
+  EXPECT_TRUE(absl::IsPermissionDenied(reader->Delete("k").status()));
+  EXPECT_EQ(reader->Get("k").value().data, "v");
+  EXPECT_TRUE(absl::IsNotFound(Connect(kOperators).value()->RemoveMember("z")));
+
+  // All passes end here: one client gets another, the other one is out.
+  options_.security.clients.erase(options_.security.clients.begin());
+  ASSERT_TRUE((*node_)->UpdateSecurity(options_.security).ok());
+  EXPECT_TRUE(writer->Get("k").ok());
+  EXPECT_TRUE(absl::IsUnauthenticated(reader->Get("k").status()));
+}
+
+TEST_F(AdminAccess, NoClientActsAsAMember) {
+  Open(1);
+  for (const char* path :
+       {"/vigil.v1.Sentinel/Ask", "/vigil.v1.Replication/Sync"})
+    EXPECT_EQ(Ask(path, "", kOperators).status.error_code(),
+              grpc::StatusCode::PERMISSION_DENIED)
+        << path;
+  Options joins = OptionsOfGroup(1, "")[0];
+  joins.node_id = joins.members[0].name = "d";
+  joins.join = {options_.members[0].address};
+  joins.security.secrets = {kOperators};
+  LiveNode impostor(joins);
+  EXPECT_TRUE(Eventually([&] {
+    return impostor->status().obstacle.find("does not make a member") !=
+           std::string::npos;
+  })) << impostor->status().obstacle;
+  EXPECT_TRUE((*node_)->status().replicas.empty());
+}
+
+TEST_F(AdminAccess, AStrangerGetsOnlyTheHealth) {
+  Open(1);
+  for (const admin::Request& like : admin::AllRequests()) {
+    const std::string path = admin::PathOf(like);
+    const bool open = path == "/grpc.health.v1.Health/Check";
+    for (const char* token : {"", "a token of its own", kMembers}) {
+      EXPECT_EQ(Ask(path, "", token).status.error_code(),
+                open ? grpc::StatusCode::OK : grpc::StatusCode::UNAUTHENTICATED)
+          << path;
+    }
+  }
+  EXPECT_EQ(Ask(kReflection, "").status.error_code(),
+            grpc::StatusCode::UNAUTHENTICATED);
+  EXPECT_EQ(Ask("/grpc.health.v1.Health/Check", std::string(5000, 'x'))
+                .status.error_code(),
+            grpc::StatusCode::RESOURCE_EXHAUSTED);
+  EXPECT_TRUE(Eventually([&] { return Health("ready") == 1; }));
+  EXPECT_EQ(Health("master"), 1);
+}
+
+TEST_F(AdminAccess, ANodeWithoutAMasterIsAliveButNotReady) {
+  Open(3);
+  EXPECT_EQ(Health(""), 1);
+  EXPECT_EQ(Health("ready"), 2);
+  EXPECT_EQ(Health("master"), 2);
+}
+
+TEST_F(AdminAccess, ReflectionDescribesTheServices) {
+  using testing::HasSubstr;
+  Open(1);
+  EXPECT_THAT(Ask(kReflection, std::string("\x3a\x00", 2), kReaders).last,
+              AllOf(HasSubstr("vigil.admin.v1.Admin"),
+                    HasSubstr("grpc.health.v1.Health")));
+  EXPECT_THAT(Ask(kReflection, "\x22\x14vigil.admin.v1.Admin", kReaders).last,
+              AllOf(HasSubstr("commit_index"), HasSubstr("nanos")));
+}
+
+TEST_F(AdminAccess, WithTlsAClientNeedsWhatTheGroupAsksFor) {
+  const TestAuthority authority;
+  const auto node = authority.Issue("a");
+  const auto client = authority.Issue("client", {.use = "clientAuth"});
+  const TlsOptions anonymous{.authority_pem = authority.certificate()};
+  for (const bool mutual : {false, true}) {
+    Open(1, TlsOptions{.certificate_pem = node.certificate,
+                       .key_pem = node.key,
+                       .authority_pem = authority.certificate(),
+                       .client_certificates = mutual});
+    EXPECT_EQ(Connect(kWriters, anonymous).ok(), !mutual);
+  }
+  const TlsOptions certified{.certificate_pem = client.certificate,
+                             .key_pem = client.key,
+                             .authority_pem = authority.certificate()};
+  EXPECT_TRUE(Connect(kWriters, certified).value()->Set("k", "v").ok());
+  EXPECT_TRUE(absl::IsUnauthenticated(Connect("", certified).status()));
+}
+
+}  // namespace
+}  // namespace vigil::test

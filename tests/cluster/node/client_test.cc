@@ -1,0 +1,200 @@
+// vigil::Client and vigil::Observer, against nodes on real sockets.
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <atomic>
+#include <mutex>
+#include <set>
+#include <string>
+#include <thread>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "tests/cluster/live_group.h"
+#include "tests/support/process/free_port.h"
+#include "vigil/vigil.h"
+
+namespace vigil::test {
+namespace {
+
+constexpr absl::Duration kClientPatience = absl::Seconds(30);
+
+std::string AddressOfNode(LiveGroup& group, size_t i) {
+  return group.options(i).members[i].address;
+}
+
+std::unique_ptr<Client> ClientAt(const std::string& address) {
+  return Client::Connect({.addresses = {address}, .timeout = kClientPatience},
+                         kClientPatience)
+      .value();
+}
+
+TEST(Client, ReadsAndWritesAsANodeDoes) {
+  LiveGroup group(1, [](Options& o) { o.value_bytes_max = 1000; });
+  const auto client = ClientAt(AddressOfNode(group, 0));
+  const std::string key("k\0\xff", 3);
+  const auto set =
+      client->Set(key, "value",
+                  {.ttl = absl::Hours(1), .ack = Ack::kQuorum, .database = 2});
+  ASSERT_TRUE(set.ok()) << set.status();
+  const Value here = group.master().Get(key, {2}).value();
+  const Value there = client->Get(key, {2}).value();
+  EXPECT_EQ(there.data, "value");
+  EXPECT_EQ(there.version, here.version);
+  EXPECT_EQ(there.expires_at, here.expires_at);
+  EXPECT_TRUE(absl::IsNotFound(client->Get(key).status()));
+  EXPECT_GE(
+      client->Get(key, Freshness::Linearizable(), {2}).value().point.index,
+      set->receipt.index);
+  EXPECT_EQ(client->GetRange(key, 1, 3, {2}).value(), "alu");
+  EXPECT_EQ(client->Inspect(key, {2}).value().size, 5u);
+  EXPECT_GT(client->TimeToLive(key, {2}).value(), absl::Minutes(50));
+  EXPECT_TRUE(client->Exists(key, {2}).value());
+  EXPECT_FALSE(client->Exists("none").value());
+  const Values values = client->GetMany({key, "none", key}, {2}).value();
+  EXPECT_TRUE(values[0] && !values[1] && values[2] &&
+              values[2]->data == "value");
+
+  ASSERT_TRUE(SetKeys(group.master(), "k", 3000).ok());
+  EXPECT_EQ(client->KeyCount().value(), 3000u);
+  EXPECT_EQ(client->TimeToLive("k1").value(), absl::InfiniteDuration());
+  std::set<std::string> scanned;
+  const auto collect = [&](const std::vector<std::string>& keys) {
+    scanned.insert(keys.begin(), keys.end());
+    return true;
+  };
+  EXPECT_TRUE(client->Scan({.prefix = "k2", .count = 500}, collect).ok());
+  EXPECT_EQ(scanned.size(), 1111u);
+
+  EXPECT_TRUE(absl::IsInvalidArgument(client->Increment("k1").status()));
+  EXPECT_TRUE(absl::IsInvalidArgument(
+      client->Set("k", std::string(20 << 20, 'x')).status()));
+  EXPECT_TRUE(absl::IsNotFound(client->Status("z").status()));
+
+  const auto restart = [&](const std::vector<std::string>&) {
+    group.Close(0);
+    group.Open(0);
+    return true;
+  };
+  EXPECT_TRUE(absl::IsAborted(client->Scan({}, restart)));
+}
+
+TEST(Client, FollowsAFailoverAndAppliesEachWriteOnce) {
+  LiveGroup group(3);
+  const size_t first = group.master_index();
+  const auto client =
+      ClientAt(AddressOfNode(group, first));  // the only one that it is given
+  std::atomic<int64_t> count = 0;
+  std::atomic<bool> stop = false;
+  std::thread writer([&] {
+    while (!stop) {
+      const auto sum = client->Increment(
+          "n", 1, {.ack = Ack::kQuorum, .timeout = kClientPatience});
+      // A master that has lost its quorum refuses, and applies nothing.
+      if (absl::IsUnavailable(sum.status())) continue;
+      ASSERT_TRUE(sum.ok()) << sum.status();
+      ASSERT_EQ(sum->value, ++count);
+      ASSERT_EQ(client->Get("n").value_or(Value{}).data,
+                absl::StrCat(sum->value));
+    }
+  });
+  EXPECT_TRUE(Eventually([&] { return count > 20; }));
+  group.Close(first);
+  const int64_t before = count;
+  EXPECT_TRUE(Eventually([&] { return count > before + 20; }));
+  stop = true;
+  writer.join();
+  EXPECT_NE(client->topology().master, group.options(first).node_id);
+  EXPECT_TRUE(absl::IsUnavailable(
+      client->Status(group.options(first).node_id).status()));
+}
+
+TEST(Client, ChangesMembersThroughAnyNodeAndSeesThem) {
+  LiveGroup group(1);
+  Options options = OptionsOfGroup(1, "")[0];
+  options.node_id = options.members[0].name = "d";
+  options.join = {AddressOfNode(group, 0)};
+  LiveNode newcomer(options);
+  const auto client = ClientAt(options.members[0].address);
+  const absl::Status added = client->AddReadReplica("d");
+  ASSERT_TRUE(added.ok()) << added;
+  EXPECT_TRUE(absl::IsAlreadyExists(client->AddReadReplica("d")));
+  EXPECT_TRUE(Eventually([&] {
+    return client->topology().Find("d")->kind == MemberKind::kReadReplica;
+  }));
+  EXPECT_EQ(client->Status("d").value().server.node_id, "d");
+}
+
+TEST(Client, SaysWhyItCannotConnect) {
+  LiveGroup group(1);
+  const std::string nobody =
+      absl::StrCat("127.0.0.1:", process::FreePorts(1).value()[0]);
+  const auto code = [](const ClientOptions& options) {
+    return Client::Connect(options, kClientPatience).status().code();
+  };
+  // The first endpoint of this name is ::1, where nobody listens.
+  EXPECT_EQ(code({.addresses = {absl::StrCat(
+                      "localhost:", group.master().status().server.port)}}),
+            absl::StatusCode::kOk);
+  EXPECT_EQ(code({}), absl::StatusCode::kInvalidArgument);
+  EXPECT_EQ(code({.addresses = {nobody}}), absl::StatusCode::kUnavailable);
+  EXPECT_EQ(code({.addresses = {nobody, AddressOfNode(group, 0)}}),
+            absl::StatusCode::kOk);
+  EXPECT_EQ(code({.addresses = {AddressOfNode(group, 0)}, .group = "other"}),
+            absl::StatusCode::kFailedPrecondition);
+}
+
+TEST(Observer, WatchesSeveralGroupsAndReportsAFailover) {
+  LiveGroup shop(3, [](Options& o) { o.group = "shop"; });
+  LiveGroup mail(1, [](Options& o) { o.group = "mail"; });
+  std::mutex mu;
+  std::set<std::string> events;
+  Topology latest;
+  const auto holds = [&](const auto& condition) {
+    return Eventually([&] {
+      const std::lock_guard lock(mu);
+      return condition();
+    });
+  };
+  Observer observer;
+  ASSERT_TRUE(observer
+                  .Watch({.addresses = {AddressOfNode(shop, 0)},
+                          .group = "shop",
+                          .on_topology =
+                              [&](const Topology& topology) {
+                                const std::lock_guard lock(mu);
+                                latest = topology;
+                              },
+                          .on_event =
+                              [&](const std::string&, const Event& event) {
+                                const std::lock_guard lock(mu);
+                                events.insert(event.name);
+                              }})
+                  .ok());
+  const ClientOptions of_mail{.addresses = {AddressOfNode(mail, 0)},
+                              .group = "mail"};
+  ASSERT_TRUE(observer.Watch(of_mail).ok());
+  EXPECT_TRUE(absl::IsAlreadyExists(observer.Watch(of_mail)));
+  EXPECT_TRUE(Eventually([&] { return observer.Master("mail").ok(); }));
+  ASSERT_TRUE(holds([&] {
+    return latest.nodes.size() == 3 &&
+           std::ranges::all_of(latest.nodes, [](const auto& node) {
+             return node.reachable.ok();
+           });
+  }));
+
+  const std::string old = shop.options(shop.master_index()).node_id;
+  shop.Close(shop.master_index());
+  EXPECT_TRUE(holds([&] {
+    return events.contains("+switch-master") && !latest.master.empty() &&
+           latest.master != old && !latest.Find(old)->reachable.ok() &&
+           latest.Find(old)->sdown_count == 2;
+  }));
+  EXPECT_NE(observer.Master("shop").value().name, old);
+  EXPECT_TRUE(observer.Forget("shop"));
+  EXPECT_TRUE(absl::IsNotFound(observer.Master("shop").status()));
+  EXPECT_THAT(observer.groups(), testing::ElementsAre("mail"));
+}
+
+}  // namespace
+}  // namespace vigil::test

@@ -1,0 +1,120 @@
+#include "vigil/client/group_view.h"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <string>
+
+namespace vigil {
+namespace {
+
+using testing::ElementsAre;
+using testing::HasSubstr;
+
+// Members a, b and c, at "a:1", "b:1" and "c:1".
+class GroupViewTest : public testing::Test {
+ protected:
+  static admin::NodeReport ReportOf(const std::string& name,
+                                    const std::string& master, uint64_t epoch) {
+    return {.group = "shop",
+            .name = name,
+            .address = name + ":1",
+            .master = master,
+            .master_address = master.empty() ? "" : master + ":1",
+            .epoch = epoch,
+            .members = {{"a", "a:1"}, {"b", "b:1"}, {"c", "c:1"}},
+            .members_version = 1};
+  }
+  void Says(const std::string& name, const std::string& master,
+            uint64_t epoch) {
+    EXPECT_TRUE(view_.OnReport(name + ":1", ReportOf(name, master, epoch)));
+  }
+  void Fails(const std::string& name) {
+    view_.OnFailure(name + ":1", absl::UnavailableError("silent"));
+  }
+  std::string Chosen(const CallTarget& target = {}) const {
+    const GroupView::Choice choice = view_.Choose(target);
+    return choice.address.value_or(choice.worth_waiting ? "wait" : "fail");
+  }
+
+  GroupView view_{{"b:1"}, ""};
+};
+
+TEST_F(GroupViewTest, OneAddressLeadsToTheMaster) {
+  EXPECT_EQ(Chosen(), "wait");
+  Says("b", "a", 1);
+  EXPECT_THAT(view_.addresses(), ElementsAre("a:1", "b:1", "c:1"));
+  EXPECT_EQ(view_.route()->address, "a:1");
+  EXPECT_EQ(Chosen(), "wait");
+  EXPECT_EQ(Chosen({.or_any = true}), "b:1");
+  Says("a", "a", 1);
+  EXPECT_EQ(Chosen(), "a:1");
+  EXPECT_EQ(Chosen({.or_any = true}), "a:1");
+}
+
+TEST_F(GroupViewTest, ANamedNodeIsWaitedForOnlyUntilItHasFailed) {
+  Says("b", "a", 1);
+  EXPECT_EQ(Chosen({"c"}), "wait");
+  Fails("c");
+  EXPECT_EQ(Chosen({"c"}), "fail");
+  EXPECT_TRUE(absl::IsNotFound(view_.Choose({"d"}).address.status()));
+}
+
+TEST_F(GroupViewTest, AnOldMasterDoesNotComeBack) {
+  Says("b", "a", 1);
+  Says("a", "a", 1);
+  Says("b", "b", 2);
+  EXPECT_EQ(Chosen(), "b:1");
+  Fails("b");
+  Says("a", "a", 1);
+  EXPECT_EQ(view_.topology().master, "b");
+  EXPECT_EQ(Chosen(), "wait");
+}
+
+TEST_F(GroupViewTest, AGroupThatBeginsAgainIsFollowedOnceAMajoritySaysSo) {
+  Says("b", "b", 9);
+  Fails("b");
+  Says("a", "a", 1);
+  EXPECT_EQ(view_.topology().master, "b");
+  Says("c", "a", 1);
+  EXPECT_EQ(view_.topology().master, "a");
+}
+
+TEST_F(GroupViewTest, ARemovedMemberIsAskedNoMore) {
+  Says("b", "b", 1);
+  admin::NodeReport report = ReportOf("b", "b", 1);
+  report.members.pop_back();
+  view_.OnReport("b:1", report);
+  EXPECT_THAT(view_.addresses(), ElementsAre("a:1", "b:1"));
+}
+
+TEST_F(GroupViewTest, ANodeOfAnotherGroupIsIgnored) {
+  Says("b", "a", 1);
+  admin::NodeReport report = ReportOf("c", "c", 7);
+  report.group = "other";
+  EXPECT_FALSE(view_.OnReport("c:1", report));
+  const Topology topology = view_.topology();
+  EXPECT_EQ(topology.master, "a");
+  EXPECT_THAT(std::string(topology.Find("c")->reachable.message()),
+              HasSubstr("'other'"));
+}
+
+TEST_F(GroupViewTest, OnlyNodesThatAnswerCountAsSeeingOneDown) {
+  for (const char* name : {"b", "c"}) {
+    admin::NodeReport report = ReportOf(name, "a", 1);
+    report.sdown = {"a"};
+    view_.OnReport(report.address, report);
+  }
+  EXPECT_EQ(view_.topology().Find("a")->sdown_count, 2);
+  Fails("c");
+  EXPECT_EQ(view_.topology().Find("a")->sdown_count, 1);
+}
+
+TEST_F(GroupViewTest, AMasterBehindATunnelIsUsedThere) {
+  GroupView view({"localhost:9"}, "shop");
+  view.OnReport("localhost:9", ReportOf("a", "a", 1));
+  EXPECT_EQ(view.route()->address, "localhost:9");
+}
+
+}  // namespace
+}  // namespace vigil

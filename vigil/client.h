@@ -1,0 +1,186 @@
+// Client: a group as a program without a node uses it. Given the address of any
+// node, it finds the others and the master, and follows failovers.
+//
+//   auto client = vigil::Client::Connect({.addresses = {"shop-a.internal:7001"}});
+//   if (!client.ok()) return client.status();
+//   auto set = (*client)->Set("cart:42", "tea", {.ack = vigil::Ack::kQuorum});
+//
+// Writes are those of WriteCommands. They travel like those of a replica, so they
+// wait for a master, and are applied once however often they have to be sent. Their
+// time-out must be positive. Reads go to the master, so they see these writes.
+//
+// Errors are those of the method of the same name in Node, and for every call:
+//   kUnavailable       the node, or a master, was not in reach in time; nothing
+//                      was changed
+//   kPermissionDenied  the secret does not allow this (ClientAccess); nothing was
+//                      changed
+//   kDeadlineExceeded  of a change: also if the node stopped answering; the outcome
+//                      is unknown
+//
+// Thread-safety: all methods may be called from any thread, including from
+// callbacks. Share one client: it has three threads, and a connection to each node
+// and one more to the master. A node takes 120 connections of clients.
+// Callbacks: a thread of the client runs them, one at a time, under no lock. They
+// may begin before Connect returns.
+// Lifetime: stop your own threads before you destroy the client, and never destroy
+// it in one of its callbacks. At exit() its calls are cancelled, and in the child
+// of a fork() they return kFailedPrecondition.
+#ifndef VIGIL_CLIENT_H_
+#define VIGIL_CLIENT_H_
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "absl/time/time.h"
+#include "vigil/freshness.h"
+#include "vigil/operation.h"
+#include "vigil/options.h"
+#include "vigil/security.h"
+#include "vigil/status.h"
+#include "vigil/values.h"
+#include "vigil/write_commands.h"
+
+#pragma GCC visibility push(default)
+namespace vigil {
+
+// A member or read replica; or a newcomer, if it is among the given addresses.
+struct TopologyNode : MemberStatus {
+  // OK: it answers this client. Otherwise why not, or that it is being asked. A
+  // frozen node is noticed within three seconds.
+  absl::Status reachable;
+  int sdown_count = 0;  // how many of the nodes that answer see it down
+};
+
+// A group, as its nodes last described it. A new master shows at once, other
+// changes within a second.
+struct Topology {
+  std::string group;
+  // The newest master that any node has named; empty: none. One that has died stays
+  // here until it is replaced. One that is replaced may not know it yet: only a
+  // quorum Ack or a linearizable read proves that a node is the master.
+  std::string master;
+  std::string master_address;
+  uint64_t epoch = 0;    // of that master
+  std::string obstacle;  // why no master takes writes; empty: one does
+  std::vector<TopologyNode> nodes;  // ordered by name
+
+  // Null: there is no such node.
+  const TopologyNode* Find(std::string_view name) const;
+};
+
+struct ClientOptions {
+  // Of any nodes of the group, in the form of Options::members; one that answers is
+  // enough. With a secret, each must be spelt as in that node's own `members`.
+  // Range: 1 to 64 addresses.
+  std::vector<std::string> addresses = {};
+  // Nodes of another group are ignored. Empty: the group of the first that answers.
+  std::string group = {};
+  // One of the nodes' SecurityOptions::clients. (A member's secret works, too.)
+  // Empty: the group has no secret.
+  std::string secret = {};
+  // Of a group with TLS. Leave out the certificate and the key if it does not ask
+  // for client_certificates. The files are read once.
+  std::optional<TlsOptions> tls = {};
+  // How long a call that has no time-out of its own may take, and how long a change
+  // waits for a master. Range: positive.
+  absl::Duration timeout = absl::Seconds(5);
+  // Gets the latest topology after each change. If it is slow it misses some in
+  // between, never the last one.
+  std::function<void(const Topology&)> on_topology = {};
+  // Gets the events of every node's sentinel, from when that node first answered,
+  // in that node's order. So several nodes report the same failover.
+  std::function<void(const std::string& node, const Event&)> on_event = {};
+
+  // kInvalidArgument names the first option that is out of range.
+  absl::Status Validate() const;
+};
+
+class Client : public WriteCommands {
+ public:
+  // Returns when a node has answered; the group need not have a master. With a
+  // `wait` of zero it returns at once, and calls wait for the group instead.
+  //   kInvalidArgument     an option is out of range, or a file cannot be read
+  //   kUnavailable         every address has failed once, or none answered in time
+  //   kUnauthenticated     the secret or a certificate was refused
+  //   kFailedPrecondition  the nodes belong to another group
+  //   kUnimplemented       what answers there is no Vigil node
+  //   kResourceExhausted   the process lacks descriptors, threads or memory
+  static absl::StatusOr<std::unique_ptr<Client>> Connect(
+      const ClientOptions& options, absl::Duration wait = absl::Seconds(5));
+
+  // --- Reads
+
+  virtual absl::StatusOr<Value> Get(std::string_view key,
+                                    const ReadOptions& options = {}) const = 0;
+  // Any node can keep the promise of `freshness`, so while the master is not in
+  // reach this asks another one.
+  virtual absl::StatusOr<FreshValue> Get(
+      std::string_view key, const Freshness& freshness,
+      const ReadOptions& options = {},
+      absl::Duration timeout = absl::Seconds(5)) const = 0;
+  // kResourceExhausted: the keys have more than 1 MiB, or the values 16 MiB.
+  virtual absl::StatusOr<Values> GetMany(
+      const std::vector<std::string_view>& keys,
+      const ReadOptions& options = {}) const = 0;
+  virtual absl::StatusOr<std::string> GetRange(
+      std::string_view key, uint64_t offset, uint64_t length,
+      const ReadOptions& options = {}) const = 0;
+  virtual absl::StatusOr<bool> Exists(
+      std::string_view key, const ReadOptions& options = {}) const = 0;
+  virtual absl::StatusOr<KeyInfo> Inspect(
+      std::string_view key, const ReadOptions& options = {}) const = 0;
+  virtual absl::StatusOr<absl::Duration> TimeToLive(
+      std::string_view key, const ReadOptions& options = {}) const = 0;
+  virtual absl::StatusOr<uint64_t> KeyCount(
+      const ReadOptions& options = {}) const = 0;
+  // A whole scan, because a cursor is valid on one node only. Calls `visit` with
+  // each page, on this thread, until it returns false. options.cursor must be 0, and
+  // a count above 1000 is 1000.
+  //   kAborted  the master changed or restarted meanwhile; begin again
+  virtual absl::Status Scan(
+      const ScanOptions& options,
+      const std::function<bool(const std::vector<std::string>& keys)>& visit)
+      const = 0;
+
+  // --- The group. `node` is the name of one; empty: the master. kNotFound: the
+  // topology has no such node.
+
+  virtual Topology topology() const = 0;  // does not wait
+  virtual absl::StatusOr<NodeStatus> Status(
+      const std::string& node = {}) const = 0;
+  // Up to 256, the oldest first.
+  virtual absl::StatusOr<std::vector<Event>> RecentEvents(
+      const std::string& node = {}) const = 0;
+
+  // --- Changes, which need ClientAccess::kAdmin. Those of members go to the master.
+
+  [[nodiscard]] virtual absl::Status AddMember(
+      const std::string& name, absl::Duration timeout = absl::Seconds(60)) = 0;
+  [[nodiscard]] virtual absl::Status AddReadReplica(
+      const std::string& name, absl::Duration timeout = absl::Seconds(60)) = 0;
+  [[nodiscard]] virtual absl::Status RemoveMember(
+      const std::string& name, absl::Duration timeout = absl::Seconds(60)) = 0;
+  [[nodiscard]] virtual absl::Status ReplaceMember(
+      const std::string& name, const std::string& newcomer,
+      absl::Duration timeout = absl::Seconds(60)) = 0;
+  // `dir` is an absolute path on the machine of `node`. NodeStatus::works has the
+  // progress.
+  [[nodiscard]] virtual absl::Status Backup(
+      const std::string& node, const std::string& dir,
+      absl::Duration timeout = absl::Hours(1)) = 0;
+
+ protected:
+  Client() = default;
+};
+
+}  // namespace vigil
+#pragma GCC visibility pop
+
+#endif  // VIGIL_CLIENT_H_

@@ -1,0 +1,230 @@
+#include "vigil/client.h"
+
+#include <map>
+#include <utility>
+#include <variant>
+
+#include "absl/strings/str_cat.h"
+#include "engine/base/fork.h"
+#include "engine/base/input_file.h"
+#include "replication/auth/openssl_certificate.h"
+#include "vigil/client/client_parts.h"
+#include "vigil/config/headroom.h"
+#include "vigil/tasks/exit_hook.h"
+
+namespace vigil {
+namespace {
+
+using MembersChange = admin::ChangeMembersRequest::Kind;
+
+absl::StatusOr<replication::Security> SecurityOf(const ClientOptions& options) {
+  replication::Security security;
+  if (!options.secret.empty()) security.secrets = {options.secret};
+  if (!options.tls) return security;
+  const TlsOptions& tls = *options.tls;
+  replication::TlsMaterial& material = security.material;
+  material = {tls.certificate_pem, tls.key_pem, tls.authority_pem};
+  for (const auto& [file, pem] :
+       {std::pair(tls.certificate_file, &material.certificate),
+        std::pair(tls.key_file, &material.key),
+        std::pair(tls.authority_file, &material.authority)}) {
+    if (file.empty()) continue;
+    *pem = ReadWholeFile(file).value_or("");
+    if (pem->empty())
+      return absl::InvalidArgumentError(
+          absl::StrCat("tls: '", file, "' cannot be read"));
+  }
+  security.tls = true;
+  security.client_certificates =
+      !material.certificate.empty() || !material.key.empty();
+  security.check_host = tls.check_host;
+  const absl::Status fits = replication::CheckClientMaterial(material);
+  if (fits.ok()) return security;
+  return absl::InvalidArgumentError(absl::StrCat("tls: ", fits.message()));
+}
+
+// Converts between the API and the requests, and ties the parts to the process that
+// made them, as NodeGuard does.
+class ClientImpl final : public Client {
+ public:
+  ClientImpl(std::unique_ptr<ClientParts> parts, absl::Duration timeout)
+      : parts_(parts.release()),
+        timeout_(timeout),
+        exit_hook_([closed = parts_] { closed->Close(); }, timeout) {}
+  ~ClientImpl() override {
+    if (origin_.forked()) return;
+    exit_hook_.Preempt([this] {
+      // A callback has called exit(), which destroys a static owner of the client.
+      if (parts_->callbacks().IsCurrentThread()) return parts_->Close();
+      delete parts_;
+    });
+  }
+
+  absl::StatusOr<Value> Get(std::string_view key,
+                            const ReadOptions& options) const override {
+    auto reply = Call({}, admin::GetRequest{std::string(key), options.database},
+                      timeout_);
+    if (!reply.ok()) return reply.status();
+    return std::move(reply->value);
+  }
+  absl::StatusOr<FreshValue> Get(std::string_view key,
+                                 const Freshness& freshness,
+                                 const ReadOptions& options,
+                                 absl::Duration timeout) const override {
+    auto reply =
+        Call({.or_any = true},
+             admin::GetRequest{std::string(key), options.database, freshness},
+             timeout);
+    if (!reply.ok()) return reply.status();
+    return FreshValue{std::move(reply->value), reply->point};
+  }
+  absl::StatusOr<Values> GetMany(const std::vector<std::string_view>& keys,
+                                 const ReadOptions& options) const override {
+    const auto reply = Call({},
+                            admin::GetManyRequest{std::vector<std::string>(
+                                                      keys.begin(), keys.end()),
+                                                  options.database},
+                            timeout_);
+    if (!reply.ok()) return reply.status();
+    std::map<std::string_view, ValueView> found;
+    for (const auto& [key, value] : reply->found)
+      found[key] = {value.data, value.version, value.expires_at};
+    Values values(keys.size());
+    for (size_t i = 0; i < keys.size(); ++i) {
+      if (const auto it = found.find(keys[i]); it != found.end())
+        values.Put(i, it->second);
+    }
+    return values;
+  }
+  absl::StatusOr<std::string> GetRange(
+      std::string_view key, uint64_t offset, uint64_t length,
+      const ReadOptions& options) const override {
+    auto reply =
+        Call({},
+             admin::GetRequest{
+                 std::string(key), options.database, {}, offset, length},
+             timeout_);
+    if (!reply.ok()) return reply.status();
+    return std::move(reply->value.data);
+  }
+  absl::StatusOr<bool> Exists(std::string_view key,
+                              const ReadOptions& options) const override {
+    const absl::Status found = Inspect(key, options).status();
+    if (found.ok() || absl::IsNotFound(found)) return found.ok();
+    return found;
+  }
+  absl::StatusOr<KeyInfo> Inspect(std::string_view key,
+                                  const ReadOptions& options) const override {
+    const auto reply =
+        Call({}, admin::InspectRequest{std::string(key), options.database},
+             timeout_);
+    if (!reply.ok()) return reply.status();
+    return reply->info;
+  }
+  absl::StatusOr<absl::Duration> TimeToLive(
+      std::string_view key, const ReadOptions& options) const override {
+    const auto reply =
+        Call({}, admin::InspectRequest{std::string(key), options.database},
+             timeout_);
+    if (!reply.ok()) return reply.status();
+    return reply->time_to_live;
+  }
+  absl::StatusOr<uint64_t> KeyCount(const ReadOptions& options) const override {
+    const auto reply =
+        Call({}, admin::KeyCountRequest{options.database}, timeout_);
+    if (!reply.ok()) return reply.status();
+    return reply->keys;
+  }
+  absl::Status Scan(const ScanOptions& options,
+                    const std::function<bool(const std::vector<std::string>&)>&
+                        visit) const override {
+    for (admin::ScanRequest request{options};;) {
+      const auto reply = Call({}, request, timeout_);
+      if (!reply.ok() || !visit(reply->page.keys) || reply->page.cursor == 0)
+        return reply.status();
+      request.options.cursor = reply->page.cursor;
+      request.run = reply->run;
+    }
+  }
+
+  Topology topology() const override {
+    if (!origin_.forked()) return parts_->discovery().topology();
+    return {.obstacle = std::string(OpenedBeforeFork().message())};
+  }
+  absl::StatusOr<NodeStatus> Status(const std::string& node) const override {
+    return Call({node}, admin::StatusRequest{}, timeout_);
+  }
+  absl::StatusOr<std::vector<Event>> RecentEvents(
+      const std::string& node) const override {
+    auto reply = Call({node}, admin::PollRequest{}, timeout_);
+    if (!reply.ok()) return reply.status();
+    return std::move(reply->events);
+  }
+
+  absl::Status AddMember(const std::string& name,
+                         absl::Duration timeout) override {
+    return ChangeMembers({MembersChange::kAddMember, name}, timeout);
+  }
+  absl::Status AddReadReplica(const std::string& name,
+                              absl::Duration timeout) override {
+    return ChangeMembers({MembersChange::kAddReadReplica, name}, timeout);
+  }
+  absl::Status RemoveMember(const std::string& name,
+                            absl::Duration timeout) override {
+    return ChangeMembers({MembersChange::kRemove, name}, timeout);
+  }
+  absl::Status ReplaceMember(const std::string& name,
+                             const std::string& newcomer,
+                             absl::Duration timeout) override {
+    return ChangeMembers({MembersChange::kReplace, name, newcomer}, timeout);
+  }
+  absl::Status Backup(const std::string& node, const std::string& dir,
+                      absl::Duration timeout) override {
+    return Call({node}, admin::BackupRequest{dir}, timeout).status();
+  }
+
+ private:
+  absl::StatusOr<Outcome> ExecuteCommand(const Command& command) override {
+    if (origin_.forked()) return OpenedBeforeFork();
+    return parts_->Write(command);
+  }
+  absl::Status ChangeMembers(const admin::ChangeMembersRequest& request,
+                             absl::Duration timeout) {
+    return Call({}, request, timeout).status();
+  }
+  template <typename Request>
+  absl::StatusOr<typename Request::Reply> Call(const CallTarget& target,
+                                               const Request& request,
+                                               absl::Duration timeout) const {
+    if (origin_.forked()) return OpenedBeforeFork();
+    absl::StatusOr<admin::Reply> reply = parts_->Call(target, request, timeout);
+    if (!reply.ok()) return reply.status();
+    return std::get<typename Request::Reply>(*std::move(reply));
+  }
+
+  ClientParts* const parts_;  // owned, but freed neither in a child nor at exit
+  const absl::Duration timeout_;
+  const ForkDetector origin_;
+  ExitHook exit_hook_;
+};
+
+}  // namespace
+
+absl::StatusOr<std::unique_ptr<Client>> Client::Connect(
+    const ClientOptions& options, absl::Duration wait) {
+  if (absl::Status s = options.Validate(); !s.ok()) return s;
+  absl::StatusOr<replication::Security> security = SecurityOf(options);
+  if (!security.ok()) return security.status();
+  // No more than a node without a disk needs.
+  if (absl::Status s = CheckHeadroomToOpen({.join = options.addresses});
+      !s.ok())
+    return s;
+  auto parts = std::make_unique<ClientParts>(options, *std::move(security));
+  absl::Status started = parts->discovery().Start();
+  if (started.ok() && wait > absl::ZeroDuration())
+    started = parts->discovery().AwaitAnswer(SystemClock().Mono() + wait);
+  if (!started.ok()) return started;
+  return std::make_unique<ClientImpl>(std::move(parts), options.timeout);
+}
+
+}  // namespace vigil

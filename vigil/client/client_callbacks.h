@@ -1,0 +1,56 @@
+// ClientCallbacks: takes the topology and the events to the application, on a
+// thread that the client does not wait for.
+//
+// Thread-safety: thread-safe. No method blocks, except Stop().
+#ifndef VIGIL_CLIENT_CLIENT_CALLBACKS_H_
+#define VIGIL_CLIENT_CLIENT_CALLBACKS_H_
+
+#include <atomic>
+#include <cstdint>
+#include <map>
+#include <string>
+
+#include "engine/base/mutex.h"
+#include "vigil/client.h"
+#include "vigil/service/admin_message.h"
+#include "vigil/tasks/executor.h"
+
+namespace vigil {
+
+class ClientCallbacks {
+ public:
+  explicit ClientCallbacks(const ClientOptions& options)
+      : on_topology_(options.on_topology), on_event_(options.on_event) {}
+
+  // Each may repeat what was passed before; only what is new is delivered.
+  void OnTopology(Topology topology);
+  void OnEvents(const admin::PollReply& reply);
+
+  // Begins no more callbacks, and does not wait for the one that runs.
+  void Mute() { muted_ = true; }
+  // As those of Executor.
+  void Retry() { executor_.Retry(); }
+  void Stop() { executor_.Stop(); }
+  bool IsCurrentThread() const { return executor_.IsCurrentThread(); }
+
+ private:
+  struct Cursor {
+    uint64_t run = 0;
+    uint64_t next_event = 0;  // the first that has not been delivered
+  };
+
+  const decltype(ClientOptions::on_topology) on_topology_;
+  const decltype(ClientOptions::on_event) on_event_;
+  std::atomic<bool> muted_{false};
+  Mutex mu_;
+  Topology topology_ ABSL_GUARDED_BY(mu_);
+  bool posted_ ABSL_GUARDED_BY(mu_) =
+      false;  // a delivery of it has not begun yet
+  // By name: a node may answer at two addresses.
+  std::map<std::string, Cursor> cursors_ ABSL_GUARDED_BY(mu_);
+  Executor executor_;  // last: it uses the rest
+};
+
+}  // namespace vigil
+
+#endif  // VIGIL_CLIENT_CLIENT_CALLBACKS_H_

@@ -1,0 +1,148 @@
+#include "vigil/client/client_parts.h"
+
+#include <algorithm>
+#include <chrono>
+#include <future>
+#include <string>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "absl/time/clock.h"
+#include "engine/base/random.h"
+#include "vigil/config/layer_options.h"
+#include "vigil/forward/grpc_forwarding.h"
+#include "vigil/service/grpc_admin.h"
+#include "vigil/write/write_errors.h"
+
+namespace vigil {
+namespace {
+
+using Fate = admin::CallResult::Fate;
+
+constexpr absl::Duration kRetryPause = absl::Milliseconds(20);
+constexpr size_t kWritesBytesMax = 64 << 20;  // that are under way
+
+ForwarderOptions MakeForwarderOptions() {
+  return {.session = {RandomFromSystem(), RandomFromSystem()},
+          .seed = RandomFromSystem(),
+          .command_bytes_max = MastersMessageBytesMax() - kMessageOverhead,
+          .core = {.bytes_max = kWritesBytesMax}};
+}
+
+}  // namespace
+
+ClientParts::ClientParts(const ClientOptions& options,
+                         replication::Security security)
+    : timeout_(options.timeout),
+      credentials_(std::move(security)),
+      to_nodes_(admin::MakeGrpcAdminTransport(network_.loop(), credentials_,
+                                              MastersMessageBytesMax())),
+      to_master_(MakeGrpcForwardTransport(
+          network_.loop(), credentials_, MastersMessageBytesMax(),
+          /*unanswered_bytes_max=*/2 *
+              (kWritesBytesMax + MastersMessageBytesMax()))),
+      forwarder_(
+          MakeForwarderOptions(), *to_master_, *this,
+          // There is no log here that would have to get the write.
+          [](const Receipt&, MonoTime, const std::function<void()>& then) {
+            then();
+          },
+          clock_),
+      callbacks_(options),
+      discovery_(options, *to_nodes_, callbacks_,
+                 [this](std::optional<ForwardRoute> route) {
+                   forwarder_.SetRoute(std::move(route));
+                 }) {}
+
+ClientParts::~ClientParts() {
+  Close();  // first: a callback may be waiting in a call
+  callbacks_.Stop();
+}
+
+void ClientParts::Close() {
+  callbacks_.Mute();
+  discovery_.Stop();
+  forwarder_.Stop();
+  to_nodes_->Close();
+  to_master_->Close();
+}
+
+absl::StatusOr<Outcome> ClientParts::Write(const Command& command) {
+  if (command.timeout <= absl::ZeroDuration()) {
+    return absl::InvalidArgumentError(
+        absl::StrCat("timeout is ", absl::FormatDuration(command.timeout),
+                     "; allowed for a client: more than 0"));
+  }
+  // A larger one would break the stream, and leave the other writes in doubt.
+  if (const uint64_t most = discovery_.command_bytes_max();
+      most != 0 && BytesOf(command) > most) {
+    return absl::InvalidArgumentError(
+        absl::StrCat("the write has ", BytesOf(command),
+                     " bytes; allowed in this group: ", most));
+  }
+  return forwarder_.Await(command);
+}
+
+absl::StatusOr<admin::Reply> ClientParts::Call(const CallTarget& target,
+                                               const admin::Request& request,
+                                               absl::Duration timeout) {
+  const bool changes = admin::MethodOf(request).access == admin::Access::kAdmin;
+  const MonoTime begun = clock_.Mono();
+  const MonoTime deadline = begun + std::min(timeout, absl::Hours(24));
+  const MonoTime last_try =
+      changes ? std::min(deadline, begun + timeout_) : deadline;
+  for (;; absl::SleepFor(kRetryPause)) {
+    const absl::StatusOr<std::string> address =
+        discovery_.AwaitAddress(target, last_try);
+    if (!address.ok()) return address.status();
+    admin::CallResult result = CallOnce(target, *address, request, deadline);
+    if (result.reply.ok()) return std::move(result.reply);
+    const Fate fate = result.fate;
+    absl::Status error = result.reply.status();
+    // kCancelled: the node is closing.
+    const bool lost = fate == Fate::kLost || absl::IsCancelled(error);
+    if (lost && changes) {
+      return absl::DeadlineExceededError(
+          absl::StrCat(*address, " did not answer, so the outcome is unknown (",
+                       error.message(), ")"));
+    }
+    const bool again = lost || fate != Fate::kAnswered ||
+                       (target.name.empty() && IsNotMaster(error)) ||
+                       (!changes && absl::IsUnavailable(error));
+    if (!again || absl::IsUnauthenticated(error) ||
+        absl::IsUnimplemented(error))
+      return error;
+    if (clock_.Mono() + 2 * kRetryPause >= last_try)
+      return absl::UnavailableError(
+          absl::StrCat(*address, ": ", error.message()));
+  }
+}
+
+// A frozen node keeps its connections, so only the polls can tell that a wait for
+// it is in vain.
+admin::CallResult ClientParts::CallOnce(const CallTarget& target,
+                                        const std::string& address,
+                                        const admin::Request& request,
+                                        MonoTime deadline) {
+  const auto promise = std::make_shared<std::promise<admin::CallResult>>();
+  std::future<admin::CallResult> result = promise->get_future();
+  const uint64_t call =
+      to_nodes_->Call(address, request, deadline - clock_.Mono(),
+                      [promise](admin::CallResult ended) {
+                        promise->set_value(std::move(ended));
+                      });
+  if (call == 0)
+    return {Fate::kNotSent, absl::UnavailableError("the client is closing")};
+  // A read follows a failover. A change may be what causes it.
+  const bool follows = admin::MethodOf(request).access != admin::Access::kAdmin;
+  while (result.wait_for(absl::ToChronoMilliseconds(kRetryPause)) !=
+         std::future_status::ready) {
+    const auto now = discovery_.AwaitAddress(target, MonoTime{});
+    if (discovery_.HasFailed(address) ||
+        (follows && now.ok() && *now != address))
+      to_nodes_->Cancel(call);
+  }
+  return result.get();
+}
+
+}  // namespace vigil

@@ -1,0 +1,67 @@
+// ClientParts: builds the parts of a client, and makes its calls.
+//
+//   writes ─▶ Forwarder ──────────────────────▶ the master's forwarding service
+//                 ▲ the route
+//             Discovery ◀─ polls ─┬─ AdminTransport ─▶ the nodes' admin service
+//                 ▼ the address   │
+//   the rest ─▶ Call ─────────────┘
+//
+// Thread-safety: thread-safe.
+#ifndef VIGIL_CLIENT_CLIENT_PARTS_H_
+#define VIGIL_CLIENT_CLIENT_PARTS_H_
+
+#include <memory>
+
+#include "absl/status/statusor.h"
+#include "absl/time/time.h"
+#include "engine/base/clock.h"
+#include "replication/auth/credentials.h"
+#include "replication/net/grpc_server.h"
+#include "vigil/client.h"
+#include "vigil/client/client_callbacks.h"
+#include "vigil/client/discovery.h"
+#include "vigil/forward/forwarder.h"
+#include "vigil/service/admin_transport.h"
+
+namespace vigil {
+
+class ClientParts final : private ForwardHandler {
+ public:
+  ClientParts(const ClientOptions& options, replication::Security security);
+  ~ClientParts() override;
+
+  // Cancels all calls, and ends all use of gRPC. The parts may still be called.
+  // Idempotent.
+  void Close();
+
+  absl::StatusOr<Outcome> Write(const Command& command);
+  // Sends the request again while that is safe and may help: a change only if it is
+  // certain that nothing was changed.
+  absl::StatusOr<admin::Reply> Call(const CallTarget& target,
+                                    const admin::Request& request,
+                                    absl::Duration timeout);
+
+  Discovery& discovery() { return discovery_; }
+  ClientCallbacks& callbacks() { return callbacks_; }
+
+ private:
+  // A client never becomes master, so the forwarder never calls this.
+  void Serve(const ForwardRequest&, Answer answer) override { answer({}); }
+  admin::CallResult CallOnce(const CallTarget& target,
+                             const std::string& address,
+                             const admin::Request& request, MonoTime deadline);
+
+  const absl::Duration timeout_;
+  const SystemClock clock_;
+  const replication::Credentials credentials_;
+  replication::GrpcServer network_;  // only its loop: it does not listen
+  const std::unique_ptr<admin::AdminTransport> to_nodes_;
+  const std::unique_ptr<ForwardTransport> to_master_;
+  Forwarder forwarder_;
+  ClientCallbacks callbacks_;
+  Discovery discovery_;
+};
+
+}  // namespace vigil
+
+#endif  // VIGIL_CLIENT_CLIENT_PARTS_H_
