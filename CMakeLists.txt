@@ -4,6 +4,7 @@ project(vigil VERSION 0.1.0 LANGUAGES CXX
 
 option(VIGIL_BUILD_TESTS "Build the tests" ${PROJECT_IS_TOP_LEVEL})
 option(VIGIL_BUILD_EXAMPLES "Build the examples" ${PROJECT_IS_TOP_LEVEL})
+option(VIGIL_BUILD_TOOLS "Build vigil-cli; needs CLI11" ${PROJECT_IS_TOP_LEVEL})
 option(VIGIL_BUILD_BENCHMARKS "Build the benchmarks" OFF)
 option(VIGIL_INSTALL "Add the install rules" ${PROJECT_IS_TOP_LEVEL})
 option(VIGIL_FUZZ "Build the fuzz targets for libFuzzer; needs clang" OFF)
@@ -142,6 +143,9 @@ add_subdirectory(replication)
 add_subdirectory(sentinel)
 add_subdirectory(vigil)
 add_subdirectory(vigil/package)
+if(VIGIL_BUILD_TOOLS)
+  add_subdirectory(vigil/tools)
+endif()
 
 if(VIGIL_BUILD_TESTS OR VIGIL_BUILD_EXAMPLES OR VIGIL_BUILD_BENCHMARKS)
   add_subdirectory(tests/support/process)

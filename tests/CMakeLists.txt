@@ -95,8 +95,8 @@ endfunction()
 foreach(folder IN ITEMS support engine replication sentinel vigil model simulation fuzz benchmarks)
   add_subdirectory(${folder})
 endforeach()
-if(VIGIL_BUILD_EXAMPLES)
-  add_subdirectory(cluster)  # drives the example programs
+if(VIGIL_BUILD_EXAMPLES AND VIGIL_BUILD_TOOLS)
+  add_subdirectory(cluster)  # drives the example programs, and vigil-cli
 endif()
 if(NOT VIGIL_SANITIZE)
   find_package(Python3 REQUIRED COMPONENTS Interpreter)

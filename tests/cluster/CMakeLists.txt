@@ -36,9 +36,10 @@ vigil_test(process_test cluster SOURCES *_test.cc EXCEPT "_parts_test.cc$" LINK 
   SLOW Chaos.NothingIsLost* Chaos.CutsInOneDirection* Chaos.WithoutNamespaces*
     Demo.Replica* Demo.MasterAndReplica* Demo.AllKilled* Demo.FiveNodes* Demo.Planned*)
 vigil_program(lone_writer SOURCES lone_writer_main.cc LINK vigil_live)
-add_dependencies(process_test chaos lone_writer three_node_demo)
+add_dependencies(process_test chaos lone_writer three_node_demo vigil-cli)
 target_compile_definitions(process_test PRIVATE
   VIGIL_CHAOS_BINARY="$<TARGET_FILE:chaos>"
+  VIGIL_CLI_BINARY="$<TARGET_FILE:vigil-cli>"
   VIGIL_DEMO_BINARY="$<TARGET_FILE:three_node_demo>"
   VIGIL_LONE_WRITER="$<TARGET_FILE:lone_writer>")
 

@@ -86,6 +86,8 @@ class Installed(PackageTest):
         self.assertEqual(library.suffixes[0], ".so" if SHARED else ".a")
         if SHARED:
             self.expect_only_the_api_is_exported(library)
+        if CACHE["VIGIL_BUILD_TOOLS"] == "ON":
+            self.assertIn("status", run(self.prefix / "bin/vigil-cli", "--help"))
 
     def test_the_documents_compile_and_the_program_of_the_readme_runs(self):
         build = self.configure(prefix=self.prefix)

@@ -18,6 +18,8 @@ import sys
 # anything; nothing uses them.
 LAYERS = ["proto", "engine", "replication", "sentinel", "vigil"]
 USERS = ["tests", "examples"]
+# Programs, which own their process, and use only the API.
+TOOLS = "vigil/tools/"
 # Within a layer, a folder includes only folders that stand before it. "" is the layer's own
 # folder: its coordinator, which uses all others; in vigil/ the API, which all others use.
 FOLDERS = {
@@ -25,8 +27,8 @@ FOLDERS = {
                "rocksdb/files", "rocksdb/wal", "rocksdb", "snapshot", "housekeeping", ""],
     "replication": ["protocol", "auth", "dns", "net", "core", "dropped", "stream", "rpc", ""],
     "sentinel": ["protocol", "detection", "failover", "rpc", ""],
-    "vigil": ["", "tasks", "config", "write", "forward", "read", "watch", "metrics", "admin",
-              "node"],
+    "vigil": ["", "tools", "tasks", "config", "write", "forward", "read", "watch", "metrics",
+              "admin", "service", "client", "node"],
 }
 # In these a file is a core, unless its name says edge or shells.txt says shell.
 CORE_LAYERS = ["engine", "replication", "sentinel"]
@@ -174,6 +176,8 @@ def include_direction(_tree, source):
         if layer in USERS or (layer in LAYERS
                               and LAYERS.index(layer) > LAYERS.index(source.folder)):
             yield number, f"{source.folder}/ does not look up to {include}"
+        elif source.path.startswith(TOOLS) and layer not in (None, "vigil"):
+            yield number, f"a program uses only the API, not {include}"
 
 
 def folder_order(_tree, source):
@@ -223,7 +227,7 @@ def pure_core(_tree, source):
 
 
 def library_manners(_tree, source):
-    if not source.is_cpp or source.folder not in LAYERS:
+    if not source.is_cpp or source.folder not in LAYERS or source.path.startswith(TOOLS):
         return
     for what, exempt, pattern in NOT_IN_THE_LIBRARY:
         if source.stem in exempt:
@@ -271,7 +275,7 @@ def sleep_in_unit_test(_tree, source):
 
 
 def thread_name(tree, source):
-    if not source.is_cpp or source.folder not in LAYERS:
+    if not source.is_cpp or source.folder not in LAYERS or source.path.startswith(TOOLS):
         return
     # What ends with -bin is the name of a gRPC header.
     for number, name in source.find(r'(?<=")vigil-[\w-]+(?<!-bin)(?=")', source.text):

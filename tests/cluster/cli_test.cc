@@ -1,0 +1,133 @@
+// vigil-cli, as an operator or a script runs it.
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <fstream>
+#include <string>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "tests/cluster/live_group.h"
+#include "tests/cluster/network/raw_peer.h"
+#include "tests/cluster/program_run.h"
+#include "vigil/vigil.h"
+
+namespace vigil::test {
+namespace {
+
+class Cli : public testing::Test {
+ protected:
+  using Words = std::vector<std::string>;
+
+  // Returns "exit status: output".
+  std::string Run(Words words) const {
+    words.insert(words.end(), common_.begin(), common_.end());
+    ProgramRun run(VIGIL_CLI_BINARY, words);
+    const int status = run.AwaitEnd(absl::Seconds(60));
+    return absl::StrCat(status, ": ", run.Output());
+  }
+  void Use(const std::string& address) {
+    common_ = {"--address", address, "--timeout", "30s"};
+  }
+  static auto Ends(int status, const std::string& words = "") {
+    return AllOf(testing::StartsWith(absl::StrCat(status, ": ")),
+                 testing::HasSubstr(words));
+  }
+
+  Words common_;
+  const TempDir folder_;
+};
+
+TEST_F(Cli, ShowsAGroupAndItsKeysThroughAnyNode) {
+  LiveGroup group(3);
+  const size_t replica = (group.master_index() + 1) % 3;
+  Use(group.options(0).members[replica].address);
+  EXPECT_THAT(Run({"set", "cart:1", "tea"}), Ends(0, "OK"));
+  EXPECT_THAT(Run({"set", "cart:1", "milk", "--if-absent"}), Ends(1));
+  EXPECT_THAT(Run({"get", "cart:1"}), Ends(0, "tea"));
+  EXPECT_THAT(Run({"scan", "cart:*"}), Ends(0, "cart:1"));
+  EXPECT_THAT(Run({"set", "[cart:1]", "[]"}), Ends(0));
+  EXPECT_THAT(Run({"get", "[cart:1]"}), Ends(0, "[]"));
+  EXPECT_THAT(Run({"del", "[cart:1]"}), Ends(0, ": 1"));
+  EXPECT_TRUE(group.master().Exists("cart:1"));
+  EXPECT_THAT(Run({"del", "cart:1", "cart:2"}), Ends(0, ": 1"));
+  EXPECT_THAT(Run({"get", "cart:1"}), Ends(1));
+  EXPECT_THAT(Run({"status"}), Ends(0, "group test: master "));
+  EXPECT_THAT(Run({"status", "--json"}), Ends(0, R"("role":{"role":"master")"));
+  EXPECT_THAT(Run({"top", "-n", "1"}), Ends(0, "WRITES/S"));
+  EXPECT_THAT(Run({"events"}), Ends(0, "+elected-leader"));
+  EXPECT_THAT(Run({"dropped"}), Ends(0, "LATEST FILE"));
+
+  EXPECT_THAT(Run({"set", "cart:3", "bread"}), Ends(0));
+  ASSERT_TRUE(
+      Eventually([&] { return group.live(replica)->Exists("cart:3"); }));
+  group.Close((replica + 1) % 3);
+  group.Close(group.master_index());
+  EXPECT_THAT(Run({"status"}), Ends(1, "TAKES NO WRITES"));
+  EXPECT_THAT(Run({"get", "--stale", "cart:3"}), Ends(0, "bread"));
+}
+
+TEST_F(Cli, ChangesMembers) {
+  LiveGroup group(1);
+  Use(group.options(0).members[0].address);
+  EXPECT_THAT(Run({"member", "add", "d"}), Ends(3, "no node 'd' follows"));
+  Options options = OptionsOfGroup(1, "")[0];
+  options.node_id = options.members[0].name = "d";
+  options.join = {group.options(0).members[0].address};
+  LiveNode newcomer(options);
+  ASSERT_TRUE(
+      Eventually([&] { return !group.master().status().replicas.empty(); }));
+  EXPECT_THAT(Run({"status"}), Ends(0, "newcomer"));
+  EXPECT_THAT(Run({"member", "add", "d"}), Ends(0));
+  EXPECT_THAT(Run({"member", "remove", "d"}), Ends(2, "--yes"));
+  EXPECT_EQ(group.master().status().members.size(), 2u);
+  EXPECT_THAT(Run({"member", "remove", "d", "--yes"}), Ends(0));
+  EXPECT_EQ(group.master().status().members.size(), 1u);
+}
+
+TEST_F(Cli, BacksUpVerifiesAndRestores) {
+  LiveGroup group(1);
+  Use(group.options(0).members[0].address);
+  ASSERT_TRUE(group.master().Set("k", "v", {.ack = Ack::kDisk}).ok());
+  const std::string backup = folder_.path() + "/backup";
+  EXPECT_THAT(Run({"backup", "relative"}), Ends(2, "absolute"));
+  EXPECT_THAT(Run({"backup", backup}), Ends(0));
+  EXPECT_THAT(Run({"verify", backup}), Ends(0, "intact: group test"));
+  EXPECT_THAT(Run({"verify", folder_.path()}), Ends(6));
+  const Options options = OptionsOfGroup(1, folder_.path())[0];
+  EXPECT_THAT(
+      Run({"restore", backup, options.data_dir, "--group", "test", "--node",
+           "a", "--member", "a=" + options.members[0].address}),
+      Ends(0, "restored"));
+  LiveNode restored(options);
+  ASSERT_TRUE(restored.status().ok()) << restored.status();
+  EXPECT_EQ(restored->Get("k").value().data, "v");
+}
+
+TEST_F(Cli, AMistakeGetsAnExitStatusAndItsReason) {
+  LiveGroup group(1, [](Options& o) {
+    o.security = {.secrets = {"what only members know"},
+                  .clients = {{"what readers know"}}};
+  });
+  EXPECT_THAT(Run({"--help"}), Ends(0, "Exit status"));
+  EXPECT_THAT(Run({"status"}), Ends(2, "--address"));
+  EXPECT_THAT(Run({"stats"}), Ends(2, "stats"));
+  EXPECT_THAT(Run({"status", "-a", "nowhere"}), Ends(2, "host:port"));
+  const RawPeer silent;
+  const std::string nobody = "127.0.0.1:" + silent.port();
+  EXPECT_THAT(Run({"status", "-a", nobody}), Ends(3, nobody));
+  ASSERT_EQ(listen(silent.fd(), 1), 0);
+  EXPECT_THAT(Run({"status", "-a", nobody, "--timeout", "100ms"}),
+              Ends(3, nobody));
+
+  Use(group.options(0).members[0].address);
+  EXPECT_THAT(Run({"status"}), Ends(4, "secret"));
+  const std::string secret = folder_.path() + "/secret";
+  std::ofstream(secret) << "what readers know\n";
+  EXPECT_THAT(Run({"scan", "--secret-file", secret}), Ends(0));
+  EXPECT_THAT(Run({"set", "k", "v", "--secret-file", secret}),
+              Ends(4, "read-only"));
+}
+
+}  // namespace
+}  // namespace vigil::test

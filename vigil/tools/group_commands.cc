@@ -1,0 +1,268 @@
+// The commands that look at a group.
+#include <algorithm>
+#include <deque>
+#include <iostream>
+#include <map>
+#include <mutex>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_format.h"
+#include "absl/strings/str_join.h"
+#include "absl/time/clock.h"
+#include "vigil/info.h"
+#include "vigil/tools/commands.h"
+#include "vigil/tools/terminal.h"
+
+namespace vigil::cli {
+namespace {
+
+// The whole group at about one moment.
+struct Survey {
+  explicit Survey(const Client& client) {
+    for (const TopologyNode& node : client.topology().nodes)
+      nodes.emplace(node.name, client.Status(node.name));
+    topology = client.topology();  // by now every node has been heard
+  }
+  const NodeStatus* Find(const std::string& name) const {
+    const auto it = nodes.find(name);
+    return it != nodes.end() && it->second.ok() ? &*it->second : nullptr;
+  }
+  // Empty: the master takes writes.
+  std::string obstacle() const {
+    if (const NodeStatus* master = Find(topology.master))
+      return master->obstacle;
+    return topology.obstacle.empty() ? "the master is not in reach from here"
+                                     : topology.obstacle;
+  }
+
+  absl::Time time = absl::Now();
+  std::map<std::string, absl::StatusOr<NodeStatus>> nodes;
+  Topology topology;
+};
+
+std::string StateOf(const NodeStatus& status) {
+  if (!status.health.ok()) return "unhealthy";
+  if (status.syncing) return "syncing";
+  return status.role.role == NodeRole::kMaster || status.linked ? "ok"
+                                                                : "unlinked";
+}
+
+std::string Rate(uint64_t before, uint64_t now, absl::Duration between) {
+  if (now < before) return "-";  // it has restarted
+  return absl::StrFormat("%.0f", static_cast<double>(now - before) /
+                                     absl::ToDoubleSeconds(between));
+}
+
+// With rates, if there is a survey `before`.
+std::string NodesTable(const Survey& now, const Survey* before) {
+  std::vector<Row> rows = {{"NAME", "ADDRESS", "KIND", "ROLE", "STATE", "EPOCH",
+                            "INDEX", "LAG", "KEYS", "MEMORY"}};
+  if (before != nullptr) rows[0].insert(rows[0].end(), {"WRITES/S", "READS/S"});
+  for (const TopologyNode& node : now.topology.nodes) {
+    Row& row = rows.emplace_back(
+        Row{node.name, node.address, std::string(ToString(node.kind))});
+    const NodeStatus* const s = now.Find(node.name);
+    if (s == nullptr) {
+      row.insert(row.end(),
+                 {"-", node.sdown_count > 0 ? "down" : "unreachable", ""});
+      continue;
+    }
+    row.insert(row.end(),
+               {s->role.role == NodeRole::kMaster ? "master" : "replica",
+                StateOf(*s), absl::StrCat(s->role.epoch),
+                absl::StrCat(s->last_index), absl::StrCat(s->lag),
+                absl::StrCat(s->keys), Bytes(s->memory.used_bytes)});
+    if (const NodeStatus* old = before ? before->Find(node.name) : nullptr) {
+      row.push_back(
+          Rate(old->last_index, s->last_index, now.time - before->time));
+      row.push_back(Rate(old->hits + old->misses, s->hits + s->misses,
+                         now.time - before->time));
+    }
+  }
+  // Only the master knows those that wait to be added.
+  if (const NodeStatus* master = now.Find(now.topology.master)) {
+    for (const ReplicaStatus& each : master->replicas) {
+      if (now.topology.Find(each.name) != nullptr) continue;
+      rows.push_back(
+          {each.name, each.address, std::string(ToString(each.kind)), "replica",
+           !each.linked   ? "unlinked"
+           : each.syncing ? "syncing"
+                          : "ok",
+           "-", absl::StrCat(each.held_index), absl::StrCat(each.lag), ""});
+    }
+  }
+  return Table(rows);
+}
+
+// What needs attention, a line each.
+std::string Remarks(const Survey& survey) {
+  std::string text;
+  for (const auto& [name, status] : survey.nodes) {
+    const auto remark = [&, &node = name](const auto&... words) {
+      absl::StrAppend(&text, node, ": ", words..., "\n");
+    };
+    if (!status.ok()) {
+      absl::StrAppend(&text, status.status().message(), "\n");
+      continue;
+    }
+    if (!status->health.ok()) remark(status->health.message());
+    if (!status->refusal.empty()) remark(status->refusal);
+    if (!status->members_change.empty())
+      remark("change of members: ", status->members_change);
+    if (status->dropped_writes != 0)
+      remark(status->dropped_writes,
+             " writes were dropped; see `vigil-cli dropped`");
+    if (status->missing_records != 0)
+      remark("the last failover lost at least ", status->missing_records,
+             " records");
+    for (const WorkStatus& work : status->works)
+      remark(work.what, " at ", Bytes(work.bytes), " of ",
+             Bytes(work.total_bytes));
+  }
+  return text.empty() ? text : "\n" + text;
+}
+
+std::string StatusText(const Survey& now, const Survey* before) {
+  const Topology& group = now.topology;
+  const std::string obstacle = now.obstacle();
+  return absl::StrCat(
+      "group ", group.group, ": ",
+      obstacle.empty()
+          ? absl::StrCat("master ", group.master, ", epoch ", group.epoch)
+          : absl::StrCat("TAKES NO WRITES: ", obstacle),
+      "\n\n", NodesTable(now, before), Remarks(now));
+}
+
+std::string StatusJson(const Survey& survey) {
+  std::vector<std::string> nodes;
+  for (const auto& [name, status] : survey.nodes) {
+    nodes.push_back(absl::StrCat(
+        JsonString(name), ":",
+        status.ok()
+            ? InfoJson(*status)
+            : absl::StrCat("{\"error\":",
+                           JsonString(std::string(status.status().message())),
+                           "}")));
+  }
+  const Topology& group = survey.topology;
+  return absl::StrCat("{\"group\":", JsonString(group.group),
+                      ",\"master\":", JsonString(group.master),
+                      ",\"master_address\":", JsonString(group.master_address),
+                      ",\"epoch\":", group.epoch,
+                      ",\"obstacle\":", JsonString(survey.obstacle()),
+                      ",\"nodes\":{", absl::StrJoin(nodes, ","), "}}\n");
+}
+
+std::string LineOf(const std::string& node, const Event& event) {
+  return absl::StrCat(
+      Clock(event.time), " ", node, " ", event.name, " ", event.text,
+      event.missed == 0
+          ? ""
+          : absl::StrCat(" (after ", event.missed, " that were missed)"),
+      "\n");
+}
+
+// Lines of events, from the client's thread to the one that prints.
+struct EventLines {
+  std::mutex mu;
+  std::vector<std::string> lines;
+} collected;
+
+std::vector<std::string> TakeCollected() {
+  const std::lock_guard lock(collected.mu);
+  return std::exchange(collected.lines, {});
+}
+
+// Of all nodes in reach, by their clocks.
+std::vector<std::string> RecentLines(const Client& client) {
+  std::multimap<absl::Time, std::string> by_time;
+  for (const TopologyNode& node : client.topology().nodes) {
+    const auto events = client.RecentEvents(node.name);
+    if (!events.ok()) {
+      by_time.emplace(absl::InfiniteFuture(),
+                      absl::StrCat(events.status().message(), "\n"));
+      continue;
+    }
+    for (const Event& event : *events)
+      by_time.emplace(event.time, LineOf(node.name, event));
+  }
+  std::vector<std::string> lines;
+  for (auto& [time, line] : by_time) lines.push_back(std::move(line));
+  return lines;
+}
+
+// Those that were collected since, and are not among the `recent` ones.
+std::vector<std::string> NewLines(const std::vector<std::string>& recent) {
+  std::vector<std::string> lines = TakeCollected();
+  std::erase_if(lines, [&](const std::string& line) {
+    return std::ranges::count(recent, line) != 0;
+  });
+  return lines;
+}
+
+}  // namespace
+
+void CollectEvent(const std::string& node, const Event& event) {
+  const std::lock_guard lock(collected.mu);
+  collected.lines.push_back(LineOf(node, event));
+}
+
+Answer ShowStatus(Client& client, const Arguments& arguments) {
+  const Survey survey(client);
+  std::cout << (arguments.json ? StatusJson(survey)
+                               : StatusText(survey, nullptr));
+  return survey.obstacle().empty();
+}
+
+Answer ShowInfo(Client& client, const Arguments& arguments) {
+  const absl::StatusOr<NodeStatus> status = client.Status(arguments.node);
+  if (!status.ok()) return status.status();
+  const std::string text = InfoText(*status, arguments.other);
+  if (text.empty()) {
+    return absl::InvalidArgumentError(
+        absl::StrCat("there is no section '", arguments.other,
+                     "'; leave it out to see all"));
+  }
+  std::cout << text;
+  return true;
+}
+
+Answer Top(Client& client, const Arguments& arguments) {
+  constexpr size_t kEventsShown = 12;
+  const std::vector<std::string> recent = RecentLines(client);
+  std::deque<std::string> events(recent.begin(), recent.end());
+  Survey before(client);
+  for (uint64_t shown = 0;
+       std::cout && (arguments.count == 0 || shown < arguments.count);
+       ++shown) {
+    // The first picture comes soon, but late enough for rates.
+    absl::SleepFor(shown == 0
+                       ? std::min(arguments.interval, absl::Milliseconds(200))
+                       : arguments.interval);
+    Survey now(client);
+    for (std::string& line : NewLines(recent))
+      events.push_back(std::move(line));
+    while (events.size() > kEventsShown) events.pop_front();
+    // Long lines are cut, not wrapped, so that the table stays on the screen.
+    const bool screen = OutputIsTerminal();
+    std::cout << (screen ? "\033[H\033[J\033[?7l" : "") << Clock(now.time)
+              << "  " << StatusText(now, &before) << "\n"
+              << absl::StrJoin(events, "") << (screen ? "\033[?7h" : "\n")
+              << std::flush;
+    before = std::move(now);
+  }
+  return true;
+}
+
+Answer ShowEvents(Client& client, const Arguments& arguments) {
+  const std::vector<std::string> recent = RecentLines(client);
+  std::cout << absl::StrJoin(recent, "") << std::flush;
+  while (arguments.follow && std::cout) {
+    absl::SleepFor(absl::Milliseconds(50));
+    std::cout << absl::StrJoin(NewLines(recent), "") << std::flush;
+  }
+  return true;
+}
+
+}  // namespace vigil::cli
