@@ -41,7 +41,9 @@
 #include "absl/time/time.h"
 #include "vigil/freshness.h"
 #include "vigil/operation.h"
+#include "vigil/option_changes.h"
 #include "vigil/options.h"
+#include "vigil/recovery.h"
 #include "vigil/security.h"
 #include "vigil/status.h"
 #include "vigil/values.h"
@@ -50,7 +52,8 @@
 #pragma GCC visibility push(default)
 namespace vigil {
 
-// A member or read replica; or a newcomer, if it is among the given addresses.
+// A member or read replica, with its labels; or a newcomer, if it is among the given
+// addresses.
 struct TopologyNode : MemberStatus {
   // OK: it answers this client. Otherwise why not, or that it is being asked. A
   // frozen node is noticed within three seconds.
@@ -59,7 +62,7 @@ struct TopologyNode : MemberStatus {
 };
 
 // A group, as its nodes last described it. A new master shows at once, other
-// changes within a second.
+// changes within two seconds.
 struct Topology {
   std::string group;
   // The newest master that any node has named; empty: none. One that has died stays
@@ -158,8 +161,12 @@ class Client : public WriteCommands {
   // Up to 256, the oldest first.
   virtual absl::StatusOr<std::vector<Event>> RecentEvents(
       const std::string& node = {}) const = 0;
+  // As FormatOptions has them.
+  virtual absl::StatusOr<OptionTexts> GetOptions(
+      const std::string& node = {}) const = 0;
 
-  // --- Changes, which need ClientAccess::kAdmin. Those of members go to the master.
+  // --- Changes, which need ClientAccess::kAdmin. Those without a `node` go to the
+  // master.
 
   [[nodiscard]] virtual absl::Status AddMember(
       const std::string& name, absl::Duration timeout = absl::Seconds(60)) = 0;
@@ -170,6 +177,19 @@ class Client : public WriteCommands {
   [[nodiscard]] virtual absl::Status ReplaceMember(
       const std::string& name, const std::string& newcomer,
       absl::Duration timeout = absl::Seconds(60)) = 0;
+  [[nodiscard]] virtual absl::Status MoveMember(
+      const std::string& name, const std::string& address,
+      absl::Duration timeout = absl::Seconds(60)) = 0;
+  // topology() may show the new master a moment later.
+  [[nodiscard]] virtual absl::Status Failover(
+      const std::string& target = {},
+      absl::Duration timeout = absl::Seconds(10)) = 0;
+  // `node` is any surviving member. A dry run needs the same access.
+  [[nodiscard]] virtual absl::StatusOr<RecoveryReport> Recover(
+      const std::string& node, const RecoverOptions& options = {}) = 0;
+  // Of that node alone, as ParseOptions takes them: all or none.
+  [[nodiscard]] virtual absl::Status SetOptions(const std::string& node,
+                                                const OptionTexts& options) = 0;
   // `dir` is an absolute path on the machine of `node`. NodeStatus::works has the
   // progress.
   [[nodiscard]] virtual absl::Status Backup(

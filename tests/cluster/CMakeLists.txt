@@ -33,7 +33,7 @@ vigil_test(guest_test cluster SOURCES guest/*.cc LINK vigil_live vigil_fakes SLO
 
 # Tests that start other programs.
 vigil_test(process_test cluster SOURCES *_test.cc EXCEPT "_parts_test.cc$" LINK vigil_live
-  SLOW Chaos.NothingIsLost* Chaos.CutsInOneDirection* Chaos.WithoutNamespaces*
+  SLOW Cli.Steers* Chaos.NothingIsLost* Chaos.CutsInOneDirection* Chaos.WithoutNamespaces*
     Demo.Replica* Demo.MasterAndReplica* Demo.AllKilled* Demo.FiveNodes* Demo.Planned*)
 vigil_program(lone_writer SOURCES lone_writer_main.cc LINK vigil_live)
 add_dependencies(process_test chaos lone_writer three_node_demo vigil-cli)

@@ -29,7 +29,8 @@ class Cli : public testing::Test {
   void Use(const std::string& address) {
     common_ = {"--address", address, "--timeout", "30s"};
   }
-  static auto Ends(int status, const std::string& words = "") {
+  static testing::Matcher<std::string> Ends(int status,
+                                            const std::string& words = "") {
     return AllOf(testing::StartsWith(absl::StrCat(status, ": ")),
                  testing::HasSubstr(words));
   }
@@ -83,6 +84,63 @@ TEST_F(Cli, ChangesMembers) {
   EXPECT_EQ(group.master().status().members.size(), 2u);
   EXPECT_THAT(Run({"member", "remove", "d", "--yes"}), Ends(0));
   EXPECT_EQ(group.master().status().members.size(), 1u);
+}
+
+TEST_F(Cli, SteersAGroupAndRecoversIt) {
+  LiveGroup group(3,
+                  [](Options& o) { o.sentinel.down_after = absl::Seconds(5); });
+  const size_t first = group.master_index();
+  const size_t second = (first + 1) % 3;
+  const size_t third = (first + 2) % 3;
+  const auto name = [&](size_t i) { return group.options(i).node_id; };
+  Use(group.options(0).members[first].address);
+  ASSERT_TRUE(SetKeys(group.master(), "k", 8, std::string(1 << 20, 'v'),
+                      {.ack = Ack::Replicas(2)})
+                  .ok());
+
+  EXPECT_THAT(Run({"config", "set", "max_memory", "4mb"}), Ends(2, "--yes"));
+  EXPECT_THAT(Run({"config", "set", "priority", "0"}), Ends(2, "--node"));
+  EXPECT_THAT(Run({"config", "set", "group", "other"}),
+              Ends(2, "opened again"));
+  EXPECT_THAT(Run({"config", "set", "slow_log_length", "77"}), Ends(0));
+  for (size_t i = 0; i < 3; ++i)
+    EXPECT_EQ(group.live(i)->GetOptions().slow_log_length, 77u);
+  EXPECT_THAT(Run({"config", "get"}), Ends(0, " 77 "));
+  EXPECT_THAT(Run({"config", "set", "priority", "0", "labels", "zone=west",
+                   "--node", name(third)}),
+              Ends(0));
+  EXPECT_THAT(Run({"config", "get", "labels", "--node", name(third)}),
+              Ends(0, ": zone=west"));
+  EXPECT_TRUE(Eventually(
+      [&] { return Ends(0, "zone=west").Matches(Run({"status"})); }));
+  EXPECT_THAT(Run({"metrics"}), Ends(0, "vigil_keys{"));
+
+  EXPECT_THAT(Run({"failover", "z"}), Ends(6, "explain"));
+  EXPECT_THAT(Run({"failover"}), Ends(0, name(second) + " is the master"));
+  EXPECT_TRUE(Eventually([&] {
+    return Ends(0, name(second) + " became master in place of " + name(first))
+        .Matches(Run({"explain"}));
+  }));
+  EXPECT_THAT(Run({"recover", "--yes"}), Ends(6, "nothing was changed"));
+
+  group.Close(third);
+  const RawPeer elsewhere;
+  const std::string address = "127.0.0.1:" + elsewhere.port();
+  EXPECT_THAT(Run({"member", "move", name(third), address}),
+              Ends(0, "moved_from"));
+  EXPECT_EQ(group.live(second)->status().members.at(third).address, address);
+
+  group.Close(second);
+  Node& survivor = *group.live(first);
+  ASSERT_TRUE(
+      Eventually([&] { return survivor.Recover({.dry_run = true}).ok(); }));
+  EXPECT_THAT(Run({"recover", "--dry-run"}), Ends(0, "may be missing"));
+  EXPECT_THAT(Run({"recover"}), Ends(2, "--yes"));
+  EXPECT_EQ(survivor.status().members.size(), 3u);
+  EXPECT_THAT(Run({"recover", "--yes"}),
+              Ends(0, name(first) + " is the master"));
+  EXPECT_THAT(Run({"set", "after", "v"}), Ends(0));
+  EXPECT_EQ(survivor.KeyCount(), 9u);
 }
 
 TEST_F(Cli, BacksUpVerifiesAndRestores) {

@@ -160,6 +160,12 @@ class ClientImpl final : public Client {
     if (!reply.ok()) return reply.status();
     return std::move(reply->events);
   }
+  absl::StatusOr<OptionTexts> GetOptions(
+      const std::string& node) const override {
+    auto reply = Call({node}, admin::GetOptionsRequest{}, timeout_);
+    if (!reply.ok()) return reply.status();
+    return std::move(reply->options);
+  }
 
   absl::Status AddMember(const std::string& name,
                          absl::Duration timeout) override {
@@ -177,6 +183,23 @@ class ClientImpl final : public Client {
                              const std::string& newcomer,
                              absl::Duration timeout) override {
     return ChangeMembers({MembersChange::kReplace, name, newcomer}, timeout);
+  }
+  absl::Status MoveMember(const std::string& name, const std::string& address,
+                          absl::Duration timeout) override {
+    return ChangeMembers({MembersChange::kMove, name, {}, address}, timeout);
+  }
+  absl::Status Failover(const std::string& target,
+                        absl::Duration timeout) override {
+    return Call({}, admin::FailoverRequest{target}, timeout).status();
+  }
+  absl::StatusOr<RecoveryReport> Recover(
+      const std::string& node, const RecoverOptions& options) override {
+    return Call({node}, admin::RecoverRequest{options.dry_run},
+                options.timeout);
+  }
+  absl::Status SetOptions(const std::string& node,
+                          const OptionTexts& options) override {
+    return Call({node}, admin::SetOptionsRequest{options}, timeout_).status();
   }
   absl::Status Backup(const std::string& node, const std::string& dir,
                       absl::Duration timeout) override {

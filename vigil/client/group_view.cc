@@ -16,6 +16,7 @@ const TopologyNode* Topology::Find(std::string_view name) const {
 bool Differs(const Topology& a, const Topology& b) {
   const auto same = [](const TopologyNode& x, const TopologyNode& y) {
     return x.name == y.name && x.address == y.address && x.kind == y.kind &&
+           x.labels == y.labels && x.version == y.version &&
            x.reachable.code() == y.reachable.code() &&
            x.sdown_count == y.sdown_count;
   };

@@ -230,11 +230,14 @@ NodeStatus CollectStatus(NodeParts& parts, MonoTime opened) {
 }
 
 admin::NodeReport CollectReport(NodeParts& parts) {
-  const Options& options = parts.options;
+  const std::shared_ptr<const Options> live = parts.live_options->get();
+  const Options& options = *live;
   const replication::ReplicatorStatus from = parts.replicator->status();
+  const sentinel::Status monitor = parts.monitor->status();
   NodeStatus status{.role = ToRoleView(from)};
   ReportMembers(from, status);
-  ReportSentinel(parts.monitor->status(), status);
+  ReportSentinel(monitor, status);
+  ReportProfiles(monitor, options, status);
   if (status.obstacle.empty()) status.obstacle = ObstacleOfNode(from, options);
   admin::NodeReport to{
       .group = options.group,
@@ -251,7 +254,7 @@ admin::NodeReport CollectReport(NodeParts& parts) {
                status.kind != MemberKind::kNewcomer &&
                (from.settled_master ||
                 (from.view.linked && from.view.formed && !from.syncing)),
-      .command_bytes_max = MessageBytesMax(options) - kMessageOverhead};
+      .command_bytes_max = MessageBytesMax(parts.options) - kMessageOverhead};
   for (const PeerStatus& peer : status.peers) {
     if (peer.sdown) to.sdown.push_back(peer.name);
   }

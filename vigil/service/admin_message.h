@@ -14,7 +14,9 @@
 #include "replication/auth/security.h"
 #include "vigil/freshness.h"
 #include "vigil/operation.h"
+#include "vigil/option_changes.h"
 #include "vigil/options.h"
+#include "vigil/recovery.h"
 #include "vigil/status.h"
 
 namespace vigil::admin {
@@ -137,16 +139,44 @@ struct KeyCountRequest {
 struct ChangeMembersRequest {
   static constexpr Method kMethod{"ChangeMembers", Access::kAdmin};
   using Reply = Empty;
-  enum class Kind { kAddMember, kAddReadReplica, kRemove, kReplace };
+  enum class Kind { kAddMember, kAddReadReplica, kRemove, kReplace, kMove };
   Kind kind = Kind::kAddMember;
   std::string name = {};
   std::string newcomer = {};
+  std::string address = {};
 };
 
 struct BackupRequest {
   static constexpr Method kMethod{"Backup", Access::kAdmin};
   using Reply = Empty;
   std::string dir = {};
+};
+
+struct FailoverRequest {
+  static constexpr Method kMethod{"Failover", Access::kAdmin};
+  using Reply = Empty;
+  std::string target = {};
+};
+
+struct RecoverRequest {
+  static constexpr Method kMethod{"Recover", Access::kAdmin};
+  using Reply = RecoveryReport;
+  bool dry_run = false;
+};
+
+struct GetOptionsReply {
+  OptionTexts options;
+};
+
+struct GetOptionsRequest {
+  static constexpr Method kMethod{"GetOptions", Access::kRead};
+  using Reply = GetOptionsReply;
+};
+
+struct SetOptionsRequest {
+  static constexpr Method kMethod{"SetOptions", Access::kAdmin};
+  using Reply = Empty;
+  OptionTexts options = {};
 };
 
 struct HealthReply {
@@ -165,9 +195,12 @@ struct HealthRequest {
 using Request =
     std::variant<StatusRequest, PollRequest, GetRequest, GetManyRequest,
                  InspectRequest, ScanRequest, KeyCountRequest,
-                 ChangeMembersRequest, BackupRequest, HealthRequest>;
+                 ChangeMembersRequest, BackupRequest, FailoverRequest,
+                 RecoverRequest, GetOptionsRequest, SetOptionsRequest,
+                 HealthRequest>;
 using Reply = std::variant<Empty, NodeStatus, PollReply, GetReply, GetManyReply,
-                           InspectReply, ScanReply, KeyCountReply, HealthReply>;
+                           InspectReply, ScanReply, KeyCountReply,
+                           RecoveryReport, GetOptionsReply, HealthReply>;
 
 inline Method MethodOf(const Request& request) {
   return std::visit([](const auto& each) { return each.kMethod; }, request);

@@ -69,7 +69,10 @@ VIGIL_FIELDS(MapEntry, F(key), F(value))
 
 VIGIL_FIELDS(RoleView, F(role), F(epoch), F(master), F(master_address),
              F(reason))
-VIGIL_FIELDS(MemberStatus, F(name), F(address), F(kind))
+VIGIL_FIELDS(MemberStatus, F(name), F(address), F(kind), F(labels), F(version))
+VIGIL_FIELDS(Candidate, F(name), F(epoch), F(index), F(priority), F(obstacle))
+VIGIL_FIELDS(FailoverReport, F(epoch), F(leader), F(old_master), F(new_master),
+             F(ended), F(took), F(cause), F(candidates), F(steps))
 VIGIL_FIELDS(ReplicaStatus, F(name), F(address), F(kind), F(linked), F(syncing),
              F(held_index), F(lag), F(silence))
 VIGIL_FIELDS(UnreplicatedStatus, F(operations), F(bytes), F(age))
@@ -91,7 +94,7 @@ VIGIL_FIELDS(MemoryStatus, F(policy), F(limit_bytes), F(used_bytes),
              F(fragmentation))
 VIGIL_FIELDS(LatencyBucket, F(below), F(count))
 VIGIL_FIELDS(OperationStatus, F(name), F(calls), F(timed), F(mean), F(p50),
-             F(p99), F(p999), F(max), F(buckets))
+             F(p99), F(p999), F(max), F(buckets), F(total))
 VIGIL_FIELDS(KeyspaceStatus, F(database), F(keys), F(expires))
 VIGIL_FIELDS(WorkStatus, F(what), F(keys), F(total), F(bytes), F(total_bytes),
              F(keys_per_second), F(bytes_per_second), F(eta))
@@ -113,7 +116,8 @@ VIGIL_FIELDS(NodeStatus, F(role), F(linked), F(syncing), F(loading), F(chained),
              F(state_disk_bytes), F(log_disk_bytes), F(hits), F(misses),
              F(evicted_keys), F(dropped_log_lines), F(back_pressure),
              F(operations), F(keyspaces), F(works), F(watchers), F(slow_log),
-             F(hot_keys), F(big_keys))
+             F(hot_keys), F(big_keys), F(possible_loss), F(odown), F(tilt),
+             F(last_failover), F(candidates))
 
 VIGIL_FIELDS(Event, F(name), F(text), F(time), F(missed))
 VIGIL_FIELDS(Freshness, F(level), F(max_staleness), F(epoch), F(index))
@@ -145,8 +149,15 @@ VIGIL_FIELDS(ScanRequest, F(options), F(run))
 VIGIL_FIELDS(ScanReply, F(page), F(run))
 VIGIL_FIELDS(KeyCountRequest, F(database))
 VIGIL_FIELDS(KeyCountReply, F(keys))
-VIGIL_FIELDS(ChangeMembersRequest, F(kind), F(name), F(newcomer))
+VIGIL_FIELDS(ChangeMembersRequest, F(kind), F(name), F(newcomer), F(address))
 VIGIL_FIELDS(BackupRequest, F(dir))
+VIGIL_FIELDS(FailoverRequest, F(target))
+VIGIL_FIELDS(RecoverRequest, F(dry_run))
+VIGIL_FIELDS(RecoveryReport, F(survivors), F(lost), F(master), F(epoch),
+             F(index), F(possible_loss))
+VIGIL_FIELDS(GetOptionsRequest, )
+VIGIL_FIELDS(GetOptionsReply, F(options))
+VIGIL_FIELDS(SetOptionsRequest, F(options))
 VIGIL_FIELDS(HealthRequest, F(service))
 VIGIL_FIELDS(HealthReply, F(status))
 

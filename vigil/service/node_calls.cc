@@ -109,6 +109,8 @@ absl::StatusOr<Reply> NodeCalls::operator()(
     case ChangeMembersRequest::Kind::kReplace:
       return EmptyIfOk(
           node.ReplaceMember(request.name, request.newcomer, timeout));
+    case ChangeMembersRequest::Kind::kMove:
+      return EmptyIfOk(node.MoveMember(request.name, request.address, timeout));
   }
   return absl::InvalidArgumentError("not a change of members");
 }
@@ -122,6 +124,30 @@ absl::StatusOr<Reply> NodeCalls::operator()(
                      "'; allowed: an absolute path on the node's machine"));
   }
   return EmptyIfOk(node.Backup(request.dir, {.timeout = timeout}));
+}
+
+absl::StatusOr<Reply> NodeCalls::operator()(
+    const FailoverRequest& request) const {
+  return EmptyIfOk(node.Failover(request.target, timeout));
+}
+
+absl::StatusOr<Reply> NodeCalls::operator()(
+    const RecoverRequest& request) const {
+  absl::StatusOr<RecoveryReport> report =
+      node.Recover({.dry_run = request.dry_run, .timeout = timeout});
+  if (!report.ok()) return report.status();
+  return *std::move(report);
+}
+
+absl::StatusOr<Reply> NodeCalls::operator()(const GetOptionsRequest&) const {
+  return GetOptionsReply{FormatOptions(node.GetOptions())};
+}
+
+absl::StatusOr<Reply> NodeCalls::operator()(
+    const SetOptionsRequest& request) const {
+  const absl::StatusOr<OptionChanges> changes = ParseOptions(request.options);
+  if (!changes.ok()) return changes.status();
+  return EmptyIfOk(node.SetOptions(*changes));
 }
 
 }  // namespace vigil::admin

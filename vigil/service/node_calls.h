@@ -21,6 +21,10 @@ struct NodeCalls {
   absl::StatusOr<Reply> operator()(const KeyCountRequest& request) const;
   absl::StatusOr<Reply> operator()(const ChangeMembersRequest& request) const;
   absl::StatusOr<Reply> operator()(const BackupRequest& request) const;
+  absl::StatusOr<Reply> operator()(const FailoverRequest& request) const;
+  absl::StatusOr<Reply> operator()(const RecoverRequest& request) const;
+  absl::StatusOr<Reply> operator()(const GetOptionsRequest&) const;
+  absl::StatusOr<Reply> operator()(const SetOptionsRequest& request) const;
 
   Node& node;
   uint64_t run;  // as in PollReply

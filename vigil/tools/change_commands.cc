@@ -1,7 +1,10 @@
 // The commands that steer a group.
 #include <iostream>
+#include <string>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "absl/time/clock.h"
 #include "vigil/tools/commands.h"
 #include "vigil/tools/terminal.h"
 
@@ -30,6 +33,30 @@ absl::Status CheckFollows(const Client& client, const std::string& name) {
       absl::StrCat("no node '", name,
                    "' follows the master; nothing was changed; open it with "
                    "Options::join first"));
+}
+
+absl::StatusOr<std::string> AnyMemberInReach(const Client& client) {
+  for (const TopologyNode& node : client.topology().nodes) {
+    const absl::StatusOr<NodeStatus> status = client.Status(node.name);
+    if (status.ok() && status->kind != MemberKind::kReadReplica &&
+        status->kind != MemberKind::kNewcomer)
+      return node.name;
+  }
+  return absl::UnavailableError(
+      "no member with its data is in reach; nothing was changed; if only read "
+      "replicas are left, back one up, and restore that");
+}
+
+void Print(const RecoveryReport& report) {
+  std::cout << Table({{"survivors:", absl::StrJoin(report.survivors, ", ")},
+                      {"removed:", absl::StrJoin(report.lost, ", ")},
+                      {"master:",
+                       absl::StrCat(report.master, ", with the data up to ",
+                                    report.epoch, "/", report.index)},
+                      {"loss:", report.possible_loss.empty()
+                                    ? "no write that a quorum held"
+                                    : report.possible_loss}})
+            << std::flush;
 }
 
 }  // namespace
@@ -61,6 +88,70 @@ Answer ReplaceMember(Client& client, const Arguments& arguments) {
   return Done(
       client.ReplaceMember(name, arguments.other, MembersTimeout(arguments)),
       absl::StrCat(arguments.other, " has replaced ", name));
+}
+
+Answer MoveMember(Client& client, const Arguments& arguments) {
+  const std::string& name = arguments.node;
+  const Topology before = client.topology();
+  const TopologyNode* const node = before.Find(name);
+  return Done(
+      client.MoveMember(name, arguments.other, MembersTimeout(arguments)),
+      absl::StrCat(name, " has the address ", arguments.other,
+                   "; open it there, with Options::moved_from",
+                   node == nullptr ? "" : " = " + node->address));
+}
+
+Answer Failover(Client& client, const Arguments& arguments) {
+  const absl::StatusOr<NodeStatus> old = client.Status();
+  if (!old.ok()) return old.status();
+  const absl::Status moved = client.Failover(
+      arguments.node, arguments.timeout.value_or(absl::Seconds(10)));
+  if (!moved.ok()) {
+    return absl::Status(
+        moved.code(),
+        absl::StrCat(moved.message(),
+                     "; `vigil-cli explain` shows who can be master"));
+  }
+  std::string master = arguments.node;
+  // The news of the successor is on its way.
+  for (const absl::Time end = absl::Now() + arguments.client.timeout;
+       master.empty() && absl::Now() < end;
+       absl::SleepFor(absl::Milliseconds(5))) {
+    const Topology now = client.topology();
+    if (now.master != old->server.node_id) master = now.master;
+  }
+  std::cout << (master.empty() ? "another member" : master)
+            << " is the master\n";
+  return true;
+}
+
+Answer Recover(Client& client, const Arguments& arguments) {
+  const absl::StatusOr<std::string> node =
+      arguments.node.empty() ? AnyMemberInReach(client) : arguments.node;
+  if (!node.ok()) return node.status();
+  RecoverOptions options{.dry_run = true, .timeout = MembersTimeout(arguments)};
+  const absl::StatusOr<RecoveryReport> plan = client.Recover(*node, options);
+  if (!plan.ok()) return plan.status();
+  Print(*plan);
+  if (arguments.dry_run)
+    return Done(absl::OkStatus(), "dry run: nothing was changed");
+  const absl::Status agreed = Confirm(
+      "What only the removed members have is lost for good, and they must not "
+      "be "
+      "running.",
+      arguments.yes);
+  if (!agreed.ok()) return agreed;
+  options.dry_run = false;
+  const absl::StatusOr<RecoveryReport> made = client.Recover(*node, options);
+  if (!made.ok()) return made.status();
+  if (made->survivors != plan->survivors) {
+    std::cout << "meanwhile that has changed to:\n";
+    Print(*made);
+  }
+  return Done(
+      absl::OkStatus(),
+      absl::StrCat("recovered: ", made->master,
+                   " is the master; add members to tolerate failures again"));
 }
 
 }  // namespace vigil::cli

@@ -24,7 +24,8 @@ constexpr char kFooter[] =
 
 Exit status:
   0  done
-  1  no: the key is missing, nothing was applied, or (status) the group takes no writes
+  1  no: the key is missing, nothing was applied, (status) the group takes no writes,
+     or (config) some node was left out
   2  a bad argument, or --yes is needed
   3  no node or no master was in reach, or it was busy; nothing was changed; try again
   4  the secret or certificate was refused, or does not allow this
@@ -115,6 +116,7 @@ class CommandLine {
     AddViews();
     AddKeys();
     AddChanges();
+    AddConfig();
     AddFiles();
     UnescapeIn(app_);
   }
@@ -196,7 +198,7 @@ class CommandLine {
         ->type_name("FILE")
         ->needs(authority);
     AddDuration(app_, "--timeout", a_.timeout,
-                "Default: 5s; for changes of members 1m; for backups 1h");
+                "Default: 5s; failover 10s; member and recover 1m; backups 1h");
     app_.add_flag("-y,--yes", a_.yes, "Do not ask before what can lose data");
   }
 
@@ -216,6 +218,11 @@ class CommandLine {
     info.add_option("SECTION", a_.other,
                     "memory, replication, slowlog, ...; default: all");
     info.add_option("--node", a_.node, "Default: the master");
+    Add(app_, "explain",
+        "Explain the last failover, and who could be master next", Explain);
+    Add(app_, "metrics", "Print a node's metrics in Prometheus' text format",
+        ShowMetrics)
+        .add_option("--node", a_.node, "Default: the master");
   }
 
   void AddKeys() {
@@ -259,6 +266,17 @@ class CommandLine {
   }
 
   void AddChanges() {
+    Add(app_, "failover", "Have the master hand over; no write is lost",
+        Failover)
+        .add_option("NAME", a_.node,
+                    "The new master; default: the best member");
+    CLI::App& recover = Add(
+        app_, "recover",
+        "Make the survivors the whole group, when a majority is gone for good",
+        Recover);
+    recover.add_flag("--dry-run", a_.dry_run, "Only say what would be lost");
+    recover.add_option("--node", a_.node,
+                       "The member to ask; default: any in reach");
     CLI::App& member = AddGroup("member", "Change the members");
     CLI::App& add =
         Add(member, "add", "Add a node that was opened with Options::join",
@@ -276,6 +294,28 @@ class CommandLine {
             ReplaceMember);
     replace.add_option("NAME", a_.node)->required();
     replace.add_option("NEWCOMER", a_.other)->required();
+    CLI::App& move =
+        Add(member, "move",
+            "Give a member another address; it keeps its data, and may be down",
+            MoveMember);
+    move.add_option("NAME", a_.node)->required();
+    move.add_option("ADDRESS", a_.other)->type_name("HOST:PORT")->required();
+  }
+
+  void AddConfig() {
+    CLI::App& config =
+        AddGroup("config", "Show or change the options of running nodes");
+    CLI::App& get = Add(config, "get", "Show options", GetConfig);
+    get.add_option("NAME", a_.words, "As in vigil/options.h; default: all");
+    CLI::App& set = Add(
+        config, "set",
+        "Change options until the nodes restart; each node takes all or none",
+        SetConfig);
+    set.add_option("PAIRS", a_.words,
+                   "NAME VALUE ..., such as: max_memory 2gb down_after 3s")
+        ->required();
+    for (CLI::App* const each : {&get, &set})
+      each->add_option("--node", a_.node, "Default: all that are in reach");
   }
 
   void AddFiles() {

@@ -30,6 +30,7 @@ struct Arguments {
   bool json = false;
   bool follow = false;
   bool read_replica = false;
+  bool dry_run = false;
   absl::Duration interval = absl::Seconds(1);
   uint64_t count = 0;
 
@@ -53,6 +54,8 @@ inline Answer Yes(const absl::Status& status) {
 // group_commands.cc
 Answer ShowStatus(Client& client, const Arguments& arguments);
 Answer ShowInfo(Client& client, const Arguments& arguments);
+Answer ShowMetrics(Client& client, const Arguments& arguments);
+Answer Explain(Client& client, const Arguments& arguments);
 Answer Top(Client& client, const Arguments& arguments);
 Answer ShowEvents(Client& client, const Arguments& arguments);
 // The ClientOptions::on_event of these two.
@@ -68,6 +71,13 @@ Answer ScanKeys(Client& client, const Arguments& arguments);
 Answer AddMember(Client& client, const Arguments& arguments);
 Answer RemoveMember(Client& client, const Arguments& arguments);
 Answer ReplaceMember(Client& client, const Arguments& arguments);
+Answer MoveMember(Client& client, const Arguments& arguments);
+Answer Failover(Client& client, const Arguments& arguments);
+Answer Recover(Client& client, const Arguments& arguments);
+
+// config_commands.cc
+Answer GetConfig(Client& client, const Arguments& arguments);
+Answer SetConfig(Client& client, const Arguments& arguments);
 
 // file_commands.cc. Those without a client work on this machine's files.
 Answer MakeBackup(Client& client, const Arguments& arguments);

@@ -4,6 +4,8 @@
 #include <iostream>
 #include <map>
 #include <mutex>
+#include <optional>
+#include <set>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -11,6 +13,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/time/clock.h"
 #include "vigil/info.h"
+#include "vigil/metrics.h"
 #include "vigil/tools/commands.h"
 #include "vigil/tools/terminal.h"
 
@@ -95,9 +98,23 @@ std::string NodesTable(const Survey& now, const Survey* before) {
   return Table(rows);
 }
 
+std::string LabelsTable(const Topology& topology) {
+  std::vector<Row> rows;
+  for (const TopologyNode& node : topology.nodes) {
+    if (node.labels.empty()) continue;
+    rows.push_back(
+        {node.name, absl::StrJoin(node.labels, " ", absl::PairFormatter("="))});
+  }
+  if (rows.empty()) return {};
+  rows.insert(rows.begin(), {"NAME", "LABELS"});
+  return "\n" + Table(rows);
+}
+
 // What needs attention, a line each.
 std::string Remarks(const Survey& survey) {
   std::string text;
+  std::set<std::string> losses;  // every node knows of the same
+  const NodeStatus* const master = survey.Find(survey.topology.master);
   for (const auto& [name, status] : survey.nodes) {
     const auto remark = [&, &node = name](const auto&... words) {
       absl::StrAppend(&text, node, ": ", words..., "\n");
@@ -116,6 +133,13 @@ std::string Remarks(const Survey& survey) {
     if (status->missing_records != 0)
       remark("the last failover lost at least ", status->missing_records,
              " records");
+    if (!status->possible_loss.empty() &&
+        losses.insert(status->possible_loss).second)
+      remark("possible loss: ", status->possible_loss);
+    if (status->tilt) remark("its process has stood still (TILT)");
+    if (master != nullptr && status->server.version != master->server.version)
+      remark("version ", status->server.version, "; the master has ",
+             master->server.version);
     for (const WorkStatus& work : status->works)
       remark(work.what, " at ", Bytes(work.bytes), " of ",
              Bytes(work.total_bytes));
@@ -131,7 +155,8 @@ std::string StatusText(const Survey& now, const Survey* before) {
       obstacle.empty()
           ? absl::StrCat("master ", group.master, ", epoch ", group.epoch)
           : absl::StrCat("TAKES NO WRITES: ", obstacle),
-      "\n\n", NodesTable(now, before), Remarks(now));
+      "\n\n", NodesTable(now, before),
+      before == nullptr ? LabelsTable(group) : "", Remarks(now));
 }
 
 std::string StatusJson(const Survey& survey) {
@@ -225,6 +250,38 @@ Answer ShowInfo(Client& client, const Arguments& arguments) {
                      "'; leave it out to see all"));
   }
   std::cout << text;
+  return true;
+}
+
+Answer ShowMetrics(Client& client, const Arguments& arguments) {
+  const absl::StatusOr<NodeStatus> status = client.Status(arguments.node);
+  if (status.ok()) std::cout << Metrics(*status);
+  return Yes(status.status());
+}
+
+Answer Explain(Client& client, const Arguments&) {
+  const Survey survey(client);
+  // The master judges the candidates; without one, any member will.
+  const NodeStatus* judge = survey.Find(survey.topology.master);
+  const FailoverReport* newest = nullptr;
+  for (const auto& [name, status] : survey.nodes) {
+    if (!status.ok()) continue;
+    if (judge == nullptr || judge->candidates.empty()) judge = &*status;
+    const std::optional<FailoverReport>& report = status->last_failover;
+    if (report && (newest == nullptr || report->epoch > newest->epoch))
+      newest = &*report;
+  }
+  if (judge == nullptr) return absl::UnavailableError(survey.obstacle());
+  if (!survey.obstacle().empty())
+    std::cout << "The group takes no writes: " << survey.obstacle() << "\n\n";
+  std::cout << (newest == nullptr ? "No node in reach remembers a failover.\n"
+                                  : "The last failover, " + ToString(*newest));
+  if (!judge->possible_loss.empty())
+    std::cout << "\nPossible loss: " << judge->possible_loss << "\n";
+  std::cout << "\nThe next master, as " << judge->server.node_id
+            << " sees it:\n";
+  for (const Candidate& each : judge->candidates)
+    std::cout << "  " << ToString(each) << "\n";
   return true;
 }
 

@@ -125,6 +125,41 @@ TEST(Client, ChangesMembersThroughAnyNodeAndSeesThem) {
   EXPECT_EQ(client->Status("d").value().server.node_id, "d");
 }
 
+TEST(Client, SetsOptionsSeesLabelsAndWritesThroughAHandover) {
+  LiveGroup group(3,
+                  [](Options& o) { o.sentinel.down_after = absl::Seconds(5); });
+  const auto client = ClientAt(AddressOfNode(group, 0));
+  const std::string next =
+      group.options((group.master_index() + 1) % 3).node_id;
+  EXPECT_TRUE(absl::IsInvalidArgument(client->SetOptions(
+      next, {{"labels", "zone=east"}, {"priority", "5000"}})));
+  EXPECT_EQ(client->GetOptions(next).value().at("labels"), "");
+  ASSERT_EQ(client->SetOptions(next, {{"labels", "zone=west"}}),
+            absl::OkStatus());
+  EXPECT_EQ(client->GetOptions(next).value().at("labels"), "zone=west");
+
+  std::atomic<int64_t> count = 0;
+  std::atomic<bool> stop = false;
+  std::thread writer([&] {
+    while (!stop) {
+      const auto sum = client->Increment("n", 1, {.timeout = kClientPatience});
+      ASSERT_TRUE(sum.ok()) << sum.status();
+      ASSERT_EQ(sum->value, ++count);
+    }
+  });
+  EXPECT_TRUE(Eventually([&] { return count > 20; }));
+  EXPECT_TRUE(absl::IsNotFound(client->Failover("z")));
+  EXPECT_EQ(client->Failover(next, kClientPatience), absl::OkStatus());
+  const int64_t before = count;
+  EXPECT_TRUE(Eventually([&] { return count > before + 20; }));
+  stop = true;
+  writer.join();
+  EXPECT_TRUE(Eventually([&] {
+    const Topology now = client->topology();
+    return now.master == next && now.Find(next)->labels.contains("zone");
+  }));
+}
+
 TEST(Client, SaysWhyItCannotConnect) {
   LiveGroup group(1);
   const std::string nobody =
