@@ -34,12 +34,14 @@ void Monitor::Stop() {
   queue_->Close();
   // Before the thread ends: it may hang in the disk, and the peers would wait.
   pending_->FailAll();
-  {
-    MutexLock lock(mu_);
-    stopped_ = true;
-    status_changed_.NotifyAll();
-  }
+  CancelRecovery();
   thread_.Join();
+}
+
+void Monitor::CancelRecovery() {
+  MutexLock lock(mu_);
+  cancelled_ = true;
+  status_changed_.NotifyAll();
 }
 
 void Monitor::SetOptions(const Options& options) {
@@ -81,10 +83,10 @@ absl::StatusOr<RecoveryPlan> Monitor::Recover(bool dry_run,
                                               absl::Duration timeout) {
   const MonoTime deadline = ports_.clock.Mono() + timeout;
   MutexLock lock(mu_);
-  while (!stopped_ && absl::IsUnavailable(status_.recovery.status()) &&
+  while (!cancelled_ && absl::IsUnavailable(status_.recovery.status()) &&
          status_changed_.WaitUntil(mu_, deadline)) {
   }
-  if (stopped_)
+  if (cancelled_)
     return absl::CancelledError(
         "the node is being destroyed; nothing was changed");
   absl::StatusOr<RecoveryPlan> plan = status_.recovery;
@@ -95,14 +97,14 @@ absl::StatusOr<RecoveryPlan> Monitor::Recover(bool dry_run,
   }
   if (dry_run) return plan;
   queue_->Put(RecoveryAsked{plan->survivors, deadline - ports_.clock.Mono()});
-  while (!stopped_ && status_.recovered <= plan->previous &&
+  while (!cancelled_ && status_.recovered <= plan->previous &&
          status_changed_.WaitUntil(mu_, deadline)) {
   }
   if (status_.recovered > plan->previous) {
     plan->master = status_.master;
     return plan;
   }
-  if (stopped_)
+  if (cancelled_)
     return absl::CancelledError(
         "the node is being destroyed; the outcome is unknown");
   return absl::DeadlineExceededError(absl::StrCat(

@@ -73,6 +73,8 @@ class Monitor final : public Answerer {
   // Plans a forced recovery and, unless `dry_run`, makes it. Blocks, at most for
   // `timeout`. The errors are those of Node::Recover.
   absl::StatusOr<RecoveryPlan> Recover(bool dry_run, absl::Duration timeout);
+  // From now on Recover() returns kCancelled, also where it waits.
+  void CancelRecovery();
 
  private:
   void Run();
@@ -103,7 +105,7 @@ class Monitor final : public Answerer {
   mutable Mutex mu_;
   Status status_ ABSL_GUARDED_BY(mu_);
   MonoTime status_at_ ABSL_GUARDED_BY(mu_);
-  bool stopped_ ABSL_GUARDED_BY(mu_) = false;
+  bool cancelled_ ABSL_GUARDED_BY(mu_) = false;
   CondVar status_changed_;
 
   Thread thread_;  // last: it uses the rest

@@ -180,6 +180,7 @@ void NodeParts::EndCallbacks() {
   if (security) security->Stop();
   if (member_changes) member_changes->Stop();
   if (handovers) handovers->Stop();
+  if (monitor) monitor->CancelRecovery();
   if (reader) reader->Stop();
   if (commands) commands->acks()->Stop();
   admin_server.Stop();  // last: it waits for the calls that were just cancelled
