@@ -63,12 +63,13 @@ void MembershipChange::Begin(uint64_t last, Actions& actions) {
   if (const ChangeRequest& request = pending_->asked.request;
       request.kind == ChangeRequest::Kind::kMove &&
       request.name == state_.name) {
-    return Answer(absl::InvalidArgumentError(absl::StrCat(
-                      "'", request.name,
-                      "' is the master, which cannot move: make another member "
-                      "the master first, or, if it is alone, just open it at "
-                      "the new address; nothing was changed")),
-                  actions);
+    return Answer(
+        absl::InvalidArgumentError(absl::StrCat(
+            "'", request.name,
+            "' is the master, which cannot move: fail over to another "
+            "member first, or, if it is alone, just open it at "
+            "the new address; nothing was changed")),
+        actions);
   }
   std::vector<Member> replicas;
   for (const auto& [link, replica] : links_) replicas.push_back(replica);

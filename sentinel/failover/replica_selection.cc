@@ -112,6 +112,8 @@ std::vector<Candidate> CandidatesIn(const Topology& topology) {
     if (!topology.Counts(node))
       return "has lost its data_dir, and is not recorded again yet";
     if (std::string why = Unfit(*node.view); !why.empty()) return why;
+    if (node.view->priority == 0) return "has priority 0";
+    if (!node.view->application_healthy) return "has an unhealthy application";
     // An unformed member can be promoted when no quorum of formed ones is left.
     return Formed(*node.view) || master == nullptr
                ? ""

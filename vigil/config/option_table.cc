@@ -51,6 +51,8 @@ void ForEachFixed(const Options& o, Visit visit) {
   visit("replicate_from", o.replicate_from);
   visit("data_dir", o.data_dir);
   visit("fast_fail", o.sentinel.fast_fail);
+  visit("unclean_election_after",
+        o.sentinel.unclean_election_after.value_or(absl::InfiniteDuration()));
   visit("isolation_timeout", MakeReplicationOptions(o).isolation_timeout);
   visit("refuse_writes_when_isolated", o.refuse_writes_when_isolated);
   visit("forward_writes", o.forward_writes);

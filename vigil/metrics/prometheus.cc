@@ -223,6 +223,9 @@ void ExposeSentinel(const NodeStatus& s, Exposition& out) {
   out.Gauge("promotable_members", "Members that could take the master's place.",
             static_cast<uint64_t>(
                 std::ranges::count(s.candidates, "", &Candidate::obstacle)));
+  out.Gauge("possible_loss",
+            "Whether the master was promoted without all that a quorum held.",
+            uint64_t{!s.possible_loss.empty()});
   out.Begin("gauge", "peer_up", "Whether another node answers this one.");
   for (const PeerStatus& peer : s.peers)
     out.Add(!peer.sdown, {{"peer", peer.name}});
