@@ -79,9 +79,7 @@ Status Monitor::status() const {
   return status;
 }
 
-absl::StatusOr<RecoveryPlan> Monitor::Recover(bool dry_run,
-                                              absl::Duration timeout) {
-  const MonoTime deadline = ports_.clock.Mono() + timeout;
+absl::StatusOr<RecoveryPlan> Monitor::PlanRecovery(MonoTime deadline) {
   MutexLock lock(mu_);
   while (!cancelled_ && absl::IsUnavailable(status_.recovery.status()) &&
          status_changed_.WaitUntil(mu_, deadline)) {
@@ -95,15 +93,17 @@ absl::StatusOr<RecoveryPlan> Monitor::Recover(bool dry_run,
         plan.status().code(),
         absl::StrCat(plan.status().message(), "; nothing was changed"));
   }
-  if (dry_run) return plan;
-  queue_->Put(RecoveryAsked{plan->survivors, deadline - ports_.clock.Mono()});
-  while (!cancelled_ && status_.recovered <= plan->previous &&
+  return plan;
+}
+
+absl::StatusOr<std::string> Monitor::Recover(const RecoveryPlan& plan,
+                                             MonoTime deadline) {
+  MutexLock lock(mu_);
+  queue_->Put(RecoveryAsked{plan.survivors, deadline - ports_.clock.Mono()});
+  while (!cancelled_ && status_.recovered <= plan.previous &&
          status_changed_.WaitUntil(mu_, deadline)) {
   }
-  if (status_.recovered > plan->previous) {
-    plan->master = status_.master;
-    return plan;
-  }
+  if (status_.recovered > plan.previous) return status_.master;
   if (cancelled_)
     return absl::CancelledError(
         "the node is being destroyed; the outcome is unknown");

@@ -70,10 +70,12 @@ class Monitor final : public Answerer {
 
   Status status() const;
 
-  // Plans a forced recovery and, unless `dry_run`, makes it. Blocks, at most for
-  // `timeout`. The errors are those of Node::Recover.
-  absl::StatusOr<RecoveryPlan> Recover(bool dry_run, absl::Duration timeout);
-  // From now on Recover() returns kCancelled, also where it waits.
+  // The two steps of a forced recovery. Each blocks, at most until `deadline`. The
+  // errors are those of Node::Recover. The second returns the new master.
+  absl::StatusOr<RecoveryPlan> PlanRecovery(MonoTime deadline);
+  absl::StatusOr<std::string> Recover(const RecoveryPlan& plan,
+                                      MonoTime deadline);
+  // From now on both return kCancelled, also where they wait.
   void CancelRecovery();
 
  private:

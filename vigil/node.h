@@ -435,6 +435,7 @@ class Node : public WriteCommands {
   //                        no member, or no survivor has data; nothing was changed
   //   kUnavailable         until the time-out it was not known who is up, or the
   //                        best survivor was still loading; nothing was changed
+  //   kAborted             RecoverOptions::confirmed is outdated; nothing was changed
   //   kDeadlineExceeded    the outcome is unknown; NodeStatus::members will show it
   //   kCancelled           the node is being destroyed; the outcome is unknown
   [[nodiscard]] virtual absl::StatusOr<RecoveryReport> Recover(

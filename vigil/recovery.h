@@ -3,6 +3,7 @@
 #define VIGIL_RECOVERY_H_
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -10,13 +11,6 @@
 
 #pragma GCC visibility push(default)
 namespace vigil {
-
-struct RecoverOptions {
-  // Only report what a recovery would do now.
-  bool dry_run = false;
-  // More than 24 hours count as 24 hours.
-  absl::Duration timeout = absl::Seconds(60);
-};
 
 struct RecoveryReport {
   // Names. The survivors are the members from now on; the lost ones are removed.
@@ -30,6 +24,16 @@ struct RecoveryReport {
   // Which acknowledged writes may be missing, and why. Empty: none that a quorum
   // held.
   std::string possible_loss = {};
+};
+
+struct RecoverOptions {
+  // Only report what a recovery would do now.
+  bool dry_run = false;
+  // More than 24 hours count as 24 hours.
+  absl::Duration timeout = absl::Seconds(60);
+  // The report of a dry run that somebody has agreed to. If the survivors are no
+  // longer these, or have less data, the call fails with kAborted.
+  std::optional<RecoveryReport> confirmed = {};
 };
 
 }  // namespace vigil

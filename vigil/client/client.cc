@@ -194,7 +194,8 @@ class ClientImpl final : public Client {
   }
   absl::StatusOr<RecoveryReport> Recover(
       const std::string& node, const RecoverOptions& options) override {
-    return Call({node}, admin::RecoverRequest{options.dry_run},
+    return Call({node},
+                admin::RecoverRequest{options.dry_run, options.confirmed},
                 options.timeout);
   }
   absl::Status SetOptions(const std::string& node,

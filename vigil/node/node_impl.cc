@@ -316,9 +316,10 @@ absl::StatusOr<RecoveryReport> NodeImpl::Recover(
     return absl::FailedPreconditionError(
         "a private store has no group to recover; nothing was changed");
   }
-  const auto plan = parts_->monitor->Recover(
-      options.dry_run,
-      std::clamp(options.timeout, absl::ZeroDuration(), absl::Hours(24)));
+  const MonoTime deadline =
+      parts_->clock.Mono() +
+      std::clamp(options.timeout, absl::ZeroDuration(), absl::Hours(24));
+  const auto plan = parts_->monitor->PlanRecovery(deadline);
   if (!plan.ok()) return plan.status();
   RecoveryReport report{.lost = plan->lost,
                         .master = plan->master,
@@ -327,6 +328,19 @@ absl::StatusOr<RecoveryReport> NodeImpl::Recover(
                         .possible_loss = plan->possible_loss};
   for (const replication::Member& member : plan->survivors)
     report.survivors.push_back(member.name);
+  if (const std::optional<RecoveryReport>& agreed = options.confirmed;
+      agreed && (report.survivors != agreed->survivors ||
+                 std::pair(report.epoch, report.index) <
+                     std::pair(agreed->epoch, agreed->index))) {
+    return absl::AbortedError(
+        "the survivors or their data have changed since the dry run; nothing "
+        "was changed; look at a new one");
+  }
+  if (options.dry_run) return report;
+  const absl::StatusOr<std::string> master =
+      parts_->monitor->Recover(*plan, deadline);
+  if (!master.ok()) return master.status();
+  report.master = *master;
   return report;
 }
 

@@ -162,6 +162,7 @@ struct RecoverRequest {
   static constexpr Method kMethod{"Recover", Access::kAdmin};
   using Reply = RecoveryReport;
   bool dry_run = false;
+  std::optional<RecoveryReport> confirmed = {};
 };
 
 struct GetOptionsReply {

@@ -134,7 +134,9 @@ absl::StatusOr<Reply> NodeCalls::operator()(
 absl::StatusOr<Reply> NodeCalls::operator()(
     const RecoverRequest& request) const {
   absl::StatusOr<RecoveryReport> report =
-      node.Recover({.dry_run = request.dry_run, .timeout = timeout});
+      node.Recover({.dry_run = request.dry_run,
+                    .timeout = timeout,
+                    .confirmed = request.confirmed});
   if (!report.ok()) return report.status();
   return *std::move(report);
 }

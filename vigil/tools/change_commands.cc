@@ -137,17 +137,13 @@ Answer Recover(Client& client, const Arguments& arguments) {
     return Done(absl::OkStatus(), "dry run: nothing was changed");
   const absl::Status agreed = Confirm(
       "What only the removed members have is lost for good, and they must not "
-      "be "
-      "running.",
+      "be running.",
       arguments.yes);
   if (!agreed.ok()) return agreed;
   options.dry_run = false;
+  options.confirmed = *plan;
   const absl::StatusOr<RecoveryReport> made = client.Recover(*node, options);
   if (!made.ok()) return made.status();
-  if (made->survivors != plan->survivors) {
-    std::cout << "meanwhile that has changed to:\n";
-    Print(*made);
-  }
   return Done(
       absl::OkStatus(),
       absl::StrCat("recovered: ", made->master,

@@ -80,7 +80,15 @@ TEST(NodeRecovery, TheSurvivorBecomesTheGroupAndTheLostAreRefused) {
   EXPECT_THAT(dry->possible_loss, HasSubstr("may be missing"));
   EXPECT_EQ(survivor.status().members.size(), 3u);
 
-  const auto made = survivor.Recover();
+  // As if one more had been there at the dry run, or more data.
+  RecoveryReport outdated[] = {*dry, *dry};
+  outdated[0].survivors.push_back(dry->lost[0]);
+  ++outdated[1].index;
+  for (const RecoveryReport& each : outdated)
+    EXPECT_TRUE(
+        absl::IsAborted(survivor.Recover({.confirmed = each}).status()));
+
+  const auto made = survivor.Recover({.confirmed = *dry});
   ASSERT_TRUE(made.ok()) << made.status() << group.live(left).LogText();
   EXPECT_EQ(made->master, name);
   EXPECT_TRUE(survivor.Set("k", "new", {.ack = Ack::kQuorum}).ok());
