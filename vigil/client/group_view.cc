@@ -127,6 +127,17 @@ GroupView::Peers::const_iterator GroupView::Find(
   return other != peers_.end() ? other : own;
 }
 
+GroupView::Peers::const_iterator GroupView::BestInReach() const {
+  const auto best = std::ranges::max_element(peers_, {}, [](const auto& each) {
+    const auto& [reachable, asked, report] = each.second;
+    return reachable.ok()
+               ? std::tuple(true, report->ready, report->members_version)
+               : std::tuple(false, false, uint64_t{0});
+  });
+  return best != peers_.end() && best->second.reachable.ok() ? best
+                                                             : peers_.end();
+}
+
 std::vector<std::string> GroupView::addresses() const {
   std::vector<std::string> addresses;
   for (const auto& [address, peer] : peers_) addresses.push_back(address);
@@ -181,11 +192,17 @@ GroupView::Choice GroupView::Choose(const CallTarget& target) const {
   const bool named = !target.name.empty();
   const std::string& name = named ? target.name : best_.master;
   const auto it = Find(name);
-  if (it != peers_.end() && it->second.reachable.ok() &&
-      it->second.report->name == name)
-    return {it->first};
-  for (const auto& [address, peer] : peers_) {
-    if (target.or_any && peer.reachable.ok()) return {address};
+  const bool answers = it != peers_.end() && it->second.reachable.ok() &&
+                       it->second.report->name == name;
+  // Replicas go on naming a master that has restarted, perhaps without its data.
+  if (answers && (named || it->second.report->leads)) return {it->first};
+  if (const auto any = BestInReach(); target.or_any && any != peers_.end())
+    return {any->first};
+  if (answers) {
+    return {absl::UnavailableError(absl::StrCat(
+                "'", name,
+                "' is no longer the master: ", it->second.report->obstacle)),
+            true};
   }
   if (it != peers_.end()) {
     const absl::Status& why = it->second.reachable;

@@ -72,6 +72,8 @@ class GroupView {
   bool HasMajority(const admin::NodeReport& report) const;
   // The address at which a node answers, which need not be its own; or else its own.
   Peers::const_iterator Find(const std::string& name) const;
+  // Of the nodes that answer, one that has the group's data, if any has.
+  Peers::const_iterator BestInReach() const;
   std::vector<MemberStatus> Nodes() const;
   absl::Status NobodyAnswers() const;
 

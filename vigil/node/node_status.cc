@@ -254,7 +254,8 @@ admin::NodeReport CollectReport(NodeParts& parts) {
                status.kind != MemberKind::kNewcomer &&
                (from.settled_master ||
                 (from.view.linked && from.view.formed && !from.syncing)),
-      .command_bytes_max = MessageBytesMax(parts.options) - kMessageOverhead};
+      .command_bytes_max = MessageBytesMax(parts.options) - kMessageOverhead,
+      .leads = from.view.role == replication::Role::kMaster};
   for (const PeerStatus& peer : status.peers) {
     if (peer.sdown) to.sdown.push_back(peer.name);
   }

@@ -51,6 +51,7 @@ struct NodeReport {
   std::string obstacle = {};
   bool ready = false;  // it has the group's data, and takes writes
   uint64_t command_bytes_max = 0;
+  bool leads = false;  // it is master, if only an interim one
 };
 
 struct PollReply {

@@ -23,7 +23,8 @@ class GroupViewTest : public testing::Test {
             .master_address = master.empty() ? "" : master + ":1",
             .epoch = epoch,
             .members = {{"a", "a:1"}, {"b", "b:1"}, {"c", "c:1"}},
-            .members_version = 1};
+            .members_version = 1,
+            .leads = name == master};
   }
   void Says(const std::string& name, const std::string& master,
             uint64_t epoch) {
@@ -69,6 +70,16 @@ TEST_F(GroupViewTest, AnOldMasterDoesNotComeBack) {
   Says("a", "a", 1);
   EXPECT_EQ(view_.topology().master, "b");
   EXPECT_EQ(Chosen(), "wait");
+}
+
+TEST_F(GroupViewTest, AMasterThatReturnsEmptyIsNotRead) {
+  Says("b", "a", 1);
+  admin::NodeReport empty = ReportOf("a", "", 0);
+  empty.members_version = 0;
+  view_.OnReport("a:1", empty);
+  EXPECT_EQ(Chosen(), "wait");
+  EXPECT_EQ(Chosen({.or_any = true}), "b:1");
+  EXPECT_EQ(Chosen({"a"}), "a:1");
 }
 
 TEST_F(GroupViewTest, AGroupThatBeginsAgainIsFollowedOnceAMajoritySaysSo) {
