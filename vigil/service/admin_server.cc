@@ -34,8 +34,7 @@ void AdminServer::Serve(Request request, absl::Duration timeout,
                   absl::UnavailableError(
                       "the node is starting or closing; nothing was changed"));
   }
-  TaskPool& pool =
-      MethodOf(request).access == Access::kAdmin ? changes_ : reads_;
+  TaskPool& pool = PoolFor(request);
   const auto begin = [&]<typename R>(R& each) {
     if constexpr (std::is_same_v<R, HealthRequest>) {
       Finish(call, CheckHealth(each));
@@ -53,6 +52,14 @@ void AdminServer::Serve(Request request, absl::Duration timeout,
   Finish(call,
          absl::UnavailableError("the node has no thread for another call of a "
                                 "client; nothing was changed; try again"));
+}
+
+TaskPool& AdminServer::PoolFor(const Request& request) {
+  if (MethodOf(request).access == Access::kAdmin) return changes_;
+  return std::holds_alternative<StatusRequest>(request) ||
+                 std::holds_alternative<GetOptionsRequest>(request)
+             ? reports_
+             : reads_;
 }
 
 absl::StatusOr<Reply> AdminServer::CheckHealth(
@@ -93,6 +100,7 @@ void AdminServer::Close() {
 
 void AdminServer::Stop() {
   Close();
+  reports_.Stop();
   reads_.Stop();
   changes_.Stop();
 }

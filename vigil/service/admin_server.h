@@ -46,6 +46,7 @@ class AdminServer {
   void Stop();
 
  private:
+  TaskPool& PoolFor(const Request& request);
   absl::StatusOr<Reply> CheckHealth(const HealthRequest& request) const;
   void Finish(uint64_t call, absl::StatusOr<Reply> reply);
 
@@ -56,7 +57,8 @@ class AdminServer {
   uint64_t calls_ ABSL_GUARDED_BY(mu_) = 0;
   std::map<uint64_t, Answer> unanswered_ ABSL_GUARDED_BY(mu_);
   LongPolls polls_;
-  // Two pools, so that readers cannot keep an operator out.
+  // Three pools, so that readers cannot keep an operator out.
+  TaskPool reports_{"vigil-admin", 8};  // calls that never wait
   TaskPool reads_{"vigil-admin", 32};
   TaskPool changes_{"vigil-admin", 8};
 };

@@ -15,6 +15,8 @@ namespace {
 // A client must not make the node copy all its data at once.
 constexpr size_t kGetManyBytesMax = 16 << 20;
 constexpr size_t kScanCountMax = 1000;
+// A read that waits holds a thread, also if its caller has gone.
+constexpr absl::Duration kReadWaitMax = absl::Seconds(1);
 
 absl::StatusOr<Reply> EmptyIfOk(const absl::Status& status) {
   if (!status.ok()) return status;
@@ -32,7 +34,10 @@ absl::StatusOr<Reply> NodeCalls::operator()(const GetRequest& request) const {
   const absl::StatusOr<ReadPoint> point = node.Read(
       request.freshness,
       [&] { value = node.GetPinned(request.key, {request.database}); },
-      timeout);
+      std::min(timeout, kReadWaitMax));
+  if (absl::IsDeadlineExceeded(point.status()) && timeout > kReadWaitMax)
+    return absl::UnavailableError(
+        absl::StrCat(point.status().message(), "; try again"));
   if (!point.ok()) return point.status();
   if (!value.ok()) return value.status();
   const std::string_view all = value->data();

@@ -9,6 +9,7 @@
 #include "tests/cluster/network/generic_call.h"
 #include "tests/support/fakes/test_authority.h"
 #include "vigil/service/grpc_bytes.h"
+#include "vigil/service/wire.h"
 #include "vigil/vigil.h"
 
 namespace vigil::test {
@@ -78,6 +79,16 @@ TEST_F(AdminAccess, EachSecretAllowsWhatItSays) {
   ASSERT_TRUE((*node_)->UpdateSecurity(options_.security).ok());
   EXPECT_TRUE(writer->Get("k").ok());
   EXPECT_TRUE(absl::IsUnauthenticated(reader->Get("k").status()));
+}
+
+TEST_F(AdminAccess, AReadThatWaitsGivesItsThreadBackSoon) {
+  Open(1);
+  const admin::GetRequest never{
+      .key = "k",
+      .freshness = {.level = Freshness::kAtLeast, .epoch = 999, .index = 1}};
+  EXPECT_EQ(Ask(admin::PathOf(never), admin::EncodeRequest(never), kReaders)
+                .status.error_code(),
+            grpc::StatusCode::UNAVAILABLE);
 }
 
 TEST_F(AdminAccess, NoClientActsAsAMember) {
