@@ -88,9 +88,9 @@ void ConnectionTable::Add(int descriptor, const std::string& peer,
   collects_ = true;
 }
 
-void ConnectionTable::Authenticated(std::string peer, bool client) {
+void ConnectionTable::Authenticated(std::string peer, Access access) {
   MutexLock lock(mu_);
-  if (collects_) authenticated_.emplace(std::move(peer), client);
+  if (collects_) authenticated_.emplace(std::move(peer), access);
 }
 
 std::vector<ConnectionTable::Closed> ConnectionTable::Sweep(MonoTime now) {
@@ -104,8 +104,13 @@ std::vector<ConnectionTable::Closed> ConnectionTable::Sweep(MonoTime now) {
   };
   const bool asks = credentials_.now()->security.requires_authentication();
   size_t clients = 0;
+  size_t operators = 0;
   for (Connection& each : connections_) {
-    if (each.state == State::kClient && ++clients > kClientsMax)
+    // Beyond their own places, operators are clients like the others.
+    const bool client =
+        each.state == State::kClient ||
+        (each.state == State::kOperator && ++operators > kOperatorsMax);
+    if (client && ++clients > kClientsMax)
       shut(each, "clients have ", kClientsMax, " connections already");
     if (each.state != State::kUnauthenticated) continue;
     if (asks && each.received_bytes > kUnauthenticatedBytesMax) {
@@ -138,17 +143,19 @@ void ConnectionTable::Refresh() {
     if (each.state == State::kUnauthenticated)
       each.received_bytes = ReceivedBytes(each.descriptor);
   }
-  std::map<std::string, bool> peers;
+  std::map<std::string, Access> peers;
   {
     MutexLock lock(mu_);
     peers.swap(authenticated_);
   }
-  for (const auto& [peer, client] : peers) {
+  for (const auto& [peer, access] : peers) {
     const auto [host, port] = HostAndPortOfPeer(peer);
     for (Connection& each : connections_) {
       if (each.state == State::kUnauthenticated && each.port == port &&
           each.host == host) {
-        each.state = client ? State::kClient : State::kAuthenticated;
+        each.state = access == Access::kMember  ? State::kAuthenticated
+                     : access == Access::kAdmin ? State::kOperator
+                                                : State::kClient;
       }
     }
   }

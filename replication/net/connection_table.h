@@ -41,6 +41,8 @@ class ConnectionTable {
   static constexpr size_t kConnectionsMax = 256;
   // Of these. Further clients are closed, so that they keep no member out.
   static constexpr size_t kClientsMax = 120;
+  // Of these, too: with Access::kAdmin, so that clients keep no operator out.
+  static constexpr size_t kOperatorsMax = 16;
   // Those that gRPC has yet to close come on top.
   static constexpr size_t kDescriptorsMax = kConnectionsMax + 32;
   // A member needs a TLS handshake and two small calls to authenticate: a few
@@ -62,7 +64,7 @@ class ConnectionTable {
   void Add(int descriptor, const std::string& peer, MonoTime now);
 
   // `peer` is as gRPC names it. Call it before the peer is told.
-  void Authenticated(std::string peer, bool client = false);
+  void Authenticated(std::string peer, Access access = Access::kMember);
 
   struct Closed {
     std::string host;
@@ -72,7 +74,13 @@ class ConnectionTable {
   std::vector<Closed> Sweep(MonoTime now);
 
  private:
-  enum class State { kUnauthenticated, kAuthenticated, kClient, kClosing };
+  enum class State {
+    kUnauthenticated,
+    kAuthenticated,
+    kClient,
+    kOperator,
+    kClosing
+  };
   struct Connection {
     int descriptor;
     ino_t inode;  // tells it from a later use of the descriptor
@@ -92,9 +100,8 @@ class ConnectionTable {
   std::vector<Connection> connections_;  // the oldest first
 
   Mutex mu_;
-  // Since the last sweep. Collected only while a further one is certain. True: a
-  // client.
-  std::map<std::string, bool> authenticated_ ABSL_GUARDED_BY(mu_);
+  // Since the last sweep. Collected only while a further one is certain.
+  std::map<std::string, Access> authenticated_ ABSL_GUARDED_BY(mu_);
   bool collects_ ABSL_GUARDED_BY(mu_) = false;
 };
 

@@ -76,7 +76,7 @@ class GrpcAuthenticator final : public Authenticator {
     if (!now->security.requires_authentication()) {
       // Only the method tells a client from a member here, and both write.
       connections_.Authenticated(
-          context.peer(), needed == Access::kRead || needed == Access::kAdmin);
+          context.peer(), needed == Access::kWrite ? Access::kMember : needed);
       return grpc::Status::OK;
     }
     if (const std::string token = Header(context, "authorization");
@@ -85,7 +85,8 @@ class GrpcAuthenticator final : public Authenticator {
           now->security.clients, token.substr(kBearer.size()), needed);
       if (absl::IsUnauthenticated(checked))
         return Refuse(context, std::string(checked.message()));
-      connections_.Authenticated(context.peer(), /*client=*/true);
+      connections_.Authenticated(context.peer(),
+                                 checked.ok() ? needed : Access::kRead);
       return ToGrpc(checked);
     }
     const std::string pass = Header(context, kPass);
@@ -140,8 +141,7 @@ class GrpcAuthenticator final : public Authenticator {
         clock_.Mono(), security.clients);
     if (!granted.ok())
       return Refuse(context, std::string(granted.status().message()));
-    connections_.Authenticated(context.peer(),
-                               granted->access != Access::kMember);
+    connections_.Authenticated(context.peer(), granted->access);
     out.set_proof(std::move(granted->proof));
     out.set_pass(std::move(granted->pass));
     return grpc::Status::OK;

@@ -99,12 +99,14 @@ TEST_F(ConnectionTableTest, TheOldestStrangerMakesRoom) {
   EXPECT_EQ(Sweep(), (Hosts{"10.0.1.1", "10.0.1.2"}));
 }
 
-TEST_F(ConnectionTableTest, ClientsLeaveRoomForMembers) {
+TEST_F(ConnectionTableTest, ClientsLeaveRoomForMembersAndOperators) {
   for (size_t i = 0; i <= ConnectionTable::kClientsMax; ++i) {
     Add(absl::StrCat("10.0.1.", i, ":1"));
     table_.Authenticated(absl::StrCat("ipv4:10.0.1.", i, ":1"),
-                         /*client=*/true);
+                         replication::Access::kWrite);
   }
+  Add("10.0.0.2:1");
+  table_.Authenticated("ipv4:10.0.0.2:1", replication::Access::kAdmin);
   Add("10.0.0.1:1");
   table_.Authenticated("ipv4:10.0.0.1:1");
   EXPECT_EQ(Sweep(),
