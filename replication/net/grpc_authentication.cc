@@ -81,6 +81,8 @@ class GrpcAuthenticator final : public Authenticator {
     }
     if (const std::string token = Header(context, "authorization");
         token.starts_with(kBearer)) {
+      if (grpc::Status s = VerifyAgain(context, now->security); !s.ok())
+        return s;
       const absl::Status checked = CheckToken(
           now->security.clients, token.substr(kBearer.size()), needed);
       if (absl::IsUnauthenticated(checked))
@@ -118,20 +120,7 @@ class GrpcAuthenticator final : public Authenticator {
                       const v1::ProveRequest& in, v1::ProveReply& out) {
     const auto now = credentials_.now();
     const Security& security = now->security;
-    // Again: since the handshake the authority may have been replaced, or the
-    // certificate may have expired.
-    if (security.tls && security.client_certificates) {
-      const auto shown = context.auth_context();
-      const std::string certificate =
-          Property(*shown, GRPC_X509_PEM_CERT_PROPERTY_NAME);
-      const std::string chain =
-          Property(*shown, GRPC_X509_PEM_CERT_CHAIN_PROPERTY_NAME);
-      const absl::Status verified =
-          VerifyPeer({.certificate = certificate, .chain = chain},
-                     security.material.authority, Side::kDials, std::nullopt);
-      if (!verified.ok())
-        return Refuse(context, std::string(verified.message()));
-    }
+    if (grpc::Status s = VerifyAgain(context, security); !s.ok()) return s;
     absl::StatusOr<Authentication::Granted> granted = authentication_.Prove(
         {.nonce = in.nonce(),
          .challenge = in.challenge(),
@@ -144,6 +133,23 @@ class GrpcAuthenticator final : public Authenticator {
     connections_.Authenticated(context.peer(), granted->access);
     out.set_proof(std::move(granted->proof));
     out.set_pass(std::move(granted->pass));
+    return grpc::Status::OK;
+  }
+
+  // Since the handshake the authority may have been replaced, or the certificate
+  // may have expired.
+  grpc::Status VerifyAgain(const grpc::ServerContextBase& context,
+                           const Security& security) {
+    if (!security.tls || !security.client_certificates) return grpc::Status::OK;
+    const auto shown = context.auth_context();
+    const std::string certificate =
+        Property(*shown, GRPC_X509_PEM_CERT_PROPERTY_NAME);
+    const std::string chain =
+        Property(*shown, GRPC_X509_PEM_CERT_CHAIN_PROPERTY_NAME);
+    const absl::Status verified =
+        VerifyPeer({.certificate = certificate, .chain = chain},
+                   security.material.authority, Side::kDials, std::nullopt);
+    if (!verified.ok()) return Refuse(context, std::string(verified.message()));
     return grpc::Status::OK;
   }
 
