@@ -1,4 +1,5 @@
 // The commands that steer a group.
+#include <algorithm>
 #include <iostream>
 #include <string>
 
@@ -94,6 +95,16 @@ Answer MoveMember(Client& client, const Arguments& arguments) {
   const std::string& name = arguments.node;
   const Topology before = client.topology();
   const TopologyNode* const node = before.Find(name);
+  if (node != nullptr && node->kind == MemberKind::kMember &&
+      std::ranges::count(before.nodes, MemberKind::kMember,
+                         &TopologyNode::kind) == 2) {
+    const absl::Status agreed = Confirm(
+        absl::StrCat(
+            "A group of two takes no writes, and no other move, until '", name,
+            "' runs at ", arguments.other, "."),
+        arguments.yes);
+    if (!agreed.ok()) return agreed;
+  }
   return Done(
       client.MoveMember(name, arguments.other, MembersTimeout(arguments)),
       absl::StrCat(name, " has the address ", arguments.other,

@@ -26,6 +26,10 @@ struct Survey {
     for (const TopologyNode& node : client.topology().nodes)
       nodes.emplace(node.name, client.Status(node.name));
     topology = client.topology();  // by now every node has been heard
+    // The first to answer may have named nodes that the group no longer has.
+    std::erase_if(nodes, [&](const auto& each) {
+      return topology.Find(each.first) == nullptr;
+    });
   }
   const NodeStatus* Find(const std::string& name) const {
     const auto it = nodes.find(name);
@@ -154,7 +158,10 @@ std::string StatusText(const Survey& now, const Survey* before) {
       "group ", group.group, ": ",
       obstacle.empty()
           ? absl::StrCat("master ", group.master, ", epoch ", group.epoch)
-          : absl::StrCat("TAKES NO WRITES: ", obstacle),
+          : absl::StrCat(now.Find(group.master) || !group.obstacle.empty()
+                             ? "TAKES NO WRITES: "
+                             : "STATE UNKNOWN: ",
+                         obstacle),
       "\n\n", NodesTable(now, before),
       before == nullptr ? LabelsTable(group) : "", Remarks(now));
 }
