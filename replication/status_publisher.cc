@@ -109,7 +109,7 @@ bool StatusPublisher::UpdateStatus(const ReplicationCore& core,
       .resumed_syncs = replica.resumed_syncs(),
       .chained = replica.chained(),
       .dropped = dropped,
-      .refusal = replica.refusal(),
+      .refusal = core.is_master() ? "" : replica.refusal(),
       .replicas = ReplicasOf(core)};
   if (core.is_master()) {
     // To the sentinels its disk has failed, so they promote another member.
