@@ -29,12 +29,15 @@ TEST(FormedPromoted, FindsAnUnformedMasterUnlessAllChoseTheGreatestLog) {
   FormedPromoted checker;
   checker.OnState(1, /*formed=*/true, {kOne, 10});
   const auto promoted = [&](uint64_t index, bool by_all) {
-    return checker.OnMaster(0, {kOne, index}, /*was_unformed=*/true, by_all,
+    return checker.OnMaster(0, kTwo, {kOne, index}, /*was_unformed=*/true,
+                            by_all,
                             /*members=*/0b111);
   };
   EXPECT_EQ(promoted(11, /*by_all=*/true), "");
   EXPECT_NE(promoted(11, /*by_all=*/false), "");
   EXPECT_NE(promoted(10, /*by_all=*/true), "");
+  checker.OnState(1, /*formed=*/true, {{kTwo.number + 1, kTwo.leader}, 10});
+  EXPECT_EQ(promoted(10, /*by_all=*/true), "") << "of a later epoch";
 }
 
 TEST(WholeBatches, FindsHalfOfAnOpeningAndHalfOfATransfer) {

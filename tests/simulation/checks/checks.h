@@ -66,7 +66,8 @@ class Checks {
     ++promotions;
     Fail(one_master_.OnMaster(epoch, machine));
     Fail(quorum_.OnMaster(epoch, branch));
-    Fail(formed_.OnMaster(machine, branch.history.PositionAt(branch.last),
+    Fail(formed_.OnMaster(machine, epoch,
+                          branch.history.PositionAt(branch.last),
                           how.was_unformed, how.all_members, how.members));
   }
   void OnPromoteAsked(const Epoch& epoch, int machine) {

@@ -24,11 +24,14 @@ class FormedPromoted {
   }
   // `members`: bit i is set if machine i is a member in the configuration of
   // the new master. A removed member may not know yet that it was removed.
-  std::string OnMaster(int machine, const Position& position, bool was_unformed,
+  std::string OnMaster(int machine, const Epoch& epoch,
+                       const Position& position, bool was_unformed,
                        bool all_members, uint32_t members) {
     if (!was_unformed) return {};
     if (!all_members) return "6: an unformed member was promoted";
     for (const auto& [other, seen] : seen_) {
+      // A promotion that stalled may end after the others have gone on.
+      if (seen.position.epoch > epoch) continue;
       if (other != machine && seen.formed && (members >> other & 1) != 0 &&
           seen.position >= position)
         return "6: an unformed member was promoted, and a formed one has as "
