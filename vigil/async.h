@@ -176,6 +176,13 @@ class Async {
     return ExecuteAs(internal::Operation::Persist(key), options,
                      std::move(done));
   }
+  virtual AsyncOperation Publish(std::string_view channel,
+                                 std::string_view message,
+                                 const WriteOptions& options,
+                                 Done<Receipt> done) {
+    return ExecuteAs(internal::Operation::Publish(channel, message), options,
+                     std::move(done));
+  }
   virtual AsyncOperation Write(const Batch& batch, const WriteOptions& options,
                                Done<BatchResult> done) {
     return ExecuteAs(internal::Command::Of(internal::Command::Kind::kBatch,

@@ -86,6 +86,10 @@ class Batch {
   }
   Batch& Persist(std::string_view key) { return Add(Operation::Persist(key)); }
 
+  Batch& Publish(std::string_view channel, std::string_view message) {
+    return Add(Operation::Publish(channel, message));
+  }
+
   // These change nothing, but the batch fails unless the key has this version
   // (0: does not exist), exists, or does not exist. A key that the batch itself
   // has changed before has no version yet.

@@ -44,8 +44,11 @@ enum class ChangeKind : uint32_t {
   kEvicted = 8,  // deleted because memory was needed
   kFlushed = 16,  // the whole database was emptied; no key is named
   kSwapped = 32,  // the database now has all keys of another; none is named
+  // No change, but a message (Publish): `key` is its channel, `value` its text.
+  // It belongs to no database, and follows the changes of its record.
+  kPublished = 64,
 };
-inline constexpr uint32_t kAllChanges = 63;
+inline constexpr uint32_t kAllChanges = 63;  // all but kPublished
 constexpr uint32_t operator|(ChangeKind a, ChangeKind b) {
   return static_cast<uint32_t>(a) | static_cast<uint32_t>(b);
 }
@@ -87,8 +90,8 @@ struct ChangeBatch {
 };
 
 struct WatchOptions {
-  // Report only keys that begin with this. kFlushed and kSwapped are reported
-  // whatever the prefix is.
+  // Report only keys and channels that begin with this. kFlushed and kSwapped are
+  // reported whatever the prefix is.
   std::string prefix = {};
 
   // Report only these kinds: ChangeKinds joined by |. Not empty.
@@ -107,7 +110,7 @@ struct WatchOptions {
   std::optional<LogPosition> after = {};
 
   // Whether changes carry the value. Without it there is less to copy, which
-  // suits a subscriber that only invalidates a cache.
+  // suits a subscriber that only invalidates a cache. Messages always do.
   bool values = true;
 
   // Report a change as soon as it is in the memory of this node. That is

@@ -81,6 +81,8 @@ struct Command {
   const OperationList* batch = nullptr;
   absl::Duration ttl = {};
   int other_database = 0;
+  // Of a kBatch: the end of the log from which its versions were read. It is
+  // applied only if the master's log has that record.
   Receipt receipt = {};
 
   bool has_one_operation() const {

@@ -51,6 +51,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
+#include "absl/types/span.h"
 #include "vigil/async.h"
 #include "vigil/batch.h"
 #include "vigil/change.h"
@@ -58,9 +59,11 @@
 #include "vigil/operation.h"
 #include "vigil/option_changes.h"
 #include "vigil/options.h"
+#include "vigil/reason.h"
 #include "vigil/recovery.h"
 #include "vigil/security.h"
 #include "vigil/status.h"
+#include "vigil/transaction.h"
 #include "vigil/values.h"
 #include "vigil/work.h"
 #include "vigil/write_commands.h"
@@ -154,6 +157,41 @@ class Node : public WriteCommands {
 
   // --- Writes: those of WriteCommands (write_commands.h).
 
+  // Runs `body` as one transaction over `keys` (transaction.h), on any node, and
+  // waits for its Ack, like any other write. On a replica it is optimistic: the
+  // body runs on this node's data, and the master applies its writes only if all
+  // that it has read is still so, also across a failover. Otherwise this node
+  // catches up and runs it again. An error of the body is confirmed likewise.
+  //   kAborted             on a replica: other writers came first until the
+  //                        time-out; nothing was applied
+  //   kFailedPrecondition  also: on a replica the body used a whole database
+  //   others               the body's, with nothing applied; those of Transact
+  //                        and of all writes
+  virtual absl::StatusOr<Receipt> Update(
+      absl::Span<const KeyName> keys, Transaction::Body body,
+      const TransactOptions& options = {}) = 0;
+
+  // Update for event loops: applies the transaction here and now, or not at all.
+  // It is never forwarded, and waits neither for back-pressure nor for its Ack
+  // (TransactResult::pending). Over one key it costs little more than Get or Set.
+  // Errors, with nothing applied, whether or not the body has run; ReasonOf tells
+  // more:
+  //   kFailedPrecondition  this node is not the master, and not read_only
+  //   kUnavailable         also, if read_only: this node lacks its data
+  //   kInvalidArgument     a key was not declared, a database does not exist, or
+  //                        the changes are too large
+  //   others               the body's, and those of all writes
+  // Only kDeadlineExceeded, unless it is the body's, means that the outcome is
+  // unknown: this node lost its role and regained it during the call.
+  virtual absl::StatusOr<TransactResult> Transact(
+      absl::Span<const KeyName> keys, Transaction::Body body,
+      const TransactOptions& options = {}) = 0;
+
+  // How many other members are known to hold this write: the answer of Redis'
+  // WAIT. Does not wait; Wait with Ack::Replicas does. 0 unless this node is the
+  // master, and has the write.
+  virtual int CountReplicas(const Receipt& receipt) const = 0;
+
   // The calls that wait, without waiting: see async.h. Lifetime: the node's.
   virtual Async& async() = 0;
 
@@ -215,7 +253,7 @@ class Node : public WriteCommands {
   // but not kept. (A delete of the missing key on another node goes unnoticed:
   // in a group, Set the new value instead, or use a ttl.) Nor is it an error if
   // the value cannot be stored, because there is no master or no room for it.
-  //   kInvalidArgument     the key is empty or too long, or an option is out of
+  //   kInvalidArgument     the key is too long, or an option is out of
   //                        range; the loader was not called
   //   kDeadlineExceeded    another thread's loader did not return in time
   //   kAborted             another thread's loader threw; try again
@@ -305,6 +343,18 @@ class Node : public WriteCommands {
   //                        at once or as soon as the disk answers
   [[nodiscard]] virtual absl::Status Backup(
       const std::string& dir, const WorkOptions& options = {}) = 0;
+
+  // Writes all changed keys to the state on disk and syncs, as Redis' SAVE does,
+  // on any node. No Ack needs it, and the node does it regularly by itself; it
+  // makes the next Open quicker. Reads and writes go on meanwhile.
+  //   kFailedPrecondition  this node has no data_dir
+  //   kUnavailable         another call of it is running
+  //   kInternal            the disk failed
+  //   kDeadlineExceeded    options.timeout has passed
+  //   kCancelled           options.cancel was requested, or the node is being
+  //                        destroyed. After both the work may go on
+  [[nodiscard]] virtual absl::Status Checkpoint(
+      const WorkOptions& options = {}) = 0;
 
   // Changes options of this node: all that `changes` names, or none. Other nodes
   // keep theirs, and nothing is stored: the next Open takes the options that it
@@ -456,6 +506,10 @@ class Node : public WriteCommands {
   [[nodiscard]] virtual Subscription OnRole(
       std::function<void(const RoleView&)> listener) = 0;
 
+  // Calls `listener` with each event from now on, as Options::on_event is called.
+  [[nodiscard]] virtual Subscription OnEvent(
+      std::function<void(const Event&)> listener) = 0;
+
   // Calls `callback` with the changes of keys, in the order of the log and in
   // groups of bounded size: one call at a time, on the node's callback thread,
   // under no lock. Works on every node, replicas too. A slow callback falls
@@ -468,6 +522,25 @@ class Node : public WriteCommands {
   virtual absl::StatusOr<Subscription> Watch(
       const WatchOptions& options,
       std::function<void(const ChangeBatch&)> callback) = 0;
+
+  // Calls `callback` with each message that is published on `channel` from now
+  // on, on any node of the group, in the order of the log. This node then has the
+  // writes that came before the message. It is Watch for ChangeKind::kPublished,
+  // but silent about gaps: use that for all channels with a prefix, to learn of
+  // lost messages, or to continue after a restart.
+  absl::StatusOr<Subscription> Subscribe(
+      std::string_view channel,
+      std::function<void(std::string_view message)> callback) {
+    const WatchOptions options{
+        .prefix = std::string(channel),
+        .kinds = static_cast<uint32_t>(ChangeKind::kPublished)};
+    return Watch(options, [name = options.prefix, call = std::move(callback)](
+                              const ChangeBatch& batch) {
+      for (const Change& change : batch.changes) {
+        if (change.key == name) call(change.value);
+      }
+    });
+  }
 
  protected:
   Node() = default;

@@ -138,6 +138,10 @@ struct KeyInfo {
   absl::Time expires_at = absl::InfiniteFuture();
   size_t size = 0;          // of the value, in bytes
   size_t memory_bytes = 0;  // of key and value on this node, as allocated
+  // What this node's eviction policy knows, if it is an LRU or an LFU one: the
+  // time since the last use, and Redis' logarithmic counter of uses (0 to 255).
+  std::optional<absl::Duration> idle = {};
+  std::optional<int> frequency = {};
 };
 
 // --- Results of writes. If a write changed nothing, its receipt is the end of
@@ -248,8 +252,9 @@ struct Operation {
     kSetRange,
     kRename,
     kCheck,
+    kPublish,
   };
-  static constexpr Kind kLastKind = Kind::kCheck;
+  static constexpr Kind kLastKind = Kind::kPublish;
 
   Kind kind = Kind::kSet;
   int database = 0;
@@ -305,6 +310,9 @@ struct Operation {
                             std::string_view value) {
     return {
         .kind = Kind::kSetRange, .key = key, .value = value, .offset = offset};
+  }
+  static Operation Publish(std::string_view channel, std::string_view message) {
+    return {.kind = Kind::kPublish, .key = channel, .value = message};
   }
   static Operation Rename(std::string_view key, std::string_view new_key,
                           bool only_if_absent) {

@@ -18,8 +18,10 @@
 #include "vigil/operation.h"       // IWYU pragma: export
 #include "vigil/option_changes.h"  // IWYU pragma: export
 #include "vigil/options.h"         // IWYU pragma: export
+#include "vigil/reason.h"          // IWYU pragma: export
 #include "vigil/recovery.h"        // IWYU pragma: export
 #include "vigil/status.h"          // IWYU pragma: export
+#include "vigil/transaction.h"     // IWYU pragma: export
 #include "vigil/values.h"          // IWYU pragma: export
 #include "vigil/write_commands.h"  // IWYU pragma: export
 

@@ -45,7 +45,7 @@ class WriteCommands {
   //                        Ack); or there are fewer good replicas than
   //                        min_replicas_to_write; or a replica found no master
   //                        in time; nothing was applied; retry later
-  //   kInvalidArgument     the key is empty or too long, the value is too long,
+  //   kInvalidArgument     the key or the value is too long,
   //                        or an option is out of range; or the Ack is kDisk or
   //                        kQuorumDurable without a data_dir, or asks for more
   //                        replicas than there are; nothing was applied
@@ -70,6 +70,7 @@ class WriteCommands {
   //                        (OnStorageFailure). With a ReceiptOf(status) the
   //                        write was applied here, and its outcome is unknown;
   //                        without one nothing was applied
+  // ReasonOf(status) tells the causes of one code apart (reason.h).
   // A write whose condition does not hold is not an error: `applied` is false.
   // (In a batch it is an error, because a batch is applied as a whole or not at
   // all.) With kQuorum and kQuorumDurable, a quorum first confirms the result
@@ -176,6 +177,17 @@ class WriteCommands {
   virtual absl::StatusOr<ChangeResult> Persist(
       std::string_view key, const WriteOptions& options = {}) {
     return ExecuteAs<ChangeResult>(internal::Operation::Persist(key), options);
+  }
+
+  // Sends `message` to the subscribers of `channel` on all nodes
+  // (Node::Subscribe). It changes no key, but is a record of the log like any
+  // write: in order with the others, and as safe as its Ack. A channel may be as
+  // long as a key, a message as long as a value.
+  virtual absl::StatusOr<Receipt> Publish(std::string_view channel,
+                                          std::string_view message,
+                                          const WriteOptions& options = {}) {
+    return ExecuteAs<Receipt>(internal::Operation::Publish(channel, message),
+                              options);
   }
 
   // Applies all of `batch` or nothing. Batch::In chooses the databases;
