@@ -132,6 +132,10 @@ class Engine {
       DedupEntry* dedup = nullptr) {
     return writes_.MutateMany(mutations, deadline, dedup);
   }
+  absl::StatusOr<uint64_t> Transact(const TransactionScope& scope,
+                                    TransactionBody body, MonoTime deadline) {
+    return writes_.Transact(scope, body, deadline);
+  }
   absl::StatusOr<uint64_t> AppendEmpty(MonoTime deadline) {
     return writes_.AppendEmpty(deadline);
   }

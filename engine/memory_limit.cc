@@ -4,6 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "engine/base/back_pressure.h"
+#include "engine/base/reason.h"
 
 namespace vigil::engine {
 namespace {
@@ -70,10 +71,12 @@ bool MemoryLimit::CanFree(const MemoryNeed& need,
 
 absl::Status MemoryLimit::Refuse(const MemoryNeed& need) {
   ++refused_;
-  return absl::ResourceExhaustedError(absl::StrCat(
-      "memory is full: the write needs ", need.growth(), " bytes, ",
-      data_.used_bytes(), " are in use, max_memory is ", max_memory(),
-      ", and not enough can be evicted"));
+  return WithReason(
+      Reason::kOutOfMemory,
+      absl::ResourceExhaustedError(absl::StrCat(
+          "memory is full: the write needs ", need.growth(), " bytes, ",
+          data_.used_bytes(), " are in use, max_memory is ", max_memory(),
+          ", and not enough can be evicted")));
 }
 
 // In this order no write meets a limit that neither the old nor the new options

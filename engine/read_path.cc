@@ -79,7 +79,7 @@ void VisitStored(absl::Span<const std::string_view> keys, uint8_t physical,
 
 }  // namespace
 
-// Calls use(cell) under the lock of the key's shard; `cell` is null if there is
+// Calls use(shard, cell) under the lock of the key's shard; `cell` is null if there is
 // no such key. Reads the clock only if the key expires: that takes as long as
 // the lookup of a hot key. `timer`: of an operation that goes on after it.
 template <typename Use>
@@ -93,7 +93,7 @@ auto ReadPath::WithCell(OperationTimer& timer, OperationKind kind,
     if (cell != nullptr && timer.timed())
       timer.set_value_bytes(cell->value().size());
     if (cell != nullptr && IsUse(kind)) shard.Touch(*cell);
-    return use(cell);
+    return use(shard, cell);
   };
   return data_.ReadKey(database, key, read, [&] { timer.MayBeSlow(); });
 }
@@ -113,7 +113,7 @@ std::optional<Entry> ReadPath::Get(std::string_view key, int database) const {
   CellPin large;
   std::optional<Entry> entry =
       WithCell(timer, kKind, key, database,
-               [&](const Cell* cell) -> std::optional<Entry> {
+               [&](const Shard&, const Cell* cell) -> std::optional<Entry> {
                  if (cell == nullptr) return std::nullopt;
                  if (cell->bytes() <= kCopiedLockedMax) return CopyOf(*cell);
                  large = CellPin(*cell);
@@ -129,36 +129,44 @@ std::optional<Entry> ReadPath::Get(std::string_view key, int database) const {
 
 std::optional<PinnedEntry> ReadPath::GetPinned(std::string_view key,
                                                int database) const {
-  return WithCell(OperationKind::kGet, key, database,
-                  [](const Cell* cell) -> std::optional<PinnedEntry> {
-                    if (cell == nullptr) return std::nullopt;
-                    if (!IsLarge(*cell)) return PinnedEntry({}, CopyOf(*cell));
-                    return PinnedEntry(
-                        CellPin(*cell),
-                        {{}, cell->version(), cell->expires_at()});
-                  });
+  return WithCell(
+      OperationKind::kGet, key, database,
+      [](const Shard&, const Cell* cell) -> std::optional<PinnedEntry> {
+        if (cell == nullptr) return std::nullopt;
+        if (!IsLarge(*cell)) return PinnedEntry({}, CopyOf(*cell));
+        return PinnedEntry(CellPin(*cell),
+                           {{}, cell->version(), cell->expires_at()});
+      });
 }
 
 bool ReadPath::Exists(std::string_view key, int database) const {
-  return WithCell(OperationKind::kExists, key, database,
-                  [](const Cell* cell) { return cell != nullptr; });
+  return WithCell(
+      OperationKind::kExists, key, database,
+      [](const Shard&, const Cell* cell) { return cell != nullptr; });
 }
 
 bool ReadPath::Touch(std::string_view key, int database) const {
-  return WithCell(OperationKind::kTouch, key, database,
-                  [](const Cell* cell) { return cell != nullptr; });
+  return WithCell(
+      OperationKind::kTouch, key, database,
+      [](const Shard&, const Cell* cell) { return cell != nullptr; });
+}
+
+KeyInfo InfoOf(const Shard& shard, const Cell& cell) {
+  return {.version = cell.version(),
+          .expires_at = cell.expires_at(),
+          .value_bytes = cell.value().size(),
+          .memory_bytes = CellHeap::BytesOf(cell),
+          .usage = shard.UsageOf(cell)};
 }
 
 std::optional<KeyInfo> ReadPath::Inspect(std::string_view key,
                                          int database) const {
-  return WithCell(OperationKind::kTtl, key, database,
-                  [](const Cell* cell) -> std::optional<KeyInfo> {
-                    if (cell == nullptr) return std::nullopt;
-                    return KeyInfo{.version = cell->version(),
-                                   .expires_at = cell->expires_at(),
-                                   .value_bytes = cell->value().size(),
-                                   .memory_bytes = CellHeap::BytesOf(*cell)};
-                  });
+  return WithCell(
+      OperationKind::kTtl, key, database,
+      [](const Shard& shard, const Cell* cell) -> std::optional<KeyInfo> {
+        if (cell == nullptr) return std::nullopt;
+        return InfoOf(shard, *cell);
+      });
 }
 
 void ReadPath::VisitMany(

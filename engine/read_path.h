@@ -20,12 +20,14 @@
 #include "absl/types/span.h"
 #include "engine/base/clock.h"
 #include "engine/keyspace/cell_heap.h"
+#include "engine/keyspace/eviction.h"
 #include "engine/record/entry.h"
 #include "engine/stats/operation_timer.h"
 
 namespace vigil::engine {
 
 class DataSet;
+class Shard;
 
 // A view of an entry in the store, valid during the callback that gets it.
 struct EntryView {
@@ -61,7 +63,9 @@ struct KeyInfo {
   WallTime expires_at;
   size_t value_bytes = 0;
   size_t memory_bytes = 0;  // of the whole cell, with its allocation
+  Usage usage = {};
 };
+KeyInfo InfoOf(const Shard& shard, const Cell& cell);
 
 class ReadPath {
  public:

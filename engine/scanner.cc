@@ -45,11 +45,26 @@ class SegmentKeys {
   std::vector<CellPin> long_;
 };
 
+// Stands in for the DataSet, as `Data` below, and takes no lock.
+struct Held {
+  size_t shards() const { return locked.count; }
+  template <typename Use>
+  auto Read(size_t shard_id, Use use) const {
+    return use(locked.at(shard_id));
+  }
+  template <typename Use>
+  auto ReadLowPriority(size_t shard_id, Use use) const {
+    return Read(shard_id, use);
+  }
+
+  const LockedShards& locked;
+};
+
 // Visits one segment. Returns the cursor behind it, or 0 after the last one.
 // `low_priority`: lets waiting threads lock the shard after it; for callers
 // that visit all segments.
-template <typename Visit>
-uint64_t VisitAt(const DataSet& data, uint64_t cursor, Visit visit,
+template <typename Data, typename Visit>
+uint64_t VisitAt(const Data& data, uint64_t cursor, Visit visit,
                  bool low_priority = false) {
   const size_t shard_id = cursor >> kShardShift;
   if (shard_id >= data.shards()) return 0;  // not a cursor of this engine
@@ -67,7 +82,8 @@ uint64_t VisitAt(const DataSet& data, uint64_t cursor, Visit visit,
 
 // Returns a random key of one shard: it begins at a random segment and stops at
 // the first one with a key of this database.
-std::optional<std::string> RandomKeyIn(const DataSet& data, size_t shard_id,
+template <typename Data>
+std::optional<std::string> RandomKeyIn(const Data& data, size_t shard_id,
                                        uint8_t physical, WallTime now,
                                        Random& random) {
   const uint64_t middle = random.Uniform(Table::kPositionEnd);
@@ -89,53 +105,40 @@ std::optional<std::string> RandomKeyIn(const DataSet& data, size_t shard_id,
   return std::nullopt;
 }
 
-uint64_t KeysIn(const Shard& shard, uint8_t physical) {
-  const auto& databases = shard.databases();
-  return physical < databases.size() ? databases[physical].keys : 0;
-}
-
-}  // namespace
-
-ScanPage Scanner::Scan(const ScanRequest& request) const {
+template <typename Data>
+ScanPage ScanOf(const Data& data, const ScanRequest& request, uint8_t physical,
+                WallTime now) {
   // Segments without a key also take time, above all if they are full of
   // flushed keys that are not erased yet: some microseconds each.
   constexpr int kEmptyMax = 128;
-  const OperationTimer timer(stats_, clock_, OperationKind::kScan,
-                             static_cast<uint8_t>(request.database), {});
-  const uint8_t physical = data_.Physical(request.database);
-  const WallTime now = clock_.Wall();
   ScanPage page{.cursor = request.cursor};
-  std::optional<Glob> glob;
-  if (!request.pattern.empty())
-    glob.emplace(request.pattern, kStoredKeyBytesMax);
+  KeyPattern pattern(request);
   SegmentKeys keys;
   size_t seen = 0;
   int empty = 0;
   do {
     const size_t before = seen;
-    page.cursor = VisitAt(data_, page.cursor, [&](const Cell& cell) {
+    page.cursor = VisitAt(data, page.cursor, [&](const Cell& cell) {
       ++seen;
       if (cell.database() == physical && !cell.ExpiredAt(now)) keys.Add(cell);
     });
     // Not under the lock: the caller's pattern decides how long this takes.
     keys.Drain([&](std::string_view key) {
-      if (key.starts_with(request.prefix) && (!glob || glob->Matches(key)))
-        page.keys.emplace_back(key);
+      if (pattern.Matches(key)) page.keys.emplace_back(key);
     });
     if (seen == before) ++empty;
   } while (seen < request.count && empty < kEmptyMax && page.cursor != 0);
   return page;
 }
 
-std::optional<std::string> Scanner::RandomKey(int database) const {
-  const OperationTimer timer(stats_, clock_, OperationKind::kRandomKey,
-                             static_cast<uint8_t>(database), {});
-  const uint8_t physical = data_.Physical(database);
-  std::vector<uint64_t> keys(data_.shards());
+template <typename Data>
+std::optional<std::string> RandomKeyOf(const Data& data, uint8_t physical,
+                                       WallTime now) {
+  std::vector<uint64_t> keys(data.shards());
   uint64_t all = 0;
   for (size_t shard_id = 0; shard_id < keys.size(); ++shard_id) {
-    all += keys[shard_id] = data_.Read(
-        shard_id, [&](const Shard& shard) { return KeysIn(shard, physical); });
+    all += keys[shard_id] = data.Read(
+        shard_id, [&](const Shard& shard) { return shard.keys(physical); });
   }
   if (all == 0) return std::nullopt;
   Random random(RandomFromSystem());
@@ -147,11 +150,40 @@ std::optional<std::string> Scanner::RandomKey(int database) const {
   for (size_t i = 0; i < keys.size(); ++i) {
     const size_t shard_id = (first + i) % keys.size();
     if (keys[shard_id] == 0) continue;
-    if (auto key =
-            RandomKeyIn(data_, shard_id, physical, clock_.Wall(), random))
+    if (auto key = RandomKeyIn(data, shard_id, physical, now, random))
       return key;
   }
   return std::nullopt;
+}
+
+}  // namespace
+
+KeyPattern::KeyPattern(const ScanRequest& request) : prefix_(request.prefix) {
+  if (!request.pattern.empty())
+    glob_.emplace(request.pattern, kStoredKeyBytesMax);
+}
+
+ScanPage ScanLocked(const LockedShards& shards, const ScanRequest& request,
+                    uint8_t physical, WallTime now) {
+  return ScanOf(Held{shards}, request, physical, now);
+}
+
+std::optional<std::string> RandomKeyLocked(const LockedShards& shards,
+                                           uint8_t physical, WallTime now) {
+  return RandomKeyOf(Held{shards}, physical, now);
+}
+
+ScanPage Scanner::Scan(const ScanRequest& request) const {
+  const OperationTimer timer(stats_, clock_, OperationKind::kScan,
+                             static_cast<uint8_t>(request.database), {});
+  return ScanOf(data_, request, data_.Physical(request.database),
+                clock_.Wall());
+}
+
+std::optional<std::string> Scanner::RandomKey(int database) const {
+  const OperationTimer timer(stats_, clock_, OperationKind::kRandomKey,
+                             static_cast<uint8_t>(database), {});
+  return RandomKeyOf(data_, data_.Physical(database), clock_.Wall());
 }
 
 // All shards at once, or a batch that moves a key could count twice, or not at
@@ -161,7 +193,7 @@ uint64_t Scanner::KeyCount(int database) const {
   return data_.ReadMany(shards, [&](auto at) {
     const uint8_t physical = at.Physical(database);
     uint64_t keys = 0;
-    for (const size_t shard_id : shards) keys += KeysIn(at(shard_id), physical);
+    for (const size_t shard_id : shards) keys += at(shard_id).keys(physical);
     return keys;
   });
 }

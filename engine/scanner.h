@@ -17,11 +17,13 @@
 #include "absl/functional/function_ref.h"
 #include "engine/base/clock.h"
 #include "engine/record/entry.h"
+#include "engine/record/glob.h"
 #include "engine/stats/operation_timer.h"
 
 namespace vigil::engine {
 
 class DataSet;
+class Shard;
 
 struct ScanRequest {
   int database = 0;
@@ -36,6 +38,29 @@ struct ScanPage {
   std::vector<std::string> keys;
   uint64_t cursor = 0;  // for the next call; 0: the scan is complete
 };
+
+// The prefix and the pattern of a request. Lifetime: the prefix outlives it.
+class KeyPattern {
+ public:
+  explicit KeyPattern(const ScanRequest& request);
+  bool Matches(std::string_view key) {
+    return key.starts_with(prefix_) && (!glob_ || glob_->Matches(key));
+  }
+
+ private:
+  const std::string_view prefix_;
+  std::optional<Glob> glob_;
+};
+
+// Scanner::Scan and RandomKey, for a caller that has locked all shards.
+struct LockedShards {
+  size_t count;
+  absl::FunctionRef<const Shard&(size_t)> at;
+};
+ScanPage ScanLocked(const LockedShards& shards, const ScanRequest& request,
+                    uint8_t physical, WallTime now);
+std::optional<std::string> RandomKeyLocked(const LockedShards& shards,
+                                           uint8_t physical, WallTime now);
 
 class Scanner {
  public:

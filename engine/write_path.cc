@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "absl/container/inlined_vector.h"
 #include "absl/strings/str_cat.h"
 #include "engine/base/back_pressure.h"
 #include "engine/keyspace/data_set.h"
@@ -10,6 +11,7 @@
 #include "engine/memory/reclaimer.h"
 #include "engine/memory_limit.h"
 #include "engine/mutation/batch.h"
+#include "engine/transaction.h"
 
 namespace vigil::engine {
 namespace {
@@ -25,13 +27,13 @@ absl::Status RetriesTimedOut() {
       "the freed memory or swapped the databases each time");
 }
 
-// A key as a mutation sees it. `cell` is null if there is no such key.
-KeyState StateOf(const Cell* cell) {
-  if (cell == nullptr) return {};
-  return {.exists = true,
-          .value = cell->value(),
-          .version = cell->version(),
-          .expires_at = cell->expires_at()};
+// Every link and buffer is made for batches up to this size.
+absl::Status CheckBatchSize(std::string_view effects,
+                            const MutationLimits& limits) {
+  if (effects.size() <= limits.batch_bytes_max()) return absl::OkStatus();
+  return TooLargeError(
+      absl::StrCat("the batch has ", effects.size(),
+                   " bytes; allowed: ", limits.batch_bytes_max()));
 }
 
 // The shards of all keys, in ascending order. The databases of the mutations
@@ -170,7 +172,8 @@ absl::StatusOr<MutationResult> WritePath::Mutate(const Mutation& mutation,
   OperationTimer timer(stats_, clock_, KindOf(mutation), mutation.database,
                        mutation.key);
   timer.set_value_bytes(mutation.value.size());
-  if (mutation.kind == Mutation::Kind::kRename || dedup != nullptr) {
+  if (mutation.kind == Mutation::Kind::kRename ||
+      mutation.kind == Mutation::Kind::kPublish || dedup != nullptr) {
     auto results = WriteMany({&mutation, 1}, /*one=*/true, deadline, dedup);
     if (!results.ok()) return results.status();
     return std::move(results->front());
@@ -264,12 +267,7 @@ absl::StatusOr<bool> WritePath::TryMany(absl::Span<const Mutation> mutations,
     }
     std::string& effects = attempt.effects;
     if (verdict.ok()) effects = batch.Encode();
-    // Every link and buffer is made for batches up to this size.
-    if (effects.size() > limits_.batch_bytes_max()) {
-      verdict = absl::InvalidArgumentError(
-          absl::StrCat("the batch has ", effects.size(),
-                       " bytes; allowed: ", limits_.batch_bytes_max()));
-    }
+    verdict.Update(CheckBatchSize(effects, limits_));
     if (!verdict.ok()) {
       effects.clear();
       reclaimer_.FreeLater(batch, batch.Need(lookup).after);
@@ -334,6 +332,118 @@ absl::StatusOr<std::vector<MutationResult>> WritePath::MutateMany(
     stats_.hot.Sample(one.database, one.key);
   }
   return WriteMany(mutations, /*one=*/false, deadline, dedup);
+}
+
+// --- Transactions
+
+// What an attempt at a transaction leaves for after the locks.
+struct WritePath::Commit {
+  uint64_t index = 0;
+  // If it must be retried:
+  bool adds = false;
+  MemoryNeed need;
+  std::vector<std::pair<uint8_t, std::string>> changed;  // by logical database
+};
+
+template <typename At>
+absl::StatusOr<bool> WritePath::TryCommit(Transaction& transaction, At at,
+                                          Commit& commit) {
+  const Batch& batch = transaction.batch();
+  if (batch.empty() && !transaction.changes_databases()) return true;
+  RecordView record{.type = RecordType::kBatch};
+  std::string effects;
+  if (batch.changes().size() == 1 && !batch.has_messages() &&
+      !transaction.changes_databases()) {
+    // The record of a plain write, which costs every node less.
+    batch.ForEachEffect([&](const RecordView& effect) { record = effect; });
+  } else {
+    effects = transaction.Encode();
+    if (absl::Status s = CheckBatchSize(effects, limits_); !s.ok()) return s;
+    record.value = effects;
+  }
+  commit.need = transaction.Need();
+  commit.adds = commit.need.after > 0 || batch.has_messages();
+  if (!memory_.Fits(commit.need) ||
+      (commit.adds && log_.HasCapacity(false) && !log_.HasCapacity(true))) {
+    const DatabaseNumbers numbers(at.MapBytes());
+    for (const Batch::Change& change : batch.changes())
+      commit.changed.emplace_back(numbers.Logical(change.database), change.key);
+    return false;
+  }
+  commit.index = record.index = log_.Append(record);
+  if (record.index == 0) return GateClosedError();
+  data_.ApplyHeld(record, at);
+  return true;
+}
+
+absl::StatusOr<bool> WritePath::TryTransaction(const TransactionScope& scope,
+                                               TransactionBody body,
+                                               Commit& commit) {
+  constexpr size_t kInlineKeys = 8;
+  absl::InlinedVector<uint8_t, kInlineKeys> physical;
+  absl::InlinedVector<uint64_t, kInlineKeys> hashes;
+  absl::InlinedVector<size_t, 64> shards;
+  if (scope.all_keys) {
+    for (size_t i = 0; i < data_.shards(); ++i) shards.push_back(i);
+  } else {
+    for (const TransactionScope::Key& key : scope.keys) {
+      physical.push_back(data_.Physical(key.database));
+      hashes.push_back(data_.Hash(physical.back(), key.name));
+      shards.push_back(ShardOf(hashes.back(), data_.shards()));
+    }
+    if (hashes.size() > 1) {
+      std::sort(hashes.begin(), hashes.end());
+      std::sort(shards.begin(), shards.end());
+      shards.erase(std::unique(shards.begin(), shards.end()), shards.end());
+    }
+  }
+  return data_.ReadMany(shards, [&](auto at) -> absl::StatusOr<bool> {
+    for (size_t i = 0; i < physical.size(); ++i) {
+      if (at.Physical(scope.keys[i].database) != physical[i]) return false;
+    }
+    const Transaction::Context context{data_,   at,     scope, hashes,
+                                       limits_, stats_, clock_};
+    Transaction transaction(context);
+    const absl::Status verdict = body(&transaction);
+    // First, because it is likely to be the cause of the body's error.
+    if (!transaction.status().ok()) return transaction.status();
+    if (!verdict.ok()) return verdict;
+    if (scope.mode != TransactionScope::Mode::kWrite) return true;
+    return TryCommit(transaction, at, commit);
+  });
+}
+
+absl::StatusOr<uint64_t> WritePath::Transact(const TransactionScope& scope,
+                                             TransactionBody body,
+                                             MonoTime deadline) {
+  const bool writes = scope.mode == TransactionScope::Mode::kWrite;
+  // Whether it only deletes is not known before the body has run.
+  bool adds = false;
+  for (int rounds = 0;;) {
+    if (writes) {
+      if (absl::Status s = memory_.Admit(deadline, adds); !s.ok()) return s;
+    }
+    Commit commit;
+    const absl::StatusOr<bool> done = TryTransaction(scope, body, commit);
+    if (!done.ok()) return done.status();
+    if (*done) {
+      if (commit.index != 0) log_.Announce();
+      return commit.index;
+    }
+    if (!writes) continue;  // the databases were swapped
+    adds = commit.adds;
+    std::vector<Mutation> exempt;
+    for (const auto& [name, database] : scope.keys)
+      exempt.push_back(
+          {.database = static_cast<uint8_t>(database), .key = name});
+    for (const auto& [database, name] : commit.changed)
+      exempt.push_back({.database = database, .key = name});
+    if (absl::Status s = memory_.EvictFor(commit.need, exempt, deadline);
+        !s.ok())
+      return s;
+    if (++rounds > kRoundsMin && clock_.Mono() >= deadline)
+      return RetriesTimedOut();
+  }
 }
 
 // --- Whole databases

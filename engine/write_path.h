@@ -13,7 +13,7 @@
 // Thread-safety: thread-safe. Lifetime: what the constructor gets outlives it.
 // Errors: nothing was applied.
 //   kFailedPrecondition  the gate is closed: this node is not the master
-//   kInvalidArgument     key empty, key or value too long, value not a number
+//   kInvalidArgument     key or value too long, value not a number
 //   kOutOfRange          the result of an increment is too large
 //   kResourceExhausted   memory is full and eviction cannot help; or
 //                        back-pressure lasted until `deadline`
@@ -24,6 +24,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "absl/functional/function_ref.h"
@@ -42,6 +43,26 @@ class DataSet;
 class Log;
 class MemoryLimit;
 class Reclaimer;
+class Transaction;
+
+// What a transaction may use, and what becomes of its writes.
+struct TransactionScope {
+  struct Key {
+    std::string_view name;
+    int database = 0;  // the application's number
+  };
+  enum class Mode : uint8_t {
+    kWrite,
+    kRead,     // they are refused
+    kPropose,  // they are not applied: a replica sends them to its master
+  };
+
+  absl::Span<const Key> keys = {};
+  bool all_keys = false;
+  Mode mode = Mode::kWrite;
+};
+// A pointer, because FunctionRef takes no reference to an incomplete type.
+using TransactionBody = absl::FunctionRef<absl::Status(Transaction*)>;
 
 class WritePath {
  public:
@@ -65,6 +86,12 @@ class WritePath {
   absl::StatusOr<std::vector<MutationResult>> MutateMany(
       absl::Span<const Mutation> mutations, MonoTime deadline,
       DedupEntry* dedup);
+  // Runs `body` under the locks of `scope`, and applies what it wrote as one
+  // record, unless it fails (transaction.h). It runs again if memory had to be
+  // freed. Returns the index of the record; 0: there is none. Only Mode::kWrite
+  // needs an open gate.
+  absl::StatusOr<uint64_t> Transact(const TransactionScope& scope,
+                                    TransactionBody body, MonoTime deadline);
   // Appends a record that changes nothing, and returns its index. Whoever has
   // this record has all records before it.
   absl::StatusOr<uint64_t> AppendEmpty(MonoTime deadline);
@@ -79,6 +106,7 @@ class WritePath {
  private:
   struct Drafts;
   struct Attempt;
+  struct Commit;
 
   Drafts DraftsOf(const Mutation& mutation) const;
   // These two return false if nothing was applied and the write must be
@@ -87,6 +115,12 @@ class WritePath {
                               MutationResult& result, MemoryNeed& need);
   absl::StatusOr<bool> TryMany(absl::Span<const Mutation> mutations, bool one,
                                DedupEntry* dedup, Attempt& attempt);
+  // Likewise. `commit` says what is lacking.
+  absl::StatusOr<bool> TryTransaction(const TransactionScope& scope,
+                                      TransactionBody body, Commit& commit);
+  template <typename At>
+  absl::StatusOr<bool> TryCommit(Transaction& transaction, At at,
+                                 Commit& commit);
   // `one`: there is a single mutation, whose condition may fail without an
   // error.
   absl::StatusOr<std::vector<MutationResult>> WriteMany(

@@ -8,20 +8,16 @@
 #include <string>
 
 #include "absl/status/status.h"
-#include "absl/strings/cord.h"
+#include "engine/base/reason.h"
 
 namespace vigil::engine {
 
-inline constexpr char kBackPressurePayload[] = "vigil/no-room";
-
 inline absl::Status BackPressureError(const std::string& why) {
-  absl::Status status = absl::ResourceExhaustedError(why);
-  status.SetPayload(kBackPressurePayload, absl::Cord());
-  return status;
+  return WithReason(Reason::kBackPressure, absl::ResourceExhaustedError(why));
 }
 
 inline bool IsBackPressure(const absl::Status& status) {
-  return status.GetPayload(kBackPressurePayload).has_value();
+  return ReasonIn(status) == Reason::kBackPressure;
 }
 
 }  // namespace vigil::engine

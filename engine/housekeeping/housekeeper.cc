@@ -83,7 +83,9 @@ absl::Duration Housekeeper::RestAfter(absl::Duration worked, bool done,
 
 void Housekeeper::Tick() {
   MutexLock lock(mu_);
-  const auto tick = static_cast<uint32_t>(stopwatch_.Mono().ns / kTickNs);
+  // From 0, which is the tick of all keys that come before the first call.
+  const auto tick =
+      static_cast<uint32_t>((stopwatch_.Mono().ns - began_.ns) / kTickNs);
   for (size_t shard_id = 0; shard_id < data_.shards(); ++shard_id)
     data_.Write(shard_id, [&](Shard& shard) { shard.SetTick(tick); });
   big_key_scanner_.Step();

@@ -82,6 +82,7 @@ class Housekeeper {
   const absl::Duration period_;
   const Evict evict_;
   const SystemClock stopwatch_;
+  const MonoTime began_ = stopwatch_.Mono();
   std::atomic<bool> stopping_{false};
   std::atomic<bool> over_limit_{false};  // and there is more to evict
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <deque>
 
 namespace vigil::engine {
 namespace {
@@ -42,10 +43,24 @@ void DataSet::Apply(const RecordView& record) {
   WriteMany(shards, [&](auto at) { ApplyLocked(record, at); });
 }
 
+void DataSet::ApplyHeld(const RecordView& record, At at) {
+  if (record.type != RecordType::kBatch) {
+    const uint64_t hash = Hash(record.database, record.key);
+    Shard& shard = at(ShardOf(hash, shards_));
+    const Written after(*this, shard);
+    shard.Apply(hash, record);
+    return;
+  }
+  std::deque<Written> after;
+  for (const size_t i : ShardsOf(record)) after.emplace_back(*this, at(i));
+  ApplyLocked(record, at);
+}
+
 std::vector<size_t> DataSet::ShardsOf(const RecordView& record) const {
   std::vector<size_t> shards;
   bool all = false;
   ForEachEffect(record, [&](const RecordView& effect) {
+    if (effect.type == RecordType::kPublish) return;
     shards.push_back(ShardOf(Hash(effect.database, effect.key), shards_));
     // A flush concerns every shard. The mapping may only change with all shards
     // locked.

@@ -37,6 +37,9 @@ namespace vigil::engine {
 
 class DataSet {
  public:
+  // What WriteMany and ReadMany pass to `use`: the locked shards.
+  class At;
+
   // `metered`: used_bytes() is kept up to date, which costs a few nanoseconds
   // per write.
   DataSet(ShardSet shard_set, bool metered)
@@ -168,6 +171,9 @@ class DataSet {
         at.SetMap(effect.value);
     });
   }
+  // Likewise, but `at` is that of a ReadMany: for a transaction, which locks more
+  // shards than it changes.
+  void ApplyHeld(const RecordView& record, At at);
   // The shards that the record concerns, in ascending order.
   std::vector<size_t> ShardsOf(const RecordView& record) const;
 
@@ -327,7 +333,7 @@ class DataSet {
     }
   }
 
-  // What WriteMany and ReadMany pass to `use`: the locked shards.
+ public:
   class At {
    public:
     explicit At(Array& array) : array_(array) {}
@@ -343,6 +349,7 @@ class DataSet {
     Array& array_;
   };
 
+ private:
   // The thread-safety analysis cannot follow a number of locks that is known
   // only at run time.
   template <typename Use>

@@ -15,7 +15,9 @@
 #include <cstdint>
 #include <limits>
 #include <memory>
+#include <optional>
 
+#include "absl/time/time.h"
 #include "engine/keyspace/cell.h"
 #include "engine/keyspace/table.h"
 #include "engine/memory/page_source.h"
@@ -43,6 +45,12 @@ constexpr bool IsVolatile(EvictionPolicy policy) {
          policy == EvictionPolicy::kVolatileTtl;
 }
 
+// What a policy knows of the use of a key: LRU the one, LFU the other.
+struct Usage {
+  std::optional<absl::Duration> idle = {};
+  std::optional<int> frequency = {};
+};
+
 class Evictor {
  public:
   static constexpr double kRankMin = std::numeric_limits<double>::lowest();
@@ -62,6 +70,7 @@ class Evictor {
   // Compares keys of different shards: the one with the higher rank should be
   // evicted first. Changes nothing.
   virtual double Rank(const Cell& cell) const = 0;
+  virtual Usage UsageOf(const Cell&) const { return {}; }
   // After Victim() returned nullptr: whether to call it again. The search met
   // so many queue positions of deleted keys that it stopped, to let others lock
   // the shard; the next call goes on.

@@ -71,6 +71,16 @@ double SamplingEvictor::Rank(const Cell& cell) const {
   return 0;
 }
 
+Usage SamplingEvictor::UsageOf(const Cell& cell) const {
+  if (lfu_) return {.frequency = static_cast<int>(DecayedCounter(cell))};
+  if (policy_ != EvictionPolicy::kAllkeysLru &&
+      policy_ != EvictionPolicy::kVolatileLru) {
+    return {};
+  }
+  const uint32_t ticks = ((Recency(true) - cell.access()) & kRecencyMask) >> 1;
+  return {.idle = ticks * absl::Milliseconds(100)};
+}
+
 const Cell* SamplingEvictor::Victim(const Table& table) {
   const Cell* worst = nullptr;
   double badness = 0;

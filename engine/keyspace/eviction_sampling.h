@@ -24,6 +24,7 @@ class SamplingEvictor final : public Evictor {
   void Erased(uint64_t, const Cell&, bool) override {}
   const Cell* Victim(const Table& table) override;
   double Rank(const Cell& cell) const override;
+  Usage UsageOf(const Cell& cell) const override;
   size_t bytes() const override { return 0; }
 
  private:

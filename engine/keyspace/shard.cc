@@ -95,6 +95,10 @@ CellDraft Shard::Draft(const RecordView& effect,
 
 bool Shard::Apply(uint64_t hash, const RecordView& effect, Cell* found,
                   CellDraft* draft) {
+  if (effect.cause == Cause::kCommand &&
+      (effect.type == RecordType::kSet || effect.type == RecordType::kDelete)) {
+    watches_.OnWrite(hash);
+  }
   switch (effect.type) {
     case RecordType::kSet: {
       if (effect.index < Of(effect.database).floor) return false;
@@ -109,6 +113,7 @@ bool Shard::Apply(uint64_t hash, const RecordView& effect, Cell* found,
     case RecordType::kDelete:
       return Erase(hash, effect, found);
     case RecordType::kBatch:
+    case RecordType::kPublish:
     case RecordType::kEpoch:
     case RecordType::kConfiguration:
       return false;
@@ -129,6 +134,7 @@ void Shard::Load(uint64_t hash, const RecordView& entry) {
 
 void Shard::Restore(uint64_t hash, uint8_t database, std::string_view key,
                     const RecordView* entry) {
+  watches_.OnWrite(hash);
   if (Cell* const cell = table_.Find(hash, database, key))
     Remove(hash, *cell, /*evicted=*/false);
   if (entry != nullptr) Load(hash, *entry);
@@ -218,6 +224,7 @@ void Shard::SetEviction(EvictionPolicy policy) {
   evictor_ = MakeEvictor(policy, options_.hash_seed, pool_);
   evictable_bytes_ = 0;
   if (evictor_ == nullptr) return;
+  evictor_->SetTick(tick_);
   for (uint64_t at = 0; at < Table::kPositionEnd;) {
     table_.Step(at).Update([this](Cell* cell) {
       evictable_bytes_ += EvictableBytes(*cell);

@@ -29,9 +29,11 @@
 #include "engine/keyspace/cell.h"
 #include "engine/keyspace/cell_heap.h"
 #include "engine/keyspace/eviction.h"
+#include "engine/keyspace/key_watches.h"
 #include "engine/keyspace/table.h"
 #include "engine/keyspace/tombstones.h"
 #include "engine/memory/page_source.h"
+#include "engine/mutation/mutation.h"
 #include "engine/record/databases.h"
 #include "engine/record/entry.h"
 #include "engine/record/record.h"
@@ -85,6 +87,15 @@ inline RecordView RecordOf(const Cell& cell) {
           .database = cell.database()};
 }
 
+// A key as a mutation sees it. `cell` is null if there is no such key.
+inline KeyState StateOf(const Cell* cell) {
+  if (cell == nullptr) return {};
+  return {.exists = true,
+          .value = cell->value(),
+          .version = cell->version(),
+          .expires_at = cell->expires_at()};
+}
+
 inline Entry CopyOf(const Cell& cell) {
   return {std::string(cell.value()), cell.version(), cell.expires_at()};
 }
@@ -129,6 +140,11 @@ class Shard {
   void Touch(Cell& cell) {
     if (evictor_ != nullptr) evictor_->Accessed(cell);
   }
+
+  Usage UsageOf(const Cell& cell) const {
+    return evictor_ == nullptr ? Usage{} : evictor_->UsageOf(cell);
+  }
+  KeyWatches& watches() { return watches_; }
 
   // --- Changing.
   // Applies a kSet or kDelete effect, and ignores others. Returns whether
@@ -227,6 +243,7 @@ class Shard {
   size_t evictable_bytes() const { return evictable_bytes_; }
   // Sets the time of the eviction policy.
   void SetTick(uint32_t tick) {
+    tick_ = tick;
     if (evictor_ != nullptr) evictor_->SetTick(tick);
   }
   // See Evictor::needs_purge() and Purge().
@@ -239,6 +256,9 @@ class Shard {
 
   // By physical number, from 0 on. Databases that are not listed are empty.
   const std::vector<Database>& databases() const { return databases_; }
+  size_t keys(uint8_t database) const {
+    return database < databases_.size() ? databases_[database].keys : 0;
+  }
   // The cells of all databases, including flushed ones.
   size_t cells() const { return table_.size(); }
   size_t flushed_cells() const { return flushed_; }
@@ -283,7 +303,9 @@ class Shard {
   uint64_t flushed_at_ = 0;  // where to look for them next
   size_t compacted_ = 0;  // cells of a segment at which Compact() has stopped
   size_t evictable_bytes_ = 0;
+  uint32_t tick_ = 0;  // for the next policy
   Tombstones tombstones_;
+  KeyWatches watches_;
   PageSource& pool_;
 };
 

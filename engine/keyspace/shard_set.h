@@ -24,6 +24,7 @@ namespace vigil::engine {
 template <typename At>
 void ApplyTo(const RecordView& record, uint64_t seed, size_t shards, At at) {
   ForEachEffect(record, [&](const RecordView& effect) {
+    if (effect.type == RecordType::kPublish) return;
     const uint64_t hash = HashKey(effect.database, effect.key, seed);
     at(ShardOf(hash, shards)).Apply(hash, effect);
     if (effect.database != kOwnDatabase) return;

@@ -41,6 +41,10 @@ std::optional<ChangeView> ChangeOf(const RecordView& effect) {
     case RecordType::kDelete:
       change.kind = KindOfDelete(effect.cause);
       return change;
+    case RecordType::kPublish:
+      change.kind = ChangeKind::kPublished;
+      change.value = effect.value;
+      return change;
     case RecordType::kBatch:  // ForEachEffect has opened it
     case RecordType::kEpoch:
     case RecordType::kConfiguration:
@@ -69,7 +73,9 @@ void Swap(const RecordView& effect, const ChangeFilter& filter,
 
 bool ChangeFilter::Passes(const ChangeView& change) const {
   if ((kinds & static_cast<uint32_t>(change.kind)) == 0) return false;
-  if (database.has_value() && *database != change.database) return false;
+  if (database.has_value() && *database != change.database &&
+      change.kind != ChangeKind::kPublished)
+    return false;
   return change.kind == ChangeKind::kFlushed ||
          change.kind == ChangeKind::kSwapped ||
          change.key.starts_with(key_prefix);
@@ -89,7 +95,8 @@ absl::StatusOr<std::vector<ChangeView>> FilterChanges(
         return Swap(effect, filter, numbers, changes);
       std::optional<ChangeView> change = ChangeOf(effect);
       if (!change) return;
-      change->database = numbers.Logical(change->database);
+      if (change->kind != ChangeKind::kPublished)
+        change->database = numbers.Logical(change->database);
       if (filter.Passes(*change)) changes.push_back(*change);
     });
   }

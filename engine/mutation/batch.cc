@@ -1,6 +1,9 @@
 #include "engine/mutation/batch.h"
 
+#include <algorithm>
+
 #include "absl/strings/str_cat.h"
+#include "engine/base/reason.h"
 
 namespace vigil::engine {
 namespace {
@@ -13,6 +16,9 @@ constexpr uint64_t kVersionNotKnownYet = UINT64_MAX;
 // and allows for four times the largest record.
 constexpr size_t kCopiedBytesMax = 256 << 20;
 
+// So many changes are searched one by one.
+constexpr size_t kUnindexedMax = 8;
+
 // Like Holds(). A condition on the version of a key that the batch has changed
 // never holds, whatever version the caller names.
 bool HoldsInBatch(const Mutation& mutation, const KeyState& present) {
@@ -20,27 +26,40 @@ bool HoldsInBatch(const Mutation& mutation, const KeyState& present) {
 }
 
 absl::Status At(size_t nth, const absl::Status& s) {
-  return absl::Status(s.code(),
-                      absl::StrCat("operation ", nth, ": ", s.message()));
+  return WithReason(ReasonIn(s),
+                    absl::Status(s.code(), absl::StrCat("operation ", nth, ": ",
+                                                        s.message())));
+}
+
+absl::Status ConditionFailed() {
+  return absl::AbortedError("its condition does not hold");
 }
 
 }  // namespace
 
+KeyState Batch::Change::StateAt(WallTime now) const {
+  if (!exists || (expires_at != WallTime{} && expires_at <= now)) return {};
+  return {.exists = true,
+          .value = value,
+          .version = kVersionNotKnownYet,
+          .expires_at = expires_at};
+}
+
 absl::Status Batch::Decide(absl::Span<const Mutation> mutations, Lookup lookup,
                            WallTime now, const MutationLimits& limits) {
   for (size_t i = 0; i < mutations.size(); ++i) {
-    absl::Status decided =
-        DecideNext(mutations[i], /*alone=*/false, lookup, now, limits);
+    const Mutation& next = mutations[i];
+    const bool conditional =
+        next.kind != Mutation::Kind::kRename &&
+        (next.version || next.existence != Mutation::Existence::kAny);
+    if (conditional &&
+        !HoldsInBatch(next, Look(lookup, next.database, next.key, now)))
+      return At(i, ConditionFailed());
+    absl::Status decided = DecideOne(next, lookup, now, limits);
+    if (decided.ok()) decided = CheckSize(limits);
     if (!decided.ok()) return At(i, decided);
-    // A few bytes of mutations can ask for gigabytes, so this cannot wait for
-    // the size of the record. Twice that, because later ones may shrink values.
-    if (value_bytes_ > 2 * limits.batch_bytes_max()) {
-      return At(i, absl::InvalidArgumentError(absl::StrCat(
-                       "the batch has ", value_bytes_,
-                       " bytes so far; allowed: ", limits.batch_bytes_max())));
-    }
     if (copied_bytes_ > kCopiedBytesMax) {
-      return At(i, absl::InvalidArgumentError(absl::StrCat(
+      return At(i, TooLargeError(absl::StrCat(
                        "the batch has copied ", copied_bytes_,
                        " bytes of values so far; allowed: ", kCopiedBytesMax,
                        ". Nothing was applied; split the batch")));
@@ -49,28 +68,43 @@ absl::Status Batch::Decide(absl::Span<const Mutation> mutations, Lookup lookup,
   return absl::OkStatus();
 }
 
-absl::Status Batch::DecideOne(const Mutation& mutation, Lookup lookup,
-                              WallTime now, const MutationLimits& limits) {
-  return DecideNext(mutation, /*alone=*/true, lookup, now, limits);
+// A few bytes of mutations can ask for gigabytes, so this cannot wait for the
+// size of the record. Twice that, because later ones may shrink values.
+absl::Status Batch::CheckSize(const MutationLimits& limits) const {
+  const size_t bytes = change_bytes_ + messages_.size();
+  if (bytes <= 2 * limits.batch_bytes_max()) return absl::OkStatus();
+  return TooLargeError(
+      absl::StrCat("the batch has ", bytes,
+                   " bytes so far; allowed: ", limits.batch_bytes_max()));
 }
 
-absl::Status Batch::DecideNext(const Mutation& mutation, bool alone,
-                               Lookup lookup, WallTime now,
-                               const MutationLimits& limits) {
-  MutationResult& result = results_.emplace_back();
+absl::Status Batch::DecideOne(const Mutation& mutation, Lookup lookup,
+                              WallTime now, const MutationLimits& limits) {
+  return Add(mutation, lookup, now, limits, results_.emplace_back());
+}
+
+absl::Status Batch::Add(const Mutation& mutation, Lookup lookup, WallTime now,
+                        const MutationLimits& limits, MutationResult& result) {
   if (mutation.kind == Mutation::Kind::kRename)
     return Rename(mutation, lookup, now, result);
+  if (mutation.kind == Mutation::Kind::kPublish) {
+    AppendEffect({.type = RecordType::kPublish,
+                  .key = mutation.key,
+                  .value = mutation.value},
+                 messages_);
+    result.applied = true;
+    return absl::OkStatus();
+  }
   const KeyState present = Look(lookup, mutation.database, mutation.key, now);
-  if (!alone && !HoldsInBatch(mutation, present))
-    return absl::AbortedError("its condition does not hold");
   result.previous = PreviousOf(mutation, present);
   if (result.previous) copied_bytes_ += result.previous->value.size();
   Effect effect;
   const absl::Status decided =
       engine::Decide(mutation, present, now, limits, effect, result);
   if (!decided.ok() || !effect.type) return decided;
-  Put(mutation.database, mutation.key,
-      {.exists = *effect.type == RecordType::kSet,
+  Put({.database = mutation.database,
+       .key = std::string(mutation.key),
+       .exists = *effect.type == RecordType::kSet,
        .value = effect.built.empty() ? std::string(effect.value)
                                      : std::move(effect.built),
        .expires_at = effect.expires_at});
@@ -82,48 +116,82 @@ absl::Status Batch::Rename(const Mutation& mutation, Lookup lookup,
   const KeyState source = Look(lookup, mutation.database, mutation.key, now);
   const KeyState target = Look(lookup, mutation.database, mutation.value, now);
   if (!source.exists) return absl::NotFoundError("there is no such key");
-  if (!HoldsInBatch(mutation, target))
-    return absl::AbortedError("its condition does not hold");
+  if (!HoldsInBatch(mutation, target)) return ConditionFailed();
   result.applied = true;
   if (mutation.key == mutation.value) return absl::OkStatus();
-  Change moved{.exists = true,
+  Change moved{.database = mutation.database,
+               .key = std::string(mutation.value),
+               .exists = true,
                .value = std::string(source.value),
                .expires_at = source.expires_at};
-  Put(mutation.database, mutation.key, {});
-  Put(mutation.database, mutation.value, std::move(moved));
+  Put({.database = mutation.database, .key = std::string(mutation.key)});
+  Put(std::move(moved));
   return absl::OkStatus();
+}
+
+const Batch::Change* Batch::Find(uint8_t database, std::string_view key) const {
+  if (places_.empty()) {
+    for (const Change& change : changes_) {
+      if (change.database == database && change.key == key) return &change;
+    }
+    return nullptr;
+  }
+  const auto it = places_.find(Key(database, key));
+  return it == places_.end() ? nullptr : &changes_[it->second];
 }
 
 KeyState Batch::Look(Lookup lookup, uint8_t database, std::string_view key,
                      WallTime now) const {
-  const auto it = changes_.find(Key(database, key));
-  if (it == changes_.end()) return lookup(database, key);
-  const Change& change = it->second;
-  const bool expired =
-      change.expires_at != WallTime{} && change.expires_at <= now;
-  if (!change.exists || expired) return {};
-  return {.exists = true,
-          .value = change.value,
-          .version = kVersionNotKnownYet,
-          .expires_at = change.expires_at};
+  const Change* const change = Find(database, key);
+  return change == nullptr ? lookup(database, key) : change->StateAt(now);
 }
 
-void Batch::Put(uint8_t database, std::string_view key, Change change) {
-  const auto [it, added] = changes_.try_emplace(Key(database, key));
-  value_bytes_ += change.value.size() - it->second.value.size();
+void Batch::Put(Change change) {
+  change_bytes_ += change.key.size() + change.value.size();
   copied_bytes_ += change.value.size();
-  // Not assigned: a string keeps its large buffer if it is given a short text.
-  std::swap(it->second, change);
-  if (added) order_.push_back(it->first);
+  if (const Change* const found = Find(change.database, change.key)) {
+    Change& earlier = changes_[static_cast<size_t>(found - changes_.data())];
+    change_bytes_ -= earlier.key.size() + earlier.value.size();
+    earlier.exists = change.exists;
+    earlier.expires_at = change.expires_at;
+    // Not assigned: a string keeps its large buffer if it is given a short text.
+    earlier.value.swap(change.value);
+    return;
+  }
+  changes_.push_back(std::move(change));
+  IndexChanges();
+}
+
+void Batch::IndexChanges() {
+  if (changes_.size() <= kUnindexedMax) return;
+  for (size_t i = places_.size(); i < changes_.size(); ++i)
+    places_.emplace(Key(changes_[i].database, changes_[i].key), i);
+}
+
+void Batch::TakeEffectsOf(Batch& later) {
+  for (Change& change : later.changes_) Put(std::move(change));
+  messages_ += later.messages_;
+  later.Become(std::move(later.results_));
+}
+
+void Batch::DropChangesOf(uint8_t database) {
+  const auto dropped = [&](const Change& change) {
+    if (change.database != database) return false;
+    change_bytes_ -= change.key.size() + change.value.size();
+    return true;
+  };
+  changes_.erase(std::remove_if(changes_.begin(), changes_.end(), dropped),
+                 changes_.end());
+  places_.clear();
+  IndexChanges();
 }
 
 MemoryNeed Batch::Need(Lookup lookup) const {
   MemoryNeed need;
-  for (const Key& key : order_) {
-    const KeyState before = lookup(key.first, key.second);
-    if (before.exists) need.before += MemoryNeed::Of(key.second, before.value);
-    const Change& change = changes_.find(key)->second;
-    if (change.exists) need.after += MemoryNeed::Of(key.second, change.value);
+  for (const Change& change : changes_) {
+    const KeyState before = lookup(change.database, change.key);
+    if (before.exists) need.before += MemoryNeed::Of(change.key, before.value);
+    if (change.exists) need.after += MemoryNeed::Of(change.key, change.value);
   }
   return need;
 }
@@ -136,24 +204,27 @@ void Batch::SetIndex(uint64_t index) {
   }
 }
 
+void Batch::ForEachEffect(
+    absl::FunctionRef<void(const RecordView&)> visit) const {
+  for (const Change& change : changes_) {
+    visit({.type = change.exists ? RecordType::kSet : RecordType::kDelete,
+           .expires_at = change.expires_at,
+           .key = change.key,
+           .value = change.value,
+           .database = change.database});
+  }
+  engine::ForEachEffect({.type = RecordType::kBatch, .value = messages_},
+                        visit);
+}
+
 std::string Batch::Encode() const {
-  size_t bytes_max = 0;
-  for (const auto& [key, change] : changes_)
-    bytes_max += EncodedSizeMax(key.second.size(), change.value.size());
+  const size_t bytes_max =
+      changes_.size() * EncodedSizeMax(0, 0) + change_bytes_ + messages_.size();
   std::string bytes;
   // Somewhat more, so that a large batch is not copied again when the writer
   // adds a dedup entry.
   bytes.reserve(bytes_max + bytes_max / 16);
-  for (const Key& key : order_) {
-    const Change& change = changes_.find(key)->second;
-    AppendEffect(
-        {.type = change.exists ? RecordType::kSet : RecordType::kDelete,
-         .expires_at = change.expires_at,
-         .key = key.second,
-         .value = change.value,
-         .database = key.first},
-        bytes);
-  }
+  ForEachEffect([&](const RecordView& effect) { AppendEffect(effect, bytes); });
   return bytes;
 }
 

@@ -16,6 +16,7 @@
 #include <vector>
 
 #include "absl/container/flat_hash_map.h"
+#include "absl/container/inlined_vector.h"
 #include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "absl/types/span.h"
@@ -30,6 +31,17 @@ class Batch {
   using Lookup =
       absl::FunctionRef<KeyState(uint8_t database, std::string_view key)>;
 
+  // A key after the mutations decided so far.
+  struct Change {
+    KeyState StateAt(WallTime now) const;
+
+    uint8_t database = 0;
+    std::string key;
+    bool exists = false;
+    std::string value;
+    WallTime expires_at;
+  };
+
   // Decides `mutations` on the keys as `lookup` returns them. What it returns
   // must stay valid as long as this batch. On error there is no effect:
   //   kAborted  a condition did not hold; the message says of which mutation
@@ -43,6 +55,16 @@ class Batch {
   absl::Status DecideOne(const Mutation& mutation, Lookup lookup, WallTime now,
                          const MutationLimits& limits);
 
+  // Like DecideOne(), for a transaction, which goes on after an error and keeps
+  // no results. An error leaves the batch as it was.
+  absl::Status Add(const Mutation& mutation, Lookup lookup, WallTime now,
+                   const MutationLimits& limits, MutationResult& result);
+  // Adds the effects of a batch that was decided on top of this one.
+  void TakeEffectsOf(Batch& later);
+  void DropChangesOf(uint8_t database);
+  // kInvalidArgument: the effects are already far too large for a record.
+  absl::Status CheckSize(const MutationLimits& limits) const;
+
   // Sets the index of the batch's record. That is the version of everything
   // that the batch changed, also where the result of a later mutation of the
   // batch shows it as the previous entry.
@@ -53,7 +75,14 @@ class Batch {
     *this = Batch();
     results_ = std::move(results);
   }
-  bool empty() const { return order_.empty(); }
+  bool empty() const { return changes_.empty() && messages_.empty(); }
+  // In the order in which the keys were first changed. These two are valid until
+  // the batch changes.
+  absl::Span<const Change> changes() const { return changes_; }
+  const Change* Find(uint8_t database, std::string_view key) const;
+  bool has_messages() const { return !messages_.empty(); }
+  // The changes, and then the messages.
+  void ForEachEffect(absl::FunctionRef<void(const RecordView&)> visit) const;
   // The memory of all keys that the batch changes. `lookup` shows them as they
   // were before it.
   MemoryNeed Need(Lookup lookup) const;
@@ -62,25 +91,20 @@ class Batch {
 
  private:
   using Key = std::pair<uint8_t, std::string>;
-  // A key after the mutations decided so far.
-  struct Change {
-    bool exists = false;
-    std::string value;
-    WallTime expires_at;
-  };
 
   KeyState Look(Lookup lookup, uint8_t database, std::string_view key,
                 WallTime now) const;
-  void Put(uint8_t database, std::string_view key, Change change);
-  absl::Status DecideNext(const Mutation& mutation, bool alone, Lookup lookup,
-                          WallTime now, const MutationLimits& limits);
+  void Put(Change change);
+  void IndexChanges();
   absl::Status Rename(const Mutation& mutation, Lookup lookup, WallTime now,
                       MutationResult& result);
 
   std::vector<MutationResult> results_;
-  absl::flat_hash_map<Key, Change> changes_;
-  std::vector<Key> order_;   // in the order of their first change
-  size_t value_bytes_ = 0;   // of changes_
+  // Most transactions change one key, and should not allocate for that.
+  absl::InlinedVector<Change, 1> changes_;
+  absl::flat_hash_map<Key, size_t> places_;  // in changes_, unless they are few
+  std::string messages_;                     // encoded effects
+  size_t change_bytes_ = 0;                  // of keys and values in changes_
   size_t copied_bytes_ = 0;  // of values, by all mutations so far
 };
 

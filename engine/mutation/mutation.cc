@@ -5,26 +5,26 @@
 #include <cmath>
 
 #include "absl/strings/str_cat.h"
+#include "engine/base/reason.h"
 #include "engine/mutation/decimal.h"
 
 namespace vigil::engine {
 namespace {
 
 absl::Status CheckKey(std::string_view key, const MutationLimits& limits) {
-  if (key.empty()) return absl::InvalidArgumentError("the key is empty");
   if (key.size() > limits.key_bytes_max) {
-    return absl::InvalidArgumentError(absl::StrCat("the key has ", key.size(),
-                                                   " bytes; key_bytes_max is ",
-                                                   limits.key_bytes_max));
+    return TooLargeError(absl::StrCat("the key has ", key.size(),
+                                      " bytes; key_bytes_max is ",
+                                      limits.key_bytes_max));
   }
   return absl::OkStatus();
 }
 
 absl::Status CheckValue(uint64_t bytes, const MutationLimits& limits) {
   if (bytes > limits.value_bytes_max) {
-    return absl::InvalidArgumentError(
-        absl::StrCat("the value has ", bytes, " bytes; value_bytes_max is ",
-                     limits.value_bytes_max));
+    return TooLargeError(absl::StrCat("the value has ", bytes,
+                                      " bytes; value_bytes_max is ",
+                                      limits.value_bytes_max));
   }
   return absl::OkStatus();
 }
@@ -55,7 +55,9 @@ absl::Status Increment(const Mutation& mutation, const KeyState& present,
   // increment writes.
   if (present.exists &&
       (!Parse(present.value, sum) || std::to_string(sum) != present.value)) {
-    return absl::InvalidArgumentError("the value is not a 64-bit integer");
+    return WithReason(
+        Reason::kNotAnInteger,
+        absl::InvalidArgumentError("the value is not a 64-bit integer"));
   }
   if (__builtin_add_overflow(sum, mutation.delta, &sum)) {
     return absl::OutOfRangeError("the sum is not a 64-bit integer");
@@ -67,13 +69,17 @@ absl::Status Increment(const Mutation& mutation, const KeyState& present,
   return absl::OkStatus();
 }
 
+absl::Status NotAFloat(const char* why) {
+  return WithReason(Reason::kNotAFloat, absl::InvalidArgumentError(why));
+}
+
 absl::Status IncrementFloat(const Mutation& mutation, const KeyState& present,
                             const MutationLimits& limits, Effect& effect,
                             MutationResult& result) {
   const auto value = ParseDecimal(present.exists ? present.value : "0");
-  if (!value) return absl::InvalidArgumentError("the value is not a number");
+  if (!value) return NotAFloat("the value is not a number");
   const auto delta = ToDecimal(mutation.delta_float);
-  if (!delta) return absl::InvalidArgumentError("the delta is not a number");
+  if (!delta) return NotAFloat("the delta is not a number");
   const long double sum = *value + *delta;
   if (!std::isfinite(sum)) {
     return absl::OutOfRangeError("the sum is not a finite number");
@@ -151,6 +157,10 @@ void Expire(const Mutation& mutation, const KeyState& present, WallTime now,
 
 }  // namespace
 
+absl::Status TooLargeError(const std::string& why) {
+  return WithReason(Reason::kTooLarge, absl::InvalidArgumentError(why));
+}
+
 absl::Status Validate(const Mutation& mutation, const MutationLimits& limits) {
   if (absl::Status s = CheckKey(mutation.key, limits); !s.ok()) return s;
   if (mutation.kind == Mutation::Kind::kRename)
@@ -212,9 +222,10 @@ absl::Status Decide(const Mutation& mutation, const KeyState& present,
     case Mutation::Kind::kCheck:
       return absl::OkStatus();
     case Mutation::Kind::kRename:
+    case Mutation::Kind::kPublish:
       break;
   }
-  return absl::InternalError("a rename takes two keys");
+  return absl::InternalError("this is not a mutation of one key");
 }
 
 }  // namespace vigil::engine

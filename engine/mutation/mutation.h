@@ -34,8 +34,9 @@ struct Mutation {
     kSetRange,        // `value` from `offset` on; zero bytes fill a gap
     kRename,          // to the key `value`; the conditions are on that key
     kCheck,           // nothing but the conditions
+    kPublish,  // the message `value` on the channel `key`; changes no key
   };
-  static constexpr Kind kLastKind = Kind::kCheck;
+  static constexpr Kind kLastKind = Kind::kPublish;
   enum class Existence : uint8_t { kAny, kAbsent, kPresent };
   enum class ExpireIf : uint8_t {
     kAlways,
@@ -125,7 +126,10 @@ struct MutationLimits {
   }
 };
 
-// kInvalidArgument: the key is empty, or the key or the value is over its
+// A kInvalidArgument with Reason::kTooLarge.
+absl::Status TooLargeError(const std::string& why);
+
+// kInvalidArgument: the key or the value is over its
 // limit. For kSetRange that applies to the value that it would make.
 absl::Status Validate(const Mutation& mutation, const MutationLimits& limits);
 
@@ -138,7 +142,7 @@ std::optional<Entry> PreviousOf(const Mutation& mutation,
 
 // Decides what `mutation` does to a key in the state `present`, and fills in
 // the result, except for the previous entry. Not for kRename, which takes two
-// keys (see batch.h).
+// keys, or kPublish, which takes none (see batch.h).
 // REQUIRES: Validate(mutation, limits) is OK.
 //   kInvalidArgument  kIncrement, kIncrementFloat: the value is not such a
 //                     number; or the new value is over the limit

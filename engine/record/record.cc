@@ -39,6 +39,8 @@ bool IsRecordType(uint8_t type) {
     case RecordType::kEpoch:
     case RecordType::kConfiguration:
       return true;
+    case RecordType::kPublish:
+      break;
   }
   return false;
 }
@@ -104,7 +106,8 @@ bool TakeEffect(std::string_view& in, RecordView& effect) {
   const auto type = static_cast<uint8_t>(in[0]);
   const auto flags = static_cast<uint8_t>(in[1]);
   effect.type = static_cast<RecordType>(type);
-  if (effect.type != RecordType::kSet && effect.type != RecordType::kDelete)
+  if (effect.type != RecordType::kSet && effect.type != RecordType::kDelete &&
+      effect.type != RecordType::kPublish)
     return false;
   if ((flags & ~kFlagsKnown) != 0) return false;
   in.remove_prefix(2);
@@ -115,6 +118,8 @@ bool TakeEffect(std::string_view& in, RecordView& effect) {
       value_bytes > in.size() - key_bytes) {
     return false;
   }
+  // Or it could be taken for an entry of the engine's own database.
+  if (effect.type == RecordType::kPublish && effect.database != 0) return false;
   effect.key = in.substr(0, key_bytes);
   effect.value = in.substr(key_bytes, value_bytes);
   in.remove_prefix(key_bytes + value_bytes);

@@ -36,7 +36,8 @@ namespace vigil::engine {
 enum class RecordType : uint8_t {
   kSet = 1,
   kDelete = 2,
-  kBatch = 3,  // `value` is a run of kSet and kDelete effects
+  kBatch = 3,    // `value` is a run of kSet, kDelete and kPublish effects
+  kPublish = 4,  // only in a batch: the message `value` on the channel `key`
   // Markers: part of the log, but no key changes. The engine carries `value`
   // without reading it; replication gives it meaning.
   kEpoch = 16,
@@ -77,7 +78,7 @@ void DraftRecord(const RecordView& record, char* draft);
 size_t FinishDraft(const RecordView& record, char* draft);
 
 // Appends `effect` (its type, expiry, database, cause, key and value) to the
-// value of a batch that is being built. REQUIRES: kSet or kDelete.
+// value of a batch that is being built. REQUIRES: kSet, kDelete or kPublish.
 void AppendEffect(const RecordView& effect, std::string& batch);
 
 // Calls visit(effect) for each effect of a decoded record, in order. The

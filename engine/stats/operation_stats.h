@@ -48,7 +48,7 @@ inline OperationKind KindOf(const Mutation& mutation) {
       return static_cast<OperationKind>(kind + persists);
     ++kind;
   }
-  return OperationKind::kBatch;  // a check
+  return OperationKind::kBatch;  // a check or a message
 }
 
 // Names as in Redis' commandstats: "get", "mget", "del", "incrby", "exec"

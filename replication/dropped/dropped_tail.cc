@@ -58,8 +58,10 @@ bool ReadLine(const std::vector<std::string>& words, DroppedTail& tail,
 }  // namespace
 
 bool IsWrite(const engine::RecordView& effect) {
-  return !effect.key.empty() && (effect.database != engine::kOwnDatabase ||
-                                 engine::ConcernsDatabases(effect.key));
+  return (effect.type == engine::RecordType::kSet ||
+          effect.type == engine::RecordType::kDelete) &&
+         (effect.database != engine::kOwnDatabase ||
+          engine::ConcernsDatabases(effect.key));
 }
 
 std::string EncodeDroppedTail(const DroppedTail& tail) {

@@ -41,7 +41,7 @@ struct DroppedTail {
   friend bool operator==(const DroppedTail&, const DroppedTail&) = default;
 };
 
-// Whether an effect is a write of the application: neither a marker nor the
+// Whether an effect is a write of the application: neither a marker, a message nor the
 // deduplication entry of a write (engine/mutation/dedup_entry.h).
 bool IsWrite(const engine::RecordView& effect);
 

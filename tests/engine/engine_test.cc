@@ -44,10 +44,8 @@ TEST_F(EngineTest, NamesTheLimitThatAKeyOrValueBreaks) {
   OpenMasterInMemory();
   const std::string long_key(11, 'k');
   for (const absl::Status& s :
-       {engine_->Set("", "v", {}, kForever).status(),
-        engine_->Set(long_key, "v", {}, kForever).status(),
+       {engine_->Set(long_key, "v", {}, kForever).status(),
         engine_->Set("k", std::string(21, 'v'), {}, kForever).status(),
-        engine_->Delete("", kForever).status(),
         engine_->Delete(long_key, kForever).status()}) {
     EXPECT_EQ(s.code(), absl::StatusCode::kInvalidArgument);
   }

@@ -78,7 +78,8 @@ UNFINISHED = r"\b(TODO|FIXME|XXX|HACK)\b"
 DISABLED = r"\bDISABLED_|\bGTEST_SKIP\b"
 EXPORT = "#pragma GCC visibility push(default)"
 PUBLIC_INCLUDE = re.compile(
-    r'<[a-z_0-9]+>|"absl/(status|time)/[a-z_]+\.h"|"vigil/[a-z_]+\.h"')
+    r'<[a-z_0-9]+>|"absl/(status|time)/[a-z_]+\.h"|"vigil/[a-z_]+\.h"'
+    r'|"absl/(types/span|functional/function_ref)\.h"')
 
 
 TEXT = ["", ".h", ".cc", ".proto", ".py", ".md", ".txt", ".cmake", ".in", ".json"]

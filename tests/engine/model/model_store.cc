@@ -124,7 +124,7 @@ ModelStore::ModelStore(int databases, const Limits& limits)
 
 StatusCode ModelStore::Validate(const Mutation& mutation) const {
   const auto bad_key = [&](std::string_view key) {
-    return key.empty() || key.size() > limits_.key_bytes;
+    return key.size() > limits_.key_bytes;
   };
   const bool bad =
       bad_key(mutation.key) ||

@@ -360,7 +360,7 @@ TEST(Mutation, KeysAndValuesHaveTheirLimits) {
   };
   EXPECT_TRUE(
       valid({.key = ten, .value = std::string_view(twenty_one).substr(1)}));
-  EXPECT_FALSE(valid({.key = ""}));
+  EXPECT_TRUE(valid({.key = ""}));
   EXPECT_FALSE(valid({.key = eleven}));
   EXPECT_FALSE(valid({.key = "k", .value = twenty_one}));
   EXPECT_FALSE(valid({.kind = Kind::kSetRange,

@@ -1,0 +1,129 @@
+// Transaction: reads and writes on shards that are locked (WritePath::Transact).
+//
+//   writes ─▶ Batch, flushed databases, mapping ─▶ one record, at the commit
+//   reads  ─▶ those, and behind them the shards
+//
+// The shards do not change before the commit, so there is nothing to undo.
+// `database` is the application's number, below EngineOptions::databases.
+//
+// Errors: a write that fails has no effect. Going beyond the scope, or beyond the
+// size of a record, fails the whole transaction: see status().
+// Thread-safety: for one thread. Lifetime: that of the locks.
+#ifndef VIGIL_ENGINE_TRANSACTION_H_
+#define VIGIL_ENGINE_TRANSACTION_H_
+
+#include <bitset>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "absl/functional/function_ref.h"
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "absl/types/span.h"
+#include "engine/keyspace/data_set.h"
+#include "engine/mutation/batch.h"
+#include "engine/read_path.h"
+#include "engine/scanner.h"
+#include "engine/write_path.h"
+
+namespace vigil::engine {
+
+// What Transaction::Watch saw.
+struct KeyWatch {
+  uint8_t database = 0;  // physical
+  uint64_t version = 0;  // 0: there was no such key
+  KeyWatches::Token token = {};
+};
+
+class Transaction {
+ public:
+  struct Context {
+    const DataSet& data;
+    DataSet::At at;  // the locked shards
+    const TransactionScope& scope;
+    absl::Span<const uint64_t> declared;  // hashes of its keys, ascending
+    const MutationLimits& limits;
+    Stats& stats;
+    const Clock& clock;
+  };
+
+  explicit Transaction(const Context& context) : context_(context) {}
+
+  // The clock is read once, and only if somebody needs it.
+  WallTime now();
+
+  // The view is valid until the transaction ends, or a later Get returns a newer
+  // value of the key.
+  std::optional<EntryView> Get(std::string_view key, int database);
+  std::optional<KeyInfo> Inspect(std::string_view key, int database);
+  ScanPage Scan(const ScanRequest& request);
+  std::optional<std::string> RandomKey(int database);
+  uint64_t KeyCount(int database);
+
+  // These two see the shards only, not the writes of this transaction.
+  KeyWatch Watch(std::string_view key, int database);
+  bool Changed(std::string_view key, int database, const KeyWatch& watch);
+
+  // As those of WritePath, but the results have no index.
+  absl::StatusOr<MutationResult> Mutate(Mutation mutation);
+  absl::StatusOr<std::vector<MutationResult>> MutateMany(
+      absl::Span<const Mutation> mutations);
+  absl::Status Flush(absl::Span<const int> databases);
+  absl::Status SwapDatabases(int a, int b);
+
+  // Calls `part`, and takes its writes back unless it returns OK.
+  absl::Status Try(absl::FunctionRef<absl::Status()> part);
+
+  // Not OK: it must not be committed.
+  const absl::Status& status() const { return status_; }
+
+  // --- For the commit.
+  const Batch& batch() const { return batch_; }
+  bool changes_databases() const { return flushed_.any() || !map_.empty(); }
+  MemoryNeed Need();
+  // The value of its kBatch record.
+  std::string Encode() const;
+  // Of Mode::kPropose: a kCheck for each key that was read, and then, if
+  // `with_effects`, the mutations that have its effects.
+  void ForEachProposed(bool with_effects,
+                       absl::FunctionRef<void(const Mutation&)> visit) const;
+
+ private:
+  using Key = std::pair<uint8_t, std::string>;  // with the physical database
+  // A key in its shard. No shard: it is out of scope. No cell: it does not exist.
+  struct Stored {
+    uint64_t hash = 0;
+    Shard* shard = nullptr;
+    Cell* cell = nullptr;
+  };
+
+  uint8_t Physical(int database) const;
+  // Before the transaction; and the same as a read that its flushes hide, and on
+  // which a proposal depends.
+  Stored Locate(uint8_t physical, std::string_view key);
+  Stored Read(uint8_t physical, std::string_view key);
+  bool Exists(uint8_t physical, std::string_view key);
+  // Fails the transaction, unless whole databases are in its scope.
+  bool RequireAllKeys();
+  absl::Status CheckWritable() const;
+  absl::Status CheckSize();
+
+  const Context& context_;
+  WallTime now_;
+  absl::Status status_;
+  Batch batch_;
+  std::bitset<kDatabasesMax> flushed_;  // by physical number
+  std::string map_;                     // empty: nothing was swapped
+  // Copies of changed values that Get has returned: the batch overwrites its own.
+  std::map<Key, std::string> returned_;
+  std::map<Key, uint64_t> versions_read_;  // of a proposal
+};
+
+}  // namespace vigil::engine
+
+#endif  // VIGIL_ENGINE_TRANSACTION_H_

@@ -1,0 +1,400 @@
+// Tests of transactions and their watches, on one engine.
+#include "engine/transaction.h"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <functional>
+#include <map>
+#include <set>
+#include <stdexcept>
+#include <string>
+#include <thread>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "engine/base/random.h"
+#include "engine/base/reason.h"
+#include "engine/log/change_filter.h"
+#include "tests/engine/engine_fixture.h"
+
+namespace vigil::engine {
+namespace {
+
+class EngineTransaction : public EngineTest {
+ protected:
+  using Keys = std::vector<TransactionScope::Key>;
+  using Mode = TransactionScope::Mode;
+  using Kind = Mutation::Kind;
+
+  // Without keys: all of them.
+  absl::StatusOr<uint64_t> Run(const Keys& keys,
+                               const std::function<void(Transaction&)>& body,
+                               Mode mode = Mode::kWrite) {
+    return engine_->Transact(
+        {.keys = keys, .all_keys = keys.empty(), .mode = mode},
+        [&](Transaction* t) {
+          body(*t);
+          return absl::OkStatus();
+        },
+        kAtOnce);
+  }
+  static void Put(Transaction& t, std::string_view key,
+                  std::string_view value) {
+    EXPECT_TRUE(t.Mutate({.key = key, .value = value}).ok());
+  }
+  static void Erase(Transaction& t, std::string_view key) {
+    EXPECT_TRUE(t.Mutate({.kind = Kind::kDelete, .key = key}).ok());
+  }
+
+  // Whether a watch of "k" notices what `between` does.
+  bool Notices(const std::function<void()>& between) {
+    KeyWatch watch;
+    bool changed = false;
+    const auto begin = [&](Transaction& t) { watch = t.Watch("k", 0); };
+    const auto ask = [&](Transaction& t) {
+      changed = t.Changed("k", 0, watch);
+    };
+    EXPECT_TRUE(Run({{"k"}}, begin, Mode::kRead).ok());
+    between();
+    EXPECT_TRUE(Run({{"k"}}, ask, Mode::kRead).ok());
+    return changed;
+  }
+};
+
+// Three databases as plain maps, and random steps on them and on a transaction.
+class TransactionModel {
+ public:
+  static constexpr int kDatabases = 3;
+  using Database = std::map<std::string, std::string>;
+
+  void Step(Transaction& t) {
+    const int number = static_cast<int>(random_.Uniform(kDatabases));
+    const auto database = static_cast<uint8_t>(number);
+    Database& keys = data[database];
+    const std::string key = SomeKey();
+    const std::string other = SomeKey();
+    const uint64_t kind = random_.Uniform(60);
+    if (kind == 0) {
+      ASSERT_TRUE(t.Flush({number}).ok());
+      keys.clear();
+    } else if (kind == 1) {
+      ASSERT_TRUE(t.SwapDatabases(number, 0).ok());
+      keys.swap(data[0]);
+    } else if (kind == 2) {
+      const auto before = data;
+      ASSERT_FALSE(t.Try([&] {
+                      for (int i = 0; i < 20; ++i) Step(t);
+                      return absl::AbortedError("");
+                    }).ok());
+      data = before;
+    } else if (kind < 15) {
+      const auto deleted = t.Mutate(
+          {.kind = Mutation::Kind::kDelete, .database = database, .key = key});
+      ASSERT_EQ(deleted->applied, keys.erase(key) == 1);
+    } else if (kind < 22) {
+      const auto renamed = t.Mutate({.kind = Mutation::Kind::kRename,
+                                     .database = database,
+                                     .key = key,
+                                     .value = other});
+      ASSERT_EQ(renamed.ok(), keys.contains(key));
+      if (auto moved = keys.extract(key)) keys[other] = moved.mapped();
+    } else {
+      const Mutation append{.kind = Mutation::Kind::kAppend,
+                            .database = database,
+                            .key = key,
+                            .value = other};
+      ASSERT_TRUE(kind % 2 ? t.Mutate(append).ok()
+                           : t.MutateMany({append}).ok());
+      keys[key] += other;
+    }
+    ExpectSame(t, number);
+  }
+
+  void ExpectSame(Transaction& t, int number) const {
+    const Database& keys = data[static_cast<size_t>(number)];
+    Database found;
+    ScanRequest scan{.database = number};
+    do {
+      const ScanPage page = t.Scan(scan);
+      for (const std::string& key : page.keys)
+        ASSERT_TRUE(
+            found.emplace(key, t.Get(key, number).value().value).second);
+      scan.cursor = page.cursor;
+    } while (scan.cursor != 0);
+    ASSERT_EQ(found, keys);
+    ASSERT_EQ(t.KeyCount(number), keys.size());
+    const auto any = t.RandomKey(number);
+    ASSERT_TRUE(any ? keys.contains(*any) : keys.empty());
+  }
+
+  std::vector<Database> data{kDatabases};
+
+ private:
+  std::string SomeKey() {
+    const uint64_t n = random_.Uniform(12);
+    return n == 0 ? "" : absl::StrCat(n);
+  }
+
+  Random random_{7};
+};
+
+TEST_F(EngineTransaction, DoesWhatMapsDoInsideAfterwardsOnAReplicaAndOnDisk) {
+  OpenMasterOnDisk();
+  TransactionModel model;
+  const auto compare = [&](Transaction& t) {
+    for (int i = 0; i < TransactionModel::kDatabases; ++i)
+      model.ExpectSame(t, i);
+  };
+  for (int round = 0; round < 120 && !HasFailure(); ++round) {
+    const uint64_t last = engine_->last_index();
+    ASSERT_TRUE(Run({}, [&](Transaction& t) {
+                  for (int i = 0; i <= round % 30; ++i) model.Step(t);
+                }).ok());
+    ASSERT_LE(engine_->last_index(), last + 1) << "one record";
+    ASSERT_TRUE(Run({}, compare, Mode::kRead).ok());
+    if (round % 50 == 0) {
+      ASSERT_TRUE(engine_->Checkpoint().ok());
+    }
+  }
+  auto replica = *Engine::Open(options_, nullptr, clock_, nullptr);
+  while (replica->last_index() < engine_->last_index()) {
+    const auto slice = engine_->ReadLog(replica->last_index() + 1, 1 << 20);
+    ASSERT_TRUE(replica->Apply(slice->records).ok());
+  }
+  OpenOnDisk();
+  EXPECT_TRUE(Run({}, compare, Mode::kRead).ok());
+  engine_ = std::move(replica);
+  EXPECT_TRUE(Run({}, compare, Mode::kRead).ok());
+}
+
+TEST_F(EngineTransaction, ABodyThatFailsOrThrowsAppliesNothingAndUnlocks) {
+  OpenMasterInMemory();
+  const auto fails = [](Transaction* t) {
+    Put(*t, "k", "v");
+    return absl::UnknownError("mine");
+  };
+  EXPECT_EQ(engine_->Transact({.all_keys = true}, fails, kAtOnce).status(),
+            absl::UnknownError("mine"));
+  const auto throws = [](Transaction& t) {
+    Put(t, "k", "v");
+    throw std::runtime_error("mine");
+  };
+  EXPECT_THROW(Run({}, throws).IgnoreError(), std::runtime_error);
+  EXPECT_EQ(Get("k"), "(none)");
+  EXPECT_EQ(engine_->last_index(), 0u);
+}
+
+TEST_F(EngineTransaction, GoingBeyondItsKeysFailsItEvenInALockedShard) {
+  options_.shards = 1;
+  OpenMasterInMemory();
+  Set("other", "v");
+  const std::function<void(Transaction&)> mistakes[] = {
+      [](Transaction& t) { EXPECT_FALSE(t.Get("other", 0)); },
+      [](Transaction& t) { EXPECT_FALSE(t.Inspect("k", 1)); },
+      [](Transaction& t) { EXPECT_FALSE(t.Mutate({.key = "other"}).ok()); },
+      [](Transaction& t) { EXPECT_EQ(t.KeyCount(0), 0u); },
+      [](Transaction& t) { EXPECT_FALSE(t.Flush({0}).ok()); }};
+  for (const auto& mistake : mistakes) {
+    const auto ran = Run({{"k"}}, [&](Transaction& t) {
+      Put(t, "k", "v");
+      mistake(t);
+    });
+    EXPECT_TRUE(absl::IsInvalidArgument(ran.status())) << ran.status();
+  }
+  EXPECT_EQ(engine_->last_index(), 1u);
+}
+
+TEST_F(EngineTransaction, OnlyOneThatWritesNeedsTheGate) {
+  OpenInMemory();
+  EXPECT_TRUE(absl::IsFailedPrecondition(
+      Run({{"k"}}, [](Transaction&) { FAIL(); }).status()));
+  const auto writes = [](Transaction& t) {
+    EXPECT_EQ(ReasonIn(t.Mutate({.key = "k"}).status()), Reason::kReadOnly);
+  };
+  EXPECT_TRUE(Run({{"k"}}, writes, Mode::kRead).ok());
+}
+
+TEST_F(EngineTransaction, AViewOutlivesWritesOfItsKeyAndTimeStandsStill) {
+  OpenMasterInMemory();
+  Set("stored", "old", {clock_.Wall().ms + 1});
+  const std::string value(100, 'v');
+  ASSERT_TRUE(Run({}, [&](Transaction& t) {
+                Put(t, "new", value);
+                clock_.Advance(absl::Seconds(1));
+                const auto stored = t.Get("stored", 0);
+                const auto changed = t.Get("new", 0);
+                Erase(t, "stored");
+                Put(t, "new", std::string(100, 'w'));
+                EXPECT_EQ(stored.value().value, "old");
+                EXPECT_EQ(changed.value().value, value);
+              }).ok());
+}
+
+TEST_F(EngineTransaction, OneThatIsTooLargeIsRefusedBeforeItFillsTheMemory) {
+  options_.key_bytes_max = 10;
+  options_.value_bytes_max = 100;
+  OpenMasterInMemory();
+  for (const int values : {2, 1000}) {
+    int taken = 0;
+    const auto ran = Run({}, [&](Transaction& t) {
+      for (int i = 0; i < values; ++i)
+        taken +=
+            t.Mutate({.key = absl::StrCat(i), .value = std::string(100, 'v')})
+                .ok();
+    });
+    EXPECT_EQ(ReasonIn(ran.status()), Reason::kTooLarge);
+    EXPECT_LT(taken, 5);
+  }
+  EXPECT_EQ(engine_->last_index(), 0u);
+}
+
+TEST_F(EngineTransaction, EvictsOtherKeysAndRunsAgainOrSaysOutOfMemory) {
+  options_.max_memory = 1 << 20;
+  options_.eviction = EvictionPolicy::kAllkeysRandom;
+  OpenMasterInMemory();
+  const std::string value(200'000, 'v');
+  Set("source", value);
+  for (int i = 0; i < 30; ++i) {
+    const std::string copy = absl::StrCat(i);
+    const auto copied = Run({{"source"}, {copy}}, [&](Transaction& t) {
+      Put(t, copy, t.Get("source", 0).value().value);
+    });
+    ASSERT_TRUE(copied.ok()) << copied.status();
+    ASSERT_EQ(Get(copy), value);
+  }
+  EXPECT_GT(engine_->status().evicted_keys, 20u);
+  const auto huge = Run(
+      {{"k"}}, [](Transaction& t) { Put(t, "k", std::string(2 << 20, 'v')); });
+  EXPECT_EQ(ReasonIn(huge.status()), Reason::kOutOfMemory);
+}
+
+TEST_F(EngineTransaction, TransfersOfManyThreadsKeepTheSum) {
+  OpenMasterInMemory();
+  const std::string accounts[] = {"a", "b", "c", "d", "e"};
+  const auto balance = [](Transaction& t, const std::string& account) {
+    const auto entry = t.Get(account, 0);
+    return entry ? std::stoi(std::string(entry->value)) : 0;
+  };
+  const auto audit = [&](Transaction& t) {
+    int sum = 0;
+    for (const std::string& account : accounts) sum += balance(t, account);
+    EXPECT_EQ(sum, 0);
+  };
+  std::vector<std::jthread> threads;
+  for (size_t i = 1; i < 4; ++i) {
+    threads.emplace_back([&, i] {
+      for (size_t n = 0; n < 1000; ++n) {
+        const std::string& from = accounts[n % 5];
+        const std::string& to = accounts[(n + i) % 5];
+        EXPECT_TRUE(Run({{from}, {to}}, [&](Transaction& t) {
+                      Put(t, from, absl::StrCat(balance(t, from) - 1));
+                      Put(t, to, absl::StrCat(balance(t, to) + 1));
+                    }).ok());
+        EXPECT_TRUE(Run({}, audit, Mode::kRead).ok());
+      }
+    });
+  }
+}
+
+TEST_F(EngineTransaction, MessagesFollowItsChangesAndChangeNoKey) {
+  OpenMasterOnDisk();
+  ASSERT_TRUE(
+      Run({{"k"}}, [](Transaction& t) {
+        EXPECT_TRUE(
+            t.Mutate({.kind = Kind::kPublish, .key = "news", .value = "1"})
+                .ok());
+        Put(t, "k", "v");
+      }).ok());
+  ASSERT_TRUE(
+      engine_
+          ->Mutate({.kind = Kind::kPublish, .key = "k", .value = "2"}, kAtOnce)
+          .ok());
+  const auto slice = engine_->ReadLog(1, 1 << 20);
+  const auto filtered = [&](uint32_t kinds) {
+    DatabaseNumbers numbers;
+    const auto changes = FilterChanges(*slice, 2, {.kinds = kinds}, numbers);
+    std::string text;
+    for (const ChangeView& change : *changes)
+      text.append(change.key).append("=").append(change.value).append(" ");
+    return text;
+  };
+  EXPECT_EQ(filtered(kAllChangeKinds), "k=v ");
+  EXPECT_EQ(filtered(UINT32_MAX), "k=v news=1 k=2 ");
+  OpenOnDisk();
+  EXPECT_EQ(ContentOf(*engine_), (Content{{"k", "v@1"}}));
+}
+
+TEST_F(EngineTransaction, AProposalChecksWhatItReadAndAppliesNothing) {
+  OpenMasterInMemory();
+  Set("n", "1");
+  std::vector<std::string> proposed;
+  const auto body = [&](Transaction& t) {
+    EXPECT_FALSE(t.Get("absent", 0));
+    EXPECT_TRUE(
+        t.Mutate({.kind = Kind::kIncrement, .key = "n", .delta = 1}).ok());
+    Put(t, "blind", "v");
+    t.ForEachProposed(true, [&](const Mutation& each) {
+      proposed.push_back(std::string(each.key) +
+                         (each.kind == Kind::kCheck
+                              ? absl::StrCat("@", each.version.value())
+                              : "=" + std::string(each.value)));
+    });
+  };
+  EXPECT_EQ(Run({}, body, Mode::kPropose).value(), 0u);
+  EXPECT_THAT(proposed,
+              testing::ElementsAre("absent@0", "n@1", "n=2", "blind=v"));
+  EXPECT_EQ(Get("n"), "1");
+  EXPECT_TRUE(absl::IsFailedPrecondition(
+      Run(
+          {}, [](Transaction& t) { t.KeyCount(0); }, Mode::kPropose)
+          .status()));
+}
+
+TEST_F(EngineTransaction, AWatchNoticesWhatChangesItsKeyAndNothingElse) {
+  OpenMasterInMemory();
+  const auto erase = [&] { ASSERT_TRUE(engine_->Delete("k", kAtOnce).ok()); };
+  const auto flush = [&] { ASSERT_TRUE(engine_->Flush({0}, kAtOnce).ok()); };
+  EXPECT_FALSE(Notices([&] { Set("other", "v"); }));
+  EXPECT_FALSE(Notices(erase)) << "there was nothing to delete";
+  EXPECT_FALSE(Notices(flush));
+  EXPECT_TRUE(Notices([&] { Set("k", "v"), erase(); })) << "it came and went";
+  EXPECT_TRUE(Notices([&] {
+    Set("k", "v"), erase();
+    EXPECT_FALSE(Notices([] {})) << "a later watcher";
+  }));
+  EXPECT_TRUE(Notices([&] {
+    ASSERT_TRUE(
+        Run({}, [](Transaction& t) { Put(t, "k", "v"), Erase(t, "k"); }).ok());
+  }));
+  Set("k", "v");
+  EXPECT_TRUE(Notices(flush));
+  Set("k", "v", {clock_.Wall().ms + 1});
+  EXPECT_TRUE(Notices([&] { clock_.Advance(absl::Seconds(1)); }));
+  EXPECT_FALSE(Notices([&] { EXPECT_EQ(engine_->DeleteExpired(), 1u); }));
+  EXPECT_TRUE(Notices(
+      [&] { ASSERT_TRUE(engine_->SwapDatabases(0, 1, kAtOnce).ok()); }));
+}
+
+TEST_F(EngineTransaction, AWatchOnAReplicaNoticesRecordsAndAFullSync) {
+  OpenInMemory();
+  EXPECT_TRUE(Notices([&] {
+    ASSERT_TRUE(
+        engine_->Apply(SetRecord(1, "k", "v") + DeleteRecord(2, "k")).ok());
+  }));
+  EXPECT_TRUE(Notices([&] {
+    ASSERT_TRUE(engine_->BeginStaging(9).ok());
+    ASSERT_TRUE(engine_->CommitStaging({}).ok());
+  }));
+}
+
+TEST(KeyWatches, ThoseThatWereDroppedArePurged) {
+  KeyWatches watches;
+  const KeyWatches::Token kept = watches.Add(0);
+  for (uint64_t hash = 1; hash < 1000; ++hash) watches.Add(hash);
+  EXPECT_LT(watches.size(), 20u);
+  EXPECT_TRUE(watches.IsValid(0, kept));
+}
+
+}  // namespace
+}  // namespace vigil::engine
