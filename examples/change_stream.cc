@@ -23,6 +23,8 @@ void Print(const vigil::Change& change) {
     case vigil::ChangeKind::kSwapped:
       std::cout << "all of database " << change.database << " changed\n";
       break;
+    case vigil::ChangeKind::kPublished:  // only if WatchOptions::kinds asks
+      break;
   }
 }
 

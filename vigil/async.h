@@ -75,7 +75,8 @@ class [[nodiscard]] AsyncOperation {
   //                       outstanding, or wait for their callback; wait for
   //                       some to end. Or no thread could be started.
   //   kCancelled          the node is being destroyed
-  //   kFailedPrecondition the node was opened before fork()
+  //   kFailedPrecondition the node was opened before fork(); or this is a
+  //                       write from the body of a transaction
   const absl::Status& status() const { return status_; }
   bool accepted() const { return status_.ok(); }
 

@@ -187,8 +187,8 @@ class Node : public WriteCommands {
       absl::Span<const KeyName> keys, Transaction::Body body,
       const TransactOptions& options = {}) = 0;
 
-  // How many other members are known to hold this write: the answer of Redis'
-  // WAIT. Does not wait; Wait with Ack::Replicas does. 0 unless this node is the
+  // How many other members (no read replicas) are known to hold this write: the
+  // answer of Redis' WAIT. Does not wait; Wait with Ack::Replicas does. 0 unless this node is the
   // master, and has the write.
   virtual int CountReplicas(const Receipt& receipt) const = 0;
 

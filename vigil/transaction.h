@@ -16,7 +16,7 @@
 // a share of all other keys. So:
 //   - Keep it short, and never wait in it.
 //   - Use only the handle. Calls of a node from a body are refused as in a forked
-//     child (node.h), except role().
+//     child (node.h), except role() and GetOptions().
 //   - It may run again, after keys were evicted for it or after a conflict. Only
 //     the last run counts: begin by resetting what it passes out.
 //
@@ -136,6 +136,10 @@ class Transaction : public WriteCommands {
   virtual WatchedKey Watch(std::string_view key,
                            const ReadOptions& options = {}) = 0;
   virtual bool Changed(const WatchedKey& watched) = 0;
+
+  // A savepoint: runs `part` with this handle, and takes its writes and messages
+  // back if it returns an error or throws. Costs a copy of the changes so far.
+  virtual absl::Status Try(Body part) = 0;
 
  protected:
   Transaction() = default;

@@ -23,6 +23,17 @@ absl::Status BackUpEngine(engine::Engine& engine, const std::string& dir,
       "this node's epoch or role changed while the backup was made; try again");
 }
 
+absl::Status Backups::Checkpoint(engine::Engine& engine, const Limit& limit) {
+  if (engine.memory_only()) {
+    return absl::FailedPreconditionError(
+        "a node without data_dir has no disk to write a checkpoint to");
+  }
+  return checkpoint_.Do(limit, {.work = [&engine](const Limit&) {
+                          const absl::Status written = engine.Checkpoint();
+                          return written.ok() ? engine.Sync() : written;
+                        }});
+}
+
 ExclusiveTask::Task Backups::TaskOf(const std::string& given) const {
   const std::string dir = AbsolutePath(given);
   return {.work = [this, dir](const Limit& until) { return make_(dir, until); },

@@ -1,4 +1,5 @@
-// Backups: makes the backups of a node, one at a time.
+// Backups: makes the backups of a node, one at a time; and likewise the
+// checkpoints that the application asks for.
 //
 // Thread-safety: thread-safe. `done` runs on a thread of its own, under no
 // lock.
@@ -44,10 +45,16 @@ class Backups {
                                                      ExclusiveTask::Done done) {
     return task_.Begin(limit, TaskOf(dir), std::move(done));
   }
-  void Stop() { task_.Stop(); }
+  // As Node::Checkpoint. `engine` must outlive this object.
+  absl::Status Checkpoint(engine::Engine& engine, const Limit& limit);
+  void Stop() {
+    task_.Stop();
+    checkpoint_.Stop();
+  }
   void StopAndAwait() {
     Stop();
     task_.AwaitEnd();
+    checkpoint_.AwaitEnd();
   }
 
  private:
@@ -55,6 +62,7 @@ class Backups {
 
   const Make make_;
   ExclusiveTask task_{"vigil-backup", "backup"};
+  ExclusiveTask checkpoint_{"vigil-save", "checkpoint"};
 };
 
 }  // namespace vigil

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"
+#include "engine/base/back_pressure.h"
 #include "vigil/write/write_errors.h"
 
 namespace vigil {
@@ -47,7 +48,7 @@ absl::StatusOr<uint64_t> ForwardCore::Begin(MonoTime deadline,
   const bool much = !writes_.empty() && bytes_ + bytes > options_.bytes_max;
   if (much || writes_.size() >= options_.writes_max) {
     ++counters_.refused;
-    return absl::ResourceExhaustedError(
+    return engine::BackPressureError(
         absl::StrCat(writes_.size(), " writes of ", bytes_,
                      " bytes are being forwarded; nothing was applied"));
   }
@@ -324,7 +325,7 @@ void ForwardCore::EndInTime(uint64_t number, const Write& write) {
                absl::UnavailableError("the master could not be reached in "
                                       "time; nothing was applied"));
   }
-  End(number, absl::ResourceExhaustedError(
+  End(number, engine::BackPressureError(
                   "too many writes were being forwarded until the time-out; "
                   "nothing was applied"));
 }

@@ -4,6 +4,7 @@
 #include <variant>
 
 #include "absl/strings/str_cat.h"
+#include "engine/mutation/mutation.h"
 
 namespace vigil {
 namespace {
@@ -54,7 +55,7 @@ absl::StatusOr<Outcome> Forwarder::Await(const Command& command) {
 uint64_t Forwarder::Begin(const Command& command, OnFull on_full, Done done) {
   const size_t bytes = BytesOf(command);
   if (bytes > options_.command_bytes_max) {
-    done(absl::InvalidArgumentError(absl::StrCat(
+    done(engine::TooLargeError(absl::StrCat(
         "the write has ", bytes,
         " bytes; allowed when it is forwarded: ", options_.command_bytes_max)));
     return 0;

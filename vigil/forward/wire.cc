@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "absl/status/status.h"
+#include "engine/base/reason.h"
 #include "replication/rpc/wire.h"
 
 namespace vigil {
@@ -164,6 +165,7 @@ void ToProto(const ForwardReply& from, v1::ForwardReply* to) {
   to->set_duplicate(from.duplicate);
   to->set_code(static_cast<uint32_t>(from.status.code()));
   to->set_words(std::string(from.status.message()));
+  to->set_reason(static_cast<uint32_t>(engine::ReasonIn(from.status)));
   ToProto(from.receipt, to->mutable_receipt());
   to->set_outcome(from.outcome);
 }
@@ -178,7 +180,8 @@ absl::StatusOr<ForwardReply> FromProto(v1::ForwardReply&& from) {
     return Foreign();
   }
   to.duplicate = from.duplicate();
-  to.status = absl::Status(code, from.words());
+  to.status = WithReason(engine::ToReason(from.reason()),
+                         absl::Status(code, from.words()));
   // Only kDone can be a success, even if an older master sends no error.
   if (to.kind != ForwardReply::Kind::kDone && to.status.ok())
     to.status = absl::UnknownError("the master gave no reason");

@@ -1,6 +1,7 @@
 #include "vigil/forward/write_session.h"
 
 #include "engine/base/coding.h"
+#include "engine/base/reason.h"
 
 namespace vigil {
 namespace {
@@ -8,6 +9,9 @@ namespace {
 constexpr char kFormat = 1;
 
 enum Flags : uint8_t { kKept = 1, kUnchanged = 2, kDoneAgain = 4 };
+
+// The reason of an error is stored above the bits of its code.
+constexpr int kReasonShift = 5;
 
 void AppendFixed(uint64_t value, int bytes, std::string& out) {
   for (int i = 0; i < bytes; ++i)
@@ -48,7 +52,11 @@ std::string EncodeSessionEntry(const SessionEntry& entry) {
     engine::AppendVarint(entry.done_again.size(), out);
   for (const uint64_t sequence : entry.done_again)
     engine::AppendVarint(sequence, out);
-  engine::AppendVarint(static_cast<uint64_t>(entry.verdict.code()), out);
+  engine::AppendVarint(
+      static_cast<uint64_t>(entry.verdict.code()) |
+          static_cast<uint64_t>(engine::ReasonIn(entry.verdict))
+              << kReasonShift,
+      out);
   if (!entry.verdict.ok()) {
     out.append(entry.verdict.message().data(), entry.verdict.message().size());
   } else if (kept) {
@@ -70,15 +78,21 @@ absl::StatusOr<SessionEntry> DecodeSessionEntry(std::string_view bytes) {
   bytes.remove_prefix(2);
   if (!engine::TakeVarint(bytes, entry.sequence) ||
       (has_done_again && !TakeSequences(bytes, entry.done_again)) ||
-      !engine::TakeVarint(bytes, code) ||
-      code > static_cast<uint64_t>(absl::StatusCode::kUnauthenticated)) {
+      !engine::TakeVarint(bytes, code)) {
+    return absl::DataLossError("not an entry of a session");
+  }
+  const uint64_t reason = code >> kReasonShift;
+  code -= reason << kReasonShift;
+  if (code > static_cast<uint64_t>(absl::StatusCode::kUnauthenticated) ||
+      (code == 0 && reason != 0)) {
     return absl::DataLossError("not an entry of a session");
   }
   if (code == 0) {
     entry.outcome = std::string(bytes);
   } else {
-    entry.verdict =
-        absl::Status(static_cast<absl::StatusCode>(code), std::string(bytes));
+    entry.verdict = WithReason(
+        engine::ToReason(reason),
+        absl::Status(static_cast<absl::StatusCode>(code), std::string(bytes)));
   }
   return entry;
 }

@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "vigil/write/transaction_impl.h"
+
 namespace vigil {
 namespace {
 
@@ -67,6 +69,8 @@ absl::StatusOr<Receipt> CommandExecutor::AwaitAck(PendingAck& ack,
 
 AsyncOperation CommandExecutor::Begin(const Command& command,
                                       Async::Done<Outcome> done) {
+  if (TransactionImpl::Running())
+    return AsyncOperation(TransactionImpl::CalledFromBody());
   if (absl::Status permit = acks_->AcquirePermit(); !permit.ok())
     return AsyncOperation(std::move(permit));
   if (on_command_) on_command_(command);

@@ -68,9 +68,15 @@ class CommandExecutor {
   // Has the permits of all asynchronous operations, not only of writes.
   const std::shared_ptr<AckWaiter>& acks() { return acks_; }
 
- private:
+  // For Transactions: the steps of Execute().
+  const std::function<void(const Command&)>& on_command() const {
+    return on_command_;
+  }
+  Writer& writer() { return writer_; }
   absl::StatusOr<Receipt> AwaitAck(PendingAck& ack, MonoTime deadline);
+  absl::Status NotMaster() const { return port_.NotMaster(); }
 
+ private:
   engine::Engine& engine_;
   replication::Replicator& replicator_;
   const std::function<void(const Command&)> on_command_;

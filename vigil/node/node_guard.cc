@@ -34,23 +34,28 @@ RoleView NodeGuard::role() const {
 }
 
 NodeStatus NodeGuard::status() const {
-  if (!forked()) return node_->status();
+  if (!refuses()) return node_->status();
   NodeStatus status;
   status.role = role();
-  status.obstacle = status.role.reason;
-  status.health = OpenedBeforeFork();
+  status.health = Refusal();
+  status.obstacle = std::string(status.health.message());
   return status;
 }
 
 Subscription NodeGuard::OnRole(std::function<void(const RoleView&)> listener) {
-  if (forked()) return {};
+  if (refuses()) return {};
   return CancelledInThisProcessOnly(node_->OnRole(std::move(listener)));
+}
+
+Subscription NodeGuard::OnEvent(std::function<void(const Event&)> listener) {
+  if (refuses()) return {};
+  return CancelledInThisProcessOnly(node_->OnEvent(std::move(listener)));
 }
 
 absl::StatusOr<Subscription> NodeGuard::Watch(
     const WatchOptions& options,
     std::function<void(const ChangeBatch&)> callback) {
-  if (forked()) return OpenedBeforeFork();
+  if (refuses()) return Refusal();
   auto watching = node_->Watch(options, std::move(callback));
   if (!watching.ok()) return watching;
   return CancelledInThisProcessOnly(*std::move(watching));

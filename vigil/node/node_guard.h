@@ -3,6 +3,7 @@
 //
 //   in that process     passes every call on
 //   in a forked child   refuses every call, and touches nothing of the node
+//   in a transaction    refuses the calls of its body, which holds locks
 //   at exit()           halts the node: it stops and syncs, but nothing is freed,
 //                       because the application's threads may still call it
 //
@@ -22,6 +23,7 @@
 #include "vigil/node.h"
 #include "vigil/node/node_impl.h"
 #include "vigil/tasks/exit_hook.h"
+#include "vigil/write/transaction_impl.h"
 
 namespace vigil {
 
@@ -41,7 +43,7 @@ class NodeGuard final : public Node {
   }
   Values GetMany(const std::vector<std::string_view>& keys,
                  const ReadOptions& options) const override {
-    return forked() ? Values(keys.size()) : node_->GetMany(keys, options);
+    return refuses() ? Values(keys.size()) : node_->GetMany(keys, options);
   }
   absl::StatusOr<std::string> GetRange(
       std::string_view key, uint64_t offset, uint64_t length,
@@ -49,7 +51,7 @@ class NodeGuard final : public Node {
     return Call(&NodeImpl::GetRange, key, offset, length, options);
   }
   bool Exists(std::string_view key, const ReadOptions& options) const override {
-    return !forked() && node_->Exists(key, options);
+    return !refuses() && node_->Exists(key, options);
   }
   absl::StatusOr<KeyInfo> Inspect(std::string_view key,
                                   const ReadOptions& options) const override {
@@ -60,7 +62,7 @@ class NodeGuard final : public Node {
     return Call(&NodeImpl::TimeToLive, key, options);
   }
   bool Touch(std::string_view key, const ReadOptions& options) const override {
-    return !forked() && node_->Touch(key, options);
+    return !refuses() && node_->Touch(key, options);
   }
   absl::StatusOr<std::string> GetOrLoad(std::string_view key,
                                         const Loader& loader,
@@ -75,11 +77,24 @@ class NodeGuard final : public Node {
     return Call(&NodeImpl::RandomKey, options);
   }
   uint64_t KeyCount(const ReadOptions& options) const override {
-    return forked() ? 0 : node_->KeyCount(options);
+    return refuses() ? 0 : node_->KeyCount(options);
   }
   void ForEach(const std::function<void(std::string_view, const Value&)>& visit,
                const ReadOptions& options) const override {
-    if (!forked()) node_->ForEach(visit, options);
+    if (!refuses()) node_->ForEach(visit, options);
+  }
+  absl::StatusOr<Receipt> Update(absl::Span<const KeyName> keys,
+                                 Transaction::Body body,
+                                 const TransactOptions& options) override {
+    return Call(&NodeImpl::Update, keys, body, options);
+  }
+  absl::StatusOr<TransactResult> Transact(
+      absl::Span<const KeyName> keys, Transaction::Body body,
+      const TransactOptions& options) override {
+    return Call(&NodeImpl::Transact, keys, body, options);
+  }
+  int CountReplicas(const Receipt& receipt) const override {
+    return refuses() ? 0 : node_->CountReplicas(receipt);
   }
   Async& async() override { return node_->async(); }
   absl::StatusOr<ReadPoint> Read(const Freshness& freshness,
@@ -90,6 +105,9 @@ class NodeGuard final : public Node {
   absl::Status Backup(const std::string& dir,
                       const WorkOptions& options) override {
     return Call(&NodeImpl::Backup, dir, options);
+  }
+  absl::Status Checkpoint(const WorkOptions& options) override {
+    return Call(&NodeImpl::Checkpoint, options);
   }
   absl::Status AddMember(const std::string& name,
                          absl::Duration timeout) override {
@@ -131,28 +149,33 @@ class NodeGuard final : public Node {
     return Call(&NodeImpl::Failover, target, timeout);
   }
   void SetHealth(const absl::Status& health) override {
-    if (!forked()) node_->SetHealth(health);
+    if (!refuses()) node_->SetHealth(health);
   }
   RoleView role() const override;
   NodeStatus status() const override;
   Subscription OnRole(std::function<void(const RoleView&)> listener) override;
+  Subscription OnEvent(std::function<void(const Event&)> listener) override;
   absl::StatusOr<Subscription> Watch(
       const WatchOptions& options,
       std::function<void(const ChangeBatch&)> callback) override;
 
  private:
   absl::StatusOr<Outcome> ExecuteCommand(const Command& command) override {
-    if (forked()) return OpenedBeforeFork();
+    if (refuses()) return Refusal();
     return node_->ExecuteCommand(command);
   }
 
   bool forked() const { return origin_.forked(); }
+  bool refuses() const { return forked() || TransactionImpl::Running(); }
+  absl::Status Refusal() const {
+    return forked() ? OpenedBeforeFork() : TransactionImpl::CalledFromBody();
+  }
   // For the methods that can return an error.
   template <typename Method, typename... Args>
   std::invoke_result_t<Method, NodeImpl*, const Args&...> Call(
       Method method, const Args&... args) const {
-    if (forked()) [[unlikely]]
-      return OpenedBeforeFork();
+    if (refuses()) [[unlikely]]
+      return Refusal();
     return (node_->*method)(args...);
   }
 

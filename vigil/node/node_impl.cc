@@ -15,6 +15,7 @@
 #include "vigil/node/node_status.h"
 #include "vigil/tasks/blocking_task.h"
 #include "vigil/write/expiry.h"
+#include "vigil/write/transaction_impl.h"
 
 namespace vigil {
 namespace {
@@ -185,10 +186,7 @@ absl::StatusOr<KeyInfo> NodeImpl::Inspect(std::string_view key,
   if (!HasDatabase(options)) return NotFound(had_data);
   const auto info = parts_->engine->Inspect(key, options.database);
   if (!info) return NotFound(had_data);
-  return KeyInfo{.version = info->version,
-                 .expires_at = ToTime(info->expires_at),
-                 .size = info->value_bytes,
-                 .memory_bytes = info->memory_bytes};
+  return ToKeyInfo(*info);
 }
 
 absl::StatusOr<absl::Duration> NodeImpl::TimeToLive(

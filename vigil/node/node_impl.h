@@ -56,12 +56,29 @@ class NodeImpl final : public Node {
   uint64_t KeyCount(const ReadOptions& options) const override;
   void ForEach(const std::function<void(std::string_view, const Value&)>& visit,
                const ReadOptions& options) const override;
+  absl::StatusOr<Receipt> Update(absl::Span<const KeyName> keys,
+                                 Transaction::Body body,
+                                 const TransactOptions& options) override {
+    return parts_->transactions->Update(keys, body, options);
+  }
+  absl::StatusOr<TransactResult> Transact(
+      absl::Span<const KeyName> keys, Transaction::Body body,
+      const TransactOptions& options) override {
+    return parts_->transactions->Transact(keys, body, options);
+  }
+  int CountReplicas(const Receipt& receipt) const override {
+    return parts_->commands->writer().CountReplicas(receipt);
+  }
   Async& async() override { return *parts_->async; }
   absl::StatusOr<ReadPoint> Read(const Freshness& freshness,
                                  const std::function<void()>& read,
                                  absl::Duration timeout) const override;
   absl::Status Backup(const std::string& dir,
                       const WorkOptions& options) override;
+  absl::Status Checkpoint(const WorkOptions& options) override {
+    return parts_->backups->Checkpoint(
+        *parts_->engine, Limit::In(options.timeout, options.cancel));
+  }
   absl::Status AddMember(const std::string& name,
                          absl::Duration timeout) override;
   absl::Status AddReadReplica(const std::string& name,
@@ -87,6 +104,9 @@ class NodeImpl final : public Node {
   RoleView role() const override { return parts_->callbacks.roles.latest(); }
   NodeStatus status() const override;
   Subscription OnRole(std::function<void(const RoleView&)> listener) override;
+  Subscription OnEvent(std::function<void(const Event&)> listener) override {
+    return parts_->callbacks.events.Subscribe(std::move(listener));
+  }
   absl::StatusOr<Subscription> Watch(
       const WatchOptions& options,
       std::function<void(const ChangeBatch&)> callback) override;

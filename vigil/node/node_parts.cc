@@ -344,6 +344,10 @@ void NodeParts::OpenOperations() {
           [this](const Command& command) { loads->OnCommand(command); }},
       MakeCommandOptions(options));
   reader = std::make_shared<FreshReader>(*engine, *replicator, executor, clock);
+  transactions.emplace(Transactions::Ports{
+      *engine, *commands, *reader, clock, options.databases, [this] {
+        return presence->HasData() ? absl::OkStatus() : presence->NoData();
+      }});
   backups.emplace([this](const std::string& dir, const Limit& limit) {
     return BackUpEngine(*engine, dir, limit);
   });

@@ -39,6 +39,7 @@
 #include "vigil/node/node_callbacks.h"
 #include "vigil/node/node_network.h"
 #include "vigil/node/node_status.h"
+#include "vigil/node/transactions.h"
 #include "vigil/options.h"
 #include "vigil/read/data_presence.h"
 #include "vigil/read/fresh_reader.h"
@@ -87,6 +88,7 @@ class NodeParts {
   std::shared_ptr<ReadThrough> loads;
   std::optional<CommandExecutor> commands;
   std::shared_ptr<FreshReader> reader;
+  std::optional<Transactions> transactions;
   std::optional<Backups> backups;
   std::shared_ptr<MemberChanges> member_changes;
   std::optional<AsyncImpl> async;

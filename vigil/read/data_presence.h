@@ -9,6 +9,7 @@
 #include <atomic>
 
 #include "absl/status/status.h"
+#include "engine/base/reason.h"
 #include "engine/engine.h"
 #include "replication/status_snapshot.h"
 #include "vigil/options.h"
@@ -44,9 +45,13 @@ class DataPresence {
     // A miss is normal, so its status has no message: that costs nothing.
     if (had_data && HasData())
       return absl::Status(absl::StatusCode::kNotFound, "");
+    return NoData();
+  }
+  absl::Status NoData() const {
     if (!awaits_data_) return DataNotLoaded();
-    return absl::UnavailableError(
-        "this node does not have the data of its group yet");
+    return WithReason(engine::Reason::kLoading,
+                      absl::UnavailableError(
+                          "this node does not have the data of its group yet"));
   }
 
  private:

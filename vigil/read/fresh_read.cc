@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "engine/base/reason.h"
 
 namespace vigil {
 namespace {
@@ -23,8 +24,10 @@ absl::Status ToError(ReadOutcome outcome, const Freshness& freshness) {
       return absl::UnavailableError(
           "this node could not reach a master in time");
     case ReadOutcome::kIsolated:
-      return absl::UnavailableError(
-          "too few members are in reach to confirm that this node is master");
+      return WithReason(
+          engine::Reason::kNoQuorum,
+          absl::UnavailableError("too few members are in reach to confirm that "
+                                 "this node is master"));
     case ReadOutcome::kBusy:
       return absl::ResourceExhaustedError(
           "too many reads wait for this node's replicator; back off");
@@ -39,8 +42,10 @@ absl::Status ToError(ReadOutcome outcome, const Freshness& freshness) {
 }  // namespace
 
 absl::Status DataNotLoaded() {
-  return absl::UnavailableError(
-      "this node is loading its data, for or after a full sync");
+  return WithReason(
+      engine::Reason::kLoading,
+      absl::UnavailableError(
+          "this node is loading its data, for or after a full sync"));
 }
 
 absl::Duration FreshNode::AgeOf(MonoTime as_of) const {

@@ -124,7 +124,7 @@ VIGIL_FIELDS(Freshness, F(level), F(max_staleness), F(epoch), F(index))
 VIGIL_FIELDS(ReadPoint, F(epoch), F(index), F(age))
 VIGIL_FIELDS(Value, F(data), F(version), F(expires_at))
 VIGIL_FIELDS(KeyInfo, F(type), F(version), F(expires_at), F(size),
-             F(memory_bytes))
+             F(memory_bytes), F(idle), F(frequency))
 VIGIL_FIELDS(ScanOptions, F(cursor), F(prefix), F(pattern), F(type), F(count),
              F(database))
 VIGIL_FIELDS(ScanPage, F(keys), F(cursor))

@@ -20,11 +20,12 @@ namespace vigil {
 namespace {
 
 static_assert(kAllChanges == engine::kAllChangeKinds);
-static_assert(static_cast<uint32_t>(ChangeKind::kSwapped) ==
-              static_cast<uint32_t>(engine::ChangeKind::kSwapped));
+static_assert(static_cast<uint32_t>(ChangeKind::kPublished) ==
+              static_cast<uint32_t>(engine::ChangeKind::kPublished));
 
 absl::Status Check(const WatchOptions& options, int databases) {
-  if (options.kinds == 0 || (options.kinds & ~kAllChanges) != 0) {
+  if (options.kinds == 0 ||
+      (options.kinds & ~(kAllChanges | ChangeKind::kPublished)) != 0) {
     return absl::InvalidArgumentError(
         absl::StrCat("WatchOptions::kinds is ", options.kinds,
                      "; it must be one or more ChangeKinds joined by |"));
@@ -52,7 +53,8 @@ Change ToChange(const engine::ChangeView& view, bool with_value) {
                 .kind = static_cast<ChangeKind>(view.kind),
                 .database = view.database,
                 .key = std::string(view.key)};
-  if (with_value) change.value = view.value;
+  if (with_value || change.kind == ChangeKind::kPublished)
+    change.value = view.value;
   if (view.expires_at != WallTime{}) {
     change.expires_at = absl::FromUnixMillis(view.expires_at.ms);
   }

@@ -12,9 +12,11 @@
 #include <cstdint>
 #include <deque>
 #include <functional>
+#include <memory>
 #include <utility>
 
 #include "engine/base/mutex.h"
+#include "vigil/node.h"
 #include "vigil/options.h"
 #include "vigil/tasks/executor.h"
 
@@ -29,16 +31,19 @@ class EventFeed {
   using Listener = std::function<void(const Event&)>;
 
   // `listener` may be empty.
-  EventFeed(Executor& executor, Listener listener)
-      : executor_(executor), listener_(std::move(listener)) {}
+  EventFeed(Executor& executor, Listener listener);
 
+  // As Node::OnEvent. The subscription may outlive the feed.
+  Subscription Subscribe(Listener listener);
   void Publish(Event event);
 
  private:
+  struct Listeners;
+
   void Deliver();
 
   Executor& executor_;
-  const Listener listener_;
+  const std::shared_ptr<Listeners> listeners_;
   Mutex mu_;
   std::deque<Event> events_ ABSL_GUARDED_BY(mu_);
   uint64_t missed_ ABSL_GUARDED_BY(mu_) = 0;  // before the first event

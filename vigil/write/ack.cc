@@ -10,16 +10,6 @@
 namespace vigil {
 namespace {
 
-// How many replicas hold the record `index`.
-int Holders(uint64_t index, const replication::CommitPoint& group) {
-  int holders = 0;
-  while (holders < group.replicas &&
-         group.held_by[static_cast<size_t>(holders)] >= index) {
-    ++holders;
-  }
-  return holders;
-}
-
 absl::Status Unreached(absl::Status why, const PendingAck& ack) {
   return ack.applied ? WithReceipt(std::move(why), ack.receipt) : why;
 }
@@ -33,6 +23,15 @@ absl::Status Unconfirmed(std::string_view why) {
 }
 
 }  // namespace
+
+int Holders(uint64_t index, const replication::CommitPoint& group) {
+  int holders = 0;
+  while (holders < group.replicas &&
+         group.held_by[static_cast<size_t>(holders)] >= index) {
+    ++holders;
+  }
+  return holders;
+}
 
 std::string ToString(const Ack& ack) {
   switch (ack.level) {

@@ -57,6 +57,8 @@ inline bool IsQuorum(const Ack& ack) {
   return ack == Ack::kQuorum || ack == Ack::kQuorumDurable;
 }
 
+// How many replicas hold the record `index`.
+int Holders(uint64_t index, const replication::CommitPoint& group);
 // "kReplicas(2)"
 std::string ToString(const Ack& ack);
 

@@ -5,6 +5,7 @@
 
 #include "absl/functional/function_ref.h"
 #include "absl/strings/str_cat.h"
+#include "engine/transaction.h"
 #include "vigil/write/expiry.h"
 
 namespace vigil {
@@ -30,10 +31,9 @@ absl::Status UnknownCommand() {
       "this node does not know this kind of write");
 }
 
-absl::Status CheckDatabase(int database, int databases) {
-  if (database >= 0 && database < databases) return absl::OkStatus();
-  return absl::InvalidArgumentError(absl::StrCat(
-      "database is ", database, "; allowed: 0 to ", databases - 1));
+void TakeResult(engine::MutationResult& result, Outcome& outcome) {
+  outcome.first = ToOperationResult(result);
+  if (result.previous) outcome.previous = ToValue(*std::move(result.previous));
 }
 
 // Fills in `to`, which saves every Set a copy of it.
@@ -62,14 +62,20 @@ absl::Status ToMutation(const Operation& from, int databases,
 
 }  // namespace
 
-absl::Status PreparedCommand::Prepare(const Clock& clock) {
+absl::Status CheckDatabase(int database, int databases) {
+  if (database >= 0 && database < databases) return absl::OkStatus();
+  return absl::InvalidArgumentError(absl::StrCat(
+      "database is ", database, "; allowed: 0 to ", databases - 1));
+}
+
+absl::Status PreparedCommand::Prepare(Now now) {
   switch (command_.kind) {
     case Command::Kind::kOperation:
-      return PrepareOne(command_.operation, clock);
+      return PrepareOne(command_.operation, now);
     case Command::Kind::kExpireIn: {
       Operation expire = command_.operation;
-      expire.expires_at = absl::FromUnixMillis(clock.Wall().ms) + command_.ttl;
-      return PrepareOne(expire, clock);
+      expire.expires_at = absl::FromUnixMillis(now().ms) + command_.ttl;
+      return PrepareOne(expire, now);
     }
     case Command::Kind::kBatch:
       if (command_.database != 0) {
@@ -77,9 +83,9 @@ absl::Status PreparedCommand::Prepare(const Clock& clock) {
             absl::StrCat("database is ", command_.database,
                          "; allowed for a batch: 0 (use Batch::In() instead)"));
       }
-      return PrepareBatch(clock.Wall());
+      return PrepareBatch(now());
     case Command::Kind::kDeleteMany:
-      return PrepareBatch(clock.Wall());
+      return PrepareBatch(now());
     case Command::Kind::kFlushDatabase:
       return CheckDatabase(command_.database, databases_);
     case Command::Kind::kFlushAll:
@@ -95,13 +101,11 @@ absl::Status PreparedCommand::Prepare(const Clock& clock) {
   return UnknownCommand();
 }
 
-absl::Status PreparedCommand::PrepareOne(const Operation& operation,
-                                         const Clock& clock) {
+absl::Status PreparedCommand::PrepareOne(const Operation& operation, Now now) {
   // Only a malformed message has several operations here, or a lone check.
   if (command_.batch != nullptr || operation.kind == Operation::Kind::kCheck)
     return UnknownCommand();
-  return ToMutation(
-      operation, databases_, [&] { return clock.Wall(); }, one_);
+  return ToMutation(operation, databases_, now, one_);
 }
 
 // One `now` for all, so that keys with the same ttl expire together.
@@ -124,9 +128,7 @@ absl::StatusOr<uint64_t> PreparedCommand::ApplyTo(engine::Engine& engine,
     case Command::Kind::kExpireIn: {
       auto result = engine.Mutate(one_, deadline, dedup);
       if (!result.ok()) return result.status();
-      outcome.first = ToOperationResult(*result);
-      if (result->previous)
-        outcome.previous = ToValue(*std::move(result->previous));
+      TakeResult(*result, outcome);
       return result->index;
     }
     case Command::Kind::kDeleteMany:
@@ -137,12 +139,8 @@ absl::StatusOr<uint64_t> PreparedCommand::ApplyTo(engine::Engine& engine,
       return results->empty() ? 0 : results->front().index;
     }
     case Command::Kind::kFlushDatabase:
-      return engine.Flush({command_.database}, deadline, dedup);
-    case Command::Kind::kFlushAll: {
-      std::vector<int> all(static_cast<size_t>(databases_));
-      std::iota(all.begin(), all.end(), 0);
-      return engine.Flush(all, deadline, dedup);
-    }
+    case Command::Kind::kFlushAll:
+      return engine.Flush(FlushedDatabases(), deadline, dedup);
     case Command::Kind::kSwapDatabases:
       return engine.SwapDatabases(command_.database, command_.other_database,
                                   deadline, dedup);
@@ -150,6 +148,54 @@ absl::StatusOr<uint64_t> PreparedCommand::ApplyTo(engine::Engine& engine,
       break;
   }
   return UnknownCommand();
+}
+
+absl::StatusOr<Outcome> PreparedCommand::ApplyTo(
+    engine::Transaction& transaction) const {
+  Outcome outcome;
+  absl::Status applied;
+  switch (command_.kind) {
+    case Command::Kind::kOperation:
+    case Command::Kind::kExpireIn: {
+      auto result = transaction.Mutate(one_);
+      if (!result.ok()) return result.status();
+      TakeResult(*result, outcome);
+      break;
+    }
+    case Command::Kind::kDeleteMany:
+    case Command::Kind::kBatch: {
+      const auto results = transaction.MutateMany(batch_);
+      if (!results.ok()) return results.status();
+      return ToOutcome(*results);
+    }
+    case Command::Kind::kFlushDatabase:
+    case Command::Kind::kFlushAll:
+      applied = transaction.Flush(FlushedDatabases());
+      break;
+    case Command::Kind::kSwapDatabases:
+      applied =
+          transaction.SwapDatabases(command_.database, command_.other_database);
+      break;
+    case Command::Kind::kWait:
+      return UnknownCommand();
+  }
+  if (!applied.ok()) return applied;
+  return outcome;
+}
+
+std::vector<int> PreparedCommand::FlushedDatabases() const {
+  if (command_.kind == Command::Kind::kFlushDatabase)
+    return {command_.database};
+  std::vector<int> all(static_cast<size_t>(databases_));
+  std::iota(all.begin(), all.end(), 0);
+  return all;
+}
+
+// No key both has version 0 and exists.
+void PreparedCommand::AddFailingCheck() {
+  batch_.insert(batch_.begin(), {.kind = Mutation::Kind::kCheck,
+                                 .existence = Mutation::Existence::kPresent,
+                                 .version = 0});
 }
 
 std::shared_ptr<const Command> CopyCommand(const Command& command) {

@@ -8,6 +8,7 @@
 #include <memory>
 #include <vector>
 
+#include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "engine/base/clock.h"
@@ -21,13 +22,22 @@ using internal::Command;
 using internal::Operation;
 using internal::OperationList;
 
+// kInvalidArgument: there is no such database.
+absl::Status CheckDatabase(int database, int databases);
+
 // A command in the engine's terms: its databases are checked, and its expiry
 // times are absolute. Lifetime: the command must outlive it.
 class PreparedCommand {
  public:
+  using Now = absl::FunctionRef<WallTime()>;
+
   // `databases`: how many there are. REQUIRES: the command is not a kWait.
   PreparedCommand(const Command& command, int databases, const Clock& clock)
-      : command_(command), databases_(databases), status_(Prepare(clock)) {}
+      : PreparedCommand(command, databases, [&clock] { return clock.Wall(); }) {
+  }
+  // `now` is called only if a time is needed.
+  PreparedCommand(const Command& command, int databases, Now now)
+      : command_(command), databases_(databases), status_(Prepare(now)) {}
 
   // kInvalidArgument: an argument is out of range, or this version does not
   // know the command.
@@ -39,10 +49,15 @@ class PreparedCommand {
   absl::StatusOr<uint64_t> ApplyTo(engine::Engine& engine, MonoTime deadline,
                                    engine::DedupEntry* dedup,
                                    Outcome& outcome) const;
+  absl::StatusOr<Outcome> ApplyTo(engine::Transaction& transaction) const;
+
+  // Makes a batch fail as if a condition of it did not hold.
+  void AddFailingCheck();
 
  private:
-  absl::Status Prepare(const Clock& clock);
-  absl::Status PrepareOne(const Operation& operation, const Clock& clock);
+  std::vector<int> FlushedDatabases() const;
+  absl::Status Prepare(Now now);
+  absl::Status PrepareOne(const Operation& operation, Now now);
   absl::Status PrepareBatch(WallTime now);
 
   const Command& command_;

@@ -5,6 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "engine/base/back_pressure.h"
+#include "engine/base/reason.h"
 #include "vigil/write/ack.h"
 
 namespace vigil {
@@ -45,14 +46,18 @@ absl::StatusOr<Epoch> WriteAdmission::TryAdmit(const Command& command) {
   }
   if (terms.lacks_replicas) {
     meter_.RefusedForReplicas();
-    return absl::UnavailableError(absl::StrCat(
-        terms.good_replicas, " good replicas, ", terms.replicas_needed,
-        " needed (min_replicas_to_write); nothing was applied"));
+    return WithReason(
+        engine::Reason::kNoReplicas,
+        absl::UnavailableError(absl::StrCat(
+            terms.good_replicas, " good replicas, ", terms.replicas_needed,
+            " needed (min_replicas_to_write); nothing was applied")));
   }
   if (options_.refuses_when_isolated && port_.isolated()) {
-    const absl::Status refused = absl::UnavailableError(
-        "too few members are in reach (refuse_writes_when_isolated); nothing "
-        "was applied");
+    const absl::Status refused = WithReason(
+        engine::Reason::kNoQuorum,
+        absl::UnavailableError("too few members are in reach "
+                               "(refuse_writes_when_isolated); nothing "
+                               "was applied"));
     Count(refused, command);
     return refused;
   }
@@ -96,9 +101,11 @@ absl::StatusOr<Epoch> WriteAdmission::CheckAck(
   const replication::CommitPoint group = port_.commit_point();
   if (applied != 0 && applied <= (durable ? group.durable : group.index))
     return terms.epoch;
-  return absl::UnavailableError(absl::StrCat(
-      "too few members are in reach for a quorum; ",
-      applied == 0 ? "nothing was applied" : "the write may reach it later"));
+  return WithReason(engine::Reason::kNoQuorum,
+                    absl::UnavailableError(absl::StrCat(
+                        "too few members are in reach for a quorum; ",
+                        applied == 0 ? "nothing was applied"
+                                     : "the write may reach it later")));
 }
 
 void WriteAdmission::Count(const absl::Status& refusal,

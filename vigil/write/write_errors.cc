@@ -7,6 +7,8 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
+#include "engine/base/reason.h"
+#include "vigil/reason.h"
 
 namespace vigil {
 namespace {
@@ -55,6 +57,14 @@ absl::Status WithReceipt(absl::Status status, const Receipt& receipt) {
                               static_cast<int>(receipt.reached.level), " ",
                               receipt.reached.replicas)));
   return status;
+}
+
+static_assert(static_cast<int>(Reason::kTooLarge) ==
+              static_cast<int>(engine::kLastReason));
+
+Reason ReasonOf(const absl::Status& status) {
+  if (IsNotMaster(status)) return Reason::kNotMaster;
+  return static_cast<Reason>(engine::ReasonIn(status));
 }
 
 std::optional<MasterHint> MasterOf(const absl::Status& status) {

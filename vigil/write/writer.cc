@@ -21,8 +21,42 @@ bool NeedsConfirmation(const absl::Status& error, Ack ack,
 absl::StatusOr<Written> Writer::Apply(const Command& command,
                                       const WriteMode& mode) {
   if (command.kind == Command::Kind::kWait) return Wait(command);
-  const PreparedCommand prepared(command, databases_, clock_);
+  PreparedCommand prepared(command, databases_, clock_);
   if (!prepared.status().ok()) return prepared.status();
+  return AdmitAndWrite(command, mode, [&](MonoTime deadline, Outcome& outcome) {
+    // Its versions are those of another log. The engine must still decide: it may
+    // know this write already, or have to record the refusal (DedupEntry).
+    if (command.kind == Command::Kind::kBatch && command.receipt.index != 0 &&
+        !Has(command.receipt)) {
+      prepared.AddFailingCheck();
+    }
+    return prepared.ApplyTo(engine_, deadline, mode.dedup, outcome);
+  });
+}
+
+absl::StatusOr<Written> Writer::Apply(
+    const Command& command, const WriteMode& mode,
+    absl::FunctionRef<absl::StatusOr<uint64_t>(MonoTime)> write) {
+  return AdmitAndWrite(command, mode, [&](MonoTime deadline, Outcome&) {
+    return write(deadline);
+  });
+}
+
+bool Writer::Has(const Receipt& receipt) const {
+  return receipt.index <= engine_.last_index() &&
+         port_.EpochAt(receipt.index).number == receipt.epoch;
+}
+
+int Writer::CountReplicas(const Receipt& receipt) const {
+  const replication::CommitPoint group = port_.commit_point();
+  if (!group.epoch || (receipt.index != 0 && !Has(receipt))) return 0;
+  return Holders(receipt.index, group);
+}
+
+template <typename Write>
+absl::StatusOr<Written> Writer::AdmitAndWrite(const Command& command,
+                                              const WriteMode& mode,
+                                              Write write) {
   Written written;
   written.deadline = clock_.Mono() + command.timeout;
   // Read before the epoch, so that it is never the gate of a later epoch.
@@ -40,7 +74,7 @@ absl::StatusOr<Written> Writer::Apply(const Command& command,
   const MonoTime engine_deadline =
       mode.on_full == OnFull::kWait ? written.deadline : MonoTime{};
   const absl::StatusOr<uint64_t> index =
-      prepared.ApplyTo(engine_, engine_deadline, mode.dedup, written.outcome);
+      write(engine_deadline, written.outcome);
   if (!index.ok() && !NeedsConfirmation(index.status(), command.ack, mode))
     return Refusal(index.status(), command);
   const bool applied = index.ok() && *index != 0;

@@ -19,6 +19,7 @@
 
 #include <cstdint>
 
+#include "absl/functional/function_ref.h"
 #include "absl/status/statusor.h"
 #include "engine/base/clock.h"
 #include "engine/engine.h"
@@ -59,12 +60,19 @@ class Writer {
 
   // Errors are those of WriteCommands; nothing was applied.
   absl::StatusOr<Written> Apply(const Command& command, const WriteMode& mode);
+  // Likewise, for a transaction: `command` gives only the Ack and the time-out.
+  // write(deadline) calls the engine, and returns the index of its record, or 0.
+  absl::StatusOr<Written> Apply(
+      const Command& command, const WriteMode& mode,
+      absl::FunctionRef<absl::StatusOr<uint64_t>(MonoTime)> write);
   // Prepares the wait for the Ack of a record that is in the log already,
   // whichever master wrote it. Errors are those of a write that was not applied.
   absl::StatusOr<Written> Rejoin(uint64_t index, Ack ack,
                                  absl::Duration timeout);
 
   AckProgress progress() const;
+  // As Node::CountReplicas.
+  int CountReplicas(const Receipt& receipt) const;
   // As in Engine and Replicator.
   uint64_t gate() const { return engine_.gate(); }
   Epoch master_epoch() const { return port_.write_terms().epoch; }
@@ -72,6 +80,11 @@ class Writer {
   const WriteAdmission& admission() const { return admission_; }
 
  private:
+  template <typename Write>
+  absl::StatusOr<Written> AdmitAndWrite(const Command& command,
+                                        const WriteMode& mode, Write write);
+  // Whether this node's log has the record of `receipt`.
+  bool Has(const Receipt& receipt) const;
   absl::StatusOr<Written> Wait(const Command& command);
   // The index whose Ack to wait for if nothing changed.
   absl::StatusOr<uint64_t> IndexIfUnchanged(const Command& command,

@@ -191,7 +191,8 @@ TEST_F(GetOrLoad, AValueThatDoesNotFitIsStillReturned) {
 
 TEST_F(GetOrLoad, WhatCanNeverBeStoredIsNotLoaded) {
   for (const Loaded& refused :
-       {node_->GetOrLoad("", NotToBeCalled), node_->GetOrLoad("k", nullptr),
+       {node_->GetOrLoad(std::string(65537, 'k'), NotToBeCalled),
+        node_->GetOrLoad("k", nullptr),
         node_->GetOrLoad("k", NotToBeCalled, {.ttl = absl::ZeroDuration()}),
         node_->GetOrLoad("k", NotToBeCalled, {.database = 16})}) {
     EXPECT_EQ(refused.status().code(), StatusCode::kInvalidArgument);

@@ -218,8 +218,9 @@ absl::StatusOr<MutationResult> NodeModel::Do(const Mutation& mutation,
                                  .timeout = how.timeout,
                                  .database = how.database}),
                   [&](const ChangeResult& r) { done.applied = r.applied; });
-    case Kind::kCheck:
-      break;  // only in a batch
+    case Kind::kCheck:  // only in a batch
+    case Kind::kPublish:
+      break;
   }
   return absl::InternalError("no such operation");
 }
@@ -291,6 +292,9 @@ void NodeModel::AddTo(Batch& batch, const Mutation& mutation) const {
     case Kind::kRename:
       batch.Rename(mutation.key, mutation.value,
                    mutation.existence == Existence::kAbsent);
+      return;
+    case Kind::kPublish:
+      batch.Publish(mutation.key, mutation.value);
       return;
     case Kind::kCheck:
       if (mutation.version) {

@@ -18,6 +18,7 @@
 #include "tests/vigil/node_writers.h"
 #include "vigil/forward/write_session.h"
 #include "vigil/node.h"
+#include "vigil/node/transactions.h"
 #include "vigil/watch/dropped_feed.h"
 #include "vigil/write/outcome.h"
 
@@ -150,7 +151,8 @@ TEST_F(Forwarding, EveryOperationGivesWhatItGivesOnTheMaster) {
   EXPECT_TRUE(b.FlushDatabase().ok());
   EXPECT_EQ(On(1, "z"), "(none)");
   EXPECT_TRUE(b.FlushAll(quorum).ok());
-  EXPECT_TRUE(absl::IsInvalidArgument(b.Set("", "v").status()));
+  EXPECT_TRUE(
+      absl::IsInvalidArgument(b.Set(std::string(65537, 'k'), "v").status()));
   // Past the replica's own check: the master may have fewer databases.
   EXPECT_TRUE(absl::IsInvalidArgument(
       b.forwarder()
@@ -229,7 +231,8 @@ TEST_F(Forwarding, AnErrorInDoubtStaysThatErrorToo) {
   EXPECT_TRUE(absl::IsInvalidArgument(
       nodes_[1]->Increment("n", 1, {.timeout = kPatience}).status()));
   group_[0].Set("n", "1");
-  EXPECT_TRUE(absl::IsInvalidArgument(Serve(0, net_.requests()[0]).status));
+  EXPECT_EQ(ReasonOf(Serve(0, net_.requests()[0]).status),
+            Reason::kNotAnInteger);
   EXPECT_EQ(On(0, "n"), "1");
 }
 
@@ -317,6 +320,39 @@ TEST_F(Forwarding, AWriteThatIsLostWithTheOldMasterIsDoneByTheNewOne) {
   ASSERT_TRUE(group_.AreLevel(group_[0], group_[master]));
   for (size_t i = 0; i < 3; ++i) EXPECT_EQ(On(i, "n"), "1");
   EXPECT_EQ(group_[0].status().full_syncs, 0u) << "a rewind is enough";
+}
+
+TEST_F(Forwarding,
+       AnUpdateIsNotFooledByAVersionThatAFailoverGaveToAnotherValue) {
+  constexpr Epoch kSecond{2, NodeId{9}};
+  group_.Separate();
+  uint64_t version = 0;
+  for (int i = 0; i < 10; ++i) version = group_[0].Set("k", "lost");
+  const size_t master = group_.FailOver(kSecond);
+  while (group_[master].Set("k", "kept") < version) {
+  }
+  ASSERT_EQ(group_[master].engine->Get("k")->version, version);
+  // The old master forwards its writes, but has not dropped its own yet.
+  group_.Fence(group_[0], kSecond);
+  group_[0].on_role = nullptr;
+  nodes_[0]->forwarder().SetRoute(
+      ForwardRoute{.epoch = kSecond, .address = group_[master].address});
+
+  const SystemClock clock;
+  Transactions transactions({*group_[0].engine, nodes_[0]->commands,
+                             *nodes_[0]->reader, clock, 16, absl::OkStatus});
+  const uint64_t received = nodes_[master]->server().counters().received;
+  auto updated = std::async(std::launch::async, [&] {
+    return transactions.Update(
+        {"k"}, [](Transaction& t) { return t.Append("k", "+").status(); },
+        {.timeout = kPatience});
+  });
+  ASSERT_TRUE(group_.Eventually(
+      [&] { return nodes_[master]->server().counters().received > received; }));
+  group_.Join();
+  group_.Follow(group_[0], group_[master], kSecond);
+  EXPECT_EQ(updated.get().status(), absl::OkStatus());
+  EXPECT_EQ(On(master, "k"), "kept+");
 }
 
 TEST_F(Forwarding, AWriteWaitsForTheMasterThatIsToCome) {

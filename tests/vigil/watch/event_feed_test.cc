@@ -40,6 +40,27 @@ class Slow {
   std::promise<void> last_;
 };
 
+TEST(EventFeed, EachSubscriberGetsTheEventsUntilItCancels) {
+  std::string heard;
+  std::promise<void> last;
+  Executor executor;
+  EventFeed feed(executor, {});
+  Subscription once;
+  once = feed.Subscribe([&](const Event& event) {
+    heard += "once:" + event.name + " ";
+    once.Cancel();
+  });
+  const Subscription always = feed.Subscribe([&](const Event& event) {
+    heard += "always:" + event.name + " ";
+    if (event.name == "b") last.set_value();
+  });
+  feed.Publish(Named("a"));
+  feed.Publish(Named("b"));
+  last.get_future().wait();
+  executor.Stop();
+  EXPECT_EQ(heard, "once:a always:a always:b ");
+}
+
 TEST(EventFeed, DeliversEachInOrderAndPostsOneTask) {
   Slow slow;
   Executor executor;

@@ -1,0 +1,261 @@
+// Tests of transactions, messages and the reasons of errors, as an application
+// sees them.
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <future>
+#include <memory>
+#include <mutex>
+#include <optional>
+#include <stdexcept>
+#include <string>
+#include <thread>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "tests/cluster/live_group.h"
+#include "tests/support/temp_dir.h"
+
+namespace vigil::test {
+namespace {
+
+const TransactOptions kPatientUpdate{.timeout = absl::Seconds(60)};
+
+absl::Status DoNothing(Transaction&) { return absl::OkStatus(); }
+
+// An increment that is right only if reading and writing are one step.
+absl::Status AddOne(Transaction& t) {
+  const auto n = t.Get("n");
+  const int next = (n ? std::stoi(std::string(n->data)) : 0) + 1;
+  if (auto set = t.Set("n", absl::StrCat(next)); !set.ok()) return set.status();
+  return t.Publish("n", absl::StrCat(next)).status();
+}
+
+TEST(NodeTransaction, MovesAKeyBetweenDatabasesInOneRecord) {
+  const auto node = *Node::Open({});
+  const auto set = node->Set("", "v", {.ttl = absl::Hours(1)});
+  const auto moved = node->Transact({"", {"", 3}}, [](Transaction& t) {
+    const ValueView value = t.Get("").value();
+    EXPECT_TRUE(t.Delete("")->existed);
+    EXPECT_EQ(ReasonOf(t.Increment("", 1, {.database = 16}).status()),
+              Reason::kNone);
+    return t
+        .Set("", value.data, {.expires_at = value.expires_at, .database = 3})
+        .status();
+  });
+  ASSERT_TRUE(moved.ok()) << moved.status();
+  EXPECT_TRUE(moved->changed);
+  EXPECT_FALSE(moved->pending);
+  EXPECT_EQ(moved->receipt.index, set->receipt.index + 1);
+  EXPECT_FALSE(node->Exists(""));
+  EXPECT_EQ(node->Get("", {3})->version, moved->receipt.index);
+  EXPECT_GT(*node->TimeToLive("", {3}), absl::Minutes(50));
+  EXPECT_FALSE(node->Transact({"k"}, DoNothing)->changed);
+  EXPECT_TRUE(
+      absl::IsInvalidArgument(node->Transact({{"k", 16}}, DoNothing).status()));
+}
+
+TEST(NodeTransaction, TheErrorOfABodyIsReturnedAsItIs) {
+  const auto node = *Node::Open({});
+  const absl::Status mine = absl::FailedPreconditionError("mine");
+  const auto body = [&](Transaction& t) {
+    EXPECT_TRUE(AddOne(t).ok());
+    return mine;
+  };
+  EXPECT_EQ(node->Transact({"n"}, body).status(), mine);
+  EXPECT_EQ(node->Update({"n"}, body, {.ack = Ack::kQuorum}).status(), mine);
+  EXPECT_TRUE(node->Update({"n"},
+                           [&](Transaction& t) {
+                             EXPECT_EQ(t.Try(body), mine);
+                             return t.Try(AddOne);
+                           })
+                  .ok());
+  EXPECT_EQ(node->Get("n")->data, "1");
+}
+
+TEST(NodeTransaction, ABodyThatCallsItsNodeIsRefusedAndDoesNotHang) {
+  const auto node = *Node::Open({});
+  EXPECT_TRUE(
+      node->Update({"k"},
+                   [&](Transaction&) {
+                     EXPECT_TRUE(
+                         absl::IsFailedPrecondition(node->Get("k").status()));
+                     EXPECT_FALSE(node->Set("k", "v").ok());
+                     EXPECT_FALSE(
+                         node->async().Set("k", "v", {}, {}).accepted());
+                     EXPECT_FALSE(node->Update({"k"}, DoNothing).ok());
+                     EXPECT_FALSE(node->status().health.ok());
+                     EXPECT_EQ(node->role().role, NodeRole::kMaster);
+                     return absl::OkStatus();
+                   })
+          .ok());
+  EXPECT_TRUE(node->Set("k", "v").ok());
+}
+
+TEST(NodeTransaction, AWatchNoticesAKeyThatCameAndWentAndOutlivesTheNode) {
+  WatchedKey watched;
+  const auto node = *Node::Open({});
+  const auto watch = [&](Transaction& t) {
+    watched = t.Watch("k", {2});
+    return absl::OkStatus();
+  };
+  const auto exec = [&](Transaction& t) {
+    return t.Changed(watched) ? absl::AbortedError("") : absl::OkStatus();
+  };
+  ASSERT_TRUE(node->Transact({{"k", 2}}, watch, {.read_only = true}).ok());
+  EXPECT_TRUE(node->Transact({watched.key()}, exec).ok());
+  ASSERT_TRUE(node->Write(Batch().In(2).Set("k", "v").Delete("k")).ok());
+  EXPECT_TRUE(absl::IsAborted(node->Transact({watched.key()}, exec).status()));
+}
+
+TEST(NodeTransaction, WithFsyncAlwaysTheDiskIsWaitedForAfterwards) {
+  const TempDir folder;
+  Options options;
+  options.data_dir = folder.path() + "/data";
+  options.fsync = Fsync::kAlways;
+  const auto node = *Node::Open(options);
+  const auto added = node->Transact({"n"}, AddOne);
+  ASSERT_TRUE(added.value().pending);
+  EXPECT_EQ(
+      node->Wait(added->receipt, Ack::kMemory, absl::Seconds(60))->reached,
+      Ack::kDisk);
+  EXPECT_TRUE(node->Checkpoint().ok());
+  EXPECT_GE(node->status().checkpoint_index, added->receipt.index);
+  EXPECT_TRUE(absl::IsFailedPrecondition((*Node::Open({}))->Checkpoint()));
+}
+
+TEST(NodeTransaction, InspectTellsWhatTheEvictionPolicyKnows) {
+  Options options = Options::ForCache(64 << 20);
+  options.eviction = Eviction::kAllkeysLru;
+  const auto node = *Node::Open(options);
+  ASSERT_TRUE(node->Set("k", "v").ok());
+  EXPECT_FALSE(node->Inspect("k")->frequency);
+  ASSERT_TRUE(Eventually(
+      [&] { return node->Inspect("k")->idle.value() > absl::ZeroDuration(); }));
+  EXPECT_LT(node->Inspect("k")->idle.value(), absl::Minutes(2));
+  ASSERT_TRUE(node->SetOptions({.eviction = Eviction::kAllkeysLfu}).ok());
+  EXPECT_FALSE(node->Inspect("k")->idle);
+  EXPECT_GE(node->Inspect("k")->frequency.value(), 4);
+}
+
+class NodeTransactionGroup : public testing::Test {
+ protected:
+  // A slow machine must not cause a failover.
+  static void SetUpTestSuite() {
+    group_ = std::make_unique<LiveGroup>(3, [](Options& options) {
+      options.data_dir.clear();
+      options.sentinel.down_after = absl::Seconds(20);
+    });
+  }
+  static void TearDownTestSuite() { group_.reset(); }
+  void SetUp() override {
+    for (Node* node : group_->replicas())
+      ASSERT_TRUE(node->FlushAll({.timeout = absl::Seconds(60)}).ok());
+  }
+  static Node& master() { return group_->master(); }
+  static Node& replica() { return *group_->replicas().back(); }
+
+  static inline std::unique_ptr<LiveGroup> group_;
+};
+
+TEST_F(NodeTransactionGroup, UpdatesOnAllNodesLoseNothingAndPublishInOrder) {
+  constexpr int kEach = 30;
+  std::mutex mu;
+  std::vector<int> heard;
+  const auto subscription = replica().Subscribe("n", [&](std::string_view n) {
+    const std::lock_guard lock(mu);
+    heard.push_back(std::stoi(std::string(n)));
+    EXPECT_GE(std::stoi(replica().Get("n").value().data), heard.back());
+  });
+  ASSERT_TRUE(replica().Publish("n2", "another channel").ok());
+  {
+    std::vector<std::jthread> threads;
+    for (Node* node : {&master(), group_->replicas()[0], &replica()}) {
+      threads.emplace_back([node] {
+        for (int i = 0; i < kEach; ++i) {
+          const auto added = node->Update({"n"}, AddOne, kPatientUpdate);
+          EXPECT_TRUE(added.ok()) << added.status();
+        }
+      });
+    }
+  }
+  EXPECT_EQ(master().Get("n")->data, absl::StrCat(3 * kEach));
+  ASSERT_TRUE(Eventually([&] {
+    const std::lock_guard lock(mu);
+    return heard.size() >= 3 * kEach;
+  }));
+  for (size_t i = 0; i < heard.size(); ++i)
+    ASSERT_EQ(heard[i], static_cast<int>(i) + 1);
+}
+
+TEST_F(NodeTransactionGroup, OnAReplicaAnErrorFromStaleDataIsNotReturned) {
+  int runs = 0;
+  const auto body = [&](Transaction& t) {
+    if (t.Exists("ready")) return t.Set("done", "yes").status();
+    // The replica cannot apply this while the body holds the key.
+    if (++runs == 1)
+      std::jthread([] { EXPECT_TRUE(master().Set("ready", "").ok()); }).join();
+    return absl::NotFoundError("not ready");
+  };
+  const auto updated =
+      replica().Update({"ready", "done"}, body, kPatientUpdate);
+  EXPECT_TRUE(updated.ok()) << updated.status();
+  EXPECT_EQ(replica().Get("done").value().data, "yes");
+  const auto throws = [](Transaction&) -> absl::Status {
+    throw std::runtime_error("mine");
+  };
+  EXPECT_THROW(replica().Update({"k"}, throws).IgnoreError(),
+               std::runtime_error);
+}
+
+TEST_F(NodeTransactionGroup, TransactIsNotForwardedAndItsAckIsAwaitedLater) {
+  EXPECT_EQ(ReasonOf(replica().Transact({"n"}, AddOne).status()),
+            Reason::kNotMaster);
+  EXPECT_EQ(
+      ReasonOf(replica().Transact({"n"}, AddOne, {.read_only = true}).status()),
+      Reason::kReadOnly);
+  const auto flush = [](Transaction& t) { return t.FlushAll().status(); };
+  EXPECT_EQ(ReasonOf(replica().Update({}, flush, {.all_keys = true}).status()),
+            Reason::kNotMaster);
+
+  const auto added = master().Transact({"n"}, AddOne, {.ack = Ack::kQuorum});
+  ASSERT_TRUE(added.value().pending);
+  std::promise<absl::StatusOr<Receipt>> reached;
+  ASSERT_TRUE(master()
+                  .async()
+                  .Wait(added->receipt, Ack::Replicas(2), absl::Seconds(60),
+                        [&](auto r) { reached.set_value(std::move(r)); })
+                  .accepted());
+  EXPECT_TRUE(reached.get_future().get().ok());
+  EXPECT_EQ(master().CountReplicas(added->receipt), 2);
+  EXPECT_EQ(master().CountReplicas({.epoch = 99, .index = 1}), 0);
+  EXPECT_EQ(replica().CountReplicas(added->receipt), 0);
+}
+
+TEST_F(NodeTransactionGroup, AnErrorHasItsReasonAlsoIfTheWriteWasForwarded) {
+  ASSERT_TRUE(master().Set("text", "abc").ok());
+  for (Node* node : {&master(), &replica()}) {
+    for (const Ack ack : {Ack::kMemory, Ack::kQuorum}) {
+      const WriteOptions how{.ack = ack, .timeout = absl::Seconds(60)};
+      EXPECT_EQ(ReasonOf(node->Increment("text", 1, how).status()),
+                Reason::kNotAnInteger);
+      EXPECT_EQ(
+          ReasonOf(
+              node->Write(Batch().IncrementFloat("text", 1), how).status()),
+          Reason::kNotAFloat);
+      EXPECT_EQ(ReasonOf(node->SetRange("text", 1 << 30, "v", how).status()),
+                Reason::kTooLarge);
+    }
+  }
+  ASSERT_TRUE(master().SetOptions({.min_replicas_to_write = 2}).ok());
+  group_->CloseReplicas();
+  EXPECT_TRUE(Eventually([] {
+    return ReasonOf(master().Transact({"n"}, AddOne).status()) ==
+           Reason::kNoReplicas;
+  }));
+  ASSERT_TRUE(master().SetOptions({.min_replicas_to_write = 0}).ok());
+  group_->OpenReplicas();
+}
+
+}  // namespace
+}  // namespace vigil::test

@@ -1,0 +1,170 @@
+#include "vigil/node/transactions.h"
+
+#include <exception>
+
+#include "absl/container/inlined_vector.h"
+#include "engine/transaction.h"
+#include "vigil/write/expiry.h"
+#include "vigil/write/transaction_impl.h"
+
+namespace vigil {
+
+using TransactionMode = engine::TransactionScope::Mode;
+
+struct Transactions::Call {
+  Call(absl::Span<const KeyName> declared, Transaction::Body run,
+       const TransactOptions& given, int databases)
+      : body(run), options(given) {
+    for (const KeyName& key : declared) {
+      if (key.database < 0 || key.database >= databases)
+        valid = CheckDatabase(key.database, databases);
+      keys.push_back({key.name, key.database});
+    }
+  }
+
+  const Transaction::Body body;
+  const TransactOptions& options;
+  absl::InlinedVector<engine::TransactionScope::Key, 8> keys;
+  absl::Status valid;
+  absl::Status verdict;  // what the last run of the body returned
+};
+
+// What a run on a replica asks of the master.
+struct Transactions::Proposal {
+  void Add(const engine::Mutation& mutation) {
+    operations.Add({.kind = static_cast<Operation::Kind>(mutation.kind),
+                    .database = mutation.database,
+                    .key = mutation.key,
+                    .value = mutation.value,
+                    .expires_at = ToTime(mutation.expires_at),
+                    .if_version = mutation.version});
+  }
+
+  OperationList operations;
+};
+
+absl::StatusOr<uint64_t> Transactions::Run(Call& call, TransactionMode mode,
+                                           MonoTime deadline,
+                                           Proposal* proposal) {
+  bool given_up = false;  // by the body alone
+  const auto run = [&](engine::Transaction* transaction) {
+    TransactionImpl handle(*transaction, ports_.databases,
+                           ports_.commands.on_command());
+    call.verdict = call.body(handle);
+    given_up = !call.verdict.ok() && transaction->status().ok();
+    if (proposal != nullptr) {
+      transaction->ForEachProposed(
+          /*with_effects=*/call.verdict.ok(),
+          [&](const engine::Mutation& each) { proposal->Add(each); });
+    }
+    return call.verdict;
+  };
+  absl::StatusOr<uint64_t> index = ports_.engine.Transact(
+      {.keys = call.keys, .all_keys = call.options.all_keys, .mode = mode}, run,
+      deadline);
+  if (given_up) return 0;
+  return index;
+}
+
+absl::Status Transactions::RunReadOnly(Call& call) {
+  if (absl::Status s = ports_.check_data(); !s.ok()) return s;
+  const auto ran = Run(call, TransactionMode::kRead, MonoTime{});
+  if (!ran.ok()) return ran.status();
+  // A full sync may have freed the data meanwhile.
+  if (absl::Status s = ports_.check_data(); !s.ok()) return s;
+  return std::move(call.verdict);
+}
+
+absl::StatusOr<Written> Transactions::RunOnMaster(Call& call,
+                                                  absl::Duration timeout) {
+  const bool waits = timeout > absl::ZeroDuration();
+  return ports_.commands.writer().Apply(
+      {.ack = call.options.ack, .timeout = timeout},
+      {.on_full = waits ? OnFull::kWait : OnFull::kRefuse,
+       .defer_send = !waits},
+      [&](MonoTime deadline) {
+        return Run(call, TransactionMode::kWrite, deadline);
+      });
+}
+
+absl::StatusOr<TransactResult> Transactions::Transact(
+    absl::Span<const KeyName> keys, Transaction::Body body,
+    const TransactOptions& options) {
+  Call call(keys, body, options, ports_.databases);
+  if (!call.valid.ok()) return call.valid;
+  if (options.read_only) {
+    if (absl::Status s = RunReadOnly(call); !s.ok()) return s;
+    return TransactResult{};
+  }
+  const absl::StatusOr<Written> written =
+      RunOnMaster(call, absl::ZeroDuration());
+  if (!written.ok()) return written.status();
+  if (!call.verdict.ok()) return call.verdict;
+  const PendingAck& ack = written->ack;
+  if (!ack.verdict.ok()) return ack.verdict;
+  return TransactResult{.receipt = ack.receipt,
+                        .changed = ack.applied,
+                        .pending = !ack.reached()};
+}
+
+absl::StatusOr<Receipt> Transactions::Update(absl::Span<const KeyName> keys,
+                                             Transaction::Body body,
+                                             const TransactOptions& options) {
+  Call call(keys, body, options, ports_.databases);
+  if (!call.valid.ok()) return call.valid;
+  if (options.read_only) {
+    if (absl::Status s = RunReadOnly(call); !s.ok()) return s;
+    return Receipt{};
+  }
+  const MonoTime deadline = ports_.clock.Mono() + options.timeout;
+  absl::StatusOr<Written> written = RunOnMaster(call, options.timeout);
+  if (ports_.commands.forwarder().Takes(written.status(), options.timeout))
+    return RunOnReplica(call, deadline);
+  if (!written.ok()) return written.status();
+  if (!call.verdict.ok()) written->ack.verdict = call.verdict;
+  return ports_.commands.AwaitAck(written->ack, written->deadline);
+}
+
+absl::StatusOr<Receipt> Transactions::RunOnReplica(Call& call,
+                                                   MonoTime deadline) {
+  absl::Status late = absl::UnavailableError(
+      "this node could not read its data in time; nothing was applied");
+  for (Freshness freshness = Freshness::Local();;
+       freshness = Freshness::MaxStaleness(absl::ZeroDuration())) {
+    Proposal proposal;
+    absl::Status ran;
+    std::exception_ptr thrown;  // must not unwind the reader
+    const auto propose = [&] {
+      proposal = {};
+      try {
+        ran =
+            Run(call, TransactionMode::kPropose, deadline, &proposal).status();
+      } catch (...) {
+        thrown = std::current_exception();
+      }
+    };
+    const absl::StatusOr<ReadPoint> point =
+        ports_.reader.Read(freshness, propose, deadline - ports_.clock.Mono());
+    if (thrown) std::rethrow_exception(thrown);
+    if (absl::IsDeadlineExceeded(point.status())) return late;
+    if (!point.ok()) return point.status();
+    if (absl::IsFailedPrecondition(ran)) return ports_.commands.NotMaster();
+    if (!ran.ok()) return ran;
+    const absl::Duration left = deadline - ports_.clock.Mono();
+    if (left <= absl::ZeroDuration()) return late;
+
+    Command batch = Command::Of(Command::Kind::kBatch,
+                                {.ack = call.options.ack, .timeout = left},
+                                &proposal.operations);
+    batch.receipt = {.epoch = point->epoch, .index = point->index};
+    const absl::StatusOr<Outcome> outcome = ports_.commands.Execute(batch);
+    if (outcome.ok() && !call.verdict.ok()) return call.verdict;
+    if (outcome.ok()) return outcome->receipt;
+    if (!absl::IsAborted(outcome.status())) return outcome.status();
+    late = absl::AbortedError(
+        "until the time-out, others changed what the transaction had read; "
+        "nothing was applied. Try again, or call Update on the master");
+  }
+}
+
+}  // namespace vigil

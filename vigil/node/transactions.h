@@ -1,0 +1,70 @@
+// Transactions: Node::Transact and Node::Update.
+//
+//   read_only ─────▶ the body, on this node's data
+//   on the master ─▶ Writer ─▶ the body ─▶ one record ─▶ (Update: its Ack)
+//   on a replica ──▶ the body, not applied ─▶ a batch of checks and effects ─▶ master
+//   (Update only)       ▲                                     │ a check fails
+//                       └────────────── catch up ◀────────────┘
+//
+// A closure cannot be forwarded, hence the batch. It carries the point in the log
+// at which the body has read, because a failover can give a version to another
+// value.
+//
+// Thread-safety: thread-safe. Lifetime: all that `Ports` refers to outlives it.
+#ifndef VIGIL_NODE_TRANSACTIONS_H_
+#define VIGIL_NODE_TRANSACTIONS_H_
+
+#include <cstdint>
+#include <functional>
+#include <utility>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "absl/types/span.h"
+#include "engine/base/clock.h"
+#include "engine/engine.h"
+#include "vigil/node/command_executor.h"
+#include "vigil/read/fresh_reader.h"
+#include "vigil/transaction.h"
+
+namespace vigil {
+
+class Transactions {
+ public:
+  struct Ports {
+    engine::Engine& engine;
+    CommandExecutor& commands;
+    FreshReader& reader;
+    const Clock& clock;
+    int databases;
+    // Not OK: this node lacks the data of its group (DataPresence).
+    std::function<absl::Status()> check_data;
+  };
+
+  explicit Transactions(Ports ports) : ports_(std::move(ports)) {}
+
+  absl::StatusOr<TransactResult> Transact(absl::Span<const KeyName> keys,
+                                          Transaction::Body body,
+                                          const TransactOptions& options);
+  absl::StatusOr<Receipt> Update(absl::Span<const KeyName> keys,
+                                 Transaction::Body body,
+                                 const TransactOptions& options);
+
+ private:
+  struct Call;
+  struct Proposal;
+
+  // Runs the body. An error is the engine's; the body's is in call.verdict.
+  // Returns the index of the record, or 0.
+  absl::StatusOr<uint64_t> Run(Call& call, engine::TransactionScope::Mode mode,
+                               MonoTime deadline, Proposal* proposal = nullptr);
+  absl::Status RunReadOnly(Call& call);
+  absl::StatusOr<Written> RunOnMaster(Call& call, absl::Duration timeout);
+  absl::StatusOr<Receipt> RunOnReplica(Call& call, MonoTime deadline);
+
+  const Ports ports_;
+};
+
+}  // namespace vigil
+
+#endif  // VIGIL_NODE_TRANSACTIONS_H_

@@ -1,0 +1,105 @@
+#include "vigil/write/transaction_impl.h"
+
+#include <memory>
+#include <utility>
+
+#include "engine/transaction.h"
+#include "vigil/write/expiry.h"
+
+namespace vigil {
+
+KeyInfo ToKeyInfo(const engine::KeyInfo& info) {
+  return {.version = info.version,
+          .expires_at = ToTime(info.expires_at),
+          .size = info.value_bytes,
+          .memory_bytes = info.memory_bytes,
+          .idle = info.usage.idle,
+          .frequency = info.usage.frequency};
+}
+
+absl::Status TransactionImpl::CalledFromBody() {
+  return absl::FailedPreconditionError(
+      "a node was called from the body of a transaction; nothing was done. Use "
+      "the Transaction that the body is given");
+}
+
+absl::Time TransactionImpl::now() {
+  return absl::FromUnixMillis(engine_.now().ms);
+}
+
+std::optional<ValueView> TransactionImpl::Get(std::string_view key,
+                                              const ReadOptions& options) {
+  if (!Has(options.database)) return std::nullopt;
+  const auto entry = engine_.Get(key, options.database);
+  if (!entry) return std::nullopt;
+  return ValueView{entry->value, entry->version, ToTime(entry->expires_at)};
+}
+
+std::optional<KeyInfo> TransactionImpl::Inspect(std::string_view key,
+                                                const ReadOptions& options) {
+  if (!Has(options.database)) return std::nullopt;
+  const auto info = engine_.Inspect(key, options.database);
+  if (!info) return std::nullopt;
+  return ToKeyInfo(*info);
+}
+
+ScanPage TransactionImpl::Scan(const ScanOptions& options) {
+  // Every key is a string, so there are none of another type.
+  if (!Has(options.database) ||
+      options.type.value_or(ValueType::kString) != ValueType::kString) {
+    return {};
+  }
+  engine::ScanPage page = engine_.Scan({.database = options.database,
+                                        .cursor = options.cursor,
+                                        .prefix = options.prefix,
+                                        .pattern = options.pattern,
+                                        .count = options.count});
+  return {.keys = std::move(page.keys), .cursor = page.cursor};
+}
+
+std::optional<std::string> TransactionImpl::RandomKey(
+    const ReadOptions& options) {
+  if (!Has(options.database)) return std::nullopt;
+  return engine_.RandomKey(options.database);
+}
+
+uint64_t TransactionImpl::KeyCount(const ReadOptions& options) {
+  return Has(options.database) ? engine_.KeyCount(options.database) : 0;
+}
+
+WatchedKey TransactionImpl::Watch(std::string_view key,
+                                  const ReadOptions& options) {
+  WatchedKey watched;
+  if (!Has(options.database)) return watched;
+  watched.name_ = key;
+  watched.database_ = options.database;
+  watched.seen_ =
+      std::make_shared<engine::KeyWatch>(engine_.Watch(key, options.database));
+  return watched;
+}
+
+bool TransactionImpl::Changed(const WatchedKey& watched) {
+  if (watched.seen_ == nullptr || !Has(watched.database_)) return true;
+  return engine_.Changed(
+      watched.name_, watched.database_,
+      *static_cast<const engine::KeyWatch*>(watched.seen_.get()));
+}
+
+absl::Status TransactionImpl::Try(Body part) {
+  return engine_.Try([&] { return part(*this); });
+}
+
+absl::StatusOr<Outcome> TransactionImpl::ExecuteCommand(
+    const Command& command) {
+  if (command.kind == Command::Kind::kWait) {
+    return absl::InvalidArgumentError(
+        "a transaction cannot wait; call Wait after it");
+  }
+  const PreparedCommand prepared(command, databases_,
+                                 [this] { return engine_.now(); });
+  if (!prepared.status().ok()) return prepared.status();
+  if (on_command_) on_command_(command);
+  return prepared.ApplyTo(engine_);
+}
+
+}  // namespace vigil
