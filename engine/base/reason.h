@@ -4,7 +4,7 @@
 #define VIGIL_ENGINE_BASE_REASON_H_
 
 #include <cstdint>
-#include <string>
+#include <iterator>
 
 #include "absl/status/status.h"
 #include "absl/strings/cord.h"
@@ -26,12 +26,25 @@ enum class Reason : uint8_t {
 };
 inline constexpr Reason kLastReason = Reason::kTooLarge;
 
+// The payload is a name, because Status::ToString() prints it.
 inline constexpr char kReasonPayload[] = "vigil/reason";
+inline constexpr const char* kReasonNames[] = {"",
+                                               "not-master",
+                                               "read-only",
+                                               "no-replicas",
+                                               "no-quorum",
+                                               "loading",
+                                               "out-of-memory",
+                                               "back-pressure",
+                                               "not-an-integer",
+                                               "not-a-float",
+                                               "too-large"};
+static_assert(std::size(kReasonNames) == static_cast<int>(kLastReason) + 1);
 
 inline absl::Status WithReason(Reason reason, absl::Status status) {
   if (reason != Reason::kNone) {
     status.SetPayload(kReasonPayload,
-                      absl::Cord(std::string(1, static_cast<char>(reason))));
+                      absl::Cord(kReasonNames[static_cast<int>(reason)]));
   }
   return status;
 }
@@ -45,8 +58,10 @@ inline Reason ToReason(uint64_t number) {
 
 inline Reason ReasonIn(const absl::Status& status) {
   const auto payload = status.GetPayload(kReasonPayload);
-  if (!payload || payload->size() != 1) return Reason::kNone;
-  return ToReason(static_cast<uint8_t>((*payload)[0]));
+  for (uint64_t i = 1; payload && i < std::size(kReasonNames); ++i) {
+    if (*payload == kReasonNames[i]) return ToReason(i);
+  }
+  return Reason::kNone;
 }
 
 }  // namespace vigil::engine

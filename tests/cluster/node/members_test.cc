@@ -151,6 +151,10 @@ TEST(NodeMembers, BeforeItsFirstSyncANodeDoesNotSayThatThereIsNoKey) {
   ASSERT_TRUE(node.status().ok()) << node.status();
   EXPECT_EQ(node->Get("k").status().code(), absl::StatusCode::kUnavailable);
   EXPECT_EQ(node->Inspect("k").status().code(), absl::StatusCode::kUnavailable);
+  const auto read =
+      node->Transact({"k"}, [](Transaction&) { return absl::OkStatus(); },
+                     {.read_only = true});
+  EXPECT_EQ(ReasonOf(read.status()), Reason::kLoading);
 }
 
 // It was opened without `join` by mistake, the first time.

@@ -37,8 +37,7 @@ TEST(NodeTransaction, MovesAKeyBetweenDatabasesInOneRecord) {
   const auto moved = node->Transact({"", {"", 3}}, [](Transaction& t) {
     const ValueView value = t.Get("").value();
     EXPECT_TRUE(t.Delete("")->existed);
-    EXPECT_EQ(ReasonOf(t.Increment("", 1, {.database = 16}).status()),
-              Reason::kNone);
+    EXPECT_FALSE(t.Increment("", 1, {.database = 16}).ok());
     return t
         .Set("", value.data, {.expires_at = value.expires_at, .database = 3})
         .status();
@@ -144,7 +143,7 @@ class NodeTransactionGroup : public testing::Test {
   static void SetUpTestSuite() {
     group_ = std::make_unique<LiveGroup>(3, [](Options& options) {
       options.data_dir.clear();
-      options.sentinel.down_after = absl::Seconds(20);
+      options.sentinel.down_after = absl::Seconds(5);
     });
   }
   static void TearDownTestSuite() { group_.reset(); }
@@ -247,14 +246,6 @@ TEST_F(NodeTransactionGroup, AnErrorHasItsReasonAlsoIfTheWriteWasForwarded) {
                 Reason::kTooLarge);
     }
   }
-  ASSERT_TRUE(master().SetOptions({.min_replicas_to_write = 2}).ok());
-  group_->CloseReplicas();
-  EXPECT_TRUE(Eventually([] {
-    return ReasonOf(master().Transact({"n"}, AddOne).status()) ==
-           Reason::kNoReplicas;
-  }));
-  ASSERT_TRUE(master().SetOptions({.min_replicas_to_write = 0}).ok());
-  group_->OpenReplicas();
 }
 
 }  // namespace

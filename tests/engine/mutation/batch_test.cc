@@ -183,8 +183,8 @@ TEST_F(BatchTest, StopsBuildingValuesThatNoRecordCanHold) {
                          .offset = 99});
   }
   EXPECT_EQ(Decide(mutations),
-            absl::InvalidArgumentError(
-                "operation 7: the batch has 800 bytes so far; allowed: 364"));
+            TooLargeError(
+                "operation 7: the batch has 808 bytes so far; allowed: 364"));
   for (Mutation& mutation : mutations) mutation.key = "a";
   EXPECT_TRUE(Decide(mutations).ok()) << "a key counts once";
 }

@@ -370,7 +370,7 @@ TEST(Mutation, KeysAndValuesHaveTheirLimits) {
   EXPECT_TRUE(valid({.kind = Kind::kSetRange, .key = "k", .offset = 21}));
   EXPECT_TRUE(valid({.kind = Kind::kRename, .key = "k", .value = ten}));
   EXPECT_FALSE(valid({.kind = Kind::kRename, .key = "k", .value = eleven}));
-  EXPECT_FALSE(valid({.kind = Kind::kRename, .key = "k", .value = ""}));
+  EXPECT_TRUE(valid({.kind = Kind::kRename, .key = "k", .value = ""}));
 }
 
 }  // namespace

@@ -123,7 +123,8 @@ TEST(Async, ErrorsAreReturnedToo) {
                     .accepted());
     return result.Get().status();
   };
-  EXPECT_TRUE(absl::IsInvalidArgument(set(a, "", 0))) << "no key";
+  EXPECT_TRUE(absl::IsInvalidArgument(set(a, std::string(65537, 'k'), 0)))
+      << "too long";
   EXPECT_TRUE(absl::IsInvalidArgument(set(a, "k", 16))) << "no such database";
   EXPECT_TRUE(absl::IsFailedPrecondition(set(b, "k", 0))) << "a replica";
   Promised<BatchResult> rejected;

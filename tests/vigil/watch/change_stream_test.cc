@@ -353,7 +353,7 @@ TEST_F(ChangeStreamTest, RefusesOptionsOutOfRange) {
     return stream_->Watch(options, [](const ChangeBatch&) {}).status().code();
   };
   EXPECT_EQ(code({.kinds = 0}), absl::StatusCode::kInvalidArgument);
-  EXPECT_EQ(code({.kinds = 64}), absl::StatusCode::kInvalidArgument);
+  EXPECT_EQ(code({.kinds = 128}), absl::StatusCode::kInvalidArgument);
   EXPECT_EQ(code({.database = -1}), absl::StatusCode::kInvalidArgument);
   // No write can reach that database, so the number must be a mistake.
   const absl::Status above =

@@ -10,6 +10,7 @@
 #include "absl/strings/match.h"
 #include "tests/vigil/node_writers.h"
 #include "vigil/node.h"
+#include "vigil/reason.h"
 
 namespace vigil {
 namespace {
@@ -79,6 +80,7 @@ TEST(AckLevels, AnIsolatedMasterAnswersForWhatWasCommittedBefore) {
   const absl::Status alone =
       Wait(a, Set(a, "k")->receipt, Ack::kQuorum).status();
   EXPECT_TRUE(absl::IsUnavailable(alone)) << alone;
+  EXPECT_EQ(ReasonOf(alone), Reason::kNoQuorum);
   EXPECT_FALSE(absl::StrContains(alone.message(), "nothing was applied"));
 }
 
@@ -314,6 +316,7 @@ TEST(MinReplicas, AMasterWithoutThemRefusesWritesUntilTheyAreBack) {
     return !refused.ok();
   }));
   EXPECT_TRUE(absl::IsUnavailable(refused)) << refused;
+  EXPECT_EQ(ReasonOf(refused), Reason::kNoReplicas);
   EXPECT_TRUE(absl::StrContains(refused.message(), "0 good replicas, 1 needed"))
       << refused;
   EXPECT_FALSE(Set(a, "other").ok());
