@@ -361,8 +361,10 @@ absl::StatusOr<bool> WritePath::TryCommit(Transaction& transaction, At at,
     if (absl::Status s = CheckBatchSize(effects, limits_); !s.ok()) return s;
     record.value = effects;
   }
-  commit.need = transaction.Need();
-  commit.adds = commit.need.after > 0 || batch.has_messages();
+  // It looks every key up again.
+  if (memory_.max_memory() != 0) commit.need = transaction.Need();
+  commit.adds = batch.has_messages() ||
+                std::ranges::any_of(batch.changes(), &Batch::Change::exists);
   if (!memory_.Fits(commit.need) ||
       (commit.adds && log_.HasCapacity(false) && !log_.HasCapacity(true))) {
     const DatabaseNumbers numbers(at.MapBytes());
