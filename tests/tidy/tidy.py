@@ -20,6 +20,8 @@ LAYERS = ["proto", "engine", "replication", "sentinel", "vigil"]
 USERS = ["tests", "examples"]
 # Programs, which own their process, and use only the API.
 TOOLS = "vigil/tools/"
+# A library of its own, which uses only the API. So it has std's locks and threads.
+REDIS = "vigil/redis/"
 # Within a layer, a folder includes only folders that stand before it. "" is the layer's own
 # folder: its coordinator, which uses all others; in vigil/ the API, which all others use.
 FOLDERS = {
@@ -28,7 +30,8 @@ FOLDERS = {
     "replication": ["protocol", "auth", "dns", "net", "core", "dropped", "stream", "rpc", ""],
     "sentinel": ["protocol", "detection", "failover", "rpc", ""],
     "vigil": ["", "tools", "tasks", "config", "write", "forward", "read", "watch", "metrics",
-              "admin", "service", "client", "node"],
+              "admin", "service", "client", "node",
+              "redis/resp", "redis/session", "redis/lua", "redis/commands", "redis/net"],
 }
 # In these a file is a core, unless its name says edge or shells.txt says shell.
 CORE_LAYERS = ["engine", "replication", "sentinel"]
@@ -63,10 +66,10 @@ NOT_INCLUDED_BY_A_CORE = re.compile(
     r'|"absl/(random|synchronization)/.*"')
 
 NOT_IN_THE_LIBRARY = [
-    ("a lock without thread-safety analysis (use vigil::Mutex)", ["engine/base/mutex"],
+    ("a lock without thread-safety analysis (use vigil::Mutex)", ["engine/base/mutex", REDIS],
      r"\bstd::(\w*mutex|lock_guard|\w*_lock|condition_variable\w*)\b"
      r"|\babsl::(Mutex|CondVar|\w*MutexLock)\b"),
-    ("a thread without a name (use vigil::Thread)", ["engine/base/thread"],
+    ("a thread without a name (use vigil::Thread)", ["engine/base/thread", REDIS],
      r"\bstd::(thread|jthread|async)\b(?!::id)"),
     ("the process belongs to the application", [],
      r"(?<![\w.>:])(fork|signal|sigaction|exit|_exit|system)\s*\("
@@ -151,7 +154,7 @@ class Tree:
         names = [str(path.relative_to(root)) for path in sorted(paths)
                  if path.suffix in TEXT and "__pycache__" not in path.parts]
         self.sources = {name: Source(root, name) for name in names}
-        self.public_headers = self.closure("vigil/vigil.h")
+        self.public_headers = self.closure("vigil/vigil.h") | self.closure("vigil/redis.h")
         readme = self.sources.get("vigil/README.md")
         self.thread_names = re.findall(r"`(vigil-[\w-]+)`", readme.text if readme else "")
 
@@ -179,6 +182,9 @@ def include_direction(_tree, source):
             yield number, f"{source.folder}/ does not look up to {include}"
         elif source.path.startswith(TOOLS) and layer not in (None, "vigil"):
             yield number, f"a program uses only the API, not {include}"
+        elif (source.path.startswith(REDIS) and layer
+              and not re.match(r'"vigil/(redis/|\w+\.h)', include)):
+            yield number, f"the Redis port uses only the API, not {include}"
 
 
 def folder_order(_tree, source):
@@ -231,7 +237,7 @@ def library_manners(_tree, source):
     if not source.is_cpp or source.folder not in LAYERS or source.path.startswith(TOOLS):
         return
     for what, exempt, pattern in NOT_IN_THE_LIBRARY:
-        if source.stem in exempt:
+        if source.stem in exempt or (REDIS in exempt and source.path.startswith(REDIS)):
             continue
         for number, found in source.find(pattern):
             yield number, f"{found}: {what}"

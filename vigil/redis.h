@@ -1,0 +1,145 @@
+// RedisServer: a Redis port for a node. Redis' clients and tools, in any language,
+// then share the data of this process. docs/redis.md lists the commands.
+//
+//   auto redis = vigil::RedisServer::Start(*node, {.port = 6379});
+//   if (!redis.ok()) return redis.status();
+//
+// It is a library of its own: link vigil::redis.
+//
+// Thread-safety: thread-safe. Clients are served by the server's own threads.
+// Lifetime: destroy it before its node, and not in a callback of that node. The
+// destructor closes all connections, and waits for the commands that are running:
+// for a write at most `write_timeout`. In a forked child, do not use or destroy it.
+#ifndef VIGIL_REDIS_H_
+#define VIGIL_REDIS_H_
+
+#include <cstddef>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "absl/time/time.h"
+#include "vigil/node.h"
+#include "vigil/operation.h"
+#include "vigil/options.h"
+#include "vigil/security.h"
+
+#pragma GCC visibility push(default)
+namespace vigil {
+
+// The directive of redis.conf that has the same meaning is given in parentheses.
+struct RedisServerOptions {
+  // The addresses or host names to listen on. "*" is every IPv4 address, "::*"
+  // every IPv6 one. An address after a "-" is skipped if this machine does not
+  // have it. (bind)
+  std::vector<std::string> bind = {"127.0.0.1"};
+
+  // The port without TLS. 0: any free one; nullopt: none. (port)
+  std::optional<int> port = 6379;
+
+  // The port with TLS, likewise. `tls.client_certificates` demands a certificate
+  // of the authority from each client; without it no authority is needed. The
+  // files are read once; reload_period and check_host have no effect. (tls-port)
+  std::optional<int> tls_port = {};
+  TlsOptions tls = {};
+
+  // The path of a Unix socket, and its mode. Empty: none. (unixsocket,
+  // unixsocketperm)
+  std::string unix_socket = {};
+  int unix_socket_permissions = 0700;
+
+  // How many threads serve clients. Range: 1 to 128; 0: one for every two cores,
+  // up to 8. (io-threads)
+  int threads = 0;
+
+  // --- CONFIG SET can change what follows.
+
+  // What clients must send with AUTH. Empty: nothing. (requirepass)
+  std::string password = {};
+
+  // Without a password, refuse the clients of other machines. (protected-mode)
+  bool protected_mode = true;
+
+  // What the reply to a write means: with Ack::kQuorum, that no failover loses it.
+  // A connection can choose its own, by CLIENT ACK.
+  Ack ack = Ack::kMemory;
+
+  // How long a write may wait for its Ack, under back-pressure, or for the master.
+  // Range: 1 ms to 1 h.
+  absl::Duration write_timeout = absl::Seconds(5);
+
+  // Whether a replica forwards writes to the master, so that clients may connect
+  // to any node. It needs Options::forward_writes. Off: it answers READONLY, by
+  // which Redis' clients learn of a failover.
+  bool forward_writes = false;
+
+  // Which keyspace notifications are sent, in Redis' letters: "KEA" for all.
+  // (notify-keyspace-events)
+  std::string notify_keyspace_events = {};
+
+  // More clients are refused. Each takes a file descriptor. At least 1. (maxclients)
+  size_t clients_max = 10'000;
+
+  // A client that is silent for so long is disconnected, unless it is a subscriber
+  // or waits for a reply. Zero: never. (timeout)
+  absl::Duration idle_timeout = absl::ZeroDuration();
+
+  // After so much silence TCP probes whether a client's machine is still there.
+  // Range: 0 (never) to 9 h. (tcp-keepalive)
+  absl::Duration tcp_keepalive = absl::Seconds(300);
+
+  // A client is disconnected if it exceeds one of the next four. Each is at least
+  // 1 KiB. The longest argument (proto-max-bulk-len):
+  size_t bulk_bytes_max = 512 << 20;
+  // An incomplete command, with those queued by MULTI (client-query-buffer-limit):
+  size_t input_bytes_max = 1 << 30;
+  // Replies that it has not read; 0: no limit (client-output-buffer-limit normal):
+  size_t output_bytes_max = 1 << 30;
+  // The same for subscribers and MONITOR (client-output-buffer-limit pubsub):
+  size_t subscriber_output_bytes_max = 32 << 20;
+
+  // Commands that run for at least so long are kept for SLOWLOG; the newest so
+  // many of them. Infinite: none. (slowlog-log-slower-than, slowlog-max-len)
+  absl::Duration slow_log_threshold = absl::Milliseconds(10);
+  size_t slow_log_length = 128;
+
+  // Is told why clients were disconnected or could not be accepted, on the threads
+  // that serve clients, perhaps on several at once. Empty: nobody is.
+  std::function<void(LogSeverity, std::string_view)> logger = {};
+
+  // kInvalidArgument names the first option that is out of range.
+  absl::Status Validate() const;
+};
+
+class RedisServer {
+ public:
+  // Listens, and serves clients from now on.
+  //   kInvalidArgument    an option is out of range, `ack` needs a data_dir that
+  //                       the node lacks, or the certificate and key cannot be
+  //                       read or do not fit together
+  //   kUnavailable        an address cannot be listened on
+  //   kResourceExhausted  the process lacks descriptors or threads
+  static absl::StatusOr<std::unique_ptr<RedisServer>> Start(
+      Node& node, const RedisServerOptions& options = {});
+
+  virtual ~RedisServer() = default;
+  RedisServer(const RedisServer&) = delete;
+  RedisServer& operator=(const RedisServer&) = delete;
+
+  // The ports that it listens on; 0: none.
+  virtual int port() const = 0;
+  virtual int tls_port() const = 0;
+
+ protected:
+  RedisServer() = default;
+};
+
+}  // namespace vigil
+#pragma GCC visibility pop
+
+#endif  // VIGIL_REDIS_H_

@@ -1,0 +1,35 @@
+# vigil::redis, the Redis port. It uses only the API of vigil::vigil.
+find_path(VIGIL_ASIO_INCLUDE asio.hpp)
+if(NOT VIGIL_ASIO_INCLUDE)
+  message(FATAL_ERROR "vigil::redis needs asio (Debian: libasio-dev). "
+    "To build without it, set VIGIL_BUILD_REDIS=OFF.")
+endif()
+set(absl_parts flat_hash_map statusor str_format strings time)
+list(TRANSFORM absl_parts PREPEND absl::)
+
+# The protocol alone.
+vigil_library(vigil_resp SOURCES resp/*.cc LINK ${absl_parts})
+
+# With its inner headers, for tests and programs. They link the node after it.
+vigil_library(vigil_redis_parts SOURCES session/*.cc commands/*.cc net/*.cc
+  LINK vigil_resp OpenSSL::SSL Threads::Threads)
+target_include_directories(vigil_redis_parts SYSTEM PRIVATE ${VIGIL_ASIO_INCLUDE})
+
+add_library(vigil_redis $<TARGET_OBJECTS:vigil_resp> $<TARGET_OBJECTS:vigil_redis_parts>)
+add_library(vigil::redis ALIAS vigil_redis)
+target_link_libraries(vigil_redis PUBLIC vigil PRIVATE ${absl_parts} OpenSSL::SSL Threads::Threads)
+set_target_properties(vigil_redis PROPERTIES EXPORT_NAME redis LINKER_LANGUAGE CXX)
+if(BUILD_SHARED_LIBS)
+  foreach(property IN ITEMS LINK_OPTIONS LINK_DEPENDS VERSION SOVERSION INSTALL_RPATH_USE_LINK_PATH)
+    get_target_property(value vigil ${property})
+    set_target_properties(vigil_redis PROPERTIES ${property} "${value}")
+  endforeach()
+  set_target_properties(vigil_redis PROPERTIES INSTALL_RPATH $ORIGIN)
+endif()
+
+if(VIGIL_INSTALL)
+  install(TARGETS vigil_redis EXPORT vigilTargets)
+  configure_file(vigil-redis.pc.in vigil-redis.pc @ONLY)
+  install(FILES ${CMAKE_CURRENT_BINARY_DIR}/vigil-redis.pc
+    DESTINATION ${CMAKE_INSTALL_LIBDIR}/pkgconfig)
+endif()

@@ -1,0 +1,29 @@
+// The groups of commands, as Redis' documentation has them.
+#ifndef VIGIL_REDIS_COMMANDS_GROUPS_H_
+#define VIGIL_REDIS_COMMANDS_GROUPS_H_
+
+#include "vigil/redis/session/command_table.h"
+
+namespace vigil::redis {
+
+// All of them: the table of a port with a node.
+void AddAllCommands(CommandTable& table);
+
+// These need no node.
+void AddConnectionCommands(
+    CommandTable& table);                     // AUTH HELLO PING QUIT RESET ...
+void AddClientCommands(CommandTable& table);  // CLIENT
+void AddIntrospectionCommands(CommandTable& table);  // COMMAND
+void AddSubscribeCommands(CommandTable& table);      // (P)(UN)SUBSCRIBE, PUBSUB
+
+void AddStringCommands(CommandTable& table);
+void AddBitmapCommands(CommandTable& table);
+void AddKeyCommands(CommandTable& table);
+// SELECT, SCAN, KEYS, DBSIZE, FLUSHDB, SWAPDB, ...; MONITOR and TIME
+void AddDatabaseCommands(CommandTable& table);
+void AddTransactionCommands(CommandTable& table);
+void AddPublishCommands(CommandTable& table);
+
+}  // namespace vigil::redis
+
+#endif  // VIGIL_REDIS_COMMANDS_GROUPS_H_

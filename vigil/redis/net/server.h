@@ -1,0 +1,19 @@
+// Opens the port of a Service, whatever its table holds.
+#ifndef VIGIL_REDIS_NET_SERVER_H_
+#define VIGIL_REDIS_NET_SERVER_H_
+
+#include <memory>
+
+#include "absl/status/statusor.h"
+#include "vigil/redis.h"
+#include "vigil/redis/session/service.h"
+
+namespace vigil::redis {
+
+// As RedisServer::Start, with the options of `service`. The server owns the service.
+absl::StatusOr<std::unique_ptr<RedisServer>> Serve(
+    std::unique_ptr<Service> service);
+
+}  // namespace vigil::redis
+
+#endif  // VIGIL_REDIS_NET_SERVER_H_

@@ -1,0 +1,58 @@
+#include "vigil/redis/resp/reply.h"
+
+#include <algorithm>
+#include <charconv>
+
+#include "absl/strings/str_format.h"
+
+namespace vigil::redis {
+
+void Reply::Line(char type, std::string_view text) {
+  out_.push_back(type);
+  const auto begin = static_cast<std::ptrdiff_t>(out_.size());
+  out_.append(text);
+  std::replace_if(
+      out_.begin() + begin, out_.end(),
+      [](char c) { return c == '\r' || c == '\n'; }, ' ');
+  out_.append("\r\n");
+}
+
+void Reply::Header(char type, int64_t number) {
+  char line[24];  // the type, a sign, 19 digits, CR LF
+  line[0] = type;
+  char* end = std::to_chars(line + 1, line + 22, number).ptr;
+  *end++ = '\r';
+  *end++ = '\n';
+  out_.append(line, static_cast<size_t>(end - line));
+}
+
+void Reply::Bulk(std::string_view bytes) {
+  if (out_.size() > bytes_max_) return;
+  Header('$', static_cast<int64_t>(bytes.size()));
+  out_.append(bytes);
+  out_.append("\r\n");
+}
+
+void Reply::Bool(bool value) {
+  if (protocol_ == 2) return Integer(value);
+  out_.append(value ? "#t\r\n" : "#f\r\n");
+}
+
+void Reply::Double(double value) {
+  const std::string text = absl::StrFormat("%.17g", value);
+  protocol_ == 2 ? Bulk(text) : Line(',', text);
+}
+
+void Reply::BigNumber(std::string_view digits) {
+  protocol_ == 2 ? Bulk(digits) : Line('(', digits);
+}
+
+void Reply::Verbatim(std::string_view text, std::string_view format) {
+  if (protocol_ == 2) return Bulk(text);
+  Header('=', static_cast<int64_t>(text.size() + 4));
+  std::string padded(format);
+  padded.resize(3, ' ');
+  out_.append(padded).append(":").append(text).append("\r\n");
+}
+
+}  // namespace vigil::redis

@@ -1,0 +1,80 @@
+// Reply: writes replies in RESP2 or RESP3 to the end of a string.
+//
+// A command says what it means (a map, a null, a double), and the reply has the
+// form that Redis gives it in the connection's protocol. An aggregate is its
+// header, followed by that many replies.
+//
+// Thread-safety: thread-compatible. Lifetime: the string outlives it.
+#ifndef VIGIL_REDIS_RESP_REPLY_H_
+#define VIGIL_REDIS_RESP_REPLY_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+namespace vigil::redis {
+
+class Reply {
+ public:
+  // `protocol` is 2 or 3. Once `out` is longer than `bytes_max`, bulk strings are
+  // left out, so that a short command cannot fill the memory: the owner must then
+  // discard `out`.
+  Reply(std::string& out, int protocol, size_t bytes_max = SIZE_MAX)
+      : out_(out), protocol_(protocol), bytes_max_(bytes_max) {}
+
+  int protocol() const { return protocol_; }
+  void set_protocol(int protocol) { protocol_ = protocol; }
+
+  void Ok() { out_.append("+OK\r\n"); }
+  // In these two, line breaks become spaces. An error begins with its code:
+  // "ERR syntax error".
+  void Status(std::string_view text) { Line('+', text); }
+  void Error(std::string_view text) { Line('-', text); }
+
+  void Integer(int64_t value) { Header(':', value); }
+  void Bulk(std::string_view bytes);
+  void Null() { out_.append(protocol_ == 2 ? "$-1\r\n" : "_\r\n"); }
+  void NullArray() { out_.append(protocol_ == 2 ? "*-1\r\n" : "_\r\n"); }
+  void Bool(bool value);
+  void Double(double value);
+  void BigNumber(std::string_view digits);
+  // Text for people, such as that of INFO. `format` has three characters.
+  void Verbatim(std::string_view text, std::string_view format = "txt");
+
+  void Array(size_t size) { Aggregate('*', size); }
+  void Set(size_t size) { Aggregate('~', size); }
+  void Push(size_t size) { Aggregate('>', size); }
+  void Map(size_t pairs) { Aggregate('%', protocol_ == 2 ? 2 * pairs : pairs); }
+  // An array of bulk strings.
+  template <typename Strings>
+  void Bulks(const Strings& strings) {
+    Array(strings.size());
+    for (const auto& each : strings) Bulk(each);
+  }
+
+  // Replies that are encoded already.
+  void Raw(std::string_view encoded) { out_.append(encoded); }
+
+  // To take back what was written since size() was asked.
+  size_t size() const { return out_.size(); }
+  void Truncate(size_t size) { out_.resize(size); }
+  std::string_view Since(size_t size) const {
+    return std::string_view(out_).substr(size);
+  }
+
+ private:
+  void Line(char type, std::string_view text);
+  void Header(char type, int64_t number);
+  void Aggregate(char type, size_t size) {
+    Header(protocol_ == 2 ? '*' : type, static_cast<int64_t>(size));
+  }
+
+  std::string& out_;
+  int protocol_;
+  size_t bytes_max_;
+};
+
+}  // namespace vigil::redis
+
+#endif  // VIGIL_REDIS_RESP_REPLY_H_

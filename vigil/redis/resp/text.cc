@@ -1,0 +1,163 @@
+#include "vigil/redis/resp/text.h"
+
+#include <algorithm>
+#include <charconv>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/str_format.h"
+
+namespace vigil::redis {
+namespace {
+
+// The letter after a backslash, and at the same index the byte that it means.
+constexpr std::string_view kEscapeLetters = "nrtba";
+constexpr std::string_view kEscapedBytes = "\n\r\t\b\a";
+
+bool IsSpace(char c) {
+  return absl::ascii_isspace(static_cast<unsigned char>(c));
+}
+
+// Takes the escape sequence at the front of `rest`, which follows a backslash.
+char TakeEscape(std::string_view& rest) {
+  if (unsigned char byte = 0;
+      rest.size() >= 3 && rest[0] == 'x' &&
+      std::from_chars(rest.data() + 1, rest.data() + 3, byte, 16).ptr ==
+          rest.data() + 3) {
+    rest.remove_prefix(3);
+    return static_cast<char>(byte);
+  }
+  const char letter = rest[0];
+  rest.remove_prefix(1);
+  const size_t known = kEscapeLetters.find(letter);
+  return known == std::string_view::npos ? letter : kEscapedBytes[known];
+}
+
+std::optional<std::string> TakeWord(std::string_view& rest) {
+  std::string word;
+  char quote = 0;
+  while (!rest.empty()) {
+    const char c = rest[0];
+    rest.remove_prefix(1);
+    if (quote == 0) {
+      if (c == ' ' || c == '\n' || c == '\r' || c == '\t') break;
+      c == '"' || c == '\'' ? void(quote = c) : word.push_back(c);
+    } else if (c == quote) {
+      if (!rest.empty() && !IsSpace(rest[0])) return std::nullopt;
+      return word;
+    } else if (c == '\\' && !rest.empty() &&
+               (quote == '"' || rest[0] == '\'')) {
+      word.push_back(TakeEscape(rest));
+    } else {
+      word.push_back(c);
+    }
+  }
+  if (quote != 0) return std::nullopt;
+  return word;
+}
+
+// Takes what stands for one byte from the front of `pattern`, and returns whether
+// that byte may be `c`.
+bool TakeAtom(std::string_view& pattern, unsigned char c) {
+  const auto take = [&pattern] {
+    const auto first = static_cast<unsigned char>(pattern[0]);
+    pattern.remove_prefix(1);
+    return first;
+  };
+  const unsigned char first = take();
+  if (first == '?') return true;
+  if (first == '\\' && !pattern.empty()) return take() == c;
+  if (first != '[') return first == c;
+  const bool negated = pattern.starts_with('^');
+  if (negated) take();
+  bool found = false;
+  while (!pattern.empty()) {
+    const unsigned char from = take();
+    if (from == ']') break;
+    if (from == '\\' && !pattern.empty()) {
+      found |= take() == c;
+    } else if (pattern.size() >= 2 && pattern[0] == '-') {
+      take();
+      const unsigned char to = take();
+      found |= std::min(from, to) <= c && c <= std::max(from, to);
+    } else {
+      found |= from == c;
+    }
+  }
+  return found != negated;
+}
+
+}  // namespace
+
+std::optional<int64_t> ParseInteger(std::string_view text) {
+  if (text.empty()) return std::nullopt;
+  if (text.size() > 1 && text[text[0] == '-'] == '0') return std::nullopt;
+  int64_t value = 0;
+  const char* const end = text.data() + text.size();
+  const auto [stop, error] = std::from_chars(text.data(), end, value);
+  if (error != std::errc() || stop != end) return std::nullopt;
+  return value;
+}
+
+bool Is(std::string_view word, std::string_view keyword) {
+  return std::equal(
+      word.begin(), word.end(), keyword.begin(), keyword.end(),
+      [](char a, char b) {
+        return absl::ascii_tolower(static_cast<unsigned char>(a)) == b;
+      });
+}
+
+std::optional<std::vector<std::string>> SplitWords(std::string_view line) {
+  std::vector<std::string> words;
+  while (true) {
+    while (!line.empty() && IsSpace(line[0])) line.remove_prefix(1);
+    if (line.empty()) return words;
+    std::optional<std::string> word = TakeWord(line);
+    if (!word) return std::nullopt;
+    words.push_back(*std::move(word));
+  }
+}
+
+// Only the last star is ever tried again, so the time is at most the product of
+// the two lengths.
+bool MatchesGlob(std::string_view pattern, std::string_view text) {
+  bool starred = false;
+  std::string_view after_star;
+  size_t star_end = 0;  // in the text
+  for (size_t at = 0; at < text.size();) {
+    if (pattern.starts_with('*')) {
+      pattern.remove_prefix(1);
+      starred = true;
+      after_star = pattern;
+      star_end = at;
+    } else if (!pattern.empty() &&
+               TakeAtom(pattern, static_cast<unsigned char>(text[at]))) {
+      ++at;
+    } else if (starred) {
+      pattern = after_star;
+      at = ++star_end;
+    } else {
+      return false;
+    }
+  }
+  return pattern.find_first_not_of('*') == std::string_view::npos;
+}
+
+std::string Quoted(std::string_view bytes) {
+  std::string text = "\"";
+  for (const char c : bytes) {
+    const auto byte = static_cast<unsigned char>(c);
+    if (c == '"' || c == '\\') {
+      text += {'\\', c};
+    } else if (const size_t known = kEscapedBytes.find(c);
+               known != std::string_view::npos) {
+      text += {'\\', kEscapeLetters[known]};
+    } else if (absl::ascii_isprint(byte)) {
+      text += c;
+    } else {
+      absl::StrAppendFormat(&text, "\\x%02x", byte);
+    }
+  }
+  return text + '"';
+}
+
+}  // namespace vigil::redis

@@ -1,0 +1,40 @@
+// Numbers, keywords, patterns and quoted words, as Redis reads and writes them.
+#ifndef VIGIL_REDIS_RESP_TEXT_H_
+#define VIGIL_REDIS_RESP_TEXT_H_
+
+#include <cstdint>
+#include <initializer_list>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace vigil::redis {
+
+// absl::StrCat takes no std::string_view in every build of Abseil.
+inline std::string Concat(std::initializer_list<std::string_view> parts) {
+  std::string all;
+  for (const std::string_view part : parts) all.append(part);
+  return all;
+}
+
+// Only the one way to write each number: no space, plus sign or leading zero.
+std::optional<int64_t> ParseInteger(std::string_view text);
+
+// Whether `word` is `keyword` in any case. REQUIRES: `keyword` is in lower case.
+bool Is(std::string_view word, std::string_view keyword);
+
+// The words of an inline command, or of a line of redis.conf. A word may be in
+// "double quotes", with \n, \xff and the like, or in 'single' ones. nullopt:
+// a quote is not closed, or not followed by a space.
+std::optional<std::vector<std::string>> SplitWords(std::string_view line);
+
+// Whether `text` matches a pattern with * ? [a-z] and backslashes.
+bool MatchesGlob(std::string_view pattern, std::string_view text);
+
+// In double quotes, such that SplitWords returns `bytes`.
+std::string Quoted(std::string_view bytes);
+
+}  // namespace vigil::redis
+
+#endif  // VIGIL_REDIS_RESP_TEXT_H_

@@ -1,0 +1,65 @@
+// Clients: the sessions of one port, and what concerns them all: MONITOR and
+// CLIENT PAUSE.
+//
+// Thread-safety: thread-safe.
+#ifndef VIGIL_REDIS_SESSION_CLIENTS_H_
+#define VIGIL_REDIS_SESSION_CLIENTS_H_
+
+#include <atomic>
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <mutex>
+#include <set>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "absl/time/time.h"
+#include "vigil/redis/resp/request_parser.h"
+#include "vigil/redis/session/command_table.h"
+#include "vigil/redis/session/mailbox.h"
+
+namespace vigil::redis {
+
+class Clients {
+ public:
+  // With the next id.
+  std::shared_ptr<Mailbox> Add(Peer peer);
+  void Remove(Mailbox& mailbox);
+  size_t size() const;
+  // In the order of their ids.
+  std::vector<std::shared_ptr<Mailbox>> List() const;
+
+  void SetMonitor(Mailbox& mailbox, bool on);
+  bool monitored() const { return monitored_; }
+  void TellMonitors(std::string_view lines, size_t output_bytes_max);
+
+  // Holds back writes, or all commands. A pause only ever gets longer or stricter.
+  void Pause(absl::Time now, absl::Time until, bool all);
+  void Unpause();
+  // The end of the pause for such a command; in the past if there is none.
+  absl::Time PausedUntil(bool writes) const {
+    return absl::FromUnixMillis(writes || pause_all_ ? pause_end_ms_.load()
+                                                     : 0);
+  }
+
+ private:
+  std::atomic<bool> monitored_ = false;
+  std::atomic<int64_t> pause_end_ms_ = 0;
+  std::atomic<bool> pause_all_ = false;
+
+  mutable std::mutex mutex_;  // guards what follows, and changes of the above
+  std::map<uint64_t, std::shared_ptr<Mailbox>> by_id_;
+  std::set<Mailbox*> monitors_;
+  uint64_t last_id_ = 0;
+};
+
+// What MONITOR shows of a command, encoded. `source` is an address, or "lua".
+std::string MonitorLine(int database, std::string_view source,
+                        const Command& command, Arguments arguments);
+
+}  // namespace vigil::redis
+
+#endif  // VIGIL_REDIS_SESSION_CLIENTS_H_

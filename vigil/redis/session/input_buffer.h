@@ -1,0 +1,65 @@
+// InputBuffer: what a client has sent and its session has not yet run. It is small
+// for an idle client, and grows for one that fills it.
+//
+// Thread-safety: thread-compatible.
+#ifndef VIGIL_REDIS_SESSION_INPUT_BUFFER_H_
+#define VIGIL_REDIS_SESSION_INPUT_BUFFER_H_
+
+#include <algorithm>
+#include <cstddef>
+#include <cstring>
+#include <memory>
+#include <span>
+#include <string_view>
+#include <utility>
+
+namespace vigil::redis {
+
+class InputBuffer {
+ public:
+  // The most that is read at once, and so run before another client's turn.
+  static constexpr size_t kReadBytesMax = 64 << 10;
+
+  // Room for the next read. Only this call moves bytes, so a read may be under way
+  // while others are consumed.
+  std::span<char> Space() {
+    const size_t size = end_ - begin_;
+    if (size == 0) begin_ = end_ = 0;
+    const bool oversized = size == 0 && capacity_ > 2 * kReadBytesMax;
+    if (oversized || capacity_ - end_ < read_bytes_) {
+      const size_t needed = size + read_bytes_;
+      if (oversized || capacity_ < needed) {
+        capacity_ = needed + size;
+        auto bytes = std::make_unique_for_overwrite<char[]>(capacity_);
+        std::copy_n(bytes_.get() + begin_, size, bytes.get());
+        bytes_ = std::move(bytes);
+      } else {
+        std::memmove(bytes_.get(), bytes_.get() + begin_, size);
+      }
+      begin_ = 0;
+      end_ = size;
+    }
+    return {bytes_.get() + end_, read_bytes_};
+  }
+  // So many bytes of Space() were filled.
+  void Commit(size_t size) {
+    end_ += size;
+    if (size == read_bytes_) read_bytes_ = std::min(4 * size, kReadBytesMax);
+  }
+
+  std::string_view bytes() const {
+    return {bytes_.get() + begin_, end_ - begin_};
+  }
+  void Consume(size_t size) { begin_ += size; }
+
+ private:
+  std::unique_ptr<char[]> bytes_;
+  size_t capacity_ = 0;
+  size_t begin_ = 0;
+  size_t end_ = 0;
+  size_t read_bytes_ = 1024;
+};
+
+}  // namespace vigil::redis
+
+#endif  // VIGIL_REDIS_SESSION_INPUT_BUFFER_H_

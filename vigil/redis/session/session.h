@@ -1,0 +1,183 @@
+// Session: one client, from the bytes that it sends to the bytes that it gets. It
+// knows no socket: a connection, or a test, fills input(), calls Run() and empties
+// output().
+//
+// Commands run in order. While one waits (Defer, Offload), or a pipeline waits for
+// its Ack, the client's later commands do, too; other clients' do not.
+//
+// Thread-safety: one thread at a time. Others reach it through its Mailbox.
+#ifndef VIGIL_REDIS_SESSION_SESSION_H_
+#define VIGIL_REDIS_SESSION_SESSION_H_
+
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <set>
+#include <string>
+#include <string_view>
+
+#include "absl/time/time.h"
+#include "vigil/redis/resp/reply.h"
+#include "vigil/redis/resp/request_parser.h"
+#include "vigil/redis/session/input_buffer.h"
+#include "vigil/redis/session/mailbox.h"
+#include "vigil/redis/session/output_buffer.h"
+#include "vigil/redis/session/runner.h"
+#include "vigil/redis/session/service.h"
+
+namespace vigil::redis {
+
+// Writes one reply, on the session's thread.
+using WriteReply = std::function<void(Reply&)>;
+
+// What commands change about their connection. RESET restores it.
+struct SessionState {
+  enum class Replies { kOn, kOff, kSkipNext, kSkip };
+
+  std::string name;
+  int database = 0;
+  int protocol = 2;
+  bool authenticated = false;
+  std::optional<Ack> ack;  // else that of the options
+  Receipt last_write;      // for WAIT; index 0: none
+  Replies replies = Replies::kOn;
+  bool monitor = false;
+  bool no_evict = false;
+
+  bool in_multi = false;
+  bool multi_failed = false;  // a command could not be queued
+  CommandQueue queue;         // with the watched keys
+
+  std::array<std::set<std::string, std::less<>>, kTopics> subscriptions;
+
+  bool is_subscriber() const {
+    return !subscriptions[kChannel].empty() ||
+           !subscriptions[kPattern].empty() ||
+           !subscriptions[kShardChannel].empty();
+  }
+};
+
+class Session {
+ public:
+  // `wake` asks for a call of Run(); see Mailbox::SetWake. A client that is not
+  // admitted (clients_max, protected mode) has its error in output(), and is done.
+  Session(Service& service, Peer peer, std::function<void()> wake,
+          absl::Time now);
+  ~Session();
+  Session(const Session&) = delete;
+  Session& operator=(const Session&) = delete;
+
+  // --- For the connection.
+
+  InputBuffer& input() { return input_; }
+  OutputBuffer& output() { return output_; }
+  // Handles the mail, and runs the commands that are complete.
+  void Run(absl::Time now);
+  // The client will send no more. Run() then finishes what it has sent.
+  void EndInput() { input_ended_ = true; }
+  bool wants_input() const;
+  // Whether the connection is to be closed now.
+  bool done() const;
+  // When Run() is due even if nothing happens.
+  absl::Time deadline() const;
+
+  // --- For commands.
+
+  SessionState& state() { return state_; }
+  Mailbox& mailbox() { return *mailbox_; }
+  const RedisServerOptions& options() const { return *options_; }
+  absl::Time now() const { return now_; }
+
+  // False within EXEC, where a command such as WAIT answers at once.
+  bool may_wait() const { return !in_exec_; }
+  // The running command writes no reply now. It calls the result later, on any
+  // thread, even after the session has ended. If it has not by `deadline`, or
+  // CLIENT UNBLOCK comes first, `on_timeout` writes the reply instead.
+  // REQUIRES: may_wait().
+  std::function<void(WriteReply)> Defer(
+      absl::Time deadline = absl::InfiniteFuture(), WriteReply on_timeout = {});
+  // Calls `work`, which may wait for a bounded time, on another thread; what it
+  // returns writes the reply. It must own what it uses, except the service and its
+  // node. Within EXEC it runs at once, and writes to `reply`.
+  void Offload(Reply& reply, std::function<WriteReply()> work);
+  // Ends a Defer() that has an `on_timeout`: by that, or by an error.
+  void Unblock(bool with_error);
+
+  // EXEC: runs the queue.
+  void Exec(Reply& reply);
+  // Writes to the output what was pushed so far, such as the last messages of a
+  // subscription, which must come before the reply that ends it.
+  void FlushPushed();
+  // Ends subscriptions and MONITOR, and restores the state of a new connection.
+  void Reset();
+  // Makes the present state known to CLIENT LIST.
+  void PublishInfo();
+
+  void CloseAfterReply() { closing_ = true; }
+  void Close() { closed_ = true; }
+
+ private:
+  struct Job;
+  // What the session waits for; nothing else runs meanwhile.
+  struct Wait {
+    enum class Kind { kNone, kDeferred, kWorker, kAck, kPause };
+    Kind kind = Kind::kNone;
+    absl::Time deadline = absl::InfiniteFuture();
+    WriteReply on_timeout = {};
+  };
+
+  void HandleMail();
+  bool RunNextCommand();
+  std::string Refusal(const Command& command) const;
+  void Reject(const Command* command, std::string_view error);
+  bool Paused(const Command& command);
+  void Execute(const Command& command, Arguments arguments);
+  bool ExecuteData(const Command& command, Arguments arguments, Reply& reply);
+  void StartWaiting(std::shared_ptr<Job> job, Reply& reply);
+  void FinishJob(Job& job, const RunResult& result, Reply& reply);
+  void Commit(const Context& context, const RunResult& result);
+  void Record(const Command& command, Arguments arguments, int database,
+              int64_t nanoseconds, std::string_view reply);
+  void EndReply(size_t begin);
+  std::function<void(WriteReply)> Suspend(Wait wait);
+  void Resume(const WriteReply& write);
+  void AwaitAck();
+  void Disconnect(std::string_view why);
+
+  Reply NewReply();
+  Ack ack() const { return state_.ack.value_or(options_->ack); }
+  bool needs_auth() const {
+    return !state_.authenticated && !options_->password.empty();
+  }
+  size_t output_bytes_max() const;
+  absl::Time idle_deadline() const;
+
+  Service& service_;
+  const std::shared_ptr<Mailbox> mailbox_;
+  uint64_t options_version_;
+  std::shared_ptr<const RedisServerOptions> options_;
+
+  InputBuffer input_;
+  RequestParser parser_;
+  OutputBuffer output_;
+  SessionState state_;
+  ClientInfo info_;
+  absl::Time now_;
+
+  Plan plan_;  // kept for its memory
+  // Of the running command, if its write has not reached this Ack yet.
+  std::optional<std::pair<Receipt, Ack>> unacknowledged_;
+  Wait wait_;
+  uint64_t waits_ = 0;  // tells a late answer from the present wait's
+  bool in_exec_ = false;
+  bool input_ended_ = false;
+  bool closing_ = false;
+  bool closed_ = false;
+};
+
+}  // namespace vigil::redis
+
+#endif  // VIGIL_REDIS_SESSION_SESSION_H_
