@@ -108,6 +108,11 @@ struct RedisServerOptions {
   absl::Duration slow_log_threshold = absl::Milliseconds(10);
   size_t slow_log_length = 128;
 
+  // A script that runs longer, or needs more memory, is ended and undone. While it
+  // runs, every other read and write of the node waits. Zero: no time limit. (lua-time-limit)
+  absl::Duration script_time_limit = absl::Seconds(5);
+  size_t script_bytes_max = 256 << 20;
+
   // Is told why clients were disconnected or could not be accepted, on the threads
   // that serve clients, perhaps on several at once. Empty: nobody is.
   std::function<void(LogSeverity, std::string_view)> logger = {};

@@ -77,12 +77,12 @@ class Installed(PackageTest):
         self.prefix = self.directory / "prefix"
         run(CMAKE, "--install", BUILD, "--prefix", self.prefix)
 
-    def test_there_is_the_api_and_one_library(self):
+    def test_there_is_the_api_and_the_library(self):
         include = self.prefix / "include"
         self.assertCountEqual(
             [path.relative_to(include) for path in include.rglob("*") if path.is_file()],
             [path.relative_to(ROOT) for path in ROOT.glob("vigil/*.h")])
-        [library] = {path.resolve() for path in self.prefix.rglob("lib*.*")}
+        [library] = {path.resolve() for path in self.prefix.rglob("libvigil.*")}
         self.assertEqual(library.suffixes[0], ".so" if SHARED else ".a")
         if SHARED:
             self.expect_only_the_api_is_exported(library)
@@ -93,6 +93,8 @@ class Installed(PackageTest):
         build = self.configure(prefix=self.prefix)
         run(CMAKE, "--build", build)
         self.expect_three_shops_fill_one_cart(build / "shop")
+        if CACHE["VIGIL_BUILD_REDIS"] == "ON":
+            run(build / "redis_port")
 
     def test_pkg_config_is_enough_even_after_a_move(self):
         self.expect_hello_builds_with_pkg_config(self.prefix.rename(self.directory / "moved"))

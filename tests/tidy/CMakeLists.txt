@@ -41,6 +41,7 @@ function(tidy_alone target)
   target_compile_options(${target} PRIVATE -O0 -g0)
   target_compile_definitions(${target} PRIVATE VIGIL_VERSION="")
   target_include_directories(${target} PRIVATE ${VIGIL_XXHASH_INCLUDE})
+  target_include_directories(${target} SYSTEM PRIVATE ${VIGIL_ASIO_INCLUDE})
   tidy_test(${target} ${CMAKE_COMMAND} --build ${PROJECT_BINARY_DIR} --target ${target})
   # Two Ninjas in one tree would trip over each other.
   set_tests_properties(tidy.${target} PROPERTIES LABELS slow TIMEOUT 3600 RUN_SERIAL TRUE)

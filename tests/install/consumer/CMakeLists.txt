@@ -16,6 +16,11 @@ add_compile_options(-Wall -Wextra -Werror)
 add_executable(shop ${PROJECT_BINARY_DIR}/shop.cc)
 target_link_libraries(shop PRIVATE vigil::vigil)
 
+if(TARGET vigil::redis)
+  add_executable(redis_port redis_port.cc)
+  target_link_libraries(redis_port PRIVATE vigil::redis)
+endif()
+
 add_library(fragments OBJECT ${PROJECT_BINARY_DIR}/fragments.cc)
 target_include_directories(fragments PRIVATE ${PROJECT_SOURCE_DIR})
 target_link_libraries(fragments PRIVATE vigil::vigil)

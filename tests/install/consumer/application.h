@@ -3,6 +3,7 @@
 #ifndef VIGIL_TESTS_INSTALL_CONSUMER_APPLICATION_H_
 #define VIGIL_TESTS_INSTALL_CONSUMER_APPLICATION_H_
 
+#include <vigil/redis.h>
 #include <vigil/vigil.h>
 
 #include <cstdint>

@@ -39,6 +39,8 @@ class Session;
 inline constexpr std::string_view kSyntaxError = "ERR syntax error";
 inline constexpr std::string_view kNotAnIntegerError =
     "ERR value is not an integer or out of range";
+inline constexpr std::string_view kReadOnlyError =
+    "READONLY You can't write against a read only replica.";
 
 // Redis' error for a status of the node: "READONLY You can't write ...".
 std::string ErrorOf(const absl::Status& status);
@@ -78,6 +80,9 @@ class Call {
   Service& service() const { return context_.service; }
   // REQUIRES: neither a data command nor kPure.
   Session& session() const { return *context_.session; }
+
+  // Never within a transaction.
+  bool from_subscriber() const;
 
   int database() const { return context_.database; }
   // A script that selects a database selects the former one when it ends.

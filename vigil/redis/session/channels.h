@@ -5,7 +5,7 @@
 // So all subscribers of a group see messages in one order, and after the writes
 // that came before. The log is watched only while there are subscribers.
 //
-// Thread-safety: thread-safe. Within a transaction, only CountReceivers.
+// Thread-safety: thread-safe. Within a transaction, only the const methods.
 #ifndef VIGIL_REDIS_SESSION_CHANNELS_H_
 #define VIGIL_REDIS_SESSION_CHANNELS_H_
 
@@ -62,13 +62,17 @@ class Channels {
   // For each, the last message that is not for it.
   using Subscribers = std::map<Mailbox*, Receipt>;
 
+  void AdjustWatches();
+
+  // These require `mutex_`.
   template <typename Visit>
   void ForEachMatch(std::string_view channel, Visit visit) const;
   void Deliver(const Receipt& at, std::string_view channel,
                std::string_view message);
   void OnMessages(const ChangeBatch& batch);
   void OnChanges(const ChangeBatch& batch);
-  void AdjustWatches();
+  // A client knows that it may have missed messages only if it is disconnected.
+  void DisconnectAll();
 
   Node* const node_;
 

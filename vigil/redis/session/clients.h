@@ -29,8 +29,13 @@ class Clients {
   std::shared_ptr<Mailbox> Add(Peer peer);
   void Remove(Mailbox& mailbox);
   size_t size() const;
+  // Null if there is none.
+  std::shared_ptr<Mailbox> Find(int64_t id) const;
   // In the order of their ids.
   std::vector<std::shared_ptr<Mailbox>> List() const;
+
+  // Makes each session look at its deadlines again.
+  void WakeAll() const;
 
   void SetMonitor(Mailbox& mailbox, bool on);
   bool monitored() const { return monitored_; }

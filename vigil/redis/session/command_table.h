@@ -82,6 +82,15 @@ struct Command {
   bool has(uint32_t any) const { return (flags & any) != 0; }
   bool is_data() const { return has(kWrite | kReadOnly | kMayWrite); }
   bool is_subcommand() const { return name.find('|') != std::string::npos; }
+  // Those that `keys` names.
+  template <typename Visit>
+  void ForEachKey(Arguments arguments, Visit visit) const {
+    if (keys.first == 0) return;
+    const auto size = static_cast<int64_t>(arguments.size());
+    const int64_t last = keys.last < 0 ? size + keys.last : keys.last;
+    for (int64_t i = keys.first; i <= last && i < size; i += keys.step)
+      visit(arguments[static_cast<size_t>(i)]);
+  }
   bool Accepts(size_t arguments) const {
     return arity >= 0 ? arguments == static_cast<size_t>(arity)
                       : arguments >= static_cast<size_t>(-arity);

@@ -62,6 +62,7 @@ class Mailbox {
     std::string pushed;
     std::vector<Task> tasks;
     bool overflowed = false;
+    bool killed = false;
   };
 
   Mailbox(uint64_t id, Peer peer) : id_(id), peer_(std::move(peer)) {}
@@ -75,6 +76,8 @@ class Mailbox {
   void Push(std::string_view encoded, size_t bytes_max);
   // Runs `task` on the session's thread, between commands.
   void Post(Task task);
+  // Ends the session.
+  void Kill();
 
   // --- For the session.
 

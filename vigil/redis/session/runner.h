@@ -26,11 +26,16 @@ struct Plan {
   uint32_t flags = 0;  // of all its commands
 
   void Add(const Command& command, Arguments arguments, int database);
+  void Clear() {
+    keys.clear();
+    flags = 0;
+  }
 };
 
 struct RunResult {
   std::string error;  // not empty: the reply, in place of the body's
   TransactResult applied = {};
+  bool outcome_unknown = false;  // of an error
 };
 
 // `body` runs the commands, perhaps more than once; it begins by taking back its
@@ -45,9 +50,7 @@ RunResult RunWaiting(Context& context, const Plan& plan, Ack ack,
 class CommandQueue {
  public:
   void Add(const Command& command, Arguments arguments);
-  void Watch(WatchedKey key) { watched_.push_back(std::move(key)); }
-  void Unwatch() { watched_.clear(); }
-  bool IsWatched(std::string_view key, int database) const;
+  void Watch(WatchedKey key);
 
   size_t size() const { return entries_.size(); }
   size_t memory_bytes() const { return memory_bytes_; }
@@ -67,8 +70,8 @@ class CommandQueue {
  private:
   struct Entry {
     const Command* command;
-    std::vector<char> bytes;
-    std::vector<std::string_view> arguments;  // in `bytes`
+    std::vector<char> bytes = {};
+    std::vector<std::string_view> arguments = {};  // in `bytes`
     // Of the last RunWithin.
     int database = 0;
     int64_t nanoseconds = 0;

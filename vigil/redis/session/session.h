@@ -18,6 +18,7 @@
 #include <set>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include "absl/time/time.h"
 #include "vigil/redis/resp/reply.h"
@@ -53,6 +54,10 @@ struct SessionState {
 
   std::array<std::set<std::string, std::less<>>, kTopics> subscriptions;
 
+  void EndMulti() {
+    in_multi = multi_failed = false;
+    queue = {};
+  }
   bool is_subscriber() const {
     return !subscriptions[kChannel].empty() ||
            !subscriptions[kPattern].empty() ||
@@ -90,6 +95,10 @@ class Session {
   Mailbox& mailbox() { return *mailbox_; }
   const RedisServerOptions& options() const { return *options_; }
   absl::Time now() const { return now_; }
+  Ack ack() const { return state_.ack.value_or(options_->ack); }
+  bool needs_auth() const {
+    return !state_.authenticated && !options_->password.empty();
+  }
 
   // False within EXEC, where a command such as WAIT answers at once.
   bool may_wait() const { return !in_exec_; }
@@ -117,13 +126,12 @@ class Session {
   void PublishInfo();
 
   void CloseAfterReply() { closing_ = true; }
-  void Close() { closed_ = true; }
 
  private:
   struct Job;
   // What the session waits for; nothing else runs meanwhile.
   struct Wait {
-    enum class Kind { kNone, kDeferred, kWorker, kAck, kPause };
+    enum class Kind { kNone, kDeferred, kWorker, kPause };
     Kind kind = Kind::kNone;
     absl::Time deadline = absl::InfiniteFuture();
     WriteReply on_timeout = {};
@@ -131,27 +139,26 @@ class Session {
 
   void HandleMail();
   bool RunNextCommand();
+  void Dispatch(Arguments arguments);
   std::string Refusal(const Command& command) const;
   void Reject(const Command* command, std::string_view error);
   bool Paused(const Command& command);
   void Execute(const Command& command, Arguments arguments);
-  bool ExecuteData(const Command& command, Arguments arguments, Reply& reply);
+  std::shared_ptr<Job> NewJob(CommandQueue queue, bool is_exec);
   void StartWaiting(std::shared_ptr<Job> job, Reply& reply);
   void FinishJob(Job& job, const RunResult& result, Reply& reply);
   void Commit(const Context& context, const RunResult& result);
   void Record(const Command& command, Arguments arguments, int database,
               int64_t nanoseconds, std::string_view reply);
+  void TellMonitors(std::string_view lines);
   void EndReply(size_t begin);
   std::function<void(WriteReply)> Suspend(Wait wait);
   void Resume(const WriteReply& write);
   void AwaitAck();
+  void OutputOverflowed();
   void Disconnect(std::string_view why);
 
   Reply NewReply();
-  Ack ack() const { return state_.ack.value_or(options_->ack); }
-  bool needs_auth() const {
-    return !state_.authenticated && !options_->password.empty();
-  }
   size_t output_bytes_max() const;
   absl::Time idle_deadline() const;
 
@@ -172,6 +179,7 @@ class Session {
   std::optional<std::pair<Receipt, Ack>> unacknowledged_;
   Wait wait_;
   uint64_t waits_ = 0;  // tells a late answer from the present wait's
+  bool awaiting_ack_ = false;
   bool in_exec_ = false;
   bool input_ended_ = false;
   bool closing_ = false;

@@ -6,6 +6,7 @@
 
 #include <array>
 #include <atomic>
+#include <chrono>
 #include <cstddef>
 #include <cstdint>
 #include <deque>
@@ -19,6 +20,17 @@
 #include "vigil/redis/session/command_table.h"
 
 namespace vigil::redis {
+
+class Stopwatch {
+ public:
+  int64_t nanoseconds() const {
+    return std::chrono::nanoseconds(Clock::now() - start_).count();
+  }
+
+ private:
+  using Clock = std::chrono::steady_clock;
+  const Clock::time_point start_ = Clock::now();
+};
 
 enum class Counter {
   kConnections,
@@ -81,9 +93,10 @@ class Statistics {
         counters;
     std::array<CommandCells, kCommandsMax> commands;
   };
+  static constexpr size_t kStripes = 8;
   Stripe& Mine();
 
-  std::vector<Stripe> stripes_ = std::vector<Stripe>(8);
+  std::vector<Stripe> stripes_ = std::vector<Stripe>(kStripes);
   mutable std::mutex mutex_;  // guards what follows
   std::map<std::string, uint64_t> errors_;
   std::deque<SlowCommand> slow_log_;

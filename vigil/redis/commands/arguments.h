@@ -1,0 +1,53 @@
+// What the data commands of several groups have in common. A function that takes a
+// Call has replied with Redis' error if it returns nullopt or false.
+#ifndef VIGIL_REDIS_COMMANDS_ARGUMENTS_H_
+#define VIGIL_REDIS_COMMANDS_ARGUMENTS_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "absl/time/time.h"
+#include "vigil/redis/session/call.h"
+
+namespace vigil::redis {
+
+struct TimeUnit {
+  int64_t milliseconds;
+  bool relative;  // from now, not from 1970
+};
+inline constexpr TimeUnit kSeconds{1000, true};
+inline constexpr TimeUnit kMilliseconds{1, true};
+inline constexpr TimeUnit kUnixSeconds{1000, false};
+inline constexpr TimeUnit kUnixMilliseconds{1, false};
+
+// Argument `i`, which must be at least `min`, as a time.
+std::optional<absl::Time> ParseExpiry(Call& call, size_t i, TimeUnit unit,
+                                      int64_t min);
+
+// These notify, too. A time in the past deletes the key; an infinite one removes
+// its expiry. REQUIRES: the key exists.
+bool SetExpiry(Call& call, std::string_view key, absl::Time at);
+bool DeleteKey(Call& call, std::string_view key);
+
+// Whether a value may have `size` bytes from `offset` on.
+bool CheckLength(Call& call, uint64_t offset, size_t size);
+
+// Both ends are included.
+struct IndexRange {
+  int64_t first;
+  int64_t last;
+  bool empty() const { return first > last; }
+};
+// Negative indexes count from the end of `size` elements.
+IndexRange ClampRange(int64_t start, int64_t end, int64_t size);
+
+// As INCRBYFLOAT reads and writes them, whatever the process' locale.
+std::optional<long double> ParseLongDouble(std::string_view text);
+std::string FormatLongDouble(long double value);
+
+}  // namespace vigil::redis
+
+#endif  // VIGIL_REDIS_COMMANDS_ARGUMENTS_H_

@@ -1,0 +1,397 @@
+// The commands of the group "connection", with CLIENT.
+#include <algorithm>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_format.h"
+#include "vigil/redis/commands/groups.h"
+#include "vigil/redis/resp/text.h"
+#include "vigil/redis/session/call.h"
+#include "vigil/redis/session/session.h"
+
+namespace vigil::redis {
+namespace {
+
+// The time that it takes tells nothing about `secret`.
+bool IsSecret(std::string_view guess, std::string_view secret) {
+  size_t difference = guess.size() ^ secret.size();
+  for (size_t i = 0; i < guess.size(); ++i)
+    difference |=
+        static_cast<unsigned char>(guess[i] ^ secret[i % secret.size()]);
+  return difference == 0;
+}
+
+// There is one user, "default". False: it has replied with the error.
+bool Authenticate(Call& call, std::string_view user, std::string_view guess) {
+  const std::string& password = call.session().options().password;
+  if (user == "default" && (password.empty() || IsSecret(guess, password)))
+    return call.session().state().authenticated = true;
+  call.reply.Error(
+      "WRONGPASS invalid username-password pair or user is disabled.");
+  return false;
+}
+
+void Auth(Call& call) {
+  if (call.size() > 3) return call.reply.Error(kSyntaxError);
+  if (call.size() == 2 && call.session().options().password.empty()) {
+    return call.reply.Error(
+        "ERR AUTH <password> called without any password configured for the "
+        "default user. Are you sure your configuration is correct?");
+  }
+  if (Authenticate(call, call.size() == 3 ? call[1] : "default",
+                   call.arguments.back()))
+    call.reply.Ok();
+}
+
+bool SetName(Call& call, std::string_view name) {
+  if (std::any_of(name.begin(), name.end(),
+                  [](char c) { return c < '!' || c > '~'; })) {
+    call.reply.Error(
+        "ERR Client names cannot contain spaces, newlines or special "
+        "characters.");
+    return false;
+  }
+  call.session().state().name = name;
+  return true;
+}
+
+void ReplyHello(Call& call) {
+  Reply& reply = call.reply;
+  const Node* const node = call.service().node();
+  reply.Map(node ? 7 : 6);
+  for (const std::string_view word : {"server", "redis", "version"})
+    reply.Bulk(word);
+  reply.Bulk(kRedisVersion);
+  reply.Bulk("proto");
+  reply.Integer(reply.protocol());
+  reply.Bulk("id");
+  reply.Integer(static_cast<int64_t>(call.session().mailbox().id()));
+  reply.Bulk("mode");
+  reply.Bulk(node ? "standalone" : "sentinel");
+  if (node) {
+    reply.Bulk("role");
+    reply.Bulk(node->role().role == NodeRole::kMaster ? "master" : "replica");
+  }
+  reply.Bulk("modules");
+  reply.Array(0);
+}
+
+void Hello(Call& call) {
+  Session& session = call.session();
+  std::optional<int64_t> protocol = session.state().protocol;
+  if (call.size() > 1)
+    protocol = call.Integer(
+        1, "ERR Protocol version is not an integer or out of range");
+  if (!protocol) return;
+  if (*protocol != 2 && *protocol != 3)
+    return call.reply.Error("NOPROTO unsupported protocol version");
+  size_t auth_at = 0, name_at = 0;
+  for (size_t i = 2; i < call.size(); ++i) {
+    if (Is(call[i], "auth") && i + 2 < call.size()) {
+      auth_at = (i += 2) - 1;
+    } else if (Is(call[i], "setname") && i + 1 < call.size()) {
+      name_at = ++i;
+    } else {
+      return call.reply.Error(
+          Concat({"ERR Syntax error in HELLO option '", call[i], "'"}));
+    }
+  }
+  if (auth_at != 0 && !Authenticate(call, call[auth_at], call[auth_at + 1]))
+    return;
+  if (session.needs_auth()) {
+    return call.reply.Error(
+        "NOAUTH HELLO must be called with the client already authenticated, "
+        "otherwise the HELLO AUTH <user> <pass> option can be used to "
+        "authenticate the client and select the RESP protocol version at the "
+        "same time");
+  }
+  if (name_at != 0 && !SetName(call, call[name_at])) return;
+  session.state().protocol = static_cast<int>(*protocol);
+  session.PublishInfo();  // messages are encoded by it
+  session.FlushPushed();
+  call.reply.set_protocol(session.state().protocol);
+  ReplyHello(call);
+}
+
+void Ping(Call& call) {
+  if (call.size() > 2) return call.reply.Error(WrongArityError("ping"));
+  if (call.reply.protocol() == 2 && call.from_subscriber()) {
+    call.reply.Array(2);
+    call.reply.Bulk("pong");
+    return call.reply.Bulk(call.size() == 2 ? call[1] : "");
+  }
+  call.size() == 2 ? call.reply.Bulk(call[1]) : call.reply.Status("PONG");
+}
+
+void Echo(Call& call) { call.reply.Bulk(call[1]); }
+
+void Quit(Call& call) {
+  call.reply.Ok();
+  call.session().CloseAfterReply();
+}
+
+void Reset(Call& call) {
+  call.session().Reset();
+  call.session().FlushPushed();
+  call.session().PublishInfo();
+  call.reply.Status("RESET");
+}
+
+// --- CLIENT
+
+std::string ClientLine(const Mailbox& client, absl::Time now) {
+  const ClientInfo info = client.info();
+  const Peer& peer = client.peer();
+  std::string flags;
+  if (info.monitor) flags += 'O';
+  if (info.is_subscriber()) flags += 'P';
+  if (info.queued >= 0) flags += 'x';
+  if (info.blocked) flags += 'b';
+  if (peer.is_unix) flags += 'U';
+  if (info.no_evict) flags += 'e';
+  return absl::StrFormat(
+      "id=%d addr=%s laddr=%s fd=%d name=%s age=%d idle=%d flags=%s db=%d "
+      "sub=%d "
+      "psub=%d ssub=%d multi=%d qbuf=%d qbuf-free=0 argv-mem=0 multi-mem=0 "
+      "rbs=0 "
+      "rbp=0 obl=0 oll=0 omem=%d tot-mem=%d events=r cmd=%s user=default "
+      "redir=-1 "
+      "resp=%d\n",
+      client.id(), peer.address, peer.local_address, peer.descriptor, info.name,
+      absl::ToInt64Seconds(now - info.connected_at),
+      absl::ToInt64Seconds(now - info.active_at), flags.empty() ? "N" : flags,
+      info.database, info.channels, info.patterns, info.shard_channels,
+      info.queued, info.input_bytes, info.output_bytes,
+      info.input_bytes + info.output_bytes,
+      info.last_command ? info.last_command->name : "NULL", info.protocol);
+}
+
+// False: it has replied with the error.
+bool CheckClientType(Call& call, std::string_view type) {
+  for (const auto* known : {"normal", "pubsub", "master", "replica", "slave"}) {
+    if (Is(type, known)) return true;
+  }
+  call.reply.Error(Concat({"ERR Unknown client type '", type, "'"}));
+  return false;
+}
+
+bool HasType(const Mailbox& client, std::string_view type) {
+  return Is(type, client.info().is_subscriber() ? "pubsub" : "normal");
+}
+
+void ClientList(Call& call) {
+  call.session().PublishInfo();
+  auto clients = call.service().clients().List();
+  if (call.size() == 4 && Is(call[2], "type")) {
+    if (!CheckClientType(call, call[3])) return;
+    std::erase_if(clients,
+                  [&](auto& each) { return !HasType(*each, call[3]); });
+  } else if (call.size() > 3 && Is(call[2], "id")) {
+    clients.clear();
+    for (size_t i = 3; i < call.size(); ++i) {
+      const auto id = call.Integer(i, "ERR Invalid client ID");
+      if (!id) return;
+      if (auto client = call.service().clients().Find(*id))
+        clients.push_back(client);
+    }
+  } else if (call.size() != 2) {
+    return call.reply.Error(kSyntaxError);
+  }
+  std::string lines;
+  for (const auto& client : clients)
+    lines += ClientLine(*client, call.session().now());
+  call.reply.Verbatim(lines);
+}
+
+void ClientInfoCommand(Call& call) {
+  call.session().PublishInfo();
+  call.reply.Verbatim(
+      ClientLine(call.session().mailbox(), call.session().now()));
+}
+
+// Removes the clients that the filter at argument `i` does not select. False: it has
+// replied with an error.
+bool FilterClients(Call& call, size_t i,
+                   std::vector<std::shared_ptr<Mailbox>>& all) {
+  const std::string_view filter = call[i], value = call[i + 1];
+  const auto keep = [&all](auto selected) {
+    std::erase_if(all, [&](const auto& client) { return !selected(*client); });
+    return true;
+  };
+  if (Is(filter, "addr"))
+    return keep(
+        [&](Mailbox& client) { return client.peer().address == value; });
+  if (Is(filter, "laddr"))
+    return keep(
+        [&](Mailbox& client) { return client.peer().local_address == value; });
+  if (Is(filter, "type")) {
+    return CheckClientType(call, value) &&
+           keep([&](Mailbox& client) { return HasType(client, value); });
+  }
+  if (const int64_t id = ParseInteger(value).value_or(0);
+      Is(filter, "id") && id > 0)
+    return keep(
+        [id](Mailbox& client) { return std::cmp_equal(client.id(), id); });
+  if (Is(filter, "user") && value == "default") return true;
+  call.reply.Error(Is(filter, "id") ? "ERR client-id should be greater than 0"
+                   : Is(filter, "user")
+                       ? Concat({"ERR No such user '", value, "'"})
+                       : std::string(kSyntaxError));
+  return false;
+}
+
+void ClientKill(Call& call) {
+  auto clients = call.service().clients().List();
+  const bool by_address = call.size() == 3;
+  bool skip_me = !by_address;
+  if (by_address) {
+    std::erase_if(clients,
+                  [&](auto& each) { return each->peer().address != call[2]; });
+    if (clients.empty()) return call.reply.Error("ERR No such client");
+  }
+  for (size_t i = 2; !by_address && i < call.size(); i += 2) {
+    if (i + 1 == call.size()) return call.reply.Error(kSyntaxError);
+    if (Is(call[i], "skipme") &&
+        (Is(call[i + 1], "yes") || Is(call[i + 1], "no"))) {
+      skip_me = Is(call[i + 1], "yes");
+    } else if (!FilterClients(call, i, clients)) {
+      return;
+    }
+  }
+  int64_t killed = 0;
+  for (const auto& client : clients) {
+    const bool me = client.get() == &call.session().mailbox();
+    if (me && skip_me) continue;
+    me ? call.session().CloseAfterReply() : client->Kill();
+    ++killed;
+  }
+  by_address ? call.reply.Ok() : call.reply.Integer(killed);
+}
+
+void ClientUnblock(Call& call) {
+  if (call.size() > 4) return call.reply.Error(kSyntaxError);
+  const bool with_error = call.size() == 4 && Is(call[3], "error");
+  if (call.size() == 4 && !with_error && !Is(call[3], "timeout"))
+    return call.reply.Error(
+        "ERR CLIENT UNBLOCK reason should be TIMEOUT or ERROR");
+  const auto id = call.Integer(2);
+  if (!id) return;
+  const auto client = call.service().clients().Find(*id);
+  const bool blocked = client && client->info().blocked;
+  if (blocked)
+    client->Post([with_error](Session& its) { its.Unblock(with_error); });
+  call.reply.Integer(blocked);
+}
+
+void ClientPause(Call& call) {
+  if (call.size() > 4) return call.reply.Error(kSyntaxError);
+  const bool all = call.size() == 3 || Is(call[3], "all");
+  if (!all && !Is(call[3], "write"))
+    return call.reply.Error("ERR CLIENT PAUSE mode must be WRITE or ALL");
+  const auto ms =
+      call.Integer(2, "ERR timeout is not an integer or out of range");
+  if (!ms) return;
+  if (*ms < 0) return call.reply.Error("ERR timeout is negative");
+  const absl::Time now = call.session().now();
+  if (*ms > INT64_MAX - absl::ToUnixMillis(now))
+    return call.reply.Error("ERR timeout is out of range");
+  call.service().clients().Pause(now, now + absl::Milliseconds(*ms), all);
+  call.reply.Ok();
+}
+
+void ClientUnpause(Call& call) {
+  call.service().clients().Unpause();
+  call.reply.Ok();
+}
+
+void ClientReply(Call& call) {
+  using Replies = SessionState::Replies;
+  Replies& replies = call.session().state().replies;
+  if (Is(call[2], "on")) {
+    replies = Replies::kOn;
+  } else if (Is(call[2], "off")) {
+    replies = Replies::kOff;
+  } else if (!Is(call[2], "skip")) {
+    return call.reply.Error(kSyntaxError);
+  } else if (replies != Replies::kOff) {
+    replies = Replies::kSkipNext;
+  }
+  call.reply.Ok();
+}
+
+void ClientNoEvict(Call& call) {
+  if (!Is(call[2], "on") && !Is(call[2], "off"))
+    return call.reply.Error(kSyntaxError);
+  call.session().state().no_evict = Is(call[2], "on");
+  call.reply.Ok();
+}
+
+void ClientId(Call& call) {
+  call.reply.Integer(static_cast<int64_t>(call.session().mailbox().id()));
+}
+
+void ClientGetName(Call& call) {
+  const std::string& name = call.session().state().name;
+  name.empty() ? call.reply.Null() : call.reply.Bulk(name);
+}
+
+void ClientSetName(Call& call) {
+  if (SetName(call, call[2])) call.reply.Ok();
+}
+
+// Not in Redis: CLIENT ACK [memory|disk|quorum|quorum-durable|<replicas>]
+void ClientAck(Call& call) {
+  if (call.size() == 2) return call.reply.Bulk(AckText(call.session().ack()));
+  const std::optional<Ack> ack = ParseAck(call[2]);
+  if (!ack || call.size() > 3) {
+    return call.reply.Error(
+        "ERR CLIENT ACK takes MEMORY, DISK, QUORUM, QUORUM-DURABLE or a number "
+        "of replicas");
+  }
+  if (!call.Check(call.service().CheckAck(*ack))) return;
+  call.session().state().ack = ack;
+  call.reply.Ok();
+}
+
+}  // namespace
+
+void AddConnectionCommands(CommandTable& table) {
+  constexpr uint32_t kAlways =
+      kNoScript | kLoading | kStale | kFast | kNoAuth | kAllowBusy;
+  table.Add("connection",
+            {
+                {"auth", -2, kAlways | kSensitive, Auth},
+                {"echo", 2, kPure | kLoading | kStale | kFast, Echo},
+                {"hello", -1, kAlways | kSensitive, Hello},
+                {"ping", -1, kPure | kFast | kSubscribed, Ping},
+                {"quit", -1, kAlways | kNotQueued | kSubscribed, Quit},
+                {"reset", 1, kAlways | kNotQueued | kSubscribed, Reset},
+            });
+}
+
+void AddClientCommands(CommandTable& table) {
+  constexpr uint32_t kOwn = kNoScript | kLoading | kStale;
+  table.Add(
+      "connection",
+      {
+          // EXEC would apply it only after the writes that it is meant for.
+          {"client|ack", -2, kOwn | kNoMulti, ClientAck},
+          {"client|getname", 2, kOwn, ClientGetName},
+          {"client|id", 2, kOwn, ClientId},
+          {"client|info", 2, kOwn, ClientInfoCommand},
+          {"client|kill", -3, kOwn | kAdmin, ClientKill},
+          {"client|list", -2, kOwn | kAdmin, ClientList},
+          {"client|no-evict", 3, kOwn | kAdmin, ClientNoEvict},
+          {"client|pause", -3, kOwn | kAdmin, ClientPause},
+          {"client|reply", 3, kOwn, ClientReply},
+          {"client|setname", 3, kOwn, ClientSetName},
+          {"client|unblock", -3, kOwn | kAdmin, ClientUnblock},
+          {"client|unpause", 2, kOwn | kAdmin, ClientUnpause},
+      });
+}
+
+}  // namespace vigil::redis

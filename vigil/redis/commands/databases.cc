@@ -1,0 +1,151 @@
+// The commands that concern whole databases, and MONITOR and TIME.
+#include <algorithm>
+#include <charconv>
+#include <cstdint>
+#include <iterator>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "absl/time/clock.h"
+#include "vigil/redis/commands/groups.h"
+#include "vigil/redis/resp/text.h"
+#include "vigil/redis/session/call.h"
+#include "vigil/redis/session/session.h"
+
+namespace vigil::redis {
+namespace {
+
+void Select(Call& call) {
+  const auto database = call.Database(1);
+  if (!database) return;
+  call.Select(*database);
+  call.reply.Ok();
+}
+
+void DbSize(Call& call) {
+  call.reply.Integer(
+      static_cast<int64_t>(call.data().KeyCount({call.database()})));
+}
+
+void RandomKey(Call& call) {
+  const auto key = call.data().RandomKey({call.database()});
+  key ? call.reply.Bulk(*key) : call.reply.Null();
+}
+
+// ScanOptions take an empty pattern for none. In Redis it matches the empty key.
+ScanPage ScanMatching(Call& call, uint64_t cursor, std::string_view pattern,
+                      size_t count) {
+  ScanPage page =
+      call.data().Scan({.cursor = cursor,
+                        .pattern = std::string(pattern == "*" ? "" : pattern),
+                        .count = count,
+                        .database = call.database()});
+  if (pattern.empty())
+    std::erase_if(page.keys,
+                  [](const std::string& key) { return !key.empty(); });
+  return page;
+}
+
+void Keys(Call& call) {
+  std::vector<std::string> keys;
+  ScanPage page;
+  do {
+    page = ScanMatching(call, page.cursor, call[1], 10'000);
+    std::move(page.keys.begin(), page.keys.end(), std::back_inserter(keys));
+  } while (page.cursor != 0);
+  call.reply.Bulks(keys);
+}
+
+void Scan(Call& call) {
+  uint64_t cursor = 0;
+  const char* const end = call[1].data() + call[1].size();
+  if (const auto read = std::from_chars(call[1].data(), end, cursor);
+      read.ec != std::errc() || read.ptr != end)
+    return call.reply.Error("ERR invalid cursor");
+  std::string_view pattern = "*", type = "string";
+  std::optional<int64_t> count = 10;
+  for (size_t i = 2; i < call.size(); i += 2) {
+    if (i + 1 == call.size()) return call.reply.Error(kSyntaxError);
+    if (Is(call[i], "match")) {
+      pattern = call[i + 1];
+    } else if (Is(call[i], "type")) {
+      type = call[i + 1];
+    } else if (Is(call[i], "count") && !(count = call.Integer(i + 1))) {
+      return;
+    } else if (!Is(call[i], "count") || *count < 1) {
+      return call.reply.Error(kSyntaxError);
+    }
+  }
+  const ScanPage page =
+      Is(type, "string")
+          ? ScanMatching(call, cursor, pattern, static_cast<size_t>(*count))
+          : ScanPage{};
+  call.reply.Array(2);
+  call.reply.Bulk(std::to_string(page.cursor));
+  call.reply.Bulks(page.keys);
+}
+
+template <bool all>
+void Flush(Call& call) {
+  if (call.size() > 2 ||
+      (call.size() == 2 && !Is(call[1], "sync") && !Is(call[1], "async")))
+    return call.reply.Error(kSyntaxError);
+  if (call.Check(
+          all ? call.data().FlushAll()
+              : call.data().FlushDatabase({.database = call.database()})))
+    call.reply.Ok();
+}
+
+void SwapDb(Call& call) {
+  for (const size_t i : {1u, 2u}) {
+    const std::optional<int64_t> number = ParseInteger(call[i]);
+    if (number && *number == static_cast<int32_t>(*number)) continue;
+    return call.reply.Error(i == 1 ? "ERR invalid first DB index"
+                                   : "ERR invalid second DB index");
+  }
+  const auto first = call.Database(1);
+  if (!first) return;
+  const auto second = call.Database(2);
+  if (second && call.Check(call.data().SwapDatabases(*first, *second)))
+    call.reply.Ok();
+}
+
+void Monitor(Call& call) {
+  Session& session = call.session();
+  if (!session.may_wait())
+    return call.reply.Error(
+        "ERR MONITOR isn't allowed for DENY BLOCKING client");
+  if (session.state().monitor) return;
+  session.state().monitor = true;
+  call.service().clients().SetMonitor(session.mailbox(), true);
+  call.reply.Ok();
+}
+
+void Time(Call& call) {
+  const int64_t now = absl::ToUnixMicros(absl::Now());
+  call.reply.Array(2);
+  call.reply.Bulk(std::to_string(now / 1'000'000));
+  call.reply.Bulk(std::to_string(now % 1'000'000));
+}
+
+}  // namespace
+
+void AddDatabaseCommands(CommandTable& table) {
+  constexpr uint32_t kAnyTime = kLoading | kStale;
+  table.Add("keyspace",
+            {
+                {"dbsize", 1, kReadOnly | kAllKeys | kFast, DbSize},
+                {"flushall", -1, kWrite | kAllKeys | kDangerous, Flush<true>},
+                {"flushdb", -1, kWrite | kAllKeys | kDangerous, Flush<false>},
+                {"keys", 2, kReadOnly | kAllKeys | kDangerous, Keys},
+                {"randomkey", 1, kReadOnly | kAllKeys, RandomKey},
+                {"scan", -2, kReadOnly | kAllKeys, Scan},
+                {"swapdb", 3, kWrite | kAllKeys | kFast | kDangerous, SwapDb},
+            });
+  table.Add("connection", {{"select", 2, kPure | kAnyTime | kFast, Select}});
+  table.Add("", {{"monitor", 1, kAdmin | kNoScript | kAnyTime, Monitor},
+                 {"time", 1, kPure | kAnyTime | kFast, Time}});
+}
+
+}  // namespace vigil::redis

@@ -1,0 +1,54 @@
+#include "vigil/redis/commands/groups.h"
+
+namespace vigil::redis {
+namespace {
+
+void AddMissingTypes(CommandTable& table) {
+  table.AddMissing(
+      "hdel hexists hget hgetall hincrby hincrbyfloat hkeys hlen hmget hmset "
+      "hrandfield hscan hset hsetnx hstrlen hvals",
+      "Vigil has no hashes yet");
+  table.AddMissing(
+      "blmove blmpop blpop brpop brpoplpush lindex linsert llen lmove lmpop "
+      "lpop "
+      "lpos lpush lpushx lrange lrem lset ltrim rpop rpoplpush rpush rpushx",
+      "Vigil has no lists yet");
+  table.AddMissing(
+      "sadd scard sdiff sdiffstore sinter sintercard sinterstore sismember "
+      "smembers smismember smove spop srandmember srem sscan sunion "
+      "sunionstore",
+      "Vigil has no sets yet");
+  table.AddMissing(
+      "bzmpop bzpopmax bzpopmin zadd zcard zcount zdiff zdiffstore zincrby "
+      "zinter "
+      "zintercard zinterstore zlexcount zmpop zmscore zpopmax zpopmin "
+      "zrandmember "
+      "zrange zrangebylex zrangebyscore zrangestore zrank zrem zremrangebylex "
+      "zremrangebyrank zremrangebyscore zrevrange zrevrangebylex "
+      "zrevrangebyscore "
+      "zrevrank zscan zscore zunion zunionstore",
+      "Vigil has no sorted sets yet");
+  table.AddMissing(
+      "xack xadd xautoclaim xclaim xdel xgroup xinfo xlen xpending xrange "
+      "xread "
+      "xreadgroup xrevrange xsetid xtrim",
+      "Vigil has no streams yet");
+}
+
+}  // namespace
+
+void AddAllCommands(CommandTable& table) {
+  AddConnectionCommands(table);
+  AddClientCommands(table);
+  AddIntrospectionCommands(table);
+  AddSubscribeCommands(table);
+  AddStringCommands(table);
+  AddBitmapCommands(table);
+  AddKeyCommands(table);
+  AddDatabaseCommands(table);
+  AddTransactionCommands(table);
+  AddPublishCommands(table);
+  AddMissingTypes(table);
+}
+
+}  // namespace vigil::redis

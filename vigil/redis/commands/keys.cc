@@ -1,0 +1,226 @@
+// The commands of the group "generic" that name their keys.
+#include <algorithm>
+#include <cstdint>
+#include <limits>
+#include <optional>
+#include <string>
+
+#include "vigil/redis/commands/arguments.h"
+#include "vigil/redis/commands/groups.h"
+#include "vigil/redis/resp/text.h"
+#include "vigil/redis/session/call.h"
+
+namespace vigil::redis {
+namespace {
+
+constexpr std::string_view kSameObjectError =
+    "ERR source and destination objects are the same";
+
+void Del(Call& call) {
+  int64_t deleted = 0;
+  for (const std::string_view key : call.arguments.subspan(1)) {
+    if (!call.Inspect(key)) continue;
+    const auto gone = call.data().Delete(key, {.database = call.database()});
+    if (!call.Check(gone)) return call.Abort(ErrorOf(gone.status()));
+    call.Notify(EventClass::kGeneric, "del", key);
+    ++deleted;
+  }
+  call.reply.Integer(deleted);
+}
+
+template <bool touch>
+void Exists(Call& call) {
+  int64_t found = 0;
+  for (const std::string_view key : call.arguments.subspan(1))
+    found += touch ? call.Get(key).has_value() : call.Inspect(key).has_value();
+  call.reply.Integer(found);
+}
+
+void Type(Call& call) {
+  call.reply.Status(call.Inspect(call[1]) ? "string" : "none");
+}
+
+template <const TimeUnit& unit>
+void Expire(Call& call) {
+  bool nx = false, xx = false, gt = false, lt = false;
+  for (const std::string_view word : call.arguments.subspan(3)) {
+    bool* const flag = Is(word, "nx")   ? &nx
+                       : Is(word, "xx") ? &xx
+                       : Is(word, "gt") ? &gt
+                       : Is(word, "lt") ? &lt
+                                        : nullptr;
+    if (flag == nullptr)
+      return call.reply.Error(Concat({"ERR Unsupported option ", word}));
+    *flag = true;
+  }
+  if (nx && (xx || gt || lt)) {
+    return call.reply.Error(
+        "ERR NX and XX, GT or LT options at the same time are not compatible");
+  }
+  if (gt && lt)
+    return call.reply.Error(
+        "ERR GT and LT options at the same time are not compatible");
+  const auto at =
+      ParseExpiry(call, 2, unit, std::numeric_limits<int64_t>::min());
+  if (!at) return;
+  const auto key = call.Inspect(call[1]);
+  if (!key) return call.reply.Integer(0);
+  const bool expires = key->expires_at != absl::InfiniteFuture();
+  if ((nx && expires) || (xx && !expires) || (gt && *at <= key->expires_at) ||
+      (lt && *at >= key->expires_at))
+    return call.reply.Integer(0);
+  if (SetExpiry(call, call[1], *at)) call.reply.Integer(1);
+}
+
+void Persist(Call& call) {
+  const auto key = call.Inspect(call[1]);
+  if (!key || key->expires_at == absl::InfiniteFuture())
+    return call.reply.Integer(0);
+  if (SetExpiry(call, call[1], absl::InfiniteFuture())) call.reply.Integer(1);
+}
+
+template <const TimeUnit& unit>
+void Ttl(Call& call) {
+  const auto key = call.Inspect(call[1]);
+  if (!key) return call.reply.Integer(-2);
+  if (key->expires_at == absl::InfiniteFuture()) return call.reply.Integer(-1);
+  const int64_t base =
+      unit.relative ? absl::ToUnixMillis(call.data().now()) : 0;
+  const int64_t ms =
+      std::max<int64_t>(absl::ToUnixMillis(key->expires_at) - base, 0);
+  call.reply.Integer(ms / unit.milliseconds +
+                     (2 * (ms % unit.milliseconds) >= unit.milliseconds));
+}
+
+template <bool if_absent>
+void Rename(Call& call) {
+  if (!call.Inspect(call[1])) return call.reply.Error("ERR no such key");
+  const auto renamed = call.data().Rename(
+      call[1], call[2],
+      {.only_if_absent = if_absent, .database = call.database()});
+  if (!call.Check(renamed)) return;
+  if (renamed->applied && call[1] != call[2]) {
+    call.Notify(EventClass::kGeneric, "rename_from", call[1]);
+    call.Notify(EventClass::kGeneric, "rename_to", call[2]);
+  }
+  if_absent ? call.reply.Integer(renamed->applied) : call.reply.Ok();
+}
+
+// Copies the key of argument 1, and returns whether it did; nullopt: it has replied
+// with an error.
+std::optional<bool> CopyTo(Call& call, std::string_view key, int database,
+                           When when) {
+  if (key == call[1] && database == call.database()) {
+    call.reply.Error(kSameObjectError);
+    return std::nullopt;
+  }
+  const auto value = call.Get(call[1]);
+  if (!value) return false;
+  const auto set = call.data().Set(
+      key, value->data,
+      {.expires_at = value->expires_at, .when = when, .database = database});
+  if (!call.Check(set)) return std::nullopt;
+  return set->applied;
+}
+
+void Copy(Call& call) {
+  std::optional<int> database = call.database();
+  When when = When::kIfAbsent;
+  for (size_t i = 3; i < call.size(); ++i) {
+    if (Is(call[i], "replace")) {
+      when = When::kAlways;
+    } else if (!Is(call[i], "db") || i + 1 == call.size()) {
+      return call.reply.Error(kSyntaxError);
+    } else if (!(database = call.Database(++i))) {
+      return;
+    }
+  }
+  const auto copied = CopyTo(call, call[2], *database, when);
+  if (!copied) return;
+  if (*copied) call.Notify(EventClass::kGeneric, "copy_to", call[2], *database);
+  call.reply.Integer(*copied);
+}
+
+void Move(Call& call) {
+  const auto database = call.Database(2);
+  if (!database) return;
+  const auto copied = CopyTo(call, call[1], *database, When::kIfAbsent);
+  if (!copied) return;
+  if (*copied) {
+    const auto gone =
+        call.data().Delete(call[1], {.database = call.database()});
+    if (!call.Check(gone)) return call.Abort(ErrorOf(gone.status()));
+    call.Notify(EventClass::kGeneric, "move_from", call[1]);
+    call.Notify(EventClass::kGeneric, "move_to", call[1], *database);
+  }
+  call.reply.Integer(*copied);
+}
+
+// What Redis would answer after a SET of this value.
+void ObjectEncoding(Call& call) {
+  const auto value = call.Get(call[2]);
+  if (!value) return call.reply.Null();
+  call.reply.Bulk(ParseInteger(value->data)  ? "int"
+                  : value->data.size() <= 44 ? "embstr"
+                                             : "raw");
+}
+
+void ObjectRefCount(Call& call) {
+  call.Inspect(call[2]) ? call.reply.Integer(1) : call.reply.Null();
+}
+
+void ObjectIdleTime(Call& call) {
+  const auto key = call.Inspect(call[2]);
+  if (!key) return call.reply.Null();
+  if (key->frequency) {
+    return call.reply.Error(
+        "ERR An LFU maxmemory policy is selected, idle time not tracked.");
+  }
+  call.reply.Integer(
+      absl::ToInt64Seconds(key->idle.value_or(absl::ZeroDuration())));
+}
+
+void ObjectFreq(Call& call) {
+  const auto key = call.Inspect(call[2]);
+  if (!key) return call.reply.Null();
+  if (key->frequency) return call.reply.Integer(*key->frequency);
+  call.reply.Error(
+      "ERR An LFU maxmemory policy is not selected, access frequency not "
+      "tracked.");
+}
+
+}  // namespace
+
+void AddKeyCommands(CommandTable& table) {
+  constexpr KeyRange kKey{1, 1, 1}, kTwo{1, 2, 1}, kEach{1, -1, 1},
+      kSecond{2, 2, 1};
+  table.Add(
+      "keyspace",
+      {
+          // These two reach into a database that their KeyRange does not tell.
+          {"copy", -3, kWrite | kDenyOom | kAllKeys, Copy, kTwo},
+          {"move", 3, kWrite | kFast | kAllKeys, Move, kKey},
+          {"del", -2, kWrite, Del, kEach},
+          {"exists", -2, kReadOnly | kFast, Exists<false>, kEach},
+          {"expire", -3, kWrite | kFast, Expire<kSeconds>, kKey},
+          {"expireat", -3, kWrite | kFast, Expire<kUnixSeconds>, kKey},
+          {"expiretime", 2, kReadOnly | kFast, Ttl<kUnixSeconds>, kKey},
+          {"object|encoding", 3, kReadOnly, ObjectEncoding, kSecond},
+          {"object|freq", 3, kReadOnly, ObjectFreq, kSecond},
+          {"object|idletime", 3, kReadOnly, ObjectIdleTime, kSecond},
+          {"object|refcount", 3, kReadOnly, ObjectRefCount, kSecond},
+          {"persist", 2, kWrite | kFast, Persist, kKey},
+          {"pexpire", -3, kWrite | kFast, Expire<kMilliseconds>, kKey},
+          {"pexpireat", -3, kWrite | kFast, Expire<kUnixMilliseconds>, kKey},
+          {"pexpiretime", 2, kReadOnly | kFast, Ttl<kUnixMilliseconds>, kKey},
+          {"pttl", 2, kReadOnly | kFast, Ttl<kMilliseconds>, kKey},
+          {"rename", 3, kWrite, Rename<false>, kTwo},
+          {"renamenx", 3, kWrite | kFast, Rename<true>, kTwo},
+          {"touch", -2, kReadOnly | kFast, Exists<true>, kEach},
+          {"ttl", 2, kReadOnly | kFast, Ttl<kSeconds>, kKey},
+          {"type", 2, kReadOnly | kFast, Type, kKey},
+          {"unlink", -2, kWrite | kFast, Del, kEach},
+      });
+}
+
+}  // namespace vigil::redis

@@ -1,0 +1,271 @@
+// The commands of the group "string".
+#include <cmath>
+#include <limits>
+#include <optional>
+#include <string>
+
+#include "vigil/redis/commands/arguments.h"
+#include "vigil/redis/commands/groups.h"
+#include "vigil/redis/commands/lcs.h"
+#include "vigil/redis/resp/text.h"
+#include "vigil/redis/session/call.h"
+
+namespace vigil::redis {
+namespace {
+
+void ReplyValue(Reply& reply, const std::optional<ValueView>& value) {
+  value ? reply.Bulk(value->data) : reply.Null();
+}
+
+// The options of SET and GETEX.
+struct StringOptions {
+  When when = When::kAlways;
+  bool get = false;
+  bool keep_ttl = false;
+  bool persist = false;
+  const TimeUnit* unit = nullptr;
+  absl::Time expires_at = absl::InfiniteFuture();
+  size_t time_at = 0;  // the argument, if there is a unit
+};
+
+const TimeUnit* UnitNamed(std::string_view word) {
+  if (Is(word, "ex")) return &kSeconds;
+  if (Is(word, "px")) return &kMilliseconds;
+  if (Is(word, "exat")) return &kUnixSeconds;
+  if (Is(word, "pxat")) return &kUnixMilliseconds;
+  return nullptr;
+}
+
+// An option may be repeated, but not contradicted.
+std::optional<StringOptions> ParseStringOptions(Call& call, bool is_set) {
+  StringOptions o;
+  for (size_t i = is_set ? 3 : 2; i < call.size(); ++i) {
+    const std::string_view word = call[i];
+    const TimeUnit* const unit = UnitNamed(word);
+    if (unit && (!o.unit || o.unit == unit) && !o.keep_ttl && !o.persist &&
+        i + 1 < call.size()) {
+      o.unit = unit;
+      o.time_at = ++i;
+    } else if (is_set && Is(word, "nx") && o.when != When::kIfPresent) {
+      o.when = When::kIfAbsent;
+    } else if (is_set && Is(word, "xx") && o.when != When::kIfAbsent) {
+      o.when = When::kIfPresent;
+    } else if (is_set && Is(word, "get")) {
+      o.get = true;
+    } else if (is_set && Is(word, "keepttl") && !o.unit) {
+      o.keep_ttl = true;
+    } else if (!is_set && Is(word, "persist") && !o.unit) {
+      o.persist = true;
+    } else {
+      call.reply.Error(kSyntaxError);
+      return std::nullopt;
+    }
+  }
+  return o;
+}
+
+// Sets `expires_at`. False: it has replied with an error.
+bool ResolveExpiry(Call& call, StringOptions& options) {
+  if (options.unit == nullptr) return true;
+  const auto at = ParseExpiry(call, options.time_at, *options.unit, 1);
+  if (at) options.expires_at = *at;
+  return at.has_value();
+}
+
+// Returns whether it was applied; nullopt: it has replied with an error. With
+// `options.get` it replies with the former value.
+std::optional<bool> Store(Call& call, std::string_view key,
+                          std::string_view value, StringOptions options) {
+  if (!ResolveExpiry(call, options)) return std::nullopt;
+  std::optional<ValueView> former;
+  if (options.get) former = call.Get(key);
+  const auto set = call.data().Set(key, value,
+                                   {.expires_at = options.expires_at,
+                                    .keep_ttl = options.keep_ttl,
+                                    .when = options.when,
+                                    .database = call.database()});
+  if (!call.Check(set)) return std::nullopt;
+  if (options.get) ReplyValue(call.reply, former);
+  if (!set->applied) return false;
+  call.Notify(EventClass::kString, "set", key);
+  if (options.unit) call.Notify(EventClass::kGeneric, "expire", key);
+  return true;
+}
+
+void Set(Call& call) {
+  const auto options = ParseStringOptions(call, true);
+  if (!options) return;
+  const auto applied = Store(call, call[1], call[2], *options);
+  if (applied && !options->get) *applied ? call.reply.Ok() : call.reply.Null();
+}
+
+void SetNx(Call& call) {
+  if (const auto applied = Store(call, call[1], call[2], {When::kIfAbsent}))
+    call.reply.Integer(*applied);
+}
+
+template <const TimeUnit& unit>
+void SetEx(Call& call) {
+  if (Store(call, call[1], call[3], {.unit = &unit, .time_at = 2}))
+    call.reply.Ok();
+}
+
+void GetSet(Call& call) { Store(call, call[1], call[2], {.get = true}); }
+
+void Get(Call& call) { ReplyValue(call.reply, call.Get(call[1])); }
+
+void GetDel(Call& call) {
+  const auto value = call.Get(call[1]);
+  if (!value || DeleteKey(call, call[1])) ReplyValue(call.reply, value);
+}
+
+void GetEx(Call& call) {
+  auto options = ParseStringOptions(call, false);
+  if (!options) return;
+  const auto value = call.Get(call[1]);
+  if (!value) return call.reply.Null();
+  if (!ResolveExpiry(call, *options)) return;
+  if ((options->unit || options->persist) &&
+      !SetExpiry(call, call[1], options->expires_at))
+    return;
+  call.reply.Bulk(value->data);
+}
+
+void MGet(Call& call) {
+  call.reply.Array(call.size() - 1);
+  for (const std::string_view key : call.arguments.subspan(1))
+    ReplyValue(call.reply, call.Get(key));
+}
+
+template <bool if_absent>
+void MSet(Call& call) {
+  if (call.size() % 2 == 0)
+    return call.reply.Error(WrongArityError(call.command.name));
+  for (size_t i = 1; if_absent && i < call.size(); i += 2) {
+    if (call.Inspect(call[i])) return call.reply.Integer(0);
+  }
+  for (size_t i = 1; i < call.size(); i += 2) {
+    const auto set =
+        call.data().Set(call[i], call[i + 1], {.database = call.database()});
+    if (!call.Check(set)) return call.Abort(ErrorOf(set.status()));
+    call.Notify(EventClass::kString, "set", call[i]);
+  }
+  if_absent ? call.reply.Integer(1) : call.reply.Ok();
+}
+
+void Add(Call& call, int64_t delta) {
+  const auto sum =
+      call.data().Increment(call[1], delta, {.database = call.database()});
+  if (absl::IsOutOfRange(sum.status()))
+    return call.reply.Error("ERR increment or decrement would overflow");
+  if (!call.Check(sum)) return;
+  call.Notify(EventClass::kString, "incrby", call[1]);
+  call.reply.Integer(sum->value);
+}
+
+void IncrBy(Call& call) {
+  if (const auto delta = call.Integer(2)) Add(call, *delta);
+}
+
+void DecrBy(Call& call) {
+  const auto delta = call.Integer(2);
+  if (delta == std::numeric_limits<int64_t>::min())
+    return call.reply.Error("ERR decrement would overflow");
+  if (delta) Add(call, -*delta);
+}
+
+// Not Transaction::IncrementFloat, whose delta has only the digits of a double.
+void IncrByFloat(Call& call) {
+  const auto present = call.Get(call[1]);
+  const auto value = ParseLongDouble(present ? present->data : "0");
+  const auto delta = ParseLongDouble(call[2]);
+  if (!value || !delta)
+    return call.reply.Error("ERR value is not a valid float");
+  const long double sum = *value + *delta;
+  if (!std::isfinite(sum))
+    return call.reply.Error("ERR increment would produce NaN or Infinity");
+  const std::string text = FormatLongDouble(sum);
+  if (!call.Check(call.data().Set(
+          call[1], text, {.keep_ttl = true, .database = call.database()})))
+    return;
+  call.Notify(EventClass::kString, "incrbyfloat", call[1]);
+  call.reply.Bulk(text);
+}
+
+void Append(Call& call) {
+  const auto present = call.Inspect(call[1]);
+  if (!CheckLength(call, present ? present->size : 0, call[2].size())) return;
+  const auto appended =
+      call.data().Append(call[1], call[2], {.database = call.database()});
+  if (!call.Check(appended)) return;
+  call.Notify(EventClass::kString, "append", call[1]);
+  call.reply.Integer(static_cast<int64_t>(appended->size));
+}
+
+void Strlen(Call& call) {
+  const auto value = call.Get(call[1]);
+  call.reply.Integer(value ? std::ssize(value->data) : 0);
+}
+
+void SetRange(Call& call) {
+  const auto offset = call.Integer(2);
+  if (!offset) return;
+  if (*offset < 0) return call.reply.Error("ERR offset is out of range");
+  if (call[3].empty()) return Strlen(call);
+  const auto at = static_cast<uint64_t>(*offset);
+  if (!CheckLength(call, at, call[3].size())) return;
+  const auto written =
+      call.data().SetRange(call[1], at, call[3], {.database = call.database()});
+  if (!call.Check(written)) return;
+  call.Notify(EventClass::kString, "setrange", call[1]);
+  call.reply.Integer(static_cast<int64_t>(written->size));
+}
+
+void GetRange(Call& call) {
+  const auto start = call.Integer(2);
+  if (!start) return;
+  const auto end = call.Integer(3);
+  if (!end) return;
+  const std::string_view value = call.Get(call[1]).value_or(ValueView{}).data;
+  const IndexRange range = ClampRange(*start, *end, std::ssize(value));
+  if (range.empty() || (*end < 0 && *start < 0 && *start > *end))
+    return call.reply.Bulk("");
+  call.reply.Bulk(
+      value.substr(static_cast<size_t>(range.first),
+                   static_cast<size_t>(range.last - range.first + 1)));
+}
+
+}  // namespace
+
+void AddStringCommands(CommandTable& table) {
+  constexpr KeyRange kKey{1, 1, 1};
+  constexpr uint32_t kGrows = kWrite | kDenyOom;
+  table.Add(
+      "string",
+      {
+          {"append", 3, kGrows | kFast, Append, kKey},
+          {"decr", 2, kGrows | kFast, [](Call& call) { Add(call, -1); }, kKey},
+          {"decrby", 3, kGrows | kFast, DecrBy, kKey},
+          {"get", 2, kReadOnly | kFast, Get, kKey},
+          {"getdel", 2, kWrite | kFast, GetDel, kKey},
+          {"getex", -2, kWrite | kFast, GetEx, kKey},
+          {"getrange", 4, kReadOnly, GetRange, kKey},
+          {"getset", 3, kGrows | kFast, GetSet, kKey},
+          {"incr", 2, kGrows | kFast, [](Call& call) { Add(call, 1); }, kKey},
+          {"incrby", 3, kGrows | kFast, IncrBy, kKey},
+          {"incrbyfloat", 3, kGrows | kFast, IncrByFloat, kKey},
+          {"lcs", -3, kReadOnly, Lcs, {1, 2, 1}},
+          {"mget", -2, kReadOnly | kFast, MGet, {1, -1, 1}},
+          {"mset", -3, kGrows, MSet<false>, {1, -1, 2}},
+          {"msetnx", -3, kGrows, MSet<true>, {1, -1, 2}},
+          {"psetex", 4, kGrows, SetEx<kMilliseconds>, kKey},
+          {"set", -3, kGrows, Set, kKey},
+          {"setex", 4, kGrows, SetEx<kSeconds>, kKey},
+          {"setnx", 3, kGrows | kFast, SetNx, kKey},
+          {"setrange", 4, kGrows, SetRange, kKey},
+          {"strlen", 2, kReadOnly | kFast, Strlen, kKey},
+          {"substr", 4, kReadOnly, GetRange, kKey},
+      });
+}
+
+}  // namespace vigil::redis

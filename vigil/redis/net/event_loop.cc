@@ -1,0 +1,178 @@
+#include "vigil/redis/net/event_loop.h"
+
+#include <algorithm>
+#include <exception>
+#include <optional>
+#include <utility>
+
+#include "absl/time/clock.h"
+#include "vigil/redis/resp/text.h"
+#include "vigil/redis/session/session.h"
+
+namespace vigil::redis {
+namespace {
+
+constexpr absl::Duration kHandshakeTimeout = absl::Seconds(10);
+
+}  // namespace
+
+// Moves bytes between a socket and its Session. At most one read, one write and one
+// timer are under way, and each keeps the connection alive.
+class EventLoop::Connection : public std::enable_shared_from_this<Connection> {
+ public:
+  explicit Connection(EventLoop& loop)
+      : loop_(loop), socket_(loop.io_), timer_(loop.io_) {}
+
+  void Start(AcceptedSocket& accepted, asio::ssl::context* tls) {
+    socket_.assign({accepted.family, 0}, accepted.descriptor.get());
+    accepted.descriptor.Release();
+    const auto wake = [&io = loop_.io_, weak = weak_from_this()] {
+      asio::post(io, [weak] {
+        if (const auto self = weak.lock()) self->Step();
+      });
+    };
+    session_.emplace(loop_.service_, std::move(accepted.peer), wake,
+                     absl::Now());
+    if (tls != nullptr) {
+      tls_ = std::make_unique<asio::ssl::stream<Socket&>>(socket_, *tls);
+      Handshake();
+    }
+    loop_.connections_.insert(shared_from_this());
+    Step();
+  }
+
+  void Close() {
+    asio::error_code ignored;
+    socket_.close(ignored);
+    timer_.cancel();
+    loop_.connections_.erase(shared_from_this());
+  }
+
+ private:
+  void Handshake() {
+    handshake_deadline_ = absl::Now() + kHandshakeTimeout;
+    tls_->async_handshake(
+        asio::ssl::stream_base::server,
+        [this, self = shared_from_this()](const asio::error_code& error) {
+          handshake_deadline_.reset();
+          if (!error) return Step();
+          loop_.service_.Log(LogSeverity::kDebug,
+                             Concat({"the TLS handshake with the Redis client ",
+                                     session_->mailbox().peer().address,
+                                     " failed: ", error.message()}));
+          Close();
+        });
+  }
+
+  void Step() {
+    if (!socket_.is_open()) return;
+    try {
+      const absl::Time now = absl::Now();
+      if (handshake_deadline_) {
+        if (*handshake_deadline_ <= now) return Close();
+        return WakeAt(*handshake_deadline_, now);
+      }
+      session_->Run(now);
+      if (session_->done()) return Close();
+      if (!writing_) Write();
+      if (!reading_ && session_->wants_input()) Read();
+      WakeAt(session_->deadline(), now);
+    } catch (const std::exception& error) {
+      Close();
+      loop_.service_.Log(
+          LogSeverity::kWarning,
+          Concat({"a Redis client is disconnected: ", error.what()}));
+    }
+  }
+
+  void Read() {
+    auto done = [this, self = shared_from_this()](const asio::error_code& error,
+                                                  size_t size) {
+      reading_ = false;
+      session_->input().Commit(size);
+      loop_.service_.statistics().Add(Counter::kInputBytes, size);
+      if (error) session_->EndInput();
+      Step();
+    };
+    const std::span<char> space = session_->input().Space();
+    const asio::mutable_buffer buffer(space.data(), space.size());
+    reading_ = true;
+    tls_ ? tls_->async_read_some(buffer, std::move(done))
+         : socket_.async_read_some(buffer, std::move(done));
+  }
+
+  void Write() {
+    const std::string_view bytes = session_->output().Sendable();
+    if (bytes.empty()) return;
+    auto done = [this, self = shared_from_this()](const asio::error_code& error,
+                                                  size_t size) {
+      writing_ = false;
+      session_->output().Sent(size);
+      loop_.service_.statistics().Add(Counter::kOutputBytes, size);
+      error ? Close() : Step();
+    };
+    const asio::const_buffer buffer(bytes.data(), bytes.size());
+    writing_ = true;
+    tls_ ? tls_->async_write_some(buffer, std::move(done))
+         : socket_.async_write_some(buffer, std::move(done));
+  }
+
+  // A deadline that moves away, as the idle one does with each command, leaves the
+  // timer alone: a Step() too many does no harm.
+  void WakeAt(absl::Time deadline, absl::Time now) {
+    if (deadline >= timer_at_) return;
+    timer_at_ = deadline;
+    timer_.expires_after(
+        absl::ToChronoNanoseconds(std::min(deadline - now, absl::Hours(1))));
+    timer_.async_wait(
+        [this, self = shared_from_this()](const asio::error_code& error) {
+          if (error) return;
+          timer_at_ = absl::InfiniteFuture();
+          Step();
+        });
+  }
+
+  EventLoop& loop_;
+  Socket socket_;
+  std::unique_ptr<asio::ssl::stream<Socket&>> tls_;
+  std::optional<absl::Time> handshake_deadline_;
+  Timer timer_;
+  absl::Time timer_at_ = absl::InfiniteFuture();
+  std::optional<Session> session_;
+  bool reading_ = false;
+  bool writing_ = false;
+};
+
+absl::Status EventLoop::Start() {
+  auto thread = StartThread("vigil-redis", [this] {
+    while (!io_.stopped()) {
+      try {
+        io_.run();
+      } catch (const std::exception& error) {
+        service_.Log(LogSeverity::kWarning,
+                     Concat({"a Redis client is not served: ", error.what()}));
+      }
+    }
+  });
+  if (thread.ok()) thread_ = *std::move(thread);
+  return thread.status();
+}
+
+void EventLoop::Stop() {
+  if (!thread_.joinable()) return;
+  asio::post(io_, [this] {
+    stopping_ = true;
+    for (const auto& connection : std::exchange(connections_, {}))
+      connection->Close();
+    work_.reset();
+  });
+  thread_.join();
+}
+
+void EventLoop::Adopt(AcceptedSocket socket, asio::ssl::context* tls) {
+  asio::post(io_, [this, accepted = std::move(socket), tls]() mutable {
+    if (!stopping_) std::make_shared<Connection>(*this)->Start(accepted, tls);
+  });
+}
+
+}  // namespace vigil::redis

@@ -1,0 +1,197 @@
+#include "vigil/redis/net/server.h"
+
+#include <unistd.h>
+
+#include <algorithm>
+#include <chrono>
+#include <exception>
+#include <filesystem>
+#include <list>
+#include <optional>
+#include <string>
+#include <thread>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "vigil/redis/commands/groups.h"
+#include "vigil/redis/net/asio.h"
+#include "vigil/redis/net/event_loop.h"
+#include "vigil/redis/net/sockets.h"
+
+namespace vigil::redis {
+namespace {
+
+absl::StatusOr<asio::ssl::context> MakeTlsContext(const TlsOptions& tls) {
+  using Tls = asio::ssl::context;
+  const char* part = "certificate";
+  try {
+    Tls context(Tls::tls_server);
+    context.set_options(Tls::no_sslv3 | Tls::no_tlsv1 | Tls::no_tlsv1_1);
+    // Or OpenSSL would ask for a pass phrase on the application's terminal.
+    context.set_password_callback(
+        [](size_t, Tls::password_purpose) { return std::string(); });
+    tls.certificate_pem.empty()
+        ? context.use_certificate_chain_file(tls.certificate_file)
+        : context.use_certificate_chain(asio::buffer(tls.certificate_pem));
+    part = "key";
+    tls.key_pem.empty()
+        ? context.use_private_key_file(tls.key_file, Tls::pem)
+        : context.use_private_key(asio::buffer(tls.key_pem), Tls::pem);
+    if (SSL_CTX_check_private_key(context.native_handle()) != 1)
+      return absl::InvalidArgumentError(
+          "tls: the key is not that of the certificate");
+    if (!tls.client_certificates) return context;
+    part = "authority";
+    tls.authority_pem.empty()
+        ? context.load_verify_file(tls.authority_file)
+        : context.add_certificate_authority(asio::buffer(tls.authority_pem));
+    context.set_verify_mode(asio::ssl::verify_peer |
+                            asio::ssl::verify_fail_if_no_peer_cert);
+    // Without one, a client that resumes its session is refused.
+    constexpr unsigned char kSessionContext[] = "vigil";
+    SSL_CTX_set_session_id_context(context.native_handle(), kSessionContext,
+                                   sizeof kSessionContext);
+    return context;
+  } catch (const std::exception& error) {
+    return absl::InvalidArgumentError(
+        absl::StrCat("tls: the ", part, " cannot be used: ", error.what()));
+  }
+}
+
+// Accepts on the first loop, and deals the connections out to all in turn.
+class AsioServer final : public RedisServer {
+ public:
+  explicit AsioServer(std::unique_ptr<Service> service)
+      : service_(std::move(service)) {}
+
+  ~AsioServer() override {
+    if (loops_.empty()) return;
+    asio::post(loops_[0]->io(), [this] {
+      for (Listener& listener : listeners_) {
+        asio::error_code ignored;
+        listener.socket.close(ignored);
+        listener.pause.cancel();
+      }
+    });
+    for (const auto& loop : loops_) loop->Stop();
+    if (!socket_file_.empty()) unlink(socket_file_.c_str());
+  }
+
+  // Throws if the process lacks descriptors or memory.
+  absl::Status Open(const RedisServerOptions& options) {
+    if (options.tls_port) {
+      absl::StatusOr<asio::ssl::context> tls = MakeTlsContext(options.tls);
+      if (!tls.ok()) return tls.status();
+      tls_.emplace(*std::move(tls));
+    }
+    const int cores = static_cast<int>(std::thread::hardware_concurrency());
+    const int threads =
+        options.threads > 0 ? options.threads : std::clamp(cores / 2, 1, 8);
+    for (int i = 0; i < threads; ++i) {
+      loops_.push_back(std::make_unique<EventLoop>(*service_));
+      if (absl::Status started = loops_.back()->Start(); !started.ok())
+        return started;
+    }
+    absl::StatusOr<std::vector<ListeningSocket>> sockets = Listen(options);
+    if (!sockets.ok()) return sockets.status();
+    if (!options.unix_socket.empty())
+      socket_file_ = std::filesystem::absolute(options.unix_socket);
+    asio::io_context& io = loops_[0]->io();
+    for (ListeningSocket& socket : *sockets) {
+      if (socket.port != 0) (socket.tls ? tls_port_ : port_) = socket.port;
+      listeners_.push_back({Socket(io, Socket::protocol_type(AF_UNSPEC, 0),
+                                   socket.descriptor.get()),
+                            Timer(io), socket.tls});
+      socket.descriptor.Release();
+    }
+    const absl::Status noted =
+        service_->ChangeOptions([this](RedisServerOptions& now) {
+          if (now.port) now.port = port_;
+          if (now.tls_port) now.tls_port = tls_port_;
+        });
+    asio::post(io, [this] {
+      for (Listener& listener : listeners_) AcceptSome(listener);
+    });
+    return noted;
+  }
+
+  int port() const override { return port_; }
+  int tls_port() const override { return tls_port_; }
+
+ private:
+  struct Listener {
+    Socket socket;
+    Timer pause;
+    bool tls;
+    bool failing = false;
+  };
+
+  void AcceptSome(Listener& listener) {
+    if (!listener.socket.is_open()) return;
+    const auto again = [this, &listener](const asio::error_code&) {
+      AcceptSome(listener);
+    };
+    // Then the loop's clients have their turn.
+    constexpr int kAcceptedAtOnce = 64;
+    for (int i = 0; i < kAcceptedAtOnce; ++i) {
+      auto accepted = Accept(listener.socket.native_handle(),
+                             service_->options()->tcp_keepalive);
+      const bool failed_before =
+          std::exchange(listener.failing, !accepted.ok());
+      if (!accepted.ok()) {
+        if (!failed_before) {
+          service_->Log(LogSeverity::kWarning,
+                        absl::StrCat("Redis clients have to wait: ",
+                                     accepted.status().message()));
+        }
+        listener.pause.expires_after(std::chrono::milliseconds(100));
+        return listener.pause.async_wait(again);
+      }
+      if (!*accepted) break;
+      loops_[accepted_++ % loops_.size()]->Adopt(
+          std::move(**accepted), listener.tls ? &*tls_ : nullptr);
+    }
+    listener.socket.async_wait(Socket::wait_read, again);
+  }
+
+  const std::unique_ptr<Service> service_;
+  std::optional<asio::ssl::context> tls_;
+  std::vector<std::unique_ptr<EventLoop>> loops_;
+  std::list<Listener> listeners_;
+  size_t accepted_ = 0;
+  std::string socket_file_;
+  int port_ = 0;
+  int tls_port_ = 0;
+};
+
+}  // namespace
+
+absl::StatusOr<std::unique_ptr<RedisServer>> Serve(
+    std::unique_ptr<Service> service) {
+  const std::shared_ptr<const RedisServerOptions> options = service->options();
+  absl::Status status = options->Validate();
+  status.Update(service->CheckAck(options->ack));
+  if (!status.ok()) return status;
+  try {
+    auto server = std::make_unique<AsioServer>(std::move(service));
+    if (status = server->Open(*options); !status.ok()) return status;
+    return server;
+  } catch (const std::exception& error) {
+    return absl::ResourceExhaustedError(
+        absl::StrCat("the Redis port cannot be opened: ", error.what()));
+  }
+}
+
+}  // namespace vigil::redis
+
+namespace vigil {
+
+absl::StatusOr<std::unique_ptr<RedisServer>> RedisServer::Start(
+    Node& node, const RedisServerOptions& options) {
+  auto service = std::make_unique<redis::Service>(&node, options);
+  redis::AddAllCommands(service->commands());
+  return redis::Serve(std::move(service));
+}
+
+}  // namespace vigil

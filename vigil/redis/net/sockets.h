@@ -1,0 +1,59 @@
+// The sockets of a port, as the system has them: listening, and accepting.
+#ifndef VIGIL_REDIS_NET_SOCKETS_H_
+#define VIGIL_REDIS_NET_SOCKETS_H_
+
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "absl/time/time.h"
+#include "vigil/redis.h"
+#include "vigil/redis/session/mailbox.h"
+
+namespace vigil::redis {
+
+// Closes itself.
+class Descriptor {
+ public:
+  explicit Descriptor(int number) : number_(number) {}
+  Descriptor(Descriptor&& other) noexcept : number_(other.Release()) {}
+  Descriptor& operator=(Descriptor&& other) noexcept {
+    std::swap(number_, other.number_);
+    return *this;
+  }
+  ~Descriptor();
+
+  int get() const { return number_; }
+  int Release() { return std::exchange(number_, -1); }
+
+ private:
+  int number_;
+};
+
+struct ListeningSocket {
+  Descriptor descriptor;
+  int port = 0;  // 0: a Unix socket
+  bool tls = false;
+};
+
+// All that `options` name, or none. The file of a Unix socket is the caller's to
+// remove; one that a dead process left is replaced.
+absl::StatusOr<std::vector<ListeningSocket>> Listen(
+    const RedisServerOptions& options);
+
+struct AcceptedSocket {
+  Descriptor descriptor;
+  int family = 0;
+  Peer peer;
+};
+
+// Does not wait: nullopt if no client does. An error means that the process or the
+// system lacks descriptors or memory.
+absl::StatusOr<std::optional<AcceptedSocket>> Accept(int listening,
+                                                     absl::Duration keepalive);
+
+}  // namespace vigil::redis
+
+#endif  // VIGIL_REDIS_NET_SOCKETS_H_

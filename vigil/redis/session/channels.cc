@@ -1,0 +1,174 @@
+#include "vigil/redis/session/channels.h"
+
+#include <algorithm>
+#include <tuple>
+#include <utility>
+
+#include "vigil/redis/resp/reply.h"
+#include "vigil/redis/resp/text.h"
+#include "vigil/redis/session/notifications.h"
+
+namespace vigil::redis {
+namespace {
+
+constexpr uint32_t kWatchedForMessages =
+    static_cast<uint32_t>(ChangeKind::kPublished);
+constexpr uint32_t kWatchedForEvents =
+    ChangeKind::kPublished | ChangeKind::kSet | ChangeKind::kDeleted |
+    ChangeKind::kExpired | ChangeKind::kEvicted;
+
+}  // namespace
+
+void Channels::Configure(const RedisServerOptions& options) {
+  {
+    const std::lock_guard lock(mutex_);
+    event_letters_ = options.notify_keyspace_events;
+    output_bytes_max_ = options.subscriber_output_bytes_max;
+  }
+  AdjustWatches();
+}
+
+void Channels::Subscribe(Topic topic, std::string_view name, Mailbox& mailbox) {
+  {
+    const std::lock_guard lock(mutex_);
+    topics_[topic][std::string(name)].emplace(&mailbox, published_);
+  }
+  AdjustWatches();
+}
+
+void Channels::Unsubscribe(Topic topic, std::string_view name,
+                           Mailbox& mailbox) {
+  {
+    const std::lock_guard lock(mutex_);
+    const auto found = topics_[topic].find(name);
+    if (found == topics_[topic].end()) return;
+    found->second.erase(&mailbox);
+    if (found->second.empty()) topics_[topic].erase(found);
+  }
+  AdjustWatches();
+}
+
+void Channels::AdjustWatches() {
+  if (node_ == nullptr) return;
+  const std::lock_guard watch_lock(watch_mutex_);
+  std::unique_lock lock(mutex_);
+  const bool subscribed =
+      std::any_of(topics_.begin(), topics_.end(),
+                  [](auto& names) { return !names.empty(); });
+  const bool wants_events = WantsEvents(event_letters_);
+  lock.unlock();
+  const auto adjust = [this](std::optional<Subscription>& watch, bool wanted,
+                             uint32_t kinds, auto on_batch) {
+    if (!wanted) watch.reset();
+    if (!wanted || watch) return;
+    // As in Redis, a message does not wait for a quorum.
+    auto started =
+        node_->Watch({.kinds = kinds, .values = false, .uncommitted = true},
+                     [this, on_batch](const ChangeBatch& batch) {
+                       const std::lock_guard batch_lock(mutex_);
+                       if (batch.gap) DisconnectAll();
+                       (this->*on_batch)(batch);
+                     });
+    if (started.ok()) {
+      watch = *std::move(started);
+    } else {
+      const std::lock_guard failure_lock(mutex_);
+      DisconnectAll();
+    }
+  };
+  adjust(messages_, subscribed, kWatchedForMessages, &Channels::OnMessages);
+  adjust(changes_, subscribed && wants_events, kWatchedForEvents,
+         &Channels::OnChanges);
+}
+
+void Channels::DisconnectAll() {
+  for (const auto& names : topics_) {
+    for (const auto& [name, subscribers] : names) {
+      for (const auto& [mailbox, after] : subscribers) mailbox->Kill();
+    }
+  }
+}
+
+void Channels::OnMessages(const ChangeBatch& batch) {
+  for (const Change& change : batch.changes) {
+    if (change.key != kEventChannel)
+      Deliver({batch.position.epoch, change.index}, change.key, change.value);
+  }
+}
+
+void Channels::OnChanges(const ChangeBatch& batch) {
+  ForEachNotification(
+      batch, event_letters_,
+      [&](uint64_t index, std::string_view channel, std::string_view message) {
+        Deliver({batch.position.epoch, index}, channel, message);
+      });
+}
+
+void Channels::PublishLocally(std::string_view channel,
+                              std::string_view message) {
+  const std::lock_guard lock(mutex_);
+  Deliver({0, UINT64_MAX}, channel, message);
+}
+
+void Channels::Published(const Receipt& receipt) {
+  const std::lock_guard lock(mutex_);
+  if (std::tie(receipt.epoch, receipt.index) >
+      std::tie(published_.epoch, published_.index))
+    published_ = receipt;
+}
+
+// Calls `visit` with the topic, the name that was subscribed to, and who did.
+template <typename Visit>
+void Channels::ForEachMatch(std::string_view channel, Visit visit) const {
+  const bool shard = channel.starts_with(kShardPrefix);
+  const Topic topic = shard ? kShardChannel : kChannel;
+  const auto found =
+      topics_[topic].find(channel.substr(shard ? kShardPrefix.size() : 0));
+  if (found != topics_[topic].end()) visit(topic, found->first, found->second);
+  if (shard) return;
+  for (const auto& [pattern, subscribers] : topics_[kPattern]) {
+    if (MatchesGlob(pattern, channel)) visit(kPattern, pattern, subscribers);
+  }
+}
+
+void Channels::Deliver(const Receipt& at, std::string_view channel,
+                       std::string_view message) {
+  ForEachMatch(channel, [&](Topic topic, const std::string& name,
+                            const Subscribers& subscribers) {
+    constexpr std::string_view kKinds[] = {"message", "pmessage", "smessage"};
+    std::string encoded;
+    Reply reply(encoded, 3);
+    reply.Push(topic == kPattern ? 4 : 3);
+    reply.Bulk(kKinds[topic]);
+    reply.Bulk(name);
+    if (topic == kPattern) reply.Bulk(channel);
+    reply.Bulk(message);
+    for (const auto& [mailbox, after] : subscribers) {
+      if (at.epoch != after.epoch || at.index > after.index)
+        mailbox->Push(encoded, output_bytes_max_);
+    }
+  });
+}
+
+size_t Channels::CountReceivers(std::string_view channel) const {
+  const std::lock_guard lock(mutex_);
+  size_t count = 0;
+  ForEachMatch(channel, [&](Topic, const std::string&,
+                            const Subscribers& each) { count += each.size(); });
+  return count;
+}
+
+size_t Channels::CountSubscribers(Topic topic, std::string_view name) const {
+  const std::lock_guard lock(mutex_);
+  const auto found = topics_[topic].find(name);
+  return found == topics_[topic].end() ? 0 : found->second.size();
+}
+
+std::vector<std::string> Channels::Names(Topic topic) const {
+  const std::lock_guard lock(mutex_);
+  std::vector<std::string> names;
+  for (const auto& [name, subscribers] : topics_[topic]) names.push_back(name);
+  return names;
+}
+
+}  // namespace vigil::redis

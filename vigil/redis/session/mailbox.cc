@@ -1,0 +1,62 @@
+#include "vigil/redis/session/mailbox.h"
+
+namespace vigil::redis {
+
+ClientInfo Mailbox::info() const {
+  const std::lock_guard lock(mutex_);
+  return info_;
+}
+
+void Mailbox::SetInfo(const ClientInfo& info) {
+  const std::lock_guard lock(mutex_);
+  info_ = info;
+}
+
+void Mailbox::Push(std::string_view encoded, size_t bytes_max) {
+  const std::lock_guard lock(mutex_);
+  if (!wake_ || mail_.overflowed) return;
+  const size_t begin = mail_.pushed.size();
+  if (bytes_max != 0 && begin + encoded.size() > bytes_max) {
+    mail_.overflowed = true;
+  } else {
+    mail_.pushed.append(encoded);
+    if (info_.protocol == 2 && encoded.starts_with('>'))
+      mail_.pushed[begin] = '*';
+  }
+  WakeLocked();
+}
+
+void Mailbox::Post(Task task) {
+  const std::lock_guard lock(mutex_);
+  if (!wake_) return;
+  mail_.tasks.push_back(std::move(task));
+  WakeLocked();
+}
+
+void Mailbox::Kill() {
+  const std::lock_guard lock(mutex_);
+  mail_.killed = true;
+  if (wake_) WakeLocked();
+}
+
+void Mailbox::WakeLocked() {
+  if (!has_mail_.exchange(true)) wake_();
+}
+
+void Mailbox::SetWake(std::function<void()> wake) {
+  const std::lock_guard lock(mutex_);
+  wake_.swap(wake);
+}
+
+Mailbox::Mail Mailbox::Take() {
+  const std::lock_guard lock(mutex_);
+  has_mail_ = false;
+  return std::exchange(mail_, {});
+}
+
+std::string Mailbox::TakePushed() {
+  const std::lock_guard lock(mutex_);
+  return std::exchange(mail_.pushed, {});
+}
+
+}  // namespace vigil::redis

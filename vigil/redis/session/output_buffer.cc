@@ -1,0 +1,53 @@
+#include "vigil/redis/session/output_buffer.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace vigil::redis {
+namespace {
+
+// A buffer that has grown beyond this is freed when it is empty.
+constexpr size_t kOutputBytesKept = 128 << 10;
+
+constexpr std::string_view kUnacknowledgedReply =
+    "-TIMEOUT the write was applied, but has not reached its Ack; it may be "
+    "lost\r\n";
+
+}  // namespace
+
+void OutputBuffer::Hold(size_t begin, const Receipt& receipt, Ack ack) {
+  holds_.push_back({begin, tail_.size(), receipt.epoch});
+  receipt_ = receipt;
+  ack_ = ack;
+}
+
+void OutputBuffer::Release(bool reached) {
+  const auto failed = [&](const HeldReply& reply) {
+    return reply.begin < reply.end &&
+           (!reached || reply.epoch != receipt_.epoch);
+  };
+  if (std::any_of(holds_.begin(), holds_.end(), failed)) {
+    std::string replaced;
+    size_t copied = 0;
+    for (const HeldReply& reply : holds_) {
+      if (!failed(reply)) continue;
+      replaced.append(tail_, copied, reply.begin - copied);
+      replaced.append(kUnacknowledgedReply);
+      copied = reply.end;
+    }
+    tail_ = std::move(replaced.append(tail_, copied));
+  }
+  holds_.clear();
+}
+
+std::string_view OutputBuffer::Sendable() {
+  if (sent_ == sending_.size()) {
+    sent_ = 0;
+    sending_.clear();
+    if (sending_.capacity() > kOutputBytesKept) sending_.shrink_to_fit();
+    if (!held() && !tail_.empty()) sending_.swap(tail_);
+  }
+  return std::string_view(sending_).substr(sent_);
+}
+
+}  // namespace vigil::redis

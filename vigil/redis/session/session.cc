@@ -1,0 +1,491 @@
+#include "vigil/redis/session/session.h"
+
+#include <algorithm>
+#include <exception>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "vigil/redis/resp/text.h"
+#include "vigil/redis/session/call.h"
+
+namespace vigil::redis {
+namespace {
+
+// A stranger gets no more than this of our memory by never reading.
+constexpr size_t kUnauthenticatedOutputBytesMax = 64 << 10;
+
+constexpr std::string_view kProtectedModeError =
+    "DENIED Redis is running in protected mode: it has no password, and so "
+    "accepts only clients on its own machine. Set a password (requirepass), "
+    "or, "
+    "if no stranger can reach this port, turn protected-mode off.";
+
+// Redis keeps 32 arguments of 128 bytes in its slow log.
+std::vector<std::string> Abridged(const Command& command, Arguments arguments) {
+  constexpr size_t kCountMax = 32, kBytesMax = 128;
+  std::vector<std::string> words;
+  for (const std::string_view word : arguments) {
+    if (words.size() == kCountMax - 1 && arguments.size() > kCountMax) {
+      words.push_back(absl::StrCat("... (", arguments.size() - words.size(),
+                                   " more arguments)"));
+      break;
+    }
+    const size_t names = command.is_subcommand() ? 2 : 1;
+    if (words.size() >= names && command.has(kSensitive)) {
+      words.emplace_back("(redacted)");
+      continue;
+    }
+    words.emplace_back(word.substr(0, kBytesMax));
+    if (word.size() > kBytesMax)
+      absl::StrAppend(&words.back(), "... (", word.size() - kBytesMax,
+                      " more bytes)");
+  }
+  return words;
+}
+
+std::string ExecAbortError(std::string_view cause) {
+  if (cause.starts_with("ERR ")) cause.remove_prefix(4);
+  return Concat({"EXECABORT Transaction discarded because of: ", cause});
+}
+
+}  // namespace
+
+// A transaction that owns its commands, so that it can go to a worker.
+struct Session::Job {
+  CommandQueue queue;
+  Context context;
+  bool is_exec;
+  int protocol;
+  size_t reply_bytes_max;
+
+  Plan MakePlan() const {
+    return queue.MakePlan(context.database, context.service.limits().databases);
+  }
+  void Run() { queue.RunWithin(context, protocol, reply_bytes_max); }
+};
+
+Session::Session(Service& service, Peer peer, std::function<void()> wake,
+                 absl::Time now)
+    : service_(service),
+      mailbox_(service.clients().Add(std::move(peer))),
+      options_version_(service.options_version()),
+      options_(service.options()),
+      now_(now) {
+  mailbox_->SetWake(std::move(wake));
+  state_.authenticated = options_->password.empty();
+  info_.connected_at = info_.active_at = now;
+  PublishInfo();
+  if (service_.clients().size() > options_->clients_max) {
+    NewReply().Error("ERR max number of clients reached");
+  } else if (options_->protected_mode && options_->password.empty() &&
+             !mailbox_->peer().is_local) {
+    NewReply().Error(kProtectedModeError);
+  }
+  closing_ = output_.size() > 0;
+  service_.statistics().Add(closing_ ? Counter::kRejectedConnections
+                                     : Counter::kConnections);
+}
+
+Session::~Session() {
+  mailbox_->SetWake(nullptr);
+  Reset();
+  service_.clients().Remove(*mailbox_);
+}
+
+void Session::Reset() {
+  for (const Topic topic : {kChannel, kPattern, kShardChannel}) {
+    for (const std::string& name : state_.subscriptions[topic])
+      service_.channels().Unsubscribe(topic, name, *mailbox_);
+  }
+  if (state_.monitor) service_.clients().SetMonitor(*mailbox_, false);
+  state_ = {};
+  state_.authenticated = options_->password.empty();
+}
+
+void Session::Run(absl::Time now) {
+  now_ = now;
+  if (input_.bytes().size() != info_.input_bytes ||
+      output_.size() < info_.output_bytes)
+    info_.active_at = now;
+  if (mailbox_->has_mail()) HandleMail();
+  if (wait_.kind == Wait::Kind::kPause) wait_ = {};
+  if (wait_.deadline <= now) Unblock(false);
+  while (RunNextCommand()) {
+  }
+  if (output_.held() && !awaiting_ack_) AwaitAck();
+
+  // What is bounded in time is finished for a client that has only shut its side.
+  if (input_ended_ && !awaiting_ack_ && wait_.kind != Wait::Kind::kWorker)
+    closing_ = true;
+  if (input_.bytes().size() + parser_.memory_bytes() +
+          state_.queue.memory_bytes() >
+      options_->input_bytes_max)
+    Disconnect("its input is over the limit (client-query-buffer-limit)");
+  if (idle_deadline() <= now) closed_ = true;
+  PublishInfo();
+}
+
+void Session::HandleMail() {
+  const Mailbox::Mail mail = mailbox_->Take();
+  closed_ |= mail.killed;
+  if (!closing_) output_.tail().append(mail.pushed);
+  for (const Mailbox::Task& task : mail.tasks) task(*this);
+  if (mail.overflowed) OutputOverflowed();
+}
+
+void Session::FlushPushed() {
+  if (!in_exec_) output_.tail().append(mailbox_->TakePushed());
+}
+
+bool Session::RunNextCommand() {
+  if (options_version_ != service_.options_version()) {
+    options_version_ = service_.options_version();
+    options_ = service_.options();
+  }
+  if (output_.size() > output_bytes_max()) OutputOverflowed();
+  if (closed_ || closing_ || awaiting_ack_ || wait_.kind != Wait::Kind::kNone ||
+      (output_.held() && output_.ack() != ack()))
+    return false;
+  switch (parser_.Parse(input_.bytes(),
+                        {options_->bulk_bytes_max, !needs_auth()})) {
+    case RequestParser::Result::kIncomplete:
+      return false;
+    case RequestParser::Result::kError:
+      Reject(nullptr, parser_.error());
+      closing_ = true;
+      return false;
+    case RequestParser::Result::kComplete:
+      break;
+  }
+  // The limit by which the reply is cut, even if the command raises it.
+  const size_t limit = output_bytes_max();
+  if (!parser_.arguments().empty()) Dispatch(parser_.arguments());
+  if (output_.size() > limit) OutputOverflowed();
+  if (wait_.kind != Wait::Kind::kPause) input_.Consume(parser_.consumed());
+  return true;
+}
+
+void Session::Dispatch(Arguments arguments) {
+  std::string error;
+  const Command* command = service_.commands().Resolve(arguments, error);
+  info_.last_command = command;
+  if (command == nullptr) {
+    // A web page can make a browser send commands in the body of a request.
+    if (Is(arguments[0], "post") || Is(arguments[0], "host:"))
+      return Disconnect("it speaks HTTP, perhaps for a cross-protocol attack");
+    return Reject(service_.commands().Find(arguments[0]), error);
+  }
+  error = Refusal(*command);
+  if (!error.empty()) return Reject(command, error);
+  if (Paused(*command)) return;
+  const size_t begin = output_.tail().size();
+  if (state_.in_multi && !command->has(kNotQueued)) {
+    state_.queue.Add(*command, arguments);
+    NewReply().Status("QUEUED");
+  } else {
+    Execute(*command, arguments);
+  }
+  if (wait_.kind == Wait::Kind::kNone) EndReply(begin);
+}
+
+std::string Session::Refusal(const Command& command) const {
+  if (needs_auth() && !command.has(kNoAuth))
+    return "NOAUTH Authentication required.";
+  if (state_.in_multi && command.has(kNoMulti))
+    return "ERR Command not allowed inside a transaction";
+  if (state_.in_multi && command.has(kWrite) && !options_->forward_writes &&
+      service_.node()->role().role != NodeRole::kMaster)
+    return std::string(kReadOnlyError);
+  if (state_.protocol == 2 && state_.is_subscriber() &&
+      !command.has(kSubscribed))
+    return "ERR Can't execute '" + command.name +
+           "': only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / QUIT / RESET "
+           "are "
+           "allowed in this context";
+  return {};
+}
+
+void Session::Reject(const Command* command, std::string_view error) {
+  const size_t begin = output_.tail().size();
+  state_.multi_failed = state_.in_multi;
+  if (command != nullptr) service_.statistics().AddRejection(*command);
+  if (command != nullptr && command->name == "exec") {
+    state_.EndMulti();
+    NewReply().Error(ExecAbortError(error));
+  } else {
+    NewReply().Error(error);
+  }
+  EndReply(begin);
+}
+
+bool Session::Paused(const Command& command) {
+  uint32_t flags = command.flags;
+  if (state_.in_multi && command.name == "exec") flags |= state_.queue.flags();
+  const absl::Time until =
+      service_.clients().PausedUntil((flags & (kWrite | kMayWrite)) != 0);
+  if (until <= now_) return false;
+  wait_ = {Wait::Kind::kPause, until};
+  return true;
+}
+
+void Session::Execute(const Command& command, Arguments arguments) {
+  const Stopwatch stopwatch;
+  Reply reply = NewReply();
+  const size_t begin = reply.size();
+  Context context{service_, nullptr, state_.database};
+  Call call(context, command, arguments, reply);
+  std::optional<RunResult> result;
+  if (command.is_data()) {
+    plan_.Clear();
+    plan_.Add(command, arguments, state_.database);
+    result = RunNow(context, plan_, ack(), options_->forward_writes, [&] {
+      reply.Truncate(begin);
+      command.run(call);
+    });
+    if (!result || !result->error.empty()) reply.Truncate(begin);
+    if (!result) {
+      const std::shared_ptr<Job> job = NewJob({}, false);
+      job->queue.Add(command, arguments);
+      return StartWaiting(job, reply);
+    }
+    if (!result->error.empty()) reply.Error(result->error);
+  } else {
+    context.session = this;
+    command.run(call);
+    if (command.has(kPure)) state_.database = context.database;
+  }
+  Record(command, arguments, state_.database, stopwatch.nanoseconds(),
+         reply.Since(begin));
+  if (result) Commit(context, *result);
+}
+
+std::shared_ptr<Session::Job> Session::NewJob(CommandQueue queue,
+                                              bool is_exec) {
+  return std::make_shared<Job>(Job{std::move(queue),
+                                   {service_, nullptr, state_.database},
+                                   is_exec,
+                                   state_.protocol,
+                                   output_bytes_max()});
+}
+
+void Session::Exec(Reply& reply) {
+  const std::shared_ptr<Job> job = NewJob(std::move(state_.queue), true);
+  state_.EndMulti();
+  const std::optional<RunResult> result =
+      RunNow(job->context, job->MakePlan(), ack(), options_->forward_writes,
+             [&] { job->Run(); });
+  result ? FinishJob(*job, *result, reply) : StartWaiting(job, reply);
+}
+
+void Session::StartWaiting(std::shared_ptr<Job> job, Reply& reply) {
+  // The session is used only by what is returned, which runs only if it is there.
+  Offload(reply, [this, job, wanted = ack(),
+                  timeout = options_->write_timeout] {
+    const RunResult result = RunWaiting(job->context, job->MakePlan(), wanted,
+                                        timeout, [&] { job->Run(); });
+    return
+        [this, job, result](Reply& later) { FinishJob(*job, result, later); };
+  });
+}
+
+void Session::FinishJob(Job& job, const RunResult& result, Reply& reply) {
+  if (!result.error.empty()) {
+    // EXECABORT would say that nothing was applied.
+    return reply.Error(job.is_exec && !result.outcome_unknown
+                           ? ExecAbortError(result.error)
+                           : result.error);
+  }
+  Commit(job.context, result);
+  if (job.queue.watched_key_changed()) return reply.NullArray();
+  if (job.is_exec) reply.Array(job.queue.size());
+  in_exec_ = true;
+  job.context.session = this;
+  job.queue.Finish(
+      job.context, reply,
+      [&](const Command& command, Arguments arguments, int database,
+          int64_t nanoseconds, std::string_view written) {
+        state_.database = database;
+        Record(command, arguments, database, nanoseconds, written);
+        if (job.is_exec && written.starts_with('-'))
+          service_.statistics().AddError(written);
+      });
+  in_exec_ = false;
+}
+
+void Session::Commit(const Context& context, const RunResult& result) {
+  const TransactResult& applied = result.applied;
+  if (applied.changed) state_.last_write = applied.receipt;
+  if (applied.pending) unacknowledged_ = {applied.receipt, ack()};
+  const Context::Effects& effects = context.effects;
+  if (effects.published) service_.channels().Published(applied.receipt);
+  for (const auto& [channel, message] : effects.local_messages)
+    service_.channels().PublishLocally(channel, message);
+  if (!effects.monitor_lines.empty()) TellMonitors(effects.monitor_lines);
+}
+
+void Session::Record(const Command& command, Arguments arguments, int database,
+                     int64_t nanoseconds, std::string_view reply) {
+  service_.statistics().AddCall(command, nanoseconds, reply.starts_with('-'));
+  const Peer& peer = mailbox_->peer();
+  if (const absl::Duration took = absl::Nanoseconds(nanoseconds);
+      took >= options_->slow_log_threshold && !command.has(kSkipSlowLog)) {
+    service_.statistics().AddSlow({0, now_, took, Abridged(command, arguments),
+                                   peer.address, state_.name},
+                                  options_->slow_log_length);
+  }
+  if (service_.clients().monitored() && !command.has(kAdmin)) {
+    const std::string source =
+        peer.is_unix ? "unix:" + peer.address.substr(0, peer.address.rfind(':'))
+                     : peer.address;
+    TellMonitors(MonitorLine(database, source, command, arguments));
+  }
+}
+
+void Session::TellMonitors(std::string_view lines) {
+  service_.clients().TellMonitors(lines, options_->subscriber_output_bytes_max);
+}
+
+void Session::EndReply(size_t begin) {
+  using Replies = SessionState::Replies;
+  std::string& tail = output_.tail();
+  if (tail.size() > begin && tail[begin] == '-')
+    service_.statistics().AddError(std::string_view(tail).substr(begin));
+  if (state_.replies != Replies::kOn) {
+    tail.resize(begin);
+    if (state_.replies == Replies::kSkip) state_.replies = Replies::kOn;
+    if (state_.replies == Replies::kSkipNext) state_.replies = Replies::kSkip;
+  }
+  if (!unacknowledged_) return;
+  output_.Hold(begin, unacknowledged_->first, unacknowledged_->second);
+  unacknowledged_.reset();
+}
+
+void Session::AwaitAck() {
+  const auto ended = [mailbox = mailbox_](bool reached) {
+    mailbox->Post([reached](Session& session) {
+      session.output_.Release(reached);
+      session.awaiting_ack_ = false;
+    });
+  };
+  awaiting_ack_ = true;
+  const AsyncOperation wait = service_.node()->async().Wait(
+      output_.receipt(), output_.ack(), options_->write_timeout,
+      [ended](absl::StatusOr<Receipt> receipt) { ended(receipt.ok()); });
+  if (!wait.accepted()) ended(false);
+}
+
+std::function<void(WriteReply)> Session::Suspend(Wait wait) {
+  wait_ = std::move(wait);
+  return [mailbox = mailbox_, number = ++waits_](WriteReply write) {
+    mailbox->Post([number, reply = std::move(write)](Session& session) {
+      if (session.waits_ == number) session.Resume(reply);
+    });
+  };
+}
+
+void Session::Resume(const WriteReply& write) {
+  ++waits_;
+  wait_ = {};
+  info_.active_at = now_;
+  Reply reply = NewReply();
+  const size_t begin = reply.size();
+  write(reply);
+  EndReply(begin);
+}
+
+std::function<void(WriteReply)> Session::Defer(absl::Time deadline,
+                                               WriteReply on_timeout) {
+  if (!on_timeout) deadline = absl::InfiniteFuture();
+  return Suspend({Wait::Kind::kDeferred, deadline, std::move(on_timeout)});
+}
+
+void Session::Offload(Reply& reply, std::function<WriteReply()> work) {
+  if (!may_wait()) return work()(reply);
+  const absl::Status started = service_.workers().Run(
+      [run = std::move(work), answer = Suspend({Wait::Kind::kWorker}),
+       mailbox = mailbox_] {
+        try {
+          answer(run());
+        } catch (const std::exception&) {  // no memory
+          mailbox->Kill();
+        }
+      });
+  if (started.ok()) return;
+  wait_ = {};
+  reply.Error(ErrorOf(started));
+}
+
+void Session::Unblock(bool with_error) {
+  if (!wait_.on_timeout) return;
+  if (!with_error) return Resume(WriteReply(std::move(wait_.on_timeout)));
+  Resume([](Reply& reply) {
+    reply.Error("UNBLOCKED client unblocked via CLIENT UNBLOCK");
+  });
+}
+
+void Session::OutputOverflowed() {
+  if (!closed_) service_.statistics().Add(Counter::kOutputLimitDisconnections);
+  Disconnect(
+      "its unread replies are over the limit (client-output-buffer-limit)");
+}
+
+void Session::Disconnect(std::string_view why) {
+  if (std::exchange(closed_, true)) return;
+  service_.Log(LogSeverity::kWarning,
+               Concat({"the Redis client ", mailbox_->peer().address,
+                       " is disconnected: ", why}));
+}
+
+void Session::PublishInfo() {
+  info_.name = state_.name;
+  info_.database = state_.database;
+  info_.protocol = state_.protocol;
+  info_.channels = state_.subscriptions[kChannel].size();
+  info_.patterns = state_.subscriptions[kPattern].size();
+  info_.shard_channels = state_.subscriptions[kShardChannel].size();
+  info_.queued =
+      state_.in_multi ? static_cast<int64_t>(state_.queue.size()) : -1;
+  info_.input_bytes = input_.bytes().size();
+  info_.output_bytes = output_.size();
+  info_.blocked = wait_.kind == Wait::Kind::kDeferred;
+  info_.monitor = state_.monitor;
+  info_.no_evict = state_.no_evict;
+  mailbox_->SetInfo(info_);
+}
+
+Reply Session::NewReply() {
+  return Reply(output_.tail(), state_.protocol, output_bytes_max());
+}
+
+size_t Session::output_bytes_max() const {
+  if (needs_auth()) return kUnauthenticatedOutputBytesMax;
+  const size_t limit = state_.is_subscriber() || state_.monitor
+                           ? options_->subscriber_output_bytes_max
+                           : options_->output_bytes_max;
+  return limit == 0 ? SIZE_MAX : limit;
+}
+
+bool Session::wants_input() const {
+  if (closed_ || closing_ || input_ended_) return false;
+  // Back-pressure. A wait without a bound reads on, to notice that the client left.
+  return !(awaiting_ack_ || wait_.kind == Wait::Kind::kWorker) ||
+         input_.bytes().size() < InputBuffer::kReadBytesMax;
+}
+
+bool Session::done() const {
+  return closed_ || (closing_ && output_.size() == 0);
+}
+
+absl::Time Session::idle_deadline() const {
+  if (options_->idle_timeout == absl::ZeroDuration() ||
+      state_.is_subscriber() || state_.monitor || awaiting_ack_ ||
+      wait_.kind != Wait::Kind::kNone)
+    return absl::InfiniteFuture();
+  return info_.active_at + options_->idle_timeout;
+}
+
+absl::Time Session::deadline() const {
+  return std::min(wait_.deadline, idle_deadline());
+}
+
+}  // namespace vigil::redis
