@@ -1,3 +1,12 @@
+set(with_sockets "/(differential|port)_test.cc$")
+
 # Sessions without sockets, on a private store.
-vigil_test(redis_test unit SOURCES *_test.cc EXCEPT "/(differential|port)_test.cc$"
+vigil_test(redis_test unit SOURCES *_test.cc EXCEPT ${with_sockets}
   LINK vigil_redis_parts vigil_node)
+
+# Real sockets, a real group, and the real Redis.
+if(VIGIL_BUILD_EXAMPLES AND VIGIL_BUILD_TOOLS)
+  vigil_test(redis_port_test "cluster;smoke" SOURCES *_test.cc ONLY ${with_sockets}
+    LINK vigil_redis_parts vigil_live vigil_fakes
+    SLOW RedisPort.TenThousand*)
+endif()
