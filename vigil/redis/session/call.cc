@@ -96,6 +96,12 @@ void Call::Notify(EventClass type, std::string_view event, std::string_view key,
 
 absl::Status Call::Publish(std::string_view channel, std::string_view message) {
   if (!context_.refusal.ok()) {
+    // As much as the log would take of one transaction.
+    size_t& bytes = context_.effects.local_message_bytes;
+    bytes += 2 * sizeof(std::string) + channel.size() + message.size();
+    if (bytes > 2 * service().limits().value_bytes_max + (128 << 10))
+      return absl::InvalidArgumentError(
+          "the messages of one transaction are too large");
     context_.effects.local_messages.emplace_back(channel, message);
     return absl::OkStatus();
   }

@@ -60,6 +60,7 @@ struct Context {
     std::string abort_error;  // not empty: it is undone
     bool published = false;
     std::vector<std::pair<std::string, std::string>> local_messages;
+    size_t local_message_bytes = 0;
     std::string monitor_lines;
   };
   Effects effects = {};
@@ -106,6 +107,8 @@ class Call {
   // --- For data commands.
 
   Transaction& data() const { return *context_.data; }
+  // Not OK: why a command that is kMayWrite runs read-only.
+  const absl::Status& refusal() const { return context_.refusal; }
   // In the selected database. Both count as a hit or a miss of the keyspace if the
   // command is kReadOnly.
   std::optional<ValueView> Get(std::string_view key);
