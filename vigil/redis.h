@@ -9,7 +9,7 @@
 // Thread-safety: thread-safe. Clients are served by the server's own threads.
 // Lifetime: destroy it before its node, and not in a callback of that node. The
 // destructor closes all connections, and waits for the commands that are running:
-// for a write at most `write_timeout`. In a forked child, do not use or destroy it.
+// for a write at most `write_timeout`. A forked child may destroy it, to no effect.
 #ifndef VIGIL_REDIS_H_
 #define VIGIL_REDIS_H_
 

@@ -56,6 +56,14 @@ TEST_F(RedisPort, ServesTcpAndAUnixSocketUntilItIsDestroyed) {
   EXPECT_FALSE(std::filesystem::exists(path));
 }
 
+TEST_F(RedisPort, AForkedChildThatDestroysItLeavesItAlone) {
+  const std::string path = folder_.path() + "/socket";
+  auto server = Start({.port = std::nullopt, .unix_socket = path});
+  const auto child = process::Child::Fork([&] { server.reset(); }).value();
+  EXPECT_EQ(child->Reap(), "exited with status 0");
+  EXPECT_EQ(SocketClient(path)("ping"), "+PONG\r\n");
+}
+
 TEST_F(RedisPort, AnOptionOutOfRangeIsNamed) {
   EXPECT_EQ(
       RedisServer::Start(*node_, {.port = 70000}).status(),
@@ -163,9 +171,10 @@ TEST_F(RedisPort, TenThousandIdleConnections) {
 }
 
 TEST(RedisGroup, ReplicasRefuseOrForwardAndAnOkMeansItsAck) {
-  // Long enough that the master does not refuse the last writes before it tries.
+  // The master stays, and takes the last writes although its replicas are gone.
   test::LiveGroup group(3, [](Options& options) {
     options.sentinel.down_after = absl::Seconds(10);
+    options.close_timeout = absl::Seconds(1);
   });
   const auto master =
       RedisServer::Start(group.master(), {.port = 0, .ack = Ack::kQuorum})
@@ -215,6 +224,21 @@ TEST(RedisGroup, ReplicasRefuseOrForwardAndAnOkMeansItsAck) {
       alone("set k 3\r\necho x"),
       testing::AnyOf(StartsWith("-TIMEOUT"), StartsWith("-NOREPLICAS")));
   EXPECT_EQ(alone.Next(), "$1\r\nx\r\n");
+
+  alone("client ack memory");
+  EXPECT_EQ(alone("set k 4"), "+OK\r\n");
+  ASSERT_TRUE(
+      group.master().SetOptions({.max_unreplicated_operations = 1}).ok());
+  EXPECT_THAT(alone("set k 5"), StartsWith("-TRYAGAIN"));
+  EXPECT_EQ(alone("get k"), "$1\r\n4\r\n");
+  ASSERT_TRUE(group.master()
+                  .SetOptions({.min_replicas_to_write = 1,
+                               .max_unreplicated_operations = 0})
+                  .ok());
+  EXPECT_TRUE(test::Eventually([&] {
+    return alone("set k 6") ==
+           "-NOREPLICAS Not enough good replicas to write.\r\n";
+  }));
 }
 
 }  // namespace

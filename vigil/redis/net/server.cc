@@ -60,12 +60,12 @@ absl::StatusOr<asio::ssl::context> MakeTlsContext(const TlsOptions& tls) {
 }
 
 // Accepts on the first loop, and deals the connections out to all in turn.
-class AsioServer final : public RedisServer {
+class AsioServer {
  public:
   explicit AsioServer(std::unique_ptr<Service> service)
       : service_(std::move(service)) {}
 
-  ~AsioServer() override {
+  ~AsioServer() {
     if (loops_.empty()) return;
     asio::post(loops_[0]->io(), [this] {
       for (Listener& listener : listeners_) {
@@ -116,8 +116,8 @@ class AsioServer final : public RedisServer {
     return noted;
   }
 
-  int port() const override { return port_; }
-  int tls_port() const override { return tls_port_; }
+  int port() const { return port_; }
+  int tls_port() const { return tls_port_; }
 
  private:
   struct Listener {
@@ -165,6 +165,24 @@ class AsioServer final : public RedisServer {
   int tls_port_ = 0;
 };
 
+// A forked child has none of the threads, and shares the sockets with its parent: it
+// must leave all as it is.
+class ForkSafeServer final : public RedisServer {
+ public:
+  explicit ForkSafeServer(std::unique_ptr<AsioServer> server)
+      : server_(server.release()) {}
+  ~ForkSafeServer() override {
+    if (getpid() == process_) delete server_;
+  }
+
+  int port() const override { return server_->port(); }
+  int tls_port() const override { return server_->tls_port(); }
+
+ private:
+  AsioServer* const server_;
+  const pid_t process_ = getpid();
+};
+
 }  // namespace
 
 absl::StatusOr<std::unique_ptr<RedisServer>> Serve(
@@ -176,7 +194,7 @@ absl::StatusOr<std::unique_ptr<RedisServer>> Serve(
   try {
     auto server = std::make_unique<AsioServer>(std::move(service));
     if (status = server->Open(*options); !status.ok()) return status;
-    return server;
+    return std::make_unique<ForkSafeServer>(std::move(server));
   } catch (const std::exception& error) {
     return absl::ResourceExhaustedError(
         absl::StrCat("the Redis port cannot be opened: ", error.what()));
