@@ -59,9 +59,12 @@ void Keys(Call& call) {
 
 void Scan(Call& call) {
   uint64_t cursor = 0;
+  // As strtoul, by which Redis reads it, this takes a sign and the empty string.
+  const bool has_sign =
+      call[1].size() > 1 && (call[1][0] == '+' || call[1][0] == '-');
   const char* const end = call[1].data() + call[1].size();
-  if (const auto read = std::from_chars(call[1].data(), end, cursor);
-      read.ec != std::errc() || read.ptr != end)
+  if (const auto read = std::from_chars(call[1].data() + has_sign, end, cursor);
+      read.ec == std::errc::result_out_of_range || read.ptr != end)
     return call.reply.Error("ERR invalid cursor");
   std::string_view pattern = "*", type = "string";
   std::optional<int64_t> count = 10;
