@@ -340,6 +340,15 @@ TEST_F(Differential, ConversationsAreTheSameUntilTheConnectionCloses) {
         "client pause x;client pause -1;client pause 0 x;client pause 0 "
         "write;client unpause;"
         "client no-evict on;client no-evict x",
+        "client getredir;client trackinginfo;client caching yes;client "
+        "tracking x;client tracking on x;"
+        "client tracking on prefix a;client tracking on redirect 99999;client "
+        "tracking on optin optout;client tracking on bcast optin;"
+        "client tracking on optin noloop;client caching no;client caching "
+        "yes;client trackinginfo;ping;client trackinginfo;"
+        "client tracking on optout;client tracking on bcast;client tracking "
+        "off;client tracking on bcast prefix b prefix a;client "
+        "trackinginfo;reset;client getredir",
         "command getkeys mset a 1 b 2;command getkeys ping x;command getkeys x "
         "y;"
         "command getkeys get a b;command info x;command list filterby pattern "

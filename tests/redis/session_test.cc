@@ -167,6 +167,34 @@ TEST_F(RedisSession,
               EncodeCommand({"message", "__keyspace@0__:k", event}));
 }
 
+TEST_F(RedisSession, ATrackingClientIsToldOnceOfEachKeyThatItHasRead) {
+  const auto invalidated = [](const char* key) {
+    return ">2\r\n$10\r\ninvalidate\r\n" + EncodeCommand({key});
+  };
+  client_("hello 3");
+  client_("client tracking on optout");
+  client_("client caching no");
+  client_("get unwanted");
+  client_("mget a b");
+  for (const char* key : {"unread", "unwanted", "a", "a", "b"})
+    ASSERT_TRUE(node_->Set(key, "").ok());
+  ASSERT_TRUE(node_->FlushDatabase().ok());
+  EXPECT_EQ(client_.Next(), invalidated("a"));
+  EXPECT_EQ(client_.Next(), invalidated("b"));
+  EXPECT_EQ(client_.Next(), ">2\r\n$10\r\ninvalidate\r\n_\r\n");
+}
+
+TEST_F(RedisSession, InResp2ASubscriberIsToldInsteadAndPrefixesNeedNoRead) {
+  TestClient subscriber(service_);
+  subscriber("subscribe __redis__:invalidate");
+  EXPECT_EQ(client_("client tracking on bcast prefix user: redirect 2"),
+            "+OK\r\n");
+  client_("mset other 1 user:7 1");
+  EXPECT_EQ(subscriber.Next(),
+            "*3\r\n$7\r\nmessage\r\n$20\r\n__redis__:invalidate\r\n" +
+                EncodeCommand({"user:7"}));
+}
+
 TEST_F(RedisSession, MonitorAndTheSlowLogShowCommandsButNoPassword) {
   Configure(
       [](auto& options) { options.slow_log_threshold = absl::ZeroDuration(); });

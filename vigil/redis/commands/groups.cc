@@ -46,6 +46,7 @@ void AddAllCommands(CommandTable& table) {
   AddBitmapCommands(table);
   AddKeyCommands(table);
   AddDatabaseCommands(table);
+  AddTrackingCommands(table);
   AddTransactionCommands(table);
   AddPublishCommands(table);
   AddMissingTypes(table);

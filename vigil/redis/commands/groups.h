@@ -21,6 +21,7 @@ void AddBitmapCommands(CommandTable& table);
 void AddKeyCommands(CommandTable& table);
 // SELECT, SCAN, KEYS, DBSIZE, FLUSHDB, SWAPDB, ...; MONITOR and TIME
 void AddDatabaseCommands(CommandTable& table);
+void AddTrackingCommands(CommandTable& table);  // CLIENT TRACKING, ...
 void AddTransactionCommands(CommandTable& table);
 void AddPublishCommands(CommandTable& table);
 

@@ -71,18 +71,20 @@ std::optional<int> Call::Database(size_t i) {
 
 std::optional<ValueView> Call::Get(std::string_view key) {
   std::optional<ValueView> value = data().Get(key, {database()});
-  CountLookup(value.has_value());
+  OnLookup(key, value.has_value());
   return value;
 }
 
 std::optional<KeyInfo> Call::Inspect(std::string_view key) {
   std::optional<KeyInfo> info = data().Inspect(key, {database()});
-  CountLookup(info.has_value());
+  OnLookup(key, info.has_value());
   return info;
 }
 
-void Call::CountLookup(bool hit) {
+void Call::OnLookup(std::string_view key, bool hit) {
   if (!command.has(kReadOnly)) return;
+  if (context_.tracker != 0)
+    service().tracking().Remember(context_.tracker, key);
   service().statistics().Add(hit ? Counter::kKeyspaceHits
                                  : Counter::kKeyspaceMisses);
 }

@@ -51,6 +51,7 @@ struct Context {
   Service& service;
   Session* session = nullptr;  // null within a transaction
   int database = 0;
+  uint64_t tracker = 0;  // the client that caches what is read; 0: none
   Transaction* data = nullptr;
   // Not OK: why this transaction is read-only although its commands may write.
   absl::Status refusal = {};
@@ -136,7 +137,7 @@ class Call {
   void RunNested(const Command& nested, Arguments words, Reply& out);
 
  private:
-  void CountLookup(bool hit);
+  void OnLookup(std::string_view key, bool hit);
 
   Context& context_;
 };

@@ -15,13 +15,12 @@ void Mailbox::SetInfo(const ClientInfo& info) {
 void Mailbox::Push(std::string_view encoded, size_t bytes_max) {
   const std::lock_guard lock(mutex_);
   if (!wake_ || mail_.overflowed) return;
-  const size_t begin = mail_.pushed.size();
+  const size_t begin = pushed_.size();
   if (bytes_max != 0 && begin + encoded.size() > bytes_max) {
     mail_.overflowed = true;
   } else {
-    mail_.pushed.append(encoded);
-    if (info_.protocol == 2 && encoded.starts_with('>'))
-      mail_.pushed[begin] = '*';
+    pushed_.append(encoded);
+    if (info_.protocol == 2 && encoded.starts_with('>')) pushed_[begin] = '*';
   }
   WakeLocked();
 }
@@ -56,7 +55,7 @@ Mailbox::Mail Mailbox::Take() {
 
 std::string Mailbox::TakePushed() {
   const std::lock_guard lock(mutex_);
-  return std::exchange(mail_.pushed, {});
+  return std::exchange(pushed_, {});
 }
 
 }  // namespace vigil::redis

@@ -59,7 +59,6 @@ class Mailbox {
  public:
   using Task = std::function<void(Session&)>;
   struct Mail {
-    std::string pushed;
     std::vector<Task> tasks;
     bool overflowed = false;
     bool killed = false;
@@ -98,6 +97,7 @@ class Mailbox {
   mutable std::mutex mutex_;  // guards what follows
   std::function<void()> wake_;
   Mail mail_;
+  std::string pushed_;
   ClientInfo info_;
 };
 

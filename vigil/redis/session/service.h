@@ -27,6 +27,7 @@
 #include "vigil/redis/session/clients.h"
 #include "vigil/redis/session/command_table.h"
 #include "vigil/redis/session/statistics.h"
+#include "vigil/redis/session/tracking.h"
 #include "vigil/redis/session/workers.h"
 
 namespace vigil::redis {
@@ -57,6 +58,7 @@ class Service {
   Statistics& statistics() { return statistics_; }
   Clients& clients() { return clients_; }
   Channels& channels() { return channels_; }
+  Tracking& tracking() { return tracking_; }
   Workers& workers() { return workers_; }
 
   // Once the port is open, `port` and `tls_port` are those that it got.
@@ -87,6 +89,7 @@ class Service {
   Statistics statistics_;
   Clients clients_;
   Channels channels_;
+  Tracking tracking_;
   Workers workers_;  // the last, since its tasks use the others
 };
 

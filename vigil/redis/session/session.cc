@@ -98,6 +98,7 @@ void Session::Reset() {
       service_.channels().Unsubscribe(topic, name, *mailbox_);
   }
   if (state_.monitor) service_.clients().SetMonitor(*mailbox_, false);
+  if (state_.tracking) service_.tracking().Stop(mailbox_->id());
   state_ = {};
   state_.authenticated = options_->password.empty();
 }
@@ -128,8 +129,9 @@ void Session::Run(absl::Time now) {
 void Session::HandleMail() {
   const Mailbox::Mail mail = mailbox_->Take();
   closed_ |= mail.killed;
-  if (!closing_) output_.tail().append(mail.pushed);
   for (const Mailbox::Task& task : mail.tasks) task(*this);
+  // An invalidation must not overtake the reply with the value that it is about.
+  if (!closing_ && wait_.kind != Wait::Kind::kWorker) FlushPushed();
   if (mail.overflowed) OutputOverflowed();
 }
 
@@ -185,6 +187,9 @@ void Session::Dispatch(Arguments arguments) {
   } else {
     Execute(*command, arguments);
   }
+  if (state_.tracking && !state_.in_multi &&
+      !command->name.starts_with("client|"))
+    state_.tracking->excepted = false;
   if (wait_.kind == Wait::Kind::kNone) EndReply(begin);
 }
 
@@ -232,7 +237,7 @@ void Session::Execute(const Command& command, Arguments arguments) {
   const Stopwatch stopwatch;
   Reply reply = NewReply();
   const size_t begin = reply.size();
-  Context context{service_, nullptr, state_.database};
+  Context context = NewContext();
   Call call(context, command, arguments, reply);
   std::optional<RunResult> result;
   if (command.is_data()) {
@@ -261,11 +266,8 @@ void Session::Execute(const Command& command, Arguments arguments) {
 
 std::shared_ptr<Session::Job> Session::NewJob(CommandQueue queue,
                                               bool is_exec) {
-  return std::make_shared<Job>(Job{std::move(queue),
-                                   {service_, nullptr, state_.database},
-                                   is_exec,
-                                   state_.protocol,
-                                   output_bytes_max()});
+  return std::make_shared<Job>(Job{std::move(queue), NewContext(), is_exec,
+                                   state_.protocol, output_bytes_max()});
 }
 
 void Session::Exec(Reply& reply) {
@@ -451,6 +453,11 @@ void Session::PublishInfo() {
   info_.monitor = state_.monitor;
   info_.no_evict = state_.no_evict;
   mailbox_->SetInfo(info_);
+}
+
+Context Session::NewContext() {
+  const bool tracked = state_.tracking && state_.tracking->tracks_reads();
+  return {service_, nullptr, state_.database, tracked ? mailbox_->id() : 0};
 }
 
 Reply Session::NewReply() {

@@ -47,6 +47,7 @@ struct SessionState {
   Replies replies = Replies::kOn;
   bool monitor = false;
   bool no_evict = false;
+  std::optional<TrackingMode> tracking;
 
   bool in_multi = false;
   bool multi_failed = false;  // a command could not be queued
@@ -159,6 +160,7 @@ class Session {
   void Disconnect(std::string_view why);
 
   Reply NewReply();
+  Context NewContext();
   size_t output_bytes_max() const;
   absl::Time idle_deadline() const;
 
