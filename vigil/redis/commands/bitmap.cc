@@ -306,7 +306,7 @@ void BitField(Call& call) {
     changed.assign(former).resize(std::max(former.size(), written_bytes));
   const std::string_view bytes = written_bytes > 0 ? changed : former;
 
-  bool notifies = false;
+  bool differs = changed.size() > former.size();
   const size_t begin = call.reply.size();
   call.reply.Array(fields->size());
   for (const FieldOperation& field : *fields) {
@@ -320,17 +320,16 @@ void BitField(Call& call) {
     if (field.kind != Kind::kGet) {
       WriteBits(changed, field.offset, field.width,
                 static_cast<uint64_t>(*after));
-      notifies |= *after != before || changed.size() > former.size();
+      differs |= *after != before;
     }
     call.reply.Integer(field.kind == Kind::kSet ? before : *after);
   }
-  if (!notifies && changed.size() <= former.size()) return;
+  if (!differs) return;
   const auto set = call.data().Set(
       call[1], changed, {.keep_ttl = true, .database = call.database()});
   if (!set.ok()) call.reply.Truncate(begin);
   if (!call.Check(set)) return;
-  call.Notify(notifies ? EventClass::kString : EventClass::kSilent, "setbit",
-              call[1]);
+  call.Notify(EventClass::kString, "setbit", call[1]);
 }
 
 }  // namespace

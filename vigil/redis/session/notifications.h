@@ -24,7 +24,6 @@ enum class EventClass : char {
   kString = '$',
   kExpired = 'x',
   kEvicted = 'e',
-  kSilent = '-',  // for a change of which Redis tells nobody
 };
 
 inline constexpr std::string_view kEventChannel = "__vigil__:event";
