@@ -10,6 +10,7 @@
 #include <random>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/strings/ascii.h"
@@ -46,6 +47,11 @@ const std::map<std::string, Compare> kDifferences = {
     {"scan", Compare::kTypeOnly},
     {"object", Compare::kTypeOnly},
 };
+
+// After these, WATCH also fails for a key that neither database had.
+bool ReplacesADatabase(const std::string& command) {
+  return command.starts_with("flush") || command == "swapdb";
+}
 
 bool Alike(const std::string& command, const std::string& ours,
            const std::string& theirs) {
@@ -224,10 +230,21 @@ struct ClientPair {
   SocketClient ours;
   SocketClient theirs;
   std::vector<std::string> queued = {};  // the names since MULTI
+  bool replaced_database = false;        // by the last command
+  bool watch_may_fail = false;
 
   testing::AssertionResult Agree(const Words& words) {
-    ours.Send(EncodeCommand(words));
-    const std::string expected = theirs.Call(words), actual = ours.Next();
+    const std::string actual = ours.Call(words);
+    const bool ends = words.size() == 1 &&
+                      (words[0] == "exec" || words[0] == "discard") &&
+                      actual[0] != '-';
+    if (ends && std::exchange(watch_may_fail, false) &&
+        (actual == "*-1\r\n" || actual == "_\r\n"))
+      return testing::AssertionResult(theirs("discard") == "+OK\r\n");
+    replaced_database =
+        ends ? std::ranges::any_of(queued, ReplacesADatabase)
+             : ReplacesADatabase(words[0]) && actual == "+OK\r\n";
+    const std::string expected = theirs.Call(words);
     bool alike = Alike(words[0], actual, expected);
     if (words[0] == "exec" && !alike && actual[0] == '*' &&
         expected[0] == '*') {
@@ -283,6 +300,8 @@ class Differential : public testing::Test {
                         absl::CHexEscape(absl::StrJoin(words, " ")));
       ASSERT_TRUE(clients[who].Agree(words)) << "after\n"
                                              << absl::StrJoin(history, "\n");
+      if (clients[who].replaced_database)
+        clients[0].watch_may_fail = clients[1].watch_may_fail = true;
     }
     for (const char* database : {"0", "1"}) {
       ASSERT_TRUE(checker.Agree({"select", database}));
