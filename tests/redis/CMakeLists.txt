@@ -2,7 +2,7 @@ set(with_sockets "/(differential|port)_test.cc$")
 
 # Sessions without sockets, on a private store.
 vigil_test(redis_test unit SOURCES *_test.cc EXCEPT ${with_sockets}
-  LINK vigil_redis_parts vigil_node)
+  LINK vigil_redis_sentinel vigil_redis_parts vigil_node)
 
 # Real sockets, a real group, and the real Redis.
 if(VIGIL_BUILD_EXAMPLES AND VIGIL_BUILD_TOOLS)

@@ -10,12 +10,19 @@ list(TRANSFORM absl_parts PREPEND absl::)
 # The protocol alone.
 vigil_library(vigil_resp SOURCES resp/*.cc LINK ${absl_parts})
 
+# redis.conf and sentinel.conf.
+vigil_library(vigil_redis_config SOURCES config/*.cc LINK vigil_resp)
+
+# What a sentinel answers. For vigil-server; not in the library.
+vigil_library(vigil_redis_sentinel SOURCES sentinel/*.cc LINK vigil_redis_config)
+
 # With its inner headers, for tests and programs. They link the node after it.
-vigil_library(vigil_redis_parts SOURCES session/*.cc commands/*.cc net/*.cc
-  LINK vigil_resp OpenSSL::SSL Threads::Threads)
+vigil_library(vigil_redis_parts SOURCES session/*.cc server/*.cc commands/*.cc net/*.cc
+  LINK vigil_redis_config OpenSSL::SSL Threads::Threads)
 target_include_directories(vigil_redis_parts SYSTEM PRIVATE ${VIGIL_ASIO_INCLUDE})
 
-add_library(vigil_redis $<TARGET_OBJECTS:vigil_resp> $<TARGET_OBJECTS:vigil_redis_parts>)
+add_library(vigil_redis $<TARGET_OBJECTS:vigil_resp> $<TARGET_OBJECTS:vigil_redis_parts>
+  $<TARGET_OBJECTS:vigil_redis_config>)
 add_library(vigil::redis ALIAS vigil_redis)
 target_link_libraries(vigil_redis PUBLIC vigil PRIVATE ${absl_parts} OpenSSL::SSL Threads::Threads)
 set_target_properties(vigil_redis PROPERTIES EXPORT_NAME redis LINKER_LANGUAGE CXX)

@@ -1,5 +1,7 @@
 #include "vigil/redis/commands/groups.h"
 
+#include "vigil/redis/server/commands.h"
+
 namespace vigil::redis {
 namespace {
 
@@ -49,6 +51,7 @@ void AddAllCommands(CommandTable& table) {
   AddTrackingCommands(table);
   AddTransactionCommands(table);
   AddPublishCommands(table);
+  AddServerCommands(table);
   AddMissingTypes(table);
 }
 

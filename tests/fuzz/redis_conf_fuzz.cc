@@ -1,0 +1,49 @@
+// redis.conf, sentinel.conf and a server's placement: whatever is read can be made
+// into options, and what is written is read as the same.
+#include "tests/fuzz/fuzz_target.h"
+#include "vigil/redis/config/config.h"
+#include "vigil/redis/config/deployment.h"
+#include "vigil/redis/config/sentinel_config.h"
+
+namespace vigil::fuzz {
+
+void TryOne(std::string_view bytes) {
+  using namespace redis;
+  const ConfigFile file{"file", std::string(bytes)};
+  if (const auto placement = Placement::Decode(file); placement.ok()) {
+    const auto again = Placement::Decode({"again", placement->Encode()});
+    Require(again.ok() && again->Encode() == placement->Encode() &&
+                again->address() == placement->address(),
+            "a placement comes back as it was");
+  }
+  const auto lines = SplitLines(file);
+  if (!lines.ok()) return;
+  if (const auto sentinel = SentinelConfig::Read(*lines); sentinel.ok()) {
+    for (const MonitorConfig& monitor : sentinel->monitors) {
+      Placement::Among(monitor, 6379, 10000, [](auto&) { return true; });
+      const OptionChanges given = SentinelOptionsOf(monitor, 3);
+      Require(given.down_after <= given.failover_timeout && given.quorum < 3,
+              "a sentinel's options are in range");
+    }
+  }
+  const auto config = Config::Read(*lines, /*sentinel=*/true);
+  if (!config.ok()) return;
+  config->replicaof();
+  Config adopted;
+  adopted.Adopt(config->NodeOptions(), config->PortOptions());
+  Config twice;
+  twice.Adopt(adopted.NodeOptions(), adopted.PortOptions());
+  for (const Directive& each : AllDirectives()) {
+    Require(adopted.Text(each.name) == twice.Text(each.name),
+            "CONFIG GET shows what means the same");
+  }
+}
+
+std::vector<std::string> Seeds() {
+  return {"maxmemory 870mb\nslaveof a 1\nunixsocketperm 700",
+          "client-output-buffer-limit pubsub 32mb 8mb 60\nbind * '-::1'",
+          "sentinel monitor m a 6379 2\nsentinel known-replica m b 1",
+          "name a\nmember a \"[::1]:1\""};
+}
+
+}  // namespace vigil::fuzz

@@ -1,0 +1,70 @@
+// Config: a value for each directive, and what they mean as options. Pure.
+//
+// Thread-safety: thread-compatible.
+#ifndef VIGIL_REDIS_CONFIG_CONFIG_H_
+#define VIGIL_REDIS_CONFIG_CONFIG_H_
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "vigil/option_changes.h"
+#include "vigil/options.h"
+#include "vigil/redis.h"
+#include "vigil/redis/config/directives.h"
+#include "vigil/redis/config/endpoint.h"
+#include "vigil/redis/config/lines.h"
+
+namespace vigil::redis {
+
+class Config {
+ public:
+  // Redis' defaults.
+  Config();
+  // A later line overrides an earlier one. Those that begin with `sentinel` are
+  // SentinelConfig's, and an error unless this is for a `sentinel`.
+  static absl::StatusOr<Config> Read(const ConfigLines& lines, bool sentinel);
+
+  // Errors are those of Directive::Parse; nothing was changed.
+  absl::Status Set(const Directive& directive,
+                   const std::vector<std::string>& values);
+
+  // REQUIRES: `name` is that of a directive, and no alias.
+  const std::string& Text(std::string_view name) const {
+    return values_.at(name);
+  }
+  int64_t Number(std::string_view name) const;
+  bool Flag(std::string_view name) const { return Text(name) == "yes"; }
+  std::optional<Endpoint> replicaof() const;
+
+  // "hz, dynamic-hz: why", for those that were Set and have no effect.
+  std::vector<std::string> WithoutEffect() const;
+
+  // --- As options. Nothing is said here about the group.
+
+  RedisServerOptions PortOptions() const;
+  Options NodeOptions() const;
+
+  // For CONFIG: takes the values of these options, as if none had been Set.
+  void Adopt(Options node, RedisServerOptions port);
+  // Those that were Set since.
+  void ApplyChanges(RedisServerOptions& port) const;
+  OptionChanges NodeChanges() const;
+
+ private:
+  template <typename Option>
+  void Load(std::string_view name, Option&& option) const;
+
+  std::map<std::string_view, std::string> values_;
+  std::set<std::string_view> set_;
+};
+
+}  // namespace vigil::redis
+
+#endif  // VIGIL_REDIS_CONFIG_CONFIG_H_

@@ -1,0 +1,430 @@
+#include "vigil/redis/config/directives.h"
+
+#include <algorithm>
+#include <charconv>
+#include <optional>
+#include <utility>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "absl/strings/str_split.h"
+#include "vigil/redis/config/endpoint.h"
+#include "vigil/redis/resp/text.h"
+
+namespace vigil::redis {
+namespace directives {
+namespace {
+
+using enum Directive::Effect;
+using Type = Directive::Type;
+using Words = std::vector<std::string>;
+
+constexpr Type Choice(const char* choices) { return {Type::kChoice, choices}; }
+constexpr Type Number(int64_t min, int64_t max = INT32_MAX) {
+  return {Type::kNumber, "", min, max};
+}
+constexpr Type kFlag = Choice("yes, no");
+constexpr Type kPort = Number(0, 65535);
+constexpr Type kBytes = {Type::kBytes};
+constexpr Type kMode = {Type::kOctal};
+constexpr Type kText = {Type::kText};
+constexpr Type kWords = {Type::kWords};
+constexpr Type kOwn = {Type::kOwnSyntax};
+
+constexpr char kAlwaysALog[] =
+    "there is always a log, with checkpoints of its own, and no RDB or AOF "
+    "file";
+constexpr char kFailedDisk[] =
+    "a server whose disk has failed always refuses writes";
+constexpr char kEncodings[] = "values do not have Redis' encodings";
+constexpr char kBackground[] =
+    "expiry, rehashing and the freeing of memory pace themselves, in the "
+    "background";
+constexpr char kEviction[] =
+    "eviction has fixed parameters, and evicts only keys, on the master";
+constexpr char kOwnProtocol[] = "replication has Vigil's own protocol";
+constexpr char kReplicas[] =
+    "a replica is always announced, serves the data that it has, and takes no "
+    "writes of its own";
+constexpr char kSystem[] = "this is left to the system and its supervisor";
+constexpr char kNotHere[] = "Vigil has no such feature";
+constexpr char kTls[] =
+    "TLS has one certificate, and OpenSSL's defaults from version 1.2 on";
+constexpr char kOneUser[] =
+    "there is only the default user, who may do everything; see requirepass";
+constexpr char kNoCluster[] =
+    "there is no Redis Cluster; a proxy can shard keys over groups";
+
+constexpr Directive kAll[] = {
+    // --- Clients
+    {"bind", kWords, "* -::*", kAtStart},
+    {"port", kPort, "6379", kAtStart},
+    {"unixsocket", kText, "", kAtStart},
+    {"unixsocketperm", kMode, "700", kAtStart},
+    {"io-threads", Number(0, 128), "0", kAtStart},
+    {"requirepass", kText, "", kLive},
+    {"protected-mode", kFlag, "yes", kLive},
+    {"maxclients", Number(1), "10000", kLive},
+    {"timeout", Number(0), "0", kLive},
+    {"tcp-keepalive", Number(0), "300", kLive},
+    {"proto-max-bulk-len", kBytes, "536870912", kLive},
+    {"client-query-buffer-limit", kBytes, "1073741824", kLive},
+    {"client-output-buffer-limit", kOwn,
+     "normal 1073741824 0 0 slave 268435456 67108864 60 pubsub 33554432 "
+     "8388608 60",
+     kLive},
+    {"notify-keyspace-events", kText, "", kLive},
+    {"tls-port", kPort, "0", kAtStart},
+    {"tls-cert-file", kText, "", kAtStart},
+    {"tls-key-file", kText, "", kAtStart},
+    {"tls-ca-cert-file", kText, "", kAtStart},
+    {"tls-auth-clients", Choice("no, yes, optional"), "yes", kAtStart},
+    {"tls-replication", kFlag, "no", kAtStart},
+    {"busy-reply-threshold", Number(0), "5000", kLive},
+    // --- Data
+    {"dir", kText, ".", kAtStart},
+    {"databases", Number(1, 128), "16", kAtStart},
+    {"appendfsync", Choice("everysec, always, no"), "everysec", kAtStart},
+    {"maxmemory", kBytes, "0", kLive},
+    {"maxmemory-policy",
+     Choice("volatile-lru, volatile-lfu, volatile-random, volatile-ttl, "
+            "allkeys-lru, allkeys-lfu, allkeys-random, noeviction, s3-fifo, "
+            "sieve"),
+     "noeviction", kLive},
+    // --- Replication
+    {"replicaof", kOwn, "", kAtStart},
+    {"masterauth", kText, "", kAtStart},
+    {"replica-priority", Number(0), "100", kLive},
+    {"replica-announce-ip", kText, "", kAtStart},
+    {"replica-announce-port", kPort, "0", kAtStart},
+    {"min-replicas-to-write", Number(0), "0", kLive},
+    {"min-replicas-max-lag", Number(1, 3600), "10", kLive},
+    {"shutdown-timeout", Number(0), "10", kAtStart},
+    // --- The process
+    {"daemonize", kFlag, "no", kAtStart},
+    {"supervised", Choice("upstart, systemd, auto, no"), "no", kAtStart},
+    {"pidfile", kText, "", kAtStart},
+    {"logfile", kText, "", kAtStart},
+    {"loglevel", Choice("debug, verbose, notice, warning"), "notice", kAtStart},
+    {"syslog-enabled", kFlag, "no", kAtStart},
+    {"syslog-ident", kText, "redis", kAtStart},
+    {"syslog-facility",
+     Choice("user, local0, local1, local2, local3, local4, local5, local6, "
+            "local7"),
+     "local0", kAtStart},
+    {"slowlog-log-slower-than", Number(-1, INT64_MAX), "10000", kLive},
+    {"slowlog-max-len", Number(0, INT64_MAX), "128", kLive},
+    {"latency-monitor-threshold", Number(0), "0", kLive},
+    // --- Vigil's own
+    {"write-ack",
+     Choice("memory, disk, quorum, quorum-durable, 1, 2, 3, 4, 5, 6"), "memory",
+     kLive},
+    {"write-timeout", Number(1), "5000", kLive},
+    {"replica-forward-writes", kFlag, "no", kLive},
+    {"max-value-size", kBytes, "16777216", kAtStart},
+    {"group-name", kText, "redis", kAtStart},
+    {"group-port-offset", Number(-65535, 65535), "10000", kAtStart},
+    {"group-secret", kText, "", kAtStart},
+    {"metrics-port", kPort, "0", kAtStart},
+    // --- Without effect
+    {"save", kWords, "", kNone, kAlwaysALog},
+    {"appendonly", kFlag, "no", kNone, kAlwaysALog},
+    {"appendfilename", kWords, "appendonly.aof", kNone, kAlwaysALog},
+    {"appenddirname", kWords, "appendonlydir", kNone, kAlwaysALog},
+    {"dbfilename", kWords, "dump.rdb", kNone, kAlwaysALog},
+    {"aof-disable-auto-gc", kFlag, "no", kNone, kAlwaysALog},
+    {"aof-load-truncated", kFlag, "yes", kNone, kAlwaysALog},
+    {"aof-rewrite-incremental-fsync", kFlag, "yes", kNone, kAlwaysALog},
+    {"aof-timestamp-enabled", kFlag, "no", kNone, kAlwaysALog},
+    {"aof-use-rdb-preamble", kFlag, "yes", kNone, kAlwaysALog},
+    {"auto-aof-rewrite-min-size", kBytes, "67108864", kNone, kAlwaysALog},
+    {"auto-aof-rewrite-percentage", kBytes, "100", kNone, kAlwaysALog},
+    {"no-appendfsync-on-rewrite", kFlag, "no", kNone, kAlwaysALog},
+    {"rdb-del-sync-files", kFlag, "no", kNone, kAlwaysALog},
+    {"rdb-save-incremental-fsync", kFlag, "yes", kNone, kAlwaysALog},
+    {"rdbchecksum", kFlag, "yes", kNone, kAlwaysALog},
+    {"rdbcompression", kFlag, "yes", kNone, kAlwaysALog},
+    {"sanitize-dump-payload", kText, "no", kNone, kAlwaysALog},
+    {"shutdown-on-sigint", kWords, "default", kNone, kAlwaysALog},
+    {"shutdown-on-sigterm", kWords, "default", kNone, kAlwaysALog},
+    {"stop-writes-on-bgsave-error", kFlag, "yes", kNone, kFailedDisk},
+    {"replica-ignore-disk-write-errors", kFlag, "no", kNone, kFailedDisk},
+    {"propagation-error-behavior", kWords, "ignore", kNone, kFailedDisk},
+    {"hash-max-listpack-entries", kBytes, "512", kNone, kEncodings},
+    {"hash-max-listpack-value", kBytes, "64", kNone, kEncodings},
+    {"hll-sparse-max-bytes", kBytes, "3000", kNone, kEncodings},
+    {"list-compress-depth", kBytes, "0", kNone, kEncodings},
+    {"list-max-listpack-size", Number(INT32_MIN), "-2", kNone, kEncodings},
+    {"set-max-intset-entries", kBytes, "512", kNone, kEncodings},
+    {"stream-node-max-bytes", kBytes, "4096", kNone, kEncodings},
+    {"stream-node-max-entries", kBytes, "100", kNone, kEncodings},
+    {"zset-max-listpack-entries", kBytes, "128", kNone, kEncodings},
+    {"zset-max-listpack-value", kBytes, "64", kNone, kEncodings},
+    {"hz", kBytes, "10", kNone, kBackground},
+    {"dynamic-hz", kFlag, "yes", kNone, kBackground},
+    {"activerehashing", kFlag, "yes", kNone, kBackground},
+    {"active-expire-effort", kBytes, "1", kNone, kBackground},
+    {"activedefrag", kFlag, "no", kNone, kBackground},
+    {"active-defrag-cycle-max", kBytes, "25", kNone, kBackground},
+    {"active-defrag-cycle-min", kBytes, "1", kNone, kBackground},
+    {"active-defrag-ignore-bytes", kBytes, "104857600", kNone, kBackground},
+    {"active-defrag-max-scan-fields", kBytes, "1000", kNone, kBackground},
+    {"active-defrag-threshold-lower", kBytes, "10", kNone, kBackground},
+    {"active-defrag-threshold-upper", kBytes, "100", kNone, kBackground},
+    {"jemalloc-bg-thread", kFlag, "yes", kNone, kBackground},
+    {"lazyfree-lazy-eviction", kFlag, "no", kNone, kBackground},
+    {"lazyfree-lazy-expire", kFlag, "no", kNone, kBackground},
+    {"lazyfree-lazy-server-del", kFlag, "no", kNone, kBackground},
+    {"lazyfree-lazy-user-del", kFlag, "no", kNone, kBackground},
+    {"lazyfree-lazy-user-flush", kFlag, "no", kNone, kBackground},
+    {"replica-lazy-flush", kFlag, "no", kNone, kBackground},
+    {"lfu-decay-time", kBytes, "1", kNone, kEviction},
+    {"lfu-log-factor", kBytes, "10", kNone, kEviction},
+    {"maxmemory-samples", kBytes, "5", kNone, kEviction},
+    {"maxmemory-eviction-tenacity", kBytes, "10", kNone, kEviction},
+    {"maxmemory-clients", kText, "0", kNone, kEviction},
+    {"replica-ignore-maxmemory", kFlag, "yes", kNone, kEviction},
+    {"repl-backlog-size", kBytes, "1048576", kNone, kOwnProtocol},
+    {"repl-backlog-ttl", kBytes, "3600", kNone, kOwnProtocol},
+    {"repl-disable-tcp-nodelay", kFlag, "no", kNone, kOwnProtocol},
+    {"repl-diskless-load", kWords, "disabled", kNone, kOwnProtocol},
+    {"repl-diskless-sync", kFlag, "yes", kNone, kOwnProtocol},
+    {"repl-diskless-sync-delay", kBytes, "5", kNone, kOwnProtocol},
+    {"repl-diskless-sync-max-replicas", kBytes, "0", kNone, kOwnProtocol},
+    {"repl-ping-replica-period", kBytes, "10", kNone, kOwnProtocol},
+    {"repl-timeout", kBytes, "60", kNone, kOwnProtocol},
+    {"replica-announced", kFlag, "yes", kNone, kReplicas},
+    {"replica-read-only", kFlag, "yes", kNone, kReplicas},
+    {"replica-serve-stale-data", kFlag, "yes", kNone, kReplicas},
+    {"tcp-backlog", kBytes, "511", kNone, kSystem},
+    {"bind-source-addr", kWords, "", kNone, kSystem},
+    {"socket-mark-id", kBytes, "0", kNone, kSystem},
+    {"server_cpulist", kWords, "", kNone, kSystem},
+    {"bio_cpulist", kWords, "", kNone, kSystem},
+    {"bgsave_cpulist", kWords, "", kNone, kSystem},
+    {"aof_rewrite_cpulist", kWords, "", kNone, kSystem},
+    {"oom-score-adj", kText, "no", kNone, kSystem},
+    {"oom-score-adj-values", kWords, "0 200 800", kNone, kSystem},
+    {"disable-thp", kFlag, "yes", kNone, kSystem},
+    {"set-proc-title", kFlag, "yes", kNone, kSystem},
+    {"proc-title-template", kWords, "{title} {listen-addr} {server-mode}",
+     kNone, kSystem},
+    {"crash-log-enabled", kFlag, "yes", kNone, kSystem},
+    {"crash-memcheck-enabled", kFlag, "yes", kNone, kSystem},
+    {"always-show-logo", kFlag, "no", kNone, kNotHere},
+    {"ignore-warnings", kWords, "", kNone, kNotHere},
+    {"enable-debug-command", kText, "no", kNone, kNotHere},
+    {"enable-module-command", kText, "no", kNone, kNotHere},
+    {"enable-protected-configs", kText, "no", kNone, kNotHere},
+    {"io-threads-do-reads", kFlag, "no", kNone, kNotHere},
+    {"latency-tracking", kFlag, "yes", kNone, kNotHere},
+    {"latency-tracking-info-percentiles", kWords, "50 99 99.9", kNone,
+     kNotHere},
+    {"tracking-table-max-keys", kBytes, "1000000", kNone, kNotHere},
+    {"tls-ca-cert-dir", kWords, "", kNone, kTls},
+    {"tls-ciphers", kWords, "", kNone, kTls},
+    {"tls-ciphersuites", kWords, "", kNone, kTls},
+    {"tls-client-cert-file", kWords, "", kNone, kTls},
+    {"tls-client-key-file", kWords, "", kNone, kTls},
+    {"tls-client-key-file-pass", kWords, "", kNone, kTls},
+    {"tls-dh-params-file", kWords, "", kNone, kTls},
+    {"tls-prefer-server-ciphers", kFlag, "no", kNone, kTls},
+    {"tls-protocols", kWords, "", kNone, kTls},
+    {"tls-session-cache-size", kBytes, "20480", kNone, kTls},
+    {"tls-session-cache-timeout", kBytes, "300", kNone, kTls},
+    {"tls-session-caching", kFlag, "yes", kNone, kTls},
+    {"tls-key-file-pass", kWords, "", kRefused, kTls},
+    {"acl-pubsub-default", kWords, "resetchannels", kNone, kOneUser},
+    {"acllog-max-len", kBytes, "128", kNone, kOneUser},
+    {"masteruser", kWords, "", kNone, kOneUser},
+    {"user", kOwn, "", kNone, kOneUser},
+    {"aclfile", kWords, "", kRefused, kOneUser},
+    {"rename-command", kWords, "", kRefused, kOneUser},
+    {"cluster-enabled", kFlag, "no", kRefused, kNoCluster},
+    {"cluster-allow-pubsubshard-when-down", kFlag, "yes", kNone, kNoCluster},
+    {"cluster-allow-reads-when-down", kFlag, "no", kNone, kNoCluster},
+    {"cluster-allow-replica-migration", kFlag, "yes", kNone, kNoCluster},
+    {"cluster-announce-bus-port", kBytes, "0", kNone, kNoCluster},
+    {"cluster-announce-hostname", kWords, "", kNone, kNoCluster},
+    {"cluster-announce-ip", kWords, "", kNone, kNoCluster},
+    {"cluster-announce-port", kBytes, "0", kNone, kNoCluster},
+    {"cluster-announce-tls-port", kBytes, "0", kNone, kNoCluster},
+    {"cluster-config-file", kWords, "nodes.conf", kNone, kNoCluster},
+    {"cluster-link-sendbuf-limit", kBytes, "0", kNone, kNoCluster},
+    {"cluster-migration-barrier", kBytes, "1", kNone, kNoCluster},
+    {"cluster-node-timeout", kBytes, "15000", kNone, kNoCluster},
+    {"cluster-port", kBytes, "0", kNone, kNoCluster},
+    {"cluster-preferred-endpoint-type", kWords, "ip", kNone, kNoCluster},
+    {"cluster-replica-no-failover", kFlag, "no", kNone, kNoCluster},
+    {"cluster-replica-validity-factor", kBytes, "10", kNone, kNoCluster},
+    {"cluster-require-full-coverage", kFlag, "yes", kNone, kNoCluster},
+    {"tls-cluster", kFlag, "no", kNone, kNoCluster},
+    {"loadmodule", kWords, "", kRefused, kNotHere},
+};
+
+constexpr std::pair<std::string_view, std::string_view> kAliases[] = {
+    {"slaveof", "replicaof"},
+    {"slave-announce-ip", "replica-announce-ip"},
+    {"slave-announce-port", "replica-announce-port"},
+    {"slave-ignore-maxmemory", "replica-ignore-maxmemory"},
+    {"slave-lazy-flush", "replica-lazy-flush"},
+    {"slave-priority", "replica-priority"},
+    {"slave-read-only", "replica-read-only"},
+    {"slave-serve-stale-data", "replica-serve-stale-data"},
+    {"min-slaves-max-lag", "min-replicas-max-lag"},
+    {"min-slaves-to-write", "min-replicas-to-write"},
+    {"repl-ping-slave-period", "repl-ping-replica-period"},
+    {"cluster-slave-no-failover", "cluster-replica-no-failover"},
+    {"cluster-slave-validity-factor", "cluster-replica-validity-factor"},
+    {"hash-max-ziplist-entries", "hash-max-listpack-entries"},
+    {"hash-max-ziplist-value", "hash-max-listpack-value"},
+    {"list-max-ziplist-size", "list-max-listpack-size"},
+    {"zset-max-ziplist-entries", "zset-max-listpack-entries"},
+    {"zset-max-ziplist-value", "zset-max-listpack-value"},
+    {"lua-time-limit", "busy-reply-threshold"},
+};
+
+absl::Status Invalid(const std::string& what) {
+  return absl::InvalidArgumentError(what);
+}
+
+// "870mb". Without the b, the units are powers of ten.
+std::optional<int64_t> ParseBytes(const std::string& text) {
+  constexpr std::pair<const char*, int64_t> kUnits[] = {
+      {"", 1},          {"b", 1},        {"k", 1'000},         {"kb", 1 << 10},
+      {"m", 1'000'000}, {"mb", 1 << 20}, {"g", 1'000'000'000}, {"gb", 1 << 30}};
+  int64_t number = 0;
+  const char* const end = text.data() + text.size();
+  const auto [rest, error] = std::from_chars(text.data(), end, number);
+  if (error != std::errc() || number < 0) return std::nullopt;
+  for (const auto& [unit, factor] : kUnits) {
+    if (Is({rest, end}, unit) && number <= INT64_MAX / factor)
+      return number * factor;
+  }
+  return std::nullopt;
+}
+
+absl::StatusOr<std::string> ParseOne(const Type& type,
+                                     const std::string& text) {
+  if (type.kind == Type::kChoice) {
+    const Words choices = absl::StrSplit(type.choices, ", ");
+    std::string lower = absl::AsciiStrToLower(text);
+    if (std::ranges::count(choices, lower) != 0) return lower;
+    return Invalid(
+        choices.size() == 2
+            ? "argument must be 'yes' or 'no'"
+            : absl::StrCat("argument(s) must be one of the following: ",
+                           type.choices));
+  }
+  if (type.kind == Type::kNumber) {
+    const auto number = ParseInteger(text);
+    if (!number) return Invalid("argument couldn't be parsed into an integer");
+    if (*number >= type.min && *number <= type.max) return text;
+    return Invalid(absl::StrCat("argument must be between ", type.min, " and ",
+                                type.max, " inclusive"));
+  }
+  if (type.kind == Type::kBytes) {
+    if (const auto bytes = ParseBytes(text)) return absl::StrCat(*bytes);
+    return Invalid("argument must be a memory value");
+  }
+  if (type.kind == Type::kOctal &&
+      (text.empty() || text.size() > 4 ||
+       text.find_first_not_of("01234567") != std::string::npos))
+    return Invalid("argument couldn't be parsed as an octal number");
+  return text;
+}
+
+// Four words for each class of clients: its name, the hard limit, the soft one, and
+// its seconds.
+absl::StatusOr<std::string> ParseBufferLimits(const Words& words,
+                                              const std::string& present) {
+  if (words.empty() || words.size() % 4 != 0)
+    return Invalid("Wrong number of arguments in buffer limit configuration.");
+  Words all = absl::StrSplit(present, ' ');
+  for (size_t i = 0; i < words.size(); i += 4) {
+    size_t place = 0;
+    while (place < all.size() && !Is(words[i], all[place]) &&
+           !(Is(words[i], "replica") && all[place] == "slave"))
+      place += 4;
+    if (place == all.size())
+      return Invalid(
+          "Invalid client class specified in buffer limit configuration.");
+    for (size_t k = 1; k < 4; ++k) {
+      const auto number = ParseBytes(words[i + k]);
+      if (!number)
+        return Invalid(
+            "Error in hard, soft or soft_seconds setting in buffer limit "
+            "configuration.");
+      all[place + k] = absl::StrCat(*number);
+    }
+  }
+  return absl::StrJoin(all, " ");
+}
+
+// CONFIG REWRITE adds a line for the default user to every file.
+bool AllowsEverything(const Words& rules) {
+  const auto harmless = [](const std::string& rule) {
+    return rule == "on" || rule == "nopass" || rule == "~*" || rule == "&*" ||
+           rule == "+@all" || rule == "sanitize-payload" ||
+           rule.starts_with('#');
+  };
+  return !rules.empty() && rules[0] == "default" &&
+         std::all_of(rules.begin() + 1, rules.end(), harmless) &&
+         std::ranges::count(rules, "+@all") != 0;
+}
+
+absl::StatusOr<std::string> ParseOwnSyntax(std::string_view name, Words words,
+                                           const std::string& present) {
+  if (words.size() == 1) words = SplitWords(words[0]).value_or(Words{});
+  if (name == "client-output-buffer-limit")
+    return ParseBufferLimits(words, present);
+  if (name == "user" && !AllowsEverything(words)) return Invalid(kOneUser);
+  if (name == "replicaof") {
+    if (words.size() != 2) return Invalid("wrong number of arguments");
+    if (Is(words[0], "no") && Is(words[1], "one")) return "";
+    if (!Endpoint::Of(words[0], words[1]))
+      return Invalid("Invalid master port");
+  }
+  return absl::StrJoin(words, " ");
+}
+
+}  // namespace
+}  // namespace directives
+
+absl::StatusOr<std::string> Directive::Parse(
+    const std::vector<std::string>& values, const std::string& present) const {
+  absl::StatusOr<std::string> parsed =
+      directives::Invalid("wrong number of arguments");
+  if (type.kind == Type::kOwnSyntax) {
+    parsed = directives::ParseOwnSyntax(name, values, present);
+  } else if (values.size() == 1) {
+    parsed = directives::ParseOne(type, values[0]);
+  } else if (type.kind == Type::kWords) {
+    parsed = absl::StrJoin(values, " ");
+  }
+  if (parsed.ok() && effect == kRefused && *parsed != initial)
+    return directives::Invalid(absl::StrCat("not supported: ", why));
+  return parsed;
+}
+
+std::string_view Directive::Alias() const {
+  for (const auto& [alias, present] : directives::kAliases) {
+    if (present == name) return alias;
+  }
+  return {};
+}
+
+std::span<const Directive> AllDirectives() { return directives::kAll; }
+
+const Directive* FindDirective(std::string_view name) {
+  for (const auto& [alias, present] : directives::kAliases) {
+    if (Is(name, alias)) name = present;
+  }
+  for (const Directive& each : AllDirectives()) {
+    if (Is(name, each.name)) return &each;
+  }
+  return nullptr;
+}
+
+}  // namespace vigil::redis

@@ -1,0 +1,46 @@
+// Endpoint: a host and a port, as Redis' files and replies name a server.
+#ifndef VIGIL_REDIS_CONFIG_ENDPOINT_H_
+#define VIGIL_REDIS_CONFIG_ENDPOINT_H_
+
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "vigil/redis/resp/text.h"
+
+namespace vigil::redis {
+
+struct Endpoint {
+  std::string host = {};
+  int port = 0;
+
+  // nullopt: the host is empty, or the port is not one.
+  static std::optional<Endpoint> Of(std::string_view host,
+                                    std::string_view port) {
+    const int64_t number = ParseInteger(port).value_or(0);
+    if (host.empty() || number < 1 || number > 65535) return std::nullopt;
+    return Endpoint{std::string(host), static_cast<int>(number)};
+  }
+
+  // The inverse of ToString.
+  static std::optional<Endpoint> Parse(std::string_view text) {
+    const size_t colon = text.rfind(':');
+    if (colon == std::string_view::npos) return std::nullopt;
+    std::string_view name = text.substr(0, colon);
+    if (name.starts_with('[') && name.ends_with(']'))
+      name = name.substr(1, name.size() - 2);
+    return Of(name, text.substr(colon + 1));
+  }
+
+  // "10.0.0.1:6379", "[::1]:6379"
+  std::string ToString() const {
+    const bool v6 = host.find(':') != std::string::npos;
+    return (v6 ? "[" + host + "]" : host) + ":" + std::to_string(port);
+  }
+
+  friend bool operator==(const Endpoint&, const Endpoint&) = default;
+};
+
+}  // namespace vigil::redis
+
+#endif  // VIGIL_REDIS_CONFIG_ENDPOINT_H_

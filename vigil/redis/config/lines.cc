@@ -1,0 +1,102 @@
+#include "vigil/redis/config/lines.h"
+
+#include <utility>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
+#include "vigil/redis/resp/text.h"
+
+namespace vigil::redis {
+namespace {
+
+// Ends a circle of includes.
+constexpr int kIncludeDepthMax = 16;
+
+absl::Status Include(const ConfigLines& lines, const ReadFiles& read, int depth,
+                     ConfigLines& all) {
+  for (const ConfigLine& line : lines) {
+    if (line.name != "include") {
+      all.push_back(line);
+      continue;
+    }
+    if (line.values.size() != 1) return line.Error("wrong number of arguments");
+    if (depth == kIncludeDepthMax) return line.Error("a file includes itself");
+    const auto files = read(line.values[0]);
+    if (!files.ok()) return line.Error(std::string(files.status().message()));
+    for (const ConfigFile& file : *files) {
+      const auto inner = SplitLines(file);
+      if (!inner.ok()) return inner.status();
+      if (auto s = Include(*inner, read, depth + 1, all); !s.ok()) return s;
+    }
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace
+
+absl::Status ConfigLine::Error(std::string_view what) const {
+  return absl::InvalidArgumentError(
+      absl::StrCat(where, ": ", name, ": ", std::string(what)));
+}
+
+absl::StatusOr<ConfigLines> SplitLines(const ConfigFile& file) {
+  ConfigLines lines;
+  int number = 0;
+  for (const auto raw : absl::StrSplit(file.text, '\n')) {
+    ++number;
+    const std::string text(absl::StripAsciiWhitespace(raw));
+    if (text.starts_with('#')) continue;
+    std::string where = absl::StrCat(file.path, ", line ", number);
+    const auto words = SplitWords(text);
+    if (!words)
+      return absl::InvalidArgumentError(where + ": unbalanced quotes");
+    if (words->empty()) continue;
+    lines.push_back({std::move(where),
+                     absl::AsciiStrToLower(words->front()),
+                     {words->begin() + 1, words->end()}});
+  }
+  return lines;
+}
+
+absl::StatusOr<ConfigLines> ExpandIncludes(const ConfigLines& lines,
+                                           const ReadFiles& read) {
+  ConfigLines all;
+  if (auto s = Include(lines, read, 0, all); !s.ok()) return s;
+  return all;
+}
+
+absl::StatusOr<CommandLine> ParseCommandLine(
+    const std::vector<std::string>& arguments) {
+  CommandLine command;
+  ConfigLines lines;
+  for (const std::string& argument : arguments) {
+    if (argument.starts_with("--")) {
+      // "--port 6380" may come as one argument.
+      const auto more = SplitLines({.text = argument.substr(2)});
+      if (!more.ok() || more->size() != 1)
+        return absl::InvalidArgumentError("'" + argument + "' is no directive");
+      lines.push_back(more->front());
+      lines.back().where = "the command line";
+    } else if (!lines.empty()) {
+      lines.back().values.push_back(argument);
+    } else if (command.file.empty()) {
+      command.file = argument;
+    } else {
+      return absl::InvalidArgumentError(
+          "'" + argument + "' follows the file, but does not begin with --");
+    }
+  }
+  for (ConfigLine& line : lines) {
+    command.sentinel |= line.name == "sentinel";
+    if (line.name != "sentinel" || line.values.size() > 1) {
+      command.lines.push_back(std::move(line));
+    } else if (!line.values.empty()) {
+      if (!command.file.empty()) return line.Error("a second file");
+      command.file = line.values[0];
+    }
+  }
+  return command;
+}
+
+}  // namespace vigil::redis

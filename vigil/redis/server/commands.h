@@ -1,0 +1,41 @@
+// The server group of commands: INFO, CONFIG, ROLE, WAIT, SAVE, SLOWLOG, ...
+#ifndef VIGIL_REDIS_SERVER_COMMANDS_H_
+#define VIGIL_REDIS_SERVER_COMMANDS_H_
+
+#include <functional>
+#include <optional>
+#include <stop_token>
+#include <string>
+
+#include "absl/status/status.h"
+#include "vigil/redis/config/config.h"
+#include "vigil/redis/config/endpoint.h"
+#include "vigil/redis/session/command_table.h"
+
+namespace vigil::redis {
+
+// What the program that owns the process lets these commands do. An application's
+// port has the defaults, and so refuses SHUTDOWN and REPLICAOF.
+struct Host {
+  Config config = {};
+  std::string config_file = {};
+  std::string run_id = {};  // empty: a random one
+  // Ends the commands that wait.
+  std::stop_token stopping = {};
+  // Does not wait.
+  std::function<void()> shutdown = {};
+  // nullopt: NO ONE. May wait. kAlreadyExists: it follows that server's master.
+  std::function<absl::Status(const std::optional<Endpoint>&)> replicaof = {};
+  // Of a sentinel: the lines of that section of INFO. It has no node, and gets only
+  // INFO and SHUTDOWN.
+  std::function<std::string()> sentinel_info = {};
+};
+
+void AddServerCommands(CommandTable& table, Host host = {});
+
+// 40 hexadecimal digits.
+std::string NewRunId();
+
+}  // namespace vigil::redis
+
+#endif  // VIGIL_REDIS_SERVER_COMMANDS_H_

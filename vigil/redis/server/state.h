@@ -1,0 +1,76 @@
+// What the commands of the server group share, and the functions that run them.
+#ifndef VIGIL_REDIS_SERVER_STATE_H_
+#define VIGIL_REDIS_SERVER_STATE_H_
+
+#include <atomic>
+#include <cstdint>
+#include <map>
+#include <mutex>
+#include <string>
+#include <utility>
+
+#include "absl/time/clock.h"
+#include "vigil/redis/config/deployment.h"
+#include "vigil/redis/server/commands.h"
+#include "vigil/redis/session/call.h"
+#include "vigil/redis/session/service.h"
+#include "vigil/redis/session/session.h"
+
+namespace vigil::redis::server {
+
+// Thread-safety: thread-safe. Lifetime: that of the table, and so of its service.
+struct State {
+  explicit State(Host given) : host(std::move(given)), config(host.config) {}
+
+  // Where clients reach a node of the group, which has this name and own address.
+  Endpoint AddressOf(const NodeStatus& status, const std::string& name,
+                     const std::string& address) const;
+
+  const Host host;
+  const absl::Time started = absl::Now();
+
+  std::atomic<bool> saving = false;
+  std::atomic<bool> save_failed = false;
+  std::atomic<int64_t> last_save = absl::ToUnixSeconds(started);
+  std::atomic<int64_t> latency_threshold_ms =
+      host.config.Number("latency-monitor-threshold");
+
+  std::mutex config_mutex;  // held for a whole CONFIG SET
+  Config config;
+
+  std::mutex mutex;  // guards what follows
+  absl::Time latency_reset = started;
+  // As of the last INFO.
+  struct {
+    absl::Time at = absl::InfinitePast();
+    uint64_t commands = 0;
+    uint64_t per_second = 0;
+    uint64_t memory_peak = 0;
+  } sample;
+  // The sentinels that have called lately, by id.
+  std::map<std::string, std::pair<Endpoint, absl::Time>> sentinels;
+};
+
+// "ERR " and the message, or OK.
+void ReplyWith(const absl::Status& status, Reply& reply);
+
+void Info(State& state, Call& call);
+
+void ConfigGet(State& state, Call& call);
+void ConfigSet(State& state, Call& call);
+
+void Role(State& state, Call& call);
+void ReplicaOf(State& state, Call& call);
+void Failover(State& state, Call& call);
+void Wait(Call& call);
+void ReplConf(State& state, Call& call);
+
+void SlowLogGet(Call& call);
+void LatencyLatest(State& state, Call& call);
+void LatencyHistory(State& state, Call& call);
+void LatencyReset(State& state, Call& call);
+void MemoryUsage(Call& call);
+
+}  // namespace vigil::redis::server
+
+#endif  // VIGIL_REDIS_SERVER_STATE_H_
