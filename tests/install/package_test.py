@@ -88,6 +88,8 @@ class Installed(PackageTest):
             self.expect_only_the_api_is_exported(library)
         if CACHE["VIGIL_BUILD_TOOLS"] == "ON":
             self.assertIn("status", run(self.prefix / "bin/vigil-cli", "--help"))
+            if CACHE["VIGIL_BUILD_REDIS"] == "ON":
+                self.assertIn("--sentinel", run(self.prefix / "bin/vigil-server", "--help"))
 
     def test_the_documents_compile_and_the_program_of_the_readme_runs(self):
         build = self.configure(prefix=self.prefix)

@@ -1,0 +1,87 @@
+// Membership: finds a server its group (config/deployment.h), opens its node, and
+// does for it what an application does with AddReadReplica, Failover and Recover.
+//
+//   Open ─▶ Tick, Tick, ... ─▶ wants_reopen ─▶ BeforeClose ─▶ Open
+//
+// A replica must ask its master for the address of its node. Until that answers,
+// it has a *provisional* node, which is empty and has no directory.
+//
+// Thread-safety: ReplicaOf on any thread while the node is open; the rest on one.
+// Lifetime: `config` and `process` outlive it.
+#ifndef VIGIL_TOOLS_SERVER_MEMBERSHIP_H_
+#define VIGIL_TOOLS_SERVER_MEMBERSHIP_H_
+
+#include <memory>
+#include <mutex>
+#include <optional>
+#include <string>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "vigil/node.h"
+#include "vigil/redis/config/config.h"
+#include "vigil/redis/config/deployment.h"
+#include "vigil/tools/server/addresses.h"
+#include "vigil/tools/server/node_folder.h"
+#include "vigil/tools/server/openssl_connection.h"
+#include "vigil/tools/server/process.h"
+
+namespace vigil::redis {
+
+class Membership {
+ public:
+  // `sentinel` is the sentinel.conf beside the server's file.
+  Membership(const Config& config, const SentinelConfig& sentinel,
+             const Process& process);
+
+  // With the options of `config`, which CONFIG SET may have changed.
+  absl::StatusOr<std::unique_ptr<Node>> Open(const Config& config);
+  // Call it several times a second. May wait for other servers.
+  void Tick(Node& node);
+  // As Host::replicaof.
+  absl::Status ReplicaOf(Node& node, const std::optional<Endpoint>& master);
+  bool wants_reopen() const;
+  // REQUIRES: the port is closed, so that no client writes any more.
+  void BeforeClose(const Node& node);
+
+ private:
+  struct Move {
+    Placement to;
+    NodeFolder::OldData old;
+  };
+
+  absl::Status Place();
+  Options OptionsFor(const Config& config, const Placement& placement) const;
+  Placement Alone() const;
+  // kAlreadyExists: `own` is in that server's group.
+  absl::StatusOr<Placement> Following(const Endpoint& master,
+                                      const NodeStatus* own) const;
+  absl::Status Promote(Node& node, const NodeStatus& status);
+  void ScheduleMove(Placement to, NodeFolder::OldData old);
+  void ObeyDirective(Node& node, const NodeStatus& status);
+  void Enlist(const NodeStatus& status);
+  void ClaimStrays(const NodeStatus& status);
+  void AdjustOptions(Node& node, const NodeStatus& status);
+
+  const Config& config_;
+  const Process& process_;
+  const Addresses addresses_;
+  const NodeFolder folder_;
+  Credentials credentials_;
+  std::optional<MonitorConfig> monitor_;  // that names this server and others
+  Placement placement_;                   // no name: not placed yet
+  bool provisional_ = false;
+  struct {
+    bool wants_first_term = false;  // it runs with the best priority meanwhile
+    int min_replicas = 0;           // as far as there were members for it
+    absl::Status following, enlisting;  // the last errors
+  } ticks_;
+
+  std::mutex replicaof_mutex_;     // one at a time
+  mutable std::mutex move_mutex_;  // guards `move_`
+  std::optional<Move> move_;
+};
+
+}  // namespace vigil::redis
+
+#endif  // VIGIL_TOOLS_SERVER_MEMBERSHIP_H_

@@ -1,0 +1,81 @@
+// Monitor: a sentinel's watch over one master. The shell of MasterView.
+//
+// A vigil::Client tells it of a new master at once. Its thread asks each server for
+// INFO once a second, greets the other sentinels there, and gives the group what
+// sentinel.conf says: a vote for each replica, the quorum and the times.
+//
+// Thread-safety: thread-safe. `on_events` is called under its lock.
+// Lifetime: the destructor waits for the thread, for seconds if servers hang.
+#ifndef VIGIL_TOOLS_SERVER_MONITOR_H_
+#define VIGIL_TOOLS_SERVER_MONITOR_H_
+
+#include <condition_variable>
+#include <functional>
+#include <map>
+#include <memory>
+#include <mutex>
+#include <string>
+#include <thread>
+#include <vector>
+
+#include "absl/functional/function_ref.h"
+#include "vigil/client.h"
+#include "vigil/redis/sentinel/master_view.h"
+#include "vigil/tools/server/addresses.h"
+#include "vigil/tools/server/openssl_connection.h"
+#include "vigil/tools/server/process.h"
+
+namespace vigil::redis {
+
+class Monitor {
+ public:
+  // The sentinel. It outlives its monitors.
+  struct Owner {
+    const Config& config;
+    const Addresses& addresses;
+    const Process& process;
+    std::string id;
+    Endpoint announce;
+    std::function<void(MasterView&, const std::vector<SentinelEvent>&)>
+        on_events;
+  };
+
+  Monitor(MonitorConfig config, const Owner& owner);
+  ~Monitor();
+
+  // Runs `use` under the lock, and then reports the events of the view.
+  void WithView(absl::FunctionRef<void(MasterView&)> use);
+  absl::Status Failover();
+  // Removes the file in which it remembers the servers over a restart.
+  void Forget() const;
+
+ private:
+  void Run(const std::stop_token& stop);
+  void Discover(const MonitorConfig& config);
+  void Ask(const std::string& name, const Endpoint& address,
+           const Credentials& credentials);
+  void Steer(const MonitorConfig& config);
+  void Remember(const MonitorConfig& config);
+
+  const Owner& owner_;
+  const std::string file_;
+
+  std::mutex mutex_;  // guards the next three
+  MasterView view_;
+  bool topology_changed_ = false;
+  std::shared_ptr<Client> client_;  // changed only by the thread
+  std::condition_variable_any wake_;
+
+  // The thread's own.
+  ClientOptions connected_;
+  std::map<std::string, ServerConnection> connections_;  // by node
+  std::map<std::string, std::string>
+      steered_;  // what each run of a node was given
+  std::string remembered_;
+  std::map<std::string, absl::Status> errors_;  // the last of each kind
+  std::jthread thread_;
+};
+
+}  // namespace vigil::redis
+
+#endif  // VIGIL_TOOLS_SERVER_MONITOR_H_

@@ -1,0 +1,91 @@
+// A server: one node and its Redis port, opened again whenever it changes its group.
+#include <memory>
+#include <optional>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "vigil/metrics.h"
+#include "vigil/redis/commands/groups.h"
+#include "vigil/redis/net/server.h"
+#include "vigil/tools/server/membership.h"
+#include "vigil/tools/server/metrics_port.h"
+#include "vigil/tools/server/modes.h"
+
+namespace vigil::redis {
+namespace {
+
+constexpr absl::Duration kTickPeriod = absl::Milliseconds(200);
+// For the reply to a REPLICAOF, before the port closes.
+constexpr absl::Duration kReplyTime = absl::Milliseconds(50);
+
+// Returns when the process stops, or the node is to be opened again. Leaves in
+// host.config what CONFIG SET has made of it.
+absl::Status ServeNode(Node& node, Host& host, Membership& membership,
+                       const Process& process) {
+  membership.Tick(node);  // an edited replicaof counts before any write
+  if (membership.wants_reopen()) return absl::OkStatus();
+
+  std::optional<MetricsPort> metrics;
+  if (const auto port = static_cast<int>(host.config.Number("metrics-port"))) {
+    const Addresses addresses(host.config);
+    auto socket = Listen({addresses.ListenHost(addresses.OwnHost()), port});
+    if (!socket.ok()) return socket.status();
+    metrics.emplace(*std::move(socket), [&] { return Metrics(node.status()); });
+  }
+
+  host.replicaof = [&](const std::optional<Endpoint>& master) {
+    return membership.ReplicaOf(node, master);
+  };
+  host.run_id = NewRunId();
+  auto owned =
+      std::make_unique<Service>(&node, PortOptionsOf(host.config, process));
+  Service& service = *owned;
+  AddAllCommands(service.commands());
+  AddServerCommands(service.commands(), host);
+  const auto port = Serve(std::move(owned));
+  if (!port.ok()) return port.status();
+  process.Ready();
+
+  while (process.Sleep(kTickPeriod) && !membership.wants_reopen())
+    membership.Tick(node);
+  process.Sleep(kReplyTime);
+  // These two are the membership's, which adjusts them to the group.
+  const Options given = host.config.NodeOptions();
+  Options changed = node.GetOptions();
+  changed.min_replicas_to_write = given.min_replicas_to_write;
+  changed.priority = given.priority;
+  host.config.Adopt(changed, *service.options());
+  return absl::OkStatus();
+}
+
+}  // namespace
+
+absl::Status RunServer(Host host, const SentinelConfig& beside,
+                       const Process& process) {
+  const Config as_read = host.config;
+  if (auto s = as_read.PortOptions().Validate(); !s.ok()) return s;
+  if (as_read.Number("min-replicas-to-write") > 0) {
+    process.Notice(
+        "min-replicas-to-write counts the replicas that vote, and holds as far "
+        "as "
+        "the group has such. Without sentinels none does");
+  }
+  Membership membership(as_read, beside, process);
+  while (!process.stopping().stop_requested()) {
+    const auto node = membership.Open(host.config);
+    if (absl::IsCancelled(node.status())) break;
+    if (absl::IsUnavailable(node.status())) {
+      return absl::UnavailableError(
+          absl::StrCat(node.status().message(),
+                       " (a server also needs its port + group-port-offset)"));
+    }
+    if (!node.ok()) return node.status();
+    // The port closes first, and then the node hands over.
+    if (auto s = ServeNode(**node, host, membership, process); !s.ok())
+      return s;
+    membership.BeforeClose(**node);
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace vigil::redis

@@ -1,0 +1,61 @@
+// What vigil-server needs of its machine: files, sockets and its own addresses.
+#ifndef VIGIL_TOOLS_SERVER_SYSTEM_H_
+#define VIGIL_TOOLS_SERVER_SYSTEM_H_
+
+#include <sys/socket.h>
+#include <unistd.h>
+
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "absl/time/time.h"
+#include "vigil/redis/config/endpoint.h"
+#include "vigil/redis/config/lines.h"
+
+namespace vigil::redis {
+
+class Descriptor {
+ public:
+  explicit Descriptor(int fd = -1) : fd_(fd) {}
+  ~Descriptor() {
+    if (fd_ >= 0) close(fd_);
+  }
+  Descriptor(Descriptor&& other) noexcept : fd_(std::exchange(other.fd_, -1)) {}
+  int get() const { return fd_; }
+
+ private:
+  int fd_;
+};
+
+// "what: No such file or directory", from errno. kNotFound for that one, else
+// kUnavailable.
+absl::Status SystemError(const std::string& what);
+
+absl::StatusOr<ConfigFile> ReadFile(const std::string& path);
+// The lines of `path` (empty: none; "-": standard input) and then `more`, with
+// their includes.
+absl::StatusOr<ConfigLines> ReadConfigLines(const std::string& path,
+                                            const ConfigLines& more = {});
+// Atomic and synced.
+absl::Status ReplaceFile(const ConfigFile& file);
+absl::Status SyncFolder(const std::string& path);
+
+// Each read and write of the socket ends after `timeout`.
+void SetTimeout(const Descriptor& socket, absl::Duration timeout);
+absl::StatusOr<Descriptor> Connect(const Endpoint& to, absl::Duration timeout);
+absl::StatusOr<Descriptor> Listen(const Endpoint& at);
+// The IP address of this end.
+std::string LocalHostOf(const Descriptor& socket);
+
+// The IP addresses of a name, or of an IP address.
+std::vector<std::string> Resolve(const std::string& host);
+bool IsThisMachine(const std::string& host);
+// The address of the default route, or else of any network, or else loopback.
+std::string PrimaryHost();
+
+}  // namespace vigil::redis
+
+#endif  // VIGIL_TOOLS_SERVER_SYSTEM_H_
