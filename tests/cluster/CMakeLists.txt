@@ -45,3 +45,18 @@ target_compile_definitions(process_test PRIVATE
 
 # For a tree in which nothing else is built. It fails if a write is lost.
 vigil_run(demo demo three_node_demo --plain --rounds=2 --round-time=1s)
+
+# vigil-server, with Redis' own clients. Debian's python3-redis is for Debian's Python.
+if(VIGIL_BUILD_REDIS AND NOT VIGIL_SANITIZE)
+  find_program(VIGIL_PYTHON_WITH_REDIS python3 HINTS /usr/bin NO_CMAKE_PATH REQUIRED)
+  function(server_test name label script)
+    add_test(NAME ${name}
+      COMMAND ${VIGIL_PYTHON_WITH_REDIS} -B ${script} $<TARGET_FILE:vigil-server> ${ARGN})
+    set_tests_properties(${name} PROPERTIES LABELS ${label} TIMEOUT 900 RUN_SERIAL TRUE)
+    add_dependencies(${label}_tests vigil-server)
+  endfunction()
+  set(script ${CMAKE_CURRENT_SOURCE_DIR}/vigil_server_test.py)
+  server_test(vigil_server_test cluster ${script} Seed OneServer)
+  server_test(vigil_server_test.slow slow ${script} WithoutSentinels WithSentinels Tls)
+  server_test(redis_demo slow ${PROJECT_SOURCE_DIR}/examples/redis_deployment/demo.py)
+endif()

@@ -1,0 +1,314 @@
+"""vigil-server as its users run it: real processes, redis-cli and redis-py.
+
+    vigil_server_test.py VIGIL-SERVER [Class[.test] ...]
+"""
+
+import os
+import pathlib
+import signal
+import socket
+import subprocess
+import sys
+import threading
+import unittest
+import urllib.request
+
+import redis
+
+sys.path.insert(0, str(pathlib.Path(__file__).parents[2] / "examples/redis_deployment"))
+from client import connect_to_redis_sentinel
+from deployment import HERE, PASSWORD, Deployment, all_found, redis_cli, until, wipe
+
+PROGRAM = sys.argv.pop(1)
+
+
+class Test(unittest.TestCase):
+    def setUp(self):
+        self.deployment = self.enterContext(Deployment(PROGRAM))
+
+    def tearDown(self):
+        if not self._outcome.result.wasSuccessful():
+            print(self.deployment.logs(), file=sys.stderr)
+
+    def server(self, *arguments, password=None):
+        port = self.deployment.free_port()
+        if password:
+            arguments += ("--requirepass", password, "--masterauth", password)
+        return self.deployment.add(["--port", port, *arguments], port, password=password)
+
+    def replica(self, master, *arguments, **options):
+        return self.server("--replicaof", "127.0.0.1", master.port, *arguments, **options)
+
+    def sentinel(self, master, *lines):
+        port = self.deployment.free_port()
+        sentinel = self.deployment.add(["sentinel.conf", "--sentinel"], port)
+        (sentinel.folder / "sentinel.conf").write_text("\n".join(
+            [f"port {port}", f"sentinel monitor m 127.0.0.1 {master.port} 2", *lines]))
+        return sentinel
+
+    def announcements(self, sentinels, name):
+        """The ports that the sentinels give for the master, from now until the end."""
+        ports, ended = set(), threading.Event()
+
+        def ask():
+            while not ended.wait(0.005):
+                for sentinel in sentinels:
+                    try:
+                        if address := sentinel.redis.sentinel_get_master_addr_by_name(name):
+                            ports.add(address[1])
+                        if not (state := sentinel.redis.sentinel_master(name))["is_sdown"]:
+                            ports.add(state["port"])
+                    except (redis.ConnectionError, redis.TimeoutError):
+                        pass  # it is starting
+
+        thread = threading.Thread(target=ask)
+        thread.start()
+        self.addCleanup(thread.join)
+        self.addCleanup(ended.set)
+        return ports
+
+
+def votes(server):
+    return server.redis.info("replication")["member_kind"] == "member"
+
+
+def no_longer_announced(sentinels, name, server):
+    for sentinel in sentinels:
+        until(lambda: (sentinel.redis.sentinel_get_master_addr_by_name(name) or ["", 0])[1]
+              != server.port)
+
+
+class Seed(Test):
+    def test_six_files_and_the_loss_of_the_masters_host(self):
+        servers, sentinels = self.deployment.add_hosts()
+        for process in servers + sentinels:
+            process.start()
+        for sentinel in sentinels:
+            until(lambda: all_found(sentinel.ready(), "s6l", replicas=2, sentinels=3))
+        first = servers[0]
+        self.assertEqual(redis_cli(sentinels[2].port, f"auth {PASSWORD}", "info sentinel").split(), [
+            "OK", "#", "Sentinel", "sentinel_masters:1", "sentinel_tilt:0",
+            "sentinel_tilt_since_seconds:-1", "sentinel_running_scripts:0",
+            "sentinel_scripts_queue_length:0", "sentinel_simulate_failure_flags:0",
+            f"master0:name=s6l,status=ok,address=127.0.0.1:{first.port},slaves=2,sentinels=3"])
+        self.assertIn("NOAUTH", redis_cli(sentinels[2].port, "sentinel masters"))
+        self.assertRegex((first.folder / "redis.log").read_text(), "Without effect: hz, .*: ")
+        self.assertEqual(first.redis.config_get("maxmemory"), {"maxmemory": str(870 << 20)})
+
+        ports = [sentinel.port for sentinel in sentinels]
+        printed = subprocess.check_output(
+            [sys.executable, HERE / "client.py", PASSWORD, *map(str, ports)], text=True)
+        self.assertEqual(printed, "my_value\n")
+        master = connect_to_redis_sentinel(PASSWORD, ports)
+        data = {f"key:{i}": str(i) for i in range(1000)}
+        master.mset(data)
+        self.assertEqual(master.wait(2, 0), 2)
+        events = sentinels[1].redis.pubsub(ignore_subscribe_messages=True)
+        self.addCleanup(events.close)
+        events.subscribe("+switch-master")
+        until(lambda: sentinels[1].redis.pubsub_channels())
+
+        # It returns at once, before or during the failover.
+        first.stop()
+        sentinels[0].stop()
+        wipe(first.folder)
+        no_longer_announced(sentinels[1:], "s6l", first)
+        announced = self.announcements(sentinels, "s6l")
+        first.start()
+        sentinels[0].start()
+        until(lambda: master.set("my_key", "after"))
+        new = master.connection_pool.get_master_address()[1]
+        self.assertEqual(until(events.get_message)["data"],
+                         f"s6l 127.0.0.1 {first.port} 127.0.0.1 {new}")
+        until(lambda: first.redis.get("my_key") == "after" and votes(first))
+        until(lambda: announced and sentinels[0].redis.sentinel_get_master_addr_by_name("s6l"))
+        self.assertEqual(first.redis.mget(data), list(data.values()))
+        self.assertEqual(announced, {new})
+        with self.assertRaises(redis.ReadOnlyError):
+            first.redis.set("my_key", "here")
+
+
+class OneServer(Test):
+    def test_readiness_metrics_sigterm_and_restart(self):
+        metrics = self.deployment.free_port()
+        server = self.server("--metrics-port", metrics, "--pidfile", "pid")
+        systemd = self.enterContext(socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM))
+        systemd.bind(str(server.folder / "notify"))
+        systemd.settimeout(60)
+        server.start(env={**os.environ, "NOTIFY_SOCKET": systemd.getsockname()})
+        self.assertIn(b"READY=1\n", systemd.recv(1000))
+        server.redis.set("key", "value")
+        self.assertEqual((server.folder / "pid").read_text(), f"{server.child.pid}\n")
+        direct = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+        with direct.open(f"http://127.0.0.1:{metrics}/metrics") as page:
+            self.assertRegex(page.read().decode(), r"\nvigil_keys\{.*\} 1\n")
+        self.assertTrue(server.redis.save())
+
+        self.assertEqual(server.stop(signal.SIGTERM), 0)
+        self.assertEqual(systemd.recv(1000), b"STOPPING=1\n")
+        self.assertFalse((server.folder / "pid").exists())
+        self.assertEqual(server.start().ready().redis.get("key"), "value")
+        server.redis.shutdown()
+        self.assertEqual(server.child.wait(60), 0)
+
+    def test_an_unknown_directive_is_an_error_with_its_line(self):
+        ran = subprocess.run([PROGRAM, "-"], input="hz 10\n\nmaxmemroy 1gb\n", text=True,
+                             capture_output=True, check=False)
+        self.assertEqual((ran.returncode, ran.stderr), (
+            1, "vigil-server: /dev/stdin, line 3: maxmemroy: unknown directive\n"))
+
+    def test_every_directive_of_redis_is_known(self):
+        real = self.server("--save", "")
+        real.command[0] = "redis-server"
+        own = self.server().start()
+        theirs = real.start().ready().redis.config_get("*")
+        self.assertEqual(theirs.keys() - own.ready().redis.config_get("*").keys(), set())
+        # Its own defaults are values here, too.
+        lines = [f'{name} "{value}"' for name, value in theirs.items()
+                 if value and name not in ("dir", "port")]
+        port = self.deployment.free_port()
+        copy = self.deployment.add(["redis.conf", "--port", port], port)
+        (copy.folder / "redis.conf").write_text("\n".join(lines))
+        copy.start().ready()
+
+
+class WithoutSentinels(Test):
+    def test_replicas_follow_and_a_failover_by_hand(self):
+        master = self.server(password="p")
+        one, two = (self.replica(master, password="p") for _ in range(2))
+        one.start().ready()  # before its master
+        self.assertEqual(one.redis.info()["master_link_status"], "down")
+        master.start().ready()
+        two.start()
+        master.redis.set("key", "value")
+        until(lambda: "group_member2" in master.redis.info())
+        self.assertEqual(master.redis.wait(2, 0), 2)
+        self.assertEqual(master.redis.wait(5, 20), 2)
+        self.assertEqual(sorted(int(each[1]) for each in master.redis.execute_command("ROLE")[2]),
+                         sorted([one.port, two.port]))
+        self.assertEqual(one.redis.info()["master_port"], master.port)
+
+        # An empty master does not empty its replicas.
+        master.stop()
+        wipe(master.folder)
+        master.start().ready()
+        with self.assertRaisesRegex(redis.ResponseError, "refused"):
+            two.redis.execute_command("REPLICAOF", "127.0.0.1", self.deployment.free_port())
+        one.redis.execute_command("REPLICAOF", "NO", "ONE")
+        until(lambda: one.redis.set("new", "master"))
+        master.redis.set("stray", "write")
+        for other in master, two:
+            other.redis.execute_command("REPLICAOF", "127.0.0.1", one.port)
+            until(lambda: other.redis.mget("key", "new", "stray") == ["value", "master", None])
+        self.assertEqual(len(list(master.folder.glob("*.replaced-*"))), 1)
+
+        # Its file still says replicaof.
+        one.stop(signal.SIGTERM)
+        one.start()
+        until(lambda: one.redis.set("new", "again"))
+        until(lambda: master.redis.get("new") == "again")
+
+
+class WithSentinels(Test):
+    def test_monitor_alone_and_the_loss_of_the_masters_host(self):
+        first = self.server(password="p")
+        servers = [first, self.replica(first, password="p"), self.replica(first, password="p")]
+        calls = self.deployment.root / "calls"
+        script = self.deployment.root / "script"
+        script.write_text(f'#!/bin/sh\necho "$@" >> {calls}\n')
+        script.chmod(0o700)
+        calls.touch()
+        sentinels = [self.sentinel(first, "sentinel auth-pass m p",
+                                   f"sentinel notification-script m {script}",
+                                   f"sentinel client-reconfig-script m {script}")
+                     for _ in range(3)]
+        for process in sentinels + servers:
+            process.start()
+        for sentinel in sentinels:
+            until(lambda: all_found(sentinel.ready(), "m", 2, 3)
+                  and sentinel.redis.execute_command("SENTINEL", "CKQUORUM", "m"))
+        until(lambda: first.redis.info().get("members_change") is None and all(map(votes, servers)))
+        first.redis.set("key", "value")
+        self.assertEqual(first.redis.wait(2, 0), 2)
+
+        first.stop()
+        sentinels[0].stop()
+        wipe(first.folder)
+        wipe(sentinels[0].folder)
+        no_longer_announced(sentinels[1:], "m", first)
+        announced = self.announcements(sentinels, "m")
+        first.start()
+        sentinels[0].start()
+        until(lambda: first.redis.get("key") == "value" and votes(first))
+        new = until(lambda: sentinels[0].redis.sentinel_get_master_addr_by_name("m"))[1]
+        self.assertEqual(until(lambda: announced), {new})
+        self.assertNotEqual(new, first.port)
+        switch = f"127.0.0.1 {first.port} 127.0.0.1 {new}\n"
+        until(lambda: f"+switch-master m {switch}" in calls.read_text()
+              and f"m observer start {switch}" in calls.read_text())
+
+        # A sentinel that restarts finds the group, although the master of its file is down.
+        first.stop()
+        sentinels[1].stop()
+        sentinels[1].start()
+        until(lambda: sentinels[1].redis.sentinel_get_master_addr_by_name("m") == ("127.0.0.1", new))
+
+    def test_handovers_and_the_commands_of_a_sentinel(self):
+        servers, sentinels = self.deployment.add_hosts()
+        for process in servers + sentinels[:1]:
+            process.start()
+        sentinel = sentinels[0].ready().redis
+
+        def moves_from(old):
+            until(lambda: sentinel.sentinel_get_master_addr_by_name("s6l") not in
+                  (None, ("127.0.0.1", old.port)))
+            port = sentinel.sentinel_get_master_addr_by_name("s6l")[1]
+            return next(server for server in servers if server.port == port)
+
+        until(lambda: all_found(sentinels[0], "s6l", 2, 1) and servers[0].redis.wait(2, 0) == 2)
+        servers[0].redis.execute_command("FAILOVER", "TO", "127.0.0.1", servers[2].port)
+        self.assertIs(moves_from(servers[0]), servers[2])
+        sentinel.sentinel_failover("s6l")
+        master = moves_from(servers[2])
+        until(lambda: servers[2].redis.info()["master_link_status"] == "up")
+        servers[2].redis.execute_command("REPLICAOF", "NO", "ONE")
+        self.assertIs(moves_from(master), servers[2])
+        until(lambda: servers[2].redis.set("key", "value"))
+        self.assertEqual(servers[2].stop(signal.SIGTERM), 0)
+        master = moves_from(servers[2])
+        self.assertEqual(master.redis.get("key"), "value")
+
+        self.assertEqual(sentinel.execute_command("ROLE"), ["sentinel", ["s6l"]])
+        self.assertEqual(sentinel.execute_command("SENTINEL", "MYID"),
+                         "b16319cdc0783a0bf3b49e3f60759c3a173cbe7b")
+        sentinel.sentinel_set("s6l", "down-after-milliseconds", 700)
+        self.assertEqual(sentinel.sentinel_master("s6l")["down-after-milliseconds"], 700)
+        with self.assertRaisesRegex(redis.ResponseError, "Invalid argument '0'"):
+            sentinel.sentinel_set("s6l", "quorum", 0)
+        self.assertEqual(sentinel.execute_command("SENTINEL", "RESET", "s*"), 1)
+        sentinel.sentinel_remove("s6l")
+        self.assertEqual(sentinel.sentinel_masters(), {})
+        sentinel.sentinel_monitor("again", "127.0.0.1", master.port, 2)
+        sentinel.sentinel_set("again", "auth-pass", PASSWORD)
+        until(lambda: all_found(sentinels[0], "again", 2, 1))
+        self.assertEqual(sentinels[0].stop(signal.SIGTERM), 0)
+
+
+class Tls(Test):
+    def test_replication_over_tls(self):
+        root = self.deployment.root
+        subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt",
+                        "ec_paramgen_curve:P-256", "-nodes", "-subj", "/CN=test", "-keyout",
+                        root / "key", "-out", root / "crt"], check=True, capture_output=True)
+        ports = [self.deployment.free_port() for _ in range(2)]
+        tls = ["--tls-replication", "yes", "--tls-cert-file", root / "crt",
+               "--tls-key-file", root / "key", "--tls-ca-cert-file", root / "crt"]
+        master = self.server("--tls-port", ports[0], *tls).start().ready()
+        replica = self.server("--tls-port", ports[1], *tls,
+                              "--replicaof", "127.0.0.1", ports[0]).start()
+        master.redis.set("key", "value")
+        until(lambda: replica.redis.get("key") == "value")
+
+
+if __name__ == "__main__":
+    unittest.main()
