@@ -53,7 +53,9 @@ std::string Addresses::OwnHost(const std::string& route) const {
   const std::string& announced = config_.Text("replica-announce-ip");
   if (!announced.empty()) return announced;
   if (!route.empty() && IsOwnHost(route)) return route;
-  if (!bound_.empty()) return protected_ ? bound_.back() : bound_.front();
+  const auto loopback = std::ranges::find_if(bound_, IsLoopback);
+  if (protected_ && loopback != bound_.end()) return *loopback;
+  if (!bound_.empty()) return bound_.front();
   return protected_ ? "127.0.0.1" : PrimaryHost();
 }
 

@@ -89,11 +89,13 @@ void Monitor::Run(const std::stop_token& stop) {
       config = view.config();
     });
     if (confirmed) {
+      errors_.erase("master");
       Remember(config);
       Steer(config);
     } else if (up.empty() || pause == kRoundPauseMax) {
       Discover(config);  // not in a failover: dead hosts would hold it up
     }
+    if (!confirmed && pause == kRoundPauseMax) ExplainNoMaster(config);
     std::unique_lock lock(mutex_);
     wake_.wait_for(lock, stop, absl::ToChronoMilliseconds(pause),
                    [&] { return topology_changed_; });
@@ -122,18 +124,9 @@ void Monitor::Discover(const MonitorConfig& config) {
     if (std::ranges::count(options.addresses, info->Text("address")) == 0)
       options.addresses.push_back(info->Text("address"));
   }
-  if (options.addresses.empty()) return;
-  if (options.addresses == connected_.addresses &&
-      options.secret == connected_.secret) {
-    const std::string why = client_->topology().obstacle;
-    return owner_.process.WarnOnce(
-        "No master of " + config.name + " is announced",
-        absl::UnavailableError(
-            !why.empty() ? why
-                         : "it has not confirmed its role, or is new and alone "
-                           "(SENTINEL RESET forgets the other servers)"),
-        errors_["master"]);
-  }
+  if (options.addresses.empty() || (options.addresses == connected_.addresses &&
+                                    options.secret == connected_.secret))
+    return;
   options.timeout = absl::Seconds(1);
   options.on_topology = [this](const Topology& topology) {
     WithView([&](MasterView& view) {
@@ -155,6 +148,18 @@ void Monitor::Discover(const MonitorConfig& config) {
   if (!made.ok()) return;
   connected_ = options;
   WithView([&](MasterView&) { client_ = *std::move(made); });
+}
+
+void Monitor::ExplainNoMaster(const MonitorConfig& config) {
+  std::string why =
+      client_ ? client_->topology().obstacle : "no server has answered";
+  if (why.empty()) {
+    why =
+        "it has not confirmed its role, or is new and alone (SENTINEL RESET "
+        "forgets the other servers)";
+  }
+  owner_.process.WarnOnce("No master of " + config.name + " is announced",
+                          absl::UnavailableError(why), errors_["master"]);
 }
 
 void Monitor::Ask(const std::string& name, const Endpoint& address,

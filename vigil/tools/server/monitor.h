@@ -52,6 +52,7 @@ class Monitor {
  private:
   void Run(const std::stop_token& stop);
   void Discover(const MonitorConfig& config);
+  void ExplainNoMaster(const MonitorConfig& config);
   void Ask(const std::string& name, const Endpoint& address,
            const Credentials& credentials);
   void Steer(const MonitorConfig& config);
