@@ -414,6 +414,11 @@ TEST_F(Differential, CommandTellsTheSameArityFlagsKeysAndCategories) {
       Words fields =
           ElementsOf(ElementsOf(client("command info " + name)).at(0));
       fields.resize(7);  // without tips, key specifications and subcommands
+      // Vigil refuses no command while a sync runs beside its data.
+      Words flags = ElementsOf(fields[2]);
+      std::erase(flags, "+no_async_loading\r\n");
+      fields.insert(fields.end(), flags.begin(), flags.end());
+      fields[2].clear();
       return fields;
     };
     EXPECT_EQ(described(pair.ours), described(pair.theirs));
