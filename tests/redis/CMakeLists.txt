@@ -10,3 +10,14 @@ if(VIGIL_BUILD_EXAMPLES AND VIGIL_BUILD_TOOLS)
     LINK vigil_redis_parts vigil_live vigil_fakes
     SLOW RedisPort.TenThousand*)
 endif()
+
+if(VIGIL_BUILD_LUA)
+  # The interpreter alone, without a node.
+  vigil_test(lua_test unit SOURCES lua/*_test.cc EXCEPT /commands_test LINK vigil_lua)
+  if(TARGET redis_test)
+    vigil_sources(redis_test SOURCES lua/commands_test.cc PCH vigil_test_pch)
+  endif()
+  if(TARGET redis_port_test)
+    target_compile_definitions(redis_port_test PRIVATE VIGIL_HAS_LUA)
+  endif()
+endif()

@@ -23,6 +23,7 @@
 #include "tests/support/process/child.h"
 #include "tests/support/temp_dir.h"
 #include "vigil/redis.h"
+#include "vigil/redis/resp/text.h"
 
 namespace vigil::redis {
 namespace {
@@ -398,6 +399,46 @@ TEST_F(Differential, ConversationsAreTheSameUntilTheConnectionCloses) {
   }
 }
 
+#ifdef VIGIL_HAS_LUA
+TEST_F(Differential, RandomCommandsInScriptsGiveTheSameRepliesAndData) {
+  CommandGenerator generator(1);
+  ClientPair pair = Connect();
+  for (int i = 0; i < 2000; ++i) {
+    if (i == 1000) {
+      pair.ours("hello 3");
+      pair.theirs("hello 3");
+    }
+    Words words = generator.Next();
+    if (kDifferences.contains(words[0])) continue;
+    const std::string script =
+        std::string(generator.Below(2) ? "" : "redis.setresp(3) ") +
+        (generator.Below(2) ? "return redis.call(unpack(ARGV))"
+                            : "return {redis.pcall(unpack(ARGV)), 1}");
+    words.insert(words.begin(),
+                 {generator.Below(9) ? "eval" : "eval_ro", script, "0"});
+    ASSERT_TRUE(pair.Agree(words));
+  }
+  for (const std::string& key : kPools.at("K"))
+    EXPECT_TRUE(pair.Agree({"get", key}));
+}
+
+TEST_F(Differential, ScriptsGiveTheSameRepliesAndErrors) {
+  for (const char* hello : {"hello 2", "hello 3"}) {
+    ClientPair pair = Connect();
+    pair.ours(hello);
+    pair.theirs(hello);
+    std::ifstream file(VIGIL_SOURCE_DIR "/tests/redis/lua/scripts.txt");
+    ASSERT_TRUE(file.is_open());
+    for (std::string line; std::getline(file, line);) {
+      if (line.empty() || line.starts_with("--")) continue;
+      EXPECT_TRUE(pair.Agree(line[0] == '>'
+                                 ? SplitWords(line.substr(1)).value()
+                                 : Words{"eval", line, "1", "key", "a", "b"}));
+    }
+  }
+}
+#endif
+
 std::set<std::string> CommandsOf(SocketClient& client) {
   std::set<std::string> names;
   for (const std::string& name : ElementsOf(client("command list")))
@@ -456,6 +497,9 @@ TEST_F(Differential, TheDocumentListsEachCommandWhereItBelongs) {
     EXPECT_TRUE(all.contains(name)) << name;
   for (const std::string& name : all) {
     const std::string container = name.substr(0, name.find('|'));
+#ifndef VIGIL_HAS_LUA
+    if (name.starts_with("eval") || container == "script") continue;
+#endif
     // A container that is missing stands for its subcommands, and else they for it.
     if (name.ends_with("|help") || ours.contains(name + "|help") ||
         (name != container && !ours.contains(container)))

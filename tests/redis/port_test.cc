@@ -211,6 +211,20 @@ TEST(RedisGroup, ReplicasRefuseOrForwardAndAnOkMeansItsAck) {
   }
   EXPECT_EQ(writer("get n"), "$2\r\n40\r\n");
 
+#ifdef VIGIL_HAS_LUA
+  const auto eval = [](SocketClient&& client, const std::string& script) {
+    return client.Call({"eval", script, "0"});
+  };
+  const std::string incr = "return redis.call('incr', 'k')";
+  EXPECT_EQ(
+      eval(SocketClient(plain->port()), "return redis.call('exists', 'k')"),
+      ":1\r\n");
+  EXPECT_THAT(eval(SocketClient(plain->port()), incr), StartsWith("-READONLY"));
+  EXPECT_EQ(eval(SocketClient(plain->port()), "#!lua\nreturn 1"), refusal);
+  EXPECT_EQ(eval(SocketClient(master->port()), incr), ":3\r\n");
+  EXPECT_EQ(eval(SocketClient(forwarding->port()), incr), ":4\r\n");
+#endif
+
   plain.reset();
   forwarding.reset();
   group.CloseReplicas();

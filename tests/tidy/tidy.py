@@ -31,8 +31,8 @@ FOLDERS = {
     "sentinel": ["protocol", "detection", "failover", "rpc", ""],
     "vigil": ["", "tools", "tasks", "config", "write", "forward", "read", "watch", "metrics",
               "admin", "service", "client", "node",
-              "redis/resp", "redis/config", "redis/session", "redis/lua", "redis/server",
-              "redis/commands", "redis/net", "redis/sentinel", "tools/server"],
+              "redis/resp", "redis/config", "redis/session", "redis/lua/sandbox", "redis/lua",
+              "redis/server", "redis/commands", "redis/net", "redis/sentinel", "tools/server"],
 }
 # In these a file is a core, unless its name says edge or shells.txt says shell.
 CORE_LAYERS = ["engine", "replication", "sentinel"]

@@ -21,10 +21,17 @@ vigil_library(vigil_redis_parts SOURCES session/*.cc server/*.cc commands/*.cc n
   LINK vigil_redis_config OpenSSL::SSL Threads::Threads)
 target_include_directories(vigil_redis_parts SYSTEM PRIVATE ${VIGIL_ASIO_INCLUDE})
 
+add_subdirectory(lua)
+target_link_libraries(vigil_redis_parts INTERFACE vigil_scripts)
+
 add_library(vigil_redis $<TARGET_OBJECTS:vigil_resp> $<TARGET_OBJECTS:vigil_redis_parts>
   $<TARGET_OBJECTS:vigil_redis_config>)
 add_library(vigil::redis ALIAS vigil_redis)
 target_link_libraries(vigil_redis PUBLIC vigil PRIVATE ${absl_parts} OpenSSL::SSL Threads::Threads)
+foreach(part IN LISTS VIGIL_LUA_TARGETS)
+  target_sources(vigil_redis PRIVATE $<TARGET_OBJECTS:${part}>)
+endforeach()
+target_link_libraries(vigil_redis PRIVATE ${VIGIL_LUA_LIBRARIES})
 set_target_properties(vigil_redis PROPERTIES EXPORT_NAME redis LINKER_LANGUAGE CXX)
 if(BUILD_SHARED_LIBS)
   foreach(property IN ITEMS LINK_OPTIONS LINK_DEPENDS VERSION SOVERSION INSTALL_RPATH_USE_LINK_PATH)

@@ -1,5 +1,6 @@
 #include "vigil/redis/commands/groups.h"
 
+#include "vigil/redis/lua/commands.h"
 #include "vigil/redis/server/commands.h"
 
 namespace vigil::redis {
@@ -50,6 +51,7 @@ void AddAllCommands(CommandTable& table) {
   AddDatabaseCommands(table);
   AddTrackingCommands(table);
   AddTransactionCommands(table);
+  AddScriptCommands(table);
   AddPublishCommands(table);
   AddServerCommands(table);
   AddMissingTypes(table);

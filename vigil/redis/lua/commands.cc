@@ -1,0 +1,236 @@
+#include "vigil/redis/lua/commands.h"
+
+#include <cstdint>
+#include <memory>
+#include <mutex>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "absl/strings/ascii.h"
+#include "absl/time/clock.h"
+#include "vigil/redis/lua/interpreter.h"
+#include "vigil/redis/lua/openssl_sha1.h"
+#include "vigil/redis/lua/script_cache.h"
+#include "vigil/redis/resp/text.h"
+#include "vigil/redis/session/call.h"
+#include "vigil/redis/session/service.h"
+
+namespace vigil::redis {
+namespace {
+
+using lua::Script;
+using lua::ScriptCache;
+
+constexpr size_t kScriptCacheBytes = 64 << 20;
+constexpr size_t kShaDigits = 40;
+constexpr std::string_view kNoScriptError =
+    "NOSCRIPT No matching script. Please use EVAL.";
+
+// Runs the commands of a script in the transaction of its EVAL.
+class TransactionHost final : public lua::Host {
+ public:
+  TransactionHost(redis::Call& eval, bool read_only)
+      : eval_(eval), read_only_(read_only), database_(eval.database()) {}
+  ~TransactionHost() override { eval_.Select(database_); }
+
+  void Call(lua::Words words, Reply& reply) override {
+    const Arguments arguments(words.data(), words.size());
+    std::string error;
+    const Command* command = table().Resolve(arguments, error);
+    if (command == nullptr) return reply.Error(InScriptWords(error));
+    if (read_only_ && command->has(kWrite | kMayWrite) &&
+        !command->has(kNoScript)) {
+      return reply.Error(
+          "ERR Write commands are not allowed from read-only scripts.");
+    }
+    eval_.RunNested(*command, arguments, reply);
+  }
+
+  bool HasCommand(lua::Words words) override {
+    return table().Find(words[0]) != nullptr;
+  }
+
+  void Log(LogLevel level, std::string_view message) override {
+    if (level < LogLevel::kNotice) return;  // Redis' default loglevel
+    eval_.service().Log(level == LogLevel::kWarning ? LogSeverity::kWarning
+                                                    : LogSeverity::kNotice,
+                        message);
+  }
+
+ private:
+  const CommandTable& table() const { return eval_.service().commands(); }
+
+  // An error that says why a command of Redis is missing stays as it is.
+  static std::string_view InScriptWords(std::string_view error) {
+    if (error.starts_with("ERR wrong number")) {
+      return "ERR Wrong number of args calling Redis command from script";
+    }
+    if (error.starts_with("ERR unknown")) {
+      return "ERR Unknown Redis command called from script";
+    }
+    return error;
+  }
+
+  redis::Call& eval_;
+  const bool read_only_;
+  const int database_;
+};
+
+lua::Limits LimitsOf(const Call& call) {
+  const auto options = call.service().options();
+  return {.time = options->script_time_limit == absl::ZeroDuration()
+                      ? absl::InfiniteDuration()
+                      : options->script_time_limit,
+          .memory_bytes = options->script_bytes_max};
+}
+
+std::optional<size_t> KeyCountOfEval(Call& call) {
+  const std::optional<int64_t> count = call.Integer(2);
+  if (!count) return std::nullopt;
+  if (*count > static_cast<int64_t>(call.size() - 3)) {
+    call.reply.Error("ERR Number of keys can't be greater than number of args");
+  } else if (*count < 0) {
+    call.reply.Error("ERR Number of keys can't be negative");
+  } else {
+    return *count;
+  }
+  return std::nullopt;
+}
+
+// Thread-safe. One interpreter is enough, since a script locks all keys.
+class Scripting {
+ public:
+  void Eval(Call& call) {
+    const std::optional<size_t> keys = KeyCountOfEval(call);
+    if (!keys) return;
+    auto script = cache_.Find(lua::Sha1Hex(call[1]));
+    if (script == nullptr) {
+      script = Compile(call, call[1], ScriptCache::Origin::kEval);
+    }
+    if (script != nullptr) Run(call, *script, *keys);
+  }
+
+  void EvalSha(Call& call) {
+    if (call[1].size() != kShaDigits) return call.reply.Error(kNoScriptError);
+    const std::optional<size_t> keys = KeyCountOfEval(call);
+    if (!keys) return;
+    std::string sha(call[1]);
+    absl::AsciiStrToLower(&sha);
+    const auto script = cache_.Find(sha);
+    if (script == nullptr) return call.reply.Error(kNoScriptError);
+    Run(call, *script, *keys);
+  }
+
+  void Load(Call& call) {
+    const auto script = Compile(call, call[2], ScriptCache::Origin::kLoad);
+    if (script != nullptr) call.reply.Bulk(script->sha);
+  }
+
+  void Exists(Call& call) {
+    call.reply.Array(call.size() - 2);
+    for (size_t i = 2; i < call.size(); ++i) {
+      std::string sha(call[i].substr(0, kShaDigits + 1));
+      absl::AsciiStrToLower(&sha);
+      call.reply.Integer(cache_.Find(sha) != nullptr);
+    }
+  }
+
+  void Flush(Call& call) {
+    if (call.size() > 3 ||
+        (call.size() == 3 && !Is(call[2], "sync") && !Is(call[2], "async"))) {
+      return call.reply.Error(
+          "ERR SCRIPT FLUSH only support SYNC|ASYNC option");
+    }
+    cache_.Clear();
+    call.reply.Ok();
+  }
+
+  // Also a script that has written: unlike in Redis, it can be undone.
+  void Kill(Call& call) {
+    if (interpreter_.Kill()) return call.reply.Ok();
+    call.reply.Error("NOTBUSY No scripts in execution right now.");
+  }
+
+  void Debug(Call& call) {
+    if (Is(call[2], "no")) return call.reply.Ok();
+    call.reply.Error(Is(call[2], "yes") || Is(call[2], "sync")
+                         ? "ERR Vigil has no debugger for scripts"
+                         : "ERR Use SCRIPT DEBUG YES/SYNC/NO");
+  }
+
+ private:
+  // Replies with the error if it returns null.
+  std::shared_ptr<const Script> Compile(Call& call, std::string_view source,
+                                        ScriptCache::Origin origin) {
+    absl::StatusOr<Script> parsed = Script::Parse(source);
+    absl::Status status = parsed.status();
+    if (status.ok()) {
+      const lua::Limits limits = LimitsOf(call);
+      const std::lock_guard lock(mutex_);
+      status = interpreter_.Load(*parsed, limits);
+    }
+    if (!status.ok()) {
+      call.reply.Error(std::string(status.message()));
+      return nullptr;
+    }
+    auto script = std::make_shared<const Script>(*std::move(parsed));
+    cache_.Add(script, origin);
+    return script;
+  }
+
+  void Run(Call& call, const Script& script, size_t keys) {
+    const bool read_only = call.command.has(kReadOnly);
+    // A shebang declares what the script does, so it is refused as a whole.
+    if (script.has_shebang && !script.no_writes) {
+      if (read_only) {
+        return call.reply.Error(
+            "ERR Can not execute a script with write flag using *_ro command.");
+      }
+      if (!call.Check(call.refusal())) return;
+    }
+    TransactionHost host(call, read_only || script.no_writes);
+    const lua::Words words(call.arguments.data() + 3, call.size() - 3);
+    const lua::Limits limits = LimitsOf(call);
+    const size_t begin = call.reply.size();
+    const std::lock_guard lock(mutex_);
+    if (interpreter_.Run(script, words.first(keys), words.subspan(keys), limits,
+                         host, call.reply) == lua::Interpreter::Writes::kUndo) {
+      const std::string_view line = call.reply.Since(begin);  // "-...\r\n"
+      call.Abort(std::string(line.substr(1, line.size() - 3)));
+    }
+  }
+
+  ScriptCache cache_{kScriptCacheBytes};
+  // For `interpreter_`. Its holder never waits for a transaction, so it may be
+  // taken within one.
+  std::mutex mutex_;
+  lua::Interpreter interpreter_{
+      static_cast<uint32_t>(absl::GetCurrentTimeNanos())};
+};
+
+}  // namespace
+
+void AddScriptCommands(CommandTable& table) {
+  const auto run = [scripting = std::make_shared<Scripting>()](
+                       void (Scripting::*method)(Call&)) {
+    return [scripting, method](Call& call) { (*scripting.*method)(call); };
+  };
+  constexpr uint32_t kEval = kAllKeys | kNoScript | kStale | kSkipMonitor |
+                             kNoMandatoryKeys | kMovableKeys;
+  // In EXEC these keep their order with EVALSHA. Running again does no harm.
+  constexpr uint32_t kCache = kNoScript | kPure;
+  table.Add("scripting",
+            {{"eval", -3, kEval | kMayWrite, run(&Scripting::Eval)},
+             {"eval_ro", -3, kEval | kReadOnly, run(&Scripting::Eval)},
+             {"evalsha", -3, kEval | kMayWrite, run(&Scripting::EvalSha)},
+             {"evalsha_ro", -3, kEval | kReadOnly, run(&Scripting::EvalSha)},
+             {"script|debug", 3, kNoScript, run(&Scripting::Debug)},
+             {"script|exists", -3, kCache, run(&Scripting::Exists)},
+             {"script|flush", -2, kCache, run(&Scripting::Flush)},
+             {"script|kill", 2, kNoScript | kAllowBusy, run(&Scripting::Kill)},
+             {"script|load", 3, kCache | kStale, run(&Scripting::Load)}});
+}
+
+}  // namespace vigil::redis

@@ -1,0 +1,28 @@
+// Host: the server, as a script sees it.
+#ifndef VIGIL_REDIS_LUA_HOST_H_
+#define VIGIL_REDIS_LUA_HOST_H_
+
+#include <span>
+#include <string_view>
+
+#include "vigil/redis/resp/reply.h"
+
+namespace vigil::redis::lua {
+
+using Words = std::span<const std::string_view>;
+
+class Host {
+ public:
+  enum class LogLevel { kDebug, kVerbose, kNotice, kWarning };
+
+  virtual ~Host() = default;
+
+  // redis.call: writes exactly one reply. `command` is not empty.
+  virtual void Call(Words command, Reply& reply) = 0;
+  virtual bool HasCommand(Words command) = 0;
+  virtual void Log(LogLevel level, std::string_view message) = 0;
+};
+
+}  // namespace vigil::redis::lua
+
+#endif  // VIGIL_REDIS_LUA_HOST_H_

@@ -1,0 +1,137 @@
+#include "vigil/redis/lua/sandbox/budget.h"
+
+#include <time.h>
+
+#include <algorithm>
+#include <cstdlib>
+#include <new>
+
+#include "absl/cleanup/cleanup.h"
+
+namespace vigil::redis::lua {
+namespace {
+
+// One instruction, such as a comparison of strings, takes time in proportion
+// to its operands. So the hook runs more often once there is a large object,
+// and always in coroutines, which the allocator cannot reach.
+constexpr size_t kLargeBytes = 256 << 10;
+constexpr int kHookInterval = 100;
+constexpr int kShortHookInterval = 8;
+constexpr int kHookEvents = LUA_MASKCALL | LUA_MASKCOUNT;
+
+// Room for thousands of compiled scripts.
+constexpr size_t kLeanBytes = 16 << 20;
+
+// Precise to a few milliseconds, and cheap enough for each call of a function.
+absl::Duration CoarseNow() {
+  timespec now{};
+  clock_gettime(CLOCK_MONOTONIC_COARSE, &now);
+  return absl::DurationFromTimespec(now);
+}
+
+}  // namespace
+
+lua_State* Budget::NewState() {
+  main_ = lua_newstate(Allocate, this);
+  if (main_ == nullptr) return nullptr;
+  // Only if malloc fails while a coroutine is resumed. Lua would call exit().
+  lua_atpanic(main_, [](lua_State*) -> int { throw std::bad_alloc(); });
+  lua_sethook(main_, Hook, kHookEvents, kHookInterval);
+  return main_;
+}
+
+Budget& Budget::Of(lua_State* L) {
+  void* budget = nullptr;
+  lua_getallocf(L, &budget);
+  return *static_cast<Budget*>(budget);
+}
+
+void Budget::Begin(const Limits& limits) {
+  deadline_ = CoarseNow() + limits.time;
+  limit_bytes_ = limits.memory_bytes;
+  collect_at_bytes_ = limit_bytes_ / 4;
+}
+
+bool Budget::lean() const {
+  return !had_large_ && used_bytes_ < std::min(kLeanBytes, limit_bytes_ / 4);
+}
+
+void Budget::Update(size_t more_bytes) {
+  if (overrun_ != Overrun::kNone) return;
+  if (more_bytes > limit_bytes_ || used_bytes_ > limit_bytes_ - more_bytes) {
+    overrun_ = Overrun::kMemory;
+  } else if (kill_switch_.killed()) {
+    overrun_ = Overrun::kKilled;
+  } else if (CoarseNow() > deadline_) {
+    overrun_ = Overrun::kTime;
+  }
+}
+
+void Budget::Check(lua_State* L, size_t more_bytes) {
+  Update(more_bytes);
+  if (overrun_ != Overrun::kNone) RaiseOutOfMemory(L);
+}
+
+void Budget::RaiseOutOfMemory(lua_State* L) {
+  if (overrun_ == Overrun::kNone) overrun_ = Overrun::kMemory;
+  lua_newuserdata(L, 2 * kLargeBytes);  // refused, so it does not return
+  throw std::bad_alloc();
+}
+
+int Budget::Uninterrupted(lua_State* L, lua_CFunction function) {
+  uninterrupted_ = true;
+  const absl::Cleanup end = [this] { uninterrupted_ = false; };
+  return function(L);
+}
+
+bool Budget::Grant(size_t size, size_t new_size) {
+  if (new_size <= size || main_ == nullptr) return true;
+  const bool large = new_size > kLargeBytes;
+  if (large || used_bytes_ > collect_at_bytes_) {
+    lua_sethook(main_, Hook, kHookEvents, 1);
+  }
+  if (!large) return true;
+  had_large_ = true;
+  Update(new_size - size);
+  // Lua makes short strings and doubles a coroutine's stack in places where it
+  // cannot raise an error. Such requests are granted, and the hook raises it.
+  return overrun_ == Overrun::kNone || uninterrupted_ ||
+         new_size <= 2 * size + kLargeBytes;
+}
+
+void* Budget::Allocate(void* budget, void* block, size_t size,
+                       size_t new_size) {
+  Budget& self = *static_cast<Budget*>(budget);
+  if (new_size == 0) {
+    std::free(block);
+    self.used_bytes_ -= size;
+    return nullptr;
+  }
+  void* moved =
+      self.Grant(size, new_size) ? std::realloc(block, new_size) : nullptr;
+  if (moved != nullptr) {
+    self.used_bytes_ += new_size - size;
+  } else if (self.overrun_ == Overrun::kNone) {
+    self.overrun_ = Overrun::kMemory;
+  }
+  return moved;
+}
+
+void Budget::Hook(lua_State* L, lua_Debug*) {
+  Budget& self = Of(L);
+  const int interval =
+      self.had_large_ || L != self.main_ ? kShortHookInterval : kHookInterval;
+  if (lua_gethookcount(L) != interval) {
+    lua_sethook(L, Hook, kHookEvents, interval);
+  }
+  // Lua 5.1 does not collect when memory is short, and its incremental
+  // collector falls far behind a script that makes large strings.
+  if (self.used_bytes_ > self.collect_at_bytes_ &&
+      self.overrun_ == Overrun::kNone) {
+    lua_gc(L, LUA_GCCOLLECT, 0);
+    self.collect_at_bytes_ = (self.used_bytes_ + self.limit_bytes_) / 2;
+  }
+  self.Check(L);
+}
+
+}  // namespace vigil::redis::lua

@@ -1,0 +1,78 @@
+// Lua's C API with C++ strings and closures.
+//
+// Lua is compiled as C++: its errors are exceptions, which run our destructors.
+// Every call that may allocate must be made below Protected(), or Lua ends the
+// process when it fails.
+#ifndef VIGIL_REDIS_LUA_SANDBOX_STACK_H_
+#define VIGIL_REDIS_LUA_SANDBOX_STACK_H_
+
+#include <lua.hpp>
+#include <string_view>
+
+namespace vigil::redis::lua {
+
+inline void Push(lua_State* L, std::string_view text) {
+  lua_pushlstring(L, text.empty() ? "" : text.data(), text.size());
+}
+
+// Empty unless the value is a string or a number, which becomes a string.
+inline std::string_view ToString(lua_State* L, int index) {
+  size_t size = 0;
+  const char* data = lua_tolstring(L, index, &size);
+  return {data == nullptr ? "" : data, size};
+}
+
+inline std::string_view CheckString(lua_State* L, int argument) {
+  size_t size = 0;
+  const char* data = luaL_checklstring(L, argument, &size);
+  return {data, size};
+}
+
+// Pushes table[name], without metamethods, if it has that type.
+// REQUIRES: `table` is a positive index.
+inline bool PushField(lua_State* L, int table, const char* name, int type) {
+  lua_pushstring(L, name);
+  lua_rawget(L, table);
+  if (lua_type(L, -1) == type) return true;
+  lua_pop(L, 1);
+  return false;
+}
+
+// Returns false if `body` was ended by an error. Leaves the stack empty.
+template <typename Body>
+bool Protected(lua_State* L, Body body) {
+  const auto call = [](lua_State* state) {
+    Body& function = *static_cast<Body*>(lua_touserdata(state, 1));
+    lua_settop(state, 0);
+    function();
+    return 0;
+  };
+  const int status = lua_cpcall(L, call, &body);
+  lua_settop(L, 0);
+  return status == 0;
+}
+
+// Sets `name` in the table on top of the stack.
+inline void Define(lua_State* L, const char* name, lua_CFunction function) {
+  lua_pushcfunction(L, function);
+  lua_setfield(L, -2, name);
+}
+
+// Replaces the C function `name` of the table on top of the stack by `wrapper`,
+// which checks the arguments and then returns CallWrapped(). Both share one
+// call frame, so errors name the function and the line as they do in Redis.
+inline void Wrap(lua_State* L, const char* name, lua_CFunction wrapper) {
+  lua_getfield(L, -1, name);
+  if (lua_getupvalue(L, -1, 1) == nullptr) lua_pushnil(L);
+  lua_insert(L, -2);  // the wrapped function finds its upvalue in first place
+  lua_pushcclosure(L, wrapper, 2);
+  lua_setfield(L, -2, name);
+}
+
+inline int CallWrapped(lua_State* L) {
+  return lua_tocfunction(L, lua_upvalueindex(2))(L);
+}
+
+}  // namespace vigil::redis::lua
+
+#endif  // VIGIL_REDIS_LUA_SANDBOX_STACK_H_

@@ -1,0 +1,197 @@
+// The base library, `table`, `math` and `bit`.
+
+#include <algorithm>
+#include <climits>
+#include <cmath>
+#include <cstdint>
+#include <cstdlib>
+#include <string>
+#include <string_view>
+
+#include "vigil/redis/lua/sandbox/budget.h"
+#include "vigil/redis/lua/sandbox/libraries.h"
+#include "vigil/redis/lua/sandbox/sandbox.h"
+#include "vigil/redis/lua/sandbox/stack.h"
+
+extern "C" int luaopen_bit(lua_State* L);
+
+namespace vigil::redis::lua {
+namespace {
+
+// For functions that would bypass the metatable of a read-only table.
+int Writing(lua_State* L) {
+  if (PushReadOnlyContents(L, 1)) RaiseReadOnly(L, /*level=*/0);
+  return CallWrapped(L);
+}
+
+int Reading(lua_State* L) {
+  if (PushReadOnlyContents(L, 1)) lua_replace(L, 1);
+  return CallWrapped(L);
+}
+
+int LoadResult(lua_State* L, bool compiled) {
+  if (compiled) return 1;
+  lua_pushnil(L);
+  lua_insert(L, -2);
+  return 2;
+}
+
+int LoadString(lua_State* L) {
+  const std::string_view source = CheckString(L, 1);
+  return LoadResult(L, Compile(L, source, luaL_optstring(L, 2, source.data())));
+}
+
+// Reads all pieces first: if Lua code runs during parsing, the collector can
+// free what the parser holds (CVE-2025-49844).
+int LoadPieces(lua_State* L) {
+  const char* name = luaL_optstring(L, 2, "=(load)");
+  luaL_checktype(L, 1, LUA_TFUNCTION);
+  lua_settop(L, 2);
+  for (lua_pushliteral(L, "");; lua_concat(L, 2)) {
+    lua_pushvalue(L, 1);
+    if (lua_pcall(L, 0, 1, 0) != 0) return LoadResult(L, false);
+    if (!lua_isnil(L, -1) && !lua_isstring(L, -1)) {
+      lua_pushliteral(L, "reader function must return a string");
+      return LoadResult(L, false);
+    }
+    if (ToString(L, -1).empty()) break;
+  }
+  return LoadResult(L, Compile(L, ToString(L, 3), name));
+}
+
+// As in Redis, it returns the error of a command as a string.
+int Pcall(lua_State* L) {
+  const int results = CallWrapped(L);
+  if (!lua_toboolean(L, 1) && lua_istable(L, 2) &&
+      PushField(L, 2, "err", LUA_TSTRING)) {
+    lua_replace(L, 2);
+  }
+  return results;
+}
+
+// Lua's own check of the range overflows (CVE-2025-46817).
+int Unpack(lua_State* L) {
+  luaL_checktype(L, 1, LUA_TTABLE);
+  const int64_t first = luaL_optint(L, 2, 1);
+  const int64_t last = luaL_optint(L, 3, lua_objlen(L, 1));
+  if (last - first >= LUAI_MAXCSTACK) {
+    return luaL_error(L, "too many results to unpack");
+  }
+  return CallWrapped(L);
+}
+
+// Settings would outlast the script, and can make each allocation a full cycle.
+int CollectGarbage(lua_State* L) {
+  const std::string_view option = luaL_optstring(L, 1, "collect");
+  if (option != "stop" && !option.starts_with("set")) return CallWrapped(L);
+  lua_pushinteger(L, 0);
+  return 1;
+}
+
+// table.insert and table.remove move each index up to the length, present or
+// not. A few keys make a length of 2^30, and a position may be negative.
+void CheckShift(lua_State* L) {
+  constexpr int64_t kMaxShift = 1 << 24;  // elements that fill the memory
+  luaL_checktype(L, 1, LUA_TTABLE);
+  const auto length = static_cast<int64_t>(lua_objlen(L, 1));
+  luaL_argcheck(L, length - luaL_checkint(L, 2) <= kMaxShift, 2,
+                "too many elements to move");
+}
+
+int TableInsert(lua_State* L) {
+  if (lua_gettop(L) == 3) CheckShift(L);
+  return Writing(L);
+}
+
+int TableRemove(lua_State* L) {
+  if (!lua_isnoneornil(L, 2)) CheckShift(L);
+  return CallWrapped(L);
+}
+
+// With a function to call, each comparison passes the hook.
+int TableSort(lua_State* L) {
+  if (lua_istable(L, 1) && lua_isnoneornil(L, 2)) {
+    lua_settop(L, 1);
+    lua_pushcfunction(L, [](lua_State* state) {
+      lua_pushboolean(state, lua_lessthan(state, 1, 2));
+      return 1;
+    });
+  }
+  return CallWrapped(L);
+}
+
+// Redis' sequence for each seed. Lua's own would use the process' rand().
+int Random(lua_State* L) {
+  const double fraction =
+      static_cast<double>(Sandbox::Of(L).Random() % INT_MAX) / INT_MAX;
+  const int arguments = lua_gettop(L);
+  if (arguments > 2) return luaL_error(L, "wrong number of arguments");
+  if (arguments == 0) {
+    lua_pushnumber(L, fraction);
+    return 1;
+  }
+  const double low = arguments == 2 ? luaL_checkint(L, 1) : 1;
+  const double high = luaL_checkint(L, arguments);
+  luaL_argcheck(L, low <= high, arguments, "interval is empty");
+  lua_pushnumber(L, std::floor(fraction * (high - low + 1)) + low);
+  return 1;
+}
+
+int RandomSeed(lua_State* L) {
+  Sandbox::Of(L).Seed(static_cast<uint32_t>(luaL_checkint(L, 1)));
+  return 0;
+}
+
+// The library overruns a buffer for -2^31 digits (CVE-2024-31449).
+int ToHex(lua_State* L) {
+  if (lua_isnumber(L, 2)) {
+    const double digits = lua_tonumber(L, 2);
+    lua_pushnumber(L, std::isnan(digits) ? 8 : std::clamp(digits, -8.0, 8.0));
+    lua_replace(L, 2);
+  }
+  return CallWrapped(L);
+}
+
+}  // namespace
+
+void OpenBase(lua_State* L) {
+  OpenOriginal(L, luaopen_base);
+  for (const char* name : kWithheldGlobals) {
+    lua_pushnil(L);
+    lua_setfield(L, -2, name);
+  }
+  Define(L, "load", LoadPieces);
+  Define(L, "loadstring", LoadString);
+  Wrap(L, "collectgarbage", CollectGarbage);
+  Wrap(L, "next", Reading);
+  Wrap(L, "pcall", Pcall);
+  Wrap(L, "rawget", Reading);
+  Wrap(L, "rawset", Writing);
+  Wrap(L, "setmetatable", Writing);
+  Wrap(L, "unpack", Unpack);
+  // pairs returns its upvalue as the iterator.
+  lua_getfield(L, -1, "pairs");
+  lua_getfield(L, -2, "next");
+  lua_setupvalue(L, -2, 1);
+  lua_pop(L, 1);
+}
+
+void OpenTable(lua_State* L) {
+  OpenOriginal(L, luaopen_table);
+  Wrap(L, "insert", TableInsert);
+  Wrap(L, "remove", TableRemove);
+  Wrap(L, "sort", TableSort);
+}
+
+void OpenMath(lua_State* L) {
+  OpenOriginal(L, luaopen_math);
+  Define(L, "random", Random);
+  Define(L, "randomseed", RandomSeed);
+}
+
+void OpenBit(lua_State* L) {
+  OpenOriginal(L, luaopen_bit);
+  Wrap(L, "tohex", ToHex);
+}
+
+}  // namespace vigil::redis::lua

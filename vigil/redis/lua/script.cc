@@ -1,0 +1,68 @@
+#include "vigil/redis/lua/script.h"
+
+#include <span>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/strings/str_split.h"
+#include "vigil/redis/lua/openssl_sha1.h"
+#include "vigil/redis/resp/text.h"
+
+namespace vigil::redis::lua {
+namespace {
+
+absl::Status BadScript(const std::string& message) {
+  return absl::InvalidArgumentError("ERR " + message);
+}
+
+absl::Status ReadFlags(const std::string& list, Script& script) {
+  if (list.empty()) return absl::OkStatus();
+  for (const auto piece : absl::StrSplit(list, ',')) {
+    const std::string flag(piece);
+    if (flag == "no-writes") {
+      script.no_writes = true;
+    } else if (flag != "allow-oom" && flag != "allow-stale" &&
+               flag != "no-cluster" && flag != "allow-cross-slot-keys") {
+      return BadScript("Unexpected flag in script shebang: " + flag);
+    }
+  }
+  return absl::OkStatus();
+}
+
+absl::Status ReadShebang(std::string_view line, Script& script) {
+  constexpr std::string_view kFlags = "flags=";
+  const auto words = SplitWords(line);
+  if (!words || words->empty()) {
+    return BadScript("Invalid engine in script shebang");
+  }
+  if (words->front() != "#!lua") {
+    return BadScript("Unexpected engine in script shebang: " + words->front());
+  }
+  for (const std::string& option : std::span(*words).subspan(1)) {
+    if (!option.starts_with(kFlags)) {
+      return BadScript("Unknown lua shebang option: " + option);
+    }
+    const absl::Status read = ReadFlags(option.substr(kFlags.size()), script);
+    if (!read.ok()) return read;
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace
+
+absl::StatusOr<Script> Script::Parse(std::string_view source) {
+  Script script{.sha = Sha1Hex(source),
+                .has_shebang = source.starts_with("#!")};
+  if (script.sha.empty()) return BadScript(kNoSha1);
+  if (script.has_shebang) {
+    const size_t end = source.find('\n');
+    if (end == source.npos) return BadScript("Invalid script shebang");
+    const absl::Status read = ReadShebang(source.substr(0, end), script);
+    if (!read.ok()) return read;
+    source.remove_prefix(end);
+  }
+  script.body = source;
+  return script;
+}
+
+}  // namespace vigil::redis::lua

@@ -1,0 +1,52 @@
+// ScriptCache: the scripts that EVALSHA finds, by their SHA-1.
+//
+// Unlike that of Redis 7.0 it is bounded, or a client that builds a new script
+// for each call would fill the memory. The oldest scripts of EVAL go first, then
+// those of SCRIPT LOAD. Clients send a script again when they get NOSCRIPT.
+//
+// Thread-safety: thread-safe.
+#ifndef VIGIL_REDIS_LUA_SCRIPT_CACHE_H_
+#define VIGIL_REDIS_LUA_SCRIPT_CACHE_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <mutex>
+#include <string>
+#include <utility>
+
+#include "absl/container/flat_hash_map.h"
+#include "vigil/redis/lua/script.h"
+
+namespace vigil::redis::lua {
+
+class ScriptCache {
+ public:
+  enum class Origin { kEval, kLoad };
+
+  // It always keeps the newest script, however large.
+  explicit ScriptCache(size_t bytes_max) : bytes_max_(bytes_max) {}
+
+  void Add(std::shared_ptr<const Script> script, Origin origin);
+  // Null if there is none. REQUIRES: `sha` is in lower case.
+  std::shared_ptr<const Script> Find(const std::string& sha) const;
+  void Clear();
+
+ private:
+  using Rank = std::pair<Origin, uint64_t>;  // the least is evicted first
+  using Scripts = std::map<Rank, std::shared_ptr<const Script>>;
+
+  void Erase(Scripts::iterator entry);
+
+  const size_t bytes_max_;
+  mutable std::mutex mutex_;  // guards what follows
+  Scripts scripts_;
+  absl::flat_hash_map<std::string, Scripts::iterator> by_sha_;
+  size_t bytes_ = 0;
+  uint64_t added_ = 0;
+};
+
+}  // namespace vigil::redis::lua
+
+#endif  // VIGIL_REDIS_LUA_SCRIPT_CACHE_H_
