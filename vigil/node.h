@@ -446,9 +446,9 @@ class Node : public WriteCommands {
   // the lowest priority and the newest data. Call it on any member or read
   // replica. The master lets its successor catch up, and then holds new writes
   // for some milliseconds, until the successor takes them. No acknowledged write
-  // is lost, whatever its Ack, and no writer on any node sees an error, unless it
-  // does not let its write be forwarded (Options::forward_writes, a time-out of
-  // zero). OK means that the new master takes writes, also if `target` was the
+  // is lost, whatever its Ack. No writer sees an error, unless its write may not
+  // be forwarded, or waits for a third node or a disk that is down or a second
+  // behind. OK means that the new master takes writes, also if `target` was the
   // master already. A successor that is catching up is waited for.
   //   kNotFound            no member has this name
   //   kFailedPrecondition  the target, or every other member, cannot be master: it

@@ -40,7 +40,9 @@ class Cli : public testing::Test {
 };
 
 TEST_F(Cli, ShowsAGroupAndItsKeysThroughAnyNode) {
-  LiveGroup group(3);
+  // A master that hears no replica for half of this refuses quorum writes.
+  LiveGroup group(3,
+                  [](Options& o) { o.sentinel.down_after = absl::Seconds(5); });
   const size_t replica = (group.master_index() + 1) % 3;
   Use(group.options(0).members[replica].address);
   EXPECT_THAT(Run({"set", "cart:1", "tea"}), Ends(0, "OK"));
@@ -64,6 +66,8 @@ TEST_F(Cli, ShowsAGroupAndItsKeysThroughAnyNode) {
       Eventually([&] { return group.live(replica)->Exists("cart:3"); }));
   group.Close((replica + 1) % 3);
   group.Close(group.master_index());
+  ASSERT_TRUE(Eventually(
+      [&] { return !group.live(replica)->status().obstacle.empty(); }));
   EXPECT_THAT(Run({"status"}), Ends(1, "TAKES NO WRITES"));
   EXPECT_THAT(Run({"get", "--stale", "cart:3"}), Ends(0, "bread"));
 }

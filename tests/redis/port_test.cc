@@ -175,6 +175,7 @@ TEST(RedisGroup, ReplicasRefuseOrForwardAndAnOkMeansItsAck) {
   test::LiveGroup group(3, [](Options& options) {
     options.sentinel.down_after = absl::Seconds(10);
     options.close_timeout = absl::Seconds(1);
+    options.data_dir.clear();
   });
   const auto master =
       RedisServer::Start(group.master(), {.port = 0, .ack = Ack::kQuorum})

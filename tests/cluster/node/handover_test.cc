@@ -78,8 +78,6 @@ void ExpectCounter(LiveGroup& group, int64_t acknowledged) {
 
 TEST(NodeHandover, NoWriterOnAnyNodeSeesAnErrorOrLosesAWrite) {
   LiveGroup group(3, NoFalseFailovers);
-  for (Node* replica : group.replicas())
-    ASSERT_TRUE(Eventually([&] { return IsMemberAgain(*replica); }));
   std::atomic<int64_t> acknowledged = 0;
   {
     const std::vector<Ack> acks = {Ack::kMemory, Ack::kDisk, Ack::Replicas(2),
@@ -90,6 +88,11 @@ TEST(NodeHandover, NoWriterOnAnyNodeSeesAnErrorOrLosesAWrite) {
     size_t master = group.master_index();
     // The caller is the master, its successor, and the third.
     for (size_t caller = 0; caller < 3; ++caller) {
+      // A handover does not wait for a replica that does not follow yet.
+      const SetOptions everywhere{.ack = Ack::Replicas(2),
+                                  .timeout = kHandoverTimeout};
+      ASSERT_EQ(group.live(master)->Set("k", "v", everywhere).status(),
+                absl::OkStatus());
       ASSERT_TRUE(AwaitMoreWrites(acknowledged));
       Node& node = *group.live((master + caller) % 3);
       master = (master + 1) % 3;
