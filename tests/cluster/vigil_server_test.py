@@ -72,6 +72,14 @@ def votes(server):
     return server.redis.info("replication")["member_kind"] == "member"
 
 
+def connection(server):
+    """A socket, which unlike a client does not connect again."""
+    opened = socket.create_connection(("127.0.0.1", server.port), timeout=60)
+    opened.sendall(f"AUTH {PASSWORD}\r\n".encode())
+    assert opened.recv(100) == b"+OK\r\n"
+    return opened
+
+
 def no_longer_announced(sentinels, name, server):
     for sentinel in sentinels:
         until(lambda: (sentinel.redis.sentinel_get_master_addr_by_name(name) or ["", 0])[1]
@@ -266,11 +274,17 @@ class WithSentinels(Test):
             return next(server for server in servers if server.port == port)
 
         until(lambda: all_found(sentinels[0], "s6l", 2, 1) and servers[0].redis.wait(2, 0) == 2)
+        idle = self.enterContext(connection(servers[0]))
         servers[0].redis.execute_command("FAILOVER", "TO", "127.0.0.1", servers[2].port)
+        self.assertEqual(idle.recv(1), b"")
         self.assertIs(moves_from(servers[0]), servers[2])
+        servers[2].redis.config_set("replica-forward-writes", "yes")
+        idle = self.enterContext(connection(servers[2]))
         sentinel.sentinel_failover("s6l")
         master = moves_from(servers[2])
         until(lambda: servers[2].redis.info()["master_link_status"] == "up")
+        idle.sendall(b"SET key forwarded\r\n")
+        self.assertEqual(idle.recv(100), b"+OK\r\n")
         servers[2].redis.execute_command("REPLICAOF", "NO", "ONE")
         self.assertIs(moves_from(master), servers[2])
         until(lambda: servers[2].redis.set("key", "value"))

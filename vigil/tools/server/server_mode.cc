@@ -7,6 +7,7 @@
 #include "vigil/metrics.h"
 #include "vigil/redis/commands/groups.h"
 #include "vigil/redis/net/server.h"
+#include "vigil/redis/session/session.h"
 #include "vigil/tools/server/membership.h"
 #include "vigil/tools/server/metrics_port.h"
 #include "vigil/tools/server/modes.h"
@@ -17,6 +18,20 @@ namespace {
 constexpr absl::Duration kTickPeriod = absl::Milliseconds(200);
 // For the reply to a REPLICAOF, before the port closes.
 constexpr absl::Duration kReplyTime = absl::Milliseconds(50);
+
+// Redis' sentinels disconnect the clients of a master that they demote. Many
+// clients look for the master only when they connect, and rely on that.
+Subscription DisconnectClientsOnDemotion(Node& node, Service& service) {
+  return node.OnRole([&service,
+                      role = node.role().role](const RoleView& view) mutable {
+    const bool demoted = std::exchange(role, view.role) == NodeRole::kMaster &&
+                         view.role != NodeRole::kMaster;
+    if (!demoted || service.options()->forward_writes) return;
+    // Not Kill: a write that waits for its Ack, or FAILOVER, gets its reply.
+    for (const auto& client : service.clients().List())
+      client->Post([](Session& session) { session.EndInput(); });
+  });
+}
 
 // Returns when the process stops, or the node is to be opened again. Leaves in
 // host.config what CONFIG SET has made of it.
@@ -44,6 +59,7 @@ absl::Status ServeNode(Node& node, Host& host, Membership& membership,
   AddServerCommands(service.commands(), host);
   const auto port = Serve(std::move(owned));
   if (!port.ok()) return port.status();
+  const Subscription demotions = DisconnectClientsOnDemotion(node, service);
   process.Ready();
 
   while (process.Sleep(kTickPeriod) && !membership.wants_reopen())
