@@ -59,7 +59,7 @@ absl::Status StagedState::Flush() {
 
 absl::Status StagedState::BeginWriting() {
   if (absl::Status s = AwaitWritten(); !s.ok()) return s;
-  bytes_ = 0;
+  writing_bytes_ = std::exchange(bytes_, 0);
   thread_ = Thread("vigil-stage", [this, runs = std::exchange(runs_, {})] {
     written_ = Write(runs);
   });
@@ -68,6 +68,7 @@ absl::Status StagedState::BeginWriting() {
 
 absl::Status StagedState::AwaitWritten() {
   thread_.Join();
+  writing_bytes_ = 0;
   return written_;
 }
 

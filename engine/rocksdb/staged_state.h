@@ -47,6 +47,8 @@ class StagedState {
   // Waits if they come faster than they can be written.
   absl::Status Add(std::string entries);
   absl::Status Flush();
+  // At most so much of what was added has yet to reach the disk.
+  size_t unwritten_bytes() const { return bytes_ + writing_bytes_; }
 
   // Deletes the files that a killed process left in `dir`.
   static absl::Status RemoveLeftovers(const std::string& dir);
@@ -67,6 +69,7 @@ class StagedState {
   const rocksdb::Options options_;
   std::vector<std::string> runs_;  // of entries that nobody writes yet
   size_t bytes_ = 0;               // of these, and of their rows
+  size_t writing_bytes_ = 0;  // likewise, of those that the thread was given
 
   // Used by the thread, while there is one.
   int tables_ = 0;

@@ -519,13 +519,18 @@ absl::Status RocksDbStorage::BeginStaging(uint64_t begin_index,
 }
 
 absl::Status RocksDbStorage::StageState(std::string entries) {
-  if (absl::Status s = volume_.CheckRoom(entries.size()); !s.ok()) return s;
+  if (absl::Status s =
+          volume_.CheckRoom(entries.size(), staged_state_->unwritten_bytes());
+      !s.ok())
+    return s;
   return staged_state_->Add(std::move(entries));
 }
 
 absl::Status RocksDbStorage::StageLog(uint64_t first, uint64_t last,
                                       std::string_view records) {
-  if (absl::Status s = volume_.CheckRoom(records.size()); !s.ok()) return s;
+  const size_t unwritten = staged_state_ ? staged_state_->unwritten_bytes() : 0;
+  if (absl::Status s = volume_.CheckRoom(records.size(), unwritten); !s.ok())
+    return s;
   WriteBatch batch;
   PutBlob(*db_, {staged_generation_, first, last, staged_log_bytes_, records},
           batch);

@@ -58,11 +58,12 @@ int64_t Volume::MeasureFree() {
 }
 
 void Volume::AwaitRoom(size_t bytes) {
-  if (IsLookDue(bytes)) shortage_.Retry([this] { return LackAtFloor(); });
+  if (IsLookDue(bytes)) shortage_.Retry([this] { return LackAtFloor(0); });
 }
 
-absl::Status Volume::CheckRoom(size_t bytes) {
-  const std::string lack = IsLookDue(bytes) ? LackAtFloor() : "";
+absl::Status Volume::CheckRoom(size_t bytes, size_t unwritten_bytes) {
+  const std::string lack =
+      IsLookDue(bytes) ? LackAtFloor(bytes + unwritten_bytes) : "";
   return lack.empty() ? absl::OkStatus() : absl::ResourceExhaustedError(lack);
 }
 
@@ -74,8 +75,9 @@ bool Volume::IsLookDue(size_t bytes) {
   return true;
 }
 
-std::string Volume::LackAtFloor() const {
-  const int64_t free = BytesOfVolume(dir_).free;
+std::string Volume::LackAtFloor(size_t coming_bytes) const {
+  const int64_t free = std::max<int64_t>(
+      BytesOfVolume(dir_).free - static_cast<int64_t>(coming_bytes), 0);
   return free < kFloorUnits * unit_bytes_ ? Lack(free) : "";
 }
 

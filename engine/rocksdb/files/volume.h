@@ -45,12 +45,13 @@ class Volume {
   // Call it before `bytes` are added. Waits while the volume is down to its floor.
   void AwaitRoom(size_t bytes);
   // Returns kResourceExhausted instead. For a full sync, which may itself have
-  // filled the volume, and frees the space only by giving up.
-  absl::Status CheckRoom(size_t bytes);
+  // filled the volume, and frees the space only by giving up. `unwritten_bytes`
+  // were admitted earlier, and are not on the disk yet.
+  absl::Status CheckRoom(size_t bytes, size_t unwritten_bytes);
 
  private:
   bool IsLookDue(size_t bytes);
-  std::string LackAtFloor() const;  // empty: there is room
+  std::string LackAtFloor(size_t coming_bytes) const;  // empty: there is room
   std::string Lack(int64_t free_bytes) const;
 
   const std::string dir_;
