@@ -16,9 +16,9 @@ LogBudget LogBudget::Of(uint64_t log_disk_bytes, const StorageRoom& room) {
       std::max(room.unit_bytes, (room.free_bytes + room.log_bytes) / 2);
   auto wanted = static_cast<int64_t>(
       std::min(log_disk_bytes, static_cast<uint64_t>(fits)));
-  // The option counts files, the quota counts records. A short log has up to two
-  // units of dropped records in its files, which say nothing about the ratio.
-  const int64_t files = room.log_file_bytes - 2 * room.unit_bytes;
+  // The option counts files, the quota counts records. The files of a short log
+  // are mostly dropped records, and say nothing about the ratio.
+  const int64_t files = room.log_file_bytes;
   if (files > room.log_bytes && room.log_bytes > 4 * room.unit_bytes) {
     wanted = static_cast<int64_t>(static_cast<double>(wanted) *
                                   static_cast<double>(room.log_bytes) /

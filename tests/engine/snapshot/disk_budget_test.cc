@@ -31,7 +31,7 @@ TEST(LogBudget, IsTheOptionUnlessTheLogWouldLeaveLessFreeThanItTakes) {
       {1024 * kM, {108 * kM, 100 * kM, 8 * kM}, 112 * kM, 98 * kM},
       {1024 * kM, {-40 * kM, 10 * kM, 8 * kM}, 16 * kM, 8 * kM},
       // Files that are twice as large as the records in them.
-      {1024 * kM, {9000 * kM, 100 * kM, 16 * kM, 232 * kM}, 528 * kM, 462 * kM},
+      {1024 * kM, {9000 * kM, 100 * kM, 16 * kM, 200 * kM}, 528 * kM, 462 * kM},
   };
   for (const auto& each : cases) {
     const LogBudget budget = LogBudget::Of(each.option, each.room);
