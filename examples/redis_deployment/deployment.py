@@ -2,6 +2,7 @@
 
 import contextlib
 import ctypes
+import os
 import pathlib
 import random
 import re
@@ -68,7 +69,7 @@ class Deployment(contextlib.AbstractContextManager):
     """A temporary folder, and the processes in it."""
 
     def __init__(self, program):
-        self.program = str(pathlib.Path(program).resolve())
+        self.program = os.path.abspath(shutil.which(program))
         self.root = pathlib.Path(tempfile.mkdtemp(prefix="vigil-"))
         self.processes = []
         self.taken = set()

@@ -66,6 +66,20 @@ if(VIGIL_BUILD_EXAMPLES)
   endif()
 endif()
 
+# It runs programs, too. Debian's python3-redis is for Debian's Python.
+if(TARGET vigil-server)
+  find_program(VIGIL_PYTHON_WITH_REDIS python3 HINTS /usr/bin NO_CMAKE_PATH REQUIRED)
+  vigil_program(redis_benchmark SOURCES rows/redis_*.cc server_group.cc
+    LINK vigil_benchmark_harness)
+  add_dependencies(redis_benchmark vigil-server)
+  target_compile_definitions(redis_benchmark PRIVATE
+    VIGIL_SERVER_BINARY="$<TARGET_FILE:vigil-server>" VIGIL_PYTHON="${VIGIL_PYTHON_WITH_REDIS}"
+    VIGIL_FAILOVER_SCRIPT="${CMAKE_CURRENT_SOURCE_DIR}/rows/redis_failover.py")
+  if(VIGIL_BUILD_TESTS)
+    vigil_run(redis_benchmark_quick slow redis_benchmark --quick)
+  endif()
+endif()
+
 if(VIGIL_BUILD_TESTS)
   # That a suite runs, from its command line to its table.
   vigil_run(engine_benchmark_quick slow engine_benchmark --quick --row getmany)

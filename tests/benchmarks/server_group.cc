@@ -1,0 +1,191 @@
+#include "tests/benchmarks/server_group.h"
+
+#include <netinet/in.h>
+#include <poll.h>
+#include <sys/socket.h>
+
+#include <algorithm>
+#include <cstdlib>
+#include <filesystem>
+#include <fstream>
+#include <random>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_format.h"
+#include "absl/strings/str_split.h"
+#include "absl/time/clock.h"
+#include "tests/benchmarks/harness/must.h"
+#include "tests/benchmarks/harness/stopwatch.h"
+#include "tests/support/process/free_port.h"
+#include "tests/support/process/unique_fd.h"
+
+namespace vigil::bench {
+namespace {
+
+constexpr int kConnections = 50;
+constexpr int kValueBytes = 100;
+
+// Sends inline commands, whose replies are one line each.
+class Connection {
+ public:
+  explicit Connection(int port)
+      : socket_(::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0)) {
+    sockaddr_in address{};
+    address.sin_family = AF_INET;
+    address.sin_port = htons(static_cast<uint16_t>(port));
+    address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
+    if (connect(fd(), reinterpret_cast<sockaddr*>(&address), sizeof address))
+      socket_.Reset();
+  }
+
+  int fd() const { return socket_.get(); }
+
+  void Send(const std::string& commands) {
+    awaited_ = std::ranges::count(commands, '\n');
+    replies_.clear();
+    send(fd(), commands.data(), commands.size(), MSG_NOSIGNAL);
+  }
+  // Reads once. True: the replies are complete, or the connection has ended.
+  bool Receive() {
+    char bytes[4096];
+    const ssize_t size = recv(fd(), bytes, sizeof bytes, 0);
+    if (size <= 0) return true;
+    replies_.append(bytes, static_cast<size_t>(size));
+    return (awaited_ -= std::count(bytes, bytes + size, '\n')) == 0;
+  }
+  bool succeeded() const {
+    return awaited_ == 0 && replies_.find('-') == std::string::npos;
+  }
+  void MustHaveSucceeded() const {
+    if (!succeeded()) Must(absl::InternalError("a server replied " + replies_));
+  }
+  const std::string& Call(const std::string& commands) {
+    Send(commands);
+    while (!Receive()) {
+    }
+    return replies_;
+  }
+
+ private:
+  process::UniqueFd socket_;
+  std::string replies_;
+  ptrdiff_t awaited_ = 0;
+};
+
+// vigil-server also takes its port + 10000, which must not be one that the kernel
+// gives to clients.
+std::vector<int> ServerPorts(int count) {
+  std::vector<int> ports = Must(process::FreePorts(100));
+  std::sort(ports.begin(), ports.end());
+  ports.resize(static_cast<size_t>(count));
+  return ports;
+}
+
+std::string SetCommand(int key) {
+  return absl::StrFormat("SET key:%012d %s\r\n", key,
+                         std::string(kValueBytes, 'x'));
+}
+
+}  // namespace
+
+ServerGroup::ServerGroup(Options options)
+    : options_(std::move(options)),
+      dir_(options_.dir),
+      ports_(ServerPorts(1 + options_.replicas)) {
+  for (int i = 0; i <= options_.replicas; ++i) Start(i);
+  AwaitReplicas();
+  Load();
+}
+
+// No sentinel runs. Its file makes Vigil's servers vote, as a quorum needs.
+void ServerGroup::Start(int index) {
+  const std::string dir = absl::StrCat(dir_.path(), "/", index);
+  std::filesystem::create_directory(dir);
+  std::ofstream server(dir + "/redis.conf"), sentinel(dir + "/sentinel.conf");
+  server << "bind 127.0.0.1\nport " << ports_[static_cast<size_t>(index)]
+         << "\ndir " << dir << "\nlogfile log\nsave \"\"\nappendonly yes\n"
+         << "appendfsync everysec\nrepl-diskless-sync-delay 0\n";
+  if (index > 0) server << "replicaof 127.0.0.1 " << ports_[0] << "\n";
+  sentinel << "sentinel monitor m 127.0.0.1 " << ports_[0] << " 2\n";
+  for (size_t i = 1; i < ports_.size(); ++i)
+    sentinel << "sentinel known-replica m 127.0.0.1 " << ports_[i] << "\n";
+  server.close();
+  sentinel.close();
+  servers_.push_back(
+      Must(process::Child::Spawn(options_.program, {dir + "/redis.conf"})));
+}
+
+void ServerGroup::AwaitReplicas() {
+  const std::string ask =
+      absl::StrCat("SET ready 1\r\nWAIT ", options_.replicas, " 1000\r\n");
+  const std::string expected =
+      absl::StrCat("+OK\r\n:", options_.replicas, "\r\n");
+  const absl::Time deadline = absl::Now() + absl::Minutes(1);
+  while (Connection(ports_[0]).Call(ask) != expected) {
+    if (absl::Now() > deadline)
+      Must(absl::DeadlineExceededError(options_.program + " is not ready"));
+    absl::SleepFor(absl::Milliseconds(20));
+  }
+}
+
+void ServerGroup::Load() {
+  Connection connection(ports_[0]);
+  for (int key = 0; key < options_.keys;) {
+    std::string commands;
+    for (const int end = std::min(key + 500, options_.keys); key < end; ++key)
+      commands += SetCommand(key);
+    connection.Call(commands);
+    connection.MustHaveSucceeded();
+  }
+}
+
+ServerGroup::Throughput ServerGroup::Benchmark(const std::string& command,
+                                               int requests, int pipeline) {
+  AwaitReplicas();
+  const std::string words = absl::StrFormat(
+      "--csv -p %d -c %d -d %d -r %d -t %s -n %d -P %d", ports_[0],
+      kConnections, kValueBytes, options_.keys, command, requests, pipeline);
+  const auto client = Must(
+      process::Child::Spawn("redis-benchmark", absl::StrSplit(words, ' ')));
+  std::string last;
+  while (const auto line = client->AwaitLine()) last = *line;
+  // "test","rps","avg","min","p50","p95","p99","max"
+  const std::vector<std::string> fields = absl::StrSplit(last, "\",\"");
+  const std::string& ending = client->Reap();
+  if (client->exit_status() != EXIT_SUCCESS || fields.size() != 8)
+    Must(absl::InternalError(absl::StrCat("redis-benchmark ", ending)));
+  return {std::atof(fields[1].c_str()), std::atof(fields[6].c_str())};
+}
+
+double ServerGroup::AcknowledgedSets(bool by_wait, absl::Duration time) {
+  AwaitReplicas();
+  std::minstd_rand random;
+  const auto send = [&](Connection& connection) {
+    const int key = static_cast<int>(random() >> 1) % options_.keys;
+    connection.Send(SetCommand(key) + (by_wait ? "WAIT 1 0\r\n" : ""));
+  };
+  std::vector<Connection> connections;
+  std::vector<pollfd> polled;
+  for (int i = 0; i < kConnections; ++i) {
+    Connection& connection = connections.emplace_back(ports_[0]);
+    connection.Call(by_wait ? "PING\r\n" : "CLIENT ACK quorum\r\n");
+    connection.MustHaveSucceeded();
+    polled.push_back({connection.fd(), POLLIN, 0});
+  }
+  const Stopwatch stopwatch;
+  double acknowledged = 0;
+  for (Connection& connection : connections) send(connection);
+  while (stopwatch.seconds() < absl::ToDoubleSeconds(time)) {
+    poll(polled.data(), polled.size(), process::PollTimeout(time));
+    for (size_t i = 0; i < polled.size(); ++i) {
+      if (polled[i].revents == 0 || !connections[i].Receive()) continue;
+      connections[i].MustHaveSucceeded();
+      ++acknowledged;
+      send(connections[i]);
+    }
+  }
+  return acknowledged / stopwatch.seconds();
+}
+
+}  // namespace vigil::bench

@@ -1,0 +1,54 @@
+// ServerGroup: one server, or a master with two replicas, of redis-server or of
+// vigil-server, which are started with the same files. They have an append-only
+// file that is synced every second, and hold the keys that redis-benchmark uses.
+//
+// Thread-safety: none. Errors end this process.
+#ifndef VIGIL_TESTS_BENCHMARKS_SERVER_GROUP_H_
+#define VIGIL_TESTS_BENCHMARKS_SERVER_GROUP_H_
+
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "absl/time/time.h"
+#include "tests/support/process/child.h"
+#include "tests/support/temp_dir.h"
+
+namespace vigil::bench {
+
+class ServerGroup {
+ public:
+  struct Options {
+    std::string program;
+    std::string dir;
+    int replicas = 0;
+    int keys = 0;
+  };
+  struct Throughput {
+    double per_second = 0;
+    double p99_ms = 0;
+  };
+
+  explicit ServerGroup(Options options);
+
+  // What redis-benchmark measures of `command`, "get" or "set".
+  Throughput Benchmark(const std::string& command, int requests, int pipeline);
+  // Writes per second that a replica has acknowledged: SET and WAIT 1 sent
+  // together, or else SET with CLIENT ACK quorum. redis-benchmark cannot send the
+  // former, so this has a client of its own, with as many connections.
+  double AcknowledgedSets(bool by_wait, absl::Duration time);
+
+ private:
+  void Start(int index);
+  void Load();
+  void AwaitReplicas();
+
+  const Options options_;
+  const TempDir dir_;
+  std::vector<int> ports_;  // the master's first
+  std::vector<std::unique_ptr<process::Child>> servers_;
+};
+
+}  // namespace vigil::bench
+
+#endif  // VIGIL_TESTS_BENCHMARKS_SERVER_GROUP_H_
