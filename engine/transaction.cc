@@ -1,9 +1,7 @@
 #include "engine/transaction.h"
 
 #include <algorithm>
-#include <tuple>
 
-#include "absl/cleanup/cleanup.h"
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "engine/base/random.h"
@@ -287,16 +285,6 @@ absl::Status Transaction::SwapDatabases(int a, int b) {
   if (map_.empty()) map_ = context_.at.MapBytes();
   std::swap(map_[static_cast<size_t>(a)], map_[static_cast<size_t>(b)]);
   return absl::OkStatus();
-}
-
-absl::Status Transaction::Try(absl::FunctionRef<absl::Status()> part) {
-  auto saved = std::make_tuple(batch_, flushed_, map_);
-  absl::Cleanup undo = [&] {
-    std::tie(batch_, flushed_, map_) = std::move(saved);
-  };
-  absl::Status verdict = part();
-  if (verdict.ok()) std::move(undo).Cancel();
-  return verdict;
 }
 
 // --- The commit

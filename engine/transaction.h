@@ -76,9 +76,6 @@ class Transaction {
   absl::Status Flush(absl::Span<const int> databases);
   absl::Status SwapDatabases(int a, int b);
 
-  // Calls `part`, and takes its writes back unless it returns OK.
-  absl::Status Try(absl::FunctionRef<absl::Status()> part);
-
   // Not OK: it must not be committed.
   const absl::Status& status() const { return status_; }
 

@@ -137,10 +137,6 @@ class Transaction : public WriteCommands {
                            const ReadOptions& options = {}) = 0;
   virtual bool Changed(const WatchedKey& watched) = 0;
 
-  // A savepoint: runs `part` with this handle, and takes its writes and messages
-  // back if it returns an error or throws. Costs a copy of the changes so far.
-  virtual absl::Status Try(Body part) = 0;
-
  protected:
   Transaction() = default;
 };

@@ -81,13 +81,6 @@ class TransactionModel {
     } else if (kind == 1) {
       ASSERT_TRUE(t.SwapDatabases(number, 0).ok());
       keys.swap(data[0]);
-    } else if (kind == 2) {
-      const auto before = data;
-      ASSERT_FALSE(t.Try([&] {
-                      for (int i = 0; i < 20; ++i) Step(t);
-                      return absl::AbortedError("");
-                    }).ok());
-      data = before;
     } else if (kind < 15) {
       const auto deleted = t.Mutate(
           {.kind = Mutation::Kind::kDelete, .database = database, .key = key});

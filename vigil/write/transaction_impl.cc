@@ -85,10 +85,6 @@ bool TransactionImpl::Changed(const WatchedKey& watched) {
       *static_cast<const engine::KeyWatch*>(watched.seen_.get()));
 }
 
-absl::Status TransactionImpl::Try(Body part) {
-  return engine_.Try([&] { return part(*this); });
-}
-
 absl::StatusOr<Outcome> TransactionImpl::ExecuteCommand(
     const Command& command) {
   if (command.kind == Command::Kind::kWait) {

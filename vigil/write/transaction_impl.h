@@ -48,7 +48,6 @@ class TransactionImpl final : public Transaction {
   uint64_t KeyCount(const ReadOptions& options) override;
   WatchedKey Watch(std::string_view key, const ReadOptions& options) override;
   bool Changed(const WatchedKey& watched) override;
-  absl::Status Try(Body part) override;
 
  private:
   static inline constinit thread_local bool running_ = false;

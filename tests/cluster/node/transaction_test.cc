@@ -63,13 +63,7 @@ TEST(NodeTransaction, TheErrorOfABodyIsReturnedAsItIs) {
   };
   EXPECT_EQ(node->Transact({"n"}, body).status(), mine);
   EXPECT_EQ(node->Update({"n"}, body, {.ack = Ack::kQuorum}).status(), mine);
-  EXPECT_TRUE(node->Update({"n"},
-                           [&](Transaction& t) {
-                             EXPECT_EQ(t.Try(body), mine);
-                             return t.Try(AddOne);
-                           })
-                  .ok());
-  EXPECT_EQ(node->Get("n")->data, "1");
+  EXPECT_FALSE(node->Exists("n"));
 }
 
 TEST(NodeTransaction, ABodyThatCallsItsNodeIsRefusedAndDoesNotHang) {
