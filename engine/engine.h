@@ -88,6 +88,9 @@ class Engine {
       absl::FunctionRef<void(size_t, const EntryView&)> found) const {
     reads_.VisitMany(keys, database, found);
   }
+  void Prefetch(absl::Span<const std::string_view> keys, int database) const {
+    reads_.Prefetch(keys, database);
+  }
   std::optional<KeyInfo> Inspect(std::string_view key, int database = 0) const {
     return reads_.Inspect(key, database);
   }

@@ -217,6 +217,16 @@ void ReadPath::VisitMany(
   stats_.operations.CountMisses(keys.size() - hits);
 }
 
+void ReadPath::Prefetch(absl::Span<const std::string_view> keys,
+                        int database) const {
+  const uint8_t physical = data_.Physical(database);
+  Probes probes(keys, physical, data_);
+  data_.ReadMany(probes.shards, [&](auto at) {
+    VisitStored(keys, physical, absl::MakeSpan(probes.of), at,
+                [](size_t, const Cell&) {});
+  });
+}
+
 std::vector<std::optional<Entry>> ReadPath::GetMany(
     absl::Span<const std::string_view> keys, int database) const {
   std::vector<std::optional<Entry>> entries(keys.size());

@@ -241,6 +241,11 @@ class Node : public WriteCommands {
   // own, and only the master evicts: on a replica, use Expire instead.
   virtual bool Touch(std::string_view key,
                      const ReadOptions& options = {}) const = 0;
+  // Loads a few dozen keys into the processor's cache, all at once, so that reads
+  // and writes of them that follow on this thread do not each wait for memory. It
+  // has no other effect, and counts as no read.
+  virtual void Prefetch(absl::Span<const std::string_view> keys,
+                        const ReadOptions& options = {}) const = 0;
 
   // Read-through: returns the value of the key; if there is none, calls `loader`
   // and stores what it returns. Threads that miss the same key on this node

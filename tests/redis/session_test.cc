@@ -46,6 +46,18 @@ TEST_F(RedisSession, ALongPipelineInPiecesIsAnsweredInOrder) {
   EXPECT_EQ(client_.Next(), ":303000\r\n");
 }
 
+TEST_F(RedisSession, LookingAheadInAPipelineCountsAsNoRead) {
+  ASSERT_TRUE(node_->Set("k", "v").ok());
+  client_.Send(EncodeCommand({"get", "k"}) + EncodeCommand({"echo", "k"}) +
+               EncodeCommand({"ping"}) + EncodeCommand({"get", "other"}) +
+               "*2\r\n$3\r\nget");
+  for (const char* reply :
+       {"$1\r\nv\r\n", "$1\r\nk\r\n", "+PONG\r\n", "$-1\r\n"})
+    EXPECT_EQ(client_.Next(), reply);
+  EXPECT_EQ(node_->status().hits, 1u);
+  EXPECT_EQ(node_->status().misses, 1u);
+}
+
 TEST_F(RedisSession, ScanFindsEveryKey) {
   for (int i = 0; i < 2000; ++i)
     ASSERT_TRUE(node_->Set("k" + std::to_string(i), "").ok());

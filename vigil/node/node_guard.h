@@ -64,6 +64,10 @@ class NodeGuard final : public Node {
   bool Touch(std::string_view key, const ReadOptions& options) const override {
     return !refuses() && node_->Touch(key, options);
   }
+  void Prefetch(absl::Span<const std::string_view> keys,
+                const ReadOptions& options) const override {
+    if (!refuses()) node_->Prefetch(keys, options);
+  }
   absl::StatusOr<std::string> GetOrLoad(std::string_view key,
                                         const Loader& loader,
                                         const LoadOptions& options) override {

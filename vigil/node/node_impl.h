@@ -47,6 +47,10 @@ class NodeImpl final : public Node {
   absl::StatusOr<absl::Duration> TimeToLive(
       std::string_view key, const ReadOptions& options) const override;
   bool Touch(std::string_view key, const ReadOptions& options) const override;
+  void Prefetch(absl::Span<const std::string_view> keys,
+                const ReadOptions& options) const override {
+    if (HasDatabase(options)) parts_->engine->Prefetch(keys, options.database);
+  }
   absl::StatusOr<std::string> GetOrLoad(std::string_view key,
                                         const Loader& loader,
                                         const LoadOptions& options) override;

@@ -159,6 +159,10 @@ bool Session::RunNextCommand() {
     case RequestParser::Result::kComplete:
       break;
   }
+  if (service_.node() != nullptr && !needs_auth()) {
+    prefetcher_.BeforeCommand(*service_.node(), state_.database, input_.bytes(),
+                              parser_.consumed());
+  }
   // The limit by which the reply is cut, even if the command raises it.
   const size_t limit = output_bytes_max();
   if (!parser_.arguments().empty()) Dispatch(parser_.arguments());

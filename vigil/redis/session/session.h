@@ -26,6 +26,7 @@
 #include "vigil/redis/session/input_buffer.h"
 #include "vigil/redis/session/mailbox.h"
 #include "vigil/redis/session/output_buffer.h"
+#include "vigil/redis/session/prefetcher.h"
 #include "vigil/redis/session/runner.h"
 #include "vigil/redis/session/service.h"
 
@@ -171,6 +172,7 @@ class Session {
 
   InputBuffer input_;
   RequestParser parser_;
+  Prefetcher prefetcher_;
   OutputBuffer output_;
   SessionState state_;
   ClientInfo info_;
