@@ -259,7 +259,7 @@ SyncWaiters& Engine::sync_waiters() const { return parts_->log.sync_waiters(); }
 
 // --- The storage
 
-absl::Status Engine::Persist() { return parts_->persistence.Persist(); }
+absl::Status Engine::Persist() { return parts_->persistence.PersistHere(); }
 absl::Status Engine::Sync() { return parts_->persistence.Sync(); }
 absl::Status Engine::Checkpoint() { return parts_->persistence.Checkpoint(); }
 

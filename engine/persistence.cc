@@ -57,6 +57,13 @@ absl::Status Persistence::Persist(const Limit& limit) {
   return log_.AwaitPersisted(log_.last_index(), limit);
 }
 
+absl::Status Persistence::PersistHere() {
+  const uint64_t last = log_.last_index();
+  if (blobs_) blobs_->WriteAll().IgnoreError();  // the log reports a failure
+  if (syncs_each_write_) RequestSync(last);
+  return log_.AwaitPersisted(last, {});
+}
+
 absl::Status Persistence::Sync() {
   if (storage_ == nullptr || syncer_->SyncNow().ok()) return absl::OkStatus();
   return log_.health();

@@ -46,6 +46,8 @@ class Persistence {
 
   // Returns when everything in the log is persisted, or `limit` is reached.
   absl::Status Persist(const Limit& limit = {});
+  // Likewise, but writes on this thread, which saves two wake-ups.
+  absl::Status PersistHere();
   // Returns when everything in the log is durable.
   absl::Status Sync();
   // Has the log up to `index` synced as soon as the disk can. Does not wait.

@@ -349,6 +349,12 @@ class Node : public WriteCommands {
   [[nodiscard]] virtual absl::Status Backup(
       const std::string& dir, const WorkOptions& options = {}) = 0;
 
+  // Hands all writes so far to the operating system, so that they survive if this
+  // process is killed; the node does that by itself within about a millisecond. As
+  // RocksDB's FlushWAL: one write call on this thread, and no sync. Without a
+  // data_dir it does nothing. An error is that of NodeStatus::health.
+  [[nodiscard]] virtual absl::Status PersistLog() = 0;
+
   // Writes all changed keys to the state on disk and syncs, as Redis' SAVE does,
   // on any node. No Ack needs it, and the node does it regularly by itself; it
   // makes the next Open quicker. Reads and writes go on meanwhile.

@@ -69,6 +69,12 @@ struct RedisServerOptions {
   // A connection can choose its own, by CLIENT ACK.
   Ack ack = Ack::kMemory;
 
+  // With Ack::kMemory, a reply waits until the operating system has the write, so
+  // that a killed process loses none that it has answered. As in Redis, the threads
+  // that serve clients then write the log, and a slow disk delays reads, too.
+  // (appendonly)
+  bool append_only = false;
+
   // How long a write may wait for its Ack, under back-pressure, or for the master.
   // Range: 1 ms to 1 h.
   absl::Duration write_timeout = absl::Seconds(5);

@@ -62,12 +62,12 @@ TEST(RedisConf, DirectivesBecomeOptions) {
 
 TEST(RedisConf, WhatHasNoEffectIsListedByItsReason) {
   const auto config = Config::Read(
-      Lines("save 1 2\nhz 5\nappendonly yes\nport 1\ncluster-enabled no"),
+      Lines("save 1 2\nhz 5\nrdbchecksum no\nport 1\ncluster-enabled no"),
       false);
   EXPECT_THAT(
       config->WithoutEffect(),
       ElementsAre(StartsWith("hz: expiry"),
-                  StartsWith("save, appendonly: there is always a log")));
+                  StartsWith("save, rdbchecksum: there is always a log")));
 }
 
 TEST(RedisConf, ErrorsNameTheLineButNoValue) {

@@ -281,6 +281,19 @@ TEST(RedisOnDisk, AReplyWaitsForTheAckOfItsConnection) {
     EXPECT_EQ(client.Next(), reply);
 }
 
+TEST(RedisOnDisk, WithAppendOnlyTheSystemHasEachWriteBeforeItsReply) {
+  const TempDir folder;
+  const auto node = Node::Open({.data_dir = folder.path()}).value();
+  Service service(node.get(), {.append_only = true});
+  AddAllCommands(service.commands());
+  TestClient client(service);
+  for (int i = 0; i < 20; ++i) {
+    ASSERT_EQ(client("set k v"), "+OK\r\n");
+    const NodeStatus status = node->status();
+    ASSERT_EQ(status.persisted_index, status.last_index);
+  }
+}
+
 TEST(OutputBuffer, OnlyTheRepliesOfWritesThatMissedTheirAckBecomeErrors) {
   for (const bool reached : {false, true}) {
     OutputBuffer output;

@@ -110,6 +110,7 @@ class NodeGuard final : public Node {
                       const WorkOptions& options) override {
     return Call(&NodeImpl::Backup, dir, options);
   }
+  absl::Status PersistLog() override { return Call(&NodeImpl::PersistLog); }
   absl::Status Checkpoint(const WorkOptions& options) override {
     return Call(&NodeImpl::Checkpoint, options);
   }

@@ -79,6 +79,7 @@ class NodeImpl final : public Node {
                                  absl::Duration timeout) const override;
   absl::Status Backup(const std::string& dir,
                       const WorkOptions& options) override;
+  absl::Status PersistLog() override { return parts_->engine->Persist(); }
   absl::Status Checkpoint(const WorkOptions& options) override {
     return parts_->backups->Checkpoint(
         *parts_->engine, Limit::In(options.timeout, options.cancel));

@@ -159,6 +159,7 @@ void ForEachOfPort(RedisServerOptions& o, const Config& config, Visit visit) {
   visit("requirepass", o.password);
   visit("protected-mode", o.protected_mode);
   visit("write-ack", o.ack);
+  visit("appendonly", o.append_only);
   visit("write-timeout", In(absl::Milliseconds(1), o.write_timeout));
   visit("replica-forward-writes", o.forward_writes);
   visit("notify-keyspace-events", o.notify_keyspace_events);

@@ -85,6 +85,7 @@ constexpr Directive kAll[] = {
     // --- Data
     {"dir", kText, ".", kAtStart},
     {"databases", Number(1, 128), "16", kAtStart},
+    {"appendonly", kFlag, "no", kLive},
     {"appendfsync", Choice("everysec, always, no"), "everysec", kAtStart},
     {"maxmemory", kBytes, "0", kLive},
     {"maxmemory-policy",
@@ -129,7 +130,6 @@ constexpr Directive kAll[] = {
     {"metrics-port", kPort, "0", kAtStart},
     // --- Without effect
     {"save", kWords, "", kNone, kAlwaysALog},
-    {"appendonly", kFlag, "no", kNone, kAlwaysALog},
     {"appendfilename", kWords, "appendonly.aof", kNone, kAlwaysALog},
     {"appenddirname", kWords, "appendonlydir", kNone, kAlwaysALog},
     {"dbfilename", kWords, "dump.rdb", kNone, kAlwaysALog},

@@ -17,8 +17,8 @@ constexpr std::pair<std::string_view, Ack::Level> kAckNames[] = {
 Service::Limits LimitsOf(const Node* node) {
   if (node == nullptr) return {};
   const Options options = node->GetOptions();
-  return {options.databases, options.value_bytes_max,
-          !options.data_dir.empty()};
+  return {options.databases, options.value_bytes_max, !options.data_dir.empty(),
+          options.fsync == Fsync::kAlways};
 }
 
 }  // namespace

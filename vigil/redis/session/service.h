@@ -46,6 +46,7 @@ class Service {
     int databases = 1;
     size_t value_bytes_max = 0;
     bool has_disk = false;
+    bool syncs_each_write = false;
   };
 
   // Without a node it is a sentinel's port, and its table has no data commands.

@@ -321,7 +321,9 @@ void Session::FinishJob(Job& job, const RunResult& result, Reply& reply) {
 void Session::Commit(const Context& context, const RunResult& result) {
   const TransactResult& applied = result.applied;
   if (applied.changed) state_.last_write = applied.receipt;
-  if (applied.pending) unacknowledged_ = {applied.receipt, ack()};
+  if (applied.pending ||
+      (applied.changed && options_->append_only && OnlyPersists(ack())))
+    unacknowledged_ = {applied.receipt, ack()};
   const Context::Effects& effects = context.effects;
   if (effects.published) service_.channels().Published(applied.receipt);
   for (const auto& [channel, message] : effects.local_messages)
@@ -366,14 +368,26 @@ void Session::EndReply(size_t begin) {
   unacknowledged_.reset();
 }
 
+bool Session::OnlyPersists(Ack ack) const {
+  return ack == Ack::kMemory && !service_.limits().syncs_each_write;
+}
+
 void Session::AwaitAck() {
+  awaiting_ack_ = true;
+  if (OnlyPersists(output_.ack())) {
+    // By mail, so that the other clients that are ready run first, and share one
+    // write of the log.
+    return mailbox_->Post([](Session& session) {
+      session.output_.Release(session.service_.node()->PersistLog().ok());
+      session.awaiting_ack_ = false;
+    });
+  }
   const auto ended = [mailbox = mailbox_](bool reached) {
     mailbox->Post([reached](Session& session) {
       session.output_.Release(reached);
       session.awaiting_ack_ = false;
     });
   };
-  awaiting_ack_ = true;
   const AsyncOperation wait = service_.node()->async().Wait(
       output_.receipt(), output_.ack(), options_->write_timeout,
       [ended](absl::StatusOr<Receipt> receipt) { ended(receipt.ok()); });

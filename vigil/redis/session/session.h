@@ -156,6 +156,7 @@ class Session {
   void EndReply(size_t begin);
   std::function<void(WriteReply)> Suspend(Wait wait);
   void Resume(const WriteReply& write);
+  bool OnlyPersists(Ack ack) const;
   void AwaitAck();
   void OutputOverflowed();
   void Disconnect(std::string_view why);
