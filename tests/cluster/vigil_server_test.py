@@ -203,10 +203,11 @@ class WithoutSentinels(Test):
         with self.assertRaisesRegex(redis.ResponseError, "refused"):
             two.redis.execute_command("REPLICAOF", "127.0.0.1", self.deployment.free_port())
         one.redis.execute_command("REPLICAOF", "NO", "ONE")
-        until(lambda: one.redis.set("new", "master"))
+        self.assertEqual(redis_cli(one.port, "auth p", "set new master"), "OK\nOK\n")
         master.redis.set("stray", "write")
         for other in master, two:
             other.redis.execute_command("REPLICAOF", "127.0.0.1", one.port)
+            self.assertIn("READONLY", redis_cli(other.port, "auth p", "set late write"))
             until(lambda: other.redis.mget("key", "new", "stray") == ["value", "master", None])
         self.assertEqual(len(list(master.folder.glob("*.replaced-*"))), 1)
 
@@ -215,6 +216,17 @@ class WithoutSentinels(Test):
         one.start()
         until(lambda: one.redis.set("new", "again"))
         until(lambda: master.redis.get("new") == "again")
+
+    def test_a_master_whose_file_now_says_replicaof_takes_no_write(self):
+        old, new = self.server().start().ready(), self.server()
+        old.stop(signal.SIGTERM)
+        old.command += ["--replicaof", "127.0.0.1", str(new.port)]
+        old.start()
+        until(lambda: "until replicaof can be obeyed" in self.deployment.logs())
+        with self.assertRaises(redis.ConnectionError):
+            old.redis.set("key", "lost")
+        new.start().ready().redis.set("key", "value")
+        until(lambda: old.redis.get("key") == "value")
 
 
 class WithSentinels(Test):

@@ -5,7 +5,6 @@
 #include <algorithm>
 #include <chrono>
 #include <exception>
-#include <filesystem>
 #include <list>
 #include <optional>
 #include <string>
@@ -62,20 +61,20 @@ absl::StatusOr<asio::ssl::context> MakeTlsContext(const TlsOptions& tls) {
 // Accepts on the first loop, and deals the connections out to all in turn.
 class AsioServer {
  public:
-  explicit AsioServer(std::unique_ptr<Service> service)
-      : service_(std::move(service)) {}
+  AsioServer(std::unique_ptr<Service> service,
+             std::shared_ptr<const ListeningSockets> sockets)
+      : service_(std::move(service)), sockets_(std::move(sockets)) {}
 
   ~AsioServer() {
     if (loops_.empty()) return;
     asio::post(loops_[0]->io(), [this] {
       for (Listener& listener : listeners_) {
         asio::error_code ignored;
-        listener.socket.close(ignored);
+        listener.socket.release(ignored);  // `sockets_` closes it
         listener.pause.cancel();
       }
     });
     for (const auto& loop : loops_) loop->Stop();
-    if (!socket_file_.empty()) unlink(socket_file_.c_str());
   }
 
   // Throws if the process lacks descriptors or memory.
@@ -93,17 +92,15 @@ class AsioServer {
       if (absl::Status started = loops_.back()->Start(); !started.ok())
         return started;
     }
-    absl::StatusOr<std::vector<ListeningSocket>> sockets = Listen(options);
-    if (!sockets.ok()) return sockets.status();
-    if (!options.unix_socket.empty())
-      socket_file_ = std::filesystem::absolute(options.unix_socket);
+    if (sockets_ == nullptr) {
+      const auto opened = ListeningSockets::Open(options);
+      if (!opened.ok()) return opened.status();
+      sockets_ = *opened;
+    }
     asio::io_context& io = loops_[0]->io();
-    for (ListeningSocket& socket : *sockets) {
+    for (const ListeningSocket& socket : sockets_->all) {
       if (socket.port != 0) (socket.tls ? tls_port_ : port_) = socket.port;
-      listeners_.push_back({Socket(io, Socket::protocol_type(AF_UNSPEC, 0),
-                                   socket.descriptor.get()),
-                            Timer(io), socket.tls});
-      socket.descriptor.Release();
+      listeners_.emplace_back(io, socket);
     }
     const absl::Status noted =
         service_->ChangeOptions([this](RedisServerOptions& now) {
@@ -121,6 +118,11 @@ class AsioServer {
 
  private:
   struct Listener {
+    Listener(asio::io_context& io, const ListeningSocket& of)
+        : socket(io), pause(io), tls(of.tls) {
+      socket.assign({AF_UNSPEC, 0}, of.descriptor.get());
+    }
+
     Socket socket;
     Timer pause;
     bool tls;
@@ -128,7 +130,7 @@ class AsioServer {
   };
 
   void AcceptSome(Listener& listener) {
-    if (!listener.socket.is_open()) return;
+    if (!listener.socket.is_open() || service_->draining()) return;
     const auto again = [this, &listener](const asio::error_code&) {
       AcceptSome(listener);
     };
@@ -156,11 +158,11 @@ class AsioServer {
   }
 
   const std::unique_ptr<Service> service_;
+  std::shared_ptr<const ListeningSockets> sockets_;
   std::optional<asio::ssl::context> tls_;
   std::vector<std::unique_ptr<EventLoop>> loops_;
   std::list<Listener> listeners_;
   size_t accepted_ = 0;
-  std::string socket_file_;
   int port_ = 0;
   int tls_port_ = 0;
 };
@@ -186,13 +188,15 @@ class ForkSafeServer final : public RedisServer {
 }  // namespace
 
 absl::StatusOr<std::unique_ptr<RedisServer>> Serve(
-    std::unique_ptr<Service> service) {
+    std::unique_ptr<Service> service,
+    std::shared_ptr<const ListeningSockets> sockets) {
   const std::shared_ptr<const RedisServerOptions> options = service->options();
   absl::Status status = options->Validate();
   status.Update(service->CheckAck(options->ack));
   if (!status.ok()) return status;
   try {
-    auto server = std::make_unique<AsioServer>(std::move(service));
+    auto server =
+        std::make_unique<AsioServer>(std::move(service), std::move(sockets));
     if (status = server->Open(*options); !status.ok()) return status;
     return std::make_unique<ForkSafeServer>(std::move(server));
   } catch (const std::exception& error) {

@@ -6,13 +6,17 @@
 
 #include "absl/status/statusor.h"
 #include "vigil/redis.h"
+#include "vigil/redis/net/sockets.h"
 #include "vigil/redis/session/service.h"
 
 namespace vigil::redis {
 
 // As RedisServer::Start, with the options of `service`. The server owns the service.
+// It opens its sockets, unless they are given: between two servers that use the same
+// ones, new clients wait and are not refused.
 absl::StatusOr<std::unique_ptr<RedisServer>> Serve(
-    std::unique_ptr<Service> service);
+    std::unique_ptr<Service> service,
+    std::shared_ptr<const ListeningSockets> sockets = nullptr);
 
 }  // namespace vigil::redis
 

@@ -11,6 +11,7 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <filesystem>
 #include <memory>
 #include <system_error>
 
@@ -156,13 +157,17 @@ Descriptor::~Descriptor() {
   if (number_ >= 0) close(number_);
 }
 
-absl::StatusOr<std::vector<ListeningSocket>> Listen(
+ListeningSockets::~ListeningSockets() {
+  if (!file.empty()) unlink(file.c_str());
+}
+
+absl::StatusOr<std::shared_ptr<const ListeningSockets>> ListeningSockets::Open(
     const RedisServerOptions& options) {
-  std::vector<ListeningSocket> sockets;
+  const auto sockets = std::make_shared<ListeningSockets>();
   for (const bool tls : {false, true}) {
     const std::optional<int> port = tls ? options.tls_port : options.port;
     if (!port) continue;
-    if (absl::Status s = ListenOnAll(options.bind, *port, tls, sockets);
+    if (absl::Status s = ListenOnAll(options.bind, *port, tls, sockets->all);
         !s.ok())
       return s;
   }
@@ -170,7 +175,8 @@ absl::StatusOr<std::vector<ListeningSocket>> Listen(
     auto socket =
         ListenUnix(options.unix_socket, options.unix_socket_permissions);
     if (!socket.ok()) return socket.status();
-    sockets.push_back({*std::move(socket)});
+    sockets->all.push_back({*std::move(socket)});
+    sockets->file = std::filesystem::absolute(options.unix_socket);
   }
   return sockets;
 }

@@ -2,6 +2,7 @@
 #ifndef VIGIL_REDIS_NET_SOCKETS_H_
 #define VIGIL_REDIS_NET_SOCKETS_H_
 
+#include <memory>
 #include <optional>
 #include <string>
 #include <utility>
@@ -38,10 +39,16 @@ struct ListeningSocket {
   bool tls = false;
 };
 
-// All that `options` name, or none. The file of a Unix socket is the caller's to
-// remove; one that a dead process left is replaced.
-absl::StatusOr<std::vector<ListeningSocket>> Listen(
-    const RedisServerOptions& options);
+struct ListeningSockets {
+  // All that `options` name, or none. The file of a Unix socket that a dead process
+  // left is replaced.
+  static absl::StatusOr<std::shared_ptr<const ListeningSockets>> Open(
+      const RedisServerOptions& options);
+  ~ListeningSockets();
+
+  std::vector<ListeningSocket> all;
+  std::string file;  // of the Unix socket; removed with this object
+};
 
 struct AcceptedSocket {
   Descriptor descriptor;

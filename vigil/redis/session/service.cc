@@ -74,6 +74,11 @@ absl::Status Service::ChangeOptions(
   return absl::OkStatus();
 }
 
+void Service::Drain() {
+  draining_ = true;
+  clients_.WakeAll();
+}
+
 absl::Status Service::CheckAck(Ack ack) const {
   if (limits_.has_disk ||
       (ack.level != Ack::kDisk && ack.level != Ack::kQuorumDurable))

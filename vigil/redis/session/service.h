@@ -72,6 +72,11 @@ class Service {
   uint64_t options_version() const { return options_version_; }
   bool wants_events() const { return wants_events_; }
 
+  // From now on no client is accepted and no command begins. Each connection ends
+  // when it has its replies.
+  void Drain();
+  bool draining() const { return draining_; }
+
   // kInvalidArgument if no write of this node could ever reach `ack`.
   absl::Status CheckAck(Ack ack) const;
   void Log(LogSeverity severity, std::string_view line) const;
@@ -85,6 +90,7 @@ class Service {
   std::shared_ptr<const RedisServerOptions> options_;
   std::atomic<uint64_t> options_version_ = 0;
   std::atomic<bool> wants_events_;
+  std::atomic<bool> draining_ = false;
 
   CommandTable commands_;
   Statistics statistics_;

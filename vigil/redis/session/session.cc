@@ -116,7 +116,8 @@ void Session::Run(absl::Time now) {
   if (output_.held() && !awaiting_ack_) AwaitAck();
 
   // What is bounded in time is finished for a client that has only shut its side.
-  if (input_ended_ && !awaiting_ack_ && wait_.kind != Wait::Kind::kWorker)
+  if ((input_ended_ || service_.draining()) && !awaiting_ack_ &&
+      wait_.kind != Wait::Kind::kWorker)
     closing_ = true;
   if (input_.bytes().size() + parser_.memory_bytes() +
           state_.queue.memory_bytes() >
@@ -146,7 +147,7 @@ bool Session::RunNextCommand() {
   }
   if (output_.size() > output_bytes_max()) OutputOverflowed();
   if (closed_ || closing_ || awaiting_ack_ || wait_.kind != Wait::Kind::kNone ||
-      (output_.held() && output_.ack() != ack()))
+      (output_.held() && output_.ack() != ack()) || service_.draining())
     return false;
   switch (parser_.Parse(input_.bytes(),
                         {options_->bulk_bytes_max, !needs_auth()})) {

@@ -266,6 +266,18 @@ void Membership::BeforeClose(const Node& node) {
     move_->old = OldData::kNone;
 }
 
+bool Membership::Prepare(Node& node) {
+  if (addresses_.port() == 0) return true;
+  const NodeStatus status = node.status();
+  if (placement_.replicaof != config_.Text("replicaof"))
+    ObeyDirective(node, status);
+  if (wants_reopen()) return false;
+  if (!provisional_) AdjustOptions(node, status);
+  // A master that is to be a replica would take writes, and then set them aside.
+  return placement_.replicaof == config_.Text("replicaof") ||
+         !config_.replicaof() || !Votes(status.kind) || provisional_;
+}
+
 void Membership::Tick(Node& node) {
   if (addresses_.port() == 0 || wants_reopen()) return;
   const NodeStatus status = node.status();
@@ -289,7 +301,10 @@ void Membership::ObeyDirective(Node& node, const NodeStatus& status) {
     placement_.replicaof = config_.Text("replicaof");
     done = folder_.Save(placement_);
   }
-  process_.WarnOnce("Cannot obey replicaof yet", done, ticks_.following);
+  process_.WarnOnce(Votes(status.kind)
+                        ? "No client is served until replicaof can be obeyed"
+                        : "Cannot obey replicaof yet",
+                    done, ticks_.following);
 }
 
 // Whether it votes is a sentinel's decision.

@@ -1,7 +1,7 @@
 // Membership: finds a server its group (config/deployment.h), opens its node, and
 // does for it what an application does with AddReadReplica, Failover and Recover.
 //
-//   Open ─▶ Tick, Tick, ... ─▶ wants_reopen ─▶ BeforeClose ─▶ Open
+//   Open ─▶ Prepare ─▶ Tick, Tick, ... ─▶ wants_reopen ─▶ BeforeClose ─▶ Open
 //
 // A replica must ask its master for the address of its node. Until that answers,
 // it has a *provisional* node, which is empty and has no directory.
@@ -36,6 +36,9 @@ class Membership {
 
   // With the options of `config`, which CONFIG SET may have changed.
   absl::StatusOr<std::unique_ptr<Node>> Open(const Config& config);
+  // Obeys what was edited in the files. False: no client may be served yet; unless
+  // wants_reopen(), call it again.
+  bool Prepare(Node& node);
   // Call it several times a second. May wait for other servers.
   void Tick(Node& node);
   // As Host::replicaof.

@@ -16,7 +16,7 @@ namespace vigil::redis {
 namespace {
 
 constexpr absl::Duration kTickPeriod = absl::Milliseconds(200);
-// For the reply to a REPLICAOF, before the port closes.
+// For the last replies, before the connections are cut.
 constexpr absl::Duration kReplyTime = absl::Milliseconds(50);
 
 // Redis' sentinels disconnect the clients of a master that they demote. Many
@@ -34,11 +34,19 @@ Subscription DisconnectClientsOnDemotion(Node& node, Service& service) {
 }
 
 // Returns when the process stops, or the node is to be opened again. Leaves in
-// host.config what CONFIG SET has made of it.
+// host.config what CONFIG SET has made of it. Opens `sockets` if they are not open.
 absl::Status ServeNode(Node& node, Host& host, Membership& membership,
+                       std::shared_ptr<const ListeningSockets>& sockets,
                        const Process& process) {
-  membership.Tick(node);  // an edited replicaof counts before any write
-  if (membership.wants_reopen()) return absl::OkStatus();
+  while (!membership.Prepare(node)) {
+    if (membership.wants_reopen() || !process.Sleep(kTickPeriod))
+      return absl::OkStatus();
+  }
+  if (sockets == nullptr) {
+    const auto opened = ListeningSockets::Open(host.config.PortOptions());
+    if (!opened.ok()) return opened.status();
+    sockets = *opened;
+  }
 
   std::optional<MetricsPort> metrics;
   if (const auto port = static_cast<int>(host.config.Number("metrics-port"))) {
@@ -48,22 +56,26 @@ absl::Status ServeNode(Node& node, Host& host, Membership& membership,
     metrics.emplace(*std::move(socket), [&] { return Metrics(node.status()); });
   }
 
-  host.replicaof = [&](const std::optional<Endpoint>& master) {
-    return membership.ReplicaOf(node, master);
-  };
   host.run_id = NewRunId();
   auto owned =
       std::make_unique<Service>(&node, PortOptionsOf(host.config, process));
   Service& service = *owned;
+  host.replicaof = [&](const std::optional<Endpoint>& master) {
+    const absl::Status done = membership.ReplicaOf(node, master);
+    // Before the reply: each command after it is for the next node.
+    if (membership.wants_reopen()) service.Drain();
+    return done;
+  };
   AddAllCommands(service.commands());
   AddServerCommands(service.commands(), host);
-  const auto port = Serve(std::move(owned));
+  const auto port = Serve(std::move(owned), sockets);
   if (!port.ok()) return port.status();
   const Subscription demotions = DisconnectClientsOnDemotion(node, service);
   process.Ready();
 
   while (process.Sleep(kTickPeriod) && !membership.wants_reopen())
     membership.Tick(node);
+  service.Drain();
   process.Sleep(kReplyTime);
   // These two are the membership's, which adjusts them to the group.
   const Options given = host.config.NodeOptions();
@@ -87,6 +99,7 @@ absl::Status RunServer(Host host, const SentinelConfig& beside,
         "the group has such. Without sentinels none does");
   }
   Membership membership(as_read, beside, process);
+  std::shared_ptr<const ListeningSockets> sockets;
   while (!process.stopping().stop_requested()) {
     const auto node = membership.Open(host.config);
     if (absl::IsCancelled(node.status())) break;
@@ -96,9 +109,10 @@ absl::Status RunServer(Host host, const SentinelConfig& beside,
                        " (a server also needs its port + group-port-offset)"));
     }
     if (!node.ok()) return node.status();
-    // The port closes first, and then the node hands over.
-    if (auto s = ServeNode(**node, host, membership, process); !s.ok())
+    if (auto s = ServeNode(**node, host, membership, sockets, process); !s.ok())
       return s;
+    // The port closes first, and then the node hands over.
+    if (process.stopping().stop_requested()) sockets.reset();
     membership.BeforeClose(**node);
   }
   return absl::OkStatus();

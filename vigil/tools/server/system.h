@@ -6,7 +6,6 @@
 #include <unistd.h>
 
 #include <string>
-#include <utility>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -14,21 +13,9 @@
 #include "absl/time/time.h"
 #include "vigil/redis/config/endpoint.h"
 #include "vigil/redis/config/lines.h"
+#include "vigil/redis/net/sockets.h"
 
 namespace vigil::redis {
-
-class Descriptor {
- public:
-  explicit Descriptor(int fd = -1) : fd_(fd) {}
-  ~Descriptor() {
-    if (fd_ >= 0) close(fd_);
-  }
-  Descriptor(Descriptor&& other) noexcept : fd_(std::exchange(other.fd_, -1)) {}
-  int get() const { return fd_; }
-
- private:
-  int fd_;
-};
 
 // "what: No such file or directory", from errno. kNotFound for that one, else
 // kUnavailable.
