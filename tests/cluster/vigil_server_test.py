@@ -320,6 +320,74 @@ class WithSentinels(Test):
         self.assertEqual(sentinels[0].stop(signal.SIGTERM), 0)
 
 
+class FilesThatDisagree(Test):
+    def hosts(self, count):
+        """Servers with a redis.conf; all but the first are its replicas."""
+        ports = [self.deployment.free_port() for _ in range(count)]
+        servers = [self.deployment.add(["redis.conf"], port) for port in ports]
+        for server in servers:
+            (server.folder / "redis.conf").write_text(f"port {server.port}\n" + (
+                f"replicaof 127.0.0.1 {ports[0]}\n" if server.port != ports[0] else ""))
+        return servers
+
+    def name(self, beside, ports):
+        for server in beside:
+            (server.folder / "sentinel.conf").write_text(
+                f"sentinel monitor m 127.0.0.1 {ports[0]} 2\n" +
+                "".join(f"sentinel known-replica m 127.0.0.1 {port}\n" for port in ports[1:]))
+
+    def become_one_group(self, servers, key):
+        until(lambda: any(until(each.redis.info)["role"] == "master"
+                          and each.redis.set(key, "value") for each in servers))
+        for server in servers:
+            until(lambda: server.redis.get(key) == "value")
+
+    def test_a_wrong_address_can_be_corrected(self):
+        servers = self.hosts(3)
+        ports = [server.port for server in servers]
+        self.name(servers, ports[:2] + [self.deployment.free_port()])
+        for server in servers:
+            server.start().ready()
+        self.name(servers, ports)
+        for server in servers:
+            server.stop(signal.SIGTERM)
+            server.start()
+        self.become_one_group(servers, "key")
+
+    def test_a_server_without_a_sentinel_conf_completes_the_group(self):
+        servers = self.hosts(3)
+        self.name(servers[:2], [server.port for server in servers])
+        for server in servers:
+            server.start()
+        self.become_one_group(servers, "key")
+
+    def test_one_server_with_data_grows_to_three(self):
+        servers = self.hosts(3)
+        servers[0].start().ready().redis.set("old", "data")
+        servers[0].stop(signal.SIGTERM)
+        self.name(servers, [server.port for server in servers])
+        for server in reversed(servers):
+            server.start()
+        self.become_one_group(servers, "key")
+        self.assertEqual([server.redis.get("old") for server in servers], ["data"] * 3)
+
+    def test_servers_that_a_recovery_left_out_return_as_replicas(self):
+        servers = self.hosts(3)
+        self.name(servers, [server.port for server in servers])
+        for server in servers:
+            server.start()
+        self.become_one_group(servers, "before")
+        for server in servers[:2]:
+            server.child.send_signal(signal.SIGSTOP)  # or there might be a failover
+        for server in servers[:2]:
+            server.stop()
+        until(lambda: servers[2].redis.execute_command("REPLICAOF", "NO", "ONE"))
+        for server in servers[:2]:
+            server.start()
+        self.become_one_group(servers, "after")
+        self.assertEqual(len(list(servers[1].folder.glob("*.replaced-*"))), 1)
+
+
 class Tls(Test):
     def test_replication_over_tls(self):
         root = self.deployment.root

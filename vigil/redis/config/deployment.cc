@@ -47,6 +47,35 @@ Endpoint Placement::address() const {
   return Endpoint::Parse(self->address).value_or(Endpoint{});
 }
 
+std::optional<Placement> Placement::Reconciled(const ServerInfo& other,
+                                               bool by_own_files) const {
+  const auto known = [&](const MemberAddress& each) {
+    return other.HasMember(each.name);
+  };
+  if (other.is_master()) {
+    if (!join.empty() || std::ranges::all_of(members, known))
+      return std::nullopt;
+    return Joining(other);
+  }
+  // Its group waits for this node, to have a first master.
+  const Placement awaited{.name = name, .members = other.Members()};
+  if (by_own_files || other.Number("members_version") != 0 ||
+      !other.HasMember(name) || HasSameMembers(awaited))
+    return std::nullopt;
+  return awaited;
+}
+
+Placement Placement::Joining(const ServerInfo& other) const {
+  return {.name = name,
+          .members = {{name, address().ToString()}},
+          .join = other.Text("address")};
+}
+
+bool Placement::HasSameMembers(const Placement& other) const {
+  return std::ranges::equal(members, other.members, {}, &MemberAddress::address,
+                            &MemberAddress::address);
+}
+
 std::string Placement::Encode() const {
   std::string text =
       absl::StrCat("# Written by vigil-server.\nname ", Quoted(name), "\njoin ",
@@ -128,11 +157,21 @@ int64_t ServerInfo::Number(const std::string& field) const {
   return ParseInteger(Text(field)).value_or(0);
 }
 
+std::vector<MemberAddress> ServerInfo::Members() const {
+  std::vector<MemberAddress> members;
+  for (const auto& [field, text] : fields_) {
+    // name=...,address=...,kind=...
+    const std::vector<std::string> words =
+        absl::StrSplit(text, absl::ByAnyChar("=,"));
+    if (field.starts_with("group_member") && words.size() >= 4)
+      members.push_back({words[1], words[3]});
+  }
+  std::ranges::sort(members, {}, &MemberAddress::name);
+  return members;
+}
+
 bool ServerInfo::HasMember(const std::string& name) const {
-  return std::ranges::any_of(fields_, [&](const auto& field) {
-    return field.first.starts_with("group_member") &&
-           field.second.starts_with("name=" + name + ",");
-  });
+  return std::ranges::count(Members(), name, &MemberAddress::name) != 0;
 }
 
 bool ServerInfo::IsStray() const {

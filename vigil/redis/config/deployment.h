@@ -5,6 +5,8 @@
 //   replicaof      does not                   joins that server's group
 //   no replicaof   does not                   forms a group of one
 //
+// If the files of the servers disagree, a group that exists wins (Reconciled).
+//
 // The last row is also that of a master which has lost its disk. Its old group
 // claims it (IsStray), and no sentinel announces it meanwhile (MasterView).
 #ifndef VIGIL_REDIS_CONFIG_DEPLOYMENT_H_
@@ -27,6 +29,8 @@
 
 namespace vigil::redis {
 
+class ServerInfo;
+
 // A node's place in its group. It is saved beside the data, because no redis.conf
 // is rewritten.
 struct Placement {
@@ -47,6 +51,15 @@ struct Placement {
 
   // Of the node's own port. REQUIRES: `name` is among `members`.
   Endpoint address() const;
+
+  // Where this node belongs instead, now that `other` has told of itself; nullopt:
+  // here. For a node that has no data: the files may disagree about the members.
+  // `by_own_files`: its `members` are those of its own sentinel.conf.
+  std::optional<Placement> Reconciled(const ServerInfo& other,
+                                      bool by_own_files) const;
+  // This node alone, joining the group of `other`.
+  Placement Joining(const ServerInfo& other) const;
+  bool HasSameMembers(const Placement& other) const;
 
   std::string Encode() const;
   static absl::StatusOr<Placement> Decode(const ConfigFile& file);
@@ -74,6 +87,8 @@ class ServerInfo {
   int64_t Number(const std::string& field) const;    // 0: likewise
 
   bool is_master() const { return Text("role") == "master"; }
+  std::vector<MemberAddress> Members()
+      const;  // with the read replicas, by name
   bool HasMember(const std::string& name) const;
   // It has never been in a group with another node.
   bool IsStray() const;

@@ -30,6 +30,10 @@ const MemberStatus* FindMember(const NodeStatus& status,
   return it == status.members.end() ? nullptr : &*it;
 }
 
+bool HasNoData(const NodeStatus& status) {
+  return status.lineage.empty() && status.last_index == 0;
+}
+
 // Also while it is catching up after the loss of its disk.
 bool IsOneOfSeveralVoters(const NodeStatus& status) {
   const MemberStatus* const self = FindMember(status, status.server.node_id);
@@ -50,11 +54,22 @@ Membership::Membership(const Config& config, const SentinelConfig& sentinel,
   if (config.replicaof()) std::swap(first, second);
   credentials_ = {first.empty() ? second : first, addresses_.tls()};
   for (const MonitorConfig& monitor : sentinel.monitors) {
-    const auto among = Placement::Among(
-        monitor, addresses_.announced_port(), addresses_.offset(),
-        [&](const std::string& host) { return addresses_.IsOwnHost(host); });
-    if (among) monitor_ = monitor;
+    if (Among(monitor)) monitor_ = monitor;
   }
+  ticks_.wants_first_term =
+      monitor_ && !config.replicaof() && config.Number("replica-priority") > 0;
+}
+
+std::optional<Placement> Membership::Among(const MonitorConfig& monitor) const {
+  return Placement::Among(
+      monitor, addresses_.announced_port(), addresses_.offset(),
+      [&](const std::string& host) { return addresses_.IsOwnHost(host); });
+}
+
+absl::StatusOr<ServerInfo> Membership::Ask(const Endpoint& server) const {
+  if (process_.stopping().stop_requested()) return absl::CancelledError("");
+  auto connection = ServerConnection::Open(server, credentials_);
+  return connection.ok() ? connection->Info() : connection.status();
 }
 
 Placement Membership::Alone() const {
@@ -76,10 +91,7 @@ absl::Status Membership::Place() {
 
   const std::optional<Endpoint> master = config_.replicaof();
   if (monitor_) {
-    placement_ = *Placement::Among(
-        *monitor_, addresses_.announced_port(), addresses_.offset(),
-        [&](const std::string& host) { return addresses_.IsOwnHost(host); });
-    ticks_.wants_first_term = !master && config_.Number("replica-priority") > 0;
+    placement_ = *Among(*monitor_);
     process_.Notice(absl::StrCat(
         "sentinel.conf names ", placement_.members.size(), " servers for ",
         monitor_->name, ". A new group has a master when all of them run"));
@@ -269,8 +281,13 @@ void Membership::BeforeClose(const Node& node) {
 bool Membership::Prepare(Node& node) {
   if (addresses_.port() == 0) return true;
   const NodeStatus status = node.status();
-  if (placement_.replicaof != config_.Text("replicaof"))
+  // Until a group has formed, sentinel.conf can be corrected.
+  if (std::exchange(ticks_.first, false) && monitor_ && HasNoData(status) &&
+      !placement_.HasSameMembers(*Among(*monitor_))) {
+    ScheduleMove(*Among(*monitor_), OldData::kSetAside);
+  } else if (placement_.replicaof != config_.Text("replicaof")) {
     ObeyDirective(node, status);
+  }
   if (wants_reopen()) return false;
   if (!provisional_) AdjustOptions(node, status);
   // A master that is to be a replica would take writes, and then set them aside.
@@ -289,6 +306,44 @@ void Membership::Tick(Node& node) {
       FindMember(status, placement_.name) == nullptr)
     Enlist(status);
   if (Votes(status.kind)) ClaimStrays(status);
+  if (status.linked || status.role.role == NodeRole::kMaster) return;
+  if (HasNoData(status)) {
+    FindGroup();
+  } else if (!status.refusal.empty()) {
+    RejoinIfExpelled(status);
+  }
+}
+
+void Membership::FindGroup() {
+  std::vector<Endpoint> others;
+  if (monitor_) {
+    others = monitor_->servers;
+  } else if (const std::optional<Endpoint> master = config_.replicaof()) {
+    others = {*master};
+  }
+  for (const Endpoint& other : others) {
+    const absl::StatusOr<ServerInfo> info = Ask(other);
+    if (!info.ok()) continue;
+    const auto instead = placement_.Reconciled(*info, monitor_.has_value());
+    if (!instead) continue;
+    process_.Notice("This server takes the members of " + other.ToString() +
+                    ", which are not those of its own files");
+    return ScheduleMove(*instead, OldData::kSetAside);
+  }
+}
+
+// Its group was recovered without it (REPLICAOF NO ONE), so it would serve its old
+// data for ever. Redis' sentinels make such a server a replica, too.
+void Membership::RejoinIfExpelled(const NodeStatus& status) {
+  for (const MemberStatus& member : status.members) {
+    const auto info = Ask(RedisAddressOf(member, addresses_.offset()));
+    // A former master that is cut off may not know of this member yet.
+    if (info.ok() && info->is_master() && !info->HasMember(placement_.name) &&
+        std::cmp_greater(info->Number("members_version"),
+                         status.members_version) &&
+        info->Text("master_replid") == status.lineage)
+      return ScheduleMove(placement_.Joining(*info), OldData::kSetAside);
+  }
 }
 
 // Where the members vote, `replicaof` only says who was master once.

@@ -56,12 +56,16 @@ class Membership {
   absl::Status Place();
   Options OptionsFor(const Config& config, const Placement& placement) const;
   Placement Alone() const;
+  std::optional<Placement> Among(const MonitorConfig& monitor) const;
+  absl::StatusOr<ServerInfo> Ask(const Endpoint& server) const;
   // kAlreadyExists: `own` is in that server's group.
   absl::StatusOr<Placement> Following(const Endpoint& master,
                                       const NodeStatus* own) const;
   absl::Status Promote(Node& node, const NodeStatus& status);
   void ScheduleMove(Placement to, NodeFolder::OldData old);
   void ObeyDirective(Node& node, const NodeStatus& status);
+  void FindGroup();
+  void RejoinIfExpelled(const NodeStatus& status);
   void Enlist(const NodeStatus& status);
   void ClaimStrays(const NodeStatus& status);
   void AdjustOptions(Node& node, const NodeStatus& status);
@@ -75,6 +79,7 @@ class Membership {
   Placement placement_;                   // no name: not placed yet
   bool provisional_ = false;
   struct {
+    bool first = true;
     bool wants_first_term = false;  // it runs with the best priority meanwhile
     int min_replicas = 0;           // as far as there were members for it
     absl::Status following, enlisting;  // the last errors
