@@ -53,7 +53,7 @@ if(VIGIL_BUILD_REDIS AND NOT VIGIL_SANITIZE)
     add_test(NAME ${name}
       COMMAND ${VIGIL_PYTHON_WITH_REDIS} -B ${script} $<TARGET_FILE:vigil-server> ${ARGN})
     set_tests_properties(${name} PROPERTIES LABELS ${label} TIMEOUT 900 RUN_SERIAL TRUE)
-    add_dependencies(${label}_tests vigil-server)
+    add_dependencies(${label}_tests vigil-server vigil-cli)
   endfunction()
   set(script ${CMAKE_CURRENT_SOURCE_DIR}/vigil_server_test.py)
   server_test(vigil_server_test cluster ${script} Seed OneServer)

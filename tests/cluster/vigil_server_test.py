@@ -217,6 +217,22 @@ class WithoutSentinels(Test):
         until(lambda: one.redis.set("new", "again"))
         until(lambda: master.redis.get("new") == "again")
 
+    def test_passwords_that_are_set_later_guard_the_port_of_the_node(self):
+        master, other = self.server().start().ready(), self.server().start().ready()
+        master.redis.set("key", "value")
+        get = [pathlib.Path(PROGRAM).with_name("vigil-cli"), "--address",
+               f"127.0.0.1:{master.port + 10000}", "get", "key"]
+        self.assertEqual(subprocess.run(get, capture_output=True, check=False).returncode, 0)
+        master.redis.config_set("requirepass", "p")
+        self.assertNotEqual(subprocess.run(get, capture_output=True, check=False).returncode, 0)
+
+        other.redis.config_set("masterauth", "p")
+        other.redis.execute_command("REPLICAOF", "127.0.0.1", master.port)
+        until(lambda: other.redis.get("key") == "value" and "group_member1" in master.redis.info())
+        self.assertEqual(other.redis.config_get("masterauth"), {"masterauth": "p"})
+        with self.assertRaisesRegex(redis.ResponseError, "group-secret"):
+            master.redis.config_set("requirepass", "another")
+
     def test_a_master_whose_file_now_says_replicaof_takes_no_write(self):
         old, new = self.server().start().ready(), self.server()
         old.stop(signal.SIGTERM)

@@ -209,7 +209,7 @@ absl::StatusOr<Config> Config::Read(const ConfigLines& lines, bool sentinel) {
     config.values_["port"] = "26379";
     config.values_["protected-mode"] = "no";
   }
-  const ConfigLine* hashed = nullptr;
+  const ConfigLine* locked = nullptr;
   for (const ConfigLine& line : lines) {
     if (line.name == "sentinel") {
       if (sentinel) continue;
@@ -220,11 +220,11 @@ absl::StatusOr<Config> Config::Read(const ConfigLines& lines, bool sentinel) {
     if (const absl::Status s = config.Set(*directive, line.values); !s.ok())
       return line.Error(std::string(s.message()));
     if (line.name == "user" &&
-        config.Text("user").find('#') != std::string::npos)
-      hashed = &line;
+        config.Text("user").find("nopass") == std::string::npos)
+      locked = &line;
   }
-  if (hashed != nullptr && config.Text("requirepass").empty())
-    return hashed->Error("give the password in requirepass");
+  if (locked != nullptr && config.Text("requirepass").empty())
+    return locked->Error("give the password in requirepass");
   return config;
 }
 

@@ -95,7 +95,7 @@ constexpr Directive kAll[] = {
      "noeviction", kLive},
     // --- Replication
     {"replicaof", kOwn, "", kAtStart},
-    {"masterauth", kText, "", kAtStart},
+    {"masterauth", kText, "", kLive},
     {"replica-priority", Number(0), "100", kLive},
     {"replica-announce-ip", kText, "", kAtStart},
     {"replica-announce-port", kPort, "0", kAtStart},

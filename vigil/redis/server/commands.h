@@ -26,6 +26,8 @@ struct Host {
   std::function<void()> shutdown = {};
   // nullopt: NO ONE. May wait. kAlreadyExists: it follows that server's master.
   std::function<absl::Status(const std::optional<Endpoint>&)> replicaof = {};
+  // Gets the directives as CONFIG SET is about to leave them. An error refuses it.
+  std::function<absl::Status(const Config&)> set_passwords = {};
   // Of a sentinel: the lines of that section of INFO. It has no node, and gets only
   // INFO and SHUTDOWN.
   std::function<std::string()> sentinel_info = {};

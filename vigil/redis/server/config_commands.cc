@@ -55,7 +55,14 @@ std::string SetAll(State& state, Service& service,
   config.ApplyChanges(port);
   absl::Status applied = port.Validate();
   if (applied.ok()) applied = service.CheckAck(port.ack);
-  if (applied.ok()) applied = service.node()->SetOptions(config.NodeChanges());
+  const auto& set_passwords = state.host.set_passwords;
+  if (applied.ok() && set_passwords) applied = set_passwords(config);
+  if (applied.ok()) {
+    applied = service.node()->SetOptions(config.NodeChanges());
+    // To the former ones it can always go back.
+    if (!applied.ok() && set_passwords)
+      set_passwords(PresentConfig(state, service)).IgnoreError();
+  }
   if (applied.ok()) {
     applied = service.ChangeOptions(
         [&](RedisServerOptions& options) { config.ApplyChanges(options); });

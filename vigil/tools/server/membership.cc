@@ -47,17 +47,56 @@ Membership::Membership(const Config& config, const SentinelConfig& sentinel,
     : config_(config),
       process_(process),
       addresses_(config),
-      folder_(addresses_.port()) {
-  // The password of the master, which is the one that all have in common.
-  std::string first = config.Text("requirepass");
-  std::string second = config.Text("masterauth");
-  if (config.replicaof()) std::swap(first, second);
-  credentials_ = {first.empty() ? second : first, addresses_.tls()};
+      folder_(addresses_.port()),
+      passwords_{config.Text("requirepass"), config.Text("masterauth")} {
   for (const MonitorConfig& monitor : sentinel.monitors) {
     if (Among(monitor)) monitor_ = monitor;
   }
   ticks_.wants_first_term =
       monitor_ && !config.replicaof() && config.Number("replica-priority") > 0;
+}
+
+const std::string& Membership::Passwords::Shared(bool as_replica) const {
+  return own.empty() || (as_replica && !master.empty()) ? master : own;
+}
+
+bool Membership::IsReplica(const Placement& placement) const {
+  return !placement.join.empty() ||
+         (placement.members.size() > 1 && config_.replicaof());
+}
+
+Credentials Membership::CredentialsOf(bool as_replica) const {
+  const std::lock_guard lock(mutex_);
+  return {passwords_.Shared(as_replica), addresses_.tls()};
+}
+
+SecurityOptions Membership::SecurityOf(const std::string& password) const {
+  SecurityOptions security{.tls = addresses_.tls()};
+  std::string secret = config_.Text("group-secret");
+  if (secret.empty()) secret = SecretOf(password);
+  if (!secret.empty()) security.secrets = {secret};
+  return security;
+}
+
+// The node's port must not stay open to those whom the Redis port now refuses.
+absl::Status Membership::SetPasswords(Node& node, const Config& config) {
+  const Passwords next{config.Text("requirepass"), config.Text("masterauth")};
+  const bool as_replica = IsReplica(placement_);
+  const SecurityOptions security = SecurityOf(next.Shared(as_replica));
+  if (addresses_.port() != 0 &&
+      security.secrets !=
+          SecurityOf(CredentialsOf(as_replica).password).secrets) {
+    if (node.status().members.size() > 1) {
+      return absl::FailedPreconditionError(
+          "the servers of this group prove themselves to each other with this "
+          "password. Change it in their files and restart them all; or give "
+          "them a group-secret, and it can change at any time");
+    }
+    if (absl::Status s = node.UpdateSecurity(security); !s.ok()) return s;
+  }
+  const std::lock_guard lock(mutex_);
+  passwords_ = next;
+  return absl::OkStatus();
 }
 
 std::optional<Placement> Membership::Among(const MonitorConfig& monitor) const {
@@ -68,7 +107,8 @@ std::optional<Placement> Membership::Among(const MonitorConfig& monitor) const {
 
 absl::StatusOr<ServerInfo> Membership::Ask(const Endpoint& server) const {
   if (process_.stopping().stop_requested()) return absl::CancelledError("");
-  auto connection = ServerConnection::Open(server, credentials_);
+  auto connection =
+      ServerConnection::Open(server, CredentialsOf(IsReplica(placement_)));
   return connection.ok() ? connection->Info() : connection.status();
 }
 
@@ -135,11 +175,7 @@ Options Membership::OptionsFor(const Config& config,
                        .ToString();
   options.labels[kRedisLabel] =
       Endpoint{host, addresses_.announced_port()}.ToString();
-  options.security.tls = credentials_.tls;
-  const std::string secret = config.Text("group-secret").empty()
-                                 ? SecretOf(credentials_.password)
-                                 : config.Text("group-secret");
-  if (!secret.empty()) options.security.secrets = {secret};
+  options.security = SecurityOf(CredentialsOf(IsReplica(placement)).password);
   if (ticks_.wants_first_term) options.priority = 1;
   if (monitor_) {
     const OptionChanges given = SentinelOptionsOf(*monitor_, voters);
@@ -190,10 +226,16 @@ absl::StatusOr<std::unique_ptr<Node>> Membership::Open(const Config& config) {
 
 absl::StatusOr<Placement> Membership::Following(const Endpoint& master,
                                                 const NodeStatus* own) const {
-  auto connection = ServerConnection::Open(master, credentials_);
+  const Credentials credentials = CredentialsOf(/*as_replica=*/true);
+  auto connection = ServerConnection::Open(master, credentials);
   if (!connection.ok()) return connection.status();
   const absl::StatusOr<ServerInfo> info = connection->Info();
   if (!info.ok()) return info.status();
+  if (connection->has_no_password() && config_.Text("group-secret").empty()) {
+    process_.Warn(master.ToString() +
+                  " asks for no password, and this server has one. It can sync "
+                  "only if both have the same masterauth, or group-secret");
+  }
   const std::string join = info->Text("address");
   std::string route = connection->local_host();
   // The other nodes may be on other machines, if that one expects them to be.
@@ -262,17 +304,22 @@ absl::Status Membership::Promote(Node& node, const NodeStatus& status) {
 
 void Membership::ScheduleMove(Placement to, OldData old) {
   to.replicaof = config_.Text("replicaof");
-  const std::lock_guard lock(move_mutex_);
+  const std::lock_guard lock(mutex_);
   move_ = Move{std::move(to), old};
 }
 
+std::string Membership::masterauth() const {
+  const std::lock_guard lock(mutex_);
+  return passwords_.master;
+}
+
 bool Membership::wants_reopen() const {
-  const std::lock_guard lock(move_mutex_);
+  const std::lock_guard lock(mutex_);
   return move_.has_value();
 }
 
 void Membership::BeforeClose(const Node& node) {
-  const std::lock_guard lock(move_mutex_);
+  const std::lock_guard lock(mutex_);
   if (move_ && move_->old == OldData::kSetAside &&
       (provisional_ || node.status().keys == 0))
     move_->old = OldData::kNone;
@@ -389,7 +436,8 @@ void Membership::ClaimStrays(const NodeStatus& status) {
         process_.stopping().stop_requested())
       continue;
     const Endpoint at = RedisAddressOf(*member, addresses_.offset());
-    auto connection = ServerConnection::Open(at, credentials_);
+    auto connection =
+        ServerConnection::Open(at, CredentialsOf(IsReplica(placement_)));
     const auto info =
         connection.ok() ? connection->Info() : connection.status();
     if (!info.ok() || !info->IsStray()) continue;

@@ -6,7 +6,7 @@
 // A replica must ask its master for the address of its node. Until that answers,
 // it has a *provisional* node, which is empty and has no directory.
 //
-// Thread-safety: ReplicaOf on any thread while the node is open; the rest on one.
+// Thread-safety: ReplicaOf and SetPasswords on any thread while the node is open; the rest on one.
 // Lifetime: `config` and `process` outlive it.
 #ifndef VIGIL_TOOLS_SERVER_MEMBERSHIP_H_
 #define VIGIL_TOOLS_SERVER_MEMBERSHIP_H_
@@ -43,6 +43,9 @@ class Membership {
   void Tick(Node& node);
   // As Host::replicaof.
   absl::Status ReplicaOf(Node& node, const std::optional<Endpoint>& master);
+  // As Host::set_passwords.
+  absl::Status SetPasswords(Node& node, const Config& config);
+  std::string masterauth() const;
   bool wants_reopen() const;
   // REQUIRES: the port is closed, so that no client writes any more.
   void BeforeClose(const Node& node);
@@ -53,6 +56,17 @@ class Membership {
     NodeFolder::OldData old;
   };
 
+  struct Passwords {
+    // The master's, which is the one that all servers have in common.
+    const std::string& Shared(bool as_replica) const;
+
+    std::string own;     // requirepass
+    std::string master;  // masterauth
+  };
+
+  bool IsReplica(const Placement& placement) const;
+  Credentials CredentialsOf(bool as_replica) const;
+  SecurityOptions SecurityOf(const std::string& password) const;
   absl::Status Place();
   Options OptionsFor(const Config& config, const Placement& placement) const;
   Placement Alone() const;
@@ -74,7 +88,6 @@ class Membership {
   const Process& process_;
   const Addresses addresses_;
   const NodeFolder folder_;
-  Credentials credentials_;
   std::optional<MonitorConfig> monitor_;  // that names this server and others
   Placement placement_;                   // no name: not placed yet
   bool provisional_ = false;
@@ -85,9 +98,10 @@ class Membership {
     absl::Status following, enlisting;  // the last errors
   } ticks_;
 
-  std::mutex replicaof_mutex_;     // one at a time
-  mutable std::mutex move_mutex_;  // guards `move_`
+  std::mutex replicaof_mutex_;  // one at a time
+  mutable std::mutex mutex_;    // guards what follows
   std::optional<Move> move_;
+  Passwords passwords_;
 };
 
 }  // namespace vigil::redis

@@ -33,9 +33,9 @@ absl::StatusOr<ServerConnection> ServerConnection::Open(
     // A server without a password refuses AUTH, and serves all the same.
     const absl::Status s =
         connection.Call({"AUTH", credentials.password}).status();
-    if (!s.ok() &&
-        s.message().find("without any password") == std::string::npos)
-      return s;
+    connection.has_no_password_ =
+        s.message().find("without any password") != std::string::npos;
+    if (!s.ok() && !connection.has_no_password_) return s;
   }
   return connection;
 }

@@ -37,6 +37,8 @@ class ServerConnection {
   // kFailedPrecondition also: it is not a node of a group.
   absl::StatusOr<ServerInfo> Info();
 
+  // Whether the server has refused AUTH because it needs none.
+  bool has_no_password() const { return has_no_password_; }
   std::string local_host() const { return LocalHostOf(socket_); }
 
  private:
@@ -47,6 +49,7 @@ class ServerConnection {
   Endpoint server_;
   Descriptor socket_;
   std::unique_ptr<bio_st, void (*)(bio_st*)> stream_;
+  bool has_no_password_ = false;
 };
 
 }  // namespace vigil::redis

@@ -66,6 +66,9 @@ absl::Status ServeNode(Node& node, Host& host, Membership& membership,
     if (membership.wants_reopen()) service.Drain();
     return done;
   };
+  host.set_passwords = [&](const Config& config) {
+    return membership.SetPasswords(node, config);
+  };
   AddAllCommands(service.commands());
   AddServerCommands(service.commands(), host);
   const auto port = Serve(std::move(owned), sockets);
@@ -83,6 +86,8 @@ absl::Status ServeNode(Node& node, Host& host, Membership& membership,
   changed.min_replicas_to_write = given.min_replicas_to_write;
   changed.priority = given.priority;
   host.config.Adopt(changed, *service.options());
+  host.config.Set(*FindDirective("masterauth"), {membership.masterauth()})
+      .IgnoreError();  // any text is a value of it
   return absl::OkStatus();
 }
 
