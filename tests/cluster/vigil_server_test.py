@@ -411,6 +411,10 @@ class Tls(Test):
                         "ec_paramgen_curve:P-256", "-nodes", "-subj", "/CN=test", "-keyout",
                         root / "key", "-out", root / "crt"], check=True, capture_output=True)
         ports = [self.deployment.free_port() for _ in range(2)]
+        alone = self.server("--port", 0, "--tls-port", ports[0], "--tls-auth-clients", "no",
+                            "--tls-cert-file", root / "crt", "--tls-key-file", root / "key")
+        self.assertEqual(alone.start().child.wait(60), 1)
+        self.assertIn("tls-ca-cert-file is missing", self.deployment.logs())
         tls = ["--tls-replication", "yes", "--tls-cert-file", root / "crt",
                "--tls-key-file", root / "key", "--tls-ca-cert-file", root / "crt"]
         master = self.server("--tls-port", ports[0], *tls).start().ready()

@@ -97,11 +97,18 @@ absl::Status RunServer(Host host, const SentinelConfig& beside,
                        const Process& process) {
   const Config as_read = host.config;
   if (auto s = as_read.PortOptions().Validate(); !s.ok()) return s;
-  if (as_read.Number("min-replicas-to-write") > 0) {
+  const std::optional<TlsOptions> tls = Addresses(as_read).tls();
+  if (tls && tls->authority_file.empty()) {
+    return absl::InvalidArgumentError(
+        "tls-ca-cert-file is missing: the port for other servers takes only "
+        "certificates of that authority. Give the issuer of tls-cert-file, or "
+        "that file itself if it is self-signed");
+  }
+  if (as_read.Number("min-replicas-to-write") > 0 ||
+      as_read.Text("write-ack").starts_with("quorum")) {
     process.Notice(
-        "min-replicas-to-write counts the replicas that vote, and holds as far "
-        "as "
-        "the group has such. Without sentinels none does");
+        "min-replicas-to-write and write-ack count only replicas that vote. "
+        "Without sentinels none does");
   }
   Membership membership(as_read, beside, process);
   std::shared_ptr<const ListeningSockets> sockets;
