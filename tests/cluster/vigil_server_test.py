@@ -155,6 +155,9 @@ class OneServer(Test):
         self.assertEqual(server.stop(signal.SIGTERM), 0)
         self.assertEqual(systemd.recv(1000), b"STOPPING=1\n")
         self.assertFalse((server.folder / "pid").exists())
+        # As a crash within REPLICAOF NO ONE can leave it.
+        data = server.folder / f"vigil-{server.port}"
+        data.rename(f"{data}.new")
         self.assertEqual(server.start().ready().redis.get("key"), "value")
         server.redis.shutdown()
         self.assertEqual(server.child.wait(60), 0)

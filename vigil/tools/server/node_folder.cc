@@ -30,6 +30,12 @@ NodeFolder::NodeFolder(int port)
 
 absl::Status NodeFolder::Create() const {
   std::error_code error;
+  // A process that ended between the two renames of Replace.
+  if (!fs::exists(path_, error) && !error &&
+      fs::exists(Sibling(".new") / "placement", error)) {
+    fs::rename(Sibling(".new"), path_, error);
+    return FileStatus(path_, error);
+  }
   fs::create_directory(path_, error);
   return FileStatus(path_, error);
 }
@@ -37,7 +43,8 @@ absl::Status NodeFolder::Create() const {
 std::vector<std::string> NodeFolder::UnreadData() const {
   std::vector<std::string> names;
   std::error_code error;
-  if (fs::exists(path_, error)) return names;
+  if (fs::exists(path_, error) || fs::exists(Sibling(".new"), error))
+    return names;
   for (const auto& each : fs::directory_iterator(path_.parent_path(), error)) {
     const std::string name = each.path().filename();
     if (name.ends_with(".rdb") || name.starts_with("appendonly") ||
