@@ -305,6 +305,8 @@ class WithSentinels(Test):
             return next(server for server in servers if server.port == port)
 
         until(lambda: all_found(sentinels[0], "s6l", 2, 1) and servers[0].redis.wait(2, 0) == 2)
+        # A replica that started later can be linked before it has answered a ping.
+        until(lambda: not any(field.endswith("_down_reason") for field in servers[0].redis.info()))
         idle = self.enterContext(connection(servers[0]))
         servers[0].redis.execute_command("FAILOVER", "TO", "127.0.0.1", servers[2].port)
         self.assertEqual(idle.recv(1), b"")
