@@ -13,8 +13,8 @@ void AddMissingTypes(CommandTable& table) {
       "Vigil has no hashes yet");
   table.AddMissing(
       "blmove blmpop blpop brpop brpoplpush lindex linsert llen lmove lmpop "
-      "lpop "
-      "lpos lpush lpushx lrange lrem lset ltrim rpop rpoplpush rpush rpushx",
+      "lpop lpos lpush lpushx lrange lrem lset ltrim rpop rpoplpush rpush "
+      "rpushx",
       "Vigil has no lists yet");
   table.AddMissing(
       "sadd scard sdiff sdiffstore sinter sintercard sinterstore sismember "
@@ -23,18 +23,15 @@ void AddMissingTypes(CommandTable& table) {
       "Vigil has no sets yet");
   table.AddMissing(
       "bzmpop bzpopmax bzpopmin zadd zcard zcount zdiff zdiffstore zincrby "
-      "zinter "
-      "zintercard zinterstore zlexcount zmpop zmscore zpopmax zpopmin "
-      "zrandmember "
-      "zrange zrangebylex zrangebyscore zrangestore zrank zrem zremrangebylex "
-      "zremrangebyrank zremrangebyscore zrevrange zrevrangebylex "
-      "zrevrangebyscore "
-      "zrevrank zscan zscore zunion zunionstore",
+      "zinter zintercard zinterstore zlexcount zmpop zmscore zpopmax zpopmin "
+      "zrandmember zrange zrangebylex zrangebyscore zrangestore zrank zrem "
+      "zremrangebylex zremrangebyrank zremrangebyscore zrevrange "
+      "zrevrangebylex zrevrangebyscore zrevrank zscan zscore zunion "
+      "zunionstore",
       "Vigil has no sorted sets yet");
   table.AddMissing(
       "xack xadd xautoclaim xclaim xdel xgroup xinfo xlen xpending xrange "
-      "xread "
-      "xreadgroup xrevrange xsetid xtrim",
+      "xread xreadgroup xrevrange xsetid xtrim",
       "Vigil has no streams yet");
 }
 

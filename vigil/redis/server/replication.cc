@@ -169,8 +169,7 @@ void Failover(State& state, Call& call) {
   if (request->force && (!request->timeout_ms || !request->target)) {
     return call.reply.Error(
         "ERR FAILOVER with force option requires both a timeout and target "
-        "HOST "
-        "and IP.");
+        "HOST and IP.");
   }
   std::string name;
   for (const ReplicaStatus& each : status.replicas) {
@@ -197,8 +196,7 @@ void Wait(Call& call) {
     return call.reply.Error(
         "ERR WAIT cannot be used with replica instances. Please also note that "
         "since Redis 4.0 if a replica is configured to be writable (which is "
-        "not "
-        "the default) writes to replicas are just local and are not "
+        "not the default) writes to replicas are just local and are not "
         "propagated.");
   }
   const auto wanted = call.Integer(1);

@@ -17,8 +17,7 @@ constexpr size_t kUnauthenticatedOutputBytesMax = 64 << 10;
 constexpr std::string_view kProtectedModeError =
     "DENIED Redis is running in protected mode: it has no password, and so "
     "accepts only clients on its own machine. Set a password (requirepass), "
-    "or, "
-    "if no stranger can reach this port, turn protected-mode off.";
+    "or, if no stranger can reach this port, turn protected-mode off.";
 
 // Redis keeps 32 arguments of 128 bytes in its slow log.
 std::vector<std::string> Abridged(const Command& command, Arguments arguments) {
@@ -210,8 +209,7 @@ std::string Session::Refusal(const Command& command) const {
       !command.has(kSubscribed))
     return "ERR Can't execute '" + command.name +
            "': only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / QUIT / RESET "
-           "are "
-           "allowed in this context";
+           "are allowed in this context";
   return {};
 }
 
