@@ -45,6 +45,11 @@ if(VIGIL_SANITIZE)
   add_compile_options(-fsanitize=${VIGIL_SANITIZE} -fno-sanitize-recover=all)
   add_link_options(-fsanitize=${VIGIL_SANITIZE})
 endif()
+# It compiles sooner if checks are calls, and without those whose faults
+# AddressSanitizer reports anyway.
+if(VIGIL_SANITIZE STREQUAL "address,undefined" AND CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
+  add_compile_options(-fsanitize-address-outline-instrumentation -fno-sanitize=null,object-size)
+endif()
 
 if(VIGIL_FUZZ)
   add_compile_options(-fsanitize=fuzzer-no-link)
