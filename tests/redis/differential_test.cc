@@ -271,7 +271,7 @@ class Differential : public testing::Test {
     auto redis = process::Child::Spawn(
         "redis-server", {"--port", "0", "--unixsocket", theirs_, "--save", "",
                          "--dir", folder_.path(), "--logfile", "log",
-                         "--notify-keyspace-events", "KEg$"});
+                         "--notify-keyspace-events", "KEg$n"});
     ASSERT_TRUE(redis.ok()) << redis.status();
     redis_ = *std::move(redis);
     ASSERT_TRUE(test::Eventually(
@@ -279,7 +279,7 @@ class Differential : public testing::Test {
     server_ = RedisServer::Start(*node_, {.port = std::nullopt,
                                           .unix_socket = ours_,
                                           .threads = 2,
-                                          .notify_keyspace_events = "KEg$"})
+                                          .notify_keyspace_events = "KEg$n"})
                   .value();
   }
   ClientPair Connect() { return {SocketClient(ours_), SocketClient(theirs_)}; }

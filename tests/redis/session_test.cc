@@ -58,6 +58,16 @@ TEST_F(RedisSession, LookingAheadInAPipelineCountsAsNoRead) {
   EXPECT_EQ(node_->status().misses, 1u);
 }
 
+TEST_F(RedisSession, AReadThatFindsNothingCanBeNotified) {
+  Configure([](auto& options) { options.notify_keyspace_events = "Em"; });
+  TestClient subscriber(service_);
+  subscriber("subscribe __keyevent@0__:keymiss");
+  client_("incr there");
+  client_("mget there missing");
+  EXPECT_EQ(subscriber.Arrived(),
+            EncodeCommand({"message", "__keyevent@0__:keymiss", "missing"}));
+}
+
 TEST_F(RedisSession, ScanFindsEveryKey) {
   for (int i = 0; i < 2000; ++i)
     ASSERT_TRUE(node_->Set("k" + std::to_string(i), "").ok());

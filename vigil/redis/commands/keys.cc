@@ -100,6 +100,7 @@ void Rename(Call& call) {
       {.only_if_absent = if_absent, .database = call.database()});
   if (!call.Check(renamed)) return;
   if (renamed->applied && call[1] != call[2]) {
+    call.Notify(EventClass::kNew, "new", call[2]);
     call.Notify(EventClass::kGeneric, "rename_from", call[1]);
     call.Notify(EventClass::kGeneric, "rename_to", call[2]);
   }
@@ -120,6 +121,7 @@ std::optional<bool> CopyTo(Call& call, std::string_view key, int database,
       key, value->data,
       {.expires_at = value->expires_at, .when = when, .database = database});
   if (!call.Check(set)) return std::nullopt;
+  if (set->applied) call.Notify(EventClass::kNew, "new", key, database);
   return set->applied;
 }
 

@@ -47,6 +47,21 @@ std::string WrongArityError(std::string_view command) {
   return Concat({"ERR wrong number of arguments for '", command, "' command"});
 }
 
+void Call::Run() {
+  if (command.has(kWrite) && Wants(EventClass::kNew)) {
+    absent_.clear();
+    command.ForEachKey(arguments, [&](std::string_view key) {
+      if (!data().Exists(key, {database()})) absent_.insert(key);
+    });
+  }
+  command.run(*this);
+}
+
+bool Call::Wants(EventClass type) const {
+  return service().wants_events() &&
+         WantsEvents(service().options()->notify_keyspace_events, type);
+}
+
 bool Call::from_subscriber() const {
   return context_.session != nullptr && session().state().is_subscriber();
 }
@@ -87,26 +102,39 @@ void Call::OnLookup(std::string_view key, bool hit) {
     service().tracking().Remember(context_.tracker, key);
   service().statistics().Add(hit ? Counter::kKeyspaceHits
                                  : Counter::kKeyspaceMisses);
+  if (hit || !Wants(EventClass::kMiss)) return;
+  // A read has no record in the log.
+  ForEachMessage(EncodeEvent(EventClass::kMiss, "keymiss", database(), key),
+                 service().options()->notify_keyspace_events,
+                 [&](std::string_view channel, std::string_view message) {
+                   PublishLocally(channel, message).IgnoreError();
+                 });
 }
 
 void Call::Notify(EventClass type, std::string_view event, std::string_view key,
                   int database) {
-  if (!service().wants_events()) return;
+  if (type == EventClass::kNew ? !Wants(type) : !service().wants_events())
+    return;
+  if (type == EventClass::kString && absent_.erase(key) != 0)
+    Notify(EventClass::kNew, "new", key, database);
   // It fails only if the record is full. The write then stands without its event.
   Publish(kEventChannel, EncodeEvent(type, event, database, key)).IgnoreError();
 }
 
+absl::Status Call::PublishLocally(std::string_view channel,
+                                  std::string_view message) {
+  // As much as the log would take of one transaction.
+  size_t& bytes = context_.effects.local_message_bytes;
+  bytes += 2 * sizeof(std::string) + channel.size() + message.size();
+  if (bytes > 2 * service().limits().value_bytes_max + (128 << 10))
+    return absl::InvalidArgumentError(
+        "the messages of one transaction are too large");
+  context_.effects.local_messages.emplace_back(channel, message);
+  return absl::OkStatus();
+}
+
 absl::Status Call::Publish(std::string_view channel, std::string_view message) {
-  if (!context_.refusal.ok()) {
-    // As much as the log would take of one transaction.
-    size_t& bytes = context_.effects.local_message_bytes;
-    bytes += 2 * sizeof(std::string) + channel.size() + message.size();
-    if (bytes > 2 * service().limits().value_bytes_max + (128 << 10))
-      return absl::InvalidArgumentError(
-          "the messages of one transaction are too large");
-    context_.effects.local_messages.emplace_back(channel, message);
-    return absl::OkStatus();
-  }
+  if (!context_.refusal.ok()) return PublishLocally(channel, message);
   context_.effects.published = true;
   return data().Publish(channel, message).status();
 }
@@ -121,7 +149,7 @@ void Call::RunNested(const Command& nested, Arguments words, Reply& out) {
   const size_t begin = out.size();
   const Stopwatch stopwatch;
   Call call(context_, nested, words, out);
-  nested.run(call);
+  call.Run();
   service().statistics().AddCall(nested, stopwatch.nanoseconds(),
                                  out.Since(begin).starts_with('-'));
   // More would disconnect the monitors anyway.

@@ -18,6 +18,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -76,6 +77,9 @@ class Call {
   const Arguments arguments;  // [0] is the name
   Reply& reply;
 
+  // Runs the command, perhaps again.
+  void Run();
+
   size_t size() const { return arguments.size(); }
   std::string_view operator[](size_t i) const { return arguments[i]; }
 
@@ -115,7 +119,8 @@ class Call {
   std::optional<ValueView> Get(std::string_view key);
   std::optional<KeyInfo> Inspect(std::string_view key);
 
-  // A keyspace notification, if they are on.
+  // A keyspace notification, if they are on. One of kString is preceded by `new` if
+  // this command has made the key.
   void Notify(EventClass type, std::string_view event, std::string_view key) {
     Notify(type, event, key, database());
   }
@@ -138,8 +143,12 @@ class Call {
 
  private:
   void OnLookup(std::string_view key, bool hit);
+  bool Wants(EventClass type) const;
+  absl::Status PublishLocally(std::string_view channel,
+                              std::string_view message);
 
   Context& context_;
+  std::set<std::string_view> absent_;  // of its keys, if `new` is wanted
 };
 
 }  // namespace vigil::redis

@@ -55,7 +55,11 @@ std::optional<std::string> NormalizeEventLetters(std::string_view letters) {
 
 bool WantsEvents(std::string_view letters) {
   return letters.find_first_of("KE") != std::string_view::npos &&
-         letters.find_first_of("Ag$xe") != std::string_view::npos;
+         letters.find_first_of("Ag$xenm") != std::string_view::npos;
+}
+
+bool WantsEvents(std::string_view letters, EventClass type) {
+  return HasLetter(letters, static_cast<char>(type));
 }
 
 // "$set 0 key". Nodes of other versions read it, too.
@@ -65,33 +69,40 @@ std::string EncodeEvent(EventClass type, std::string_view event, int database,
          Concat({event, " ", std::to_string(database), " ", key});
 }
 
+void ForEachMessage(
+    std::string_view encoded, std::string_view letters,
+    absl::FunctionRef<void(std::string_view, std::string_view)> send) {
+  const size_t first = encoded.find(' ', 1);
+  if (first == std::string_view::npos) return;
+  const size_t second = encoded.find(' ', first + 1);
+  if (second == std::string_view::npos || !HasLetter(letters, encoded[0]))
+    return;
+  const auto event = encoded.substr(1, first - 1);
+  const auto database = encoded.substr(first + 1, second - first - 1);
+  const auto key = encoded.substr(second + 1);
+  if (HasLetter(letters, 'K'))
+    send(Concat({"__keyspace@", database, "__:", key}), event);
+  if (HasLetter(letters, 'E'))
+    send(Concat({"__keyevent@", database, "__:", event}), key);
+}
+
 void ForEachNotification(
     const ChangeBatch& batch, std::string_view letters,
     absl::FunctionRef<void(uint64_t, std::string_view, std::string_view)>
         send) {
-  const auto notify = [&](uint64_t index, std::string_view encoded) {
-    const size_t first = encoded.find(' ', 1);
-    if (first == std::string_view::npos) return;
-    const size_t second = encoded.find(' ', first + 1);
-    if (second == std::string_view::npos || !HasLetter(letters, encoded[0]))
-      return;
-    const auto event = encoded.substr(1, first - 1);
-    const auto database = encoded.substr(first + 1, second - first - 1);
-    const auto key = encoded.substr(second + 1);
-    if (HasLetter(letters, 'K'))
-      send(index, Concat({"__keyspace@", database, "__:", key}), event);
-    if (HasLetter(letters, 'E'))
-      send(index, Concat({"__keyevent@", database, "__:", event}), key);
-  };
   for (std::span<const Change> rest = batch.changes; !rest.empty();) {
     const uint64_t index = rest[0].index;
     const auto end = std::find_if(
         rest.begin(), rest.end(),
         [index](const Change& change) { return change.index != index; });
     const bool has_events = std::any_of(rest.begin(), end, IsEvent);
-    for (const Change& change : std::span(rest.begin(), end))
-      notify(index,
-             IsEvent(change) ? change.value : DefaultEvent(change, has_events));
+    for (const Change& change : std::span(rest.begin(), end)) {
+      ForEachMessage(
+          IsEvent(change) ? change.value : DefaultEvent(change, has_events),
+          letters, [&](std::string_view channel, std::string_view message) {
+            send(index, channel, message);
+          });
+    }
     rest = {end, rest.end()};
   }
 }

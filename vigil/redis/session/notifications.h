@@ -24,6 +24,8 @@ enum class EventClass : char {
   kString = '$',
   kExpired = 'x',
   kEvicted = 'e',
+  kNew = 'n',
+  kMiss = 'm',
 };
 
 inline constexpr std::string_view kEventChannel = "__vigil__:event";
@@ -32,9 +34,16 @@ inline constexpr std::string_view kEventChannel = "__vigil__:event";
 std::optional<std::string> NormalizeEventLetters(std::string_view letters);
 // Whether these letters ask for any message.
 bool WantsEvents(std::string_view letters);
+bool WantsEvents(std::string_view letters, EventClass type);
 
 std::string EncodeEvent(EventClass type, std::string_view event, int database,
                         std::string_view key);
+
+// Calls `send` with each message for an encoded event that `letters` ask for.
+void ForEachMessage(
+    std::string_view encoded, std::string_view letters,
+    absl::FunctionRef<void(std::string_view channel, std::string_view message)>
+        send);
 
 // Calls `send` with each message for `batch` that `letters` ask for.
 void ForEachNotification(

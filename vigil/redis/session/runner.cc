@@ -143,7 +143,7 @@ void CommandQueue::RunWithin(Context& context, int protocol,
     if (RunsWithin(*entry.command)) {
       const Stopwatch stopwatch;
       Call call(context, *entry.command, entry.arguments, reply);
-      entry.command->run(call);
+      call.Run();
       entry.nanoseconds = stopwatch.nanoseconds();
       if (!context.effects.abort_error.empty()) return;
     }
@@ -164,7 +164,7 @@ void CommandQueue::Finish(Context& context, Reply& reply, Done done) {
     } else {
       const Stopwatch stopwatch;
       Call call(context, *entry.command, entry.arguments, reply);
-      entry.command->run(call);
+      call.Run();
       entry.nanoseconds = stopwatch.nanoseconds();
     }
     done(*entry.command, entry.arguments, entry.database, entry.nanoseconds,

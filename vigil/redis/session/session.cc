@@ -248,7 +248,7 @@ void Session::Execute(const Command& command, Arguments arguments) {
     plan_.Add(command, arguments, state_.database);
     result = RunNow(context, plan_, ack(), options_->forward_writes, [&] {
       reply.Truncate(begin);
-      command.run(call);
+      call.Run();
     });
     if (!result || !result->error.empty()) reply.Truncate(begin);
     if (!result) {
@@ -259,7 +259,7 @@ void Session::Execute(const Command& command, Arguments arguments) {
     if (!result->error.empty()) reply.Error(result->error);
   } else {
     context.session = this;
-    command.run(call);
+    call.Run();
     if (command.has(kPure)) state_.database = context.database;
   }
   Record(command, arguments, state_.database, stopwatch.nanoseconds(),
