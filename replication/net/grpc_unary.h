@@ -3,6 +3,7 @@
 #define VIGIL_REPLICATION_NET_GRPC_UNARY_H_
 
 #include <grpcpp/grpcpp.h>
+#include <grpcpp/support/async_unary_call.h>
 
 #include <cstddef>
 #include <functional>
