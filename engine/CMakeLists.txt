@@ -1,9 +1,20 @@
+set(absl_parts status statusor time core_headers btree cord flat_hash_map flat_hash_set
+  function_ref hash strings)
+list(TRANSFORM absl_parts PREPEND absl::)
+
+# What the Redis port and the programs may use, too. A shared libvigil hides it, so they link a
+# copy. Therefore it has no state that must be unique in a process: that is in `unique`, and
+# whoever else uses it does not link.
+set(unique "/engine/base/(fork|thread_slot)\\.cc$")
+vigil_layer(vigil_base
+  SOURCES base/*.cc record/glob.cc EXCEPT ${unique}
+  PUBLIC ${absl_parts} absl::str_format Threads::Threads)
+
 # Core and shell: no RocksDB.
 vigil_layer(vigil_engine
-  SOURCES *.cc */*.cc EXCEPT "/engine/rocksdb/[^/]+$"
-  PUBLIC absl::status absl::statusor absl::time absl::core_headers absl::btree absl::cord
-    absl::flat_hash_map absl::flat_hash_set absl::function_ref absl::hash
-    absl::strings Threads::Threads)
+  SOURCES *.cc */*.cc EXCEPT "/engine/(rocksdb|base)/[^/]+$|/engine/record/glob\\.cc$"
+  PUBLIC vigil_base)
+vigil_sources(vigil_engine SOURCES base/*.cc ONLY ${unique})
 
 # Edge: RocksDB.
 vigil_layer(vigil_engine_rocksdb

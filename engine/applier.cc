@@ -2,6 +2,7 @@
 
 #include <cstdint>
 
+#include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
 #include "engine/record/record.h"
 
@@ -34,9 +35,15 @@ absl::Status Applier::Apply(std::string_view records) {
   // Apply the records before they enter the log: a checkpoint relies on every
   // record up to last_index() being in its shard.
   log_.MarkVisible(last);
-  data_.ApplyAll(*decoded);
+  const bool found_bases = data_.ApplyAll(*decoded);
   log_.AppendPersisted(*decoded, sync);
-  return absl::OkStatus();
+  if (found_bases) return absl::OkStatus();
+  // To go on would hide that this node has other data than its master.
+  return log_.FailWith(absl::DataLossError(
+      absl::StrCat("a patch in the records ", first, " to ", last,
+                   " is for another value than this node has. Empty its "
+                   "data_dir, and let it "
+                   "copy the data of its group")));
 }
 
 }  // namespace vigil::engine

@@ -14,6 +14,7 @@
 #include "engine/memory_limit.h"
 #include "engine/persistence.h"
 #include "engine/resyncer.h"
+#include "engine/running_bodies.h"
 #include "engine/snapshot/data_set_iterator.h"
 #include "engine/snapshot/recovery.h"
 #include "engine/snapshot/snapshot_cache.h"
@@ -36,6 +37,7 @@ struct Engine::Parts {
   Log log;
   Stats stats{options.slow_log, clock};
   SnapshotCache snapshots{};
+  RunningBodies bodies{data.shards()};
   MemoryLimit memory{
       options.max_memory, options.eviction, data, log, *reclaimer, clock};
   Persistence persistence{options, data, log, storage.get()};
@@ -107,9 +109,10 @@ Engine::Engine(std::unique_ptr<Parts> parts)
       reads_(parts_->data, parts_->stats, parts_->clock),
       scanner_(parts_->data, parts_->stats, parts_->clock),
       writes_({.key_bytes_max = parts_->options.key_bytes_max,
-               .value_bytes_max = parts_->options.value_bytes_max},
+               .value_bytes_max = parts_->options.value_bytes_max,
+               .patch_above_bytes = parts_->options.patch_above_bytes},
               parts_->data, parts_->log, parts_->memory, *parts_->reclaimer,
-              parts_->stats, parts_->clock) {
+              parts_->bodies, parts_->stats, parts_->clock) {
   if (!parts_->options.background) return;
   parts_->persistence.Start();
   parts_->housekeeper.Start([this] { parts_->persistence.Tick(); });
@@ -126,6 +129,10 @@ void Engine::SetOptions(const EngineOptions& options) {
   parts_->memory.Set(options.max_memory, options.eviction);
   parts_->pool->SetMaxMemory(options.max_memory);
   parts_->stats.slow.SetOptions(options.slow_log);
+}
+
+void Engine::RelaxMemoryLimit(size_t max_memory, bool evicts) {
+  parts_->memory.Relax(max_memory, evicts);
 }
 
 void Engine::StopThreads() {
@@ -164,6 +171,8 @@ absl::StatusOr<uint64_t> Engine::Delete(std::string_view key,
   if (!result.ok()) return result.status();
   return result->index;
 }
+
+RunningBodies& Engine::running_bodies() const { return parts_->bodies; }
 
 // --- The write gate
 
@@ -323,6 +332,8 @@ EngineStatus Engine::status() const {
       parts_->pool->idle_bytes() + parts_->pool->ready_bytes();
   status.staging_bytes = parts_->resyncer.bytes();
   status.max_memory = parts_->memory.max_memory();
+  status.used_bytes =
+      status.max_memory != 0 ? parts_->data.used_bytes() : status.bytes.used();
   // Read the lowest index first, so that they are in order although writers go
   // on.
   status.checkpoint_index = memory_only() ? 0 : parts_->storage->checkpoint();

@@ -70,6 +70,8 @@ class Engine {
   // Takes max_memory, eviction and slow_log from `options`; the others stay. One
   // caller at a time.
   void SetOptions(const EngineOptions& options);
+  // As MemoryLimit::Relax.
+  void RelaxMemoryLimit(size_t max_memory, bool evicts);
 
   // --- Reads by key (read_path.h).
   std::optional<Entry> Get(std::string_view key, int database = 0) const {
@@ -132,8 +134,8 @@ class Engine {
   }
   absl::StatusOr<std::vector<MutationResult>> MutateMany(
       absl::Span<const Mutation> mutations, MonoTime deadline,
-      DedupEntry* dedup = nullptr) {
-    return writes_.MutateMany(mutations, deadline, dedup);
+      DedupEntry* dedup = nullptr, uint64_t read_at = 0) {
+    return writes_.MutateMany(mutations, deadline, dedup, read_at);
   }
   absl::StatusOr<uint64_t> Transact(const TransactionScope& scope,
                                     TransactionBody body, MonoTime deadline) {
@@ -151,6 +153,8 @@ class Engine {
                                          DedupEntry* dedup = nullptr) {
     return writes_.SwapDatabases(a, b, deadline, dedup);
   }
+  // The transactions that hold locks. It takes none itself.
+  RunningBodies& running_bodies() const;
   // Shorthands for Mutate().
   absl::StatusOr<uint64_t> Set(std::string_view key, std::string_view value,
                                WallTime expires_at, MonoTime deadline);

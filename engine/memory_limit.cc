@@ -57,7 +57,7 @@ bool MemoryLimit::CanFree(const MemoryNeed& need,
       return exempt.EvictableBytes(shard_id, shard);
     });
   };
-  if (policy_ == EvictionPolicy::kNoEviction) return Fits(need);
+  if (policy_ == EvictionPolicy::kNoEviction || !evicts_) return Fits(need);
   if (suffices(lock_and_count)) return true;  // usually after one shard
   // A store that refuses all writes must not stop its readers for each of them.
   if (bytes == 0) return false;
@@ -91,16 +91,23 @@ void MemoryLimit::Set(size_t max_memory, EvictionPolicy policy) {
   max_memory_ = bytes;
 }
 
+void MemoryLimit::Relax(size_t max_memory, bool evicts) {
+  if (!evicts) evicts_ = false;
+  AcceptSurplus();
+  floor_ = OrNoLimit(max_memory);
+  evicts_ = evicts;
+}
+
 void MemoryLimit::AcceptSurplus() { accepted_ = data_.used_bytes(); }
 
 bool MemoryLimit::EvictSurplus(MonoTime deadline) {
   size_t accepted = accepted_;
-  if (accepted <= max_memory_) return true;
+  if (accepted <= target()) return true;
   const SystemClock stopwatch;
   size_t misses = 0;
   size_t steps = 0;
   bool late = false;
-  while (data_.used_bytes() > max_memory_ && misses < data_.shards() &&
+  while (data_.used_bytes() > target() && misses < data_.shards() &&
          log_.gate_open() && HasCapacity()) {
     late = ++steps > kSurplusEvictionsMax || stopwatch.Mono() >= deadline;
     if (late) break;
@@ -116,7 +123,7 @@ absl::Status MemoryLimit::EvictFor(const MemoryNeed& need,
                                    absl::Span<const Mutation> mutations,
                                    MonoTime deadline) {
   // Also while a surplus is allowed.
-  if (need.after > max_memory_ && !Fits(need)) return Refuse(need);
+  if (need.after > target() && !Fits(need)) return Refuse(need);
   // Enough steps however little each eviction frees. Beyond them, other writers
   // take the memory as fast as it is freed.
   const size_t steps_max = kStepsMin + need.growth() / kBytesPerStep;
@@ -171,6 +178,7 @@ size_t MemoryLimit::ChooseShard() {
 }
 
 bool MemoryLimit::EvictOne(size_t shard_id, const ExemptKeys& exempt) {
+  if (!evicts_) return false;
   bool recorded = false;
   bool searching = false;
   const auto evict = [&](Shard& shard) {

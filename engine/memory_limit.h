@@ -66,6 +66,11 @@ class MemoryLimit {
   // Replaces the arguments of the constructor. One caller at a time.
   void Set(size_t max_memory, EvictionPolicy policy);
 
+  // Overrules Set() in favour of the data: the limit is at least `max_memory` (0:
+  // there is none), and unless `evicts`, writes at the limit are refused. Does not
+  // wait. One caller at a time, which may run beside Set().
+  void Relax(size_t max_memory, bool evicts);
+
   // Raises the limit to what is in use. Call it before the gate opens.
   void AcceptSurplus();
   // Evicts towards max_memory until `deadline` (SystemClock). False: call
@@ -73,7 +78,7 @@ class MemoryLimit {
   bool EvictSurplus(MonoTime deadline);
 
   size_t max_memory() const {
-    const size_t bytes = max_memory_;
+    const size_t bytes = target();
     return bytes == kNoLimit ? 0 : bytes;
   }
   uint64_t evicted_keys() const { return evicted_; }
@@ -91,7 +96,8 @@ class MemoryLimit {
   static size_t OrNoLimit(size_t max_memory) {
     return max_memory == 0 ? kNoLimit : std::min(max_memory, kNoLimit);
   }
-  size_t limit() const { return std::max<size_t>(max_memory_, accepted_); }
+  size_t target() const { return std::max<size_t>(max_memory_, floor_); }
+  size_t limit() const { return std::max<size_t>(target(), accepted_); }
 
   // The shard in which to evict next.
   size_t ChooseShard();
@@ -109,7 +115,9 @@ class MemoryLimit {
   Log& log_;
   Reclaimer& reclaimer_;
   const Clock& clock_;
-  std::atomic<size_t> accepted_{0};    // above max_memory_: there is a surplus
+  std::atomic<size_t> floor_{0};  // of Relax(), like the next
+  std::atomic<bool> evicts_{true};
+  std::atomic<size_t> accepted_{0};    // above target(): there is a surplus
   std::atomic<size_t> next_shard_{0};  // evictions go round-robin
   std::atomic<bool> few_keys_{true};   // in the shard of the last eviction
   std::vector<Compactor> compactors_;  // each under the lock of its shard

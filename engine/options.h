@@ -24,6 +24,9 @@ struct EngineOptions {
   int databases = 16;
   size_t key_bytes_max = 64 << 10;
   size_t value_bytes_max = 16 << 20;
+  // Append, SetRange and Expire of a longer value log only the change. Up to here a
+  // value is cheap to log whole, and subscribers get it whole.
+  size_t patch_above_bytes = 2 << 10;
   // Limit for the memory of all keys, overhead included; 0: no limit.
   size_t max_memory = 0;
   EvictionPolicy eviction = EvictionPolicy::kNoEviction;

@@ -1,4 +1,5 @@
-// EngineStatus: the sizes, watermarks and counters of an engine at one moment.
+// EngineStatus: the sizes, watermarks and counters of an engine. Writers go on
+// meanwhile, so a sum over the shards has each of them from another moment.
 #ifndef VIGIL_ENGINE_STATUS_H_
 #define VIGIL_ENGINE_STATUS_H_
 
@@ -29,6 +30,9 @@ struct EngineStatus {
   // By the application's database number.
   std::vector<Shard::Database> databases;
   ShardBytes bytes;
+  // As bytes.used(). With a max_memory it is of one moment: the very number that
+  // writers compare with the limit.
+  size_t used_bytes = 0;
   size_t idle_page_bytes = 0;  // free pages, kept for reuse
   size_t staging_bytes = 0;    // of a running full sync or rewind
   size_t max_memory = 0;

@@ -7,17 +7,40 @@
 #include "engine/base/random.h"
 #include "engine/base/reason.h"
 #include "engine/log/log.h"
+#include "engine/record/patch.h"
 
 namespace vigil::engine {
 namespace {
 
 using Mode = TransactionScope::Mode;
 
+// About what an entry of a std::map takes, besides the bytes of its strings.
+constexpr size_t kMapEntryBytes = 112;
+
+// Enough for the largest record, also if it consists of a million short keys.
+constexpr size_t kHeldBytesMax = 256 << 20;
+
 // A mutation whose effect and result are the same whatever it finds.
 bool IsBlind(const Mutation& mutation) {
   return mutation.kind == Mutation::Kind::kSet && !mutation.version &&
          mutation.existence == Mutation::Existence::kAny &&
          !mutation.keep_expiry && !mutation.want_previous;
+}
+
+// The mutations that have the effect of `patch` on its base.
+void ForEachMutationOf(const RecordView& patch, uint8_t database,
+                       absl::FunctionRef<void(const Mutation&)> visit) {
+  Patch(patch.value).ForEachEdit([&](const Patch::Edit& edit) {
+    visit({.kind = Mutation::Kind::kSetRange,
+           .database = database,
+           .key = patch.key,
+           .value = edit.bytes,
+           .offset = edit.offset});
+  });
+  visit({.kind = Mutation::Kind::kExpire,
+         .database = database,
+         .key = patch.key,
+         .expires_at = patch.expires_at});
 }
 
 absl::Status Undeclared(std::string_view key) {
@@ -61,13 +84,24 @@ Transaction::Stored Transaction::Read(uint8_t physical, std::string_view key) {
   Stored stored = Locate(physical, key);
   if (flushed_[physical]) stored.cell = nullptr;
   if (context_.scope.mode == Mode::kPropose)
-    versions_read_.emplace(Key(physical, key), StateOf(stored.cell).version);
+    DependOn(physical, key, StateOf(stored.cell).version);
   return stored;
+}
+
+void Transaction::DependOn(uint8_t physical, std::string_view key,
+                           uint64_t version) {
+  // Such a key never exists, and the master would refuse to check it.
+  if (key.size() > context_.limits.key_bytes_max) return;
+  const size_t bytes = kMapEntryBytes + key.size();
+  if (HasRoomFor(bytes) &&
+      versions_read_.emplace(Key(physical, key), version).second) {
+    versions_read_bytes_ += bytes;
+  }
 }
 
 bool Transaction::Exists(uint8_t physical, std::string_view key) {
   const Batch::Change* const change = batch_.Find(physical, key);
-  return change != nullptr ? change->StateAt(now()).exists
+  return change != nullptr ? change->ExistsAt(now())
                            : Read(physical, key).cell != nullptr;
 }
 
@@ -83,19 +117,73 @@ bool Transaction::RequireAllKeys() {
   return status_.ok();
 }
 
+// --- Memory
+
+// A small max_memory must still leave room to write and read the largest values.
+size_t Transaction::HeldBytesMax() const {
+  const size_t memory = context_.max_memory;
+  return std::max(memory == 0 ? kHeldBytesMax : std::min(memory, kHeldBytesMax),
+                  4 * context_.limits.batch_bytes_max());
+}
+
+bool Transaction::HasRoomFor(size_t bytes) {
+  bytes += batch_.held_bytes() + returned_bytes_ + versions_read_bytes_;
+  if (bytes <= HeldBytesMax()) return true;
+  status_.Update(TooLargeError(absl::StrCat(
+      "the transaction needs ", bytes,
+      " bytes for its changes and for what it has read; allowed: ",
+      HeldBytesMax(), ". Nothing was applied; split the transaction")));
+  return false;
+}
+
+std::optional<std::string_view> Transaction::Keep(uint8_t physical,
+                                                  std::string_view key,
+                                                  std::string_view value) {
+  Key name(physical, key);
+  if (const auto kept = returned_.find(name); kept != returned_.end()) {
+    if (kept->second == value) return kept->second;
+    returned_bytes_ -= kMapEntryBytes + key.size() + kept->second.size();
+    returned_.erase(kept);
+  }
+  const size_t bytes = kMapEntryBytes + key.size() + value.size();
+  if (!HasRoomFor(bytes)) return std::nullopt;
+  returned_bytes_ += bytes;
+  return returned_.emplace(std::move(name), value).first->second;
+}
+
+void Transaction::ReleaseViews() {
+  returned_.clear();
+  returned_bytes_ = 0;
+}
+
 // --- Reads
 
 std::optional<EntryView> Transaction::Get(std::string_view key, int database) {
+  return Look(key, database, /*lasting=*/true);
+}
+
+std::optional<std::string> Transaction::GetRange(std::string_view key,
+                                                 uint64_t offset,
+                                                 uint64_t length,
+                                                 int database) {
+  const std::optional<EntryView> entry = Look(key, database, /*lasting=*/false);
+  if (!entry) return std::nullopt;
+  return std::string(entry->value.substr(
+      std::min<uint64_t>(offset, entry->value.size()), length));
+}
+
+std::optional<EntryView> Transaction::Look(std::string_view key, int database,
+                                           bool lasting) {
   OperationTimer timer(context_.stats, context_.clock, OperationKind::kGet,
                        static_cast<uint8_t>(database), key);
   const uint8_t physical = Physical(database);
   KeyState state;
   if (const Batch::Change* const change = batch_.Find(physical, key)) {
     state = change->StateAt(now());
-    if (state.exists) {
-      std::string& copy = returned_[Key(physical, key)];
-      if (copy != state.value) copy = state.value;
-      state.value = copy;
+    if (state.exists && lasting) {
+      const auto copy = Keep(physical, key, state.value);
+      if (!copy) return std::nullopt;
+      state.value = *copy;
     }
   } else if (const Stored stored = Read(physical, key); stored.cell) {
     stored.shard->Touch(*stored.cell);
@@ -145,7 +233,7 @@ ScanPage Transaction::Scan(const ScanRequest& request) {
   // a scan that continues after the commit cannot miss them.
   KeyPattern pattern(request);
   for (const Batch::Change& change : batch_.changes()) {
-    if (change.database == physical && change.StateAt(now()).exists &&
+    if (change.database == physical && change.ExistsAt(now()) &&
         Read(physical, change.key).cell == nullptr &&
         pattern.Matches(change.key)) {
       page.keys.push_back(change.key);
@@ -184,7 +272,7 @@ uint64_t Transaction::KeyCount(int database) {
     const Stored stored = Locate(physical, change.key);
     keys -= !flushed && stored.shard->FindStored(stored.hash, physical,
                                                  change.key) != nullptr;
-    keys += change.StateAt(now()).exists;
+    keys += change.ExistsAt(now());
   }
   return keys;
 }
@@ -206,8 +294,7 @@ bool Transaction::Changed(std::string_view key, int database,
   const uint8_t physical = context_.at.Physical(database);
   const Stored stored = Locate(physical, key);
   const uint64_t version = StateOf(stored.cell).version;
-  if (context_.scope.mode == Mode::kPropose)
-    versions_read_.emplace(Key(physical, key), version);
+  if (context_.scope.mode == Mode::kPropose) DependOn(physical, key, version);
   return stored.shard == nullptr || watch.database != physical ||
          watch.version != version ||
          !stored.shard->watches().IsValid(stored.hash, watch.token);
@@ -224,6 +311,7 @@ absl::Status Transaction::CheckWritable() const {
 
 absl::Status Transaction::CheckSize() {
   status_.Update(batch_.CheckSize(context_.limits));
+  HasRoomFor(0);
   return status_;
 }
 
@@ -326,6 +414,8 @@ void Transaction::ForEachProposed(
   }
   if (!with_effects) return;
   batch_.ForEachEffect([&](const RecordView& effect) {
+    if (effect.type == RecordType::kPatch)
+      return ForEachMutationOf(effect, numbers.Logical(effect.database), visit);
     const bool message = effect.type == RecordType::kPublish;
     visit({.kind = message                           ? Mutation::Kind::kPublish
                    : effect.type == RecordType::kSet ? Mutation::Kind::kSet

@@ -6,8 +6,10 @@
 // The shards do not change before the commit, so there is nothing to undo.
 // `database` is the application's number, below EngineOptions::databases.
 //
-// Errors: a write that fails has no effect. Going beyond the scope, or beyond the
-// size of a record, fails the whole transaction: see status().
+// Memory: its effects, the copies that Get has returned and the versions that a
+// proposal has read are counted together, and bounded (HeldBytesMax).
+// Errors: a write that fails has no effect. Going beyond the scope, the size of a
+// record or that bound fails the whole transaction: see status().
 // Thread-safety: for one thread. Lifetime: that of the locks.
 #ifndef VIGIL_ENGINE_TRANSACTION_H_
 #define VIGIL_ENGINE_TRANSACTION_H_
@@ -48,6 +50,7 @@ class Transaction {
     const TransactionScope& scope;
     absl::Span<const uint64_t> declared;  // hashes of its keys, ascending
     const MutationLimits& limits;
+    size_t max_memory;  // 0: no limit
     Stats& stats;
     const Clock& clock;
   };
@@ -57,9 +60,13 @@ class Transaction {
   // The clock is read once, and only if somebody needs it.
   WallTime now();
 
-  // The view is valid until the transaction ends, or a later Get returns a newer
-  // value of the key.
+  // The view is valid until the transaction ends, a later Get returns a newer
+  // value of the key, or ReleaseViews() is called.
   std::optional<EntryView> Get(std::string_view key, int database);
+  void ReleaseViews();
+  // Copies only those bytes, also of a value that this transaction has changed.
+  std::optional<std::string> GetRange(std::string_view key, uint64_t offset,
+                                      uint64_t length, int database);
   std::optional<KeyInfo> Inspect(std::string_view key, int database);
   ScanPage Scan(const ScanRequest& request);
   std::optional<std::string> RandomKey(int database);
@@ -104,11 +111,21 @@ class Transaction {
   // which a proposal depends.
   Stored Locate(uint8_t physical, std::string_view key);
   Stored Read(uint8_t physical, std::string_view key);
+  // Like Get. Unless `lasting`, the view ends with the next write.
+  std::optional<EntryView> Look(std::string_view key, int database,
+                                bool lasting);
   bool Exists(uint8_t physical, std::string_view key);
+  void DependOn(uint8_t physical, std::string_view key, uint64_t version);
+  // Returns a lasting copy of a changed value; nullopt: the transaction has failed.
+  std::optional<std::string_view> Keep(uint8_t physical, std::string_view key,
+                                       std::string_view value);
   // Fails the transaction, unless whole databases are in its scope.
   bool RequireAllKeys();
   absl::Status CheckWritable() const;
   absl::Status CheckSize();
+  size_t HeldBytesMax() const;
+  // Fails the transaction, unless it may hold so many bytes more.
+  bool HasRoomFor(size_t bytes);
 
   const Context& context_;
   WallTime now_;
@@ -118,7 +135,9 @@ class Transaction {
   std::string map_;                     // empty: nothing was swapped
   // Copies of changed values that Get has returned: the batch overwrites its own.
   std::map<Key, std::string> returned_;
+  size_t returned_bytes_ = 0;
   std::map<Key, uint64_t> versions_read_;  // of a proposal
+  size_t versions_read_bytes_ = 0;
 };
 
 }  // namespace vigil::engine

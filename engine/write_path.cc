@@ -11,6 +11,8 @@
 #include "engine/memory/reclaimer.h"
 #include "engine/memory_limit.h"
 #include "engine/mutation/batch.h"
+#include "engine/record/patch.h"
+#include "engine/running_bodies.h"
 #include "engine/transaction.h"
 
 namespace vigil::engine {
@@ -27,6 +29,12 @@ absl::Status RetriesTimedOut() {
       "the freed memory or swapped the databases each time");
 }
 
+absl::Status RevokedError() {
+  return absl::UnavailableError(
+      "the transaction kept its keys locked for so long that this node counted "
+      "as down; nothing was applied. Make it shorter, or raise its busy_after");
+}
+
 // Every link and buffer is made for batches up to this size.
 absl::Status CheckBatchSize(std::string_view effects,
                             const MutationLimits& limits) {
@@ -40,7 +48,7 @@ absl::Status CheckBatchSize(std::string_view effects,
 // are physical numbers.
 std::vector<size_t> ShardsOf(const DataSet& data,
                              absl::Span<const Mutation> mutations,
-                             const DedupEntry* dedup) {
+                             const DedupEntry* dedup, bool with_map) {
   std::vector<size_t> shards;
   const auto add = [&](uint8_t database, std::string_view key) {
     shards.push_back(ShardOf(data.Hash(database, key), data.shards()));
@@ -51,6 +59,7 @@ std::vector<size_t> ShardsOf(const DataSet& data,
       add(mutation.database, mutation.value);
   }
   if (dedup != nullptr) add(kOwnDatabase, dedup->key);
+  if (with_map) add(kOwnDatabase, kMapKey);
   std::sort(shards.begin(), shards.end());
   shards.erase(std::unique(shards.begin(), shards.end()), shards.end());
   return shards;
@@ -140,8 +149,12 @@ absl::StatusOr<bool> WritePath::TryOne(const Mutation& mutation, Drafts& drafts,
     absl::Status s =
         Decide(mutation, StateOf(cell), now, limits_, effect, result);
     if (!s.ok() || !effect.type) return s;
-    if (*effect.type == RecordType::kSet) {
-      need.after = MemoryNeed::Of(mutation.key, effect.value);
+    if (*effect.type != RecordType::kDelete) {
+      need.after = MemoryNeed::Of(
+          mutation.key,
+          *effect.type == RecordType::kPatch
+              ? Patch(effect.value).SizeAfter(cell->value().size())
+              : effect.value.size());
       if (found != nullptr)
         need.before = MemoryNeed::Of(mutation.key, found->value());
       done = memory_.Fits(need);
@@ -217,7 +230,7 @@ absl::StatusOr<uint64_t> WritePath::AppendEmpty(MonoTime deadline) {
 struct WritePath::Attempt {
   explicit Attempt(Reclaimer& frees) : reclaimer(frees) {}
   ~Attempt() {
-    reclaimer.FreeLater(batch, need.after);
+    reclaimer.FreeLater(batch, batch.value_bytes());
     reclaimer.FreeLater(effects, effects.capacity());
   }
   Attempt(const Attempt&) = delete;
@@ -233,7 +246,7 @@ struct WritePath::Attempt {
 
 absl::StatusOr<bool> WritePath::TryMany(absl::Span<const Mutation> mutations,
                                         bool one, DedupEntry* dedup,
-                                        Attempt& attempt) {
+                                        uint64_t read_at, Attempt& attempt) {
   std::vector<Mutation> physical(mutations.begin(), mutations.end());
   for (Mutation& mutation : physical)
     mutation.database = data_.Physical(mutation.database);
@@ -257,8 +270,12 @@ absl::StatusOr<bool> WritePath::TryMany(absl::Span<const Mutation> mutations,
     }
     Batch& batch = attempt.batch;
     absl::Status& verdict = attempt.verdict;
-    verdict = one ? batch.DecideOne(physical[0], lookup, now, limits_)
-                  : batch.Decide(physical, lookup, now, limits_);
+    if (read_at != 0 && lookup(kOwnDatabase, kMapKey).version > read_at) {
+      verdict = absl::AbortedError("the databases were swapped meanwhile");
+    } else {
+      verdict = one ? batch.DecideOne(physical[0], lookup, now, limits_)
+                    : batch.Decide(physical, lookup, now, limits_);
+    }
     // If a single mutation's condition does not hold, that is a result, not an
     // error.
     if (one && absl::IsAborted(verdict)) {
@@ -270,7 +287,7 @@ absl::StatusOr<bool> WritePath::TryMany(absl::Span<const Mutation> mutations,
     verdict.Update(CheckBatchSize(effects, limits_));
     if (!verdict.ok()) {
       effects.clear();
-      reclaimer_.FreeLater(batch, batch.Need(lookup).after);
+      reclaimer_.FreeLater(batch, batch.value_bytes());
       batch.Become({});
     }
     attempt.need = batch.Need(lookup);
@@ -288,12 +305,12 @@ absl::StatusOr<bool> WritePath::TryMany(absl::Span<const Mutation> mutations,
     attempt.index = record.index;
     return true;
   };
-  return data_.WriteMany(ShardsOf(data_, physical, dedup), write);
+  return data_.WriteMany(ShardsOf(data_, physical, dedup, read_at != 0), write);
 }
 
 absl::StatusOr<std::vector<MutationResult>> WritePath::WriteMany(
     absl::Span<const Mutation> mutations, bool one, MonoTime deadline,
-    DedupEntry* dedup) {
+    DedupEntry* dedup, uint64_t read_at) {
   for (const Mutation& mutation : mutations) {
     if (absl::Status s = Validate(mutation, limits_); !s.ok()) return s;
   }
@@ -301,7 +318,8 @@ absl::StatusOr<std::vector<MutationResult>> WritePath::WriteMany(
     return s;
   for (int rounds = 0;;) {
     Attempt attempt(reclaimer_);
-    const absl::StatusOr<bool> done = TryMany(mutations, one, dedup, attempt);
+    const absl::StatusOr<bool> done =
+        TryMany(mutations, one, dedup, read_at, attempt);
     if (!done.ok()) return done.status();
     if (*done) {
       if (attempt.index != 0) log_.Announce();
@@ -321,8 +339,8 @@ absl::StatusOr<std::vector<MutationResult>> WritePath::WriteMany(
 }
 
 absl::StatusOr<std::vector<MutationResult>> WritePath::MutateMany(
-    absl::Span<const Mutation> mutations, MonoTime deadline,
-    DedupEntry* dedup) {
+    absl::Span<const Mutation> mutations, MonoTime deadline, DedupEntry* dedup,
+    uint64_t read_at) {
   const OperationTimer timer(stats_, clock_, OperationKind::kBatch, 0, {});
   if (timer.sampled() && !mutations.empty()) {
     // Sample a random one of them: a caller may write the same keys again and
@@ -331,7 +349,7 @@ absl::StatusOr<std::vector<MutationResult>> WritePath::MutateMany(
     const Mutation& one = mutations[drawn % mutations.size()];
     stats_.hot.Sample(one.database, one.key);
   }
-  return WriteMany(mutations, /*one=*/false, deadline, dedup);
+  return WriteMany(mutations, /*one=*/false, deadline, dedup, read_at);
 }
 
 // --- Transactions
@@ -403,14 +421,18 @@ absl::StatusOr<bool> WritePath::TryTransaction(const TransactionScope& scope,
     for (size_t i = 0; i < physical.size(); ++i) {
       if (at.Physical(scope.keys[i].database) != physical[i]) return false;
     }
-    const Transaction::Context context{data_,   at,     scope, hashes,
-                                       limits_, stats_, clock_};
+    const Transaction::Context context{data_,  at,      scope,
+                                       hashes, limits_, memory_.max_memory(),
+                                       stats_, clock_};
+    const RunningBodies::Run run(bodies_, shards, scope.busy_after);
     Transaction transaction(context);
     const absl::Status verdict = body(&transaction);
     // First, because it is likely to be the cause of the body's error.
     if (!transaction.status().ok()) return transaction.status();
     if (!verdict.ok()) return verdict;
     if (scope.mode != TransactionScope::Mode::kWrite) return true;
+    // The gate may still be open although the group has another master.
+    if (run.revoked()) return RevokedError();
     return TryCommit(transaction, at, commit);
   });
 }

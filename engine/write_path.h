@@ -43,6 +43,7 @@ class DataSet;
 class Log;
 class MemoryLimit;
 class Reclaimer;
+class RunningBodies;
 class Transaction;
 
 // What a transaction may use, and what becomes of its writes.
@@ -60,6 +61,7 @@ struct TransactionScope {
   absl::Span<const Key> keys = {};
   bool all_keys = false;
   Mode mode = Mode::kWrite;
+  absl::Duration busy_after = absl::InfiniteDuration();  // see LockHolder
 };
 // A pointer, because FunctionRef takes no reference to an incomplete type.
 using TransactionBody = absl::FunctionRef<absl::Status(Transaction*)>;
@@ -67,13 +69,14 @@ using TransactionBody = absl::FunctionRef<absl::Status(Transaction*)>;
 class WritePath {
  public:
   WritePath(const MutationLimits& limits, DataSet& data, Log& log,
-            MemoryLimit& memory, Reclaimer& reclaimer, Stats& stats,
-            const Clock& clock)
+            MemoryLimit& memory, Reclaimer& reclaimer, RunningBodies& bodies,
+            Stats& stats, const Clock& clock)
       : limits_(limits),
         data_(data),
         log_(log),
         memory_(memory),
         reclaimer_(reclaimer),
+        bodies_(bodies),
         stats_(stats),
         clock_(clock) {}
 
@@ -81,15 +84,18 @@ class WritePath {
                                         MonoTime deadline, DedupEntry* dedup);
   // Applies all mutations or none, in one record: in memory, in the log, on
   // disk and on replicas. The results have the index of that record.
-  //   kAborted   a condition does not hold
+  // `read_at`, unless 0: the index at which the versions in the conditions were
+  // read. After a swap they would be compared with those of another database.
+  //   kAborted   a condition does not hold, or there was a swap after `read_at`
   //   kNotFound  a kRename of a key that does not exist
   absl::StatusOr<std::vector<MutationResult>> MutateMany(
       absl::Span<const Mutation> mutations, MonoTime deadline,
-      DedupEntry* dedup);
+      DedupEntry* dedup, uint64_t read_at);
   // Runs `body` under the locks of `scope`, and applies what it wrote as one
   // record, unless it fails (transaction.h). It runs again if memory had to be
   // freed. Returns the index of the record; 0: there is none. Only Mode::kWrite
   // needs an open gate.
+  //   kUnavailable  of Mode::kWrite: it was revoked (running_bodies.h)
   absl::StatusOr<uint64_t> Transact(const TransactionScope& scope,
                                     TransactionBody body, MonoTime deadline);
   // Appends a record that changes nothing, and returns its index. Whoever has
@@ -114,7 +120,8 @@ class WritePath {
   absl::StatusOr<bool> TryOne(const Mutation& mutation, Drafts& drafts,
                               MutationResult& result, MemoryNeed& need);
   absl::StatusOr<bool> TryMany(absl::Span<const Mutation> mutations, bool one,
-                               DedupEntry* dedup, Attempt& attempt);
+                               DedupEntry* dedup, uint64_t read_at,
+                               Attempt& attempt);
   // Likewise. `commit` says what is lacking.
   absl::StatusOr<bool> TryTransaction(const TransactionScope& scope,
                                       TransactionBody body, Commit& commit);
@@ -125,7 +132,7 @@ class WritePath {
   // error.
   absl::StatusOr<std::vector<MutationResult>> WriteMany(
       absl::Span<const Mutation> mutations, bool one, MonoTime deadline,
-      DedupEntry* dedup);
+      DedupEntry* dedup, uint64_t read_at = 0);
   // Locks all shards, and appends and applies, as one record, the effects on
   // kOwnDatabase that effects_of(the mapping of databases) returns.
   absl::StatusOr<uint64_t> WriteInternal(
@@ -137,6 +144,7 @@ class WritePath {
   Log& log_;
   MemoryLimit& memory_;
   Reclaimer& reclaimer_;
+  RunningBodies& bodies_;
   Stats& stats_;
   const Clock& clock_;
 };

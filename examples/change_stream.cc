@@ -12,6 +12,10 @@ void Print(const vigil::Change& change) {
     case vigil::ChangeKind::kSet:
       std::cout << change.key << " = " << change.value << "\n";
       break;
+    case vigil::ChangeKind::
+        kPatched:  // of a large value, only what has changed
+      std::cout << change.key << " changed at byte " << change.offset << "\n";
+      break;
     case vigil::ChangeKind::kDeleted:
     case vigil::ChangeKind::kEvicted:
       std::cout << change.key << " was removed\n";

@@ -11,6 +11,8 @@ namespace vigil::replication {
 namespace {
 
 constexpr std::string_view kMetaName = "member";
+// It sorts before kMetaName, so a restore that is cut short writes the identity last.
+constexpr char kRestoredMeta[] = "from_backup";
 constexpr std::string_view kAllSynced = "-";
 constexpr char kGroupLabel[] = "group";
 constexpr char kStateLabel[] = "member_state";
@@ -89,6 +91,23 @@ absl::Status CheckFits(const MemberState& state, bool alone,
   return absl::OkStatus();
 }
 
+// Before the group has recorded its members, the options are the only list. But
+// options with `join` have none, and a restored member keeps that of the restore.
+absl::Status TakeFirstMembers(const Identity& identity, bool restored,
+                              MemberState& state) {
+  const Member* const self = state.configurations.newest().Find(state.name);
+  if (!restored || IsPrivate(identity) || identity.members.size() > 0 ||
+      self == nullptr) {
+    state.configurations = FirstMembers(identity, state);
+  } else if (self->address != identity.address) {
+    return absl::FailedPreconditionError(absl::StrCat(
+        "data_dir '", identity.data_dir, "' was restored for a member at ",
+        self->address, "; the options say ", identity.address,
+        ". Open it at that address, or restore it again"));
+  }
+  return absl::OkStatus();
+}
+
 constexpr size_t kScanBytes = 1 << 20;
 
 // If the process ended while it appended a configuration, looks whether it is
@@ -147,9 +166,11 @@ absl::StatusOr<MemberState> OpenMemberState(engine::Engine& engine,
       state.formed = false;
     }
     DropLostConfigurations(engine.last_index(), state);
-    // Before the group has recorded its members, the options are the only list.
-    if (state.configurations.newest().version == 0)
-      state.configurations = FirstMembers(identity, state);
+    if (state.configurations.newest().version == 0) {
+      const bool restored = AwaitsRestoredGroup(engine, state);
+      if (absl::Status s = TakeFirstMembers(identity, restored, state); !s.ok())
+        return s;
+    }
   }
   state.boot = identity.boot;
   if (absl::Status saved = SaveMemberState(engine, state); !saved.ok()) {
@@ -219,8 +240,21 @@ MemberState RestoredState(const MemberState& backed_up,
   return state;
 }
 
+engine::MetaMap RestoredMeta(const MemberState& state) {
+  engine::MetaMap meta = MemberMeta(state);
+  meta[kRestoredMeta] = "yes";
+  return meta;
+}
+
+bool AwaitsRestoredGroup(const engine::Engine& engine,
+                         const MemberState& state) {
+  const Configuration& members = state.configurations.newest();
+  return members.version == 0 && members.size() > 0 &&
+         !engine.ReadMeta(kRestoredMeta).empty();
+}
+
 std::vector<std::string> IdentityMeta() {
-  return {std::string(kMetaName), kDroppedMeta};
+  return {std::string(kMetaName), kDroppedMeta, kRestoredMeta};
 }
 
 engine::MetaMap MemberMeta(const MemberState& state) {

@@ -63,6 +63,12 @@ absl::StatusOr<MemberState> FromBackupLabels(const engine::MetaMap& labels);
 // data. It takes part like any node whose data may be behind.
 MemberState RestoredState(const MemberState& backed_up,
                           const Identity& identity);
+// What a restore writes for that state.
+engine::MetaMap RestoredMeta(const MemberState& state);
+// Whether the member was restored from a backup, and the group for which it was
+// restored has not formed yet.
+bool AwaitsRestoredGroup(const engine::Engine& engine,
+                         const MemberState& state);
 // Named values that belong to a node and not to its data.
 std::vector<std::string> IdentityMeta();
 

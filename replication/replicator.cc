@@ -3,8 +3,10 @@
 #include <algorithm>
 #include <utility>
 #include <variant>
+#include <vector>
 
 #include "engine/base/random.h"
+#include "engine/running_bodies.h"
 
 namespace vigil::replication {
 namespace {
@@ -33,6 +35,10 @@ size_t DataBytes(const Message& message) {
 // counts as broken. It waits for the disk, too.
 constexpr absl::Duration kThreadPatience = absl::Seconds(5);
 
+// A look at the transactions reads a cache line for each shard. Less than half the
+// shortest link_timeout.
+constexpr absl::Duration kLockLookInterval = absl::Milliseconds(10);
+
 }  // namespace
 
 Replicator::Replicator(const Options& options, MemberState state,
@@ -43,6 +49,7 @@ Replicator::Replicator(const Options& options, MemberState state,
     : patience_(options),
       engine_(engine),
       clock_(clock),
+      logger_(logger),
       inbox_(kInboxBytes, engine.progress()),
       requests_(inbox_),
       links_(options, engine, transport, *this, clock, marks_),
@@ -72,6 +79,7 @@ void Replicator::Stop() {
 void Replicator::Patience::Set(const Options& options) {
   healthy_ms = absl::ToInt64Milliseconds(
       std::max(kThreadPatience, 5 * options.link_timeout));
+  locks_ms = absl::ToInt64Milliseconds(options.link_timeout);
   isolation_ms = absl::ToInt64Milliseconds(
       std::max(options.isolation_timeout, options.link_timeout));
   replicas_ms = absl::ToInt64Milliseconds(options.min_replicas_max_lag);
@@ -92,12 +100,48 @@ MemberView Replicator::view() const {
           clock_.Mono(), absl::Milliseconds(patience_.healthy_ms.load()))) {
     view.healthy = false;
   }
+  if (TransactionHangs(view)) view.healthy = false;
   return view;
+}
+
+// On the threads that ask for views, such as the sentinel's: the replicator's own
+// may be waiting for those very locks.
+bool Replicator::TransactionHangs(const MemberView& view) const {
+  if (view.configuration.size() <= 1) return false;  // nobody could take over
+  engine::RunningBodies& bodies = engine_.running_bodies();
+  std::vector<uint64_t> found;
+  bool hangs = false;
+  {
+    MutexLock lock(locks_mu_);
+    const MonoTime now = clock_.Mono();
+    if (now - locks_.looked_at() >= kLockLookInterval) {
+      found = locks_.Look(now, bodies.List(),
+                          absl::Milliseconds(patience_.locks_ms.load()));
+    }
+    // Before anybody learns of it, and replaces this master.
+    for (const uint64_t id : found) bodies.Revoke(id);
+    hangs = locks_.hangs();
+  }
+  if (!found.empty()) {
+    LogMessage(logger_, LogLevel::kWarning,
+               "a transaction or a script does not end, and keeps keys locked. "
+               "This node counts as down until it ends; if it never does, "
+               "restart the process");
+  }
+  return hangs;
 }
 
 void Replicator::Fence(const FenceRequest& request,
                        std::function<void(FenceReply)> answer) {
-  requests_.Submit<FenceAsked>({.fence = std::move(answer)}, request);
+  last_fence_ = request.epoch.number;
+  // A failover needs a successor with the longest log among those that have
+  // promised. That may be this member's alone, so it must not be one of them.
+  auto unless_hanging = [this, answer = std::move(answer)](FenceReply reply) {
+    if (TransactionHangs(reply.view))
+      reply.promised = reply.view.healthy = false;
+    answer(std::move(reply));
+  };
+  requests_.Submit<FenceAsked>({.fence = std::move(unless_hanging)}, request);
 }
 
 void Replicator::Promote(const PromoteRequest& request,

@@ -14,7 +14,9 @@
 // links and threads; a service may call OnMessage and OnClosed after that,
 // which then do nothing.
 // Errors: when the engine's storage fails, the member steps down, makes no more
-// promises, and says so in its view (healthy).
+// promises, and says so in its view (healthy). While a transaction hangs
+// (lock_watchdog.h) its view says the same, and it obeys a Fence but does not
+// answer with a promise.
 #ifndef VIGIL_REPLICATION_REPLICATOR_H_
 #define VIGIL_REPLICATION_REPLICATOR_H_
 
@@ -28,11 +30,13 @@
 #include "engine/base/clock.h"
 #include "engine/base/index_signal.h"
 #include "engine/base/logger.h"
+#include "engine/base/mutex.h"
 #include "engine/engine.h"
 #include "replication/core_driver.h"
 #include "replication/dropped/dropped_files.h"
 #include "replication/event_loop.h"
 #include "replication/inbox.h"
+#include "replication/lock_watchdog.h"
 #include "replication/pending_requests.h"
 #include "replication/protocol/commit_point.h"
 #include "replication/protocol/log_facts.h"
@@ -123,6 +127,9 @@ class Replicator final : public MemberPort, public LinkAcceptor {
   // {}: not known yet. It rises with each confirmed AskRead, and about once a
   // second by itself.
   MonoTime fresh_as_of() const { return snapshot().fresh_as_of(); }
+  // The number of the last epoch for which a leader has asked this member's
+  // promise since it started, or 0. That epoch was only just beginning then.
+  uint64_t last_fence() const { return last_fence_; }
   // Odd while a full sync or a rewind switches to its data. If it is even, and
   // the same before and after a read of data and log_facts(), they match.
   uint64_t switches() const { return snapshot().switches(); }
@@ -170,19 +177,25 @@ class Replicator final : public MemberPort, public LinkAcceptor {
 
  private:
   const StatusSnapshot& snapshot() const { return publisher_.snapshot(); }
+  bool TransactionHangs(const MemberView& view) const;
 
   // How long the replicator's thread may be silent. Any thread reads these.
   struct Patience {
     explicit Patience(const Options& options) { Set(options); }
     void Set(const Options& options);
     std::atomic<int64_t> healthy_ms;    // for view()
+    std::atomic<int64_t> locks_ms;      // likewise, for a transaction
     std::atomic<int64_t> isolation_ms;  // for isolated()
     std::atomic<int64_t> replicas_ms;   // for write_terms()
   };
 
   Patience patience_;
+  std::atomic<uint64_t> last_fence_{0};
   engine::Engine& engine_;
   const Clock& clock_;
+  const Logger logger_;
+  mutable Mutex locks_mu_;
+  mutable LockWatchdog locks_ ABSL_GUARDED_BY(locks_mu_);
   Inbox inbox_;
   PendingRequests requests_;
   FeedMarks marks_;

@@ -25,7 +25,8 @@ void Gossip::SendPings(const Opinion& opinion,
                         .introduction = topology_.IntroductionFor(peer),
                         .awaited = topology_.AwaitedEpoch(),
                         .handover = handover,
-                        .reported = last_failover_.epoch},
+                        .reported = last_failover_.epoch,
+                        .founders = topology_.founders()},
                    options_.ping_timeout());
   }
   // Also if every member that this newcomer knows is gone.
@@ -50,6 +51,7 @@ void Gossip::OnPing(const Question& question, MonoTime now) {
   // was restored from it.
   if (ping.introduction && topology_.IsMeantBy(*ping.introduction))
     topology_.Adopt(*ping.introduction);
+  topology_.AdoptFounders(ping.founders);
   if (ping.awaited &&
       !IsMember(topology_.configuration(), question.from, question.id)) {
     topology_.HearNewcomer(ping.awaited, now);

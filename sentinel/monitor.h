@@ -55,6 +55,8 @@ class Monitor final : public Answerer {
   // Does not wait. REQUIRES: only quorum, down_after, failover_timeout and profile
   // have changed, and are in their ranges.
   void SetOptions(const Options& options);
+  // For Profile::memory_limit, from the next answer on. Does not wait.
+  void PublishMemoryLimit(std::string text);
 
   // The own member has changed: makes the monitor look at it now.
   void MemberChanged() { queue_->Nudge(); }
@@ -71,7 +73,7 @@ class Monitor final : public Answerer {
   Status status() const;
 
   // The two steps of a forced recovery. Each blocks, at most until `deadline`. The
-  // errors are those of Node::Recover. The second returns the new master.
+  // errors are those of Admin::Recover. The second returns the new master.
   absl::StatusOr<RecoveryPlan> PlanRecovery(MonoTime deadline);
   absl::StatusOr<std::string> Recover(const RecoveryPlan& plan,
                                       MonoTime deadline);
@@ -107,6 +109,7 @@ class Monitor final : public Answerer {
   mutable Mutex mu_;
   Status status_ ABSL_GUARDED_BY(mu_);
   MonoTime status_at_ ABSL_GUARDED_BY(mu_);
+  std::string memory_limit_ ABSL_GUARDED_BY(mu_);
   bool cancelled_ ABSL_GUARDED_BY(mu_) = false;
   CondVar status_changed_;
 

@@ -21,7 +21,7 @@ std::string Absentees(const Topology& topology) {
       absl::StrAppend(&text, "; ", member.name,
                       " has an old copy of its data_dir");
     } else if (!member.view->healthy) {
-      absl::StrAppend(&text, "; ", member.name, " has a failed disk");
+      absl::StrAppend(&text, "; ", member.name, " has a failed disk, or hangs");
     }
   }
   return text;

@@ -58,11 +58,13 @@ endfunction()
 # A program of GoogleTest; SOURCES is that of vigil_sources(). A case that matches one of the
 # patterns gets the first such keyword as its label, in place of LABELS.
 # What needs an edge (gRPC, RocksDB) is a program of its own, so that the rest can run under
-# ThreadSanitizer.
+# ThreadSanitizer. PRIVATE_STORE: the program links the edges, but starts neither. ALL_SHARDS
+# patterns...: cases that lock the whole store. ThreadSanitizer checks the order of only 64 locks
+# of a thread, so it looks at these cases for races alone.
 function(vigil_test name labels)
   set(kinds SLOW CRASH MODEL SIMULATION)
-  cmake_parse_arguments(ARG "" "" "LINK;${kinds}" ${ARGN})
-  if(VIGIL_SANITIZE STREQUAL "thread")
+  cmake_parse_arguments(ARG "PRIVATE_STORE" "" "LINK;ALL_SHARDS;${kinds}" ${ARGN})
+  if(VIGIL_SANITIZE STREQUAL "thread" AND NOT ARG_PRIVATE_STORE)
     vigil_links_edge(edge ${ARG_LINK})
     if(edge)
       return()
@@ -85,6 +87,13 @@ function(vigil_test name labels)
       string(APPEND taken "${patterns}:")
     endif()
   endforeach()
+  if(ARG_ALL_SHARDS AND VIGIL_SANITIZE STREQUAL "thread")
+    list(JOIN ARG_ALL_SHARDS ":" patterns)
+    vigil_run(${name}.all_shards "${labels}" ${name} --gtest_filter=${patterns}-${taken})
+    set_tests_properties(${name}.all_shards PROPERTIES
+      ENVIRONMENT_MODIFICATION TSAN_OPTIONS=string_append::detect_deadlocks=0)
+    string(APPEND taken "${patterns}:")
+  endif()
   vigil_run(${name} "${labels}" ${name} --gtest_filter=-${taken})
   if("cluster" IN_LIST labels)
     # Several processes and real time: nothing else shall run beside it.
@@ -92,14 +101,62 @@ function(vigil_test name labels)
   endif()
 endfunction()
 
+# vigil_seed(NAME): an object library with the bugs of this folder's bugs.txt, each a choice at
+# run time. Each folder that has a bug is copied and linked as objects: what they define is not
+# looked for in the libraries.
+function(vigil_seed name)
+  find_package(Python3 REQUIRED COMPONENTS Interpreter)
+  set(script ${PROJECT_SOURCE_DIR}/tests/simulation/seed_bugs.py)
+  set(bugs ${CMAKE_CURRENT_SOURCE_DIR}/bugs.txt)
+  set(seeded ${CMAKE_CURRENT_BINARY_DIR}/seeded)
+  set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${bugs})
+  file(STRINGS ${bugs} paths REGEX "^--- ")
+  list(TRANSFORM paths REPLACE "^--- " "")
+  list(REMOVE_DUPLICATES paths)
+  list(TRANSFORM paths PREPEND ${PROJECT_SOURCE_DIR}/ OUTPUT_VARIABLE originals)
+  list(TRANSFORM paths PREPEND ${seeded}/ OUTPUT_VARIABLE copies)
+  add_custom_command(
+    OUTPUT ${seeded}/stamp
+    BYPRODUCTS ${copies} ${seeded}/seeded_bugs.cc
+    COMMAND ${Python3_EXECUTABLE} ${script} ${PROJECT_SOURCE_DIR} ${bugs} ${seeded}
+    DEPENDS ${script} ${bugs} ${originals}
+    COMMENT "Seeding bugs"
+    VERBATIM)
+  # In every build, so that a bug whose place has changed is noticed at once.
+  add_custom_target(${name}_copies ALL DEPENDS ${seeded}/stamp)
+
+  list(TRANSFORM originals REPLACE "[^/]+$" "*.cc" OUTPUT_VARIABLE folders)
+  list(REMOVE_DUPLICATES folders)
+  file(GLOB neighbours CONFIGURE_DEPENDS ${folders})
+  list(FILTER neighbours EXCLUDE REGEX "${VIGIL_GRPC_FILES}|/tests/support/")
+  list(REMOVE_ITEM neighbours ${originals})
+  add_library(${name} OBJECT EXCLUDE_FROM_ALL ${copies} ${neighbours} ${seeded}/seeded_bugs.cc)
+  foreach(source IN LISTS copies neighbours)
+    cmake_path(GET source PARENT_PATH folder)
+    cmake_path(GET folder FILENAME folder)
+    set_source_files_properties(${source} PROPERTIES UNITY_GROUP ${folder})
+  endforeach()
+  set_target_properties(${name} PROPERTIES UNITY_BUILD_MODE GROUP)
+  target_precompile_headers(${name} REUSE_FROM vigil_pch)
+  add_dependencies(${name} ${name}_copies)
+  target_link_libraries(${name} PRIVATE vigil_warnings)
+  target_include_directories(${name} PRIVATE ${VIGIL_XXHASH_INCLUDE})
+endfunction()
+
 foreach(folder IN ITEMS support engine replication sentinel vigil model simulation fuzz benchmarks)
   add_subdirectory(${folder})
 endforeach()
 if(VIGIL_BUILD_REDIS)
-  add_subdirectory(redis)
+  add_subdirectory(vigil/redis)
+endif()
+if(TARGET vigil-server)
+  add_subdirectory(vigil/server)
 endif()
 if(VIGIL_BUILD_EXAMPLES AND VIGIL_BUILD_TOOLS)
   add_subdirectory(cluster)  # drives the example programs, and vigil-cli
+  if(NOT VIGIL_SANITIZE)
+    add_subdirectory(seeded)
+  endif()
 endif()
 if(NOT VIGIL_SANITIZE)
   find_package(Python3 REQUIRED COMPONENTS Interpreter)

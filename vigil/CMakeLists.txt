@@ -3,7 +3,7 @@ string(APPEND node_files "|/vigil/client/(client|client_parts|observer)\\.cc$")
 
 # What stands around the node: no gRPC, no RocksDB.
 vigil_layer(vigil_front
-  SOURCES */*.cc EXCEPT "${VIGIL_GRPC_FILES}|${node_files}|/vigil/tools/[a-z_]+\\.cc$"
+  SOURCES */*.cc EXCEPT "${VIGIL_GRPC_FILES}|${node_files}|/vigil/(cli|server)/[a-z_]+\\.cc$"
   PUBLIC vigil_replication vigil_sentinel)
 
 # Edge: gRPC.

@@ -26,8 +26,9 @@
 //               unless the message says that nothing was applied.
 //               ReceiptOf(status), if it was applied here
 //
-// When the node is destroyed, the calls that still wait end with kCancelled
-// before the destructor returns.
+// When the node is destroyed, or at exit(), the writes that it has accepted are
+// still sent to the master, for up to half of Options::close_timeout. Then the
+// calls that still wait end with kCancelled, before the destructor returns.
 //
 // Thread-safety: all methods may be called from any thread, including from
 // callbacks.
@@ -76,7 +77,7 @@ class [[nodiscard]] AsyncOperation {
   //                       some to end. Or no thread could be started.
   //   kCancelled          the node is being destroyed
   //   kFailedPrecondition the node was opened before fork(); or this is a
-  //                       write from the body of a transaction
+  //                       call from the body of a transaction
   const absl::Status& status() const { return status_; }
   bool accepted() const { return status_.ok(); }
 
@@ -216,7 +217,7 @@ class Async {
 
   // As Node::Read, but `read` runs on the node's callback thread. A time-out
   // may be reported a heartbeat late, or a second late while the disk of this
-  // node hangs.
+  // node hangs. kUnknown: `read` threw an exception.
   virtual AsyncOperation Read(const Freshness& freshness,
                               std::function<void()> read,
                               absl::Duration timeout, Done<ReadPoint> done) = 0;

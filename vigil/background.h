@@ -7,6 +7,7 @@
 // same results and errors. `done` is called exactly once, on a thread that the
 // library starts for this call: at the latest when WorkOptions::timeout has
 // passed, or WorkOptions::cancel is requested. It may block, and may be empty.
+// What it throws there is caught, and written to standard error.
 // If the system refuses that thread, `done` gets kResourceExhausted on the
 // caller's, before the call returns.
 //

@@ -1,4 +1,4 @@
-// Backups: Node::Backup makes one while the node serves; the functions here
+// Backups: Admin::Backup makes one while the node serves; the functions here
 // check and restore it without a node.
 //
 // A backup holds everything that was persisted when it was begun. On the file
@@ -54,9 +54,11 @@ absl::StatusOr<BackupInfo> VerifyBackup(const std::string& dir,
 // mount point, because a copy made beside it is renamed to it. The node that is
 // opened on it has the data and a new identity. Its group forms once all of
 // node.members are running, each of them empty or restored in the same way; the
-// one with the newest data becomes master. The backup of a private store fits
+// one with the newest data becomes master. `node` has no `join`, but any of the
+// nodes may be opened with it: the data_dir remembers the members. The backup of a private store fits
 // any group, and any backup fits a private store.
-//   kInvalidArgument     an option is out of range, or there is no data_dir
+//   kInvalidArgument     an option is out of range, there is no data_dir, or
+//                        join is set
 //   kFailedPrecondition  as for VerifyBackup; or the backup belongs to another
 //                        group; or the data_dir is not empty, a symbolic link,
 //                        or in use by another restore

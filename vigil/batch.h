@@ -15,7 +15,7 @@
 // after the other, so a batch may come between two keys.
 //
 // Readers of its keys wait for a batch, so its work is limited. An operation that
-// changes or returns a value copies all of it; a batch that would copy more than
+// renames or returns a value copies all of it; a batch that would copy more than
 // 256 MiB is refused (kInvalidArgument).
 //
 // Thread-safety: thread-compatible. A batch copies its arguments.

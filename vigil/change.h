@@ -36,7 +36,7 @@ struct LogPosition {
 
 // Each kind is one bit, so that they can be joined by |.
 enum class ChangeKind : uint32_t {
-  kSet = 1,      // now has this value and expiry, by whatever command
+  kSet = 1,      // now has this value and expiry; see also kPatched
   kDeleted = 2,  // deleted by a command
   kExpired = 4,  // deleted because its time was over; not reported if a command
                  // wrote the key again before it was deleted, usually within a
@@ -47,8 +47,13 @@ enum class ChangeKind : uint32_t {
   // No change, but a message (Publish): `key` is its channel, `value` its text.
   // It belongs to no database, and follows the changes of its record.
   kPublished = 64,
+  // In place of kSet, when Append, SetRange or a new expiry changes a value of more
+  // than 2 KiB: `value` was written at `offset`, after zero bytes if that is beyond
+  // the end, and the key now has this expiry. `value` is empty if only the expiry has
+  // changed. One write may give several. Whoever asks for kSet gets these, too.
+  kPatched = 128,
 };
-inline constexpr uint32_t kAllChanges = 63;  // all but kPublished
+inline constexpr uint32_t kAllChanges = 191;  // all but kPublished
 constexpr uint32_t operator|(ChangeKind a, ChangeKind b) {
   return static_cast<uint32_t>(a) | static_cast<uint32_t>(b);
 }
@@ -57,20 +62,23 @@ constexpr uint32_t operator|(uint32_t a, ChangeKind b) {
 }
 
 struct Change {
-  uint64_t index = 0;  // of its record; for kSet the version that Get returns
+  uint64_t index = 0;  // of its record; the version that Get then returns
   ChangeKind kind = ChangeKind::kSet;
   // The number that the database had at the time of the change. A swap of two
   // databases is one kSwapped for each.
   int database = 0;
   std::string key;
-  std::string value;  // of kSet, unless WatchOptions::values is off
+  std::string
+      value;  // of kSet and kPatched, unless WatchOptions::values is off
   absl::Time expires_at = absl::InfiniteFuture();
+  uint64_t offset = 0;  // of kPatched
 };
 
 // The changes with these indexes were not delivered. The log no longer holds
 // them; or, after a failover that lost writes below Ack::kQuorum, it holds
 // others than those that were delivered; or databases were swapped while the
-// subscriber was away. Rebuild what you derived from changes: a Scan that
+// subscriber was away; or this node was catching up when the stream began
+// (WatchOptions::after). Rebuild what you derived from changes: a Scan that
 // begins now reflects everything up to ChangeBatch::position. Every change
 // after that position will be delivered, even one whose index is not above
 // last_missing: the new log may be shorter than the old one.
@@ -105,8 +113,12 @@ struct WatchOptions {
   // ChangeBatch::position received. {} is the beginning of the log, which
   // usually gives a gap; so does a position from another node, if this one is
   // still behind it, and a position from before the last SwapDatabases.
-  // Default: now, so that everything written after Watch has returned is
-  // reported.
+  // Default: now, for the whole group. Nothing that was written before the call
+  // is reported, and everything that is written after it has returned. To know
+  // when now is, a replica asks the master, and Watch waits until it has caught up.
+  // After `timeout` without an answer Watch returns, and later calls do not wait;
+  // the stream then begins when this node has caught up, with a gap if it has
+  // missed anything.
   std::optional<LogPosition> after = {};
 
   // Whether changes carry the value. Without it there is less to copy, which
@@ -118,6 +130,15 @@ struct WatchOptions {
   // gap. Default: report it when a quorum holds it, so that it is never taken
   // back.
   bool uncommitted = false;
+
+  // Instead of `after`: begin with the first change that this node's data do not
+  // have yet, however old it is. Watch then never waits. For a copy of what this
+  // node's reads return.
+  bool from_local_data = false;
+
+  // How long Watch may wait for the master; see `after`. The default is enough to
+  // find one after a restart, or for a failover. Zero or less: it does not wait.
+  absl::Duration timeout = absl::Seconds(2);
 };
 
 }  // namespace vigil

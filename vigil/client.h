@@ -21,7 +21,7 @@
 // callbacks. Share one client: it has three threads, and a connection to each node
 // and one more to the master. A node takes 120 connections of clients.
 // Callbacks: a thread of the client runs them, one at a time, under no lock. They
-// may begin before Connect returns.
+// may begin before Connect returns. What they throw is caught, logged and counted.
 // Lifetime: stop your own threads before you destroy the client, and never destroy
 // it in one of its callbacks. At exit() its calls are cancelled, and in the child
 // of a fork() they return kFailedPrecondition.
@@ -39,11 +39,11 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
+#include "vigil/admin.h"
+#include "vigil/dropped_writes.h"
 #include "vigil/freshness.h"
 #include "vigil/operation.h"
-#include "vigil/option_changes.h"
 #include "vigil/options.h"
-#include "vigil/recovery.h"
 #include "vigil/security.h"
 #include "vigil/status.h"
 #include "vigil/values.h"
@@ -59,6 +59,10 @@ struct TopologyNode : MemberStatus {
   // frozen node is noticed within three seconds.
   absl::Status reachable;
   int sdown_count = 0;  // how many of the nodes that answer see it down
+  // The group has recorded it, and it is the master or has caught up with that. False
+  // for a member that has lost its data and has no vote again yet, and for all nodes
+  // while the group takes no writes.
+  bool ready = false;
 };
 
 // A group, as its nodes last described it. A new master shows at once, other
@@ -100,6 +104,8 @@ struct ClientOptions {
   // Gets the events of every node's sentinel, from when that node first answered,
   // in that node's order. So several nodes report the same failover.
   std::function<void(const std::string& node, const Event&)> on_event = {};
+  // As Options::logger. A client logs only the exceptions of its callbacks.
+  std::function<void(LogSeverity, std::string_view)> logger = {};
 
   // kInvalidArgument names the first option that is out of range.
   absl::Status Validate() const;
@@ -156,45 +162,22 @@ class Client : public WriteCommands {
   // topology has no such node.
 
   virtual Topology topology() const = 0;  // does not wait
+  // How often a callback of ClientOptions has thrown.
+  virtual uint64_t callback_exceptions() const = 0;
   virtual absl::StatusOr<NodeStatus> Status(
       const std::string& node = {}) const = 0;
   // Up to 256, the oldest first.
   virtual absl::StatusOr<std::vector<Event>> RecentEvents(
       const std::string& node = {}) const = 0;
-  // As FormatOptions has them.
-  virtual absl::StatusOr<OptionTexts> GetOptions(
+  // As vigil::ListDroppedFiles, for the node's data_dir. Empty if it has none.
+  virtual absl::StatusOr<std::vector<DroppedFile>> ListDroppedFiles(
       const std::string& node = {}) const = 0;
 
-  // --- Changes, which need ClientAccess::kAdmin. Those without a `node` go to the
-  // master.
-
-  [[nodiscard]] virtual absl::Status AddMember(
-      const std::string& name, absl::Duration timeout = absl::Seconds(60)) = 0;
-  [[nodiscard]] virtual absl::Status AddReadReplica(
-      const std::string& name, absl::Duration timeout = absl::Seconds(60)) = 0;
-  [[nodiscard]] virtual absl::Status RemoveMember(
-      const std::string& name, absl::Duration timeout = absl::Seconds(60)) = 0;
-  [[nodiscard]] virtual absl::Status ReplaceMember(
-      const std::string& name, const std::string& newcomer,
-      absl::Duration timeout = absl::Seconds(60)) = 0;
-  [[nodiscard]] virtual absl::Status MoveMember(
-      const std::string& name, const std::string& address,
-      absl::Duration timeout = absl::Seconds(60)) = 0;
-  // topology() may show the new master a moment later.
-  [[nodiscard]] virtual absl::Status Failover(
-      const std::string& target = {},
-      absl::Duration timeout = absl::Seconds(10)) = 0;
-  // `node` is any surviving member. A dry run needs the same access.
-  [[nodiscard]] virtual absl::StatusOr<RecoveryReport> Recover(
-      const std::string& node, const RecoverOptions& options = {}) = 0;
-  // Of that node alone, as ParseOptions takes them: all or none.
-  [[nodiscard]] virtual absl::Status SetOptions(const std::string& node,
-                                                const OptionTexts& options) = 0;
-  // `dir` is an absolute path on the machine of `node`. NodeStatus::works has the
-  // progress.
-  [[nodiscard]] virtual absl::Status Backup(
-      const std::string& node, const std::string& dir,
-      absl::Duration timeout = absl::Hours(1)) = 0;
+  // What an operator does with `node` (admin.h). Changes of members need the master,
+  // and Recover a surviving member. All but ConfigGet need ClientAccess::kAdmin.
+  // Backup takes an absolute path, and no WorkOptions::cancel. After Failover,
+  // topology() may show the new master a moment later. Lifetime: the client's.
+  virtual Admin& admin(const std::string& node = {}) = 0;
 
  protected:
   Client() = default;

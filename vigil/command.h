@@ -71,7 +71,10 @@ struct Command {
     kFlushAll = 6,
     kSwapDatabases = 7,  // `database` and `other_database`
     kWait = 8,           // for the write of `receipt`
+    kLease = 9,          // for the key of `operation` (write/leases.h)
+    kFill = 10,          // `operation`, if `lease` still holds
   };
+  static constexpr Kind kLastKind = Kind::kFill;
 
   Kind kind = Kind::kOperation;
   Ack ack = {};
@@ -84,9 +87,14 @@ struct Command {
   // Of a kBatch: the end of the log from which its versions were read. It is
   // applied only if the master's log has that record.
   Receipt receipt = {};
+  uint64_t lease = 0;
 
+  bool concerns_lease() const {
+    return kind == Kind::kLease || kind == Kind::kFill;
+  }
   bool has_one_operation() const {
-    return kind == Kind::kOperation || kind == Kind::kExpireIn;
+    return kind == Kind::kOperation || kind == Kind::kExpireIn ||
+           concerns_lease();
   }
 
   template <typename Options = WriteOptions>

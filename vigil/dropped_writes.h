@@ -28,6 +28,7 @@
 #include <vector>
 
 #include "absl/status/status.h"
+#include "absl/status/statusor.h"
 #include "absl/time/time.h"
 #include "vigil/change.h"
 #include "vigil/operation.h"
@@ -40,17 +41,19 @@ namespace vigil {
 // the same position.
 struct DroppedWrite {
   enum class Kind {
-    kSet,      // had this value and expiry, by whatever command
+    kSet,      // had this value and expiry
     kDeleted,  // deleted by a command
     kExpired,  // deleted because its time was over
     kEvicted,  // deleted because memory was needed
     kFlushed,  // the whole database was emptied; no key is named
     kSwapped,  // two databases were swapped; no key or database is named
+    kPatched,  // had `value` at `offset`, and this expiry; as ChangeKind::kPatched
   };
   Kind kind = Kind::kSet;
   int database = 0;  // as numbered after the last kSwapped, if any
   std::string key;
-  std::string value;  // of kSet
+  std::string value;    // of kSet and kPatched
+  uint64_t offset = 0;  // of kPatched
   absl::Time expires_at = absl::InfiniteFuture();
   LogPosition position;  // the epoch and index of its receipt
   // The level that it had reached when it was dropped, which may be more than its
@@ -91,6 +94,25 @@ absl::Status ReadDroppedWrites(
     const std::string& file,
     const std::function<void(const DroppedWrite&)>& visit,
     const WorkOptions& options = {});
+
+// One of the files in <data_dir>/dropped.
+struct DroppedFile {
+  std::string path;
+  uint64_t writes = 0;
+  uint64_t bytes = 0;           // of their keys and values
+  uint64_t unread_records = 0;  // as in DroppedWrites
+  // If not OK, the rest of the file could not be read, and is not counted. Codes as
+  // for ReadDroppedWrites.
+  absl::Status error = {};
+};
+
+// The files of dropped writes that `data_dir` has now, whenever they were written,
+// ordered by name. It reads them all, and needs no node. Thread-safe.
+//   kUnavailable       the directory cannot be read
+//   kDeadlineExceeded  options.timeout has passed
+//   kCancelled         options.cancel was requested
+absl::StatusOr<std::vector<DroppedFile>> ListDroppedFiles(
+    const std::string& data_dir, const WorkOptions& options = {});
 
 }  // namespace vigil
 #pragma GCC visibility pop

@@ -15,12 +15,17 @@
 // as the result of a call of async(). Only Options::logger and on_progress run
 // on other threads; they must not call the node. These threads end when they
 // are idle, so thread_local objects may not last from one call to the next.
+// If a callback throws on one of them, the exception is caught, logged, and counted
+// in NodeStatus::callback_exceptions; the call counts as made, and a subscription
+// goes on. What runs on the caller's thread, such as a loader, throws to the caller.
 //
 // Lifetime: stop your own threads before you destroy the node. The destructor
-// cancels the calls that are waiting, and waits for the running callback to
-// return; after that only logger and on_progress are still called, until it
-// returns. It then takes at most Options::close_timeout: a master spends up to
-// half of it handing over (see Failover), or, if the others are no quorum without
+// first lets the writes that are being forwarded to the master end, for up to half
+// of Options::close_timeout. It cancels the calls that still wait, and waits for
+// the running callback to return; after that only logger and on_progress are still
+// called, until it returns. Apart from that callback it takes at most
+// close_timeout: a master spends up to
+// half of it handing over (Admin::Failover), or, if the others are no quorum without
 // it, waiting until a quorum holds the writes that it accepted. Then the log is
 // synced. So a planned stop loses no write if the other members are
 // up. If the disk hangs, the threads and the directory of the node, and perhaps
@@ -34,7 +39,7 @@
 // From then on reads still work, and writes return kCancelled.
 //
 // fork(): the node belongs to the parent. In the child every call returns
-// kFailedPrecondition ("opened before fork"), or finds nothing if it returns no
+// kFailedPrecondition ("opened before fork"), or does nothing if it returns no
 // status. The child may destroy the node and its handles, exit, or exec.
 #ifndef VIGIL_NODE_H_
 #define VIGIL_NODE_H_
@@ -52,16 +57,14 @@
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
 #include "absl/types/span.h"
+#include "vigil/admin.h"
 #include "vigil/async.h"
 #include "vigil/batch.h"
 #include "vigil/change.h"
 #include "vigil/freshness.h"
 #include "vigil/operation.h"
-#include "vigil/option_changes.h"
 #include "vigil/options.h"
 #include "vigil/reason.h"
-#include "vigil/recovery.h"
-#include "vigil/security.h"
 #include "vigil/status.h"
 #include "vigil/transaction.h"
 #include "vigil/values.h"
@@ -133,8 +136,8 @@ class Node : public WriteCommands {
   //
   // Loads the data and joins the group. Returns as soon as the node serves
   // reads and the other nodes can reach it. A master may not be known yet, and
-  // a node that is new to its group has no data before its first sync
-  // (NodeStatus::syncing). Blocks while the data are loaded; OpenAsync
+  // the reads of a node without data are kUnavailable until it has caught up
+  // with one. Blocks while the data are loaded; OpenAsync
   // (background.h) does not.
   //   kInvalidArgument     an option is out of range, or the certificates and
   //                        keys cannot be read or do not fit together
@@ -176,10 +179,13 @@ class Node : public WriteCommands {
   // (TransactResult::pending). Over one key it costs little more than Get or Set.
   // Errors, with nothing applied, whether or not the body has run; ReasonOf tells
   // more:
-  //   kFailedPrecondition  this node is not the master, and not read_only
-  //   kUnavailable         also, if read_only: this node lacks its data
-  //   kInvalidArgument     a key was not declared, a database does not exist, or
-  //                        the changes are too large
+  //   kFailedPrecondition  this node is not the master, and not read_only; or
+  //                        the body has called a node
+  //   kUnavailable         also: the body ran for too long (busy_after); or, if
+  //                        read_only, this node lacks its data
+  //   kInvalidArgument     a key was not declared, a database does not exist,
+  //                        the transaction is too large, or its Acks or
+  //                        time-outs do not go together
   //   others               the body's, and those of all writes
   // Only kDeadlineExceeded, unless it is the body's, means that the outcome is
   // unknown: this node lost its role and regained it during the call.
@@ -201,14 +207,13 @@ class Node : public WriteCommands {
   // read before it has reached its Ack, even if that is kQuorum. Expired keys
   // are not found. Read(), below, gives stronger guarantees.
 
-  // Errors of all reads that return a status:
+  // Errors of all reads:
   //   kNotFound     no such key
-  //   kUnavailable  no such key here, but this node does not have the data of
-  //                 its group yet: it has just joined, or lost its disk, and is
-  //                 in its first sync (NodeStatus::syncing). Or it has freed
-  //                 its data for a full sync (Options::serve_during_full_sync).
-  //                 Reads that return no status cannot report this: they find
-  //                 nothing
+  //   kUnavailable  this node cannot tell, because it does not have the data of
+  //                 its group (Reason::kLoading). It was opened without data,
+  //                 and has neither caught up with a master nor formed a new
+  //                 group yet. Or it has freed its data for a full sync
+  //                 (Options::serve_during_full_sync)
 
   // Returns a copy of the value, with its version and expiry.
   virtual absl::StatusOr<Value> Get(std::string_view key,
@@ -220,16 +225,17 @@ class Node : public WriteCommands {
   // a batch is seen whole or not at all. Keys may repeat, and there may be
   // none. Faster than one Get for each key, because the cache misses overlap
   // and the values are stored together.
-  virtual Values GetMany(const std::vector<std::string_view>& keys,
-                         const ReadOptions& options = {}) const = 0;
+  virtual absl::StatusOr<Values> GetMany(
+      const std::vector<std::string_view>& keys,
+      const ReadOptions& options = {}) const = 0;
   // Returns up to `length` bytes of the value, from byte `offset` on: fewer at
   // the end of the value, none beyond it.
   virtual absl::StatusOr<std::string> GetRange(
       std::string_view key, uint64_t offset, uint64_t length,
       const ReadOptions& options = {}) const = 0;
   // Returns whether the key exists.
-  virtual bool Exists(std::string_view key,
-                      const ReadOptions& options = {}) const = 0;
+  virtual absl::StatusOr<bool> Exists(
+      std::string_view key, const ReadOptions& options = {}) const = 0;
   // Returns the type, size, version and expiry.
   virtual absl::StatusOr<KeyInfo> Inspect(
       std::string_view key, const ReadOptions& options = {}) const = 0;
@@ -239,8 +245,8 @@ class Node : public WriteCommands {
   // Marks the key as used, for eviction, and returns whether it exists. Exists,
   // Inspect and TimeToLive do not mark it, as in Redis. The mark is this node's
   // own, and only the master evicts: on a replica, use Expire instead.
-  virtual bool Touch(std::string_view key,
-                     const ReadOptions& options = {}) const = 0;
+  virtual absl::StatusOr<bool> Touch(std::string_view key,
+                                     const ReadOptions& options = {}) const = 0;
   // Loads a few dozen keys into the processor's cache, all at once, so that reads
   // and writes of them that follow on this thread do not each wait for memory. It
   // has no other effect, and counts as no read.
@@ -253,11 +259,16 @@ class Node : public WriteCommands {
   // error is not stored. The loader runs on the caller's thread, under no lock,
   // and may call the node. If it throws, the exception passes to the caller.
   //
-  // A value that is written while the loader runs is kept, and returned. If
-  // this node is asked to delete the key meanwhile, the loaded value is returned
-  // but not kept. (A delete of the missing key on another node goes unnoticed:
-  // in a group, Set the new value instead, or use a ttl.) Nor is it an error if
-  // the value cannot be stored, because there is no master or no room for it.
+  // Any write that names the key while the loader runs wins, on whichever node or
+  // client it is made: a value that it wrote is kept, and returned; after a delete,
+  // even of the missing key, the loaded value is returned but not kept. So it is
+  // after a flush or a change of master. Calls that begin after such a write do not
+  // wait for the older load. For this a miss asks the master for a lease first, which
+  // costs a replica one more round trip. It is no error if the value cannot be
+  // stored, because there is no master or no room for it.
+  //
+  // Once a loader has outlasted the time-out of its own call, or of one that waited
+  // for it, the next call runs its own loader. The first value to arrive is kept.
   //   kInvalidArgument     the key is too long, or an option is out of
   //                        range; the loader was not called
   //   kDeadlineExceeded    another thread's loader did not return in time
@@ -288,12 +299,13 @@ class Node : public WriteCommands {
   // The number of keys at one moment. Expired keys count until the master has
   // deleted them. It holds up all other calls for some microseconds, so do not
   // call it in a tight loop.
-  virtual uint64_t KeyCount(const ReadOptions& options = {}) const = 0;
+  virtual absl::StatusOr<uint64_t> KeyCount(
+      const ReadOptions& options = {}) const = 0;
 
   // Calls `visit`, under no lock, for every key that exists during the whole
   // call, in no order. Keys written meanwhile may or may not be visited, also
   // those of one batch: like Scan, this is no snapshot.
-  virtual void ForEach(
+  virtual absl::Status ForEach(
       const std::function<void(std::string_view key, const Value&)>& visit,
       const ReadOptions& options = {}) const = 0;
 
@@ -328,154 +340,17 @@ class Node : public WriteCommands {
     return FreshValue{*std::move(value), *point};
   }
 
-  // Copies everything that is persisted to the new directory `dir`, on this
-  // machine, while reads and writes go on. OK means that the backup is complete
-  // and synced. Only its owner can read it. See vigil/backup.h.
-  //   kFailedPrecondition  `dir` is not empty or a symbolic link, `dir`.tmp
-  //                        exists (perhaps left by a killed backup), the parent
-  //                        does not exist, or this node has no data_dir
-  //   kAborted             the role, the epoch or the members changed
-  //                        meanwhile; nothing is left behind; try again
-  //   kDataLoss            a file of the data_dir is damaged; nothing is left
-  //                        behind. Back up another node
-  //   kResourceExhausted   the node's own disk is full (NodeStatus::health)
-  //   kInternal            the disk failed; nothing is left behind
-  //   kUnavailable         another backup of this node is running, or was given
-  //                        up but still waits for the disk; try again later
-  //   kDeadlineExceeded    options.timeout has passed
-  //   kCancelled           options.cancel was requested, or the node is being
-  //                        destroyed. After both, what was copied is removed,
-  //                        at once or as soon as the disk answers
-  [[nodiscard]] virtual absl::Status Backup(
-      const std::string& dir, const WorkOptions& options = {}) = 0;
-
   // Hands all writes so far to the operating system, so that they survive if this
   // process is killed; the node does that by itself within about a millisecond. As
   // RocksDB's FlushWAL: one write call on this thread, and no sync. Without a
   // data_dir it does nothing. An error is that of NodeStatus::health.
   [[nodiscard]] virtual absl::Status PersistLog() = 0;
 
-  // Writes all changed keys to the state on disk and syncs, as Redis' SAVE does,
-  // on any node. No Ack needs it, and the node does it regularly by itself; it
-  // makes the next Open quicker. Reads and writes go on meanwhile.
-  //   kFailedPrecondition  this node has no data_dir
-  //   kUnavailable         another call of it is running
-  //   kInternal            the disk failed
-  //   kDeadlineExceeded    options.timeout has passed
-  //   kCancelled           options.cancel was requested, or the node is being
-  //                        destroyed. After both the work may go on
-  [[nodiscard]] virtual absl::Status Checkpoint(
-      const WorkOptions& options = {}) = 0;
+  // --- The node and its group.
 
-  // Changes options of this node: all that `changes` names, or none. Other nodes
-  // keep theirs, and nothing is stored: the next Open takes the options that it
-  // is given. Writes that begin afterwards obey the new values, and the other
-  // nodes learn of a new priority or new labels within a second.
-  //   kInvalidArgument  an option would be out of range; nothing was changed
-  [[nodiscard]] virtual absl::Status SetOptions(
-      const OptionChanges& changes) = 0;
-  // The options of Open, as SetOptions has changed them. (UpdateSecurity and
-  // changes of members do not show here.)
-  virtual Options GetOptions() const = 0;
-
-  // Replaces Options::security. New connections use the new certificates and
-  // secrets. A peer that was authenticated under the old ones must be authenticated again
-  // before its next call. A stream that is already open stays open until it
-  // ends, even if the new credentials refuse the peer.
-  //   kInvalidArgument     an option is out of range, or the certificates and
-  //                        keys cannot be read or do not fit together; nothing
-  //                        was changed
-  //   kFailedPrecondition  the update would switch TLS or client_certificates
-  //                        on or off
-  //   kUnavailable         another update is running, or was given up but still
-  //                        waits for the disk with its files
-  //   kDeadlineExceeded    the files could not be read in time; nothing was
-  //                        changed
-  //   kCancelled           the node is being destroyed; nothing was changed
-  [[nodiscard]] virtual absl::Status UpdateSecurity(
-      const SecurityOptions& security,
-      absl::Duration timeout = absl::Seconds(10)) = 0;
-
-  // --- Members. The master changes them at run time, one change at a time;
-  // NodeStatus::members lists them. A change is recorded in the log: once made
-  // it survives every failover, and every Ack keeps its promise while the
-  // change is under way. Open the new node with Options::join, and from then
-  // on every other node, too (see there). The new node follows the master, and
-  // the call waits until it has caught up; writes go on meanwhile. OK means
-  // that the change is committed.
-  //   kFailedPrecondition  this node is not the master; MasterOf(status) names
-  //                        it. Or it is a private store. Nothing was changed
-  //   kNotFound            no member has this name (RemoveMember: and no read
-  //                        replica)
-  //   kAlreadyExists       the node is a member already, or, for
-  //                        AddReadReplica, a read replica
-  //   kInvalidArgument     the group would have more than 7 members, or none,
-  //                        or more than 32 read replicas
-  //   kUnavailable         another change is under way; or until the time-out
-  //                        the new node did not follow this one or had not
-  //                        caught up, two nodes had its name, or too few members
-  //                        were in reach; nothing was changed; try again
-  //   kDeadlineExceeded    the change has begun, but was not committed in time
-  //                        or before this node lost its role: the outcome is
-  //                        unknown, and NodeStatus::members will show it
-  //   kCancelled           the node is being destroyed; the outcome is unknown
-  // A time-out of more than 24 hours counts as 24 hours.
-
-  // Makes a newcomer or a read replica a voting member.
-  [[nodiscard]] virtual absl::Status AddMember(
-      const std::string& name, absl::Duration timeout = absl::Seconds(60)) = 0;
-  // Makes a newcomer a read replica: it follows the master, serves reads and
-  // forwards writes, but it counts for no Ack and is never promoted.
-  [[nodiscard]] virtual absl::Status AddReadReplica(
-      const std::string& name, absl::Duration timeout = absl::Seconds(60)) = 0;
-  // Removes a member or a read replica. It may be down, as long as a majority
-  // of the old members and a majority of the new ones are up. A master that
-  // removes itself steps down afterwards. A removed node continues as a
-  // newcomer; destroy it before its name is used again.
-  [[nodiscard]] virtual absl::Status RemoveMember(
-      const std::string& name, absl::Duration timeout = absl::Seconds(60)) = 0;
-  // Replaces a member, or a read replica, by a newcomer in one step: the size of
-  // the group and its quorums stay. Not needed for a node that returns under its
-  // old name and address without its data: it becomes a member again by itself
-  // once it has caught up (NodeStatus::kind).
-  [[nodiscard]] virtual absl::Status ReplaceMember(
-      const std::string& name, const std::string& newcomer,
-      absl::Duration timeout = absl::Seconds(60)) = 0;
-  // Records a new address for a member or read replica, which keeps its identity
-  // and its data. It may be down, as long as a majority is up. Then open it at
-  // the new address, with Options::moved_from; until then it counts as down.
-  //   kAlreadyExists    it has this address already, or another node has
-  //   kInvalidArgument  `address` is not one, or `name` is the master: hand the
-  //                     role over first
-  [[nodiscard]] virtual absl::Status MoveMember(
-      const std::string& name, const std::string& address,
-      absl::Duration timeout = absl::Seconds(60)) = 0;
-
-  // --- Handover.
-
-  // Makes the member `target` the master; if it is empty, the other member with
-  // the lowest priority and the newest data. Call it on any member or read
-  // replica. The master lets its successor catch up, and then holds new writes
-  // for some milliseconds, until the successor takes them. No acknowledged write
-  // is lost, whatever its Ack. No writer sees an error, unless its write may not
-  // be forwarded, or waits for a third node or a disk that is down or a second
-  // behind. OK means that the new master takes writes, also if `target` was the
-  // master already. A successor that is catching up is waited for.
-  //   kNotFound            no member has this name
-  //   kFailedPrecondition  the target, or every other member, cannot be master: it
-  //                        is a read replica, has priority 0, or is unhealthy. Or
-  //                        this is a private store
-  //   kUnavailable         the target is down, or too many members are; or until
-  //                        the time-out there was no master, or the target was in
-  //                        a sync. After these three nothing was changed
-  //   kAborted             one of these came about after the master was asked
-  //   kDeadlineExceeded    the master was asked, but the handover did not end in
-  //                        time; the master's log says why
-  //   kCancelled           the node is being destroyed. After these three the
-  //                        master may change all the same; role() will show it
-  [[nodiscard]] virtual absl::Status Failover(
-      const std::string& target = {},
-      absl::Duration timeout = absl::Seconds(10)) = 0;
+  // What an operator calls: members, handover, recovery, backups, options and
+  // certificates (admin.h). Lifetime: the node's.
+  virtual NodeAdmin& admin() = 0;
 
   // Tells the group whether the application in this process works. While `health`
   // is not OK, this node hands over if it is master, and is not chosen as one. It
@@ -484,23 +359,6 @@ class Node : public WriteCommands {
   // is logged. A node is opened healthy, and does not take the role back when it
   // is healthy again. No effect in a private store.
   virtual void SetHealth(const absl::Status& health) = 0;
-
-  // Forced recovery, for a group whose majority is gone for good: the members
-  // that this one reaches become the whole group, and the one with the newest
-  // data its master. Acknowledged writes that only the others had are lost, so
-  // look at a dry run first. Call it on any surviving member. OK means that
-  // there is a master, and that every survivor has the new list of members.
-  // A lost member that returns is refused until it has an empty data_dir. But
-  // lost members that still run, and reach no survivor, go on as a second group.
-  //   kFailedPrecondition  the group has a master or can elect one, this node is
-  //                        no member, or no survivor has data; nothing was changed
-  //   kUnavailable         until the time-out it was not known who is up, or the
-  //                        best survivor was still loading; nothing was changed
-  //   kAborted             RecoverOptions::confirmed is outdated; nothing was changed
-  //   kDeadlineExceeded    the outcome is unknown; NodeStatus::members will show it
-  //   kCancelled           the node is being destroyed; the outcome is unknown
-  [[nodiscard]] virtual absl::StatusOr<RecoveryReport> Recover(
-      const RecoverOptions& options = {}) = 0;
 
   // This node's role, and who the master is. Does not wait. OnRole reports each
   // change.
@@ -528,7 +386,8 @@ class Node : public WriteCommands {
   // the changes that come next. Once it does not, the callback is told which
   // changes are missing, and continues after them. By default only changes that
   // a quorum holds are delivered, so none of them is ever taken back. During a
-  // full sync or a rewind nothing is delivered.
+  // full sync or a rewind nothing is delivered. On a replica the call may wait for
+  // the master (WatchOptions::after).
   //   kInvalidArgument  an option is out of range
   virtual absl::StatusOr<Subscription> Watch(
       const WatchOptions& options,
@@ -536,22 +395,14 @@ class Node : public WriteCommands {
 
   // Calls `callback` with each message that is published on `channel` from now
   // on, on any node of the group, in the order of the log. This node then has the
-  // writes that came before the message. It is Watch for ChangeKind::kPublished,
-  // but silent about gaps: use that for all channels with a prefix, to learn of
-  // lost messages, or to continue after a restart.
-  absl::StatusOr<Subscription> Subscribe(
+  // writes that came before the message. It begins and delivers as Watch does for
+  // ChangeKind::kPublished, but is silent about gaps: use that for all channels with
+  // a prefix, to learn of lost messages, or to continue after a restart.
+  // Subscriptions to other channels add nothing to the cost of a message, whereas
+  // each Watch reads the log for itself.
+  virtual absl::StatusOr<Subscription> Subscribe(
       std::string_view channel,
-      std::function<void(std::string_view message)> callback) {
-    const WatchOptions options{
-        .prefix = std::string(channel),
-        .kinds = static_cast<uint32_t>(ChangeKind::kPublished)};
-    return Watch(options, [name = options.prefix, call = std::move(callback)](
-                              const ChangeBatch& batch) {
-      for (const Change& change : batch.changes) {
-        if (change.key == name) call(change.value);
-      }
-    });
-  }
+      std::function<void(std::string_view message)> callback) = 0;
 
  protected:
   Node() = default;

@@ -116,8 +116,9 @@ struct SetOptions {
 // Of Node::GetOrLoad.
 struct LoadOptions {
   absl::Duration ttl = absl::InfiniteDuration();  // of the loaded value
-  // How long the call may wait for another thread's loader, or for its own
-  // write. A loader is never interrupted.
+  // How long the call may wait for another thread's loader, and each time for
+  // the master. A loader is never interrupted, but after this time later calls no
+  // longer wait for it.
   absl::Duration timeout = absl::Seconds(5);
   int database = 0;
 };

@@ -1,11 +1,11 @@
 // The options that can change while a node runs, and all options by name, as
 // text (Redis' CONFIG GET and CONFIG SET).
 //
-//   node->SetOptions({.max_memory = 1 << 30, .down_after = absl::Seconds(3)});
+//   node->admin().SetOptions({.max_memory = 1 << 30, .down_after = absl::Seconds(3)});
 //
 //   auto changes = vigil::ParseOptions({{"max_memory", "1gb"}});
-//   if (changes.ok()) status = node->SetOptions(*changes);
-//   std::cout << vigil::FormatOptions(node->GetOptions()).at("max_memory");
+//   if (changes.ok()) status = node->admin().SetOptions(*changes);
+//   std::cout << vigil::FormatOptions(node->admin().GetOptions()).at("max_memory");
 #ifndef VIGIL_OPTION_CHANGES_H_
 #define VIGIL_OPTION_CHANGES_H_
 
@@ -22,15 +22,16 @@
 #pragma GCC visibility push(default)
 namespace vigil {
 
-// New values for Node::SetOptions. An option that is not set keeps its value.
+// New values for NodeAdmin::SetOptions. An option that is not set keeps its value.
 // Meanings and ranges are those of options.h.
 struct OptionChanges {
-  // What is above a lowered limit is evicted in the background. The log and the
+  // The policy stays as it is: a node that was opened without a limit and without
+  // a policy refuses writes at its new limit, unless `eviction` is set, too. What
+  // is above a lowered limit is evicted in the background. The log and the
   // buffers keep the sizes that they got from the limit at Open.
   std::optional<size_t> max_memory = {};
   // A new policy begins without knowing which keys were used. The call visits
-  // every key, and meanwhile blocks a 64th of them at a time. That includes the
-  // change of the default policy when a limit is set or removed.
+  // every key, and meanwhile blocks a 64th of them at a time.
   std::optional<Eviction> eviction = {};
 
   std::optional<int> min_replicas_to_write = {};
@@ -67,7 +68,7 @@ using OptionTexts = std::map<std::string, std::string>;
 OptionTexts FormatOptions(const Options& options);
 
 // kInvalidArgument: a name is not that of a member of OptionChanges, or a text
-// is not a value of its type. Ranges are checked by Node::SetOptions.
+// is not a value of its type. Ranges are checked by NodeAdmin::SetOptions.
 absl::StatusOr<OptionChanges> ParseOptions(const OptionTexts& texts);
 
 }  // namespace vigil

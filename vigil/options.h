@@ -27,7 +27,7 @@ struct MemberAddress {
   // Where the other nodes reach it: "host:port", or "unix:/path" for a socket
   // on this machine. The path has up to 107 bytes; the permissions of its
   // folder decide who may connect. The group records the address, and only
-  // Node::MoveMember changes it. So use a host name if the IP address may change.
+  // Admin::MoveMember changes it. So use a host name if the IP address may change.
   std::string address;
 };
 
@@ -160,7 +160,7 @@ struct Options {
   // on all nodes. Use an odd number; an even one tolerates no more failures
   // than one fewer. The list forms the group at its first start: there is no
   // master until all of them are running. After that the members recorded in
-  // the log count, which Node::AddMember and the like change; a member's own
+  // the log count, which Admin::AddMember and the like change; a member's own
   // address must be the recorded one. With `join`: this node alone.
   //
   // A node that is alone in its group may be opened at another address. If this
@@ -170,19 +170,24 @@ struct Options {
   std::vector<MemberAddress> members = {};
 
   // Addresses of nodes in an existing group that this node is to join. It
-  // follows the master and serves reads as a newcomer, until Node::AddMember or
+  // follows the master and serves reads as a newcomer, until Admin::AddMember or
   // AddReadReplica on the master names it. One address that answers is enough:
   // the other nodes are found through it, and from then on the recorded members
   // count, not this list. Same form as an address in `members`; up to 16. With
-  // a secret, each must be spelt as in that node's own `members`.
+  // a secret, each must be spelt as in that node's own `members`. This node's own
+  // address is skipped, so all nodes can have the same list.
   //
   // Without `join`, nodes without data form a new group as soon as all in their
   // `members` are running (one that is alone there: at once), even if they
   // belonged to a group that has grown since, unless its master finds them
-  // first. So after the first change of members, open every node with `join`.
+  // first. Likewise, nodes without a data_dir that restart vouch that `members`
+  // are still the members, and go on with any one of those that has data, however
+  // old. So after the first change of members, open every node with `join`. If a
+  // majority then restarts empty, the group waits for Admin::Recover, or for
+  // SentinelOptions::unclean_election_after.
   std::vector<std::string> join = {};
 
-  // This member's former address, if Node::MoveMember has given it a new one
+  // This member's former address, if Admin::MoveMember has given it a new one
   // while it was down. Its data_dir does not know of that yet, and is otherwise
   // refused at the new address, because it might be a copy. With this option you
   // vouch that no node will run at the former address again. It does no harm
@@ -197,7 +202,7 @@ struct Options {
 
   // Address of another replica from which this node gets the log, instead of
   // from the master. Used only while this node is a read replica
-  // (Node::AddReadReplica). Read replicas in a chain spare the master a stream
+  // (Admin::AddReadReplica). Read replicas in a chain spare the master a stream
   // each, but have each write one step later. While the other replica is down,
   // or does not get the log itself, this node follows the master. Spelt as in
   // that replica's `members`. Empty: the master.
@@ -299,14 +304,20 @@ struct Options {
   // the master evicts keys, whatever their Ack was: for data that must stay,
   // set `eviction` to kNoEviction. A replica holds what the master holds, even
   // above its own limit. Zero: no limit; else at least 1 MiB.
+  //
+  // The group remembers the limit of its master. A lower one is overruled, with a
+  // MemoryStatus::warning, until all members have it or SetOptions gives it to the
+  // master. A limit that SetOptions has raised also outlasts a restart of all nodes
+  // with their old options ("Changing options" in docs/operations.md).
   size_t max_memory = 0;
 
   // Which keys are evicted when max_memory is reached; kNoEviction refuses
   // writes instead. Only the master evicts, and replicas follow through the
   // log. It sees only the reads in its own process, so a key that is read on
-  // replicas alone looks unused. The policy of the present master applies: set
-  // the same one on all nodes. Default: kS3Fifo if there is a max_memory;
-  // without one there is nothing to evict.
+  // replicas alone looks unused. Set the same policy on all nodes. One that would
+  // evict keys which the group's policy keeps is overruled like a lower
+  // max_memory; meanwhile such a master refuses writes at the limit. Default:
+  // kS3Fifo if the node is opened with a max_memory, else kNoEviction.
   std::optional<Eviction> eviction = {};
 
   // Whether this node keeps its old data in memory during a full sync, and
@@ -347,8 +358,8 @@ struct Options {
 
   // Size of the part of the log that is kept on disk, so that a replica that
   // was away gets only what it missed, not all data. The log stays shorter if it
-  // would take more of its volume than it leaves free, and its oldest eighth is
-  // dropped at once. A data_dir takes at most twice the data, this, and 128 MiB;
+  // would take more of its volume than it leaves free, and up to a quarter of it is
+  // left free for bursts of writes. A data_dir takes at most twice the data, this, and 128 MiB;
   // to keep to that, a short log makes checkpoints frequent, and writers may
   // wait for them. Range: at least 1 MiB.
   uint64_t log_disk_bytes = uint64_t{1} << 30;
@@ -374,9 +385,10 @@ struct Options {
   // How many slow operations are kept: the newest. Range: 0 to 100,000.
   size_t slow_log_length = 128;
 
-  // The longest time that the node's destructor takes after the last callback.
-  // A master may use half of it to hand over, or get its writes to a quorum,
-  // and any node half of it for the last sync. node.h says what is left behind
+  // The longest time that the node's destructor takes, apart from callbacks. A
+  // replica may use half of it to forward the writes that it has accepted, and a
+  // master to hand over, or get its writes to a quorum. The other half is for the
+  // last sync. node.h says what is left behind
   // if the time runs out. A shorter time returns sooner from a disk that hangs,
   // but if it cuts the sync short the next start is slower. Range: 100 ms to
   // 1 h.
@@ -406,8 +418,8 @@ struct Options {
 
   // Called with the writes of this node that its group does not have. They are
   // found when the node follows a new master (dropped_writes.h). Runs on the
-  // node's callback thread. If the process ends before the call returns, or the
-  // disk has failed, it is repeated after the next start, if there is a
+  // node's callback thread. If the process ends before the call returns, if it
+  // throws, or if the disk has failed, it is repeated after the next start, if there is a
   // data_dir. May call the node; must not destroy it. Empty: such writes are
   // only in the file, if there is a data_dir.
   std::function<void(const DroppedWrites&)> on_dropped_writes = {};

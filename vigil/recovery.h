@@ -1,4 +1,4 @@
-// The arguments and the result of Node::Recover.
+// The arguments and the result of Admin::Recover.
 #ifndef VIGIL_RECOVERY_H_
 #define VIGIL_RECOVERY_H_
 

@@ -57,6 +57,10 @@ struct RedisServerOptions {
   // up to 8. (io-threads)
   int threads = 0;
 
+  // A client is disconnected if it has not finished the TLS handshake, and sent the
+  // password if there is one, so long after it has connected. Range: 1 ms to 1 h.
+  absl::Duration auth_timeout = absl::Seconds(10);
+
   // --- CONFIG SET can change what follows.
 
   // What clients must send with AUTH. Empty: nothing. (requirepass)
@@ -88,7 +92,10 @@ struct RedisServerOptions {
   // (notify-keyspace-events)
   std::string notify_keyspace_events = {};
 
-  // More clients are refused. Each takes a file descriptor. At least 1. (maxclients)
+  // More clients are refused. So is one that would leave the process less than an
+  // eighth of its file descriptors (ulimit -n; at least 16, at most 256). But a
+  // connection that has not authenticated gives its place to a new one.
+  // At least 1. (maxclients)
   size_t clients_max = 10'000;
 
   // A client that is silent for so long is disconnected, unless it is a subscriber

@@ -183,6 +183,7 @@ struct BackPressureStatus {
 };
 
 struct MemoryStatus {
+  // These two are what is in force: see `warning`.
   std::string policy;           // of eviction, by its name in Redis
   uint64_t limit_bytes = 0;     // max_memory; 0: no limit
   uint64_t used_bytes = 0;      // what the limit counts: the sum of the next 3
@@ -212,6 +213,9 @@ struct MemoryStatus {
   // Memory that the allocator took for entries, divided by what they need; 0:
   // unknown.
   double fragmentation = 0;
+  // This node's max_memory or eviction would evict keys that its group has kept so
+  // far, and is overruled. Says which, and what to do. Empty: neither is.
+  std::string warning = {};
 };
 
 // Counts the timed operations that took less than `below`, but not less than
@@ -264,7 +268,7 @@ struct WorkStatus {
   absl::Duration eta = absl::InfiniteDuration();  // infinite: unknown
 };
 
-// A subscription to changes (Node::Watch).
+// A subscription to changes (Node::Watch). All of Node::Subscribe share one.
 struct WatcherStatus {
   uint64_t index = 0;   // changes up to this record were delivered
   uint64_t behind = 0;  // later records, committed or not
@@ -301,8 +305,8 @@ struct NodeStatus {
   RoleView role;
   bool linked = false;   // replica: the stream from the master is up
   bool syncing = false;  // replica: in a full sync or a rewind
-  // The data are not in memory, so that reads return kUnavailable: see
-  // Options::serve_during_full_sync.
+  // Reads return kUnavailable: this node was opened without data and has not caught
+  // up yet, or has freed them (Options::serve_during_full_sync).
   bool loading = false;
   bool chained = false;  // the stream comes from Options::replicate_from
   // How far this node's log is in memory, handed to the operating system,
@@ -339,7 +343,7 @@ struct NodeStatus {
   uint64_t missing_records = 0;
   // Which acknowledged writes may be missing, and why, after the last promotion
   // that could not rule it out: power cuts, lost directories, an unclean election,
-  // Node::Recover. Empty: this node has seen none since it started.
+  // Admin::Recover. Empty: this node has seen none since it started.
   std::string possible_loss;
   int good_replicas = 0;            // master: see min_replicas_to_write
   UnreplicatedStatus unreplicated;  // master
@@ -393,6 +397,7 @@ struct NodeStatus {
   std::vector<KeyspaceStatus> keyspaces;    // ordered by database
   std::vector<WorkStatus> works;            // under way
   std::vector<WatcherStatus> watchers;
+  uint64_t callback_exceptions = 0;     // caught; the log says which
   std::vector<SlowOperation> slow_log;  // newest first
   std::vector<HotKey> hot_keys;         // hottest first
   std::vector<BigKey> big_keys;         // largest first

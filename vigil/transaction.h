@@ -14,16 +14,27 @@
 //
 // The body runs on the caller's thread while its keys are locked, and with them
 // a share of all other keys. So:
-//   - Keep it short, and never wait in it.
-//   - Use only the handle. Calls of a node from a body are refused as in a forked
-//     child (node.h), except role() and GetOptions().
+//   - Keep it short, and never wait in it. A member whose keys stay locked counts
+//     as down (TransactOptions::busy_after).
+//   - Use only the handle. A call of any node from a body does nothing, and the
+//     whole transaction fails with kFailedPrecondition, whatever the body returns.
+//     Only role(), GetOptions() and ConfigGet() are allowed.
 //   - It may run again, after keys were evicted for it or after a conflict. Only
 //     the last run counts: begin by resetting what it passes out.
 //
-// The writes are those of WriteCommands. Their `ack` and `timeout` are ignored,
-// and their receipts are empty: the transaction has one for all. Until then a key
-// that it has changed has the version UINT64_MAX. Wait is refused. All changes and
-// messages together may be as large as a batch (WriteCommands::Write).
+// The writes are those of WriteCommands. Their receipts are empty: the transaction
+// has one for all. Until then a key that it has changed has the version UINT64_MAX.
+// Wait is refused.
+//
+// The transaction gets the strongest Ack that its options or any of its writes ask
+// for; kDisk and kQuorum together are kQuorumDurable. It fails with
+// kInvalidArgument if kReplicas is mixed with one of those three, because no Ack
+// promises both, or if a write names another `timeout` than the transaction's.
+//
+// All changes and messages together may be as large as a batch
+// (WriteCommands::Write). The memory that a transaction holds, for those and for
+// what it has read, may be 256 MiB or Options::max_memory, whichever is less, but
+// always four such batches. Beyond either limit it fails with Reason::kTooLarge.
 //
 // A key that was not declared is not found and cannot be written, and the whole
 // transaction fails with kInvalidArgument. So it does without
@@ -73,11 +84,16 @@ struct TransactOptions {
   // this node waits while it runs.
   bool all_keys = false;
   // The body only reads: its writes and messages are refused (Reason::kReadOnly).
-  // It runs on any node, on that node's data, and `ack` is ignored.
+  // It runs on any node, on that node's data, and `ack` must be kMemory.
   bool read_only = false;
   Ack ack = Ack::kMemory;
   // Of Update, for all its attempts and the Ack. Transact never waits.
   absl::Duration timeout = absl::Seconds(5);
+  // How long one run of the body may take (Redis' busy-reply-threshold). If it is
+  // still running sentinel.down_after later, this node counts as down until it
+  // ends: a master is replaced, and the transaction fails with kUnavailable. No
+  // effect on a node that is alone in its group.
+  absl::Duration busy_after = absl::Seconds(5);
 };
 
 struct TransactResult {
@@ -87,6 +103,7 @@ struct TransactResult {
   // Wait(receipt, ack), blocking or asynchronously, before you tell anybody. A
   // wait for the last of several receipts of one epoch covers them all.
   bool pending = false;
+  Ack ack = Ack::kMemory;  // the strongest of the options and the writes
 };
 
 // What Transaction::Watch saw of a key. Copyable. Lifetime: may outlive the node.
@@ -115,6 +132,14 @@ class Transaction : public WriteCommands {
   // key is written, until the body returns or Get returns a newer value of it.
   virtual std::optional<ValueView> Get(std::string_view key,
                                        const ReadOptions& options = {}) = 0;
+  // Ends all views that Get has returned. The view of a value that the transaction
+  // has written itself is a copy, so call this between the steps of a long body.
+  virtual void ReleaseViews() = 0;
+  // A copy of up to `length` bytes from `offset` on, as Node::GetRange. Unlike Get, it
+  // does not copy the rest of a value that the transaction has written.
+  virtual std::optional<std::string> GetRange(
+      std::string_view key, uint64_t offset, uint64_t length,
+      const ReadOptions& options = {}) = 0;
   // Unlike Get, these two do not mark the key as used, for eviction.
   virtual std::optional<KeyInfo> Inspect(std::string_view key,
                                          const ReadOptions& options = {}) = 0;

@@ -1,7 +1,7 @@
 // WorkOptions: time-out and cancellation of an operation that may take long.
 //
 //   std::stop_source stop;  // stop.request_stop() from any thread
-//   node->Backup(dir, {.timeout = absl::Minutes(5),
+//   node->admin().Backup(dir, {.timeout = absl::Minutes(5),
 //                      .cancel = stop.get_token()});
 //
 // The call returns at the time-out or when it is cancelled, even if the disk

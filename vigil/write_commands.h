@@ -127,9 +127,9 @@ class WriteCommands {
   // Append writes at the end of the value, SetRange from byte `offset` on; a
   // gap before `offset` is filled with zero bytes. Both keep the expiry, and
   // create the key if it does not exist. But SetRange with an empty value
-  // changes nothing and creates no key. The log, the disk and the replicas get
-  // the whole new value each time, as they do after Rename or a new expiry:
-  // spread long values over several keys.
+  // changes nothing and creates no key. Of a value of more than 2 KiB, the log
+  // and the replicas get only the change, as they do of a new expiry. A value that
+  // grows is still copied in memory.
   virtual absl::StatusOr<SizeResult> Append(std::string_view key,
                                             std::string_view value,
                                             const WriteOptions& options = {}) {

@@ -17,11 +17,11 @@ Cell* Cell::Make(void* memory, const Content& content) {
   if (IsWide(content)) {
     cell->flags_ |= kWide;
     Store<4>(content.key.size(), out);
-    Store<4>(content.value.size(), out + 4);
+    Store<4>(content.value_bytes(), out + 4);
     out += kWideSizes;
   } else {
     Store<1>(content.key.size(), out);
-    Store<2>(content.value.size(), out + 1);
+    Store<2>(content.value_bytes(), out + 1);
     out += kNarrowSizes;
   }
   if (content.expires_at != WallTime{}) {
@@ -33,6 +33,8 @@ Cell* Cell::Make(void* memory, const Content& content) {
   out += content.key.size();
   if (!content.value.empty())
     std::memcpy(out, content.value.data(), content.value.size());
+  if (content.zeros != 0)
+    std::memset(out + content.value.size(), 0, content.zeros);
   return cell;
 }
 
@@ -42,11 +44,9 @@ void Cell::Replace(const Content& content) {
   if (expires())
     Store<8>(static_cast<uint64_t>(content.expires_at.ms),
              sizes + SizesBytes());
-  // memmove: the value may be this cell's own, if only the expiry changes.
-  if (!content.value.empty()) {
-    std::memmove(const_cast<char*>(value().data()), content.value.data(),
-                 content.value.size());
-  }
+  // The value may be this cell's own: for a patch, or if only the expiry changes.
+  if (!content.value.empty() && content.value.data() != value().data())
+    std::memmove(mutable_value(), content.value.data(), content.value.size());
 }
 
 }  // namespace vigil::engine

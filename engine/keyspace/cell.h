@@ -9,8 +9,8 @@
 //
 // A cell of more than CellSizes::kBytesMax is *large*: it has its own
 // allocation, which readers can share, so that they can read the value in place
-// while the key changes. The content of a large cell is never changed, only
-// replaced.
+// while the key changes. The content of a large cell is changed only while no
+// reader shares it.
 //
 // Thread-safety: thread-compatible. Of a large cell, the reference count is
 // thread-safe, and key, value, version and expiry may be read while other
@@ -42,13 +42,16 @@ class Cell {
     std::string_view value;
     uint64_t version = 0;
     WallTime expires_at;  // zero: never
+    size_t zeros = 0;     // the value goes on with so many zero bytes
+
+    size_t value_bytes() const { return value.size() + zeros; }
   };
 
   // Bytes that a cell with this content takes.
   static size_t BytesFor(const Content& content) {
     return kHeadBytes + (IsWide(content) ? kWideSizes : kNarrowSizes) +
            (content.expires_at != WallTime{} ? kExpiryBytes : 0) +
-           content.key.size() + content.value.size();
+           content.key.size() + content.value_bytes();
   }
   // Writes a cell into BytesFor(content) bytes of `memory`.
   static Cell* Make(void* memory, const Content& content);
@@ -60,9 +63,10 @@ class Cell {
     return bytes() == BytesFor(content) && wide() == IsWide(content) &&
            expires() == (content.expires_at != WallTime{});
   }
-  // REQUIRES: Fits(content).
+  // These three REQUIRE that no reader shares the cell. This one also: Fits(content),
+  // and that has no `zeros`.
   void Replace(const Content& content);
-  // REQUIRES: the cell is small, or no other thread can see it yet.
+  char* mutable_value() { return const_cast<char*>(value().data()); }
   void SetVersion(uint8_t database, uint64_t version) {
     Store<8>(version << 8 | database, database_and_version_);
   }
@@ -134,7 +138,7 @@ class Cell {
   }
 
   static bool IsWide(const Content& content) {
-    return content.key.size() > 0xff || content.value.size() > 0xffff;
+    return content.key.size() > 0xff || content.value_bytes() > 0xffff;
   }
   // Atomic, because a reader with a pin reads the flags of a large cell without
   // a lock, while a checkpoint clears kDirty. They are only changed under the

@@ -96,6 +96,14 @@ size_t OverflowBytes(size_t cell_bytes) {
 
 CellPin::CellPin(const Cell& cell) : cell_(ShareOf(cell), &cell) {}
 
+bool IsPinned(const Cell& cell) {
+  if (ShareOf(cell).use_count() > 1) return true;
+  // use_count() is a relaxed load. To drop a reference acquires what the last reader
+  // has released by dropping its own.
+  Share(ShareOf(cell)).reset();
+  return false;
+}
+
 CellDraft::CellDraft(const Cell::Content& content,
                      const std::shared_ptr<LargeMemory>& large_memory) {
   const size_t bytes = Cell::BytesFor(content);

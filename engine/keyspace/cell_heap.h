@@ -81,6 +81,10 @@ class CellPin {
   std::shared_ptr<const Cell> cell_;
 };
 
+// Whether a CellPin of `cell` exists. If not, what its readers did has happened
+// before. REQUIRES: as for CellPin.
+bool IsPinned(const Cell& cell);
+
 // A large cell that is made before its shard is locked: the first use of much
 // memory takes the system long.
 class CellDraft {

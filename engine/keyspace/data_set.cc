@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <array>
-#include <deque>
 
 namespace vigil::engine {
 namespace {
@@ -12,7 +11,8 @@ constexpr size_t kGroupSize = 16;
 
 }  // namespace
 
-void DataSet::ApplyAll(absl::Span<const EncodedRecord> records) {
+bool DataSet::ApplyAll(absl::Span<const EncodedRecord> records) {
+  bool found_bases = true;
   for (; !records.empty();
        records.remove_prefix(std::min(kGroupSize, records.size()))) {
     const auto group = records.subspan(0, kGroupSize);
@@ -26,34 +26,46 @@ void DataSet::ApplyAll(absl::Span<const EncodedRecord> records) {
       ReadHash(hashes[i],
                [&](const Shard& shard) { shard.PrefetchCell(hashes[i]); });
     }
-    for (const EncodedRecord& each : group) Apply(each.record);
+    for (const EncodedRecord& each : group) found_bases &= Apply(each.record);
   }
+  return found_bases;
 }
 
-void DataSet::Apply(const RecordView& record) {
+bool DataSet::Apply(const RecordView& record) {
   if (record.type != RecordType::kBatch && record.database != kOwnDatabase) {
     const uint64_t hash = Hash(record.database, record.key);
     CellDraft draft = Draft(record);
-    WriteHash(hash, [&](Shard& shard) {
-      shard.Apply(hash, record, /*found=*/nullptr, &draft);
+    return WriteHash(hash, [&](Shard& shard) {
+      return shard.Apply(hash, record, /*found=*/nullptr, &draft) ||
+             record.type != RecordType::kPatch;
     });
-    return;
   }
   const std::vector<size_t> shards = ShardsOf(record);
-  WriteMany(shards, [&](auto at) { ApplyLocked(record, at); });
+  return WriteMany(shards, [&](auto at) { return ApplyLocked(record, at); });
 }
 
 void DataSet::ApplyHeld(const RecordView& record, At at) {
   if (record.type != RecordType::kBatch) {
     const uint64_t hash = Hash(record.database, record.key);
     Shard& shard = at(ShardOf(hash, shards_));
-    const Written after(*this, shard);
+    const Written after(*this, [&] { return SumsOf(shard); });
     shard.Apply(hash, record);
     return;
   }
-  std::deque<Written> after;
-  for (const size_t i : ShardsOf(record)) after.emplace_back(*this, at(i));
+  const std::vector<size_t> shards = ShardsOf(record);
+  const Written after(*this, [&] { return SumsOf(at, shards); });
   ApplyLocked(record, at);
+}
+
+DataSet::Sums DataSet::SumsOf(const At& at,
+                              absl::Span<const size_t> shards) const {
+  Sums all;
+  for (const size_t i : shards) {
+    const Sums one = SumsOf(at(i));
+    all.bytes += one.bytes;
+    all.flushed += one.flushed;
+  }
+  return all;
 }
 
 std::vector<size_t> DataSet::ShardsOf(const RecordView& record) const {

@@ -17,7 +17,6 @@
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
-#include <deque>
 #include <memory>
 #include <optional>
 #include <string_view>
@@ -78,7 +77,7 @@ class DataSet {
   template <typename Use>
   auto Write(size_t shard_id, Use use) {
     return Locked(shard_id, [&](Shard& shard) {
-      const Written after(*this, shard);
+      const Written after(*this, [&] { return SumsOf(shard); });
       return use(shard);
     });
   }
@@ -127,7 +126,7 @@ class DataSet {
   template <typename Use>
   auto WriteKey(int database, std::string_view key, Use use) {
     const auto write = [&](Shard& shard, Location location) {
-      const Written after(*this, shard);
+      const Written after(*this, [&] { return SumsOf(shard); });
       return use(shard, location);
     };
     return LockedKey(database, key, write, [] {});
@@ -141,8 +140,7 @@ class DataSet {
   template <typename Use>
   auto WriteMany(absl::Span<const size_t> shards, Use use) {
     return LockedMany(shards, [&](auto at) {
-      std::deque<Written> after;
-      for (const size_t i : shards) after.emplace_back(*this, at(i));
+      const Written after(*this, [&] { return SumsOf(at, shards); });
       return use(at);
     });
   }
@@ -156,20 +154,22 @@ class DataSet {
     return all;
   }
 
-  // Applies a decoded record. Readers see all of it or nothing.
-  void Apply(const RecordView& record);
+  // Applies a decoded record. Readers see all of it or nothing. This and the next
+  // two return false if a patch did not find its base.
+  bool Apply(const RecordView& record);
   // Applies records in order, in less time than one by one: it prefetches the
   // memory for the next ones.
-  void ApplyAll(absl::Span<const EncodedRecord> records);
+  bool ApplyAll(absl::Span<const EncodedRecord> records);
   // Applies a record to shards that the caller has locked: `at` is that of a
   // WriteMany over at least ShardsOf(record).
   template <typename At>
-  void ApplyLocked(const RecordView& record, At at) {
-    ApplyTo(record, seed_, shards_, at);
+  bool ApplyLocked(const RecordView& record, At at) {
+    const bool found_bases = ApplyTo(record, seed_, shards_, at);
     ForEachEffect(record, [&](const RecordView& effect) {
       if (effect.database == kOwnDatabase && effect.key == kMapKey)
         at.SetMap(effect.value);
     });
+    return found_bases;
   }
   // Likewise, but `at` is that of a ReadMany: for a transaction, which locks more
   // shards than it changes.
@@ -259,32 +259,39 @@ class DataSet {
     DatabaseMap map;
   };
 
-  // Updates the sums over all shards after a change, still under the lock.
+  // The part that some shards have in used_ and flushed_.
+  struct Sums {
+    int64_t bytes = 0;
+    int64_t flushed = 0;
+  };
+  Sums SumsOf(const Shard& shard) const {
+    return {metered_ ? static_cast<int64_t>(shard.bytes().used()) : 0,
+            static_cast<int64_t>(shard.flushed_cells())};
+  }
+  Sums SumsOf(const At& at, absl::Span<const size_t> shards) const;
+
+  // Updates the sums over all shards after a change, still under the locks. It
+  // does so in one step, or a value that moves between shards would count twice.
+  template <typename Measure>
   class Written {
    public:
-    Written(DataSet& data, Shard& shard)
-        : data_(data), shard_(shard), bytes_(Bytes()), flushed_(Flushed()) {}
+    Written(DataSet& data, Measure measure)
+        : data_(data), measure_(measure), before_(measure()) {}
     ~Written() {
-      Add(Bytes() - bytes_, data_.used_);
-      Add(Flushed() - flushed_, data_.flushed_);
+      const Sums after = measure_();
+      Add(after.bytes - before_.bytes, data_.used_);
+      Add(after.flushed - before_.flushed, data_.flushed_);
     }
     Written(const Written&) = delete;
     Written& operator=(const Written&) = delete;
 
    private:
-    int64_t Bytes() const {
-      return data_.metered_ ? static_cast<int64_t>(shard_.bytes().used()) : 0;
-    }
-    int64_t Flushed() const {
-      return static_cast<int64_t>(shard_.flushed_cells());
-    }
     static void Add(int64_t change, std::atomic<int64_t>& sum) {
       if (change != 0) sum.fetch_add(change, std::memory_order_relaxed);
     }
     DataSet& data_;
-    Shard& shard_;
-    const int64_t bytes_;
-    const int64_t flushed_;
+    const Measure measure_;
+    const Sums before_;
   };
 
   class BackOff {

@@ -4,6 +4,7 @@
 
 #include "absl/container/inlined_vector.h"
 #include "engine/record/hash.h"
+#include "engine/record/patch.h"
 
 namespace vigil::engine {
 namespace {
@@ -95,21 +96,15 @@ CellDraft Shard::Draft(const RecordView& effect,
 
 bool Shard::Apply(uint64_t hash, const RecordView& effect, Cell* found,
                   CellDraft* draft) {
-  if (effect.cause == Cause::kCommand &&
-      (effect.type == RecordType::kSet || effect.type == RecordType::kDelete)) {
+  if (effect.cause == Cause::kCommand && ChangesKey(effect))
     watches_.OnWrite(hash);
-  }
   switch (effect.type) {
-    case RecordType::kSet: {
+    case RecordType::kSet:
       if (effect.index < Of(effect.database).floor) return false;
-      Cell* const cell = Store(hash, effect, found, /*loaded=*/false, draft);
-      if (cell == nullptr) return false;
-      if (options_.track_changes && !cell->dirty()) {
-        cell->set_dirty(true);
-        table_.SummaryAt(hash).dirty = true;
-      }
-      return true;
-    }
+      return MarkDirty(hash,
+                       Store(hash, effect, found, /*loaded=*/false, draft));
+    case RecordType::kPatch:
+      return MarkDirty(hash, ApplyPatch(hash, effect, found));
     case RecordType::kDelete:
       return Erase(hash, effect, found);
     case RecordType::kBatch:
@@ -119,6 +114,31 @@ bool Shard::Apply(uint64_t hash, const RecordView& effect, Cell* found,
       return false;
   }
   return false;
+}
+
+bool Shard::MarkDirty(uint64_t hash, Cell* cell) {
+  if (cell == nullptr) return false;
+  if (options_.track_changes && !cell->dirty()) {
+    cell->set_dirty(true);
+    table_.SummaryAt(hash).dirty = true;
+  }
+  return true;
+}
+
+Cell* Shard::ApplyPatch(uint64_t hash, const RecordView& effect, Cell* found) {
+  const Patch patch(effect.value);
+  Cell* const cell = CellOf(hash, effect, found);
+  if (cell == nullptr || IsFlushed(*cell) || cell->version() != patch.base() ||
+      effect.index <= patch.base()) {
+    return nullptr;
+  }
+  newest_ = std::max(newest_, effect.index);
+  Cell::Content content = ContentOf(effect);
+  content.value = cell->value();
+  content.zeros = patch.SizeAfter(content.value.size()) - content.value.size();
+  Cell* const patched = Overwrite(hash, *cell, content, /*draft=*/nullptr);
+  patch.WriteTo(patched->mutable_value());
+  return patched;
 }
 
 void Shard::Load(uint64_t hash, const RecordView& entry) {
@@ -166,7 +186,10 @@ Cell* Shard::Overwrite(uint64_t hash, Cell& cell, const Cell::Content& content,
                        CellDraft* draft) {
   Count(cell, false);
   Cell* fresh = &cell;
-  if (!IsLarge(cell) && cell.Fits(content)) {
+  // Another large value is not copied here: it has a draft, made without the lock.
+  if ((!IsLarge(cell) ||
+       (content.value.data() == cell.value().data() && !IsPinned(cell))) &&
+      cell.Fits(content)) {
     cell.Replace(content);
     if (cell.expires()) table_.Replace(hash, &cell, &cell);
   } else {

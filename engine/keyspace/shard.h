@@ -2,7 +2,7 @@
 //
 // Pure: its content depends only on the effects applied. An effect is skipped
 // if its index is not above the version of the key's cell, or is below the
-// floor of its database. So a log can be replayed over a state that already has
+// floor of its database; a patch also if that version is not its base. So a log can be replayed over a state that already has
 // some of it.
 //
 // Work on many keys (expiry, checkpoint, snapshot, scan) goes segment by
@@ -147,7 +147,7 @@ class Shard {
   KeyWatches& watches() { return watches_; }
 
   // --- Changing.
-  // Applies a kSet or kDelete effect, and ignores others. Returns whether
+  // Applies an effect that ChangesKey(), and ignores others. Returns whether
   // anything changed. `found`: what FindStored() has just found for the key, or
   // nullptr. `draft`: what Draft() returned for the same key and value, or
   // nullptr.
@@ -279,6 +279,10 @@ class Shard {
                CellDraft* draft);
   Cell* Overwrite(uint64_t hash, Cell& cell, const Cell::Content& content,
                   CellDraft* draft);
+  // Returns the cell, or nullptr if it is not the one that the patch was made for.
+  Cell* ApplyPatch(uint64_t hash, const RecordView& effect, Cell* found);
+  // `cell`, unless it is null, has changed. Returns whether it has.
+  bool MarkDirty(uint64_t hash, Cell* cell);
   bool Erase(uint64_t hash, const RecordView& effect, Cell* found);
   // `found`, or else the cell of the effect's key, even if it was flushed.
   Cell* CellOf(uint64_t hash, const RecordView& effect, Cell* found) const;

@@ -20,18 +20,21 @@
 namespace vigil::engine {
 
 // Applies each effect of `record` to its shard: at(n) is the n-th of `shards`
-// shards. A flush is applied to all of them.
+// shards. A flush is applied to all of them. False: a patch did not find its base.
 template <typename At>
-void ApplyTo(const RecordView& record, uint64_t seed, size_t shards, At at) {
+bool ApplyTo(const RecordView& record, uint64_t seed, size_t shards, At at) {
+  bool found_bases = true;
   ForEachEffect(record, [&](const RecordView& effect) {
     if (effect.type == RecordType::kPublish) return;
     const uint64_t hash = HashKey(effect.database, effect.key, seed);
-    at(ShardOf(hash, shards)).Apply(hash, effect);
+    const bool changed = at(ShardOf(hash, shards)).Apply(hash, effect);
+    if (!changed && effect.type == RecordType::kPatch) found_bases = false;
     if (effect.database != kOwnDatabase) return;
     if (const auto flushed = FlushedBy(effect.key)) {
       for (size_t i = 0; i < shards; ++i) at(i).Flush(*flushed, effect.index);
     }
   });
+  return found_bases;
 }
 
 class ShardSet {

@@ -1,6 +1,7 @@
 #include "engine/log/change_filter.h"
 
 #include "engine/record/databases.h"
+#include "engine/record/patch.h"
 #include "engine/record/record.h"
 
 namespace vigil::engine {
@@ -38,6 +39,10 @@ std::optional<ChangeView> ChangeOf(const RecordView& effect) {
       change.value = effect.value;
       change.expires_at = effect.expires_at;
       return change;
+    case RecordType::kPatch:
+      change.kind = ChangeKind::kPatched;
+      change.expires_at = effect.expires_at;
+      return change;
     case RecordType::kDelete:
       change.kind = KindOfDelete(effect.cause);
       return change;
@@ -72,7 +77,11 @@ void Swap(const RecordView& effect, const ChangeFilter& filter,
 }  // namespace
 
 bool ChangeFilter::Passes(const ChangeView& change) const {
-  if ((kinds & static_cast<uint32_t>(change.kind)) == 0) return false;
+  auto wanted_as = static_cast<uint32_t>(change.kind);
+  // Or a subscriber would miss writes once a value has grown.
+  if (change.kind == ChangeKind::kPatched)
+    wanted_as |= static_cast<uint32_t>(ChangeKind::kSet);
+  if ((kinds & wanted_as) == 0) return false;
   if (database.has_value() && *database != change.database &&
       change.kind != ChangeKind::kPublished)
     return false;
@@ -97,7 +106,13 @@ absl::StatusOr<std::vector<ChangeView>> FilterChanges(
       if (!change) return;
       if (change->kind != ChangeKind::kPublished)
         change->database = numbers.Logical(change->database);
-      if (filter.Passes(*change)) changes.push_back(*change);
+      if (!filter.Passes(*change)) return;
+      if (effect.type != RecordType::kPatch) return changes.push_back(*change);
+      Patch(effect.value).ForEachChange([&](const Patch::Edit& edit) {
+        change->offset = edit.offset;
+        change->value = edit.bytes;
+        changes.push_back(*change);
+      });
     });
   }
   return changes;

@@ -21,15 +21,16 @@ namespace vigil::engine {
 
 // Bits, so that a set of them is a mask.
 enum class ChangeKind : uint8_t {
-  kSet = 1,         // has a new value or expiry, whatever changed it
+  kSet = 1,         // has this value and expiry, whatever changed it
   kDeleted = 2,     // by a command
   kExpired = 4,     // deleted because it had expired
   kEvicted = 8,     // deleted to free memory
   kFlushed = 16,    // the whole database was emptied
   kSwapped = 32,    // the database now has the keys that another one had
   kPublished = 64,  // a message: the key is its channel
+  kPatched = 128,   // one edit of a patch; whoever wants kSet gets it, too
 };
-inline constexpr uint32_t kAllChangeKinds = 63;  // all but kPublished
+inline constexpr uint32_t kAllChangeKinds = 191;  // all but kPublished
 
 // The views point into the log slice.
 struct ChangeView {
@@ -37,8 +38,9 @@ struct ChangeView {
   ChangeKind kind = ChangeKind::kSet;
   uint8_t database = 0;    // the application's number
   std::string_view key;    // empty for kFlushed and kSwapped
-  std::string_view value;  // of kSet and kPublished
-  WallTime expires_at;     // of kSet; zero: never
+  std::string_view value;  // of kSet, kPatched and kPublished
+  WallTime expires_at;     // of kSet and kPatched; zero: never
+  uint64_t offset = 0;     // of kPatched
 };
 
 struct ChangeFilter {

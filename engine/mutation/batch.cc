@@ -4,6 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "engine/base/reason.h"
+#include "engine/record/patch.h"
 
 namespace vigil::engine {
 namespace {
@@ -38,11 +39,20 @@ absl::Status ConditionFailed() {
 }  // namespace
 
 KeyState Batch::Change::StateAt(WallTime now) const {
-  if (!exists || (expires_at != WallTime{} && expires_at <= now)) return {};
+  if (!ExistsAt(now)) return {};
+  if (unpatched) {
+    value.reserve(size());
+    value = *std::exchange(unpatched, std::nullopt);
+    Patch(patch).ApplyTo(value);
+  }
   return {.exists = true,
           .value = value,
           .version = kVersionNotKnownYet,
           .expires_at = expires_at};
+}
+
+size_t Batch::Change::size() const {
+  return unpatched ? Patch(patch).SizeAfter(unpatched->size()) : value.size();
 }
 
 absl::Status Batch::Decide(absl::Span<const Mutation> mutations, Lookup lookup,
@@ -102,6 +112,10 @@ absl::Status Batch::Add(const Mutation& mutation, Lookup lookup, WallTime now,
   const absl::Status decided =
       engine::Decide(mutation, present, now, limits, effect, result);
   if (!decided.ok() || !effect.type) return decided;
+  if (*effect.type == RecordType::kPatch) {
+    PutPatch(mutation, present, effect);
+    return absl::OkStatus();
+  }
   Put({.database = mutation.database,
        .key = std::string(mutation.key),
        .exists = *effect.type == RecordType::kSet,
@@ -146,20 +160,66 @@ KeyState Batch::Look(Lookup lookup, uint8_t database, std::string_view key,
   return change == nullptr ? lookup(database, key) : change->StateAt(now);
 }
 
+Batch::Change* Batch::FindToChange(uint8_t database, std::string_view key) {
+  return const_cast<Change*>(Find(database, key));
+}
+
+void Batch::Count(const Change& change, bool comes) {
+  const size_t one = comes ? 1 : size_t(-1);
+  const bool patched = !change.patch.empty();
+  change_bytes_ += one * (change.key.size() +
+                          (patched ? change.patch : change.value).size());
+  if (patched) patched_bytes_ += one * change.size();
+}
+
 void Batch::Put(Change change) {
-  change_bytes_ += change.key.size() + change.value.size();
-  copied_bytes_ += change.value.size();
-  if (const Change* const found = Find(change.database, change.key)) {
-    Change& earlier = changes_[static_cast<size_t>(found - changes_.data())];
-    change_bytes_ -= earlier.key.size() + earlier.value.size();
-    earlier.exists = change.exists;
-    earlier.expires_at = change.expires_at;
+  Count(change, true);
+  copied_bytes_ += change.size();
+  if (Change* const earlier = FindToChange(change.database, change.key)) {
+    Count(*earlier, false);
     // Not assigned: a string keeps its large buffer if it is given a short text.
-    earlier.value.swap(change.value);
+    std::string().swap(earlier->value);
+    *earlier = std::move(change);
     return;
   }
   changes_.push_back(std::move(change));
   IndexChanges();
+}
+
+void Batch::PutPatch(const Mutation& mutation, const KeyState& present,
+                     Effect& effect) {
+  const Patch patch(effect.value);
+  Change* const earlier = FindToChange(mutation.database, mutation.key);
+  if (earlier != nullptr) {  // `present` is its value
+    Count(*earlier, false);
+    const size_t size = earlier->value.size();
+    patch.ApplyTo(earlier->value);
+    copied_bytes_ += earlier->value.size() - size + patch.edits().size();
+    earlier->expires_at = effect.expires_at;
+    if (!earlier->patch.empty()) earlier->patch += patch.edits();
+    if (earlier->patch.size() >= earlier->value.size())
+      std::string().swap(earlier->patch);
+    return Count(*earlier, true);
+  }
+  Change change{.database = mutation.database,
+                .key = std::string(mutation.key),
+                .exists = true,
+                .expires_at = effect.expires_at};
+  if (present.version == kVersionNotKnownYet) {
+    // The batch below this one has made that value: no node has stored it.
+    change.value = present.value;
+    patch.ApplyTo(change.value);
+  } else {
+    change.patch = std::move(effect.built);
+    change.unpatched = present.value;
+  }
+  Put(std::move(change));
+}
+
+size_t Batch::value_bytes() const {
+  size_t bytes = 0;
+  for (const Change& change : changes_) bytes += change.value.size();
+  return bytes;
 }
 
 void Batch::IndexChanges() {
@@ -177,7 +237,7 @@ void Batch::TakeEffectsOf(Batch& later) {
 void Batch::DropChangesOf(uint8_t database) {
   const auto dropped = [&](const Change& change) {
     if (change.database != database) return false;
-    change_bytes_ -= change.key.size() + change.value.size();
+    Count(change, false);
     return true;
   };
   changes_.erase(std::remove_if(changes_.begin(), changes_.end(), dropped),
@@ -191,7 +251,7 @@ MemoryNeed Batch::Need(Lookup lookup) const {
   for (const Change& change : changes_) {
     const KeyState before = lookup(change.database, change.key);
     if (before.exists) need.before += MemoryNeed::Of(change.key, before.value);
-    if (change.exists) need.after += MemoryNeed::Of(change.key, change.value);
+    if (change.exists) need.after += MemoryNeed::Of(change.key, change.size());
   }
   return need;
 }
@@ -207,10 +267,13 @@ void Batch::SetIndex(uint64_t index) {
 void Batch::ForEachEffect(
     absl::FunctionRef<void(const RecordView&)> visit) const {
   for (const Change& change : changes_) {
-    visit({.type = change.exists ? RecordType::kSet : RecordType::kDelete,
+    const bool patched = !change.patch.empty();
+    visit({.type = patched         ? RecordType::kPatch
+                   : change.exists ? RecordType::kSet
+                                   : RecordType::kDelete,
            .expires_at = change.expires_at,
            .key = change.key,
-           .value = change.value,
+           .value = patched ? change.patch : change.value,
            .database = change.database});
   }
   engine::ForEachEffect({.type = RecordType::kBatch, .value = messages_},

@@ -5,11 +5,15 @@
 // Several changes of a key are combined into one effect: all effects of a
 // record share its index, and an entry accepts only one change per index.
 //
+// The first patch of a stored value does not copy it. That is done only if the key
+// is read or changed again; later patches then edit the copy in place.
+//
 // Pure. Thread-safety: thread-compatible.
 #ifndef VIGIL_ENGINE_MUTATION_BATCH_H_
 #define VIGIL_ENGINE_MUTATION_BATCH_H_
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -33,13 +37,21 @@ class Batch {
 
   // A key after the mutations decided so far.
   struct Change {
+    bool ExistsAt(WallTime now) const {
+      return exists && (expires_at == WallTime{} || expires_at > now);
+    }
     KeyState StateAt(WallTime now) const;
+    size_t size() const;  // of the value; unlike StateAt, it never copies that
 
     uint8_t database = 0;
     std::string key;
     bool exists = false;
-    std::string value;
+    mutable std::string value;
     WallTime expires_at;
+    // Not empty: this Patch of the stored value is logged instead of `value`.
+    std::string patch = {};
+    // The stored value, until StateAt() has built `value` from it.
+    mutable std::optional<std::string_view> unpatched = {};
   };
 
   // Decides `mutations` on the keys as `lookup` returns them. What it returns
@@ -64,6 +76,15 @@ class Batch {
   void DropChangesOf(uint8_t database);
   // kInvalidArgument: the effects are already far too large for a record.
   absl::Status CheckSize(const MutationLimits& limits) const;
+
+  // About the memory of the effects, which for short keys is mostly overhead.
+  size_t held_bytes() const {
+    return change_bytes_ + patched_bytes_ + messages_.size() +
+           changes_.size() * (sizeof(Change) + sizeof(Key) + sizeof(size_t));
+  }
+
+  // Of the values that it has copied or made, and holds now.
+  size_t value_bytes() const;
 
   // Sets the index of the batch's record. That is the version of everything
   // that the batch changed, also where the result of a later mutation of the
@@ -94,7 +115,11 @@ class Batch {
 
   KeyState Look(Lookup lookup, uint8_t database, std::string_view key,
                 WallTime now) const;
+  Change* FindToChange(uint8_t database, std::string_view key);
   void Put(Change change);
+  void PutPatch(const Mutation& mutation, const KeyState& present,
+                Effect& effect);
+  void Count(const Change& change, bool comes);
   void IndexChanges();
   absl::Status Rename(const Mutation& mutation, Lookup lookup, WallTime now,
                       MutationResult& result);
@@ -104,8 +129,10 @@ class Batch {
   absl::InlinedVector<Change, 1> changes_;
   absl::flat_hash_map<Key, size_t> places_;  // in changes_, unless they are few
   std::string messages_;                     // encoded effects
-  size_t change_bytes_ = 0;                  // of keys and values in changes_
-  size_t copied_bytes_ = 0;  // of values, by all mutations so far
+  size_t change_bytes_ =
+      0;  // of the keys, and the values or patches to be logged
+  size_t patched_bytes_ = 0;  // of the values that are logged as patches
+  size_t copied_bytes_ = 0;   // of values, by all mutations so far
 };
 
 }  // namespace vigil::engine

@@ -19,9 +19,12 @@ struct MemoryNeed {
 
   // The bytes of one key: its name, its value, and overhead (the cell's fields,
   // a slot in the table, rounding).
-  static size_t Of(std::string_view key, std::string_view value) {
+  static size_t Of(std::string_view key, size_t value_bytes) {
     constexpr size_t kKeyOverhead = 64;
-    return key.size() + value.size() + kKeyOverhead;
+    return key.size() + value_bytes + kKeyOverhead;
+  }
+  static size_t Of(std::string_view key, std::string_view value) {
+    return Of(key, value.size());
   }
 };
 

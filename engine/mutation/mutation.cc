@@ -5,8 +5,9 @@
 #include <cmath>
 
 #include "absl/strings/str_cat.h"
+#include "engine/base/decimal.h"
 #include "engine/base/reason.h"
-#include "engine/mutation/decimal.h"
+#include "engine/record/patch.h"
 
 namespace vigil::engine {
 namespace {
@@ -45,6 +46,25 @@ void Sets(Effect& effect, std::string_view value, WallTime expires_at) {
 void Builds(Effect& effect, std::string value, WallTime expires_at) {
   effect.built = std::move(value);
   Sets(effect, effect.built, expires_at);
+}
+
+// The present value with `edit`: as a patch if it is large, and that is shorter.
+void Edits(Effect& effect, const KeyState& present, const Patch::Edit& edit,
+           WallTime expires_at, const MutationLimits& limits) {
+  const size_t size =
+      std::max<size_t>(present.value.size(), edit.offset + edit.bytes.size());
+  if (present.value.size() > limits.patch_above_bytes) {
+    Builds(effect, Patch::Encode(present.version, edit), expires_at);
+    effect.type = RecordType::kPatch;
+    if (effect.value.size() < size) return;
+    effect.built.clear();
+  }
+  if (edit.bytes.empty()) return Sets(effect, present.value, expires_at);
+  std::string value;
+  value.reserve(size);
+  value.append(present.value).resize(size);
+  std::ranges::copy(edit.bytes, value.data() + edit.offset);
+  Builds(effect, std::move(value), expires_at);
 }
 
 absl::Status Increment(const Mutation& mutation, const KeyState& present,
@@ -96,26 +116,23 @@ absl::Status Append(const Mutation& mutation, const KeyState& present,
                     MutationResult& result) {
   result.size = present.value.size() + mutation.value.size();
   if (absl::Status s = CheckValue(result.size, limits); !s.ok()) return s;
-  std::string value;
-  value.reserve(result.size);
-  value.append(present.value).append(mutation.value);
-  Builds(effect, std::move(value), present.expires_at);
+  Edits(effect, present, {present.value.size(), mutation.value},
+        present.expires_at, limits);
   return absl::OkStatus();
 }
 
 // REQUIRES: Validate() was OK, so neither the end nor the size is
 // over the limit.
 absl::Status SetRange(const Mutation& mutation, const KeyState& present,
-                      Effect& effect, MutationResult& result) {
+                      const MutationLimits& limits, Effect& effect,
+                      MutationResult& result) {
   result.size = present.value.size();
   // As in Redis, an empty value creates no key.
   if (mutation.value.empty()) return absl::OkStatus();
   const uint64_t end = mutation.offset + mutation.value.size();
   result.size = std::max<uint64_t>(present.value.size(), end);
-  std::string value(present.value);
-  value.resize(result.size);
-  value.replace(mutation.offset, mutation.value.size(), mutation.value);
-  Builds(effect, std::move(value), present.expires_at);
+  Edits(effect, present, {mutation.offset, mutation.value}, present.expires_at,
+        limits);
   return absl::OkStatus();
 }
 
@@ -139,7 +156,8 @@ bool MayExpire(Mutation::ExpireIf condition, WallTime present, WallTime next) {
 }
 
 void Expire(const Mutation& mutation, const KeyState& present, WallTime now,
-            Effect& effect, MutationResult& result) {
+            const MutationLimits& limits, Effect& effect,
+            MutationResult& result) {
   const bool never = mutation.expires_at == WallTime{};
   const bool again = mutation.expires_at == present.expires_at;
   // As in Redis, persisting a key without an expiry is not applied, but setting
@@ -151,7 +169,7 @@ void Expire(const Mutation& mutation, const KeyState& present, WallTime now,
   if (!never && mutation.expires_at <= now) {
     effect.type = RecordType::kDelete;
   } else {
-    Sets(effect, present.value, mutation.expires_at);
+    Edits(effect, present, {}, mutation.expires_at, limits);
   }
 }
 
@@ -209,7 +227,7 @@ absl::Status Decide(const Mutation& mutation, const KeyState& present,
       if (present.exists) effect.type = RecordType::kDelete;
       return absl::OkStatus();
     case Mutation::Kind::kExpire:
-      Expire(mutation, present, now, effect, result);
+      Expire(mutation, present, now, limits, effect, result);
       return absl::OkStatus();
     case Mutation::Kind::kIncrement:
       return Increment(mutation, present, limits, effect, result);
@@ -218,7 +236,7 @@ absl::Status Decide(const Mutation& mutation, const KeyState& present,
     case Mutation::Kind::kAppend:
       return Append(mutation, present, limits, effect, result);
     case Mutation::Kind::kSetRange:
-      return SetRange(mutation, present, effect, result);
+      return SetRange(mutation, present, limits, effect, result);
     case Mutation::Kind::kCheck:
       return absl::OkStatus();
     case Mutation::Kind::kRename:

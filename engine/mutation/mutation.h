@@ -2,7 +2,7 @@
 // conditions.
 //
 // Decide() applies it to the present state of the key. The result is an effect:
-// the key's new value, its deletion, or nothing. Only the effect is logged. So
+// the key's new value, a patch of it, its deletion, or nothing. Only the effect is logged. So
 // replicas and recovery need no conditions, no arithmetic and no clock.
 //
 // Pure.
@@ -110,7 +110,8 @@ struct KeyState {
 struct Effect {
   // No type: nothing changes.
   std::optional<RecordType> type;
-  std::string_view value;  // in `built`, the mutation or the present entry
+  // In `built`, the mutation or the present entry. Of a kPatch, it is the Patch.
+  std::string_view value;
   std::string built;
   WallTime expires_at;
 };
@@ -118,6 +119,7 @@ struct Effect {
 struct MutationLimits {
   size_t key_bytes_max = 0;
   size_t value_bytes_max = 0;
+  size_t patch_above_bytes = SIZE_MAX;  // see EngineOptions
 
   // The largest size of a batch's effects. Every key and value that is accepted
   // can also be renamed: that takes both names, the value, and their encoding.

@@ -7,6 +7,8 @@
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
 #include "engine/base/coding.h"
+#include "engine/record/databases.h"
+#include "engine/record/patch.h"
 
 #define XXH_INLINE_ALL
 #include "xxhash.h"
@@ -36,6 +38,7 @@ bool IsRecordType(uint8_t type) {
     case RecordType::kSet:
     case RecordType::kDelete:
     case RecordType::kBatch:
+    case RecordType::kPatch:
     case RecordType::kEpoch:
     case RecordType::kConfiguration:
       return true;
@@ -106,9 +109,7 @@ bool TakeEffect(std::string_view& in, RecordView& effect) {
   const auto type = static_cast<uint8_t>(in[0]);
   const auto flags = static_cast<uint8_t>(in[1]);
   effect.type = static_cast<RecordType>(type);
-  if (effect.type != RecordType::kSet && effect.type != RecordType::kDelete &&
-      effect.type != RecordType::kPublish)
-    return false;
+  if (!ChangesKey(effect) && effect.type != RecordType::kPublish) return false;
   if ((flags & ~kFlagsKnown) != 0) return false;
   in.remove_prefix(2);
   uint64_t key_bytes = 0;
@@ -126,10 +127,16 @@ bool TakeEffect(std::string_view& in, RecordView& effect) {
   return true;
 }
 
+// Whoever reads the engine's own entries expects them whole.
+bool IsBadPatch(const RecordView& effect) {
+  return effect.type == RecordType::kPatch &&
+         (effect.database == kOwnDatabase || !Patch::IsValid(effect.value));
+}
+
 bool IsRunOfEffects(std::string_view bytes) {
   RecordView effect;
   while (!bytes.empty()) {
-    if (!TakeEffect(bytes, effect)) return false;
+    if (!TakeEffect(bytes, effect) || IsBadPatch(effect)) return false;
   }
   return true;
 }
@@ -159,6 +166,7 @@ absl::StatusOr<RecordView> DecodeBody(std::string_view body) {
   if (record.type == RecordType::kBatch && !IsRunOfEffects(record.value)) {
     return absl::DataLossError("batch with a malformed effect");
   }
+  if (IsBadPatch(record)) return absl::DataLossError("a malformed patch");
   return record;
 }
 

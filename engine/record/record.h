@@ -3,6 +3,7 @@
 // A record is encoded once; the same bytes go to the log in memory, to disk and
 // to the replicas. Records hold the result of a write (final value, absolute
 // expiry) and not the command, so applying one needs no clock and no condition.
+// Of a large value, a record may hold only what has changed (patch.h).
 //
 //   | size u32 | checksum u32 | type u8 | flags u8 | index varint |
 //   | [expires_at varint] | [database u8] | key size varint | key | value |
@@ -36,8 +37,9 @@ namespace vigil::engine {
 enum class RecordType : uint8_t {
   kSet = 1,
   kDelete = 2,
-  kBatch = 3,    // `value` is a run of kSet, kDelete and kPublish effects
+  kBatch = 3,  // `value` is a run of kSet, kDelete, kPatch and kPublish effects
   kPublish = 4,  // only in a batch: the message `value` on the channel `key`
+  kPatch = 5,    // `value` is a Patch; the expiry is the key's new one
   // Markers: part of the log, but no key changes. The engine carries `value`
   // without reading it; replication gives it meaning.
   kEpoch = 16,
@@ -62,6 +64,13 @@ struct RecordView {
   Cause cause = Cause::kCommand;
 };
 
+// Markers and messages do not, whatever they name.
+inline bool ChangesKey(const RecordView& effect) {
+  return effect.type == RecordType::kSet ||
+         effect.type == RecordType::kDelete ||
+         effect.type == RecordType::kPatch;
+}
+
 // Appends the encoding of `record` to `out`. Returns the bytes added.
 size_t EncodeRecord(const RecordView& record, std::string& out);
 // Likewise, into memory with room for EncodedSizeMax().
@@ -78,7 +87,7 @@ void DraftRecord(const RecordView& record, char* draft);
 size_t FinishDraft(const RecordView& record, char* draft);
 
 // Appends `effect` (its type, expiry, database, cause, key and value) to the
-// value of a batch that is being built. REQUIRES: kSet, kDelete or kPublish.
+// value of a batch that is being built. REQUIRES: neither a batch nor a marker.
 void AppendEffect(const RecordView& effect, std::string& batch);
 
 // Calls visit(effect) for each effect of a decoded record, in order. The

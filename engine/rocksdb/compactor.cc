@@ -41,7 +41,7 @@ bool Compactor::StateIsBloated(uint64_t generation, uint64_t data_bytes) {
     excess_bytes_ = excess_data_bytes_ = 0;
   const uint64_t live = data_bytes + excess_bytes_;
   const bool bloated =
-      StateBytes(generation) > live + live / 4 + table_bytes_ / 2;
+      StateBytes(generation) > live + live / 2 + table_bytes_ / 2;
   if (!bloated) compacted_ = 0;
   return bloated;
 }

@@ -316,16 +316,22 @@ absl::Status CheckBreak(const Target& target) {
   return CheckSynced(target.dir, *cut.db, *stamped);
 }
 
-// Writes the format into a new database, or checks that of an old one.
+// Writes the format into a new database, or checks and raises that of an old one.
 absl::Status CheckFormat(const std::string& dir, const RocksDb& db) {
+  rocksdb::WriteOptions durable;
+  durable.sync = true;
   std::string format;
   const rocksdb::Status got =
       db->Get(rocksdb::ReadOptions(), db.main(), schema::kFormat, &format);
   if (got.ok()) {
     if (format == schema::kFormatNow) return absl::OkStatus();
+    if (format == schema::kFormatBefore)
+      return schema::ToStatus(
+          db->Put(durable, db.main(), schema::kFormat, schema::kFormatNow));
     return absl::FailedPreconditionError(absl::StrCat(
         "data_dir '", dir, "' is of format ", format,
-        ", but this version reads and writes format ", schema::kFormatNow,
+        ", but this version reads format ", schema::kFormatBefore,
+        " and format ", schema::kFormatNow,
         " only: open it with the version that wrote it, or give this node an "
         "empty data_dir and let it synchronise from its group"));
   }
@@ -340,8 +346,6 @@ absl::Status CheckFormat(const std::string& dir, const RocksDb& db) {
   batch.Put(db.main(), schema::kLogGeneration, schema::EncodeU64(1));
   batch.Put(db.main(), schema::kNextGeneration, schema::EncodeU64(2));
   batch.Put(db.main(), schema::kCheckpoint, schema::EncodeU64(0));
-  rocksdb::WriteOptions durable;
-  durable.sync = true;
   return schema::ToStatus(db->Write(durable, &batch));
 }
 

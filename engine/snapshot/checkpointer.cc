@@ -73,7 +73,7 @@ MonoTime Checkpointer::Run() {
 }
 
 absl::StatusOr<bool> Checkpointer::Tidy() {
-  const Pause others(*this);
+  const Turn turn(*this);
   if (absl::Status s = log_.health(); !s.ok()) return s;
   if (absl::Status s = BoundTombstones(); !s.ok()) return s;
   return budget_.Reclaim();
@@ -98,17 +98,17 @@ void Checkpointer::Leave() {
 }
 
 absl::Status Checkpointer::RunOnce() {
-  const Pause others(*this);
+  const Turn turn(*this);
   if (absl::Status health = log_.health(); !health.ok()) return health;
   // The keys that have changed since the last pass are not here to be written:
   // the log on disk must keep them.
   if (data_.unloaded()) return absl::OkStatus();
-  const uint64_t complete = budget_.BeginCheckpoint();
+  budget_.BeginPass();
   for (size_t shard_id = 0; shard_id < data_.shards(); ++shard_id) {
     if (absl::Status s = WriteShard(shard_id); !s.ok()) return s;
     if (absl::Status s = BoundTombstones(); !s.ok()) return s;
   }
-  return budget_.FinishCheckpoint(complete);
+  return budget_.FinishPass();
 }
 
 bool Checkpointer::HasTooManyTombstones() const {
@@ -131,9 +131,12 @@ absl::Status Checkpointer::BoundTombstones() {
 }
 
 absl::Status Checkpointer::WriteShard(size_t shard_id) {
+  const DiskBudget::Mark begun = budget_.Now();
   if (absl::Status s = ApplyTombstones(shard_id); !s.ok()) return s;
   if (absl::Status s = WriteDirty(shard_id); !s.ok()) return s;
-  return WritePending();
+  if (absl::Status s = WritePending(); !s.ok()) return s;
+  budget_.OnShardWritten(shard_id, begun);
+  return absl::OkStatus();
 }
 
 absl::Status Checkpointer::ApplyTombstones(size_t shard_id) {
@@ -193,6 +196,9 @@ absl::Status Checkpointer::WriteDirty(size_t shard_id) {
       pin = {};
       if (absl::Status s = WriteIfFull(); !s.ok()) return s;
     }
+    const double of_shard = static_cast<double>(position) / Table::kPositionEnd;
+    budget_.OnProgress((static_cast<double>(shard_id) + of_shard) /
+                       static_cast<double>(data_.shards()));
   }
   return absl::OkStatus();
 }

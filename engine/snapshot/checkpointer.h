@@ -17,6 +17,9 @@
 // deletes that row. So a pass ends when the log has persisted everything that
 // was written until its end, not only up to C.
 //
+// The same holds for each shard by itself, with the last index at its visit as C.
+// So the checkpoint also moves on within a pass (disk_budget.h).
+//
 // A pass runs once in a period, and sooner if the log on disk grows too long.
 // Between passes and within them, the thread frees space (disk_budget.h).
 //
@@ -57,17 +60,21 @@ class Checkpointer {
   // One pass, on the caller's thread. kCancelled when stopped in the middle.
   absl::Status RunOnce();
 
-  // No pass runs while a Pause exists. The constructor waits for a running pass
-  // to end.
-  class Pause {
+  // Only one exists at a time. The constructor waits for the other to end.
+  class Turn {
    public:
-    explicit Pause(Checkpointer& of) : of_(of) { of_.Enter(); }
-    ~Pause() { of_.Leave(); }
-    Pause(const Pause&) = delete;
-    Pause& operator=(const Pause&) = delete;
+    explicit Turn(Checkpointer& of) : of_(of) { of_.Enter(); }
+    ~Turn() { of_.Leave(); }
+    Turn(const Turn&) = delete;
+    Turn& operator=(const Turn&) = delete;
 
    private:
     Checkpointer& of_;
+  };
+  // No pass runs while a Pause exists, so its owner may replace data and log.
+  class Pause : Turn {
+   public:
+    explicit Pause(Checkpointer& of) : Turn(of) { of.budget_.ForgetVisits(); }
   };
 
   // Between Start() and Stop(), Tick() is to be called regularly. It starts the

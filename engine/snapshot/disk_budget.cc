@@ -7,6 +7,8 @@ namespace {
 
 // About what the row of a short key takes beyond its cell.
 constexpr uint64_t kRowOverheadBytes = 40;
+// The share of the room that writers get when a pass begins: its pace is not even.
+constexpr double kGrantedAtOnce = 0.125;
 
 }  // namespace
 
@@ -25,38 +27,80 @@ LogBudget LogBudget::Of(uint64_t log_disk_bytes, const StorageRoom& room) {
                                   static_cast<double>(files));
   }
   const int64_t limit = wanted + room.unit_bytes;
-  // A long log is trimmed in large steps: each costs a sync, and writers should
-  // not notice a slow one.
-  return {.limit = limit, .headroom = std::max(room.unit_bytes, limit / 8)};
+  // A long log is trimmed in large steps, because each costs a sync. The rest of
+  // the headroom lets writers go on while a trim waits behind a compaction.
+  return {.limit = limit,
+          .headroom = std::max(room.unit_bytes, limit / 4),
+          .trim_step = std::max(room.unit_bytes / 2, limit / 16)};
 }
 
 void DiskBudget::Enforce() {
   enforced_ = true;
   trimmed_ = log_.quota().taken();
   // For all that is known, the whole log is newer than the checkpoint.
-  checkpointed_ = trimmed_ - Measure().log_bytes;
+  passed_ = checkpointed_ = trimmed_ - Measure().log_bytes;
   // The state still has the keys which that log has deleted.
   data_bytes_ = storage_.size().state_bytes;
   Grant();
 }
 
-uint64_t DiskBudget::BeginCheckpoint() {
-  data_bytes_begun_ = DataBytes();
+DiskBudget::Mark DiskBudget::Now() const {
   // Before the index, so that it counts no later record.
-  begun_ = log_.quota().taken();
-  return log_.last_index();
+  const int64_t position = log_.quota().taken();
+  return {.index = log_.last_index(), .position = position};
 }
 
-absl::Status DiskBudget::FinishCheckpoint(uint64_t index) {
-  checkpointed_ = begun_;
+void DiskBudget::BeginPass() {
+  data_bytes_begun_ = DataBytes();
+  pass_.begun = log_.quota().taken();
+  // By its end the checkpoint has moved to where the last pass ended. An eighth
+  // is left for the steps in which it gets there.
+  const int64_t reached = std::max(checkpointed_, passed_ - budget_.limit / 8);
+  pass_.room = reached + budget_.limit - pass_.begun;
+  OnProgress(0);
+}
+
+void DiskBudget::OnProgress(double share) {
+  pass_.progress = share;
+  if (enforced_) Grant();
+}
+
+void DiskBudget::OnShardWritten(size_t shard_id, const Mark& begun) {
+  visits_[shard_id] = begun;
+}
+
+absl::Status DiskBudget::FinishPass() {
+  pass_.progress = 1;
+  passed_ = log_.quota().taken();
   data_bytes_ = data_bytes_begun_;
-  return Trim(index);
+  return Trim();
+}
+
+void DiskBudget::ForgetVisits() {
+  visits_.assign(visits_.size(), std::nullopt);
+}
+
+std::optional<DiskBudget::Mark> DiskBudget::OldestVisit() const {
+  std::optional<Mark> oldest;
+  for (const std::optional<Mark>& visit : visits_) {
+    if (!visit) return std::nullopt;
+    if (!oldest || visit->index < oldest->index) oldest = visit;
+  }
+  return oldest;
+}
+
+bool DiskBudget::IsTrimDue() const {
+  if (log_.quota().taken() >= trimmed_ + budget_.trim_step) return true;
+  // Writers may be waiting for no more than the record of the checkpoint.
+  if (log_.quota().taken() < checkpointed_ + budget_.limit) return false;
+  const std::optional<Mark> complete = OldestVisit();
+  return complete && complete->position > checkpointed_;
 }
 
 absl::StatusOr<bool> DiskBudget::Reclaim() {
   if (!enforced_ || data_.unloaded()) return false;
-  if (log_.quota().taken() >= trimmed_ + budget_.headroom / 2) {
-    if (absl::Status s = Trim(storage_.checkpoint()); !s.ok()) return s;
+  if (IsTrimDue()) {
+    if (absl::Status s = Trim(); !s.ok()) return s;
   }
   const uint64_t now = DataBytes();
   data_bytes_begun_ = std::max(data_bytes_begun_, now);
@@ -66,11 +110,14 @@ absl::StatusOr<bool> DiskBudget::Reclaim() {
   return more;
 }
 
-absl::Status DiskBudget::Trim(uint64_t checkpoint) {
+absl::Status DiskBudget::Trim() {
+  const std::optional<Mark> complete = OldestVisit();
+  const uint64_t checkpoint =
+      complete ? complete->index : storage_.checkpoint();
   trimmed_ = log_.quota().taken();
   const int64_t log_bytes = Measure().log_bytes;
   if (checkpoint != storage_.checkpoint() ||
-      log_bytes > budget_.kept() + budget_.headroom / 4) {
+      log_bytes > budget_.kept() + budget_.trim_step / 2) {
     // The whole log, not only up to `checkpoint`. A key that was changed before
     // that and deleted during the pass was no longer there to be written. Its
     // row is older than the checkpoint then, and only the record of the
@@ -84,6 +131,7 @@ absl::Status DiskBudget::Trim(uint64_t checkpoint) {
       return s;
     }
   }
+  if (complete) checkpointed_ = complete->position;
   if (enforced_) Grant();
   return absl::OkStatus();
 }
@@ -98,11 +146,21 @@ StorageRoom DiskBudget::Measure() {
 }
 
 void DiskBudget::Grant() {
-  checkpoint_due_at_ = checkpointed_ + budget_.limit / 2;
-  const int64_t oldest = std::min(checkpointed_, trimmed_ - budget_.kept());
+  // When the log that is kept anyway no longer suffices; but so that writers have
+  // room during the pass, also if there were none during the last.
+  const int64_t half = budget_.limit / 2;
+  checkpoint_due_at_ =
+      std::min(checkpointed_ + std::max(budget_.kept(), half), passed_ + half);
+  int64_t end =
+      std::min(checkpointed_ + budget_.limit, trimmed_ + budget_.headroom);
+  if (pass_.progress < 1) {
+    const double share = kGrantedAtOnce + (1 - kGrantedAtOnce) * pass_.progress;
+    end = std::min(
+        end, pass_.begun +
+                 static_cast<int64_t>(share * static_cast<double>(pass_.room)));
+  }
   log_.GrantQuota(
-      std::min(checkpoint_due_at_.load(), trimmed_ + budget_.headroom / 2),
-      oldest + budget_.limit);
+      std::min(checkpoint_due_at_.load(), trimmed_ + budget_.trim_step), end);
 }
 
 uint64_t DiskBudget::DataBytes() const {

@@ -2,6 +2,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "engine/record/databases.h"
+#include "engine/record/patch.h"
 
 namespace vigil::engine {
 namespace {
@@ -12,11 +13,6 @@ constexpr size_t kKeyOverhead = 160;
 // in memory four times: here, in a list of changes, in the batch for the disk,
 // and in the disk's own memory.
 constexpr size_t kTailCopies = 4;
-
-// Markers do not, whatever they name.
-bool ChangesKey(const RecordView& effect) {
-  return effect.type == RecordType::kSet || effect.type == RecordType::kDelete;
-}
 
 }  // namespace
 
@@ -81,6 +77,8 @@ absl::Status Rewind::Put(const RecordView& effect) {
   const auto known = effects_.find(key);
   if (known != effects_.end() && known->second.index >= effect.index)
     return absl::OkStatus();
+  if (known != effects_.end() && effect.type == RecordType::kPatch)
+    return Fold(effect, known->second);
   const bool of_tail = known != effects_.end() && known->second.of_tail;
   const size_t before =
       known == effects_.end()
@@ -98,7 +96,31 @@ absl::Status Rewind::Put(const RecordView& effect) {
   return absl::OkStatus();
 }
 
+absl::Status Rewind::Fold(const RecordView& patch, Effect& into) {
+  const Patch edits(patch.value);
+  // A key of the tail was gone when it was looked up: the log will delete it.
+  if (into.type == RecordType::kDelete || into.index != edits.base())
+    return absl::OkStatus();
+  const bool whole = into.type == RecordType::kSet;
+  const size_t before = into.value.size();
+  const size_t after =
+      whole ? edits.SizeAfter(before) : before + edits.edits().size();
+  absl::Status s = Resize(CostOf(patch.key.size(), before, into.of_tail),
+                          CostOf(patch.key.size(), after, into.of_tail));
+  if (!s.ok()) return s;
+  if (whole) {
+    edits.ApplyTo(into.value);
+  } else {
+    into.value += edits.edits();
+  }
+  into.index = patch.index;
+  into.expires_at = patch.expires_at;
+  return absl::OkStatus();
+}
+
 absl::StatusOr<size_t> Rewind::AddEntries(std::string_view records) {
+  if (last_index() != common_ && !records.empty())
+    return absl::DataLossError("an entry that comes after the log");
   const auto decoded = DecodeRecords(records);
   if (!decoded.ok()) return decoded.status();
   for (const auto& [record, bytes] : *decoded) {

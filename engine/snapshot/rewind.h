@@ -12,7 +12,8 @@
 // as after a snapshot.
 //
 // Of each key only the last effect is kept, so that the switch has little to do,
-// and a key that changes all the time costs no more than another. These effects
+// and a key that changes all the time costs no more than another. A patch is
+// folded into the value or the patch before it. These effects
 // take at most `bytes_max`. The log itself is not kept here, except for its
 // newest part.
 //
@@ -61,7 +62,7 @@ class Rewind {
 
   // Takes the present entries of those keys, and returns their number.
   // Keys whose entry never comes do not exist. kDataLoss: something other
-  // than such entries.
+  // than such entries, or they come after the log, whose patches need them.
   absl::StatusOr<size_t> AddEntries(std::string_view records);
   // Takes the group's next records. kDataLoss: not records. kOutOfRange: a gap.
   // kResourceExhausted: `bytes_max` is exceeded; this rewind is of no use then.
@@ -73,7 +74,7 @@ class Rewind {
 
   // Calls visit(effect, of_tail) once for each key that the tail or the group's
   // log has touched. `effect` is its entry as a kSet, or a kDelete if there is no
-  // such key. Those of the engine's own database come first: a flush, which is
+  // such key; or, unless `of_tail`, a kPatch of its entry at `common`. Those of the engine's own database come first: a flush, which is
   // one of them, would otherwise look at every key that came before it.
   void ForEach(absl::FunctionRef<void(const RecordView&, bool)> visit) const;
   // Moves out the log.
@@ -95,6 +96,7 @@ class Rewind {
   absl::Status Resize(size_t before, size_t after);
   absl::Status AddTailKey(const RecordView& effect);
   absl::Status Put(const RecordView& effect);
+  absl::Status Fold(const RecordView& patch, Effect& into);
 
   const uint64_t common_;
   const size_t log_memory_bytes_;

@@ -37,7 +37,10 @@ LogRing StagedRewind::CommitToMemory(DataSet& data) {
   // With all shards locked, so that no reader sees half a batch.
   data.WriteMany(data.AllShards(), [&](auto at) {
     rewind_.ForEach([&](const RecordView& effect, bool of_tail) {
-      if (!of_tail) return data.ApplyLocked(effect, at);
+      if (!of_tail) {
+        data.ApplyLocked(effect, at);  // a flush may have taken a patch's base
+        return;
+      }
       const uint64_t hash = data.Hash(effect.database, effect.key);
       at(ShardOf(hash, data.shards()))
           .Restore(hash, effect.database, effect.key,

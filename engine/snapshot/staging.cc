@@ -38,34 +38,22 @@ absl::StatusOr<size_t> Staging::AddEntries(std::string records,
     if (absl::Status s = storage_->StageState(std::move(records)); !s.ok())
       return s;
   }
-  floor_ = std::max(floor_, floor);
-  ForgetDeleted();
+  RaiseFloor(floor);
   return decoded->size();
 }
 
-void Staging::ForgetDeleted() {
-  for (; !deleted_at_.empty() && deleted_at_.front().first <= floor_;
-       deleted_at_.pop_front()) {
-    const auto found = deleted_.find(deleted_at_.front().second);
-    if (found != deleted_.end() && found->second <= floor_)
-      deleted_.erase(found);
+void Staging::RaiseFloor(uint64_t floor) {
+  floor_ = std::max(floor_, floor);
+  for (; !held_.empty(); held_.pop_front()) {
+    // They are the last ones of the log.
+    if (last_index() - held_.size() >= floor_) return;
+    std::string_view bytes = held_.front();
+    held_bytes_ -= sizeof(std::string) + bytes.size();
+    shard_set_.Apply(*DecodeRecord(bytes));
   }
 }
 
 void Staging::AddEntry(const RecordView& entry) {
-  const auto deleted =
-      deleted_.empty()
-          ? deleted_.end()
-          : deleted_.find(Key(entry.database, std::string(entry.key)));
-  if (deleted != deleted_.end() && deleted->second > entry.index) {
-    // The state on disk has the entry now; the next checkpoint
-    // deletes it again.
-    if (storage_ == nullptr) return;
-    const uint64_t hash = HashKey(entry.database, entry.key, shard_set_.seed());
-    shard_set_[ShardOf(hash, shard_set_.size())].AddTombstone(entry.database,
-                                                              entry.key);
-    return;
-  }
   shard_set_.Load(entry);
   if (entry.database != kOwnDatabase) return;
   if (const auto flushed = FlushedBy(entry.key))
@@ -83,13 +71,12 @@ absl::Status Staging::AddLog(std::string_view records) {
     if (!s.ok()) return s;
   }
   for (const auto& [record, bytes] : *decoded) {
-    shard_set_.Apply(record);
-    ForEachEffect(record, [this](const RecordView& effect) {
-      if (effect.type != RecordType::kDelete || effect.index <= floor_) return;
-      Key key(effect.database, std::string(effect.key));
-      deleted_[key] = effect.index;
-      deleted_at_.emplace_back(effect.index, std::move(key));
-    });
+    if (record.index <= floor_) {
+      shard_set_.Apply(record);
+    } else {
+      held_.emplace_back(bytes);
+      held_bytes_ += sizeof(std::string) + bytes.size();
+    }
     ring_.AppendEncoded(bytes);
   }
   ring_.Trim(ring_.last_index(), log_memory_bytes_).clear();

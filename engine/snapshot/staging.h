@@ -1,10 +1,10 @@
 // Staging: the second data set that a full sync builds beside the present one.
 //
 // Entries of a snapshot and records of the log may arrive in any mixture, as
-// long as the log itself is in order. An entry that a later record has already
-// deleted is recognised by its version and does not come back. For that,
-// deleted keys are remembered until the snapshot is past them, which is soon if
-// the log arrives as fast as the snapshot.
+// long as the log itself is in order. A record is held back until the snapshot's
+// floor has reached it, which is soon if the log arrives as fast as the snapshot.
+// All entries that are still to come have its effect then. So no patch comes before
+// its base, and no entry brings back a key that a record has deleted.
 //
 // Thread-safety: one caller. Lifetime: `storage` outlives it.
 // Invariants: the storage's second generation has everything that is
@@ -19,7 +19,6 @@
 #include <string_view>
 #include <utility>
 
-#include "absl/container/flat_hash_map.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "engine/keyspace/shard_set.h"
@@ -44,36 +43,31 @@ class Staging final : public Resync {
   absl::Status AddLog(std::string_view records) override;
 
   uint64_t last_index() const override { return ring_.last_index(); }
-  size_t deleted_keys() const { return deleted_at_.size(); }
+  size_t held_bytes() const { return held_bytes_; }
   size_t bytes() const override {
-    constexpr size_t kDeletedBytes = 160;  // of a deleted key, about
-    return shard_set_.used_bytes() + ring_.bytes() +
-           deleted_at_.size() * kDeletedBytes;
+    return shard_set_.used_bytes() + ring_.bytes() + held_bytes_;
   }
 
   absl::Status CommitToStorage(const MetaMap& meta) override;
   LogRing CommitToMemory(DataSet& data) override;
-  // Moves out the shards that were built.
+  // Moves out the shards that were built. No entry comes any more.
   ShardSet TakeShards() {
+    RaiseFloor(UINT64_MAX);
     shard_set_.Expect(0);
     return std::move(shard_set_);
   }
 
  private:
-  using Key = std::pair<uint8_t, std::string>;
-
   void AddEntry(const RecordView& entry);
-  void ForgetDeleted();
+  void RaiseFloor(uint64_t floor);
 
   Storage* const storage_;
   const size_t log_memory_bytes_;
   ShardSet shard_set_;
   LogRing ring_;
-  uint64_t floor_ = 0;  // of the last entries
-  // Deleted keys that the snapshot may still bring, and the index of the record
-  // that deleted each.
-  absl::flat_hash_map<Key, uint64_t> deleted_;
-  std::deque<std::pair<uint64_t, Key>> deleted_at_;  // the same, by index
+  uint64_t floor_ = 0;            // of the last entries
+  std::deque<std::string> held_;  // the records above the floor, one in each
+  size_t held_bytes_ = 0;
 };
 
 }  // namespace vigil::engine

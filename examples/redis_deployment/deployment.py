@@ -19,6 +19,8 @@ HERE = pathlib.Path(__file__).parent
 HOSTS = ["10.20.161.181", "10.20.161.80", "10.20.161.111"]  # as in the files
 PASSWORD = "tea-for-2"
 PR_SET_PDEATHSIG = 1
+# These, and these + 10000, are below the kernel's ephemeral ports.
+ALL_PORTS = range(12000, 22000)
 
 
 def until(attempt, seconds=60):
@@ -58,17 +60,27 @@ class Process:
             raise RuntimeError(f"{self.command} has ended; see its log")
         return self
 
-    def stop(self, by=signal.SIGKILL):
-        """Returns the exit status."""
-        self.child.send_signal(by)
+    def wait(self):
+        """For a process that is meant to end. Returns its exit status."""
+        status = self.child.wait(60)
+        self.child = None
         self.redis.connection_pool.disconnect()
-        return self.child.wait(60)
+        return status
+
+    def stop(self, by=signal.SIGKILL):
+        """It is an error if the process has ended by itself, or does not end well."""
+        ran = self.child.poll() is None
+        self.child.send_signal(by)
+        status = self.wait()
+        if not ran or status != (-by if by == signal.SIGKILL else 0):
+            raise RuntimeError(f"{self.command} has ended with the status {status}")
 
 
 class Deployment(contextlib.AbstractContextManager):
     """A temporary folder, and the processes in it."""
 
-    def __init__(self, program):
+    def __init__(self, program, ports=ALL_PORTS):
+        self.ports = ports
         self.program = os.path.abspath(shutil.which(program))
         self.root = pathlib.Path(tempfile.mkdtemp(prefix="vigil-"))
         self.processes = []
@@ -77,13 +89,20 @@ class Deployment(contextlib.AbstractContextManager):
     def __exit__(self, *_):
         for process in self.processes:
             if process.child:
-                process.stop()
+                process.child.kill()
+                process.wait()
         shutil.rmtree(self.root)
 
+    def terminate(self):
+        """Stops the servers and sentinels that were started, as their supervisor would."""
+        for process in reversed(self.processes):
+            if process.child and self.program in process.command:
+                process.stop(signal.SIGTERM)
+
     def free_port(self):
-        """Also port + 10000 is free, and both are below the kernel's ephemeral ports."""
+        """Also port + 10000 is free."""
         while True:
-            port = random.randrange(12000, 22000)
+            port = random.choice(self.ports)
             with contextlib.suppress(OSError), socket.socket() as one, socket.socket() as other:
                 one.bind(("127.0.0.1", port))
                 other.bind(("127.0.0.1", port + 10000))

@@ -36,7 +36,7 @@ struct Load {
   static constexpr std::string_view kVerb = "load";
 };
 
-// Call Node::Failover(): HandedOver follows.
+// Call Admin::Failover(): HandedOver follows.
 struct HandOver {
   static constexpr std::string_view kVerb = "handover";
 };

@@ -86,7 +86,7 @@ void Workload::Stop() {
 
 absl::Status Workload::Execute(std::string_view command) {
   const auto hand_over = [this](const HandOver&) {
-    const absl::Status status = node_.Failover();
+    const absl::Status status = node_.admin().Failover();
     process::SendReport(HandedOver{status.ok() ? "" : status.ToString()});
   };
   return process::Dispatch(command, hand_over, [this](const Load&) {

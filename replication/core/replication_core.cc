@@ -32,6 +32,13 @@ std::optional<Configuration> ToRecord(NodeId id, const Configuration& recorded,
                        .recovery = recorded.recovery};
 }
 
+bool ChangesMembersAfter(const ConfigurationLog& log, uint64_t last) {
+  return std::ranges::any_of(log.entries(), [&](const auto& entry) {
+    return entry.index > last &&
+           !SameMembers(entry.configuration, log.At(last));
+  });
+}
+
 }  // namespace
 
 ReplicationCore::ReplicationCore(const Options& options, MemberState state,
@@ -69,31 +76,33 @@ Actions ReplicationCore::Step(Event event, MonoTime now) {
 }
 
 MemberView ReplicationCore::ViewAt(uint64_t last) const {
-  return {.name = state_.name,
-          .address = options_.address,
-          .id = state_.id,
-          .lineage = state_.lineage,
-          .role = master_ ? Role::kMaster : Role::kReplica,
-          .epoch = epoch(),
-          .master = master_ ? state_.name : replica_.master().name,
-          .linked = replica_.linked(),
-          .promise = state_.promise,
-          .position = state_.history.PositionAt(last),
-          .commit = commit(),
-          .formed = state_.formed,
-          .exact = !replica_.replacing() && !log_.loading,
-          .healthy = healthy_,
-          .old_copy = state_.old_copy,
-          .nonce = nonce_,
-          .priority = options_.priority,
-          .configuration = state_.configurations.At(last),
-          .history_epoch = state_.history.last_epoch(),
-          .interim = is_interim(),
-          .drain = master_ ? master_->drain().state() : DrainState::kNone,
-          .memory_only = options_.memory_only,
-          .lacks_configuration =
-              !state_.formed && state_.configurations.newest_index() > last,
-          .possible_loss = master_ ? possible_loss_ : ""};
+  return {
+      .name = state_.name,
+      .address = options_.address,
+      .id = state_.id,
+      .lineage = state_.lineage,
+      .role = master_ ? Role::kMaster : Role::kReplica,
+      .epoch = epoch(),
+      .master = master_ ? state_.name : replica_.master().name,
+      .linked = replica_.linked(),
+      .promise = state_.promise,
+      .position = state_.history.PositionAt(last),
+      .commit = commit(),
+      .formed = state_.formed,
+      .exact = !replica_.replacing() && !log_.loading,
+      .healthy = healthy_,
+      .old_copy = state_.old_copy,
+      .nonce = nonce_,
+      .priority = options_.priority,
+      .configuration = state_.configurations.At(last),
+      .history_epoch = state_.history.last_epoch(),
+      .interim = is_interim(),
+      .drain = master_ ? master_->drain().state() : DrainState::kNone,
+      .memory_only = options_.memory_only,
+      .lacks_configuration =
+          !state_.formed && ChangesMembersAfter(state_.configurations, last),
+      .possible_loss = master_ ? possible_loss_ : "",
+      .listed = options_.listed};
 }
 
 // The newest configuration of a master is in its log, or will be before the

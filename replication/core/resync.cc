@@ -72,7 +72,7 @@ void Resync::OnEntries(Entries entries, Actions& actions) {
 void Resync::OnEntriesEnd(const EntriesEnd& end, Actions& actions) {
   piece_requested_ = false;
   if (!pieces_.empty()) return RequestNextPiece(actions);
-  // No entry follows, so the tombstones can go.
+  // No entry follows, so no record need be held back any more.
   if (!is_rewind()) actions.push_back(StageEntries{link_, "", UINT64_MAX});
   exact_at_ = std::max(end.last, welcome_.target);
 }

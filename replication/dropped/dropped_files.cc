@@ -8,9 +8,9 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/string_view.h"
+#include "engine/base/durable_file.h"
 #include "engine/record/databases.h"
 #include "engine/record/record.h"
-#include "replication/dropped/durable_file.h"
 
 namespace vigil::replication {
 namespace {
@@ -299,7 +299,7 @@ absl::Status DroppedFiles::SettleOne(size_t nth, const History& history) {
     const Epoch epoch = item.tail.history.EpochAt(losses->lost.last);
     const std::string name =
         absl::StrCat(ToString(epoch), "-", losses->lost.first, "-",
-                     losses->lost.last, ".log");
+                     losses->lost.last, kSettledExtension);
     DurableFile file(PathOf(name));
     file.Append(bytes);
     absl::Status made = ForEachLost(

@@ -43,6 +43,12 @@ namespace vigil::replication {
 // yet.
 inline constexpr char kDroppedMeta[] = "dropped";
 
+// Where the files are, and how the names of those end whose records are lost for good.
+inline std::string DroppedDirIn(const std::string& data_dir) {
+  return data_dir + "/dropped";
+}
+inline constexpr char kSettledExtension[] = ".log";
+
 // Records that are lost for good.
 struct DroppedReport {
   DroppedSource source;

@@ -58,8 +58,7 @@ bool ReadLine(const std::vector<std::string>& words, DroppedTail& tail,
 }  // namespace
 
 bool IsWrite(const engine::RecordView& effect) {
-  return (effect.type == engine::RecordType::kSet ||
-          effect.type == engine::RecordType::kDelete) &&
+  return engine::ChangesKey(effect) &&
          (effect.database != engine::kOwnDatabase ||
           engine::ConcernsDatabases(effect.key));
 }

@@ -7,6 +7,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <climits>
 #include <map>
 #include <utility>
@@ -15,6 +16,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
 #include "absl/strings/strip.h"
+#include "engine/base/descriptor.h"
 
 namespace vigil::replication {
 namespace {
@@ -84,6 +86,7 @@ void ConnectionTable::Add(int descriptor, const std::string& peer,
        .port = std::move(port),
        .accepted = now,
        .state = stays ? State::kAuthenticated : State::kUnauthenticated});
+  scarce_ = FreeDescriptors(DescriptorReserve()) < DescriptorReserve();
   MutexLock lock(mu_);
   collects_ = true;
 }
@@ -121,11 +124,13 @@ std::vector<ConnectionTable::Closed> ConnectionTable::Sweep(MonoTime now) {
            " within ", absl::FormatDuration(kUnauthenticatedTimeMax));
     }
   }
-  for (size_t open = CountOpen(); open > kConnectionsMax; --open) {
+  const size_t allowed = ConnectionsMax();
+  for (size_t open = CountOpen(); open > allowed; --open) {
     Connection* const victim = ChooseVictim();
-    if (victim == nullptr ||
-        !shut(*victim, "more than ", kConnectionsMax,
-              " connections are open, and this one has not authenticated")) {
+    if (victim == nullptr || !shut(*victim,
+                                   scarce_ ? "few file descriptors are free"
+                                           : "too many connections are open",
+                                   ", and this one has not authenticated")) {
       break;
     }
   }
@@ -165,6 +170,17 @@ size_t ConnectionTable::CountOpen() const {
   return static_cast<size_t>(absl::c_count_if(
       connections_,
       [](const Connection& each) { return each.state != State::kClosing; }));
+}
+
+// When descriptors are scarce, strangers keep only what members need to get in.
+size_t ConnectionTable::ConnectionsMax() const {
+  if (!scarce_) return kConnectionsMax;
+  const auto known = absl::c_count_if(connections_, [](const Connection& each) {
+    return each.state != State::kUnauthenticated &&
+           each.state != State::kClosing;
+  });
+  return std::min(kConnectionsMax,
+                  static_cast<size_t>(known) + kUsualOfOneHost);
 }
 
 // The oldest, because a member authenticates at once. But a host that opens

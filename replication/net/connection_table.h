@@ -44,7 +44,8 @@ class ConnectionTable {
   // Of these, too: with Access::kAdmin, so that clients keep no operator out.
   static constexpr size_t kOperatorsMax = 16;
   // Those that gRPC has yet to close come on top.
-  static constexpr size_t kDescriptorsMax = kConnectionsMax + 32;
+  static constexpr size_t kClosingMax = 32;
+  static constexpr size_t kDescriptorsMax = kConnectionsMax + kClosingMax;
   // A member needs a TLS handshake and two small calls to authenticate: a few
   // KiB. It gives up after this time itself.
   static constexpr uint64_t kUnauthenticatedBytesMax = 32 << 10;
@@ -55,7 +56,9 @@ class ConnectionTable {
   explicit ConnectionTable(const Credentials& credentials)
       : credentials_(credentials) {}
 
-  bool full() const { return connections_.size() >= kDescriptorsMax; }
+  bool full() const {
+    return connections_.size() >= ConnectionsMax() + kClosingMax;
+  }
   // Whether Sweep() may have work to do, even if nothing is added.
   bool needs_sweeps() const;
 
@@ -93,11 +96,13 @@ class ConnectionTable {
 
   void Refresh();
   size_t CountOpen() const;
+  size_t ConnectionsMax() const;
   // Null: all have authenticated.
   Connection* ChooseVictim();
 
   const Credentials& credentials_;
   std::vector<Connection> connections_;  // the oldest first
+  bool scarce_ = false;  // at the last Add, the process was down to its reserve
 
   Mutex mu_;
   // Since the last sweep. Collected only while a further one is certain.

@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "engine/base/clock.h"
-#include "engine/base/time_slice.h"
 
 namespace vigil::replication {
 namespace {
@@ -92,8 +91,6 @@ void GrpcLoop::RunPosted() {
 
 std::function<void()> GrpcLoop::Body(bool polls) {
   return [this, polls] {
-    // Short, but enough for a replica to apply a millisecond's records.
-    SetTimeSlice(absl::Microseconds(400));
     if (polls) Poll();
     Run();
   };

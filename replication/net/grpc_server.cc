@@ -11,7 +11,6 @@
 #include "replication/net/acceptor.h"
 #include "replication/net/grpc_credentials.h"
 #include "replication/net/grpc_loop.h"
-#include "replication/net/unix_socket.h"
 
 namespace vigil::replication {
 namespace {

@@ -13,9 +13,10 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 
-struct sockaddr;
-
 namespace vigil::replication {
+
+// The kUnavailable of any address that cannot be used.
+absl::Status CannotListen(const std::string& address, const std::string& why);
 
 class ListeningSockets {
  public:
@@ -43,8 +44,6 @@ class ListeningSockets {
   ListeningSockets() = default;
   absl::Status OpenUnix(const std::string& address);
   absl::Status OpenTcp(const std::string& address);
-  // Returns 0, or the error.
-  int Add(const sockaddr* name, size_t name_bytes);
 
   std::vector<int> descriptors_;
   int port_ = 0;

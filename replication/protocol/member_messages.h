@@ -55,10 +55,12 @@ struct MemberView {
   bool interim = false;             // a master: see PromoteRequest::interim
   DrainState drain = DrainState::kNone;  // only its own sentinel learns it
   bool memory_only = false;              // it has no directory
-  // It is unformed, and knows of a configuration beyond the end of its log.
+  // It is unformed, and knows of other members beyond the end of its log. (New
+  // identities of the same members do not count.)
   bool lacks_configuration = false;
   // Master: see PromoteRequest.
   std::string possible_loss = {};
+  std::vector<Member> listed = {};  // see Options::listed
 };
 
 // What a node with MemberView::old_copy says of itself.

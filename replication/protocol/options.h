@@ -5,8 +5,10 @@
 #include <algorithm>
 #include <cstddef>
 #include <string>
+#include <vector>
 
 #include "absl/time/time.h"
+#include "replication/protocol/configuration.h"
 #include "replication/protocol/shared_options.h"
 
 namespace vigil::replication {
@@ -22,6 +24,9 @@ struct Options {
   // member is formed after a power loss, too.
   bool all_synced = false;
   bool memory_only = false;  // this member has no directory
+  // The members that this node was opened with, without identities. Empty: it
+  // was opened with `join`.
+  std::vector<Member> listed;
   // The interval of heartbeats on a quiet stream, in both directions.
   absl::Duration heartbeat = absl::Milliseconds(100);
   // A stream on which nothing arrives for this long is closed. A replica that

@@ -11,9 +11,9 @@
 
 namespace vigil::replication {
 
-inline constexpr uint32_t kProtocol = 2;
+inline constexpr uint32_t kProtocol = 3;
 // The oldest that this version can still speak.
-inline constexpr uint32_t kOldestProtocol = 2;
+inline constexpr uint32_t kOldestProtocol = 3;
 
 // Why this node does not talk to a peer of that version; empty: it does. The next
 // version is welcome, because it will have to speak this one: otherwise there

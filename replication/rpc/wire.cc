@@ -188,6 +188,7 @@ void ToProto(const MemberView& from, v1::MemberView* to) {
   to->set_interim(from.interim);
   to->set_memory_only(from.memory_only);
   to->set_lacks_configuration(from.lacks_configuration);
+  WriteMembers(from.listed, to->mutable_listed());
   to->set_possible_loss(from.possible_loss);
 }
 
@@ -216,7 +217,8 @@ MemberView FromProto(const v1::MemberView& from) {
       .interim = from.interim(),
       .memory_only = from.memory_only(),
       .lacks_configuration = from.lacks_configuration(),
-      .possible_loss = ReadSentence(from.possible_loss())};
+      .possible_loss = ReadSentence(from.possible_loss()),
+      .listed = ReadMembers(from.listed())};
 }
 
 void ToProto(const FenceRequest& from, v1::FenceRequest* to) {

@@ -3,7 +3,6 @@
 #include <string>
 #include <utility>
 
-#include "engine/base/time_slice.h"
 #include "replication/stream/feed_sources.h"
 
 namespace vigil::replication {
@@ -13,10 +12,6 @@ namespace {
 // that both make progress. One would not do: writers may be faster, and the
 // unsent log would keep growing.
 constexpr int kLogMessagesMax = 16;
-
-// To follow the log is a moment's work every millisecond, and each wait for a
-// core adds to the replica's lag.
-constexpr absl::Duration kFollowingSlice = absl::Microseconds(100);
 
 }  // namespace
 
@@ -51,14 +46,10 @@ void Feeder::Run(Feed& feed) {
   }
   Welcome& welcome = std::get<Welcome>(feed.answer);
   log_.Begin(welcome.epoch, welcome.from);
-  // Not the slice of the thread that started this one: a snapshot locks shards, and
-  // writers would wait while it is interrupted.
-  SetTimeSlice(absl::ZeroDuration());
   const bool begun = welcome.full     ? SendSnapshot(welcome, feed.staged)
                      : welcome.rewind ? AnswerKeys(welcome)
                                       : log_.Send(welcome);
   if (!begun) return;
-  SetTimeSlice(kFollowingSlice);
   log_.Follow(/*level=*/!welcome.full && !welcome.rewind);
 }
 

@@ -186,13 +186,32 @@ bool Topology::IsMeantBy(const MemberView& introduction) const {
          std::ranges::any_of(configuration.everybody(), is_here);
 }
 
+std::vector<Member> Topology::founders() const {
+  if (!options_.restored || configuration_.version > 0) return {};
+  return options_.members;
+}
+
+void Topology::AdoptFounders(const std::vector<Member>& founders) {
+  const auto is_here = [&](const Member& member) {
+    return member.name == options_.name && member.address == options_.address;
+  };
+  if (configuration_.version > 0 || std::ranges::none_of(founders, is_here) ||
+      own().view->lineage)
+    return;
+  founders_ = founders;
+  ChooseConfiguration();
+}
+
 bool Topology::joins() const {
   if (configuration_.version == 0) return seeking();
   return configuration_.Find(options_.name) == nullptr;
 }
 
 Epoch Topology::AwaitedEpoch() const {
-  const Instance* const master = joins() ? StandingMaster() : nullptr;
+  // The promise of a wiped member counts for nobody, like that of a newcomer.
+  const bool counts =
+      !joins() && IsMember(configuration_, options_.name, options_.id);
+  const Instance* const master = counts ? nullptr : StandingMaster();
   const bool waits = master != nullptr &&
                      master->view->epoch < own().view->promise &&
                      ExpellingMaster() == nullptr;
@@ -281,7 +300,9 @@ void Topology::ChooseConfiguration() {
     configuration_ = best->configuration;
     return;
   }
-  configuration_ = {.version = 0, .members = options_.members};
+  configuration_ = {
+      .version = 0,
+      .members = options_.members.empty() ? founders_ : options_.members};
   for (Member& member : configuration_.members) member.id = NodeId{};
 }
 

@@ -18,7 +18,8 @@
 //
 // Which nodes are monitored. All that the configuration names, read replicas too,
 // and this node, which may be a newcomer. A newcomer asks the addresses in
-// Options::join until one of them tells it who the members are.
+// Options::join until one of them tells it who the members are. Such a node
+// helps to form a new group only if a member that was restored from a backup names it.
 //
 // Thread-safety: thread-compatible.
 #ifndef VIGIL_SENTINEL_DETECTION_TOPOLOGY_H_
@@ -109,16 +110,21 @@ class Topology {
   // Whether the introduction's configuration names this node. For a node without
   // data, its name and address in that of a master are enough.
   bool IsMeantBy(const replication::MemberView& introduction) const;
+  // For Ping::founders, and from it.
+  std::vector<replication::Member> founders() const;
+  void AdoptFounders(const std::vector<replication::Member>& founders);
   // Updates the instances to the nodes that are to be monitored now, and forgets
   // newcomers that no longer ask. Invalidates references to instances.
   void FollowConfiguration(MonoTime now);
   // This node joins a group, and nobody has told it yet who the members are.
   bool seeking() const {
-    return configuration_.version == 0 && !options_.join.empty();
+    return configuration_.version == 0 && configuration_.members.empty() &&
+           !options_.join.empty();
   }
   // This node is a newcomer: the configuration does not name it.
   bool joins() const;
-  // The promise of this newcomer, if it forbids to follow the standing master.
+  // The promise of this newcomer or wiped member, if it forbids to follow the
+  // standing master.
   Epoch AwaitedEpoch() const;
   // A newcomer cannot follow a master of an epoch below `epoch`. This counts for
   // a while, so it has to say so again and again.
@@ -202,6 +208,7 @@ class Topology {
   replication::Configuration configuration_;
   // The newest view given to Adopt. None if its configuration has version 0.
   replication::MemberView adopted_;
+  std::vector<replication::Member> founders_;  // if the options name no members
   std::vector<replication::Member> monitored_;  // the nodes in instances_
   Epoch newcomers_promise_;
   MonoTime newcomer_until_;

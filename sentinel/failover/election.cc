@@ -136,7 +136,7 @@ void Election::Advance(const Situation& situation, MonoTime now) {
   unclean_.reset();
   if (situation.unclean != nullptr) {
     unclean_ = *situation.unclean;
-    Saw(unclean_->promise.number);
+    Saw(unclean_->EpochFloor(options_.WallTimeAt(now)));
   }
   BeginPreVote(now);
 }

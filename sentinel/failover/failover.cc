@@ -304,8 +304,9 @@ void Failover::OnReply(const Answered& answered, MonoTime now) {
                                 fence->view.promise.number));
     } else {
       // This member cannot promise any more. The others may be enough.
-      Explain(absl::StrCat(answered.from, " does not promise",
-                           fence->view.healthy ? "" : ": its storage failed"));
+      Explain(absl::StrCat(
+          answered.from, " does not promise",
+          fence->view.healthy ? "" : ": its storage failed, or it hangs"));
     }
   } else if (const auto* promote = std::get_if<PromoteReply>(&answered.answer);
              promote != nullptr && state_ == State::kWaitPromotion) {

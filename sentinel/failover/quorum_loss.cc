@@ -30,6 +30,13 @@ bool QuorumLoss::IsLost() const {
 }
 
 void QuorumLoss::Update(MonoTime now) {
+  ChoosePlan(now);
+  copying_.clear();
+  if (const Instance* master = plan_ ? topology_.StandingMaster() : nullptr)
+    copying_ = plan_->StillCopying(*master->view, topology_.ReachableViews());
+}
+
+void QuorumLoss::ChoosePlan(MonoTime now) {
   plan_.reset();
   deadline_ = MonoTime::InfiniteFuture();
   const std::optional<MonoTime> since = std::exchange(grace_since_, {});
@@ -62,21 +69,35 @@ void QuorumLoss::OnRecoveryAsked(const RecoveryAsked& asked, MonoTime now) {
   asked_until_ = now + asked.timeout;
 }
 
-std::string QuorumLoss::WaitsFor() const {
-  if (!lost_ || plan_) return {};
-  const Configuration& members = topology_.configuration();
-  const std::vector<MemberView> views = topology_.ReachableViews();
-  std::string whom = absl::StrJoin(AbsentMembers(members, views), ", ");
-  if (whom.empty()) {
-    std::vector<std::string> wiped;
-    for (const MemberView& view : views) {
-      const Member* const member = members.Find(view.name);
-      if (member != nullptr && member->id != view.id && !view.memory_only)
-        wiped.push_back(view.name);
-    }
-    if (wiped.empty()) return {};
-    whom = absl::StrCat("the lost data_dir of ", absl::StrJoin(wiped, ", "));
+// All answer, but too many of them are wiped.
+std::string QuorumLoss::WaitsForWiped() const {
+  std::vector<std::string> on_disk;
+  std::vector<std::string> in_memory;
+  for (const MemberView& view : topology_.ReachableViews()) {
+    const Member* const member = topology_.configuration().Find(view.name);
+    if (member != nullptr && member->id != view.id)
+      (view.memory_only ? in_memory : on_disk).push_back(view.name);
   }
+  if (!on_disk.empty())
+    return absl::StrCat("the lost data_dir of ", absl::StrJoin(on_disk, ", "));
+  if (in_memory.empty()) return {};
+  return absl::StrCat(
+      "Recover, because ", absl::StrJoin(in_memory, ", "),
+      " restarted without their data and without this list of members, and "
+      "the rest cannot know whether the members were changed");
+}
+
+std::string QuorumLoss::WaitsFor() const {
+  if (!copying_.empty()) {
+    return absl::StrCat("waiting for ", absl::StrJoin(copying_, ", "),
+                        " to copy the master's data: ");
+  }
+  if (!lost_ || plan_) return {};
+  std::string whom = absl::StrJoin(
+      AbsentMembers(topology_.configuration(), topology_.ReachableViews()),
+      ", ");
+  if (whom.empty()) whom = WaitsForWiped();
+  if (whom.empty()) return {};
   if (grace_since_) {
     absl::StrAppend(&whom, " (for ",
                     absl::FormatDuration(options_.unclean_election_after),

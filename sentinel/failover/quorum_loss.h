@@ -3,6 +3,10 @@
 // once if it needs no consent, after Options::unclean_election_after, or when the
 // operator asks.
 //
+// A plan fences the master, and the next one takes no write before it can commit. So
+// while there is a master, the plan waits until enough members have copied its data:
+// then the pause is that of an election, however large the data are.
+//
 // Thread-safety: thread-compatible.
 #ifndef VIGIL_SENTINEL_FAILOVER_QUORUM_LOSS_H_
 #define VIGIL_SENTINEL_FAILOVER_QUORUM_LOSS_H_
@@ -31,7 +35,9 @@ class QuorumLoss {
   void OnRecoveryAsked(const RecoveryAsked& asked, MonoTime now);
 
   // The plan that is due; nullptr: none. Valid until the next Update.
-  const UncleanPlan* plan() const { return plan_ ? &*plan_ : nullptr; }
+  const UncleanPlan* plan() const {
+    return plan_ && copying_.empty() ? &*plan_ : nullptr;
+  }
   // When the grace period ends.
   MonoTime deadline() const { return deadline_; }
 
@@ -43,11 +49,14 @@ class QuorumLoss {
 
  private:
   bool IsLost() const;
+  void ChoosePlan(MonoTime now);
+  std::string WaitsForWiped() const;
 
   const Options& options_;
   const Topology& topology_;
   bool lost_ = false;
   std::optional<UncleanPlan> plan_;
+  std::vector<std::string> copying_;  // that plan_ waits for
   std::optional<MonoTime> grace_since_;
   MonoTime deadline_ = MonoTime::InfiniteFuture();
   std::vector<replication::Member>

@@ -71,7 +71,7 @@ Position Greatest(const std::vector<MemberView>& views) {
 std::string Unfit(const MemberView& view) {
   if (!view.exact)
     return "is in the middle of a sync, or loads its data after one";
-  if (!view.healthy) return "has a failed disk";
+  if (!view.healthy) return "has a failed disk, or hangs";
   return "";
 }
 

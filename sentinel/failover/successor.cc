@@ -50,7 +50,7 @@ Hindrance CheckCandidate(const Topology& topology, const MemberView& master,
     return unavailable("is down", IsReturning(candidate, now));
   const MemberView& view = *candidate.view;
   if (view.old_copy) return unfit("has an old copy of its data_dir");
-  if (!view.healthy) return unfit("has a failed disk");
+  if (!view.healthy) return unfit("has a failed disk, or hangs");
   if (view.priority == 0) return unfit("has priority 0");
   // An unhealthy master is better than one that takes no writes.
   if (!view.application_healthy && !(master.interim && master.priority == 0))

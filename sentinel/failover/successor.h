@@ -14,7 +14,7 @@
 
 namespace vigil::sentinel {
 
-// What keeps a master from handing over. The codes are those of Node::Failover.
+// What keeps a master from handing over. The codes are those of Admin::Failover.
 struct Hindrance {
   absl::Status status;     // OK: nothing does
   bool transient = false;  // it should go away by itself, and soon

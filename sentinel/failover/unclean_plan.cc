@@ -1,6 +1,7 @@
 #include "sentinel/failover/unclean_plan.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
@@ -14,6 +15,9 @@ using replication::Member;
 using replication::MemberView;
 
 namespace {
+
+// More elections than a group holds while a member is away.
+constexpr uint64_t kEpochLeap = 1'000'000;
 
 // Which node answers for each recorded member.
 class Attendance {
@@ -42,6 +46,25 @@ class Attendance {
           return wiped && !view.memory_only;
         }));
   }
+  // Whether every election had the vote of one that still knows of it.
+  bool KnowsTheEpochs() const {
+    return recorded_.IsFenceQuorum(
+        Where([](const MemberView&, bool wiped) { return !wiped; }));
+  }
+  // Whether any change of members would be in the log of one that answers.
+  bool KnowsTheMembers() const {
+    return recorded_.IsFenceQuorum(
+        Where([](const MemberView& view, bool wiped) {
+          return !wiped && !view.lacks_configuration;
+        }));
+  }
+  // Whether all answer, and the wiped ones were opened with these members.
+  bool WipedOnesListTheMembers() const {
+    return recorded_.IsAll([this](const Member& member) {
+      const MemberView* view = Of(member);
+      return view != nullptr && (view->id == member.id || Lists(*view));
+    });
+  }
   bool NoMajorityHasDirectories() const {
     return recorded_.IsFenceQuorum(
         Where([](const MemberView& view, bool wiped) {
@@ -51,11 +74,7 @@ class Attendance {
   // Whether one that answers has each record that a quorum has synced. With a
   // configuration that one of them has lost, it may have been another quorum.
   bool HasDurableWrites() const {
-    if (IsAll() && !NoMajorityHasDirectories()) return true;
-    return recorded_.IsFenceQuorum(
-        Where([](const MemberView& view, bool wiped) {
-          return !wiped && !view.lacks_configuration;
-        }));
+    return (IsAll() && !NoMajorityHasDirectories()) || KnowsTheMembers();
   }
 
  private:
@@ -72,6 +91,13 @@ class Attendance {
   };
   Test Where(Condition condition) const { return {*this, condition}; }
 
+  bool Lists(const MemberView& view) const {
+    const Configuration listed{.members = view.listed};
+    return SameMembers(recorded_, listed) &&
+           (!recorded_.joint() ||
+            SameMembers({.members = recorded_.before}, listed));
+  }
+
   // A member of another group of this name: one restored from a backup, say.
   bool IsForeign(const MemberView& view) const {
     return view.configuration.Names(view.id) &&
@@ -87,7 +113,9 @@ class Attendance {
 bool IsEnough(const Attendance& attendance, Consent consent, bool has_data) {
   switch (consent) {
     case Consent::kNone:
-      return attendance.IsAll() && !attendance.MajorityLostDirectories();
+      return attendance.IsAll() && !attendance.MajorityLostDirectories() &&
+             (attendance.KnowsTheMembers() ||
+              attendance.WipedOnesListTheMembers());
     case Consent::kOption:
       // A new lineage would shut the absent members out for good.
       return attendance.IsAll() || (has_data && attendance.IsMajority() &&
@@ -121,6 +149,8 @@ std::optional<UncleanPlan> PlanUnclean(const Configuration& recorded,
       !EnoughPromised(PromotionRule::kAllMembers, plan.participants, views)) {
     return std::nullopt;
   }
+  plan.leaps = consent == Consent::kOption && !attendance.IsAll() &&
+               !attendance.KnowsTheEpochs();
   return plan;
 }
 
@@ -147,6 +177,35 @@ bool UncleanPlan::Allows(const MemberView& chosen,
   const bool members_changed =
       chosen.position > position && chosen.configuration != recorded;
   return !members_changed && PlanUnclean(recorded, promised, consent);
+}
+
+std::vector<std::string> UncleanPlan::StillCopying(
+    const MemberView& master, const std::vector<MemberView>& views) const {
+  // Whoever has promised more does not follow this master.
+  if (promise > master.epoch) return {};
+  std::vector<std::string> copying;
+  for (const MemberView& view : views) {
+    const bool has_copied =
+        view.formed && view.exact && view.linked && view.epoch == master.epoch;
+    if (participants.Find(view.id) != nullptr && view.id != master.id &&
+        !has_copied) {
+      copying.push_back(view.name);
+    }
+  }
+  const auto is_ready = [&](const Member& member) {
+    return participants.Find(member.id) != nullptr &&
+           std::ranges::count(copying, member.name) == 0;
+  };
+  if (Next(master.epoch).value_or(recorded).IsCommitQuorum(is_ready)) return {};
+  return copying;
+}
+
+// The time, because two leaps that know nothing of each other must still be in order.
+uint64_t UncleanPlan::EpochFloor(WallTime now) const {
+  if (!leaps) return promise.number;
+  if (std::cmp_greater(now.ms, promise.number))
+    return static_cast<uint64_t>(now.ms);
+  return promise.number + kEpochLeap;  // this clock is behind
 }
 
 std::string UncleanPlan::ToString() const {

@@ -6,8 +6,11 @@
 // an address, so the old identity is gone, and to wait for it saves nothing.
 //
 //   consent    who must answer
-//   none       all N, wiped or not, unless a majority has lost its directories:
-//              that may be a wrong mount, and the data may still exist
+//   none       all N. Wiped ones count beside F members that kept their
+//              identities: only those can tell that the members have not changed.
+//              Or they vouch for the members themselves, by having been opened
+//              with that very list. But not if a majority has lost its
+//              directories: that may be a wrong mount, and the data may exist
 //   option     all N; or a majority, if no kQuorumDurable write can be lost while
 //              a majority has its directories (Kafka's unclean leader election)
 //   operator   anybody. The others are members no more (a forced recovery)
@@ -17,10 +20,12 @@
 #ifndef VIGIL_SENTINEL_FAILOVER_UNCLEAN_PLAN_H_
 #define VIGIL_SENTINEL_FAILOVER_UNCLEAN_PLAN_H_
 
+#include <cstdint>
 #include <optional>
 #include <string>
 #include <vector>
 
+#include "engine/base/clock.h"
 #include "replication/protocol/member_messages.h"
 
 namespace vigil::sentinel {
@@ -35,12 +40,23 @@ struct UncleanPlan {
   // The greatest of the participants.
   Position position;
   Epoch promise;
+  // An absent member may have been in epochs that the participants know nothing
+  // of. With a greater position it would win the next election when it returns,
+  // and undo all that is written from now on.
+  bool leaps = false;
 
+  // The new epoch must have a greater number.
+  uint64_t EpochFloor(WallTime now) const;
   // What the master of `epoch` records; nullopt: the members stay as they are.
   std::optional<replication::Configuration> Next(const Epoch& epoch) const;
   // Whether the answers to the fence still allow to promote `chosen`.
   bool Allows(const replication::MemberView& chosen,
               const std::vector<replication::MemberView>& promised) const;
+  // The participants that `master` must finish copying its data to, before a new
+  // master could commit. Empty: enough have them, or waiting would not help.
+  std::vector<std::string> StillCopying(
+      const replication::MemberView& master,
+      const std::vector<replication::MemberView>& views) const;
   // "all members answer: a b c"
   std::string ToString() const;
 };

@@ -11,6 +11,7 @@
 #include <optional>
 #include <string>
 #include <variant>
+#include <vector>
 
 #include "replication/protocol/member_messages.h"
 #include "replication/protocol/shared_options.h"
@@ -47,6 +48,8 @@ struct Ping {
   Epoch awaited = {};
   std::optional<HandoverRequest> handover = {};
   uint64_t reported = 0;  // the epoch of the caller's newest FailoverReport
+  // The members of the group that the caller was restored for, until it has formed.
+  std::vector<replication::Member> founders = {};
 };
 
 struct Pong {

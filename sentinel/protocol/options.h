@@ -12,6 +12,7 @@
 
 #include "absl/status/status.h"
 #include "absl/time/time.h"
+#include "engine/base/clock.h"
 #include "replication/protocol/configuration.h"
 #include "replication/protocol/shared_options.h"
 #include "sentinel/protocol/reports.h"
@@ -38,6 +39,17 @@ struct Options {
 
   // Addresses of nodes that know the group which this node joins.
   std::vector<std::string> join = {};
+
+  // This member was restored from a backup, for a new group of `members`. Until
+  // that has formed, it tells them that they are meant: they may have only `join`.
+  bool restored = false;
+
+  // What the wall clock showed when the monotonic one showed zero. Only the epoch of
+  // an unclean election depends on it (UncleanPlan::EpochFloor).
+  WallTime clock_origin;
+  WallTime WallTimeAt(MonoTime now) const {
+    return {clock_origin.ms + now.ns / 1'000'000};
+  }
 
   // How many sentinels must see the master down. 0: a majority of the members.
   // If the group shrinks below that number, all of them must. Range: 0 to

@@ -1,5 +1,5 @@
-// What sentinels pass on for people and clients. No decision depends on it.
-// vigil/status.h explains the fields.
+// What sentinels pass on for people, clients and the layer above. None of their
+// decisions depends on it. vigil/status.h explains the fields.
 #ifndef VIGIL_SENTINEL_PROTOCOL_REPORTS_H_
 #define VIGIL_SENTINEL_PROTOCOL_REPORTS_H_
 
@@ -16,6 +16,7 @@ namespace vigil::sentinel {
 struct Profile {
   std::string version = {};  // of its library
   std::map<std::string, std::string> labels = {};
+  std::string memory_limit = {};  // vigil/control/group_limit.h reads it
 };
 
 struct Candidate {

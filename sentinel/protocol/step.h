@@ -74,7 +74,7 @@ struct RecoveryAsked {
 };
 
 // The application asks for another master. A Reply with the same token answers
-// it, by the deadline; only its status counts (Node::Failover).
+// it, by the deadline; only its status counts (Admin::Failover).
 struct FailoverAsked {
   uint64_t token = 0;
   std::string target;  // empty: the best member

@@ -72,6 +72,7 @@ std::string Printable(std::string_view bytes) {
 
 void ProfileToProto(const Profile& from, v1::Pong* to) {
   to->set_version(from.version);
+  to->set_memory_limit(from.memory_limit);
   for (const auto& [name, value] : from.labels) {
     v1::Pong::Label* const label = to->add_labels();
     label->set_name(name);
@@ -80,7 +81,8 @@ void ProfileToProto(const Profile& from, v1::Pong* to) {
 }
 
 Profile ProfileFromProto(const v1::Pong& from) {
-  Profile to{.version = Printable(from.version())};
+  Profile to{.version = Printable(from.version()),
+             .memory_limit = Printable(from.memory_limit())};
   for (int i = 0; i < std::min(from.labels_size(), kListMax); ++i)
     to.labels[Printable(from.labels(i).name())] =
         Printable(from.labels(i).value());
@@ -192,6 +194,10 @@ void ToProto(const Question& from, v1::Question* to) {
     OpinionToProto(ping->opinion, to->mutable_ping()->mutable_opinion());
     if (ping->introduction.has_value())
       ToProto(*ping->introduction, to->mutable_ping()->mutable_introduction());
+    if (!ping->founders.empty()) {
+      ToProto(replication::Configuration{.members = ping->founders},
+              to->mutable_ping()->mutable_founders());
+    }
     if (ping->awaited)
       ToProto(ping->awaited, to->mutable_ping()->mutable_awaited());
     if (ping->handover.has_value()) {
@@ -258,6 +264,7 @@ absl::StatusOr<Question> FromProto(const v1::Question& from) {
         ping.handover = {replication::FromProto(in.epoch()),
                          std::string(in.target())};
       }
+      ping.founders = replication::FromProto(from.ping().founders()).members;
       ping.reported = from.ping().reported();
       to.body = std::move(ping);
       break;

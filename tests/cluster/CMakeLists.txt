@@ -47,18 +47,23 @@ target_compile_definitions(process_test PRIVATE
 vigil_run(demo demo three_node_demo --plain --rounds=2 --round-time=1s)
 
 # vigil-server, with Redis' own clients. Debian's python3-redis is for Debian's Python.
-if(VIGIL_BUILD_REDIS AND NOT VIGIL_SANITIZE)
+if(VIGIL_BUILD_REDIS)
   find_program(VIGIL_PYTHON_WITH_REDIS python3 HINTS /usr/bin NO_CMAKE_PATH REQUIRED)
-  function(server_test name label script)
-    add_test(NAME ${name}
-      COMMAND ${VIGIL_PYTHON_WITH_REDIS} -B ${script} $<TARGET_FILE:vigil-server> ${ARGN})
-    set_tests_properties(${name} PROPERTIES LABELS ${label} TIMEOUT 900 RUN_SERIAL TRUE)
-    add_dependencies(${label}_tests vigil-server vigil-cli)
+  function(server_test name labels script)
+    add_test(NAME ${name} COMMAND ${VIGIL_PYTHON_WITH_REDIS} -B
+      ${CMAKE_CURRENT_SOURCE_DIR}/${script} $<TARGET_FILE:vigil-server> ${ARGN})
+    set_tests_properties(${name} PROPERTIES LABELS "${labels}" TIMEOUT 900 RUN_SERIAL TRUE
+      SKIP_RETURN_CODE 77 ENVIRONMENT "${sanitizer_environment}")
+    foreach(label IN LISTS labels)
+      add_dependencies(${label}_tests vigil-server vigil-cli)
+    endforeach()
   endfunction()
-  set(script ${CMAKE_CURRENT_SOURCE_DIR}/vigil_server_test.py)
-  server_test(vigil_server_test cluster ${script} Seed OneServer)
-  server_test(vigil_server_test.slow slow ${script}
-    WithoutSentinels WithSentinels FilesThatDisagree Tls)
-  server_test(real_clients_test slow ${CMAKE_CURRENT_SOURCE_DIR}/real_clients_test.py)
-  server_test(redis_demo slow ${PROJECT_SOURCE_DIR}/examples/redis_deployment/demo.py)
+  server_test(vigil_server_test "cluster;smoke" vigil_server_test.py)
+  server_test(server_ports_test "cluster;smoke" server_ports_test.py)
+  server_test(real_clients_test "cluster;smoke" real_clients_test.py DebianClients)
+  if(NOT VIGIL_SANITIZE)
+    server_test(real_tools_test cluster real_clients_test.py Exporter Twemproxy)
+    server_test(real_clients_test.slow slow real_clients_test.py NpmClients)
+    server_test(redis_demo slow ../../examples/redis_deployment/demo.py)
+  endif()
 endif()

@@ -68,7 +68,7 @@ TEST_F(BadInput, DirectoryOfAnotherGroupIsRefusedAndKept) {
 
   LiveNode again(Single());
   ASSERT_TRUE(again.status().ok()) << again.status();
-  EXPECT_TRUE(again->Exists("k"));
+  EXPECT_TRUE(again->Exists("k").value());
 }
 
 TEST_F(BadInput, DirectoryOfAnotherNodeIsRefused) {
@@ -171,7 +171,7 @@ TEST_F(BadInput, AGroupThatLostTooManyDirectoriesSaysSo) {
     std::this_thread::sleep_for(std::chrono::milliseconds(5));
   }
   EXPECT_THAT(obstacle, HasSubstr("1 formed"));
-  EXPECT_TRUE((*nodes[master])->Exists("kept"));
+  EXPECT_TRUE((*nodes[master])->Exists("kept").value());
 }
 
 // ---- another configuration ---------------------------------------------------
@@ -239,7 +239,7 @@ TEST_F(BadInput, GarbageOnThePortHarmsNothing) {
   }
 
   EXPECT_TRUE(node->Set("k", "v", {.ack = Ack::kQuorum}).ok());
-  EXPECT_TRUE(node->Exists("k"));
+  EXPECT_TRUE(node->Exists("k").value());
   EXPECT_EQ(node->status().role.epoch, epoch);
 }
 
@@ -289,10 +289,12 @@ TEST_F(BadInput, AWipedMemberIsANewcomerAndTheGroupGoesOn) {
   EXPECT_TRUE(nodes[wiped]->AwaitLog("-identity-lost"))
       << nodes[wiped]->LogText();
   const absl::Time deadline = absl::Now() + absl::Seconds(20);
-  while (!(*nodes[wiped])->Exists("before") && absl::Now() < deadline) {
+  while (!(*nodes[wiped])->Exists("before").value_or(false) &&
+         absl::Now() < deadline) {
     std::this_thread::sleep_for(std::chrono::milliseconds(5));
   }
-  EXPECT_TRUE((*nodes[wiped])->Exists("before")) << nodes[wiped]->LogText();
+  EXPECT_TRUE((*nodes[wiped])->Exists("before").value())
+      << nodes[wiped]->LogText();
   // It was a newcomer, and gets its place back.
   EXPECT_TRUE(nodes[master]->AwaitLog("changing the members to"))
       << nodes[master]->LogText();
@@ -300,7 +302,7 @@ TEST_F(BadInput, AWipedMemberIsANewcomerAndTheGroupGoesOn) {
   const auto receipt =
       (*nodes[master])->Set("after", "v", {.ack = Ack::kQuorum});
   EXPECT_TRUE(receipt.ok()) << receipt.status();
-  EXPECT_TRUE((*nodes[master])->Exists("before"));
+  EXPECT_TRUE((*nodes[master])->Exists("before").value());
 }
 
 }  // namespace

@@ -34,6 +34,8 @@ void ExpectAllKept(ChaosRun& run) {
   EXPECT_EQ(run.Field("equal"), "true");
   EXPECT_EQ(run.Number("reported"), run.Number("measured"));
   EXPECT_GT(run.Number("acknowledged"), 1000);
+  EXPECT_GT(run.Number("transactions"), 0);
+  EXPECT_GT(run.Number("messages"), 0);
   EXPECT_TRUE(std::filesystem::is_empty(run.folder() + "/tmp"));
 }
 
@@ -43,7 +45,9 @@ void ExpectAllKeptUnder(const std::vector<std::string>& faults, int seed,
                 "--seed=" + std::to_string(seed),
                 "--faults=" + absl::StrJoin(faults, ",")});
   ExpectAllKept(run);
-  if (run.Field("network") != "\"namespaces\"") return;
+  if (run.Field("network") == "\"loopback\"")
+    GTEST_SKIP()
+        << "no faults of the network: they need namespaces, nft and tc";
   EXPECT_GE(run.Number("measured"), dropped_min);
   for (const std::string& fault : faults)
     EXPECT_THAT(run.LastLine(), ::testing::HasSubstr("\"" + fault + "\":"));

@@ -52,18 +52,18 @@ TEST_F(Cli, ShowsAGroupAndItsKeysThroughAnyNode) {
   EXPECT_THAT(Run({"set", "[cart:1]", "[]"}), Ends(0));
   EXPECT_THAT(Run({"get", "[cart:1]"}), Ends(0, "[]"));
   EXPECT_THAT(Run({"del", "[cart:1]"}), Ends(0, ": 1"));
-  EXPECT_TRUE(group.master().Exists("cart:1"));
+  EXPECT_TRUE(group.master().Exists("cart:1").value());
   EXPECT_THAT(Run({"del", "cart:1", "cart:2"}), Ends(0, ": 1"));
   EXPECT_THAT(Run({"get", "cart:1"}), Ends(1));
   EXPECT_THAT(Run({"status"}), Ends(0, "group test: master "));
   EXPECT_THAT(Run({"status", "--json"}), Ends(0, R"("role":{"role":"master")"));
   EXPECT_THAT(Run({"top", "-n", "1"}), Ends(0, "WRITES/S"));
   EXPECT_THAT(Run({"events"}), Ends(0, "+elected-leader"));
-  EXPECT_THAT(Run({"dropped"}), Ends(0, "LATEST FILE"));
+  EXPECT_THAT(Run({"dropped"}), Ends(0, "UNREAD"));
 
   EXPECT_THAT(Run({"set", "cart:3", "bread"}), Ends(0));
-  ASSERT_TRUE(
-      Eventually([&] { return group.live(replica)->Exists("cart:3"); }));
+  ASSERT_TRUE(Eventually(
+      [&] { return group.live(replica)->Exists("cart:3").value_or(false); }));
   group.Close((replica + 1) % 3);
   group.Close(group.master_index());
   ASSERT_TRUE(Eventually(
@@ -108,7 +108,7 @@ TEST_F(Cli, SteersAGroupAndRecoversIt) {
               Ends(2, "opened again"));
   EXPECT_THAT(Run({"config", "set", "slow_log_length", "77"}), Ends(0));
   for (size_t i = 0; i < 3; ++i)
-    EXPECT_EQ(group.live(i)->GetOptions().slow_log_length, 77u);
+    EXPECT_EQ(group.live(i)->admin().GetOptions().slow_log_length, 77u);
   EXPECT_THAT(Run({"config", "get"}), Ends(0, " 77 "));
   EXPECT_THAT(Run({"config", "set", "priority", "0", "labels", "zone=west",
                    "--node", name(third)}),
@@ -136,15 +136,15 @@ TEST_F(Cli, SteersAGroupAndRecoversIt) {
 
   group.Close(second);
   Node& survivor = *group.live(first);
-  ASSERT_TRUE(
-      Eventually([&] { return survivor.Recover({.dry_run = true}).ok(); }));
+  ASSERT_TRUE(Eventually(
+      [&] { return survivor.admin().Recover({.dry_run = true}).ok(); }));
   EXPECT_THAT(Run({"recover", "--dry-run"}), Ends(0, "may be missing"));
   EXPECT_THAT(Run({"recover"}), Ends(2, "--yes"));
   EXPECT_EQ(survivor.status().members.size(), 3u);
   EXPECT_THAT(Run({"recover", "--yes"}),
               Ends(0, name(first) + " is the master"));
   EXPECT_THAT(Run({"set", "after", "v"}), Ends(0));
-  EXPECT_EQ(survivor.KeyCount(), 9u);
+  EXPECT_EQ(survivor.KeyCount().value(), 9u);
 }
 
 TEST_F(Cli, BacksUpVerifiesAndRestores) {

@@ -118,7 +118,7 @@ TEST(NodeKilled, AMasterThatWroteAloneHandsBackWhatItsDiskKept) {
   std::map<std::string, std::string> expected;
   for (const auto& [number, index] : writer.written()) {
     const std::string key = absl::StrCat("w", number);
-    if (index <= kept && !master.Exists(key))
+    if (index <= kept && !master.Exists(key).value())
       expected[key] = absl::StrCat(index, " value", number);
   }
   {

@@ -67,13 +67,14 @@ absl::Status SetKeys(Node& node, const std::string& prefix, int keys,
 std::map<std::string, std::string> DataOf(const Node& node, int databases) {
   std::map<std::string, std::string> data;
   for (int database = 0; database < databases; ++database) {
-    node.ForEach(
+    const absl::Status read = node.ForEach(
         [&](std::string_view key, const Value& value) {
           data[absl::StrCat(database, " ", std::string(key))] =
               absl::StrCat(value.data, " ", value.version, " ",
                            absl::FormatTime(value.expires_at));
         },
         {database});
+    if (!read.ok()) data["error"] = read.ToString();
   }
   return data;
 }

@@ -2,27 +2,24 @@
 
     real_clients_test.py VIGIL-SERVER [Class[.test] ...]
 
-What they need is installed by `.ci/setup slow` and `.ci/setup tools`.
+DebianClients needs `.ci/setup test`, Exporter and Twemproxy also `.ci/setup tools`, and
+NpmClients `.ci/setup slow` and `.ci/setup slow_tools`.
 """
 
 import os
 import pathlib
 import re
 import subprocess
-import unittest
 import urllib.request
 
-import django.conf
-import django.core.cache
 import redis.sentinel
 
-from vigil_server_test import Test, connection, votes
+from server_fixture import Test, connection, main, votes
 from deployment import PASSWORD, all_found, until
 
 CLIENTS = pathlib.Path(__file__).resolve().parent / "clients"
 TOOLS = CLIENTS.parents[2] / "build/tools"
 os.environ["PATH"] = f"{TOOLS}:{os.environ['PATH']}"
-os.environ["NODE_PATH"] = str(TOOLS / "node_modules")
 
 
 class ToolTest(Test):
@@ -55,11 +52,12 @@ class Clients(ToolTest):
             self.sentinels[1].redis.sentinel_failover("s6l")
             self.assertEqual(latest.recv(1), b"")
 
-    def run_over_failover(self, *command, by=kill_masters_host):
+    def run_over_failover(self, *command, by=kill_masters_host, **environment):
         """The program increments `rounds` and says "ready"; at the end of its input, it
         increments it again. It checks its replies itself."""
         ports = [str(port) for _, port in self.addresses]
         with subprocess.Popen(["timeout", "60", *command, PASSWORD, *ports], text=True,
+                              env={**os.environ, **environment},
                               stdin=subprocess.PIPE, stdout=subprocess.PIPE) as program:
             self.assertEqual(program.stdout.readline(), "ready\n")
             by(self)
@@ -67,23 +65,19 @@ class Clients(ToolTest):
         self.assertEqual(program.returncode, 0)
         until(lambda: all(server.redis.get("rounds") == "2" for server in self.servers[1:]))
 
+
+class DebianClients(Clients):
     def test_hiredis(self):
         program = self.deployment.root / "with_hiredis"
         subprocess.run(["cc", CLIENTS / "with_hiredis.c", "-lhiredis", "-o", program], check=True)
         self.run_over_failover(program)
 
-    def test_ioredis(self):
-        self.run_over_failover("node", CLIENTS / "with_ioredis.js")
+    def test_node_redis_4(self):
+        self.run_over_failover("node", CLIENTS / "with_node_redis_4.js",
+                               NODE_PATH="/usr/share/nodejs")
 
-    def test_ioredis_follows_a_handover(self):
-        """It asks the sentinels again only if the old master closes its connections."""
-        self.run_over_failover("node", CLIENTS / "with_ioredis.js", by=Clients.hand_over)
-
-    def test_node_redis_in_resp2(self):
-        self.run_over_failover("node", CLIENTS / "with_node_redis.js", "2")
-
-    def test_node_redis_in_resp3(self):
-        self.run_over_failover("node", CLIENTS / "with_node_redis.js", "3")
+    def test_redis_rb(self):
+        self.run_over_failover("ruby", CLIENTS / "with_redis_rb.rb")
 
     def test_redis_py_keeps_its_lock(self):
         sentinel = redis.sentinel.Sentinel(self.addresses, min_other_sentinels=1,
@@ -107,6 +101,8 @@ class Clients(ToolTest):
         until(lambda: replica.get("key") == b"after")
 
     def test_django_redis(self):
+        import django.conf  # here, because it takes long
+        import django.core.cache
         django.conf.settings.configure(
             DJANGO_REDIS_CONNECTION_FACTORY="django_redis.pool.SentinelConnectionFactory",
             CACHES={"default": {
@@ -134,6 +130,30 @@ class Clients(ToolTest):
         cache.clear()
         self.assertIsNone(cache.get("key"))
 
+
+class NpmClients(Clients):
+    def run_node(self, script, *arguments, **options):
+        self.run_over_failover("node", CLIENTS / script, *arguments, **options,
+                               NODE_PATH=TOOLS / "node_modules")
+
+    def test_ioredis(self):
+        self.run_node("with_ioredis.js", "plain")
+
+    def test_ioredis_with_its_failover_detector(self):
+        self.run_node("with_ioredis.js", "detector")
+
+    def test_ioredis_follows_a_handover(self):
+        """It asks the sentinels again only if the old master closes its connections."""
+        self.run_node("with_ioredis.js", "plain", by=Clients.hand_over)
+
+    def test_node_redis_in_resp2(self):
+        self.run_node("with_node_redis.js", "2")
+
+    def test_node_redis_in_resp3(self):
+        self.run_node("with_node_redis.js", "3")
+
+
+class Exporter(Clients):
     def exporter(self, process):
         """Returns a function that scrapes `process`, and gives {sample: value}."""
         port = self.deployment.free_port()
@@ -235,4 +255,4 @@ class Twemproxy(ToolTest):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    main()

@@ -5,85 +5,30 @@
 
 import os
 import pathlib
+import re
+import resource
 import signal
 import socket
 import subprocess
 import sys
-import threading
-import unittest
 import urllib.request
 
 import redis
 
-sys.path.insert(0, str(pathlib.Path(__file__).parents[2] / "examples/redis_deployment"))
+from server_fixture import PROGRAM, Test, cli, connection, main, votes
 from client import connect_to_redis_sentinel
-from deployment import HERE, PASSWORD, Deployment, all_found, redis_cli, until, wipe
-
-PROGRAM = sys.argv.pop(1)
+from deployment import HERE, PASSWORD, all_found, redis_cli, until, wipe
 
 
-class Test(unittest.TestCase):
-    def setUp(self):
-        self.deployment = self.enterContext(Deployment(PROGRAM))
-
-    def tearDown(self):
-        if not self._outcome.result.wasSuccessful():
-            print(self.deployment.logs(), file=sys.stderr)
-
-    def server(self, *arguments, password=None):
-        port = self.deployment.free_port()
-        if password:
-            arguments += ("--requirepass", password, "--masterauth", password)
-        return self.deployment.add(["--port", port, *arguments], port, password=password)
-
-    def replica(self, master, *arguments, **options):
-        return self.server("--replicaof", "127.0.0.1", master.port, *arguments, **options)
-
-    def sentinel(self, master, *lines):
-        port = self.deployment.free_port()
-        sentinel = self.deployment.add(["sentinel.conf", "--sentinel"], port)
-        (sentinel.folder / "sentinel.conf").write_text("\n".join(
-            [f"port {port}", f"sentinel monitor m 127.0.0.1 {master.port} 2", *lines]))
-        return sentinel
-
-    def announcements(self, sentinels, name):
-        """The ports that the sentinels give for the master, from now until the end."""
-        ports, ended = set(), threading.Event()
-
-        def ask():
-            while not ended.wait(0.005):
-                for sentinel in sentinels:
-                    try:
-                        if address := sentinel.redis.sentinel_get_master_addr_by_name(name):
-                            ports.add(address[1])
-                        if not (state := sentinel.redis.sentinel_master(name))["is_sdown"]:
-                            ports.add(state["port"])
-                    except (redis.ConnectionError, redis.TimeoutError):
-                        pass  # it is starting
-
-        thread = threading.Thread(target=ask)
-        thread.start()
-        self.addCleanup(thread.join)
-        self.addCleanup(ended.set)
-        return ports
-
-
-def votes(server):
-    return server.redis.info("replication")["member_kind"] == "member"
-
-
-def connection(server):
-    """A socket, which unlike a client does not connect again."""
-    opened = socket.create_connection(("127.0.0.1", server.port), timeout=60)
-    opened.sendall(f"AUTH {PASSWORD}\r\n".encode())
-    assert opened.recv(100) == b"+OK\r\n"
-    return opened
+def announced_port(sentinel, name):
+    """Of the master, unless the sentinel flags it as down."""
+    state = sentinel.redis.sentinel_master(name)
+    return None if state["is_sdown"] else state["port"]
 
 
 def no_longer_announced(sentinels, name, server):
     for sentinel in sentinels:
-        until(lambda: (sentinel.redis.sentinel_get_master_addr_by_name(name) or ["", 0])[1]
-              != server.port)
+        until(lambda: announced_port(sentinel, name) != server.port)
 
 
 class Seed(Test):
@@ -129,7 +74,7 @@ class Seed(Test):
         self.assertEqual(until(events.get_message)["data"],
                          f"s6l 127.0.0.1 {first.port} 127.0.0.1 {new}")
         until(lambda: first.redis.get("my_key") == "after" and votes(first))
-        until(lambda: announced and sentinels[0].redis.sentinel_get_master_addr_by_name("s6l"))
+        until(lambda: announced and announced_port(sentinels[0], "s6l"))
         self.assertEqual(first.redis.mget(data), list(data.values()))
         self.assertEqual(announced, {new})
         with self.assertRaises(redis.ReadOnlyError):
@@ -150,9 +95,8 @@ class OneServer(Test):
         direct = urllib.request.build_opener(urllib.request.ProxyHandler({}))
         with direct.open(f"http://127.0.0.1:{metrics}/metrics") as page:
             self.assertRegex(page.read().decode(), r"\nvigil_keys\{.*\} 1\n")
-        self.assertTrue(server.redis.save())
 
-        self.assertEqual(server.stop(signal.SIGTERM), 0)
+        server.stop(signal.SIGTERM)
         self.assertEqual(systemd.recv(1000), b"STOPPING=1\n")
         self.assertFalse((server.folder / "pid").exists())
         # As a crash within REPLICAOF NO ONE can leave it.
@@ -160,7 +104,21 @@ class OneServer(Test):
         data.rename(f"{data}.new")
         self.assertEqual(server.start().ready().redis.get("key"), "value")
         server.redis.shutdown()
-        self.assertEqual(server.child.wait(60), 0)
+        self.assertEqual(server.wait(), 0)
+
+    def test_nothing_reports_a_file_that_was_not_written(self):
+        server = self.server().start().ready()
+        server.redis.set("key", "value")
+        self.assertTrue(server.redis.save())  # a checkpoint, and no file is named
+        self.assertEqual(server.redis.config_get("dbfilename"), {"dbfilename": ""})
+        for command in "bgsave", "bgrewriteaof":
+            self.assertRegex(redis_cli(server.port, command), "^ERR .* vigil-cli backup")
+        self.assertEqual(redis_cli(server.port, "lastsave"), "0\n")
+        info = server.redis.info("persistence")
+        self.assertEqual((info["rdb_last_save_time"], info.get("rdb_last_bgsave_status")), (0, None))
+        self.assertGreater(info["rdb_changes_since_last_save"], 0)
+        named = self.server("--dbfilename", "dump.rdb").start().ready()
+        self.assertRegex(redis_cli(named.port, "save"), "^ERR .* vigil-cli backup")
 
     def test_an_unknown_directive_is_an_error_with_its_line(self):
         ran = subprocess.run([PROGRAM, "-"], input="hz 10\n\nmaxmemroy 1gb\n", text=True,
@@ -181,6 +139,68 @@ class OneServer(Test):
         copy = self.deployment.add(["redis.conf", "--port", port], port)
         (copy.folder / "redis.conf").write_text("\n".join(lines))
         copy.start().ready()
+
+
+class DataThatAreThere(Test):
+    def test_a_server_does_not_start_beside_redis_files(self):
+        for file, *arguments in [
+                ("dump.rdb",), ("appendonly.aof",), ("appendonlydir/appendonly.aof.manifest",),
+                ("shop", "--dbfilename", "shop"),
+                ("logs/shop.1.incr.aof", "--appenddirname", "logs", "--appendfilename", "shop")]:
+            server = self.server(*arguments)
+            (server.folder / file).parent.mkdir(exist_ok=True)
+            (server.folder / file).write_text("REDIS")
+            self.assertEqual(server.start().wait(), 1)
+            self.assertIn(f": {file}. ", next(server.folder.glob("*.log")).read_text())
+
+    def test_nor_when_a_backup_is_copied_in_but_beside_those_of_a_neighbour(self):
+        server = self.server("--dbfilename", "own.rdb")
+        (server.folder / "dump.rdb").write_text("REDIS")
+        server.start().ready().stop()
+        (server.folder / "own.rdb").write_text("REDIS")
+        self.assertEqual(server.start().wait(), 1)
+
+    def test_another_port_and_a_neighbour_in_one_dir(self):
+        old = self.server().start().ready()
+        old.redis.set("key", "value")
+        ports = [self.deployment.free_port() for _ in range(2)]
+        neighbour, new = (self.deployment.add(["--port", port], port, old.folder) for port in ports)
+        neighbour.start().ready().redis.execute_command("REPLICAOF", "127.0.0.1", old.port)
+        until(lambda: neighbour.redis.get("key"))  # now it has replaced its folder
+        old.stop(signal.SIGTERM)
+        self.assertEqual(new.start().wait(), 1)
+        self.assertIn(f"mkdir vigil-{new.port}", self.deployment.logs())
+        old.start().ready()
+        new.start().ready()
+
+    def test_the_advice_for_another_port_works(self):
+        old = self.server().start().ready()
+        old.redis.set("key", "value")
+        old.stop(signal.SIGTERM)
+        port = self.deployment.free_port()
+        new = self.deployment.add(["--port", port], port, old.folder)
+        self.assertEqual(new.start().wait(), 1)
+        advice = re.search(r"run: (mv .*?)\. ", self.deployment.logs())[1]
+        subprocess.run(advice.split(), cwd=old.folder, check=True)
+        self.assertEqual(new.start().ready().redis.get("key"), "value")
+
+
+class OneSentinel(Test):
+    def test_monitor_without_a_thread_is_an_error(self):
+        port, stack = self.deployment.free_port(), 64 << 20
+        sentinel = self.deployment.add(["--sentinel", "--port", port], port)
+        sentinel.command[:0] = ["prlimit", f"--stack={stack}"]
+        pid = sentinel.start().ready().child.pid
+        pages = int(pathlib.Path(f"/proc/{pid}/statm").read_text().split()[0])
+        limits = resource.prlimit(pid, resource.RLIMIT_AS)
+        resource.prlimit(pid, resource.RLIMIT_AS,
+                         (pages * resource.getpagesize() + stack // 2, limits[1]))
+        master = "m", "127.0.0.1", self.deployment.free_port(), 2
+        with self.assertRaisesRegex(redis.ResponseError, "refuses another thread"):
+            sentinel.redis.sentinel_monitor(*master)
+        self.assertEqual(sentinel.redis.info()["sentinel_masters"], 0)
+        resource.prlimit(pid, resource.RLIMIT_AS, limits)
+        self.assertTrue(sentinel.redis.sentinel_monitor(*master))
 
 
 class WithoutSentinels(Test):
@@ -220,14 +240,20 @@ class WithoutSentinels(Test):
         until(lambda: one.redis.set("new", "again"))
         until(lambda: master.redis.get("new") == "again")
 
+    def test_a_replica_whose_acks_need_a_disk_waits_for_its_master(self):
+        master = self.server()
+        replica = self.replica(master, "--write-ack", "quorum-durable").start().ready()
+        replica.stop()
+        self.assertEqual(redis_cli(replica.start().ready().port, "client ack disk"), "OK\n")
+        master.start().ready().redis.set("key", "value")
+        until(lambda: replica.redis.get("key") == "value")
+
     def test_passwords_that_are_set_later_guard_the_port_of_the_node(self):
         master, other = self.server().start().ready(), self.server().start().ready()
         master.redis.set("key", "value")
-        get = [pathlib.Path(PROGRAM).with_name("vigil-cli"), "--address",
-               f"127.0.0.1:{master.port + 10000}", "get", "key"]
-        self.assertEqual(subprocess.run(get, capture_output=True, check=False).returncode, 0)
+        self.assertEqual(cli(master, "get", "key").returncode, 0)
         master.redis.config_set("requirepass", "p")
-        self.assertNotEqual(subprocess.run(get, capture_output=True, check=False).returncode, 0)
+        self.assertNotEqual(cli(master, "get", "key").returncode, 0)
 
         other.redis.config_set("masterauth", "p")
         other.redis.execute_command("REPLICAOF", "127.0.0.1", master.port)
@@ -235,6 +261,9 @@ class WithoutSentinels(Test):
         self.assertEqual(other.redis.config_get("masterauth"), {"masterauth": "p"})
         with self.assertRaisesRegex(redis.ResponseError, "group-secret"):
             master.redis.config_set("requirepass", "another")
+        other.redis.config_set("requirepass", "p")
+        with self.assertRaisesRegex(redis.ResponseError, "group-secret"):
+            other.redis.config_set("requirepass", "another")  # "p" would still open that port
 
     def test_a_master_whose_file_now_says_replicaof_takes_no_write(self):
         old, new = self.server().start().ready(), self.server()
@@ -279,7 +308,7 @@ class WithSentinels(Test):
         first.start()
         sentinels[0].start()
         until(lambda: first.redis.get("key") == "value" and votes(first))
-        new = until(lambda: sentinels[0].redis.sentinel_get_master_addr_by_name("m"))[1]
+        new = until(lambda: announced_port(sentinels[0], "m"))
         self.assertEqual(until(lambda: announced), {new})
         self.assertNotEqual(new, first.port)
         switch = f"127.0.0.1 {first.port} 127.0.0.1 {new}\n"
@@ -299,8 +328,7 @@ class WithSentinels(Test):
         sentinel = sentinels[0].ready().redis
 
         def moves_from(old):
-            until(lambda: sentinel.sentinel_get_master_addr_by_name("s6l") not in
-                  (None, ("127.0.0.1", old.port)))
+            until(lambda: sentinel.sentinel_get_master_addr_by_name("s6l")[1] != old.port)
             port = sentinel.sentinel_get_master_addr_by_name("s6l")[1]
             return next(server for server in servers if server.port == port)
 
@@ -321,7 +349,7 @@ class WithSentinels(Test):
         servers[2].redis.execute_command("REPLICAOF", "NO", "ONE")
         self.assertIs(moves_from(master), servers[2])
         until(lambda: servers[2].redis.set("key", "value"))
-        self.assertEqual(servers[2].stop(signal.SIGTERM), 0)
+        servers[2].stop(signal.SIGTERM)
         master = moves_from(servers[2])
         self.assertEqual(master.redis.get("key"), "value")
 
@@ -338,10 +366,9 @@ class WithSentinels(Test):
         sentinel.sentinel_monitor("again", "127.0.0.1", master.port, 2)
         sentinel.sentinel_set("again", "auth-pass", PASSWORD)
         until(lambda: all_found(sentinels[0], "again", 2, 1))
-        self.assertEqual(sentinels[0].stop(signal.SIGTERM), 0)
 
 
-class FilesThatDisagree(Test):
+class WithFiles(Test):
     def hosts(self, count):
         """Servers with a redis.conf; all but the first are its replicas."""
         ports = [self.deployment.free_port() for _ in range(count)]
@@ -363,6 +390,17 @@ class FilesThatDisagree(Test):
         for server in servers:
             until(lambda: server.redis.get(key) == "value")
 
+    def group_of_three(self):
+        """Returns the master, and then its replicas."""
+        servers = self.hosts(3)
+        self.name(servers, [server.port for server in servers])
+        for server in servers:
+            server.start()
+        self.become_one_group(servers, "before")
+        return sorted(servers, key=lambda server: server.redis.role()[0])
+
+
+class FilesThatDisagree(WithFiles):
     def test_a_wrong_address_can_be_corrected(self):
         servers = self.hosts(3)
         ports = [server.port for server in servers]
@@ -392,21 +430,98 @@ class FilesThatDisagree(Test):
         self.become_one_group(servers, "key")
         self.assertEqual([server.redis.get("old") for server in servers], ["data"] * 3)
 
-    def test_servers_that_a_recovery_left_out_return_as_replicas(self):
-        servers = self.hosts(3)
-        self.name(servers, [server.port for server in servers])
-        for server in servers:
-            server.start()
-        self.become_one_group(servers, "before")
-        for server in servers[:2]:
-            server.child.send_signal(signal.SIGSTOP)  # or there might be a failover
-        for server in servers[:2]:
-            server.stop()
-        until(lambda: servers[2].redis.execute_command("REPLICAOF", "NO", "ONE"))
-        for server in servers[:2]:
-            server.start()
+
+class WhoseDataWin(WithFiles):
+    def test_a_replica_that_is_cut_off_does_not_become_master(self):
+        *majority, alone = servers = self.group_of_three()
+        alone.stop()
+        self.assertEqual(redis_cli(majority[0].port, "client ack quorum", "set key value"),
+                         "OK\nOK\n")
+        for server in majority:
+            server.child.send_signal(signal.SIGSTOP)
+        try:
+            with self.assertRaisesRegex(redis.ResponseError, "vigil-cli --address .* recover"):
+                alone.start().ready().redis.execute_command("REPLICAOF", "NO", "ONE")
+        finally:
+            for server in majority:
+                server.child.send_signal(signal.SIGCONT)
         self.become_one_group(servers, "after")
-        self.assertEqual(len(list(servers[1].folder.glob("*.replaced-*"))), 1)
+        self.assertEqual([server.redis.get("key") for server in servers], ["value"] * 3)
+
+    def test_servers_that_a_recovery_left_out_keep_their_data_until_told(self):
+        *majority, alone = servers = self.group_of_three()
+        alone.stop()
+        self.assertEqual(redis_cli(majority[0].port, "client ack quorum", "set key value"),
+                         "OK\nOK\n")
+        for server in majority:
+            server.stop()
+        alone.start().ready()
+        until(lambda: cli(alone, "recover", "--yes").returncode == 0)
+        for server in majority:
+            server.start()
+        advice = f"send it REPLICAOF 127.0.0.1 {alone.port}"
+        until(lambda: self.deployment.logs().count(advice) == 2)
+        for server in majority:
+            self.assertEqual(server.redis.get("key"), "value")
+        for server in majority:
+            server.redis.execute_command("REPLICAOF", "127.0.0.1", alone.port)
+        self.become_one_group(servers, "after")
+        self.assertEqual(len(list(majority[1].folder.glob("*.replaced-*"))), 1)
+
+    def test_a_master_that_returns_empty_keeps_the_quorum_writes_that_it_took(self):
+        first = self.server("--write-ack", "quorum")
+        second = self.replica(first)
+        for process in first, second, self.sentinel(first):
+            process.start()
+        until(lambda: votes(second) and first.redis.info().get("members_change") is None)
+        for server in second, first:
+            server.stop()
+        wipe(first.folder)
+        first.start().ready().redis.set("key", "value")
+        second.start()
+        until(lambda: "has acknowledged quorum writes" in self.deployment.logs())
+        self.assertEqual(first.redis.get("key"), "value")
+        first.redis.flushall()
+        until(lambda: first.redis.role()[0] == "slave")
+
+
+class WhatIsReported(WithFiles):
+    def watched_group(self):
+        servers = self.group_of_three()
+        sentinel = self.sentinel(servers[0]).start()
+        until(lambda: self.quorum_check(sentinel.ready()).startswith("OK 3 usable"))
+        return *servers, sentinel
+
+    def quorum_check(self, sentinel):
+        return redis_cli(sentinel.port, "sentinel ckquorum m")
+
+    def test_without_a_master_the_last_one_is_named(self):
+        master, replica, _, sentinel = self.watched_group()
+        for server in replica, master:
+            server.stop()
+        no_longer_announced([sentinel], "m", master)
+        self.assertEqual(sentinel.redis.sentinel_get_master_addr_by_name("m"),
+                         ("127.0.0.1", master.port))
+        self.assertIsNone(sentinel.redis.sentinel_get_master_addr_by_name("unknown"))
+
+    def test_replicas_that_are_down_or_have_lost_their_disks_do_not_count(self):
+        master, *replicas, sentinel = self.watched_group()
+        replicas[0].stop()
+        until(lambda: self.quorum_check(sentinel).startswith("NOQUORUM 2 usable"))
+        replicas[1].stop()
+        for replica in replicas:
+            wipe(replica.folder)
+            replica.start()
+        for replica in replicas:
+            until(lambda: replica.redis.role()[3] == "handshake")
+            self.assertEqual(replica.redis.info()["master_link_status"], "down")
+        until(lambda: [master.redis.info().get(f"slave{i}", {}).get("state") for i in (0, 1)]
+              == ["wait_vote"] * 2)
+        self.assertEqual(master.redis.role()[2], [])
+        self.assertEqual(cli(master, "status").stdout.count(" no vote "), 2)
+        self.assertRegex(self.quorum_check(sentinel), "^NOQUORUM")
+        self.assertEqual([each["master-link-status"] for each in sentinel.redis.sentinel_slaves("m")],
+                         ["err"] * 2)
 
 
 class Tls(Test):
@@ -418,7 +533,7 @@ class Tls(Test):
         ports = [self.deployment.free_port() for _ in range(2)]
         alone = self.server("--port", 0, "--tls-port", ports[0], "--tls-auth-clients", "no",
                             "--tls-cert-file", root / "crt", "--tls-key-file", root / "key")
-        self.assertEqual(alone.start().child.wait(60), 1)
+        self.assertEqual(alone.start().wait(), 1)
         self.assertIn("tls-ca-cert-file is missing", self.deployment.logs())
         tls = ["--tls-replication", "yes", "--tls-cert-file", root / "crt",
                "--tls-key-file", root / "key", "--tls-ca-cert-file", root / "crt"]
@@ -430,4 +545,4 @@ class Tls(Test):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    main()

@@ -1,5 +1,7 @@
 # The simplest store that keeps the engine's promises. tests/cluster compares a node with it.
-vigil_library(vigil_engine_model SOURCES model/model_mutations.cc model/model_store.cc
+vigil_library(vigil_engine_model
+  SOURCES model/model_compare.cc model/model_mutations.cc model/model_store.cc
+    model/model_transaction.cc
   LINK vigil_engine)
 
 # Long cases in which a sanitizer has little to find that the others do not show it.
@@ -11,7 +13,8 @@ elseif(VIGIL_SANITIZE)
 endif()
 
 vigil_test(engine_test unit
-  SOURCES *.cc */*.cc EXCEPT "/engine/rocksdb/[^/]+$|/model_(mutations|store).cc$"
+  SOURCES *.cc */*.cc
+  EXCEPT "/engine/rocksdb/[^/]+$|/model_(compare|mutations|store|transaction).cc$"
   LINK vigil_engine_model vigil_memory_storage
   MODEL EngineModel.* ${one_thread})
 

@@ -104,7 +104,7 @@ TEST_P(EngineCrash, RecoversExactlyAPrefix) {
     ASSERT_LE(engine_->last_index(), workload_.index());
     workload_ = Workload(seed());
     workload_.SkipTo(engine_->last_index());
-    ASSERT_EQ(ContentOf(*engine_), workload_.content())
+    ASSERT_EQ(Workload::ContentIn(*engine_), workload_.content())
         << "seed " << seed() << ", at " << engine_->last_index();
     ASSERT_EQ(engine_->durable_index(), engine_->last_index());
   }

@@ -73,13 +73,18 @@ TEST_F(EngineLargeValues, AreSetLikeSmallOnes) {
 TEST_F(EngineLargeValues, ABatchThatWouldCopyOneAgainAndAgainIsRefused) {
   OpenWithoutThreads();
   const uint64_t last = Set("k", std::string(1 << 20, 'v'));
-  std::vector<Mutation> appends(
-      300, {.kind = Mutation::Kind::kAppend, .key = "k", .value = "x"});
+  std::vector<Mutation> renames;
+  for (int i = 0; i < 150; ++i) {
+    renames.push_back(
+        {.kind = Mutation::Kind::kRename, .key = "k", .value = "l"});
+    renames.push_back(
+        {.kind = Mutation::Kind::kRename, .key = "l", .value = "k"});
+  }
   EXPECT_TRUE(
-      absl::IsInvalidArgument(engine_->MutateMany(appends, kForever).status()));
+      absl::IsInvalidArgument(engine_->MutateMany(renames, kForever).status()));
   EXPECT_EQ(engine_->last_index(), last);
-  appends.resize(20);
-  EXPECT_TRUE(engine_->MutateMany(appends, kForever).ok());
+  renames.resize(20);
+  EXPECT_TRUE(engine_->MutateMany(renames, kForever).ok());
 }
 
 TEST_F(EngineLargeValues, NoWriterFreesItsCopies) {

@@ -1,6 +1,7 @@
 // Tests of writes to an engine that has reached its max_memory.
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <atomic>
 #include <thread>
 #include <vector>
@@ -39,7 +40,7 @@ class EngineMaxMemory : public EngineTest {
       if (!Write(Key(i)).ok()) return i;
     }
   }
-  size_t used() const { return engine_->status().bytes.used(); }
+  size_t used() const { return engine_->status().used_bytes; }
 };
 
 TEST_F(EngineMaxMemory, WithoutEvictionAWriteIsRefusedBeforeAnythingChanges) {
@@ -400,6 +401,27 @@ TEST_F(EngineMaxMemory, WritersTogetherAreOverTheLimitByAWriteEachAtMost) {
     EXPECT_LE(used(), kMaxMemory + kThreads * kWriteBytes);
   stop = true;
   for (std::thread& writer : writers) writer.join();
+  EXPECT_EQ(used(), engine_->status().bytes.used()) << "the meter has drifted";
+}
+
+// Regression test: it was added up shard by shard, so memory that was freed in one
+// and then taken in another counted twice.
+TEST_F(EngineMaxMemory, TheMemoryInUseIsReportedAsOfOneMoment) {
+  Open(kNoEviction);
+  ASSERT_TRUE(Write(Key(0), kMaxMemory * 6 / 10).ok());
+  std::atomic<bool> done{false};
+  std::jthread mover([&] {
+    for (int i = 0; i < 500; ++i) {
+      EXPECT_TRUE(WriteBatch({{.kind = Mutation::Kind::kRename,
+                               .key = Key(i),
+                               .value = Key(i + 1)}})
+                      .ok());
+    }
+    done = true;
+  });
+  size_t most = 0;
+  while (!done) most = std::max(most, used());
+  EXPECT_LE(most, kMaxMemory);
 }
 
 TEST_F(EngineMaxMemory, ALimitSetLaterIsReachedInTheBackgroundAndThenKept) {

@@ -258,11 +258,11 @@ TEST(Rewind, IsBounded) {
 
   Rewind log(LogRing(10), kPlenty, 1000);
   ASSERT_TRUE(log.AddTail(SetRecord(11, "k", "v")).ok());
+  EXPECT_TRUE(absl::IsResourceExhausted(
+      log.AddEntries(SetRecord(5, "k", std::string(1000, 'v'))).status()));
   EXPECT_TRUE(log.AddLog(SetRecords(11, 13)).ok());
   EXPECT_TRUE(absl::IsResourceExhausted(log.AddLog(SetRecords(14, 30))));
   EXPECT_EQ(log.last_index(), 13u);
-  EXPECT_TRUE(absl::IsResourceExhausted(
-      log.AddEntries(SetRecord(5, "k", std::string(1000, 'v'))).status()));
 }
 
 TEST(Rewind, OfEachKeyTheLastEffectIsLeft) {

@@ -74,12 +74,14 @@ inline std::vector<std::string> KeysInOrder(int count, uint64_t hash_seed) {
 // The content of a data set: a map from key to "value@version".
 using Content = std::map<std::string, std::string>;
 
-inline Content ContentOf(const Engine& engine) {
+inline Content ContentOf(const Engine& engine, int database = 0) {
   Content content;
-  engine.ForEach([&](std::string_view key, const Entry& entry) {
-    content[std::string(key)] =
-        entry.value + "@" + std::to_string(entry.version);
-  });
+  engine.ForEach(
+      [&](std::string_view key, const Entry& entry) {
+        content[std::string(key)] =
+            entry.value + "@" + std::to_string(entry.version);
+      },
+      database);
   return content;
 }
 

@@ -16,6 +16,7 @@
 #include "engine/base/random.h"
 #include "engine/base/reason.h"
 #include "engine/log/change_filter.h"
+#include "engine/running_bodies.h"
 #include "tests/engine/engine_fixture.h"
 
 namespace vigil::engine {
@@ -242,6 +243,88 @@ TEST_F(EngineTransaction, OneThatIsTooLargeIsRefusedBeforeItFillsTheMemory) {
   EXPECT_EQ(engine_->last_index(), 0u);
 }
 
+class EngineTransactionMemory : public EngineTransaction {
+ protected:
+  static constexpr size_t kMaxMemory = 1 << 20;
+
+  EngineTransactionMemory() {
+    options_.key_bytes_max = 100;
+    options_.value_bytes_max = 100'000;
+    options_.max_memory = kMaxMemory;
+    OpenMasterInMemory();
+  }
+  // Each step holds `bytes` or more. Expects the transaction to fail before they
+  // add up to more than max_memory.
+  void ExpectRefused(
+      size_t bytes, Mode mode,
+      const std::function<void(Transaction&, std::string)>& step) {
+    size_t steps = 0;
+    const auto body = [&](Transaction& t) {
+      for (; t.status().ok() && steps * bytes <= 2 * kMaxMemory; ++steps)
+        step(t, absl::StrCat(steps));
+    };
+    EXPECT_EQ(ReasonIn(Run({}, body, mode).status()), Reason::kTooLarge);
+    EXPECT_LE((steps - 1) * bytes, kMaxMemory);
+    EXPECT_EQ(engine_->last_index(), 0u);
+  }
+  static void WriteReadAndDelete(Transaction& t, const std::string& key) {
+    t.Mutate(
+         {.kind = Kind::kSetRange, .key = key, .value = "x", .offset = 90'000})
+        .IgnoreError();
+    t.Get(key, 0);
+    t.Mutate({.kind = Kind::kDelete, .key = key}).IgnoreError();
+  }
+};
+
+TEST_F(EngineTransactionMemory, CopiesOfItsOwnWritesCountUntilTheyAreReleased) {
+  ExpectRefused(90'000, Mode::kWrite, WriteReadAndDelete);
+  EXPECT_TRUE(Run({}, [](Transaction& t) {
+                for (int i = 0; i < 150; ++i) {
+                  WriteReadAndDelete(t, absl::StrCat(i));
+                  t.ReleaseViews();
+                }
+              }).ok());
+}
+
+TEST_F(EngineTransactionMemory, ShortKeysCountWithTheirOverhead) {
+  ExpectRefused(sizeof(Batch::Change), Mode::kWrite,
+                [](Transaction& t, const std::string& key) {
+                  t.Mutate({.key = key}).IgnoreError();
+                });
+}
+
+TEST_F(EngineTransactionMemory, MessagesCount) {
+  ExpectRefused(1000, Mode::kWrite, [](Transaction& t, const std::string& key) {
+    t.Mutate(
+         {.kind = Kind::kPublish, .key = key, .value = std::string(1000, 'm')})
+        .IgnoreError();
+  });
+}
+
+TEST_F(EngineTransactionMemory, TheVersionsThatAProposalHasReadCount) {
+  ExpectRefused(sizeof(std::string), Mode::kPropose,
+                [](Transaction& t, const std::string& key) { t.Get(key, 0); });
+}
+
+TEST_F(EngineTransaction, OneThatIsRevokedAppliesNothingAndTheNextOneCommits) {
+  OpenMasterInMemory();
+  RunningBodies& bodies = engine_->running_bodies();
+  uint64_t first = 0;
+  const auto revoked = Run({{"k"}}, [&](Transaction& t) {
+    Put(t, "k", "revoked");
+    ASSERT_EQ(bodies.List().size(), 1u);
+    bodies.Revoke(first = bodies.List()[0].id);
+    EXPECT_EQ(bodies.List().size(), 1u) << "it still holds its locks";
+  });
+  EXPECT_TRUE(absl::IsUnavailable(revoked.status())) << revoked.status();
+  EXPECT_TRUE(bodies.List().empty());
+  const auto next = Run({{"k"}}, [&](Transaction& t) {
+    Put(t, "k", "v");
+    bodies.Revoke(first);
+  });
+  EXPECT_EQ(next.value(), 1u);
+}
+
 TEST_F(EngineTransaction, EvictsOtherKeysAndRunsAgainOrSaysOutOfMemory) {
   options_.max_memory = 1 << 20;
   options_.eviction = EvictionPolicy::kAllkeysRandom;
@@ -324,6 +407,7 @@ TEST_F(EngineTransaction, AProposalChecksWhatItReadAndAppliesNothing) {
   std::vector<std::string> proposed;
   const auto body = [&](Transaction& t) {
     EXPECT_FALSE(t.Get("absent", 0));
+    EXPECT_FALSE(t.Get(std::string(options_.key_bytes_max + 1, 'k'), 0));
     EXPECT_TRUE(
         t.Mutate({.kind = Kind::kIncrement, .key = "n", .delta = 1}).ok());
     Put(t, "blind", "v");

@@ -1,46 +1,58 @@
 // Workload: a sequence of writes that depends only on a seed. So another
 // process, or the same test after a crash, knows write number n and the data
 // set after it.
+//
+// A third of the writes are transactions. They change several keys of two
+// databases, publish messages, and now and then flush or swap the databases.
 #ifndef VIGIL_TESTS_ENGINE_WORKLOAD_H_
 #define VIGIL_TESTS_ENGINE_WORKLOAD_H_
 
 #include <gtest/gtest.h>
 
+#include <array>
 #include <cstdint>
 #include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
 
 #include "engine/base/random.h"
 #include "engine/engine.h"
+#include "engine/transaction.h"
 #include "tests/engine/records.h"
 
 namespace vigil::engine {
 
 class Workload {
  public:
+  using Databases = std::array<Content, 2>;
+
   // There are few keys, so most are overwritten and deleted repeatedly.
   explicit Workload(uint64_t seed) : random_(seed) {}
 
-  struct Write {
-    uint64_t index = 0;
+  struct Step {
+    enum Kind { kSet, kDelete, kAppend, kPublish, kFlush, kSwap } kind = kSet;
+    uint8_t database = 0;
     std::string key;
     std::string value;
-    bool is_delete = false;
+  };
+  struct Write {
+    uint64_t index = 0;
+    bool is_transaction = false;  // else it has one step
+    std::vector<Step> steps;
   };
 
   // Makes the next write and applies it to content().
   Write Next() {
     Write write;
     write.index = ++index_;
-    write.key = "key" + std::to_string(random_.Uniform(100));
-    write.is_delete = content_.contains(write.key) && random_.Uniform(4) == 0;
-    if (write.is_delete) {
-      content_.erase(write.key);
-    } else {
-      // Most values are small, and some are larger than a block of any file.
-      const size_t bytes =
-          random_.Uniform(50) == 0 ? 70'000 : random_.Uniform(200);
-      write.value = std::to_string(index_) + std::string(bytes, 'v');
-      content_[write.key] = write.value + "@" + std::to_string(index_);
+    write.is_transaction = random_.Uniform(3) == 0;
+    // Neighbouring keys, so that a transaction meets its own writes.
+    const uint64_t first_key = random_.Uniform(100);
+    for (uint64_t n = write.is_transaction ? 1 + random_.Uniform(5) : 1; n > 0;
+         --n) {
+      write.steps.push_back(NextStep(first_key, write.is_transaction));
+      Apply(write.steps.back());
     }
     return write;
   }
@@ -50,24 +62,105 @@ class Workload {
   }
 
   uint64_t index() const { return index_; }
-  const Content& content() const { return content_; }
+  const Databases& content() const { return content_; }
+  static Databases ContentIn(const Engine& engine) {
+    return {ContentOf(engine, 0), ContentOf(engine, 1)};
+  }
 
   // Applies a write to `engine`, and checks its index. Returns false if the
   // engine refuses it because its storage failed.
   static bool Perform(const Write& write, Engine& engine) {
     constexpr MonoTime kNoDeadline = MonoTime::InfiniteFuture();
-    const auto index =
-        write.is_delete ? engine.Delete(write.key, kNoDeadline)
-                        : engine.Set(write.key, write.value, {}, kNoDeadline);
-    if (!index.ok()) return false;
-    EXPECT_EQ(*index, write.index);
-    return true;
+    if (!write.is_transaction) {
+      const auto result =
+          engine.Mutate(MutationOf(write.steps[0]), kNoDeadline);
+      if (result.ok()) {
+        EXPECT_EQ(result->index, write.index);
+      }
+      return result.ok();
+    }
+    // First it is given up, which must leave nothing behind.
+    absl::StatusOr<uint64_t> index;
+    for (const absl::Status& verdict :
+         {absl::AbortedError("given up"), absl::OkStatus()}) {
+      const auto body = [&](Transaction* t) {
+        for (const Step& step : write.steps) EXPECT_TRUE(Do(step, *t).ok());
+        return verdict;
+      };
+      index = engine.Transact({.all_keys = true}, body, kNoDeadline);
+    }
+    if (index.ok()) {
+      EXPECT_EQ(*index, write.index);
+    }
+    return index.ok();
   }
 
  private:
+  Step NextStep(uint64_t first_key, bool in_transaction) {
+    Step step;
+    step.database = random_.Uniform(4) == 0;
+    step.key = "key" + std::to_string(first_key + random_.Uniform(2));
+    const uint64_t kind = random_.Uniform(100);
+    if (kind < 25) {
+      if (content_[step.database].contains(step.key)) step.kind = Step::kDelete;
+    } else if (kind < 40) {
+      step.kind = kind < 35 ? Step::kAppend : Step::kPublish;
+    } else if (kind < 43 && in_transaction) {
+      step.kind = kind == 40 ? Step::kFlush : Step::kSwap;
+    }
+    // Most values are small, and some are larger than a block of any file.
+    const size_t bytes =
+        random_.Uniform(50) == 0 ? 70'000 : random_.Uniform(200);
+    step.value = std::to_string(index_) + std::string(bytes, 'v');
+    return step;
+  }
+
+  void Apply(const Step& step) {
+    Content& keys = content_[step.database];
+    const std::string version = "@" + std::to_string(index_);
+    switch (step.kind) {
+      case Step::kSet:
+        keys[step.key] = step.value + version;
+        break;
+      case Step::kDelete:
+        keys.erase(step.key);
+        break;
+      case Step::kAppend: {
+        std::string& entry = keys[step.key];
+        entry = entry.substr(0, entry.rfind('@')) + step.value + version;
+        break;
+      }
+      case Step::kPublish:
+        break;
+      case Step::kFlush:
+        keys.clear();
+        break;
+      case Step::kSwap:
+        std::swap(content_[0], content_[1]);
+        break;
+    }
+  }
+
+  // REQUIRES: it is neither a flush nor a swap.
+  static Mutation MutationOf(const Step& step) {
+    using Kind = Mutation::Kind;
+    constexpr Kind kKinds[] = {Kind::kSet, Kind::kDelete, Kind::kAppend,
+                               Kind::kPublish};
+    return {.kind = kKinds[step.kind],
+            .database = step.database,
+            .key = step.key,
+            .value = step.value};
+  }
+
+  static absl::Status Do(const Step& step, Transaction& t) {
+    if (step.kind == Step::kFlush) return t.Flush({int{step.database}});
+    if (step.kind == Step::kSwap) return t.SwapDatabases(0, 1);
+    return t.Mutate(MutationOf(step)).status();
+  }
+
   Random random_;
   uint64_t index_ = 0;
-  Content content_;
+  Databases content_;
 };
 
 }  // namespace vigil::engine

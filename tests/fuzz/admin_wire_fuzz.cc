@@ -4,7 +4,7 @@
 #include <vector>
 
 #include "tests/fuzz/fuzz_target.h"
-#include "vigil/service/wire.h"
+#include "vigil/rpc/wire.h"
 
 namespace vigil::fuzz {
 

@@ -1,11 +1,15 @@
 // Options as text, "name value": what is taken as a value is written as a text that
-// means the same.
+// means the same. Likewise for the memory limit that nodes tell each other.
 #include "tests/fuzz/fuzz_target.h"
 #include "vigil/config/option_table.h"
+#include "vigil/control/group_limit.h"
 
 namespace vigil::fuzz {
 
 void TryOne(std::string_view bytes) {
+  const std::string limit = GroupLimit({}, bytes).Text();
+  Require(GroupLimit({}, limit).Text() == limit,
+          "a limit comes back as it was");
   const size_t space = bytes.find(' ');
   if (space == std::string_view::npos) return;
   const std::string name(bytes.substr(0, space));
@@ -22,8 +26,9 @@ void TryOne(std::string_view bytes) {
 }
 
 std::vector<std::string> Seeds() {
-  return {"max_memory 17179869183gb", "priority 1k", "down_after 1.5s",
-          "eviction s3-fifo", "labels a=1,zone=x=y"};
+  return {"max_memory 17179869183gb", "priority 1k",
+          "down_after 1.5s",          "eviction s3-fifo",
+          "labels a=1,zone=x=y",      "3 8388608 2 2097152 0 2097152 0"};
 }
 
 }  // namespace vigil::fuzz

@@ -1,5 +1,6 @@
 // Records and batches: nothing but a record decodes, and what decodes is encoded to
 // what decodes to the same.
+#include "engine/record/patch.h"
 #include "engine/record/record.h"
 #include "tests/fuzz/fuzz_target.h"
 #include "tests/fuzz/sealed.h"
@@ -37,6 +38,17 @@ void TryEffects(const RecordView& record) {
   Require(next == effects.size(), "as many effects as before");
 }
 
+void TryPatch(const RecordView& effect) {
+  if (effect.type != RecordType::kPatch) return;
+  const engine::Patch patch(effect.value);
+  std::string value = "value";
+  if (patch.SizeAfter(value.size()) > 1 << 20) return;  // it would only be slow
+  patch.ApplyTo(value);
+  const std::string once = value;
+  patch.ApplyTo(value);
+  Require(value == once, "edits say what is there afterwards");
+}
+
 void TryRecords(std::string_view bytes) {
   const auto all = engine::DecodeRecords(bytes);
   std::string_view rest = bytes;
@@ -50,6 +62,7 @@ void TryRecords(std::string_view bytes) {
     }
     ++taken;
     TryEffects(*record);
+    engine::ForEachEffect(*record, TryPatch);
     std::string encoded;
     const size_t size = engine::EncodeRecord(*record, encoded);
     Require(size == encoded.size(), "EncodeRecord says what it added");
@@ -78,13 +91,16 @@ std::vector<std::string> Seeds() {
                         .index = uint64_t{1} << 60,
                         .key = "key",
                         .cause = engine::Cause::kEvicted};
+  const std::string edit = engine::Patch::Encode(7, {9, "edit"});
+  const RecordView patch{RecordType::kPatch, 8, {}, "key", edit};
   std::string effects;
+  engine::AppendEffect(patch, effects);
   engine::AppendEffect(set, effects);
   engine::AppendEffect(gone, effects);
   std::vector<std::string> seeds;
   std::string all;
   for (const RecordView& record :
-       {set, gone, RecordView{RecordType::kBatch, 8, {}, {}, effects},
+       {set, gone, patch, RecordView{RecordType::kBatch, 8, {}, {}, effects},
         RecordView{RecordType::kEpoch, 9, {}, {}, "marker"}}) {
     std::string bytes;
     engine::EncodeRecord(record, bytes);

@@ -51,7 +51,6 @@ void TryOne(std::string_view bytes) {
             "as an array");
     for (const std::string& word : words) line += redis::Quoted(word) + ' ';
     Require(redis::SplitWords(line) == words, "as a line");
-    if (words.size() == 2) redis::MatchesGlob(words[0], words[1]);
   }
 }
 

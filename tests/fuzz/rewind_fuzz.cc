@@ -2,6 +2,7 @@
 // keys that it asked for, log only without a gap, and never more than its bound.
 #include <set>
 
+#include "engine/record/patch.h"
 #include "engine/snapshot/rewind.h"
 #include "tests/fuzz/fuzz_target.h"
 #include "tests/fuzz/input.h"
@@ -37,9 +38,9 @@ void Finish(engine::Rewind& rewind, const std::set<Key>& asked) {
   rewind.ForEach([&](const engine::RecordView& effect, bool of_tail) {
     Require(visited.emplace(effect.database, effect.key).second, "each once");
     if (of_tail) of_the_tail.emplace(effect.database, effect.key);
-    Require(
-        effect.type == RecordType::kSet || effect.type == RecordType::kDelete,
-        "an entry, or none");
+    Require(engine::ChangesKey(effect) &&
+                !(of_tail && effect.type == RecordType::kPatch),
+            "an entry, or none; a patch only of what this node has right");
     bytes += effect.key.size() + effect.value.size();
   });
   Require(of_the_tail == asked, "the keys that were asked for, and no other");
@@ -97,6 +98,9 @@ std::vector<std::string> Seeds() {
   add(4, {.index = 7, .key = "k", .value = "theirs"});
   add(4, {.type = RecordType::kEpoch, .index = 8, .value = "marker"});
   add(4, {.type = RecordType::kEpoch, .index = 9, .key = "k"});
+  const std::string first = engine::Patch::Encode(7, {2, "ab"});
+  add(4, {.type = RecordType::kPatch, .index = 10, .key = "k", .value = first});
+  add(4, {.type = RecordType::kPatch, .index = 11, .key = "l", .value = first});
   return {bytes};
 }
 

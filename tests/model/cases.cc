@@ -32,6 +32,8 @@ constexpr Case kVariantCases[] = {
     {"wipe_power", "lost_promise_ignored", Violation::kLostWrite, 14},
     {"wipe_old_master", "wiped_stays_formed", Violation::kLostWrite, 21},
     {"unclean", "unclean_counts_wiped", Violation::kLostWrite, 8},
+    {"replace_two_wipes", "wiped_majority_counts", Violation::kLostWrite, 12},
+    {"two_wipes", "lists_vouch_for_nothing", Violation::kNoWayOn, 2},
     {"grow_pair", "change_in_one_record", Violation::kLostWrite, 5},
     {"shrink_three", "change_in_one_record", Violation::kLostWrite, 8},
     {"replace", "change_in_one_record", Violation::kLostWrite, 6},

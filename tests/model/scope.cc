@@ -15,6 +15,15 @@ constexpr Step kTwoMastersOfFour[] = {
     {.action = Action::kPromote, .member = 1, .epoch = 2},
 };
 
+// D has replaced C, and B knows nothing of it. Then A is wiped.
+constexpr Step kChangeWithoutB[] = {
+    {.action = Action::kAppendJoint, .member = 0, .epoch = 1, .number = 0},
+    {.action = Action::kReceive, .member = 2, .epoch = 1, .number = 2},
+    {.action = Action::kReceive, .member = 3, .epoch = 1, .number = 2},
+    {.action = Action::kAppendFinal, .member = 0, .epoch = 1, .number = 0},
+    {.action = Action::kReceive, .member = 3, .epoch = 1, .number = 3},
+    {.action = Action::kWipe, .member = 0}};
+
 // A is unformed, and has the greatest position.
 constexpr Step kPowerCutOfMaster[] = {
     {.action = Action::kWrite, .member = 0, .epoch = 1},
@@ -85,6 +94,22 @@ constexpr Scope kScopes[] = {
      .progress = true,
      .budget = {.power_cuts = 2, .wipes = 1},
      .prefix = kWipedFollowsOldMaster},
+    {.name = "two_wipes",
+     .what = "three members that never change, two return wiped; two epochs",
+     .epochs = 2,
+     .wiped_return = true,
+     .listed = true,
+     .progress = true,
+     .budget = {.wipes = 2}},
+    {.name = "replace_two_wipes",
+     .what = "one of three has missed a replacement, two nodes return wiped",
+     .nodes = 4,
+     .members = 0b0111,
+     .epochs = 2,
+     .wiped_return = true,
+     .budget = {.changes = 1, .wipes = 2},
+     .targets = {0b1011},
+     .prefix = kChangeWithoutB},
     {.name = "unclean",
      .what = "three members, unclean elections, a wipe, a power cut; fsync",
      .epochs = 2,

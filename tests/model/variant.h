@@ -38,6 +38,8 @@ struct Variant {
   bool lost_promise_ignored = false;
   bool wiped_stays_formed = false;
   bool unclean_counts_wiped = false;
+  bool wiped_majority_counts = false;
+  bool lists_vouch_for_nothing = false;
   // Changes of members.
   bool change_in_one_record = false;
   bool two_changes_at_once = false;

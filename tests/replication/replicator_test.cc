@@ -737,5 +737,26 @@ TEST(Replicator, StopsInTheMiddleOfEverything) {
   }
 }
 
+TEST(ReplicatorLocks, AMasterWhoseTransactionHangsStepsDownButDoesNotPromise) {
+  GroupOptions options;
+  options.replication.link_timeout = absl::Milliseconds(100);
+  EngineGroup group(options);
+  group.Bootstrap();
+  Replicator& master = *group[0].replicator;
+  const auto body = [&](engine::Transaction*) {
+    EXPECT_TRUE(group.Eventually([&] { return !master.view().healthy; }));
+    const FenceReply fenced = group.Fence(group[0], kSecond);
+    EXPECT_FALSE(fenced.promised);
+    EXPECT_FALSE(fenced.view.healthy);
+    EXPECT_EQ(fenced.view.role, Role::kReplica);
+    return absl::OkStatus();
+  };
+  const auto ended = group[0].engine->Transact(
+      {.all_keys = true, .busy_after = absl::ZeroDuration()}, body, MonoTime{});
+  EXPECT_TRUE(absl::IsUnavailable(ended.status())) << ended.status();
+  EXPECT_TRUE(group.Eventually([&] { return master.view().healthy; }));
+  EXPECT_TRUE(group.Fence(group[0], kSecond).promised);
+}
+
 }  // namespace
 }  // namespace vigil::replication

@@ -151,12 +151,13 @@ bool ModelMember::SyncFrom(ModelMember& master) {
     return false;
   }
   const auto* me = master.configuration_.Find(name_);
-  if (epoch_ != master.epoch_ || me == nullptr || me->id != id_) return false;
+  if (epoch_ != master.epoch_ || me == nullptr) return false;
   lineage_ = master.lineage_;
   history_ = master.history_;
   log_ = master.log_;
   configuration_ = master.configuration_;
-  master.commit_ = log_.size();
+  // A wiped member gets the data, but does not count.
+  if (me->id == id_) master.commit_ = log_.size();
   if (master.drain_ == DrainState::kPaused && master.successor_ == id_)
     master.drain_ = DrainState::kDrained;
   formed_ = true;

@@ -11,6 +11,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "tests/simulation/world/healing.h"
+#include "tests/simulation/world/scripts.h"
 
 namespace vigil::simulation {
 namespace {
@@ -57,11 +58,15 @@ Outcome Simulation::Run() {
   for (const auto& process : processes_) process->Start();
   clients_.Start(3);
   subscribers_.Start(4);
-  PlanFaults();
-  if (world_.profile.wipes) PlanReplacements();
-  if (world_.profile.changes) PlanChanges();
-  if (world_.profile.readers > 0) PlanReaders();
-  RunFor(kSafety + world_.random.Between({}, absl::Seconds(4)));
+  if (world_.profile.script != Script::kNone) {
+    Scripts(world_, processes_, clients_).Play();
+  } else {
+    PlanFaults();
+    if (world_.profile.wipes) PlanReplacements();
+    if (world_.profile.changes) PlanChanges();
+    if (world_.profile.readers > 0) PlanReaders();
+    RunFor(kSafety + world_.random.Between({}, absl::Seconds(4)));
+  }
   if (!Violated()) Heal();
   if (!Violated()) CheckAtEnd();
   Outcome outcome{
@@ -69,6 +74,9 @@ Outcome Simulation::Run() {
       .operations = world_.checks.operations.size() + world_.checks.reads,
       .reads = world_.checks.reads,
       .changes = subscribers_.delivered(),
+      .messages = subscribers_.messages(),
+      .transactions = world_.transactions,
+      .transactions_repeated = world_.transactions_repeated,
       .promotions = world_.checks.promotions,
       .dropped = world_.checks.writes.dropped(),
       .full_syncs = world_.full_syncs,
@@ -202,7 +210,8 @@ void Simulation::FailDisk(Process& process) {
   const bool full = world_.random.Uniform(2) == 0;
   world_.Fault(full ? "full_disk" : "failing_disk", process.name());
   process.FailDisk(full ? absl::ResourceExhaustedError("full")
-                        : absl::InternalError("input/output error"));
+                        : absl::InternalError("input/output error"),
+                   /*only_syncs=*/world_.random.Uniform(2) == 0);
 }
 
 // In one of the ways in which an application can cause it.
@@ -291,7 +300,7 @@ void Simulation::Stop(Process& process, bool power) {
       (profile.wipes && world_.random.Uniform(3) == 0 && MayWipe(process))) {
     process.Wipe();
     if (WipedMembers() > (profile.members - 1) / 2)
-      world_.checks.OnMajorityWiped();
+      world_.majority_wiped = true;
   }
 }
 

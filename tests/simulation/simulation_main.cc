@@ -96,6 +96,8 @@ struct Sum {
     of.digest = of.digest * 31 + run.digest;
     of.reads += run.reads;
     of.changes += run.changes;
+    of.messages += run.messages;
+    of.transactions += run.transactions;
     of.acknowledged += run.acknowledged;
     of.promotions += run.promotions;
     of.dropped += run.dropped;
@@ -116,7 +118,8 @@ std::string Json(const Arguments& arguments, const Sum& sum) {
   return absl::StrCat(
       "{\"seeds\":", arguments.seeds, ",\"bug\":\"", arguments.bug,
       "\",\"operations\":", sum.of.operations, ",\"reads\":", sum.of.reads,
-      ",\"changes\":", sum.of.changes,
+      ",\"changes\":", sum.of.changes, ",\"messages\":", sum.of.messages,
+      ",\"transactions\":", sum.of.transactions,
       ",\"acknowledged\":", sum.of.acknowledged,
       ",\"promotions\":", sum.of.promotions, ",\"dropped\":", sum.of.dropped,
       ",\"full_syncs\":", sum.of.full_syncs,

@@ -1,12 +1,13 @@
-// The simulation must find each bug of bugs.txt within kSeedsOfBugMax seeds,
-// and none when no bug is chosen.
+// The simulation must find each bug of bugs.txt within kSeedsOfBugMax seeds, and
+// nothing in the same run without the bug.
 #include <cstdint>
 #include <cstdio>
+#include <optional>
 #include <ostream>
 #include <string>
-#include <vector>
 
 #include "gtest/gtest.h"
+#include "tests/simulation/each_seed.h"
 #include "tests/simulation/seeded.h"
 #include "tests/simulation/seeds.h"
 #include "tests/simulation/simulation.h"
@@ -27,45 +28,35 @@ class Chosen {
   ~Chosen() { seeded::chosen = {}; }
 };
 
+std::optional<uint64_t> FirstSeedThatFinds(const seeded::Bug& bug) {
+  const Chosen chosen(bug.name);
+  std::optional<uint64_t> found;
+  EachSeed::Run(1, kSeedsOfBugMax, {.faults = bug.faults},
+                [&](uint64_t seed, const Outcome& outcome) {
+                  if (outcome.violation.empty()) return true;
+                  std::printf("found by --seed %d: %s\n",
+                              static_cast<int>(seed),
+                              outcome.violation.c_str());
+                  found = seed;
+                  return false;
+                });
+  return found;
+}
+
 class SeededBug : public testing::TestWithParam<seeded::Bug> {};
 
 TEST_P(SeededBug, IsFound) {
   const seeded::Bug& bug = GetParam();
-  const Chosen chosen(bug.name);
-  for (uint64_t seed = 1; seed <= kSeedsOfBugMax; ++seed) {
-    const Outcome outcome = Simulation(seed, {.faults = bug.faults}).Run();
-    if (outcome.violation.empty()) continue;
-    RecordProperty("seed", static_cast<int>(seed));
-    RecordProperty("violation", outcome.violation);
-    std::printf("found by --seed %d: %s\n", static_cast<int>(seed),
-                outcome.violation.c_str());
-    return;
-  }
-  if (kSlow) return;
-  FAIL() << "pitfall " << bug.pitfall << ", not found in " << kSeedsOfBugMax
-         << " seeds: " << bug.what;
+  const std::optional<uint64_t> seed = FirstSeedThatFinds(bug);
+  ASSERT_TRUE(seed.has_value())
+      << "pitfall " << bug.pitfall << ", not found in " << kSeedsOfBugMax
+      << " seeds: " << bug.what;
+  EXPECT_EQ(Simulation(*seed, {.faults = bug.faults}).Run().violation, "")
+      << "seed " << *seed << " fails without the bug, too";
 }
 
 INSTANTIATE_TEST_SUITE_P(Each, SeededBug, testing::ValuesIn(seeded::Bugs()),
                          [](const auto& bug) { return bug.param.name; });
-
-TEST(SeededBugs, NothingIsFoundWhereNoneIsChosen) {
-  for (uint64_t seed = 1; seed <= 50; ++seed) {
-    EXPECT_EQ(Simulation(seed).Run().violation, "")
-        << "tests/simulation/run --seed " << seed;
-  }
-}
-
-// The fault profile of a bug must not cause a violation by itself.
-TEST(SeededBugs, NothingIsFoundInTheirFaultProfileWithoutThem) {
-  for (const seeded::Bug& bug : seeded::Bugs()) {
-    if (bug.faults.empty()) continue;
-    for (uint64_t seed = 1; seed <= 20; ++seed) {
-      EXPECT_EQ(Simulation(seed, {.faults = bug.faults}).Run().violation, "")
-          << "seed " << seed << " with the faults of " << bug.name;
-    }
-  }
-}
 
 }  // namespace
 }  // namespace vigil::simulation

@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <functional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
@@ -43,7 +44,11 @@ TEST(Simulation, KeepsTheInvariantsAndHeals) {
   uint64_t dropped = 0;
   uint64_t minorities = 0;
   uint64_t full_syncs = 0;
+  uint64_t repeated = 0;
+  uint64_t messages = 0;
   RunSeeds(kSeeds, {}, [&](const Outcome& outcome) {
+    repeated += outcome.transactions_repeated;
+    messages += outcome.messages;
     promotions += outcome.promotions;
     acknowledged += outcome.acknowledged;
     dropped += outcome.dropped;
@@ -58,6 +63,8 @@ TEST(Simulation, KeepsTheInvariantsAndHeals) {
   EXPECT_GT(dropped, 0u);
   EXPECT_GT(full_syncs, kSeeds / 10);
   EXPECT_GT(minorities, 0u);
+  EXPECT_GT(repeated, kSeeds / 2);
+  EXPECT_GT(messages, 100 * kSeeds);
 }
 
 TEST(Simulation, KeepsTheInvariantsWithMoreSeeds) {
@@ -96,7 +103,9 @@ TEST(Simulation, AGroupOutlivesTheLossOfItsMajority) {
   RunSeeds(kRuns, {"memory_only", "wipes_of_many"}, add);
   RunSeeds(kRuns, {"unclean_elections", "wipes_of_many", "power_cuts"}, add);
   EXPECT_EQ(recoveries, 0u) << "these need no operator";
-  RunSeeds(kRuns, {"majority_is_lost"}, add);
+  RunSeeds(2 * kRuns, {"rejoins", "wipes_of_many", "storms"}, add);
+  EXPECT_GT(std::exchange(recoveries, 0), 0u);
+  RunSeeds(2 * kRuns, {"majority_is_lost"}, add);
   EXPECT_GT(recoveries, 0u);
 }
 
@@ -137,13 +146,29 @@ INSTANTIATE_TEST_SUITE_P(Simulation, WithRogueLeaders,
                            return std::string(kind.param);
                          });
 
-// Two false alarms of the checkers. A change of timing makes these ordinary seeds.
-TEST(Simulation, ANewcomerCountsBeforeItKnows) {
-  EXPECT_EQ(Simulation(34228).Run().violation, "");
+// world/scripts.cc says what happens in these, and checks that it does.
+void PlayScript(const std::string& name) {
+  RunSeeds(kSlow ? 2 : 6, {name}, [](const Outcome&) {});
+}
+
+TEST(Simulation, WipedMembersElectNobodyWithOneThatMissedAChange) {
+  PlayScript("missed_changes");
+}
+
+TEST(Simulation, WritesAfterAnUncleanElectionOutlastTheAbsentMembersReturn) {
+  PlayScript("missed_epochs");
+}
+
+TEST(Simulation, AMasterThatIsCutOffWithANewcomerReplacesNobody) {
+  PlayScript("lonely_change");
+}
+
+TEST(Simulation, AMasterGoesOnWhileWipedMembersCopyItsData) {
+  PlayScript("long_copy");
 }
 
 TEST(Simulation, APromotionMayOutliveItsFailedSync) {
-  EXPECT_EQ(Simulation(51033).Run().violation, "");
+  PlayScript("failed_promotion");
 }
 
 TEST(Simulation, TheSameSeedGivesTheSameTrace) {

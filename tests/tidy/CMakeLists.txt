@@ -19,7 +19,8 @@ endif()
 if(version MATCHES "version 14\\.")
   tidy_test(format ${tidy} --clang-format ${VIGIL_CLANG_FORMAT})
 else()
-  message(STATUS "No tidy.format test: it needs clang-format 14, found: ${version}")
+  tidy_test(format ${CMAKE_COMMAND} -E echo "skipped: it needs clang-format 14")
+  set_tests_properties(tidy.format PROPERTIES SKIP_REGULAR_EXPRESSION "skipped")
 endif()
 
 # Each header, and each source file of the library, compiles alone: the unity build and the

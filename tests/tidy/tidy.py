@@ -18,10 +18,12 @@ import sys
 # anything; nothing uses them.
 LAYERS = ["proto", "engine", "replication", "sentinel", "vigil"]
 USERS = ["tests", "examples"]
-# Programs, which own their process, and use only the API.
-TOOLS = "vigil/tools/"
-# A library of its own, which uses only the API. So it has std's locks and threads.
-REDIS = "vigil/redis/"
+# Programs, which own their process.
+TOOLS = ("vigil/cli/", "vigil/server/")
+# They and the Redis port reach data only through the API.
+ON_THE_API = TOOLS + ("vigil/redis/",)
+# What they may include: each other, the API, and what knows no data.
+BESIDE_THE_API = r'"(vigil/(redis/|server/|cli/|\w+\.h)|engine/(base/|record/glob\.h))'
 # Within a layer, a folder includes only folders that stand before it. "" is the layer's own
 # folder: its coordinator, which uses all others; in vigil/ the API, which all others use.
 FOLDERS = {
@@ -29,10 +31,11 @@ FOLDERS = {
                "rocksdb/files", "rocksdb/wal", "rocksdb", "snapshot", "housekeeping", ""],
     "replication": ["protocol", "auth", "dns", "net", "core", "dropped", "stream", "rpc", ""],
     "sentinel": ["protocol", "detection", "failover", "rpc", ""],
-    "vigil": ["", "tools", "tasks", "config", "write", "forward", "read", "watch", "metrics",
-              "admin", "service", "client", "node",
-              "redis/resp", "redis/config", "redis/session", "redis/lua/sandbox", "redis/lua",
-              "redis/server", "redis/commands", "redis/net", "redis/sentinel", "tools/server"],
+    "vigil": ["", "tasks", "config", "write", "forward", "read", "watch", "metrics",
+              "control", "rpc", "client", "node",
+              "redis/resp", "redis/config", "redis/pubsub", "redis/dispatch", "redis/session",
+              "redis/lua/sandbox", "redis/lua", "redis/commands", "redis/net",
+              "server/process", "server/peers", "server/sentinel_port", "server", "cli"],
 }
 # In these a file is a core, unless its name says edge or shells.txt says shell.
 CORE_LAYERS = ["engine", "replication", "sentinel"]
@@ -66,20 +69,27 @@ NOT_INCLUDED_BY_A_CORE = re.compile(
     r"|(sys|netinet|arpa|linux)/.*|(fcntl|netdb|pthread|signal|time|unistd)\.h)>"
     r'|"absl/(random|synchronization)/.*"')
 
+# (what, how the paths begin that may have it, pattern)
 NOT_IN_THE_LIBRARY = [
-    ("a lock without thread-safety analysis (use vigil::Mutex)", ["engine/base/mutex", REDIS],
+    ("a lock without thread-safety analysis (use vigil::Mutex)", ("engine/base/mutex.",),
      r"\bstd::(\w*mutex|lock_guard|\w*_lock|condition_variable\w*)\b"
      r"|\babsl::(Mutex|CondVar|\w*MutexLock)\b"),
-    ("a thread without a name (use vigil::Thread)", ["engine/base/thread", REDIS],
+    ("a thread without a name (use vigil::Thread)", ("engine/base/thread.",),
      r"\bstd::(thread|jthread|async)\b(?!::id)"),
-    ("the process belongs to the application", [],
+    ("the process belongs to the application", TOOLS,
      r"(?<![\w.>:])(fork|signal|sigaction|exit|_exit|system)\s*\("
      r"|\bstd::(cout|cerr|clog|exit)\b|\b(printf|fprintf|puts)\s*\("),
+    ("a system-call filter may kill the process for it", (),
+     r"\b(SYS_)?(sched_set\w+|setpriority|setrlimit|ioprio_set|mbind|set_mempolicy|[fl]?chown)\b"
+     r"|\bpthread_set(affinity_np|sched\w+)\b|\bLower\w+Priority\b"),
 ]
 
 SLEEP = r"\b(sleep_for|sleep_until|SleepFor|usleep|nanosleep)\b|(?<![\w.>:])sleep\s*\("
 UNFINISHED = r"\b(TODO|FIXME|XXX|HACK)\b"
-DISABLED = r"\bDISABLED_|\bGTEST_SKIP\b"
+DISABLED = r"\bDISABLED_"
+# What this machine cannot run is skipped: under a condition, and with the reason.
+SKIP = (r"(?P<condition>\bif \((?:[^;{}]*;)?[^;{}]*\)\s*\{?\s*)?"
+        r"\b(?P<skip>GTEST_SKIP\(\))(?P<reason>\s*<<)?")
 EXPORT = "#pragma GCC visibility push(default)"
 PUBLIC_INCLUDE = re.compile(
     r'<[a-z_0-9]+>|"absl/(status|time)/[a-z_]+\.h"|"vigil/[a-z_]+\.h"'
@@ -181,11 +191,10 @@ def include_direction(_tree, source):
         if layer in USERS or (layer in LAYERS
                               and LAYERS.index(layer) > LAYERS.index(source.folder)):
             yield number, f"{source.folder}/ does not look up to {include}"
-        elif source.path.startswith(TOOLS) and layer not in (None, "vigil"):
-            yield number, f"a program uses only the API, not {include}"
-        elif (source.path.startswith(REDIS) and layer
-              and not re.match(r'"vigil/(redis/|\w+\.h)', include)):
-            yield number, f"the Redis port uses only the API, not {include}"
+        elif (source.path.startswith(ON_THE_API) and layer
+              and not re.match(BESIDE_THE_API, include)):
+            yield number, ("the Redis port and the programs use only the API, engine/base and "
+                           f"the glob, not {include}")
 
 
 def folder_order(_tree, source):
@@ -235,10 +244,10 @@ def pure_core(_tree, source):
 
 
 def library_manners(_tree, source):
-    if not source.is_cpp or source.folder not in LAYERS or source.path.startswith(TOOLS):
+    if not source.is_cpp or source.folder not in LAYERS:
         return
     for what, exempt, pattern in NOT_IN_THE_LIBRARY:
-        if source.stem in exempt or (REDIS in exempt and source.path.startswith(REDIS)):
+        if source.path.startswith(exempt):
             continue
         for number, found in source.find(pattern):
             yield number, f"{found}: {what}"
@@ -273,6 +282,10 @@ def disabled_test(_tree, source):
         return
     for number, found in source.find(DISABLED):
         yield number, f"{found}: nothing is disabled"
+    for skip in re.finditer(SKIP, source.code if source.is_cpp else ""):
+        if not (skip["condition"] and skip["reason"]):
+            yield (source.code.count("\n", 0, skip.start("skip")) + 1,
+                   "write: if (the machine lacks something) GTEST_SKIP() << what it lacks")
 
 
 def sleep_in_unit_test(_tree, source):

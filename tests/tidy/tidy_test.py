@@ -17,6 +17,9 @@ SEEDED = {
         ("proto/extra.h", '#include "engine/log/log.h"\n', 1),
         ("vigil/node.cc", '#include "tests/fake.h"\n', 1),
         ("engine/log/log.cc", '  #  include "examples/hello/hello.h"\n', 1),
+        ("vigil/redis/net/server.cc", '#include "engine/record/record.h"\n', 1),
+        ("vigil/server/main.cc", '#include "vigil/node/node_impl.h"\n', 1),
+        ("vigil/cli/main.cc", '#include "replication/dns/address.h"\n', 1),
     ],
     "folder-order": [
         ("engine/record/hash.h", '#include "engine/keyspace/cell.h"\n', 1),
@@ -54,6 +57,11 @@ SEEDED = {
         ("vigil/node.cc", "std::thread t;\n", 1),
         ("vigil/node.cc", 'void F() {\n  std::cerr << "x";\n}\n', 2),
         ("vigil/node.cc", "if (fork() == 0) return;\n", 1),
+        ("vigil/node.cc", "syscall(SYS_sched_setattr, 0, &own, 0);\n", 1),
+        ("vigil/redis/net/server.cc", "const std::lock_guard lock(mu);\n", 1),
+        ("vigil/redis/net/server.cc", "exit(1);\n", 1),
+        ("vigil/server/main.cc", "std::mutex mu;\n", 1),
+        ("vigil/cli/main.cc", "std::jthread t;\n", 1),
     ],
     "public-header": [
         ("vigil/private.h", "", 1),
@@ -72,7 +80,8 @@ SEEDED = {
     ],
     "disabled-test": [
         ("tests/engine/log/log_test.cc", "TEST(Log, DISABLED_Appends) {}\n", 1),
-        ("tests/cluster/kill_test.cc", "void F() { GTEST_SKIP(); }\n", 1),
+        ("tests/cluster/kill_test.cc", "if (!root)\n  GTEST_SKIP();\n", 2),
+        ("tests/cluster/kill_test.cc", 'void F() { GTEST_SKIP() << "flaky"; }\n', 1),
     ],
     "thread-name": [
         ("engine/log/log_writer.cc", '\nthread_ = Thread("vigil-nobody", [] {});\n', 2),
@@ -102,6 +111,9 @@ CLEAN = {
     "vigil/README.md": "| `vigil-flush` | engine | `vigil-much_too_long` |\n",
     "vigil/watch/roles.cc": 'std::thread::id caller;\nauto t = Thread("vigil-flush", f);\n',
     "vigil/node/front_door.h": '#include "engine/engine.h"\n#include "sentinel/monitor.h"\n',
+    "vigil/redis/pubsub/channels.h": ('#include "engine/base/mutex.h"\n'
+                                      '#include "engine/record/glob.h"\n'),
+    "vigil/cli/terminal.cc": '#include "engine/base/thread.h"\nstd::cout << 1; exit(1);\n',
     "engine/rocksdb/storage.cc": "#include <rocksdb/db.h>\n",
     "engine/base/mutex.h": "#include <mutex>\nstd::mutex mu_;\n",
     "engine/base/clock.h": "class SystemClock {};\n",
@@ -112,6 +124,7 @@ CLEAN = {
     "replication/rpc/grpc_replication.cc": ('#include "proto/replication.grpc.pb.h"\n'
                                         'char kPass[] = "vigil-pass-bin";\n'),
     "tests/cluster/kill_test.cc": '#include "vigil/node.h"\nabsl::SleepFor(x);\n',
+    "tests/cluster/root_test.cc": 'if (auto s = Enter(); !s.ok())\n  GTEST_SKIP() << s;\n',
     "tests/engine/rocksdb_test.cc": "#include <rocksdb/db.h>\n",
 }
 

@@ -1,6 +1,6 @@
 # The files *_group_test.cc have real replicators and engines, in one process.
 vigil_test(front_test unit
-  SOURCES *.cc */*.cc EXCEPT ${VIGIL_GRPC_FILES}
+  SOURCES *.cc */*.cc EXCEPT "${VIGIL_GRPC_FILES}|/tests/vigil/(redis|server)/"
   LINK vigil_engine_group)
 
 # The edge for forwarded writes, over a Unix socket.

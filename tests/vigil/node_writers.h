@@ -11,8 +11,8 @@
 
 #include "tests/replication/engine_group.h"
 #include "tests/support/fakes/in_process_forwarding.h"
-#include "vigil/admin/backups.h"
-#include "vigil/admin/live_security.h"
+#include "vigil/control/backups.h"
+#include "vigil/control/live_security.h"
 #include "vigil/node/async_impl.h"
 #include "vigil/node/command_executor.h"
 #include "vigil/tasks/executor.h"

@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "engine/base/fork.h"
 #include "engine/base/input_file.h"
+#include "engine/base/mutex.h"
 #include "replication/auth/openssl_certificate.h"
 #include "vigil/client/client_parts.h"
 #include "vigil/config/headroom.h"
@@ -151,6 +152,9 @@ class ClientImpl final : public Client {
     if (!origin_.forked()) return parts_->discovery().topology();
     return {.obstacle = std::string(OpenedBeforeFork().message())};
   }
+  uint64_t callback_exceptions() const override {
+    return parts_->callbacks().exceptions();
+  }
   absl::StatusOr<NodeStatus> Status(const std::string& node) const override {
     return Call({node}, admin::StatusRequest{}, timeout_);
   }
@@ -160,61 +164,91 @@ class ClientImpl final : public Client {
     if (!reply.ok()) return reply.status();
     return std::move(reply->events);
   }
-  absl::StatusOr<OptionTexts> GetOptions(
+  absl::StatusOr<std::vector<DroppedFile>> ListDroppedFiles(
       const std::string& node) const override {
-    auto reply = Call({node}, admin::GetOptionsRequest{}, timeout_);
+    auto reply = Call({node}, admin::ListDroppedRequest{}, timeout_);
     if (!reply.ok()) return reply.status();
-    return std::move(reply->options);
+    return std::move(reply->files);
   }
-
-  absl::Status AddMember(const std::string& name,
-                         absl::Duration timeout) override {
-    return ChangeMembers({MembersChange::kAddMember, name}, timeout);
-  }
-  absl::Status AddReadReplica(const std::string& name,
-                              absl::Duration timeout) override {
-    return ChangeMembers({MembersChange::kAddReadReplica, name}, timeout);
-  }
-  absl::Status RemoveMember(const std::string& name,
-                            absl::Duration timeout) override {
-    return ChangeMembers({MembersChange::kRemove, name}, timeout);
-  }
-  absl::Status ReplaceMember(const std::string& name,
-                             const std::string& newcomer,
-                             absl::Duration timeout) override {
-    return ChangeMembers({MembersChange::kReplace, name, newcomer}, timeout);
-  }
-  absl::Status MoveMember(const std::string& name, const std::string& address,
-                          absl::Duration timeout) override {
-    return ChangeMembers({MembersChange::kMove, name, {}, address}, timeout);
-  }
-  absl::Status Failover(const std::string& target,
-                        absl::Duration timeout) override {
-    return Call({}, admin::FailoverRequest{target}, timeout).status();
-  }
-  absl::StatusOr<RecoveryReport> Recover(
-      const std::string& node, const RecoverOptions& options) override {
-    return Call({node},
-                admin::RecoverRequest{options.dry_run, options.confirmed},
-                options.timeout);
-  }
-  absl::Status SetOptions(const std::string& node,
-                          const OptionTexts& options) override {
-    return Call({node}, admin::SetOptionsRequest{options}, timeout_).status();
-  }
-  absl::Status Backup(const std::string& node, const std::string& dir,
-                      absl::Duration timeout) override {
-    return Call({node}, admin::BackupRequest{dir}, timeout).status();
+  Admin& admin(const std::string& node) override {
+    // In a child the lock may be held for good, and every Admin refuses alike.
+    if (node.empty() || origin_.forked()) return master_admin_;
+    MutexLock lock(mutex_);
+    return admins_.try_emplace(node, *this, node).first->second;
   }
 
  private:
+  class RemoteAdmin final : public Admin {
+   public:
+    RemoteAdmin(const ClientImpl& client, std::string node)
+        : client_(client), node_(std::move(node)) {}
+
+    absl::Status AddMember(const std::string& name,
+                           absl::Duration timeout) override {
+      return ChangeMembers({MembersChange::kAddMember, name}, timeout);
+    }
+    absl::Status AddReadReplica(const std::string& name,
+                                absl::Duration timeout) override {
+      return ChangeMembers({MembersChange::kAddReadReplica, name}, timeout);
+    }
+    absl::Status RemoveMember(const std::string& name,
+                              absl::Duration timeout) override {
+      return ChangeMembers({MembersChange::kRemove, name}, timeout);
+    }
+    absl::Status ReplaceMember(const std::string& name,
+                               const std::string& newcomer,
+                               absl::Duration timeout) override {
+      return ChangeMembers({MembersChange::kReplace, name, newcomer}, timeout);
+    }
+    absl::Status MoveMember(const std::string& name, const std::string& address,
+                            absl::Duration timeout) override {
+      return ChangeMembers({MembersChange::kMove, name, {}, address}, timeout);
+    }
+    absl::Status Failover(const std::string& target,
+                          absl::Duration timeout) override {
+      return client_.Call({node_}, admin::FailoverRequest{target}, timeout)
+          .status();
+    }
+    absl::StatusOr<RecoveryReport> Recover(
+        const RecoverOptions& options) override {
+      return client_.Call(
+          {node_}, admin::RecoverRequest{options.dry_run, options.confirmed},
+          options.timeout);
+    }
+    absl::Status Backup(const std::string& dir,
+                        const WorkOptions& options) override {
+      if (options.cancel.stop_possible()) {
+        return absl::InvalidArgumentError(
+            "cancel is set, but a client cannot cancel a backup; use timeout");
+      }
+      return client_.Call({node_}, admin::BackupRequest{dir}, options.timeout)
+          .status();
+    }
+    absl::Status ConfigSet(const OptionTexts& options) override {
+      return client_
+          .Call({node_}, admin::SetOptionsRequest{options}, client_.timeout_)
+          .status();
+    }
+    absl::StatusOr<OptionTexts> ConfigGet() const override {
+      auto reply =
+          client_.Call({node_}, admin::GetOptionsRequest{}, client_.timeout_);
+      if (!reply.ok()) return reply.status();
+      return std::move(reply->options);
+    }
+
+   private:
+    absl::Status ChangeMembers(const admin::ChangeMembersRequest& request,
+                               absl::Duration timeout) {
+      return client_.Call({node_}, request, timeout).status();
+    }
+
+    const ClientImpl& client_;
+    const std::string node_;
+  };
+
   absl::StatusOr<Outcome> ExecuteCommand(const Command& command) override {
     if (origin_.forked()) return OpenedBeforeFork();
     return parts_->Write(command);
-  }
-  absl::Status ChangeMembers(const admin::ChangeMembersRequest& request,
-                             absl::Duration timeout) {
-    return Call({}, request, timeout).status();
   }
   template <typename Request>
   absl::StatusOr<typename Request::Reply> Call(const CallTarget& target,
@@ -229,6 +263,9 @@ class ClientImpl final : public Client {
   ClientParts* const parts_;  // owned, but freed neither in a child nor at exit
   const absl::Duration timeout_;
   const ForkDetector origin_;
+  RemoteAdmin master_admin_{*this, {}};
+  Mutex mutex_;
+  std::map<std::string, RemoteAdmin> admins_ ABSL_GUARDED_BY(mutex_);
   ExitHook exit_hook_;
 };
 

@@ -19,7 +19,8 @@ void ClientCallbacks::OnTopology(Topology topology) {
       posted_ = false;
       latest = topology_;
     }
-    if (!muted_) on_topology_(latest);
+    if (muted_) return;
+    executor_.exceptions().Run("on_topology", [&] { on_topology_(latest); });
   });
 }
 
@@ -38,7 +39,8 @@ void ClientCallbacks::OnEvents(const admin::PollReply& reply) {
     if (executor_.waiting() >= EventFeed::kEventsMax) return;
     event.missed = number - 1 - std::exchange(cursor.next_event, number);
     executor_.Post([this, node, event] {
-      if (!muted_) on_event_(node, event);
+      if (muted_) return;
+      executor_.exceptions().Run("on_event", [&] { on_event_(node, event); });
     });
   }
 }

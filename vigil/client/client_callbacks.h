@@ -12,15 +12,18 @@
 
 #include "engine/base/mutex.h"
 #include "vigil/client.h"
-#include "vigil/service/admin_message.h"
+#include "vigil/rpc/admin_message.h"
 #include "vigil/tasks/executor.h"
+#include "vigil/watch/reporter.h"
 
 namespace vigil {
 
 class ClientCallbacks {
  public:
   explicit ClientCallbacks(const ClientOptions& options)
-      : on_topology_(options.on_topology), on_event_(options.on_event) {}
+      : on_topology_(options.on_topology),
+        on_event_(options.on_event),
+        reporter_(Options{.logger = options.logger}) {}
 
   // Each may repeat what was passed before; only what is new is delivered.
   void OnTopology(Topology topology);
@@ -29,11 +32,22 @@ class ClientCallbacks {
   // Begins no more callbacks, and does not wait for the one that runs.
   void Mute() { muted_ = true; }
   // As those of Executor.
-  void Retry() { executor_.Retry(); }
-  void Stop() { executor_.Stop(); }
+  void Retry() {
+    executor_.Retry();
+    reporter_.Retry();
+  }
+  void Stop() {
+    executor_.Stop();
+    reporter_.Close(kLoggerGrace);
+  }
   bool IsCurrentThread() const { return executor_.IsCurrentThread(); }
 
+  uint64_t exceptions() const { return executor_.exceptions().caught(); }
+
  private:
+  // Enough for a logger that keeps up, even on a busy machine.
+  static constexpr absl::Duration kLoggerGrace = absl::Milliseconds(500);
+
   struct Cursor {
     uint64_t run = 0;
     uint64_t next_event = 0;  // the first that has not been delivered
@@ -41,6 +55,7 @@ class ClientCallbacks {
 
   const decltype(ClientOptions::on_topology) on_topology_;
   const decltype(ClientOptions::on_event) on_event_;
+  const Reporter reporter_;
   std::atomic<bool> muted_{false};
   Mutex mu_;
   Topology topology_ ABSL_GUARDED_BY(mu_);
@@ -48,7 +63,8 @@ class ClientCallbacks {
       false;  // a delivery of it has not begun yet
   // By name: a node may answer at two addresses.
   std::map<std::string, Cursor> cursors_ ABSL_GUARDED_BY(mu_);
-  Executor executor_;  // last: it uses the rest
+  // Last: it uses the rest.
+  Executor executor_{"vigil-callback", /*begun=*/true, reporter_.exceptions()};
 };
 
 }  // namespace vigil

@@ -11,7 +11,7 @@
 #include "engine/base/random.h"
 #include "vigil/config/layer_options.h"
 #include "vigil/forward/grpc_forwarding.h"
-#include "vigil/service/grpc_admin.h"
+#include "vigil/rpc/grpc_admin.h"
 #include "vigil/write/write_errors.h"
 
 namespace vigil {

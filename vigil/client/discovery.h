@@ -21,7 +21,7 @@
 #include "vigil/client.h"
 #include "vigil/client/client_callbacks.h"
 #include "vigil/client/group_view.h"
-#include "vigil/service/admin_transport.h"
+#include "vigil/rpc/admin_transport.h"
 
 namespace vigil {
 

@@ -18,7 +18,7 @@ bool Differs(const Topology& a, const Topology& b) {
     return x.name == y.name && x.address == y.address && x.kind == y.kind &&
            x.labels == y.labels && x.version == y.version &&
            x.reachable.code() == y.reachable.code() &&
-           x.sdown_count == y.sdown_count;
+           x.sdown_count == y.sdown_count && x.ready == y.ready;
   };
   return a.master != b.master || a.epoch != b.epoch ||
          a.obstacle.empty() != b.obstacle.empty() ||
@@ -170,8 +170,12 @@ Topology GroupView::topology() const {
   for (const MemberStatus& node : Nodes()) {
     const Choice choice = Choose({node.name});
     to.nodes.push_back({node, choice.address.status()});
-    if (choice.address.ok())
-      answering.push_back(&*peers_.at(*choice.address).report);
+    if (!choice.address.ok()) continue;
+    const admin::NodeReport& report = *peers_.at(*choice.address).report;
+    answering.push_back(&report);
+    // A node may be ready in a group of its own, or under a former master.
+    to.nodes.back().ready = report.ready && report.epoch == best_.epoch &&
+                            report.epoch_leader == best_.epoch_leader;
   }
   for (TopologyNode& node : to.nodes) {
     for (const admin::NodeReport* report : answering)

@@ -24,7 +24,7 @@
 #include "absl/status/statusor.h"
 #include "vigil/client.h"
 #include "vigil/forward/forward_core.h"
-#include "vigil/service/admin_message.h"
+#include "vigil/rpc/admin_message.h"
 
 namespace vigil {
 

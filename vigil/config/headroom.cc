@@ -1,15 +1,13 @@
 #include "vigil/config/headroom.h"
 
-#include <fcntl.h>
 #include <sys/mman.h>
-#include <sys/resource.h>
 
 #include <algorithm>
-#include <climits>
 #include <cstdlib>
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "engine/base/descriptor.h"
 #include "engine/base/fork.h"
 #include "engine/base/thread.h"
 
@@ -40,19 +38,6 @@ void operator+=(Footprint& sum, const Footprint& more) {
   sum.descriptors += more.descriptors;
   sum.threads += more.threads;
   sum.heap_bytes += more.heap_bytes;
-}
-
-// Up to `wanted`. It opens none, which would take them from the application.
-size_t FreeDescriptors(size_t wanted) {
-  rlimit limit{};
-  if (getrlimit(RLIMIT_NOFILE, &limit) != 0) return wanted;
-  size_t found = 0;
-  // From the top: the lowest numbers are given out first.
-  for (auto end = static_cast<int>(std::min<rlim_t>(limit.rlim_cur, INT_MAX));
-       end > 0 && found < wanted; --end) {
-    if (fcntl(end - 1, F_GETFD) < 0) ++found;
-  }
-  return found;
 }
 
 // glibc's malloc reserves 64 MiB for each thread, up to eight times the cores.

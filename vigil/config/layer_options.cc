@@ -58,6 +58,7 @@ replication::Options MakeReplicationOptions(const Options& options) {
   // Without a data_dir there is no disk to sync to.
   to.all_synced = options.fsync == Fsync::kAlways && !options.data_dir.empty();
   to.memory_only = options.data_dir.empty();
+  to.listed = ToConfiguration(options).members;
   to.min_replicas_to_write = options.min_replicas_to_write;
   to.min_replicas_max_lag = options.min_replicas_max_lag;
   const absl::Duration down_after = options.sentinel.down_after;

@@ -182,6 +182,8 @@ absl::Status NotChangeable(const std::string& name) {
 }  // namespace
 
 Options WithChanges(Options options, const OptionChanges& changes) {
+  // The default policy depends on the limit, and must not change with it.
+  if (changes.max_memory) options.eviction = options.eviction_policy();
   ForEachChangeable(options, changes,
                     [](const char*, auto& option, const auto& change) {
                       if (change.has_value()) option = *change;

@@ -162,9 +162,6 @@ absl::Status CheckJoin(const Options& options) {
   }
   for (const std::string& address : options.join) {
     if (auto s = CheckAddress("join[]", address); !s.ok()) return s;
-    if (address == options.members[0].address) {
-      return Wrong("join[]", address, "the address of another node");
-    }
   }
   return absl::OkStatus();
 }

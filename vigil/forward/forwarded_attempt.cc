@@ -45,6 +45,7 @@ std::optional<Written> ForwardedAttempt::Apply(
   command.timeout = request.time_left;
   if (command.kind == Command::Kind::kWait)
     return ApplyWait(command, request.epoch, writer);
+  if (command.concerns_lease()) return ApplyWithLease(command, writer);
   if (!register_session()) {
     return Refuse(absl::ResourceExhaustedError(
         "too many nodes and clients have written in the last hour; "
@@ -81,6 +82,17 @@ std::optional<Written> ForwardedAttempt::ApplyWait(const Command& command,
     reply.kind = Kind::kDone;
   }
   return std::nullopt;
+}
+
+// These need no dedup entry: a lease changes no data, and the first copy of a fill
+// ends its lease.
+std::optional<Written> ForwardedAttempt::ApplyWithLease(const Command& command,
+                                                        Writer& writer) {
+  absl::StatusOr<Written> written = writer.Apply(command, {});
+  if (!written.ok()) return Refuse(written.status());
+  written->outcome.results = {written->outcome.first};
+  reply.outcome = EncodeOutcome(written->outcome);
+  return *std::move(written);
 }
 
 engine::DedupEntry ForwardedAttempt::DedupEntryOf(const ForwardRequest& request,

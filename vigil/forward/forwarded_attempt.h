@@ -47,6 +47,7 @@ class ForwardedAttempt {
  private:
   std::optional<Written> ApplyWait(const Command& command, const Epoch& epoch,
                                    Writer& writer);
+  std::optional<Written> ApplyWithLease(const Command& command, Writer& writer);
   // With this entry, the engine refuses a write that was decided before.
   engine::DedupEntry DedupEntryOf(const ForwardRequest& request, uint64_t gate,
                                   WallTime now);

@@ -64,7 +64,7 @@ uint64_t Forwarder::Begin(const Command& command, OnFull on_full, Done done) {
       absl::CancelledError("the node is being destroyed; nothing was applied");
   std::shared_ptr<const Command> copy = CopyCommand(command);
   Step([&](MonoTime now) ABSL_NO_THREAD_SAFETY_ANALYSIS {
-    if (stopped_) return;
+    if (stopped_ || draining_) return;
     if (absl::Status held = worker_.Hold(); !held.ok()) {
       number = std::move(held);
       return;
@@ -84,6 +84,12 @@ uint64_t Forwarder::Begin(const Command& command, OnFull on_full, Done done) {
 void Forwarder::Cancel(uint64_t write) {
   Step([&](MonoTime now)
            ABSL_NO_THREAD_SAFETY_ANALYSIS { core_.Cancel(write, now); });
+}
+
+void Forwarder::Drain(MonoTime deadline) {
+  MutexLock lock(mu_);
+  draining_ = true;
+  while (!pending_.empty() && changed_.WaitUntil(mu_, deadline)) continue;
 }
 
 void Forwarder::Stop() {
@@ -199,6 +205,7 @@ void Forwarder::Execute(ForwardCore::Finish& finish) {
     done = std::move(it->second.done);
     pending_.erase(it);
     worker_.Release();
+    if (draining_ && pending_.empty()) changed_.NotifyAll();
   }
   done(OutcomeOf(finish.result));
 }

@@ -21,6 +21,7 @@
 #ifndef VIGIL_FORWARD_FORWARDER_H_
 #define VIGIL_FORWARD_FORWARDER_H_
 
+#include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <deque>
@@ -86,6 +87,10 @@ class Forwarder final : public Cancellable {
   // number of writes under way.
   uint64_t Begin(const Command& command, OnFull on_full, Done done);
   void Cancel(uint64_t write) override;
+  // Answers kCancelled to all writes that begin from now on, and waits until the
+  // others have ended, but not beyond `deadline`.
+  void Drain(MonoTime deadline);
+  bool draining() const { return draining_; }
   // Answers kCancelled to the writes that wait, and to all that begin later.
   // Idempotent.
   void Stop();
@@ -131,6 +136,7 @@ class Forwarder final : public Cancellable {
   std::optional<ForwardRoute> route_ ABSL_GUARDED_BY(mu_);
   bool route_is_new_ ABSL_GUARDED_BY(mu_) = false;
   bool used_ ABSL_GUARDED_BY(mu_) = false;  // a write has begun
+  std::atomic<bool> draining_{false};       // set under mu_
   bool stopped_ ABSL_GUARDED_BY(mu_) = false;
   MonoTime sleeps_until_ ABSL_GUARDED_BY(mu_) = MonoTime::InfiniteFuture();
   // Held by each pending write. Last: it uses the rest.

@@ -104,6 +104,7 @@ void ToProto(const Command& from, v1::WriteCommand* to) {
   to->set_ttl(ToNanoseconds(from.ttl));
   to->set_other_database(ToDatabase(from.other_database));
   ToProto(from.receipt, to->mutable_receipt());
+  to->set_lease(from.lease);
 }
 
 // Null: not a valid command.
@@ -111,7 +112,7 @@ std::shared_ptr<const Command> CommandFromProto(v1::WriteCommand&& from) {
   Command to;
   // On the wire, these two options of a single operation are in the command.
   Operation defaults{.return_previous = from.return_previous()};
-  if (!Read(from.kind(), Command::Kind::kWait, to.kind) || from.kind() == 0 ||
+  if (!Read(from.kind(), Command::kLastKind, to.kind) || from.kind() == 0 ||
       !Read(from.ack_level(), Ack::kQuorumDurable, to.ack.level) ||
       !Read(from.expire_if(), ExpireIf::kLess, defaults.expire_if) ||
       !FromProto(from.receipt(), to.receipt)) {
@@ -122,6 +123,7 @@ std::shared_ptr<const Command> CommandFromProto(v1::WriteCommand&& from) {
   to.database = FromDatabase(from.database());
   to.ttl = FromNanoseconds(from.ttl());
   to.other_database = FromDatabase(from.other_database());
+  to.lease = from.lease();
   OperationList operations;
   for (v1::WriteOperation& each : *from.mutable_operations()) {
     Operation operation = defaults;

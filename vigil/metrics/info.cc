@@ -100,6 +100,7 @@ void Memory(const NodeStatus& s, Lines& lines) {
   lines.Add("maxmemory", m.limit_bytes);
   lines.Add("maxmemory_human", Human(m.limit_bytes));
   lines.Add("maxmemory_policy", m.policy);
+  if (!m.warning.empty()) lines.Add("maxmemory_warning", m.warning);
   if (m.fragmentation != 0) {
     lines.Add("allocator_frag_ratio", absl::StrFormat("%.2f", m.fragmentation));
   }
@@ -152,6 +153,7 @@ void Stats(const NodeStatus& s, Lines& lines) {
   lines.Add("keyspace_hits", s.hits);
   lines.Add("keyspace_misses", s.misses);
   lines.Add("dropped_log_lines", s.dropped_log_lines);
+  lines.Add("callback_exceptions", s.callback_exceptions);
   lines.Add("expired_keys", s.expired_keys);
   lines.Add("evicted_keys", s.evicted_keys);
   lines.Add("waiting_writes", s.back_pressure.waiting_writes);

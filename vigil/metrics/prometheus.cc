@@ -95,6 +95,9 @@ void ExposeNode(const NodeStatus& s, Exposition& out) {
             s.health.ok());
   out.Counter("dropped_log_lines_total",
               "Lines that the logger was too slow for.", s.dropped_log_lines);
+  out.Counter("callback_exceptions_total",
+              "Exceptions that callbacks of the application threw.",
+              s.callback_exceptions);
 }
 
 void ExposeData(const NodeStatus& s, Exposition& out) {

@@ -49,7 +49,7 @@ void ReportMemory(const engine::EngineStatus& engine, Eviction policy,
   const engine::ShardBytes& bytes = engine.bytes;
   status.memory = {.policy = NameOf(policy),
                    .limit_bytes = engine.max_memory,
-                   .used_bytes = bytes.used(),
+                   .used_bytes = engine.used_bytes,
                    .entries_bytes = bytes.cells,
                    .table_bytes = bytes.table + bytes.directory,
                    .overhead_bytes = bytes.policy,

@@ -27,7 +27,7 @@ void AsyncOperation::Cancel() const {
 AsyncOperation AsyncImpl::Read(const Freshness& freshness,
                                std::function<void()> read,
                                absl::Duration timeout, Done<ReadPoint> done) {
-  if (absl::Status permit = commands_.acks()->AcquirePermit(); !permit.ok())
+  if (absl::Status permit = commands_.AcquirePermit(); !permit.ok())
     return AsyncOperation(std::move(permit));
   return {reader_,
           reader_->Begin(freshness, std::move(read), timeout,
@@ -39,7 +39,7 @@ AsyncOperation AsyncImpl::BeginTask(
     absl::FunctionRef<absl::StatusOr<std::shared_ptr<Cancellable>>(
         ExclusiveTask::Done answer)>
         begin) {
-  if (absl::Status permit = commands_.acks()->AcquirePermit(); !permit.ok())
+  if (absl::Status permit = commands_.AcquirePermit(); !permit.ok())
     return AsyncOperation(std::move(permit));
   const auto answer = Answering(commands_.acks(), std::move(done));
   const auto begun = begin(answer);
@@ -71,7 +71,7 @@ AsyncOperation AsyncImpl::UpdateSecurity(
 AsyncOperation AsyncImpl::Change(const replication::ChangeRequest& request,
                                  absl::Duration timeout,
                                  std::function<void(absl::Status)> done) {
-  if (absl::Status permit = commands_.acks()->AcquirePermit(); !permit.ok())
+  if (absl::Status permit = commands_.AcquirePermit(); !permit.ok())
     return AsyncOperation(std::move(permit));
   return {changes_,
           changes_->Begin(request, timeout,

@@ -12,10 +12,10 @@
 #include <utility>
 
 #include "absl/functional/function_ref.h"
-#include "vigil/admin/backups.h"
-#include "vigil/admin/live_security.h"
-#include "vigil/admin/member_changes.h"
 #include "vigil/async.h"
+#include "vigil/control/backups.h"
+#include "vigil/control/live_security.h"
+#include "vigil/control/member_changes.h"
 #include "vigil/node/command_executor.h"
 #include "vigil/read/fresh_reader.h"
 

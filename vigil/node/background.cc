@@ -5,6 +5,7 @@
 
 #include "engine/base/thread.h"
 #include "vigil/config/absolute_paths.h"
+#include "vigil/watch/reporter.h"
 
 namespace vigil {
 namespace {
@@ -15,7 +16,9 @@ void InBackground(Call call, Done done) {
   const auto answer = std::make_shared<const Done>(std::move(done));
   auto thread = Thread::Start("vigil-await", [call = std::move(call), answer] {
     auto result = call();
-    if (*answer) (*answer)(std::move(result));
+    if (!*answer) return;
+    ExceptionsWithoutNode().Run("an asynchronous call",
+                                [&] { (*answer)(std::move(result)); });
   });
   if (thread.ok()) return thread->Detach();
   if (*answer) (*answer)(thread.status());

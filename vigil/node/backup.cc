@@ -17,6 +17,7 @@
 #include "vigil/tasks/blocking_task.h"
 #include "vigil/tasks/callback_gate.h"
 #include "vigil/watch/change_cursor.h"
+#include "vigil/watch/reporter.h"
 
 namespace vigil {
 namespace {
@@ -25,8 +26,10 @@ namespace {
 class ProgressReporter {
  public:
   explicit ProgressReporter(const OnWork& on_work)
-      : registry_(clock_, [on_work](const engine::TaskStatus& work) {
-          if (on_work) on_work(ToWorkStatus(work));
+      : registry_(clock_, [on_work, exceptions = ExceptionsWithoutNode()](
+                              const engine::TaskStatus& work) {
+          if (on_work)
+            exceptions.Run("on_work", [&] { on_work(ToWorkStatus(work)); });
         }) {}
 
   engine::OnProgress listener() { return item_.listener(); }
@@ -60,7 +63,7 @@ absl::Status WriteIdentity(const engine::BackupManifest& manifest,
                                               .data_dir = node.data_dir,
                                               .members = ToConfiguration(node),
                                               .boot = "restored"});
-  for (const auto& [name, value] : replication::MemberMeta(state)) {
+  for (const auto& [name, value] : replication::RestoredMeta(state)) {
     if (absl::Status s = (*storage)->WriteMeta(name, value); !s.ok()) return s;
   }
   return absl::OkStatus();
@@ -150,6 +153,12 @@ absl::StatusOr<BackupInfo> RestoreBackup(const std::string& dir,
   if (node.data_dir.empty()) {
     return absl::InvalidArgumentError(
         "data_dir is empty; allowed: a directory");
+  }
+  if (!node.join.empty()) {
+    return absl::InvalidArgumentError(
+        "join is set; allowed: empty, with all members of the new group in "
+        "members. The nodes may then be opened with join. Nothing was "
+        "restored");
   }
   const Options to = WithAbsolutePaths(node);
   return Bounded({.thread = "vigil-restore",

@@ -20,7 +20,8 @@ Forwarder::AwaitRecord AwaitRecordOf(replication::Replicator& replicator) {
 CommandExecutor::CommandExecutor(const Ports& ports, const Options& options)
     : engine_(ports.engine),
       replicator_(ports.replicator),
-      on_command_(ports.on_command),
+      on_command_(
+          [this](const Command& command) { writer_.leases().Revoke(command); }),
       port_(engine_, replicator_, ports.not_master),
       writer_(engine_, port_, ports.clock, options.writer),
       forwarder_(std::make_shared<Forwarder>(
@@ -33,7 +34,6 @@ CommandExecutor::CommandExecutor(const Ports& ports, const Options& options)
               options.forwarder.core.writes_max) {}
 
 absl::StatusOr<Outcome> CommandExecutor::Execute(const Command& command) {
-  if (on_command_) on_command_(command);
   absl::StatusOr<Written> written =
       writer_.Apply(command, {.on_full = OnFull::kWait});
   if (!written.ok()) {
@@ -67,13 +67,19 @@ absl::StatusOr<Receipt> CommandExecutor::AwaitAck(PendingAck& ack,
   }
 }
 
+absl::Status CommandExecutor::AcquirePermit() {
+  if (TransactionImpl::RefusesCall()) return TransactionImpl::CalledFromBody();
+  return acks_->AcquirePermit();
+}
+
 AsyncOperation CommandExecutor::Begin(const Command& command,
                                       Async::Done<Outcome> done) {
-  if (TransactionImpl::Running())
-    return AsyncOperation(TransactionImpl::CalledFromBody());
-  if (absl::Status permit = acks_->AcquirePermit(); !permit.ok())
+  if (forwarder_->draining()) {
+    return AsyncOperation(absl::CancelledError(
+        "the node is being destroyed; nothing was applied"));
+  }
+  if (absl::Status permit = AcquirePermit(); !permit.ok())
     return AsyncOperation(std::move(permit));
-  if (on_command_) on_command_(command);
   absl::StatusOr<Written> written =
       writer_.Apply(command, {.on_full = OnFull::kRefuse, .defer_send = true});
   if (forwarder_->Takes(written.status(), command.timeout)) {

@@ -38,8 +38,6 @@ class CommandExecutor {
     const Clock& clock;
     std::function<absl::Status()>
         not_master;  // the error that names the master
-    // Optional. Called before each command of this node; must not block.
-    std::function<void(const Command&)> on_command = {};
   };
   struct Options {
     WriterOptions writer;
@@ -51,6 +49,10 @@ class CommandExecutor {
   // As the methods of WriteCommands, and of Async.
   absl::StatusOr<Outcome> Execute(const Command& command);
   AsyncOperation Begin(const Command& command, Async::Done<Outcome> done);
+
+  // For every asynchronous call of the application: as AckWaiter::AcquirePermit,
+  // but refused in the body of a transaction.
+  absl::Status AcquirePermit();
 
   // Writes that wait at a bound are judged again.
   void SetBounds(const WriteBounds& bounds);
@@ -68,7 +70,7 @@ class CommandExecutor {
   // Has the permits of all asynchronous operations, not only of writes.
   const std::shared_ptr<AckWaiter>& acks() { return acks_; }
 
-  // For Transactions: the steps of Execute().
+  // For Transactions: the steps of Execute(). on_command() revokes leases.
   const std::function<void(const Command&)>& on_command() const {
     return on_command_;
   }

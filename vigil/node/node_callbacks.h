@@ -30,7 +30,7 @@ struct NodeCallbacks {
   const decltype(Options::on_progress) on_progress = reporter.on_progress();
   const DroppedListener on_dropped_writes;
   // Begins to run callbacks when the node is open.
-  Executor executor{"vigil-callback", /*begun=*/false};
+  Executor executor{"vigil-callback", /*begun=*/false, reporter.exceptions()};
   RoleFeed roles{executor};
   EventFeed events;
 };

@@ -61,4 +61,12 @@ absl::StatusOr<Subscription> NodeGuard::Watch(
   return CancelledInThisProcessOnly(*std::move(watching));
 }
 
+absl::StatusOr<Subscription> NodeGuard::Subscribe(
+    std::string_view channel, std::function<void(std::string_view)> callback) {
+  if (refuses()) return Refusal();
+  auto subscribed = node_->Subscribe(channel, std::move(callback));
+  if (!subscribed.ok()) return subscribed;
+  return CancelledInThisProcessOnly(*std::move(subscribed));
+}
+
 }  // namespace vigil

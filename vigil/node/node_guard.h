@@ -8,7 +8,8 @@
 //                       because the application's threads may still call it
 //
 // A method that is added to Node does not compile until it is guarded here.
-// Asynchronous calls are refused where they all take their permit (AckWaiter).
+// Asynchronous calls are refused where they all take their permit (AcquirePermit),
+// and those of admin() by NodeAdminImpl.
 #ifndef VIGIL_NODE_NODE_GUARD_H_
 #define VIGIL_NODE_NODE_GUARD_H_
 
@@ -19,11 +20,10 @@
 #include <type_traits>
 #include <vector>
 
-#include "engine/base/fork.h"
 #include "vigil/node.h"
+#include "vigil/node/call_guard.h"
 #include "vigil/node/node_impl.h"
 #include "vigil/tasks/exit_hook.h"
-#include "vigil/write/transaction_impl.h"
 
 namespace vigil {
 
@@ -41,17 +41,18 @@ class NodeGuard final : public Node {
       std::string_view key, const ReadOptions& options) const override {
     return Call(&NodeImpl::GetPinned, key, options);
   }
-  Values GetMany(const std::vector<std::string_view>& keys,
-                 const ReadOptions& options) const override {
-    return refuses() ? Values(keys.size()) : node_->GetMany(keys, options);
+  absl::StatusOr<Values> GetMany(const std::vector<std::string_view>& keys,
+                                 const ReadOptions& options) const override {
+    return Call(&NodeImpl::GetMany, keys, options);
   }
   absl::StatusOr<std::string> GetRange(
       std::string_view key, uint64_t offset, uint64_t length,
       const ReadOptions& options) const override {
     return Call(&NodeImpl::GetRange, key, offset, length, options);
   }
-  bool Exists(std::string_view key, const ReadOptions& options) const override {
-    return !refuses() && node_->Exists(key, options);
+  absl::StatusOr<bool> Exists(std::string_view key,
+                              const ReadOptions& options) const override {
+    return Call(&NodeImpl::Exists, key, options);
   }
   absl::StatusOr<KeyInfo> Inspect(std::string_view key,
                                   const ReadOptions& options) const override {
@@ -61,8 +62,9 @@ class NodeGuard final : public Node {
       std::string_view key, const ReadOptions& options) const override {
     return Call(&NodeImpl::TimeToLive, key, options);
   }
-  bool Touch(std::string_view key, const ReadOptions& options) const override {
-    return !refuses() && node_->Touch(key, options);
+  absl::StatusOr<bool> Touch(std::string_view key,
+                             const ReadOptions& options) const override {
+    return Call(&NodeImpl::Touch, key, options);
   }
   void Prefetch(absl::Span<const std::string_view> keys,
                 const ReadOptions& options) const override {
@@ -80,12 +82,13 @@ class NodeGuard final : public Node {
       const ReadOptions& options) const override {
     return Call(&NodeImpl::RandomKey, options);
   }
-  uint64_t KeyCount(const ReadOptions& options) const override {
-    return refuses() ? 0 : node_->KeyCount(options);
+  absl::StatusOr<uint64_t> KeyCount(const ReadOptions& options) const override {
+    return Call(&NodeImpl::KeyCount, options);
   }
-  void ForEach(const std::function<void(std::string_view, const Value&)>& visit,
-               const ReadOptions& options) const override {
-    if (!refuses()) node_->ForEach(visit, options);
+  absl::Status ForEach(
+      const std::function<void(std::string_view, const Value&)>& visit,
+      const ReadOptions& options) const override {
+    return Call(&NodeImpl::ForEach, visit, options);
   }
   absl::StatusOr<Receipt> Update(absl::Span<const KeyName> keys,
                                  Transaction::Body body,
@@ -106,53 +109,8 @@ class NodeGuard final : public Node {
                                  absl::Duration timeout) const override {
     return Call(&NodeImpl::Read, freshness, read, timeout);
   }
-  absl::Status Backup(const std::string& dir,
-                      const WorkOptions& options) override {
-    return Call(&NodeImpl::Backup, dir, options);
-  }
   absl::Status PersistLog() override { return Call(&NodeImpl::PersistLog); }
-  absl::Status Checkpoint(const WorkOptions& options) override {
-    return Call(&NodeImpl::Checkpoint, options);
-  }
-  absl::Status AddMember(const std::string& name,
-                         absl::Duration timeout) override {
-    return Call(&NodeImpl::AddMember, name, timeout);
-  }
-  absl::Status AddReadReplica(const std::string& name,
-                              absl::Duration timeout) override {
-    return Call(&NodeImpl::AddReadReplica, name, timeout);
-  }
-  absl::Status RemoveMember(const std::string& name,
-                            absl::Duration timeout) override {
-    return Call(&NodeImpl::RemoveMember, name, timeout);
-  }
-  absl::Status ReplaceMember(const std::string& name,
-                             const std::string& newcomer,
-                             absl::Duration timeout) override {
-    return Call(&NodeImpl::ReplaceMember, name, newcomer, timeout);
-  }
-  absl::StatusOr<RecoveryReport> Recover(
-      const RecoverOptions& options) override {
-    return Call(&NodeImpl::Recover, options);
-  }
-  absl::Status MoveMember(const std::string& name, const std::string& address,
-                          absl::Duration timeout) override {
-    return Call(&NodeImpl::MoveMember, name, address, timeout);
-  }
-  absl::Status SetOptions(const OptionChanges& changes) override {
-    return Call(&NodeImpl::SetOptions, changes);
-  }
-  Options GetOptions() const override {
-    return forked() ? Options{} : node_->GetOptions();
-  }
-  absl::Status UpdateSecurity(const SecurityOptions& security,
-                              absl::Duration timeout) override {
-    return Call(&NodeImpl::UpdateSecurity, security, timeout);
-  }
-  absl::Status Failover(const std::string& target,
-                        absl::Duration timeout) override {
-    return Call(&NodeImpl::Failover, target, timeout);
-  }
+  NodeAdmin& admin() override { return node_->admin(); }
   void SetHealth(const absl::Status& health) override {
     if (!refuses()) node_->SetHealth(health);
   }
@@ -163,6 +121,9 @@ class NodeGuard final : public Node {
   absl::StatusOr<Subscription> Watch(
       const WatchOptions& options,
       std::function<void(const ChangeBatch&)> callback) override;
+  absl::StatusOr<Subscription> Subscribe(
+      std::string_view channel,
+      std::function<void(std::string_view)> callback) override;
 
  private:
   absl::StatusOr<Outcome> ExecuteCommand(const Command& command) override {
@@ -170,11 +131,9 @@ class NodeGuard final : public Node {
     return node_->ExecuteCommand(command);
   }
 
-  bool forked() const { return origin_.forked(); }
-  bool refuses() const { return forked() || TransactionImpl::Running(); }
-  absl::Status Refusal() const {
-    return forked() ? OpenedBeforeFork() : TransactionImpl::CalledFromBody();
-  }
+  bool forked() const { return guard_.forked(); }
+  bool refuses() const { return guard_.refuses(); }
+  absl::Status Refusal() const { return guard_.Refusal(); }
   // For the methods that can return an error.
   template <typename Method, typename... Args>
   std::invoke_result_t<Method, NodeImpl*, const Args&...> Call(
@@ -185,7 +144,7 @@ class NodeGuard final : public Node {
   }
 
   NodeImpl* const node_;  // owned, but freed neither in a child nor at exit
-  const ForkDetector origin_;
+  const CallGuard guard_;
   ExitHook exit_hook_;
 };
 

@@ -20,8 +20,6 @@
 namespace vigil {
 namespace {
 
-using MembersChange = replication::ChangeRequest::Kind;
-
 // How long a logger is waited for where no time is meant for it: enough for one
 // that keeps up, even on a busy machine.
 constexpr absl::Duration kReportGrace = absl::Milliseconds(500);
@@ -100,7 +98,7 @@ NodeImpl::~NodeImpl() {
   const auto gate = parts_->callbacks.gate;
   const Logger logger = parts_->callbacks.logger;
   const Reporter reporter = parts_->callbacks.reporter;
-  const absl::Duration timeout = parts_->options.close_timeout;
+  const absl::Duration timeout = close_timeout() - parts_->DrainWrites();
   parts_->EndCallbacks();
   const MonoTime deadline = SystemClock().Mono() + timeout;
   EndWithin(timeout, logger, [parts = parts_] { delete parts; });
@@ -153,16 +151,20 @@ absl::StatusOr<PinnedValue> NodeImpl::GetPinned(
   return value;
 }
 
-Values NodeImpl::GetMany(const std::vector<std::string_view>& keys,
-                         const ReadOptions& options) const {
+absl::StatusOr<Values> NodeImpl::GetMany(
+    const std::vector<std::string_view>& keys,
+    const ReadOptions& options) const {
   Values values(keys.size());
   if (!HasDatabase(options)) return values;
+  const bool had_data = HasData();
   parts_->engine->VisitMany(
       keys, options.database, [&](size_t i, const engine::EntryView& entry) {
         values.Put(i, {.data = entry.value,
                        .version = entry.version,
                        .expires_at = ToTime(entry.expires_at)});
       });
+  const auto found = [](const auto& value) { return value.has_value(); };
+  if (!SawAll(had_data) && !std::ranges::all_of(values, found)) return NoData();
   return values;
 }
 
@@ -176,8 +178,13 @@ absl::StatusOr<std::string> NodeImpl::GetRange(
       data.substr(std::min<uint64_t>(offset, data.size()), length));
 }
 
-bool NodeImpl::Exists(std::string_view key, const ReadOptions& options) const {
-  return HasDatabase(options) && parts_->engine->Exists(key, options.database);
+absl::StatusOr<bool> NodeImpl::Exists(std::string_view key,
+                                      const ReadOptions& options) const {
+  const bool had_data = HasData();
+  if (HasDatabase(options) && parts_->engine->Exists(key, options.database))
+    return true;
+  if (!SawAll(had_data)) return NoData();
+  return false;
 }
 
 absl::StatusOr<KeyInfo> NodeImpl::Inspect(std::string_view key,
@@ -197,8 +204,13 @@ absl::StatusOr<absl::Duration> NodeImpl::TimeToLive(
   return std::max(info->expires_at - now, absl::ZeroDuration());
 }
 
-bool NodeImpl::Touch(std::string_view key, const ReadOptions& options) const {
-  return HasDatabase(options) && parts_->engine->Touch(key, options.database);
+absl::StatusOr<bool> NodeImpl::Touch(std::string_view key,
+                                     const ReadOptions& options) const {
+  const bool had_data = HasData();
+  if (HasDatabase(options) && parts_->engine->Touch(key, options.database))
+    return true;
+  if (!SawAll(had_data)) return NoData();
+  return false;
 }
 
 absl::StatusOr<std::string> NodeImpl::GetOrLoad(std::string_view key,
@@ -213,7 +225,7 @@ absl::StatusOr<ScanPage> NodeImpl::Scan(const ScanOptions& options) const {
         absl::StrCat("type is ", static_cast<int>(*options.type),
                      "; allowed: a value of ValueType"));
   }
-  if (!HasData()) return NotFound(false);
+  if (!HasData()) return NoData();
   // Every key is a string, so there are none of another type.
   const bool any =
       options.type.value_or(ValueType::kString) == ValueType::kString;
@@ -224,7 +236,7 @@ absl::StatusOr<ScanPage> NodeImpl::Scan(const ScanOptions& options) const {
                                                 .pattern = options.pattern,
                                                 .count = options.count});
   // If the data were freed meanwhile, keys are missing.
-  if (!HasData()) return NotFound(false);
+  if (!HasData()) return NoData();
   return ScanPage{.keys = std::move(page.keys), .cursor = page.cursor};
 }
 
@@ -243,104 +255,30 @@ absl::StatusOr<ReadPoint> NodeImpl::Read(const Freshness& freshness,
   return parts_->reader->Read(freshness, read, timeout);
 }
 
-uint64_t NodeImpl::KeyCount(const ReadOptions& options) const {
-  return HasDatabase(options) ? parts_->engine->KeyCount(options.database) : 0;
+absl::StatusOr<uint64_t> NodeImpl::KeyCount(const ReadOptions& options) const {
+  if (!HasDatabase(options)) return 0;
+  const bool had_data = HasData();
+  const uint64_t count = parts_->engine->KeyCount(options.database);
+  if (!SawAll(had_data)) return NoData();
+  return count;
 }
 
-void NodeImpl::ForEach(
+absl::Status NodeImpl::ForEach(
     const std::function<void(std::string_view, const Value&)>& visit,
     const ReadOptions& options) const {
-  if (!HasDatabase(options)) return;
+  if (!HasDatabase(options)) return absl::OkStatus();
+  if (!HasData()) return NoData();
   parts_->engine->ForEach(
       [&](std::string_view key, const engine::Entry& entry) {
         visit(key, ToValue(engine::Entry(entry)));
       },
       options.database);
+  return HasData() ? absl::OkStatus() : NoData();
 }
 
-// --- Administration and subscriptions
+// --- Status and subscriptions
 
 NodeStatus NodeImpl::status() const { return CollectStatus(*parts_, opened_); }
-
-absl::Status NodeImpl::Backup(const std::string& dir,
-                              const WorkOptions& options) {
-  return parts_->backups->MakeNow(dir,
-                                  Limit::In(options.timeout, options.cancel));
-}
-
-absl::Status NodeImpl::AddMember(const std::string& name,
-                                 absl::Duration timeout) {
-  return parts_->member_changes->Make({MembersChange::kAddMember, name, {}},
-                                      timeout);
-}
-
-absl::Status NodeImpl::AddReadReplica(const std::string& name,
-                                      absl::Duration timeout) {
-  return parts_->member_changes->Make({MembersChange::kAddReader, name, {}},
-                                      timeout);
-}
-
-absl::Status NodeImpl::RemoveMember(const std::string& name,
-                                    absl::Duration timeout) {
-  return parts_->member_changes->Make({MembersChange::kRemove, name, {}},
-                                      timeout);
-}
-
-absl::Status NodeImpl::ReplaceMember(const std::string& name,
-                                     const std::string& newcomer,
-                                     absl::Duration timeout) {
-  return parts_->member_changes->Make({MembersChange::kReplace, name, newcomer},
-                                      timeout);
-}
-
-absl::Status NodeImpl::MoveMember(const std::string& name,
-                                  const std::string& address,
-                                  absl::Duration timeout) {
-  return parts_->member_changes->Make({MembersChange::kMove, name, {}, address},
-                                      timeout);
-}
-
-absl::Status NodeImpl::Failover(const std::string& target,
-                                absl::Duration timeout) {
-  if (parts_->handovers) return parts_->handovers->Failover(target, timeout);
-  return absl::FailedPreconditionError(
-      "a private store has no other member to hand over to; nothing was "
-      "changed");
-}
-
-absl::StatusOr<RecoveryReport> NodeImpl::Recover(
-    const RecoverOptions& options) {
-  if (!parts_->monitor) {
-    return absl::FailedPreconditionError(
-        "a private store has no group to recover; nothing was changed");
-  }
-  const MonoTime deadline =
-      parts_->clock.Mono() +
-      std::clamp(options.timeout, absl::ZeroDuration(), absl::Hours(24));
-  const auto plan = parts_->monitor->PlanRecovery(deadline);
-  if (!plan.ok()) return plan.status();
-  RecoveryReport report{.lost = plan->lost,
-                        .master = plan->master,
-                        .epoch = plan->position.epoch.number,
-                        .index = plan->position.index,
-                        .possible_loss = plan->possible_loss};
-  for (const replication::Member& member : plan->survivors)
-    report.survivors.push_back(member.name);
-  if (const std::optional<RecoveryReport>& agreed = options.confirmed;
-      agreed && (report.survivors != agreed->survivors ||
-                 std::pair(report.epoch, report.index) <
-                     std::pair(agreed->epoch, agreed->index))) {
-    return absl::AbortedError(
-        "the survivors or their data have changed since the dry run; nothing "
-        "was changed; look at a new one");
-  }
-  if (options.dry_run) return report;
-  const absl::StatusOr<std::string> master =
-      parts_->monitor->Recover(*plan, deadline);
-  if (!master.ok()) return master.status();
-  report.master = *master;
-  return report;
-}
 
 Subscription NodeImpl::OnRole(std::function<void(const RoleView&)> listener) {
   return parts_->callbacks.roles.Subscribe(std::move(listener));
@@ -350,16 +288,6 @@ absl::StatusOr<Subscription> NodeImpl::Watch(
     const WatchOptions& options,
     std::function<void(const ChangeBatch&)> callback) {
   return parts_->changes->Watch(options, std::move(callback));
-}
-
-absl::Status NodeImpl::SetOptions(const OptionChanges& changes) {
-  return parts_->live_options->Set(
-      changes, parts_->replicator->view().configuration.size());
-}
-
-absl::Status NodeImpl::UpdateSecurity(const SecurityOptions& security,
-                                      absl::Duration timeout) {
-  return parts_->security->Update(security, Limit::In(timeout));
 }
 
 }  // namespace vigil

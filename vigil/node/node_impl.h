@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "vigil/node.h"
+#include "vigil/node/node_admin.h"
 #include "vigil/node/node_parts.h"
 
 namespace vigil {
@@ -36,17 +37,19 @@ class NodeImpl final : public Node {
                             const ReadOptions& options) const override;
   absl::StatusOr<PinnedValue> GetPinned(
       std::string_view key, const ReadOptions& options) const override;
-  Values GetMany(const std::vector<std::string_view>& keys,
-                 const ReadOptions& options) const override;
+  absl::StatusOr<Values> GetMany(const std::vector<std::string_view>& keys,
+                                 const ReadOptions& options) const override;
   absl::StatusOr<std::string> GetRange(
       std::string_view key, uint64_t offset, uint64_t length,
       const ReadOptions& options) const override;
-  bool Exists(std::string_view key, const ReadOptions& options) const override;
+  absl::StatusOr<bool> Exists(std::string_view key,
+                              const ReadOptions& options) const override;
   absl::StatusOr<KeyInfo> Inspect(std::string_view key,
                                   const ReadOptions& options) const override;
   absl::StatusOr<absl::Duration> TimeToLive(
       std::string_view key, const ReadOptions& options) const override;
-  bool Touch(std::string_view key, const ReadOptions& options) const override;
+  absl::StatusOr<bool> Touch(std::string_view key,
+                             const ReadOptions& options) const override;
   void Prefetch(absl::Span<const std::string_view> keys,
                 const ReadOptions& options) const override {
     if (HasDatabase(options)) parts_->engine->Prefetch(keys, options.database);
@@ -57,9 +60,10 @@ class NodeImpl final : public Node {
   absl::StatusOr<ScanPage> Scan(const ScanOptions& options) const override;
   absl::StatusOr<std::string> RandomKey(
       const ReadOptions& options) const override;
-  uint64_t KeyCount(const ReadOptions& options) const override;
-  void ForEach(const std::function<void(std::string_view, const Value&)>& visit,
-               const ReadOptions& options) const override;
+  absl::StatusOr<uint64_t> KeyCount(const ReadOptions& options) const override;
+  absl::Status ForEach(
+      const std::function<void(std::string_view, const Value&)>& visit,
+      const ReadOptions& options) const override;
   absl::StatusOr<Receipt> Update(absl::Span<const KeyName> keys,
                                  Transaction::Body body,
                                  const TransactOptions& options) override {
@@ -77,32 +81,8 @@ class NodeImpl final : public Node {
   absl::StatusOr<ReadPoint> Read(const Freshness& freshness,
                                  const std::function<void()>& read,
                                  absl::Duration timeout) const override;
-  absl::Status Backup(const std::string& dir,
-                      const WorkOptions& options) override;
   absl::Status PersistLog() override { return parts_->engine->Persist(); }
-  absl::Status Checkpoint(const WorkOptions& options) override {
-    return parts_->backups->Checkpoint(
-        *parts_->engine, Limit::In(options.timeout, options.cancel));
-  }
-  absl::Status AddMember(const std::string& name,
-                         absl::Duration timeout) override;
-  absl::Status AddReadReplica(const std::string& name,
-                              absl::Duration timeout) override;
-  absl::Status RemoveMember(const std::string& name,
-                            absl::Duration timeout) override;
-  absl::Status ReplaceMember(const std::string& name,
-                             const std::string& newcomer,
-                             absl::Duration timeout) override;
-  absl::StatusOr<RecoveryReport> Recover(
-      const RecoverOptions& options) override;
-  absl::Status MoveMember(const std::string& name, const std::string& address,
-                          absl::Duration timeout) override;
-  absl::Status SetOptions(const OptionChanges& changes) override;
-  Options GetOptions() const override { return *parts_->live_options->get(); }
-  absl::Status UpdateSecurity(const SecurityOptions& security,
-                              absl::Duration timeout) override;
-  absl::Status Failover(const std::string& target,
-                        absl::Duration timeout) override;
+  NodeAdmin& admin() override { return admin_; }
   void SetHealth(const absl::Status& health) override {
     if (parts_->handovers) parts_->handovers->SetHealth(health);
   }
@@ -115,6 +95,11 @@ class NodeImpl final : public Node {
   absl::StatusOr<Subscription> Watch(
       const WatchOptions& options,
       std::function<void(const ChangeBatch&)> callback) override;
+  absl::StatusOr<Subscription> Subscribe(
+      std::string_view channel,
+      std::function<void(std::string_view)> callback) override {
+    return parts_->messages->Subscribe(channel, std::move(callback));
+  }
 
  private:
   friend class NodeGuard;
@@ -130,8 +115,13 @@ class NodeImpl final : public Node {
   absl::Status NotFound(bool had_data) const {
     return parts_->presence->NotFound(had_data);
   }
+  bool SawAll(bool had_data) const {
+    return parts_->presence->SawAll(had_data);
+  }
+  absl::Status NoData() const { return parts_->presence->NoData(); }
 
   NodeParts* const parts_;  // owned, but another thread deletes it
+  NodeAdminImpl admin_{*parts_};
   const MonoTime opened_ = parts_->clock.Mono();
 };
 

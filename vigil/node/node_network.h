@@ -18,7 +18,7 @@
 #include "sentinel/monitor.h"
 #include "vigil/forward/forward_transport.h"
 #include "vigil/options.h"
-#include "vigil/service/admin_server.h"
+#include "vigil/rpc/admin_server.h"
 
 namespace vigil {
 

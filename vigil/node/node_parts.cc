@@ -32,7 +32,8 @@ CommandExecutor::Options MakeCommandOptions(const Options& options) {
                  .databases = options.databases,
                  .bounds = BoundsIn(options),
                  .forwards = forwards,
-                 .refuses_when_isolated = options.refuse_writes_when_isolated},
+                 .refuses_when_isolated = options.refuse_writes_when_isolated,
+                 .lease_seed = RandomFromSystem()},
       .forwarder = {.enabled = forwards,
                     .session = {RandomFromSystem(), RandomFromSystem()},
                     .seed = RandomFromSystem(),
@@ -41,13 +42,6 @@ CommandExecutor::Options MakeCommandOptions(const Options& options) {
                     .core = {.writes_max = forwarded_max,
                              .bytes_max = ForwardedBytesMax(options)}},
       .async_operations_max = options.async_operations_max};
-}
-
-sentinel::Options SentinelOptionsOf(const Options& options,
-                                    const replication::MemberPort& member) {
-  sentinel::Options to = MakeSentinelOptions(options, member);
-  to.profile = {.version = VIGIL_VERSION, .labels = options.labels};
-  return to;
 }
 
 // The route to the master, even if that is this node: a write that was sent to
@@ -149,9 +143,12 @@ absl::Status NodeParts::Start(const OpenStorage& open_storage,
   if (absl::Status s = OpenReplicator(); !s.ok()) return s;
   OpenOperations();
   if (absl::Status s = OpenMonitor(); !s.ok()) return s;
-  live_options.emplace(
-      options, [this](const Options& changed) { ApplyOptions(changed); },
-      callbacks.logger);
+  memory_limit.emplace(options, LiveLimit::Ports{*engine, *replicator,
+                                                 monitor ? &*monitor : nullptr,
+                                                 callbacks.logger});
+  if (absl::Status s = memory_limit->Save(); !s.ok()) return s;
+  live_options.emplace(options, std::bind_front(&NodeParts::ApplyOptions, this),
+                       callbacks.logger);
   if (absl::Status s = limit.Check(); !s.ok()) return s;
   PublishRole();  // before other nodes can change the role
   if (promotion) promotion->Advance(replicator->status().view);
@@ -168,6 +165,14 @@ absl::Status NodeParts::Start(const OpenStorage& open_storage,
   if (monitor)
     handovers.emplace(*replicator, *monitor, clock, callbacks.logger);
   return absl::OkStatus();
+}
+
+// Writes are still admitted meanwhile: this node may become their master.
+absl::Duration NodeParts::DrainWrites() {
+  const absl::Duration half = options.close_timeout / 2;
+  const MonoTime begun = clock.Mono();
+  if (started_) commands->forwarder().Drain(begun + half);
+  return drained_for_ = std::min(clock.Mono() - begun, half);
 }
 
 void NodeParts::EndCallbacks() {
@@ -197,6 +202,7 @@ NodeParts::~NodeParts() {
 }
 
 void NodeParts::Halt() {
+  DrainWrites();
   commands->Close();
   if (handovers) handovers->Stop();
   security->Stop();
@@ -212,9 +218,9 @@ void NodeParts::Halt() {
 // Each step ends what could still call into the parts that end after it.
 void NodeParts::Stop() {
   const absl::Duration half = options.close_timeout / 2;
-  const MonoTime halfway = clock.Mono() + half;
+  const MonoTime halfway = clock.Mono() + (half - drained_for_);
   // No write begins any more, and the replicas still have their master.
-  if (handovers) handovers->Leave(half / 2);
+  if (handovers) handovers->Leave((half - drained_for_) / 2);
   if (started_) AwaitQuorumBeforeClose(*engine, *replicator, clock, halfway);
   if (shortage_ != nullptr) {
     if (started_) OutlastShortage(*engine, *shortage_, clock, halfway);
@@ -234,6 +240,7 @@ void NodeParts::Stop() {
   // 6. The change stream: it reads the log for the application no more.
   if (changes) changes->Stop();
   // 7. The disk: everything is synced, and the state is marked as clean.
+  if (started_) memory_limit->Stop();
   if (started_)
     SyncAndMarkClean(*engine, *replicator, clock.Mono() + half,
                      callbacks.logger);
@@ -297,6 +304,7 @@ absl::Status NodeParts::OpenReplicator() {
     LogMessage(callbacks.logger, LogLevel::kWarning,
                replication::kOldCopyAdvice);
   }
+  restored_ = replication::AwaitsRestoredGroup(*engine, *state);
   const bool alone = replication::IsAlone(*state, engine->last_index());
   if (!options.join.empty() && alone) {
     LogMessage(
@@ -308,6 +316,7 @@ absl::Status NodeParts::OpenReplicator() {
       MakeReplicationOptions(options), *std::move(state), *engine,
       transports ? *transports->streams : no_network, clock, callbacks.logger,
       [this] {
+        memory_limit->Advance();
         PublishRole();
         if (monitor) return monitor->MemberChanged();
         promotion->Advance(replicator->status().view);
@@ -317,7 +326,9 @@ absl::Status NodeParts::OpenReplicator() {
         commands->OnCommitMoved();
       },
       replication::DroppedOptions{
-          .dir = options.data_dir.empty() ? "" : options.data_dir + "/dropped",
+          .dir = options.data_dir.empty()
+                     ? ""
+                     : replication::DroppedDirIn(options.data_dir),
           .listener =
               MakeDroppedFeed(callbacks.executor, callbacks.on_dropped_writes),
           .done_again = [this](const auto& record) {
@@ -330,18 +341,21 @@ absl::Status NodeParts::OpenReplicator() {
 // The parts that serve the application's calls.
 void NodeParts::OpenOperations() {
   Executor& executor = callbacks.executor;
-  changes.emplace(
-      *engine, [this] { return replicator->log_facts(); }, executor,
-      options.databases);
-  loads = std::make_shared<ReadThrough>(options, [this] {
-    return ReachesMaster(*replicator) && engine->shortage().ok();
-  });
+  now.emplace(*engine, *replicator, clock, [this] { changes->Wake(); });
+  const auto facts = [this] { return replicator->log_facts(); };
+  const auto ask_now = [this](absl::Duration patience) {
+    return now->Ask(patience);
+  };
+  changes.emplace(*engine, facts, executor, options.databases, ask_now);
+  messages.emplace(*changes, facts, ask_now, executor.exceptions());
+  loads = std::make_shared<ReadThrough>(
+      options,
+      [this] { return ReachesMaster(*replicator) && engine->shortage().ok(); },
+      [this](const Command& command) { return commands->Execute(command); });
   commands.emplace(
-      CommandExecutor::Ports{
-          *engine, *replicator,
-          transports ? *transports->to_master : no_network, executor, clock,
-          [this] { return NotMaster(); },
-          [this](const Command& command) { loads->OnCommand(command); }},
+      CommandExecutor::Ports{*engine, *replicator,
+                             transports ? *transports->to_master : no_network,
+                             executor, clock, [this] { return NotMaster(); }},
       MakeCommandOptions(options));
   reader = std::make_shared<FreshReader>(*engine, *replicator, executor, clock);
   transactions.emplace(Transactions::Ports{
@@ -369,6 +383,18 @@ void NodeParts::OpenOperations() {
   async.emplace(*commands, reader, *backups, *security, member_changes);
 }
 
+sentinel::Options NodeParts::SentinelOptionsOf(const Options& from) const {
+  sentinel::Options to = MakeSentinelOptions(from, *replicator);
+  to.profile = {.version = VIGIL_VERSION, .labels = from.labels};
+  to.clock_origin = {clock.Wall().ms - clock.Mono().ns / 1'000'000};
+  const replication::Configuration first = replicator->view().configuration;
+  if (restored_ && first.version == 0) {
+    to.restored = true;
+    to.members = first.members;
+  }
+  return to;
+}
+
 absl::Status NodeParts::OpenMonitor() {
   if (options.is_private()) return absl::OkStatus();
   sentinel::PersistentState state;
@@ -378,7 +404,7 @@ absl::Status NodeParts::OpenMonitor() {
     if (!read.ok()) return read.status();
     state = *read;
   }
-  const sentinel::Options to = SentinelOptionsOf(options, *replicator);
+  const sentinel::Options to = SentinelOptionsOf(options);
   if (absl::Status s = to.Validate(); !s.ok()) return s;
   const auto save = [this](const std::string& bytes) {
     return engine->WriteMeta(kSentinelMeta, bytes);
@@ -426,15 +452,19 @@ absl::Status NodeParts::AwaitMastership(const Limit& limit) {
   }
 }
 
-void NodeParts::ApplyOptions(const Options& changed) {
+void NodeParts::ApplyOptions(const Options& changed,
+                             const OptionChanges& asked) {
   engine->SetOptions(MakeEngineOptions(changed));
+  memory_limit->Change(changed, asked);
   replicator->SetOptions(MakeReplicationOptions(changed, options));
   commands->SetBounds(BoundsIn(changed));
-  if (monitor) monitor->SetOptions(SentinelOptionsOf(changed, *replicator));
+  if (monitor) monitor->SetOptions(SentinelOptionsOf(changed));
 }
 
-// Starts the threads whose work is due, and those that the system has refused.
 void NodeParts::Tick() {
+  memory_limit->Tick();
+  // These start the threads whose work is due, and those that the system has
+  // refused.
   security->Tick();
   callbacks.reporter.Retry();
   callbacks.executor.Retry();

@@ -28,11 +28,12 @@
 #include "replication/replicator.h"
 #include "replication/self_promotion.h"
 #include "sentinel/monitor.h"
-#include "vigil/admin/backups.h"
-#include "vigil/admin/handovers.h"
-#include "vigil/admin/live_options.h"
-#include "vigil/admin/live_security.h"
-#include "vigil/admin/member_changes.h"
+#include "vigil/control/backups.h"
+#include "vigil/control/handovers.h"
+#include "vigil/control/live_limit.h"
+#include "vigil/control/live_options.h"
+#include "vigil/control/live_security.h"
+#include "vigil/control/member_changes.h"
 #include "vigil/node/async_impl.h"
 #include "vigil/node/command_executor.h"
 #include "vigil/node/no_network.h"
@@ -44,8 +45,10 @@
 #include "vigil/read/data_presence.h"
 #include "vigil/read/fresh_reader.h"
 #include "vigil/read/read_through.h"
-#include "vigil/service/admin_server.h"
+#include "vigil/rpc/admin_server.h"
 #include "vigil/watch/change_stream.h"
+#include "vigil/watch/group_now.h"
+#include "vigil/watch/message_router.h"
 
 namespace vigil {
 
@@ -61,6 +64,9 @@ class NodeParts {
 
   // Call it once. After an error only some of the parts exist: destroy them.
   absl::Status Start(const OpenStorage& open_storage, const Limit& limit);
+  // Before the destructor: gives the writes that are being forwarded up to half of
+  // close_timeout to end. Returns how long that took.
+  absl::Duration DrainWrites();
   // The first steps of the destructor: those that do not wait for the disk.
   // Idempotent.
   void EndCallbacks();
@@ -84,7 +90,9 @@ class NodeParts {
   NoNetwork no_network;
   std::optional<replication::Replicator> replicator;
   std::optional<replication::SelfPromotion> promotion;  // if it starts alone
+  std::optional<GroupNow> now;
   std::optional<ChangeStream> changes;
+  std::optional<MessageRouter> messages;
   std::shared_ptr<ReadThrough> loads;
   std::optional<CommandExecutor> commands;
   std::shared_ptr<FreshReader> reader;
@@ -93,6 +101,7 @@ class NodeParts {
   std::shared_ptr<MemberChanges> member_changes;
   std::optional<AsyncImpl> async;
   std::optional<sentinel::Monitor> monitor;
+  std::optional<LiveLimit> memory_limit;
   std::optional<LiveOptions> live_options;
   std::optional<NodeServices> services;
   std::optional<Handovers> handovers;  // once the monitor runs
@@ -104,15 +113,18 @@ class NodeParts {
   absl::Status OpenReplicator();
   void OpenOperations();
   absl::Status OpenMonitor();
+  sentinel::Options SentinelOptionsOf(const Options& from) const;
   absl::Status OpenServices();
   absl::Status AwaitMastership(const Limit& limit);
-  void ApplyOptions(const Options& changed);
+  void ApplyOptions(const Options& changed, const OptionChanges& asked);
   void Tick();
   void PublishRole();
   absl::Status NotMaster() const;
 
   engine::Shortage* shortage_ = nullptr;  // that of the engine's storage
   bool started_ = false;                  // the replicator runs
+  bool restored_ = false;  // at the start: replication::AwaitsRestoredGroup
+  absl::Duration drained_for_;
   Signal role_published_;
 };
 

@@ -179,7 +179,7 @@ NodeStatus CollectStatus(NodeParts& parts, MonoTime opened) {
       .role = ToRoleView(from),
       .linked = from.view.linked,
       .syncing = from.syncing,
-      .loading = parts.engine->loading(),
+      .loading = parts.engine->loading() || !parts.presence->HasData(),
       .chained = from.chained,
       .last_index = engine.last_index,
       .persisted_index = engine.persisted_index,
@@ -210,12 +210,14 @@ NodeStatus CollectStatus(NodeParts& parts, MonoTime opened) {
   if (from.view.lineage) to.lineage = ToString(from.view.lineage);
   ReportMemory(engine, options->eviction_policy(), commands.forwarder().bytes(),
                to);
+  parts.memory_limit->Report(to.memory);
   to.back_pressure = commands.admission().back_pressure(engine.pressure);
   ReportStats(parts.engine->stats(), to);
   to.big_keys = ToBigKeys(parts.engine->big_keys());
   for (const engine::TaskStatus& work : parts.engine->tasks())
     to.works.push_back(ToWorkStatus(work));
   to.dropped_log_lines = parts.callbacks.reporter.dropped_lines();
+  to.callback_exceptions = parts.callbacks.executor.exceptions().caught();
   to.watchers = parts.changes->status();
   ReportMembers(from, to);
   ReportReplicas(from, parts.clock.Mono(), to);

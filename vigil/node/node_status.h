@@ -4,7 +4,7 @@
 
 #include "engine/base/clock.h"
 #include "replication/status_snapshot.h"
-#include "vigil/service/admin_message.h"
+#include "vigil/rpc/admin_message.h"
 #include "vigil/status.h"
 
 namespace vigil {

@@ -3,6 +3,7 @@
 #include <exception>
 
 #include "absl/container/inlined_vector.h"
+#include "absl/strings/str_cat.h"
 #include "engine/transaction.h"
 #include "vigil/write/expiry.h"
 #include "vigil/write/transaction_impl.h"
@@ -14,7 +15,13 @@ using TransactionMode = engine::TransactionScope::Mode;
 struct Transactions::Call {
   Call(absl::Span<const KeyName> declared, Transaction::Body run,
        const TransactOptions& given, int databases)
-      : body(run), options(given) {
+      : body(run), options(given), ack(given.ack) {
+    if (given.read_only && given.ack != Ack::kMemory) {
+      valid = absl::InvalidArgumentError(absl::StrCat(
+          "ack is '", ToString(given.ack),
+          "' in a read_only transaction; allowed: kMemory. For fresh data, run "
+          "it within Node::Read"));
+    }
     for (const KeyName& key : declared) {
       if (key.database < 0 || key.database >= databases)
         valid = CheckDatabase(key.database, databases);
@@ -26,7 +33,9 @@ struct Transactions::Call {
   const TransactOptions& options;
   absl::InlinedVector<engine::TransactionScope::Key, 8> keys;
   absl::Status valid;
-  absl::Status verdict;  // what the last run of the body returned
+  // Of the last run of the body: what it returned, and the Ack that it needs.
+  absl::Status verdict;
+  Ack ack;
 };
 
 // What a run on a replica asks of the master.
@@ -37,7 +46,8 @@ struct Transactions::Proposal {
                     .key = mutation.key,
                     .value = mutation.value,
                     .expires_at = ToTime(mutation.expires_at),
-                    .if_version = mutation.version});
+                    .if_version = mutation.version,
+                    .offset = mutation.offset});
   }
 
   OperationList operations;
@@ -47,10 +57,24 @@ absl::StatusOr<uint64_t> Transactions::Run(Call& call, TransactionMode mode,
                                            MonoTime deadline,
                                            Proposal* proposal) {
   bool given_up = false;  // by the body alone
-  const auto run = [&](engine::Transaction* transaction) {
-    TransactionImpl handle(*transaction, ports_.databases,
-                           ports_.commands.on_command());
+  // A read invalidates nothing. For a proposal, its checks do so on the master.
+  const std::function<void(const Command&)> none;
+  const auto& on_command =
+      mode == TransactionMode::kWrite ? ports_.commands.on_command() : none;
+  const auto run = [&](engine::Transaction* transaction) -> absl::Status {
+    TransactionImpl handle(*transaction, ports_.databases, on_command,
+                           call.options);
     call.verdict = call.body(handle);
+    call.ack = handle.ack();
+    if (!handle.misuse().ok()) {
+      call.verdict = handle.misuse();
+      call.ack = call.options.ack;
+    }
+    // It was admitted for a weaker Ack. A proposal is admitted by the master.
+    if (mode == TransactionMode::kWrite && call.ack != call.options.ack) {
+      const auto admitted = ports_.commands.admission().CheckAck(call.ack);
+      if (!admitted.ok()) return admitted.status();
+    }
     given_up = !call.verdict.ok() && transaction->status().ok();
     if (proposal != nullptr) {
       transaction->ForEachProposed(
@@ -59,9 +83,12 @@ absl::StatusOr<uint64_t> Transactions::Run(Call& call, TransactionMode mode,
     }
     return call.verdict;
   };
-  absl::StatusOr<uint64_t> index = ports_.engine.Transact(
-      {.keys = call.keys, .all_keys = call.options.all_keys, .mode = mode}, run,
-      deadline);
+  absl::StatusOr<uint64_t> index =
+      ports_.engine.Transact({.keys = call.keys,
+                              .all_keys = call.options.all_keys,
+                              .mode = mode,
+                              .busy_after = call.options.busy_after},
+                             run, deadline);
   if (given_up) return 0;
   return index;
 }
@@ -78,12 +105,16 @@ absl::Status Transactions::RunReadOnly(Call& call) {
 absl::StatusOr<Written> Transactions::RunOnMaster(Call& call,
                                                   absl::Duration timeout) {
   const bool waits = timeout > absl::ZeroDuration();
+  Command command{.ack = call.options.ack, .timeout = timeout};
   return ports_.commands.writer().Apply(
-      {.ack = call.options.ack, .timeout = timeout},
+      command,
       {.on_full = waits ? OnFull::kWait : OnFull::kRefuse,
        .defer_send = !waits},
       [&](MonoTime deadline) {
-        return Run(call, TransactionMode::kWrite, deadline);
+        absl::StatusOr<uint64_t> index =
+            Run(call, TransactionMode::kWrite, deadline);
+        command.ack = call.ack;
+        return index;
       });
 }
 
@@ -104,7 +135,8 @@ absl::StatusOr<TransactResult> Transactions::Transact(
   if (!ack.verdict.ok()) return ack.verdict;
   return TransactResult{.receipt = ack.receipt,
                         .changed = ack.applied,
-                        .pending = !ack.reached()};
+                        .pending = !ack.reached(),
+                        .ack = call.ack};
 }
 
 absl::StatusOr<Receipt> Transactions::Update(absl::Span<const KeyName> keys,
@@ -134,8 +166,10 @@ absl::StatusOr<Receipt> Transactions::RunOnReplica(Call& call,
     Proposal proposal;
     absl::Status ran;
     std::exception_ptr thrown;  // must not unwind the reader
+    uint64_t swapped_at = 0;
     const auto propose = [&] {
       proposal = {};
+      swapped_at = ports_.engine.last_swap_index();
       try {
         ran =
             Run(call, TransactionMode::kPropose, deadline, &proposal).status();
@@ -152,10 +186,12 @@ absl::StatusOr<Receipt> Transactions::RunOnReplica(Call& call,
     if (!ran.ok()) return ran;
     const absl::Duration left = deadline - ports_.clock.Mono();
     if (left <= absl::ZeroDuration()) return late;
+    // `point` may be after the body, and the master looks for swaps only after that.
+    if (ports_.engine.last_swap_index() != swapped_at) continue;
 
-    Command batch = Command::Of(Command::Kind::kBatch,
-                                {.ack = call.options.ack, .timeout = left},
-                                &proposal.operations);
+    Command batch =
+        Command::Of(Command::Kind::kBatch, {.ack = call.ack, .timeout = left},
+                    &proposal.operations);
     batch.receipt = {.epoch = point->epoch, .index = point->index};
     const absl::StatusOr<Outcome> outcome = ports_.commands.Execute(batch);
     if (outcome.ok() && !call.verdict.ok()) return call.verdict;

@@ -19,18 +19,17 @@ namespace vigil {
 
 class DataPresence {
  public:
+  // A node that begins empty cannot tell whether its group is new or whether it has
+  // lost its data, until it has formed the group or caught up with it.
   // REQUIRES: the engine has just been opened.
   DataPresence(const engine::Engine& engine, const Options& options)
       : engine_(engine),
         frees_data_(!options.serve_during_full_sync),
-        joins_(!options.join.empty()),
-        began_empty_(engine.last_index() == 0) {}
+        began_empty_(engine.last_index() == 0),
+        awaits_data_(began_empty_) {}
 
   void OnStatus(const replication::ReplicatorStatus& status) {
-    // After an interruption, the first sync is still the first.
-    awaits_data_ =
-        began_empty_ && !status.view.formed &&
-        (awaits_data_ || status.view.lineage || status.syncing || joins_);
+    awaits_data_ = began_empty_ && !status.view.formed;
   }
 
   // Every Get asks this, so it calls the engine only if that can have freed its
@@ -39,12 +38,13 @@ class DataPresence {
     return !awaits_data_ && !(frees_data_ && engine_.loading());
   }
 
-  // The answer to a miss. `had_data` is what HasData() said before the lookup:
-  // the data may have arrived since then.
+  // Whether a lookup has seen all keys. `had_data` is what HasData() said before
+  // it: the data may have arrived since then.
+  bool SawAll(bool had_data) const { return had_data && HasData(); }
+  // The answer to a miss.
   absl::Status NotFound(bool had_data) const {
     // A miss is normal, so its status has no message: that costs nothing.
-    if (had_data && HasData())
-      return absl::Status(absl::StatusCode::kNotFound, "");
+    if (SawAll(had_data)) return absl::Status(absl::StatusCode::kNotFound, "");
     return NoData();
   }
   absl::Status NoData() const {
@@ -57,10 +57,9 @@ class DataPresence {
  private:
   const engine::Engine& engine_;
   const bool frees_data_;  // for a full sync
-  const bool joins_;
   const bool began_empty_;
-  // The group has data, but this node has not received them yet.
-  std::atomic<bool> awaits_data_{false};
+  // The group may have data that this node has not received yet.
+  std::atomic<bool> awaits_data_;
 };
 
 }  // namespace vigil

@@ -77,12 +77,21 @@ absl::StatusOr<ReadPoint> FreshReader::Read(const Freshness& freshness,
 uint64_t FreshReader::Begin(const Freshness& freshness,
                             std::function<void()> read, absl::Duration timeout,
                             FreshRead::Done done) {
+  const auto threw = std::make_shared<bool>(false);
+  auto guarded = [this, threw, read = std::move(read)] {
+    if (read && !executor_.exceptions().Run("Read", read)) *threw = true;
+  };
+  auto answer = [threw,
+                 done = std::move(done)](absl::StatusOr<ReadPoint> point) {
+    if (*threw) point = absl::UnknownError("`read` threw an exception");
+    done(std::move(point));
+  };
   const uint64_t number =
       Add({.freshness = freshness,
            .deadline = clock_.Mono() + timeout,
-           .read = std::move(read),
+           .read = std::move(guarded),
            .run = [this](auto step) { executor_.Post(std::move(step)); },
-           .done = std::move(done)});
+           .done = std::move(answer)});
   late_.Began();
   return number;
 }

@@ -1,7 +1,5 @@
 #include "vigil/read/read_through.h"
 
-#include <iterator>
-
 #include "absl/cleanup/cleanup.h"
 #include "absl/status/status.h"
 #include "engine/mutation/mutation.h"
@@ -14,16 +12,8 @@ bool IsMiss(const absl::Status& status) {
   return absl::IsNotFound(status) || absl::IsUnavailable(status);
 }
 
-bool MayDelete(const Operation& operation) {
-  return operation.kind == Operation::Kind::kDelete ||
-         operation.kind == Operation::Kind::kExpire ||
-         operation.kind == Operation::Kind::kRename;
-}
-
-bool ConcernsAllKeys(const Command& command) {
-  return command.kind == Command::Kind::kFlushDatabase ||
-         command.kind == Command::Kind::kFlushAll ||
-         command.kind == Command::Kind::kSwapDatabases;
+absl::Status NodeIsGone() {
+  return absl::CancelledError("the node is being destroyed");
 }
 
 }  // namespace
@@ -46,15 +36,30 @@ absl::StatusOr<std::string> ReadThrough::GetOrLoad(Node& node,
   if (!loader) return absl::InvalidArgumentError("the loader is empty");
 
   const auto self = shared_from_this();
-  const auto [other, own] = JoinOrBegin({options.database, std::string(key)});
-  if (other != nullptr) return Await(*other, options.timeout);
-  const auto end = absl::MakeCleanup([this, place = own] { End(place); });
-  Load& load = *own->second;
-  // A load of this key may have ended since the miss. Looking again in any case
+  uint64_t lease = 0;
+  if (!WhileOpen([&] { lease = AcquireLease(key, set); })) return NodeIsGone();
+  const Joined joined =
+      JoinOrBegin({options.database, std::string(key)}, lease, options.timeout);
+  if (joined.other != nullptr) return Await(*joined.other, options.timeout);
+  const auto end = absl::MakeCleanup([&] { End(joined.own); });
+  Load& load = *joined.own->second;
+  // Another load may have stored the key since the miss. Looking again in any case
   // would count each miss twice.
-  if (ended_ != ended_before) hit = node.Get(key, {options.database});
-  if (hit.ok()) return *Publish(load, std::move(hit->data));
-  return LoadAndStore(node, key, loader, set, load);
+  if (!joined.alone || ended_ != ended_before)
+    WhileOpen([&] { hit = node.Get(key, {options.database}); });
+  const std::shared_ptr<const Result> loaded =
+      Publish(load, hit.ok() ? Result(std::move(hit->data)) : loader());
+  const bool stores = !hit.ok() && loaded->ok();
+  std::optional<Value> newer;
+  WhileOpen(
+      [&] { newer = EndLease(lease, key, stores ? &**loaded : nullptr, set); });
+  return newer ? *Publish(load, std::move(newer->data)) : *loaded;
+}
+
+bool ReadThrough::WhileOpen(const std::function<void()>& use_node) {
+  CallbackGate::Guard(gate_, use_node)();
+  const MutexLock lock(mu_);
+  return !stopped_;
 }
 
 // Otherwise each call would run the loader, and nobody would learn why.
@@ -66,14 +71,33 @@ absl::Status ReadThrough::Validate(std::string_view key,
   return engine::Validate({.key = key}, {.key_bytes_max = key_bytes_max_});
 }
 
-std::pair<std::shared_ptr<ReadThrough::Load>, ReadThrough::Loads::iterator>
-ReadThrough::JoinOrBegin(Name name) {
+uint64_t ReadThrough::AcquireLease(std::string_view key,
+                                   const SetOptions& set) {
+  if (!reaches_master_()) return 0;
+  Command command = Command::Of({.key = key}, set);
+  command.kind = Command::Kind::kLease;
+  const absl::StatusOr<Outcome> granted = execute_(command);
+  return granted.ok() ? granted->first.size : 0;
+}
+
+// A caller without a lease cannot tell which load is stale, and takes the newest.
+ReadThrough::Joined ReadThrough::JoinOrBegin(Name name, uint64_t lease,
+                                             absl::Duration timeout) {
+  const MonoTime now = clock_.Mono();
   const MutexLock lock(mu_);
   const auto [first, after] = loads_.equal_range(name);
-  if (first != after && !std::prev(after)->second->stale)
-    return {std::prev(after)->second, {}};
-  ++running_;
-  return {nullptr, loads_.emplace(std::move(name), std::make_shared<Load>())};
+  Joined joined{.alone = first == after};
+  for (auto it = first; it != after; ++it) {
+    const std::shared_ptr<Load>& load = it->second;
+    if (load->thread == std::this_thread::get_id()) return {.other = load};
+    if (now < load->overdue_at && (lease == 0 || lease == load->lease))
+      joined.other = load;
+  }
+  if (joined.other != nullptr) return joined;
+  joined.own = loads_.emplace(std::move(name), std::make_shared<Load>());
+  joined.own->second->lease = lease;
+  joined.own->second->overdue_at = now + timeout;
+  return joined;
 }
 
 ReadThrough::Result ReadThrough::Await(Load& load, absl::Duration timeout) {
@@ -93,42 +117,35 @@ ReadThrough::Result ReadThrough::Await(Load& load, absl::Duration timeout) {
       return absl::AbortedError(
           "the loader of another thread threw an exception; try again");
     }
-    if (result == nullptr && stopped_)
-      return absl::CancelledError("the node is being destroyed");
+    if (result == nullptr && stopped_) return NodeIsGone();
+    if (result == nullptr) load.overdue_at = MonoTime{};
   }
   if (result != nullptr) return *result;
   return absl::DeadlineExceededError(
-      "the loader of another thread did not return in time; it goes on");
+      "the loader of another thread did not return in time; the next call "
+      "loads again");
 }
 
-ReadThrough::Result ReadThrough::LoadAndStore(Node& node, std::string_view key,
-                                              const Loader& loader,
-                                              const SetOptions& set,
-                                              Load& load) {
-  const std::shared_ptr<const Result> loaded = Publish(load, loader());
-  if (!loaded->ok()) return *loaded;
-  std::optional<Value> newer;
-  const std::function<void()> store = [&] {
-    newer = Store(node, key, **loaded, set, load);
-  };
-  CallbackGate::Guard(gate_, store)();
-  return newer ? *Publish(load, std::move(newer->data)) : *loaded;
-}
-
-std::optional<Value> ReadThrough::Store(Node& node, std::string_view key,
-                                        std::string_view value,
-                                        const SetOptions& set,
-                                        const Load& load) {
-  if (IsStale(load) || !reaches_master_()) return std::nullopt;
-  absl::StatusOr<SetResult> stored = node.Set(key, value, set);
-  if (!stored.ok()) return std::nullopt;
-  // A delete may have overtaken the Set. It cannot be made to wait instead: an
-  // asynchronous call never blocks.
-  if (stored->applied && IsStale(load)) {
-    Batch undo;
-    undo.In(set.database).Check(key, stored->receipt.index).Delete(key);
-    node.Write(undo, {.timeout = set.timeout}).IgnoreError();
+std::optional<Value> ReadThrough::EndLease(uint64_t lease, std::string_view key,
+                                           const std::string* value,
+                                           const SetOptions& set) {
+  if (lease == 0 || !reaches_master_()) return std::nullopt;
+  if (value == nullptr) {
+    // A write that names the key, and changes nothing.
+    OperationList check;
+    check.Add({.kind = Operation::Kind::kCheck,
+               .database = set.database,
+               .key = key});
+    execute_(
+        Command::Of(Command::Kind::kBatch, {.timeout = set.timeout}, &check))
+        .IgnoreError();
+    return std::nullopt;
   }
+  Command fill = Command::Of(Operation::Set(key, *value, set), set);
+  fill.kind = Command::Kind::kFill;
+  fill.lease = lease;
+  absl::StatusOr<Outcome> stored = execute_(fill);
+  if (!stored.ok()) return std::nullopt;
   return std::move(stored->previous);
 }
 
@@ -140,35 +157,13 @@ std::shared_ptr<const ReadThrough::Result> ReadThrough::Publish(Load& load,
   return shared;
 }
 
-bool ReadThrough::IsStale(const Load& load) {
-  const MutexLock lock(mu_);
-  return load.stale;
-}
-
 void ReadThrough::End(Loads::iterator place) {
   const std::shared_ptr<Load> load = place->second;  // freed after the lock
   const MutexLock lock(mu_);
   load->ended = true;
   load->changed.NotifyAll();
   loads_.erase(place);
-  --running_;
   ++ended_;
-}
-
-void ReadThrough::OnCommand(const Command& command) {
-  if (running_ == 0) return;
-  if (ConcernsAllKeys(command)) {
-    const MutexLock lock(mu_);
-    for (const auto& [name, load] : loads_) load->stale = true;
-    return;
-  }
-  ForEachOperation(command, [this](const Operation& operation) {
-    if (!MayDelete(operation)) return;
-    const Name name(operation.database, operation.key);
-    const MutexLock lock(mu_);
-    for (auto [it, after] = loads_.equal_range(name); it != after; ++it)
-      it->second->stale = true;
-  });
 }
 
 void ReadThrough::Stop() {

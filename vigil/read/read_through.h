@@ -1,13 +1,13 @@
 // ReadThrough: implements Node::GetOrLoad. The threads that miss a key share
 // one load ("single flight").
 //
-//   miss ─▶ is the key being loaded? ─ no ─▶ loader ─▶ Set, if absent ─▶ end
-//                     └ yes: wait ◀───────────────────────────────────────┘
+//   miss ─▶ lease ─▶ is it being loaded ─ no ─▶ loader ─▶ Set, if the lease holds
+//                    under this lease?                                     │
+//                     └ yes: wait ◀────────────────────────────────────────┘
 //
-// A value that is written meanwhile wins, because the Set is conditional. A
-// delete of the missing key leaves no trace in the data, so the node reports
-// its commands here, and the load becomes stale: its value is not stored, and
-// later callers do not wait for it.
+// Any write of the key ends its lease (write/leases.h). The value that is being
+// loaded is then not stored, and later callers get another lease, and so do not wait
+// for it. Nor do they wait for a load that has outlasted a time-out: it may hang.
 //
 // Thread-safety: thread-safe. No lock is held while a loader runs.
 // Lifetime: owned by a shared_ptr, which each load shares. After Stop() a load
@@ -38,19 +38,20 @@ namespace vigil {
 
 class ReadThrough : public std::enable_shared_from_this<ReadThrough> {
  public:
+  using Execute = std::function<absl::StatusOr<Outcome>(const Command&)>;
+
   // `reaches_master`: whether a write could be applied without waiting for a
   // failover or a sync.
-  ReadThrough(const Options& options, std::function<bool()> reaches_master)
+  ReadThrough(const Options& options, std::function<bool()> reaches_master,
+              Execute execute)
       : databases_(options.databases),
         key_bytes_max_(options.key_bytes_max),
-        reaches_master_(std::move(reaches_master)) {}
+        reaches_master_(std::move(reaches_master)),
+        execute_(std::move(execute)) {}
 
   absl::StatusOr<std::string> GetOrLoad(Node& node, std::string_view key,
                                         const Loader& loader,
                                         const LoadOptions& options);
-
-  // Call it before each command of this node is executed. Does not block.
-  void OnCommand(const Command& command);
 
   // Ends the waits with kCancelled, and waits for the writes of loads, but not
   // for loaders. Idempotent.
@@ -62,31 +63,38 @@ class ReadThrough : public std::enable_shared_from_this<ReadThrough> {
   // Guarded by mu_.
   struct Load {
     const std::thread::id thread = std::this_thread::get_id();
+    uint64_t lease = 0;  // 0: none, so the value is not stored
+    MonoTime overdue_at;
     std::shared_ptr<const Result> result;  // null while the loader runs
-    bool stale = false;
     bool ended = false;
     CondVar changed;
   };
-  // Of the loads of one key, all but the last are stale.
-  using Loads = std::multimap<Name, std::shared_ptr<Load>>;
+  using Loads = std::multimap<Name, std::shared_ptr<Load>>;  // the oldest first
+  struct Joined {
+    std::shared_ptr<Load> other;  // the load to wait for; or null, and
+    Loads::iterator own;          // the place of a new one,
+    bool alone = false;           // which is the only one of its key
+  };
 
+  // Calls `use_node` unless the node is gone. False: it is being destroyed.
+  bool WhileOpen(const std::function<void()>& use_node);
   absl::Status Validate(std::string_view key, const SetOptions& set) const;
-  // Returns the load to wait for, or null and the place of a new one.
-  std::pair<std::shared_ptr<Load>, Loads::iterator> JoinOrBegin(Name name);
+  // Returns 0 if there is none to be had.
+  uint64_t AcquireLease(std::string_view key, const SetOptions& set);
+  Joined JoinOrBegin(Name name, uint64_t lease, absl::Duration timeout);
   Result Await(Load& load, absl::Duration timeout);
-  Result LoadAndStore(Node& node, std::string_view key, const Loader& loader,
-                      const SetOptions& set, Load& load);
-  // Returns the value that a write has stored first, if any.
-  std::optional<Value> Store(Node& node, std::string_view key,
-                             std::string_view value, const SetOptions& set,
-                             const Load& load);
+  // Stores `value`, unless it is null. Returns the value that a write has stored
+  // first, if any.
+  std::optional<Value> EndLease(uint64_t lease, std::string_view key,
+                                const std::string* value,
+                                const SetOptions& set);
   std::shared_ptr<const Result> Publish(Load& load, Result result);
-  bool IsStale(const Load& load);
   void End(Loads::iterator place);
 
   const int databases_;
   const size_t key_bytes_max_;
   const std::function<bool()> reaches_master_;
+  const Execute execute_;
   const SystemClock clock_;
   // Between a loader's return and the node.
   const std::shared_ptr<CallbackGate> gate_ = std::make_shared<CallbackGate>();
@@ -94,8 +102,7 @@ class ReadThrough : public std::enable_shared_from_this<ReadThrough> {
   Mutex mu_;
   Loads loads_ ABSL_GUARDED_BY(mu_);
   bool stopped_ ABSL_GUARDED_BY(mu_) = false;
-  // Changed under mu_, but hits and writes read them without it.
-  std::atomic<size_t> running_{0};
+  // Changed under mu_, but hits read it without.
   std::atomic<uint64_t> ended_{0};
 };
 

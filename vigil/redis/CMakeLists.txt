@@ -1,10 +1,10 @@
-# vigil::redis, the Redis port. It uses only the API of vigil::vigil.
+# vigil::redis, the Redis port. It reaches data only through the API of vigil::vigil.
 find_path(VIGIL_ASIO_INCLUDE asio.hpp)
 if(NOT VIGIL_ASIO_INCLUDE)
   message(FATAL_ERROR "vigil::redis needs asio (Debian: libasio-dev). "
     "To build without it, set VIGIL_BUILD_REDIS=OFF.")
 endif()
-set(absl_parts flat_hash_map statusor str_format strings time)
+set(absl_parts cord flat_hash_map statusor str_format strings time)
 list(TRANSFORM absl_parts PREPEND absl::)
 
 # The protocol alone.
@@ -13,12 +13,10 @@ vigil_library(vigil_resp SOURCES resp/*.cc LINK ${absl_parts})
 # redis.conf and sentinel.conf.
 vigil_library(vigil_redis_config SOURCES config/*.cc LINK vigil_resp)
 
-# What a sentinel answers. For vigil-server; not in the library.
-vigil_library(vigil_redis_sentinel SOURCES sentinel/*.cc LINK vigil_redis_config)
-
 # With its inner headers, for tests and programs. They link the node after it.
-vigil_library(vigil_redis_parts SOURCES session/*.cc server/*.cc commands/*.cc net/*.cc
-  LINK vigil_redis_config OpenSSL::SSL Threads::Threads)
+vigil_library(vigil_redis_parts
+  SOURCES pubsub/*.cc dispatch/*.cc session/*.cc commands/*.cc net/*.cc
+  LINK vigil_redis_config vigil_base OpenSSL::SSL)
 target_include_directories(vigil_redis_parts SYSTEM PRIVATE ${VIGIL_ASIO_INCLUDE})
 
 add_subdirectory(lua)
@@ -31,9 +29,15 @@ target_link_libraries(vigil_redis PUBLIC vigil PRIVATE ${absl_parts} OpenSSL::SS
 foreach(part IN LISTS VIGIL_LUA_TARGETS)
   target_sources(vigil_redis PRIVATE $<TARGET_OBJECTS:${part}>)
 endforeach()
-target_link_libraries(vigil_redis PRIVATE ${VIGIL_LUA_LIBRARIES})
+if(VIGIL_BUILD_LUA)
+  target_sources(vigil_redis PRIVATE ${VIGIL_LUA_OBJECT})
+  add_dependencies(vigil_redis vigil_lua)
+  target_link_libraries(vigil_redis PRIVATE OpenSSL::Crypto)
+endif()
 set_target_properties(vigil_redis PROPERTIES EXPORT_NAME redis LINKER_LANGUAGE CXX)
 if(BUILD_SHARED_LIBS)
+  # libvigil.so hides its own.
+  target_sources(vigil_redis PRIVATE $<TARGET_OBJECTS:vigil_base>)
   foreach(property IN ITEMS LINK_OPTIONS LINK_DEPENDS VERSION SOVERSION INSTALL_RPATH_USE_LINK_PATH)
     get_target_property(value vigil ${property})
     set_target_properties(vigil_redis PROPERTIES ${property} "${value}")

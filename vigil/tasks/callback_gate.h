@@ -11,6 +11,7 @@
 #include <memory>
 #include <utility>
 
+#include "absl/cleanup/cleanup.h"
 #include "engine/base/mutex.h"
 
 namespace vigil {
@@ -26,18 +27,20 @@ class CallbackGate {
     return [gate = std::move(gate), call = std::move(call)](Args... args) {
       if (!gate->Enter()) return;
       const CallbackGate* const outer = std::exchange(inside_, gate.get());
+      const absl::Cleanup leave = [&] {
+        inside_ = outer;
+        gate->Leave();
+      };
       call(std::forward<Args>(args)...);
-      inside_ = outer;
-      gate->Leave();
     };
   }
 
-  // Lets no more calls through, and waits for those that are running.
-  // Idempotent. REQUIRES: the caller is not inside such a call.
+  // Lets no more calls through, and waits for those that are running, unless
+  // the caller is inside one. Idempotent.
   void Close() {
     MutexLock lock(mu_);
     closed_ = true;
-    while (calls_ > 0) left_.Wait(mu_);
+    while (calls_ > 0 && !IsInside()) left_.Wait(mu_);
   }
 
   // Whether this thread is in a call that the gate has let through.

@@ -4,8 +4,9 @@
 
 namespace vigil {
 
-Executor::Executor(const char* thread, bool begun)
-    : begun_(begun),
+Executor::Executor(const char* thread, bool begun, ExceptionBarrier exceptions)
+    : exceptions_(std::move(exceptions)),
+      begun_(begun),
       worker_(std::make_shared<Worker>(thread, [this] { return Run(); })) {}
 
 void Executor::Post(std::function<void()> task) {

@@ -19,6 +19,7 @@
 #include "engine/base/clock.h"
 #include "engine/base/mutex.h"
 #include "engine/base/worker.h"
+#include "vigil/tasks/exception_barrier.h"
 
 namespace vigil {
 
@@ -26,7 +27,8 @@ namespace vigil {
 class Executor {
  public:
   // `thread` names the thread. Unless `begun`, no task runs before Begin().
-  explicit Executor(const char* thread = "vigil-callback", bool begun = true);
+  explicit Executor(const char* thread = "vigil-callback", bool begun = true,
+                    ExceptionBarrier exceptions = {});
   ~Executor() { Stop(); }
 
   // Runs `task` after the tasks that were posted before. REQUIRES: the caller
@@ -44,11 +46,14 @@ class Executor {
   void Retry() { worker_->Retry(); }
   bool IsCurrentThread() const { return worker_->IsCurrent(); }
   size_t waiting() const;
+  // A task must not throw: it calls the application behind this.
+  const ExceptionBarrier& exceptions() const { return exceptions_; }
 
  private:
   MonoTime Run();
   void TakeDue() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
 
+  const ExceptionBarrier exceptions_;
   mutable Mutex mu_;
   std::deque<std::function<void()>> tasks_ ABSL_GUARDED_BY(mu_);
   std::multimap<MonoTime, std::function<void()>> later_ ABSL_GUARDED_BY(mu_);

@@ -1,5 +1,5 @@
 // ReportQueue: takes reports (log lines, progress) to a function of the
-// application that may be slow, block for good, or throw. Whoever reports never
+// application that may be slow, or block for good. Whoever reports never
 // waits for it.
 //
 //   Put ─▶ queue ─▶ a thread, while the queue is not empty ─▶ sink
@@ -32,7 +32,7 @@ namespace vigil {
 template <typename Report>
 class ReportQueue : public std::enable_shared_from_this<ReportQueue<Report>> {
  public:
-  // If it returns false or throws, the report counts as dropped.
+  // If it returns false, the report counts as dropped. Must not throw.
   using Sink = std::function<bool(const Report&)>;
   // Makes the report which says that so many were dropped.
   using Notice = std::function<Report(uint64_t dropped)>;
@@ -102,10 +102,10 @@ class ReportQueue : public std::enable_shared_from_this<ReportQueue<Report>> {
 
   void Run() {
     while (const std::optional<Report> report = Take()) {
-      if (!Deliver(*report)) ++dropped_;
+      if (!sink_(*report)) ++dropped_;
       const uint64_t dropped = dropped_;
       if (notice_ && dropped > noticed_ && CaughtUp() &&
-          Deliver(notice_(dropped - noticed_))) {
+          sink_(notice_(dropped - noticed_))) {
         noticed_ = dropped;
       }
     }
@@ -127,14 +127,6 @@ class ReportQueue : public std::enable_shared_from_this<ReportQueue<Report>> {
   bool CaughtUp() {
     MutexLock lock(mu_);
     return reports_.empty() && !closed_;
-  }
-
-  bool Deliver(const Report& report) {
-    try {
-      return sink_(report);
-    } catch (...) {
-      return false;
-    }
   }
 
   const char* const thread_;

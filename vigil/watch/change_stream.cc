@@ -52,7 +52,8 @@ Change ToChange(const engine::ChangeView& view, bool with_value) {
   Change change{.index = view.index,
                 .kind = static_cast<ChangeKind>(view.kind),
                 .database = view.database,
-                .key = std::string(view.key)};
+                .key = std::string(view.key),
+                .offset = view.offset};
   if (with_value || change.kind == ChangeKind::kPublished)
     change.value = view.value;
   if (view.expires_at != WallTime{}) {
@@ -100,6 +101,7 @@ struct ChangeStream::Watcher {
   const Callback callback;
   // Only the stream's thread touches these.
   ChangeCursor cursor;
+  Now start;  // set: it waits until this node has caught up with that
   bool fell_out = false;  // of the log, and has read nothing since
   // The index up to which changes were delivered, and the number of gaps. Other
   // threads read them, too.
@@ -136,11 +138,12 @@ struct ChangeStream::State {
 };
 
 ChangeStream::ChangeStream(engine::Engine& engine, Facts facts,
-                           Executor& executor, int databases)
+                           Executor& executor, int databases, AskNow ask_now)
     : engine_(engine),
       facts_(std::move(facts)),
       executor_(executor),
       databases_(databases),
+      ask_now_(std::move(ask_now)),
       state_(std::make_shared<State>(engine.appended(),
                                      [this] { return Run(); })) {}
 
@@ -148,12 +151,25 @@ absl::StatusOr<Subscription> ChangeStream::Watch(const WatchOptions& options,
                                                  Callback callback) {
   if (absl::Status valid = Check(options, databases_); !valid.ok())
     return valid;
+  if (options.after && options.from_local_data) {
+    return absl::InvalidArgumentError(
+        "WatchOptions::after and from_local_data are both set; allowed: one");
+  }
+  Now start;
+  if (ask_now_ && !options.after && !options.from_local_data) {
+    start = ask_now_(options.timeout);
+    const std::optional<Position> known = start();
+    if (known && known->index <= engine_.last_index()) start = nullptr;
+  }
   const replication::LogFacts facts = facts_();
-  // "Now" is what a read would see, committed or not.
+  // What a read would see, committed or not.
   const Position after = options.after
                              ? ToPosition(*options.after)
                              : facts.history.PositionAt(engine_.last_index());
-  auto added = std::make_shared<Watcher>(options, std::move(callback), after);
+  auto added = std::make_shared<Watcher>(
+      options, executor_.exceptions().Around("Watch", std::move(callback)),
+      after);
+  added->start = std::move(start);
   // Otherwise they would be those of another log.
   if (!facts.replacing && facts.history.PositionAt(after.index) == after)
     added->numbers = NumbersAt(engine_, after.index);
@@ -232,16 +248,30 @@ MonoTime ChangeStream::Run() {
 // Takes `watcher` one group further. Returns false if there is nothing to read
 // now.
 bool ChangeStream::Step(const std::shared_ptr<Watcher>& watcher) {
+  // Before the facts, so that their history has its epoch.
+  uint64_t start = 0;
+  if (watcher->start) {
+    const std::optional<Position> known = watcher->start();
+    if (!known) return false;
+    start = known->index;
+  }
   const replication::LogFacts facts = facts_();
   if (facts.replacing) return false;
   const uint64_t last = engine_.last_index();
+  if (start > last) return false;
   if (const auto gap = watcher->cursor.Settle(facts, last)) {
     Deliver(watcher, {.gap = gap});
     return true;
   }
+  ChangeCursor& cursor = watcher->cursor;
+  watcher->start = nullptr;
+  // The subscriber may have read the data that these records have changed.
+  if (start >= cursor.next()) {
+    Deliver(watcher, {.gap = cursor.SkipTo(start + 1, facts.history)});
+    return true;
+  }
   const uint64_t end =
       watcher->uncommitted ? last : std::min(facts.commit, last);
-  ChangeCursor& cursor = watcher->cursor;
   if (cursor.next() > end) return false;
   if (!watcher->numbers)
     watcher->numbers = NumbersAt(engine_, cursor.next() - 1);

@@ -32,6 +32,7 @@
 #include "vigil/node.h"
 #include "vigil/status.h"
 #include "vigil/tasks/executor.h"
+#include "vigil/watch/group_now.h"
 
 namespace vigil {
 
@@ -48,9 +49,9 @@ class ChangeStream {
   using Callback = std::function<void(const ChangeBatch&)>;
 
   // `facts` may be called from any thread, and never blocks. `databases` is the
-  // number of databases.
+  // number of databases. Without `ask_now`, "now" is the end of this log.
   ChangeStream(engine::Engine& engine, Facts facts, Executor& executor,
-               int databases);
+               int databases, AskNow ask_now = nullptr);
   ~ChangeStream() { Stop(); }
 
   // kInvalidArgument: an option is out of range.
@@ -85,6 +86,7 @@ class ChangeStream {
   const Facts facts_;
   Executor& executor_;
   const int databases_;
+  const AskNow ask_now_;
   const std::shared_ptr<State> state_;
 };
 

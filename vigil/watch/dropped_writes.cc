@@ -1,13 +1,19 @@
 #include "vigil/dropped_writes.h"
 
+#include <algorithm>
 #include <deque>
+#include <filesystem>
 #include <memory>
 #include <optional>
+#include <system_error>
 #include <utility>
 
+#include "absl/strings/str_cat.h"
 #include "engine/base/limit.h"
 #include "engine/record/databases.h"
+#include "engine/record/patch.h"
 #include "engine/record/record.h"
+#include "replication/dropped/dropped_files.h"
 #include "replication/dropped/dropped_reader.h"
 #include "vigil/config/absolute_paths.h"
 #include "vigil/forward/write_session.h"
@@ -15,6 +21,7 @@
 #include "vigil/tasks/callback_gate.h"
 #include "vigil/watch/change_cursor.h"
 #include "vigil/watch/dropped_feed.h"
+#include "vigil/watch/reporter.h"
 
 namespace vigil {
 namespace {
@@ -28,6 +35,8 @@ DroppedWrite::Kind KindOf(const RecordView& effect) {
     return engine::FlushedBy(effect.key) ? DroppedWrite::Kind::kFlushed
                                          : DroppedWrite::Kind::kSwapped;
   if (effect.type == engine::RecordType::kSet) return DroppedWrite::Kind::kSet;
+  if (effect.type == engine::RecordType::kPatch)
+    return DroppedWrite::Kind::kPatched;
   switch (effect.cause) {
     case engine::Cause::kCommand:
       return DroppedWrite::Kind::kDeleted;
@@ -50,7 +59,7 @@ DroppedWrite ToDroppedWrite(const RecordView& effect, const DroppedTail& tail,
   } else if (write.kind != DroppedWrite::Kind::kSwapped) {
     write.database = numbers.Logical(effect.database);
     write.key = effect.key;
-    write.value = effect.value;
+    if (write.kind == DroppedWrite::Kind::kSet) write.value = effect.value;
     if (effect.expires_at != WallTime{})
       write.expires_at = absl::FromUnixMillis(effect.expires_at.ms);
   }
@@ -88,8 +97,7 @@ class WriteReader {
       bool forwarded = false;
       ForEachEffect((*next)->record, [&](const RecordView& effect) {
         forwarded = forwarded || IsDedupEntry(effect);
-        if (replication::IsWrite(effect))
-          read_.push_back(ToDroppedWrite(effect, tail_, *numbers_));
+        if (replication::IsWrite(effect)) Add(effect);
       });
       for (DroppedWrite& write : read_) write.forwarded = forwarded;
     }
@@ -102,6 +110,18 @@ class WriteReader {
   }
 
  private:
+  void Add(const RecordView& effect) {
+    DroppedWrite write = ToDroppedWrite(effect, tail_, *numbers_);
+    if (write.kind != DroppedWrite::Kind::kPatched)
+      return read_.push_back(std::move(write));
+    engine::Patch(effect.value)
+        .ForEachChange([&](const engine::Patch::Edit& edit) {
+          write.offset = edit.offset;
+          write.value = edit.bytes;
+          read_.push_back(write);
+        });
+  }
+
   DroppedReader reader_;
   DroppedTail tail_;
   std::optional<engine::DatabaseNumbers> numbers_;
@@ -136,10 +156,13 @@ class Delivery : public std::enable_shared_from_this<Delivery> {
     }
     piece.more = HasNext();
     piece.error = error_;
-    if (!piece.writes.empty() || unread > 0 || !error_.ok()) listener_(piece);
+    if (!piece.writes.empty() || unread > 0 || !error_.ok()) {
+      threw_ |= !executor_.exceptions().Run("on_dropped_writes",
+                                            [&] { listener_(piece); });
+    }
     if (piece.more) {
       executor_.Post([self = shared_from_this()] { self->Deliver(0); });
-    } else if (error_.ok() || absl::IsDataLoss(error_)) {
+    } else if (!threw_ && (error_.ok() || absl::IsDataLoss(error_))) {
       report_.mark_delivered();  // the next start would find the same damage
     }
   }
@@ -155,20 +178,51 @@ class Delivery : public std::enable_shared_from_this<Delivery> {
   const replication::DroppedReport report_;
   WriteReader writes_;
   absl::Status error_;  // of writes_
+  bool threw_ = false;  // so the application may not know of some writes
 };
 
-absl::Status VisitAll(const std::string& file,
+// REQUIRES: `writes` has begun.
+absl::Status VisitAll(WriteReader& writes,
                       const std::function<void(const DroppedWrite&)>& visit,
                       const Limit& limit) {
-  WriteReader writes({.path = file, .bytes = nullptr});
-  if (const auto begun = writes.Begin(); !begun.ok()) return begun.status();
+  const ExceptionBarrier exceptions = ExceptionsWithoutNode();
   for (;;) {
     if (absl::Status s = limit.Check(); !s.ok()) return s;
     const absl::StatusOr<bool> more = writes.HasNext();
     if (!more.ok()) return more.status();
     if (!*more) return absl::OkStatus();
-    visit(writes.Take());
+    if (!exceptions.Run("ReadDroppedWrites", [&] { visit(writes.Take()); }))
+      return absl::UnknownError("`visit` threw an exception");
   }
+}
+
+DroppedFile CountWritesIn(const std::string& path, const Limit& limit) {
+  WriteReader writes({.path = path, .bytes = nullptr});
+  const absl::StatusOr<uint64_t> unread = writes.Begin();
+  DroppedFile file{.path = path, .unread_records = unread.value_or(0)};
+  const auto count = [&](const DroppedWrite& write) {
+    ++file.writes;
+    file.bytes += write.key.size() + write.value.size();
+  };
+  file.error = unread.ok() ? VisitAll(writes, count, limit) : unread.status();
+  return file;
+}
+
+absl::Status ListFilesIn(const std::string& dir, const Limit& limit,
+                         std::vector<DroppedFile>& files) {
+  std::error_code error;
+  for (std::filesystem::directory_iterator it(dir, error), end;
+       !error && it != end; it.increment(error)) {
+    // The writes in the others may still come back.
+    if (it->path().extension() != replication::kSettledExtension) continue;
+    files.push_back(CountWritesIn(it->path().string(), limit));
+    if (absl::Status s = limit.Check(); !s.ok()) return s;
+  }
+  std::ranges::sort(files, {}, &DroppedFile::path);
+  if (!error || error == std::errc::no_such_file_or_directory)
+    return absl::OkStatus();
+  return absl::UnavailableError(
+      absl::StrCat(dir, " cannot be read: ", error.message()));
 }
 
 }  // namespace
@@ -186,11 +240,26 @@ absl::Status ReadDroppedWrites(
       "vigil-dropped", "the reading of the dropped writes",
       Limit::In(options.timeout, options.cancel),
       [path = AbsolutePath(file), guarded](const Limit& limit) {
-        return VisitAll(path, guarded, limit);
+        WriteReader writes({.path = path, .bytes = nullptr});
+        const absl::Status begun = writes.Begin().status();
+        return begun.ok() ? VisitAll(writes, guarded, limit) : begun;
       });
   absl::Status read = blocking->Await();
   gate->Close();
   return read;
+}
+
+absl::StatusOr<std::vector<DroppedFile>> ListDroppedFiles(
+    const std::string& data_dir, const WorkOptions& options) {
+  const auto files = std::make_shared<std::vector<DroppedFile>>();
+  if (data_dir.empty()) return *files;
+  const auto blocking = BlockingTask::Begin(
+      "vigil-dropped", "the listing of the dropped writes",
+      Limit::In(options.timeout, options.cancel),
+      [dir = replication::DroppedDirIn(AbsolutePath(data_dir)),
+       files](const Limit& limit) { return ListFilesIn(dir, limit, *files); });
+  if (absl::Status listed = blocking->Await(); !listed.ok()) return listed;
+  return std::move(*files);
 }
 
 bool IsDoneAgain(const engine::Engine& engine, const RecordView& record) {

@@ -46,12 +46,14 @@ EventFeed::EventFeed(Executor& executor, Listener listener)
     : executor_(executor), listeners_(std::make_shared<Listeners>()) {
   if (!listener) return;
   MutexLock lock(listeners_->mu);
-  listeners_->list.push_back(std::make_shared<Listener>(std::move(listener)));
+  listeners_->list.push_back(std::make_shared<Listener>(
+      executor_.exceptions().Around("on_event", std::move(listener))));
 }
 
 Subscription EventFeed::Subscribe(Listener listener) {
   if (!listener) return {};
-  const auto added = std::make_shared<const Listener>(std::move(listener));
+  const auto added = std::make_shared<const Listener>(
+      executor_.exceptions().Around("OnEvent", std::move(listener)));
   MutexLock lock(listeners_->mu);
   listeners_->list.push_back(added);
   return Subscription([all = listeners_, added] { all->Remove(added); });

@@ -12,9 +12,8 @@ namespace vigil {
 Reporter::Reporter(const Options& options) : warnings_only_(!options.logger) {
   ReportQueue<Line>::Sink sink;
   if (options.logger) {
-    sink = [logger = options.logger](const Line& line) {
-      logger(line.severity, line.text);
-      return true;
+    sink = [logger = options.logger, barrier = unlogged_](const Line& line) {
+      return barrier.Run("logger", [&] { logger(line.severity, line.text); });
     };
   } else {
     sink = [log = StandardErrorLog(options.node_id)](const Line& line) mutable {
@@ -32,9 +31,9 @@ Reporter::Reporter(const Options& options) : warnings_only_(!options.logger) {
   if (!options.on_progress) return;
   progress_ = std::make_shared<ReportQueue<WorkStatus>>(
       "vigil-progress", kProgressMax,
-      [on_progress = options.on_progress](const WorkStatus& work) {
-        on_progress(work);
-        return true;
+      [on_progress = options.on_progress,
+       barrier = exceptions()](const WorkStatus& work) {
+        return barrier.Run("on_progress", [&] { on_progress(work); });
       });
 }
 

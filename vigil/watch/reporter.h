@@ -17,6 +17,7 @@
 #include "absl/time/time.h"
 #include "engine/base/logger.h"
 #include "vigil/options.h"
+#include "vigil/tasks/exception_barrier.h"
 #include "vigil/tasks/report_queue.h"
 
 namespace vigil {
@@ -33,6 +34,8 @@ class Reporter {
   // What the parts of the node call instead of the options' functions.
   Logger logger() const;
   decltype(Options::on_progress) on_progress() const;
+  // For all other callbacks. Its count includes those two.
+  ExceptionBarrier exceptions() const { return unlogged_.LoggingTo(logger()); }
 
   // As those of ReportQueue, for both queues together.
   void Retry() const;
@@ -48,9 +51,16 @@ class Reporter {
   };
 
   bool warnings_only_;
+  // A line about the logger would make it throw again.
+  ExceptionBarrier unlogged_;
   std::shared_ptr<ReportQueue<Line>> lines_;
   std::shared_ptr<ReportQueue<WorkStatus>> progress_;  // null: no on_progress
 };
+
+// For the callbacks of calls that have no node. It logs to standard error.
+inline ExceptionBarrier ExceptionsWithoutNode() {
+  return Reporter(Options{}).exceptions();
+}
 
 }  // namespace vigil
 

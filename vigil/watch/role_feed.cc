@@ -43,7 +43,7 @@ RoleView RoleFeed::latest() const {
 Subscription RoleFeed::Subscribe(
     std::function<void(const RoleView&)> listener) {
   auto added = std::make_shared<Listener>();
-  added->call = std::move(listener);
+  added->call = executor_.exceptions().Around("OnRole", std::move(listener));
   {
     MutexLock lock(state_->mu);
     state_->listeners.push_back(added);

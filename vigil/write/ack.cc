@@ -24,6 +24,18 @@ absl::Status Unconfirmed(std::string_view why) {
 
 }  // namespace
 
+absl::StatusOr<Ack> AckForBoth(const Ack& a, const Ack& b) {
+  if (a == b || b == Ack::kMemory) return a;
+  if (a == Ack::kMemory) return b;
+  if (a.level == b.level) return a.replicas > b.replicas ? a : b;
+  if (a.level != Ack::kReplicas && b.level != Ack::kReplicas)
+    return Ack(Ack::kQuorumDurable);
+  return absl::InvalidArgumentError(absl::StrCat(
+      "the transaction asks for both '", ToString(a), "' and '", ToString(b),
+      "', and no Ack promises both; nothing was applied. Ask for one, and call "
+      "Wait for the other"));
+}
+
 int Holders(uint64_t index, const replication::CommitPoint& group) {
   int holders = 0;
   while (holders < group.replicas &&

@@ -57,6 +57,9 @@ inline bool IsQuorum(const Ack& ack) {
   return ack == Ack::kQuorum || ack == Ack::kQuorumDurable;
 }
 
+// The weakest Ack that promises all that both do. kInvalidArgument: there is none.
+absl::StatusOr<Ack> AckForBoth(const Ack& a, const Ack& b);
+
 // How many replicas hold the record `index`.
 int Holders(uint64_t index, const replication::CommitPoint& group);
 // "kReplicas(2)"

@@ -179,8 +179,14 @@ void AckWaiter::Deliver() {
     // Before the call: it may begin the next operation.
     --outstanding_;
     const Done done = std::move(each.done);
-    done(std::move(each.result));
-    executor_ ? executor_->Release() : worker_.Release();
+    const auto call = [&] { done(std::move(each.result)); };
+    if (executor_) {
+      executor_->exceptions().Run("an asynchronous call", call);
+      executor_->Release();
+    } else {
+      call();
+      worker_.Release();
+    }
   }
   (*std::exchange(after_group_, std::nullopt))();
   MutexLock lock(mu_);

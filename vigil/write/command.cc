@@ -96,6 +96,8 @@ absl::Status PreparedCommand::Prepare(Now now) {
         return s;
       return CheckDatabase(command_.other_database, databases_);
     case Command::Kind::kWait:
+    case Command::Kind::kLease:
+    case Command::Kind::kFill:
       break;
   }
   return UnknownCommand();
@@ -133,7 +135,8 @@ absl::StatusOr<uint64_t> PreparedCommand::ApplyTo(engine::Engine& engine,
     }
     case Command::Kind::kDeleteMany:
     case Command::Kind::kBatch: {
-      const auto results = engine.MutateMany(batch_, deadline, dedup);
+      const auto results =
+          engine.MutateMany(batch_, deadline, dedup, command_.receipt.index);
       if (!results.ok()) return results.status();
       outcome = ToOutcome(*results);
       return results->empty() ? 0 : results->front().index;
@@ -145,6 +148,8 @@ absl::StatusOr<uint64_t> PreparedCommand::ApplyTo(engine::Engine& engine,
       return engine.SwapDatabases(command_.database, command_.other_database,
                                   deadline, dedup);
     case Command::Kind::kWait:
+    case Command::Kind::kLease:
+    case Command::Kind::kFill:
       break;
   }
   return UnknownCommand();
@@ -177,6 +182,8 @@ absl::StatusOr<Outcome> PreparedCommand::ApplyTo(
           transaction.SwapDatabases(command_.database, command_.other_database);
       break;
     case Command::Kind::kWait:
+    case Command::Kind::kLease:
+    case Command::Kind::kFill:
       return UnknownCommand();
   }
   if (!applied.ok()) return applied;

@@ -3,7 +3,9 @@
 #include <memory>
 #include <utility>
 
+#include "absl/strings/str_cat.h"
 #include "engine/transaction.h"
+#include "vigil/write/ack.h"
 #include "vigil/write/expiry.h"
 
 namespace vigil {
@@ -19,9 +21,12 @@ KeyInfo ToKeyInfo(const engine::KeyInfo& info) {
 
 absl::Status TransactionImpl::CalledFromBody() {
   return absl::FailedPreconditionError(
-      "a node was called from the body of a transaction; nothing was done. Use "
-      "the Transaction that the body is given");
+      "a node was called from the body of a transaction; neither the call nor "
+      "the transaction has an effect. Use the Transaction that the body is "
+      "given");
 }
+
+void TransactionImpl::Fail(const absl::Status& why) { misuse_.Update(why); }
 
 absl::Time TransactionImpl::now() {
   return absl::FromUnixMillis(engine_.now().ms);
@@ -31,16 +36,37 @@ std::optional<ValueView> TransactionImpl::Get(std::string_view key,
                                               const ReadOptions& options) {
   if (!Has(options.database)) return std::nullopt;
   const auto entry = engine_.Get(key, options.database);
-  if (!entry) return std::nullopt;
+  if (!entry) return Missed(key, options);
   return ValueView{entry->value, entry->version, ToTime(entry->expires_at)};
+}
+
+void TransactionImpl::ReleaseViews() { engine_.ReleaseViews(); }
+
+std::optional<std::string> TransactionImpl::GetRange(
+    std::string_view key, uint64_t offset, uint64_t length,
+    const ReadOptions& options) {
+  if (!Has(options.database)) return std::nullopt;
+  auto bytes = engine_.GetRange(key, offset, length, options.database);
+  if (!bytes) return Missed(key, options);
+  return bytes;
 }
 
 std::optional<KeyInfo> TransactionImpl::Inspect(std::string_view key,
                                                 const ReadOptions& options) {
   if (!Has(options.database)) return std::nullopt;
   const auto info = engine_.Inspect(key, options.database);
-  if (!info) return std::nullopt;
+  if (!info) return Missed(key, options);
   return ToKeyInfo(*info);
+}
+
+// The body may have looked in order to delete the key, as Redis' DEL does.
+std::nullopt_t TransactionImpl::Missed(std::string_view key,
+                                       const ReadOptions& options) const {
+  if (on_command_) {
+    on_command_(Command::Of({.kind = Operation::Kind::kCheck, .key = key},
+                            WriteOptions{.database = options.database}));
+  }
+  return std::nullopt;
 }
 
 ScanPage TransactionImpl::Scan(const ScanOptions& options) {
@@ -85,11 +111,30 @@ bool TransactionImpl::Changed(const WatchedKey& watched) {
       *static_cast<const engine::KeyWatch*>(watched.seen_.get()));
 }
 
+absl::Status TransactionImpl::Adopt(const Command& command) {
+  if (command.timeout != timeout_ &&
+      command.timeout != WriteOptions().timeout) {
+    return absl::InvalidArgumentError(absl::StrCat(
+        "timeout is ", absl::FormatDuration(command.timeout),
+        " in a write of a transaction whose own is ",
+        absl::FormatDuration(timeout_),
+        "; nothing was applied. Set TransactOptions::timeout instead"));
+  }
+  if (command.ack == Ack::kMemory) return absl::OkStatus();
+  const absl::StatusOr<Ack> both = AckForBoth(ack_, command.ack);
+  if (both.ok()) ack_ = *both;
+  return both.status();
+}
+
 absl::StatusOr<Outcome> TransactionImpl::ExecuteCommand(
     const Command& command) {
   if (command.kind == Command::Kind::kWait) {
     return absl::InvalidArgumentError(
         "a transaction cannot wait; call Wait after it");
+  }
+  if (absl::Status s = Adopt(command); !s.ok()) {
+    Fail(s);
+    return s;
   }
   const PreparedCommand prepared(command, databases_,
                                  [this] { return engine_.now(); });

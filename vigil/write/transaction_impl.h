@@ -25,22 +25,42 @@ KeyInfo ToKeyInfo(const engine::KeyInfo& info);
 class TransactionImpl final : public Transaction {
  public:
   // `databases`: how many there are. `on_command`, unless it is empty, is called
-  // before each write.
+  // before each write, and with a check of each key that is found missing.
   TransactionImpl(engine::Transaction& engine, int databases,
-                  const std::function<void(const Command&)>& on_command)
-      : engine_(engine), databases_(databases), on_command_(on_command) {
-    running_ = true;
+                  const std::function<void(const Command&)>& on_command,
+                  const TransactOptions& options = {})
+      : engine_(engine),
+        databases_(databases),
+        on_command_(on_command),
+        timeout_(options.timeout),
+        ack_(options.ack) {
+    running_ = this;
   }
-  ~TransactionImpl() override { running_ = false; }
+  ~TransactionImpl() override { running_ = nullptr; }
 
-  // Whether this thread is in a body. It then holds locks, so a call of a node
-  // could wait for it for ever; and the error that refuses such a call.
-  static bool Running() { return running_; }
+  // For each call of a node: whether this thread is in a body. It then holds locks,
+  // and the call could wait for them for ever. The transaction fails, too: the body
+  // may take the refusal for an answer, such as "no such key".
+  static bool RefusesCall() {
+    if (running_ == nullptr) [[likely]]
+      return false;
+    running_->Fail(CalledFromBody());
+    return true;
+  }
   static absl::Status CalledFromBody();
+
+  // Not OK: the transaction fails with this, whatever its body returns.
+  const absl::Status& misuse() const { return misuse_; }
+  // The strongest Ack of the options and of the writes so far.
+  Ack ack() const { return ack_; }
 
   absl::Time now() override;
   std::optional<ValueView> Get(std::string_view key,
                                const ReadOptions& options) override;
+  void ReleaseViews() override;
+  std::optional<std::string> GetRange(std::string_view key, uint64_t offset,
+                                      uint64_t length,
+                                      const ReadOptions& options) override;
   std::optional<KeyInfo> Inspect(std::string_view key,
                                  const ReadOptions& options) override;
   ScanPage Scan(const ScanOptions& options) override;
@@ -50,9 +70,13 @@ class TransactionImpl final : public Transaction {
   bool Changed(const WatchedKey& watched) override;
 
  private:
-  static inline constinit thread_local bool running_ = false;
+  static inline constinit thread_local TransactionImpl* running_ = nullptr;
 
   absl::StatusOr<Outcome> ExecuteCommand(const Command& command) override;
+  std::nullopt_t Missed(std::string_view key, const ReadOptions& options) const;
+  // Makes the Ack and the time-out of `command` those of the transaction.
+  absl::Status Adopt(const Command& command);
+  void Fail(const absl::Status& why);
   bool Has(int database) const {
     return database >= 0 && database < databases_;
   }
@@ -60,6 +84,9 @@ class TransactionImpl final : public Transaction {
   engine::Transaction& engine_;
   const int databases_;
   const std::function<void(const Command&)>& on_command_;
+  const absl::Duration timeout_;
+  Ack ack_;
+  absl::Status misuse_;
 };
 
 }  // namespace vigil

@@ -2,6 +2,7 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
+#include "engine/transaction.h"
 
 namespace vigil {
 namespace {
@@ -21,6 +22,9 @@ bool NeedsConfirmation(const absl::Status& error, Ack ack,
 absl::StatusOr<Written> Writer::Apply(const Command& command,
                                       const WriteMode& mode) {
   if (command.kind == Command::Kind::kWait) return Wait(command);
+  if (command.kind == Command::Kind::kLease) return Lease(command);
+  if (command.kind == Command::Kind::kFill) return Fill(command, mode);
+  leases_.Revoke(command);
   PreparedCommand prepared(command, databases_, clock_);
   if (!prepared.status().ok()) return prepared.status();
   return AdmitAndWrite(command, mode, [&](MonoTime deadline, Outcome& outcome) {
@@ -156,6 +160,53 @@ absl::StatusOr<Written> Writer::Wait(const Command& command) {
   Written written{.ack = RequestAck(command.ack, *epoch, receipt.index),
                   .deadline = clock_.Mono() + command.timeout};
   written.ack.receipt.epoch = receipt.epoch;
+  return written;
+}
+
+// The lease is the `size` of the result. The receipt is the end of the log: a
+// replica that has it sees the value of a fill that has just ended.
+absl::StatusOr<Written> Writer::Lease(const Command& command) {
+  // Read before the epoch, so that it is never the gate of a later epoch.
+  const uint64_t gate = engine_.gate();
+  const absl::StatusOr<Epoch> epoch = admission_.CheckAck(Ack::kMemory);
+  if (!epoch.ok()) return epoch.status();
+  Written written;
+  written.outcome.first.size = leases_.Acquire(command.operation, gate);
+  written.ack.epoch = *epoch;
+  written.ack.receipt = {.epoch = epoch->number, .index = engine_.last_index()};
+  return written;
+}
+
+// A transaction, because the lease must be checked under the lock of the key.
+absl::StatusOr<Written> Writer::Fill(const Command& command,
+                                     const WriteMode& mode) {
+  const Operation& set = command.operation;
+  if (absl::Status s = CheckDatabase(set.database, databases_); !s.ok())
+    return s;
+  const engine::TransactionScope::Key key{set.key, set.database};
+  absl::StatusOr<Written> written =
+      AdmitAndWrite(command, mode, [&](MonoTime deadline, Outcome& outcome) {
+        const auto body =
+            [&](engine::Transaction* transaction) -> absl::Status {
+          Command conditional =
+              Command::Of(set, WriteOptions{.database = set.database});
+          if (!leases_.Holds(set, command.lease, engine_.gate())) {
+            // No key both has version 0 and exists. Its value is still returned.
+            conditional.operation.when = When::kIfPresent;
+            conditional.operation.if_version = 0;
+          }
+          const PreparedCommand prepared(conditional, databases_, clock_);
+          if (!prepared.status().ok()) return prepared.status();
+          absl::StatusOr<Outcome> decided = prepared.ApplyTo(*transaction);
+          if (!decided.ok()) return decided.status();
+          outcome = *std::move(decided);
+          return absl::OkStatus();
+        };
+        return engine_.Transact({.keys = {&key, 1}}, body, deadline);
+      });
+  // Not after a late fill: a newer load may have the lease by now.
+  if (leases_.Holds(set, command.lease, engine_.gate()))
+    leases_.Revoke(command);
   return written;
 }
 

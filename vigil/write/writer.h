@@ -11,8 +11,8 @@
 // its key may be missing, for example, only because of a delete that is not yet
 // committed.
 //
-// Thread-safety: as that of the port; it has no thread or lock of its own, and
-// does not block with OnFull::kRefuse.
+// Thread-safety: as that of the port; it has no thread of its own, and does not
+// block with OnFull::kRefuse.
 // Lifetime: the arguments of the constructor must outlive it.
 #ifndef VIGIL_WRITE_WRITER_H_
 #define VIGIL_WRITE_WRITER_H_
@@ -25,6 +25,7 @@
 #include "engine/engine.h"
 #include "vigil/write/ack.h"
 #include "vigil/write/command.h"
+#include "vigil/write/leases.h"
 #include "vigil/write/outcome.h"
 #include "vigil/write/replication_port.h"
 #include "vigil/write/write_admission.h"
@@ -56,12 +57,14 @@ class Writer {
         clock_(clock),
         sync_all_(options.sync_all),
         databases_(options.databases),
-        admission_(engine, port, clock, options) {}
+        admission_(engine, port, clock, options),
+        leases_(options.lease_seed) {}
 
   // Errors are those of WriteCommands; nothing was applied.
   absl::StatusOr<Written> Apply(const Command& command, const WriteMode& mode);
   // Likewise, for a transaction: `command` gives only the Ack and the time-out.
   // write(deadline) calls the engine, and returns the index of its record, or 0.
+  // It may raise command.ack to one that has passed admission().CheckAck().
   absl::StatusOr<Written> Apply(
       const Command& command, const WriteMode& mode,
       absl::FunctionRef<absl::StatusOr<uint64_t>(MonoTime)> write);
@@ -76,6 +79,8 @@ class Writer {
   // As in Engine and Replicator.
   uint64_t gate() const { return engine_.gate(); }
   Epoch master_epoch() const { return port_.write_terms().epoch; }
+  // A transaction must revoke the leases of its keys itself.
+  Leases& leases() { return leases_; }
   WriteAdmission& admission() { return admission_; }
   const WriteAdmission& admission() const { return admission_; }
 
@@ -86,6 +91,8 @@ class Writer {
   // Whether this node's log has the record of `receipt`.
   bool Has(const Receipt& receipt) const;
   absl::StatusOr<Written> Wait(const Command& command);
+  absl::StatusOr<Written> Lease(const Command& command);
+  absl::StatusOr<Written> Fill(const Command& command, const WriteMode& mode);
   // The index whose Ack to wait for if nothing changed.
   absl::StatusOr<uint64_t> IndexIfUnchanged(const Command& command,
                                             const WriteMode& mode,
@@ -103,6 +110,7 @@ class Writer {
   const bool sync_all_;
   const int databases_;
   WriteAdmission admission_;
+  Leases leases_;
 };
 
 }  // namespace vigil

@@ -1,7 +1,5 @@
 #include "engine/rocksdb/files/jobs.h"
 
-#include <sys/resource.h>
-
 #include <utility>
 
 #include "absl/time/clock.h"
@@ -9,26 +7,13 @@
 namespace vigil::engine {
 namespace {
 
-// A third of another thread's share of a busy core. With much less, an
-// application that keeps all cores busy would see its writes wait for tables.
-constexpr int kNicer = 5;
-
-// Linux has a niceness for each thread.
-constexpr id_t kThisThread = 0;
-
 // Between two attempts to start a thread.
 constexpr absl::Duration kStartPause = absl::Milliseconds(20);
 
-int NicerThanThisThread() {
-  return getpriority(PRIO_PROCESS, kThisThread) + kNicer;
-}
-
 }  // namespace
 
-RocksDbJobs::Queue::Queue(const char* thread, int niceness, bool open)
-    : niceness_(niceness),
-      open_(open),
-      worker_(thread, [this] { return Run(); }) {}
+RocksDbJobs::Queue::Queue(const char* thread, bool open)
+    : open_(open), worker_(thread, [this] { return Run(); }) {}
 
 void RocksDbJobs::Queue::Add(std::function<void()> job) {
   {
@@ -53,7 +38,6 @@ void RocksDbJobs::Queue::WakeIfReady() {
 }
 
 MonoTime RocksDbJobs::Queue::Run() {
-  setpriority(PRIO_PROCESS, kThisThread, niceness_);  // only a hint
   for (;;) {
     std::function<void()> job;
     {
@@ -68,8 +52,8 @@ MonoTime RocksDbJobs::Queue::Run() {
 
 RocksDbJobs::RocksDbJobs(const std::shared_ptr<rocksdb::FileSystem>& files)
     : rocksdb::EnvWrapper(rocksdb::NewCompositeEnv(files)),
-      flushes_("vigil-table", NicerThanThisThread(), /*open=*/true),
-      compactions_("vigil-compact", NicerThanThisThread(), /*open=*/false) {
+      flushes_("vigil-table", /*open=*/true),
+      compactions_("vigil-compact", /*open=*/false) {
   // The wrapper's own file system and clock would reach the target through the
   // old interface.
   file_system_ = target()->GetFileSystem();

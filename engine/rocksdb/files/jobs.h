@@ -2,10 +2,8 @@
 // database, on two threads of its own: one writes tables, the other compacts.
 // Each exists only while it has jobs (worker.h).
 //
-// The threads give way to others. All members get the same bytes, and so write
-// their tables at the same moment; on busy cores that would hold up the stream
-// to the replicas. RocksDB's default threads belong to the whole process, so
-// their priority is not ours to change.
+// RocksDB's default threads belong to the whole process: there a disk that hangs
+// would hold up the tables of other databases.
 //
 // Compactions wait until Begin(). A database that is opened often has tables to
 // compact, because it was just written to. They would take half of the machine
@@ -46,7 +44,7 @@ class RocksDbJobs final : public rocksdb::EnvWrapper {
   // Runs jobs one after the other, once it is open.
   class Queue {
    public:
-    Queue(const char* thread, int niceness, bool open);
+    Queue(const char* thread, bool open);
     void Add(std::function<void()> job);
     void Open();
 
@@ -54,7 +52,6 @@ class RocksDbJobs final : public rocksdb::EnvWrapper {
     void WakeIfReady();
     MonoTime Run();
 
-    const int niceness_;  // of the thread
     std::atomic<bool> open_;
     Mutex mu_;
     std::deque<std::function<void()>> jobs_ ABSL_GUARDED_BY(mu_);

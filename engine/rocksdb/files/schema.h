@@ -43,7 +43,9 @@ inline constexpr char kStateFamily[] = "state";
 inline constexpr char kBackupFile[] = "BACKUP";
 
 inline constexpr char kFormat[] = "format";
-inline constexpr char kFormatNow[] = "4";
+inline constexpr char kFormatNow[] = "5";
+// Without patches, so all that it holds is valid in the present format.
+inline constexpr char kFormatBefore[] = "4";
 inline constexpr char kHashSeed[] = "hash_seed";
 inline constexpr char kGeneration[] = "generation";
 inline constexpr char kLogGeneration[] = "log_generation";

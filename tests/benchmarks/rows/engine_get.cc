@@ -128,7 +128,7 @@ double GetManyRate(const Node& node, const Keys& keys) {
   const Stopwatch watch;
   for (; reads + kManyKeys <= keys.size(); reads += kManyKeys) {
     for (size_t i = 0; i < kManyKeys; ++i) batch[i] = keys[reads + i];
-    const vigil::Values values = node.GetMany(batch);
+    const vigil::Values values = node.GetMany(batch).value();
     for (const std::optional<ValueView>& value : values) {
       if (value) bytes += value->data.size();
     }

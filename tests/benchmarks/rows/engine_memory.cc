@@ -95,7 +95,9 @@ std::vector<Other> OthersOf(Node& node) {
       {"Get", [&](auto key) { Must(node.Get(key).status()); }},
       {"GetMany of 32",
        [&](auto key) {
-         Must(node.GetMany(std::vector<std::string_view>(32, key)).size() == 32
+         Must(node.GetMany(std::vector<std::string_view>(32, key))
+                          .value()
+                          .size() == 32
                   ? absl::OkStatus()
                   : absl::InternalError("an answer is missing"));
        }},

@@ -111,6 +111,13 @@ class SyncedGroup {
     synced = true;
     worker.join();
     if (state.keys < keys_) Must(absl::InternalError("the replica lacks keys"));
+    // An election now makes the replica a member again. If the next round killed
+    // it meanwhile, the group of two would be left without a master.
+    while (!master().Set("synced", "", {.ack = Ack::kQuorum}).ok()) {
+      if (watch.seconds() > seconds + 60)
+        Must(absl::DeadlineExceededError("the replica is no member again"));
+      std::this_thread::sleep_for(std::chrono::milliseconds(10));
+    }
     return seconds;
   }
 

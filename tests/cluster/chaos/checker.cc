@@ -1,5 +1,6 @@
 #include "tests/cluster/chaos/checker.h"
 
+#include <algorithm>
 #include <charconv>
 #include <optional>
 #include <set>
@@ -45,6 +46,15 @@ void Checker::OnCompleted(const std::string& key, uint64_t number,
   write.index = index;
 }
 
+void Checker::OnHeard(int node, uint64_t previous, uint64_t total) {
+  ++heard_;
+  highest_heard_ = std::max(highest_heard_, total);
+  if (previous != 0 && total != previous + 1) {
+    misheard_.push_back(absl::StrCat("node ", node, " heard the total ", total,
+                                     " after ", previous));
+  }
+}
+
 // The steps of one Check().
 class Checker::Audit {
  public:
@@ -54,6 +64,8 @@ class Checker::Audit {
   void Read(const StoredEntry& present);
   void Read(const Dropped& dropped);
   void Verify(const std::string& key, const History& history);
+  // After all others.
+  void VerifyTransactions();
   Verdict Take() { return std::move(verdict_); }
 
  private:
@@ -74,6 +86,8 @@ class Checker::Audit {
   // Acknowledged writes that a file has at the position of their receipt.
   std::set<Which> reported_;
   std::set<std::tuple<int, std::string, uint64_t, uint64_t>> seen_;
+  // By node, epoch and index: the dropped totals, less the dropped counters.
+  std::map<std::tuple<int, uint64_t, uint64_t>, int> unpaired_;
 };
 
 const Checker::Write* Checker::Audit::Find(const std::string& key,
@@ -85,7 +99,7 @@ const Checker::Write* Checker::Audit::Find(const std::string& key,
 }
 
 void Checker::Audit::Read(const StoredEntry& present) {
-  if (!checker_.keys_.contains(present.key))
+  if (present.key != kTotalKey && !checker_.keys_.contains(present.key))
     Violated(absl::StrCat(present.key, " is there and nobody wrote it"));
   data_[present.key] = present;
 }
@@ -97,8 +111,14 @@ void Checker::Audit::Read(const Dropped& d) {
   if (!seen_.emplace(d.node, d.key, d.epoch, d.index).second)
     return Violated(what + "twice");
   const auto history = checker_.keys_.find(d.key);
+  if (d.key == kTotalKey) {
+    ++unpaired_[{d.node, d.epoch, d.index}];
+    return;
+  }
   if (history != checker_.keys_.end() && !history->second.empty() &&
-      history->second.begin()->second.promise == Promise::kCount) {
+      IsCounter(history->second.begin()->second.promise)) {
+    if (history->second.begin()->second.promise == Promise::kTransaction)
+      --unpaired_[{d.node, d.epoch, d.index}];
     ++verdict_.reported_unknown;  // a counter: see VerifyCount
     return;
   }
@@ -134,7 +154,7 @@ void Checker::Audit::Verify(const std::string& key, const History& history) {
     verdict_.refused += write.outcome == Outcome::kRefused;
     verdict_.unknown += write.outcome == Outcome::kUnknown;
   }
-  if (history.begin()->second.promise == Promise::kCount)
+  if (IsCounter(history.begin()->second.promise))
     return VerifyCount(key, history);
 
   const auto present = data_.find(key);
@@ -203,11 +223,36 @@ void Checker::Audit::VerifyCount(const std::string& key,
   uint64_t sum = 0;
   if (present != data_.end() && !absl::SimpleAtoi(present->second.value, &sum))
     return Violated(absl::StrCat(key, " is no number"));
+  if (history.begin()->second.promise == Promise::kTransaction)
+    verdict_.transactions += sum;
   if (sum >= acknowledged && sum <= acknowledged + unknown) return;
   if (sum < acknowledged) verdict_.lost += acknowledged - sum;
   Violated(absl::StrCat(key, " is ", sum, " after ", acknowledged,
                         " acknowledged increments and ", unknown,
                         " of unknown outcome"));
+}
+
+void Checker::Audit::VerifyTransactions() {
+  const auto present = data_.find(kTotalKey);
+  const std::string total =
+      present == data_.end() ? "0" : present->second.value;
+  if (total != absl::StrCat(verdict_.transactions)) {
+    Violated(absl::StrCat(
+        "a transaction is torn, or has lost an update: the total is ", total,
+        ", and the counters add up to ", verdict_.transactions));
+  }
+  for (const auto& [where, unpaired] : unpaired_) {
+    if (unpaired == 0) continue;
+    const auto [node, epoch, index] = where;
+    Violated(absl::StrCat("node ", node, " dropped half of the transaction ",
+                          PositionText(epoch, index)));
+  }
+  verdict_.messages = checker_.heard_;
+  for (const std::string& misheard : checker_.misheard_) Violated(misheard);
+  if (checker_.highest_heard_ > verdict_.transactions) {
+    Violated(absl::StrCat("the total ", checker_.highest_heard_,
+                          " was published, and is not in the data"));
+  }
 }
 
 Verdict Checker::Check(const std::vector<StoredEntry>& data,
@@ -217,6 +262,7 @@ Verdict Checker::Check(const std::vector<StoredEntry>& data,
   for (const StoredEntry& present : data) audit.Read(present);
   for (const Dropped& d : dropped) audit.Read(d);
   for (const auto& [key, history] : keys_) audit.Verify(key, history);
+  audit.VerifyTransactions();
   return audit.Take();
 }
 

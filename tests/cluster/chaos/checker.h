@@ -15,6 +15,10 @@
 // separately. A file must contain exactly what was written: key, value and
 // position in the log.
 //
+// A transaction raises its writer's counter and the total. So the total is the sum
+// of those counters, a file has both keys or neither, and the totals that are
+// published follow each other, up to the one in the data.
+//
 // If the answer to a forwarded write is lost, the write may be applied twice,
 // and the first time be dropped. Such a *copy* has an older epoch than the
 // receipt.
@@ -64,6 +68,8 @@ struct Verdict {
   // In a file, but of unknown outcome, or a copy, or overwritten since.
   uint64_t reported_unknown = 0;
   uint64_t gone_with_process = 0;
+  uint64_t transactions = 0;            // in the data
+  uint64_t messages = 0;                // heard, by all nodes together
   std::vector<std::string> violations;  // descriptions
 
   bool holds() const {
@@ -77,6 +83,9 @@ class Checker {
   // `epoch` and `index` are those of the receipt, or 0 if there is none.
   void OnCompleted(const std::string& key, uint64_t number, Outcome outcome,
                    uint64_t epoch, uint64_t index);
+
+  // As the report Heard.
+  void OnHeard(int node, uint64_t previous, uint64_t total);
 
   // `data` may come from any node, since all must be equal. REQUIRES: no write
   // is in flight.
@@ -95,6 +104,9 @@ class Checker {
   class Audit;
 
   absl::flat_hash_map<std::string, History> keys_;
+  uint64_t heard_ = 0;
+  uint64_t highest_heard_ = 0;
+  std::vector<std::string> misheard_;
 };
 
 }  // namespace vigil::chaos

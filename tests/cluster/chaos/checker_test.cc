@@ -192,6 +192,71 @@ TEST_F(ChaosChecker, ACounterHasWhatWasAcknowledgedAndAtMostTheUnknown) {
   }
 }
 
+// ---- transactions -----------------------------------------------------------
+
+// Two writers have committed three transactions.
+class ChaosTransactions : public ChaosChecker {
+ protected:
+  ChaosTransactions() {
+    Acknowledge("t:a", 1, Promise::kTransaction, 1, 10);
+    Acknowledge("t:a", 2, Promise::kTransaction, 1, 11);
+    Acknowledge("t:b", 1, Promise::kTransaction, 1, 12);
+    HaveCounts("2", "1", "3");
+  }
+  void HaveCounts(const char* a, const char* b, const char* total) {
+    data_ = {{"t:a", a, 11}, {"t:b", b, 12}, {kTotalKey, total, 12}};
+  }
+};
+
+TEST_F(ChaosTransactions, OneOfUnknownOutcomeIsThereWholeOrNotAtAll) {
+  Write("t:b", 2, Promise::kTransaction, Outcome::kUnknown);
+  ExpectHolds();
+  HaveCounts("2", "2", "4");
+  ExpectHolds();
+  EXPECT_EQ(Check().transactions, 4u);
+  HaveCounts("2", "2", "3");
+  ExpectViolation("torn");
+  HaveCounts("2", "1", "4");
+  ExpectViolation("torn");
+}
+
+TEST_F(ChaosTransactions, OneThatIsDoubledOrLostIsFoundThoughItIsWhole) {
+  HaveCounts("2", "2", "4");
+  ExpectViolation("t:b is 2 after 1 acknowledged");
+  HaveCounts("1", "1", "2");
+  ExpectViolation("t:a is 1 after 2 acknowledged");
+}
+
+TEST_F(ChaosTransactions, OneThatWasRefusedIsNowhere) {
+  Write("t:b", 2, Promise::kTransaction, Outcome::kRefused);
+  ExpectHolds();
+  HaveCounts("2", "2", "4");
+  ExpectViolation("t:b is 2");
+}
+
+TEST_F(ChaosTransactions, OneIsDroppedWhole) {
+  dropped_.push_back({kA, "t:a", "3", 1, 13});
+  ExpectViolation("dropped half of the transaction (1, 13)");
+  dropped_.push_back({kA, kTotalKey, "4", 1, 13});
+  ExpectHolds();
+}
+
+TEST_F(ChaosTransactions, MessagesFollowEachOtherUnlessThereIsAGap) {
+  checker_.OnHeard(kA, 0, 1);
+  checker_.OnHeard(kA, 1, 2);
+  checker_.OnHeard(kB, 0, 3);
+  ExpectHolds();
+  checker_.OnHeard(kA, 2, 2);
+  ExpectViolation("heard the total 2 after 2");
+  checker_.OnHeard(kB, 1, 3);
+  ExpectViolation("heard the total 3 after 1");
+}
+
+TEST_F(ChaosTransactions, NoMessageIsHeardOfOneThatIsNotThere) {
+  checker_.OnHeard(kA, 3, 4);
+  ExpectViolation("the total 4 was published");
+}
+
 // ---- what goes with a process -----------------------------------------------
 
 class ChaosCrashes : public ChaosChecker {

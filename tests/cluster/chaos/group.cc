@@ -82,6 +82,7 @@ absl::Status Group::OnReport(int node, std::string_view line) {
         if (r.outcome == Outcome::kAcknowledged && IsByQuorum(r.promise))
           ++peer(node).quorum_writes;
       },
+      [&](const Heard& r) { checker_.OnHeard(node, r.previous, r.total); },
       [&](const Loaded& r) {
         crashes_.OnLoaded({node, at(node).incarnation}, r.log_end);
       },

@@ -76,6 +76,15 @@ struct StaleRead {
   auto Fields() { return std::tie(what); }
 };
 
+// The node's subscriber got the message `total`, and before it `previous`; 0: none,
+// or a gap.
+struct Heard {
+  static constexpr std::string_view kVerb = "heard";
+  uint64_t previous = 0;
+  uint64_t total = 0;
+  auto Fields() { return std::tie(previous, total); }
+};
+
 // The node handed back this write (Options::on_dropped_writes).
 struct HandedBack {
   static constexpr std::string_view kVerb = "dropped";

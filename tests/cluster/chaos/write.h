@@ -22,10 +22,20 @@ enum class Promise {
   kDisk,    // kept, or reported as dropped
   kQuorum,  // kept
   kCount,   // the same for an Increment by one, which does not use ValueOf
+  // The same for a transaction that adds one both to its key and to kTotalKey, and
+  // publishes the new total.
+  kTransaction,
 };
 
+// The only key that all writers share, and the channel of its messages.
+inline constexpr char kTotalKey[] = "total";
+
+inline bool IsCounter(Promise promise) {
+  return promise == Promise::kCount || promise == Promise::kTransaction;
+}
+
 inline bool IsByQuorum(Promise promise) {
-  return promise == Promise::kQuorum || promise == Promise::kCount;
+  return promise == Promise::kQuorum || IsCounter(promise);
 }
 
 enum class Outcome {

@@ -31,6 +31,7 @@ Ack AckOf(Promise promise) {
       return Ack::kDisk;
     case Promise::kQuorum:
     case Promise::kCount:
+    case Promise::kTransaction:
       return Ack::kQuorum;
   }
   return Ack::kMemory;
@@ -51,16 +52,52 @@ Outcome OutcomeOf(const absl::Status& status) {
   }
 }
 
-// Reports the result of a Set or an Increment, and returns its outcome.
+const Receipt& ReceiptIn(const Receipt& receipt) { return receipt; }
+template <typename Result>
+const Receipt& ReceiptIn(const Result& result) {
+  return result.receipt;
+}
+
+// Reports the result of a write, and returns its outcome.
 template <typename Result>
 Outcome Complete(const Invoked& write, const absl::StatusOr<Result>& result) {
   const Outcome outcome = OutcomeOf(result.status());
   const Receipt receipt = result.ok()
-                              ? result->receipt
+                              ? ReceiptIn(*result)
                               : ReceiptOf(result.status()).value_or(Receipt{});
   process::SendReport(Completed{write.key, write.number, write.promise, outcome,
                                 receipt.epoch, receipt.index});
   return outcome;
+}
+
+uint64_t CountIn(std::string_view text) {
+  uint64_t count = 0;
+  return process::ParseField(text, count) ? count : 0;
+}
+
+// The body of Promise::kTransaction. It does not use Increment, so that a stale
+// read loses an update.
+absl::Status AddToBoth(Transaction& t, std::string_view own) {
+  std::string count;
+  for (const std::string_view key : {own, std::string_view(kTotalKey)}) {
+    count = absl::StrCat(CountIn(t.Get(key).value_or(ValueView{}).data) + 1);
+    const auto set = t.Set(key, count, {.ack = AckOf(Promise::kTransaction)});
+    if (!set.ok()) return set.status();
+  }
+  return t.Publish(kTotalKey, count).status();
+}
+
+Subscription ReportTotals(Node& node) {
+  auto report = [previous = uint64_t{0}](const ChangeBatch& batch) mutable {
+    if (batch.gap) previous = 0;
+    for (const Change& message : batch.changes) {
+      const uint64_t total = CountIn(message.value);
+      process::SendReport(Heard{std::exchange(previous, total), total});
+    }
+  };
+  return node
+      .Watch({.kinds = static_cast<uint32_t>(ChangeKind::kPublished)}, report)
+      .value();
 }
 
 void OnLog(LogSeverity severity, std::string_view line) {
@@ -107,8 +144,9 @@ int RunNodeProcess(const process::NodeConfig& config,
 Writers::Writers(Node& node, process::NodeConfig config, WriterOptions options)
     : node_(node),
       config_(std::move(config)),
-      // Three threads share the rate.
-      period_(absl::Seconds(3) / options.writes_per_second) {
+      // Four threads share the rate.
+      period_(absl::Seconds(4) / options.writes_per_second),
+      totals_(ReportTotals(node)) {
   for (ThreadState* state : {&memory_, &quorum_, &flood_})
     state->hot.resize(kSlots);
 }
@@ -123,6 +161,8 @@ void Writers::Start() {
     Write(stop, kQuorumPlan, quorum_);
   });
   threads_.emplace_back([this](const std::stop_token& stop) { Count(stop); });
+  threads_.emplace_back(
+      [this](const std::stop_token& stop) { Transact(stop); });
 }
 
 absl::Status Writers::Execute(std::string_view command) {
@@ -219,6 +259,19 @@ void Writers::Count(const std::stop_token& stop) {
     const Outcome outcome = Complete(
         write,
         node_.Increment(key, 1, {.ack = Ack::kQuorum, .timeout = kTimeout}));
+    pause = outcome == Outcome::kAcknowledged ? period_ : kErrorPause;
+  }
+}
+
+void Writers::Transact(const std::stop_token& stop) {
+  const std::string key = Own("t");
+  const auto body = [&](Transaction& t) { return AddToBoth(t, key); };
+  absl::Duration pause = period_;
+  while (Pause(stop, pause)) {
+    const Invoked write{key, ++transacted_, Promise::kTransaction};
+    process::SendReport(write);
+    const Outcome outcome = Complete(
+        write, node_.Update({key, kTotalKey}, body, {.timeout = kTimeout}));
     pause = outcome == Outcome::kAcknowledged ? period_ : kErrorPause;
   }
 }

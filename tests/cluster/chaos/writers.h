@@ -6,6 +6,7 @@
 //   n:<node>:<incarnation>:<slot>:<generation>   kMemory, overwritten
 //   q:... h:...                     the same two with kQuorum
 //   c:<node>:<incarnation>          Increment by one, kQuorum
+//   t:<node>:<incarnation>, total   both read and raised by one Update, kQuorum
 //   flood:<node>:<incarnation>:<slot>:<generation>   large values, kQuorum
 //
 // After a write with an unknown outcome its key is never written again, because
@@ -66,6 +67,7 @@ class Writers : public process::Application {
 
   void Write(const std::stop_token& stop, const Plan& plan, ThreadState& state);
   void Count(const std::stop_token& stop);
+  void Transact(const std::stop_token& stop);
   void WriteFlood(const std::stop_token& stop, uint64_t writes);
   // Writes the next value to an overwritten key.
   Outcome WriteHot(const char* prefix, Promise promise, size_t slot,
@@ -83,6 +85,8 @@ class Writers : public process::Application {
   ThreadState quorum_;
   ThreadState flood_;
   uint64_t counted_ = 0;  // increments so far
+  uint64_t transacted_ = 0;
+  const Subscription totals_;
   std::mutex mu_;
   std::condition_variable_any stopped_;
   std::vector<std::jthread> threads_;

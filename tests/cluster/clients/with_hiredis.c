@@ -25,7 +25,7 @@ static redisContext* FindMaster(char** ports) {
       if (!sentinel) continue;
       redisReply* address = redisCommand(sentinel, "SENTINEL get-master-addr-by-name s6l");
       redisFree(sentinel);
-      if (address->type == REDIS_REPLY_NIL) continue;
+      assert(address->type == REDIS_REPLY_ARRAY);
       redisContext* master = Connect(address->element[0]->str, address->element[1]->str);
       if (!master) continue;
       redisReply* role = redisCommand(master, "ROLE");

@@ -1,15 +1,16 @@
-// with_ioredis.js PASSWORD SENTINEL-PORT...; see real_clients_test.py.
+// with_ioredis.js plain|detector PASSWORD SENTINEL-PORT...; see real_clients_test.py.
 const assert = require("node:assert/strict");
 const { once } = require("node:events");
 const Redis = require("ioredis");
 
-async function main(password, ...ports) {
+async function main(mode, password, ...ports) {
   const options = {
     name: "s6l",
     sentinels: ports.map((port) => ({ host: "127.0.0.1", port: Number(port) })),
     password,
     sentinelPassword: password,
     maxRetriesPerRequest: null,
+    failoverDetector: mode === "detector",
   };
   const master = new Redis(options);
   const subscriber = new Redis(options);

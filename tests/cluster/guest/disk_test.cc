@@ -5,7 +5,6 @@
 #include <sys/mount.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -24,9 +23,9 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
+#include "tests/cluster/fresh_process.h"
 #include "tests/cluster/live_group.h"
 #include "tests/cluster/live_node.h"
-#include "tests/support/process/sandbox.h"
 #include "tests/support/process/unique_fd.h"
 #include "tests/support/temp_dir.h"
 #include "vigil/vigil.h"
@@ -39,7 +38,6 @@ using test::LiveNode;
 using Nodes = std::vector<std::unique_ptr<LiveNode>>;
 
 constexpr uint64_t kMiB = 1 << 20;
-constexpr int kNoSandbox = 77;
 
 // GoogleTest's assertions say nothing in the child of a death test.
 void Require(bool holds, const std::string& what) {
@@ -51,23 +49,14 @@ void Require(const absl::Status& s) { Require(s.ok(), s.ToString()); }
 
 // Runs `scenario` in a sandbox. It gets a folder that ends with it.
 void InSandbox(const std::function<void(const std::string&)>& scenario) {
-  GTEST_FLAG_SET(death_test_style, "threadsafe");
-  const auto run = [&] {
+  test::ExpectExitsCleanly([&] {
     const std::string folder = TempDir::FastParent();
-    if (!process::EnterSandbox().ok() ||
-        mount("tmpfs", folder.c_str(), "tmpfs", 0, "size=4g") != 0) {
-      std::_Exit(kNoSandbox);
-    }
+    test::EnterSandboxOrSkip();
+    if (mount("tmpfs", folder.c_str(), "tmpfs", 0, "size=4g") != 0)
+      test::ExitAsSkipped("a tmpfs cannot be mounted");
     scenario(folder);
     std::_Exit(0);
-  };
-  int code = -1;
-  const auto ended = [&](int status) {
-    if (WIFEXITED(status)) code = WEXITSTATUS(status);
-    return code == 0 || code == kNoSandbox;
-  };
-  EXPECT_EXIT(run(), ended, "");
-  if (code == kNoSandbox) std::cerr << "not tested: no namespaces here\n";
+  });
 }
 
 void MountVolume(const std::string& dir, uint64_t mib) {
@@ -156,7 +145,7 @@ void NeverFills(uint64_t volume_mib, uint64_t mib) {
     const uint64_t peak = Overwrite(**OpenAll(group)[0], 1000, mib, volume);
     std::cout << "at most " << peak / kMiB << " MiB on disk" << std::endl;
     Require(peak < volume_mib * kMiB * 3 / 4, "room to spare");
-    Require((*OpenAll(group)[0])->KeyCount() == 1000, "all keys");
+    Require((*OpenAll(group)[0])->KeyCount().value() == 1000, "all keys");
   });
 }
 
@@ -185,7 +174,7 @@ TEST(GuestDisk, ANodeWhoseDataFillTheVolumeOpensAndIsRelievedByDeletions) {
             absl::StrCat("only ", keys, " keys"));
     const Nodes nodes = OpenAll(group);
     Node& node = **nodes[0];
-    Require(node.KeyCount() == keys, "all keys");
+    Require(node.KeyCount().value() == keys, "all keys");
     WriteUntilRefused(node, "is full");
     Require(node.FlushAll().status());
     RequireWritable(node, Ack::kDisk);
@@ -218,7 +207,7 @@ TEST(GuestDisk, WritesResumeWhenSomebodyElseFreesTheDisk) {
     RequireWritable(**nodes[0], Ack::kDisk);
     Require(nodes[0]->AwaitLog("takes writes again"), nodes[0]->LogText());
     nodes.clear();
-    Require((*OpenAll(group)[0])->KeyCount() == keys + 1, "all keys");
+    Require((*OpenAll(group)[0])->KeyCount().value() == keys + 1, "all keys");
   });
 }
 
@@ -272,7 +261,7 @@ TEST(GuestDisk, AFullSyncThatDoesNotFitGivesItsSpaceBackAndIsRepeated) {
             "it says so, and gives up");
     Require(mount("", volume.c_str(), "", MS_REMOUNT, "size=512m") == 0,
             "room");
-    Require(Eventually([&] { return joiner->KeyCount() == kKeys; }),
+    Require(Eventually([&] { return joiner->KeyCount().value_or(0) == kKeys; }),
             "all keys");
   });
 }
@@ -308,7 +297,8 @@ void OutlastsALackOfDescriptors(int members, absl::Duration at_least) {
     RequireWritable(node, members == 1 ? Ack::kDisk : Ack::Replicas(2));
     nodes.clear();
     for (const auto& live : OpenAll(group)) {
-      for (const std::string& key : kept) Require((*live)->Exists(key), key);
+      for (const std::string& key : kept)
+        Require((*live)->Exists(key).value(), key);
     }
   });
 }
@@ -334,14 +324,15 @@ TEST(GuestDescriptors, ANodeThatIsClosedMeanwhileWaitsAndLosesNothing) {
     });
     node.reset();
     relief.join();
-    Require(Node::Open(options).value()->KeyCount() == keys, "all keys");
+    Require(Node::Open(options).value()->KeyCount().value() == keys,
+            "all keys");
   });
 }
 TEST(GuestDescriptorsSlow, AlsoAfterItsSentinelsHaveGivenUpOnTheMaster) {
   OutlastsALackOfDescriptors(3, absl::Seconds(10));
 }
 
-TEST(GuestDescriptorsSlow, NeitherTheyNorFilesPileUp) {
+TEST(GuestDescriptors, NeitherTheyNorFilesPileUp) {
   InSandbox([](const std::string& folder) {
     const auto entries = [](const std::string& dir) {
       return std::distance(std::filesystem::directory_iterator(dir), {});

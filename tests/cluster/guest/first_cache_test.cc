@@ -31,12 +31,16 @@ Loaded NotToBeCalled() {
 // A call of GetOrLoad on another thread, whose loader waits for End().
 class HeldLoad {
  public:
-  HeldLoad(Node& node, const std::string& key) {
-    result_ = std::async(std::launch::async, [this, &node, key] {
-      return node.GetOrLoad(key, [this] {
-        begun_.set_value();
-        return go_on_.get_future().get()();
-      });
+  HeldLoad(Node& node, const std::string& key,
+           const LoadOptions& options = {.timeout = absl::Minutes(1)}) {
+    result_ = std::async(std::launch::async, [this, &node, key, options] {
+      return node.GetOrLoad(
+          key,
+          [this] {
+            begun_.set_value();
+            return go_on_.get_future().get()();
+          },
+          options);
     });
     begun_.get_future().wait();
   }
@@ -89,7 +93,7 @@ TEST_F(GetOrLoad, StoresWithItsOptionsAndCountsOneMiss) {
   EXPECT_EQ(node_->status().misses, 1u);
   EXPECT_EQ(node_->status().hits, 1u);
   EXPECT_LE(node_->TimeToLive("k", {3}).value(), absl::Hours(1));
-  EXPECT_FALSE(node_->Exists("k"));
+  EXPECT_FALSE(node_->Exists("k").value());
 }
 
 TEST_F(GetOrLoad, ManyThreadsRunOneLoaderForEachKey) {
@@ -138,7 +142,7 @@ TEST_F(GetOrLoad, AWaiterTimesOutAndOtherKeysDoNotWait) {
   EXPECT_TRUE(node_->Delete("j").ok());
   EXPECT_TRUE(node_->Delete("k", {.database = 1}).ok());
   EXPECT_EQ(load.End(Returning("v")), Loaded("v"));
-  EXPECT_TRUE(node_->Exists("k"));
+  EXPECT_TRUE(node_->Exists("k").value());
 }
 
 TEST_F(GetOrLoad, ALoaderMayLoadOtherKeysButNotItsOwn) {
@@ -171,7 +175,7 @@ TEST_F(GetOrLoad, AValueThatIsDeletedMeanwhileIsNotKept) {
     HeldLoad load(*node_, "k");
     EXPECT_TRUE(delete_it());
     EXPECT_EQ(load.End(Returning("old")), Loaded("old"));
-    ASSERT_FALSE(node_->Exists("k")) << &delete_it - deletes;
+    ASSERT_FALSE(node_->Exists("k").value()) << &delete_it - deletes;
   }
 }
 
@@ -179,14 +183,53 @@ TEST_F(GetOrLoad, ACallAfterADeleteDoesNotWaitForTheOldValue) {
   HeldLoad load(*node_, "k");
   EXPECT_TRUE(node_->Delete("k").ok());
   EXPECT_EQ(node_->GetOrLoad("k", Returning("new")), Loaded("new"));
-  EXPECT_EQ(load.End(Returning("old")), Loaded("old"));
+  EXPECT_EQ(load.End(Returning("old")), Loaded("new"));
   EXPECT_EQ(node_->Get("k").value().data, "new");
+}
+
+TEST_F(GetOrLoad, AValueThatHasExpiredSinceStillWins) {
+  HeldLoad load(*node_, "k");
+  ASSERT_TRUE(
+      node_->Set("k", "new", {.expires_at = absl::UnixEpoch() + absl::Hours(1)})
+          .ok());
+  EXPECT_EQ(load.End(Returning("old")), Loaded("old"));
+  EXPECT_TRUE(absl::IsNotFound(node_->Get("k").status()));
+}
+
+TEST_F(GetOrLoad, ReadsOfTheMissingKeyDoNotKeepItFromBeingStored) {
+  HeldLoad load(*node_, "k");
+  const auto look = [](Transaction& t) {
+    EXPECT_FALSE(t.Exists("k"));
+    return absl::OkStatus();
+  };
+  ASSERT_TRUE(node_->Transact({"k"}, look, {.read_only = true}).ok());
+  EXPECT_EQ(load.End(Returning("v")), Loaded("v"));
+  EXPECT_TRUE(node_->Get("k").ok());
+}
+
+TEST_F(GetOrLoad, AfterATimeOutOfAWaiterTheNextCallLoadsAgain) {
+  HeldLoad hung(*node_, "k");
+  EXPECT_TRUE(absl::IsDeadlineExceeded(
+      node_->GetOrLoad("k", NotToBeCalled, {.timeout = absl::Milliseconds(1)})
+          .status()));
+  EXPECT_EQ(node_->GetOrLoad("k", Returning("new")), Loaded("new"));
+  EXPECT_EQ(hung.End(Returning("late")), Loaded("new"));
+  EXPECT_EQ(node_->Get("k").value().data, "new");
+}
+
+TEST_F(GetOrLoad, AfterATimeOutOfItsOwnCallNobodyWaitsForALoader) {
+  HeldLoad hung(*node_, "k", {.timeout = absl::Nanoseconds(1)});
+  const LoadOptions briefly{.ttl = absl::Milliseconds(1)};
+  EXPECT_EQ(node_->GetOrLoad("k", Returning("new"), briefly), Loaded("new"));
+  ASSERT_TRUE(test::Eventually([&] { return !node_->Get("k").ok(); }));
+  EXPECT_EQ(hung.End(Returning("late")), Loaded("late"));
+  EXPECT_FALSE(node_->Get("k").ok()) << "a newer value has been there";
 }
 
 TEST_F(GetOrLoad, AValueThatDoesNotFitIsStillReturned) {
   const std::string large(5 << 20, 'v');
   EXPECT_TRUE(node_->GetOrLoad("k", Returning(large)) == Loaded(large));
-  EXPECT_FALSE(node_->Exists("k"));
+  EXPECT_FALSE(node_->Exists("k").value());
 }
 
 TEST_F(GetOrLoad, WhatCanNeverBeStoredIsNotLoaded) {
@@ -221,14 +264,101 @@ TEST(GetOrLoadOnAReplica, StoresThroughTheMasterAndDoesNotWaitForOne) {
   Node& replica = *group.replicas()[0];
   // Now it has caught up.
   ASSERT_TRUE(replica.Set("j", "v", {.ack = Ack::kQuorum}).ok());
+  ASSERT_TRUE(test::Eventually([&] { return !replica.status().loading; }));
   EXPECT_EQ(replica.GetOrLoad("k", Returning("v")), Loaded("v"));
-  EXPECT_TRUE(group.master().Exists("k"));
+  EXPECT_TRUE(group.master().Exists("k").value());
 
   group.Close(group.master_index());
   ASSERT_TRUE(test::Eventually([&] { return !replica.status().linked; }));
   EXPECT_EQ(replica.GetOrLoad("l", Returning("v"),
                               {.timeout = absl::InfiniteDuration()}),
             Loaded("v"));
+}
+
+class GetOrLoadInAGroup : public testing::Test {
+ protected:
+  void SetUp() override {
+    // Until a node has caught up, it stores nothing.
+    for (size_t i = 0; i < 3; ++i) AwaitStoring(*group_.live(i));
+  }
+  static void AwaitStoring(Node& node) {
+    ASSERT_TRUE(test::Eventually([&] {
+      return node.Delete("probe").ok() &&
+             node.GetOrLoad("probe", Returning("")).ok() &&
+             node.Get("probe").ok();
+    }));
+  }
+  static bool IsStored(Node& node) {
+    const absl::Status found =
+        node.Get("k", Freshness::Linearizable(), {}, absl::Seconds(30))
+            .status();
+    EXPECT_TRUE(found.ok() || absl::IsNotFound(found)) << found;
+    return found.ok();
+  }
+
+  // A slow machine must not cause a failover.
+  test::LiveGroup group_{3, [](Options& o) {
+                           o.data_dir.clear();
+                           o.sentinel.down_after = absl::Seconds(5);
+                         }};
+};
+
+TEST_F(GetOrLoadInAGroup, AnInvalidationFromAnywhereWins) {
+  Node* const master = &group_.master();
+  Node* const other = group_.replicas()[1];
+  const auto client =
+      Client::Connect({.addresses = {master->status().server.address}}).value();
+  std::vector<std::function<bool()>> invalidations;
+  for (WriteCommands* at :
+       std::vector<WriteCommands*>{master, other, &*client}) {
+    invalidations.insert(
+        invalidations.end(),
+        {[at] { return at->Delete("k").ok(); },
+         [at] { return at->Write(Batch().Set("j", "").Delete("k")).ok(); },
+         [at] { return at->Set("k", "new").ok() && at->Delete("k").ok(); },
+         [at] { return at->FlushDatabase().ok(); }});
+  }
+  for (Node* at : {master, other}) {
+    invalidations.push_back([at] {
+      return at->Update({"k"}, [](auto& t) { return t.Delete("k").status(); })
+          .ok();
+    });
+  }
+  for (Node* loading : {master, group_.replicas()[0]}) {
+    for (size_t i = 0; i < invalidations.size(); ++i) {
+      HeldLoad load(*loading, "k");
+      EXPECT_TRUE(invalidations[i]());
+      EXPECT_EQ(load.End(Returning("old")), Loaded("old"));
+      ASSERT_FALSE(IsStored(*loading)) << i;
+    }
+  }
+}
+
+TEST_F(GetOrLoadInAGroup, ACallAfterADeleteElsewhereDoesNotWaitForTheOldValue) {
+  Node& here = *group_.replicas()[0];
+  HeldLoad old(here, "k");
+  EXPECT_TRUE(group_.replicas()[1]->Delete("k").ok());
+  HeldLoad fresh(here, "k");
+  EXPECT_EQ(old.End(Returning("old")), Loaded("old"));
+  EXPECT_EQ(fresh.End(Returning("new")), Loaded("new"));
+  EXPECT_EQ(group_.master().Get("k").value().data, "new");
+}
+
+TEST_F(GetOrLoadInAGroup, ADeleteWinsThoughItsMasterHasGoneAgain) {
+  Node& first = group_.master();
+  Node& second = *group_.replicas()[0];
+  const auto hand_over = [](Node& from, Node& to) {
+    EXPECT_TRUE(test::Eventually([&] {
+      from.admin().Failover(to.status().server.node_id).IgnoreError();
+      return to.role().role == NodeRole::kMaster;
+    }));
+  };
+  HeldLoad load(first, "k");
+  hand_over(first, second);
+  EXPECT_TRUE(second.Delete("k").ok());
+  hand_over(second, first);
+  EXPECT_EQ(load.End(Returning("old")), Loaded("old"));
+  EXPECT_FALSE(IsStored(first));
 }
 
 TEST(ForCache, EvictsAtItsLimit) {

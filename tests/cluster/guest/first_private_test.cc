@@ -122,7 +122,7 @@ TEST(PrivateStore, HasCallbacksAndLinearizableReads) {
 }
 
 TEST(PrivateStore, SaysHowToGetMembers) {
-  const absl::Status added = Node::Open({}).value()->AddMember("b");
+  const absl::Status added = Node::Open({}).value()->admin().AddMember("b");
   EXPECT_EQ(added.code(), StatusCode::kFailedPrecondition);
   EXPECT_THAT(added.ToString(), HasSubstr("node_id"));
 }
@@ -132,7 +132,7 @@ TEST(PrivateStore, ItsBackupIsRestoredWithOrWithoutNames) {
   const std::string backup = dir.path() + "/backup";
   const auto node = Node::Open({.data_dir = dir.path() + "/data"}).value();
   ASSERT_TRUE(node->Set("opened", "1", {.ack = Ack::kDisk}).ok());
-  ASSERT_TRUE(node->Backup(backup).ok());
+  ASSERT_TRUE(node->admin().Backup(backup).ok());
   for (const Options& options : {Options{.data_dir = dir.path() + "/private"},
                                  Alone("a", dir.path() + "/a")}) {
     const auto restored = RestoreBackup(backup, options);
@@ -166,8 +166,8 @@ TEST(PrivateStore, GrowsIntoAGroupThatOutlivesIt) {
   const std::string address = a->status().server.address;
   LiveNode b(Joining("b", "", *a));
   LiveNode c(Joining("c", "", *a));
-  ASSERT_TRUE(a->AddMember("b").ok()) << b.LogText();
-  ASSERT_TRUE(a->AddMember("c").ok()) << c.LogText();
+  ASSERT_TRUE(a->admin().AddMember("b").ok()) << b.LogText();
+  ASSERT_TRUE(a->admin().AddMember("c").ok()) << c.LogText();
   ASSERT_TRUE(a->Set("all", "have it", {.ack = Ack::Replicas(2)}).ok());
   a.reset();
 
@@ -209,7 +209,7 @@ TEST(PortZero, TheStatusSaysWhichPortWasChosen) {
 TEST(IncrementFloat, KeepsRedisDigitsWhenForwardedAndInABatch) {
   const auto a = Node::Open(Alone("a", "")).value();
   const auto b = Node::Open(Joining("b", "", *a)).value();
-  ASSERT_TRUE(a->AddReadReplica("b").ok());
+  ASSERT_TRUE(a->admin().AddReadReplica("b").ok());
   ASSERT_TRUE(b->IncrementFloat("f", 0.1).ok());
   EXPECT_EQ(b->IncrementFloat("f", 0.2).value().value, 0.3);
   EXPECT_EQ(a->Get("f").value().data, "0.3");

@@ -74,7 +74,7 @@ class Store {
       const auto set = node().Set(
           Key(keys_++), std::string_view(value_).substr(0, bytes), how);
       ASSERT_TRUE(set.ok()) << set.status();
-      node().Touch(Key(first + random_.Uniform(keys_ - first)));
+      node().Touch(Key(first + random_.Uniform(keys_ - first))).value();
       written += bytes + 40;
     }
   }
@@ -160,7 +160,7 @@ TEST(GuestMemorySlow, AFullCacheStaysNearItsLimit) {
 
 // Regression test: in a large table, the search for expired keys took all of the
 // housekeeper's time, and nothing was evicted.
-TEST(GuestMemorySlow, AStoreThatIsOpenedWithALowerLimitSoonKeepsIt) {
+TEST(GuestMemory, AStoreThatIsOpenedWithALowerLimitSoonKeepsIt) {
   Store store(0, /*on_disk=*/true);
   store.Write(1'500'000 * 140, 100, 100);
   store.Open(32 * kMiB);

@@ -9,7 +9,6 @@
 #include <sys/ioctl.h>
 #include <sys/mount.h>
 #include <sys/socket.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include <atomic>
@@ -28,6 +27,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
+#include "tests/cluster/fresh_process.h"
 #include "tests/cluster/live_group.h"
 #include "tests/support/fakes/test_authority.h"
 #include "tests/support/process/sandbox.h"
@@ -134,10 +134,13 @@ bool AddLinkLocalAddress() {
 class Site {
  public:
   // Replaces the system's files, where the machine allows that.
-  bool Enter() {
-    return process::EnterSandbox().ok() && Replace("hosts", "") &&
-           Replace("nsswitch.conf", "hosts: files dns\n") &&
-           Replace("resolv.conf", "nameserver 127.0.0.53\nsearch test\n");
+  absl::Status Enter() {
+    if (absl::Status s = process::EnterSandbox(); !s.ok()) return s;
+    if (Replace("hosts", "") &&
+        Replace("nsswitch.conf", "hosts: files dns\n") &&
+        Replace("resolv.conf", "nameserver 127.0.0.53\nsearch test\n"))
+      return absl::OkStatus();
+    return absl::UnavailableError("the files of /etc cannot be replaced");
   }
   void SetHosts(const std::string& text) { Write("hosts", text); }
 
@@ -166,7 +169,7 @@ class Site {
     for (const auto& node : nodes) {
       const auto writes = [&] {
         return (*node)->Set(key, "v", {.ack = Ack::kQuorum}).ok() &&
-               (*node)->Exists(key);
+               (*node)->Exists(key).value_or(false);
       };
       if (node == nullptr || Eventually(writes)) continue;
       ADD_FAILURE() << (*node)->status().obstacle << "\n" << node->LogText();
@@ -205,11 +208,12 @@ class Site {
   int writes_ = 0;
 };
 
-constexpr int kNoNamespaces = 77;
-
 int ExitStatusOf(const std::function<void(Site&)>& scenario) {
   Site site;
-  if (!site.Enter()) return kNoNamespaces;
+  if (const absl::Status entered = site.Enter(); !entered.ok()) {
+    std::cerr << entered.message();
+    return test::kSkippedStatus;  // not by exiting: the site removes its folder
+  }
   scenario(site);
   // GoogleTest prints no failures in the child of a death test.
   const auto& result =
@@ -220,13 +224,7 @@ int ExitStatusOf(const std::function<void(Site&)>& scenario) {
 }
 
 void InASite(const std::function<void(Site&)>& scenario) {
-  GTEST_FLAG_SET(death_test_style, "threadsafe");
-  const auto passed = [](int status) {
-    if (!testing::ExitedWithCode(kNoNamespaces)(status)) return status == 0;
-    std::cerr << "skipped: no namespaces here\n";
-    return true;
-  };
-  EXPECT_EXIT(_exit(ExitStatusOf(scenario)), passed, "");
+  test::ExpectExitsCleanly([&] { _exit(ExitStatusOf(scenario)); });
 }
 
 const std::vector<std::string> kByName = {"a.test:7001", "b.test:7001",

@@ -35,7 +35,7 @@ TEST(Network, ANodeThatCannotReachItsOwnAddressWritesRightAfterOpen) {
     const auto node = Node::Open(options);
     ASSERT_TRUE(node.ok()) << node.status();
     ASSERT_EQ((*node)->Set("k", "v").status(), absl::OkStatus());
-    EXPECT_TRUE((*node)->Exists("k"));
+    EXPECT_TRUE((*node)->Exists("k").value());
   }
 }
 
@@ -98,12 +98,13 @@ TEST(Network, AnOldCopyCountsForNothingUntilItIsEmptied) {
   EXPECT_TRUE(ObstacleBecomes(*group.live(away), "has an old copy"));
 
   group.Open(master);
-  EXPECT_TRUE(Eventually([&] { return group.live(away)->Exists("quorum"); }));
+  EXPECT_TRUE(Eventually(
+      [&] { return group.live(away)->Exists("quorum").value_or(false); }));
   group.Close(old);
   fs::remove_all(dir);
   group.Open(old);
   EXPECT_TRUE(Eventually([&] {
-    return group.live(old)->Exists("quorum") &&
+    return group.live(old)->Exists("quorum").value_or(false) &&
            group.live(old)->status().kind == MemberKind::kMember;
   }));
 }

@@ -44,7 +44,8 @@ class ProcessExit : public ProcessScenario {
   static constexpr char kEarlyVariable[] = "VIGIL_OPEN_BEFORE_MAIN";
 
   void ExpectDataIntact() {
-    EXPECT_TRUE(MustOpen(Alone())->Exists("k" + std::to_string(kKeys - 1)));
+    EXPECT_TRUE(
+        MustOpen(Alone())->Exists("k" + std::to_string(kKeys - 1)).value());
   }
   static void ExitInCallbackOf(Node& node) {
     node.async()
@@ -98,6 +99,23 @@ TEST_F(ProcessExit, AGroupWithTlsEndsBeforeOpenSslDoes) {
     }));
     last_words.hold = [] {
       return test::Eventually([] { return !HasThread("vigil-sentinel"); });
+    };
+  });
+}
+
+TEST_F(ProcessExit, WhatAReplicaHasAcceptedIsStillSent) {
+  InFreshProcess([&] {
+    std::vector<Options> options = test::OptionsOfGroup(2, "");
+    options[1].priority = 0;
+    // The node that is opened last is closed first.
+    Node& master = *global_nodes.emplace_back(MustOpen(options[0]));
+    Node& replica = *global_nodes.emplace_back(MustOpen(options[1]));
+    const WriteOptions patient{.timeout = absl::Seconds(30)};
+    EXPECT_TRUE(replica.Increment("n", 1, patient).ok());
+    for (int i = 1; i < 1000; ++i)
+      EXPECT_TRUE(replica.async().Increment("n", 1, patient, {}).accepted());
+    last_words.hold = [&master] {
+      return master.Get("n").value().data == "1000";
     };
   });
 }

@@ -59,13 +59,13 @@ void ExpectEveryCallIsRefused(Node& node, const std::string& folder) {
            node.TimeToLive("k").status(),
            node.Scan().status(),
            node.RandomKey().status(),
-           node.Backup(folder + "/backup"),
-           node.UpdateSecurity({}),
-           node.AddMember("b"),
-           node.Failover(),
-           node.AddReadReplica("b"),
-           node.RemoveMember("a"),
-           node.ReplaceMember("a", "b"),
+           node.admin().Backup(folder + "/backup"),
+           node.admin().UpdateSecurity({}),
+           node.admin().AddMember("b"),
+           node.admin().Failover(),
+           node.admin().AddReadReplica("b"),
+           node.admin().RemoveMember("a"),
+           node.admin().ReplaceMember("a", "b"),
            node.Watch({}, [](const ChangeBatch&) {}).status(),
            node.status().health,
            async.Set("k", "child", {}, nullptr).status(),
@@ -73,12 +73,14 @@ void ExpectEveryCallIsRefused(Node& node, const std::string& folder) {
            async.Backup(folder + "/backup", {}, nullptr).status(),
            async.UpdateSecurity({}, t, nullptr).status(),
            async.AddMember("b", t, nullptr).status(),
+           node.Exists("k").status(),
+           node.Touch("k").status(),
+           node.GetMany({"k"}).status(),
+           node.KeyCount().status(),
+           node.ForEach([](std::string_view, const Value&) { ADD_FAILURE(); }),
        }) {
     EXPECT_THAT(status, IsRefusedForTheFork());
   }
-  EXPECT_FALSE(node.Exists("k") || node.Touch("k") || node.GetMany({"k"})[0]);
-  EXPECT_EQ(node.KeyCount(), 0u);
-  node.ForEach([](std::string_view, const Value&) { ADD_FAILURE(); });
   node.OnRole([](const RoleView&) { ADD_FAILURE(); }).Cancel();
   EXPECT_EQ(node.role().role, NodeRole::kReplica);
   EXPECT_THAT(node.role().reason, testing::HasSubstr("opened before fork"));
@@ -108,7 +110,7 @@ TEST_F(ProcessFork, TheChildIsRefusedAndExitsAndTheParentIsUnharmed) {
   });
   const auto node = MustOpen(Alone());
   EXPECT_EQ(node->Get("k").value().data, "parent");
-  EXPECT_TRUE(node->Exists("after"));
+  EXPECT_TRUE(node->Exists("after").value());
 }
 
 TEST_F(ProcessFork, TheChildMayDropItsHandlesWhileACallbackRuns) {
@@ -142,7 +144,7 @@ TEST_F(ProcessFork, TheChildOpensNodesOnlyIfTheLibrariesAreUnused) {
     EXPECT_EQ(WaitStatusOf(Fork([&] { MustOpen(Alone()); })), 0);
     const auto node = MustOpen(Alone());
     ASSERT_TRUE(node->Set("k", "v").ok());
-    ASSERT_TRUE(node->Backup(folder_ + "/backup").ok());
+    ASSERT_TRUE(node->admin().Backup(folder_ + "/backup").ok());
     EXPECT_EQ(WaitStatusOf(Fork([&] {
                 Options other = test::OptionsOfGroup(1, "")[0];
                 EXPECT_THAT(Node::Open(other).status(), IsRefusedForTheFork());

@@ -84,7 +84,7 @@ TEST_P(ProcessLimits, OpenSaysThatThreadsAreShort) {
         getuid() == 0 ? setuid(kUnusedIds + static_cast<uid_t>(getpid())) == 0
                       : unshare(CLONE_NEWUSER) == 0;
     if (counted_alone) return Sweep(RLIMIT_NPROC, 1, 1, "ulimit -u");
-    std::puts("not tested: neither root nor a user namespace");
+    test::ExitAsSkipped("neither root nor a user namespace");
   });
 }
 
@@ -114,7 +114,8 @@ TEST_F(ProcessWithoutThreads, CallsFailAndTheNodeStillCloses) {
     std::unique_ptr<Node> node = MustOpen(Alone());
     ASSERT_TRUE(node->Set("k", "v").ok());
     const NoThreads refused;
-    EXPECT_TRUE(absl::IsResourceExhausted(node->Backup(folder_ + "/backup")));
+    EXPECT_TRUE(
+        absl::IsResourceExhausted(node->admin().Backup(folder_ + "/backup")));
     absl::Status opened;
     OpenAsync(Alone(), {}, [&](auto other) { opened = other.status(); });
     EXPECT_TRUE(absl::IsResourceExhausted(opened));
@@ -156,7 +157,7 @@ TEST_F(ProcessLimitsSlow, DataThatDoNotFitGiveAStatus) {
     EXPECT_THAT(Node::Open(Alone()).status().ToString(),
                 testing::HasSubstr("the data do not fit"));
   });
-  EXPECT_EQ(MustOpen(Alone())->KeyCount(), uint64_t{kValues});
+  EXPECT_EQ(MustOpen(Alone())->KeyCount().value(), uint64_t{kValues});
 }
 
 }  // namespace

@@ -13,6 +13,7 @@
 #include <optional>
 #include <string>
 
+#include "tests/cluster/fresh_process.h"
 #include "tests/cluster/live_group.h"
 #include "tests/support/fakes/test_authority.h"
 #include "tests/support/temp_dir.h"
@@ -71,9 +72,11 @@ class ProcessScenario : public testing::Test {
 
   // Expects a fresh process to run `scenario` and exit with status 0.
   static void InFreshProcess(const std::function<void()>& scenario) {
-    GTEST_FLAG_SET(death_test_style, "threadsafe");
-    EXPECT_EXIT((alarm(kPatienceSeconds), scenario(), ExitWithVerdict()),
-                testing::ExitedWithCode(0), "");
+    test::ExpectExitsCleanly([&] {
+      alarm(kPatienceSeconds);
+      scenario();
+      ExitWithVerdict();
+    });
   }
 
   // A group of one with a directory. It can be opened again by any process.

@@ -30,18 +30,19 @@ TEST_F(ProcessDirectory, RelativePathsOfANodeOutliveChdir) {
     EXPECT_EQ(test::SetKeys(*node, "k", 12, std::string(1 << 20, 'v'),
                             {.ack = Ack::kDisk}),
               absl::OkStatus());
-    EXPECT_EQ(node->Backup(folder_ + "/backup"), absl::OkStatus());
+    EXPECT_EQ(node->admin().Backup(folder_ + "/backup"), absl::OkStatus());
     TlsFiles(authority, folder_ + "/first");
     EXPECT_TRUE(node.AwaitLog("read new certificates")) << node.LogText();
 
     std::filesystem::current_path(folder_);
-    ASSERT_TRUE(
-        node->UpdateSecurity({.tls = TlsFiles(authority, "second")}).ok());
+    ASSERT_TRUE(node->admin()
+                    .UpdateSecurity({.tls = TlsFiles(authority, "second")})
+                    .ok());
     std::filesystem::remove("second.key");
     std::filesystem::current_path("/proc");
     EXPECT_TRUE(node.AwaitLog(folder_ + "/second.key")) << node.LogText();
   });
-  EXPECT_EQ(MustOpen(Alone())->KeyCount(), 12u);
+  EXPECT_EQ(MustOpen(Alone())->KeyCount().value(), 12u);
 }
 
 TEST_F(ProcessDirectory, WorkInProgressOutlivesChdir) {

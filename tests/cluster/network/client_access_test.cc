@@ -8,8 +8,8 @@
 #include "tests/cluster/live_group.h"
 #include "tests/cluster/network/generic_call.h"
 #include "tests/support/fakes/test_authority.h"
-#include "vigil/service/grpc_bytes.h"
-#include "vigil/service/wire.h"
+#include "vigil/rpc/grpc_bytes.h"
+#include "vigil/rpc/wire.h"
 #include "vigil/vigil.h"
 
 namespace vigil::test {
@@ -68,15 +68,16 @@ TEST_F(AdminAccess, EachSecretAllowsWhatItSays) {
   EXPECT_TRUE(absl::IsUnauthenticated(Connect("what nobody knows").status()));
   const auto writer = Connect(kWriters).value();
   EXPECT_TRUE(writer->Set("k", "v").ok());
-  EXPECT_TRUE(absl::IsPermissionDenied(writer->RemoveMember("z")));
+  EXPECT_TRUE(absl::IsPermissionDenied(writer->admin().RemoveMember("z")));
   const auto reader = Connect(kReaders).value();
   EXPECT_TRUE(absl::IsPermissionDenied(reader->Delete("k").status()));
   EXPECT_EQ(reader->Get("k").value().data, "v");
-  EXPECT_TRUE(absl::IsNotFound(Connect(kOperators).value()->RemoveMember("z")));
+  EXPECT_TRUE(
+      absl::IsNotFound(Connect(kOperators).value()->admin().RemoveMember("z")));
 
   // All passes end here: one client gets another, the other one is out.
   options_.security.clients.erase(options_.security.clients.begin());
-  ASSERT_TRUE((*node_)->UpdateSecurity(options_.security).ok());
+  ASSERT_TRUE((*node_)->admin().UpdateSecurity(options_.security).ok());
   EXPECT_TRUE(writer->Get("k").ok());
   EXPECT_TRUE(absl::IsUnauthenticated(reader->Get("k").status()));
 }

@@ -3,6 +3,7 @@
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
+#include <sys/resource.h>
 #include <sys/socket.h>
 
 #include <string>
@@ -97,6 +98,25 @@ TEST_F(ConnectionTableTest, TheOldestStrangerMakesRoom) {
   Add("10.0.0.1:1");
   Add("10.0.0.1:2");
   EXPECT_EQ(Sweep(), (Hosts{"10.0.1.1", "10.0.1.2"}));
+}
+
+TEST_F(ConnectionTableTest, StrangersLeaveTheApplicationItsLastDescriptors) {
+  for (size_t i = 0; i < 100; ++i) Add(absl::StrCat("10.0.1.", i, ":1"));
+  table_.Authenticated("ipv4:10.0.1.0:1");
+  EXPECT_EQ(Sweep(), Hosts{});
+  rlimit usual{};
+  ASSERT_EQ(getrlimit(RLIMIT_NOFILE, &usual), 0);
+  const rlimit tight{static_cast<rlim_t>(accepted_.back().get()) + 8,
+                     usual.rlim_max};
+  ASSERT_EQ(setrlimit(RLIMIT_NOFILE, &tight), 0);
+  Add("10.0.0.1:1");
+  ASSERT_EQ(setrlimit(RLIMIT_NOFILE, &usual), 0);
+  EXPECT_TRUE(table_.full());
+  const Hosts closed = Sweep();
+  EXPECT_EQ(closed.size(), 100u - 16);
+  EXPECT_THAT(
+      closed,
+      testing::Each(testing::Not(testing::AnyOf("10.0.1.0", "10.0.0.1"))));
 }
 
 TEST_F(ConnectionTableTest, ClientsLeaveRoomForMembersAndOperators) {

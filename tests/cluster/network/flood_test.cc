@@ -197,7 +197,8 @@ TEST_P(Flood, IdleConnectionsDoNotBlockAFailover) {
   ASSERT_TRUE(group.master().Set("k", "v", {.ack = Ack::kQuorum}).ok());
   std::vector<RawPeer> idle;
   for (Node* replica : group.replicas()) {
-    ASSERT_TRUE(Eventually([&] { return replica->Exists("k"); }));
+    ASSERT_TRUE(
+        Eventually([&] { return replica->Exists("k").value_or(false); }));
     // Half of them from the members' own host, the others each from another.
     for (uint32_t i = 0; i < 400; ++i)
       idle.emplace_back(i % 2 == 0 ? 1 : i).Connect(AddressOf(*replica));

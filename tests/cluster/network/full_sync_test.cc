@@ -46,7 +46,8 @@ class NodeFullSync : public testing::Test {
     });
     away_ = (group_->master_index() + 1) % 3;
     ASSERT_TRUE(master().Set("old", "v").ok());
-    ASSERT_TRUE(Eventually([&] { return replica().Exists("old"); }));
+    ASSERT_TRUE(
+        Eventually([&] { return replica().Exists("old").value_or(false); }));
     group_->Close(away_);
     const std::string value(kValueBytes, 'v');
     for (int i = 1; i <= kKeys; ++i) {
@@ -68,8 +69,9 @@ class NodeFullSync : public testing::Test {
 
   void EndSync() {
     link().Limit(0);
-    ASSERT_TRUE(Eventually(
-        [&] { return shown_keys_ >= kKeys && replica().KeyCount() > kKeys; }));
+    ASSERT_TRUE(Eventually([&] {
+      return shown_keys_ >= kKeys && replica().KeyCount().value_or(0) > kKeys;
+    }));
     EXPECT_EQ(replica().status().full_syncs, 1u);
     EXPECT_TRUE(DataOf(replica()) == DataOf(master()));
   }
@@ -103,7 +105,7 @@ TEST_F(NodeFullSync, OneThatLastsLongerThanDownAfterCausesNoFailover) {
     ASSERT_TRUE(set.ok()) << set.status();
     absl::SleepFor(kDownAfter / 10);
   }
-  EXPECT_EQ(replica().KeyCount(), 1u) << "the sync is over too soon";
+  EXPECT_EQ(replica().KeyCount().value(), 1u) << "the sync is over too soon";
   // The replica alone is no quorum, so the epoch would not show its suspicion.
   EXPECT_EQ(replicas_suspicions(), suspicions)
       << "pings waited behind the sync";

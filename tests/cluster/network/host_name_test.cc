@@ -5,7 +5,6 @@
 
 #include <algorithm>
 #include <fstream>
-#include <iostream>
 #include <memory>
 #include <string>
 #include <vector>
@@ -25,12 +24,6 @@ bool SeesDown(const Node& node, const std::string& name) {
   });
 }
 
-// Makes `file` the /etc/hosts of this process, where the machine allows that.
-bool ReplaceHosts(const std::string& file) {
-  return process::EnterSandbox().ok() &&
-         mount(file.c_str(), "/etc/hosts", nullptr, MS_BIND, nullptr) == 0;
-}
-
 TEST(HostName, AMemberThatReturnsAtAnotherIpAddressIsFoundSoon) {
   const TempDir folder;
   const std::string hosts = folder.path() + "/hosts";
@@ -38,15 +31,16 @@ TEST(HostName, AMemberThatReturnsAtAnotherIpAddressIsFoundSoon) {
     std::ofstream(hosts) << "127.0.0.1 a.test\n" << ip << " b.test\n";
   };
   put_b_at("127.0.0.2");
-  const bool moves = ReplaceHosts(hosts);
-  if (!moves) std::cerr << "no namespaces here: b returns at localhost\n";
+  if (const absl::Status entered = process::EnterSandbox(); !entered.ok())
+    GTEST_SKIP() << entered.message();
+  if (mount(hosts.c_str(), "/etc/hosts", nullptr, MS_BIND, nullptr) != 0)
+    GTEST_SKIP() << "/etc/hosts cannot be replaced";
   const std::vector<int> ports = *process::FreePorts(2);
   const auto open = [&](size_t i) {
     Options options = OptionsOf(ports, i, folder.path());
     for (size_t m = 0; m < ports.size(); ++m) {
       MemberAddress& member = options.members[m];
-      member.address = absl::StrCat(moves ? member.name + ".test" : "localhost",
-                                    ":", ports[m]);
+      member.address = absl::StrCat(member.name, ".test:", ports[m]);
     }
     options.listen.clear();
     return std::make_unique<LiveNode>(options);

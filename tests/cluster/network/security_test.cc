@@ -52,8 +52,9 @@ class Nodes {
     ASSERT_TRUE(SetOnTheMaster("first").ok()) << at(0).LogText();
     // A node that has not followed a master yet cannot be elected.
     for (const auto& node : nodes) {
-      ASSERT_TRUE(Eventually([&] { return (*node)->Exists("first"); }))
-          << node->LogText();
+      ASSERT_TRUE(Eventually([&] {
+        return (*node)->Exists("first").value_or(false);
+      })) << node->LogText();
     }
   }
   // Waits until no node refuses another.
@@ -118,7 +119,8 @@ TEST(NodeSecurity, AGroupWithCertificatesAndASecretReplicatesAndFailsOver) {
   ASSERT_TRUE(group.at(m)->Set("k", "v", {.ack = Ack::kQuorum}).ok());
   // A member that has not followed a master yet cannot be elected.
   for (const auto& node : group.nodes)
-    ASSERT_TRUE(Eventually([&] { return (*node)->Exists("k"); }));
+    ASSERT_TRUE(
+        Eventually([&] { return (*node)->Exists("k").value_or(false); }));
   group.nodes[m].reset();
   group.nodes.erase(group.nodes.begin() + master);
   const int next = AwaitMaster(group.nodes);
@@ -154,7 +156,7 @@ TEST(NodeSecurity, ANodeOfAnotherAuthorityIsRefusedAndTheOthersSayWhy) {
               AllOf(HasSubstr("this node refused " +
                               group.options[2].members[2].address),
                     HasSubstr(why)));
-  EXPECT_FALSE(group.at(2)->Exists("k"));
+  EXPECT_FALSE(group.at(2)->Get("k").ok());
 }
 
 // A member's certificate is not accepted from another member's address.
@@ -212,7 +214,7 @@ TEST_P(MisfitTest, IsRefusedOnBothSidesWithTheReason) {
   // Both nodes also log the reason.
   EXPECT_TRUE(group.at(0).AwaitLog(GetParam().why_there));
   EXPECT_TRUE(group.at(2).AwaitLog(GetParam().why));
-  EXPECT_FALSE(group.at(2)->Exists("k"));
+  EXPECT_FALSE(group.at(2)->Get("k").ok());
 }
 
 INSTANTIATE_TEST_SUITE_P(
@@ -242,7 +244,7 @@ TEST(NodeSecurity, ANodeWithAnotherSecretIsRefusedOnBothSides) {
   EXPECT_THAT(group.at(2)->status().refusal,
               AllOf(HasSubstr("refused this node"), HasSubstr(why)));
   EXPECT_TRUE(group.at(0).AwaitLog("refused ipv4:127.0.0.1: " + why));
-  EXPECT_FALSE(group.at(2)->Exists("k"));
+  EXPECT_FALSE(group.at(2)->Get("k").ok());
 }
 
 // A node with the name and address of a member, but the data of another group.
@@ -250,7 +252,8 @@ TEST(NodeSecurity, ANodeWithOtherDataIsRefusedAndSaysWhy) {
   Nodes group([](Options&) {});
   group.Open();
   const std::string other_data = group.options[2].data_dir;
-  ASSERT_TRUE(Eventually([&] { return group.at(2)->Exists("first"); }));
+  ASSERT_TRUE(
+      Eventually([&] { return group.at(2)->Exists("first").value_or(false); }));
   group.nodes.clear();
   for (Options& o : group.options) o.data_dir += ".second";
   group.Open();
@@ -264,7 +267,7 @@ TEST(NodeSecurity, ANodeWithOtherDataIsRefusedAndSaysWhy) {
       << group.at(0).LogText();
   for (const size_t i : {0, 2})
     EXPECT_TRUE(group.at(i).AwaitLog("another lineage"));
-  EXPECT_FALSE(group.at(2)->Exists("k"));
+  EXPECT_FALSE(group.at(2)->Get("k").ok());
 }
 
 // The running nodes change from {old} to {new} one after the other, and no
@@ -279,7 +282,7 @@ TEST(NodeSecurity, ASecretIsReplacedWithoutAGap) {
   for (const auto& secrets : std::vector<std::vector<std::string>>{
            {old, fresh}, {fresh, old}, {fresh}}) {
     for (const auto& node : group.nodes) {
-      ASSERT_TRUE((*node)->UpdateSecurity({.secrets = secrets}).ok());
+      ASSERT_TRUE((*node)->admin().UpdateSecurity({.secrets = secrets}).ok());
       EXPECT_TRUE(group.SetOnTheMaster(absl::StrCat("step ", step++)).ok());
     }
   }
@@ -314,7 +317,8 @@ TEST(NodeSecurity, CertificatesInMemoryAreReplacedWithoutAGap) {
   for (int phase = 0; phase < 3; ++phase) {
     for (size_t i = 0; i < 3; ++i) {
       ASSERT_TRUE(group.at(i)
-                      ->UpdateSecurity(material(
+                      ->admin()
+                      .UpdateSecurity(material(
                           phase == 0 ? old : fresh, group.options[i].node_id,
                           phase == 2 ? fresh.certificate() : both))
                       .ok());
@@ -420,17 +424,20 @@ TEST(NodeSecurity, AnUpdateThatDoesNotFitChangesNothing) {
       1, [&](Options& o) { o.security.tls = Pem(authority, o.node_id); });
   Node& node = group.master();
   const std::string address = node.status().server.address;
-  EXPECT_EQ(node.UpdateSecurity({}).code(),
+  EXPECT_EQ(node.admin().UpdateSecurity({}).code(),
             absl::StatusCode::kFailedPrecondition);
   TlsOptions one_way = Pem(authority, "a");
   one_way.client_certificates = false;
-  EXPECT_EQ(node.UpdateSecurity({.tls = one_way, .secrets = {kSecret}}).code(),
+  EXPECT_EQ(node.admin()
+                .UpdateSecurity({.tls = one_way, .secrets = {kSecret}})
+                .code(),
             absl::StatusCode::kFailedPrecondition);
   TlsOptions mixed = Pem(authority, "a");
   mixed.key_pem = authority.Issue("a").key;
-  EXPECT_EQ(node.UpdateSecurity({.tls = mixed}).code(),
+  EXPECT_EQ(node.admin().UpdateSecurity({.tls = mixed}).code(),
             absl::StatusCode::kInvalidArgument);
-  EXPECT_EQ(node.UpdateSecurity({.tls = Pem(authority, "a"), .secrets = {"x"}})
+  EXPECT_EQ(node.admin()
+                .UpdateSecurity({.tls = Pem(authority, "a"), .secrets = {"x"}})
                 .code(),
             absl::StatusCode::kInvalidArgument);
   EXPECT_TRUE(AskIn(address, authority).ok());
@@ -470,7 +477,8 @@ TEST(NodeUnixSocket, AGroupOnUnixSocketsReplicatesAndFailsOver) {
   ASSERT_GE(next, 0);
   EXPECT_EQ(group.live(next)->Get("k")->data, "v");
   group.Open(master);
-  EXPECT_TRUE(Eventually([&] { return group.live(master)->Exists("k"); }));
+  EXPECT_TRUE(Eventually(
+      [&] { return group.live(master)->Exists("k").value_or(false); }));
 }
 
 TEST(NodeUnixSocket, OneThatIsInUseIsRefusedAndGoesOnWorking) {

@@ -19,6 +19,7 @@
 #include "proto/admission.pb.h"
 #include "proto/sentinel.pb.h"
 #include "replication/net/grpc_credentials.h"
+#include "replication/protocol/version.h"
 #include "tests/cluster/live_group.h"
 #include "tests/cluster/network/generic_call.h"
 #include "tests/cluster/network/raw_peer.h"
@@ -228,6 +229,7 @@ std::string AFence() {
   question.set_group("test");
   question.set_from("b");
   question.set_id(7);
+  question.set_protocol(replication::kProtocol);
   auto* epoch = question.mutable_fence()->mutable_epoch();
   epoch->set_number(1000);
   epoch->set_leader(7);

@@ -58,7 +58,7 @@ TEST(NodeAcks, WhatAMasterAloneAcceptsIsBoundedAndTold) {
   EXPECT_GE(took, absl::Milliseconds(50));
   EXPECT_GT(reported.delayed, absl::ZeroDuration());
   EXPECT_LE(reported.delayed, took);
-  EXPECT_FALSE(master.Exists("late"));
+  EXPECT_FALSE(master.Exists("late").value());
   EXPECT_EQ(unreplicated().operations, kBound);
   EXPECT_GT(unreplicated().bytes, 0u);
   // The age is that of the replicator's last step, which may be a while ago.
@@ -107,7 +107,7 @@ TEST(NodeAcks, AnIsolatedMasterRefusesQuorumWritesAndByOptionAll) {
     }));
     EXPECT_EQ(master.Set("k", "v").status().code(),
               all ? absl::StatusCode::kUnavailable : absl::StatusCode::kOk);
-    EXPECT_EQ(master.Exists("k"), !all);
+    EXPECT_EQ(master.Exists("k").value(), !all);
     group.Open(other);
     EXPECT_TRUE(Eventually([&] { return master.Set("k", "v").ok(); }));
   }

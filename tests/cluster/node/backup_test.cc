@@ -41,7 +41,7 @@ TEST_F(NodeBackup, HasWhatWasWrittenBeforeAndIsWholeThoughWritesGoOn) {
     for (int i = 0; !stop; ++i)
       node.Set(absl::StrCat("beside", i), "v").status().IgnoreError();
   });
-  const absl::Status made = node.Backup(Dir("backup"));
+  const absl::Status made = node.admin().Backup(Dir("backup"));
   stop = true;
   writer.join();
   ASSERT_TRUE(made.ok()) << made;
@@ -63,7 +63,7 @@ TEST_F(NodeBackup, HasWhatWasWrittenBeforeAndIsWholeThoughWritesGoOn) {
   ASSERT_TRUE(again.status().ok()) << again.status();
   ASSERT_TRUE(again.AwaitRole(NodeRole::kMaster)) << again.LogText();
   for (int i = 0; i < 1000; ++i)
-    EXPECT_TRUE(again->Exists(absl::StrCat("before", i))) << i;
+    EXPECT_TRUE(again->Exists(absl::StrCat("before", i)).value()) << i;
   EXPECT_TRUE(again->Set("after", "v", {.ack = Ack::kQuorum}).ok());
 }
 
@@ -74,7 +74,7 @@ TEST_F(NodeBackup, AGroupBeginsAgainFromOneRestoredMember) {
     ASSERT_TRUE(
         SetKeys(group.master(), "k", 100, "v", {.ack = Ack::kQuorum}).ok());
     data = DataOf(group.master());
-    const absl::Status made = group.master().Backup(Dir("backup"));
+    const absl::Status made = group.master().admin().Backup(Dir("backup"));
     ASSERT_TRUE(made.ok()) << made;
   }
   const std::vector<Options> options = NewGroup(3);
@@ -93,7 +93,7 @@ TEST_F(NodeBackup, AGroupBeginsAgainFromOneRestoredMember) {
 }
 
 // Two of three machines are lost for good, so no master can be elected any
-// more. A backup of the survivor is the other way out, besides Node::Recover.
+// more. A backup of the survivor is the other way out, besides Admin::Recover.
 TEST_F(NodeBackup, WhoIsLeftOfALostMajorityBeginsAgainAlone) {
   std::map<std::string, std::string> data;
   {
@@ -106,7 +106,7 @@ TEST_F(NodeBackup, WhoIsLeftOfALostMajorityBeginsAgainAlone) {
     Node& node = *group.live(left);
     EXPECT_TRUE(Eventually([&] { return !node.status().obstacle.empty(); }));
     data = DataOf(node);
-    const absl::Status made = node.Backup(Dir("backup"));
+    const absl::Status made = node.admin().Backup(Dir("backup"));
     ASSERT_TRUE(made.ok()) << made;
   }
   const Options alone = NewGroup(1)[0];
@@ -132,7 +132,7 @@ TEST_P(NodeBackupOfLostMember, RestoredAloneAtItsAddressItLeavesTheGroupAlone) {
   ASSERT_GE(index, 0);
   LiveNode& master = *nodes[static_cast<size_t>(index)];
   ASSERT_TRUE(master->Set("k", "old", {.ack = Ack::kQuorum}).ok());
-  ASSERT_TRUE(master->Backup(Dir("backup")).ok());
+  ASSERT_TRUE(master->admin().Backup(Dir("backup")).ok());
   ASSERT_TRUE(master->Set("k", "new", {.ack = Ack::Replicas(2)}).ok());
 
   const size_t lost = static_cast<size_t>(index + (GetParam() ? 0 : 1)) % 3;
@@ -152,7 +152,7 @@ TEST_P(NodeBackupOfLostMember, RestoredAloneAtItsAddressItLeavesTheGroupAlone) {
     EXPECT_TRUE((*node)->Set("other", "v", {.ack = Ack::kQuorum}).ok());
   }
   EXPECT_EQ(restored->Get("k")->data, "old");
-  EXPECT_FALSE(restored->Exists("other"));
+  EXPECT_FALSE(restored->Exists("other").value());
 }
 
 INSTANTIATE_TEST_SUITE_P(ReplicaAndMaster, NodeBackupOfLostMember,
@@ -161,7 +161,7 @@ INSTANTIATE_TEST_SUITE_P(ReplicaAndMaster, NodeBackupOfLostMember,
 TEST_F(NodeBackup, AForeignOrDamagedOneIsRefusedAndLeavesNothing) {
   LiveGroup group(1);
   ASSERT_TRUE(group.master().Set("k", "v").ok());
-  ASSERT_TRUE(group.master().Backup(Dir("backup")).ok());
+  ASSERT_TRUE(group.master().admin().Backup(Dir("backup")).ok());
 
   Options other = NewGroup(1)[0];
   other.group = "another";
@@ -183,21 +183,36 @@ TEST_F(NodeBackup, AForeignOrDamagedOneIsRefusedAndLeavesNothing) {
   EXPECT_EQ(RestoreBackup(Dir("backup"), fresh).status().code(),
             absl::StatusCode::kDataLoss);
   EXPECT_FALSE(std::filesystem::exists(fresh.data_dir));
-  EXPECT_EQ(group.master().Backup(Dir("backup")).code(),
+  EXPECT_EQ(group.master().admin().Backup(Dir("backup")).code(),
             absl::StatusCode::kFailedPrecondition)
       << "there is something already";
 }
 
+TEST_F(NodeBackup, ARestoreNeedsTheMembersAndRemembersThem) {
+  LiveGroup group(1);
+  ASSERT_TRUE(group.master().admin().Backup(Dir("backup")).ok());
+  const Options listed = OptionsOfGroup(3, Dir(""))[0];
+  Options joining = listed;
+  joining.members.resize(1);
+  joining.join = {listed.members[1].address};
+  EXPECT_TRUE(
+      absl::IsInvalidArgument(RestoreBackup(Dir("backup"), joining).status()));
+  ASSERT_TRUE(RestoreBackup(Dir("backup"), listed).ok());
+  EXPECT_EQ(Node::Open(joining).value()->status().members.size(), 3u);
+  joining.members[0].address = listed.members[2].address;
+  EXPECT_TRUE(absl::IsFailedPrecondition(Node::Open(joining).status()));
+}
+
 TEST_F(NodeBackup, WithoutADirectoryThereIsNothingToBackUp) {
   LiveGroup group(1, [](Options& options) { options.data_dir.clear(); });
-  EXPECT_EQ(group.master().Backup(Dir("backup")).code(),
+  EXPECT_EQ(group.master().admin().Backup(Dir("backup")).code(),
             absl::StatusCode::kFailedPrecondition);
 }
 
 TEST_F(NodeBackup, VerifyAndRestoreTellKeysAndBytesOfHowMany) {
   LiveGroup group(1);
   ASSERT_TRUE(SetKeys(group.master(), "k", 2000).ok());
-  ASSERT_TRUE(group.master().Backup(Dir("backup")).ok());
+  ASSERT_TRUE(group.master().admin().Backup(Dir("backup")).ok());
   for (const std::string what : {"verify", "restore"}) {
     WorkStatus last;
     const OnWork on_work = [&](const WorkStatus& work) { last = work; };
@@ -217,7 +232,7 @@ TEST_F(NodeBackup, VerifyAndRestoreTellKeysAndBytesOfHowMany) {
 TEST_F(NodeBackup, OpeningTellsHowFarItIs) {
   LiveGroup group(1);
   ASSERT_TRUE(SetKeys(group.master(), "k", 2000).ok());
-  ASSERT_TRUE(group.master().Backup(Dir("backup")).ok());
+  ASSERT_TRUE(group.master().admin().Backup(Dir("backup")).ok());
   Options restored = NewGroup(1)[0];
   ASSERT_TRUE(RestoreBackup(Dir("backup"), restored).ok());
   std::atomic<int> loads{0};
@@ -245,7 +260,7 @@ TEST_F(NodeBackup, IsCheckedRestoredAndOpenedInTheBackground) {
   using Info = absl::StatusOr<BackupInfo>;
   LiveGroup group(1);
   ASSERT_TRUE(group.master().Set("k", "v").ok());
-  ASSERT_TRUE(group.master().Backup(Dir("backup")).ok());
+  ASSERT_TRUE(group.master().admin().Backup(Dir("backup")).ok());
   const Options restored = NewGroup(1)[0];
   const Info checked = ResultInBackground<Info>(
       [&](auto done) { VerifyBackupAsync(Dir("backup"), nullptr, {}, done); });
@@ -257,12 +272,12 @@ TEST_F(NodeBackup, IsCheckedRestoredAndOpenedInTheBackground) {
   const auto node = ResultInBackground<absl::StatusOr<std::unique_ptr<Node>>>(
       [&](auto done) { OpenAsync(restored, {}, done); });
   ASSERT_TRUE(node.ok()) << node.status();
-  EXPECT_TRUE((*node)->Exists("k"));
+  EXPECT_TRUE((*node)->Exists("k").value());
 }
 
 TEST_F(NodeBackup, ErrorsAndCancellingInTheBackgroundGoToTheCallback) {
   LiveGroup group(1);
-  ASSERT_TRUE(group.master().Backup(Dir("backup")).ok());
+  ASSERT_TRUE(group.master().admin().Backup(Dir("backup")).ok());
   std::stop_source stop;
   stop.request_stop();
   const auto checked =

@@ -116,9 +116,9 @@ TEST(Client, ChangesMembersThroughAnyNodeAndSeesThem) {
   options.join = {AddressOfNode(group, 0)};
   LiveNode newcomer(options);
   const auto client = ClientAt(options.members[0].address);
-  const absl::Status added = client->AddReadReplica("d");
+  const absl::Status added = client->admin().AddReadReplica("d");
   ASSERT_TRUE(added.ok()) << added;
-  EXPECT_TRUE(absl::IsAlreadyExists(client->AddReadReplica("d")));
+  EXPECT_TRUE(absl::IsAlreadyExists(client->admin().AddReadReplica("d")));
   EXPECT_TRUE(Eventually([&] {
     return client->topology().Find("d")->kind == MemberKind::kReadReplica;
   }));
@@ -131,12 +131,12 @@ TEST(Client, SetsOptionsSeesLabelsAndWritesThroughAHandover) {
   const auto client = ClientAt(AddressOfNode(group, 0));
   const std::string next =
       group.options((group.master_index() + 1) % 3).node_id;
-  EXPECT_TRUE(absl::IsInvalidArgument(client->SetOptions(
-      next, {{"labels", "zone=east"}, {"priority", "5000"}})));
-  EXPECT_EQ(client->GetOptions(next).value().at("labels"), "");
-  ASSERT_EQ(client->SetOptions(next, {{"labels", "zone=west"}}),
+  EXPECT_TRUE(absl::IsInvalidArgument(client->admin(next).ConfigSet(
+      {{"labels", "zone=east"}, {"priority", "5000"}})));
+  EXPECT_EQ(client->admin(next).ConfigGet().value().at("labels"), "");
+  ASSERT_EQ(client->admin(next).ConfigSet({{"labels", "zone=west"}}),
             absl::OkStatus());
-  EXPECT_EQ(client->GetOptions(next).value().at("labels"), "zone=west");
+  EXPECT_EQ(client->admin(next).ConfigGet().value().at("labels"), "zone=west");
 
   std::atomic<int64_t> count = 0;
   std::atomic<bool> stop = false;
@@ -148,8 +148,8 @@ TEST(Client, SetsOptionsSeesLabelsAndWritesThroughAHandover) {
     }
   });
   EXPECT_TRUE(Eventually([&] { return count > 20; }));
-  EXPECT_TRUE(absl::IsNotFound(client->Failover("z")));
-  EXPECT_EQ(client->Failover(next, kClientPatience), absl::OkStatus());
+  EXPECT_TRUE(absl::IsNotFound(client->admin().Failover("z")));
+  EXPECT_EQ(client->admin().Failover(next, kClientPatience), absl::OkStatus());
   const int64_t before = count;
   EXPECT_TRUE(Eventually([&] { return count > before + 20; }));
   stop = true;

@@ -21,13 +21,13 @@ TEST_F(NodeDatabases, DatabasesAreApartAndCanBeSwappedAndFlushed) {
   EXPECT_TRUE(node().SwapDatabases(2, 2).ok());
   ASSERT_TRUE(node().FlushDatabase({.database = 1}).ok());
   EXPECT_EQ(Read("k", 1), "(NOT_FOUND)");
-  EXPECT_EQ(node().KeyCount({1}), 0u);
+  EXPECT_EQ(node().KeyCount({1}).value(), 0u);
   EXPECT_EQ(Read("k", 0), "one");
   ASSERT_TRUE(node().Set("k", "again", {.database = 1}).ok());
   EXPECT_EQ(Read("k", 1), "again");
   ASSERT_TRUE(node().FlushAll({.ack = Ack::kQuorum}).ok());
   for (int database = 0; database < 16; ++database) {
-    EXPECT_EQ(node().KeyCount({database}), 0u);
+    EXPECT_EQ(node().KeyCount({database}).value(), 0u);
   }
 }
 

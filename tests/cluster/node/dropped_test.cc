@@ -123,7 +123,7 @@ TEST(NodeDropped, AMasterThatWroteAloneHandsItBackAndRewinds) {
   EXPECT_TRUE(Eventually([&] { return back.of(name).ended; }))
       << group.live(old).LogText();
   ExpectAllAlike(group, now);
-  EXPECT_FALSE(group.live(old)->Exists("n1"));
+  EXPECT_FALSE(group.live(old)->Exists("n1").value());
   EXPECT_EQ(group.live(old)->Get("k3")->data, "new");
 
   const HandedBack::Reported reported = back.of(name);
@@ -154,6 +154,18 @@ TEST(NodeDropped, AMasterThatWroteAloneHandsItBackAndRewinds) {
   group.Open(old);
   ExpectAllAlike(group, now);
   EXPECT_EQ(back.of(name).writes.size(), alone.size());
+
+  // But their file is listed, like one that is damaged, and unlike a pending one.
+  const std::string& data_dir = group.options(old).data_dir;
+  std::ofstream(data_dir + "/dropped/7.pending") << "not yet";
+  std::ofstream(data_dir + "/dropped/damaged.log") << "no records";
+  const std::vector<DroppedFile> files = ListDroppedFiles(data_dir).value();
+  ASSERT_EQ(files.size(), 2u);
+  EXPECT_EQ(files[0].path, status.dropped_file);
+  EXPECT_EQ(files[0].writes, status.dropped_writes);
+  EXPECT_EQ(files[0].bytes, status.dropped_bytes);
+  EXPECT_EQ(files[0].error, absl::OkStatus());
+  EXPECT_TRUE(absl::IsDataLoss(files[1].error)) << files[1].error;
 }
 
 TEST(NodeDropped, AFileThatIsNoneIsRefused) {

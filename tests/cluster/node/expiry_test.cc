@@ -59,12 +59,12 @@ TEST_F(NodeExpiry, ExpireInThePastDeletes) {
     const auto gone = node().Expire("k", ttl);
     EXPECT_TRUE(gone->applied);
     EXPECT_EQ(Read("k"), "(NOT_FOUND)");
-    EXPECT_EQ(node().KeyCount(), 0u) << "not only hidden";
+    EXPECT_EQ(node().KeyCount().value(), 0u) << "not only hidden";
   }
   for (const absl::Time at : {absl::UnixEpoch(), absl::InfinitePast()}) {
     ASSERT_TRUE(node().Set("k", "v").ok());
     EXPECT_TRUE(node().ExpireAt("k", at)->applied);
-    EXPECT_EQ(node().KeyCount(), 0u);
+    EXPECT_EQ(node().KeyCount().value(), 0u);
   }
   EXPECT_FALSE(node().Expire("k", absl::Hours(1))->applied) << "no such key";
   EXPECT_FALSE(node().Persist("k")->applied);

@@ -50,14 +50,15 @@ void WriteFormats(const std::string& folder) {
   group.options(kept).checkpoint_period = absl::Hours(1);
   group.Open(kept);
   const size_t removed = 3 - kept - group.master_index();
-  ASSERT_TRUE(group.master().RemoveMember(group.options(removed).node_id).ok());
+  ASSERT_TRUE(
+      group.master().admin().RemoveMember(group.options(removed).node_id).ok());
   Batch batch;
   batch.Delete("deleted");
   batch.Increment("counter", 42);
   ASSERT_TRUE(
       group.live(kept)->Write(batch, {.ack = Ack::kQuorumDurable}).ok());
   std::filesystem::create_directories(folder);
-  ASSERT_TRUE(group.live(kept)->Backup(folder + "/backup").ok());
+  ASSERT_TRUE(group.live(kept)->admin().Backup(folder + "/backup").ok());
   group.Close(kept);
   std::filesystem::copy(group.options(kept).data_dir,
                         folder + "/" + group.options(kept).node_id,

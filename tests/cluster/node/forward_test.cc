@@ -33,7 +33,7 @@ TEST(NodeForward, EveryWriteOnAReplicaIsTheMastersAndIsSeenHere) {
   EXPECT_GT(*here.TimeToLive("n"), absl::Minutes(59));
   EXPECT_TRUE(here.Persist("n")->applied);
   EXPECT_TRUE(here.ExpireAt("n", absl::InfinitePast())->applied);
-  EXPECT_FALSE(here.Exists("n"));
+  EXPECT_FALSE(here.Exists("n").value());
   const auto set = here.Set("k", "new", {.return_previous = true});
   EXPECT_FALSE(set->previous.has_value());
   const auto swapped =
@@ -105,8 +105,39 @@ TEST(NodeForward, LargeAndManyValuesPass) {
   EXPECT_EQ(here.Get("n")->data, absl::StrCat(kMany));
 }
 
+TEST(NodeForward, WhatAReplicaHasAcceptedIsSentWhenItIsClosed) {
+  LiveGroup group(3, [](Options& o) { o.data_dir.clear(); });
+  const size_t replica = (group.master_index() + 1) % 3;
+  constexpr int kWrites = 1000;
+  int confirmed = 0;
+  for (int i = 0; i < kWrites; ++i) {
+    const auto count = [&](const auto& result) { confirmed += result.ok(); };
+    ASSERT_TRUE(group.live(replica)
+                    ->async()
+                    .Increment("n", 1, kPatient, count)
+                    .accepted());
+  }
+  group.Close(replica);
+  EXPECT_EQ(confirmed, kWrites);
+  EXPECT_EQ(group.master().Get("n", Freshness::Linearizable()).value().data,
+            absl::StrCat(kWrites));
+}
+
+TEST(NodeForward, WithoutAMasterTheCloseCancelsWritesWithinItsTimeout) {
+  Options options = OptionsOfGroup(3, "")[0];
+  options.close_timeout = absl::Milliseconds(200);
+  auto node = Node::Open(options).value();
+  absl::Status result;
+  ASSERT_TRUE(node->async()
+                  .Set("k", "v", {.timeout = absl::Hours(1)},
+                       [&](const auto& set) { result = set.status(); })
+                  .accepted());
+  node.reset();
+  EXPECT_TRUE(absl::IsCancelled(result)) << result;
+}
+
 TEST(NodeForward, WhatWaitsForAMasterIsToldAsMemory) {
-  LiveGroup group(2);
+  LiveGroup group(2, [](Options& o) { o.close_timeout = absl::Seconds(1); });
   Node& here = *group.replicas()[0];
   group.Close(group.master_index());
   EXPECT_EQ(here.status().memory.forwarding_bytes, 0u);

@@ -80,7 +80,8 @@ TEST(NodeGroup, AReplicaContinuesFromTheDiskOfAMasterThatHasRestarted) {
   for (const size_t step : {2, 1}) group.Close((away + step) % 3);
   for (const size_t step : {1, 2, 3}) group.Open((away + step) % 3);
   Node& replica = *group.live(away);
-  ASSERT_TRUE(Eventually([&] { return replica.KeyCount() == 1001; }));
+  ASSERT_TRUE(
+      Eventually([&] { return replica.KeyCount().value_or(0) == 1001; }));
   EXPECT_EQ(replica.status().full_syncs, 0u);
 }
 
@@ -93,7 +94,7 @@ TEST(NodeGroup, AMasterThatIsStoppedLeavesItsWritesToTheOthers) {
   group.Close(group.master_index());
   const int next = group.AwaitNextMaster();
   ASSERT_GE(next, 0);
-  EXPECT_EQ(group.live(next)->KeyCount(), static_cast<uint64_t>(kKeys));
+  EXPECT_EQ(group.live(next)->KeyCount().value(), static_cast<uint64_t>(kKeys));
 }
 
 TEST(NodeGroup, BatchesFlushesSwapsAndRenamesAreAlikeEverywhere) {
@@ -147,7 +148,7 @@ TEST(NodeGroup, BatchesFlushesSwapsAndRenamesAreAlikeEverywhere) {
   ASSERT_TRUE(master.FlushAll({.ack = Ack::kQuorum}).ok());
   EXPECT_TRUE(DataOf(master).empty());
   ExpectAlike(group);
-  EXPECT_EQ(group.replicas()[0]->KeyCount(), 0u);
+  EXPECT_EQ(group.replicas()[0]->KeyCount().value(), 0u);
 }
 
 TEST(NodeGroup, TheLargestRecordReachesTheReplicas) {
@@ -188,7 +189,7 @@ TEST(NodeGroup, OnlyTheMasterEvictsAndTheReplicasFollow) {
     group.replicas()[0]->Get("k1").status().IgnoreError();
   }
   ExpectAlike(group);
-  const uint64_t gone = kKeys - master.KeyCount();
+  const uint64_t gone = kKeys - master.KeyCount().value();
   EXPECT_GT(gone, 3000u);
   for (const auto& count : evicted) {
     EXPECT_TRUE(Eventually([&] { return *count == gone; }))
@@ -207,8 +208,8 @@ TEST(NodeGroup, KeysExpireEverywhere) {
   }
   ASSERT_TRUE(master.Set("stays", "v").ok());
   for (Node* node : {group.replicas()[0], group.replicas()[1], &master}) {
-    EXPECT_TRUE(Eventually([&] { return node->KeyCount() == 1; }))
-        << node->KeyCount();
+    EXPECT_TRUE(Eventually([&] { return node->KeyCount().value_or(0) == 1; }))
+        << node->KeyCount().value_or(0);
   }
   ExpectAlike(group);
 }
@@ -263,7 +264,7 @@ TEST(NodeGroup, TheEndOfTheNodeCancelsItsAsynchronousWrites) {
           ++cancelled;
         });
   }
-  EXPECT_EQ(group.master().KeyCount(), 100u);
+  EXPECT_EQ(group.master().KeyCount().value(), 100u);
   EXPECT_EQ(cancelled, 0);
   operation.Cancel();
   EXPECT_TRUE(Eventually([&] { return cancelled == 1; }));

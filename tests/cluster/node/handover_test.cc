@@ -96,7 +96,8 @@ TEST(NodeHandover, NoWriterOnAnyNodeSeesAnErrorOrLosesAWrite) {
       ASSERT_TRUE(AwaitMoreWrites(acknowledged));
       Node& node = *group.live((master + caller) % 3);
       master = (master + 1) % 3;
-      ASSERT_EQ(node.Failover(group.options(master).node_id, kHandoverTimeout),
+      ASSERT_EQ(node.admin().Failover(group.options(master).node_id,
+                                      kHandoverTimeout),
                 absl::OkStatus());
       EXPECT_TRUE(group.live(master).AwaitRole(NodeRole::kMaster));
     }
@@ -153,10 +154,11 @@ TEST(NodeHandover, PriorityZeroAndAnUnhealthyApplicationAreNotChosen) {
   ASSERT_TRUE(group.live(2).AwaitRole(NodeRole::kMaster));
   EXPECT_TRUE(group.live(0).AwaitLog("no database"));
   for (const char* target : {"a", "b", ""})
-    EXPECT_TRUE(absl::IsFailedPrecondition(c.Failover(target))) << target;
-  EXPECT_TRUE(absl::IsNotFound(c.Failover("d")));
+    EXPECT_TRUE(absl::IsFailedPrecondition(c.admin().Failover(target)))
+        << target;
+  EXPECT_TRUE(absl::IsNotFound(c.admin().Failover("d")));
   a.SetHealth(absl::OkStatus());
-  EXPECT_EQ(c.Failover({}, kHandoverTimeout), absl::OkStatus());
+  EXPECT_EQ(c.admin().Failover({}, kHandoverTimeout), absl::OkStatus());
   EXPECT_TRUE(group.live(0).AwaitRole(NodeRole::kMaster));
 }
 
@@ -190,7 +192,7 @@ TEST(NodeHandover, WhatOnlyAMemberWithPriorityZeroHasIsPassedOn) {
 TEST(NodeHandover, APrivateStoreStaysMaster) {
   const std::unique_ptr<Node> store = Node::Open({.priority = 0}).value();
   store->SetHealth(absl::InternalError("no database"));
-  EXPECT_TRUE(absl::IsFailedPrecondition(store->Failover()));
+  EXPECT_TRUE(absl::IsFailedPrecondition(store->admin().Failover()));
   EXPECT_TRUE(store->Set("k", "v").ok());
 }
 

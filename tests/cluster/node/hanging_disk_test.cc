@@ -78,7 +78,7 @@ TEST_F(NodeHangingDisk, ByOptionWritesGoOnInMemoryAfterAFailure) {
   EXPECT_TRUE(
       absl::IsInternal((*node)->Set("a", "v", {.ack = Ack::kDisk}).status()));
   EXPECT_TRUE((*node)->Set("b", "v").ok());
-  EXPECT_TRUE((*node)->Exists("b"));
+  EXPECT_TRUE((*node)->Exists("b").value());
   EXPECT_FALSE((*node)->status().health.ok());
 }
 
@@ -133,7 +133,7 @@ TEST_F(NodeHangingDisk, TheDestructorLeavesItBehindAndTellsEverybodyBefore) {
   const auto again = Open();
   ASSERT_TRUE(again.ok()) << again.status();
   ASSERT_TRUE(IsMaster(**again));
-  EXPECT_TRUE((*again)->Exists("kept"));
+  EXPECT_TRUE((*again)->Exists("kept").value());
 }
 
 // Each callback waits, without a time-out, in a call that the hanging disk
@@ -155,7 +155,7 @@ TEST_F(NodeHangingDisk, TheDestructorGetsBackACallbackThatWaitsInACall) {
         while (last.ok()) last = set(node, Ack::kMemory);
         return last;
       },
-      [&](Node& node) { return node.Backup("/unused", {}); },
+      [&](Node& node) { return node.admin().Backup("/unused", {}); },
   };
   for (const auto& call : calls) {
     auto node = Open();
@@ -209,7 +209,8 @@ TEST(NodeHangingMaster, IsReplacedAndReturnsAsAReplica) {
   EXPECT_TRUE(other.Set("after", "v", {.ack = Ack::kQuorum}).ok());
   disks[old]->Hang(false);
   EXPECT_TRUE(IsReplica(*nodes[old]));
-  EXPECT_TRUE(Eventually([&] { return nodes[old]->KeyCount() == 3; }));
+  EXPECT_TRUE(
+      Eventually([&] { return nodes[old]->KeyCount().value_or(0) == 3; }));
 }
 
 }  // namespace

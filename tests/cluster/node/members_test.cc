@@ -53,7 +53,7 @@ class GrowingGroup {
     absl::Status added;
     for (size_t i = 1; i < members && added.ok(); ++i) {
       Open(i);
-      added = node(0).AddMember(NameOf(i));
+      added = node(0).admin().AddMember(NameOf(i));
     }
     return added;
   }
@@ -113,7 +113,7 @@ class Writer {
   std::vector<int> MissingIn(const Node& node) const {
     std::vector<int> missing;
     for (const int i : written_) {
-      if (!node.Exists(absl::StrCat("w", i))) missing.push_back(i);
+      if (!node.Exists(absl::StrCat("w", i)).value()) missing.push_back(i);
     }
     return missing;
   }
@@ -194,9 +194,9 @@ TEST(NodeMembers, AGroupGrowsFromOneToFiveAndLosesNoQuorumWrite) {
 TEST(NodeMembers, AMemberIsRemovedAndTheRestGoesOn) {
   GrowingGroup group(3);
   ASSERT_EQ(group.GrowTo(3), absl::OkStatus());
-  EXPECT_TRUE(absl::IsNotFound(group.node(0).RemoveMember("x")));
-  EXPECT_TRUE(absl::IsAlreadyExists(group.node(0).AddMember("b")));
-  const absl::Status removed = group.node(0).RemoveMember("c");
+  EXPECT_TRUE(absl::IsNotFound(group.node(0).admin().RemoveMember("x")));
+  EXPECT_TRUE(absl::IsAlreadyExists(group.node(0).admin().AddMember("b")));
+  const absl::Status removed = group.node(0).admin().RemoveMember("c");
   ASSERT_TRUE(removed.ok()) << removed;
   EXPECT_EQ(MembersOf(group.node(0)), "a b");
   EXPECT_TRUE(Becomes(group.node(2), MemberKind::kNewcomer));
@@ -204,7 +204,7 @@ TEST(NodeMembers, AMemberIsRemovedAndTheRestGoesOn) {
   const SetOptions quorum{.ack = Ack::kQuorum};
   EXPECT_TRUE(group.node(0).Set("k", "v", quorum).ok());
   // A master may remove itself; another member then takes over.
-  const absl::Status self = group.node(0).RemoveMember("a");
+  const absl::Status self = group.node(0).admin().RemoveMember("a");
   // There may be a new master before this node learns that the change is
   // committed.
   EXPECT_TRUE(self.ok() || absl::IsDeadlineExceeded(self)) << self;
@@ -212,7 +212,7 @@ TEST(NodeMembers, AMemberIsRemovedAndTheRestGoesOn) {
       [&] { return group.node(1).status().role.role == NodeRole::kMaster; }));
   EXPECT_EQ(MembersOf(group.node(1)), "b");
   EXPECT_TRUE(group.node(1).Set("k2", "v", quorum).ok());
-  EXPECT_TRUE(group.node(1).Exists("k"));
+  EXPECT_TRUE(group.node(1).Exists("k").value());
 }
 
 TEST(NodeMembers, AWipedMemberGetsItsPlaceBack) {
@@ -224,8 +224,8 @@ TEST(NodeMembers, AWipedMemberGetsItsPlaceBack) {
   group.Wipe(2);
   group.Open(2);
   EXPECT_TRUE(Becomes(group.node(2), MemberKind::kMember));
-  EXPECT_TRUE(group.node(2).Exists("before"));
-  const absl::Status nothing = group.node(0).ReplaceMember("c", "c");
+  EXPECT_TRUE(group.node(2).Exists("before").value());
+  const absl::Status nothing = group.node(0).admin().ReplaceMember("c", "c");
   EXPECT_TRUE(absl::IsAlreadyExists(nothing)) << nothing;
   writer.Stop();
   // The new member votes, and can become master.
@@ -247,7 +247,8 @@ TEST(NodeMembers, AWipedMemberWhoseOptionsNameNoPresentMemberIsFound) {
   group.Wipe(2);
   outdated = true;
   group.Open(2);
-  EXPECT_TRUE(Eventually([&] { return group.node(2).Exists("before"); }));
+  EXPECT_TRUE(Eventually(
+      [&] { return group.node(2).Exists("before").value_or(false); }));
   EXPECT_TRUE(Becomes(group.node(2), MemberKind::kMember));
   EXPECT_EQ(MembersOf(group.node(2)), "a b c");
 }
@@ -257,7 +258,7 @@ TEST(NodeMembers, AnotherNodeTakesThePlaceOfAMember) {
   ASSERT_EQ(group.GrowTo(3), absl::OkStatus());
   group.Close(2);
   group.Open(3);
-  const absl::Status replaced = group.node(0).ReplaceMember("c", "d");
+  const absl::Status replaced = group.node(0).admin().ReplaceMember("c", "d");
   ASSERT_TRUE(replaced.ok()) << replaced;
   EXPECT_EQ(MembersOf(group.node(0)), "a b d");
   EXPECT_TRUE(Becomes(group.node(3), MemberKind::kMember));
@@ -276,7 +277,7 @@ TEST(NodeMembers, AMemoryOnlyGroupLivesThroughARollingRestart) {
     group.Open(i);
     ASSERT_TRUE(Eventually([&] {
       return group.live(i)->status().kind == MemberKind::kMember &&
-             group.live(i)->Exists("before");
+             group.live(i)->Exists("before").value_or(false);
     })) << i
         << group.live(i).LogText();
     // Any node will do: it knows the master, or waits for one.
@@ -284,18 +285,20 @@ TEST(NodeMembers, AMemoryOnlyGroupLivesThroughARollingRestart) {
     ASSERT_TRUE(set.ok()) << set.status();
   }
   // A quorum has the last write: perhaps the other two.
-  EXPECT_TRUE(Eventually([&] { return group.live(0)->KeyCount() == 4; }));
+  EXPECT_TRUE(
+      Eventually([&] { return group.live(0)->KeyCount().value_or(0) == 4; }));
 }
 
 TEST(NodeMembers, AReadReplicaFollowsAndCountsForNothing) {
   GrowingGroup group(2);
   group.Open(1);
-  const absl::Status added = group.node(0).AddReadReplica("b");
+  const absl::Status added = group.node(0).admin().AddReadReplica("b");
   ASSERT_TRUE(added.ok()) << added;
   EXPECT_EQ(MembersOf(group.node(0)), "a b:read_replica");
   const SetOptions quorum{.ack = Ack::kQuorum};
   ASSERT_TRUE(group.node(0).Set("k", "v", quorum).ok());
-  EXPECT_TRUE(Eventually([&] { return group.node(1).Exists("k"); }));
+  EXPECT_TRUE(
+      Eventually([&] { return group.node(1).Exists("k").value_or(false); }));
   EXPECT_TRUE(Becomes(group.node(1), MemberKind::kReadReplica));
   // A read replica forwards its writes, and does not vote.
   EXPECT_TRUE(group.node(1).Set("k2", "v", quorum).ok());
@@ -304,9 +307,10 @@ TEST(NodeMembers, AReadReplicaFollowsAndCountsForNothing) {
       << "nobody waits for a read replica";
   // After a restart it is still a read replica.
   group.Open(1);
-  EXPECT_TRUE(Eventually([&] { return group.node(1).Exists("k3"); }));
+  EXPECT_TRUE(
+      Eventually([&] { return group.node(1).Exists("k3").value_or(false); }));
   EXPECT_TRUE(Becomes(group.node(1), MemberKind::kReadReplica));
-  EXPECT_TRUE(group.node(0).RemoveMember("b").ok());
+  EXPECT_TRUE(group.node(0).admin().RemoveMember("b").ok());
   EXPECT_EQ(MembersOf(group.node(0)), "a");
 }
 
@@ -320,7 +324,7 @@ TEST(NodeMembers, ReadReplicasFollowEachOtherInAChain) {
   for (size_t i = 1; i < 4; ++i) {
     group.Open(i);
     const absl::Status added =
-        group.node(0).AddReadReplica(GrowingGroup::NameOf(i));
+        group.node(0).admin().AddReadReplica(GrowingGroup::NameOf(i));
     ASSERT_TRUE(added.ok()) << added;
   }
   const auto chained = [&](size_t i) {
@@ -338,22 +342,23 @@ TEST(NodeMembers, ReadReplicasFollowEachOtherInAChain) {
   ASSERT_TRUE(value.ok()) << value.status();
   // The result of a forwarded write comes back through the chain.
   EXPECT_TRUE(group.node(3).Set("k2", "v").ok());
-  EXPECT_TRUE(group.node(3).Exists("k2"));
+  EXPECT_TRUE(group.node(3).Exists("k2").value());
   // If a node of the chain is down, the next one skips it.
   group.Close(2);
   ASSERT_TRUE(group.node(0).Set("k3", "v").ok());
-  EXPECT_TRUE(Eventually([&] { return group.node(3).Exists("k3"); }));
+  EXPECT_TRUE(
+      Eventually([&] { return group.node(3).Exists("k3").value_or(false); }));
   EXPECT_FALSE(group.node(3).status().chained);
   group.Open(2);
   EXPECT_TRUE(chained(2));
   EXPECT_TRUE(chained(3));
-  EXPECT_EQ(group.node(3).KeyCount(), 3u);
+  EXPECT_EQ(group.node(3).KeyCount().value(), 3u);
 }
 
 TEST(NodeMembers, OnlyTheMasterChangesTheMembersAndSaysWhatItWaitsFor) {
   GrowingGroup group(2);
   const absl::Status nobody =
-      group.node(0).AddMember("b", absl::Milliseconds(300));
+      group.node(0).admin().AddMember("b", absl::Milliseconds(300));
   EXPECT_TRUE(absl::IsUnavailable(nobody)) << nobody;
   group.Open(1);
   // The same asynchronously: the callback thread gets the result.
@@ -364,7 +369,7 @@ TEST(NodeMembers, OnlyTheMasterChangesTheMembersAndSaysWhatItWaitsFor) {
                              [&](absl::Status s) { added.set_value(s); })
                   .accepted());
   EXPECT_EQ(added.get_future().get(), absl::OkStatus());
-  const absl::Status elsewhere = group.node(1).RemoveMember("a");
+  const absl::Status elsewhere = group.node(1).admin().RemoveMember("a");
   EXPECT_TRUE(absl::IsFailedPrecondition(elsewhere)) << elsewhere;
   EXPECT_EQ(MasterOf(elsewhere).value_or(MasterHint{}).name, "a");
   // One member of two is no quorum, and cannot remove the other.
@@ -372,7 +377,7 @@ TEST(NodeMembers, OnlyTheMasterChangesTheMembersAndSaysWhatItWaitsFor) {
   ASSERT_TRUE(
       Eventually([&] { return group.node(0).status().good_replicas == 0; }));
   const absl::Status alone =
-      group.node(0).RemoveMember("b", absl::Milliseconds(300));
+      group.node(0).admin().RemoveMember("b", absl::Milliseconds(300));
   EXPECT_TRUE(absl::IsUnavailable(alone)) << alone;
   EXPECT_EQ(MembersOf(group.node(0)), "a b");
 }
@@ -394,7 +399,7 @@ TEST(NodeMembers, ANewcomerGetsManySmallValuesWhereLongOnesAreNotAccepted) {
       [&] { return group.node(0).status().log_disk_bytes < 4 << 20; }));
   ASSERT_EQ(group.GrowTo(2), absl::OkStatus());
   EXPECT_EQ(group.node(1).status().full_syncs, 1u);
-  EXPECT_EQ(group.node(1).KeyCount(), static_cast<uint64_t>(kKeys));
+  EXPECT_EQ(group.node(1).KeyCount().value(), static_cast<uint64_t>(kKeys));
 }
 
 }  // namespace

@@ -11,13 +11,17 @@
 namespace vigil::test {
 namespace {
 
-TEST(NodeModel, AgreesWithTheNode) {
+uint64_t ModelSeed() {
   const char* const wanted = std::getenv("VIGIL_SEED");
-  const uint64_t seed =
-      wanted == nullptr ? 1 : std::strtoull(wanted, nullptr, 10);
-  NodeModel run(seed);
+  return wanted == nullptr ? 1 : std::strtoull(wanted, nullptr, 10);
+}
+
+TEST(NodeModel, AgreesWithTheNode) {
+  const uint64_t seed = ModelSeed();
+  NodeModel run(seed, /*with_replica=*/false);
   for (int part = 0; part < 4 && run.violation().empty(); ++part) {
     for (int i = 0; i < 1500 && run.violation().empty(); ++i) run.Step();
+    if (run.violation().empty()) run.CompareMessages();
     if (run.violation().empty()) run.Reopen();
   }
   ASSERT_EQ(run.violation(), "")
@@ -26,6 +30,20 @@ TEST(NodeModel, AgreesWithTheNode) {
   // Make sure that the run did something.
   EXPECT_GT(run.changes(), 1000u);
   EXPECT_GT(run.refused(), 100u);
+  EXPECT_GT(run.messages(), 100u);
+}
+
+TEST(NodeModel, AgreesWithUpdatesOnAReplica) {
+  const uint64_t seed = ModelSeed();
+  NodeModel run(seed, /*with_replica=*/true);
+  for (int i = 0; i < 4000 && run.violation().empty(); ++i) run.Step();
+  if (run.violation().empty()) run.CompareMessages();
+  ASSERT_EQ(run.violation(), "")
+      << "\nVIGIL_SEED=" << seed
+      << " node_api_test --gtest_filter=NodeModel.AgreesWithUpdatesOnAReplica";
+  EXPECT_GT(run.messages(), 100u);
+  RecordProperty("reruns",
+                 static_cast<int>(run.reruns()));  // depends on timing
 }
 
 }  // namespace

@@ -9,6 +9,7 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
+#include "tests/engine/model/model_transaction.h"
 
 namespace vigil::test {
 namespace {
@@ -28,6 +29,15 @@ absl::Time ToTime(int64_t expires_ms) {
                          : absl::FromUnixMillis(expires_ms);
 }
 
+engine::Entry ToEntry(std::string_view data, uint64_t version,
+                      absl::Time expires_at) {
+  return {
+      std::string(data),
+      version,
+      {expires_at == absl::InfiniteFuture() ? 0
+                                            : absl::ToUnixMillis(expires_at)}};
+}
+
 When ToWhen(Existence existence) {
   return existence == Existence::kAny      ? When::kAlways
          : existence == Existence::kAbsent ? When::kIfAbsent
@@ -41,22 +51,33 @@ std::string Name(const char* what, std::string_view key) {
 
 }  // namespace
 
-NodeModel::NodeModel(uint64_t seed)
+NodeModel::NodeModel(uint64_t seed, bool with_replica)
     : now_ms_(absl::ToUnixMillis(absl::Now())),
-      group_(1,
+      group_(with_replica ? 2 : 1,
              [](Options& options) {
+               // A slow machine must not make the master feel isolated.
+               options.sentinel.down_after = absl::Seconds(10);
                options.key_bytes_max = MutationMaker::kLimits.key_bytes;
                options.value_bytes_max = MutationMaker::kLimits.value_bytes;
              }),
       model_(kDatabases, MutationMaker::kLimits),
       random_(seed),
-      maker_(random_, model_) {}
+      maker_(random_, model_) {
+  Subscribe();
+}
+
+Node& NodeModel::other() {
+  const std::vector<Node*> replicas = group_.replicas();
+  return replicas.empty() ? node() : *replicas[0];
+}
 
 void NodeModel::Step() {
   ++step_;
   const uint64_t kind = random_.Uniform(100);
-  if (kind < 45) {
-    WriteOne();
+  if (kind < 30) {
+    WriteOne(NextMutation(/*in_batch=*/false));
+  } else if (kind < 45) {
+    Transact();
   } else if (kind < 60) {
     WriteBatch();
   } else if (kind < 65) {
@@ -74,12 +95,46 @@ void NodeModel::Step() {
 }
 
 void NodeModel::Reopen() {
+  heard_.reset();
   group_.Close(0);
   group_.Open(0);
   Check("reopen", group_.live(0).AwaitRole(NodeRole::kMaster));
   if (!violation_.empty()) return;
   for (int database = 0; database < MutationMaker::kDatabases; ++database)
     CompareWhole(database);
+  Subscribe();
+}
+
+// --- Messages
+
+void NodeModel::Subscribe() {
+  const auto caught_up =
+      other().Read(Freshness::Linearizable(), {}, absl::Seconds(30));
+  if (!caught_up.ok()) return Blame("catch up", caught_up.status().ToString());
+  heard_ = std::make_unique<Heard>();
+  heard_->since = model_.last_index();
+  const auto hear = [heard = heard_.get()](const ChangeBatch& batch) {
+    MutexLock lock(heard->mu);
+    for (const Change& change : batch.changes)
+      heard->messages.emplace_back(change.key, change.value);
+  };
+  heard_->subscription =
+      other()
+          .Watch({.kinds = static_cast<uint32_t>(ChangeKind::kPublished)}, hear)
+          .value();
+}
+
+void NodeModel::CompareMessages() {
+  ModelStore::Messages expected;
+  for (uint64_t i = heard_->since + 1; i <= model_.last_index(); ++i) {
+    for (auto& message : model_.MessagesOf(i))
+      expected.push_back(std::move(message));
+  }
+  messages_ += expected.size();
+  Check("messages", Eventually([&] {
+          MutexLock lock(heard_->mu);
+          return heard_->messages == expected;
+        }));
 }
 
 // --- Writes
@@ -135,9 +190,10 @@ WriteOptions NodeModel::HowToWrite(int database) {
           .database = database};
 }
 
-absl::StatusOr<MutationResult> NodeModel::DoExpire(const Mutation& mutation,
-                                                   Receipt& receipt) {
-  const WriteOptions how = HowToWrite(mutation.database);
+absl::StatusOr<MutationResult> NodeModel::DoExpire(WriteCommands& to,
+                                                   const Mutation& mutation,
+                                                   const WriteOptions& how,
+                                                   Receipt& receipt) const {
   const ExpireOptions options{.when = static_cast<ExpireIf>(mutation.expire_if),
                               .ack = how.ack,
                               .timeout = how.timeout,
@@ -146,19 +202,20 @@ absl::StatusOr<MutationResult> NodeModel::DoExpire(const Mutation& mutation,
                        mutation.expire_if == Mutation::ExpireIf::kAlways;
   const absl::Time at = ToTime(mutation.expires_at.ms);
   const auto result =
-      persist ? node().Persist(mutation.key, how)
+      persist ? to.Persist(mutation.key, how)
       // These two cases do not depend on the clock.
       : at == absl::InfiniteFuture()
-          ? node().Expire(mutation.key, absl::InfiniteDuration(), options)
-          : node().ExpireAt(mutation.key, at, options);
+          ? to.Expire(mutation.key, absl::InfiniteDuration(), options)
+          : to.ExpireAt(mutation.key, at, options);
   if (!result.ok()) return result.status();
   receipt = result->receipt;
   return MutationResult{.applied = result->applied};
 }
 
-absl::StatusOr<MutationResult> NodeModel::Do(const Mutation& mutation,
-                                             Receipt& receipt) {
-  const WriteOptions how = HowToWrite(mutation.database);
+absl::StatusOr<MutationResult> NodeModel::Do(WriteCommands& to,
+                                             const Mutation& mutation,
+                                             const WriteOptions& how,
+                                             Receipt& receipt) const {
   MutationResult done{.applied = true};
   // Stores the receipt and the fields of a result, by `how_to`.
   const auto take = [&](auto result,
@@ -180,57 +237,58 @@ absl::StatusOr<MutationResult> NodeModel::Do(const Mutation& mutation,
                          .timeout = how.timeout,
                          .database = how.database};
       if (mutation.version) options.if_version = VersionOf(*mutation.version);
-      return take(node().Set(mutation.key, mutation.value, options),
+      return take(to.Set(mutation.key, mutation.value, options),
                   [&](const SetResult& r) {
                     done.applied = r.applied;
                     if (!r.previous) return;
-                    done.previous = engine::Entry{
-                        r.previous->data,
-                        r.previous->version,
-                        {r.previous->expires_at == absl::InfiniteFuture()
-                             ? 0
-                             : absl::ToUnixMillis(r.previous->expires_at)}};
+                    done.previous =
+                        ToEntry(r.previous->data, r.previous->version,
+                                r.previous->expires_at);
                   });
     }
     case Kind::kDelete:
-      return take(node().Delete(mutation.key, how),
+      return take(to.Delete(mutation.key, how),
                   [&](const DeleteResult& r) { done.applied = r.existed; });
     case Kind::kExpire:
-      return DoExpire(mutation, receipt);
+      return DoExpire(to, mutation, how, receipt);
     case Kind::kIncrement:
-      return take(node().Increment(mutation.key, mutation.delta, how),
+      return take(to.Increment(mutation.key, mutation.delta, how),
                   [&](const IncrementResult& r) { done.integer = r.value; });
     case Kind::kIncrementFloat:
-      return take(
-          node().IncrementFloat(mutation.key, mutation.delta_float, how),
-          [&](const IncrementFloatResult& r) { done.real = r.value; });
+      return take(to.IncrementFloat(mutation.key, mutation.delta_float, how),
+                  [&](const IncrementFloatResult& r) { done.real = r.value; });
     case Kind::kAppend:
-      return take(node().Append(mutation.key, mutation.value, how), take_size);
+      return take(to.Append(mutation.key, mutation.value, how), take_size);
     case Kind::kSetRange:
       return take(
-          node().SetRange(mutation.key, mutation.offset, mutation.value, how),
+          to.SetRange(mutation.key, mutation.offset, mutation.value, how),
           take_size);
     case Kind::kRename:
-      return take(node().Rename(mutation.key, mutation.value,
-                                {.only_if_absent =
-                                     mutation.existence == Existence::kAbsent,
-                                 .ack = how.ack,
-                                 .timeout = how.timeout,
-                                 .database = how.database}),
-                  [&](const ChangeResult& r) { done.applied = r.applied; });
+      return take(
+          to.Rename(mutation.key, mutation.value,
+                    {.only_if_absent = mutation.existence == Existence::kAbsent,
+                     .ack = how.ack,
+                     .timeout = how.timeout,
+                     .database = how.database}),
+          [&](const ChangeResult& r) { done.applied = r.applied; });
+    case Kind::kPublish: {
+      const auto published = to.Publish(mutation.key, mutation.value, how);
+      if (!published.ok()) return published.status();
+      receipt = *published;
+      return done;
+    }
     case Kind::kCheck:  // only in a batch
-    case Kind::kPublish:
       break;
   }
   return absl::InternalError("no such operation");
 }
 
-void NodeModel::WriteOne() {
-  const Mutation mutation = NextMutation(/*in_batch=*/false);
+void NodeModel::WriteOne(const Mutation& mutation) {
   const uint64_t last = model_.last_index();
   const ModelStore::Answer expected = model_.Mutate(mutation, now_ms_);
   Receipt receipt;
-  const auto actual = Do(mutation, receipt);
+  const auto actual =
+      Do(node(), mutation, HowToWrite(mutation.database), receipt);
   const std::string what = Name("a write", mutation.key);
   if (actual.status().code() != expected.code) {
     return Blame(what, absl::StrCat(actual.status().ToString(), "; expected ",
@@ -395,6 +453,142 @@ void NodeModel::WriteDatabases() {
   Check("Wait", waited.ok() && waited->index == receipt->index);
 }
 
+// --- Transactions
+
+class NodeModel::Subject final : public engine::ModelTransaction::Subject {
+ public:
+  // Each write asks for `ack`.
+  Subject(const NodeModel& model, Transaction& transaction, Ack ack)
+      : model_(model), t_(transaction), ack_(ack) {}
+
+  bool wrote() const { return wrote_; }
+
+  uint64_t VersionOf(uint64_t version) const override {
+    return version == UINT64_MAX ? version : model_.VersionOf(version);
+  }
+  absl::StatusOr<MutationResult> Mutate(const Mutation& mutation) override {
+    Receipt empty;
+    return model_.Do(t_, mutation, How(mutation.database), empty);
+  }
+  absl::StatusOr<std::vector<MutationResult>> MutateMany(
+      const std::vector<Mutation>& mutations) override {
+    Batch batch;
+    for (const Mutation& mutation : mutations) model_.AddTo(batch, mutation);
+    const auto written = t_.Write(batch, How(0));
+    if (!written.ok()) return written.status();
+    std::vector<MutationResult> results;
+    for (const OperationResult& each : written->results) {
+      results.push_back({.applied = each.applied,
+                         .integer = each.integer,
+                         .real = each.real,
+                         .size = each.size});
+    }
+    return results;
+  }
+  absl::Status Flush(int database) override {
+    return t_.FlushDatabase(How(database)).status();
+  }
+  absl::Status Swap(int a, int b) override {
+    return t_.SwapDatabases(a, b, How(0)).status();
+  }
+  std::optional<engine::Entry> Get(std::string_view key,
+                                   int database) override {
+    const auto view = t_.Get(key, {database});
+    if (!view) return std::nullopt;
+    return ToEntry(view->data, view->version, view->expires_at);
+  }
+  std::optional<size_t> Size(std::string_view key, int database) override {
+    const auto info = t_.Inspect(key, {database});
+    if (!info) return std::nullopt;
+    return info->size;
+  }
+  std::multiset<std::string> Scan(int database) override {
+    std::multiset<std::string> keys;
+    ScanOptions options{.count = 1000, .database = database};
+    do {
+      const ScanPage page = t_.Scan(options);
+      keys.insert(page.keys.begin(), page.keys.end());
+      options.cursor = page.cursor;
+    } while (options.cursor != 0);
+    return keys;
+  }
+  std::optional<std::string> RandomKey(int database) override {
+    return t_.RandomKey({database});
+  }
+  uint64_t KeyCount(int database) override { return t_.KeyCount({database}); }
+
+ private:
+  WriteOptions How(int database) {
+    wrote_ = true;
+    return {.ack = ack_, .database = database};
+  }
+
+  const NodeModel& model_;
+  Transaction& t_;
+  const Ack ack_;
+  bool wrote_ = false;
+};
+
+void NodeModel::Transact() {
+  const uint64_t way = random_.Uniform(4);
+  Node& at = way < 2 ? other() : node();
+  const bool forwarded = &at != &node();
+  engine::ModelTransaction transaction(
+      random_, maker_, model_, now_ms_, /*whole_databases=*/!forwarded,
+      [&](bool in_batch) { return NextMutation(in_batch); });
+  std::vector<KeyName> keys;
+  std::vector<KeyName> expired;
+  for (const auto& [name, database] : transaction.keys()) {
+    keys.emplace_back(name, database);
+    if (Find(database, name) == nullptr &&
+        model_.state().databases[static_cast<size_t>(database)].contains(
+            name)) {
+      expired.push_back(keys.back());
+    }
+  }
+  const WriteOptions how = HowToWrite(0);
+  // A replica would read its stale data.
+  const TransactOptions options{
+      .all_keys = transaction.all_keys(),
+      .read_only = transaction.read_only() && !forwarded,
+      .timeout = how.timeout};
+  uint64_t runs = 0;
+  Ack ack;
+  const auto body = [&](Transaction& t) {
+    Subject subject(*this, t, how.ack);
+    const absl::Status verdict = transaction.Run(subject);
+    ack = subject.wrote() ? how.ack : Ack::kMemory;
+    reruns_ += runs++ > 0;
+    return verdict;
+  };
+  const auto transact_and_wait = [&]() -> absl::StatusOr<Receipt> {
+    const auto applied = at.Transact(keys, body, options);
+    if (!applied.ok()) return applied.status();
+    if (!applied->pending) return applied->receipt;
+    return at.Wait(applied->receipt, applied->ack, how.timeout);
+  };
+  const uint64_t last = model_.last_index();
+  const absl::StatusOr<Receipt> receipt =
+      way == 3 ? transact_and_wait() : at.Update(keys, body, options);
+  Blame("transaction", transaction.End(receipt.status()));
+  if (!receipt.ok()) return;
+  Check("transaction: its Ack", receipt->reached == ack);
+  // A replica proposes only the final effects. To delete a key that the
+  // transaction itself has made then takes no record.
+  if (forwarded && model_.last_index() > last) {
+    index_of_.push_back(receipt->index);
+    // So an expired key of that name stays, and KeyCount may still count it.
+    for (const KeyName& key : expired) {
+      if (Find(key.database, key.name) != nullptr) continue;
+      WriteOne({.database = static_cast<uint8_t>(key.database),
+                .key = key.name,
+                .expires_at = {now_ms_ - kHourMs}});
+    }
+  } else {
+    RecordWrite(last, receipt->index);
+  }
+}
+
 // --- Reads
 
 void NodeModel::ReadOne() {
@@ -412,8 +606,8 @@ void NodeModel::ReadOne() {
   Check("Inspect", info.ok() == exists);
   const auto left = node().TimeToLive(key, in);
   Check("TimeToLive", left.ok() == exists);
-  Check("Exists", node().Exists(key, in) == exists);
-  Check("Touch", node().Touch(key, in) == exists);
+  Check("Exists", node().Exists(key, in).value() == exists);
+  Check("Touch", node().Touch(key, in).value() == exists);
   const uint64_t offset = random_.Uniform(80);
   const uint64_t length =
       random_.Uniform(4) == 0 ? UINT64_MAX : random_.Uniform(80);
@@ -439,7 +633,7 @@ void NodeModel::ReadMany() {
   const int database = maker_.Database();
   std::vector<std::string_view> keys(random_.Uniform(40));
   for (std::string_view& key : keys) key = maker_.Key();
-  const auto values = node().GetMany(keys, {database});
+  const auto values = node().GetMany(keys, {database}).value();
   Check("GetMany: as many", values.size() == keys.size());
   for (size_t i = 0; i < keys.size() && violation_.empty(); ++i) {
     std::optional<Value> value;
@@ -479,19 +673,20 @@ void NodeModel::ReadDatabase() {
   Check("RandomKey",
         key.ok() ? Find(database, *key) != nullptr : users || expected.empty());
   // KeyCount may include expired keys that the master has not deleted yet.
-  const uint64_t keys = node().KeyCount({database});
+  const uint64_t keys = node().KeyCount({database}).value();
   Check("KeyCount",
         keys <= entries.size() && keys >= (users ? 0 : expected.size()));
 }
 
 void NodeModel::CompareWhole(int database) {
   std::map<std::string, Value> actual;
-  node().ForEach(
+  const absl::Status listed = node().ForEach(
       [&](std::string_view key, const Value& value) {
         Check("ForEach: each once",
               actual.emplace(std::string(key), value).second);
       },
       {database});
+  Check("ForEach", listed.ok());
   for (const auto& [key, entry] :
        model_.state().databases[static_cast<size_t>(database)]) {
     if (!entry.LiveAt(now_ms_)) continue;

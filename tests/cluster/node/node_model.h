@@ -1,6 +1,7 @@
 // NodeModel: applies random operations, of all kinds in node.h, to a node with
 // a real disk and to the model in tests/engine/model/model_store.h, and compares the
-// two. The node may be restarted in between.
+// two. The node may be restarted in between. If it has a replica, that runs half of
+// the transactions, often on stale data at first, and hears the messages.
 //
 // A node uses the system's clock, while the time of the model stands still. So
 // that both have the same keys, every expiry time is either in the past or an
@@ -10,11 +11,13 @@
 #define VIGIL_TESTS_CLUSTER_NODE_NODE_MODEL_H_
 
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "engine/base/mutex.h"
 #include "engine/base/random.h"
 #include "tests/cluster/live_group.h"
 #include "tests/engine/model/model_mutations.h"
@@ -25,26 +28,43 @@ namespace vigil::test {
 
 class NodeModel {
  public:
-  explicit NodeModel(uint64_t seed);
+  NodeModel(uint64_t seed, bool with_replica);
 
   void Step();
-  // Closes the node, opens it again, and compares everything.
+  // Waits until the subscriber has heard all messages, and compares them.
+  void CompareMessages();
+  // Closes the node, opens it again, and compares everything. REQUIRES: no replica.
   void Reopen();
 
   // The first difference that was found, and its step; empty if there was none.
   const std::string& violation() const { return violation_; }
   uint64_t changes() const { return index_of_.size(); }
   uint64_t refused() const { return refused_; }
+  uint64_t messages() const { return messages_; }
+  // Of bodies, after the master had refused what they proposed.
+  uint64_t reruns() const { return reruns_; }
 
  private:
   using Mutation = engine::Mutation;
+  class Subject;
+  // The messages of the records after the model's `since`.
+  struct Heard {
+    uint64_t since = 0;
+    Mutex mu;
+    engine::ModelStore::Messages messages ABSL_GUARDED_BY(mu);
+    Subscription subscription;
+  };
 
   Node& node() { return group_.master(); }
+  // The replica, if there is one.
+  Node& other();
+  void Subscribe();
 
-  void WriteOne();
+  void WriteOne(const Mutation& mutation);
   void WriteBatch();
   void DeleteMany();
   void WriteDatabases();
+  void Transact();
   void ReadOne();
   void ReadMany();
   void ReadDatabase();
@@ -54,10 +74,14 @@ class NodeModel {
   Mutation Sayable(Mutation mutation, bool in_batch) const;
   // Applies a mutation to the node, and returns the result in the model's
   // terms.
-  absl::StatusOr<engine::MutationResult> Do(const Mutation& mutation,
-                                            Receipt& receipt);
-  absl::StatusOr<engine::MutationResult> DoExpire(const Mutation& mutation,
-                                                  Receipt& receipt);
+  absl::StatusOr<engine::MutationResult> Do(WriteCommands& to,
+                                            const Mutation& mutation,
+                                            const WriteOptions& how,
+                                            Receipt& receipt) const;
+  absl::StatusOr<engine::MutationResult> DoExpire(WriteCommands& to,
+                                                  const Mutation& mutation,
+                                                  const WriteOptions& how,
+                                                  Receipt& receipt) const;
   void AddTo(Batch& batch, const Mutation& mutation) const;
   WriteOptions HowToWrite(int database);
 
@@ -86,6 +110,9 @@ class NodeModel {
   std::vector<uint64_t> index_of_;  // node's indexes by the model's
   uint64_t step_ = 0;
   uint64_t refused_ = 0;
+  uint64_t messages_ = 0;
+  uint64_t reruns_ = 0;
+  std::unique_ptr<Heard> heard_;
   std::string violation_;
 };
 

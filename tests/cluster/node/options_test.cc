@@ -50,9 +50,9 @@ TEST_P(NodeEviction, WritesGoOnAndKeysGo) {
     const auto set =
         node.Set(absl::StrCat("k", i), kValue, {.ttl = absl::Hours(1)});
     ASSERT_TRUE(set.ok()) << i << ": " << set.status();
-    ASSERT_TRUE(node.Exists(absl::StrCat("k", i))) << "not the new one";
+    ASSERT_TRUE(node.Exists(absl::StrCat("k", i)).value()) << "not the new one";
   }
-  const uint64_t left = node.KeyCount();
+  const uint64_t left = node.KeyCount().value();
   EXPECT_GT(left, 1000u);
   EXPECT_LT(left, 2100u);
   EXPECT_TRUE(Eventually([&] { return evicted == kKeys - left; }))
@@ -102,7 +102,7 @@ TEST(NodeMemory, WithoutEvictionAFullNodeRefusesAndChangesNothing) {
                   .accepted());
   EXPECT_EQ(reported.get_future().get(), StatusCode::kResourceExhausted);
   EXPECT_EQ(node.status().last_index, last);
-  EXPECT_EQ(node.KeyCount(), static_cast<uint64_t>(keys));
+  EXPECT_EQ(node.KeyCount().value(), static_cast<uint64_t>(keys));
   EXPECT_EQ(node.Get("k0")->data, kValue);
   // Writes that take no memory are applied, and may free some.
   EXPECT_TRUE(node.Expire("k0", absl::Hours(1)).ok());
@@ -117,7 +117,7 @@ TEST(NodeMemory, TheVolatilePoliciesTakeOnlyWhatExpires) {
   ASSERT_TRUE(SetKeys(node, "stay", 500, kValue).ok());
   ASSERT_TRUE(SetKeys(node, "go", 4000, kValue, {.ttl = absl::Hours(1)}).ok());
   for (int i = 0; i < 500; ++i) {
-    EXPECT_TRUE(node.Exists(absl::StrCat("stay", i)));
+    EXPECT_TRUE(node.Exists(absl::StrCat("stay", i)).value());
   }
   absl::Status full;
   for (int i = 0; i < 4000 && full.ok(); ++i)
@@ -136,7 +136,7 @@ TEST(NodeMemory, WhatCanNeverBeDoneEvictsNobody) {
             StatusCode::kOk);
   EXPECT_EQ(node.Set("large", std::string(3 * kMiB, 'v')).status().code(),
             StatusCode::kResourceExhausted);
-  EXPECT_EQ(node.KeyCount(), 1000u);
+  EXPECT_EQ(node.KeyCount().value(), 1000u);
 }
 
 // --- Disk
@@ -146,7 +146,7 @@ TEST(NodeDisk, WithoutADirectoryNothingIsSynced) {
   Node& node = group.master();
   EXPECT_EQ(node.Set("k", "v", {.ack = Ack::kDisk}).status().code(),
             StatusCode::kInvalidArgument);
-  EXPECT_FALSE(node.Exists("k"));
+  EXPECT_FALSE(node.Exists("k").value());
   const auto set = node.Set("k", "v", {.ack = Ack::kQuorum});
   ASSERT_TRUE(set.ok()) << set.status();
   EXPECT_EQ(node.Wait(set->receipt, Ack::kDisk).status().code(),
@@ -207,8 +207,9 @@ TEST(NodeLimits, AValueThatIsOlderThanALowerLimitIsStillReplicated) {
     group.options(i).log_memory_bytes = 1 << 20;
     group.Open(i);
   }
-  ASSERT_TRUE(Eventually([&] { return group.live(away)->Exists("k"); }))
-      << group.live(away).LogText();
+  ASSERT_TRUE(Eventually([&] {
+    return group.live(away)->Exists("k").value_or(false);
+  })) << group.live(away).LogText();
   EXPECT_TRUE(group.live(away)->Get("k")->data == large);
 }
 
@@ -256,7 +257,7 @@ TEST(NodeWatch, TellsWhatHappenedInOrder) {
   ASSERT_TRUE(node.Rename("k1", "k3").ok());
   ASSERT_TRUE(node.Delete("k2").ok());
   ASSERT_TRUE(node.Set("k", "v", {.ttl = absl::Milliseconds(1)}).ok());
-  ASSERT_TRUE(Eventually([&] { return node.KeyCount() == 2; }));
+  ASSERT_TRUE(Eventually([&] { return node.KeyCount().value_or(0) == 2; }));
   ASSERT_TRUE(node.FlushDatabase().ok());
   EXPECT_TRUE(Eventually([&] {
     const std::lock_guard lock(mu);
@@ -321,7 +322,7 @@ TEST(NodeAsync,
   ASSERT_TRUE(Eventually([&] { return done == accepted; }));
   for (int i = 0; i < kCalls; ++i)
     EXPECT_EQ(reported[i], refused[i] ? 0 : 1) << i;
-  EXPECT_EQ(node.KeyCount(), static_cast<uint64_t>(accepted));
+  EXPECT_EQ(node.KeyCount().value(), static_cast<uint64_t>(accepted));
   EXPECT_GE(accepted, 4);
   EXPECT_LT(accepted, kCalls);
 }

@@ -31,8 +31,8 @@ TEST_F(NodeRead, InspectAndTouch) {
   EXPECT_GE(info->memory_bytes, 1001u);
   EXPECT_LT(info->memory_bytes, 1300u);
   EXPECT_EQ(StatusName(node().Inspect("none")), "NOT_FOUND");
-  EXPECT_TRUE(node().Touch("k"));
-  EXPECT_FALSE(node().Touch("none"));
+  EXPECT_TRUE(node().Touch("k").value());
+  EXPECT_FALSE(node().Touch("none").value());
 }
 
 TEST_F(NodeRead, ARangeEndsWithTheValue) {
@@ -57,7 +57,7 @@ TEST_F(NodeRead, GetManySeesNoBatchInHalf) {
     }
   });
   for (int i = 0; i < 5000; ++i) {
-    const auto values = node().GetMany({"a", "b", "c"});
+    const auto values = node().GetMany({"a", "b", "c"}).value();
     if (!values[0]) continue;
     ASSERT_EQ(values[0]->data, values[1]->data);
     ASSERT_EQ(values[0]->data, values[2]->data);
@@ -153,23 +153,25 @@ TEST_F(NodeRead, ScanByPrefixPatternAndCount) {
 
 TEST_F(NodeRead, RandomKeyAndKeyCountAndForEach) {
   EXPECT_EQ(StatusName(node().RandomKey()), "NOT_FOUND");
-  EXPECT_EQ(node().KeyCount(), 0u);
+  EXPECT_EQ(node().KeyCount().value(), 0u);
   for (int i = 0; i < 10; ++i) {
     ASSERT_TRUE(node().Set(absl::StrCat(i), "v").ok());
     ASSERT_TRUE(
         node().Set(absl::StrCat("other", i), "v", {.database = 2}).ok());
   }
-  EXPECT_EQ(node().KeyCount(), 10u);
+  EXPECT_EQ(node().KeyCount().value(), 10u);
   std::set<std::string> seen;
   for (int i = 0; i < 2000; ++i) seen.insert(*node().RandomKey());
   EXPECT_EQ(seen.size(), 10u);
   size_t visited = 0;
-  node().ForEach([&](std::string_view key, const Value& value) {
-    EXPECT_EQ(key.size(), 1u);
-    EXPECT_EQ(value.data, "v");
-    ++visited;
-    ASSERT_TRUE(node().Set("seen", "v", {.database = 5}).ok()) << "no lock";
-  });
+  const absl::Status listed =
+      node().ForEach([&](std::string_view key, const Value& value) {
+        EXPECT_EQ(key.size(), 1u);
+        EXPECT_EQ(value.data, "v");
+        ++visited;
+        ASSERT_TRUE(node().Set("seen", "v", {.database = 5}).ok()) << "no lock";
+      });
+  EXPECT_TRUE(listed.ok());
   EXPECT_EQ(visited, 10u);
 }
 

@@ -37,12 +37,52 @@ TEST(NodeRecovery, TwoOfThreeWithoutDirectoriesRestartTogether) {
   for (size_t i = 0; i < 3; ++i) {
     Node& node = *group.live(i);
     ASSERT_TRUE(Eventually([&] {
-      return node.Exists("k") && !node.status().possible_loss.empty();
+      return node.Exists("k").value_or(false) &&
+             !node.status().possible_loss.empty();
     })) << group.live(i).LogText();
     EXPECT_THAT(node.status().possible_loss,
                 HasSubstr("restarted without a directory"));
     EXPECT_TRUE(TakesQuorumWrites(node));
   }
+}
+
+// They might have added members, and committed writes with those.
+TEST(NodeRecovery, TwoOfThreeThatRestartEmptyWithJoinWaitForRecover) {
+  LiveGroup group(3, [](Options& o) { o.data_dir.clear(); });
+  WriteToAll(group);
+  Node& master = group.master();
+  group.CloseReplicas();
+  for (size_t i = 0; i < 3; ++i) {
+    if (i == group.master_index()) continue;
+    Options& options = group.options(i);
+    options.join = {options.members[group.master_index()].address};
+    options.members = {options.members[i]};
+  }
+  group.OpenReplicas();
+  ASSERT_TRUE(SaysItWaitsFor(master, "Recover")) << master.status().obstacle;
+  EXPECT_TRUE(master.Set("weak", "v").ok());
+
+  const auto made = master.admin().Recover();
+  ASSERT_TRUE(made.ok()) << made.status();
+  EXPECT_EQ(made->survivors.size(), 3u);
+  EXPECT_TRUE(TakesQuorumWrites(master));
+  EXPECT_TRUE(master.Exists("weak").value());
+}
+
+TEST(NodeRecovery, NobodyIsFencedWhileAWipedMemberCopiesTheData) {
+  LiveGroup group(2, [](Options& o) {
+    o.data_dir.clear();
+    o.log_memory_bytes = 1 << 20;
+  });
+  ASSERT_TRUE(
+      SetKeys(group.master(), "k", 1000, std::string(100'000, 'v')).ok());
+  group.CloseReplicas();
+  group.OpenReplicas();
+  ASSERT_TRUE(TakesQuorumWrites(group.master()));
+  LiveNode& copy = group.live(1 - group.master_index());
+  ASSERT_TRUE(copy.AwaitLog(": fenced"));
+  const std::string log = copy.LogText();
+  EXPECT_LT(log.find("is exact at"), log.find(": fenced")) << log;
 }
 
 TEST(NodeRecovery, ACacheGoesOnWithOneMemberDownAndAnotherRestarted) {
@@ -54,7 +94,8 @@ TEST(NodeRecovery, ACacheGoesOnWithOneMemberDownAndAnotherRestarted) {
   const size_t restarted = (group.master_index() + 1) % 3;
   group.CloseReplicas();
   group.Open(restarted);
-  EXPECT_TRUE(Eventually([&] { return group.live(restarted)->Exists("k"); }));
+  EXPECT_TRUE(Eventually(
+      [&] { return group.live(restarted)->Exists("k").value_or(false); }));
   EXPECT_TRUE(TakesQuorumWrites(*group.live(restarted)))
       << group.live(restarted).LogText();
   EXPECT_TRUE(Options::ForCache(1 << 20).sentinel.unclean_election_after);
@@ -63,7 +104,8 @@ TEST(NodeRecovery, ACacheGoesOnWithOneMemberDownAndAnotherRestarted) {
 TEST(NodeRecovery, TheSurvivorBecomesTheGroupAndTheLostAreRefused) {
   LiveGroup group(3);
   WriteToAll(group);
-  EXPECT_TRUE(absl::IsFailedPrecondition(group.master().Recover().status()));
+  EXPECT_TRUE(
+      absl::IsFailedPrecondition(group.master().admin().Recover().status()));
   const size_t left = (group.master_index() + 1) % 3;
   const size_t lost[] = {(left + 1) % 3, (left + 2) % 3};
   const std::string name = group.options(left).node_id;
@@ -72,7 +114,7 @@ TEST(NodeRecovery, TheSurvivorBecomesTheGroupAndTheLostAreRefused) {
   ASSERT_TRUE(SaysItWaitsFor(survivor, absl::StrCat(left == 0 ? "b" : "a", ", ",
                                                     left == 2 ? "b" : "c")));
 
-  const auto dry = survivor.Recover({.dry_run = true});
+  const auto dry = survivor.admin().Recover({.dry_run = true});
   ASSERT_TRUE(dry.ok()) << dry.status();
   EXPECT_THAT(dry->survivors, ElementsAre(name));
   EXPECT_EQ(dry->lost.size(), 2u);
@@ -85,10 +127,10 @@ TEST(NodeRecovery, TheSurvivorBecomesTheGroupAndTheLostAreRefused) {
   outdated[0].survivors.push_back(dry->lost[0]);
   ++outdated[1].index;
   for (const RecoveryReport& each : outdated)
-    EXPECT_TRUE(
-        absl::IsAborted(survivor.Recover({.confirmed = each}).status()));
+    EXPECT_TRUE(absl::IsAborted(
+        survivor.admin().Recover({.confirmed = each}).status()));
 
-  const auto made = survivor.Recover({.confirmed = *dry});
+  const auto made = survivor.admin().Recover({.confirmed = *dry});
   ASSERT_TRUE(made.ok()) << made.status() << group.live(left).LogText();
   EXPECT_EQ(made->master, name);
   EXPECT_TRUE(survivor.Set("k", "new", {.ack = Ack::kQuorum}).ok());
@@ -107,12 +149,13 @@ TEST(NodeRecovery, TheSurvivorBecomesTheGroupAndTheLostAreRefused) {
   }
   Node& master = *group.live(left);
   EXPECT_EQ(master.Get("k")->data, "new");
-  EXPECT_FALSE(master.Exists("after"));
+  EXPECT_FALSE(master.Exists("after").value());
 
   group.Close(lost[0]);
   std::filesystem::remove_all(group.options(lost[0]).data_dir);
   group.Open(lost[0]);
-  const absl::Status added = master.AddMember(group.options(lost[0]).node_id);
+  const absl::Status added =
+      master.admin().AddMember(group.options(lost[0]).node_id);
   ASSERT_TRUE(added.ok()) << added;
 
   // One call is one recovery, even if its time-out has not run out.
@@ -123,7 +166,7 @@ TEST(NodeRecovery, TheSurvivorBecomesTheGroupAndTheLostAreRefused) {
 
 TEST(NodeRecovery, APrivateStoreHasNothingToRecover) {
   LiveNode node({});
-  EXPECT_TRUE(absl::IsFailedPrecondition(node->Recover().status()));
+  EXPECT_TRUE(absl::IsFailedPrecondition(node->admin().Recover().status()));
 }
 
 }  // namespace

@@ -31,7 +31,7 @@ TEST_F(NodeSet, SetSaysWhereItStandsAndGetReadsItBack) {
   EXPECT_EQ(Read("none"), "(NOT_FOUND)");
   EXPECT_EQ(Read(""), "(NOT_FOUND)");
   ASSERT_TRUE(node().Set("empty", "").ok());
-  EXPECT_TRUE(node().Exists("empty"));
+  EXPECT_TRUE(node().Exists("empty").value());
   EXPECT_EQ(Read("empty"), "");
   const std::string bytes("\0\n\xff", 3);
   ASSERT_TRUE(node().Set(bytes, bytes).ok());
@@ -84,24 +84,24 @@ TEST_F(NodeSet, ATimeInThePastIsAcceptedAndNobodySeesTheValue) {
     ASSERT_TRUE(set.ok()) << set.status();
     EXPECT_TRUE(set->applied);
     EXPECT_EQ(Read("k"), "(NOT_FOUND)") << past;
-    EXPECT_FALSE(node().Exists("k"));
+    EXPECT_FALSE(node().Exists("k").value());
   }
 }
 
 TEST_F(NodeSet, AnExpiredKeyIsGoneForEveryReadAndWrite) {
   ASSERT_TRUE(node().Set("k", "5", {.ttl = absl::Milliseconds(1)}).ok());
-  ASSERT_TRUE(Eventually([] { return !node().Exists("k"); }));
+  ASSERT_TRUE(Eventually([] { return !node().Exists("k").value(); }));
   EXPECT_EQ(Read("k"), "(NOT_FOUND)");
-  EXPECT_FALSE(node().GetMany({"k"})[0].has_value());
+  EXPECT_FALSE(node().GetMany({"k"}).value()[0].has_value());
   EXPECT_EQ(StatusName(node().Inspect("k")), "NOT_FOUND");
   EXPECT_TRUE(node().Scan({.count = 1000})->keys.empty());
   EXPECT_TRUE(node().Set("k", "1", {.when = When::kIfAbsent})->applied);
   ASSERT_TRUE(node().Set("k", "5", {.ttl = absl::Milliseconds(1)}).ok());
-  ASSERT_TRUE(Eventually([] { return !node().Exists("k"); }));
+  ASSERT_TRUE(Eventually([] { return !node().Exists("k").value(); }));
   EXPECT_EQ(node().Increment("k")->value, 1);
   EXPECT_EQ(Ttl("k"), absl::InfiniteDuration());
   ASSERT_TRUE(node().Set("k", "5", {.ttl = absl::Milliseconds(1)}).ok());
-  EXPECT_TRUE(Eventually([] { return node().KeyCount() == 0; }))
+  EXPECT_TRUE(Eventually([] { return node().KeyCount().value() == 0; }))
       << "the master deletes it";
 }
 
@@ -148,11 +148,11 @@ TEST_F(NodeSet, ReadsOfNoSuchDatabaseFindNothing) {
   for (const int database : {-1, 16, 1000}) {
     EXPECT_EQ(Read("k", database), "(NOT_FOUND)");
     EXPECT_EQ(StatusName(node().GetPinned("k", {database})), "NOT_FOUND");
-    EXPECT_FALSE(node().GetMany({"k"}, {database})[0].has_value());
-    EXPECT_FALSE(node().Exists("k", {database}));
-    EXPECT_FALSE(node().Touch("k", {database}));
+    EXPECT_FALSE(node().GetMany({"k"}, {database}).value()[0].has_value());
+    EXPECT_FALSE(node().Exists("k", {database}).value());
+    EXPECT_FALSE(node().Touch("k", {database}).value());
     EXPECT_EQ(StatusName(node().RandomKey({database})), "NOT_FOUND");
-    EXPECT_EQ(node().KeyCount({database}), 0u);
+    EXPECT_EQ(node().KeyCount({database}).value(), 0u);
     const ScanPage page = *node().Scan({.database = database});
     EXPECT_TRUE(page.keys.empty());
     EXPECT_EQ(page.cursor, 0u);

@@ -25,10 +25,12 @@ MemberStatus MemberSeenBy(const Node& node, const std::string& name) {
 TEST(NodeSteering, APrivateStoreBecomesACache) {
   const auto node = Node::Open({}).value();
   ASSERT_TRUE(SetKeys(*node, "k", 4000, std::string(1000, 'v')).ok());
-  ASSERT_TRUE(node->SetOptions(ParseOptions({{"max_memory", "2mb"},
-                                             {"slow_log_threshold", "0"},
-                                             {"labels", "zone=west"}})
-                                   .value())
+  ASSERT_TRUE(node->admin()
+                  .SetOptions(ParseOptions({{"max_memory", "2mb"},
+                                            {"eviction", "s3-fifo"},
+                                            {"slow_log_threshold", "0"},
+                                            {"labels", "zone=west"}})
+                                  .value())
                   .ok());
   EXPECT_TRUE(
       Eventually([&] { return node->status().memory.used_bytes <= 2 << 20; }));
@@ -38,8 +40,8 @@ TEST(NodeSteering, APrivateStoreBecomesACache) {
   EXPECT_EQ(status.memory.policy, "s3-fifo");
   EXPECT_EQ(status.slow_log.at(0).key, "timed");
   EXPECT_EQ(status.members.at(0).labels.at("zone"), "west");
-  EXPECT_EQ(node->GetOptions().max_memory, 2u << 20);
-  EXPECT_TRUE(absl::IsFailedPrecondition(node->MoveMember("a", "h:1")));
+  EXPECT_EQ(node->admin().GetOptions().max_memory, 2u << 20);
+  EXPECT_TRUE(absl::IsFailedPrecondition(node->admin().MoveMember("a", "h:1")));
 }
 
 TEST(NodeSteering, TheNextWriteObeysNewLimits) {
@@ -50,15 +52,16 @@ TEST(NodeSteering, TheNextWriteObeysNewLimits) {
   group.CloseReplicas();
   ASSERT_TRUE(Eventually([&] { return master.status().good_replicas == 0; }));
   ASSERT_TRUE(master.Set("k", "v").ok());
-  ASSERT_TRUE(master.SetOptions({.min_replicas_to_write = 1}).ok());
+  ASSERT_TRUE(master.admin().SetOptions({.min_replicas_to_write = 1}).ok());
   EXPECT_TRUE(absl::IsUnavailable(master.Set("k", "v").status()));
-  ASSERT_TRUE(master
+  ASSERT_TRUE(master.admin()
                   .SetOptions({.min_replicas_to_write = 0,
                                .max_unreplicated_operations = 1,
                                .on_unreplicated = OnUnreplicated::kRefuse})
                   .ok());
   EXPECT_TRUE(absl::IsResourceExhausted(master.Set("k", "v").status()));
-  ASSERT_TRUE(master.SetOptions({.max_unreplicated_operations = 0}).ok());
+  ASSERT_TRUE(
+      master.admin().SetOptions({.max_unreplicated_operations = 0}).ok());
   EXPECT_TRUE(master.Set("k", "v").ok());
 }
 
@@ -66,7 +69,8 @@ TEST(NodeSteering, EveryNodeSeesLabelsPrioritiesAndTheLastFailover) {
   LiveGroup group(3, [](Options& o) { o.labels = {{"host", o.node_id}}; });
   ASSERT_TRUE(
       group.live(0)
-          ->SetOptions({.priority = 7, .labels = Labels{{"zone", "west"}}})
+          ->admin()
+          .SetOptions({.priority = 7, .labels = Labels{{"zone", "west"}}})
           .ok());
   for (size_t i = 0; i < 3; ++i) {
     Node& node = *group.live(i);
@@ -95,10 +99,11 @@ TEST(NodeSteering, AMemberMovesWhileItIsDownAndCountsAgain) {
       absl::StrCat("127.0.0.1:", process::FreePorts(1).value()[0]);
   group.Close(mover);
 
-  EXPECT_TRUE(absl::IsInvalidArgument(master.MoveMember(name, "no port")));
+  EXPECT_TRUE(
+      absl::IsInvalidArgument(master.admin().MoveMember(name, "no port")));
   EXPECT_TRUE(absl::IsInvalidArgument(
-      master.MoveMember(master.role().master, address)));
-  ASSERT_EQ(master.MoveMember(name, address), absl::OkStatus());
+      master.admin().MoveMember(master.role().master, address)));
+  ASSERT_EQ(master.admin().MoveMember(name, address), absl::OkStatus());
 
   // Whatever still runs at the former address acknowledges nothing.
   group.Open(mover);

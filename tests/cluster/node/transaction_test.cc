@@ -3,6 +3,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <functional>
 #include <future>
 #include <memory>
 #include <mutex>
@@ -46,7 +47,7 @@ TEST(NodeTransaction, MovesAKeyBetweenDatabasesInOneRecord) {
   EXPECT_TRUE(moved->changed);
   EXPECT_FALSE(moved->pending);
   EXPECT_EQ(moved->receipt.index, set->receipt.index + 1);
-  EXPECT_FALSE(node->Exists(""));
+  EXPECT_FALSE(node->Exists("").value());
   EXPECT_EQ(node->Get("", {3})->version, moved->receipt.index);
   EXPECT_GT(*node->TimeToLive("", {3}), absl::Minutes(50));
   EXPECT_FALSE(node->Transact({"k"}, DoNothing)->changed);
@@ -63,26 +64,99 @@ TEST(NodeTransaction, TheErrorOfABodyIsReturnedAsItIs) {
   };
   EXPECT_EQ(node->Transact({"n"}, body).status(), mine);
   EXPECT_EQ(node->Update({"n"}, body, {.ack = Ack::kQuorum}).status(), mine);
-  EXPECT_FALSE(node->Exists("n"));
+  EXPECT_FALSE(node->Exists("n").value());
 }
 
-TEST(NodeTransaction, ABodyThatCallsItsNodeIsRefusedAndDoesNotHang) {
+TEST(NodeTransaction, ABodyThatCallsItsNodeFailsWhateverItReturns) {
   const auto node = *Node::Open({});
-  EXPECT_TRUE(
-      node->Update({"k"},
-                   [&](Transaction&) {
-                     EXPECT_TRUE(
-                         absl::IsFailedPrecondition(node->Get("k").status()));
-                     EXPECT_FALSE(node->Set("k", "v").ok());
-                     EXPECT_FALSE(
-                         node->async().Set("k", "v", {}, {}).accepted());
-                     EXPECT_FALSE(node->Update({"k"}, DoNothing).ok());
-                     EXPECT_FALSE(node->status().health.ok());
-                     EXPECT_EQ(node->role().role, NodeRole::kMaster);
-                     return absl::OkStatus();
-                   })
-          .ok());
-  EXPECT_TRUE(node->Set("k", "v").ok());
+  const auto drop = [](const auto&) {};
+  const std::function<void()> calls[] = {
+      [&] { drop(node->Exists("n")); },
+      [&] { drop(node->Touch("n")); },
+      [&] { drop(node->GetMany({"n"})); },
+      [&] { drop(node->KeyCount()); },
+      [&] { static_cast<void>(node->ForEach([](auto, const auto&) {})); },
+      [&] { drop(node->CountReplicas({})); },
+      [&] { node->SetHealth(absl::OkStatus()); },
+      [&] { drop(node->OnRole(drop)); },
+      [&] { EXPECT_FALSE(node->status().health.ok()); },
+      [&] { EXPECT_TRUE(absl::IsFailedPrecondition(node->Get("n").status())); },
+      [&] { EXPECT_FALSE(node->Set("n", "1").ok()); },
+      [&] { EXPECT_FALSE(node->Update({"n"}, DoNothing).ok()); },
+      [&] { EXPECT_FALSE(node->admin().SetOptions({}).ok()); },
+      [&] { EXPECT_FALSE(node->async().Set("n", "1", {}, {}).accepted()); },
+      [&] {
+        EXPECT_FALSE(node->async()
+                         .Read(
+                             Freshness::Local(), [] {}, absl::Seconds(1), drop)
+                         .accepted());
+      }};
+  for (const auto& call : calls) {
+    SCOPED_TRACE(&call - calls);
+    const auto body = [&](Transaction& t) {
+      call();
+      return AddOne(t);
+    };
+    for (const absl::Status& failed :
+         {node->Update({"n"}, body).status(),
+          node->Transact({"n"}, body).status(),
+          node->Transact({"n"}, body, {.read_only = true}).status()}) {
+      EXPECT_TRUE(absl::IsFailedPrecondition(failed)) << failed;
+      EXPECT_THAT(failed.ToString(), testing::HasSubstr("from the body"));
+    }
+    EXPECT_TRUE(absl::IsNotFound(node->Get("n").status()));
+  }
+  const auto allowed = [&](Transaction& t) {
+    EXPECT_EQ(node->role().role, NodeRole::kMaster);
+    EXPECT_EQ(node->admin().GetOptions().databases, 16);
+    return AddOne(t);
+  };
+  EXPECT_TRUE(node->Update({"n"}, allowed).ok());
+}
+
+TEST(NodeTransaction, AnOptionThatItCannotObeyFailsIt) {
+  const auto node = *Node::Open({});
+  const auto update = [&](const SetOptions& set,
+                          const TransactOptions& options = {}) {
+    const auto body = [&](Transaction& t) {
+      t.Set("k", "v", set).IgnoreError();
+      return AddOne(t);
+    };
+    return node->Update({"k", "n"}, body, options).status().ToString();
+  };
+  using testing::HasSubstr;
+  EXPECT_THAT(update({.ack = Ack::kDisk}), HasSubstr("without data_dir"));
+  EXPECT_THAT(update({.ack = Ack::Replicas(1)}), HasSubstr("has 0 replicas"));
+  EXPECT_THAT(update({.ack = Ack::Replicas(1)}, {.ack = Ack::kQuorum}),
+              HasSubstr("no Ack promises both"));
+  EXPECT_THAT(update({.timeout = absl::Seconds(1)}),
+              HasSubstr("TransactOptions::timeout"));
+  EXPECT_THAT(update({}, {.read_only = true, .ack = Ack::kQuorum}),
+              HasSubstr("in a read_only transaction"));
+  EXPECT_TRUE(absl::IsNotFound(node->Get("n").status()));
+  EXPECT_EQ(
+      update({.timeout = absl::Seconds(1)}, {.timeout = absl::Seconds(1)}),
+      "OK");
+}
+
+TEST(NodeTransaction, AQuorumWriteOfItsBodyIsNotOkWithoutReplicas) {
+  LiveGroup group(3, [](Options& options) { options.data_dir.clear(); });
+  const auto body = [](Transaction& t) {
+    return t.Set("k", "v", {.ack = Ack::kQuorum}).status();
+  };
+  group.CloseReplicas();
+  const TransactOptions brief{.timeout = absl::Milliseconds(20)};
+  // Until the master notices, the outcome is unknown.
+  absl::Status updated;
+  ASSERT_TRUE(Eventually([&] {
+    updated = group.master().Update({"k"}, body, brief).status();
+    return !absl::IsDeadlineExceeded(updated);
+  }));
+  EXPECT_EQ(ReasonOf(updated), Reason::kNoQuorum) << updated;
+  const uint64_t last = group.master().status().last_index;
+  EXPECT_EQ(ReasonOf(group.master().Transact({"k"}, body).status()),
+            Reason::kNoQuorum);
+  EXPECT_EQ(group.master().status().last_index, last);
 }
 
 TEST(NodeTransaction, AWatchNoticesAKeyThatCameAndWentAndOutlivesTheNode) {
@@ -101,6 +175,24 @@ TEST(NodeTransaction, AWatchNoticesAKeyThatCameAndWentAndOutlivesTheNode) {
   EXPECT_TRUE(absl::IsAborted(node->Transact({watched.key()}, exec).status()));
 }
 
+TEST(NodeTransaction, DiskAndQuorumTogetherAreQuorumDurable) {
+  LiveGroup group(1);
+  const auto reached = [&](Ack of_write, Ack of_transaction) {
+    const auto body = [&](Transaction& t) {
+      return t.Set("k", "v", {.ack = of_write}).status();
+    };
+    return group.master()
+        .Update({"k"}, body,
+                {.ack = of_transaction, .timeout = absl::Seconds(60)})
+        .value()
+        .reached;
+  };
+  EXPECT_EQ(reached(Ack::kDisk, Ack::kMemory), Ack::kDisk);
+  EXPECT_EQ(reached(Ack::kMemory, Ack::kQuorum), Ack::kQuorum);
+  EXPECT_EQ(reached(Ack::kDisk, Ack::kQuorum), Ack::kQuorumDurable);
+  EXPECT_EQ(reached(Ack::kQuorum, Ack::kQuorumDurable), Ack::kQuorumDurable);
+}
+
 TEST(NodeTransaction, WithFsyncAlwaysTheDiskIsWaitedForAfterwards) {
   const TempDir folder;
   Options options;
@@ -112,9 +204,10 @@ TEST(NodeTransaction, WithFsyncAlwaysTheDiskIsWaitedForAfterwards) {
   EXPECT_EQ(
       node->Wait(added->receipt, Ack::kMemory, absl::Seconds(60))->reached,
       Ack::kDisk);
-  EXPECT_TRUE(node->Checkpoint().ok());
+  EXPECT_TRUE(node->admin().Checkpoint().ok());
   EXPECT_GE(node->status().checkpoint_index, added->receipt.index);
-  EXPECT_TRUE(absl::IsFailedPrecondition((*Node::Open({}))->Checkpoint()));
+  EXPECT_TRUE(
+      absl::IsFailedPrecondition((*Node::Open({}))->admin().Checkpoint()));
 }
 
 TEST(NodeTransaction, InspectTellsWhatTheEvictionPolicyKnows) {
@@ -126,7 +219,8 @@ TEST(NodeTransaction, InspectTellsWhatTheEvictionPolicyKnows) {
   ASSERT_TRUE(Eventually(
       [&] { return node->Inspect("k")->idle.value() > absl::ZeroDuration(); }));
   EXPECT_LT(node->Inspect("k")->idle.value(), absl::Minutes(2));
-  ASSERT_TRUE(node->SetOptions({.eviction = Eviction::kAllkeysLfu}).ok());
+  ASSERT_TRUE(
+      node->admin().SetOptions({.eviction = Eviction::kAllkeysLfu}).ok());
   EXPECT_FALSE(node->Inspect("k")->idle);
   EXPECT_GE(node->Inspect("k")->frequency.value(), 4);
 }
@@ -199,6 +293,48 @@ TEST_F(NodeTransactionGroup, OnAReplicaAnErrorFromStaleDataIsNotReturned) {
   };
   EXPECT_THROW(replica().Update({"k"}, throws).IgnoreError(),
                std::runtime_error);
+}
+
+TEST_F(NodeTransactionGroup, OnAReplicaASwapDoesNotPassForTheSameVersion) {
+  const WriteOptions everywhere{Ack::Replicas(2), absl::Seconds(60)};
+  ASSERT_TRUE(
+      replica()
+          .Write(Batch().Set("n", "10").In(1).Set("n", "20"), everywhere)
+          .ok());
+  int runs = 0;
+  const auto body = [&](Transaction& t) {
+    if (++runs == 1)
+      std::jthread([] {
+        EXPECT_TRUE(master().SwapDatabases(0, 1).ok());
+      }).join();
+    return AddOne(t);
+  };
+  ASSERT_TRUE(replica().Update({"n"}, body, kPatientUpdate).ok());
+  EXPECT_EQ(master().Get("n").value().data, "21");
+}
+
+TEST_F(NodeTransactionGroup, TheStrongestAckOfTheBodyHoldsOnEveryNode) {
+  const auto body = [](Transaction& t) {
+    t.Set("k", "v", {.ack = Ack::Replicas(2)}).IgnoreError();
+    return t.Publish("c", "m", {.ack = Ack::Replicas(1)}).status();
+  };
+  for (Node* node : {&master(), &replica()}) {
+    EXPECT_EQ(node->Update({"k"}, body, kPatientUpdate).value().reached,
+              Ack::Replicas(2));
+  }
+  const TransactResult applied = master().Transact({"k"}, body).value();
+  EXPECT_TRUE(applied.pending);
+  EXPECT_EQ(applied.ack, Ack::Replicas(2));
+}
+
+TEST_F(NodeTransactionGroup, OnAReplicaABodyThatCallsANodeFailsToo) {
+  const auto body = [](Transaction& t) {
+    static_cast<void>(replica().Exists("n"));
+    return AddOne(t);
+  };
+  EXPECT_THAT(replica().Update({"n"}, body, kPatientUpdate).status().ToString(),
+              testing::HasSubstr("from the body"));
+  EXPECT_TRUE(absl::IsNotFound(master().Get("n").status()));
 }
 
 TEST_F(NodeTransactionGroup, TransactIsNotForwardedAndItsAckIsAwaitedLater) {

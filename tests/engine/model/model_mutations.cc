@@ -78,12 +78,13 @@ Mutation MutationMaker::Next(int64_t now_ms) {
       Kind::kSet,       Kind::kSet,       Kind::kSet,    Kind::kSet,
       Kind::kDelete,    Kind::kDelete,    Kind::kExpire, Kind::kExpire,
       Kind::kIncrement, Kind::kIncrement, Kind::kAppend, Kind::kIncrementFloat,
-      Kind::kSetRange,  Kind::kRename,    Kind::kCheck};
+      Kind::kSetRange,  Kind::kRename,    Kind::kCheck,  Kind::kPublish};
   Mutation mutation;
   mutation.kind = kKinds[random_.Uniform(std::size(kKinds))];
   mutation.database = static_cast<uint8_t>(Database());
   mutation.key = Key();
   mutation.value = mutation.kind == Kind::kRename ? Key() : Keep(Value());
+  if (mutation.kind == Kind::kPublish) return mutation;
   if (OneIn(4)) mutation.existence = Mutation::Existence::kPresent;
   if (OneIn(8)) mutation.existence = Mutation::Existence::kAbsent;
   if (OneIn(5)) {

@@ -217,16 +217,15 @@ std::string ModelReplica::StepOfSync(const Engine& master) {
     case 2: {
       std::string some = iterator_->Next(1 + random_.Uniform(2000));
       snapshot_done_ = iterator_->done();
-      if (!some.empty()) held_back_.push_back(std::move(some));
+      if (!some.empty())
+        held_back_.emplace_back(std::move(some), iterator_->floor());
       return "";
     }
     default: {
       if (held_back_.empty()) return snapshot_done_ ? FinishSync(master) : "";
-      std::swap(held_back_[random_.Uniform(held_back_.size())],
-                held_back_.back());
-      const std::string some = std::move(held_back_.back());
-      held_back_.pop_back();
-      return Wrong("StageEntries", engine_->StageEntries(some));
+      const auto [some, floor] = std::move(held_back_.front());
+      held_back_.pop_front();
+      return Wrong("StageEntries", engine_->StageEntries(some, floor));
     }
   }
 }

@@ -7,6 +7,7 @@
 #ifndef VIGIL_TESTS_ENGINE_MODEL_MODEL_REPLICA_H_
 #define VIGIL_TESTS_ENGINE_MODEL_MODEL_REPLICA_H_
 
+#include <deque>
 #include <memory>
 #include <optional>
 #include <string>
@@ -71,7 +72,8 @@ class ModelReplica {
   // The state of the current full sync.
   std::unique_ptr<SnapshotIterator> iterator_;
   bool snapshot_done_ = false;
-  std::vector<std::string> held_back_;
+  std::deque<std::pair<std::string, uint64_t>>
+      held_back_;        // entries, and floor
   uint64_t staged_ = 0;  // index of the last staged record
   uint64_t full_syncs_ = 0;
   uint64_t rewinds_ = 0;

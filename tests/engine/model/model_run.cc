@@ -5,8 +5,10 @@
 
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
+#include "engine/log/change_filter.h"
 #include "tests/engine/engine_fixture.h"
 #include "tests/engine/model/model_compare.h"
+#include "tests/engine/model/model_transaction.h"
 
 namespace vigil::engine {
 namespace {
@@ -24,6 +26,7 @@ EngineOptions SmallOptions(Random& random, ModelRun::Disk disk) {
   // expired.
   options.log_memory_bytes = disk == ModelRun::Disk::kNone ? 400'000 : 20'000;
   options.log_disk_bytes = 40'000;
+  if (random.Uniform(4) != 0) options.patch_above_bytes = 0;
   options.serve_during_full_sync = random.Uniform(2) == 0;
   if (disk == ModelRun::Disk::kBusy)
     options.checkpoint_period = absl::Microseconds(100);
@@ -35,6 +38,49 @@ std::string Describe(const Mutation& mutation) {
                       absl::CHexEscape(std::string(mutation.key.substr(0, 20))),
                       "\" in database ", mutation.database);
 }
+
+class EngineSubject final : public ModelTransaction::Subject {
+ public:
+  explicit EngineSubject(Transaction& transaction) : t_(transaction) {}
+
+  uint64_t VersionOf(uint64_t version) const override { return version; }
+  absl::StatusOr<MutationResult> Mutate(const Mutation& mutation) override {
+    return t_.Mutate(mutation);
+  }
+  absl::StatusOr<std::vector<MutationResult>> MutateMany(
+      const std::vector<Mutation>& mutations) override {
+    return t_.MutateMany(mutations);
+  }
+  absl::Status Flush(int database) override { return t_.Flush({database}); }
+  absl::Status Swap(int a, int b) override { return t_.SwapDatabases(a, b); }
+  std::optional<Entry> Get(std::string_view key, int database) override {
+    const auto view = t_.Get(key, database);
+    if (!view) return std::nullopt;
+    return Entry{std::string(view->value), view->version, view->expires_at};
+  }
+  std::optional<size_t> Size(std::string_view key, int database) override {
+    const auto info = t_.Inspect(key, database);
+    if (!info) return std::nullopt;
+    return info->value_bytes;
+  }
+  std::multiset<std::string> Scan(int database) override {
+    std::multiset<std::string> keys;
+    ScanRequest request{.database = database};
+    do {
+      const ScanPage page = t_.Scan(request);
+      keys.insert(page.keys.begin(), page.keys.end());
+      request.cursor = page.cursor;
+    } while (request.cursor != 0);
+    return keys;
+  }
+  std::optional<std::string> RandomKey(int database) override {
+    return t_.RandomKey(database);
+  }
+  uint64_t KeyCount(int database) override { return t_.KeyCount(database); }
+
+ private:
+  Transaction& t_;
+};
 
 }  // namespace
 
@@ -72,8 +118,13 @@ void ModelRun::Check(const std::string& what, std::string wrong) {
 void ModelRun::Step() {
   ++step_;
   const uint64_t kind = random_.Uniform(400);
-  if (kind < 170) {
+  const uint64_t last = model_.last_index();
+  if (kind < 130) {
     Mutate();
+  } else if (kind < 175) {
+    Transact();
+  } else if (kind < 180) {
+    Watch();
   } else if (kind < 230) {
     MutateMany();
   } else if (kind < 232) {
@@ -101,6 +152,7 @@ void ModelRun::Step() {
   } else if (disk_ != nullptr) {
     Crash();
   }
+  if (kind < 230 && model_.last_index() > last) CompareMessages(last + 1);
   maker_.Forget();
   if (scanning_) {  // a key that was missing for a moment need not be returned
     std::erase_if(scanning_->missing, [&](const std::string& key) {
@@ -173,6 +225,84 @@ void ModelRun::MutateMany() {
   for (const Mutation& each : mutations)
     absl::StrAppend(&wrong, "\n  ", Describe(each));
   Check("batch", std::move(wrong));
+}
+
+void ModelRun::Transact() {
+  using Mode = TransactionScope::Mode;
+  ModelTransaction transaction(random_, maker_, model_, now_ms(),
+                               /*whole_databases=*/true,
+                               [&](bool) { return maker_.Next(now_ms()); });
+  const uint64_t last = model_.last_index();
+  const std::vector<uint8_t> physical = model_.state().physical;
+  const auto index = engine_->Transact(
+      {.keys = transaction.keys(),
+       .all_keys = transaction.all_keys(),
+       .mode = transaction.read_only() ? Mode::kRead : Mode::kWrite},
+      [&](Transaction* t) {
+        EngineSubject subject(*t);
+        return transaction.Run(subject);
+      },
+      kForever);
+  Check("transaction", transaction.End(index.status()));
+  const bool changed = model_.last_index() > last;
+  if (engine_->last_index() != model_.last_index() ||
+      index.value_or(0) != (changed ? last + 1 : 0)) {
+    Check("transaction", "wrong index");
+  }
+  tally_.commits += changed;
+  tally_.aborts += !index.ok();
+  if (model_.state().physical != physical) scanning_.reset();
+}
+
+// Asks about the last key that was watched, and watches another.
+void ModelRun::Watch() {
+  const auto now_of = [&](std::string_view key, int database) {
+    const ModelEntry* const entry = Find(database, key);
+    return Watching{
+        .key = std::string(key),
+        .database = database,
+        .index = model_.last_index(),
+        .version = entry == nullptr ? 0 : entry->version,
+        .physical = model_.state().physical[static_cast<size_t>(database)]};
+  };
+  const int database = maker_.Database();
+  Watching next = now_of(maker_.Key(), database);
+  const auto body = [&](Transaction* t) {
+    next.watch = t->Watch(next.key, next.database);
+    if (!watching_) return absl::OkStatus();
+    const Watching& then = *watching_;
+    const Watching now = now_of(then.key, then.database);
+    const bool differs =
+        now.version != then.version || now.physical != then.physical;
+    if (t->Changed(then.key, then.database, then.watch)
+            ? !differs && !model_.ChangedAfter(then.index, then.key)
+            : differs) {
+      Check("Changed", differs ? "it misses a change" : "nothing has changed");
+    }
+    return absl::OkStatus();
+  };
+  const auto ran = engine_->Transact(
+      {.all_keys = true, .mode = TransactionScope::Mode::kRead}, body,
+      kForever);
+  if (!ran.ok()) Check("Watch", ran.status().ToString());
+  watching_ = std::move(next);
+}
+
+void ModelRun::CompareMessages(uint64_t index) {
+  const auto slice = engine_->ReadLog(index, 1);
+  // A record that is larger than these small logs may be gone already.
+  if (absl::IsOutOfRange(slice.status())) return;
+  if (!slice.ok()) return Check("messages", slice.status().ToString());
+  DatabaseNumbers numbers;
+  const auto changes = FilterChanges(
+      *slice, index, {.kinds = static_cast<uint32_t>(ChangeKind::kPublished)},
+      numbers);
+  if (!changes.ok()) return Check("messages", changes.status().ToString());
+  ModelStore::Messages actual;
+  for (const ChangeView& change : *changes)
+    actual.emplace_back(change.key, change.value);
+  if (actual != model_.MessagesOf(index)) Check("messages", "others");
+  tally_.messages += actual.size();
 }
 
 void ModelRun::FlushDatabases() {
@@ -381,6 +511,7 @@ void ModelRun::Crash() {
   if (!Open()) return;
   ++tally_.crashes;
   scanning_.reset();
+  watching_.reset();
   const uint64_t now = engine_->last_index();
   if (now < kept || now > last) {
     return Check(how, absl::StrCat("the log ends at ", now, "; it had ", last,
@@ -389,6 +520,7 @@ void ModelRun::Crash() {
   tally_.lost_records += last - now;
   model_.ForgetAfter(now);
   replica_->MasterReturns(now);
+  if (now > 0) CompareMessages(now);
   Check(how, CompareWhole(*engine_, model_.state(), now_ms()));
 }
 

@@ -15,6 +15,7 @@
 
 #include "engine/base/random.h"
 #include "engine/engine.h"
+#include "engine/transaction.h"
 #include "tests/engine/model/model_mutations.h"
 #include "tests/engine/model/model_replica.h"
 #include "tests/engine/model/model_store.h"
@@ -28,6 +29,9 @@ class ModelRun {
   struct Tally {
     uint64_t changes = 0;
     uint64_t refused = 0;
+    uint64_t commits = 0;  // of transactions
+    uint64_t aborts = 0;
+    uint64_t messages = 0;
     uint64_t crashes = 0;
     uint64_t lost_records = 0;  // in crashes that may lose some
     uint64_t expired = 0;
@@ -61,6 +65,16 @@ class ModelRun {
     std::set<std::string, std::less<>> missing;
   };
 
+  // A key that a transaction has watched, and what the model had then.
+  struct Watching {
+    std::string key;
+    int database = 0;
+    KeyWatch watch = {};
+    uint64_t index = 0;
+    uint64_t version = 0;
+    uint8_t physical = 0;
+  };
+
   bool Open();
   void Check(const std::string& what, std::string wrong);
 
@@ -68,6 +82,9 @@ class ModelRun {
   Answer Done(const Mutation& mutation);
   Answer DoneShort(const Mutation& mutation);  // through Set or Delete
   void MutateMany();
+  void Transact();
+  void Watch();
+  void CompareMessages(uint64_t index);
   void FlushDatabases();
   void SwapDatabases();
   void MoveGate();
@@ -93,6 +110,7 @@ class ModelRun {
   MutationMaker maker_;
   std::unique_ptr<ModelReplica> replica_;
   std::optional<Scanning> scanning_;
+  std::optional<Watching> watching_;
   uint64_t step_ = 0;
   std::string violation_;
   Tally& tally_;

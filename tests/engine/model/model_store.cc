@@ -70,6 +70,8 @@ bool Holds(const Mutation& mutation, const std::optional<ModelEntry>& present) {
 // The version of a key that an earlier mutation of the same batch has changed.
 constexpr uint64_t kVersionNotKnownYet = UINT64_MAX;
 
+constexpr size_t kEffectBytes = 24;  // the largest overhead of an effect
+
 bool MayExpire(Mutation::ExpireIf condition, int64_t present, int64_t next) {
   const double was = present == 0 ? INFINITY : static_cast<double>(present);
   const double becomes = next == 0 ? INFINITY : static_cast<double>(next);
@@ -198,7 +200,13 @@ StatusCode ModelStore::DoValue(const Mutation& mutation, ModelEntry& entry,
 }
 
 StatusCode ModelStore::Do(const Mutation& mutation, int64_t now_ms,
-                          Changes& changes, MutationResult& result) const {
+                          Effect& effect, MutationResult& result) const {
+  if (mutation.kind == Mutation::Kind::kPublish) {
+    effect.messages.emplace_back(mutation.key, mutation.value);
+    result.applied = true;
+    return StatusCode::kOk;
+  }
+  Changes& changes = effect.changes;
   if (mutation.kind == Mutation::Kind::kRename)
     return DoRename(mutation, now_ms, changes, result);
   const QualifiedKey name(mutation.database, mutation.key);
@@ -272,39 +280,45 @@ ModelStore::Answer ModelStore::Mutate(const Mutation& mutation,
   answer.results.resize(1);
   answer.code = Validate(mutation);
   if (answer.code != StatusCode::kOk) return answer;
-  Changes changes;
-  answer.code = Do(mutation, now_ms, changes, answer.results[0]);
+  Effect effect;
+  answer.code = Do(mutation, now_ms, effect, answer.results[0]);
   // For a single mutation, a condition that does not hold is not an error.
   if (answer.code == StatusCode::kAborted) answer.code = StatusCode::kOk;
-  if (answer.code != StatusCode::kOk || changes.empty()) return answer;
-  answer.results[0].index = Append({.changes = std::move(changes)});
+  if (answer.code != StatusCode::kOk || effect.empty()) return answer;
+  answer.results[0].index = Append(std::move(effect));
   return answer;
 }
 
 ModelStore::Answer ModelStore::MutateMany(
     const std::vector<Mutation>& mutations, int64_t now_ms) {
   Answer answer;
-  Changes changes;
+  Effect effect;
   for (const Mutation& mutation : mutations) {
     answer.code = Validate(mutation);
     if (answer.code != StatusCode::kOk) return answer;
   }
   for (const Mutation& mutation : mutations) {
-    answer.code = Do(mutation, now_ms, changes, answer.results.emplace_back());
+    answer.code = Do(mutation, now_ms, effect, answer.results.emplace_back());
     if (answer.code != StatusCode::kOk) return answer;
   }
-  if (changes.empty()) return answer;
-  size_t bytes = 0;
-  for (const auto& [name, entry] : changes)
-    bytes += name.second.size() + (entry ? entry->value.size() : 0);
-  const size_t bytes_max = 2 * limits_.key_bytes + limits_.value_bytes + 64;
-  if (bytes > bytes_max) {
+  if (effect.empty()) return answer;
+  if (open_) {  // its later operations may shrink the values
+    Append(std::move(effect));
+    return answer;
+  }
+  // The model does not know which values the engine logs as patches.
+  const bool may_patch =
+      std::ranges::any_of(mutations, [](const Mutation& each) {
+        return each.kind == Mutation::Kind::kAppend ||
+               each.kind == Mutation::Kind::kSetRange ||
+               each.kind == Mutation::Kind::kExpire;
+      });
+  if (!may_patch && BytesOf(effect, 0) > bytes_max()) {
     answer.code = StatusCode::kInvalidArgument;
     return answer;
   }
-  constexpr size_t kEffectBytes = 24;  // the largest overhead of an effect
-  answer.may_be_too_large = bytes + kEffectBytes * changes.size() > bytes_max;
-  const uint64_t index = Append({.changes = std::move(changes)});
+  answer.may_be_too_large = BytesOf(effect, kEffectBytes) > bytes_max();
+  const uint64_t index = Append(std::move(effect));
   for (MutationResult& result : answer.results) {
     result.index = index;
     if (result.previous && result.previous->version == kVersionNotKnownYet)
@@ -329,37 +343,70 @@ bool ModelStore::DeleteExpired(int database, std::string_view key,
       state_.databases[static_cast<size_t>(database)];
   const auto it = entries.find(key);
   if (it == entries.end() || it->second.LiveAt(now_ms)) return false;
-  Record record;
-  record.changes[QualifiedKey(database, key)] = std::nullopt;
-  Append(std::move(record));
+  Effect effect;
+  effect.changes[QualifiedKey(database, key)] = std::nullopt;
+  Append(std::move(effect));
   return true;
 }
 
-uint64_t ModelStore::Append(Record record) {
+void ModelStore::Commit() {
+  if (!open_) return;
+  Record record = std::move(open_->record);
+  Abort();
+  if (!record.empty()) AppendRecord(std::move(record));
+}
+
+void ModelStore::Abort() {
+  if (open_) state_ = std::move(open_->before);
+  open_.reset();
+}
+
+size_t ModelStore::BytesOf(const Effect& effect, size_t overhead) {
+  size_t bytes = 0;
+  for (const auto& [name, entry] : effect.changes)
+    bytes += overhead + name.second.size() + (entry ? entry->value.size() : 0);
+  for (const auto& [channel, text] : effect.messages)
+    bytes += overhead + channel.size() + text.size();
+  return bytes;
+}
+
+uint64_t ModelStore::Append(Effect effect) {
+  if (!open_) return AppendRecord({std::move(effect)});
+  constexpr size_t kDatabasesBytes = 400;  // of a flush or a swap
+  open_->bytes +=
+      effect.empty() ? kDatabasesBytes : BytesOf(effect, kEffectBytes);
+  Replay(effect, state_);
+  open_->record.push_back(std::move(effect));
+  return 0;
+}
+
+uint64_t ModelStore::AppendRecord(Record record) {
   const uint64_t index = history_.size() + 1;
-  for (auto& [name, entry] : record.changes) {
-    if (entry) entry->version = index;
+  for (Effect& effect : record) {
+    for (auto& [name, entry] : effect.changes) {
+      if (entry) entry->version = index;
+    }
+    Replay(effect, state_);
   }
-  Replay(record, state_);
   history_.push_back(std::move(record));
   return index;
 }
 
-void ModelStore::Replay(const Record& record, ModelState& state) {
+void ModelStore::Replay(const Effect& effect, ModelState& state) {
   const auto at = [&state](int database) -> ModelDatabase& {
     return state.databases[static_cast<size_t>(database)];
   };
-  for (const auto& [name, entry] : record.changes) {
+  for (const auto& [name, entry] : effect.changes) {
     if (entry) {
       at(name.first)[name.second] = *entry;
     } else {
       at(name.first).erase(name.second);
     }
   }
-  for (const int database : record.flushed) at(database).clear();
-  if (record.swapped) {
-    const auto a = static_cast<size_t>(record.swapped->first);
-    const auto b = static_cast<size_t>(record.swapped->second);
+  for (const int database : effect.flushed) at(database).clear();
+  if (effect.swapped) {
+    const auto a = static_cast<size_t>(effect.swapped->first);
+    const auto b = static_cast<size_t>(effect.swapped->second);
     std::swap(state.databases[a], state.databases[b]);
     std::swap(state.physical[a], state.physical[b]);
   }
@@ -387,8 +434,28 @@ size_t ModelStore::CountExpired(int64_t now_ms) const {
 ModelState ModelStore::StateAt(uint64_t index) const {
   if (index == last_index()) return state_;
   ModelState state = Empty(state_.databases.size());
-  for (uint64_t i = 0; i < index; ++i) Replay(history_[i], state);
+  for (uint64_t i = 0; i < index; ++i) {
+    for (const Effect& effect : history_[i]) Replay(effect, state);
+  }
   return state;
+}
+
+ModelStore::Messages ModelStore::MessagesOf(uint64_t index) const {
+  Messages all;
+  for (const Effect& effect : history_[index - 1])
+    all.insert(all.end(), effect.messages.begin(), effect.messages.end());
+  return all;
+}
+
+bool ModelStore::ChangedAfter(uint64_t index, std::string_view key) const {
+  for (; index < last_index(); ++index) {
+    for (const Effect& effect : history_[index]) {
+      for (const auto& [name, entry] : effect.changes) {
+        if (name.second == key) return true;
+      }
+    }
+  }
+  return false;
 }
 
 void ModelStore::ForgetAfter(uint64_t index) {

@@ -59,6 +59,9 @@ class ModelStore {
     bool may_be_too_large = false;
   };
 
+  using Messages =
+      std::vector<std::pair<std::string, std::string>>;  // channel, text
+
   ModelStore(int databases, const Limits& limits);
 
   // --- Operations. Each that changes something takes the next index.
@@ -73,6 +76,14 @@ class ModelStore {
   // Returns false if the key does not exist, or has not expired.
   bool DeleteExpired(int database, std::string_view key, int64_t now_ms);
 
+  // --- A transaction. Until it ends, operations take no index, and return 0 for
+  // one; then all that they did is one record, or is undone.
+  void Begin() { open_ = Open{.before = state_}; }
+  void Commit();
+  void Abort();  // does nothing outside a transaction
+  // As in Answer, for the transaction so far.
+  bool may_be_too_large() const { return open_ && open_->bytes > bytes_max(); }
+
   // --- Looking.
   uint64_t last_index() const { return history_.size(); }
   const ModelState& state() const { return state_; }
@@ -81,6 +92,9 @@ class ModelStore {
   size_t CountExpired(int64_t now_ms) const;
   // The data set as it was after record `index`.
   ModelState StateAt(uint64_t index) const;
+  Messages MessagesOf(uint64_t index) const;
+  // Whether a record after `index` has changed a key of this name.
+  bool ChangedAfter(uint64_t index, std::string_view key) const;
 
   // Removes all records after `index`, and their effects.
   void ForgetAfter(uint64_t index);
@@ -89,14 +103,30 @@ class ModelStore {
   using QualifiedKey = std::pair<int, std::string>;
   // The keys that a record changed; nullopt for a deleted key.
   using Changes = std::map<QualifiedKey, std::optional<ModelEntry>>;
-  struct Record {
-    Changes changes;
-    std::vector<int> flushed;
-    std::optional<std::pair<int, int>> swapped;
+  // What one operation did. A record has one, or those of a transaction.
+  struct Effect {
+    bool empty() const { return changes.empty() && messages.empty(); }
+
+    Changes changes = {};
+    Messages messages = {};
+    std::vector<int> flushed = {};
+    std::optional<std::pair<int, int>> swapped = {};
+  };
+  using Record = std::vector<Effect>;
+  struct Open {
+    ModelState before;
+    Record record = {};
+    size_t bytes = 0;  // at most, when it is encoded
   };
 
-  static void Replay(const Record& record, ModelState& state);
-  uint64_t Append(Record record);
+  static void Replay(const Effect& effect, ModelState& state);
+  // Of its keys, values and messages, with `overhead` for each.
+  static size_t BytesOf(const Effect& effect, size_t overhead);
+  size_t bytes_max() const {
+    return 2 * limits_.key_bytes + limits_.value_bytes + 64;
+  }
+  uint64_t Append(Effect effect);
+  uint64_t AppendRecord(Record record);
   // The entry as it is after `changes`.
   std::optional<ModelEntry> Present(const Changes& changes,
                                     const QualifiedKey& name,
@@ -104,8 +134,8 @@ class ModelStore {
   absl::StatusCode Validate(const Mutation& mutation) const;
   // Applies a single mutation, or one of a batch. Returns kAborted if a
   // condition does not hold.
-  absl::StatusCode Do(const Mutation& mutation, int64_t now_ms,
-                      Changes& changes, MutationResult& result) const;
+  absl::StatusCode Do(const Mutation& mutation, int64_t now_ms, Effect& effect,
+                      MutationResult& result) const;
   absl::StatusCode DoRename(const Mutation& mutation, int64_t now_ms,
                             Changes& changes, MutationResult& result) const;
   absl::StatusCode DoValue(const Mutation& mutation, ModelEntry& entry,
@@ -115,6 +145,7 @@ class ModelStore {
   const Limits limits_;
   ModelState state_;
   std::vector<Record> history_;  // of record 1, 2, ...
+  std::optional<Open> open_;
 };
 
 }  // namespace vigil::engine

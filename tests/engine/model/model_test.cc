@@ -50,6 +50,9 @@ TEST_P(EngineModel, AgreesWithTheEngine) {
   }
   for (const auto& [what, count] : {std::pair("changes", sum.changes),
                                     {"refused", sum.refused},
+                                    {"commits", sum.commits},
+                                    {"aborts", sum.aborts},
+                                    {"messages", sum.messages},
                                     {"expired", sum.expired},
                                     {"scans", sum.scans},
                                     {"crashes", sum.crashes},
@@ -63,6 +66,9 @@ TEST_P(EngineModel, AgreesWithTheEngine) {
   if (runs < 10) return;
   EXPECT_GT(sum.changes, 500 * runs);
   EXPECT_GT(sum.refused, 50 * runs);
+  EXPECT_GT(sum.commits, 50 * runs);
+  EXPECT_GT(sum.aborts, 20 * runs);
+  EXPECT_GT(sum.messages, 30 * runs);
   EXPECT_GT(sum.expired, 20 * runs);
   EXPECT_GT(sum.scans, 5 * runs);
   EXPECT_GT(sum.full_syncs, runs / 2);

@@ -25,7 +25,8 @@ void RecoverAPrefix(const std::string& dir, uint64_t seed, uint64_t& last) {
   last = (*engine)->last_index();
   Workload workload(seed);
   workload.SkipTo(last);
-  EXPECT_TRUE(ContentOf(**engine) == workload.content()) << "at " << last;
+  EXPECT_TRUE(Workload::ContentIn(**engine) == workload.content())
+      << "at " << last;
 }
 
 class EngineKill : public ::testing::TestWithParam<uint64_t> {};

@@ -1,9 +1,7 @@
 #include "engine/rocksdb/files/jobs.h"
 
 #include <gtest/gtest.h>
-#include <sys/resource.h>
 
-#include <algorithm>
 #include <chrono>
 #include <future>
 
@@ -12,40 +10,26 @@ namespace {
 
 using Priority = rocksdb::Env::Priority;
 
-// A job that tells the niceness of its thread.
-class NicenessJob {
+class AwaitedJob {
  public:
   void Schedule(RocksDbJobs& jobs, Priority priority) {
     jobs.Schedule(
-        [](void* job) {
-          static_cast<NicenessJob*>(job)->reported_.set_value(
-              getpriority(PRIO_PROCESS, 0));
-        },
+        [](void* job) { static_cast<AwaitedJob*>(job)->reported_.set_value(); },
         this, priority, nullptr, nullptr);
   }
   bool done() const {
-    return niceness_.wait_for(std::chrono::seconds(0)) ==
-           std::future_status::ready;
+    return ran_.wait_for(std::chrono::seconds(0)) == std::future_status::ready;
   }
-  int Await() { return niceness_.get(); }
+  void Await() { ran_.get(); }
 
  private:
-  std::promise<int> reported_;
-  std::future<int> niceness_ = reported_.get_future();
+  std::promise<void> reported_;
+  std::future<void> ran_ = reported_.get_future();
 };
 
-TEST(RocksDbJobsTest, GiveWayToTheThreadThatOpened) {
-  const int mine = getpriority(PRIO_PROCESS, 0);
-  NicenessJob flush;
-  RocksDbJobs jobs(rocksdb::FileSystem::Default());
-  flush.Schedule(jobs, Priority::HIGH);
-  EXPECT_EQ(flush.Await(), std::min(mine + 5, 19));
-  EXPECT_EQ(getpriority(PRIO_PROCESS, 0), mine);
-}
-
 TEST(RocksDbJobsTest, CompactionsWaitUntilTheyMayBegin) {
-  NicenessJob compaction;
-  NicenessJob flush;
+  AwaitedJob compaction;
+  AwaitedJob flush;
   RocksDbJobs jobs(rocksdb::FileSystem::Default());
   compaction.Schedule(jobs, Priority::LOW);
   flush.Schedule(jobs, Priority::HIGH);

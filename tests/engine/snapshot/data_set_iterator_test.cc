@@ -181,14 +181,14 @@ TEST_F(SnapshotIteratorTest, LargeValuesAreAsOfTheirOwnChunk) {
 }
 
 // Regression test: until the end of the sync, each deleted key took memory.
-TEST(Staging, RemembersNoDeletedKeysAfterTheSnapshot) {
+TEST(Staging, HoldsNothingBackAfterTheSnapshot) {
   PagePool pool;
   Staging staging(nullptr, ShardSet({}, 4, pool), 0, 1 << 20);
   ASSERT_TRUE(staging.AddLog(DeleteRecord(1, "k1")).ok());
-  EXPECT_EQ(staging.deleted_keys(), 1u);
+  EXPECT_GT(staging.held_bytes(), 0u);
   ASSERT_TRUE(staging.AddEntries("", UINT64_MAX).ok());
   ASSERT_TRUE(staging.AddLog(DeleteRecord(2, "k2")).ok());
-  EXPECT_EQ(staging.deleted_keys(), 0u);
+  EXPECT_EQ(staging.held_bytes(), 0u);
 }
 
 TEST(Staging, TablesGrowToWhatIsExpectedOnlyUntilTheyAreTaken) {
@@ -206,7 +206,7 @@ TEST(Staging, TablesGrowToWhatIsExpectedOnlyUntilTheyAreTaken) {
   EXPECT_LT(table_bytes(1, 29), 100 * sizeof(uint64_t));
 }
 
-TEST(Staging, ForgetsWhatWasDeletedWhenTheSnapshotIsPastIt) {
+TEST(Staging, AppliesARecordWhenTheSnapshotIsPastIt) {
   PagePool pool;
   Staging staging(nullptr, ShardSet({}, 4, pool), 0, 1 << 20);
   for (uint64_t i = 1; i <= 100; ++i) {
@@ -214,9 +214,9 @@ TEST(Staging, ForgetsWhatWasDeletedWhenTheSnapshotIsPastIt) {
         staging.AddLog(DeleteRecord(i, "k" + std::to_string(i % 10))).ok());
   }
   ASSERT_TRUE(staging.AddEntries(SetRecord(99, "k0", "old"), 95).ok());
-  EXPECT_EQ(staging.deleted_keys(), 5u);
+  const size_t of_five = staging.held_bytes();
   ASSERT_TRUE(staging.AddEntries(SetRecord(98, "k9", "old"), 99).ok());
-  EXPECT_EQ(staging.deleted_keys(), 1u);
+  EXPECT_EQ(staging.held_bytes(), of_five / 5);
   ShardSet shard_set = staging.TakeShards();
   size_t keys = 0;
   for (size_t i = 0; i < shard_set.size(); ++i) keys += shard_set[i].cells();

@@ -6,10 +6,13 @@
 #include <gtest/gtest.h>
 
 #include <atomic>
+#include <functional>
 #include <memory>
 #include <string>
 #include <utility>
+#include <vector>
 
+#include "absl/strings/str_cat.h"
 #include "engine/base/back_pressure.h"
 #include "engine/storage/shortage.h"
 #include "tests/engine/engine_fixture.h"
@@ -26,12 +29,12 @@ TEST(LogBudget, IsTheOptionUnlessTheLogWouldLeaveLessFreeThanItTakes) {
     int64_t kept;
   } cases[] = {
       {1 * kM, {}, 17 * kM, 1 * kM},
-      {1024 * kM, {}, 1040 * kM, 910 * kM},
-      {UINT64_MAX, {208 * kM, 0, 8 * kM}, 112 * kM, 98 * kM},
-      {1024 * kM, {108 * kM, 100 * kM, 8 * kM}, 112 * kM, 98 * kM},
+      {1024 * kM, {}, 1040 * kM, 780 * kM},
+      {UINT64_MAX, {208 * kM, 0, 8 * kM}, 112 * kM, 84 * kM},
+      {1024 * kM, {108 * kM, 100 * kM, 8 * kM}, 112 * kM, 84 * kM},
       {1024 * kM, {-40 * kM, 10 * kM, 8 * kM}, 16 * kM, 8 * kM},
       // Files that are twice as large as the records in them.
-      {1024 * kM, {9000 * kM, 100 * kM, 16 * kM, 200 * kM}, 528 * kM, 462 * kM},
+      {1024 * kM, {9000 * kM, 100 * kM, 16 * kM, 200 * kM}, 528 * kM, 396 * kM},
   };
   for (const auto& each : cases) {
     const LogBudget budget = LogBudget::Of(each.option, each.room);
@@ -58,6 +61,7 @@ class TightStorage final : public MemoryStorage {
   absl::Status WriteState(const std::vector<StateChange>& changes) override {
     held_up = slow.load();
     slow.wait(true);
+    if (before_write) before_write();
     return MemoryStorage::WriteState(changes);
   }
   StorageRoom MeasureRoom() override {
@@ -73,6 +77,7 @@ class TightStorage final : public MemoryStorage {
   std::atomic<bool> full{false};
   std::atomic<bool> slow{false};
   std::atomic<bool> held_up{false};
+  std::function<void()> before_write;
 
  private:
   Shortage shortage_;
@@ -83,8 +88,8 @@ class EngineDiskBudget : public EngineTest {
   static constexpr uint64_t kLogBytes = 20'000;
   static constexpr uint64_t kLimit = kLogBytes + TightStorage::kUnitBytes;
 
-  void OpenTight() {
-    options_.log_disk_bytes = kLogBytes;
+  void OpenTight(uint64_t log_bytes = kLogBytes) {
+    options_.log_disk_bytes = log_bytes;
     auto storage = std::make_unique<TightStorage>(disk_);
     storage_ = storage.get();
     engine_ = *Engine::Open(options_, std::move(storage), clock_, nullptr);
@@ -95,6 +100,13 @@ class EngineDiskBudget : public EngineTest {
     storage_->full = true;
     Set("first", "v");
     ASSERT_TRUE(Soon([&] { return !engine_->shortage().ok(); }));
+  }
+
+  // Changes keys in every shard, and makes a pass that calls `act` at each shard.
+  void Pass(const std::string& value, std::function<void()> act) {
+    for (int i = 0; i < 100; ++i) Set(absl::StrCat("key", i), value);
+    storage_->before_write = std::move(act);
+    engine_->Checkpoint().IgnoreError();  // `act` may kill the process
   }
 
   TightStorage* storage_ = nullptr;
@@ -128,6 +140,40 @@ TEST_F(EngineDiskBudget, WritersWaitForACheckpointThatIsBehind) {
   storage_->slow = false;
   storage_->slow.notify_all();
   Set("k", "goes on");
+}
+
+TEST_F(EngineDiskBudget, DuringAPassWritersGetRoomInStepWithIt) {
+  constexpr uint64_t kLargeLog = 1'000'000;
+  OpenTight(kLargeLog);
+  std::vector<uint64_t> granted;
+  Pass("v", [&] {
+    if (std::ssize(granted) == options_.shards) return;  // a later pass
+    const uint64_t before = engine_->appended_bytes();
+    FillLog(1000);
+    granted.push_back(engine_->appended_bytes() - before);
+  });
+  engine_.reset();
+  ASSERT_EQ(std::ssize(granted), options_.shards);
+  EXPECT_THAT(granted, ::testing::Each(::testing::Gt(kLargeLog / 20)));
+}
+
+TEST_F(EngineDiskBudget, TheCheckpointMovesOnWithinAPassAndSurvivesACrash) {
+  OpenTight(1'000'000);
+  const std::string trim_step(70'000, 'v');
+  int writes = 0;
+  const auto write = [&] {
+    AwaitPersisted(Set(absl::StrCat(++writes), trim_step));
+  };
+  Pass("first", write);
+  const uint64_t after_first = storage_->checkpoint();
+  writes = 10;
+  Pass("second", [&] {
+    if (writes < 13) return write();
+    EXPECT_GT(storage_->checkpoint(), after_first);
+    disk_->Kill();
+  });
+  EXPECT_EQ(writes, 13);
+  ExpectSameAfterReopening();
 }
 
 TEST_F(EngineDiskBudget, RecordsThatAreLargerThanTheLimitGetThrough) {

@@ -146,6 +146,20 @@ Violation Evaluate(const Model& model, const State& state, int member,
   return Violation::kNone;
 }
 
+// Whether `acknowledged` is still with one of its members, of whom a promotion
+// that counts wiped members does not know.
+bool IsOverlooked(const Model& model, const State& state, const Member& chosen,
+                  Epoch epoch, const Log& acknowledged) {
+  if (chosen.with[epoch].promote_records == 0) return false;
+  const Members unknown = model.ConfigurationOf(acknowledged).all() &
+                          ~model.ConfigurationOf(chosen.log).all();
+  for (int i = 0; i < model.scope.nodes; ++i) {
+    if ((unknown >> i & 1) && state.members[i].log.StartsWith(acknowledged))
+      return true;
+  }
+  return false;
+}
+
 }  // namespace
 
 void BecomeMaster(const Model& model, State& state, int member, Epoch epoch,
@@ -156,7 +170,10 @@ void BecomeMaster(const Model& model, State& state, int member, Epoch epoch,
   for (Epoch older = 1; all_members && older < epoch; ++older) {
     const Log acknowledged =
         state.streams[older].Prefix(state.committed[older]);
-    if (!self.log.StartsWith(acknowledged)) state.committed[older] = 0;
+    if (!self.log.StartsWith(acknowledged) &&
+        !IsOverlooked(model, state, self, epoch, acknowledged)) {
+      state.committed[older] = 0;
+    }
   }
   self.held = static_cast<uint8_t>(self.log.size());
   self.master = epoch;

@@ -106,7 +106,13 @@ Selection Select(const Model& model, const State& state,
       model.CommitQuorum(selection.configuration, given) &&
       model.FenceQuorum(selection.configuration,
                         variant.unclean_counts_wiped ? given : intact);
-  if (given != all && !unclean) return selection;
+  // "Wiped members count only beside F members that kept their identities, or if
+  // they were opened with exactly these members."
+  const bool vouched =
+      model.FenceQuorum(selection.configuration, intact) ||
+      (model.scope.listed && !variant.lists_vouch_for_nothing) ||
+      variant.wiped_majority_counts;
+  if (!(given == all && vouched) && !unclean) return selection;
   if (variant.all_members_rule_for_unformed_only && formed != 0) {
     return selection;
   }

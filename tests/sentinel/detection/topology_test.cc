@@ -70,6 +70,14 @@ TEST_F(TopologyTest, OnlyANewcomerThatTheMasterIsTooOldForWaits) {
   EXPECT_EQ(topology_.AwaitedEpoch(), Epoch{});
 }
 
+TEST_F(TopologyTest, AWipedMemberThatTheMasterIsTooOldForWaitsLikeANewcomer) {
+  Learn(Fenced(Formed("a", {kOne, 5}), kTwo));
+  replication::MemberView master = Master("b", kOne, 9);
+  master.configuration.members[0].id = NodeId{99};
+  Learn(master);
+  EXPECT_EQ(topology_.AwaitedEpoch(), kTwo);
+}
+
 TEST_F(TopologyTest, TheEpochIsComparedWhole) {
   Learn(Master("b", {2, {11}}));
   Learn(Fenced(Formed("c", {kOne, 5}), {2, {12}}));
@@ -206,6 +214,30 @@ TEST(TopologyOfANewcomer, LearnsWhoTheMembersAreFromANodeThatItWasToldOf) {
   EXPECT_EQ(topology.own().name, "d");
   EXPECT_EQ(topology.own().address, "d:1");
   EXPECT_TRUE(topology.joins());
+}
+
+TEST(TopologyOfANewcomer, FormsAGroupOnlyWithARestoredMemberThatNamesIt) {
+  Options restored = OptionsFor("a");
+  EXPECT_TRUE(Topology(restored, At(0)).founders().empty());
+  restored.restored = true;
+  const auto founders = Topology(restored, At(0)).founders();
+
+  const auto hears = [&](const std::string& address,
+                         const replication::MemberView& own) {
+    Options options = OptionsFor("b");
+    options.members.clear();
+    options.address = address;
+    options.join = {"a:1"};
+    Topology topology(options, At(0));
+    topology.Learn(topology.own(), own, At(0));
+    topology.AdoptFounders(founders);
+    return topology.configuration().size();
+  };
+  replication::MemberView own{.name = "b", .id = IdOf("b")};
+  EXPECT_EQ(hears(founders.at(1).address, own), 3);
+  EXPECT_EQ(hears("elsewhere:1", own), 0);
+  own.lineage = Lineage{5};
+  EXPECT_EQ(hears(founders.at(1).address, own), 0) << "it has data";
 }
 
 }  // namespace

@@ -26,6 +26,10 @@ class AccountedWrites {
   // The log no longer had this write when it was dropped, and reported that.
   void OnUnread(const Position& at) { unread_.insert(at); }
 
+  // A master has recorded that the forwarded write of `value` is refused. Its
+  // sender learns that, and a copy in a lost log need not be reported.
+  void OnRefusalRecorded(const std::string& value) { refused_.insert(value); }
+
   // The node on `machine` has this write in its log.
   void OnHad(int machine, const Position& at) {
     owners_[at].have |= Bit(machine);
@@ -68,7 +72,7 @@ class AccountedWrites {
     };
     // Several masters may have applied a forwarded write. A copy that is gone
     // need not be told while another one is known. (Values differ otherwise.)
-    std::set<std::string> known;
+    std::set<std::string> known = refused_;
     for (const Operation* op : applied) {
       if (!op->value.empty() && (is_known(op->at) || IsLost(op->at)))
         known.insert(op->value);
@@ -76,7 +80,9 @@ class AccountedWrites {
     for (const Operation* op : applied) {
       if (is_known(op->at)) continue;
       if (!IsLost(op->at)) {
-        if (known.contains(op->value)) continue;
+        // A lost message is not handed back.
+        if (known.contains(op->value) || op->kind == Operation::Kind::kPublish)
+          continue;
         return absl::StrCat("7: nobody told of the loss of ", ToString(op->at));
       }
       const bool by_crash = (owners_.at(op->at).lost & Bit(op->machine)) != 0;
@@ -87,16 +93,21 @@ class AccountedWrites {
     return {};
   }
 
-  // Checks that the log has no write that nobody made. (Expiries and evictions
-  // are records, but not writes.)
+  // Checks that the log has no write that nobody made. (Expiries, evictions
+  // and refusals are records, but not writes.)
   static std::string CheckRecords(const std::vector<const Operation*>& applied,
                                   const LogTree& tree, const Branch& branch) {
     std::set<Position> written;
     for (const Operation* op : applied) written.insert(op->at);
     std::string wrong;
     tree.ForEach(branch, [&](const Position& at, const auto& record) {
-      const bool of_a_client = record.type == engine::RecordType::kSet ||
-                               record.type == engine::RecordType::kBatch;
+      bool of_a_client = record.type == engine::RecordType::kSet ||
+                         record.type == engine::RecordType::kPatch;
+      if (record.type == engine::RecordType::kBatch) {
+        engine::ForEachEffect(record, [&](const engine::RecordView& effect) {
+          of_a_client = of_a_client || effect.database == 0;
+        });
+      }
       if (of_a_client && wrong.empty() && !written.contains(at))
         wrong = absl::StrCat("7: nobody wrote the record at ", ToString(at));
     });
@@ -120,6 +131,7 @@ class AccountedWrites {
 
   std::set<Position> dropped_;
   std::set<Position> unread_;
+  std::set<std::string> refused_;
   std::map<Position, Owners> owners_;
   std::map<int, Branch> crashed_;
 };

@@ -5,7 +5,9 @@
 #include <string>
 
 #include "tests/simulation/checks/formed_promoted.h"
+#include "tests/simulation/checks/held_by.h"
 #include "tests/simulation/checks/one_master.h"
+#include "tests/simulation/checks/quorum_survival.h"
 #include "tests/simulation/checks/whole_batches.h"
 #include "tests/support/fakes/manual_clock.h"
 
@@ -38,6 +40,37 @@ TEST(FormedPromoted, FindsAnUnformedMasterUnlessAllChoseTheGreatestLog) {
   EXPECT_NE(promoted(10, /*by_all=*/true), "");
   checker.OnState(1, /*formed=*/true, {{kTwo.number + 1, kTwo.leader}, 10});
   EXPECT_EQ(promoted(10, /*by_all=*/true), "") << "of a later epoch";
+}
+
+TEST(HeldBy, ANewcomerCountsOnceTheMasterNamesIt) {
+  const replication::Member a{"a", "a", {1}}, b{"b", "b", {2}};
+  const replication::Member c{"c", "c", {3}}, d{"d", "d", {4}};
+  HeldBy checker;
+  checker.OnMembers(kOne, 0, {.members = {a, b, c}});
+  for (const NodeId id : {a.id, d.id}) checker.OnSynced(id, {kOne, 5});
+  EXPECT_NE(checker.OnAcked({kOne, 5}, kOne, /*durable=*/true), "");
+  checker.OnMembers(kOne, 6, {.members = {a, b, d}, .before = {a, b, c}});
+  EXPECT_NE(checker.OnAcked({kOne, 5}, kOne, /*durable=*/true), "");
+  checker.OnMembers(kOne, 7, {.members = {a, b, d}});
+  EXPECT_EQ(checker.OnAcked({kOne, 5}, kOne, /*durable=*/true), "");
+  for (const NodeId id : {a.id, c.id}) checker.OnSynced(id, {kOne, 8});
+  EXPECT_NE(checker.OnAcked({kOne, 8}, kOne, /*durable=*/true), "");
+}
+
+TEST(QuorumSurvival, ALostMajorityExcusesNoLaterWrite) {
+  constexpr Epoch kThree{3, NodeId{7}};
+  const Branch survivor{.history = History({{kOne, 1}}), .last = 4};
+  QuorumSurvival checker;
+  EXPECT_EQ(checker.OnAcked({kOne, 5}, kOne, /*durable=*/true), "");
+  EXPECT_EQ(
+      checker.OnChosenByAll(kTwo, survivor, /*members=*/1,
+                            {.quorum_writes = true, .durable_writes = true}),
+      "");
+  EXPECT_EQ(checker.OnMaster(kTwo, survivor), "");
+  EXPECT_EQ(checker.OnAcked({kTwo, 6}, kTwo, /*durable=*/false), "");
+  EXPECT_TRUE(checker.Excused({kOne, 5}));
+  EXPECT_FALSE(checker.Excused({kTwo, 6}));
+  EXPECT_NE(checker.OnMaster(kThree, survivor), "");
 }
 
 TEST(WholeBatches, FindsHalfOfAnOpeningAndHalfOfATransfer) {

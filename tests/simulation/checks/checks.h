@@ -6,11 +6,13 @@
 //   7 AccountedWrites   8 WholeBatches       9 PersistedFirst
 //   3 also ConsentGiven
 //   changes: DeliveredChanges                  once: AppliedOnce
+//   messages: DeliveredMessages                serial: SerialTransactions
 #ifndef VIGIL_TESTS_SIMULATION_CHECKS_CHECKS_H_
 #define VIGIL_TESTS_SIMULATION_CHECKS_CHECKS_H_
 
 #include <cstdint>
 #include <deque>
+#include <map>
 #include <set>
 #include <string>
 #include <utility>
@@ -21,6 +23,7 @@
 #include "tests/simulation/checks/accounted_writes.h"
 #include "tests/simulation/checks/applied_once.h"
 #include "tests/simulation/checks/consent_given.h"
+#include "tests/simulation/checks/delivered_messages.h"
 #include "tests/simulation/checks/fenced_first.h"
 #include "tests/simulation/checks/formed_promoted.h"
 #include "tests/simulation/checks/held_by.h"
@@ -29,6 +32,7 @@
 #include "tests/simulation/checks/one_master.h"
 #include "tests/simulation/checks/persisted_first.h"
 #include "tests/simulation/checks/quorum_survival.h"
+#include "tests/simulation/checks/serial_transactions.h"
 #include "tests/simulation/checks/whole_batches.h"
 #include "tests/simulation/world/operation.h"
 
@@ -36,8 +40,8 @@ namespace vigil::simulation {
 
 class Checks {
  public:
-  // `members`: the size of the group at its start.
-  explicit Checks(int members) : held_(members / 2 + 1) {}
+  explicit Checks(bool unclean_elections)
+      : unclean_elections_(unclean_elections) {}
 
   const std::string& violation() const { return violation_; }
   void Fail(const std::string& what) {
@@ -56,8 +60,9 @@ class Checks {
     if (given_up_ >> machine & 1) {
       epochs_given_up_.insert(epoch);
     } else if (how.all_members) {
-      Fail(
-          quorum_.OnChosenByAll(epoch, branch, how.members, how.tells_of_loss));
+      Fail(quorum_.OnChosenByAll(
+          epoch, branch, how.members,
+          how.tells_of_loss ? ExcuseNow() : QuorumSurvival::Excuse{}));
     }
     Fail(fences.OnPromoted(epoch, branch.history.PositionAt(branch.last)));
   }
@@ -65,7 +70,8 @@ class Checks {
                 const Promotion& how) {
     ++promotions;
     Fail(one_master_.OnMaster(epoch, machine));
-    Fail(quorum_.OnMaster(epoch, branch));
+    if (!epochs_given_up_.contains(epoch))
+      Fail(quorum_.OnMaster(epoch, branch));
     Fail(formed_.OnMaster(machine, epoch,
                           branch.history.PositionAt(branch.last),
                           how.was_unformed, how.all_members, how.members));
@@ -81,12 +87,13 @@ class Checks {
               const std::string& disk) {
     Fail(persisted_.OnVote(voter, number, candidate, disk));
   }
-  void OnStarted(const replication::MemberState& state) {
+  void OnStarted(int machine, const replication::MemberState& state) {
+    identities_[machine] = state.id;
     Fail(persisted_.OnStarted(state));
   }
   void OnState(int machine, bool formed, const Branch& branch) {
     if (formed && !formed_.IsFormed(machine))
-      Fail(quorum_.OnFormed(machine, branch, held_));
+      Fail(quorum_.OnFormed(identities_.at(machine), branch, held));
     quorum_.OnLog(machine, branch);
     formed_.OnState(machine, formed, branch.history.PositionAt(branch.last));
   }
@@ -100,31 +107,40 @@ class Checks {
                       last != nullptr ? last->version : 0));
   }
   // A node reports the writes that were dropped for `epoch`.
-  void OnSettled(const Epoch& epoch) { Fail(held_.OnEpochCommitted(epoch)); }
+  void OnSettled(const Epoch& epoch) { Fail(held.OnEpochCommitted(epoch)); }
   void OnAckSent(const Epoch& epoch, const Epoch& promise) {
     if (epoch >= promise) return;
     Fail(absl::StrCat("9: acknowledged in epoch ", ToString(epoch),
                       " after the promise of ", ToString(promise)));
   }
+  void OnPowerCut(int machine) { formed_.OnState(machine, false); }
   void OnWiped(int machine) {
     formed_.OnState(machine, false);
-    held_.OnWiped(machine);
+    identities_.erase(machine);
     given_up_ &= ~(uint32_t{1} << machine);
   }
-  // More members are without their directories than the group can miss.
-  void OnMajorityWiped() { quorum_.Waive(); }
-  bool majority_lost() const { return quorum_.waived(); }
   // The operator recovers the group without `machines`, a bit for each. What
   // they do among themselves is not the group's business.
-  void OnGivenUp(uint32_t machines, int survivors) {
-    quorum_.Waive();
+  void OnGivenUp(uint32_t machines) {
     consent.OnRecoveryAsked();
-    held_.SetQuorum(survivors / 2 + 1);
     given_up_ = machines;
   }
-  void OnHeld(int machine, const Position& at) { held_.OnHeld(machine, at); }
-  void OnSynced(int machine, const Position& at) {
-    held_.OnSynced(machine, at);
+  // The master of `epoch` has committed up to `index`.
+  void OnMasterCommitted(const Epoch& epoch, uint64_t index) {
+    if (epochs_given_up_.contains(epoch)) return;
+    if (quorum_.BeganBefore(committed_in_, epoch)) committed_in_ = epoch;
+    if (committed_in_ == epoch) committed_index_ = index;
+  }
+  bool has_committed() const { return committed_index_ > 0; }
+
+  // A master with the log `branch` has applied it.
+  void OnApplied(const Operation& op, const Branch& branch) {
+    if (op.kind == Operation::Kind::kTransaction)
+      Fail(transactions.OnApplied(op.value, op.at, branch));
+    if (op.kind == Operation::Kind::kTransaction ||
+        op.kind == Operation::Kind::kPublish) {
+      messages.OnPublished(op.at, op.key, op.value);
+    }
   }
 
   void OnAcked(Operation& op, MonoTime now) {
@@ -145,6 +161,7 @@ class Checks {
 
   // A master with the log `branch` has applied a copy of a forwarded write.
   void OnServed(Operation copy, const Branch& branch) {
+    OnApplied(copy, branch);
     Fail(once.OnApplied(operations.emplace_back(std::move(copy)), branch));
   }
 
@@ -200,7 +217,9 @@ class Checks {
     }
     Fail(LinearOrder::CheckTimes(std::move(acked)));
     Fail(LinearOrder::CheckAnswers(applied, read, tree, branch));
-    Fail(writes.Check(applied, branch, quorum_.LostAnEpoch(branch)));
+    const bool epochs_lost = quorum_.LostAnEpoch(branch);
+    Fail(transactions.Check(tree, branch, epochs_lost));
+    Fail(writes.Check(applied, branch, epochs_lost));
     Fail(writes.CheckRecords(applied, tree, branch));
   }
 
@@ -209,25 +228,47 @@ class Checks {
   AppliedOnce once;
   FencedFirst fences;
   ConsentGiven consent;
-  std::set<NodeId> reinstated;  // identities that a promotion has recorded
-  replication::Configuration appended;  // the last change of any master
-  std::deque<Operation> operations;     // a deque: references stay valid
+  HeldBy held;
+  SerialTransactions transactions;
+  DeliveredMessages messages;
+  std::deque<Operation> operations;  // a deque: references stay valid
   std::deque<ReadOperation> linear_reads;
   uint64_t reads = 0;  // that were answered
   uint64_t promotions = 0;
 
  private:
   void OnCommitted(const Position& at, const Epoch& in, bool durable) {
-    if (epochs_given_up_.contains(in)) return;
-    Fail(held_.OnAcked(at, durable));
-    Fail(held_.OnEpochCommitted(in));
+    if (epochs_given_up_.contains(in)) return quorum_.OnAckedByTheLost(at);
+    Fail(held.OnAcked(at, in, durable));
+    Fail(held.OnEpochCommitted(in));
     Fail(quorum_.OnAcked(at, in, durable));
   }
 
+  // Goes by the members of the newest commit, which covers all earlier ones.
+  QuorumSurvival::Excuse ExcuseNow() const {
+    // Acknowledgements may be on their way.
+    if (!has_committed()) return {.quorum_writes = true};
+    const auto has_directory = [&](const replication::Member& member) {
+      const auto it = identities_.find(member.name[0] - 'a');
+      return it != identities_.end() && it->second == member.id &&
+             (given_up_ >> it->first & 1) == 0;
+    };
+    const auto has_data = [&](const replication::Member& member) {
+      return has_directory(member) && formed_.IsFormed(member.name[0] - 'a');
+    };
+    const auto& members = held.MembersAt(committed_in_, committed_index_);
+    return {
+        .quorum_writes = unclean_elections_ || !IsMajority(members, has_data),
+        .durable_writes = !IsMajority(members, has_directory)};
+  }
+
+  const bool unclean_elections_;
   std::string violation_;
+  std::map<int, NodeId> identities_;  // by machine
   uint32_t given_up_ = 0;
   std::set<Epoch> epochs_given_up_;
-  HeldBy held_;
+  Epoch committed_in_;
+  uint64_t committed_index_ = 0;
   OneMaster one_master_;
   QuorumSurvival quorum_;
   FormedPromoted formed_;

@@ -1,12 +1,14 @@
 // ConsentGiven: checks that a promotion without a fence quorum leaves a member out,
-// or gives up a majority's directories, only by the option for unclean elections or
-// on the operator's word.
+// gives up a majority's directories, or counts a wiped majority that was opened with
+// `join`, only by the option for unclean elections or on the operator's word.
 #ifndef VIGIL_TESTS_SIMULATION_CHECKS_CONSENT_GIVEN_H_
 #define VIGIL_TESTS_SIMULATION_CHECKS_CONSENT_GIVEN_H_
 
 #include <cstdint>
 #include <map>
+#include <set>
 #include <string>
+#include <utility>
 
 #include "replication/protocol/member_messages.h"
 #include "tests/simulation/world/fault_profile.h"
@@ -15,8 +17,9 @@ namespace vigil::simulation {
 
 class ConsentGiven {
  public:
-  void OnFenced(const Epoch& epoch, int machine) {
+  void OnFenced(const Epoch& epoch, int machine, bool joins) {
     fenced_[epoch] |= uint32_t{1} << machine;
+    if (joins) joiners_.emplace(epoch, machine);
   }
   // Bit i is set if machine i has promised the epoch.
   uint32_t Fenced(const Epoch& epoch) const {
@@ -33,9 +36,13 @@ class ConsentGiven {
     if (!request.all_members) return {};
     int absent = 0;
     int wiped = 0;
+    bool vouched = true;
     for (const replication::Member& member : request.configuration.members) {
       if ((Fenced(request.epoch) >> (member.name[0] - 'a') & 1) == 0) ++absent;
-      if (next && !next->Names(member.id)) ++wiped;
+      if (!next || next->Names(member.id)) continue;
+      ++wiped;
+      if (joiners_.contains({request.epoch, member.name[0] - 'a'}))
+        vouched = false;
     }
     const int size = request.configuration.size();
     if (profile.unclean_elections)
@@ -43,11 +50,14 @@ class ConsentGiven {
     if (absent > 0) return "3: an unclean election without the option";
     if (2 * wiped > size && !profile.memory_only)
       return "3: the group did not wait for the directories of a majority";
+    if (2 * wiped > size && !vouched)
+      return "3: a wiped majority counted, and did not vouch for the members";
     return {};
   }
 
  private:
   std::map<Epoch, uint32_t> fenced_;
+  std::set<std::pair<Epoch, int>> joiners_;
   bool recovery_asked_ = false;
 };
 

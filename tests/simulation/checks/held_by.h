@@ -1,6 +1,7 @@
-// HeldBy: which members ever held a record, and which ever synced it. With this
-// it checks each acknowledgement (kQuorum: C members hold the record;
-// kQuorumDurable: C members have synced it).
+// HeldBy: which nodes ever held a record, and which ever synced it. With this it
+// checks each acknowledgement (kQuorum: C members hold the record;
+// kQuorumDurable: C members have synced it). The members are those that the
+// master went by, whether they know it yet or not.
 //
 // It says "ever" because a power cut may take the record away again before the
 // acknowledgement arrives. So a member that is formed again must have every
@@ -8,73 +9,118 @@
 #ifndef VIGIL_TESTS_SIMULATION_CHECKS_HELD_BY_H_
 #define VIGIL_TESTS_SIMULATION_CHECKS_HELD_BY_H_
 
-#include <bit>
+#include <algorithm>
+#include <bitset>
+#include <cstddef>
 #include <cstdint>
 #include <map>
 #include <string>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "replication/protocol/configuration.h"
 #include "replication/protocol/position.h"
 
 namespace vigil::simulation {
 
+// Not Configuration::IsCommitQuorum, which is under test.
+inline bool IsMajority(const replication::Configuration& of,
+                       replication::Configuration::Test test) {
+  const auto most = [&](const std::vector<replication::Member>& members) {
+    return 2 * std::ranges::count_if(members, test) > std::ssize(members);
+  };
+  return most(of.members) && (of.before.empty() || most(of.before));
+}
+
 class HeldBy {
  public:
-  // `quorum`: the commit quorum C.
-  explicit HeldBy(int quorum) : quorum_(quorum) {}
+  // The master of `epoch` goes by `members` from the record `from` on.
+  void OnMembers(const Epoch& epoch, uint64_t from,
+                 const replication::Configuration& members) {
+    terms_[epoch].push_back({from, members});
+  }
+  // What it went by at `index`. REQUIRES: the epoch has had a master.
+  const replication::Configuration& MembersAt(const Epoch& epoch,
+                                              uint64_t index) const {
+    const std::vector<Term>& terms = terms_.at(epoch);
+    return terms[InForce(terms, index)].members;
+  }
 
-  // A forced recovery has made the group smaller.
-  void SetQuorum(int quorum) { quorum_ = quorum; }
-
-  void OnHeld(int machine, const Position& at) {
-    holders_[at].held |= Bit(machine);
-    holders_[at].kept |= Bit(machine);
+  void OnHeld(NodeId id, const Position& at) {
+    holders_[at].held.set(NumberOf(id));
   }
-  void OnSynced(int machine, const Position& at) {
-    holders_[at].synced |= Bit(machine);
+  void OnSynced(NodeId id, const Position& at) {
+    holders_[at].synced.set(NumberOf(id));
   }
-  // The machine lost its disk, and with it its identity. The new one has
-  // acknowledged nothing.
-  void OnWiped(int machine) {
-    for (auto& [at, holders] : holders_) holders.kept &= ~Bit(machine);
-  }
-  // Whether the machine has ever held the record under its present identity.
-  bool Held(int machine, const Position& at) const {
+  bool Held(NodeId id, const Position& at) const {
     const auto it = holders_.find(at);
-    return it != holders_.end() && (it->second.kept & Bit(machine)) != 0;
+    return it != holders_.end() && Has(it->second.held, id);
   }
 
   // Something was told as committed in `epoch`, so the first record of that
   // epoch must be committed.
   std::string OnEpochCommitted(const Epoch& epoch) const {
     const auto first = holders_.lower_bound({epoch, 0});
-    int have = 0;
-    if (first != holders_.end() && first->first.epoch == epoch)
-      have = std::popcount(first->second.held);
-    if (have >= quorum_) return {};
+    if (first != holders_.end() && first->first.epoch == epoch &&
+        IsQuorum(first->second.held, epoch, first->first.index)) {
+      return {};
+    }
     return absl::StrCat("3: told as committed in epoch ", ToString(epoch),
-                        ", whose first record ", have, " members hold");
+                        ", whose first record no quorum holds");
   }
 
-  std::string OnAcked(const Position& at, bool durable) const {
+  // `in`: the epoch in which it was acknowledged.
+  std::string OnAcked(const Position& at, const Epoch& in, bool durable) const {
     const auto it = holders_.find(at);
-    const Holders holders = it == holders_.end() ? Holders{} : it->second;
-    const int have = std::popcount(durable ? holders.synced : holders.held);
-    if (have >= quorum_) return {};
-    return absl::StrCat("3: acknowledged, and only ", have, " members ",
-                        durable ? "have synced " : "hold ", ToString(at));
+    if (it != holders_.end() &&
+        IsQuorum(durable ? it->second.synced : it->second.held, in, at.index)) {
+      return {};
+    }
+    return absl::StrCat("3: acknowledged, and no quorum ",
+                        durable ? "has synced " : "holds ", ToString(at));
   }
 
  private:
+  // A bit for each identity. A run has a few dozen at most.
+  using Nodes = std::bitset<256>;
   struct Holders {
-    uint32_t held = 0;
-    uint32_t synced = 0;
-    uint32_t kept = 0;  // like `held`, but without those that lost their disk
+    Nodes held;
+    Nodes synced;
   };
-  static uint32_t Bit(int machine) { return uint32_t{1} << machine; }
+  struct Term {
+    uint64_t from = 0;
+    replication::Configuration members;
+  };
 
-  int quorum_;
+  size_t NumberOf(NodeId id) {
+    return numbers_.emplace(id, numbers_.size()).first->second;
+  }
+  bool Has(const Nodes& nodes, NodeId id) const {
+    const auto it = numbers_.find(id);
+    return it != numbers_.end() && nodes.test(it->second);
+  }
+  static size_t InForce(const std::vector<Term>& terms, uint64_t index) {
+    size_t i = terms.size() - 1;
+    while (i > 0 && terms[i].from > index) --i;
+    return i;
+  }
+  // A record may be committed by the members at its place, or by later ones.
+  bool IsQuorum(const Nodes& nodes, const Epoch& in, uint64_t index) const {
+    const auto it = terms_.find(in);
+    if (it == terms_.end()) return false;
+    const auto has = [&](const replication::Member& member) {
+      return Has(nodes, member.id);
+    };
+    const std::vector<Term>& terms = it->second;
+    for (size_t i = InForce(terms, index); i < terms.size(); ++i) {
+      if (IsMajority(terms[i].members, has)) return true;
+    }
+    return false;
+  }
+
+  std::map<NodeId, size_t> numbers_;
   std::map<Position, Holders> holders_;
+  std::map<Epoch, std::vector<Term>> terms_;
 };
 
 }  // namespace vigil::simulation

@@ -114,9 +114,7 @@ class LinearOrder {
   static void Replay(const engine::RecordView& record, Content& content) {
     engine::ForEachEffect(record, [&](const engine::RecordView& effect) {
       Value& value = content[std::string(effect.key)];
-      value = {};
-      if (effect.type == engine::RecordType::kSet)
-        value = {std::string(effect.value), record.index, effect.expires_at.ms};
+      ApplyEffect(effect, value);
     });
   }
 
@@ -140,6 +138,9 @@ class LinearOrder {
                    : "another sum was answered";
       case Kind::kTransfer:
         return before.version == op.version ? "" : "the version did not fit";
+      case Kind::kPublish:      // DeliveredMessages checks it
+      case Kind::kTransaction:  // and SerialTransactions this
+        break;
     }
     return {};
   }

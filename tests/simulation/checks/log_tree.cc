@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"
+#include "engine/record/patch.h"
 
 namespace vigil::simulation {
 namespace {
@@ -16,11 +17,10 @@ void Apply(const engine::RecordView& record, Content& content) {
   engine::ForEachEffect(record, [&](const engine::RecordView& effect) {
     std::string key(effect.key);
     if (effect.database != 0) key.insert(key.begin(), kDedupPrefix);
-    if (effect.type == engine::RecordType::kSet) {
-      content[key] = {std::string(effect.value), record.index,
-                      effect.expires_at.ms};
-    } else if (effect.type == engine::RecordType::kDelete) {
+    if (effect.type == engine::RecordType::kDelete) {
       content.erase(key);
+    } else if (engine::ChangesKey(effect)) {
+      ApplyEffect(effect, content[key]);
     }
   });
 }
@@ -30,6 +30,17 @@ std::string Text(const Value& value) {
 }
 
 }  // namespace
+
+void ApplyEffect(const engine::RecordView& effect, Value& value) {
+  if (effect.type == engine::RecordType::kPatch) {
+    engine::Patch(effect.value).ApplyTo(value.value);
+    value = {value.value, effect.index, effect.expires_at.ms};
+  } else if (effect.type == engine::RecordType::kSet) {
+    value = {std::string(effect.value), effect.index, effect.expires_at.ms};
+  } else {
+    value = {};
+  }
+}
 
 std::optional<size_t> LogTree::IndexOf(const Lineage& lineage,
                                        const Position& at) const {

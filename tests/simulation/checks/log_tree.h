@@ -46,6 +46,10 @@ struct Value {
 };
 using Content = std::map<std::string, Value>;
 
+// What `effect` makes of `value`, which is {} if there is no such key. A patch is
+// applied whatever its base is: the log must have made exactly that.
+void ApplyEffect(const engine::RecordView& effect, Value& value);
+
 class LogTree {
  public:
   // Learn and Compare return what is wrong; empty: nothing.

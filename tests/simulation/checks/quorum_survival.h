@@ -1,17 +1,19 @@
 // QuorumSurvival: checks that every later master has what was acknowledged at
-// kQuorum, and always what was acknowledged at kQuorumDurable (invariant 3 of
-// protocol.md). Only the all-N rule or an unclean election may begin without a
-// write of kQuorum, only if it says so, and only if the greatest log that answers
-// does not have it either. Once a majority is lost, only the last condition holds.
+// kQuorum (invariant 3 of protocol.md).
+//
+// A loss is excused write by write, by one promotion: one without a fence quorum,
+// which says that writes may be missing, and only if the greatest log that answers
+// does not have the write either. Which writes it may lose is in `Excuse`. What is
+// written afterwards must survive again.
 #ifndef VIGIL_TESTS_SIMULATION_CHECKS_QUORUM_SURVIVAL_H_
 #define VIGIL_TESTS_SIMULATION_CHECKS_QUORUM_SURVIVAL_H_
 
 #include <algorithm>
+#include <cstddef>
 #include <cstdint>
 #include <map>
 #include <set>
 #include <string>
-#include <utility>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
@@ -22,12 +24,21 @@ namespace vigil::simulation {
 
 class QuorumSurvival {
  public:
+  // What docs/guarantees.md allows a promotion to lose.
+  struct Excuse {
+    // No majority has kept its data, or the group allows unclean elections.
+    bool quorum_writes = false;
+    // No majority has kept its directories, or the operator has given it up. Then
+    // the promotion may also know nothing of epochs above its own.
+    bool durable_writes = false;
+  };
+
   // `in`: the epoch in which a quorum acknowledged the record. It may be later
   // than the epoch of the record.
   std::string OnAcked(const Position& at, const Epoch& in, bool durable) {
     // The acknowledgements were on their way while the promotion was made.
-    for (const auto& [epoch, branch] : lossy_) {
-      if (durable || in >= epoch || branch.Holds(at)) continue;
+    for (const Lossy& promotion : lossy_) {
+      if (!Loses(promotion, at, in) || !promotion.Excuses(durable)) continue;
       excused_.insert(at);
       return {};
     }
@@ -35,33 +46,37 @@ class QuorumSurvival {
     acked.in = std::min(acked.in, in);
     acked.durable = acked.durable || durable;
     // There may already be a later master.
-    if (!waived_ && latest_.last > 0 && in < latest_.history.last_epoch() &&
+    if (latest_.last > 0 && in < latest_.history.last_epoch() &&
         !latest_.Holds(at)) {
       return Lost(at);
     }
     return {};
   }
+  // Members that the operator has given up have acknowledged it among themselves.
+  void OnAckedByTheLost(const Position& at) {
+    if (!acked_.contains(at)) excused_.insert(at);
+  }
 
   // What is left of the log of a machine, at its start and later.
   void OnLog(int machine, const Branch& log) { logs_[machine] = log; }
 
-  // A majority has lost its directories, or is given up.
-  void Waive() { waived_ = true; }
-  bool waived() const { return waived_; }
-
   // A member is formed from here on, because `members` (as in FormedPromoted) have
   // promised `epoch` and none has a greater log.
   std::string OnChosenByAll(const Epoch& epoch, const Branch& branch,
-                            uint32_t members, bool tells_of_loss) {
-    if (tells_of_loss) lossy_.emplace_back(epoch, branch);
+                            uint32_t members, const Excuse& excuse) {
+    const Lossy& promotion =
+        lossy_.emplace_back(Lossy{epoch, branch, begun_.size(), excuse});
+    if (excuse.durable_writes) latest_ = {};
     for (auto it = acked_.begin(); it != acked_.end();) {
       const auto& [at, acked] = *it;
-      if (branch.Holds(at) || acked.in >= epoch) {
+      if (!Loses(promotion, at, acked.in)) {
         ++it;
         continue;
       }
-      if (IsLeftBehind(at, epoch, branch, members)) return Lost(at);
-      if (!waived_ && (acked.durable || !tells_of_loss)) return Lost(at);
+      if (IsLeftBehind(at, epoch, branch, members) ||
+          !promotion.Excuses(acked.durable)) {
+        return Lost(at);
+      }
       excused_.insert(at);
       it = acked_.erase(it);
     }
@@ -69,7 +84,7 @@ class QuorumSurvival {
   }
 
   std::string OnMaster(const Epoch& epoch, const Branch& branch) {
-    if (waived_) return {};
+    begun_.emplace(epoch, begun_.size());
     for (const auto& [at, acked] : acked_) {
       if (!branch.Holds(at) && acked.in < epoch) return Lost(at);
     }
@@ -77,13 +92,16 @@ class QuorumSurvival {
       latest_ = branch;
     return {};
   }
+  // Whether `a` got its master before `b` did. True if `a` never had one.
+  bool BeganBefore(const Epoch& a, const Epoch& b) const {
+    return !begun_.contains(a) || begun_.at(a) < begun_.at(b);
+  }
 
   // Checks that a formed member has lost nothing that it helped to acknowledge.
-  std::string OnFormed(int machine, const Branch& branch,
+  std::string OnFormed(NodeId id, const Branch& branch,
                        const HeldBy& held) const {
-    if (waived_) return {};
     for (const auto& [at, acked] : acked_) {
-      if (!held.Held(machine, at) || branch.Holds(at)) continue;
+      if (!held.Held(id, at) || branch.Holds(at)) continue;
       return absl::StrCat("6: a member is formed again without the write at ",
                           ToString(at), " that it had acknowledged");
     }
@@ -92,16 +110,35 @@ class QuorumSurvival {
 
   // Whether the first record of an epoch was committed, and then lost.
   bool LostAnEpoch(const Branch& branch) const {
-    return waived_ || std::ranges::any_of(excused_, [&](const Position& at) {
-             return !std::ranges::count(branch.history.entries(), at.epoch,
-                                        &History::Entry::epoch);
-           });
+    return std::ranges::any_of(excused_, [&](const Position& at) {
+      return !std::ranges::count(branch.history.entries(), at.epoch,
+                                 &History::Entry::epoch);
+    });
   }
-  bool Excused(const Position& at) const {
-    return waived_ || excused_.contains(at);
-  }
+  bool Excused(const Position& at) const { return excused_.contains(at); }
 
  private:
+  // A promotion without a fence quorum.
+  struct Lossy {
+    Epoch epoch;
+    Branch branch;
+    size_t epochs_before = 0;  // how many had got a master by then
+    Excuse excuse;
+
+    bool Excuses(bool durable) const {
+      return durable ? excuse.durable_writes : excuse.quorum_writes;
+    }
+  };
+
+  // Whether it comes after the epoch `in`, and lacks the record.
+  bool Loses(const Lossy& promotion, const Position& at,
+             const Epoch& in) const {
+    if (promotion.branch.Holds(at)) return false;
+    if (in < promotion.epoch) return true;
+    const auto begun = begun_.find(in);
+    return promotion.excuse.durable_writes && begun != begun_.end() &&
+           begun->second < promotion.epochs_before;
+  }
   // Whether a member has the record, and a greater log than the new master.
   bool IsLeftBehind(const Position& at, const Epoch& epoch,
                     const Branch& master, uint32_t members) const {
@@ -124,10 +161,9 @@ class QuorumSurvival {
   };
   std::map<Position, Acked> acked_;
   std::set<Position> excused_;
-  std::vector<std::pair<Epoch, Branch>>
-      lossy_;  // promotions that told of a loss
-  bool waived_ = false;
-  std::map<int, Branch> logs_;  // by machine, as last seen
+  std::vector<Lossy> lossy_;
+  std::map<Epoch, size_t> begun_;  // in which order they got their masters
+  std::map<int, Branch> logs_;     // by machine, as last seen
   Branch latest_;  // that the master of the highest epoch began with
 };
 

@@ -104,7 +104,6 @@ class Member final : public replication::MemberPort,
 
   const replication::ReplicationCore& core() const { return driver_.core(); }
   Branch branch() const { return probe_.branch(); }
-  bool counts() const { return probe_.counts(); }
 
  private:
   // --- ActionObserver

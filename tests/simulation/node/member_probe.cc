@@ -54,6 +54,7 @@ void MemberProbe::OnStatus() {
 void MemberProbe::OnCommit(const replication::CommitPoint& commit) {
   if (!commit.epoch || commit.index == 0) return;
   host_.Observe();
+  world_.checks.OnMasterCommitted(commit.epoch, commit.index);
   world_.checks.OnToldAsCommitted(history_.PositionAt(commit.index),
                                   commit.epoch);
   if (commit.durable == 0) return;
@@ -98,12 +99,6 @@ void MemberProbe::AfterPersist(const replication::MemberState& state) {
     promotion_.members |= uint32_t{1} << (member.name[0] - 'a');
   Checks& checks = world_.checks;
   promotion_.members &= checks.consent.Fenced(core_.master_epoch());
-  if (request_.next_configuration) {
-    for (const auto& member : request_.next_configuration->members) {
-      if (!request_.configuration.Names(member.id))
-        checks.reinstated.insert(member.id);
-    }
-  }
   checks.Fail(checks.consent.OnPromoted(request_, world_.profile));
   checks.fences.OnLog(core_.configuration(), history_.PositionAt(last));
   checks.OnPromoted(host_.machine(), core_.master_epoch(), branch(),
@@ -114,12 +109,15 @@ void MemberProbe::Before(const replication::OpenGate&) {
   AdoptHistory();
   CheckPersisted();
   const Epoch epoch = core_.master_epoch();
+  world_.checks.held.OnMembers(epoch, 0, core_.configuration());
   world_.checks.OnMaster(host_.machine(), epoch, branch(), promotion_);
   world_.trace.Say(host_.name(), absl::StrCat("master of ", ToString(epoch)));
 }
 
 void MemberProbe::Before(const replication::AppendConfiguration& action) {
-  world_.checks.appended = *replication::DecodeConfiguration(action.record);
+  world_.checks.held.OnMembers(
+      core_.master_epoch(), engine_.last_index() + 1,
+      *replication::DecodeConfiguration(action.record));
 }
 
 void MemberProbe::Before(const replication::Dial&) { CheckPersisted(); }
@@ -159,7 +157,8 @@ void MemberProbe::Before(const replication::AnswerFence& action) {
   CheckPersisted();
   if (!action.promised) return;
   world_.checks.fences.OnFenced(core_.state().promise, core_.state().id);
-  world_.checks.consent.OnFenced(core_.state().promise, host_.machine());
+  world_.checks.consent.OnFenced(core_.state().promise, host_.machine(),
+                                 /*joins=*/core_.options().listed.empty());
 }
 
 void MemberProbe::Before(const replication::AnswerPromote&) {

@@ -25,11 +25,11 @@ class MemberProbe {
   void OnCommit(const replication::CommitPoint& commit);
 
   Branch branch() const { return {lineage_, history_, engine_.last_index()}; }
+
+ private:
   // The recorded configuration names this member with its identity, or none is
   // recorded.
   bool counts() const;
-
- private:
   void Before(const replication::OpenGate& action);
   void Before(const replication::AppendConfiguration& action);
   void Before(const replication::Dial& action);

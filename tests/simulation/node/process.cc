@@ -64,6 +64,7 @@ void Process::Start() {
                                 .log_memory_bytes = profile.log_memory_bytes,
                                 .log_disk_bytes = profile.log_disk_bytes};
   options.serve_during_full_sync = !profile.one_data_set;
+  options.patch_above_bytes = 16;  // so that appends are patches
   if (profile.max_memory > 0) {
     // Evict only keys that expire: accounts and counters must stay.
     options.max_memory = profile.max_memory;
@@ -85,7 +86,7 @@ void Process::Start() {
   parts_ = std::move(parts);
   opening_ = true;
   replication::MemberState state = OpenState();
-  world_.checks.OnStarted(state);
+  world_.checks.OnStarted(machine_, state);
   parts_->member = std::make_unique<Member>(
       Member::Surroundings{world_, *this, *parts_->engine, *parts_->disk,
                            clock_, MachineAt},
@@ -99,6 +100,9 @@ void Process::Start() {
                               *parts_->writes, clock_});
   parts_->forwards = std::make_unique<ForwardPath>(ForwardPath::Surroundings{
       world_, *this, forward_calls_, *parts_->member, clock_, MachineAt});
+  parts_->transactions = std::make_unique<TransactionPath>(
+      TransactionPath::Surroundings{*parts_->engine, *parts_->writes,
+                                    *parts_->reads, *parts_->forwards, clock_});
   parts_->monitor = std::make_unique<VirtualMonitor>(
       VirtualMonitor::Surroundings{world_, *this, calls_, *parts_->engine,
                                    *parts_->member, clock_, MachineAt},
@@ -170,6 +174,7 @@ void Process::Crash(const std::string& when) {
 void Process::CutPower(bool loses_all) {
   if (alive()) Die("power_cut");
   ++boots_;
+  world_.checks.OnPowerCut(machine_);
   disk_->PowerCut(
       loses_all ? 0 : world_.random.Uniform(disk_->unsynced_writes() + 1));
 }
@@ -183,6 +188,8 @@ bool Process::IsRecordedBy(Process& master) const {
 void Process::Wipe() {
   world_.Fault("wipe", name_);
   wiped_ = !reader();
+  // Before the first commit there may be no group to join.
+  rejoins_ = world_.profile.rejoins && world_.checks.has_committed();
   world_.checks.OnWiped(machine_);
   world_.checks.writes.OnWiped(machine_);
   disk_ = std::make_shared<engine::MemoryDisk>(world_.random.Next());
@@ -210,8 +217,8 @@ void Process::Post(absl::Duration delay, std::function<void()> run) {
   });
 }
 
-void Process::FailDisk(const absl::Status& error) {
-  if (world_.random.Uniform(2) == 0) {
+void Process::FailDisk(const absl::Status& error, bool only_syncs) {
+  if (!only_syncs) {
     disk_->FailWrites(error);
   } else {
     disk_->FailSyncs(error);
@@ -238,6 +245,7 @@ replication::Options Process::MemberOptions() const {
   if (profile.priority_zero && machine_ == 1) to.priority = 0;
   to.all_synced = profile.fsync == engine::FsyncPolicy::kAlways;
   to.memory_only = profile.memory_only;
+  if (!joins()) to.listed = members_.members;
   to.isolation_timeout = profile.down_after / 2;
   to.heartbeat = std::clamp(to.isolation_timeout / 5, absl::Milliseconds(5),
                             absl::Milliseconds(100));
@@ -263,6 +271,7 @@ sentinel::Options Process::MonitorOptions() {
   to.quorum = joins() ? 0 : own.configuration.size() / 2 + 1;
   to.down_after = world_.profile.down_after;
   to.failover_timeout = absl::Seconds(1);
+  to.clock_origin = {clock_.Wall().ms - clock_.Mono().ns / 1'000'000};
   if (world_.profile.unclean_elections)
     to.unclean_election_after = world_.profile.down_after;
   to.seed = world_.random.Next();
@@ -350,16 +359,13 @@ void Process::Observe() {
   };
   note(had_noted_, branch.last,
        [&](const Position& at) { checks.writes.OnHad(machine_, at); });
-  // What a wiped or removed member holds does not count. A newcomer counts as
-  // soon as the master names it, which it learns only later.
   const NodeId id = member().core().state().id;
-  if (member().counts() || checks.appended.Find(id) != nullptr ||
-      checks.reinstated.contains(id)) {
-    note(held_noted_, engine().persisted_index(),
-         [&](const Position& at) { checks.OnHeld(machine_, at); });
-    note(synced_noted_, engine().durable_index(),
-         [&](const Position& at) { checks.OnSynced(machine_, at); });
-  }
+  const bool all_synced = member().core().options().all_synced;
+  note(held_noted_,
+       all_synced ? engine().durable_index() : engine().persisted_index(),
+       [&](const Position& at) { checks.held.OnHeld(id, at); });
+  note(synced_noted_, engine().durable_index(),
+       [&](const Position& at) { checks.held.OnSynced(id, at); });
   if (branch.last <= learned_) return;
   if (std::string wrong = checks.tree.Learn(engine(), branch, learned_ + 1);
       !wrong.empty()) {

@@ -22,6 +22,7 @@
 #include "tests/simulation/node/member.h"
 #include "tests/simulation/node/read_path.h"
 #include "tests/simulation/node/serve_path.h"
+#include "tests/simulation/node/transaction_path.h"
 #include "tests/simulation/node/virtual_monitor.h"
 #include "tests/simulation/node/write_path.h"
 #include "tests/simulation/world/calls.h"
@@ -51,7 +52,7 @@ class Process final : public Host {
   void TakeBack() { wiped_ = false; }
   void Pause() { paused_ = true; }
   void Resume();
-  void FailDisk(const absl::Status& error);
+  void FailDisk(const absl::Status& error, bool only_syncs);
   // Repairs the disk. An engine that has failed stays so until the next start.
   void MendDisk();
   bool disk_failed() const;
@@ -71,6 +72,7 @@ class Process final : public Host {
   WritePath& writes() { return *parts_->writes; }
   ReadPath& reads() { return *parts_->reads; }
   ForwardPath& forwards() { return *parts_->forwards; }
+  TransactionPath& transactions() { return *parts_->transactions; }
   VirtualMonitor& monitor() { return *parts_->monitor; }
   engine::Engine& engine() { return *parts_->engine; }
   const NodeClock& clock() const { return clock_; }
@@ -105,11 +107,12 @@ class Process final : public Host {
     std::unique_ptr<ReadPath> reads;
     std::unique_ptr<ServePath> serves;
     std::unique_ptr<ForwardPath> forwards;
+    std::unique_ptr<TransactionPath> transactions;
     std::unique_ptr<VirtualMonitor> monitor;
     std::set<Position> reported_dropped;  // by this process
   };
   // It learns the members from the group, not from its options.
-  bool joins() const { return machine_ >= members_.size(); }
+  bool joins() const { return rejoins_ || machine_ >= members_.size(); }
   replication::Options MemberOptions() const;
   sentinel::Options MonitorOptions();
   replication::MemberState OpenState();
@@ -128,6 +131,7 @@ class Process final : public Host {
   uint64_t boots_ = 1;
   uint64_t starts_ = 0;
   bool wiped_ = false;
+  bool rejoins_ = false;  // see FaultProfile::rejoins
 
   bool paused_ = false;
   bool opening_ = false;

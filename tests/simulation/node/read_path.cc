@@ -10,8 +10,10 @@ using replication::ReadOutcome;
 void ReadPath::Read(const Freshness& freshness, MonoTime deadline,
                     std::function<void()> read, Done done) {
   auto request = std::make_shared<const Request>(
-      Request{deadline, std::move(read), std::move(done)});
-  if (freshness.level == Freshness::kLinearizable) return CatchUp(request);
+      Request{freshness.level == Freshness::kLinearizable, deadline,
+              std::move(read), std::move(done)});
+  if (freshness.level == Freshness::kLocal) return ReadNow(request);
+  if (freshness.level != Freshness::kAtLeast) return CatchUp(request);
   member_.AskRecord(
       freshness.epoch, freshness.index, deadline,
       [this, request](const ReadAnswer& answer) {
@@ -19,16 +21,22 @@ void ReadPath::Read(const Freshness& freshness, MonoTime deadline,
           return request->done(absl::AbortedError("a failover lost it"));
         if (answer.outcome != ReadOutcome::kConfirmed)
           return request->done(absl::DeadlineExceededError("too late"));
-        request->read();
-        request->done(
-            member_.log_facts().history.PositionAt(engine_.visible_index()));
+        ReadNow(request);
       });
+}
+
+void ReadPath::ReadNow(const Shared& request) {
+  if (engine_.loading()) return request->done(absl::UnavailableError("loads"));
+  request->read();
+  request->done(
+      member_.log_facts().history.PositionAt(engine_.visible_index()));
 }
 
 void ReadPath::CatchUp(const Shared& request) {
   member_.AskRead(request->deadline, [this, request](const ReadAnswer& answer) {
     if (answer.outcome != ReadOutcome::kConfirmed)
       return request->done(absl::UnavailableError("not confirmed"));
+    if (!request->linearizable) return ReadNow(request);
     AwaitCommit(request, answer.epoch);
   });
 }

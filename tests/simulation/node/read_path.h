@@ -26,18 +26,20 @@ class ReadPath {
       : engine_(engine), member_(member), disk_(disk) {}
 
   // Calls read() when the node is fresh enough, perhaps several times: the last
-  // call counts. `freshness` is kLinearizable or kAtLeast.
+  // call counts. A staleness counts as zero.
   void Read(const Freshness& freshness, MonoTime deadline,
             std::function<void()> read, Done done);
 
  private:
   struct Request {
+    bool linearizable;
     MonoTime deadline;
     std::function<void()> read;
     Done done;
   };
   using Shared = std::shared_ptr<const Request>;
 
+  void ReadNow(const Shared& request);
   void CatchUp(const Shared& request);
   void AwaitCommit(const Shared& request, const Epoch& epoch);
 

@@ -10,6 +10,22 @@ namespace {
 // The process dies after one in so many writes, while the answer leaves.
 constexpr uint64_t kCrash = 30;
 
+// A batch is known by its message. It has none if its body has given up.
+Operation Described(const Command& command) {
+  using Kind = Operation::Kind;
+  Operation op{.ack = command.ack};
+  ForEachOperation(command, [&](const internal::Operation& each) {
+    const bool message = each.kind == internal::Operation::Kind::kPublish;
+    if (command.batch != nullptr && !message) return;
+    op.kind = command.batch != nullptr ? Kind::kTransaction
+              : message                ? Kind::kPublish
+                                       : Kind::kAppend;
+    op.key = each.key;
+    op.value = each.value;
+  });
+  return op;
+}
+
 }  // namespace
 
 void ServePath::Serve(const ForwardRequest& request, Answer answer) {
@@ -19,11 +35,19 @@ void ServePath::Serve(const ForwardRequest& request, Answer answer) {
 }
 
 void ServePath::Apply(const ForwardRequest& request, const Answer& answer) {
+  const uint64_t last = with_.engine.last_index();
   ForwardedAttempt attempt;
   const std::optional<Written> written = attempt.Apply(
       request, with_.writes.writer(), with_.clock.Wall(), [] { return true; });
+  Operation op = Described(*request.command);
+  if (!op.value.empty() && written && written->ack.applied &&
+      !attempt.reply.duplicate) {
+    OnApplied(std::move(op), *written);
+  } else if (op.kind == Operation::Kind::kTransaction &&
+             with_.engine.last_index() > last) {
+    with_.world.checks.writes.OnRefusalRecorded(op.value);
+  }
   if (!written) return answer(attempt.reply);
-  if (written->outcome.first.applied) OnApplied(*request.command, *written);
   with_.writes.Await(
       *written, [this, attempt, request,
                  answer](const absl::StatusOr<Receipt>& receipt) mutable {
@@ -38,14 +62,10 @@ void ServePath::Apply(const ForwardRequest& request, const Answer& answer) {
       });
 }
 
-void ServePath::OnApplied(const Command& command, const Written& written) {
-  Operation op{.kind = Operation::Kind::kAppend,
-               .machine = with_.host.machine(),
-               .key = std::string(command.operation.key),
-               .value = std::string(command.operation.value),
-               .ack = command.ack};
+void ServePath::OnApplied(Operation op, const Written& written) {
+  op.machine = with_.host.machine();
   op.at = {written.ack.epoch, written.ack.receipt.index};
-  op.size = written.outcome.first.size;
+  if (op.kind == Operation::Kind::kAppend) op.size = written.outcome.first.size;
   with_.world.checks.OnServed(std::move(op), with_.member.branch());
   if (with_.world.profile.crash_one_in > 0 && with_.world.Bad(kCrash)) {
     with_.host.Post(with_.world.random.Between({}, absl::Milliseconds(5)),

@@ -28,12 +28,12 @@ class ServePath final : public ForwardHandler {
   };
   explicit ServePath(const Surroundings& surroundings) : with_(surroundings) {}
 
-  // REQUIRES: the command is an Append.
+  // REQUIRES: the command is an Append, a Publish, or the batch of an Update.
   void Serve(const ForwardRequest& request, Answer answer) override;
 
  private:
   void Apply(const ForwardRequest& request, const Answer& answer);
-  void OnApplied(const Command& command, const Written& written);
+  void OnApplied(Operation op, const Written& written);
 
   const Surroundings with_;
 };

@@ -11,7 +11,8 @@ namespace {
 constexpr WriteBounds kLowBounds{
     .operations = 12, .bytes = 512, .time = absl::Milliseconds(150)};
 
-// Only what the clients use.
+}  // namespace
+
 internal::Operation OperationOf(const engine::Mutation& from) {
   return {.kind = static_cast<internal::Operation::Kind>(from.kind),
           .key = from.key,
@@ -19,10 +20,9 @@ internal::Operation OperationOf(const engine::Mutation& from) {
           .expires_at = ToTime(from.expires_at),
           .when = static_cast<When>(from.existence),
           .if_version = from.version,
-          .delta = from.delta};
+          .delta = from.delta,
+          .offset = from.offset};
 }
-
-}  // namespace
 
 WritePath::WritePath(Host& host, engine::Engine& engine, Member& member,
                      DiskWorker& disk, const NodeClock& clock,

@@ -22,6 +22,9 @@
 
 namespace vigil::simulation {
 
+// Converts only what the clients use.
+internal::Operation OperationOf(const engine::Mutation& from);
+
 class WritePath final : private ReplicationPort {
  public:
   WritePath(Host& host, engine::Engine& engine, Member& member,

@@ -4,6 +4,7 @@
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "tests/simulation/world/ledger_update.h"
 #include "vigil/node.h"
 #include "vigil/write/command.h"
 #include "vigil/write/outcome.h"
@@ -32,7 +33,7 @@ void Clients::Next(int client) {
         if (stopped_) return;
         if (!IsLull()) {
           Attempt(client);
-          if (world_.random.Uniform(4) == 0) WriteAnywhere();
+          if (world_.random.Uniform(5) < 2) WriteAnywhere();
         }
         if (world_.random.Uniform(3) == 0) ReadAnywhere(client);
         Next(client);
@@ -137,11 +138,15 @@ Ack Clients::AnyAck() {
   return kAcks[world_.random.Uniform(8)];
 }
 
+std::string Clients::AnyChannel() {
+  return absl::StrCat("news/", world_.random.Uniform(2));
+}
+
 void Clients::WriteTo(Process& process) {
   const uint64_t nth = world_.random.Uniform(3);
   Operation op{.value = absl::StrCat("v", ++written_), .ack = AnyAck()};
   Mutation mutation;
-  switch (world_.random.Uniform(8)) {
+  switch (world_.random.Uniform(10)) {
     case 0:
     case 1:
       op.key = absl::StrCat("register/", nth);
@@ -179,6 +184,13 @@ void Clients::WriteTo(Process& process) {
     }
     case 7:
       return Transfer(process);
+    case 8:
+      return Update(process);
+    case 9:
+      op.kind = Kind::kPublish;
+      op.key = AnyChannel();
+      mutation.kind = Mutation::Kind::kPublish;
+      break;
   }
   mutation.key = op.key;
   mutation.value = op.value;
@@ -202,16 +214,43 @@ const Operation* Clients::Probe(Process& process) {
   return operations.size() > before ? &operations[before] : nullptr;
 }
 
+bool Clients::Fill(Process& process, int keys) {
+  std::vector<std::string> names;
+  for (int i = 0; i < keys; ++i)
+    names.push_back(absl::StrCat("filled/", ++written_));
+  const Operation op{.key = names[0],
+                     .value = names[0] + std::string(100, '.')};
+  std::vector<Mutation> mutations;
+  for (const std::string& name : names)
+    mutations.push_back({.key = name, .value = op.value});
+  const size_t before = world_.checks.operations.size();
+  Do(process, op, mutations);
+  return world_.checks.operations.size() > before;
+}
+
+void Clients::Update(Process& process) {
+  const auto update =
+      std::make_shared<LedgerUpdate>(world_, process, ++written_, AnyChannel());
+  update->ack = AnyAck();
+  update->deadline = process.clock().Mono() + kLongTimeout;
+  process.transactions().Update(update);
+}
+
 void Clients::WriteAnywhere() {
   Process& process = *processes_[world_.random.Uniform(processes_.size())];
   if (!process.alive() || process.paused()) return;
+  const uint64_t kind = world_.random.Uniform(8);
+  if (kind < 3) return Update(process);
+  const bool publishes = kind == 3;
+  const std::string key =
+      publishes ? AnyChannel()
+                : absl::StrCat("forwarded/", world_.random.Uniform(3));
   const std::string value = absl::StrCat("v", ++written_, ";");
   world_.checks.once.OnSent(value, world_.scheduler.now());
   process.forwards().Write(
-      Command::Of(
-          internal::Operation::Append(
-              absl::StrCat("forwarded/", world_.random.Uniform(3)), value),
-          {.ack = AnyAck(), .timeout = kLongTimeout}),
+      Command::Of(publishes ? internal::Operation::Publish(key, value)
+                            : internal::Operation::Append(key, value),
+                  {.ack = AnyAck(), .timeout = kLongTimeout}),
       [this, value](const absl::StatusOr<ForwardReply>& reply) {
         Checks& checks = world_.checks;
         if (!reply.ok()) {
@@ -266,8 +305,9 @@ void Clients::Do(Process& process, Operation op,
       [&](const WritePath::Applied& applied) {
         noted.integer = applied.result.integer;
         noted.size = applied.result.size;
-        if (applied.result.index != 0)
-          noted.at = {applied.epoch, applied.result.index};
+        if (applied.result.index == 0) return;
+        noted.at = {applied.epoch, applied.result.index};
+        world_.checks.OnApplied(noted, process.member().branch());
       },
       [this, &noted](const absl::StatusOr<Receipt>& receipt) {
         if (receipt.ok()) {

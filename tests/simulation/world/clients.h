@@ -2,10 +2,11 @@
 // master, and note the answers.
 //
 // They set registers, or compare and set them, append to values, increment
-// counters, add keys once, transfer money between accounts in one batch, and
-// write keys that expire. They also append through any node, which forwards the
-// write to the master. They read through any node, either linearizably or at
-// least what they have seen before (sessions).
+// counters, add keys once, transfer money between accounts in one batch, write
+// keys that expire, publish, and run transactions. They also append, publish and
+// call Update through any node, which forwards the write to the master. They read
+// through any node, either linearizably or at least what they have seen before
+// (sessions).
 //
 // Thread-compatible.
 #ifndef VIGIL_TESTS_SIMULATION_WORLD_CLIENTS_H_
@@ -36,6 +37,8 @@ class Clients {
   void WriteTo(Process& process);
   // A write at kQuorum that needs no memory if there is none. nullptr: refused.
   const Operation* Probe(Process& process);
+  // Sets `keys` new keys, as one write at kMemory. False: refused.
+  bool Fill(Process& process, int keys);
 
  private:
   void Next(int client);
@@ -43,6 +46,7 @@ class Clients {
   bool IsLull();
   void Attempt(int client);
   void WriteAnywhere();
+  void Update(Process& process);
   void ReadAnywhere(int client);
   void ReadLinearizably(Process& process);
   void ReadOwnWrites(Process& process, int client);
@@ -52,6 +56,7 @@ class Clients {
           const std::vector<engine::Mutation>& mutations);
   // A key that clients write to.
   std::string AnyKey();
+  std::string AnyChannel();
 
   World& world_;
   std::vector<std::unique_ptr<Process>>& processes_;

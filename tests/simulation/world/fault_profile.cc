@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstdlib>
+#include <optional>
 #include <utility>
 
 #include "replication/protocol/configuration.h"
@@ -48,6 +49,40 @@ constexpr std::pair<std::string_view, bool FaultProfile::*> kKinds[] = {
     {"unclean_elections", &FaultProfile::unclean_elections},
     {"minority_stays_down", &FaultProfile::minority_stays_down},
 };
+
+// The group that a script needs. nullopt: there is no such script.
+std::optional<FaultProfile> Scripted(std::string_view name,
+                                     const FaultProfile& drawn) {
+  if (name == "missed_changes") {
+    return FaultProfile{.script = Script::kMissedChanges,
+                        .members = 5,
+                        .joiners = 2,
+                        .memory_only = true,
+                        .rejoins = true};
+  }
+  if (name == "missed_epochs") {
+    return FaultProfile{.script = Script::kMissedEpochs,
+                        .memory_only = true,
+                        .unclean_elections = true};
+  }
+  if (name == "lonely_change") {
+    return FaultProfile{
+        .script = Script::kLonelyChange, .members = 4, .joiners = 1};
+  }
+  if (name == "long_copy") {
+    return FaultProfile{.script = Script::kLongCopy,
+                        .members = drawn.members == 3 ? 3 : 2,
+                        .log_memory_bytes = 4 * kSmallLogMemory,
+                        .message_bytes = kSmallMessage,
+                        .memory_only = true};
+  }
+  if (name == "failed_promotion") {
+    return FaultProfile{.script = Script::kFailedPromotion,
+                        .fsync = engine::FsyncPolicy::kNever,
+                        .checkpoint_period = absl::Minutes(1)};
+  }
+  return std::nullopt;
+}
 
 }  // namespace
 
@@ -104,7 +139,9 @@ bool FaultProfile::Force(std::string_view kind) {
     this->*member = true;
     return true;
   }
-  if (kind == "changes") {
+  if (const auto scripted = Scripted(kind, *this)) {
+    *this = *scripted;
+  } else if (kind == "changes") {
     changes = true;
     members |= 1;
     wipes = false;
@@ -133,6 +170,9 @@ bool FaultProfile::Force(std::string_view kind) {
     Force("no_fsync");
     // LogTree must be able to read each message after it was applied.
     log_memory_bytes = std::max(log_memory_bytes, kSmallLogMemory);
+  } else if (kind == "rejoins") {
+    rejoins = true;
+    Force("memory_only");
   } else if (kind == "small_messages") {
     message_bytes = kSmallMessage;
   } else if (kind == "small_logs") {
@@ -182,6 +222,7 @@ FaultProfile FaultProfile::Draw(Random& random,
                                      {"majority_is_lost", 16}}) {
     if (kinds.empty() && rare.Uniform(one_in) == 0) profile.Force(kind);
   }
+  if (profile.memory_only && rare.Uniform(2) == 0) profile.Force("rejoins");
   profile.handovers = kinds.empty() && rare.Uniform(4) == 0;
   profile.priority_zero = kinds.empty() && rare.Uniform(8) == 0;
   for (const std::string& kind : kinds) {

@@ -18,7 +18,19 @@
 
 namespace vigil::simulation {
 
+// Faults that follow a script (scripts.h), instead of chance.
+enum class Script {
+  kNone,
+  kMissedChanges,
+  kMissedEpochs,
+  kLonelyChange,
+  kLongCopy,
+  kFailedPromotion
+};
+
 struct FaultProfile {
+  Script script = Script::kNone;
+
   // --- The group.
   int members = 3;
   // Read replicas, in a chain: each follows the node before it, and the first
@@ -26,6 +38,7 @@ struct FaultProfile {
   int readers = 0;
   // The first member founds the group alone; the others join and are added.
   bool one_founder = false;
+  int joiners = 0;  // of the members, for a script to add
   engine::FsyncPolicy fsync = engine::FsyncPolicy::kEverySecond;
   absl::Duration down_after = absl::Milliseconds(400);
   // In a small log replicas fall behind its beginning, and need a full sync.
@@ -38,6 +51,8 @@ struct FaultProfile {
   bool one_data_set = false;
   // Members have no disk: whoever dies comes back as a newcomer.
   bool memory_only = false;
+  // Such a newcomer is opened with `join`, not with the list of members.
+  bool rejoins = false;
   bool unclean_elections = false;
   int min_replicas_to_write = 0;
   bool refuse_writes_when_isolated = false;
@@ -94,13 +109,15 @@ struct FaultProfile {
   bool majority_is_lost = false;
 
   // The members that the group begins with.
-  int founders() const { return one_founder ? 1 : members; }
+  int founders() const { return one_founder ? 1 : members - joiners; }
 
   static FaultProfile Draw(Random& random);
   // Forces a kind of fault, by the name of its member above, or
   //   few_members, many_members, readers, no_fsync, small_messages, small_logs,
   //   tiny_logs, little_memory, much_loss, slow_network, syncs (full ones, many
   //   steps of them, and broken streams)
+  // or a script, which ends all other faults:
+  //   missed_changes, missed_epochs, lonely_change, long_copy, failed_promotion
   // False: there is no such kind.
   bool Force(std::string_view kind);
   // Draws, and forces each of `kinds`. REQUIRES: all kinds exist.

@@ -33,7 +33,6 @@ void Healing::Run() {
     });
   };
   if (!await_level() || !AwaitWrite() || !await_level()) return;
-  // Also where the other checks excuse every loss.
   if (!Master()->member().branch().Holds(written_))
     world_.checks.Fail("3: the write of the healed group is gone");
 }
@@ -70,7 +69,7 @@ bool Healing::OthersMustHeal() const {
     const replication::MemberView view = process->member().view();
     if (view.configuration.version == 0) continue;
     ++with_data;
-    if (process->wiped() || world_.checks.majority_lost()) continue;
+    if (process->wiped() || world_.majority_wiped) continue;
     if (view.formed) ++formed;
     if (!view.lacks_configuration) ++intact;
   }
@@ -103,7 +102,7 @@ bool Healing::Recover() {
     if (!plan.ok()) continue;
     world_.Fault("recovery", process->name());
     recovered_ = true;
-    world_.checks.OnGivenUp(down_, static_cast<int>(plan->survivors.size()));
+    world_.checks.OnGivenUp(down_);
     process->monitor().Recover({plan->survivors, kHealing});
     return Await("5: a forced recovery does not end", [&] {
       return process->monitor().status().recovered > plan->previous;
@@ -169,11 +168,14 @@ void Healing::Operate() {
     process->Kill("restart");
     return process->Wipe();
   }
-  // Only the directories of a majority are waited for.
-  if (world_.checks.majority_lost() && !world_.profile.memory_only &&
-      !world_.profile.unclean_elections &&
+  // Only a majority is waited for: for its directories, or for the operator's
+  // word if it was opened with `join`.
+  const FaultProfile& profile = world_.profile;
+  if (world_.majority_wiped && !profile.unclean_elections &&
+      (!profile.memory_only || profile.rejoins) &&
       processes_[0]->monitor().status().obstacle.starts_with(
-          "waiting for the lost data_dir")) {
+          profile.memory_only ? "waiting for Recover"
+                              : "waiting for the lost data_dir")) {
     Recover();
   }
   Process* const master = Master();

@@ -21,7 +21,9 @@ struct Operation {
     kAdd,
     kAppend,
     kIncrement,
-    kTransfer
+    kTransfer,
+    kPublish,     // `value` on the channel `key`
+    kTransaction  // which publishes likewise
   };
   Kind kind = Kind::kSet;
   int machine = 0;  // where it ran

@@ -102,7 +102,8 @@ void Streams::Leave(Stream& stream, int side, const std::string& why) {
 void Streams::Pump(Stream& stream, int to, absl::Duration after) {
   if (stream.sides[to].pumping) return;
   stream.sides[to].pumping = true;
-  scheduler_.After(after, [this, id = stream.id, to] { Arrive(id, to); });
+  scheduler_.After(after + gap_,
+                   [this, id = stream.id, to] { Arrive(id, to); });
 }
 
 void Streams::Arrive(uint64_t id, int to) {

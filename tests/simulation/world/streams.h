@@ -55,6 +55,8 @@ class Streams {
   // Breaks a random stream. False: there is none.
   bool BreakOne();
   void Break(StreamEnd& end, LinkId link);
+  // From now on each message of a stream takes this much longer.
+  void SetGap(absl::Duration gap) { gap_ = gap; }
 
  private:
   struct Side {
@@ -85,6 +87,7 @@ class Streams {
   // Never iterated: the order of pointers differs from run to run.
   std::map<std::pair<StreamEnd*, LinkId>, std::pair<uint64_t, int>> index_;
   uint64_t opened_ = 0;
+  absl::Duration gap_;
 };
 
 }  // namespace vigil::simulation

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <optional>
 
+#include "engine/log/change_filter.h"
+
 namespace vigil::simulation {
 namespace {
 
@@ -14,6 +16,7 @@ void Subscribers::Start(int subscribers) {
   for (int i = 0; i < subscribers; ++i) {
     Subscriber& added = subscribers_.emplace_back();
     added.uncommitted = i % 2 == 1;
+    added.channels = i % 4 < 2 ? "news/" : "news/1";
     added.machine = static_cast<size_t>(i) % processes_.size();
   }
   for (size_t i = 0; i < subscribers_.size(); ++i) Next(i);
@@ -66,6 +69,19 @@ bool Subscribers::Step(Subscriber& subscriber, Process& process) {
   }
   if (slice->first == 0) return false;
   const uint64_t upto = std::min(slice->last, end);
+  engine::DatabaseNumbers numbers;
+  const auto messages = engine::FilterChanges(
+      *slice, end,
+      {.key_prefix = subscriber.channels,
+       .kinds = static_cast<uint32_t>(engine::ChangeKind::kPublished)},
+      numbers);
+  if (!messages.ok()) {
+    world_.checks.Fail("messages: " + messages.status().ToString());
+    return false;
+  }
+  messages_ += messages->size();
+  world_.checks.Fail(world_.checks.messages.OnDelivered(
+      *messages, subscriber.channels, facts.history, cursor.next(), upto));
   for (uint64_t i = cursor.next(); i <= upto; ++i) {
     const Position at = facts.history.PositionAt(i);
     ++delivered_;

@@ -43,12 +43,16 @@ struct World {
   std::map<std::string, uint64_t> faults;  // by kind
   Network network{profile, random, faults};
   Streams streams{scheduler, network, random};
-  Checks checks{profile.founders()};
+  Checks checks{profile.unclean_elections};
   // For FaultProfile::replayed_welcomes: the first one by machine, epoch and `from`.
   std::map<std::tuple<int, Epoch, uint64_t>, replication::Welcome> welcomes;
   uint64_t full_syncs = 0;  // begun
   uint64_t resumed_syncs = 0;
   uint64_t rewinds = 0;
+  uint64_t transactions = 0;           // that succeeded
+  uint64_t transactions_repeated = 0;  // of those, after a conflict
+  // More members were without their data at once than the group can miss.
+  bool majority_wiped = false;
   bool calm = false;  // the healing phase
 };
 

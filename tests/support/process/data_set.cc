@@ -39,8 +39,9 @@ std::string Shortened(const std::string& line) {
 
 absl::Status DumpDataSet(const Node& node, const std::string& path) {
   std::vector<std::string> keys;
-  node.ForEach(
+  const absl::Status listed = node.ForEach(
       [&](std::string_view key, const Value&) { keys.emplace_back(key); });
+  if (!listed.ok()) return listed;
   std::sort(keys.begin(), keys.end());
 
   std::ofstream file(path, std::ios::binary);

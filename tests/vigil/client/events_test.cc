@@ -8,7 +8,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "vigil/client/client_callbacks.h"
-#include "vigil/service/long_polls.h"
+#include "vigil/rpc/long_polls.h"
 
 namespace vigil {
 namespace {

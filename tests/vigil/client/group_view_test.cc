@@ -121,6 +121,24 @@ TEST_F(GroupViewTest, OnlyNodesThatAnswerCountAsSeeingOneDown) {
   EXPECT_EQ(view_.topology().Find("a")->sdown_count, 1);
 }
 
+TEST_F(GroupViewTest, ANodeIsReadyOnlyUnderThePresentMaster) {
+  const auto ready = [&](const std::string& master, uint64_t epoch) {
+    admin::NodeReport report = ReportOf("c", master, epoch);
+    report.ready = true;
+    view_.OnReport("c:1", report);
+    return view_.topology().Find("c")->ready;
+  };
+  Says("b", "b", 2);
+  Says("c", "b", 2);  // it follows, but has lost its identity
+  const Topology before = view_.topology();
+  EXPECT_FALSE(before.Find("c")->ready);
+  EXPECT_FALSE(ready("c", 1));
+  EXPECT_TRUE(ready("b", 2));
+  EXPECT_TRUE(Differs(before, view_.topology()));
+  Fails("c");
+  EXPECT_FALSE(view_.topology().Find("c")->ready);
+}
+
 TEST_F(GroupViewTest, AMasterBehindATunnelIsUsedThere) {
   GroupView view({"localhost:9"}, "shop");
   view.OnReport("localhost:9", ReportOf("a", "a", 1));

@@ -6,8 +6,8 @@
 #include <string>
 #include <vector>
 
-#include "vigil/admin/live_options.h"
 #include "vigil/config/layer_options.h"
+#include "vigil/control/live_options.h"
 
 namespace vigil {
 namespace {
@@ -34,6 +34,15 @@ TEST(OptionTable, EachChangeableOptionIsReadAndWrittenByItsName) {
   EXPECT_EQ(options.sentinel.down_after, absl::Seconds(8));
   EXPECT_EQ(options.labels.at("http"), "h:80/?a=b");
   EXPECT_EQ(WithChanges(options, {.quorum = 0}).sentinel.quorum, std::nullopt);
+}
+
+// Regression test: a store that got a limit became a cache, and evicted.
+TEST(OptionTable, ANewLimitLeavesThePolicyAsItIs) {
+  EXPECT_EQ(WithChanges({}, {.max_memory = 1 << 20}).eviction_policy(),
+            Eviction::kNoEviction);
+  EXPECT_EQ(
+      WithChanges({.max_memory = 1 << 20}, {.max_memory = 0}).eviction_policy(),
+      Eviction::kS3Fifo);
 }
 
 TEST(OptionTable, UnitsAreThoseOfRedis) {
@@ -74,7 +83,7 @@ TEST(OptionTable, ErrorsSayWhatIsAllowed) {
 TEST(LiveOptions, OneBadValueChangesNothing) {
   int applied = 0;
   LiveOptions live(
-      {}, [&](const Options&) { ++applied; }, nullptr);
+      {}, [&](const Options&, const OptionChanges&) { ++applied; }, nullptr);
   Labels many;
   for (int i = 0; i < 17; ++i) many[std::to_string(i)] = "";
   for (const OptionChanges& bad : std::vector<OptionChanges>{
@@ -92,7 +101,7 @@ TEST(LiveOptions, OneBadValueChangesNothing) {
 
 TEST(LiveOptions, RangesFollowThePresentMembers) {
   LiveOptions live(
-      {}, [](const Options&) {}, nullptr);
+      {}, [](const Options&, const OptionChanges&) {}, nullptr);
   EXPECT_FALSE(live.Set({.min_replicas_to_write = 2}, 2).ok());
   EXPECT_TRUE(live.Set({.min_replicas_to_write = 2}, 3).ok());
   EXPECT_TRUE(live.Set({.priority = 1}, 2).ok()) << "the group has shrunk";

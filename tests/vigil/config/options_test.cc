@@ -44,6 +44,14 @@ TEST(Options, UnixSocketsAreAddresses) {
   EXPECT_TRUE(o.Validate().ok()) << o.Validate();
 }
 
+TEST(Options, JoinMayContainTheOwnAddress) {
+  const Options o{.group = "g",
+                  .node_id = "a",
+                  .members = {{"a", "h:1"}},
+                  .join = {"h:1", "h:2"}};
+  EXPECT_TRUE(o.Validate().ok()) << o.Validate();
+}
+
 // No error message shows a key or a secret.
 TEST(Options, AnErrorDoesNotShowAKeyOrASecret) {
   Options o = Valid();

@@ -175,6 +175,7 @@ total_commands_processed:1001
 keyspace_hits:90
 keyspace_misses:10
 dropped_log_lines:0
+callback_exceptions:0
 expired_keys:4
 evicted_keys:5
 waiting_writes:2

@@ -2,6 +2,7 @@
 #include <gtest/gtest.h>
 
 #include <functional>
+#include <optional>
 #include <string>
 #include <utility>
 
@@ -21,11 +22,19 @@ constexpr Epoch kSecond{2, NodeId{9}};
 // A node's change stream, connected as in a node.
 class NodeStream {
  public:
-  explicit NodeStream(EngineGroup::Node& node)
+  // With a `patience`, subscriptions begin at the group's present.
+  explicit NodeStream(EngineGroup::Node& node,
+                      std::optional<absl::Duration> patience = {})
       : node_(node),
+        now_(*node.engine, *node.replicator, clock_,
+             [this] { stream_.Wake(); }),
         stream_(
             *node.engine, [&node] { return node.replicator->log_facts(); },
-            executor_, /*databases=*/16) {
+            executor_, /*databases=*/16,
+            patience ? AskNow([this, patience](absl::Duration) {
+              return now_.Ask(*patience);
+            })
+                     : nullptr) {
     node.on_log = [this] { stream_.Wake(); };
   }
   ~NodeStream() {
@@ -40,6 +49,8 @@ class NodeStream {
 
  private:
   EngineGroup::Node& node_;
+  const SystemClock clock_;
+  GroupNow now_;
   Executor executor_;
   ChangeStream stream_;
 };
@@ -126,6 +137,53 @@ TEST(ChangeStreamGroup, WhatAFailoverTakesBackIsReportedAsAGap) {
   for (const std::string& line : patient.Lines(0)) {
     EXPECT_FALSE(absl::StrContains(line, "klost")) << line;
   }
+}
+
+TEST(ChangeStreamGroup, OnANodeThatIsBehindOldChangesAreAGap) {
+  EngineGroup group(replication::Patient());
+  group.Bootstrap();
+  group.Close(group[2]);
+  const uint64_t old = group[0].Set("k", "old");
+  group.Open(group[2]);
+  NodeStream c(group[2], absl::ZeroDuration());
+  CollectedChanges received;
+  CollectedChanges local;
+  const Subscription watch = c.Watch({}, received);
+  const Subscription copy = c.Watch({.from_local_data = true}, local);
+  group.Follow(group[2], group[0], kFirst);
+  EXPECT_TRUE(absl::EndsWith(received.Lines(1).at(0), absl::StrCat("-", old)));
+  const uint64_t next = group[0].Set("k", "new");
+  EXPECT_EQ(received.Lines(2).back(), absl::StrCat(next, " set k=new"));
+  EXPECT_EQ(local.Lines(2).at(0), absl::StrCat(old, " set k=old"));
+}
+
+TEST(ChangeStreamGroup, OnAReplicaWhatIsOnItsWayIsOld) {
+  EngineGroup group(replication::Patient());
+  NodeStream b(group[1], absl::Minutes(1));
+  group.Bootstrap();
+  for (int i = 0; i < 20; ++i) {
+    group[0].Set("k", "old");
+    CollectedChanges received;
+    const Subscription watch = b.Watch({.uncommitted = true}, received);
+    const uint64_t next = group[0].Set("k", "new");
+    ASSERT_EQ(received.Lines(1), Lines{absl::StrCat(next, " set k=new")});
+  }
+}
+
+TEST(ChangeStreamGroup, WhoWatchesBeforeAnElectionMissesNothingOfItsEpoch) {
+  EngineGroup group(replication::Patient());
+  NodeStream c(group[2], absl::ZeroDuration());
+  group.Bootstrap();
+  ASSERT_TRUE(group.AreLevel(group[0], group[1]));
+  ASSERT_TRUE(group.AreLevel(group[0], group[2]));
+  group.Separate();
+  CollectedChanges received;
+  const Subscription watch = c.Watch({}, received);
+  group.Fence(group[2], kSecond);
+  ASSERT_TRUE(group.Promote(group[1], kSecond, group.Fence(group[1], kSecond)));
+  const uint64_t first = group[1].Set("k", "first");
+  group.Follow(group[2], group[1], kSecond);
+  EXPECT_EQ(received.Lines(1), Lines{absl::StrCat(first, " set k=first")});
 }
 
 TEST(ChangeStreamGroup, WhoWasAwayTooLongGetsTheGapAfterTheFullSync) {

@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include <atomic>
 #include <functional>
 #include <future>
 #include <memory>
@@ -14,6 +15,7 @@
 #include "engine/base/mutex.h"
 #include "tests/engine/engine_fixture.h"
 #include "tests/vigil/watch/collected_changes.h"
+#include "vigil/watch/message_router.h"
 
 namespace vigil {
 namespace {
@@ -28,7 +30,10 @@ constexpr Epoch kTwo{2, NodeId{9}};
 class TestFacts {
  public:
   TestFacts() { facts_.history = History({{kOne, 1}}); }
+  // Each step of a subscriber through the log asks at least once.
+  int asked() const { return asked_; }
   LogFacts Get() const {
+    ++asked_;
     MutexLock lock(mu_);
     return facts_;
   }
@@ -38,6 +43,7 @@ class TestFacts {
   }
 
  private:
+  mutable std::atomic<int> asked_{0};
   mutable Mutex mu_;
   LogFacts facts_ ABSL_GUARDED_BY(mu_);
 };
@@ -353,7 +359,9 @@ TEST_F(ChangeStreamTest, RefusesOptionsOutOfRange) {
     return stream_->Watch(options, [](const ChangeBatch&) {}).status().code();
   };
   EXPECT_EQ(code({.kinds = 0}), absl::StatusCode::kInvalidArgument);
-  EXPECT_EQ(code({.kinds = 128}), absl::StatusCode::kInvalidArgument);
+  EXPECT_EQ(code({.kinds = 256}), absl::StatusCode::kInvalidArgument);
+  EXPECT_EQ(code({.after = LogPosition{}, .from_local_data = true}),
+            absl::StatusCode::kInvalidArgument);
   EXPECT_EQ(code({.database = -1}), absl::StatusCode::kInvalidArgument);
   // No write can reach that database, so the number must be a mistake.
   const absl::Status above =
@@ -441,6 +449,84 @@ TEST_F(ChangeStreamTest, ManyAtOnce) {
   Commit(2 * kWrites);
   EXPECT_EQ(all.Lines(2 * kWrites).size(), 2u * kWrites);
   EXPECT_EQ(committed.Lines(2 * kWrites), all.Lines(0));
+}
+
+class MessageRouterTest : public ChangeStreamTest {
+ protected:
+  void SetUp() override {
+    ChangeStreamTest::SetUp();
+    router_ = std::make_unique<MessageRouter>(
+        *stream_, [this] { return facts_.Get(); },
+        [this](absl::Duration) -> Now {
+          return [now = Position{kOne, engine_->last_index()}] { return now; };
+        },
+        executor_.exceptions());
+  }
+  void Publish(std::string_view channel, std::string_view message) {
+    EXPECT_TRUE(engine_
+                    ->Mutate({.kind = engine::Mutation::Kind::kPublish,
+                              .key = channel,
+                              .value = message},
+                             engine::kForever)
+                    .ok());
+  }
+  // The next message on `channel` fulfils `heard`.
+  Subscription Expect(std::string_view channel,
+                      std::promise<std::string>& heard) {
+    return *router_->Subscribe(channel, [&heard](std::string_view message) {
+      heard.set_value(std::string(message));
+    });
+  }
+
+  std::unique_ptr<MessageRouter> router_;
+};
+
+TEST_F(MessageRouterTest, TheWorkForAMessageDoesNotGrowWithOtherChannels) {
+  std::vector<Subscription> others;
+  for (int i = 0; i < 5000; ++i) {
+    others.push_back(*router_->Subscribe(
+        absl::StrCat("news", i), [](std::string_view) { ADD_FAILURE(); }));
+  }
+  std::promise<std::string> heard;
+  const Subscription news = Expect("news", heard);
+  const int before = facts_.asked();
+  Publish("news", "hello");
+  Commit(1);
+  EXPECT_EQ(heard.get_future().get(), "hello");
+  EXPECT_LT(facts_.asked() - before, 20);
+}
+
+TEST_F(MessageRouterTest, ALaterSubscriberDoesNotGetWhatIsStillOnItsWay) {
+  std::promise<std::string> earlier;
+  std::promise<std::string> later;
+  const Subscription first = Expect("other", earlier);
+  Publish("news", "old");
+  const Subscription second = Expect("news", later);
+  Publish("news", "new");
+  Commit(2);
+  EXPECT_EQ(later.get_future().get(), "new");
+  EXPECT_EQ(executor_.exceptions().caught(), 0u);
+}
+
+TEST_F(MessageRouterTest, TheLastSubscriberMayEndItselfAndThatEndsTheStream) {
+  std::promise<void> ended;
+  Subscription news;
+  news = *router_->Subscribe("news", [&](std::string_view) {
+    news.Cancel();
+    ended.set_value();
+  });
+  Publish("news", "1");
+  Publish("news", "2");
+  Commit(2);
+  ended.get_future().wait();
+  EXPECT_TRUE(stream_->status().empty());
+
+  std::promise<std::string> heard;
+  const Subscription again = Expect("news", heard);
+  Publish("news", "3");
+  Commit(3);
+  EXPECT_EQ(heard.get_future().get(), "3");
+  EXPECT_EQ(executor_.exceptions().caught(), 0u) << "a promise was set twice";
 }
 
 }  // namespace

@@ -54,6 +54,21 @@ class DroppedFeed : public testing::Test {
   bool off_the_list_ = false;
 };
 
+TEST_F(DroppedFeed, AReportWhoseCallbackThrewIsRepeatedAtTheNextStart) {
+  const std::string path = FileOf(SetRecords(1, 3));
+  const auto throws = [](const auto&) { throw 1; };
+  Executor executor;
+  MakeDroppedFeed(executor,
+                  throws)({.source = {.path = path},
+                           .mark_delivered = [this] { off_the_list_ = true; }});
+  std::promise<void> idle;
+  executor.Post([&] { idle.set_value(); });
+  idle.get_future().wait();
+  EXPECT_EQ(executor.exceptions().caught(), 1u);
+  EXPECT_FALSE(off_the_list_);
+  EXPECT_TRUE(absl::IsUnknown(ReadDroppedWrites(path, throws)));
+}
+
 TEST_F(DroppedFeed, EachWriteHasTheLevelThatItReached) {
   const DroppedWrites received = CollectedChanges(FileOf(SetRecords(1, 3)));
   ASSERT_EQ(received.writes.size(), 3u);

@@ -1,23 +1,10 @@
 #include "vigil/redis/commands/arguments.h"
 
-#include <locale.h>
-#include <stdlib.h>
-
 #include <algorithm>
-#include <cerrno>
-#include <charconv>
-#include <cmath>
 
-#include "absl/strings/ascii.h"
-#include "vigil/redis/session/service.h"
+#include "vigil/redis/dispatch/service.h"
 
 namespace vigil::redis {
-namespace {
-
-// Redis' limit. The largest long double has 4,933 digits.
-constexpr size_t kLongDoubleBytesMax = 5 << 10;
-
-}  // namespace
 
 std::optional<absl::Time> ParseExpiry(Call& call, size_t i, TimeUnit unit,
                                       int64_t min) {
@@ -66,31 +53,6 @@ IndexRange ClampRange(int64_t start, int64_t end, int64_t size) {
     return index < 0 ? std::max<int64_t>(index + size, 0) : index;
   };
   return {from_front(start), std::min(from_front(end), size - 1)};
-}
-
-std::optional<long double> ParseLongDouble(std::string_view text) {
-  if (text.empty() || text.size() >= kLongDoubleBytesMax ||
-      absl::ascii_isspace(static_cast<unsigned char>(text[0])))
-    return std::nullopt;
-  static const locale_t c_locale = newlocale(LC_ALL_MASK, "C", nullptr);
-  const std::string terminated(text);
-  char* end = nullptr;
-  errno = 0;
-  const long double value = strtold_l(terminated.c_str(), &end, c_locale);
-  if (end != terminated.c_str() + terminated.size() || std::isnan(value) ||
-      (errno == ERANGE && (std::isinf(value) || value == 0)))
-    return std::nullopt;
-  return value;
-}
-
-std::string FormatLongDouble(long double value) {
-  char digits[kLongDoubleBytesMax];
-  std::string text(digits, std::to_chars(digits, digits + sizeof digits, value,
-                                         std::chars_format::fixed, 17)
-                               .ptr);
-  text.erase(text.find_last_not_of('0') + 1);
-  if (text.back() == '.') text.pop_back();
-  return text == "-0" ? "0" : text;
 }
 
 }  // namespace vigil::redis

@@ -10,7 +10,7 @@
 #include <string_view>
 
 #include "absl/time/time.h"
-#include "vigil/redis/session/call.h"
+#include "vigil/redis/dispatch/call.h"
 
 namespace vigil::redis {
 
@@ -43,10 +43,6 @@ struct IndexRange {
 };
 // Negative indexes count from the end of `size` elements.
 IndexRange ClampRange(int64_t start, int64_t end, int64_t size);
-
-// As INCRBYFLOAT reads and writes them, whatever the process' locale.
-std::optional<long double> ParseLongDouble(std::string_view text);
-std::string FormatLongDouble(long double value);
 
 }  // namespace vigil::redis
 

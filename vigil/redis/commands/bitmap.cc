@@ -4,14 +4,15 @@
 #include <cstdint>
 #include <cstring>
 #include <functional>
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
 
 #include "vigil/redis/commands/arguments.h"
 #include "vigil/redis/commands/groups.h"
+#include "vigil/redis/dispatch/call.h"
 #include "vigil/redis/resp/text.h"
-#include "vigil/redis/session/call.h"
 
 namespace vigil::redis {
 namespace {
@@ -56,8 +57,11 @@ std::optional<int64_t> ParseBitOffset(Call& call, size_t i, int width = 0) {
 }
 
 void GetBit(Call& call) {
-  if (const auto offset = ParseBitOffset(call, 2))
-    call.reply.Integer(BitAt(BytesOf(call, call[1]), *offset));
+  const auto offset = ParseBitOffset(call, 2);
+  if (!offset) return;
+  const auto at = static_cast<size_t>(*offset / 8);
+  call.reply.Integer(at < call.SizeOf(call[1]) &&
+                     BitAt(call.Bytes(call[1], at, 1), *offset % 8));
 }
 
 void SetBit(Call& call) {
@@ -68,10 +72,10 @@ void SetBit(Call& call) {
   const bool bit = call[3] == "1";
   const auto at = static_cast<size_t>(*offset / 8);
   if (!CheckLength(call, at, 1)) return;
-  const std::string_view bytes = BytesOf(call, call[1]);
-  const bool former = BitAt(bytes, *offset);
-  if (former != bit || at >= bytes.size()) {
-    std::string byte(1, at < bytes.size() ? bytes[at] : '\0');
+  std::string byte = call.Bytes(call[1], at, 1);
+  const bool former = BitAt(byte, *offset % 8);
+  if (former != bit || byte.empty()) {
+    byte.resize(1);
     WriteBits(byte, *offset % 8, 1, bit);
     if (!call.Check(call.data().SetRange(call[1], at, byte,
                                          {.database = call.database()})))
@@ -286,6 +290,43 @@ std::optional<std::vector<FieldOperation>> ParseFields(Call& call) {
   return fields;
 }
 
+// Changes to some bytes of the value of argument 1, which are not stored yet.
+class ByteEdits {
+ public:
+  explicit ByteEdits(Call& call) : call_(call) {}
+
+  bool empty() const { return edits_.empty(); }
+  // With zero bytes beyond the end.
+  std::string Read(size_t offset, size_t size) const {
+    std::string bytes = call_.Bytes(call_[1], offset, size);
+    bytes.resize(size);
+    for (auto edit = edits_.lower_bound(offset);
+         edit != edits_.end() && edit->first < offset + size; ++edit)
+      bytes[edit->first - offset] = edit->second;
+    return bytes;
+  }
+  void Write(size_t offset, std::string_view bytes) {
+    for (const char byte : bytes) edits_[offset++] = byte;
+  }
+  // Neighbouring bytes in one write.
+  absl::Status Store() const {
+    for (auto edit = edits_.begin(); edit != edits_.end();) {
+      const size_t offset = edit->first;
+      std::string run;
+      for (; edit != edits_.end() && edit->first == offset + run.size(); ++edit)
+        run += edit->second;
+      const auto written = call_.data().SetRange(
+          call_[1], offset, run, {.database = call_.database()});
+      if (!written.ok()) return written.status();
+    }
+    return absl::OkStatus();
+  }
+
+ private:
+  Call& call_;
+  std::map<size_t, char> edits_;  // by offset
+};
+
 void BitField(Call& call) {
   using Kind = FieldOperation::Kind;
   const auto fields = ParseFields(call);
@@ -300,36 +341,34 @@ void BitField(Call& call) {
   if (written_bytes > 0 && call.command.has(kReadOnly))
     return call.reply.Error("ERR BITFIELD_RO only supports the GET subcommand");
   if (!CheckLength(call, 0, written_bytes)) return;
-  const std::string_view former = BytesOf(call, call[1]);
-  std::string changed;
-  if (written_bytes > 0)
-    changed.assign(former).resize(std::max(former.size(), written_bytes));
-  const std::string_view bytes = written_bytes > 0 ? changed : former;
-
-  bool differs = changed.size() > former.size();
+  const size_t size = call.SizeOf(call[1]);
+  // Read first and written last: a read after a write would copy the whole value.
+  ByteEdits bytes(call);
+  if (written_bytes > size)
+    bytes.Write(written_bytes - 1, std::string(1, '\0'));
   const size_t begin = call.reply.size();
   call.reply.Array(fields->size());
   for (const FieldOperation& field : *fields) {
-    const int64_t before =
-        field.Wrap(ReadBits(bytes, field.offset, field.width));
+    const auto at = static_cast<size_t>(field.offset / 8);
+    const int64_t bit = field.offset % 8;
+    std::string window =
+        bytes.Read(at, static_cast<size_t>(bit + field.width + 7) / 8);
+    const int64_t before = field.Wrap(ReadBits(window, bit, field.width));
     const auto after = field.kind == Kind::kGet ? before : field.Apply(before);
     if (!after) {
       call.reply.Null();
       continue;
     }
-    if (field.kind != Kind::kGet) {
-      WriteBits(changed, field.offset, field.width,
-                static_cast<uint64_t>(*after));
-      differs |= *after != before;
+    if (*after != before) {
+      WriteBits(window, bit, field.width, static_cast<uint64_t>(*after));
+      bytes.Write(at, window);
     }
     call.reply.Integer(field.kind == Kind::kSet ? before : *after);
   }
-  if (!differs) return;
-  const auto set = call.data().Set(
-      call[1], changed, {.keep_ttl = true, .database = call.database()});
-  if (!set.ok()) call.reply.Truncate(begin);
-  if (!call.Check(set)) return;
-  call.Notify(EventClass::kString, "setbit", call[1]);
+  if (bytes.empty()) return;
+  const absl::Status stored = bytes.Store();
+  if (!stored.ok()) call.reply.Truncate(begin);
+  if (call.Check(stored)) call.Notify(EventClass::kString, "setbit", call[1]);
 }
 
 }  // namespace

@@ -9,21 +9,12 @@
 
 #include "absl/strings/str_format.h"
 #include "vigil/redis/commands/groups.h"
+#include "vigil/redis/dispatch/call.h"
 #include "vigil/redis/resp/text.h"
-#include "vigil/redis/session/call.h"
 #include "vigil/redis/session/session.h"
 
 namespace vigil::redis {
 namespace {
-
-// The time that it takes tells nothing about `secret`.
-bool IsSecret(std::string_view guess, std::string_view secret) {
-  size_t difference = guess.size() ^ secret.size();
-  for (size_t i = 0; i < guess.size(); ++i)
-    difference |=
-        static_cast<unsigned char>(guess[i] ^ secret[i % secret.size()]);
-  return difference == 0;
-}
 
 // There is one user, "default". False: it has replied with the error.
 bool Authenticate(Call& call, std::string_view user, std::string_view guess) {

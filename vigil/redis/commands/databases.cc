@@ -9,8 +9,8 @@
 
 #include "absl/time/clock.h"
 #include "vigil/redis/commands/groups.h"
+#include "vigil/redis/dispatch/call.h"
 #include "vigil/redis/resp/text.h"
-#include "vigil/redis/session/call.h"
 #include "vigil/redis/session/session.h"
 
 namespace vigil::redis {

@@ -1,7 +1,7 @@
 #include "vigil/redis/commands/groups.h"
 
+#include "vigil/redis/commands/server.h"
 #include "vigil/redis/lua/commands.h"
-#include "vigil/redis/server/commands.h"
 
 namespace vigil::redis {
 namespace {

@@ -2,7 +2,7 @@
 #ifndef VIGIL_REDIS_COMMANDS_GROUPS_H_
 #define VIGIL_REDIS_COMMANDS_GROUPS_H_
 
-#include "vigil/redis/session/command_table.h"
+#include "vigil/redis/dispatch/command_table.h"
 
 namespace vigil::redis {
 

@@ -6,10 +6,11 @@
 #include <vector>
 
 #include "absl/strings/ascii.h"
+#include "engine/record/glob.h"
 #include "vigil/redis/commands/groups.h"
+#include "vigil/redis/dispatch/call.h"
+#include "vigil/redis/dispatch/service.h"
 #include "vigil/redis/resp/text.h"
-#include "vigil/redis/session/call.h"
-#include "vigil/redis/session/service.h"
 
 namespace vigil::redis {
 namespace {
@@ -108,10 +109,11 @@ void CommandList(Call& call) {
   if (call.size() > 2 && !filtered) return call.reply.Error(kSyntaxError);
   const std::string wanted =
       absl::AsciiStrToLower(std::string(call.arguments.back()));
+  constexpr size_t kNameBytesMax = 64;
+  engine::Glob glob(wanted, kNameBytesMax);
   std::vector<std::string_view> names;
   for (const Command& each : call.service().commands().all()) {
-    if (!filtered ||
-        (Is(call[3], "pattern") && MatchesGlob(wanted, each.name)) ||
+    if (!filtered || (Is(call[3], "pattern") && glob.Matches(each.name)) ||
         (Is(call[3], "aclcat") &&
          std::ranges::count(CategoriesOf(each), "@" + wanted) > 0))
       names.push_back(each.name);

@@ -7,8 +7,8 @@
 
 #include "vigil/redis/commands/arguments.h"
 #include "vigil/redis/commands/groups.h"
+#include "vigil/redis/dispatch/call.h"
 #include "vigil/redis/resp/text.h"
-#include "vigil/redis/session/call.h"
 
 namespace vigil::redis {
 namespace {

@@ -2,7 +2,7 @@
 #ifndef VIGIL_REDIS_COMMANDS_LCS_H_
 #define VIGIL_REDIS_COMMANDS_LCS_H_
 
-#include "vigil/redis/session/call.h"
+#include "vigil/redis/dispatch/call.h"
 
 namespace vigil::redis {
 

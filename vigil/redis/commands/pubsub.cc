@@ -1,11 +1,13 @@
 // The commands of the group "pubsub". session/channels.h has the way of a message.
+#include <algorithm>
 #include <optional>
 #include <string>
 #include <vector>
 
+#include "engine/record/glob.h"
 #include "vigil/redis/commands/groups.h"
+#include "vigil/redis/dispatch/call.h"
 #include "vigil/redis/resp/text.h"
-#include "vigil/redis/session/call.h"
 #include "vigil/redis/session/session.h"
 
 namespace vigil::redis {
@@ -59,9 +61,14 @@ void ListChannels(Call& call) {
                 call[1], "'. Try PUBSUB HELP."}));
   }
   std::vector<std::string> names = call.service().channels().Names(topic);
-  std::erase_if(names, [&](const std::string& name) {
-    return call.size() == 3 && !MatchesGlob(call[2], name);
-  });
+  if (call.size() == 3) {
+    size_t longest = 0;
+    for (const std::string& name : names)
+      longest = std::max(longest, name.size());
+    engine::Glob glob(call[2], longest);
+    std::erase_if(names,
+                  [&](const std::string& name) { return !glob.Matches(name); });
+  }
   call.reply.Bulks(names);
 }
 

@@ -4,11 +4,12 @@
 #include <optional>
 #include <string>
 
+#include "engine/base/decimal.h"
 #include "vigil/redis/commands/arguments.h"
 #include "vigil/redis/commands/groups.h"
 #include "vigil/redis/commands/lcs.h"
+#include "vigil/redis/dispatch/call.h"
 #include "vigil/redis/resp/text.h"
-#include "vigil/redis/session/call.h"
 
 namespace vigil::redis {
 namespace {
@@ -177,14 +178,14 @@ void DecrBy(Call& call) {
 // Not Transaction::IncrementFloat, whose delta has only the digits of a double.
 void IncrByFloat(Call& call) {
   const auto present = call.Get(call[1]);
-  const auto value = ParseLongDouble(present ? present->data : "0");
-  const auto delta = ParseLongDouble(call[2]);
+  const auto value = ParseDecimal(present ? present->data : "0");
+  const auto delta = ParseDecimal(call[2]);
   if (!value || !delta)
     return call.reply.Error("ERR value is not a valid float");
   const long double sum = *value + *delta;
   if (!std::isfinite(sum))
     return call.reply.Error("ERR increment would produce NaN or Infinity");
-  const std::string text = FormatLongDouble(sum);
+  const std::string text = FormatDecimal(sum);
   if (!call.Check(call.data().Set(
           call[1], text, {.keep_ttl = true, .database = call.database()})))
     return;
@@ -193,8 +194,7 @@ void IncrByFloat(Call& call) {
 }
 
 void Append(Call& call) {
-  const auto present = call.Inspect(call[1]);
-  if (!CheckLength(call, present ? present->size : 0, call[2].size())) return;
+  if (!CheckLength(call, call.SizeOf(call[1]), call[2].size())) return;
   const auto appended =
       call.data().Append(call[1], call[2], {.database = call.database()});
   if (!call.Check(appended)) return;
@@ -203,8 +203,8 @@ void Append(Call& call) {
 }
 
 void Strlen(Call& call) {
-  const auto value = call.Get(call[1]);
-  call.reply.Integer(value ? std::ssize(value->data) : 0);
+  call.reply.Integer(static_cast<int64_t>(call.SizeOf(call[1])));
+  call.Bytes(call[1], 0, 0);  // as in Redis, the key counts as used
 }
 
 void SetRange(Call& call) {
@@ -226,13 +226,13 @@ void GetRange(Call& call) {
   if (!start) return;
   const auto end = call.Integer(3);
   if (!end) return;
-  const std::string_view value = call.Get(call[1]).value_or(ValueView{}).data;
-  const IndexRange range = ClampRange(*start, *end, std::ssize(value));
+  const IndexRange range =
+      ClampRange(*start, *end, static_cast<int64_t>(call.SizeOf(call[1])));
   if (range.empty() || (*end < 0 && *start < 0 && *start > *end))
     return call.reply.Bulk("");
   call.reply.Bulk(
-      value.substr(static_cast<size_t>(range.first),
-                   static_cast<size_t>(range.last - range.first + 1)));
+      call.Bytes(call[1], static_cast<size_t>(range.first),
+                 static_cast<size_t>(range.last - range.first + 1)));
 }
 
 }  // namespace

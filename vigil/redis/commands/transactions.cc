@@ -3,7 +3,7 @@
 #include <vector>
 
 #include "vigil/redis/commands/groups.h"
-#include "vigil/redis/session/call.h"
+#include "vigil/redis/dispatch/call.h"
 #include "vigil/redis/session/session.h"
 
 namespace vigil::redis {

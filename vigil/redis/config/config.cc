@@ -301,11 +301,7 @@ void Config::ApplyChanges(RedisServerOptions& port) const {
 OptionChanges Config::NodeChanges() const {
   OptionChanges changes;
   options_as_text::ForEachChangeable(changes, [&](const char* name, auto&& to) {
-    // The policy that CONFIG GET has shown stays, although a node's default
-    // depends on its limit.
-    if (set_.contains(name) || (std::string_view(name) == "maxmemory-policy" &&
-                                set_.contains("maxmemory")))
-      Load(name, to);
+    if (set_.contains(name)) Load(name, to);
   });
   return changes;
 }

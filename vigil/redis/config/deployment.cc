@@ -1,6 +1,7 @@
 #include "vigil/redis/config/deployment.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
@@ -124,6 +125,17 @@ Endpoint RedisAddressOf(const MemberStatus& member, int port_offset) {
   return {own->host, own->port - port_offset};
 }
 
+bool WaitsForItsVote(const std::vector<MemberStatus>& members,
+                     const std::string& name, MemberKind kind) {
+  // The entry of its former identity, until the change that replaces it commits.
+  return std::ranges::any_of(members, [&](const MemberStatus& each) {
+    return each.name == name && each.kind != MemberKind::kReadReplica &&
+           (kind == MemberKind::kNewcomer ||
+            (kind == MemberKind::kJoining &&
+             each.kind == MemberKind::kLeaving));
+  });
+}
+
 std::string SecretOf(const std::string& password) {
   return password.empty() ? "" : "redis-password=" + password;
 }
@@ -177,6 +189,21 @@ bool ServerInfo::HasMember(const std::string& name) const {
 bool ServerInfo::IsStray() const {
   return fields_.contains("members_version") &&
          Number("members_version") <= 1 && !fields_.contains("group_member1");
+}
+
+bool ServerInfo::MayBeClaimedAs(const std::string& name) const {
+  const bool has_keys = std::ranges::any_of(fields_, [](const auto& field) {
+    return field.first.starts_with("db") && field.second.starts_with("keys=");
+  });
+  return IsStray() && (Text("node_id") == name || !has_keys);
+}
+
+bool ServerInfo::HasExpelled(const NodeStatus& own) const {
+  // By the version, because a former master that is cut off may not know of `own`.
+  return !own.linked && own.role.role != NodeRole::kMaster && is_master() &&
+         Text("master_replid") == own.lineage &&
+         !HasMember(own.server.node_id) &&
+         std::cmp_greater(Number("members_version"), own.members_version);
 }
 
 }  // namespace vigil::redis

@@ -26,6 +26,7 @@
 #include "vigil/redis/config/endpoint.h"
 #include "vigil/redis/config/lines.h"
 #include "vigil/redis/config/sentinel_config.h"
+#include "vigil/status.h"
 
 namespace vigil::redis {
 
@@ -70,6 +71,11 @@ inline constexpr char kRedisLabel[] = "redis";
 // By that label, or else by the node's own port.
 Endpoint RedisAddressOf(const MemberStatus& member, int port_offset);
 
+// Whether the node `name`, whose own kind is `kind`, holds the place of a voter
+// that has lost its disk, and does not count yet. Its link is not to be shown as up.
+bool WaitsForItsVote(const std::vector<MemberStatus>& members,
+                     const std::string& name, MemberKind kind);
+
 // The group's secret for a password of Redis, which may be too short to be one.
 std::string SecretOf(const std::string& password);
 
@@ -92,6 +98,11 @@ class ServerInfo {
   bool HasMember(const std::string& name) const;
   // It has never been in a group with another node.
   bool IsStray() const;
+  // A stray at the address of the member `name` is that member without its disk.
+  // But one that has another name, and keys, is a stranger.
+  bool MayBeClaimedAs(const std::string& name) const;
+  // It is the master of `own`'s group, which was recovered without `own`.
+  bool HasExpelled(const NodeStatus& own) const;
 
  private:
   std::map<std::string, std::string> fields_;

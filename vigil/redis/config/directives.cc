@@ -84,6 +84,10 @@ constexpr Directive kAll[] = {
     {"busy-reply-threshold", Number(0), "5000", kLive},
     // --- Data
     {"dir", kText, ".", kAtStart},
+    // Where Redis would have its data. Empty: dump.rdb, but nobody expects one.
+    {"dbfilename", kText, "", kAtStart},
+    {"appenddirname", kText, "appendonlydir", kAtStart},
+    {"appendfilename", kText, "appendonly.aof", kAtStart},
     {"databases", Number(1, 128), "16", kAtStart},
     {"appendonly", kFlag, "no", kLive},
     {"appendfsync", Choice("everysec, always, no"), "everysec", kAtStart},
@@ -130,9 +134,6 @@ constexpr Directive kAll[] = {
     {"metrics-port", kPort, "0", kAtStart},
     // --- Without effect
     {"save", kWords, "", kNone, kAlwaysALog},
-    {"appendfilename", kWords, "appendonly.aof", kNone, kAlwaysALog},
-    {"appenddirname", kWords, "appendonlydir", kNone, kAlwaysALog},
-    {"dbfilename", kWords, "dump.rdb", kNone, kAlwaysALog},
     {"aof-disable-auto-gc", kFlag, "no", kNone, kAlwaysALog},
     {"aof-load-truncated", kFlag, "yes", kNone, kAlwaysALog},
     {"aof-rewrite-incremental-fsync", kFlag, "yes", kNone, kAlwaysALog},

@@ -2,7 +2,6 @@
 
 #include <cstdint>
 #include <memory>
-#include <mutex>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -10,12 +9,13 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/time/clock.h"
+#include "engine/base/mutex.h"
+#include "vigil/redis/dispatch/call.h"
+#include "vigil/redis/dispatch/service.h"
 #include "vigil/redis/lua/interpreter.h"
 #include "vigil/redis/lua/openssl_sha1.h"
 #include "vigil/redis/lua/script_cache.h"
 #include "vigil/redis/resp/text.h"
-#include "vigil/redis/session/call.h"
-#include "vigil/redis/session/service.h"
 
 namespace vigil::redis {
 namespace {
@@ -148,7 +148,8 @@ class Scripting {
   }
 
   // Also a script that has written: unlike in Redis, it can be undone.
-  void Kill(Call& call) {
+  // Without the lock, which that script holds: Interpreter::Kill is thread-safe.
+  void Kill(Call& call) ABSL_NO_THREAD_SAFETY_ANALYSIS {
     if (interpreter_.Kill()) return call.reply.Ok();
     call.reply.Error("NOTBUSY No scripts in execution right now.");
   }
@@ -168,7 +169,7 @@ class Scripting {
     absl::Status status = parsed.status();
     if (status.ok()) {
       const lua::Limits limits = LimitsOf(call);
-      const std::lock_guard lock(mutex_);
+      const MutexLock lock(mutex_);
       status = interpreter_.Load(*parsed, limits);
     }
     if (!status.ok()) {
@@ -194,7 +195,7 @@ class Scripting {
     const lua::Words words(call.arguments.data() + 3, call.size() - 3);
     const lua::Limits limits = LimitsOf(call);
     const size_t begin = call.reply.size();
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     if (interpreter_.Run(script, words.first(keys), words.subspan(keys), limits,
                          host, call.reply) == lua::Interpreter::Writes::kUndo) {
       const std::string_view line = call.reply.Since(begin);  // "-...\r\n"
@@ -203,10 +204,9 @@ class Scripting {
   }
 
   ScriptCache cache_{kScriptCacheBytes};
-  // For `interpreter_`. Its holder never waits for a transaction, so it may be
-  // taken within one.
-  std::mutex mutex_;
-  lua::Interpreter interpreter_{
+  // Its holder never waits for a transaction, so it may be taken within one.
+  Mutex mutex_;
+  lua::Interpreter interpreter_ ABSL_GUARDED_BY(mutex_){
       static_cast<uint32_t>(absl::GetCurrentTimeNanos())};
 };
 

@@ -12,7 +12,7 @@ size_t CachedBytes(const Script& script) {
 }  // namespace
 
 void ScriptCache::Add(std::shared_ptr<const Script> script, Origin origin) {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   if (const auto known = by_sha_.find(script->sha); known != by_sha_.end()) {
     origin = std::max(origin, known->second->first.first);
     Erase(known->second);
@@ -24,13 +24,13 @@ void ScriptCache::Add(std::shared_ptr<const Script> script, Origin origin) {
 }
 
 std::shared_ptr<const Script> ScriptCache::Find(const std::string& sha) const {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   const auto found = by_sha_.find(sha);
   return found == by_sha_.end() ? nullptr : found->second->second;
 }
 
 void ScriptCache::Clear() {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   scripts_.clear();
   by_sha_.clear();
   bytes_ = 0;

@@ -12,11 +12,11 @@
 #include <cstdint>
 #include <map>
 #include <memory>
-#include <mutex>
 #include <string>
 #include <utility>
 
 #include "absl/container/flat_hash_map.h"
+#include "engine/base/mutex.h"
 #include "vigil/redis/lua/script.h"
 
 namespace vigil::redis::lua {
@@ -37,14 +37,15 @@ class ScriptCache {
   using Rank = std::pair<Origin, uint64_t>;  // the least is evicted first
   using Scripts = std::map<Rank, std::shared_ptr<const Script>>;
 
-  void Erase(Scripts::iterator entry);
+  void Erase(Scripts::iterator entry) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
 
   const size_t bytes_max_;
-  mutable std::mutex mutex_;  // guards what follows
-  Scripts scripts_;
-  absl::flat_hash_map<std::string, Scripts::iterator> by_sha_;
-  size_t bytes_ = 0;
-  uint64_t added_ = 0;
+  mutable Mutex mutex_;
+  Scripts scripts_ ABSL_GUARDED_BY(mutex_);
+  absl::flat_hash_map<std::string, Scripts::iterator> by_sha_
+      ABSL_GUARDED_BY(mutex_);
+  size_t bytes_ ABSL_GUARDED_BY(mutex_) = 0;
+  uint64_t added_ ABSL_GUARDED_BY(mutex_) = 0;
 };
 
 }  // namespace vigil::redis::lua

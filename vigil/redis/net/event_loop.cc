@@ -10,11 +10,6 @@
 #include "vigil/redis/session/session.h"
 
 namespace vigil::redis {
-namespace {
-
-constexpr absl::Duration kHandshakeTimeout = absl::Seconds(10);
-
-}  // namespace
 
 // Moves bytes between a socket and its Session. At most one read, one write and one
 // timer are under way, and each keeps the connection alive.
@@ -50,7 +45,7 @@ class EventLoop::Connection : public std::enable_shared_from_this<Connection> {
 
  private:
   void Handshake() {
-    handshake_deadline_ = absl::Now() + kHandshakeTimeout;
+    handshake_deadline_ = absl::Now() + session_->options().auth_timeout;
     tls_->async_handshake(
         asio::ssl::stream_base::server,
         [this, self = shared_from_this()](const asio::error_code& error) {
@@ -68,12 +63,12 @@ class EventLoop::Connection : public std::enable_shared_from_this<Connection> {
     if (!socket_.is_open()) return;
     try {
       const absl::Time now = absl::Now();
+      session_->Run(now);  // also during the handshake: it may have been killed
+      if (session_->done()) return Close();
       if (handshake_deadline_) {
         if (*handshake_deadline_ <= now) return Close();
         return WakeAt(*handshake_deadline_, now);
       }
-      session_->Run(now);
-      if (session_->done()) return Close();
       if (!writing_) Write();
       if (!reading_ && session_->wants_input()) Read();
       WakeAt(session_->deadline(), now);
@@ -144,7 +139,7 @@ class EventLoop::Connection : public std::enable_shared_from_this<Connection> {
 };
 
 absl::Status EventLoop::Start() {
-  auto thread = StartThread("vigil-redis", [this] {
+  auto thread = Thread::Start("vigil-redis", [this] {
     while (!io_.stopped()) {
       try {
         io_.run();
@@ -159,14 +154,14 @@ absl::Status EventLoop::Start() {
 }
 
 void EventLoop::Stop() {
-  if (!thread_.joinable()) return;
+  if (!thread_) return;
   asio::post(io_, [this] {
     stopping_ = true;
     for (const auto& connection : std::exchange(connections_, {}))
       connection->Close();
     work_.reset();
   });
-  thread_.join();
+  thread_.reset();
 }
 
 void EventLoop::Adopt(AcceptedSocket socket, asio::ssl::context* tls) {

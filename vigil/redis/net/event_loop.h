@@ -7,13 +7,14 @@
 #define VIGIL_REDIS_NET_EVENT_LOOP_H_
 
 #include <memory>
-#include <thread>
+#include <optional>
 #include <unordered_set>
 
 #include "absl/status/status.h"
+#include "engine/base/thread.h"
+#include "vigil/redis/dispatch/service.h"
 #include "vigil/redis/net/asio.h"
 #include "vigil/redis/net/sockets.h"
-#include "vigil/redis/session/service.h"
 
 namespace vigil::redis {
 
@@ -42,7 +43,7 @@ class EventLoop {
   // For the loop's thread only.
   std::unordered_set<std::shared_ptr<Connection>> connections_;
   bool stopping_ = false;
-  std::thread thread_;
+  std::optional<Thread> thread_;
 };
 
 }  // namespace vigil::redis

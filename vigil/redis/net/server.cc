@@ -1,5 +1,6 @@
 #include "vigil/redis/net/server.h"
 
+#include <sys/socket.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -8,15 +9,18 @@
 #include <list>
 #include <optional>
 #include <string>
-#include <thread>
 #include <utility>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "engine/base/clock.h"
+#include "engine/base/descriptor.h"
+#include "engine/base/thread.h"
 #include "vigil/redis/commands/groups.h"
 #include "vigil/redis/net/asio.h"
 #include "vigil/redis/net/event_loop.h"
 #include "vigil/redis/net/sockets.h"
+#include "vigil/redis/resp/text.h"
 
 namespace vigil::redis {
 namespace {
@@ -58,6 +62,24 @@ absl::StatusOr<asio::ssl::context> MakeTlsContext(const TlsOptions& tls) {
   }
 }
 
+// Whether a connection that has just got its descriptor may keep it. The descriptors
+// are the application's, so this looks at those that are free now, whoever has the
+// others. Clients leave a reserve. Many strangers leave twice as much, so that they
+// keep no client out of another port of this process.
+bool MakeRoom(Clients& clients) {
+  const size_t reserve = DescriptorReserve();
+  // So many may be a pool of real clients that is just connecting.
+  constexpr size_t kFewStrangers = 64;
+  const size_t free = FreeDescriptors(2 * reserve);
+  if (free < reserve) {
+    if (!clients.EvictStranger()) return false;
+    clients.EvictStranger();  // wins back what the application has taken since
+    return true;
+  }
+  if (free < 2 * reserve) clients.EvictStranger(kFewStrangers);
+  return true;
+}
+
 // Accepts on the first loop, and deals the connections out to all in turn.
 class AsioServer {
  public:
@@ -84,7 +106,7 @@ class AsioServer {
       if (!tls.ok()) return tls.status();
       tls_.emplace(*std::move(tls));
     }
-    const int cores = static_cast<int>(std::thread::hardware_concurrency());
+    const int cores = static_cast<int>(Thread::Cores());
     const int threads =
         options.threads > 0 ? options.threads : std::clamp(cores / 2, 1, 8);
     for (int i = 0; i < threads; ++i) {
@@ -126,7 +148,6 @@ class AsioServer {
     Socket socket;
     Timer pause;
     bool tls;
-    bool failing = false;
   };
 
   void AcceptSome(Listener& listener) {
@@ -134,27 +155,50 @@ class AsioServer {
     const auto again = [this, &listener](const asio::error_code&) {
       AcceptSome(listener);
     };
+    const auto pause = [&](int milliseconds) {
+      listener.pause.expires_after(std::chrono::milliseconds(milliseconds));
+      listener.pause.async_wait(again);
+    };
     // Then the loop's clients have their turn.
     constexpr int kAcceptedAtOnce = 64;
+    // An evicted client has its descriptor until its own loop has run.
+    constexpr size_t kEvictingMax = 8;
     for (int i = 0; i < kAcceptedAtOnce; ++i) {
+      if (service_->clients().evicting() >= kEvictingMax) return pause(1);
       auto accepted = Accept(listener.socket.native_handle(),
                              service_->options()->tcp_keepalive);
-      const bool failed_before =
-          std::exchange(listener.failing, !accepted.ok());
       if (!accepted.ok()) {
-        if (!failed_before) {
-          service_->Log(LogSeverity::kWarning,
-                        absl::StrCat("Redis clients have to wait: ",
-                                     accepted.status().message()));
-        }
-        listener.pause.expires_after(std::chrono::milliseconds(100));
-        return listener.pause.async_wait(again);
+        Warn(absl::StrCat("Redis clients have to wait: ",
+                          accepted.status().message()));
+        return pause(100);
       }
       if (!*accepted) break;
-      loops_[accepted_++ % loops_.size()]->Adopt(
-          std::move(**accepted), listener.tls ? &*tls_ : nullptr);
+      if (MakeRoom(service_->clients())) {
+        loops_[accepted_++ % loops_.size()]->Adopt(
+            std::move(**accepted), listener.tls ? &*tls_ : nullptr);
+      } else {
+        Refuse((*accepted)->descriptor, listener.tls);
+      }
     }
     listener.socket.async_wait(Socket::wait_read, again);
+  }
+
+  // Without a session, which would hold the descriptor; so also without TLS.
+  void Refuse(const Descriptor& socket, bool tls) {
+    const std::string reply = Concat({"-", kMaxClientsError, "\r\n"});
+    if (!tls) send(socket.get(), reply.data(), reply.size(), MSG_NOSIGNAL);
+    service_->statistics().Add(Counter::kRejectedConnections);
+    Warn(absl::StrCat("Redis clients are refused: few of the process' ",
+                      DescriptorLimit(),
+                      " file descriptors are free. Raise ulimit -n"));
+  }
+
+  // Strangers must not be able to fill the log.
+  void Warn(const std::string& line) {
+    const MonoTime now = SystemClock().Mono();
+    if (now < next_warning_) return;
+    next_warning_ = now + absl::Minutes(1);
+    service_->Log(LogSeverity::kWarning, line);
   }
 
   const std::unique_ptr<Service> service_;
@@ -163,12 +207,13 @@ class AsioServer {
   std::vector<std::unique_ptr<EventLoop>> loops_;
   std::list<Listener> listeners_;
   size_t accepted_ = 0;
+  MonoTime next_warning_;
   int port_ = 0;
   int tls_port_ = 0;
 };
 
 // A forked child has none of the threads, and shares the sockets with its parent: it
-// must leave all as it is.
+// must leave all as it is. Not by ForkDetector, which a shared libvigil hides.
 class ForkSafeServer final : public RedisServer {
  public:
   explicit ForkSafeServer(std::unique_ptr<AsioServer> server)

@@ -6,8 +6,8 @@
 
 #include "absl/status/statusor.h"
 #include "vigil/redis.h"
+#include "vigil/redis/dispatch/service.h"
 #include "vigil/redis/net/sockets.h"
-#include "vigil/redis/session/service.h"
 
 namespace vigil::redis {
 

@@ -1,11 +1,9 @@
 #include "vigil/redis/net/sockets.h"
 
 #include <arpa/inet.h>
-#include <netdb.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <sys/socket.h>
-#include <sys/stat.h>
 #include <sys/un.h>
 #include <unistd.h>
 
@@ -13,14 +11,12 @@
 #include <cerrno>
 #include <filesystem>
 #include <memory>
-#include <system_error>
 
 #include "absl/strings/str_cat.h"
+#include "engine/base/listen.h"
 
 namespace vigil::redis {
 namespace {
-
-constexpr int kSocketFlags = SOCK_NONBLOCK | SOCK_CLOEXEC;
 
 union SocketAddress {
   sockaddr any;
@@ -63,99 +59,47 @@ bool IsLoopback(const SocketAddress& address) {
              : IN6_IS_ADDR_LOOPBACK(&address.v6.sin6_addr);
 }
 
-bool IsShortage(int error) {
-  return error == EMFILE || error == ENFILE || error == ENOBUFS ||
-         error == ENOMEM;
-}
-
-// Of errno. kNotFound: this machine has no such address.
-absl::Status ListenError(const std::string& where) {
-  const int error = errno;
-  const bool absent = error == EADDRNOTAVAIL || error == EAFNOSUPPORT;
+absl::Status ListenError(const std::string& where, const absl::Status& why) {
   return absl::Status(
-      IsShortage(error) ? absl::StatusCode::kResourceExhausted
-      : absent          ? absl::StatusCode::kNotFound
-                        : absl::StatusCode::kUnavailable,
+      absl::IsNotFound(why) ? absl::StatusCode::kUnavailable : why.code(),
       absl::StrCat("cannot listen for Redis clients on ", where, ": ",
-                   std::generic_category().message(error)));
+                   why.message()));
 }
 
-absl::StatusOr<Descriptor> ListenTcp(const std::string& host, int port) {
+// As in Redis, an address is of IPv4 or of IPv6, never of both.
+absl::StatusOr<std::vector<Descriptor>> ListenAsRedis(const std::string& host,
+                                                      int port) {
   const std::string name = host == "*"     ? "0.0.0.0"
                            : host == "::*" ? "::"
                                            : host;
-  addrinfo hints{};
-  hints.ai_family = name.find(':') == std::string::npos ? AF_INET : AF_INET6;
-  hints.ai_socktype = SOCK_STREAM;
-  addrinfo* found = nullptr;
-  if (const int error = getaddrinfo(name.c_str(), std::to_string(port).c_str(),
-                                    &hints, &found)) {
-    return absl::NotFoundError(
-        absl::StrCat("cannot listen for Redis clients on ", host, ": ",
-                     gai_strerror(error)));
-  }
-  const std::unique_ptr<addrinfo, void (*)(addrinfo*)> owner(found,
-                                                             freeaddrinfo);
-  const std::string where = absl::StrCat(host, ":", port);
-  Descriptor socket(::socket(found->ai_family, SOCK_STREAM | kSocketFlags, 0));
-  if (socket.get() < 0) return ListenError(where);
-  SetOption(socket.get(), SOL_SOCKET, SO_REUSEADDR, 1);
-  if (found->ai_family == AF_INET6)
-    SetOption(socket.get(), IPPROTO_IPV6, IPV6_V6ONLY, 1);
-  if (bind(socket.get(), found->ai_addr, found->ai_addrlen) != 0 ||
-      listen(socket.get(), SOMAXCONN) != 0)
-    return ListenError(where);
-  return socket;
+  const bool v6 = name.find(':') != std::string::npos;
+  return ListenOnTcp(name.c_str(), std::to_string(port),
+                     v6 ? AF_INET6 : AF_INET, [v6](int socket) {
+                       if (v6) SetOption(socket, IPPROTO_IPV6, IPV6_V6ONLY, 1);
+                     });
 }
 
 absl::Status ListenOnAll(const std::vector<std::string>& hosts, int port,
                          bool tls, std::vector<ListeningSocket>& sockets) {
   absl::Status outcome;  // the last error, until there is a socket
   const size_t before = sockets.size();
-  for (const std::string& host : hosts) {
-    const bool optional = host.starts_with('-');
-    absl::StatusOr<Descriptor> socket = ListenTcp(host.substr(optional), port);
-    if (socket.ok()) {
-      port = PortOf(LocalAddress(socket->get()));
-      sockets.push_back({*std::move(socket), port, tls});
-      continue;
+  for (const std::string& each : hosts) {
+    const bool optional = each.starts_with('-');
+    const std::string host = each.substr(optional);
+    auto opened = ListenAsRedis(host, port);
+    if (!opened.ok()) {
+      outcome = ListenError(absl::StrCat(host, ":", port), opened.status());
+      if (optional && absl::IsNotFound(opened.status())) continue;
+      return outcome;
     }
-    if (!absl::IsNotFound(socket.status())) return socket.status();
-    outcome = absl::UnavailableError(socket.status().message());
-    if (!optional) return outcome;
+    port = BoundPort(opened->front().get());
+    for (Descriptor& socket : *opened)
+      sockets.push_back({std::move(socket), port, tls});
   }
   return sockets.size() > before ? absl::OkStatus() : outcome;
 }
 
-absl::StatusOr<Descriptor> ListenUnix(const std::string& path,
-                                      int permissions) {
-  SocketAddress address{.local = {AF_UNIX, {}}};
-  if (path.size() >= sizeof address.local.sun_path) {
-    return absl::InvalidArgumentError(absl::StrCat(
-        "unix_socket is ", path, ", but must have at most 107 bytes"));
-  }
-  path.copy(address.local.sun_path, path.size());
-  struct stat file;
-  if (const Descriptor probe(::socket(AF_UNIX, SOCK_STREAM | kSocketFlags, 0));
-      lstat(path.c_str(), &file) == 0 && S_ISSOCK(file.st_mode) &&
-      connect(probe.get(), &address.any, sizeof address.local) != 0 &&
-      errno == ECONNREFUSED)
-    unlink(path.c_str());
-  Descriptor socket(::socket(AF_UNIX, SOCK_STREAM | kSocketFlags, 0));
-  // Nobody can connect before listen(), so the mode holds from the first client on.
-  if (socket.get() >= 0 &&
-      bind(socket.get(), &address.any, sizeof address.local) == 0 &&
-      chmod(path.c_str(), static_cast<mode_t>(permissions)) == 0 &&
-      listen(socket.get(), SOMAXCONN) == 0)
-    return socket;
-  return ListenError(path);
-}
-
 }  // namespace
-
-Descriptor::~Descriptor() {
-  if (number_ >= 0) close(number_);
-}
 
 ListeningSockets::~ListeningSockets() {
   if (!file.empty()) unlink(file.c_str());
@@ -172,9 +116,10 @@ absl::StatusOr<std::shared_ptr<const ListeningSockets>> ListeningSockets::Open(
       return s;
   }
   if (!options.unix_socket.empty()) {
-    auto socket =
-        ListenUnix(options.unix_socket, options.unix_socket_permissions);
-    if (!socket.ok()) return socket.status();
+    auto socket = ListenOnUnixSocket(
+        options.unix_socket,
+        static_cast<mode_t>(options.unix_socket_permissions));
+    if (!socket.ok()) return ListenError(options.unix_socket, socket.status());
     sockets->all.push_back({*std::move(socket)});
     sockets->file = std::filesystem::absolute(options.unix_socket);
   }
@@ -185,9 +130,10 @@ absl::StatusOr<std::optional<AcceptedSocket>> Accept(int listening,
                                                      absl::Duration keepalive) {
   SocketAddress remote{.local = {}};
   socklen_t size = sizeof remote;
-  const int socket = accept4(listening, &remote.any, &size, kSocketFlags);
-  if (socket < 0 && IsShortage(errno))
-    return absl::ResourceExhaustedError(std::generic_category().message(errno));
+  const int socket =
+      accept4(listening, &remote.any, &size, SOCK_NONBLOCK | SOCK_CLOEXEC);
+  if (socket < 0 && LacksDescriptors(errno))
+    return absl::ErrnoToStatus(errno, "accept");
   if (socket < 0) return std::nullopt;
   Descriptor descriptor(socket);
   const SocketAddress local = LocalAddress(socket);

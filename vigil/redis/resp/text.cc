@@ -55,37 +55,6 @@ std::optional<std::string> TakeWord(std::string_view& rest) {
   return word;
 }
 
-// Takes what stands for one byte from the front of `pattern`, and returns whether
-// that byte may be `c`.
-bool TakeAtom(std::string_view& pattern, unsigned char c) {
-  const auto take = [&pattern] {
-    const auto first = static_cast<unsigned char>(pattern[0]);
-    pattern.remove_prefix(1);
-    return first;
-  };
-  const unsigned char first = take();
-  if (first == '?') return true;
-  if (first == '\\' && !pattern.empty()) return take() == c;
-  if (first != '[') return first == c;
-  const bool negated = pattern.starts_with('^');
-  if (negated) take();
-  bool found = false;
-  while (!pattern.empty()) {
-    const unsigned char from = take();
-    if (from == ']') break;
-    if (from == '\\' && !pattern.empty()) {
-      found |= take() == c;
-    } else if (pattern.size() >= 2 && pattern[0] == '-') {
-      take();
-      const unsigned char to = take();
-      found |= std::min(from, to) <= c && c <= std::max(from, to);
-    } else {
-      found |= from == c;
-    }
-  }
-  return found != negated;
-}
-
 }  // namespace
 
 std::optional<int64_t> ParseInteger(std::string_view text) {
@@ -106,6 +75,14 @@ bool Is(std::string_view word, std::string_view keyword) {
       });
 }
 
+bool IsSecret(std::string_view guess, std::string_view secret) {
+  size_t difference = guess.size() ^ secret.size();
+  for (size_t i = 0; i < guess.size(); ++i)
+    difference |=
+        static_cast<unsigned char>(guess[i] ^ secret[i % secret.size()]);
+  return difference == 0;
+}
+
 std::optional<std::vector<std::string>> SplitWords(std::string_view line) {
   std::vector<std::string> words;
   while (true) {
@@ -115,31 +92,6 @@ std::optional<std::vector<std::string>> SplitWords(std::string_view line) {
     if (!word) return std::nullopt;
     words.push_back(*std::move(word));
   }
-}
-
-// Only the last star is ever tried again, so the time is at most the product of
-// the two lengths.
-bool MatchesGlob(std::string_view pattern, std::string_view text) {
-  bool starred = false;
-  std::string_view after_star;
-  size_t star_end = 0;  // in the text
-  for (size_t at = 0; at < text.size();) {
-    if (pattern.starts_with('*')) {
-      pattern.remove_prefix(1);
-      starred = true;
-      after_star = pattern;
-      star_end = at;
-    } else if (!pattern.empty() &&
-               TakeAtom(pattern, static_cast<unsigned char>(text[at]))) {
-      ++at;
-    } else if (starred) {
-      pattern = after_star;
-      at = ++star_end;
-    } else {
-      return false;
-    }
-  }
-  return pattern.find_first_not_of('*') == std::string_view::npos;
 }
 
 std::string Quoted(std::string_view bytes) {

@@ -1,4 +1,4 @@
-// Numbers, keywords, patterns and quoted words, as Redis reads and writes them.
+// Numbers, keywords and quoted words, as Redis reads and writes them.
 #ifndef VIGIL_REDIS_RESP_TEXT_H_
 #define VIGIL_REDIS_RESP_TEXT_H_
 
@@ -24,13 +24,13 @@ std::optional<int64_t> ParseInteger(std::string_view text);
 // Whether `word` is `keyword` in any case. REQUIRES: `keyword` is in lower case.
 bool Is(std::string_view word, std::string_view keyword);
 
+// The time that it takes tells nothing about `secret`. REQUIRES: that is not empty.
+bool IsSecret(std::string_view guess, std::string_view secret);
+
 // The words of an inline command, or of a line of redis.conf. A word may be in
 // "double quotes", with \n, \xff and the like, or in 'single' ones. nullopt:
 // a quote is not closed, or not followed by a space.
 std::optional<std::vector<std::string>> SplitWords(std::string_view line);
-
-// Whether `text` matches a pattern with * ? [a-z] and backslashes.
-bool MatchesGlob(std::string_view pattern, std::string_view text);
 
 // In double quotes, such that SplitWords returns `bytes`.
 std::string Quoted(std::string_view bytes);

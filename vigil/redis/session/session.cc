@@ -5,8 +5,8 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "vigil/redis/dispatch/call.h"
 #include "vigil/redis/resp/text.h"
-#include "vigil/redis/session/call.h"
 
 namespace vigil::redis {
 namespace {
@@ -74,13 +74,19 @@ Session::Session(Service& service, Peer peer, std::function<void()> wake,
   state_.authenticated = options_->password.empty();
   info_.connected_at = info_.active_at = now;
   PublishInfo();
-  if (service_.clients().size() > options_->clients_max) {
-    NewReply().Error("ERR max number of clients reached");
+  Clients& clients = service_.clients();
+  // Where nobody has to authenticate, a silent client is as good as a new one.
+  const bool may_evict = !options_->password.empty() || options_->tls_port;
+  if (clients.size() > options_->clients_max &&
+      !(may_evict && clients.EvictStranger())) {
+    NewReply().Error(kMaxClientsError);
   } else if (options_->protected_mode && options_->password.empty() &&
              !mailbox_->peer().is_local) {
     NewReply().Error(kProtectedModeError);
   }
   closing_ = output_.size() > 0;
+  // One that is refused has no place that it could give to another.
+  if (!closing_) clients.AddStranger(*mailbox_);
   service_.statistics().Add(closing_ ? Counter::kRejectedConnections
                                      : Counter::kConnections);
 }
@@ -122,7 +128,7 @@ void Session::Run(absl::Time now) {
           state_.queue.memory_bytes() >
       options_->input_bytes_max)
     Disconnect("its input is over the limit (client-query-buffer-limit)");
-  if (idle_deadline() <= now) closed_ = true;
+  if (std::min(idle_deadline(), auth_deadline()) <= now) closed_ = true;
   PublishInfo();
 }
 
@@ -166,6 +172,10 @@ bool Session::RunNextCommand() {
   // The limit by which the reply is cut, even if the command raises it.
   const size_t limit = output_bytes_max();
   if (!parser_.arguments().empty()) Dispatch(parser_.arguments());
+  if (stranger_ && !needs_auth()) {
+    stranger_ = false;
+    service_.clients().RemoveStranger(*mailbox_);
+  }
   if (output_.size() > limit) OutputOverflowed();
   if (wait_.kind != Wait::Kind::kPause) input_.Consume(parser_.consumed());
   return true;
@@ -508,8 +518,20 @@ absl::Time Session::idle_deadline() const {
   return info_.active_at + options_->idle_timeout;
 }
 
+absl::Time Session::auth_deadline() const {
+  // CLIENT PAUSE holds back AUTH, too.
+  if (!stranger_ || !needs_auth() || wait_.kind != Wait::Kind::kNone)
+    return absl::InfiniteFuture();
+  return info_.connected_at + options_->auth_timeout;
+}
+
 absl::Time Session::deadline() const {
-  return std::min(wait_.deadline, idle_deadline());
+  return std::min({wait_.deadline, idle_deadline(), auth_deadline()});
+}
+
+// Here, because dispatch/ does not know what a session holds.
+bool Call::from_subscriber() const {
+  return context_.session != nullptr && session().state().is_subscriber();
 }
 
 }  // namespace vigil::redis

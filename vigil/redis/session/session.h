@@ -21,14 +21,14 @@
 #include <utility>
 
 #include "absl/time/time.h"
+#include "vigil/redis/dispatch/runner.h"
+#include "vigil/redis/dispatch/service.h"
+#include "vigil/redis/pubsub/mailbox.h"
 #include "vigil/redis/resp/reply.h"
 #include "vigil/redis/resp/request_parser.h"
 #include "vigil/redis/session/input_buffer.h"
-#include "vigil/redis/session/mailbox.h"
 #include "vigil/redis/session/output_buffer.h"
 #include "vigil/redis/session/prefetcher.h"
-#include "vigil/redis/session/runner.h"
-#include "vigil/redis/session/service.h"
 
 namespace vigil::redis {
 
@@ -165,6 +165,7 @@ class Session {
   Context NewContext();
   size_t output_bytes_max() const;
   absl::Time idle_deadline() const;
+  absl::Time auth_deadline() const;
 
   Service& service_;
   const std::shared_ptr<Mailbox> mailbox_;
@@ -183,7 +184,8 @@ class Session {
   // Of the running command, if its write has not reached this Ack yet.
   std::optional<std::pair<Receipt, Ack>> unacknowledged_;
   Wait wait_;
-  uint64_t waits_ = 0;  // tells a late answer from the present wait's
+  uint64_t waits_ = 0;    // tells a late answer from the present wait's
+  bool stranger_ = true;  // see Clients
   bool awaiting_ack_ = false;
   bool in_exec_ = false;
   bool input_ended_ = false;

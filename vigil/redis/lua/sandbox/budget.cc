@@ -84,6 +84,14 @@ int Budget::Uninterrupted(lua_State* L, lua_CFunction function) {
   return function(L);
 }
 
+bool Budget::WorksInVain(lua_State* L) {
+  if (lua_getallocf(L, nullptr) != Allocate) return false;
+  Budget& self = Of(L);
+  if (!self.uninterrupted_) return false;
+  self.Update(0);
+  return self.overrun_ != Overrun::kNone;
+}
+
 bool Budget::Grant(size_t size, size_t new_size) {
   if (new_size <= size || main_ == nullptr) return true;
   const bool large = new_size > kLargeBytes;

@@ -39,6 +39,9 @@ class Budget {
   // Calls `function` and refuses it no memory. For foreign code that would leak
   // if it were interrupted; the caller has checked how much it can need.
   int Uninterrupted(lua_State* L, lua_CFunction function);
+  // Whether such a function is running, and there is an overrun. `L` may be a
+  // state of the application.
+  static bool WorksInVain(lua_State* L);
 
   size_t limit_bytes() const { return limit_bytes_; }
   Overrun overrun() const { return overrun_; }

@@ -74,6 +74,14 @@ class JsonSize {
       last = std::min(last, std::max(items * sparse_ratio_, sparse_safe_));
     }
     bytes_ += 3 + 5 * std::max(last - items, 0.0);
+    if (last <= items || bytes_ > kMaxJsonBytes) return;
+    // The search for a missing index may pass all keys of the table. If these
+    // searches end in time, the library's will, too.
+    for (int i = 1; i <= last; ++i) {
+      if (i % 16 == 0) Budget::Of(L_).Check(L_, static_cast<size_t>(bytes_));
+      lua_rawgeti(L_, table, i);
+      lua_pop(L_, 1);
+    }
   }
 
   lua_State* const L_;

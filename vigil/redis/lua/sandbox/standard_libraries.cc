@@ -74,10 +74,16 @@ int Unpack(lua_State* L) {
   luaL_checktype(L, 1, LUA_TTABLE);
   const int64_t first = luaL_optint(L, 2, 1);
   const int64_t last = luaL_optint(L, 3, lua_objlen(L, 1));
-  if (last - first >= LUAI_MAXCSTACK) {
+  const int64_t count = std::max<int64_t>(last - first + 1, 0);
+  if (count > LUAI_MAXCSTACK || !lua_checkstack(L, static_cast<int>(count))) {
     return luaL_error(L, "too many results to unpack");
   }
-  return CallWrapped(L);
+  for (int64_t i = first; i <= last; ++i) {
+    // The search for a missing index may pass all keys of the table.
+    if (i % 16 == 0) Budget::Of(L).Check(L);
+    lua_rawgeti(L, 1, static_cast<int>(i));
+  }
+  return static_cast<int>(count);
 }
 
 // Settings would outlast the script, and can make each allocation a full cycle.
@@ -88,24 +94,40 @@ int CollectGarbage(lua_State* L) {
   return 1;
 }
 
-// table.insert and table.remove move each index up to the length, present or
-// not. A few keys make a length of 2^30, and a position may be negative.
-void CheckShift(lua_State* L) {
-  constexpr int64_t kMaxShift = 1 << 24;  // elements that fill the memory
+// table.insert and table.remove move each index up to the length, present or not. A
+// few keys make a length of 2^30, a position may be negative, and each move may
+// rehash the whole table.
+void MoveElement(lua_State* L, int64_t from, int64_t to) {
+  if (to % 16 == 0) Budget::Of(L).Check(L);
+  lua_rawgeti(L, 1, static_cast<int>(from));
+  lua_rawseti(L, 1, static_cast<int>(to));
+}
+
+int64_t CheckLength(lua_State* L) {
   luaL_checktype(L, 1, LUA_TTABLE);
-  const auto length = static_cast<int64_t>(lua_objlen(L, 1));
-  luaL_argcheck(L, length - luaL_checkint(L, 2) <= kMaxShift, 2,
-                "too many elements to move");
+  return static_cast<int64_t>(lua_objlen(L, 1));
 }
 
 int TableInsert(lua_State* L) {
-  if (lua_gettop(L) == 3) CheckShift(L);
-  return Writing(L);
+  if (PushReadOnlyContents(L, 1)) RaiseReadOnly(L, /*level=*/0);
+  const int64_t end = CheckLength(L) + 1;
+  if (lua_gettop(L) != 2 && lua_gettop(L) != 3)
+    return luaL_error(L, "wrong number of arguments to 'insert'");
+  const int64_t position = lua_gettop(L) == 2 ? end : luaL_checkint(L, 2);
+  for (int64_t i = end; i > position; --i) MoveElement(L, i - 1, i);
+  lua_rawseti(L, 1, static_cast<int>(position));
+  return 0;
 }
 
 int TableRemove(lua_State* L) {
-  if (!lua_isnoneornil(L, 2)) CheckShift(L);
-  return CallWrapped(L);
+  const int64_t last = CheckLength(L);
+  const int position = luaL_optint(L, 2, last);
+  if (position < 1 || position > last) return 0;
+  lua_rawgeti(L, 1, position);
+  for (int64_t i = position; i < last; ++i) MoveElement(L, i + 1, i);
+  lua_pushnil(L);
+  lua_rawseti(L, 1, static_cast<int>(last));
+  return 1;
 }
 
 // With a function to call, each comparison passes the hook.
@@ -168,7 +190,7 @@ void OpenBase(lua_State* L) {
   Wrap(L, "rawget", Reading);
   Wrap(L, "rawset", Writing);
   Wrap(L, "setmetatable", Writing);
-  Wrap(L, "unpack", Unpack);
+  Define(L, "unpack", Unpack);
   // pairs returns its upvalue as the iterator.
   lua_getfield(L, -1, "pairs");
   lua_getfield(L, -2, "next");
@@ -178,8 +200,8 @@ void OpenBase(lua_State* L) {
 
 void OpenTable(lua_State* L) {
   OpenOriginal(L, luaopen_table);
-  Wrap(L, "insert", TableInsert);
-  Wrap(L, "remove", TableRemove);
+  Define(L, "insert", TableInsert);
+  Define(L, "remove", TableRemove);
   Wrap(L, "sort", TableSort);
 }
 

@@ -1,0 +1,49 @@
+#include "engine/base/descriptor.h"
+
+#include <poll.h>
+#include <sys/resource.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <climits>
+#include <iterator>
+
+namespace vigil {
+
+Descriptor::~Descriptor() {
+  if (number_ >= 0) close(number_);
+}
+
+size_t DescriptorLimit() {
+  rlimit limit{};
+  if (getrlimit(RLIMIT_NOFILE, &limit) != 0) return INT_MAX;
+  return std::min<rlim_t>(limit.rlim_cur, INT_MAX);
+}
+
+size_t DescriptorReserve() {
+  return std::clamp<size_t>(DescriptorLimit() / 8, 16, 256);
+}
+
+size_t FreeDescriptors(size_t wanted) {
+  size_t found = 0;
+  // From the top: the lowest numbers are given out first.
+  for (size_t end = DescriptorLimit(); end > 0 && found < wanted;) {
+    pollfd batch[256];  // one system call tells of them all
+    const size_t size = std::min(end, std::size(batch));
+    for (size_t i = 0; i < size; ++i)
+      batch[i] = {static_cast<int>(--end), 0, 0};
+    while (poll(batch, size, 0) < 0) {
+      if (errno != EINTR) return wanted;  // not known, so nobody is refused
+    }
+    for (size_t i = 0; i < size; ++i) found += batch[i].revents == POLLNVAL;
+  }
+  return std::min(found, wanted);
+}
+
+bool LacksDescriptors(int error) {
+  return error == EMFILE || error == ENFILE || error == ENOBUFS ||
+         error == ENOMEM;
+}
+
+}  // namespace vigil

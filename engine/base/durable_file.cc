@@ -1,0 +1,89 @@
+#include "engine/base/durable_file.h"
+
+#include <fcntl.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <cerrno>
+#include <cstdio>
+#include <filesystem>
+#include <system_error>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/string_view.h"
+
+namespace vigil {
+namespace {
+
+std::string FolderOf(const std::string& path) {
+  const std::string folder = std::filesystem::path(path).parent_path().string();
+  return folder.empty() ? "." : folder;
+}
+
+absl::Status FileError(const std::string& path, std::string_view what,
+                       int error) {
+  return absl::InternalError(
+      absl::StrCat(path, ": ", absl::string_view(what.data(), what.size()),
+                   ": ", std::generic_category().message(error)));
+}
+
+}  // namespace
+
+DurableFile::DurableFile(const std::string& path) : path_(path) {
+  const std::string folder = FolderOf(path);
+  if (mkdir(folder.c_str(), 0700) == 0) {
+    status_ = SyncDirectory(FolderOf(folder));
+  } else if (errno != EEXIST) {
+    Keep("its directory cannot be created", errno);
+    return;
+  }
+  fd_ = open(path.c_str(), O_CREAT | O_TRUNC | O_WRONLY | O_CLOEXEC, 0600);
+  if (fd_ < 0) Keep("cannot be created", errno);
+}
+
+DurableFile::~DurableFile() {
+  if (fd_ >= 0) close(fd_);
+}
+
+void DurableFile::Keep(std::string_view what, int error) {
+  status_.Update(FileError(path_, what, error));
+}
+
+void DurableFile::Append(std::string_view bytes) {
+  while (status_.ok() && !bytes.empty()) {
+    const ssize_t written = write(fd_, bytes.data(), bytes.size());
+    if (written >= 0) {
+      bytes.remove_prefix(static_cast<size_t>(written));
+    } else if (errno != EINTR) {
+      Keep("cannot be written", errno);
+    }
+  }
+}
+
+absl::Status DurableFile::Finish() {
+  if (status_.ok() && fsync(fd_) != 0) Keep("cannot be synced", errno);
+  if (status_.ok()) status_ = SyncDirectory(FolderOf(path_));
+  return status_;
+}
+
+absl::Status SyncDirectory(const std::string& dir) {
+  const int fd = open(dir.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+  if (fd < 0) return FileError(dir, "cannot be opened", errno);
+  const int error = fsync(fd) == 0 ? 0 : errno;
+  close(fd);
+  // Some file systems cannot sync directories, and return EINVAL.
+  if (error == 0 || error == EINVAL) return absl::OkStatus();
+  return FileError(dir, "cannot be synced", error);
+}
+
+absl::Status ReplaceFile(const std::string& path, std::string_view bytes) {
+  const std::string next = path + ".tmp";
+  DurableFile file(next);
+  file.Append(bytes);
+  if (absl::Status s = file.Finish(); !s.ok()) return s;
+  if (std::rename(next.c_str(), path.c_str()) != 0)
+    return FileError(path, "cannot be replaced", errno);
+  return SyncDirectory(FolderOf(path));
+}
+
+}  // namespace vigil

@@ -1,0 +1,44 @@
+// DurableFile: writes a new file. After Finish() has returned OK, its contents
+// and its name are on disk.
+//
+// Thread-compatible.
+#ifndef VIGIL_ENGINE_BASE_DURABLE_FILE_H_
+#define VIGIL_ENGINE_BASE_DURABLE_FILE_H_
+
+#include <string>
+#include <string_view>
+
+#include "absl/status/status.h"
+
+namespace vigil {
+
+class DurableFile {
+ public:
+  // Replaces a file of this name. Creates its directory, but not the parents.
+  explicit DurableFile(const std::string& path);
+  // Closes the file, finished or not.
+  ~DurableFile();
+  DurableFile(const DurableFile&) = delete;
+  DurableFile& operator=(const DurableFile&) = delete;
+
+  // Finish() returns the first error.
+  void Append(std::string_view bytes);
+  // kInternal: the file is missing or incomplete; the message says why.
+  absl::Status Finish();
+
+ private:
+  void Keep(std::string_view what, int error);
+
+  const std::string path_;
+  int fd_ = -1;
+  absl::Status status_;
+};
+
+// Puts the names in `dir` on disk. Errors of both are kInternal.
+absl::Status SyncDirectory(const std::string& dir);
+// After a crash the file has its old contents or `bytes`; after OK, `bytes`.
+absl::Status ReplaceFile(const std::string& path, std::string_view bytes);
+
+}  // namespace vigil
+
+#endif  // VIGIL_ENGINE_BASE_DURABLE_FILE_H_

@@ -1,0 +1,95 @@
+// RunningBodies: the transactions that hold locks at this moment.
+//
+// A body is foreign code, and may never end. Nothing can interrupt it, but another
+// thread can see that it is still the same one (replication/lock_watchdog.h), and
+// revoke its right to commit. A transaction pays a few stores for that, in the slot
+// of its first shard; it takes no further lock, and reads no clock.
+//
+// Thread-safety: thread-safe, and no method waits.
+#ifndef VIGIL_ENGINE_RUNNING_BODIES_H_
+#define VIGIL_ENGINE_RUNNING_BODIES_H_
+
+#include <atomic>
+#include <cstddef>
+#include <cstdint>
+#include <vector>
+
+#include "absl/time/time.h"
+#include "absl/types/span.h"
+#include "engine/base/lock_holder.h"
+
+namespace vigil::engine {
+
+class RunningBodies {
+  struct Slot;
+
+ public:
+  explicit RunningBodies(size_t shards) : slots_(shards) {
+    for (size_t i = 0; i < shards; ++i) slots_[i].state = i * kIdUnit;
+  }
+
+  // One run of a body. Lifetime: within that of the locks of `shards`.
+  class Run {
+   public:
+    Run(RunningBodies& bodies, absl::Span<const size_t> shards,
+        absl::Duration busy_after)
+        : slot_(shards.empty() ? nullptr : &bodies.slots_[shards.front()]) {
+      if (slot_ == nullptr) return;
+      ended_ = slot_->state.load(kRelaxed) / kIdUnit * kIdUnit +
+               bodies.slots_.size() * kIdUnit;
+      slot_->busy_after_ms.store(absl::ToInt64Milliseconds(busy_after),
+                                 kRelaxed);
+      slot_->state.store(ended_ | kRuns, std::memory_order_release);
+    }
+    ~Run() {
+      if (slot_ != nullptr) slot_->state.store(ended_, kRelaxed);
+    }
+    Run(const Run&) = delete;
+    Run& operator=(const Run&) = delete;
+
+    bool revoked() const {
+      return slot_ != nullptr && (slot_->state.load() & kRevoked) != 0;
+    }
+
+   private:
+    Slot* const slot_;  // null: it holds no lock
+    uint64_t ended_ = 0;
+  };
+
+  std::vector<LockHolder> List() const {
+    std::vector<LockHolder> running;
+    for (const Slot& slot : slots_) {
+      const uint64_t state = slot.state;
+      if ((state & kRuns) == 0) continue;
+      running.push_back(
+          {state / kIdUnit, absl::Milliseconds(slot.busy_after_ms.load())});
+    }
+    return running;
+  }
+
+  // Does nothing if that body has ended.
+  void Revoke(uint64_t id) {
+    uint64_t runs = id * kIdUnit | kRuns;
+    slots_[id % slots_.size()].state.compare_exchange_strong(runs,
+                                                             runs | kRevoked);
+  }
+
+ private:
+  static constexpr std::memory_order kRelaxed = std::memory_order_relaxed;
+  // A state is the id of the slot's last body, and these bits. The ids of a slot
+  // are its number, modulo the number of slots.
+  static constexpr uint64_t kRuns = 1;
+  static constexpr uint64_t kRevoked = 2;
+  static constexpr uint64_t kIdUnit = 4;
+
+  struct alignas(64) Slot {
+    std::atomic<uint64_t> state;
+    std::atomic<int64_t> busy_after_ms;
+  };
+
+  std::vector<Slot> slots_;
+};
+
+}  // namespace vigil::engine
+
+#endif  // VIGIL_ENGINE_RUNNING_BODIES_H_

@@ -1,0 +1,98 @@
+"""No port of vigil-server is open to somebody whom its Redis port refuses.
+
+    server_ports_test.py VIGIL-SERVER [Class[.test] ...]
+
+Each test has a network namespace, in which STRANGER is an address that is not loopback.
+"""
+
+import base64
+import ctypes
+import http.client
+import os
+import pathlib
+import socket
+import subprocess
+
+import redis
+
+from server_fixture import Test, main
+from deployment import until
+
+STRANGER = "192.0.2.7"
+CLONE_NEWUSER, CLONE_NEWNET = 0x10000000, 0x40000000
+
+
+class Ports(Test):
+    def setUp(self):
+        user, group = os.getuid(), os.getgid()
+        if ctypes.CDLL(None).unshare(CLONE_NEWNET | (CLONE_NEWUSER if user else 0)) != 0:
+            self.skipTest("this machine allows no network namespace")
+        if user:
+            pathlib.Path("/proc/self/uid_map").write_text(f"0 {user} 1")
+            pathlib.Path("/proc/self/setgroups").write_text("deny")
+            pathlib.Path("/proc/self/gid_map").write_text(f"0 {group} 1")
+        subprocess.run(["ip", "-batch", "-"], text=True, check=True,
+                       input=f"link set lo up\naddress add {STRANGER}/32 dev lo\n")
+        super().setUp()
+        self.metrics = self.deployment.free_port()
+
+    def exposed(self, *arguments, **options):
+        server = self.server("--replica-announce-ip", STRANGER, *arguments, **options)
+        server.command += ["--bind", "*"]
+        return server.start().ready()
+
+    def scrape(self, host=STRANGER, password=None):
+        """The status of the answer."""
+        proof = base64.b64encode(f"default:{password}".encode()).decode()
+        link = http.client.HTTPConnection(host, self.metrics, timeout=60)
+        self.addCleanup(link.close)
+        link.request("GET", "/metrics", headers={"Authorization": f"Basic {proof}"} if password else {})
+        return link.getresponse().status
+
+    def test_protected_mode_is_refused_while_the_nodes_port_would_stay_open(self):
+        server = self.exposed("--protected-mode", "no")
+        with self.assertRaisesRegex(redis.ResponseError, "would stay open"):
+            server.redis.config_set("protected-mode", "yes")
+        self.assertEqual(server.redis.config_get("protected-mode"), {"protected-mode": "no"})
+
+    def test_and_so_is_the_removal_of_the_password(self):
+        server = self.exposed(password="p")
+        server.redis.config_set("masterauth", "")  # or the node's port would keep that one
+        with self.assertRaisesRegex(redis.ResponseError, "would stay open"):
+            server.redis.config_set("requirepass", "")
+
+    def test_a_node_that_is_opened_again_obeys_what_was_set(self):
+        master = self.exposed("--protected-mode", "no")
+        master.redis.set("key", "value")
+        server = self.server("--protected-mode", "no")
+        server.command += ["--bind", "*"]  # it finds only loopback, until it calls the master
+        server.start().ready().redis.config_set("protected-mode", "yes")
+        server.redis.execute_command("REPLICAOF", STRANGER, master.port)
+        until(lambda: server.redis.get("key"))
+        with self.assertRaises(ConnectionRefusedError):
+            socket.create_connection((STRANGER, server.port + 10000)).close()
+
+    def test_a_replica_says_why_a_master_that_knows_only_loopback_is_of_no_use(self):
+        master = self.server("--protected-mode", "no", "--replica-announce-ip", "127.0.0.1")
+        master.command += ["--bind", "*"]
+        master.start().ready()
+        elsewhere = "198.51.100.1"  # leads to the master, but is no address of this machine
+        subprocess.run(["ip", "route", "add", elsewhere, "dev", "lo"], check=True)
+        if subprocess.run(["nft", "table ip t { chain c { type nat hook output priority 0; "
+                           f"ip daddr {elsewhere} dnat to {STRANGER}; }}; }}"]).returncode != 0:
+            self.skipTest("this kernel translates no addresses")
+        with self.assertRaisesRegex(redis.ResponseError, "only on its own machine"):
+            self.server().start().ready().redis.execute_command("REPLICAOF", elsewhere, master.port)
+
+    def test_metrics_follow_protected_mode_and_the_password(self):
+        server = self.exposed("--protected-mode", "no", "--metrics-port", self.metrics,
+                              "--group-secret", "sixteen bytes or more")
+        self.assertEqual(self.scrape(), 200)
+        server.redis.config_set("protected-mode", "yes")
+        self.assertEqual((self.scrape(), self.scrape("127.0.0.1")), (403, 200))
+        server.redis.config_set("requirepass", "p")
+        self.assertEqual([self.scrape(password=each) for each in (None, "q", "p")], [401, 401, 200])
+
+
+if __name__ == "__main__":
+    main()

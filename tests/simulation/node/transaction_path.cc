@@ -1,0 +1,89 @@
+#include "tests/simulation/node/transaction_path.h"
+
+#include <utility>
+
+#include "engine/transaction.h"
+#include "vigil/write/transaction_impl.h"
+
+namespace vigil::simulation {
+
+TransactionPath::Run TransactionPath::RunBody(
+    Call& call, engine::TransactionScope::Mode mode, MonoTime deadline) {
+  std::vector<engine::TransactionScope::Key> keys;
+  for (const std::string& key : call.keys) keys.push_back({key, 0});
+  Run run;
+  bool given_up = false;  // by the body alone
+  const auto body = [&](engine::Transaction* transaction) {
+    const std::function<void(const Command&)> on_command;
+    TransactionImpl handle(*transaction, /*databases=*/1, on_command);
+    run.verdict = call.Body(handle);
+    given_up = !run.verdict.ok() && transaction->status().ok();
+    if (mode == engine::TransactionScope::Mode::kPropose) {
+      transaction->ForEachProposed(/*with_effects=*/run.verdict.ok(),
+                                   [&](const engine::Mutation& each) {
+                                     run.proposal.Add(OperationOf(each));
+                                   });
+    }
+    return run.verdict;
+  };
+  run.index =
+      with_.engine.Transact({.keys = keys, .mode = mode}, body, deadline);
+  if (given_up) run.index = 0;
+  return run;
+}
+
+void TransactionPath::Update(const std::shared_ptr<Call>& call) {
+  Run run;
+  absl::StatusOr<Written> written = with_.writes.writer().Apply(
+      {.ack = call->ack, .timeout = call->deadline - with_.clock.Mono()}, {},
+      [&](MonoTime deadline) {
+        run = RunBody(*call, engine::TransactionScope::Mode::kWrite, deadline);
+        return run.index;
+      });
+  if (absl::IsFailedPrecondition(written.status()))
+    return Propose(call, Freshness::Local());
+  if (!written.ok()) return call->OnDone(written.status());
+  PendingAck& ack = written->ack;
+  if (!run.verdict.ok()) ack.verdict = run.verdict;
+  if (ack.applied) call->OnApplied({ack.epoch, ack.receipt.index});
+  with_.writes.Await(*written, [call](const absl::StatusOr<Receipt>& receipt) {
+    call->OnDone(receipt);
+  });
+}
+
+void TransactionPath::Propose(const std::shared_ptr<Call>& call,
+                              const Freshness& freshness) {
+  const auto run = std::make_shared<Run>();
+  with_.reads.Read(
+      freshness, call->deadline,
+      [this, call, run] {
+        *run = RunBody(*call, engine::TransactionScope::Mode::kPropose,
+                       call->deadline);
+      },
+      [this, call, run](const absl::StatusOr<Position>& read_at) {
+        if (!read_at.ok() || with_.clock.Mono() >= call->deadline)
+          return call->OnDone(absl::UnavailableError("nothing was applied"));
+        if (!run->index.ok()) return call->OnDone(run->index.status());
+        Forward(call, *run, *read_at);
+      });
+}
+
+void TransactionPath::Forward(const std::shared_ptr<Call>& call, const Run& run,
+                              const Position& read_at) {
+  Command batch = Command::Of(
+      Command::Kind::kBatch,
+      {.ack = call->ack, .timeout = call->deadline - with_.clock.Mono()},
+      &run.proposal);
+  batch.receipt = {.epoch = read_at.epoch.number, .index = read_at.index};
+  call->OnProposed(read_at);
+  with_.forwards.Write(batch, [this, call, verdict = run.verdict](
+                                  const absl::StatusOr<ForwardReply>& reply) {
+    if (absl::IsAborted(reply.status()))
+      return Propose(call, Freshness::MaxStaleness(absl::ZeroDuration()));
+    if (!reply.ok()) return call->OnDone(reply.status());
+    if (!verdict.ok()) return call->OnDone(verdict);
+    call->OnDone(reply->receipt);
+  });
+}
+
+}  // namespace vigil::simulation

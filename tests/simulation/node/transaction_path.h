@@ -1,0 +1,70 @@
+// TransactionPath: a single-threaded replacement for vigil/node/transactions.h. The
+// body gets the product's Transaction. On a master the product's Writer commits it,
+// as in Transact. On a replica the engine makes a batch of checks and effects, which
+// is forwarded; if a check fails, the replica catches up and runs the body again.
+//
+// Thread-compatible. If the process dies, its calls are never answered.
+#ifndef VIGIL_TESTS_SIMULATION_NODE_TRANSACTION_PATH_H_
+#define VIGIL_TESTS_SIMULATION_NODE_TRANSACTION_PATH_H_
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "engine/engine.h"
+#include "tests/simulation/node/forward_path.h"
+#include "tests/simulation/node/read_path.h"
+#include "tests/simulation/node/write_path.h"
+#include "tests/simulation/world/node_clock.h"
+#include "vigil/transaction.h"
+
+namespace vigil::simulation {
+
+class TransactionPath {
+ public:
+  struct Surroundings {
+    engine::Engine& engine;
+    WritePath& writes;
+    ReadPath& reads;
+    ForwardPath& forwards;
+    const NodeClock& clock;
+  };
+  explicit TransactionPath(const Surroundings& surroundings)
+      : with_(surroundings) {}
+
+  class Call {
+   public:
+    virtual ~Call() = default;
+    virtual absl::Status Body(Transaction& transaction) = 0;
+    // The last run of the body was applied on this node, or is being forwarded.
+    virtual void OnApplied(const Position& at) = 0;
+    virtual void OnProposed(const Position& read_at) = 0;
+    virtual void OnDone(const absl::StatusOr<Receipt>& receipt) = 0;
+
+    std::vector<std::string> keys;
+    Ack ack;
+    MonoTime deadline;
+  };
+  void Update(const std::shared_ptr<Call>& call);
+
+ private:
+  struct Run {
+    absl::StatusOr<uint64_t> index = 0;  // of its record; 0: there is none
+    absl::Status verdict;                // of the body
+    OperationList proposal;
+  };
+  Run RunBody(Call& call, engine::TransactionScope::Mode mode,
+              MonoTime deadline);
+  void Propose(const std::shared_ptr<Call>& call, const Freshness& freshness);
+  void Forward(const std::shared_ptr<Call>& call, const Run& run,
+               const Position& read_at);
+
+  const Surroundings with_;
+};
+
+}  // namespace vigil::simulation
+
+#endif  // VIGIL_TESTS_SIMULATION_NODE_TRANSACTION_PATH_H_

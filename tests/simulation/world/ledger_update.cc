@@ -1,0 +1,78 @@
+#include "tests/simulation/world/ledger_update.h"
+
+#include <optional>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+
+namespace vigil::simulation {
+
+LedgerUpdate::LedgerUpdate(World& world, Process& process, uint64_t number,
+                           std::string channel)
+    : world_(world),
+      process_(process),
+      number_(number),
+      channel_(std::move(channel)),
+      invoked_(world.scheduler.now()),
+      deletes_(world.random.Uniform(4) == 0),
+      gives_up_(world.random.Uniform(8) == 0) {
+  const uint64_t first = world.random.Uniform(3);
+  keys = {absl::StrCat("ledger/", first),
+          absl::StrCat("ledger/", (first + 1) % 3), "ledger/signed"};
+}
+
+absl::Status LedgerUpdate::Body(Transaction& transaction) {
+  const auto get = [&](const std::string& key) -> std::optional<std::string> {
+    const auto value = transaction.Get(key);
+    if (!value) return std::nullopt;
+    return std::string(value->data);
+  };
+  text_ = absl::StrCat("t", number_, ".", ++runs_);
+  SerialTransactions::Run run{.update = number_};
+  for (const size_t i : {0, 1}) run.read[keys[i]] = get(keys[i]);
+  run.written = {{keys[1], text_}, {keys[2], text_}};
+  if (deletes_ && run.read[keys[1]]) run.written[keys[1]].reset();
+  for (const auto& [key, value] : run.written) {
+    const absl::Status written = value ? transaction.Set(key, *value).status()
+                                       : transaction.Delete(key).status();
+    if (!written.ok()) return written;
+    if (get(key) != value)
+      world_.checks.Fail("serial: a body does not see its own write");
+  }
+  world_.checks.transactions.OnRun(text_, std::move(run));
+  if (const auto sent = transaction.Publish(channel_, text_); !sent.ok())
+    return sent.status();
+  return gives_up_ ? absl::OutOfRangeError("gives up") : absl::OkStatus();
+}
+
+void LedgerUpdate::OnApplied(const Position& at) {
+  applied_ = &world_.checks.operations.emplace_back(
+      Operation{.kind = Operation::Kind::kTransaction,
+                .machine = process_.machine(),
+                .key = channel_,
+                .value = text_,
+                .ack = ack,
+                .invoked = invoked_,
+                .at = at});
+  world_.checks.OnApplied(*applied_, process_.member().branch());
+}
+
+void LedgerUpdate::OnProposed(const Position& read_at) {
+  world_.checks.once.OnSent(text_, invoked_);
+  world_.checks.transactions.OnProposed(text_, read_at);
+}
+
+void LedgerUpdate::OnDone(const absl::StatusOr<Receipt>& receipt) {
+  Checks& checks = world_.checks;
+  const MonoTime now = world_.scheduler.now();
+  if (!receipt.ok()) {
+    if (!MayBeApplied(receipt.status())) checks.transactions.OnRefused(number_);
+    return;
+  }
+  ++world_.transactions;
+  if (applied_ != nullptr) return checks.OnAcked(*applied_, now);
+  if (runs_ > 1) ++world_.transactions_repeated;
+  checks.Fail(checks.once.OnDone(text_, *receipt, /*size=*/0, now));
+}
+
+}  // namespace vigil::simulation

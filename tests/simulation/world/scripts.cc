@@ -1,0 +1,220 @@
+#include "tests/simulation/world/scripts.h"
+
+#include <algorithm>
+
+namespace vigil::simulation {
+namespace {
+
+constexpr absl::Duration kScriptStepMax = absl::Seconds(30);
+
+}  // namespace
+
+void Scripts::Play() {
+  Process* const master = AwaitWrite(All());
+  if (master == nullptr) return;
+  // Until every founder has the group's data.
+  RunFor(absl::Milliseconds(500));
+  switch (world_.profile.script) {
+    case Script::kNone:
+      return;
+    case Script::kMissedChanges:
+      return MissChanges(*master);
+    case Script::kMissedEpochs:
+      return MissEpochs(*master);
+    case Script::kLonelyChange:
+      return ChangeAlone(*master);
+    case Script::kLongCopy:
+      return CopyLong(*master);
+    case Script::kFailedPromotion:
+      return FailPromotion();
+  }
+}
+
+// c is cut off; d and e are added, and a write commits; a and b restart empty, and
+// reach only c. If those three elected a master, d and e would drop the write.
+void Scripts::MissChanges(Process& master) {
+  Process& other = After(master, 1);
+  Process& stale = After(master, 2);
+  Isolate({&stale});
+  // Until its stream has ended: what is in flight would arrive later.
+  RunFor(3 * world_.profile.down_after);
+  if (!AddMember(master, "d") || !AddMember(master, "e")) return;
+  if (AwaitWrite({&master}) == nullptr) return;
+  Wipe({&master, &other});
+  Isolate({&master, &other, &stale});
+  RunFor(10 * world_.profile.down_after);
+}
+
+// The master is cut off, and the others go through two epochs. One of them restarts
+// empty, and holds an unclean election with the old master. What those two commit
+// must outlast the return of the third, whatever epoch that has seen.
+void Scripts::MissEpochs(Process& master) {
+  const Side others = {&After(master, 1), &After(master, 2)};
+  Isolate({&master});
+  Process* const second = AwaitWrite(others);
+  if (second == nullptr) return;
+  second->monitor().AskFailover({}, second->clock().Mono() + kScriptStepMax,
+                                /*leaving=*/false, [](const absl::Status&) {});
+  if (AwaitWrite({others[second == others[0] ? 1 : 0]}) == nullptr) return;
+  Wipe({second});
+  Isolate({&master, second});
+  AwaitWrite({&master, second});
+}
+
+// The master is cut off with a newcomer, and begins to replace a member by it. Those
+// two are a majority of the new members, and the others one of the old members.
+void Scripts::ChangeAlone(Process& master) {
+  Process& newcomer = *processes_.back();
+  const Side others = {&After(master, 1), &After(master, 2)};
+  Isolate({&master, &newcomer});
+  master.member().ChangeMembers(
+      {.kind = replication::ChangeRequest::Kind::kReplace,
+       .name = others[0]->name(),
+       .newcomer = newcomer.name()},
+      master.clock().Mono() + kScriptStepMax, [](const absl::Status&) {});
+  Process* const next = AwaitWrite(others);
+  if (next == nullptr) return;
+  if (!master.member().core().configuration().joint())
+    return world_.checks.Fail("script: the change has not begun");
+  Isolate({});
+  AddMember(*next, newcomer.name());
+}
+
+// All replicas restart empty, and need seconds for their full sync. The master goes
+// on taking writes, but for the moment of the election that records them.
+void Scripts::CopyLong(Process& master) {
+  constexpr absl::Duration kPauseMax = absl::Milliseconds(500);
+  for (int i = 0; i < 200; ++i) {
+    clients_.Fill(master, 20);
+    RunFor(absl::Milliseconds(2));
+  }
+  Side replicas = All();
+  std::erase(replicas, &master);
+  Wipe(replicas);
+  world_.streams.SetGap(world_.profile.down_after / 3);
+  const MonoTime begun = world_.scheduler.now();
+  const Epoch epoch = master.member().view().epoch;
+  MonoTime taken = begun;
+  const bool healed = Await("5: the wiped members are never recorded", [&] {
+    const MonoTime now = world_.scheduler.now();
+    if (now - begun > 3 * kPauseMax) world_.streams.SetGap({});
+    if (now - taken > kPauseMax)
+      world_.checks.Fail("5: the master takes no write while others copy");
+    // Forwarded writes wait until a new master has committed its first record.
+    if (master.member().core().is_settled_master() && clients_.Fill(master, 1))
+      taken = now;
+    return taken == now && master.member().view().epoch > epoch;
+  });
+  if (healed && taken - begun < 2 * kPauseMax)
+    world_.checks.Fail("script: the copy was too short to show anything");
+}
+
+// All lose power, and with it writes of a quorum. The promotion that says so is
+// written, but its sync fails. The member restarts formed, without ever having been
+// master, and the checks must know why it lacks those writes.
+void Scripts::FailPromotion() {
+  const Side all = All();
+  const Epoch before = all[0]->member().view().promise;
+  for (Process* each : all) each->CutPower(/*loses_all=*/true);
+  for (Process* each : all) each->Start();
+  const auto have_promised = [&] {
+    return std::ranges::all_of(all, [&](Process* each) {
+      return each->member().core().state().promise > before;
+    });
+  };
+  // The last answer takes longer than this to reach the leader.
+  if (!Await("script: no fence", have_promised, absl::Microseconds(20))) return;
+  for (Process* each : all)
+    each->FailDisk(absl::InternalError("no sync"), /*only_syncs=*/true);
+  const auto has_failed = [&] {
+    return std::ranges::any_of(all, &Process::disk_failed);
+  };
+  if (!Await("script: no disk fails", has_failed)) return;
+  for (Process* each : all) each->Kill("kill");
+  for (Process* each : all) each->Start();
+  const auto is_formed = [](Process* each) {
+    return each->member().view().formed;
+  };
+  if (std::ranges::none_of(all, is_formed))
+    world_.checks.Fail("script: the promotion is not on disk");
+}
+
+// --- Tools
+
+Process& Scripts::After(const Process& process, int steps) const {
+  return *processes_[static_cast<size_t>((process.machine() + steps) %
+                                         world_.profile.founders())];
+}
+
+Scripts::Side Scripts::All() const {
+  Side all;
+  for (const auto& process : processes_) all.push_back(process.get());
+  return all;
+}
+
+void Scripts::Isolate(const Side& side) {
+  world_.Fault("partition", "*");
+  world_.network.Mend();
+  for (Process* inside : side) {
+    for (Process* outside : All()) {
+      if (std::ranges::count(side, outside) > 0) continue;
+      world_.network.Cut(inside->machine(), outside->machine());
+      world_.network.Cut(outside->machine(), inside->machine());
+    }
+  }
+}
+
+void Scripts::Wipe(const Side& side) {
+  for (Process* each : side) {
+    each->Kill("kill");
+    each->Wipe();
+    each->Start();
+  }
+}
+
+bool Scripts::AddMember(Process& master, const std::string& name) {
+  // Shared: the answer may come after the wait has failed.
+  const auto added = std::make_shared<bool>(false);
+  master.member().ChangeMembers(
+      {.kind = replication::ChangeRequest::Kind::kAddMember, .name = name},
+      master.clock().Mono() + kScriptStepMax,
+      [added](const absl::Status& made) { *added = made.ok(); });
+  return Await("script: no member is added", [&] { return *added; });
+}
+
+Process* Scripts::AwaitWrite(const Side& side) {
+  std::vector<const Operation*> tried;
+  Process* master = nullptr;
+  Await("5: no write is acknowledged", [&] {
+    for (const Operation* op : tried) {
+      if (op->acked)
+        master = processes_[static_cast<size_t>(op->machine)].get();
+    }
+    for (Process* each : side) {
+      if (master != nullptr || !each->member().commit_point().epoch) continue;
+      if (const Operation* op = clients_.Probe(*each)) tried.push_back(op);
+    }
+    return master != nullptr;
+  });
+  return master;
+}
+
+bool Scripts::Await(const char* otherwise, absl::FunctionRef<bool()> done,
+                    absl::Duration period) {
+  const MonoTime end = world_.scheduler.now() + kScriptStepMax;
+  while (world_.scheduler.now() < end) {
+    RunFor(period);
+    if (!world_.checks.violation().empty()) return false;
+    if (done()) return true;
+  }
+  world_.checks.Fail(otherwise);
+  return false;
+}
+
+void Scripts::RunFor(absl::Duration d) {
+  world_.scheduler.RunUntil(world_.scheduler.now() + d, [this] {
+    return !world_.checks.violation().empty();
+  });
+}
+
+}  // namespace vigil::simulation

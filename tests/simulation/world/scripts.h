@@ -1,0 +1,60 @@
+// Scripts: directed tests. Each is a sequence of faults that chance rarely finds. It
+// waits for states, never for moments, so every seed goes through it; the seed
+// varies the timing. The clients write meanwhile, and the run heals and is checked
+// like any other.
+//
+// Thread-compatible.
+#ifndef VIGIL_TESTS_SIMULATION_WORLD_SCRIPTS_H_
+#define VIGIL_TESTS_SIMULATION_WORLD_SCRIPTS_H_
+
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "absl/functional/function_ref.h"
+#include "tests/simulation/node/process.h"
+#include "tests/simulation/world/clients.h"
+#include "tests/simulation/world/world.h"
+
+namespace vigil::simulation {
+
+class Scripts {
+ public:
+  Scripts(World& world, std::vector<std::unique_ptr<Process>>& processes,
+          Clients& clients)
+      : world_(world), processes_(processes), clients_(clients) {}
+
+  // Plays FaultProfile::script. Tells World::checks what is wrong.
+  void Play();
+
+ private:
+  using Side = std::vector<Process*>;
+
+  void MissChanges(Process& master);
+  void MissEpochs(Process& master);
+  void ChangeAlone(Process& master);
+  void CopyLong(Process& master);
+  void FailPromotion();
+
+  // The member that comes `steps` after `process`, among the founders.
+  Process& After(const Process& process, int steps) const;
+  Side All() const;
+  // From now on `side` reaches only itself, and the others only each other.
+  void Isolate(const Side& side);
+  void Wipe(const Side& side);  // and start them again
+  bool AddMember(Process& master, const std::string& name);
+  // The master that has committed a quorum write on `side`; nullptr: none did.
+  Process* AwaitWrite(const Side& side);
+  // Fails with `otherwise` unless `done` becomes true in time. Asks every `period`.
+  bool Await(const char* otherwise, absl::FunctionRef<bool()> done,
+             absl::Duration period = absl::Milliseconds(10));
+  void RunFor(absl::Duration d);
+
+  World& world_;
+  std::vector<std::unique_ptr<Process>>& processes_;
+  Clients& clients_;
+};
+
+}  // namespace vigil::simulation
+
+#endif  // VIGIL_TESTS_SIMULATION_WORLD_SCRIPTS_H_

@@ -1,0 +1,28 @@
+set(with_sockets "/(differential|port)_test.cc$")
+
+# Sessions without sockets, on a private store.
+vigil_test(redis_test unit SOURCES *_test.cc EXCEPT "${with_sockets}|/threads_test.cc$"
+  LINK vigil_redis_parts vigil_node)
+
+# Many clients on many threads, over a Unix socket. Also for ThreadSanitizer.
+vigil_test(redis_threads_test unit PRIVATE_STORE SOURCES threads_test.cc
+  LINK vigil_redis_parts vigil_node vigil_process ALL_SHARDS RedisThreads.*Script*)
+
+# Real sockets, a real group, and the real Redis.
+if(VIGIL_BUILD_EXAMPLES AND VIGIL_BUILD_TOOLS)
+  vigil_test(redis_port_test "cluster;smoke" SOURCES *_test.cc ONLY ${with_sockets}
+    LINK vigil_redis_parts vigil_live vigil_fakes
+    SLOW RedisPort.TenThousand*)
+endif()
+
+if(VIGIL_BUILD_LUA)
+  # The interpreter alone, without a node.
+  vigil_test(lua_test unit SOURCES lua/*_test.cc EXCEPT /commands_test LINK vigil_lua)
+  if(TARGET redis_test)
+    vigil_sources(redis_test SOURCES lua/commands_test.cc PCH vigil_test_pch)
+  endif()
+  target_compile_definitions(redis_threads_test PRIVATE VIGIL_HAS_LUA)
+  if(TARGET redis_port_test)
+    target_compile_definitions(redis_port_test PRIVATE VIGIL_HAS_LUA)
+  endif()
+endif()

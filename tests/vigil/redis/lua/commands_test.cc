@@ -1,0 +1,94 @@
+// Scripts as transactions: what the comparison with Redis cannot show.
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <future>
+#include <string>
+
+#include "tests/vigil/redis/test_client.h"
+
+namespace vigil::redis {
+namespace {
+
+using ::testing::HasSubstr;
+using ::testing::StartsWith;
+
+class ScriptCommands : public RedisTest {
+ protected:
+  std::string Eval(const std::string& script) {
+    return client_.Call({"eval", script, "0"});
+  }
+};
+
+TEST_F(ScriptCommands, AllWritesOfAScriptAreOneRecord) {
+  const uint64_t before = node_->Set("a", "0").value().receipt.index;
+  Eval(
+      "redis.call('incr', 'a') redis.call('set', 'b', 'x') "
+      "redis.call('select', 3) redis.call('set', 'c', 'y')");
+  EXPECT_EQ(node_->Get("a")->version, before + 1);
+  EXPECT_EQ(node_->Get("b")->version, before + 1);
+  EXPECT_EQ(node_->Get("c", {3})->version, before + 1);
+}
+
+TEST_F(ScriptCommands, AScriptThatIsEndedLeavesNoWriteAndNoMessage) {
+  TestClient subscriber(service_);
+  subscriber("subscribe news");
+  client_("set kept 1");
+  const auto expect_undone = [this](const std::string& ending,
+                                    const std::string& error) {
+    EXPECT_THAT(Eval("redis.call('flushall') redis.call('set', 'new', 1) "
+                     "redis.call('publish', 'news', 'early') " +
+                     ending),
+                HasSubstr(error));
+    EXPECT_EQ(client_("keys *"), EncodeCommand({"kept"})) << ending;
+  };
+  expect_undone("string.rep('x', 2^30)", "memory limit");
+  expect_undone("local function f() f() end f()", "stack overflow");
+  expect_undone("io.open('x')", "nonexistent global variable 'io'");
+  expect_undone("redis.call = nil", "readonly table");
+  Configure([](auto& o) { o.script_time_limit = absl::Milliseconds(20); });
+  expect_undone("while true do end", "time limit of 20 ms");
+  client_("publish news late");
+  EXPECT_EQ(subscriber.Next(), EncodeCommand({"message", "news", "late"}));
+}
+
+TEST_F(ScriptCommands, AScriptThatIsEndedUndoesItsWholeExec) {
+  client_("multi");
+  client_("set a 1");
+  Eval("os.exit()");
+  client_("set b 1");
+  EXPECT_THAT(client_("exec"), StartsWith("-"));
+  EXPECT_EQ(client_("dbsize"), ":0\r\n");
+}
+
+TEST_F(ScriptCommands, CommandsCannotFillTheMemoryForAScript) {
+  Configure([](auto& o) { o.script_bytes_max = 4 << 20; });
+  client_("setrange k 1000000 x");
+  EXPECT_THAT(Eval("local t = {} for i = 1, 7000 do t[i] = 'k' end "
+                   "redis.call('mget', unpack(t))"),
+              HasSubstr("memory limit"));
+  EXPECT_THAT(Eval("for i = 1, 1e6 do redis.call('copy', 'k', i) end"),
+              StartsWith("-ERR"));
+  EXPECT_EQ(client_("dbsize"), ":1\r\n");
+}
+
+TEST_F(ScriptCommands, KillEndsAndUndoesAScriptThatHasWritten) {
+  std::promise<void> running;
+  Configure([&](auto& o) {
+    o.script_time_limit = absl::ZeroDuration();
+    o.logger = [&](LogSeverity, std::string_view) { running.set_value(); };
+  });
+  TestClient other(service_);
+  auto reply = std::async(std::launch::async, [this] {
+    return Eval(
+        "redis.call('set', 'k', 1) redis.log(redis.LOG_NOTICE, 'running') "
+        "while true do end");
+  });
+  running.get_future().wait();
+  EXPECT_EQ(other("script kill"), "+OK\r\n");
+  EXPECT_THAT(reply.get(), StartsWith("-ERR Script killed by user"));
+  EXPECT_EQ(other("exists k"), ":0\r\n");
+}
+
+}  // namespace
+}  // namespace vigil::redis

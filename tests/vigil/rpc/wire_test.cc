@@ -1,0 +1,128 @@
+#include "vigil/rpc/wire.h"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <map>
+#include <optional>
+#include <sstream>
+#include <string>
+#include <type_traits>
+#include <vector>
+
+#include "vigil/info.h"
+#include "vigil/rpc/fields.h"
+
+namespace vigil::admin {
+namespace {
+
+using testing::HasSubstr;
+
+// Describes every field, a line each. With `fill` it first gives each a value that
+// is not its default.
+struct EveryField {
+  template <typename T>
+  void operator()(const char* name, T& value) {
+    if constexpr (requires { VisitFields(value, *this); }) {
+      VisitFields(value, *this);
+    } else {
+      if (fill) value = Next<T>();
+      text << name << " " << testing::PrintToString(value) << "\n";
+    }
+  }
+  template <typename T>
+  void operator()(const char* name, std::vector<T>& values) {
+    if (fill) values.resize(2);
+    for (T& each : values) (*this)(name, each);
+  }
+  template <typename T>
+  void operator()(const char* name, std::optional<T>& value) {
+    if (fill) value.emplace();
+    if (value) (*this)(name, *value);
+  }
+
+  template <typename T>
+  T Next() {
+    const std::string word = std::to_string(++number);
+    if constexpr (std::is_enum_v<T>)
+      return static_cast<T>(1);
+    else if constexpr (std::is_arithmetic_v<T>)
+      return static_cast<T>(number);
+    else if constexpr (std::is_same_v<T, absl::Duration>)
+      return absl::Milliseconds(1001) * number;
+    else if constexpr (std::is_same_v<T, absl::Time>)
+      return absl::FromUnixMillis(1001 * number);
+    else if constexpr (std::is_same_v<T, absl::Status>)
+      return absl::InternalError(word);
+    else if constexpr (std::is_same_v<T, std::string>)
+      return word;
+    else
+      return T{{word, word}};  // a map
+  }
+
+  bool fill = false;
+  int number = 0;
+  std::ostringstream text = {};
+};
+
+template <typename Variant>
+std::string Describe(Variant& message, bool fill) {
+  EveryField fields{.fill = fill};
+  std::visit([&](auto& each) { VisitFields(each, fields); }, message);
+  return fields.text.str();
+}
+
+// It fails for a member that has no field of its name in proto/admin/.
+TEST(AdminWire, EveryFieldOfEveryMessageArrives) {
+  for (Request& request : AllRequests()) {
+    SCOPED_TRACE(MethodOf(request).name);
+    const std::string asked = Describe(request, /*fill=*/true);
+    Request received = DecodeRequest(request, EncodeRequest(request)).value();
+    EXPECT_EQ(Describe(received, false), asked);
+
+    Reply reply = DecodeReply(request, "").value();
+    const std::string answered = Describe(reply, /*fill=*/true);
+    Reply returned = DecodeReply(request, EncodeReply(request, reply)).value();
+    EXPECT_EQ(Describe(returned, false), answered);
+  }
+}
+
+TEST(AdminWire, KeysAreBytesTextsAreEscapedAndNeverStaysNever) {
+  const NodeStatus sent{.obstacle = "\xc3\xa4",
+                        .lineage = "\xff",
+                        .works = {{}},
+                        .big_keys = {{.key = "\xff"}}};
+  const Request like = StatusRequest{};
+  const auto got =
+      std::get<NodeStatus>(DecodeReply(like, EncodeReply(like, sent)).value());
+  EXPECT_EQ(got.obstacle, "\xc3\xa4");
+  EXPECT_EQ(got.lineage, "\\xff");
+  EXPECT_EQ(got.big_keys.at(0).key, "\xff");
+  EXPECT_EQ(got.works.at(0).eta, absl::InfiniteDuration());
+  EXPECT_TRUE(got.health.ok());
+}
+
+TEST(AdminWire, AnUnknownEnumeratorIsRefused) {
+  const Request request =
+      GetRequest{.freshness = {.level = Freshness::kAtLeast}};
+  std::string bytes = EncodeRequest(request);
+  bytes.at(bytes.find("\x08\x02") + 1) = 9;
+  EXPECT_TRUE(absl::IsInvalidArgument(DecodeRequest(request, bytes).status()));
+}
+
+TEST(InfoJson, HasPlainNumbersNamesAndSeconds) {
+  const std::string json = InfoJson(
+      {.role = {.role = NodeRole::kMaster, .epoch = 3, .reason = "\"a\"\n"},
+       .unreplicated = {.age = absl::Milliseconds(1500)},
+       .big_keys = {{.key = "\xff"}, {}}});
+  EXPECT_THAT(json, testing::StartsWith(
+                        R"({"role":{"role":"master","epoch":3,"master":"",)"));
+  for (const char* part :
+       {R"("reason":"\"a\"\u000a")", R"("age":1.5})", R"("health":null)",
+        R"("replicas":[])", R"([{"database":0,"key":"\\xff","bytes":0},{)"}) {
+    EXPECT_THAT(json, HasSubstr(part));
+  }
+}
+
+}  // namespace
+}  // namespace vigil::admin

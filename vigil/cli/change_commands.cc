@@ -1,0 +1,167 @@
+// The commands that steer a group.
+#include <algorithm>
+#include <iostream>
+#include <string>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "absl/time/clock.h"
+#include "vigil/cli/commands.h"
+#include "vigil/cli/terminal.h"
+
+namespace vigil::cli {
+namespace {
+
+// A new node has to copy the data first.
+absl::Duration MembersTimeout(const Arguments& arguments) {
+  return arguments.timeout.value_or(absl::Minutes(1));
+}
+
+Answer Done(const absl::Status& status, const std::string& what) {
+  if (status.ok()) std::cout << what << "\n";
+  return Yes(status);
+}
+
+// The master would wait for the node until the time-out, which is no answer to a
+// misspelt name.
+absl::Status CheckFollows(const Client& client, const std::string& name) {
+  const absl::StatusOr<NodeStatus> master = client.Status();
+  if (!master.ok() || master->server.node_id == name) return master.status();
+  for (const ReplicaStatus& replica : master->replicas) {
+    if (replica.name == name) return absl::OkStatus();
+  }
+  return absl::UnavailableError(
+      absl::StrCat("no node '", name,
+                   "' follows the master; nothing was changed; open it with "
+                   "Options::join first"));
+}
+
+absl::StatusOr<std::string> AnyMemberInReach(const Client& client) {
+  for (const TopologyNode& node : client.topology().nodes) {
+    const absl::StatusOr<NodeStatus> status = client.Status(node.name);
+    if (status.ok() && status->kind != MemberKind::kReadReplica &&
+        status->kind != MemberKind::kNewcomer)
+      return node.name;
+  }
+  return absl::UnavailableError(
+      "no member with its data is in reach; nothing was changed; `vigil-cli "
+      "status` says for whom the group waits. If only read replicas are left, "
+      "back one up, and restore that");
+}
+
+void Print(const RecoveryReport& report) {
+  std::cout << Table({{"survivors:", absl::StrJoin(report.survivors, ", ")},
+                      {"removed:", absl::StrJoin(report.lost, ", ")},
+                      {"master:",
+                       absl::StrCat(report.master, ", with the data up to ",
+                                    report.epoch, "/", report.index)},
+                      {"loss:", report.possible_loss.empty()
+                                    ? "no write that a quorum held"
+                                    : report.possible_loss}})
+            << std::flush;
+}
+
+}  // namespace
+
+Answer AddMember(Client& client, const Arguments& arguments) {
+  const std::string& name = arguments.node;
+  if (absl::Status s = CheckFollows(client, name); !s.ok()) return s;
+  if (arguments.read_replica)
+    return Done(client.admin().AddReadReplica(name, MembersTimeout(arguments)),
+                name + " is a read replica");
+  return Done(client.admin().AddMember(name, MembersTimeout(arguments)),
+              name + " is a member");
+}
+
+Answer RemoveMember(Client& client, const Arguments& arguments) {
+  const std::string& name = arguments.node;
+  const absl::Status agreed =
+      Confirm(absl::StrCat("Without '", name,
+                           "' the group has one copy of the data fewer."),
+              arguments.yes);
+  if (!agreed.ok()) return agreed;
+  return Done(client.admin().RemoveMember(name, MembersTimeout(arguments)),
+              name + " is removed; stop it");
+}
+
+Answer ReplaceMember(Client& client, const Arguments& arguments) {
+  const std::string& name = arguments.node;
+  if (absl::Status s = CheckFollows(client, arguments.other); !s.ok()) return s;
+  return Done(client.admin().ReplaceMember(name, arguments.other,
+                                           MembersTimeout(arguments)),
+              absl::StrCat(arguments.other, " has replaced ", name));
+}
+
+Answer MoveMember(Client& client, const Arguments& arguments) {
+  const std::string& name = arguments.node;
+  const Topology before = client.topology();
+  const TopologyNode* const node = before.Find(name);
+  if (node != nullptr && node->kind == MemberKind::kMember &&
+      std::ranges::count(before.nodes, MemberKind::kMember,
+                         &TopologyNode::kind) == 2) {
+    const absl::Status agreed = Confirm(
+        absl::StrCat(
+            "A group of two takes no writes, and no other move, until '", name,
+            "' runs at ", arguments.other, "."),
+        arguments.yes);
+    if (!agreed.ok()) return agreed;
+  }
+  return Done(client.admin().MoveMember(name, arguments.other,
+                                        MembersTimeout(arguments)),
+              absl::StrCat(name, " has the address ", arguments.other,
+                           "; open it there, with Options::moved_from",
+                           node == nullptr ? "" : " = " + node->address));
+}
+
+Answer Failover(Client& client, const Arguments& arguments) {
+  const absl::StatusOr<NodeStatus> old = client.Status();
+  if (!old.ok()) return old.status();
+  const absl::Status moved = client.admin().Failover(
+      arguments.node, arguments.timeout.value_or(absl::Seconds(10)));
+  if (!moved.ok()) {
+    return absl::Status(
+        moved.code(),
+        absl::StrCat(moved.message(),
+                     "; `vigil-cli explain` shows who can be master"));
+  }
+  std::string master = arguments.node;
+  // The news of the successor is on its way.
+  for (const absl::Time end = absl::Now() + arguments.client.timeout;
+       master.empty() && absl::Now() < end;
+       absl::SleepFor(absl::Milliseconds(5))) {
+    const Topology now = client.topology();
+    if (now.master != old->server.node_id) master = now.master;
+  }
+  std::cout << (master.empty() ? "another member" : master)
+            << " is the master\n";
+  return true;
+}
+
+Answer Recover(Client& client, const Arguments& arguments) {
+  const absl::StatusOr<std::string> node =
+      arguments.node.empty() ? AnyMemberInReach(client) : arguments.node;
+  if (!node.ok()) return node.status();
+  RecoverOptions options{.dry_run = true, .timeout = MembersTimeout(arguments)};
+  const absl::StatusOr<RecoveryReport> plan =
+      client.admin(*node).Recover(options);
+  if (!plan.ok()) return plan.status();
+  Print(*plan);
+  if (arguments.dry_run)
+    return Done(absl::OkStatus(), "dry run: nothing was changed");
+  const absl::Status agreed = Confirm(
+      "What only the removed members have is lost for good, and they must not "
+      "be running.",
+      arguments.yes);
+  if (!agreed.ok()) return agreed;
+  options.dry_run = false;
+  options.confirmed = *plan;
+  const absl::StatusOr<RecoveryReport> made =
+      client.admin(*node).Recover(options);
+  if (!made.ok()) return made.status();
+  return Done(
+      absl::OkStatus(),
+      absl::StrCat("recovered: ", made->master,
+                   " is the master; add members to tolerate failures again"));
+}
+
+}  // namespace vigil::cli

@@ -1,0 +1,91 @@
+// The commands of vigil-cli. Each prints its result, and returns whether the answer
+// is yes: the key exists, the write was applied, the group has a master.
+#ifndef VIGIL_CLI_COMMANDS_H_
+#define VIGIL_CLI_COMMANDS_H_
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "absl/time/time.h"
+#include "vigil/client.h"
+
+namespace vigil::cli {
+
+// The command line. cli_main.cc says what each argument means, and for whom.
+struct Arguments {
+  ClientOptions client;
+  std::string secret_file;
+  TlsOptions tls;
+  std::optional<absl::Duration> timeout;
+  bool yes = false;
+
+  std::string node;
+  std::string other;  // the second argument of a command that has two
+  std::string path;
+  std::vector<std::string> words;
+
+  bool json = false;
+  bool follow = false;
+  bool read_replica = false;
+  bool dry_run = false;
+  absl::Duration interval = absl::Seconds(1);
+  uint64_t count = 0;
+
+  std::string key;
+  std::optional<std::string> value;
+  int database = 0;
+  Freshness::Level freshness = Freshness::kLinearizable;
+  Ack::Level ack = Ack::kQuorum;
+  absl::Duration ttl = absl::InfiniteDuration();
+  bool raw = false;
+  bool if_absent = false;
+};
+
+using Answer = absl::StatusOr<bool>;
+
+// Of a command that has only a status.
+inline Answer Yes(const absl::Status& status) {
+  return status.ok() ? Answer(true) : status;
+}
+
+// group_commands.cc
+Answer ShowStatus(Client& client, const Arguments& arguments);
+Answer ShowInfo(Client& client, const Arguments& arguments);
+Answer ShowMetrics(Client& client, const Arguments& arguments);
+Answer Explain(Client& client, const Arguments& arguments);
+Answer Top(Client& client, const Arguments& arguments);
+Answer ShowEvents(Client& client, const Arguments& arguments);
+// The ClientOptions::on_event of these two.
+void CollectEvent(const std::string& node, const Event& event);
+
+// key_commands.cc
+Answer GetKey(Client& client, const Arguments& arguments);
+Answer SetKey(Client& client, const Arguments& arguments);
+Answer DeleteKeys(Client& client, const Arguments& arguments);
+Answer ScanKeys(Client& client, const Arguments& arguments);
+
+// change_commands.cc
+Answer AddMember(Client& client, const Arguments& arguments);
+Answer RemoveMember(Client& client, const Arguments& arguments);
+Answer ReplaceMember(Client& client, const Arguments& arguments);
+Answer MoveMember(Client& client, const Arguments& arguments);
+Answer Failover(Client& client, const Arguments& arguments);
+Answer Recover(Client& client, const Arguments& arguments);
+
+// config_commands.cc
+Answer GetConfig(Client& client, const Arguments& arguments);
+Answer SetConfig(Client& client, const Arguments& arguments);
+
+// file_commands.cc. Those without a client work on this machine's files.
+Answer MakeBackup(Client& client, const Arguments& arguments);
+Answer Verify(const Arguments& arguments);
+Answer Restore(const Arguments& arguments);
+Answer CountDropped(Client& client, const Arguments& arguments);
+Answer ShowDropped(const Arguments& arguments);
+
+}  // namespace vigil::cli
+
+#endif  // VIGIL_CLI_COMMANDS_H_

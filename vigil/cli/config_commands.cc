@@ -1,0 +1,124 @@
+// The commands that show and change the options of running nodes.
+#include <iostream>
+#include <string>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "vigil/cli/commands.h"
+#include "vigil/cli/terminal.h"
+#include "vigil/option_changes.h"
+
+namespace vigil::cli {
+namespace {
+
+struct ChosenNodes {
+  std::vector<NodeStatus> in_reach;
+  bool complete = true;
+};
+
+// The one of --node, or else all. Says which of those are left out.
+absl::StatusOr<ChosenNodes> ChooseNodes(const Client& client,
+                                        const Arguments& arguments) {
+  std::vector<std::string> names;
+  for (const TopologyNode& node : client.topology().nodes)
+    names.push_back(node.name);
+  if (!arguments.node.empty()) names = {arguments.node};
+  ChosenNodes chosen;
+  for (const std::string& name : names) {
+    const absl::StatusOr<NodeStatus> status = client.Status(name);
+    if (status.ok()) {
+      chosen.in_reach.push_back(*status);
+      continue;
+    }
+    if (names.size() == 1) return status.status();
+    std::cerr << "left out: " << status.status().message() << "\n";
+    chosen.complete = false;
+  }
+  return chosen;
+}
+
+// What the node may then do that it would not have done; empty: nothing.
+std::string Consequence(const OptionChanges& changes,
+                        const MemoryStatus& memory) {
+  const uint64_t limit = changes.max_memory.value_or(memory.limit_bytes);
+  if (limit == 0) return "";
+  const bool evicted = memory.policy != "noeviction";
+  const bool evicts =
+      changes.eviction ? changes.eviction != Eviction::kNoEviction : evicted;
+  if (changes.max_memory && limit < memory.used_bytes)
+    return evicts ? "evict keys" : "refuse writes (its eviction is noeviction)";
+  return evicts && !evicted ? "evict keys" : "";
+}
+
+}  // namespace
+
+Answer GetConfig(Client& client, const Arguments& arguments) {
+  const absl::StatusOr<ChosenNodes> nodes = ChooseNodes(client, arguments);
+  if (!nodes.ok()) return nodes.status();
+  std::vector<Row> rows = {{"OPTION"}};
+  const OptionTexts known = FormatOptions({});
+  for (const std::string& name : arguments.words) {
+    if (!known.contains(name)) {
+      return absl::InvalidArgumentError(absl::StrCat(
+          "'", name, "' is not an option; `vigil-cli config get` shows all"));
+    }
+    rows.push_back({name});
+  }
+  for (const auto& each : known) {
+    // `status` shows these, which would make every column too wide.
+    if (each.first == "members" || each.first == "join") continue;
+    if (arguments.words.empty()) rows.push_back({each.first});
+  }
+  for (const NodeStatus& node : nodes->in_reach) {
+    absl::StatusOr<OptionTexts> options =
+        client.admin(node.server.node_id).ConfigGet();
+    if (!options.ok()) return options.status();
+    rows[0].push_back(node.server.node_id);
+    for (size_t i = 1; i < rows.size(); ++i)
+      rows[i].push_back((*options)[rows[i][0]]);
+  }
+  // One value alone, for scripts.
+  const bool alone = !arguments.node.empty() && arguments.words.size() == 1;
+  std::cout << (alone ? rows[1][1] + "\n" : Table(rows));
+  return nodes->complete;
+}
+
+Answer SetConfig(Client& client, const Arguments& arguments) {
+  const std::vector<std::string>& words = arguments.words;
+  if (words.size() % 2 != 0)
+    return absl::InvalidArgumentError(
+        absl::StrCat("'", words.back(), "' has no value; give NAME VALUE ..."));
+  OptionTexts texts;
+  for (size_t i = 0; i < words.size(); i += 2) texts[words[i]] = words[i + 1];
+  const absl::StatusOr<OptionChanges> changes = ParseOptions(texts);
+  if (!changes.ok()) return changes.status();
+  if (arguments.node.empty() && (changes->priority || changes->labels))
+    return absl::InvalidArgumentError(
+        "priority and labels tell one node from another; give --node");
+
+  const absl::StatusOr<ChosenNodes> nodes = ChooseNodes(client, arguments);
+  if (!nodes.ok()) return nodes.status();
+  for (const NodeStatus& node : nodes->in_reach) {
+    const std::string consequence = Consequence(*changes, node.memory);
+    if (consequence.empty()) continue;
+    const absl::Status agreed =
+        Confirm(absl::StrCat("'", node.server.node_id, "' uses ",
+                             Bytes(node.memory.used_bytes), ", and may then ",
+                             consequence, "."),
+                arguments.yes);
+    if (!agreed.ok()) return agreed;
+    break;
+  }
+  bool complete = nodes->complete;
+  for (const NodeStatus& node : nodes->in_reach) {
+    const absl::Status set = client.admin(node.server.node_id).ConfigSet(texts);
+    // After the first node, the exit status must not say that nothing was changed.
+    if (!set.ok() && &node == &nodes->in_reach.front()) return set;
+    std::cout << node.server.node_id << ": "
+              << (set.ok() ? "OK, until it restarts" : set.message()) << "\n";
+    complete &= set.ok();
+  }
+  return complete;
+}
+
+}  // namespace vigil::cli

@@ -1,0 +1,158 @@
+// The commands for backups, and for the files of dropped writes.
+#include <chrono>
+#include <future>
+#include <iostream>
+
+#include "absl/strings/str_cat.h"
+#include "engine/base/thread.h"
+#include "vigil/backup.h"
+#include "vigil/cli/commands.h"
+#include "vigil/cli/terminal.h"
+#include "vigil/dropped_writes.h"
+
+namespace vigil::cli {
+namespace {
+
+WorkOptions WorkOf(const Arguments& arguments) {
+  return {.timeout = arguments.timeout.value_or(WorkOptions{}.timeout)};
+}
+
+// Runs `work`, which takes an OnWork, and describes the backup that it returns.
+Answer WithProgress(const char* done, const auto& work) {
+  const absl::StatusOr<BackupInfo> info = [&] {
+    ProgressLine progress;
+    return work([&](const WorkStatus& status) { progress.Show(status); });
+  }();
+  if (!info.ok()) return info.status();
+  std::cout << done << ": "
+            << (info->group.empty() ? "a private store"
+                                    : "group " + info->group)
+            << ", epoch " << info->position.epoch << ", index "
+            << info->position.index << ", " << info->files << " files, "
+            << Bytes(info->bytes) << "\n";
+  return true;
+}
+
+const char* NameOf(DroppedWrite::Kind kind) {
+  switch (kind) {
+    case DroppedWrite::Kind::kSet:
+      return "set";
+    case DroppedWrite::Kind::kDeleted:
+      return "deleted";
+    case DroppedWrite::Kind::kExpired:
+      return "expired";
+    case DroppedWrite::Kind::kEvicted:
+      return "evicted";
+    case DroppedWrite::Kind::kFlushed:
+      return "flushed";
+    case DroppedWrite::Kind::kSwapped:
+      return "swapped";
+    case DroppedWrite::Kind::kPatched:
+      return "patched";
+  }
+  return "?";
+}
+
+// A row for each file of the node.
+absl::StatusOr<std::vector<Row>> DroppedBy(const Client& client,
+                                           const std::string& node) {
+  const absl::StatusOr<NodeStatus> status = client.Status(node);
+  if (!status.ok()) return status.status();
+  absl::StatusOr<std::vector<DroppedFile>> files =
+      client.ListDroppedFiles(node);
+  if (!files.ok()) return files.status();
+  if (!status->persistent) {
+    files->push_back({"none: it has no data_dir", status->dropped_writes,
+                      status->dropped_bytes, status->dropped_records_unread});
+  }
+  if (files->empty()) files->emplace_back();
+  std::vector<Row> rows;
+  for (const DroppedFile& file : *files) {
+    rows.push_back({node, absl::StrCat(file.writes), Bytes(file.bytes),
+                    absl::StrCat(file.unread_records),
+                    file.error.ok() ? file.path
+                                    : absl::StrCat(file.path, " (",
+                                                   file.error.message(), ")")});
+  }
+  return rows;
+}
+
+}  // namespace
+
+Answer MakeBackup(Client& client, const Arguments& arguments) {
+  const absl::StatusOr<NodeStatus> chosen = client.Status(arguments.node);
+  if (!chosen.ok()) return chosen.status();
+  const std::string& node = chosen->server.node_id;
+  std::packaged_task<absl::Status()> backup([&] {
+    return client.admin(node).Backup(arguments.path,
+                                     {.timeout = WorkOf(arguments).timeout});
+  });
+  std::future<absl::Status> made = backup.get_future();
+  const auto thread = Thread::Start("vigil-backup", std::ref(backup));
+  if (!thread.ok()) return thread.status();
+  for (ProgressLine progress; made.wait_for(std::chrono::milliseconds(250)) !=
+                              std::future_status::ready;) {
+    const NodeStatus status = client.Status(node).value_or(NodeStatus{});
+    for (const WorkStatus& work : status.works) {
+      if (work.what == "backup") progress.Show(work);
+    }
+  }
+  if (absl::Status status = made.get(); !status.ok()) return status;
+  std::cout << "backed up to " << arguments.path << " on the machine of "
+            << node << "\n";
+  return true;
+}
+
+Answer Verify(const Arguments& arguments) {
+  return WithProgress("intact", [&](const OnWork& on_work) {
+    return VerifyBackup(arguments.path, on_work, WorkOf(arguments));
+  });
+}
+
+Answer Restore(const Arguments& arguments) {
+  Options node{.group = arguments.client.group,
+               .node_id = arguments.node,
+               .data_dir = arguments.other};
+  for (const std::string& member : arguments.words) {
+    const size_t equals = member.find('=');
+    if (equals == std::string::npos)
+      return absl::InvalidArgumentError(
+          absl::StrCat("--member is '", member, "'; allowed: NAME=HOST:PORT"));
+    node.members.push_back(
+        {member.substr(0, equals), member.substr(equals + 1)});
+  }
+  return WithProgress("restored", [&](const OnWork& on_work) {
+    return RestoreBackup(arguments.path, node, on_work, WorkOf(arguments));
+  });
+}
+
+Answer CountDropped(Client& client, const Arguments&) {
+  std::vector<Row> rows = {{"NAME", "WRITES", "BYTES", "UNREAD", "FILE"}};
+  for (const TopologyNode& node : client.topology().nodes) {
+    const auto dropped = DroppedBy(client, node.name);
+    if (dropped.ok()) {
+      rows.insert(rows.end(), dropped->begin(), dropped->end());
+    } else {
+      rows.push_back(
+          {node.name, "?", "?", "?", std::string(dropped.status().message())});
+    }
+  }
+  std::cout << Table(rows);
+  return true;
+}
+
+Answer ShowDropped(const Arguments& arguments) {
+  const auto print = [](const DroppedWrite& write) {
+    std::cout << write.position.epoch << "/" << write.position.index << "\t"
+              << NameOf(write.kind)
+              << (write.kind == DroppedWrite::Kind::kPatched
+                      ? "@" + std::to_string(write.offset)
+                      : "")
+              << (write.forwarded ? ",forwarded\t" : "\t") << write.database
+              << "\t" << Printable(write.key) << "\t" << Printable(write.value)
+              << "\n";
+  };
+  return Yes(ReadDroppedWrites(arguments.path, print, WorkOf(arguments)));
+}
+
+}  // namespace vigil::cli

@@ -1,0 +1,68 @@
+// The commands that read and write keys.
+#include <iostream>
+#include <sstream>
+#include <string_view>
+
+#include "absl/strings/str_cat.h"
+#include "vigil/cli/commands.h"
+#include "vigil/cli/terminal.h"
+
+namespace vigil::cli {
+
+Answer GetKey(Client& client, const Arguments& arguments) {
+  const absl::StatusOr<FreshValue> value =
+      client.Get(arguments.key, Freshness{.level = arguments.freshness},
+                 {arguments.database}, arguments.client.timeout);
+  if (absl::IsNotFound(value.status())) {
+    std::cerr << "no such key\n";
+    return false;
+  }
+  if (absl::IsUnavailable(value.status()) &&
+      arguments.freshness != Freshness::kLocal) {
+    return absl::UnavailableError(absl::StrCat(
+        value.status().message(), "; --stale reads without a master"));
+  }
+  if (!value.ok()) return value.status();
+  const bool escaped = OutputIsTerminal() && !arguments.raw;
+  std::cout << (escaped ? Printable(value->data) : value->data)
+            << (arguments.raw ? "" : "\n");
+  return true;
+}
+
+Answer SetKey(Client& client, const Arguments& arguments) {
+  std::ostringstream input;
+  if (!arguments.value) input << std::cin.rdbuf();
+  const absl::StatusOr<SetResult> set =
+      client.Set(arguments.key, arguments.value.value_or(input.str()),
+                 {.ttl = arguments.ttl,
+                  .when = arguments.if_absent ? When::kIfAbsent : When::kAlways,
+                  .ack = arguments.ack,
+                  .timeout = arguments.client.timeout,
+                  .database = arguments.database});
+  if (!set.ok()) return set.status();
+  std::cout << (set->applied ? "OK\n" : "not set: the key exists\n");
+  return set->applied;
+}
+
+Answer DeleteKeys(Client& client, const Arguments& arguments) {
+  const absl::StatusOr<DeleteManyResult> deleted =
+      client.DeleteMany(std::vector<std::string_view>(arguments.words.begin(),
+                                                      arguments.words.end()),
+                        {.ack = arguments.ack,
+                         .timeout = arguments.client.timeout,
+                         .database = arguments.database});
+  if (!deleted.ok()) return deleted.status();
+  std::cout << deleted->deleted << "\n";
+  return deleted->deleted != 0;
+}
+
+Answer ScanKeys(Client& client, const Arguments& arguments) {
+  return Yes(client.Scan(
+      {.pattern = arguments.key, .count = 1000, .database = arguments.database},
+      [](const std::vector<std::string>& keys) {
+        for (const std::string& key : keys) std::cout << Printable(key) << "\n";
+        return std::cout.good();
+      }));
+}
+
+}  // namespace vigil::cli

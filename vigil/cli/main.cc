@@ -1,0 +1,371 @@
+// vigil-cli: its command line, and how it ends. The commands are in commands.h.
+#include <CLI/CLI.hpp>
+#include <cstdlib>
+#include <fstream>
+#include <functional>
+#include <iostream>
+#include <map>
+#include <sstream>
+#include <string>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
+#include "vigil/cli/commands.h"
+
+namespace vigil::cli {
+namespace {
+
+enum Exit { kYes, kNo, kUsage, kNotNow, kRefused, kUnknown, kFailed };
+
+constexpr char kFooter[] =
+    R"(The secret is in --secret-file or in VIGIL_SECRET. A DURATION is like 500ms, 10s or 1h.
+`vigil-cli COMMAND --help` explains a command.
+
+Exit status:
+  0  done
+  1  no: the key is missing, nothing was applied, (status) the group takes no writes,
+     or (config) some node was left out
+  2  a bad argument, or --yes is needed
+  3  no node or no master was in reach, or it was busy; nothing was changed; try again
+  4  the secret or certificate was refused, or does not allow this
+  5  timed out: the outcome of a change is unknown
+  6  any other failure)";
+
+Exit Fail(const absl::Status& error) {
+  const auto say = [&](Exit exit, const char* advice = "") {
+    std::cerr << "vigil-cli: "
+              << absl::StrReplaceAll(error.message(), {{"\n", " "}}) << advice
+              << "\n";
+    return exit;
+  };
+  switch (error.code()) {
+    case absl::StatusCode::kInvalidArgument:
+      return say(kUsage);
+    case absl::StatusCode::kUnavailable:
+    case absl::StatusCode::kResourceExhausted:
+    case absl::StatusCode::kAborted:
+      return say(kNotNow);
+    case absl::StatusCode::kUnauthenticated:
+      return say(kRefused,
+                 "; check --address, --secret-file or VIGIL_SECRET, and the "
+                 "--tls options");
+    case absl::StatusCode::kPermissionDenied:
+      return say(kRefused);
+    case absl::StatusCode::kDeadlineExceeded:
+      return say(kUnknown, "; look at `vigil-cli status` before you try again");
+    default:
+      return say(kFailed);
+  }
+}
+
+absl::StatusOr<std::unique_ptr<Client>> Connect(const Arguments& arguments) {
+  ClientOptions options = arguments.client;
+  if (options.addresses.empty())
+    return absl::InvalidArgumentError(
+        "give --address HOST:PORT of any node, or set VIGIL_ADDRESS");
+  if (const char* secret = std::getenv("VIGIL_SECRET")) options.secret = secret;
+  if (!arguments.secret_file.empty()) {
+    std::ostringstream text;
+    if (!(text
+          << std::ifstream(arguments.secret_file, std::ios::binary).rdbuf()))
+      return absl::InvalidArgumentError(absl::StrCat(
+          "--secret-file '", arguments.secret_file, "' cannot be read"));
+    options.secret = text.str();
+    if (options.secret.ends_with('\n')) options.secret.pop_back();
+  }
+  if (!arguments.tls.authority_file.empty()) options.tls = arguments.tls;
+  auto client = Client::Connect(options, options.timeout);
+  if (!absl::IsUnavailable(client.status())) return client;
+  return absl::UnavailableError(
+      absl::StrCat(client.status().message(),
+                   "; check --address, or give that of another node"));
+}
+
+// CLI11 takes "[a,b]" for a list, so `del` would delete other keys than the one that
+// it is given. Hence such a word is parsed with a NUL at its end. The last word comes
+// first, as CLI11 wants it.
+std::vector<std::string> Escape(int count, char** words) {
+  std::vector<std::string> escaped;
+  for (int i = count - 1; i > 0; --i) {
+    std::string& word = escaped.emplace_back(words[i]);
+    if (word.starts_with('[') && word.ends_with(']')) word += '\0';
+  }
+  return escaped;
+}
+
+void UnescapeIn(CLI::App& command) {
+  for (CLI::Option* const option : command.get_options()) {
+    option->transform([](std::string word) {
+      if (word.ends_with('\0')) word.pop_back();
+      return word;
+    });
+  }
+  for (CLI::App* const each :
+       command.get_subcommands([](CLI::App*) { return true; }))
+    UnescapeIn(*each);
+}
+
+// Builds the command line, and remembers which command was chosen.
+class CommandLine {
+ public:
+  CommandLine() {
+    app_.footer(kFooter)->fallthrough()->require_subcommand(0, 1);
+    app_.set_version_flag("--version", VIGIL_VERSION);
+    AddConnection();
+    AddViews();
+    AddKeys();
+    AddChanges();
+    AddConfig();
+    AddFiles();
+    UnescapeIn(app_);
+  }
+
+  int Run(int count, char** words) {
+    try {
+      app_.parse(Escape(count, words));
+    } catch (const CLI::Success& help) {
+      return app_.exit(help);
+    } catch (const CLI::ParseError& error) {
+      return Fail(absl::InvalidArgumentError(
+          absl::StrCat(error.what(), "; see --help")));
+    }
+    if (!run_)
+      return Fail(absl::InvalidArgumentError(
+          "give a command, such as status; see --help"));
+    if (a_.timeout) a_.client.timeout = *a_.timeout;
+    const Answer answer = run_();
+    if (!std::cout.flush())
+      return Fail(absl::InternalError("cannot write to standard output"));
+    return !answer.ok() ? Fail(answer.status()) : *answer ? kYes : kNo;
+  }
+
+ private:
+  using Remote = Answer (*)(Client&, const Arguments&);
+
+  Answer RunRemote(Remote command) {
+    if (command == Top || a_.follow) a_.client.on_event = CollectEvent;
+    const auto client = Connect(a_);
+    return client.ok() ? command(**client, a_) : client.status();
+  }
+  CLI::App& Add(CLI::App& to, const char* name, const char* help,
+                std::function<Answer()> run) {
+    return *to.add_subcommand(name, help)->footer("")->callback([this, run] {
+      run_ = run;
+    });
+  }
+  CLI::App& Add(CLI::App& to, const char* name, const char* help,
+                Remote command) {
+    return Add(to, name, help, [this, command] { return RunRemote(command); });
+  }
+  CLI::App& AddGroup(const char* name, const char* help) {
+    return *app_.add_subcommand(name, help)->footer("")->require_subcommand(1);
+  }
+  static void AddDuration(CLI::App& to, const std::string& name, auto& value,
+                          const char* help) {
+    const auto parse = [name, &value](const std::string& text) {
+      absl::Duration parsed;
+      if (!absl::ParseDuration(text, &parsed) || parsed <= absl::ZeroDuration())
+        throw CLI::ValidationError(
+            name, "'" + text + "' is no duration like 500ms, 10s or 1h");
+      value = parsed;
+    };
+    to.add_option_function<std::string>(name, parse, help)
+        ->type_name("DURATION");
+  }
+
+  void AddConnection() {
+    app_.add_option("-a,--address", a_.client.addresses,
+                    "Of any node of the group; several with commas")
+        ->type_name("HOST:PORT")
+        ->delimiter(',')
+        ->allow_extra_args(false)
+        ->envname("VIGIL_ADDRESS");
+    app_.add_option("--group", a_.client.group,
+                    "Refuse nodes of any other group");
+    app_.add_option("--secret-file", a_.secret_file,
+                    "Holds a client's secret; a last newline is dropped")
+        ->type_name("FILE");
+    CLI::Option* const authority =
+        app_.add_option("--tls-ca", a_.tls.authority_file,
+                        "Use TLS, and trust this authority")
+            ->type_name("FILE");
+    app_.add_option("--tls-cert", a_.tls.certificate_file,
+                    "This client's certificate")
+        ->type_name("FILE")
+        ->needs(authority);
+    app_.add_option("--tls-key", a_.tls.key_file, "And its key")
+        ->type_name("FILE")
+        ->needs(authority);
+    AddDuration(app_, "--timeout", a_.timeout,
+                "Default: 5s; failover 10s; member and recover 1m; backups 1h");
+    app_.add_flag("-y,--yes", a_.yes, "Do not ask before what can lose data");
+  }
+
+  void AddViews() {
+    Add(app_, "status", "Show all nodes, and what needs attention", ShowStatus)
+        .add_flag("--json", a_.json, "Everything that each node reports");
+    CLI::App& top = Add(
+        app_, "top", "Watch roles, lag, rates and events, until Ctrl-C", Top);
+    AddDuration(top, "--interval", a_.interval,
+                "Between two pictures; default: 1s");
+    top.add_option("-n,--count", a_.count, "End after so many pictures");
+    Add(app_, "events", "Show the recent events of all nodes", ShowEvents)
+        .add_flag("-f,--follow", a_.follow,
+                  "And those that follow, until Ctrl-C");
+    CLI::App& info = Add(
+        app_, "info", "Show one node in detail, as Redis' INFO does", ShowInfo);
+    info.add_option("SECTION", a_.other,
+                    "memory, replication, slowlog, ...; default: all");
+    info.add_option("--node", a_.node, "Default: the master");
+    Add(app_, "explain",
+        "Explain the last failover, and who could be master next", Explain);
+    Add(app_, "metrics", "Print a node's metrics in Prometheus' text format",
+        ShowMetrics)
+        .add_option("--node", a_.node, "Default: the master");
+  }
+
+  void AddKeys() {
+    CLI::App& get = Add(app_, "get", "Print a value", GetKey);
+    get.add_option("KEY", a_.key)->required();
+    get.add_flag("--raw", a_.raw, "Exactly its bytes, without a newline");
+    get.add_flag_callback(
+        "--stale", [this] { a_.freshness = Freshness::kLocal; },
+        "Take what a node has, even without a master; default: linearizable");
+    CLI::App& set = Add(app_, "set", "Set a key", SetKey);
+    set.add_option("KEY", a_.key)->required();
+    set.add_option_function<std::string>(
+        "VALUE", [this](const std::string& value) { a_.value = value; },
+        "Default: standard input");
+    AddDuration(set, "--ttl", a_.ttl, "The key expires after this time");
+    set.add_flag("--if-absent", a_.if_absent, "Only if the key does not exist");
+    CLI::App& del =
+        Add(app_, "del", "Delete keys, and print how many existed", DeleteKeys);
+    del.add_option("KEY", a_.words)->required();
+    CLI::App& scan =
+        Add(app_, "scan",
+            "Print keys, one a line, with C's escapes; some may come twice",
+            ScanKeys);
+    scan.add_option("PATTERN", a_.key,
+                    "As in Redis, with * ? [a-z]; default: all keys");
+
+    for (CLI::App* const each : {&get, &set, &del, &scan})
+      each->add_option("--db", a_.database, "The database; default: 0");
+    static const std::map<std::string, Ack::Level> acks = {
+        {"memory", Ack::kMemory},
+        {"disk", Ack::kDisk},
+        {"quorum", Ack::kQuorum},
+        {"quorum-durable", Ack::kQuorumDurable}};
+    for (CLI::App* const each : {&set, &del}) {
+      each->add_option_function<std::string>(
+              "--ack",
+              [this](const std::string& name) { a_.ack = acks.at(name); },
+              "What to wait for; default: quorum")
+          ->check(CLI::IsMember(&acks));
+    }
+  }
+
+  void AddChanges() {
+    Add(app_, "failover", "Have the master hand over; no write is lost",
+        Failover)
+        .add_option("NAME", a_.node,
+                    "The new master; default: the best member");
+    CLI::App& recover = Add(
+        app_, "recover",
+        "Make the survivors the whole group, when a majority is gone for good",
+        Recover);
+    recover.add_flag("--dry-run", a_.dry_run, "Only say what would be lost");
+    recover.add_option("--node", a_.node,
+                       "The member to ask; default: any in reach");
+    CLI::App& member = AddGroup("member", "Change the members");
+    CLI::App& add =
+        Add(member, "add", "Add a node that was opened with Options::join",
+            AddMember);
+    add.add_option("NAME", a_.node)->required();
+    add.add_flag("--read-replica", a_.read_replica,
+                 "It never votes, and never becomes master");
+    Add(member, "remove", "Remove a member or a read replica; it may be down",
+        RemoveMember)
+        .add_option("NAME", a_.node)
+        ->required();
+    CLI::App& replace =
+        Add(member, "replace",
+            "Replace a member by a node that was opened with Options::join",
+            ReplaceMember);
+    replace.add_option("NAME", a_.node)->required();
+    replace.add_option("NEWCOMER", a_.other)->required();
+    CLI::App& move =
+        Add(member, "move",
+            "Give a member another address; it keeps its data, and may be down",
+            MoveMember);
+    move.add_option("NAME", a_.node)->required();
+    move.add_option("ADDRESS", a_.other)->type_name("HOST:PORT")->required();
+  }
+
+  void AddConfig() {
+    CLI::App& config =
+        AddGroup("config", "Show or change the options of running nodes");
+    CLI::App& get = Add(config, "get", "Show options", GetConfig);
+    get.add_option("NAME", a_.words, "As in vigil/options.h; default: all");
+    CLI::App& set = Add(
+        config, "set",
+        "Change options until the nodes restart; each node takes all or none",
+        SetConfig);
+    set.add_option("PAIRS", a_.words,
+                   "NAME VALUE ..., such as: max_memory 2gb down_after 3s")
+        ->required();
+    for (CLI::App* const each : {&get, &set})
+      each->add_option("--node", a_.node, "Default: all that are in reach");
+  }
+
+  void AddFiles() {
+    CLI::App& backup =
+        Add(app_, "backup", "Have a node back itself up while it serves",
+            MakeBackup);
+    backup
+        .add_option("DIR", a_.path,
+                    "A new directory on the node's machine; absolute")
+        ->required();
+    backup.add_option("--node", a_.node, "Default: the master");
+    Add(app_, "verify", "Check every byte of a backup on this machine",
+        [this] { return Verify(a_); })
+        .add_option("DIR", a_.path)
+        ->required();
+    CLI::App& restore =
+        Add(app_, "restore",
+            "Make a data_dir of a backup on this machine, for a new group",
+            [this] { return Restore(a_); });
+    restore.footer(
+        "Give --group, --node and --member as in the Options that will open "
+        "DATA_DIR;\nnone of them for a private store.");
+    restore.add_option("DIR", a_.path, "The backup")->required();
+    restore.add_option("DATA_DIR", a_.other, "Must be missing or empty")
+        ->required();
+    restore.add_option("--node", a_.node, "The node that will open it");
+    restore.add_option("--member", a_.words, "Each member of the new group")
+        ->type_name("NAME=HOST:PORT")
+        ->delimiter(',')
+        ->allow_extra_args(false);
+    Add(app_, "dropped", "Show the writes that failovers have lost",
+        [this] {
+          return a_.path.empty() ? RunRemote(CountDropped) : ShowDropped(a_);
+        })
+        .add_option("FILE", a_.path,
+                    "On this machine: print position, kind, database, key and "
+                    "value of each write. "
+                    "Default: list the files of all nodes");
+  }
+
+  CLI::App app_{"Looks at a group of Vigil nodes, and steers it.", "vigil-cli"};
+  Arguments a_;
+  std::function<Answer()> run_;
+};
+
+}  // namespace
+}  // namespace vigil::cli
+
+int main(int argc, char** argv) {
+  // gRPC would print what the one line of an error says, too.
+  setenv("GRPC_VERBOSITY", "NONE", /*overwrite=*/0);
+  return vigil::cli::CommandLine().Run(argc, argv);
+}

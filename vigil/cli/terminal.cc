@@ -1,0 +1,93 @@
+#include "vigil/cli/terminal.h"
+
+#include <unistd.h>
+
+#include <algorithm>
+#include <iostream>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/escaping.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_format.h"
+#include "absl/time/clock.h"
+
+namespace vigil::cli {
+
+std::string Table(const std::vector<Row>& rows) {
+  std::vector<size_t> widths;
+  for (const Row& row : rows) {
+    widths.resize(std::max(widths.size(), row.size()));
+    for (size_t i = 0; i + 1 < row.size(); ++i)
+      widths[i] = std::max(widths[i], row[i].size());
+  }
+  std::string text;
+  for (const Row& row : rows) {
+    for (size_t i = 0; i < row.size(); ++i) {
+      text += row[i];
+      if (i + 1 < row.size()) text.append(widths[i] - row[i].size() + 2, ' ');
+    }
+    text.erase(text.find_last_not_of(' ') + 1);
+    text += '\n';
+  }
+  return text;
+}
+
+std::string Bytes(uint64_t bytes) {
+  if (bytes < 1024) return absl::StrCat(bytes, " B");
+  double amount = static_cast<double>(bytes) / 1024;
+  const char* unit = "KMGTPE";
+  for (; amount >= 1024; amount /= 1024) ++unit;
+  return absl::StrFormat("%.1f %ciB", amount, *unit);
+}
+
+std::string Clock(absl::Time time) {
+  return absl::FormatTime("%Y-%m-%d %H:%M:%E3S", time, absl::LocalTimeZone());
+}
+
+std::string JsonString(const std::string& text) {
+  std::string json = "\"";
+  for (const unsigned char c : text) {
+    const bool plain = absl::ascii_isprint(c) && c != '"' && c != '\\';
+    json += plain ? std::string(1, static_cast<char>(c))
+                  : absl::StrFormat("\\u%04x", c);
+  }
+  return json + '"';
+}
+
+std::string Printable(const std::string& bytes) {
+  return absl::Utf8SafeCHexEscape(bytes);
+}
+
+bool OutputIsTerminal() { return isatty(STDOUT_FILENO) == 1; }
+
+absl::Status Confirm(const std::string& warning, bool yes) {
+  if (yes) return absl::OkStatus();
+  if (isatty(STDIN_FILENO) != 1)
+    return absl::InvalidArgumentError(
+        warning + " Nothing was changed; add --yes to go ahead");
+  std::cerr << warning << " Go ahead? [y/N] ";
+  std::string answer;
+  std::getline(std::cin, answer);
+  if (answer == "y" || answer == "yes") return absl::OkStatus();
+  return absl::CancelledError("nothing was changed");
+}
+
+ProgressLine::~ProgressLine() {
+  if (in_place_) std::cerr << "\r\033[K";
+}
+
+void ProgressLine::Show(const WorkStatus& work) {
+  in_place_ = isatty(STDERR_FILENO) == 1;
+  if (!in_place_ && absl::Now() - shown_ < absl::Seconds(1)) return;
+  shown_ = absl::Now();
+  std::string line = absl::StrCat(work.what, ": ", Bytes(work.bytes));
+  if (work.total_bytes != 0)
+    absl::StrAppend(&line, " of ", Bytes(work.total_bytes));
+  if (work.eta != absl::InfiniteDuration())
+    absl::StrAppend(
+        &line, ", ",
+        absl::FormatDuration(absl::Ceil(work.eta, absl::Seconds(1))), " left");
+  std::cerr << (in_place_ ? "\r" + line + "\033[K" : line + "\n");
+}
+
+}  // namespace vigil::cli

@@ -1,0 +1,64 @@
+// NodeAdminImpl: implements NodeAdmin with the parts of a node.
+#ifndef VIGIL_NODE_NODE_ADMIN_H_
+#define VIGIL_NODE_NODE_ADMIN_H_
+
+#include <string>
+
+#include "vigil/admin.h"
+#include "vigil/node/call_guard.h"
+#include "vigil/node/node_parts.h"
+
+namespace vigil {
+
+class NodeAdminImpl final : public NodeAdmin {
+ public:
+  explicit NodeAdminImpl(NodeParts& parts) : parts_(parts) {}
+
+  absl::Status AddMember(const std::string& name,
+                         absl::Duration timeout) override {
+    return Change({Kind::kAddMember, name, {}}, timeout);
+  }
+  absl::Status AddReadReplica(const std::string& name,
+                              absl::Duration timeout) override {
+    return Change({Kind::kAddReader, name, {}}, timeout);
+  }
+  absl::Status RemoveMember(const std::string& name,
+                            absl::Duration timeout) override {
+    return Change({Kind::kRemove, name, {}}, timeout);
+  }
+  absl::Status ReplaceMember(const std::string& name,
+                             const std::string& newcomer,
+                             absl::Duration timeout) override {
+    return Change({Kind::kReplace, name, newcomer}, timeout);
+  }
+  absl::Status MoveMember(const std::string& name, const std::string& address,
+                          absl::Duration timeout) override {
+    return Change({Kind::kMove, name, {}, address}, timeout);
+  }
+  absl::Status Failover(const std::string& target,
+                        absl::Duration timeout) override;
+  absl::StatusOr<RecoveryReport> Recover(
+      const RecoverOptions& options) override;
+  absl::Status Backup(const std::string& dir,
+                      const WorkOptions& options) override;
+  absl::Status Checkpoint(const WorkOptions& options) override;
+  absl::Status ConfigSet(const OptionTexts& options) override;
+  absl::StatusOr<OptionTexts> ConfigGet() const override;
+  absl::Status SetOptions(const OptionChanges& changes) override;
+  Options GetOptions() const override;
+  absl::Status UpdateSecurity(const SecurityOptions& security,
+                              absl::Duration timeout) override;
+
+ private:
+  using Kind = replication::ChangeRequest::Kind;
+
+  absl::Status Change(const replication::ChangeRequest& request,
+                      absl::Duration timeout);
+
+  NodeParts& parts_;
+  const CallGuard guard_;
+};
+
+}  // namespace vigil
+
+#endif  // VIGIL_NODE_NODE_ADMIN_H_

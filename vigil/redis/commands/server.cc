@@ -1,0 +1,134 @@
+#include "vigil/redis/commands/server.h"
+
+#include <memory>
+#include <random>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_format.h"
+#include "vigil/redis/commands/server_state.h"
+#include "vigil/redis/resp/text.h"
+
+namespace vigil::redis {
+namespace server {
+namespace {
+
+// Scripts copy the file after these commands, so none may seem to have written it.
+void RefuseToWriteFile(Call& call) {
+  call.reply.Error(
+      "ERR Vigil writes no RDB or AOF file. For a copy of the data, use "
+      "vigil-cli backup");
+}
+
+// Without a dbfilename, all that is asked for is that the data be on disk.
+void Save(State& state, Call& call) {
+  if (!state.host.config.Text("dbfilename").empty())
+    return RefuseToWriteFile(call);
+  call.session().Offload(
+      call.reply, [&state, node = call.service().node()]() -> WriteReply {
+        return
+            [saved = node->admin().Checkpoint({.cancel = state.host.stopping})](
+                Reply& reply) { ReplyWith(saved, reply); };
+      });
+}
+
+void Shutdown(State& state, Call& call) {
+  if (call.size() == 2 && Is(call[1], "abort"))
+    return call.reply.Error("ERR No shutdown in progress.");
+  for (const std::string_view word : call.arguments.subspan(1)) {
+    if (!Is(word, "save") && !Is(word, "nosave") && !Is(word, "now") &&
+        !Is(word, "force"))
+      return call.reply.Error(kSyntaxError);
+  }
+  if (!state.host.shutdown) {
+    return call.reply.Error(
+        "ERR this port belongs to an application, which ends by itself");
+  }
+  call.session().Defer();  // as in Redis, the answer is the closed connection
+  state.host.shutdown();
+}
+
+void FunctionFlush(Call& call) {
+  if (call.size() == 2 ||
+      (call.size() == 3 && (Is(call[2], "sync") || Is(call[2], "async"))))
+    return call.reply.Ok();
+  call.reply.Error("ERR FUNCTION FLUSH only supports SYNC|ASYNC option");
+}
+
+void ConfigResetStat(Call& call) {
+  call.service().statistics().Reset();
+  call.reply.Ok();
+}
+
+void SlowLogLength(Call& call) {
+  call.reply.Integer(std::ssize(call.service().statistics().slow_log()));
+}
+
+void SlowLogReset(Call& call) {
+  call.service().statistics().ResetSlowLog();
+  call.reply.Ok();
+}
+
+// Of an RDB file: never.
+void LastSave(Call& call) { call.reply.Integer(0); }
+
+void AddCommands(CommandTable& table, Host host) {
+  if (host.run_id.empty()) host.run_id = NewRunId();
+  const auto state = std::make_shared<State>(std::move(host));
+  const auto with = [&](void (*run)(State&, Call&)) {
+    return [state, run](Call& call) { run(*state, call); };
+  };
+  constexpr uint32_t kAlways = kLoading | kStale;
+  constexpr uint32_t kOperator = kAdmin | kNoScript;
+  table.Add("", {{"info", -1, kAlways | kDangerous, with(Info)},
+                 {"shutdown", -1, kOperator | kAlways | kNoMulti | kAllowBusy,
+                  with(Shutdown)}});
+  if (state->host.sentinel_info) return;
+  // clang-format off
+  table.Add("", {
+      {"config|get", -3, kOperator | kAlways, with(ConfigGet)},
+      {"config|set", -4, kOperator | kAlways | kSensitive, with(ConfigSet)},
+      {"config|resetstat", 2, kOperator | kAlways, ConfigResetStat},
+      {"replicaof", 3, kOperator | kStale, with(ReplicaOf)},
+      {"slaveof", 3, kOperator | kStale, with(ReplicaOf)},
+      {"failover", -1, kOperator | kStale, with(Failover)},
+      {"replconf", -1, kOperator | kAlways | kAllowBusy, with(ReplConf)},
+      {"save", 1, kOperator | kNoMulti, with(Save)},
+      {"bgsave", -1, kOperator, RefuseToWriteFile},
+      {"bgrewriteaof", 1, kOperator, RefuseToWriteFile},
+      {"slowlog|get", -2, kAdmin | kAlways, SlowLogGet},
+      {"slowlog|len", 2, kAdmin | kAlways, SlowLogLength},
+      {"slowlog|reset", 2, kAdmin | kAlways, SlowLogReset},
+      {"latency|latest", 2, kOperator | kAlways, with(LatencyLatest)},
+      {"latency|history", 3, kOperator | kAlways, with(LatencyHistory)},
+      {"latency|reset", -2, kOperator | kAlways, with(LatencyReset)},
+      {"memory|usage", -3, kReadOnly, MemoryUsage, {2, 2, 1}}});
+  table.Add("admin", {
+      {"role", 1, kNoScript | kAlways | kFast | kDangerous, with(Role)},
+      {"lastsave", 1, kAlways | kFast | kDangerous, LastSave}});
+  // clang-format on
+  table.Add("connection", {{"wait", 3, kNoScript, Wait}});
+  table.Add("scripting",
+            {{"function|flush", -2, kWrite | kNoScript, FunctionFlush}});
+}
+
+}  // namespace
+
+void ReplyWith(const absl::Status& status, Reply& reply) {
+  if (status.ok()) return reply.Ok();
+  reply.Error(absl::StrCat("ERR ", status.message()));
+}
+
+}  // namespace server
+
+void AddServerCommands(CommandTable& table, Host host) {
+  server::AddCommands(table, std::move(host));
+}
+
+std::string NewRunId() {
+  std::random_device random;
+  std::string id;
+  while (id.size() < 40) absl::StrAppendFormat(&id, "%08x", random());
+  return id;
+}
+
+}  // namespace vigil::redis

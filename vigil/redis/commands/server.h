@@ -1,0 +1,44 @@
+// The server group of commands: INFO, CONFIG, ROLE, WAIT, SAVE, SLOWLOG, ...
+#ifndef VIGIL_REDIS_COMMANDS_SERVER_H_
+#define VIGIL_REDIS_COMMANDS_SERVER_H_
+
+#include <functional>
+#include <optional>
+#include <stop_token>
+#include <string>
+
+#include "absl/status/status.h"
+#include "vigil/redis/config/config.h"
+#include "vigil/redis/config/endpoint.h"
+#include "vigil/redis/dispatch/command_table.h"
+
+namespace vigil::redis {
+
+// What the program that owns the process lets these commands do. An application's
+// port has the defaults, and so refuses SHUTDOWN and REPLICAOF.
+struct Host {
+  Config config = {};
+  std::string config_file = {};
+  std::string run_id = {};  // empty: a random one
+  // Ends the commands that wait.
+  std::stop_token stopping = {};
+  // Does not wait.
+  std::function<void()> shutdown = {};
+  // nullopt: NO ONE. May wait. kAlreadyExists: it follows that server's master.
+  std::function<absl::Status(const std::optional<Endpoint>&)> replicaof = {};
+  // Gets the directives as CONFIG SET is about to leave them, so that the process'
+  // other ports refuse whom this one will. An error refuses the command.
+  std::function<absl::Status(const Config&)> set_access = {};
+  // Of a sentinel: the lines of that section of INFO. It has no node, and gets only
+  // INFO and SHUTDOWN.
+  std::function<std::string()> sentinel_info = {};
+};
+
+void AddServerCommands(CommandTable& table, Host host = {});
+
+// 40 hexadecimal digits.
+std::string NewRunId();
+
+}  // namespace vigil::redis
+
+#endif  // VIGIL_REDIS_COMMANDS_SERVER_H_

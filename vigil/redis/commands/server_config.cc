@@ -1,0 +1,122 @@
+// CONFIG GET and SET. The options of the node and of the port are the truth, since
+// others change them, too; State::config holds only the remaining directives.
+#include <set>
+#include <vector>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/str_cat.h"
+#include "engine/record/glob.h"
+#include "vigil/redis/commands/server_state.h"
+#include "vigil/redis/resp/text.h"
+
+namespace vigil::redis::server {
+namespace {
+
+Config PresentConfig(const State& state, const Service& service)
+    ABSL_EXCLUSIVE_LOCKS_REQUIRED(state.config_mutex) {
+  Config config = state.config;
+  config.Adopt(service.node()->admin().GetOptions(), *service.options());
+  return config;
+}
+
+// Redis has no value to show for these.
+bool IsHidden(const Directive& directive) {
+  return directive.name == "user" || directive.name == "rename-command" ||
+         directive.name == "loadmodule" || directive.name == "group-secret";
+}
+
+std::string SetError(const std::string& name, const absl::Status& why) {
+  return absl::StrCat("ERR CONFIG SET failed (possibly related to argument '",
+                      name, "') - ", why.message());
+}
+
+// All or nothing. Returns the error; empty: none.
+std::string SetAll(State& state, Service& service,
+                   const std::vector<std::string>& pairs) {
+  const MutexLock lock(state.config_mutex);
+  Config config = PresentConfig(state, service);
+  std::set<const Directive*> seen;
+  for (size_t i = 0; i < pairs.size(); i += 2) {
+    const Directive* const directive = FindDirective(pairs[i]);
+    if (directive == nullptr || IsHidden(*directive)) {
+      return absl::StrCat(
+          "ERR Unknown option or number of arguments for CONFIG SET - '",
+          pairs[i], "'");
+    }
+    const absl::Status set =
+        directive->effect == Directive::kAtStart
+            ? absl::InvalidArgumentError("can't set immutable config")
+        : !seen.insert(directive).second
+            ? absl::InvalidArgumentError("duplicate parameter")
+            : config.Set(*directive, {pairs[i + 1]});
+    if (!set.ok()) return SetError(pairs[i], set);
+  }
+  // The port's options are only checked first: a lower maxmemory cannot be undone.
+  RedisServerOptions port = *service.options();
+  config.ApplyChanges(port);
+  absl::Status applied = port.Validate();
+  if (applied.ok()) applied = service.CheckAck(port.ack);
+  const auto& set_access = state.host.set_access;
+  if (applied.ok() && set_access) applied = set_access(config);
+  if (applied.ok()) {
+    applied = service.node()->admin().SetOptions(config.NodeChanges());
+    // To the former ones it can always go back.
+    if (!applied.ok() && set_access)
+      set_access(PresentConfig(state, service)).IgnoreError();
+  }
+  if (applied.ok()) {
+    applied = service.ChangeOptions(
+        [&](RedisServerOptions& options) { config.ApplyChanges(options); });
+  }
+  if (!applied.ok()) return SetError(pairs[0], applied);
+  state.latency_threshold_ms = config.Number("latency-monitor-threshold");
+  state.config = std::move(config);
+  return "";
+}
+
+}  // namespace
+
+void ConfigGet(State& state, Call& call) {
+  std::vector<std::string> patterns;
+  for (const std::string_view pattern : call.arguments.subspan(2))
+    patterns.push_back(absl::AsciiStrToLower(std::string(pattern)));
+  call.session().Offload(
+      call.reply,
+      [&state, &service = call.service(), patterns]() -> WriteReply {
+        const MutexLock lock(state.config_mutex);
+        const Config config = PresentConfig(state, service);
+        std::map<std::string_view, std::string> found;
+        for (const std::string& pattern : patterns) {
+          constexpr size_t kNameBytesMax = 64;
+          engine::Glob glob(pattern, kNameBytesMax);
+          for (const Directive& each : AllDirectives()) {
+            for (const std::string_view name : {each.name, each.Alias()}) {
+              if (!name.empty() && !IsHidden(each) && glob.Matches(name))
+                found[name] = config.Text(each.name);
+            }
+          }
+        }
+        return [found](Reply& reply) {
+          reply.Map(found.size());
+          for (const auto& [name, value] : found) {
+            reply.Bulk(name);
+            reply.Bulk(value);
+          }
+        };
+      });
+}
+
+// On another thread, because a new policy of eviction visits every key.
+void ConfigSet(State& state, Call& call) {
+  if (call.size() % 2 != 0) return call.reply.Error(kSyntaxError);
+  const std::vector<std::string> pairs(call.arguments.begin() + 2,
+                                       call.arguments.end());
+  call.session().Offload(
+      call.reply, [&state, &service = call.service(), pairs]() -> WriteReply {
+        return [error = SetAll(state, service, pairs)](Reply& reply) {
+          error.empty() ? reply.Ok() : reply.Error(error);
+        };
+      });
+}
+
+}  // namespace vigil::redis::server

@@ -1,0 +1,311 @@
+// INFO: Redis' fields for the port and the process, followed in each section by
+// those of vigil::InfoText that it does not have yet.
+#include <sys/resource.h>
+#include <sys/utsname.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <fstream>
+#include <set>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_format.h"
+#include "absl/strings/str_split.h"
+#include "vigil/info.h"
+#include "vigil/redis/commands/server_state.h"
+#include "vigil/redis/resp/text.h"
+
+namespace vigil::redis::server {
+namespace {
+
+class Fields {
+ public:
+  template <typename... Parts>
+  void Add(const std::string& name, const Parts&... parts) {
+    if (names_.insert(name).second)
+      absl::StrAppend(&text_, name, ":", parts..., "\r\n");
+  }
+  // Of InfoText, but not its lines "slave0:...", which have the nodes' own ports.
+  void AddLines(const std::string& text) {
+    const std::vector<std::string> lines = absl::StrSplit(text, '\n');
+    for (const std::string& line : lines) {
+      const size_t colon = line.find(':');
+      if (colon != std::string::npos && line.compare(colon, 4, ":ip=") != 0)
+        Add(line.substr(0, colon), line.substr(colon + 1));
+    }
+  }
+  const std::string& text() const { return text_; }
+
+ private:
+  std::set<std::string> names_;
+  std::string text_;
+};
+
+struct Facts {
+  State& state;
+  Service& service;
+  NodeStatus status;  // a sentinel's is empty
+};
+
+void ServerSection(Facts& facts, Fields& fields) {
+  const Host& host = facts.state.host;
+  const absl::Time now = absl::Now();
+  const int64_t uptime = absl::ToInt64Seconds(now - facts.state.started);
+  const auto options = facts.service.options();
+  utsname system{};
+  uname(&system);
+  fields.Add("redis_version", std::string(kRedisVersion));
+  fields.Add("redis_git_sha1", "00000000");
+  fields.Add("redis_git_dirty", 0);
+  fields.Add("redis_mode", host.sentinel_info ? "sentinel" : "standalone");
+  fields.Add("os", absl::StrFormat("%s %s %s", system.sysname, system.release,
+                                   system.machine));
+  fields.Add("arch_bits", 8 * sizeof(void*));
+  fields.Add("multiplexing_api", "epoll");
+  fields.Add("process_id", getpid());
+  fields.Add("run_id", host.run_id);
+  fields.Add("tcp_port", options->port.value_or(options->tls_port.value_or(0)));
+  fields.Add("server_time_usec", absl::ToUnixMicros(now));
+  fields.Add("uptime_in_seconds", uptime);
+  fields.Add("uptime_in_days", uptime / 86400);
+  fields.Add("config_file", host.config_file);
+}
+
+void ClientsSection(Facts& facts, Fields& fields) {
+  size_t blocked = 0, input = 0, output = 0;
+  const auto clients = facts.service.clients().List();
+  for (const auto& client : clients) {
+    const ClientInfo info = client->info();
+    blocked += info.blocked;
+    input = std::max(input, info.input_bytes);
+    output = std::max(output, info.output_bytes);
+  }
+  fields.Add("connected_clients", clients.size());
+  fields.Add("maxclients", facts.service.options()->clients_max);
+  fields.Add("client_recent_max_input_buffer", input);
+  fields.Add("client_recent_max_output_buffer", output);
+  fields.Add("blocked_clients", blocked);
+}
+
+void MemorySection(Facts& facts, Fields& fields) {
+  const uint64_t used = facts.status.memory.used_bytes;
+  const uint64_t page = sysconf(_SC_PAGESIZE);
+  uint64_t size = 0, resident = 0;
+  std::ifstream("/proc/self/statm") >> size >> resident;
+  const MutexLock lock(facts.state.mutex);
+  uint64_t& peak = facts.state.sample.memory_peak;
+  peak = std::max(peak, used);
+  fields.Add("used_memory", used);
+  fields.Add("used_memory_rss", resident * page);
+  fields.Add("used_memory_peak", peak);
+  fields.Add("total_system_memory", sysconf(_SC_PHYS_PAGES) * page);
+  fields.Add("mem_fragmentation_ratio",
+             absl::StrFormat("%.2f", facts.status.memory.fragmentation));
+}
+
+void PersistenceSection(Facts& facts, Fields& fields) {
+  // In any other sync the node serves the data that it has.
+  fields.Add("loading", facts.status.loading ? 1 : 0);
+  fields.Add("async_loading", facts.status.syncing ? 1 : 0);
+  // No RDB file is ever written, and a monitor of backups must see that.
+  fields.Add("rdb_changes_since_last_save", facts.status.last_index);
+  fields.Add("rdb_bgsave_in_progress", 0);
+  fields.Add("rdb_last_save_time", 0);
+  fields.Add("aof_enabled", facts.status.persistent ? 1 : 0);
+  fields.Add("aof_rewrite_in_progress", 0);
+  fields.Add("aof_rewrite_scheduled", 0);
+}
+
+// Since the last INFO that was at least a tenth of a second ago.
+uint64_t CommandsPerSecond(State& state, uint64_t commands) {
+  const absl::Time now = absl::Now();
+  const MutexLock lock(state.mutex);
+  auto& last = state.sample;
+  if (now - last.at < absl::Milliseconds(100)) return last.per_second;
+  const uint64_t since = commands - std::min(commands, last.commands);
+  last.per_second = static_cast<uint64_t>(
+      static_cast<double>(since) /
+      absl::ToDoubleSeconds(
+          now - std::max(last.at, state.started - absl::Milliseconds(1))));
+  last.at = now;
+  last.commands = commands;
+  return last.per_second;
+}
+
+void StatsSection(Facts& facts, Fields& fields) {
+  Service& service = facts.service;
+  uint64_t commands = 0;
+  for (const Command& command : service.commands().all())
+    commands += service.statistics().Get(command).calls;
+  fields.Add("total_commands_processed", commands);
+  fields.Add("instantaneous_ops_per_sec",
+             CommandsPerSecond(facts.state, commands));
+  constexpr std::pair<const char*, Counter> kCounters[] = {
+      {"total_connections_received", Counter::kConnections},
+      {"total_net_input_bytes", Counter::kInputBytes},
+      {"total_net_output_bytes", Counter::kOutputBytes},
+      {"rejected_connections", Counter::kRejectedConnections},
+      {"keyspace_hits", Counter::kKeyspaceHits},
+      {"keyspace_misses", Counter::kKeyspaceMisses},
+      {"total_error_replies", Counter::kErrorReplies},
+      {"client_output_buffer_limit_disconnections",
+       Counter::kOutputLimitDisconnections}};
+  for (const auto& [name, counter] : kCounters)
+    fields.Add(name, service.statistics().Get(counter));
+  fields.Add("pubsub_channels", service.channels().Names(kChannel).size());
+  fields.Add("pubsub_patterns", service.channels().Names(kPattern).size());
+  fields.Add("pubsubshard_channels",
+             service.channels().Names(kShardChannel).size());
+}
+
+void ReplicationSection(Facts& facts, Fields& fields) {
+  const NodeStatus& status = facts.status;
+  const bool master = status.role.role == NodeRole::kMaster;
+  fields.Add("role", master ? "master" : "slave");
+  if (!master) {
+    const Endpoint at = facts.state.AddressOf(status, status.role.master,
+                                              status.role.master_address);
+    const auto peer =
+        std::ranges::find(status.peers, status.role.master, &PeerStatus::name);
+    fields.Add("master_host", at.host.empty() ? "?" : at.host);
+    fields.Add("master_port", at.port);
+    // In Redis the link is down until the first sync has ended.
+    const bool up =
+        status.linked && !status.syncing &&
+        !WaitsForItsVote(status.members, status.server.node_id, status.kind);
+    fields.Add("master_link_status", up ? "up" : "down");
+    fields.Add("master_last_io_seconds_ago",
+               status.linked && peer != status.peers.end()
+                   ? absl::ToInt64Seconds(peer->last_seen)
+                   : -1);
+    fields.Add("slave_priority",
+               facts.service.node()->admin().GetOptions().priority);
+    fields.Add("slave_read_only", 1);
+  }
+  fields.Add("connected_slaves",
+             std::ranges::count_if(status.replicas, &ReplicaStatus::linked));
+  int number = 0;
+  for (const ReplicaStatus& each : status.replicas) {
+    if (!each.linked) continue;
+    const Endpoint at = facts.state.AddressOf(status, each.name, each.address);
+    const char* const state =
+        each.syncing                                            ? "send_bulk"
+        : WaitsForItsVote(status.members, each.name, each.kind) ? "wait_vote"
+                                                                : "online";
+    fields.Add(absl::StrCat("slave", number++), "ip=", at.host,
+               ",port=", at.port, ",state=", state, ",offset=", each.held_index,
+               ",lag=", absl::ToInt64Seconds(each.silence));
+  }
+  fields.Add("master_failover_state", master && status.failover == "wait_drain"
+                                          ? "waiting-for-sync"
+                                          : "no-failover");
+}
+
+void CpuSection(Facts&, Fields& fields) {
+  rusage used{};
+  getrusage(RUSAGE_SELF, &used);
+  const auto seconds = [](timeval time) {
+    return absl::StrFormat("%d.%06d", time.tv_sec, time.tv_usec);
+  };
+  fields.Add("used_cpu_sys", seconds(used.ru_stime));
+  fields.Add("used_cpu_user", seconds(used.ru_utime));
+}
+
+void CommandsSection(Facts& facts, Fields& fields) {
+  for (const Command& command : facts.service.commands().all()) {
+    const CommandCounts counts = facts.service.statistics().Get(command);
+    if (counts.calls + counts.rejected == 0) continue;
+    const double usec = static_cast<double>(counts.nanoseconds) / 1000;
+    fields.Add("cmdstat_" + command.name,
+               absl::StrFormat("calls=%d,usec=%.0f,usec_per_call=%.2f,"
+                               "rejected_calls=%d,failed_calls=%d",
+                               counts.calls, usec,
+                               usec / std::max<double>(counts.calls, 1),
+                               counts.rejected, counts.failed));
+  }
+}
+
+void ErrorsSection(Facts& facts, Fields& fields) {
+  for (const auto& [code, count] : facts.service.statistics().errors())
+    fields.Add("errorstat_" + code, "count=", count);
+}
+
+void ClusterSection(Facts&, Fields& fields) {
+  fields.Add("cluster_enabled", 0);
+}
+
+void KeyspaceSection(Facts& facts, Fields& fields) {
+  for (const KeyspaceStatus& each : facts.status.keyspaces) {
+    fields.Add(absl::StrCat("db", each.database), "keys=", each.keys,
+               ",expires=", each.expires, ",avg_ttl=0");
+  }
+}
+
+void SentinelSection(Facts& facts, Fields& fields) {
+  fields.AddLines(facts.state.host.sentinel_info());
+}
+
+enum SectionFlag {
+  kOfServer = 1,
+  kOfSentinel = 2,
+  kWithNode = 4,  // InfoText has more of it
+  kOnlyInAll = 8,
+  kOnlyByName = 16,
+};
+constexpr struct InfoSection {
+  const char* title;
+  const char* name;
+  int flags;
+  void (*add)(Facts&, Fields&) = nullptr;
+} kInfoSections[] = {
+    {"Server", "server", kOfServer | kOfSentinel | kWithNode, ServerSection},
+    {"Clients", "clients", kOfServer | kOfSentinel, ClientsSection},
+    {"Memory", "memory", kOfServer | kWithNode, MemorySection},
+    {"Persistence", "persistence", kOfServer | kWithNode, PersistenceSection},
+    {"Stats", "stats", kOfServer | kOfSentinel | kWithNode, StatsSection},
+    {"Replication", "replication", kOfServer | kWithNode, ReplicationSection},
+    {"CPU", "cpu", kOfServer | kOfSentinel, CpuSection},
+    {"Modules", "modules", kOfServer},
+    {"Commandstats", "commandstats", kOfServer | kOnlyInAll, CommandsSection},
+    {"Errorstats", "errorstats", kOfServer, ErrorsSection},
+    {"Latencystats", "latencystats", kOfServer | kWithNode | kOnlyInAll},
+    {"Cluster", "cluster", kOfServer, ClusterSection},
+    {"Keyspace", "keyspace", kOfServer, KeyspaceSection},
+    {"Sentinel", "sentinel", kOfSentinel, SentinelSection},
+    {"Forwarding", "forwarding", kOfServer | kWithNode | kOnlyByName},
+    {"Hotkeys", "hotkeys", kOfServer | kWithNode | kOnlyByName},
+    {"Bigkeys", "bigkeys", kOfServer | kWithNode | kOnlyByName},
+};
+
+bool IsAskedFor(const InfoSection& section, Arguments words) {
+  const bool in_all = !(section.flags & kOnlyByName);
+  const bool in_default = in_all && !(section.flags & kOnlyInAll);
+  if (words.empty()) return in_default;
+  return std::ranges::any_of(words, [&](std::string_view word) {
+    return Is(word, section.name) || (in_default && Is(word, "default")) ||
+           (in_all && (Is(word, "all") || Is(word, "everything")));
+  });
+}
+
+}  // namespace
+
+void Info(State& state, Call& call) {
+  const Node* const node = call.service().node();
+  Facts facts{state, call.service(), node ? node->status() : NodeStatus{}};
+  std::string text;
+  for (const InfoSection& section : kInfoSections) {
+    if (!(section.flags & (node ? kOfServer : kOfSentinel)) ||
+        !IsAskedFor(section, call.arguments.subspan(1)))
+      continue;
+    Fields fields;
+    if (section.add) section.add(facts, fields);
+    if (node && (section.flags & kWithNode))
+      fields.AddLines(InfoText(facts.status, section.name));
+    absl::StrAppend(&text, text.empty() ? "# " : "\r\n# ", section.title,
+                    "\r\n", fields.text());
+  }
+  call.reply.Verbatim(text);
+}
+
+}  // namespace vigil::redis::server

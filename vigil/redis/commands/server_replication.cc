@@ -1,0 +1,258 @@
+// ROLE, REPLICAOF, FAILOVER, WAIT and REPLCONF.
+#include <algorithm>
+#include <memory>
+
+#include "absl/strings/str_cat.h"
+#include "vigil/redis/commands/server_state.h"
+#include "vigil/redis/resp/text.h"
+
+namespace vigil::redis::server {
+namespace {
+
+bool IsMaster(const Call& call) {
+  return call.service().node()->role().role == NodeRole::kMaster;
+}
+
+// As in Redis, read replicas count. No Ack waits for them, so only the status
+// knows what they hold.
+int64_t CountHolders(const Node& node, const Receipt& write) {
+  const NodeStatus status = node.status();
+  if (write.index != 0 && write.epoch != status.role.epoch)
+    return node.CountReplicas(write);
+  return std::ranges::count_if(status.replicas, [&](const ReplicaStatus& each) {
+    return each.linked && !each.syncing && each.held_index >= write.index;
+  });
+}
+
+// One WAIT. It is a chain of short tasks, so that it ends soon after its client or
+// the port does.
+struct ReplicaWait {
+  Service& service;
+  Receipt write;
+  int wanted;
+  std::weak_ptr<void> waiting;
+  std::function<void(WriteReply)> answer;
+  absl::Duration pause = absl::Milliseconds(1);
+
+  void Schedule() const {
+    const absl::Status begun = service.workers().Run(*this);
+    if (!begun.ok()) answer([begun](Reply& reply) { ReplyWith(begun, reply); });
+  }
+
+  void operator()() {
+    Node& node = *service.node();
+    if (waiting.expired()) return;
+    if (node.role().role != NodeRole::kMaster) {
+      return answer([](Reply& reply) {
+        reply.Error(
+            "UNBLOCKED force unblock from blocking operation, instance state "
+            "changed (master -> replica?)");
+      });
+    }
+    const absl::Time next = absl::Now() + pause;
+    const int64_t count =
+        write.index != 0 && node.Wait(write, Ack::Replicas(wanted), pause).ok()
+            ? std::max(wanted, node.CountReplicas(write))
+            : CountHolders(node, write);
+    if (count >= wanted)
+      return answer([count](Reply& reply) { reply.Integer(count); });
+    absl::SleepFor(next - absl::Now());
+    pause = std::min(2 * pause, absl::Milliseconds(50));
+    Schedule();
+  }
+};
+
+struct FailoverRequest {
+  std::optional<Endpoint> target;
+  int64_t timeout_ms = 0;
+  bool force = false;
+};
+
+std::optional<FailoverRequest> ParseFailover(Call& call) {
+  FailoverRequest request;
+  const auto fail = [&](std::string_view error) {
+    call.reply.Error(error);
+    return std::nullopt;
+  };
+  for (size_t i = 1; i < call.size(); ++i) {
+    if (Is(call[i], "timeout") && i + 1 < call.size() && !request.timeout_ms) {
+      const auto ms = call.Integer(++i);
+      if (!ms) return std::nullopt;
+      if (*ms <= 0) return fail("ERR FAILOVER timeout must be greater than 0");
+      request.timeout_ms = *ms;
+    } else if (Is(call[i], "to") && i + 2 < call.size() && !request.target) {
+      i += 2;
+      if (!call.Integer(i)) return std::nullopt;
+      request.target = Endpoint::Of(call[i - 1], call[i]).value_or(Endpoint{});
+    } else if (Is(call[i], "force") && !request.force) {
+      request.force = true;
+    } else {
+      return fail(kSyntaxError);
+    }
+  }
+  return request;
+}
+
+}  // namespace
+
+Endpoint State::AddressOf(const NodeStatus& status, const std::string& name,
+                          const std::string& address) const {
+  const auto it = std::ranges::find(status.members, name, &MemberStatus::name);
+  return RedisAddressOf(
+      it != status.members.end() ? *it : MemberStatus{name, address},
+      static_cast<int>(host.config.Number("group-port-offset")));
+}
+
+void Role(State& state, Call& call) {
+  NodeStatus status = call.service().node()->status();
+  const auto offset = static_cast<int64_t>(status.last_index);
+  Reply& reply = call.reply;
+  if (status.role.role != NodeRole::kMaster) {
+    const Endpoint master =
+        state.AddressOf(status, status.role.master, status.role.master_address);
+    reply.Array(5);
+    reply.Bulk("slave");
+    reply.Bulk(master.host);
+    reply.Integer(master.port);
+    reply.Bulk(
+        !status.linked   ? "connect"
+        : status.syncing ? "sync"
+        : WaitsForItsVote(status.members, status.server.node_id, status.kind)
+            ? "handshake"
+            : "connected");
+    return reply.Integer(status.linked ? offset : -1);
+  }
+  std::erase_if(status.replicas, [&](const ReplicaStatus& each) {
+    return !each.linked || each.syncing ||
+           WaitsForItsVote(status.members, each.name, each.kind);
+  });
+  reply.Array(3);
+  reply.Bulk("master");
+  reply.Integer(offset);
+  reply.Array(status.replicas.size());
+  for (const ReplicaStatus& replica : status.replicas) {
+    const Endpoint at = state.AddressOf(status, replica.name, replica.address);
+    reply.Array(3);
+    reply.Bulk(at.host);
+    reply.Bulk(absl::StrCat(at.port));
+    reply.Bulk(absl::StrCat(replica.held_index));
+  }
+}
+
+void ReplicaOf(State& state, Call& call) {
+  const std::optional<Endpoint> master = Endpoint::Of(call[1], call[2]);
+  if (Is(call[1], "no") && Is(call[2], "one")) {
+    if (IsMaster(call)) return call.reply.Ok();
+  } else if (!master) {
+    return call.reply.Error("ERR Invalid master port");
+  }
+  if (!state.host.replicaof) {
+    return call.reply.Error(
+        "ERR this node's application decides about its group; see vigil-cli");
+  }
+  call.session().Offload(call.reply, [&state, master]() -> WriteReply {
+    return [done = state.host.replicaof(master)](Reply& reply) {
+      if (!absl::IsAlreadyExists(done)) return ReplyWith(done, reply);
+      reply.Status("OK Already connected to specified master");
+    };
+  });
+}
+
+// Unlike Redis', it answers when the handover has ended, so there is none to abort.
+void Failover(State& state, Call& call) {
+  if (call.size() == 2 && Is(call[1], "abort"))
+    return call.reply.Error("ERR No failover in progress.");
+  const std::optional<FailoverRequest> request = ParseFailover(call);
+  if (!request) return;
+  if (!IsMaster(call))
+    return call.reply.Error(
+        "ERR FAILOVER is not valid when server is a replica.");
+  Node* const node = call.service().node();
+  const NodeStatus status = node->status();
+  if (std::ranges::none_of(status.replicas, &ReplicaStatus::linked))
+    return call.reply.Error("ERR FAILOVER requires connected replicas.");
+  if (request->force && (!request->timeout_ms || !request->target)) {
+    return call.reply.Error(
+        "ERR FAILOVER with force option requires both a timeout and target "
+        "HOST and IP.");
+  }
+  std::string name;
+  for (const ReplicaStatus& each : status.replicas) {
+    if (state.AddressOf(status, each.name, each.address) == request->target)
+      name = each.name;
+  }
+  if (request->target && name.empty())
+    return call.reply.Error(
+        "ERR FAILOVER target HOST and PORT is not a replica.");
+  // The port waits for it when it closes.
+  constexpr int64_t kTimeoutMsMax = 10'000;
+  const absl::Duration timeout = absl::Milliseconds(
+      request->timeout_ms ? std::min(request->timeout_ms, kTimeoutMsMax)
+                          : kTimeoutMsMax);
+  call.session().Offload(call.reply, [node, name, timeout]() -> WriteReply {
+    return [done = node->admin().Failover(name, timeout)](Reply& reply) {
+      ReplyWith(done, reply);
+    };
+  });
+}
+
+void Wait(Call& call) {
+  if (!IsMaster(call)) {
+    return call.reply.Error(
+        "ERR WAIT cannot be used with replica instances. Please also note that "
+        "since Redis 4.0 if a replica is configured to be writable (which is "
+        "not the default) writes to replicas are just local and are not "
+        "propagated.");
+  }
+  const auto wanted = call.Integer(1);
+  if (!wanted) return;
+  const auto ms =
+      call.Integer(2, "ERR timeout is not an integer or out of range");
+  if (!ms) return;
+  if (*ms < 0) return call.reply.Error("ERR timeout is negative");
+  Session& session = call.session();
+  const Node* const node = call.service().node();
+  const Receipt write = session.state().last_write;
+  if (*wanted <= 0 || !session.may_wait())
+    return call.reply.Integer(CountHolders(*node, write));
+  const auto waiting =
+      std::make_shared<char>();  // as long as the session waits
+  ReplicaWait{call.service(), write,
+              static_cast<int>(std::min<int64_t>(*wanted, 1000)), waiting,
+              session.Defer(*ms == 0 ? absl::InfiniteFuture()
+                                     : session.now() + absl::Milliseconds(*ms),
+                            [node, write, waiting](Reply& reply) {
+                              reply.Integer(CountHolders(*node, write));
+                            })}
+      .Schedule();
+}
+
+// REPLCONF SENTINEL id host port: how sentinels find each other. The answer has a
+// line "id host port milliseconds-ago" for each that has called lately. Redis'
+// channel __sentinel__:hello would put every greeting into the log.
+void ReplConf(State& state, Call& call) {
+  constexpr size_t kSentinelsMax = 64;
+  constexpr absl::Duration kSilenceMax = absl::Seconds(10);
+  const auto address = call.size() == 5 && Is(call[1], "sentinel") &&
+                               call[2].size() == 40 && call[3].size() < 256
+                           ? Endpoint::Of(call[3], call[4])
+                           : std::nullopt;
+  if (!address)
+    return call.reply.Error("ERR Redis' own replication is not supported");
+  const absl::Time now = call.session().now();
+  const MutexLock lock(state.mutex);
+  std::erase_if(state.sentinels, [&](const auto& each) {
+    return each.first == call[2] || now - each.second.second > kSilenceMax;
+  });
+  std::string lines;
+  for (const auto& [id, last] : state.sentinels) {
+    absl::StrAppend(&lines, Quoted(id), " ", Quoted(last.first.host), " ",
+                    last.first.port, " ",
+                    absl::ToInt64Milliseconds(now - last.second), "\n");
+  }
+  if (state.sentinels.size() < kSentinelsMax)
+    state.sentinels[std::string(call[2])] = {*address, now};
+  call.reply.Bulk(lines);
+}
+
+}  // namespace vigil::redis::server

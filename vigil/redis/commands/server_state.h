@@ -1,0 +1,74 @@
+// What the commands of the server group share, and the functions that run them.
+#ifndef VIGIL_REDIS_COMMANDS_SERVER_STATE_H_
+#define VIGIL_REDIS_COMMANDS_SERVER_STATE_H_
+
+#include <atomic>
+#include <cstdint>
+#include <map>
+#include <string>
+#include <utility>
+
+#include "absl/time/clock.h"
+#include "engine/base/mutex.h"
+#include "vigil/redis/commands/server.h"
+#include "vigil/redis/config/deployment.h"
+#include "vigil/redis/dispatch/call.h"
+#include "vigil/redis/dispatch/service.h"
+#include "vigil/redis/session/session.h"
+
+namespace vigil::redis::server {
+
+// Thread-safety: thread-safe. Lifetime: that of the table, and so of its service.
+struct State {
+  explicit State(Host given) : host(std::move(given)), config(host.config) {}
+
+  // Where clients reach a node of the group, which has this name and own address.
+  Endpoint AddressOf(const NodeStatus& status, const std::string& name,
+                     const std::string& address) const;
+
+  const Host host;
+  const absl::Time started = absl::Now();
+
+  std::atomic<int64_t> latency_threshold_ms =
+      host.config.Number("latency-monitor-threshold");
+
+  Mutex config_mutex;  // held for a whole CONFIG SET
+  Config config ABSL_GUARDED_BY(config_mutex);
+
+  Mutex mutex;
+  absl::Time latency_reset ABSL_GUARDED_BY(mutex) = started;
+  // As of the last INFO.
+  struct {
+    absl::Time at = absl::InfinitePast();
+    uint64_t commands = 0;
+    uint64_t per_second = 0;
+    uint64_t memory_peak = 0;
+  } sample ABSL_GUARDED_BY(mutex);
+  // The sentinels that have called lately, by id.
+  std::map<std::string, std::pair<Endpoint, absl::Time>> sentinels
+      ABSL_GUARDED_BY(mutex);
+};
+
+// "ERR " and the message, or OK.
+void ReplyWith(const absl::Status& status, Reply& reply);
+
+void Info(State& state, Call& call);
+
+void ConfigGet(State& state, Call& call);
+void ConfigSet(State& state, Call& call);
+
+void Role(State& state, Call& call);
+void ReplicaOf(State& state, Call& call);
+void Failover(State& state, Call& call);
+void Wait(Call& call);
+void ReplConf(State& state, Call& call);
+
+void SlowLogGet(Call& call);
+void LatencyLatest(State& state, Call& call);
+void LatencyHistory(State& state, Call& call);
+void LatencyReset(State& state, Call& call);
+void MemoryUsage(Call& call);
+
+}  // namespace vigil::redis::server
+
+#endif  // VIGIL_REDIS_COMMANDS_SERVER_STATE_H_

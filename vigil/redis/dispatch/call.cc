@@ -1,0 +1,164 @@
+#include "vigil/redis/dispatch/call.h"
+
+#include "vigil/reason.h"
+#include "vigil/redis/dispatch/service.h"
+#include "vigil/redis/resp/text.h"
+
+namespace vigil::redis {
+namespace {
+
+constexpr std::string_view kReadOnlyScriptError =
+    "ERR Write commands are not allowed from read-only scripts.";
+
+}  // namespace
+
+std::string ErrorOf(const absl::Status& status) {
+  const std::string message(status.message());
+  switch (ReasonOf(status)) {
+    case Reason::kNotMaster:
+      return std::string(kReadOnlyError);
+    case Reason::kReadOnly:
+      return std::string(kReadOnlyScriptError);
+    case Reason::kNoReplicas:
+    case Reason::kNoQuorum:
+      return "NOREPLICAS Not enough good replicas to write.";
+    case Reason::kLoading:
+      return "LOADING Redis is loading the dataset in memory";
+    case Reason::kOutOfMemory:
+      return "OOM command not allowed when used memory > 'maxmemory'.";
+    case Reason::kBackPressure:
+      return "TRYAGAIN " + message;
+    case Reason::kNotAnInteger:
+      return std::string(kNotAnIntegerError);
+    case Reason::kNotAFloat:
+      return "ERR value is not a valid float";
+    case Reason::kTooLarge:
+    case Reason::kNone:
+      break;
+  }
+  if (absl::IsDeadlineExceeded(status)) return "TIMEOUT " + message;
+  if (absl::IsUnavailable(status)) return "TRYAGAIN " + message;
+  if (absl::IsInternal(status)) return "MISCONF " + message;
+  return "ERR " + message;
+}
+
+std::string WrongArityError(std::string_view command) {
+  return Concat({"ERR wrong number of arguments for '", command, "' command"});
+}
+
+void Call::Run() {
+  if (command.has(kWrite) && Wants(EventClass::kNew)) {
+    absent_.clear();
+    command.ForEachKey(arguments, [&](std::string_view key) {
+      if (!data().Exists(key, {database()})) absent_.insert(key);
+    });
+  }
+  command.run(*this);
+  // Or an EXEC or a script would keep a copy of each value that it wrote and read.
+  if (context_.data != nullptr) data().ReleaseViews();
+}
+
+bool Call::Wants(EventClass type) const {
+  return service().wants_events() &&
+         WantsEvents(service().options()->notify_keyspace_events, type);
+}
+
+std::optional<int64_t> Call::Integer(size_t i, std::string_view error) {
+  const std::optional<int64_t> value = ParseInteger(arguments[i]);
+  if (!value) reply.Error(error);
+  return value;
+}
+
+std::optional<int> Call::Database(size_t i) {
+  const std::optional<int64_t> number = Integer(i);
+  if (!number) return std::nullopt;
+  if (*number >= 0 && *number < service().limits().databases)
+    return static_cast<int>(*number);
+  reply.Error(*number == static_cast<int32_t>(*number)
+                  ? "ERR DB index is out of range"
+                  : "ERR value is out of range, value must between -2147483648 "
+                    "and 2147483647");
+  return std::nullopt;
+}
+
+std::optional<ValueView> Call::Get(std::string_view key) {
+  std::optional<ValueView> value = data().Get(key, {database()});
+  OnLookup(key, value.has_value());
+  return value;
+}
+
+std::optional<KeyInfo> Call::Inspect(std::string_view key) {
+  std::optional<KeyInfo> info = data().Inspect(key, {database()});
+  OnLookup(key, info.has_value());
+  return info;
+}
+
+size_t Call::SizeOf(std::string_view key) {
+  const std::optional<KeyInfo> info = Inspect(key);
+  return info ? info->size : 0;
+}
+
+void Call::OnLookup(std::string_view key, bool hit) {
+  if (!command.has(kReadOnly)) return;
+  if (context_.tracker != 0)
+    service().tracking().Remember(context_.tracker, key);
+  service().statistics().Add(hit ? Counter::kKeyspaceHits
+                                 : Counter::kKeyspaceMisses);
+  if (hit || !Wants(EventClass::kMiss)) return;
+  // A read has no record in the log.
+  ForEachMessage(EncodeEvent(EventClass::kMiss, "keymiss", database(), key),
+                 service().options()->notify_keyspace_events,
+                 [&](std::string_view channel, std::string_view message) {
+                   PublishLocally(channel, message).IgnoreError();
+                 });
+}
+
+void Call::Notify(EventClass type, std::string_view event, std::string_view key,
+                  int database) {
+  if (type == EventClass::kNew ? !Wants(type) : !service().wants_events())
+    return;
+  if (type == EventClass::kString && absent_.erase(key) != 0)
+    Notify(EventClass::kNew, "new", key, database);
+  // It fails only if the record is full. The write then stands without its event.
+  Publish(kEventChannel, EncodeEvent(type, event, database, key)).IgnoreError();
+}
+
+absl::Status Call::PublishLocally(std::string_view channel,
+                                  std::string_view message) {
+  // As much as the log would take of one transaction.
+  size_t& bytes = context_.effects.local_message_bytes;
+  bytes += 2 * sizeof(std::string) + channel.size() + message.size();
+  if (bytes > 2 * service().limits().value_bytes_max + (128 << 10))
+    return absl::InvalidArgumentError(
+        "the messages of one transaction are too large");
+  context_.effects.local_messages.emplace_back(channel, message);
+  return absl::OkStatus();
+}
+
+absl::Status Call::Publish(std::string_view channel, std::string_view message) {
+  if (!context_.refusal.ok()) return PublishLocally(channel, message);
+  context_.effects.published = true;
+  return data().Publish(channel, message).status();
+}
+
+void Call::RunNested(const Command& nested, Arguments words, Reply& out) {
+  if (nested.has(kNoScript) || !(nested.is_data() || nested.has(kPure)))
+    return out.Error("ERR This Redis command is not allowed from script");
+  if (command.has(kReadOnly) && nested.has(kWrite | kMayWrite))
+    return out.Error(kReadOnlyScriptError);
+  if (nested.has(kWrite) && !context_.refusal.ok())
+    return out.Error(ErrorOf(context_.refusal));
+  const size_t begin = out.size();
+  const Stopwatch stopwatch;
+  Call call(context_, nested, words, out);
+  call.Run();
+  service().statistics().AddCall(nested, stopwatch.nanoseconds(),
+                                 out.Since(begin).starts_with('-'));
+  // More would disconnect the monitors anyway.
+  constexpr size_t kMonitorBytesMax = 64 << 20;
+  std::string& lines = context_.effects.monitor_lines;
+  if (service().clients().monitored() && lines.size() < kMonitorBytesMax)
+    lines += MonitorLine(database(), "lua", nested, words);
+}
+
+}  // namespace vigil::redis

@@ -1,0 +1,162 @@
+// Call: what a command is written against: its arguments, its reply, and the data.
+//
+//   void Strlen(Call& call) {
+//     const auto value = call.Get(call[1]);
+//     call.reply.Integer(value ? value->data.size() : 0);
+//   }
+//
+// A data command (command_table.h) is written once, and runs alone, in EXEC or in a
+// script, always within a vigil::Transaction. So it may run again, with its reply
+// taken back, and on any thread; and it must use neither the session nor the node.
+//
+// Any other command runs once, on the thread of its session, which serves other
+// clients, too: it must not wait (Session::Defer, Session::Offload). In EXEC it runs
+// after the transaction.
+#ifndef VIGIL_REDIS_DISPATCH_CALL_H_
+#define VIGIL_REDIS_DISPATCH_CALL_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <set>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "vigil/redis/dispatch/command_table.h"
+#include "vigil/redis/pubsub/notifications.h"
+#include "vigil/redis/resp/reply.h"
+#include "vigil/redis/resp/request_parser.h"
+#include "vigil/transaction.h"
+
+namespace vigil::redis {
+
+class Service;
+class Session;
+
+inline constexpr std::string_view kSyntaxError = "ERR syntax error";
+inline constexpr std::string_view kNotAnIntegerError =
+    "ERR value is not an integer or out of range";
+inline constexpr std::string_view kReadOnlyError =
+    "READONLY You can't write against a read only replica.";
+
+// Redis' error for a status of the node: "READONLY You can't write ...".
+std::string ErrorOf(const absl::Status& status);
+std::string WrongArityError(std::string_view command);
+
+// What the commands of one transaction share.
+struct Context {
+  Service& service;
+  Session* session = nullptr;  // null within a transaction
+  int database = 0;
+  uint64_t tracker = 0;  // the client that caches what is read; 0: none
+  Transaction* data = nullptr;
+  // Not OK: why this transaction is read-only although its commands may write.
+  absl::Status refusal = {};
+
+  // What a run of the transaction leaves to be done once it has counted.
+  struct Effects {
+    std::string abort_error;  // not empty: it is undone
+    bool published = false;
+    std::vector<std::pair<std::string, std::string>> local_messages;
+    size_t local_message_bytes = 0;
+    std::string monitor_lines;
+  };
+  Effects effects = {};
+};
+
+class Call {
+ public:
+  Call(Context& context, const Command& called, Arguments words, Reply& out)
+      : command(called), arguments(words), reply(out), context_(context) {}
+
+  const Command& command;
+  const Arguments arguments;  // [0] is the name
+  Reply& reply;
+
+  // Runs the command, perhaps again.
+  void Run();
+
+  size_t size() const { return arguments.size(); }
+  std::string_view operator[](size_t i) const { return arguments[i]; }
+
+  Service& service() const { return context_.service; }
+  // REQUIRES: neither a data command nor kPure.
+  Session& session() const { return *context_.session; }
+
+  // Never within a transaction.
+  bool from_subscriber() const;
+
+  int database() const { return context_.database; }
+  // A script that selects a database selects the former one when it ends.
+  void Select(int database) { context_.database = database; }
+
+  // --- These reply with the error if they return nullopt or false.
+
+  std::optional<int64_t> Integer(size_t i,
+                                 std::string_view error = kNotAnIntegerError);
+  // The number of a database that exists.
+  std::optional<int> Database(size_t i);
+  bool Check(const absl::Status& status) {
+    if (!status.ok()) reply.Error(ErrorOf(status));
+    return status.ok();
+  }
+  template <typename T>
+  bool Check(const absl::StatusOr<T>& result) {
+    return Check(result.status());
+  }
+
+  // --- For data commands.
+
+  Transaction& data() const { return *context_.data; }
+  // Not OK: why a command that is kMayWrite runs read-only.
+  const absl::Status& refusal() const { return context_.refusal; }
+  // In the selected database. Both count as a hit or a miss of the keyspace if the
+  // command is kReadOnly. The view ends with the command.
+  std::optional<ValueView> Get(std::string_view key);
+  std::optional<KeyInfo> Inspect(std::string_view key);
+  // Like Get, for commands that use a part of a value which may be large: its size,
+  // 0 if there is none. Bytes() then reads that part.
+  size_t SizeOf(std::string_view key);
+  std::string Bytes(std::string_view key, uint64_t offset, uint64_t length) {
+    return data().GetRange(key, offset, length, {database()}).value_or("");
+  }
+
+  // A keyspace notification, if they are on. One of kString is preceded by `new` if
+  // this command has made the key.
+  void Notify(EventClass type, std::string_view event, std::string_view key) {
+    Notify(type, event, key, database());
+  }
+  void Notify(EventClass type, std::string_view event, std::string_view key,
+              int database);
+  // To the subscribers of all nodes; where writes are refused, of this one.
+  absl::Status Publish(std::string_view channel, std::string_view message);
+
+  // Undoes the whole transaction, also the other commands of its EXEC or script.
+  // The client gets `error` in place of all their replies.
+  void Abort(std::string error) {
+    context_.effects.abort_error = std::move(error);
+  }
+
+  // Runs a command of a script in this transaction, and writes its reply, perhaps
+  // an error, to `out`. Refuses what is kNoScript, or neither a data command nor
+  // kPure; and what is kWrite, if this node takes no writes.
+  // REQUIRES: this command is kAllKeys; `nested` is from CommandTable::Resolve.
+  void RunNested(const Command& nested, Arguments words, Reply& out);
+
+ private:
+  void OnLookup(std::string_view key, bool hit);
+  bool Wants(EventClass type) const;
+  absl::Status PublishLocally(std::string_view channel,
+                              std::string_view message);
+
+  Context& context_;
+  std::set<std::string_view> absent_;  // of its keys, if `new` is wanted
+};
+
+}  // namespace vigil::redis
+
+#endif  // VIGIL_REDIS_DISPATCH_CALL_H_

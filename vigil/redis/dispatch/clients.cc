@@ -1,0 +1,134 @@
+#include "vigil/redis/dispatch/clients.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/str_format.h"
+#include "absl/time/clock.h"
+#include "vigil/redis/resp/text.h"
+
+namespace vigil::redis {
+namespace {
+
+std::string HostOfClient(const Mailbox& mailbox) {
+  const std::string& address = mailbox.peer().address;
+  return address.substr(0, address.rfind(':'));
+}
+
+}  // namespace
+
+std::shared_ptr<Mailbox> Clients::Add(Peer peer) {
+  const MutexLock lock(mutex_);
+  auto mailbox = std::make_shared<Mailbox>(++last_id_, std::move(peer));
+  by_id_[last_id_] = mailbox;
+  return mailbox;
+}
+
+void Clients::Remove(Mailbox& mailbox) {
+  SetMonitor(mailbox, false);
+  RemoveStranger(mailbox);
+  const MutexLock lock(mutex_);
+  by_id_.erase(mailbox.id());
+  evicted_.erase(mailbox.id());
+}
+
+std::shared_ptr<Mailbox> Clients::Find(int64_t id) const {
+  const MutexLock lock(mutex_);
+  const auto found = by_id_.find(static_cast<uint64_t>(id));
+  return found == by_id_.end() ? nullptr : found->second;
+}
+
+size_t Clients::size() const {
+  const MutexLock lock(mutex_);
+  return by_id_.size() - evicted_.size();
+}
+
+std::vector<std::shared_ptr<Mailbox>> Clients::List() const {
+  const MutexLock lock(mutex_);
+  std::vector<std::shared_ptr<Mailbox>> list;
+  for (const auto& [id, mailbox] : by_id_) list.push_back(mailbox);
+  return list;
+}
+
+void Clients::AddStranger(const Mailbox& mailbox) {
+  const MutexLock lock(mutex_);
+  strangers_[HostOfClient(mailbox)].insert(mailbox.id());
+}
+
+void Clients::RemoveStranger(const Mailbox& mailbox) {
+  const MutexLock lock(mutex_);
+  const auto host = strangers_.find(HostOfClient(mailbox));
+  if (host == strangers_.end()) return;
+  host->second.erase(mailbox.id());
+  if (host->second.empty()) strangers_.erase(host);
+}
+
+bool Clients::EvictStranger(size_t spared) {
+  const MutexLock lock(mutex_);
+  size_t count = 0;
+  for (const auto& [host, ids] : strangers_) count += ids.size();
+  if (count <= spared) return false;
+  const auto host =
+      std::ranges::min_element(strangers_, [](const auto& a, const auto& b) {
+        if (a.second.size() != b.second.size())
+          return a.second.size() > b.second.size();
+        return *a.second.begin() < *b.second.begin();
+      });
+  const uint64_t oldest = *host->second.begin();
+  evicted_.insert(oldest);
+  host->second.erase(oldest);
+  if (host->second.empty()) strangers_.erase(host);
+  by_id_.at(oldest)->Kill();
+  return true;
+}
+
+size_t Clients::evicting() const {
+  const MutexLock lock(mutex_);
+  return evicted_.size();
+}
+
+void Clients::WakeAll() const {
+  for (const auto& mailbox : List()) mailbox->Post([](Session&) {});
+}
+
+void Clients::SetMonitor(Mailbox& mailbox, bool on) {
+  const MutexLock lock(mutex_);
+  if (on) {
+    monitors_.insert(&mailbox);
+  } else {
+    monitors_.erase(&mailbox);
+  }
+  monitored_ = !monitors_.empty();
+}
+
+void Clients::TellMonitors(std::string_view lines, size_t output_bytes_max) {
+  const MutexLock lock(mutex_);
+  for (Mailbox* monitor : monitors_) monitor->Push(lines, output_bytes_max);
+}
+
+void Clients::Pause(absl::Time now, absl::Time until, bool all) {
+  const MutexLock lock(mutex_);
+  pause_all_ = all || PausedUntil(false) > now;
+  pause_end_ms_ = std::max(pause_end_ms_.load(), absl::ToUnixMillis(until));
+}
+
+void Clients::Unpause() {
+  pause_end_ms_ = 0;
+  WakeAll();
+}
+
+std::string MonitorLine(int database, std::string_view source,
+                        const Command& command, Arguments arguments) {
+  const int64_t now = absl::ToUnixMicros(absl::Now());
+  std::string line =
+      absl::StrFormat("+%d.%06d [%d %s]", now / 1'000'000, now % 1'000'000,
+                      database, std::string(source));
+  for (size_t i = 0; i < arguments.size(); ++i) {
+    line += ' ';
+    line +=
+        Quoted(i > 0 && command.has(kSensitive) ? "(redacted)" : arguments[i]);
+  }
+  return line + "\r\n";
+}
+
+}  // namespace vigil::redis

@@ -1,0 +1,128 @@
+#include "vigil/redis/dispatch/command_table.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/ascii.h"
+#include "vigil/redis/dispatch/call.h"
+#include "vigil/redis/resp/text.h"
+
+namespace vigil::redis {
+namespace {
+
+// Redis quotes no more than this of a command that it does not know.
+constexpr size_t kQuotedBytesMax = 128;
+
+// As printf's "%.*s" shows it, which is how Redis does.
+std::string_view Shortened(std::string_view word, size_t size) {
+  return word.substr(0, std::min(size, word.find('\0')));
+}
+
+std::string Upper(std::string_view word) {
+  return absl::AsciiStrToUpper(std::string(word));
+}
+
+void Help(const Command& container, Reply& reply) {
+  reply.Array(container.subcommands.size() + 1);
+  reply.Status(Upper(container.name) +
+               " <subcommand> [<arg> [value] [opt] ...]. Subcommands are:");
+  for (const Command* each : container.subcommands)
+    reply.Status(Upper(each->name.substr(container.name.size() + 1)));
+}
+
+}  // namespace
+
+void CommandTable::Add(std::string_view category,
+                       std::initializer_list<Command> commands) {
+  for (const Command& command : commands) {
+    const size_t bar = command.name.find('|');
+    if (bar == std::string::npos) {
+      Put(category, command);
+      continue;
+    }
+    const std::string name = command.name.substr(0, bar);
+    if (!by_name_.contains(name)) Put({}, {name, -2});
+    Command* const container = by_name_[name];
+    if (container->subcommands.empty()) {
+      container->subcommands.push_back(
+          &Put(category,
+               {name + "|help", 2, kPure | kLoading | kStale,
+                [container](Call& call) { Help(*container, call.reply); }}));
+    }
+    const bool is_new = !by_name_.contains(command.name);
+    const Command& added = Put(category, command);
+    if (is_new) container->subcommands.push_back(&added);
+  }
+}
+
+Command& CommandTable::Put(std::string_view category, Command command) {
+  command.category = category;
+  Command* entry = nullptr;
+  if (auto known = by_name_.extract(command.name)) {
+    entry = known.mapped();
+    command.number = entry->number;
+    command.subcommands = std::move(entry->subcommands);
+    *entry = std::move(command);
+  } else {
+    command.number = commands_.size();
+    entry = &commands_.emplace_back(std::move(command));
+  }
+  by_name_[entry->name] = entry;
+  return *entry;
+}
+
+void CommandTable::AddMissing(std::string_view names, std::string_view why) {
+  while (!names.empty()) {
+    const std::string_view name = names.substr(0, names.find(' '));
+    missing_[name] = why;
+    names.remove_prefix(std::min(names.size(), name.size() + 1));
+  }
+}
+
+const Command* CommandTable::Find(std::string_view name) const {
+  char lower[64];
+  if (name.size() > sizeof lower) return nullptr;
+  std::transform(name.begin(), name.end(), lower, [](char c) {
+    return c >= 'A' && c <= 'Z' ? static_cast<char>(c + 'a' - 'A') : c;
+  });
+  const auto found = by_name_.find(std::string_view(lower, name.size()));
+  return found == by_name_.end() ? nullptr : found->second;
+}
+
+const Command* CommandTable::Resolve(Arguments arguments,
+                                     std::string& error) const {
+  const Command* command = Find(arguments[0]);
+  if (command == nullptr || command->is_subcommand()) {
+    error = UnknownCommand(arguments);
+    return nullptr;
+  }
+  if (!command->subcommands.empty() && arguments.size() > 1) {
+    const std::string_view name = arguments[1].substr(0, kQuotedBytesMax);
+    command = Find(Concat({command->name, "|", name}));
+    if (command == nullptr) {
+      error = Concat({"ERR unknown subcommand '", Shortened(name, name.size()),
+                      "'. Try ", Upper(arguments[0]), " HELP."});
+      return nullptr;
+    }
+  }
+  if (command->Accepts(arguments.size())) return command;
+  error = WrongArityError(command->name);
+  return nullptr;
+}
+
+std::string CommandTable::UnknownCommand(Arguments arguments) const {
+  const std::string name(Shortened(arguments[0], kQuotedBytesMax));
+  const std::string unknown = "ERR unknown command '" + name + "'";
+  if (const auto missing = missing_.find(absl::AsciiStrToLower(name));
+      missing != missing_.end())
+    return Concat({unknown, ": ", missing->second});
+  std::string quoted;
+  for (const std::string_view word : arguments.subspan(1)) {
+    if (quoted.size() >= kQuotedBytesMax) break;
+    quoted +=
+        Concat({"'", Shortened(word, kQuotedBytesMax - quoted.size()), "' "});
+  }
+  return unknown + ", with args beginning with: " + quoted;
+}
+
+}  // namespace vigil::redis

@@ -1,0 +1,135 @@
+// CommandTable: what a port understands. One entry says how a command is checked,
+// how it is run, and what COMMAND answers about it.
+//
+//   table.Add("string", {{"get", 2, kReadOnly | kFast, Get, {1, 1, 1}}});
+//   table.Add("connection", {{"client|id", 2, kNoScript, ClientId}});
+//
+// Thread-safety: filled before the port opens, and constant from then on.
+#ifndef VIGIL_REDIS_DISPATCH_COMMAND_TABLE_H_
+#define VIGIL_REDIS_DISPATCH_COMMAND_TABLE_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <functional>
+#include <initializer_list>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "absl/container/flat_hash_map.h"
+#include "vigil/redis/resp/request_parser.h"
+
+namespace vigil::redis {
+
+class Call;
+
+enum CommandFlag : uint32_t {
+  // A command with one of these three is a *data command*: it runs in a
+  // transaction (call.h).
+  kWrite = 1 << 0,
+  kReadOnly = 1 << 1,
+  // Where writes are refused it runs all the same, read-only: EVAL, PUBLISH.
+  kMayWrite = 1 << 2,
+  // It uses keys that its KeyRange does not name, or whole databases.
+  kAllKeys = 1 << 3,
+  // No data command, but it may run within a transaction: it uses neither the
+  // session nor the node, and has no effect other than Call::Select.
+  kPure = 1 << 4,
+
+  kNoAuth = 1 << 5,      // allowed before AUTH
+  kNoScript = 1 << 6,    // refused in scripts
+  kNoMulti = 1 << 7,     // refused after MULTI
+  kNotQueued = 1 << 8,   // runs at once after MULTI
+  kSubscribed = 1 << 9,  // allowed to a subscriber in RESP2
+  kAdmin = 1 << 10,      // not shown by MONITOR
+  kSensitive = 1 << 11,  // MONITOR and SLOWLOG do not show its arguments
+  kSkipSlowLog = 1 << 12,
+
+  // These only inform the readers of COMMAND.
+  kDenyOom = 1 << 13,
+  kPubSub = 1 << 14,
+  kLoading = 1 << 15,
+  kStale = 1 << 16,
+  kFast = 1 << 17,
+  kAllowBusy = 1 << 18,
+  kSkipMonitor = 1 << 19,
+  kNoMandatoryKeys = 1 << 20,
+  kMovableKeys = 1 << 21,  // argument 2 is the number of keys, which follow it
+  kDangerous = 1 << 22,
+};
+
+// Which arguments are keys. A negative `last` counts from the end.
+struct KeyRange {
+  int first = 0;  // 0: none
+  int last = 0;
+  int step = 0;
+};
+
+struct Command {
+  std::string name;  // in lower case; "config|get" for a subcommand
+  int arity = 0;     // with the name; -N: at least N
+  uint32_t flags = 0;
+  // Writes exactly one reply, or defers it. Called on many threads at once.
+  std::function<void(Call&)> run = {};
+  KeyRange keys = {};
+
+  // Set by the table.
+  std::string_view category = {};
+  size_t number = 0;  // its place in CommandTable::all()
+  std::vector<const Command*> subcommands = {};
+
+  bool has(uint32_t any) const { return (flags & any) != 0; }
+  bool is_data() const { return has(kWrite | kReadOnly | kMayWrite); }
+  bool is_subcommand() const { return name.find('|') != std::string::npos; }
+  // Those that `keys` names.
+  template <typename Visit>
+  void ForEachKey(Arguments arguments, Visit visit) const {
+    if (keys.first == 0) return;
+    const auto size = static_cast<int64_t>(arguments.size());
+    const int64_t last = keys.last < 0 ? size + keys.last : keys.last;
+    for (int64_t i = keys.first; i <= last && i < size; i += keys.step)
+      visit(arguments[static_cast<size_t>(i)]);
+  }
+  bool Accepts(size_t arguments) const {
+    return arity >= 0 ? arguments == static_cast<size_t>(arity)
+                      : arguments >= static_cast<size_t>(-arity);
+  }
+};
+
+class CommandTable {
+ public:
+  CommandTable() = default;
+  CommandTable(const CommandTable&) = delete;
+  CommandTable& operator=(const CommandTable&) = delete;
+
+  // `category` is Redis' ACL category without the @ ("string", "keyspace"), or
+  // empty; a literal. A command replaces an earlier one of its name. The first
+  // subcommand also adds its container, and a HELP that lists the subcommands.
+  void Add(std::string_view category, std::initializer_list<Command> commands);
+  // Commands of Redis that are not here. Their error ends with `why`. `names` are
+  // separated by spaces. Both are literals.
+  void AddMissing(std::string_view names, std::string_view why);
+
+  // By its full name in any case; null if there is none.
+  const Command* Find(std::string_view name) const;
+  // The command or subcommand that `arguments` call. If there is none, or the
+  // number of arguments is wrong: null, and `error` is Redis' reply.
+  // REQUIRES: `arguments` is not empty.
+  const Command* Resolve(Arguments arguments, std::string& error) const;
+
+  // With containers and subcommands.
+  const std::deque<Command>& all() const { return commands_; }
+
+ private:
+  Command& Put(std::string_view category, Command command);
+  std::string UnknownCommand(Arguments arguments) const;
+
+  std::deque<Command> commands_;
+  absl::flat_hash_map<std::string_view, Command*> by_name_;
+  absl::flat_hash_map<std::string_view, std::string_view> missing_;
+};
+
+}  // namespace vigil::redis
+
+#endif  // VIGIL_REDIS_DISPATCH_COMMAND_TABLE_H_

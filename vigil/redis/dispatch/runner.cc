@@ -1,0 +1,203 @@
+#include "vigil/redis/dispatch/runner.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "vigil/reason.h"
+#include "vigil/redis/dispatch/service.h"
+#include "vigil/redis/resp/text.h"
+
+namespace vigil::redis {
+namespace {
+
+// The body of a transaction, which begins each run afresh.
+class TransactionBody {
+ public:
+  TransactionBody(Context& context, absl::FunctionRef<void()> commands)
+      : context_(context), database_(context.database), commands_(commands) {}
+
+  absl::Status operator()(Transaction& data) const {
+    context_.data = &data;
+    context_.database = database_;
+    context_.effects = {};
+    commands_();
+    context_.data = nullptr;
+    if (context_.effects.abort_error.empty()) return absl::OkStatus();
+    return absl::InvalidArgumentError("a command undid the transaction");
+  }
+
+  RunResult Failure(const absl::Status& status) const {
+    std::string error = std::exchange(context_.effects, {}).abort_error;
+    context_.database = database_;
+    if (!error.empty()) return {std::move(error)};
+    return {ErrorOf(status),
+            {},
+            absl::IsDeadlineExceeded(status) || absl::IsCancelled(status) ||
+                absl::IsInternal(status)};
+  }
+
+ private:
+  Context& context_;
+  const int database_;
+  const absl::FunctionRef<void()> commands_;
+};
+
+bool RunsWithin(const Command& command) {
+  return command.is_data() || command.has(kPure);
+}
+
+TransactOptions OptionsFor(const Plan& plan, const Service& service) {
+  TransactOptions options{.all_keys = (plan.flags & kAllKeys) != 0};
+  if (!options.all_keys) return options;
+  // A script that its time limit ends is no reason for a failover. To end it, and
+  // to free its memory, takes a moment.
+  options.busy_after =
+      std::max(options.busy_after,
+               service.options()->script_time_limit + absl::Seconds(1));
+  return options;
+}
+
+// Unlike those of a pipeline, the replies of a transaction are all in memory before
+// the first is sent. There is always room for the largest value.
+size_t ReplyBytesMax(const Service& service) {
+  const size_t max_memory = service.node()->admin().GetOptions().max_memory;
+  if (max_memory == 0) return SIZE_MAX;
+  return std::max(max_memory, 2 * service.limits().value_bytes_max);
+}
+
+}  // namespace
+
+void Plan::Add(const Command& command, Arguments arguments, int database) {
+  if (!command.is_data()) return;
+  flags |= command.flags;
+  if (command.has(kAllKeys | kPubSub)) return;
+  command.ForEachKey(arguments, [&](std::string_view key) {
+    keys.emplace_back(key, database);
+  });
+}
+
+std::optional<RunResult> RunNow(Context& context, const Plan& plan, Ack ack,
+                                bool forward, absl::FunctionRef<void()> body) {
+  Node& node = *context.service.node();
+  const TransactionBody run(context, body);
+  TransactOptions options = OptionsFor(plan, context.service);
+  options.read_only = (plan.flags & (kWrite | kMayWrite)) == 0;
+  if (!options.read_only) options.ack = ack;
+  const int database = context.database;
+  absl::StatusOr<TransactResult> result =
+      node.Transact(plan.keys, run, options);
+  if (result.ok()) return RunResult{{}, *result};
+
+  const Reason reason = ReasonOf(result.status());
+  if (reason == Reason::kBackPressure ||
+      (reason == Reason::kNotMaster && forward)) {
+    context.database = database;
+    return std::nullopt;
+  }
+  if ((plan.flags & kWrite) == 0 &&
+      (reason == Reason::kNotMaster || reason == Reason::kNoReplicas ||
+       reason == Reason::kNoQuorum)) {
+    context.refusal = result.status();
+    options.read_only = true;
+    options.ack = Ack::kMemory;
+    result = node.Transact(plan.keys, run, options);
+    if (result.ok()) return RunResult{{}, *result};
+  }
+  return run.Failure(result.status());
+}
+
+RunResult RunWaiting(Context& context, const Plan& plan, Ack ack,
+                     absl::Duration timeout, absl::FunctionRef<void()> body) {
+  const TransactionBody run(context, body);
+  TransactOptions options = OptionsFor(plan, context.service);
+  options.ack = ack;
+  options.timeout = timeout;
+  const absl::StatusOr<Receipt> receipt =
+      context.service.node()->Update(plan.keys, run, options);
+  if (!receipt.ok()) return run.Failure(receipt.status());
+  return {{}, {.receipt = *receipt, .changed = true}};
+}
+
+void CommandQueue::Add(const Command& command, Arguments arguments) {
+  Entry entry{&command};
+  size_t size = 0;
+  for (const std::string_view word : arguments) size += word.size();
+  entry.bytes.resize(size);
+  char* next = entry.bytes.data();
+  for (const std::string_view word : arguments) {
+    entry.arguments.emplace_back(next, word.size());
+    next = std::copy(word.begin(), word.end(), next);
+  }
+  memory_bytes_ += sizeof entry + size + arguments.size_bytes();
+  flags_ |= command.flags;
+  entries_.push_back(std::move(entry));
+}
+
+void CommandQueue::Watch(WatchedKey key) {
+  memory_bytes_ += sizeof key + key.key().name.size();
+  watched_.push_back(std::move(key));
+}
+
+Plan CommandQueue::MakePlan(int database, int databases) const {
+  Plan plan;
+  for (const WatchedKey& watched : watched_) plan.keys.push_back(watched.key());
+  for (const Entry& entry : entries_) {
+    plan.Add(*entry.command, entry.arguments, database);
+    if (entry.command->name != "select") continue;
+    const int64_t selected = ParseInteger(entry.arguments[1]).value_or(-1);
+    if (selected >= 0 && selected < databases)
+      database = static_cast<int>(selected);
+  }
+  return plan;
+}
+
+void CommandQueue::RunWithin(Context& context, int protocol,
+                             size_t reply_bytes_max) {
+  replies_.clear();
+  watched_key_changed_ = std::any_of(
+      watched_.begin(), watched_.end(),
+      [&](const WatchedKey& key) { return context.data->Changed(key); });
+  if (watched_key_changed_) return;
+  reply_bytes_max = std::min(reply_bytes_max, ReplyBytesMax(context.service));
+  Reply reply(replies_, protocol, reply_bytes_max);
+  for (Entry& entry : entries_) {
+    if (RunsWithin(*entry.command)) {
+      const Stopwatch stopwatch;
+      Call call(context, *entry.command, entry.arguments, reply);
+      call.Run();
+      entry.nanoseconds = stopwatch.nanoseconds();
+      if (reply.size() > reply_bytes_max) {
+        call.Abort(absl::StrCat(
+            "ERR the replies of the transaction take more than ",
+            reply_bytes_max,
+            " bytes (maxmemory, client-output-buffer-limit); split it"));
+      }
+      if (!context.effects.abort_error.empty()) return;
+    }
+    entry.database = context.database;
+    entry.reply_end = reply.size();
+  }
+}
+
+void CommandQueue::Finish(Context& context, Reply& reply, Done done) {
+  size_t copied = 0;
+  for (Entry& entry : entries_) {
+    const size_t begin = reply.size();
+    context.database = entry.database;
+    if (RunsWithin(*entry.command)) {
+      reply.Raw(
+          std::string_view(replies_).substr(copied, entry.reply_end - copied));
+      copied = entry.reply_end;
+    } else {
+      const Stopwatch stopwatch;
+      Call call(context, *entry.command, entry.arguments, reply);
+      call.Run();
+      entry.nanoseconds = stopwatch.nanoseconds();
+    }
+    done(*entry.command, entry.arguments, entry.database, entry.nanoseconds,
+         reply.Since(begin));
+  }
+}
+
+}  // namespace vigil::redis

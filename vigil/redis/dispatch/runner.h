@@ -1,0 +1,92 @@
+// How data commands become a transaction of the node.
+//
+//   Node::Transact, on the session's thread ─▶ applied, or refused: the usual case
+//     ├─ back-pressure, or a replica that forwards ─▶ Node::Update, on a worker
+//     └─ writes are refused, but it only *may* write ─▶ Transact, read-only
+#ifndef VIGIL_REDIS_DISPATCH_RUNNER_H_
+#define VIGIL_REDIS_DISPATCH_RUNNER_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "absl/functional/function_ref.h"
+#include "absl/time/time.h"
+#include "vigil/redis/dispatch/call.h"
+#include "vigil/transaction.h"
+
+namespace vigil::redis {
+
+// What a transaction must declare. It refers to the arguments of its commands.
+struct Plan {
+  std::vector<KeyName> keys;
+  uint32_t flags = 0;  // of all its commands
+
+  void Add(const Command& command, Arguments arguments, int database);
+  void Clear() {
+    keys.clear();
+    flags = 0;
+  }
+};
+
+struct RunResult {
+  std::string error;  // not empty: the reply, in place of the body's
+  TransactResult applied = {};
+  bool outcome_unknown = false;  // of an error
+};
+
+// `body` runs the commands, perhaps more than once; it begins by taking back its
+// replies. RunNow never waits, and returns nullopt if only RunWaiting can do it.
+std::optional<RunResult> RunNow(Context& context, const Plan& plan, Ack ack,
+                                bool forward, absl::FunctionRef<void()> body);
+RunResult RunWaiting(Context& context, const Plan& plan, Ack ack,
+                     absl::Duration timeout, absl::FunctionRef<void()> body);
+
+// Commands that outlast the input: those between MULTI and EXEC, or one that waits.
+// Thread-safety: thread-compatible.
+class CommandQueue {
+ public:
+  void Add(const Command& command, Arguments arguments);
+  void Watch(WatchedKey key);
+
+  size_t size() const { return entries_.size(); }
+  size_t memory_bytes() const { return memory_bytes_; }
+  uint32_t flags() const { return flags_; }
+
+  Plan MakePlan(int database, int databases) const;
+  // The body of the transaction: runs the commands that can run within it, unless
+  // a watched key has changed. It is undone if their replies take more than
+  // `reply_bytes_max`, or more than the node's max_memory.
+  void RunWithin(Context& context, int protocol, size_t reply_bytes_max);
+  bool watched_key_changed() const { return watched_key_changed_; }
+  // Afterwards: runs the other commands, and writes the replies of all in order.
+  // Tells `done` of each command, with its database, its time and its reply.
+  using Done = absl::FunctionRef<void(const Command&, Arguments, int database,
+                                      int64_t nanoseconds, std::string_view)>;
+  void Finish(Context& context, Reply& reply, Done done);
+
+ private:
+  struct Entry {
+    const Command* command;
+    std::vector<char> bytes = {};
+    std::vector<std::string_view> arguments = {};  // in `bytes`
+    // Of the last RunWithin.
+    int database = 0;
+    int64_t nanoseconds = 0;
+    size_t reply_end = 0;
+  };
+
+  std::vector<Entry> entries_;
+  std::vector<WatchedKey> watched_;
+  size_t memory_bytes_ = 0;
+  uint32_t flags_ = 0;
+  std::string replies_;
+  bool watched_key_changed_ = false;
+};
+
+}  // namespace vigil::redis
+
+#endif  // VIGIL_REDIS_DISPATCH_RUNNER_H_

@@ -1,0 +1,99 @@
+#include "vigil/redis/dispatch/service.h"
+
+#include <utility>
+
+#include "vigil/redis/pubsub/notifications.h"
+#include "vigil/redis/resp/text.h"
+
+namespace vigil::redis {
+namespace {
+
+constexpr std::pair<std::string_view, Ack::Level> kAckNames[] = {
+    {"memory", Ack::kMemory},
+    {"disk", Ack::kDisk},
+    {"quorum", Ack::kQuorum},
+    {"quorum-durable", Ack::kQuorumDurable}};
+
+Service::Limits LimitsOf(Node* node) {
+  if (node == nullptr) return {};
+  const Options options = node->admin().GetOptions();
+  return {options.databases, options.value_bytes_max, !options.data_dir.empty(),
+          options.fsync == Fsync::kAlways};
+}
+
+}  // namespace
+
+std::optional<Ack> ParseAck(std::string_view text) {
+  for (const auto& [name, level] : kAckNames) {
+    if (Is(text, name)) return Ack(level);
+  }
+  // A group has up to 7 members.
+  const std::optional<int64_t> replicas = ParseInteger(text);
+  if (!replicas || *replicas < 1 || *replicas > 6) return std::nullopt;
+  return Ack::Replicas(static_cast<int>(*replicas));
+}
+
+std::string AckText(Ack ack) {
+  for (const auto& [name, level] : kAckNames) {
+    if (level == ack.level) return std::string(name);
+  }
+  return std::to_string(ack.replicas);
+}
+
+Service::Service(Node* node, const RedisServerOptions& options)
+    : node_(node),
+      limits_(LimitsOf(node)),
+      options_(std::make_shared<RedisServerOptions>(options)),
+      wants_events_(WantsEvents(options.notify_keyspace_events)),
+      channels_(node) {
+  channels_.Configure(options);
+}
+
+std::shared_ptr<const RedisServerOptions> Service::options() const {
+  const MutexLock lock(options_mutex_);
+  return options_;
+}
+
+absl::Status Service::ChangeOptions(
+    absl::FunctionRef<void(RedisServerOptions&)> change) {
+  const MutexLock change_lock(change_mutex_);
+  const std::shared_ptr<const RedisServerOptions> before = options();
+  const auto after = std::make_shared<RedisServerOptions>(*before);
+  change(*after);
+  absl::Status valid = after->Validate();
+  valid.Update(CheckAck(after->ack));
+  if (!valid.ok()) return valid;
+  {
+    const MutexLock lock(options_mutex_);
+    options_ = after;
+  }
+  ++options_version_;
+  wants_events_ = WantsEvents(after->notify_keyspace_events);
+  channels_.Configure(*after);
+  if (after->idle_timeout != before->idle_timeout) clients_.WakeAll();
+  return absl::OkStatus();
+}
+
+void Service::Drain() {
+  draining_ = true;
+  clients_.WakeAll();
+}
+
+absl::Status Service::CheckAck(Ack ack) const {
+  if (limits_.has_disk ||
+      (ack.level != Ack::kDisk && ack.level != Ack::kQuorumDurable))
+    return absl::OkStatus();
+  return absl::InvalidArgumentError("the ack " + AckText(ack) +
+                                    " needs a node with a data_dir");
+}
+
+void Service::Log(LogSeverity severity, std::string_view line) const {
+  const std::shared_ptr<const RedisServerOptions> present = options();
+  try {
+    if (present->logger) present->logger(severity, line);
+  } catch (...) {
+    // As with Options::logger, the line is dropped.
+  }
+}
+
+}  // namespace vigil::redis

@@ -1,0 +1,109 @@
+// Service: all that the sessions of one port share. It knows no sockets.
+//
+//   auto service = std::make_unique<Service>(nullptr, options);  // a sentinel's
+//   AddConnectionCommands(service->commands());                  // commands/groups.h
+//   service->commands().Add("", {{"sentinel|myid", 2, kAdmin, MyId}});
+//   auto server = Serve(std::move(service));                     // net/server.h
+//
+// Thread-safety: thread-safe, once the table is filled.
+// Lifetime: the node outlives it, and it outlives its sessions.
+#ifndef VIGIL_REDIS_DISPATCH_SERVICE_H_
+#define VIGIL_REDIS_DISPATCH_SERVICE_H_
+
+#include <atomic>
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "absl/functional/function_ref.h"
+#include "absl/status/status.h"
+#include "engine/base/mutex.h"
+#include "engine/base/task_pool.h"
+#include "vigil/node.h"
+#include "vigil/redis.h"
+#include "vigil/redis/dispatch/clients.h"
+#include "vigil/redis/dispatch/command_table.h"
+#include "vigil/redis/dispatch/statistics.h"
+#include "vigil/redis/pubsub/channels.h"
+#include "vigil/redis/pubsub/tracking.h"
+
+namespace vigil::redis {
+
+// The version whose commands these are. Clients decide by it what they send.
+inline constexpr std::string_view kRedisVersion = "7.0.15";
+
+// "memory", "disk", "quorum", "quorum-durable", or a number of replicas.
+std::optional<Ack> ParseAck(std::string_view text);
+std::string AckText(Ack ack);
+
+class Service {
+ public:
+  // The options of the node that never change.
+  struct Limits {
+    int databases = 1;
+    size_t value_bytes_max = 0;
+    bool has_disk = false;
+    bool syncs_each_write = false;
+  };
+
+  // Without a node it is a sentinel's port, and its table has no data commands.
+  Service(Node* node, const RedisServerOptions& options);
+
+  Node* node() const { return node_; }
+  const Limits& limits() const { return limits_; }
+
+  CommandTable& commands() { return commands_; }
+  Statistics& statistics() { return statistics_; }
+  Clients& clients() { return clients_; }
+  Channels& channels() { return channels_; }
+  Tracking& tracking() { return tracking_; }
+  // For calls that wait, so that the threads that serve clients never do.
+  TaskPool& workers() { return workers_; }
+
+  // Once the port is open, `port` and `tls_port` are those that it got.
+  std::shared_ptr<const RedisServerOptions> options() const;
+  // Calls `change` on a copy, under a lock. If the copy is valid, it holds for each
+  // session from its next command on. Where the port listens does not change.
+  absl::Status ChangeOptions(
+      absl::FunctionRef<void(RedisServerOptions&)> change);
+  // Rises with each change.
+  uint64_t options_version() const { return options_version_; }
+  bool wants_events() const { return wants_events_; }
+
+  // From now on no client is accepted and no command begins. Each connection ends
+  // when it has its replies.
+  void Drain();
+  bool draining() const { return draining_; }
+
+  // kInvalidArgument if no write of this node could ever reach `ack`.
+  absl::Status CheckAck(Ack ack) const;
+  void Log(LogSeverity severity, std::string_view line) const;
+
+ private:
+  Node* const node_;
+  const Limits limits_;
+
+  Mutex change_mutex_;  // one change of options at a time
+  mutable Mutex options_mutex_;
+  std::shared_ptr<const RedisServerOptions> options_
+      ABSL_GUARDED_BY(options_mutex_);
+  std::atomic<uint64_t> options_version_ = 0;
+  std::atomic<bool> wants_events_;
+  std::atomic<bool> draining_ = false;
+
+  CommandTable commands_;
+  Statistics statistics_;
+  Clients clients_;
+  Channels channels_;
+  Tracking tracking_;
+  // The last, since its tasks use the others. So many clients at once can wait for
+  // the master, or under back-pressure; each client has one task at most.
+  TaskPool workers_{"vigil-redis-job", 64, TaskPool::WhenBusy::kQueue};
+};
+
+}  // namespace vigil::redis
+
+#endif  // VIGIL_REDIS_DISPATCH_SERVICE_H_

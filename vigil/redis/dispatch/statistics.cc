@@ -1,0 +1,104 @@
+#include "vigil/redis/dispatch/statistics.h"
+
+#include <utility>
+
+namespace vigil::redis {
+namespace {
+
+// Scripts can invent codes without end.
+constexpr size_t kErrorCodesMax = 128;
+constexpr size_t kErrorCodeBytesMax = 32;
+
+void Count(std::atomic<uint64_t>& cell, uint64_t amount) {
+  cell.fetch_add(amount, std::memory_order_relaxed);
+}
+
+}  // namespace
+
+Statistics::Stripe& Statistics::Mine() {
+  static std::atomic<size_t> threads = 0;
+  thread_local const size_t number = threads++;
+  return stripes_[number % kStripes];
+}
+
+void Statistics::Add(Counter counter, uint64_t amount) {
+  Count(Mine().counters[static_cast<size_t>(counter)], amount);
+}
+
+void Statistics::AddCall(const Command& command, int64_t nanoseconds,
+                         bool failed) {
+  if (command.number >= kCommandsMax) return;
+  CommandCells& cells = Mine().commands[command.number];
+  Count(cells.calls, 1);
+  Count(cells.nanoseconds, static_cast<uint64_t>(nanoseconds));
+  if (failed) Count(cells.failed, 1);
+}
+
+void Statistics::AddRejection(const Command& command) {
+  if (command.number < kCommandsMax)
+    Count(Mine().commands[command.number].rejected, 1);
+}
+
+void Statistics::AddError(std::string_view reply) {
+  Add(Counter::kErrorReplies);
+  const size_t end = reply.substr(0, kErrorCodeBytesMax).find_first_of(" \r");
+  const std::string code(
+      end == std::string_view::npos ? "ERR" : reply.substr(1, end - 1));
+  const MutexLock lock(mutex_);
+  if (errors_.size() < kErrorCodesMax || errors_.contains(code))
+    ++errors_[code];
+}
+
+void Statistics::AddSlow(SlowCommand slow, size_t length_max) {
+  const MutexLock lock(mutex_);
+  slow.id = next_slow_id_++;
+  slow_log_.push_front(std::move(slow));
+  while (slow_log_.size() > length_max) slow_log_.pop_back();
+}
+
+uint64_t Statistics::Get(Counter counter) const {
+  uint64_t sum = 0;
+  for (const Stripe& stripe : stripes_)
+    sum += stripe.counters[static_cast<size_t>(counter)];
+  return sum;
+}
+
+CommandCounts Statistics::Get(const Command& command) const {
+  CommandCounts sum;
+  if (command.number >= kCommandsMax) return sum;
+  for (const Stripe& stripe : stripes_) {
+    const CommandCells& cells = stripe.commands[command.number];
+    sum.calls += cells.calls;
+    sum.nanoseconds += cells.nanoseconds;
+    sum.rejected += cells.rejected;
+    sum.failed += cells.failed;
+  }
+  return sum;
+}
+
+std::map<std::string, uint64_t> Statistics::errors() const {
+  const MutexLock lock(mutex_);
+  return errors_;
+}
+
+std::deque<SlowCommand> Statistics::slow_log() const {
+  const MutexLock lock(mutex_);
+  return slow_log_;
+}
+
+void Statistics::Reset() {
+  for (Stripe& stripe : stripes_) {
+    for (Cell& cell : stripe.counters) cell = 0;
+    for (CommandCells& cells : stripe.commands)
+      cells.calls = cells.nanoseconds = cells.rejected = cells.failed = 0;
+  }
+  const MutexLock lock(mutex_);
+  errors_.clear();
+}
+
+void Statistics::ResetSlowLog() {
+  const MutexLock lock(mutex_);
+  slow_log_.clear();
+}
+
+}  // namespace vigil::redis

@@ -1,0 +1,120 @@
+// Interns Lua's strings, in place of Lua's own luaS_newlstr (../CMakeLists.txt).
+//
+// Lua 5.1 hashes at most 32 bytes of a string. Similar long strings, such as JSON
+// documents, then share one chain, and making n of them takes n * n steps. Redis
+// patches its Lua to hash all bytes. This is the same hash, so `pairs` and
+// cjson.encode also give keys in Redis' order.
+//
+// Lua installs no header for what follows. It is as in 5.1.5, the last release.
+
+#include <cstddef>
+#include <cstdint>
+#include <cstdio>
+#include <lua.hpp>
+#include <string_view>
+
+#include "vigil/redis/lua/sandbox/budget.h"
+
+static_assert(std::string_view(LUA_RELEASE) == "Lua 5.1.5");
+
+void* luaM_realloc_(lua_State* L, void* block, size_t size, size_t new_size);
+void luaS_resize(lua_State* L, int buckets);
+
+// Debian's archive is compiled for programs. To be fit for a shared library, too,
+// it must reach these through names that are hidden.
+extern "C" {
+FILE* __wrap_stdin = stdin;
+FILE* __wrap_stdout = stdout;
+FILE* __wrap_stderr = stderr;
+}
+asm(".hidden _ZTIP11lua_longjmp");
+
+namespace vigil::redis::lua {
+
+// TString. Its bytes and a zero follow.
+struct InternedString {
+  InternedString* next;
+  uint8_t type;
+  uint8_t colour;
+  uint8_t reserved_word;
+  unsigned hash;
+  size_t size;
+
+  char* bytes() { return reinterpret_cast<char*>(this + 1); }
+};
+
+InternedString* Intern(lua_State* L, const char* bytes, size_t size) asm(
+    "__wrap__Z12luaS_newlstrP9lua_StatePKcm");
+
+namespace {
+
+// The beginnings of global_State and lua_State.
+struct GlobalState {
+  InternedString** buckets;
+  uint32_t strings;
+  int bucket_count;  // a power of two
+  lua_Alloc allocate;
+  void* allocator;
+  uint8_t current_white;
+
+  InternedString*& BucketOf(unsigned hash) {
+    return buckets[hash & static_cast<unsigned>(bucket_count - 1)];
+  }
+};
+struct ThreadState {
+  void* next;
+  uint8_t type, colour, status;
+  void *top, *base;
+  GlobalState* global;
+};
+
+// The collector has two whites. What has the one that is not current is garbage.
+constexpr uint8_t kWhites = 3;
+
+unsigned HashAllBytes(std::string_view text) {
+  auto hash = static_cast<unsigned>(text.size());
+  for (size_t i = text.size(); i-- > 0;)
+    hash ^= (hash << 5) + (hash >> 2) + static_cast<unsigned char>(text[i]);
+  return hash;
+}
+
+InternedString* FindString(GlobalState& global, std::string_view text,
+                           unsigned hash) {
+  for (auto* each = global.BucketOf(hash); each != nullptr; each = each->next) {
+    if (each->hash != hash ||
+        text != std::string_view(each->bytes(), each->size))
+      continue;
+    const bool garbage = each->colour & kWhites & ~global.current_white;
+    if (garbage) each->colour ^= kWhites;  // not swept yet, so it lives again
+    return each;
+  }
+  return nullptr;
+}
+
+}  // namespace
+
+InternedString* Intern(lua_State* L, const char* bytes, size_t size) {
+  GlobalState& global = *reinterpret_cast<ThreadState*>(L)->global;
+  const std::string_view text(bytes, size);
+  // The hash has no seed, so strings can still be made to collide. Foreign code that
+  // has overrun the budget cannot be interrupted, but its result is dropped. So it
+  // gets strings that are all different, and ends soon.
+  unsigned hash = global.strings * 2654435761u;
+  if (!Budget::WorksInVain(L)) {
+    hash = HashAllBytes(text);
+    if (InternedString* found = FindString(global, text, hash)) return found;
+  }
+  auto* const made = static_cast<InternedString*>(
+      luaM_realloc_(L, nullptr, 0, sizeof(InternedString) + size + 1));
+  InternedString*& bucket = global.BucketOf(hash);
+  const auto white = static_cast<uint8_t>(global.current_white & kWhites);
+  *made = {bucket, LUA_TSTRING, white, 0, hash, size};
+  made->bytes()[text.copy(made->bytes(), size)] = '\0';
+  bucket = made;
+  if (++global.strings > static_cast<uint32_t>(global.bucket_count) &&
+      global.bucket_count < 1 << 30)
+    luaS_resize(L, 2 * global.bucket_count);
+  return made;
+}
+
+}  // namespace vigil::redis::lua

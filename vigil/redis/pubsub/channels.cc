@@ -1,0 +1,192 @@
+#include "vigil/redis/pubsub/channels.h"
+
+#include <algorithm>
+#include <tuple>
+#include <utility>
+
+#include "vigil/redis/pubsub/notifications.h"
+#include "vigil/redis/resp/reply.h"
+
+namespace vigil::redis {
+namespace {
+
+constexpr uint32_t kWatchedForMessages =
+    static_cast<uint32_t>(ChangeKind::kPublished);
+constexpr uint32_t kWatchedForEvents =
+    ChangeKind::kPublished | ChangeKind::kSet | ChangeKind::kDeleted |
+    ChangeKind::kExpired | ChangeKind::kEvicted;
+
+// In the log a channel is a key, of up to 64 KiB. That of a notification has a
+// prefix, too.
+constexpr size_t kChannelBytesMax = 65 << 10;
+
+// All clients of the subscriber's thread wait meanwhile, also the sentinels. If the
+// master takes longer, and messages were missed, the subscriber is disconnected.
+constexpr absl::Duration kWatchTimeout = absl::Milliseconds(100);
+
+}  // namespace
+
+void Channels::Configure(const RedisServerOptions& options) {
+  {
+    const MutexLock lock(mutex_);
+    event_letters_ = options.notify_keyspace_events;
+    output_bytes_max_ = options.subscriber_output_bytes_max;
+  }
+  AdjustWatches();
+}
+
+void Channels::Subscribe(Topic topic, std::string_view name, Mailbox& mailbox) {
+  {
+    const MutexLock lock(mutex_);
+    topics_[topic][std::string(name)].emplace(&mailbox, published_);
+    if (topic == kPattern)
+      globs_.try_emplace(std::string(name), name, kChannelBytesMax);
+  }
+  AdjustWatches();
+}
+
+void Channels::Unsubscribe(Topic topic, std::string_view name,
+                           Mailbox& mailbox) {
+  {
+    const MutexLock lock(mutex_);
+    const auto found = topics_[topic].find(name);
+    if (found == topics_[topic].end()) return;
+    found->second.erase(&mailbox);
+    if (found->second.empty()) {
+      if (topic == kPattern) globs_.erase(found->first);
+      topics_[topic].erase(found);
+    }
+  }
+  AdjustWatches();
+}
+
+void Channels::AdjustWatches() {
+  if (node_ == nullptr) return;
+  const MutexLock watch_lock(watch_mutex_);
+  bool subscribed = false, wants_events = false;
+  {
+    const MutexLock lock(mutex_);
+    subscribed = std::any_of(topics_.begin(), topics_.end(),
+                             [](auto& names) { return !names.empty(); });
+    wants_events = WantsEvents(event_letters_);
+  }
+  const auto adjust = [this](std::optional<Subscription>& watch, bool wanted,
+                             uint32_t kinds, auto on_batch) {
+    if (!wanted) watch.reset();
+    if (!wanted || watch) return;
+    // As in Redis, a message does not wait for a quorum.
+    auto started = node_->Watch({.kinds = kinds,
+                                 .values = false,
+                                 .uncommitted = true,
+                                 .timeout = kWatchTimeout},
+                                [this, on_batch](const ChangeBatch& batch) {
+                                  const MutexLock batch_lock(mutex_);
+                                  if (batch.gap) DisconnectAll();
+                                  (this->*on_batch)(batch);
+                                });
+    if (started.ok()) {
+      watch = *std::move(started);
+    } else {
+      const MutexLock failure_lock(mutex_);
+      DisconnectAll();
+    }
+  };
+  adjust(messages_, subscribed, kWatchedForMessages, &Channels::OnMessages);
+  adjust(changes_, subscribed && wants_events, kWatchedForEvents,
+         &Channels::OnChanges);
+}
+
+void Channels::DisconnectAll() {
+  for (const auto& names : topics_) {
+    for (const auto& [name, subscribers] : names) {
+      for (const auto& [mailbox, after] : subscribers) mailbox->Kill();
+    }
+  }
+}
+
+void Channels::OnMessages(const ChangeBatch& batch) {
+  for (const Change& change : batch.changes) {
+    if (change.key != kEventChannel)
+      Deliver({batch.position.epoch, change.index}, change.key, change.value);
+  }
+}
+
+void Channels::OnChanges(const ChangeBatch& batch) {
+  ForEachNotification(
+      batch, event_letters_,
+      [&](uint64_t index, std::string_view channel, std::string_view message)
+          ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) {
+            Deliver({batch.position.epoch, index}, channel, message);
+          });
+}
+
+void Channels::PublishLocally(std::string_view channel,
+                              std::string_view message) {
+  const MutexLock lock(mutex_);
+  Deliver({0, UINT64_MAX}, channel, message);
+}
+
+void Channels::Published(const Receipt& receipt) {
+  const MutexLock lock(mutex_);
+  if (std::tie(receipt.epoch, receipt.index) >
+      std::tie(published_.epoch, published_.index))
+    published_ = receipt;
+}
+
+// Calls `visit` with the topic, the name that was subscribed to, and who did.
+template <typename Visit>
+void Channels::ForEachMatch(std::string_view channel, Visit visit) const {
+  const bool shard = channel.starts_with(kShardPrefix);
+  const Topic topic = shard ? kShardChannel : kChannel;
+  const auto found =
+      topics_[topic].find(channel.substr(shard ? kShardPrefix.size() : 0));
+  if (found != topics_[topic].end()) visit(topic, found->first, found->second);
+  if (shard || channel.size() > kChannelBytesMax) return;
+  for (auto& [pattern, glob] : globs_) {
+    if (glob.Matches(channel))
+      visit(kPattern, pattern, topics_[kPattern].find(pattern)->second);
+  }
+}
+
+void Channels::Deliver(const Receipt& at, std::string_view channel,
+                       std::string_view message) {
+  const size_t bytes_max = output_bytes_max_;
+  ForEachMatch(channel, [&](Topic topic, const std::string& name,
+                            const Subscribers& subscribers) {
+    constexpr std::string_view kKinds[] = {"message", "pmessage", "smessage"};
+    std::string encoded;
+    Reply reply(encoded, 3);
+    reply.Push(topic == kPattern ? 4 : 3);
+    reply.Bulk(kKinds[topic]);
+    reply.Bulk(name);
+    if (topic == kPattern) reply.Bulk(channel);
+    reply.Bulk(message);
+    for (const auto& [mailbox, after] : subscribers) {
+      if (at.epoch != after.epoch || at.index > after.index)
+        mailbox->Push(encoded, bytes_max);
+    }
+  });
+}
+
+size_t Channels::CountReceivers(std::string_view channel) const {
+  const MutexLock lock(mutex_);
+  size_t count = 0;
+  ForEachMatch(channel, [&](Topic, const std::string&,
+                            const Subscribers& each) { count += each.size(); });
+  return count;
+}
+
+size_t Channels::CountSubscribers(Topic topic, std::string_view name) const {
+  const MutexLock lock(mutex_);
+  const auto found = topics_[topic].find(name);
+  return found == topics_[topic].end() ? 0 : found->second.size();
+}
+
+std::vector<std::string> Channels::Names(Topic topic) const {
+  const MutexLock lock(mutex_);
+  std::vector<std::string> names;
+  for (const auto& [name, subscribers] : topics_[topic]) names.push_back(name);
+  return names;
+}
+
+}  // namespace vigil::redis

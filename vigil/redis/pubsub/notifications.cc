@@ -1,0 +1,111 @@
+#include "vigil/redis/pubsub/notifications.h"
+
+#include <algorithm>
+#include <span>
+
+#include "vigil/redis/resp/text.h"
+
+namespace vigil::redis {
+namespace {
+
+// What "A" stands for.
+constexpr std::string_view kAllClasses = "g$lshzxetd";
+
+bool HasLetter(std::string_view letters, char letter) {
+  return letters.find(letter) != std::string_view::npos ||
+         (kAllClasses.find(letter) != std::string_view::npos &&
+          letters.find('A') != std::string_view::npos);
+}
+
+bool IsEvent(const Change& change) {
+  return change.kind == ChangeKind::kPublished && change.key == kEventChannel;
+}
+
+// The event of a change that has none of its own; empty: there is none.
+std::string DefaultEvent(const Change& change, bool record_has_events) {
+  const auto event = [&](EventClass type, std::string_view name) {
+    return EncodeEvent(type, name, change.database, change.key);
+  };
+  if (change.kind == ChangeKind::kExpired)
+    return event(EventClass::kExpired, "expired");
+  if (change.kind == ChangeKind::kEvicted)
+    return event(EventClass::kEvicted, "evicted");
+  if (record_has_events) return {};
+  if (change.kind == ChangeKind::kSet || change.kind == ChangeKind::kPatched)
+    return event(EventClass::kString, "set");
+  if (change.kind == ChangeKind::kDeleted)
+    return event(EventClass::kGeneric, "del");
+  return {};
+}
+
+}  // namespace
+
+std::optional<std::string> NormalizeEventLetters(std::string_view letters) {
+  if (letters.find_first_not_of("Ag$lshzxetdnKEm") != std::string_view::npos)
+    return std::nullopt;
+  const auto has = [letters](char letter) {
+    return HasLetter(letters, letter);
+  };
+  const bool all = std::all_of(kAllClasses.begin(), kAllClasses.end(), has);
+  std::string normal = all ? "A" : "";
+  for (const char letter : std::string_view(all ? "KEm" : "g$lshzxetdnKEm")) {
+    if (has(letter)) normal += letter;
+  }
+  return normal;
+}
+
+bool WantsEvents(std::string_view letters) {
+  return letters.find_first_of("KE") != std::string_view::npos &&
+         letters.find_first_of("Ag$xenm") != std::string_view::npos;
+}
+
+bool WantsEvents(std::string_view letters, EventClass type) {
+  return HasLetter(letters, static_cast<char>(type));
+}
+
+// "$set 0 key". Nodes of other versions read it, too.
+std::string EncodeEvent(EventClass type, std::string_view event, int database,
+                        std::string_view key) {
+  return static_cast<char>(type) +
+         Concat({event, " ", std::to_string(database), " ", key});
+}
+
+void ForEachMessage(
+    std::string_view encoded, std::string_view letters,
+    absl::FunctionRef<void(std::string_view, std::string_view)> send) {
+  const size_t first = encoded.find(' ', 1);
+  if (first == std::string_view::npos) return;
+  const size_t second = encoded.find(' ', first + 1);
+  if (second == std::string_view::npos || !HasLetter(letters, encoded[0]))
+    return;
+  const auto event = encoded.substr(1, first - 1);
+  const auto database = encoded.substr(first + 1, second - first - 1);
+  const auto key = encoded.substr(second + 1);
+  if (HasLetter(letters, 'K'))
+    send(Concat({"__keyspace@", database, "__:", key}), event);
+  if (HasLetter(letters, 'E'))
+    send(Concat({"__keyevent@", database, "__:", event}), key);
+}
+
+void ForEachNotification(
+    const ChangeBatch& batch, std::string_view letters,
+    absl::FunctionRef<void(uint64_t, std::string_view, std::string_view)>
+        send) {
+  for (std::span<const Change> rest = batch.changes; !rest.empty();) {
+    const uint64_t index = rest[0].index;
+    const auto end = std::find_if(
+        rest.begin(), rest.end(),
+        [index](const Change& change) { return change.index != index; });
+    const bool has_events = std::any_of(rest.begin(), end, IsEvent);
+    for (const Change& change : std::span(rest.begin(), end)) {
+      ForEachMessage(
+          IsEvent(change) ? change.value : DefaultEvent(change, has_events),
+          letters, [&](std::string_view channel, std::string_view message) {
+            send(index, channel, message);
+          });
+    }
+    rest = {end, rest.end()};
+  }
+}
+
+}  // namespace vigil::redis

@@ -1,0 +1,79 @@
+// Tracking: tells clients that cache keys when those change (CLIENT TRACKING).
+//
+// It follows the log, so it also sees the writes of the application and of the
+// master. A key is remembered while its read holds the lock: no later change is
+// missed, but one just before may be reported needlessly.
+//
+// Thread-safety: thread-safe. Within a transaction, only Remember.
+#ifndef VIGIL_REDIS_PUBSUB_TRACKING_H_
+#define VIGIL_REDIS_PUBSUB_TRACKING_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <set>
+#include <string>
+#include <string_view>
+
+#include "absl/status/status.h"
+#include "engine/base/mutex.h"
+#include "vigil/change.h"
+#include "vigil/node.h"
+#include "vigil/redis/pubsub/mailbox.h"
+
+namespace vigil::redis {
+
+struct TrackingMode {
+  int64_t redirect = 0;  // the id of the client that is told instead
+  // Of all keys with one of `prefixes`, not of those that were read.
+  bool broadcast = false;
+  std::set<std::string> prefixes;
+  // Only, or not, the reads of the command that follows CLIENT CACHING.
+  bool opt_in = false;
+  bool opt_out = false;
+  bool excepted = false;  // CLIENT CACHING came last
+  bool no_loop = false;
+
+  bool tracks_reads() const {
+    return !broadcast && (opt_in ? excepted : !excepted);
+  }
+};
+
+class Tracking {
+ public:
+  struct Tracker {
+    std::shared_ptr<Mailbox> client;
+    std::weak_ptr<Mailbox> told;  // the client, unless it redirects
+    int64_t told_id = 0;
+    std::set<std::string> prefixes;
+    size_t output_bytes_max = 0;
+  };
+
+  // Replaces an earlier tracker of that client.
+  absl::Status Start(Node& node, Tracker tracker);
+  void Stop(uint64_t client);
+  void Remember(uint64_t client, std::string_view key);
+
+ private:
+  using Keys = std::map<std::string, std::set<uint64_t>, std::less<>>;
+
+  void OnChanges(const ChangeBatch& batch);
+  void Forget(Keys::iterator key) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  void ForgetAll() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+
+  Mutex mutex_;
+  std::map<uint64_t, Tracker> trackers_ ABSL_GUARDED_BY(mutex_);
+  // With who has read them; as in Redis, of all databases alike.
+  Keys keys_ ABSL_GUARDED_BY(mutex_);
+  size_t key_bytes_ ABSL_GUARDED_BY(mutex_) = 0;
+
+  Mutex watch_mutex_;  // taken first, as in Channels
+  std::optional<Subscription> watch_ ABSL_GUARDED_BY(watch_mutex_);
+};
+
+}  // namespace vigil::redis
+
+#endif  // VIGIL_REDIS_PUBSUB_TRACKING_H_

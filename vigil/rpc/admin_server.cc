@@ -1,0 +1,110 @@
+#include "vigil/rpc/admin_server.h"
+
+#include <type_traits>
+#include <utility>
+#include <variant>
+
+#include "engine/base/random.h"
+#include "vigil/rpc/node_calls.h"
+
+namespace vigil::admin {
+
+AdminServer::AdminServer(std::function<NodeReport()> report)
+    : run_(RandomFromSystem()),
+      report_(std::move(report)),
+      polls_(run_, report_) {}
+
+void AdminServer::Open(Node& node) {
+  MutexLock lock(mu_);
+  node_ = &node;
+}
+
+void AdminServer::Serve(Request request, absl::Duration timeout,
+                        Answer answer) {
+  Node* node = nullptr;
+  uint64_t call = 0;
+  {
+    MutexLock lock(mu_);
+    node = node_;
+    call = ++calls_;
+    unanswered_.emplace(call, std::move(answer));
+  }
+  if (node == nullptr) {
+    return Finish(call,
+                  absl::UnavailableError(
+                      "the node is starting or closing; nothing was changed"));
+  }
+  TaskPool& pool = PoolFor(request);
+  const auto begin = [&]<typename R>(R& each) {
+    if constexpr (std::is_same_v<R, HealthRequest>) {
+      Finish(call, CheckHealth(each));
+      return true;
+    } else if constexpr (std::is_same_v<R, PollRequest>) {
+      return polls_.Add(each, [this, call](PollReply reply) {
+        Finish(call, std::move(reply));
+      });
+    } else {
+      return pool
+          .Run([this, call, calls = NodeCalls{*node, run_, timeout},
+                own = std::move(each)] { Finish(call, calls(own)); })
+          .ok();
+    }
+  };
+  if (std::visit(begin, request)) return;
+  Finish(call,
+         absl::UnavailableError("the node has no thread for another call of a "
+                                "client; nothing was changed; try again"));
+}
+
+TaskPool& AdminServer::PoolFor(const Request& request) {
+  if (MethodOf(request).access == Access::kAdmin) return changes_;
+  return std::holds_alternative<StatusRequest>(request) ||
+                 std::holds_alternative<GetOptionsRequest>(request)
+             ? reports_
+             : reads_;
+}
+
+absl::StatusOr<Reply> AdminServer::CheckHealth(
+    const HealthRequest& request) const {
+  const auto reply = [](bool serving) {
+    return HealthReply{serving ? HealthReply::Serving::kYes
+                               : HealthReply::Serving::kNo};
+  };
+  if (request.service.empty()) return reply(true);
+  const NodeReport report = report_();
+  if (request.service == "ready") return reply(report.ready);
+  if (request.service == "master") return reply(report.master == report.name);
+  return absl::NotFoundError("the services are '', 'ready' and 'master'");
+}
+
+void AdminServer::Finish(uint64_t call, absl::StatusOr<Reply> reply) {
+  Answer answer;
+  {
+    MutexLock lock(mu_);
+    auto found = unanswered_.extract(call);
+    if (found.empty()) return;  // Close() has answered
+    answer = std::move(found.mapped());
+  }
+  answer(std::move(reply));
+}
+
+void AdminServer::Close() {
+  std::map<uint64_t, Answer> unanswered;
+  {
+    MutexLock lock(mu_);
+    node_ = nullptr;
+    unanswered.swap(unanswered_);
+  }
+  polls_.Stop();
+  for (const auto& [call, answer] : unanswered)
+    answer(absl::CancelledError("the node is closing"));
+}
+
+void AdminServer::Stop() {
+  Close();
+  reports_.Stop();
+  reads_.Stop();
+  changes_.Stop();
+}
+
+}  // namespace vigil::admin

@@ -1,0 +1,68 @@
+// AdminServer: serves the requests of clients, and keeps them off the threads that
+// the group depends on.
+//
+//   Serve ─┬─ health ─▶ answered at once
+//          ├─ poll ───▶ LongPolls
+//          └─ others ─▶ TaskPool ─▶ NodeCalls ─▶ Node
+//
+// Thread-safety: thread-safe.
+// Lifetime: the node is used from Open() to Stop(); `report` until Close() and
+// every Serve() have returned.
+// Invariant: each request is answered exactly once, by Close() at the latest.
+#ifndef VIGIL_RPC_ADMIN_SERVER_H_
+#define VIGIL_RPC_ADMIN_SERVER_H_
+
+#include <cstdint>
+#include <functional>
+#include <map>
+
+#include "absl/status/statusor.h"
+#include "absl/time/time.h"
+#include "engine/base/mutex.h"
+#include "engine/base/task_pool.h"
+#include "vigil/node.h"
+#include "vigil/rpc/admin_message.h"
+#include "vigil/rpc/long_polls.h"
+
+namespace vigil::admin {
+
+class AdminServer {
+ public:
+  using Answer = std::function<void(absl::StatusOr<Reply>)>;
+
+  // `report` must not block.
+  explicit AdminServer(std::function<NodeReport()> report);
+  ~AdminServer() { Stop(); }
+
+  // Until then requests get kUnavailable.
+  void Open(Node& node);
+  // Does not block. `answer` is called on any thread, under no lock.
+  void Serve(Request request, absl::Duration timeout, Answer answer);
+  LongPolls& polls() { return polls_; }
+
+  // Answers the requests that wait, and refuses later ones. Idempotent.
+  void Close();
+  // Also waits until no call of the node is running: cancel those first.
+  void Stop();
+
+ private:
+  TaskPool& PoolFor(const Request& request);
+  absl::StatusOr<Reply> CheckHealth(const HealthRequest& request) const;
+  void Finish(uint64_t call, absl::StatusOr<Reply> reply);
+
+  const uint64_t run_;
+  const std::function<NodeReport()> report_;
+  Mutex mu_;
+  Node* node_ ABSL_GUARDED_BY(mu_) = nullptr;  // null: not open, or closed
+  uint64_t calls_ ABSL_GUARDED_BY(mu_) = 0;
+  std::map<uint64_t, Answer> unanswered_ ABSL_GUARDED_BY(mu_);
+  LongPolls polls_;
+  // Three pools, so that readers cannot keep an operator out.
+  TaskPool reports_{"vigil-admin", 8};  // calls that never wait
+  TaskPool reads_{"vigil-admin", 32};
+  TaskPool changes_{"vigil-admin", 8};
+};
+
+}  // namespace vigil::admin
+
+#endif  // VIGIL_RPC_ADMIN_SERVER_H_

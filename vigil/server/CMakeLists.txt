@@ -1,0 +1,8 @@
+# vigil-server. It reaches data only through the API.
+
+# What a sentinel answers, for its tests.
+vigil_library(vigil_master_view SOURCES sentinel_port/master_view.cc LINK vigil_redis_config)
+
+# vigil_engine is for engine/base, which a shared libvigil does not export.
+vigil_tool(vigil-server SOURCES *.cc */*.cc EXCEPT "/master_view.cc$"
+  LINK vigil_master_view vigil_redis_parts vigil vigil_engine)

@@ -1,0 +1,106 @@
+// vigil-server: a node with a Redis port, or a sentinel, with redis-server's command
+// line and files. docs/redis.md is its manual.
+#include <filesystem>
+#include <iostream>
+#include <string>
+#include <system_error>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "vigil/redis/dispatch/service.h"
+#include "vigil/server/modes.h"
+#include "vigil/server/process/system.h"
+
+namespace vigil::redis {
+namespace {
+
+constexpr char kUsage[] =
+    R"(usage: vigil-server [redis.conf | -] [--directive value ...]
+       vigil-server sentinel.conf --sentinel [--directive value ...]
+       vigil-server --version | --help
+
+A server or a sentinel for Redis' clients, with Redis' files. For example:
+  vigil-server                                 port 6379, data in ./vigil-6379
+  vigil-server --port 6380 --replicaof 127.0.0.1 6379
+  vigil-server /etc/redis/redis.conf --metrics-port 9121
+
+Servers reach each other on their port + 10000. SIGTERM hands over, and exits.
+)";
+
+struct Files {
+  Host host;
+  SentinelConfig sentinel;  // for a server, the one beside its file
+};
+
+absl::StatusOr<Files> ReadAllFiles(const CommandLine& command) {
+  namespace fs = std::filesystem;
+  auto lines = ReadConfigLines(command.file, command.lines);
+  if (!lines.ok()) return lines.status();
+  const auto config = Config::Read(*lines, command.sentinel);
+  if (!config.ok()) return config.status();
+  Files files{.host = {.config = *config}};
+  std::error_code error;
+  if (!command.file.empty() && command.file != "-") {
+    const fs::path path = fs::absolute(command.file, error);
+    const fs::path beside = path.parent_path() / "sentinel.conf";
+    files.host.config_file = path;
+    if (!command.sentinel && fs::exists(beside, error))
+      lines = ReadConfigLines(beside);
+    if (!lines.ok()) return lines.status();
+  }
+  const auto sentinel = SentinelConfig::Read(*lines);
+  if (!sentinel.ok()) return sentinel.status();
+  files.sentinel = *sentinel;
+  return files;
+}
+
+int Refuse(const absl::Status& why) {
+  std::cerr << "vigil-server: " << why.message() << "\n";
+  return 1;
+}
+
+int Main(const std::vector<std::string>& arguments) {
+  const std::string first = arguments.empty() ? "" : arguments[0];
+  const std::string version = absl::StrCat("Vigil server v=" VIGIL_VERSION
+                                           ", for the clients of Redis ",
+                                           std::string(kRedisVersion));
+  if (first == "-h" || first == "--help") return !(std::cout << kUsage);
+  if (first == "-v" || first == "--version")
+    return !(std::cout << version << "\n");
+
+  const auto command = ParseCommandLine(arguments);
+  if (!command.ok()) return Refuse(command.status());
+  auto files = ReadAllFiles(*command);
+  if (!files.ok()) return Refuse(files.status());
+  Host& host = files->host;
+  const auto started = Process::Start(host.config, command->sentinel);
+  if (!started.ok()) return Refuse(started.status());
+  Process& process = **started;
+  // CONFIG GET shows it in full. Any text is a value of it.
+  host.config.Set(*FindDirective("dir"), {std::filesystem::current_path()})
+      .IgnoreError();
+  host.stopping = process.stopping();
+  host.shutdown = [&] { process.Stop(); };
+
+  process.Notice(version);
+  for (const std::string& line : host.config.WithoutEffect())
+    process.Notice("Without effect: " + line);
+  if (command->sentinel) {
+    for (const std::string& line : files->sentinel.without_effect)
+      process.Notice("Without effect: " + line);
+  }
+  const absl::Status ran = (command->sentinel ? RunSentinel : RunServer)(
+      host, files->sentinel, process);
+  if (ran.ok()) return 0;
+  if (!host.config.Text("logfile").empty() ||
+      host.config.Flag("syslog-enabled"))
+    process.Warn(std::string(ran.message()));
+  return Refuse(ran);
+}
+
+}  // namespace
+}  // namespace vigil::redis
+
+int main(int argc, char** argv) {
+  return vigil::redis::Main({argv + 1, argv + argc});
+}

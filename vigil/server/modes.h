@@ -1,0 +1,31 @@
+// The two things that vigil-server can be. Each returns when the process stops.
+#ifndef VIGIL_SERVER_MODES_H_
+#define VIGIL_SERVER_MODES_H_
+
+#include "absl/status/status.h"
+#include "vigil/redis/commands/server.h"
+#include "vigil/redis/config/sentinel_config.h"
+#include "vigil/server/process/process.h"
+
+namespace vigil::redis {
+
+// `beside` is the sentinel.conf in the folder of the server's file.
+absl::Status RunServer(Host host, const SentinelConfig& beside,
+                       const Process& process);
+
+absl::Status RunSentinel(Host host, const SentinelConfig& config,
+                         const Process& process);
+
+// Those of `config`, with the process' log.
+inline RedisServerOptions PortOptionsOf(const Config& config,
+                                        const Process& process) {
+  RedisServerOptions options = config.PortOptions();
+  options.logger = [&process](LogSeverity severity, std::string_view line) {
+    process.Log(severity, line);
+  };
+  return options;
+}
+
+}  // namespace vigil::redis
+
+#endif  // VIGIL_SERVER_MODES_H_

@@ -1,0 +1,174 @@
+#include "vigil/server/node_folder.h"
+
+#include <fcntl.h>
+
+#include <system_error>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "absl/time/clock.h"
+#include "engine/base/durable_file.h"
+#include "vigil/backup.h"
+#include "vigil/server/process/system.h"
+
+namespace vigil::redis {
+namespace {
+
+namespace fs = std::filesystem;
+
+absl::Status FileStatus(const fs::path& path, const std::error_code& error) {
+  if (!error) return absl::OkStatus();
+  return absl::UnavailableError(path.string() + ": " + error.message());
+}
+
+// What cannot be removed makes a later step fail, with its own error.
+void RemoveFolder(const fs::path& path) {
+  std::error_code ignored;
+  fs::remove_all(path, ignored);
+}
+
+std::vector<std::string> NamesIn(const fs::path& folder) {
+  std::vector<std::string> names;
+  std::error_code none;
+  for (const auto& each : fs::directory_iterator(folder, none))
+    names.push_back(each.path().filename());
+  return names;
+}
+
+bool IsThere(const fs::path& path) {
+  std::error_code no;
+  return fs::exists(path, no);
+}
+
+Descriptor OpenFolder(const fs::path& path) {
+  return Descriptor(open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+}
+
+// Unlike flock(2), this asks without taking the lock, so two can ask at a time.
+bool IsLocked(const fs::path& folder) {
+  struct flock whole = {.l_type = F_WRLCK};
+  return fcntl(OpenFolder(folder).get(), F_OFD_GETLK, &whole) == 0 &&
+         whole.l_type != F_UNLCK;
+}
+
+// Also if the server has data of its own: Redis may have run here since, or an
+// operator has copied a backup in.
+absl::Status CheckRedisFiles(const Config& config) {
+  const std::string& rdb = config.Text("dbfilename");
+  const std::string& aof = config.Text("appendfilename");
+  const fs::path aof_folder = config.Text("appenddirname");
+  std::vector<std::string> found;
+  for (const std::string& name : {rdb.empty() ? "dump.rdb" : rdb, aof}) {
+    if (IsThere(name)) found.push_back(name);
+  }
+  for (const std::string& name : NamesIn(aof_folder)) {
+    if (name.starts_with(aof + ".")) found.push_back(aof_folder / name);
+  }
+  if (found.empty()) return absl::OkStatus();
+  return absl::FailedPreconditionError(absl::StrCat(
+      "Redis has left data in ", fs::current_path().string(), ": ",
+      absl::StrJoin(found, ", "),
+      ". vigil-server cannot read these files, and does not start without "
+      "their "
+      "keys. Move the files away, and copy the keys with a client. If they "
+      "belong to another server, set dbfilename and appendfilename to other "
+      "names"));
+}
+
+}  // namespace
+
+NodeFolder::NodeFolder(int port)
+    : path_(fs::current_path() / absl::StrCat("vigil-", port)) {}
+
+absl::Status NodeFolder::Acquire(const Config& config) {
+  absl::Status status = CheckRedisFiles(config);
+  if (status.ok() && !IsThere(path_)) {
+    if (IsThere(Sibling(".new") / "placement")) {
+      // A process has ended between the two renames of Replace.
+      std::error_code error;
+      fs::rename(Sibling(".new"), path_, error);
+      status = FileStatus(path_, error);
+    } else {
+      status = CheckOtherPorts();
+    }
+  }
+  if (!status.ok()) return status;
+  // A second start on the same port, which will fail, must not harm the first.
+  if (!IsLocked(path_)) RemoveFolder(provisional_dir());
+  return Create();
+}
+
+absl::Status NodeFolder::CheckOtherPorts() const {
+  const std::string own = path_.filename();
+  for (const std::string& name : NamesIn(path_.parent_path())) {
+    const std::string stem = name.substr(0, name.rfind(".new"));
+    // A server locks its folder before it saves its placement.
+    if (!stem.starts_with("vigil-") || !ParseInteger(stem.substr(6)) ||
+        !IsThere(fs::path(name) / "placement") || IsLocked(name))
+      continue;
+    return absl::FailedPreconditionError(absl::StrCat(
+        "the data of a server are in a folder that is named by its port. ",
+        path_.parent_path().string(), " has no ", own, ", but it has ", name,
+        ", which no server is using. If that was this server, go back to that "
+        "port; or, if it has neither a master nor replicas, run: mv ",
+        name, " ", own, ". To start without data, run: mkdir ", own));
+  }
+  return absl::OkStatus();
+}
+
+absl::Status NodeFolder::Create() {
+  std::error_code error;
+  fs::create_directory(path_, error);
+  if (error) return FileStatus(path_, error);
+  lock_ = OpenFolder(path_);
+  struct flock whole = {.l_type = F_RDLCK};
+  if (fcntl(lock_.get(), F_OFD_SETLK, &whole) != 0) return SystemError(path_);
+  // Or a power cut could take the folder, with all that was synced in it.
+  return SyncDirectory(path_.parent_path());
+}
+
+absl::StatusOr<Placement> NodeFolder::Load() const {
+  const auto file = ReadFile(path_ / "placement");
+  if (!file.ok()) return file.status();
+  return Placement::Decode(*file);
+}
+
+absl::Status NodeFolder::Save(const Placement& placement) const {
+  return ReplaceFile(path_ / "placement", placement.Encode());
+}
+
+absl::Status NodeFolder::BackUp(Node& node, const WorkOptions& work) const {
+  RemoveFolder(Sibling(".backup"));
+  RemoveFolder(Sibling(".backup.tmp"));
+  return node.admin().Backup(Sibling(".backup"), work);
+}
+
+absl::StatusOr<std::string> NodeFolder::Replace(const Placement& placement,
+                                                Options options, OldData old) {
+  NodeFolder next(Sibling(".new"));
+  RemoveFolder(next.path_);
+  absl::Status made = next.Create();
+  options.data_dir = next.data_dir();
+  if (made.ok() && old == OldData::kTakeAlong)
+    made = RestoreBackup(Sibling(".backup"), options).status();
+  if (made.ok()) made = next.Save(placement);
+  if (!made.ok()) return made;
+
+  const fs::path aside = Sibling(absl::FormatTime(
+      ".replaced-%Y%m%d-%H%M%E3S", absl::Now(), absl::UTCTimeZone()));
+  std::error_code error;
+  fs::rename(path_, aside, error);
+  if (!error) fs::rename(next.path_, path_, error);
+  if (error) return FileStatus(path_, error);
+  lock_ = std::move(next.lock_);
+  // The renames are on the disk before the old data leave it.
+  if (absl::Status s = SyncDirectory(path_.parent_path()); !s.ok()) return s;
+  RemoveFolder(Sibling(".backup"));
+  if (old == OldData::kSetAside) return aside.string();
+  RemoveFolder(aside);
+  return "";
+}
+
+}  // namespace vigil::redis

@@ -1,0 +1,66 @@
+// NodeFolder: what a server keeps in `dir`, which others may share.
+//
+//   vigil-6379/data        the node's data_dir
+//   vigil-6379/placement   its place in its group
+//   vigil-6379/provisional a data_dir until it has a place; it does not last
+//
+// The running server holds a lock on the folder. By that a new server tells the
+// data of a neighbour from its own, which it has stored under another port.
+//
+// Thread-safety: Acquire and Replace on one thread; the rest on any.
+#ifndef VIGIL_SERVER_NODE_FOLDER_H_
+#define VIGIL_SERVER_NODE_FOLDER_H_
+
+#include <filesystem>
+#include <string>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "vigil/node.h"
+#include "vigil/redis/config/config.h"
+#include "vigil/redis/config/deployment.h"
+#include "vigil/redis/net/sockets.h"
+
+namespace vigil::redis {
+
+class NodeFolder {
+ public:
+  // In the working directory.
+  explicit NodeFolder(int port);
+
+  std::string data_dir() const { return path_ / "data"; }
+  std::string provisional_dir() const { return path_ / "provisional"; }
+  // Makes the folder if there is none, and locks it.
+  // kFailedPrecondition: the server would not have the data that seem to be its
+  // own: Redis' files by the names in `config`, or the folder of another port.
+  absl::Status Acquire(const Config& config);
+
+  // kNotFound: none was saved.
+  absl::StatusOr<Placement> Load() const;
+  absl::Status Save(const Placement& placement) const;
+
+  // A node cannot change its group, so these two replace the folder. In between,
+  // close the node. First, to take its data along:
+  absl::Status BackUp(Node& node, const WorkOptions& work) const;
+  // `options` are the new node's. Returns where the old folder is now; empty: it
+  // was removed.
+  enum class OldData { kTakeAlong, kSetAside, kNone };
+  absl::StatusOr<std::string> Replace(const Placement& placement,
+                                      Options options, OldData old);
+
+ private:
+  explicit NodeFolder(std::filesystem::path path) : path_(std::move(path)) {}
+  std::filesystem::path Sibling(const std::string& suffix) const {
+    return path_.string() + suffix;
+  }
+
+  absl::Status CheckOtherPorts() const;
+  absl::Status Create();
+
+  const std::filesystem::path path_;
+  Descriptor lock_{-1};
+};
+
+}  // namespace vigil::redis
+
+#endif  // VIGIL_SERVER_NODE_FOLDER_H_

@@ -1,0 +1,75 @@
+#include "vigil/server/peers/addresses.h"
+
+#include <algorithm>
+
+#include "vigil/server/process/system.h"
+
+namespace vigil::redis {
+
+Addresses::Addresses(const Config& config) : config_(config) {
+  const RedisServerOptions port = config.PortOptions();
+  protected_ = port.protected_mode && port.password.empty();
+  for (std::string host : port.bind) {
+    const bool optional = host.starts_with('-');
+    if (optional) host.erase(0, 1);
+    if (host == "*" || host == "0.0.0.0" || host == "::*" || host == "::") {
+      bound_.clear();
+      break;
+    }
+    if (!optional || IsThisMachine(host)) bound_.push_back(host);
+  }
+  std::ranges::stable_sort(bound_, {}, IsLoopback);
+}
+
+int Addresses::port() const {
+  return static_cast<int>(config_.Number(tls() ? "tls-port" : "port"));
+}
+
+int Addresses::announced_port() const {
+  const int announced =
+      static_cast<int>(config_.Number("replica-announce-port"));
+  return announced != 0 ? announced : port();
+}
+
+int Addresses::offset() const {
+  return static_cast<int>(config_.Number("group-port-offset"));
+}
+
+std::optional<TlsOptions> Addresses::tls() const {
+  const bool only_tls =
+      config_.Number("port") == 0 && config_.Number("tls-port") != 0;
+  if (!config_.Flag("tls-replication") && !only_tls) return std::nullopt;
+  TlsOptions tls = config_.PortOptions().tls;
+  tls.client_certificates = true;
+  tls.check_host = false;  // as in Redis
+  return tls;
+}
+
+std::string Addresses::OwnHost(const std::string& route) const {
+  const std::string& announced = config_.Text("replica-announce-ip");
+  if (!announced.empty()) return announced;
+  if (!route.empty() && IsOwnHost(route)) return route;
+  const auto loopback = std::ranges::find_if(bound_, IsLoopback);
+  if (protected_ && loopback != bound_.end()) return *loopback;
+  if (!bound_.empty()) return bound_.front();
+  return protected_ ? "127.0.0.1" : PrimaryHost();
+}
+
+bool Addresses::IsOwnHost(const std::string& host) const {
+  if (host == config_.Text("replica-announce-ip")) return true;
+  if (bound_.empty()) return IsThisMachine(host);
+  const std::vector<std::string> wanted = Resolve(host);
+  return std::ranges::any_of(bound_, [&](const std::string& bound) {
+    return std::ranges::find_first_of(wanted, Resolve(bound)) != wanted.end();
+  });
+}
+
+std::string Addresses::ListenHost(const std::string& own) const {
+  if (IsLoopback(own) || (!protected_ && std::ranges::count(bound_, own) != 0))
+    return own;
+  if (protected_) return "127.0.0.1";
+  if (!bound_.empty()) return bound_.front();
+  return own.find(':') == std::string::npos ? "0.0.0.0" : "::";
+}
+
+}  // namespace vigil::redis

@@ -1,0 +1,47 @@
+// Addresses: where a server is reached and listens, by its redis.conf and its
+// machine.
+//
+// Thread-safety: thread-safe. Lifetime: `config` outlives it.
+#ifndef VIGIL_SERVER_PEERS_ADDRESSES_H_
+#define VIGIL_SERVER_PEERS_ADDRESSES_H_
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "vigil/redis/config/config.h"
+#include "vigil/redis/config/endpoint.h"
+#include "vigil/security.h"
+
+namespace vigil::redis {
+
+class Addresses {
+ public:
+  explicit Addresses(const Config& config);
+
+  // The port at which other servers call this one; 0: it has none.
+  int port() const;
+  int announced_port() const;
+  int offset() const;
+  // Only clients of this machine are served.
+  bool is_protected() const { return protected_; }
+  // Of those calls, and of the group.
+  std::optional<TlsOptions> tls() const;
+
+  // The host at which others reach this one. `route`: this end of a connection to
+  // one of them, if there is one.
+  std::string OwnHost(const std::string& route = {}) const;
+  bool IsOwnHost(const std::string& host) const;
+  // For the further ports of the server at `own`, which take one address. They are
+  // no more exposed than the Redis port.
+  std::string ListenHost(const std::string& own) const;
+
+ private:
+  const Config& config_;
+  std::vector<std::string> bound_;  // empty: any address
+  bool protected_ = false;
+};
+
+}  // namespace vigil::redis
+
+#endif  // VIGIL_SERVER_PEERS_ADDRESSES_H_

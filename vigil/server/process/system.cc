@@ -1,0 +1,178 @@
+#include "vigil/server/process/system.h"
+
+#include <fcntl.h>
+#include <glob.h>
+#include <ifaddrs.h>
+#include <net/if.h>
+#include <netdb.h>
+
+#include <cerrno>
+#include <functional>
+#include <memory>
+#include <system_error>
+
+namespace vigil::redis {
+namespace {
+
+std::string HostText(const sockaddr* address) {
+  char host[NI_MAXHOST] = "";
+  getnameinfo(address,
+              address->sa_family == AF_INET ? sizeof(sockaddr_in)
+                                            : sizeof(sockaddr_in6),
+              host, sizeof host, nullptr, 0, NI_NUMERICHOST);
+  return host;
+}
+
+// A socket for the first address of `at` with which `use` returns true.
+absl::StatusOr<Descriptor> FirstSocket(
+    const Endpoint& at, int type,
+    const std::function<bool(const Descriptor&, const addrinfo&)>& use) {
+  const addrinfo hints{.ai_socktype = type};
+  addrinfo* all = nullptr;
+  if (const int failed = getaddrinfo(
+          at.host.c_str(), std::to_string(at.port).c_str(), &hints, &all))
+    return absl::UnavailableError(at.host + ": " + gai_strerror(failed));
+  const std::unique_ptr<addrinfo, void (*)(addrinfo*)> owner(all, freeaddrinfo);
+  absl::Status last;
+  for (const addrinfo* each = all; each != nullptr; each = each->ai_next) {
+    Descriptor made(socket(each->ai_family, type | SOCK_CLOEXEC, 0));
+    if (made.get() >= 0 && use(made, *each)) return made;
+    if (errno == EINPROGRESS) errno = ETIMEDOUT;
+    last = SystemError(at.ToString());
+  }
+  return last;
+}
+
+bool ConnectTo(const Descriptor& socket, const addrinfo& to) {
+  return connect(socket.get(), to.ai_addr, to.ai_addrlen) == 0;
+}
+
+bool BindTo(const Descriptor& socket, const addrinfo& at) {
+  return bind(socket.get(), at.ai_addr, at.ai_addrlen) == 0;
+}
+
+absl::StatusOr<std::vector<ConfigFile>> ReadMatches(const std::string& path) {
+  std::vector<std::string> paths = {path};
+  if (path.find_first_of("*?[") != std::string::npos) {
+    glob_t found{};
+    glob(path.c_str(), 0, nullptr, &found);
+    paths.assign(found.gl_pathv, found.gl_pathv + found.gl_pathc);
+    globfree(&found);
+  }
+  std::vector<ConfigFile> files;
+  for (const std::string& each : paths) {
+    auto file = ReadFile(each);
+    if (!file.ok()) return file.status();
+    files.push_back(*std::move(file));
+  }
+  return files;
+}
+
+}  // namespace
+
+absl::Status SystemError(const std::string& what) {
+  const int error = errno;
+  return {error == ENOENT ? absl::StatusCode::kNotFound
+                          : absl::StatusCode::kUnavailable,
+          what + ": " + std::generic_category().message(error)};
+}
+
+absl::StatusOr<ConfigFile> ReadFile(const std::string& path) {
+  const Descriptor file(open(path.c_str(), O_RDONLY | O_CLOEXEC));
+  if (file.get() < 0) return SystemError(path);
+  std::string text;
+  char block[4096];
+  while (const ssize_t got = read(file.get(), block, sizeof block)) {
+    if (got < 0) return SystemError(path);
+    text.append(block, got);
+  }
+  return ConfigFile{path, text};
+}
+
+absl::StatusOr<ConfigLines> ReadConfigLines(const std::string& path,
+                                            const ConfigLines& more) {
+  ConfigLines lines;
+  if (!path.empty()) {
+    const auto file = ReadFile(path == "-" ? "/dev/stdin" : path);
+    if (!file.ok()) return file.status();
+    const auto split = SplitLines(*file);
+    if (!split.ok()) return split.status();
+    lines = *split;
+  }
+  lines.insert(lines.end(), more.begin(), more.end());
+  return ExpandIncludes(lines, ReadMatches);
+}
+
+void SetTimeout(const Descriptor& socket, absl::Duration timeout) {
+  const timeval time = absl::ToTimeval(timeout);
+  for (const int option : {SO_RCVTIMEO, SO_SNDTIMEO})
+    setsockopt(socket.get(), SOL_SOCKET, option, &time, sizeof time);
+}
+
+absl::StatusOr<Descriptor> Connect(const Endpoint& to, absl::Duration timeout) {
+  return FirstSocket(to, SOCK_STREAM, [&](auto& socket, auto& address) {
+    SetTimeout(socket, timeout);  // Linux applies it to connect(), too
+    return ConnectTo(socket, address);
+  });
+}
+
+absl::StatusOr<Descriptor> Listen(const Endpoint& at) {
+  return FirstSocket(at, SOCK_STREAM, [](auto& socket, auto& address) {
+    const int on = 1;
+    setsockopt(socket.get(), SOL_SOCKET, SO_REUSEADDR, &on, sizeof on);
+    return BindTo(socket, address) && listen(socket.get(), SOMAXCONN) == 0;
+  });
+}
+
+std::string LocalHostOf(const Descriptor& socket) {
+  sockaddr_storage own{};
+  socklen_t size = sizeof own;
+  getsockname(socket.get(), reinterpret_cast<sockaddr*>(&own), &size);
+  return HostText(reinterpret_cast<sockaddr*>(&own));
+}
+
+std::string PeerHostOf(const Descriptor& socket) {
+  sockaddr_storage peer{};
+  socklen_t size = sizeof peer;
+  auto* const address = reinterpret_cast<sockaddr*>(&peer);
+  return getpeername(socket.get(), address, &size) == 0 ? HostText(address)
+                                                        : "";
+}
+
+bool IsLoopback(const std::string& host) {
+  return host.starts_with("127.") || host.starts_with("::ffff:127.") ||
+         host == "::1" || host == "localhost";
+}
+
+std::vector<std::string> Resolve(const std::string& host) {
+  std::vector<std::string> hosts;
+  FirstSocket({host, 0}, SOCK_DGRAM, [&](auto&, const addrinfo& address) {
+    hosts.push_back(HostText(address.ai_addr));
+    return false;
+  }).IgnoreError();
+  return hosts;
+}
+
+bool IsThisMachine(const std::string& host) {
+  return FirstSocket({host, 0}, SOCK_DGRAM, BindTo).ok();
+}
+
+std::string PrimaryHost() {
+  // An address that RFC 5737 reserves. Connecting a UDP socket sends nothing.
+  const auto routed = FirstSocket({"192.0.2.1", 9}, SOCK_DGRAM, ConnectTo);
+  if (routed.ok()) return LocalHostOf(*routed);
+  std::string host = "127.0.0.1";
+  ifaddrs* all = nullptr;
+  if (getifaddrs(&all) != 0) return host;
+  for (const ifaddrs* each = all; each != nullptr; each = each->ifa_next) {
+    if (each->ifa_addr == nullptr || each->ifa_addr->sa_family != AF_INET ||
+        (each->ifa_flags & (IFF_UP | IFF_LOOPBACK)) != IFF_UP)
+      continue;
+    host = HostText(each->ifa_addr);
+    break;
+  }
+  freeifaddrs(all);
+  return host;
+}
+
+}  // namespace vigil::redis

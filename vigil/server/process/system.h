@@ -1,0 +1,48 @@
+// What vigil-server needs of its machine: files, sockets and its own addresses.
+#ifndef VIGIL_SERVER_PROCESS_SYSTEM_H_
+#define VIGIL_SERVER_PROCESS_SYSTEM_H_
+
+#include <sys/socket.h>
+#include <unistd.h>
+
+#include <string>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "absl/time/time.h"
+#include "vigil/redis/config/endpoint.h"
+#include "vigil/redis/config/lines.h"
+#include "vigil/redis/net/sockets.h"
+
+namespace vigil::redis {
+
+// "what: No such file or directory", from errno. kNotFound for that one, else
+// kUnavailable.
+absl::Status SystemError(const std::string& what);
+
+absl::StatusOr<ConfigFile> ReadFile(const std::string& path);
+// The lines of `path` (empty: none; "-": standard input) and then `more`, with
+// their includes.
+absl::StatusOr<ConfigLines> ReadConfigLines(const std::string& path,
+                                            const ConfigLines& more = {});
+
+// Each read and write of the socket ends after `timeout`.
+void SetTimeout(const Descriptor& socket, absl::Duration timeout);
+absl::StatusOr<Descriptor> Connect(const Endpoint& to, absl::Duration timeout);
+absl::StatusOr<Descriptor> Listen(const Endpoint& at);
+// The IP address of this end.
+std::string LocalHostOf(const Descriptor& socket);
+// Of the other end; empty: it has gone.
+std::string PeerHostOf(const Descriptor& socket);
+
+bool IsLoopback(const std::string& host);
+// The IP addresses of a name, or of an IP address.
+std::vector<std::string> Resolve(const std::string& host);
+bool IsThisMachine(const std::string& host);
+// The address of the default route, or else of any network, or else loopback.
+std::string PrimaryHost();
+
+}  // namespace vigil::redis
+
+#endif  // VIGIL_SERVER_PROCESS_SYSTEM_H_

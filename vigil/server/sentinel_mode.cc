@@ -1,0 +1,343 @@
+// A sentinel: its monitors, the commands of its port, its events and scripts. It
+// has no data and no vote.
+#include <unistd.h>
+
+#include <algorithm>
+#include <map>
+#include <memory>
+#include <utility>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
+#include "absl/time/clock.h"
+#include "engine/base/mutex.h"
+#include "engine/record/glob.h"
+#include "vigil/redis/commands/groups.h"
+#include "vigil/redis/dispatch/call.h"
+#include "vigil/redis/net/server.h"
+#include "vigil/redis/session/session.h"
+#include "vigil/server/modes.h"
+#include "vigil/server/sentinel_port/monitor.h"
+#include "vigil/server/sentinel_port/scripts.h"
+
+namespace vigil::redis {
+namespace {
+
+// Redis logs these below its level "warning", and runs no script for them.
+bool IsRoutine(const std::string& event) {
+  return event == "+slave" || event == "+sentinel" || event == "+reboot" ||
+         event == "+slave-reconf-done" ||
+         event == "+failover-state-wait-promotion";
+}
+
+absl::Status CheckScripts(const MonitorConfig& config) {
+  for (const std::string& path :
+       {config.notification_script, config.client_reconfig_script}) {
+    if (!path.empty() && access(path.c_str(), X_OK) != 0)
+      return SystemError("the script " + path);
+  }
+  return absl::OkStatus();
+}
+
+class Sentinel {
+ public:
+  Sentinel(const Host& host, const SentinelConfig& config,
+           const Process& process)
+      : deny_scripts_(config.deny_scripts_reconfig),
+        addresses_(host.config),
+        owner_{host.config,
+               addresses_,
+               process,
+               host.run_id,
+               config.announce,
+               [this](MasterView& view, const auto& events) {
+                 for (const SentinelEvent& each : events) OnEvent(view, each);
+               }} {}
+
+  void AddCommands(CommandTable& table);
+  // Null: the port is closing.
+  void PublishTo(Channels* channels) {
+    const MutexLock lock(events_mutex_);
+    channels_ = channels;
+  }
+  // kAlreadyExists: the name is taken. After an error nothing was changed.
+  absl::Status Watch(const MonitorConfig& config);
+  void PollScripts() {
+    const MutexLock lock(events_mutex_);
+    for (const SentinelEvent& each : scripts_.Poll(absl::Now())) Publish(each);
+  }
+  std::string Info();
+
+ private:
+  using Monitors = std::map<std::string, std::shared_ptr<Monitor>>;
+
+  Monitors monitors() {
+    const MutexLock lock(monitors_mutex_);
+    return monitors_;
+  }
+  // The caller ends it, under no lock: its destructor waits.
+  std::shared_ptr<Monitor> Unwatch(const std::string& name);
+  // The one that argument 2 names. If there is none, replies with the error.
+  std::shared_ptr<Monitor> Named(Call& call);
+  void OnEvent(MasterView& view, const SentinelEvent& event);
+  void Publish(const SentinelEvent& event)
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(events_mutex_);
+
+  void Masters(Call& call);
+  void MasterAddress(Call& call);
+  void Failover(Call& call);
+  void Add(Call& call);
+  void Remove(Call& call);
+  void Set(Call& call);
+  void Reset(Call& call);
+  void Role(Call& call);
+
+  const bool deny_scripts_;
+  const Addresses addresses_;
+  const Monitor::Owner owner_;
+  Mutex events_mutex_;  // taken under a monitor's lock
+  Channels* channels_ ABSL_GUARDED_BY(events_mutex_) = nullptr;
+  Scripts scripts_ ABSL_GUARDED_BY(events_mutex_);
+  Mutex monitors_mutex_;
+  Monitors monitors_
+      ABSL_GUARDED_BY(monitors_mutex_);  // they use all of the above
+};
+
+absl::Status Sentinel::Watch(const MonitorConfig& config) {
+  const MutexLock lock(monitors_mutex_);
+  if (monitors_.contains(config.name))
+    return absl::AlreadyExistsError("Duplicate master name.");
+  auto monitor = std::make_shared<Monitor>(config, owner_);
+  if (absl::Status s = monitor->Start(); !s.ok()) return s;
+  monitors_.emplace(config.name, std::move(monitor));
+  return absl::OkStatus();
+}
+
+std::shared_ptr<Monitor> Sentinel::Unwatch(const std::string& name) {
+  const MutexLock lock(monitors_mutex_);
+  const auto removed = monitors_.extract(name);
+  return removed ? removed.mapped() : nullptr;
+}
+
+void Sentinel::Publish(const SentinelEvent& event) {
+  owner_.process.Log(
+      IsRoutine(event.name) ? LogSeverity::kNotice : LogSeverity::kWarning,
+      event.name + " " + event.text);
+  if (channels_ != nullptr) channels_->PublishLocally(event.name, event.text);
+}
+
+void Sentinel::OnEvent(MasterView& view, const SentinelEvent& event) {
+  const MonitorConfig& config = view.config();
+  const MutexLock lock(events_mutex_);
+  Publish(event);
+  if (!config.notification_script.empty() && !IsRoutine(event.name))
+    scripts_.Add({config.notification_script, event.name, event.text});
+  if (config.client_reconfig_script.empty() || event.name != "+switch-master")
+    return;
+  // The addresses follow the name. Scripts rely on there being one leader.
+  std::vector<std::string> words = absl::StrSplit(event.text, ' ');
+  words.insert(words.begin() + 1,
+               {view.IsLeader(owner_.id) ? "leader" : "observer", "start"});
+  words.insert(words.begin(), config.client_reconfig_script);
+  scripts_.Add(std::move(words));
+}
+
+std::string Sentinel::Info() {
+  std::string masters;
+  int count = 0;
+  for (const auto& [name, monitor] : monitors()) {
+    monitor->WithView([&](MasterView& view) {
+      absl::StrAppend(&masters, "master", count++, ":", view.Summary(), "\n");
+    });
+  }
+  const MutexLock lock(events_mutex_);
+  return absl::StrCat("sentinel_masters:", count,
+                      "\nsentinel_tilt:0\nsentinel_tilt_since_seconds:-1",
+                      "\nsentinel_running_scripts:", scripts_.running(),
+                      "\nsentinel_scripts_queue_length:", scripts_.queued(),
+                      "\nsentinel_simulate_failure_flags:0\n", masters);
+}
+
+std::shared_ptr<Monitor> Sentinel::Named(Call& call) {
+  std::shared_ptr<Monitor> monitor = monitors()[std::string(call[2])];
+  if (monitor == nullptr) call.reply.Error("ERR No such master with that name");
+  return monitor;
+}
+
+void Sentinel::Masters(Call& call) {
+  const Monitors all = monitors();
+  call.reply.Array(all.size());
+  for (const auto& [name, monitor] : all) {
+    monitor->WithView(
+        [&](MasterView& view) { view.WriteMaster(call.reply, absl::Now()); });
+  }
+}
+
+void Sentinel::MasterAddress(Call& call) {
+  const std::shared_ptr<Monitor> monitor = monitors()[std::string(call[2])];
+  if (monitor == nullptr) return call.reply.NullArray();
+  monitor->WithView(
+      [&](MasterView& view) { view.WriteMasterAddress(call.reply); });
+}
+
+void Sentinel::Failover(Call& call) {
+  const std::shared_ptr<Monitor> monitor = Named(call);
+  if (monitor == nullptr) return;
+  call.session().Offload(call.reply, [monitor]() -> WriteReply {
+    return [done = monitor->Failover()](Reply& reply) {
+      if (done.ok()) return reply.Ok();
+      reply.Error(absl::StrCat(
+          absl::IsFailedPrecondition(done) || absl::IsUnavailable(done)
+              ? "NOGOODSLAVE No suitable replica to promote: "
+              : "ERR ",
+          done.message()));
+    };
+  });
+}
+
+void Sentinel::Add(Call& call) {
+  const std::vector<std::string> words(call.arguments.begin(),
+                                       call.arguments.end());
+  const auto config = MonitorConfig::Of(words[2], words[3], words[4], words[5]);
+  const absl::Status added = config.ok() ? Watch(*config) : config.status();
+  if (added.ok()) return call.reply.Ok();
+  call.reply.Error(absl::StrCat("ERR ", added.message()));
+}
+
+void Sentinel::Remove(Call& call) {
+  const std::shared_ptr<Monitor> monitor = Named(call);
+  if (monitor == nullptr) return;
+  monitor->WithView([](MasterView& view) { view.Announce("-monitor"); });
+  call.session().Offload(call.reply, [this, name = std::string(call[2])] {
+    if (const auto removed = Unwatch(name)) removed->Forget();
+    return [](Reply& reply) { reply.Ok(); };
+  });
+}
+
+void Sentinel::Set(Call& call) {
+  const std::shared_ptr<Monitor> monitor = Named(call);
+  if (monitor == nullptr) return;
+  const auto set = [&](MasterView& view, size_t i) -> std::string {
+    const std::string option = absl::AsciiStrToLower(std::string(call[i]));
+    const std::string value(i + 1 < call.size() ? call[i + 1] : "");
+    MonitorConfig changed = view.config();
+    const absl::Status status = changed.Set(option, value);
+    if (i + 1 == call.size() || absl::IsNotFound(status))
+      return "Unknown option or number of arguments for SENTINEL SET '" +
+             option + "'";
+    if (option.ends_with("-script") && deny_scripts_) {
+      return "Reconfiguration of scripts path is denied for security reasons. "
+             "Check the deny-scripts-reconfig configuration directive in your "
+             "Sentinel configuration";
+    }
+    if (!status.ok() ||
+        (option.ends_with("-script") && !CheckScripts(changed).ok()))
+      return "Invalid argument '" + value + "' for SENTINEL SET '" + option +
+             "'";
+    view.config() = changed;
+    view.Announce("+set",
+                  option + " " + (option == "auth-pass" ? "******" : value));
+    return "";
+  };
+  std::string error;
+  monitor->WithView([&](MasterView& view) {
+    for (size_t i = 3; i < call.size() && error.empty(); i += 2)
+      error = set(view, i);
+  });
+  error.empty() ? call.reply.Ok() : call.reply.Error("ERR " + error);
+}
+
+void Sentinel::Reset(Call& call) {
+  int count = 0;
+  for (const auto& [name, monitor] : monitors()) {
+    if (!engine::Glob(call[2], name.size()).Matches(name)) continue;
+    monitor->WithView([](MasterView& view) { view.Reset(); });
+    ++count;
+  }
+  call.reply.Integer(count);
+}
+
+void Sentinel::Role(Call& call) {
+  const Monitors all = monitors();
+  call.reply.Array(2);
+  call.reply.Bulk("sentinel");
+  call.reply.Array(all.size());
+  for (const auto& [name, monitor] : all) call.reply.Bulk(name);
+}
+
+void Sentinel::AddCommands(CommandTable& table) {
+  const auto by = [this](void (Sentinel::*run)(Call&)) {
+    return std::bind_front(run, this);
+  };
+  const auto show = [this](void (MasterView::*write)(Reply&, absl::Time)
+                               const) {
+    return [this, write](Call& call) {
+      if (const auto monitor = Named(call)) {
+        monitor->WithView(
+            [&](MasterView& view) { (view.*write)(call.reply, absl::Now()); });
+      }
+    };
+  };
+  const auto check_quorum = [this](Call& call) {
+    if (const auto monitor = Named(call))
+      monitor->WithView(
+          [&](MasterView& view) { view.WriteQuorumCheck(call.reply); });
+  };
+  const auto my_id = [this](Call& call) { call.reply.Bulk(owner_.id); };
+  // clang-format off
+  table.Add("", {
+      {"sentinel|masters", 2, kAdmin, by(&Sentinel::Masters)},
+      {"sentinel|master", 3, kAdmin, show(&MasterView::WriteMaster)},
+      {"sentinel|replicas", 3, kAdmin, show(&MasterView::WriteReplicas)},
+      {"sentinel|slaves", 3, kAdmin, show(&MasterView::WriteReplicas)},
+      {"sentinel|sentinels", 3, kAdmin, show(&MasterView::WriteSentinels)},
+      {"sentinel|get-master-addr-by-name", 3, kAdmin, by(&Sentinel::MasterAddress)},
+      {"sentinel|ckquorum", 3, kAdmin, check_quorum},
+      {"sentinel|failover", 3, kAdmin, by(&Sentinel::Failover)},
+      {"sentinel|monitor", 6, kAdmin, by(&Sentinel::Add)},
+      {"sentinel|remove", 3, kAdmin, by(&Sentinel::Remove)},
+      {"sentinel|set", -5, kAdmin | kSensitive, by(&Sentinel::Set)},
+      {"sentinel|reset", 3, kAdmin, by(&Sentinel::Reset)},
+      {"sentinel|myid", 2, kAdmin, my_id},
+      {"role", 1, kFast, by(&Sentinel::Role)}});
+  // clang-format on
+}
+
+}  // namespace
+
+absl::Status RunSentinel(Host host, const SentinelConfig& config,
+                         const Process& process) {
+  RedisServerOptions options = PortOptionsOf(host.config, process);
+  if (options.threads == 0) options.threads = 1;
+  if (absl::Status s = options.Validate(); !s.ok()) return s;
+  for (const MonitorConfig& monitor : config.monitors) {
+    if (absl::Status s = CheckScripts(monitor); !s.ok()) return s;
+  }
+  host.run_id = config.id.empty() ? NewRunId() : config.id;
+  process.Notice("Sentinel ID is " + host.run_id);
+  Sentinel sentinel(host, config, process);
+  host.sentinel_info = [&] { return sentinel.Info(); };
+  for (const MonitorConfig& monitor : config.monitors) {
+    if (absl::Status s = sentinel.Watch(monitor); !s.ok()) return s;
+  }
+
+  auto service = std::make_unique<Service>(nullptr, options);
+  CommandTable& table = service->commands();
+  Channels& channels = service->channels();
+  AddConnectionCommands(table);
+  AddClientCommands(table);
+  AddIntrospectionCommands(table);
+  AddSubscribeCommands(table);
+  AddServerCommands(table, host);
+  sentinel.AddCommands(table);
+  const auto port = Serve(std::move(service));
+  if (!port.ok()) return port.status();
+  sentinel.PublishTo(&channels);
+  process.Ready();
+  while (process.Sleep(absl::Milliseconds(100))) sentinel.PollScripts();
+  sentinel.PublishTo(nullptr);
+  return absl::OkStatus();
+}
+
+}  // namespace vigil::redis

@@ -1,0 +1,141 @@
+// A server: one node and its Redis port, opened again whenever it changes its group.
+#include <memory>
+#include <optional>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "vigil/metrics.h"
+#include "vigil/redis/commands/groups.h"
+#include "vigil/redis/net/server.h"
+#include "vigil/redis/session/session.h"
+#include "vigil/server/membership.h"
+#include "vigil/server/modes.h"
+#include "vigil/server/process/metrics_port.h"
+
+namespace vigil::redis {
+namespace {
+
+constexpr absl::Duration kTickPeriod = absl::Milliseconds(200);
+// For the last replies, before the connections are cut.
+constexpr absl::Duration kReplyTime = absl::Milliseconds(50);
+
+// Redis' sentinels disconnect the clients of a master that they demote. Many
+// clients look for the master only when they connect, and rely on that.
+Subscription DisconnectClientsOnDemotion(Node& node, Service& service) {
+  return node.OnRole([&service,
+                      role = node.role().role](const RoleView& view) mutable {
+    const bool demoted = std::exchange(role, view.role) == NodeRole::kMaster &&
+                         view.role != NodeRole::kMaster;
+    if (!demoted || service.options()->forward_writes) return;
+    // Not Kill: a write that waits for its Ack, or FAILOVER, gets its reply.
+    for (const auto& client : service.clients().List())
+      client->Post([](Session& session) { session.EndInput(); });
+  });
+}
+
+// Returns when the process stops, or the node is to be opened again. Leaves in
+// host.config what CONFIG SET has made of it. Opens `sockets` if they are not open.
+absl::Status ServeNode(Node& node, Host& host, Membership& membership,
+                       std::shared_ptr<const ListeningSockets>& sockets,
+                       const Process& process) {
+  while (!membership.Prepare(node)) {
+    if (membership.wants_reopen() || !process.Sleep(kTickPeriod))
+      return absl::OkStatus();
+  }
+  if (sockets == nullptr) {
+    const auto opened = ListeningSockets::Open(host.config.PortOptions());
+    if (!opened.ok()) return opened.status();
+    sockets = *opened;
+  }
+
+  std::optional<Descriptor> metrics_socket;
+  if (const auto port = static_cast<int>(host.config.Number("metrics-port"))) {
+    const Addresses addresses(host.config);
+    auto socket = Listen({addresses.ListenHost(addresses.OwnHost()), port});
+    if (!socket.ok()) return socket.status();
+    metrics_socket = *std::move(socket);
+  }
+
+  host.run_id = NewRunId();
+  auto owned =
+      std::make_unique<Service>(&node, PortOptionsOf(host.config, process));
+  Service& service = *owned;
+  host.replicaof = [&](const std::optional<Endpoint>& master) {
+    const absl::Status done =
+        membership.ReplicaOf(node, master, service.options()->ack);
+    // Before the reply: each command after it is for the next node.
+    if (membership.wants_reopen()) service.Drain();
+    return done;
+  };
+  host.set_access = [&](const Config& config) {
+    return membership.SetAccess(node, config);
+  };
+  AddAllCommands(service.commands());
+  AddServerCommands(service.commands(), host);
+  const auto port = Serve(std::move(owned), sockets);
+  if (!port.ok()) return port.status();
+  std::optional<MetricsPort> metrics;
+  if (metrics_socket) {
+    metrics.emplace(
+        *std::move(metrics_socket), [&] { return service.options(); },
+        [&] { return Metrics(node.status()); });
+    if (absl::Status s = metrics->Start(); !s.ok()) return s;
+  }
+  const Subscription demotions = DisconnectClientsOnDemotion(node, service);
+  process.Ready();
+
+  while (process.Sleep(kTickPeriod) && !membership.wants_reopen())
+    membership.Tick(node);
+  service.Drain();
+  process.Sleep(kReplyTime);
+  // These two are the membership's, which adjusts them to the group.
+  const Options given = host.config.NodeOptions();
+  Options changed = node.admin().GetOptions();
+  changed.min_replicas_to_write = given.min_replicas_to_write;
+  changed.priority = given.priority;
+  host.config.Adopt(changed, *service.options());
+  host.config.Set(*FindDirective("masterauth"), {membership.masterauth()})
+      .IgnoreError();  // any text is a value of it
+  return absl::OkStatus();
+}
+
+}  // namespace
+
+absl::Status RunServer(Host host, const SentinelConfig& beside,
+                       const Process& process) {
+  const Config as_read = host.config;
+  if (auto s = as_read.PortOptions().Validate(); !s.ok()) return s;
+  const std::optional<TlsOptions> tls = Addresses(as_read).tls();
+  if (tls && tls->authority_file.empty()) {
+    return absl::InvalidArgumentError(
+        "tls-ca-cert-file is missing: the port for other servers takes only "
+        "certificates of that authority. Give the issuer of tls-cert-file, or "
+        "that file itself if it is self-signed");
+  }
+  if (as_read.Number("min-replicas-to-write") > 0 ||
+      as_read.Text("write-ack").starts_with("quorum")) {
+    process.Notice(
+        "min-replicas-to-write and write-ack count only replicas that vote. "
+        "Without sentinels none does");
+  }
+  Membership membership(as_read, beside, process);
+  std::shared_ptr<const ListeningSockets> sockets;
+  while (!process.stopping().stop_requested()) {
+    const auto node = membership.Open(host.config);
+    if (absl::IsCancelled(node.status())) break;
+    if (absl::IsUnavailable(node.status())) {
+      return absl::UnavailableError(
+          absl::StrCat(node.status().message(),
+                       " (a server also needs its port + group-port-offset)"));
+    }
+    if (!node.ok()) return node.status();
+    if (auto s = ServeNode(**node, host, membership, sockets, process); !s.ok())
+      return s;
+    // The port closes first, and then the node hands over.
+    if (process.stopping().stop_requested()) sockets.reset();
+    membership.BeforeClose(**node);
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace vigil::redis

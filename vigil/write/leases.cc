@@ -1,0 +1,46 @@
+#include "vigil/write/leases.h"
+
+#include "engine/record/hash.h"
+
+namespace vigil {
+
+uint64_t Leases::HashOf(int database, std::string_view key) const {
+  return engine::HashKey(static_cast<uint8_t>(database), key, seed_);
+}
+
+uint64_t Leases::Acquire(const Operation& operation, uint64_t gate) {
+  const uint64_t hash = HashOf(operation.database, operation.key);
+  MutexLock lock(mu_);
+  if (leases_.size() == kLeasesMax) leases_.clear();
+  Lease& lease = leases_[hash];
+  if (lease.number == 0 || lease.gate != gate) lease = {++last_, gate};
+  any_ = true;
+  return lease.number;
+}
+
+bool Leases::Holds(const Operation& operation, uint64_t lease, uint64_t gate) {
+  const uint64_t hash = HashOf(operation.database, operation.key);
+  MutexLock lock(mu_);
+  const auto found = leases_.find(hash);
+  return found != leases_.end() && found->second.number == lease &&
+         found->second.gate == gate;
+}
+
+void Leases::RevokeSome(const Command& command) {
+  MutexLock lock(mu_);
+  if (command.kind == Command::Kind::kFlushDatabase ||
+      command.kind == Command::Kind::kFlushAll ||
+      command.kind == Command::Kind::kSwapDatabases) {
+    leases_.clear();
+  }
+  ForEachOperation(command,
+                   [&](const Operation& each) ABSL_NO_THREAD_SAFETY_ANALYSIS {
+                     if (each.kind == Operation::Kind::kPublish) return;
+                     leases_.erase(HashOf(each.database, each.key));
+                     if (each.kind == Operation::Kind::kRename)
+                       leases_.erase(HashOf(each.database, each.value));
+                   });
+  any_ = !leases_.empty();
+}
+
+}  // namespace vigil
