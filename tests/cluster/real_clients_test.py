@@ -43,7 +43,9 @@ class Clients(ToolTest):
         self.addresses = [("127.0.0.1", sentinel.port) for sentinel in self.sentinels]
 
     def kill_masters_host(self):
-        self.assertEqual(self.servers[0].redis.wait(2, 0), 2)
+        # WAIT is for the writes of its own connection. This one follows those of the client.
+        replies = self.servers[0].redis.pipeline(False).publish("last", "").wait(2, 0).execute()
+        self.assertEqual(replies[-1], 2)
         self.servers[0].stop()
         self.sentinels[0].stop()
 
