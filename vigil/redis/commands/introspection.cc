@@ -15,6 +15,9 @@
 namespace vigil::redis {
 namespace {
 
+// No row of the table has it: it follows from the KeySpec.
+constexpr uint32_t kMovableKeys = 1u << 31;
+
 // In Redis' order.
 constexpr std::pair<uint32_t, std::string_view> kFlagNames[] = {
     {kWrite, "write"},
@@ -23,6 +26,7 @@ constexpr std::pair<uint32_t, std::string_view> kFlagNames[] = {
     {kAdmin, "admin"},
     {kPubSub, "pubsub"},
     {kNoScript, "noscript"},
+    {kBlocking, "blocking"},
     {kLoading, "loading"},
     {kStale, "stale"},
     {kSkipMonitor, "skip_monitor"},
@@ -39,19 +43,28 @@ std::vector<std::string> CategoriesOf(const Command& command) {
       {"keyspace", false},
       {"read", command.has(kReadOnly) && command.category != "scripting"},
       {"write", command.has(kWrite)},
+      {"set", false},
+      {"sortedset", false},
+      {"list", false},
+      {"hash", false},
       {"string", false},
       {"bitmap", false},
+      {"hyperloglog", false},
+      {"geo", false},
+      {"stream", false},
       {"pubsub", command.has(kPubSub)},
       {"admin", command.has(kAdmin)},
       {"fast", command.has(kFast)},
       {"slow", !command.has(kFast)},
+      {"blocking", command.has(kBlocking)},
       {"dangerous", command.has(kAdmin | kDangerous)},
       {"connection", false},
       {"transaction", false},
       {"scripting", false}};
+  const std::vector<std::string> named = *SplitWords(command.category);
   std::vector<std::string> categories;
   for (const auto& [name, holds] : implied) {
-    if (holds || name == command.category)
+    if (holds || std::ranges::count(named, name) > 0)
       categories.push_back(Concat({"@", name}));
   }
   return categories;
@@ -64,14 +77,15 @@ void Describe(const Command& command, Reply& reply) {
   };
   std::vector<std::string_view> flags;
   for (const auto& [flag, name] : kFlagNames) {
-    if (command.has(flag)) flags.push_back(name);
+    if (flag == kMovableKeys ? command.keys.movable() : command.has(flag))
+      flags.push_back(name);
   }
   reply.Array(10);
   reply.Bulk(command.name);
   reply.Integer(command.arity);
   statuses(flags);
-  for (const int index :
-       {command.keys.first, command.keys.last, command.keys.step})
+  const KeyRange& fixed = command.keys.fixed;
+  for (const int index : {fixed.first, fixed.last, fixed.step})
     reply.Integer(index);
   statuses(CategoriesOf(command));
   reply.Set(0);  // tips
@@ -130,20 +144,15 @@ void CommandGetKeys(Call& call) {
   if (!callable) command = table.Find(words[0]);
   if (command == nullptr)
     return call.reply.Error("ERR Invalid command specified");
-  if ((command->keys.first == 0 && !command->has(kMovableKeys)) ||
+  if ((command->keys.fixed.first == 0 && !command->keys.movable()) ||
       command->has(kPubSub))
     return call.reply.Error("ERR The command has no key arguments");
   if (!callable)
     return call.reply.Error(
         "ERR Invalid number of arguments specified for command");
   std::vector<std::string_view> keys;
-  if (!command->has(kMovableKeys)) {
-    command->ForEachKey(words,
-                        [&](std::string_view key) { keys.push_back(key); });
-  } else if (const int64_t count = ParseInteger(words[2]).value_or(0);
-             count > 0 && count <= std::ssize(words) - 3) {
-    keys.assign(words.begin() + 3, words.begin() + 3 + count);
-  }
+  command->ForEachKey(words,
+                      [&](std::string_view key) { keys.push_back(key); });
   call.reply.Bulks(keys);
 }
 

@@ -199,9 +199,8 @@ void AddKeyCommands(CommandTable& table) {
   table.Add(
       "keyspace",
       {
-          // These two reach into a database that their KeyRange does not tell.
-          {"copy", -3, kWrite | kDenyOom | kAllKeys, Copy, kTwo},
-          {"move", 3, kWrite | kFast | kAllKeys, Move, kKey},
+          {"copy", -3, kWrite | kDenyOom, Copy, KeySpec::Copy()},
+          {"move", 3, kWrite | kFast, Move, KeySpec::Move()},
           {"del", -2, kWrite, Del, kEach},
           {"exists", -2, kReadOnly | kFast, Exists<false>, kEach},
           {"expire", -3, kWrite | kFast, Expire<kSeconds>, kKey},

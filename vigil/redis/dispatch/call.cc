@@ -117,7 +117,7 @@ void Call::Notify(EventClass type, std::string_view event, std::string_view key,
                   int database) {
   if (type == EventClass::kNew ? !Wants(type) : !service().wants_events())
     return;
-  if (type == EventClass::kString && absent_.erase(key) != 0)
+  if (IsOfDataType(type) && absent_.erase(key) != 0)
     Notify(EventClass::kNew, "new", key, database);
   // It fails only if the record is full. The write then stands without its event.
   Publish(kEventChannel, EncodeEvent(type, event, database, key)).IgnoreError();

@@ -125,8 +125,8 @@ class Call {
     return data().GetRange(key, offset, length, {database()}).value_or("");
   }
 
-  // A keyspace notification, if they are on. One of kString is preceded by `new` if
-  // this command has made the key.
+  // A keyspace notification, if they are on. One of a data type is preceded by `new`
+  // if this command has made the key.
   void Notify(EventClass type, std::string_view event, std::string_view key) {
     Notify(type, event, key, database());
   }

@@ -3,6 +3,9 @@
 //
 //   table.Add("string", {{"get", 2, kReadOnly | kFast, Get, {1, 1, 1}}});
 //   table.Add("connection", {{"client|id", 2, kNoScript, ClientId}});
+//   table.Add("list", {{"lmpop", -4, kWrite, LMPop, KeySpec::Counted(1)}});
+//
+// key_spec.h shows every way to say which arguments are keys.
 //
 // Thread-safety: filled before the port opens, and constant from then on.
 #ifndef VIGIL_REDIS_DISPATCH_COMMAND_TABLE_H_
@@ -18,6 +21,7 @@
 #include <vector>
 
 #include "absl/container/flat_hash_map.h"
+#include "vigil/redis/dispatch/key_spec.h"
 #include "vigil/redis/resp/request_parser.h"
 
 namespace vigil::redis {
@@ -31,7 +35,7 @@ enum CommandFlag : uint32_t {
   kReadOnly = 1 << 1,
   // Where writes are refused it runs all the same, read-only: EVAL, PUBLISH.
   kMayWrite = 1 << 2,
-  // It uses keys that its KeyRange does not name, or whole databases.
+  // It uses keys that its KeySpec does not name, or whole databases.
   kAllKeys = 1 << 3,
   // No data command, but it may run within a transaction: it uses neither the
   // session nor the node, and has no effect other than Call::Select.
@@ -55,15 +59,8 @@ enum CommandFlag : uint32_t {
   kAllowBusy = 1 << 18,
   kSkipMonitor = 1 << 19,
   kNoMandatoryKeys = 1 << 20,
-  kMovableKeys = 1 << 21,  // argument 2 is the number of keys, which follow it
+  kBlocking = 1 << 21,
   kDangerous = 1 << 22,
-};
-
-// Which arguments are keys. A negative `last` counts from the end.
-struct KeyRange {
-  int first = 0;  // 0: none
-  int last = 0;
-  int step = 0;
 };
 
 struct Command {
@@ -72,7 +69,7 @@ struct Command {
   uint32_t flags = 0;
   // Writes exactly one reply, or defers it. Called on many threads at once.
   std::function<void(Call&)> run = {};
-  KeyRange keys = {};
+  KeySpec keys = {};
 
   // Set by the table.
   std::string_view category = {};
@@ -85,11 +82,8 @@ struct Command {
   // Those that `keys` names.
   template <typename Visit>
   void ForEachKey(Arguments arguments, Visit visit) const {
-    if (keys.first == 0) return;
-    const auto size = static_cast<int64_t>(arguments.size());
-    const int64_t last = keys.last < 0 ? size + keys.last : keys.last;
-    for (int64_t i = keys.first; i <= last && i < size; i += keys.step)
-      visit(arguments[static_cast<size_t>(i)]);
+    keys.fixed.ForEach(arguments, visit);
+    if (keys.movable()) keys.Find(arguments).keys.ForEach(arguments, visit);
   }
   bool Accepts(size_t arguments) const {
     return arity >= 0 ? arguments == static_cast<size_t>(arity)
@@ -103,8 +97,10 @@ class CommandTable {
   CommandTable(const CommandTable&) = delete;
   CommandTable& operator=(const CommandTable&) = delete;
 
-  // `category` is Redis' ACL category without the @ ("string", "keyspace"), or
-  // empty; a literal. A command replaces an earlier one of its name. The first
+  // `category` is Redis' ACL category without the @ ("keyspace", "string", "hash",
+  // "list", "set", "sortedset", "stream", "geo", "hyperloglog"), several with spaces
+  // between them (SORT has "set sortedset list"), or empty; a literal.
+  // A command replaces an earlier one of its name. The first
   // subcommand also adds its container, and a HELP that lists the subcommands.
   void Add(std::string_view category, std::initializer_list<Command> commands);
   // Commands of Redis that are not here. Their error ends with `why`. `names` are

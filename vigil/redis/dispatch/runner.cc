@@ -68,13 +68,21 @@ size_t ReplyBytesMax(const Service& service) {
 
 }  // namespace
 
-void Plan::Add(const Command& command, Arguments arguments, int database) {
+void Plan::Add(const Command& command, Arguments arguments, int database,
+               int databases) {
   if (!command.is_data()) return;
   flags |= command.flags;
   if (command.has(kAllKeys | kPubSub)) return;
-  command.ForEachKey(arguments, [&](std::string_view key) {
+  const auto add = [&](std::string_view key) {
     keys.emplace_back(key, database);
-  });
+  };
+  command.keys.fixed.ForEach(arguments, add);
+  if (command.keys.search == KeySpec::Search::kNone) return;
+  const KeySpec::Found found = command.keys.Find(arguments);
+  found.keys.ForEach(arguments, add);
+  if (found.all_keys) flags |= kAllKeys;
+  if (found.database && *found.database >= 0 && *found.database < databases)
+    keys.push_back({keys.back().name, static_cast<int>(*found.database)});
 }
 
 std::optional<RunResult> RunNow(Context& context, const Plan& plan, Ack ack,
@@ -143,7 +151,7 @@ Plan CommandQueue::MakePlan(int database, int databases) const {
   Plan plan;
   for (const WatchedKey& watched : watched_) plan.keys.push_back(watched.key());
   for (const Entry& entry : entries_) {
-    plan.Add(*entry.command, entry.arguments, database);
+    plan.Add(*entry.command, entry.arguments, database, databases);
     if (entry.command->name != "select") continue;
     const int64_t selected = ParseInteger(entry.arguments[1]).value_or(-1);
     if (selected >= 0 && selected < databases)

@@ -25,7 +25,8 @@ struct Plan {
   std::vector<KeyName> keys;
   uint32_t flags = 0;  // of all its commands
 
-  void Add(const Command& command, Arguments arguments, int database);
+  void Add(const Command& command, Arguments arguments, int database,
+           int databases);
   void Clear() {
     keys.clear();
     flags = 0;

@@ -217,20 +217,22 @@ void AddScriptCommands(CommandTable& table) {
                        void (Scripting::*method)(Call&)) {
     return [scripting, method](Call& call) { (*scripting.*method)(call); };
   };
-  constexpr uint32_t kEval = kAllKeys | kNoScript | kStale | kSkipMonitor |
-                             kNoMandatoryKeys | kMovableKeys;
+  constexpr uint32_t kEval =
+      kAllKeys | kNoScript | kStale | kSkipMonitor | kNoMandatoryKeys;
+  constexpr KeySpec kKeys = KeySpec::Counted(2);
   // In EXEC these keep their order with EVALSHA. Running again does no harm.
   constexpr uint32_t kCache = kNoScript | kPure;
-  table.Add("scripting",
-            {{"eval", -3, kEval | kMayWrite, run(&Scripting::Eval)},
-             {"eval_ro", -3, kEval | kReadOnly, run(&Scripting::Eval)},
-             {"evalsha", -3, kEval | kMayWrite, run(&Scripting::EvalSha)},
-             {"evalsha_ro", -3, kEval | kReadOnly, run(&Scripting::EvalSha)},
-             {"script|debug", 3, kNoScript, run(&Scripting::Debug)},
-             {"script|exists", -3, kCache, run(&Scripting::Exists)},
-             {"script|flush", -2, kCache, run(&Scripting::Flush)},
-             {"script|kill", 2, kNoScript | kAllowBusy, run(&Scripting::Kill)},
-             {"script|load", 3, kCache | kStale, run(&Scripting::Load)}});
+  table.Add(
+      "scripting",
+      {{"eval", -3, kEval | kMayWrite, run(&Scripting::Eval), kKeys},
+       {"eval_ro", -3, kEval | kReadOnly, run(&Scripting::Eval), kKeys},
+       {"evalsha", -3, kEval | kMayWrite, run(&Scripting::EvalSha), kKeys},
+       {"evalsha_ro", -3, kEval | kReadOnly, run(&Scripting::EvalSha), kKeys},
+       {"script|debug", 3, kNoScript, run(&Scripting::Debug)},
+       {"script|exists", -3, kCache, run(&Scripting::Exists)},
+       {"script|flush", -2, kCache, run(&Scripting::Flush)},
+       {"script|kill", 2, kNoScript | kAllowBusy, run(&Scripting::Kill)},
+       {"script|load", 3, kCache | kStale, run(&Scripting::Load)}});
 }
 
 }  // namespace vigil::redis

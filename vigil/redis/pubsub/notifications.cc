@@ -56,7 +56,7 @@ std::optional<std::string> NormalizeEventLetters(std::string_view letters) {
 
 bool WantsEvents(std::string_view letters) {
   return letters.find_first_of("KE") != std::string_view::npos &&
-         letters.find_first_of("Ag$xenm") != std::string_view::npos;
+         letters.find_first_of("Ag$lshztxenm") != std::string_view::npos;
 }
 
 bool WantsEvents(std::string_view letters, EventClass type) {

@@ -22,11 +22,21 @@ namespace vigil::redis {
 enum class EventClass : char {
   kGeneric = 'g',
   kString = '$',
+  kList = 'l',
+  kSet = 's',
+  kHash = 'h',
+  kSortedSet = 'z',
+  kStream = 't',
   kExpired = 'x',
   kEvicted = 'e',
   kNew = 'n',
   kMiss = 'm',
 };
+
+inline bool IsOfDataType(EventClass type) {
+  return std::string_view("$lshzt").find(static_cast<char>(type)) !=
+         std::string_view::npos;
+}
 
 inline constexpr std::string_view kEventChannel = "__vigil__:event";
 

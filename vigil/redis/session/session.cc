@@ -255,7 +255,7 @@ void Session::Execute(const Command& command, Arguments arguments) {
   std::optional<RunResult> result;
   if (command.is_data()) {
     plan_.Clear();
-    plan_.Add(command, arguments, state_.database);
+    plan_.Add(command, arguments, state_.database, service_.limits().databases);
     result = RunNow(context, plan_, ack(), options_->forward_writes, [&] {
       reply.Truncate(begin);
       call.Run();

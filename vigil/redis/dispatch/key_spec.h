@@ -1,0 +1,91 @@
+// KeySpec: which arguments of a command are keys. A command locks these keys and
+// can use no others, unless it is kAllKeys.
+//
+//   {1, 1, 1}                  GET key
+//   {1, -1, 2}                 MSET key value [key value ...]
+//   {1, -2, 1}                 BLPOP key [key ...] timeout
+//   KeySpec::Counted(1)        LMPOP numkeys key [key ...] ...; SINTERCARD, ZUNION
+//   KeySpec::Counted(2)        BLMPOP timeout numkeys key [key ...] ...; EVAL
+//   KeySpec::StoreCounted()    ZUNIONSTORE destination numkeys key [key ...] ...
+//   KeySpec::Streams()         XREAD ... STREAMS key [key ...] id [id ...]; XREADGROUP
+//   KeySpec::StoreOption(6)    GEORADIUS key x y radius unit ... [STORE[DIST] key]
+//   KeySpec::Sort()            SORT key [BY pattern] [GET pattern] [STORE key]; SORT_RO
+//   KeySpec::Copy()            COPY source destination [DB database]
+//   KeySpec::Move()            MOVE key database
+//
+// Any arguments are safe. Malformed ones yield fewer keys, so a command must refuse
+// a bad numkeys or an unknown option before it looks at the keys that follow.
+#ifndef VIGIL_REDIS_DISPATCH_KEY_SPEC_H_
+#define VIGIL_REDIS_DISPATCH_KEY_SPEC_H_
+
+#include <cstdint>
+#include <optional>
+#include <string_view>
+
+#include "vigil/redis/resp/request_parser.h"
+
+namespace vigil::redis {
+
+// Positions among the arguments. A negative `last` counts from the end.
+struct KeyRange {
+  int first = 0;  // 0: none
+  int last = 0;
+  int step = 0;
+
+  template <typename Visit>
+  void ForEach(Arguments arguments, Visit visit) const {
+    if (first == 0) return;
+    const auto size = static_cast<int64_t>(arguments.size());
+    const int64_t end = last < 0 ? size + last : last;
+    for (int64_t i = first; i <= end && i < size; i += step)
+      visit(arguments[static_cast<size_t>(i)]);
+  }
+};
+
+struct KeySpec {
+  // How to find what the fixed positions do not tell.
+  enum class Search { kNone, kCounted, kStreams, kStore, kSort, kCopy, kMove };
+  struct Found {
+    KeyRange keys = {};
+    bool all_keys = false;  // a pattern makes names of keys from the data
+    // The last fixed key is also used in this database, which may not exist.
+    std::optional<int64_t> database = {};
+  };
+
+  constexpr KeySpec() = default;
+  constexpr KeySpec(int first, int last, int step) : fixed{first, last, step} {}
+  constexpr KeySpec(KeyRange range, Search how = Search::kNone,  // NOLINT
+                    int position = 0)
+      : fixed(range), search(how), from(position) {}
+
+  static constexpr KeySpec Counted(int numkeys_at) {
+    return {KeyRange{}, Search::kCounted, numkeys_at};
+  }
+  static constexpr KeySpec StoreCounted() {
+    return {{1, 1, 1}, Search::kCounted, 2};
+  }
+  static constexpr KeySpec Streams() {
+    return {KeyRange{}, Search::kStreams, 1};
+  }
+  static constexpr KeySpec StoreOption(int options_at) {
+    return {{1, 1, 1}, Search::kStore, options_at};
+  }
+  static constexpr KeySpec Sort() { return {{1, 1, 1}, Search::kSort, 2}; }
+  static constexpr KeySpec Copy() { return {{1, 2, 1}, Search::kCopy, 3}; }
+  static constexpr KeySpec Move() { return {{1, 1, 1}, Search::kMove, 2}; }
+
+  // Redis' `movablekeys`: there may be keys besides the fixed ones.
+  bool movable() const {
+    return search != Search::kNone && search != Search::kCopy &&
+           search != Search::kMove;
+  }
+  Found Find(Arguments arguments) const;
+
+  KeyRange fixed;
+  Search search = Search::kNone;
+  int from = 0;  // the argument at which the search begins
+};
+
+}  // namespace vigil::redis
+
+#endif  // VIGIL_REDIS_DISPATCH_KEY_SPEC_H_
