@@ -248,6 +248,38 @@ TEST_F(InterpreterTest, ScriptThatEatsMemoryIsEnded) {
       kLittleMemory, "exceeded its memory limit of 2097152 bytes");
 }
 
+TEST_F(InterpreterTest, PackingAndUnpackingStayWithinTheBudget) {
+  const std::string cycle =
+      "local t = {} for i = 1, 9 do t[i] = t end cmsgpack.pack(t)";
+  ExpectEnded({cycle}, kLittleTime, "exceeded its time limit");
+  const std::string copies =
+      "local s, t = ('x'):rep(1e5), {} for i = 1, 99 do t[i] = s end ";
+  ExpectEnded({copies + "cmsgpack.pack(t)",
+               copies + "struct.pack(('s'):rep(99), unpack(t))",
+               "cmsgpack.unpack('\\221' .. ('\\144'):rep(1e5))"},
+              kLittleMemory, "exceeded its memory limit");
+  EXPECT_THAT(Run("cmsgpack.unpack(('\\145'):rep(1e6))"),
+              HasSubstr("Excessive nesting"));
+}
+
+// For the sanitizers.
+TEST_F(InterpreterTest, UnpackingSurvivesRandomInput) {
+  EXPECT_EQ(Run(R"(
+      local letters = 'bBhHlLTiIfdxscc<>! 00139'
+      for _ = 1, 2000 do
+        local data, format = '', ''
+        for i = 1, math.random(40) do data = data .. string.char(math.random(0, 255)) end
+        for i = 1, math.random(5) do
+          local at = math.random(#letters)
+          format = format .. letters:sub(at, at)
+        end
+        pcall(function() cmsgpack.pack(cmsgpack.unpack_one(data)) end)
+        pcall(function() struct.pack(format, struct.unpack(format, data, math.random(-2, 9))) end)
+      end
+      return 1)"),
+            ":1\r\n");
+}
+
 TEST_F(InterpreterTest, CommandThatFindsNoMemoryEndsTheScript) {
   on_call_ = [] { throw std::bad_alloc(); };
   ExpectEnded({"pcall(redis.call, 'x') return 1"}, kAmple, "memory limit");

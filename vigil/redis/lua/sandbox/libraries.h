@@ -13,6 +13,8 @@ void OpenMath(lua_State* L);
 void OpenBit(lua_State* L);
 void OpenString(lua_State* L);
 void OpenCjson(lua_State* L);
+void OpenCmsgpack(lua_State* L);
+void OpenStruct(lua_State* L);
 
 // Calls one of Lua's own luaopen_ functions.
 inline void OpenOriginal(lua_State* L, lua_CFunction open) {

@@ -60,6 +60,8 @@ void OpenLibraries(lua_State* L,
   add("math", OpenMath);
   add("bit", OpenBit);
   add("cjson", OpenCjson);
+  add("cmsgpack", OpenCmsgpack);
+  add("struct", OpenStruct);
   add("redis", open_redis);
 
   // The metatable of strings leads to the contents of `string`.
