@@ -36,6 +36,10 @@ void MasterRole::OnTick(MonoTime now, Actions& actions) {
   // As of the next tick, which would be too late.
   isolated_ =
       core_.IsIsolated(now + options_.tick(), options_.isolation_timeout);
+  CountReplicas(now, actions);
+}
+
+void MasterRole::CountReplicas(MonoTime now, Actions& actions) {
   const absl::Duration max_lag = options_.min_replicas_max_lag;
   good_replicas_ = core_.GoodReplicas(now, max_lag);
   const bool lacks =

@@ -35,6 +35,8 @@ class MasterRole {
   void OnProgress(const LogProgressed& log, MonoTime now);
   // Updates isolated(), good_replicas() and lacks_replicas().
   void OnTick(MonoTime now, Actions& actions);
+  // Updates only the last two.
+  void CountReplicas(MonoTime now, Actions& actions);
 
   // Adds the stream of a replica, and closes an older one of the same node.
   void Link(LinkId link, const Hello& hello, const Welcome& welcome,

@@ -172,8 +172,14 @@ void ReplicationCore::On(const Ticked& event, MonoTime now) {
   }
 }
 
-void ReplicationCore::On(const OptionsChanged& event, MonoTime) {
+void ReplicationCore::On(const OptionsChanged& event, MonoTime now) {
+  // Writes obey a new number before the next tick. The count by the old number ends
+  // the grace period of a new master that had enough replicas.
+  const bool recount = master_ && event.options.min_replicas_to_write !=
+                                      options_.min_replicas_to_write;
+  if (recount) master_->CountReplicas(now, actions_);
   options_ = event.options;
+  if (recount) master_->CountReplicas(now, actions_);
   replica_.SetOptions(options_);
 }
 

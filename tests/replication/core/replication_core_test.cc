@@ -451,6 +451,14 @@ TEST(Mastering, SaysWhenItHasTooFewReplicasAndWhenEnoughAgain) {
   EXPECT_FALSE(core->lacks_replicas()) << "a replica lacks none";
 }
 
+TEST(Mastering, ANewNumberOfReplicasHoldsBeforeTheNextTick) {
+  TestMaster core({.min_replicas_to_write = 0});
+  core.Step(OptionsChanged{{.min_replicas_to_write = 1}});
+  EXPECT_TRUE(core->lacks_replicas());
+  core.Step(OptionsChanged{{.min_replicas_to_write = 0}});
+  EXPECT_FALSE(core->lacks_replicas());
+}
+
 // --- Replica
 
 TEST(Following, AFenceInMidSyncFallsBackToTheOldDataSet) {
