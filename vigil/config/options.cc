@@ -317,10 +317,6 @@ absl::Status CheckReplication(const Options& options, int members) {
 }
 
 absl::Status CheckStore(const Options& options) {
-  if (options.max_memory != 0 && options.max_memory < kMiB) {
-    return Wrong("max_memory", absl::StrCat(options.max_memory),
-                 "0 (no limit), or 1 MiB or more");
-  }
   const auto policy = static_cast<int>(options.eviction_policy());
   if (policy < 0 || policy > static_cast<int>(Eviction::kSieve)) {
     return Wrong("eviction", absl::StrCat(policy), "a value of Eviction");

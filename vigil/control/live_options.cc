@@ -13,10 +13,15 @@ absl::Status LiveOptions::Set(const OptionChanges& changes, int members) {
   const std::shared_ptr<const Options> before = get();
   const auto after =
       std::make_shared<const Options>(WithChanges(*before, changes));
-  // What was valid before the group shrank must not block other changes.
-  members = std::max({members, before->sentinel.quorum.value_or(0),
-                      before->min_replicas_to_write + 1});
-  if (const absl::Status s = ValidateInGroupOf(members, *after); !s.ok()) {
+  // What was valid before the group shrank must not block other changes. And as in
+  // Redis, a node that is alone may ask for replicas that are yet to come.
+  Options checked = *after;
+  int& replicas = checked.min_replicas_to_write;
+  if (replicas > 0 &&
+      (members <= 1 || replicas <= before->min_replicas_to_write))
+    replicas = 0;
+  members = std::max(members, before->sentinel.quorum.value_or(0));
+  if (const absl::Status s = ValidateInGroupOf(members, checked); !s.ok()) {
     return absl::InvalidArgumentError(
         absl::StrCat(s.message(), "; nothing was changed"));
   }

@@ -56,7 +56,8 @@ TEST_F(ServerCommands, ConfigSetIsAllOrNothing) {
             failed + "databases') - can't set immutable config\r\n");
   EXPECT_EQ(client_("CONFIG SET timeout 7 timeout 8"),
             failed + "timeout') - duplicate parameter\r\n");
-  EXPECT_THAT(client_("CONFIG SET timeout 7 maxmemory 1"), StartsWith(failed));
+  EXPECT_THAT(client_("CONFIG SET timeout 7 min-replicas-max-lag 99999"),
+              StartsWith(failed));
   EXPECT_THAT(client_("CONFIG SET maxmemory 9mb notify-keyspace-events ?"),
               StartsWith(failed));
   EXPECT_THAT(client_("CONFIG SET timeout 7 foo 1"),
