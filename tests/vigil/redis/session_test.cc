@@ -258,10 +258,28 @@ TEST_F(RedisSession, InResp2ASubscriberIsToldInsteadAndPrefixesNeedNoRead) {
   subscriber("subscribe __redis__:invalidate");
   EXPECT_EQ(client_("client tracking on bcast prefix user: redirect 2"),
             "+OK\r\n");
-  client_("mset other 1 user:7 1");
+  client_("mset user:8 1 other 1 user:7 1");
   EXPECT_EQ(subscriber.Next(),
             "*3\r\n$7\r\nmessage\r\n$20\r\n__redis__:invalidate\r\n" +
-                EncodeCommand({"user:7"}));
+                EncodeCommand({"user:7", "user:8"}));
+}
+
+TEST_F(RedisSession, APausedWriterCountsAsBlockedButCannotBeUnblocked) {
+  TestClient writer(service_);
+  client_("client pause 1000000 write");
+  writer.Send("set a 1\r\n");
+  EXPECT_THAT(client_("info clients"), HasSubstr("\nblocked_clients:1\r"));
+  EXPECT_EQ(client_("client unblock 2"), ":0\r\n");
+  client_("client unpause");
+  EXPECT_EQ(writer.Next(), "+OK\r\n");
+  EXPECT_THAT(client_("info clients"), HasSubstr("\nblocked_clients:0\r"));
+}
+
+TEST_F(RedisSession, ALoneServerThatAsksForAReplicaRefusesWrites) {
+  EXPECT_EQ(client_("config set min-replicas-to-write 1"), "+OK\r\n");
+  EXPECT_THAT(client_("set a 1"), StartsWith("-NOREPLICAS"));
+  EXPECT_EQ(client_("config set min-replicas-to-write 0"), "+OK\r\n");
+  EXPECT_EQ(client_("set a 1"), "+OK\r\n");
 }
 
 TEST_F(RedisSession, MonitorAndTheSlowLogShowCommandsButNoPassword) {

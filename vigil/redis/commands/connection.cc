@@ -141,7 +141,7 @@ std::string ClientLine(const Mailbox& client, absl::Time now) {
   if (info.monitor) flags += 'O';
   if (info.is_subscriber()) flags += 'P';
   if (info.queued >= 0) flags += 'x';
-  if (info.blocked) flags += 'b';
+  if (info.blocked || info.paused) flags += 'b';
   if (peer.is_unix) flags += 'U';
   if (info.no_evict) flags += 'e';
   return absl::StrFormat(

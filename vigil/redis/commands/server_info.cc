@@ -77,7 +77,7 @@ void ClientsSection(Facts& facts, Fields& fields) {
   const auto clients = facts.service.clients().List();
   for (const auto& client : clients) {
     const ClientInfo info = client->info();
-    blocked += info.blocked;
+    blocked += info.blocked || info.paused;
     input = std::max(input, info.input_bytes);
     output = std::max(output, info.output_bytes);
   }

@@ -36,16 +36,18 @@ class TransactionHost final : public lua::Host {
   ~TransactionHost() override { eval_.Select(database_); }
 
   void Call(lua::Words words, Reply& reply) override {
-    const Arguments arguments(words.data(), words.size());
-    std::string error;
-    const Command* command = table().Resolve(arguments, error);
-    if (command == nullptr) return reply.Error(InScriptWords(error));
-    if (read_only_ && command->has(kWrite | kMayWrite) &&
-        !command->has(kNoScript)) {
-      return reply.Error(
-          "ERR Write commands are not allowed from read-only scripts.");
-    }
-    eval_.RunNested(*command, arguments, reply);
+    const size_t begin = reply.size();
+    Dispatch({words.data(), words.size()}, reply);
+    const std::string_view written = reply.Since(begin);
+    if (!written.starts_with('-')) return;
+    CountLastError();
+    last_error_ = written.substr(0, written.find('\r'));
+  }
+
+  // Unless the script passes it on as its own reply, which the session counts.
+  void CountLastError(std::string_view script_reply = {}) {
+    if (!last_error_.empty() && !script_reply.starts_with(last_error_))
+      eval_.service().statistics().AddError(last_error_);
   }
 
   bool HasCommand(lua::Words words) override {
@@ -62,6 +64,18 @@ class TransactionHost final : public lua::Host {
  private:
   const CommandTable& table() const { return eval_.service().commands(); }
 
+  void Dispatch(Arguments arguments, Reply& reply) {
+    std::string error;
+    const Command* command = table().Resolve(arguments, error);
+    if (command == nullptr) return reply.Error(InScriptWords(error));
+    if (read_only_ && command->has(kWrite | kMayWrite) &&
+        !command->has(kNoScript)) {
+      return reply.Error(
+          "ERR Write commands are not allowed from read-only scripts.");
+    }
+    eval_.RunNested(*command, arguments, reply);
+  }
+
   // An error that says why a command of Redis is missing stays as it is.
   static std::string_view InScriptWords(std::string_view error) {
     if (error.starts_with("ERR wrong number")) {
@@ -76,6 +90,7 @@ class TransactionHost final : public lua::Host {
   redis::Call& eval_;
   const bool read_only_;
   const int database_;
+  std::string last_error_;  // not counted yet
 };
 
 lua::Limits LimitsOf(const Call& call) {
@@ -201,6 +216,7 @@ class Scripting {
       const std::string_view line = call.reply.Since(begin);  // "-...\r\n"
       call.Abort(std::string(line.substr(1, line.size() - 3)));
     }
+    host.CountLastError(call.reply.Since(begin));
   }
 
   ScriptCache cache_{kScriptCacheBytes};

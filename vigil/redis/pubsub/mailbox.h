@@ -47,6 +47,7 @@ struct ClientInfo {
   size_t input_bytes = 0;
   size_t output_bytes = 0;
   bool blocked = false;
+  bool paused = false;  // counts as blocked, except for CLIENT UNBLOCK
   bool monitor = false;
   bool no_evict = false;
 

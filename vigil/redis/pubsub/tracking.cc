@@ -14,9 +14,9 @@ namespace {
 constexpr size_t kTrackedBytesMax = 256 << 20;
 constexpr size_t kTrackedKeyOverhead = 192;
 
-// nullopt: all keys.
+// No `keys`: all.
 void Invalidate(const Tracking::Tracker& tracker,
-                std::optional<std::string_view> key) {
+                const std::set<std::string_view>& keys) {
   const std::shared_ptr<Mailbox> told = tracker.told.lock();
   Mailbox& receiver = told ? *told : *tracker.client;
   const ClientInfo info = receiver.info();
@@ -34,8 +34,7 @@ void Invalidate(const Tracking::Tracker& tracker,
   }
   if (info.protocol == 2) reply.Bulk("message");
   reply.Bulk(info.protocol == 2 ? "__redis__:invalidate" : "invalidate");
-  key ? reply.Bulks(std::initializer_list<std::string_view>{*key})
-      : reply.Null();
+  keys.empty() ? reply.Null() : reply.Bulks(keys);
   receiver.Push(encoded, tracker.output_bytes_max);
 }
 
@@ -88,14 +87,14 @@ void Tracking::Remember(uint64_t client, std::string_view key) {
 void Tracking::Forget(Keys::iterator key) {
   for (const uint64_t reader : key->second) {
     if (const auto found = trackers_.find(reader); found != trackers_.end())
-      Invalidate(found->second, key->first);
+      Invalidate(found->second, {key->first});
   }
   key_bytes_ -= key->first.size() + kTrackedKeyOverhead;
   keys_.erase(key);
 }
 
 void Tracking::ForgetAll() {
-  for (const auto& [id, tracker] : trackers_) Invalidate(tracker, std::nullopt);
+  for (const auto& [id, tracker] : trackers_) Invalidate(tracker, {});
   keys_.clear();
   key_bytes_ = 0;
 }
@@ -103,7 +102,11 @@ void Tracking::ForgetAll() {
 void Tracking::OnChanges(const ChangeBatch& batch) {
   const MutexLock lock(mutex_);
   if (batch.gap) ForgetAll();
+  std::set<std::string_view> changed;  // by the record at `index`
+  uint64_t index = 0;
   for (const Change& change : batch.changes) {
+    if (std::exchange(index, change.index) != change.index)
+      Broadcast(std::exchange(changed, {}));
     if (change.kind == ChangeKind::kFlushed ||
         change.kind == ChangeKind::kSwapped) {
       ForgetAll();
@@ -111,11 +114,20 @@ void Tracking::OnChanges(const ChangeBatch& batch) {
     }
     if (const auto read = keys_.find(change.key); read != keys_.end())
       Forget(read);
-    for (const auto& [id, tracker] : trackers_) {
-      if (std::ranges::any_of(tracker.prefixes, [&](const std::string& prefix) {
-            return change.key.starts_with(prefix);
-          }))
-        Invalidate(tracker, change.key);
+    changed.insert(change.key);
+  }
+  Broadcast(changed);
+}
+
+// As in Redis, one message for each prefix.
+void Tracking::Broadcast(const std::set<std::string_view>& changed) {
+  for (const auto& [id, tracker] : trackers_) {
+    for (const std::string& prefix : tracker.prefixes) {
+      const auto first = changed.lower_bound(prefix);
+      const auto end = std::find_if_not(
+          first, changed.end(),
+          [&](std::string_view key) { return key.starts_with(prefix); });
+      if (first != end) Invalidate(tracker, {first, end});
     }
   }
 }

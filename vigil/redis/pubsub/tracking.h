@@ -61,6 +61,8 @@ class Tracking {
   using Keys = std::map<std::string, std::set<uint64_t>, std::less<>>;
 
   void OnChanges(const ChangeBatch& batch);
+  void Broadcast(const std::set<std::string_view>& changed)
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void Forget(Keys::iterator key) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void ForgetAll() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
 

@@ -194,12 +194,15 @@ void Session::Dispatch(Arguments arguments) {
   error = Refusal(*command);
   if (!error.empty()) return Reject(command, error);
   if (Paused(*command)) return;
-  const size_t begin = output_.tail().size();
+  size_t begin = output_.tail().size();
   if (state_.in_multi && !command->has(kNotQueued)) {
     state_.queue.Add(*command, arguments);
     NewReply().Status("QUEUED");
   } else {
     Execute(*command, arguments);
+    // SUBSCRIBE and its kin answer with pushes, which CLIENT REPLY does not silence.
+    if (command->has(kPubSub) && command->has(kSubscribed))
+      begin = output_.tail().size();
   }
   if (state_.tracking && !state_.in_multi &&
       !command->name.starts_with("client|"))
@@ -477,6 +480,7 @@ void Session::PublishInfo() {
   info_.input_bytes = input_.bytes().size();
   info_.output_bytes = output_.size();
   info_.blocked = wait_.kind == Wait::Kind::kDeferred;
+  info_.paused = wait_.kind == Wait::Kind::kPause;
   info_.monitor = state_.monitor;
   info_.no_evict = state_.no_evict;
   mailbox_->SetInfo(info_);

@@ -30,6 +30,13 @@ TEST_F(ScriptCommands, AllWritesOfAScriptAreOneRecord) {
   EXPECT_EQ(node_->Get("c", {3})->version, before + 1);
 }
 
+TEST_F(ScriptCommands, EachErrorCountsOnceWhetherItIsCaughtOrNot) {
+  Eval("redis.pcall('select', 'x') redis.pcall('nonsense')");
+  Eval("redis.call('select', 'x')");
+  Eval("redis.pcall('select', 'x') error('another')");
+  EXPECT_THAT(client_("info errorstats"), HasSubstr("errorstat_ERR:count=5\r"));
+}
+
 TEST_F(ScriptCommands, AScriptThatIsEndedLeavesNoWriteAndNoMessage) {
   TestClient subscriber(service_);
   subscriber("subscribe news");
