@@ -353,6 +353,8 @@ TEST_F(Differential, ConversationsAreTheSameUntilTheConnectionCloses) {
         "client reply off;ping;nonsense;client reply skip;client reply "
         "on;client reply skip;"
         "echo 1;echo 2;client reply x",
+        "client reply off;subscribe a b;ping;unsubscribe a b;client reply on;"
+        "client reply skip;psubscribe a;ping",
         "auth;auth x;auth a b;auth default x;auth a b c;hello 4;hello x;hello "
         "3 auth;"
         "hello 3 auth a b;hello 2 setname \"a b\"",
@@ -464,6 +466,51 @@ TEST_F(Differential, CommandTellsTheSameArityFlagsKeysAndCategories) {
     };
     EXPECT_EQ(described(pair.ours), described(pair.theirs));
   }
+}
+
+TEST_F(Differential, CommandFindsTheSameKeys) {
+  ClientPair pair = Connect();
+  const std::set<std::string> theirs = CommandsOf(pair.theirs);
+  for (const std::string& name : CommandsOf(pair.ours)) {
+    if (!theirs.contains(name)) continue;
+    const auto field = [&name](SocketClient& client, size_t i) {
+      return ElementsOf(ElementsOf(client("command info " + name)).at(0)).at(i);
+    };
+    const Words specs = ElementsOf(field(pair.ours, 8)),
+                expected = ElementsOf(field(pair.theirs, 8));
+    ASSERT_EQ(specs.empty(), expected.empty()) << name;
+    if (specs.empty()) continue;
+    // Redis splits a range whose keys have different flags.
+    for (size_t i = 0; specs.size() == expected.size() && i < specs.size();
+         ++i) {
+      EXPECT_THAT(
+          expected[i],
+          testing::EndsWith(specs[i].substr(specs[i].find("begin_search"))))
+          << name;
+    }
+    const int arity = std::stoi(field(pair.ours, 1).substr(1));
+    for (const char* tail : {"1 2 c d e f g h", "2 1 c d e store g h",
+                             "group g c streams a b 0 0"}) {
+      if (name == "sort_ro" && tail[0] == '2') continue;  // it has no STORE
+      Words words = absl::StrSplit("command getkeys " + name + " " + tail,
+                                   absl::ByAnyChar(" |"));
+      if (arity > 0) words.resize(2 + arity);
+      EXPECT_TRUE(pair.Agree(words));
+    }
+  }
+  EXPECT_TRUE(pair.Agree({"command", "getkeysandflags", "mget", "a", "b"}));
+  EXPECT_TRUE(pair.Agree({"command", "getkeysandflags", "incr", "a"}));
+}
+
+TEST_F(Differential, RedisCliBuildsItsHelpFromCommandDocs) {
+  EXPECT_TRUE(Connect().Agree({"command", "docs", "nonsense"}));
+  const std::string output = folder_.path() + "/help";
+  ASSERT_EQ(std::system(
+                ("redis-cli -s " + ours_ + " help @string >" + output).c_str()),
+            0);
+  std::string help;
+  std::getline(std::ifstream(output), help, '\0');
+  EXPECT_THAT(help, testing::HasSubstr("key arg [arg"));
 }
 
 // The heading of docs/redis.md under which each command is in a table's first column.

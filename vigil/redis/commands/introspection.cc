@@ -1,6 +1,7 @@
 // COMMAND, which answers from the table.
 #include <algorithm>
 #include <cstdint>
+#include <cstdlib>
 #include <string>
 #include <utility>
 #include <vector>
@@ -70,28 +71,159 @@ std::vector<std::string> CategoriesOf(const Command& command) {
   return categories;
 }
 
+void StatusSet(const std::vector<std::string>& names, Reply& reply) {
+  reply.Set(names.size());
+  for (const std::string& name : names) reply.Status(name);
+}
+
+void TextField(std::string_view name, std::string_view text, Reply& reply) {
+  reply.Bulk(name);
+  reply.Bulk(text);
+}
+
+// The table does not say what a command does to each key, so each gets the most that
+// the command may do. Redis answers the same for the commands of old modules.
+void DescribeKeyUse(const Command& command, Reply& reply) {
+  const std::string_view flags = command.has(kPubSub) ? "not_key"
+                                 : command.has(kWrite | kMayWrite)
+                                     ? "RW access update"
+                                     : "RO access";
+  StatusSet(*SplitWords(flags), reply);
+}
+
+// One of the two steps of a key specification in Redis' form.
+struct KeySearchStep {
+  std::string_view type = "unknown";
+  std::vector<std::pair<std::string_view, int>> numbers = {};
+  std::string_view keyword = {};
+
+  static KeySearchStep Index(int index) {
+    return {"index", {{"index", index}}};
+  }
+  static KeySearchStep Keyword(std::string_view word, int from) {
+    return {"keyword", {{"startfrom", from}}, word};
+  }
+  static KeySearchStep Range(int last, int step, int limit = 0) {
+    return {"range", {{"lastkey", last}, {"keystep", step}, {"limit", limit}}};
+  }
+  static KeySearchStep Counted() {
+    return {"keynum", {{"keynumidx", 0}, {"firstkey", 1}, {"keystep", 1}}};
+  }
+
+  void Write(std::string_view name, Reply& reply) const {
+    reply.Bulk(name);
+    reply.Map(2);
+    TextField("type", type, reply);
+    reply.Bulk("spec");
+    reply.Map(numbers.size() + !keyword.empty());
+    if (!keyword.empty()) TextField("keyword", keyword, reply);
+    for (const auto& [field, number] : numbers) {
+      reply.Bulk(field);
+      reply.Integer(number);
+    }
+  }
+};
+
+void DescribeKeySpecs(const Command& command, Reply& reply) {
+  using Step = KeySearchStep;
+  const KeySpec& keys = command.keys;
+  std::vector<std::pair<Step, Step>> specs;
+  if (const auto [first, last, step] = keys.fixed; first != 0)
+    specs.emplace_back(Step::Index(first),
+                       Step::Range(last < 0 ? last : last - first, step));
+  if (keys.search == KeySpec::Search::kCounted) {
+    specs.emplace_back(Step::Index(keys.from), Step::Counted());
+  } else if (keys.search == KeySpec::Search::kStreams) {
+    // The shortest call ends with STREAMS, a key and an id.
+    specs.emplace_back(Step::Keyword("STREAMS", -command.arity - 3),
+                       Step::Range(-1, 1, 2));
+  } else if (keys.search == KeySpec::Search::kStore) {
+    for (const std::string_view word : {"STORE", "STOREDIST"})
+      specs.emplace_back(Step::Keyword(word, keys.from), Step::Range(0, 1));
+  } else if (keys.search == KeySpec::Search::kSort) {
+    specs.emplace_back();
+  }
+  reply.Set(specs.size());
+  for (const auto& [begin, find] : specs) {
+    reply.Map(3);
+    reply.Bulk("flags");
+    DescribeKeyUse(command, reply);
+    begin.Write("begin_search", reply);
+    find.Write("find_keys", reply);
+  }
+}
+
 void Describe(const Command& command, Reply& reply) {
-  const auto statuses = [&reply](const auto& names) {
-    reply.Set(names.size());
-    for (const auto& name : names) reply.Status(name);
-  };
-  std::vector<std::string_view> flags;
+  std::vector<std::string> flags;
   for (const auto& [flag, name] : kFlagNames) {
     if (flag == kMovableKeys ? command.keys.movable() : command.has(flag))
-      flags.push_back(name);
+      flags.emplace_back(name);
   }
   reply.Array(10);
   reply.Bulk(command.name);
   reply.Integer(command.arity);
-  statuses(flags);
+  StatusSet(flags, reply);
   const KeyRange& fixed = command.keys.fixed;
   for (const int index : {fixed.first, fixed.last, fixed.step})
     reply.Integer(index);
-  statuses(CategoriesOf(command));
+  StatusSet(CategoriesOf(command), reply);
   reply.Set(0);  // tips
-  reply.Set(0);  // key specifications
+  DescribeKeySpecs(command, reply);
   reply.Array(command.subcommands.size());
   for (const Command* each : command.subcommands) Describe(*each, reply);
+}
+
+// The chapter of Redis' manual. It mostly has the name of the ACL category.
+std::string_view GroupOf(const Command& command) {
+  if (!command.subcommands.empty()) return GroupOf(*command.subcommands.back());
+  const std::string_view category = command.category;
+  if (command.has(kPubSub)) return "pubsub";
+  if (category.empty() || command.name.starts_with("command")) return "server";
+  if (category == "keyspace" || category.find(' ') != category.npos)
+    return "generic";
+  if (category == "sortedset") return "sorted-set";
+  return category == "transaction" ? "transactions" : category;
+}
+
+// As far as the arity and the keys tell. redis-cli shows "SET key arg [arg ...]".
+void DocumentArguments(const Command& command, Reply& reply) {
+  const int first = command.is_subcommand() ? 2 : 1;
+  const int required = std::abs(command.arity);
+  std::vector<std::string_view> names(required + (command.arity < 0), "arg");
+  if (!command.has(kPubSub)) {
+    const KeyRange& keys = command.keys.fixed;
+    const int last = keys.last < 0 ? required + keys.last : keys.last;
+    for (int i = keys.first; i > 0 && i <= last && i < required; i += keys.step)
+      names[i] = "key";
+  }
+  reply.Array(names.size() - first);
+  for (int i = first; i < std::ssize(names); ++i) {
+    reply.Map(i < required ? 2 : 3);
+    TextField("name", names[i], reply);
+    TextField("type", names[i] == "key" ? "key" : "string", reply);
+    if (i < required) continue;
+    reply.Bulk("flags");
+    StatusSet({"optional", "multiple"}, reply);
+  }
+}
+
+void Document(const std::vector<const Command*>& commands, Reply& reply) {
+  reply.Map(commands.size());
+  for (const Command* command : commands) {
+    std::string page = command->name;
+    std::ranges::replace(page, '|', '-');
+    reply.Bulk(command->name);
+    reply.Map(3);
+    TextField("summary", "See https://redis.io/commands/" + page, reply);
+    TextField("group", GroupOf(*command), reply);
+    if (command->subcommands.empty()) {
+      reply.Bulk("arguments");
+      DocumentArguments(*command, reply);
+    } else {
+      reply.Bulk("subcommands");
+      Document(command->subcommands, reply);
+    }
+  }
 }
 
 std::vector<const Command*> TopLevelCommands(Call& call) {
@@ -102,11 +234,23 @@ std::vector<const Command*> TopLevelCommands(Call& call) {
   return commands;
 }
 
-void CommandInfo(Call& call) {
+// All, if the call names none. Null for a name that is unknown.
+std::vector<const Command*> NamedCommands(Call& call) {
   std::vector<const Command*> commands;
   if (call.size() <= 2) commands = TopLevelCommands(call);
   for (size_t i = 2; i < call.size(); ++i)
     commands.push_back(call.service().commands().Find(call[i]));
+  return commands;
+}
+
+void CommandDocs(Call& call) {
+  std::vector<const Command*> commands = NamedCommands(call);
+  std::erase(commands, nullptr);
+  Document(commands, call.reply);
+}
+
+void CommandInfo(Call& call) {
+  const std::vector<const Command*> commands = NamedCommands(call);
   call.reply.Array(commands.size());
   for (const Command* each : commands)
     each ? Describe(*each, call.reply) : call.reply.Null();
@@ -135,6 +279,7 @@ void CommandList(Call& call) {
   call.reply.Bulks(names);
 }
 
+template <bool with_flags>
 void CommandGetKeys(Call& call) {
   const CommandTable& table = call.service().commands();
   const Arguments words = call.arguments.subspan(2);
@@ -153,20 +298,32 @@ void CommandGetKeys(Call& call) {
   std::vector<std::string_view> keys;
   command->ForEachKey(words,
                       [&](std::string_view key) { keys.push_back(key); });
-  call.reply.Bulks(keys);
+  const bool bad_count = command->keys.search == KeySpec::Search::kCounted &&
+                         command->keys.Find(words).keys.first == 0;
+  if ((keys.empty() || bad_count) && !command->has(kNoMandatoryKeys))
+    return call.reply.Error("ERR Invalid arguments specified for command");
+  call.reply.Array(keys.size());
+  for (const std::string_view key : keys) {
+    if (with_flags) call.reply.Array(2);
+    call.reply.Bulk(key);
+    if (with_flags) DescribeKeyUse(*command, call.reply);
+  }
 }
 
 }  // namespace
 
 void AddIntrospectionCommands(CommandTable& table) {
   constexpr uint32_t kFlags = kPure | kLoading | kStale;
-  table.Add("connection", {
-                              {"command", -1, kFlags, CommandInfo},
-                              {"command|count", 2, kFlags, CommandCount},
-                              {"command|getkeys", -4, kFlags, CommandGetKeys},
-                              {"command|info", -2, kFlags, CommandInfo},
-                              {"command|list", -2, kFlags, CommandList},
-                          });
+  table.Add("connection",
+            {
+                {"command", -1, kFlags, CommandInfo},
+                {"command|count", 2, kFlags, CommandCount},
+                {"command|docs", -2, kFlags, CommandDocs},
+                {"command|getkeys", -4, kFlags, CommandGetKeys<false>},
+                {"command|getkeysandflags", -4, kFlags, CommandGetKeys<true>},
+                {"command|info", -2, kFlags, CommandInfo},
+                {"command|list", -2, kFlags, CommandList},
+            });
 }
 
 }  // namespace vigil::redis
