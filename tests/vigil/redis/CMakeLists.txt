@@ -10,9 +10,11 @@ vigil_test(redis_threads_test unit PRIVATE_STORE SOURCES threads_test.cc
 
 # Real sockets, a real group, and the real Redis.
 if(VIGIL_BUILD_EXAMPLES AND VIGIL_BUILD_TOOLS)
-  vigil_test(redis_port_test "cluster;smoke" SOURCES *_test.cc ONLY ${with_sockets}
+  vigil_test(redis_port_test "cluster;smoke" SOURCES port_test.cc
     LINK vigil_redis_parts vigil_live vigil_fakes
     SLOW RedisPort.TenThousand*)
+  vigil_test(differential_test "cluster;smoke" SOURCES differential_test.cc differential/*.cc
+    LINK vigil_redis_parts vigil_live SLOW NewRedis/*)
 endif()
 
 if(VIGIL_BUILD_LUA)
@@ -24,5 +26,6 @@ if(VIGIL_BUILD_LUA)
   target_compile_definitions(redis_threads_test PRIVATE VIGIL_HAS_LUA)
   if(TARGET redis_port_test)
     target_compile_definitions(redis_port_test PRIVATE VIGIL_HAS_LUA)
+    target_compile_definitions(differential_test PRIVATE VIGIL_HAS_LUA)
   endif()
 endif()

@@ -1,26 +1,25 @@
 // Vigil and the real redis-server get the same commands, and must give the same
-// replies, notifications and data. VIGIL_SEED chooses other commands, VIGIL_SEEDS more.
+// replies, notifications and data. forms/README.md tells how to add commands.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include <algorithm>
 #include <cstdlib>
 #include <fstream>
 #include <map>
-#include <random>
 #include <set>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "absl/strings/ascii.h"
-#include "absl/strings/escaping.h"
-#include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
 #include "tests/cluster/live_group.h"
 #include "tests/support/process/child.h"
 #include "tests/support/temp_dir.h"
+#include "tests/vigil/redis/differential/client_pair.h"
+#include "tests/vigil/redis/differential/forms.h"
+#include "tests/vigil/redis/differential/round.h"
 #include "tests/vigil/redis/socket_client.h"
 #include "vigil/redis.h"
 #include "vigil/redis/resp/text.h"
@@ -28,316 +27,131 @@
 namespace vigil::redis {
 namespace {
 
-using Words = std::vector<std::string>;
-
-// --- The intended differences. docs/redis.md tells each to users.
-
-enum class Compare {
-  kExactly,
-  kWithinAMinute,  // the two do not read their clocks at the same moment
-  kInAnyOrder,
-  kTypeOnly,  // of the reply; an error is still compared exactly
-};
-const std::map<std::string, Compare> kDifferences = {
-    {"ttl", Compare::kWithinAMinute},
-    {"pttl", Compare::kWithinAMinute},
-    {"expiretime", Compare::kWithinAMinute},
-    {"pexpiretime", Compare::kWithinAMinute},
-    {"keys", Compare::kInAnyOrder},
-    {"randomkey", Compare::kTypeOnly},
-    {"scan", Compare::kTypeOnly},
-    {"object", Compare::kTypeOnly},
-};
-
-// After these, WATCH also fails for a key that neither database had.
-bool ReplacesADatabase(const std::string& command) {
-  return command.starts_with("flush") || command == "swapdb";
-}
-
-bool Alike(const std::string& command, const std::string& ours,
-           const std::string& theirs) {
-  if (ours == theirs) return true;
-  const auto rule = kDifferences.find(command);
-  if (rule == kDifferences.end() || ours[0] != theirs[0] || ours[0] == '-')
-    return false;
-  if (rule->second == Compare::kInAnyOrder)
-    return std::ranges::is_permutation(ElementsOf(ours), ElementsOf(theirs));
-  if (rule->second == Compare::kTypeOnly)
-    return (ours[1] == '-') == (theirs[1] == '-');
-  const long a = std::stol(ours.substr(1)), b = std::stol(theirs.substr(1));
-  return a > 0 && b > 0 && std::abs(a - b) < (command[0] == 'p' ? 60'000 : 60);
-}
-
-// Two faults of Redis' BITFIELD are not provoked. If all operations fail, it lengthens the value unnoticed by WATCH and notifications. And it saturates a number near INT64_MIN to the maximum.
-
-// --- Random commands.
-
-// A capital is a word of kPools, or a time. What follows a "?" is there one time in
-// three; a ":" joins words.
-const Words kForms = {
-    "set K V",
-    "set K V",
-    "set K I",
-    "set K V ?nx ?xx ?get ?keepttl",
-    "set K V ?get ?ex:S ?px:M",
-    "set K V ?exat:U ?pxat:W ?keepttl",
-    "setnx K V",
-    "setex K S V",
-    "psetex K M V",
-    "get K",
-    "getset K V",
-    "getdel K",
-    "getex K ?ex:S ?pxat:W ?persist",
-    "getex K exat 1",
-    "mget K K ?K",
-    "mset K V ?K:V",
-    "msetnx K V ?K:V",
-    "append K V",
-    "strlen K",
-    "setrange K N V",
-    "getrange K R R",
-    "substr K R R",
-    "incr K",
-    "decr K",
-    "incrby K I",
-    "decrby K I",
-    "incrbyfloat K F",
-    "lcs K K ?len ?idx ?minmatchlen:R ?withmatchlen",
-    "setbit K N B",
-    "getbit K N",
-    "bitcount K ?R:R ?Y",
-    "bitcount K R R Y",
-    "bitpos K B ?R ?R",
-    "bitpos K B R R Y",
-    "bitop O K K ?K ?K",
-    "bitfield_ro K get T P ?set:T:P:J",
-    "bitfield K ?overflow:X set T P J ?get:T:P",
-    "bitfield K incrby u1 0 1 overflow fail ?set:T:P:J incrby T P I",
-    "bitfield K ?overflow:X incrby T P I ?incrby:T:P:I",
-    "del K ?K",
-    "unlink K ?K",
-    "exists K ?K",
-    "touch K ?K",
-    "type K",
-    "rename K K",
-    "renamenx K K",
-    "copy K K ?db:D ?replace",
-    "move K D",
-    "expire K S ?nx ?xx ?gt ?lt",
-    "pexpire K M ?gt ?lt",
-    "expireat K U ?xx ?lt",
-    "pexpireat K W ?nx ?gt",
-    "persist K",
-    "ttl K",
-    "pttl K",
-    "expiretime K",
-    "pexpiretime K",
-    "object refcount K",
-    "object encoding K",
-    "keys G",
-    "randomkey",
-    "dbsize",
-    "scan 0 ?match:G ?count:R ?type:string",
-    "select D",
-    "swapdb D D",
-    "flushdb ?sync ?nx ?nx ?nx",
-    "flushall ?async ?nx ?nx ?nx",
-    "multi",
-    "multi",
-    "exec",
-    "exec",
-    "exec",
-    "discard",
-    "watch K ?K",
-    "watch K",
-    "unwatch",
-    "ping ?V",
-    "echo V",
-    "publish K V",
-    "client setname V",
-    "client getname",
-    "nonsense ?V ?V"};
-
-const std::map<std::string, Words> kPools = {
-    {"K", {"a", "b", "c", "d", "", "k\r\n\xff"}},
-    {"V",
-     {"", "x", "12", "-7", "007", " 1", "1.5", "ohmytext", "mynewtext",
-      "\xff\xff\xf0", std::string("\0\0\x01", 3), std::string(20, '\xff'),
-      std::string(20, '\0')}},
-    {"I",
-     {"1", "-1", "100", "255", "-129", "4000000000", "9223372036854775807",
-      "-9223372036854775807"}},
-    {"F",
-     {"0.1", "0.2", "-1", "1e3", "1e-20", "3.0e40", "inf", "nan", "0x10",
-      "1.23456789012345678"}},
-    {"N", {"0", "1", "7", "8", "23", "100"}},
-    {"R", {"0", "1", "2", "5", "9", "70", "150", "-1", "-2", "-9", "-200"}},
-    {"B", {"0", "1"}},
-    {"Y", {"bit", "BYTE"}},
-    {"O", {"and", "or", "xor", "NOT"}},
-    {"T", {"i1", "u1", "i8", "u8", "i13", "u31", "u63", "i64", "u64"}},
-    {"P", {"0", "3", "#0", "#2", "61"}},
-    {"X", {"wrap", "sat"}},
-    {"J", {"0", "1", "-1", "255", "-129", "9223372036854775807"}},
-    {"D", {"0", "0", "1", "16"}},
-    {"G", {"*", "?", "[a-b]", "[^a]*", "", "k*"}}};
-
-// No small positive number: as a time to live it would make replies depend on timing.
-const Words kJunk = {"",  "x",   "nx", "-1",
-                     "0", "1.5", "+1", "99999999999999999999"};
-
-class CommandGenerator {
- public:
-  explicit CommandGenerator(uint64_t seed) : random_(seed) {}
-
-  size_t Below(size_t bound) { return random_() % bound; }
-  Words Next() {
-    Words words;
-    for (std::string part : Words(absl::StrSplit(Pick(kForms), ' '))) {
-      if (part[0] == '?' && Below(3) != 0) continue;
-      if (part[0] == '?') part.erase(0, 1);
-      for (const std::string& word : Words(absl::StrSplit(part, ':')))
-        words.push_back(Expand(word));
-    }
-    const auto at = words.begin() + 1 + static_cast<long>(Below(words.size()));
-    const size_t damage = Below(30);
-    if (damage == 0) words.insert(at, Pick(kJunk));
-    if (damage == 1 && at != words.end()) words.erase(at);
-    if (damage == 2 && at != words.end()) *at = Pick(kJunk);
-    return words;
-  }
-
- private:
-  const std::string& Pick(const Words& pool) {
-    return pool[Below(pool.size())];
-  }
-  std::string Expand(const std::string& word) {
-    if (kPools.contains(word)) return Pick(kPools.at(word));
-    // No two relative times are close, so that GT and LT do not depend on timing.
-    if (word == "S" || word == "M")
-      return std::to_string((++times_ * 7919 % 100'003 + 1) *
-                            (word == "S" ? 1000 : 1'000'000));
-    if (word == "U") return std::to_string(8'000'000'000 + Below(3));
-    if (word == "W") return std::to_string(8'000'000'000'000 + 500 * Below(5));
-    return word;
-  }
-
-  std::mt19937_64 random_;
-  uint64_t times_ = 0;
-};
-
-// One connection to each.
-struct ClientPair {
-  SocketClient ours;
-  SocketClient theirs;
-  std::vector<std::string> queued = {};  // the names since MULTI
-  bool replaced_database = false;        // by the last command
-  bool watch_may_fail = false;
-
-  testing::AssertionResult Agree(const Words& words) {
-    const std::string actual = ours.Call(words);
-    const bool ends = words.size() == 1 &&
-                      (words[0] == "exec" || words[0] == "discard") &&
-                      actual[0] != '-';
-    if (ends && std::exchange(watch_may_fail, false) &&
-        (actual == "*-1\r\n" || actual == "_\r\n"))
-      return testing::AssertionResult(theirs("discard") == "+OK\r\n");
-    replaced_database =
-        ends ? std::ranges::any_of(queued, ReplacesADatabase)
-             : ReplacesADatabase(words[0]) && actual == "+OK\r\n";
-    const std::string expected = theirs.Call(words);
-    bool alike = Alike(words[0], actual, expected);
-    if (words[0] == "exec" && !alike && actual[0] == '*' &&
-        expected[0] == '*') {
-      const Words a = ElementsOf(actual), b = ElementsOf(expected);
-      alike = a.size() == queued.size() && b.size() == queued.size() &&
-              !queued.empty();
-      for (size_t i = 0; alike && i < queued.size(); ++i)
-        alike = Alike(queued[i], a[i], b[i]);
-    }
-    if (words[0] == "multi" && expected == "+OK\r\n") queued.clear();
-    if (expected == "+QUEUED\r\n") queued.push_back(words[0]);
-    if (alike) return testing::AssertionSuccess();
-    return testing::AssertionFailure()
-           << testing::PrintToString(words)
-           << "\nVigil: " << absl::CHexEscape(actual)
-           << "\nRedis: " << absl::CHexEscape(expected);
-  }
-};
+constexpr char kEvents[] = "KEg$lshztn";
 
 class Differential : public testing::Test {
  protected:
+  explicit Differential(const std::string& group = "string")
+      : forms_(ReadForms(group)) {}
+
   void SetUp() override {
+    // A blocked command times out only at a tick.
     auto redis = process::Child::Spawn(
-        "redis-server", {"--port", "0", "--unixsocket", theirs_, "--save", "",
-                         "--dir", folder_.path(), "--logfile", "log",
-                         "--notify-keyspace-events", "KEg$n"});
+        forms_.needs_new_redis ? "new-redis-server" : "redis-server",
+        {"--port", "0", "--unixsocket", sockets_.theirs, "--save", "", "--hz",
+         "500", "--dir", folder_.path(), "--logfile", "log",
+         "--notify-keyspace-events", kEvents});
+    if (!redis.ok() && forms_.needs_new_redis) GTEST_SKIP() << redis.status();
     ASSERT_TRUE(redis.ok()) << redis.status();
     redis_ = *std::move(redis);
     ASSERT_TRUE(test::Eventually(
-        [&] { return SocketClient(theirs_)("ping") == "+PONG\r\n"; }));
-    server_ = RedisServer::Start(*node_, {.port = std::nullopt,
-                                          .unix_socket = ours_,
-                                          .threads = 2,
-                                          .notify_keyspace_events = "KEg$n"})
+        [&] { return SocketClient(sockets_.theirs)("ping") == "+PONG\r\n"; }));
+    Open({});
+  }
+  void Open(const Options& options) {
+    server_.reset();
+    node_.reset();
+    node_ = Node::Open(options).value();
+    Serve(*node_);
+  }
+  void Serve(Node& node) {
+    server_.reset();
+    server_ = RedisServer::Start(node, {.port = std::nullopt,
+                                        .unix_socket = sockets_.ours,
+                                        .threads = 2,
+                                        .write_timeout = absl::Minutes(1),
+                                        .forward_writes = group_ != nullptr,
+                                        .notify_keyspace_events = kEvents})
                   .value();
   }
-  ClientPair Connect() { return {SocketClient(ours_), SocketClient(theirs_)}; }
+  ClientPair Connect() { return ClientPair(sockets_, forms_); }
 
-  void RunSeed(uint64_t seed) {
-    ClientPair clients[] = {Connect(), Connect()}, subscriber = Connect(),
-               checker = Connect();
-    ASSERT_TRUE(checker.Agree({"flushall"}));
-    ASSERT_TRUE(subscriber.Agree({"psubscribe", "__key*"}));
-    clients[seed % 2].ours("hello 3");
-    clients[seed % 2].theirs("hello 3");
-    CommandGenerator generator(seed);
-    Words history;
-    for (int i = 0; i < 4000; ++i) {
-      const size_t who = generator.Below(4) == 0;
-      const Words words = generator.Next();
-      if (history.size() == 12) history.erase(history.begin());
-      history.push_back(std::to_string(who) + ": " +
-                        absl::CHexEscape(absl::StrJoin(words, " ")));
-      ASSERT_TRUE(clients[who].Agree(words)) << "after\n"
-                                             << absl::StrJoin(history, "\n");
-      if (clients[who].replaced_database)
-        clients[0].watch_may_fail = clients[1].watch_may_fail = true;
-    }
-    for (const char* database : {"0", "1"}) {
-      ASSERT_TRUE(checker.Agree({"select", database}));
-      ASSERT_TRUE(checker.Agree({"keys", "*"}));
-      for (const std::string& key : ElementsOf(checker.theirs("keys *"))) {
-        ASSERT_TRUE(checker.Agree({"get", BulkOf(key)}));
-        ASSERT_TRUE(checker.Agree({"pexpiretime", BulkOf(key)}));
-      }
-    }
-    ASSERT_TRUE(checker.Agree({"set", "the end", ""}));
-    for (std::string event, before;
-         event.find("the end") == std::string::npos;) {
-      before = std::exchange(event, subscriber.theirs.Next());
-      ASSERT_EQ(subscriber.ours.Next(), event) << "after " << before;
-    }
-  }
-
+  Forms forms_;
   const TempDir folder_;
-  const std::string ours_ = folder_.path() + "/vigil";
-  const std::string theirs_ = folder_.path() + "/redis";
+  const Sockets sockets_{folder_.path() + "/vigil", folder_.path() + "/redis"};
   std::unique_ptr<process::Child> redis_;
-  const std::unique_ptr<Node> node_ = Node::Open({}).value();
+  std::unique_ptr<Node> node_;
+  std::unique_ptr<test::LiveGroup> group_;
   std::unique_ptr<RedisServer> server_;
 };
 
-TEST_F(Differential, RandomCommandsGiveTheSameRepliesNotificationsAndData) {
-  const auto number = [](const char* name, uint64_t otherwise) {
-    return std::getenv(name) ? std::stoull(std::getenv(name)) : otherwise;
+class RandomCommands : public Differential,
+                       public testing::WithParamInterface<std::string> {
+ protected:
+  RandomCommands() : Differential(GetParam()) {}
+
+  testing::AssertionResult AgreeFor(uint64_t rounds, Round::Start start) {
+    const auto number = [](const char* name, uint64_t otherwise) {
+      return std::getenv(name) ? std::stoull(std::getenv(name)) : otherwise;
+    };
+    const uint64_t first = number("VIGIL_SEED", 1);
+    for (uint64_t seed = first; seed < first + number("VIGIL_SEEDS", rounds);
+         ++seed) {
+      Connect().DeleteAllKeys();
+      if (auto agreed = Round(sockets_, forms_, seed).Run(start); !agreed)
+        return agreed << "\nReplay: VIGIL_SEED=" << seed << " VIGIL_TRACE=1";
+    }
+    return testing::AssertionSuccess();
+  }
+};
+
+TEST_P(RandomCommands, OnSmallValues) {
+  EXPECT_TRUE(AgreeFor(12, Round::Start::kEmpty));
+}
+
+TEST_P(RandomCommands, OnLargeValuesAndAfterARestart) {
+  Options options;
+  options.data_dir = folder_.path() + "/data";
+  Open(options);
+  ASSERT_TRUE(AgreeFor(4, Round::Start::kFilled));
+  Open(options);
+  EXPECT_TRUE(Connect().AgreeOnData());
+}
+
+TEST_P(RandomCommands, ThroughAReplicaAndOnEveryNode) {
+  group_ = std::make_unique<test::LiveGroup>(3, [](Options& options) {
+    options.sentinel.down_after = absl::Seconds(10);
+    options.close_timeout = absl::Milliseconds(100);
+    options.data_dir.clear();
+  });
+  const auto serve_when_level = [this](size_t i) {
+    Node& node = *group_->live(i);
+    // In a database that is not compared.
+    const std::string mark = std::to_string(i);
+    ASSERT_TRUE(group_->master().Set(mark, "", {.database = 9}).ok());
+    ASSERT_TRUE(
+        test::Eventually([&] { return node.Get(mark, {.database = 9}).ok(); }));
+    Serve(node);
   };
-  const uint64_t first = number("VIGIL_SEED", 1);
-  for (uint64_t seed = first; seed < first + number("VIGIL_SEEDS", 3); ++seed) {
-    SCOPED_TRACE("VIGIL_SEED=" + std::to_string(seed));
-    RunSeed(seed);
+  const size_t forwarding = (group_->master_index() + 1) % 3;
+  const size_t restarted = (forwarding + 1) % 3;
+  // In a transaction that writes, these need the master.
+  forms_.DropCommon(
+      {"flushdb", "flushall", "swapdb", "keys", "scan", "dbsize", "randomkey"});
+  serve_when_level(forwarding);
+  ASSERT_TRUE(AgreeFor(1, Round::Start::kFilled));
+  group_->Close(restarted);
+  group_->Open(restarted);
+  for (const size_t i : {group_->master_index(), restarted}) {
+    serve_when_level(i);
+    EXPECT_TRUE(Connect().AgreeOnData());
   }
 }
+
+Words GroupsFor(bool new_redis) {
+  Words groups = FormGroups();
+  std::erase_if(groups, [&](const std::string& group) {
+    return ReadForms(group).needs_new_redis != new_redis;
+  });
+  return groups;
+}
+std::string GroupName(const testing::TestParamInfo<std::string>& group) {
+  return group.param;
+}
+INSTANTIATE_TEST_SUITE_P(Redis, RandomCommands,
+                         testing::ValuesIn(GroupsFor(false)), GroupName);
+INSTANTIATE_TEST_SUITE_P(NewRedis, RandomCommands,
+                         testing::ValuesIn(GroupsFor(true)), GroupName);
 
 TEST_F(Differential, ConversationsAreTheSameUntilTheConnectionCloses) {
   for (const char* lines :
@@ -402,28 +216,6 @@ TEST_F(Differential, ConversationsAreTheSameUntilTheConnectionCloses) {
 }
 
 #ifdef VIGIL_HAS_LUA
-TEST_F(Differential, RandomCommandsInScriptsGiveTheSameRepliesAndData) {
-  CommandGenerator generator(1);
-  ClientPair pair = Connect();
-  for (int i = 0; i < 2000; ++i) {
-    if (i == 1000) {
-      pair.ours("hello 3");
-      pair.theirs("hello 3");
-    }
-    Words words = generator.Next();
-    if (kDifferences.contains(words[0])) continue;
-    const std::string script =
-        std::string(generator.Below(2) ? "" : "redis.setresp(3) ") +
-        (generator.Below(2) ? "return redis.call(unpack(ARGV))"
-                            : "return {redis.pcall(unpack(ARGV)), 1}");
-    words.insert(words.begin(),
-                 {generator.Below(9) ? "eval" : "eval_ro", script, "0"});
-    ASSERT_TRUE(pair.Agree(words));
-  }
-  for (const std::string& key : kPools.at("K"))
-    EXPECT_TRUE(pair.Agree({"get", key}));
-}
-
 TEST_F(Differential, ScriptsGiveTheSameRepliesAndErrors) {
   for (const char* hello : {"hello 2", "hello 3"}) {
     ClientPair pair = Connect();
@@ -446,6 +238,28 @@ std::set<std::string> CommandsOf(SocketClient& client) {
   for (const std::string& name : ElementsOf(client("command list")))
     names.insert(BulkOf(name));
   return names;
+}
+
+TEST_F(Differential, EveryDataCommandHasAForm) {
+  std::set<std::string> covered;
+  for (const std::string& group : FormGroups()) {
+    const Forms forms = ReadForms(group);
+    for (const auto& list : {forms.own, forms.common}) {
+      for (const Words& form : list) {
+        covered.insert(form[0]);
+        if (form.size() > 1) covered.insert(form[0] + "|" + form[1]);
+      }
+    }
+  }
+  SocketClient client(sockets_.ours);
+  for (const std::string& name : CommandsOf(client)) {
+    const std::string categories =
+        ElementsOf(ElementsOf(client("command info " + name)).at(0)).at(6);
+    if (covered.contains(name)) continue;
+    EXPECT_THAT(categories,
+                testing::Not(testing::ContainsRegex("@read|@write")))
+        << name << " has no form";
+  }
 }
 
 TEST_F(Differential, CommandTellsTheSameArityFlagsKeysAndCategories) {

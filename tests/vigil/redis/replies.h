@@ -46,10 +46,13 @@ inline std::string TakeReply(std::string& bytes) {
 }
 
 // Of an aggregate.
-inline std::vector<std::string> ElementsOf(std::string reply) {
-  reply.erase(0, reply.find('\n') + 1);
+inline std::vector<std::string> ElementsOf(std::string_view reply) {
+  reply.remove_prefix(reply.find('\n') + 1);
   std::vector<std::string> elements;
-  while (ReplySize(reply) > 0) elements.push_back(TakeReply(reply));
+  while (const size_t size = ReplySize(reply)) {
+    elements.emplace_back(reply.substr(0, size));
+    reply.remove_prefix(size);
+  }
   return elements;
 }
 
