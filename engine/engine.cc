@@ -41,6 +41,18 @@ struct Engine::Parts {
   MemoryLimit memory{
       options.max_memory, options.eviction, data, log, *reclaimer, clock};
   Persistence persistence{options, data, log, storage.get()};
+  WritePath writes{{.key_bytes_max = options.key_bytes_max,
+                    .value_bytes_max = options.value_bytes_max,
+                    .patch_above_bytes = options.patch_above_bytes,
+                    .page_bytes_max = options.page_bytes_max,
+                    .databases = options.databases},
+                   data,
+                   log,
+                   memory,
+                   *reclaimer,
+                   bodies,
+                   stats,
+                   clock};
   Housekeeper housekeeper{data,
                           log,
                           *pool,
@@ -48,7 +60,8 @@ struct Engine::Parts {
                           *tasks,
                           clock,
                           options.housekeeping_period,
-                          std::bind_front(&MemoryLimit::EvictSurplus, &memory)};
+                          std::bind_front(&MemoryLimit::EvictSurplus, &memory),
+                          std::bind_front(&WritePath::ExpireFields, &writes)};
   Applier applier{data, log, persistence, *reclaimer, clock};
   Resyncer resyncer{options, data, log, persistence, *pool, snapshots, *tasks};
 };
@@ -108,11 +121,7 @@ Engine::Engine(std::unique_ptr<Parts> parts)
     : parts_(std::move(parts)),
       reads_(parts_->data, parts_->stats, parts_->clock),
       scanner_(parts_->data, parts_->stats, parts_->clock),
-      writes_({.key_bytes_max = parts_->options.key_bytes_max,
-               .value_bytes_max = parts_->options.value_bytes_max,
-               .patch_above_bytes = parts_->options.patch_above_bytes},
-              parts_->data, parts_->log, parts_->memory, *parts_->reclaimer,
-              parts_->bodies, parts_->stats, parts_->clock) {
+      writes_(parts_->writes) {
   if (!parts_->options.background) return;
   parts_->persistence.Start();
   parts_->housekeeper.Start([this] { parts_->persistence.Tick(); });

@@ -138,8 +138,12 @@ class Engine {
     return writes_.MutateMany(mutations, deadline, dedup, read_at);
   }
   absl::StatusOr<uint64_t> Transact(const TransactionScope& scope,
-                                    TransactionBody body, MonoTime deadline) {
-    return writes_.Transact(scope, body, deadline);
+                                    TransactionBody body, MonoTime deadline,
+                                    DedupEntry* dedup = nullptr) {
+    return writes_.Transact(scope, body, deadline, dedup);
+  }
+  absl::StatusOr<MutationResult> Query(const Mutation& read) {
+    return writes_.Query(read);
   }
   absl::StatusOr<uint64_t> AppendEmpty(MonoTime deadline) {
     return writes_.AppendEmpty(deadline);

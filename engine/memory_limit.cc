@@ -22,17 +22,13 @@ constexpr size_t kSurplusEvictionsMax = 1000;
 constexpr size_t kFewKeys = 32;
 constexpr size_t kCandidates = 64;
 
-ExemptKeys::Keys KeysNamedBy(absl::Span<const Mutation> mutations,
-                             const DataSet& data) {
+ExemptKeys::Keys LocateKeys(absl::Span<const KeyName> names,
+                            const DataSet& data) {
   ExemptKeys::Keys keys;
-  const auto add = [&](uint8_t database, std::string_view name) {
-    const uint64_t hash = data.Hash(database, name);
-    keys.push_back({hash, ShardOf(hash, data.shards()), database, name});
-  };
-  for (const Mutation& mutation : mutations) {
-    const uint8_t database = data.Physical(mutation.database);
-    add(database, mutation.key);
-    if (mutation.kind == Mutation::Kind::kRename) add(database, mutation.value);
+  for (const KeyName& key : names) {
+    const uint8_t database = data.Physical(key.database);
+    const uint64_t hash = data.Hash(database, key.name);
+    keys.push_back({hash, ShardOf(hash, data.shards()), database, key.name});
   }
   return keys;
 }
@@ -120,14 +116,14 @@ bool MemoryLimit::EvictSurplus(MonoTime deadline) {
 }
 
 absl::Status MemoryLimit::EvictFor(const MemoryNeed& need,
-                                   absl::Span<const Mutation> mutations,
+                                   absl::Span<const KeyName> keys,
                                    MonoTime deadline) {
   // Also while a surplus is allowed.
   if (need.after > target() && !Fits(need)) return Refuse(need);
   // Enough steps however little each eviction frees. Beyond them, other writers
   // take the memory as fast as it is freed.
   const size_t steps_max = kStepsMin + need.growth() / kBytesPerStep;
-  const ExemptKeys exempt(KeysNamedBy(mutations, data_));
+  const ExemptKeys exempt(LocateKeys(keys, data_));
   bool possible = false;
   size_t shard_id = 0;
   size_t misses = 0;
@@ -150,6 +146,8 @@ absl::Status MemoryLimit::EvictFor(const MemoryNeed& need,
       if (absl::Status s = Admit(deadline); !s.ok()) return s;
     }
     possible = possible || CanFree(need, exempt);
+    // Likewise the pages of deleted collections, which CanFree() does not count.
+    if (lazy_free_.FreeSome() || Fits(need)) continue;
     if (!possible || misses == data_.shards()) return Refuse(need);
     // A search must see every shard, whichever other writers take meanwhile.
     shard_id = misses == 0 ? ChooseShard() : (shard_id + 1) % data_.shards();
@@ -178,7 +176,9 @@ size_t MemoryLimit::ChooseShard() {
 }
 
 bool MemoryLimit::EvictOne(size_t shard_id, const ExemptKeys& exempt) {
+  if (lazy_free_.FreeSome()) return true;
   if (!evicts_) return false;
+  std::optional<CellCopy> head;
   bool recorded = false;
   bool searching = false;
   const auto evict = [&](Shard& shard) {
@@ -197,6 +197,10 @@ bool MemoryLimit::EvictOne(size_t shard_id, const ExemptKeys& exempt) {
     searching = victim == nullptr && shard.searching_victim() &&
                 exempt.EvictableBytes(shard_id, shard) > 0;
     if (victim == nullptr) return false;
+    if (SpansShards(*victim)) {
+      head.emplace(*victim);
+      return true;
+    }
     RecordView record{.type = RecordType::kDelete,
                       .key = victim->key(),
                       .database = victim->database(),
@@ -210,6 +214,7 @@ bool MemoryLimit::EvictOne(size_t shard_id, const ExemptKeys& exempt) {
   do {
     freed = data_.Write(shard_id, evict);
   } while (searching);
+  if (head) recorded = lazy_free_.DeleteHead(*head, Cause::kEvicted);
   if (!recorded) return freed;
   ++evicted_;
   log_.Announce();

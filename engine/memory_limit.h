@@ -20,6 +20,7 @@
 #include "absl/status/status.h"
 #include "absl/types/span.h"
 #include "engine/base/clock.h"
+#include "engine/housekeeping/lazy_free.h"
 #include "engine/keyspace/compactor.h"
 #include "engine/keyspace/data_set.h"
 #include "engine/keyspace/eviction.h"
@@ -55,10 +56,9 @@ class MemoryLimit {
     return max_memory_ == kNoLimit || need.growth() == 0 ||
            data_.used_bytes() + need.growth() <= limit();
   }
-  // Evicts until Fits(need), but never a key that `mutations` name.
+  // Evicts until Fits(need), but never one of `keys`.
   // kResourceExhausted: that cannot free enough; then nothing is evicted.
-  absl::Status EvictFor(const MemoryNeed& need,
-                        absl::Span<const Mutation> mutations,
+  absl::Status EvictFor(const MemoryNeed& need, absl::Span<const KeyName> keys,
                         MonoTime deadline);
   // Frees some memory of one shard. False: there was nothing to evict.
   bool EvictOne(size_t shard_id, const ExemptKeys& exempt);
@@ -115,6 +115,7 @@ class MemoryLimit {
   Log& log_;
   Reclaimer& reclaimer_;
   const Clock& clock_;
+  LazyFree lazy_free_{data_, log_};
   std::atomic<size_t> floor_{0};  // of Relax(), like the next
   std::atomic<bool> evicts_{true};
   std::atomic<size_t> accepted_{0};    // above target(): there is a surplus

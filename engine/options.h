@@ -27,6 +27,9 @@ struct EngineOptions {
   // Append, SetRange and Expire of a longer value log only the change. Up to here a
   // value is cheap to log whole, and subscribers get it whole.
   size_t patch_above_bytes = 2 << 10;
+  // A larger page of a collection is split. With its key it is then still a cell in a
+  // slab. The same on all nodes of a group; at least 64.
+  size_t page_bytes_max = 2016;
   // Limit for the memory of all keys, overhead included; 0: no limit.
   size_t max_memory = 0;
   EvictionPolicy eviction = EvictionPolicy::kNoEviction;

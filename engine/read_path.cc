@@ -134,8 +134,9 @@ std::optional<PinnedEntry> ReadPath::GetPinned(std::string_view key,
       [](const Shard&, const Cell* cell) -> std::optional<PinnedEntry> {
         if (cell == nullptr) return std::nullopt;
         if (!IsLarge(*cell)) return PinnedEntry({}, CopyOf(*cell));
-        return PinnedEntry(CellPin(*cell),
-                           {{}, cell->version(), cell->expires_at()});
+        return PinnedEntry(
+            CellPin(*cell),
+            {{}, cell->version(), cell->expires_at(), cell->type()});
       });
 }
 
@@ -151,12 +152,20 @@ bool ReadPath::Touch(std::string_view key, int database) const {
       [](const Shard&, const Cell* cell) { return cell != nullptr; });
 }
 
+KeyInfo InfoOf(const KeyState& key, size_t cell_bytes) {
+  const size_t pages =
+      key.type == ValueType::kString ? 0 : Head::Decode(key.value).page_bytes;
+  return {.type = key.type,
+          .version = key.version,
+          .expires_at = key.expires_at,
+          .value_bytes = key.value.size() + pages,
+          .memory_bytes = cell_bytes + pages};
+}
+
 KeyInfo InfoOf(const Shard& shard, const Cell& cell) {
-  return {.version = cell.version(),
-          .expires_at = cell.expires_at(),
-          .value_bytes = cell.value().size(),
-          .memory_bytes = CellHeap::BytesOf(cell),
-          .usage = shard.UsageOf(cell)};
+  KeyInfo info = InfoOf(StateOf(&cell), CellHeap::BytesOf(cell));
+  info.usage = shard.UsageOf(cell);
+  return info;
 }
 
 std::optional<KeyInfo> ReadPath::Inspect(std::string_view key,
@@ -189,6 +198,7 @@ void ReadPath::VisitMany(
       // shards of other keys.
       if (at.Physical(database) != physical) return false;
       const auto visit = [&](size_t i, Cell& cell) {
+        if (cell.type() != ValueType::kString) return;
         if (cell.expires()) {
           if (now == WallTime{}) now = clock_.Wall();
           if (cell.ExpiredAt(now)) return;

@@ -1,6 +1,7 @@
 // ReadPath: lookups by key. Most lock one shard, for a lookup and a copy.
 //
 // Reads never wait for the disk or the network, and do not find expired keys.
+// The value of a collection is its head; GetMany and VisitMany pass collections over.
 // `database` is the application's number, below EngineOptions::databases.
 //
 // Thread-safety: thread-safe. Lifetime: what the constructor gets outlives it.
@@ -34,6 +35,7 @@ struct EntryView {
   std::string_view value;
   uint64_t version = 0;
   WallTime expires_at;  // zero: never
+  ValueType type = ValueType::kString;
 };
 
 // An entry whose value is not copied if it is large: the reader shares it with
@@ -51,6 +53,7 @@ class PinnedEntry {
   }
   uint64_t version() const { return entry_.version; }
   WallTime expires_at() const { return entry_.expires_at; }
+  ValueType type() const { return entry_.type; }
 
  private:
   CellPin pin_;
@@ -59,12 +62,14 @@ class PinnedEntry {
 
 // What is known of a key, without its value.
 struct KeyInfo {
+  ValueType type = ValueType::kString;
   uint64_t version = 0;
   WallTime expires_at;
-  size_t value_bytes = 0;
+  size_t value_bytes = 0;   // of a collection: with its pages, like the next
   size_t memory_bytes = 0;  // of the whole cell, with its allocation
   Usage usage = {};
 };
+KeyInfo InfoOf(const KeyState& key, size_t cell_bytes);
 KeyInfo InfoOf(const Shard& shard, const Cell& cell);
 
 class ReadPath {

@@ -120,7 +120,9 @@ ScanPage ScanOf(const Data& data, const ScanRequest& request, uint8_t physical,
     const size_t before = seen;
     page.cursor = VisitAt(data, page.cursor, [&](const Cell& cell) {
       ++seen;
-      if (cell.database() == physical && !cell.ExpiredAt(now)) keys.Add(cell);
+      if (cell.database() == physical && !cell.ExpiredAt(now) &&
+          request.type.value_or(cell.type()) == cell.type())
+        keys.Add(cell);
     });
     // Not under the lock: the caller's pattern decides how long this takes.
     keys.Drain([&](std::string_view key) {

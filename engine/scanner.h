@@ -32,7 +32,8 @@ struct ScanRequest {
   // empty.
   std::string_view prefix;
   std::string_view pattern;
-  size_t count = 10;  // about how many keys to look at
+  size_t count = 10;                   // about how many keys to look at
+  std::optional<ValueType> type = {};  // none: any
 };
 struct ScanPage {
   std::vector<std::string> keys;

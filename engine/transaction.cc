@@ -8,6 +8,7 @@
 #include "engine/base/reason.h"
 #include "engine/log/log.h"
 #include "engine/record/patch.h"
+#include "engine/types/invocation.h"
 
 namespace vigil::engine {
 namespace {
@@ -27,22 +28,6 @@ bool IsBlind(const Mutation& mutation) {
          !mutation.keep_expiry && !mutation.want_previous;
 }
 
-// The mutations that have the effect of `patch` on its base.
-void ForEachMutationOf(const RecordView& patch, uint8_t database,
-                       absl::FunctionRef<void(const Mutation&)> visit) {
-  Patch(patch.value).ForEachEdit([&](const Patch::Edit& edit) {
-    visit({.kind = Mutation::Kind::kSetRange,
-           .database = database,
-           .key = patch.key,
-           .value = edit.bytes,
-           .offset = edit.offset});
-  });
-  visit({.kind = Mutation::Kind::kExpire,
-         .database = database,
-         .key = patch.key,
-         .expires_at = patch.expires_at});
-}
-
 absl::Status Undeclared(std::string_view key) {
   constexpr size_t kShownBytesMax = 64;
   return absl::InvalidArgumentError(absl::StrCat(
@@ -54,6 +39,10 @@ absl::Status Undeclared(std::string_view key) {
 }  // namespace
 
 WallTime Transaction::now() {
+  return replayed_at_ != WallTime{} ? replayed_at_ : LocalNow();
+}
+
+WallTime Transaction::LocalNow() {
   if (now_ == WallTime{}) now_ = context_.clock.Wall();
   return now_;
 }
@@ -68,15 +57,18 @@ uint8_t Transaction::Physical(int database) const {
 Transaction::Stored Transaction::Locate(uint8_t physical,
                                         std::string_view key) {
   const uint64_t hash = context_.data.Hash(physical, key);
-  if (!context_.scope.all_keys &&
+  if (!context_.scope.all_keys && !IsHidden(physical) &&
       !std::ranges::binary_search(context_.declared, hash)) {
     status_.Update(Undeclared(key));
     return {};
   }
   Shard& shard = context_.at(ShardOf(hash, context_.data.shards()));
   Cell* cell = shard.FindStored(hash, physical, key);
-  if (cell != nullptr && cell->expires() && cell->ExpiredAt(now()))
+  if (cell != nullptr && cell->expires() && cell->ExpiredAt(LocalNow())) {
+    if (CollectionIdOf(*cell) != 0 && std::ranges::count(expired_, cell) == 0)
+      expired_.push_back(cell);
     cell = nullptr;
+  }
   return {hash, &shard, cell};
 }
 
@@ -88,6 +80,26 @@ Transaction::Stored Transaction::Read(uint8_t physical, std::string_view key) {
   return stored;
 }
 
+KeyState Transaction::Find(uint8_t physical, std::string_view key) {
+  if (const Batch::Change* const change = batch_.Find(physical, key))
+    return change->StateAt(now());
+  // The version of a head stands for its pages.
+  if (IsHidden(physical)) return StateOf(Locate(physical, key).cell);
+  const Stored stored = Read(physical, key);
+  if (stored.cell != nullptr) stored.shard->Touch(*stored.cell);
+  return StateOf(stored.cell);
+}
+
+// One whose pages are in the shard of the key, which is locked.
+uint64_t Transaction::NewCollectionId(uint8_t physical, std::string_view key) {
+  const DataSet& data = context_.data;
+  const size_t shard_id = ShardOf(data.Hash(physical, key), data.shards());
+  for (;;) {
+    const uint64_t id = context_.random();
+    if (id != 0 && data.ShardOfPages(physical, id) == shard_id) return id;
+  }
+}
+
 void Transaction::DependOn(uint8_t physical, std::string_view key,
                            uint64_t version) {
   // Such a key never exists, and the master would refuse to check it.
@@ -95,7 +107,7 @@ void Transaction::DependOn(uint8_t physical, std::string_view key,
   const size_t bytes = kMapEntryBytes + key.size();
   if (HasRoomFor(bytes) &&
       versions_read_.emplace(Key(physical, key), version).second) {
-    versions_read_bytes_ += bytes;
+    proposal_bytes_ += bytes;
   }
 }
 
@@ -127,7 +139,7 @@ size_t Transaction::HeldBytesMax() const {
 }
 
 bool Transaction::HasRoomFor(size_t bytes) {
-  bytes += batch_.held_bytes() + returned_bytes_ + versions_read_bytes_;
+  bytes += batch_.held_bytes() + returned_bytes_ + proposal_bytes_;
   if (bytes <= HeldBytesMax()) return true;
   status_.Update(TooLargeError(absl::StrCat(
       "the transaction needs ", bytes,
@@ -168,6 +180,7 @@ std::optional<std::string> Transaction::GetRange(std::string_view key,
                                                  int database) {
   const std::optional<EntryView> entry = Look(key, database, /*lasting=*/false);
   if (!entry) return std::nullopt;
+  if (entry->type != ValueType::kString) status_.Update(WrongTypeError());
   return std::string(entry->value.substr(
       std::min<uint64_t>(offset, entry->value.size()), length));
 }
@@ -191,7 +204,8 @@ std::optional<EntryView> Transaction::Look(std::string_view key, int database,
   }
   timer.Found(state.exists);
   if (!state.exists) return std::nullopt;
-  return EntryView{state.value, state.version, state.expires_at};
+  if (state.type != ValueType::kString) state.value = {};
+  return EntryView{state.value, state.version, state.expires_at, state.type};
 }
 
 std::optional<KeyInfo> Transaction::Inspect(std::string_view key,
@@ -202,10 +216,7 @@ std::optional<KeyInfo> Transaction::Inspect(std::string_view key,
   std::optional<KeyInfo> info;
   if (const Batch::Change* const change = batch_.Find(physical, key)) {
     if (const KeyState state = change->StateAt(now()); state.exists) {
-      info = {.version = state.version,
-              .expires_at = state.expires_at,
-              .value_bytes = state.value.size(),
-              .memory_bytes = MemoryNeed::Of(key, state.value)};
+      info = InfoOf(state, MemoryNeed::Of(key, state.value));
     }
   } else if (const Stored stored = Read(physical, key); stored.cell) {
     info = InfoOf(*stored.shard, *stored.cell);
@@ -226,15 +237,20 @@ ScanPage Transaction::Scan(const ScanRequest& request) {
                       now());
   }
   if (batch_.changes().empty()) return page;
-  std::erase_if(page.keys,
-                [&](const std::string& key) { return !Exists(physical, key); });
+  const auto wanted = [&](const KeyState& key) {
+    return key.exists && request.type.value_or(key.type) == key.type;
+  };
+  std::erase_if(page.keys, [&](const std::string& key) {
+    const Batch::Change* const change = batch_.Find(physical, key);
+    return change != nullptr && !wanted(change->StateAt(now()));
+  });
   if (request.cursor != 0) return page;
   // New keys have no place in the table yet. They go into the first page, so that
   // a scan that continues after the commit cannot miss them.
   KeyPattern pattern(request);
   for (const Batch::Change& change : batch_.changes()) {
-    if (change.database == physical && change.ExistsAt(now()) &&
-        Read(physical, change.key).cell == nullptr &&
+    if (change.database == physical && wanted(change.StateAt(now())) &&
+        !wanted(StateOf(Read(physical, change.key).cell)) &&
         pattern.Matches(change.key)) {
       page.keys.push_back(change.key);
     }
@@ -316,13 +332,20 @@ absl::Status Transaction::CheckSize() {
 }
 
 absl::StatusOr<MutationResult> Transaction::Mutate(Mutation mutation) {
+  if (mutation.kind == Mutation::Kind::kRule) {
+    const absl::StatusOr<RuleCall> call =
+        RuleCall::Of(mutation, context_.limits);
+    if (!call.ok()) return call.status();
+    return Run(mutation, *call);
+  }
   OperationTimer timer(context_.stats, context_.clock, KindOf(mutation),
                        mutation.database, mutation.key);
   timer.set_value_bytes(mutation.value.size());
   if (absl::Status s = CheckWritable(); !s.ok()) return s;
   if (absl::Status s = Validate(mutation, context_.limits); !s.ok()) return s;
-  mutation.database = Physical(mutation.database);
-  const bool blind = IsBlind(mutation);
+  const uint8_t database =
+      std::exchange(mutation.database, Physical(mutation.database));
+  const bool blind = IsBlind(mutation) && !flushed_[mutation.database];
   const auto lookup = [&](uint8_t physical, std::string_view key) {
     return StateOf((blind ? Locate(physical, key) : Read(physical, key)).cell);
   };
@@ -332,7 +355,76 @@ absl::StatusOr<MutationResult> Transaction::Mutate(Mutation mutation) {
   if (absl::Status s = CheckSize(); !s.ok()) return s;
   // The condition of a rename, which is a result here.
   if (!decided.ok() && !absl::IsAborted(decided)) return decided;
+  mutation.database = database;
+  if (result.applied) Propose(mutation);
   return result;
+}
+
+absl::StatusOr<MutationResult> Transaction::Run(const Mutation& mutation,
+                                                const RuleCall& call) {
+  const bool writes = call.rule->has(Rule::kWrites);
+  const OperationTimer timer(context_.stats, context_.clock,
+                             writes ? KindOf(mutation) : OperationKind::kGet,
+                             mutation.database, mutation.key);
+  if (absl::Status s = writes ? CheckWritable() : status_; !s.ok()) return s;
+  const uint64_t seed =
+      mutation.offset != 0 ? mutation.offset : context_.random() | 1;
+  // The result of a write may have to be sent, and stored, as one message.
+  const size_t bytes_max =
+      writes ? context_.limits.batch_bytes_max() : HeldBytesMax();
+  MutationResult result;
+  const absl::Status ran = Invocation::Run(
+      call, {*this, batch_, context_.limits, seed, bytes_max}, result);
+  if (absl::Status s = CheckSize(); !s.ok()) return s;
+  if (!ran.ok()) return ran;
+  popped_ |= result.popped;
+  if (result.applied) {
+    Mutation seeded = mutation;
+    seeded.offset = seed;
+    Propose(seeded);
+  }
+  return result;
+}
+
+// Without its conditions: the checks stand for them.
+void Transaction::Propose(Mutation applied) {
+  if (context_.scope.mode != Mode::kPropose ||
+      applied.kind == Mutation::Kind::kCheck)
+    return;
+  const size_t bytes =
+      sizeof(Proposed) + applied.key.size() + applied.value.size();
+  if (!HasRoomFor(bytes)) return;
+  proposal_bytes_ += bytes;
+  applied.existence = Mutation::Existence::kAny;
+  applied.version.reset();
+  applied.expire_if = Mutation::ExpireIf::kAlways;
+  applied.want_previous = false;
+  proposed_.push_back(
+      {applied, std::string(applied.key), std::string(applied.value)});
+}
+
+absl::Status Transaction::MutateAll(absl::Span<const Mutation> mutations) {
+  const auto lookup = [&](uint8_t physical, std::string_view key) {
+    return StateOf(Read(physical, key).cell);
+  };
+  for (Mutation mutation : mutations) {
+    if (mutation.kind == Mutation::Kind::kReplay) {
+      replayed_at_ = mutation.expires_at;
+    } else if (mutation.kind == Mutation::Kind::kRule) {
+      const absl::StatusOr<MutationResult> result = Mutate(mutation);
+      if (!result.ok()) return result.status();
+      // The replica has the result already.
+      results().push_back(
+          {.applied = result->applied, .popped = result->popped});
+    } else {
+      mutation.database = Physical(mutation.database);
+      if (absl::Status s =
+              batch_.Decide(mutation, lookup, now(), context_.limits);
+          !s.ok())
+        return s;
+    }
+  }
+  return absl::OkStatus();
 }
 
 absl::StatusOr<std::vector<MutationResult>> Transaction::MutateMany(
@@ -349,9 +441,14 @@ absl::StatusOr<std::vector<MutationResult>> Transaction::MutateMany(
                              : StateOf(Read(database, key).cell);
   };
   Batch inner;
-  const absl::Status decided =
-      inner.Decide(physical, lookup, now(), context_.limits);
-  if (!decided.ok()) return status_.ok() ? decided : status_;
+  for (const Mutation& mutation : physical) {
+    const absl::Status decided =
+        inner.Decide(mutation, lookup, now(), context_.limits);
+    if (!decided.ok()) return status_.ok() ? decided : status_;
+  }
+  for (size_t i = 0; i < mutations.size(); ++i) {
+    if (inner.results()[i].applied) Propose(mutations[i]);
+  }
   batch_.TakeEffectsOf(inner);
   if (absl::Status s = CheckSize(); !s.ok()) return s;
   return std::move(inner.results());
@@ -376,6 +473,20 @@ absl::Status Transaction::SwapDatabases(int a, int b) {
 }
 
 // --- The commit
+
+void Transaction::Seal() {
+  for (const Cell* const head : expired_) {
+    if (!flushed_[head->database()] &&
+        batch_.Find(head->database(), head->key()) != nullptr)
+      batch_.Orphan(head->database(), StateOf(head));
+  }
+}
+
+void Transaction::Discard() {
+  batch_.Become({});
+  flushed_.reset();
+  map_.clear();
+}
 
 // Flushed keys still take their memory, until they are overwritten or erased.
 MemoryNeed Transaction::Need() {
@@ -412,19 +523,14 @@ void Transaction::ForEachProposed(
            .key = key.second,
            .version = version});
   }
-  if (!with_effects) return;
-  batch_.ForEachEffect([&](const RecordView& effect) {
-    if (effect.type == RecordType::kPatch)
-      return ForEachMutationOf(effect, numbers.Logical(effect.database), visit);
-    const bool message = effect.type == RecordType::kPublish;
-    visit({.kind = message                           ? Mutation::Kind::kPublish
-                   : effect.type == RecordType::kSet ? Mutation::Kind::kSet
-                                                     : Mutation::Kind::kDelete,
-           .database = message ? uint8_t{0} : numbers.Logical(effect.database),
-           .key = effect.key,
-           .value = effect.value,
-           .expires_at = effect.expires_at});
-  });
+  if (!with_effects || proposed_.empty()) return;
+  visit({.kind = Mutation::Kind::kReplay, .expires_at = now_});
+  for (const Proposed& each : proposed_) {
+    Mutation mutation = each.mutation;
+    mutation.key = each.key;
+    mutation.value = each.value;
+    visit(mutation);
+  }
 }
 
 }  // namespace vigil::engine

@@ -31,6 +31,8 @@
 #include "engine/mutation/batch.h"
 #include "engine/read_path.h"
 #include "engine/scanner.h"
+#include "engine/types/rule.h"
+#include "engine/types/store.h"
 #include "engine/write_path.h"
 
 namespace vigil::engine {
@@ -42,7 +44,7 @@ struct KeyWatch {
   KeyWatches::Token token = {};
 };
 
-class Transaction {
+class Transaction final : private Store {
  public:
   struct Context {
     const DataSet& data;
@@ -53,15 +55,17 @@ class Transaction {
     size_t max_memory;  // 0: no limit
     Stats& stats;
     const Clock& clock;
+    absl::FunctionRef<uint64_t()> random;
   };
 
   explicit Transaction(const Context& context) : context_(context) {}
 
   // The clock is read once, and only if somebody needs it.
-  WallTime now();
+  WallTime now() override;
 
   // The view is valid until the transaction ends, a later Get returns a newer
   // value of the key, or ReleaseViews() is called.
+  // Of a collection it is empty.
   std::optional<EntryView> Get(std::string_view key, int database);
   void ReleaseViews();
   // Copies only those bytes, also of a value that this transaction has changed.
@@ -80,20 +84,39 @@ class Transaction {
   absl::StatusOr<MutationResult> Mutate(Mutation mutation);
   absl::StatusOr<std::vector<MutationResult>> MutateMany(
       absl::Span<const Mutation> mutations);
+  // Likewise, for a batch that is the whole transaction, which an error must end. Only
+  // this one takes kRule and kReplay. It adds to results().
+  absl::Status MutateAll(absl::Span<const Mutation> mutations);
+  // `call` is that of `mutation`.
+  absl::StatusOr<MutationResult> Run(const Mutation& mutation,
+                                     const RuleCall& call);
   absl::Status Flush(absl::Span<const int> databases);
   absl::Status SwapDatabases(int a, int b);
 
   // Not OK: it must not be committed.
   const absl::Status& status() const { return status_; }
 
+  // Whether a rule has taken something away that must reach the caller (Rule::kPops).
+  bool popped() const { return popped_; }
+  // What a DedupEntry is made of. The body adds them.
+  std::vector<MutationResult>& results() { return batch_.results(); }
+  // An entry of kOwnDatabase. REQUIRES: its shard is locked.
+  KeyState FindOwn(std::string_view key) {
+    return StateOf(Locate(kOwnDatabase, key).cell);
+  }
+
   // --- For the commit.
-  const Batch& batch() const { return batch_; }
+  // After the last write.
+  void Seal();
+  // Takes all writes back.
+  void Discard();
+  Batch& batch() { return batch_; }
   bool changes_databases() const { return flushed_.any() || !map_.empty(); }
   MemoryNeed Need();
   // The value of its kBatch record.
   std::string Encode() const;
   // Of Mode::kPropose: a kCheck for each key that was read, and then, if
-  // `with_effects`, the mutations that have its effects.
+  // `with_effects`, a kReplay and the writes that were applied.
   void ForEachProposed(bool with_effects,
                        absl::FunctionRef<void(const Mutation&)> visit) const;
 
@@ -106,7 +129,19 @@ class Transaction {
     Cell* cell = nullptr;
   };
 
-  uint8_t Physical(int database) const;
+  // A write of a proposal, with its own bytes.
+  struct Proposed {
+    Mutation mutation;
+    std::string key;
+    std::string value;
+  };
+
+  uint8_t Physical(int database) const override;
+  KeyState Find(uint8_t physical, std::string_view key) override;
+  uint64_t NewCollectionId(uint8_t physical, std::string_view key) override;
+  // By this node's clock, even in a replay: stored keys expire by it.
+  WallTime LocalNow();
+  void Propose(Mutation applied);
   // Before the transaction; and the same as a read that its flushes hide, and on
   // which a proposal depends.
   Stored Locate(uint8_t physical, std::string_view key);
@@ -129,6 +164,8 @@ class Transaction {
 
   const Context& context_;
   WallTime now_;
+  WallTime replayed_at_;
+  bool popped_ = false;
   absl::Status status_;
   Batch batch_;
   std::bitset<kDatabasesMax> flushed_;  // by physical number
@@ -137,7 +174,10 @@ class Transaction {
   std::map<Key, std::string> returned_;
   size_t returned_bytes_ = 0;
   std::map<Key, uint64_t> versions_read_;  // of a proposal
-  size_t versions_read_bytes_ = 0;
+  std::vector<Proposed> proposed_;
+  size_t proposal_bytes_ = 0;
+  // Heads that were found expired. If they are overwritten, their pages need an orphan.
+  std::vector<const Cell*> expired_;
 };
 
 }  // namespace vigil::engine

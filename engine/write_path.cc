@@ -12,6 +12,7 @@
 #include "engine/memory_limit.h"
 #include "engine/mutation/batch.h"
 #include "engine/record/patch.h"
+#include "engine/record/tuple.h"
 #include "engine/running_bodies.h"
 #include "engine/transaction.h"
 
@@ -36,34 +37,109 @@ absl::Status RevokedError() {
 }
 
 // Every link and buffer is made for batches up to this size.
-absl::Status CheckBatchSize(std::string_view effects,
-                            const MutationLimits& limits) {
-  if (effects.size() <= limits.batch_bytes_max()) return absl::OkStatus();
-  return TooLargeError(
-      absl::StrCat("the batch has ", effects.size(),
-                   " bytes; allowed: ", limits.batch_bytes_max()));
+absl::Status CheckBatchSize(size_t bytes, const MutationLimits& limits) {
+  if (bytes <= limits.batch_bytes_max()) return absl::OkStatus();
+  return TooLargeError(absl::StrCat(
+      "the batch has ", bytes, " bytes; allowed: ", limits.batch_bytes_max()));
 }
 
-// The shards of all keys, in ascending order. The databases of the mutations
-// are physical numbers.
-std::vector<size_t> ShardsOf(const DataSet& data,
-                             absl::Span<const Mutation> mutations,
-                             const DedupEntry* dedup, bool with_map) {
-  std::vector<size_t> shards;
-  const auto add = [&](uint8_t database, std::string_view key) {
-    shards.push_back(ShardOf(data.Hash(database, key), data.shards()));
-  };
-  for (const Mutation& mutation : mutations) {
-    add(mutation.database, mutation.key);
-    if (mutation.kind == Mutation::Kind::kRename)
-      add(mutation.database, mutation.value);
+// The shards that a transaction locks: those of its keys, and those of their pages. The
+// latter are known only under the locks of the former.
+class LockPlan {
+ public:
+  LockPlan(const DataSet& data, const TransactionScope& scope)
+      : data_(data), scope_(scope) {
+    if (scope.all_keys) {
+      for (size_t i = 0; i < data.shards(); ++i) shards_.push_back(i);
+      return;
+    }
+    for (const KeyName& key : scope.keys) {
+      const uint8_t database = data.Physical(key.database);
+      keys_.push_back({database, data.Hash(database, key.name)});
+      hashes_.push_back(keys_.back().hash);
+      Add(ShardOf(hashes_.back(), data.shards()));
+    }
+    if (hashes_.size() > 1) std::ranges::sort(hashes_);
   }
-  if (dedup != nullptr) add(kOwnDatabase, dedup->key);
-  if (with_map) add(kOwnDatabase, kMapKey);
-  std::sort(shards.begin(), shards.end());
-  shards.erase(std::unique(shards.begin(), shards.end()), shards.end());
-  return shards;
-}
+  void AddOwn(std::string_view key) {
+    Add(ShardOf(data_.Hash(kOwnDatabase, key), data_.shards()));
+  }
+
+  // Returns use(at) under the locks; or false if the databases were swapped before.
+  template <typename Use>
+  absl::StatusOr<bool> Lock(Use use) {
+    for (;;) {
+      absl::InlinedVector<size_t, kInlineKeys> missing;
+      absl::StatusOr<bool> result =
+          data_.ReadMany(shards_, [&](auto at) -> absl::StatusOr<bool> {
+            for (size_t i = 0; i < keys_.size(); ++i) {
+              if (at.Physical(scope_.keys[i].database) != keys_[i].database)
+                return false;
+              if (const auto shard_id = MissingFor(i, at))
+                missing.push_back(*shard_id);
+            }
+            if (!missing.empty()) return false;
+            return use(at);
+          });
+      if (missing.empty()) return result;
+      for (const size_t shard_id : missing) Add(shard_id);
+    }
+  }
+
+  absl::Span<const uint64_t> hashes() const { return hashes_; }  // ascending
+  absl::Span<const size_t> shards() const { return shards_; }    // likewise
+
+ private:
+  static constexpr size_t kInlineKeys = 8;
+
+  void Add(size_t shard_id) {
+    const auto place = std::ranges::lower_bound(shards_, shard_id);
+    if (place == shards_.end()) return shards_.push_back(shard_id);
+    if (*place != shard_id) shards_.insert(place, shard_id);
+  }
+  // Pages are in the shard of their head, until that is renamed, or copied to another node.
+  std::optional<size_t> MissingFor(size_t i, const DataSet::At& at) const {
+    const auto [database, hash] = keys_[i];
+    const Shard& shard = at(ShardOf(hash, data_.shards()));
+    if (shard.collections() == 0) return std::nullopt;
+    const Cell* const head =
+        shard.FindStored(hash, database, scope_.keys[i].name);
+    const uint64_t id = head == nullptr ? 0 : CollectionIdOf(*head);
+    if (id == 0) return std::nullopt;
+    const size_t shard_id = data_.ShardOfPages(database, id);
+    if (std::ranges::binary_search(shards_, shard_id)) return std::nullopt;
+    return shard_id;
+  }
+
+  const DataSet& data_;
+  const TransactionScope& scope_;
+  absl::InlinedVector<DataSet::Location, kInlineKeys> keys_;
+  absl::InlinedVector<uint64_t, kInlineKeys> hashes_;
+  absl::InlinedVector<size_t, 64> shards_;
+};
+
+// The scope of some mutations.
+struct MutatedKeys {
+  // kInvalidArgument: the mutation is not valid.
+  absl::Status Add(const Mutation& mutation, const MutationLimits& limits) {
+    if (mutation.kind != Mutation::Kind::kRule) {
+      keys.push_back({mutation.key, mutation.database});
+      if (mutation.kind == Mutation::Kind::kRename)
+        keys.push_back({mutation.value, mutation.database});
+      return Validate(mutation, limits);
+    }
+    absl::StatusOr<RuleCall> decoded = RuleCall::Of(mutation, limits);
+    if (!decoded.ok()) return decoded.status();
+    call = *std::move(decoded);
+    keys.insert(keys.end(), call.keys.begin(), call.keys.end());
+    all_keys |= call.rule->has(Rule::kAnyKey);
+    return absl::OkStatus();
+  }
+
+  absl::InlinedVector<KeyName, 2> keys;
+  bool all_keys = false;
+  RuleCall call;  // the last one
+};
 
 // Appends the effect of a dedup entry to the effects of its write.
 void AddDedupEntry(const DedupEntry& dedup, std::string value,
@@ -77,11 +153,9 @@ void AddDedupEntry(const DedupEntry& dedup, std::string value,
 }
 
 // Deletions are the way out of a volume that the data have filled.
-bool MayAdd(absl::Span<const Mutation> mutations) {
-  return std::ranges::any_of(mutations, [](const Mutation& mutation) {
-    return mutation.kind != Mutation::Kind::kDelete &&
-           mutation.kind != Mutation::Kind::kCheck;
-  });
+bool MayAdd(const Mutation& mutation) {
+  return mutation.kind != Mutation::Kind::kDelete &&
+         mutation.kind != Mutation::Kind::kCheck;
 }
 
 }  // namespace
@@ -124,14 +198,19 @@ WritePath::Drafts WritePath::DraftsOf(const Mutation& mutation) const {
   return drafts;
 }
 
-absl::StatusOr<bool> WritePath::TryOne(const Mutation& mutation, Drafts& drafts,
-                                       MutationResult& result,
-                                       MemoryNeed& need) {
-  bool done = true;
+absl::StatusOr<WritePath::Attempt> WritePath::TryOne(const Mutation& mutation,
+                                                     Drafts& drafts,
+                                                     MutationResult& result,
+                                                     MemoryNeed& need) {
+  Attempt attempt = Attempt::kDone;
   Effect effect;
   CellPin previous;  // if it is large
   const auto write = [&](Shard& shard, DataSet::Location at) {
     Cell* const found = shard.FindStored(at.hash, at.database, mutation.key);
+    if (found != nullptr && found->type() != ValueType::kString) {
+      attempt = Attempt::kNeedsTransaction;
+      return absl::OkStatus();
+    }
     const Cell* cell = found;
     WallTime now;
     if (mutation.kind == Mutation::Kind::kExpire ||
@@ -157,8 +236,10 @@ absl::StatusOr<bool> WritePath::TryOne(const Mutation& mutation, Drafts& drafts,
               : effect.value.size());
       if (found != nullptr)
         need.before = MemoryNeed::Of(mutation.key, found->value());
-      done = memory_.Fits(need);
-      if (!done) return absl::OkStatus();
+      if (!memory_.Fits(need)) {
+        attempt = Attempt::kNeedsMemory;
+        return absl::OkStatus();
+      }
     }
     RecordView record{.type = *effect.type,
                       .expires_at = effect.expires_at,
@@ -174,38 +255,41 @@ absl::StatusOr<bool> WritePath::TryOne(const Mutation& mutation, Drafts& drafts,
   const absl::Status s = data_.WriteKey(mutation.database, mutation.key, write);
   reclaimer_.FreeLater(effect.built, effect.built.size());
   if (!s.ok()) return s;
-  if (done && previous.get() != nullptr)
+  if (attempt == Attempt::kDone && previous.get() != nullptr)
     result.previous = CopyOf(*previous.get());
-  return done;
+  return attempt;
 }
 
 absl::StatusOr<MutationResult> WritePath::Mutate(const Mutation& mutation,
                                                  MonoTime deadline,
                                                  DedupEntry* dedup) {
+  constexpr auto kWrite = TransactionScope::Mode::kWrite;
+  if (mutation.kind == Mutation::Kind::kRename ||
+      mutation.kind == Mutation::Kind::kPublish ||
+      mutation.kind == Mutation::Kind::kRule || dedup != nullptr) {
+    return TransactOne(mutation, kWrite, deadline, dedup);
+  }
   OperationTimer timer(stats_, clock_, KindOf(mutation), mutation.database,
                        mutation.key);
   timer.set_value_bytes(mutation.value.size());
-  if (mutation.kind == Mutation::Kind::kRename ||
-      mutation.kind == Mutation::Kind::kPublish || dedup != nullptr) {
-    auto results = WriteMany({&mutation, 1}, /*one=*/true, deadline, dedup);
-    if (!results.ok()) return results.status();
-    return std::move(results->front());
-  }
   if (absl::Status s = Validate(mutation, limits_); !s.ok()) return s;
-  if (absl::Status s = memory_.Admit(deadline, MayAdd({&mutation, 1})); !s.ok())
+  if (absl::Status s = memory_.Admit(deadline, MayAdd(mutation)); !s.ok())
     return s;
   Drafts drafts = DraftsOf(mutation);
   for (int rounds = 0;;) {
     MutationResult result;
     MemoryNeed need;
-    const absl::StatusOr<bool> done = TryOne(mutation, drafts, result, need);
+    const absl::StatusOr<Attempt> done = TryOne(mutation, drafts, result, need);
     if (!done.ok()) return done.status();
-    if (*done) {
+    if (*done == Attempt::kNeedsTransaction)
+      return TransactOne(mutation, kWrite, deadline, nullptr);
+    if (*done == Attempt::kDone) {
       if (result.index != 0) log_.Announce();
       return result;
     }
     // Without the shard's lock, because victims are in other shards, too.
-    if (absl::Status s = memory_.EvictFor(need, {&mutation, 1}, deadline);
+    if (absl::Status s = memory_.EvictFor(
+            need, {{mutation.key, mutation.database}}, deadline);
         !s.ok())
       return s;
     if (++rounds > kRoundsMin && clock_.Mono() >= deadline)
@@ -223,119 +307,187 @@ absl::StatusOr<uint64_t> WritePath::AppendEmpty(MonoTime deadline) {
   return index;
 }
 
-// --- Several keys
+// --- Transactions
 
-// One attempt at a batch. Its buffers may be large, so the reclaimer frees
-// them.
-struct WritePath::Attempt {
-  explicit Attempt(Reclaimer& frees) : reclaimer(frees) {}
-  ~Attempt() {
-    reclaimer.FreeLater(batch, batch.value_bytes());
-    reclaimer.FreeLater(effects, effects.capacity());
-  }
-  Attempt(const Attempt&) = delete;
-  Attempt& operator=(const Attempt&) = delete;
+struct WritePath::Write {
+  const TransactionScope& scope;
+  TransactionBody body;
+  DedupEntry* dedup = nullptr;
+  bool reads_map = false;  // the body needs the shard of kMapKey
 
-  Reclaimer& reclaimer;
-  Batch batch;
-  std::string effects;  // of the batch, encoded
+  // What the last attempt leaves for after the locks.
+  absl::Status verdict = {};  // not OK: it has failed by itself
   uint64_t index = 0;
-  MemoryNeed need;
-  absl::Status verdict;  // not OK: a mutation failed, and none was applied
+  bool changed = false;  // false: the record has only the dedup entry
+  std::vector<MutationResult> results = {};
+  // If it must be retried:
+  bool adds = false;
+  MemoryNeed need = {};
+  std::vector<std::pair<uint8_t, std::string>> written =
+      {};  // by logical database
 };
 
-absl::StatusOr<bool> WritePath::TryMany(absl::Span<const Mutation> mutations,
-                                        bool one, DedupEntry* dedup,
-                                        uint64_t read_at, Attempt& attempt) {
-  std::vector<Mutation> physical(mutations.begin(), mutations.end());
-  for (Mutation& mutation : physical)
-    mutation.database = data_.Physical(mutation.database);
-  const auto write = [&](auto at) -> absl::StatusOr<bool> {
-    for (size_t i = 0; i < mutations.size(); ++i) {
-      // The databases were swapped before the locks were taken: these are the
-      // shards of other keys.
-      if (at.Physical(mutations[i].database) != physical[i].database)
-        return false;
+template <typename At>
+absl::StatusOr<bool> WritePath::TryCommit(Transaction& transaction, At at,
+                                          Write& write) {
+  DedupEntry* const dedup = write.dedup;
+  Batch& batch = transaction.batch();
+  RecordView record{.type = RecordType::kBatch};
+  std::string effects;
+  transaction.Seal();
+  // The record of a plain write costs every node less.
+  const bool plain = batch.is_one_change() &&
+                     !transaction.changes_databases() && dedup == nullptr;
+  if (write.verdict.ok() && !plain) {
+    effects = transaction.Encode();
+    size_t bytes = batch.empty() ? 0 : effects.size();
+    for (const MutationResult& result : batch.results())
+      bytes += result.tuple.size();
+    write.verdict = CheckBatchSize(bytes, limits_);
+  }
+  if (!write.verdict.ok()) {
+    effects.clear();
+    reclaimer_.FreeLater(batch, batch.value_bytes());
+    transaction.Discard();
+  }
+  write.changed = !batch.empty() || transaction.changes_databases();
+
+  // It looks every key up again.
+  if (memory_.max_memory() != 0) write.need = transaction.Need();
+  write.adds = batch.adds();
+  if (!memory_.Fits(write.need) ||
+      (write.adds && log_.HasCapacity(false) && !log_.HasCapacity(true))) {
+    const DatabaseNumbers numbers(at.MapBytes());
+    for (const Batch::Change& change : batch.changes()) {
+      if (!IsHidden(change.database))
+        write.written.emplace_back(numbers.Logical(change.database),
+                                   change.key);
     }
-    // Under the locks, or a key that a reader has seen expire could come back.
-    const WallTime now = clock_.Wall();
-    const auto lookup = [&](uint8_t database, std::string_view key) {
-      const uint64_t hash = data_.Hash(database, key);
-      return StateOf(
-          at(ShardOf(hash, data_.shards())).Find(hash, database, key, now));
-    };
-    if (dedup != nullptr) {
-      absl::Status s = dedup->check(lookup(kOwnDatabase, dedup->key));
-      if (!s.ok()) return s;
-    }
-    Batch& batch = attempt.batch;
-    absl::Status& verdict = attempt.verdict;
-    if (read_at != 0 && lookup(kOwnDatabase, kMapKey).version > read_at) {
-      verdict = absl::AbortedError("the databases were swapped meanwhile");
-    } else {
-      verdict = one ? batch.DecideOne(physical[0], lookup, now, limits_)
-                    : batch.Decide(physical, lookup, now, limits_);
-    }
-    // If a single mutation's condition does not hold, that is a result, not an
-    // error.
-    if (one && absl::IsAborted(verdict)) {
-      verdict = absl::OkStatus();
-      batch.Become({MutationResult{}});
-    }
-    std::string& effects = attempt.effects;
-    if (verdict.ok()) effects = batch.Encode();
-    verdict.Update(CheckBatchSize(effects, limits_));
-    if (!verdict.ok()) {
-      effects.clear();
-      reclaimer_.FreeLater(batch, batch.value_bytes());
-      batch.Become({});
-    }
-    attempt.need = batch.Need(lookup);
-    if (!memory_.Fits(attempt.need)) return false;
-    if (dedup != nullptr) {
-      std::string value = dedup->value(verdict, batch.results());
-      if (!effects.empty() || dedup->always)
-        AddDedupEntry(*dedup, std::move(value), effects);
-    }
-    if (effects.empty()) return true;
-    RecordView record{.type = RecordType::kBatch, .value = effects};
-    record.index = log_.Append(record, dedup == nullptr ? 0 : dedup->gate);
+    return false;
+  }
+  if (dedup != nullptr) {
+    std::string value = dedup->value(write.verdict, batch.results());
+    if (write.changed || dedup->always)
+      AddDedupEntry(*dedup, std::move(value), effects);
+  }
+  if (write.changed || !effects.empty()) {
+    record.value = effects;
+    if (plain)
+      batch.ForEachEffect([&](const RecordView& effect) { record = effect; });
+    write.index = record.index =
+        log_.Append(record, dedup == nullptr ? 0 : dedup->gate);
     if (record.index == 0) return GateClosedError();
-    data_.ApplyLocked(record, at);
-    attempt.index = record.index;
-    return true;
-  };
-  return data_.WriteMany(ShardsOf(data_, physical, dedup, read_at != 0), write);
+    data_.ApplyHeld(record, at);
+  }
+  if (write.changed) batch.SetIndex(write.index);
+  write.results = std::move(batch.results());
+  reclaimer_.FreeLater(effects, effects.capacity());
+  reclaimer_.FreeLater(batch, batch.value_bytes());
+  return true;
 }
 
-absl::StatusOr<std::vector<MutationResult>> WritePath::WriteMany(
-    absl::Span<const Mutation> mutations, bool one, MonoTime deadline,
-    DedupEntry* dedup, uint64_t read_at) {
-  for (const Mutation& mutation : mutations) {
-    if (absl::Status s = Validate(mutation, limits_); !s.ok()) return s;
-  }
-  if (absl::Status s = memory_.Admit(deadline, MayAdd(mutations)); !s.ok())
-    return s;
-  for (int rounds = 0;;) {
-    Attempt attempt(reclaimer_);
-    const absl::StatusOr<bool> done =
-        TryMany(mutations, one, dedup, read_at, attempt);
-    if (!done.ok()) return done.status();
-    if (*done) {
-      if (attempt.index != 0) log_.Announce();
-      if (dedup != nullptr) dedup->index = attempt.index;
-      if (!attempt.verdict.ok()) return attempt.verdict;
-      // If the record has only a dedup entry, nothing was changed, and the
-      // results have no index.
-      if (!attempt.batch.empty()) attempt.batch.SetIndex(attempt.index);
-      return std::move(attempt.batch.results());
+absl::StatusOr<bool> WritePath::TryTransaction(Write& write) {
+  const TransactionScope& scope = write.scope;
+  LockPlan locks(data_, scope);
+  if (write.dedup != nullptr) locks.AddOwn(write.dedup->key);
+  if (write.reads_map) locks.AddOwn(kMapKey);
+  const auto random = [this] { return data_.Draw(log_.last_index()); };
+  return locks.Lock([&](auto at) -> absl::StatusOr<bool> {
+    const Transaction::Context context{
+        data_,  at,     scope, locks.hashes(), limits_, memory_.max_memory(),
+        stats_, clock_, random};
+    const RunningBodies::Run run(bodies_, locks.shards(), scope.busy_after);
+    Transaction transaction(context);
+    if (write.dedup != nullptr) {
+      if (absl::Status s =
+              write.dedup->check(transaction.FindOwn(write.dedup->key));
+          !s.ok())
+        return s;
     }
-    if (absl::Status s = memory_.EvictFor(attempt.need, mutations, deadline);
+    write.verdict = write.body(&transaction);
+    // It is likely to be the cause of the body's error.
+    if (!transaction.status().ok()) write.verdict = transaction.status();
+    if (scope.mode != TransactionScope::Mode::kWrite) return true;
+    // The gate may still be open although the group has another master.
+    if (write.verdict.ok() && run.revoked()) return RevokedError();
+    return TryCommit(transaction, at, write);
+  });
+}
+
+absl::StatusOr<uint64_t> WritePath::Run(Write& write, MonoTime deadline) {
+  const bool writes = write.scope.mode == TransactionScope::Mode::kWrite;
+  for (int rounds = 0;;) {
+    // Whether it only deletes is not known before the body has run.
+    if (writes) {
+      if (absl::Status s = memory_.Admit(deadline, write.adds); !s.ok())
+        return s;
+    }
+    const absl::StatusOr<bool> done = TryTransaction(write);
+    if (!done.ok()) return done.status();
+    if (*done) break;
+    if (!writes) continue;  // the databases were swapped
+    const auto written = std::exchange(write.written, {});
+    std::vector<KeyName> exempt(write.scope.keys.begin(),
+                                write.scope.keys.end());
+    for (const auto& [database, name] : written)
+      exempt.push_back({name, database});
+    if (absl::Status s =
+            memory_.EvictFor(std::exchange(write.need, {}), exempt, deadline);
         !s.ok())
       return s;
     if (++rounds > kRoundsMin && clock_.Mono() >= deadline)
       return RetriesTimedOut();
   }
+  if (write.index != 0) log_.Announce();
+  if (write.dedup != nullptr) write.dedup->index = write.index;
+  if (!write.verdict.ok()) return write.verdict;
+  return write.changed ? write.index : 0;
+}
+
+absl::StatusOr<uint64_t> WritePath::Transact(const TransactionScope& scope,
+                                             TransactionBody body,
+                                             MonoTime deadline,
+                                             DedupEntry* dedup) {
+  Write write{scope, body, dedup};
+  return Run(write, deadline);
+}
+
+// --- The other writes, as transactions
+
+absl::StatusOr<MutationResult> WritePath::TransactOne(
+    const Mutation& mutation, TransactionScope::Mode mode, MonoTime deadline,
+    DedupEntry* dedup) {
+  MutatedKeys used;
+  if (absl::Status s = used.Add(mutation, limits_); !s.ok()) return s;
+  absl::StatusOr<MutationResult> result;
+  const auto body = [&](Transaction* transaction) {
+    result = used.call.rule != nullptr ? transaction->Run(mutation, used.call)
+                                       : transaction->Mutate(mutation);
+    if (result.ok() && dedup != nullptr)
+      transaction->results().push_back(*result);
+    return result.status();
+  };
+  const absl::StatusOr<uint64_t> index =
+      Transact({used.keys, used.all_keys, mode}, body, deadline, dedup);
+  if (!index.ok()) return index.status();
+  result->index = *index;
+  return result;
+}
+
+absl::StatusOr<MutationResult> WritePath::Query(const Mutation& read) {
+  return TransactOne(read, TransactionScope::Mode::kRead, MonoTime{}, nullptr);
+}
+
+bool WritePath::ExpireFields(const KeyName& hash) {
+  std::string call;
+  TupleWriter(call).Add(kTimerRule);
+  const absl::StatusOr<MutationResult> result =
+      Mutate({.kind = Mutation::Kind::kRule,
+              .database = static_cast<uint8_t>(hash.database),
+              .key = hash.name,
+              .value = call},
+             MonoTime{}, nullptr);
+  return result.ok() && result->applied;
 }
 
 absl::StatusOr<std::vector<MutationResult>> WritePath::MutateMany(
@@ -349,189 +501,40 @@ absl::StatusOr<std::vector<MutationResult>> WritePath::MutateMany(
     const Mutation& one = mutations[drawn % mutations.size()];
     stats_.hot.Sample(one.database, one.key);
   }
-  return WriteMany(mutations, /*one=*/false, deadline, dedup, read_at);
-}
-
-// --- Transactions
-
-// What an attempt at a transaction leaves for after the locks.
-struct WritePath::Commit {
-  uint64_t index = 0;
-  // If it must be retried:
-  bool adds = false;
-  MemoryNeed need;
-  std::vector<std::pair<uint8_t, std::string>> changed;  // by logical database
-};
-
-template <typename At>
-absl::StatusOr<bool> WritePath::TryCommit(Transaction& transaction, At at,
-                                          Commit& commit) {
-  const Batch& batch = transaction.batch();
-  if (batch.empty() && !transaction.changes_databases()) return true;
-  RecordView record{.type = RecordType::kBatch};
-  std::string effects;
-  if (batch.changes().size() == 1 && !batch.has_messages() &&
-      !transaction.changes_databases()) {
-    // The record of a plain write, which costs every node less.
-    batch.ForEachEffect([&](const RecordView& effect) { record = effect; });
-  } else {
-    effects = transaction.Encode();
-    if (absl::Status s = CheckBatchSize(effects, limits_); !s.ok()) return s;
-    record.value = effects;
+  MutatedKeys used;
+  for (const Mutation& mutation : mutations) {
+    if (absl::Status s = used.Add(mutation, limits_); !s.ok()) return s;
   }
-  // It looks every key up again.
-  if (memory_.max_memory() != 0) commit.need = transaction.Need();
-  commit.adds = batch.has_messages() ||
-                std::ranges::any_of(batch.changes(), &Batch::Change::exists);
-  if (!memory_.Fits(commit.need) ||
-      (commit.adds && log_.HasCapacity(false) && !log_.HasCapacity(true))) {
-    const DatabaseNumbers numbers(at.MapBytes());
-    for (const Batch::Change& change : batch.changes())
-      commit.changed.emplace_back(numbers.Logical(change.database), change.key);
-    return false;
-  }
-  commit.index = record.index = log_.Append(record);
-  if (record.index == 0) return GateClosedError();
-  data_.ApplyHeld(record, at);
-  return true;
-}
-
-absl::StatusOr<bool> WritePath::TryTransaction(const TransactionScope& scope,
-                                               TransactionBody body,
-                                               Commit& commit) {
-  constexpr size_t kInlineKeys = 8;
-  absl::InlinedVector<uint8_t, kInlineKeys> physical;
-  absl::InlinedVector<uint64_t, kInlineKeys> hashes;
-  absl::InlinedVector<size_t, 64> shards;
-  if (scope.all_keys) {
-    for (size_t i = 0; i < data_.shards(); ++i) shards.push_back(i);
-  } else {
-    for (const TransactionScope::Key& key : scope.keys) {
-      physical.push_back(data_.Physical(key.database));
-      hashes.push_back(data_.Hash(physical.back(), key.name));
-      shards.push_back(ShardOf(hashes.back(), data_.shards()));
-    }
-    if (hashes.size() > 1) {
-      std::sort(hashes.begin(), hashes.end());
-      std::sort(shards.begin(), shards.end());
-      shards.erase(std::unique(shards.begin(), shards.end()), shards.end());
-    }
-  }
-  return data_.ReadMany(shards, [&](auto at) -> absl::StatusOr<bool> {
-    for (size_t i = 0; i < physical.size(); ++i) {
-      if (at.Physical(scope.keys[i].database) != physical[i]) return false;
-    }
-    const Transaction::Context context{data_,  at,      scope,
-                                       hashes, limits_, memory_.max_memory(),
-                                       stats_, clock_};
-    const RunningBodies::Run run(bodies_, shards, scope.busy_after);
-    Transaction transaction(context);
-    const absl::Status verdict = body(&transaction);
-    // First, because it is likely to be the cause of the body's error.
-    if (!transaction.status().ok()) return transaction.status();
-    if (!verdict.ok()) return verdict;
-    if (scope.mode != TransactionScope::Mode::kWrite) return true;
-    // The gate may still be open although the group has another master.
-    if (run.revoked()) return RevokedError();
-    return TryCommit(transaction, at, commit);
-  });
-}
-
-absl::StatusOr<uint64_t> WritePath::Transact(const TransactionScope& scope,
-                                             TransactionBody body,
-                                             MonoTime deadline) {
-  const bool writes = scope.mode == TransactionScope::Mode::kWrite;
-  // Whether it only deletes is not known before the body has run.
-  bool adds = false;
-  for (int rounds = 0;;) {
-    if (writes) {
-      if (absl::Status s = memory_.Admit(deadline, adds); !s.ok()) return s;
-    }
-    Commit commit;
-    const absl::StatusOr<bool> done = TryTransaction(scope, body, commit);
-    if (!done.ok()) return done.status();
-    if (*done) {
-      if (commit.index != 0) log_.Announce();
-      return commit.index;
-    }
-    if (!writes) continue;  // the databases were swapped
-    adds = commit.adds;
-    std::vector<Mutation> exempt;
-    for (const auto& [name, database] : scope.keys)
-      exempt.push_back(
-          {.database = static_cast<uint8_t>(database), .key = name});
-    for (const auto& [database, name] : commit.changed)
-      exempt.push_back({.database = database, .key = name});
-    if (absl::Status s = memory_.EvictFor(commit.need, exempt, deadline);
-        !s.ok())
-      return s;
-    if (++rounds > kRoundsMin && clock_.Mono() >= deadline)
-      return RetriesTimedOut();
-  }
-}
-
-// --- Whole databases
-
-absl::StatusOr<uint64_t> WritePath::WriteInternal(
-    MonoTime deadline, DedupEntry* dedup,
-    absl::FunctionRef<std::string(std::string map)> effects_of) {
-  // Wait before taking the locks: whoever holds them must not wait.
-  if (absl::Status s = log_.Admit(deadline, /*adds=*/false); !s.ok()) return s;
-  const auto written = data_.WriteMany(
-      data_.AllShards(), [&](auto at) -> absl::StatusOr<uint64_t> {
-        std::string value = effects_of(at.MapBytes());
-        if (dedup != nullptr) {
-          const uint64_t hash = data_.Hash(kOwnDatabase, dedup->key);
-          absl::Status s = dedup->check(StateOf(
-              at(ShardOf(hash, data_.shards()))
-                  .Find(hash, kOwnDatabase, dedup->key, clock_.Wall())));
-          if (!s.ok()) return s;
-          AddDedupEntry(*dedup, dedup->value(absl::OkStatus(), {}), value);
-        }
-        RecordView record{.type = RecordType::kBatch, .value = value};
-        record.index = log_.Append(record, dedup == nullptr ? 0 : dedup->gate);
-        if (record.index == 0) return GateClosedError();
-        data_.ApplyLocked(record, at);
-        return record.index;
-      });
-  if (!written.ok()) return written;
-  if (dedup != nullptr) dedup->index = *written;
-  log_.Announce();
-  return written;
+  const auto body = [&](Transaction* transaction) {
+    if (read_at != 0 && transaction->FindOwn(kMapKey).version > read_at)
+      return absl::AbortedError("the databases were swapped meanwhile");
+    return transaction->MutateAll(mutations);
+  };
+  const TransactionScope scope{used.keys, used.all_keys};
+  Write write{scope, body, dedup, /*reads_map=*/read_at != 0};
+  if (const auto index = Run(write, deadline); !index.ok())
+    return index.status();
+  return std::move(write.results);
 }
 
 absl::StatusOr<uint64_t> WritePath::Flush(absl::Span<const int> databases,
                                           MonoTime deadline,
                                           DedupEntry* dedup) {
   const OperationTimer timer(stats_, clock_, OperationKind::kFlush, 0, {});
-  return WriteInternal(deadline, dedup, [&](const std::string& map) {
-    std::string effects;
-    for (const int database : databases) {
-      const auto physical =
-          static_cast<uint8_t>(map[static_cast<size_t>(database)]);
-      AppendEffect({.type = RecordType::kSet,
-                    .key = FlushKey(physical),
-                    .database = kOwnDatabase},
-                   effects);
-    }
-    return effects;
-  });
+  const auto body = [&](Transaction* transaction) {
+    return transaction->Flush(databases);
+  };
+  return Transact({.all_keys = true}, body, deadline, dedup);
 }
 
 absl::StatusOr<uint64_t> WritePath::SwapDatabases(int a, int b,
                                                   MonoTime deadline,
                                                   DedupEntry* dedup) {
   const OperationTimer timer(stats_, clock_, OperationKind::kSwap, 0, {});
-  return WriteInternal(deadline, dedup, [&](std::string map) {
-    std::swap(map[static_cast<size_t>(a)], map[static_cast<size_t>(b)]);
-    std::string effects;
-    AppendEffect({.type = RecordType::kSet,
-                  .key = kMapKey,
-                  .value = map,
-                  .database = kOwnDatabase},
-                 effects);
-    return effects;
-  });
+  const auto body = [&](Transaction* transaction) {
+    return transaction->SwapDatabases(a, b);
+  };
+  return Transact({.all_keys = true}, body, deadline, dedup);
 }
 
 }  // namespace vigil::engine

@@ -5,6 +5,9 @@
 //                                     ▲            │ no
 //                                     └── evict ◀──┘ (no shard is locked)
 //
+// Every write is a transaction, except a plain one of a single string, which is decided by
+// the same rules but takes a shorter way.
+//
 // A write returns when its record is in the log and its effect is visible.
 // `dedup` (dedup_entry.h), if not null, is stored in the same record; an error
 // of its check() is returned. With DedupEntry::always it is stored even if the
@@ -48,10 +51,7 @@ class Transaction;
 
 // What a transaction may use, and what becomes of its writes.
 struct TransactionScope {
-  struct Key {
-    std::string_view name;
-    int database = 0;  // the application's number
-  };
+  using Key = KeyName;
   enum class Mode : uint8_t {
     kWrite,
     kRead,     // they are refused
@@ -97,7 +97,13 @@ class WritePath {
   // needs an open gate.
   //   kUnavailable  of Mode::kWrite: it was revoked (running_bodies.h)
   absl::StatusOr<uint64_t> Transact(const TransactionScope& scope,
-                                    TransactionBody body, MonoTime deadline);
+                                    TransactionBody body, MonoTime deadline,
+                                    DedupEntry* dedup);
+
+  // Runs a kRule that only reads, on any node.
+  absl::StatusOr<MutationResult> Query(const Mutation& read);
+  // As Expirer::ExpireFields.
+  bool ExpireFields(const KeyName& hash);
   // Appends a record that changes nothing, and returns its index. Whoever has
   // this record has all records before it.
   absl::StatusOr<uint64_t> AppendEmpty(MonoTime deadline);
@@ -111,33 +117,24 @@ class WritePath {
 
  private:
   struct Drafts;
-  struct Attempt;
-  struct Commit;
+  struct Write;
 
   Drafts DraftsOf(const Mutation& mutation) const;
-  // These two return false if nothing was applied and the write must be
-  // retried: its memory need does not fit, or the databases were swapped.
-  absl::StatusOr<bool> TryOne(const Mutation& mutation, Drafts& drafts,
-                              MutationResult& result, MemoryNeed& need);
-  absl::StatusOr<bool> TryMany(absl::Span<const Mutation> mutations, bool one,
-                               DedupEntry* dedup, uint64_t read_at,
-                               Attempt& attempt);
-  // Likewise. `commit` says what is lacking.
-  absl::StatusOr<bool> TryTransaction(const TransactionScope& scope,
-                                      TransactionBody body, Commit& commit);
+  enum class Attempt { kDone, kNeedsMemory, kNeedsTransaction };
+  absl::StatusOr<Attempt> TryOne(const Mutation& mutation, Drafts& drafts,
+                                 MutationResult& result, MemoryNeed& need);
+  absl::StatusOr<MutationResult> TransactOne(const Mutation& mutation,
+                                             TransactionScope::Mode mode,
+                                             MonoTime deadline,
+                                             DedupEntry* dedup);
+
+  // Returns the index of the record with its changes, or 0.
+  absl::StatusOr<uint64_t> Run(Write& write, MonoTime deadline);
+  // These two return false if nothing was applied and the write must be retried. `write`
+  // then says what was lacking.
+  absl::StatusOr<bool> TryTransaction(Write& write);
   template <typename At>
-  absl::StatusOr<bool> TryCommit(Transaction& transaction, At at,
-                                 Commit& commit);
-  // `one`: there is a single mutation, whose condition may fail without an
-  // error.
-  absl::StatusOr<std::vector<MutationResult>> WriteMany(
-      absl::Span<const Mutation> mutations, bool one, MonoTime deadline,
-      DedupEntry* dedup, uint64_t read_at = 0);
-  // Locks all shards, and appends and applies, as one record, the effects on
-  // kOwnDatabase that effects_of(the mapping of databases) returns.
-  absl::StatusOr<uint64_t> WriteInternal(
-      MonoTime deadline, DedupEntry* dedup,
-      absl::FunctionRef<std::string(std::string map)> effects_of);
+  absl::StatusOr<bool> TryCommit(Transaction& transaction, At at, Write& write);
 
   const MutationLimits limits_;
   DataSet& data_;

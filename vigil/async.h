@@ -48,6 +48,7 @@
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
 #include "vigil/batch.h"
+#include "vigil/collections.h"
 #include "vigil/command.h"
 #include "vigil/freshness.h"
 #include "vigil/operation.h"
@@ -99,7 +100,7 @@ class [[nodiscard]] AsyncOperation {
   uint64_t number_ = 0;
 };
 
-class Async {
+class Async : public Collections<Async> {
  public:
   template <typename Result>
   using Done = std::function<void(absl::StatusOr<Result>)>;
@@ -255,6 +256,8 @@ class Async {
   Async() = default;
 
  private:
+  friend struct internal::Request;
+
   // The entry point of all writes. Not pure, as in WriteCommands.
   virtual AsyncOperation ExecuteCommand(const internal::Command&,
                                         Done<internal::Outcome>) {

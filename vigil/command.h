@@ -1,4 +1,4 @@
-// Command: any write as one value. Not part of the API: the typed calls of
+// Command: any write, or a read of a handle, as one value. Not part of the API: the calls of
 // WriteCommands and Async build one, and pass it to a single entry point.
 //
 //   Set, Increment, ... ─▶ Command ─▶ ExecuteCommand ─▶ Outcome ─▶ SetResult, ...
@@ -73,8 +73,9 @@ struct Command {
     kWait = 8,           // for the write of `receipt`
     kLease = 9,          // for the key of `operation` (write/leases.h)
     kFill = 10,          // `operation`, if `lease` still holds
+    kRead = 11,  // `operation`, a kRule that only reads; it is not forwarded
   };
-  static constexpr Kind kLastKind = Kind::kFill;
+  static constexpr Kind kLastKind = Kind::kRead;
 
   Kind kind = Kind::kOperation;
   Ack ack = {};
@@ -88,13 +89,15 @@ struct Command {
   // applied only if the master's log has that record.
   Receipt receipt = {};
   uint64_t lease = 0;
+  // Of a kRule: how long its sender tries again while the result is empty.
+  absl::Duration wait = {};
 
   bool concerns_lease() const {
     return kind == Kind::kLease || kind == Kind::kFill;
   }
   bool has_one_operation() const {
     return kind == Kind::kOperation || kind == Kind::kExpireIn ||
-           concerns_lease();
+           kind == Kind::kRead || concerns_lease();
   }
 
   template <typename Options = WriteOptions>

@@ -215,7 +215,9 @@ class Node : public WriteCommands {
   //                 group yet. Or it has freed its data for a full sync
   //                 (Options::serve_during_full_sync)
 
-  // Returns a copy of the value, with its version and expiry.
+  // Returns a copy of the value, with its version and expiry. Like all reads of a
+  // string it refuses a collection (kInvalidArgument, Reason::kWrongType); but GetMany
+  // and ForEach pass collections over, as Redis' MGET does.
   virtual absl::StatusOr<Value> Get(std::string_view key,
                                     const ReadOptions& options = {}) const = 0;
   // Like Get, but does not copy long values. Worth it above a few KiB.
@@ -287,8 +289,7 @@ class Node : public WriteCommands {
   // snapshot: a batch may be applied between two of its keys.
   // A cursor is valid on this node only, until the node is destroyed; elsewhere
   // it points to an arbitrary place.
-  // kInvalidArgument: `type` is not a value of ValueType. (For a type that
-  // cannot be stored yet the scan finds nothing.)
+  // kInvalidArgument: `type` is not a value of ValueType.
   virtual absl::StatusOr<ScanPage> Scan(
       const ScanOptions& options = {}) const = 0;
   // Returns any key, each with about the same probability. kNotFound: the

@@ -73,6 +73,19 @@ struct ReadOptions {
   int database = 0;
 };
 
+// A key with its database: `"stock"`, or `{"stock", 3}` for database 3. It does not own
+// its bytes.
+struct KeyName {
+  KeyName(std::string_view key, int in = 0)  // NOLINT: a string is a name.
+      : name(key), database(in) {}
+  KeyName(const std::string& key, int in = 0)  // NOLINT
+      : name(key), database(in) {}
+  KeyName(const char* key, int in = 0) : name(key), database(in) {}  // NOLINT
+
+  std::string_view name;
+  int database;
+};
+
 struct WriteOptions {
   Ack ack = Ack::kMemory;
   // How long the call may wait: under back-pressure (a full log, or a
@@ -129,15 +142,15 @@ struct Value {
   absl::Time expires_at = absl::InfiniteFuture();
 };
 
-// The types of Redis. Only strings are supported yet.
-enum class ValueType { kString, kList, kSet, kSortedSet, kHash };
+// The types of Redis. All but kString are collections (handle.h).
+enum class ValueType { kString, kList, kSet, kSortedSet, kHash, kStream };
 
 // What Node::Inspect returns about a key.
 struct KeyInfo {
   ValueType type = ValueType::kString;
   uint64_t version = 0;
   absl::Time expires_at = absl::InfiniteFuture();
-  size_t size = 0;          // of the value, in bytes
+  size_t size = 0;  // of the value, in bytes; a collection's as it is stored
   size_t memory_bytes = 0;  // of key and value on this node, as allocated
   // What this node's eviction policy knows, if it is an LRU or an LFU one: the
   // time since the last use, and Redis' logarithmic counter of uses (0 to 255).
@@ -254,8 +267,10 @@ struct Operation {
     kRename,
     kCheck,
     kPublish,
+    kRule,
+    kReplay,
   };
-  static constexpr Kind kLastKind = Kind::kPublish;
+  static constexpr Kind kLastKind = Kind::kReplay;
 
   Kind kind = Kind::kSet;
   int database = 0;
@@ -332,6 +347,9 @@ struct Outcome {
   OperationResult first = {};
   std::optional<Value> previous = {};  // of a Set that asked for it
   Receipt receipt = {};
+  std::string tuple = {};  // the result of a kRule, or of a procedure
+  bool popped =
+      false;  // it has taken something away that must reach the caller
 
   // Converts it to the result of a typed call.
   template <typename Result>

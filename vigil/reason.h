@@ -27,6 +27,7 @@ enum class Reason {
   kNotAnInteger,  // the value, for Increment
   kNotAFloat,     // the value or the delta, for IncrementFloat
   kTooLarge,      // a key, a value, or all changes of a batch or transaction
+  kWrongType,  // WRONGTYPE: the key has another type than the operation needs
 };
 
 // Also of the error of a write that was forwarded to the master.

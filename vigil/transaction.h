@@ -66,19 +66,6 @@ class TransactionImpl;
 #pragma GCC visibility push(default)
 namespace vigil {
 
-// Declares a key of a transaction: `"stock"`, or `{"stock", 3}` for database 3.
-// It does not own its bytes.
-struct KeyName {
-  KeyName(std::string_view key, int in = 0)  // NOLINT: a string is a name.
-      : name(key), database(in) {}
-  KeyName(const std::string& key, int in = 0)  // NOLINT
-      : name(key), database(in) {}
-  KeyName(const char* key, int in = 0) : name(key), database(in) {}  // NOLINT
-
-  std::string_view name;
-  int database;
-};
-
 struct TransactOptions {
   // The body may use any key, and whole databases. Every other read and write of
   // this node waits while it runs.
@@ -104,6 +91,8 @@ struct TransactResult {
   // wait for the last of several receipts of one epoch covers them all.
   bool pending = false;
   Ack ack = Ack::kMemory;  // the strongest of the options and the writes
+  bool popped =
+      false;  // it took elements out of a collection, and returned them
 };
 
 // What Transaction::Watch saw of a key. Copyable. Lifetime: may outlive the node.
@@ -130,8 +119,12 @@ class Transaction : public WriteCommands {
 
   // The value, not copied; nullopt: no such key. The view stays valid, even if the
   // key is written, until the body returns or Get returns a newer value of it.
+  // If the key is a collection, the transaction fails (Reason::kWrongType).
   virtual std::optional<ValueView> Get(std::string_view key,
                                        const ReadOptions& options = {}) = 0;
+  // Like Get, for a key of any type. The data of a collection are empty.
+  virtual std::optional<ValueView> Find(std::string_view key,
+                                        const ReadOptions& options = {}) = 0;
   // Ends all views that Get has returned. The view of a value that the transaction
   // has written itself is a copy, so call this between the steps of a long body.
   virtual void ReleaseViews() = 0;

@@ -16,6 +16,7 @@
 #include <vector>
 
 #include "absl/time/time.h"
+#include "vigil/operation.h"
 
 #pragma GCC visibility push(default)
 namespace vigil {
@@ -24,6 +25,7 @@ struct ValueView {
   std::string_view data;
   uint64_t version = 0;  // index of the write that set it
   absl::Time expires_at = absl::InfiniteFuture();
+  ValueType type = ValueType::kString;  // see Transaction::Find
 };
 
 class Values {

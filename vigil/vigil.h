@@ -12,6 +12,7 @@
 #include "vigil/client.h"          // IWYU pragma: export
 #include "vigil/dropped_writes.h"  // IWYU pragma: export
 #include "vigil/freshness.h"       // IWYU pragma: export
+#include "vigil/hash.h"            // IWYU pragma: export
 #include "vigil/info.h"            // IWYU pragma: export
 #include "vigil/metrics.h"         // IWYU pragma: export
 #include "vigil/node.h"            // IWYU pragma: export

@@ -14,13 +14,14 @@
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
 #include "vigil/batch.h"
+#include "vigil/collections.h"
 #include "vigil/command.h"
 #include "vigil/operation.h"
 
 #pragma GCC visibility push(default)
 namespace vigil {
 
-class WriteCommands {
+class WriteCommands : public Collections<WriteCommands> {
  public:
   virtual ~WriteCommands() = default;
   WriteCommands(const WriteCommands&) = delete;
@@ -239,6 +240,8 @@ class WriteCommands {
   WriteCommands() = default;
 
  private:
+  friend struct internal::Request;
+
   // Not pure, so that an application's test double need only override the
   // methods above.
   virtual absl::StatusOr<internal::Outcome> ExecuteCommand(

@@ -42,6 +42,21 @@ inline uint64_t LoadBigEndian64(const char* in) {
   return value;
 }
 
+inline void AppendFixed64(uint64_t value, std::string& out) {
+  char bytes[8];
+  StoreLittleEndian<8>(value, bytes);
+  out.append(bytes, sizeof bytes);
+}
+
+// Makes negative numbers short varints, too, not ten bytes.
+inline uint64_t ZigZag(int64_t value) {
+  return (static_cast<uint64_t>(value) << 1) ^
+         static_cast<uint64_t>(value >> 63);
+}
+inline int64_t UnZigZag(uint64_t value) {
+  return static_cast<int64_t>((value >> 1) ^ (~(value & 1) + 1));
+}
+
 inline constexpr size_t kVarintBytesMax = 10;
 
 // Returns the end of what it has written.
@@ -63,6 +78,11 @@ inline void AppendVarint(uint64_t value, std::string& out) {
 // Removes a varint from the front of `in`; false if it has no end or
 // more than 64 bits.
 inline bool TakeVarint(std::string_view& in, uint64_t& value) {
+  if (!in.empty() && static_cast<uint8_t>(in[0]) < 0x80) {
+    value = static_cast<uint8_t>(in[0]);
+    in.remove_prefix(1);
+    return true;
+  }
   value = 0;
   for (size_t i = 0; i < in.size() && i < kVarintBytesMax; ++i) {
     const uint64_t bits = static_cast<uint8_t>(in[i]) & 0x7f;

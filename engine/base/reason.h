@@ -23,8 +23,9 @@ enum class Reason : uint8_t {
   kNotAnInteger,
   kNotAFloat,
   kTooLarge,
+  kWrongType,
 };
-inline constexpr Reason kLastReason = Reason::kTooLarge;
+inline constexpr Reason kLastReason = Reason::kWrongType;
 
 // The payload is a name, because Status::ToString() prints it.
 inline constexpr char kReasonPayload[] = "vigil/reason";
@@ -38,7 +39,8 @@ inline constexpr const char* kReasonNames[] = {"",
                                                "back-pressure",
                                                "not-an-integer",
                                                "not-a-float",
-                                               "too-large"};
+                                               "too-large",
+                                               "wrong-type"};
 static_assert(std::size(kReasonNames) == static_cast<int>(kLastReason) + 1);
 
 inline absl::Status WithReason(Reason reason, absl::Status status) {

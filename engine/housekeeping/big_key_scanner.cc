@@ -17,8 +17,9 @@ void BigKeyScanner::Step() {
   for (int i = 0; i < kSegmentsPerStep; ++i) {
     data_.ReadLowPriority(shard_id_, [this](const Shard& shard) {
       shard.VisitSome(position_, [this](const Cell& cell) {
-        if (cell.database() == kOwnDatabase) return;
-        under_way_.Add(cell.database(), cell.key(), cell.value().size());
+        if (IsHidden(cell.database())) return;
+        under_way_.Add(cell.database(), cell.key(),
+                       cell.value().size() + PageBytesOf(cell));
       });
     });
     if (position_ < Table::kPositionEnd) continue;

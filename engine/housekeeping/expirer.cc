@@ -18,9 +18,15 @@ constexpr int kHoldSegments = 256;
 bool Expirer::RunUntil(MonoTime deadline) {
   const SystemClock stopwatch;
   const WallTime now = clock_.Wall();
-  while (shard_id_ < data_.shards()) {
-    // Not possible now: the next round tries again.
-    if (!DeleteSome(now)) return true;
+  for (;;) {
+    const bool freed = lazy_free_.FreeSome();
+    if (!deferred_.empty()) {
+      ExpireDeferred();
+    } else if (shard_id_ == data_.shards()) {
+      if (!freed) break;
+    } else if (!DeleteSome(now) && !freed) {
+      return true;  // not possible now: the next round tries again
+    }
     if (position_ == Table::kPositionEnd) {
       ++shard_id_;
       position_ = 0;
@@ -29,6 +35,19 @@ bool Expirer::RunUntil(MonoTime deadline) {
   }
   shard_id_ = 0;
   return true;
+}
+
+void Expirer::ExpireDeferred() {
+  const CellCopy& cell = deferred_.back();
+  if (IsPageDatabase(cell.database)) {
+    const DatabaseNumbers numbers(data_.MapBytes());
+    if (expire_fields_(
+            {cell.entry.value, numbers.Logical(HeadDatabaseOf(cell.database))}))
+      return;
+  } else {
+    expired_ += lazy_free_.DeleteHead(cell, Cause::kExpired);
+  }
+  deferred_.pop_back();
 }
 
 bool Expirer::DeleteSome(WallTime now) {
@@ -44,6 +63,10 @@ bool Expirer::DeleteSome(WallTime now) {
       if (position_ >= Table::kPositionEnd) break;
       looked = shard.VisitExpired(
           position_, now, kExpiredPerLock, [&](const Cell& cell) {
+            if (SpansShards(cell)) {
+              deferred_.emplace_back(cell);
+              return true;
+            }
             RecordView record{.type = RecordType::kDelete,
                               .key = cell.key(),
                               .database = cell.database(),

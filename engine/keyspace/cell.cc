@@ -11,7 +11,8 @@ static_assert(std::endian::native == std::endian::little,
 Cell* Cell::Make(void* memory, const Content& content) {
   Cell* const cell = new (memory) Cell;
   char* out = static_cast<char*>(memory) + kHeadBytes;
-  cell->flags_ = 0;
+  cell->flags_ =
+      static_cast<uint8_t>(static_cast<int>(content.type) << kTypeShift);
   cell->set_access(0);
   cell->SetVersion(content.database, content.version);
   if (IsWide(content)) {

@@ -26,6 +26,7 @@
 #include <string_view>
 
 #include "engine/base/clock.h"
+#include "engine/record/value_type.h"
 
 namespace vigil::engine {
 
@@ -42,7 +43,8 @@ class Cell {
     std::string_view value;
     uint64_t version = 0;
     WallTime expires_at;  // zero: never
-    size_t zeros = 0;     // the value goes on with so many zero bytes
+    ValueType type = ValueType::kString;
+    size_t zeros = 0;  // the value goes on with so many zero bytes
 
     size_t value_bytes() const { return value.size() + zeros; }
   };
@@ -61,6 +63,7 @@ class Cell {
   // same.
   bool Fits(const Content& content) const {
     return bytes() == BytesFor(content) && wide() == IsWide(content) &&
+           type() == content.type &&
            expires() == (content.expires_at != WallTime{});
   }
   // These three REQUIRE that no reader shares the cell. This one also: Fits(content),
@@ -77,6 +80,9 @@ class Cell {
   }
   uint8_t database() const { return database_and_version_[0]; }
   uint64_t version() const { return Load<8>(database_and_version_) >> 8; }
+  ValueType type() const {
+    return static_cast<ValueType>(flags() >> kTypeShift);
+  }
   bool expires() const { return (flags() & kExpires) != 0; }
   WallTime expires_at() const {
     return {expires() ? static_cast<int64_t>(Load<8>(Sizes() + SizesBytes()))
@@ -118,6 +124,7 @@ class Cell {
   static constexpr uint8_t kDirty = 4;
   static constexpr uint8_t kStored = 8;
   static constexpr uint8_t kOverflow = 16;
+  static constexpr int kTypeShift = 5;
   static constexpr size_t kHeadBytes = 12;
   static constexpr size_t kNarrowSizes = 3;
   static constexpr size_t kWideSizes = 8;

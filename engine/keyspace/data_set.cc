@@ -64,6 +64,7 @@ DataSet::Sums DataSet::SumsOf(const At& at,
     const Sums one = SumsOf(at(i));
     all.bytes += one.bytes;
     all.flushed += one.flushed;
+    all.orphans += one.orphans;
   }
   return all;
 }
@@ -72,7 +73,7 @@ std::vector<size_t> DataSet::ShardsOf(const RecordView& record) const {
   std::vector<size_t> shards;
   bool all = false;
   ForEachEffect(record, [&](const RecordView& effect) {
-    if (effect.type == RecordType::kPublish) return;
+    if (!ChangesKey(effect)) return;
     shards.push_back(ShardOf(Hash(effect.database, effect.key), shards_));
     // A flush concerns every shard. The mapping may only change with all shards
     // locked.

@@ -58,6 +58,18 @@ class DataSet {
     return HashKey(database, key, seed_);
   }
 
+  // Of the collection `id`, whose head is in the physical `database`.
+  size_t ShardOfPages(uint8_t database, uint64_t id) const {
+    return ShardOf(Hash(PageDatabaseOf(database), PageKey(id, 0)), shards_);
+  }
+  // A number that nobody outside can guess. `index`, the end of the log, makes it differ
+  // from those before a restart. It reads no device, so a simulation repeats it.
+  uint64_t Draw(uint64_t index) const {
+    const uint64_t both[] = {index,
+                             draws_.fetch_add(1, std::memory_order_relaxed)};
+    return Hash(kOwnDatabase,
+                {reinterpret_cast<const char*>(both), sizeof both});
+  }
   // Empty shards like those of this data set, to be filled for Replace().
   ShardSet NewShardSet(PageSource& pool) const {
     ShardOptions options = options_;
@@ -202,6 +214,12 @@ class DataSet {
         std::max<int64_t>(0, flushed_.load(std::memory_order_relaxed)));
   }
 
+  // Deleted collections whose pages are not all freed yet.
+  size_t orphans() const {
+    return static_cast<size_t>(
+        std::max<int64_t>(0, orphans_.load(std::memory_order_relaxed)));
+  }
+
   // Replaces the whole data set. `unloaded`: the keys of the new one are on
   // disk only. REQUIRES: the same number of shards and the same seed; one
   // caller at a time.
@@ -220,6 +238,7 @@ class DataSet {
     for (size_t i = 0; i < shards_; ++i) {
       used += static_cast<int64_t>(shard_set[i].bytes().used());
       flushed += static_cast<int64_t>(shard_set[i].flushed_cells());
+      orphans_ += std::ssize(shard_set[i].orphans());
       MutexLock lock(next.shards[i].mu);
       next.shards[i].shard.emplace(std::move(shard_set[i]));
     }
@@ -231,6 +250,7 @@ class DataSet {
       if (!guarded.shard.has_value()) continue;
       used -= static_cast<int64_t>(guarded.shard->bytes().used());
       flushed -= static_cast<int64_t>(guarded.shard->flushed_cells());
+      orphans_ -= std::ssize(guarded.shard->orphans());
       freed.emplace(std::move(*guarded.shard));
       guarded.shard.reset();
     }
@@ -259,14 +279,16 @@ class DataSet {
     DatabaseMap map;
   };
 
-  // The part that some shards have in used_ and flushed_.
+  // The part that some shards have in used_, flushed_ and orphans_.
   struct Sums {
     int64_t bytes = 0;
     int64_t flushed = 0;
+    int64_t orphans = 0;
   };
   Sums SumsOf(const Shard& shard) const {
     return {metered_ ? static_cast<int64_t>(shard.bytes().used()) : 0,
-            static_cast<int64_t>(shard.flushed_cells())};
+            static_cast<int64_t>(shard.flushed_cells()),
+            std::ssize(shard.orphans())};
   }
   Sums SumsOf(const At& at, absl::Span<const size_t> shards) const;
 
@@ -281,6 +303,7 @@ class DataSet {
       const Sums after = measure_();
       Add(after.bytes - before_.bytes, data_.used_);
       Add(after.flushed - before_.flushed, data_.flushed_);
+      Add(after.orphans - before_.orphans, data_.orphans_);
     }
     Written(const Written&) = delete;
     Written& operator=(const Written&) = delete;
@@ -401,9 +424,11 @@ class DataSet {
   bool metered_;  // changes only with all shards locked
   std::atomic<int64_t> used_{0};
   std::atomic<int64_t> flushed_{0};
+  std::atomic<int64_t> orphans_{0};
   Array arrays_[2];
   std::atomic<Array*> present_;
   std::atomic<bool> unloaded_{false};
+  alignas(64) mutable std::atomic<uint64_t> draws_{0};
 };
 
 }  // namespace vigil::engine

@@ -89,8 +89,7 @@ const Cell* SamplingEvictor::Victim(const Table& table) {
     uint64_t position = random_.Uniform(Table::kPositionEnd);
     table.Sample(position, random_.Next(), kSamples - seen, volatile_only_,
                  [&](const Cell& cell) {
-                   // Never evict the engine's own keys.
-                   if (cell.database() == kOwnDatabase) return;
+                   if (IsHidden(cell.database())) return;
                    const double bad = Rank(cell);
                    if (worst == nullptr || bad > badness) {
                      worst = &cell;
@@ -99,7 +98,21 @@ const Cell* SamplingEvictor::Victim(const Table& table) {
                    ++seen;
                  });
   }
-  return worst == nullptr && volatile_only_ ? FirstThatExpires(table) : worst;
+  if (worst != nullptr) return worst;
+  return volatile_only_ ? FirstThatExpires(table) : FirstKey(table);
+}
+
+// For when the samples had only pages. The keys are few then.
+const Cell* SamplingEvictor::FirstKey(const Table& table) {
+  const Cell* worst = nullptr;
+  for (uint64_t at = 0; at < Table::kPositionEnd && worst == nullptr;) {
+    const_cast<Table&>(table).Step(at).ForEach([&](const Cell& cell) {
+      if (!IsHidden(cell.database()) &&
+          (worst == nullptr || Rank(cell) > Rank(*worst)))
+        worst = &cell;
+    });
+  }
+  return worst;
 }
 
 // For when so few keys expire that the samples had none: the summaries of the
@@ -110,7 +123,7 @@ const Cell* SamplingEvictor::FirstThatExpires(const Table& table) {
     Table::Group group = const_cast<Table&>(table).Step(at);
     if (group.summary().earliest_expiry_ms == INT64_MAX) continue;
     group.ForEachExpiring([&](const Cell& cell) {
-      if (cell.database() != kOwnDatabase) found = &cell;
+      if (!IsHidden(cell.database())) found = &cell;
       return found == nullptr;
     });
   }

@@ -20,7 +20,8 @@ Cell::Content ContentOf(const RecordView& effect) {
           .key = effect.key,
           .value = effect.value,
           .version = effect.index,
-          .expires_at = effect.expires_at};
+          .expires_at = effect.expires_at,
+          .type = effect.value_type};
 }
 
 }  // namespace
@@ -73,6 +74,13 @@ Shard::Database& Shard::Of(uint8_t database) {
 void Shard::Count(const Cell& cell, bool comes) {
   const size_t one = comes ? 1 : size_t(-1);
   evictable_bytes_ += one * EvictableBytes(cell);
+  if (cell.type() != ValueType::kString) collections_ += one;
+  if (IsHidden(cell.database())) hidden_ += one;
+  if (IsPageDatabase(cell.database()) && !cell.expires()) {
+    const std::pair orphan(cell.database(), IdOfPageZero(cell.key()));
+    if (orphan.second != 0 && comes) orphans_.insert(orphan);
+    if (orphan.second != 0 && !comes) orphans_.erase(orphan);
+  }
   if (IsFlushed(cell)) {
     flushed_ += one;
     return;
@@ -109,6 +117,7 @@ bool Shard::Apply(uint64_t hash, const RecordView& effect, Cell* found,
       return Erase(hash, effect, found);
     case RecordType::kBatch:
     case RecordType::kPublish:
+    case RecordType::kElement:
     case RecordType::kEpoch:
     case RecordType::kConfiguration:
       return false;
@@ -134,6 +143,14 @@ Cell* Shard::ApplyPatch(uint64_t hash, const RecordView& effect, Cell* found) {
   }
   newest_ = std::max(newest_, effect.index);
   Cell::Content content = ContentOf(effect);
+  // Count() reads a head, so that must be complete when it is stored.
+  if (content.type != ValueType::kString || patch.has_splices()) {
+    std::string value;
+    value.reserve(cell->value().size() + patch.edits().size());
+    patch.ApplyTo(value.append(cell->value()));
+    content.value = value;
+    return Overwrite(hash, *cell, content, /*draft=*/nullptr);
+  }
   content.value = cell->value();
   content.zeros = patch.SizeAfter(content.value.size()) - content.value.size();
   Cell* const patched = Overwrite(hash, *cell, content, /*draft=*/nullptr);
@@ -201,7 +218,7 @@ Cell* Shard::Overwrite(uint64_t hash, Cell& cell, const Cell::Content& content,
     heap_.Free(&cell);
   }
   Count(*fresh, true);
-  Touch(*fresh);
+  if (PolicyKnows(*fresh)) Touch(*fresh);
   return fresh;
 }
 
@@ -222,6 +239,7 @@ void Shard::Remove(uint64_t hash, Cell& cell, bool evicted) {
 }
 
 void Shard::Flush(uint8_t number, uint64_t floor) {
+  if (!IsHidden(number)) Flush(PageDatabaseOf(number), floor);
   Database& database = Of(number);
   if (floor <= database.floor) return;
   // Keys newer than the flush stay: a replay may apply a flush to a newer
@@ -335,21 +353,22 @@ bool Shard::VisitExpired(uint64_t& position, WallTime now, size_t max,
     return false;
   }
   absl::InlinedVector<const Cell*, 16> due;
+  size_t deletable = 0;
   int64_t earliest = INT64_MAX;
   group.ForEachExpiring([&](const Cell& cell) {
-    if (!cell.ExpiredAt(now)) {
-      earliest = std::min(earliest, cell.expires_at().ms);
-    } else if (!IsFlushed(cell)) {
-      due.push_back(&cell);
-    }
-    return due.size() < max;
+    const bool is_due = cell.ExpiredAt(now);
+    if (is_due && IsFlushed(cell)) return true;
+    if (is_due) due.push_back(&cell);
+    if (is_due && !SpansShards(cell)) return ++deletable < max;
+    earliest = std::min(earliest, cell.expires_at().ms);
+    return true;
   });
   // Deleting does not move the segment, so its summary stays valid.
   Table::Summary& summary = group.summary();
   for (const Cell* cell : due) {
     if (!expire(*cell)) return true;
   }
-  if (due.size() == max) return true;
+  if (deletable == max) return true;
   summary.earliest_expiry_ms = earliest;
   position = behind;
   return true;

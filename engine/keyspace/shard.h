@@ -19,6 +19,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <set>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -37,6 +38,7 @@
 #include "engine/record/databases.h"
 #include "engine/record/entry.h"
 #include "engine/record/record.h"
+#include "engine/tree/head.h"
 
 namespace vigil::engine {
 
@@ -84,7 +86,8 @@ inline RecordView RecordOf(const Cell& cell) {
           .expires_at = cell.expires_at(),
           .key = cell.key(),
           .value = cell.value(),
-          .database = cell.database()};
+          .database = cell.database(),
+          .value_type = cell.type()};
 }
 
 // A key as a mutation sees it. `cell` is null if there is no such key.
@@ -93,11 +96,27 @@ inline KeyState StateOf(const Cell* cell) {
   return {.exists = true,
           .value = cell->value(),
           .version = cell->version(),
-          .expires_at = cell->expires_at()};
+          .expires_at = cell->expires_at(),
+          .type = cell->type()};
 }
 
 inline Entry CopyOf(const Cell& cell) {
-  return {std::string(cell.value()), cell.version(), cell.expires_at()};
+  return {std::string(cell.value()), cell.version(), cell.expires_at(),
+          cell.type()};
+}
+
+// Of the head of a collection that has pages; otherwise 0.
+inline uint64_t CollectionIdOf(const Cell& cell) {
+  return cell.type() == ValueType::kString ? 0 : Head::Decode(cell.value()).id;
+}
+inline uint64_t PageBytesOf(const Cell& cell) {
+  return cell.type() == ValueType::kString
+             ? 0
+             : Head::Decode(cell.value()).page_bytes;
+}
+// Whether its expiry or eviction concerns another shard, too: such a head, or a timer.
+inline bool SpansShards(const Cell& cell) {
+  return IsPageDatabase(cell.database()) || CollectionIdOf(cell) != 0;
 }
 
 // Cells with more bytes are copied after the shard's lock is released: a copy
@@ -190,7 +209,8 @@ class Shard {
   // Calls expire(cell) for up to `max` expired keys. expire() must apply a
   // delete, or return false to end the visit. `position` stays if the segment
   // may have more of them. Returns whether any key was checked: usually the
-  // summary of the segment says that none has expired.
+  // summary of the segment says that none has expired. A cell that SpansShards() may be
+  // left for later, and does not count towards `max`.
   bool VisitExpired(uint64_t& position, WallTime now, size_t max,
                     absl::FunctionRef<bool(const Cell&)> expire);
   // Moves cells off sparse pages and shrinks sparse segments. `position` stays
@@ -226,10 +246,7 @@ class Shard {
   };
   Ranking RankVictims(size_t keys_max) const;
   // The cells of the application's keys.
-  size_t application_cells() const {
-    const bool own = kOwnDatabase < databases_.size();
-    return cells() - (own ? databases_[kOwnDatabase].keys : 0);
-  }
+  size_t application_cells() const { return cells() - hidden_; }
   // After Victim() returned nullptr: whether to call it again
   // (Evictor::searching).
   bool searching_victim() const {
@@ -238,7 +255,7 @@ class Shard {
   // The least memory that evicting `cell` frees, 0 if the policy must keep it;
   // and the sum of that over all cells.
   size_t EvictableBytes(const Cell& cell) const {
-    return MayEvict(cell) ? cell.bytes() : 0;
+    return MayEvict(cell) ? cell.bytes() + PageBytesOf(cell) : 0;
   }
   size_t evictable_bytes() const { return evictable_bytes_; }
   // Sets the time of the eviction policy.
@@ -262,6 +279,10 @@ class Shard {
   // The cells of all databases, including flushed ones.
   size_t cells() const { return table_.size(); }
   size_t flushed_cells() const { return flushed_; }
+  size_t collections() const { return collections_; }
+  // The database and the id of each (tree/head.h), including flushed ones.
+  using Orphans = std::set<std::pair<uint8_t, uint64_t>>;
+  const Orphans& orphans() const { return orphans_; }
   ShardBytes bytes() const;
   size_t large_hole_bytes() const { return heap_.large_hole_bytes(); }
   uint64_t HashOf(const Cell& cell) const;
@@ -290,7 +311,7 @@ class Shard {
   void Count(const Cell& cell, bool comes);
   const Cell* AnyVictimExcept(absl::FunctionRef<bool(const Cell&)> stays) const;
   bool PolicyKnows(const Cell& cell) const {
-    return evictor_ != nullptr && cell.database() != kOwnDatabase;
+    return evictor_ != nullptr && !IsHidden(cell.database());
   }
   bool MayEvict(const Cell& cell) const {
     return PolicyKnows(cell) &&
@@ -307,6 +328,9 @@ class Shard {
   uint64_t flushed_at_ = 0;  // where to look for them next
   size_t compacted_ = 0;  // cells of a segment at which Compact() has stopped
   size_t evictable_bytes_ = 0;
+  size_t hidden_ = 0;  // cells that are not the application's keys
+  size_t collections_ = 0;
+  Orphans orphans_;
   uint32_t tick_ = 0;  // for the next policy
   Tombstones tombstones_;
   KeyWatches watches_;

@@ -25,7 +25,7 @@ template <typename At>
 bool ApplyTo(const RecordView& record, uint64_t seed, size_t shards, At at) {
   bool found_bases = true;
   ForEachEffect(record, [&](const RecordView& effect) {
-    if (effect.type == RecordType::kPublish) return;
+    if (!ChangesKey(effect)) return;
     const uint64_t hash = HashKey(effect.database, effect.key, seed);
     const bool changed = at(ShardOf(hash, shards)).Apply(hash, effect);
     if (!changed && effect.type == RecordType::kPatch) found_bases = false;

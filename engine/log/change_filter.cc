@@ -32,6 +32,8 @@ std::optional<ChangeView> FlushOf(const RecordView& effect) {
 // nullopt when the effect changes no key of the application.
 std::optional<ChangeView> ChangeOf(const RecordView& effect) {
   if (effect.database == kOwnDatabase) return FlushOf(effect);
+  if (IsHidden(effect.database) || effect.value_type != ValueType::kString)
+    return std::nullopt;
   ChangeView change{
       .index = effect.index, .database = effect.database, .key = effect.key};
   switch (effect.type) {
@@ -51,6 +53,7 @@ std::optional<ChangeView> ChangeOf(const RecordView& effect) {
       change.value = effect.value;
       return change;
     case RecordType::kBatch:  // ForEachEffect has opened it
+    case RecordType::kElement:
     case RecordType::kEpoch:
     case RecordType::kConfiguration:
       return std::nullopt;

@@ -4,6 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "engine/base/reason.h"
+#include "engine/record/databases.h"
 #include "engine/record/patch.h"
 
 namespace vigil::engine {
@@ -48,49 +49,42 @@ KeyState Batch::Change::StateAt(WallTime now) const {
   return {.exists = true,
           .value = value,
           .version = kVersionNotKnownYet,
-          .expires_at = expires_at};
+          .expires_at = expires_at,
+          .type = type};
 }
 
 size_t Batch::Change::size() const {
   return unpatched ? Patch(patch).SizeAfter(unpatched->size()) : value.size();
 }
 
-absl::Status Batch::Decide(absl::Span<const Mutation> mutations, Lookup lookup,
+absl::Status Batch::Decide(const Mutation& mutation, Lookup lookup,
                            WallTime now, const MutationLimits& limits) {
-  for (size_t i = 0; i < mutations.size(); ++i) {
-    const Mutation& next = mutations[i];
-    const bool conditional =
-        next.kind != Mutation::Kind::kRename &&
-        (next.version || next.existence != Mutation::Existence::kAny);
-    if (conditional &&
-        !HoldsInBatch(next, Look(lookup, next.database, next.key, now)))
-      return At(i, ConditionFailed());
-    absl::Status decided = DecideOne(next, lookup, now, limits);
-    if (decided.ok()) decided = CheckSize(limits);
-    if (!decided.ok()) return At(i, decided);
-    if (copied_bytes_ > kCopiedBytesMax) {
-      return At(i, TooLargeError(absl::StrCat(
-                       "the batch has copied ", copied_bytes_,
-                       " bytes of values so far; allowed: ", kCopiedBytesMax,
-                       ". Nothing was applied; split the batch")));
-    }
-  }
-  return absl::OkStatus();
+  const size_t nth = results_.size();
+  const bool conditional =
+      mutation.kind != Mutation::Kind::kRename &&
+      (mutation.version || mutation.existence != Mutation::Existence::kAny);
+  if (conditional && !HoldsInBatch(mutation, Look(lookup, mutation.database,
+                                                  mutation.key, now)))
+    return At(nth, ConditionFailed());
+  absl::Status decided =
+      Add(mutation, lookup, now, limits, results_.emplace_back());
+  if (decided.ok()) decided = CheckSize(limits);
+  if (!decided.ok()) return At(nth, decided);
+  if (copied_bytes_ <= kCopiedBytesMax) return absl::OkStatus();
+  return At(nth, TooLargeError(absl::StrCat(
+                     "the batch has copied ", copied_bytes_,
+                     " bytes of values so far; allowed: ", kCopiedBytesMax,
+                     ". Nothing was applied; split the batch")));
 }
 
 // A few bytes of mutations can ask for gigabytes, so this cannot wait for the
 // size of the record. Twice that, because later ones may shrink values.
 absl::Status Batch::CheckSize(const MutationLimits& limits) const {
-  const size_t bytes = change_bytes_ + messages_.size();
+  const size_t bytes = change_bytes_ + messages_.size() + reports_.size();
   if (bytes <= 2 * limits.batch_bytes_max()) return absl::OkStatus();
   return TooLargeError(
       absl::StrCat("the batch has ", bytes,
                    " bytes so far; allowed: ", limits.batch_bytes_max()));
-}
-
-absl::Status Batch::DecideOne(const Mutation& mutation, Lookup lookup,
-                              WallTime now, const MutationLimits& limits) {
-  return Add(mutation, lookup, now, limits, results_.emplace_back());
 }
 
 absl::Status Batch::Add(const Mutation& mutation, Lookup lookup, WallTime now,
@@ -112,16 +106,24 @@ absl::Status Batch::Add(const Mutation& mutation, Lookup lookup, WallTime now,
   const absl::Status decided =
       engine::Decide(mutation, present, now, limits, effect, result);
   if (!decided.ok() || !effect.type) return decided;
+  const bool stays = mutation.kind == Mutation::Kind::kExpire &&
+                     *effect.type != RecordType::kDelete;
+  const ValueType type = stays ? present.type : ValueType::kString;
+  if (!stays) Orphan(mutation.database, present);
   if (*effect.type == RecordType::kPatch) {
     PutPatch(mutation, present, effect);
-    return absl::OkStatus();
+  } else {
+    Put({.database = mutation.database,
+         .key = std::string(mutation.key),
+         .exists = *effect.type == RecordType::kSet,
+         .value = effect.built.empty() ? std::string(effect.value)
+                                       : std::move(effect.built),
+         .expires_at = effect.expires_at,
+         .type = type});
   }
-  Put({.database = mutation.database,
-       .key = std::string(mutation.key),
-       .exists = *effect.type == RecordType::kSet,
-       .value = effect.built.empty() ? std::string(effect.value)
-                                     : std::move(effect.built),
-       .expires_at = effect.expires_at});
+  if (type != ValueType::kString)
+    Report(*Find(mutation.database, mutation.key),
+           ElementChange::Kind::kKeyExpiry);
   return absl::OkStatus();
 }
 
@@ -137,11 +139,73 @@ absl::Status Batch::Rename(const Mutation& mutation, Lookup lookup,
                .key = std::string(mutation.value),
                .exists = true,
                .value = std::string(source.value),
-               .expires_at = source.expires_at};
+               .expires_at = source.expires_at,
+               .type = source.type};
+  Orphan(mutation.database, target);
+  if (moved.type != ValueType::kString) {
+    Report(moved, ElementChange::Kind::kReplaced, mutation.key);
+    if (const Head head = Head::Decode(moved.value); head.due != WallTime{})
+      SetTimer(mutation.database, moved.key, head);
+  }
   Put({.database = mutation.database, .key = std::string(mutation.key)});
   Put(std::move(moved));
   return absl::OkStatus();
 }
+
+// --- Collections
+
+void Batch::Rewrite(Change change, const KeyState& present) {
+  tree_growth_ += std::ssize(change.value) - std::ssize(present.value);
+  Change* const earlier = FindToChange(change.database, change.key);
+  if (present.exists && change.exists &&
+      (earlier == nullptr || !earlier->patch.empty())) {
+    change.patch = earlier == nullptr ? Patch::Encode(present.version, {})
+                                      : earlier->patch;
+    Patch::AppendDifference(present.value, change.value, change.patch);
+    if (change.patch.size() >= change.value.size()) change.patch.clear();
+  }
+  Put(std::move(change));
+}
+
+void Batch::Delete(uint8_t database, std::string_view key,
+                   const KeyState& present) {
+  Orphan(database, present);
+  Put({.database = database, .key = std::string(key)});
+}
+
+void Batch::Orphan(uint8_t database, const KeyState& present) {
+  if (present.type == ValueType::kString) return;
+  const Head head = Head::Decode(present.value);
+  if (head.id == 0) return;
+  Put({.database = PageDatabaseOf(database),
+       .key = PageKey(head.id, 0),
+       .exists = true,
+       .value = head.Orphan()});
+}
+
+void Batch::SetTimer(uint8_t database, std::string_view key, const Head& head) {
+  const bool exists = head.due != WallTime{};
+  Put({.database = PageDatabaseOf(database),
+       .key = PageKey(head.id, 0),
+       .exists = exists,
+       .value = std::string(exists ? key : ""),
+       .expires_at = head.due});
+}
+
+void Batch::Report(const Change& head, ElementChange::Kind kind,
+                   std::string_view name) {
+  AppendElementEffect({.expires_at = head.expires_at,
+                       .key = head.key,
+                       .database = head.database,
+                       .value_type = head.type},
+                      {kind, name}, reports_);
+}
+
+void Batch::AddReports(std::string effects) {
+  reports_.empty() ? reports_ = std::move(effects) : reports_ += effects;
+}
+
+// --- The changes
 
 const Batch::Change* Batch::Find(uint8_t database, std::string_view key) const {
   if (places_.empty()) {
@@ -204,7 +268,8 @@ void Batch::PutPatch(const Mutation& mutation, const KeyState& present,
   Change change{.database = mutation.database,
                 .key = std::string(mutation.key),
                 .exists = true,
-                .expires_at = effect.expires_at};
+                .expires_at = effect.expires_at,
+                .type = present.type};
   if (present.version == kVersionNotKnownYet) {
     // The batch below this one has made that value: no node has stored it.
     change.value = present.value;
@@ -214,6 +279,14 @@ void Batch::PutPatch(const Mutation& mutation, const KeyState& present,
     change.unpatched = present.value;
   }
   Put(std::move(change));
+}
+
+bool Batch::adds() const {
+  return !messages_.empty() || tree_growth_ > 0 ||
+         std::ranges::any_of(changes_, [](const Change& change) {
+           return change.exists && change.type == ValueType::kString &&
+                  !IsHidden(change.database);
+         });
 }
 
 size_t Batch::value_bytes() const {
@@ -231,12 +304,15 @@ void Batch::IndexChanges() {
 void Batch::TakeEffectsOf(Batch& later) {
   for (Change& change : later.changes_) Put(std::move(change));
   messages_ += later.messages_;
+  reports_ += later.reports_;
   later.Become(std::move(later.results_));
 }
 
 void Batch::DropChangesOf(uint8_t database) {
   const auto dropped = [&](const Change& change) {
-    if (change.database != database) return false;
+    if (change.database != database &&
+        change.database != PageDatabaseOf(database))
+      return false;
     Count(change, false);
     return true;
   };
@@ -244,11 +320,19 @@ void Batch::DropChangesOf(uint8_t database) {
                  changes_.end());
   places_.clear();
   IndexChanges();
+  const std::string reports = std::exchange(reports_, {});
+  engine::ForEachEffect({.type = RecordType::kBatch, .value = reports},
+                        [&](const RecordView& report) {
+                          if (report.database != database)
+                            AppendEffect(report, reports_);
+                        });
 }
 
 MemoryNeed Batch::Need(Lookup lookup) const {
   MemoryNeed need;
   for (const Change& change : changes_) {
+    // Deleting a collection must not need memory first.
+    if (IsHidden(change.database) && IdOfPageZero(change.key) != 0) continue;
     const KeyState before = lookup(change.database, change.key);
     if (before.exists) need.before += MemoryNeed::Of(change.key, before.value);
     if (change.exists) need.after += MemoryNeed::Of(change.key, change.size());
@@ -266,6 +350,7 @@ void Batch::SetIndex(uint64_t index) {
 
 void Batch::ForEachEffect(
     absl::FunctionRef<void(const RecordView&)> visit) const {
+  engine::ForEachEffect({.type = RecordType::kBatch, .value = reports_}, visit);
   for (const Change& change : changes_) {
     const bool patched = !change.patch.empty();
     visit({.type = patched         ? RecordType::kPatch
@@ -274,15 +359,16 @@ void Batch::ForEachEffect(
            .expires_at = change.expires_at,
            .key = change.key,
            .value = patched ? change.patch : change.value,
-           .database = change.database});
+           .database = change.database,
+           .value_type = change.type});
   }
   engine::ForEachEffect({.type = RecordType::kBatch, .value = messages_},
                         visit);
 }
 
 std::string Batch::Encode() const {
-  const size_t bytes_max =
-      changes_.size() * EncodedSizeMax(0, 0) + change_bytes_ + messages_.size();
+  const size_t bytes_max = changes_.size() * EncodedSizeMax(0, 0) +
+                           change_bytes_ + reports_.size() + messages_.size();
   std::string bytes;
   // Somewhat more, so that a large batch is not copied again when the writer
   // adds a dedup entry.

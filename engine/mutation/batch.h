@@ -26,7 +26,9 @@
 #include "absl/types/span.h"
 #include "engine/mutation/memory_need.h"
 #include "engine/mutation/mutation.h"
+#include "engine/record/element_change.h"
 #include "engine/record/record.h"
+#include "engine/tree/head.h"
 
 namespace vigil::engine {
 
@@ -48,38 +50,48 @@ class Batch {
     bool exists = false;
     mutable std::string value;
     WallTime expires_at;
+    ValueType type = ValueType::kString;
     // Not empty: this Patch of the stored value is logged instead of `value`.
     std::string patch = {};
     // The stored value, until StateAt() has built `value` from it.
     mutable std::optional<std::string_view> unpatched = {};
   };
 
-  // Decides `mutations` on the keys as `lookup` returns them. What it returns
-  // must stay valid as long as this batch. On error there is no effect:
+  // Decides the next mutation on the keys as `lookup` returns them, and keeps its result.
+  // What `lookup` returns must stay valid as long as this batch. After an error the batch
+  // must be discarded:
   //   kAborted  a condition did not hold; the message says of which mutation
   //   kInvalidArgument  also: the new values are far too large for a record,
   //                     or would have to be copied too often
   //   others    as Decide() in mutation.h
-  absl::Status Decide(absl::Span<const Mutation> mutations, Lookup lookup,
-                      WallTime now, const MutationLimits& limits);
-  // Decides a single mutation. A condition that does not hold is no error then,
-  // except that of a kRename (kAborted).
-  absl::Status DecideOne(const Mutation& mutation, Lookup lookup, WallTime now,
-                         const MutationLimits& limits);
-
-  // Like DecideOne(), for a transaction, which goes on after an error and keeps
-  // no results. An error leaves the batch as it was.
+  absl::Status Decide(const Mutation& mutation, Lookup lookup, WallTime now,
+                      const MutationLimits& limits);
+  // Likewise, for a transaction, which goes on after an error and keeps no results. A
+  // condition that does not hold is no error, except that of a kRename (kAborted).
+  // An error leaves the batch as it was.
   absl::Status Add(const Mutation& mutation, Lookup lookup, WallTime now,
                    const MutationLimits& limits, MutationResult& result);
   // Adds the effects of a batch that was decided on top of this one.
   void TakeEffectsOf(Batch& later);
   void DropChangesOf(uint8_t database);
+
+  // --- For collections (tree/head.h). `present` is the key with the changes so far.
+  // A head or a page. It is logged as a patch if that is shorter.
+  void Rewrite(Change change, const KeyState& present);
+  void Delete(uint8_t database, std::string_view key, const KeyState& present);
+  // Leaves the pages of a key that is overwritten, if it has any, to an orphan.
+  void Orphan(uint8_t database, const KeyState& present);
+  void SetTimer(uint8_t database, std::string_view key, const Head& head);
+  void Report(const Change& head, ElementChange::Kind kind,
+              std::string_view name = {});
+  void AddReports(std::string effects);
+
   // kInvalidArgument: the effects are already far too large for a record.
   absl::Status CheckSize(const MutationLimits& limits) const;
 
   // About the memory of the effects, which for short keys is mostly overhead.
   size_t held_bytes() const {
-    return change_bytes_ + patched_bytes_ + messages_.size() +
+    return change_bytes_ + patched_bytes_ + messages_.size() + reports_.size() +
            changes_.size() * (sizeof(Change) + sizeof(Key) + sizeof(size_t));
   }
 
@@ -101,8 +113,12 @@ class Batch {
   // the batch changes.
   absl::Span<const Change> changes() const { return changes_; }
   const Change* Find(uint8_t database, std::string_view key) const;
-  bool has_messages() const { return !messages_.empty(); }
-  // The changes, and then the messages.
+  bool is_one_change() const {
+    return changes_.size() == 1 && messages_.empty() && reports_.empty();
+  }
+  // False: it only removes data, which is the way out of a volume that they have filled.
+  bool adds() const;
+  // The kElement effects, the changes, and the messages.
   void ForEachEffect(absl::FunctionRef<void(const RecordView&)> visit) const;
   // The memory of all keys that the batch changes. `lookup` shows them as they
   // were before it.
@@ -125,10 +141,13 @@ class Batch {
                       MutationResult& result);
 
   std::vector<MutationResult> results_;
-  // Most transactions change one key, and should not allocate for that.
-  absl::InlinedVector<Change, 1> changes_;
+  // Most transactions change one key, or a head and a path of pages, and should not
+  // allocate for that.
+  absl::InlinedVector<Change, 4> changes_;
   absl::flat_hash_map<Key, size_t> places_;  // in changes_, unless they are few
   std::string messages_;                     // encoded effects
+  std::string reports_;                      // likewise
+  int64_t tree_growth_ = 0;                  // in bytes, by Rewrite()
   size_t change_bytes_ =
       0;  // of the keys, and the values or patches to be logged
   size_t patched_bytes_ = 0;  // of the values that are logged as patches

@@ -173,13 +173,29 @@ void Expire(const Mutation& mutation, const KeyState& present, WallTime now,
   }
 }
 
+// Whether it works on a key of any type.
+bool IsGeneric(const Mutation& mutation) {
+  using Kind = Mutation::Kind;
+  return !mutation.want_previous &&
+         (mutation.kind == Kind::kSet || mutation.kind == Kind::kDelete ||
+          mutation.kind == Kind::kExpire || mutation.kind == Kind::kCheck);
+}
+
 }  // namespace
+
+absl::Status WrongTypeError() {
+  return WithReason(
+      Reason::kWrongType,
+      absl::InvalidArgumentError("the key holds a value of another type"));
+}
 
 absl::Status TooLargeError(const std::string& why) {
   return WithReason(Reason::kTooLarge, absl::InvalidArgumentError(why));
 }
 
 absl::Status Validate(const Mutation& mutation, const MutationLimits& limits) {
+  if (mutation.kind == Mutation::Kind::kRule)
+    return absl::OkStatus();  // see RuleCall
   if (absl::Status s = CheckKey(mutation.key, limits); !s.ok()) return s;
   if (mutation.kind == Mutation::Kind::kRename)
     return CheckKey(mutation.value, limits);
@@ -215,6 +231,8 @@ std::optional<Entry> PreviousOf(const Mutation& mutation,
 absl::Status Decide(const Mutation& mutation, const KeyState& present,
                     WallTime now, const MutationLimits& limits, Effect& effect,
                     MutationResult& result) {
+  if (present.type != ValueType::kString && !IsGeneric(mutation))
+    return WrongTypeError();
   if (!Holds(mutation, present)) return absl::OkStatus();
   result.applied = true;
   switch (mutation.kind) {
@@ -241,9 +259,11 @@ absl::Status Decide(const Mutation& mutation, const KeyState& present,
       return absl::OkStatus();
     case Mutation::Kind::kRename:
     case Mutation::Kind::kPublish:
+    case Mutation::Kind::kRule:
+    case Mutation::Kind::kReplay:
       break;
   }
-  return absl::InternalError("this is not a mutation of one key");
+  return absl::InvalidArgumentError("this is not a mutation of one key");
 }
 
 }  // namespace vigil::engine

@@ -22,6 +22,11 @@
 
 namespace vigil::engine {
 
+struct KeyName {
+  std::string_view name;
+  int database = 0;  // the application's number
+};
+
 struct Mutation {
   // In the order of vigil::internal::Operation::Kind.
   enum class Kind : uint8_t {
@@ -35,8 +40,11 @@ struct Mutation {
     kRename,          // to the key `value`; the conditions are on that key
     kCheck,           // nothing but the conditions
     kPublish,  // the message `value` on the channel `key`; changes no key
+    kRule,  // `value` calls one (types/rule.h); `offset`, unless 0, is its random seed
+    // The rest of its batch repeats what a replica has done at the time `expires_at`.
+    kReplay,
   };
-  static constexpr Kind kLastKind = Kind::kPublish;
+  static constexpr Kind kLastKind = Kind::kReplay;
   enum class Existence : uint8_t { kAny, kAbsent, kPresent };
   enum class ExpireIf : uint8_t {
     kAlways,
@@ -85,6 +93,7 @@ inline constexpr MutationName kMutationNames[] = {
     {Mutation::Kind::kExpire, "pexpire"},
     {Mutation::Kind::kExpire, "persist"},
     {Mutation::Kind::kRename, "rename"},
+    {Mutation::Kind::kRule, "collection"},
 };
 
 struct MutationResult {
@@ -97,6 +106,8 @@ struct MutationResult {
   int64_t integer = 0;  // kIncrement: the new value
   double real = 0;      // kIncrementFloat: the new value
   uint64_t size = 0;    // kAppend, kSetRange: the new size of the value
+  std::string tuple;    // kRule: its result
+  bool popped = false;  // see Rule::kPops
 };
 
 // A key as a mutation finds it.
@@ -105,6 +116,7 @@ struct KeyState {
   std::string_view value;
   uint64_t version = 0;
   WallTime expires_at;
+  ValueType type = ValueType::kString;
 };
 
 struct Effect {
@@ -119,7 +131,10 @@ struct Effect {
 struct MutationLimits {
   size_t key_bytes_max = 0;
   size_t value_bytes_max = 0;
-  size_t patch_above_bytes = SIZE_MAX;  // see EngineOptions
+  size_t patch_above_bytes =
+      SIZE_MAX;  // see EngineOptions, for the next two as well
+  size_t page_bytes_max = 0;
+  int databases = 0;
 
   // The largest size of a batch's effects. Every key and value that is accepted
   // can also be renamed: that takes both names, the value, and their encoding.
@@ -130,6 +145,8 @@ struct MutationLimits {
 
 // A kInvalidArgument with Reason::kTooLarge.
 absl::Status TooLargeError(const std::string& why);
+// A kInvalidArgument with Reason::kWrongType.
+absl::Status WrongTypeError();
 
 // kInvalidArgument: the key or the value is over its
 // limit. For kSetRange that applies to the value that it would make.
@@ -147,7 +164,8 @@ std::optional<Entry> PreviousOf(const Mutation& mutation,
 // keys, or kPublish, which takes none (see batch.h).
 // REQUIRES: Validate(mutation, limits) is OK.
 //   kInvalidArgument  kIncrement, kIncrementFloat: the value is not such a
-//                     number; or the new value is over the limit
+//                     number; or the new value is over the limit; or the key is a
+//                     collection, and the mutation needs its value
 //   kOutOfRange       kIncrement, kIncrementFloat: the sum is not a number
 // On error there is no effect.
 absl::Status Decide(const Mutation& mutation, const KeyState& present,

@@ -31,7 +31,24 @@ namespace vigil::engine {
 
 // Higher than any number of the application.
 inline constexpr uint8_t kOwnDatabase = 255;
-inline constexpr int kDatabasesMax = 128;
+inline constexpr int kDatabasesMax = 127;
+
+// The pages of a database's collections (tree/head.h) are in a hidden one, which is
+// flushed with it.
+inline constexpr uint8_t kPageDatabaseBit = 128;
+inline uint8_t PageDatabaseOf(uint8_t physical) {
+  return physical | kPageDatabaseBit;
+}
+inline uint8_t HeadDatabaseOf(uint8_t pages) {
+  return pages ^ kPageDatabaseBit;
+}
+// Whether its cells are not keys of the application.
+inline bool IsHidden(uint8_t physical) { return physical >= kPageDatabaseBit; }
+inline bool IsPageDatabase(uint8_t physical) {
+  return IsHidden(physical) && physical != kOwnDatabase;
+}
+// The key of a page begins with the id of its collection.
+inline constexpr size_t kCollectionIdBytes = 8;
 
 inline constexpr std::string_view kMapKey = "map";
 inline constexpr std::string_view kFlushPrefix = "flush/";

@@ -6,6 +6,7 @@
 #include <string>
 
 #include "engine/base/clock.h"
+#include "engine/record/value_type.h"
 
 namespace vigil::engine {
 
@@ -13,6 +14,7 @@ struct Entry {
   std::string value;
   uint64_t version = 0;  // index of the record that last changed it
   WallTime expires_at;   // zero: never
+  ValueType type = ValueType::kString;
 };
 
 }  // namespace vigil::engine

@@ -1,14 +1,20 @@
 #include "engine/record/hash.h"
 
 #define XXH_INLINE_ALL
+#include "engine/record/databases.h"
 #include "xxhash.h"
 
 namespace vigil::engine {
 
 uint64_t HashKey(uint8_t database, std::string_view key, uint64_t seed) {
   // An odd constant spreads the databases over all seeds.
-  return XXH3_64bits_withSeed(key.data(), key.size(),
-                              seed + database * 0x9E3779B97F4A7C15u);
+  seed += database * 0x9E3779B97F4A7C15u;
+  const uint64_t hash = XXH3_64bits_withSeed(key.data(), key.size(), seed);
+  if (!IsPageDatabase(database) || key.size() < kCollectionIdBytes) return hash;
+  constexpr uint64_t kShardBits = ~uint64_t{0} << 48;
+  return (hash & ~kShardBits) |
+         (XXH3_64bits_withSeed(key.data(), kCollectionIdBytes, seed) &
+          kShardBits);
 }
 
 }  // namespace vigil::engine

@@ -16,7 +16,8 @@
 
 namespace vigil::engine {
 
-// The same key has different hashes in different databases.
+// The same key has different hashes in different databases. All pages of a collection
+// have the same shard.
 uint64_t HashKey(uint8_t database, std::string_view key, uint64_t seed);
 
 inline constexpr int kSliceBits = 6;

@@ -22,7 +22,10 @@ constexpr uint8_t kFlagExpires = 1;
 constexpr uint8_t kFlagDatabase = 2;
 constexpr uint8_t kFlagCauseShift = 2;
 constexpr uint8_t kFlagCauseMask = 3 << kFlagCauseShift;
-constexpr uint8_t kFlagsKnown = kFlagExpires | kFlagDatabase | kFlagCauseMask;
+constexpr uint8_t kFlagTypeShift = 4;
+constexpr uint8_t kFlagTypeMask = 7 << kFlagTypeShift;
+constexpr uint8_t kFlagsKnown =
+    kFlagExpires | kFlagDatabase | kFlagCauseMask | kFlagTypeMask;
 // The most that precedes the key in a record or an effect, without
 // size and checksum.
 constexpr size_t kFieldBytesMax = 2 + 4 * kVarintBytesMax + 1;
@@ -43,6 +46,7 @@ bool IsRecordType(uint8_t type) {
     case RecordType::kConfiguration:
       return true;
     case RecordType::kPublish:
+    case RecordType::kElement:
       break;
   }
   return false;
@@ -50,6 +54,7 @@ bool IsRecordType(uint8_t type) {
 
 uint8_t FlagsOf(const RecordView& record) {
   uint8_t flags = static_cast<uint8_t>(record.cause) << kFlagCauseShift;
+  flags |= static_cast<uint8_t>(record.value_type) << kFlagTypeShift;
   if (record.expires_at != WallTime{}) flags |= kFlagExpires;
   if (record.database != 0) flags |= kFlagDatabase;
   return flags;
@@ -75,7 +80,9 @@ bool TakeOptional(uint8_t flags, std::string_view& in, RecordView& record) {
   }
   record.cause =
       static_cast<Cause>((flags & kFlagCauseMask) >> kFlagCauseShift);
-  return record.cause <= Cause::kEvicted;
+  record.value_type =
+      static_cast<ValueType>((flags & kFlagTypeMask) >> kFlagTypeShift);
+  return record.cause <= Cause::kEvicted && record.value_type <= kLastValueType;
 }
 
 // Stores what stands between the checksum and the key. Returns its end.
@@ -109,7 +116,9 @@ bool TakeEffect(std::string_view& in, RecordView& effect) {
   const auto type = static_cast<uint8_t>(in[0]);
   const auto flags = static_cast<uint8_t>(in[1]);
   effect.type = static_cast<RecordType>(type);
-  if (!ChangesKey(effect) && effect.type != RecordType::kPublish) return false;
+  if (!ChangesKey(effect) && effect.type != RecordType::kPublish &&
+      effect.type != RecordType::kElement)
+    return false;
   if ((flags & ~kFlagsKnown) != 0) return false;
   in.remove_prefix(2);
   uint64_t key_bytes = 0;
@@ -121,6 +130,8 @@ bool TakeEffect(std::string_view& in, RecordView& effect) {
   }
   // Or it could be taken for an entry of the engine's own database.
   if (effect.type == RecordType::kPublish && effect.database != 0) return false;
+  if (effect.type == RecordType::kElement && IsHidden(effect.database))
+    return false;
   effect.key = in.substr(0, key_bytes);
   effect.value = in.substr(key_bytes, value_bytes);
   in.remove_prefix(key_bytes + value_bytes);

@@ -10,7 +10,8 @@
 //
 // `size` counts what follows the checksum; the checksum (XXH3, low 32 bits)
 // covers it. Integers are little-endian. Flags: 1: has expires_at; 2: has a
-// database (else it is 0); 4 and 8: the cause. In the log, indexes follow each
+// database (else it is 0); 4 and 8: the cause; 16, 32 and 64: the ValueType.
+// In the log, indexes follow each
 // other without a gap. In a snapshot each entry is a kSet whose index is the
 // entry's version.
 //
@@ -31,15 +32,17 @@
 #include "absl/functional/function_ref.h"
 #include "absl/status/statusor.h"
 #include "engine/base/clock.h"
+#include "engine/record/value_type.h"
 
 namespace vigil::engine {
 
 enum class RecordType : uint8_t {
   kSet = 1,
   kDelete = 2,
-  kBatch = 3,  // `value` is a run of kSet, kDelete, kPatch and kPublish effects
+  kBatch = 3,    // `value` is a run of effects
   kPublish = 4,  // only in a batch: the message `value` on the channel `key`
   kPatch = 5,    // `value` is a Patch; the expiry is the key's new one
+  kElement = 6,  // only in a batch: `value` is an ElementChange of the key
   // Markers: part of the log, but no key changes. The engine carries `value`
   // without reading it; replication gives it meaning.
   kEpoch = 16,
@@ -62,9 +65,10 @@ struct RecordView {
   std::string_view value;
   uint8_t database = 0;
   Cause cause = Cause::kCommand;
+  ValueType value_type = ValueType::kString;
 };
 
-// Markers and messages do not, whatever they name.
+// Markers, messages and kElement do not, whatever they name.
 inline bool ChangesKey(const RecordView& effect) {
   return effect.type == RecordType::kSet ||
          effect.type == RecordType::kDelete ||

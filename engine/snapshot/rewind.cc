@@ -92,6 +92,7 @@ absl::Status Rewind::Put(const RecordView& effect) {
                               .value = std::string(effect.value),
                               .type = effect.type,
                               .cause = effect.cause,
+                              .value_type = effect.value_type,
                               .of_tail = of_tail};
   return absl::OkStatus();
 }
@@ -164,7 +165,8 @@ void Rewind::ForEach(
            .key = key.second,
            .value = effect.value,
            .database = key.first,
-           .cause = effect.cause},
+           .cause = effect.cause,
+           .value_type = effect.value_type},
           effect.of_tail);
   }
 }

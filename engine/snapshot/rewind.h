@@ -88,6 +88,7 @@ class Rewind {
     std::string value;
     RecordType type = RecordType::kDelete;
     Cause cause = Cause::kCommand;
+    ValueType value_type = ValueType::kString;
     bool of_tail = false;
   };
 

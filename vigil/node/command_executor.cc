@@ -22,6 +22,7 @@ CommandExecutor::CommandExecutor(const Ports& ports, const Options& options)
       replicator_(ports.replicator),
       on_command_(
           [this](const Command& command) { writer_.leases().Revoke(command); }),
+      check_data_(ports.check_data),
       port_(engine_, replicator_, ports.not_master),
       writer_(engine_, port_, ports.clock, options.writer),
       forwarder_(std::make_shared<Forwarder>(
@@ -33,7 +34,16 @@ CommandExecutor::CommandExecutor(const Ports& ports, const Options& options)
       server_(engine_, replicator_, writer_, ports.clock,
               options.forwarder.core.writes_max) {}
 
+absl::StatusOr<Outcome> CommandExecutor::Read(const Command& command) {
+  if (absl::Status s = check_data_(); !s.ok()) return s;
+  absl::StatusOr<Outcome> outcome = writer_.Prepare(command).ReadFrom(engine_);
+  // A full sync may have freed the data meanwhile.
+  if (absl::Status s = check_data_(); !s.ok()) return s;
+  return outcome;
+}
+
 absl::StatusOr<Outcome> CommandExecutor::Execute(const Command& command) {
+  if (command.kind == Command::Kind::kRead) return Read(command);
   absl::StatusOr<Written> written =
       writer_.Apply(command, {.on_full = OnFull::kWait});
   if (!written.ok()) {
@@ -80,6 +90,10 @@ AsyncOperation CommandExecutor::Begin(const Command& command,
   }
   if (absl::Status permit = AcquirePermit(); !permit.ok())
     return AsyncOperation(std::move(permit));
+  if (command.kind == Command::Kind::kRead) {
+    acks_->AnswerWith(std::move(done), Read(command));
+    return AsyncOperation(absl::OkStatus());
+  }
   absl::StatusOr<Written> written =
       writer_.Apply(command, {.on_full = OnFull::kRefuse, .defer_send = true});
   if (forwarder_->Takes(written.status(), command.timeout)) {

@@ -38,6 +38,8 @@ class CommandExecutor {
     const Clock& clock;
     std::function<absl::Status()>
         not_master;  // the error that names the master
+    // Not OK: this node lacks the data of its group (DataPresence).
+    std::function<absl::Status()> check_data;
   };
   struct Options {
     WriterOptions writer;
@@ -79,9 +81,12 @@ class CommandExecutor {
   absl::Status NotMaster() const { return port_.NotMaster(); }
 
  private:
+  absl::StatusOr<Outcome> Read(const Command& command);
+
   engine::Engine& engine_;
   replication::Replicator& replicator_;
   const std::function<void(const Command&)> on_command_;
+  const std::function<absl::Status()> check_data_;
   ReplicatorPort port_;
   Writer writer_;
   // Shared with the handles of asynchronous operations.

@@ -25,15 +25,7 @@ namespace {
 constexpr absl::Duration kReportGrace = absl::Milliseconds(500);
 
 bool IsValueType(ValueType type) {
-  switch (type) {
-    case ValueType::kString:
-    case ValueType::kList:
-    case ValueType::kSet:
-    case ValueType::kSortedSet:
-    case ValueType::kHash:
-      return true;
-  }
-  return false;
+  return type >= ValueType::kString && type <= ValueType::kStream;
 }
 
 void EndWithin(absl::Duration timeout, const Logger& logger,
@@ -131,6 +123,8 @@ absl::StatusOr<Value> NodeImpl::Get(std::string_view key,
   std::optional<engine::Entry> entry =
       parts_->engine->Get(key, options.database);
   if (!entry) return NotFound(had_data);
+  if (entry->type != engine::ValueType::kString)
+    return engine::WrongTypeError();
   return ToValue(*std::move(entry));
 }
 
@@ -140,6 +134,8 @@ absl::StatusOr<PinnedValue> NodeImpl::GetPinned(
   if (!HasDatabase(options)) return NotFound(had_data);
   auto entry = parts_->engine->GetPinned(key, options.database);
   if (!entry) return NotFound(had_data);
+  if (entry->type() != engine::ValueType::kString)
+    return engine::WrongTypeError();
   PinnedValue value;
   // To release a large value takes a lock of the engine.
   auto keep = std::make_shared<const ProcessLocal<engine::PinnedEntry>>(
@@ -226,15 +222,8 @@ absl::StatusOr<ScanPage> NodeImpl::Scan(const ScanOptions& options) const {
                      "; allowed: a value of ValueType"));
   }
   if (!HasData()) return NoData();
-  // Every key is a string, so there are none of another type.
-  const bool any =
-      options.type.value_or(ValueType::kString) == ValueType::kString;
-  if (!any || !HasDatabase({options.database})) return ScanPage{};
-  engine::ScanPage page = parts_->engine->Scan({.database = options.database,
-                                                .cursor = options.cursor,
-                                                .prefix = options.prefix,
-                                                .pattern = options.pattern,
-                                                .count = options.count});
+  if (!HasDatabase({options.database})) return ScanPage{};
+  engine::ScanPage page = parts_->engine->Scan(ToScanRequest(options));
   // If the data were freed meanwhile, keys are missing.
   if (!HasData()) return NoData();
   return ScanPage{.keys = std::move(page.keys), .cursor = page.cursor};
@@ -270,7 +259,8 @@ absl::Status NodeImpl::ForEach(
   if (!HasData()) return NoData();
   parts_->engine->ForEach(
       [&](std::string_view key, const engine::Entry& entry) {
-        visit(key, ToValue(engine::Entry(entry)));
+        if (entry.type == engine::ValueType::kString)
+          visit(key, ToValue(engine::Entry(entry)));
       },
       options.database);
   return HasData() ? absl::OkStatus() : NoData();

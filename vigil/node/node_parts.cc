@@ -352,16 +352,18 @@ void NodeParts::OpenOperations() {
       options,
       [this] { return ReachesMaster(*replicator) && engine->shortage().ok(); },
       [this](const Command& command) { return commands->Execute(command); });
+  const auto check_data = [this] {
+    return presence->HasData() ? absl::OkStatus() : presence->NoData();
+  };
   commands.emplace(
       CommandExecutor::Ports{*engine, *replicator,
                              transports ? *transports->to_master : no_network,
-                             executor, clock, [this] { return NotMaster(); }},
+                             executor, clock, [this] { return NotMaster(); },
+                             check_data},
       MakeCommandOptions(options));
   reader = std::make_shared<FreshReader>(*engine, *replicator, executor, clock);
-  transactions.emplace(Transactions::Ports{
-      *engine, *commands, *reader, clock, options.databases, [this] {
-        return presence->HasData() ? absl::OkStatus() : presence->NoData();
-      }});
+  transactions.emplace(Transactions::Ports{*engine, *commands, *reader, clock,
+                                           options.databases, check_data});
   backups.emplace([this](const std::string& dir, const Limit& limit) {
     return BackUpEngine(*engine, dir, limit);
   });

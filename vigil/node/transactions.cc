@@ -36,18 +36,13 @@ struct Transactions::Call {
   // Of the last run of the body: what it returned, and the Ack that it needs.
   absl::Status verdict;
   Ack ack;
+  bool popped = false;
 };
 
 // What a run on a replica asks of the master.
 struct Transactions::Proposal {
   void Add(const engine::Mutation& mutation) {
-    operations.Add({.kind = static_cast<Operation::Kind>(mutation.kind),
-                    .database = mutation.database,
-                    .key = mutation.key,
-                    .value = mutation.value,
-                    .expires_at = ToTime(mutation.expires_at),
-                    .if_version = mutation.version,
-                    .offset = mutation.offset});
+    operations.Add(ProposedOperation(mutation));
   }
 
   OperationList operations;
@@ -66,6 +61,7 @@ absl::StatusOr<uint64_t> Transactions::Run(Call& call, TransactionMode mode,
                            call.options);
     call.verdict = call.body(handle);
     call.ack = handle.ack();
+    call.popped = transaction->popped();
     if (!handle.misuse().ok()) {
       call.verdict = handle.misuse();
       call.ack = call.options.ack;
@@ -136,7 +132,8 @@ absl::StatusOr<TransactResult> Transactions::Transact(
   return TransactResult{.receipt = ack.receipt,
                         .changed = ack.applied,
                         .pending = !ack.reached(),
-                        .ack = call.ack};
+                        .ack = call.ack,
+                        .popped = call.popped};
 }
 
 absl::StatusOr<Receipt> Transactions::Update(absl::Span<const KeyName> keys,

@@ -2,7 +2,7 @@
 //
 //   read_only ─────▶ the body, on this node's data
 //   on the master ─▶ Writer ─▶ the body ─▶ one record ─▶ (Update: its Ack)
-//   on a replica ──▶ the body, not applied ─▶ a batch of checks and effects ─▶ master
+//   on a replica ──▶ the body, not applied ─▶ a batch of checks and writes ──▶ master
 //   (Update only)       ▲                                     │ a check fails
 //                       └────────────── catch up ◀────────────┘
 //

@@ -68,7 +68,7 @@ absl::StatusOr<Reply> NodeCalls::operator()(
   GetManyReply reply;
   for (size_t i = 0; i < keys.size(); ++i) {
     if (!(*values)[i]) continue;
-    const auto& [data, version, expires_at] = *(*values)[i];
+    const auto& [data, version, expires_at, type] = *(*values)[i];
     reply.found.push_back(
         {std::string(keys[i]), {std::string(data), version, expires_at}});
   }

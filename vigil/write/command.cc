@@ -33,6 +33,8 @@ absl::Status UnknownCommand() {
 
 void TakeResult(engine::MutationResult& result, Outcome& outcome) {
   outcome.first = ToOperationResult(result);
+  if (!result.tuple.empty()) outcome.tuple = std::move(result.tuple);
+  outcome.popped = result.popped;
   if (result.previous) outcome.previous = ToValue(*std::move(result.previous));
 }
 
@@ -68,8 +70,22 @@ absl::Status CheckDatabase(int database, int databases) {
       "database is ", database, "; allowed: 0 to ", databases - 1));
 }
 
+Operation ProposedOperation(const Mutation& mutation) {
+  return {.kind = static_cast<Operation::Kind>(mutation.kind),
+          .database = mutation.database,
+          .key = mutation.key,
+          .value = mutation.value,
+          .expires_at = ToTime(mutation.expires_at),
+          .keep_ttl = mutation.keep_expiry,
+          .if_version = mutation.version,
+          .delta = mutation.delta,
+          .delta_float = mutation.delta_float,
+          .offset = mutation.offset};
+}
+
 absl::Status PreparedCommand::Prepare(Now now) {
   switch (command_.kind) {
+    case Command::Kind::kRead:
     case Command::Kind::kOperation:
       return PrepareOne(command_.operation, now);
     case Command::Kind::kExpireIn: {
@@ -147,6 +163,7 @@ absl::StatusOr<uint64_t> PreparedCommand::ApplyTo(engine::Engine& engine,
     case Command::Kind::kSwapDatabases:
       return engine.SwapDatabases(command_.database, command_.other_database,
                                   deadline, dedup);
+    case Command::Kind::kRead:
     case Command::Kind::kWait:
     case Command::Kind::kLease:
     case Command::Kind::kFill:
@@ -160,6 +177,7 @@ absl::StatusOr<Outcome> PreparedCommand::ApplyTo(
   Outcome outcome;
   absl::Status applied;
   switch (command_.kind) {
+    case Command::Kind::kRead:
     case Command::Kind::kOperation:
     case Command::Kind::kExpireIn: {
       auto result = transaction.Mutate(one_);
@@ -188,6 +206,14 @@ absl::StatusOr<Outcome> PreparedCommand::ApplyTo(
   }
   if (!applied.ok()) return applied;
   return outcome;
+}
+
+absl::StatusOr<Outcome> PreparedCommand::ReadFrom(
+    engine::Engine& engine) const {
+  if (!status_.ok()) return status_;
+  absl::StatusOr<engine::MutationResult> result = engine.Query(one_);
+  if (!result.ok()) return result.status();
+  return Outcome{.tuple = std::move(result->tuple)};
 }
 
 std::vector<int> PreparedCommand::FlushedDatabases() const {

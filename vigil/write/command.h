@@ -25,6 +25,9 @@ using internal::OperationList;
 // kInvalidArgument: there is no such database.
 absl::Status CheckDatabase(int database, int databases);
 
+// What a replica sends for a mutation of its proposal (engine/transaction.h).
+Operation ProposedOperation(const engine::Mutation& mutation);
+
 // A command in the engine's terms: its databases are checked, and its expiry
 // times are absolute. Lifetime: the command must outlive it.
 class PreparedCommand {
@@ -50,6 +53,9 @@ class PreparedCommand {
                                    engine::DedupEntry* dedup,
                                    Outcome& outcome) const;
   absl::StatusOr<Outcome> ApplyTo(engine::Transaction& transaction) const;
+
+  // For a kRead, on any node.
+  absl::StatusOr<Outcome> ReadFrom(engine::Engine& engine) const;
 
   // Makes a batch fail as if a condition of it did not hold.
   void AddFailingCheck();

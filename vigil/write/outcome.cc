@@ -13,18 +13,13 @@ namespace {
 
 using engine::AppendVarint;
 using engine::TakeVarint;
+using engine::UnZigZag;
+using engine::ZigZag;
 
 enum ResultFlags : uint8_t { kApplied = 1, kInteger = 2, kReal = 4, kSize = 8 };
 constexpr uint8_t kFlagsKnown = kApplied | kInteger | kReal | kSize;
 
-// Makes negative numbers short varints, too, not ten bytes.
-uint64_t ZigZag(int64_t value) {
-  return (static_cast<uint64_t>(value) << 1) ^
-         static_cast<uint64_t>(value >> 63);
-}
-int64_t UnZigZag(uint64_t value) {
-  return static_cast<int64_t>((value >> 1) ^ (~(value & 1) + 1));
-}
+enum OutcomeTail : char { kNoTail, kPreviousValue, kTuple, kPoppedTuple };
 
 void Append(const OperationResult& result, std::string& out) {
   const auto real = std::bit_cast<uint64_t>(result.real);
@@ -60,17 +55,22 @@ uint64_t ExpiryBits(absl::Time at) {
   return at == absl::InfiniteFuture() ? 0 : ZigZag(absl::ToUnixMillis(at));
 }
 
-bool TakePrevious(std::string_view& in, std::optional<Value>& previous) {
-  if (in.empty() || static_cast<uint8_t>(in[0]) > 1) return false;
-  const bool there = in[0] != 0;
+bool TakeTail(std::string_view in, Outcome& outcome) {
+  if (in.empty()) return false;
+  const char tail = in[0];
   in.remove_prefix(1);
-  if (!there) return in.empty();
+  if (tail == kTuple || tail == kPoppedTuple) {
+    outcome.tuple = in;
+    outcome.popped = tail == kPoppedTuple;
+    return true;
+  }
+  if (tail != kPreviousValue) return tail == kNoTail && in.empty();
   Value value;
   uint64_t expiry = 0;
   if (!TakeVarint(in, value.version) || !TakeVarint(in, expiry)) return false;
   if (expiry != 0) value.expires_at = absl::FromUnixMillis(UnZigZag(expiry));
   value.data = std::string(in);
-  previous = std::move(value);
+  outcome.previous = std::move(value);
   return true;
 }
 
@@ -80,6 +80,8 @@ Outcome ToOutcome(absl::Span<const engine::MutationResult> results) {
   Outcome outcome;
   for (const engine::MutationResult& each : results) {
     outcome.results.push_back(ToOperationResult(each));
+    outcome.tuple += each.tuple;
+    outcome.popped |= each.popped;
     if (each.previous)
       outcome.previous = ToValue(engine::Entry(*each.previous));
   }
@@ -91,7 +93,11 @@ std::string EncodeOutcome(const Outcome& outcome) {
   std::string out;
   AppendVarint(outcome.results.size(), out);
   for (const OperationResult& each : outcome.results) Append(each, out);
-  out.push_back(outcome.previous ? 1 : 0);
+  if (outcome.popped || !outcome.tuple.empty()) {
+    out.push_back(outcome.popped ? kPoppedTuple : kTuple);
+    return out.append(outcome.tuple);
+  }
+  out.push_back(outcome.previous ? kPreviousValue : kNoTail);
   if (outcome.previous) {
     AppendVarint(outcome.previous->version, out);
     AppendVarint(ExpiryBits(outcome.previous->expires_at), out);
@@ -108,7 +114,7 @@ absl::StatusOr<Outcome> DecodeOutcome(std::string_view bytes) {
   if (good) outcome.results.resize(count);
   for (size_t i = 0; good && i < count; ++i)
     good = Take(bytes, outcome.results[i]);
-  if (!good || !TakePrevious(bytes, outcome.previous))
+  if (!good || !TakeTail(bytes, outcome))
     return absl::DataLossError("not the outcome of a write");
   if (count > 0) outcome.first = outcome.results[0];
   return outcome;

@@ -2,7 +2,8 @@
 // stored with a forwarded write (write_session.h), and sent to the node that
 // forwarded it.
 //
-//   | results varint | each: flags u8, [integer], [real], [size] | previous |
+//   | results varint | each: flags u8, [integer], [real], [size] | what follows u8 |
+//   | the previous value, or the tuple |
 //
 // Pure.
 #ifndef VIGIL_WRITE_OUTCOME_H_
@@ -28,7 +29,7 @@ inline OperationResult ToOperationResult(const engine::MutationResult& result) {
 }
 Outcome ToOutcome(absl::Span<const engine::MutationResult> results);
 
-// Encodes `results` and `previous`.
+// Encodes all but `first` and `receipt`.
 std::string EncodeOutcome(const Outcome& outcome);
 // kDataLoss: `bytes` is not an encoded outcome.
 absl::StatusOr<Outcome> DecodeOutcome(std::string_view bytes);

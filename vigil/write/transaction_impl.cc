@@ -10,8 +10,23 @@
 
 namespace vigil {
 
+static_assert(static_cast<int>(ValueType::kStream) ==
+              static_cast<int>(engine::kLastValueType));
+
+engine::ScanRequest ToScanRequest(const ScanOptions& options) {
+  engine::ScanRequest request{.database = options.database,
+                              .cursor = options.cursor,
+                              .prefix = options.prefix,
+                              .pattern = options.pattern,
+                              .count = options.count};
+  if (options.type)
+    request.type = static_cast<engine::ValueType>(*options.type);
+  return request;
+}
+
 KeyInfo ToKeyInfo(const engine::KeyInfo& info) {
-  return {.version = info.version,
+  return {.type = static_cast<ValueType>(info.type),
+          .version = info.version,
           .expires_at = ToTime(info.expires_at),
           .size = info.value_bytes,
           .memory_bytes = info.memory_bytes,
@@ -34,10 +49,20 @@ absl::Time TransactionImpl::now() {
 
 std::optional<ValueView> TransactionImpl::Get(std::string_view key,
                                               const ReadOptions& options) {
+  std::optional<ValueView> value = Find(key, options);
+  // The body would take it for an empty string.
+  if (value && value->type != ValueType::kString)
+    Fail(engine::WrongTypeError());
+  return value;
+}
+
+std::optional<ValueView> TransactionImpl::Find(std::string_view key,
+                                               const ReadOptions& options) {
   if (!Has(options.database)) return std::nullopt;
   const auto entry = engine_.Get(key, options.database);
   if (!entry) return Missed(key, options);
-  return ValueView{entry->value, entry->version, ToTime(entry->expires_at)};
+  return ValueView{entry->value, entry->version, ToTime(entry->expires_at),
+                   static_cast<ValueType>(entry->type)};
 }
 
 void TransactionImpl::ReleaseViews() { engine_.ReleaseViews(); }
@@ -70,16 +95,8 @@ std::nullopt_t TransactionImpl::Missed(std::string_view key,
 }
 
 ScanPage TransactionImpl::Scan(const ScanOptions& options) {
-  // Every key is a string, so there are none of another type.
-  if (!Has(options.database) ||
-      options.type.value_or(ValueType::kString) != ValueType::kString) {
-    return {};
-  }
-  engine::ScanPage page = engine_.Scan({.database = options.database,
-                                        .cursor = options.cursor,
-                                        .prefix = options.prefix,
-                                        .pattern = options.pattern,
-                                        .count = options.count});
+  if (!Has(options.database)) return {};
+  engine::ScanPage page = engine_.Scan(ToScanRequest(options));
   return {.keys = std::move(page.keys), .cursor = page.cursor};
 }
 
@@ -132,6 +149,9 @@ absl::StatusOr<Outcome> TransactionImpl::ExecuteCommand(
     return absl::InvalidArgumentError(
         "a transaction cannot wait; call Wait after it");
   }
+  if (command.wait > absl::ZeroDuration())
+    return absl::InvalidArgumentError(
+        "a transaction cannot wait for an element; leave `wait` at zero");
   if (absl::Status s = Adopt(command); !s.ok()) {
     Fail(s);
     return s;
@@ -139,7 +159,7 @@ absl::StatusOr<Outcome> TransactionImpl::ExecuteCommand(
   const PreparedCommand prepared(command, databases_,
                                  [this] { return engine_.now(); });
   if (!prepared.status().ok()) return prepared.status();
-  if (on_command_) on_command_(command);
+  if (on_command_ && command.kind != Command::Kind::kRead) on_command_(command);
   return prepared.ApplyTo(engine_);
 }
 

@@ -21,6 +21,7 @@
 namespace vigil {
 
 KeyInfo ToKeyInfo(const engine::KeyInfo& info);
+engine::ScanRequest ToScanRequest(const ScanOptions& options);
 
 class TransactionImpl final : public Transaction {
  public:
@@ -57,6 +58,8 @@ class TransactionImpl final : public Transaction {
   absl::Time now() override;
   std::optional<ValueView> Get(std::string_view key,
                                const ReadOptions& options) override;
+  std::optional<ValueView> Find(std::string_view key,
+                                const ReadOptions& options) override;
   void ReleaseViews() override;
   std::optional<std::string> GetRange(std::string_view key, uint64_t offset,
                                       uint64_t length,

@@ -59,7 +59,7 @@ absl::Status WithReceipt(absl::Status status, const Receipt& receipt) {
   return status;
 }
 
-static_assert(static_cast<int>(Reason::kTooLarge) ==
+static_assert(static_cast<int>(Reason::kWrongType) ==
               static_cast<int>(engine::kLastReason));
 
 Reason ReasonOf(const absl::Status& status) {

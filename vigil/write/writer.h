@@ -73,6 +73,9 @@ class Writer {
   absl::StatusOr<Written> Rejoin(uint64_t index, Ack ack,
                                  absl::Duration timeout);
 
+  PreparedCommand Prepare(const Command& command) const {
+    return {command, databases_, clock_};
+  }
   AckProgress progress() const;
   // As Node::CountReplicas.
   int CountReplicas(const Receipt& receipt) const;

@@ -21,7 +21,7 @@ TransactionPath::Run TransactionPath::RunBody(
     if (mode == engine::TransactionScope::Mode::kPropose) {
       transaction->ForEachProposed(/*with_effects=*/run.verdict.ok(),
                                    [&](const engine::Mutation& each) {
-                                     run.proposal.Add(OperationOf(each));
+                                     run.proposal.Add(ProposedOperation(each));
                                    });
     }
     return run.verdict;

@@ -32,6 +32,9 @@ std::string ErrorOf(const absl::Status& status) {
       return std::string(kNotAnIntegerError);
     case Reason::kNotAFloat:
       return "ERR value is not a valid float";
+    case Reason::kWrongType:
+      return "WRONGTYPE Operation against a key holding the wrong kind of "
+             "value";
     case Reason::kTooLarge:
     case Reason::kNone:
       break;
@@ -82,7 +85,7 @@ std::optional<int> Call::Database(size_t i) {
 }
 
 std::optional<ValueView> Call::Get(std::string_view key) {
-  std::optional<ValueView> value = data().Get(key, {database()});
+  std::optional<ValueView> value = data().Find(key, {database()});
   OnLookup(key, value.has_value());
   return value;
 }

@@ -64,6 +64,11 @@ struct Context {
     std::vector<std::pair<std::string, std::string>> local_messages;
     size_t local_message_bytes = 0;
     std::string monitor_lines;
+    struct Block {
+      absl::Duration timeout;
+      std::vector<std::string> again;
+    };
+    std::optional<Block> block;
   };
   Effects effects = {};
 };
@@ -114,6 +119,18 @@ class Call {
   Transaction& data() const { return *context_.data; }
   // Not OK: why a command that is kMayWrite runs read-only.
   const absl::Status& refusal() const { return context_.refusal; }
+  // Argument `i` as the key of a handle: call.data().Hash(call.Key(1)). If the command is
+  // kReadOnly, each call counts as a hit or a miss, and for tracking.
+  KeyName Key(size_t i) {
+    if (command.has(kReadOnly)) Inspect(arguments[i]);
+    return {arguments[i], database()};
+  }
+  // For a blocking command that has found nothing, and has written the reply of its
+  // time-out. If the client may wait, that reply is held back, and the command runs again
+  // when one of its keys has changed: with `again` as its arguments, unless that is empty.
+  void Block(absl::Duration timeout, std::vector<std::string> again = {}) {
+    context_.effects.block = {timeout, std::move(again)};
+  }
   // In the selected database. Both count as a hit or a miss of the keyspace if the
   // command is kReadOnly. The view ends with the command.
   std::optional<ValueView> Get(std::string_view key);

@@ -1,0 +1,77 @@
+// Balancer: splits and merges the pages of a tree, from a leaf that has changed up to the
+// root. Pages are merged when they are less than a quarter full, and never borrow from a
+// neighbour (Johnson and Shasha, "B-trees with inserts and deletes", 1993).
+//
+// Pure.
+// Invariants: all leaves are equally deep; only the leaf in the head is ever empty.
+#ifndef VIGIL_ENGINE_TREE_BALANCER_H_
+#define VIGIL_ENGINE_TREE_BALANCER_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+#include "absl/container/inlined_vector.h"
+#include "engine/tree/page.h"
+#include "engine/tree/pager.h"
+
+namespace vigil::engine {
+
+enum class TreeOrder {
+  kRank,  // elements have no keys, and stay where they were inserted
+  kKey,   // by the bytes of the keys
+  // Leaves by a hash of the keys, which is also the cursor of a scan. Within a leaf, as
+  // they came: so a small hash keeps the order of insertion, as in Redis.
+  kHash,
+};
+
+// What the separators of TreeOrder::kHash are compared with, and the same as a number.
+std::string HashOrderKey(std::string_view key, uint64_t salt);
+std::string HashOrderKeyOf(uint64_t cursor);
+uint64_t CursorOf(std::string_view separator);
+
+// The way from the root to a page.
+struct TreePath {
+  struct Step {
+    uint64_t page;
+    size_t child;
+    bool is_last;
+  };
+  absl::InlinedVector<Step, 4> parents = {};
+  uint64_t page = 0;
+};
+
+class Balancer {
+ public:
+  // A tree that grows at one end leaves full leaves behind.
+  enum class Cut { kInHalf, kAfterFirst, kBeforeLast };
+
+  // `path` leads to the leaf, and is used up. The counts on it are up to date.
+  Balancer(Pager& pager, size_t which, TreeOrder order, TreePath& path)
+      : pager_(pager),
+        root_(pager.head.roots[which]),
+        leaf_in_head_(which + 1),
+        order_(order),
+        path_(path) {}
+
+  void SplitLeaf(Cut cut);
+  void AfterShrinking();
+
+ private:
+  // The page of the path has given `right` a part of its elements.
+  void AddSibling(InnerPage::Child right);
+  // Merges the children `left` and `left` + 1 of `parent`, if they fit into a page.
+  bool Merge(uint64_t parent, size_t left);
+  void ShrinkRoot();
+
+  Pager& pager_;
+  Head::Root& root_;
+  const uint64_t leaf_in_head_;
+  const TreeOrder order_;
+  TreePath& path_;
+};
+
+}  // namespace vigil::engine
+
+#endif  // VIGIL_ENGINE_TREE_BALANCER_H_

@@ -1,0 +1,58 @@
+// Head: the value of a collection's own key. A collection has up to two B+ trees. The
+// only leaf of a small tree is in the head; all other pages are ordinary cells in a
+// hidden database. So checkpoints, syncs and backups need not know about collections.
+//
+//   "cart" ─▶ head: id, roots ─▶ id·3 inner ─┬▶ id·4 leaf ─▶ id·6 a large value
+//                                            └▶ id·5 leaf
+//
+// Page 0 is in no tree. With an expiry it is a *timer*: its value is the key of a hash,
+// and it is due with the first field that expires. Without one it is an *orphan*: the
+// head is gone, and its value lists the subtrees that are still to be freed, as varints.
+//
+// Pure. Lifetime: a view of the encoding.
+// Invariant: every other page is reachable from exactly one head or orphan.
+#ifndef VIGIL_ENGINE_TREE_HEAD_H_
+#define VIGIL_ENGINE_TREE_HEAD_H_
+
+#include <array>
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+#include "engine/base/clock.h"
+
+namespace vigil::engine {
+
+struct Head {
+  // 1 and 2 stand for the leaves in the head.
+  static constexpr uint64_t kFirstPage = 3;
+
+  struct Root {
+    uint64_t count = 0;  // of the tree's elements
+    uint64_t page = 0;   // 0: `leaf` is the whole tree
+    std::string_view leaf = {};
+  };
+
+  // Any bytes are some head.
+  static Head Decode(std::string_view bytes);
+  std::string Encode() const;
+  // The value of the orphan that this head leaves.
+  std::string Orphan() const;
+
+  uint64_t id =
+      0;  // random; 0: it has no page, and the next three are not stored
+  uint64_t next_page = kFirstPage;
+  uint64_t page_bytes = 0;  // of the values of all pages but page 0
+  WallTime due = {};        // of the timer; zero: there is none
+  uint64_t salt = 0;        // of a tree in hash order, once it has been split
+  std::string_view metadata = {};
+  std::array<Root, 2> roots = {};
+};
+
+std::string PageKey(uint64_t id, uint64_t number);
+// Of a page's key, if that is page 0; otherwise 0.
+uint64_t IdOfPageZero(std::string_view key);
+
+}  // namespace vigil::engine
+
+#endif  // VIGIL_ENGINE_TREE_HEAD_H_

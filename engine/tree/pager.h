@@ -1,0 +1,77 @@
+// Pager: the head and the pages of one collection, as one operation sees them. A page is
+// copied when it is first changed, and nothing is stored: an operation that fails has no
+// effect.
+//
+// Pure. Thread-safety: thread-compatible.
+// Lifetime: the stored head and pages stay in place while it reads them.
+#ifndef VIGIL_ENGINE_TREE_PAGER_H_
+#define VIGIL_ENGINE_TREE_PAGER_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "absl/status/status.h"
+#include "engine/tree/head.h"
+
+namespace vigil::engine {
+
+class Pager {
+ public:
+  // Returns the stored page with this key; empty: there is none.
+  using Lookup = std::function<std::string_view(std::string_view key)>;
+
+  // `page_bytes_max`: larger pages are split. `new_salt`: random, for a head that needs one.
+  Pager(const Head& stored, Lookup lookup, size_t page_bytes_max,
+        uint64_t new_salt)
+      : head(stored),
+        lookup_(std::move(lookup)),
+        page_bytes_max_(page_bytes_max),
+        new_salt_(new_salt | 1) {}
+
+  // Its leaves are out of date until Finish(). Read them as the pages 1 and 2.
+  Head head;
+
+  size_t page_bytes_max() const { return page_bytes_max_; }
+  uint64_t Salt() { return head.salt != 0 ? head.salt : head.salt = new_salt_; }
+
+  // Never empty: a missing page fails the operation, and reads as an empty leaf. Valid
+  // until that page is changed.
+  std::string_view Read(uint64_t number);
+  std::string& Edit(uint64_t number);
+  void Write(uint64_t number, std::string page);
+  uint64_t Add(std::string page);
+  void Free(uint64_t number) { Write(number, {}); }
+  // Takes all trees of `source`. REQUIRES: this collection is new.
+  void CopyFrom(Pager& source);
+
+  // Not OK: what was read is not to be trusted, and nothing may be stored.
+  const absl::Status& status() const { return status_; }
+  void Fail(const absl::Status& why) { status_.Update(why); }
+  void FailAsDamaged();
+
+  struct DirtyPage {
+    std::string bytes;        // empty: it was freed
+    size_t stored_bytes = 0;  // 0: it is new
+  };
+  std::map<uint64_t, DirtyPage>& dirty() { return dirty_; }
+  // Brings `head` up to date. Call it once, after the last change.
+  void Finish();
+
+ private:
+  std::string_view Stored(uint64_t number);
+
+  const Lookup lookup_;
+  const size_t page_bytes_max_;
+  const uint64_t new_salt_;
+  std::map<uint64_t, DirtyPage> dirty_;
+  absl::Status status_;
+};
+
+}  // namespace vigil::engine
+
+#endif  // VIGIL_ENGINE_TREE_PAGER_H_

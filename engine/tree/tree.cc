@@ -1,0 +1,235 @@
+#include "engine/tree/tree.h"
+
+#include <algorithm>
+#include <vector>
+
+namespace vigil::engine {
+namespace {
+
+// As in Redis; and inner pages count in 32 bits.
+constexpr uint64_t kElementsMax = UINT32_MAX;
+// Only pages that refer to each other in a circle are deeper.
+constexpr size_t kTreeDepthMax = 100;
+
+// Names tend to differ at their end.
+bool SameKey(std::string_view a, std::string_view b) {
+  return a.size() == b.size() &&
+         (a.empty() || (a.back() == b.back() && a == b));
+}
+
+}  // namespace
+
+// --- Finding
+
+Tree::Position Tree::Descend(
+    absl::FunctionRef<size_t(const InnerPage&)> choose) const {
+  Position at{.leaf_count = size()};
+  at.path.page = paged() ? root().page : which_ + 1;
+  for (;;) {
+    at.leaf = pager_.Read(at.path.page);
+    if (at.leaf[0] == kLeafPage) return at;
+    const InnerPage inner(at.leaf);
+    if (inner.size() == 0 || at.path.parents.size() == kTreeDepthMax) {
+      pager_.FailAsDamaged();
+      return {.leaf = kEmptyLeaf};
+    }
+    const size_t child = choose(inner);
+    at.path.parents.push_back({at.path.page, child, child + 1 == inner.size()});
+    at.path.page = inner.page(child);
+    at.leaf_count = inner.count(child);
+  }
+}
+
+Tree::Position Tree::LeafOf(uint64_t rank) const {
+  Position at = Descend([&](const InnerPage& inner) {
+    size_t i = 0;
+    for (; i + 1 < inner.size() && rank >= inner.count(i); ++i)
+      rank -= inner.count(i);
+    return i;
+  });
+  at.index = rank;
+  return at;
+}
+
+Tree::Position Tree::Seek(uint64_t rank, bool with_entry) const {
+  Position at = LeafOf(rank);
+  at.begin = at.end = at.leaf.size();
+  if (at.index >= at.leaf_count) return at;
+  LeafReader leaf(at.leaf);
+  leaf.Skip(at.index);
+  at.begin = leaf.offset();
+  if (with_entry) at.entry = leaf.Next();
+  at.end = leaf.offset();
+  return at;
+}
+
+Tree::Position Tree::Seek(std::string_view key) const {
+  const bool hashed = order_ == TreeOrder::kHash;
+  const std::string hash =
+      hashed && paged() ? HashOrderKey(key, pager_.head.salt) : "";
+  Position at = Descend(
+      [&](const InnerPage& inner) { return inner.Find(hashed ? hash : key); });
+  uint64_t index = 0;
+  at.begin = at.end = at.leaf.size();
+  for (LeafReader leaf(at.leaf); !leaf.done(); ++index) {
+    const size_t begin = leaf.offset();
+    const LeafEntry entry = leaf.Next();
+    if (hashed ? !SameKey(entry.key, key) : entry.key < key) continue;
+    at.begin = at.end = begin;
+    if (entry.key != key) break;
+    at.entry = entry;
+    at.end = leaf.offset();
+    break;
+  }
+  at.index = index;
+  return at;
+}
+
+Element Tree::ElementOf(const LeafEntry& entry) const {
+  return {entry.key, entry.overflow == 0
+                         ? entry.value
+                         : pager_.Read(entry.overflow).substr(1)};
+}
+
+// --- Reading
+
+std::optional<std::string_view> Tree::Find(std::string_view key) const {
+  const Position at = Seek(key);
+  if (!at.found()) return std::nullopt;
+  return ElementOf(at.entry).value;
+}
+
+uint64_t Tree::LowerBound(std::string_view key) const {
+  const Position at = Seek(key);
+  uint64_t rank = at.index;
+  for (const TreePath::Step& step : at.path.parents) {
+    const InnerPage inner(pager_.Read(step.page));
+    for (size_t i = 0; i < step.child; ++i) rank += inner.count(i);
+  }
+  return rank;
+}
+
+Element Tree::At(uint64_t rank) const {
+  return ElementOf(Seek(rank, /*with_entry=*/true).entry);
+}
+
+void Tree::Visit(uint64_t begin, uint64_t end, bool reverse,
+                 Visitor visit) const {
+  std::vector<LeafEntry> entries;
+  for (end = std::min(end, size()); begin < end;) {
+    const Position at = LeafOf(reverse ? end - 1 : begin);
+    const uint64_t wanted =
+        reverse ? std::min(end - begin, at.index + 1) : end - begin;
+    LeafReader leaf(at.leaf);
+    leaf.Skip(reverse ? at.index + 1 - wanted : at.index);
+    if (leaf.done()) return pager_.FailAsDamaged();
+    for (; !reverse && begin < end && !leaf.done(); ++begin) {
+      if (!visit(ElementOf(leaf.Next()))) return;
+    }
+    while (reverse && entries.size() < wanted && !leaf.done())
+      entries.push_back(leaf.Next());
+    for (; !entries.empty(); entries.pop_back(), --end) {
+      if (!visit(ElementOf(entries.back()))) return;
+    }
+  }
+}
+
+uint64_t Tree::Scan(uint64_t cursor, uint64_t count,
+                    absl::FunctionRef<void(const Element&)> visit) const {
+  for (uint64_t seen = 0;;) {
+    const std::string from = HashOrderKeyOf(cursor);
+    uint64_t next = 0;
+    const Position at = Descend([&](const InnerPage& inner) {
+      const size_t child = inner.Find(from);
+      if (child + 1 < inner.size()) next = CursorOf(inner.separator(child + 1));
+      return child;
+    });
+    for (LeafReader leaf(at.leaf); !leaf.done(); ++seen)
+      visit(ElementOf(leaf.Next()));
+    if (next <= cursor) return 0;
+    if (seen >= count) return next;
+    cursor = next;
+  }
+}
+
+// --- Changing
+
+bool Tree::Put(std::string_view key, std::string_view value) {
+  Position at = Seek(key);
+  Store(at, key, value);
+  return !at.found();
+}
+
+void Tree::Insert(uint64_t rank, std::string_view value) {
+  Position at = Seek(rank, /*with_entry=*/false);
+  Store(at, {}, value);
+}
+
+void Tree::Assign(uint64_t rank, std::string_view value) {
+  Position at = Seek(rank, /*with_entry=*/true);
+  Store(at, {}, value);
+}
+
+bool Tree::Erase(std::string_view key) {
+  Position at = Seek(key);
+  if (!at.found()) return false;
+  if (at.entry.overflow != 0) pager_.Free(at.entry.overflow);
+  Splice(at, {}, -1);
+  return true;
+}
+
+void Tree::EraseRange(uint64_t begin, uint64_t end) {
+  for (end = std::min(end, size()); begin < end && pager_.status().ok();) {
+    Position at = LeafOf(begin);
+    LeafReader leaf(at.leaf);
+    leaf.Skip(at.index);
+    if (leaf.done()) return pager_.FailAsDamaged();
+    at.begin = leaf.offset();
+    int64_t erased = 0;
+    std::vector<uint64_t> overflows;
+    for (; begin < end && !leaf.done(); --end, ++erased) {
+      if (const uint64_t page = leaf.Next().overflow) overflows.push_back(page);
+    }
+    at.end = leaf.offset();
+    for (const uint64_t page : overflows) pager_.Free(page);
+    Splice(at, {}, -erased);
+  }
+}
+
+void Tree::Store(Position& at, std::string_view key, std::string_view value) {
+  if (!at.found() && size() >= kElementsMax)
+    return pager_.Fail(absl::OutOfRangeError(
+        "a collection holds at most 4294967295 elements"));
+  LeafEntry entry{key, value};
+  if (value.size() > pager_.page_bytes_max() / 4)
+    entry = {key, {}, pager_.Add(std::string(1, kOverflowPage).append(value))};
+  std::string encoded;
+  encoded.reserve(key.size() + entry.value.size() + 2 * kVarintBytesMax);
+  entry.AppendTo(encoded);
+  if (at.entry.overflow != 0) pager_.Free(at.entry.overflow);
+  Splice(at, encoded, at.found() ? 0 : 1);
+}
+
+void Tree::Splice(Position& at, std::string_view entries, int64_t added) {
+  std::string& leaf = pager_.Edit(at.path.page);
+  if (at.end > leaf.size()) pager_.FailAsDamaged();
+  if (!pager_.status().ok()) return;
+  leaf.replace(at.begin, at.end - at.begin, entries);
+  root().count += static_cast<uint64_t>(added);
+  bool first = added > 0 && at.index == 0;
+  bool last = added > 0 && at.index == at.leaf_count;
+  for (const TreePath::Step& step : at.path.parents) {
+    if (added != 0)
+      InnerPage::AddToCount(pager_.Edit(step.page), step.child, added);
+    first &= step.child == 0;
+    last &= step.is_last;
+  }
+  Balancer balancer(pager_, which_, order_, at.path);
+  if (added < 0) return balancer.AfterShrinking();
+  if (leaf.size() <= pager_.page_bytes_max()) return;
+  balancer.SplitLeaf(last    ? Balancer::Cut::kBeforeLast
+                     : first ? Balancer::Cut::kAfterFirst
+                             : Balancer::Cut::kInHalf);
+}
+
+}  // namespace vigil::engine

@@ -1,0 +1,64 @@
+// Rule: what one operation on a typed value does, written once for every way to call it.
+//
+//   handle (vigil/hash.h) ─▶ Mutation::kRule ─▶ [forwarded] ─▶ Rule ─▶ Tree ─▶ Batch
+//
+// The mutation names the first key. Its value is a tuple: the name of the rule; a list of
+// the other keys, each with its database; and the arguments. So a new rule needs no code
+// for the wire. Names and arguments are part of the protocol.
+//
+// Pure.
+#ifndef VIGIL_ENGINE_TYPES_RULE_H_
+#define VIGIL_ENGINE_TYPES_RULE_H_
+
+#include <cstdint>
+#include <string_view>
+
+#include "absl/container/inlined_vector.h"
+#include "absl/status/statusor.h"
+#include "absl/types/span.h"
+#include "engine/mutation/mutation.h"
+
+namespace vigil::engine {
+
+class Invocation;
+
+struct Rule {
+  enum Flags : uint8_t {
+    kReads = 0,
+    kWrites = 1,
+    // Its result is what it has taken away, as that of a pop. If it has changed anything,
+    // the result must reach the caller.
+    kPops = 2 | kWrites,
+    kAnyKey = 4,  // it uses keys that it was not given, so all are locked
+  };
+
+  bool has(Flags wanted) const { return (flags & wanted) == wanted; }
+
+  std::string_view name;
+  int flags;
+  void (*run)(Invocation&);
+};
+
+// Without arguments; see Collection::set_due.
+inline constexpr std::string_view kTimerRule = "hash.delete_expired";
+
+// A Mutation::kRule, decoded. Lifetime: that of the mutation's bytes.
+struct RuleCall {
+  // kInvalidArgument: there is no such rule or database, or a key is too long.
+  static absl::StatusOr<RuleCall> Of(const Mutation& mutation,
+                                     const MutationLimits& limits);
+
+  const Rule* rule = nullptr;
+  absl::InlinedVector<KeyName, 2> keys = {};  // at least one
+  std::string_view arguments = {};
+};
+
+// Of all types.
+absl::Span<const Rule> AllRules();
+
+// Each is in the file of its type.
+absl::Span<const Rule> HashRules();
+
+}  // namespace vigil::engine
+
+#endif  // VIGIL_ENGINE_TYPES_RULE_H_

@@ -1,0 +1,29 @@
+// Store: the keys on which a rule works. A transaction implements it.
+#ifndef VIGIL_ENGINE_TYPES_STORE_H_
+#define VIGIL_ENGINE_TYPES_STORE_H_
+
+#include <cstdint>
+#include <string_view>
+
+#include "engine/base/clock.h"
+#include "engine/mutation/mutation.h"
+
+namespace vigil::engine {
+
+class Store {
+ public:
+  // It stands still.
+  virtual WallTime now() = 0;
+  virtual uint8_t Physical(int database) const = 0;
+  // A key or a page, with the writes so far. Valid until the next write.
+  virtual KeyState Find(uint8_t physical, std::string_view key) = 0;
+  // For a collection under this key that gets its first page.
+  virtual uint64_t NewCollectionId(uint8_t physical, std::string_view key) = 0;
+
+ protected:
+  ~Store() = default;
+};
+
+}  // namespace vigil::engine
+
+#endif  // VIGIL_ENGINE_TYPES_STORE_H_

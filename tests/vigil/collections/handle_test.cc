@@ -1,0 +1,62 @@
+// What holds for the handles of all types.
+#include <future>
+#include <string>
+
+#include "tests/vigil/collections/private_store.h"
+#include "vigil/hash.h"
+
+namespace vigil {
+namespace {
+
+using Handles = PrivateStoreTest;
+
+TEST_F(Handles, ALargeCollectionMovesWithItsKey) {
+  for (int i = 0; i < 3000; ++i) {
+    const std::string name = std::to_string(i);
+    ASSERT_EQ(
+        node_->Hash("a").SetMany({{name, std::string(i % 700, 'x')}})->value,
+        1u);
+  }
+  ASSERT_TRUE(node_->Rename("a", "b").ok());
+  for (int i = 0; i < 3000; ++i)
+    ASSERT_EQ(*node_->Hash("b").Get(std::to_string(i)),
+              std::string(i % 700, 'x'));
+  EXPECT_EQ(*node_->Hash("a").Get("1"), std::nullopt);
+  EXPECT_EQ(*node_->KeyCount(), 1u);
+}
+
+TEST_F(Handles, AKeyOfAnotherTypeIsRefused) {
+  ASSERT_TRUE(node_->Set("string", "1").ok());
+  ASSERT_TRUE(node_->Hash("hash").SetMany({{"a", "1"}}).ok());
+  const auto get = [](Transaction& t) {
+    t.Get("hash");
+    return absl::OkStatus();
+  };
+  for (const absl::Status& status :
+       {node_->Hash("string").Get("a").status(), node_->Get("hash").status(),
+        node_->GetPinned("hash").status(), node_->Append("hash", "x").status(),
+        node_->Set("hash", "x", {.return_previous = true}).status(),
+        node_->Update({"hash"}, get).status()}) {
+    EXPECT_EQ(ReasonOf(status), Reason::kWrongType);
+  }
+  EXPECT_EQ(node_->Inspect("hash")->type, ValueType::kHash);
+  EXPECT_THAT(node_->Scan({.type = ValueType::kHash})->keys,
+              testing::ElementsAre("hash"));
+}
+
+TEST_F(Handles, AnAsynchronousCallBeginsWithThen) {
+  const auto set = node_->async().Hash({"a", 2}).SetMany({{"field", "1"}});
+  EXPECT_EQ(*node_->KeyCount({2}), 0u);
+  ASSERT_TRUE(set.Then(nullptr).accepted());
+  const auto read =
+      std::make_shared<std::promise<std::optional<std::string>>>();
+  ASSERT_TRUE(node_->async()
+                  .Hash({"a", 2})
+                  .Get("field")
+                  .Then([read](auto value) { read->set_value(*value); })
+                  .accepted());
+  EXPECT_EQ(read->get_future().get(), "1");
+}
+
+}  // namespace
+}  // namespace vigil
