@@ -35,7 +35,7 @@ FOLDERS = {
     "vigil": ["", "tasks", "config", "write", "forward", "read", "watch", "metrics",
               "control", "rpc", "client", "node",
               "redis/resp", "redis/config", "redis/pubsub", "redis/dispatch", "redis/session",
-              "redis/lua/sandbox", "redis/lua", "redis/commands", "redis/net",
+              "redis/lua/sandbox", "redis/lua", "redis/types", "redis/commands", "redis/net",
               "server/process", "server/peers", "server/sentinel_port", "server", "cli"],
 }
 # In these a file is a core, unless its name says edge or shells.txt says shell.

@@ -2,6 +2,7 @@
 
 #include "vigil/redis/commands/server.h"
 #include "vigil/redis/lua/commands.h"
+#include "vigil/redis/types/groups.h"
 
 namespace vigil::redis {
 namespace {

@@ -16,9 +16,6 @@ void AddClientCommands(CommandTable& table);  // CLIENT
 void AddIntrospectionCommands(CommandTable& table);  // COMMAND
 void AddSubscribeCommands(CommandTable& table);      // (P)(UN)SUBSCRIBE, PUBSUB
 
-void AddStringCommands(CommandTable& table);
-void AddBitmapCommands(CommandTable& table);
-void AddKeyCommands(CommandTable& table);
 // SELECT, SCAN, KEYS, DBSIZE, FLUSHDB, SWAPDB, ...; MONITOR and TIME
 void AddDatabaseCommands(CommandTable& table);
 void AddTrackingCommands(CommandTable& table);  // CLIENT TRACKING, ...

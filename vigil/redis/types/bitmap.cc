@@ -9,10 +9,10 @@
 #include <string>
 #include <vector>
 
-#include "vigil/redis/commands/arguments.h"
-#include "vigil/redis/commands/groups.h"
 #include "vigil/redis/dispatch/call.h"
 #include "vigil/redis/resp/text.h"
+#include "vigil/redis/types/arguments.h"
+#include "vigil/redis/types/groups.h"
 
 namespace vigil::redis {
 namespace {

@@ -1,6 +1,6 @@
 // LCS: the longest common subsequence of two values.
-#ifndef VIGIL_REDIS_COMMANDS_LCS_H_
-#define VIGIL_REDIS_COMMANDS_LCS_H_
+#ifndef VIGIL_REDIS_TYPES_LCS_H_
+#define VIGIL_REDIS_TYPES_LCS_H_
 
 #include "vigil/redis/dispatch/call.h"
 
@@ -10,4 +10,4 @@ void Lcs(Call& call);
 
 }  // namespace vigil::redis
 
-#endif  // VIGIL_REDIS_COMMANDS_LCS_H_
+#endif  // VIGIL_REDIS_TYPES_LCS_H_

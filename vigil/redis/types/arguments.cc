@@ -1,4 +1,4 @@
-#include "vigil/redis/commands/arguments.h"
+#include "vigil/redis/types/arguments.h"
 
 #include <algorithm>
 

@@ -5,11 +5,11 @@
 #include <string>
 
 #include "engine/base/decimal.h"
-#include "vigil/redis/commands/arguments.h"
-#include "vigil/redis/commands/groups.h"
-#include "vigil/redis/commands/lcs.h"
 #include "vigil/redis/dispatch/call.h"
 #include "vigil/redis/resp/text.h"
+#include "vigil/redis/types/arguments.h"
+#include "vigil/redis/types/groups.h"
+#include "vigil/redis/types/lcs.h"
 
 namespace vigil::redis {
 namespace {

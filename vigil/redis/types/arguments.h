@@ -1,7 +1,7 @@
 // What the data commands of several groups have in common. A function that takes a
 // Call has replied with Redis' error if it returns nullopt or false.
-#ifndef VIGIL_REDIS_COMMANDS_ARGUMENTS_H_
-#define VIGIL_REDIS_COMMANDS_ARGUMENTS_H_
+#ifndef VIGIL_REDIS_TYPES_ARGUMENTS_H_
+#define VIGIL_REDIS_TYPES_ARGUMENTS_H_
 
 #include <cstddef>
 #include <cstdint>
@@ -46,4 +46,4 @@ IndexRange ClampRange(int64_t start, int64_t end, int64_t size);
 
 }  // namespace vigil::redis
 
-#endif  // VIGIL_REDIS_COMMANDS_ARGUMENTS_H_
+#endif  // VIGIL_REDIS_TYPES_ARGUMENTS_H_

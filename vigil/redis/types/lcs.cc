@@ -1,4 +1,4 @@
-#include "vigil/redis/commands/lcs.h"
+#include "vigil/redis/types/lcs.h"
 
 #include <algorithm>
 #include <cstdint>

@@ -1,0 +1,15 @@
+// The commands on values: one group for each type, and those for a key of any type.
+#ifndef VIGIL_REDIS_TYPES_GROUPS_H_
+#define VIGIL_REDIS_TYPES_GROUPS_H_
+
+#include "vigil/redis/dispatch/command_table.h"
+
+namespace vigil::redis {
+
+void AddKeyCommands(CommandTable& table);
+void AddStringCommands(CommandTable& table);
+void AddBitmapCommands(CommandTable& table);
+
+}  // namespace vigil::redis
+
+#endif  // VIGIL_REDIS_TYPES_GROUPS_H_
