@@ -1,7 +1,9 @@
 #include "vigil/redis/types/arguments.h"
 
 #include <algorithm>
+#include <cmath>
 
+#include "engine/base/decimal.h"
 #include "vigil/redis/dispatch/service.h"
 
 namespace vigil::redis {
@@ -21,6 +23,21 @@ std::optional<absl::Time> ParseExpiry(Call& call, size_t i, TimeUnit unit,
     return std::nullopt;
   }
   return absl::FromUnixMillis(ms);
+}
+
+std::optional<absl::Duration> ParseTimeout(Call& call, size_t i) {
+  const std::optional<long double> seconds = ParseDecimal(call[i]);
+  if (!seconds) {
+    call.reply.Error("ERR timeout is not a float or out of range");
+    return std::nullopt;
+  }
+  const long double ms = std::ceil(*seconds * 1000);
+  if (ms < 0 || ms >= 0x1p63L) {  // in Redis it overflows
+    call.reply.Error("ERR timeout is negative");
+    return std::nullopt;
+  }
+  return ms == 0 ? absl::InfiniteDuration()
+                 : absl::Milliseconds(static_cast<int64_t>(ms));
 }
 
 bool SetExpiry(Call& call, std::string_view key, absl::Time at) {

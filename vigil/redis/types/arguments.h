@@ -27,6 +27,9 @@ inline constexpr TimeUnit kUnixMilliseconds{1, false};
 std::optional<absl::Time> ParseExpiry(Call& call, size_t i, TimeUnit unit,
                                       int64_t min);
 
+// Argument `i` of a blocking command, in seconds. 0 becomes infinite.
+std::optional<absl::Duration> ParseTimeout(Call& call, size_t i);
+
 // These notify, too. A time in the past deletes the key; an infinite one removes
 // its expiry. REQUIRES: the key exists.
 bool SetExpiry(Call& call, std::string_view key, absl::Time at);
