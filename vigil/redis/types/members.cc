@@ -1,0 +1,82 @@
+#include "vigil/redis/types/members.h"
+
+#include <charconv>
+#include <cstdlib>
+#include <string>
+
+#include "vigil/redis/resp/text.h"
+
+namespace vigil::redis {
+namespace {
+
+// As strtoul, by which Redis reads it, this takes a sign and the empty string.
+std::optional<uint64_t> ParseScanCursor(std::string_view text) {
+  const bool has_sign = text.size() > 1 && (text[0] == '+' || text[0] == '-');
+  const char* const end = text.data() + text.size();
+  uint64_t cursor = 0;
+  const auto read = std::from_chars(text.data() + has_sign, end, cursor);
+  if (read.ec == std::errc::result_out_of_range || read.ptr != end)
+    return std::nullopt;
+  return cursor;
+}
+
+std::nullopt_t RefuseArgument(Call& call, std::string_view error) {
+  call.reply.Error(error);
+  return std::nullopt;
+}
+
+}  // namespace
+
+std::optional<ScanArguments> ParseScan(Call& call,
+                                       std::optional<ValueType> collection) {
+  size_t i = collection ? 2 : 1;
+  const std::optional<uint64_t> cursor = ParseScanCursor(call[i]);
+  if (!cursor) return RefuseArgument(call, "ERR invalid cursor");
+  ScanArguments scan;
+  scan.cursor = *cursor;
+  if (collection) {
+    // Redis looks at the options only if there is something to scan.
+    const auto key = call.data().Inspect(call[1], {call.database()});
+    if (!key || key->type != collection) return scan;
+  }
+  while (++i < call.size()) {
+    const bool has_value = i + 1 < call.size();
+    if (Is(call[i], "novalues") && collection == ValueType::kHash) {
+      scan.no_values = true;
+    } else if (has_value && Is(call[i], "match")) {
+      scan.pattern = call[++i];
+    } else if (has_value && Is(call[i], "type") && !collection) {
+      scan.type = call[++i];
+    } else if (has_value && Is(call[i], "count")) {
+      const std::optional<int64_t> count = call.Integer(++i);
+      if (!count) return std::nullopt;
+      if (*count < 1) return RefuseArgument(call, kSyntaxError);
+      scan.count = static_cast<uint64_t>(*count);
+    } else {
+      return RefuseArgument(call, kSyntaxError);
+    }
+  }
+  return scan;
+}
+
+void BeginScanReply(Call& call, uint64_t cursor) {
+  call.reply.Array(2);
+  call.reply.Bulk(std::to_string(cursor));
+}
+
+std::optional<SampleOptions> ParseSample(Call& call, std::string_view with) {
+  if (call.size() == 2) return SampleOptions{};
+  const std::optional<int64_t> count = call.Integer(2);
+  if (!count) return std::nullopt;
+  if (*count == INT64_MIN)
+    return RefuseArgument(call,
+                          "ERR value is out of range, value must between "
+                          "-9223372036854775807 and 9223372036854775807");
+  if (call.size() > 4 || (call.size() == 4 && !Is(call[3], with)))
+    return RefuseArgument(call, kSyntaxError);
+  if (call.size() == 4 && std::abs(*count) > INT64_MAX / 2)
+    return RefuseArgument(call, "ERR value is out of range");
+  return SampleOptions{static_cast<uint64_t>(std::abs(*count)), *count < 0};
+}
+
+}  // namespace vigil::redis

@@ -1,0 +1,30 @@
+// The scans and random samples of hashes, sets and sorted sets. A function that returns
+// nullopt has replied with Redis' error.
+#ifndef VIGIL_REDIS_TYPES_MEMBERS_H_
+#define VIGIL_REDIS_TYPES_MEMBERS_H_
+
+#include <cstdint>
+#include <optional>
+#include <string_view>
+
+#include "vigil/members.h"
+#include "vigil/redis/dispatch/call.h"
+
+namespace vigil::redis {
+
+struct ScanArguments : MemberScanOptions {
+  std::optional<std::string_view> type;  // only in SCAN
+  bool no_values = false;                // only in HSCAN
+};
+// "key cursor [MATCH pattern] [COUNT count]" for a collection; without one, those of SCAN.
+std::optional<ScanArguments> ParseScan(Call& call,
+                                       std::optional<ValueType> collection);
+// The array of the elements must follow.
+void BeginScanReply(Call& call, uint64_t cursor);
+
+// "key [count [with]]". `with` is a keyword in lower case, such as "withscores".
+std::optional<SampleOptions> ParseSample(Call& call, std::string_view with);
+
+}  // namespace vigil::redis
+
+#endif  // VIGIL_REDIS_TYPES_MEMBERS_H_
