@@ -108,19 +108,31 @@ std::optional<std::string> RandomKeyIn(const Data& data, size_t shard_id,
 template <typename Data>
 ScanPage ScanOf(const Data& data, const ScanRequest& request, uint8_t physical,
                 WallTime now) {
-  // Segments without a key also take time, above all if they are full of
-  // flushed keys that are not erased yet: some microseconds each.
+  // Segments without a key of this database also take time, above all if they are
+  // full of other cells: some microseconds each.
   constexpr int kEmptyMax = 128;
   ScanPage page{.cursor = request.cursor};
+  // Moves the cursor past the shards that have no such key. False: none is left.
+  const auto skip_shards = [&] {
+    const auto count = [&](const Shard& shard) { return shard.keys(physical); };
+    for (uint64_t id = page.cursor >> kShardShift; id < data.shards();
+         page.cursor = ++id << kShardShift) {
+      if (data.Read(id, count) > 0) return true;
+    }
+    page.cursor = 0;
+    return false;
+  };
   KeyPattern pattern(request);
   SegmentKeys keys;
   size_t seen = 0;
   int empty = 0;
-  do {
+  while (skip_shards() && (seen == 0 || seen < request.count) &&
+         empty < kEmptyMax) {
     const size_t before = seen;
     page.cursor = VisitAt(data, page.cursor, [&](const Cell& cell) {
+      if (cell.database() != physical) return;
       ++seen;
-      if (cell.database() == physical && !cell.ExpiredAt(now) &&
+      if (!cell.ExpiredAt(now) &&
           request.type.value_or(cell.type()) == cell.type())
         keys.Add(cell);
     });
@@ -129,7 +141,8 @@ ScanPage ScanOf(const Data& data, const ScanRequest& request, uint8_t physical,
       if (pattern.Matches(key)) page.keys.emplace_back(key);
     });
     if (seen == before) ++empty;
-  } while (seen < request.count && empty < kEmptyMax && page.cursor != 0);
+    if (page.cursor == 0) break;
+  }
   return page;
 }
 

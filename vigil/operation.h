@@ -239,8 +239,8 @@ struct ScanOptions {
   // If not empty, keys must match it: a pattern as in Redis, with * ? [a-z] \.
   std::string pattern = {};
   std::optional<ValueType> type = {};  // only keys whose value is of this type
-  // About how many keys to examine per call. Keys that do not match and keys of
-  // other databases count, too. (Keys are stored in groups of some hundred.)
+  // About how many keys to examine per call. Keys that do not match count, too.
+  // (Keys are stored in groups of some hundred.)
   size_t count = 10;
   int database = 0;
 };

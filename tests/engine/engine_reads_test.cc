@@ -66,6 +66,9 @@ TEST(EngineGetMany, SeesKeysThatExpireTogetherGoTogether) {
 }
 
 TEST_F(EngineReads, APageOfAScanDoesNotTakeLongAfterAFlush) {
+  engine_.reset();
+  options_.shards = 1;  // a shard without keys would be skipped
+  OpenMasterInMemory();
   for (int i = 0; i < 100'000; ++i) Set(std::to_string(i), "v");
   const int flushed[] = {0};
   ASSERT_TRUE(engine_->Flush(flushed, kForever).ok());
