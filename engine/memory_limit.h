@@ -6,7 +6,8 @@
 // max_memory is lowered. That surplus raises the limit for a while, so that a
 // writer evicts for its own write only, and the housekeeper evicts the rest.
 //
-// Thread-safety: thread-safe. Only Fits() may be called with a shard locked.
+// Thread-safety: thread-safe. Only Fits() and Exceeded() may be called with a shard
+// locked.
 // Lifetime: what the constructor gets outlives it.
 #ifndef VIGIL_ENGINE_MEMORY_LIMIT_H_
 #define VIGIL_ENGINE_MEMORY_LIMIT_H_
@@ -55,6 +56,13 @@ class MemoryLimit {
   bool Fits(const MemoryNeed& need) const {
     return max_memory_ == kNoLimit || need.growth() == 0 ||
            data_.used_bytes() + need.growth() <= limit();
+  }
+  // Whether this node takes writes, is above its limit, and can free nothing.
+  bool Exceeded() const {
+    return max_memory_ != kNoLimit &&
+           (policy_ == EvictionPolicy::kNoEviction || !evicts_) &&
+           data_.used_bytes() > target() && data_.flushed_cells() == 0 &&
+           data_.orphans() == 0 && log_.gate_open();
   }
   // Evicts until Fits(need), but never one of `keys`.
   // kResourceExhausted: that cannot free enough; then nothing is evicted.

@@ -7,6 +7,7 @@
 #include "engine/base/random.h"
 #include "engine/base/reason.h"
 #include "engine/log/log.h"
+#include "engine/memory_limit.h"
 #include "engine/record/patch.h"
 #include "engine/types/invocation.h"
 
@@ -133,7 +134,7 @@ bool Transaction::RequireAllKeys() {
 
 // A small max_memory must still leave room to write and read the largest values.
 size_t Transaction::HeldBytesMax() const {
-  const size_t memory = context_.max_memory;
+  const size_t memory = context_.memory.max_memory();
   return std::max(memory == 0 ? kHeldBytesMax : std::min(memory, kHeldBytesMax),
                   4 * context_.limits.batch_bytes_max());
 }
@@ -274,6 +275,8 @@ std::optional<std::string> Transaction::RandomKey(int database) {
   } while (request.cursor != 0);
   return std::nullopt;
 }
+
+bool Transaction::OverMemoryLimit() const { return context_.memory.Exceeded(); }
 
 uint64_t Transaction::KeyCount(int database) {
   if (!RequireAllKeys()) return 0;

@@ -37,6 +37,8 @@
 
 namespace vigil::engine {
 
+class MemoryLimit;
+
 // What Transaction::Watch saw.
 struct KeyWatch {
   uint8_t database = 0;  // physical
@@ -52,7 +54,7 @@ class Transaction final : private Store {
     const TransactionScope& scope;
     absl::Span<const uint64_t> declared;  // hashes of its keys, ascending
     const MutationLimits& limits;
-    size_t max_memory;  // 0: no limit
+    const MemoryLimit& memory;
     Stats& stats;
     const Clock& clock;
     absl::FunctionRef<uint64_t()> random;
@@ -75,6 +77,7 @@ class Transaction final : private Store {
   ScanPage Scan(const ScanRequest& request);
   std::optional<std::string> RandomKey(int database);
   uint64_t KeyCount(int database);
+  bool OverMemoryLimit() const;
 
   // These two see the shards only, not the writes of this transaction.
   KeyWatch Watch(std::string_view key, int database);

@@ -393,9 +393,9 @@ absl::StatusOr<bool> WritePath::TryTransaction(Write& write) {
   if (write.reads_map) locks.AddOwn(kMapKey);
   const auto random = [this] { return data_.Draw(log_.last_index()); };
   return locks.Lock([&](auto at) -> absl::StatusOr<bool> {
-    const Transaction::Context context{
-        data_,  at,     scope, locks.hashes(), limits_, memory_.max_memory(),
-        stats_, clock_, random};
+    const Transaction::Context context{data_,          at,      scope,
+                                       locks.hashes(), limits_, memory_,
+                                       stats_,         clock_,  random};
     const RunningBodies::Run run(bodies_, locks.shards(), scope.busy_after);
     Transaction transaction(context);
     if (write.dedup != nullptr) {

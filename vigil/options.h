@@ -253,7 +253,7 @@ struct Options {
   // then stop all writes. A new master accepts writes until it has had this
   // many for the first time, but for min_replicas_max_lag at most. Zero: off.
   // Read replicas do not count. Range: 0 to one less than the number of
-  // members; with `join`, to 6.
+  // members; with `join`, to 6. SetOptions on a node that is alone takes any number.
   int min_replicas_to_write = 0;
 
   // A replica that was silent for longer than this is not good. With a shorter
@@ -303,7 +303,7 @@ struct Options {
   // writes in progress at the same time also by their own size. At the limit
   // the master evicts keys, whatever their Ack was: for data that must stay,
   // set `eviction` to kNoEviction. A replica holds what the master holds, even
-  // above its own limit. Zero: no limit; else at least 1 MiB.
+  // above its own limit. Zero: no limit.
   //
   // The group remembers the limit of its master. A lower one is overruled, with a
   // MemoryStatus::warning, until all members have it or SetOptions gives it to the

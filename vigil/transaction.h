@@ -146,6 +146,11 @@ class Transaction : public WriteCommands {
       const ReadOptions& options = {}) = 0;
   virtual uint64_t KeyCount(const ReadOptions& options = {}) = 0;
 
+  // Whether this node is a master that holds more than Options::max_memory and may not
+  // evict, as after the limit was lowered. A transaction that adds data is then likely
+  // to fail with Reason::kOutOfMemory, so the body can spare itself the work.
+  virtual bool OverMemoryLimit() = 0;
+
   // Redis' WATCH. Changed() tells a later transaction on the same node whether
   // the key was written, deleted, flushed or evicted, or has expired, since
   // Watch(): also if it did not exist, and came and went. A swap of its database

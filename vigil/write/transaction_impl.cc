@@ -110,6 +110,8 @@ uint64_t TransactionImpl::KeyCount(const ReadOptions& options) {
   return Has(options.database) ? engine_.KeyCount(options.database) : 0;
 }
 
+bool TransactionImpl::OverMemoryLimit() { return engine_.OverMemoryLimit(); }
+
 WatchedKey TransactionImpl::Watch(std::string_view key,
                                   const ReadOptions& options) {
   WatchedKey watched;

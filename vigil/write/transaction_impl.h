@@ -69,6 +69,7 @@ class TransactionImpl final : public Transaction {
   ScanPage Scan(const ScanOptions& options) override;
   std::optional<std::string> RandomKey(const ReadOptions& options) override;
   uint64_t KeyCount(const ReadOptions& options) override;
+  bool OverMemoryLimit() override;
   WatchedKey Watch(std::string_view key, const ReadOptions& options) override;
   bool Changed(const WatchedKey& watched) override;
 

@@ -82,6 +82,27 @@ TEST_F(RedisSession, AReadThatFindsNothingCanBeNotified) {
             EncodeCommand({"message", "__keyevent@0__:keymiss", "missing"}));
 }
 
+TEST_F(RedisSession, ScanOfASmallDatabaseEndsInOneCallBesideALargeOne) {
+  for (int i = 0; i < 2000; ++i)
+    ASSERT_TRUE(node_->Set(std::to_string(i), "", {.database = 1}).ok());
+  const std::string last_page = "*2\r\n$1\r\n0\r\n";
+  EXPECT_EQ(client_("scan 0"), last_page + "*0\r\n");
+  client_("mset a 1 b 1 c 1");
+  EXPECT_THAT(client_("scan 0"), StartsWith(last_page + "*3\r\n"));
+}
+
+TEST_F(RedisSession, AboveMaxMemoryWhatMayGrowIsRefusedBeforeItRuns) {
+  client_("mset a 1 b 1");
+  EXPECT_EQ(client_("config set maxmemory 1"), "+OK\r\n");
+  for (const char* line : {"set a 2", "setnx a 2", "incrby a x"})
+    EXPECT_THAT(client_(line), StartsWith("-OOM ")) << line;
+  for (const char* line : {"multi", "del b", "incr a"}) client_(line);
+  EXPECT_THAT(client_("exec"), HasSubstr("discarded because of: OOM "));
+  EXPECT_EQ(client_("del b"), ":1\r\n");
+  client_("config set maxmemory 0");
+  EXPECT_EQ(client_("incr a"), ":2\r\n");
+}
+
 TEST_F(RedisSession, ScanFindsEveryKey) {
   for (int i = 0; i < 2000; ++i)
     ASSERT_TRUE(node_->Set("k" + std::to_string(i), "").ok());

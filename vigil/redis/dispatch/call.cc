@@ -25,7 +25,7 @@ std::string ErrorOf(const absl::Status& status) {
     case Reason::kLoading:
       return "LOADING Redis is loading the dataset in memory";
     case Reason::kOutOfMemory:
-      return "OOM command not allowed when used memory > 'maxmemory'.";
+      return std::string(kOutOfMemoryError);
     case Reason::kBackPressure:
       return "TRYAGAIN " + message;
     case Reason::kNotAnInteger:
@@ -50,6 +50,13 @@ std::string WrongArityError(std::string_view command) {
 }
 
 void Call::Run() {
+  if (command.has(kDenyOom) && context_.data != nullptr &&
+      data().OverMemoryLimit())
+    return Abort(std::string(kOutOfMemoryError));
+  RunAdmitted();
+}
+
+void Call::RunAdmitted() {
   if (command.has(kWrite) && Wants(EventClass::kNew)) {
     absent_.clear();
     command.ForEachKey(arguments, [&](std::string_view key) {
@@ -154,7 +161,7 @@ void Call::RunNested(const Command& nested, Arguments words, Reply& out) {
   const size_t begin = out.size();
   const Stopwatch stopwatch;
   Call call(context_, nested, words, out);
-  call.Run();
+  call.RunAdmitted();
   service().statistics().AddCall(nested, stopwatch.nanoseconds(),
                                  out.Since(begin).starts_with('-'));
   // More would disconnect the monitors anyway.

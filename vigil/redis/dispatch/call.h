@@ -42,6 +42,8 @@ inline constexpr std::string_view kNotAnIntegerError =
     "ERR value is not an integer or out of range";
 inline constexpr std::string_view kReadOnlyError =
     "READONLY You can't write against a read only replica.";
+inline constexpr std::string_view kOutOfMemoryError =
+    "OOM command not allowed when used memory > 'maxmemory'.";
 
 // Redis' error for a status of the node: "READONLY You can't write ...".
 std::string ErrorOf(const absl::Status& status);
@@ -82,7 +84,7 @@ class Call {
   const Arguments arguments;  // [0] is the name
   Reply& reply;
 
-  // Runs the command, perhaps again.
+  // Runs the command, perhaps again. Above maxmemory, one that is kDenyOom aborts.
   void Run();
 
   size_t size() const { return arguments.size(); }
@@ -165,6 +167,7 @@ class Call {
   void RunNested(const Command& nested, Arguments words, Reply& out);
 
  private:
+  void RunAdmitted();
   void OnLookup(std::string_view key, bool hit);
   bool Wants(EventClass type) const;
   absl::Status PublishLocally(std::string_view channel,

@@ -49,9 +49,9 @@ enum CommandFlag : uint32_t {
   kAdmin = 1 << 10,      // not shown by MONITOR
   kSensitive = 1 << 11,  // MONITOR and SLOWLOG do not show its arguments
   kSkipSlowLog = 1 << 12,
+  kDenyOom = 1 << 13,  // it may add data, so it is refused above maxmemory
 
   // These only inform the readers of COMMAND.
-  kDenyOom = 1 << 13,
   kPubSub = 1 << 14,
   kLoading = 1 << 15,
   kStale = 1 << 16,

@@ -31,8 +31,11 @@ constexpr std::string_view kNoScriptError =
 // Runs the commands of a script in the transaction of its EVAL.
 class TransactionHost final : public lua::Host {
  public:
-  TransactionHost(redis::Call& eval, bool read_only)
-      : eval_(eval), read_only_(read_only), database_(eval.database()) {}
+  TransactionHost(redis::Call& eval, bool read_only, bool deny_oom)
+      : eval_(eval),
+        read_only_(read_only),
+        database_(eval.database()),
+        deny_oom_(deny_oom) {}
   ~TransactionHost() override { eval_.Select(database_); }
 
   void Call(lua::Words words, Reply& reply) override {
@@ -73,6 +76,10 @@ class TransactionHost final : public lua::Host {
       return reply.Error(
           "ERR Write commands are not allowed from read-only scripts.");
     }
+    if (deny_oom_ && command->has(kDenyOom))
+      return reply.Error(kOutOfMemoryError);
+    // As in Redis, a script that has begun to write is not stopped halfway.
+    if (command->has(kWrite)) deny_oom_ = false;
     eval_.RunNested(*command, arguments, reply);
   }
 
@@ -90,6 +97,7 @@ class TransactionHost final : public lua::Host {
   redis::Call& eval_;
   const bool read_only_;
   const int database_;
+  bool deny_oom_;
   std::string last_error_;  // not counted yet
 };
 
@@ -198,6 +206,7 @@ class Scripting {
 
   void Run(Call& call, const Script& script, size_t keys) {
     const bool read_only = call.command.has(kReadOnly);
+    const bool deny_oom = !script.allow_oom && call.data().OverMemoryLimit();
     // A shebang declares what the script does, so it is refused as a whole.
     if (script.has_shebang && !script.no_writes) {
       if (read_only) {
@@ -205,8 +214,9 @@ class Scripting {
             "ERR Can not execute a script with write flag using *_ro command.");
       }
       if (!call.Check(call.refusal())) return;
+      if (deny_oom) return call.reply.Error(kOutOfMemoryError);
     }
-    TransactionHost host(call, read_only || script.no_writes);
+    TransactionHost host(call, read_only || script.no_writes, deny_oom);
     const lua::Words words(call.arguments.data() + 3, call.size() - 3);
     const lua::Limits limits = LimitsOf(call);
     const size_t begin = call.reply.size();

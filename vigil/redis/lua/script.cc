@@ -21,8 +21,10 @@ absl::Status ReadFlags(const std::string& list, Script& script) {
     const std::string flag(piece);
     if (flag == "no-writes") {
       script.no_writes = true;
-    } else if (flag != "allow-oom" && flag != "allow-stale" &&
-               flag != "no-cluster" && flag != "allow-cross-slot-keys") {
+    } else if (flag == "allow-oom") {
+      script.allow_oom = true;
+    } else if (flag != "allow-stale" && flag != "no-cluster" &&
+               flag != "allow-cross-slot-keys") {
       return BadScript("Unexpected flag in script shebang: " + flag);
     }
   }
