@@ -10,7 +10,10 @@ namespace vigil::engine {
 namespace {
 
 struct RuleTable {
-  RuleTable() { Add(HashRules()); }
+  RuleTable() {
+    Add(HashRules());
+    Add(ListRules());
+  }
   void Add(absl::Span<const Rule> rules) {
     all.insert(all.end(), rules.begin(), rules.end());
     for (const Rule& rule : rules) by_name[rule.name] = &rule;

@@ -13,11 +13,6 @@ void AddMissingTypes(CommandTable& table) {
       "hrandfield hscan hset hsetnx hstrlen hvals",
       "Vigil has no hashes yet");
   table.AddMissing(
-      "blmove blmpop blpop brpop brpoplpush lindex linsert llen lmove lmpop "
-      "lpop lpos lpush lpushx lrange lrem lset ltrim rpop rpoplpush rpush "
-      "rpushx",
-      "Vigil has no lists yet");
-  table.AddMissing(
       "sadd scard sdiff sdiffstore sinter sintercard sinterstore sismember "
       "smembers smismember smove spop srandmember srem sscan sunion "
       "sunionstore",
@@ -45,6 +40,7 @@ void AddAllCommands(CommandTable& table) {
   AddSubscribeCommands(table);
   AddStringCommands(table);
   AddBitmapCommands(table);
+  AddListCommands(table);
   AddKeyCommands(table);
   AddDatabaseCommands(table);
   AddTrackingCommands(table);

@@ -5,6 +5,7 @@
 
 #include "engine/base/decimal.h"
 #include "vigil/redis/dispatch/service.h"
+#include "vigil/redis/resp/text.h"
 
 namespace vigil::redis {
 
@@ -25,6 +26,14 @@ std::optional<absl::Time> ParseExpiry(Call& call, size_t i, TimeUnit unit,
   return absl::FromUnixMillis(ms);
 }
 
+std::optional<uint64_t> ParseAtLeast(Call& call, size_t i, int64_t min,
+                                     std::string_view error) {
+  const std::optional<int64_t> number = ParseInteger(call[i]);
+  if (number >= min) return static_cast<uint64_t>(*number);
+  call.reply.Error(error);
+  return std::nullopt;
+}
+
 std::optional<absl::Duration> ParseTimeout(Call& call, size_t i) {
   const std::optional<long double> seconds = ParseDecimal(call[i]);
   if (!seconds) {
@@ -38,6 +47,33 @@ std::optional<absl::Duration> ParseTimeout(Call& call, size_t i) {
   }
   return ms == 0 ? absl::InfiniteDuration()
                  : absl::Milliseconds(static_cast<int64_t>(ms));
+}
+
+std::optional<MultiPop> ParseMultiPop(Call& call, std::string_view front,
+                                      std::string_view back) {
+  const auto malformed = [&] {
+    call.reply.Error(kSyntaxError);
+    return std::nullopt;
+  };
+  const size_t first = call.command.has(kBlocking) ? 3 : 2;
+  const auto keys =
+      ParseAtLeast(call, first - 1, 1, "ERR numkeys should be greater than 0");
+  if (!keys) return std::nullopt;
+  size_t i = first + *keys;
+  if (i >= call.size() || !(Is(call[i], front) || Is(call[i], back)))
+    return malformed();
+  MultiPop pop{call.arguments.subspan(first, *keys), Is(call[i], back)};
+  if (i + 2 < call.size() && Is(call[i + 1], "count")) {
+    i += 2;
+    const auto count =
+        ParseAtLeast(call, i, 1, "ERR count should be greater than 0");
+    if (!count) return std::nullopt;
+    pop.count = *count;
+  }
+  if (i + 1 < call.size()) return malformed();
+  if (!call.command.has(kBlocking)) return pop;
+  pop.timeout = ParseTimeout(call, 1);
+  return pop.timeout ? std::optional(pop) : std::nullopt;
 }
 
 bool SetExpiry(Call& call, std::string_view key, absl::Time at) {
@@ -56,6 +92,12 @@ bool DeleteKey(Call& call, std::string_view key) {
     return false;
   call.Notify(EventClass::kGeneric, "del", key);
   return true;
+}
+
+void NotifyIfEmptied(Call& call, std::string_view key) {
+  if (call.service().wants_events() &&
+      !call.data().Exists(key, {call.database()}))
+    call.Notify(EventClass::kGeneric, "del", key);
 }
 
 bool CheckLength(Call& call, uint64_t offset, size_t size) {

@@ -27,13 +27,30 @@ inline constexpr TimeUnit kUnixMilliseconds{1, false};
 std::optional<absl::Time> ParseExpiry(Call& call, size_t i, TimeUnit unit,
                                       int64_t min);
 
+// Argument `i`, an integer. REQUIRES: min >= 0.
+std::optional<uint64_t> ParseAtLeast(Call& call, size_t i, int64_t min,
+                                     std::string_view error);
+
 // Argument `i` of a blocking command, in seconds. 0 becomes infinite.
 std::optional<absl::Duration> ParseTimeout(Call& call, size_t i);
+
+// LMPOP and ZMPOP: [timeout] numkeys key [key ...] `front`|`back` [COUNT count]
+struct MultiPop {
+  Arguments keys;
+  bool from_back;
+  uint64_t count = 1;
+  std::optional<absl::Duration> timeout = {};  // if the command is kBlocking
+};
+std::optional<MultiPop> ParseMultiPop(Call& call, std::string_view front,
+                                      std::string_view back);
 
 // These notify, too. A time in the past deletes the key; an infinite one removes
 // its expiry. REQUIRES: the key exists.
 bool SetExpiry(Call& call, std::string_view key, absl::Time at);
 bool DeleteKey(Call& call, std::string_view key);
+
+// After a removal from a collection: `del`, if that was the last element.
+void NotifyIfEmptied(Call& call, std::string_view key);
 
 // Whether a value may have `size` bytes from `offset` on.
 bool CheckLength(Call& call, uint64_t offset, size_t size);

@@ -9,6 +9,7 @@ namespace vigil::redis {
 void AddKeyCommands(CommandTable& table);
 void AddStringCommands(CommandTable& table);
 void AddBitmapCommands(CommandTable& table);
+void AddListCommands(CommandTable& table);
 
 }  // namespace vigil::redis
 

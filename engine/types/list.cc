@@ -1,0 +1,250 @@
+// The rules of lists. Tree 0 has the values, by rank. A negative index counts from the
+// back. `back` says at which end a rule works.
+#include <algorithm>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "absl/functional/function_ref.h"
+#include "engine/types/invocation.h"
+
+namespace vigil::engine {
+namespace {
+
+// From `begin` to before `end`.
+struct ListRanks {
+  uint64_t begin = 0;
+  uint64_t end = 0;
+};
+
+// A list that reports its changes.
+class OpenList {
+ public:
+  static std::optional<OpenList> Of(Invocation& op, size_t key = 0) {
+    Collection* const list = op.Open(ValueType::kList, op.key(key));
+    return list != nullptr ? std::optional(OpenList(*list)) : std::nullopt;
+  }
+
+  const Tree& tree() const { return tree_; }
+  uint64_t size() const { return tree_.size(); }
+  bool empty() const { return tree_.empty(); }
+
+  // Both are included.
+  ListRanks Between(int64_t first, int64_t last) const {
+    const auto n = static_cast<int64_t>(size());
+    first = first < 0 ? std::max<int64_t>(first + n, 0) : first;
+    last = last < 0 ? last + n : std::min(last, n - 1);
+    if (first > last) return {};
+    return {static_cast<uint64_t>(first), static_cast<uint64_t>(last + 1)};
+  }
+  ListRanks AtEnd(bool back, uint64_t count) const {
+    count = std::min(count, size());
+    return back ? ListRanks{size() - count, size()} : ListRanks{0, count};
+  }
+  // Calls `found` with each rank that has `value`, until that returns false.
+  void Find(std::string_view value, bool back, uint64_t within,
+            absl::FunctionRef<bool(uint64_t)> found) const {
+    ListRanks rest = AtEnd(back, within);
+    tree_.Visit(rest.begin, rest.end, back, [&](const Element& element) {
+      const uint64_t rank = back ? --rest.end : rest.begin++;
+      return element.value != value || found(rank);
+    });
+  }
+  void CopyTo(TupleWriter& out, ListRanks ranks, bool reverse) const {
+    tree_.Visit(ranks.begin, ranks.end, reverse, [&](const Element& element) {
+      out.Item(element.value);
+      return !out.full();
+    });
+    out.End();
+  }
+
+  void Insert(uint64_t rank, std::string_view value) {
+    tree_.Insert(rank, value);
+    list_.Report({.kind = ElementChange::Kind::kInsert,
+                  .value = value,
+                  .position = rank});
+  }
+  void Push(bool back, std::string_view value) {
+    Insert(back ? size() : 0, value);
+  }
+  void Assign(uint64_t rank, std::string_view value) {
+    tree_.Assign(rank, value);
+    list_.Report({.value = value, .position = rank});
+  }
+  void Erase(ListRanks ranks) {
+    if (ranks.begin == ranks.end) return;
+    tree_.EraseRange(ranks.begin, ranks.end);
+    list_.Report({.kind = ElementChange::Kind::kRemoveRange,
+                  .position = ranks.begin,
+                  .count = ranks.end - ranks.begin});
+  }
+
+ private:
+  explicit OpenList(Collection& list)
+      : list_(list), tree_(list.tree(0, TreeOrder::kRank)) {}
+
+  Collection& list_;
+  Tree tree_;
+};
+
+// ─▶ size
+void ListSize(Invocation& op) {
+  if (const auto list = OpenList::Of(op)) op.out.Add(list->size());
+}
+
+// first index, last index ─▶ list of values
+void ListRange(Invocation& op) {
+  const int64_t first = op.in.Integer();
+  const int64_t last = op.in.Integer();
+  if (const auto list = OpenList::Of(op))
+    list->CopyTo(op.out, list->Between(first, last), /*reverse=*/false);
+}
+
+// value, back, matches to skip, matches to return, elements to search ─▶ list of ranks
+void ListFind(Invocation& op) {
+  const std::string_view value = op.in.String();
+  const bool back = op.in.Bool();
+  const uint64_t skip = op.in.Unsigned();
+  uint64_t count = op.in.Unsigned();
+  const uint64_t within = count == 0 ? 0 : op.in.Unsigned();
+  const auto list = OpenList::Of(op);
+  if (!list) return;
+  uint64_t matches = 0;
+  list->Find(value, back, within, [&](uint64_t rank) {
+    if (++matches <= skip) return true;
+    op.out.Item(rank);
+    return --count > 0 && !op.out.full();
+  });
+  op.out.End();
+}
+
+// back, only if the list exists, list of values ─▶ size
+void ListPush(Invocation& op) {
+  const bool back = op.in.Bool();
+  const bool only_if_exists = op.in.Bool();
+  auto list = OpenList::Of(op);
+  if (!list) return;
+  if (only_if_exists && list->empty()) return op.out.Add(0);
+  while (op.in.More()) list->Push(back, op.in.String());
+  op.out.Add(list->size());
+}
+
+// From the first key that exists. back, count ─▶ list of values, that key, its size
+void ListPop(Invocation& op) {
+  const bool back = op.in.Bool();
+  const uint64_t count = op.in.Unsigned();
+  for (size_t i = 0; i < op.key_count(); ++i) {
+    auto list = OpenList::Of(op, i);
+    if (!list) return;
+    if (list->empty()) continue;
+    const ListRanks ranks = list->AtEnd(back, count);
+    list->CopyTo(op.out, ranks, /*reverse=*/back);
+    list->Erase(ranks);
+    return op.out.Add(op.key(i).name, list->size());
+  }
+}
+
+// From the first key to the second. from the back, to the back ─▶ optional value
+void ListMove(Invocation& op) {
+  auto source = OpenList::Of(op, 0);
+  if (!source || source->empty()) return;
+  auto destination = OpenList::Of(op, 1);
+  if (!destination) return;
+  const ListRanks ranks = source->AtEnd(op.in.Bool(), 1);
+  const std::string value(source->tree().At(ranks.begin).value);
+  source->Erase(ranks);
+  destination->Push(op.in.Bool(), value);
+  op.out.Item(value);
+}
+
+// after, pivot, value ─▶ the size, if the pivot was found
+void ListInsert(Invocation& op) {
+  const bool after = op.in.Bool();
+  auto list = OpenList::Of(op);
+  if (!list) return;
+  std::optional<uint64_t> pivot;
+  list->Find(op.in.String(), /*back=*/false, list->size(), [&](uint64_t rank) {
+    pivot = rank;
+    return false;
+  });
+  if (!pivot) return op.out.Add(false);
+  list->Insert(*pivot + after, op.in.String());
+  op.out.Item(list->size());
+}
+
+// index, value ─▶ size
+void ListSet(Invocation& op) {
+  auto list = OpenList::Of(op);
+  if (!list) return;
+  if (list->empty()) return op.Fail(absl::NotFoundError("no such key"));
+  const int64_t index = op.in.Integer();
+  const ListRanks ranks = list->Between(index, index);
+  if (ranks.begin == ranks.end)
+    return op.Fail(absl::OutOfRangeError("index out of range"));
+  list->Assign(ranks.begin, op.in.String());
+  op.out.Add(list->size());
+}
+
+// value, back, at most how many ─▶ how many were removed
+void ListRemove(Invocation& op) {
+  const std::string_view value = op.in.String();
+  const bool back = op.in.Bool();
+  const uint64_t count = op.in.Unsigned();
+  auto list = OpenList::Of(op);
+  if (!list) return;
+  std::vector<ListRanks> runs;
+  uint64_t removed = 0;
+  list->Find(value, back, count == 0 ? 0 : list->size(), [&](uint64_t rank) {
+    if (!runs.empty() && runs.back().end == rank) {
+      ++runs.back().end;
+    } else if (!runs.empty() && runs.back().begin == rank + 1) {
+      --runs.back().begin;
+    } else {
+      runs.push_back({rank, rank + 1});
+    }
+    return ++removed < count;
+  });
+  // From the back, so that the other ranks stay true.
+  if (!back) std::reverse(runs.begin(), runs.end());
+  for (const ListRanks run : runs) list->Erase(run);
+  op.out.Add(removed);
+}
+
+// first and last index to keep ─▶ how many were removed
+void ListTrim(Invocation& op) {
+  const int64_t first = op.in.Integer();
+  const int64_t last = op.in.Integer();
+  auto list = OpenList::Of(op);
+  if (!list) return;
+  const uint64_t size = list->size();
+  const ListRanks kept = list->Between(first, last);
+  if (size > 0 && kept.begin == kept.end) {
+    // Unlike Erase, this leaves the pages to the background.
+    op.Mutate(op.key(0), {.kind = Mutation::Kind::kDelete});
+  } else {
+    list->Erase({kept.end, size});
+    list->Erase({0, kept.begin});
+  }
+  op.out.Add(size - (kept.end - kept.begin));
+}
+
+constexpr Rule kListRules[] = {
+    {"list.size", Rule::kReads, ListSize},
+    {"list.range", Rule::kReads, ListRange},
+    {"list.find", Rule::kReads, ListFind},
+    {"list.push", Rule::kWrites, ListPush},
+    {"list.pop", Rule::kPops, ListPop},
+    {"list.move", Rule::kPops, ListMove},
+    {"list.insert", Rule::kWrites, ListInsert},
+    {"list.set", Rule::kWrites, ListSet},
+    {"list.remove", Rule::kWrites, ListRemove},
+    {"list.trim", Rule::kWrites, ListTrim},
+};
+
+}  // namespace
+
+absl::Span<const Rule> ListRules() { return kListRules; }
+
+}  // namespace vigil::engine
