@@ -319,9 +319,10 @@ TEST_F(Differential, CommandFindsTheSameKeys) {
 TEST_F(Differential, RedisCliBuildsItsHelpFromCommandDocs) {
   EXPECT_TRUE(Connect().Agree({"command", "docs", "nonsense"}));
   const std::string output = folder_.path() + "/help";
-  ASSERT_EQ(std::system(
-                ("redis-cli -s " + ours_ + " help @string >" + output).c_str()),
-            0);
+  ASSERT_EQ(
+      std::system(("redis-cli -s " + sockets_.ours + " help @string >" + output)
+                      .c_str()),
+      0);
   std::string help;
   std::getline(std::ifstream(output), help, '\0');
   EXPECT_THAT(help, testing::HasSubstr("key arg [arg"));
