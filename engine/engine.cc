@@ -24,6 +24,22 @@
 
 namespace vigil::engine {
 
+namespace {
+
+// Format 4 had one more database, for whose pages there is no number.
+absl::Status CheckDatabasesOf(ShardSet& shard_set) {
+  bool used =
+      DataSet::MapIn(shard_set).find(char{kDatabasesMax}) < kDatabasesMax;
+  for (size_t i = 0; i < shard_set.size(); ++i)
+    used |= shard_set[i].keys(kDatabasesMax) != 0;
+  if (!used) return absl::OkStatus();
+  return absl::FailedPreconditionError(
+      "the data use database 127, but this version has at most 127 databases "
+      "(0 to 126)");
+}
+
+}  // namespace
+
 // The parts of an engine. Each uses only those above it.
 struct Engine::Parts {
   const EngineOptions options;
@@ -94,6 +110,8 @@ absl::StatusOr<std::unique_ptr<Engine>> Engine::Open(
     pool->EndLoading();
     if (!loaded.ok()) return loaded.status();
     recovered = *std::move(loaded);
+    if (absl::Status s = CheckDatabasesOf(recovered.shard_set); !s.ok())
+      return s;
     vigil::LogMessage(
         logger, LogLevel::kNotice,
         absl::StrCat("data loaded: log ends at ", recovered.ring.last_index(),

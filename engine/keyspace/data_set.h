@@ -195,6 +195,7 @@ class DataSet {
   }
   // The mapping of all numbers, never in the middle of a swap.
   std::string MapBytes() const;
+  static std::string MapIn(ShardSet& shard_set);  // empty: nothing was swapped
   // The index of the last swap; 0: there was none.
   uint64_t MapVersion() const;
 
@@ -412,8 +413,6 @@ class DataSet {
       return use(At(array));
     }
   }
-
-  static std::string MapIn(ShardSet& shard_set);
 
   const size_t shards_;
   const uint64_t seed_;

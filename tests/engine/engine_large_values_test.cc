@@ -99,7 +99,7 @@ TEST_F(EngineLargeValues, NoWriterFreesItsCopies) {
   EXPECT_TRUE(HaveLeft(value.size()));
   ASSERT_TRUE(engine_->Mutate(range, kForever).ok());
   EXPECT_TRUE(HaveLeft(value.size()));
-  ASSERT_TRUE(engine_->MutateMany({&set, 1}, kForever).ok());
+  ASSERT_TRUE(engine_->MutateMany({set, {.key = "d"}}, kForever).ok());
   EXPECT_TRUE(HaveLeft(2 * value.size())) << "of the value, and encoded";
 }
 

@@ -412,15 +412,19 @@ TEST_F(EngineTransaction, AProposalChecksWhatItReadAndAppliesNothing) {
         t.Mutate({.kind = Kind::kIncrement, .key = "n", .delta = 1}).ok());
     Put(t, "blind", "v");
     t.ForEachProposed(true, [&](const Mutation& each) {
-      proposed.push_back(std::string(each.key) +
-                         (each.kind == Kind::kCheck
-                              ? absl::StrCat("@", each.version.value())
-                              : "=" + std::string(each.value)));
+      std::string& text = proposed.emplace_back(each.key);
+      if (each.kind == Kind::kCheck)
+        absl::StrAppend(&text, "@", each.version.value());
+      if (each.kind == Kind::kReplay && each.expires_at == clock_.Wall())
+        text = "now";
+      if (each.kind == Kind::kIncrement)
+        absl::StrAppend(&text, "+", each.delta);
+      if (each.kind == Kind::kSet) text.append("=").append(each.value);
     });
   };
   EXPECT_EQ(Run({}, body, Mode::kPropose).value(), 0u);
   EXPECT_THAT(proposed,
-              testing::ElementsAre("absent@0", "n@1", "n=2", "blind=v"));
+              testing::ElementsAre("absent@0", "n@1", "now", "n+1", "blind=v"));
   EXPECT_EQ(Get("n"), "1");
   EXPECT_TRUE(absl::IsFailedPrecondition(
       Run(

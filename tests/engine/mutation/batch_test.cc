@@ -17,14 +17,19 @@ class BatchTest : public ::testing::Test {
 
   absl::Status Decide(const std::vector<Mutation>& mutations) {
     batch_ = {};
-    return batch_.Decide(
-        mutations,
-        [this](uint8_t database, std::string_view key) -> KeyState {
-          const auto it = present_.find(QualifiedKey(database, key));
-          if (it == present_.end()) return {};
-          return {true, it->second, 7, {5000}};
-        },
-        WallTime{1000}, {.key_bytes_max = 100, .value_bytes_max = 100});
+    const auto lookup = [this](uint8_t database,
+                               std::string_view key) -> KeyState {
+      const auto it = present_.find(QualifiedKey(database, key));
+      if (it == present_.end()) return {};
+      return {true, it->second, 7, {5000}};
+    };
+    for (const Mutation& mutation : mutations) {
+      const absl::Status s =
+          batch_.Decide(mutation, lookup, WallTime{1000},
+                        {.key_bytes_max = 100, .value_bytes_max = 100});
+      if (!s.ok()) return s;
+    }
+    return absl::OkStatus();
   }
   // "database/key=value" or "database/key deleted", in order.
   std::vector<std::string> Effects() const {

@@ -1,0 +1,147 @@
+// What the engine does for collections of any type: their log, their memory and their end.
+#include <gtest/gtest.h>
+
+#include <functional>
+#include <map>
+#include <string>
+
+#include "engine/record/tuple.h"
+#include "engine/transaction.h"
+#include "tests/engine/engine_fixture.h"
+
+namespace vigil::engine {
+namespace {
+
+class EngineCollections : public EngineTest {
+ protected:
+  using Kind = Mutation::Kind;
+  static constexpr size_t kOneHash = 50'000;  // bytes, at least
+
+  absl::Status Fill(std::string_view key, int fields = 500,
+                    size_t value_bytes = 100) {
+    std::string call;
+    TupleWriter out(call);
+    out.Add("hash.set", false);
+    for (int i = 0; i < fields; ++i)
+      out.Item(std::to_string(++field_), std::string(value_bytes, 'v'));
+    return Do({.kind = Kind::kRule, .key = key, .value = call});
+  }
+  absl::Status Do(const Mutation& mutation) {
+    return engine_->Mutate(mutation, kForever).status();
+  }
+  void LetExpire(std::string_view key) {
+    ASSERT_TRUE(Do({.kind = Kind::kExpire,
+                    .key = key,
+                    .expires_at = {clock_.Wall().ms + 1}})
+                    .ok());
+    clock_.Advance(absl::Seconds(1));
+  }
+  size_t cell_bytes() const { return engine_->status().bytes.cells; }
+
+  int field_ = 0;
+};
+
+TEST_F(EngineCollections, AnInsertionLogsLittle) {
+  OpenMasterInMemory();
+  ASSERT_TRUE(Fill("k", 10'000, 16).ok());
+  const uint64_t before = engine_->appended_bytes();
+  for (int i = 0; i < 1000; ++i) ASSERT_TRUE(Fill("k", 1, 16).ok());
+  EXPECT_LT(engine_->appended_bytes() - before, 1000u * 300);
+}
+
+TEST_F(EngineCollections, HoweverItEndsItsPagesAreFreedAlsoAfterARestart) {
+  const std::map<std::string, std::function<void()>> ends = {
+      {"deleted",
+       [&] { Do({.kind = Kind::kDelete, .key = "k"}).IgnoreError(); }},
+      {"overwritten", [&] { Set("k", ""); }},
+      {"renamed over",
+       [&] {
+         Set("other", "");
+         Do({.kind = Kind::kRename, .key = "other", .value = "k"})
+             .IgnoreError();
+       }},
+      {"expired", [&] { LetExpire("k"); }},
+      {"expired and set",
+       [&] {
+         LetExpire("k");
+         Set("k", "");
+       }},
+      {"expired and made anew",
+       [&] {
+         LetExpire("k");
+         Fill("k", 1).IgnoreError();
+       }},
+      {"flushed", [&] { engine_->Flush({0}, kForever).IgnoreError(); }},
+      {"deleted and flushed",
+       [&] {
+         Do({.kind = Kind::kDelete, .key = "k"}).IgnoreError();
+         engine_->Flush({0}, kForever).IgnoreError();
+       }},
+  };
+  options_.shards = 64;
+  OpenMasterOnDisk();
+  for (const auto& [name, end] : ends) {
+    ASSERT_TRUE(Fill("elsewhere", 200, 600).ok());
+    ASSERT_TRUE(
+        Do({.kind = Kind::kRename, .key = "elsewhere", .value = "k"}).ok());
+    ASSERT_TRUE(engine_->Checkpoint().ok());
+    EXPECT_GT(cell_bytes(), kOneHash);
+    end();
+    OpenMasterOnDisk();
+    engine_->DeleteExpired();
+    EXPECT_LT(cell_bytes(), 300u) << name;
+  }
+}
+
+TEST_F(EngineCollections,
+       EveryPolicyEvictsWholeCollectionsAndNoMoreThanItMust) {
+  options_.max_memory = 1 << 20;
+  for (const EvictionPolicy policy :
+       {EvictionPolicy::kAllkeysLru, EvictionPolicy::kAllkeysRandom,
+        EvictionPolicy::kS3Fifo, EvictionPolicy::kSieve}) {
+    options_.eviction = policy;
+    OpenMasterInMemory();
+    for (int i = 0; i < 40; ++i) ASSERT_TRUE(Fill(std::to_string(i)).ok());
+    EXPECT_GT(engine_->KeyCount(), 10u);
+    EXPECT_LT(cell_bytes(), options_.max_memory);
+    EXPECT_EQ(engine_->KeyCount() + engine_->status().evicted_keys, 40u);
+  }
+}
+
+TEST_F(EngineCollections, AtMaxMemoryADeletionMakesRoomAtOnce) {
+  options_.max_memory = 1 << 20;
+  options_.background = false;
+  OpenMasterInMemory();
+  while (Fill("k").ok()) {
+  }
+  while (Fill("k", 1).ok()) {
+  }
+  EXPECT_TRUE(absl::IsResourceExhausted(Fill("other")));
+  ASSERT_TRUE(Do({.kind = Kind::kDelete, .key = "k"}).ok());
+  EXPECT_TRUE(Fill("other").ok());
+}
+
+TEST_F(EngineCollections,
+       AnElementMayBeAsLargeAsAValueAndALargerWriteChangesNothing) {
+  options_.value_bytes_max = 1 << 20;
+  OpenMasterInMemory();
+  ASSERT_TRUE(Fill("k", 1, 1 << 20).ok());
+  const uint64_t version = engine_->Inspect("k")->version;
+  EXPECT_TRUE(absl::IsInvalidArgument(Fill("k", 2, 1 << 20)));
+  EXPECT_EQ(engine_->Inspect("k")->version, version);
+}
+
+TEST_F(EngineCollections, DataInTheLastDatabaseOfFormat4AreRefused) {
+  OpenOnDisk();
+  std::string record;
+  EncodeRecord({.index = 1, .key = "k", .database = 127}, record);
+  ASSERT_TRUE(engine_->Apply(record).ok());
+  engine_.reset();
+  EXPECT_TRUE(absl::IsFailedPrecondition(
+      Engine::Open(options_, std::make_unique<MemoryStorage>(disk_), clock_,
+                   nullptr)
+          .status()));
+}
+
+}  // namespace
+}  // namespace vigil::engine

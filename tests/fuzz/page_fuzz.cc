@@ -1,0 +1,70 @@
+// The head and the pages of a collection, as a list of strings: whatever they are, the
+// tree stays within them, and comes to an end.
+#include "engine/record/tuple.h"
+#include "engine/tree/tree.h"
+#include "tests/engine/tree/stored_pages.h"
+#include "tests/fuzz/fuzz_target.h"
+
+namespace vigil::fuzz {
+namespace {
+
+using engine::StoredPages;
+using engine::TreeOrder;
+
+constexpr TreeOrder kOrders[] = {TreeOrder::kRank, TreeOrder::kKey,
+                                 TreeOrder::kHash};
+
+void Grow(engine::Tree& tree, TreeOrder order, size_t elements) {
+  for (size_t i = 0; i < elements; ++i) {
+    const std::string text(3 + 2 * i, static_cast<char>('a' + elements - i));
+    order == TreeOrder::kRank ? tree.Insert(tree.size() / 2, text)
+                              : void(tree.Put(text, text));
+  }
+}
+
+}  // namespace
+
+void TryOne(std::string_view bytes) {
+  engine::TupleReader in(bytes);
+  const TreeOrder order = kOrders[in.Unsigned() % 3];
+  StoredPages stored{.head = std::string(in.String())};
+  for (uint64_t number = engine::Head::kFirstPage; in.More(); ++number)
+    stored.pages[engine::PageKey(StoredPages::kId, number)] = in.String();
+  engine::Head::Decode(stored.head).Orphan();
+  const absl::Status status = stored.With([&](engine::Pager& pager) {
+    engine::Tree tree(pager, 0, order);
+    std::string read;
+    const auto copy = [&](const engine::Element& each) {
+      read.assign(each.key).append(each.value);
+      return true;
+    };
+    for (const bool reverse : {false, true}) tree.Visit(0, 20, reverse, copy);
+    tree.Scan(0, 20, copy);
+    tree.LowerBound("e");
+    engine::Pager({}, nullptr, 64, 1).CopyFrom(pager);
+    Grow(tree, order, 5);
+    tree.Erase("fff");
+    tree.EraseRange(1, 20);
+  });
+  Require(status.ok() || absl::IsDataLoss(status) || absl::IsOutOfRange(status),
+          "damage is reported as such");
+}
+
+std::vector<std::string> Seeds() {
+  std::vector<std::string> seeds;
+  for (const TreeOrder order : kOrders) {
+    StoredPages stored;
+    stored
+        .With([&](engine::Pager& pager) {
+          engine::Tree tree(pager, 0, order);
+          Grow(tree, order, 8);
+        })
+        .IgnoreError();
+    engine::TupleWriter out(seeds.emplace_back());
+    out.Add(order, stored.head);
+    for (const auto& [key, page] : stored.pages) out.Item(page);
+  }
+  return seeds;
+}
+
+}  // namespace vigil::fuzz
