@@ -16,6 +16,9 @@ void Print(const vigil::Change& change) {
         kPatched:  // of a large value, only what has changed
       std::cout << change.key << " changed at byte " << change.offset << "\n";
       break;
+    case vigil::ChangeKind::kElement:
+      std::cout << change.key << " changed in " << change.element.name << "\n";
+      break;
     case vigil::ChangeKind::kDeleted:
     case vigil::ChangeKind::kEvicted:
       std::cout << change.key << " was removed\n";

@@ -17,9 +17,11 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/time/time.h"
+#include "vigil/operation.h"
 
 #pragma GCC visibility push(default)
 namespace vigil {
@@ -52,14 +54,47 @@ enum class ChangeKind : uint32_t {
   // the end, and the key now has this expiry. `value` is empty if only the expiry has
   // changed. One write may give several. Whoever asks for kSet gets these, too.
   kPatched = 128,
+  // A collection has changed: see Change::element. Whoever asks for kSet gets these, too.
+  // They come first among the changes of their record, in the order of the writes.
+  kElement = 256,
 };
-inline constexpr uint32_t kAllChanges = 191;  // all but kPublished
+inline constexpr uint32_t kAllChanges = 447;  // all but kPublished
 constexpr uint32_t operator|(ChangeKind a, ChangeKind b) {
   return static_cast<uint32_t>(a) | static_cast<uint32_t>(b);
 }
 constexpr uint32_t operator|(uint32_t a, ChangeKind b) {
   return a | static_cast<uint32_t>(b);
 }
+
+// What has happened in a collection. The value is that of its Change or DroppedWrite.
+struct ElementChange {
+  enum class Kind {
+    kCreated,  // the key is an empty collection now, whatever it was before
+    // Its elements are not told: read them. It was stored, copied or renamed (from the key
+    // `name`), or one call has changed megabytes of it.
+    kReplaced,
+    kKeyExpiry,  // only the expiry of the key has changed
+    // Hash: the field `name` has the value, and does not expire. Set: `name` is a member.
+    // Sorted set: `name` has `score`. List: the element at `position` has the value.
+    // Stream: the entry with the id `name` has `fields`.
+    kPut,
+    kInsert,        // the value came into a list, at `position`
+    kRemove,        // `name` is gone
+    kRemoveRange,   // `count` elements from `position` on are gone
+    kFieldExpiry,   // the field `name` expires at `expires_at`
+    kFieldExpired,  // the field `name` is gone, because its time was over
+    kGroup,  // the consumer group `name` has changed; no name: the stream's last id
+  };
+  Kind kind = Kind::kPut;
+  ValueType type = ValueType::kString;  // of the collection
+  std::string name = {};
+  uint64_t position =
+      0;  // from 0: in a list, or by rank in a sorted set or stream
+  uint64_t count = 0;
+  double score = 0;
+  absl::Time expires_at = absl::InfiniteFuture();
+  std::vector<std::pair<std::string, std::string>> fields = {};
+};
 
 struct Change {
   uint64_t index = 0;  // of its record; the version that Get then returns
@@ -68,10 +103,10 @@ struct Change {
   // databases is one kSwapped for each.
   int database = 0;
   std::string key;
-  std::string
-      value;  // of kSet and kPatched, unless WatchOptions::values is off
+  std::string value;  // if it has one, unless WatchOptions::values is off
   absl::Time expires_at = absl::InfiniteFuture();
-  uint64_t offset = 0;  // of kPatched
+  uint64_t offset = 0;         // of kPatched
+  ElementChange element = {};  // of kElement
 };
 
 // The changes with these indexes were not delivered. The log no longer holds

@@ -48,12 +48,14 @@ struct DroppedWrite {
     kFlushed,  // the whole database was emptied; no key is named
     kSwapped,  // two databases were swapped; no key or database is named
     kPatched,  // had `value` at `offset`, and this expiry; as ChangeKind::kPatched
+    kElement,  // a collection had changed as `element` says
   };
   Kind kind = Kind::kSet;
   int database = 0;  // as numbered after the last kSwapped, if any
   std::string key;
-  std::string value;    // of kSet and kPatched
-  uint64_t offset = 0;  // of kPatched
+  std::string value;           // of kSet, kPatched and kElement
+  uint64_t offset = 0;         // of kPatched
+  ElementChange element = {};  // of kElement
   absl::Time expires_at = absl::InfiniteFuture();
   LogPosition position;  // the epoch and index of its receipt
   // The level that it had reached when it was dropped, which may be more than its

@@ -32,11 +32,14 @@ std::optional<ChangeView> FlushOf(const RecordView& effect) {
 // nullopt when the effect changes no key of the application.
 std::optional<ChangeView> ChangeOf(const RecordView& effect) {
   if (effect.database == kOwnDatabase) return FlushOf(effect);
-  if (IsHidden(effect.database) || effect.value_type != ValueType::kString)
-    return std::nullopt;
+  if (IsOfATree(effect)) return std::nullopt;
   ChangeView change{
       .index = effect.index, .database = effect.database, .key = effect.key};
   switch (effect.type) {
+    case RecordType::kElement:
+      change.kind = ChangeKind::kElement;
+      change.type = effect.value_type;
+      [[fallthrough]];
     case RecordType::kSet:
       change.value = effect.value;
       change.expires_at = effect.expires_at;
@@ -53,7 +56,7 @@ std::optional<ChangeView> ChangeOf(const RecordView& effect) {
       change.value = effect.value;
       return change;
     case RecordType::kBatch:  // ForEachEffect has opened it
-    case RecordType::kElement:
+
     case RecordType::kEpoch:
     case RecordType::kConfiguration:
       return std::nullopt;
@@ -81,8 +84,9 @@ void Swap(const RecordView& effect, const ChangeFilter& filter,
 
 bool ChangeFilter::Passes(const ChangeView& change) const {
   auto wanted_as = static_cast<uint32_t>(change.kind);
-  // Or a subscriber would miss writes once a value has grown.
-  if (change.kind == ChangeKind::kPatched)
+  // Or a subscriber would miss writes of large values and of collections.
+  if (change.kind == ChangeKind::kPatched ||
+      change.kind == ChangeKind::kElement)
     wanted_as |= static_cast<uint32_t>(ChangeKind::kSet);
   if ((kinds & wanted_as) == 0) return false;
   if (database.has_value() && *database != change.database &&

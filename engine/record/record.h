@@ -32,6 +32,7 @@
 #include "absl/functional/function_ref.h"
 #include "absl/status/statusor.h"
 #include "engine/base/clock.h"
+#include "engine/record/databases.h"
 #include "engine/record/value_type.h"
 
 namespace vigil::engine {
@@ -73,6 +74,12 @@ inline bool ChangesKey(const RecordView& effect) {
   return effect.type == RecordType::kSet ||
          effect.type == RecordType::kDelete ||
          effect.type == RecordType::kPatch;
+}
+
+// Whether it writes the bytes of a head or a page, for which kElement effects speak.
+inline bool IsOfATree(const RecordView& effect) {
+  return ChangesKey(effect) && (IsPageDatabase(effect.database) ||
+                                effect.value_type != ValueType::kString);
 }
 
 // Appends the encoding of `record` to `out`. Returns the bytes added.

@@ -7,7 +7,7 @@
 namespace vigil::engine {
 
 Collection::Collection(Store& store, const Origin& origin,
-                       const KeyState& state, size_t page_bytes_max,
+                       const KeyState& state, const MutationLimits& limits,
                        uint64_t random)
     : store_(store),
       origin_(origin),
@@ -18,8 +18,9 @@ Collection::Collection(Store& store, const Origin& origin,
           [this](std::string_view key) {
             return store_.Find(PageDatabaseOf(origin_.database), key).value;
           },
-          page_bytes_max, random),
-      stored_due_(due()) {}
+          limits.page_bytes_max, random),
+      stored_due_(due()),
+      report_bytes_max_(origin.replaces ? 0 : limits.batch_bytes_max() / 3) {}
 
 void Collection::set_metadata(std::string bytes) {
   if (bytes != metadata())
@@ -32,12 +33,15 @@ void Collection::CopyFrom(Collection& source) {
 }
 
 void Collection::Report(const ElementChange& change) {
-  if (origin_.replaces) return;
+  if (report_bytes_max_ == 0) return;
   AppendElementEffect({.expires_at = expires_at_,
                        .key = origin_.key,
                        .database = origin_.database,
                        .value_type = type()},
                       change, reports_);
+  if (reports_.size() <= report_bytes_max_) return;
+  reports_.clear();
+  report_bytes_max_ = 0;
 }
 
 void Collection::Seal() {
@@ -70,9 +74,11 @@ bool Collection::SaveTo(Batch& batch) {
                      .value = std::move(sealed_),
                      .expires_at = expires_at_,
                      .type = type()};
-  if (!existed_)
-    batch.Report(head, origin_.replaces ? ElementChange::Kind::kReplaced
-                                        : ElementChange::Kind::kCreated);
+  if (report_bytes_max_ == 0) {
+    batch.Report(head, ElementChange::Kind::kReplaced);
+  } else if (!existed_) {
+    batch.Report(head, ElementChange::Kind::kCreated);
+  }
   batch.AddReports(std::move(reports_));
   batch.Rewrite(std::move(head), present());
   if (is_empty()) batch.Delete(origin_.database, origin_.key, present());

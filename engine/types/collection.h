@@ -30,7 +30,7 @@ class Collection {
         replaces;  // it begins empty, and takes the place of whatever the key is
   };
   Collection(Store& store, const Origin& origin, const KeyState& state,
-             size_t page_bytes_max, uint64_t random);
+             const MutationLimits& limits, uint64_t random);
   Collection(const Collection&) = delete;
   Collection& operator=(const Collection&) = delete;
 
@@ -49,7 +49,8 @@ class Collection {
   // With its expiry. REQUIRES: this one is from Invocation::Replace, and unchanged.
   void CopyFrom(Collection& source);
 
-  // Tells subscribers of a change. A rule reports each, except in a replacement.
+  // Tells subscribers of a change. A rule reports each, except in a replacement. If the
+  // reports would crowd the pages out of the record, one kReplaced stands for them all.
   void Report(const ElementChange& change);
 
   // --- For the Invocation. Saving ends the views of all collections, so all are sealed first.
@@ -71,8 +72,9 @@ class Collection {
   Pager pager_;
   const WallTime stored_due_;
   std::optional<std::string> new_metadata_;
-  std::string reports_;  // encoded effects
-  std::string sealed_;   // the new head; empty: nothing has changed
+  size_t report_bytes_max_;  // 0: the elements are not told
+  std::string reports_;      // encoded effects
+  std::string sealed_;       // the new head; empty: nothing has changed
 };
 
 }  // namespace vigil::engine

@@ -36,7 +36,7 @@ Collection* Invocation::Open(ValueType type, const KeyName& name,
         context_.store,
         Collection::Origin{database, std::get<2>(owned),
                            state.exists ? state.type : type, replaces},
-        state, limits().page_bytes_max, Uniform(UINT64_MAX));
+        state, limits(), Uniform(UINT64_MAX));
   }
   if (collection->type() == type || !collection->existed()) return &*collection;
   Fail(WrongTypeError());

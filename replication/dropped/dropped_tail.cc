@@ -58,7 +58,8 @@ bool ReadLine(const std::vector<std::string>& words, DroppedTail& tail,
 }  // namespace
 
 bool IsWrite(const engine::RecordView& effect) {
-  return engine::ChangesKey(effect) &&
+  if (effect.type == engine::RecordType::kElement) return true;
+  return engine::ChangesKey(effect) && !engine::IsOfATree(effect) &&
          (effect.database != engine::kOwnDatabase ||
           engine::ConcernsDatabases(effect.key));
 }

@@ -49,8 +49,30 @@ const char* NameOf(DroppedWrite::Kind kind) {
       return "swapped";
     case DroppedWrite::Kind::kPatched:
       return "patched";
+    case DroppedWrite::Kind::kElement:
+      return "element";
   }
   return "?";
+}
+
+// What stands before the value: "put apple ".
+std::string TextOf(const ElementChange& change) {
+  using Kind = ElementChange::Kind;
+  constexpr const char* kNames[] = {
+      "created", "replaced",     "key-expiry",   "put",           "insert",
+      "remove",  "remove-range", "field-expiry", "field-expired", "group"};
+  std::string text = absl::StrCat(kNames[static_cast<int>(change.kind)], " ");
+  if (change.kind == Kind::kRemoveRange)
+    return absl::StrCat(text, change.position, " ", change.count);
+  const bool puts = change.kind == Kind::kPut || change.kind == Kind::kInsert;
+  if (puts && change.type == ValueType::kList)
+    return absl::StrCat(text, change.position, " ");
+  absl::StrAppend(&text, Printable(change.name), " ");
+  if (puts && change.type == ValueType::kSortedSet)
+    text += ScoreText(change.score);
+  for (const auto& [field, value] : change.fields)
+    absl::StrAppend(&text, Printable(field), "=", Printable(value), " ");
+  return text;
 }
 
 // A row for each file of the node.
@@ -149,8 +171,11 @@ Answer ShowDropped(const Arguments& arguments) {
                       ? "@" + std::to_string(write.offset)
                       : "")
               << (write.forwarded ? ",forwarded\t" : "\t") << write.database
-              << "\t" << Printable(write.key) << "\t" << Printable(write.value)
-              << "\n";
+              << "\t" << Printable(write.key) << "\t"
+              << (write.kind == DroppedWrite::Kind::kElement
+                      ? TextOf(write.element)
+                      : "")
+              << Printable(write.value) << "\n";
   };
   return Yes(ReadDroppedWrites(arguments.path, print, WorkOf(arguments)));
 }

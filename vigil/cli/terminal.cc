@@ -3,6 +3,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <charconv>
 #include <iostream>
 
 #include "absl/strings/ascii.h"
@@ -88,6 +89,11 @@ void ProgressLine::Show(const WorkStatus& work) {
         &line, ", ",
         absl::FormatDuration(absl::Ceil(work.eta, absl::Seconds(1))), " left");
   std::cerr << (in_place_ ? "\r" + line + "\033[K" : line + "\n");
+}
+
+std::string ScoreText(double score) {
+  char text[32];
+  return std::string(text, std::to_chars(text, text + sizeof text, score).ptr);
 }
 
 }  // namespace vigil::cli

@@ -38,6 +38,9 @@ class ProgressLine {
   bool in_place_ = false;
 };
 
+// The shortest text that reads back as `score`.
+std::string ScoreText(double score);
+
 }  // namespace vigil::cli
 
 #endif  // VIGIL_CLI_TERMINAL_H_

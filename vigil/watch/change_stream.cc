@@ -15,6 +15,7 @@
 #include "engine/log/change_filter.h"
 #include "engine/record/databases.h"
 #include "vigil/watch/change_cursor.h"
+#include "vigil/watch/elements.h"
 
 namespace vigil {
 namespace {
@@ -54,8 +55,11 @@ Change ToChange(const engine::ChangeView& view, bool with_value) {
                 .database = view.database,
                 .key = std::string(view.key),
                 .offset = view.offset};
-  if (with_value || change.kind == ChangeKind::kPublished)
+  if (change.kind == ChangeKind::kElement) {
+    DecodeElement(view.type, view.value, with_value, change);
+  } else if (with_value || change.kind == ChangeKind::kPublished) {
     change.value = view.value;
+  }
   if (view.expires_at != WallTime{}) {
     change.expires_at = absl::FromUnixMillis(view.expires_at.ms);
   }

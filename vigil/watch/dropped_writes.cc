@@ -21,6 +21,7 @@
 #include "vigil/tasks/callback_gate.h"
 #include "vigil/watch/change_cursor.h"
 #include "vigil/watch/dropped_feed.h"
+#include "vigil/watch/elements.h"
 #include "vigil/watch/reporter.h"
 
 namespace vigil {
@@ -37,6 +38,8 @@ DroppedWrite::Kind KindOf(const RecordView& effect) {
   if (effect.type == engine::RecordType::kSet) return DroppedWrite::Kind::kSet;
   if (effect.type == engine::RecordType::kPatch)
     return DroppedWrite::Kind::kPatched;
+  if (effect.type == engine::RecordType::kElement)
+    return DroppedWrite::Kind::kElement;
   switch (effect.cause) {
     case engine::Cause::kCommand:
       return DroppedWrite::Kind::kDeleted;
@@ -60,10 +63,21 @@ DroppedWrite ToDroppedWrite(const RecordView& effect, const DroppedTail& tail,
     write.database = numbers.Logical(effect.database);
     write.key = effect.key;
     if (write.kind == DroppedWrite::Kind::kSet) write.value = effect.value;
+    if (write.kind == DroppedWrite::Kind::kElement)
+      DecodeElement(effect.value_type, effect.value, /*with_value=*/true,
+                    write);
     if (effect.expires_at != WallTime{})
       write.expires_at = absl::FromUnixMillis(effect.expires_at.ms);
   }
   return write;
+}
+
+size_t SizeOf(const DroppedWrite& write) {
+  size_t bytes =
+      write.key.size() + write.value.size() + write.element.name.size();
+  for (const auto& [field, value] : write.element.fields)
+    bytes += field.size() + value.size();
+  return bytes;
 }
 
 // Only forwarded writes have a dedup entry (write_session.h).
@@ -152,7 +166,7 @@ class Delivery : public std::enable_shared_from_this<Delivery> {
     while (piece.writes.size() < kDroppedWritesMax &&
            bytes < kDroppedBytesMax && HasNext()) {
       const DroppedWrite& write = piece.writes.emplace_back(writes_.Take());
-      bytes += write.key.size() + write.value.size();
+      bytes += SizeOf(write);
     }
     piece.more = HasNext();
     piece.error = error_;
@@ -202,7 +216,7 @@ DroppedFile CountWritesIn(const std::string& path, const Limit& limit) {
   DroppedFile file{.path = path, .unread_records = unread.value_or(0)};
   const auto count = [&](const DroppedWrite& write) {
     ++file.writes;
-    file.bytes += write.key.size() + write.value.size();
+    file.bytes += SizeOf(write);
   };
   file.error = unread.ok() ? VisitAll(writes, count, limit) : unread.status();
   return file;

@@ -21,6 +21,36 @@ bool IsEvent(const Change& change) {
   return change.kind == ChangeKind::kPublished && change.key == kEventChannel;
 }
 
+// That of the plainest command with this effect; no name: there is none.
+std::pair<EventClass, std::string_view> EventOfElement(const Change& change) {
+  using Kind = ElementChange::Kind;
+  const ElementChange& element = change.element;
+  const Kind kind = element.kind;
+  const auto never = absl::InfiniteFuture();
+  if (kind == Kind::kCreated) return {EventClass::kNew, "new"};
+  if (kind == Kind::kKeyExpiry)
+    return {EventClass::kGeneric,
+            change.expires_at == never ? "persist" : "expire"};
+  if (kind == Kind::kFieldExpiry)
+    return {EventClass::kHash,
+            element.expires_at == never ? "hpersist" : "hexpire"};
+  if (kind == Kind::kFieldExpired) return {EventClass::kHash, "hexpired"};
+  if (kind == Kind::kGroup) return {};
+  const bool adds = kind != Kind::kRemove && kind != Kind::kRemoveRange;
+  if (element.type == ValueType::kHash)
+    return {EventClass::kHash, adds ? "hset" : "hdel"};
+  if (element.type == ValueType::kSet)
+    return {EventClass::kSet, adds ? "sadd" : "srem"};
+  if (element.type == ValueType::kSortedSet)
+    return {EventClass::kSortedSet, adds ? "zadd" : "zrem"};
+  if (element.type == ValueType::kStream)
+    return {EventClass::kStream, adds ? "xadd" : "xdel"};
+  if (kind == Kind::kPut) return {EventClass::kList, "lset"};
+  if (element.position == 0)
+    return {EventClass::kList, adds ? "lpush" : "lpop"};
+  return {EventClass::kList, adds ? "rpush" : "rpop"};
+}
+
 // The event of a change that has none of its own; empty: there is none.
 std::string DefaultEvent(const Change& change, bool record_has_events) {
   const auto event = [&](EventClass type, std::string_view name) {
@@ -30,6 +60,12 @@ std::string DefaultEvent(const Change& change, bool record_has_events) {
     return event(EventClass::kExpired, "expired");
   if (change.kind == ChangeKind::kEvicted)
     return event(EventClass::kEvicted, "evicted");
+  if (change.kind == ChangeKind::kElement &&
+      (!record_has_events ||
+       change.element.kind == ElementChange::Kind::kFieldExpired)) {
+    const auto [type, name] = EventOfElement(change);
+    return name.empty() ? "" : event(type, name);
+  }
   if (record_has_events) return {};
   if (change.kind == ChangeKind::kSet || change.kind == ChangeKind::kPatched)
     return event(EventClass::kString, "set");
@@ -97,12 +133,17 @@ void ForEachNotification(
         rest.begin(), rest.end(),
         [index](const Change& change) { return change.index != index; });
     const bool has_events = std::any_of(rest.begin(), end, IsEvent);
+    std::string last;
     for (const Change& change : std::span(rest.begin(), end)) {
-      ForEachMessage(
-          IsEvent(change) ? change.value : DefaultEvent(change, has_events),
-          letters, [&](std::string_view channel, std::string_view message) {
-            send(index, channel, message);
-          });
+      std::string event =
+          IsEvent(change) ? change.value : DefaultEvent(change, has_events);
+      // One for all the elements of a call.
+      if (change.kind == ChangeKind::kElement && event == last) continue;
+      last = std::move(event);
+      ForEachMessage(last, letters,
+                     [&](std::string_view channel, std::string_view message) {
+                       send(index, channel, message);
+                     });
     }
     rest = {end, rest.end()};
   }
