@@ -24,6 +24,7 @@
 #include "vigil/options.h"         // IWYU pragma: export
 #include "vigil/reason.h"          // IWYU pragma: export
 #include "vigil/recovery.h"        // IWYU pragma: export
+#include "vigil/set.h"             // IWYU pragma: export
 #include "vigil/status.h"          // IWYU pragma: export
 #include "vigil/transaction.h"     // IWYU pragma: export
 #include "vigil/values.h"          // IWYU pragma: export

@@ -156,7 +156,7 @@ uint64_t Tree::Scan(uint64_t cursor, uint64_t count,
 
 bool Tree::Put(std::string_view key, std::string_view value) {
   Position at = Seek(key);
-  Store(at, key, value);
+  if (!at.found() || ElementOf(at.entry).value != value) Store(at, key, value);
   return !at.found();
 }
 

@@ -44,8 +44,8 @@ class Tree {
 
   // --- By key: not in TreeOrder::kRank.
   std::optional<std::string_view> Find(std::string_view key) const;
-  bool Put(std::string_view key,
-           std::string_view value = {});  // true: it is new
+  // True: it is new. To put what is there already is no change.
+  bool Put(std::string_view key, std::string_view value = {});
   bool Erase(std::string_view key);       // true: it was there
   // The number of smaller keys. REQUIRES: TreeOrder::kKey.
   uint64_t LowerBound(std::string_view key) const;

@@ -12,6 +12,7 @@ namespace {
 struct RuleTable {
   RuleTable() {
     Add(HashRules());
+    Add(SetRules());
     Add(ListRules());
   }
   void Add(absl::Span<const Rule> rules) {

@@ -58,6 +58,7 @@ absl::Span<const Rule> AllRules();
 
 // Each is in the file of its type.
 absl::Span<const Rule> HashRules();
+absl::Span<const Rule> SetRules();
 absl::Span<const Rule> ListRules();
 
 }  // namespace vigil::engine

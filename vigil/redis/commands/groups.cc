@@ -9,15 +9,6 @@ namespace {
 
 void AddMissingTypes(CommandTable& table) {
   table.AddMissing(
-      "hdel hexists hget hgetall hincrby hincrbyfloat hkeys hlen hmget hmset "
-      "hrandfield hscan hset hsetnx hstrlen hvals",
-      "Vigil has no hashes yet");
-  table.AddMissing(
-      "sadd scard sdiff sdiffstore sinter sintercard sinterstore sismember "
-      "smembers smismember smove spop srandmember srem sscan sunion "
-      "sunionstore",
-      "Vigil has no sets yet");
-  table.AddMissing(
       "bzmpop bzpopmax bzpopmin zadd zcard zcount zdiff zdiffstore zincrby "
       "zinter zintercard zinterstore zlexcount zmpop zmscore zpopmax zpopmin "
       "zrandmember zrange zrangebylex zrangebyscore zrangestore zrank zrem "
@@ -40,6 +31,9 @@ void AddAllCommands(CommandTable& table) {
   AddSubscribeCommands(table);
   AddStringCommands(table);
   AddBitmapCommands(table);
+  AddHashCommands(table);
+  AddHashExpiryCommands(table);
+  AddSetCommands(table);
   AddListCommands(table);
   AddKeyCommands(table);
   AddDatabaseCommands(table);

@@ -14,6 +14,25 @@
 
 namespace vigil::redis {
 
+inline std::nullopt_t Refuse(Call& call, std::string_view error) {
+  call.reply.Error(error);
+  return std::nullopt;
+}
+
+// Replies with the number that a handle has returned, or its error. True: it is above 0.
+template <typename T>
+bool ReplyCount(Call& call, const absl::StatusOr<T>& result) {
+  if (!call.Check(result)) return false;
+  int64_t count = 0;
+  if constexpr (requires { result->value; }) {
+    count = static_cast<int64_t>(result->value);
+  } else {
+    count = static_cast<int64_t>(*result);
+  }
+  call.reply.Integer(count);
+  return count > 0;
+}
+
 struct TimeUnit {
   int64_t milliseconds;
   bool relative;  // from now, not from 1970
@@ -51,6 +70,11 @@ bool DeleteKey(Call& call, std::string_view key);
 
 // After a removal from a collection: `del`, if that was the last element.
 void NotifyIfEmptied(Call& call, std::string_view key);
+inline void NotifyRemoval(Call& call, EventClass type, std::string_view event,
+                          std::string_view key) {
+  call.Notify(type, event, key);
+  NotifyIfEmptied(call, key);
+}
 
 // Whether a value may have `size` bytes from `offset` on.
 bool CheckLength(Call& call, uint64_t offset, size_t size);

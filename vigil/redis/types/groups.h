@@ -9,6 +9,9 @@ namespace vigil::redis {
 void AddKeyCommands(CommandTable& table);
 void AddStringCommands(CommandTable& table);
 void AddBitmapCommands(CommandTable& table);
+void AddHashCommands(CommandTable& table);
+void AddHashExpiryCommands(CommandTable& table);
+void AddSetCommands(CommandTable& table);
 void AddListCommands(CommandTable& table);
 
 }  // namespace vigil::redis

@@ -5,6 +5,7 @@
 #include <string>
 
 #include "vigil/redis/resp/text.h"
+#include "vigil/redis/types/arguments.h"
 
 namespace vigil::redis {
 namespace {
@@ -20,18 +21,13 @@ std::optional<uint64_t> ParseScanCursor(std::string_view text) {
   return cursor;
 }
 
-std::nullopt_t RefuseArgument(Call& call, std::string_view error) {
-  call.reply.Error(error);
-  return std::nullopt;
-}
-
 }  // namespace
 
 std::optional<ScanArguments> ParseScan(Call& call,
                                        std::optional<ValueType> collection) {
   size_t i = collection ? 2 : 1;
   const std::optional<uint64_t> cursor = ParseScanCursor(call[i]);
-  if (!cursor) return RefuseArgument(call, "ERR invalid cursor");
+  if (!cursor) return Refuse(call, "ERR invalid cursor");
   ScanArguments scan;
   scan.cursor = *cursor;
   if (collection) {
@@ -50,10 +46,10 @@ std::optional<ScanArguments> ParseScan(Call& call,
     } else if (has_value && Is(call[i], "count")) {
       const std::optional<int64_t> count = call.Integer(++i);
       if (!count) return std::nullopt;
-      if (*count < 1) return RefuseArgument(call, kSyntaxError);
+      if (*count < 1) return Refuse(call, kSyntaxError);
       scan.count = static_cast<uint64_t>(*count);
     } else {
-      return RefuseArgument(call, kSyntaxError);
+      return Refuse(call, kSyntaxError);
     }
   }
   return scan;
@@ -64,19 +60,33 @@ void BeginScanReply(Call& call, uint64_t cursor) {
   call.reply.Bulk(std::to_string(cursor));
 }
 
+void ReplyScanOfNames(Call& call,
+                      const absl::StatusOr<MemberPage<std::string>>& page) {
+  if (!call.Check(page)) return;
+  BeginScanReply(call, page->cursor);
+  call.reply.Bulks(page->items);
+}
+
 std::optional<SampleOptions> ParseSample(Call& call, std::string_view with) {
   if (call.size() == 2) return SampleOptions{};
   const std::optional<int64_t> count = call.Integer(2);
   if (!count) return std::nullopt;
   if (*count == INT64_MIN)
-    return RefuseArgument(call,
-                          "ERR value is out of range, value must between "
-                          "-9223372036854775807 and 9223372036854775807");
+    return Refuse(call,
+                  "ERR value is out of range, value must between "
+                  "-9223372036854775807 and 9223372036854775807");
   if (call.size() > 4 || (call.size() == 4 && !Is(call[3], with)))
-    return RefuseArgument(call, kSyntaxError);
+    return Refuse(call, kSyntaxError);
   if (call.size() == 4 && std::abs(*count) > INT64_MAX / 2)
-    return RefuseArgument(call, "ERR value is out of range");
+    return Refuse(call, "ERR value is out of range");
   return SampleOptions{static_cast<uint64_t>(std::abs(*count)), *count < 0};
+}
+
+void ReplySampleOfNames(Call& call,
+                        const absl::StatusOr<std::vector<std::string>>& names) {
+  if (!call.Check(names)) return;
+  if (call.size() > 2) return call.reply.Bulks(*names);
+  names->empty() ? call.reply.Null() : call.reply.Bulk(names->front());
 }
 
 }  // namespace vigil::redis

@@ -5,7 +5,9 @@
 
 #include <cstdint>
 #include <optional>
+#include <string>
 #include <string_view>
+#include <vector>
 
 #include "vigil/members.h"
 #include "vigil/redis/dispatch/call.h"
@@ -21,9 +23,13 @@ std::optional<ScanArguments> ParseScan(Call& call,
                                        std::optional<ValueType> collection);
 // The array of the elements must follow.
 void BeginScanReply(Call& call, uint64_t cursor);
+void ReplyScanOfNames(Call& call,
+                      const absl::StatusOr<MemberPage<std::string>>& page);
 
 // "key [count [with]]". `with` is a keyword in lower case, such as "withscores".
 std::optional<SampleOptions> ParseSample(Call& call, std::string_view with);
+void ReplySampleOfNames(Call& call,
+                        const absl::StatusOr<std::vector<std::string>>& names);
 
 }  // namespace vigil::redis
 

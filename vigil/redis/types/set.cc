@@ -1,0 +1,150 @@
+// The commands of sets.
+#include "vigil/set.h"
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "vigil/redis/resp/text.h"
+#include "vigil/redis/types/arguments.h"
+#include "vigil/redis/types/groups.h"
+#include "vigil/redis/types/members.h"
+
+namespace vigil::redis {
+namespace {
+
+SetHandle<> SetOf(Call& call, size_t i = 1) {
+  return call.data().UnorderedSet(call.Key(i));
+}
+
+// Each counts as looked up.
+Arguments OtherSets(Call& call, size_t begin, size_t end) {
+  for (size_t i = begin; i < end; ++i) call.Key(i);
+  return call.arguments.subspan(begin, end - begin);
+}
+
+void ReplyAsSet(Call& call, const std::vector<std::string>& members) {
+  call.reply.Set(members.size());
+  for (const std::string& member : members) call.reply.Bulk(member);
+}
+
+void SAdd(Call& call) {
+  if (ReplyCount(call, SetOf(call).AddMany(call.arguments.subspan(2))))
+    call.Notify(EventClass::kSet, "sadd", call[1]);
+}
+
+void SRem(Call& call) {
+  if (ReplyCount(call, SetOf(call).RemoveMany(call.arguments.subspan(2))))
+    NotifyRemoval(call, EventClass::kSet, "srem", call[1]);
+}
+
+void SMove(Call& call) {
+  const bool was_there = SetOf(call, 2).Contains(call[3]).value_or(false);
+  if (!ReplyCount(call, SetOf(call).MoveTo(call[2], call[3])) ||
+      call[1] == call[2])
+    return;
+  NotifyRemoval(call, EventClass::kSet, "srem", call[1]);
+  if (!was_there) call.Notify(EventClass::kSet, "sadd", call[2]);
+}
+
+void SPop(Call& call) {
+  if (call.size() > 3) return call.reply.Error(kSyntaxError);
+  const bool many = call.size() == 3;
+  const int64_t count = many ? ParseInteger(call[2]).value_or(-1) : 1;
+  if (count < 0)
+    return call.reply.Error("ERR value is out of range, must be positive");
+  const auto popped = SetOf(call).PopMany(static_cast<uint64_t>(count));
+  if (!call.Check(popped)) return;
+  const std::vector<std::string>& members = popped->value;
+  if (!members.empty()) NotifyRemoval(call, EventClass::kSet, "spop", call[1]);
+  if (many) return ReplyAsSet(call, members);
+  members.empty() ? call.reply.Null() : call.reply.Bulk(members[0]);
+}
+
+void SCard(Call& call) { ReplyCount(call, SetOf(call).Size()); }
+
+void SIsMember(Call& call) { ReplyCount(call, SetOf(call).Contains(call[2])); }
+
+void SMIsMember(Call& call) {
+  const auto found = SetOf(call).ContainsMany(call.arguments.subspan(2));
+  if (!call.Check(found)) return;
+  call.reply.Array(found->size());
+  for (const bool each : *found) call.reply.Integer(each);
+}
+
+void SScan(Call& call) {
+  if (const auto scan = ParseScan(call, ValueType::kSet))
+    ReplyScanOfNames(call, SetOf(call).Scan(*scan));
+}
+
+void SRandMember(Call& call) {
+  if (call.size() > 3) return call.reply.Error(kSyntaxError);
+  if (const auto sample = ParseSample(call, {}))
+    ReplySampleOfNames(call, SetOf(call).Sample(*sample));
+}
+
+template <auto combine>
+void SCombine(Call& call) {
+  const auto members = (SetOf(call).*combine)(OtherSets(call, 2, call.size()));
+  if (call.Check(members)) ReplyAsSet(call, *members);
+}
+
+template <auto store>
+void SStore(Call& call) {
+  const bool existed = call.Inspect(call[1]).has_value();
+  const auto size = (SetOf(call).*store)(call.arguments.subspan(2), {});
+  if (ReplyCount(call, size)) {
+    call.Notify(EventClass::kSet, call.command.name, call[1]);
+  } else if (size.ok() && existed) {
+    call.Notify(EventClass::kGeneric, "del", call[1]);
+  }
+}
+
+void SInterCard(Call& call) {
+  const int64_t keys = ParseInteger(call[1]).value_or(0);
+  if (keys < 1) return call.reply.Error("ERR numkeys should be greater than 0");
+  const size_t end = 2 + static_cast<size_t>(keys);
+  if (end > call.size())
+    return call.reply.Error(
+        "ERR Number of keys can't be greater than number of args");
+  int64_t limit = 0;
+  for (size_t i = end; i < call.size(); i += 2) {
+    if (!Is(call[i], "limit") || i + 1 == call.size())
+      return call.reply.Error(kSyntaxError);
+    limit = ParseInteger(call[i + 1]).value_or(-1);
+    if (limit < 0) return call.reply.Error("ERR LIMIT can't be negative");
+  }
+  ReplyCount(call, SetOf(call, 2).IntersectionSize(
+                       OtherSets(call, 3, end), static_cast<uint64_t>(limit)));
+}
+
+}  // namespace
+
+void AddSetCommands(CommandTable& table) {
+  using Sets = SetHandle<>;
+  constexpr KeyRange kKey{1, 1, 1}, kKeys{1, -1, 1};
+  constexpr uint32_t kGrows = kWrite | kDenyOom;
+  table.Add(
+      "set",
+      {
+          {"sadd", -3, kGrows | kFast, SAdd, kKey},
+          {"scard", 2, kReadOnly | kFast, SCard, kKey},
+          {"sdiff", -2, kReadOnly, SCombine<&Sets::Difference>, kKeys},
+          {"sdiffstore", -3, kGrows, SStore<&Sets::StoreDifference>, kKeys},
+          {"sinter", -2, kReadOnly, SCombine<&Sets::Intersection>, kKeys},
+          {"sintercard", -3, kReadOnly, SInterCard, KeySpec::Counted(1)},
+          {"sinterstore", -3, kGrows, SStore<&Sets::StoreIntersection>, kKeys},
+          {"sismember", 3, kReadOnly | kFast, SIsMember, kKey},
+          {"smembers", 2, kReadOnly, SCombine<&Sets::Intersection>, kKey},
+          {"smismember", -3, kReadOnly | kFast, SMIsMember, kKey},
+          {"smove", 4, kWrite | kFast, SMove, {1, 2, 1}},
+          {"spop", -2, kWrite | kFast, SPop, kKey},
+          {"srandmember", -2, kReadOnly, SRandMember, kKey},
+          {"srem", -3, kWrite | kFast, SRem, kKey},
+          {"sscan", -3, kReadOnly, SScan, kKey},
+          {"sunion", -2, kReadOnly, SCombine<&Sets::Union>, kKeys},
+          {"sunionstore", -3, kGrows, SStore<&Sets::StoreUnion>, kKeys},
+      });
+}
+
+}  // namespace vigil::redis
