@@ -20,6 +20,7 @@
 #define VIGIL_HANDLE_H_
 
 #include <functional>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <type_traits>
@@ -135,12 +136,14 @@ class Handle {
   KeyName key() const { return {key_, database_}; }
 
  protected:
-  // A rule, and the keys that it gets after that of the handle, in the same database.
+  // A rule, and the keys that it gets after that of the handle.
   struct Rule {
-    Rule(const char* called, absl::Span<const std::string_view> with = {})
-        : name(called), keys(with) {}  // NOLINT
+    Rule(const char* called, absl::Span<const std::string_view> with = {},
+         std::optional<int> in = {})
+        : name(called), keys(with), database(in) {}  // NOLINT
     std::string_view name;
     absl::Span<const std::string_view> keys;
+    std::optional<int> database;  // of `keys`; nullopt: that of the handle
   };
 
   // Becomes the result that the calling method declares.
@@ -186,7 +189,9 @@ class Handle {
     request.tuple.reserve(kUsualBytes);
     internal::Pack(request.tuple, rule.name);
     for (const std::string_view other : rule.keys)
-      internal::Pack(request.tuple, std::tuple(true, other, database_));
+      internal::Pack(
+          request.tuple,
+          std::tuple(true, other, rule.database.value_or(database_)));
     internal::Pack(request.tuple, false);
     (internal::Pack(request.tuple, arguments), ...);
     return {*this, std::move(request)};

@@ -14,6 +14,7 @@
 #include "vigil/freshness.h"       // IWYU pragma: export
 #include "vigil/hash.h"            // IWYU pragma: export
 #include "vigil/info.h"            // IWYU pragma: export
+#include "vigil/key.h"             // IWYU pragma: export
 #include "vigil/list.h"            // IWYU pragma: export
 #include "vigil/members.h"         // IWYU pragma: export
 #include "vigil/metrics.h"         // IWYU pragma: export

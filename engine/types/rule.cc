@@ -14,6 +14,7 @@ struct RuleTable {
     Add(HashRules());
     Add(SetRules());
     Add(ListRules());
+    Add(KeyRules());
   }
   void Add(absl::Span<const Rule> rules) {
     all.insert(all.end(), rules.begin(), rules.end());

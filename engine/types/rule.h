@@ -57,6 +57,7 @@ struct RuleCall {
 absl::Span<const Rule> AllRules();
 
 // Each is in the file of its type.
+absl::Span<const Rule> KeyRules();
 absl::Span<const Rule> HashRules();
 absl::Span<const Rule> SetRules();
 absl::Span<const Rule> ListRules();

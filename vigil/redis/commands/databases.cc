@@ -12,6 +12,7 @@
 #include "vigil/redis/dispatch/call.h"
 #include "vigil/redis/resp/text.h"
 #include "vigil/redis/session/session.h"
+#include "vigil/redis/types/arguments.h"
 
 namespace vigil::redis {
 namespace {
@@ -35,10 +36,11 @@ void RandomKey(Call& call) {
 
 // ScanOptions take an empty pattern for none. In Redis it matches the empty key.
 ScanPage ScanMatching(Call& call, uint64_t cursor, std::string_view pattern,
-                      size_t count) {
+                      size_t count, std::optional<ValueType> type = {}) {
   ScanPage page =
       call.data().Scan({.cursor = cursor,
                         .pattern = std::string(pattern == "*" ? "" : pattern),
+                        .type = type,
                         .count = count,
                         .database = call.database()});
   if (pattern.empty())
@@ -57,6 +59,13 @@ void Keys(Call& call) {
   call.reply.Bulks(keys);
 }
 
+std::optional<ValueType> TypeNamed(std::string_view name) {
+  for (size_t i = 0; i < std::size(kTypeNames); ++i) {
+    if (Is(name, kTypeNames[i])) return static_cast<ValueType>(i);
+  }
+  return std::nullopt;
+}
+
 void Scan(Call& call) {
   uint64_t cursor = 0;
   // As strtoul, by which Redis reads it, this takes a sign and the empty string.
@@ -66,7 +75,8 @@ void Scan(Call& call) {
   if (const auto read = std::from_chars(call[1].data() + has_sign, end, cursor);
       read.ec == std::errc::result_out_of_range || read.ptr != end)
     return call.reply.Error("ERR invalid cursor");
-  std::string_view pattern = "*", type = "string";
+  std::string_view pattern = "*";
+  std::optional<std::string_view> type;
   std::optional<int64_t> count = 10;
   for (size_t i = 2; i < call.size(); i += 2) {
     if (i + 1 == call.size()) return call.reply.Error(kSyntaxError);
@@ -80,10 +90,11 @@ void Scan(Call& call) {
       return call.reply.Error(kSyntaxError);
     }
   }
-  const ScanPage page =
-      Is(type, "string")
-          ? ScanMatching(call, cursor, pattern, static_cast<size_t>(*count))
-          : ScanPage{};
+  const auto known = type ? TypeNamed(*type) : std::nullopt;
+  const ScanPage page = type && !known
+                            ? ScanPage{}
+                            : ScanMatching(call, cursor, pattern,
+                                           static_cast<size_t>(*count), known);
   call.reply.Array(2);
   call.reply.Bulk(std::to_string(page.cursor));
   call.reply.Bulks(page.keys);

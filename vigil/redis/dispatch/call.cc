@@ -33,8 +33,7 @@ std::string ErrorOf(const absl::Status& status) {
     case Reason::kNotAFloat:
       return "ERR value is not a valid float";
     case Reason::kWrongType:
-      return "WRONGTYPE Operation against a key holding the wrong kind of "
-             "value";
+      return std::string(kWrongTypeError);
     case Reason::kTooLarge:
     case Reason::kNone:
       break;
@@ -101,11 +100,6 @@ std::optional<KeyInfo> Call::Inspect(std::string_view key) {
   std::optional<KeyInfo> info = data().Inspect(key, {database()});
   OnLookup(key, info.has_value());
   return info;
-}
-
-size_t Call::SizeOf(std::string_view key) {
-  const std::optional<KeyInfo> info = Inspect(key);
-  return info ? info->size : 0;
 }
 
 void Call::OnLookup(std::string_view key, bool hit) {

@@ -1,8 +1,7 @@
 // Call: what a command is written against: its arguments, its reply, and the data.
 //
-//   void Strlen(Call& call) {
-//     const auto value = call.Get(call[1]);
-//     call.reply.Integer(value ? value->data.size() : 0);
+//   void Exists(Call& call) {
+//     call.reply.Integer(call.Inspect(call[1]).has_value());
 //   }
 //
 // A data command (command_table.h) is written once, and runs alone, in EXEC or in a
@@ -40,6 +39,8 @@ class Session;
 inline constexpr std::string_view kSyntaxError = "ERR syntax error";
 inline constexpr std::string_view kNotAnIntegerError =
     "ERR value is not an integer or out of range";
+inline constexpr std::string_view kWrongTypeError =
+    "WRONGTYPE Operation against a key holding the wrong kind of value";
 inline constexpr std::string_view kReadOnlyError =
     "READONLY You can't write against a read only replica.";
 inline constexpr std::string_view kOutOfMemoryError =
@@ -133,16 +134,10 @@ class Call {
   void Block(absl::Duration timeout, std::vector<std::string> again = {}) {
     context_.effects.block = {timeout, std::move(again)};
   }
-  // In the selected database. Both count as a hit or a miss of the keyspace if the
+  // A key of any type in the selected database. Both count as a hit or a miss if the
   // command is kReadOnly. The view ends with the command.
   std::optional<ValueView> Get(std::string_view key);
   std::optional<KeyInfo> Inspect(std::string_view key);
-  // Like Get, for commands that use a part of a value which may be large: its size,
-  // 0 if there is none. Bytes() then reads that part.
-  size_t SizeOf(std::string_view key);
-  std::string Bytes(std::string_view key, uint64_t offset, uint64_t length) {
-    return data().GetRange(key, offset, length, {database()}).value_or("");
-  }
 
   // A keyspace notification, if they are on. One of a data type is preceded by `new`
   // if this command has made the key.

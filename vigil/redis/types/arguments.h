@@ -76,6 +76,18 @@ inline void NotifyRemoval(Call& call, EventClass type, std::string_view event,
   NotifyIfEmptied(call, key);
 }
 
+// As TYPE answers, in the order of ValueType.
+inline constexpr std::string_view kTypeNames[] = {"string", "list", "set",
+                                                  "zset",   "hash", "stream"};
+
+// Whether what Call::Get or Call::Inspect has found, if anything, is a string.
+template <typename Found>
+bool CheckString(Call& call, const std::optional<Found>& found) {
+  if (!found || found->type == ValueType::kString) return true;
+  call.reply.Error(kWrongTypeError);
+  return false;
+}
+
 // Whether a value may have `size` bytes from `offset` on.
 bool CheckLength(Call& call, uint64_t offset, size_t size);
 

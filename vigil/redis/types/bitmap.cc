@@ -45,6 +45,12 @@ std::string_view BytesOf(Call& call, std::string_view key) {
   return call.Get(key).value_or(ValueView{}).data;
 }
 
+std::string BytesAt(Call& call, size_t offset, size_t size) {
+  return call.data()
+      .GetRange(call[1], offset, size, {call.database()})
+      .value_or("");
+}
+
 // With a `width`, "#3" is the offset of the fourth field of that width.
 std::optional<int64_t> ParseBitOffset(Call& call, size_t i, int width = 0) {
   const bool in_fields = width > 0 && call[i].starts_with('#');
@@ -60,8 +66,8 @@ void GetBit(Call& call) {
   const auto offset = ParseBitOffset(call, 2);
   if (!offset) return;
   const auto at = static_cast<size_t>(*offset / 8);
-  call.reply.Integer(at < call.SizeOf(call[1]) &&
-                     BitAt(call.Bytes(call[1], at, 1), *offset % 8));
+  if (!CheckString(call, call.Inspect(call[1]))) return;
+  call.reply.Integer(BitAt(BytesAt(call, at, 1), *offset % 8));
 }
 
 void SetBit(Call& call) {
@@ -71,8 +77,9 @@ void SetBit(Call& call) {
     return call.reply.Error("ERR bit is not an integer or out of range");
   const bool bit = call[3] == "1";
   const auto at = static_cast<size_t>(*offset / 8);
+  if (!CheckString(call, call.Inspect(call[1]))) return;
   if (!CheckLength(call, at, 1)) return;
-  std::string byte = call.Bytes(call[1], at, 1);
+  std::string byte = BytesAt(call, at, 1);
   const bool former = BitAt(byte, *offset % 8);
   if (former != bit || byte.empty()) {
     byte.resize(1);
@@ -113,6 +120,7 @@ std::optional<uint64_t> WordAt(std::string_view bytes, int64_t bit,
 void BitCount(Call& call) {
   const auto value = call.Get(call[1]);
   if (!value) return call.reply.Integer(0);
+  if (!CheckString(call, value)) return;
   if (call.size() == 3 || call.size() > 5)
     return call.reply.Error(kSyntaxError);
   std::optional<int64_t> start = 0, end = -1;
@@ -140,6 +148,7 @@ void BitPos(Call& call) {
   const bool wanted = *number == 1;
   const auto value = call.Get(call[1]);
   if (!value) return call.reply.Integer(wanted ? -1 : 0);
+  if (!CheckString(call, value)) return;
   if (call.size() > 6) return call.reply.Error(kSyntaxError);
   std::optional<int64_t> start = 0, end = -1;
   if (call.size() > 3 && !(start = call.Integer(3))) return;
@@ -184,6 +193,9 @@ void BitOp(Call& call) {
   } else {
     result = BytesOf(call, call[3]);
     for (char& byte : result) byte = static_cast<char>(~byte);
+  }
+  for (const std::string_view key : call.arguments.subspan(3)) {
+    if (!CheckString(call, call.Inspect(key))) return;
   }
   if (!result.empty()) {
     if (!call.Check(
@@ -298,7 +310,7 @@ class ByteEdits {
   bool empty() const { return edits_.empty(); }
   // With zero bytes beyond the end.
   std::string Read(size_t offset, size_t size) const {
-    std::string bytes = call_.Bytes(call_[1], offset, size);
+    std::string bytes = BytesAt(call_, offset, size);
     bytes.resize(size);
     for (auto edit = edits_.lower_bound(offset);
          edit != edits_.end() && edit->first < offset + size; ++edit)
@@ -341,7 +353,9 @@ void BitField(Call& call) {
   if (written_bytes > 0 && call.command.has(kReadOnly))
     return call.reply.Error("ERR BITFIELD_RO only supports the GET subcommand");
   if (!CheckLength(call, 0, written_bytes)) return;
-  const size_t size = call.SizeOf(call[1]);
+  const auto key = call.Inspect(call[1]);
+  if (!CheckString(call, key)) return;
+  const size_t size = key ? key->size : 0;
   // Read first and written last: a read after a write would copy the whole value.
   ByteEdits bytes(call);
   if (written_bytes > size)

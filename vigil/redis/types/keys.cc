@@ -5,6 +5,7 @@
 #include <optional>
 #include <string>
 
+#include "vigil/key.h"
 #include "vigil/redis/dispatch/call.h"
 #include "vigil/redis/resp/text.h"
 #include "vigil/redis/types/arguments.h"
@@ -12,9 +13,6 @@
 
 namespace vigil::redis {
 namespace {
-
-constexpr std::string_view kSameObjectError =
-    "ERR source and destination objects are the same";
 
 void Del(Call& call) {
   int64_t deleted = 0;
@@ -37,7 +35,8 @@ void Exists(Call& call) {
 }
 
 void Type(Call& call) {
-  call.reply.Status(call.Inspect(call[1]) ? "string" : "none");
+  const auto key = call.Inspect(call[1]);
+  call.reply.Status(key ? kTypeNames[static_cast<size_t>(key->type)] : "none");
 }
 
 template <const TimeUnit& unit>
@@ -107,55 +106,39 @@ void Rename(Call& call) {
   if_absent ? call.reply.Integer(renamed->applied) : call.reply.Ok();
 }
 
-// Copies the key of argument 1, and returns whether it did; nullopt: it has replied
-// with an error.
-std::optional<bool> CopyTo(Call& call, std::string_view key, int database,
-                           When when) {
-  if (key == call[1] && database == call.database()) {
-    call.reply.Error(kSameObjectError);
-    return std::nullopt;
-  }
-  const auto value = call.Get(call[1]);
-  if (!value) return false;
-  const auto set = call.data().Set(
-      key, value->data,
-      {.expires_at = value->expires_at, .when = when, .database = database});
-  if (!call.Check(set)) return std::nullopt;
-  if (set->applied) call.Notify(EventClass::kNew, "new", key, database);
-  return set->applied;
-}
-
 void Copy(Call& call) {
   std::optional<int> database = call.database();
-  When when = When::kIfAbsent;
+  CopyOptions options;
   for (size_t i = 3; i < call.size(); ++i) {
     if (Is(call[i], "replace")) {
-      when = When::kAlways;
+      options.replace = true;
     } else if (!Is(call[i], "db") || i + 1 == call.size()) {
       return call.reply.Error(kSyntaxError);
     } else if (!(database = call.Database(++i))) {
       return;
     }
   }
-  const auto copied = CopyTo(call, call[2], *database, when);
-  if (!copied) return;
-  if (*copied) call.Notify(EventClass::kGeneric, "copy_to", call[2], *database);
-  call.reply.Integer(*copied);
+  const auto copied =
+      call.data().Key(call.Key(1)).CopyTo({call[2], *database}, options);
+  if (!call.Check(copied)) return;
+  if (copied->value) {
+    call.Notify(EventClass::kNew, "new", call[2], *database);
+    call.Notify(EventClass::kGeneric, "copy_to", call[2], *database);
+  }
+  call.reply.Integer(copied->value);
 }
 
 void Move(Call& call) {
   const auto database = call.Database(2);
   if (!database) return;
-  const auto copied = CopyTo(call, call[1], *database, When::kIfAbsent);
-  if (!copied) return;
-  if (*copied) {
-    const auto gone =
-        call.data().Delete(call[1], {.database = call.database()});
-    if (!call.Check(gone)) return call.Abort(ErrorOf(gone.status()));
+  const auto moved = call.data().Key(call.Key(1)).MoveTo({call[1], *database});
+  if (!call.Check(moved)) return;
+  if (moved->value) {
+    call.Notify(EventClass::kNew, "new", call[1], *database);
     call.Notify(EventClass::kGeneric, "move_from", call[1]);
     call.Notify(EventClass::kGeneric, "move_to", call[1], *database);
   }
-  call.reply.Integer(*copied);
+  call.reply.Integer(moved->value);
 }
 
 // What Redis would answer after a SET of this value.

@@ -69,6 +69,11 @@ void ReplyRuns(Reply& reply, const std::vector<CommonRun>& runs,
 
 void Lcs(Call& call) {
   Reply& reply = call.reply;
+  for (const std::string_view key : {call[1], call[2]}) {
+    if (call.data().Inspect(key, {call.database()}).value_or(KeyInfo{}).type !=
+        ValueType::kString)
+      return reply.Error("ERR The specified keys must contain string values");
+  }
   bool length = false, indexes = false, with_size = false;
   int64_t size_min = 0;
   for (size_t i = 3; i < call.size(); ++i) {

@@ -15,7 +15,23 @@ namespace vigil::redis {
 namespace {
 
 void ReplyValue(Reply& reply, const std::optional<ValueView>& value) {
-  value ? reply.Bulk(value->data) : reply.Null();
+  value && value->type == ValueType::kString ? reply.Bulk(value->data)
+                                             : reply.Null();
+}
+
+// Of the key of argument 1; 0 if there is none. nullopt: it has replied with an error.
+// Unlike Call::Get, these two do not copy a value that the transaction has written.
+std::optional<size_t> StringSize(Call& call) {
+  const auto key = call.Inspect(call[1]);
+  if (!CheckString(call, key)) return std::nullopt;
+  return key ? key->size : 0;
+}
+
+// REQUIRES: the key is not a collection.
+std::string StringPart(Call& call, uint64_t offset, uint64_t length) {
+  return call.data()
+      .GetRange(call[1], offset, length, {call.database()})
+      .value_or("");
 }
 
 // The options of SET and GETEX.
@@ -80,6 +96,7 @@ std::optional<bool> Store(Call& call, std::string_view key,
   if (!ResolveExpiry(call, options)) return std::nullopt;
   std::optional<ValueView> former;
   if (options.get) former = call.Get(key);
+  if (!CheckString(call, former)) return std::nullopt;
   const auto set = call.data().Set(key, value,
                                    {.expires_at = options.expires_at,
                                     .keep_ttl = options.keep_ttl,
@@ -113,10 +130,14 @@ void SetEx(Call& call) {
 
 void GetSet(Call& call) { Store(call, call[1], call[2], {.get = true}); }
 
-void Get(Call& call) { ReplyValue(call.reply, call.Get(call[1])); }
+void Get(Call& call) {
+  const auto value = call.Get(call[1]);
+  if (CheckString(call, value)) ReplyValue(call.reply, value);
+}
 
 void GetDel(Call& call) {
   const auto value = call.Get(call[1]);
+  if (!CheckString(call, value)) return;
   if (!value || DeleteKey(call, call[1])) ReplyValue(call.reply, value);
 }
 
@@ -125,7 +146,7 @@ void GetEx(Call& call) {
   if (!options) return;
   const auto value = call.Get(call[1]);
   if (!value) return call.reply.Null();
-  if (!ResolveExpiry(call, *options)) return;
+  if (!CheckString(call, value) || !ResolveExpiry(call, *options)) return;
   if ((options->unit || options->persist) &&
       !SetExpiry(call, call[1], options->expires_at))
     return;
@@ -178,6 +199,7 @@ void DecrBy(Call& call) {
 // Not Transaction::IncrementFloat, whose delta has only the digits of a double.
 void IncrByFloat(Call& call) {
   const auto present = call.Get(call[1]);
+  if (!CheckString(call, present)) return;
   const auto value = ParseDecimal(present ? present->data : "0");
   const auto delta = ParseDecimal(call[2]);
   if (!value || !delta)
@@ -194,7 +216,8 @@ void IncrByFloat(Call& call) {
 }
 
 void Append(Call& call) {
-  if (!CheckLength(call, call.SizeOf(call[1]), call[2].size())) return;
+  const auto size = StringSize(call);
+  if (!size || !CheckLength(call, *size, call[2].size())) return;
   const auto appended =
       call.data().Append(call[1], call[2], {.database = call.database()});
   if (!call.Check(appended)) return;
@@ -203,8 +226,10 @@ void Append(Call& call) {
 }
 
 void Strlen(Call& call) {
-  call.reply.Integer(static_cast<int64_t>(call.SizeOf(call[1])));
-  call.Bytes(call[1], 0, 0);  // as in Redis, the key counts as used
+  const auto size = StringSize(call);
+  if (!size) return;
+  call.reply.Integer(static_cast<int64_t>(*size));
+  StringPart(call, 0, 0);  // as in Redis, the key counts as used
 }
 
 void SetRange(Call& call) {
@@ -213,7 +238,7 @@ void SetRange(Call& call) {
   if (*offset < 0) return call.reply.Error("ERR offset is out of range");
   if (call[3].empty()) return Strlen(call);
   const auto at = static_cast<uint64_t>(*offset);
-  if (!CheckLength(call, at, call[3].size())) return;
+  if (!StringSize(call) || !CheckLength(call, at, call[3].size())) return;
   const auto written =
       call.data().SetRange(call[1], at, call[3], {.database = call.database()});
   if (!call.Check(written)) return;
@@ -226,12 +251,14 @@ void GetRange(Call& call) {
   if (!start) return;
   const auto end = call.Integer(3);
   if (!end) return;
+  const auto size = StringSize(call);
+  if (!size) return;
   const IndexRange range =
-      ClampRange(*start, *end, static_cast<int64_t>(call.SizeOf(call[1])));
+      ClampRange(*start, *end, static_cast<int64_t>(*size));
   if (range.empty() || (*end < 0 && *start < 0 && *start > *end))
     return call.reply.Bulk("");
   call.reply.Bulk(
-      call.Bytes(call[1], static_cast<size_t>(range.first),
+      StringPart(call, static_cast<size_t>(range.first),
                  static_cast<size_t>(range.last - range.first + 1)));
 }
 
