@@ -12,7 +12,8 @@ vigil_layer(vigil_base
 
 # Core and shell: no RocksDB.
 vigil_layer(vigil_engine
-  SOURCES *.cc */*.cc EXCEPT "/engine/(rocksdb|base)/[^/]+$|/engine/record/glob\\.cc$"
+  SOURCES *.cc */*.cc types/*/*.cc
+  EXCEPT "/engine/(rocksdb|base)/[^/]+$|/engine/record/glob\\.cc$"
   PUBLIC vigil_base)
 vigil_sources(vigil_engine SOURCES base/*.cc ONLY ${unique})
 

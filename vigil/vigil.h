@@ -12,6 +12,7 @@
 #include "vigil/client.h"          // IWYU pragma: export
 #include "vigil/dropped_writes.h"  // IWYU pragma: export
 #include "vigil/freshness.h"       // IWYU pragma: export
+#include "vigil/geo.h"             // IWYU pragma: export
 #include "vigil/hash.h"            // IWYU pragma: export
 #include "vigil/info.h"            // IWYU pragma: export
 #include "vigil/key.h"             // IWYU pragma: export
@@ -26,6 +27,7 @@
 #include "vigil/reason.h"          // IWYU pragma: export
 #include "vigil/recovery.h"        // IWYU pragma: export
 #include "vigil/set.h"             // IWYU pragma: export
+#include "vigil/sorted_set.h"      // IWYU pragma: export
 #include "vigil/status.h"          // IWYU pragma: export
 #include "vigil/transaction.h"     // IWYU pragma: export
 #include "vigil/values.h"          // IWYU pragma: export

@@ -13,6 +13,9 @@ struct RuleTable {
   RuleTable() {
     Add(HashRules());
     Add(SetRules());
+    Add(SortedSetRules());
+    Add(SortedSetAlgebraRules());
+    Add(GeoRules());
     Add(ListRules());
     Add(KeyRules());
   }

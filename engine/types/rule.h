@@ -60,6 +60,9 @@ absl::Span<const Rule> AllRules();
 absl::Span<const Rule> KeyRules();
 absl::Span<const Rule> HashRules();
 absl::Span<const Rule> SetRules();
+absl::Span<const Rule> SortedSetRules();
+absl::Span<const Rule> SortedSetAlgebraRules();
+absl::Span<const Rule> GeoRules();
 absl::Span<const Rule> ListRules();
 
 }  // namespace vigil::engine

@@ -27,7 +27,8 @@ BESIDE_THE_API = r'"(vigil/(redis/|server/|cli/|\w+\.h)|engine/(base/|record/glo
 # Within a layer, a folder includes only folders that stand before it. "" is the layer's own
 # folder: its coordinator, which uses all others; in vigil/ the API, which all others use.
 FOLDERS = {
-    "engine": ["base", "memory", "record", "tree", "mutation", "types", "stats", "storage",
+    "engine": ["base", "memory", "record", "tree", "mutation", "types", "types/sorted_set",
+               "stats", "storage",
                "keyspace", "log",
                "rocksdb/files", "rocksdb/wal", "rocksdb", "snapshot", "housekeeping", ""],
     "replication": ["protocol", "auth", "dns", "net", "core", "dropped", "stream", "rpc", ""],

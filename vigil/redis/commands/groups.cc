@@ -9,14 +9,6 @@ namespace {
 
 void AddMissingTypes(CommandTable& table) {
   table.AddMissing(
-      "bzmpop bzpopmax bzpopmin zadd zcard zcount zdiff zdiffstore zincrby "
-      "zinter zintercard zinterstore zlexcount zmpop zmscore zpopmax zpopmin "
-      "zrandmember zrange zrangebylex zrangebyscore zrangestore zrank zrem "
-      "zremrangebylex zremrangebyrank zremrangebyscore zrevrange "
-      "zrevrangebylex zrevrangebyscore zrevrank zscan zscore zunion "
-      "zunionstore",
-      "Vigil has no sorted sets yet");
-  table.AddMissing(
       "xack xadd xautoclaim xclaim xdel xgroup xinfo xlen xpending xrange "
       "xread xreadgroup xrevrange xsetid xtrim",
       "Vigil has no streams yet");
@@ -34,6 +26,8 @@ void AddAllCommands(CommandTable& table) {
   AddHashCommands(table);
   AddHashExpiryCommands(table);
   AddSetCommands(table);
+  AddSortedSetCommands(table);
+  AddGeoCommands(table);
   AddListCommands(table);
   AddKeyCommands(table);
   AddDatabaseCommands(table);

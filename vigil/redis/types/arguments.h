@@ -33,6 +33,18 @@ bool ReplyCount(Call& call, const absl::StatusOr<T>& result) {
   return count > 0;
 }
 
+// Runs `store`, which replaces `key` by a collection and returns its size. Replies and notifies.
+void StoreResult(Call& call, EventClass type, std::string_view event,
+                 std::string_view key, auto store) {
+  const bool existed = call.Inspect(key).has_value();
+  const auto size = store();
+  if (ReplyCount(call, size)) {
+    call.Notify(type, event, key);
+  } else if (size.ok() && existed) {
+    call.Notify(EventClass::kGeneric, "del", key);
+  }
+}
+
 struct TimeUnit {
   int64_t milliseconds;
   bool relative;  // from now, not from 1970

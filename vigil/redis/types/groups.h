@@ -12,6 +12,8 @@ void AddBitmapCommands(CommandTable& table);
 void AddHashCommands(CommandTable& table);
 void AddHashExpiryCommands(CommandTable& table);
 void AddSetCommands(CommandTable& table);
+void AddSortedSetCommands(CommandTable& table);
+void AddGeoCommands(CommandTable& table);
 void AddListCommands(CommandTable& table);
 
 }  // namespace vigil::redis

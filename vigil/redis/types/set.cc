@@ -91,13 +91,9 @@ void SCombine(Call& call) {
 
 template <auto store>
 void SStore(Call& call) {
-  const bool existed = call.Inspect(call[1]).has_value();
-  const auto size = (SetOf(call).*store)(call.arguments.subspan(2), {});
-  if (ReplyCount(call, size)) {
-    call.Notify(EventClass::kSet, call.command.name, call[1]);
-  } else if (size.ok() && existed) {
-    call.Notify(EventClass::kGeneric, "del", call[1]);
-  }
+  StoreResult(call, EventClass::kSet, call.command.name, call[1], [&] {
+    return (SetOf(call).*store)(call.arguments.subspan(2), {});
+  });
 }
 
 void SInterCard(Call& call) {

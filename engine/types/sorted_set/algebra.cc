@@ -1,0 +1,165 @@
+// The rules that combine sorted sets. An operand may also be a set, whose scores are all 1.
+#include <algorithm>
+#include <cmath>
+#include <cstdint>
+#include <optional>
+#include <span>
+#include <vector>
+
+#include "absl/container/flat_hash_map.h"
+#include "engine/types/sorted_set/sorted_set.h"
+
+namespace vigil::engine {
+namespace {
+
+struct ScoredOperand {
+  bool sorted() const { return collection->type() == ValueType::kSortedSet; }
+  Tree members() const { return collection->tree(0, TreeOrder::kHash); }
+  uint64_t size() const {
+    return sorted() ? SortedSet(*collection).size() : members().size();
+  }
+  std::optional<double> Score(std::string_view member) const {
+    if (sorted()) return SortedSet(*collection).Score(member);
+    return members().Find(member) ? std::optional(1.0) : std::nullopt;
+  }
+  void Visit(SortedSet::Visitor visit) const {
+    if (sorted()) return SortedSet(*collection).Visit({0, size()}, visit);
+    members().Visit([&](const Element& element) {
+      return visit({1, element.key});
+    });
+  }
+
+  Collection* collection;
+  double weight = 1;
+};
+
+// Its arguments are: operation, list of weights, aggregate.
+class ScoredCombination {
+ public:
+  // Of the keys from `first` on. If the rule has failed, it has no operands.
+  ScoredCombination(Invocation& op, size_t first)
+      : operation_(op.in.Integer()) {
+    std::vector<double> weights;
+    while (op.in.More()) weights.push_back(op.in.Real());
+    aggregate_ = op.in.Integer();
+    if (weights.empty()) weights.resize(op.key_count() - first, 1);
+    if (weights.size() != op.key_count() - first ||
+        std::ranges::any_of(weights, [](double w) { return std::isnan(w); })) {
+      op.Fail(absl::InvalidArgumentError(
+          "weights must have one number for each set"));
+      return;
+    }
+    for (const double weight : weights) {
+      const KeyName& key = op.key(first++);
+      const bool plain = op.Find(key).type == ValueType::kSet;
+      operands_.push_back(
+          {op.Open(plain ? ValueType::kSet : ValueType::kSortedSet, key),
+           weight});
+      if (operands_.back().collection != nullptr) continue;
+      operands_.clear();
+      return;
+    }
+    // An intersection walks the smallest. A union gets the rounding errors of Redis.
+    if (operation_ != kDifference)
+      std::ranges::stable_sort(operands_, {}, &ScoredOperand::size);
+  }
+
+  // In no order.
+  void Visit(SortedSet::Visitor visit) const {
+    if (!operands_.empty()) operation_ == kUnion ? Unite(visit) : Filter(visit);
+  }
+
+  std::vector<SortedSet::Entry> Sorted() const {
+    std::vector<SortedSet::Entry> entries;
+    Visit([&](const SortedSet::Entry& entry) {
+      entries.push_back(entry);
+      return true;
+    });
+    std::sort(entries.begin(), entries.end());
+    return entries;
+  }
+
+ private:
+  // As in vigil/sorted_set.h.
+  enum Operation : int64_t { kUnion, kIntersection, kDifference };
+  enum Aggregate : int64_t { kSum, kMin, kMax };
+
+  // As in Redis, ∞ - ∞ and 0 · ∞ are 0.
+  static double Defined(double score) { return std::isnan(score) ? 0 : score; }
+
+  double Merge(double so_far, double next) const {
+    if (aggregate_ == kMin) return std::min(so_far, next);
+    if (aggregate_ == kMax) return std::max(so_far, next);
+    return Defined(so_far + next);
+  }
+
+  void Unite(SortedSet::Visitor visit) const {
+    absl::flat_hash_map<std::string_view, double> scores;
+    for (const ScoredOperand& operand : operands_) {
+      operand.Visit([&](const SortedSet::Entry& entry) {
+        const double score = Defined(entry.score * operand.weight);
+        const auto [known, is_new] = scores.try_emplace(entry.member, score);
+        if (!is_new) known->second = Merge(known->second, score);
+        return true;
+      });
+    }
+    for (const auto& [member, score] : scores) {
+      if (!visit({score, member})) return;
+    }
+  }
+
+  // The members of the first operand that are in all others, or in none.
+  void Filter(SortedSet::Visitor visit) const {
+    operands_[0].Visit([&](const SortedSet::Entry& entry) {
+      double score = Defined(entry.score * operands_[0].weight);
+      for (const ScoredOperand& other : std::span(operands_).subspan(1)) {
+        const std::optional<double> found = other.Score(entry.member);
+        if (found.has_value() == (operation_ == kDifference)) return true;
+        if (found) score = Merge(score, *found * other.weight);
+      }
+      return visit({score, entry.member});
+    });
+  }
+
+  int64_t operation_;
+  int64_t aggregate_;
+  std::vector<ScoredOperand> operands_;
+};
+
+// combination ─▶ list of (member, score)
+void SortedSetCombine(Invocation& op) {
+  for (const SortedSet::Entry& entry : ScoredCombination(op, 0).Sorted())
+    op.out.Item(entry.member, entry.score);
+  op.out.End();
+}
+
+// combination of the other keys ─▶ the size of the first key
+void SortedSetStoreCombined(Invocation& op) {
+  SortedSet result = SortedSet::Replace(op);
+  for (const SortedSet::Entry& entry : ScoredCombination(op, 1).Sorted())
+    result.Put(entry);
+  op.out.Add(result.size());
+}
+
+// limit (0: none), combination ─▶ its size, up to the limit
+void SortedSetCountCombined(Invocation& op) {
+  const uint64_t limit = op.in.Unsigned();
+  uint64_t count = 0;
+  ScoredCombination(op, 0).Visit(
+      [&](const SortedSet::Entry&) { return ++count != limit; });
+  op.out.Add(count);
+}
+
+constexpr Rule kSortedSetAlgebraRules[] = {
+    {"zset.combine", Rule::kReads, SortedSetCombine},
+    {"zset.store_combined", Rule::kWrites, SortedSetStoreCombined},
+    {"zset.count_combined", Rule::kReads, SortedSetCountCombined},
+};
+
+}  // namespace
+
+absl::Span<const Rule> SortedSetAlgebraRules() {
+  return kSortedSetAlgebraRules;
+}
+
+}  // namespace vigil::engine
