@@ -8,12 +8,14 @@
 #include "vigil/background.h"      // IWYU pragma: export
 #include "vigil/backup.h"          // IWYU pragma: export
 #include "vigil/batch.h"           // IWYU pragma: export
+#include "vigil/bitmap.h"          // IWYU pragma: export
 #include "vigil/change.h"          // IWYU pragma: export
 #include "vigil/client.h"          // IWYU pragma: export
 #include "vigil/dropped_writes.h"  // IWYU pragma: export
 #include "vigil/freshness.h"       // IWYU pragma: export
 #include "vigil/geo.h"             // IWYU pragma: export
 #include "vigil/hash.h"            // IWYU pragma: export
+#include "vigil/hyperloglog.h"     // IWYU pragma: export
 #include "vigil/info.h"            // IWYU pragma: export
 #include "vigil/key.h"             // IWYU pragma: export
 #include "vigil/list.h"            // IWYU pragma: export

@@ -127,6 +127,23 @@ absl::Status Batch::Add(const Mutation& mutation, Lookup lookup, WallTime now,
   return absl::OkStatus();
 }
 
+void Batch::Edit(uint8_t database, std::string_view key,
+                 const KeyState& present, std::string patch,
+                 const MutationLimits& limits) {
+  if (present.value.size() > std::max(limits.patch_above_bytes, patch.size())) {
+    Effect effect{.built = std::move(patch), .expires_at = present.expires_at};
+    effect.value = effect.built;
+    return PutPatch({.database = database, .key = key}, present, effect);
+  }
+  Change change{.database = database,
+                .key = std::string(key),
+                .exists = true,
+                .value = std::string(present.value),
+                .expires_at = present.expires_at};
+  Patch(patch).ApplyTo(change.value);
+  Put(std::move(change));
+}
+
 absl::Status Batch::Rename(const Mutation& mutation, Lookup lookup,
                            WallTime now, MutationResult& result) {
   const KeyState source = Look(lookup, mutation.database, mutation.key, now);

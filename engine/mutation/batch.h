@@ -71,6 +71,9 @@ class Batch {
   // An error leaves the batch as it was.
   absl::Status Add(const Mutation& mutation, Lookup lookup, WallTime now,
                    const MutationLimits& limits, MutationResult& result);
+  // Applies a Patch to the string that is `present`, and keeps its expiry.
+  void Edit(uint8_t database, std::string_view key, const KeyState& present,
+            std::string patch, const MutationLimits& limits);
   // Adds the effects of a batch that was decided on top of this one.
   void TakeEffectsOf(Batch& later);
   void DropChangesOf(uint8_t database);

@@ -98,11 +98,13 @@ absl::Status IncrementFloat(const Mutation& mutation, const KeyState& present,
                             MutationResult& result) {
   const auto value = ParseDecimal(present.exists ? present.value : "0");
   if (!value) return NotAFloat("the value is not a number");
-  const auto delta = ToDecimal(mutation.delta_float);
+  // As text, a delta may have more digits than a double.
+  const auto delta = mutation.value.empty() ? ToDecimal(mutation.delta_float)
+                                            : ParseDecimal(mutation.value);
   if (!delta) return NotAFloat("the delta is not a number");
   const long double sum = *value + *delta;
   if (!std::isfinite(sum)) {
-    return absl::OutOfRangeError("the sum is not a finite number");
+    return absl::OutOfRangeError("increment would produce NaN or Infinity");
   }
   std::string text = FormatDecimal(sum);
   if (absl::Status s = CheckValue(text.size(), limits); !s.ok()) return s;

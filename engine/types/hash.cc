@@ -7,8 +7,6 @@
 #include <string>
 #include <string_view>
 
-#include "engine/base/decimal.h"
-#include "engine/base/reason.h"
 #include "engine/types/fields.h"
 #include "engine/types/members.h"
 
@@ -150,20 +148,12 @@ void HashIncrementFloat(Invocation& op, Fields& hash) {
 
 // field, number as text ─▶ sum as text
 void HashIncrementDecimal(Invocation& op, Fields& hash) {
-  const std::string_view field = op.in.String();
-  const KeyState present = hash.StateOf(field);
-  const auto value = ParseDecimal(present.exists ? present.value : "0");
-  const auto delta = ParseDecimal(op.in.String());
-  if (!value || !delta)
-    return op.Fail(WithReason(
-        Reason::kNotAFloat,
-        absl::InvalidArgumentError("the value or the delta is not a number")));
-  if (!std::isfinite(*value + *delta))
-    return op.Fail(
-        absl::OutOfRangeError("increment would produce NaN or Infinity"));
-  const std::string sum = FormatDecimal(*value + *delta);
-  hash.Put(field, sum, present.expires_at);
-  op.out.Add(sum);
+  const Mutation increment{.kind = Mutation::Kind::kIncrementFloat,
+                           .key = op.in.String(),
+                           .value = op.in.String(),
+                           .delta_float = NAN};
+  IncrementField(op, hash, increment);
+  op.out.Add(hash.Find(increment.key).value_or(""));
 }
 
 // --- Expiry

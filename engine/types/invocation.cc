@@ -1,6 +1,7 @@
 #include "engine/types/invocation.h"
 
 #include "absl/strings/str_cat.h"
+#include "engine/types/string_editor.h"
 
 namespace vigil::engine {
 
@@ -75,6 +76,21 @@ bool Invocation::Mutate(const KeyName& name, Mutation mutation) {
   Fail(context_.batch.Add(mutation, lookup, now(), limits(), result));
   changed_ |= result.applied;
   return status_.ok();
+}
+
+void Invocation::Edit(const KeyName& name, const StringEditor& bytes) {
+  if (!bytes.changed()) return;
+  collections_.clear();
+  const Mutation last_byte{.kind = Mutation::Kind::kSetRange,
+                           .database = context_.store.Physical(name.database),
+                           .key = name.name,
+                           .value = "?",
+                           .offset = bytes.last_offset()};
+  Fail(Validate(last_byte, limits()));
+  if (!status_.ok()) return;
+  context_.batch.Edit(last_byte.database, name.name, bytes.original(),
+                      bytes.EncodePatch(), limits());
+  changed_ = true;
 }
 
 // SplitMix64 (Steele, Lea and Flood, 2014): unlike Random, it costs nothing to seed.

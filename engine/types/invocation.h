@@ -29,6 +29,8 @@
 
 namespace vigil::engine {
 
+class StringEditor;
+
 class Invocation {
  public:
   struct Context {
@@ -66,6 +68,8 @@ class Invocation {
   // Writes a string, or deletes a key: at once and for good, so check everything before.
   // It ends all views and collections. False: the rule has failed.
   bool Mutate(const KeyName& name, Mutation mutation);
+  // Likewise. REQUIRES: `bytes` began with the key as it is now.
+  void Edit(const KeyName& name, const StringEditor& bytes);
 
   // The message is Redis', without "ERR". The code is kInvalidArgument, kOutOfRange,
   // kNotFound or kAlreadyExists: the others speak of the node.

@@ -11,13 +11,17 @@ namespace {
 
 struct RuleTable {
   RuleTable() {
+    Add(KeyRules());
+    Add(StringRules());
+    Add(BitmapRules());
+    Add(HyperLogLogRules());
+    Add(SortRules());
     Add(HashRules());
     Add(SetRules());
     Add(SortedSetRules());
     Add(SortedSetAlgebraRules());
     Add(GeoRules());
     Add(ListRules());
-    Add(KeyRules());
   }
   void Add(absl::Span<const Rule> rules) {
     all.insert(all.end(), rules.begin(), rules.end());

@@ -58,6 +58,10 @@ absl::Span<const Rule> AllRules();
 
 // Each is in the file of its type.
 absl::Span<const Rule> KeyRules();
+absl::Span<const Rule> StringRules();
+absl::Span<const Rule> BitmapRules();
+absl::Span<const Rule> HyperLogLogRules();
+absl::Span<const Rule> SortRules();
 absl::Span<const Rule> HashRules();
 absl::Span<const Rule> SetRules();
 absl::Span<const Rule> SortedSetRules();

@@ -22,6 +22,7 @@ void AddAllCommands(CommandTable& table) {
   AddIntrospectionCommands(table);
   AddSubscribeCommands(table);
   AddStringCommands(table);
+  AddHyperLogLogCommands(table);
   AddBitmapCommands(table);
   AddHashCommands(table);
   AddHashExpiryCommands(table);
@@ -30,6 +31,7 @@ void AddAllCommands(CommandTable& table) {
   AddGeoCommands(table);
   AddListCommands(table);
   AddKeyCommands(table);
+  AddSortCommands(table);
   AddDatabaseCommands(table);
   AddTrackingCommands(table);
   AddTransactionCommands(table);

@@ -76,22 +76,12 @@ std::optional<MultiPop> ParseMultiPop(Call& call, std::string_view front,
   return pop.timeout ? std::optional(pop) : std::nullopt;
 }
 
-bool SetExpiry(Call& call, std::string_view key, absl::Time at) {
-  if (at <= call.data().now()) return DeleteKey(call, key);
-  const auto set = call.data().ExpireAt(key, at, {.database = call.database()});
-  if (!call.Check(set)) return false;
-  if (set->applied) {
-    call.Notify(EventClass::kGeneric,
-                at == absl::InfiniteFuture() ? "persist" : "expire", key);
-  }
-  return true;
-}
-
-bool DeleteKey(Call& call, std::string_view key) {
-  if (!call.Check(call.data().Delete(key, {.database = call.database()})))
-    return false;
-  call.Notify(EventClass::kGeneric, "del", key);
-  return true;
+void NotifyExpiry(Call& call, std::string_view key, absl::Time at) {
+  call.Notify(EventClass::kGeneric,
+              at == absl::InfiniteFuture() ? "persist"
+              : at > call.data().now()     ? "expire"
+                                           : "del",
+              key);
 }
 
 void NotifyIfEmptied(Call& call, std::string_view key) {
@@ -105,13 +95,6 @@ bool CheckLength(Call& call, uint64_t offset, size_t size) {
   call.reply.Error(
       "ERR string exceeds maximum allowed size (proto-max-bulk-len)");
   return false;
-}
-
-IndexRange ClampRange(int64_t start, int64_t end, int64_t size) {
-  const auto from_front = [size](int64_t index) {
-    return index < 0 ? std::max<int64_t>(index + size, 0) : index;
-  };
-  return {from_front(start), std::min(from_front(end), size - 1)};
 }
 
 }  // namespace vigil::redis

@@ -75,10 +75,8 @@ struct MultiPop {
 std::optional<MultiPop> ParseMultiPop(Call& call, std::string_view front,
                                       std::string_view back);
 
-// These notify, too. A time in the past deletes the key; an infinite one removes
-// its expiry. REQUIRES: the key exists.
-bool SetExpiry(Call& call, std::string_view key, absl::Time at);
-bool DeleteKey(Call& call, std::string_view key);
+// After a key was given this expiry: `expire`, `persist`, or `del` if it is past.
+void NotifyExpiry(Call& call, std::string_view key, absl::Time at);
 
 // After a removal from a collection: `del`, if that was the last element.
 void NotifyIfEmptied(Call& call, std::string_view key);
@@ -102,15 +100,6 @@ bool CheckString(Call& call, const std::optional<Found>& found) {
 
 // Whether a value may have `size` bytes from `offset` on.
 bool CheckLength(Call& call, uint64_t offset, size_t size);
-
-// Both ends are included.
-struct IndexRange {
-  int64_t first;
-  int64_t last;
-  bool empty() const { return first > last; }
-};
-// Negative indexes count from the end of `size` elements.
-IndexRange ClampRange(int64_t start, int64_t end, int64_t size);
 
 }  // namespace vigil::redis
 

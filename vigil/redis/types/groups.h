@@ -7,7 +7,9 @@
 namespace vigil::redis {
 
 void AddKeyCommands(CommandTable& table);
+void AddSortCommands(CommandTable& table);
 void AddStringCommands(CommandTable& table);
+void AddHyperLogLogCommands(CommandTable& table);
 void AddBitmapCommands(CommandTable& table);
 void AddHashCommands(CommandTable& table);
 void AddHashExpiryCommands(CommandTable& table);

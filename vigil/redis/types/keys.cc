@@ -39,6 +39,14 @@ void Type(Call& call) {
   call.reply.Status(key ? kTypeNames[static_cast<size_t>(key->type)] : "none");
 }
 
+void SetExpiry(Call& call, absl::Time at, ExpireIf when) {
+  const auto set = call.data().ExpireAt(
+      call[1], at, {.when = when, .database = call.database()});
+  if (!call.Check(set)) return;
+  if (set->applied) NotifyExpiry(call, call[1], at);
+  call.reply.Integer(set->applied);
+}
+
 template <const TimeUnit& unit>
 void Expire(Call& call) {
   bool nx = false, xx = false, gt = false, lt = false;
@@ -63,19 +71,19 @@ void Expire(Call& call) {
       ParseExpiry(call, 2, unit, std::numeric_limits<int64_t>::min());
   if (!at) return;
   const auto key = call.Inspect(call[1]);
-  if (!key) return call.reply.Integer(0);
-  const bool expires = key->expires_at != absl::InfiniteFuture();
-  if ((nx && expires) || (xx && !expires) || (gt && *at <= key->expires_at) ||
-      (lt && *at >= key->expires_at))
+  // A write takes one condition, and XX may come with another.
+  if (!key || (xx && key->expires_at == absl::InfiniteFuture()))
     return call.reply.Integer(0);
-  if (SetExpiry(call, call[1], *at)) call.reply.Integer(1);
+  SetExpiry(call, *at,
+            nx   ? ExpireIf::kNever
+            : gt ? ExpireIf::kGreater
+            : lt ? ExpireIf::kLess
+                 : ExpireIf::kAlways);
 }
 
 void Persist(Call& call) {
-  const auto key = call.Inspect(call[1]);
-  if (!key || key->expires_at == absl::InfiniteFuture())
-    return call.reply.Integer(0);
-  if (SetExpiry(call, call[1], absl::InfiniteFuture())) call.reply.Integer(1);
+  if (!call.Inspect(call[1])) return call.reply.Integer(0);
+  SetExpiry(call, absl::InfiniteFuture(), ExpireIf::kAlways);
 }
 
 template <const TimeUnit& unit>

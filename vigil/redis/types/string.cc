@@ -1,10 +1,10 @@
 // The commands of the group "string".
-#include <cmath>
 #include <limits>
 #include <optional>
 #include <string>
 
-#include "engine/base/decimal.h"
+#include "engine/base/string_range.h"
+#include "vigil/key.h"
 #include "vigil/redis/dispatch/call.h"
 #include "vigil/redis/resp/text.h"
 #include "vigil/redis/types/arguments.h"
@@ -136,21 +136,25 @@ void Get(Call& call) {
 }
 
 void GetDel(Call& call) {
-  const auto value = call.Get(call[1]);
-  if (!CheckString(call, value)) return;
-  if (!value || DeleteKey(call, call[1])) ReplyValue(call.reply, value);
+  const auto got = call.data().Key(call.Key(1)).GetAndDelete();
+  if (!call.Check(got)) return;
+  if (!got->value) return call.reply.Null();
+  call.Notify(EventClass::kGeneric, "del", call[1]);
+  call.reply.Bulk(*got->value);
 }
 
 void GetEx(Call& call) {
   auto options = ParseStringOptions(call, false);
   if (!options) return;
-  const auto value = call.Get(call[1]);
-  if (!value) return call.reply.Null();
-  if (!CheckString(call, value) || !ResolveExpiry(call, *options)) return;
-  if ((options->unit || options->persist) &&
-      !SetExpiry(call, call[1], options->expires_at))
-    return;
-  call.reply.Bulk(value->data);
+  const auto key = call.Inspect(call[1]);
+  if (!key || (!options->unit && !options->persist)) return Get(call);
+  if (!CheckString(call, key) || !ResolveExpiry(call, *options)) return;
+  const auto got =
+      call.data().Key(call.Key(1)).GetAndExpireAt(options->expires_at);
+  if (!call.Check(got)) return;
+  if (options->unit || key->expires_at != absl::InfiniteFuture())
+    NotifyExpiry(call, call[1], options->expires_at);
+  call.reply.Bulk(*got->value);
 }
 
 void MGet(Call& call) {
@@ -196,23 +200,11 @@ void DecrBy(Call& call) {
   if (delta) Add(call, -*delta);
 }
 
-// Not Transaction::IncrementFloat, whose delta has only the digits of a double.
 void IncrByFloat(Call& call) {
-  const auto present = call.Get(call[1]);
-  if (!CheckString(call, present)) return;
-  const auto value = ParseDecimal(present ? present->data : "0");
-  const auto delta = ParseDecimal(call[2]);
-  if (!value || !delta)
-    return call.reply.Error("ERR value is not a valid float");
-  const long double sum = *value + *delta;
-  if (!std::isfinite(sum))
-    return call.reply.Error("ERR increment would produce NaN or Infinity");
-  const std::string text = FormatDecimal(sum);
-  if (!call.Check(call.data().Set(
-          call[1], text, {.keep_ttl = true, .database = call.database()})))
-    return;
+  const auto sum = call.data().Key(call.Key(1)).IncrementDecimal(call[2]);
+  if (!call.Check(sum)) return;
   call.Notify(EventClass::kString, "incrbyfloat", call[1]);
-  call.reply.Bulk(text);
+  call.reply.Bulk(sum->value);
 }
 
 void Append(Call& call) {
@@ -253,8 +245,8 @@ void GetRange(Call& call) {
   if (!end) return;
   const auto size = StringSize(call);
   if (!size) return;
-  const IndexRange range =
-      ClampRange(*start, *end, static_cast<int64_t>(*size));
+  const StringRange range =
+      StringRange::Clamp(*start, *end, static_cast<int64_t>(*size));
   if (range.empty() || (*end < 0 && *start < 0 && *start > *end))
     return call.reply.Bulk("");
   call.reply.Bulk(

@@ -93,6 +93,9 @@ void Forms::DropCommon(const Words& names) {
   std::erase_if(common, [&](const Words& form) {
     return std::ranges::count(names, form[0]) > 0;
   });
+  std::erase_if(reads, [&](const auto& read) {
+    return std::ranges::count(names, read.second[0]) > 0;
+  });
 }
 
 Comparison Forms::ComparisonOf(const Words& command) const {

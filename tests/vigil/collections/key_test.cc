@@ -1,0 +1,63 @@
+#include "vigil/key.h"
+
+#include <string>
+
+#include "tests/vigil/collections/private_store.h"
+#include "vigil/hash.h"
+#include "vigil/list.h"
+
+namespace vigil {
+
+template class KeyHandle<Async>;
+
+namespace {
+
+using Keys = PrivateStoreTest;
+
+TEST_F(Keys, ACopyHasItsOwnPages) {
+  const std::string large(5000, 'x');
+  ASSERT_TRUE(node_->Hash("a").SetMany({{"field", large}}).ok());
+  EXPECT_TRUE(node_->Key("a").CopyTo("b")->value);
+  EXPECT_FALSE(node_->Key("a").MoveTo("b")->value);
+  EXPECT_TRUE(node_->Key("b").MoveTo({"c", 3})->value);
+  EXPECT_EQ(*node_->KeyCount(), 1u);
+  ASSERT_TRUE(node_->FlushDatabase().ok());
+  EXPECT_EQ(*node_->Hash({"c", 3}).Get("field"), large);
+  EXPECT_FALSE(node_->Key({"c", 3}).CopyTo({"c", 999}).ok());
+}
+
+TEST_F(Keys, GetAndExpireTakesAnyDuration) {
+  ASSERT_TRUE(node_->Set("a", "1").ok());
+  EXPECT_EQ(node_->Key("a").GetAndExpire(absl::Hours(1))->value, "1");
+  EXPECT_NE(node_->Inspect("a")->expires_at, absl::InfiniteFuture());
+  EXPECT_EQ(node_->Key("a").GetAndExpire(absl::InfiniteDuration())->value, "1");
+  EXPECT_EQ(node_->Inspect("a")->expires_at, absl::InfiniteFuture());
+  EXPECT_EQ(node_->Key("a").GetAndExpire(-absl::InfiniteDuration())->value,
+            "1");
+  EXPECT_EQ(node_->Key("a").GetAndDelete()->value, std::nullopt);
+}
+
+TEST_F(Keys, SortReadsTheKeysOfItsPatterns) {
+  for (const char* name : {"ann", "bob"})
+    ASSERT_TRUE(node_->List("users").PushBack(name).ok());
+  ASSERT_TRUE(node_->Hash("user:ann").SetMany({{"age", "30"}}).ok());
+  ASSERT_TRUE(node_->Set("city:bob", "Oslo").ok());
+  const SortOptions by_age{.by = "user:*->age", .get = {"#", "city:*"}};
+  EXPECT_THAT(*node_->Key("users").Sort(by_age),
+              testing::ElementsAre("bob", "Oslo", "ann", std::nullopt));
+  EXPECT_EQ(node_->Key("users").SortInto("users", by_age)->value, 4u);
+}
+
+TEST_F(Keys, WhatIsTooLargeForOneWriteChangesNothing) {
+  const auto node =
+      Node::Open({.key_bytes_max = 100, .value_bytes_max = 5000}).value();
+  for (int i = 0; i < 20; ++i)
+    ASSERT_TRUE(node->List("a").PushBack(std::string(1000, 'x')).ok());
+  EXPECT_EQ(ReasonOf(node->Key("a").MoveTo("b").status()), Reason::kTooLarge);
+  EXPECT_EQ(ReasonOf(node->Key("a").SortInto("b", {.as_text = true}).status()),
+            Reason::kTooLarge);
+  EXPECT_THAT(node->Scan({})->keys, testing::ElementsAre("a"));
+}
+
+}  // namespace
+}  // namespace vigil

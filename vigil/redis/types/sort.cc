@@ -1,0 +1,79 @@
+// SORT and SORT_RO.
+#include <algorithm>
+#include <cstdint>
+#include <optional>
+#include <string>
+
+#include "vigil/key.h"
+#include "vigil/redis/dispatch/call.h"
+#include "vigil/redis/resp/text.h"
+#include "vigil/redis/types/groups.h"
+
+namespace vigil::redis {
+namespace {
+
+void ReplySorted(Call& call, const SortOptions& options) {
+  const auto values = call.data().Key(call.Key(1)).Sort(options);
+  if (!call.Check(values)) return;
+  call.reply.Array(values->size());
+  for (const auto& value : *values)
+    value ? call.reply.Bulk(*value) : call.reply.Null();
+}
+
+void StoreSorted(Call& call, const SortOptions& options,
+                 std::string_view list) {
+  const bool existed = call.Inspect(list).has_value();
+  const auto size = call.data().Key(call.Key(1)).SortInto(list, options);
+  if (!call.Check(size)) return;
+  if (size->value > 0) {
+    call.Notify(EventClass::kList, "sortstore", list);
+  } else if (existed) {
+    call.Notify(EventClass::kGeneric, "del", list);
+  }
+  call.reply.Integer(static_cast<int64_t>(size->value));
+}
+
+void Sort(Call& call) {
+  SortOptions options;
+  std::optional<std::string_view> store;
+  for (size_t i = 2; i < call.size(); ++i) {
+    const std::string_view word = call[i];
+    const size_t left = call.size() - i - 1;
+    if (Is(word, "asc") || Is(word, "desc")) {
+      options.reverse = Is(word, "desc");
+    } else if (Is(word, "alpha")) {
+      options.as_text = true;
+    } else if (Is(word, "limit") && left >= 2) {
+      const auto offset = call.Integer(++i);
+      const auto count = offset ? call.Integer(++i) : std::nullopt;
+      if (!count) return;
+      options.offset = static_cast<uint64_t>(std::max<int64_t>(*offset, 0));
+      options.count = static_cast<uint64_t>(*count);  // a negative one is all
+    } else if (Is(word, "store") && left >= 1 && call.command.has(kWrite)) {
+      store = call[++i];
+    } else if (Is(word, "by") && left >= 1) {
+      const std::string_view pattern = call[++i];
+      // No later pattern overrides one that keeps the order.
+      if (!options.by || options.by->find('*') != std::string::npos)
+        options.by = pattern;
+    } else if (Is(word, "get") && left >= 1) {
+      options.get.emplace_back(call[++i]);
+    } else {
+      return call.reply.Error(kSyntaxError);
+    }
+  }
+  store ? StoreSorted(call, options, *store) : ReplySorted(call, options);
+}
+
+}  // namespace
+
+void AddSortCommands(CommandTable& table) {
+  table.Add(
+      "set sortedset list",
+      {
+          {"sort", -2, kWrite | kDenyOom | kDangerous, Sort, KeySpec::Sort()},
+          {"sort_ro", -2, kReadOnly | kDangerous, Sort, KeySpec::Sort()},
+      });
+}
+
+}  // namespace vigil::redis
