@@ -126,6 +126,17 @@ struct RedisServerOptions {
   absl::Duration script_time_limit = absl::Seconds(5);
   size_t script_bytes_max = 256 << 20;
 
+  // Up to so many elements, of so many bytes each, OBJECT ENCODING names Redis' compact
+  // encoding. They do not change how Vigil stores a collection.
+  struct Encodings {
+    size_t hash_size_max = 512;        // (hash-max-listpack-entries)
+    size_t hash_bytes_max = 64;        // (hash-max-listpack-value)
+    size_t set_size_max = 512;         // (set-max-intset-entries)
+    size_t sorted_set_size_max = 128;  // (zset-max-listpack-entries)
+    size_t sorted_set_bytes_max = 64;  // (zset-max-listpack-value)
+  };
+  Encodings encodings = {};
+
   // Is told why clients were disconnected or could not be accepted, on the threads
   // that serve clients, perhaps on several at once. Empty: nobody is.
   std::function<void(LogSeverity, std::string_view)> logger = {};

@@ -203,6 +203,17 @@ TEST_F(Differential, ConversationsAreTheSameUntilTheConnectionCloses) {
         "4294967296;"
         "object encoding k;object idletime x;object x k;scan x;pexpire k "
         "-1;exists k",
+        "config set hash-max-ziplist-entries 1 hash-max-ziplist-value 2 "
+        "set-max-intset-entries 1 zset-max-ziplist-entries 1 "
+        "zset-max-listpack-value 2;"
+        "config get zset-max-ziplist-value;rpush l a;object encoding l;"
+        "hset h a bb;object encoding h;hset h b c;object encoding h;hset i a "
+        "bbb;object encoding i;"
+        "sadd s 1;object encoding s;sadd s 2;object encoding s;sadd t "
+        "01;object encoding t;"
+        "zadd y 1 aa;object encoding y;zadd y 1 b;object encoding y;zadd z 1 "
+        "aaa;object encoding z",
+        "pfadd p a;append p hello;pfcount p;pfmerge q p;setrange p 4 x;pfadd p",
         "ping;*1\r\n$x", "ping;*1\r\nx", "*x", "echo \"a", "*0\r\n*-1;;ping"}) {
     SCOPED_TRACE(lines);
     ClientPair pair = Connect();

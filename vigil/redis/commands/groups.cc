@@ -31,6 +31,7 @@ void AddAllCommands(CommandTable& table) {
   AddGeoCommands(table);
   AddListCommands(table);
   AddKeyCommands(table);
+  AddObjectCommands(table);
   AddSortCommands(table);
   AddDatabaseCommands(table);
   AddTrackingCommands(table);

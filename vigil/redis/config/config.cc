@@ -174,6 +174,11 @@ void ForEachOfPort(RedisServerOptions& o, const Config& config, Visit visit) {
         In(absl::Microseconds(1), o.slow_log_threshold));
   visit("busy-reply-threshold", In(absl::Milliseconds(1), o.script_time_limit));
   visit("slowlog-max-len", o.slow_log_length);
+  visit("hash-max-listpack-entries", o.encodings.hash_size_max);
+  visit("hash-max-listpack-value", o.encodings.hash_bytes_max);
+  visit("set-max-intset-entries", o.encodings.set_size_max);
+  visit("zset-max-listpack-entries", o.encodings.sorted_set_size_max);
+  visit("zset-max-listpack-value", o.encodings.sorted_set_bytes_max);
 }
 
 // `o` is Options or OptionChanges.

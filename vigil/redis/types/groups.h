@@ -7,6 +7,7 @@
 namespace vigil::redis {
 
 void AddKeyCommands(CommandTable& table);
+void AddObjectCommands(CommandTable& table);
 void AddSortCommands(CommandTable& table);
 void AddStringCommands(CommandTable& table);
 void AddHyperLogLogCommands(CommandTable& table);

@@ -149,44 +149,10 @@ void Move(Call& call) {
   call.reply.Integer(moved->value);
 }
 
-// What Redis would answer after a SET of this value.
-void ObjectEncoding(Call& call) {
-  const auto value = call.Get(call[2]);
-  if (!value) return call.reply.Null();
-  call.reply.Bulk(ParseInteger(value->data)  ? "int"
-                  : value->data.size() <= 44 ? "embstr"
-                                             : "raw");
-}
-
-void ObjectRefCount(Call& call) {
-  call.Inspect(call[2]) ? call.reply.Integer(1) : call.reply.Null();
-}
-
-void ObjectIdleTime(Call& call) {
-  const auto key = call.Inspect(call[2]);
-  if (!key) return call.reply.Null();
-  if (key->frequency) {
-    return call.reply.Error(
-        "ERR An LFU maxmemory policy is selected, idle time not tracked.");
-  }
-  call.reply.Integer(
-      absl::ToInt64Seconds(key->idle.value_or(absl::ZeroDuration())));
-}
-
-void ObjectFreq(Call& call) {
-  const auto key = call.Inspect(call[2]);
-  if (!key) return call.reply.Null();
-  if (key->frequency) return call.reply.Integer(*key->frequency);
-  call.reply.Error(
-      "ERR An LFU maxmemory policy is not selected, access frequency not "
-      "tracked.");
-}
-
 }  // namespace
 
 void AddKeyCommands(CommandTable& table) {
-  constexpr KeyRange kKey{1, 1, 1}, kTwo{1, 2, 1}, kEach{1, -1, 1},
-      kSecond{2, 2, 1};
+  constexpr KeyRange kKey{1, 1, 1}, kTwo{1, 2, 1}, kEach{1, -1, 1};
   table.Add(
       "keyspace",
       {
@@ -197,10 +163,6 @@ void AddKeyCommands(CommandTable& table) {
           {"expire", -3, kWrite | kFast, Expire<kSeconds>, kKey},
           {"expireat", -3, kWrite | kFast, Expire<kUnixSeconds>, kKey},
           {"expiretime", 2, kReadOnly | kFast, Ttl<kUnixSeconds>, kKey},
-          {"object|encoding", 3, kReadOnly, ObjectEncoding, kSecond},
-          {"object|freq", 3, kReadOnly, ObjectFreq, kSecond},
-          {"object|idletime", 3, kReadOnly, ObjectIdleTime, kSecond},
-          {"object|refcount", 3, kReadOnly, ObjectRefCount, kSecond},
           {"persist", 2, kWrite | kFast, Persist, kKey},
           {"pexpire", -3, kWrite | kFast, Expire<kMilliseconds>, kKey},
           {"pexpireat", -3, kWrite | kFast, Expire<kUnixMilliseconds>, kKey},

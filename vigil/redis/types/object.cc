@@ -1,0 +1,109 @@
+// OBJECT. Vigil has none of Redis' encodings, so ENCODING tells the one that Redis 7.0
+// would choose if it were given the present content.
+#include <algorithm>
+#include <string>
+#include <string_view>
+
+#include "vigil/hash.h"
+#include "vigil/redis/dispatch/call.h"
+#include "vigil/redis/dispatch/service.h"
+#include "vigil/redis/resp/text.h"
+#include "vigil/redis/types/groups.h"
+#include "vigil/set.h"
+#include "vigil/sorted_set.h"
+
+namespace vigil::redis {
+namespace {
+
+// Whether it has at most `size_max` elements, and each `fits`. Not if it is too large to read.
+bool IsCompact(const auto& collection, size_t size_max, const auto& fits) {
+  if (collection.Size().value_or(0) > size_max) return false;
+  const auto all = collection.Sample({.count = size_max});
+  return all.ok() && std::ranges::all_of(*all, fits);
+}
+
+std::string_view EncodingOf(Call& call, const KeyName& key,
+                            const ValueView& value) {
+  const RedisServerOptions::Encodings limits =
+      call.service().options()->encodings;
+  const auto short_field = [&](const auto& entry) {
+    const auto& [field, text] = entry;
+    return std::max(field.size(), text.size()) <= limits.hash_bytes_max;
+  };
+  const auto short_member = [&](const ScoredMember& each) {
+    return each.member.size() <= limits.sorted_set_bytes_max;
+  };
+  const auto integer = [](std::string_view text) {
+    return ParseInteger(text).has_value();
+  };
+  Transaction& data = call.data();
+  switch (value.type) {
+    case ValueType::kHash:
+      return IsCompact(data.Hash(key), limits.hash_size_max, short_field)
+                 ? "listpack"
+                 : "hashtable";
+    case ValueType::kSet:
+      return IsCompact(data.UnorderedSet(key), limits.set_size_max, integer)
+                 ? "intset"
+                 : "hashtable";
+    case ValueType::kSortedSet:
+      return IsCompact(data.SortedSet(key), limits.sorted_set_size_max,
+                       short_member)
+                 ? "listpack"
+                 : "skiplist";
+    case ValueType::kList:
+      return "quicklist";
+    case ValueType::kStream:
+      return "stream";
+    case ValueType::kString:
+      break;
+  }
+  constexpr size_t kEmbeddedBytesMax = 44;
+  if (integer(value.data)) return "int";
+  return value.data.size() <= kEmbeddedBytesMax ? "embstr" : "raw";
+}
+
+void ObjectEncoding(Call& call) {
+  const auto value = call.Get(call[2]);
+  if (!value) return call.reply.Null();
+  call.reply.Bulk(EncodingOf(call, {call[2], call.database()}, *value));
+}
+
+void ObjectRefCount(Call& call) {
+  call.Inspect(call[2]) ? call.reply.Integer(1) : call.reply.Null();
+}
+
+void ObjectIdleTime(Call& call) {
+  const auto key = call.Inspect(call[2]);
+  if (!key) return call.reply.Null();
+  if (key->frequency) {
+    return call.reply.Error(
+        "ERR An LFU maxmemory policy is selected, idle time not tracked.");
+  }
+  call.reply.Integer(
+      absl::ToInt64Seconds(key->idle.value_or(absl::ZeroDuration())));
+}
+
+void ObjectFreq(Call& call) {
+  const auto key = call.Inspect(call[2]);
+  if (!key) return call.reply.Null();
+  if (key->frequency) return call.reply.Integer(*key->frequency);
+  call.reply.Error(
+      "ERR An LFU maxmemory policy is not selected, access frequency not "
+      "tracked.");
+}
+
+}  // namespace
+
+void AddObjectCommands(CommandTable& table) {
+  constexpr KeyRange kSecond{2, 2, 1};
+  table.Add("keyspace",
+            {
+                {"object|encoding", 3, kReadOnly, ObjectEncoding, kSecond},
+                {"object|freq", 3, kReadOnly, ObjectFreq, kSecond},
+                {"object|idletime", 3, kReadOnly, ObjectIdleTime, kSecond},
+                {"object|refcount", 3, kReadOnly, ObjectRefCount, kSecond},
+            });
+}
+
+}  // namespace vigil::redis
