@@ -313,7 +313,6 @@ struct WritePath::Write {
   const TransactionScope& scope;
   TransactionBody body;
   DedupEntry* dedup = nullptr;
-  bool reads_map = false;  // the body needs the shard of kMapKey
 
   // What the last attempt leaves for after the locks.
   absl::Status verdict = {};  // not OK: it has failed by itself
@@ -336,8 +335,12 @@ absl::StatusOr<bool> WritePath::TryCommit(Transaction& transaction, At at,
   std::string effects;
   transaction.Seal();
   // The record of a plain write costs every node less.
-  const bool plain = batch.is_one_change() &&
-                     !transaction.changes_databases() && dedup == nullptr;
+  const bool plain =
+      batch.is_one_change() && !transaction.changes_databases() &&
+      dedup == nullptr &&
+      std::ranges::all_of(batch.results(), [](const MutationResult& each) {
+        return each.tuple.empty();
+      });
   if (write.verdict.ok() && !plain) {
     effects = transaction.Encode();
     size_t bytes = batch.empty() ? 0 : effects.size();
@@ -390,7 +393,7 @@ absl::StatusOr<bool> WritePath::TryTransaction(Write& write) {
   const TransactionScope& scope = write.scope;
   LockPlan locks(data_, scope);
   if (write.dedup != nullptr) locks.AddOwn(write.dedup->key);
-  if (write.reads_map) locks.AddOwn(kMapKey);
+  if (scope.read_at != 0) locks.AddOwn(kMapKey);
   const auto random = [this] { return data_.Draw(log_.last_index()); };
   return locks.Lock([&](auto at) -> absl::StatusOr<bool> {
     const Transaction::Context context{data_,          at,      scope,
@@ -404,7 +407,11 @@ absl::StatusOr<bool> WritePath::TryTransaction(Write& write) {
           !s.ok())
         return s;
     }
-    write.verdict = write.body(&transaction);
+    const bool swapped = scope.read_at != 0 &&
+                         transaction.FindOwn(kMapKey).version > scope.read_at;
+    write.verdict =
+        swapped ? absl::AbortedError("the databases were swapped meanwhile")
+                : write.body(&transaction);
     // It is likely to be the cause of the body's error.
     if (!transaction.status().ok()) write.verdict = transaction.status();
     if (scope.mode != TransactionScope::Mode::kWrite) return true;
@@ -506,12 +513,11 @@ absl::StatusOr<std::vector<MutationResult>> WritePath::MutateMany(
     if (absl::Status s = used.Add(mutation, limits_); !s.ok()) return s;
   }
   const auto body = [&](Transaction* transaction) {
-    if (read_at != 0 && transaction->FindOwn(kMapKey).version > read_at)
-      return absl::AbortedError("the databases were swapped meanwhile");
     return transaction->MutateAll(mutations);
   };
-  const TransactionScope scope{used.keys, used.all_keys};
-  Write write{scope, body, dedup, /*reads_map=*/read_at != 0};
+  const TransactionScope scope{
+      .keys = used.keys, .all_keys = used.all_keys, .read_at = read_at};
+  Write write{scope, body, dedup};
   if (const auto index = Run(write, deadline); !index.ok())
     return index.status();
   return std::move(write.results);

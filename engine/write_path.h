@@ -62,6 +62,8 @@ struct TransactionScope {
   bool all_keys = false;
   Mode mode = Mode::kWrite;
   absl::Duration busy_after = absl::InfiniteDuration();  // see LockHolder
+  // Unless 0: it is kAborted if databases were swapped after this record.
+  uint64_t read_at = 0;
 };
 // A pointer, because FunctionRef takes no reference to an incomplete type.
 using TransactionBody = absl::FunctionRef<absl::Status(Transaction*)>;

@@ -52,6 +52,7 @@
 #include "vigil/command.h"
 #include "vigil/freshness.h"
 #include "vigil/operation.h"
+#include "vigil/procedure.h"
 #include "vigil/security.h"
 #include "vigil/work.h"
 
@@ -84,7 +85,7 @@ class [[nodiscard]] AsyncOperation {
 
   // Stops waiting: `done` soon gets kCancelled, or the result if the master has
   // already sent it. A write is not undone; a backup is given up. Does nothing
-  // if the call already has its answer.
+  // if the call already has its answer. A pop still delivers what it has taken.
   void Cancel() const;
 
  private:
@@ -191,6 +192,14 @@ class Async : public Collections<Async> {
     return ExecuteAs(internal::Command::Of(internal::Command::Kind::kBatch,
                                            options, &batch.operations_),
                      std::move(done));
+  }
+  // If it is forwarded, it waits out the master's back-pressure, as a blocking call does.
+  AsyncOperation Call(std::string_view name, absl::Span<const KeyName> keys,
+                      std::string_view argument, const CallOptions& options,
+                      Done<CallResult> done) {
+    return ExecuteAs(
+        internal::ProcedureCall(name, keys, argument, options).command,
+        std::move(done));
   }
   virtual AsyncOperation FlushDatabase(const WriteOptions& options,
                                        Done<Receipt> done) {

@@ -74,8 +74,9 @@ struct Command {
     kLease = 9,          // for the key of `operation` (write/leases.h)
     kFill = 10,          // `operation`, if `lease` still holds
     kRead = 11,  // `operation`, a kRule that only reads; it is not forwarded
+    kCall = 12,  // see ProcedureCall
   };
-  static constexpr Kind kLastKind = Kind::kRead;
+  static constexpr Kind kLastKind = Kind::kCall;
 
   Kind kind = Kind::kOperation;
   Ack ack = {};
@@ -85,12 +86,18 @@ struct Command {
   const OperationList* batch = nullptr;
   absl::Duration ttl = {};
   int other_database = 0;
-  // Of a kBatch: the end of the log from which its versions were read. It is
+  // Of a kBatch or kCall: the end of the log from which its versions were read. It is
   // applied only if the master's log has that record.
   Receipt receipt = {};
   uint64_t lease = 0;
   // Of a kRule: how long its sender tries again while the result is empty.
   absl::Duration wait = {};
+  // Of the kBatch of an Update: if a check fails, it asks for a turn of `ttl` under this
+  // number (write/turns.h).
+  uint64_t turn = 0;
+  // Of a kCall, as in CallOptions. `ttl` is its busy_after.
+  bool all_keys = false;
+  bool pops = false;
 
   bool concerns_lease() const {
     return kind == Kind::kLease || kind == Kind::kFill;

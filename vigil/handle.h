@@ -41,6 +41,10 @@ struct AckOptions {
   absl::Duration timeout = absl::Seconds(5);
 };
 
+// A pop that was applied always returns what it has taken: also if it misses its Ack, is
+// cancelled, or its node closes or loses the role. Its receipt then has a weaker Ack in
+// `reached`, and a failover may bring the element back. While the answer to a forwarded pop
+// is missing, the call outlasts `timeout` by up to a minute.
 struct PopOptions {
   // How long to wait for an element, before `timeout` begins. It must be zero in a transaction.
   absl::Duration wait = absl::ZeroDuration();

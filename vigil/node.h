@@ -165,6 +165,9 @@ class Node : public WriteCommands {
   // body runs on this node's data, and the master applies its writes only if all
   // that it has read is still so, also across a failover. Otherwise this node
   // catches up and runs it again. An error of the body is confirmed likewise.
+  // After two such conflicts the master holds other writers of the keys back for a moment,
+  // so that this call gets its turn. A procedure is much faster on a hot key.
+  // If the outcome is unknown, what the body has popped may be gone: do not drop it.
   //   kAborted             on a replica: other writers came first until the
   //                        time-out; nothing was applied
   //   kFailedPrecondition  also: on a replica the body used a whole database
@@ -192,6 +195,11 @@ class Node : public WriteCommands {
   virtual absl::StatusOr<TransactResult> Transact(
       absl::Span<const KeyName> keys, Transaction::Body body,
       const TransactOptions& options = {}) = 0;
+
+  // Lets Call() run `procedure` while this node is master (procedure.h), until the
+  // subscription ends. kAlreadyExists: the name is taken. kInvalidArgument: `procedure` is empty.
+  virtual absl::StatusOr<Subscription> RegisterProcedure(
+      std::string_view name, Procedure procedure) = 0;
 
   // How many other members (no read replicas) are known to hold this write: the
   // answer of Redis' WAIT. Does not wait; Wait with Ack::Replicas does. 0 unless this node is the

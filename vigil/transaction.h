@@ -24,7 +24,7 @@
 //
 // The writes are those of WriteCommands. Their receipts are empty: the transaction
 // has one for all. Until then a key that it has changed has the version UINT64_MAX.
-// Wait is refused.
+// Wait and Call are refused.
 //
 // The transaction gets the strongest Ack that its options or any of its writes ask
 // for; kDisk and kQuorum together are kQuorumDurable. It fails with
@@ -81,6 +81,9 @@ struct TransactOptions {
   // ends: a master is replaced, and the transaction fails with kUnavailable. No
   // effect on a node that is alone in its group.
   absl::Duration busy_after = absl::Seconds(5);
+  // Transact fails with Reason::kBackPressure while an Update of a replica has its turn
+  // on one of the keys. Update always waits for that.
+  bool gives_way = false;
 };
 
 struct TransactResult {
@@ -159,6 +162,9 @@ class Transaction : public WriteCommands {
   virtual WatchedKey Watch(std::string_view key,
                            const ReadOptions& options = {}) = 0;
   virtual bool Changed(const WatchedKey& watched) = 0;
+
+  // Whether it has taken elements out of a collection, and returned them.
+  virtual bool popped() const = 0;
 
  protected:
   Transaction() = default;

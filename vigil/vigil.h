@@ -26,6 +26,7 @@
 #include "vigil/operation.h"       // IWYU pragma: export
 #include "vigil/option_changes.h"  // IWYU pragma: export
 #include "vigil/options.h"         // IWYU pragma: export
+#include "vigil/procedure.h"       // IWYU pragma: export
 #include "vigil/reason.h"          // IWYU pragma: export
 #include "vigil/recovery.h"        // IWYU pragma: export
 #include "vigil/set.h"             // IWYU pragma: export

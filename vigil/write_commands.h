@@ -17,6 +17,7 @@
 #include "vigil/collections.h"
 #include "vigil/command.h"
 #include "vigil/operation.h"
+#include "vigil/procedure.h"
 
 #pragma GCC visibility push(default)
 namespace vigil {
@@ -203,6 +204,21 @@ class WriteCommands : public Collections<WriteCommands> {
                                             const WriteOptions& options = {}) {
     return ExecuteAs<BatchResult>(internal::Command::Of(
         internal::Command::Kind::kBatch, options, &batch.operations_));
+  }
+
+  // Runs the procedure `name` on the master, as one transaction over `keys` (procedure.h).
+  // Errors, with nothing applied:
+  //   kUnimplemented  the master has no such procedure
+  //   kUnknown        the procedure threw an exception
+  //   others          the procedure's, with code, message and Reason; and those of
+  //                   Node::Transact
+  // Beyond those, the errors of all writes; see also PoppedResultOf.
+  absl::StatusOr<CallResult> Call(std::string_view name,
+                                  absl::Span<const KeyName> keys,
+                                  std::string_view argument,
+                                  const CallOptions& options = {}) {
+    return ExecuteAs<CallResult>(
+        internal::ProcedureCall(name, keys, argument, options).command);
   }
 
   // Empties the database of `options`, or all of them. All keys disappear at

@@ -14,6 +14,9 @@ using Kind = ForwardReply::Kind;
 // The pause before a retry is doubled at most this many times.
 constexpr int kDoublingsMax = 10;
 
+// A write gives way to the turns of others (write/turns.h) for about half a second.
+constexpr int kTriesGivingWay = 8;
+
 // Whether the next try may succeed.
 bool IsPassing(const absl::Status& status) {
   return absl::IsUnavailable(status) || absl::IsResourceExhausted(status) ||
@@ -44,7 +47,7 @@ ForwardCore::ForwardCore(const ForwardCoreOptions& options, uint64_t seed)
 
 absl::StatusOr<uint64_t> ForwardCore::Begin(MonoTime deadline,
                                             bool wait_if_full, size_t bytes,
-                                            MonoTime now) {
+                                            MonoTime now, bool may_pop) {
   const bool much = !writes_.empty() && bytes_ + bytes > options_.bytes_max;
   if (much || writes_.size() >= options_.writes_max) {
     ++counters_.refused;
@@ -56,12 +59,19 @@ absl::StatusOr<uint64_t> ForwardCore::Begin(MonoTime deadline,
   Write& write = writes_[number];
   write.caller_deadline = deadline;
   write.wait_if_full = wait_if_full;
+  write.may_pop = may_pop;
   write.bytes = bytes;
   bytes_ += bytes;
   SetDeadline(number, write, deadline);
   waiting_.insert(number);
   Pump(now);
   return number;
+}
+
+bool ForwardCore::Prefer(uint32_t slot) {
+  if (std::erase(free_slots_, slot) == 0) return false;
+  free_slots_.push_back(slot);
+  return true;
 }
 
 void ForwardCore::OnRoute(const std::optional<ForwardRoute>& route,
@@ -83,6 +93,7 @@ void ForwardCore::OnRoute(const std::optional<ForwardRoute>& route,
       // The receipt is the old master's. If the write was lost there, the new
       // master applies it in another record.
       write.receipt.reset();
+      write.decided = false;
     }
   }
   Pump(now);
@@ -116,6 +127,11 @@ void ForwardCore::TakeAnswer(uint64_t number, Write& write,
   }
   ForwardReply& reply = *answer;
   if (reply.duplicate) ++counters_.duplicates;
+  if (reply.kind == Kind::kDone || reply.kind == Kind::kUnknown) {
+    write.popped.reset();
+    if (reply.popped && reply.outcome.size() > kOutcomeBytesMax)
+      write.large_entry = write.slot;
+  }
   switch (reply.kind) {
     case Kind::kDone:
       return Done(number, write, std::move(reply), now);
@@ -125,6 +141,8 @@ void ForwardCore::TakeAnswer(uint64_t number, Write& write,
       // Index 0: the write changed nothing.
       if (reply.receipt.index != 0) write.receipt = reply.receipt;
       write.last = std::move(reply.status);
+      write.decided = true;
+      if (reply.popped) write.popped = std::move(reply);
       return Retry(number, write, now);
     case Kind::kNotMaster:
       write.last = absl::UnavailableError(
@@ -157,6 +175,8 @@ void ForwardCore::OnTime(MonoTime now) {
       // The write is done, but this node does not have it yet. With the receipt
       // the caller can wait for it.
       End(number, *std::move(write.done));
+    } else if (write.lacks_popped() && !write.in_overtime) {
+      BeginOvertime(number, write);
     } else {
       EndInTime(number, write);
     }
@@ -168,21 +188,33 @@ void ForwardCore::Cancel(uint64_t number, MonoTime now) {
   const auto it = writes_.find(number);
   if (it == writes_.end()) return;
   Write& write = it->second;
-  // The master has answered, so the outcome is known.
-  if (write.state == State::kCatchingUp)
-    return End(number, *std::move(write.done));
-  const bool unknown = write.in_doubt || write.state == State::kUnderWay;
-  absl::Status status = absl::CancelledError(
-      unknown ? "the wait for the write was cancelled: its outcome is unknown"
-              : "the write was cancelled; nothing was applied");
-  if (write.receipt) status = WithReceipt(std::move(status), *write.receipt);
-  End(number, std::move(status));
+  write.cancelled = true;
+  if (write.lacks_popped() && !write.done) return BeginOvertime(number, write);
+  EndCancelled(number, write);
   Pump(now);
 }
 
-void ForwardCore::CancelAll(MonoTime now) {
+void ForwardCore::BeginOvertime(uint64_t number, Write& write) {
+  write.in_overtime = true;
+  SetDeadline(number, write, write.caller_deadline + options_.overtime);
+}
+
+void ForwardCore::EndCancelled(uint64_t number, Write& write) {
+  // The master has answered, so the outcome is known.
+  if (write.state == State::kCatchingUp)
+    return End(number, *std::move(write.done));
+  absl::Status status = absl::CancelledError(
+      write.may_be_applied()
+          ? "the wait for the write was cancelled: its outcome is unknown"
+          : "the write was cancelled; nothing was applied");
+  if (write.receipt) status = WithReceipt(std::move(status), *write.receipt);
+  End(number, std::move(status));
+}
+
+void ForwardCore::CancelAll() {
   route_.reset();
-  while (!writes_.empty()) Cancel(writes_.begin()->first, now);
+  while (!writes_.empty())
+    EndCancelled(writes_.begin()->first, writes_.begin()->second);
 }
 
 bool ForwardCore::IsHeldUp(uint64_t number) const {
@@ -270,14 +302,17 @@ void ForwardCore::SendCopy(uint64_t number, Write& write, MonoTime now) {
   write.state = State::kUnderWay;
   write.lost = false;
   ++write.copy;
-  actions_.push_back(
-      Send{.write = number,
-           .copy = write.copy,
-           .slot = *write.slot,
-           .sequence = write.sequence,
-           .in_doubt = write.in_doubt,
-           .route = *route_,
-           .time_left = ForTheMaster(write.caller_deadline - now)});
+  const absl::Duration left = write.caller_deadline - now;
+  actions_.push_back(Send{.write = number,
+                          .copy = write.copy,
+                          .slot = *write.slot,
+                          .sequence = write.sequence,
+                          .in_doubt = write.in_doubt,
+                          .route = *route_,
+                          .time_left = ForTheMaster(left),
+                          .gives_way = write.wait_if_full &&
+                                       write.tries < kTriesGivingWay &&
+                                       left > 2 * options_.retry_max});
 }
 
 void ForwardCore::Retry(uint64_t number, Write& write, MonoTime now) {
@@ -287,6 +322,8 @@ void ForwardCore::Retry(uint64_t number, Write& write, MonoTime now) {
   write.retry_at = now + random_.Between(pause / 2, pause);
   write.state = State::kIdle;
   idle_.insert(number);
+  if (!write.in_overtime || write.lacks_popped()) return;
+  write.cancelled ? EndCancelled(number, write) : EndInTime(number, write);
 }
 
 void ForwardCore::Done(uint64_t number, Write& write, ForwardReply reply,
@@ -309,7 +346,7 @@ void ForwardCore::Done(uint64_t number, Write& write, ForwardReply reply,
 }
 
 void ForwardCore::EndInTime(uint64_t number, const Write& write) {
-  if (write.in_doubt || write.state == State::kUnderWay) {
+  if (write.may_be_applied()) {
     return EndUnknown(number, write,
                       write.last.ok()
                           ? absl::DeadlineExceededError("no answer came")
@@ -353,7 +390,11 @@ void ForwardCore::End(uint64_t number, absl::StatusOr<ForwardReply> result) {
   idle_.erase(number);
   deadlines_.erase({write.deadline, number});
   bytes_ -= write.bytes;
-  actions_.push_back(Finish{number, std::move(result)});
+  if (write.popped) {
+    write.popped->status = status;
+    result = *std::move(write.popped);
+  }
+  actions_.push_back(Finish{number, std::move(result), write.large_entry});
   writes_.erase(it);
 }
 

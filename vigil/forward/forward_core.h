@@ -19,6 +19,9 @@
 // every master recognises it as the same write (write_session.h). A copy that
 // found no connection was not sent, and leaves no doubt.
 //
+// Only its answer tells what a pop has taken. While that is missing, neither the deadline
+// nor Cancel() ends the pop: it goes into *overtime*.
+//
 // Writes are sent in the order in which they began. When the connection breaks,
 // the later ones wait until those that were lost have been sent again. Only a
 // write that the master refuses for the moment may be overtaken.
@@ -66,6 +69,7 @@ struct ForwardCoreOptions {
   absl::Duration retry_max = absl::Milliseconds(200);
   // How long a caller waits, after the answer, until this node has the write.
   absl::Duration catch_up_max = absl::Seconds(1);
+  absl::Duration overtime = absl::Minutes(1);  // enough for a failover
 };
 
 struct ForwardCounters {
@@ -88,6 +92,7 @@ class ForwardCore {
     bool in_doubt = false;
     ForwardRoute route;
     absl::Duration time_left;
+    bool gives_way = false;
   };
   // Call OnCaughtUp() when this node's log has the record, or never will.
   struct CatchUp {
@@ -97,7 +102,10 @@ class ForwardCore {
   };
   struct Finish {
     uint64_t write = 0;
-    absl::StatusOr<ForwardReply> result;  // if OK: kDone with an OK status
+    // If OK: kDone with an OK status; or a kUnknown that has popped.
+    absl::StatusOr<ForwardReply> result;
+    // The slot whose entry is large, and should be freed (kOutcomeBytesMax).
+    std::optional<uint32_t> large_entry = {};
   };
   struct KeepOnly {
     std::string address;
@@ -110,14 +118,17 @@ class ForwardCore {
   // bytes, are being forwarded. `wait_if_full`: under back-pressure at the master, try
   // again until the deadline.
   absl::StatusOr<uint64_t> Begin(MonoTime deadline, bool wait_if_full,
-                                 size_t bytes, MonoTime now);
+                                 size_t bytes, MonoTime now,
+                                 bool may_pop = false);
+  // Gives `slot` to the next write that begins. False: a write has it already.
+  bool Prefer(uint32_t slot);
   void OnRoute(const std::optional<ForwardRoute>& route, MonoTime now);
   void OnAnswer(uint64_t write, uint64_t copy,
                 absl::StatusOr<ForwardReply> answer, MonoTime now);
   void OnCaughtUp(uint64_t write);
   void OnTime(MonoTime now);
   void Cancel(uint64_t write, MonoTime now);
-  void CancelAll(MonoTime now);
+  void CancelAll();
 
   // Whether an earlier write was lost after the core had decided to send this
   // one. Then do not carry out its Send, but answer it with an error.
@@ -155,6 +166,19 @@ class ForwardCore {
     absl::Status last;  // why it is not done yet
     std::optional<Receipt> receipt;
     std::optional<ForwardReply> done;
+    bool may_pop = false;
+    bool in_overtime = false;
+    bool cancelled = false;
+    bool decided = false;  // the present master has answered kUnknown
+    std::optional<ForwardReply> popped;  // the last such answer, if it has
+    std::optional<uint32_t> large_entry;
+
+    bool may_be_applied() const {
+      return in_doubt || state == State::kUnderWay;
+    }
+    bool lacks_popped() const {
+      return may_pop && may_be_applied() && !decided;
+    }
   };
   using Writes = std::map<uint64_t, Write>;
 
@@ -168,6 +192,8 @@ class ForwardCore {
   void Done(uint64_t number, Write& write, ForwardReply reply, MonoTime now);
   void End(uint64_t number, absl::StatusOr<ForwardReply> result);
   void EndUnknown(uint64_t number, const Write& write, absl::Status why);
+  void EndCancelled(uint64_t number, Write& write);
+  void BeginOvertime(uint64_t number, Write& write);
   void EndInTime(uint64_t number, const Write& write);
   void SetDeadline(uint64_t number, Write& write, MonoTime deadline);
   void FreeSlot(Write& write);

@@ -29,6 +29,7 @@ struct ForwardRequest {
   // does not count; `time_left` does.
   std::shared_ptr<const Command> command;
   absl::Duration time_left;
+  bool gives_way = false;  // as in WriteMode
 };
 
 struct ForwardReply {
@@ -43,7 +44,8 @@ struct ForwardReply {
   bool duplicate = false;  // decided before, by an earlier copy
   absl::Status status;     // OK only for kDone
   Receipt receipt;         // of kDone and kUnknown; {}: nothing was applied
-  std::string outcome;     // of kDone, if OK (outcome.h)
+  std::string outcome;     // of kDone, if OK, and of kUnknown (outcome.h)
+  bool popped = false;     // as in that outcome
 };
 
 // The error of a request that has not left this node, for lack of a connection.

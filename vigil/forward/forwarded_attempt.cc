@@ -51,12 +51,18 @@ std::optional<Written> ForwardedAttempt::Apply(
         "too many nodes and clients have written in the last hour; "
         "nothing was applied"));
   }
-  engine::DedupEntry dedup = DedupEntryOf(request, gate, now);
-  absl::StatusOr<Written> written = writer.Apply(command, {.dedup = &dedup});
+  engine::DedupEntry dedup;
+  Prepare(request, gate, now, dedup);
+  absl::StatusOr<Written> written =
+      writer.Apply(command, {.dedup = &dedup, .gives_way = request.gives_way});
   if (written.ok()) return *std::move(written);
   const uint64_t decided =
       FindDecision(request.sequence, written.status(), dedup.index);
   if (decided == 0) return std::nullopt;
+  if (command.kind == Command::Kind::kCall && verdict_.ok()) {
+    if (const auto outcome = DecodeOutcome(reply.outcome); outcome.ok())
+      command.ack = ProcedureAnswer::Decode(outcome->tuple).ack;
+  }
   written = writer.Rejoin(decided, command.ack, command.timeout);
   if (!written.ok()) return Refuse(written.status());
   // In another epoch this may be another log.
@@ -95,22 +101,24 @@ std::optional<Written> ForwardedAttempt::ApplyWithLease(const Command& command,
   return *std::move(written);
 }
 
-engine::DedupEntry ForwardedAttempt::DedupEntryOf(const ForwardRequest& request,
-                                                  uint64_t gate, WallTime now) {
+void ForwardedAttempt::Prepare(const ForwardRequest& request, uint64_t gate,
+                               WallTime now, engine::DedupEntry& dedup) {
   const uint64_t sequence = request.sequence;
-  return {
+  dedup = {
       .key = SessionKey(request.session, request.slot),
       .expires_at = {now.ms + absl::ToInt64Milliseconds(kSessionTtl)},
       .gate = gate,
       // With a quorum Ack, a write that changes nothing waits for the quorum,
       // too, and needs a record for that.
       .always = request.in_doubt || IsQuorum(request.command->ack),
-      .check = [this,
+      .check = [this, &dedup,
                 sequence](const engine::KeyState& present) -> absl::Status {
         if (!present.exists) return absl::OkStatus();
         auto entry = DecodeSessionEntry(present.value);
         if (!entry.ok()) return entry.status();
         if (entry->sequence < sequence) {
+          // Even a write that changes nothing frees the large outcome of a pop.
+          dedup.always |= entry->outcome.size() > kOutcomeBytesMax;
           done_again_ = std::move(entry->done_again);
           return absl::OkStatus();
         }
@@ -126,13 +134,16 @@ engine::DedupEntry ForwardedAttempt::DedupEntryOf(const ForwardRequest& request,
             if (in_doubt) done_again.push_back(sequence);
             if (done_again.size() > SessionEntry::kDoneAgainMax)
               done_again.erase(done_again.begin());
-            reply.outcome = EncodeOutcome(ToOutcome(results));
+            const Outcome outcome = ToOutcome(results);
+            reply.outcome = EncodeOutcome(outcome);
+            reply.popped = outcome.popped;
             changed_ = verdict.ok() && ChangedAny(results);
             return EncodeSessionEntry({.sequence = sequence,
                                        .verdict = verdict,
                                        .changed = changed_,
                                        .outcome = reply.outcome,
-                                       .done_again = std::move(done_again)});
+                                       .done_again = std::move(done_again),
+                                       .popped = reply.popped});
           },
       .index = 0};
 }
@@ -163,6 +174,7 @@ uint64_t ForwardedAttempt::Recall(uint64_t sequence) {
   }
   reply.duplicate = true;
   reply.outcome = entry.outcome;
+  reply.popped = entry.popped;
   changed_ = entry.changed;
   verdict_ = entry.verdict;
   if (entry.verdict.ok() && !entry.kept) {

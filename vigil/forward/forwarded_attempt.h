@@ -48,9 +48,9 @@ class ForwardedAttempt {
   std::optional<Written> ApplyWait(const Command& command, const Epoch& epoch,
                                    Writer& writer);
   std::optional<Written> ApplyWithLease(const Command& command, Writer& writer);
-  // With this entry, the engine refuses a write that was decided before.
-  engine::DedupEntry DedupEntryOf(const ForwardRequest& request, uint64_t gate,
-                                  WallTime now);
+  // Fills in `dedup`, with which the engine refuses a write that was decided before.
+  void Prepare(const ForwardRequest& request, uint64_t gate, WallTime now,
+               engine::DedupEntry& dedup);
   uint64_t FindDecision(uint64_t sequence, absl::Status error,
                         uint64_t recorded_at);
   uint64_t Recall(uint64_t sequence);

@@ -12,11 +12,14 @@ namespace {
 // How many actions a caller carries out at most; they may be those of others.
 constexpr size_t kActionsMax = 64;
 
-absl::StatusOr<Outcome> OutcomeOf(const absl::StatusOr<ForwardReply>& reply) {
+absl::StatusOr<Outcome> OutcomeOf(Command::Kind kind,
+                                  const absl::StatusOr<ForwardReply>& reply) {
   if (!reply.ok()) return reply.status();
   absl::StatusOr<Outcome> outcome = DecodeOutcome(reply->outcome);
-  if (outcome.ok()) outcome->receipt = reply->receipt;
-  return outcome;
+  if (!outcome.ok()) return outcome;
+  if (!reply->status.ok())
+    return Conclude(kind, *std::move(outcome), reply->status);
+  return Conclude(kind, *std::move(outcome), reply->receipt);
 }
 
 }  // namespace
@@ -52,7 +55,8 @@ absl::StatusOr<Outcome> Forwarder::Await(const Command& command) {
   return promise->get_future().get();
 }
 
-uint64_t Forwarder::Begin(const Command& command, OnFull on_full, Done done) {
+uint64_t Forwarder::Begin(const Command& command, OnFull on_full, Done done,
+                          std::optional<uint32_t> slot) {
   const size_t bytes = BytesOf(command);
   if (bytes > options_.command_bytes_max) {
     done(engine::TooLargeError(absl::StrCat(
@@ -64,7 +68,7 @@ uint64_t Forwarder::Begin(const Command& command, OnFull on_full, Done done) {
       absl::CancelledError("the node is being destroyed; nothing was applied");
   std::shared_ptr<const Command> copy = CopyCommand(command);
   Step([&](MonoTime now) ABSL_NO_THREAD_SAFETY_ANALYSIS {
-    if (stopped_ || draining_) return;
+    if (stopped_ || draining_ || (slot && !core_.Prefer(*slot))) return;
     if (absl::Status held = worker_.Hold(); !held.ok()) {
       number = std::move(held);
       return;
@@ -72,7 +76,7 @@ uint64_t Forwarder::Begin(const Command& command, OnFull on_full, Done done) {
     used_ = true;
     ApplyRoute(now);
     number = core_.Begin(now + command.timeout, on_full == OnFull::kWait, bytes,
-                         now);
+                         now, MayPop(command));
     if (!number.ok()) return worker_.Release();
     pending_.emplace(*number, Pending{std::move(copy), std::move(done)});
   });
@@ -93,9 +97,9 @@ void Forwarder::Drain(MonoTime deadline) {
 }
 
 void Forwarder::Stop() {
-  Step([&](MonoTime now) ABSL_NO_THREAD_SAFETY_ANALYSIS {
+  Step([&](MonoTime) ABSL_NO_THREAD_SAFETY_ANALYSIS {
     stopped_ = true;
-    core_.CancelAll(now);
+    core_.CancelAll();
   });
   worker_.Stop();
   if (TakeLeftActions()) CarryOut(SIZE_MAX);
@@ -164,7 +168,8 @@ void Forwarder::Execute(ForwardCore::Send& send) {
                          .epoch = send.route.epoch,
                          .in_doubt = send.in_doubt,
                          .command = nullptr,
-                         .time_left = send.time_left};
+                         .time_left = send.time_left,
+                         .gives_way = send.gives_way};
   const auto answered = [this, write = send.write, copy = send.copy](
                             absl::StatusOr<ForwardReply> answer) {
     Step([&](MonoTime now) ABSL_NO_THREAD_SAFETY_ANALYSIS {
@@ -198,16 +203,21 @@ void Forwarder::Execute(ForwardCore::CatchUp& wait) {
 }
 
 void Forwarder::Execute(ForwardCore::Finish& finish) {
-  Done done;
+  if (finish.large_entry) {
+    Begin(
+        Command::Of(Command::Kind::kBatch, {}), OnFull::kWait,
+        [](const auto&) {}, finish.large_entry);
+  }
+  Pending ended;
   {
     MutexLock lock(mu_);
     const auto it = pending_.find(finish.write);
-    done = std::move(it->second.done);
+    ended = std::move(it->second);
     pending_.erase(it);
     worker_.Release();
     if (draining_ && pending_.empty()) changed_.NotifyAll();
   }
-  done(OutcomeOf(finish.result));
+  ended.done(OutcomeOf(ended.command->kind, finish.result));
 }
 
 void Forwarder::Execute(ForwardCore::KeepOnly& keep) {

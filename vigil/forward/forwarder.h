@@ -85,7 +85,9 @@ class Forwarder final : public Cancellable {
   // Sends a copy of the command. `done` is called exactly once, perhaps before this
   // returns. Returns the number for Cancel(). REQUIRES: the caller bounds the
   // number of writes under way.
-  uint64_t Begin(const Command& command, OnFull on_full, Done done);
+  // With a `slot` it is sent in that one, or not at all.
+  uint64_t Begin(const Command& command, OnFull on_full, Done done,
+                 std::optional<uint32_t> slot = {});
   void Cancel(uint64_t write) override;
   // Answers kCancelled to all writes that begin from now on, and waits until the
   // others have ended, but not beyond `deadline`.

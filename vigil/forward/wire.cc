@@ -105,6 +105,8 @@ void ToProto(const Command& from, v1::WriteCommand* to) {
   to->set_other_database(ToDatabase(from.other_database));
   ToProto(from.receipt, to->mutable_receipt());
   to->set_lease(from.lease);
+  to->set_turn(from.turn);
+  to->set_all_keys(from.all_keys);
 }
 
 // Null: not a valid command.
@@ -124,6 +126,8 @@ std::shared_ptr<const Command> CommandFromProto(v1::WriteCommand&& from) {
   to.ttl = FromNanoseconds(from.ttl());
   to.other_database = FromDatabase(from.other_database());
   to.lease = from.lease();
+  to.turn = from.turn();
+  to.all_keys = from.all_keys();
   OperationList operations;
   for (v1::WriteOperation& each : *from.mutable_operations()) {
     Operation operation = defaults;
@@ -143,6 +147,7 @@ void ToProto(const ForwardRequest& from, v1::ForwardRequest* to) {
   to->set_sequence(from.sequence);
   replication::ToProto(from.epoch, to->mutable_epoch());
   to->set_in_doubt(from.in_doubt);
+  to->set_gives_way(from.gives_way);
   to->set_time_left(ToNanoseconds(from.time_left));
   ToProto(*from.command, to->mutable_command());
 }
@@ -157,6 +162,7 @@ absl::StatusOr<ForwardRequest> FromProto(v1::ForwardRequest&& from) {
   to.sequence = from.sequence();
   to.epoch = replication::FromProto(from.epoch());
   to.in_doubt = from.in_doubt();
+  to.gives_way = from.gives_way();
   to.time_left = FromNanoseconds(from.time_left());
   to.command = std::move(command);
   return to;
@@ -170,6 +176,7 @@ void ToProto(const ForwardReply& from, v1::ForwardReply* to) {
   to->set_reason(static_cast<uint32_t>(engine::ReasonIn(from.status)));
   ToProto(from.receipt, to->mutable_receipt());
   to->set_outcome(from.outcome);
+  to->set_popped(from.popped);
 }
 
 absl::StatusOr<ForwardReply> FromProto(v1::ForwardReply&& from) {
@@ -182,6 +189,7 @@ absl::StatusOr<ForwardReply> FromProto(v1::ForwardReply&& from) {
     return Foreign();
   }
   to.duplicate = from.duplicate();
+  to.popped = from.popped();
   to.status = WithReason(engine::ToReason(from.reason()),
                          absl::Status(code, from.words()));
   // Only kDone can be a success, even if an older master sends no error.

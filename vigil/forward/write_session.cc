@@ -8,7 +8,7 @@ namespace {
 
 constexpr char kFormat = 1;
 
-enum Flags : uint8_t { kKept = 1, kUnchanged = 2, kDoneAgain = 4 };
+enum Flags : uint8_t { kKept = 1, kUnchanged = 2, kDoneAgain = 4, kPopped = 8 };
 
 // The reason of an error is stored above the bits of its code.
 constexpr int kReasonShift = 5;
@@ -42,9 +42,11 @@ std::string SessionKey(const SessionId& session, uint32_t slot) {
 }
 
 std::string EncodeSessionEntry(const SessionEntry& entry) {
-  const bool kept = entry.kept && entry.outcome.size() <= kOutcomeBytesMax;
+  const bool kept =
+      entry.kept && (entry.popped || entry.outcome.size() <= kOutcomeBytesMax);
   std::string out(1, kFormat);
   out.push_back(static_cast<char>((kept ? kKept : 0) |
+                                  (entry.popped ? kPopped : 0) |
                                   (entry.changed ? 0 : kUnchanged) |
                                   (entry.done_again.empty() ? 0 : kDoneAgain)));
   engine::AppendVarint(entry.sequence, out);
@@ -69,11 +71,12 @@ absl::StatusOr<SessionEntry> DecodeSessionEntry(std::string_view bytes) {
   SessionEntry entry;
   uint64_t code = 0;
   if (bytes.size() < 2 || bytes[0] != kFormat ||
-      (bytes[1] & ~(kKept | kUnchanged | kDoneAgain)) != 0) {
+      (bytes[1] & ~(kKept | kUnchanged | kDoneAgain | kPopped)) != 0) {
     return absl::DataLossError("not an entry of a session");
   }
   entry.kept = (bytes[1] & kKept) != 0;
   entry.changed = (bytes[1] & kUnchanged) == 0;
+  entry.popped = (bytes[1] & kPopped) != 0;
   const bool has_done_again = (bytes[1] & kDoneAgain) != 0;
   bytes.remove_prefix(2);
   if (!engine::TakeVarint(bytes, entry.sequence) ||

@@ -41,7 +41,8 @@ inline constexpr uint32_t kSessionSlots = 256;
 // Six times kRetryFor: the rest is for wall clocks that differ or jump.
 inline constexpr absl::Duration kSessionTtl = absl::Hours(1);
 inline constexpr absl::Duration kRetryFor = absl::Minutes(10);
-// Larger outcomes are not kept in the entry.
+// Larger outcomes are not kept in the entry, except that of a pop. When its sender has
+// that, it frees the entry by an empty write in the slot.
 inline constexpr size_t kOutcomeBytesMax = 4 << 10;
 
 struct SessionId {
@@ -66,6 +67,7 @@ struct SessionEntry {
   // master may have decided them, too. If that master's copy is dropped, the
   // write is not lost.
   std::vector<uint64_t> done_again;
+  bool popped = false;  // as in the outcome
 
   bool Decided(uint64_t which) const {
     return which == sequence || std::find(done_again.begin(), done_again.end(),

@@ -51,10 +51,8 @@ absl::StatusOr<Outcome> CommandExecutor::Execute(const Command& command) {
       return forwarder_->Await(command);
     return std::move(written).status();
   }
-  absl::StatusOr<Receipt> receipt = AwaitAck(written->ack, written->deadline);
-  if (!receipt.ok()) return std::move(receipt).status();
-  written->outcome.receipt = *receipt;
-  return std::move(written->outcome);
+  return Conclude(command.kind, std::move(written->outcome),
+                  AwaitAck(written->ack, written->deadline));
 }
 
 absl::StatusOr<Receipt> CommandExecutor::AwaitAck(PendingAck& ack,
@@ -101,8 +99,9 @@ AsyncOperation CommandExecutor::Begin(const Command& command,
                       absl::StatusOr<Outcome> outcome) mutable {
       acks->AnswerWith(std::move(done), std::move(outcome));
     };
-    return {forwarder_,
-            forwarder_->Begin(command, OnFull::kRefuse, std::move(answer))};
+    const OnFull on_full =
+        command.kind == Command::Kind::kCall ? OnFull::kWait : OnFull::kRefuse;
+    return {forwarder_, forwarder_->Begin(command, on_full, std::move(answer))};
   }
   if (!written.ok()) {
     acks_->AnswerWith(std::move(done), written.status());
@@ -110,12 +109,10 @@ AsyncOperation CommandExecutor::Begin(const Command& command,
   }
   if (written->ack.to_group == Ack::kQuorum)
     acks_->OncePerGroup([this] { port_.AskQuorum(); });
-  auto answer = [done = std::move(done), outcome = std::move(written->outcome)](
+  auto answer = [done = std::move(done), kind = command.kind,
+                 outcome = std::move(written->outcome)](
                     absl::StatusOr<Receipt> receipt) mutable {
-    if (!done) return;
-    if (!receipt.ok()) return done(std::move(receipt).status());
-    outcome.receipt = *receipt;
-    done(std::move(outcome));
+    if (done) done(Conclude(kind, std::move(outcome), receipt));
   };
   return {acks_,
           acks_->Await(written->ack, written->deadline, std::move(answer))};

@@ -28,6 +28,14 @@ NodeGuard::~NodeGuard() {
   });
 }
 
+absl::StatusOr<Subscription> NodeGuard::RegisterProcedure(std::string_view name,
+                                                          Procedure procedure) {
+  if (refuses()) return Refusal();
+  auto registered = node_->RegisterProcedure(name, std::move(procedure));
+  if (!registered.ok()) return registered;
+  return CancelledInThisProcessOnly(*std::move(registered));
+}
+
 RoleView NodeGuard::role() const {
   if (!forked()) return node_->role();
   return {.reason = std::string(OpenedBeforeFork().message())};

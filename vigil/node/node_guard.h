@@ -100,6 +100,8 @@ class NodeGuard final : public Node {
       const TransactOptions& options) override {
     return Call(&NodeImpl::Transact, keys, body, options);
   }
+  absl::StatusOr<Subscription> RegisterProcedure(std::string_view name,
+                                                 Procedure procedure) override;
   int CountReplicas(const Receipt& receipt) const override {
     return refuses() ? 0 : node_->CountReplicas(receipt);
   }

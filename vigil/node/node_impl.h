@@ -74,6 +74,11 @@ class NodeImpl final : public Node {
       const TransactOptions& options) override {
     return parts_->transactions->Transact(keys, body, options);
   }
+  absl::StatusOr<Subscription> RegisterProcedure(std::string_view name,
+                                                 Procedure procedure) override {
+    return parts_->commands->writer().procedures().Register(
+        name, std::move(procedure));
+  }
   int CountReplicas(const Receipt& receipt) const override {
     return parts_->commands->writer().CountReplicas(receipt);
   }

@@ -4,6 +4,7 @@
 
 #include "absl/container/inlined_vector.h"
 #include "absl/strings/str_cat.h"
+#include "engine/base/random.h"
 #include "engine/transaction.h"
 #include "vigil/write/expiry.h"
 #include "vigil/write/transaction_impl.h"
@@ -105,7 +106,9 @@ absl::StatusOr<Written> Transactions::RunOnMaster(Call& call,
   return ports_.commands.writer().Apply(
       command,
       {.on_full = waits ? OnFull::kWait : OnFull::kRefuse,
-       .defer_send = !waits},
+       .defer_send = !waits,
+       .gives_way = call.options.gives_way,
+       .keys = call.keys},
       [&](MonoTime deadline) {
         absl::StatusOr<uint64_t> index =
             Run(call, TransactionMode::kWrite, deadline);
@@ -158,6 +161,8 @@ absl::StatusOr<Receipt> Transactions::RunOnReplica(Call& call,
                                                    MonoTime deadline) {
   absl::Status late = absl::UnavailableError(
       "this node could not read its data in time; nothing was applied");
+  uint64_t turn = 0;
+  int losses = 0;
   for (Freshness freshness = Freshness::Local();;
        freshness = Freshness::MaxStaleness(absl::ZeroDuration())) {
     Proposal proposal;
@@ -190,13 +195,16 @@ absl::StatusOr<Receipt> Transactions::RunOnReplica(Call& call,
         Command::Of(Command::Kind::kBatch, {.ack = call.ack, .timeout = left},
                     &proposal.operations);
     batch.receipt = {.epoch = point->epoch, .index = point->index};
+    batch.turn = turn;
+    batch.ttl = Turns::LengthAfter(losses);
     const absl::StatusOr<Outcome> outcome = ports_.commands.Execute(batch);
     if (outcome.ok() && !call.verdict.ok()) return call.verdict;
     if (outcome.ok()) return outcome->receipt;
     if (!absl::IsAborted(outcome.status())) return outcome.status();
+    if (losses++ == 0) turn = RandomFromSystem();
     late = absl::AbortedError(
         "until the time-out, others changed what the transaction had read; "
-        "nothing was applied. Try again, or call Update on the master");
+        "nothing was applied. Try again, or write to the master");
   }
 }
 

@@ -25,14 +25,20 @@ class CallbackGate {
                                             std::function<void(Args...)> call) {
     if (!call) return {};
     return [gate = std::move(gate), call = std::move(call)](Args... args) {
-      if (!gate->Enter()) return;
-      const CallbackGate* const outer = std::exchange(inside_, gate.get());
-      const absl::Cleanup leave = [&] {
-        inside_ = outer;
-        gate->Leave();
-      };
-      call(std::forward<Args>(args)...);
+      gate->Pass([&] { call(std::forward<Args>(args)...); });
     };
+  }
+
+  // Calls `call` if the gate is open.
+  template <typename Call>
+  void Pass(Call call) {
+    if (!Enter()) return;
+    const CallbackGate* const outer = std::exchange(inside_, this);
+    const absl::Cleanup leave = [&] {
+      inside_ = outer;
+      Leave();
+    };
+    call();
   }
 
   // Lets no more calls through, and waits for those that are running, unless

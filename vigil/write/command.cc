@@ -6,6 +6,7 @@
 #include "absl/functional/function_ref.h"
 #include "absl/strings/str_cat.h"
 #include "engine/transaction.h"
+#include "engine/types/rule.h"
 #include "vigil/write/expiry.h"
 
 namespace vigil {
@@ -62,6 +63,17 @@ absl::Status ToMutation(const Operation& from, int databases,
   return absl::OkStatus();
 }
 
+// Without a rule or keys unless it is a valid kRule. The limits are the engine's to check.
+engine::RuleCall RuleCallOf(const Operation& operation) {
+  if (operation.kind != Operation::Kind::kRule) return {};
+  return engine::RuleCall::Of(
+             {.database = static_cast<uint8_t>(operation.database),
+              .key = operation.key,
+              .value = operation.value},
+             {.key_bytes_max = SIZE_MAX, .databases = engine::kDatabasesMax})
+      .value_or(engine::RuleCall{});
+}
+
 }  // namespace
 
 absl::Status CheckDatabase(int database, int databases) {
@@ -114,6 +126,7 @@ absl::Status PreparedCommand::Prepare(Now now) {
     case Command::Kind::kWait:
     case Command::Kind::kLease:
     case Command::Kind::kFill:
+    case Command::Kind::kCall:
       break;
   }
   return UnknownCommand();
@@ -167,6 +180,7 @@ absl::StatusOr<uint64_t> PreparedCommand::ApplyTo(engine::Engine& engine,
     case Command::Kind::kWait:
     case Command::Kind::kLease:
     case Command::Kind::kFill:
+    case Command::Kind::kCall:
       break;
   }
   return UnknownCommand();
@@ -202,6 +216,7 @@ absl::StatusOr<Outcome> PreparedCommand::ApplyTo(
     case Command::Kind::kWait:
     case Command::Kind::kLease:
     case Command::Kind::kFill:
+    case Command::Kind::kCall:
       return UnknownCommand();
   }
   if (!applied.ok()) return applied;
@@ -247,6 +262,28 @@ std::shared_ptr<const Command> OwningCommand(const Command& command,
   owning.operation = one ? list[0] : Operation{};
   owning.batch = one ? nullptr : &list;
   return {owner, &owning};
+}
+
+void ForEachKey(const Command& command,
+                absl::FunctionRef<void(const engine::KeyName&)> visit) {
+  using Kind = Operation::Kind;
+  ForEachOperation(command, [&](const Operation& each) {
+    if (each.kind == Kind::kRule) {
+      for (const engine::KeyName& key : RuleCallOf(each).keys) visit(key);
+    } else if (each.kind != Kind::kPublish && each.kind != Kind::kReplay) {
+      visit({each.key, each.database});
+      if (each.kind == Kind::kRename) visit({each.value, each.database});
+    }
+  });
+}
+
+bool MayPop(const Command& command) {
+  bool pops = command.pops;
+  ForEachOperation(command, [&](const Operation& each) {
+    const engine::Rule* const rule = RuleCallOf(each).rule;
+    pops |= rule != nullptr && rule->has(engine::Rule::kPops);
+  });
+  return pops;
 }
 
 size_t BytesOf(const Command& command) {

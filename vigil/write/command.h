@@ -90,6 +90,12 @@ void ForEachOperation(const Command& command, Visit visit) {
   }
 }
 
+// Calls `visit` for each key that the command names, whatever it does to it.
+void ForEachKey(const Command& command,
+                absl::FunctionRef<void(const engine::KeyName&)> visit);
+// Whether its outcome may be `popped`, as far as its sender knows.
+bool MayPop(const Command& command);
+
 // About the size of a copy, in memory and on the wire.
 size_t BytesOf(const Command& command);
 

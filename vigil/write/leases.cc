@@ -1,29 +1,8 @@
 #include "vigil/write/leases.h"
 
-#include <climits>
-
 #include "engine/record/hash.h"
-#include "engine/types/rule.h"
 
 namespace vigil {
-namespace {
-
-decltype(engine::RuleCall::keys) KeysNamedBy(const Operation& operation) {
-  const engine::KeyName first{operation.key, operation.database};
-  if (operation.kind == Operation::Kind::kPublish) return {};
-  if (operation.kind == Operation::Kind::kRename)
-    return {first, {operation.value, operation.database}};
-  if (operation.kind != Operation::Kind::kRule) return {first};
-  // The write itself checks the limits.
-  return engine::RuleCall::Of({.database = static_cast<uint8_t>(first.database),
-                               .key = first.name,
-                               .value = operation.value},
-                              {.key_bytes_max = SIZE_MAX, .databases = INT_MAX})
-      .value_or(engine::RuleCall{})
-      .keys;
-}
-
-}  // namespace
 
 uint64_t Leases::HashOf(int database, std::string_view key) const {
   return engine::HashKey(static_cast<uint8_t>(database), key, seed_);
@@ -54,11 +33,10 @@ void Leases::RevokeSome(const Command& command) {
       command.kind == Command::Kind::kSwapDatabases) {
     leases_.clear();
   }
-  ForEachOperation(command,
-                   [&](const Operation& each) ABSL_NO_THREAD_SAFETY_ANALYSIS {
-                     for (const engine::KeyName& key : KeysNamedBy(each))
-                       leases_.erase(HashOf(key.database, key.name));
-                   });
+  ForEachKey(command,
+             [&](const engine::KeyName& key) ABSL_NO_THREAD_SAFETY_ANALYSIS {
+               leases_.erase(HashOf(key.database, key.name));
+             });
   any_ = !leases_.empty();
 }
 

@@ -5,8 +5,10 @@
 #include <utility>
 
 #include "absl/status/status.h"
+#include "absl/strings/cord.h"
 #include "engine/base/coding.h"
 #include "vigil/write/expiry.h"
+#include "vigil/write/procedures.h"
 
 namespace vigil {
 namespace {
@@ -18,6 +20,8 @@ using engine::ZigZag;
 
 enum ResultFlags : uint8_t { kApplied = 1, kInteger = 2, kReal = 4, kSize = 8 };
 constexpr uint8_t kFlagsKnown = kApplied | kInteger | kReal | kSize;
+
+constexpr char kPoppedPayload[] = "vigil/popped";
 
 enum OutcomeTail : char { kNoTail, kPreviousValue, kTuple, kPoppedTuple };
 
@@ -87,6 +91,31 @@ Outcome ToOutcome(absl::Span<const engine::MutationResult> results) {
   }
   if (!results.empty()) outcome.first = outcome.results[0];
   return outcome;
+}
+
+absl::StatusOr<Outcome> Conclude(internal::Command::Kind kind,
+                                 Outcome&& outcome,
+                                 const absl::StatusOr<Receipt>& receipt) {
+  using Kind = internal::Command::Kind;
+  absl::Status missed = receipt.status();
+  if (!missed.ok() && !outcome.popped) return missed;
+  if (kind == Kind::kCall) {
+    absl::StatusOr<std::string> result =
+        ProcedureAnswer::Decode(outcome.tuple).result;
+    if (!result.ok()) return result.status();
+    if (!missed.ok()) missed.SetPayload(kPoppedPayload, absl::Cord(*result));
+    outcome.tuple = *std::move(result);
+  }
+  if (!missed.ok() && kind != Kind::kOperation) return missed;
+  outcome.receipt =
+      missed.ok() ? *receipt : ReceiptOf(missed).value_or(Receipt{});
+  return std::move(outcome);
+}
+
+std::optional<std::string> PoppedResultOf(const absl::Status& status) {
+  const auto result = status.GetPayload(kPoppedPayload);
+  if (!result) return std::nullopt;
+  return std::string(*result);
 }
 
 std::string EncodeOutcome(const Outcome& outcome) {

@@ -15,6 +15,7 @@
 #include "absl/status/statusor.h"
 #include "absl/types/span.h"
 #include "engine/mutation/mutation.h"
+#include "vigil/command.h"
 #include "vigil/operation.h"
 
 namespace vigil {
@@ -28,6 +29,13 @@ inline OperationResult ToOperationResult(const engine::MutationResult& result) {
           .size = result.size};
 }
 Outcome ToOutcome(absl::Span<const engine::MutationResult> results);
+
+// What the caller of a command gets, when the wait for the Ack has ended with `receipt`.
+// What was popped reaches the caller in any case, since the pop may yet be committed. But
+// only a lone pop is OK then: a transaction may have written more.
+absl::StatusOr<Outcome> Conclude(internal::Command::Kind kind,
+                                 Outcome&& outcome,
+                                 const absl::StatusOr<Receipt>& receipt);
 
 // Encodes all but `first` and `receipt`.
 std::string EncodeOutcome(const Outcome& outcome);

@@ -130,6 +130,8 @@ bool TransactionImpl::Changed(const WatchedKey& watched) {
       *static_cast<const engine::KeyWatch*>(watched.seen_.get()));
 }
 
+bool TransactionImpl::popped() const { return engine_.popped(); }
+
 absl::Status TransactionImpl::Adopt(const Command& command) {
   if (command.timeout != timeout_ &&
       command.timeout != WriteOptions().timeout) {
@@ -151,6 +153,8 @@ absl::StatusOr<Outcome> TransactionImpl::ExecuteCommand(
     return absl::InvalidArgumentError(
         "a transaction cannot wait; call Wait after it");
   }
+  if (command.kind == Command::Kind::kCall)
+    return absl::InvalidArgumentError("a transaction cannot call a procedure");
   if (command.wait > absl::ZeroDuration())
     return absl::InvalidArgumentError(
         "a transaction cannot wait for an element; leave `wait` at zero");

@@ -72,6 +72,7 @@ class TransactionImpl final : public Transaction {
   bool OverMemoryLimit() override;
   WatchedKey Watch(std::string_view key, const ReadOptions& options) override;
   bool Changed(const WatchedKey& watched) override;
+  bool popped() const override;
 
  private:
   static inline constinit thread_local TransactionImpl* running_ = nullptr;

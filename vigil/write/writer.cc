@@ -1,8 +1,13 @@
 #include "vigil/write/writer.h"
 
+#include <functional>
+#include <vector>
+
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
+#include "engine/base/back_pressure.h"
 #include "engine/transaction.h"
+#include "vigil/write/transaction_impl.h"
 
 namespace vigil {
 namespace {
@@ -24,6 +29,7 @@ absl::StatusOr<Written> Writer::Apply(const Command& command,
   if (command.kind == Command::Kind::kWait) return Wait(command);
   if (command.kind == Command::Kind::kLease) return Lease(command);
   if (command.kind == Command::Kind::kFill) return Fill(command, mode);
+  if (command.kind == Command::Kind::kCall) return Call(command, mode);
   leases_.Revoke(command);
   PreparedCommand prepared(command, databases_, clock_);
   if (!prepared.status().ok()) return prepared.status();
@@ -34,7 +40,11 @@ absl::StatusOr<Written> Writer::Apply(const Command& command,
         !Has(command.receipt)) {
       prepared.AddFailingCheck();
     }
-    return prepared.ApplyTo(engine_, deadline, mode.dedup, outcome);
+    absl::StatusOr<uint64_t> index =
+        prepared.ApplyTo(engine_, deadline, mode.dedup, outcome);
+    if (command.turn != 0)
+      turns_.OnAttempt(command, /*lost=*/absl::IsAborted(index.status()));
+    return index;
   });
 }
 
@@ -63,6 +73,15 @@ absl::StatusOr<Written> Writer::AdmitAndWrite(const Command& command,
                                               Write write) {
   Written written;
   written.deadline = clock_.Mono() + command.timeout;
+  if (turns_.any()) {
+    // The other half is left for the write.
+    const absl::Duration patience = mode.on_full == OnFull::kWait
+                                        ? command.timeout / 2
+                                        : absl::ZeroDuration();
+    if (!turns_.GiveWay(command, mode.keys, patience) && mode.gives_way)
+      return engine::BackPressureError(
+          "another transaction has its turn on the key; nothing was applied");
+  }
   // Read before the epoch, so that it is never the gate of a later epoch.
   uint64_t gate = engine_.gate();
   absl::StatusOr<Epoch> epoch =
@@ -208,6 +227,67 @@ absl::StatusOr<Written> Writer::Fill(const Command& command,
   if (leases_.Holds(set, command.lease, engine_.gate()))
     leases_.Revoke(command);
   return written;
+}
+
+absl::StatusOr<Written> Writer::Call(const Command& call,
+                                     const WriteMode& mode) {
+  if (call.batch->size() == 0)
+    return absl::InvalidArgumentError("the call names no procedure");
+  std::vector<KeyName> keys;
+  std::vector<engine::KeyName> locked;
+  absl::Status valid;
+  ForEachKey(call, [&](const engine::KeyName& key) {
+    valid.Update(CheckDatabase(key.database, databases_));
+    keys.emplace_back(key.name, key.database);
+    locked.push_back(key);
+  });
+  if (!valid.ok()) return valid;
+  Command raised = call;
+  return AdmitAndWrite(raised, mode, [&](MonoTime deadline, Outcome& outcome) {
+    const bool stale = call.receipt.index != 0 && !Has(call.receipt);
+    // All is decided in here, because the engine may know this call already.
+    const auto body = [&](engine::Transaction* transaction) {
+      if (stale)
+        return absl::AbortedError(
+            "a failover has lost what the caller had read; nothing was "
+            "applied");
+      const absl::StatusOr<Ack> ack = RunProcedure(call, keys, *transaction);
+      if (!ack.ok()) return ack.status();
+      raised.ack = *ack;
+      if (mode.dedup != nullptr) mode.dedup->always |= IsQuorum(*ack);
+      outcome = ToOutcome(transaction->results());
+      return absl::OkStatus();
+    };
+    return engine_.Transact({.keys = locked,
+                             .all_keys = call.all_keys,
+                             .busy_after = call.ttl,
+                             .read_at = call.receipt.index},
+                            body, deadline, mode.dedup);
+  });
+}
+
+absl::StatusOr<Ack> Writer::RunProcedure(const Command& call,
+                                         absl::Span<const KeyName> keys,
+                                         engine::Transaction& transaction) {
+  const std::function<void(const Command&)> revoke =
+      [this](const Command& each) { leases_.Revoke(each); };
+  TransactionImpl handle(transaction, databases_, revoke, {.ack = call.ack});
+  const Operation message = (*call.batch)[0];
+  ProcedureAnswer answer{
+      .result = procedures_.Run(message.key, handle, keys, message.value)};
+  answer.ack = handle.ack();
+  if (!handle.misuse().ok()) answer = {call.ack, handle.misuse()};
+  if (answer.ack != call.ack) {
+    if (const auto admitted = admission_.CheckAck(answer.ack); !admitted.ok())
+      return admitted.status();
+  }
+  if (!answer.result.ok()) transaction.Discard();
+  const bool applied =
+      !transaction.batch().empty() || transaction.changes_databases();
+  transaction.results().push_back({.applied = applied,
+                                   .tuple = answer.Encode(),
+                                   .popped = applied && transaction.popped()});
+  return answer.ack;
 }
 
 PendingAck Writer::RequestAck(Ack ack, const Epoch& epoch, uint64_t index,

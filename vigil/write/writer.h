@@ -27,7 +27,9 @@
 #include "vigil/write/command.h"
 #include "vigil/write/leases.h"
 #include "vigil/write/outcome.h"
+#include "vigil/write/procedures.h"
 #include "vigil/write/replication_port.h"
+#include "vigil/write/turns.h"
 #include "vigil/write/write_admission.h"
 
 namespace vigil {
@@ -38,6 +40,9 @@ struct WriteMode {
   // If set, with Ack::kQuorum the caller calls AskQuorum() on the port. Until
   // then the write is sent like one that nobody waits for.
   bool defer_send = false;
+  // With OnFull::kRefuse: another's turn is back-pressure (turns.h).
+  bool gives_way = false;
+  absl::Span<const engine::KeyName> keys = {};  // of a transaction
 };
 
 // A write that was decided. The receipt of `outcome` is known after the wait
@@ -58,7 +63,8 @@ class Writer {
         sync_all_(options.sync_all),
         databases_(options.databases),
         admission_(engine, port, clock, options),
-        leases_(options.lease_seed) {}
+        leases_(options.lease_seed),
+        turns_(clock) {}
 
   // Errors are those of WriteCommands; nothing was applied.
   absl::StatusOr<Written> Apply(const Command& command, const WriteMode& mode);
@@ -84,6 +90,7 @@ class Writer {
   Epoch master_epoch() const { return port_.write_terms().epoch; }
   // A transaction must revoke the leases of its keys itself.
   Leases& leases() { return leases_; }
+  Procedures& procedures() { return procedures_; }
   WriteAdmission& admission() { return admission_; }
   const WriteAdmission& admission() const { return admission_; }
 
@@ -96,6 +103,11 @@ class Writer {
   absl::StatusOr<Written> Wait(const Command& command);
   absl::StatusOr<Written> Lease(const Command& command);
   absl::StatusOr<Written> Fill(const Command& command, const WriteMode& mode);
+  absl::StatusOr<Written> Call(const Command& call, const WriteMode& mode);
+  // The body of its transaction. Adds the result, and returns the Ack that the call needs.
+  absl::StatusOr<Ack> RunProcedure(const Command& call,
+                                   absl::Span<const KeyName> keys,
+                                   engine::Transaction& transaction);
   // The index whose Ack to wait for if nothing changed.
   absl::StatusOr<uint64_t> IndexIfUnchanged(const Command& command,
                                             const WriteMode& mode,
@@ -114,6 +126,8 @@ class Writer {
   const int databases_;
   WriteAdmission admission_;
   Leases leases_;
+  Turns turns_;
+  Procedures procedures_;
 };
 
 }  // namespace vigil

@@ -530,7 +530,7 @@ class NodeModel::Subject final : public engine::ModelTransaction::Subject {
 };
 
 void NodeModel::Transact() {
-  const uint64_t way = random_.Uniform(4);
+  const uint64_t way = random_.Uniform(5);
   Node& at = way < 2 ? other() : node();
   const bool forwarded = &at != &node();
   engine::ModelTransaction transaction(
@@ -567,9 +567,25 @@ void NodeModel::Transact() {
     if (!applied->pending) return applied->receipt;
     return at.Wait(applied->receipt, applied->ack, how.timeout);
   };
+  const auto call = [&]() -> absl::StatusOr<Receipt> {
+    const auto registered = at.RegisterProcedure(
+        "model",
+        [&](Transaction& t, auto,
+            std::string_view) -> absl::StatusOr<std::string> {
+          if (absl::Status verdict = body(t); !verdict.ok()) return verdict;
+          return "";
+        });
+    const auto called =
+        other().Call("model", keys, "",
+                     {.all_keys = options.all_keys, .timeout = how.timeout});
+    if (!called.ok()) return called.status();
+    return called->receipt;
+  };
   const uint64_t last = model_.last_index();
   const absl::StatusOr<Receipt> receipt =
-      way == 3 ? transact_and_wait() : at.Update(keys, body, options);
+      way == 4 && !options.read_only ? call()
+      : way == 3                     ? transact_and_wait()
+                                     : at.Update(keys, body, options);
   Blame("transaction", transaction.End(receipt.status()));
   if (!receipt.ok()) return;
   Check("transaction: its Ack", receipt->reached == ack);

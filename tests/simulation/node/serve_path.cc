@@ -14,6 +14,12 @@ constexpr uint64_t kCrash = 30;
 Operation Described(const Command& command) {
   using Kind = Operation::Kind;
   Operation op{.ack = command.ack};
+  if (command.kind == Command::Kind::kCall) {
+    op.kind = Kind::kAppend;
+    op.value = (*command.batch)[0].value;
+    op.key = (*command.batch)[1].key;
+    return op;
+  }
   ForEachOperation(command, [&](const internal::Operation& each) {
     const bool message = each.kind == internal::Operation::Kind::kPublish;
     if (command.batch != nullptr && !message) return;
@@ -65,7 +71,8 @@ void ServePath::Apply(const ForwardRequest& request, const Answer& answer) {
 void ServePath::OnApplied(Operation op, const Written& written) {
   op.machine = with_.host.machine();
   op.at = {written.ack.epoch, written.ack.receipt.index};
-  if (op.kind == Operation::Kind::kAppend) op.size = written.outcome.first.size;
+  if (op.kind == Operation::Kind::kAppend)
+    op.size = AppendedSize(written.outcome);
   with_.world.checks.OnServed(std::move(op), with_.member.branch());
   if (with_.world.profile.crash_one_in > 0 && with_.world.Bad(kCrash)) {
     with_.host.Post(with_.world.random.Between({}, absl::Milliseconds(5)),

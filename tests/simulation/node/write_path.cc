@@ -11,7 +11,20 @@ namespace {
 constexpr WriteBounds kLowBounds{
     .operations = 12, .bytes = 512, .time = absl::Milliseconds(150)};
 
+absl::StatusOr<std::string> AppendInProcedure(Transaction& transaction,
+                                              absl::Span<const KeyName> keys,
+                                              std::string_view value) {
+  const auto appended = transaction.Append(keys[0].name, value);
+  if (!appended.ok()) return appended.status();
+  return std::to_string(appended->size);
+}
+
 }  // namespace
+
+uint64_t AppendedSize(const Outcome& outcome) {
+  if (outcome.tuple.empty()) return outcome.first.size;
+  return std::stoull(ProcedureAnswer::Decode(outcome.tuple).result.value());
+}
 
 internal::Operation OperationOf(const engine::Mutation& from) {
   return {.kind = static_cast<internal::Operation::Kind>(from.kind),
@@ -34,7 +47,9 @@ WritePath::WritePath(Host& host, engine::Engine& engine, Member& member,
       writer_(engine, *this, clock,
               {.sync_all = faults.fsync == engine::FsyncPolicy::kAlways,
                .bounds = faults.write_bounds ? kLowBounds : WriteBounds{},
-               .refuses_when_isolated = faults.refuse_writes_when_isolated}) {}
+               .refuses_when_isolated = faults.refuse_writes_when_isolated}),
+      procedure_(*writer_.procedures().Register(kAppendProcedure,
+                                                AppendInProcedure)) {}
 
 absl::Status WritePath::Write(
     absl::Span<const engine::Mutation> mutations, Ack ack,

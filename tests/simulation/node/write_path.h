@@ -25,6 +25,11 @@ namespace vigil::simulation {
 // Converts only what the clients use.
 internal::Operation OperationOf(const engine::Mutation& from);
 
+// Every node has this procedure. It appends its argument to its key.
+inline constexpr char kAppendProcedure[] = "append";
+// The new size of the value, after that procedure or a plain Append.
+uint64_t AppendedSize(const Outcome& outcome);
+
 class WritePath final : private ReplicationPort {
  public:
   WritePath(Host& host, engine::Engine& engine, Member& member,
@@ -82,6 +87,7 @@ class WritePath final : private ReplicationPort {
   const NodeClock& clock_;
   Writer writer_;
   AckQueue queue_;
+  Subscription procedure_;
 };
 
 }  // namespace vigil::simulation

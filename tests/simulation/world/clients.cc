@@ -247,10 +247,15 @@ void Clients::WriteAnywhere() {
                 : absl::StrCat("forwarded/", world_.random.Uniform(3));
   const std::string value = absl::StrCat("v", ++written_, ";");
   world_.checks.once.OnSent(value, world_.scheduler.now());
+  const Ack ack = AnyAck();
+  const internal::ProcedureCall call(kAppendProcedure, {key}, value,
+                                     {.ack = ack, .timeout = kLongTimeout});
   process.forwards().Write(
-      Command::Of(publishes ? internal::Operation::Publish(key, value)
-                            : internal::Operation::Append(key, value),
-                  {.ack = AnyAck(), .timeout = kLongTimeout}),
+      kind >= 6
+          ? call.command
+          : Command::Of(publishes ? internal::Operation::Publish(key, value)
+                                  : internal::Operation::Append(key, value),
+                        {.ack = ack, .timeout = kLongTimeout}),
       [this, value](const absl::StatusOr<ForwardReply>& reply) {
         Checks& checks = world_.checks;
         if (!reply.ok()) {
@@ -258,7 +263,7 @@ void Clients::WriteAnywhere() {
                                                  ReceiptOf(reply.status())));
         }
         const auto outcome = DecodeOutcome(reply->outcome);
-        const uint64_t size = outcome.ok() ? outcome->results[0].size : 0;
+        const uint64_t size = outcome.ok() ? AppendedSize(*outcome) : 0;
         checks.Fail(checks.once.OnDone(value, reply->receipt, size,
                                        world_.scheduler.now()));
       });

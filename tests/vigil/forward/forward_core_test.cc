@@ -110,6 +110,37 @@ TEST_F(ForwardCoreTest, AWriteThatWasNeverSentIsNotInDoubt) {
   EXPECT_EQ(core_.counters().retried, 0u);
 }
 
+TEST_F(ForwardCoreTest, APopWithoutAnAnswerEndsAfterItsOvertime) {
+  const MonoTime deadline = now_ + kTimeout;
+  ASSERT_TRUE(core_.Begin(deadline, true, 1, now_, /*may_pop=*/true).ok());
+  for (Sends(); !ended_; Sends()) Wait();
+  EXPECT_EQ(now_ - deadline, options_.overtime);
+  EXPECT_TRUE(absl::IsDeadlineExceeded(Ended()));
+}
+
+TEST_F(ForwardCoreTest, ACancelledPopThatWasRefusedIsNotSentAgain) {
+  core_.Cancel(*core_.Begin(now_ + kTimeout, true, 1, now_, /*may_pop=*/true),
+               now_);
+  Answer(TheSend(), Refused({}, Kind::kNotMaster));
+  EXPECT_EQ(Ended(), absl::CancelledError(
+                         "the write was cancelled; nothing was applied"));
+}
+
+// The new master may lack the first pop, and take another element.
+TEST_F(ForwardCoreTest, AfterAFailoverAPopDeliversWhatTheNewMasterHasTaken) {
+  const auto pop =
+      core_.Begin(now_ + kTimeout, true, 1, now_, /*may_pop=*/true);
+  ForwardReply reply = UnknownAt(5);
+  reply.popped = true;
+  Answer(TheSend(), reply);
+  core_.OnRoute(kB, now_);
+  core_.Cancel(*pop, now_);
+  reply.outcome = "another";
+  Answer(TheSend(), reply);
+  ASSERT_EQ(Ended(), absl::OkStatus());
+  EXPECT_EQ((*ended_)->outcome, "another");
+}
+
 TEST_F(ForwardCoreTest, OfAWriteInDoubtNoErrorSaysThatNothingWasApplied) {
   const absl::StatusOr<ForwardReply> answers[] = {
       NotSentError("refused"), Refused({}, Kind::kNotMaster),

@@ -1,0 +1,284 @@
+// Procedures, pops and the turns of Update, with real replicators and engines in one process.
+#include <gtest/gtest.h>
+
+#include <array>
+#include <atomic>
+#include <future>
+#include <memory>
+#include <stdexcept>
+#include <string>
+#include <thread>
+#include <vector>
+
+#include "engine/transaction.h"
+#include "tests/replication/engine_group.h"
+#include "tests/vigil/node_writers.h"
+#include "vigil/list.h"
+#include "vigil/node/transactions.h"
+
+namespace vigil {
+namespace {
+
+// Node 0 is the master. "count" increments its key, and "take" pops from its key.
+class Calls : public ::testing::Test {
+ protected:
+  using Text = absl::StatusOr<std::string>;
+  using Job = WriteResult<std::optional<std::string>>;
+  static constexpr absl::Duration kLong = absl::Seconds(30);
+  static constexpr Epoch kNext{2, NodeId{9}};
+
+  Calls() {
+    group_.Bootstrap();
+    for (size_t i = 0; i < 3; ++i)
+      nodes_[i] =
+          std::make_unique<NodeWriters>(group_[i], WriterOptions{}, &net_);
+    Register("count", [](Transaction& t, auto keys, std::string_view) -> Text {
+      return std::to_string(
+          t.Increment(keys[0].name, 1, {.ack = Ack::kQuorum})->value);
+    });
+    Register("take", [](Transaction& t, auto keys, std::string_view) -> Text {
+      return t.List(keys[0]).PopFront()->value.value_or("");
+    });
+  }
+
+  // Only on node 0.
+  void Register(std::string_view name, Procedure procedure) {
+    registered_.push_back(
+        writer().procedures().Register(name, std::move(procedure)).value());
+  }
+  Writer& writer() { return nodes_[0]->commands.writer(); }
+  void Push(std::string_view job) {
+    ASSERT_TRUE(nodes_[0]
+                    ->List("q")
+                    .PushBack(job, {.ack = Ack::Replicas(2), .timeout = kLong})
+                    .ok());
+  }
+  AsyncOperation BeginPop(size_t i, Ack ack, absl::Duration timeout = kLong) {
+    return nodes_[i]
+        ->async.List("q")
+        .PopFront({.ack = ack, .timeout = timeout})
+        .Then(job_.done());
+  }
+  static void ExpectUnconfirmed(const absl::StatusOr<Job>& job) {
+    ASSERT_TRUE(job.ok()) << job.status();
+    EXPECT_EQ(job->value, "job");
+    EXPECT_EQ(job->receipt.reached, Ack::kMemory);
+    EXPECT_NE(job->receipt.index, 0u);
+  }
+  Transactions TransactionsOf(size_t i) {
+    return Transactions({*group_[i].engine, nodes_[i]->commands,
+                         *nodes_[i]->reader, clock_, 16, absl::OkStatus});
+  }
+
+  const SystemClock clock_;
+  Promised<Job> job_;
+  InProcessForwarding net_;
+  replication::EngineGroup group_{replication::Patient()};
+  std::array<std::unique_ptr<NodeWriters>, 3> nodes_;
+  std::vector<Subscription> registered_;
+};
+
+TEST_F(Calls, AreAppliedOnceAndReachTheAckOfTheirBody) {
+  net_.LoseAnswers(2);
+  for (size_t i = 0; i < 3; ++i) {
+    const auto called = nodes_[i]->Call("count", {"n"}, "", {.timeout = kLong});
+    ASSERT_TRUE(called.ok()) << called.status();
+    EXPECT_EQ(called->value, std::to_string(i + 1));
+    EXPECT_TRUE(called->changed);
+    EXPECT_EQ(called->receipt.reached, Ack::kQuorum);
+  }
+}
+
+TEST_F(Calls, ANewMasterHasTheResultEvenWithoutTheProcedure) {
+  Promised<CallResult> called;
+  net_.HoldAnswers(true);
+  ASSERT_TRUE(
+      nodes_[1]
+          ->async.Call("count", {"n"}, "", {.timeout = kLong}, called.done())
+          .accepted());
+  ASSERT_TRUE(group_.Eventually([&] {
+    return group_[1].engine->Get("n") && group_[2].engine->Get("n");
+  }));
+  nodes_[0].reset();
+  group_.Close(group_[0]);
+  group_.FailOver(kNext);
+  net_.HoldAnswers(false);
+  EXPECT_EQ(called.Get().value().value, "1");
+}
+
+TEST_F(Calls, AnyErrorOfTheBodyIsReturnedAsItIsAndAppliesNothing) {
+  int runs = 0;
+  absl::Status error;
+  Register("fail", [&](Transaction& t, auto, std::string_view) -> Text {
+    ++runs;
+    t.Set("k", "v").IgnoreError();
+    return error;
+  });
+  for (int code = 1; code <= 16; ++code) {
+    error = absl::Status(static_cast<absl::StatusCode>(code), "not the master");
+    for (const size_t i : {0, 1})
+      EXPECT_EQ(nodes_[i]->Call("fail", {"k"}, "", {.timeout = kLong}).status(),
+                error);
+  }
+  EXPECT_EQ(runs, 32);
+  EXPECT_FALSE(group_[0].engine->Get("k"));
+}
+
+TEST_F(Calls, WhatCannotRunAppliesNothing) {
+  Register("odd", [](Transaction& t, auto, std::string_view how) -> Text {
+    t.Set("k", "v").IgnoreError();
+    if (how == "throw") throw std::runtime_error("oh");
+    return std::string(how == "large" ? 17 << 20 : 0, 'x');
+  });
+  for (const size_t i : {0, 1}) {
+    const auto call = [&](KeyName key, std::string_view how,
+                          ReadPoint read_at = {}) {
+      return nodes_[i]
+          ->Call("odd", {key}, how, {.timeout = kLong, .read_at = read_at})
+          .status();
+    };
+    EXPECT_TRUE(absl::IsUnknown(call("k", "throw")));
+    EXPECT_EQ(ReasonOf(call("k", "large")), Reason::kTooLarge);
+    EXPECT_TRUE(absl::IsInvalidArgument(call("other", "")));
+    EXPECT_TRUE(absl::IsInvalidArgument(call({"k", 16}, "")));
+    EXPECT_TRUE(absl::IsAborted(call("k", "", {.epoch = 7, .index = 1})));
+  }
+  registered_.clear();
+  EXPECT_TRUE(absl::IsUnimplemented(
+      nodes_[1]->Call("odd", {"k"}, "", {.timeout = kLong}).status()));
+  EXPECT_FALSE(group_[0].engine->Get("k"));
+}
+
+TEST_F(Calls, RulesAndProceduresRevokeTheLeasesOfAllKeysThatTheyWrite) {
+  Push("job");
+  const Operation moved{.key = "moved"}, counted{.key = "n"};
+  Leases& leases = writer().leases();
+  const uint64_t first = leases.Acquire(moved, 1),
+                 second = leases.Acquire(counted, 1);
+  ASSERT_TRUE(nodes_[0]->List("q").MoveFrontTo("moved").ok());
+  EXPECT_FALSE(leases.Holds(moved, first, 1));
+  EXPECT_TRUE(leases.Holds(counted, second, 1));
+  ASSERT_TRUE(nodes_[0]->Call("count", {"n"}, "", {.timeout = kLong}).ok());
+  EXPECT_FALSE(leases.Holds(counted, second, 1));
+}
+
+using Pops = Calls;
+
+TEST_F(Pops, ThatMissTheirAckDeliverButOnlyALonePopIsOk) {
+  constexpr absl::Duration kShort = absl::Milliseconds(20);
+  for (int i = 0; i < 5; ++i) Push("job");
+  group_.Separate();
+  for (const size_t i : {0, 1}) {
+    ExpectUnconfirmed(nodes_[i]->List("q").PopFront(
+        {.ack = Ack::kQuorum, .timeout = kShort}));
+    const absl::Status missed =
+        nodes_[i]
+            ->Call("take", {"q"}, "",
+                   {.ack = Ack::kQuorum, .timeout = kShort, .pops = true})
+            .status();
+    EXPECT_TRUE(absl::IsDeadlineExceeded(missed)) << missed;
+    EXPECT_EQ(PoppedResultOf(missed), "job");
+    EXPECT_TRUE(ReceiptOf(missed));
+  }
+  const auto updated = TransactionsOf(0).Update(
+      {"q"}, [](Transaction& t) { return t.List("q").PopFront().status(); },
+      {.ack = Ack::kQuorum, .timeout = kShort});
+  EXPECT_TRUE(ReceiptOf(updated.status()));
+}
+
+TEST_F(Pops, DeliverWhenCancelled) {
+  Push("job");
+  group_.Separate();
+  BeginPop(0, Ack::kQuorum).Cancel();
+  ExpectUnconfirmed(job_.Get());
+}
+
+TEST_F(Pops, DeliverWhenTheRoleIsLost) {
+  Push("job");
+  group_.Separate();
+  ASSERT_TRUE(BeginPop(0, Ack::kQuorum).accepted());
+  group_.Fence(group_[0], kNext);
+  ExpectUnconfirmed(job_.Get());
+}
+
+TEST_F(Pops, DeliverWhenTheNodeCloses) {
+  Push("job");
+  group_.Separate();
+  ASSERT_TRUE(BeginPop(0, Ack::kQuorum).accepted());
+  nodes_[0].reset();
+  ExpectUnconfirmed(job_.Get());
+}
+
+TEST_F(Pops, ThatAreForwardedOutlastCancel) {
+  Push("job");
+  net_.HoldAnswers(true);
+  BeginPop(1, Ack::kMemory).Cancel();
+  net_.HoldAnswers(false);
+  ExpectUnconfirmed(job_.Get());
+}
+
+TEST_F(Pops, ALargeElementSurvivesLostAnswersAndATimeOutAndIsThenFreed) {
+  const std::string large(2 * kOutcomeBytesMax, 'j');
+  Push(large);
+  net_.LoseAnswers(3);
+  ASSERT_TRUE(BeginPop(1, Ack::kMemory, absl::Milliseconds(1)).accepted());
+  EXPECT_EQ(job_.Get().value().value, large);
+  const ForwardRequest pop = net_.requests()[0];
+  const auto entry_is_small = [&](engine::Transaction* t) {
+    return t->FindOwn(SessionKey(pop.session, pop.slot)).value.size() < 100
+               ? absl::OkStatus()
+               : absl::UnknownError("large");
+  };
+  EXPECT_TRUE(group_.Eventually([&] {
+    return group_[0]
+        .engine->Transact({.all_keys = true}, entry_is_small, {})
+        .ok();
+  }));
+}
+
+using Updates = Calls;
+
+// Without turns, each run of the body would lose against the write that it causes.
+TEST_F(Updates, OnAReplicaGetTheirTurn) {
+  const auto increment = [](Transaction& t) {
+    return t.Increment("n").status();
+  };
+  absl::Status rival;
+  const auto updated = TransactionsOf(1).Update(
+      {"n"},
+      [&](Transaction& t) {
+        rival = std::async(std::launch::async, [&] {
+                  return TransactionsOf(0)
+                      .Transact({"n"}, increment, {.gives_way = true})
+                      .status();
+                }).get();
+        return increment(t);
+      },
+      {.timeout = kLong});
+  EXPECT_EQ(updated.status(), absl::OkStatus());
+  EXPECT_EQ(ReasonOf(rival), Reason::kBackPressure);
+  EXPECT_TRUE(
+      TransactionsOf(0).Transact({"n"}, increment, {.gives_way = true}).ok())
+      << "the turn has ended";
+}
+
+TEST_F(Updates, OfOneKeyFromAllNodesSucceed) {
+  std::atomic<int> unfinished = 3, total = 0;
+  const auto work = [&](size_t i) {
+    for (int done = 1; unfinished > 0; ++done, ++total) {
+      const auto updated = TransactionsOf(i).Update(
+          {"n"}, [](Transaction& t) { return t.Increment("n").status(); },
+          {.timeout = kLong});
+      EXPECT_EQ(updated.status(), absl::OkStatus());
+      if (done == 10) --unfinished;
+    }
+  };
+  {
+    const std::jthread first(work, 1), second(work, 2);
+    work(0);
+  }
+  EXPECT_EQ(group_[0].engine->Get("n")->value, std::to_string(total));
+}
+
+}  // namespace
+}  // namespace vigil

@@ -1,0 +1,89 @@
+// Procedure: a transaction with a name, which runs on the master wherever it is called. A
+// call takes one round trip, is applied once, and never loses against other writers.
+//
+//   // On every node that can become master:
+//   auto registered = node->RegisterProcedure("sign",
+//       [](vigil::Transaction& t, auto keys, std::string_view name)
+//           -> absl::StatusOr<std::string> {
+//         if (t.Exists(keys[0].name)) return absl::AlreadyExistsError("signed");
+//         if (auto set = t.Set(keys[0].name, name); !set.ok()) return set.status();
+//         return "thank you";
+//       });
+//   // On any node or client:
+//   auto answer = client->Call("sign", {"contract:7"}, "Ada");
+//
+// All that transaction.h says of a body holds for a procedure. It runs on the caller's
+// thread, or on a network thread of the master, and on several threads at once. While it
+// runs, later writes of the calling replica or client wait. Whoever may write can call it,
+// with any keys and any argument.
+#ifndef VIGIL_PROCEDURE_H_
+#define VIGIL_PROCEDURE_H_
+
+#include <functional>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "absl/status/statusor.h"
+#include "absl/time/time.h"
+#include "absl/types/span.h"
+#include "vigil/command.h"
+#include "vigil/freshness.h"
+#include "vigil/operation.h"
+
+#pragma GCC visibility push(default)
+namespace vigil {
+
+class Transaction;
+
+// Its result and its changes together may be as large as a batch (WriteCommands::Write).
+using Procedure = std::function<absl::StatusOr<std::string>(
+    Transaction&, absl::Span<const KeyName> keys, std::string_view argument)>;
+
+struct CallOptions {
+  // As in TransactOptions.
+  bool all_keys = false;
+  Ack ack = Ack::kMemory;
+  absl::Duration timeout = absl::Seconds(5);
+  absl::Duration busy_after = absl::Seconds(5);
+  // The procedure may pop. While the master's answer is missing, the call then outlasts
+  // its time-out and Cancel(), as a pop does (PopOptions).
+  bool pops = false;
+  // If the argument has versions of keys: where they were read (Node::Read). The call is
+  // kAborted if a failover or SwapDatabases may have given them to other values.
+  ReadPoint read_at = {};
+};
+
+struct CallResult {
+  std::string value;     // what the procedure returned
+  bool changed = false;  // it wrote or published something
+  Receipt receipt;
+};
+
+// What a procedure returned that has popped elements, and has then missed its Ack; nullopt
+// for any other status. The elements may be gone, so do not drop them.
+std::optional<std::string> PoppedResultOf(const absl::Status& status);
+
+namespace internal {
+
+// A Command::kCall. Its batch has the name and the argument, as a message; then the keys.
+struct ProcedureCall {
+  ProcedureCall(std::string_view name, absl::Span<const KeyName> keys,
+                std::string_view argument, const CallOptions& options);
+  ProcedureCall(const ProcedureCall&) = delete;
+
+  OperationList batch;
+  Command command;
+};
+
+template <>
+inline CallResult Outcome::As() && {
+  return {std::move(tuple), first.applied, receipt};
+}
+
+}  // namespace internal
+}  // namespace vigil
+#pragma GCC visibility pop
+
+#endif  // VIGIL_PROCEDURE_H_
