@@ -8,6 +8,7 @@
 #include "engine/base/random.h"
 #include "engine/housekeeping/housekeeper.h"
 #include "engine/keyspace/data_set.h"
+#include "engine/keyspace/key_waiters.h"
 #include "engine/log/log.h"
 #include "engine/memory/page_pool.h"
 #include "engine/memory/reclaimer.h"
@@ -48,6 +49,7 @@ struct Engine::Parts {
   const std::unique_ptr<TaskRegistry> tasks;
   const std::unique_ptr<PagePool> pool;
   const std::shared_ptr<Reclaimer> reclaimer;  // shared with the cells
+  const std::shared_ptr<KeyWaiters> waiters;
   MetaTable meta;
   DataSet data;
   Log log;
@@ -91,12 +93,14 @@ absl::StatusOr<std::unique_ptr<Engine>> Engine::Open(
   auto pool = std::make_unique<PagePool>(options.max_memory);
   auto reclaimer =
       std::make_shared<Reclaimer>(pool->wakeup(), options.max_memory);
+  auto waiters = std::make_shared<KeyWaiters>();
   const ShardOptions shard_options = {.hash_seed = storage == nullptr
                                                        ? RandomFromSystem()
                                                        : storage->hash_seed(),
                                       .track_changes = storage != nullptr,
                                       .eviction = options.eviction,
-                                      .large_memory = reclaimer};
+                                      .large_memory = reclaimer,
+                                      .observer = waiters.get()};
   Recovered recovered{ShardSet(shard_options, shards, *pool), LogRing(0)};
   MetaMap values;
   if (storage != nullptr) {
@@ -125,6 +129,7 @@ absl::StatusOr<std::unique_ptr<Engine>> Engine::Open(
       .tasks = std::move(tasks),
       .pool = std::move(pool),
       .reclaimer = reclaimer,
+      .waiters = waiters,
       .meta = MetaTable(disk, std::move(values)),
       .data = DataSet(std::move(recovered.shard_set),
                       /*metered=*/options.max_memory > 0),
@@ -200,6 +205,9 @@ absl::StatusOr<uint64_t> Engine::Delete(std::string_view key,
 }
 
 RunningBodies& Engine::running_bodies() const { return parts_->bodies; }
+const std::shared_ptr<KeyWaiters>& Engine::waiters() const {
+  return parts_->waiters;
+}
 
 // --- The write gate
 

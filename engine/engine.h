@@ -52,6 +52,8 @@
 
 namespace vigil::engine {
 
+class KeyWaiters;
+
 class Engine {
  public:
   // Loads the state from `storage` and replays its log. `storage` may be null:
@@ -145,6 +147,9 @@ class Engine {
   absl::StatusOr<MutationResult> Query(const Mutation& read) {
     return writes_.Query(read);
   }
+  absl::StatusOr<MutationResult> Rehearse(const Mutation& write) {
+    return writes_.Rehearse(write);
+  }
   absl::StatusOr<uint64_t> AppendEmpty(MonoTime deadline) {
     return writes_.AppendEmpty(deadline);
   }
@@ -159,6 +164,8 @@ class Engine {
   }
   // The transactions that hold locks. It takes none itself.
   RunningBodies& running_bodies() const;
+  // Those who wait for keys to change. They may leave after the engine has ended.
+  const std::shared_ptr<KeyWaiters>& waiters() const;
   // Shorthands for Mutate().
   absl::StatusOr<uint64_t> Set(std::string_view key, std::string_view value,
                                WallTime expires_at, MonoTime deadline);

@@ -485,6 +485,11 @@ absl::StatusOr<MutationResult> WritePath::Query(const Mutation& read) {
   return TransactOne(read, TransactionScope::Mode::kRead, MonoTime{}, nullptr);
 }
 
+absl::StatusOr<MutationResult> WritePath::Rehearse(const Mutation& write) {
+  return TransactOne(write, TransactionScope::Mode::kPropose, MonoTime{},
+                     nullptr);
+}
+
 bool WritePath::ExpireFields(const KeyName& hash) {
   std::string call;
   TupleWriter(call).Add(kTimerRule);

@@ -104,6 +104,8 @@ class WritePath {
 
   // Runs a kRule that only reads, on any node.
   absl::StatusOr<MutationResult> Query(const Mutation& read);
+  // The result that a write would have, on any node. Nothing is applied.
+  absl::StatusOr<MutationResult> Rehearse(const Mutation& write);
   // As Expirer::ExpireFields.
   bool ExpireFields(const KeyName& hash);
   // Appends a record that changes nothing, and returns its index. Whoever has

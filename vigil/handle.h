@@ -46,7 +46,10 @@ struct AckOptions {
 // `reached`, and a failover may bring the element back. While the answer to a forwarded pop
 // is missing, the call outlasts `timeout` by up to a minute.
 struct PopOptions {
-  // How long to wait for an element, before `timeout` begins. It must be zero in a transaction.
+  // How long to wait for an element; may be infinite. It must be zero in a transaction.
+  // Those who wait on one node are served in order, but a new call may get in first. The
+  // wait outlasts a failover. Its end, or Cancel(), never interrupts a pop that has begun:
+  // `timeout` bounds that.
   absl::Duration wait = absl::ZeroDuration();
   Ack ack = Ack::kMemory;
   absl::Duration timeout = absl::Seconds(5);

@@ -413,6 +413,17 @@ class Node : public WriteCommands {
       std::string_view channel,
       std::function<void(std::string_view message)> callback) = 0;
 
+  // For servers that wait for elements in their own event loop, as the Redis port does;
+  // others use PopOptions::wait. Calls `wake` whenever the caller should look at `keys` on
+  // this node: at once, and when one of them, or the role, may have changed. Of those who
+  // name the same `queue` for a key, only the oldest is woken, until it ends its
+  // subscription. Handles use "list", "zset", and "group NAME" for a consumer group; ""
+  // is no queue. `wake` runs on any thread, under locks: it must only signal, and must not
+  // throw, call a node or end a subscription.
+  [[nodiscard]] virtual Subscription WakeOnChange(
+      absl::Span<const KeyName> keys, std::string_view queue,
+      std::function<void()> wake) = 0;
+
  protected:
   Node() = default;
 };

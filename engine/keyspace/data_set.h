@@ -258,6 +258,7 @@ class DataSet {
     if (metered_) used_ += used;
     flushed_ += flushed;
     if (!unloaded) unloaded_ = false;
+    if (options_.observer != nullptr) options_.observer->OnAnyChange();
   }
   bool unloaded() const { return unloaded_; }
   absl::Status CheckLoaded() const {

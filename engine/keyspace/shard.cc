@@ -106,6 +106,8 @@ bool Shard::Apply(uint64_t hash, const RecordView& effect, Cell* found,
                   CellDraft* draft) {
   if (effect.cause == Cause::kCommand && ChangesKey(effect))
     watches_.OnWrite(hash);
+  if (options_.observer != nullptr && ChangesKey(effect))
+    options_.observer->OnChange(effect.database, effect.key);
   switch (effect.type) {
     case RecordType::kSet:
       if (effect.index < Of(effect.database).floor) return false;
@@ -172,6 +174,7 @@ void Shard::Load(uint64_t hash, const RecordView& entry) {
 void Shard::Restore(uint64_t hash, uint8_t database, std::string_view key,
                     const RecordView* entry) {
   watches_.OnWrite(hash);
+  if (options_.observer != nullptr) options_.observer->OnChange(database, key);
   if (Cell* const cell = table_.Find(hash, database, key))
     Remove(hash, *cell, /*evicted=*/false);
   if (entry != nullptr) Load(hash, *entry);

@@ -30,6 +30,7 @@
 #include "engine/keyspace/cell.h"
 #include "engine/keyspace/cell_heap.h"
 #include "engine/keyspace/eviction.h"
+#include "engine/keyspace/key_observer.h"
 #include "engine/keyspace/key_watches.h"
 #include "engine/keyspace/table.h"
 #include "engine/keyspace/tombstones.h"
@@ -50,6 +51,7 @@ struct ShardOptions {
   EvictionPolicy eviction = EvictionPolicy::kNoEviction;
   // For large cells, tombstones and the log; may be null.
   std::shared_ptr<LargeMemory> large_memory = nullptr;
+  KeyObserver* observer = nullptr;  // may be null; outlives the shard
 };
 
 // Memory by what it is used for.

@@ -66,4 +66,11 @@ absl::StatusOr<RuleCall> RuleCall::Of(const Mutation& mutation,
   return call;
 }
 
+std::string RuleCall::Queue() const {
+  std::string queue(rule->queue);
+  if (rule->has(Rule::kQueueByArgument))
+    queue += TupleReader(arguments).String();
+  return queue;
+}
+
 }  // namespace vigil::engine

@@ -11,6 +11,7 @@
 #define VIGIL_ENGINE_TYPES_RULE_H_
 
 #include <cstdint>
+#include <string>
 #include <string_view>
 
 #include "absl/container/inlined_vector.h"
@@ -30,6 +31,9 @@ struct Rule {
     // the result must reach the caller.
     kPops = 2 | kWrites,
     kAnyKey = 4,  // it uses keys that it was not given, so all are locked
+    kAwaitsFirstKey = 16,  // a caller that waits does not mind the other keys
+    kQueueByArgument =
+        32,  // its first argument, a string, ends the name of its queue
   };
 
   bool has(Flags wanted) const { return (flags & wanted) == wanted; }
@@ -37,6 +41,8 @@ struct Rule {
   std::string_view name;
   int flags;
   void (*run)(Invocation&);
+  // In which its callers wait for elements, as Node::WakeOnChange names it.
+  std::string_view queue = {};
 };
 
 // Without arguments; see Collection::set_due.
@@ -47,6 +53,12 @@ struct RuleCall {
   // kInvalidArgument: there is no such rule or database, or a key is too long.
   static absl::StatusOr<RuleCall> Of(const Mutation& mutation,
                                      const MutationLimits& limits);
+
+  // For WaitQueues::Join.
+  absl::Span<const KeyName> AwaitedKeys() const {
+    return {keys.data(), rule->has(Rule::kAwaitsFirstKey) ? 1 : keys.size()};
+  }
+  std::string Queue() const;
 
   const Rule* rule = nullptr;
   absl::InlinedVector<KeyName, 2> keys = {};  // at least one

@@ -248,7 +248,7 @@ class ClientImpl final : public Client {
 
   absl::StatusOr<Outcome> ExecuteCommand(const Command& command) override {
     if (origin_.forked()) return OpenedBeforeFork();
-    return parts_->Write(command);
+    return parts_->Execute(command);
   }
   template <typename Request>
   absl::StatusOr<typename Request::Reply> Call(const CallTarget& target,

@@ -22,6 +22,16 @@ using Fate = admin::CallResult::Fate;
 constexpr absl::Duration kRetryPause = absl::Milliseconds(20);
 constexpr size_t kWritesBytesMax = 64 << 20;  // that are under way
 
+// A connection carries few calls at once (GrpcServer), and the others need room. Further
+// callers that wait ask at intervals.
+constexpr int kLongPollsMax = 24;
+constexpr absl::Duration kShortPollPause = absl::Milliseconds(100);
+
+admin::QueryRequest QueryOf(const Command& command) {
+  const Operation& rule = command.operation;
+  return {std::string(rule.key), rule.database, std::string(rule.value)};
+}
+
 ForwarderOptions MakeForwarderOptions() {
   return {.session = {RandomFromSystem(), RandomFromSystem()},
           .seed = RandomFromSystem(),
@@ -65,6 +75,59 @@ void ClientParts::Close() {
   forwarder_.Stop();
   to_nodes_->Close();
   to_master_->Close();
+}
+
+template <admin::Access kAccess>
+absl::StatusOr<bool> ClientParts::Await(const Command& command,
+                                        const WaitStep& step) {
+  const auto left = [&] {
+    return std::max(step.until - clock_.Mono(), absl::ZeroDuration());
+  };
+  if (step.is_pause) {
+    absl::SleepFor(left());
+    return true;
+  }
+  for (admin::AwaitRequest<kAccess> request{QueryOf(command)};;) {
+    const bool is_long = ++long_polls_ <= kLongPollsMax;
+    if (!is_long) --long_polls_;
+    request.wait =
+        is_long ? std::min(left(), admin::kAwaitMax) : absl::ZeroDuration();
+    request.waited = clock_.Mono() - step.since;
+    const auto reply = Call({}, request, request.wait + timeout_);
+    if (is_long) --long_polls_;
+    const bool is_last = left() == absl::ZeroDuration();
+    if (reply.ok() && std::get<admin::AwaitReply>(*reply).ready) return true;
+    if (!reply.ok() && (is_last || !absl::IsUnavailable(reply.status())))
+      return reply.status();
+    if (is_last) return false;
+    if (!reply.ok() || !is_long)
+      absl::SleepFor(std::min(left(), kShortPollPause));
+  }
+}
+
+absl::StatusOr<Outcome> ClientParts::Execute(const Command& command) {
+  const bool reads = command.kind == Command::Kind::kRead;
+  if (command.wait <= absl::ZeroDuration())
+    return reads ? Read(command) : Write(command);
+  return WaitLoop::Run(
+      command, clock_,
+      [this](const Command& attempt) { return Execute(attempt); },
+      [&](const WaitStep& step) {
+        return reads ? Await<admin::Access::kRead>(command, step)
+                     : Await<admin::Access::kWrite>(command, step);
+      });
+}
+
+absl::StatusOr<Outcome> ClientParts::Read(const Command& command) {
+  if (BytesOf(command) > admin::kRequestBytesMax) {
+    return engine::TooLargeError(absl::StrCat(
+        "the arguments have ", BytesOf(command),
+        " bytes; allowed for a client's read: ", admin::kRequestBytesMax));
+  }
+  absl::StatusOr<admin::Reply> reply = Call({}, QueryOf(command), timeout_);
+  if (!reply.ok()) return reply.status();
+  return Outcome{.tuple =
+                     std::move(std::get<admin::QueryReply>(*reply).result)};
 }
 
 absl::StatusOr<Outcome> ClientParts::Write(const Command& command) {

@@ -10,6 +10,7 @@
 #ifndef VIGIL_CLIENT_CLIENT_PARTS_H_
 #define VIGIL_CLIENT_CLIENT_PARTS_H_
 
+#include <atomic>
 #include <memory>
 
 #include "absl/status/statusor.h"
@@ -22,6 +23,7 @@
 #include "vigil/client/discovery.h"
 #include "vigil/forward/forwarder.h"
 #include "vigil/rpc/admin_transport.h"
+#include "vigil/write/wait_loop.h"
 
 namespace vigil {
 
@@ -34,7 +36,7 @@ class ClientParts final : private ForwardHandler {
   // Idempotent.
   void Close();
 
-  absl::StatusOr<Outcome> Write(const Command& command);
+  absl::StatusOr<Outcome> Execute(const Command& command);
   // Sends the request again while that is safe and may help: a change only if it is
   // certain that nothing was changed.
   absl::StatusOr<admin::Reply> Call(const CallTarget& target,
@@ -47,6 +49,10 @@ class ClientParts final : private ForwardHandler {
  private:
   // A client never becomes master, so the forwarder never calls this.
   void Serve(const ForwardRequest&, Answer answer) override { answer({}); }
+  absl::StatusOr<Outcome> Read(const Command& command);
+  absl::StatusOr<Outcome> Write(const Command& command);
+  template <admin::Access kAccess>
+  absl::StatusOr<bool> Await(const Command& command, const WaitStep& step);
   admin::CallResult CallOnce(const CallTarget& target,
                              const std::string& address,
                              const admin::Request& request, MonoTime deadline);
@@ -57,6 +63,7 @@ class ClientParts final : private ForwardHandler {
   replication::GrpcServer network_;  // only its loop: it does not listen
   const std::unique_ptr<admin::AdminTransport> to_nodes_;
   const std::unique_ptr<ForwardTransport> to_master_;
+  std::atomic<int> long_polls_{0};
   Forwarder forwarder_;
   ClientCallbacks callbacks_;
   Discovery discovery_;

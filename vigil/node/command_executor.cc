@@ -2,7 +2,9 @@
 
 #include <utility>
 
+#include "vigil/node/waiting_call.h"
 #include "vigil/write/transaction_impl.h"
+#include "vigil/write/turn_waiter.h"
 
 namespace vigil {
 namespace {
@@ -20,6 +22,7 @@ Forwarder::AwaitRecord AwaitRecordOf(replication::Replicator& replicator) {
 CommandExecutor::CommandExecutor(const Ports& ports, const Options& options)
     : engine_(ports.engine),
       replicator_(ports.replicator),
+      clock_(ports.clock),
       on_command_(
           [this](const Command& command) { writer_.leases().Revoke(command); }),
       check_data_(ports.check_data),
@@ -31,8 +34,12 @@ CommandExecutor::CommandExecutor(const Ports& ports, const Options& options)
       acks_(std::make_shared<AckWaiter>(
           [this] { return writer_.progress(); }, engine_.durable(),
           &ports.callbacks, ports.clock, options.async_operations_max)),
+      turns_(std::make_shared<TurnWaiter>(engine_, *acks_, clock_,
+                                          options.writer.databases)),
       server_(engine_, replicator_, writer_, ports.clock,
-              options.forwarder.core.writes_max) {}
+              options.forwarder.core.writes_max) {
+  acks_->AlsoRun([turns = turns_] { return turns->Run(); });
+}
 
 absl::StatusOr<Outcome> CommandExecutor::Read(const Command& command) {
   if (absl::Status s = check_data_(); !s.ok()) return s;
@@ -43,6 +50,12 @@ absl::StatusOr<Outcome> CommandExecutor::Read(const Command& command) {
 }
 
 absl::StatusOr<Outcome> CommandExecutor::Execute(const Command& command) {
+  if (command.wait > absl::ZeroDuration()) {
+    return WaitLoop::Run(
+        command, clock_,
+        [this](const Command& attempt) { return Execute(attempt); },
+        [&](const WaitStep& step) { return turns_->Await(command, step); });
+  }
   if (command.kind == Command::Kind::kRead) return Read(command);
   absl::StatusOr<Written> written =
       writer_.Apply(command, {.on_full = OnFull::kWait});
@@ -82,6 +95,12 @@ absl::Status CommandExecutor::AcquirePermit() {
 
 AsyncOperation CommandExecutor::Begin(const Command& command,
                                       Async::Done<Outcome> done) {
+  if (command.wait > absl::ZeroDuration()) {
+    const auto call =
+        std::make_shared<WaitingCall>(*this, clock_, command, std::move(done));
+    if (absl::Status s = call->Attempt(); !s.ok()) return AsyncOperation(s);
+    return {call, 0};
+  }
   if (forwarder_->draining()) {
     return AsyncOperation(absl::CancelledError(
         "the node is being destroyed; nothing was applied"));
@@ -133,6 +152,7 @@ void CommandExecutor::Close() {
   engine_.EndWrites();  // wakes the threads that wait for the disk
   replicator_.commit_moved().Notify();
   forwarder_->Stop();
+  turns_->Stop();
 }
 
 }  // namespace vigil

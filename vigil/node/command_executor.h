@@ -4,6 +4,8 @@
 //   Begin ───┘    │               └▶ AckWaiter ─▶ callback thread
 //                 └ not the master ─▶ Forwarder ─▶ ForwardServer of the master
 //
+// A command with a `wait` passes here once for each attempt (wait_loop.h).
+//
 // Thread-safety: thread-safe.
 // Lifetime: all that `Ports` refers to must outlive it. Before it is destroyed,
 // the transport must be closed and the replicator stopped: both call back.
@@ -27,6 +29,8 @@
 #include "vigil/write/writer.h"
 
 namespace vigil {
+
+class TurnWaiter;
 
 class CommandExecutor {
  public:
@@ -71,6 +75,7 @@ class CommandExecutor {
   ForwardServer& server() { return server_; }
   // Has the permits of all asynchronous operations, not only of writes.
   const std::shared_ptr<AckWaiter>& acks() { return acks_; }
+  const std::shared_ptr<TurnWaiter>& turns() { return turns_; }
 
   // For Transactions: the steps of Execute(). on_command() revokes leases.
   const std::function<void(const Command&)>& on_command() const {
@@ -85,6 +90,7 @@ class CommandExecutor {
 
   engine::Engine& engine_;
   replication::Replicator& replicator_;
+  const Clock& clock_;
   const std::function<void(const Command&)> on_command_;
   const std::function<absl::Status()> check_data_;
   ReplicatorPort port_;
@@ -92,6 +98,7 @@ class CommandExecutor {
   // Shared with the handles of asynchronous operations.
   const std::shared_ptr<Forwarder> forwarder_;
   const std::shared_ptr<AckWaiter> acks_;
+  const std::shared_ptr<TurnWaiter> turns_;
   ForwardServer server_;
 };
 

@@ -50,6 +50,14 @@ NodeStatus NodeGuard::status() const {
   return status;
 }
 
+Subscription NodeGuard::WakeOnChange(absl::Span<const KeyName> keys,
+                                     std::string_view queue,
+                                     std::function<void()> wake) {
+  if (refuses()) return {};
+  return CancelledInThisProcessOnly(
+      node_->WakeOnChange(keys, queue, std::move(wake)));
+}
+
 Subscription NodeGuard::OnRole(std::function<void(const RoleView&)> listener) {
   if (refuses()) return {};
   return CancelledInThisProcessOnly(node_->OnRole(std::move(listener)));

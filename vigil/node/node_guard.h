@@ -118,6 +118,9 @@ class NodeGuard final : public Node {
   }
   RoleView role() const override;
   NodeStatus status() const override;
+  Subscription WakeOnChange(absl::Span<const KeyName> keys,
+                            std::string_view queue,
+                            std::function<void()> wake) override;
   Subscription OnRole(std::function<void(const RoleView&)> listener) override;
   Subscription OnEvent(std::function<void(const Event&)> listener) override;
   absl::StatusOr<Subscription> Watch(

@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "engine/base/fork.h"
 #include "engine/base/out_of_memory.h"
+#include "engine/keyspace/key_waiters.h"
 #include "engine/rocksdb/storage.h"
 #include "engine/snapshot/recovery.h"
 #include "vigil/config/absolute_paths.h"
@@ -80,7 +81,8 @@ absl::StatusOr<std::unique_ptr<Node>> NodeImpl::Open(const Options& options,
   // The lines of the start are in the log before the application goes on.
   reporter.Flush(kReportGrace);
   (*held)->parts_->callbacks.executor.Begin();
-  (*held)->parts_->admin_server.Open(**held);
+  (*held)->parts_->admin_server.Open(**held,
+                                     *(*held)->parts_->commands->turns());
   return std::make_unique<NodeGuard>(std::move(*held));
 }
 
@@ -269,6 +271,17 @@ absl::Status NodeImpl::ForEach(
 // --- Status and subscriptions
 
 NodeStatus NodeImpl::status() const { return CollectStatus(*parts_, opened_); }
+
+Subscription NodeImpl::WakeOnChange(absl::Span<const KeyName> keys,
+                                    std::string_view queue,
+                                    std::function<void()> wake) {
+  std::vector<engine::KeyName> names;
+  for (const KeyName& key : keys) names.push_back({key.name, key.database});
+  const std::shared_ptr<engine::KeyWaiters> waiters = parts_->engine->waiters();
+  const auto ticket =
+      waiters->Join(names, queue, parts_->clock.Mono(), std::move(wake));
+  return Subscription([waiters, ticket] { waiters->Leave(ticket); });
+}
 
 Subscription NodeImpl::OnRole(std::function<void(const RoleView&)> listener) {
   return parts_->callbacks.roles.Subscribe(std::move(listener));

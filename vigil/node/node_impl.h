@@ -93,6 +93,9 @@ class NodeImpl final : public Node {
   }
   RoleView role() const override { return parts_->callbacks.roles.latest(); }
   NodeStatus status() const override;
+  Subscription WakeOnChange(absl::Span<const KeyName> keys,
+                            std::string_view queue,
+                            std::function<void()> wake) override;
   Subscription OnRole(std::function<void(const RoleView&)> listener) override;
   Subscription OnEvent(std::function<void(const Event&)> listener) override {
     return parts_->callbacks.events.Subscribe(std::move(listener));

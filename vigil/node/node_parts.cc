@@ -6,6 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "engine/base/random.h"
+#include "engine/keyspace/key_waiters.h"
 #include "engine/storage/shortage.h"
 #include "replication/identity.h"
 #include "vigil/config/boot_identity.h"
@@ -480,6 +481,7 @@ void NodeParts::PublishRole() {
   callbacks.roles.Publish(ToRoleView(status));
   commands->forwarder().SetRoute(RouteTo(status));
   admin_server.polls().OnChange();
+  engine->waiters()->OnAnyChange();
   role_published_.Notify();
 }
 

@@ -30,6 +30,9 @@ struct Method {
   const char* service = "vigil.admin.v1.Admin";
 };
 
+inline constexpr size_t kRequestBytesMax =
+    1 << 20;  // sixteen of the longest keys
+
 struct Empty {};
 
 struct StatusRequest {
@@ -138,6 +141,37 @@ struct KeyCountRequest {
   int database = 0;
 };
 
+struct QueryReply {
+  std::string result;
+};
+
+// A read of a handle.
+struct QueryRequest {
+  static constexpr Method kMethod{"Query", Access::kRead};
+  using Reply = QueryReply;
+  std::string key = {};
+  int database = 0;
+  std::string call = {};  // of a rule
+};
+
+struct AwaitReply {
+  bool ready = false;
+};
+
+// A node does not notice that the caller of a long poll has gone.
+inline constexpr absl::Duration kAwaitMax = absl::Seconds(5);
+
+// A step of a WaitLoop: of a read, or, with Access::kWrite, of a pop.
+template <Access kAccess>
+struct AwaitRequest {
+  static constexpr Method kMethod{
+      kAccess == Access::kRead ? "Await" : "AwaitTurn", kAccess};
+  using Reply = AwaitReply;
+  QueryRequest query = {};
+  absl::Duration wait = {};
+  absl::Duration waited = {};
+};
+
 struct ChangeMembersRequest {
   static constexpr Method kMethod{"ChangeMembers", Access::kAdmin};
   using Reply = Empty;
@@ -209,11 +243,12 @@ using Request =
                  InspectRequest, ScanRequest, KeyCountRequest,
                  ChangeMembersRequest, BackupRequest, FailoverRequest,
                  RecoverRequest, GetOptionsRequest, SetOptionsRequest,
-                 HealthRequest, ListDroppedRequest>;
-using Reply =
-    std::variant<Empty, NodeStatus, PollReply, GetReply, GetManyReply,
-                 InspectReply, ScanReply, KeyCountReply, RecoveryReport,
-                 GetOptionsReply, HealthReply, ListDroppedReply>;
+                 HealthRequest, ListDroppedRequest, QueryRequest,
+                 AwaitRequest<Access::kRead>, AwaitRequest<Access::kWrite>>;
+using Reply = std::variant<Empty, NodeStatus, PollReply, GetReply, GetManyReply,
+                           InspectReply, ScanReply, KeyCountReply,
+                           RecoveryReport, GetOptionsReply, HealthReply,
+                           ListDroppedReply, QueryReply, AwaitReply>;
 
 inline Method MethodOf(const Request& request) {
   return std::visit([](const auto& each) { return each.kMethod; }, request);

@@ -1,11 +1,13 @@
 #include "vigil/rpc/admin_server.h"
 
+#include <algorithm>
 #include <type_traits>
 #include <utility>
 #include <variant>
 
 #include "engine/base/random.h"
 #include "vigil/rpc/node_calls.h"
+#include "vigil/write/turn_waiter.h"
 
 namespace vigil::admin {
 
@@ -14,9 +16,42 @@ AdminServer::AdminServer(std::function<NodeReport()> report)
       report_(std::move(report)),
       polls_(run_, report_) {}
 
-void AdminServer::Open(Node& node) {
+void AdminServer::Open(Node& node, TurnWaiter& turns) {
+  turns_ = &turns;
   MutexLock lock(mu_);
   node_ = &node;
+}
+
+// False: too many are waiting.
+template <Access kAccess>
+bool AdminServer::Await(uint64_t call, const AwaitRequest<kAccess>& request,
+                        absl::Duration timeout) {
+  // In the queues, a request with many short keys takes fifty times its size.
+  constexpr size_t kAwaitingBytesMax = 4 << 20;
+  const QueryRequest& query = request.query;
+  const size_t bytes = sizeof request + query.key.size() + query.call.size();
+  if ((awaiting_bytes_ += bytes) > kAwaitingBytesMax) {
+    awaiting_bytes_ -= bytes;
+    return false;
+  }
+  const Command command{.kind = kAccess == Access::kRead
+                                    ? Command::Kind::kRead
+                                    : Command::Kind::kOperation,
+                        .operation = {.kind = Operation::Kind::kRule,
+                                      .database = query.database,
+                                      .key = query.key,
+                                      .value = query.call}};
+  const MonoTime now = SystemClock().Mono();
+  const WaitStep step{
+      .since = now + -request.waited,
+      .until = now + std::clamp(std::min(request.wait, timeout),
+                                absl::ZeroDuration(), kAwaitMax)};
+  turns_->Begin(command, step, [this, call, bytes](absl::StatusOr<bool> ready) {
+    awaiting_bytes_ -= bytes;
+    ready.ok() ? Finish(call, AwaitReply{*ready})
+               : Finish(call, ready.status());
+  });
+  return true;
 }
 
 void AdminServer::Serve(Request request, absl::Duration timeout,
@@ -43,6 +78,8 @@ void AdminServer::Serve(Request request, absl::Duration timeout,
       return polls_.Add(each, [this, call](PollReply reply) {
         Finish(call, std::move(reply));
       });
+    } else if constexpr (std::is_same_v<typename R::Reply, AwaitReply>) {
+      return Await(call, each, timeout);
     } else {
       return pool
           .Run([this, call, calls = NodeCalls{*node, run_, timeout},

@@ -3,6 +3,7 @@
 //
 //   Serve ─┬─ health ─▶ answered at once
 //          ├─ poll ───▶ LongPolls
+//          ├─ await ──▶ TurnWaiter
 //          └─ others ─▶ TaskPool ─▶ NodeCalls ─▶ Node
 //
 // Thread-safety: thread-safe.
@@ -12,6 +13,8 @@
 #ifndef VIGIL_RPC_ADMIN_SERVER_H_
 #define VIGIL_RPC_ADMIN_SERVER_H_
 
+#include <atomic>
+#include <cstddef>
 #include <cstdint>
 #include <functional>
 #include <map>
@@ -24,6 +27,10 @@
 #include "vigil/rpc/admin_message.h"
 #include "vigil/rpc/long_polls.h"
 
+namespace vigil {
+class TurnWaiter;
+}
+
 namespace vigil::admin {
 
 class AdminServer {
@@ -34,8 +41,8 @@ class AdminServer {
   explicit AdminServer(std::function<NodeReport()> report);
   ~AdminServer() { Stop(); }
 
-  // Until then requests get kUnavailable.
-  void Open(Node& node);
+  // Until then requests get kUnavailable. Stop `turns` before this object.
+  void Open(Node& node, TurnWaiter& turns);
   // Does not block. `answer` is called on any thread, under no lock.
   void Serve(Request request, absl::Duration timeout, Answer answer);
   LongPolls& polls() { return polls_; }
@@ -48,6 +55,9 @@ class AdminServer {
  private:
   TaskPool& PoolFor(const Request& request);
   absl::StatusOr<Reply> CheckHealth(const HealthRequest& request) const;
+  template <Access kAccess>
+  bool Await(uint64_t call, const AwaitRequest<kAccess>& request,
+             absl::Duration timeout);
   void Finish(uint64_t call, absl::StatusOr<Reply> reply);
 
   const uint64_t run_;
@@ -56,6 +66,8 @@ class AdminServer {
   Node* node_ ABSL_GUARDED_BY(mu_) = nullptr;  // null: not open, or closed
   uint64_t calls_ ABSL_GUARDED_BY(mu_) = 0;
   std::map<uint64_t, Answer> unanswered_ ABSL_GUARDED_BY(mu_);
+  TurnWaiter* turns_ = nullptr;  // set before node_
+  std::atomic<size_t> awaiting_bytes_{0};
   LongPolls polls_;
   // Three pools, so that readers cannot keep an operator out.
   TaskPool reports_{"vigil-admin", 8};  // calls that never wait

@@ -33,6 +33,8 @@ std::unique_ptr<replication::GrpcService> MakeAdminService(
 // A node sends this trailer with its answers. Their errors have the same codes as
 // those of gRPC itself, after which the outcome is unknown.
 inline constexpr char kAnsweredTrailer[] = "vigil-answered-bin";
+// The name of an error's Reason, if it has one.
+inline constexpr char kReasonTrailer[] = "vigil-reason-bin";
 
 }  // namespace vigil::admin
 

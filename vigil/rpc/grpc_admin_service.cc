@@ -9,6 +9,7 @@
 #include <string>
 #include <utility>
 
+#include "engine/base/reason.h"
 #include "replication/net/grpc_authentication.h"
 #include "replication/net/grpc_credentials.h"
 #include "replication/net/grpc_server_stream.h"
@@ -24,7 +25,6 @@ namespace {
 using replication::Authenticator;
 using replication::GrpcLoop;
 
-constexpr size_t kRequestBytesMax = 1 << 20;  // sixteen of the longest keys
 // Of strangers, and of reflection.
 constexpr size_t kSmallRequestBytesMax = 4 << 10;
 
@@ -146,12 +146,16 @@ class GrpcAdminService final : public replication::GrpcService {
       context.AddTrailingMetadata(kAnsweredTrailer, "1");
       absl::StatusOr<Request> request = DecodeRequest(like, in.bytes);
       if (!request.ok()) return finish(replication::ToGrpc(request.status()));
-      server_.Serve(*std::move(request), TimeoutOf(context),
-                    [like, out, finish = std::move(finish)](
-                        const absl::StatusOr<Reply>& reply) {
-                      if (reply.ok()) out->bytes = EncodeReply(like, *reply);
-                      finish(replication::ToGrpc(reply.status()));
-                    });
+      server_.Serve(
+          *std::move(request), TimeoutOf(context),
+          [like, out, &context,
+           finish = std::move(finish)](const absl::StatusOr<Reply>& reply) {
+            if (reply.ok()) out->bytes = EncodeReply(like, *reply);
+            if (const auto why =
+                    reply.status().GetPayload(engine::kReasonPayload))
+              context.AddTrailingMetadata(kReasonTrailer, std::string(*why));
+            finish(replication::ToGrpc(reply.status()));
+          });
     };
     Call::Await(loop, method);
   }

@@ -9,6 +9,7 @@
 
 #include "absl/strings/str_replace.h"
 #include "engine/base/mutex.h"
+#include "engine/base/reason.h"
 #include "replication/net/grpc_authentication.h"
 #include "replication/net/grpc_connection.h"
 #include "replication/net/grpc_credentials.h"
@@ -152,13 +153,19 @@ class GrpcAdminTransport final : public AdminTransport {
     if (status.ok())
       return End(call, {Fate::kAnswered,
                         DecodeReply(call.request, FromBuffer(call.reply))});
-    const absl::Status error(static_cast<absl::StatusCode>(status.error_code()),
-                             status.error_message());
+    absl::Status error(static_cast<absl::StatusCode>(status.error_code()),
+                       status.error_message());
     if (absl::IsUnauthenticated(error) && authenticates()) {
       MutexLock lock(mu_);
       if (call.authentication == nullptr) return Authenticate(call);
     }
-    if (call.context->GetServerTrailingMetadata().contains(kAnsweredTrailer) ||
+    const auto& trailers = call.context->GetServerTrailingMetadata();
+    if (const auto why = trailers.find(kReasonTrailer); why != trailers.end()) {
+      error.SetPayload(
+          engine::kReasonPayload,
+          absl::Cord(std::string(why->second.begin(), why->second.end())));
+    }
+    if (trailers.contains(kAnsweredTrailer) ||
         absl::IsPermissionDenied(error) || absl::IsResourceExhausted(error)) {
       return End(call, {Fate::kAnswered, error});
     }

@@ -8,12 +8,17 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "engine/mutation/mutation.h"
+#include "vigil/config/layer_options.h"
+#include "vigil/handle.h"
 
 namespace vigil::admin {
 namespace {
 
 // A client must not make the node copy all its data at once.
 constexpr size_t kGetManyBytesMax = 16 << 20;
+constexpr size_t kQueryBytesMax =
+    kKeyBytesMax + kValueBytesMax;  // any one element
 constexpr size_t kScanCountMax = 1000;
 // A read that waits holds a thread, also if its caller has gone.
 constexpr absl::Duration kReadWaitMax = absl::Seconds(1);
@@ -102,6 +107,20 @@ absl::StatusOr<Reply> NodeCalls::operator()(
   const absl::StatusOr<uint64_t> count = node.KeyCount({request.database});
   if (!count.ok()) return count.status();
   return KeyCountReply{*count};
+}
+
+absl::StatusOr<Reply> NodeCalls::operator()(const QueryRequest& request) const {
+  const internal::Request read{
+      internal::Command::Kind::kRead, {}, request.call};
+  auto outcome =
+      read.SendTo<WriteCommands>(node, {request.key, request.database});
+  if (!outcome.ok()) return outcome.status();
+  if (outcome->tuple.size() <= kQueryBytesMax)
+    return QueryReply{std::move(outcome->tuple)};
+  return engine::TooLargeError(
+      absl::StrCat("the result has ", outcome->tuple.size(),
+                   " bytes; allowed for a client: ", kQueryBytesMax,
+                   ". Ask for fewer elements at a time"));
 }
 
 absl::StatusOr<Reply> NodeCalls::operator()(

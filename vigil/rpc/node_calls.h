@@ -19,6 +19,7 @@ struct NodeCalls {
   absl::StatusOr<Reply> operator()(const InspectRequest& request) const;
   absl::StatusOr<Reply> operator()(const ScanRequest& request) const;
   absl::StatusOr<Reply> operator()(const KeyCountRequest& request) const;
+  absl::StatusOr<Reply> operator()(const QueryRequest& request) const;
   absl::StatusOr<Reply> operator()(const ChangeMembersRequest& request) const;
   absl::StatusOr<Reply> operator()(const BackupRequest& request) const;
   absl::StatusOr<Reply> operator()(const FailoverRequest& request) const;

@@ -1,5 +1,6 @@
 #include "vigil/write/ack_waiter.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "absl/status/status.h"
@@ -148,6 +149,8 @@ MonoTime AckWaiter::Run() {
       until = sleeps_until_ = queue_.next_deadline();
       sleeps_on_disk_ = queue_.awaits_disk();
     }
+    // Only now, so that a Wake() which it misses sees sleeps_on_disk_.
+    if (also_) until = std::min(until, also_());
     if (delivers) {
       Deliver();
     } else if (sleeps_on_disk_) {

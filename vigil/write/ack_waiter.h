@@ -88,6 +88,13 @@ class AckWaiter final : public Cancellable {
     if (!worker_.Retry()) Moved();
   }
 
+  // Lends the thread: it also runs `step`, as a Worker would. The next three are as those
+  // of Worker. REQUIRES: no operation has begun yet.
+  void AlsoRun(Worker::Step step) { also_ = std::move(step); }
+  void Wake();
+  absl::Status Hold() { return worker_.Hold(); }
+  void Release() { worker_.Release(); }
+
   // Lets no operation begin any more, answers kCancelled to those that wait,
   // and returns when every `done` has returned. Idempotent.
   // REQUIRES: the executor runs, and the caller is not on its thread.
@@ -100,7 +107,6 @@ class AckWaiter final : public Cancellable {
 
  private:
   MonoTime Run();
-  void Wake();
   void PostDeliver();
   // Moves the writes that have ended to answers_.
   void Poll() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
@@ -115,6 +121,7 @@ class AckWaiter final : public Cancellable {
   Executor* const executor_;
   const Clock& clock_;
   const size_t permits_;
+  Worker::Step also_;
   std::atomic<size_t> outstanding_{0};
   std::atomic<uint64_t> polls_{0};
   // Of the executor's thread: set while it delivers a group.

@@ -8,6 +8,7 @@
 #include "tests/cluster/live_group.h"
 #include "tests/cluster/network/generic_call.h"
 #include "tests/support/fakes/test_authority.h"
+#include "vigil/list.h"
 #include "vigil/rpc/grpc_bytes.h"
 #include "vigil/rpc/wire.h"
 #include "vigil/vigil.h"
@@ -72,6 +73,11 @@ TEST_F(AdminAccess, EachSecretAllowsWhatItSays) {
   const auto reader = Connect(kReaders).value();
   EXPECT_TRUE(absl::IsPermissionDenied(reader->Delete("k").status()));
   EXPECT_EQ(reader->Get("k").value().data, "v");
+  EXPECT_EQ(reader->List("list").Size().value(), 0u);
+  const admin::QueryRequest pop{.key = "list", .call = "\x08list.pop"};
+  EXPECT_EQ(Ask(admin::PathOf(pop), admin::EncodeRequest(pop), kReaders)
+                .status.error_code(),
+            grpc::StatusCode::FAILED_PRECONDITION);
   EXPECT_TRUE(
       absl::IsNotFound(Connect(kOperators).value()->admin().RemoveMember("z")));
 

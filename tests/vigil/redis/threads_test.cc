@@ -80,6 +80,21 @@ class RedisThreads : public testing::Test {
   std::unique_ptr<RedisServer> server_;
 };
 
+TEST_F(RedisThreads, OneElementIsPassedAroundAmongBlockedClients) {
+  Start();
+  SocketClient first(path_);
+  first("rpush token t");
+  const auto holder = [](SocketClient& client, int) {
+    EXPECT_EQ(client("blpop none token 0"), EncodeCommand({"token", "t"}));
+    EXPECT_EQ(client("rpush token t"), ":1\r\n");
+  };
+  const auto visitor = [this](SocketClient& client, int) {
+    SocketClient(path_).Send("brpoplpush token token 0\r\n");
+    EXPECT_EQ(client("blpop none 0.001"), "*-1\r\n");
+  };
+  Play({holder, holder, holder, holder, visitor});
+}
+
 TEST_F(RedisThreads, SubscribersGetAllMessagesInOneOrderWhileOthersComeAndGo) {
   Start();
   SocketClient by_name(path_), by_pattern(path_);

@@ -5,6 +5,7 @@
 #include "absl/strings/str_cat.h"
 #include "vigil/redis/commands/server_state.h"
 #include "vigil/redis/resp/text.h"
+#include "vigil/redis/session/blocking_command.h"
 
 namespace vigil::redis::server {
 namespace {
@@ -24,42 +25,59 @@ int64_t CountHolders(const Node& node, const Receipt& write) {
   });
 }
 
-// One WAIT. It is a chain of short tasks, so that it ends soon after its client or
-// the port does.
-struct ReplicaWait {
-  Service& service;
-  Receipt write;
-  int wanted;
-  std::weak_ptr<void> waiting;
-  std::function<void(WriteReply)> answer;
-  absl::Duration pause = absl::Milliseconds(1);
+// What WAIT is about: the whole log, because a pool may have sent the write over another
+// connection. But nobody holds this client's own write if a failover has lost it.
+Receipt AwaitedWrite(Node& node, const Receipt& own) {
+  const auto end = node.Read(Freshness::Local(), [] {});
+  if (!end.ok() || (own.index != 0 && own.epoch != end->epoch &&
+                    !node.Wait(own, Ack::kMemory, absl::ZeroDuration()).ok()))
+    return own;
+  return {.epoch = end->epoch, .index = end->index};
+}
 
-  void Schedule() const {
-    const absl::Status begun = service.workers().Run(*this);
-    if (!begun.ok()) answer([begun](Reply& reply) { ReplyWith(begun, reply); });
+// One WAIT, as long as its session waits. An Ack tells at once when enough members hold the
+// write. Read replicas are counted by a timer.
+class ReplicaWait {
+ public:
+  ReplicaWait(Node& node, const Receipt& write, int wanted,
+              std::function<void(WriteReply)> answer, absl::Time now)
+      : node_(node),
+        write_(write),
+        wanted_(wanted),
+        answer_(answer),
+        next_(now + pause_) {
+    ack_ = node.async().Wait(
+        write, Ack::Replicas(wanted), absl::InfiniteDuration(),
+        [&node, write, wanted, answer](absl::StatusOr<Receipt> reached) {
+          if (!reached.ok()) return;
+          answer([&node, write, wanted](Reply& reply) {
+            reply.Integer(std::max(wanted, node.CountReplicas(write)));
+          });
+        });
   }
+  ReplicaWait(const ReplicaWait&) = delete;
+  ~ReplicaWait() { ack_.Cancel(); }
 
-  void operator()() {
-    Node& node = *service.node();
-    if (waiting.expired()) return;
-    if (node.role().role != NodeRole::kMaster) {
-      return answer([](Reply& reply) {
-        reply.Error(
-            "UNBLOCKED force unblock from blocking operation, instance state "
-            "changed (master -> replica?)");
-      });
+  absl::Time Check(absl::Time now) {
+    if (now < next_) return next_;
+    if (node_.role().role != NodeRole::kMaster) {
+      answer_([](Reply& reply) { reply.Error(kDemotedError); });
+    } else if (const int64_t count = CountHolders(node_, write_);
+               count >= wanted_) {
+      answer_([count](Reply& reply) { reply.Integer(count); });
     }
-    const absl::Time next = absl::Now() + pause;
-    const int64_t count =
-        write.index != 0 && node.Wait(write, Ack::Replicas(wanted), pause).ok()
-            ? std::max(wanted, node.CountReplicas(write))
-            : CountHolders(node, write);
-    if (count >= wanted)
-      return answer([count](Reply& reply) { reply.Integer(count); });
-    absl::SleepFor(next - absl::Now());
-    pause = std::min(2 * pause, absl::Milliseconds(50));
-    Schedule();
+    pause_ = std::min(2 * pause_, absl::Milliseconds(100));
+    return next_ = now + pause_;
   }
+
+ private:
+  Node& node_;
+  const Receipt write_;
+  const int wanted_;
+  const std::function<void(WriteReply)> answer_;
+  absl::Duration pause_ = absl::Milliseconds(2);
+  absl::Time next_;
+  AsyncOperation ack_;
 };
 
 struct FailoverRequest {
@@ -211,20 +229,20 @@ void Wait(Call& call) {
   if (!ms) return;
   if (*ms < 0) return call.reply.Error("ERR timeout is negative");
   Session& session = call.session();
-  const Node* const node = call.service().node();
-  const Receipt write = session.state().last_write;
-  if (*wanted <= 0 || !session.may_wait())
-    return call.reply.Integer(CountHolders(*node, write));
-  const auto waiting =
-      std::make_shared<char>();  // as long as the session waits
-  ReplicaWait{call.service(), write,
-              static_cast<int>(std::min<int64_t>(*wanted, 1000)), waiting,
-              session.Defer(*ms == 0 ? absl::InfiniteFuture()
-                                     : session.now() + absl::Milliseconds(*ms),
-                            [node, write, waiting](Reply& reply) {
-                              reply.Integer(CountHolders(*node, write));
-                            })}
-      .Schedule();
+  Node& node = *call.service().node();
+  const Receipt write = AwaitedWrite(node, session.state().last_write);
+  const auto count = [&node, write](Reply& reply) {
+    reply.Integer(CountHolders(node, write));
+  };
+  if (*wanted <= 0 || !session.may_wait()) return count(call.reply);
+  const absl::Time deadline = *ms == 0
+                                  ? absl::InfiniteFuture()
+                                  : session.now() + absl::Milliseconds(*ms);
+  const auto wait = std::make_shared<ReplicaWait>(
+      node, write, static_cast<int>(std::min<int64_t>(*wanted, 1000)),
+      session.Defer(deadline, count), session.now());
+  session.CheckWhileDeferred(
+      [wait, &session] { return wait->Check(session.now()); });
 }
 
 // REPLCONF SENTINEL id host port: how sentinels find each other. The answer has a

@@ -128,9 +128,9 @@ class Call {
     if (command.has(kReadOnly)) Inspect(arguments[i]);
     return {arguments[i], database()};
   }
-  // For a blocking command that has found nothing, and has written the reply of its
-  // time-out. If the client may wait, that reply is held back, and the command runs again
-  // when one of its keys has changed: with `again` as its arguments, unless that is empty.
+  // For a kBlocking command that has found nothing, and replies as it must in EXEC. If the
+  // client may wait, that reply is dropped, and the command runs again when one of its keys
+  // has changed: with `again` as its arguments, unless that is empty.
   void Block(absl::Duration timeout, std::vector<std::string> again = {}) {
     context_.effects.block = {timeout, std::move(again)};
   }

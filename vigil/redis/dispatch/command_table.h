@@ -49,7 +49,8 @@ enum CommandFlag : uint32_t {
   kAdmin = 1 << 10,      // not shown by MONITOR
   kSensitive = 1 << 11,  // MONITOR and SLOWLOG do not show its arguments
   kSkipSlowLog = 1 << 12,
-  kDenyOom = 1 << 13,  // it may add data, so it is refused above maxmemory
+  kBlocking = 1 << 21,  // it may call Call::Block
+  kDenyOom = 1 << 13,   // it may add data, so it is refused above maxmemory
 
   // These only inform the readers of COMMAND.
   kPubSub = 1 << 14,
@@ -59,7 +60,6 @@ enum CommandFlag : uint32_t {
   kAllowBusy = 1 << 18,
   kSkipMonitor = 1 << 19,
   kNoMandatoryKeys = 1 << 20,
-  kBlocking = 1 << 21,
   kDangerous = 1 << 22,
 };
 

@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "vigil/redis/dispatch/call.h"
 #include "vigil/redis/resp/text.h"
+#include "vigil/redis/session/blocking_command.h"
 
 namespace vigil::redis {
 namespace {
@@ -115,9 +116,11 @@ void Session::Run(absl::Time now) {
     info_.active_at = now;
   if (mailbox_->has_mail()) HandleMail();
   if (wait_.kind == Wait::Kind::kPause) wait_ = {};
+  if (blocking_ && wait_.kind == Wait::Kind::kDeferred) RetryBlocked();
   if (wait_.deadline <= now) Unblock(false);
   while (RunNextCommand()) {
   }
+  if (wait_.check) wait_.check_at = wait_.check();
   if (output_.held() && !awaiting_ack_) AwaitAck();
 
   // What is bounded in time is finished for a client that has only shut its side.
@@ -129,6 +132,7 @@ void Session::Run(absl::Time now) {
       options_->input_bytes_max)
     Disconnect("its input is over the limit (client-query-buffer-limit)");
   if (std::min(idle_deadline(), auth_deadline()) <= now) closed_ = true;
+  if (closing_) blocking_.reset();  // or it would hold up its queue
   PublishInfo();
 }
 
@@ -199,6 +203,9 @@ void Session::Dispatch(Arguments arguments) {
     state_.queue.Add(*command, arguments);
     NewReply().Status("QUEUED");
   } else {
+    if (command->has(kBlocking) && command->is_data())
+      blocking_ = std::make_unique<BlockingCommand>(*service_.node(), *command,
+                                                    arguments, state_.database);
     Execute(*command, arguments);
     // SUBSCRIBE and its kin answer with pushes, which CLIENT REPLY does not silence.
     if (command->has(kPubSub) && command->has(kSubscribed))
@@ -337,6 +344,7 @@ void Session::Commit(const Context& context, const RunResult& result) {
       (applied.changed && options_->append_only && OnlyPersists(ack())))
     unacknowledged_ = {applied.receipt, ack()};
   const Context::Effects& effects = context.effects;
+  if (blocking_) blocking_->request = effects.block;
   if (effects.published) service_.channels().Published(applied.receipt);
   for (const auto& [channel, message] : effects.local_messages)
     service_.channels().PublishLocally(channel, message);
@@ -345,6 +353,8 @@ void Session::Commit(const Context& context, const RunResult& result) {
 
 void Session::Record(const Command& command, Arguments arguments, int database,
                      int64_t nanoseconds, std::string_view reply) {
+  if (blocking_ && blocking_->has_waited())
+    return;  // its first run has counted
   service_.statistics().AddCall(command, nanoseconds, reply.starts_with('-'));
   const Peer& peer = mailbox_->peer();
   if (const absl::Duration took = absl::Nanoseconds(nanoseconds);
@@ -365,7 +375,34 @@ void Session::TellMonitors(std::string_view lines) {
   service_.clients().TellMonitors(lines, options_->subscriber_output_bytes_max);
 }
 
+// After a run of a blocking command: takes its reply back if it has asked to wait.
+bool Session::Blocks(size_t begin) {
+  Reply reply = NewReply();
+  if (!blocking_->request) {
+    std::exchange(blocking_, nullptr)->RewordError(reply, begin);
+    return false;
+  }
+  reply.Truncate(begin);
+  unacknowledged_.reset();
+  Defer(blocking_->Wait(*mailbox_, now_), &Reply::NullArray);
+  return true;
+}
+
+void Session::RetryBlocked() {
+  if (blocking_->unblock) return Unblock(*blocking_->unblock);
+  const Command& command = blocking_->command();
+  const absl::Time pause_end =
+      service_.clients().PausedUntil(command.has(kWrite));
+  wait_.check_at = pause_end > now_ ? pause_end : absl::InfiniteFuture();
+  // Nothing is popped for a client that is leaving.
+  if (pause_end > now_ || awaiting_ack_ || closed_ || input_ended_ ||
+      service_.draining() || !blocking_->TakeTurn(options_->forward_writes))
+    return;
+  Resume([&](Reply&) { Execute(command, blocking_->arguments()); });
+}
+
 void Session::EndReply(size_t begin) {
+  if (blocking_ && Blocks(begin)) return;
   using Replies = SessionState::Replies;
   std::string& tail = output_.tail();
   if (tail.size() > begin && tail[begin] == '-')
@@ -422,7 +459,7 @@ void Session::Resume(const WriteReply& write) {
   Reply reply = NewReply();
   const size_t begin = reply.size();
   write(reply);
-  EndReply(begin);
+  if (wait_.kind == Wait::Kind::kNone) EndReply(begin);
 }
 
 std::function<void(WriteReply)> Session::Defer(absl::Time deadline,
@@ -448,6 +485,7 @@ void Session::Offload(Reply& reply, std::function<WriteReply()> work) {
 }
 
 void Session::Unblock(bool with_error) {
+  if (blocking_) blocking_->unblock = with_error;
   if (!wait_.on_timeout) return;
   if (!with_error) return Resume(WriteReply(std::move(wait_.on_timeout)));
   Resume([](Reply& reply) {
@@ -479,7 +517,8 @@ void Session::PublishInfo() {
       state_.in_multi ? static_cast<int64_t>(state_.queue.size()) : -1;
   info_.input_bytes = input_.bytes().size();
   info_.output_bytes = output_.size();
-  info_.blocked = wait_.kind == Wait::Kind::kDeferred;
+  info_.blocked = wait_.kind == Wait::Kind::kDeferred ||
+                  (blocking_ && blocking_->has_waited());
   info_.paused = wait_.kind == Wait::Kind::kPause;
   info_.monitor = state_.monitor;
   info_.no_evict = state_.no_evict;
@@ -530,7 +569,8 @@ absl::Time Session::auth_deadline() const {
 }
 
 absl::Time Session::deadline() const {
-  return std::min({wait_.deadline, idle_deadline(), auth_deadline()});
+  return std::min(
+      {wait_.deadline, wait_.check_at, idle_deadline(), auth_deadline()});
 }
 
 // Here, because dispatch/ does not know what a session holds.

@@ -32,6 +32,8 @@
 
 namespace vigil::redis {
 
+class BlockingCommand;
+
 // Writes one reply, on the session's thread.
 using WriteReply = std::function<void(Reply&)>;
 
@@ -110,6 +112,11 @@ class Session {
   // REQUIRES: may_wait().
   std::function<void(WriteReply)> Defer(
       absl::Time deadline = absl::InfiniteFuture(), WriteReply on_timeout = {});
+  // After Defer(), until the reply: each Run() calls `check`, which returns when a Run() is
+  // due at the latest.
+  void CheckWhileDeferred(std::function<absl::Time()> check) {
+    wait_.check = std::move(check);
+  }
   // Calls `work`, which may wait for a bounded time, on another thread; what it
   // returns writes the reply. It must own what it uses, except the service and its
   // node. Within EXEC it runs at once, and writes to `reply`.
@@ -137,6 +144,8 @@ class Session {
     Kind kind = Kind::kNone;
     absl::Time deadline = absl::InfiniteFuture();
     WriteReply on_timeout = {};
+    std::function<absl::Time()> check = {};
+    absl::Time check_at = absl::InfiniteFuture();
   };
 
   void HandleMail();
@@ -153,6 +162,8 @@ class Session {
   void Record(const Command& command, Arguments arguments, int database,
               int64_t nanoseconds, std::string_view reply);
   void TellMonitors(std::string_view lines);
+  bool Blocks(size_t begin);
+  void RetryBlocked();
   void EndReply(size_t begin);
   std::function<void(WriteReply)> Suspend(Wait wait);
   void Resume(const WriteReply& write);
@@ -184,6 +195,7 @@ class Session {
   // Of the running command, if its write has not reached this Ack yet.
   std::optional<std::pair<Receipt, Ack>> unacknowledged_;
   Wait wait_;
+  std::unique_ptr<BlockingCommand> blocking_;  // if the running command is one
   uint64_t waits_ = 0;    // tells a late answer from the present wait's
   bool stranger_ = true;  // see Clients
   bool awaiting_ack_ = false;

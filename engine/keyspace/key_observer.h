@@ -1,0 +1,22 @@
+// KeyObserver: is told when keys may have changed. Thread-safe.
+#ifndef VIGIL_ENGINE_KEYSPACE_KEY_OBSERVER_H_
+#define VIGIL_ENGINE_KEYSPACE_KEY_OBSERVER_H_
+
+#include <cstdint>
+#include <string_view>
+
+namespace vigil::engine {
+
+class KeyObserver {
+ public:
+  // Under the lock of the key's shard. `database` is physical, and may be hidden.
+  virtual void OnChange(uint8_t database, std::string_view key) = 0;
+  virtual void OnAnyChange() = 0;
+
+ protected:
+  ~KeyObserver() = default;
+};
+
+}  // namespace vigil::engine
+
+#endif  // VIGIL_ENGINE_KEYSPACE_KEY_OBSERVER_H_

@@ -1,0 +1,69 @@
+// KeyWaiters: the WaitQueues of an engine, behind a lock. A write takes that lock only if
+// its key may have a waiter, which a counting filter tells.
+//
+// No wake-up is lost: a waiter is counted before it looks at its key, and a write reads the
+// count under the lock of that key's shard.
+//
+// Thread-safety: thread-safe. A Wake runs under this lock and those of shards, so it must
+// only signal. It is not called after Leave() has returned.
+#ifndef VIGIL_ENGINE_KEYSPACE_KEY_WAITERS_H_
+#define VIGIL_ENGINE_KEYSPACE_KEY_WAITERS_H_
+
+#include <array>
+#include <atomic>
+#include <cstdint>
+#include <functional>
+#include <string_view>
+#include <utility>
+
+#include "engine/base/mutex.h"
+#include "engine/keyspace/key_observer.h"
+#include "engine/keyspace/wait_queues.h"
+#include "engine/record/databases.h"
+
+namespace vigil::engine {
+
+class KeyWaiters final : public KeyObserver {
+ public:
+  using Ticket = WaitQueues::Ticket;
+
+  Ticket Join(absl::Span<const KeyName> keys, std::string_view queue,
+              MonoTime since, WaitQueues::Wake wake) {
+    const MutexLock lock(mu_);
+    anybody_ = true;
+    for (const KeyName& key : keys) ++CountOf(key.name);
+    return queues_.Join(keys, queue, since, std::move(wake));
+  }
+  void Leave(const Ticket& ticket) {
+    const MutexLock lock(mu_);
+    queues_.Leave(ticket, [this](std::string_view key) { --CountOf(key); });
+    anybody_ = !queues_.empty();
+  }
+
+  void OnChange(uint8_t database, std::string_view key) override {
+    if (!anybody_) return;
+    if (database == kOwnDatabase && ConcernsDatabases(key))
+      return OnAnyChange();
+    if (IsHidden(database) || CountOf(key) == 0) return;
+    const MutexLock lock(mu_);
+    queues_.OnChange(key);
+  }
+  void OnAnyChange() override {
+    const MutexLock lock(mu_);
+    queues_.OnAnyChange();
+  }
+
+ private:
+  std::atomic<uint32_t>& CountOf(std::string_view key) {
+    return counts_[std::hash<std::string_view>()(key) % counts_.size()];
+  }
+
+  std::atomic<bool> anybody_{false};
+  std::array<std::atomic<uint32_t>, 1024> counts_{};
+  Mutex mu_;
+  WaitQueues queues_ ABSL_GUARDED_BY(mu_);
+};
+
+}  // namespace vigil::engine
+
+#endif  // VIGIL_ENGINE_KEYSPACE_KEY_WAITERS_H_

@@ -1,0 +1,73 @@
+// Handles that wait, or read, away from the master.
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <future>
+#include <vector>
+
+#include "tests/cluster/live_group.h"
+#include "vigil/vigil.h"
+
+namespace vigil::test {
+namespace {
+
+constexpr absl::Duration kWaitingPatience = absl::Seconds(60);
+
+std::unique_ptr<Client> ClientOfGroup(LiveGroup& group) {
+  ClientOptions options{.timeout = kWaitingPatience};
+  for (const auto& member : group.options(0).members)
+    options.addresses.push_back(member.address);
+  return Client::Connect(options, kWaitingPatience).value();
+}
+
+std::future<std::string> AwaitJob(WriteCommands& target) {
+  return std::async(std::launch::async, [&target] {
+    const auto job = target.List("jobs").PopFront(
+        {.wait = kWaitingPatience, .timeout = kWaitingPatience});
+    return job.ok() ? job->value.value_or("nothing") : job.status().ToString();
+  });
+}
+
+TEST(NodeWaiting, OutlastsAFailoverOnReplicasAndClients) {
+  LiveGroup group(3);
+  const auto client = ClientOfGroup(group);
+  const std::vector<Node*> replicas = group.replicas();
+  ASSERT_TRUE(
+      client
+          ->Set("k", "", {.ack = Ack::Replicas(2), .timeout = kWaitingPatience})
+          .ok());
+  std::future<std::string> jobs[] = {AwaitJob(*replicas[0]),
+                                     AwaitJob(*replicas[1]), AwaitJob(*client)};
+  EXPECT_TRUE(Eventually(
+      [&] { return group.master().status().forwarding.received >= 4; }));
+  group.Close(group.master_index());
+  EXPECT_TRUE(client->List("jobs")
+                  .PushMany(ListEnd::kBack, {"a", "b", "c"},
+                            {.timeout = kWaitingPatience})
+                  .ok());
+  EXPECT_THAT((std::vector{jobs[0].get(), jobs[1].get(), jobs[2].get()}),
+              testing::UnorderedElementsAre("a", "b", "c"));
+}
+
+TEST(NodeWaiting, AClientReadsWhileMoreOfItsThreadsWaitThanAConnectionCarries) {
+  LiveGroup group(1);
+  const auto client = ClientOfGroup(group);
+  std::vector<std::future<std::string>> jobs;
+  for (int i = 0; i < 40; ++i) jobs.push_back(AwaitJob(*client));
+  const auto list = client->List({"list", 2});
+  EXPECT_EQ(list.PopFront({.wait = absl::Milliseconds(20)}).value().value,
+            std::nullopt);
+  EXPECT_TRUE(list.PushMany(ListEnd::kBack, {"a", "\xff"}).ok());
+  EXPECT_THAT(list.Range().value(), testing::ElementsAre("a", "\xff"));
+  EXPECT_EQ(ReasonOf(client->Get("list", {2}).status()), Reason::kWrongType);
+  EXPECT_EQ(ReasonOf(list.Find(std::string(2 << 20, 'x')).status()),
+            Reason::kTooLarge);
+  EXPECT_TRUE(client->List("jobs")
+                  .PushMany(ListEnd::kBack,
+                            std::vector<std::string_view>(jobs.size(), "job"))
+                  .ok());
+  for (auto& job : jobs) EXPECT_EQ(job.get(), "job");
+}
+
+}  // namespace
+}  // namespace vigil::test

@@ -1,0 +1,99 @@
+// Commands that wait for a key.
+#include <gmock/gmock.h>
+
+#include <deque>
+
+#include "tests/vigil/redis/test_client.h"
+
+namespace vigil::redis {
+namespace {
+
+using testing::HasSubstr;
+using testing::StartsWith;
+
+class RedisBlocking : public RedisTest {
+ protected:
+  TestClient& Blocked(const std::string& lines) {
+    TestClient& client = waiters_.emplace_back(service_);
+    client.Send(lines + "\r\n");
+    EXPECT_EQ(client.Arrived(), "");
+    return client;
+  }
+  auto Woken() {
+    return std::ranges::count_if(waiters_, [](TestClient& each) {
+      return each.session().mailbox().has_mail();
+    });
+  }
+
+  const std::string popped_ = EncodeCommand({"k", "v"});
+  std::deque<TestClient> waiters_;
+};
+
+TEST_F(RedisBlocking, APushWakesOnlyTheOldestAndThenTheNext) {
+  for (int i = 0; i < 1000; ++i)
+    Blocked(i % 2 == 0 ? "blpop other k 0" : "brpoplpush k active 0");
+  EXPECT_THAT(client_("info clients"), HasSubstr("blocked_clients:1000\r"));
+  client_("rpush active x");
+  EXPECT_EQ(Woken(), 0);
+  client_("rpush k v");
+  EXPECT_EQ(Woken(), 1);
+  EXPECT_EQ(waiters_[0].Arrived(), popped_);
+  EXPECT_EQ(waiters_[1].Arrived() + waiters_[2].Arrived(), "");
+  EXPECT_EQ(Woken(), 0);
+  EXPECT_THAT(client_("info commandstats"), HasSubstr("blpop:calls=500,"));
+}
+
+TEST_F(RedisBlocking, ThePipelineGoesOnAfterTheTimeOut) {
+  TestClient& waiter = Blocked("brpoplpush k d 1000\r\nping");
+  waiter.Advance(absl::Seconds(600));
+  client_("set k string");
+  EXPECT_EQ(waiter.Arrived(), "");
+  waiter.Advance(absl::Seconds(600));
+  EXPECT_EQ(waiter.Arrived(), "*-1\r\n+PONG\r\n");
+}
+
+TEST_F(RedisBlocking, WhoLeavesTakesNothingAndPassesTheTurnOn) {
+  for (int i = 0; i < 4; ++i) Blocked("blpop k 0");
+  client_("rpush k v");
+  waiters_.pop_front();
+  waiters_[0].session().EndInput();
+  EXPECT_EQ(waiters_[0].Next(), "closed");
+  EXPECT_EQ(
+      client_("client unblock " +
+              std::to_string(waiters_[1].session().mailbox().id()) + " error"),
+      ":1\r\n");
+  EXPECT_THAT(waiters_[1].Arrived(), StartsWith("-UNBLOCKED"));
+  EXPECT_EQ(waiters_[2].Arrived(), popped_);
+}
+
+TEST_F(RedisBlocking, AListMayArriveByARenameOrASwap) {
+  TestClient &first = Blocked("blpop k 0"), &second = Blocked("blpop k 0");
+  for (const char* line : {"flushall", "rpush a v", "rename a k"})
+    client_(line);
+  EXPECT_EQ(first.Arrived(), popped_);
+  for (const char* line : {"select 1", "rpush k v"}) client_(line);
+  EXPECT_EQ(second.Arrived(), "");
+  client_("swapdb 0 1");
+  EXPECT_EQ(second.Arrived(), popped_);
+}
+
+TEST_F(RedisBlocking, ADestinationOfAnotherTypeLeavesTheElementToTheNext) {
+  TestClient &first = Blocked("brpoplpush k d 0"),
+             &second = Blocked("blpop k 0");
+  for (const char* line : {"set d string", "rpush k v"}) client_(line);
+  EXPECT_THAT(first.Arrived(), StartsWith("-WRONGTYPE"));
+  EXPECT_EQ(second.Arrived(), popped_);
+}
+
+TEST_F(RedisBlocking, NothingIsPoppedDuringAPause) {
+  TestClient& waiter = Blocked("blpop k 0");
+  for (const char* line : {"rpush k v", "client pause 1000000 write"})
+    client_(line);
+  EXPECT_EQ(waiter.Arrived(), "");
+  EXPECT_NE(waiter.session().deadline(), absl::InfiniteFuture());
+  client_("client unpause");
+  EXPECT_EQ(waiter.Arrived(), popped_);
+}
+
+}  // namespace
+}  // namespace vigil::redis
