@@ -9,6 +9,10 @@
 // wait for a master, and are applied once however often they have to be sent. Their
 // time-out must be positive. Reads go to the master, so they see these writes.
 //
+// A read of a handle takes up to 1 MiB of arguments, and returns up to 64 MiB
+// (Reason::kTooLarge). Up to 24 calls that wait for an element learn of it at once; further
+// ones ask ten times a second.
+//
 // Errors are those of the method of the same name in Node, and for every call:
 //   kUnavailable       the node, or a master, was not in reach in time; nothing
 //                      was changed
