@@ -1,6 +1,5 @@
 // The commands that concern whole databases, and MONITOR and TIME.
 #include <algorithm>
-#include <charconv>
 #include <cstdint>
 #include <iterator>
 #include <optional>
@@ -13,6 +12,7 @@
 #include "vigil/redis/resp/text.h"
 #include "vigil/redis/session/session.h"
 #include "vigil/redis/types/arguments.h"
+#include "vigil/redis/types/members.h"
 
 namespace vigil::redis {
 namespace {
@@ -67,36 +67,14 @@ std::optional<ValueType> TypeNamed(std::string_view name) {
 }
 
 void Scan(Call& call) {
-  uint64_t cursor = 0;
-  // As strtoul, by which Redis reads it, this takes a sign and the empty string.
-  const bool has_sign =
-      call[1].size() > 1 && (call[1][0] == '+' || call[1][0] == '-');
-  const char* const end = call[1].data() + call[1].size();
-  if (const auto read = std::from_chars(call[1].data() + has_sign, end, cursor);
-      read.ec == std::errc::result_out_of_range || read.ptr != end)
-    return call.reply.Error("ERR invalid cursor");
-  std::string_view pattern = "*";
-  std::optional<std::string_view> type;
-  std::optional<int64_t> count = 10;
-  for (size_t i = 2; i < call.size(); i += 2) {
-    if (i + 1 == call.size()) return call.reply.Error(kSyntaxError);
-    if (Is(call[i], "match")) {
-      pattern = call[i + 1];
-    } else if (Is(call[i], "type")) {
-      type = call[i + 1];
-    } else if (Is(call[i], "count") && !(count = call.Integer(i + 1))) {
-      return;
-    } else if (!Is(call[i], "count") || *count < 1) {
-      return call.reply.Error(kSyntaxError);
-    }
-  }
-  const auto known = type ? TypeNamed(*type) : std::nullopt;
-  const ScanPage page = type && !known
-                            ? ScanPage{}
-                            : ScanMatching(call, cursor, pattern,
-                                           static_cast<size_t>(*count), known);
-  call.reply.Array(2);
-  call.reply.Bulk(std::to_string(page.cursor));
+  const auto scan = ParseScan(call, /*collection=*/std::nullopt);
+  if (!scan) return;
+  const auto type = scan->type ? TypeNamed(*scan->type) : std::nullopt;
+  const ScanPage page =
+      scan->type && !type
+          ? ScanPage{}
+          : ScanMatching(call, scan->cursor, scan->pattern, scan->count, type);
+  BeginScanReply(call, page.cursor);
   call.reply.Bulks(page.keys);
 }
 
