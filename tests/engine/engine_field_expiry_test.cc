@@ -130,6 +130,20 @@ TEST_F(EngineFieldExpiry, ATimerThatIsDueOutlastsACheckpoint) {
   EXPECT_TRUE(ContentOf(*engine_).empty());
 }
 
+TEST_F(EngineFieldExpiry, ACopyInAnotherDatabaseHasItsOwnTimer) {
+  Put("a", 100);
+  const std::string copy = Tuple("key.copy", kItem, "copy", 1);
+  ASSERT_TRUE(
+      engine_
+          ->Mutate({.kind = Mutation::Kind::kRule, .key = key_, .value = copy},
+                   kForever)
+          .ok());
+  EXPECT_EQ(engine_->status().keys, 2u);
+  Pass(100);
+  RunTimers();
+  EXPECT_EQ(engine_->status().keys, 0u);
+}
+
 TEST_F(EngineFieldExpiry, TheTimerEndsWithItsHash) {
   Put("a", 100);
   Set(key_, "a string");
