@@ -53,7 +53,7 @@ TEST(WriteSession, OfAnOutcomeThatIsTooLargeOnlyThatItWasIsKept) {
 
 TEST(WriteSession, WhatIsNoEntryIsRefused) {
   for (const std::string& bytes : std::vector<std::string>{
-           "", "x", std::string("\2\1\1\0", 4), std::string("\1\10\1\0", 4),
+           "", "x", std::string("\2\1\1\0", 4), std::string("\1\20\1\0", 4),
            std::string("\1\1\xff", 3), std::string("\1\1\1\x13", 4),
            std::string("\1\1\1\x60", 4)}) {
     EXPECT_TRUE(absl::IsDataLoss(DecodeSessionEntry(bytes).status()));
