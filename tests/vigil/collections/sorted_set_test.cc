@@ -57,6 +57,23 @@ TEST_F(SortedSets, BadNumbersChangeNothing) {
   EXPECT_EQ(*set.Range(), (Scored{{"a", 1}}));
 }
 
+TEST(SortedSetLargerThanABatch, LosesAWholeRangeOrNothing) {
+  Options options;
+  options.key_bytes_max = 100;
+  options.value_bytes_max = 32 << 10;
+  const auto node = Node::Open(options).value();
+  const auto set = node->SortedSet("set");
+  for (int i = 0; i < 1500; ++i)
+    ASSERT_TRUE(
+        set.Add(std::to_string(i) + std::string(150, static_cast<char>(i)), i)
+            .ok());
+  EXPECT_EQ(ReasonOf(set.RemoveRange({.count = 750}).status()),
+            Reason::kTooLarge);
+  EXPECT_EQ(set.RemoveRange({.count = 3})->value, 3u);
+  EXPECT_EQ(set.RemoveRange({})->value, 1497u);
+  EXPECT_EQ(*node->KeyCount(), 0u);
+}
+
 TEST_F(Places, ASearchMissesNothingAtTheEdgesOfTheMap) {
   const auto map = node_->Geo("map");
   std::mt19937 random(1);

@@ -276,9 +276,9 @@ std::optional<Arguments> ZParseOperands(Call& call, size_t i) {
       call.arguments.subspan(i + 1, static_cast<size_t>(*count));
   for (const std::string_view key : keys) {
     const auto found = call.Inspect(key);
-    if (found && found->type != ValueType::kSet &&
-        !call.Check(call.data().SortedSet({key, call.database()}).Size()))
-      return std::nullopt;
+    if (found && found->type != ValueType::kSortedSet &&
+        found->type != ValueType::kSet)
+      return Refuse(call, kWrongTypeError);
   }
   return keys;
 }
