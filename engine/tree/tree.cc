@@ -160,6 +160,14 @@ bool Tree::Put(std::string_view key, std::string_view value) {
   return !at.found();
 }
 
+void Tree::Append(std::string_view key, std::string_view value) {
+  Position at =
+      Descend([](const InnerPage& inner) { return inner.size() - 1; });
+  at.index = at.leaf_count;
+  at.begin = at.end = at.leaf.size();
+  Store(at, key, value);
+}
+
 void Tree::Insert(uint64_t rank, std::string_view value) {
   Position at = Seek(rank, /*with_entry=*/false);
   Store(at, {}, value);

@@ -49,6 +49,8 @@ class Tree {
   bool Erase(std::string_view key);       // true: it was there
   // The number of smaller keys. REQUIRES: TreeOrder::kKey.
   uint64_t LowerBound(std::string_view key) const;
+  // Put, without the search. REQUIRES: TreeOrder::kKey; `key` is above all others.
+  void Append(std::string_view key, std::string_view value);
 
   // --- By rank.
   Element At(uint64_t rank) const;  // empty beyond the end

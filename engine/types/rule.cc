@@ -22,6 +22,8 @@ struct RuleTable {
     Add(SortedSetAlgebraRules());
     Add(GeoRules());
     Add(ListRules());
+    Add(StreamRules());
+    Add(ConsumerGroupRules());
   }
   void Add(absl::Span<const Rule> rules) {
     all.insert(all.end(), rules.begin(), rules.end());

@@ -80,6 +80,8 @@ absl::Span<const Rule> SortedSetRules();
 absl::Span<const Rule> SortedSetAlgebraRules();
 absl::Span<const Rule> GeoRules();
 absl::Span<const Rule> ListRules();
+absl::Span<const Rule> StreamRules();
+absl::Span<const Rule> ConsumerGroupRules();
 
 }  // namespace vigil::engine
 

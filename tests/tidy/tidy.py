@@ -28,15 +28,15 @@ BESIDE_THE_API = r'"(vigil/(redis/|server/|cli/|\w+\.h)|engine/(base/|record/glo
 # folder: its coordinator, which uses all others; in vigil/ the API, which all others use.
 FOLDERS = {
     "engine": ["base", "memory", "record", "tree", "mutation", "types", "types/sorted_set",
-               "stats", "storage",
-               "keyspace", "log",
+               "types/stream", "stats", "storage", "keyspace", "log",
                "rocksdb/files", "rocksdb/wal", "rocksdb", "snapshot", "housekeeping", ""],
     "replication": ["protocol", "auth", "dns", "net", "core", "dropped", "stream", "rpc", ""],
     "sentinel": ["protocol", "detection", "failover", "rpc", ""],
     "vigil": ["", "tasks", "config", "write", "forward", "read", "watch", "metrics",
               "control", "rpc", "client", "node",
               "redis/resp", "redis/config", "redis/pubsub", "redis/dispatch", "redis/session",
-              "redis/lua/sandbox", "redis/lua", "redis/types", "redis/commands", "redis/net",
+              "redis/lua/sandbox", "redis/lua", "redis/types", "redis/types/stream",
+              "redis/commands", "redis/net",
               "server/process", "server/peers", "server/sentinel_port", "server", "cli"],
 }
 # In these a file is a core, unless its name says edge or shells.txt says shell.

@@ -5,16 +5,6 @@
 #include "vigil/redis/types/groups.h"
 
 namespace vigil::redis {
-namespace {
-
-void AddMissingTypes(CommandTable& table) {
-  table.AddMissing(
-      "xack xadd xautoclaim xclaim xdel xgroup xinfo xlen xpending xrange "
-      "xread xreadgroup xrevrange xsetid xtrim",
-      "Vigil has no streams yet");
-}
-
-}  // namespace
 
 void AddAllCommands(CommandTable& table) {
   AddConnectionCommands(table);
@@ -30,6 +20,10 @@ void AddAllCommands(CommandTable& table) {
   AddSortedSetCommands(table);
   AddGeoCommands(table);
   AddListCommands(table);
+  AddStreamCommands(table);
+  AddStreamReadCommands(table);
+  AddStreamGroupCommands(table);
+  AddStreamInfoCommands(table);
   AddKeyCommands(table);
   AddObjectCommands(table);
   AddSortCommands(table);
@@ -39,7 +33,6 @@ void AddAllCommands(CommandTable& table) {
   AddScriptCommands(table);
   AddPublishCommands(table);
   AddServerCommands(table);
-  AddMissingTypes(table);
 }
 
 }  // namespace vigil::redis

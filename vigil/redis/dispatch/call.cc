@@ -155,6 +155,7 @@ void Call::RunNested(const Command& nested, Arguments words, Reply& out) {
   const size_t begin = out.size();
   const Stopwatch stopwatch;
   Call call(context_, nested, words, out);
+  call.from_script_ = true;
   call.RunAdmitted();
   service().statistics().AddCall(nested, stopwatch.nanoseconds(),
                                  out.Since(begin).starts_with('-'));

@@ -97,6 +97,7 @@ class Call {
 
   // Never within a transaction.
   bool from_subscriber() const;
+  bool from_script() const { return from_script_; }
 
   int database() const { return context_.database; }
   // A script that selects a database selects the former one when it ends.
@@ -169,6 +170,7 @@ class Call {
                               std::string_view message);
 
   Context& context_;
+  bool from_script_ = false;
   std::set<std::string_view> absent_;  // of its keys, if `new` is wanted
 };
 

@@ -18,6 +18,10 @@ void AddSetCommands(CommandTable& table);
 void AddSortedSetCommands(CommandTable& table);
 void AddGeoCommands(CommandTable& table);
 void AddListCommands(CommandTable& table);
+void AddStreamCommands(CommandTable& table);
+void AddStreamReadCommands(CommandTable& table);
+void AddStreamGroupCommands(CommandTable& table);
+void AddStreamInfoCommands(CommandTable& table);
 
 }  // namespace vigil::redis
 

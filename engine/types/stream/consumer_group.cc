@@ -1,0 +1,197 @@
+#include "engine/types/stream/consumer_group.h"
+
+#include <algorithm>
+
+namespace vigil::engine {
+namespace {
+
+// A key of a damaged page may be shorter than its prefix.
+std::string_view WithoutPrefix(std::string_view key, std::string_view prefix) {
+  return key.substr(std::min(key.size(), prefix.size()));
+}
+
+ConsumerGroup::Consumer DecodeConsumer(std::string_view name,
+                                       std::string_view value) {
+  TupleReader in(value);
+  return {name, in.Unsigned(), {in.Integer()}};
+}
+
+ConsumerGroup::Pending DecodePending(EntryId id, std::string_view value) {
+  TupleReader in(value);
+  return {id, in.Unsigned(), {in.Integer()}, in.Unsigned()};
+}
+
+}  // namespace
+
+template <typename... Values>
+void ConsumerGroup::Put(std::string_view key, const Values&... values) {
+  std::string tuple;
+  TupleWriter(tuple).Add(values...);
+  if (tree_.Find(key) == tuple) return;
+  tree_.Put(key, tuple);
+  changed_ = true;
+}
+
+ConsumerGroup::ConsumerGroup(Stream& stream, std::string_view name)
+    : stream_(stream), tree_(stream.groups()), name_(name) {
+  TupleReader in(tree_.Find(OwnKey()).value_or(""));
+  number_ = in.Unsigned();
+  last_id = EntryId::Read(in);
+  if (in.More()) entries_read = in.Unsigned();
+}
+
+uint64_t ConsumerGroup::CountIn(const Stream& stream) {
+  return stream.groups().LowerBound(NumericKey({1}));
+}
+
+void ConsumerGroup::ForEachIn(
+    Stream& stream, absl::FunctionRef<void(const ConsumerGroup&)> visit) {
+  const auto decode = [&](const Element& group) {
+    visit({stream, WithoutPrefix(group.key, NumericKey({0}))});
+    return true;
+  };
+  stream.groups().Visit(0, CountIn(stream), /*reverse=*/false, decode);
+}
+
+void ConsumerGroup::Destroy() {
+  tree_.EraseRange(RankOf({number_}), RankOf({number_ + 1}));
+  changed_ = tree_.Erase(OwnKey());
+  number_ = 0;
+}
+
+void ConsumerGroup::Save() {
+  if (exists())
+    Put(OwnKey(), number_, last_id.ms, last_id.sequence, entries_read);
+  if (changed_)
+    stream_.collection().Report({ElementChange::Kind::kGroup, name_});
+}
+
+// --- The position
+
+void ConsumerGroup::Advance(EntryId id) {
+  entries_read = entries_read && !stream_.HasGapFrom(id)
+                     ? *entries_read + 1
+                     : stream_.AddedUpTo(id);
+  last_id = id;
+}
+
+std::optional<uint64_t> ConsumerGroup::Lag() const {
+  if (stream_.entries_added == 0) return 0;
+  const std::optional<uint64_t> read =
+      entries_read && !stream_.HasGapFrom(last_id) ? entries_read
+                                                   : stream_.AddedUpTo(last_id);
+  if (!read) return std::nullopt;
+  return stream_.entries_added - *read;
+}
+
+// --- Consumers
+
+uint64_t ConsumerGroup::CountConsumers() const {
+  return RankOf({number_, kNames}) - RankOf({number_, kConsumers});
+}
+
+std::optional<ConsumerGroup::Consumer> ConsumerGroup::FindConsumer(
+    std::string_view name) const {
+  const auto value = tree_.Find(ConsumerKey(name));
+  if (!value) return std::nullopt;
+  return DecodeConsumer(name, *value);
+}
+
+void ConsumerGroup::ForEachConsumer(
+    absl::FunctionRef<void(const Consumer&)> visit) const {
+  const std::string prefix = ConsumerKey("");
+  const auto decode = [&](const Element& each) {
+    visit(DecodeConsumer(WithoutPrefix(each.key, prefix), each.value));
+    return true;
+  };
+  tree_.Visit(RankOf({number_, kConsumers}), RankOf({number_, kNames}),
+              /*reverse=*/false, decode);
+}
+
+std::string_view ConsumerGroup::NameOf(uint64_t consumer) const {
+  return tree_.Find(NumericKey({number_, kNames, consumer})).value_or("");
+}
+
+uint64_t ConsumerGroup::MarkSeen(std::string_view name, WallTime now) {
+  const std::optional<Consumer> known = FindConsumer(name);
+  const uint64_t consumer = known ? known->number : stream_.NewNumber();
+  if (!known) tree_.Put(NumericKey({number_, kNames, consumer}), name);
+  Put(ConsumerKey(name), consumer, now.ms);
+  return consumer;
+}
+
+void ConsumerGroup::EraseConsumer(const Consumer& consumer) {
+  changed_ |= tree_.Erase(ConsumerKey(consumer.name));
+  tree_.Erase(NumericKey({number_, kNames, consumer.number}));
+  EditPending(consumer.number, {},
+              [&](const Pending& pending) { return ErasePending(pending.id); });
+}
+
+// --- Pending entries
+
+uint64_t ConsumerGroup::CountPending(uint64_t consumer) const {
+  return RankOf({number_, kPending, consumer + 1}) -
+         RankOf({number_, kPending, consumer});
+}
+
+std::optional<ConsumerGroup::Pending> ConsumerGroup::FindPending(
+    EntryId id) const {
+  const auto value = tree_.Find(PendingKey(kAnyone, id));
+  if (!value) return std::nullopt;
+  return DecodePending(id, *value);
+}
+
+void ConsumerGroup::VisitPending(
+    uint64_t consumer, EntryId first,
+    absl::FunctionRef<bool(const Pending&)> visit) const {
+  const std::string prefix = NumericKey({number_, kPending, consumer});
+  const auto decode = [&](const Element& each) {
+    if (!each.key.starts_with(prefix)) return false;
+    const EntryId id = EntryId::OfKey(WithoutPrefix(each.key, prefix));
+    const std::optional<Pending> pending =
+        consumer == kAnyone ? DecodePending(id, each.value) : FindPending(id);
+    return pending && visit(*pending);
+  };
+  tree_.Visit(tree_.LowerBound(PendingKey(consumer, first)), tree_.size(),
+              /*reverse=*/false, decode);
+}
+
+void ConsumerGroup::EditPending(uint64_t consumer, EntryId first,
+                                absl::FunctionRef<bool(Pending)> visit) {
+  for (;;) {
+    std::optional<Pending> next;
+    VisitPending(consumer, first, [&](const Pending& pending) {
+      next = pending;
+      return false;
+    });
+    if (!next || !visit(*next) || next->id.Next() <= first) return;
+    first = next->id.Next();
+  }
+}
+
+EntryId ConsumerGroup::PendingIdAt(uint64_t rank) const {
+  const std::string prefix = NumericKey({number_, kPending, kAnyone});
+  return EntryId::OfKey(
+      WithoutPrefix(tree_.At(tree_.LowerBound(prefix) + rank).key, prefix));
+}
+
+void ConsumerGroup::PutPending(const Pending& pending) {
+  const std::optional<Pending> old = FindPending(pending.id);
+  if (!old || old->consumer != pending.consumer) {
+    if (old) tree_.Erase(PendingKey(old->consumer, pending.id));
+    tree_.Put(PendingKey(pending.consumer, pending.id));
+  }
+  Put(PendingKey(kAnyone, pending.id), pending.consumer,
+      pending.delivered_at.ms, pending.deliveries);
+}
+
+bool ConsumerGroup::ErasePending(EntryId id) {
+  const std::optional<Pending> pending = FindPending(id);
+  if (!pending) return false;
+  tree_.Erase(PendingKey(kAnyone, id));
+  tree_.Erase(PendingKey(pending->consumer, id));
+  changed_ = true;
+  return true;
+}
+
+}  // namespace vigil::engine

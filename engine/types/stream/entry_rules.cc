@@ -1,0 +1,176 @@
+// The rules of streams, apart from consumer groups. An id is two integers, and an entry is
+// its id and a list of (name, value).
+#include <algorithm>
+#include <optional>
+
+#include "engine/types/stream/consumer_group.h"
+#include "engine/types/stream/stream.h"
+
+namespace vigil::engine {
+namespace {
+
+// StreamTrim of vigil/stream.h.
+struct Retention {
+  static Retention Read(TupleReader& in) {
+    return {in.Unsigned(), EntryId::Read(in), in.Bool(), in.Unsigned()};
+  }
+
+  uint64_t size_max;
+  EntryId id_min;
+  bool approximate;
+  uint64_t count_max;
+};
+
+// About as many entries as Redis has in the first node of its radix tree.
+uint64_t ApproximateTrimStep(const Tree& entries) {
+  constexpr uint64_t kNodeBytes = 4096, kNodeEntries = 100, kEntryOverhead = 8;
+  return std::clamp<uint64_t>(
+      kNodeBytes / (entries.At(0).value.size() + kEntryOverhead), 1,
+      kNodeEntries);
+}
+
+uint64_t TrimTo(const Retention& retention, Stream& stream) {
+  const Tree entries = stream.entries();
+  uint64_t count =
+      entries.size() - std::min(entries.size(), retention.size_max);
+  if (retention.id_min != EntryId{})
+    count = std::max(count, entries.LowerBound(retention.id_min.Key()));
+  count = std::min(count, retention.count_max);
+  if (retention.approximate && count > 0 && count < entries.size())
+    count -= count % ApproximateTrimStep(entries);
+  stream.EraseOldest(count);
+  return count;
+}
+
+// Reads: optional id, whether to choose its sequence number.
+absl::StatusOr<EntryId> NewEntryId(Invocation& op, EntryId last) {
+  const bool given = op.in.More();
+  EntryId id = given ? EntryId::Read(op.in)
+                     : std::max(last.Next(),
+                                EntryId{static_cast<uint64_t>(op.now().ms)});
+  if (op.in.Bool() && given)
+    id.sequence = id.ms == last.ms ? last.sequence + 1 : 0;
+  if (id > last) return id;
+  return absl::OutOfRangeError(last == EntryId::Max()
+                                   ? "The stream has exhausted the last "
+                                     "possible ID, unable to add more items"
+                                   : "The ID specified in XADD is equal or "
+                                     "smaller than the target stream top item");
+}
+
+// create, optional id, choose its sequence number, optional retention, list of (name, value)
+// ─▶ id, how many were trimmed
+void StreamAdd(Invocation& op) {
+  auto stream = op.in.Bool() ? Stream::Open(op) : Stream::OpenExisting(op);
+  if (!stream) return;
+  const absl::StatusOr<EntryId> id = NewEntryId(op, stream->last_id);
+  if (!id.ok()) return op.Fail(id.status());
+  const bool trims = op.in.More();
+  const Retention retention = trims ? Retention::Read(op.in) : Retention{};
+  if (!TupleReader(op.in).More())
+    return op.Fail(absl::InvalidArgumentError("an entry needs a field"));
+  stream->Append(*id, op.in);
+  id->WriteTo(op.out);
+  op.out.Add(trims ? TrimTo(retention, *stream) : 0);
+}
+
+// retention ─▶ how many were removed
+void StreamTrim(Invocation& op) {
+  if (auto stream = Stream::Open(op))
+    op.out.Add(TrimTo(Retention::Read(op.in), *stream));
+}
+
+// list of ids ─▶ how many were removed
+void StreamRemove(Invocation& op) {
+  auto stream = Stream::Open(op);
+  uint64_t removed = 0;
+  while (stream && op.in.More()) removed += stream->Erase(EntryId::Read(op.in));
+  op.out.Add(removed);
+}
+
+// last id, optional entries added, optional highest deleted id ─▶ whether that is a change
+void StreamSetLastId(Invocation& op) {
+  auto stream = Stream::OpenExisting(op);
+  if (!stream) return;
+  stream->last_id = EntryId::Read(op.in);
+  if (op.in.More()) stream->entries_added = op.in.Unsigned();
+  if (op.in.More()) stream->max_deleted_id = EntryId::Read(op.in);
+  const uint64_t size = stream->entries().size();
+  if (size > 0 && stream->last_id < stream->IdAt(size - 1))
+    return op.Fail(
+        absl::OutOfRangeError("The ID specified in XSETID is smaller than the "
+                              "target stream top item"));
+  if (stream->entries_added < size)
+    return op.Fail(
+        absl::OutOfRangeError("The entries_added specified in XSETID is "
+                              "smaller than the target stream length"));
+  const bool changed = stream->Save();
+  if (changed) stream->collection().Report({ElementChange::Kind::kGroup});
+  op.out.Add(changed);
+}
+
+// first id, last id, count, reverse ─▶ list of entries
+void StreamRange(Invocation& op) {
+  const auto stream = Stream::Open(op);
+  if (!stream) return;
+  const Tree entries = stream->entries();
+  const uint64_t begin = entries.LowerBound(EntryId::Read(op.in).Key());
+  const uint64_t end = entries.LowerBound(EntryId::Read(op.in).KeyAfter());
+  uint64_t count = op.in.Unsigned();
+  entries.Visit(begin, end, op.in.Bool(), [&](const Element& entry) {
+    if (count-- == 0) return false;
+    op.out.Item();
+    return stream->WriteEntry(entry, op.out);
+  });
+  op.out.End();
+}
+
+// with keys, count, an id for each key as a list ─▶ list of ([key,] entry after that id),
+// without its end, so that a caller can wait
+void StreamRead(Invocation& op) {
+  const bool with_keys = op.in.Bool();
+  const uint64_t count = op.in.Unsigned();
+  for (size_t i = 0; i < op.key_count() && op.in.More() && !op.out.full();
+       ++i) {
+    const auto stream = Stream::Open(op, i);
+    if (!stream) return;
+    stream->VisitAfter(EntryId::Read(op.in), count, [&](const Element& entry) {
+      with_keys ? op.out.Item(stream->key()) : op.out.Item();
+      return stream->WriteEntry(entry, op.out);
+    });
+  }
+}
+
+// ─▶ how many entries
+void StreamSize(Invocation& op) {
+  if (const auto stream = Stream::Open(op))
+    op.out.Add(stream->entries().size());
+}
+
+// ─▶ exists, entries, entries added, groups, first id, last id, highest deleted id
+void StreamInfo(Invocation& op) {
+  const auto stream = Stream::Open(op);
+  if (!stream) return;
+  op.out.Add(stream->collection().existed(), stream->entries().size(),
+             stream->entries_added, ConsumerGroup::CountIn(*stream));
+  for (const EntryId id :
+       {stream->IdAt(0), stream->last_id, stream->max_deleted_id})
+    id.WriteTo(op.out);
+}
+
+constexpr Rule kStreamRules[] = {
+    {"stream.add", Rule::kWrites, StreamAdd},
+    {"stream.trim", Rule::kWrites, StreamTrim},
+    {"stream.remove", Rule::kWrites, StreamRemove},
+    {"stream.set_last_id", Rule::kWrites, StreamSetLastId},
+    {"stream.range", Rule::kReads, StreamRange},
+    {"stream.read", Rule::kReads, StreamRead},
+    {"stream.size", Rule::kReads, StreamSize},
+    {"stream.info", Rule::kReads, StreamInfo},
+};
+
+}  // namespace
+
+absl::Span<const Rule> StreamRules() { return kStreamRules; }
+
+}  // namespace vigil::engine

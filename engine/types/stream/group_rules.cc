@@ -1,0 +1,322 @@
+// The rules of consumer groups. Before the arguments that are told, all but "stream.groups"
+// take the name of the group. For ids and entries, see entry_rules.cc.
+#include <algorithm>
+#include <optional>
+#include <string_view>
+#include <vector>
+
+#include "engine/types/stream/consumer_group.h"
+#include "engine/types/stream/stream.h"
+
+namespace vigil::engine {
+namespace {
+
+using PendingEntry = ConsumerGroup::Pending;
+
+enum class IfNoGroup { kFail, kReturnZero };
+
+// Makes a rule of a function on a group. It runs for each key, with the same arguments.
+template <void (*kRun)(Invocation&, ConsumerGroup&),
+          IfNoGroup kOtherwise = IfNoGroup::kFail>
+void OnGroup(Invocation& op) {
+  const std::string_view name = op.in.String();
+  const TupleReader arguments = op.in;
+  for (size_t i = 0; i < op.key_count() && !op.out.full(); ++i) {
+    auto stream = Stream::Open(op, i);
+    if (!stream) return;
+    ConsumerGroup group(*stream, name);
+    if (!group.exists()) {
+      if (kOtherwise == IfNoGroup::kReturnZero) return op.out.Add(0);
+      return op.Fail(absl::NotFoundError("no such key or consumer group"));
+    }
+    op.in = arguments;
+    kRun(op, group);
+    group.Save();
+  }
+}
+
+// After a failover, a delivery may seem to lie in the future.
+bool IsIdle(const PendingEntry& pending, int64_t idle_ms_min, WallTime now) {
+  return idle_ms_min <= 0 || pending.delivered_at.ms <= now.ms - idle_ms_min;
+}
+
+// --- Groups and consumers
+
+// optional id (else the stream's last), optional entries read ─▶ that id
+void GroupSeek(Invocation& op, ConsumerGroup& group) {
+  group.last_id = op.in.More() ? EntryId::Read(op.in) : group.stream().last_id;
+  group.entries_read.reset();
+  if (op.in.More()) group.entries_read = op.in.Unsigned();
+  group.last_id.WriteTo(op.out);
+}
+
+// as GroupSeek ─▶ whether it is new; if so, as GroupSeek
+void GroupCreate(Invocation& op) {
+  auto stream = Stream::Open(op);
+  if (!stream) return;
+  ConsumerGroup group(*stream, op.in.String());
+  op.out.Add(!group.exists());
+  if (group.exists()) return;
+  group.Create();
+  GroupSeek(op, group);
+  group.Save();
+}
+
+// ─▶ whether it existed
+void GroupDestroy(Invocation& op, ConsumerGroup& group) {
+  group.Destroy();
+  op.out.Add(true);
+}
+
+// consumer ─▶ whether it is new
+void GroupAddConsumer(Invocation& op, ConsumerGroup& group) {
+  const std::string_view name = op.in.String();
+  const bool is_new = !group.FindConsumer(name);
+  if (is_new) group.MarkSeen(name, op.now());
+  op.out.Add(is_new);
+}
+
+// consumer ─▶ optional count of its pending entries
+void GroupRemoveConsumer(Invocation& op, ConsumerGroup& group) {
+  const auto consumer = group.FindConsumer(op.in.String());
+  op.out.Add(consumer.has_value());
+  if (!consumer) return;
+  op.out.Add(group.CountPending(consumer->number));
+  group.EraseConsumer(*consumer);
+}
+
+// --- Deliveries
+
+// The consumer of a read or a claim. Only once it gets an entry is it created, or marked as
+// seen: a write that found nothing would fill the log, and wake all who wait for the key.
+class Recipient {
+ public:
+  // Reads its name.
+  Recipient(Invocation& op, ConsumerGroup& group)
+      : group_(group), name_(op.in.String()), now_(op.now()) {}
+
+  uint64_t Number() {
+    if (number_ == 0) number_ = group_.MarkSeen(name_, now_);
+    return number_;
+  }
+
+ private:
+  ConsumerGroup& group_;
+  const std::string_view name_;
+  const WallTime now_;
+  uint64_t number_ = 0;
+};
+
+// consumer, with keys, count, keep them pending ─▶ list of ([key,] new entry), without its
+// end, so that a caller can wait
+void GroupRead(Invocation& op, ConsumerGroup& group) {
+  Recipient recipient(op, group);
+  const bool with_keys = op.in.Bool();
+  const uint64_t count = op.in.Unsigned();
+  const bool keep_pending = op.in.Bool();
+  const Stream& stream = group.stream();
+  stream.VisitAfter(group.last_id, count, [&](const Element& entry) {
+    const uint64_t consumer = recipient.Number();
+    group.Advance(EntryId::OfKey(entry.key));
+    if (keep_pending) group.PutPending({group.last_id, consumer, op.now()});
+    with_keys ? op.out.Item(stream.key()) : op.out.Item();
+    return stream.WriteEntry(entry, op.out);
+  });
+}
+
+// consumer, id, count ─▶ list of its pending entries after that id; removed ones have no fields
+void GroupReadPending(Invocation& op, ConsumerGroup& group) {
+  // So that a consumer which polls writes only so often.
+  constexpr int64_t kSeenResolutionMs = 1000;
+  const std::string_view name = op.in.String();
+  const EntryId after = EntryId::Read(op.in);
+  uint64_t count = op.in.Unsigned();
+  const auto known = group.FindConsumer(name);
+  const uint64_t consumer =
+      known && known->seen_at.ms > op.now().ms - kSeenResolutionMs
+          ? known->number
+          : group.MarkSeen(name, op.now());
+  group.EditPending(consumer, after, [&](const PendingEntry& pending) {
+    if (pending.id == after) return true;
+    if (count-- == 0) return false;
+    const std::string key = pending.id.Key();
+    const auto fields = group.stream().entries().Find(key);
+    if (fields)
+      group.PutPending(
+          {pending.id, consumer, op.now(), pending.deliveries + 1});
+    op.out.Item();
+    return group.stream().WriteEntry({key, fields.value_or("")}, op.out);
+  });
+  op.out.End();
+}
+
+// list of ids ─▶ how many were pending
+void GroupAcknowledge(Invocation& op, ConsumerGroup& group) {
+  uint64_t count = 0;
+  while (op.in.More()) count += group.ErasePending(EntryId::Read(op.in));
+  op.out.Add(count);
+}
+
+// Gives pending entries to a consumer, and writes them as the items of a list.
+struct Claimant {
+  enum class Outcome { kClaimed, kNotIdle, kRemoved };
+
+  // One that belongs to nobody counts as idle.
+  Outcome Claim(const PendingEntry& pending) {
+    const std::string key = pending.id.Key();
+    const auto fields = group.stream().entries().Find(key);
+    if (!fields) {
+      group.ErasePending(pending.id);
+      return Outcome::kRemoved;
+    }
+    if (pending.consumer != ConsumerGroup::kAnyone &&
+        !IsIdle(pending, idle_ms_min, op.now()))
+      return Outcome::kNotIdle;
+    group.PutPending({pending.id, recipient.Number(), delivered_at,
+                      deliveries.value_or(pending.deliveries + !ids_only)});
+    op.out.Item();
+    group.stream().WriteEntry({key, ids_only ? "" : *fields}, op.out);
+    return Outcome::kClaimed;
+  }
+
+  Invocation& op;
+  ConsumerGroup& group;
+  Recipient recipient;
+  int64_t idle_ms_min;
+  bool ids_only;
+  WallTime delivered_at;
+  std::optional<uint64_t> deliveries = {};
+};
+
+// Reads: consumer, least idle time, ids only.
+Claimant ReadClaimant(Invocation& op, ConsumerGroup& group) {
+  return {op, group, {op, group}, op.in.Integer(), op.in.Bool(), op.now()};
+}
+
+// claimant, time of delivery, optional deliveries, force, least last id, list of ids
+// ─▶ list of entries
+void GroupClaim(Invocation& op, ConsumerGroup& group) {
+  Claimant claimant = ReadClaimant(op, group);
+  if (const WallTime at{op.in.Integer()}; at.ms >= 0 && at < op.now())
+    claimant.delivered_at = at;
+  if (op.in.More()) claimant.deliveries = op.in.Unsigned();
+  const bool force = op.in.Bool();
+  group.last_id = std::max(group.last_id, EntryId::Read(op.in));
+  while (op.in.More() && !op.out.full()) {
+    const EntryId id = EntryId::Read(op.in);
+    const auto pending = group.FindPending(id);
+    if (pending || force) claimant.Claim(pending.value_or(PendingEntry{id}));
+  }
+  op.out.End();
+}
+
+// claimant, cursor, count ─▶ list of entries, list of the ids of removed ones, next cursor
+void GroupClaimIdle(Invocation& op, ConsumerGroup& group) {
+  constexpr uint64_t kAttemptsPerEntry = 10;  // as in Redis
+  Claimant claimant = ReadClaimant(op, group);
+  const EntryId cursor = EntryId::Read(op.in);
+  uint64_t count = std::min(op.in.Unsigned(), UINT64_MAX / kAttemptsPerEntry);
+  uint64_t attempts = count * kAttemptsPerEntry;
+  std::vector<EntryId> removed;
+  EntryId next;
+  group.EditPending(ConsumerGroup::kAnyone, cursor, [&](PendingEntry pending) {
+    if (count == 0 || attempts-- == 0) {
+      next = pending.id;
+      return false;
+    }
+    const Claimant::Outcome outcome = claimant.Claim(pending);
+    if (outcome == Claimant::Outcome::kRemoved) removed.push_back(pending.id);
+    if (outcome != Claimant::Outcome::kNotIdle) --count;
+    return !op.out.full();
+  });
+  op.out.End();
+  for (const EntryId id : removed) op.out.Item(id.ms, id.sequence);
+  op.out.End();
+  next.WriteTo(op.out);
+}
+
+// --- Inspection
+
+// ─▶ whether it exists
+void GroupExists(Invocation& op, ConsumerGroup&) { op.out.Add(true); }
+
+// ─▶ name, consumers, pending entries, optional entries read, optional lag, last id, lowest
+// and highest pending id
+void GroupInfo(Invocation& op, ConsumerGroup& group) {
+  const uint64_t pending = group.CountPending(ConsumerGroup::kAnyone);
+  op.out.Add(group.name(), group.CountConsumers(), pending, group.entries_read,
+             group.Lag());
+  group.last_id.WriteTo(op.out);
+  for (const uint64_t rank : {uint64_t{0}, pending - 1})
+    (pending == 0 ? EntryId{} : group.PendingIdAt(rank)).WriteTo(op.out);
+}
+
+// ─▶ list of what GroupInfo returns
+void StreamGroups(Invocation& op) {
+  auto stream = Stream::Open(op);
+  if (!stream) return;
+  ConsumerGroup::ForEachIn(*stream, [&](ConsumerGroup group) {
+    op.out.Item();
+    GroupInfo(op, group);
+  });
+  op.out.End();
+}
+
+// ─▶ list of (name, pending entries, when it was seen)
+void GroupConsumers(Invocation& op, ConsumerGroup& group) {
+  group.ForEachConsumer([&](const ConsumerGroup::Consumer& each) {
+    op.out.Item(each.name, group.CountPending(each.number), each.seen_at.ms);
+  });
+  op.out.End();
+}
+
+// first id, last id, count, least idle time, optional consumer
+// ─▶ list of (id, consumer, when it was delivered, how often)
+void GroupPending(Invocation& op, ConsumerGroup& group) {
+  const EntryId first = EntryId::Read(op.in);
+  const EntryId last = EntryId::Read(op.in);
+  uint64_t count = op.in.Unsigned();
+  const int64_t idle_ms_min = op.in.Integer();
+  uint64_t owner = ConsumerGroup::kAnyone;
+  if (op.in.More()) {
+    const auto consumer = group.FindConsumer(op.in.String());
+    if (!consumer) return op.out.End();
+    owner = consumer->number;
+  }
+  group.VisitPending(owner, first, [&](const PendingEntry& each) {
+    if (count == 0 || each.id > last) return false;
+    if (!IsIdle(each, idle_ms_min, op.now())) return true;
+    --count;
+    op.out.Item(each.id.ms, each.id.sequence, group.NameOf(each.consumer),
+                each.delivered_at.ms, each.deliveries);
+    return !op.out.full();
+  });
+  op.out.End();
+}
+
+constexpr Rule kConsumerGroupRules[] = {
+    {"group.create", Rule::kWrites, GroupCreate},
+    {"group.seek", Rule::kWrites, OnGroup<GroupSeek>},
+    {"group.destroy", Rule::kWrites,
+     OnGroup<GroupDestroy, IfNoGroup::kReturnZero>},
+    {"group.add_consumer", Rule::kWrites, OnGroup<GroupAddConsumer>},
+    {"group.remove_consumer", Rule::kWrites, OnGroup<GroupRemoveConsumer>},
+    {"group.read", Rule::kPops, OnGroup<GroupRead>},
+    {"group.read_pending", Rule::kPops, OnGroup<GroupReadPending>},
+    {"group.acknowledge", Rule::kWrites,
+     OnGroup<GroupAcknowledge, IfNoGroup::kReturnZero>},
+    {"group.claim", Rule::kPops, OnGroup<GroupClaim>},
+    {"group.claim_idle", Rule::kPops, OnGroup<GroupClaimIdle>},
+    {"group.exists", Rule::kReads,
+     OnGroup<GroupExists, IfNoGroup::kReturnZero>},
+    {"group.info", Rule::kReads, OnGroup<GroupInfo>},
+    {"group.consumers", Rule::kReads, OnGroup<GroupConsumers>},
+    {"group.pending", Rule::kReads, OnGroup<GroupPending>},
+    {"stream.groups", Rule::kReads, StreamGroups},
+};
+
+}  // namespace
+
+absl::Span<const Rule> ConsumerGroupRules() { return kConsumerGroupRules; }
+
+}  // namespace vigil::engine

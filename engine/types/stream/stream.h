@@ -1,0 +1,74 @@
+// Stream: a collection as a log of entries. Tree 0 maps ids to fields; tree 1 belongs to
+// the consumer groups (consumer_group.h).
+//
+// Entries tend to have the same field names. So the metadata has the names of the entry that
+// came into the empty stream, and a field leaves out a name that is there at its position:
+//
+//   field   | varint: 2 * size of the value + has a name | value | name, as in a tuple |
+//
+// Pure. Lifetime: a view of its Collection. Use one at a time for a key.
+// Invariant: no entry is above `last_id`.
+#ifndef VIGIL_ENGINE_TYPES_STREAM_STREAM_H_
+#define VIGIL_ENGINE_TYPES_STREAM_STREAM_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string_view>
+
+#include "engine/types/invocation.h"
+#include "engine/types/stream/entry_id.h"
+
+namespace vigil::engine {
+
+class Stream {
+ public:
+  // nullopt: the rule has failed.
+  static std::optional<Stream> Open(Invocation& op, size_t which = 0);
+  static std::optional<Stream> OpenExisting(Invocation& op);
+
+  Collection& collection() const { return collection_; }
+  std::string_view key() const { return key_; }
+  Tree entries() const { return collection_.tree(0, TreeOrder::kKey); }
+  Tree groups() const { return collection_.tree(1, TreeOrder::kKey); }
+
+  // 0-0 beyond the end.
+  EntryId IdAt(uint64_t rank) const {
+    return EntryId::OfKey(entries().At(rank).key);
+  }
+  // At most `count` entries.
+  void VisitAfter(EntryId id, uint64_t count, Tree::Visitor visit) const;
+  // Writes the id and a list of (name, value). Returns whether there is room for more.
+  bool WriteEntry(const Element& entry, TupleWriter& out) const;
+
+  // `fields` is a list of (name, value). REQUIRES: id > last_id.
+  void Append(EntryId id, TupleReader fields);
+  bool Erase(EntryId id);
+  void EraseOldest(uint64_t count);
+
+  // Whether Erase may have left a gap among the entries, at `id` or later.
+  bool HasGapFrom(EntryId id) const;
+  // How many entries were ever added up to `id`. As in Redis, it is known only at the ends.
+  std::optional<uint64_t> AddedUpTo(EntryId id) const;
+
+  // For a group or a consumer; never 0.
+  uint64_t NewNumber();
+  // Stores the members below, and returns whether they have changed.
+  bool Save();
+
+  EntryId last_id;
+  uint64_t entries_added = 0;
+  EntryId max_deleted_id;
+
+ private:
+  Stream(Collection& collection, std::string_view key);
+
+  Collection& collection_;
+  std::string_view key_;
+  uint64_t last_number_ = 0;
+  std::string_view shared_names_;
+};
+
+}  // namespace vigil::engine
+
+#endif  // VIGIL_ENGINE_TYPES_STREAM_STREAM_H_

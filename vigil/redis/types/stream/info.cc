@@ -1,0 +1,233 @@
+// XINFO and XPENDING.
+#include <algorithm>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "vigil/redis/resp/text.h"
+#include "vigil/redis/types/groups.h"
+#include "vigil/redis/types/stream/text.h"
+
+namespace vigil::redis {
+namespace {
+
+int64_t IdleMsSince(Call& call, absl::Time then) {
+  return std::max<int64_t>(absl::ToInt64Milliseconds(call.data().now() - then),
+                           0);
+}
+
+// A reply that is written between several reads. If one fails, its error replaces the reply.
+class XInfoReply {
+ public:
+  explicit XInfoReply(Call& call)
+      : reply(call.reply), call_(call), begin_(reply.size()) {}
+  ~XInfoReply() {
+    if (!status_.ok()) reply.Truncate(begin_);
+    call_.Check(status_);
+  }
+
+  template <typename T>
+  T ValueOf(absl::StatusOr<T> result) {
+    status_.Update(result.status());
+    return std::move(result).value_or(T{});
+  }
+  // Likewise, and begins an array of that size.
+  template <typename T>
+  std::vector<T> ArrayOf(absl::StatusOr<std::vector<T>> result) {
+    reply.Array(result.ok() ? result->size() : 0);
+    return ValueOf(std::move(result));
+  }
+
+  void Field(std::string_view name, std::string_view text) {
+    reply.Bulk(name);
+    reply.Bulk(text);
+  }
+  void Field(std::string_view name, std::optional<int64_t> number) {
+    reply.Bulk(name);
+    number ? reply.Integer(*number) : reply.Null();
+  }
+
+  Reply& reply;
+
+ private:
+  Call& call_;
+  const size_t begin_;
+  absl::Status status_;
+};
+
+std::optional<StreamInfo> FindXInfoStream(Call& call,
+                                          const StreamHandle<>& stream) {
+  const auto info = stream.Info();
+  if (call.Check(info) && (info->exists || Reject(call, "ERR no such key")))
+    return *info;
+  return std::nullopt;
+}
+
+void AddGroupPosition(XInfoReply& out, const ConsumerGroupInfo& group) {
+  out.Field("last-delivered-id", group.last_delivered_id.ToString());
+  out.Field("entries-read", group.entries_read);
+  out.Field("lag", group.lag);
+}
+
+void AddPendingEntries(XInfoReply& out, const ConsumerGroupHandle<>& group,
+                       uint64_t total, const PendingRange& range) {
+  out.Field("pel-count", total);
+  out.reply.Bulk("pending");
+  for (const PendingStreamEntry& entry : out.ArrayOf(group.Pending(range))) {
+    out.reply.Array(range.consumer ? 3 : 4);
+    out.reply.Bulk(entry.id.ToString());
+    if (!range.consumer) out.reply.Bulk(entry.consumer);
+    out.reply.Integer(absl::ToUnixMillis(entry.delivered_at));
+    out.reply.Integer(entry.deliveries);
+  }
+}
+
+void AddFullStream(XInfoReply& out, const StreamHandle<>& stream,
+                   uint64_t count) {
+  out.reply.Bulk("entries");
+  ReplyStreamEntries(out.reply, out.ValueOf(stream.Range({.count = count})));
+  out.reply.Bulk("groups");
+  for (const ConsumerGroupInfo& info : out.ArrayOf(stream.Groups())) {
+    const auto group = stream.Group(info.name);
+    out.reply.Map(7);
+    out.Field("name", info.name);
+    AddGroupPosition(out, info);
+    AddPendingEntries(out, group, info.pending, {.count = count});
+    out.reply.Bulk("consumers");
+    for (const ConsumerInfo& consumer : out.ArrayOf(group.Consumers())) {
+      out.reply.Map(4);
+      out.Field("name", consumer.name);
+      out.Field("seen-time", absl::ToUnixMillis(consumer.seen_at));
+      AddPendingEntries(out, group, consumer.pending,
+                        {.count = count, .consumer = consumer.name});
+    }
+  }
+}
+
+void XInfoStream(Call& call) {
+  const auto stream = call.data().Stream(call.Key(2));
+  const auto info = FindXInfoStream(call, stream);
+  if (!info) return;
+  const bool full = call.size() > 3 && Is(call[3], "full");
+  uint64_t count = 10;
+  if (full && call.size() == 6 && Is(call[4], "count")) {
+    const auto given = call.Integer(5);
+    if (!given) return;
+    if (*given >= 0) count = *given == 0 ? INT64_MAX : *given;
+  } else if (call.size() != (full ? 4 : 3)) {
+    return call.reply.Error(SubcommandSyntaxError(call));
+  }
+  // There is no radix tree, but clients expect its figures.
+  const uint64_t radix_keys = (info->size + 99) / 100;
+  XInfoReply out(call);
+  out.reply.Map(full ? 9 : 10);
+  out.Field("length", info->size);
+  out.Field("radix-tree-keys", radix_keys);
+  out.Field("radix-tree-nodes", radix_keys + 1);
+  out.Field("last-generated-id", info->last_id.ToString());
+  out.Field("max-deleted-entry-id", info->max_deleted_id.ToString());
+  out.Field("entries-added", info->entries_added);
+  out.Field("recorded-first-entry-id", info->first_id.ToString());
+  if (full) return AddFullStream(out, stream, count);
+  out.Field("groups", info->groups);
+  for (const bool last : {false, true}) {
+    out.reply.Bulk(last ? "last-entry" : "first-entry");
+    const auto end = out.ValueOf(stream.Range({.count = 1, .reverse = last}));
+    end.empty() ? out.reply.Null() : ReplyStreamEntry(out.reply, end[0]);
+  }
+}
+
+void XInfoGroups(Call& call) {
+  const auto stream = call.data().Stream(call.Key(2));
+  if (!FindXInfoStream(call, stream)) return;
+  XInfoReply out(call);
+  for (const ConsumerGroupInfo& group : out.ArrayOf(stream.Groups())) {
+    out.reply.Map(6);
+    out.Field("name", group.name);
+    out.Field("consumers", group.consumers);
+    out.Field("pending", group.pending);
+    AddGroupPosition(out, group);
+  }
+}
+
+void XInfoConsumers(Call& call) {
+  const auto stream = call.data().Stream(call.Key(2));
+  if (!FindXInfoStream(call, stream)) return;
+  const auto group =
+      FindConsumerGroup(call, stream, call[3], NoGroupError::kGroup);
+  if (!group) return;
+  XInfoReply out(call);
+  for (const ConsumerInfo& consumer : out.ArrayOf(group->Consumers())) {
+    out.reply.Map(3);
+    out.Field("name", consumer.name);
+    out.Field("pending", consumer.pending);
+    out.Field("idle", IdleMsSince(call, consumer.seen_at));
+  }
+}
+
+bool ParsePendingRange(Call& call, PendingRange& range) {
+  if (call.size() < 6 || call.size() > 9) return Reject(call, kSyntaxError);
+  size_t i = 3;
+  if (Is(call[i], "idle")) {
+    const auto ms = call.Integer(i + 1);
+    if (!ms) return false;
+    if (call.size() < 8) return Reject(call, kSyntaxError);
+    range.idle_min = absl::Milliseconds(*ms);
+    i += 2;
+  }
+  if (i + 3 < call.size()) range.consumer = call[i + 3];
+  return ParseStreamCount(call, i + 2, range.count) &&
+         ParseFirstId(call, i, range.first) &&
+         ParseLastId(call, i + 1, range.last);
+}
+
+void AddPendingSummary(XInfoReply& out, const ConsumerGroupHandle<>& group) {
+  const ConsumerGroupInfo info = out.ValueOf(group.Info());
+  out.reply.Array(4);
+  out.reply.Integer(info.pending);
+  for (const StreamId id : {info.first_pending_id, info.last_pending_id})
+    info.pending == 0 ? out.reply.Null() : out.reply.Bulk(id.ToString());
+  if (info.pending == 0) return out.reply.NullArray();
+  std::vector<ConsumerInfo> consumers = out.ValueOf(group.Consumers());
+  std::erase_if(consumers, [](const auto& each) { return each.pending == 0; });
+  out.reply.Array(consumers.size());
+  for (const ConsumerInfo& consumer : consumers) {
+    out.reply.Array(2);
+    out.Field(consumer.name, std::to_string(consumer.pending));
+  }
+}
+
+void XPending(Call& call) {
+  const bool summary = call.size() == 3;
+  PendingRange range;
+  if (!summary && !ParsePendingRange(call, range)) return;
+  const auto group =
+      FindConsumerGroup(call, call.data().Stream(call.Key(1)), call[2]);
+  if (!group) return;
+  XInfoReply out(call);
+  if (summary) return AddPendingSummary(out, *group);
+  for (const PendingStreamEntry& entry : out.ArrayOf(group->Pending(range))) {
+    out.reply.Array(4);
+    out.reply.Bulk(entry.id.ToString());
+    out.reply.Bulk(entry.consumer);
+    out.reply.Integer(IdleMsSince(call, entry.delivered_at));
+    out.reply.Integer(entry.deliveries);
+  }
+}
+
+}  // namespace
+
+void AddStreamInfoCommands(CommandTable& table) {
+  constexpr KeyRange kSecond{2, 2, 1};
+  table.Add("stream",
+            {
+                {"xinfo|consumers", 4, kReadOnly, XInfoConsumers, kSecond},
+                {"xinfo|groups", 3, kReadOnly, XInfoGroups, kSecond},
+                {"xinfo|stream", -3, kReadOnly, XInfoStream, kSecond},
+                {"xpending", -3, kReadOnly, XPending, {1, 1, 1}},
+            });
+}
+
+}  // namespace vigil::redis
