@@ -48,6 +48,15 @@ TEST_F(Keys, SortReadsTheKeysOfItsPatterns) {
   EXPECT_EQ(node_->Key("users").SortInto("users", by_age)->value, 4u);
 }
 
+TEST_F(Keys, AnEmptyStoreWinsOverTheLoaderOfItsKey) {
+  const auto loader = [&] {
+    EXPECT_TRUE(node_->Key("nothing").SortInto("a").ok());
+    return std::string("stale");
+  };
+  ASSERT_TRUE(node_->GetOrLoad("a", loader).ok());
+  EXPECT_EQ(*node_->KeyCount(), 0u);
+}
+
 TEST_F(Keys, WhatIsTooLargeForOneWriteChangesNothing) {
   const auto node =
       Node::Open({.key_bytes_max = 100, .value_bytes_max = 5000}).value();

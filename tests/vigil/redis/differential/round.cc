@@ -92,7 +92,9 @@ Words Round::EvalFor(const Words& command) {
   } else {
     script += "return redis.pcall(unpack(ARGV))";
   }
-  return {generator_.OneIn(9) ? "eval_ro" : "eval", script, "0"};
+  // Redis refuses PFCOUNT there, because it writes a cache.
+  const bool read_only = generator_.OneIn(9) && command[0] != "pfcount";
+  return {read_only ? "eval_ro" : "eval", script, "0"};
 }
 
 testing::AssertionResult Round::AgreeOnNotifications() {
