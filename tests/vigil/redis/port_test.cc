@@ -204,6 +204,38 @@ TEST(RedisGroup, AMemberThatRestartedEmptyAnswersLoading) {
   EXPECT_THAT(client("info persistence"), HasSubstr("\nloading:1"));
 }
 
+TEST(RedisGroup, AWaitOutlastsAFailoverOnlyWhereWritesAreForwarded) {
+  constexpr absl::Duration kPatience = absl::Seconds(60);
+  test::LiveGroup group(3, [](Options& options) {
+    options.sentinel.down_after = absl::Seconds(10);
+  });
+  RedisServerOptions options{.port = 0, .write_timeout = kPatience};
+  const auto master = RedisServer::Start(group.master(), options).value();
+  options.forward_writes = true;
+  const auto replica =
+      RedisServer::Start(*group.replicas()[0], options).value();
+  SocketClient deposed(master->port()), forwarded(replica->port());
+
+  // As from a pool of connections.
+  EXPECT_EQ(SocketClient(master->port())("set a 1"), "+OK\r\n");
+  EXPECT_EQ(deposed("wait 2 0"), ":2\r\n");
+  EXPECT_EQ(forwarded("exists a"), ":1\r\n");
+
+  for (SocketClient* client : {&deposed, &forwarded})
+    client->Send("blpop k 0\r\n");
+  for (const int port : {master->port(), replica->port()}) {
+    ASSERT_TRUE(test::Eventually([&] {
+      return SocketClient(port)("info clients").find("blocked_clients:1") !=
+             std::string::npos;
+    }));
+  }
+  const std::string heir = group.replicas()[1]->status().server.node_id;
+  ASSERT_EQ(group.master().admin().Failover(heir, kPatience), absl::OkStatus());
+  EXPECT_THAT(deposed.Next(), StartsWith("-UNBLOCKED"));
+  EXPECT_EQ(SocketClient(replica->port())("rpush k v"), ":1\r\n");
+  EXPECT_EQ(forwarded.Next(), EncodeCommand({"k", "v"}));
+}
+
 TEST(RedisGroup, ReplicasRefuseOrForwardAndAnOkMeansItsAck) {
   // The master stays, and takes the last writes although its replicas are gone.
   test::LiveGroup group(3, [](Options& options) {
