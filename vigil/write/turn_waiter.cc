@@ -10,7 +10,7 @@ namespace vigil {
 namespace {
 
 // How long a caller that was told, but has died or is busy, holds up its queue.
-constexpr absl::Duration kTurnMax = absl::Milliseconds(100);
+constexpr absl::Duration kPlaceKeptMax = absl::Milliseconds(100);
 
 engine::Mutation RuleMutationOf(const Command& command) {
   return {.kind = engine::Mutation::Kind::kRule,
@@ -129,7 +129,7 @@ bool TurnWaiter::Advance(uint64_t number, Wait& wait, bool cancelled) {
   }
   if (!WouldAnswer(*wait.command)) return has_time || end(false);
   end(true);
-  wait.step.until = clock_.Mono() + kTurnMax;
+  wait.step.until = clock_.Mono() + kPlaceKeptMax;
   return wait.command->kind != Command::Kind::kRead;
 }
 
