@@ -69,5 +69,19 @@ TEST(NodeWaiting, AClientReadsWhileMoreOfItsThreadsWaitThanAConnectionCarries) {
   for (auto& job : jobs) EXPECT_EQ(job.get(), "job");
 }
 
+TEST(NodeWaiting, AClientFollowsAStream) {
+  LiveGroup group(1);
+  const auto client = ClientOfGroup(group);
+  const auto stream = client->Stream("s");
+  auto read = std::async(std::launch::async, [&] {
+    return stream.Read({}, {.wait = kWaitingPatience});
+  });
+  EXPECT_TRUE(
+      stream.Read({}, {.wait = absl::Milliseconds(20)}).value().empty());
+  EXPECT_TRUE(stream.Add({{"f", "v"}}).ok());
+  EXPECT_EQ(read.get().value().size(), 1u);
+  EXPECT_EQ(client->Inspect("s").value().type, ValueType::kStream);
+}
+
 }  // namespace
 }  // namespace vigil::test

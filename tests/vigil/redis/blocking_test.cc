@@ -85,6 +85,30 @@ TEST_F(RedisBlocking, ADestinationOfAnotherTypeLeavesTheElementToTheNext) {
   EXPECT_EQ(second.Arrived(), popped_);
 }
 
+TEST_F(RedisBlocking, EachTypeHasItsOwnQueue) {
+  TestClient &list = Blocked("blpop k 0"), &zset = Blocked("bzpopmin k 0");
+  client_("zadd k 1 v");
+  EXPECT_EQ(list.Arrived(), "");
+  EXPECT_EQ(zset.Arrived(), EncodeCommand({"k", "v", "1"}));
+}
+
+TEST_F(RedisBlocking, AnEntryGoesToAllReadersAndToOneConsumerOfEachGroup) {
+  client_("xgroup create k g $ mkstream");
+  client_("xgroup create k h $");
+  for (const std::string group : {"g", "h", "g", "h"})
+    Blocked("xreadgroup block 0 group " + group + " c streams k >");
+  for (int i = 0; i < 2; ++i) Blocked("xread block 0 streams k $");
+  client_("xadd k 7-7 f v");
+  EXPECT_EQ(Woken(), 4);
+  for (const size_t i : {0u, 1u, 4u, 5u})
+    EXPECT_THAT(waiters_[i].Arrived(), HasSubstr("7-7"));
+  client_("xgroup destroy k g");
+  EXPECT_THAT(waiters_[2].Arrived(), StartsWith("-NOGROUP the consumer group"));
+  EXPECT_EQ(waiters_[3].Arrived(), "");
+  client_("flushdb");
+  EXPECT_THAT(waiters_[3].Arrived(), StartsWith("-UNBLOCKED the stream key"));
+}
+
 TEST_F(RedisBlocking, NothingIsPoppedDuringAPause) {
   TestClient& waiter = Blocked("blpop k 0");
   for (const char* line : {"rpush k v", "client pause 1000000 write"})
