@@ -104,7 +104,7 @@ class KeyHandle : public Handle<Target> {
 
   // --- For a string. nullopt: there is no such key.
 
-  // GETDEL. Like a pop, it returns the value even if its Ack is missed.
+  // GETDEL. Unlike a pop it fails if its Ack is missed: a token is not given out twice.
   WriteOf<Target, std::optional<std::string>> GetAndDelete(
       const AckOptions& options = {}) const {
     return this->Write("string.get_and_delete", options);

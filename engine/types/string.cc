@@ -101,7 +101,7 @@ void StringCommonSubsequence(Invocation& op) {
 }
 
 constexpr Rule kStringRules[] = {
-    {"string.get_and_delete", Rule::kPops, StringGetAndDelete},
+    {"string.get_and_delete", Rule::kWrites, StringGetAndDelete},
     {"string.get_and_expire", Rule::kWrites, StringGetAndExpire},
     {"string.increment_decimal", Rule::kWrites, StringIncrementDecimal},
     {"string.common_subsequence", Rule::kReads, StringCommonSubsequence},
