@@ -359,7 +359,7 @@ TEST_F(ChangeStreamTest, RefusesOptionsOutOfRange) {
     return stream_->Watch(options, [](const ChangeBatch&) {}).status().code();
   };
   EXPECT_EQ(code({.kinds = 0}), absl::StatusCode::kInvalidArgument);
-  EXPECT_EQ(code({.kinds = 256}), absl::StatusCode::kInvalidArgument);
+  EXPECT_EQ(code({.kinds = 512}), absl::StatusCode::kInvalidArgument);
   EXPECT_EQ(code({.after = LogPosition{}, .from_local_data = true}),
             absl::StatusCode::kInvalidArgument);
   EXPECT_EQ(code({.database = -1}), absl::StatusCode::kInvalidArgument);

@@ -88,7 +88,7 @@ constexpr Directive kAll[] = {
     {"dbfilename", kText, "", kAtStart},
     {"appenddirname", kText, "appendonlydir", kAtStart},
     {"appendfilename", kText, "appendonly.aof", kAtStart},
-    {"databases", Number(1, 128), "16", kAtStart},
+    {"databases", Number(1, 127), "16", kAtStart},
     {"appendonly", kFlag, "no", kLive},
     {"appendfsync", Choice("everysec, always, no"), "everysec", kAtStart},
     {"maxmemory", kBytes, "0", kLive},
