@@ -39,6 +39,33 @@ class Cli : public testing::Test {
   const TempDir folder_;
 };
 
+TEST_F(Cli, PrintsEveryTypeToItsEnd) {
+  LiveGroup group(1);
+  Use(group.options(0).members[0].address);
+  Node& node = group.master();
+  constexpr int kElements = 1500;  // more than one step
+  for (int i = 1; i <= kElements; ++i) {
+    const std::string name = absl::StrCat("e", i);
+    ASSERT_TRUE(
+        node.Hash("hash").Set(name, "v").ok() &&
+        node.List("list").PushBack(name).ok() &&
+        node.UnorderedSet("set").Add(name).ok() &&
+        node.SortedSet("zset").Add(name, i + 0.5).ok() &&
+        node.Stream("stream")
+            .Add({{name, "v"}}, {.id = StreamId{7}, .next_sequence = true})
+            .ok());
+  }
+  for (const auto& [key, line] : {std::pair("hash", "e1500\tv"),
+                                  {"list", "e1499\ne1500"},
+                                  {"set", "e1500"},
+                                  {"zset", "e1500\t1500.5"},
+                                  {"stream", "7-1499\te1500\tv"}}) {
+    const std::string output = Run({"get", key});
+    EXPECT_THAT(output, Ends(0, line));
+    EXPECT_EQ(std::ranges::count(output, 'e'), kElements) << key;
+  }
+}
+
 TEST_F(Cli, ShowsAGroupAndItsKeysThroughAnyNode) {
   // A master that hears no replica for half of this refuses quorum writes.
   LiveGroup group(3,

@@ -4,8 +4,10 @@
 #include <string_view>
 
 #include "absl/strings/str_cat.h"
+#include "vigil/cli/collection_text.h"
 #include "vigil/cli/commands.h"
 #include "vigil/cli/terminal.h"
+#include "vigil/reason.h"
 
 namespace vigil::cli {
 
@@ -22,6 +24,8 @@ Answer GetKey(Client& client, const Arguments& arguments) {
     return absl::UnavailableError(absl::StrCat(
         value.status().message(), "; --stale reads without a master"));
   }
+  if (ReasonOf(value.status()) == Reason::kWrongType && !arguments.raw)
+    return Yes(PrintCollection(client, {arguments.key, arguments.database}));
   if (!value.ok()) return value.status();
   const bool escaped = OutputIsTerminal() && !arguments.raw;
   std::cout << (escaped ? Printable(value->data) : value->data)

@@ -226,9 +226,11 @@ class CommandLine {
   }
 
   void AddKeys() {
-    CLI::App& get = Add(app_, "get", "Print a value", GetKey);
+    CLI::App& get = Add(
+        app_, "get", "Print a value, or the elements of a collection", GetKey);
     get.add_option("KEY", a_.key)->required();
-    get.add_flag("--raw", a_.raw, "Exactly its bytes, without a newline");
+    get.add_flag("--raw", a_.raw,
+                 "Exactly the bytes of a string, without a newline");
     get.add_flag_callback(
         "--stale", [this] { a_.freshness = Freshness::kLocal; },
         "Take what a node has, even without a master; default: linearizable");

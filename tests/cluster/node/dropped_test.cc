@@ -11,6 +11,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "tests/cluster/live_group.h"
+#include "vigil/hash.h"
 
 namespace vigil::test {
 namespace {
@@ -32,8 +33,9 @@ class HandedBack {
         const std::lock_guard lock(mu_);
         Reported& reported = reported_[name];
         for (const DroppedWrite& w : d.writes) {
-          reported.writes.push_back(
-              Describe(w.kind, w.database, w.key, w.value, w.position.index));
+          reported.writes.push_back(Describe(w.kind, w.database,
+                                             w.key + w.element.name, w.value,
+                                             w.position.index));
         }
         reported.files.push_back(d.file);
         reported.ended = reported.ended || !d.more;
@@ -101,6 +103,16 @@ TEST(NodeDropped, AMasterThatWroteAloneHandsItBackAndRewinds) {
     ASSERT_TRUE(set.ok()) << set.status();
     add(Kind::kSet, key, value, set->receipt.index);
   }
+  // Of a large string only the change is reported, and of a collection no page.
+  const std::string large(3000, 'v');
+  add(Kind::kSet, "large", large,
+      master.Set("large", large).value().receipt.index);
+  add(Kind::kPatched, "large", "end",
+      master.Append("large", "end").value().receipt.index);
+  const uint64_t put =
+      master.Hash("hash").Set(".field", large).value().receipt.index;
+  add(Kind::kElement, "hash", "", put);
+  add(Kind::kElement, "hash.field", large, put);
   const auto gone = master.Delete("k1");
   ASSERT_TRUE(gone.ok()) << gone.status();
   add(Kind::kDeleted, "k1", "", gone->receipt.index);

@@ -1,9 +1,12 @@
 // What holds for the handles of all types.
 #include <future>
 #include <string>
+#include <vector>
 
 #include "tests/vigil/collections/private_store.h"
 #include "vigil/hash.h"
+#include "vigil/sorted_set.h"
+#include "vigil/stream.h"
 
 namespace vigil {
 namespace {
@@ -42,6 +45,38 @@ TEST_F(Handles, AKeyOfAnotherTypeIsRefused) {
   EXPECT_EQ(node_->Inspect("hash")->type, ValueType::kHash);
   EXPECT_THAT(node_->Scan({.type = ValueType::kHash})->keys,
               testing::ElementsAre("hash"));
+}
+
+TEST_F(Handles, AChangeStreamReportsElementsAndNoPage) {
+  std::vector<Change> seen;
+  std::promise<void> ended;
+  auto watch = node_->Watch({}, [&](const ChangeBatch& batch) {
+    for (const Change& change : batch.changes)
+      change.key == "end" ? ended.set_value() : seen.push_back(change);
+  });
+  const std::string large(3000, 'v');
+  ASSERT_TRUE(
+      node_->Hash("h").Set("f", large, {.ttl = absl::Hours(1)}).ok() &&
+      node_->SortedSet("z").Add("m", 1.5).ok() &&
+      node_->Stream("s").Add({{"a", "b"}}, {.id = StreamId{7, 1}}).ok() &&
+      node_->Rename("h", "g").ok() && node_->Set("end", "").ok());
+  ended.get_future().wait();
+  watch->Cancel();
+
+  using Kind = ElementChange::Kind;
+  ASSERT_EQ(seen.size(), 9u);
+  EXPECT_TRUE(seen[0].element.kind == Kind::kCreated &&
+              seen[0].element.type == ValueType::kHash);
+  EXPECT_TRUE(seen[1].element.name == "f" && seen[1].value == large);
+  EXPECT_TRUE(seen[2].element.kind == Kind::kFieldExpiry &&
+              seen[2].element.expires_at < absl::InfiniteFuture());
+  EXPECT_TRUE(seen[4].element.name == "m" && seen[4].element.score == 1.5);
+  EXPECT_EQ(seen[6].element.name, "7-1");
+  EXPECT_THAT(seen[6].element.fields,
+              testing::ElementsAre(testing::Pair("a", "b")));
+  EXPECT_TRUE(seen[7].key == "g" && seen[7].element.kind == Kind::kReplaced &&
+              seen[7].element.name == "h");
+  EXPECT_TRUE(seen[8].key == "h" && seen[8].kind == ChangeKind::kDeleted);
 }
 
 TEST_F(Handles, AnAsynchronousCallBeginsWithThen) {
