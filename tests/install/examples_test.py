@@ -32,6 +32,14 @@ class Examples(programs.ProgramTest):
             self.output_of("change_stream").splitlines(),
             ["session:1 = ada", "session:2 = bob", "session:1 was removed", "session:2 expired"])
 
+    def test_leaderboard(self):
+        self.assertEqual(self.output_of("leaderboard"),
+                         "ann 70\nbob 50\njoe 20\neve is in place 4\n")
+
+    def test_job_queue_does_each_job_once(self):
+        self.assertCountEqual(re.findall(r"\w+\.png", self.output_of("job_queue")),
+                              ["a.png", "b.png", "c.png"])
+
     def test_counter_survives_its_master_and_repeats_no_number(self):
         addresses = programs.free_addresses(3)
         counters = {name: self.start(EXAMPLES / "counter", name, *addresses) for name in "abc"}
