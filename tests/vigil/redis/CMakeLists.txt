@@ -1,4 +1,4 @@
-set(with_sockets "/(differential|port)_test.cc$")
+set(with_sockets "/(differential|forwarding|port)_test.cc$")
 
 # Sessions without sockets, on a private store.
 vigil_test(redis_test unit SOURCES *_test.cc EXCEPT "${with_sockets}|/threads_test.cc$"
@@ -10,7 +10,7 @@ vigil_test(redis_threads_test unit PRIVATE_STORE SOURCES threads_test.cc
 
 # Real sockets, a real group, and the real Redis.
 if(VIGIL_BUILD_EXAMPLES AND VIGIL_BUILD_TOOLS)
-  vigil_test(redis_port_test "cluster;smoke" SOURCES port_test.cc
+  vigil_test(redis_port_test "cluster;smoke" SOURCES forwarding_test.cc port_test.cc
     LINK vigil_redis_parts vigil_live vigil_fakes
     SLOW RedisPort.TenThousand*)
   vigil_test(differential_test "cluster;smoke" SOURCES differential_test.cc differential/*.cc

@@ -125,10 +125,15 @@ TEST_P(RandomCommands, ThroughAReplicaAndOnEveryNode) {
   };
   const size_t forwarding = (group_->master_index() + 1) % 3;
   const size_t restarted = (forwarding + 1) % 3;
-  // In a transaction that writes, these need the master.
+  serve_when_level(forwarding);
+  {
+    const auto masters = RedisServer::Start(
+        group_->master(), {.port = 0, .notify_keyspace_events = kEvents});
+    ASSERT_TRUE(AgreeFor(1, Round::Start::kFilled));
+  }
+  // Now the replica runs the commands. In a transaction that writes, these need the master.
   forms_.DropCommon(
       {"flushdb", "flushall", "swapdb", "keys", "scan", "dbsize", "randomkey"});
-  serve_when_level(forwarding);
   ASSERT_TRUE(AgreeFor(1, Round::Start::kFilled));
   group_->Close(restarted);
   group_->Open(restarted);

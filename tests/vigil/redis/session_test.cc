@@ -422,7 +422,7 @@ TEST(OutputBuffer, OnlyTheRepliesOfWritesThatMissedTheirAckBecomeErrors) {
       output.tail() += "+read\r\n";
       const size_t begin = output.tail().size();
       output.tail() += "+write\r\n";
-      output.Hold(begin, {epoch, 7}, Ack::kQuorum);
+      output.Hold(begin, {{epoch, 7}, Ack::kQuorum});
     }
     output.Release(reached);
     EXPECT_THAT(

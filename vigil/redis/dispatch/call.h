@@ -20,6 +20,7 @@
 #include <set>
 #include <string>
 #include <string_view>
+#include <tuple>
 #include <utility>
 #include <vector>
 
@@ -64,12 +65,16 @@ struct Context {
   struct Effects {
     std::string abort_error;  // not empty: it is undone
     bool published = false;
+    bool popped = false;
     std::vector<std::pair<std::string, std::string>> local_messages;
     size_t local_message_bytes = 0;
     std::string monitor_lines;
     struct Block {
       absl::Duration timeout;
       std::vector<std::string> again;
+      static auto Members(auto& self) {
+        return std::tie(self.timeout, self.again);
+      }
     };
     std::optional<Block> block;
   };

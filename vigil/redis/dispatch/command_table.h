@@ -70,6 +70,9 @@ struct Command {
   // Writes exactly one reply, or defers it. Called on many threads at once.
   std::function<void(Call&)> run = {};
   KeySpec keys = {};
+  // If set, it changes the words of a call so that the master can run them (forwarding.h),
+  // or returns false.
+  std::function<bool(Call&, std::vector<std::string>&)> make_portable = {};
 
   // Set by the table.
   std::string_view category = {};

@@ -22,19 +22,22 @@ class TransactionBody {
     context_.database = database_;
     context_.effects = {};
     commands_();
+    context_.effects.popped = data.popped();
     context_.data = nullptr;
     if (context_.effects.abort_error.empty()) return absl::OkStatus();
     return absl::InvalidArgumentError("a command undid the transaction");
   }
 
-  RunResult Failure(const absl::Status& status) const {
+  RunResult Failure(const absl::Status& status, const Plan& plan) const {
+    if (context_.effects.popped && context_.effects.abort_error.empty()) {
+      if (RunResult kept = RunResult::PoppedBefore(status, plan);
+          kept.error.empty())
+        return kept;
+    }
     std::string error = std::exchange(context_.effects, {}).abort_error;
     context_.database = database_;
     if (!error.empty()) return {std::move(error)};
-    return {ErrorOf(status),
-            {},
-            absl::IsDeadlineExceeded(status) || absl::IsCancelled(status) ||
-                absl::IsInternal(status)};
+    return RunResult::Failed(status);
   }
 
  private:
@@ -42,21 +45,6 @@ class TransactionBody {
   const int database_;
   const absl::FunctionRef<void()> commands_;
 };
-
-bool RunsWithin(const Command& command) {
-  return command.is_data() || command.has(kPure);
-}
-
-TransactOptions OptionsFor(const Plan& plan, const Service& service) {
-  TransactOptions options{.all_keys = (plan.flags & kAllKeys) != 0};
-  if (!options.all_keys) return options;
-  // A script that its time limit ends is no reason for a failover. To end it, and
-  // to free its memory, takes a moment.
-  options.busy_after =
-      std::max(options.busy_after,
-               service.options()->script_time_limit + absl::Seconds(1));
-  return options;
-}
 
 // Unlike those of a pipeline, the replies of a transaction are all in memory before
 // the first is sent. There is always room for the largest value.
@@ -68,10 +56,48 @@ size_t ReplyBytesMax(const Service& service) {
 
 }  // namespace
 
+TransactOptions OptionsFor(const Plan& plan, const Service& service) {
+  TransactOptions options{.all_keys = (plan.flags & kAllKeys) != 0,
+                          .gives_way = true};
+  if (!options.all_keys) return options;
+  // A script that its time limit ends is no reason for a failover. To end it, and
+  // to free its memory, takes a moment.
+  options.busy_after =
+      std::max(options.busy_after,
+               service.options()->script_time_limit + absl::Seconds(1));
+  return options;
+}
+
+RunResult RunResult::Failed(const absl::Status& status) {
+  return {ErrorOf(status),
+          {},
+          absl::IsDeadlineExceeded(status) || absl::IsCancelled(status) ||
+              absl::IsInternal(status)};
+}
+
+RunResult RunResult::PoppedBefore(const absl::Status& status,
+                                  const Plan& plan) {
+  const std::optional<Receipt> receipt = ReceiptOf(status);
+  const bool alone = plan.has_one_write();
+  if (RunResult failed = Failed(status);
+      !failed.outcome_unknown || !(alone || receipt))
+    return failed;
+  return {.applied = {.receipt = receipt.value_or(Receipt{}),
+                      .changed = receipt.has_value(),
+                      .pending = !alone,
+                      .popped = true},
+          .one_write = alone};
+}
+
+Plan Job::MakePlan() const {
+  return queue.MakePlan(context.database, context.service.limits().databases);
+}
+
 void Plan::Add(const Command& command, Arguments arguments, int database,
                int databases) {
   if (!command.is_data()) return;
   flags |= command.flags;
+  writes += command.has(kWrite);
   if (command.has(kAllKeys | kPubSub)) return;
   const auto add = [&](std::string_view key) {
     keys.emplace_back(key, database);
@@ -95,7 +121,8 @@ std::optional<RunResult> RunNow(Context& context, const Plan& plan, Ack ack,
   const int database = context.database;
   absl::StatusOr<TransactResult> result =
       node.Transact(plan.keys, run, options);
-  if (result.ok()) return RunResult{{}, *result};
+  if (result.ok())
+    return RunResult{.applied = *result, .one_write = plan.has_one_write()};
 
   const Reason reason = ReasonOf(result.status());
   if (reason == Reason::kBackPressure ||
@@ -112,7 +139,7 @@ std::optional<RunResult> RunNow(Context& context, const Plan& plan, Ack ack,
     result = node.Transact(plan.keys, run, options);
     if (result.ok()) return RunResult{{}, *result};
   }
-  return run.Failure(result.status());
+  return run.Failure(result.status(), plan);
 }
 
 RunResult RunWaiting(Context& context, const Plan& plan, Ack ack,
@@ -123,7 +150,7 @@ RunResult RunWaiting(Context& context, const Plan& plan, Ack ack,
   options.timeout = timeout;
   const absl::StatusOr<Receipt> receipt =
       context.service.node()->Update(plan.keys, run, options);
-  if (!receipt.ok()) return run.Failure(receipt.status());
+  if (!receipt.ok()) return run.Failure(receipt.status(), plan);
   return {{}, {.receipt = *receipt, .changed = true}};
 }
 
@@ -162,48 +189,56 @@ Plan CommandQueue::MakePlan(int database, int databases) const {
 
 void CommandQueue::RunWithin(Context& context, int protocol,
                              size_t reply_bytes_max) {
-  replies_.clear();
-  watched_key_changed_ = std::any_of(
+  results_ = {.first_database = context.database};
+  results_.watched_key_changed = std::any_of(
       watched_.begin(), watched_.end(),
       [&](const WatchedKey& key) { return context.data->Changed(key); });
-  if (watched_key_changed_) return;
+  if (watched_key_changed()) return;
   reply_bytes_max = std::min(reply_bytes_max, ReplyBytesMax(context.service));
-  Reply reply(replies_, protocol, reply_bytes_max);
-  for (Entry& entry : entries_) {
-    if (RunsWithin(*entry.command)) {
-      const Stopwatch stopwatch;
-      Call call(context, *entry.command, entry.arguments, reply);
-      call.Run();
-      entry.nanoseconds = stopwatch.nanoseconds();
-      if (reply.size() > reply_bytes_max) {
-        call.Abort(absl::StrCat(
-            "ERR the replies of the transaction take more than ",
-            reply_bytes_max,
-            " bytes (maxmemory, client-output-buffer-limit); split it"));
-      }
-      if (!context.effects.abort_error.empty()) return;
+  Reply reply(results_.replies, protocol, reply_bytes_max);
+  for (const Entry& entry : entries_) {
+    if (!RunsWithin(*entry.command)) continue;
+    const size_t begin = reply.size();
+    const Stopwatch stopwatch;
+    Call call(context, *entry.command, entry.arguments, reply);
+    call.Run();
+    results_.commands.emplace_back(context.database, stopwatch.nanoseconds(),
+                                   reply.size() - begin);
+    if (reply.size() > reply_bytes_max) {
+      call.Abort(absl::StrCat(
+          "ERR the replies of the transaction take more than ", reply_bytes_max,
+          " bytes (maxmemory, client-output-buffer-limit); split it"));
     }
-    entry.database = context.database;
-    entry.reply_end = reply.size();
+    if (!context.effects.abort_error.empty()) return;
   }
 }
 
+bool CommandQueue::HasAllResults() const {
+  return std::ssize(results_.commands) ==
+         std::ranges::count_if(entries_, [](const Entry& entry) {
+           return RunsWithin(*entry.command);
+         });
+}
+
 void CommandQueue::Finish(Context& context, Reply& reply, Done done) {
-  size_t copied = 0;
-  for (Entry& entry : entries_) {
+  std::string_view replies = results_.replies;
+  auto result = results_.commands.begin();
+  context.database = results_.first_database;
+  for (const Entry& entry : entries_) {
     const size_t begin = reply.size();
-    context.database = entry.database;
+    int64_t nanoseconds = 0;
     if (RunsWithin(*entry.command)) {
-      reply.Raw(
-          std::string_view(replies_).substr(copied, entry.reply_end - copied));
-      copied = entry.reply_end;
+      size_t bytes = 0;
+      std::tie(context.database, nanoseconds, bytes) = *result++;
+      reply.Raw(replies.substr(0, bytes));
+      replies.remove_prefix(std::min(bytes, replies.size()));
     } else {
       const Stopwatch stopwatch;
       Call call(context, *entry.command, entry.arguments, reply);
       call.Run();
-      entry.nanoseconds = stopwatch.nanoseconds();
+      nanoseconds = stopwatch.nanoseconds();
     }
-    done(*entry.command, entry.arguments, entry.database, entry.nanoseconds,
+    done(*entry.command, entry.arguments, context.database, nanoseconds,
          reply.Since(begin));
   }
 }

@@ -1,7 +1,8 @@
 // How data commands become a transaction of the node.
 //
 //   Node::Transact, on the session's thread ─▶ applied, or refused: the usual case
-//     ├─ back-pressure, or a replica that forwards ─▶ Node::Update, on a worker
+//     ├─ a replica that forwards ─▶ the master runs them (forwarding.h)
+//     ├─ back-pressure, or the master cannot ─▶ Node::Update, on a worker
 //     └─ writes are refused, but it only *may* write ─▶ Transact, read-only
 #ifndef VIGIL_REDIS_DISPATCH_RUNNER_H_
 #define VIGIL_REDIS_DISPATCH_RUNNER_H_
@@ -11,6 +12,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <tuple>
 #include <vector>
 
 #include "absl/functional/function_ref.h"
@@ -24,20 +26,34 @@ namespace vigil::redis {
 struct Plan {
   std::vector<KeyName> keys;
   uint32_t flags = 0;  // of all its commands
+  size_t writes = 0;   // commands that are kWrite
 
   void Add(const Command& command, Arguments arguments, int database,
            int databases);
   void Clear() {
     keys.clear();
     flags = 0;
+    writes = 0;
   }
+  bool has_one_write() const { return writes == 1 && (flags & kMayWrite) == 0; }
 };
 
 struct RunResult {
-  std::string error;  // not empty: the reply, in place of the body's
+  std::string error = {};  // not empty: the reply, in place of the body's
   TransactResult applied = {};
   bool outcome_unknown = false;  // of an error
+  bool one_write = false;        // Plan::has_one_write
+
+  static RunResult Failed(const absl::Status& status);
+  // Of commands that have popped elements, and then ended with `status`.
+  static RunResult PoppedBefore(const absl::Status& status, const Plan& plan);
 };
+
+// Whether it runs within the transaction of an EXEC, and not after it.
+inline bool RunsWithin(const Command& command) {
+  return command.is_data() || command.has(kPure);
+}
+TransactOptions OptionsFor(const Plan& plan, const Service& service);
 
 // `body` runs the commands, perhaps more than once; it begins by taking back its
 // replies. RunNow never waits, and returns nullopt if only RunWaiting can do it.
@@ -50,19 +66,41 @@ RunResult RunWaiting(Context& context, const Plan& plan, Ack ack,
 // Thread-safety: thread-compatible.
 class CommandQueue {
  public:
+  struct Entry {
+    const Command* command;
+    std::vector<char> bytes = {};
+    std::vector<std::string_view> arguments = {};  // in `bytes`
+  };
+  // What RunWithin leaves for Finish.
+  struct Results {
+    bool watched_key_changed = false;
+    int first_database = 0;
+    std::string replies = {};
+    // For each command that has run: the database after it, its nanoseconds, the size of its reply.
+    std::vector<std::tuple<int, int64_t, size_t>> commands = {};
+
+    static auto Members(auto& self) {
+      return std::tie(self.first_database, self.replies, self.commands);
+    }
+  };
+
   void Add(const Command& command, Arguments arguments);
   void Watch(WatchedKey key);
 
   size_t size() const { return entries_.size(); }
   size_t memory_bytes() const { return memory_bytes_; }
   uint32_t flags() const { return flags_; }
+  const std::vector<Entry>& entries() const { return entries_; }
+  const std::vector<WatchedKey>& watched() const { return watched_; }
 
   Plan MakePlan(int database, int databases) const;
   // The body of the transaction: runs the commands that can run within it, unless
   // a watched key has changed. It is undone if their replies take more than
   // `reply_bytes_max`, or more than the node's max_memory.
   void RunWithin(Context& context, int protocol, size_t reply_bytes_max);
-  bool watched_key_changed() const { return watched_key_changed_; }
+  bool watched_key_changed() const { return results_.watched_key_changed; }
+  Results& results() { return results_; }
+  bool HasAllResults() const;
   // Afterwards: runs the other commands, and writes the replies of all in order.
   // Tells `done` of each command, with its database, its time and its reply.
   using Done = absl::FunctionRef<void(const Command&, Arguments, int database,
@@ -70,22 +108,23 @@ class CommandQueue {
   void Finish(Context& context, Reply& reply, Done done);
 
  private:
-  struct Entry {
-    const Command* command;
-    std::vector<char> bytes = {};
-    std::vector<std::string_view> arguments = {};  // in `bytes`
-    // Of the last RunWithin.
-    int database = 0;
-    int64_t nanoseconds = 0;
-    size_t reply_end = 0;
-  };
-
   std::vector<Entry> entries_;
   std::vector<WatchedKey> watched_;
   size_t memory_bytes_ = 0;
   uint32_t flags_ = 0;
-  std::string replies_;
-  bool watched_key_changed_ = false;
+  Results results_;
+};
+
+// A transaction that owns its commands, so that it can wait, or go to a worker.
+struct Job {
+  CommandQueue queue = {};
+  Context context;
+  bool is_exec = false;
+  int protocol;
+  size_t reply_bytes_max;
+
+  Plan MakePlan() const;
+  void Run() { queue.RunWithin(context, protocol, reply_bytes_max); }
 };
 
 }  // namespace vigil::redis

@@ -1,11 +1,13 @@
 #include "vigil/redis/lua/commands.h"
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 #include "absl/strings/ascii.h"
 #include "absl/time/clock.h"
@@ -128,22 +130,27 @@ class Scripting {
   void Eval(Call& call) {
     const std::optional<size_t> keys = KeyCountOfEval(call);
     if (!keys) return;
-    auto script = cache_.Find(lua::Sha1Hex(call[1]));
-    if (script == nullptr) {
-      script = Compile(call, call[1], ScriptCache::Origin::kEval);
-    }
-    if (script != nullptr) Run(call, *script, *keys);
+    if (const auto script = FindOrCompile(call)) Run(call, *script, *keys);
   }
 
   void EvalSha(Call& call) {
     if (call[1].size() != kShaDigits) return call.reply.Error(kNoScriptError);
     const std::optional<size_t> keys = KeyCountOfEval(call);
     if (!keys) return;
-    std::string sha(call[1]);
-    absl::AsciiStrToLower(&sha);
-    const auto script = cache_.Find(sha);
+    const auto script = FindBySha(call[1]);
     if (script == nullptr) return call.reply.Error(kNoScriptError);
     Run(call, *script, *keys);
+  }
+
+  // Each port has its own cache, so the master gets the source.
+  bool MakePortable(Call& call, std::vector<std::string>& words) {
+    if (!call.command.name.starts_with("evalsha"))
+      return KeyCountOfEval(call) && FindOrCompile(call);
+    const auto script = FindBySha(call[1]);
+    if (script == nullptr) return false;
+    words[0] = call.command.has(kReadOnly) ? "eval_ro" : "eval";
+    words[1] = script->shebang + script->body;
+    return true;
   }
 
   void Load(Call& call) {
@@ -154,9 +161,7 @@ class Scripting {
   void Exists(Call& call) {
     call.reply.Array(call.size() - 2);
     for (size_t i = 2; i < call.size(); ++i) {
-      std::string sha(call[i].substr(0, kShaDigits + 1));
-      absl::AsciiStrToLower(&sha);
-      call.reply.Integer(cache_.Find(sha) != nullptr);
+      call.reply.Integer(FindBySha(call[i]) != nullptr);
     }
   }
 
@@ -185,7 +190,17 @@ class Scripting {
   }
 
  private:
-  // Replies with the error if it returns null.
+  std::shared_ptr<const Script> FindBySha(std::string_view digits) const {
+    std::string sha(digits.substr(0, kShaDigits + 1));
+    absl::AsciiStrToLower(&sha);
+    return cache_.Find(sha);
+  }
+
+  // These two reply with the error if they return null.
+  std::shared_ptr<const Script> FindOrCompile(Call& eval) {
+    const auto script = cache_.Find(lua::Sha1Hex(eval[1]));
+    return script ? script : Compile(eval, eval[1], ScriptCache::Origin::kEval);
+  }
   std::shared_ptr<const Script> Compile(Call& call, std::string_view source,
                                         ScriptCache::Origin origin) {
     absl::StatusOr<Script> parsed = Script::Parse(source);
@@ -239,8 +254,9 @@ class Scripting {
 }  // namespace
 
 void AddScriptCommands(CommandTable& table) {
-  const auto run = [scripting = std::make_shared<Scripting>()](
-                       void (Scripting::*method)(Call&)) {
+  const auto scripting = std::make_shared<Scripting>();
+  const auto portable = std::bind_front(&Scripting::MakePortable, scripting);
+  const auto run = [scripting](void (Scripting::*method)(Call&)) {
     return [scripting, method](Call& call) { (*scripting.*method)(call); };
   };
   constexpr uint32_t kEval =
@@ -250,10 +266,13 @@ void AddScriptCommands(CommandTable& table) {
   constexpr uint32_t kCache = kNoScript | kPure;
   table.Add(
       "scripting",
-      {{"eval", -3, kEval | kMayWrite, run(&Scripting::Eval), kKeys},
-       {"eval_ro", -3, kEval | kReadOnly, run(&Scripting::Eval), kKeys},
-       {"evalsha", -3, kEval | kMayWrite, run(&Scripting::EvalSha), kKeys},
-       {"evalsha_ro", -3, kEval | kReadOnly, run(&Scripting::EvalSha), kKeys},
+      {{"eval", -3, kEval | kMayWrite, run(&Scripting::Eval), kKeys, portable},
+       {"eval_ro", -3, kEval | kReadOnly, run(&Scripting::Eval), kKeys,
+        portable},
+       {"evalsha", -3, kEval | kMayWrite, run(&Scripting::EvalSha), kKeys,
+        portable},
+       {"evalsha_ro", -3, kEval | kReadOnly, run(&Scripting::EvalSha), kKeys,
+        portable},
        {"script|debug", 3, kNoScript, run(&Scripting::Debug)},
        {"script|exists", -3, kCache, run(&Scripting::Exists)},
        {"script|flush", -2, kCache, run(&Scripting::Flush)},

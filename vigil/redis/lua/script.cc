@@ -61,6 +61,7 @@ absl::StatusOr<Script> Script::Parse(std::string_view source) {
     if (end == source.npos) return BadScript("Invalid script shebang");
     const absl::Status read = ReadShebang(source.substr(0, end), script);
     if (!read.ok()) return read;
+    script.shebang = source.substr(0, end);
     source.remove_prefix(end);
   }
   script.body = source;

@@ -19,6 +19,7 @@ struct Script {
   bool has_shebang = false;
   bool allow_oom = false;
   bool no_writes = false;  // Redis' other flags have no effect here
+  std::string shebang = {};  // followed by `body`, it is the source
 };
 
 }  // namespace vigil::redis::lua

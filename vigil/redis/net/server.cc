@@ -17,6 +17,7 @@
 #include "engine/base/descriptor.h"
 #include "engine/base/thread.h"
 #include "vigil/redis/commands/groups.h"
+#include "vigil/redis/dispatch/forwarding.h"
 #include "vigil/redis/net/asio.h"
 #include "vigil/redis/net/event_loop.h"
 #include "vigil/redis/net/sockets.h"
@@ -202,6 +203,7 @@ class AsioServer {
   }
 
   const std::unique_ptr<Service> service_;
+  const Subscription replicas_ = ServeReplicas(*service_);
   std::shared_ptr<const ListeningSockets> sockets_;
   std::optional<asio::ssl::context> tls_;
   std::vector<std::unique_ptr<EventLoop>> loops_;

@@ -15,16 +15,15 @@ constexpr std::string_view kUnacknowledgedReply =
 
 }  // namespace
 
-void OutputBuffer::Hold(size_t begin, const Receipt& receipt, Ack ack) {
-  holds_.push_back({begin, tail_.size(), receipt.epoch});
-  receipt_ = receipt;
-  ack_ = ack;
+void OutputBuffer::Hold(size_t begin, const Write& write) {
+  holds_.push_back({begin, tail_.size(), write.receipt.epoch, write.if_missed});
+  last_ = write;
 }
 
 void OutputBuffer::Release(bool reached) {
   const auto failed = [&](const HeldReply& reply) {
-    return reply.begin < reply.end &&
-           (!reached || reply.epoch != receipt_.epoch);
+    return reply.begin < reply.end && reply.if_missed != IfMissed::kSend &&
+           (!reached || reply.epoch != last_.receipt.epoch);
   };
   if (std::any_of(holds_.begin(), holds_.end(), failed)) {
     std::string replaced;

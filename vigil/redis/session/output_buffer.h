@@ -18,18 +18,35 @@ namespace vigil::redis {
 
 class OutputBuffer {
  public:
+  // What becomes of a reply whose write misses its Ack.
+  enum class IfMissed {
+    kFail,  // an error takes its place
+    kSend,  // a lone pop: the element is gone, and at worst a failover brings it back
+    // It has popped, and written more. An error would lose the element, and the reply would
+    // be untrue. So it fails only after a much longer wait.
+    kWaitOn,
+  };
+  struct Write {
+    Receipt receipt;
+    Ack ack;
+    IfMissed if_missed = IfMissed::kFail;
+  };
+
   // Where replies are appended.
   std::string& tail() { return tail_; }
   size_t size() const { return tail_.size() + sending_.size() - sent_; }
   size_t sending_bytes() const { return sending_.size() - sent_; }
 
-  // The reply from `begin` to the end of tail() is true only once the write of
-  // `receipt` has reached `ack`. REQUIRES: all that are held have the same Ack.
-  void Hold(size_t begin, const Receipt& receipt, Ack ack);
+  // The reply from `begin` to the end of tail() is true only once `write` has reached its Ack. REQUIRES: CanHold(write.ack).
+  void Hold(size_t begin, const Write& write);
+  // Whether one wait can cover a further write.
+  bool CanHold(Ack ack) const {
+    return !held() ||
+           (last_.ack == ack && last_.if_missed != IfMissed::kWaitOn);
+  }
   bool held() const { return !holds_.empty(); }
   // What to wait for. REQUIRES: held().
-  const Receipt& receipt() const { return receipt_; }
-  Ack ack() const { return ack_; }
+  const Write& last() const { return last_; }
   // The wait has ended. If it has not `reached` the Ack, the replies of the writes
   // become errors; so do those of an earlier epoch, which it says nothing about.
   void Release(bool reached);
@@ -43,14 +60,14 @@ class OutputBuffer {
     size_t begin;
     size_t end;
     uint64_t epoch;
+    IfMissed if_missed;
   };
 
   std::string tail_;
   std::string sending_;
   size_t sent_ = 0;  // of `sending_`
   std::vector<HeldReply> holds_;
-  Receipt receipt_;
-  Ack ack_;
+  Write last_;
 };
 
 }  // namespace vigil::redis

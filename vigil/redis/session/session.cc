@@ -6,6 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "vigil/redis/dispatch/call.h"
+#include "vigil/redis/dispatch/forwarding.h"
 #include "vigil/redis/resp/text.h"
 #include "vigil/redis/session/blocking_command.h"
 
@@ -14,6 +15,12 @@ namespace {
 
 // A stranger gets no more than this of our memory by never reading.
 constexpr size_t kUnauthenticatedOutputBytesMax = 64 << 10;
+
+using IfMissed = OutputBuffer::IfMissed;
+
+// Of IfMissed::kWaitOn: enough for a failover.
+constexpr absl::Duration kAckOvertime = absl::Minutes(1);
+constexpr absl::Duration kAckRetryPause = absl::Milliseconds(100);
 
 constexpr std::string_view kProtectedModeError =
     "DENIED Redis is running in protected mode: it has no password, and so "
@@ -49,20 +56,6 @@ std::string ExecAbortError(std::string_view cause) {
 }
 
 }  // namespace
-
-// A transaction that owns its commands, so that it can go to a worker.
-struct Session::Job {
-  CommandQueue queue;
-  Context context;
-  bool is_exec;
-  int protocol;
-  size_t reply_bytes_max;
-
-  Plan MakePlan() const {
-    return queue.MakePlan(context.database, context.service.limits().databases);
-  }
-  void Run() { queue.RunWithin(context, protocol, reply_bytes_max); }
-};
 
 Session::Session(Service& service, Peer peer, std::function<void()> wake,
                  absl::Time now)
@@ -121,7 +114,7 @@ void Session::Run(absl::Time now) {
   while (RunNextCommand()) {
   }
   if (wait_.check) wait_.check_at = wait_.check();
-  if (output_.held() && !awaiting_ack_) AwaitAck();
+  if (output_.held() && (!awaiting_ack_ || ask_again_at_ <= now)) AwaitAck();
 
   // What is bounded in time is finished for a client that has only shut its side.
   if ((input_ended_ || service_.draining()) && !awaiting_ack_ &&
@@ -156,7 +149,7 @@ bool Session::RunNextCommand() {
   }
   if (output_.size() > output_bytes_max()) OutputOverflowed();
   if (closed_ || closing_ || awaiting_ack_ || wait_.kind != Wait::Kind::kNone ||
-      (output_.held() && output_.ack() != ack()) || service_.draining())
+      !output_.CanHold(ack()) || service_.draining())
     return false;
   switch (parser_.Parse(input_.bytes(),
                         {options_->bulk_bytes_max, !needs_auth()})) {
@@ -287,8 +280,7 @@ void Session::Execute(const Command& command, Arguments arguments) {
   if (result) Commit(context, *result);
 }
 
-std::shared_ptr<Session::Job> Session::NewJob(CommandQueue queue,
-                                              bool is_exec) {
+std::shared_ptr<Job> Session::NewJob(CommandQueue queue, bool is_exec) {
   return std::make_shared<Job>(Job{std::move(queue), NewContext(), is_exec,
                                    state_.protocol, output_bytes_max()});
 }
@@ -303,6 +295,21 @@ void Session::Exec(Reply& reply) {
 }
 
 void Session::StartWaiting(std::shared_ptr<Job> job, Reply& reply) {
+  if (!options_->forward_writes ||
+      service_.node()->role().role == NodeRole::kMaster)
+    return RunOnWorker(job, reply);
+  auto answered = [this, job, resume = Suspend({Wait::Kind::kWorker})](
+                      absl::StatusOr<CallResult> called) {
+    resume([this, job, answer = std::move(called)](Reply& later) {
+      const std::optional<RunResult> result = TakeAnswer(*job, answer);
+      result ? FinishJob(*job, *result, later) : RunOnWorker(job, later);
+    });
+  };
+  if (!Forward(*job, ack(), options_->write_timeout, std::move(answered)))
+    RunOnWorker(job, reply);
+}
+
+void Session::RunOnWorker(std::shared_ptr<Job> job, Reply& reply) {
   // The session is used only by what is returned, which runs only if it is there.
   Offload(reply, [this, job, wanted = ack(),
                   timeout = options_->write_timeout] {
@@ -342,7 +349,10 @@ void Session::Commit(const Context& context, const RunResult& result) {
   if (applied.changed) state_.last_write = applied.receipt;
   if (applied.pending ||
       (applied.changed && options_->append_only && OnlyPersists(ack())))
-    unacknowledged_ = {applied.receipt, ack()};
+    unacknowledged_ = {applied.receipt, ack(),
+                       !applied.popped    ? IfMissed::kFail
+                       : result.one_write ? IfMissed::kSend
+                                          : IfMissed::kWaitOn};
   const Context::Effects& effects = context.effects;
   if (blocking_) blocking_->request = effects.block;
   if (effects.published) service_.channels().Published(applied.receipt);
@@ -413,7 +423,7 @@ void Session::EndReply(size_t begin) {
     if (state_.replies == Replies::kSkipNext) state_.replies = Replies::kSkip;
   }
   if (!unacknowledged_) return;
-  output_.Hold(begin, unacknowledged_->first, unacknowledged_->second);
+  output_.Hold(begin, *unacknowledged_);
   unacknowledged_.reset();
 }
 
@@ -422,25 +432,40 @@ bool Session::OnlyPersists(Ack ack) const {
 }
 
 void Session::AwaitAck() {
-  awaiting_ack_ = true;
-  if (OnlyPersists(output_.ack())) {
+  if (!std::exchange(awaiting_ack_, true)) awaited_since_ = now_;
+  ask_again_at_ = absl::InfiniteFuture();
+  if (OnlyPersists(output_.last().ack)) {
     // By mail, so that the other clients that are ready run first, and share one
     // write of the log.
     return mailbox_->Post([](Session& session) {
-      session.output_.Release(session.service_.node()->PersistLog().ok());
-      session.awaiting_ack_ = false;
+      session.OnAck(session.service_.node()->PersistLog());
     });
   }
-  const auto ended = [mailbox = mailbox_](bool reached) {
-    mailbox->Post([reached](Session& session) {
-      session.output_.Release(reached);
-      session.awaiting_ack_ = false;
+  const auto ended = [mailbox = mailbox_, awaited = output_.last().receipt](
+                         const absl::Status& status) {
+    mailbox->Post([status, awaited](Session& session) {
+      // A command that was under way may have added its reply.
+      session.output_.last().receipt == awaited ? session.OnAck(status)
+                                                : session.AwaitAck();
     });
   };
   const AsyncOperation wait = service_.node()->async().Wait(
-      output_.receipt(), output_.ack(), options_->write_timeout,
-      [ended](absl::StatusOr<Receipt> receipt) { ended(receipt.ok()); });
-  if (!wait.accepted()) ended(false);
+      output_.last().receipt, output_.last().ack, options_->write_timeout,
+      [ended](absl::StatusOr<Receipt> receipt) { ended(receipt.status()); });
+  if (!wait.accepted()) ended(wait.status());
+}
+
+void Session::OnAck(const absl::Status& status) {
+  const bool undecided = absl::IsDeadlineExceeded(status) ||
+                         absl::IsUnavailable(status) ||
+                         absl::IsResourceExhausted(status);
+  if (undecided && output_.last().if_missed == IfMissed::kWaitOn &&
+      now_ < awaited_since_ + options_->write_timeout + kAckOvertime) {
+    ask_again_at_ = now_ + kAckRetryPause;
+    return;
+  }
+  output_.Release(status.ok());
+  awaiting_ack_ = false;
 }
 
 std::function<void(WriteReply)> Session::Suspend(Wait wait) {
@@ -569,8 +594,8 @@ absl::Time Session::auth_deadline() const {
 }
 
 absl::Time Session::deadline() const {
-  return std::min(
-      {wait_.deadline, wait_.check_at, idle_deadline(), auth_deadline()});
+  return std::min({wait_.deadline, wait_.check_at, ask_again_at_,
+                   idle_deadline(), auth_deadline()});
 }
 
 // Here, because dispatch/ does not know what a session holds.

@@ -137,7 +137,6 @@ class Session {
   void CloseAfterReply() { closing_ = true; }
 
  private:
-  struct Job;
   // What the session waits for; nothing else runs meanwhile.
   struct Wait {
     enum class Kind { kNone, kDeferred, kWorker, kPause };
@@ -157,6 +156,7 @@ class Session {
   void Execute(const Command& command, Arguments arguments);
   std::shared_ptr<Job> NewJob(CommandQueue queue, bool is_exec);
   void StartWaiting(std::shared_ptr<Job> job, Reply& reply);
+  void RunOnWorker(std::shared_ptr<Job> job, Reply& reply);
   void FinishJob(Job& job, const RunResult& result, Reply& reply);
   void Commit(const Context& context, const RunResult& result);
   void Record(const Command& command, Arguments arguments, int database,
@@ -169,6 +169,7 @@ class Session {
   void Resume(const WriteReply& write);
   bool OnlyPersists(Ack ack) const;
   void AwaitAck();
+  void OnAck(const absl::Status& status);
   void OutputOverflowed();
   void Disconnect(std::string_view why);
 
@@ -193,12 +194,14 @@ class Session {
 
   Plan plan_;  // kept for its memory
   // Of the running command, if its write has not reached this Ack yet.
-  std::optional<std::pair<Receipt, Ack>> unacknowledged_;
+  std::optional<OutputBuffer::Write> unacknowledged_;
   Wait wait_;
   std::unique_ptr<BlockingCommand> blocking_;  // if the running command is one
   uint64_t waits_ = 0;    // tells a late answer from the present wait's
   bool stranger_ = true;  // see Clients
   bool awaiting_ack_ = false;
+  absl::Time awaited_since_;
+  absl::Time ask_again_at_ = absl::InfiniteFuture();  // for the Ack
   bool in_exec_ = false;
   bool input_ended_ = false;
   bool closing_ = false;

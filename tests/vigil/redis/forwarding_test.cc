@@ -1,0 +1,143 @@
+// Commands that a replica's port sends to the master, and pops that miss their Ack.
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <atomic>
+#include <future>
+#include <memory>
+#include <string>
+#include <thread>
+#include <vector>
+
+#include "tests/cluster/live_group.h"
+#include "tests/vigil/redis/socket_client.h"
+#include "vigil/list.h"
+#include "vigil/redis.h"
+
+namespace vigil::redis {
+namespace {
+
+// Three nodes, each with a port that forwards. Number 0 is the master.
+class RedisForwarding : public testing::Test {
+ protected:
+  RedisForwarding() {
+    for (size_t i = 0; i < 3; ++i)
+      ports_.push_back(Start(i, {.write_timeout = absl::Minutes(1)}));
+  }
+  size_t IndexOf(size_t i) const { return (group_.master_index() + i) % 3; }
+  Node& node(size_t i) { return *group_.live(IndexOf(i)); }
+  std::unique_ptr<RedisServer> Start(size_t i, RedisServerOptions options) {
+    options.port = 0;
+    options.forward_writes = true;
+    return RedisServer::Start(node(i), options).value();
+  }
+  SocketClient Connect(size_t i) { return SocketClient(ports_[i]->port()); }
+
+  test::LiveGroup group_{3, [](Options& options) {
+                           options.sentinel.down_after = absl::Seconds(10);
+                           options.close_timeout = absl::Seconds(1);
+                           options.data_dir.clear();
+                         }};
+  std::vector<std::unique_ptr<RedisServer>> ports_;
+};
+
+TEST_F(RedisForwarding, IncrOfOneKeyFromAllNodesNeverFails) {
+  std::atomic<int> unfinished = 3, total = 0;
+  const auto count = [&](size_t i) {
+    SocketClient client = Connect(i);
+    for (int done = 1; unfinished > 0; ++done, ++total) {
+      EXPECT_THAT(client("incr n"), testing::StartsWith(":"));
+      if (done == 100) --unfinished;
+    }
+  };
+  {
+    const std::jthread first(count, 1), second(count, 2);
+    count(0);
+  }
+  EXPECT_EQ(node(0).Get("n")->data, std::to_string(total));
+}
+
+// Only the master can count its keys in a transaction that writes.
+TEST_F(RedisForwarding, TheMasterRunsTransactionsAndScriptsIfItHasAPort) {
+  SocketClient client = Connect(1);
+  EXPECT_EQ(client("set k 1"), "+OK\r\n");
+  for (const char* line : {"watch k absent", "multi", "select 2", "incr k",
+                           "client setname x", "dbsize"})
+    client(line);
+  EXPECT_EQ(client("exec"), "*4\r\n+OK\r\n:1\r\n+OK\r\n:1\r\n");
+
+  for (const char* line : {"watch k", "multi", "incr k"}) client(line);
+  ASSERT_TRUE(node(0).Set("k", "5", {.database = 2}).ok());
+  EXPECT_EQ(client("exec"), "*-1\r\n");
+
+#ifdef VIGIL_HAS_LUA
+  const std::string sha(BulkOf(
+      client.Call({"script", "load", "#!lua\nreturn redis.call('dbsize')"})));
+  EXPECT_EQ(client.Call({"evalsha", sha, "0"}), ":1\r\n");
+  client("script flush");
+  EXPECT_THAT(client.Call({"evalsha", sha, "0"}),
+              testing::StartsWith("-NOSCRIPT"));
+  client("eval 'return 1' 0");
+  EXPECT_EQ(client("evalsha e0e1f9fabfc9d4800c877a703b823ac0578ff8db 0"),
+            ":1\r\n");
+#endif
+
+  ports_[0].reset();
+  EXPECT_EQ(client("incr k"), ":6\r\n");
+}
+
+TEST_F(RedisForwarding, ABlockingPopWaitsOnTheReplica) {
+  SocketClient worker = Connect(1), observer = Connect(1);
+  worker.Send("blpop q 0\r\n");
+  ASSERT_TRUE(test::Eventually([&] {
+    return observer("info clients").find("blocked_clients:1") !=
+           std::string::npos;
+  }));
+  EXPECT_EQ(Connect(2)("rpush q job"), ":1\r\n");
+  EXPECT_EQ(worker.Next(), EncodeCommand({"q", "job"}));
+}
+
+TEST_F(RedisForwarding, ASlowProcedureDoesNotHoldUpTheMastersNetwork) {
+  std::promise<void> begun, released;
+  const auto slow = node(0).RegisterProcedure(
+      "slow", [&](Transaction&, auto, std::string_view) {
+        begun.set_value();
+        released.get_future().wait();
+        return "";
+      });
+  const auto written = node(0).Set("k", "v");
+  const std::jthread caller([&] {
+    EXPECT_TRUE(
+        node(1).Call("slow", {}, "", {.timeout = absl::Minutes(1)}).ok());
+  });
+  begun.get_future().wait();
+  EXPECT_EQ(
+      node(2).Wait(written->receipt, Ack::kMemory, absl::Minutes(1)).status(),
+      absl::OkStatus());
+  released.set_value();
+}
+
+TEST_F(RedisForwarding, APopThatMissesItsAckIsDeliveredAndAnOkStaysTrue) {
+  ASSERT_EQ(Connect(1)("rpush q j j j j"), ":4\r\n");
+  ports_[2].reset();
+  group_.Close(IndexOf(2));
+  const RedisServerOptions hasty{.ack = Ack::Replicas(2),
+                                 .write_timeout = absl::Milliseconds(20)};
+  const auto master = Start(0, hasty), replica = Start(1, hasty);
+  SocketClient here(master->port()), there(replica->port());
+  for (SocketClient* client : {&here, &there}) {
+    EXPECT_EQ((*client)("lpop q"), "$1\r\nj\r\n");
+    for (const char* line : {"multi", "lpop q", "set k v"}) (*client)(line);
+    client->Send("exec\r\nincr answered\r\n");
+  }
+  ASSERT_TRUE(test::Eventually([&] { return *node(0).List("q").Size() == 0; }));
+  EXPECT_THAT(SocketClient(master->port())("set later v"),
+              testing::StartsWith("-TIMEOUT"));
+  EXPECT_FALSE(*node(0).Exists("answered"));
+  group_.Open(IndexOf(2));
+  for (SocketClient* client : {&here, &there})
+    EXPECT_EQ(client->Next(), "*2\r\n$1\r\nj\r\n+OK\r\n");
+}
+
+}  // namespace
+}  // namespace vigil::redis

@@ -1,0 +1,199 @@
+#include "vigil/redis/dispatch/forwarding.h"
+
+#include <algorithm>
+#include <cstdint>
+#include <tuple>
+#include <utility>
+#include <vector>
+
+#include "vigil/reason.h"
+#include "vigil/redis/dispatch/service.h"
+#include "vigil/tuple.h"
+
+namespace vigil::redis {
+namespace {
+
+// Another format of the two messages below needs another name.
+constexpr std::string_view kForwardingProcedure = "__vigil__:redis-1";
+// The code with which the procedure returns Context::Effects::abort_error.
+constexpr absl::StatusCode kUndoneCode = absl::StatusCode::kOutOfRange;
+
+struct ForwardedJob {
+  int database = 0;
+  bool resp3 = false;
+  size_t reply_bytes_max = 0;
+  std::vector<std::tuple<std::string, int, uint64_t>> watched =
+      {};  // key, database, version
+  std::vector<std::vector<std::string>> commands = {};
+
+  static auto Members(auto& self) {
+    return std::tie(self.database, self.resp3, self.reply_bytes_max,
+                    self.watched, self.commands);
+  }
+};
+
+auto AnswerMembers(Job& job) {
+  Context::Effects& effects = job.context.effects;
+  return std::tie(job.queue.results(), effects.published,
+                  effects.local_messages, effects.block);
+}
+
+// About as much as the result of a procedure may have.
+size_t ResultBytesMax(const Service& service) {
+  return service.limits().value_bytes_max + (128 << 10);
+}
+
+uint64_t VersionIn(Transaction& data, const KeyName& key) {
+  const std::optional<KeyInfo> info = data.Inspect(key.name, {key.database});
+  return info ? info->version : 0;
+}
+
+// Returns a point of the log at which the keys had these versions; nullopt: one has changed.
+std::optional<ReadPoint> AddWatched(Job& job, ForwardedJob& request) {
+  const std::vector<WatchedKey>& watched = job.queue.watched();
+  if (watched.empty()) return ReadPoint{};
+  Node& node = *job.context.service.node();
+  // First, so that it lies between WATCH and the proof that nothing has changed since.
+  const auto point = node.Read(
+      Freshness::Local(), [] {}, absl::ZeroDuration());
+  const auto add = [&](Transaction& data) {
+    for (const WatchedKey& each : watched) {
+      if (data.Changed(each)) return absl::AbortedError("");
+      const KeyName key = each.key();
+      request.watched.emplace_back(key.name, key.database,
+                                   VersionIn(data, key));
+    }
+    return absl::OkStatus();
+  };
+  if (!point.ok() ||
+      !node.Transact(job.MakePlan().keys, add, {.read_only = true}).ok())
+    return std::nullopt;
+  return *point;
+}
+
+// Returns false if the command needs the state of this port.
+bool AddCommand(Context& context, const Command& command, Arguments arguments,
+                ForwardedJob& request) {
+  if (command.has(kPure) && command.has(kPubSub | kNoScript))
+    return false;  // PUBSUB, SCRIPT
+  // Its reads must be remembered here.
+  if (context.tracker != 0 && command.has(kReadOnly | kMayWrite)) return false;
+  std::vector<std::string>& words =
+      request.commands.emplace_back(arguments.begin(), arguments.end());
+  if (!command.make_portable) return true;
+  std::string unused;
+  Reply reply(unused, 2);
+  Call call(context, command, arguments, reply);
+  return command.make_portable(call, words);
+}
+
+bool MayTakeElements(const Command& command) {
+  return command.category == "scripting" || command.has(kBlocking) ||
+         command.name == "getdel" ||
+         command.name.find("pop") != std::string::npos;
+}
+
+}  // namespace
+
+bool Forward(Job& job, Ack ack, absl::Duration timeout,
+             Async::Done<CallResult> done) {
+  ForwardedJob request{job.context.database, job.protocol == 3,
+                       job.reply_bytes_max};
+  bool pops = false;
+  for (const CommandQueue::Entry& entry : job.queue.entries()) {
+    if (!RunsWithin(*entry.command)) continue;
+    if (!AddCommand(job.context, *entry.command, entry.arguments, request))
+      return false;
+    pops |= MayTakeElements(*entry.command);
+  }
+  const std::optional<ReadPoint> read_at = AddWatched(job, request);
+  if (!read_at) return false;
+  std::string bytes;
+  internal::Pack(bytes, request);
+  const Service& service = job.context.service;
+  const Plan plan = job.MakePlan();
+  const TransactOptions scope = OptionsFor(plan, service);
+  const CallOptions options{.all_keys = scope.all_keys,
+                            .ack = ack,
+                            .timeout = timeout,
+                            .busy_after = scope.busy_after,
+                            .pops = pops,
+                            .read_at = *read_at};
+  return service.node()
+      ->async()
+      .Call(kForwardingProcedure, plan.keys, bytes, options, std::move(done))
+      .accepted();
+}
+
+std::optional<RunResult> TakeAnswer(Job& job,
+                                    const absl::StatusOr<CallResult>& called) {
+  const absl::Status& status = called.status();
+  const Reason reason = ReasonOf(status);
+  // Update does not send the replies, so it may still have room.
+  if (absl::IsUnimplemented(status) || reason == Reason::kTooLarge)
+    return std::nullopt;
+  if (status.code() == kUndoneCode)
+    return RunResult{std::string(status.message())};
+  job.context.effects = {};
+  job.queue.results() = {.watched_key_changed = absl::IsAborted(status)};
+  if (job.queue.watched_key_changed()) return RunResult{};
+  const std::optional<std::string> popped = PoppedResultOf(status);
+  if (!called.ok() && !popped) return RunResult::Failed(status);
+  std::string_view answer = popped ? *popped : called->value;
+  auto members = AnswerMembers(job);
+  internal::Unpack(answer, members);
+  if (!job.queue.HasAllResults())
+    return RunResult::Failed(absl::DeadlineExceededError(
+        "the master's answer is malformed: the outcome is unknown"));
+  if (popped) return RunResult::PoppedBefore(status, job.MakePlan());
+  return RunResult{{},
+                   {.receipt = called->receipt, .changed = called->changed}};
+}
+
+Subscription ServeReplicas(Service& service) {
+  if (service.node() == nullptr) return {};
+  return service.node()
+      ->RegisterProcedure(
+          kForwardingProcedure,
+          [&service](Transaction& data, auto, std::string_view request) {
+            return RunForwarded(service, data, request);
+          })
+      .value_or(Subscription());
+}
+
+absl::StatusOr<std::string> RunForwarded(Service& service, Transaction& data,
+                                         std::string_view request) {
+  ForwardedJob sent;
+  internal::Unpack(request, sent);
+  if (sent.database < 0 || sent.database >= service.limits().databases)
+    return absl::InvalidArgumentError("DB index is out of range");
+  for (const auto& [key, database, version] : sent.watched) {
+    if (VersionIn(data, {key, database}) != version)
+      return absl::AbortedError("a watched key has changed");
+  }
+  Job job{
+      .context = {.service = service, .database = sent.database, .data = &data},
+      .protocol = sent.resp3 ? 3 : 2,
+      .reply_bytes_max =
+          std::min(sent.reply_bytes_max, ResultBytesMax(service))};
+  for (const std::vector<std::string>& words : sent.commands) {
+    const std::vector<std::string_view> arguments(words.begin(), words.end());
+    std::string error;
+    const Command* const command =
+        words.empty() ? nullptr : service.commands().Resolve(arguments, error);
+    if (command == nullptr || !RunsWithin(*command))
+      return absl::UnimplementedError("the master has no such command");
+    job.queue.Add(*command, arguments);
+  }
+  job.Run();
+  if (job.queue.results().replies.size() > ResultBytesMax(service))
+    return absl::UnimplementedError("the replies are too large to be sent");
+  if (const std::string& error = job.context.effects.abort_error;
+      !error.empty())
+    return absl::Status(kUndoneCode, error);
+  std::string answer;
+  internal::Pack(answer, AnswerMembers(job));
+  return answer;
+}
+
+}  // namespace vigil::redis
