@@ -4,6 +4,7 @@
 #include <array>
 #include <atomic>
 #include <future>
+#include <map>
 #include <memory>
 #include <stdexcept>
 #include <string>
@@ -15,6 +16,8 @@
 #include "tests/vigil/node_writers.h"
 #include "vigil/list.h"
 #include "vigil/node/transactions.h"
+#include "vigil/set.h"
+#include "vigil/stream.h"
 
 namespace vigil {
 namespace {
@@ -260,6 +263,42 @@ TEST_F(Updates, OnAReplicaGetTheirTurn) {
   EXPECT_TRUE(
       TransactionsOf(0).Transact({"n"}, increment, {.gives_way = true}).ok())
       << "the turn has ended";
+}
+
+TEST_F(Updates, AreReplayedWithTheChanceAndTheTimeThatTheirBodySaw) {
+  const auto fill = [](Transaction& t, std::string_view key) {
+    for (int i = 0; i < 300; ++i)
+      EXPECT_TRUE(t.UnorderedSet(key).Add("member " + std::to_string(i)).ok());
+    return absl::OkStatus();
+  };
+  ASSERT_TRUE(TransactionsOf(0)
+                  .Update({"old"},
+                          [&](Transaction& t) { return fill(t, "old"); },
+                          {.ack = Ack::Replicas(2), .timeout = kLong})
+                  .ok());
+  std::map<std::string, std::vector<std::string>> left;
+  StreamId id;
+  const auto body = [&](Transaction& t) {
+    fill(t, "new").IgnoreError();
+    for (const char* key : {"old", "new"}) {
+      EXPECT_TRUE(t.UnorderedSet(key).Pop().ok());
+      EXPECT_TRUE(t.UnorderedSet(key).PopMany(100).ok());
+      left[key] = *t.UnorderedSet(key).Members();
+    }
+    id = t.Stream("log").Add({{"f", "v"}})->value.id;
+    return absl::OkStatus();
+  };
+  net_.LoseRequests(1);  // so the master's clock has moved on
+  ASSERT_TRUE(TransactionsOf(1)
+                  .Update({"old", "new", "log"}, body, {.timeout = kLong})
+                  .ok());
+  const auto compare = [&](Transaction& t) {
+    for (const auto& [key, members] : left)
+      EXPECT_EQ(*t.UnorderedSet(key).Members(), members) << key;
+    EXPECT_TRUE(t.Stream("log").Range()->at(0).id == id);
+    return absl::OkStatus();
+  };
+  EXPECT_TRUE(TransactionsOf(0).Transact({}, compare, {.all_keys = true}).ok());
 }
 
 TEST_F(Updates, OfOneKeyFromAllNodesSucceed) {
