@@ -155,8 +155,8 @@ TEST(NodeDropped, AMasterThatWroteAloneHandsItBackAndRewinds) {
       ReadDroppedWrites(status.dropped_file, [&](const DroppedWrite& w) {
         EXPECT_EQ(w.position.epoch, common->receipt.epoch);
         EXPECT_EQ(w.reached, Ack::kDisk) << "it was closed cleanly";
-        in_file.push_back(
-            Describe(w.kind, w.database, w.key, w.value, w.position.index));
+        in_file.push_back(Describe(w.kind, w.database, w.key + w.element.name,
+                                   w.value, w.position.index));
       });
   EXPECT_TRUE(read.ok()) << read;
   EXPECT_EQ(in_file, alone);
