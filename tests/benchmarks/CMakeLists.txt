@@ -75,7 +75,14 @@ if(TARGET vigil-server)
   target_compile_definitions(redis_benchmark PRIVATE
     VIGIL_SERVER_BINARY="$<TARGET_FILE:vigil-server>" VIGIL_PYTHON="${VIGIL_PYTHON_WITH_REDIS}"
     VIGIL_FAILOVER_SCRIPT="${CMAKE_CURRENT_SOURCE_DIR}/rows/redis_failover.py")
+  vigil_program(collections_benchmark SOURCES rows/collections_*.cc server_group.cc
+    LINK vigil_benchmark)
+  add_dependencies(collections_benchmark vigil-server)
+  target_compile_definitions(collections_benchmark PRIVATE
+    VIGIL_SERVER_BINARY="$<TARGET_FILE:vigil-server>")
   if(VIGIL_BUILD_TESTS)
+    vigil_run(collections_benchmark_quick slow collections_benchmark --quick)
+    set_tests_properties(collections_benchmark_quick PROPERTIES RUN_SERIAL TRUE)
     vigil_run(redis_benchmark_quick slow redis_benchmark --quick)
   endif()
 endif()

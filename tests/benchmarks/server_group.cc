@@ -11,6 +11,7 @@
 #include <random>
 #include <utility>
 
+#include "absl/functional/function_ref.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_split.h"
@@ -73,6 +74,20 @@ class Connection {
   ptrdiff_t awaited_ = 0;
 };
 
+// For `time`, calls `replied` with the index of each connection whose replies are complete.
+void ForEachReply(std::vector<Connection>& connections, absl::Duration time,
+                  absl::FunctionRef<void(size_t)> replied) {
+  std::vector<pollfd> polled;
+  for (const Connection& connection : connections)
+    polled.push_back({connection.fd(), POLLIN, 0});
+  for (const Stopwatch watch; watch.seconds() < absl::ToDoubleSeconds(time);) {
+    poll(polled.data(), polled.size(), process::PollTimeout(time));
+    for (size_t i = 0; i < polled.size(); ++i) {
+      if (polled[i].revents != 0 && connections[i].Receive()) replied(i);
+    }
+  }
+}
+
 // vigil-server also takes its port + 10000, which must not be one that the kernel
 // gives to clients.
 std::vector<int> ServerPorts(int count) {
@@ -105,7 +120,8 @@ void ServerGroup::Start(int index) {
   std::ofstream server(dir + "/redis.conf"), sentinel(dir + "/sentinel.conf");
   server << "bind 127.0.0.1\nport " << ports_[static_cast<size_t>(index)]
          << "\ndir " << dir << "\nlogfile log\nsave \"\"\nappendonly yes\n"
-         << "appendfsync everysec\nrepl-diskless-sync-delay 0\n";
+         << "appendfsync everysec\nrepl-diskless-sync-delay 0\n"
+         << options_.directives;
   if (index > 0) server << "replicaof 127.0.0.1 " << ports_[0] << "\n";
   sentinel << "sentinel monitor m 127.0.0.1 " << ports_[0] << " 2\n";
   for (size_t i = 1; i < ports_.size(); ++i)
@@ -143,9 +159,11 @@ void ServerGroup::Load() {
 ServerGroup::Throughput ServerGroup::Benchmark(const std::string& command,
                                                int requests, int pipeline) {
   AwaitReplicas();
+  const bool whole = command.find(' ') != std::string::npos;
   const std::string words = absl::StrFormat(
-      "--csv -p %d -c %d -d %d -r %d -t %s -n %d -P %d", ports_[0],
-      kConnections, kValueBytes, options_.keys, command, requests, pipeline);
+      "--csv -p %d -c %d -d %d -r %d -n %d -P %d %s", ports_[0], kConnections,
+      kValueBytes, whole ? 1'000'000'000 : options_.keys, requests, pipeline,
+      whole ? command : "-t " + command);
   const auto client = Must(
       process::Child::Spawn("redis-benchmark", absl::StrSplit(words, ' ')));
   std::string last;
@@ -166,26 +184,33 @@ double ServerGroup::AcknowledgedSets(bool by_wait, absl::Duration time) {
     connection.Send(SetCommand(key) + (by_wait ? "WAIT 1 0\r\n" : ""));
   };
   std::vector<Connection> connections;
-  std::vector<pollfd> polled;
   for (int i = 0; i < kConnections; ++i) {
     Connection& connection = connections.emplace_back(ports_[0]);
     connection.Call(by_wait ? "PING\r\n" : "CLIENT ACK quorum\r\n");
     connection.MustHaveSucceeded();
-    polled.push_back({connection.fd(), POLLIN, 0});
   }
   const Stopwatch stopwatch;
   double acknowledged = 0;
   for (Connection& connection : connections) send(connection);
-  while (stopwatch.seconds() < absl::ToDoubleSeconds(time)) {
-    poll(polled.data(), polled.size(), process::PollTimeout(time));
-    for (size_t i = 0; i < polled.size(); ++i) {
-      if (polled[i].revents == 0 || !connections[i].Receive()) continue;
-      connections[i].MustHaveSucceeded();
-      ++acknowledged;
-      send(connections[i]);
-    }
-  }
+  ForEachReply(connections, time, [&](size_t i) {
+    connections[i].MustHaveSucceeded();
+    ++acknowledged;
+    send(connections[i]);
+  });
   return acknowledged / stopwatch.seconds();
+}
+
+ServerGroup::Turns ServerGroup::IncrementEverywhere(absl::Duration time) {
+  Turns turns{std::vector<double>(ports_.size())};
+  std::vector<Connection> connections;
+  for (const int port : ports_) {
+    connections.emplace_back(port).Send("INCR hot\r\n");
+  }
+  ForEachReply(connections, time, [&](size_t i) {
+    ++(connections[i].succeeded() ? turns.by_server[i] : turns.errors);
+    connections[i].Send("INCR hot\r\n");
+  });
+  return turns;
 }
 
 }  // namespace vigil::bench

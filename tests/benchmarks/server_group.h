@@ -23,6 +23,11 @@ class ServerGroup {
     std::string dir;
     int replicas = 0;
     int keys = 0;
+    std::string directives = {};  // more lines for redis.conf
+  };
+  struct Turns {
+    std::vector<double> by_server;
+    double errors = 0;
   };
   struct Throughput {
     double per_second = 0;
@@ -31,12 +36,15 @@ class ServerGroup {
 
   explicit ServerGroup(Options options);
 
-  // What redis-benchmark measures of `command`, "get" or "set".
+  // What redis-benchmark measures of `command`: "get" or "set" of the keys, or a
+  // whole command, in which __rand_int__ hardly ever repeats.
   Throughput Benchmark(const std::string& command, int requests, int pipeline);
   // Writes per second that a replica has acknowledged: SET and WAIT 1 sent
   // together, or else SET with CLIENT ACK quorum. redis-benchmark cannot send the
   // former, so this has a client of its own, with as many connections.
   double AcknowledgedSets(bool by_wait, absl::Duration time);
+  // One client on each server sends INCR of the same key, one at a time.
+  Turns IncrementEverywhere(absl::Duration time);
 
  private:
   void Start(int index);

@@ -2,6 +2,7 @@
 
 #include <hiredis/hiredis.h>
 
+#include <algorithm>
 #include <chrono>
 #include <thread>
 #include <utility>
@@ -72,14 +73,15 @@ Redis::Redis(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}
 Redis::~Redis() = default;
 
 absl::StatusOr<std::unique_ptr<Redis>> Redis::Start(
-    const std::string& dir, const std::vector<std::string>& configuration) {
+    const std::string& dir, const std::vector<std::string>& configuration,
+    const std::string& program) {
   const std::string socket = dir + "/redis.sock";
   const std::string log = dir + "/redis.log";
   std::vector<std::string> words = {"--port",      "0",  "--unixsocket", socket,
                                     "--save",      "",   "--appendonly", "no",
                                     "--daemonize", "no", "--logfile",    log};
   words.insert(words.end(), configuration.begin(), configuration.end());
-  auto server = process::Child::Spawn("redis-server", words, log);
+  auto server = process::Child::Spawn(program, words, log);
   if (!server.ok()) return server.status();
   auto impl = std::make_unique<Impl>();
   impl->server = *std::move(server);
@@ -88,6 +90,8 @@ absl::StatusOr<std::unique_ptr<Redis>> Redis::Start(
   impl->context = *std::move(context);
   return std::unique_ptr<Redis>(new Redis(std::move(impl)));
 }
+
+pid_t Redis::pid() const { return impl_->server->pid(); }
 
 std::optional<std::string> Redis::Get(std::string_view key) {
   redisAppendCommand(impl_->context.get(), "GET %b", key.data(), key.size());
@@ -121,6 +125,13 @@ void Redis::SetMany(const std::vector<std::string_view>& keys,
   redisAppendFormattedCommand(impl_->context.get(), commands.data(),
                               commands.size());
   for (size_t i = 0; i < keys.size(); ++i) impl_->Read();
+}
+
+void Redis::RunLines(std::string_view inline_commands) {
+  redisAppendFormattedCommand(impl_->context.get(), inline_commands.data(),
+                              inline_commands.size());
+  for (auto n = std::ranges::count(inline_commands, '\n'); n > 0; --n)
+    impl_->Read();
 }
 
 std::string Redis::Command(const std::vector<std::string>& words) {

@@ -5,6 +5,8 @@
 #ifndef VIGIL_TESTS_BENCHMARKS_PEERS_REDIS_H_
 #define VIGIL_TESTS_BENCHMARKS_PEERS_REDIS_H_
 
+#include <sys/types.h>
+
 #include <memory>
 #include <optional>
 #include <string>
@@ -17,13 +19,16 @@ namespace vigil::bench {
 
 class Redis {
  public:
-  // Starts redis-server with its socket in `dir` and the additional arguments
+  // Starts `program` with its socket in `dir` and the additional arguments
   // `configuration`, which override the defaults. Returns kUnavailable, with
   // the reason, if there is no redis-server, or if this program was built
   // without hiredis.
   static absl::StatusOr<std::unique_ptr<Redis>> Start(
-      const std::string& dir, const std::vector<std::string>& configuration);
+      const std::string& dir, const std::vector<std::string>& configuration,
+      const std::string& program = "redis-server");
   ~Redis();
+
+  pid_t pid() const;
 
   std::optional<std::string> Get(std::string_view key);
 
@@ -37,6 +42,7 @@ class Redis {
   std::vector<bool> GetMany(const std::vector<std::string_view>& keys);
   void SetMany(const std::vector<std::string_view>& keys,
                std::string_view value);
+  void RunLines(std::string_view inline_commands);
 
  private:
   struct Impl;

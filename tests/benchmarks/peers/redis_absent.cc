@@ -9,7 +9,7 @@ Redis::Redis(std::unique_ptr<Impl>) {}
 Redis::~Redis() = default;
 
 absl::StatusOr<std::unique_ptr<Redis>> Redis::Start(
-    const std::string&, const std::vector<std::string>&) {
+    const std::string&, const std::vector<std::string>&, const std::string&) {
   return absl::UnavailableError("built without hiredis (libhiredis-dev)");
 }
 std::optional<std::string> Redis::Get(std::string_view) { return {}; }
@@ -18,6 +18,8 @@ std::vector<bool> Redis::GetMany(const std::vector<std::string_view>&) {
 }
 void Redis::SetMany(const std::vector<std::string_view>&, std::string_view) {}
 std::string Redis::Command(const std::vector<std::string>&) { return {}; }
+pid_t Redis::pid() const { return 0; }
+void Redis::RunLines(std::string_view) {}
 void Redis::AwaitLink() {}
 
 }  // namespace vigil::bench
