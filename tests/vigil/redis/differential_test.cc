@@ -35,13 +35,15 @@ class Differential : public testing::Test {
       : forms_(ReadForms(group)) {}
 
   void SetUp() override {
+    if (forms_.needs_new_redis &&
+        std::system("command -v new-redis-server >/dev/null") != 0)
+      GTEST_SKIP() << "new-redis-server is not in PATH: .ci/setup slow_tools";
     // A blocked command times out only at a tick.
     auto redis = process::Child::Spawn(
         forms_.needs_new_redis ? "new-redis-server" : "redis-server",
         {"--port", "0", "--unixsocket", sockets_.theirs, "--save", "", "--hz",
          "500", "--dir", folder_.path(), "--logfile", "log",
          "--notify-keyspace-events", kEvents});
-    if (!redis.ok() && forms_.needs_new_redis) GTEST_SKIP() << redis.status();
     ASSERT_TRUE(redis.ok()) << redis.status();
     redis_ = *std::move(redis);
     ASSERT_TRUE(test::Eventually(
