@@ -33,9 +33,13 @@ class ToolTest(Test):
 class Clients(ToolTest):
     """Each works with the example's deployment, and goes on when the master's host is gone."""
 
+    server_options = []
+
     def setUp(self):
         super().setUp()
         self.servers, self.sentinels = self.deployment.add_hosts()
+        for server in self.servers:
+            server.command += self.server_options
         for process in self.servers + self.sentinels:
             process.start()
         for sentinel in self.sentinels:
