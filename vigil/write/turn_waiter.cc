@@ -4,6 +4,7 @@
 #include <string>
 #include <vector>
 
+#include "engine/base/out_of_memory.h"
 #include "engine/types/rule.h"
 
 namespace vigil {
@@ -124,7 +125,8 @@ bool TurnWaiter::Advance(uint64_t number, Wait& wait, bool cancelled) {
   const bool has_time = clock_.Mono() < wait.step.until;
   if (wait.step.is_pause) return has_time || end(true);
   if (!wait.ticket) {
-    const absl::Status joined = Join(number, wait);
+    const absl::Status joined =
+        CatchOutOfMemory([&] { return Join(number, wait); });
     return joined.ok() || end(joined);
   }
   if (!WouldAnswer(*wait.command)) return has_time || end(false);
@@ -151,10 +153,16 @@ absl::Status TurnWaiter::Join(uint64_t number, Wait& wait) {
 
 bool TurnWaiter::WouldAnswer(const Command& command) const {
   const engine::Mutation rule = RuleMutationOf(command);
-  const auto result = command.kind == Command::Kind::kRead
-                          ? engine_.Query(rule)
-                          : engine_.Rehearse(rule);
-  return result.ok() ? !result->tuple.empty() : !engine_.loading();
+  bool found = false;
+  const absl::Status ran = CatchOutOfMemory([&] {
+    const auto result = command.kind == Command::Kind::kRead
+                            ? engine_.Query(rule)
+                            : engine_.Rehearse(rule);
+    found = result.ok() && !result->tuple.empty();
+    return result.status();
+  });
+  // The caller gets an error from its own attempt.
+  return ran.ok() ? found : !engine_.loading();
 }
 
 }  // namespace vigil

@@ -29,7 +29,9 @@ std::future<std::string> AwaitJob(WriteCommands& target) {
 }
 
 TEST(NodeWaiting, OutlastsAFailoverOnReplicasAndClients) {
-  LiveGroup group(3);
+  // The only failover is the one that loses nothing: the master hands over as it closes.
+  LiveGroup group(
+      3, [](Options& o) { o.sentinel.down_after = absl::Seconds(10); });
   const auto client = ClientOfGroup(group);
   const std::vector<Node*> replicas = group.replicas();
   ASSERT_TRUE(
