@@ -34,7 +34,7 @@ struct GroupSeekOptions {
 };
 
 struct GroupReadOptions {
-  uint64_t count = UINT64_MAX;  // at most so many of each stream
+  uint64_t count = UINT64_MAX;  // at most so many of each stream; not 0
   bool keep_pending = true;     // false: they are acknowledged at once
   absl::Duration wait = absl::ZeroDuration();  // as in PopOptions
   Ack ack = Ack::kMemory;

@@ -114,6 +114,10 @@ void GroupRead(Invocation& op, ConsumerGroup& group) {
   const bool with_keys = op.in.Bool();
   const uint64_t count = op.in.Unsigned();
   const bool keep_pending = op.in.Bool();
+  // It would wait in vain, and hold up the consumers behind it.
+  if (count == 0)
+    return op.Fail(
+        absl::InvalidArgumentError("count is 0; allowed: at least 1"));
   const Stream& stream = group.stream();
   stream.VisitAfter(group.last_id, count, [&](const Element& entry) {
     const uint64_t consumer = recipient.Number();

@@ -8,6 +8,7 @@
 
 #include "tests/vigil/collections/private_store.h"
 #include "vigil/list.h"
+#include "vigil/stream.h"
 
 namespace vigil {
 namespace {
@@ -53,6 +54,23 @@ TEST_F(Waiting, TheOldestWhoHasNotCancelledIsServed) {
   ASSERT_TRUE(node_->List("jobs").PushMany(ListEnd::kBack, {"a", "b"}).ok());
   EXPECT_EQ(second.answer.get(), "a");
   EXPECT_EQ(third.answer.get(), "b");
+}
+
+TEST_F(Waiting, AnEntryOfAStreamReachesAReaderAndEachGroup) {
+  const auto stream = node_->Stream("events");
+  std::vector<std::future<std::vector<StreamEntry>>> reads;
+  for (const char* name : {"a", "b"}) {
+    EXPECT_TRUE(stream.Group(name).Create().ok());
+    reads.push_back(std::async(std::launch::async, [&, name] {
+      return stream.Group(name).Read("ann", {.wait = kWaitForever.wait})->value;
+    }));
+  }
+  reads.push_back(std::async(std::launch::async, [&] {
+    return *stream.Read({}, {.wait = kWaitForever.wait});
+  }));
+  LetWaitsBegin(*node_);
+  EXPECT_TRUE(stream.Add({{"job", "x"}}).ok());
+  for (auto& read : reads) EXPECT_EQ(read.get().at(0).Find("job"), "x");
 }
 
 TEST_F(Waiting, AnotherTypeEndsIt) {
