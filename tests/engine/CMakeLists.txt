@@ -2,7 +2,7 @@
 vigil_library(vigil_engine_model
   SOURCES model/model_compare.cc model/model_mutations.cc model/model_store.cc
     model/model_transaction.cc
-  LINK vigil_engine)
+  LINK vigil_collection_checks)
 
 # Long cases in which a sanitizer has little to find that the others do not show it.
 if(VIGIL_SANITIZE STREQUAL "thread")
@@ -16,17 +16,17 @@ vigil_test(engine_test unit
   SOURCES *.cc */*.cc
   EXCEPT "/engine/rocksdb/[^/]+$|/model_(compare|mutations|store|transaction).cc$"
   LINK vigil_engine_model vigil_memory_storage
-  MODEL EngineModel.* ${one_thread})
+  MODEL EngineModel.* CollectionModel.* ${one_thread})
 
 vigil_test(engine_rocksdb_test unit
   SOURCES rocksdb/*.cc EXCEPT "_main.cc$"
-  LINK vigil_engine_rocksdb vigil_memory_storage vigil_process
+  LINK vigil_engine_rocksdb vigil_collection_checks vigil_memory_storage vigil_process
   CRASH *Crash* *Kill* RocksDbDamage.*
   SLOW ${second_seed} */RocksDbCrash.*/2 */RocksDbCrash.*/3)
 # The process that it kills.
 if(TARGET engine_rocksdb_test)
   vigil_program(engine_writer SOURCES rocksdb/engine_writer_main.cc
-    LINK vigil_engine_rocksdb vigil_process GTest::gtest)
+    LINK vigil_engine_rocksdb vigil_collection_checks vigil_process GTest::gtest)
   add_dependencies(engine_rocksdb_test engine_writer)
   target_compile_definitions(engine_rocksdb_test PRIVATE
     VIGIL_ENGINE_WRITER="$<TARGET_FILE:engine_writer>")

@@ -94,6 +94,7 @@ class EngineCrash
 TEST_P(EngineCrash, RecoversExactlyAPrefix) {
   Random random(seed());
   options_.log_disk_bytes = 10'000;  // so that checkpoints trim the log
+  options_.page_bytes_max = kTinyPageBytes;
   ASSERT_NO_FATAL_FAILURE(Open());
   for (int crash = 0; crash < 6; ++crash) {
     engine_->OpenGate({});

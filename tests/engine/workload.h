@@ -3,7 +3,10 @@
 // set after it.
 //
 // A third of the writes are transactions. They change several keys of two
-// databases, publish messages, and now and then flush or swap the databases.
+// databases, publish messages, and now and then flush or swap the databases. Each
+// begins with a call on a collection.
+//
+// The engine must do no housekeeping, which would add records.
 #ifndef VIGIL_TESTS_ENGINE_WORKLOAD_H_
 #define VIGIL_TESTS_ENGINE_WORKLOAD_H_
 
@@ -20,6 +23,8 @@
 #include "engine/engine.h"
 #include "engine/transaction.h"
 #include "tests/engine/records.h"
+#include "tests/support/collections/forest.h"
+#include "tests/support/collections/reference_store.h"
 
 namespace vigil::engine {
 
@@ -39,6 +44,7 @@ class Workload {
   struct Write {
     uint64_t index = 0;
     bool is_transaction = false;  // else it has one step
+    MadeCall call;                // of a transaction
     std::vector<Step> steps;
   };
 
@@ -47,6 +53,12 @@ class Workload {
     Write write;
     write.index = ++index_;
     write.is_transaction = random_.Uniform(3) == 0;
+    if (write.is_transaction) {
+      do {
+        write.call = CallMaker(random_, 0, 1).Next({});
+      } while (!ReferenceStore::Predicts(write.call));
+      collections_.Do(write.call);
+    }
     // Neighbouring keys, so that a transaction meets its own writes.
     const uint64_t first_key = random_.Uniform(100);
     for (uint64_t n = write.is_transaction ? 1 + random_.Uniform(5) : 1; n > 0;
@@ -62,9 +74,11 @@ class Workload {
   }
 
   uint64_t index() const { return index_; }
-  const Databases& content() const { return content_; }
+  Databases content() const { return With(collections_.values(), content_); }
   static Databases ContentIn(const Engine& engine) {
-    return {ContentOf(engine, 0), ContentOf(engine, 1)};
+    const Forest forest(CellsOf(engine));
+    EXPECT_EQ(forest.defect, "");
+    return With(forest.values, {ContentOf(engine, 0), ContentOf(engine, 1)});
   }
 
   // Applies a write to `engine`, and checks its index. Returns false if the
@@ -84,6 +98,8 @@ class Workload {
     for (const absl::Status& verdict :
          {absl::AbortedError("given up"), absl::OkStatus()}) {
       const auto body = [&](Transaction* t) {
+        t->Mutate(write.call.mutation())
+            .IgnoreError();  // its key may have another type
         for (const Step& step : write.steps) EXPECT_TRUE(Do(step, *t).ok());
         return verdict;
       };
@@ -96,6 +112,14 @@ class Workload {
   }
 
  private:
+  static Databases With(const PlainValues& values, Databases strings) {
+    for (const auto& [key, value] : values) {
+      if (value.type != ValueType::kString)
+        strings[key.first][key.second] = value.Text();
+    }
+    return strings;
+  }
+
   Step NextStep(uint64_t first_key, bool in_transaction) {
     Step step;
     step.database = random_.Uniform(4) == 0;
@@ -134,9 +158,11 @@ class Workload {
         break;
       case Step::kFlush:
         keys.clear();
+        collections_.Flush(step.database);
         break;
       case Step::kSwap:
         std::swap(content_[0], content_[1]);
+        collections_.SwapFirstTwoDatabases();
         break;
     }
   }
@@ -160,7 +186,8 @@ class Workload {
 
   Random random_;
   uint64_t index_ = 0;
-  Databases content_;
+  Databases content_;  // the strings
+  ReferenceStore collections_;
 };
 
 }  // namespace vigil::engine

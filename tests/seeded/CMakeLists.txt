@@ -4,7 +4,7 @@ target_link_libraries(vigil_seeded_transactions PUBLIC vigil_front)
 
 vigil_program(models_seeded PCH vigil_test_pch
   SOURCES chosen_bug.cc ../engine/engine_patch_test.cc ../engine/engine_power_cut_test.cc
-    ../engine/model/model_replica.cc
+    ../engine/model/collection_run.cc ../engine/model/model_replica.cc
     ../engine/model/model_run.cc ../engine/model/model_test.cc
     ../cluster/node/model_test.cc ../cluster/node/node_model.cc
   LINK vigil_seeded_transactions vigil_engine_model vigil_memory_storage vigil_live

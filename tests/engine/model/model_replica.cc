@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "tests/engine/model/model_compare.h"
 #include "tests/engine/model/model_mutations.h"
 
 namespace vigil::engine {
@@ -18,10 +17,12 @@ std::string Wrong(const char* what, const absl::Status& s) {
 }  // namespace
 
 ModelReplica::ModelReplica(const EngineOptions& options, bool on_disk,
-                           const ManualClock& clock, Random& random)
+                           const ManualClock& clock, Random& random,
+                           Model& model)
     : options_(options),
       clock_(clock),
       random_(random),
+      model_(model),
       disk_(on_disk ? std::make_shared<MemoryDisk>(random.Next()) : nullptr) {
   Open();
 }
@@ -35,7 +36,7 @@ std::string ModelReplica::Open() {
   return "";
 }
 
-std::string ModelReplica::Step(const Engine& master, const ModelStore& model) {
+std::string ModelReplica::Step(const Engine& master) {
   switch (random_.Uniform(30)) {
     case 0:
       return Wrong("checkpoint", engine_->Checkpoint());
@@ -44,26 +45,25 @@ std::string ModelReplica::Step(const Engine& master, const ModelStore& model) {
     case 2:
       return engine_->DeleteExpired() == 0 ? "" : "a replica deleted keys";
     case 3:
-      return disk_ ? Crash(model) : "";
+      return disk_ ? Crash() : "";
     case 4:
       return BeginSync(master);
     case 5:
     case 6:
-      return Compare(model);
+      return Compare();
     case 7:
-      Diverge(model);
+      Diverge();
       return "";
     default:
       return GoOn(master);
   }
 }
 
-std::string ModelReplica::CatchUp(const Engine& master,
-                                  const ModelStore& model) {
+std::string ModelReplica::CatchUp(const Engine& master) {
   while (engine_->last_index() < master.last_index() || common_ || iterator_) {
     if (std::string wrong = GoOn(master); !wrong.empty()) return wrong;
   }
-  return Compare(model);
+  return Compare();
 }
 
 std::string ModelReplica::GoOn(const Engine& master) {
@@ -71,15 +71,14 @@ std::string ModelReplica::GoOn(const Engine& master) {
   return iterator_ != nullptr ? StepOfSync(master) : Follow(master);
 }
 
-std::string ModelReplica::Compare(const ModelStore& model) const {
-  if (common_ || engine_->loading()) return "";
+std::string ModelReplica::Compare() const {
+  if (follower() == nullptr) return "";
   const uint64_t index = engine_->last_index();
-  const std::string wrong =
-      CompareWhole(*engine_, model.StateAt(index), clock_.Wall().ms);
+  const std::string wrong = model_.Compare(*engine_);
   return wrong.empty() ? "" : absl::StrCat("replica at ", index, ": ", wrong);
 }
 
-std::string ModelReplica::Crash(const ModelStore& model) {
+std::string ModelReplica::Crash() {
   DropSync();
   const uint64_t last = engine_->last_index();
   uint64_t kept = last;
@@ -104,7 +103,7 @@ std::string ModelReplica::Crash(const ModelStore& model) {
                         "; it had ", last, ", and was to keep ", kept);
   }
   if (common_ && now <= *common_) common_.reset();  // the tail was lost
-  return Compare(model);
+  return Compare();
 }
 
 // --- By the log
@@ -132,18 +131,16 @@ void ModelReplica::DivergedAbove(uint64_t common) {
 // --- By a rewind
 
 // The replica acts as a master for a while.
-void ModelReplica::Diverge(const ModelStore& model) {
+void ModelReplica::Diverge() {
   DropSync();
   const uint64_t before = engine_->last_index();
-  MutationMaker maker(random_, model);
   engine_->OpenGate({});
-  for (uint64_t left = random_.Uniform(30); left > 0; --left) {
-    engine_->Mutate(maker.Next(clock_.Wall().ms), MonoTime::InfiniteFuture())
-        .status()
-        .IgnoreError();
-  }
+  for (uint64_t left = random_.Uniform(30); left > 0; --left)
+    model_.WriteAnything(*engine_);
   if (random_.Uniform(8) == 0)
-    engine_->Flush({maker.Database()}, MonoTime::InfiniteFuture())
+    engine_
+        ->Flush({static_cast<int>(random_.Uniform(MutationMaker::kDatabases))},
+                MonoTime::InfiniteFuture())
         .IgnoreError();
   engine_->CloseGate();
   if (engine_->last_index() > before) DivergedAbove(before);

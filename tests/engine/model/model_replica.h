@@ -2,7 +2,7 @@
 // through a full sync, whose pieces arrive in any order and between writes. Now
 // and then it writes records of its own, as an old master would, and rewinds.
 //
-// Thread-safety: thread-compatible. Lifetime: `clock` and `random` must outlive
+// Thread-safety: thread-compatible. Lifetime: `clock`, `random` and `model` must outlive
 // it. The master that is given to Step() must live until MasterStops().
 #ifndef VIGIL_TESTS_ENGINE_MODEL_MODEL_REPLICA_H_
 #define VIGIL_TESTS_ENGINE_MODEL_MODEL_REPLICA_H_
@@ -15,7 +15,6 @@
 
 #include "engine/base/random.h"
 #include "engine/engine.h"
-#include "tests/engine/model/model_store.h"
 #include "tests/support/fakes/manual_clock.h"
 #include "tests/support/fakes/memory_storage.h"
 
@@ -23,14 +22,28 @@ namespace vigil::engine {
 
 class ModelReplica {
  public:
+  class Model {
+   public:
+    // How `replica` differs from the master's data at its index; empty: not at all.
+    virtual std::string Compare(const Engine& replica) const = 0;
+    virtual void WriteAnything(Engine& replica) = 0;
+
+   protected:
+    ~Model() = default;
+  };
+
   ModelReplica(const EngineOptions& options, bool on_disk,
-               const ManualClock& clock, Random& random);
+               const ManualClock& clock, Random& random, Model& model);
 
   // Does a random step. Returns a description of the first error, or an empty
   // string.
-  std::string Step(const Engine& master, const ModelStore& model);
+  std::string Step(const Engine& master);
   // Applies all of the master's log.
-  std::string CatchUp(const Engine& master, const ModelStore& model);
+  std::string CatchUp(const Engine& master);
+  // Null unless it has a part of the master's log, and nothing else.
+  Engine* follower() const {
+    return common_ || engine_->loading() ? nullptr : engine_.get();
+  }
 
   // The master is about to stop; after its return its log ends at record
   // `last`.
@@ -42,11 +55,11 @@ class ModelReplica {
 
  private:
   std::string Open();
-  std::string Crash(const ModelStore& model);
-  std::string Compare(const ModelStore& model) const;
+  std::string Crash();
+  std::string Compare() const;
   std::string GoOn(const Engine& master);
   std::string Follow(const Engine& master);
-  void Diverge(const ModelStore& model);
+  void Diverge();
   void DivergedAbove(uint64_t common);
   std::string Resync(const Engine& master);
   std::string BeginRewind(const Engine& master);
@@ -60,6 +73,7 @@ class ModelReplica {
   const EngineOptions options_;
   const ManualClock& clock_;
   Random& random_;
+  Model& model_;
   std::shared_ptr<MemoryDisk> disk_;  // null: in memory only
   std::unique_ptr<Engine> engine_;
   // The last common record, if the replica has records that the master lacks.

@@ -91,8 +91,9 @@ ModelRun::ModelRun(uint64_t seed, Disk disk, Tally& tally)
                                 : std::make_shared<MemoryDisk>(random_.Next())),
       model_(kDatabases, MutationMaker::kLimits),
       maker_(random_, model_),
-      replica_(std::make_unique<ModelReplica>(
-          SmallOptions(random_, disk), disk_ != nullptr, clock_, random_)),
+      replica_(std::make_unique<ModelReplica>(SmallOptions(random_, disk),
+                                              disk_ != nullptr, clock_, random_,
+                                              *this)),
       tally_(tally) {
   Open();
 }
@@ -146,7 +147,7 @@ void ModelRun::Step() {
   } else if (kind < 355) {
     clock_.Advance(absl::Milliseconds(random_.Uniform(20)));
   } else if (kind < 390) {
-    Check("replica", replica_->Step(*engine_, model_));
+    Check("replica", replica_->Step(*engine_));
   } else if (kind < 398) {
     Maintain();
   } else if (disk_ != nullptr) {
@@ -163,9 +164,17 @@ void ModelRun::Step() {
 
 void ModelRun::Finish() {
   Check("at the end", CompareWhole(*engine_, model_.state(), now_ms()));
-  Check("at the end", replica_->CatchUp(*engine_, model_));
+  Check("at the end", replica_->CatchUp(*engine_));
   tally_.full_syncs += replica_->full_syncs();
   tally_.rewinds += replica_->rewinds();
+}
+
+std::string ModelRun::Compare(const Engine& replica) const {
+  return CompareWhole(replica, model_.StateAt(replica.last_index()), now_ms());
+}
+
+void ModelRun::WriteAnything(Engine& replica) {
+  replica.Mutate(maker_.Next(now_ms()), kForever).IgnoreError();
 }
 
 // --- Writes

@@ -24,7 +24,7 @@
 
 namespace vigil::engine {
 
-class ModelRun {
+class ModelRun final : public ModelReplica::Model {
  public:
   struct Tally {
     uint64_t changes = 0;
@@ -74,6 +74,9 @@ class ModelRun {
     uint64_t version = 0;
     uint8_t physical = 0;
   };
+
+  std::string Compare(const Engine& replica) const override;
+  void WriteAnything(Engine& replica) override;
 
   bool Open();
   void Check(const std::string& what, std::string wrong);

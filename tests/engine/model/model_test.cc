@@ -4,9 +4,12 @@
 #include <gtest/gtest.h>
 
 #include <cstdlib>
+#include <set>
 #include <string>
+#include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "tests/engine/model/collection_run.h"
 #include "tests/engine/model/model_run.h"
 
 namespace vigil::engine {
@@ -34,13 +37,51 @@ uint64_t FromEnvironment(const char* name, uint64_t otherwise) {
   return value == nullptr ? otherwise : std::strtoull(value, nullptr, 10);
 }
 
-TEST_P(EngineModel, AgreesWithTheEngine) {
+// The first and the last.
+std::pair<uint64_t, uint64_t> ChosenSeeds(uint64_t usually) {
   const uint64_t first = FromEnvironment("VIGIL_SEED", 1);
-  const uint64_t last =
-      first - 1 +
-      FromEnvironment("VIGIL_SEEDS", std::getenv("VIGIL_SEED") != nullptr
-                                         ? 1
-                                         : GetParam().seeds);
+  if (std::getenv("VIGIL_SEED") != nullptr) usually = 1;
+  return {first, first - 1 + FromEnvironment("VIGIL_SEEDS", usually)};
+}
+
+TEST(CollectionModel, AgreesWithTheEngine) {
+  constexpr uint64_t kRuns = 30;
+  const auto [first, last] = ChosenSeeds(kRuns);
+  CollectionRun::Tally sum;
+  for (uint64_t seed = first; seed <= last; ++seed)
+    ASSERT_EQ(CollectionRun(seed, sum).Run(/*steps=*/600), "") << Repeat(seed);
+  for (const auto& [what, count] : sum)
+    RecordProperty("of_" + what, static_cast<int>(count));
+  if (last - first + 1 < kRuns) return;
+  for (const char* what :
+       {"proposals", "evictions", "expired_keys", "expired_fields", "orphans",
+        "crashes", "full_syncs", "rewinds"})
+    EXPECT_GT(sum[what], kRuns / 2) << what;
+}
+
+// A new rule needs a line in tests/support/collections/call_maker.cc.
+TEST(CollectionModel, EveryRuleThatWritesIsCalledSoThatItChangesSomething) {
+  std::set<std::string, std::less<>> idle;
+  for (const Rule& rule : AllRules()) {
+    if (rule.has(Rule::kWrites)) idle.emplace(rule.name);
+  }
+  ManualClock clock;
+  const auto engine =
+      *Engine::Open({.background = false}, nullptr, clock, nullptr);
+  engine->OpenGate({});
+  Random random(1);
+  CallMaker maker(random, 0, 1);
+  for (int i = 0; i < 200'000 && !idle.empty(); ++i) {
+    clock.Advance(absl::Milliseconds(10));
+    const MadeCall call = maker.Next(clock.Wall());
+    const auto result = engine->Mutate(call.mutation(), MonoTime{});
+    if (result.ok() && result->applied) idle.erase(std::string(call.rule()));
+  }
+  EXPECT_EQ(idle, decltype(idle)());
+}
+
+TEST_P(EngineModel, AgreesWithTheEngine) {
+  const auto [first, last] = ChosenSeeds(GetParam().seeds);
   ModelRun::Tally sum;
   for (uint64_t seed = first; seed <= last; ++seed) {
     ModelRun run(seed, GetParam().disk, sum);

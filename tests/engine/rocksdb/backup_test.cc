@@ -13,9 +13,11 @@
 #include "engine/rocksdb/files/backup_files.h"
 #include "engine/rocksdb/open.h"
 #include "engine/rocksdb/storage.h"
+#include "tests/engine/engine_fixture.h"
 #include "tests/engine/rocksdb/fault_files.h"
 #include "tests/engine/rocksdb/file_bytes.h"
 #include "tests/engine/rocksdb/storage_model.h"
+#include "tests/engine/workload.h"
 #include "tests/support/temp_dir.h"
 
 namespace vigil::engine {
@@ -113,6 +115,28 @@ TEST_F(RocksDbBackup, RestoresExactlyWhatThereWasWithoutTheNodesIdentity) {
   const uint64_t next = after.last + 1;
   EXPECT_TRUE(
       storage_->AppendLog(next, next, SetRecords(next, next), true).ok());
+}
+
+TEST_F(RocksDbBackup, HasCollectionsWhosePagesWerePatchedAfterTheCheckpoint) {
+  const ManualClock clock;
+  EngineOptions options = QuietOptions();
+  options.page_bytes_max = kTinyPageBytes;
+  auto engine =
+      Engine::Open(options, std::move(storage_), clock, nullptr).value();
+  engine->OpenGate({});
+  Workload workload(1);
+  for (int round = 0; round < 2; ++round) {
+    ASSERT_TRUE(engine->Checkpoint().ok());
+    for (int i = 0; i < 200; ++i)
+      ASSERT_TRUE(Workload::Perform(workload.Next(), *engine));
+  }
+  ASSERT_TRUE(engine->Sync().ok());
+  ASSERT_TRUE(engine->Backup(backup(), kLabels).ok());
+  ASSERT_TRUE(Restore().ok());
+  engine =
+      Engine::Open(options, *OpenRocksDbStorage(restored()), clock, nullptr)
+          .value();
+  EXPECT_EQ(Workload::ContentIn(*engine), workload.content());
 }
 
 TEST_F(RocksDbBackup, IsExactWhileWritesGoOn) {

@@ -36,6 +36,8 @@ int main(int argc, char** argv) {
   EngineOptions options;
   options.checkpoint_period = absl::Milliseconds(10);  // many for each process
   options.log_disk_bytes = 1 << 20;  // a short log, which is often trimmed
+  options.page_bytes_max = kTinyPageBytes;
+  options.housekeeping_period = absl::InfiniteDuration();
   const SystemClock clock;
   auto engine = Engine::Open(options, *std::move(storage), clock, nullptr);
   if (!engine.ok()) {
