@@ -28,6 +28,11 @@ must_find(engine_model own_writes_unseen undeclared_key_goes_unnoticed watch_ign
   message_beside_one_write_is_lost patch_leaves_the_cell_clean log_ahead_of_the_floor
   rewind_does_not_fold)
 
+set(collection_model models_seeded --gtest_filter=CollectionModel.Agrees*)
+set(collection_model_complaint "VIGIL_SEED=")
+must_find(collection_model expired_head_leaks_its_pages flush_spares_pages replay_has_its_own_time
+  patch_leaves_the_cell_clean log_ahead_of_the_floor rewind_does_not_fold)
+
 # The model's usual seeds miss these two.
 set(directed models_seeded --gtest_filter=EnginePatch.*)
 set(directed_complaint "engine_patch_test.cc:[0-9]+: Failure")
@@ -47,5 +52,5 @@ must_find(chaos proposal_is_not_checked proposal_publishes_twice)
 
 # The copies by themselves are not what is found.
 vigil_run(seeded.none cluster models_seeded
-  --gtest_filter=*/OnDisk:*RecoversExactlyAPrefix/*:*OnAReplica:EnginePatch.*)
+  --gtest_filter=*/OnDisk:*RecoversExactlyAPrefix/*:*OnAReplica:EnginePatch.*:CollectionModel.*)
 set_tests_properties(seeded.none PROPERTIES RUN_SERIAL TRUE)

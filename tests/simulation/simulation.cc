@@ -57,6 +57,7 @@ Simulation::~Simulation() {
 Outcome Simulation::Run() {
   for (const auto& process : processes_) process->Start();
   clients_.Start(3);
+  if (world_.profile.collections) collection_clients_.Start();
   subscribers_.Start(4);
   if (world_.profile.script != Script::kNone) {
     Scripts(world_, processes_, clients_).Play();
@@ -75,6 +76,7 @@ Outcome Simulation::Run() {
       .reads = world_.checks.reads,
       .changes = subscribers_.delivered(),
       .messages = subscribers_.messages(),
+      .jobs = world_.checks.jobs.delivered(),
       .transactions = world_.transactions,
       .transactions_repeated = world_.transactions_repeated,
       .promotions = world_.checks.promotions,

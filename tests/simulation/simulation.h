@@ -18,6 +18,7 @@
 #include "tests/simulation/node/process.h"
 #include "tests/simulation/world/calls.h"
 #include "tests/simulation/world/clients.h"
+#include "tests/simulation/world/collection_clients.h"
 #include "tests/simulation/world/forward_calls.h"
 #include "tests/simulation/world/rogue_leaders.h"
 #include "tests/simulation/world/subscribers.h"
@@ -31,6 +32,7 @@ struct Outcome {
   uint64_t reads = 0;         // among the operations
   uint64_t changes = 0;       // that subscribers were told
   uint64_t messages = 0;      // likewise
+  uint64_t jobs = 0;          // that consumers got
   uint64_t transactions = 0;  // as in World
   uint64_t transactions_repeated = 0;
   uint64_t acknowledged = 0;
@@ -91,6 +93,7 @@ class Simulation {
   ForwardCalls forward_calls_{world_};
   std::vector<std::unique_ptr<Process>> processes_;
   Clients clients_{world_, processes_};
+  CollectionClients collection_clients_{world_, processes_};
   Subscribers subscribers_{world_, processes_};
   RogueLeaders rogue_leaders_{world_, processes_};
   int storm_ = 0;  // faults of this storm that are still to come

@@ -87,6 +87,20 @@ TEST(Simulation, FullSyncsMayFreeTheOldDataFirst) {
   EXPECT_GT(full_syncs, 0u);
 }
 
+TEST(Simulation, CollectionsStayWholeAndNoJobVanishes) {
+  constexpr uint64_t kRuns = kSlow ? 10 : 30;
+  uint64_t jobs = 0;
+  uint64_t rewinds = 0;
+  RunSeeds(kRuns,
+           {"collections", "wrong_clocks", "partitions", "broken_streams"},
+           [&](const Outcome& outcome) {
+             jobs += outcome.jobs;
+             rewinds += outcome.rewinds;
+           });
+  EXPECT_GT(jobs, 5 * kRuns);
+  EXPECT_GT(rewinds, 0u);
+}
+
 TEST(Simulation, MembersMayHaveNoDisk) {
   uint64_t wipes = 0;
   RunSeeds(kSlow ? 20 : 100, {"memory_only"},
@@ -173,8 +187,10 @@ TEST(Simulation, APromotionMayOutliveItsFailedSync) {
 
 TEST(Simulation, TheSameSeedGivesTheSameTrace) {
   for (const uint64_t seed : {3, 17, 42}) {
-    const Outcome one = Simulation(seed).Run();
-    const Outcome two = Simulation(seed).Run();
+    Simulation::Options options;
+    if (seed == 42) options.faults = {"collections", "little_memory"};
+    const Outcome one = Simulation(seed, options).Run();
+    const Outcome two = Simulation(seed, options).Run();
     EXPECT_EQ(one.digest, two.digest) << seed;
     EXPECT_EQ(one.operations, two.operations) << seed;
     EXPECT_NE(one.digest, Simulation(seed + 1).Run().digest);

@@ -7,6 +7,7 @@
 //   3 also ConsentGiven
 //   changes: DeliveredChanges                  once: AppliedOnce
 //   messages: DeliveredMessages                serial: SerialTransactions
+//   jobs: DeliveredJobs, WaitPath
 #ifndef VIGIL_TESTS_SIMULATION_CHECKS_CHECKS_H_
 #define VIGIL_TESTS_SIMULATION_CHECKS_CHECKS_H_
 
@@ -23,6 +24,7 @@
 #include "tests/simulation/checks/accounted_writes.h"
 #include "tests/simulation/checks/applied_once.h"
 #include "tests/simulation/checks/consent_given.h"
+#include "tests/simulation/checks/delivered_jobs.h"
 #include "tests/simulation/checks/delivered_messages.h"
 #include "tests/simulation/checks/fenced_first.h"
 #include "tests/simulation/checks/formed_promoted.h"
@@ -219,6 +221,8 @@ class Checks {
     Fail(LinearOrder::CheckAnswers(applied, read, tree, branch));
     const bool epochs_lost = quorum_.LostAnEpoch(branch);
     Fail(transactions.Check(tree, branch, epochs_lost));
+    Fail(jobs.Check(applied, tree, branch, epochs_lost,
+                    [this](const Position& at) { return Excused(at); }));
     Fail(writes.Check(applied, branch, epochs_lost));
     Fail(writes.CheckRecords(applied, tree, branch));
   }
@@ -231,6 +235,7 @@ class Checks {
   HeldBy held;
   SerialTransactions transactions;
   DeliveredMessages messages;
+  DeliveredJobs jobs;
   std::deque<Operation> operations;  // a deque: references stay valid
   std::deque<ReadOperation> linear_reads;
   uint64_t reads = 0;  // that were answered

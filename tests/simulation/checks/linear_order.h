@@ -113,6 +113,7 @@ class LinearOrder {
 
   static void Replay(const engine::RecordView& record, Content& content) {
     engine::ForEachEffect(record, [&](const engine::RecordView& effect) {
+      if (effect.database != 0) return;
       Value& value = content[std::string(effect.key)];
       ApplyEffect(effect, value);
     });
@@ -138,7 +139,8 @@ class LinearOrder {
                    : "another sum was answered";
       case Kind::kTransfer:
         return before.version == op.version ? "" : "the version did not fit";
-      case Kind::kPublish:      // DeliveredMessages checks it
+      case Kind::kCollection:   // LogMirror checks it
+      case Kind::kPublish:      // DeliveredMessages this
       case Kind::kTransaction:  // and SerialTransactions this
         break;
     }

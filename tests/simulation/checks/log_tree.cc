@@ -4,6 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "engine/record/patch.h"
+#include "tests/support/collections/log_mirror.h"
 
 namespace vigil::simulation {
 namespace {
@@ -15,6 +16,7 @@ constexpr char kDedupPrefix = '\xff';
 
 void Apply(const engine::RecordView& record, Content& content) {
   engine::ForEachEffect(record, [&](const engine::RecordView& effect) {
+    if (effect.database != 0 && effect.database != engine::kOwnDatabase) return;
     std::string key(effect.key);
     if (effect.database != 0) key.insert(key.begin(), kDedupPrefix);
     if (effect.type == engine::RecordType::kDelete) {
@@ -137,6 +139,14 @@ std::string LogTree::Compare(const engine::Engine& engine, const Branch& branch,
       return absl::StrCat("key ", key, " is ", Text(value), ", but deleted");
   }
   return {};
+}
+
+std::string LogTree::CompareCollections(const engine::Engine& engine,
+                                        const Branch& branch) const {
+  engine::LogMirror mirror;
+  ForEach(branch,
+          [&](const Position&, const auto& record) { mirror.Apply(record); });
+  return mirror.Compare(engine);
 }
 
 const std::string* LogTree::Find(const Lineage& lineage,

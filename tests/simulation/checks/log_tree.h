@@ -60,6 +60,9 @@ class LogTree {
   // with the data that `branch` yields.
   std::string Compare(const engine::Engine& engine, const Branch& branch,
                       WallTime wall);
+  // Compares all cells, and checks their trees and reports. REQUIRES: Compare came before.
+  std::string CompareCollections(const engine::Engine& engine,
+                                 const Branch& branch) const;
 
   // The record's bytes; nullptr: nobody ever had it.
   const std::string* Find(const Lineage& lineage, const Position& at) const;

@@ -24,7 +24,9 @@ void DiskWorker::Start() {
     if (!engine_.Checkpoint().ok()) moved_();
   });
   Every(kHousekeeping, [this] {
-    if (engine_.DeleteExpired() > 0) OnAppended();
+    const uint64_t last = engine_.last_index();
+    engine_.DeleteExpired();
+    if (engine_.last_index() != last) OnAppended();
   });
 }
 

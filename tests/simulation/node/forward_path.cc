@@ -33,7 +33,7 @@ void ForwardPath::OnRoleChanged() {
 void ForwardPath::Write(const Command& command, Done done) {
   const MonoTime now = with_.clock.Mono();
   const auto number = core_.Begin(now + command.timeout, /*wait_if_full=*/true,
-                                  BytesOf(command), now);
+                                  BytesOf(command), now, MayPop(command));
   if (!number.ok()) return done(number.status());
   pending_[*number] = {CopyCommand(command), std::move(done)};
   CarryOut();

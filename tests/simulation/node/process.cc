@@ -70,6 +70,11 @@ void Process::Start() {
     options.max_memory = profile.max_memory;
     options.eviction = engine::EvictionPolicy::kVolatileTtl;
   }
+  if (profile.collections) {
+    options.page_bytes_max = engine::kTinyPageBytes;
+    options.shards = 2;  // so that pages may be in another one than their head
+    options.max_memory *= 3;
+  }
   auto parts = std::make_unique<Parts>();
   std::unique_ptr<engine::Storage> storage;
   if (!profile.memory_only)
@@ -103,6 +108,7 @@ void Process::Start() {
   parts_->transactions = std::make_unique<TransactionPath>(
       TransactionPath::Surroundings{*parts_->engine, *parts_->writes,
                                     *parts_->reads, *parts_->forwards, clock_});
+  parts_->waits = std::make_unique<WaitPath>(*this, *parts_->engine, clock_);
   parts_->monitor = std::make_unique<VirtualMonitor>(
       VirtualMonitor::Surroundings{world_, *this, calls_, *parts_->engine,
                                    *parts_->member, clock_, MachineAt},
@@ -377,9 +383,11 @@ void Process::Observe() {
 void Process::CheckData() {
   const Branch branch = member().branch();
   if (branch.last == 0) return;
-  if (std::string wrong =
-          world_.checks.tree.Compare(engine(), branch, clock_.Wall());
-      !wrong.empty()) {
+  LogTree& tree = world_.checks.tree;
+  std::string wrong = tree.Compare(engine(), branch, clock_.Wall());
+  if (wrong.empty() && world_.profile.collections)
+    wrong = tree.CompareCollections(engine(), branch);
+  if (!wrong.empty()) {
     world_.checks.Fail(absl::StrCat(
         "2: ", name_, " at ", ToString(branch.history.PositionAt(branch.last)),
         ": ", wrong));

@@ -24,6 +24,7 @@
 #include "tests/simulation/node/serve_path.h"
 #include "tests/simulation/node/transaction_path.h"
 #include "tests/simulation/node/virtual_monitor.h"
+#include "tests/simulation/node/wait_path.h"
 #include "tests/simulation/node/write_path.h"
 #include "tests/simulation/world/calls.h"
 #include "tests/simulation/world/forward_calls.h"
@@ -73,6 +74,7 @@ class Process final : public Host {
   ReadPath& reads() { return *parts_->reads; }
   ForwardPath& forwards() { return *parts_->forwards; }
   TransactionPath& transactions() { return *parts_->transactions; }
+  WaitPath& waits() { return *parts_->waits; }
   VirtualMonitor& monitor() { return *parts_->monitor; }
   engine::Engine& engine() { return *parts_->engine; }
   const NodeClock& clock() const { return clock_; }
@@ -108,6 +110,7 @@ class Process final : public Host {
     std::unique_ptr<ServePath> serves;
     std::unique_ptr<ForwardPath> forwards;
     std::unique_ptr<TransactionPath> transactions;
+    std::unique_ptr<WaitPath> waits;
     std::unique_ptr<VirtualMonitor> monitor;
     std::set<Position> reported_dropped;  // by this process
   };

@@ -20,6 +20,11 @@ Operation Described(const Command& command) {
     op.key = (*command.batch)[1].key;
     return op;
   }
+  if (command.operation.kind == internal::Operation::Kind::kRule) {
+    op.kind = Kind::kCollection;
+    op.value = command.operation.value;
+    return op;
+  }
   ForEachOperation(command, [&](const internal::Operation& each) {
     const bool message = each.kind == internal::Operation::Kind::kPublish;
     if (command.batch != nullptr && !message) return;
@@ -49,7 +54,8 @@ void ServePath::Apply(const ForwardRequest& request, const Answer& answer) {
   if (!op.value.empty() && written && written->ack.applied &&
       !attempt.reply.duplicate) {
     OnApplied(std::move(op), *written);
-  } else if (op.kind == Operation::Kind::kTransaction &&
+  } else if ((op.kind == Operation::Kind::kTransaction ||
+              op.kind == Operation::Kind::kCollection) &&
              with_.engine.last_index() > last) {
     with_.world.checks.writes.OnRefusalRecorded(op.value);
   }

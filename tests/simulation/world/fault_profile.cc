@@ -41,6 +41,7 @@ constexpr std::pair<std::string_view, bool FaultProfile::*> kKinds[] = {
     {"wrong_clocks", &FaultProfile::wrong_clocks},
     {"slow_disks", &FaultProfile::slow_disks},
     {"failing_disks", &FaultProfile::failing_disks},
+    {"collections", &FaultProfile::collections},
     {"bursts", &FaultProfile::bursts},
     {"lulls", &FaultProfile::lulls},
     {"storms", &FaultProfile::storms},
@@ -225,9 +226,11 @@ FaultProfile FaultProfile::Draw(Random& random,
   if (profile.memory_only && rare.Uniform(2) == 0) profile.Force("rejoins");
   profile.handovers = kinds.empty() && rare.Uniform(4) == 0;
   profile.priority_zero = kinds.empty() && rare.Uniform(8) == 0;
+  profile.collections = kinds.empty() && rare.Uniform(4) == 0;
   for (const std::string& kind : kinds) {
     if (!profile.Force(kind)) std::abort();  // bugs.txt has a wrong word
   }
+  if (profile.memory_only) profile.collections = false;
   return profile;
 }
 

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "tests/simulation/checks/convergence.h"
+#include "tests/support/collections/forest.h"
 
 namespace vigil::simulation {
 namespace {
@@ -35,6 +36,11 @@ void Healing::Run() {
   if (!await_level() || !AwaitWrite() || !await_level()) return;
   if (!Master()->member().branch().Holds(written_))
     world_.checks.Fail("3: the write of the healed group is gone");
+  if (!world_.profile.collections) return;
+  Await("5: dead pages remain", [&] {
+    return group.IsLevel() &&
+           engine::Forest(engine::CellsOf(Master()->engine())).orphans == 0;
+  });
 }
 
 // --- A minority stays down

@@ -22,6 +22,7 @@ struct Operation {
     kAppend,
     kIncrement,
     kTransfer,
+    kCollection,  // any write of CollectionClients; `value` names it
     kPublish,     // `value` on the channel `key`
     kTransaction  // which publishes likewise
   };

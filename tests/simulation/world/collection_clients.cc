@@ -1,0 +1,154 @@
+#include "tests/simulation/world/collection_clients.h"
+
+#include <utility>
+
+#include "vigil/forward/write_session.h"
+#include "vigil/node.h"
+#include "vigil/write/outcome.h"
+
+namespace vigil::simulation {
+namespace {
+
+template <typename... Arguments>
+engine::MadeCall CallOnJobs(std::string_view rule,
+                            const Arguments&... arguments) {
+  engine::MadeCall call{.database = DeliveredJobs::kQueue.database,
+                        .key = std::string(DeliveredJobs::kQueue.name)};
+  engine::TupleWriter(call.value).Add(rule, /*other keys=*/false, arguments...);
+  return call;
+}
+
+// As in vigil/forward/forwarder.cc.
+absl::StatusOr<internal::Outcome> ForwardedOutcome(
+    const absl::StatusOr<ForwardReply>& reply) {
+  if (!reply.ok()) return reply.status();
+  absl::StatusOr<Receipt> receipt = reply->receipt;
+  if (!reply->status.ok()) receipt = reply->status;
+  return Conclude(Command::Kind::kOperation,
+                  DecodeOutcome(reply->outcome).value(), receipt);
+}
+
+constexpr auto kIgnoreAnswer = [](const auto&) {};
+
+}  // namespace
+
+void CollectionClients::Start() {
+  world_.scheduler.After(
+      world_.random.Between({}, absl::Milliseconds(40)), [this] {
+        if (world_.calm) return;
+        for (const auto& each : processes_) {
+          if (each->alive() && each->waits().LostAWakeUp())
+            world_.checks.Fail("jobs: on " + each->name() +
+                               " a consumer waits on a filled list");
+        }
+        Process& process =
+            *processes_[world_.random.Uniform(processes_.size())];
+        if (process.alive() && !process.paused()) Act(process);
+        Start();
+      });
+}
+
+void CollectionClients::Act(Process& process) {
+  const uint64_t kind = world_.random.Uniform(100);
+  if (kind < 10) return Produce(process);
+  if (kind < 30)
+    return Consume(process, WaitLoop(process.clock().Mono(), absl::Seconds(1)));
+  const engine::MadeCall call = maker_.Next(process.clock().Wall());
+  if (kind > 30 && !call.rule().empty())
+    return Execute(process, Numbered(call), kIgnoreAnswer);
+  // These have no room for a number, so they are not forwarded.
+  const Command command = kind > 30 ? CommandOf(call)
+                                    : Command::Of(Command::Kind::kFlushDatabase,
+                                                  {.database = call.database});
+  for (const auto& each : processes_) {
+    if (each->alive() && !each->paused())
+      ExecuteHere(*each, command, std::to_string(++numbers_), kIgnoreAnswer);
+  }
+}
+
+void CollectionClients::Produce(Process& process) {
+  engine::MadeCall push =
+      CallOnJobs("list.push", /*back=*/true, /*only if it exists=*/false);
+  engine::TupleWriter jobs(push.value);
+  for (uint64_t n = 1 + world_.random.Uniform(2); n > 0; --n) {
+    // Of any other write, a master would not remember so large an outcome.
+    const size_t padding =
+        world_.random.Uniform(12) == 0 ? kOutcomeBytesMax : 8;
+    jobs.Item(std::to_string(++numbers_) + std::string(padding, '.'));
+  }
+  Execute(process, push, kIgnoreAnswer);
+}
+
+void CollectionClients::Consume(Process& process, const WaitLoop& loop) {
+  const engine::MadeCall pop =
+      Numbered(CallOnJobs("list.pop", /*back=*/false, /*count=*/1));
+  Execute(process, pop, [this, &process, loop, pop](const Answer& answer) {
+    if (!process.alive()) return;
+    DeliveredJobs::Answer got;
+    if (answer.ok()) {
+      engine::TupleReader jobs(answer->tuple);
+      if (jobs.More()) got = {std::string(jobs.String()), answer->receipt};
+    }
+    world_.checks.jobs.OnAnswered(pop.value, got);
+    if (const auto step = loop.After(answer, process.clock().Mono()))
+      process.waits().Await(pop, *step,
+                            [this, &process, loop] { Consume(process, loop); });
+  });
+}
+
+engine::MadeCall CollectionClients::Numbered(engine::MadeCall call) {
+  engine::TupleWriter(call.value).Add(++numbers_);
+  return call;
+}
+
+// The short time-outs let pops miss their Ack.
+Command CollectionClients::CommandOf(const engine::MadeCall& call) {
+  return Command::Of(
+      OperationOf(call.mutation()),
+      {.ack = world_.random.Uniform(3) == 0 ? Ack::kMemory : Ack::kQuorum,
+       .timeout =
+           world_.random.Between(absl::Milliseconds(20), absl::Seconds(1)),
+       .database = call.database});
+}
+
+void CollectionClients::Execute(Process& process, const engine::MadeCall& rule,
+                                const Done& done) {
+  const Command command = CommandOf(rule);
+  if (ExecuteHere(process, command, rule.value, done)) return;
+  process.forwards().Write(command, [this, done](const auto& reply) {
+    if (absl::IsDataLoss(reply.status()))
+      world_.checks.Fail("2: " + reply.status().ToString());
+    done(ForwardedOutcome(reply));
+  });
+}
+
+bool CollectionClients::ExecuteHere(Process& process, const Command& command,
+                                    const std::string& name, const Done& done) {
+  const absl::StatusOr<Written> written =
+      process.writes().writer().Apply(command, {});
+  if (absl::IsFailedPrecondition(written.status())) return false;
+  if (!written.ok()) {
+    done(written.status());
+    return true;
+  }
+  const Position at{written->ack.epoch, written->ack.receipt.index};
+  const bool applied = written->ack.applied;
+  if (applied) {
+    world_.checks.OnServed({.kind = Operation::Kind::kCollection,
+                            .machine = process.machine(),
+                            .value = name,
+                            .at = at},
+                           process.member().branch());
+  }
+  process.writes().Await(
+      *written, [this, at, applied, done, kind = command.kind,
+                 outcome = written->outcome](
+                    const absl::StatusOr<Receipt>& receipt) mutable {
+        if (applied && receipt.ok() && IsQuorum(receipt->reached))
+          world_.checks.OnToldAsCommitted(at, at.epoch);
+        done(Conclude(kind, std::move(outcome), receipt));
+      });
+  return true;
+}
+
+}  // namespace vigil::simulation

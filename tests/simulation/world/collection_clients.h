@@ -1,0 +1,56 @@
+// CollectionClients: applications that use collections through any node, until the faults end.
+//
+// They make the calls of CallMaker in the databases 1 and 2, and flush those. They push jobs
+// to a list, and pop them with a wait.
+//
+// Thread-compatible.
+#ifndef VIGIL_TESTS_SIMULATION_WORLD_COLLECTION_CLIENTS_H_
+#define VIGIL_TESTS_SIMULATION_WORLD_COLLECTION_CLIENTS_H_
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "tests/simulation/node/process.h"
+#include "tests/simulation/world/world.h"
+#include "tests/support/collections/call_maker.h"
+#include "vigil/write/wait_loop.h"
+
+namespace vigil::simulation {
+
+class CollectionClients {
+ public:
+  CollectionClients(World& world,
+                    std::vector<std::unique_ptr<Process>>& processes)
+      : world_(world), processes_(processes) {}
+
+  void Start();
+
+ private:
+  using Answer = absl::StatusOr<internal::Outcome>;
+  using Done = std::function<void(const Answer&)>;
+
+  void Act(Process& process);
+  void Produce(Process& process);
+  void Consume(Process& process, const WaitLoop& loop);
+  // Appends a number that the rule does not read. The checks know a write by its bytes.
+  engine::MadeCall Numbered(engine::MadeCall call);
+  Command CommandOf(const engine::MadeCall& call);
+  // As CommandExecutor does: here, or else forwarded.
+  void Execute(Process& process, const engine::MadeCall& rule,
+               const Done& done);
+  // False: this node is not the master.
+  bool ExecuteHere(Process& process, const Command& command,
+                   const std::string& name, const Done& done);
+
+  World& world_;
+  std::vector<std::unique_ptr<Process>>& processes_;
+  engine::CallMaker maker_{world_.random, 1, 2};
+  uint64_t numbers_ = 0;
+};
+
+}  // namespace vigil::simulation
+
+#endif  // VIGIL_TESTS_SIMULATION_WORLD_COLLECTION_CLIENTS_H_
