@@ -37,6 +37,7 @@ CollectionRun::CollectionRun(uint64_t seed, Tally& tally)
       replica_(TinyPageOptions(random_), /*on_disk=*/true, clock_, random_,
                *this),
       tally_(tally) {
+  if (random_.Uniform(4) != 0) maker_.FavourAType();
   Open();
 }
 
@@ -147,7 +148,7 @@ void CollectionRun::Transact() {
   Judge(acts, clock_.Wall(), index);
 }
 
-// The master must do, a little later, exactly what the replica has answered.
+// The master must do, whatever its clock says, exactly what the replica has answered.
 void CollectionRun::Propose() {
   Engine* const replica = replica_.follower();
   if (replica == nullptr || replica->last_index() == 0) return;
@@ -166,7 +167,8 @@ void CollectionRun::Propose() {
                            {.mode = TransactionScope::Mode::kPropose}, collect);
   if (!ran.ok()) return Check("proposal", ran.status().ToString());
   const WallTime ran_at = clock_.Wall();
-  clock_.Advance(absl::Milliseconds(random_.Uniform(50)));
+  clock_.Advance(
+      random_.Between(absl::Milliseconds(-50), absl::Milliseconds(50)));
   const auto results =
       engine_->MutateMany(proposal, kAtOnce, nullptr, replica->last_index());
   if (!results.ok()) return Judge({}, {}, results.status());

@@ -33,6 +33,11 @@ constexpr auto kIgnoreAnswer = [](const auto&) {};
 }  // namespace
 
 void CollectionClients::Start() {
+  maker_.FavourAType();
+  Next();
+}
+
+void CollectionClients::Next() {
   world_.scheduler.After(
       world_.random.Between({}, absl::Milliseconds(40)), [this] {
         if (world_.calm) return;
@@ -44,7 +49,7 @@ void CollectionClients::Start() {
         Process& process =
             *processes_[world_.random.Uniform(processes_.size())];
         if (process.alive() && !process.paused()) Act(process);
-        Start();
+        Next();
       });
 }
 

@@ -32,6 +32,7 @@ class CollectionClients {
   using Answer = absl::StatusOr<internal::Outcome>;
   using Done = std::function<void(const Answer&)>;
 
+  void Next();
   void Act(Process& process);
   void Produce(Process& process);
   void Consume(Process& process, const WaitLoop& loop);

@@ -139,7 +139,8 @@ MadeCall CallMaker::NextRule() {
   const CallForm* form = nullptr;
   do {
     form = &kCallForms[random_.Uniform(std::size(kCallForms))];
-  } while (random_.Uniform(kWeightMax) >= form->weight);
+  } while (random_.Uniform(kWeightMax) >= form->weight ||
+           (favourite_ != 0 && form->keys[0] != favourite_ && !OneIn(6)));
   MadeCall call{.database = Database(),
                 .key = Key(form->keys[0]),
                 .uses_clock = form->arguments.find_first_of("at") !=
@@ -153,6 +154,11 @@ MadeCall CallMaker::NextRule() {
   out.End();
   Expand(form->arguments, out);
   return call;
+}
+
+void CallMaker::FavourAType() {
+  constexpr uint64_t kTypes = 5;
+  favourite_ = kKeyKinds[random_.Uniform(kTypes)];
 }
 
 std::string CallMaker::Key(char kind) {

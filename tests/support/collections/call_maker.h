@@ -51,6 +51,8 @@ class CallMaker {
   // A rule; or now and then a key is renamed, overwritten, deleted or given an expiry.
   MadeCall Next(WallTime now);
   MadeCall NextRule();
+  // From now on most calls are for one random type, so that its collections grow large.
+  void FavourAType();
 
  private:
   uint8_t Database() { return databases_[OneIn(8)]; }
@@ -65,6 +67,7 @@ class CallMaker {
 
   Random& random_;
   const uint8_t databases_[2];
+  char favourite_ = 0;
 };
 
 }  // namespace vigil::engine
