@@ -67,7 +67,9 @@ bool ActionExecutor::CheckBarrier(const absl::Status& status) {
 // --- The log and the member state
 
 bool ActionExecutor::Execute(Persist& action) {
-  return CheckBarrier(SaveMemberState(engine_, action.state));
+  if (!CheckBarrier(SaveMemberState(engine_, action.state))) return false;
+  if (action.state.formed) publisher_.snapshot().NoteCaughtUp();
+  return true;
 }
 
 bool ActionExecutor::Execute(CloseGate&) {
@@ -153,7 +155,10 @@ bool ActionExecutor::Execute(CommitStaging& action) {
   meta.merge(MemberMeta(action.state));
   publisher_.snapshot().CountSwitch();
   const absl::Status switched = engine_.CommitStaging(meta);
-  if (switched.ok()) publisher_.snapshot().SetHistory(action.state.history);
+  if (switched.ok()) {
+    publisher_.snapshot().SetHistory(action.state.history);
+    publisher_.snapshot().NoteCaughtUp();
+  }
   publisher_.snapshot().CountSwitch();
   if (!CheckBarrier(switched)) return false;
   dropped_.Switched();

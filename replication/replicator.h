@@ -127,6 +127,13 @@ class Replicator final : public MemberPort, public LinkAcceptor {
   // {}: not known yet. It rises with each confirmed AskRead, and about once a
   // second by itself.
   MonoTime fresh_as_of() const { return snapshot().fresh_as_of(); }
+  // Whether a node that began empty has got the data of its group. It is true
+  // before anybody can conclude so: from a promotion, an acknowledgement of this
+  // node, or a confirmed AskRead.
+  bool has_caught_up() const { return snapshot().has_caught_up(); }
+  // For a caller who finds a record here that was written since this node started.
+  // Takes no lock, so an answer may call it.
+  void NoteCaughtUp() { publisher_.snapshot().NoteCaughtUp(); }
   // The number of the last epoch for which a leader has asked this member's
   // promise since it started, or 0. That epoch was only just beginning then.
   uint64_t last_fence() const { return last_fence_; }

@@ -79,6 +79,8 @@ class StatusSnapshot {
   // See Replicator.
   uint64_t switches() const { return switches_; }
   MonoTime fresh_as_of() const { return {fresh_as_of_ns_}; }
+  bool has_caught_up() const { return has_caught_up_ || fresh_as_of_ns_ != 0; }
+  void NoteCaughtUp() { has_caught_up_ = true; }
   // For MemberView. Returns whether it has changed.
   bool SetApplicationHealthy(bool healthy) {
     return application_healthy_.exchange(healthy) != healthy;
@@ -121,6 +123,7 @@ class StatusSnapshot {
   std::atomic<bool> isolated_{false};
   std::atomic<bool> interim_{false};
   std::atomic<bool> application_healthy_{true};
+  std::atomic<bool> has_caught_up_{false};
   std::atomic<uint64_t> switches_{0};
   std::atomic<int64_t> fresh_as_of_ns_{0};
 };

@@ -54,9 +54,8 @@ ClientParts::ClientParts(const ClientOptions& options,
       forwarder_(
           MakeForwarderOptions(), *to_master_, *this,
           // There is no log here that would have to get the write.
-          [](const Receipt&, MonoTime, const std::function<void()>& then) {
-            then();
-          },
+          [](const Receipt&, bool, MonoTime,
+             const std::function<void()>& then) { then(); },
           clock_),
       callbacks_(options),
       discovery_(options, *to_nodes_, callbacks_,

@@ -195,11 +195,19 @@ void Forwarder::Execute(ForwardCore::Send& send) {
 }
 
 void Forwarder::Execute(ForwardCore::CatchUp& wait) {
-  await_record_(wait.receipt, wait.deadline, [this, write = wait.write] {
-    Step([&](MonoTime)
-             ABSL_NO_THREAD_SAFETY_ANALYSIS { core_.OnCaughtUp(write); },
-         Then::kLeaveIt);
-  });
+  bool recent = false;
+  {
+    MutexLock lock(mu_);
+    const auto it = pending_.find(wait.write);
+    recent = it != pending_.end() && wait.receipt.index != 0 &&
+             it->second.command->kind != Command::Kind::kWait;
+  }
+  await_record_(
+      wait.receipt, recent, wait.deadline, [this, write = wait.write] {
+        Step([&](MonoTime)
+                 ABSL_NO_THREAD_SAFETY_ANALYSIS { core_.OnCaughtUp(write); },
+             Then::kLeaveIt);
+      });
 }
 
 void Forwarder::Execute(ForwardCore::Finish& finish) {

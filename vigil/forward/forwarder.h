@@ -60,9 +60,11 @@ class Forwarder final : public Cancellable {
  public:
   using Done = std::function<void(absl::StatusOr<Outcome>)>;
   // Calls `then`, at most once, when this node's log has the record or never
-  // will, or at the deadline.
-  using AwaitRecord = std::function<void(const Receipt&, MonoTime deadline,
-                                         std::function<void()> then)>;
+  // will, or at the deadline. `recent`: the master's log ended with that record
+  // during the call. That of a Wait may be of any age.
+  using AwaitRecord =
+      std::function<void(const Receipt&, bool recent, MonoTime deadline,
+                         std::function<void()> then)>;
 
   // `own_server` takes the writes that wait when this node becomes master. It is
   // not called before the first write, nor after Stop().

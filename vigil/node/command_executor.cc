@@ -10,10 +10,16 @@ namespace vigil {
 namespace {
 
 Forwarder::AwaitRecord AwaitRecordOf(replication::Replicator& replicator) {
-  return [&replicator](const Receipt& receipt, MonoTime deadline,
+  return [&replicator](const Receipt& receipt, bool recent, MonoTime deadline,
                        std::function<void()> then) {
-    replicator.AskRecord(receipt.epoch, receipt.index, deadline,
-                         [then = std::move(then)](const auto&) { then(); });
+    replicator.AskRecord(
+        receipt.epoch, receipt.index, deadline,
+        [&replicator, recent, then = std::move(then)](const auto& answer) {
+          // Who has written here can read here, even before the disk has it all.
+          if (recent && answer.outcome == replication::ReadOutcome::kConfirmed)
+            replicator.NoteCaughtUp();
+          then();
+        });
   };
 }
 

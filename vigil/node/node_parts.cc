@@ -268,7 +268,6 @@ absl::Status NodeParts::OpenEngine(const OpenStorage& open_storage,
   if (!opened.ok()) return opened.status();
   engine = *std::move(opened);
   shortage_ = shortage;
-  presence.emplace(*engine, options);
   return absl::OkStatus();
 }
 
@@ -342,6 +341,7 @@ absl::Status NodeParts::OpenReplicator() {
 // The parts that serve the application's calls.
 void NodeParts::OpenOperations() {
   Executor& executor = callbacks.executor;
+  presence.emplace(*engine, *replicator, options);
   now.emplace(*engine, *replicator, clock, [this] { changes->Wake(); });
   const auto facts = [this] { return replicator->log_facts(); };
   const auto ask_now = [this](absl::Duration patience) {
@@ -477,7 +477,6 @@ void NodeParts::Tick() {
 
 void NodeParts::PublishRole() {
   const replication::ReplicatorStatus status = replicator->status();
-  presence->OnStatus(status);
   callbacks.roles.Publish(ToRoleView(status));
   commands->forwarder().SetRoute(RouteTo(status));
   admin_server.polls().OnChange();

@@ -85,10 +85,10 @@ class NodeParts {
   admin::AdminServer admin_server{[this] { return CollectReport(*this); }};
   std::unique_ptr<LiveSecurity> security;
   std::unique_ptr<engine::Engine> engine;
-  std::optional<DataPresence> presence;
   std::optional<NodeTransports> transports;
   NoNetwork no_network;
   std::optional<replication::Replicator> replicator;
+  std::optional<DataPresence> presence;
   std::optional<replication::SelfPromotion> promotion;  // if it starts alone
   std::optional<GroupNow> now;
   std::optional<ChangeStream> changes;

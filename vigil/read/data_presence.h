@@ -1,8 +1,8 @@
 // DataPresence: whether this node has the data of its group, so that a key which
 // it does not find does not exist.
 //
-// Thread-safety: OnStatus() from one thread at a time, the rest from any.
-// Lifetime: `engine` must outlive it.
+// Thread-safe.
+// Lifetime: `engine` and `replicator` must outlive it.
 #ifndef VIGIL_READ_DATA_PRESENCE_H_
 #define VIGIL_READ_DATA_PRESENCE_H_
 
@@ -11,7 +11,7 @@
 #include "absl/status/status.h"
 #include "engine/base/reason.h"
 #include "engine/engine.h"
-#include "replication/status_snapshot.h"
+#include "replication/replicator.h"
 #include "vigil/options.h"
 #include "vigil/read/fresh_read.h"
 
@@ -21,21 +21,19 @@ class DataPresence {
  public:
   // A node that begins empty cannot tell whether its group is new or whether it has
   // lost its data, until it has formed the group or caught up with it.
-  // REQUIRES: the engine has just been opened.
-  DataPresence(const engine::Engine& engine, const Options& options)
+  // REQUIRES: the replicator has not been started.
+  DataPresence(const engine::Engine& engine,
+               const replication::Replicator& replicator,
+               const Options& options)
       : engine_(engine),
+        replicator_(replicator),
         frees_data_(!options.serve_during_full_sync),
-        began_empty_(engine.last_index() == 0),
-        awaits_data_(began_empty_) {}
-
-  void OnStatus(const replication::ReplicatorStatus& status) {
-    awaits_data_ = began_empty_ && !status.view.formed;
-  }
+        awaits_data_(engine.last_index() == 0) {}
 
   // Every Get asks this, so it calls the engine only if that can have freed its
   // data.
   bool HasData() const {
-    return !awaits_data_ && !(frees_data_ && engine_.loading());
+    return !AwaitsData() && !(frees_data_ && engine_.loading());
   }
 
   // Whether a lookup has seen all keys. `had_data` is what HasData() said before
@@ -55,11 +53,18 @@ class DataPresence {
   }
 
  private:
+  // Keeps the answer, because the replicator's cache lines change with every write.
+  bool AwaitsData() const {
+    if (!awaits_data_) return false;
+    if (replicator_.has_caught_up()) awaits_data_ = false;
+    return awaits_data_;
+  }
+
   const engine::Engine& engine_;
+  const replication::Replicator& replicator_;
   const bool frees_data_;  // for a full sync
-  const bool began_empty_;
   // The group may have data that this node has not received yet.
-  std::atomic<bool> awaits_data_;
+  mutable std::atomic<bool> awaits_data_;
 };
 
 }  // namespace vigil

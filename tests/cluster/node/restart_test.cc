@@ -1,6 +1,7 @@
 // A member without a directory that has just restarted: it knows nothing yet.
 #include <gtest/gtest.h>
 
+#include <filesystem>
 #include <mutex>
 #include <string>
 #include <vector>
@@ -43,6 +44,31 @@ TEST(NodeRestart, NotKnowingIsNeverReportedAsAbsent) {
   EXPECT_TRUE(node.Get("k").ok());
   EXPECT_TRUE(
       Eventually([&] { return absl::IsNotFound(node.Get("other").status()); }));
+}
+
+// Regression test: it said kLoading until its disk had the data, too.
+TEST(NodeRestart, AWriteOrAFreshReadEndsTheLoading) {
+  constexpr absl::Duration kPatience = absl::Seconds(60);
+  LiveGroup group(3,
+                  [](Options& o) { o.sentinel.down_after = absl::Seconds(5); });
+  const size_t wiped = (group.master_index() + 1) % 3;
+  const auto reopen_empty = [&]() -> Node& {
+    group.Close(wiped);
+    std::filesystem::remove_all(group.options(wiped).data_dir);
+    group.Open(wiped);
+    return *group.live(wiped);
+  };
+  Node& writer = reopen_empty();
+  ASSERT_TRUE(writer.Set("k", "v", {.timeout = kPatience}).ok());
+  // A write waits only so long for its own record.
+  if (writer.Get("k").ok()) {
+    EXPECT_EQ(writer.KeyCount().value_or(0), 1u);
+  }
+  const absl::Status missed =
+      reopen_empty()
+          .Get("none", Freshness::Linearizable(), {}, kPatience)
+          .status();
+  EXPECT_TRUE(absl::IsNotFound(missed)) << missed;
 }
 
 TEST(NodeRestart, ASubscriberGetsOnlyMessagesFromNowOn) {
