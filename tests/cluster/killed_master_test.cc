@@ -133,9 +133,7 @@ TEST(NodeKilled, AMasterThatWroteAloneHandsBackWhatItsDiskKept) {
     EXPECT_GE(expected.size(), 400u)
         << "of 500: the last hundred may not be on disk yet";
   }
-  EXPECT_TRUE(Eventually([&] {
-    return (*nodes[0])->status().last_index == master.status().last_index;
-  }));
+  EXPECT_GE(AwaitGroup(nodes), 0);
   for (const size_t i : {size_t{0}, 3 - now})
     EXPECT_EQ(DataOf(**nodes[i]), DataOf(master)) << i;
   EXPECT_EQ((*nodes[0])->status().full_syncs, 0u);

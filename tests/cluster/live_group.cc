@@ -16,7 +16,7 @@ LiveGroup::LiveGroup(int members, const Change& change)
     nodes_.emplace_back();
     Open(i);
   }
-  master_ = AwaitMaster(nodes_);
+  master_ = AwaitGroup(nodes_);
   EXPECT_GE(master_, 0) << live(0).LogText();
 }
 
@@ -54,6 +54,19 @@ bool Eventually(const std::function<bool()>& condition) {
     std::this_thread::sleep_for(std::chrono::milliseconds(5));
   }
   return true;
+}
+
+int AwaitGroup(std::vector<std::unique_ptr<LiveNode>>& nodes) {
+  int master = -1;
+  const bool complete = Eventually([&] {
+    master = AwaitMaster(nodes);
+    if (master < 0) return false;
+    Node& node = **nodes[static_cast<size_t>(master)];
+    const NodeStatus status = node.status();
+    const Receipt end{.epoch = status.role.epoch, .index = status.last_index};
+    return node.CountReplicas(end) + 1 == std::ssize(nodes);
+  });
+  return complete ? master : -1;
 }
 
 absl::Status SetKeys(Node& node, const std::string& prefix, int keys,

@@ -19,7 +19,7 @@ class LiveGroup {
  public:
   using Change = std::function<void(Options&)>;
 
-  // Opens `members` nodes in a new temporary folder, and waits for a master.
+  // Opens `members` nodes in a new temporary folder, and calls AwaitGroup().
   // `change` may modify the options of each node, which come from OptionsOf().
   explicit LiveGroup(int members, const Change& change = {});
 
@@ -48,6 +48,11 @@ class LiveGroup {
 
 // Waits until `condition` is true. Returns false after a generous time-out.
 bool Eventually(const std::function<bool()>& condition);
+
+// Waits until one of the nodes is master and all others have acknowledged its log.
+// Only then can each of them answer every read, and be elected. Returns the
+// master's index, or -1.
+int AwaitGroup(std::vector<std::unique_ptr<LiveNode>>& nodes);
 
 // Sets the keys `prefix`0, `prefix`1, ..., up to the first error.
 absl::Status SetKeys(Node& node, const std::string& prefix, int keys,

@@ -29,6 +29,10 @@ int main(int argc, char** argv) {
     return 1;
   }
   if (!node.AwaitRole(vigil::NodeRole::kMaster)) return 1;
+  // A member that has never acknowledged anything cannot succeed this one.
+  const vigil::SetOptions everywhere{.ack = vigil::Ack::Replicas(2),
+                                     .timeout = absl::Seconds(60)};
+  if (!node->Set("first", "", everywhere).ok()) return 1;
   for (int i = 0;; ++i) {
     const auto set = node->Set(
         absl::StrCat("w", i), absl::StrCat("value", i),

@@ -44,6 +44,8 @@ class Clients(ToolTest):
             process.start()
         for sentinel in self.sentinels:
             until(lambda: all_found(sentinel.ready(), "s6l", replicas=2, sentinels=3))
+            # Until then, a client that asks for a replica may be given the master.
+            until(lambda: not any(each["is_sdown"] for each in sentinel.redis.sentinel_slaves("s6l")))
         self.addresses = [("127.0.0.1", sentinel.port) for sentinel in self.sentinels]
 
     def kill_masters_host(self):

@@ -148,7 +148,8 @@ class Recipe : public testing::Test {
   }
   static bool IsMemberWith(Node& member, const std::string& key) {
     return Eventually([&] {
-      return member.status().kind == MemberKind::kMember &&
+      const NodeStatus status = member.status();
+      return status.kind == MemberKind::kMember && !status.loading &&
              member.Exists(key).value_or(false);
     });
   }

@@ -343,7 +343,7 @@ class WithSentinels(Test):
         idle = self.enterContext(connection(servers[2]))
         sentinel.sentinel_failover("s6l")
         master = moves_from(servers[2])
-        until(lambda: servers[2].redis.info()["master_link_status"] == "up")
+        until(lambda: servers[2].redis.info().get("master_link_status") == "up")
         idle.sendall(b"SET key forwarded\r\n")
         self.assertEqual(idle.recv(100), b"+OK\r\n")
         servers[2].redis.execute_command("REPLICAOF", "NO", "ONE")
@@ -397,7 +397,9 @@ class WithFiles(Test):
         for server in servers:
             server.start()
         self.become_one_group(servers, "before")
-        return sorted(servers, key=lambda server: server.redis.role()[0])
+        servers.sort(key=lambda server: server.redis.role()[0])
+        self.assertEqual(servers[0].redis.wait(2, 0), 2)  # now they have it after a kill, too
+        return servers
 
 
 class FilesThatDisagree(WithFiles):
@@ -474,6 +476,7 @@ class WhoseDataWin(WithFiles):
         for process in first, second, self.sentinel(first):
             process.start()
         until(lambda: votes(second) and first.redis.info().get("members_change") is None)
+        self.assertEqual(first.redis.wait(1, 0), 1)  # its vote is on its disk
         for server in second, first:
             server.stop()
         wipe(first.folder)
@@ -506,9 +509,14 @@ class WhatIsReported(WithFiles):
 
     def test_replicas_that_are_down_or_have_lost_their_disks_do_not_count(self):
         master, *replicas, sentinel = self.watched_group()
+
+        def links():
+            return [each["master-link-status"] for each in sentinel.redis.sentinel_slaves("m")]
+
         replicas[0].stop()
         until(lambda: self.quorum_check(sentinel).startswith("NOQUORUM 2 usable"))
         replicas[1].stop()
+        until(lambda: links() == ["err"] * 2)  # what the sentinel says from now on is new
         for replica in replicas:
             wipe(replica.folder)
             replica.start()
@@ -520,8 +528,7 @@ class WhatIsReported(WithFiles):
         self.assertEqual(master.redis.role()[2], [])
         self.assertEqual(cli(master, "status").stdout.count(" no vote "), 2)
         self.assertRegex(self.quorum_check(sentinel), "^NOQUORUM")
-        self.assertEqual([each["master-link-status"] for each in sentinel.redis.sentinel_slaves("m")],
-                         ["err"] * 2)
+        self.assertEqual(links(), ["err"] * 2)
 
 
 class Tls(Test):

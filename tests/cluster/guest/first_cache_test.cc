@@ -264,7 +264,6 @@ TEST(GetOrLoadOnAReplica, StoresThroughTheMasterAndDoesNotWaitForOne) {
   Node& replica = *group.replicas()[0];
   // Now it has caught up.
   ASSERT_TRUE(replica.Set("j", "v", {.ack = Ack::kQuorum}).ok());
-  ASSERT_TRUE(test::Eventually([&] { return !replica.status().loading; }));
   EXPECT_EQ(replica.GetOrLoad("k", Returning("v")), Loaded("v"));
   EXPECT_TRUE(group.master().Exists("k").value());
 

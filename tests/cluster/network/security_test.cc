@@ -50,12 +50,7 @@ class Nodes {
       ASSERT_TRUE(nodes.back()->status().ok()) << nodes.back()->status();
     }
     ASSERT_TRUE(SetOnTheMaster("first").ok()) << at(0).LogText();
-    // A node that has not followed a master yet cannot be elected.
-    for (const auto& node : nodes) {
-      ASSERT_TRUE(Eventually([&] {
-        return (*node)->Exists("first").value_or(false);
-      })) << node->LogText();
-    }
+    ASSERT_GE(AwaitGroup(nodes), 0) << at(0).LogText();
   }
   // Waits until no node refuses another.
   bool AllAreWelcome() {
@@ -117,10 +112,6 @@ TEST(NodeSecurity, AGroupWithCertificatesAndASecretReplicatesAndFailsOver) {
   ASSERT_GE(master, 0) << group.at(0).LogText();
   const auto m = static_cast<size_t>(master);
   ASSERT_TRUE(group.at(m)->Set("k", "v", {.ack = Ack::kQuorum}).ok());
-  // A member that has not followed a master yet cannot be elected.
-  for (const auto& node : group.nodes)
-    ASSERT_TRUE(
-        Eventually([&] { return (*node)->Exists("k").value_or(false); }));
   group.nodes[m].reset();
   group.nodes.erase(group.nodes.begin() + master);
   const int next = AwaitMaster(group.nodes);

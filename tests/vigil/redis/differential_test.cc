@@ -121,8 +121,9 @@ TEST_P(RandomCommands, ThroughAReplicaAndOnEveryNode) {
     // In a database that is not compared.
     const std::string mark = std::to_string(i);
     ASSERT_TRUE(group_->master().Set(mark, "", {.database = 9}).ok());
-    ASSERT_TRUE(
-        test::Eventually([&] { return node.Get(mark, {.database = 9}).ok(); }));
+    ASSERT_TRUE(test::Eventually([&] {
+      return node.Get(mark, {.database = 9}).ok() && !node.status().loading;
+    }));
     Serve(node);
   };
   const size_t forwarding = (group_->master_index() + 1) % 3;
