@@ -278,6 +278,8 @@ absl::StatusOr<MutationResult> NodeModel::Do(WriteCommands& to,
       return done;
     }
     case Kind::kCheck:  // only in a batch
+    case Kind::kRule:
+    case Kind::kReplay:
       break;
   }
   return absl::InternalError("no such operation");
@@ -353,6 +355,9 @@ void NodeModel::AddTo(Batch& batch, const Mutation& mutation) const {
       return;
     case Kind::kPublish:
       batch.Publish(mutation.key, mutation.value);
+      return;
+    case Kind::kRule:  // MutationMaker makes neither
+    case Kind::kReplay:
       return;
     case Kind::kCheck:
       if (mutation.version) {

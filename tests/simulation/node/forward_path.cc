@@ -7,11 +7,12 @@
 namespace vigil::simulation {
 
 // Few slots: each is soon used again, while copies of its last write may still
-// be under way.
+// be under way. Pops hold theirs for long.
 ForwardPath::ForwardPath(const Surroundings& surroundings)
     : with_(surroundings),
       session_{with_.world.random.Next(), with_.world.random.Next()},
-      core_({.slots = 2}, with_.world.random.Next()) {}
+      core_({.slots = with_.world.profile.collections ? 6u : 2u},
+            with_.world.random.Next()) {}
 
 // As RouteTo in vigil/node/node_parts.cc.
 std::optional<ForwardRoute> ForwardPath::Route() const {

@@ -39,7 +39,7 @@ void CollectionClients::Start() {
 
 void CollectionClients::Next() {
   world_.scheduler.After(
-      world_.random.Between({}, absl::Milliseconds(40)), [this] {
+      world_.random.Between({}, absl::Milliseconds(30)), [this] {
         if (world_.calm) return;
         for (const auto& each : processes_) {
           if (each->alive() && each->waits().LostAWakeUp())
@@ -77,8 +77,7 @@ void CollectionClients::Produce(Process& process) {
   engine::TupleWriter jobs(push.value);
   for (uint64_t n = 1 + world_.random.Uniform(2); n > 0; --n) {
     // Of any other write, a master would not remember so large an outcome.
-    const size_t padding =
-        world_.random.Uniform(12) == 0 ? kOutcomeBytesMax : 8;
+    const size_t padding = world_.random.Uniform(6) == 0 ? kOutcomeBytesMax : 8;
     jobs.Item(std::to_string(++numbers_) + std::string(padding, '.'));
   }
   Execute(process, push, kIgnoreAnswer);

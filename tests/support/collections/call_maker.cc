@@ -162,6 +162,7 @@ void CallMaker::FavourAType() {
 }
 
 std::string CallMaker::Key(char kind) {
+  if (kind == '*' && favourite_ != 0 && OneIn(2)) kind = favourite_;
   if (kind == '*' || OneIn(50))
     kind = kKeyKinds[random_.Uniform(kKeyKinds.size())];
   return {kind, OneIn(3) ? '1' : '0'};
