@@ -39,6 +39,12 @@ class AppliedOnce {
     return write.refused ? Refused(copy) : "";
   }
 
+  // A later master may answer for a copy. Then Ack::kDisk speaks of its own disk.
+  void OnAnswered(const std::string& value, const Receipt& receipt,
+                  int machine) {
+    if (Operation* const copy = Find(value, receipt)) copy->machine = machine;
+  }
+
   // The application was told that the value has `size` bytes now.
   std::string OnDone(const std::string& value, const Receipt& receipt,
                      uint64_t size, MonoTime now) {

@@ -69,6 +69,10 @@ void ServePath::Apply(const ForwardRequest& request, const Answer& answer) {
               with_.member.branch().history.PositionAt(receipt->index),
               request.epoch, ack == Ack::kQuorumDurable);
         }
+        if (receipt.ok() && attempt.reply.duplicate) {
+          with_.world.checks.once.OnAnswered(Described(*request.command).value,
+                                             *receipt, with_.host.machine());
+        }
         attempt.Complete(receipt);
         answer(std::move(attempt.reply));
       });
