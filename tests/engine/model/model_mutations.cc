@@ -85,6 +85,8 @@ Mutation MutationMaker::Next(int64_t now_ms) {
   mutation.key = Key();
   mutation.value = mutation.kind == Kind::kRename ? Key() : Keep(Value());
   if (mutation.kind == Kind::kPublish) return mutation;
+  // It would take the place of delta_float.
+  if (mutation.kind == Kind::kIncrementFloat) mutation.value = {};
   if (OneIn(4)) mutation.existence = Mutation::Existence::kPresent;
   if (OneIn(8)) mutation.existence = Mutation::Existence::kAbsent;
   if (OneIn(5)) {
