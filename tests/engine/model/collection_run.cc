@@ -1,5 +1,6 @@
 #include "tests/engine/model/collection_run.h"
 
+#include <algorithm>
 #include <deque>
 #include <utility>
 
@@ -210,7 +211,8 @@ void CollectionRun::Judge(const Acts& acts, WallTime ran_at,
     tally_[std::string(call.rule())] += result.ok() && result->applied;
   }
   FollowLog(engine_->last_index(), story);
-  Check(story, reference.Compare(forest_.values, clock_.Wall()));
+  Check(story,
+        reference.Compare(forest_.values, std::max(ran_at, clock_.Wall())));
 }
 
 void CollectionRun::KeepHouse() {
