@@ -136,12 +136,13 @@ void ForwardCore::TakeAnswer(uint64_t number, Write& write,
     case Kind::kDone:
       return Done(number, write, std::move(reply), now);
     case Kind::kUnknown:
+      // A first copy that found nothing may have left no record: the next can still pop.
+      write.decided = write.in_doubt || reply.popped;
       write.in_doubt = true;
       write.receipt.reset();
       // Index 0: the write changed nothing.
       if (reply.receipt.index != 0) write.receipt = reply.receipt;
       write.last = std::move(reply.status);
-      write.decided = true;
       if (reply.popped) write.popped = std::move(reply);
       return Retry(number, write, now);
     case Kind::kNotMaster:

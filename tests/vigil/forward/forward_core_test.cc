@@ -126,6 +126,14 @@ TEST_F(ForwardCoreTest, ACancelledPopThatWasRefusedIsNotSentAgain) {
                          "the write was cancelled; nothing was applied"));
 }
 
+TEST_F(ForwardCoreTest, APopThatFoundNothingUnconfirmedAwaitsItsNextCopy) {
+  const MonoTime deadline = now_ + kTimeout;
+  ASSERT_TRUE(core_.Begin(deadline, true, 1, now_, /*may_pop=*/true).ok());
+  Answer(TheSend(), UnknownAt(0));
+  for (Sends(); !ended_; Sends()) Wait();
+  EXPECT_EQ(now_ - deadline, options_.overtime);
+}
+
 // The new master may lack the first pop, and take another element.
 TEST_F(ForwardCoreTest, AfterAFailoverAPopDeliversWhatTheNewMasterHasTaken) {
   const auto pop =
