@@ -70,6 +70,11 @@ TEST_F(RedisForwarding, TheMasterRunsTransactionsAndScriptsIfItHasAPort) {
   ASSERT_TRUE(node(0).Set("k", "5", {.database = 2}).ok());
   EXPECT_EQ(client("exec"), "*-1\r\n");
 
+  for (const char* line :
+       {"watch gone", "set gone v", "del gone", "multi", "incr k"})
+    client(line);
+  EXPECT_EQ(client("exec"), "*-1\r\n");
+
 #ifdef VIGIL_HAS_LUA
   const std::string sha(BulkOf(
       client.Call({"script", "load", "#!lua\nreturn redis.call('dbsize')"})));

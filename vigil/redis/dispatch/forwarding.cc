@@ -18,6 +18,9 @@ constexpr std::string_view kForwardingProcedure = "__vigil__:redis-1";
 // The code with which the procedure returns Context::Effects::abort_error.
 constexpr absl::StatusCode kUndoneCode = absl::StatusCode::kOutOfRange;
 
+// The master refuses it, and with its answer the replica catches up for the next attempt.
+constexpr uint64_t kNoSuchVersion = UINT64_MAX;
+
 struct ForwardedJob {
   int database = 0;
   bool resp3 = false;
@@ -48,7 +51,8 @@ uint64_t VersionIn(Transaction& data, const KeyName& key) {
   return info ? info->version : 0;
 }
 
-// Returns a point of the log at which the keys had these versions; nullopt: one has changed.
+// Returns a point of the log at which the keys had these versions; nullopt: this node
+// cannot read its data.
 std::optional<ReadPoint> AddWatched(Job& job, ForwardedJob& request) {
   const std::vector<WatchedKey>& watched = job.queue.watched();
   if (watched.empty()) return ReadPoint{};
@@ -58,10 +62,10 @@ std::optional<ReadPoint> AddWatched(Job& job, ForwardedJob& request) {
       Freshness::Local(), [] {}, absl::ZeroDuration());
   const auto add = [&](Transaction& data) {
     for (const WatchedKey& each : watched) {
-      if (data.Changed(each)) return absl::AbortedError("");
       const KeyName key = each.key();
-      request.watched.emplace_back(key.name, key.database,
-                                   VersionIn(data, key));
+      request.watched.emplace_back(
+          key.name, key.database,
+          data.Changed(each) ? kNoSuchVersion : VersionIn(data, key));
     }
     return absl::OkStatus();
   };
