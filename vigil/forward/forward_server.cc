@@ -1,11 +1,19 @@
 #include "vigil/forward/forward_server.h"
 
+#include <algorithm>
 #include <optional>
 #include <utility>
 
 #include "absl/status/status.h"
 
 namespace vigil {
+namespace {
+
+// If its Ack takes longer, the sender of a pop is told the element, and asks again. So it
+// can deliver the element even if it closes, or never hears from a master again.
+constexpr absl::Duration kPopUntoldMax = absl::Milliseconds(250);
+
+}  // namespace
 
 ForwardServer::ForwardServer(engine::Engine& engine,
                              replication::Replicator& replicator,
@@ -25,7 +33,7 @@ void ForwardServer::Serve(const ForwardRequest& request, Answer answer) {
                    .status = std::move(permit)});
   }
   ForwardedAttempt attempt;
-  const std::optional<Written> written =
+  std::optional<Written> written =
       attempt.Apply(request, writer_, clock_.Wall(), [&] {
         MutexLock lock(mu_);
         return sessions_.Register(request.session, request.slot, clock_.Mono());
@@ -34,6 +42,9 @@ void ForwardServer::Serve(const ForwardRequest& request, Answer answer) {
   if (!written)
     return acks_.AnswerWith(std::move(answer), std::move(attempt.reply));
   replicator_.ReplicateNow();  // the sender waits until its node has the write
+  if (attempt.reply.popped && !attempt.reply.duplicate)
+    written->deadline =
+        std::min(written->deadline, clock_.Mono() + kPopUntoldMax);
   acks_.Await(written->ack, written->deadline,
               [attempt = std::move(attempt), answer = std::move(answer)](
                   const absl::StatusOr<Receipt>& receipt) mutable {

@@ -79,6 +79,31 @@ TEST(Client, ReadsAndWritesAsANodeDoes) {
   EXPECT_TRUE(absl::IsAborted(client->Scan({}, restart)));
 }
 
+TEST(Client, CallsProceduresAndGetsAPopThatMissesItsAck) {
+  LiveGroup group(3, [](Options& o) {
+    o.sentinel.down_after = absl::Seconds(10);
+    o.close_timeout = absl::Seconds(1);
+  });
+  const auto client = ClientAt(AddressOfNode(group, group.master_index()));
+  const Procedure push = [](Transaction& t, auto keys, std::string_view job) {
+    return std::to_string(t.List(keys[0]).PushBack(job)->value);
+  };
+  const auto registered = group.master().RegisterProcedure("push", push);
+  EXPECT_TRUE(absl::IsAlreadyExists(
+      group.master().RegisterProcedure("push", push).status()));
+  EXPECT_EQ(client->Call("push", {"q"}, "job", {.timeout = kClientPatience})
+                .value()
+                .value,
+            "1");
+
+  group.Close((group.master_index() + 1) % 3);
+  const auto popped = client->List("q").PopFront(
+      {.ack = Ack::Replicas(2), .timeout = absl::Milliseconds(20)});
+  ASSERT_TRUE(popped.ok()) << popped.status();
+  EXPECT_EQ(popped->value, "job");
+  EXPECT_NE(popped->receipt.reached, Ack::Replicas(2));
+}
+
 TEST(Client, FollowsAFailoverAndAppliesEachWriteOnce) {
   LiveGroup group(3);
   const size_t first = group.master_index();

@@ -212,6 +212,16 @@ TEST_F(Pops, DeliverWhenTheNodeCloses) {
   ExpectUnconfirmed(job_.Get());
 }
 
+TEST_F(Pops, DeliverWhenTheNodeClosesThatHasForwardedThem) {
+  Push("job");
+  group_.Separate();
+  ASSERT_TRUE(BeginPop(1, Ack::kQuorum, absl::Hours(1)).accepted());
+  ASSERT_TRUE(group_.Eventually(
+      [&] { return nodes_[1]->forwarder().counters().retried > 0; }));
+  nodes_[1].reset();
+  ExpectUnconfirmed(job_.Get());
+}
+
 TEST_F(Pops, ThatAreForwardedOutlastCancel) {
   Push("job");
   net_.HoldAnswers(true);
