@@ -109,17 +109,20 @@ absl::Status Batch::Add(const Mutation& mutation, Lookup lookup, WallTime now,
   const bool stays = mutation.kind == Mutation::Kind::kExpire &&
                      *effect.type != RecordType::kDelete;
   const ValueType type = stays ? present.type : ValueType::kString;
-  if (!stays) Orphan(mutation.database, present);
+
   if (*effect.type == RecordType::kPatch) {
     PutPatch(mutation, present, effect);
   } else {
-    Put({.database = mutation.database,
-         .key = std::string(mutation.key),
-         .exists = *effect.type == RecordType::kSet,
-         .value = effect.built.empty() ? std::string(effect.value)
-                                       : std::move(effect.built),
-         .expires_at = effect.expires_at,
-         .type = type});
+    // First, because the value may be that of another change, which an orphan moves.
+    Change change{.database = mutation.database,
+                  .key = std::string(mutation.key),
+                  .exists = *effect.type == RecordType::kSet,
+                  .value = effect.built.empty() ? std::string(effect.value)
+                                                : std::move(effect.built),
+                  .expires_at = effect.expires_at,
+                  .type = type};
+    if (!stays) Orphan(mutation.database, present);
+    Put(std::move(change));
   }
   if (type != ValueType::kString)
     Report(*Find(mutation.database, mutation.key),

@@ -5,6 +5,7 @@
 
 #include "tests/vigil/collections/private_store.h"
 #include "vigil/hash.h"
+#include "vigil/key.h"
 #include "vigil/sorted_set.h"
 #include "vigil/stream.h"
 
@@ -26,6 +27,20 @@ TEST_F(Handles, ALargeCollectionMovesWithItsKey) {
               std::string(i % 700, 'x'));
   EXPECT_EQ(*node_->Hash("a").Get("1"), std::nullopt);
   EXPECT_EQ(*node_->KeyCount(), 1u);
+}
+
+TEST_F(Handles, AStringOfTheSameTransactionIsCopiedOverALargeCollection) {
+  for (int other_writes = 0; other_writes < 10; ++other_writes) {
+    ASSERT_TRUE(node_->Delete("to").ok() &&
+                node_->Hash("to").Set("f", std::string(600, 'v')).ok());
+    const auto body = [&](Transaction& t) {
+      for (int i = 0; i <= other_writes; ++i)
+        t.Set(std::to_string(i), "hello").IgnoreError();
+      return t.Key("0").CopyTo("to", {.replace = true}).status();
+    };
+    ASSERT_TRUE(node_->Update({}, body, {.all_keys = true}).ok());
+    EXPECT_EQ(node_->Get("to")->data, "hello");
+  }
 }
 
 TEST_F(Handles, AKeyOfAnotherTypeIsRefused) {
