@@ -85,49 +85,32 @@ const Cell* SamplingEvictor::Victim(const Table& table) {
   const Cell* worst = nullptr;
   double badness = 0;
   size_t seen = 0;
+  const auto rank = [&](const Cell& cell) {
+    if (IsHidden(cell.database())) return true;
+    const double bad = Rank(cell);
+    if (worst == nullptr || bad > badness) {
+      worst = &cell;
+      badness = bad;
+    }
+    ++seen;
+    return true;
+  };
   for (int tries = 0; seen < kSamples && tries < kSampledSegmentsMax; ++tries) {
-    uint64_t position = random_.Uniform(Table::kPositionEnd);
+    const uint64_t position = random_.Uniform(Table::kPositionEnd);
     table.Sample(position, random_.Next(), kSamples - seen, volatile_only_,
-                 [&](const Cell& cell) {
-                   if (IsHidden(cell.database())) return;
-                   const double bad = Rank(cell);
-                   if (worst == nullptr || bad > badness) {
-                     worst = &cell;
-                     badness = bad;
-                   }
-                   ++seen;
-                 });
+                 rank);
   }
-  if (worst != nullptr) return worst;
-  return volatile_only_ ? FirstThatExpires(table) : FirstKey(table);
-}
-
-// For when the samples had only pages. The keys are few then.
-const Cell* SamplingEvictor::FirstKey(const Table& table) {
-  const Cell* worst = nullptr;
-  for (uint64_t at = 0; at < Table::kPositionEnd && worst == nullptr;) {
-    const_cast<Table&>(table).Step(at).ForEach([&](const Cell& cell) {
-      if (!IsHidden(cell.database()) &&
-          (worst == nullptr || Rank(cell) > Rank(*worst)))
-        worst = &cell;
-    });
+  // The candidates are rare among pages, or among keys that do not expire. One that was
+  // found by chance must not lose for want of rivals.
+  for (uint64_t at = 0; seen < kSamples && at < Table::kPositionEnd;) {
+    Table::Group group = const_cast<Table&>(table).Step(at);
+    if (!volatile_only_) {
+      group.ForEach(rank);
+    } else if (group.summary().earliest_expiry_ms != INT64_MAX) {
+      group.ForEachExpiring(rank);
+    }
   }
   return worst;
-}
-
-// For when so few keys expire that the samples had none: the summaries of the
-// segments tell which segments have some.
-const Cell* SamplingEvictor::FirstThatExpires(const Table& table) {
-  const Cell* found = nullptr;
-  for (uint64_t at = 0; at < Table::kPositionEnd && found == nullptr;) {
-    Table::Group group = const_cast<Table&>(table).Step(at);
-    if (group.summary().earliest_expiry_ms == INT64_MAX) continue;
-    group.ForEachExpiring([&](const Cell& cell) {
-      if (!IsHidden(cell.database())) found = &cell;
-      return found == nullptr;
-    });
-  }
-  return found;
 }
 
 }  // namespace vigil::engine

@@ -29,8 +29,6 @@ class SamplingEvictor final : public Evictor {
 
  private:
   // A key that expires at some time; nullptr if there is none.
-  static const Cell* FirstThatExpires(const Table& table);
-  const Cell* FirstKey(const Table& table);
   uint32_t DecayedCounter(const Cell& cell) const;
   // What LRU keeps: the tick, and below it whether the key was used again. A
   // small cache can be replaced within one tick.

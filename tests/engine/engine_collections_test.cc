@@ -108,6 +108,22 @@ TEST_F(EngineCollections,
   }
 }
 
+TEST_F(EngineCollections,
+       AHotCollectionOutlastsColdKeysThatAreRareAmongItsPages) {
+  options_.shards = 1;
+  options_.page_bytes_max = 64;
+  options_.max_memory = 1 << 20;
+  options_.eviction = EvictionPolicy::kAllkeysLfu;
+  options_.background = false;
+  OpenMasterInMemory();
+  for (int i = 0; i < 50; ++i) ASSERT_TRUE(Fill("hot", 100, 20).ok());
+  for (int i = 0; i < 1000; ++i) engine_->Touch("hot");
+  for (int i = 0; i < 100; ++i)
+    Set(std::to_string(i), std::string(80'000, 'v'));
+  EXPECT_GT(engine_->status().evicted_keys, 80u);
+  EXPECT_TRUE(engine_->Exists("hot"));
+}
+
 TEST_F(EngineCollections, AtMaxMemoryADeletionMakesRoomAtOnce) {
   options_.max_memory = 1 << 20;
   options_.background = false;
