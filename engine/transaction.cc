@@ -376,11 +376,14 @@ absl::StatusOr<MutationResult> Transaction::Run(const Mutation& mutation,
   const size_t bytes_max =
       writes ? context_.limits.batch_bytes_max() : HeldBytesMax();
   MutationResult result;
+  const int64_t grown = batch_.tree_growth();
   const absl::Status ran = Invocation::Run(
       call, {*this, batch_, context_.limits, seed, bytes_max}, result);
   if (absl::Status s = CheckSize(); !s.ok()) return s;
   if (!ran.ok()) return ran;
   popped_ |= result.popped;
+  if (call.rule->has(Rule::kDrains) && batch_.tree_growth() > grown)
+    drain_bytes_ += static_cast<size_t>(batch_.tree_growth() - grown);
   if (result.applied) {
     Mutation seeded = mutation;
     seeded.offset = seed;
@@ -493,9 +496,11 @@ void Transaction::Discard() {
 
 // Flushed keys still take their memory, until they are overwritten or erased.
 MemoryNeed Transaction::Need() {
-  return batch_.Need([&](uint8_t physical, std::string_view key) {
+  MemoryNeed need = batch_.Need([&](uint8_t physical, std::string_view key) {
     return StateOf(Locate(physical, key).cell);
   });
+  need.before += drain_bytes_;
+  return need;
 }
 
 // The mapping comes first, so that a change stream reports the rest under the

@@ -169,6 +169,7 @@ class Transaction final : private Store {
   WallTime now_;
   WallTime replayed_at_;
   bool popped_ = false;
+  size_t drain_bytes_ = 0;  // what Rule::kDrains have added
   absl::Status status_;
   Batch batch_;
   std::bitset<kDatabasesMax> flushed_;  // by physical number

@@ -71,7 +71,7 @@ struct ElementChange {
   enum class Kind {
     kCreated,  // the key is an empty collection now, whatever it was before
     // Its elements are not told: read them. It was stored, copied or renamed (from the key
-    // `name`), or one call has changed megabytes of it.
+    // `name`), or one record has changed megabytes of collections.
     kReplaced,
     kKeyExpiry,  // only the expiry of the key has changed
     // Hash: the field `name` has the value, and does not expire. Set: `name` is a member.

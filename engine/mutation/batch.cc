@@ -301,6 +301,12 @@ void Batch::PutPatch(const Mutation& mutation, const KeyState& present,
   Put(std::move(change));
 }
 
+int64_t Batch::tree_growth() const {
+  const size_t overhead =
+      MemoryNeed::Of({}, kCollectionIdBytes + kVarintBytesMax);
+  return tree_growth_ + static_cast<int64_t>(changes_.size() * overhead);
+}
+
 bool Batch::adds() const {
   return !messages_.empty() || tree_growth_ > 0 ||
          std::ranges::any_of(changes_, [](const Change& change) {

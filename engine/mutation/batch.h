@@ -121,6 +121,9 @@ class Batch {
   }
   // False: it only removes data, which is the way out of a volume that they have filled.
   bool adds() const;
+  // At least what Need() counts as growth for the heads and pages so far.
+  int64_t tree_growth() const;
+  size_t report_bytes() const { return reports_.size(); }
   // The kElement effects, the changes, and the messages.
   void ForEachEffect(absl::FunctionRef<void(const RecordView&)> visit) const;
   // The memory of all keys that the batch changes. `lookup` shows them as they

@@ -44,6 +44,7 @@ class TupleWriter {
   }
   void End() { Add(false); }
 
+  size_t size() const { return out_.size(); }
   // Nothing more is written, and the tuple must be discarded.
   bool full() const { return out_.size() > bytes_max_; }
 

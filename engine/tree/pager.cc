@@ -2,6 +2,7 @@
 
 #include <vector>
 
+#include "engine/base/reason.h"
 #include "engine/tree/page.h"
 
 namespace vigil::engine {
@@ -51,6 +52,12 @@ void Pager::Write(uint64_t number, std::string page) {
 }
 
 uint64_t Pager::Add(std::string page) {
+  if (new_pages_left_-- == 0) {
+    Fail(WithReason(
+        Reason::kTooLarge,
+        absl::InvalidArgumentError(
+            "the new elements do not fit into a batch; nothing was applied")));
+  }
   dirty_[head.next_page].bytes = std::move(page);
   return head.next_page++;
 }

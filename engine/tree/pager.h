@@ -26,12 +26,14 @@ class Pager {
   using Lookup = std::function<std::string_view(std::string_view key)>;
 
   // `page_bytes_max`: larger pages are split. `new_salt`: random, for a head that needs one.
+  // It fails once its new pages are far beyond `record_bytes_max`.
   Pager(const Head& stored, Lookup lookup, size_t page_bytes_max,
-        uint64_t new_salt)
+        uint64_t new_salt, size_t record_bytes_max = SIZE_MAX)
       : head(stored),
         lookup_(std::move(lookup)),
         page_bytes_max_(page_bytes_max),
-        new_salt_(new_salt | 1) {}
+        new_salt_(new_salt | 1),
+        new_pages_left_(record_bytes_max / (page_bytes_max / 8)) {}
 
   // Its leaves are out of date until Finish(). Read them as the pages 1 and 2.
   Head head;
@@ -68,6 +70,7 @@ class Pager {
   const Lookup lookup_;
   const size_t page_bytes_max_;
   const uint64_t new_salt_;
+  size_t new_pages_left_;
   std::map<uint64_t, DirtyPage> dirty_;
   absl::Status status_;
 };

@@ -205,6 +205,7 @@ void Tree::EraseRange(uint64_t begin, uint64_t end) {
 }
 
 void Tree::Store(Position& at, std::string_view key, std::string_view value) {
+  if (!pager_.status().ok()) return;
   if (!at.found() && size() >= kElementsMax)
     return pager_.Fail(absl::OutOfRangeError(
         "a collection holds at most 4294967295 elements"));

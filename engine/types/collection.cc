@@ -18,7 +18,7 @@ Collection::Collection(Store& store, const Origin& origin,
           [this](std::string_view key) {
             return store_.Find(PageDatabaseOf(origin_.database), key).value;
           },
-          limits.page_bytes_max, random),
+          limits.page_bytes_max, random, limits.batch_bytes_max()),
       stored_due_(due()),
       report_bytes_max_(origin.replaces ? 0 : limits.batch_bytes_max() / 3) {}
 
@@ -74,7 +74,8 @@ bool Collection::SaveTo(Batch& batch) {
                      .value = std::move(sealed_),
                      .expires_at = expires_at_,
                      .type = type()};
-  if (report_bytes_max_ == 0) {
+  if (batch.report_bytes() + reports_.size() >= report_bytes_max_) {
+    reports_.clear();
     batch.Report(head, ElementChange::Kind::kReplaced);
   } else if (!existed_) {
     batch.Report(head, ElementChange::Kind::kCreated);

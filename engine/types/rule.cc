@@ -51,7 +51,9 @@ absl::StatusOr<RuleCall> RuleCall::Of(const Mutation& mutation,
   const auto found = rules.find(in.String());
   if (found == rules.end())
     return absl::InvalidArgumentError("this node does not know this operation");
-  RuleCall call{found->second, {{mutation.key, mutation.database}}};
+  RuleCall call;
+  call.rule = found->second;
+  call.keys.push_back({mutation.key, mutation.database});
   while (in.More()) {
     const std::string_view key = in.String();
     const int64_t database = in.Integer();

@@ -31,6 +31,8 @@ struct Rule {
     // the result must reach the caller.
     kPops = 2 | kWrites,
     kAnyKey = 4,  // it uses keys that it was not given, so all are locked
+    // What it adds is not refused at max_memory: a full stream could never be drained.
+    kDrains = 8,
     kAwaitsFirstKey = 16,  // a caller that waits does not mind the other keys
     kQueueByArgument =
         32,  // its first argument, a string, ends the name of its queue

@@ -43,6 +43,38 @@ TEST_F(Handles, AStringOfTheSameTransactionIsCopiedOverALargeCollection) {
   }
 }
 
+TEST_F(Handles, AStreamThatFillsTheMemoryAndManyRecordsCanBeDrained) {
+  Options options;
+  options.max_memory = 2 << 20;
+  options.eviction = Eviction::kNoEviction;
+  options.value_bytes_max = 100'000;
+  const auto node = Node::Open(options).value();
+  const auto workers = node->Stream("s").Group("g");
+  ASSERT_TRUE(workers.Create().ok());
+  size_t unread = 0;
+  for (const size_t bytes : {10'000, 100}) {
+    while (node->Stream("s").Add({{"f", std::string(bytes, 'v')}}).ok())
+      ++unread;
+  }
+  while (unread > 0) {
+    const auto read = workers.Read("c");
+    ASSERT_TRUE(read.ok() && !read->value.empty()) << read.status();
+    unread -= read->value.size();
+  }
+}
+
+TEST_F(Handles, ReportsLeaveMostOfARecordToTheData) {
+  const auto body = [](Transaction& t) {
+    absl::Status status;
+    for (int i = 0; i < 10; ++i)
+      status.Update(t.Hash("h")
+                        .Set(std::to_string(i), std::string(1'000'000, 'v'))
+                        .status());
+    return status;
+  };
+  EXPECT_TRUE(node_->Update({"h"}, body).ok());
+}
+
 TEST_F(Handles, AKeyOfAnotherTypeIsRefused) {
   ASSERT_TRUE(node_->Set("string", "1").ok());
   ASSERT_TRUE(node_->Hash("hash").SetMany({{"a", "1"}}).ok());
