@@ -29,7 +29,9 @@ class TransactionBody {
   }
 
   RunResult Failure(const absl::Status& status, const Plan& plan) const {
-    if (context_.effects.popped && context_.effects.abort_error.empty()) {
+    // Without a receipt the pop may be only a replica's proposal.
+    if (context_.effects.popped && context_.effects.abort_error.empty() &&
+        ReceiptOf(status)) {
       if (RunResult kept = RunResult::PoppedBefore(status, plan);
           kept.error.empty())
         return kept;
