@@ -10,6 +10,8 @@
 #include "absl/strings/string_view.h"
 #include "engine/base/durable_file.h"
 #include "engine/record/databases.h"
+#include "engine/record/element_change.h"
+#include "engine/record/patch.h"
 #include "engine/record/record.h"
 
 namespace vigil::replication {
@@ -219,7 +221,17 @@ absl::StatusOr<DroppedFiles::Losses> DroppedFiles::FindLosses(
     ForEachEffect(each.record, [&](const engine::RecordView& effect) {
       if (!IsWrite(effect)) return;
       ++losses.writes;
-      losses.bytes += effect.key.size() + effect.value.size();
+      losses.bytes += effect.key.size();
+      if (effect.type == engine::RecordType::kElement) {
+        const auto change = engine::ElementChange::Decode(effect.value);
+        losses.bytes += change.name.size() + change.value.size();
+      } else if (effect.type == engine::RecordType::kPatch) {
+        engine::Patch(effect.value).ForEachEdit([&](const auto& edit) {
+          losses.bytes += edit.bytes.size();
+        });
+      } else {
+        losses.bytes += effect.value.size();
+      }
     });
   });
   if (!read.ok()) return read;
