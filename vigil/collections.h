@@ -41,7 +41,7 @@ class Collections {
   HyperLogLogHandle<Target> HyperLogLog(const KeyName& key) {
     return {self(), key};
   }
-  // For what works on several types: to copy, to move and to sort.
+  // To copy, move or sort a key of any type; and the rarer commands of strings.
   KeyHandle<Target> Key(const KeyName& key) { return {self(), key}; }
 
  protected:

@@ -334,7 +334,7 @@ struct Options {
 
   // The number of databases. It must be the same on all nodes, like the next
   // two options: nodes that differ in one of them refuse each other. Range: 1
-  // to 128.
+  // to 127.
   int databases = 16;
 
   // The longest key and the longest value accepted. They bound the requests

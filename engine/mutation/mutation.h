@@ -34,7 +34,7 @@ struct Mutation {
     kDelete,
     kExpire,          // at expires_at, zero: never; in the past: delete
     kIncrement,       // by `delta`
-    kIncrementFloat,  // by `delta_float`
+    kIncrementFloat,  // by `value`, as text; if that is empty, by `delta_float`
     kAppend,          // `value` at the end
     kSetRange,        // `value` from `offset` on; zero bytes fill a gap
     kRename,          // to the key `value`; the conditions are on that key
