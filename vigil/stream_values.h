@@ -83,10 +83,9 @@ struct ConsumerGroupInfo {
   std::string name = {};
   uint64_t consumers = 0;
   uint64_t pending = 0;
-  // How many of all entries ever added it has passed, and has still before it. They may be
-  // unknown after a Remove or a Seek.
+  // How many of all entries ever added it has passed; may be unknown after a Remove or a Seek.
   std::optional<int64_t> entries_read = {};
-  std::optional<int64_t> lag = {};
+  uint64_t lag = 0;  // the entries that are still to be delivered
   StreamId last_delivered_id = {};
   StreamId first_pending_id = {};
   StreamId last_pending_id = {};

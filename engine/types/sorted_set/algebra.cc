@@ -135,6 +135,8 @@ void SortedSetCombine(Invocation& op) {
 
 // combination of the other keys ─▶ the size of the first key
 void SortedSetStoreCombined(Invocation& op) {
+  if (op.key_count() == 1)
+    return op.Fail(absl::InvalidArgumentError("at least one source is needed"));
   SortedSet result = SortedSet::Replace(op);
   for (const SortedSet::Entry& entry : ScoredCombination(op, 1).Sorted())
     result.Put(entry);

@@ -75,13 +75,11 @@ void ConsumerGroup::Advance(EntryId id) {
   last_id = id;
 }
 
-std::optional<uint64_t> ConsumerGroup::Lag() const {
-  if (stream_.entries_added == 0) return 0;
-  const std::optional<uint64_t> read =
-      entries_read && !stream_.HasGapFrom(last_id) ? entries_read
-                                                   : stream_.AddedUpTo(last_id);
-  if (!read) return std::nullopt;
-  return stream_.entries_added - *read;
+// By rank. Redis 7.0 goes by entries_read, and is wrong after XTRIM and XDEL.
+uint64_t ConsumerGroup::Lag() const {
+  if (last_id >= stream_.last_id) return 0;
+  return stream_.entries().size() -
+         stream_.entries().LowerBound(last_id.KeyAfter());
 }
 
 // --- Consumers

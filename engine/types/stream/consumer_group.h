@@ -57,8 +57,8 @@ class ConsumerGroup {
 
   // Moves the position to the next entry, which is `id`.
   void Advance(EntryId id);
-  // How many entries are still to be delivered, if that is known.
-  std::optional<uint64_t> Lag() const;
+  // How many entries are still to be delivered.
+  uint64_t Lag() const;
 
   uint64_t CountConsumers() const;
   std::optional<Consumer> FindConsumer(std::string_view name) const;

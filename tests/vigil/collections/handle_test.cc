@@ -63,6 +63,27 @@ TEST_F(Handles, AStreamThatFillsTheMemoryAndManyRecordsCanBeDrained) {
   }
 }
 
+TEST_F(Handles, TheLagOfAGroupIsExactAfterATrimAndARemoval) {
+  const auto stream = node_->Stream("s");
+  ASSERT_TRUE(stream.Group("g").Create().ok());
+  for (uint64_t ms = 1; ms <= 6; ++ms)
+    ASSERT_TRUE(stream.Add({{"f", "v"}}, {.id = StreamId{ms}}).ok());
+  ASSERT_TRUE(stream.Group("g").Read("c", {.count = 1}).ok());
+  EXPECT_EQ(stream.Group("g").Info()->lag, 5u);
+  ASSERT_TRUE(stream.Trim({.size_max = 3}).ok() &&
+              stream.Remove({StreamId{5}}).ok());
+  EXPECT_EQ(stream.Group("g").Info()->lag, 2u);
+  ASSERT_TRUE(stream.Group("g").Read("c").ok());
+  EXPECT_EQ(stream.Group("g").Info()->lag, 0u);
+}
+
+TEST_F(Handles, AStoreWithoutSourcesIsRefused) {
+  ASSERT_TRUE(node_->SortedSet("z").Add("a", 1).ok());
+  EXPECT_TRUE(
+      absl::IsInvalidArgument(node_->SortedSet("z").StoreUnion({}).status()));
+  EXPECT_EQ(*node_->SortedSet("z").Size(), 1u);
+}
+
 TEST_F(Handles, ReportsLeaveMostOfARecordToTheData) {
   const auto body = [](Transaction& t) {
     absl::Status status;
