@@ -96,7 +96,7 @@ absl::Status GrpcServer::Listen(const std::string& address,
   // No node compresses its requests. gRPC would inflate a stranger's message to
   // any size before a handler could refuse the caller.
   builder.AddChannelArgument(GRPC_ARG_ENABLE_PER_MESSAGE_DECOMPRESSION, 0);
-  builder.SetMaxSendMessageSize(static_cast<int>(message_bytes_max));
+
   credentials_ = MakeServerCredentials(credentials);
   Acceptor::Take take = AddIntake(builder, credentials_);
   if (!loop_->StartServer(services))

@@ -71,6 +71,14 @@ TEST(NodeWaiting, AClientReadsWhileMoreOfItsThreadsWaitThanAConnectionCarries) {
   for (auto& job : jobs) EXPECT_EQ(job.get(), "job");
 }
 
+TEST(NodeClientReads, MayBeLargerThanAnyValue) {
+  LiveGroup group(1, [](Options& o) { o.value_bytes_max = 1 << 20; });
+  for (int i = 0; i < 8; ++i)
+    ASSERT_TRUE(
+        group.master().List("l").PushBack(std::string(1 << 20, 'v')).ok());
+  EXPECT_EQ(ClientOfGroup(group)->List("l").Range().value().size(), 8u);
+}
+
 TEST(NodeWaiting, AClientFollowsAStream) {
   LiveGroup group(1);
   const auto client = ClientOfGroup(group);
