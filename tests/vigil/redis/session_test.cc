@@ -10,6 +10,7 @@
 #include "tests/support/temp_dir.h"
 #include "tests/vigil/redis/test_client.h"
 #include "vigil/redis/dispatch/call.h"
+#include "vigil/redis/dispatch/runner.h"
 
 namespace vigil::redis {
 namespace {
@@ -222,9 +223,13 @@ TEST_F(RedisSession, HalfACommandAndSilenceEndsAtTheIdleTimeout) {
   EXPECT_EQ(client_.Next(), "closed");
 }
 
-TEST_F(RedisSession, ACommandOfAMissingTypeSaysSo) {
-  EXPECT_EQ(client_("HSET a b c"),
-            "-ERR unknown command 'HSET': Vigil has no hashes yet\r\n");
+TEST(RedisRunner, APopThatTheMasterHasNotConfirmedIsNotDelivered) {
+  Plan one_pop;
+  one_pop.writes = 1;
+  EXPECT_EQ(
+      RunResult::PoppedBefore(absl::DeadlineExceededError("no answer"), one_pop)
+          .error,
+      "TIMEOUT no answer");
 }
 
 TEST_F(RedisSession, ASubscriberGetsWhatIsPublishedFromThenOnInItsProtocol) {

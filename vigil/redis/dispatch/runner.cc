@@ -29,9 +29,7 @@ class TransactionBody {
   }
 
   RunResult Failure(const absl::Status& status, const Plan& plan) const {
-    // Without a receipt the pop may be only a replica's proposal.
-    if (context_.effects.popped && context_.effects.abort_error.empty() &&
-        ReceiptOf(status)) {
+    if (context_.effects.popped && context_.effects.abort_error.empty()) {
       if (RunResult kept = RunResult::PoppedBefore(status, plan);
           kept.error.empty())
         return kept;
@@ -81,8 +79,9 @@ RunResult RunResult::PoppedBefore(const absl::Status& status,
                                   const Plan& plan) {
   const std::optional<Receipt> receipt = ReceiptOf(status);
   const bool alone = plan.has_one_write();
-  if (RunResult failed = Failed(status);
-      !failed.outcome_unknown || !(alone || receipt))
+  // Without a word from the master, the pop may be only a replica's proposal.
+  const bool delivers = receipt || (alone && PoppedResultOf(status));
+  if (RunResult failed = Failed(status); !failed.outcome_unknown || !delivers)
     return failed;
   return {.applied = {.receipt = receipt.value_or(Receipt{}),
                       .changed = receipt.has_value(),
