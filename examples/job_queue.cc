@@ -10,6 +10,9 @@
 // Until no job has come for a second.
 absl::Status Work(vigil::Node& node, const std::string& name) {
   const std::string mine = "active:" + name;
+  // A node that has just started may not have its own last move yet.
+  auto fresh = node.Read(vigil::Freshness::Linearizable(), [] {});
+  if (!fresh.ok()) return fresh.status();
   for (;;) {
     auto job = node.List(mine).Get(0);
     if (!job.ok()) return job.status();
