@@ -55,11 +55,11 @@ bool ScalarsAlike(Comparison::Rule rule, const std::string& ours,
 
 bool AlikeAt(const Path& path, const Comparison& how, const std::string& ours,
              const std::string& theirs) {
-  if (ours == theirs) return true;
-  if (ours[0] != theirs[0] || ours[0] == '-') return false;
   for (const Words& mask : how.masks) {
     if (ours[0] == ':' && EndsWith(path, mask)) return true;
   }
+  if (ours == theirs) return true;
+  if (ours[0] != theirs[0] || ours[0] == '-') return false;
   if ((ours[1] == '-') != (theirs[1] == '-') && ours[0] != ',') return false;
   if (how.rule == Comparison::kType || how.rule == Comparison::kCursor)
     return true;
