@@ -46,7 +46,7 @@ class Tree {
   std::optional<std::string_view> Find(std::string_view key) const;
   // True: it is new. To put what is there already is no change.
   bool Put(std::string_view key, std::string_view value = {});
-  bool Erase(std::string_view key);       // true: it was there
+  bool Erase(std::string_view key);  // true: it was there
   // The number of smaller keys. REQUIRES: TreeOrder::kKey.
   uint64_t LowerBound(std::string_view key) const;
   // Put, without the search. REQUIRES: TreeOrder::kKey; `key` is above all others.

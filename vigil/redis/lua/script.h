@@ -18,7 +18,7 @@ struct Script {
   std::string body;  // with an empty line in place of the shebang
   bool has_shebang = false;
   bool allow_oom = false;
-  bool no_writes = false;  // Redis' other flags have no effect here
+  bool no_writes = false;    // Redis' other flags have no effect here
   std::string shebang = {};  // followed by `body`, it is the source
 };
 

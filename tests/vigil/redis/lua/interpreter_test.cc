@@ -334,10 +334,11 @@ TEST_F(InterpreterTest, NothingLeadsToTheSystem) {
   EXPECT_EQ(Run("local names = {} for name in pairs(_G) do "
                 "names[#names + 1] = name end "
                 "table.sort(names) return {ok = table.concat(names, ' ')}"),
-            "+ARGV KEYS _G _VERSION assert bit cjson collectgarbage coroutine "
+            "+ARGV KEYS _G _VERSION assert bit cjson cmsgpack collectgarbage "
+            "coroutine "
             "error gcinfo getmetatable ipairs load loadstring math next pairs "
             "pcall rawequal rawget rawset redis select setmetatable string "
-            "table tonumber tostring type unpack xpcall\r\n");
+            "struct table tonumber tostring type unpack xpcall\r\n");
 }
 
 TEST_F(InterpreterTest, GlobalsAndLibrariesCannotBeChanged) {
