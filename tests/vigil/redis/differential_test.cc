@@ -58,13 +58,15 @@ class Differential : public testing::Test {
   }
   void Serve(Node& node) {
     server_.reset();
-    server_ = RedisServer::Start(node, {.port = std::nullopt,
-                                        .unix_socket = sockets_.ours,
-                                        .threads = 2,
-                                        .write_timeout = absl::Minutes(1),
-                                        .forward_writes = group_ != nullptr,
-                                        .notify_keyspace_events = kEvents})
-                  .value();
+    server_ =
+        RedisServer::Start(node, {.port = std::nullopt,
+                                  .unix_socket = sockets_.ours,
+                                  .threads = 2,
+                                  .write_timeout = absl::Minutes(1),
+                                  .forward_writes = group_ != nullptr,
+                                  .notify_keyspace_events = kEvents,
+                                  .script_time_limit = absl::ZeroDuration()})
+            .value();
   }
   ClientPair Connect() { return ClientPair(sockets_, forms_); }
 
@@ -131,7 +133,9 @@ TEST_P(RandomCommands, ThroughAReplicaAndOnEveryNode) {
   serve_when_level(forwarding);
   {
     const auto masters = RedisServer::Start(
-        group_->master(), {.port = 0, .notify_keyspace_events = kEvents});
+        group_->master(), {.port = 0,
+                           .notify_keyspace_events = kEvents,
+                           .script_time_limit = absl::ZeroDuration()});
     ASSERT_TRUE(AgreeFor(1, Round::Start::kFilled));
   }
   // Now the replica runs the commands. In a transaction that writes, these need the master.
@@ -221,6 +225,8 @@ TEST_F(Differential, ConversationsAreTheSameUntilTheConnectionCloses) {
         "01;object encoding t;"
         "zadd y 1 aa;object encoding y;zadd y 1 b;object encoding y;zadd z 1 "
         "aaa;object encoding z",
+        "set e v exat 8000000000;expireat e 8000000000;expireat e 8000000000 "
+        "gt;expireat e 8000000000 lt",
         "pfadd p a;append p hello;pfcount p;pfmerge q p;setrange p 4 x;pfadd p",
         "ping;*1\r\n$x", "ping;*1\r\nx", "*x", "echo \"a", "*0\r\n*-1;;ping"}) {
     SCOPED_TRACE(lines);
