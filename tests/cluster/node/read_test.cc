@@ -139,7 +139,7 @@ TEST_F(NodeRead, ScanByPrefixPatternAndCount) {
                                 ValueType::kSortedSet, ValueType::kHash}) {
     EXPECT_TRUE(all({.type = other}).empty());
   }
-  for (const int unknown : {-1, 5, 99}) {
+  for (const int unknown : {-1, 6, 99}) {
     EXPECT_EQ(
         StatusName(node().Scan({.type = static_cast<ValueType>(unknown)})),
         "INVALID_ARGUMENT");
