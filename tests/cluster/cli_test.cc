@@ -45,7 +45,7 @@ TEST_F(Cli, PrintsEveryTypeToItsEnd) {
   Node& node = group.master();
   constexpr int kElements = 1500;  // more than one step
   for (int i = 1; i <= kElements; ++i) {
-    const std::string name = absl::StrCat("e", i);
+    const std::string name = absl::StrCat("#", i);
     ASSERT_TRUE(
         node.Hash("hash").Set(name, "v").ok() &&
         node.List("list").PushBack(name).ok() &&
@@ -55,14 +55,14 @@ TEST_F(Cli, PrintsEveryTypeToItsEnd) {
             .Add({{name, "v"}}, {.id = StreamId{7}, .next_sequence = true})
             .ok());
   }
-  for (const auto& [key, line] : {std::pair("hash", "e1500\tv"),
-                                  {"list", "e1499\ne1500"},
-                                  {"set", "e1500"},
-                                  {"zset", "e1500\t1500.5"},
-                                  {"stream", "7-1499\te1500\tv"}}) {
+  for (const auto& [key, line] : {std::pair("hash", "#1500\tv"),
+                                  {"list", "#1499\n#1500"},
+                                  {"set", "#1500"},
+                                  {"zset", "#1500\t1500.5"},
+                                  {"stream", "7-1499\t#1500\tv"}}) {
     const std::string output = Run({"get", key});
     EXPECT_THAT(output, Ends(0, line));
-    EXPECT_EQ(std::ranges::count(output, 'e'), kElements) << key;
+    EXPECT_EQ(std::ranges::count(output, '#'), kElements) << key;
   }
 }
 
