@@ -67,6 +67,11 @@ std::map<std::string, std::string> ReadAll(const std::string& dir) {
   std::map<std::string, std::string> files;
   for (const auto& entry : std::filesystem::directory_iterator(dir))
     files[entry.path().filename()] = ReadFile(entry.path());
+  // The owner deletes its former manifest in the background.
+  std::erase_if(files, [current = files["CURRENT"]](const auto& file) {
+    return file.first.starts_with("MANIFEST") &&
+           !current.starts_with(file.first);
+  });
   return files;
 }
 
