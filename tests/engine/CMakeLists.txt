@@ -7,7 +7,7 @@ vigil_library(vigil_engine_model
 # Long cases in which a sanitizer has little to find that the others do not show it.
 if(VIGIL_SANITIZE STREQUAL "thread")
   set(one_thread SLOW Table.* Eviction.* *.TheNextWriterDoesNotEvict* *.ABatchThatIsRefused*
-    *.HotKeysStay*)
+    *.HotKeysStay* CollectionModel.* *TreeTest.* EngineCollections.AHot*)
 elseif(VIGIL_SANITIZE)
   set(second_seed */RocksDbCrash.*/1)
 endif()
