@@ -78,7 +78,7 @@ TEST_F(EngineCollections, HoweverItEndsItsPagesAreFreedAlsoAfterARestart) {
          engine_->Flush({0}, kForever).IgnoreError();
        }},
   };
-  options_.shards = 64;
+  options_.shards = 16;  // so that a rename parts head and pages
   OpenMasterOnDisk();
   for (const auto& [name, end] : ends) {
     ASSERT_TRUE(Fill("elsewhere", 200, 600).ok());
