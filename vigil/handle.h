@@ -95,7 +95,7 @@ absl::StatusOr<T> ResultOf(const absl::StatusOr<Outcome>& outcome) {
   } else {
     Unpack(in, result);
   }
-  return absl::StatusOr<T>(absl::in_place, std::move(result));
+  return result;
 }
 
 }  // namespace internal
