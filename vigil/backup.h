@@ -15,6 +15,7 @@
 #include <string>
 
 #include "absl/status/statusor.h"
+#include "absl/time/time.h"
 #include "vigil/change.h"
 #include "vigil/options.h"
 #include "vigil/status.h"
@@ -29,6 +30,9 @@ struct BackupInfo {
   LogPosition position;  // the end of its log (WatchOptions::after)
   uint64_t files = 0;
   uint64_t bytes = 0;
+  // When it was begun, by its node's clock; the infinite past: not recorded.
+  absl::Time made = absl::InfinitePast();
+  uint64_t keys = 0;  // that the node had then, in all databases
 };
 
 // Called with the progress about ten times a second, on a thread other than the
