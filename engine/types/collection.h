@@ -46,6 +46,8 @@ class Collection {
   // until that sets a later one. Zero: never.
   WallTime due() const { return pager_.head.due; }
   void set_due(WallTime due) { pager_.head.due = due; }
+  // The key loses its expiry with the next change.
+  void Persist() { expires_at_ = {}; }
   // With its expiry. REQUIRES: this one is from Invocation::Replace, and unchanged.
   void CopyFrom(Collection& source);
 

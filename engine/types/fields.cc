@@ -51,6 +51,8 @@ KeyState Fields::StateOf(std::string_view field) const {
 
 bool Fields::Put(std::string_view field, std::string_view value,
                  WallTime expires_at) {
+  // The key has ended with its last field, whether the timer has run or not.
+  if (size() == 0) hash_.Persist();
   if (HasExpired(field)) Remove(field, ElementChange::Kind::kFieldExpired);
   const bool is_new = values_.Put(field, value);
   hash_.Report({.name = field, .value = value});

@@ -21,6 +21,7 @@ struct ReferenceCall {
     const bool only_if_absent = in.Bool();
     const bool keep_ttl = in.Bool();
     const WallTime expires_at{in.More() ? now.ms + in.Integer() : 0};
+    if (!fields.empty() && CountLive() == 0) value.expires_at = {};
     int added = 0;
     for (PlainElement& field : fields) {
       const PlainElement* const old = Live(field.name);
@@ -45,10 +46,11 @@ struct ReferenceCall {
     if (const PlainElement* const field = Live(in.String()))
       out.Item(field->value);
   }
-  void HashSize() {
-    out.Add(std::ranges::count_if(
-        all, [&](auto& each) { return !IsOver(each.expires_at, now); }));
+  int64_t CountLive() const {
+    return std::ranges::count_if(
+        all, [&](auto& each) { return !IsOver(each.expires_at, now); });
   }
+  void HashSize() { out.Add(CountLive()); }
   // Also of sets and sorted sets.
   void Remove() {
     int removed = 0;
