@@ -94,9 +94,10 @@ absl::StatusOr<std::unique_ptr<Engine>> Engine::Open(
   auto reclaimer =
       std::make_shared<Reclaimer>(pool->wakeup(), options.max_memory);
   auto waiters = std::make_shared<KeyWaiters>();
-  const ShardOptions shard_options = {.hash_seed = storage == nullptr
-                                                       ? RandomFromSystem()
-                                                       : storage->hash_seed(),
+  const uint64_t hash_seed = storage != nullptr       ? storage->hash_seed()
+                             : options.hash_seed != 0 ? options.hash_seed
+                                                      : RandomFromSystem();
+  const ShardOptions shard_options = {.hash_seed = hash_seed,
                                       .track_changes = storage != nullptr,
                                       .eviction = options.eviction,
                                       .large_memory = reclaimer,

@@ -104,7 +104,7 @@ class Engine {
   bool Touch(std::string_view key, int database = 0) const {
     return reads_.Touch(key, database);
   }
-  std::optional<std::string> ReadDedupEntry(std::string_view key) const {
+  std::optional<Entry> ReadDedupEntry(std::string_view key) const {
     return reads_.ReadDedupEntry(key);
   }
   absl::Status LookUp(std::string_view keys, size_t bytes_max,

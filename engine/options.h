@@ -30,6 +30,8 @@ struct EngineOptions {
   // A larger page of a collection is split. With its key it is then still a cell in a
   // slab. The same on all nodes of a group; at least 64.
   size_t page_bytes_max = 2016;
+  // Without a storage, which has its own; 0: a random one, as keys of strangers need.
+  uint64_t hash_seed = 0;
   // Limit for the memory of all keys, overhead included; 0: no limit.
   size_t max_memory = 0;
   EvictionPolicy eviction = EvictionPolicy::kNoEviction;

@@ -249,16 +249,15 @@ std::vector<std::optional<Entry>> ReadPath::GetMany(
   return entries;
 }
 
-std::optional<std::string> ReadPath::ReadDedupEntry(
-    std::string_view key) const {
+std::optional<Entry> ReadPath::ReadDedupEntry(std::string_view key) const {
   const uint64_t hash = data_.Hash(kOwnDatabase, key);
   const WallTime now = clock_.Wall();
-  return data_.ReadHash(
-      hash, [&](const Shard& shard) -> std::optional<std::string> {
-        const Cell* const cell = shard.Find(hash, kOwnDatabase, key, now);
-        if (cell == nullptr) return std::nullopt;
-        return std::string(cell->value());
-      });
+  return data_.ReadHash(hash, [&](const Shard& shard) -> std::optional<Entry> {
+    const Cell* const cell = shard.Find(hash, kOwnDatabase, key, now);
+    if (cell == nullptr) return std::nullopt;
+    return Entry{std::string(cell->value()), cell->version(),
+                 cell->expires_at()};
+  });
 }
 
 absl::Status ReadPath::LookUp(

@@ -97,7 +97,7 @@ class ReadPath {
   // Like Exists, but counts as an access.
   bool Touch(std::string_view key, int database) const;
   // Returns the value of a dedup entry (dedup_entry.h) that has not expired.
-  std::optional<std::string> ReadDedupEntry(std::string_view key) const;
+  std::optional<Entry> ReadDedupEntry(std::string_view key) const;
   // The master's side of a rewind. Looks up `keys` (encoded kDeletes, as
   // Resyncer::BeginRewind returns them), and calls send(records) with their
   // entries as encoded kSets, about `bytes_max` at a time, until it returns

@@ -378,7 +378,7 @@ absl::StatusOr<bool> WritePath::TryCommit(Transaction& transaction, At at,
     if (plain)
       batch.ForEachEffect([&](const RecordView& effect) { record = effect; });
     write.index = record.index =
-        log_.Append(record, dedup == nullptr ? 0 : dedup->gate);
+        log_.Append(record, dedup == nullptr ? write.scope.gate : dedup->gate);
     if (record.index == 0) return GateClosedError();
     data_.ApplyHeld(record, at);
   }

@@ -64,6 +64,8 @@ struct TransactionScope {
   absl::Duration busy_after = absl::InfiniteDuration();  // see LockHolder
   // Unless 0: it is kAborted if databases were swapped after this record.
   uint64_t read_at = 0;
+  // Unless 0: as DedupEntry::gate, for a write that has no such entry.
+  uint64_t gate = 0;
 };
 // A pointer, because FunctionRef takes no reference to an incomplete type.
 using TransactionBody = absl::FunctionRef<absl::Status(Transaction*)>;

@@ -283,7 +283,7 @@ bool IsDoneAgain(const engine::Engine& engine, const RecordView& record) {
     const auto dropped = DecodeSessionEntry(effect.value);
     const auto stored = engine.ReadDedupEntry(effect.key);
     if (!dropped.ok() || !stored) return;
-    const auto present = DecodeSessionEntry(*stored);
+    const auto present = DecodeSessionEntry(stored->value);
     again = again || (present.ok() && present->Decided(dropped->sequence));
   });
   return again;

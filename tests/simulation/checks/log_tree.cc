@@ -123,7 +123,8 @@ std::string LogTree::Compare(const engine::Engine& engine, const Branch& branch,
   });
   for (const auto& [key, value] : want) {
     if (key[0] == kDedupPrefix) {
-      if (engine.ReadDedupEntry(key.substr(1)) == value.value) continue;
+      const auto entry = engine.ReadDedupEntry(key.substr(1));
+      if (entry && entry->value == value.value) continue;
       return absl::StrCat("the deduplication entry of ", value.version,
                           " is another");
     }
