@@ -181,7 +181,12 @@ class NodeAdmin : public Admin {
   // group remembers its master's max_memory and eviction: see Options.)
   // Writes that begin afterwards obey the new values, and the other
   // nodes learn of a new priority or new labels within a second.
-  //   kInvalidArgument  an option would be out of range; nothing was changed
+  //
+  // A master whose new max_memory or eviction keeps more keys waits until the other
+  // members have saved it. That takes up to two ping periods, of a second at most.
+  //   kInvalidArgument   an option would be out of range; nothing was changed
+  //   kDeadlineExceeded  the options are changed, but no majority has saved the limit
+  //                      within ten seconds, so a failover may forget it; call again
   [[nodiscard]] virtual absl::Status SetOptions(
       const OptionChanges& changes) = 0;
   // The options of Open, as SetOptions has changed them. (UpdateSecurity and

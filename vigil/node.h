@@ -165,8 +165,8 @@ class Node : public WriteCommands {
   // body runs on this node's data, and the master applies its writes only if all
   // that it has read is still so, also across a failover. Otherwise this node
   // catches up and runs it again. An error of the body is confirmed likewise.
-  // After two such conflicts the master holds other writers of the keys back for a moment,
-  // so that this call gets its turn. A procedure is much faster on a hot key.
+  // After two such conflicts the master reserves the keys for this call, and other writers
+  // give way for a moment. A procedure is much faster on a hot key.
   // If the outcome is unknown, what the body has popped may be gone: do not drop it.
   //   kAborted             on a replica: other writers came first until the
   //                        time-out; nothing was applied

@@ -47,8 +47,9 @@ struct CallOptions {
   Ack ack = Ack::kMemory;
   absl::Duration timeout = absl::Seconds(5);
   absl::Duration busy_after = absl::Seconds(5);
-  // The procedure may pop. While the master's answer is missing, the call then outlasts
-  // its time-out and Cancel(), as a pop does (PopOptions).
+  // The procedure may pop, move or claim elements. While the master's answer is missing, the
+  // call then outlasts its time-out and Cancel(), as a pop does (PopOptions). Without this,
+  // a procedure that takes an element is kInvalidArgument, and nothing is applied.
   bool pops = false;
   // If the argument has versions of keys: where they were read (Node::Read). The call is
   // kAborted if a failover or SwapDatabases may have given them to other values.

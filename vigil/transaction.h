@@ -81,8 +81,8 @@ struct TransactOptions {
   // ends: a master is replaced, and the transaction fails with kUnavailable. No
   // effect on a node that is alone in its group.
   absl::Duration busy_after = absl::Seconds(5);
-  // Transact fails with Reason::kBackPressure while an Update of a replica has its turn
-  // on one of the keys. Update always waits for that.
+  // Transact fails with Reason::kBackPressure while an Update of a replica has reserved
+  // one of the keys. Update always waits for that.
   bool gives_way = false;
 };
 

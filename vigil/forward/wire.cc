@@ -105,7 +105,7 @@ void ToProto(const Command& from, v1::WriteCommand* to) {
   to->set_other_database(ToDatabase(from.other_database));
   ToProto(from.receipt, to->mutable_receipt());
   to->set_lease(from.lease);
-  to->set_turn(from.turn);
+  to->set_turn(from.reservation);
   to->set_all_keys(from.all_keys);
 }
 
@@ -126,7 +126,7 @@ std::shared_ptr<const Command> CommandFromProto(v1::WriteCommand&& from) {
   to.ttl = FromNanoseconds(from.ttl());
   to.other_database = FromDatabase(from.other_database());
   to.lease = from.lease();
-  to.turn = from.turn();
+  to.reservation = from.turn();
   to.all_keys = from.all_keys();
   OperationList operations;
   for (v1::WriteOperation& each : *from.mutable_operations()) {

@@ -195,7 +195,7 @@ absl::StatusOr<Receipt> Transactions::RunOnReplica(Call& call,
         Command::Of(Command::Kind::kBatch, {.ack = call.ack, .timeout = left},
                     &proposal.operations);
     batch.receipt = {.epoch = point->epoch, .index = point->index};
-    batch.turn = turn;
+    batch.reservation = turn;
     batch.ttl = Turns::LengthAfter(losses);
     const absl::StatusOr<Outcome> outcome = ports_.commands.Execute(batch);
     if (outcome.ok() && !call.verdict.ok()) return call.verdict;

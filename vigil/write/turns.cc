@@ -32,12 +32,12 @@ std::vector<uint64_t> SortedHashesOf(
 absl::Duration Turns::LengthAfter(int losses) { return losses * kTurnStep; }
 
 void Turns::OnAttempt(const Command& attempt, bool lost) {
-  Turn next{attempt.turn, attempt.ttl,
+  Turn next{attempt.reservation, attempt.ttl,
             clock_.Mono() + std::min(attempt.ttl, kTurnMax),
             SortedHashesOf(attempt)};
   const MutexLock lock(mu_);
   std::erase_if(turns_, [&](const auto& each) {
-    return each.second.owner == attempt.turn;
+    return each.second.owner == attempt.reservation;
   });
   if (lost && turns_.size() < kTurnsMax)
     turns_.emplace(++begun_, std::move(next));
@@ -57,7 +57,7 @@ bool Turns::GiveWay(const Command& command,
   const auto found = std::ranges::find_if(turns_, [&](const auto& each) {
     const Turn& turn = each.second;
     // Also its own, which it has asked for with one loss less.
-    if (command.turn != 0 && turn.length < command.ttl) return false;
+    if (command.reservation != 0 && turn.length < command.ttl) return false;
     return std::ranges::any_of(wanted, [&](uint64_t key) {
       return std::ranges::binary_search(turn.keys, key);
     });

@@ -42,7 +42,7 @@ absl::StatusOr<Written> Writer::Apply(const Command& command,
     }
     absl::StatusOr<uint64_t> index =
         prepared.ApplyTo(engine_, deadline, mode.dedup, outcome);
-    if (command.turn != 0)
+    if (command.reservation != 0)
       turns_.OnAttempt(command, /*lost=*/absl::IsAborted(index.status()));
     return index;
   });
