@@ -122,7 +122,7 @@ class Async : public Collections<Async> {
     return ExecuteAs(internal::Operation::Delete(key), options,
                      std::move(done));
   }
-  virtual AsyncOperation DeleteMany(const std::vector<std::string_view>& keys,
+  virtual AsyncOperation DeleteMany(Items<std::string_view> keys,
                                     const WriteOptions& options,
                                     Done<DeleteManyResult> done) {
     const auto deletes =
@@ -195,7 +195,7 @@ class Async : public Collections<Async> {
                      std::move(done));
   }
   // If it is forwarded, it waits out the master's back-pressure, as a blocking call does.
-  AsyncOperation Call(std::string_view name, absl::Span<const KeyName> keys,
+  AsyncOperation Call(std::string_view name, Items<KeyName> keys,
                       std::string_view argument, const CallOptions& options,
                       Done<CallResult> done) {
     return ExecuteAs(

@@ -68,7 +68,7 @@ template <typename Target = WriteCommands>
 class BitmapHandle : public Handle<Target> {
  public:
   using Handle<Target>::Handle;
-  using Keys = absl::Span<const std::string_view>;
+  using Keys = Items<std::string_view>;
 
   // GETBIT.
   ReadOf<Target, bool> Get(uint64_t offset) const {
@@ -91,13 +91,12 @@ class BitmapHandle : public Handle<Target> {
   }
 
   // BITFIELD_RO. kInvalidArgument: an action is not kGet.
-  ReadOf<Target, std::vector<int64_t>> GetFields(
-      absl::Span<const BitField> fields) const {
+  ReadOf<Target, std::vector<int64_t>> GetFields(Items<BitField> fields) const {
     return this->Read("bitmap.get_fields", fields);
   }
   // Does the actions in order (BITFIELD).
   WriteOf<Target, BitFieldResults> UpdateFields(
-      absl::Span<const BitField> fields, const AckOptions& options = {}) const {
+      Items<BitField> fields, const AckOptions& options = {}) const {
     return this->Write("bitmap.update_fields", options, fields);
   }
 

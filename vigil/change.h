@@ -1,4 +1,4 @@
-// Change streams: Node::Watch reports every change, in the order of the log.
+// Change streams: Store::Watch reports every change, in the order of the log.
 //
 // A subscription is a position in the log. The node never waits for a
 // subscriber, and keeps nothing else for it. A slow one falls behind in the
@@ -20,6 +20,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/status/status.h"
 #include "absl/time/time.h"
 #include "vigil/operation.h"
 
@@ -107,6 +108,12 @@ struct Change {
   absl::Time expires_at = absl::InfiniteFuture();
   uint64_t offset = 0;         // of kPatched
   ElementChange element = {};  // of kElement
+
+  // Of kPatched: turns the key's old value into its new one.
+  void Patch(std::string& old) const {
+    if (old.size() < offset) old.resize(offset);
+    old.replace(offset, value.size(), value);
+  }
 };
 
 // The changes with these indexes were not delivered. The log no longer holds
@@ -130,12 +137,44 @@ struct ChangeBatch {
   std::vector<Change> changes;
   std::optional<ChangeGap> gap;
   LogPosition position;  // everything up to here was delivered
+  // `changes` are all keys that exist at `position` (WatchOptions::initial). They replace
+  // whatever was delivered before.
+  bool initial = false;
+  // Not OK: the watch has ended, and this call has nothing else. Only that of a Client
+  // can: its secret is no longer valid, or a batch is too large for the network.
+  absl::Status status = {};
+
+  // Keeps `copy`, a map from std::string to std::string, equal to the watched strings.
+  // Collections are left out. REQUIRES: WatchOptions::initial and values.
+  template <typename Map>
+  void ApplyTo(Map& copy) const {
+    if (initial) copy.clear();
+    for (const Change& change : changes) {
+      if (change.kind == ChangeKind::kSet) {
+        copy[change.key] = change.value;
+      } else if (change.kind == ChangeKind::kPatched) {
+        if (copy.contains(change.key)) change.Patch(copy[change.key]);
+      } else if (change.kind == ChangeKind::kFlushed) {
+        copy.clear();
+      } else if (change.kind != ChangeKind::kPublished) {
+        copy.erase(change.key);
+      }
+    }
+  }
 };
 
 struct WatchOptions {
   // Report only keys and channels that begin with this. kFlushed and kSwapped are
   // reported whatever the prefix is.
   std::string prefix = {};
+
+  // Begin with the keys that exist: the first batch has all of them, sorted, exactly as
+  // they were at its position, and ChangeBatch::initial is set. A string is a kSet, and a
+  // collection a kElement of kind kReplaced. Every later change follows. In place of a gap
+  // or a kSwapped there is another such batch. Writers are not held up, but the batch is a
+  // copy in memory, and all keys are examined for it. It is for one `database`, by
+  // default 0. `after` must not be set, and `kinds` must be kAllChanges.
+  bool initial = false;
 
   // Report only these kinds: ChangeKinds joined by |. Not empty.
   uint32_t kinds = kAllChanges;

@@ -5,15 +5,26 @@
 //   if (!client.ok()) return client.status();
 //   auto set = (*client)->Set("cart:42", "tea", {.ack = vigil::Ack::kQuorum});
 //
-// Writes are those of WriteCommands. They travel like those of a replica, so they
+// It is a Store (store.h). Writes travel like those of a replica, so they
 // wait for a master, and are applied once however often they have to be sent. Their
 // time-out must be positive. Reads go to the master, so they see these writes.
 //
-// A read of a handle takes up to 1 MiB of arguments, and returns up to 64 MiB
-// (Reason::kTooLarge). Up to 24 calls that wait for an element learn of it at once; further
-// ones ask ten times a second.
+// What the network adds:
+//   - A read takes up to 1 MiB of arguments. That of a handle returns up to 64 MiB
+//     (Reason::kTooLarge), GetMany 16 MiB (kResourceExhausted).
+//   - Scan begins at cursor 0, and a count above 1000 is 1000.
+//   - Up to 24 calls that wait for an element learn of it at once; further ones ask ten
+//     times a second.
+//   - Update fetches the strings among its keys, up to 16 MiB. Each write in its body, and
+//     each call of a handle, is a round trip that carries the writes so far, up to 1 MiB
+//     (Reason::kTooLarge). Such a call fails once another writer has come first: return its
+//     error, and the body runs again. Transaction::Watch and whole databases are refused
+//     (kFailedPrecondition). Even with read_only it needs ClientAccess::kWrite.
+//   - Watch and Subscribe wait for a master, for ClientOptions::timeout at least. There may
+//     be 256 of them at once, with prefixes and channels of up to 1 KiB (kResourceExhausted).
+//     WatchOptions::initial takes up to 16 MiB, a record 48 MiB (ChangeBatch::status).
 //
-// Errors are those of the method of the same name in Node, and for every call:
+// Errors are those of Store and Admin, and for every call:
 //   kUnavailable       the node, or a master, was not in reach in time; nothing
 //                      was changed
 //   kPermissionDenied  the secret does not allow this (ClientAccess); nothing was
@@ -45,13 +56,10 @@
 #include "absl/time/time.h"
 #include "vigil/admin.h"
 #include "vigil/dropped_writes.h"
-#include "vigil/freshness.h"
-#include "vigil/operation.h"
 #include "vigil/options.h"
 #include "vigil/security.h"
 #include "vigil/status.h"
-#include "vigil/values.h"
-#include "vigil/write_commands.h"
+#include "vigil/store.h"
 
 #pragma GCC visibility push(default)
 namespace vigil {
@@ -115,7 +123,7 @@ struct ClientOptions {
   absl::Status Validate() const;
 };
 
-class Client : public WriteCommands {
+class Client : public Store {
  public:
   // Returns when a node has answered; the group need not have a master. With a
   // `wait` of zero it returns at once, and calls wait for the group instead.
@@ -127,40 +135,6 @@ class Client : public WriteCommands {
   //   kResourceExhausted   the process lacks descriptors, threads or memory
   static absl::StatusOr<std::unique_ptr<Client>> Connect(
       const ClientOptions& options, absl::Duration wait = absl::Seconds(5));
-
-  // --- Reads
-
-  virtual absl::StatusOr<Value> Get(std::string_view key,
-                                    const ReadOptions& options = {}) const = 0;
-  // Any node can keep the promise of `freshness`, so while the master is not in
-  // reach this asks another one.
-  virtual absl::StatusOr<FreshValue> Get(
-      std::string_view key, const Freshness& freshness,
-      const ReadOptions& options = {},
-      absl::Duration timeout = absl::Seconds(5)) const = 0;
-  // kResourceExhausted: the keys have more than 1 MiB, or the values 16 MiB.
-  virtual absl::StatusOr<Values> GetMany(
-      const std::vector<std::string_view>& keys,
-      const ReadOptions& options = {}) const = 0;
-  virtual absl::StatusOr<std::string> GetRange(
-      std::string_view key, uint64_t offset, uint64_t length,
-      const ReadOptions& options = {}) const = 0;
-  virtual absl::StatusOr<bool> Exists(
-      std::string_view key, const ReadOptions& options = {}) const = 0;
-  virtual absl::StatusOr<KeyInfo> Inspect(
-      std::string_view key, const ReadOptions& options = {}) const = 0;
-  virtual absl::StatusOr<absl::Duration> TimeToLive(
-      std::string_view key, const ReadOptions& options = {}) const = 0;
-  virtual absl::StatusOr<uint64_t> KeyCount(
-      const ReadOptions& options = {}) const = 0;
-  // A whole scan, because a cursor is valid on one node only. Calls `visit` with
-  // each page, on this thread, until it returns false. options.cursor must be 0, and
-  // a count above 1000 is 1000.
-  //   kAborted  the master changed or restarted meanwhile; begin again
-  virtual absl::Status Scan(
-      const ScanOptions& options,
-      const std::function<bool(const std::vector<std::string>& keys)>& visit)
-      const = 0;
 
   // --- The group. `node` is the name of one; empty: the master. kNotFound: the
   // topology has no such node.

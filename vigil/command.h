@@ -17,6 +17,7 @@
 #include <vector>
 
 #include "absl/time/time.h"
+#include "vigil/items.h"
 #include "vigil/operation.h"
 
 #pragma GCC visibility push(default)
@@ -42,8 +43,7 @@ class OperationList {
     return operation;
   }
 
-  static OperationList Deletes(const std::vector<std::string_view>& keys,
-                               int database) {
+  static OperationList Deletes(Items<std::string_view> keys, int database) {
     OperationList list;
     for (const std::string_view key : keys)
       list.Add(

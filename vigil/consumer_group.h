@@ -129,7 +129,7 @@ class ConsumerGroupHandle : public Handle<Target> {
   }
   // Likewise, and from the groups of this name in the streams `others`.
   WriteOf<Target, std::vector<KeyedStreamEntry>> ReadWith(
-      std::string_view consumer, absl::Span<const std::string_view> others,
+      std::string_view consumer, Items<std::string_view> others,
       const GroupReadOptions& options = {}) const {
     return this->Write({"group.read", others}, options, name_, consumer,
                        /*with keys*/ true, options.count, options.keep_pending);
@@ -142,7 +142,7 @@ class ConsumerGroupHandle : public Handle<Target> {
                        options.after, options.count);
   }
   // Returns how many were pending; 0 if there is no such group (XACK).
-  WriteOf<Target, uint64_t> Acknowledge(absl::Span<const StreamId> ids,
+  WriteOf<Target, uint64_t> Acknowledge(Items<StreamId> ids,
                                         const AckOptions& options = {}) const {
     return this->Write("group.acknowledge", options, name_, ids);
   }
@@ -150,8 +150,7 @@ class ConsumerGroupHandle : public Handle<Target> {
   // Delivers to `consumer` those of the pending entries `ids` whose last delivery was at least
   // `idle_min` ago. Those that have left the stream cease to be pending (XCLAIM).
   WriteOf<Target, Entries> Claim(std::string_view consumer,
-                                 absl::Duration idle_min,
-                                 absl::Span<const StreamId> ids,
+                                 absl::Duration idle_min, Items<StreamId> ids,
                                  const ClaimOptions& options = {}) const {
     return this->Write("group.claim", options, name_, consumer, idle_min,
                        options.ids_only, options.delivered_at,

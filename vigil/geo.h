@@ -112,19 +112,19 @@ class GeoHandle : public Handle<Target> {
     return AddMany({{member, position}}, options);
   }
   WriteOf<Target, GeoAddResult> AddMany(
-      absl::Span<const std::pair<std::string_view, GeoPoint>> places,
+      Items<std::pair<std::string_view, GeoPoint>> places,
       const GeoAddOptions& options = {}) const {
     return this->Write("geo.add", options, options.when, places);
   }
 
   // nullopt for a member that does not exist (GEOPOS).
   ReadOf<Target, std::vector<std::optional<GeoPoint>>> Positions(
-      absl::Span<const std::string_view> members) const {
+      Items<std::string_view> members) const {
     return this->Read("geo.positions", false, members);
   }
   // The same as standard geohashes of 11 characters (GEOHASH).
   ReadOf<Target, std::vector<std::optional<std::string>>> Geohashes(
-      absl::Span<const std::string_view> members) const {
+      Items<std::string_view> members) const {
     return this->Read("geo.positions", true, members);
   }
   // In meters. nullopt: one of the members does not exist (GEODIST).

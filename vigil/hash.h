@@ -58,7 +58,7 @@ template <typename Target = WriteCommands>
 class HashHandle : public Handle<Target> {
  public:
   using Handle<Target>::Handle;
-  using Names = absl::Span<const std::string_view>;
+  using Names = Items<std::string_view>;
   using Entry = std::pair<std::string, std::string>;  // field and value
 
   // Returns whether the field is new, or how many are (HSET).
@@ -68,7 +68,7 @@ class HashHandle : public Handle<Target> {
                        options);
   }
   WriteOf<Target, uint64_t> SetMany(
-      absl::Span<const std::pair<std::string_view, std::string_view>> fields,
+      Items<std::pair<std::string_view, std::string_view>> fields,
       const SetFieldOptions& options = {}) const {
     return this->Write("hash.set", options, fields, options);
   }

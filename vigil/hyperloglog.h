@@ -22,7 +22,7 @@ template <typename Target = WriteCommands>
 class HyperLogLogHandle : public Handle<Target> {
  public:
   using Handle<Target>::Handle;
-  using Strings = absl::Span<const std::string_view>;
+  using Strings = Items<std::string_view>;
 
   // Returns whether the key was created or changed (PFADD).
   WriteOf<Target, bool> Add(std::string_view element,

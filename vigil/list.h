@@ -92,7 +92,7 @@ class ListHandle : public Handle<Target> {
   }
   // One after the other, so the last value ends up outermost.
   WriteOf<Target, uint64_t> PushMany(
-      ListEnd end, absl::Span<const std::string_view> values,
+      ListEnd end, Items<std::string_view> values,
       const ListPushOptions& options = {}) const {
     return this->Write("list.push", options, end, options.only_if_exists,
                        values);
@@ -131,9 +131,9 @@ class ListHandle : public Handle<Target> {
     return this->Write("list.pop", options, end, count);
   }
   // Likewise; if this list is empty, from the first of `others` that is not (LMPOP, BLMPOP).
-  WriteOf<Target, PoppedValues> PopAny(
-      absl::Span<const std::string_view> others, ListEnd end, uint64_t count,
-      const PopOptions& options = {}) const {
+  WriteOf<Target, PoppedValues> PopAny(Items<std::string_view> others,
+                                       ListEnd end, uint64_t count,
+                                       const PopOptions& options = {}) const {
     return this->Write({"list.pop", others}, options, end, count);
   }
   // Pops a value, pushes it to `destination`, which may be this list, and returns it (LMOVE,

@@ -1,4 +1,5 @@
-// Node: a private store, or one member of a group, in this process.
+// Node: a private store, or one member of a group, in this process. Its everyday calls are
+// those of Store (store.h); here is what only a node can do.
 //
 // Every node serves reads from its own memory. Writes go to the master; a
 // replica forwards them to it (Options::forward_writes). The nodes also watch
@@ -44,14 +45,10 @@
 #ifndef VIGIL_NODE_H_
 #define VIGIL_NODE_H_
 
-#include <cstdint>
 #include <functional>
 #include <memory>
-#include <optional>
 #include <string>
 #include <string_view>
-#include <utility>
-#include <vector>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
@@ -59,77 +56,22 @@
 #include "absl/types/span.h"
 #include "vigil/admin.h"
 #include "vigil/async.h"
-#include "vigil/batch.h"
-#include "vigil/change.h"
 #include "vigil/freshness.h"
 #include "vigil/operation.h"
 #include "vigil/options.h"
-#include "vigil/reason.h"
 #include "vigil/status.h"
+#include "vigil/store.h"
 #include "vigil/transaction.h"
 #include "vigil/values.h"
 #include "vigil/work.h"
-#include "vigil/write_commands.h"
-
-namespace vigil {
-class NodeImpl;
-}
 
 #pragma GCC visibility push(default)
 namespace vigil {
 
-// Ends the subscription when destroyed: its callback is never called again. The
-// destructor waits for a call that is running, so do not hold a lock that the
-// callback takes. (A subscription that is destroyed inside its own callback
-// does not wait; that call is the last one.)
-// Thread-safety: thread-compatible. Lifetime: it may outlive the node.
-class [[nodiscard]] Subscription {
- public:
-  Subscription() = default;
-  explicit Subscription(std::function<void()> cancel)
-      : cancel_(std::move(cancel)) {}
-  ~Subscription() { Cancel(); }
-  Subscription(Subscription&& other) noexcept
-      : cancel_(std::exchange(other.cancel_, nullptr)) {}
-  Subscription& operator=(Subscription&& other) noexcept {
-    if (this != &other) {
-      Cancel();
-      cancel_ = std::exchange(other.cancel_, nullptr);
-    }
-    return *this;
-  }
-  // As the destructor does, but now. Idempotent.
-  void Cancel() {
-    if (auto cancel = std::exchange(cancel_, nullptr)) cancel();
-  }
-
- private:
-  std::function<void()> cancel_;
-};
-
-// The value of a key, read in place: only a short value is copied.
-// Lifetime: data() stays valid and unchanged until the handle is destroyed,
-// even if the key is overwritten or deleted, or the node is destroyed. The
-// memory is freed after the last handle.
-class PinnedValue {
- public:
-  PinnedValue() = default;
-  std::string_view data() const { return data_; }
-  uint64_t version() const { return version_; }
-  absl::Time expires_at() const { return expires_at_; }
-
- private:
-  friend class NodeImpl;
-  std::shared_ptr<const void> keep_;
-  std::string_view data_;
-  uint64_t version_ = 0;
-  absl::Time expires_at_ = absl::InfiniteFuture();
-};
-
 // Fetches the value of a key that the node does not have (Node::GetOrLoad).
 using Loader = std::function<absl::StatusOr<std::string>()>;
 
-class Node : public WriteCommands {
+class Node : public Store {
  public:
   // Open({}) makes a private store (options.h). It is master when Open returns,
   // and so is any node that is alone in its group.
@@ -158,24 +100,7 @@ class Node : public WriteCommands {
   static absl::StatusOr<std::unique_ptr<Node>> Open(
       const Options& options, const WorkOptions& work = {});
 
-  // --- Writes: those of WriteCommands (write_commands.h).
-
-  // Runs `body` as one transaction over `keys` (transaction.h), on any node, and
-  // waits for its Ack, like any other write. On a replica it is optimistic: the
-  // body runs on this node's data, and the master applies its writes only if all
-  // that it has read is still so, also across a failover. Otherwise this node
-  // catches up and runs it again. An error of the body is confirmed likewise.
-  // After two such conflicts the master reserves the keys for this call, and other writers
-  // give way for a moment. A procedure is much faster on a hot key.
-  // If the outcome is unknown, what the body has popped may be gone: do not drop it.
-  //   kAborted             on a replica: other writers came first until the
-  //                        time-out; nothing was applied
-  //   kFailedPrecondition  also: on a replica the body used a whole database
-  //   others               the body's, with nothing applied; those of Transact
-  //                        and of all writes
-  virtual absl::StatusOr<Receipt> Update(
-      absl::Span<const KeyName> keys, Transaction::Body body,
-      const TransactOptions& options = {}) = 0;
+  // --- Writes
 
   // Update for event loops: applies the transaction here and now, or not at all.
   // It is never forwarded, and waits neither for back-pressure nor for its Ack
@@ -193,7 +118,7 @@ class Node : public WriteCommands {
   // Only kDeadlineExceeded, unless it is the body's, means that the outcome is
   // unknown: this node lost its role and regained it during the call.
   virtual absl::StatusOr<TransactResult> Transact(
-      absl::Span<const KeyName> keys, Transaction::Body body,
+      Items<KeyName> keys, Transaction::Body body,
       const TransactOptions& options = {}) = 0;
 
   // Lets Call() run `procedure` while this node is master (procedure.h), until the
@@ -209,48 +134,15 @@ class Node : public WriteCommands {
   // The calls that wait, without waiting: see async.h. Lifetime: the node's.
   virtual Async& async() = 0;
 
-  // --- Reads, from this node's memory. They never wait for the disk or the
-  // network. A replica may return an older value than the master. For a moment
-  // any node may return a value that a failover then takes back: a write can be
-  // read before it has reached its Ack, even if that is kQuorum. Expired keys
-  // are not found. Read(), below, gives stronger guarantees.
+  // --- Reads, with the guarantees and errors of those of Store.
 
-  // Errors of all reads:
-  //   kNotFound     no such key
-  //   kUnavailable  this node cannot tell, because it does not have the data of
-  //                 its group (Reason::kLoading). It was opened without data,
-  //                 and has neither caught up with a master nor formed a new
-  //                 group yet. Or it has freed its data for a full sync
-  //                 (Options::serve_during_full_sync)
-
-  // Returns a copy of the value, with its version and expiry. Like all reads of a
-  // string it refuses a collection (kInvalidArgument, Reason::kWrongType); but GetMany
-  // and ForEach pass collections over, as Redis' MGET does.
-  virtual absl::StatusOr<Value> Get(std::string_view key,
-                                    const ReadOptions& options = {}) const = 0;
+  using Store::Get;
+  absl::StatusOr<FreshValue> Get(
+      std::string_view key, const Freshness& freshness,
+      const ReadOptions& options = {},
+      absl::Duration timeout = absl::Seconds(5)) const override;
   // Like Get, but does not copy long values. Worth it above a few KiB.
   virtual absl::StatusOr<PinnedValue> GetPinned(
-      std::string_view key, const ReadOptions& options = {}) const = 0;
-  // One answer for each key, in the order of `keys`, all from the same moment:
-  // a batch is seen whole or not at all. Keys may repeat, and there may be
-  // none. Faster than one Get for each key, because the cache misses overlap
-  // and the values are stored together.
-  virtual absl::StatusOr<Values> GetMany(
-      const std::vector<std::string_view>& keys,
-      const ReadOptions& options = {}) const = 0;
-  // Returns up to `length` bytes of the value, from byte `offset` on: fewer at
-  // the end of the value, none beyond it.
-  virtual absl::StatusOr<std::string> GetRange(
-      std::string_view key, uint64_t offset, uint64_t length,
-      const ReadOptions& options = {}) const = 0;
-  // Returns whether the key exists.
-  virtual absl::StatusOr<bool> Exists(
-      std::string_view key, const ReadOptions& options = {}) const = 0;
-  // Returns the type, size, version and expiry.
-  virtual absl::StatusOr<KeyInfo> Inspect(
-      std::string_view key, const ReadOptions& options = {}) const = 0;
-  // Returns the time until the key expires; infinite if it never does.
-  virtual absl::StatusOr<absl::Duration> TimeToLive(
       std::string_view key, const ReadOptions& options = {}) const = 0;
   // Marks the key as used, for eviction, and returns whether it exists. Exists,
   // Inspect and TimeToLive do not mark it, as in Redis. The mark is this node's
@@ -290,25 +182,17 @@ class Node : public WriteCommands {
       std::string_view key, const Loader& loader,
       const LoadOptions& options = {}) = 0;
 
-  // Returns some keys, and a cursor for the next call. A key that exists during
-  // the whole scan is returned, however the store changes or grows meanwhile;
-  // it may be returned twice. (After SwapDatabases, begin a new scan.) A page
-  // may be empty before the scan is complete. A scan is many reads, and no
-  // snapshot: a batch may be applied between two of its keys.
+  absl::Status Scan(const ScanOptions& options,
+                    const PageVisitor& visit) const override;
+  // One page of such a scan, and a cursor for the next call.
   // A cursor is valid on this node only, until the node is destroyed; elsewhere
   // it points to an arbitrary place.
-  // kInvalidArgument: `type` is not a value of ValueType.
   virtual absl::StatusOr<ScanPage> Scan(
       const ScanOptions& options = {}) const = 0;
   // Returns any key, each with about the same probability. kNotFound: the
   // database is empty. For a small database in a store with millions of keys it
   // takes up to milliseconds, and returns some keys far more often than others.
   virtual absl::StatusOr<std::string> RandomKey(
-      const ReadOptions& options = {}) const = 0;
-  // The number of keys at one moment. Expired keys count until the master has
-  // deleted them. It holds up all other calls for some microseconds, so do not
-  // call it in a tight loop.
-  virtual absl::StatusOr<uint64_t> KeyCount(
       const ReadOptions& options = {}) const = 0;
 
   // Calls `visit`, under no lock, for every key that exists during the whole
@@ -334,20 +218,6 @@ class Node : public WriteCommands {
   [[nodiscard]] virtual absl::StatusOr<ReadPoint> Read(
       const Freshness& freshness, const std::function<void()>& read,
       absl::Duration timeout = absl::Seconds(5)) const = 0;
-  // Reads one key, and returns its value with the point that the read saw.
-  // Errors are those of Read() and of Get(); a kNotFound is as fresh as a value
-  // would be.
-  absl::StatusOr<FreshValue> Get(
-      std::string_view key, const Freshness& freshness,
-      const ReadOptions& options = {},
-      absl::Duration timeout = absl::Seconds(5)) const {
-    absl::StatusOr<Value> value = absl::InternalError("not read");
-    const absl::StatusOr<ReadPoint> point = Read(
-        freshness, [&] { value = Get(key, options); }, timeout);
-    if (!point.ok()) return point.status();
-    if (!value.ok()) return value.status();
-    return FreshValue{*std::move(value), *point};
-  }
 
   // Hands all writes so far to the operating system, so that they survive if this
   // process is killed; the node does that by itself within about a millisecond. As
@@ -370,7 +240,8 @@ class Node : public WriteCommands {
   virtual void SetHealth(const absl::Status& health) = 0;
 
   // This node's role, and who the master is. Does not wait. OnRole reports each
-  // change.
+  // change. Do not elect a leader with it: a master that is cut off still says master
+  // after the others have replaced it. Use WhileLeader (vigil/recipes/leader.h).
   virtual RoleView role() const = 0;
   // Everything that the node reports about itself, each part true at this
   // moment. Made for people and monitoring, a few times a second: it looks at
@@ -388,31 +259,6 @@ class Node : public WriteCommands {
   [[nodiscard]] virtual Subscription OnEvent(
       std::function<void(const Event&)> listener) = 0;
 
-  // Calls `callback` with the changes of keys, in the order of the log and in
-  // groups of bounded size: one call at a time, on the node's callback thread,
-  // under no lock. Works on every node, replicas too. A slow callback falls
-  // behind, but misses nothing while the log (in memory, then on disk) holds
-  // the changes that come next. Once it does not, the callback is told which
-  // changes are missing, and continues after them. By default only changes that
-  // a quorum holds are delivered, so none of them is ever taken back. During a
-  // full sync or a rewind nothing is delivered. On a replica the call may wait for
-  // the master (WatchOptions::after).
-  //   kInvalidArgument  an option is out of range
-  virtual absl::StatusOr<Subscription> Watch(
-      const WatchOptions& options,
-      std::function<void(const ChangeBatch&)> callback) = 0;
-
-  // Calls `callback` with each message that is published on `channel` from now
-  // on, on any node of the group, in the order of the log. This node then has the
-  // writes that came before the message. It begins and delivers as Watch does for
-  // ChangeKind::kPublished, but is silent about gaps: use that for all channels with
-  // a prefix, to learn of lost messages, or to continue after a restart.
-  // Subscriptions to other channels add nothing to the cost of a message, whereas
-  // each Watch reads the log for itself.
-  virtual absl::StatusOr<Subscription> Subscribe(
-      std::string_view channel,
-      std::function<void(std::string_view message)> callback) = 0;
-
   // For servers that wait for elements in their own event loop, as the Redis port does;
   // others use PopOptions::wait. Calls `wake` whenever the caller should look at `keys` on
   // this node: at once, and when one of them, or the role, may have changed. Of those who
@@ -427,18 +273,6 @@ class Node : public WriteCommands {
  protected:
   Node() = default;
 };
-
-// The name and address of the master, from a status that says "not the master";
-// nullopt if the status says something else or no master is known.
-struct MasterHint {
-  std::string name;
-  std::string address;
-};
-std::optional<MasterHint> MasterOf(const absl::Status& status);
-
-// The receipt of a write whose outcome is unknown; nullopt if the status has
-// none.
-std::optional<Receipt> ReceiptOf(const absl::Status& status);
 
 }  // namespace vigil
 #pragma GCC visibility pop

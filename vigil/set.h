@@ -24,7 +24,7 @@ template <typename Target = WriteCommands>
 class SetHandle : public Handle<Target> {
  public:
   using Handle<Target>::Handle;
-  using Names = absl::Span<const std::string_view>;
+  using Names = Items<std::string_view>;
 
   // Returns whether the member is new, or how many are (SADD).
   WriteOf<Target, bool> Add(std::string_view member,

@@ -116,7 +116,7 @@ template <typename Target = WriteCommands>
 class SortedSetHandle : public Handle<Target> {
  public:
   using Handle<Target>::Handle;
-  using Names = absl::Span<const std::string_view>;
+  using Names = Items<std::string_view>;
 
   // --- Members
 
@@ -126,7 +126,7 @@ class SortedSetHandle : public Handle<Target> {
     return AddMany({{member, score}}, options);
   }
   WriteOf<Target, ScoreResult> AddMany(
-      absl::Span<const std::pair<std::string_view, double>> members,
+      Items<std::pair<std::string_view, double>> members,
       const ScoreOptions& options = {}) const {
     return this->Write("zset.add", options, options.when, options.only_if,
                        options.increment, members);

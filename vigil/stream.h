@@ -81,7 +81,7 @@ class StreamHandle : public Handle<Target> {
   // Appends an entry (XADD). kOutOfRange: its id would not be above the last one.
   // kInvalidArgument: there are no fields.
   WriteOf<Target, StreamAdded> Add(
-      absl::Span<const std::pair<std::string_view, std::string_view>> fields,
+      Items<std::pair<std::string_view, std::string_view>> fields,
       const StreamAddOptions& options = {}) const {
     return this->Write("stream.add", options, options.create, options.id,
                        options.next_sequence, options.trim, fields);
@@ -91,7 +91,7 @@ class StreamHandle : public Handle<Target> {
                                  const AckOptions& options = {}) const {
     return this->Write("stream.trim", options, trim);
   }
-  WriteOf<Target, uint64_t> Remove(absl::Span<const StreamId> ids,
+  WriteOf<Target, uint64_t> Remove(Items<StreamId> ids,
                                    const AckOptions& options = {}) const {
     return this->Write("stream.remove", options, ids);
   }
@@ -118,8 +118,7 @@ class StreamHandle : public Handle<Target> {
   }
   // Likewise, and from `others`, each after its own id. It waits until any has an entry.
   ReadOf<Target, std::vector<KeyedStreamEntry>> ReadWith(
-      StreamId after,
-      absl::Span<const std::pair<std::string_view, StreamId>> others,
+      StreamId after, Items<std::pair<std::string_view, StreamId>> others,
       const StreamReadOptions& options = {}) const {
     std::vector<std::string_view> keys;
     std::vector<StreamId> ids = {after};

@@ -1,5 +1,5 @@
 // Transaction: reads and writes that happen at one moment, as one record of the
-// log. Node::Update and Node::Transact pass it to a function, the *body*.
+// log. Store::Update and Node::Transact pass it to a function, the *body*.
 //
 //   node->Update({"stock", "cart:42"}, [](vigil::Transaction& t) {
 //     const auto left = t.Increment("stock", -1);
@@ -16,9 +16,9 @@
 // a share of all other keys. So:
 //   - Keep it short, and never wait in it. A member whose keys stay locked counts
 //     as down (TransactOptions::busy_after).
-//   - Use only the handle. A call of any node from a body does nothing, and the
+//   - Use only the handle. A call of any node or client from a body does nothing, and the
 //     whole transaction fails with kFailedPrecondition, whatever the body returns.
-//     Only role(), GetOptions() and ConfigGet() are allowed.
+//     Only a node's role(), GetOptions() and ConfigGet(), and topology(), are allowed.
 //   - It may run again, after keys were evicted for it or after a conflict. Only
 //     the last run counts: begin by resetting what it passes out.
 //

@@ -18,6 +18,10 @@
 #include "absl/time/time.h"
 #include "vigil/operation.h"
 
+namespace vigil {
+class NodeImpl;
+}
+
 #pragma GCC visibility push(default)
 namespace vigil {
 
@@ -74,6 +78,25 @@ class Values {
   char* next_ = nullptr;  // free part of the last block
   size_t free_ = 0;       // and its size
   size_t allocated_ = 0;
+};
+
+// The value of a key, read in place: only a short value is copied.
+// Lifetime: data() stays valid and unchanged until the handle is destroyed,
+// even if the key is overwritten or deleted, or the node is destroyed. The
+// memory is freed after the last handle.
+class PinnedValue {
+ public:
+  PinnedValue() = default;
+  std::string_view data() const { return data_; }
+  uint64_t version() const { return version_; }
+  absl::Time expires_at() const { return expires_at_; }
+
+ private:
+  friend class NodeImpl;
+  std::shared_ptr<const void> keep_;
+  std::string_view data_;
+  uint64_t version_ = 0;
+  absl::Time expires_at_ = absl::InfiniteFuture();
 };
 
 }  // namespace vigil

@@ -32,6 +32,7 @@
 #include "vigil/set.h"             // IWYU pragma: export
 #include "vigil/sorted_set.h"      // IWYU pragma: export
 #include "vigil/status.h"          // IWYU pragma: export
+#include "vigil/store.h"           // IWYU pragma: export
 #include "vigil/stream.h"          // IWYU pragma: export
 #include "vigil/transaction.h"     // IWYU pragma: export
 #include "vigil/values.h"          // IWYU pragma: export

@@ -98,8 +98,7 @@ class WriteCommands : public Collections<WriteCommands> {
   // Deletes all `keys` at once, as a batch, whose limits apply (Write). A key
   // that is named twice counts once. An empty list is not an error.
   virtual absl::StatusOr<DeleteManyResult> DeleteMany(
-      const std::vector<std::string_view>& keys,
-      const WriteOptions& options = {}) {
+      Items<std::string_view> keys, const WriteOptions& options = {}) {
     const auto deletes =
         internal::OperationList::Deletes(keys, options.database);
     return ExecuteAs<DeleteManyResult>(internal::Command::Of(
@@ -213,8 +212,7 @@ class WriteCommands : public Collections<WriteCommands> {
   //   others          the procedure's, with code, message and Reason; and those of
   //                   Node::Transact
   // Beyond those, the errors of all writes; see also PoppedResultOf.
-  absl::StatusOr<CallResult> Call(std::string_view name,
-                                  absl::Span<const KeyName> keys,
+  absl::StatusOr<CallResult> Call(std::string_view name, Items<KeyName> keys,
                                   std::string_view argument,
                                   const CallOptions& options = {}) {
     return ExecuteAs<CallResult>(

@@ -79,7 +79,7 @@ class ClientImpl final : public Client {
     if (!reply.ok()) return reply.status();
     return FreshValue{std::move(reply->value), reply->point};
   }
-  absl::StatusOr<Values> GetMany(const std::vector<std::string_view>& keys,
+  absl::StatusOr<Values> GetMany(Items<std::string_view> keys,
                                  const ReadOptions& options) const override {
     const auto reply = Call({},
                             admin::GetManyRequest{std::vector<std::string>(
@@ -146,6 +146,19 @@ class ClientImpl final : public Client {
       request.options.cursor = reply->page.cursor;
       request.run = reply->run;
     }
+  }
+
+  absl::StatusOr<Receipt> Update(Items<KeyName>, Transaction::Body,
+                                 const TransactOptions&) override {
+    return absl::UnimplementedError("a client cannot run transactions");
+  }
+  absl::StatusOr<Subscription> Watch(
+      const WatchOptions&, std::function<void(const ChangeBatch&)>) override {
+    return absl::UnimplementedError("a client cannot watch");
+  }
+  absl::StatusOr<Subscription> Subscribe(
+      std::string_view, std::function<void(std::string_view)>) override {
+    return absl::UnimplementedError("a client cannot subscribe");
   }
 
   Topology topology() const override {

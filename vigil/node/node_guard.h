@@ -33,6 +33,8 @@ class NodeGuard final : public Node {
   explicit NodeGuard(std::unique_ptr<NodeImpl> node);
   ~NodeGuard() override;
 
+  using Node::Get;
+  using Node::Scan;
   absl::StatusOr<Value> Get(std::string_view key,
                             const ReadOptions& options) const override {
     return Call(&NodeImpl::Get, key, options);
@@ -41,7 +43,7 @@ class NodeGuard final : public Node {
       std::string_view key, const ReadOptions& options) const override {
     return Call(&NodeImpl::GetPinned, key, options);
   }
-  absl::StatusOr<Values> GetMany(const std::vector<std::string_view>& keys,
+  absl::StatusOr<Values> GetMany(Items<std::string_view> keys,
                                  const ReadOptions& options) const override {
     return Call(&NodeImpl::GetMany, keys, options);
   }
@@ -90,13 +92,12 @@ class NodeGuard final : public Node {
       const ReadOptions& options) const override {
     return Call(&NodeImpl::ForEach, visit, options);
   }
-  absl::StatusOr<Receipt> Update(absl::Span<const KeyName> keys,
-                                 Transaction::Body body,
+  absl::StatusOr<Receipt> Update(Items<KeyName> keys, Transaction::Body body,
                                  const TransactOptions& options) override {
     return Call(&NodeImpl::Update, keys, body, options);
   }
   absl::StatusOr<TransactResult> Transact(
-      absl::Span<const KeyName> keys, Transaction::Body body,
+      Items<KeyName> keys, Transaction::Body body,
       const TransactOptions& options) override {
     return Call(&NodeImpl::Transact, keys, body, options);
   }

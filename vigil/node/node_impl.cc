@@ -149,9 +149,8 @@ absl::StatusOr<PinnedValue> NodeImpl::GetPinned(
   return value;
 }
 
-absl::StatusOr<Values> NodeImpl::GetMany(
-    const std::vector<std::string_view>& keys,
-    const ReadOptions& options) const {
+absl::StatusOr<Values> NodeImpl::GetMany(Items<std::string_view> keys,
+                                         const ReadOptions& options) const {
   Values values(keys.size());
   if (!HasDatabase(options)) return values;
   const bool had_data = HasData();

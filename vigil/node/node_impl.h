@@ -33,11 +33,13 @@ class NodeImpl final : public Node {
   bool InCallback() const;
   absl::Duration close_timeout() const { return parts_->options.close_timeout; }
 
+  using Node::Get;
+  using Node::Scan;
   absl::StatusOr<Value> Get(std::string_view key,
                             const ReadOptions& options) const override;
   absl::StatusOr<PinnedValue> GetPinned(
       std::string_view key, const ReadOptions& options) const override;
-  absl::StatusOr<Values> GetMany(const std::vector<std::string_view>& keys,
+  absl::StatusOr<Values> GetMany(Items<std::string_view> keys,
                                  const ReadOptions& options) const override;
   absl::StatusOr<std::string> GetRange(
       std::string_view key, uint64_t offset, uint64_t length,
@@ -64,13 +66,12 @@ class NodeImpl final : public Node {
   absl::Status ForEach(
       const std::function<void(std::string_view, const Value&)>& visit,
       const ReadOptions& options) const override;
-  absl::StatusOr<Receipt> Update(absl::Span<const KeyName> keys,
-                                 Transaction::Body body,
+  absl::StatusOr<Receipt> Update(Items<KeyName> keys, Transaction::Body body,
                                  const TransactOptions& options) override {
     return parts_->transactions->Update(keys, body, options);
   }
   absl::StatusOr<TransactResult> Transact(
-      absl::Span<const KeyName> keys, Transaction::Body body,
+      Items<KeyName> keys, Transaction::Body body,
       const TransactOptions& options) override {
     return parts_->transactions->Transact(keys, body, options);
   }

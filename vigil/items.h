@@ -1,0 +1,60 @@
+// Items: a parameter that takes a list in braces, or any container of what converts to T.
+//
+//   store.GetMany({"a", "b"});
+//   store.GetMany(keys);              // a std::vector or std::set of std::string, ...
+//   store.Hash("h").SetMany(fields);  // a std::map<std::string, std::string>, ...
+//
+// Lifetime: like a span, it refers to its argument. No string is copied.
+#ifndef VIGIL_ITEMS_H_
+#define VIGIL_ITEMS_H_
+
+#include <concepts>
+#include <cstddef>
+#include <initializer_list>
+#include <iterator>
+#include <memory>
+#include <type_traits>
+#include <vector>
+
+#include "absl/types/span.h"
+
+#pragma GCC visibility push(default)
+namespace vigil {
+namespace internal {
+
+// Its elements must be stored: a view of a temporary would dangle.
+template <typename Container, typename T>
+concept ContainerOf = requires(const Container& container) {
+  { *std::begin(container) } -> std::convertible_to<T>;
+  requires std::is_lvalue_reference_v<decltype(*std::begin(container))>;
+};
+
+}  // namespace internal
+
+template <typename T>
+class Items : public absl::Span<const T> {
+ public:
+  Items() = default;
+  Items(const T* items, size_t count) : View(items, count) {}
+  Items(std::initializer_list<T> items) : View(items.begin(), items.size()) {}
+  template <internal::ContainerOf<T> Container>
+  Items(const Container& items) {  // NOLINT: the conversion is its purpose.
+    if constexpr (std::is_convertible_v<const Container&, View>) {
+      View::operator=(View(items));
+    } else {
+      converted_ =
+          std::make_shared<std::vector<T>>(std::begin(items), std::end(items));
+      View::operator=(View(*converted_));
+    }
+  }
+
+ private:
+  using View = absl::Span<const T>;
+
+  std::shared_ptr<const std::vector<T>> converted_;
+};
+
+}  // namespace vigil
+#pragma GCC visibility pop
+
+#endif  // VIGIL_ITEMS_H_

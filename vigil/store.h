@@ -1,0 +1,195 @@
+// Store: the data of a group, as both a Node and a Client offer them. Code that takes a
+// Store& runs on a master, on a replica, on a private store, and in a program without a node.
+//
+//   absl::Status LogOut(vigil::Store& store, const std::string& user) {
+//     return store.DeletePrefix("session:" + user + ":").status();
+//   }
+//
+// Writes, collections and Call are those of WriteCommands (write_commands.h).
+//
+// Thread-safety: all methods may be called from any thread, including from callbacks.
+// Callbacks and lifetime: see node.h and client.h.
+#ifndef VIGIL_STORE_H_
+#define VIGIL_STORE_H_
+
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <type_traits>
+#include <utility>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "absl/time/time.h"
+#include "vigil/change.h"
+#include "vigil/freshness.h"
+#include "vigil/handle.h"
+#include "vigil/items.h"
+#include "vigil/operation.h"
+#include "vigil/reason.h"
+#include "vigil/subscription.h"
+#include "vigil/transaction.h"
+#include "vigil/values.h"
+#include "vigil/write_commands.h"
+
+#pragma GCC visibility push(default)
+namespace vigil {
+
+class Store : public WriteCommands {
+ public:
+  // --- Reads. A client asks the master. A node answers from its own memory, without
+  // waiting, so a replica may return an older value than the master. For a moment any of
+  // them may return a value that a failover then takes back: a write can be read before
+  // it has reached its Ack, even if that is kQuorum. A Freshness gives stronger
+  // guarantees. Expired keys are not found.
+  //
+  // Errors of all reads:
+  //   kNotFound     no such key
+  //   kUnavailable  this node cannot tell, because it does not have the data of
+  //                 its group (Reason::kLoading). It was opened without data,
+  //                 and has neither caught up with a master nor formed a new
+  //                 group yet. Or it has freed its data for a full sync
+  //                 (Options::serve_during_full_sync)
+
+  // Returns a copy of the value, with its version and expiry. Like all reads of a
+  // string it refuses a collection (kInvalidArgument, Reason::kWrongType); but GetMany
+  // and ForEach pass collections over, as Redis' MGET does.
+  virtual absl::StatusOr<Value> Get(std::string_view key,
+                                    const ReadOptions& options = {}) const = 0;
+  // Like Get, as fresh as `freshness` asks for; so is a kNotFound. It also returns the
+  // point that the read saw. While the master is not in reach, a client asks another
+  // node. Errors: also those of Node::Read.
+  virtual absl::StatusOr<FreshValue> Get(
+      std::string_view key, const Freshness& freshness,
+      const ReadOptions& options = {},
+      absl::Duration timeout = absl::Seconds(5)) const = 0;
+  // One answer for each key, in the order of `keys`, all from the same moment:
+  // a batch is seen whole or not at all. Keys may repeat, and there may be
+  // none. Faster than one Get for each key, because the cache misses overlap
+  // and the values are stored together.
+  virtual absl::StatusOr<Values> GetMany(
+      Items<std::string_view> keys, const ReadOptions& options = {}) const = 0;
+  // Returns up to `length` bytes of the value, from byte `offset` on: fewer at
+  // the end of the value, none beyond it.
+  virtual absl::StatusOr<std::string> GetRange(
+      std::string_view key, uint64_t offset, uint64_t length,
+      const ReadOptions& options = {}) const = 0;
+  // Returns whether the key exists.
+  virtual absl::StatusOr<bool> Exists(
+      std::string_view key, const ReadOptions& options = {}) const = 0;
+  // Returns the type, size, version and expiry.
+  virtual absl::StatusOr<KeyInfo> Inspect(
+      std::string_view key, const ReadOptions& options = {}) const = 0;
+  // Returns the time until the key expires; infinite if it never does.
+  virtual absl::StatusOr<absl::Duration> TimeToLive(
+      std::string_view key, const ReadOptions& options = {}) const = 0;
+  // The number of keys at one moment. Expired keys count until the master has
+  // deleted them. It holds up all other calls for some microseconds, so do not
+  // call it in a tight loop.
+  virtual absl::StatusOr<uint64_t> KeyCount(
+      const ReadOptions& options = {}) const = 0;
+
+  // --- Keys by prefix. A prefix is plain text, not a pattern. Keys are not stored in
+  // order, so each of these calls examines all keys.
+
+  // Calls `visit` with page after page, on this thread, until it returns false. A key
+  // that exists during the whole scan is visited, however the store changes or grows
+  // meanwhile; it may be visited twice. (After SwapDatabases, begin a new scan.) A page
+  // may be empty. A scan is no snapshot: a batch may be applied between two of its keys.
+  //   kInvalidArgument  `type` is not a value of ValueType
+  //   kAborted          of a client: the master changed or restarted; begin again
+  using PageVisitor = std::function<bool(const std::vector<std::string>& keys)>;
+  virtual absl::Status Scan(const ScanOptions& options,
+                            const PageVisitor& visit) const = 0;
+  // The keys that a scan finds with this prefix: sorted, and each once.
+  absl::StatusOr<std::vector<std::string>> Keys(
+      std::string_view prefix, const ReadOptions& options = {}) const;
+  // Deletes the keys with this prefix that existed when it was called. It is not atomic,
+  // but one DeleteMany for each page of a scan, each with its own time-out. After an
+  // error some keys may be left; call it again. kInvalidArgument: `prefix` is empty.
+  absl::StatusOr<DeleteManyResult> DeletePrefix(
+      std::string_view prefix, const WriteOptions& options = {});
+
+  // --- Transactions
+
+  // Runs `body` as one transaction over `keys` (transaction.h), and waits for its Ack,
+  // like any other write. On a replica or a client it is optimistic: the master applies
+  // the body's writes only if all that it has read is still so, also across a failover.
+  // Otherwise the body runs again. An error of the body is confirmed likewise.
+  // After two such conflicts the master reserves the keys for this call, and other writers
+  // give way for a moment. A procedure is much faster on a hot key.
+  // If the outcome is unknown, what the body has popped may be gone: do not drop it.
+  //   kAborted             other writers came first until the time-out; nothing
+  //                        was applied
+  //   kFailedPrecondition  also: the body used a whole database, which only the
+  //                        master's can
+  //   others               the body's, with nothing applied; those of Node::Transact
+  //                        and of all writes
+  virtual absl::StatusOr<Receipt> Update(
+      Items<KeyName> keys, Transaction::Body body,
+      const TransactOptions& options = {}) = 0;
+  // For a body that returns an absl::StatusOr<T>: `value` is that of the run that counted.
+  template <typename Body, typename T = typename std::invoke_result_t<
+                               Body&, Transaction&>::value_type>
+  absl::StatusOr<WriteResult<T>> Update(Items<KeyName> keys, Body&& body,
+                                        const TransactOptions& options = {}) {
+    std::optional<absl::StatusOr<T>> last;
+    const auto run = [&](Transaction& transaction) -> absl::Status {
+      return last.emplace(body(transaction)).status();
+    };
+    const absl::StatusOr<Receipt> receipt = Update(keys, run, options);
+    if (!receipt.ok()) return receipt.status();
+    return WriteResult<T>{**std::move(last), *receipt};
+  }
+
+  // --- Changes and messages
+
+  // Calls `callback` with the changes of keys, in the order of the log and in
+  // groups of bounded size: one call at a time, on the callback thread,
+  // under no lock. It goes on across failovers. A slow callback falls
+  // behind, but misses nothing while the log (in memory, then on disk) holds
+  // the changes that come next. Once it does not, the callback is told which
+  // changes are missing, and continues after them. By default only changes that
+  // a quorum holds are delivered, so none of them is ever taken back. During a
+  // full sync or a rewind nothing is delivered. On a replica the call may wait for
+  // the master (WatchOptions::after).
+  //   kInvalidArgument  an option is out of range
+  //   others            of a client: see client.h
+  virtual absl::StatusOr<Subscription> Watch(
+      const WatchOptions& options,
+      std::function<void(const ChangeBatch&)> callback) = 0;
+
+  // Calls `callback` with each message that is published on `channel` from now
+  // on, on any node of the group, in the order of the log. Reads then see the
+  // writes that came before the message. It begins and delivers as Watch does for
+  // ChangeKind::kPublished, but is silent about gaps: use that for all channels with
+  // a prefix, to learn of lost messages, or to continue after a restart.
+  // Subscriptions to other channels add nothing to the cost of a message, whereas
+  // each Watch reads the log for itself.
+  virtual absl::StatusOr<Subscription> Subscribe(
+      std::string_view channel,
+      std::function<void(std::string_view message)> callback) = 0;
+
+ protected:
+  Store() = default;
+};
+
+// The name and address of the master, from a status that says "not the master";
+// nullopt if the status says something else or no master is known.
+struct MasterHint {
+  std::string name;
+  std::string address;
+};
+std::optional<MasterHint> MasterOf(const absl::Status& status);
+
+// The receipt of a write whose outcome is unknown; nullopt if the status has
+// none.
+std::optional<Receipt> ReceiptOf(const absl::Status& status);
+
+}  // namespace vigil
+#pragma GCC visibility pop
+
+#endif  // VIGIL_STORE_H_
