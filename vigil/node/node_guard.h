@@ -37,7 +37,8 @@ class NodeGuard final : public Node {
   using Node::Scan;
   absl::StatusOr<Value> Get(std::string_view key,
                             const ReadOptions& options) const override {
-    return Call(&NodeImpl::Get, key, options);
+    if (refuses()) return Refusal();
+    return node_->Get(key, options);
   }
   absl::StatusOr<PinnedValue> GetPinned(
       std::string_view key, const ReadOptions& options) const override {
@@ -78,7 +79,8 @@ class NodeGuard final : public Node {
     return Call(&NodeImpl::GetOrLoad, key, loader, options);
   }
   absl::StatusOr<ScanPage> Scan(const ScanOptions& options) const override {
-    return Call(&NodeImpl::Scan, options);
+    if (refuses()) return Refusal();
+    return node_->Scan(options);
   }
   absl::StatusOr<std::string> RandomKey(
       const ReadOptions& options) const override {
