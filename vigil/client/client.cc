@@ -12,6 +12,7 @@
 #include "vigil/client/client_parts.h"
 #include "vigil/config/headroom.h"
 #include "vigil/tasks/exit_hook.h"
+#include "vigil/write/call_guard.h"
 
 namespace vigil {
 namespace {
@@ -53,7 +54,7 @@ class ClientImpl final : public Client {
         timeout_(timeout),
         exit_hook_([closed = parts_] { closed->Close(); }, timeout) {}
   ~ClientImpl() override {
-    if (origin_.forked()) return;
+    if (guard_.forked()) return;
     exit_hook_.Preempt([this] {
       // A callback has called exit(), which destroys a static owner of the client.
       if (parts_->callbacks().IsCurrentThread()) return parts_->Close();
@@ -148,21 +149,26 @@ class ClientImpl final : public Client {
     }
   }
 
-  absl::StatusOr<Receipt> Update(Items<KeyName>, Transaction::Body,
-                                 const TransactOptions&) override {
-    return absl::UnimplementedError("a client cannot run transactions");
+  absl::StatusOr<Receipt> Update(Items<KeyName> keys, Transaction::Body body,
+                                 const TransactOptions& options) override {
+    if (guard_.refuses()) return guard_.Refusal();
+    return parts_->Update(keys, body, options);
   }
   absl::StatusOr<Subscription> Watch(
-      const WatchOptions&, std::function<void(const ChangeBatch&)>) override {
-    return absl::UnimplementedError("a client cannot watch");
+      const WatchOptions& options,
+      std::function<void(const ChangeBatch&)> callback) override {
+    if (guard_.refuses()) return guard_.Refusal();
+    return parts_->Watch(options, std::move(callback));
   }
   absl::StatusOr<Subscription> Subscribe(
-      std::string_view, std::function<void(std::string_view)>) override {
-    return absl::UnimplementedError("a client cannot subscribe");
+      std::string_view channel,
+      std::function<void(std::string_view)> callback) override {
+    if (guard_.refuses()) return guard_.Refusal();
+    return parts_->Subscribe(channel, std::move(callback));
   }
 
   Topology topology() const override {
-    if (!origin_.forked()) return parts_->discovery().topology();
+    if (!guard_.forked()) return parts_->discovery().topology();
     return {.obstacle = std::string(OpenedBeforeFork().message())};
   }
   uint64_t callback_exceptions() const override {
@@ -185,7 +191,7 @@ class ClientImpl final : public Client {
   }
   Admin& admin(const std::string& node) override {
     // In a child the lock may be held for good, and every Admin refuses alike.
-    if (node.empty() || origin_.forked()) return master_admin_;
+    if (node.empty() || guard_.forked()) return master_admin_;
     MutexLock lock(mutex_);
     return admins_.try_emplace(node, *this, node).first->second;
   }
@@ -260,14 +266,14 @@ class ClientImpl final : public Client {
   };
 
   absl::StatusOr<Outcome> ExecuteCommand(const Command& command) override {
-    if (origin_.forked()) return OpenedBeforeFork();
+    if (guard_.refuses()) return guard_.Refusal();
     return parts_->Execute(command);
   }
   template <typename Request>
   absl::StatusOr<typename Request::Reply> Call(const CallTarget& target,
                                                const Request& request,
                                                absl::Duration timeout) const {
-    if (origin_.forked()) return OpenedBeforeFork();
+    if (guard_.refuses()) return guard_.Refusal();
     absl::StatusOr<admin::Reply> reply = parts_->Call(target, request, timeout);
     if (!reply.ok()) return reply.status();
     return std::get<typename Request::Reply>(*std::move(reply));
@@ -275,7 +281,7 @@ class ClientImpl final : public Client {
 
   ClientParts* const parts_;  // owned, but freed neither in a child nor at exit
   const absl::Duration timeout_;
-  const ForkDetector origin_;
+  const CallGuard guard_;
   RemoteAdmin master_admin_{*this, {}};
   Mutex mutex_;
   std::map<std::string, RemoteAdmin> admins_ ABSL_GUARDED_BY(mutex_);

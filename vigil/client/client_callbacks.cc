@@ -19,8 +19,7 @@ void ClientCallbacks::OnTopology(Topology topology) {
       posted_ = false;
       latest = topology_;
     }
-    if (muted_) return;
-    executor_.exceptions().Run("on_topology", [&] { on_topology_(latest); });
+    Run("on_topology", [&] { on_topology_(latest); });
   });
 }
 
@@ -39,8 +38,7 @@ void ClientCallbacks::OnEvents(const admin::PollReply& reply) {
     if (executor_.waiting() >= EventFeed::kEventsMax) return;
     event.missed = number - 1 - std::exchange(cursor.next_event, number);
     executor_.Post([this, node, event] {
-      if (muted_) return;
-      executor_.exceptions().Run("on_event", [&] { on_event_(node, event); });
+      Run("on_event", [&] { on_event_(node, event); });
     });
   }
 }

@@ -7,9 +7,12 @@
 
 #include <atomic>
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <string>
+#include <utility>
 
+#include "absl/functional/function_ref.h"
 #include "engine/base/mutex.h"
 #include "vigil/client.h"
 #include "vigil/rpc/admin_message.h"
@@ -28,6 +31,15 @@ class ClientCallbacks {
   // Each may repeat what was passed before; only what is new is delivered.
   void OnTopology(Topology topology);
   void OnEvents(const admin::PollReply& reply);
+
+  // As that of Executor.
+  void PostAfter(absl::Duration delay, std::function<void()> task) {
+    executor_.PostAfter(delay, std::move(task));
+  }
+  // How such a task calls the application. `name` is for the log.
+  void Run(const char* name, absl::FunctionRef<void()> call) {
+    if (!muted_) executor_.exceptions().Run(name, call);
+  }
 
   // Begins no more callbacks, and does not wait for the one that runs.
   void Mute() { muted_ = true; }

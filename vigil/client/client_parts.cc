@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
 #include "engine/base/random.h"
+#include "vigil/client/remote_transaction.h"
 #include "vigil/config/layer_options.h"
 #include "vigil/forward/grpc_forwarding.h"
 #include "vigil/rpc/grpc_admin.h"
@@ -30,6 +31,15 @@ constexpr absl::Duration kShortPollPause = absl::Milliseconds(100);
 admin::QueryRequest QueryOf(const Command& command) {
   const Operation& rule = command.operation;
   return {std::string(rule.key), rule.database, std::string(rule.value)};
+}
+
+absl::Status CheckTimeout(absl::Duration timeout) {
+  if (timeout <= absl::ZeroDuration()) {
+    return absl::InvalidArgumentError(
+        absl::StrCat("timeout is ", absl::FormatDuration(timeout),
+                     "; allowed for a client: more than 0"));
+  }
+  return absl::OkStatus();
 }
 
 ForwarderOptions MakeForwarderOptions() {
@@ -60,6 +70,7 @@ ClientParts::ClientParts(const ClientOptions& options,
       callbacks_(options),
       discovery_(options, *to_nodes_, callbacks_,
                  [this](std::optional<ForwardRoute> route) {
+                   watches_.SetMaster(route ? route->address : "");
                    forwarder_.SetRoute(std::move(route));
                  }) {}
 
@@ -130,11 +141,7 @@ absl::StatusOr<Outcome> ClientParts::Read(const Command& command) {
 }
 
 absl::StatusOr<Outcome> ClientParts::Write(const Command& command) {
-  if (command.timeout <= absl::ZeroDuration()) {
-    return absl::InvalidArgumentError(
-        absl::StrCat("timeout is ", absl::FormatDuration(command.timeout),
-                     "; allowed for a client: more than 0"));
-  }
+  if (absl::Status s = CheckTimeout(command.timeout); !s.ok()) return s;
   // A larger one would break the stream, and leave the other writes in doubt.
   if (const uint64_t most = discovery_.command_bytes_max();
       most != 0 && BytesOf(command) > most) {
@@ -143,6 +150,62 @@ absl::StatusOr<Outcome> ClientParts::Write(const Command& command) {
                      " bytes; allowed in this group: ", most));
   }
   return forwarder_.Await(command);
+}
+
+absl::StatusOr<Receipt> ClientParts::Update(Items<KeyName> keys,
+                                            Transaction::Body body,
+                                            TransactOptions options) {
+  if (absl::Status s = CheckTimeout(options.timeout); !s.ok()) return s;
+  if (absl::Status s = CheckTransactOptions(options); !s.ok()) return s;
+  const MonoTime deadline = clock_.Mono() + options.timeout;
+  const auto call = [&](const admin::Request& request) {
+    return Call({}, request, deadline - clock_.Mono());
+  };
+  bool confirmed = false;  // by its steps: a reader needs no more
+  return ProposeUntilAccepted(
+      [&](int) {
+        auto proposal = RemoteTransaction(keys, options, call).Run(body);
+        confirmed = options.read_only && proposal.ok() && !proposal->stale;
+        return proposal;
+      },
+      [&](const Command& batch) {
+        return confirmed ? Outcome{} : Write(batch);
+      },
+      clock_, deadline);
+}
+
+// A poll that does not wait checks the options, and says when "now" is.
+absl::StatusOr<Subscription> ClientParts::Watch(
+    const WatchOptions& options, ClientWatches::Callback callback) {
+  const auto reply = Call({}, admin::ChangesRequest{.watches = {options}},
+                          std::max<absl::Duration>(options.timeout, timeout_));
+  if (!reply.ok()) return reply.status();
+  const auto& batches = std::get<admin::ChangesReply>(*reply).batches;
+  if (batches.empty())
+    return absl::InternalError("the master named no position");
+  return watches_.Add(options, batches[0].position, std::move(callback));
+}
+
+absl::StatusOr<Subscription> ClientParts::Subscribe(
+    std::string_view channel, std::function<void(std::string_view)> callback) {
+  const std::string name(channel);
+  // The callback may end its subscription in the middle of a batch.
+  const auto ended = std::make_shared<std::atomic<bool>>(false);
+  absl::StatusOr<Subscription> watch = Watch(
+      {.prefix = name, .kinds = static_cast<uint32_t>(ChangeKind::kPublished)},
+      [this, name, ended,
+       call = std::move(callback)](const ChangeBatch& batch) {
+        for (const Change& message : batch.changes) {
+          if (message.key == name && !*ended)
+            callbacks_.Run("Subscribe", [&] { call(message.value); });
+        }
+      });
+  if (!watch.ok()) return watch;
+  return Subscription(
+      [ended, inner = std::make_shared<Subscription>(*std::move(watch))] {
+        *ended = true;
+        inner->Cancel();
+      });
 }
 
 absl::StatusOr<admin::Reply> ClientParts::Call(const CallTarget& target,

@@ -4,14 +4,17 @@
 //                 ▲ the route
 //             Discovery ◀─ polls ─┬─ AdminTransport ─▶ the nodes' admin service
 //                 ▼ the address   │
-//   the rest ─▶ Call ─────────────┘
+//   the rest ─▶ Call ─────────────┤
+//   Watch ────▶ ClientWatches ────┘
 //
 // Thread-safety: thread-safe.
 #ifndef VIGIL_CLIENT_CLIENT_PARTS_H_
 #define VIGIL_CLIENT_CLIENT_PARTS_H_
 
 #include <atomic>
+#include <functional>
 #include <memory>
+#include <string_view>
 
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
@@ -20,6 +23,7 @@
 #include "replication/net/grpc_server.h"
 #include "vigil/client.h"
 #include "vigil/client/client_callbacks.h"
+#include "vigil/client/client_watches.h"
 #include "vigil/client/discovery.h"
 #include "vigil/forward/forwarder.h"
 #include "vigil/rpc/admin_transport.h"
@@ -37,6 +41,12 @@ class ClientParts final : private ForwardHandler {
   void Close();
 
   absl::StatusOr<Outcome> Execute(const Command& command);
+  absl::StatusOr<Receipt> Update(Items<KeyName> keys, Transaction::Body body,
+                                 TransactOptions options);
+  absl::StatusOr<Subscription> Watch(const WatchOptions& options,
+                                     ClientWatches::Callback callback);
+  absl::StatusOr<Subscription> Subscribe(
+      std::string_view channel, std::function<void(std::string_view)> callback);
   // Sends the request again while that is safe and may help: a change only if it is
   // certain that nothing was changed.
   absl::StatusOr<admin::Reply> Call(const CallTarget& target,
@@ -66,6 +76,7 @@ class ClientParts final : private ForwardHandler {
   std::atomic<int> long_polls_{0};
   Forwarder forwarder_;
   ClientCallbacks callbacks_;
+  ClientWatches watches_{*to_nodes_, callbacks_};
   Discovery discovery_;
 };
 

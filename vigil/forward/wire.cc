@@ -140,6 +140,18 @@ std::shared_ptr<const Command> CommandFromProto(v1::WriteCommand&& from) {
 
 }  // namespace
 
+std::string EncodeCommand(const Command& command) {
+  v1::WriteCommand message;
+  ToProto(command, &message);
+  return message.SerializeAsString();
+}
+
+std::shared_ptr<const Command> DecodeCommand(const std::string& bytes) {
+  v1::WriteCommand message;
+  if (!message.ParseFromString(bytes)) return nullptr;
+  return CommandFromProto(std::move(message));
+}
+
 void ToProto(const ForwardRequest& from, v1::ForwardRequest* to) {
   to->set_session_high(from.session.high);
   to->set_session_low(from.session.low);

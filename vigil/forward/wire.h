@@ -4,6 +4,9 @@
 #ifndef VIGIL_FORWARD_WIRE_H_
 #define VIGIL_FORWARD_WIRE_H_
 
+#include <memory>
+#include <string>
+
 #include "absl/status/statusor.h"
 #include "proto/forwarding.pb.h"
 #include "vigil/forward/forward_message.h"
@@ -16,6 +19,10 @@ void ToProto(const ForwardReply& from, v1::ForwardReply* to);
 // kInvalidArgument: not a valid message. They move the bytes out of `from`.
 absl::StatusOr<ForwardRequest> FromProto(v1::ForwardRequest&& from);
 absl::StatusOr<ForwardReply> FromProto(v1::ForwardReply&& from);
+
+// A command by itself, as a v1::WriteCommand. Null: not a valid one.
+std::string EncodeCommand(const Command& command);
+std::shared_ptr<const Command> DecodeCommand(const std::string& bytes);
 
 }  // namespace vigil
 

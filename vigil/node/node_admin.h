@@ -5,8 +5,8 @@
 #include <string>
 
 #include "vigil/admin.h"
-#include "vigil/node/call_guard.h"
 #include "vigil/node/node_parts.h"
+#include "vigil/write/call_guard.h"
 
 namespace vigil {
 

@@ -21,9 +21,9 @@
 #include <vector>
 
 #include "vigil/node.h"
-#include "vigil/node/call_guard.h"
 #include "vigil/node/node_impl.h"
 #include "vigil/tasks/exit_hook.h"
+#include "vigil/write/call_guard.h"
 
 namespace vigil {
 

@@ -80,9 +80,11 @@ absl::StatusOr<std::unique_ptr<Node>> NodeImpl::Open(const Options& options,
   }
   // The lines of the start are in the log before the application goes on.
   reporter.Flush(kReportGrace);
-  (*held)->parts_->callbacks.executor.Begin();
-  (*held)->parts_->admin_server.Open(**held,
-                                     *(*held)->parts_->commands->turns());
+  NodeParts& parts = *(*held)->parts_;
+  parts.callbacks.executor.Begin();
+  parts.admin_server.Open(
+      **held, {parts.commands->turns().get(), &*parts.changes, &*parts.engine,
+               options.databases});
   return std::make_unique<NodeGuard>(std::move(*held));
 }
 

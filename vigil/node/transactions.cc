@@ -3,8 +3,6 @@
 #include <exception>
 
 #include "absl/container/inlined_vector.h"
-#include "absl/strings/str_cat.h"
-#include "engine/base/random.h"
 #include "engine/transaction.h"
 #include "vigil/write/expiry.h"
 #include "vigil/write/transaction_impl.h"
@@ -17,12 +15,7 @@ struct Transactions::Call {
   Call(absl::Span<const KeyName> declared, Transaction::Body run,
        const TransactOptions& given, int databases)
       : body(run), options(given), ack(given.ack) {
-    if (given.read_only && given.ack != Ack::kMemory) {
-      valid = absl::InvalidArgumentError(absl::StrCat(
-          "ack is '", ToString(given.ack),
-          "' in a read_only transaction; allowed: kMemory. For fresh data, run "
-          "it within Node::Read"));
-    }
+    valid = CheckTransactOptions(given);
     for (const KeyName& key : declared) {
       if (key.database < 0 || key.database >= databases)
         valid = CheckDatabase(key.database, databases);
@@ -38,15 +31,6 @@ struct Transactions::Call {
   absl::Status verdict;
   Ack ack;
   bool popped = false;
-};
-
-// What a run on a replica asks of the master.
-struct Transactions::Proposal {
-  void Add(const engine::Mutation& mutation) {
-    operations.Add(ProposedOperation(mutation));
-  }
-
-  OperationList operations;
 };
 
 absl::StatusOr<uint64_t> Transactions::Run(Call& call, TransactionMode mode,
@@ -76,7 +60,9 @@ absl::StatusOr<uint64_t> Transactions::Run(Call& call, TransactionMode mode,
     if (proposal != nullptr) {
       transaction->ForEachProposed(
           /*with_effects=*/call.verdict.ok(),
-          [&](const engine::Mutation& each) { proposal->Add(each); });
+          [&](const engine::Mutation& each) {
+            proposal->operations.Add(ProposedOperation(each));
+          });
     }
     return call.verdict;
   };
@@ -159,53 +145,43 @@ absl::StatusOr<Receipt> Transactions::Update(absl::Span<const KeyName> keys,
 
 absl::StatusOr<Receipt> Transactions::RunOnReplica(Call& call,
                                                    MonoTime deadline) {
-  absl::Status late = absl::UnavailableError(
-      "this node could not read its data in time; nothing was applied");
-  uint64_t turn = 0;
-  int losses = 0;
-  for (Freshness freshness = Freshness::Local();;
-       freshness = Freshness::MaxStaleness(absl::ZeroDuration())) {
-    Proposal proposal;
-    absl::Status ran;
-    std::exception_ptr thrown;  // must not unwind the reader
-    uint64_t swapped_at = 0;
-    const auto propose = [&] {
-      proposal = {};
-      swapped_at = ports_.engine.last_swap_index();
-      try {
-        ran =
-            Run(call, TransactionMode::kPropose, deadline, &proposal).status();
-      } catch (...) {
-        thrown = std::current_exception();
-      }
-    };
-    const absl::StatusOr<ReadPoint> point =
-        ports_.reader.Read(freshness, propose, deadline - ports_.clock.Mono());
-    if (thrown) std::rethrow_exception(thrown);
-    if (absl::IsDeadlineExceeded(point.status())) return late;
-    if (!point.ok()) return point.status();
-    if (absl::IsFailedPrecondition(ran)) return ports_.commands.NotMaster();
-    if (!ran.ok()) return ran;
-    const absl::Duration left = deadline - ports_.clock.Mono();
-    if (left <= absl::ZeroDuration()) return late;
-    // `point` may be after the body, and the master looks for swaps only after that.
-    if (ports_.engine.last_swap_index() != swapped_at) continue;
+  return ProposeUntilAccepted(
+      [&](int losses) { return Propose(call, losses > 0, deadline); },
+      [&](const Command& batch) { return ports_.commands.Execute(batch); },
+      ports_.clock, deadline);
+}
 
-    Command batch =
-        Command::Of(Command::Kind::kBatch, {.ack = call.ack, .timeout = left},
-                    &proposal.operations);
-    batch.receipt = {.epoch = point->epoch, .index = point->index};
-    batch.reservation = turn;
-    batch.ttl = Turns::LengthAfter(losses);
-    const absl::StatusOr<Outcome> outcome = ports_.commands.Execute(batch);
-    if (outcome.ok() && !call.verdict.ok()) return call.verdict;
-    if (outcome.ok()) return outcome->receipt;
-    if (!absl::IsAborted(outcome.status())) return outcome.status();
-    if (losses++ == 0) turn = RandomFromSystem();
-    late = absl::AbortedError(
-        "until the time-out, others changed what the transaction had read; "
-        "nothing was applied. Try again, or write to the master");
-  }
+absl::StatusOr<Proposal> Transactions::Propose(Call& call, bool catch_up,
+                                               MonoTime deadline) {
+  const Freshness freshness =
+      catch_up ? Freshness::MaxStaleness(absl::ZeroDuration())
+               : Freshness::Local();
+  Proposal proposal;
+  absl::Status ran;
+  std::exception_ptr thrown;  // must not unwind the reader
+  uint64_t swapped_at = 0;
+  const auto propose = [&] {
+    proposal = {};
+    swapped_at = ports_.engine.last_swap_index();
+    try {
+      ran = Run(call, TransactionMode::kPropose, deadline, &proposal).status();
+    } catch (...) {
+      thrown = std::current_exception();
+    }
+  };
+  const absl::StatusOr<ReadPoint> point =
+      ports_.reader.Read(freshness, propose, deadline - ports_.clock.Mono());
+  if (thrown) std::rethrow_exception(thrown);
+  if (!point.ok()) return point.status();
+  if (absl::IsFailedPrecondition(ran)) return ports_.commands.NotMaster();
+  if (!ran.ok()) return ran;
+  proposal.point = *point;
+  proposal.verdict = call.verdict;
+  proposal.ack = call.ack;
+  // `point` may be after the body, and the master looks for swaps only after that.
+  proposal.stale = ports_.engine.last_swap_index() != swapped_at;
+  if (proposal.stale) proposal.operations = {};
+  return proposal;
 }
 
 }  // namespace vigil

@@ -2,13 +2,7 @@
 //
 //   read_only ─────▶ the body, on this node's data
 //   on the master ─▶ Writer ─▶ the body ─▶ one record ─▶ (Update: its Ack)
-//   on a replica ──▶ the body, not applied ─▶ a batch of checks and writes ──▶ master
-//   (Update only)       ▲                                     │ a check fails
-//                       └────────────── catch up ◀────────────┘
-//
-// A closure cannot be forwarded, hence the batch. It carries the point in the log
-// at which the body has read, because a failover can give a version to another
-// value.
+//   on a replica ──▶ (Update only) the body, not applied ─▶ a Proposal ─▶ the master
 //
 // Thread-safety: thread-safe. Lifetime: all that `Ports` refers to outlives it.
 #ifndef VIGIL_NODE_TRANSACTIONS_H_
@@ -26,6 +20,7 @@
 #include "vigil/node/command_executor.h"
 #include "vigil/read/fresh_reader.h"
 #include "vigil/transaction.h"
+#include "vigil/write/proposal.h"
 
 namespace vigil {
 
@@ -52,7 +47,6 @@ class Transactions {
 
  private:
   struct Call;
-  struct Proposal;
 
   // Runs the body. An error is the engine's; the body's is in call.verdict.
   // Returns the index of the record, or 0.
@@ -61,6 +55,8 @@ class Transactions {
   absl::Status RunReadOnly(Call& call);
   absl::StatusOr<Written> RunOnMaster(Call& call, absl::Duration timeout);
   absl::StatusOr<Receipt> RunOnReplica(Call& call, MonoTime deadline);
+  absl::StatusOr<Proposal> Propose(Call& call, bool catch_up,
+                                   MonoTime deadline);
 
   const Ports ports_;
 };

@@ -4,14 +4,19 @@
 #ifndef VIGIL_RPC_ADMIN_MESSAGE_H_
 #define VIGIL_RPC_ADMIN_MESSAGE_H_
 
+#include <compare>
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <string>
 #include <variant>
 #include <vector>
 
+#include "absl/status/status.h"
 #include "absl/time/time.h"
 #include "replication/auth/security.h"
+#include "vigil/change.h"
+#include "vigil/command.h"
 #include "vigil/dropped_writes.h"
 #include "vigil/freshness.h"
 #include "vigil/operation.h"
@@ -32,6 +37,9 @@ struct Method {
 
 inline constexpr size_t kRequestBytesMax =
     1 << 20;  // sixteen of the longest keys
+
+// A client must not make the node copy all its data at once.
+inline constexpr size_t kValuesBytesMax = 16 << 20;
 
 struct Empty {};
 
@@ -172,6 +180,63 @@ struct AwaitRequest {
   absl::Duration waited = {};
 };
 
+struct ChangesReply {
+  std::vector<ChangeBatch> batches;  // one for each watch
+};
+
+// As ChangePoll::Request. Only a master answers: another node may be behind a position.
+struct ChangesRequest {
+  static constexpr Method kMethod{"Changes", Access::kRead};
+  // Enough to scan a hundred million keys for WatchOptions::initial.
+  static constexpr absl::Duration kWaitMax = absl::Minutes(1);
+  using Reply = ChangesReply;
+  std::vector<WatchOptions> watches = {};
+  uint64_t session = 0;
+  absl::Duration wait = {};
+};
+
+struct NamedKey {
+  std::string key = {};
+  int database = 0;
+  friend auto operator<=>(const NamedKey&, const NamedKey&) = default;
+};
+
+struct FoundKey {
+  std::optional<KeyInfo> info = {};  // nullopt: there is no such key
+  std::string data = {};
+};
+
+using SharedCommand = std::shared_ptr<const internal::Command>;  // may be null
+
+struct RehearseReply {
+  SharedCommand proposal = {};  // a kBatch, with this step
+  // Of the step: its outcome (write/outcome.h), or its error with the Reason.
+  std::string outcome = {};
+  absl::Status refusal = {};
+  uint64_t reason = 0;
+  std::vector<FoundKey> found = {};  // for each of `reads`, after the step
+  absl::Time now = {};
+  ReadPoint point = {};
+  uint64_t swapped_at = 0;  // index of the last swap of databases
+};
+
+// A step of a client's transaction (rehearsal.h).
+struct RehearseRequest {
+  static constexpr Method kMethod{"Rehearse", Access::kWrite};
+  using Reply = RehearseReply;
+  std::vector<NamedKey> keys = {};  // that it has declared
+  bool all_keys = false;
+  SharedCommand proposal = {};  // of the last reply
+  SharedCommand step = {};
+  std::vector<NamedKey> reads = {};
+};
+
+inline absl::Status NotForClients() {
+  return absl::FailedPreconditionError(
+      "a client's transaction cannot use whole databases or Watch; nothing was "
+      "applied. Call a procedure instead");
+}
+
 struct ChangeMembersRequest {
   static constexpr Method kMethod{"ChangeMembers", Access::kAdmin};
   using Reply = Empty;
@@ -244,11 +309,13 @@ using Request =
                  ChangeMembersRequest, BackupRequest, FailoverRequest,
                  RecoverRequest, GetOptionsRequest, SetOptionsRequest,
                  HealthRequest, ListDroppedRequest, QueryRequest,
-                 AwaitRequest<Access::kRead>, AwaitRequest<Access::kWrite>>;
-using Reply = std::variant<Empty, NodeStatus, PollReply, GetReply, GetManyReply,
-                           InspectReply, ScanReply, KeyCountReply,
-                           RecoveryReport, GetOptionsReply, HealthReply,
-                           ListDroppedReply, QueryReply, AwaitReply>;
+                 AwaitRequest<Access::kRead>, AwaitRequest<Access::kWrite>,
+                 ChangesRequest, RehearseRequest>;
+using Reply =
+    std::variant<Empty, NodeStatus, PollReply, GetReply, GetManyReply,
+                 InspectReply, ScanReply, KeyCountReply, RecoveryReport,
+                 GetOptionsReply, HealthReply, ListDroppedReply, QueryReply,
+                 AwaitReply, ChangesReply, RehearseReply>;
 
 inline Method MethodOf(const Request& request) {
   return std::visit([](const auto& each) { return each.kMethod; }, request);

@@ -4,10 +4,13 @@
 #include <type_traits>
 #include <utility>
 #include <variant>
+#include <vector>
 
 #include "engine/base/random.h"
 #include "vigil/rpc/node_calls.h"
+#include "vigil/watch/change_stream.h"
 #include "vigil/write/turn_waiter.h"
+#include "vigil/write/write_errors.h"
 
 namespace vigil::admin {
 
@@ -16,8 +19,8 @@ AdminServer::AdminServer(std::function<NodeReport()> report)
       report_(std::move(report)),
       polls_(run_, report_) {}
 
-void AdminServer::Open(Node& node, TurnWaiter& turns) {
-  turns_ = &turns;
+void AdminServer::Open(Node& node, const Parts& parts) {
+  parts_ = parts;
   MutexLock lock(mu_);
   node_ = &node;
 }
@@ -46,12 +49,27 @@ bool AdminServer::Await(uint64_t call, const AwaitRequest<kAccess>& request,
       .since = now + -request.waited,
       .until = now + std::clamp(std::min(request.wait, timeout),
                                 absl::ZeroDuration(), kAwaitMax)};
-  turns_->Begin(command, step, [this, call, bytes](absl::StatusOr<bool> ready) {
-    awaiting_bytes_ -= bytes;
-    ready.ok() ? Finish(call, AwaitReply{*ready})
-               : Finish(call, ready.status());
-  });
+  parts_.turns->Begin(command, step,
+                      [this, call, bytes](absl::StatusOr<bool> ready) {
+                        awaiting_bytes_ -= bytes;
+                        ready.ok() ? Finish(call, AwaitReply{*ready})
+                                   : Finish(call, ready.status());
+                      });
   return true;
+}
+
+absl::Status AdminServer::Poll(uint64_t call, ChangesRequest request,
+                               const Node& node) {
+  if (const RoleView view = node.role(); view.role != NodeRole::kMaster)
+    return NotMasterError(view);
+  const auto done = [this, call](std::vector<ChangeBatch> batches) {
+    from_changes_.Pass([&] { Finish(call, ChangesReply{std::move(batches)}); });
+  };
+  const absl::Duration wait = std::max(request.wait, absl::ZeroDuration());
+  return parts_.changes->Poll({.watches = std::move(request.watches),
+                               .session = request.session,
+                               .deadline = SystemClock().Mono() + wait,
+                               .done = done});
 }
 
 void AdminServer::Serve(Request request, absl::Duration timeout,
@@ -80,9 +98,16 @@ void AdminServer::Serve(Request request, absl::Duration timeout,
       });
     } else if constexpr (std::is_same_v<typename R::Reply, AwaitReply>) {
       return Await(call, each, timeout);
+    } else if constexpr (std::is_same_v<R, ChangesRequest>) {
+      each.wait = std::min({each.wait, timeout, R::kWaitMax});
+      if (absl::Status s = Poll(call, std::move(each), *node); !s.ok())
+        Finish(call, s);
+      return true;
     } else {
       return pool
-          .Run([this, call, calls = NodeCalls{*node, run_, timeout},
+          .Run([this, call,
+                calls = NodeCalls{*node, *parts_.engine, parts_.databases, run_,
+                                  timeout},
                 own = std::move(each)] { Finish(call, calls(own)); })
           .ok();
     }
@@ -133,6 +158,7 @@ void AdminServer::Close() {
     unanswered.swap(unanswered_);
   }
   polls_.Stop();
+  from_changes_.Close();
   for (const auto& [call, answer] : unanswered)
     answer(absl::CancelledError("the node is closing"));
 }

@@ -4,6 +4,7 @@
 //   Serve ─┬─ health ─▶ answered at once
 //          ├─ poll ───▶ LongPolls
 //          ├─ await ──▶ TurnWaiter
+//          ├─ changes ▶ ChangeStream
 //          └─ others ─▶ TaskPool ─▶ NodeCalls ─▶ Node
 //
 // Thread-safety: thread-safe.
@@ -23,13 +24,16 @@
 #include "absl/time/time.h"
 #include "engine/base/mutex.h"
 #include "engine/base/task_pool.h"
+#include "engine/engine.h"
 #include "vigil/node.h"
 #include "vigil/rpc/admin_message.h"
 #include "vigil/rpc/long_polls.h"
+#include "vigil/tasks/callback_gate.h"
 
 namespace vigil {
+class ChangeStream;
 class TurnWaiter;
-}
+}  // namespace vigil
 
 namespace vigil::admin {
 
@@ -37,12 +41,20 @@ class AdminServer {
  public:
   using Answer = std::function<void(absl::StatusOr<Reply>)>;
 
+  // What the node's API does not offer.
+  struct Parts {
+    TurnWaiter* turns = nullptr;
+    ChangeStream* changes = nullptr;
+    engine::Engine* engine = nullptr;
+    int databases = 0;
+  };
+
   // `report` must not block.
   explicit AdminServer(std::function<NodeReport()> report);
   ~AdminServer() { Stop(); }
 
   // Until then requests get kUnavailable. Stop `turns` before this object.
-  void Open(Node& node, TurnWaiter& turns);
+  void Open(Node& node, const Parts& parts);
   // Does not block. `answer` is called on any thread, under no lock.
   void Serve(Request request, absl::Duration timeout, Answer answer);
   LongPolls& polls() { return polls_; }
@@ -58,6 +70,7 @@ class AdminServer {
   template <Access kAccess>
   bool Await(uint64_t call, const AwaitRequest<kAccess>& request,
              absl::Duration timeout);
+  absl::Status Poll(uint64_t call, ChangesRequest request, const Node& node);
   void Finish(uint64_t call, absl::StatusOr<Reply> reply);
 
   const uint64_t run_;
@@ -66,7 +79,8 @@ class AdminServer {
   Node* node_ ABSL_GUARDED_BY(mu_) = nullptr;  // null: not open, or closed
   uint64_t calls_ ABSL_GUARDED_BY(mu_) = 0;
   std::map<uint64_t, Answer> unanswered_ ABSL_GUARDED_BY(mu_);
-  TurnWaiter* turns_ = nullptr;  // set before node_
+  Parts parts_;                // set before node_
+  CallbackGate from_changes_;  // they end after this server
   std::atomic<size_t> awaiting_bytes_{0};
   LongPolls polls_;
   // Three pools, so that readers cannot keep an operator out.

@@ -154,6 +154,29 @@ VIGIL_FIELDS(QueryReply, F(result))
 VIGIL_FIELDS(AwaitRequest<Access::kRead>, F(query), F(wait), F(waited))
 VIGIL_FIELDS(AwaitRequest<Access::kWrite>, F(query), F(wait), F(waited))
 VIGIL_FIELDS(AwaitReply, F(ready))
+void VisitFields(MaybeConst<std::pair<std::string, std::string>> auto& s,
+                 auto&& visit) {
+  F(first), F(second);
+}
+VIGIL_FIELDS(LogPosition, F(epoch), F(leader), F(index))
+VIGIL_FIELDS(WatchOptions, F(prefix), F(initial), F(kinds), F(database),
+             F(after), F(values), F(uncommitted), F(from_local_data),
+             F(timeout))
+VIGIL_FIELDS(ElementChange, F(kind), F(type), F(name), F(position), F(count),
+             F(score), F(expires_at), F(fields))
+VIGIL_FIELDS(Change, F(index), F(kind), F(database), F(key), F(value),
+             F(expires_at), F(offset), F(element))
+VIGIL_FIELDS(ChangeGap, F(first_missing), F(last_missing))
+VIGIL_FIELDS(ChangeBatch, F(changes), F(gap), F(position), F(initial),
+             F(status))
+VIGIL_FIELDS(ChangesRequest, F(watches), F(session), F(wait))
+VIGIL_FIELDS(ChangesReply, F(batches))
+VIGIL_FIELDS(NamedKey, F(key), F(database))
+VIGIL_FIELDS(FoundKey, F(info), F(data))
+VIGIL_FIELDS(RehearseRequest, F(keys), F(all_keys), F(proposal), F(step),
+             F(reads))
+VIGIL_FIELDS(RehearseReply, F(proposal), F(outcome), F(refusal), F(reason),
+             F(found), F(now), F(point), F(swapped_at))
 VIGIL_FIELDS(ChangeMembersRequest, F(kind), F(name), F(newcomer), F(address))
 VIGIL_FIELDS(BackupRequest, F(dir))
 VIGIL_FIELDS(FailoverRequest, F(target))

@@ -11,12 +11,11 @@
 #include "engine/mutation/mutation.h"
 #include "vigil/config/layer_options.h"
 #include "vigil/handle.h"
+#include "vigil/rpc/rehearsal.h"
 
 namespace vigil::admin {
 namespace {
 
-// A client must not make the node copy all its data at once.
-constexpr size_t kGetManyBytesMax = 16 << 20;
 constexpr size_t kQueryBytesMax =
     kKeyBytesMax + kValueBytesMax;  // any one element
 constexpr size_t kScanCountMax = 1000;
@@ -63,10 +62,10 @@ absl::StatusOr<Reply> NodeCalls::operator()(
     const absl::StatusOr<KeyInfo> info = node.Inspect(key, {request.database});
     if (info.ok()) bytes += info->size;
   }
-  if (bytes > kGetManyBytesMax) {
+  if (bytes > kValuesBytesMax) {
     return absl::ResourceExhaustedError(
         absl::StrCat("the values have ", bytes,
-                     " bytes; allowed in one call: ", kGetManyBytesMax));
+                     " bytes; allowed in one call: ", kValuesBytesMax));
   }
   const absl::StatusOr<Values> values = node.GetMany(keys, {request.database});
   if (!values.ok()) return values.status();
@@ -121,6 +120,23 @@ absl::StatusOr<Reply> NodeCalls::operator()(const QueryRequest& request) const {
       absl::StrCat("the result has ", outcome->tuple.size(),
                    " bytes; allowed for a client: ", kQueryBytesMax,
                    ". Ask for fewer elements at a time"));
+}
+
+absl::StatusOr<Reply> NodeCalls::operator()(
+    const RehearseRequest& request) const {
+  const uint64_t swapped_at = engine.last_swap_index();
+  absl::StatusOr<RehearseReply> reply;
+  const absl::StatusOr<ReadPoint> point = node.Read(
+      Freshness::Local(), [&] { reply = Rehearse(request, engine, databases); },
+      std::min(timeout, kReadWaitMax));
+  if (!point.ok()) return absl::UnavailableError(point.status().message());
+  // The master looks for swaps only after `point`.
+  if (engine.last_swap_index() != swapped_at)
+    return absl::UnavailableError("databases were swapped; try again");
+  if (!reply.ok()) return reply.status();
+  reply->point = *point;
+  reply->swapped_at = swapped_at;
+  return *std::move(reply);
 }
 
 absl::StatusOr<Reply> NodeCalls::operator()(

@@ -7,6 +7,7 @@
 
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
+#include "engine/engine.h"
 #include "vigil/node.h"
 #include "vigil/rpc/admin_message.h"
 
@@ -20,6 +21,7 @@ struct NodeCalls {
   absl::StatusOr<Reply> operator()(const ScanRequest& request) const;
   absl::StatusOr<Reply> operator()(const KeyCountRequest& request) const;
   absl::StatusOr<Reply> operator()(const QueryRequest& request) const;
+  absl::StatusOr<Reply> operator()(const RehearseRequest& request) const;
   absl::StatusOr<Reply> operator()(const ChangeMembersRequest& request) const;
   absl::StatusOr<Reply> operator()(const BackupRequest& request) const;
   absl::StatusOr<Reply> operator()(const FailoverRequest& request) const;
@@ -29,6 +31,8 @@ struct NodeCalls {
   absl::StatusOr<Reply> operator()(const ListDroppedRequest&) const;
 
   Node& node;
+  engine::Engine& engine;  // for rehearsals only
+  int databases;
   uint64_t run;  // as in PollReply
   absl::Duration timeout;
 };

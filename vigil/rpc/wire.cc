@@ -17,6 +17,7 @@
 #include "google/protobuf/descriptor.h"
 #include "google/protobuf/descriptor.pb.h"
 #include "google/protobuf/dynamic_message.h"
+#include "vigil/forward/wire.h"
 #include "vigil/info.h"
 #include "vigil/rpc/fields.h"
 
@@ -115,6 +116,7 @@ class Encoder {
   void Put(bool from) { how_.SetBool(to_, field_, from); }
   void Put(int from) { how_.SetInt32(to_, field_, from); }
   void Put(int64_t from) { how_.SetInt64(to_, field_, from); }
+  void Put(uint32_t from) { how_.SetUInt32(to_, field_, from); }
   void Put(uint64_t from) { how_.SetUInt64(to_, field_, from); }
   void Put(double from) { how_.SetDouble(to_, field_, from); }
   void Put(const std::string& from) {
@@ -131,6 +133,9 @@ class Encoder {
   void Put(absl::Time from) { Put(from - absl::UnixEpoch()); }
   void Put(const absl::Status& from) {
     if (!from.ok()) Put(Error{from.raw_code(), std::string(from.message())});
+  }
+  void Put(const SharedCommand& from) {
+    if (from != nullptr) Put(EncodeCommand(*from));
   }
   void Put(const std::map<std::string, std::string>& from) {
     for (const auto& [key, value] : from) Put(MapEntry{key, value});
@@ -190,6 +195,7 @@ class Decoder {
   void Get(bool& to) { to = how_.GetBool(from_, field_); }
   void Get(int& to) { to = how_.GetInt32(from_, field_); }
   void Get(int64_t& to) { to = how_.GetInt64(from_, field_); }
+  void Get(uint32_t& to) { to = how_.GetUInt32(from_, field_); }
   void Get(uint64_t& to) { to = how_.GetUInt64(from_, field_); }
   void Get(double& to) { to = how_.GetDouble(from_, field_); }
   void Get(std::string& to) {
@@ -211,6 +217,12 @@ class Decoder {
     Error got;
     Get(got);
     to = absl::Status(static_cast<absl::StatusCode>(got.code), got.message);
+  }
+  void Get(SharedCommand& to) {
+    std::string bytes;
+    Get(bytes);
+    to = DecodeCommand(bytes);
+    if (to == nullptr && !bytes.empty()) valid_ = false;
   }
   void Get(std::map<std::string, std::string>& to) {
     std::vector<MapEntry> entries;

@@ -3,116 +3,29 @@
 #include <algorithm>
 #include <atomic>
 #include <optional>
-#include <string>
 #include <thread>
 #include <utility>
 #include <vector>
 
-#include "absl/strings/str_cat.h"
 #include "engine/base/mutex.h"
 #include "engine/base/signal.h"
 #include "engine/base/worker.h"
-#include "engine/log/change_filter.h"
-#include "engine/record/databases.h"
-#include "vigil/watch/change_cursor.h"
-#include "vigil/watch/elements.h"
 
 namespace vigil {
-namespace {
-
-static_assert(kAllChanges == engine::kAllChangeKinds);
-static_assert(static_cast<uint32_t>(ChangeKind::kPublished) ==
-              static_cast<uint32_t>(engine::ChangeKind::kPublished));
-
-absl::Status Check(const WatchOptions& options, int databases) {
-  if (options.kinds == 0 ||
-      (options.kinds & ~(kAllChanges | ChangeKind::kPublished)) != 0) {
-    return absl::InvalidArgumentError(
-        absl::StrCat("WatchOptions::kinds is ", options.kinds,
-                     "; it must be one or more ChangeKinds joined by |"));
-  }
-  if (options.database.has_value() &&
-      (*options.database < 0 || *options.database >= databases)) {
-    return absl::InvalidArgumentError(
-        absl::StrCat("WatchOptions::database is ", *options.database,
-                     "; allowed: 0 to ", databases - 1));
-  }
-  return absl::OkStatus();
-}
-
-engine::ChangeFilter FilterOf(const WatchOptions& options) {
-  engine::ChangeFilter filter{.key_prefix = options.prefix,
-                              .kinds = options.kinds};
-  if (options.database) {
-    filter.database = static_cast<uint8_t>(*options.database);
-  }
-  return filter;
-}
-
-Change ToChange(const engine::ChangeView& view, bool with_value) {
-  Change change{.index = view.index,
-                .kind = static_cast<ChangeKind>(view.kind),
-                .database = view.database,
-                .key = std::string(view.key),
-                .offset = view.offset};
-  if (change.kind == ChangeKind::kElement) {
-    DecodeElement(view.type, view.value, with_value, change);
-  } else if (with_value || change.kind == ChangeKind::kPublished) {
-    change.value = view.value;
-  }
-  if (view.expires_at != WallTime{}) {
-    change.expires_at = absl::FromUnixMillis(view.expires_at.ms);
-  }
-  return change;
-}
-
-// The oldest record that can be read, if `gone` cannot and `there` can.
-uint64_t FirstReadable(const engine::Engine& engine, uint64_t gone,
-                       uint64_t there) {
-  while (there - gone > 1) {
-    const uint64_t middle = gone + (there - gone) / 2;
-    (engine.ReadLog(middle, 1).ok() ? there : gone) = middle;
-  }
-  return there;
-}
-
-// The database numbers after the record `index`. They are known only at the
-// beginning of the log, and since the last swap.
-std::optional<engine::DatabaseNumbers> NumbersAt(const engine::Engine& engine,
-                                                 uint64_t index) {
-  if (index == 0) return engine::DatabaseNumbers();
-  if (index > engine.last_index()) return std::nullopt;
-  // Read first, so that a swap in between is noticed.
-  const std::string map = engine.database_map();
-  if (engine.last_swap_index() > index) return std::nullopt;
-  return engine::DatabaseNumbers(map);
-}
-
-}  // namespace
 
 struct ChangeStream::Watcher {
-  Watcher(const WatchOptions& options, Callback call, const Position& after)
-      : filter(FilterOf(options)),
-        values(options.values),
-        uncommitted(options.uncommitted),
-        callback(std::move(call)),
-        cursor(after),
-        delivered(after.index) {}
+  Watcher(const ChangeReader::Source& source, const WatchOptions& options,
+          Now start, Callback call)
+      : callback(std::move(call)),
+        reader(source, options, std::move(start)),
+        delivered(reader.position().index) {}
 
-  const engine::ChangeFilter filter;
-  const bool values;
-  const bool uncommitted;
   const Callback callback;
-  // Only the stream's thread touches these.
-  ChangeCursor cursor;
-  Now start;  // set: it waits until this node has caught up with that
-  bool fell_out = false;  // of the log, and has read nothing since
+  ChangeReader reader;  // only the stream's thread touches it
   // The index up to which changes were delivered, and the number of gaps. Other
   // threads read them, too.
   std::atomic<uint64_t> delivered;
   std::atomic<uint64_t> gaps{0};
-  // The database numbers at the cursor, if they are known.
-  std::optional<engine::DatabaseNumbers> numbers;
   // A group waits for the callback, or is in it. Guarded by State::mu.
   bool in_flight = false;
 };
@@ -124,6 +37,7 @@ struct ChangeStream::State {
   Mutex mu;
   CondVar call_ended;
   std::vector<std::shared_ptr<Watcher>> watchers ABSL_GUARDED_BY(mu);
+  std::vector<std::shared_ptr<ChangePoll>> polls ABSL_GUARDED_BY(mu);
   // The watcher that is being called, and on which thread.
   const Watcher* calling ABSL_GUARDED_BY(mu) = nullptr;
   std::thread::id caller ABSL_GUARDED_BY(mu);
@@ -143,8 +57,7 @@ struct ChangeStream::State {
 
 ChangeStream::ChangeStream(engine::Engine& engine, Facts facts,
                            Executor& executor, int databases, AskNow ask_now)
-    : engine_(engine),
-      facts_(std::move(facts)),
+    : source_{engine, std::move(facts)},
       executor_(executor),
       databases_(databases),
       ask_now_(std::move(ask_now)),
@@ -153,30 +66,18 @@ ChangeStream::ChangeStream(engine::Engine& engine, Facts facts,
 
 absl::StatusOr<Subscription> ChangeStream::Watch(const WatchOptions& options,
                                                  Callback callback) {
-  if (absl::Status valid = Check(options, databases_); !valid.ok())
+  if (absl::Status valid = ChangeReader::Check(options, databases_);
+      !valid.ok())
     return valid;
-  if (options.after && options.from_local_data) {
-    return absl::InvalidArgumentError(
-        "WatchOptions::after and from_local_data are both set; allowed: one");
-  }
   Now start;
   if (ask_now_ && !options.after && !options.from_local_data) {
     start = ask_now_(options.timeout);
     const std::optional<Position> known = start();
-    if (known && known->index <= engine_.last_index()) start = nullptr;
+    if (known && known->index <= source_.engine.last_index()) start = nullptr;
   }
-  const replication::LogFacts facts = facts_();
-  // What a read would see, committed or not.
-  const Position after = options.after
-                             ? ToPosition(*options.after)
-                             : facts.history.PositionAt(engine_.last_index());
   auto added = std::make_shared<Watcher>(
-      options, executor_.exceptions().Around("Watch", std::move(callback)),
-      after);
-  added->start = std::move(start);
-  // Otherwise they would be those of another log.
-  if (!facts.replacing && facts.history.PositionAt(after.index) == after)
-    added->numbers = NumbersAt(engine_, after.index);
+      source_, options, std::move(start),
+      executor_.exceptions().Around("Watch", std::move(callback)));
   {
     MutexLock lock(state_->mu);
     state_->watchers.push_back(added);
@@ -193,9 +94,39 @@ absl::StatusOr<Subscription> ChangeStream::Watch(const WatchOptions& options,
   });
 }
 
+absl::Status ChangeStream::Poll(ChangePoll::Request request) {
+  // Two for each connection of a client, and as many that their callers have left.
+  constexpr size_t kPollsMax = 512;
+  constexpr size_t kWatchesMax = 16'384;  // of a few kilobytes each
+  constexpr size_t kLoadsMax = 4;         // of many megabytes each
+  if (absl::Status s = ChangePoll::Check(request, databases_); !s.ok())
+    return s;
+  const auto added = std::make_shared<ChangePoll>(source_, std::move(request));
+  const ChangePoll::Request& asked = added->request();
+  if (const MonoTime now = SystemClock().Mono(); asked.deadline <= now) {
+    added->Step(now);
+    return absl::OkStatus();
+  }
+  MutexLock lock(state_->mu);
+  size_t watches = asked.watches.size();
+  size_t loads = added->Any(&WatchOptions::initial);
+  for (const std::shared_ptr<ChangePoll>& poll : state_->polls) {
+    if (asked.session != 0 && asked.session == poll->request().session)
+      poll->Supersede();
+    watches += poll->request().watches.size();
+    loads += poll->Any(&WatchOptions::initial);
+  }
+  state_->Wake();
+  if (state_->polls.size() >= kPollsMax || watches > kWatchesMax ||
+      loads > kLoadsMax)
+    return absl::UnavailableError("too many clients are watching; try again");
+  state_->polls.push_back(added);
+  return absl::OkStatus();
+}
+
 void ChangeStream::Wake() {
   MutexLock lock(state_->mu);
-  if (!state_->watchers.empty()) state_->Wake();
+  if (!state_->watchers.empty() || !state_->polls.empty()) state_->Wake();
 }
 
 void ChangeStream::Retry() { state_->worker.Retry(); }
@@ -205,7 +136,7 @@ std::vector<WatcherStatus> ChangeStream::status() const {
   MutexLock lock(state_->mu);
   for (const std::shared_ptr<Watcher>& watcher : state_->watchers) {
     const uint64_t delivered = watcher->delivered;
-    const uint64_t last = engine_.last_index();
+    const uint64_t last = source_.engine.last_index();
     all.push_back({.index = delivered,
                    .behind = last > delivered ? last - delivered : 0,
                    .gaps = watcher->gaps});
@@ -227,6 +158,7 @@ MonoTime ChangeStream::Run() {
   while (true) {
     std::optional<uint64_t> seen;  // of the log, if the thread sleeps on it
     std::vector<std::shared_ptr<Watcher>> ready;
+    std::vector<std::shared_ptr<ChangePoll>> polls;
     {
       MutexLock lock(state.mu);
       state.sleeps_on_log = false;
@@ -234,112 +166,49 @@ MonoTime ChangeStream::Run() {
       // signal.
       if (state.stopped) return Worker::kIdle;
       for (const std::shared_ptr<Watcher>& watcher : state.watchers) {
-        if (watcher->uncommitted) state.sleeps_on_log = true;
+        if (watcher->reader.options().uncommitted) state.sleeps_on_log = true;
         if (!watcher->in_flight) ready.push_back(watcher);
       }
+      polls = state.polls;
+      for (const std::shared_ptr<ChangePoll>& poll : polls)
+        state.sleeps_on_log |= poll->Any(&WatchOptions::uncommitted);
       if (state.sleeps_on_log) seen = state.log.Seen();
     }
     bool moved = false;
     for (const std::shared_ptr<Watcher>& watcher : ready) {
       if (Step(watcher)) moved = true;
     }
-    if (moved) continue;
-    if (!seen) return Worker::kIdle;
-    state.log.WaitPast(*seen, MonoTime::InfiniteFuture());
-  }
-}
-
-// Takes `watcher` one group further. Returns false if there is nothing to read
-// now.
-bool ChangeStream::Step(const std::shared_ptr<Watcher>& watcher) {
-  // Before the facts, so that their history has its epoch.
-  uint64_t start = 0;
-  if (watcher->start) {
-    const std::optional<Position> known = watcher->start();
-    if (!known) return false;
-    start = known->index;
-  }
-  const replication::LogFacts facts = facts_();
-  if (facts.replacing) return false;
-  const uint64_t last = engine_.last_index();
-  if (start > last) return false;
-  if (const auto gap = watcher->cursor.Settle(facts, last)) {
-    Deliver(watcher, {.gap = gap});
-    return true;
-  }
-  ChangeCursor& cursor = watcher->cursor;
-  watcher->start = nullptr;
-  // The subscriber may have read the data that these records have changed.
-  if (start >= cursor.next()) {
-    Deliver(watcher, {.gap = cursor.SkipTo(start + 1, facts.history)});
-    return true;
-  }
-  const uint64_t end =
-      watcher->uncommitted ? last : std::min(facts.commit, last);
-  if (cursor.next() > end) return false;
-  if (!watcher->numbers)
-    watcher->numbers = NumbersAt(engine_, cursor.next() - 1);
-  if (watcher->numbers) return Read(watcher, facts, end);
-  // The changes up to the last swap would be delivered under wrong numbers.
-  const uint64_t swap = engine_.last_swap_index();
-  if (swap < cursor.next() || swap > end) return false;
-  Deliver(watcher, {.gap = cursor.SkipTo(swap + 1, facts.history)});
-  return true;
-}
-
-bool ChangeStream::Read(const std::shared_ptr<Watcher>& watcher,
-                        const replication::LogFacts& facts, uint64_t end) {
-  ChangeCursor& cursor = watcher->cursor;
-  const absl::StatusOr<engine::LogSlice> slice =
-      engine_.ReadLog(cursor.next(), kGroupBytes);
-  const replication::LogFacts after = facts_();
-  if (after.generation != facts.generation || after.replacing) return true;
-
-  if (!slice.ok()) {
-    // The records are gone from the disk, too, or it cannot be read. Continue
-    // with what is left.
-    const uint64_t in_memory = engine_.status().log_first_index;
-    if (in_memory > cursor.next()) {
-      // The oldest records are the next to go. A subscriber that has
-      // lost them again while it dealt with the last gap would do so for ever.
-      const uint64_t first =
-          std::exchange(watcher->fell_out, true)
-              ? std::max(in_memory, end + 1)
-              : FirstReadable(engine_, cursor.next(), in_memory);
-      Deliver(watcher, {.gap = cursor.SkipTo(first, facts.history)});
+    MonoTime until = Worker::kIdle;
+    for (const std::shared_ptr<ChangePoll>& poll : polls) {
+      if (Step(poll)) moved = true;
+      until = std::min(until, poll->request().deadline);
     }
-    return true;
+    if (moved) continue;
+    if (!seen) return until;
+    state.log.WaitPast(*seen, until);
   }
-  if (slice->first == 0) return false;
-  watcher->fell_out = false;
-  const auto views =
-      engine::FilterChanges(*slice, end, watcher->filter, *watcher->numbers);
-  if (!views.ok()) {
-    Deliver(watcher, {.gap = cursor.SkipTo(slice->last + 1, facts.history)});
-    return true;
+}
+
+// Returns false if there is nothing to do for it now.
+bool ChangeStream::Step(const std::shared_ptr<Watcher>& watcher) {
+  ChangeReader::Progress progress = watcher->reader.Step();
+  if (progress.batch) Deliver(watcher, *std::move(progress.batch));
+  return progress.moved;
+}
+
+bool ChangeStream::Step(const std::shared_ptr<ChangePoll>& poll) {
+  const ChangePoll::State now = poll->Step(SystemClock().Mono());
+  if (now == ChangePoll::State::kEnded) {
+    MutexLock lock(state_->mu);
+    std::erase(state_->polls, poll);
   }
-  cursor.Advance(std::min(slice->last, end), facts.history);
-  const bool silent =
-      views->empty() &&
-      cursor.next() - 1 < watcher->delivered + kSilentRecordsMax;
-  if (silent) return true;
-  ChangeBatch batch;
-  batch.changes.reserve(views->size());
-  for (const engine::ChangeView& view : *views) {
-    batch.changes.push_back(ToChange(view, watcher->values));
-  }
-  Deliver(watcher, std::move(batch));
-  return true;
+  return now != ChangePoll::State::kWaits;
 }
 
 void ChangeStream::Deliver(const std::shared_ptr<Watcher>& watcher,
                            ChangeBatch batch) {
-  batch.position = watcher->cursor.position();
   watcher->delivered = batch.position.index;
-  if (batch.gap.has_value()) {
-    ++watcher->gaps;
-    watcher->numbers = NumbersAt(engine_, batch.position.index);
-  }
+  if (batch.gap) ++watcher->gaps;
   {
     MutexLock lock(state_->mu);
     watcher->in_flight = true;

@@ -32,19 +32,14 @@
 #include "vigil/node.h"
 #include "vigil/status.h"
 #include "vigil/tasks/executor.h"
+#include "vigil/watch/change_poll.h"
+#include "vigil/watch/change_reader.h"
 #include "vigil/watch/group_now.h"
 
 namespace vigil {
 
 class ChangeStream {
  public:
-  // A group has the changes of this much log that pass the filter, or of one
-  // record if that is larger.
-  static constexpr size_t kGroupBytes = 256 << 10;
-  // If this many records have no change for a subscriber, it gets an empty
-  // group, so that its position does not grow old.
-  static constexpr uint64_t kSilentRecordsMax = 100'000;
-
   using Facts = std::function<replication::LogFacts()>;
   using Callback = std::function<void(const ChangeBatch&)>;
 
@@ -57,6 +52,9 @@ class ChangeStream {
   // kInvalidArgument: an option is out of range.
   absl::StatusOr<Subscription> Watch(const WatchOptions& options,
                                      Callback callback);
+  // Does not block. After OK, `done` is called at once or on the stream's thread, unless
+  // Stop() comes first. kUnavailable: there are too many polls.
+  absl::Status Poll(ChangePoll::Request request);
 
   // To be called when the facts have changed: more is committed, or a full sync
   // has begun or ended. Does not block, and does nothing without subscribers.
@@ -76,14 +74,12 @@ class ChangeStream {
 
   MonoTime Run();
   bool Step(const std::shared_ptr<Watcher>& watcher);
-  bool Read(const std::shared_ptr<Watcher>& watcher,
-            const replication::LogFacts& facts, uint64_t end);
+  bool Step(const std::shared_ptr<ChangePoll>& poll);
   void Deliver(const std::shared_ptr<Watcher>& watcher, ChangeBatch batch);
   static void Call(State& state, const Watcher& watcher,
                    const ChangeBatch& batch);
 
-  engine::Engine& engine_;
-  const Facts facts_;
+  const ChangeReader::Source source_;
   Executor& executor_;
   const int databases_;
   const AskNow ask_now_;

@@ -223,6 +223,19 @@ absl::StatusOr<Outcome> PreparedCommand::ApplyTo(
   return outcome;
 }
 
+absl::Status PreparedCommand::Resume(engine::Transaction& transaction) const {
+  absl::Status resumed = status_;
+  for (size_t i = 0; resumed.ok() && i < batch_.size(); ++i) {
+    const Mutation& each = batch_[i];
+    const bool writes = each.kind != Mutation::Kind::kCheck &&
+                        each.kind != Mutation::Kind::kReplay;
+    // Only Mutate proposes a write again.
+    resumed = writes ? transaction.Mutate(each).status()
+                     : transaction.MutateAll({&each, 1});
+  }
+  return resumed;
+}
+
 absl::StatusOr<Outcome> PreparedCommand::ReadFrom(
     engine::Engine& engine) const {
   if (!status_.ok()) return status_;

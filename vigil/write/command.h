@@ -54,6 +54,10 @@ class PreparedCommand {
                                    Outcome& outcome) const;
   absl::StatusOr<Outcome> ApplyTo(engine::Transaction& transaction) const;
 
+  // Puts a new transaction into the state in which another made this proposal.
+  // kAborted: what that has read has changed.
+  absl::Status Resume(engine::Transaction& transaction) const;
+
   // For a kRead, on any node.
   absl::StatusOr<Outcome> ReadFrom(engine::Engine& engine) const;
 

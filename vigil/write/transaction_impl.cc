@@ -34,26 +34,66 @@ KeyInfo ToKeyInfo(const engine::KeyInfo& info) {
           .frequency = info.usage.frequency};
 }
 
-absl::Status TransactionImpl::CalledFromBody() {
+absl::Status CheckTransactOptions(const TransactOptions& options) {
+  if (options.read_only && options.ack != Ack::kMemory) {
+    return absl::InvalidArgumentError(absl::StrCat(
+        "ack is '", ToString(options.ack),
+        "' in a read_only transaction; allowed: kMemory. For fresh data, run "
+        "it within Node::Read"));
+  }
+  return absl::OkStatus();
+}
+
+absl::Status RunningTransaction::CalledFromBody() {
   return absl::FailedPreconditionError(
-      "a node was called from the body of a transaction; neither the call nor "
-      "the transaction has an effect. Use the Transaction that the body is "
-      "given");
+      "a node or client was called from the body of a transaction; neither the "
+      "call nor the transaction has an effect. Use the Transaction that the "
+      "body is given");
 }
 
-void TransactionImpl::Fail(const absl::Status& why) { misuse_.Update(why); }
+void RunningTransaction::Fail(const absl::Status& why) { misuse_.Update(why); }
 
-absl::Time TransactionImpl::now() {
-  return absl::FromUnixMillis(engine_.now().ms);
-}
-
-std::optional<ValueView> TransactionImpl::Get(std::string_view key,
-                                              const ReadOptions& options) {
+std::optional<ValueView> RunningTransaction::Get(std::string_view key,
+                                                 const ReadOptions& options) {
   std::optional<ValueView> value = Find(key, options);
   // The body would take it for an empty string.
   if (value && value->type != ValueType::kString)
     Fail(engine::WrongTypeError());
   return value;
+}
+
+absl::Status RunningTransaction::Adopt(const Command& command) {
+  if (command.timeout != timeout_ &&
+      command.timeout != WriteOptions().timeout) {
+    return absl::InvalidArgumentError(absl::StrCat(
+        "timeout is ", absl::FormatDuration(command.timeout),
+        " in a write of a transaction whose own is ",
+        absl::FormatDuration(timeout_),
+        "; nothing was applied. Set TransactOptions::timeout instead"));
+  }
+  if (command.ack == Ack::kMemory) return absl::OkStatus();
+  const absl::StatusOr<Ack> both = AckForBoth(ack_, command.ack);
+  if (both.ok()) ack_ = *both;
+  return both.status();
+}
+
+absl::Status RunningTransaction::Admit(const Command& command) {
+  if (command.kind == Command::Kind::kWait) {
+    return absl::InvalidArgumentError(
+        "a transaction cannot wait; call Wait after it");
+  }
+  if (command.kind == Command::Kind::kCall)
+    return absl::InvalidArgumentError("a transaction cannot call a procedure");
+  if (command.wait > absl::ZeroDuration())
+    return absl::InvalidArgumentError(
+        "a transaction cannot wait for an element; leave `wait` at zero");
+  const absl::Status adopted = Adopt(command);
+  Fail(adopted);
+  return adopted;
+}
+
+absl::Time TransactionImpl::now() {
+  return absl::FromUnixMillis(engine_.now().ms);
 }
 
 std::optional<ValueView> TransactionImpl::Find(std::string_view key,
@@ -132,36 +172,9 @@ bool TransactionImpl::Changed(const WatchedKey& watched) {
 
 bool TransactionImpl::popped() const { return engine_.popped(); }
 
-absl::Status TransactionImpl::Adopt(const Command& command) {
-  if (command.timeout != timeout_ &&
-      command.timeout != WriteOptions().timeout) {
-    return absl::InvalidArgumentError(absl::StrCat(
-        "timeout is ", absl::FormatDuration(command.timeout),
-        " in a write of a transaction whose own is ",
-        absl::FormatDuration(timeout_),
-        "; nothing was applied. Set TransactOptions::timeout instead"));
-  }
-  if (command.ack == Ack::kMemory) return absl::OkStatus();
-  const absl::StatusOr<Ack> both = AckForBoth(ack_, command.ack);
-  if (both.ok()) ack_ = *both;
-  return both.status();
-}
-
 absl::StatusOr<Outcome> TransactionImpl::ExecuteCommand(
     const Command& command) {
-  if (command.kind == Command::Kind::kWait) {
-    return absl::InvalidArgumentError(
-        "a transaction cannot wait; call Wait after it");
-  }
-  if (command.kind == Command::Kind::kCall)
-    return absl::InvalidArgumentError("a transaction cannot call a procedure");
-  if (command.wait > absl::ZeroDuration())
-    return absl::InvalidArgumentError(
-        "a transaction cannot wait for an element; leave `wait` at zero");
-  if (absl::Status s = Adopt(command); !s.ok()) {
-    Fail(s);
-    return s;
-  }
+  if (absl::Status s = Admit(command); !s.ok()) return s;
   const PreparedCommand prepared(command, databases_,
                                  [this] { return engine_.now(); });
   if (!prepared.status().ok()) return prepared.status();

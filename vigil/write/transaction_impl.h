@@ -1,5 +1,5 @@
-// TransactionImpl: implements Transaction. It converts between the types of the
-// API and those of the engine's transaction.
+// RunningTransaction: the rules for a body, on a node as on a client. TransactionImpl: a
+// node's, which converts between the types of the API and those of the engine's transaction.
 //
 // Thread-safety: for one thread. Lifetime: one run of a body.
 #ifndef VIGIL_WRITE_TRANSACTION_IMPL_H_
@@ -23,23 +23,12 @@ namespace vigil {
 KeyInfo ToKeyInfo(const engine::KeyInfo& info);
 engine::ScanRequest ToScanRequest(const ScanOptions& options);
 
-class TransactionImpl final : public Transaction {
- public:
-  // `databases`: how many there are. `on_command`, unless it is empty, is called
-  // before each write, and with a check of each key that is found missing.
-  TransactionImpl(engine::Transaction& engine, int databases,
-                  const std::function<void(const Command&)>& on_command,
-                  const TransactOptions& options = {})
-      : engine_(engine),
-        databases_(databases),
-        on_command_(on_command),
-        timeout_(options.timeout),
-        ack_(options.ack) {
-    running_ = this;
-  }
-  ~TransactionImpl() override { running_ = nullptr; }
+// kInvalidArgument: the options contradict each other.
+absl::Status CheckTransactOptions(const TransactOptions& options);
 
-  // For each call of a node: whether this thread is in a body. It then holds locks,
+class RunningTransaction : public Transaction {
+ public:
+  // For each call of a node or client: whether this thread is in a body. It may hold locks,
   // and the call could wait for them for ever. The transaction fails, too: the body
   // may take the refusal for an answer, such as "no such key".
   static bool RefusesCall() {
@@ -55,9 +44,44 @@ class TransactionImpl final : public Transaction {
   // The strongest Ack of the options and of the writes so far.
   Ack ack() const { return ack_; }
 
-  absl::Time now() override;
   std::optional<ValueView> Get(std::string_view key,
                                const ReadOptions& options) override;
+
+ protected:
+  explicit RunningTransaction(const TransactOptions& options)
+      : timeout_(options.timeout), ack_(options.ack) {
+    running_ = this;
+  }
+  ~RunningTransaction() override { running_ = nullptr; }
+
+  // Before each command of the body. Not OK: the answer to it.
+  absl::Status Admit(const Command& command);
+  void Fail(const absl::Status& why);
+
+ private:
+  static inline constinit thread_local RunningTransaction* running_ = nullptr;
+
+  // Makes the Ack and the time-out of `command` those of the transaction.
+  absl::Status Adopt(const Command& command);
+
+  const absl::Duration timeout_;
+  Ack ack_;
+  absl::Status misuse_;
+};
+
+class TransactionImpl final : public RunningTransaction {
+ public:
+  // `databases`: how many there are. `on_command`, unless it is empty, is called
+  // before each write, and with a check of each key that is found missing.
+  TransactionImpl(engine::Transaction& engine, int databases,
+                  const std::function<void(const Command&)>& on_command,
+                  const TransactOptions& options = {})
+      : RunningTransaction(options),
+        engine_(engine),
+        databases_(databases),
+        on_command_(on_command) {}
+
+  absl::Time now() override;
   std::optional<ValueView> Find(std::string_view key,
                                 const ReadOptions& options) override;
   void ReleaseViews() override;
@@ -75,13 +99,8 @@ class TransactionImpl final : public Transaction {
   bool popped() const override;
 
  private:
-  static inline constinit thread_local TransactionImpl* running_ = nullptr;
-
   absl::StatusOr<Outcome> ExecuteCommand(const Command& command) override;
   std::nullopt_t Missed(std::string_view key, const ReadOptions& options) const;
-  // Makes the Ack and the time-out of `command` those of the transaction.
-  absl::Status Adopt(const Command& command);
-  void Fail(const absl::Status& why);
   bool Has(int database) const {
     return database >= 0 && database < databases_;
   }
@@ -89,9 +108,6 @@ class TransactionImpl final : public Transaction {
   engine::Transaction& engine_;
   const int databases_;
   const std::function<void(const Command&)>& on_command_;
-  const absl::Duration timeout_;
-  Ack ack_;
-  absl::Status misuse_;
 };
 
 }  // namespace vigil

@@ -8,6 +8,8 @@
 
 #include <cstdint>
 #include <iostream>
+#include <map>
+#include <mutex>
 #include <string>
 #include <string_view>
 

@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include <map>
+#include <memory>
 #include <optional>
 #include <sstream>
 #include <string>
@@ -39,6 +40,12 @@ struct EveryField {
   void operator()(const char* name, std::optional<T>& value) {
     if (fill) value.emplace();
     if (value) (*this)(name, *value);
+  }
+  void operator()(const char* name, SharedCommand& value) {
+    if (fill)
+      value = std::make_shared<internal::Command>(
+          internal::Command{.database = ++number});
+    if (value) text << name << " " << value->database << "\n";
   }
 
   template <typename T>

@@ -188,9 +188,9 @@ TEST_F(ChangeStreamTest, ASlowSubscriberFallsBehindInTheLogAndMissesNothing) {
   for (int i = 0; i < 3000; ++i) Set("k", value);
   release.set_value();
   EXPECT_EQ(received.Lines(3001).size(), 3001u);
-  EXPECT_LE(largest, ChangeStream::kGroupBytes);
+  EXPECT_LE(largest, ChangeReader::kGroupBytes);
   EXPECT_GE(received.calls(),
-            3000 * 1000 / static_cast<int>(ChangeStream::kGroupBytes));
+            3000 * 1000 / static_cast<int>(ChangeReader::kGroupBytes));
 }
 
 TEST_F(ChangeStreamTest, WhoFallsOutOfTheLogGetsTheGapAndGoesOn) {
@@ -347,10 +347,10 @@ TEST_F(ChangeStreamTest, SilenceMovesThePosition) {
   CollectedChanges received;
   const Subscription watch =
       Watch({.prefix = "nothing", .uncommitted = true}, received);
-  for (uint64_t i = 0; i < ChangeStream::kSilentRecordsMax + 10'000; ++i) {
+  for (uint64_t i = 0; i < ChangeReader::kSilentRecordsMax + 10'000; ++i) {
     Set("k", "");
   }
-  received.AwaitPosition(ChangeStream::kSilentRecordsMax);
+  received.AwaitPosition(ChangeReader::kSilentRecordsMax);
   EXPECT_TRUE(received.Lines(0).empty());
 }
 

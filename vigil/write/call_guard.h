@@ -1,10 +1,10 @@
-// CallGuard: whether a call of the application may enter the node.
+// CallGuard: whether a call of the application may enter a node or a client.
 //
 //   in the process that opened it   yes
-//   in a forked child               no: it has none of the node's threads
+//   in a forked child               no: it has none of their threads
 //   in the body of a transaction    no: the body holds locks. Its transaction fails
-#ifndef VIGIL_NODE_CALL_GUARD_H_
-#define VIGIL_NODE_CALL_GUARD_H_
+#ifndef VIGIL_WRITE_CALL_GUARD_H_
+#define VIGIL_WRITE_CALL_GUARD_H_
 
 #include "absl/status/status.h"
 #include "engine/base/fork.h"
@@ -16,10 +16,10 @@ class CallGuard {
  public:
   bool forked() const { return origin_.forked(); }
   // Ask only for a call that is then refused: a transaction takes note of it.
-  bool refuses() const { return forked() || TransactionImpl::RefusesCall(); }
+  bool refuses() const { return forked() || RunningTransaction::RefusesCall(); }
   // REQUIRES: refuses().
   absl::Status Refusal() const {
-    return forked() ? OpenedBeforeFork() : TransactionImpl::CalledFromBody();
+    return forked() ? OpenedBeforeFork() : RunningTransaction::CalledFromBody();
   }
 
  private:
@@ -28,4 +28,4 @@ class CallGuard {
 
 }  // namespace vigil
 
-#endif  // VIGIL_NODE_CALL_GUARD_H_
+#endif  // VIGIL_WRITE_CALL_GUARD_H_
