@@ -168,6 +168,8 @@ void Engine::RelaxMemoryLimit(size_t max_memory, bool evicts) {
   parts_->memory.Relax(max_memory, evicts);
 }
 
+bool Engine::evicts() const { return parts_->memory.evicts(); }
+
 void Engine::StopThreads() {
   // 1. Stop whatever appends records or fills shards.
   parts_->log.CloseGate();

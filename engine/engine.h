@@ -104,6 +104,12 @@ class Engine {
   bool Touch(std::string_view key, int database = 0) const {
     return reads_.Touch(key, database);
   }
+  // As Touch, for a read that another node has served, and counted.
+  void MarkUsed(const KeyName& key) const {
+    reads_.MarkUsed(key.name, key.database);
+  }
+  // Whether it has a memory limit, at which it would evict keys as a master.
+  bool evicts() const;
   std::optional<Entry> ReadDedupEntry(std::string_view key) const {
     return reads_.ReadDedupEntry(key);
   }

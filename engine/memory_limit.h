@@ -89,6 +89,9 @@ class MemoryLimit {
     const size_t bytes = target();
     return bytes == kNoLimit ? 0 : bytes;
   }
+  bool evicts() const {
+    return max_memory_ != kNoLimit && policy_ != EvictionPolicy::kNoEviction;
+  }
   uint64_t evicted_keys() const { return evicted_; }
   uint64_t refused_writes() const { return refused_; }
 

@@ -152,6 +152,14 @@ bool ReadPath::Touch(std::string_view key, int database) const {
       [](const Shard&, const Cell* cell) { return cell != nullptr; });
 }
 
+void ReadPath::MarkUsed(std::string_view key, int database) const {
+  data_.ReadKey(database, key, [&](Shard& shard, auto at) {
+    Cell* const cell = shard.FindStored(at.hash, at.database, key);
+    if (cell != nullptr) shard.Touch(*cell);
+    return cell != nullptr;
+  });
+}
+
 KeyInfo InfoOf(const KeyState& key, size_t cell_bytes) {
   const size_t pages =
       key.type == ValueType::kString ? 0 : Head::Decode(key.value).page_bytes;

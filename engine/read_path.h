@@ -96,6 +96,7 @@ class ReadPath {
   bool Exists(std::string_view key, int database) const;
   // Like Exists, but counts as an access.
   bool Touch(std::string_view key, int database) const;
+  void MarkUsed(std::string_view key, int database) const;
   // Returns the value of a dedup entry (dedup_entry.h) that has not expired.
   std::optional<Entry> ReadDedupEntry(std::string_view key) const;
   // The master's side of a rewind. Looks up `keys` (encoded kDeletes, as

@@ -16,6 +16,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
+#include "vigil/duration.h"
 #include "vigil/option_changes.h"
 #include "vigil/options.h"
 #include "vigil/recovery.h"
@@ -57,24 +58,24 @@ class Admin {
 
   // Makes a newcomer or a read replica a voting member.
   [[nodiscard]] virtual absl::Status AddMember(
-      const std::string& name, absl::Duration timeout = absl::Seconds(60)) = 0;
+      const std::string& name, Duration timeout = absl::Seconds(60)) = 0;
   // Makes a newcomer a read replica: it follows the master, serves reads and
   // forwards writes, but it counts for no Ack and is never promoted.
   [[nodiscard]] virtual absl::Status AddReadReplica(
-      const std::string& name, absl::Duration timeout = absl::Seconds(60)) = 0;
+      const std::string& name, Duration timeout = absl::Seconds(60)) = 0;
   // Removes a member or a read replica. It may be down, as long as a majority
   // of the old members and a majority of the new ones are up. A master that
   // removes itself steps down afterwards. A removed node continues as a
   // newcomer; destroy it before its name is used again.
   [[nodiscard]] virtual absl::Status RemoveMember(
-      const std::string& name, absl::Duration timeout = absl::Seconds(60)) = 0;
+      const std::string& name, Duration timeout = absl::Seconds(60)) = 0;
   // Replaces a member, or a read replica, by a newcomer in one step: the size of
   // the group and its quorums stay. Not needed for a node that returns under its
   // old name and address without its data: it becomes a member again by itself
   // once it has caught up (NodeStatus::kind).
   [[nodiscard]] virtual absl::Status ReplaceMember(
       const std::string& name, const std::string& newcomer,
-      absl::Duration timeout = absl::Seconds(60)) = 0;
+      Duration timeout = absl::Seconds(60)) = 0;
   // Records a new address for a member or read replica, which keeps its identity
   // and its data. It may be down, as long as a majority is up. Then open it at
   // the new address, with Options::moved_from; until then it counts as down.
@@ -83,7 +84,7 @@ class Admin {
   //                     role over first
   [[nodiscard]] virtual absl::Status MoveMember(
       const std::string& name, const std::string& address,
-      absl::Duration timeout = absl::Seconds(60)) = 0;
+      Duration timeout = absl::Seconds(60)) = 0;
 
   // --- Handover and recovery.
 
@@ -108,8 +109,7 @@ class Admin {
   //   kCancelled           the node is being destroyed. After these three the
   //                        master may change all the same; role() will show it
   [[nodiscard]] virtual absl::Status Failover(
-      const std::string& target = {},
-      absl::Duration timeout = absl::Seconds(10)) = 0;
+      const std::string& target = {}, Duration timeout = absl::Seconds(10)) = 0;
 
   // Forced recovery, for a group whose majority is gone for good: the members
   // that this one reaches become the whole group, and the one with the newest
@@ -209,7 +209,7 @@ class NodeAdmin : public Admin {
   //   kCancelled           the node is being destroyed; nothing was changed
   [[nodiscard]] virtual absl::Status UpdateSecurity(
       const SecurityOptions& security,
-      absl::Duration timeout = absl::Seconds(10)) = 0;
+      Duration timeout = absl::Seconds(10)) = 0;
 };
 
 }  // namespace vigil

@@ -18,7 +18,7 @@
 // `done` is called exactly once, with the result or with any error, on the
 // node's callback thread. The node holds no lock then, and the caller may hold
 // one that `done` takes. Results may arrive in another order than the calls,
-// and even before the call has returned. `done` may be empty.
+// and even before the call has returned. `done` may be empty, or move-only.
 //
 // Arguments, options, results and errors are those of the method of the same
 // name in write_commands.h or node.h, with one more error:
@@ -45,6 +45,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/functional/any_invocable.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
@@ -55,12 +56,14 @@
 #include "vigil/operation.h"
 #include "vigil/procedure.h"
 #include "vigil/security.h"
+#include "vigil/transaction.h"
 #include "vigil/work.h"
 
 namespace vigil {
 class AsyncImpl;
 class Cancellable;
 class CommandExecutor;
+class Transactions;
 }  // namespace vigil
 
 #pragma GCC visibility push(default)
@@ -93,6 +96,7 @@ class [[nodiscard]] AsyncOperation {
   friend class Async;
   friend class AsyncImpl;
   friend class CommandExecutor;
+  friend class Transactions;
   explicit AsyncOperation(absl::Status status) : status_(std::move(status)) {}
   AsyncOperation(std::weak_ptr<Cancellable> waits, uint64_t number)
       : waits_(std::move(waits)), number_(number) {}
@@ -105,7 +109,11 @@ class [[nodiscard]] AsyncOperation {
 class Async : public Collections<Async> {
  public:
   template <typename Result>
-  using Done = std::function<void(absl::StatusOr<Result>)>;
+  using Done = absl::AnyInvocable<void(absl::StatusOr<Result>)>;
+  using StatusDone = absl::AnyInvocable<void(absl::Status)>;
+  using Body = absl::AnyInvocable<absl::Status(Transaction&)>;
+  // Begins to fetch a value, and returns. Call `loaded` once, on any thread.
+  using Loader = absl::AnyInvocable<void(Done<std::string> loaded)>;
 
   virtual ~Async() = default;
   Async(const Async&) = delete;
@@ -117,10 +125,10 @@ class Async : public Collections<Async> {
                      std::move(done));
   }
   virtual AsyncOperation Delete(std::string_view key,
-                                const WriteOptions& options,
+                                const DeleteOptions& options,
                                 Done<DeleteResult> done) {
-    return ExecuteAs(internal::Operation::Delete(key), options,
-                     std::move(done));
+    return ExecuteAs(internal::Operation::Delete(key, options.if_version),
+                     options, std::move(done));
   }
   virtual AsyncOperation DeleteMany(Items<std::string_view> keys,
                                     const WriteOptions& options,
@@ -132,10 +140,10 @@ class Async : public Collections<Async> {
                      std::move(done));
   }
   virtual AsyncOperation Increment(std::string_view key, int64_t delta,
-                                   const WriteOptions& options,
+                                   const IncrementOptions& options,
                                    Done<IncrementResult> done) {
-    return ExecuteAs(internal::Operation::Increment(key, delta), options,
-                     std::move(done));
+    return ExecuteAs(internal::Operation::Increment(key, delta, options),
+                     options, std::move(done));
   }
   virtual AsyncOperation IncrementFloat(std::string_view key, double delta,
                                         const WriteOptions& options,
@@ -163,7 +171,7 @@ class Async : public Collections<Async> {
         internal::Operation::Rename(key, new_key, options.only_if_absent),
         options, std::move(done));
   }
-  virtual AsyncOperation Expire(std::string_view key, absl::Duration ttl,
+  virtual AsyncOperation Expire(std::string_view key, Duration ttl,
                                 const ExpireOptions& options,
                                 Done<ChangeResult> done) {
     return ExecuteAs(internal::Command::Expire(key, ttl, options),
@@ -172,7 +180,8 @@ class Async : public Collections<Async> {
   virtual AsyncOperation ExpireAt(std::string_view key, absl::Time at,
                                   const ExpireOptions& options,
                                   Done<ChangeResult> done) {
-    return ExecuteAs(internal::Operation::ExpireAt(key, at, options.when),
+    return ExecuteAs(internal::Operation::ExpireAt(key, at, options.when,
+                                                   options.if_version),
                      options, std::move(done));
   }
   virtual AsyncOperation Persist(std::string_view key,
@@ -220,47 +229,56 @@ class Async : public Collections<Async> {
     return ExecuteAs(internal::Command::SwapDatabases(a, b, options),
                      std::move(done));
   }
-  virtual AsyncOperation Wait(const Receipt& receipt, Ack ack,
-                              absl::Duration timeout, Done<Receipt> done) {
+  virtual AsyncOperation Wait(const Receipt& receipt, Ack ack, Duration timeout,
+                              Done<Receipt> done) {
     return ExecuteAs(internal::Command::Wait(receipt, ack, timeout),
                      std::move(done));
   }
+
+  // On the master `body` runs before the call returns; on a replica it runs on the
+  // callback thread, so later writes may overtake it. kUnknown: `body` threw an exception.
+  virtual AsyncOperation Update(Items<KeyName> keys, Body body,
+                                const TransactOptions& options,
+                                Done<Receipt> done) = 0;
+
+  // `loader` is called on the callback thread. Asynchronous calls share their loads with
+  // each other; with blocking ones only by once_per_group. Cancel() and the time-out, which
+  // may be half a second late, also end the wait for the call's own loader. `loaded` may
+  // outlive the node. kAborted: it was destroyed without being called.
+  virtual AsyncOperation GetOrLoad(std::string_view key, Loader loader,
+                                   const LoadOptions& options,
+                                   Done<std::string> done) = 0;
 
   // As Node::Read, but `read` runs on the node's callback thread. A time-out
   // may be reported a heartbeat late, or a second late while the disk of this
   // node hangs. kUnknown: `read` threw an exception.
   virtual AsyncOperation Read(const Freshness& freshness,
-                              std::function<void()> read,
-                              absl::Duration timeout, Done<ReadPoint> done) = 0;
+                              std::function<void()> read, Duration timeout,
+                              Done<ReadPoint> done) = 0;
 
   // Does not wait for the disk. kCancelled: the backup was given up, and what
   // was copied is removed, at once or as soon as the disk answers.
   virtual AsyncOperation Backup(const std::string& dir,
                                 const WorkOptions& options,
-                                std::function<void(absl::Status)> done) = 0;
+                                StatusDone done) = 0;
 
   // Cancel() gives the update up; nothing is changed then.
-  virtual AsyncOperation UpdateSecurity(
-      const SecurityOptions& security, absl::Duration timeout,
-      std::function<void(absl::Status)> done) = 0;
+  virtual AsyncOperation UpdateSecurity(const SecurityOptions& security,
+                                        Duration timeout, StatusDone done) = 0;
 
   // Cancel() ends the waiting, not the change.
-  virtual AsyncOperation AddMember(const std::string& name,
-                                   absl::Duration timeout,
-                                   std::function<void(absl::Status)> done) = 0;
-  virtual AsyncOperation AddReadReplica(
-      const std::string& name, absl::Duration timeout,
-      std::function<void(absl::Status)> done) = 0;
-  virtual AsyncOperation RemoveMember(
-      const std::string& name, absl::Duration timeout,
-      std::function<void(absl::Status)> done) = 0;
-  virtual AsyncOperation ReplaceMember(
-      const std::string& name, const std::string& newcomer,
-      absl::Duration timeout, std::function<void(absl::Status)> done) = 0;
+  virtual AsyncOperation AddMember(const std::string& name, Duration timeout,
+                                   StatusDone done) = 0;
+  virtual AsyncOperation AddReadReplica(const std::string& name,
+                                        Duration timeout, StatusDone done) = 0;
+  virtual AsyncOperation RemoveMember(const std::string& name, Duration timeout,
+                                      StatusDone done) = 0;
+  virtual AsyncOperation ReplaceMember(const std::string& name,
+                                       const std::string& newcomer,
+                                       Duration timeout, StatusDone done) = 0;
   virtual AsyncOperation MoveMember(const std::string& name,
                                     const std::string& address,
-                                    absl::Duration timeout,
-                                    std::function<void(absl::Status)> done) = 0;
+                                    Duration timeout, StatusDone done) = 0;
 
  protected:
   Async() = default;
@@ -280,8 +298,8 @@ class Async : public Collections<Async> {
                            Done<Result> done) {
     if (!done) return ExecuteCommand(command, nullptr);
     return ExecuteCommand(
-        command,
-        [done = std::move(done)](absl::StatusOr<internal::Outcome> outcome) {
+        command, [done = std::move(done)](
+                     absl::StatusOr<internal::Outcome> outcome) mutable {
           if (!outcome.ok()) return done(std::move(outcome).status());
           done(std::move(*outcome).As<Result>());
         });

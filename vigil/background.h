@@ -46,7 +46,7 @@ void RestoreBackupAsync(const std::string& dir, const Options& node,
 void ReadDroppedWritesAsync(
     const std::string& file,
     const std::function<void(const DroppedWrite&)>& visit,
-    const WorkOptions& options, std::function<void(absl::Status)> done);
+    const WorkOptions& options, Async::StatusDone done);
 
 }  // namespace vigil
 #pragma GCC visibility pop

@@ -36,10 +36,21 @@ namespace vigil {
 
 // Conditions and expiry of one Set in a batch: as in SetOptions.
 struct BatchSetOptions {
-  absl::Duration ttl = absl::InfiniteDuration();
+  Duration ttl = absl::InfiniteDuration();
   absl::Time expires_at = absl::InfiniteFuture();
   bool keep_ttl = false;
   When when = When::kAlways;
+  std::optional<uint64_t> if_version = {};
+};
+
+// As in IncrementOptions.
+struct BatchIncrementOptions {
+  Duration ttl = absl::InfiniteDuration();
+  int64_t max = INT64_MAX;
+};
+
+// Of a Delete or an Expire in a batch: as in SetOptions.
+struct BatchCondition {
   std::optional<uint64_t> if_version = {};
 };
 
@@ -62,9 +73,13 @@ class Batch {
                                .when = options.when,
                                .if_version = options.if_version}));
   }
-  Batch& Delete(std::string_view key) { return Add(Operation::Delete(key)); }
-  Batch& Increment(std::string_view key, int64_t delta = 1) {
-    return Add(Operation::Increment(key, delta));
+  Batch& Delete(std::string_view key, const BatchCondition& condition = {}) {
+    return Add(Operation::Delete(key, condition.if_version));
+  }
+  Batch& Increment(std::string_view key, int64_t delta = 1,
+                   const BatchIncrementOptions& options = {}) {
+    return Add(Operation::Increment(key, delta,
+                                    {.ttl = options.ttl, .max = options.max}));
   }
   Batch& IncrementFloat(std::string_view key, double delta) {
     return Add(Operation::IncrementFloat(key, delta));
@@ -81,8 +96,10 @@ class Batch {
                 bool only_if_absent = false) {
     return Add(Operation::Rename(key, new_key, only_if_absent));
   }
-  Batch& Expire(std::string_view key, absl::Time at) {
-    return Add(Operation::ExpireAt(key, at));
+  Batch& Expire(std::string_view key, absl::Time at,
+                const BatchCondition& condition = {}) {
+    return Add(
+        Operation::ExpireAt(key, at, ExpireIf::kAlways, condition.if_version));
   }
   Batch& Persist(std::string_view key) { return Add(Operation::Persist(key)); }
 

@@ -212,7 +212,7 @@ struct WatchOptions {
 
   // How long Watch may wait for the master; see `after`. The default is enough to
   // find one after a restart, or for a failover. Zero or less: it does not wait.
-  absl::Duration timeout = absl::Seconds(2);
+  Duration timeout = absl::Seconds(2);
 };
 
 }  // namespace vigil

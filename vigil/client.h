@@ -109,7 +109,9 @@ struct ClientOptions {
   std::optional<TlsOptions> tls = {};
   // How long a call that has no time-out of its own may take, and how long a change
   // waits for a master. Range: positive.
-  absl::Duration timeout = absl::Seconds(5);
+  Duration timeout = absl::Seconds(5);
+  // The Ack of the writes that name none.
+  Ack default_ack = Ack::kMemory;
   // Gets the latest topology after each change. If it is slow it misses some in
   // between, never the last one.
   std::function<void(const Topology&)> on_topology = {};
@@ -134,7 +136,7 @@ class Client : public Store {
   //   kUnimplemented       what answers there is no Vigil node
   //   kResourceExhausted   the process lacks descriptors, threads or memory
   static absl::StatusOr<std::unique_ptr<Client>> Connect(
-      const ClientOptions& options, absl::Duration wait = absl::Seconds(5));
+      const ClientOptions& options, Duration wait = absl::Seconds(5));
 
   // --- The group. `node` is the name of one; empty: the master. kNotFound: the
   // topology has no such node.

@@ -73,10 +73,11 @@ struct Command {
     kWait = 8,           // for the write of `receipt`
     kLease = 9,          // for the key of `operation` (write/leases.h)
     kFill = 10,          // `operation`, if `lease` still holds
-    kRead = 11,  // `operation`, a kRule that only reads; it is not forwarded
-    kCall = 12,  // see ProcedureCall
+    kRead = 11,   // `operation`, a kRule that only reads; it is not forwarded
+    kCall = 12,   // see ProcedureCall
+    kTouch = 13,  // marks the keys of `batch` as used, for eviction
   };
-  static constexpr Kind kLastKind = Kind::kCall;
+  static constexpr Kind kLastKind = Kind::kTouch;
 
   Kind kind = Kind::kOperation;
   Ack ack = {};
@@ -99,6 +100,15 @@ struct Command {
   bool all_keys = false;
   bool pops = false;
 
+  // Whether a Node or Client must put its `default_ack` in, with WithAck.
+  bool lacks(Ack default_ack) const {
+    return ack.is_default && default_ack != ack;
+  }
+  Command WithAck(Ack other) const {
+    Command command = *this;
+    command.ack = other;
+    return command;
+  }
   bool concerns_lease() const {
     return kind == Kind::kLease || kind == Kind::kFill;
   }
@@ -126,9 +136,9 @@ struct Command {
   }
   static Command Expire(std::string_view key, absl::Duration ttl,
                         const ExpireOptions& options) {
-    Command command =
-        Of(Operation::ExpireAt(key, absl::InfiniteFuture(), options.when),
-           options);
+    Command command = Of(Operation::ExpireAt(key, absl::InfiniteFuture(),
+                                             options.when, options.if_version),
+                         options);
     command.kind = Kind::kExpireIn;
     command.ttl = ttl;
     return command;

@@ -29,23 +29,23 @@ struct GroupSeekOptions {
   // The group gets the entries above it: by default all. nullopt: only future ones.
   std::optional<StreamId> after = StreamId{};
   std::optional<int64_t> entries_read = {};  // for ConsumerGroupInfo
-  Ack ack = Ack::kMemory;
-  absl::Duration timeout = absl::Seconds(5);
+  Ack ack = Ack::Default();
+  Duration timeout = absl::Seconds(5);
 };
 
 struct GroupReadOptions {
   uint64_t count = UINT64_MAX;  // at most so many of each stream; not 0
   bool keep_pending = true;     // false: they are acknowledged at once
-  absl::Duration wait = absl::ZeroDuration();  // as in PopOptions
-  Ack ack = Ack::kMemory;
-  absl::Duration timeout = absl::Seconds(5);
+  Duration wait = absl::ZeroDuration();  // as in PopOptions
+  Ack ack = Ack::Default();
+  Duration timeout = absl::Seconds(5);
 };
 
 struct ReadPendingOptions {
   StreamId after = {};
   uint64_t count = UINT64_MAX;
-  Ack ack = Ack::kMemory;
-  absl::Duration timeout = absl::Seconds(5);
+  Ack ack = Ack::Default();
+  Duration timeout = absl::Seconds(5);
 };
 
 struct ClaimOptions {
@@ -55,16 +55,16 @@ struct ClaimOptions {
   std::optional<uint64_t> deliveries = {};
   bool force = false;               // also entries that are not pending
   StreamId last_delivered_id = {};  // the group advances at least to it
-  Ack ack = Ack::kMemory;
-  absl::Duration timeout = absl::Seconds(5);
+  Ack ack = Ack::Default();
+  Duration timeout = absl::Seconds(5);
 };
 
 struct ClaimIdleOptions {
   StreamId cursor = {};
   uint64_t count = 100;   // it looks at up to ten times as many
   bool ids_only = false;  // as in ClaimOptions
-  Ack ack = Ack::kMemory;
-  absl::Duration timeout = absl::Seconds(5);
+  Ack ack = Ack::Default();
+  Duration timeout = absl::Seconds(5);
 };
 
 struct ClaimedEntries {
@@ -81,7 +81,7 @@ struct PendingRange {
   StreamId first = {};  // both are included
   StreamId last = StreamId::Max();
   uint64_t count = UINT64_MAX;
-  absl::Duration idle_min = absl::ZeroDuration();  // since the last delivery
+  Duration idle_min = absl::ZeroDuration();  // since the last delivery
   std::optional<std::string_view> consumer = {};
 };
 
@@ -149,8 +149,8 @@ class ConsumerGroupHandle : public Handle<Target> {
 
   // Delivers to `consumer` those of the pending entries `ids` whose last delivery was at least
   // `idle_min` ago. Those that have left the stream cease to be pending (XCLAIM).
-  WriteOf<Target, Entries> Claim(std::string_view consumer,
-                                 absl::Duration idle_min, Items<StreamId> ids,
+  WriteOf<Target, Entries> Claim(std::string_view consumer, Duration idle_min,
+                                 Items<StreamId> ids,
                                  const ClaimOptions& options = {}) const {
     return this->Write("group.claim", options, name_, consumer, idle_min,
                        options.ids_only, options.delivered_at,
@@ -159,7 +159,7 @@ class ConsumerGroupHandle : public Handle<Target> {
   }
   // Likewise for any pending entries, by cursor (XAUTOCLAIM).
   WriteOf<Target, ClaimedEntries> ClaimIdle(
-      std::string_view consumer, absl::Duration idle_min,
+      std::string_view consumer, Duration idle_min,
       const ClaimIdleOptions& options = {}) const {
     return this->Write("group.claim_idle", options, name_, consumer, idle_min,
                        options.ids_only, options.cursor, options.count);

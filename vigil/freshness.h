@@ -49,7 +49,7 @@ struct Freshness {
   };
 
   static Freshness Local() { return {}; }
-  static Freshness MaxStaleness(absl::Duration age) {
+  static Freshness MaxStaleness(Duration age) {
     Freshness freshness{.level = kMaxStaleness};
     freshness.max_staleness = age;
     return freshness;
@@ -63,7 +63,7 @@ struct Freshness {
   static Freshness Linearizable() { return {.level = kLinearizable}; }
 
   Level level = kLocal;
-  absl::Duration max_staleness = absl::ZeroDuration();  // of kMaxStaleness
+  Duration max_staleness = absl::ZeroDuration();        // of kMaxStaleness
   uint64_t epoch = 0;                                   // of kAtLeast
   uint64_t index = 0;
 };

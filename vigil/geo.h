@@ -83,8 +83,8 @@ struct GeoMatch {
 
 struct GeoAddOptions {
   When when = When::kAlways;  // of each member
-  Ack ack = Ack::kMemory;
-  absl::Duration timeout = absl::Seconds(5);
+  Ack ack = Ack::Default();
+  Duration timeout = absl::Seconds(5);
 };
 
 struct GeoAddResult {
@@ -97,8 +97,8 @@ struct GeoAddResult {
 struct GeoStoreOptions {
   // The scores are the distances. The result then is a sorted set, but not one of places.
   bool distances = false;
-  Ack ack = Ack::kMemory;
-  absl::Duration timeout = absl::Seconds(5);
+  Ack ack = Ack::Default();
+  Duration timeout = absl::Seconds(5);
 };
 
 template <typename Target = WriteCommands>

@@ -29,6 +29,7 @@
 #include "absl/status/statusor.h"
 #include "absl/types/span.h"
 #include "vigil/async.h"
+#include "vigil/duration.h"
 #include "vigil/tuple.h"
 #include "vigil/write_commands.h"
 
@@ -37,8 +38,8 @@ namespace vigil {
 
 // As in WriteOptions. The database is that of the handle.
 struct AckOptions {
-  Ack ack = Ack::kMemory;
-  absl::Duration timeout = absl::Seconds(5);
+  Ack ack = Ack::Default();
+  Duration timeout = absl::Seconds(5);
 };
 
 // A pop that was applied always returns what it has taken: also if it misses its Ack, is
@@ -51,9 +52,9 @@ struct PopOptions {
   // Those who wait on one node are served in order, but a new call may get in first. The
   // wait outlasts a failover. Its end, or Cancel(), never interrupts a pop that has begun:
   // `timeout` bounds that.
-  absl::Duration wait = absl::ZeroDuration();
-  Ack ack = Ack::kMemory;
-  absl::Duration timeout = absl::Seconds(5);
+  Duration wait = absl::ZeroDuration();
+  Ack ack = Ack::Default();
+  Duration timeout = absl::Seconds(5);
 };
 
 template <typename T>
@@ -115,7 +116,8 @@ class [[nodiscard]] Deferred {
   AsyncOperation Then(Async::Done<T> done) const {
     return request_.SendTo(
         async_, {key_, database_},
-        [then = std::move(done)](absl::StatusOr<internal::Outcome> outcome) {
+        [then = std::move(done)](
+            absl::StatusOr<internal::Outcome> outcome) mutable {
           if (then) then(internal::ResultOf<T>(outcome));
         });
   }
@@ -175,7 +177,7 @@ class Handle {
     return Make({internal::Command::Kind::kRead, {}}, rule, arguments...);
   }
   template <typename... Arguments>
-  Call ReadOrWait(const Rule& rule, absl::Duration wait,
+  Call ReadOrWait(const Rule& rule, Duration wait,
                   const Arguments&... arguments) const {
     return Make({internal::Command::Kind::kRead, {.wait = wait}}, rule,
                 arguments...);

@@ -28,11 +28,11 @@ namespace vigil {
 
 struct SetFieldOptions {
   // The fields expire after this time; infinite: never. Zero or less is kInvalidArgument.
-  absl::Duration ttl = absl::InfiniteDuration();
+  Duration ttl = absl::InfiniteDuration();
   bool keep_ttl = false;  // in place of `ttl`: each keeps its present expiry
   bool only_if_absent = false;  // a field that exists is left alone (HSETNX)
-  Ack ack = Ack::kMemory;
-  absl::Duration timeout = absl::Seconds(5);
+  Ack ack = Ack::Default();
+  Duration timeout = absl::Seconds(5);
 
   static auto Members(auto& self) {
     return std::tuple(self.only_if_absent, self.keep_ttl,
@@ -42,8 +42,8 @@ struct SetFieldOptions {
 
 struct ExpireFieldOptions {
   ExpireIf when = ExpireIf::kAlways;  // decided for each field
-  Ack ack = Ack::kMemory;
-  absl::Duration timeout = absl::Seconds(5);
+  Ack ack = Ack::Default();
+  Duration timeout = absl::Seconds(5);
 };
 
 // What became of a field whose expiry was to change.
@@ -152,7 +152,7 @@ class HashHandle : public Handle<Target> {
 
   // HPEXPIRE, HPEXPIREAT, HPERSIST
   WriteOf<Target, std::vector<FieldExpiry>> Expire(
-      Names fields, absl::Duration ttl,
+      Names fields, Duration ttl,
       const ExpireFieldOptions& options = {}) const {
     return this->Write("hash.expire", options, /*from now*/ true, ttl,
                        options.when, fields);

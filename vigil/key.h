@@ -21,8 +21,8 @@ namespace vigil {
 
 struct CopyOptions {
   bool replace = false;  // overwrite the destination if it exists
-  Ack ack = Ack::kMemory;
-  absl::Duration timeout = absl::Seconds(5);
+  Ack ack = Ack::Default();
+  Duration timeout = absl::Seconds(5);
 };
 
 // In a *pattern*, the element takes the place of the first `*`. "age:*" is then the value
@@ -111,7 +111,7 @@ class KeyHandle : public Handle<Target> {
   }
   // With the effect of WriteCommands::Expire and ExpireAt (GETEX).
   WriteOf<Target, std::optional<std::string>> GetAndExpire(
-      absl::Duration ttl, const AckOptions& options = {}) const {
+      Duration ttl, const AckOptions& options = {}) const {
     return this->Write("string.get_and_expire", options,
                        ttl != absl::InfiniteDuration(), true, ttl);
   }

@@ -26,8 +26,8 @@ enum class ListEnd { kFront, kBack };
 
 struct ListPushOptions {
   bool only_if_exists = false;  // LPUSHX, RPUSHX
-  Ack ack = Ack::kMemory;
-  absl::Duration timeout = absl::Seconds(5);
+  Ack ack = Ack::Default();
+  Duration timeout = absl::Seconds(5);
 };
 
 struct ListFindOptions {
@@ -40,8 +40,8 @@ struct ListFindOptions {
 struct ListRemoveOptions {
   ListEnd from = ListEnd::kFront;
   uint64_t count = UINT64_MAX;  // at most this many are removed
-  Ack ack = Ack::kMemory;
-  absl::Duration timeout = absl::Seconds(5);
+  Ack ack = Ack::Default();
+  Duration timeout = absl::Seconds(5);
 };
 
 struct PoppedValues {

@@ -140,13 +140,13 @@ class Node : public Store {
   absl::StatusOr<FreshValue> Get(
       std::string_view key, const Freshness& freshness,
       const ReadOptions& options = {},
-      absl::Duration timeout = absl::Seconds(5)) const override;
+      Duration timeout = absl::Seconds(5)) const override;
   // Like Get, but does not copy long values. Worth it above a few KiB.
   virtual absl::StatusOr<PinnedValue> GetPinned(
       std::string_view key, const ReadOptions& options = {}) const = 0;
   // Marks the key as used, for eviction, and returns whether it exists. Exists,
-  // Inspect and TimeToLive do not mark it, as in Redis. The mark is this node's
-  // own, and only the master evicts: on a replica, use Expire instead.
+  // Inspect and TimeToLive do not mark it, as in Redis. A replica tells the
+  // master a moment later.
   virtual absl::StatusOr<bool> Touch(std::string_view key,
                                      const ReadOptions& options = {}) const = 0;
   // Loads a few dozen keys into the processor's cache, all at once, so that reads
@@ -217,7 +217,7 @@ class Node : public Store {
   //   kCancelled          the node is being destroyed
   [[nodiscard]] virtual absl::StatusOr<ReadPoint> Read(
       const Freshness& freshness, const std::function<void()>& read,
-      absl::Duration timeout = absl::Seconds(5)) const = 0;
+      Duration timeout = absl::Seconds(5)) const = 0;
 
   // Hands all writes so far to the operating system, so that they survive if this
   // process is killed; the node does that by itself within about a millisecond. As
@@ -226,6 +226,23 @@ class Node : public Store {
   [[nodiscard]] virtual absl::Status PersistLog() = 0;
 
   // --- The node and its group.
+
+  // Waits until this node has the data of its group, and is the master or is linked to it.
+  //   kDeadlineExceeded  the message says what is missing
+  //   kCancelled         the node is closed
+  virtual absl::Status WaitUntilReady(Duration timeout = absl::Seconds(30)) = 0;
+
+  // Ends the node as the destructor does. OK: all that it holds is synced, if it has a
+  // data_dir. Other threads may go on calling it: reads see its last data, and writes are
+  // kCancelled. Memory and directory are freed by the destructor. Idempotent.
+  //   kDeadlineExceeded    the disk did not answer within close_timeout
+  //   kFailedPrecondition  called from a callback; the node stays open
+  //   others               the disk failed, or is full
+  virtual absl::Status Close() = 0;
+  // Calls `listener` at the start of Close() or of the destructor, on that thread; not
+  // at exit(). If the node is closed already, it is called at once.
+  [[nodiscard]] virtual Subscription OnClose(
+      std::function<void()> listener) = 0;
 
   // What an operator calls: members, handover, recovery, backups, options and
   // certificates (admin.h). Lifetime: the node's.

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "absl/time/time.h"
+#include "vigil/duration.h"
 
 #pragma GCC visibility push(default)
 namespace vigil {
@@ -50,9 +51,22 @@ struct Ack {
     return ack;
   }
 
+  // Stands for the default_ack of the Node or Client that is called.
+  static constexpr Ack Default() {
+    Ack ack;
+    ack.is_default = true;
+    return ack;
+  }
+  constexpr Ack Or(Ack default_ack) const {
+    return is_default ? default_ack : *this;
+  }
+
   Level level;
-  int replicas;  // of kReplicas
-  friend bool operator==(const Ack&, const Ack&) = default;
+  int replicas;             // of kReplicas
+  bool is_default = false;  // where there is no default_ack, it equals kMemory
+  friend constexpr bool operator==(const Ack& a, const Ack& b) {
+    return a.level == b.level && a.replicas == b.replicas;
+  }
 };
 
 // Identifies a write by its place in the log. It means something only while
@@ -65,6 +79,13 @@ struct Receipt {
   // (kDisk for kMemory with Fsync::kAlways); in an error, perhaps a weaker one.
   Ack reached = Ack::kMemory;
   friend bool operator==(const Receipt&, const Receipt&) = default;
+
+  // The place as text, such as "3-1207", for a URL, a header or a cookie.
+  std::string ToString() const;
+  // The reverse, for any input; nullopt: not such a text. `reached` is kMemory. A
+  // receipt grants nothing: an invented one can at worst make the call that is given
+  // it wait for its time-out, or read as if it had no receipt.
+  static std::optional<Receipt> Parse(std::string_view text);
 };
 
 // Databases are numbered from 0 to Options::databases - 1, as in Redis. With
@@ -86,13 +107,37 @@ struct KeyName {
   int database;
 };
 
+struct DeleteOptions {
+  std::optional<uint64_t> if_version = {};  // as in SetOptions
+  Ack ack = Ack::Default();
+  Duration timeout = absl::Seconds(5);
+  int database = 0;
+};
+
+struct IncrementOptions {
+  // Of a key that this call creates, as in SetOptions. One that exists keeps its expiry.
+  Duration ttl = absl::InfiniteDuration();
+  // A condition: the sum is at most this.
+  int64_t max = INT64_MAX;
+  Ack ack = Ack::Default();
+  Duration timeout = absl::Seconds(5);
+  int database = 0;
+};
+
 struct WriteOptions {
-  Ack ack = Ack::kMemory;
+  Ack ack = Ack::Default();
   // How long the call may wait: under back-pressure (a full log, or a
   // max_unreplicated_ bound), and for the Ack. If the Ack is not reached by
   // then, the outcome is unknown. Zero or less: the call does not wait.
-  absl::Duration timeout = absl::Seconds(5);
+  Duration timeout = absl::Seconds(5);
   int database = 0;
+
+  operator DeleteOptions() const {  // NOLINT
+    return {.ack = ack, .timeout = timeout, .database = database};
+  }
+  operator IncrementOptions() const {  // NOLINT
+    return {.ack = ack, .timeout = timeout, .database = database};
+  }
 };
 
 // Whether the key must exist already for the write to be applied.
@@ -102,7 +147,7 @@ struct SetOptions {
   // The key expires this long after the master received the write; infinite:
   // never. Zero or less is kInvalidArgument, as in Redis. Rounded up to
   // milliseconds.
-  absl::Duration ttl = absl::InfiniteDuration();
+  Duration ttl = absl::InfiniteDuration();
   // The key expires at this time. Each node goes by its own clock, for a ttl,
   // too. A time in the past is accepted; then nobody sees the value. Set at
   // most one of ttl, expires_at and keep_ttl.
@@ -121,18 +166,22 @@ struct SetOptions {
   // version is not used again. The same holds for Batch::Check.
   std::optional<uint64_t> if_version = {};
   bool return_previous = false;  // works even if the condition does not hold
-  Ack ack = Ack::kMemory;
-  absl::Duration timeout = absl::Seconds(5);
+  Ack ack = Ack::Default();
+  Duration timeout = absl::Seconds(5);
   int database = 0;
 };
 
 // Of Node::GetOrLoad.
 struct LoadOptions {
-  absl::Duration ttl = absl::InfiniteDuration();  // of the loaded value
+  Duration ttl = absl::InfiniteDuration();  // of the loaded value
+  // Calls with this option on other nodes wait for this call's loader, too, and read what
+  // it stores. If it fails, the next of them loads. If its node dies, or it takes more
+  // than half of `timeout` (a minute at most), the next one loads after that time.
+  bool once_per_group = false;
   // How long the call may wait for another thread's loader, and each time for
   // the master. A loader is never interrupted, but after this time later calls no
   // longer wait for it.
-  absl::Duration timeout = absl::Seconds(5);
+  Duration timeout = absl::Seconds(5);
   int database = 0;
 };
 
@@ -168,7 +217,7 @@ struct SetResult {
 };
 
 struct DeleteResult {
-  bool existed = false;
+  bool existed = false;  // and was deleted; with if_version: in that version
   Receipt receipt;
 };
 
@@ -178,7 +227,9 @@ struct DeleteManyResult {
 };
 
 struct IncrementResult {
-  int64_t value = 0;  // the new value
+  bool applied = true;  // false: the sum would have exceeded `max`
+  int64_t value = 0;    // after the call, whether or not it was applied
+  absl::Time expires_at = absl::InfiniteFuture();  // of the key, likewise
   Receipt receipt;
 };
 
@@ -206,6 +257,7 @@ struct OperationResult {
   int64_t integer = 0;   // Increment: the value after it
   double real = 0;       // IncrementFloat: the value after it
   uint64_t size = 0;     // Append, SetRange: the size of the value after it
+  absl::Time expires_at = absl::InfiniteFuture();  // Increment: of the key
 };
 
 struct BatchResult {
@@ -221,15 +273,17 @@ enum class ExpireIf { kAlways, kNever, kAlready, kGreater, kLess };
 
 struct ExpireOptions {
   ExpireIf when = ExpireIf::kAlways;
-  Ack ack = Ack::kMemory;
-  absl::Duration timeout = absl::Seconds(5);
+  // As in SetOptions. If the expiry changes, the index of the receipt is the new version.
+  std::optional<uint64_t> if_version = {};
+  Ack ack = Ack::Default();
+  Duration timeout = absl::Seconds(5);
   int database = 0;
 };
 
 struct RenameOptions {
   bool only_if_absent = false;  // do nothing if the new name is taken
-  Ack ack = Ack::kMemory;
-  absl::Duration timeout = absl::Seconds(5);
+  Ack ack = Ack::Default();
+  Duration timeout = absl::Seconds(5);
   int database = 0;
 };
 
@@ -285,6 +339,7 @@ struct Operation {
   bool return_previous = false;
   ExpireIf expire_if = ExpireIf::kAlways;
   int64_t delta = 0;
+  int64_t max = INT64_MAX;
   double delta_float = 0;
   uint64_t offset = 0;
 
@@ -300,21 +355,29 @@ struct Operation {
             .if_version = options.if_version,
             .return_previous = options.return_previous};
   }
-  static Operation Delete(std::string_view key) {
-    return {.kind = Kind::kDelete, .key = key};
+  static Operation Delete(std::string_view key,
+                          std::optional<uint64_t> version = {}) {
+    return {.kind = Kind::kDelete, .key = key, .if_version = version};
   }
   static Operation ExpireAt(std::string_view key, absl::Time at,
-                            ExpireIf condition = ExpireIf::kAlways) {
+                            ExpireIf condition = ExpireIf::kAlways,
+                            std::optional<uint64_t> version = {}) {
     return {.kind = Kind::kExpire,
             .key = key,
             .expires_at = at,
+            .if_version = version,
             .expire_if = condition};
   }
   static Operation Persist(std::string_view key) {
     return ExpireAt(key, absl::InfiniteFuture());
   }
-  static Operation Increment(std::string_view key, int64_t delta) {
-    return {.kind = Kind::kIncrement, .key = key, .delta = delta};
+  static Operation Increment(std::string_view key, int64_t delta,
+                             const IncrementOptions& options = {}) {
+    return {.kind = Kind::kIncrement,
+            .key = key,
+            .ttl = options.ttl,
+            .delta = delta,
+            .max = options.max};
   }
   static Operation IncrementFloat(std::string_view key, double delta) {
     return {.kind = Kind::kIncrementFloat, .key = key, .delta_float = delta};
@@ -372,7 +435,7 @@ inline DeleteManyResult Outcome::As() && {
 }
 template <>
 inline IncrementResult Outcome::As() && {
-  return {first.integer, receipt};
+  return {first.applied, first.integer, first.expires_at, receipt};
 }
 template <>
 inline IncrementFloatResult Outcome::As() && {

@@ -17,6 +17,7 @@
 
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
+#include "vigil/duration.h"
 #include "vigil/options.h"
 
 #pragma GCC visibility push(default)
@@ -35,21 +36,21 @@ struct OptionChanges {
   std::optional<Eviction> eviction = {};
 
   std::optional<int> min_replicas_to_write = {};
-  std::optional<absl::Duration> min_replicas_max_lag = {};
+  std::optional<Duration> min_replicas_max_lag = {};
   std::optional<uint64_t> max_unreplicated_operations = {};
   std::optional<uint64_t> max_unreplicated_bytes = {};
-  std::optional<absl::Duration> max_unreplicated_time = {};
+  std::optional<Duration> max_unreplicated_time = {};
   std::optional<OnUnreplicated> on_unreplicated = {};
 
-  std::optional<absl::Duration> slow_log_threshold = {};
+  std::optional<Duration> slow_log_threshold = {};
   std::optional<size_t> slow_log_length = {};
 
   std::optional<int> priority = {};
   // Those of SentinelOptions. The time-outs of replication follow down_after,
   // but its heartbeat stays as it was at Open. So they do not fall below a
   // second, or below the down_after of Open if that is less.
-  std::optional<absl::Duration> down_after = {};
-  std::optional<absl::Duration> failover_timeout = {};
+  std::optional<Duration> down_after = {};
+  std::optional<Duration> failover_timeout = {};
   std::optional<int> quorum = {};  // 0: a majority
 
   std::optional<Labels> labels = {};  // replaces all of them

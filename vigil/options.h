@@ -15,6 +15,8 @@
 #include "absl/status/status.h"
 #include "absl/time/time.h"
 #include "vigil/dropped_writes.h"
+#include "vigil/duration.h"
+#include "vigil/operation.h"
 #include "vigil/security.h"
 #include "vigil/status.h"
 
@@ -102,11 +104,11 @@ struct SentinelOptions {
   // How long a node may be silent before this sentinel considers it down. A
   // shorter time fails over sooner, but also suspects a busy machine sooner.
   // Range: 50 ms to 1 h.
-  absl::Duration down_after = absl::Seconds(1);
+  Duration down_after = absl::Seconds(1);
 
   // How long each step of a failover may take before it is aborted, and the
   // upper bound of the pause between attempts. Range: down_after to 1 h.
-  absl::Duration failover_timeout = absl::Seconds(10);
+  Duration failover_timeout = absl::Seconds(10);
 
   // Consider a node down as soon as it refuses two connections in a row (its
   // host answers, but the process is gone), instead of after down_after.
@@ -119,7 +121,7 @@ struct SentinelOptions {
   // option it waits only so long, and then a majority goes on with the newest data
   // that it has (NodeStatus::possible_loss). kQuorumDurable writes stay as long as
   // a majority keeps its directories. Give all members the same. Range: 0 to 24 h.
-  std::optional<absl::Duration> unclean_election_after = {};
+  std::optional<Duration> unclean_election_after = {};
 };
 
 // What a node says about failures and failovers, with Redis' names.
@@ -237,7 +239,7 @@ struct Options {
   // instead of letting them time out. It may notice up to an eighth sooner.
   // Range: 20 ms to less than sentinel.down_after. Default: half of
   // sentinel.down_after.
-  std::optional<absl::Duration> isolation_timeout = {};
+  std::optional<Duration> isolation_timeout = {};
 
   // Whether such a master refuses all other writes, too. A cut then loses only
   // the writes of one isolation_timeout, but there are no writes while a
@@ -260,7 +262,7 @@ struct Options {
   // time, a master that is cut off without a closed connection loses fewer
   // writes, but a busy machine stops writes sooner. Range: 200 ms to 1 h.
   // (Redis' min-replicas-max-lag, with its default.)
-  absl::Duration min_replicas_max_lag = absl::Seconds(10);
+  Duration min_replicas_max_lag = absl::Seconds(10);
 
   // This option and the next two bound what a master may have accepted that its
   // group does not have yet: the writes of its epoch above the commit position.
@@ -280,7 +282,7 @@ struct Options {
   uint64_t max_unreplicated_bytes = 0;
   // Age of the oldest of these records, to within a heartbeat. Range: 0, or
   // 10 ms to 1 h.
-  absl::Duration max_unreplicated_time = absl::ZeroDuration();
+  Duration max_unreplicated_time = absl::ZeroDuration();
 
   // What writes do while one of these bounds is reached.
   OnUnreplicated on_unreplicated = OnUnreplicated::kWait;
@@ -293,6 +295,11 @@ struct Options {
   // fails at once, and the error names the master and its address. A master
   // accepts forwarded writes whatever its own setting is. Default: on.
   bool forward_writes = true;
+
+  // The Ack of the writes that are called on this node and name none. It does not apply to
+  // the values that GetOrLoad stores, or to a Redis port, which has its own. A write fails
+  // if the master cannot give this Ack, as if the write had named it.
+  Ack default_ack = Ack::kMemory;
 
   Fsync fsync = Fsync::kEverySecond;
 
@@ -313,8 +320,8 @@ struct Options {
 
   // Which keys are evicted when max_memory is reached; kNoEviction refuses
   // writes instead. Only the master evicts, and replicas follow through the
-  // log. It sees only the reads in its own process, so a key that is read on
-  // replicas alone looks unused. Set the same policy on all nodes. One that would
+  // log. Replicas tell it, in batches, which keys they have read; under load, a
+  // sample of those. Set the same policy on all nodes. One that would
   // evict keys which the group's policy keeps is overruled like a lower
   // max_memory; meanwhile such a master refuses writes at the limit. Default:
   // kS3Fifo if the node is opened with a max_memory, else kNoEviction.
@@ -372,7 +379,7 @@ struct Options {
   // How often, at least, changed keys are written to the state on disk. A
   // shorter time makes a restart quicker and frees the space of deleted keys
   // sooner, but writes more. Range: 100 ms to 1 h.
-  absl::Duration checkpoint_period = absl::Seconds(30);
+  Duration checkpoint_period = absl::Seconds(30);
 
   // Operations that take at least this long are recorded in
   // NodeStatus::slow_log. Timed are all writes (without the wait for their
@@ -380,7 +387,7 @@ struct Options {
   // of one key that have to wait for another thread; of the other reads, one in
   // 128. The copy that GetRange makes is not timed. Zero records all that are
   // timed, infinite none. Not negative.
-  absl::Duration slow_log_threshold = absl::Milliseconds(10);
+  Duration slow_log_threshold = absl::Milliseconds(10);
 
   // How many slow operations are kept: the newest. Range: 0 to 100,000.
   size_t slow_log_length = 128;
@@ -392,7 +399,7 @@ struct Options {
   // if the time runs out. A shorter time returns sooner from a disk that hangs,
   // but if it cuts the sync short the next start is slower. Range: 100 ms to
   // 1 h.
-  absl::Duration close_timeout = absl::Seconds(20);
+  Duration close_timeout = absl::Seconds(20);
 
   // How many operations of Node::async() may be in progress or waiting for
   // their callback. Further ones are refused. Each takes about 0.5 KiB, and

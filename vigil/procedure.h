@@ -44,9 +44,9 @@ using Procedure = std::function<absl::StatusOr<std::string>(
 struct CallOptions {
   // As in TransactOptions.
   bool all_keys = false;
-  Ack ack = Ack::kMemory;
-  absl::Duration timeout = absl::Seconds(5);
-  absl::Duration busy_after = absl::Seconds(5);
+  Ack ack = Ack::Default();
+  Duration timeout = absl::Seconds(5);
+  Duration busy_after = absl::Seconds(5);
   // The procedure may pop, move or claim elements. While the master's answer is missing, the
   // call then outlasts its time-out and Cancel(), as a pop does (PopOptions). Without this,
   // a procedure that takes an element is kInvalidArgument, and nothing is applied.

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "absl/time/time.h"
+#include "vigil/duration.h"
 
 #pragma GCC visibility push(default)
 namespace vigil {
@@ -30,7 +31,7 @@ struct RecoverOptions {
   // Only report what a recovery would do now.
   bool dry_run = false;
   // More than 24 hours count as 24 hours.
-  absl::Duration timeout = absl::Seconds(60);
+  Duration timeout = absl::Seconds(60);
   // The report of a dry run that somebody has agreed to. If the survivors are no
   // longer these, or have less data, the call fails with kAborted.
   std::optional<RecoveryReport> confirmed = {};

@@ -7,7 +7,8 @@
 // It is a library of its own: link vigil::redis.
 //
 // Thread-safety: thread-safe. Clients are served by the server's own threads.
-// Lifetime: destroy it before its node, and not in a callback of that node. The
+// Lifetime: if the node is closed or destroyed first, the connections end, and on new ones
+// every command gets an error. Do not destroy it in a callback of the node. The
 // destructor closes all connections, and waits for the commands that are running:
 // for a write at most `write_timeout`. A forked child may destroy it, to no effect.
 #ifndef VIGIL_REDIS_H_
@@ -59,7 +60,7 @@ struct RedisServerOptions {
 
   // A client is disconnected if it has not finished the TLS handshake, and sent the
   // password if there is one, so long after it has connected. Range: 1 ms to 1 h.
-  absl::Duration auth_timeout = absl::Seconds(10);
+  Duration auth_timeout = absl::Seconds(10);
 
   // --- CONFIG SET can change what follows.
 
@@ -81,7 +82,7 @@ struct RedisServerOptions {
 
   // How long a write may wait for its Ack, under back-pressure, or for the master.
   // Range: 1 ms to 1 h.
-  absl::Duration write_timeout = absl::Seconds(5);
+  Duration write_timeout = absl::Seconds(5);
 
   // Whether a replica forwards writes to the master, so that clients may connect
   // to any node. It needs Options::forward_writes. Off: it answers READONLY, by
@@ -100,11 +101,11 @@ struct RedisServerOptions {
 
   // A client that is silent for so long is disconnected, unless it is a subscriber
   // or waits for a reply. Zero: never. (timeout)
-  absl::Duration idle_timeout = absl::ZeroDuration();
+  Duration idle_timeout = absl::ZeroDuration();
 
   // After so much silence TCP probes whether a client's machine is still there.
   // Range: 0 (never) to 9 h. (tcp-keepalive)
-  absl::Duration tcp_keepalive = absl::Seconds(300);
+  Duration tcp_keepalive = absl::Seconds(300);
 
   // A client is disconnected if it exceeds one of the next four. Each is at least
   // 1 KiB. The longest argument (proto-max-bulk-len):
@@ -118,12 +119,12 @@ struct RedisServerOptions {
 
   // Commands that run for at least so long are kept for SLOWLOG; the newest so
   // many of them. Infinite: none. (slowlog-log-slower-than, slowlog-max-len)
-  absl::Duration slow_log_threshold = absl::Milliseconds(10);
+  Duration slow_log_threshold = absl::Milliseconds(10);
   size_t slow_log_length = 128;
 
   // A script that runs longer, or needs more memory, is ended and undone. While it
   // runs, every other read and write of the node waits. Zero: no time limit. (lua-time-limit)
-  absl::Duration script_time_limit = absl::Seconds(5);
+  Duration script_time_limit = absl::Seconds(5);
   size_t script_bytes_max = 256 << 20;
 
   // Up to so many elements, of so many bytes each, OBJECT ENCODING names Redis' compact

@@ -21,6 +21,7 @@
 
 #include "absl/status/status.h"
 #include "absl/time/time.h"
+#include "vigil/duration.h"
 
 #pragma GCC visibility push(default)
 namespace vigil {
@@ -46,7 +47,7 @@ struct TlsOptions {
   // How often the node checks whether the files have changed. If the new ones
   // fit together, new connections use them; if not, the error is logged and the
   // old ones stay in use. Range: 100 ms to 1 h.
-  absl::Duration reload_period = absl::Seconds(10);
+  Duration reload_period = absl::Seconds(10);
 
   // Mutual TLS: a node that opens a connection must show a valid certificate,
   // too. If this is off, only the node that is called proves its identity, and

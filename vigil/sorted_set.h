@@ -74,8 +74,8 @@ struct ScoreOptions {
   ScoreIf only_if = ScoreIf::kAlways;
   // The scores are added to the present ones.
   bool increment = false;
-  Ack ack = Ack::kMemory;
-  absl::Duration timeout = absl::Seconds(5);
+  Ack ack = Ack::Default();
+  Duration timeout = absl::Seconds(5);
 };
 
 struct ScoreResult {

@@ -65,7 +65,7 @@ class Store : public WriteCommands {
   virtual absl::StatusOr<FreshValue> Get(
       std::string_view key, const Freshness& freshness,
       const ReadOptions& options = {},
-      absl::Duration timeout = absl::Seconds(5)) const = 0;
+      Duration timeout = absl::Seconds(5)) const = 0;
   // One answer for each key, in the order of `keys`, all from the same moment:
   // a batch is seen whole or not at all. Keys may repeat, and there may be
   // none. Faster than one Get for each key, because the cache misses overlap

@@ -40,8 +40,8 @@ struct StreamAddOptions {
   bool next_sequence = false;       // of `id`, only the milliseconds count
   bool create = true;               // false: kNotFound if there is no such key
   std::optional<StreamTrim> trim = {};  // after the entry was added
-  Ack ack = Ack::kMemory;
-  absl::Duration timeout = absl::Seconds(5);
+  Ack ack = Ack::Default();
+  Duration timeout = absl::Seconds(5);
 };
 
 struct StreamAdded {
@@ -60,15 +60,15 @@ struct StreamRange {
 
 struct StreamReadOptions {
   uint64_t count = UINT64_MAX;                 // at most so many of each stream
-  absl::Duration wait = absl::ZeroDuration();  // as in PopOptions
+  Duration wait = absl::ZeroDuration();        // as in PopOptions
 };
 
 // For StreamInfo; nullopt: as it is.
 struct StreamLastIdOptions {
   std::optional<uint64_t> entries_added = {};
   std::optional<StreamId> max_deleted_id = {};
-  Ack ack = Ack::kMemory;
-  absl::Duration timeout = absl::Seconds(5);
+  Ack ack = Ack::Default();
+  Duration timeout = absl::Seconds(5);
 };
 
 template <typename Target = WriteCommands>

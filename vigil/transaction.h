@@ -73,14 +73,14 @@ struct TransactOptions {
   // The body only reads: its writes and messages are refused (Reason::kReadOnly).
   // It runs on any node, on that node's data, and `ack` must be kMemory.
   bool read_only = false;
-  Ack ack = Ack::kMemory;
+  Ack ack = Ack::Default();
   // Of Update, for all its attempts and the Ack. Transact never waits.
-  absl::Duration timeout = absl::Seconds(5);
+  Duration timeout = absl::Seconds(5);
   // How long one run of the body may take (Redis' busy-reply-threshold). If it is
   // still running sentinel.down_after later, this node counts as down until it
   // ends: a master is replaced, and the transaction fails with kUnavailable. No
   // effect on a node that is alone in its group.
-  absl::Duration busy_after = absl::Seconds(5);
+  Duration busy_after = absl::Seconds(5);
   // Transact fails with Reason::kBackPressure while an Update of a replica has reserved
   // one of the keys. Update always waits for that.
   bool gives_way = false;

@@ -31,6 +31,8 @@ void Pack(std::string& out, const T& value) {
     Pack(out, static_cast<int64_t>(value));
   } else if constexpr (std::is_convertible_v<const T&, std::string_view>) {
     Pack(out, std::string_view(value));
+  } else if constexpr (std::is_base_of_v<absl::Duration, T>) {
+    Pack(out, absl::Duration(value));
   } else if constexpr (requires { T::Members(value); }) {
     Pack(out, T::Members(value));
   } else if constexpr (requires { value.has_value(); }) {

@@ -15,6 +15,7 @@
 #include <stop_token>
 
 #include "absl/time/time.h"
+#include "vigil/duration.h"
 
 #pragma GCC visibility push(default)
 namespace vigil {
@@ -23,7 +24,7 @@ struct WorkOptions {
   // The default is longer than a healthy disk needs for any data that fit in
   // memory. Zero or less: the call returns kDeadlineExceeded. Infinite: it may
   // wait for ever.
-  absl::Duration timeout = absl::Hours(1);
+  Duration timeout = absl::Hours(1);
 
   std::stop_token cancel = {};
 };

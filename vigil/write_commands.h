@@ -92,8 +92,9 @@ class WriteCommands : public Collections<WriteCommands> {
   }
   // A key that does not exist is not an error: `existed` is false.
   virtual absl::StatusOr<DeleteResult> Delete(
-      std::string_view key, const WriteOptions& options = {}) {
-    return ExecuteAs<DeleteResult>(internal::Operation::Delete(key), options);
+      std::string_view key, const DeleteOptions& options = {}) {
+    return ExecuteAs<DeleteResult>(
+        internal::Operation::Delete(key, options.if_version), options);
   }
   // Deletes all `keys` at once, as a batch, whose limits apply (Write). A key
   // that is named twice counts once. An empty list is not an error.
@@ -113,9 +114,9 @@ class WriteCommands : public Collections<WriteCommands> {
   //                     nothing was applied
   virtual absl::StatusOr<IncrementResult> Increment(
       std::string_view key, int64_t delta = 1,
-      const WriteOptions& options = {}) {
+      const IncrementOptions& options = {}) {
     return ExecuteAs<IncrementResult>(
-        internal::Operation::Increment(key, delta), options);
+        internal::Operation::Increment(key, delta, options), options);
   }
   // Computes as Redis' INCRBYFLOAT does: in long double, and stores up to 17
   // decimals and no exponent. So 0.1 + 0.2 is "0.3", and 1e-18 is "0".
@@ -163,15 +164,16 @@ class WriteCommands : public Collections<WriteCommands> {
   // new version. Setting the same expiry again changes nothing, and `applied`
   // is true. Unit: milliseconds, rounded up.
   virtual absl::StatusOr<ChangeResult> Expire(
-      std::string_view key, absl::Duration ttl,
-      const ExpireOptions& options = {}) {
+      std::string_view key, Duration ttl, const ExpireOptions& options = {}) {
     return ExecuteAs<ChangeResult>(
         internal::Command::Expire(key, ttl, options));
   }
   virtual absl::StatusOr<ChangeResult> ExpireAt(
       std::string_view key, absl::Time at, const ExpireOptions& options = {}) {
     return ExecuteAs<ChangeResult>(
-        internal::Operation::ExpireAt(key, at, options.when), options);
+        internal::Operation::ExpireAt(key, at, options.when,
+                                      options.if_version),
+        options);
   }
   // Removes the expiry. `applied` is false if the key has none or does not
   // exist.
@@ -245,8 +247,7 @@ class WriteCommands : public Collections<WriteCommands> {
   //                 receipt's, or a new master cannot tell yet; try again
   //   others        as for all writes; but this write was applied already
   [[nodiscard]] virtual absl::StatusOr<Receipt> Wait(
-      const Receipt& receipt, Ack ack,
-      absl::Duration timeout = absl::Seconds(5)) {
+      const Receipt& receipt, Ack ack, Duration timeout = absl::Seconds(5)) {
     return ExecuteAs<Receipt>(internal::Command::Wait(receipt, ack, timeout));
   }
 

@@ -70,6 +70,8 @@ absl::Status Batch::Decide(const Mutation& mutation, Lookup lookup,
       Add(mutation, lookup, now, limits, results_.emplace_back());
   if (decided.ok()) decided = CheckSize(limits);
   if (!decided.ok()) return At(nth, decided);
+  if (mutation.kind == Mutation::Kind::kIncrement && !results_.back().applied)
+    return At(nth, ConditionFailed());
   if (copied_bytes_ <= kCopiedBytesMax) return absl::OkStatus();
   return At(nth, TooLargeError(absl::StrCat(
                      "the batch has copied ", copied_bytes_,

@@ -79,13 +79,18 @@ absl::Status Increment(const Mutation& mutation, const KeyState& present,
         Reason::kNotAnInteger,
         absl::InvalidArgumentError("the value is not a 64-bit integer"));
   }
+  result.integer = sum;
+  result.expires_at = present.expires_at;
   if (__builtin_add_overflow(sum, mutation.delta, &sum)) {
     return absl::OutOfRangeError("the sum is not a 64-bit integer");
   }
+  result.applied = sum <= mutation.max;
+  if (!result.applied) return absl::OkStatus();
   std::string text = std::to_string(sum);
   if (absl::Status s = CheckValue(text.size(), limits); !s.ok()) return s;
   result.integer = sum;
-  Builds(effect, std::move(text), present.expires_at);
+  if (!present.exists) result.expires_at = mutation.expires_at;
+  Builds(effect, std::move(text), result.expires_at);
   return absl::OkStatus();
 }
 

@@ -33,7 +33,7 @@ struct Mutation {
     kSet,  // to `value`
     kDelete,
     kExpire,          // at expires_at, zero: never; in the past: delete
-    kIncrement,       // by `delta`
+    kIncrement,       // by `delta`, unless the sum exceeds `max`
     kIncrementFloat,  // by `value`, as text; if that is empty, by `delta_float`
     kAppend,          // `value` at the end
     kSetRange,        // `value` from `offset` on; zero bytes fill a gap
@@ -65,12 +65,13 @@ struct Mutation {
   std::optional<uint64_t> version;
 
   // For kSet and kExpire. kSet replaces the present expiry unless
-  // keep_expiry is set.
+  // keep_expiry is set. Also for a key that kIncrement creates.
   WallTime expires_at;
   bool keep_expiry = false;
   ExpireIf expire_if = ExpireIf::kAlways;
 
   int64_t delta = 0;
+  int64_t max = INT64_MAX;
   double delta_float = 0;
   uint64_t offset = 0;
   bool want_previous = false;
@@ -103,7 +104,8 @@ struct MutationResult {
   uint64_t index = 0;
   // The previous entry, if want_previous is set and the key existed.
   std::optional<Entry> previous;
-  int64_t integer = 0;  // kIncrement: the new value
+  int64_t integer = 0;       // kIncrement: the value after it, applied or not
+  WallTime expires_at = {};  // kIncrement: the expiry, likewise
   double real = 0;      // kIncrementFloat: the new value
   uint64_t size = 0;    // kAppend, kSetRange: the new size of the value
   std::string tuple;    // kRule: its result

@@ -95,7 +95,7 @@ SKIP = (r"(?P<condition>\bif \((?:[^;{}]*;)?[^;{}]*\)\s*\{?\s*)?"
 EXPORT = "#pragma GCC visibility push(default)"
 PUBLIC_INCLUDE = re.compile(
     r'<[a-z_0-9]+>|"absl/(status|time)/[a-z_]+\.h"|"vigil/[a-z_]+\.h"'
-    r'|"absl/(types/span|functional/function_ref)\.h"')
+    r'|"absl/(types/span|functional/(function_ref|any_invocable))\.h"')
 
 
 TEXT = ["", ".h", ".cc", ".proto", ".py", ".md", ".txt", ".cmake", ".in", ".json"]

@@ -44,7 +44,12 @@ class NodeWriters final : public WriteCommands {
         security(*LiveSecurity::Make({}, clock_, {})),
         reader(std::make_shared<FreshReader>(*node.engine, *node.replicator,
                                              executor_, clock_)),
-        async(commands, reader, backups, *security, /*changes=*/nullptr) {
+        transactions({*node.engine, commands, *reader, clock_,
+                      options.databases, absl::OkStatus}),
+        loads(std::make_shared<AsyncLoads>(AsyncLoads::Ports{
+            *node.engine, commands, read_through_, executor_, clock_})),
+        async(commands, reader, backups, *security, /*changes=*/nullptr,
+              &transactions, loads) {
     node.on_log = [this] { commands.OnCommitMoved(); };
     network_.Listen(node.address, server());
     if (forwarding == nullptr) return;
@@ -56,6 +61,7 @@ class NodeWriters final : public WriteCommands {
     backups.Stop();
     security->Stop();
     forwarder().Stop();
+    loads->Stop();
     reader->Stop();
     commands.acks()->Stop();
     network_.Unlisten(node_.address);
@@ -89,12 +95,15 @@ class NodeWriters final : public WriteCommands {
   const std::unique_ptr<ForwardTransport> transport_;
   const SystemClock clock_;
   Executor executor_;
+  const ReadThrough read_through_{{}, [] { return true; }, nullptr};
 
  public:
   CommandExecutor commands;
   Backups backups;
   const std::unique_ptr<LiveSecurity> security;
   const std::shared_ptr<FreshReader> reader;
+  Transactions transactions;
+  const std::shared_ptr<AsyncLoads> loads;
   AsyncImpl async;
 };
 

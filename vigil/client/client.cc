@@ -72,7 +72,7 @@ class ClientImpl final : public Client {
   absl::StatusOr<FreshValue> Get(std::string_view key,
                                  const Freshness& freshness,
                                  const ReadOptions& options,
-                                 absl::Duration timeout) const override {
+                                 Duration timeout) const override {
     auto reply =
         Call({.or_any = true},
              admin::GetRequest{std::string(key), options.database, freshness},
@@ -202,29 +202,28 @@ class ClientImpl final : public Client {
     RemoteAdmin(const ClientImpl& client, std::string node)
         : client_(client), node_(std::move(node)) {}
 
-    absl::Status AddMember(const std::string& name,
-                           absl::Duration timeout) override {
+    absl::Status AddMember(const std::string& name, Duration timeout) override {
       return ChangeMembers({MembersChange::kAddMember, name}, timeout);
     }
     absl::Status AddReadReplica(const std::string& name,
-                                absl::Duration timeout) override {
+                                Duration timeout) override {
       return ChangeMembers({MembersChange::kAddReadReplica, name}, timeout);
     }
     absl::Status RemoveMember(const std::string& name,
-                              absl::Duration timeout) override {
+                              Duration timeout) override {
       return ChangeMembers({MembersChange::kRemove, name}, timeout);
     }
     absl::Status ReplaceMember(const std::string& name,
                                const std::string& newcomer,
-                               absl::Duration timeout) override {
+                               Duration timeout) override {
       return ChangeMembers({MembersChange::kReplace, name, newcomer}, timeout);
     }
     absl::Status MoveMember(const std::string& name, const std::string& address,
-                            absl::Duration timeout) override {
+                            Duration timeout) override {
       return ChangeMembers({MembersChange::kMove, name, {}, address}, timeout);
     }
     absl::Status Failover(const std::string& target,
-                          absl::Duration timeout) override {
+                          Duration timeout) override {
       return client_.Call({node_}, admin::FailoverRequest{target}, timeout)
           .status();
     }
@@ -291,7 +290,7 @@ class ClientImpl final : public Client {
 }  // namespace
 
 absl::StatusOr<std::unique_ptr<Client>> Client::Connect(
-    const ClientOptions& options, absl::Duration wait) {
+    const ClientOptions& options, Duration wait) {
   if (absl::Status s = options.Validate(); !s.ok()) return s;
   absl::StatusOr<replication::Security> security = SecurityOf(options);
   if (!security.ok()) return security.status();

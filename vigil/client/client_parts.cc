@@ -54,6 +54,7 @@ ForwarderOptions MakeForwarderOptions() {
 ClientParts::ClientParts(const ClientOptions& options,
                          replication::Security security)
     : timeout_(options.timeout),
+      default_ack_(options.default_ack),
       credentials_(std::move(security)),
       to_nodes_(admin::MakeGrpcAdminTransport(network_.loop(), credentials_,
                                               MastersMessageBytesMax())),
@@ -149,7 +150,7 @@ absl::StatusOr<Outcome> ClientParts::Write(const Command& command) {
         absl::StrCat("the write has ", BytesOf(command),
                      " bytes; allowed in this group: ", most));
   }
-  return forwarder_.Await(command);
+  return forwarder_.Await(command.WithAck(command.ack.Or(default_ack_)));
 }
 
 absl::StatusOr<Receipt> ClientParts::Update(Items<KeyName> keys,

@@ -68,6 +68,7 @@ class ClientParts final : private ForwardHandler {
                              const admin::Request& request, MonoTime deadline);
 
   const absl::Duration timeout_;
+  const Ack default_ack_;
   const SystemClock clock_;
   const replication::Credentials credentials_;
   replication::GrpcServer network_;  // only its loop: it does not listen

@@ -75,7 +75,8 @@ replication::Options MakeReplicationOptions(const Options& options,
   const replication::Options first = MakeReplicationOptions(opened);
   replication::Options to = MakeReplicationOptions(options);
   to.heartbeat = first.heartbeat;
-  to.link_timeout = std::max(options.sentinel.down_after, 10 * to.heartbeat);
+  to.link_timeout =
+      std::max<absl::Duration>(options.sentinel.down_after, 10 * to.heartbeat);
   to.isolation_timeout =
       std::max(to.isolation_timeout,
                std::min(first.isolation_timeout, 5 * to.heartbeat));

@@ -56,6 +56,7 @@ void ForEachFixed(const Options& o, Visit visit) {
   visit("isolation_timeout", MakeReplicationOptions(o).isolation_timeout);
   visit("refuse_writes_when_isolated", o.refuse_writes_when_isolated);
   visit("forward_writes", o.forward_writes);
+  visit("default_ack", o.default_ack);
   visit("fsync", o.fsync);
   visit("serve_during_full_sync", o.serve_during_full_sync);
   visit("on_storage_failure", o.on_storage_failure);
@@ -79,6 +80,9 @@ auto NamesOf(Eviction) {
       "s3-fifo",      "sieve"};
 }
 auto NamesOf(OnUnreplicated) { return std::array{"wait", "refuse"}; }
+auto NamesOf(Ack::Level) {
+  return std::array{"memory", "disk", "replicas", "quorum", "quorum-durable"};
+}
 auto NamesOf(Fsync) { return std::array{"never", "every-second", "always"}; }
 auto NamesOf(OnStorageFailure) {
   return std::array{"refuse-writes", "go-on-in-memory"};
@@ -97,6 +101,9 @@ std::string TextOf(Enumeration auto value) {
   const auto names = NamesOf(value);
   const auto i = static_cast<size_t>(value);
   return i < names.size() ? names[i] : "unknown";
+}
+std::string TextOf(Ack ack) {
+  return ack.level == Ack::kReplicas ? TextOf(ack.replicas) : TextOf(ack.level);
 }
 std::string TextOf(const Labels& labels) {
   return absl::StrJoin(labels, ",", absl::PairFormatter("="));

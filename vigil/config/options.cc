@@ -11,6 +11,7 @@
 #include "replication/protocol/configuration.h"
 #include "vigil/client.h"
 #include "vigil/config/layer_options.h"
+#include "vigil/config/option_table.h"
 #include "vigil/config/ports.h"
 #include "vigil/config/validation.h"
 
@@ -282,6 +283,15 @@ absl::Status CheckSentinel(const Options& options, int members) {
 }
 
 absl::Status CheckReplication(const Options& options, int members) {
+  const Ack ack = options.default_ack;
+  if (options.is_private() &&
+      (ack.level == Ack::kReplicas ||
+       (options.data_dir.empty() &&
+        (ack == Ack::kDisk || ack == Ack::kQuorumDurable)))) {
+    return Wrong("default_ack", FormatOptions(options).at("default_ack"),
+                 "in a private store kMemory or kQuorum; with a data_dir also "
+                 "kDisk or kQuorumDurable");
+  }
   if (auto s = CheckRange("priority", options.priority, 0, kPriorityMax);
       !s.ok()) {
     return s;

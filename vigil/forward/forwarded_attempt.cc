@@ -45,7 +45,8 @@ std::optional<Written> ForwardedAttempt::Apply(
   command.timeout = request.time_left;
   if (command.kind == Command::Kind::kWait)
     return ApplyWait(command, request.epoch, writer);
-  if (command.concerns_lease()) return ApplyWithLease(command, writer);
+  if (command.concerns_lease() || command.kind == Command::Kind::kTouch)
+    return ApplyIdempotent(command, writer);
   if (!register_session()) {
     return Refuse(absl::ResourceExhaustedError(
         "too many nodes and clients have written in the last hour; "
@@ -90,10 +91,10 @@ std::optional<Written> ForwardedAttempt::ApplyWait(const Command& command,
   return std::nullopt;
 }
 
-// These need no dedup entry: a lease changes no data, and the first copy of a fill
-// ends its lease.
-std::optional<Written> ForwardedAttempt::ApplyWithLease(const Command& command,
-                                                        Writer& writer) {
+// These need no dedup entry: a lease or a touch changes no data, and the first copy
+// of a fill ends its lease.
+std::optional<Written> ForwardedAttempt::ApplyIdempotent(const Command& command,
+                                                         Writer& writer) {
   absl::StatusOr<Written> written = writer.Apply(command, {});
   if (!written.ok()) return Refuse(written.status());
   written->outcome.results = {written->outcome.first};

@@ -47,7 +47,8 @@ class ForwardedAttempt {
  private:
   std::optional<Written> ApplyWait(const Command& command, const Epoch& epoch,
                                    Writer& writer);
-  std::optional<Written> ApplyWithLease(const Command& command, Writer& writer);
+  std::optional<Written> ApplyIdempotent(const Command& command,
+                                         Writer& writer);
   // Fills in `dedup`, with which the engine refuses a write that was decided before.
   void Prepare(const ForwardRequest& request, uint64_t gate, WallTime now,
                engine::DedupEntry& dedup);

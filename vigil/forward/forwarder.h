@@ -32,6 +32,7 @@
 #include <unordered_map>
 #include <utility>
 
+#include "absl/functional/any_invocable.h"
 #include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
@@ -58,7 +59,7 @@ struct ForwarderOptions {
 
 class Forwarder final : public Cancellable {
  public:
-  using Done = std::function<void(absl::StatusOr<Outcome>)>;
+  using Done = absl::AnyInvocable<void(absl::StatusOr<Outcome>)>;
   // Calls `then`, at most once, when this node's log has the record or never
   // will, or at the deadline. `recent`: the master's log ended with that record
   // during the call. That of a Wait may be of any age.

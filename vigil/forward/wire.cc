@@ -58,6 +58,7 @@ void ToProto(const Operation& from, v1::WriteOperation* to) {
   to->set_when(static_cast<uint32_t>(from.when));
   if (from.if_version) to->set_if_version(*from.if_version);
   to->set_delta(from.delta);
+  if (from.max != INT64_MAX) to->set_max(from.max);
   to->set_delta_float(from.delta_float);
   to->set_offset(from.offset);
 }
@@ -71,6 +72,7 @@ bool FromProto(const v1::WriteOperation& from, Operation& to) {
   to.keep_ttl = from.keep_ttl();
   if (from.has_if_version()) to.if_version = from.if_version();
   to.delta = from.delta();
+  if (from.has_max()) to.max = from.max();
   to.delta_float = from.delta_float();
   to.offset = from.offset();
   return Read(from.kind(), Operation::kLastKind, to.kind) &&

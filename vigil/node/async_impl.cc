@@ -5,13 +5,14 @@
 namespace vigil {
 namespace {
 
-// Returns a callback that passes its result to `done` on the callback thread,
+// Returns a copyable callback that passes its result to `done` on the callback thread,
 // which releases the permit.
 template <typename Result>
 auto Answering(std::shared_ptr<AckWaiter> acks,
-               std::function<void(Result)> done) {
-  return [acks = std::move(acks), done = std::move(done)](Result result) {
-    acks->AnswerWith(done, std::move(result));
+               absl::AnyInvocable<void(Result)> done) {
+  return [acks = std::move(acks), shared = std::make_shared<decltype(done)>(
+                                      std::move(done))](Result result) {
+    acks->AnswerWith(std::move(*shared), std::move(result));
   };
 }
 
@@ -24,9 +25,18 @@ void AsyncOperation::Cancel() const {
   if (waits != nullptr && !waits->forked()) waits->Cancel(number_);
 }
 
+AsyncOperation AsyncImpl::GetOrLoad(std::string_view key, Loader loader,
+                                    const LoadOptions& options,
+                                    Done<std::string> done) {
+  if (absl::Status permit = commands_.AcquirePermit(); !permit.ok())
+    return AsyncOperation(std::move(permit));
+  return {loads_, loads_->Begin({std::string(key), options}, std::move(loader),
+                                std::move(done))};
+}
+
 AsyncOperation AsyncImpl::Read(const Freshness& freshness,
-                               std::function<void()> read,
-                               absl::Duration timeout, Done<ReadPoint> done) {
+                               std::function<void()> read, Duration timeout,
+                               Done<ReadPoint> done) {
   if (absl::Status permit = commands_.AcquirePermit(); !permit.ok())
     return AsyncOperation(std::move(permit));
   return {reader_,
@@ -35,7 +45,7 @@ AsyncOperation AsyncImpl::Read(const Freshness& freshness,
 }
 
 AsyncOperation AsyncImpl::BeginTask(
-    std::function<void(absl::Status)> done,
+    StatusDone done,
     absl::FunctionRef<absl::StatusOr<std::shared_ptr<Cancellable>>(
         ExclusiveTask::Done answer)>
         begin) {
@@ -49,17 +59,15 @@ AsyncOperation AsyncImpl::BeginTask(
 }
 
 AsyncOperation AsyncImpl::Backup(const std::string& dir,
-                                 const WorkOptions& options,
-                                 std::function<void(absl::Status)> done) {
+                                 const WorkOptions& options, StatusDone done) {
   return BeginTask(std::move(done), [&](ExclusiveTask::Done answer) {
     return backups_.Begin(dir, Limit::In(options.timeout, options.cancel),
                           std::move(answer));
   });
 }
 
-AsyncOperation AsyncImpl::UpdateSecurity(
-    const SecurityOptions& security, absl::Duration timeout,
-    std::function<void(absl::Status)> done) {
+AsyncOperation AsyncImpl::UpdateSecurity(const SecurityOptions& security,
+                                         Duration timeout, StatusDone done) {
   return BeginTask(std::move(done), [&](ExclusiveTask::Done answer) {
     return security_.BeginUpdate(security, Limit::In(timeout),
                                  std::move(answer));
@@ -69,8 +77,7 @@ AsyncOperation AsyncImpl::UpdateSecurity(
 // --- Members
 
 AsyncOperation AsyncImpl::Change(const replication::ChangeRequest& request,
-                                 absl::Duration timeout,
-                                 std::function<void(absl::Status)> done) {
+                                 Duration timeout, StatusDone done) {
   if (absl::Status permit = commands_.AcquirePermit(); !permit.ok())
     return AsyncOperation(std::move(permit));
   return {changes_,
@@ -78,37 +85,33 @@ AsyncOperation AsyncImpl::Change(const replication::ChangeRequest& request,
                           Answering(commands_.acks(), std::move(done)))};
 }
 
-AsyncOperation AsyncImpl::AddMember(const std::string& name,
-                                    absl::Duration timeout,
-                                    std::function<void(absl::Status)> done) {
+AsyncOperation AsyncImpl::AddMember(const std::string& name, Duration timeout,
+                                    StatusDone done) {
   return Change({MembersChange::kAddMember, name, {}}, timeout,
                 std::move(done));
 }
 
-AsyncOperation AsyncImpl::AddReadReplica(
-    const std::string& name, absl::Duration timeout,
-    std::function<void(absl::Status)> done) {
+AsyncOperation AsyncImpl::AddReadReplica(const std::string& name,
+                                         Duration timeout, StatusDone done) {
   return Change({MembersChange::kAddReader, name, {}}, timeout,
                 std::move(done));
 }
 
 AsyncOperation AsyncImpl::RemoveMember(const std::string& name,
-                                       absl::Duration timeout,
-                                       std::function<void(absl::Status)> done) {
+                                       Duration timeout, StatusDone done) {
   return Change({MembersChange::kRemove, name, {}}, timeout, std::move(done));
 }
 
-AsyncOperation AsyncImpl::ReplaceMember(
-    const std::string& name, const std::string& newcomer,
-    absl::Duration timeout, std::function<void(absl::Status)> done) {
+AsyncOperation AsyncImpl::ReplaceMember(const std::string& name,
+                                        const std::string& newcomer,
+                                        Duration timeout, StatusDone done) {
   return Change({MembersChange::kReplace, name, newcomer}, timeout,
                 std::move(done));
 }
 
 AsyncOperation AsyncImpl::MoveMember(const std::string& name,
                                      const std::string& address,
-                                     absl::Duration timeout,
-                                     std::function<void(absl::Status)> done) {
+                                     Duration timeout, StatusDone done) {
   return Change({MembersChange::kMove, name, {}, address}, timeout,
                 std::move(done));
 }

@@ -2,7 +2,7 @@
 // backups, updates of the security options and changes of members take a permit
 // of its AckWaiter, too, and are answered through it.
 //
-// Thread-safe. Lifetime: `commands`, `backups` and `security` must outlive it.
+// Thread-safe. Lifetime: the arguments of the constructor must outlive it.
 #ifndef VIGIL_NODE_ASYNC_IMPL_H_
 #define VIGIL_NODE_ASYNC_IMPL_H_
 
@@ -16,7 +16,9 @@
 #include "vigil/control/backups.h"
 #include "vigil/control/live_security.h"
 #include "vigil/control/member_changes.h"
+#include "vigil/node/async_loads.h"
 #include "vigil/node/command_executor.h"
+#include "vigil/node/transactions.h"
 #include "vigil/read/fresh_reader.h"
 
 namespace vigil {
@@ -25,34 +27,42 @@ class AsyncImpl final : public Async {
  public:
   AsyncImpl(CommandExecutor& commands, std::shared_ptr<FreshReader> reader,
             Backups& backups, LiveSecurity& security,
-            std::shared_ptr<MemberChanges> changes)
+            std::shared_ptr<MemberChanges> changes, Transactions* transactions,
+            std::shared_ptr<AsyncLoads> loads)
       : commands_(commands),
         reader_(std::move(reader)),
         backups_(backups),
         security_(security),
-        changes_(std::move(changes)) {}
+        changes_(std::move(changes)),
+        transactions_(transactions),
+        loads_(std::move(loads)) {}
 
+  AsyncOperation Update(Items<KeyName> keys, Body body,
+                        const TransactOptions& options,
+                        Done<Receipt> done) override {
+    return transactions_->Begin(*this, keys, std::move(body), options,
+                                std::move(done));
+  }
+  AsyncOperation GetOrLoad(std::string_view key, Loader loader,
+                           const LoadOptions& options,
+                           Done<std::string> done) override;
   AsyncOperation Read(const Freshness& freshness, std::function<void()> read,
-                      absl::Duration timeout, Done<ReadPoint> done) override;
+                      Duration timeout, Done<ReadPoint> done) override;
   AsyncOperation Backup(const std::string& dir, const WorkOptions& options,
-                        std::function<void(absl::Status)> done) override;
-  AsyncOperation UpdateSecurity(
-      const SecurityOptions& security, absl::Duration timeout,
-      std::function<void(absl::Status)> done) override;
-  AsyncOperation AddMember(const std::string& name, absl::Duration timeout,
-                           std::function<void(absl::Status)> done) override;
-  AsyncOperation AddReadReplica(
-      const std::string& name, absl::Duration timeout,
-      std::function<void(absl::Status)> done) override;
-  AsyncOperation RemoveMember(const std::string& name, absl::Duration timeout,
-                              std::function<void(absl::Status)> done) override;
+                        StatusDone done) override;
+  AsyncOperation UpdateSecurity(const SecurityOptions& security,
+                                Duration timeout, StatusDone done) override;
+  AsyncOperation AddMember(const std::string& name, Duration timeout,
+                           StatusDone done) override;
+  AsyncOperation AddReadReplica(const std::string& name, Duration timeout,
+                                StatusDone done) override;
+  AsyncOperation RemoveMember(const std::string& name, Duration timeout,
+                              StatusDone done) override;
   AsyncOperation ReplaceMember(const std::string& name,
-                               const std::string& newcomer,
-                               absl::Duration timeout,
-                               std::function<void(absl::Status)> done) override;
+                               const std::string& newcomer, Duration timeout,
+                               StatusDone done) override;
   AsyncOperation MoveMember(const std::string& name, const std::string& address,
-                            absl::Duration timeout,
-                            std::function<void(absl::Status)> done) override;
+                            Duration timeout, StatusDone done) override;
 
  private:
   AsyncOperation ExecuteCommand(const Command& command,
@@ -62,19 +72,20 @@ class AsyncImpl final : public Async {
   // Takes a permit and begins a blocking task: begin(answer) calls
   // ExclusiveTask::Begin().
   AsyncOperation BeginTask(
-      std::function<void(absl::Status)> done,
+      StatusDone done,
       absl::FunctionRef<absl::StatusOr<std::shared_ptr<Cancellable>>(
           ExclusiveTask::Done answer)>
           begin);
   AsyncOperation Change(const replication::ChangeRequest& request,
-                        absl::Duration timeout,
-                        std::function<void(absl::Status)> done);
+                        Duration timeout, StatusDone done);
 
   CommandExecutor& commands_;
   const std::shared_ptr<FreshReader> reader_;
   Backups& backups_;
   LiveSecurity& security_;
   const std::shared_ptr<MemberChanges> changes_;
+  Transactions* const transactions_;
+  const std::shared_ptr<AsyncLoads> loads_;
 };
 
 }  // namespace vigil

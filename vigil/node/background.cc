@@ -13,7 +13,7 @@ namespace {
 // The thread never hangs: each of these calls leaves the disk to a BlockingTask.
 template <typename Call, typename Done>
 void InBackground(Call call, Done done) {
-  const auto answer = std::make_shared<const Done>(std::move(done));
+  const auto answer = std::make_shared<Done>(std::move(done));
   auto thread = Thread::Start("vigil-await", [call = std::move(call), answer] {
     auto result = call();
     if (!*answer) return;
@@ -54,7 +54,7 @@ void RestoreBackupAsync(const std::string& dir, const Options& node,
 void ReadDroppedWritesAsync(
     const std::string& file,
     const std::function<void(const DroppedWrite&)>& visit,
-    const WorkOptions& options, std::function<void(absl::Status)> done) {
+    const WorkOptions& options, Async::StatusDone done) {
   InBackground(
       [=, path = AbsolutePath(file)] {
         return ReadDroppedWrites(path, visit, options);

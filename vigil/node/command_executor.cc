@@ -29,6 +29,7 @@ CommandExecutor::CommandExecutor(const Ports& ports, const Options& options)
     : engine_(ports.engine),
       replicator_(ports.replicator),
       clock_(ports.clock),
+      default_ack_(options.default_ack),
       on_command_(
           [this](const Command& command) { writer_.leases().Revoke(command); }),
       check_data_(ports.check_data),
@@ -50,12 +51,17 @@ CommandExecutor::CommandExecutor(const Ports& ports, const Options& options)
 absl::StatusOr<Outcome> CommandExecutor::Read(const Command& command) {
   if (absl::Status s = check_data_(); !s.ok()) return s;
   absl::StatusOr<Outcome> outcome = writer_.Prepare(command).ReadFrom(engine_);
+  if (recent_reads_.open())
+    ForEachKey(command,
+               [this](const engine::KeyName& key) { recent_reads_.Note(key); });
   // A full sync may have freed the data meanwhile.
   if (absl::Status s = check_data_(); !s.ok()) return s;
   return outcome;
 }
 
 absl::StatusOr<Outcome> CommandExecutor::Execute(const Command& command) {
+  if (command.lacks(default_ack_))
+    return Execute(command.WithAck(default_ack_));
   if (command.wait > absl::ZeroDuration()) {
     return WaitLoop::Run(
         command, clock_,
@@ -101,6 +107,8 @@ absl::Status CommandExecutor::AcquirePermit() {
 
 AsyncOperation CommandExecutor::Begin(const Command& command,
                                       Async::Done<Outcome> done) {
+  if (command.lacks(default_ack_))
+    return Begin(command.WithAck(default_ack_), std::move(done));
   if (command.wait > absl::ZeroDuration()) {
     const auto call =
         std::make_shared<WaitingCall>(*this, clock_, command, std::move(done));
@@ -132,15 +140,31 @@ AsyncOperation CommandExecutor::Begin(const Command& command,
     acks_->AnswerWith(std::move(done), written.status());
     return AsyncOperation(absl::OkStatus());
   }
-  if (written->ack.to_group == Ack::kQuorum)
-    acks_->OncePerGroup([this] { port_.AskQuorum(); });
   auto answer = [done = std::move(done), kind = command.kind,
                  outcome = std::move(written->outcome)](
                     absl::StatusOr<Receipt> receipt) mutable {
     if (done) done(Conclude(kind, std::move(outcome), receipt));
   };
-  return {acks_,
-          acks_->Await(written->ack, written->deadline, std::move(answer))};
+  return AnswerAtAck(*written, std::move(answer));
+}
+
+AsyncOperation CommandExecutor::AnswerAtAck(const Written& written,
+                                            Async::Done<Receipt> done) {
+  if (written.ack.to_group == Ack::kQuorum)
+    acks_->OncePerGroup([this] { port_.AskQuorum(); });
+  return {acks_, acks_->Await(written.ack, written.deadline, std::move(done))};
+}
+
+void CommandExecutor::Send(const Command& command, Forwarder::Done done) {
+  // A touch is no write, so it does not depend on forward_writes.
+  if (command.kind != Command::Kind::kTouch) {
+    absl::StatusOr<Written> written =
+        writer_.Apply(command, {.on_full = OnFull::kRefuse});
+    if (written.ok()) return done(std::move(written->outcome));
+    if (!forwarder_->Takes(written.status(), command.timeout))
+      return done(written.status());
+  }
+  forwarder_->Begin(command, OnFull::kRefuse, std::move(done));
 }
 
 void CommandExecutor::SetBounds(const WriteBounds& bounds) {

@@ -24,6 +24,7 @@
 #include "vigil/forward/forward_server.h"
 #include "vigil/forward/forwarder.h"
 #include "vigil/node/replicator_port.h"
+#include "vigil/read/recent_reads.h"
 #include "vigil/tasks/executor.h"
 #include "vigil/write/ack_waiter.h"
 #include "vigil/write/writer.h"
@@ -49,12 +50,19 @@ class CommandExecutor {
     WriterOptions writer;
     ForwarderOptions forwarder;
     size_t async_operations_max = 0;
+    Ack default_ack = Ack::kMemory;
   };
   CommandExecutor(const Ports& ports, const Options& options);
 
   // As the methods of WriteCommands, and of Async.
   absl::StatusOr<Outcome> Execute(const Command& command);
   AsyncOperation Begin(const Command& command, Async::Done<Outcome> done);
+
+  // For leases and touches: as Begin, but it takes no permit and waits for no Ack. `done`
+  // runs on any thread, and must not block.
+  void Send(const Command& command, Forwarder::Done done);
+  // The end of Begin, for a write that was applied here. REQUIRES: a permit.
+  AsyncOperation AnswerAtAck(const Written& written, Async::Done<Receipt> done);
 
   // For every asynchronous call of the application: as AckWaiter::AcquirePermit,
   // but refused in the body of a transaction.
@@ -72,6 +80,7 @@ class CommandExecutor {
 
   const WriteAdmission& admission() const { return writer_.admission(); }
   Forwarder& forwarder() { return *forwarder_; }
+  RecentReads& recent_reads() { return recent_reads_; }
   ForwardServer& server() { return server_; }
   // Has the permits of all asynchronous operations, not only of writes.
   const std::shared_ptr<AckWaiter>& acks() { return acks_; }
@@ -81,6 +90,7 @@ class CommandExecutor {
   const std::function<void(const Command&)>& on_command() const {
     return on_command_;
   }
+  Ack default_ack() const { return default_ack_; }
   Writer& writer() { return writer_; }
   absl::StatusOr<Receipt> AwaitAck(PendingAck& ack, MonoTime deadline);
   absl::Status NotMaster() const { return port_.NotMaster(); }
@@ -91,6 +101,7 @@ class CommandExecutor {
   engine::Engine& engine_;
   replication::Replicator& replicator_;
   const Clock& clock_;
+  const Ack default_ack_;
   const std::function<void(const Command&)> on_command_;
   const std::function<absl::Status()> check_data_;
   ReplicatorPort port_;
@@ -100,6 +111,7 @@ class CommandExecutor {
   const std::shared_ptr<AckWaiter> acks_;
   const std::shared_ptr<TurnWaiter> turns_;
   ForwardServer server_;
+  RecentReads recent_reads_;
 };
 
 }  // namespace vigil

@@ -7,13 +7,13 @@
 namespace vigil {
 
 absl::Status NodeAdminImpl::Change(const replication::ChangeRequest& request,
-                                   absl::Duration timeout) {
+                                   Duration timeout) {
   if (guard_.refuses()) return guard_.Refusal();
   return parts_.member_changes->Make(request, timeout);
 }
 
 absl::Status NodeAdminImpl::Failover(const std::string& target,
-                                     absl::Duration timeout) {
+                                     Duration timeout) {
   if (guard_.refuses()) return guard_.Refusal();
   if (parts_.handovers) return parts_.handovers->Failover(target, timeout);
   return absl::FailedPreconditionError(
@@ -29,8 +29,9 @@ absl::StatusOr<RecoveryReport> NodeAdminImpl::Recover(
         "a private store has no group to recover; nothing was changed");
   }
   const MonoTime deadline =
-      parts_.clock.Mono() +
-      std::clamp(options.timeout, absl::ZeroDuration(), absl::Hours(24));
+      parts_.clock.Mono() + std::clamp<absl::Duration>(options.timeout,
+                                                       absl::ZeroDuration(),
+                                                       absl::Hours(24));
   const auto plan = parts_.monitor->PlanRecovery(deadline);
   if (!plan.ok()) return plan.status();
   RecoveryReport report{.lost = plan->lost,
@@ -63,7 +64,7 @@ absl::Status NodeAdminImpl::SetOptions(const OptionChanges& changes) {
 }
 
 absl::Status NodeAdminImpl::UpdateSecurity(const SecurityOptions& security,
-                                           absl::Duration timeout) {
+                                           Duration timeout) {
   if (guard_.refuses()) return guard_.Refusal();
   return parts_.security->Update(security, Limit::In(timeout));
 }

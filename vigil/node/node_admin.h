@@ -14,29 +14,27 @@ class NodeAdminImpl final : public NodeAdmin {
  public:
   explicit NodeAdminImpl(NodeParts& parts) : parts_(parts) {}
 
-  absl::Status AddMember(const std::string& name,
-                         absl::Duration timeout) override {
+  absl::Status AddMember(const std::string& name, Duration timeout) override {
     return Change({Kind::kAddMember, name, {}}, timeout);
   }
   absl::Status AddReadReplica(const std::string& name,
-                              absl::Duration timeout) override {
+                              Duration timeout) override {
     return Change({Kind::kAddReader, name, {}}, timeout);
   }
   absl::Status RemoveMember(const std::string& name,
-                            absl::Duration timeout) override {
+                            Duration timeout) override {
     return Change({Kind::kRemove, name, {}}, timeout);
   }
   absl::Status ReplaceMember(const std::string& name,
                              const std::string& newcomer,
-                             absl::Duration timeout) override {
+                             Duration timeout) override {
     return Change({Kind::kReplace, name, newcomer}, timeout);
   }
   absl::Status MoveMember(const std::string& name, const std::string& address,
-                          absl::Duration timeout) override {
+                          Duration timeout) override {
     return Change({Kind::kMove, name, {}, address}, timeout);
   }
-  absl::Status Failover(const std::string& target,
-                        absl::Duration timeout) override;
+  absl::Status Failover(const std::string& target, Duration timeout) override;
   absl::StatusOr<RecoveryReport> Recover(
       const RecoverOptions& options) override;
   absl::Status Backup(const std::string& dir,
@@ -47,13 +45,13 @@ class NodeAdminImpl final : public NodeAdmin {
   absl::Status SetOptions(const OptionChanges& changes) override;
   Options GetOptions() const override;
   absl::Status UpdateSecurity(const SecurityOptions& security,
-                              absl::Duration timeout) override;
+                              Duration timeout) override;
 
  private:
   using Kind = replication::ChangeRequest::Kind;
 
   absl::Status Change(const replication::ChangeRequest& request,
-                      absl::Duration timeout);
+                      Duration timeout);
 
   NodeParts& parts_;
   const CallGuard guard_;

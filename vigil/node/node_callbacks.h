@@ -10,6 +10,7 @@
 #include "vigil/options.h"
 #include "vigil/tasks/callback_gate.h"
 #include "vigil/tasks/executor.h"
+#include "vigil/watch/close_feed.h"
 #include "vigil/watch/dropped_feed.h"
 #include "vigil/watch/event_feed.h"
 #include "vigil/watch/reporter.h"
@@ -33,6 +34,7 @@ struct NodeCallbacks {
   Executor executor{"vigil-callback", /*begun=*/false, reporter.exceptions()};
   RoleFeed roles{executor};
   EventFeed events;
+  CloseFeed closing;
 };
 
 }  // namespace vigil

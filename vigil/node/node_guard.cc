@@ -58,6 +58,11 @@ Subscription NodeGuard::WakeOnChange(absl::Span<const KeyName> keys,
       node_->WakeOnChange(keys, queue, std::move(wake)));
 }
 
+Subscription NodeGuard::OnClose(std::function<void()> listener) {
+  if (refuses()) return {};
+  return CancelledInThisProcessOnly(node_->OnClose(std::move(listener)));
+}
+
 Subscription NodeGuard::OnRole(std::function<void(const RoleView&)> listener) {
   if (refuses()) return {};
   return CancelledInThisProcessOnly(node_->OnRole(std::move(listener)));

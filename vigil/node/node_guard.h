@@ -111,10 +111,15 @@ class NodeGuard final : public Node {
   Async& async() override { return node_->async(); }
   absl::StatusOr<ReadPoint> Read(const Freshness& freshness,
                                  const std::function<void()>& read,
-                                 absl::Duration timeout) const override {
+                                 Duration timeout) const override {
     return Call(&NodeImpl::Read, freshness, read, timeout);
   }
   absl::Status PersistLog() override { return Call(&NodeImpl::PersistLog); }
+  absl::Status WaitUntilReady(Duration timeout) override {
+    return Call(&NodeImpl::WaitUntilReady, timeout);
+  }
+  absl::Status Close() override { return Call(&NodeImpl::Close); }
+  Subscription OnClose(std::function<void()> listener) override;
   NodeAdmin& admin() override { return node_->admin(); }
   void SetHealth(const absl::Status& health) override {
     if (!refuses()) node_->SetHealth(health);

@@ -91,15 +91,38 @@ absl::StatusOr<std::unique_ptr<Node>> NodeImpl::Open(const Options& options,
 // The end of the parts may hang on the disk, and nothing can interrupt that. So
 // another thread destroys them, and is left behind after close_timeout.
 NodeImpl::~NodeImpl() {
+  parts_->callbacks.closing.Publish(parts_->callbacks.executor.exceptions());
   const auto gate = parts_->callbacks.gate;
   const Logger logger = parts_->callbacks.logger;
   const Reporter reporter = parts_->callbacks.reporter;
   const absl::Duration timeout = close_timeout() - parts_->DrainWrites();
   parts_->EndCallbacks();
   const MonoTime deadline = SystemClock().Mono() + timeout;
-  EndWithin(timeout, logger, [parts = parts_] { delete parts; });
+  EndWithin(timeout, logger, [parts = parts_, closer = closer_] {
+    if (closer) closer->AwaitEnd();
+    delete parts;
+  });
   gate->Close();
   reporter.Close(std::max(deadline - SystemClock().Mono(), kReportGrace));
+}
+
+absl::Status NodeImpl::Close() {
+  if (InCallback())
+    return absl::FailedPreconditionError(
+        "Close was called from a callback of the node, which it would wait "
+        "for");
+  parts_->callbacks.closing.Publish(parts_->callbacks.executor.exceptions());
+  std::call_once(close_once_, [this] {
+    const absl::Duration timeout = close_timeout() - parts_->DrainWrites();
+    parts_->EndCallbacks();
+    closer_ = BlockingTask::Begin(
+        "vigil-end", "the end of the node", Limit::In(timeout),
+        [parts = parts_](const Limit&) { return parts->Stop(); });
+    closed_ = closer_->Await();
+    if (absl::IsResourceExhausted(closed_))
+      closed_ = parts_->Stop();  // there was no thread
+  });
+  return closed_;
 }
 
 void NodeImpl::Halt() {
@@ -129,6 +152,7 @@ absl::StatusOr<Value> NodeImpl::Get(std::string_view key,
   if (!entry) return NotFound(had_data);
   if (entry->type != engine::ValueType::kString)
     return engine::WrongTypeError();
+  NoteRead(key, options);
   return ToValue(*std::move(entry));
 }
 
@@ -140,6 +164,7 @@ absl::StatusOr<PinnedValue> NodeImpl::GetPinned(
   if (!entry) return NotFound(had_data);
   if (entry->type() != engine::ValueType::kString)
     return engine::WrongTypeError();
+  NoteRead(key, options);
   PinnedValue value;
   // To release a large value takes a lock of the engine.
   auto keep = std::make_shared<const ProcessLocal<engine::PinnedEntry>>(
@@ -162,6 +187,7 @@ absl::StatusOr<Values> NodeImpl::GetMany(Items<std::string_view> keys,
                        .version = entry.version,
                        .expires_at = ToTime(entry.expires_at)});
       });
+  for (const std::string_view key : keys) NoteRead(key, options);
   const auto found = [](const auto& value) { return value.has_value(); };
   if (!SawAll(had_data) && !std::ranges::all_of(values, found)) return NoData();
   return values;
@@ -206,8 +232,10 @@ absl::StatusOr<absl::Duration> NodeImpl::TimeToLive(
 absl::StatusOr<bool> NodeImpl::Touch(std::string_view key,
                                      const ReadOptions& options) const {
   const bool had_data = HasData();
-  if (HasDatabase(options) && parts_->engine->Touch(key, options.database))
+  if (HasDatabase(options) && parts_->engine->Touch(key, options.database)) {
+    NoteRead(key, options);
     return true;
+  }
   if (!SawAll(had_data)) return NoData();
   return false;
 }
@@ -243,7 +271,7 @@ absl::StatusOr<std::string> NodeImpl::RandomKey(
 
 absl::StatusOr<ReadPoint> NodeImpl::Read(const Freshness& freshness,
                                          const std::function<void()>& read,
-                                         absl::Duration timeout) const {
+                                         Duration timeout) const {
   return parts_->reader->Read(freshness, read, timeout);
 }
 

@@ -6,6 +6,7 @@
 
 #include <functional>
 #include <memory>
+#include <mutex>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -13,6 +14,7 @@
 #include "vigil/node.h"
 #include "vigil/node/node_admin.h"
 #include "vigil/node/node_parts.h"
+#include "vigil/tasks/blocking_task.h"
 
 namespace vigil {
 
@@ -86,8 +88,15 @@ class NodeImpl final : public Node {
   Async& async() override { return *parts_->async; }
   absl::StatusOr<ReadPoint> Read(const Freshness& freshness,
                                  const std::function<void()>& read,
-                                 absl::Duration timeout) const override;
+                                 Duration timeout) const override;
   absl::Status PersistLog() override { return parts_->engine->Persist(); }
+  absl::Status WaitUntilReady(Duration timeout) override {
+    return parts_->AwaitReady(timeout);
+  }
+  absl::Status Close() override;
+  Subscription OnClose(std::function<void()> listener) override {
+    return parts_->callbacks.closing.Subscribe(std::move(listener));
+  }
   NodeAdmin& admin() override { return admin_; }
   void SetHealth(const absl::Status& health) override {
     if (parts_->handovers) parts_->handovers->SetHealth(health);
@@ -120,6 +129,9 @@ class NodeImpl final : public Node {
     return options.database >= 0 &&
            options.database < parts_->options.databases;
   }
+  void NoteRead(std::string_view key, const ReadOptions& options) const {
+    parts_->commands->recent_reads().Note({key, options.database});
+  }
   bool HasData() const { return parts_->presence->HasData(); }
   absl::Status NotFound(bool had_data) const {
     return parts_->presence->NotFound(had_data);
@@ -132,6 +144,10 @@ class NodeImpl final : public Node {
   NodeParts* const parts_;  // owned, but another thread deletes it
   NodeAdminImpl admin_{*parts_};
   const MonoTime opened_ = parts_->clock.Mono();
+  // Of Close(): its task, which may outlast it, and its result.
+  std::once_flag close_once_;
+  std::shared_ptr<BlockingTask> closer_;
+  absl::Status closed_;
 };
 
 }  // namespace vigil

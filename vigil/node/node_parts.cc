@@ -42,7 +42,8 @@ CommandExecutor::Options MakeCommandOptions(const Options& options) {
                         MessageBytesMax(options) - kMessageOverhead,
                     .core = {.writes_max = forwarded_max,
                              .bytes_max = ForwardedBytesMax(options)}},
-      .async_operations_max = options.async_operations_max};
+      .async_operations_max = options.async_operations_max,
+      .default_ack = options.default_ack};
 }
 
 // The route to the master, even if that is this node: a write that was sent to
@@ -113,23 +114,22 @@ void OutlastShortage(engine::Engine& engine, const engine::Shortage& shortage,
   }
 }
 
-void SyncAndMarkClean(engine::Engine& engine,
-                      replication::Replicator& replicator, MonoTime deadline,
-                      const Logger& logger) {
+absl::Status SyncAndMarkClean(engine::Engine& engine,
+                              replication::Replicator& replicator,
+                              MonoTime deadline) {
   replicator.ForgetReportedWrites();
   const uint64_t last = engine.last_index();
   engine.RequestSync(last);
   for (uint64_t seen = engine.durable().Seen(); engine.durable_index() < last;
        seen = engine.durable().Seen()) {
-    if (!engine.health().ok()) return;
-    if (!engine.durable().WaitPast(seen, deadline)) return;
+    if (absl::Status s = engine.storage_health(); !s.ok()) return s;
+    if (!engine.durable().WaitPast(seen, deadline))
+      return absl::DeadlineExceededError(
+          "the log was not synced within close_timeout");
   }
-  const absl::Status marked =
-      replication::MarkClean(engine, replicator.state());
-  if (!marked.ok()) {
-    LogMessage(logger, LogLevel::kWarning,
-               absl::StrCat("not closed cleanly: ", marked.ToString()));
-  }
+  absl::Status clean = replication::MarkClean(engine, replicator.state());
+  clean.Update(engine.storage_health());
+  return clean;
 }
 
 }  // namespace
@@ -182,6 +182,7 @@ void NodeParts::EndCallbacks() {
   //    calls wait for the callback thread.
   if (commands) commands->Close();
   if (loads) loads->Stop();
+  if (async_loads) async_loads->Stop();
   if (backups) backups->Stop();
   if (security) security->Stop();
   if (member_changes) member_changes->Stop();
@@ -197,7 +198,7 @@ void NodeParts::EndCallbacks() {
 
 NodeParts::~NodeParts() {
   EndCallbacks();
-  Stop();
+  Stop().IgnoreError();  // it is logged
   // 8. The members, in reverse. `backups` waits for a backup that hangs on the
   //    disk.
 }
@@ -207,7 +208,7 @@ void NodeParts::Halt() {
   commands->Close();
   if (handovers) handovers->Stop();
   security->Stop();
-  Stop();
+  Stop().IgnoreError();
   // Their channels would go on connecting. Those who used them have stopped.
   if (transports) transports->to_sentinels.reset();
   if (transports) transports->streams.reset();
@@ -216,8 +217,13 @@ void NodeParts::Halt() {
   engine->Halt();
 }
 
+absl::Status NodeParts::Stop() {
+  std::call_once(stop_once_, [this] { stopped_ = StopOnce(); });
+  return stopped_;
+}
+
 // Each step ends what could still call into the parts that end after it.
-void NodeParts::Stop() {
+absl::Status NodeParts::StopOnce() {
   const absl::Duration half = options.close_timeout / 2;
   const MonoTime halfway = clock.Mono() + (half - drained_for_);
   // No write begins any more, and the replicas still have their master.
@@ -241,10 +247,15 @@ void NodeParts::Stop() {
   // 6. The change stream: it reads the log for the application no more.
   if (changes) changes->Stop();
   // 7. The disk: everything is synced, and the state is marked as clean.
-  if (started_) memory_limit->Stop();
-  if (started_)
-    SyncAndMarkClean(*engine, *replicator, clock.Mono() + half,
-                     callbacks.logger);
+  if (!started_) return absl::OkStatus();
+  memory_limit->Stop();
+  const absl::Status clean =
+      SyncAndMarkClean(*engine, *replicator, clock.Mono() + half);
+  if (!clean.ok()) {
+    LogMessage(callbacks.logger, LogLevel::kWarning,
+               absl::StrCat("not closed cleanly: ", clean.ToString()));
+  }
+  return clean;
 }
 
 absl::Status NodeParts::OpenEngine(const OpenStorage& open_storage,
@@ -365,6 +376,8 @@ void NodeParts::OpenOperations() {
   reader = std::make_shared<FreshReader>(*engine, *replicator, executor, clock);
   transactions.emplace(Transactions::Ports{*engine, *commands, *reader, clock,
                                            options.databases, check_data});
+  async_loads = std::make_shared<AsyncLoads>(
+      AsyncLoads::Ports{*engine, *commands, *loads, executor, clock});
   backups.emplace([this](const std::string& dir, const Limit& limit) {
     return BackUpEngine(*engine, dir, limit);
   });
@@ -383,7 +396,8 @@ void NodeParts::OpenOperations() {
               answer(absl::IsFailedPrecondition(made) ? NotMaster() : made);
             });
       });
-  async.emplace(*commands, reader, *backups, *security, member_changes);
+  async.emplace(*commands, reader, *backups, *security, member_changes,
+                &*transactions, async_loads);
 }
 
 sentinel::Options NodeParts::SentinelOptionsOf(const Options& from) const {
@@ -455,6 +469,27 @@ absl::Status NodeParts::AwaitMastership(const Limit& limit) {
   }
 }
 
+absl::Status NodeParts::AwaitReady(absl::Duration timeout) {
+  // To catch up is no change of the role, so it does not wake this thread.
+  constexpr absl::Duration kPollInterval = absl::Milliseconds(10);
+  const MonoTime deadline = clock.Mono() + timeout;
+  for (;;) {
+    const uint64_t seen = role_published_.Seen();
+    if (commands->admission().closed())
+      return absl::CancelledError("the node is closed");
+    if (presence->HasData() && ReachesMaster(*replicator) &&
+        !callbacks.roles.latest().master.empty())
+      return absl::OkStatus();
+    if (clock.Mono() >= deadline) break;
+    role_published_.WaitPast(seen,
+                             std::min(deadline, clock.Mono() + kPollInterval));
+  }
+  const std::string obstacle = CollectReport(*this).obstacle;
+  return absl::DeadlineExceededError(
+      "the node is not ready: " +
+      (obstacle.empty() ? "it has not caught up with a master" : obstacle));
+}
+
 void NodeParts::ApplyOptions(const Options& changed,
                              const OptionChanges& asked) {
   engine->SetOptions(MakeEngineOptions(changed));
@@ -466,6 +501,7 @@ void NodeParts::ApplyOptions(const Options& changed,
 
 void NodeParts::Tick() {
   memory_limit->Tick();
+  ReportReads();
   // These start the threads whose work is due, and those that the system has
   // refused.
   security->Tick();
@@ -473,6 +509,18 @@ void NodeParts::Tick() {
   callbacks.executor.Retry();
   changes->Retry();
   commands->acks()->Retry();
+}
+
+void NodeParts::ReportReads() {
+  const bool wanted = engine->evicts() && !replicator->write_terms().epoch &&
+                      ReachesMaster(*replicator);
+  const auto touch = commands->recent_reads().Take(wanted);
+  if (touch == nullptr) return;
+  // Not on the replicator's thread: whoever calls the forwarder may do all its work.
+  callbacks.executor.Post([this, touch] {
+    commands->Send(
+        *touch, [this](const auto&) { commands->recent_reads().OnAnswered(); });
+  });
 }
 
 void NodeParts::PublishRole() {

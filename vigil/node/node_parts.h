@@ -16,6 +16,7 @@
 
 #include <functional>
 #include <memory>
+#include <mutex>
 #include <optional>
 #include <string>
 
@@ -74,6 +75,11 @@ class NodeParts {
   // of gRPC, OpenSSL and RocksDB. The parts stay, so they may still be called.
   // Does not wait for the callback thread. REQUIRES: Start() has succeeded.
   void Halt();
+  // The steps of the destructor after EndCallbacks(), except that the parts stay. Returns
+  // whether all is on the disk. Idempotent.
+  absl::Status Stop();
+  // As Node::WaitUntilReady.
+  absl::Status AwaitReady(absl::Duration timeout);
 
   // In the order of construction. Each uses only those above it, except through
   // the replicator's callbacks, so once stopped they are destroyed in reverse.
@@ -97,6 +103,7 @@ class NodeParts {
   std::optional<CommandExecutor> commands;
   std::shared_ptr<FreshReader> reader;
   std::optional<Transactions> transactions;
+  std::shared_ptr<AsyncLoads> async_loads;
   std::optional<Backups> backups;
   std::shared_ptr<MemberChanges> member_changes;
   std::optional<AsyncImpl> async;
@@ -107,7 +114,7 @@ class NodeParts {
   std::optional<Handovers> handovers;  // once the monitor runs
 
  private:
-  void Stop();
+  absl::Status StopOnce();
   absl::Status OpenEngine(const OpenStorage& open_storage, const Limit& limit);
   absl::Status OpenTransports();
   absl::Status OpenReplicator();
@@ -118,11 +125,14 @@ class NodeParts {
   absl::Status AwaitMastership(const Limit& limit);
   void ApplyOptions(const Options& changed, const OptionChanges& asked);
   void Tick();
+  void ReportReads();
   void PublishRole();
   absl::Status NotMaster() const;
 
   engine::Shortage* shortage_ = nullptr;  // that of the engine's storage
   bool started_ = false;                  // the replicator runs
+  std::once_flag stop_once_;              // exit() may come during Close()
+  absl::Status stopped_;
   bool restored_ = false;  // at the start: replication::AwaitsRestoredGroup
   absl::Duration drained_for_;
   Signal role_published_;

@@ -1,6 +1,11 @@
 #include "vigil/node/transactions.h"
 
+#include <atomic>
 #include <exception>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
 
 #include "absl/container/inlined_vector.h"
 #include "engine/transaction.h"
@@ -13,18 +18,21 @@ using TransactionMode = engine::TransactionScope::Mode;
 
 struct Transactions::Call {
   Call(absl::Span<const KeyName> declared, Transaction::Body run,
-       const TransactOptions& given, int databases)
-      : body(run), options(given), ack(given.ack) {
+       const TransactOptions& given, const Ports& ports)
+      : body(run),
+        options(given),
+        ack(given.ack.Or(ports.commands.default_ack())) {
+    if (!given.read_only) options.ack = ack;
     valid = CheckTransactOptions(given);
     for (const KeyName& key : declared) {
-      if (key.database < 0 || key.database >= databases)
-        valid = CheckDatabase(key.database, databases);
+      if (key.database < 0 || key.database >= ports.databases)
+        valid = CheckDatabase(key.database, ports.databases);
       keys.push_back({key.name, key.database});
     }
   }
 
   const Transaction::Body body;
-  const TransactOptions& options;
+  TransactOptions options;
   absl::InlinedVector<engine::TransactionScope::Key, 8> keys;
   absl::Status valid;
   // Of the last run of the body: what it returned, and the Ack that it needs.
@@ -80,14 +88,16 @@ absl::Status Transactions::RunReadOnly(Call& call) {
   if (absl::Status s = ports_.check_data(); !s.ok()) return s;
   const auto ran = Run(call, TransactionMode::kRead, MonoTime{});
   if (!ran.ok()) return ran.status();
+  for (const auto& key : call.keys) ports_.commands.recent_reads().Note(key);
   // A full sync may have freed the data meanwhile.
   if (absl::Status s = ports_.check_data(); !s.ok()) return s;
   return std::move(call.verdict);
 }
 
 absl::StatusOr<Written> Transactions::RunOnMaster(Call& call,
-                                                  absl::Duration timeout) {
-  const bool waits = timeout > absl::ZeroDuration();
+                                                  absl::Duration timeout,
+                                                  OnFull on_full) {
+  const bool waits = on_full == OnFull::kWait && timeout > absl::ZeroDuration();
   Command command{.ack = call.options.ack, .timeout = timeout};
   return ports_.commands.writer().Apply(
       command,
@@ -106,14 +116,14 @@ absl::StatusOr<Written> Transactions::RunOnMaster(Call& call,
 absl::StatusOr<TransactResult> Transactions::Transact(
     absl::Span<const KeyName> keys, Transaction::Body body,
     const TransactOptions& options) {
-  Call call(keys, body, options, ports_.databases);
+  Call call(keys, body, options, ports_);
   if (!call.valid.ok()) return call.valid;
   if (options.read_only) {
     if (absl::Status s = RunReadOnly(call); !s.ok()) return s;
     return TransactResult{};
   }
   const absl::StatusOr<Written> written =
-      RunOnMaster(call, absl::ZeroDuration());
+      RunOnMaster(call, absl::ZeroDuration(), OnFull::kRefuse);
   if (!written.ok()) return written.status();
   if (!call.verdict.ok()) return call.verdict;
   const PendingAck& ack = written->ack;
@@ -128,14 +138,15 @@ absl::StatusOr<TransactResult> Transactions::Transact(
 absl::StatusOr<Receipt> Transactions::Update(absl::Span<const KeyName> keys,
                                              Transaction::Body body,
                                              const TransactOptions& options) {
-  Call call(keys, body, options, ports_.databases);
+  Call call(keys, body, options, ports_);
   if (!call.valid.ok()) return call.valid;
   if (options.read_only) {
     if (absl::Status s = RunReadOnly(call); !s.ok()) return s;
     return Receipt{};
   }
   const MonoTime deadline = ports_.clock.Mono() + options.timeout;
-  absl::StatusOr<Written> written = RunOnMaster(call, options.timeout);
+  absl::StatusOr<Written> written =
+      RunOnMaster(call, options.timeout, OnFull::kWait);
   if (ports_.commands.forwarder().Takes(written.status(), options.timeout))
     return RunOnReplica(call, deadline);
   if (!written.ok()) return written.status();
@@ -143,45 +154,188 @@ absl::StatusOr<Receipt> Transactions::Update(absl::Span<const KeyName> keys,
   return ports_.commands.AwaitAck(written->ack, written->deadline);
 }
 
+// Makes a Proposal on a replica: Run() within a read of FreshnessAfter(), then Take().
+class Transactions::Rehearsal {
+ public:
+  Rehearsal(Transactions& owner, Call& call, MonoTime deadline)
+      : owner_(owner), call_(call), deadline_(deadline) {}
+
+  static Freshness FreshnessAfter(int losses) {
+    return losses > 0 ? Freshness::MaxStaleness(absl::ZeroDuration())
+                      : Freshness::Local();
+  }
+  absl::Duration left() const { return deadline_ - owner_.ports_.clock.Mono(); }
+
+  void Run() {
+    proposal_ = {};
+    swapped_at_ = owner_.ports_.engine.last_swap_index();
+    ran_ = owner_.Run(call_, TransactionMode::kPropose, deadline_, &proposal_)
+               .status();
+  }
+
+  absl::StatusOr<Proposal> Take(const absl::StatusOr<ReadPoint>& point) {
+    if (!point.ok()) return point.status();
+    if (absl::IsFailedPrecondition(ran_))
+      return owner_.ports_.commands.NotMaster();
+    if (!ran_.ok()) return ran_;
+    proposal_.point = *point;
+    proposal_.verdict = call_.verdict;
+    proposal_.ack = call_.ack;
+    // `point` may be after the body, and the master looks for swaps only after that.
+    proposal_.stale = owner_.ports_.engine.last_swap_index() != swapped_at_;
+    if (proposal_.stale) proposal_.operations = {};
+    return std::move(proposal_);
+  }
+
+ private:
+  Transactions& owner_;
+  Call& call_;
+  const MonoTime deadline_;
+  Proposal proposal_;
+  absl::Status ran_;
+  uint64_t swapped_at_ = 0;
+};
+
 absl::StatusOr<Receipt> Transactions::RunOnReplica(Call& call,
                                                    MonoTime deadline) {
+  Rehearsal rehearsal(*this, call, deadline);
+  const auto propose = [&](int losses) {
+    std::exception_ptr thrown;  // must not unwind the reader
+    const auto run = [&] {
+      try {
+        rehearsal.Run();
+      } catch (...) {
+        thrown = std::current_exception();
+      }
+    };
+    const absl::StatusOr<ReadPoint> point = ports_.reader.Read(
+        Rehearsal::FreshnessAfter(losses), run, rehearsal.left());
+    if (thrown) std::rethrow_exception(thrown);
+    return rehearsal.Take(point);
+  };
   return ProposeUntilAccepted(
-      [&](int losses) { return Propose(call, losses > 0, deadline); },
+      propose,
       [&](const Command& batch) { return ports_.commands.Execute(batch); },
       ports_.clock, deadline);
 }
 
-absl::StatusOr<Proposal> Transactions::Propose(Call& call, bool catch_up,
-                                               MonoTime deadline) {
-  const Freshness freshness =
-      catch_up ? Freshness::MaxStaleness(absl::ZeroDuration())
-               : Freshness::Local();
-  Proposal proposal;
-  absl::Status ran;
-  std::exception_ptr thrown;  // must not unwind the reader
-  uint64_t swapped_at = 0;
-  const auto propose = [&] {
-    proposal = {};
-    swapped_at = ports_.engine.last_swap_index();
-    try {
-      ran = Run(call, TransactionMode::kPropose, deadline, &proposal).status();
-    } catch (...) {
-      thrown = std::current_exception();
+// Owns the arguments of an Async::Update. On a replica each of its steps is an asynchronous
+// operation with a permit, as in WaitingCall, and owns it in turn.
+class Transactions::AsyncUpdate final
+    : public Cancellable,
+      public std::enable_shared_from_this<AsyncUpdate> {
+ public:
+  AsyncUpdate(Transactions& owner, Async& async, absl::Span<const KeyName> keys,
+              Async::Body body, const TransactOptions& options,
+              Async::Done<Receipt> done)
+      : commands_(owner.ports_.commands),
+        async_(async),
+        body_(std::move(body)),
+        done_(std::move(done)),
+        call_(keys, guarded_, options, owner.ports_),
+        rehearsal_(owner, call_, owner.ports_.clock.Mono() + options.timeout) {
+    if (!body_) call_.valid = absl::InvalidArgumentError("the body is empty");
+    names_.reserve(keys.size());
+    for (auto& key : call_.keys) key.name = names_.emplace_back(key.name);
+  }
+
+  Call& call() { return call_; }
+  void Attempt() {
+    Await(async_.Read(
+        Rehearsal::FreshnessAfter(loop_.losses()), [this] { rehearsal_.Run(); },
+        rehearsal_.left(),
+        std::bind_front(&AsyncUpdate::OnRead, shared_from_this())));
+  }
+  void Finish(absl::StatusOr<Receipt> result) {
+    body_ = nullptr;
+    if (done_) std::exchange(done_, nullptr)(std::move(result));
+  }
+  void Cancel(uint64_t) override {
+    AsyncOperation step;
+    {
+      MutexLock lock(mu_);
+      cancelled_ = true;
+      step = step_;
     }
-  };
-  const absl::StatusOr<ReadPoint> point =
-      ports_.reader.Read(freshness, propose, deadline - ports_.clock.Mono());
-  if (thrown) std::rethrow_exception(thrown);
-  if (!point.ok()) return point.status();
-  if (absl::IsFailedPrecondition(ran)) return ports_.commands.NotMaster();
-  if (!ran.ok()) return ran;
-  proposal.point = *point;
-  proposal.verdict = call.verdict;
-  proposal.ack = call.ack;
-  // `point` may be after the body, and the master looks for swaps only after that.
-  proposal.stale = ports_.engine.last_swap_index() != swapped_at;
-  if (proposal.stale) proposal.operations = {};
-  return proposal;
+    step.Cancel();
+  }
+
+ private:
+  void OnRead(const absl::StatusOr<ReadPoint>& point) {
+    if (cancelled_)
+      return Finish(
+          absl::CancelledError("the call was cancelled; nothing was applied"));
+    proposal_ = rehearsal_.Take(point);
+    const auto batch = loop_.BatchOf(proposal_, rehearsal_.left());
+    if (!batch.ok()) return Finish(batch.status());
+    Await(commands_.Begin(
+        *batch, std::bind_front(&AsyncUpdate::OnOutcome, shared_from_this())));
+  }
+  void OnOutcome(const absl::StatusOr<Outcome>& outcome) {
+    const auto result = loop_.After(*proposal_, outcome);
+    result ? Finish(*result) : Attempt();
+  }
+  void Await(const AsyncOperation& step) {
+    if (!step.accepted()) return Finish(step.status());
+    {
+      MutexLock lock(mu_);
+      step_ = step;
+    }
+    if (cancelled_) step.Cancel();
+  }
+
+  CommandExecutor& commands_;
+  Async& async_;
+  Async::Body body_;
+  const std::function<absl::Status(Transaction&)> guarded_ =
+      [this](Transaction& transaction) {
+        try {
+          return body_(transaction);
+        } catch (...) {
+          return absl::UnknownError(
+              "the body threw an exception; nothing was applied");
+        }
+      };
+  Async::Done<Receipt> done_;
+  std::vector<std::string> names_;
+  Call call_;
+  Rehearsal rehearsal_;
+  ProposalLoop loop_;
+  absl::StatusOr<Proposal> proposal_;
+  Mutex mu_;
+  AsyncOperation step_ ABSL_GUARDED_BY(mu_);
+  std::atomic<bool> cancelled_{false};
+};
+
+AsyncOperation Transactions::Begin(Async& async, absl::Span<const KeyName> keys,
+                                   Async::Body body,
+                                   const TransactOptions& options,
+                                   Async::Done<Receipt> done) {
+  CommandExecutor& commands = ports_.commands;
+  const auto update = std::make_shared<AsyncUpdate>(
+      *this, async, keys, std::move(body), options, std::move(done));
+  if (absl::Status permit = commands.AcquirePermit(); !permit.ok())
+    return AsyncOperation(std::move(permit));
+  const auto finish = std::bind_front(&AsyncUpdate::Finish, update);
+  Call& call = update->call();
+  absl::StatusOr<Receipt> result = Receipt{};
+  if (!call.valid.ok()) {
+    result = call.valid;
+  } else if (options.read_only) {
+    if (absl::Status s = RunReadOnly(call); !s.ok()) result = s;
+  } else if (auto written = RunOnMaster(call, options.timeout, OnFull::kRefuse);
+             written.ok()) {
+    if (!call.verdict.ok()) written->ack.verdict = call.verdict;
+    return commands.AnswerAtAck(*written, finish);
+  } else if (commands.forwarder().Takes(written.status(), options.timeout)) {
+    commands.acks()->Answer([update](const auto&) { update->Attempt(); },
+                            result);
+    return {update, 0};
+  } else {
+    result = written.status();
+  }
+  commands.acks()->Answer(finish, std::move(result));
+  return {};
 }
 
 }  // namespace vigil

@@ -1,4 +1,4 @@
-// Transactions: Node::Transact and Node::Update.
+// Transactions: Node::Transact, Node::Update and Async::Update.
 //
 //   read_only ─────▶ the body, on this node's data
 //   on the master ─▶ Writer ─▶ the body ─▶ one record ─▶ (Update: its Ack)
@@ -45,18 +45,24 @@ class Transactions {
                                  Transaction::Body body,
                                  const TransactOptions& options);
 
+  // As Async::Update. `async` is that of the same node.
+  AsyncOperation Begin(Async& async, absl::Span<const KeyName> keys,
+                       Async::Body body, const TransactOptions& options,
+                       Async::Done<Receipt> done);
+
  private:
   struct Call;
+  class Rehearsal;
+  class AsyncUpdate;
 
   // Runs the body. An error is the engine's; the body's is in call.verdict.
   // Returns the index of the record, or 0.
   absl::StatusOr<uint64_t> Run(Call& call, engine::TransactionScope::Mode mode,
                                MonoTime deadline, Proposal* proposal = nullptr);
   absl::Status RunReadOnly(Call& call);
-  absl::StatusOr<Written> RunOnMaster(Call& call, absl::Duration timeout);
+  absl::StatusOr<Written> RunOnMaster(Call& call, absl::Duration timeout,
+                                      OnFull on_full);
   absl::StatusOr<Receipt> RunOnReplica(Call& call, MonoTime deadline);
-  absl::StatusOr<Proposal> Propose(Call& call, bool catch_up,
-                                   MonoTime deadline);
 
   const Ports ports_;
 };

@@ -6,7 +6,9 @@
 #ifndef VIGIL_READ_DATA_PRESENCE_H_
 #define VIGIL_READ_DATA_PRESENCE_H_
 
+#include <array>
 #include <atomic>
+#include <cstddef>
 
 #include "absl/status/status.h"
 #include "engine/base/reason.h"
@@ -41,8 +43,7 @@ class DataPresence {
   bool SawAll(bool had_data) const { return had_data && HasData(); }
   // The answer to a miss.
   absl::Status NotFound(bool had_data) const {
-    // A miss is normal, so its status has no message: that costs nothing.
-    if (SawAll(had_data)) return absl::Status(absl::StatusCode::kNotFound, "");
+    if (SawAll(had_data)) return NoSuchKey();
     return NoData();
   }
   absl::Status NoData() const {
@@ -53,6 +54,18 @@ class DataPresence {
   }
 
  private:
+  // A miss is normal, so it must not allocate. Copies of a status share a reference count,
+  // so threads copy different ones. They are never freed: a node may be read during exit().
+  static const absl::Status& NoSuchKey() {
+    struct Miss {
+      absl::Status status = absl::NotFoundError("no such key");
+    };
+    static const auto* const misses = new std::array<Miss, 256>;
+    static constinit std::atomic<size_t> threads{0};
+    thread_local const Miss* const own = &(*misses)[threads++ % misses->size()];
+    return own->status;
+  }
+
   // Keeps the answer, because the replicator's cache lines change with every write.
   bool AwaitsData() const {
     if (!awaits_data_) return false;

@@ -27,32 +27,34 @@ absl::StatusOr<std::string> ReadThrough::GetOrLoad(Node& node,
   if (hit.ok()) return std::move(hit->data);
   if (!IsMiss(hit.status())) return std::move(hit).status();
 
-  const SetOptions set{.ttl = options.ttl,
-                       .when = When::kIfAbsent,
-                       .return_previous = true,
-                       .timeout = options.timeout,
-                       .database = options.database};
-  if (absl::Status valid = Validate(key, set); !valid.ok()) return valid;
+  const LoadRequest request{std::string(key), options};
+  if (absl::Status valid = Validate(request); !valid.ok()) return valid;
   if (!loader) return absl::InvalidArgumentError("the loader is empty");
 
   const auto self = shared_from_this();
   uint64_t lease = 0;
-  if (!WhileOpen([&] { lease = AcquireLease(key, set); })) return NodeIsGone();
+  if (!WhileOpen([&] { lease = Ask(request.Acquire()).lease; }))
+    return NodeIsGone();
   const Joined joined =
-      JoinOrBegin({options.database, std::string(key)}, lease, options.timeout);
+      JoinOrBegin({options.database, request.key}, lease, options.timeout);
   if (joined.other != nullptr) return Await(*joined.other, options.timeout);
   const auto end = absl::MakeCleanup([&] { End(joined.own); });
   Load& load = *joined.own->second;
-  // Another load may have stored the key since the miss. Looking again in any case
-  // would count each miss twice.
-  if (!joined.alone || ended_ != ended_before)
+  if (options.once_per_group) {
+    hit = AwaitClaim(node, request, load);
+    if (!hit.ok() && !IsMiss(hit.status())) return *Publish(load, hit.status());
+  } else if (!joined.alone || ended_ != ended_before) {
+    // Another load may have stored the key since the miss. Looking again in any case
+    // would count each miss twice.
     WhileOpen([&] { hit = node.Get(key, {options.database}); });
+  }
   const std::shared_ptr<const Result> loaded =
       Publish(load, hit.ok() ? Result(std::move(hit->data)) : loader());
   const bool stores = !hit.ok() && loaded->ok();
   std::optional<Value> newer;
-  WhileOpen(
-      [&] { newer = EndLease(lease, key, stores ? &**loaded : nullptr, set); });
+  WhileOpen([&] {
+    newer = EndLease(load.lease, request, stores ? &**loaded : nullptr);
+  });
   return newer ? *Publish(load, std::move(newer->data)) : *loaded;
 }
 
@@ -63,21 +65,39 @@ bool ReadThrough::WhileOpen(const std::function<void()>& use_node) {
 }
 
 // Otherwise each call would run the loader, and nobody would learn why.
-absl::Status ReadThrough::Validate(std::string_view key,
-                                   const SetOptions& set) const {
-  const Command command = Command::Of(Operation::Set(key, "", set), set);
+absl::Status ReadThrough::Validate(const LoadRequest& request) const {
+  const Command command =
+      request.Make(Command::Kind::kOperation, {.ttl = request.options.ttl});
   const PreparedCommand prepared(command, databases_, clock_);
   if (!prepared.status().ok()) return prepared.status();
-  return engine::Validate({.key = key}, {.key_bytes_max = key_bytes_max_});
+  return engine::Validate({.key = request.key},
+                          {.key_bytes_max = key_bytes_max_});
 }
 
-uint64_t ReadThrough::AcquireLease(std::string_view key,
-                                   const SetOptions& set) {
-  if (!reaches_master_()) return 0;
-  Command command = Command::Of({.key = key}, set);
-  command.kind = Command::Kind::kLease;
-  const absl::StatusOr<Outcome> granted = execute_(command);
-  return granted.ok() ? granted->first.size : 0;
+LoadRequest::Grant ReadThrough::Ask(const Command& command) {
+  if (!reaches_master_()) return {};
+  return LoadRequest::Grant::Of(execute_(command));
+}
+
+absl::StatusOr<Value> ReadThrough::AwaitClaim(Node& node,
+                                              const LoadRequest& request,
+                                              Load& load) {
+  for (const MonoTime deadline = clock_.Mono() + request.options.timeout;;) {
+    LoadRequest::Grant grant;
+    absl::StatusOr<Value> hit = absl::NotFoundError("");
+    const bool open = WhileOpen([&] {
+      grant = Ask(request.Claim());
+      // While a lease lasts, nothing was stored.
+      if (grant.may_load || grant.lease != load.lease)
+        hit = node.Get(request.key, {request.options.database});
+    });
+    if (!open) return NodeIsGone();
+    const MutexLock lock(mu_);
+    load.lease = grant.lease;
+    if (grant.may_load || !IsMiss(hit.status())) return hit;
+    if (clock_.Mono() >= deadline) return LoadRequest::TimedOut();
+    load.changed.WaitUntil(mu_, clock_.Mono() + LoadRequest::kClaimInterval);
+  }
 }
 
 // A caller without a lease cannot tell which load is stale, and takes the newest.
@@ -121,30 +141,14 @@ ReadThrough::Result ReadThrough::Await(Load& load, absl::Duration timeout) {
     if (result == nullptr) load.overdue_at = MonoTime{};
   }
   if (result != nullptr) return *result;
-  return absl::DeadlineExceededError(
-      "the loader of another thread did not return in time; the next call "
-      "loads again");
+  return LoadRequest::TimedOut();
 }
 
-std::optional<Value> ReadThrough::EndLease(uint64_t lease, std::string_view key,
-                                           const std::string* value,
-                                           const SetOptions& set) {
+std::optional<Value> ReadThrough::EndLease(uint64_t lease,
+                                           const LoadRequest& request,
+                                           const std::string* value) {
   if (lease == 0 || !reaches_master_()) return std::nullopt;
-  if (value == nullptr) {
-    // A write that names the key, and changes nothing.
-    OperationList check;
-    check.Add({.kind = Operation::Kind::kCheck,
-               .database = set.database,
-               .key = key});
-    execute_(
-        Command::Of(Command::Kind::kBatch, {.timeout = set.timeout}, &check))
-        .IgnoreError();
-    return std::nullopt;
-  }
-  Command fill = Command::Of(Operation::Set(key, *value, set), set);
-  fill.kind = Command::Kind::kFill;
-  fill.lease = lease;
-  absl::StatusOr<Outcome> stored = execute_(fill);
+  absl::StatusOr<Outcome> stored = execute_(request.Fill(lease, value));
   if (!stored.ok()) return std::nullopt;
   return std::move(stored->previous);
 }

@@ -31,6 +31,7 @@
 #include "engine/base/clock.h"
 #include "engine/base/mutex.h"
 #include "vigil/node.h"
+#include "vigil/read/load_request.h"
 #include "vigil/tasks/callback_gate.h"
 #include "vigil/write/command.h"
 
@@ -52,6 +53,9 @@ class ReadThrough : public std::enable_shared_from_this<ReadThrough> {
   absl::StatusOr<std::string> GetOrLoad(Node& node, std::string_view key,
                                         const Loader& loader,
                                         const LoadOptions& options);
+
+  absl::Status Validate(const LoadRequest& request) const;
+  bool reaches_master() const { return reaches_master_(); }
 
   // Ends the waits with kCancelled, and waits for the writes of loads, but not
   // for loaders. Idempotent.
@@ -78,16 +82,17 @@ class ReadThrough : public std::enable_shared_from_this<ReadThrough> {
 
   // Calls `use_node` unless the node is gone. False: it is being destroyed.
   bool WhileOpen(const std::function<void()>& use_node);
-  absl::Status Validate(std::string_view key, const SetOptions& set) const;
-  // Returns 0 if there is none to be had.
-  uint64_t AcquireLease(std::string_view key, const SetOptions& set);
+  LoadRequest::Grant Ask(const Command& command);
+  // For once_per_group: waits until this node may load. Returns the value that another has
+  // stored meanwhile, an error, or a miss: then it may. Renews load.lease.
+  absl::StatusOr<Value> AwaitClaim(Node& node, const LoadRequest& request,
+                                   Load& load);
   Joined JoinOrBegin(Name name, uint64_t lease, absl::Duration timeout);
   Result Await(Load& load, absl::Duration timeout);
   // Stores `value`, unless it is null. Returns the value that a write has stored
   // first, if any.
-  std::optional<Value> EndLease(uint64_t lease, std::string_view key,
-                                const std::string* value,
-                                const SetOptions& set);
+  std::optional<Value> EndLease(uint64_t lease, const LoadRequest& request,
+                                const std::string* value);
   std::shared_ptr<const Result> Publish(Load& load, Result result);
   void End(Loads::iterator place);
 

@@ -59,7 +59,7 @@ absl::StatusOr<DeleteManyResult> Store::DeletePrefix(
 absl::StatusOr<FreshValue> Node::Get(std::string_view key,
                                      const Freshness& freshness,
                                      const ReadOptions& options,
-                                     absl::Duration timeout) const {
+                                     Duration timeout) const {
   absl::StatusOr<Value> value;
   const absl::StatusOr<ReadPoint> point = Read(
       freshness, [&] { value = Get(key, options); }, timeout);

@@ -130,6 +130,7 @@ class Encoder {
     const int64_t seconds = absl::IDivDuration(from, absl::Seconds(1), &from);
     Put(Seconds{seconds, static_cast<int>(absl::ToInt64Nanoseconds(from))});
   }
+  void Put(Duration from) { Put(absl::Duration(from)); }
   void Put(absl::Time from) { Put(from - absl::UnixEpoch()); }
   void Put(const absl::Status& from) {
     if (!from.ok()) Put(Error{from.raw_code(), std::string(from.message())});
@@ -208,6 +209,7 @@ class Decoder {
     to = got ? absl::Seconds(got->seconds) + absl::Nanoseconds(got->nanos)
              : absl::InfiniteDuration();
   }
+  void Get(Duration& to) { Get(static_cast<absl::Duration&>(to)); }
   void Get(absl::Time& to) {
     absl::Duration since;
     Get(since);

@@ -27,6 +27,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/functional/any_invocable.h"
 #include "absl/status/statusor.h"
 #include "engine/base/clock.h"
 #include "vigil/write/ack.h"
@@ -35,7 +36,7 @@ namespace vigil {
 
 class AckQueue {
  public:
-  using Done = std::function<void(absl::StatusOr<Receipt>)>;
+  using Done = absl::AnyInvocable<void(absl::StatusOr<Receipt>)>;
   struct Answer {
     Done done;
     absl::StatusOr<Receipt> result;

@@ -181,7 +181,7 @@ void AckWaiter::Deliver() {
   for (AckQueue::Answer& each : group) {
     // Before the call: it may begin the next operation.
     --outstanding_;
-    const Done done = std::move(each.done);
+    Done done = std::move(each.done);
     const auto call = [&] { done(std::move(each.result)); };
     if (executor_) {
       executor_->exceptions().Run("an asynchronous call", call);

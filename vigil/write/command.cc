@@ -57,6 +57,7 @@ absl::Status ToMutation(const Operation& from, int databases,
         .keep_expiry = from.keep_ttl,
         .expire_if = static_cast<Mutation::ExpireIf>(from.expire_if),
         .delta = from.delta,
+        .max = from.max,
         .delta_float = from.delta_float,
         .offset = from.offset,
         .want_previous = from.return_previous};
@@ -127,6 +128,7 @@ absl::Status PreparedCommand::Prepare(Now now) {
     case Command::Kind::kLease:
     case Command::Kind::kFill:
     case Command::Kind::kCall:
+    case Command::Kind::kTouch:
       break;
   }
   return UnknownCommand();
@@ -181,6 +183,7 @@ absl::StatusOr<uint64_t> PreparedCommand::ApplyTo(engine::Engine& engine,
     case Command::Kind::kLease:
     case Command::Kind::kFill:
     case Command::Kind::kCall:
+    case Command::Kind::kTouch:
       break;
   }
   return UnknownCommand();
@@ -217,6 +220,7 @@ absl::StatusOr<Outcome> PreparedCommand::ApplyTo(
     case Command::Kind::kLease:
     case Command::Kind::kFill:
     case Command::Kind::kCall:
+    case Command::Kind::kTouch:
       return UnknownCommand();
   }
   if (!applied.ok()) return applied;

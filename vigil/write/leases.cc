@@ -1,5 +1,7 @@
 #include "vigil/write/leases.h"
 
+#include <algorithm>
+
 #include "engine/record/hash.h"
 
 namespace vigil {
@@ -24,6 +26,18 @@ bool Leases::Holds(const Operation& operation, uint64_t lease, uint64_t gate) {
   const auto found = leases_.find(hash);
   return found != leases_.end() && found->second.number == lease &&
          found->second.gate == gate;
+}
+
+bool Leases::Claim(const Operation& operation, uint64_t lease, MonoTime now,
+                   absl::Duration length) {
+  const uint64_t hash = HashOf(operation.database, operation.key);
+  MutexLock lock(mu_);
+  const auto found = leases_.find(hash);
+  if (found == leases_.end() || found->second.number != lease ||
+      now < found->second.claimed_until)
+    return false;
+  found->second.claimed_until = now + std::min(length, absl::Minutes(1));
+  return true;
 }
 
 void Leases::RevokeSome(const Command& command) {

@@ -22,6 +22,7 @@
 #include <string_view>
 #include <unordered_map>
 
+#include "engine/base/clock.h"
 #include "engine/base/mutex.h"
 #include "vigil/write/command.h"
 
@@ -40,6 +41,10 @@ class Leases {
   // one until it is revoked. `gate`: Engine::gate().
   uint64_t Acquire(const Operation& operation, uint64_t gate);
   bool Holds(const Operation& operation, uint64_t lease, uint64_t gate);
+  // For LoadOptions::once_per_group: whether the caller is the one to load. Others are then
+  // refused for `length`, a minute at most, or until the lease is revoked.
+  bool Claim(const Operation& operation, uint64_t lease, MonoTime now,
+             absl::Duration length);
   // Ends the leases of all keys that `command` names, whatever it does to them.
   void Revoke(const Command& command) {
     if (any_) RevokeSome(command);
@@ -49,6 +54,7 @@ class Leases {
   struct Lease {
     uint64_t number = 0;
     uint64_t gate = 0;
+    MonoTime claimed_until = {};
   };
 
   uint64_t HashOf(int database, std::string_view key) const;

@@ -18,22 +18,36 @@ using engine::TakeVarint;
 using engine::UnZigZag;
 using engine::ZigZag;
 
-enum ResultFlags : uint8_t { kApplied = 1, kInteger = 2, kReal = 4, kSize = 8 };
-constexpr uint8_t kFlagsKnown = kApplied | kInteger | kReal | kSize;
+enum ResultFlags : uint8_t {
+  kApplied = 1,
+  kInteger = 2,
+  kReal = 4,
+  kSize = 8,
+  kExpiry = 16
+};
+constexpr uint8_t kFlagsKnown = kApplied | kInteger | kReal | kSize | kExpiry;
 
 constexpr char kPoppedPayload[] = "vigil/popped";
 
 enum OutcomeTail : char { kNoTail, kPreviousValue, kTuple, kPoppedTuple };
 
+// 0: never.
+uint64_t ExpiryBits(absl::Time at) {
+  return at == absl::InfiniteFuture() ? 0 : ZigZag(absl::ToUnixMillis(at));
+}
+
 void Append(const OperationResult& result, std::string& out) {
   const auto real = std::bit_cast<uint64_t>(result.real);
+  const uint64_t expiry = ExpiryBits(result.expires_at);
   const int flags = (result.applied ? kApplied : 0) |
                     (result.integer != 0 ? kInteger : 0) |
-                    (real != 0 ? kReal : 0) | (result.size != 0 ? kSize : 0);
+                    (real != 0 ? kReal : 0) | (result.size != 0 ? kSize : 0) |
+                    (expiry != 0 ? kExpiry : 0);
   out.push_back(static_cast<char>(flags));
   if (result.integer != 0) AppendVarint(ZigZag(result.integer), out);
   if (real != 0) AppendVarint(real, out);
   if (result.size != 0) AppendVarint(result.size, out);
+  if (expiry != 0) AppendVarint(expiry, out);
 }
 
 bool Take(std::string_view& in, OperationResult& result) {
@@ -51,12 +65,12 @@ bool Take(std::string_view& in, OperationResult& result) {
     if (!TakeVarint(in, bits)) return false;
     result.real = std::bit_cast<double>(bits);
   }
-  return (flags & kSize) == 0 || TakeVarint(in, result.size);
-}
-
-// 0: never.
-uint64_t ExpiryBits(absl::Time at) {
-  return at == absl::InfiniteFuture() ? 0 : ZigZag(absl::ToUnixMillis(at));
+  if ((flags & kSize) != 0 && !TakeVarint(in, result.size)) return false;
+  if ((flags & kExpiry) != 0) {
+    if (!TakeVarint(in, bits)) return false;
+    result.expires_at = ToTime({UnZigZag(bits)});
+  }
+  return true;
 }
 
 bool TakeTail(std::string_view in, Outcome& outcome) {

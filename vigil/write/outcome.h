@@ -2,8 +2,8 @@
 // stored with a forwarded write (write_session.h), and sent to the node that
 // forwarded it.
 //
-//   | results varint | each: flags u8, [integer], [real], [size] | what follows u8 |
-//   | the previous value, or the tuple |
+//   | results varint | each: flags u8, [integer], [real], [size], [expiry] |
+//   | what follows u8 | the previous value, or the tuple |
 //
 // Pure.
 #ifndef VIGIL_WRITE_OUTCOME_H_
@@ -17,6 +17,7 @@
 #include "engine/mutation/mutation.h"
 #include "vigil/command.h"
 #include "vigil/operation.h"
+#include "vigil/write/expiry.h"
 
 namespace vigil {
 
@@ -26,7 +27,8 @@ inline OperationResult ToOperationResult(const engine::MutationResult& result) {
   return {.applied = result.applied,
           .integer = result.integer,
           .real = result.real,
-          .size = result.size};
+          .size = result.size,
+          .expires_at = ToTime(result.expires_at)};
 }
 Outcome ToOutcome(absl::Span<const engine::MutationResult> results);
 

@@ -7,6 +7,9 @@
 #ifndef VIGIL_WRITE_PROPOSAL_H_
 #define VIGIL_WRITE_PROPOSAL_H_
 
+#include <cstdint>
+#include <optional>
+
 #include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
@@ -23,6 +26,24 @@ struct Proposal {
   absl::Status verdict = {};  // of the body
   Ack ack = {};
   bool stale = false;  // it is known already that the body must run again
+};
+
+// The loop of the picture, without its waits.
+class ProposalLoop {
+ public:
+  // The batch to execute, which refers to `proposal`; or the error of the transaction.
+  absl::StatusOr<Command> BatchOf(absl::StatusOr<Proposal>& proposal,
+                                  absl::Duration left) const;
+  // The result of the transaction; nullopt: propose again.
+  std::optional<absl::StatusOr<Receipt>> After(
+      const Proposal& proposal, const absl::StatusOr<Outcome>& outcome);
+  int losses() const { return losses_; }
+
+ private:
+  absl::Status Late() const;
+
+  int losses_ = 0;
+  uint64_t reservation_ = 0;
 };
 
 // Calls `propose`, and `execute` with its batch, until the master accepts one. A

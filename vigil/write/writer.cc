@@ -1,5 +1,6 @@
 #include "vigil/write/writer.h"
 
+#include <algorithm>
 #include <functional>
 #include <vector>
 
@@ -30,6 +31,7 @@ absl::StatusOr<Written> Writer::Apply(const Command& command,
   if (command.kind == Command::Kind::kLease) return Lease(command);
   if (command.kind == Command::Kind::kFill) return Fill(command, mode);
   if (command.kind == Command::Kind::kCall) return Call(command, mode);
+  if (command.kind == Command::Kind::kTouch) return Touch(command);
   leases_.Revoke(command);
   PreparedCommand prepared(command, databases_, clock_);
   if (!prepared.status().ok()) return prepared.status();
@@ -176,13 +178,24 @@ absl::StatusOr<Written> Writer::Wait(const Command& command) {
                      ", and does not have this write of epoch ", receipt.epoch,
                      ": it is lost"));
   }
-  Written written{.ack = RequestAck(command.ack, *epoch, receipt.index),
+  // An invented receipt must not ask for a sync of every write that is yet to come.
+  const uint64_t known = std::min(receipt.index, engine_.last_index());
+  Written written{.ack = RequestAck(command.ack, *epoch, known),
                   .deadline = clock_.Mono() + command.timeout};
   written.ack.receipt.epoch = receipt.epoch;
+  written.ack.receipt.index = receipt.index;
   return written;
 }
 
-// The lease is the `size` of the result. The receipt is the end of the log: a
+Written Writer::Touch(const Command& command) {
+  ForEachKey(command, [&](const engine::KeyName& key) {
+    if (CheckDatabase(key.database, databases_).ok()) engine_.MarkUsed(key);
+  });
+  return {};
+}
+
+// The lease is the `size` of the result; `applied`: it was claimed for command.ttl.
+// The receipt is the end of the log: a
 // replica that has it sees the value of a fill that has just ended.
 absl::StatusOr<Written> Writer::Lease(const Command& command) {
   // Read before the epoch, so that it is never the gate of a later epoch.
@@ -191,6 +204,10 @@ absl::StatusOr<Written> Writer::Lease(const Command& command) {
   if (!epoch.ok()) return epoch.status();
   Written written;
   written.outcome.first.size = leases_.Acquire(command.operation, gate);
+  written.outcome.first.applied =
+      command.ttl > absl::ZeroDuration() &&
+      leases_.Claim(command.operation, written.outcome.first.size,
+                    clock_.Mono(), command.ttl);
   written.ack.epoch = *epoch;
   written.ack.receipt = {.epoch = epoch->number, .index = engine_.last_index()};
   return written;

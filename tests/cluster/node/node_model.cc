@@ -165,6 +165,12 @@ engine::Mutation NodeModel::Sayable(Mutation mutation, bool in_batch) const {
     case Kind::kExpire:
       if (in_batch) mutation.expire_if = {};
       [[fallthrough]];
+    case Kind::kDelete:
+      mutation.existence = {};
+      break;
+    case Kind::kIncrement:
+      mutation.expires_at = {};  // a ttl depends on the node's clock
+      [[fallthrough]];
     default:
       mutation.existence = {};
       mutation.version.reset();
@@ -178,6 +184,11 @@ engine::Mutation NodeModel::NextMutation(bool in_batch) {
   while (!in_batch && mutation.kind == Kind::kCheck)
     mutation = maker_.Next(now_ms_);
   return Sayable(mutation, in_batch);
+}
+
+std::optional<uint64_t> NodeModel::ConditionOf(const Mutation& mutation) const {
+  if (!mutation.version) return std::nullopt;
+  return VersionOf(*mutation.version);
 }
 
 WriteOptions NodeModel::HowToWrite(int database) {
@@ -195,10 +206,11 @@ absl::StatusOr<MutationResult> NodeModel::DoExpire(WriteCommands& to,
                                                    const WriteOptions& how,
                                                    Receipt& receipt) const {
   const ExpireOptions options{.when = static_cast<ExpireIf>(mutation.expire_if),
+                              .if_version = ConditionOf(mutation),
                               .ack = how.ack,
                               .timeout = how.timeout,
                               .database = how.database};
-  const bool persist = mutation.expires_at == WallTime{} &&
+  const bool persist = !mutation.version && mutation.expires_at == WallTime{} &&
                        mutation.expire_if == Mutation::ExpireIf::kAlways;
   const absl::Time at = ToTime(mutation.expires_at.ms);
   const auto result =
@@ -231,12 +243,11 @@ absl::StatusOr<MutationResult> NodeModel::Do(WriteCommands& to,
       SetOptions options{.expires_at = ToTime(mutation.expires_at.ms),
                          .keep_ttl = mutation.keep_expiry,
                          .when = ToWhen(mutation.existence),
-                         .if_version = std::nullopt,
+                         .if_version = ConditionOf(mutation),
                          .return_previous = mutation.want_previous,
                          .ack = how.ack,
                          .timeout = how.timeout,
                          .database = how.database};
-      if (mutation.version) options.if_version = VersionOf(*mutation.version);
       return take(to.Set(mutation.key, mutation.value, options),
                   [&](const SetResult& r) {
                     done.applied = r.applied;
@@ -247,13 +258,22 @@ absl::StatusOr<MutationResult> NodeModel::Do(WriteCommands& to,
                   });
     }
     case Kind::kDelete:
-      return take(to.Delete(mutation.key, how),
+      return take(to.Delete(mutation.key, {ConditionOf(mutation), how.ack,
+                                           how.timeout, how.database}),
                   [&](const DeleteResult& r) { done.applied = r.existed; });
     case Kind::kExpire:
       return DoExpire(to, mutation, how, receipt);
     case Kind::kIncrement:
-      return take(to.Increment(mutation.key, mutation.delta, how),
-                  [&](const IncrementResult& r) { done.integer = r.value; });
+      return take(to.Increment(mutation.key, mutation.delta,
+                               {.max = mutation.max,
+                                .ack = how.ack,
+                                .timeout = how.timeout,
+                                .database = how.database}),
+                  [&](const IncrementResult& r) {
+                    done.applied = r.applied;
+                    done.integer = r.value;
+                    done.expires_at = ToEntry("", 0, r.expires_at).expires_at;
+                  });
     case Kind::kIncrementFloat:
       return take(to.IncrementFloat(mutation.key, mutation.delta_float, how),
                   [&](const IncrementFloatResult& r) { done.real = r.value; });
@@ -304,6 +324,7 @@ void NodeModel::WriteOne(const Mutation& mutation) {
   Check(what + ": applied", actual->applied == result.applied);
   Check(what + ": the sum",
         actual->integer == result.integer && actual->real == result.real);
+  Check(what + ": the expiry", actual->expires_at == result.expires_at);
   Check(what + ": the size", actual->size == result.size);
   Check(
       what + ": the previous value",
@@ -322,23 +343,23 @@ void NodeModel::AddTo(Batch& batch, const Mutation& mutation) const {
       BatchSetOptions options{.expires_at = ToTime(mutation.expires_at.ms),
                               .keep_ttl = mutation.keep_expiry,
                               .when = ToWhen(mutation.existence),
-                              .if_version = std::nullopt};
-      if (mutation.version) options.if_version = VersionOf(*mutation.version);
+                              .if_version = ConditionOf(mutation)};
       batch.Set(mutation.key, mutation.value, options);
       return;
     }
     case Kind::kDelete:
-      batch.Delete(mutation.key);
+      batch.Delete(mutation.key, {ConditionOf(mutation)});
       return;
     case Kind::kExpire:
-      if (mutation.expires_at == WallTime{}) {
+      if (mutation.expires_at == WallTime{} && !mutation.version) {
         batch.Persist(mutation.key);
       } else {
-        batch.Expire(mutation.key, ToTime(mutation.expires_at.ms));
+        batch.Expire(mutation.key, ToTime(mutation.expires_at.ms),
+                     {ConditionOf(mutation)});
       }
       return;
     case Kind::kIncrement:
-      batch.Increment(mutation.key, mutation.delta);
+      batch.Increment(mutation.key, mutation.delta, {.max = mutation.max});
       return;
     case Kind::kIncrementFloat:
       batch.IncrementFloat(mutation.key, mutation.delta_float);
@@ -483,10 +504,12 @@ class NodeModel::Subject final : public engine::ModelTransaction::Subject {
     if (!written.ok()) return written.status();
     std::vector<MutationResult> results;
     for (const OperationResult& each : written->results) {
-      results.push_back({.applied = each.applied,
-                         .integer = each.integer,
-                         .real = each.real,
-                         .size = each.size});
+      results.push_back(
+          {.applied = each.applied,
+           .integer = each.integer,
+           .expires_at = ToEntry("", 0, each.expires_at).expires_at,
+           .real = each.real,
+           .size = each.size});
     }
     return results;
   }

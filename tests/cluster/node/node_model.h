@@ -83,6 +83,7 @@ class NodeModel {
                                                   const WriteOptions& how,
                                                   Receipt& receipt) const;
   void AddTo(Batch& batch, const Mutation& mutation) const;
+  std::optional<uint64_t> ConditionOf(const engine::Mutation& mutation) const;
   WriteOptions HowToWrite(int database);
 
   // Records the index that the node gave to the model's last record. Does

@@ -89,7 +89,8 @@ std::string CompareResult(const MutationResult& actual,
   const auto text = [](const MutationResult& result) {
     return absl::StrCat("applied ", result.applied, ", index ", result.index,
                         ", integer ", result.integer, ", real ", result.real,
-                        ", size ", result.size);
+                        ", size ", result.size, ", expiry ",
+                        result.expires_at.ms);
   };
   if (text(actual) != text(expected))
     return absl::StrCat(text(actual), "; expected ", text(expected));

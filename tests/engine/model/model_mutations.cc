@@ -101,6 +101,7 @@ Mutation MutationMaker::Next(int64_t now_ms) {
       static_cast<Mutation::ExpireIf>(OneIn(2) ? 0 : random_.Uniform(5));
   mutation.delta = OneIn(6) ? static_cast<int64_t>(random_.Next())
                             : static_cast<int64_t>(random_.Uniform(9)) - 4;
+  if (mutation.keep_expiry) mutation.max = 2;  // one in four
   mutation.delta_float =
       OneIn(8) ? 1e308 : (static_cast<double>(random_.Uniform(99)) - 44) / 10;
   mutation.offset =

@@ -162,7 +162,11 @@ StatusCode ModelStore::DoValue(const Mutation& mutation, ModelEntry& entry,
       if (!number) return StatusCode::kInvalidArgument;
       const absl::int128 sum = absl::int128(*number) + mutation.delta;
       if (sum > INT64_MAX || sum < INT64_MIN) return StatusCode::kOutOfRange;
-      result.integer = static_cast<int64_t>(sum);
+      result.applied = sum <= mutation.max;
+      if (result.applied && !exists) entry.expires_ms = mutation.expires_at.ms;
+      result.expires_at = {entry.expires_ms};
+      result.integer = result.applied ? static_cast<int64_t>(sum) : *number;
+      if (!result.applied) return StatusCode::kAborted;
       entry.value = absl::StrCat(result.integer);
       break;
     }

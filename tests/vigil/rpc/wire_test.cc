@@ -55,7 +55,7 @@ struct EveryField {
       return static_cast<T>(1);
     else if constexpr (std::is_arithmetic_v<T>)
       return static_cast<T>(number);
-    else if constexpr (std::is_same_v<T, absl::Duration>)
+    else if constexpr (std::is_base_of_v<absl::Duration, T>)
       return absl::Milliseconds(1001) * number;
     else if constexpr (std::is_same_v<T, absl::Time>)
       return absl::FromUnixMillis(1001 * number);

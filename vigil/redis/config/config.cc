@@ -18,13 +18,13 @@ using Words = std::vector<std::string>;
 
 // Each kind of option has a Parse, of text that its directive has accepted, and a
 // Format. These say how to read an option whose type does not.
-template <typename Duration>
+template <typename Time>
 struct Timed {
-  Duration& time;  // infinite is -1
+  Time& time;  // infinite is -1
   absl::Duration unit;
 };
-template <typename Duration>
-Timed<Duration> In(absl::Duration unit, Duration& time) {
+template <typename Time>
+Timed<Time> In(absl::Duration unit, Time& time) {
   return {time, unit};
 }
 template <typename Int>
@@ -67,11 +67,12 @@ void Parse(const std::string& text, Words& to) {
 }
 std::string Format(const Words& words) { return absl::StrJoin(words, " "); }
 
-template <typename Duration>
-void Parse(const std::string& text, Timed<Duration> to) {
+template <typename Time>
+void Parse(const std::string& text, Timed<Time> to) {
   to.time = text == "-1" ? absl::InfiniteDuration() : NumberIn(text) * to.unit;
 }
-std::string Format(Timed<absl::Duration> from) {
+template <typename Time>
+std::string Format(Timed<Time> from) {
   if (from.time == absl::InfiniteDuration()) return "-1";
   return absl::StrCat(absl::Ceil(from.time, from.unit) / from.unit);
 }

@@ -93,7 +93,8 @@ const Command* CommandTable::Resolve(Arguments arguments,
                                      std::string& error) const {
   const Command* command = Find(arguments[0]);
   if (command == nullptr || command->is_subcommand()) {
-    error = UnknownCommand(arguments);
+    error =
+        refusal_.empty() ? UnknownCommand(arguments) : std::string(refusal_);
     return nullptr;
   }
   if (!command->subcommands.empty() && arguments.size() > 1) {

@@ -109,6 +109,8 @@ class CommandTable {
   // Commands of Redis that are not here. Their error ends with `why`. `names` are
   // separated by spaces. Both are literals.
   void AddMissing(std::string_view names, std::string_view why);
+  // For a table that stays empty: the reply to every command; a literal.
+  void RefuseAll(std::string_view error) { refusal_ = error; }
 
   // By its full name in any case; null if there is none.
   const Command* Find(std::string_view name) const;
@@ -127,6 +129,7 @@ class CommandTable {
   std::deque<Command> commands_;
   absl::flat_hash_map<std::string_view, Command*> by_name_;
   absl::flat_hash_map<std::string_view, std::string_view> missing_;
+  std::string_view refusal_;
 };
 
 }  // namespace vigil::redis

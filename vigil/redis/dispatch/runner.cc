@@ -62,9 +62,9 @@ TransactOptions OptionsFor(const Plan& plan, const Service& service) {
   if (!options.all_keys) return options;
   // A script that its time limit ends is no reason for a failover. To end it, and
   // to free its memory, takes a moment.
-  options.busy_after =
-      std::max(options.busy_after,
-               service.options()->script_time_limit + absl::Seconds(1));
+  options.busy_after = std::max<absl::Duration>(
+      options.busy_after,
+      service.options()->script_time_limit + absl::Seconds(1));
   return options;
 }
 

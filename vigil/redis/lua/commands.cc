@@ -106,7 +106,7 @@ class TransactionHost final : public lua::Host {
 lua::Limits LimitsOf(const Call& call) {
   const auto options = call.service().options();
   return {.time = options->script_time_limit == absl::ZeroDuration()
-                      ? absl::InfiniteDuration()
+                      ? Duration(absl::InfiniteDuration())
                       : options->script_time_limit,
           .memory_bytes = options->script_bytes_max};
 }

@@ -9,6 +9,7 @@
 #include <list>
 #include <optional>
 #include <string>
+#include <tuple>
 #include <utility>
 #include <vector>
 
@@ -138,6 +139,8 @@ class AsioServer {
 
   int port() const { return port_; }
   int tls_port() const { return tls_port_; }
+  const Service& service() const { return *service_; }
+  const auto& sockets() const { return sockets_; }
 
  private:
   struct Listener {
@@ -219,17 +222,40 @@ class AsioServer {
 class ForkSafeServer final : public RedisServer {
  public:
   explicit ForkSafeServer(std::unique_ptr<AsioServer> server)
-      : server_(server.release()) {}
+      : port_(server->port()),
+        tls_port_(server->tls_port()),
+        server_(std::move(server)) {
+    if (Node* const node = server_->service().node())
+      on_close_ = node->OnClose([this] { LeaveNode(); });
+  }
   ~ForkSafeServer() override {
-    if (getpid() == process_) delete server_;
+    if (getpid() == process_) return;
+    std::ignore = server_.release();
   }
 
-  int port() const override { return server_->port(); }
-  int tls_port() const override { return server_->tls_port(); }
+  int port() const override { return port_; }
+  int tls_port() const override { return tls_port_; }
 
  private:
-  AsioServer* const server_;
+  // Sessions refer to the node in many ways. So they all end, and a server without a node
+  // takes the sockets over. If that fails, they are closed.
+  void LeaveNode() {
+    RedisServerOptions options = *server_->service().options();
+    options.threads = 1;
+    options.ack = Ack::kMemory;
+    const auto sockets = server_->sockets();
+    server_.reset();
+    auto service = std::make_unique<Service>(nullptr, options);
+    service->commands().RefuseAll("ERR the node of this port is closed");
+    auto refusing = std::make_unique<AsioServer>(std::move(service), sockets);
+    if (refusing->Open(options).ok()) server_ = std::move(refusing);
+  }
+
+  const int port_;
+  const int tls_port_;
   const pid_t process_ = getpid();
+  std::unique_ptr<AsioServer> server_;
+  Subscription on_close_;  // last: its end waits for LeaveNode()
 };
 
 }  // namespace

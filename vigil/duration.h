@@ -1,0 +1,42 @@
+// Duration: an absl::Duration that can also be given as a std::chrono duration.
+//
+//   node->Set("k", "v", {.ttl = 30s, .timeout = absl::Seconds(1)});
+//
+// Options and arguments have this type; results are plain absl::Duration.
+#ifndef VIGIL_DURATION_H_
+#define VIGIL_DURATION_H_
+
+#include <chrono>
+#include <cstdint>
+
+#include "absl/time/time.h"
+
+#pragma GCC visibility push(default)
+namespace vigil {
+
+class Duration : public absl::Duration {
+ public:
+  constexpr Duration() = default;
+  constexpr Duration(absl::Duration from) : absl::Duration(from) {}  // NOLINT
+  // The max() of each std::chrono type is infinite.
+  template <typename Rep, typename Period>
+  constexpr Duration(std::chrono::duration<Rep, Period> from) {  // NOLINT
+    if (from == from.max()) {
+      *this = absl::InfiniteDuration();
+    } else if constexpr (requires { absl::FromChrono(from); }) {
+      *this = absl::FromChrono(from);
+    } else {
+      *this = absl::Seconds(from.count()) * Period::num / Period::den;
+    }
+  }
+
+  // Abseil's own operator would take this divisor for a number.
+  friend int64_t operator/(absl::Duration a, Duration b) {
+    return a / absl::Duration(b);
+  }
+};
+
+}  // namespace vigil
+#pragma GCC visibility pop
+
+#endif  // VIGIL_DURATION_H_
