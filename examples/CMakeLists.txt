@@ -4,4 +4,15 @@ foreach(name IN ITEMS hello cache counter change_stream leaderboard job_queue)
   target_link_libraries(${name} PRIVATE vigil::vigil vigil_warnings)
 endforeach()
 
+# Debian's asio has coroutines with g++, but not with every clang.
+find_path(VIGIL_ASIO_INCLUDE asio.hpp)
+if(VIGIL_ASIO_INCLUDE AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
+  add_executable(coroutines coroutines.cc)
+  target_include_directories(coroutines SYSTEM PRIVATE ${VIGIL_ASIO_INCLUDE})
+  target_link_libraries(coroutines PRIVATE vigil::vigil vigil_warnings)
+  if(TARGET install_tests)
+    add_dependencies(install_tests coroutines)
+  endif()
+endif()
+
 add_subdirectory(three_node_demo demo)

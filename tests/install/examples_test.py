@@ -22,6 +22,11 @@ class Examples(programs.ProgramTest):
     def test_hello(self):
         self.assertEqual(self.output_of("hello"), "hello, world\n")
 
+    def test_coroutines(self):
+        if not (EXAMPLES / "coroutines").exists():
+            self.skipTest("it needs asio and g++")
+        self.assertEqual(self.output_of("coroutines"), "welcome\nwelcome\ntoo many visits\n")
+
     def test_cache_evicts_and_mostly_hits(self):
         hits, misses, evicted = map(int, re.findall(r"\d+", self.output_of("cache")))
         self.assertGreater(hits, misses)
