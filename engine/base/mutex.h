@@ -6,7 +6,6 @@
 #define VIGIL_ENGINE_BASE_MUTEX_H_
 
 #include <algorithm>
-#include <atomic>
 #include <chrono>
 #include <condition_variable>
 #include <mutex>
@@ -16,6 +15,27 @@
 
 namespace vigil {
 
+// Tries to lock `mu` for a short while. Most locks here are held for one lookup, some
+// for a few microseconds: less than it costs to sleep and be woken.
+inline bool SpinToLock(std::mutex& mu) {
+  // By the clock: a pause takes 3 cycles on one processor, 140 on another.
+  constexpr std::chrono::microseconds kSpin{50};
+  constexpr int kPausesMax = 512;  // between two tries
+  const auto end = std::chrono::steady_clock::now() + kSpin;
+  for (int pauses = 1; std::chrono::steady_clock::now() < end;
+       pauses = std::min(2 * pauses, kPausesMax)) {
+    for (int i = 0; i < pauses; ++i) {
+#if defined(__x86_64__) || defined(__i386__)
+      __builtin_ia32_pause();
+#elif defined(__aarch64__)
+      asm volatile("isb");
+#endif
+    }
+    if (mu.try_lock()) return true;
+  }
+  return false;
+}
+
 class ABSL_LOCKABLE Mutex {
  public:
   Mutex() = default;
@@ -23,67 +43,24 @@ class ABSL_LOCKABLE Mutex {
   Mutex& operator=(const Mutex&) = delete;
 
   void Lock() ABSL_EXCLUSIVE_LOCK_FUNCTION() {
-    Lock([] {});
-  }
-  // Calls on_wait() first if another thread holds the lock.
-  template <typename OnWait>
-  void Lock(OnWait on_wait) ABSL_EXCLUSIVE_LOCK_FUNCTION() {
-    if (mu_.try_lock()) return;
-    on_wait();
-    LockTaken();
+    if (!mu_.try_lock() && !SpinToLock(mu_)) mu_.lock();
   }
   // Returns false if the mutex is locked.
   bool TryLock() ABSL_EXCLUSIVE_TRYLOCK_FUNCTION(true) {
     return mu_.try_lock();
   }
-  // Whether a thread is waiting for the mutex right now.
-  bool Contended() const { return waiting_ > 0; }
   void Unlock() ABSL_UNLOCK_FUNCTION() { mu_.unlock(); }
 
  private:
   friend class CondVar;
 
-  // Most locks here are held for one lookup, some for a few microseconds: less
-  // than it costs to sleep and be woken. So a thread first tries again for
-  // a while.
-  void LockTaken() {
-    ++waiting_;
-    LockWaiting();
-    --waiting_;
-  }
-  void LockWaiting() {
-    // By the clock: a pause takes 3 cycles on one processor, 140 on another.
-    const auto end = std::chrono::steady_clock::now() + kSpin;
-    for (int pauses = 1; std::chrono::steady_clock::now() < end;
-         pauses = std::min(2 * pauses, kPausesMax)) {
-      for (int i = 0; i < pauses; ++i) Pause();
-      if (mu_.try_lock()) return;
-    }
-    mu_.lock();
-  }
-  static constexpr std::chrono::microseconds kSpin{50};
-  static constexpr int kPausesMax = 512;  // between two tries
-  static void Pause() {
-#if defined(__x86_64__) || defined(__i386__)
-    __builtin_ia32_pause();
-#elif defined(__aarch64__)
-    asm volatile("isb");
-#endif
-  }
-
   std::mutex mu_;
-  std::atomic<int> waiting_{0};
 };
 
 class ABSL_SCOPED_LOCKABLE MutexLock {
  public:
   explicit MutexLock(Mutex& mu) ABSL_EXCLUSIVE_LOCK_FUNCTION(mu) : mu_(mu) {
     mu_.Lock();
-  }
-  template <typename OnWait>
-  MutexLock(Mutex& mu, OnWait on_wait) ABSL_EXCLUSIVE_LOCK_FUNCTION(mu)
-      : mu_(mu) {
-    mu_.Lock(on_wait);
   }
   ~MutexLock() ABSL_UNLOCK_FUNCTION() { mu_.Unlock(); }
   MutexLock(const MutexLock&) = delete;

@@ -26,6 +26,7 @@
 
 #include "absl/status/status.h"
 #include "absl/types/span.h"
+#include "engine/base/fair_mutex.h"
 #include "engine/base/mutex.h"
 #include "engine/keyspace/database_map.h"
 #include "engine/keyspace/shard.h"
@@ -240,14 +241,14 @@ class DataSet {
       used += static_cast<int64_t>(shard_set[i].bytes().used());
       flushed += static_cast<int64_t>(shard_set[i].flushed_cells());
       orphans_ += std::ssize(shard_set[i].orphans());
-      MutexLock lock(next.shards[i].mu);
+      FairLock lock(next.shards[i].mu);
       next.shards[i].shard.emplace(std::move(shard_set[i]));
     }
     present_ = &next;
     for (size_t i = 0; i < shards_; ++i) {
       std::optional<Shard> freed;  // destroyed after the lock is released
       GuardedShard& guarded = old.shards[i];
-      MutexLock lock(guarded.mu);
+      FairLock lock(guarded.mu);
       if (!guarded.shard.has_value()) continue;
       used -= static_cast<int64_t>(guarded.shard->bytes().used());
       flushed -= static_cast<int64_t>(guarded.shard->flushed_cells());
@@ -270,7 +271,7 @@ class DataSet {
  private:
   // Each shard has its own cache line: neighbours would slow each other down.
   struct alignas(64) GuardedShard {
-    Mutex mu;
+    FairMutex mu;
     // None: retired.
     std::optional<Shard> shard ABSL_GUARDED_BY(mu);
   };
@@ -344,7 +345,7 @@ class DataSet {
     for (;;) {
       GuardedShard& guarded =
           present_.load(std::memory_order_acquire)->shards[number];
-      MutexLock lock(guarded.mu);
+      FairLock lock(guarded.mu);
       if (!guarded.shard.has_value()) continue;
       return use(*guarded.shard);
     }
@@ -358,7 +359,7 @@ class DataSet {
       const uint8_t physical = array.map.Get(database);
       const uint64_t hash = Hash(physical, key);
       GuardedShard& guarded = array.shards[ShardOf(hash, shards_)];
-      MutexLock lock(guarded.mu, on_wait);
+      FairLock lock(guarded.mu, on_wait);
       if (!guarded.shard.has_value() || array.map.Get(database) != physical)
         continue;
       return use(*guarded.shard, Location{physical, hash});

@@ -55,7 +55,7 @@ PURE_EDGES = ["replication/auth/openssl_hmac"]
 NOT_IN_A_CORE = [
     ("thread or lock", r"\bstd::(thread|jthread|this_thread|async|future|promise|latch"
      r"|barrier|counting_semaphore|binary_semaphore|\w*mutex|\w*_lock|lock_guard"
-     r"|condition_variable\w*)\b|\b(Mutex|MutexLock|CondVar|Thread)\b"),
+     r"|condition_variable\w*)\b|\b(Mutex|MutexLock|FairMutex|CondVar|Thread)\b"),
     ("clock", r"\bstd::chrono\b|\babsl::(Now|GetCurrentTimeNanos)\b|\bSystemClock\b"
      r"|\bClock\s*[&*]|\b(gettimeofday|clock_gettime)\b"
      r"|(?<![\w.>])time\s*\(\s*(nullptr|NULL|0|&)"),
@@ -73,7 +73,8 @@ NOT_INCLUDED_BY_A_CORE = re.compile(
 
 # (what, how the paths begin that may have it, pattern)
 NOT_IN_THE_LIBRARY = [
-    ("a lock without thread-safety analysis (use vigil::Mutex)", ("engine/base/mutex.",),
+    ("a lock without thread-safety analysis (use vigil::Mutex)",
+     ("engine/base/mutex.", "engine/base/fair_mutex."),
      r"\bstd::(\w*mutex|lock_guard|\w*_lock|condition_variable\w*)\b"
      r"|\babsl::(Mutex|CondVar|\w*MutexLock)\b"),
     ("a thread without a name (use vigil::Thread)", ("engine/base/thread.",),
