@@ -253,7 +253,8 @@ struct WritePath::Write {
 };
 
 template <typename At>
-absl::StatusOr<bool> WritePath::TryCommit(Transaction& transaction, At at,
+absl::StatusOr<bool> WritePath::TryCommit(Transaction& transaction,
+                                          const LockPlan& locks, At at,
                                           Write& write) {
   DedupEntry* const dedup = write.dedup;
   Batch& batch = transaction.batch();
@@ -306,7 +307,7 @@ absl::StatusOr<bool> WritePath::TryCommit(Transaction& transaction, At at,
     write.index = record.index =
         log_.Append(record, dedup == nullptr ? write.scope.gate : dedup->gate);
     if (record.index == 0) return GateClosedError();
-    data_.ApplyHeld(record, at);
+    data_.ApplyHeld(record, locks.shards(), at);
   }
   if (write.changed) batch.SetIndex(write.index);
   write.results = std::move(batch.results());
@@ -343,7 +344,7 @@ absl::StatusOr<bool> WritePath::TryTransaction(Write& write) {
     if (scope.mode != TransactionScope::Mode::kWrite) return true;
     // The gate may still be open although the group has another master.
     if (write.verdict.ok() && run.revoked()) return RevokedError();
-    return TryCommit(transaction, at, write);
+    return TryCommit(transaction, locks, at, write);
   });
 }
 

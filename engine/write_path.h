@@ -43,6 +43,7 @@
 namespace vigil::engine {
 
 class DataSet;
+class LockPlan;
 class Log;
 class MemoryLimit;
 class Reclaimer;
@@ -140,7 +141,8 @@ class WritePath {
   // then says what was lacking.
   absl::StatusOr<bool> TryTransaction(Write& write);
   template <typename At>
-  absl::StatusOr<bool> TryCommit(Transaction& transaction, At at, Write& write);
+  absl::StatusOr<bool> TryCommit(Transaction& transaction,
+                                 const LockPlan& locks, At at, Write& write);
 
   const MutationLimits limits_;
   DataSet& data_;

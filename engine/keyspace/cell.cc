@@ -42,12 +42,16 @@ Cell* Cell::Make(void* memory, const Content& content) {
 void Cell::Replace(const Content& content) {
   SetVersion(database(), content.version);
   char* const sizes = reinterpret_cast<char*>(this) + kHeadBytes;
+  wide() ? Store<4>(content.value_bytes(), sizes + 4)
+         : Store<2>(content.value_bytes(), sizes + 1);
   if (expires())
     Store<8>(static_cast<uint64_t>(content.expires_at.ms),
              sizes + SizesBytes());
   // The value may be this cell's own: for a patch, or if only the expiry changes.
   if (!content.value.empty() && content.value.data() != value().data())
     std::memmove(mutable_value(), content.value.data(), content.value.size());
+  if (content.zeros != 0)
+    std::memset(mutable_value() + content.value.size(), 0, content.zeros);
 }
 
 }  // namespace vigil::engine

@@ -62,12 +62,14 @@ class Cell {
   // number of bytes and the same layout. The caller knows that the key is the
   // same.
   bool Fits(const Content& content) const {
-    return bytes() == BytesFor(content) && wide() == IsWide(content) &&
-           type() == content.type &&
+    return bytes() == BytesFor(content) && HasLayoutOf(content);
+  }
+  bool HasLayoutOf(const Content& content) const {
+    return wide() == IsWide(content) && type() == content.type &&
            expires() == (content.expires_at != WallTime{});
   }
-  // These three REQUIRE that no reader shares the cell. This one also: Fits(content),
-  // and that has no `zeros`.
+  // These three REQUIRE that no reader shares the cell. This one also:
+  // HasLayoutOf(content), and the cell's memory has room for that.
   void Replace(const Content& content);
   char* mutable_value() { return const_cast<char*>(value().data()); }
   void SetVersion(uint8_t database, uint64_t version) {

@@ -44,7 +44,8 @@ bool DataSet::Apply(const RecordView& record) {
   return WriteMany(shards, [&](auto at) { return ApplyLocked(record, at); });
 }
 
-void DataSet::ApplyHeld(const RecordView& record, At at) {
+void DataSet::ApplyHeld(const RecordView& record, absl::Span<const size_t> held,
+                        At at) {
   if (record.type != RecordType::kBatch) {
     const uint64_t hash = Hash(record.database, record.key);
     Shard& shard = at(ShardOf(hash, shards_));
@@ -52,8 +53,9 @@ void DataSet::ApplyHeld(const RecordView& record, At at) {
     shard.Apply(hash, record);
     return;
   }
-  const std::vector<size_t> shards = ShardsOf(record);
-  const Written after(*this, [&] { return SumsOf(at, shards); });
+  std::vector<size_t> changed;
+  if (held.size() > 1) held = changed = ShardsOf(record);
+  const Written after(*this, [&] { return SumsOf(at, held); });
   ApplyLocked(record, at);
 }
 

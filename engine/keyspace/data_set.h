@@ -177,16 +177,18 @@ class DataSet {
   // WriteMany over at least ShardsOf(record).
   template <typename At>
   bool ApplyLocked(const RecordView& record, At at) {
-    const bool found_bases = ApplyTo(record, seed_, shards_, at);
+    bool found_bases = true;
     ForEachEffect(record, [&](const RecordView& effect) {
+      found_bases &= ApplyTo(effect, seed_, shards_, at);
       if (effect.database == kOwnDatabase && effect.key == kMapKey)
         at.SetMap(effect.value);
     });
     return found_bases;
   }
-  // Likewise, but `at` is that of a ReadMany: for a transaction, which locks more
-  // shards than it changes.
-  void ApplyHeld(const RecordView& record, At at);
+  // Likewise, but `at` is that of a ReadMany of `held`: for a transaction, which may lock
+  // many more shards than it changes.
+  void ApplyHeld(const RecordView& record, absl::Span<const size_t> held,
+                 At at);
   // The shards that the record concerns, in ascending order.
   std::vector<size_t> ShardsOf(const RecordView& record) const;
 

@@ -24,6 +24,18 @@ Cell::Content ContentOf(const RecordView& effect) {
           .type = effect.value_type};
 }
 
+bool MayOverwriteInPlace(const Cell& cell, const Cell::Content& content) {
+  if (!cell.Fits(content)) {
+    // A slot has room for all sizes of its class.
+    return IsInSlab(cell) && cell.HasLayoutOf(content) &&
+           CellSizes::ClassOf(Cell::BytesFor(content)) ==
+               CellSizes::ClassOf(cell.bytes());
+  }
+  // Another large value is not copied here: it has a draft, made without the lock.
+  return !IsLarge(cell) ||
+         (content.value.data() == cell.value().data() && !IsPinned(cell));
+}
+
 }  // namespace
 
 Shard::Shard(const ShardOptions& options, PageSource& pool)
@@ -145,8 +157,7 @@ Cell* Shard::ApplyPatch(uint64_t hash, const RecordView& effect, Cell* found) {
   }
   newest_ = std::max(newest_, effect.index);
   Cell::Content content = ContentOf(effect);
-  // Count() reads a head, so that must be complete when it is stored.
-  if (content.type != ValueType::kString || patch.has_splices()) {
+  if (patch.shrinks()) {
     std::string value;
     value.reserve(cell->value().size() + patch.edits().size());
     patch.ApplyTo(value.append(cell->value()));
@@ -156,7 +167,10 @@ Cell* Shard::ApplyPatch(uint64_t hash, const RecordView& effect, Cell* found) {
   content.value = cell->value();
   content.zeros = patch.SizeAfter(content.value.size()) - content.value.size();
   Cell* const patched = Overwrite(hash, *cell, content, /*draft=*/nullptr);
-  patch.WriteTo(patched->mutable_value());
+  // Those of a head depend on its value.
+  evictable_bytes_ -= EvictableBytes(*patched);
+  patch.WriteTo(patched->mutable_value(), content.value.size());
+  evictable_bytes_ += EvictableBytes(*patched);
   return patched;
 }
 
@@ -206,10 +220,7 @@ Cell* Shard::Overwrite(uint64_t hash, Cell& cell, const Cell::Content& content,
                        CellDraft* draft) {
   Count(cell, false);
   Cell* fresh = &cell;
-  // Another large value is not copied here: it has a draft, made without the lock.
-  if ((!IsLarge(cell) ||
-       (content.value.data() == cell.value().data() && !IsPinned(cell))) &&
-      cell.Fits(content)) {
+  if (MayOverwriteInPlace(cell, content)) {
     cell.Replace(content);
     if (cell.expires()) table_.Replace(hash, &cell, &cell);
   } else {

@@ -29,12 +29,11 @@ bool TakeEdit(std::string_view& in, Patch::Edit& edit) {
   return true;
 }
 
-void AppendEdit(const Patch::Edit& edit, std::string& encoded) {
-  if (edit.bytes.empty() && !edit.removed) return;
-  AppendVarint(edit.offset, encoded);
-  AppendVarint(2 * edit.bytes.size() + edit.removed.has_value(), encoded);
-  if (edit.removed) AppendVarint(*edit.removed, encoded);
-  encoded.append(edit.bytes);
+// The bytes that follow `edit` in a value of `size` bytes, and stay.
+size_t BytesBehind(const Patch::Edit& edit, size_t size) {
+  size -= std::min<size_t>(size, edit.offset);
+  return size -
+         std::min<size_t>(size, edit.removed.value_or(edit.bytes.size()));
 }
 
 // Compilers compare so many bytes without a call.
@@ -53,6 +52,14 @@ size_t CommonSuffix(std::string_view a, std::string_view b) {
 }
 
 }  // namespace
+
+void Patch::AppendEdit(const Edit& edit, std::string& encoded) {
+  if (edit.bytes.empty() && !edit.removed) return;
+  AppendVarint(edit.offset, encoded);
+  AppendVarint(2 * edit.bytes.size() + edit.removed.has_value(), encoded);
+  if (edit.removed) AppendVarint(*edit.removed, encoded);
+  encoded.append(edit.bytes);
+}
 
 std::string Patch::Encode(uint64_t base, const Edit& edit) {
   std::string encoded;
@@ -104,23 +111,26 @@ void Patch::ForEachEdit(absl::FunctionRef<void(const Edit&)> visit) const {
 
 size_t Patch::SizeAfter(size_t size) const {
   ForEachEdit([&](const Edit& edit) {
-    size = std::max<size_t>(size, edit.offset);
-    size -= std::min<size_t>(edit.removed.value_or(edit.bytes.size()),
-                             size - edit.offset);
-    size += edit.bytes.size();
+    size = edit.offset + edit.bytes.size() + BytesBehind(edit, size);
   });
   return size;
 }
 
-bool Patch::has_splices() const {
+bool Patch::shrinks() const {
   bool any = false;
-  ForEachEdit([&](const Edit& edit) { any |= edit.removed.has_value(); });
+  ForEachEdit(
+      [&](const Edit& edit) { any |= edit.removed > edit.bytes.size(); });
   return any;
 }
 
-void Patch::WriteTo(char* value) const {
-  ForEachEdit([value](const Edit& edit) {
+void Patch::WriteTo(char* value, size_t size) const {
+  ForEachEdit([&](const Edit& edit) {
+    const size_t behind = BytesBehind(edit, size);
+    const size_t end = edit.offset + edit.bytes.size();
+    if (end + behind != size)
+      std::memmove(value + end, value + size - behind, behind);
     std::ranges::copy(edit.bytes, value + edit.offset);
+    size = end + behind;
   });
 }
 

@@ -34,6 +34,7 @@ class Patch {
   };
 
   static std::string Encode(uint64_t base, const Edit& edit);
+  static void AppendEdit(const Edit& edit, std::string& encoded);
   // Appends the edits that turn `from` into `to`. They are short if some numbers have
   // changed in place, and behind them something was inserted or removed.
   static void AppendDifference(std::string_view from, std::string_view to,
@@ -55,9 +56,11 @@ class Patch {
 
   // The size of a value of `size` bytes after the patch.
   size_t SizeAfter(size_t size) const;
-  bool has_splices() const;
-  // REQUIRES: no splices; `value` has been filled up with zero bytes to SizeAfter().
-  void WriteTo(char* value) const;
+  // Whether any edit removes more bytes than it brings.
+  bool shrinks() const;
+  // Edits a value of `size` bytes in place.
+  // REQUIRES: !shrinks(); `value` has been filled up with zero bytes to SizeAfter().
+  void WriteTo(char* value, size_t size) const;
   void ApplyTo(std::string& value) const;
 
  private:

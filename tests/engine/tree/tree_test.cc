@@ -154,6 +154,12 @@ TEST_P(TreeTest, TheDifferenceOfTwoPagesTurnsOneIntoTheOther) {
     Patch::AppendDifference(page, next, patch);
     ASSERT_TRUE(Patch::IsValid(patch));
     ASSERT_EQ(Patch(patch).SizeAfter(page.size()), next.size());
+    if (!Patch(patch).shrinks()) {
+      std::string in_place = page;
+      in_place.resize(next.size());
+      Patch(patch).WriteTo(in_place.data(), page.size());
+      ASSERT_EQ(in_place, next);
+    }
     Patch(patch).ApplyTo(page);
     ASSERT_EQ(page, next);
   }
