@@ -109,7 +109,7 @@ inline Entry CopyOf(const Cell& cell) {
 
 // Of the head of a collection that has pages; otherwise 0.
 inline uint64_t CollectionIdOf(const Cell& cell) {
-  return cell.type() == ValueType::kString ? 0 : Head::Decode(cell.value()).id;
+  return cell.type() == ValueType::kString ? 0 : Head::DecodeId(cell.value());
 }
 inline uint64_t PageBytesOf(const Cell& cell) {
   return cell.type() == ValueType::kString

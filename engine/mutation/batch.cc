@@ -113,7 +113,10 @@ absl::Status Batch::Add(const Mutation& mutation, Lookup lookup, WallTime now,
   const ValueType type = stays ? present.type : ValueType::kString;
 
   if (*effect.type == RecordType::kPatch) {
-    PutPatch(mutation, present, effect);
+    PutPatch(
+        mutation.database, mutation.key,
+        {.value = present.value, .expires_at = effect.expires_at, .type = type},
+        std::move(effect.built));
   } else {
     // First, because the value may be that of another change, which an orphan moves.
     Change change{.database = mutation.database,
@@ -135,11 +138,8 @@ absl::Status Batch::Add(const Mutation& mutation, Lookup lookup, WallTime now,
 void Batch::Edit(uint8_t database, std::string_view key,
                  const KeyState& present, std::string patch,
                  const MutationLimits& limits) {
-  if (present.value.size() > std::max(limits.patch_above_bytes, patch.size())) {
-    Effect effect{.built = std::move(patch), .expires_at = present.expires_at};
-    effect.value = effect.built;
-    return PutPatch({.database = database, .key = key}, present, effect);
-  }
+  if (present.value.size() > std::max(limits.patch_above_bytes, patch.size()))
+    return PutPatch(database, key, present, std::move(patch));
   Change change{.database = database,
                 .key = std::string(key),
                 .exists = true,
@@ -176,7 +176,7 @@ absl::Status Batch::Rename(const Mutation& mutation, Lookup lookup,
 
 // --- Collections
 
-void Batch::Rewrite(Change change, const KeyState& present) {
+void Batch::Rewrite(Change&& change, const KeyState& present) {
   tree_growth_ += std::ssize(change.value) - std::ssize(present.value);
   Change* const earlier = FindToChange(change.database, change.key);
   if (present.exists && change.exists &&
@@ -187,6 +187,13 @@ void Batch::Rewrite(Change change, const KeyState& present) {
     if (change.patch.size() >= change.value.size()) change.patch.clear();
   }
   Put(std::move(change));
+}
+
+void Batch::PatchPage(uint8_t database, std::string_view key,
+                      std::string_view present, std::string patch) {
+  tree_growth_ += static_cast<int64_t>(Patch(patch).SizeAfter(present.size()) -
+                                       present.size());
+  PutPatch(database, key, {.value = present}, std::move(patch));
 }
 
 void Batch::Delete(uint8_t database, std::string_view key,
@@ -258,7 +265,7 @@ void Batch::Count(const Change& change, bool comes) {
   if (patched) patched_bytes_ += one * change.size();
 }
 
-void Batch::Put(Change change) {
+void Batch::Put(Change&& change) {
   Count(change, true);
   copied_bytes_ += change.size();
   if (Change* const earlier = FindToChange(change.database, change.key)) {
@@ -272,32 +279,32 @@ void Batch::Put(Change change) {
   IndexChanges();
 }
 
-void Batch::PutPatch(const Mutation& mutation, const KeyState& present,
-                     Effect& effect) {
-  const Patch patch(effect.value);
-  Change* const earlier = FindToChange(mutation.database, mutation.key);
+void Batch::PutPatch(uint8_t database, std::string_view key,
+                     const KeyState& present, std::string encoded) {
+  const Patch patch(encoded);
+  Change* const earlier = FindToChange(database, key);
   if (earlier != nullptr) {  // `present` is its value
     Count(*earlier, false);
     const size_t size = earlier->value.size();
     patch.ApplyTo(earlier->value);
     copied_bytes_ += earlier->value.size() - size + patch.edits().size();
-    earlier->expires_at = effect.expires_at;
+    earlier->expires_at = present.expires_at;
     if (!earlier->patch.empty()) earlier->patch += patch.edits();
     if (earlier->patch.size() >= earlier->value.size())
       std::string().swap(earlier->patch);
     return Count(*earlier, true);
   }
-  Change change{.database = mutation.database,
-                .key = std::string(mutation.key),
+  Change change{.database = database,
+                .key = std::string(key),
                 .exists = true,
-                .expires_at = effect.expires_at,
+                .expires_at = present.expires_at,
                 .type = present.type};
-  if (present.version == kVersionNotKnownYet) {
+  if (patch.base() == kVersionNotKnownYet) {
     // The batch below this one has made that value: no node has stored it.
     change.value = present.value;
     patch.ApplyTo(change.value);
   } else {
-    change.patch = std::move(effect.built);
+    change.patch = std::move(encoded);
     change.unpatched = present.value;
   }
   Put(std::move(change));

@@ -80,7 +80,10 @@ class Batch {
 
   // --- For collections (tree/head.h). `present` is the key with the changes so far.
   // A head or a page. It is logged as a patch if that is shorter.
-  void Rewrite(Change change, const KeyState& present);
+  void Rewrite(Change&& change, const KeyState& present);
+  // If the batch has changed the page already, only the size of `present` is used.
+  void PatchPage(uint8_t database, std::string_view key,
+                 std::string_view present, std::string patch);
   void Delete(uint8_t database, std::string_view key, const KeyState& present);
   // Leaves the pages of a key that is overwritten, if it has any, to an orphan.
   void Orphan(uint8_t database, const KeyState& present);
@@ -138,9 +141,10 @@ class Batch {
   KeyState Look(Lookup lookup, uint8_t database, std::string_view key,
                 WallTime now) const;
   Change* FindToChange(uint8_t database, std::string_view key);
-  void Put(Change change);
-  void PutPatch(const Mutation& mutation, const KeyState& present,
-                Effect& effect);
+  void Put(Change&& change);
+  // `present` has the expiry that the key shall have.
+  void PutPatch(uint8_t database, std::string_view key, const KeyState& present,
+                std::string encoded);
   void Count(const Change& change, bool comes);
   void IndexChanges();
   absl::Status Rename(const Mutation& mutation, Lookup lookup, WallTime now,

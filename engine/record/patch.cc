@@ -29,6 +29,14 @@ bool TakeEdit(std::string_view& in, Patch::Edit& edit) {
   return true;
 }
 
+void AppendEdit(const Patch::Edit& edit, std::string& encoded) {
+  if (edit.bytes.empty() && !edit.removed) return;
+  AppendVarint(edit.offset, encoded);
+  AppendVarint(2 * edit.bytes.size() + edit.removed.has_value(), encoded);
+  if (edit.removed) AppendVarint(*edit.removed, encoded);
+  encoded.append(edit.bytes);
+}
+
 // The bytes that follow `edit` in a value of `size` bytes, and stay.
 size_t BytesBehind(const Patch::Edit& edit, size_t size) {
   size -= std::min<size_t>(size, edit.offset);
@@ -52,14 +60,6 @@ size_t CommonSuffix(std::string_view a, std::string_view b) {
 }
 
 }  // namespace
-
-void Patch::AppendEdit(const Edit& edit, std::string& encoded) {
-  if (edit.bytes.empty() && !edit.removed) return;
-  AppendVarint(edit.offset, encoded);
-  AppendVarint(2 * edit.bytes.size() + edit.removed.has_value(), encoded);
-  if (edit.removed) AppendVarint(*edit.removed, encoded);
-  encoded.append(edit.bytes);
-}
 
 std::string Patch::Encode(uint64_t base, const Edit& edit) {
   std::string encoded;

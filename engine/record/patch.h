@@ -34,7 +34,6 @@ class Patch {
   };
 
   static std::string Encode(uint64_t base, const Edit& edit);
-  static void AppendEdit(const Edit& edit, std::string& encoded);
   // Appends the edits that turn `from` into `to`. They are short if some numbers have
   // changed in place, and behind them something was inserted or removed.
   static void AppendDifference(std::string_view from, std::string_view to,

@@ -121,7 +121,10 @@ void Balancer::AddSibling(InnerPage::Child right) {
 
 // --- Shrinking
 
-void Balancer::AfterShrinking() {
+void Balancer::AfterShrinking(size_t leaf_bytes) {
+  // To read the pages would copy them.
+  if (!path_.parents.empty() && leaf_bytes >= pager_.page_bytes_max() / 4)
+    return;
   for (; !path_.parents.empty(); path_.parents.pop_back()) {
     const TreePath::Step& parent = path_.parents.back();
     const uint64_t number = std::exchange(path_.page, parent.page);

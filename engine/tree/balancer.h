@@ -36,6 +36,7 @@ struct TreePath {
   struct Step {
     uint64_t page;
     size_t child;
+    uint64_t count;  // of that child, when the path was found
     bool is_last;
   };
   absl::InlinedVector<Step, 4> parents = {};
@@ -56,7 +57,7 @@ class Balancer {
         path_(path) {}
 
   void SplitLeaf(Cut cut);
-  void AfterShrinking();
+  void AfterShrinking(size_t leaf_bytes);
 
  private:
   // The page of the path has given `right` a part of its elements.

@@ -22,6 +22,10 @@ Head Head::Decode(std::string_view bytes) {
   return head;
 }
 
+uint64_t Head::DecodeId(std::string_view bytes) {
+  return TupleReader(bytes).Unsigned();
+}
+
 std::string Head::Encode() const {
   constexpr size_t kNumbersBytes = 64;  // usually enough
   std::string bytes;

@@ -35,6 +35,7 @@ struct Head {
 
   // Any bytes are some head.
   static Head Decode(std::string_view bytes);
+  static uint64_t DecodeId(std::string_view bytes);
   std::string Encode() const;
   // The value of the orphan that this head leaves.
   std::string Orphan() const;

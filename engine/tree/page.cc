@@ -28,7 +28,7 @@ std::string InnerPage::Encode(absl::Span<const Child> children) {
   for (size_t i = 0; i < children.size(); ++i) {
     if (i > 0) bytes.append(children[i].separator);
     StoreLittleEndian<8>(children[i].page, &bytes[Slot(i)]);
-    StoreLittleEndian<4>(children[i].count, &bytes[Slot(i) + 8]);
+    StoreLittleEndian<kCountBytes>(children[i].count, &bytes[CountOffset(i)]);
     StoreLittleEndian<4>(bytes.size() - slots_end, &bytes[Slot(i) + 12]);
   }
   return bytes;
@@ -48,13 +48,6 @@ std::string_view InnerPage::separator(size_t i) const {
   const size_t end = LoadLittleEndian<4>(&bytes_[Slot(i) + 12]);
   return bytes_.substr(std::min(Slot(size_) + begin, bytes_.size()),
                        end - begin);
-}
-
-void InnerPage::AddToCount(std::string& bytes, size_t i, int64_t change) {
-  const InnerPage inner(bytes);
-  if (i < inner.size())
-    StoreLittleEndian<4>(inner.count(i) + static_cast<uint64_t>(change),
-                         &bytes[Slot(i) + 8]);
 }
 
 size_t InnerPage::Find(std::string_view key) const {

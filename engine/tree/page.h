@@ -48,7 +48,8 @@ class LeafReader {
 
   bool done() const { return rest_.empty(); }
   size_t offset() const { return size_ - rest_.size(); }  // of the next entry
-  LeafEntry Next() {
+  // The inner loop of every search: a call would cost as much as the work.
+  [[gnu::always_inline]] LeafEntry Next() {
     LeafEntry entry;
     uint64_t tag = Tag();
     if (tag % 4 <= LeafEntry::kKey) {
@@ -103,10 +104,12 @@ class InnerPage {
     return LoadLittleEndian<8>(&bytes_[Slot(i)]);
   }
   uint64_t count(size_t i) const {
-    return LoadLittleEndian<4>(&bytes_[Slot(i) + 8]);
+    return LoadLittleEndian<kCountBytes>(&bytes_[CountOffset(i)]);
   }
   std::string_view separator(size_t i) const;
-  static void AddToCount(std::string& bytes, size_t i, int64_t change);
+
+  static constexpr size_t kCountBytes = 4;
+  static constexpr size_t CountOffset(size_t i) { return Slot(i) + 8; }
 
   // The child in whose range `key` is.
   size_t Find(std::string_view key) const;

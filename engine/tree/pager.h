@@ -1,12 +1,15 @@
-// Pager: the head and the pages of one collection, as one operation sees them. A page is
-// copied when it is first changed, and nothing is stored: an operation that fails has no
-// effect.
+// Pager: the head and the pages of one collection, as one operation sees them. Nothing is
+// stored: an operation that fails has no effect.
+//
+// Most operations edit each page of one path once. So the first edit of a page is only
+// noted, as the patch that will be logged. The page is copied if it is used again.
 //
 // Pure. Thread-safety: thread-compatible.
 // Lifetime: the stored head and pages stay in place while it reads them.
 #ifndef VIGIL_ENGINE_TREE_PAGER_H_
 #define VIGIL_ENGINE_TREE_PAGER_H_
 
+#include <array>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -16,14 +19,18 @@
 #include <utility>
 
 #include "absl/status/status.h"
+#include "engine/record/patch.h"
 #include "engine/tree/head.h"
 
 namespace vigil::engine {
 
 class Pager {
  public:
-  // Returns the stored page with this key; empty: there is none.
-  using Lookup = std::function<std::string_view(std::string_view key)>;
+  struct StoredPage {
+    std::string_view bytes = {};  // empty: there is none
+    uint64_t version = 0;
+  };
+  using Lookup = std::function<StoredPage(std::string_view key)>;
 
   // `page_bytes_max`: larger pages are split. `new_salt`: random, for a head that needs one.
   // It fails once its new pages are far beyond `record_bytes_max`.
@@ -44,7 +51,8 @@ class Pager {
   // Never empty: a missing page fails the operation, and reads as an empty leaf. Valid
   // until that page is changed.
   std::string_view Read(uint64_t number);
-  std::string& Edit(uint64_t number);
+  // Returns the new size. An edit beyond the end of the page fails the operation.
+  size_t Edit(uint64_t number, const Patch::Edit& edit);
   void Write(uint64_t number, std::string page);
   uint64_t Add(std::string page);
   void Free(uint64_t number) { Write(number, {}); }
@@ -57,21 +65,32 @@ class Pager {
   void FailAsDamaged();
 
   struct DirtyPage {
-    std::string bytes;        // empty: it was freed
-    size_t stored_bytes = 0;  // 0: it is new
+    // Leaves no `patch`.
+    std::string& Materialize();
+
+    StoredPage stored = {};
+    std::string patch = {};  // of `stored`; not empty: it stands for `bytes`
+    std::string bytes = {};  // empty: it was freed
   };
   std::map<uint64_t, DirtyPage>& dirty() { return dirty_; }
   // Brings `head` up to date. Call it once, after the last change.
   void Finish();
 
  private:
-  std::string_view Stored(uint64_t number);
+  struct CachedPage {
+    uint64_t number = 0;
+    StoredPage page;
+  };
+
+  StoredPage Stored(uint64_t number);
 
   const Lookup lookup_;
   const size_t page_bytes_max_;
   const uint64_t new_salt_;
   size_t new_pages_left_;
   std::map<uint64_t, DirtyPage> dirty_;
+  // What `lookup_` has last returned, direct-mapped by the number of the page.
+  std::array<CachedPage, 8> cache_;
   absl::Status status_;
 };
 

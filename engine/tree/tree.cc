@@ -34,7 +34,8 @@ Tree::Position Tree::Descend(
       return {.leaf = kEmptyLeaf};
     }
     const size_t child = choose(inner);
-    at.path.parents.push_back({at.path.page, child, child + 1 == inner.size()});
+    at.path.parents.push_back(
+        {at.path.page, child, inner.count(child), child + 1 == inner.size()});
     at.path.page = inner.page(child);
     at.leaf_count = inner.count(child);
   }
@@ -220,22 +221,25 @@ void Tree::Store(Position& at, std::string_view key, std::string_view value) {
 }
 
 void Tree::Splice(Position& at, std::string_view entries, int64_t added) {
-  std::string& leaf = pager_.Edit(at.path.page);
-  if (at.end > leaf.size()) pager_.FailAsDamaged();
+  const size_t leaf_bytes =
+      pager_.Edit(at.path.page, {at.begin, entries, at.end - at.begin});
   if (!pager_.status().ok()) return;
-  leaf.replace(at.begin, at.end - at.begin, entries);
   root().count += static_cast<uint64_t>(added);
   bool first = added > 0 && at.index == 0;
   bool last = added > 0 && at.index == at.leaf_count;
   for (const TreePath::Step& step : at.path.parents) {
-    if (added != 0)
-      InnerPage::AddToCount(pager_.Edit(step.page), step.child, added);
+    if (added == 0) break;
+    char count[InnerPage::kCountBytes];
+    StoreLittleEndian<sizeof count>(step.count + static_cast<uint64_t>(added),
+                                    count);
+    pager_.Edit(step.page,
+                {InnerPage::CountOffset(step.child), {count, sizeof count}});
     first &= step.child == 0;
     last &= step.is_last;
   }
   Balancer balancer(pager_, which_, order_, at.path);
-  if (added < 0) return balancer.AfterShrinking();
-  if (leaf.size() <= pager_.page_bytes_max()) return;
+  if (added < 0) return balancer.AfterShrinking(leaf_bytes);
+  if (leaf_bytes <= pager_.page_bytes_max()) return;
   balancer.SplitLeaf(last    ? Balancer::Cut::kBeforeLast
                      : first ? Balancer::Cut::kAfterFirst
                              : Balancer::Cut::kInHalf);

@@ -16,7 +16,9 @@ Collection::Collection(Store& store, const Origin& origin,
       pager_(
           Head::Decode(state.value),
           [this](std::string_view key) {
-            return store_.Find(PageDatabaseOf(origin_.database), key).value;
+            const KeyState page =
+                store_.Find(PageDatabaseOf(origin_.database), key);
+            return Pager::StoredPage{page.value, page.version};
           },
           limits.page_bytes_max, random, limits.batch_bytes_max()),
       stored_due_(due()),
@@ -89,9 +91,13 @@ bool Collection::SaveTo(Batch& batch) {
 void Collection::SavePages(Batch& batch) {
   const uint8_t database = PageDatabaseOf(origin_.database);
   for (auto& [number, page] : pager_.dirty()) {
-    const bool is_new = page.stored_bytes == 0;
+    const bool is_new = page.stored.bytes.empty();
     if (number < Head::kFirstPage || (is_new && page.bytes.empty())) continue;
     std::string key = PageKey(pager_.head.id, number);
+    if (!page.patch.empty()) {
+      batch.PatchPage(database, key, page.stored.bytes, std::move(page.patch));
+      continue;
+    }
     const KeyState present = is_new ? KeyState{} : store_.Find(database, key);
     batch.Rewrite({.database = database,
                    .key = std::move(key),

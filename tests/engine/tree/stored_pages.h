@@ -14,9 +14,9 @@ namespace vigil::engine {
 struct StoredPages {
   // One operation. What it has changed is stored, unless it fails.
   absl::Status With(absl::FunctionRef<void(Pager&)> use) {
-    const auto lookup = [this](std::string_view key) -> std::string_view {
+    const auto lookup = [this](std::string_view key) -> Pager::StoredPage {
       const auto found = pages.find(std::string(key));
-      return found == pages.end() ? std::string_view() : found->second;
+      return {found == pages.end() ? std::string_view() : found->second};
     };
     Pager pager(Head::Decode(head), lookup, page_bytes_max, /*new_salt=*/7);
     pager.head.id = kId;
@@ -24,7 +24,8 @@ struct StoredPages {
     if (!pager.status().ok()) return pager.status();
     pager.Finish();
     head = pager.head.Encode();
-    for (const auto& [number, page] : pager.dirty()) {
+    for (auto& [number, page] : pager.dirty()) {
+      page.Materialize();
       pages.erase(PageKey(kId, number));
       if (number >= Head::kFirstPage && !page.bytes.empty())
         pages[PageKey(kId, number)] = page.bytes;
