@@ -14,11 +14,11 @@ constexpr size_t kHugePage = 2 << 20;
 constexpr size_t kFirstRegion = 256 << 10;
 constexpr size_t kLargestRegion = 64 << 20;
 // Huge pages prepared in advance: enough for 30 milliseconds at 200 MB/s of new
-// keys. A small store has fewer: one for each kUsedPerAhead bytes in use.
+// keys. They may never be used, so a small store has fewer: the first from
+// kUsedForFirst bytes in use on, and one more for each kUsedPerAhead.
 constexpr size_t kAheadMax = 3;
-constexpr size_t kUsedPerAhead = 8 << 20;
-// They may never be used, so a small max_memory allows for only one.
-constexpr size_t kLimitPerAhead = 64 << 20;
+constexpr size_t kUsedForFirst = 8 << 20;
+constexpr size_t kUsedPerAhead = 64 << 20;
 // Pages kept for reuse, so that a store that shrinks and grows does not ask the
 // system each time.
 constexpr size_t kIdlePagesMin = 64;
@@ -92,10 +92,11 @@ void PagePool::EndLoading() {
 
 size_t PagePool::AheadMax() const {
   const size_t used = used_ * kPageBytes;
-  const size_t ahead = std::min(kAheadMax, used / kUsedPerAhead);
+  if (used < kUsedForFirst) return 0;
+  const size_t ahead = std::min(kAheadMax, 1 + used / kUsedPerAhead);
   if (max_memory_ == 0) return ahead;
   const size_t room = max_memory_ - std::min(max_memory_, used);
-  return std::min({ahead, room / kHugePage, 1 + max_memory_ / kLimitPerAhead});
+  return std::min(ahead, room / kHugePage);
 }
 
 bool PagePool::Low() const {
