@@ -3,7 +3,7 @@ string(APPEND node_files "|/vigil/client/(client|client_parts|observer)\\.cc$")
 
 # What stands around the node: no gRPC, no RocksDB.
 vigil_layer(vigil_front
-  SOURCES */*.cc EXCEPT "${VIGIL_GRPC_FILES}|${node_files}|/vigil/(cli|server)/[a-z_]+\\.cc$"
+  SOURCES */*.cc EXCEPT "${VIGIL_GRPC_FILES}|${node_files}|/vigil/(cli|testing|server)/[a-z_]+\\.cc$"
   PUBLIC vigil_replication vigil_sentinel)
 
 # Edge: gRPC.
@@ -16,3 +16,9 @@ vigil_layer(vigil_node
   SOURCES node/*.cc client/*.cc ONLY ${node_files}
   PRIVATE vigil_front_grpc vigil_sentinel_grpc vigil_engine_rocksdb)
 target_compile_definitions(vigil_node PRIVATE VIGIL_VERSION="${PROJECT_VERSION}")
+
+# vigil::testing. The tests of the lower layers use its streams, too.
+vigil_layer(vigil_in_process SOURCES testing/in_process_*.cc PUBLIC vigil_replication)
+vigil_layer(vigil_test_group
+  SOURCES testing/*.cc EXCEPT "/in_process_[a-z_]+\\.cc$"
+  PUBLIC vigil_in_process vigil_node)

@@ -67,7 +67,7 @@ class PackageTest(programs.ProgramTest):
         self.assertIn("vigil::Node::Open", symbols)
         # The exception: engine/rocksdb/files/timer_at_exit.cc.
         for symbol in set(symbols.splitlines()) - {"rocksdb::Timer::~Timer()"}:
-            name = re.search(r"vigil::(?:internal::)?(\w+)", symbol)
+            name = re.search(r"vigil::(?:internal::|testing::)?(\w+)", symbol)
             self.assertTrue(name and name[1] in defined, symbol)
 
 

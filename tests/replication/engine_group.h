@@ -15,8 +15,8 @@
 #include "engine/base/mutex.h"
 #include "engine/engine.h"
 #include "replication/replicator.h"
-#include "tests/support/fakes/in_process_transport.h"
 #include "tests/support/fakes/memory_storage.h"
+#include "vigil/testing/in_process_transport.h"
 
 namespace vigil::replication {
 

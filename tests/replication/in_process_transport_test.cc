@@ -1,4 +1,4 @@
-#include "tests/support/fakes/in_process_transport.h"
+#include "vigil/testing/in_process_transport.h"
 
 #include <string>
 #include <thread>

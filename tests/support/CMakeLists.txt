@@ -2,7 +2,7 @@ vigil_library(vigil_memory_storage SOURCES fakes/memory_storage.cc LINK vigil_en
 vigil_library(vigil_collection_checks SOURCES collections/*.cc LINK vigil_engine)
 if(VIGIL_BUILD_TESTS)
   vigil_library(vigil_fakes SOURCES fakes/*.cc EXCEPT "/memory_storage.cc$" PCH vigil_test_pch
-    LINK vigil_memory_storage vigil_front OpenSSL::Crypto GTest::gmock)
+    LINK vigil_memory_storage vigil_in_process vigil_front OpenSSL::Crypto GTest::gmock)
 
   # A release of Abseil may lack a function that gRPC's headers call while assertions are on
   # (abseil/abseil-cpp#1624). The tests that call gRPC themselves bring it.

@@ -33,7 +33,7 @@ FOLDERS = {
     "replication": ["protocol", "auth", "dns", "net", "core", "dropped", "stream", "rpc", ""],
     "sentinel": ["protocol", "detection", "failover", "rpc", ""],
     "vigil": ["", "tasks", "config", "write", "forward", "read", "watch", "metrics",
-              "control", "rpc", "client", "node",
+              "control", "rpc", "client", "node", "testing",
               "redis/resp", "redis/config", "redis/pubsub", "redis/dispatch", "redis/session",
               "redis/lua/sandbox", "redis/lua", "redis/types", "redis/types/stream",
               "redis/commands", "redis/net",
@@ -169,6 +169,7 @@ class Tree:
                  if path.suffix in TEXT and "__pycache__" not in path.parts]
         self.sources = {name: Source(root, name) for name in names}
         self.public_headers = self.closure("vigil/vigil.h") | self.closure("vigil/redis.h")
+        self.public_headers |= self.closure("vigil/testing.h")
         readme = self.sources.get("vigil/README.md")
         self.thread_names = re.findall(r"`(vigil-[\w-]+)`", readme.text if readme else "")
 

@@ -1,11 +1,15 @@
 # The files *_group_test.cc have real replicators and engines, in one process.
 vigil_test(front_test unit
-  SOURCES *.cc */*.cc EXCEPT "${VIGIL_GRPC_FILES}|/tests/vigil/(collections|redis|server)/"
+  SOURCES *.cc */*.cc EXCEPT "${VIGIL_GRPC_FILES}|/tests/vigil/(collections|redis|server|testing)/"
   LINK vigil_engine_group)
 
 # The edge for forwarded writes, over a Unix socket.
 vigil_test(front_grpc_test unit
   SOURCES */*.cc ONLY ${VIGIL_GRPC_FILES}
   LINK vigil_front_grpc)
+
+# vigil::testing. Without directories it starts neither gRPC nor RocksDB.
+vigil_test(testing_test unit PRIVATE_STORE SOURCES testing/*.cc LINK vigil_test_group
+  CRASH *.WithDirectories*)
 
 add_subdirectory(collections)

@@ -298,7 +298,13 @@ absl::StatusOr<std::unique_ptr<Client>> Client::Connect(
   if (absl::Status s = CheckHeadroomToOpen({.join = options.addresses});
       !s.ok())
     return s;
-  auto parts = std::make_unique<ClientParts>(options, *std::move(security));
+  return ConnectOver(MakeGrpcClientNetwork(*std::move(security)), options,
+                     wait);
+}
+
+absl::StatusOr<std::unique_ptr<Client>> ConnectOver(
+    ClientNetwork network, const ClientOptions& options, absl::Duration wait) {
+  auto parts = std::make_unique<ClientParts>(options, std::move(network));
   absl::Status started = parts->discovery().Start();
   if (started.ok() && wait > absl::ZeroDuration())
     started = parts->discovery().AwaitAnswer(SystemClock().Mono() + wait);

@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
 #include "engine/base/random.h"
+#include "replication/net/grpc_server.h"
 #include "vigil/client/remote_transaction.h"
 #include "vigil/config/layer_options.h"
 #include "vigil/forward/grpc_forwarding.h"
@@ -51,25 +52,34 @@ ForwarderOptions MakeForwarderOptions() {
 
 }  // namespace
 
-ClientParts::ClientParts(const ClientOptions& options,
-                         replication::Security security)
+ClientNetwork MakeGrpcClientNetwork(replication::Security security) {
+  struct Carrier {
+    const replication::Credentials credentials;
+    replication::GrpcServer server;  // only its loop: it does not listen
+  };
+  const std::shared_ptr<Carrier> grpc(
+      new Carrier{replication::Credentials(std::move(security))});
+  const size_t bytes_max = MastersMessageBytesMax();
+  return {grpc,
+          admin::MakeGrpcAdminTransport(grpc->server.loop(), grpc->credentials,
+                                        bytes_max),
+          MakeGrpcForwardTransport(
+              grpc->server.loop(), grpc->credentials, bytes_max,
+              /*unanswered_bytes_max=*/2 * (kWritesBytesMax + bytes_max))};
+}
+
+ClientParts::ClientParts(const ClientOptions& options, ClientNetwork network)
     : timeout_(options.timeout),
       default_ack_(options.default_ack),
-      credentials_(std::move(security)),
-      to_nodes_(admin::MakeGrpcAdminTransport(network_.loop(), credentials_,
-                                              MastersMessageBytesMax())),
-      to_master_(MakeGrpcForwardTransport(
-          network_.loop(), credentials_, MastersMessageBytesMax(),
-          /*unanswered_bytes_max=*/2 *
-              (kWritesBytesMax + MastersMessageBytesMax()))),
+      network_(std::move(network)),
       forwarder_(
-          MakeForwarderOptions(), *to_master_, *this,
+          MakeForwarderOptions(), *network_.to_master, *this,
           // There is no log here that would have to get the write.
           [](const Receipt&, bool, MonoTime,
              const std::function<void()>& then) { then(); },
           clock_),
       callbacks_(options),
-      discovery_(options, *to_nodes_, callbacks_,
+      discovery_(options, *network_.to_nodes, callbacks_,
                  [this](std::optional<ForwardRoute> route) {
                    watches_.SetMaster(route ? route->address : "");
                    forwarder_.SetRoute(std::move(route));
@@ -84,8 +94,8 @@ void ClientParts::Close() {
   callbacks_.Mute();
   discovery_.Stop();
   forwarder_.Stop();
-  to_nodes_->Close();
-  to_master_->Close();
+  network_.to_nodes->Close();
+  network_.to_master->Close();
 }
 
 template <admin::Access kAccess>
@@ -253,10 +263,10 @@ admin::CallResult ClientParts::CallOnce(const CallTarget& target,
   const auto promise = std::make_shared<std::promise<admin::CallResult>>();
   std::future<admin::CallResult> result = promise->get_future();
   const uint64_t call =
-      to_nodes_->Call(address, request, deadline - clock_.Mono(),
-                      [promise](admin::CallResult ended) {
-                        promise->set_value(std::move(ended));
-                      });
+      network_.to_nodes->Call(address, request, deadline - clock_.Mono(),
+                              [promise](admin::CallResult ended) {
+                                promise->set_value(std::move(ended));
+                              });
   if (call == 0)
     return {Fate::kNotSent, absl::UnavailableError("the client is closing")};
   // A read follows a failover. A change may be what causes it.
@@ -266,7 +276,7 @@ admin::CallResult ClientParts::CallOnce(const CallTarget& target,
     const auto now = discovery_.AwaitAddress(target, MonoTime{});
     if (discovery_.HasFailed(address) ||
         (follows && now.ok() && *now != address))
-      to_nodes_->Cancel(call);
+      network_.to_nodes->Cancel(call);
   }
   return result.get();
 }

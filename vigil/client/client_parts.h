@@ -20,9 +20,9 @@
 #include "absl/time/time.h"
 #include "engine/base/clock.h"
 #include "replication/auth/credentials.h"
-#include "replication/net/grpc_server.h"
 #include "vigil/client.h"
 #include "vigil/client/client_callbacks.h"
+#include "vigil/client/client_network.h"
 #include "vigil/client/client_watches.h"
 #include "vigil/client/discovery.h"
 #include "vigil/forward/forwarder.h"
@@ -31,9 +31,11 @@
 
 namespace vigil {
 
+ClientNetwork MakeGrpcClientNetwork(replication::Security security);
+
 class ClientParts final : private ForwardHandler {
  public:
-  ClientParts(const ClientOptions& options, replication::Security security);
+  ClientParts(const ClientOptions& options, ClientNetwork network);
   ~ClientParts() override;
 
   // Cancels all calls, and ends all use of gRPC. The parts may still be called.
@@ -70,14 +72,11 @@ class ClientParts final : private ForwardHandler {
   const absl::Duration timeout_;
   const Ack default_ack_;
   const SystemClock clock_;
-  const replication::Credentials credentials_;
-  replication::GrpcServer network_;  // only its loop: it does not listen
-  const std::unique_ptr<admin::AdminTransport> to_nodes_;
-  const std::unique_ptr<ForwardTransport> to_master_;
+  const ClientNetwork network_;
   std::atomic<int> long_polls_{0};
   Forwarder forwarder_;
   ClientCallbacks callbacks_;
-  ClientWatches watches_{*to_nodes_, callbacks_};
+  ClientWatches watches_{*network_.to_nodes, callbacks_};
   Discovery discovery_;
 };
 

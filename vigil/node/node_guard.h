@@ -32,6 +32,7 @@ class NodeGuard final : public Node {
   // REQUIRES: the node has started, and so has used its libraries.
   explicit NodeGuard(std::unique_ptr<NodeImpl> node);
   ~NodeGuard() override;
+  void Abandon() { node_->Abandon(); }  // as in NodeParts
 
   using Node::Get;
   using Node::Scan;

@@ -55,11 +55,12 @@ absl::StatusOr<std::unique_ptr<Node>> Node::Open(const Options& options,
                         });
 }
 
-absl::StatusOr<std::unique_ptr<Node>> NodeImpl::Open(const Options& options,
-                                                     const WorkOptions& work,
-                                                     OpenStorage open_storage) {
+absl::StatusOr<std::unique_ptr<Node>> NodeImpl::Open(
+    const Options& options, const WorkOptions& work, OpenStorage open_storage,
+    std::unique_ptr<NodeNetwork> network) {
   if (absl::Status s = CheckHeadroomToOpen(options); !s.ok()) return s;
   auto node = std::make_unique<NodeImpl>(WithAbsolutePaths(options));
+  node->parts_->network = std::move(network);
   const auto gate = node->parts_->callbacks.gate;
   const Reporter reporter = node->parts_->callbacks.reporter;
   const auto held =

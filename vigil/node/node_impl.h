@@ -20,10 +20,11 @@ namespace vigil {
 
 class NodeImpl final : public Node {
  public:
-  // Implements Node::Open, with any storage. REQUIRES: the options are valid.
-  static absl::StatusOr<std::unique_ptr<Node>> Open(const Options& options,
-                                                    const WorkOptions& work,
-                                                    OpenStorage open_storage);
+  // Implements Node::Open, with any storage and network (null: gRPC).
+  // REQUIRES: the options are valid.
+  static absl::StatusOr<std::unique_ptr<Node>> Open(
+      const Options& options, const WorkOptions& work, OpenStorage open_storage,
+      std::unique_ptr<NodeNetwork> network = nullptr);
 
   explicit NodeImpl(const Options& options) : parts_(new NodeParts(options)) {}
   // Returns after close_timeout at the latest.
@@ -31,6 +32,7 @@ class NodeImpl final : public Node {
   // Instead of the destructor (NodeParts::Halt), and within the same time, even
   // if a callback never returns.
   void Halt();
+  void Abandon() { parts_->Abandon(); }
   // Whether this thread is in a callback of this node.
   bool InCallback() const;
   absl::Duration close_timeout() const { return parts_->options.close_timeout; }

@@ -1,12 +1,15 @@
 #include "vigil/node/node_network.h"
 
 #include <algorithm>
+#include <array>
 #include <string>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "replication/dns/address.h"
+#include "replication/net/grpc_authentication.h"
+#include "replication/net/grpc_server.h"
 #include "replication/rpc/grpc_replication.h"
 #include "sentinel/rpc/grpc_sentinel.h"
 #include "vigil/config/layer_options.h"
@@ -37,47 +40,77 @@ void LogEndpoints(const std::vector<std::string>& endpoints,
                           "/etc/hosts, or set listen to \"0.0.0.0:port\""));
 }
 
+class GrpcNetwork final : public NodeNetwork {
+ public:
+  GrpcNetwork(const Options& options,
+              const replication::Credentials& credentials, const Clock& clock,
+              const Logger& logger)
+      : options_(options),
+        credentials_(credentials),
+        clock_(clock),
+        logger_(logger),
+        streams_(replication::MakeGrpcTransport(server_.loop(), credentials,
+                                                MastersMessageBytesMax())),
+        to_master_(MakeGrpcForwardTransport(
+            server_.loop(), credentials, MessageBytesMax(options),
+            // Twice what may be in progress.
+            /*unanswered_bytes_max=*/2 *
+                (ForwardedBytesMax(options) + MessageBytesMax(options)))),
+        to_sentinels_(
+            sentinel::MakeGrpcTransport(server_.loop(), credentials)) {}
+
+  replication::Transport& streams() override { return *streams_; }
+  ForwardTransport& to_master() override { return *to_master_; }
+  sentinel::Transport& to_sentinels() override { return *to_sentinels_; }
+
+  absl::Status Bind(const std::string& address) override {
+    return server_.Bind(address);
+  }
+  int port() const override { return server_.port(); }
+  absl::Status Listen(const Handlers& handlers) override {
+    const std::string own = AddressOf(options_, options_.node_id);
+    authenticator_ =
+        replication::MakeAuthenticator(credentials_, own, clock_, logger_);
+    services_ = {
+        replication::MakeLinkService(handlers.replicator, *authenticator_,
+                                     options_.compress_replication),
+        sentinel::MakeSentinelService(handlers.monitor, *authenticator_),
+        MakeForwardService(handlers.forwarding, *authenticator_),
+        admin::MakeAdminService(handlers.admin, *authenticator_)};
+    std::vector<replication::GrpcService*> all = {authenticator_.get()};
+    for (const auto& service : services_) all.push_back(service.get());
+    const absl::Status listens =
+        server_.Listen(options_.listen.empty() ? own : options_.listen, all,
+                       authenticator_->connections(), credentials_,
+                       MessageBytesMax(options_), logger_);
+    if (listens.ok()) LogEndpoints(server_.endpoints(), options_, logger_);
+    return listens;
+  }
+  void Shutdown() override { server_.Shutdown(); }
+  void Halt() override {
+    to_sentinels_.reset();
+    streams_.reset();
+  }
+
+ private:
+  const Options& options_;
+  const replication::Credentials& credentials_;
+  const Clock& clock_;
+  const Logger& logger_;
+  replication::GrpcServer server_;  // first: its loop carries the others
+  std::unique_ptr<replication::Transport> streams_;
+  const std::unique_ptr<ForwardTransport> to_master_;
+  std::unique_ptr<sentinel::Transport> to_sentinels_;
+  std::unique_ptr<replication::Authenticator> authenticator_;
+  std::array<std::unique_ptr<replication::GrpcService>, 4> services_;
+};
+
 }  // namespace
 
-NodeTransports::NodeTransports(const Options& options,
-                               const replication::Credentials& credentials)
-    : streams(replication::MakeGrpcTransport(server.loop(), credentials,
-                                             MastersMessageBytesMax())),
-      to_master(MakeGrpcForwardTransport(
-          server.loop(), credentials, MessageBytesMax(options),
-          // Twice what may be in progress.
-          /*unanswered_bytes_max=*/2 *
-              (ForwardedBytesMax(options) + MessageBytesMax(options)))),
-      to_sentinels(sentinel::MakeGrpcTransport(server.loop(), credentials)) {}
-
-NodeServices::NodeServices(const Options& options,
-                           const replication::Credentials& credentials,
-                           const Handlers& handlers, const Clock& clock,
-                           const Logger& logger)
-    : options_(options),
-      credentials_(credentials),
-      logger_(logger),
-      authenticator_(replication::MakeAuthenticator(
-          credentials, AddressOf(options, options.node_id), clock, logger)),
-      replication_(replication::MakeLinkService(
-          handlers.replicator, *authenticator_, options.compress_replication)),
-      sentinel_(
-          sentinel::MakeSentinelService(handlers.monitor, *authenticator_)),
-      forwarding_(MakeForwardService(handlers.forwarding, *authenticator_)),
-      admin_(admin::MakeAdminService(handlers.admin, *authenticator_)) {}
-
-absl::Status NodeServices::ListenOn(replication::GrpcServer& server) {
-  const std::string address = options_.listen.empty()
-                                  ? AddressOf(options_, options_.node_id)
-                                  : options_.listen;
-  const absl::Status listens =
-      server.Listen(address,
-                    {authenticator_.get(), replication_.get(), sentinel_.get(),
-                     forwarding_.get(), admin_.get()},
-                    authenticator_->connections(), credentials_,
-                    MessageBytesMax(options_), logger_);
-  if (listens.ok()) LogEndpoints(server.endpoints(), options_, logger_);
-  return listens;
+std::unique_ptr<NodeNetwork> MakeGrpcNetwork(
+    const Options& options, const replication::Credentials& credentials,
+    const Clock& clock, const Logger& logger) {
+  return std::make_unique<GrpcNetwork>(options, credentials, clock, logger);
 }
 
 }  // namespace vigil

@@ -140,7 +140,7 @@ absl::Status NodeParts::Start(const OpenStorage& open_storage,
   if (!made.ok()) return made.status();
   security = *std::move(made);
   if (absl::Status s = OpenEngine(open_storage, limit); !s.ok()) return s;
-  if (absl::Status s = OpenTransports(); !s.ok()) return s;
+  if (absl::Status s = OpenNetwork(); !s.ok()) return s;
   if (absl::Status s = OpenReplicator(); !s.ok()) return s;
   OpenOperations();
   if (absl::Status s = OpenMonitor(); !s.ok()) return s;
@@ -203,15 +203,18 @@ NodeParts::~NodeParts() {
   //    disk.
 }
 
+void NodeParts::Abandon() {
+  started_ = false;
+  commands->Close();
+}
+
 void NodeParts::Halt() {
   DrainWrites();
   commands->Close();
   if (handovers) handovers->Stop();
   security->Stop();
   Stop().IgnoreError();
-  // Their channels would go on connecting. Those who used them have stopped.
-  if (transports) transports->to_sentinels.reset();
-  if (transports) transports->streams.reset();
+  if (network) network->Halt();
   security->StopReloading();
   backups->StopAndAwait();
   engine->Halt();
@@ -227,7 +230,7 @@ absl::Status NodeParts::StopOnce() {
   const absl::Duration half = options.close_timeout / 2;
   const MonoTime halfway = clock.Mono() + (half - drained_for_);
   // No write begins any more, and the replicas still have their master.
-  if (handovers) handovers->Leave((half - drained_for_) / 2);
+  if (started_ && handovers) handovers->Leave((half - drained_for_) / 2);
   if (started_) AwaitQuorumBeforeClose(*engine, *replicator, clock, halfway);
   if (shortage_ != nullptr) {
     if (started_) OutlastShortage(*engine, *shortage_, clock, halfway);
@@ -239,8 +242,8 @@ absl::Status NodeParts::StopOnce() {
   //    connection for forwarded writes is closed.
   if (commands) commands->server().Stop();
   admin_server.Close();
-  if (transports) transports->server.Shutdown();
-  if (transports) transports->to_master->Close();
+  if (network) network->Shutdown();
+  if (network) network->to_master().Close();
   // 5. The replicator: its links and its thread end, and the write gate closes.
   //    It calls nobody back from now on.
   if (replicator) replicator->Stop();
@@ -283,7 +286,7 @@ absl::Status NodeParts::OpenEngine(const OpenStorage& open_storage,
 }
 
 // Binds the port before any part is told this node's address.
-absl::Status NodeParts::OpenTransports() {
+absl::Status NodeParts::OpenNetwork() {
   if (options.is_private()) return absl::OkStatus();
   const std::string own = AddressOf(options, options.node_id);
   const bool any_port = PortOf(own) == 0;
@@ -292,11 +295,12 @@ absl::Status NodeParts::OpenTransports() {
     const auto expected = PortOf(replication::ExpectedAddress(*engine));
     listen = WithPort(listen, expected.value_or(0));
   }
-  transports.emplace(options, security->credentials());
-  replication::GrpcServer& server = transports->server;
-  if (absl::Status s = server.Bind(listen); !s.ok()) return s;
+  if (!network)
+    network = MakeGrpcNetwork(options, security->credentials(), clock,
+                              callbacks.logger);
+  if (absl::Status s = network->Bind(listen); !s.ok()) return s;
   // With a port of 0, this node is the only one in the list.
-  if (any_port) options.members[0].address = WithPort(own, server.port());
+  if (any_port) options.members[0].address = WithPort(own, network->port());
   return absl::OkStatus();
 }
 
@@ -325,7 +329,7 @@ absl::Status NodeParts::OpenReplicator() {
   }
   replicator.emplace(
       MakeReplicationOptions(options), *std::move(state), *engine,
-      transports ? *transports->streams : no_network, clock, callbacks.logger,
+      network ? network->streams() : no_network, clock, callbacks.logger,
       [this] {
         memory_limit->Advance();
         PublishRole();
@@ -368,10 +372,9 @@ void NodeParts::OpenOperations() {
     return presence->HasData() ? absl::OkStatus() : presence->NoData();
   };
   commands.emplace(
-      CommandExecutor::Ports{*engine, *replicator,
-                             transports ? *transports->to_master : no_network,
-                             executor, clock, [this] { return NotMaster(); },
-                             check_data},
+      CommandExecutor::Ports{
+          *engine, *replicator, network ? network->to_master() : no_network,
+          executor, clock, [this] { return NotMaster(); }, check_data},
       MakeCommandOptions(options));
   reader = std::make_shared<FreshReader>(*engine, *replicator, executor, clock);
   transactions.emplace(Transactions::Ports{*engine, *commands, *reader, clock,
@@ -435,23 +438,19 @@ absl::Status NodeParts::OpenMonitor() {
     callbacks.events.Publish(published);
     admin_server.polls().OnEvent(published);
   };
-  monitor.emplace(
-      to, state,
-      sentinel::Monitor::Ports{.transport = *transports->to_sentinels,
-                               .member = *replicator,
-                               .clock = clock,
-                               .save = save,
-                               .announce = announce});
+  monitor.emplace(to, state,
+                  sentinel::Monitor::Ports{.transport = network->to_sentinels(),
+                                           .member = *replicator,
+                                           .clock = clock,
+                                           .save = save,
+                                           .announce = announce});
   return absl::OkStatus();
 }
 
 absl::Status NodeParts::OpenServices() {
   if (options.is_private()) return absl::OkStatus();
-  services.emplace(options, security->credentials(),
-                   NodeServices::Handlers{*replicator, *monitor,
-                                          commands->server(), admin_server},
-                   clock, callbacks.logger);
-  return services->ListenOn(transports->server);
+  return network->Listen(
+      {*replicator, *monitor, commands->server(), admin_server});
 }
 
 absl::Status NodeParts::AwaitMastership(const Limit& limit) {

@@ -6,7 +6,7 @@
 //                      RocksDB     Monitor ◀────┘
 //   NodeCallbacks ◀─ roles, events, changes, results
 //
-// A private store has no transports, monitor and services.
+// A private store has no network and no monitor.
 //
 // Thread-safety: Start(), EndCallbacks() and the destructor are called one after
 // the other. In between the pointers do not change, and the parts are
@@ -75,6 +75,9 @@ class NodeParts {
   // of gRPC, OpenSSL and RocksDB. The parts stay, so they may still be called.
   // Does not wait for the callback thread. REQUIRES: Start() has succeeded.
   void Halt();
+  // For a staged crash: ends all writes. The end of the node will then neither hand over,
+  // nor wait for a quorum, nor sync.
+  void Abandon();
   // The steps of the destructor after EndCallbacks(), except that the parts stay. Returns
   // whether all is on the disk. Idempotent.
   absl::Status Stop();
@@ -91,7 +94,7 @@ class NodeParts {
   admin::AdminServer admin_server{[this] { return CollectReport(*this); }};
   std::unique_ptr<LiveSecurity> security;
   std::unique_ptr<engine::Engine> engine;
-  std::optional<NodeTransports> transports;
+  std::unique_ptr<NodeNetwork> network;  // gRPC, unless set before Start()
   NoNetwork no_network;
   std::optional<replication::Replicator> replicator;
   std::optional<DataPresence> presence;
@@ -110,13 +113,12 @@ class NodeParts {
   std::optional<sentinel::Monitor> monitor;
   std::optional<LiveLimit> memory_limit;
   std::optional<LiveOptions> live_options;
-  std::optional<NodeServices> services;
   std::optional<Handovers> handovers;  // once the monitor runs
 
  private:
   absl::Status StopOnce();
   absl::Status OpenEngine(const OpenStorage& open_storage, const Limit& limit);
-  absl::Status OpenTransports();
+  absl::Status OpenNetwork();
   absl::Status OpenReplicator();
   void OpenOperations();
   absl::Status OpenMonitor();
@@ -130,7 +132,7 @@ class NodeParts {
   absl::Status NotMaster() const;
 
   engine::Shortage* shortage_ = nullptr;  // that of the engine's storage
-  bool started_ = false;                  // the replicator runs
+  bool started_ = false;                  // and not abandoned
   std::once_flag stop_once_;              // exit() may come during Close()
   absl::Status stopped_;
   bool restored_ = false;  // at the start: replication::AwaitsRestoredGroup

@@ -226,7 +226,7 @@ NodeStatus CollectStatus(NodeParts& parts, MonoTime opened) {
   ReportSentinel(monitor, to);
   ReportFailover(monitor, parts.clock.Wall(), to);
   ReportProfiles(monitor, *options, to);
-  if (parts.transports) to.server.port = parts.transports->server.port();
+  if (parts.network) to.server.port = parts.network->port();
   if (to.obstacle.empty()) to.obstacle = ObstacleOfNode(from, *options);
   return to;
 }

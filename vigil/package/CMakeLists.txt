@@ -35,6 +35,12 @@ if(BUILD_SHARED_LIBS)
     LINK_DEPENDS ${exports})
 endif()
 
+# vigil::testing. Its code is in libvigil, because it needs what a shared library hides.
+add_library(vigil_testing INTERFACE)
+add_library(vigil::testing ALIAS vigil_testing)
+target_link_libraries(vigil_testing INTERFACE vigil)
+set_target_properties(vigil_testing PROPERTIES EXPORT_NAME testing)
+
 if(NOT VIGIL_INSTALL)
   return()
 endif()
@@ -42,7 +48,8 @@ endif()
 include(GNUInstallDirs)
 file(GLOB headers CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/vigil/*.h)
 install(FILES ${headers} DESTINATION ${CMAKE_INSTALL_INCLUDEDIR}/vigil)
-install(TARGETS vigil EXPORT vigilTargets INCLUDES DESTINATION ${CMAKE_INSTALL_INCLUDEDIR})
+install(TARGETS vigil vigil_testing EXPORT vigilTargets
+  INCLUDES DESTINATION ${CMAKE_INSTALL_INCLUDEDIR})
 
 # find_package(vigil CONFIG)
 include(CMakePackageConfigHelpers)
@@ -64,8 +71,10 @@ list(TRANSFORM requires PREPEND absl_)
 list(JOIN requires " " requires)
 cmake_path(RELATIVE_PATH CMAKE_INSTALL_FULL_INCLUDEDIR
   BASE_DIRECTORY ${CMAKE_INSTALL_FULL_LIBDIR} OUTPUT_VARIABLE lib_to_include)
-configure_file(vigil.pc.in vigil.pc @ONLY)
-install(FILES ${CMAKE_CURRENT_BINARY_DIR}/vigil.pc DESTINATION ${CMAKE_INSTALL_LIBDIR}/pkgconfig)
+foreach(pc IN ITEMS vigil.pc vigil-testing.pc)
+  configure_file(${pc}.in ${pc} @ONLY)
+  install(FILES ${CMAKE_CURRENT_BINARY_DIR}/${pc} DESTINATION ${CMAKE_INSTALL_LIBDIR}/pkgconfig)
+endforeach()
 
 # cpack: libvigil-dev_*.deb
 if(PROJECT_IS_TOP_LEVEL)

@@ -11,9 +11,9 @@
 #include <vector>
 
 #include "replication/stream/link_table.h"
-#include "tests/support/fakes/in_process_transport.h"
 #include "tests/support/fakes/manual_clock.h"
 #include "tests/support/fakes/memory_storage.h"
+#include "vigil/testing/in_process_transport.h"
 
 namespace vigil::replication {
 namespace {

@@ -1,4 +1,4 @@
-// InProcessTransport: connects members of one process with streams, and injects
+// InProcessNetwork: connects members of one process with streams, and injects
 // faults on demand. It uses real threads, but no ports.
 //
 //   network.Listen("a:1", replicator_a);
@@ -11,8 +11,8 @@
 // Thread-safety: thread-safe. Lifetime: it must outlive its ports and links. An
 // acceptor must live until Unlisten(), which waits for running calls, has
 // returned.
-#ifndef VIGIL_TESTS_SUPPORT_FAKES_IN_PROCESS_TRANSPORT_H_
-#define VIGIL_TESTS_SUPPORT_FAKES_IN_PROCESS_TRANSPORT_H_
+#ifndef VIGIL_TESTING_IN_PROCESS_TRANSPORT_H_
+#define VIGIL_TESTING_IN_PROCESS_TRANSPORT_H_
 
 #include <list>
 #include <map>
@@ -70,4 +70,4 @@ class InProcessNetwork {
 
 }  // namespace vigil::replication
 
-#endif  // VIGIL_TESTS_SUPPORT_FAKES_IN_PROCESS_TRANSPORT_H_
+#endif  // VIGIL_TESTING_IN_PROCESS_TRANSPORT_H_

@@ -1,4 +1,4 @@
-#include "tests/support/fakes/in_process_transport.h"
+#include "vigil/testing/in_process_transport.h"
 
 #include <atomic>
 #include <deque>
@@ -75,7 +75,7 @@ class Stream {
 
   void StartDialler(LinkId link, LinkHandler& handler, const char* refusal) {
     if (refusal != nullptr) Cut();
-    dialling_ = Thread("test-dialler", [this, link, &handler, refusal] {
+    dialling_ = Thread("vigil-link", [this, link, &handler, refusal] {
       while (auto message = down.Pop()) {
         handler.OnMessage(link, *std::move(message));
       }
@@ -84,7 +84,7 @@ class Stream {
     });
   }
   void StartAcceptor(LinkId link, LinkHandler& handler) {
-    accepting_ = Thread("test-acceptor", [this, link, &handler] {
+    accepting_ = Thread("vigil-link", [this, link, &handler] {
       while (auto message = up.Pop()) {
         handler.OnMessage(link, *std::move(message));
       }

@@ -1,0 +1,111 @@
+// DetachableStorage: passes every call on to another storage, until Halt() closes
+// that one under the running engine. So a killed node writes nothing more, and its
+// successor can open the directory while the old node still exists.
+//
+// Thread-safety: as any Storage; Halt() may be called at any time.
+#ifndef VIGIL_TESTING_DETACHABLE_STORAGE_H_
+#define VIGIL_TESTING_DETACHABLE_STORAGE_H_
+
+#include <memory>
+#include <type_traits>
+#include <utility>
+
+#include "engine/storage/storage.h"
+#include "vigil/tasks/callback_gate.h"
+
+namespace vigil::engine {
+
+class DetachableStorage final : public Storage {
+ public:
+  explicit DetachableStorage(std::unique_ptr<Storage> storage)
+      : storage_(std::move(storage)) {}
+
+  // Waits for the calls that are running. Later ones fail, or return zero.
+  void Halt() override {
+    gate_.Close();
+    storage_.reset();
+  }
+
+  absl::StatusOr<MetaMap> ReadMeta() override {
+    return Pass(&Storage::ReadMeta);
+  }
+  absl::Status WriteMeta(std::string_view name,
+                         std::string_view value) override {
+    return Pass(&Storage::WriteMeta, name, value);
+  }
+  uint64_t hash_seed() const override { return Pass(&Storage::hash_seed); }
+  StorageSize size() const override { return Pass(&Storage::size); }
+  absl::Status LoadState(
+      int begin, int end,
+      absl::FunctionRef<absl::Status(const RecordView&)> visit) override {
+    return Pass(&Storage::LoadState, begin, end, visit);
+  }
+  absl::Status LoadLog(
+      absl::FunctionRef<absl::Status(const LogSlice&)> visit) override {
+    return Pass(&Storage::LoadLog, visit);
+  }
+  uint64_t checkpoint() const override { return Pass(&Storage::checkpoint); }
+  absl::Status AppendLog(uint64_t first, uint64_t last,
+                         std::string_view records, bool sync) override {
+    return Pass(&Storage::AppendLog, first, last, records, sync);
+  }
+  absl::Status SyncLog() override { return Pass(&Storage::SyncLog); }
+  absl::StatusOr<LogSlice> ReadLog(uint64_t from, size_t bytes_max) override {
+    return Pass(&Storage::ReadLog, from, bytes_max);
+  }
+  absl::Status WriteState(const std::vector<StateChange>& changes) override {
+    return Pass(&Storage::WriteState, changes);
+  }
+  absl::Status FinishCheckpoint(uint64_t index, uint64_t bytes_kept) override {
+    return Pass(&Storage::FinishCheckpoint, index, bytes_kept);
+  }
+  absl::StatusOr<bool> CompactState(uint64_t data_bytes) override {
+    return Pass(&Storage::CompactState, data_bytes);
+  }
+  StorageRoom MeasureRoom() override { return Pass(&Storage::MeasureRoom); }
+  absl::Status Backup(const std::string& dir, const MetaMap& labels,
+                      const OnProgress& on_progress,
+                      const Limit& limit) override {
+    return Pass(&Storage::Backup, dir, labels, on_progress, limit);
+  }
+  absl::Status BeginStaging(uint64_t begin_index, uint64_t seed) override {
+    return Pass(&Storage::BeginStaging, begin_index, seed);
+  }
+  absl::Status StageState(std::string entries) override {
+    return Pass(&Storage::StageState, entries);
+  }
+  absl::Status StageLog(uint64_t first, uint64_t last,
+                        std::string_view records) override {
+    return Pass(&Storage::StageLog, first, last, records);
+  }
+  absl::Status CommitStaging(const MetaMap& meta) override {
+    return Pass(&Storage::CommitStaging, meta);
+  }
+  absl::Status DropStaging() override { return Pass(&Storage::DropStaging); }
+  absl::Status BeginTail(uint64_t common) override {
+    return Pass(&Storage::BeginTail, common);
+  }
+  absl::Status ReplaceTail(const std::vector<StateChange>& changes,
+                           const MetaMap& meta) override {
+    return Pass(&Storage::ReplaceTail, changes, meta);
+  }
+
+ private:
+  template <
+      typename Method, typename... Args,
+      typename Result = std::invoke_result_t<Method, Storage&, const Args&...>>
+  Result Pass(Method method, const Args&... args) const {
+    Result result = Result();
+    if constexpr (std::is_assignable_v<Result&, absl::Status>)
+      result = absl::AbortedError("the node was killed");
+    gate_.Pass([&] { result = (*storage_.*method)(args...); });
+    return result;
+  }
+
+  mutable CallbackGate gate_;
+  std::unique_ptr<Storage> storage_;
+};
+
+}  // namespace vigil::engine
+
+#endif  // VIGIL_TESTING_DETACHABLE_STORAGE_H_

@@ -1,0 +1,165 @@
+#include "vigil/testing/group_network.h"
+
+#include <functional>
+#include <utility>
+
+#include "absl/status/status.h"
+#include "vigil/rpc/admin_server.h"
+
+namespace vigil {
+namespace {
+
+using Fault = Switchboard::Fault;
+using Handlers = NodeNetwork::Handlers;
+using Respond = Switchboard::Respond;
+
+absl::Status ErrorOf(Fault fault) {
+  return absl::UnavailableError(fault == Fault::kRefused ? "connection refused"
+                                                         : "no answer");
+}
+
+class SentinelCalls final : public sentinel::Transport {
+ public:
+  SentinelCalls(Switchboard& board, const std::string& from)
+      : caller_(board, from) {}
+
+  void Ask(const std::string& address, const sentinel::Question& question,
+           absl::Duration timeout,
+           std::function<void(sentinel::AskResult)> done) override {
+    const auto ask = [=](const Handlers& node, Respond respond) {
+      node.monitor.Answer(question,
+                          [=](absl::StatusOr<sentinel::Answer> answer) {
+                            respond([=] { done({answer}); });
+                          });
+    };
+    caller_.Call(address, timeout, ask, [=](Fault fault) {
+      done({ErrorOf(fault), fault == Fault::kRefused
+                                ? sentinel::Failure::kRefused
+                                : sentinel::Failure::kTimeout});
+    });
+  }
+  void Close() { caller_.Close(); }
+
+ private:
+  Switchboard::Caller caller_;
+};
+
+class ForwardCalls final : public ForwardTransport {
+ public:
+  ForwardCalls(Switchboard& board, const std::string& from)
+      : caller_(board, from) {}
+
+  void Call(const std::string& address, const ForwardRequest& request,
+            Answered answered) override {
+    const auto serve = [=](const Handlers& node, Respond respond) {
+      node.forwarding.Serve(request, [=](ForwardReply reply) {
+        respond(std::bind_front(answered, std::move(reply)));
+      });
+    };
+    const auto failed = [=](Fault fault) {
+      answered(fault == Fault::kLost ? ErrorOf(fault)
+                                     : NotSentError("no connection"));
+    };
+    if (!caller_.IsConnected(address) ||
+        caller_.Call(address, absl::InfiniteDuration(), serve, failed) == 0)
+      failed(Fault::kUnreachable);
+  }
+  void KeepOnly(const std::string& address) override {
+    caller_.CancelAllExceptTo(address);
+  }
+  void Close() override { caller_.Close(); }
+
+ private:
+  Switchboard::Caller caller_;
+};
+
+class AdminCalls final : public admin::AdminTransport {
+ public:
+  AdminCalls(Switchboard& board, const std::string& from)
+      : caller_(board, from) {}
+
+  uint64_t Call(const std::string& address, admin::Request request,
+                absl::Duration timeout,
+                std::function<void(admin::CallResult)> done) override {
+    using Fate = admin::CallResult::Fate;
+    const auto serve = [=](const Handlers& node, Respond respond) {
+      node.admin.Serve(request, timeout,
+                       [=](absl::StatusOr<admin::Reply> reply) {
+                         respond([=] { done({Fate::kAnswered, reply}); });
+                       });
+    };
+    // Later than the node gives up, so that its own error arrives.
+    return caller_.Call(
+        address, timeout + absl::Milliseconds(200), serve, [=](Fault fault) {
+          done({fault == Fault::kLost ? Fate::kLost : Fate::kNotSent,
+                ErrorOf(fault)});
+        });
+  }
+  void Cancel(uint64_t call) override { caller_.Cancel(call); }
+  void Disconnect(const std::string&) override {}
+  void Close() override { caller_.Close(); }
+
+ private:
+  Switchboard::Caller caller_;
+};
+
+}  // namespace
+
+class GroupNetwork::NodeEnd final : public NodeNetwork {
+ public:
+  NodeEnd(GroupNetwork& network, const std::string& address)
+      : network_(network),
+        address_(address),
+        streams_(network.streams_.From(address)),
+        to_master_(network.writes_, address),
+        to_sentinels_(network.questions_, address) {}
+
+  replication::Transport& streams() override { return *streams_; }
+  ForwardTransport& to_master() override { return to_master_; }
+  sentinel::Transport& to_sentinels() override { return to_sentinels_; }
+
+  absl::Status Bind(const std::string&) override { return absl::OkStatus(); }
+  int port() const override { return 0; }
+  absl::Status Listen(const Handlers& handlers) override {
+    listens_ = true;
+    network_.streams_.Listen(address_, handlers.replicator);
+    network_.writes_.Listen(address_, handlers);
+    network_.questions_.Listen(address_, handlers);
+    return absl::OkStatus();
+  }
+  void Shutdown() override {
+    // Only once: afterwards the address belongs to the next node.
+    if (!std::exchange(listens_, false)) return;
+    network_.questions_.Unlisten(address_);
+    network_.writes_.Unlisten(address_);
+    network_.streams_.Unlisten(address_);
+  }
+  void Halt() override { to_sentinels_.Close(); }
+
+ private:
+  GroupNetwork& network_;
+  const std::string address_;
+  const std::unique_ptr<replication::Transport> streams_;
+  ForwardCalls to_master_;
+  SentinelCalls to_sentinels_;
+  bool listens_ = false;
+};
+
+std::unique_ptr<NodeNetwork> GroupNetwork::ForNode(const std::string& address) {
+  return std::make_unique<NodeEnd>(*this, address);
+}
+
+ClientNetwork GroupNetwork::ForClient(const std::string& address) {
+  return {.to_nodes = std::make_unique<AdminCalls>(questions_, address),
+          .to_master = std::make_unique<ForwardCalls>(writes_, address)};
+}
+
+void GroupNetwork::SetCut(const std::string& a, const std::string& b,
+                          bool cut) {
+  streams_.Refuse(a, b, cut);
+  if (cut) streams_.Cut(a, b);
+  writes_.SetCut(a, b, cut);
+  questions_.SetCut(a, b, cut);
+}
+
+}  // namespace vigil

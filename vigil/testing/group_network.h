@@ -1,0 +1,39 @@
+// GroupNetwork: what the nodes and clients of a testing::Group have in place of gRPC.
+//
+// Thread-safety: thread-safe. Lifetime: it must outlive what it returns.
+#ifndef VIGIL_TESTING_GROUP_NETWORK_H_
+#define VIGIL_TESTING_GROUP_NETWORK_H_
+
+#include <memory>
+#include <string>
+
+#include "vigil/client/client_network.h"
+#include "vigil/node/node_network.h"
+#include "vigil/testing/in_process_transport.h"
+#include "vigil/testing/switchboard.h"
+
+namespace vigil {
+
+class GroupNetwork {
+ public:
+  std::unique_ptr<NodeNetwork> ForNode(const std::string& address);
+  // Calls to a node that has opened wait for this.
+  void Admit(const std::string& address) {
+    writes_.Admit(address);
+    questions_.Admit(address);
+  }
+  ClientNetwork ForClient(const std::string& address);
+  // A cut breaks the connections between two addresses, and prevents new ones.
+  void SetCut(const std::string& a, const std::string& b, bool cut);
+
+ private:
+  class NodeEnd;
+
+  replication::InProcessNetwork streams_;
+  Switchboard writes_;  // apart, because a procedure must not delay the pings
+  Switchboard questions_;
+};
+
+}  // namespace vigil
+
+#endif  // VIGIL_TESTING_GROUP_NETWORK_H_

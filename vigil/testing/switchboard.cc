@@ -1,0 +1,128 @@
+#include "vigil/testing/switchboard.h"
+
+#include <algorithm>
+
+namespace vigil {
+
+uint64_t Switchboard::Caller::Call(const std::string& to,
+                                   absl::Duration timeout, Request request,
+                                   std::function<void(Fault)> failed) {
+  MutexLock lock(board_.mu_);
+  if (closed_) return 0;
+  const uint64_t call = ++board_.last_call_;
+  board_.calls_.emplace(call, OpenCall{*this, to, std::move(failed)});
+  ++unended_;
+  if (board_.IsCut(address_, to)) {
+    board_.Fail(call, Fault::kUnreachable);
+  } else if (!board_.listeners_.contains(to)) {
+    board_.Fail(call, Fault::kRefused);
+  } else {
+    Listener& listener = *board_.listeners_.at(to);
+    listener.thread.Post(std::bind_front(&Switchboard::Deliver, &board_, call,
+                                         std::move(request),
+                                         std::cref(listener)));
+    if (timeout != absl::InfiniteDuration())
+      thread_.PostAfter(timeout, [this, call] { Cancel(call); });
+  }
+  return call;
+}
+
+bool Switchboard::Caller::IsConnected(const std::string& to) const {
+  MutexLock lock(board_.mu_);
+  return untold_faults_ == 0 && !board_.IsCut(address_, to) &&
+         board_.listeners_.contains(to);
+}
+
+void Switchboard::Caller::Cancel(uint64_t call) {
+  MutexLock lock(board_.mu_);
+  board_.Fail(call, Fault::kLost);
+}
+
+void Switchboard::Caller::CancelAllExceptTo(const std::string& to) {
+  MutexLock lock(board_.mu_);
+  board_.Lose([&](const OpenCall& call) {
+    return &call.caller == this && call.to != to;
+  });
+}
+
+void Switchboard::Caller::Close() {
+  {
+    MutexLock lock(board_.mu_);
+    closed_ = true;
+    board_.Lose([&](const OpenCall& call) { return &call.caller == this; });
+    while (unended_ > 0) board_.ended_.Wait(board_.mu_);
+  }
+  thread_.Stop();
+}
+
+void Switchboard::Listen(const std::string& address,
+                         const NodeNetwork::Handlers& handlers) {
+  MutexLock lock(mu_);
+  listeners_[address].reset(new Listener{handlers});
+}
+
+void Switchboard::Admit(const std::string& address) {
+  MutexLock lock(mu_);
+  listeners_.at(address)->thread.Begin();
+}
+
+void Switchboard::Unlisten(const std::string& address) {
+  decltype(listeners_)::node_type listener;  // its thread ends under no lock
+  MutexLock lock(mu_);
+  listener = listeners_.extract(address);
+  Lose([&](const OpenCall& call) { return call.to == address; });
+}
+
+void Switchboard::SetCut(const std::string& a, const std::string& b, bool cut) {
+  const auto ends = std::minmax(a, b);
+  MutexLock lock(mu_);
+  if (cut) {
+    cuts_.insert(ends);
+    Lose([&](const OpenCall& call) {
+      return std::minmax(call.caller.address_, call.to) == ends;
+    });
+  } else {
+    cuts_.erase(ends);
+  }
+}
+
+bool Switchboard::IsCut(const std::string& a, const std::string& b) const {
+  return cuts_.contains(std::minmax(a, b));
+}
+
+void Switchboard::Deliver(uint64_t call, const Request& request,
+                          const Listener& listener) {
+  if (MutexLock lock(mu_); !calls_.contains(call)) return;
+  request(listener.handlers, [this, call](std::function<void()> tell) {
+    MutexLock lock(mu_);
+    if (calls_.contains(call)) End(call, /*is_fault=*/false, std::move(tell));
+  });
+}
+
+void Switchboard::Fail(uint64_t call, Fault fault) {
+  if (!calls_.contains(call)) return;
+  End(call, /*is_fault=*/true,
+      std::bind_front(std::move(calls_.at(call).failed), fault));
+}
+
+void Switchboard::Lose(absl::FunctionRef<bool(const OpenCall&)> which) {
+  for (auto next = calls_.begin(); next != calls_.end();) {
+    const auto& [number, call] = *next++;
+    if (which(call)) Fail(number, Fault::kLost);
+  }
+}
+
+void Switchboard::End(uint64_t call, bool is_fault,
+                      std::function<void()> tell) {
+  Caller& caller = calls_.at(call).caller;
+  calls_.erase(call);
+  caller.untold_faults_ += is_fault;
+  caller.thread_.Post([this, &caller, is_fault, tell = std::move(tell)] {
+    tell();
+    MutexLock lock(mu_);
+    caller.untold_faults_ -= is_fault;
+    if (--caller.unended_ == 0) ended_.NotifyAll();
+  });
+}
+
+}  // namespace vigil

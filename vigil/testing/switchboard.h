@@ -1,0 +1,107 @@
+// Switchboard: carries calls, each a request and its answer, between the nodes and
+// clients of one process. Requests and answers are closures, so it serves any protocol.
+//
+//   Caller::Call ─▶ the listener's thread: the request ─▶ the caller's thread: the answer
+//        └─ a cut, a time-out, the end of either side ──▶ the caller's thread: the fault
+//
+// Thread-safety: thread-safe. Lifetime: it must outlive its callers.
+// Invariants: a call ends exactly once. Requests to one address arrive in order, and
+// calls that fail together are told in order.
+#ifndef VIGIL_TESTING_SWITCHBOARD_H_
+#define VIGIL_TESTING_SWITCHBOARD_H_
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <set>
+#include <string>
+#include <utility>
+
+#include "absl/functional/function_ref.h"
+#include "absl/time/time.h"
+#include "engine/base/mutex.h"
+#include "vigil/node/node_network.h"
+#include "vigil/tasks/executor.h"
+
+namespace vigil {
+
+class Switchboard {
+ public:
+  enum class Fault {
+    kRefused,      // not sent: nobody listens there
+    kUnreachable,  // not sent: the way is cut
+    kLost,         // the request may have arrived
+  };
+  // Takes what the caller's thread is to do with the answer.
+  using Respond = std::function<void(std::function<void()>)>;
+  using Request = std::function<void(const NodeNetwork::Handlers&, Respond)>;
+
+  class Caller {
+   public:
+    Caller(Switchboard& board, std::string address)
+        : board_(board), address_(std::move(address)) {}
+    ~Caller() { Close(); }
+
+    // Returns the number of the call, or 0 after Close(): then nothing is called.
+    uint64_t Call(const std::string& to, absl::Duration timeout,
+                  Request request, std::function<void(Fault)> failed);
+    // Whether a call would be sent now, and overtake no fault of an earlier one.
+    bool IsConnected(const std::string& to) const;
+    void Cancel(uint64_t call);
+    void CancelAllExceptTo(const std::string& to);
+    // Cancels all calls, and waits until they have ended. Idempotent.
+    void Close();
+
+   private:
+    friend class Switchboard;
+
+    Switchboard& board_;
+    const std::string address_;
+    // Guarded by the mutex of the board.
+    bool closed_ = false;
+    int unended_ = 0;
+    int untold_faults_ = 0;
+    Executor thread_{"vigil-net"};
+  };
+
+  // Requests wait until Admit().
+  void Listen(const std::string& address,
+              const NodeNetwork::Handlers& handlers);
+  void Admit(const std::string& address);
+  // Fails the calls to `address`, and waits for the request that is running.
+  void Unlisten(const std::string& address);
+  void SetCut(const std::string& a, const std::string& b, bool cut);
+
+ private:
+  struct Listener {
+    NodeNetwork::Handlers handlers;
+    Executor thread{"vigil-net", /*begun=*/false};
+  };
+  struct OpenCall {
+    Caller& caller;
+    std::string to;
+    std::function<void(Fault)> failed;
+  };
+
+  bool IsCut(const std::string& a, const std::string& b) const
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  void Deliver(uint64_t call, const Request& request, const Listener& listener);
+  void Fail(uint64_t call, Fault fault) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  void Lose(absl::FunctionRef<bool(const OpenCall&)> which)
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  void End(uint64_t call, bool is_fault, std::function<void()> tell)
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+
+  Mutex mu_;
+  CondVar ended_;
+  std::map<std::string, std::unique_ptr<Listener>> listeners_
+      ABSL_GUARDED_BY(mu_);
+  std::set<std::pair<std::string, std::string>> cuts_ ABSL_GUARDED_BY(mu_);
+  std::map<uint64_t, OpenCall> calls_ ABSL_GUARDED_BY(mu_);
+  uint64_t last_call_ ABSL_GUARDED_BY(mu_) = 0;
+};
+
+}  // namespace vigil
+
+#endif  // VIGIL_TESTING_SWITCHBOARD_H_
