@@ -15,4 +15,7 @@ if(VIGIL_ASIO_INCLUDE AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   endif()
 endif()
 
+add_executable(failover_test failover_test.cc)
+target_link_libraries(failover_test PRIVATE vigil::testing vigil_warnings)
+
 add_subdirectory(three_node_demo demo)

@@ -54,6 +54,7 @@ class PackageTest(programs.ProgramTest):
         environment = {**os.environ,
                        "PKG_CONFIG_PATH": f"{package.parent}:{LIBRARIES}/lib/pkgconfig"}
         flags = shlex.split(run("pkg-config", "--cflags", "--libs", "vigil", env=environment))
+        self.assertIn("-lvigil", run("pkg-config", "--libs", "vigil-testing", env=environment))
         hello = self.directory / "hello"
         run(COMPILER, "-std=c++20", "-Wall", "-Wextra", "-Werror", ROOT / "examples/hello.cc",
             "-o", hello, *flags, f"-Wl,-rpath,{package.parents[1]}")
@@ -95,6 +96,7 @@ class Installed(PackageTest):
         build = self.configure(prefix=self.prefix)
         run(CMAKE, "--build", build)
         self.expect_three_shops_fill_one_cart(build / "shop")
+        self.assertEqual(run(build / "failover"), "passed\n")
         if CACHE["VIGIL_BUILD_REDIS"] == "ON":
             run(build / "redis_port")
 
@@ -120,7 +122,7 @@ class Sources(PackageTest):
         build = self.configure(f"-DFETCH_FROM={ROOT}")
         targets = run(CMAKE, "--build", build, "--target", "help")
         self.assertIn("libvigil.a", targets)
-        self.assertNotRegex(targets, "_test|three_node_demo|package:")
+        self.assertNotRegex(targets, "engine_test|three_node_demo|package:")
         self.assertIn("CMAKE_BUILD_TYPE:STRING=\n", (build / "CMakeCache.txt").read_text())
 
     def test_a_rocksdb_that_is_not_known_to_work_is_refused(self):

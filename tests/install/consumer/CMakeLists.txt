@@ -16,6 +16,9 @@ add_compile_options(-Wall -Wextra -Werror)
 add_executable(shop ${PROJECT_BINARY_DIR}/shop.cc)
 target_link_libraries(shop PRIVATE vigil::vigil)
 
+add_executable(failover ../../../examples/failover_test.cc)
+target_link_libraries(failover PRIVATE vigil::testing)
+
 if(TARGET vigil::redis)
   add_executable(redis_port redis_port.cc)
   target_link_libraries(redis_port PRIVATE vigil::redis)
