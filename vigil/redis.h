@@ -62,12 +62,26 @@ struct RedisServerOptions {
   // password if there is one, so long after it has connected. Range: 1 ms to 1 h.
   Duration auth_timeout = absl::Seconds(10);
 
+  // Users, each as a name and the rules of ACL SETUSER, with spaces between them:
+  // "shop on >secret ~cart:* +@hash". Unless it is among them, the user "default" has all
+  // rights. (user)
+  std::vector<std::string> users = {};
+
+  // In place of `users`: a file with a line "user NAME RULE..." for each. ACL LOAD reads it
+  // again, and ACL SAVE replaces it. (aclfile)
+  std::string acl_file = {};
+
   // --- CONFIG SET can change what follows.
 
-  // What clients must send with AUTH. Empty: nothing. (requirepass)
+  // The password of the user "default", unless that is declared without nopass.
+  // Empty: none. (requirepass)
   std::string password = {};
 
-  // Without a password, refuse the clients of other machines. (protected-mode)
+  // How many refusals ACL LOG keeps. (acllog-max-len)
+  size_t acl_log_length = 128;
+
+  // While the default user has no password, refuse the clients of other machines.
+  // (protected-mode)
   bool protected_mode = true;
 
   // What the reply to a write means: with Ack::kQuorum, that no failover loses it.
@@ -150,8 +164,8 @@ class RedisServer {
  public:
   // Listens, and serves clients from now on.
   //   kInvalidArgument    an option is out of range, `ack` needs a data_dir that
-  //                       the node lacks, or the certificate and key cannot be
-  //                       read or do not fit together
+  //                       the node lacks, a user has a bad rule, or the certificate
+  //                       and key cannot be read or do not fit together
   //   kUnavailable        an address cannot be listened on
   //   kResourceExhausted  the process lacks descriptors or threads
   static absl::StatusOr<std::unique_ptr<RedisServer>> Start(

@@ -531,6 +531,32 @@ class WhatIsReported(WithFiles):
         self.assertEqual(links(), ["err"] * 2)
 
 
+class Users(Test):
+    def test_a_group_fails_over_with_the_least_rights_that_redis_needs(self):
+        users = self.deployment.root / "users.acl"
+        users.write_text("user default on >app ~* +@all -@dangerous +info\n"
+                         "user copy on >c +psync +replconf +ping\n"
+                         "user watch on >w +slaveof +info +config|rewrite\n")
+        lines = ("--aclfile", users, "--masteruser", "copy", "--masterauth", "c")
+        master = self.server(*lines)
+        replicas = [self.replica(master, *lines) for _ in range(2)]
+        for each in (master, *replicas):
+            each.redis.connection_pool.connection_kwargs["password"] = "app"
+            each.start().ready()
+        master.redis.set("key", "value")
+        sentinel = self.sentinel(master, "sentinel auth-user m watch", "sentinel auth-pass m w")
+        sentinel.start().ready()
+        until(lambda: all(votes(each) and each.redis.get("key") for each in replicas))
+        master.stop(signal.SIGTERM)
+        until(lambda: sentinel.redis.sentinel_master("m")["port"] != master.port)
+
+    def test_the_groups_port_closes_when_the_default_user_is_restricted(self):
+        server = self.server().start().ready()
+        self.assertEqual(cli(server, "status").returncode, 0)
+        server.redis.execute_command("ACL", "SETUSER", "default", "-@admin")
+        self.assertRegex(cli(server, "status").stderr, "secret")
+
+
 class Tls(Test):
     def test_replication_over_tls(self):
         root = self.deployment.root

@@ -4,6 +4,7 @@
 #include "vigil/redis/config/config.h"
 #include "vigil/redis/config/deployment.h"
 #include "vigil/redis/config/sentinel_config.h"
+#include "vigil/redis/config/user_lines.h"
 
 namespace vigil::fuzz {
 
@@ -29,6 +30,16 @@ void TryOne(std::string_view bytes) {
   const auto config = Config::Read(*lines, /*sentinel=*/true);
   if (!config.ok()) return;
   config->replicaof();
+  for (const auto& [name, user] : config->users) {
+    const auto saved = ReadUsers(SplitAclFile({"acl", user->Line()}), "",
+                                 {.all_channels = true});
+    Require(saved.ok() && saved->at(name)->Line() == user->Line(),
+            "ACL LOAD reads what ACL SAVE wrote");
+    const acl::Request get{
+        "get", acl::CategoryNamed("read"), name, {{name, acl::kRead}}};
+    Require(!user->Check(get) == !saved->at(name)->Check(get),
+            "and it means the same");
+  }
   Config adopted;
   adopted.Adopt(config->NodeOptions(), config->PortOptions());
   Config twice;
@@ -43,6 +54,8 @@ std::vector<std::string> Seeds() {
   return {"maxmemory 870mb\nslaveof a 1\nunixsocketperm 700",
           "client-output-buffer-limit pubsub 32mb 8mb 60\nbind * '-::1'",
           "sentinel monitor m a 6379 2\nsentinel known-replica m b 1",
+          "user a on >p <p %R~[a-c]* %W~* &c? +@read -get +get|a ( ~a +@all)",
+          "user default reset nopass allkeys '(&* -config|set)' clearselectors",
           "name a\nmember a \"[::1]:1\""};
 }
 

@@ -10,8 +10,9 @@ list(TRANSFORM absl_parts PREPEND absl::)
 # The protocol alone.
 vigil_library(vigil_resp SOURCES resp/*.cc LINK ${absl_parts})
 
-# redis.conf and sentinel.conf.
-vigil_library(vigil_redis_config SOURCES config/*.cc LINK vigil_resp)
+# Users, redis.conf and sentinel.conf.
+vigil_library(vigil_redis_config SOURCES acl/*.cc config/*.cc
+  LINK vigil_resp vigil_base OpenSSL::Crypto)
 
 # With its inner headers, for tests and programs. They link the node after it.
 vigil_library(vigil_redis_parts

@@ -7,6 +7,8 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "vigil/redis/commands/groups.h"
+#include "vigil/redis/dispatch/rights.h"
 #include "vigil/redis/dispatch/service.h"
 #include "vigil/server/modes.h"
 #include "vigil/server/process/system.h"
@@ -32,11 +34,26 @@ struct Files {
   SentinelConfig sentinel;  // for a server, the one beside its file
 };
 
+// With the users of its aclfile.
+absl::StatusOr<Config> ReadConfig(const ConfigLines& lines, bool sentinel) {
+  CommandTable table;
+  AddAllCommands(table);
+  auto config = Config::Read(lines, sentinel, DialectOf(table));
+  if (!config.ok() || config->Text("aclfile").empty()) return config;
+  RedisServerOptions port = config->PortOptions();
+  port.acl_file = std::filesystem::path(config->Text("dir")) / port.acl_file;
+  const auto users =
+      LoadUsers(port, DialectOf(table, config->grants_all_channels()));
+  if (!users.ok()) return users.status();
+  config->users = *users;
+  return config;
+}
+
 absl::StatusOr<Files> ReadAllFiles(const CommandLine& command) {
   namespace fs = std::filesystem;
   auto lines = ReadConfigLines(command.file, command.lines);
   if (!lines.ok()) return lines.status();
-  const auto config = Config::Read(*lines, command.sentinel);
+  const auto config = ReadConfig(*lines, command.sentinel);
   if (!config.ok()) return config.status();
   Files files{.host = {.config = *config}};
   std::error_code error;

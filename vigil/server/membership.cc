@@ -5,6 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "vigil/client.h"
+#include "vigil/server/peers/group_access.h"
 #include "vigil/server/process/system.h"
 
 namespace vigil::redis {
@@ -48,16 +49,12 @@ Membership::Membership(const Config& config, const SentinelConfig& sentinel,
       process_(process),
       addresses_(config),
       folder_(addresses_.port()),
-      passwords_{config.Text("requirepass"), config.Text("masterauth")} {
+      access_(config) {
   for (const MonitorConfig& monitor : sentinel.monitors) {
     if (Among(monitor)) monitor_ = monitor;
   }
   ticks_.wants_first_term =
       monitor_ && !config.replicaof() && config.Number("replica-priority") > 0;
-}
-
-const std::string& Membership::Passwords::Shared(bool as_replica) const {
-  return own.empty() || (as_replica && !master.empty()) ? master : own;
 }
 
 bool Membership::IsReplica(const Placement& placement) const {
@@ -66,23 +63,14 @@ bool Membership::IsReplica(const Placement& placement) const {
 }
 
 Credentials Membership::CredentialsOf(bool as_replica) const {
-  return {passwords().Shared(as_replica), addresses_.tls()};
-}
-
-SecurityOptions Membership::SecurityOf(const std::string& password) const {
-  SecurityOptions security{.tls = addresses_.tls()};
-  std::string secret = config_.Text("group-secret");
-  if (secret.empty()) secret = SecretOf(password);
-  if (!secret.empty()) security.secrets = {secret};
-  return security;
+  return GroupCredentialsOf(access(), as_replica);
 }
 
 // The node's port must not stay open to those whom the Redis port now refuses.
 absl::Status Membership::SetAccess(Node& node, const Config& config) {
-  const Passwords before = passwords();
-  const Passwords next{config.Text("requirepass"), config.Text("masterauth")};
+  const Config before = access();
   const bool as_replica = IsReplica(placement_);
-  const SecurityOptions security = SecurityOf(next.Shared(as_replica));
+  const SecurityOptions security = GroupSecurityOf(config, as_replica);
   const auto listens = Endpoint::Parse(node.admin().GetOptions().listen);
   if (addresses_.port() != 0 && listens && !IsLoopback(listens->host) &&
       security.secrets.empty() && Addresses(config).is_protected()) {
@@ -93,23 +81,26 @@ absl::Status Membership::SetAccess(Node& node, const Config& config) {
                      "or change the file and restart this server"));
   }
   const bool changes =
-      security.secrets != SecurityOf(before.Shared(as_replica)).secrets;
+      security.secrets != GroupSecurityOf(before, as_replica).secrets;
+  const std::string& old_own = before.Text("requirepass");
+  const std::string& own = config.Text("requirepass");
   // A replica's secret is its masterauth, which is usually its requirepass, too.
   const bool keeps_old_password =
-      !before.own.empty() && !next.own.empty() && next.own != before.own &&
-      std::ranges::count(security.secrets, SecretOf(before.own)) != 0;
+      !old_own.empty() && !own.empty() && own != old_own &&
+      std::ranges::count(security.secrets, SecretOf(old_own)) != 0;
   if (addresses_.port() != 0 && (changes || keeps_old_password)) {
     if (keeps_old_password || node.status().members.size() > 1) {
       return absl::FailedPreconditionError(
           "the servers of this group prove themselves to each other with this "
-          "password. Change it in their files and restart them all; or give "
-          "them a group-secret, and it can change at any time");
+          "password, and with the rights of its user. Change them in their "
+          "files and restart them all; or give them a group-secret, and they "
+          "can change at any time");
     }
     if (absl::Status s = node.admin().UpdateSecurity(security); !s.ok())
       return s;
   }
   const MutexLock lock(mutex_);
-  passwords_ = next;
+  access_ = config;
   return absl::OkStatus();
 }
 
@@ -186,7 +177,7 @@ Options Membership::OptionsFor(const Config& config,
                        .ToString();
   options.labels[kRedisLabel] =
       Endpoint{host, addresses_.announced_port()}.ToString();
-  options.security = SecurityOf(CredentialsOf(IsReplica(placement)).password);
+  options.security = GroupSecurityOf(access(), IsReplica(placement));
   if (ticks_.wants_first_term) options.priority = 1;
   if (monitor_) {
     const OptionChanges given = SentinelOptionsOf(*monitor_, voters);
@@ -217,6 +208,9 @@ absl::StatusOr<std::unique_ptr<Node>> Membership::Open(const Config& config) {
       process_.Warn("This server joins another group. Its former data are in " +
                     *aside + ", which you may remove");
   }
+  if (const std::string why = WhyLocked(access(), IsReplica(placement_));
+      !why.empty())
+    process_.Warn("No other server or sentinel can work with this one: " + why);
   ticks_.min_replicas = 0;
   const WorkOptions work{.timeout = absl::InfiniteDuration(),
                          .cancel = process_.stopping()};
@@ -353,9 +347,9 @@ std::optional<Membership::Move> Membership::TakeMove() {
   return std::exchange(move_, std::nullopt);
 }
 
-Membership::Passwords Membership::passwords() const {
+Config Membership::access() const {
   const MutexLock lock(mutex_);
-  return passwords_;
+  return access_;
 }
 
 bool Membership::wants_reopen() const {

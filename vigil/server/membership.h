@@ -49,7 +49,8 @@ class Membership {
                          Ack ack);
   // As Host::set_access.
   absl::Status SetAccess(Node& node, const Config& config);
-  std::string masterauth() const { return passwords().master; }
+  // As of the last SetAccess.
+  Config access() const;
   bool wants_reopen() const;
   // REQUIRES: the port is closed, so that no client writes any more.
   void BeforeClose(const Node& node);
@@ -67,18 +68,8 @@ class Membership {
     Placement placement;
   };
 
-  struct Passwords {
-    // The master's, which is the one that all servers have in common.
-    const std::string& Shared(bool as_replica) const;
-
-    std::string own;     // requirepass
-    std::string master;  // masterauth
-  };
-
-  Passwords passwords() const;
   bool IsReplica(const Placement& placement) const;
   Credentials CredentialsOf(bool as_replica) const;
-  SecurityOptions SecurityOf(const std::string& password) const;
   absl::Status Place();
   Options OptionsFor(const Config& config, const Placement& placement) const;
   Placement Alone() const;
@@ -117,7 +108,7 @@ class Membership {
   Mutex replicaof_mutex_;  // one ReplicaOf at a time
   mutable Mutex mutex_;
   std::optional<Move> move_ ABSL_GUARDED_BY(mutex_);
-  Passwords passwords_ ABSL_GUARDED_BY(mutex_);
+  Config access_ ABSL_GUARDED_BY(mutex_);
 };
 
 }  // namespace vigil::redis

@@ -5,6 +5,7 @@
 #include "absl/status/status.h"
 #include "vigil/redis/commands/server.h"
 #include "vigil/redis/config/sentinel_config.h"
+#include "vigil/redis/dispatch/service.h"
 #include "vigil/server/process/process.h"
 
 namespace vigil::redis {
@@ -15,6 +16,12 @@ absl::Status RunServer(Host host, const SentinelConfig& beside,
 
 absl::Status RunSentinel(Host host, const SentinelConfig& config,
                          const Process& process);
+
+// Gives a service, whose table is filled, the users and the names of `config`.
+inline absl::Status Restrict(Service& service, const Config& config) {
+  service.SetUsers(config.users);
+  return service.commands().Rename(config.renamings);
+}
 
 // Those of `config`, with the process' log.
 inline RedisServerOptions PortOptionsOf(const Config& config,

@@ -299,8 +299,8 @@ void Sentinel::AddCommands(CommandTable& table) {
       {"sentinel|remove", 3, kAdmin, by(&Sentinel::Remove)},
       {"sentinel|set", -5, kAdmin | kSensitive, by(&Sentinel::Set)},
       {"sentinel|reset", 3, kAdmin, by(&Sentinel::Reset)},
-      {"sentinel|myid", 2, kAdmin, my_id},
-      {"role", 1, kFast, by(&Sentinel::Role)}});
+      {"sentinel|myid", 2, kAdmin, my_id}});
+  table.Add("admin", {{"role", 1, kFast | kDangerous, by(&Sentinel::Role)}});
   // clang-format on
 }
 
@@ -331,6 +331,7 @@ absl::Status RunSentinel(Host host, const SentinelConfig& config,
   AddSubscribeCommands(table);
   AddServerCommands(table, host);
   sentinel.AddCommands(table);
+  if (absl::Status s = Restrict(*service, host.config); !s.ok()) return s;
   const auto port = Serve(std::move(service));
   if (!port.ok()) return port.status();
   sentinel.PublishTo(&channels);

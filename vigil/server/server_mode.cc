@@ -72,13 +72,13 @@ absl::Status ServeNode(Node& node, Host& host, Membership& membership,
   };
   AddAllCommands(service.commands());
   AddServerCommands(service.commands(), host);
+  if (absl::Status s = Restrict(service, host.config); !s.ok()) return s;
   const auto port = Serve(std::move(owned), sockets);
   if (!port.ok()) return port.status();
   std::optional<MetricsPort> metrics;
   if (metrics_socket) {
-    metrics.emplace(
-        *std::move(metrics_socket), [&] { return service.options(); },
-        [&] { return Metrics(node.status()); });
+    metrics.emplace(*std::move(metrics_socket), service,
+                    [&] { return Metrics(node.status()); });
     if (absl::Status s = metrics->Start(); !s.ok()) return s;
   }
   const Subscription demotions = DisconnectClientsOnDemotion(node, service);
@@ -93,9 +93,8 @@ absl::Status ServeNode(Node& node, Host& host, Membership& membership,
   Options changed = node.admin().GetOptions();
   changed.min_replicas_to_write = given.min_replicas_to_write;
   changed.priority = given.priority;
+  host.config = membership.access();
   host.config.Adopt(changed, *service.options());
-  host.config.Set(*FindDirective("masterauth"), {membership.masterauth()})
-      .IgnoreError();  // any text is a value of it
   return absl::OkStatus();
 }
 

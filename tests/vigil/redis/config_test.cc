@@ -85,13 +85,13 @@ TEST(RedisConf, ErrorsNameTheLineButNoValue) {
 }
 
 TEST(RedisConf, ARestrictionIsNeverIgnored) {
-  for (const char* line :
-       {"rename-command FLUSHALL ''", "aclfile users", "cluster-enabled yes",
-        "loadmodule a.so", "user bob on nopass +@all", "user default off +@all",
-        "user default on nopass ~* +get", "user default on #ab ~* +@all"})
+  for (const char* line : {"rename-command FLUSHALL", "aclfile users\nuser bob",
+                           "cluster-enabled yes", "loadmodule a.so",
+                           "user bob db=1", "user bob\nuser bob"})
     EXPECT_NE(ErrorIn(line), "") << line;
-  EXPECT_EQ(ErrorIn("user default on nopass ~* &* +@all"), "");
-  EXPECT_EQ(ErrorIn("user default on #ab ~* +@all\nrequirepass p"), "");
+  const auto config = Config::Read(
+      Lines("requirepass p\nuser default on nopass ~* &* +@all"), false);
+  EXPECT_FALSE(config->users.at("default")->Accepts("q"));
 }
 
 TEST(RedisConf, IncludesAreReadInPlaceAndACircleEnds) {

@@ -12,6 +12,8 @@
 #include <vector>
 
 #include "absl/strings/ascii.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
 #include "tests/cluster/live_group.h"
@@ -263,6 +265,60 @@ std::set<std::string> CommandsOf(SocketClient& client) {
   for (const std::string& name : ElementsOf(client("command list")))
     names.insert(BulkOf(name));
   return names;
+}
+
+TEST_F(Differential, UsersAreRefusedAndLoggedAlike) {
+  ClientPair admin = Connect(), client = Connect();
+  std::ifstream file(VIGIL_SOURCE_DIR "/tests/vigil/redis/acl.txt");
+  ASSERT_TRUE(file.is_open());
+  for (std::string line; std::getline(file, line);) {
+    if (line.starts_with('#')) continue;
+#ifndef VIGIL_HAS_LUA
+    if (line.starts_with("> eval")) continue;
+#endif
+    ClientPair& pair = line[0] == '>' ? client : admin;
+    line.erase(0, line[0] == '>');
+    EXPECT_EQ(pair.ours(line), pair.theirs(line)) << line;
+  }
+  const auto log = [](SocketClient& of) {
+    Words entries = ElementsOf(of("acl log 100"));
+    for (std::string& entry : entries) entry.erase(entry.find("age-seconds"));
+    return entries;
+  };
+  EXPECT_THAT(log(admin.ours), testing::ElementsAreArray(log(admin.theirs)));
+}
+
+TEST_F(Differential, EachCommandNeedsTheSameRights) {
+  ClientPair pair = Connect();
+  const Words users = {
+      "+@all",
+      "+@all %R~* &1",
+      "+@all %W~* &?",
+      "+@all ~1 %R~*",
+      "+@all ~1 %W~*",
+      "+@all %R~1 %W~[^1]",
+      "+@all %W~[12] %R~[^1]",
+      "~* &* +@read +@admin -@fast +client -client|id +get|1",
+      "+@all -@write ~1 (+@write -@list ~[12]) (+@pubsub &[^e])"};
+  const auto agree = [&](const std::string& line) {
+    EXPECT_EQ(pair.ours(line), pair.theirs(line)) << line;
+  };
+  for (size_t i = 0; i < users.size(); ++i)
+    agree(absl::StrCat("acl setuser ", i, " ", users[i]));
+  const std::set<std::string> theirs = CommandsOf(pair.theirs);
+  for (const std::string& name : CommandsOf(pair.ours)) {
+    if (!theirs.contains(name)) continue;
+    const Words info =
+        ElementsOf(ElementsOf(pair.ours("command info " + name)).at(0));
+    const int arity = std::stoi(info.at(1).substr(1));
+    const char* const tail = name.starts_with("xread")
+                                 ? " group g c streams 1 2 0 0"
+                                 : " 1 2 c d e store g h";
+    Words words = absl::StrSplit(name + tail, absl::ByAnyChar(" |"));
+    if (arity > 0 || name == "sort_ro") words.resize(std::abs(arity));
+    for (size_t i = 0; i < users.size(); ++i)
+      agree(absl::StrCat("acl dryrun ", i, " ", absl::StrJoin(words, " ")));
+  }
 }
 
 TEST_F(Differential, EveryDataCommandHasAForm) {

@@ -57,6 +57,20 @@ TEST_F(RedisForwarding, IncrOfOneKeyFromAllNodesNeverFails) {
   EXPECT_EQ(node(0).Get("n")->data, std::to_string(total));
 }
 
+#ifdef VIGIL_HAS_LUA
+TEST_F(RedisForwarding, AScriptHasOnTheMasterTheRightsThatItHasOnTheReplica) {
+  const auto port = Start(1, {.users = {"default on nopass ~own* +@all"}});
+  SocketClient client(port->port());
+  const std::string eval =
+      R"(eval "redis.call('set', ARGV[1], 1) return redis.call('dbsize') " 0 )";
+  EXPECT_THAT(client(eval + "other"), testing::HasSubstr("can't access"));
+  EXPECT_EQ(client(eval + "own"), ":1\r\n");
+  EXPECT_THAT(client("acl log"), testing::HasSubstr("other"));
+  EXPECT_THAT(client("sort own1 get other* store own2"),
+              testing::HasSubstr("denied"));
+}
+#endif
+
 // Only the master can count its keys in a transaction that writes.
 TEST_F(RedisForwarding, TheMasterRunsTransactionsAndScriptsIfItHasAPort) {
   SocketClient client = Connect(1);

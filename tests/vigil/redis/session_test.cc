@@ -118,7 +118,7 @@ TEST_F(RedisSession, ScanFindsEveryKey) {
 }
 
 TEST_F(RedisSession, NothingButAuthWorksWithoutThePassword) {
-  Configure([](auto& options) { options.password = "secret"; });
+  client_("config set requirepass secret");
   EXPECT_EQ(client_("ping"), "+PONG\r\n") << "it was there before";
   TestClient late(service_);
   EXPECT_EQ(late("get k"), "-NOAUTH Authentication required.\r\n");
@@ -140,7 +140,7 @@ TEST_F(RedisSession, ProtectedModeRefusesOtherMachinesUnlessThereIsAPassword) {
               StartsWith("-DENIED Redis is running in protected mode"));
   EXPECT_EQ(refused.Next(), "closed");
   EXPECT_FALSE(node_->Exists("k").value());
-  Configure([](auto& options) { options.password = "secret"; });
+  client_("config set requirepass secret");
   EXPECT_EQ(TestClient(service_, remote)("auth secret"), "+OK\r\n");
 }
 
@@ -176,7 +176,7 @@ TEST_F(RedisSession, AClientOverALimitIsCut) {
 }
 
 TEST_F(RedisSession, WhoDoesNotAuthenticateInTimeIsClosed) {
-  Configure([](auto& options) { options.password = "secret"; });
+  client_("config set requirepass secret");
   TestClient silent(service_), chatty(service_), real(service_);
   EXPECT_EQ(real("auth secret"), "+OK\r\n");
   chatty.Advance(absl::Seconds(6));
@@ -193,11 +193,7 @@ TEST_F(RedisSession, WhoDoesNotAuthenticateInTimeIsClosed) {
 }
 
 TEST_F(RedisSession, AFullPortEvictsAStrangerOfTheHostThatHasTheMost) {
-  client_("ping");
-  Configure([](auto& options) {
-    options.password = "secret";
-    options.clients_max = 4;
-  });
+  client_("config set requirepass secret maxclients 4");
   TestClient slow(service_, {"192.0.2.1:1"}), first(service_, {"192.0.2.2:1"}),
       second(service_, {"192.0.2.2:2"}), real(service_, {"192.0.2.3:1"});
   EXPECT_EQ(first("auth secret"), "closed");

@@ -7,20 +7,18 @@
 #include <utility>
 #include <vector>
 
-#include "absl/strings/str_format.h"
 #include "vigil/redis/commands/groups.h"
 #include "vigil/redis/dispatch/call.h"
 #include "vigil/redis/resp/text.h"
+#include "vigil/redis/session/admission.h"
 #include "vigil/redis/session/session.h"
 
 namespace vigil::redis {
 namespace {
 
-// There is one user, "default". False: it has replied with the error.
+// False: it has replied with the error.
 bool Authenticate(Call& call, std::string_view user, std::string_view guess) {
-  const std::string& password = call.session().options().password;
-  if (user == "default" && (password.empty() || IsSecret(guess, password)))
-    return call.session().state().authenticated = true;
+  if (LogIn(call.session(), call[0], user, guess)) return true;
   call.reply.Error(
       "WRONGPASS invalid username-password pair or user is disabled.");
   return false;
@@ -28,7 +26,7 @@ bool Authenticate(Call& call, std::string_view user, std::string_view guess) {
 
 void Auth(Call& call) {
   if (call.size() > 3) return call.reply.Error(kSyntaxError);
-  if (call.size() == 2 && call.session().options().password.empty()) {
+  if (call.size() == 2 && call.service().users().Anonymous().user->nopass()) {
     return call.reply.Error(
         "ERR AUTH <password> called without any password configured for the "
         "default user. Are you sure your configuration is correct?");
@@ -134,33 +132,6 @@ void Reset(Call& call) {
 
 // --- CLIENT
 
-std::string ClientLine(const Mailbox& client, absl::Time now) {
-  const ClientInfo info = client.info();
-  const Peer& peer = client.peer();
-  std::string flags;
-  if (info.monitor) flags += 'O';
-  if (info.is_subscriber()) flags += 'P';
-  if (info.queued >= 0) flags += 'x';
-  if (info.blocked || info.paused) flags += 'b';
-  if (peer.is_unix) flags += 'U';
-  if (info.no_evict) flags += 'e';
-  return absl::StrFormat(
-      "id=%d addr=%s laddr=%s fd=%d name=%s age=%d idle=%d flags=%s db=%d "
-      "sub=%d "
-      "psub=%d ssub=%d multi=%d qbuf=%d qbuf-free=0 argv-mem=0 multi-mem=0 "
-      "rbs=0 "
-      "rbp=0 obl=0 oll=0 omem=%d tot-mem=%d events=r cmd=%s user=default "
-      "redir=-1 "
-      "resp=%d\n",
-      client.id(), peer.address, peer.local_address, peer.descriptor, info.name,
-      absl::ToInt64Seconds(now - info.connected_at),
-      absl::ToInt64Seconds(now - info.active_at), flags.empty() ? "N" : flags,
-      info.database, info.channels, info.patterns, info.shard_channels,
-      info.queued, info.input_bytes, info.output_bytes,
-      info.input_bytes + info.output_bytes,
-      info.last_command ? info.last_command->name : "NULL", info.protocol);
-}
-
 // False: it has replied with the error.
 bool CheckClientType(Call& call, std::string_view type) {
   for (const auto* known : {"normal", "pubsub", "master", "replica", "slave"}) {
@@ -227,7 +198,8 @@ bool FilterClients(Call& call, size_t i,
       Is(filter, "id") && id > 0)
     return keep(
         [id](Mailbox& client) { return std::cmp_equal(client.id(), id); });
-  if (Is(filter, "user") && value == "default") return true;
+  if (Is(filter, "user") && call.service().users().Find(value).user)
+    return keep([&](Mailbox& client) { return client.info().user == value; });
   call.reply.Error(Is(filter, "id") ? "ERR client-id should be greater than 0"
                    : Is(filter, "user")
                        ? Concat({"ERR No such user '", value, "'"})
@@ -236,6 +208,7 @@ bool FilterClients(Call& call, size_t i,
 }
 
 void ClientKill(Call& call) {
+  call.session().PublishInfo();
   auto clients = call.service().clients().List();
   const bool by_address = call.size() == 3;
   bool skip_me = !by_address;

@@ -40,35 +40,12 @@ constexpr std::pair<uint32_t, std::string_view> kFlagNames[] = {
     {kAllowBusy, "allow_busy"}};
 
 std::vector<std::string> CategoriesOf(const Command& command) {
-  const std::pair<std::string_view, bool> implied[] = {
-      {"keyspace", false},
-      {"read", command.has(kReadOnly) && command.category != "scripting"},
-      {"write", command.has(kWrite)},
-      {"set", false},
-      {"sortedset", false},
-      {"list", false},
-      {"hash", false},
-      {"string", false},
-      {"bitmap", false},
-      {"hyperloglog", false},
-      {"geo", false},
-      {"stream", false},
-      {"pubsub", command.has(kPubSub)},
-      {"admin", command.has(kAdmin)},
-      {"fast", command.has(kFast)},
-      {"slow", !command.has(kFast)},
-      {"blocking", command.has(kBlocking)},
-      {"dangerous", command.has(kAdmin | kDangerous)},
-      {"connection", false},
-      {"transaction", false},
-      {"scripting", false}};
-  const std::vector<std::string> named = *SplitWords(command.category);
-  std::vector<std::string> categories;
-  for (const auto& [name, holds] : implied) {
-    if (holds || std::ranges::count(named, name) > 0)
-      categories.push_back(Concat({"@", name}));
+  std::vector<std::string> names;
+  for (const std::string_view name : acl::kCategoryNames) {
+    if (command.categories & acl::CategoryNamed(name))
+      names.push_back(Concat({"@", name}));
   }
-  return categories;
+  return names;
 }
 
 void StatusSet(const std::vector<std::string>& names, Reply& reply) {
@@ -273,7 +250,7 @@ void CommandList(Call& call) {
   for (const Command& each : call.service().commands().all()) {
     if (!filtered || (Is(call[3], "pattern") && glob.Matches(each.name)) ||
         (Is(call[3], "aclcat") &&
-         std::ranges::count(CategoriesOf(each), "@" + wanted) > 0))
+         (each.categories & acl::CategoryNamed(wanted)) != 0))
       names.push_back(each.name);
   }
   call.reply.Bulks(names);

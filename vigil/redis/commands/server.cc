@@ -1,10 +1,9 @@
 #include "vigil/redis/commands/server.h"
 
 #include <memory>
-#include <random>
 
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_format.h"
+#include "vigil/redis/acl/openssl_password.h"
 #include "vigil/redis/commands/server_state.h"
 #include "vigil/redis/resp/text.h"
 
@@ -82,6 +81,7 @@ void AddCommands(CommandTable& table, Host host) {
   table.Add("", {{"info", -1, kAlways | kDangerous, with(Info)},
                  {"shutdown", -1, kOperator | kAlways | kNoMulti | kAllowBusy,
                   with(Shutdown)}});
+  AddAclCommands(table, state);
   if (state->host.sentinel_info) return;
   // clang-format off
   table.Add("", {
@@ -124,11 +124,6 @@ void AddServerCommands(CommandTable& table, Host host) {
   server::AddCommands(table, std::move(host));
 }
 
-std::string NewRunId() {
-  std::random_device random;
-  std::string id;
-  while (id.size() < 40) absl::StrAppendFormat(&id, "%08x", random());
-  return id;
-}
+std::string NewRunId() { return acl::NewPassword(40); }
 
 }  // namespace vigil::redis

@@ -26,11 +26,11 @@ struct Host {
   std::function<void()> shutdown = {};
   // nullopt: NO ONE. May wait. kAlreadyExists: it follows that server's master.
   std::function<absl::Status(const std::optional<Endpoint>&)> replicaof = {};
-  // Gets the directives as CONFIG SET is about to leave them, so that the process'
+  // Gets the directives and users as a command is about to leave them, so that the process'
   // other ports refuse whom this one will. An error refuses the command.
   std::function<absl::Status(const Config&)> set_access = {};
   // Of a sentinel: the lines of that section of INFO. It has no node, and gets only
-  // INFO and SHUTDOWN.
+  // ACL, INFO and SHUTDOWN.
   std::function<std::string()> sentinel_info = {};
 };
 

@@ -12,17 +12,9 @@
 namespace vigil::redis::server {
 namespace {
 
-Config PresentConfig(const State& state, const Service& service)
-    ABSL_EXCLUSIVE_LOCKS_REQUIRED(state.config_mutex) {
-  Config config = state.config;
-  config.Adopt(service.node()->admin().GetOptions(), *service.options());
-  return config;
-}
-
 // Redis has no value to show for these.
 bool IsHidden(const Directive& directive) {
-  return directive.name == "user" || directive.name == "rename-command" ||
-         directive.name == "loadmodule" || directive.name == "group-secret";
+  return directive.name == "loadmodule" || directive.name == "group-secret";
 }
 
 std::string SetError(const std::string& name, const absl::Status& why) {
@@ -51,6 +43,10 @@ std::string SetAll(State& state, Service& service,
             : config.Set(*directive, {pairs[i + 1]});
     if (!set.ok()) return SetError(pairs[i], set);
   }
+  const bool new_password = seen.contains(FindDirective("requirepass"));
+  if (new_password)
+    config.users =
+        acl::WithDefaultPassword(config.users, config.Text("requirepass"));
   // The port's options are only checked first: a lower maxmemory cannot be undone.
   RedisServerOptions port = *service.options();
   config.ApplyChanges(port);
@@ -69,12 +65,21 @@ std::string SetAll(State& state, Service& service,
         [&](RedisServerOptions& options) { config.ApplyChanges(options); });
   }
   if (!applied.ok()) return SetError(pairs[0], applied);
+  if (new_password) service.SetUsers(config.users);
   state.latency_threshold_ms = config.Number("latency-monitor-threshold");
   state.config = std::move(config);
   return "";
 }
 
 }  // namespace
+
+Config PresentConfig(const State& state, Service& service) {
+  Config config = state.config;
+  if (Node* const node = service.node())
+    config.Adopt(node->admin().GetOptions(), *service.options());
+  config.users = service.users().all();
+  return config;
+}
 
 void ConfigGet(State& state, Call& call) {
   std::vector<std::string> patterns;
@@ -104,6 +109,20 @@ void ConfigGet(State& state, Call& call) {
           }
         };
       });
+}
+
+// Only if it guards the group, and REPLICAOF would give it away, too (see CheckRights).
+void TellMasterAuth(State& state, Call& call) {
+  const CommandTable& table = call.service().commands();
+  if (!table.Find("slaveof") || !table.Find("replicaof"))
+    return call.reply.Bulk("");
+  call.session().Offload(call.reply, [&state]() -> WriteReply {
+    const MutexLock lock(state.config_mutex);
+    std::string password = state.config.Text("masterauth");
+    if (password != state.config.GroupPassword(/*as_replica=*/false))
+      password.clear();
+    return [password](Reply& reply) { reply.Bulk(password); };
+  });
 }
 
 // On another thread, because a new policy of eviction visits every key.

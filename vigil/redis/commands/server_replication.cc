@@ -249,6 +249,9 @@ void Wait(Call& call) {
 // line "id host port milliseconds-ago" for each that has called lately. Redis'
 // channel __sentinel__:hello would put every greeting into the log.
 void ReplConf(State& state, Call& call) {
+  if (call.size() > 1 && Is(call[1], "info")) return Info(state, call);
+  if (call.size() == 2 && Is(call[1], "masterauth"))
+    return TellMasterAuth(state, call);
   constexpr size_t kSentinelsMax = 64;
   constexpr absl::Duration kSilenceMax = absl::Seconds(10);
   const auto address = call.size() == 5 && Is(call[1], "sentinel") &&

@@ -5,6 +5,7 @@
 #include <atomic>
 #include <cstdint>
 #include <map>
+#include <memory>
 #include <string>
 #include <utility>
 
@@ -32,7 +33,7 @@ struct State {
   std::atomic<int64_t> latency_threshold_ms =
       host.config.Number("latency-monitor-threshold");
 
-  Mutex config_mutex;  // held for a whole CONFIG SET
+  Mutex config_mutex;  // held for a whole CONFIG SET, or change of users
   Config config ABSL_GUARDED_BY(config_mutex);
 
   Mutex mutex;
@@ -54,8 +55,14 @@ void ReplyWith(const absl::Status& status, Reply& reply);
 
 void Info(State& state, Call& call);
 
+void AddAclCommands(CommandTable& table, std::shared_ptr<State> state);
+
+// With the present options and users.
+Config PresentConfig(const State& state, Service& service)
+    ABSL_EXCLUSIVE_LOCKS_REQUIRED(state.config_mutex);
 void ConfigGet(State& state, Call& call);
 void ConfigSet(State& state, Call& call);
+void TellMasterAuth(State& state, Call& call);
 
 void Role(State& state, Call& call);
 void ReplicaOf(State& state, Call& call);

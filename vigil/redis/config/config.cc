@@ -4,10 +4,12 @@
 #include <concepts>
 #include <utility>
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
+#include "vigil/redis/config/user_lines.h"
 #include "vigil/redis/resp/text.h"
 
 namespace vigil::redis {
@@ -158,6 +160,8 @@ void ForEachOfPort(RedisServerOptions& o, const Config& config, Visit visit) {
   visit("unixsocketperm", Mode{o.unix_socket_permissions});
   visit("io-threads", o.threads);
   visit("requirepass", o.password);
+  visit("aclfile", o.acl_file);
+  visit("acllog-max-len", o.acl_log_length);
   visit("protected-mode", o.protected_mode);
   visit("write-ack", o.ack);
   visit("appendonly", o.append_only);
@@ -204,34 +208,59 @@ void ForEachOfNode(Options& o, Visit visit) {
 }  // namespace
 }  // namespace options_as_text
 
+namespace {
+
+absl::Status CheckRenaming(const ConfigLine& line,
+                           const acl::Dialect& dialect) {
+  if (line.values.size() != 2) return line.Error("wrong number of arguments");
+  const std::string name = absl::AsciiStrToLower(line.values[0]);
+  if (name.find('|') != name.npos ||
+      (dialect.has_command && !dialect.has_command(name)))
+    return line.Error("there is no command " + name);
+  return absl::OkStatus();
+}
+
+}  // namespace
+
 Config::Config() {
   for (const Directive& each : AllDirectives())
     values_[each.name] = each.initial;
 }
 
-absl::StatusOr<Config> Config::Read(const ConfigLines& lines, bool sentinel) {
+absl::StatusOr<Config> Config::Read(const ConfigLines& lines, bool sentinel,
+                                    acl::Dialect dialect) {
   Config config;
   if (sentinel) {
     config.values_["port"] = "26379";
     config.values_["protected-mode"] = "no";
   }
-  const ConfigLine* locked = nullptr;
+  Faults faults;
+  ConfigLines user_lines;
   for (const ConfigLine& line : lines) {
-    if (line.name == "sentinel") {
-      if (sentinel) continue;
-      return line.Error("this is a sentinel's file; add --sentinel");
-    }
     const Directive* const directive = FindDirective(line.name);
-    if (directive == nullptr) return line.Error("unknown directive");
-    if (const absl::Status s = config.Set(*directive, line.values); !s.ok())
-      return line.Error(std::string(s.message()));
-    if (line.name == "user" &&
-        config.Text("user").find("nopass") == std::string::npos)
-      locked = &line;
+    if (line.name == "sentinel") {
+      if (!sentinel)
+        return line.Error("this is a sentinel's file; add --sentinel");
+    } else if (line.name == "user") {
+      user_lines.push_back(line);
+    } else if (line.name == "rename-command") {
+      if (faults.Check(CheckRenaming(line, dialect)))
+        config.renamings.push_back(line);
+    } else if (directive == nullptr) {
+      faults.Check(line.Error("unknown directive"));
+    } else if (const auto set = config.Set(*directive, line.values);
+               !set.ok()) {
+      faults.Check(line.Error(std::string(set.message())));
+    }
   }
-  if (locked != nullptr && config.Text("requirepass").empty())
-    return locked->Error("give the password in requirepass");
-  return config;
+  if (!user_lines.empty() && !config.Text("aclfile").empty())
+    faults.Check(
+        user_lines[0].Error("declare users either here or in the aclfile"));
+  dialect.all_channels = config.grants_all_channels();
+  const auto declared =
+      ReadUsers(user_lines, config.Text("requirepass"), dialect);
+  if (faults.Check(declared.status())) config.users = *declared;
+  return faults.Or(std::move(config));
 }
 
 absl::Status Config::Set(const Directive& directive,
@@ -252,6 +281,14 @@ std::optional<Endpoint> Config::replicaof() const {
   const size_t space = text.rfind(' ');
   if (space == std::string::npos) return std::nullopt;
   return Endpoint::Of(text.substr(0, space), text.substr(space + 1));
+}
+
+const std::string& Config::GroupPassword(bool as_replica) const {
+  const std::string& master = Text("masterauth");
+  const std::string& own = Text("requirepass");
+  if (master.empty()) return own;
+  return own.empty() || as_replica || !Text("masteruser").empty() ? master
+                                                                  : own;
 }
 
 std::vector<std::string> Config::WithoutEffect() const {

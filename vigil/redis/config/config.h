@@ -17,6 +17,7 @@
 #include "vigil/option_changes.h"
 #include "vigil/options.h"
 #include "vigil/redis.h"
+#include "vigil/redis/acl/user.h"
 #include "vigil/redis/config/directives.h"
 #include "vigil/redis/config/endpoint.h"
 #include "vigil/redis/config/lines.h"
@@ -28,8 +29,9 @@ class Config {
   // Redis' defaults.
   Config();
   // A later line overrides an earlier one. Those that begin with `sentinel` are
-  // SentinelConfig's, and an error unless this is for a `sentinel`.
-  static absl::StatusOr<Config> Read(const ConfigLines& lines, bool sentinel);
+  // SentinelConfig's, and an error unless this is for a `sentinel`. The error has all faults.
+  static absl::StatusOr<Config> Read(const ConfigLines& lines, bool sentinel,
+                                     acl::Dialect dialect = {});
 
   // Errors are those of Directive::Parse; nothing was changed.
   absl::Status Set(const Directive& directive,
@@ -42,6 +44,12 @@ class Config {
   int64_t Number(std::string_view name) const;
   bool Flag(std::string_view name) const { return Text(name) == "yes"; }
   std::optional<Endpoint> replicaof() const;
+  bool grants_all_channels() const {
+    return Text("acl-pubsub-default") == "allchannels";
+  }
+
+  // The password that the servers of a group have in common: that of their master.
+  const std::string& GroupPassword(bool as_replica) const;
 
   // "hz, dynamic-hz: why", for those that were Set and have no effect.
   std::vector<std::string> WithoutEffect() const;
@@ -56,6 +64,11 @@ class Config {
   // Those that were Set since.
   void ApplyChanges(RedisServerOptions& port) const;
   OptionChanges NodeChanges() const;
+
+  // Read does not look into the aclfile.
+  acl::UserMap users = acl::WithDefaultPassword({}, "");
+  // The lines `rename-command FROM TO`.
+  ConfigLines renamings;
 
  private:
   template <typename Option>

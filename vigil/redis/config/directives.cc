@@ -51,8 +51,6 @@ constexpr char kSystem[] = "this is left to the system and its supervisor";
 constexpr char kNotHere[] = "Vigil has no such feature";
 constexpr char kTls[] =
     "TLS has one certificate, and OpenSSL's defaults from version 1.2 on";
-constexpr char kOneUser[] =
-    "there is only the default user, who may do everything; see requirepass";
 constexpr char kNoCluster[] =
     "there is no Redis Cluster; a proxy can shard keys over groups";
 
@@ -64,6 +62,10 @@ constexpr Directive kAll[] = {
     {"unixsocketperm", kMode, "700", kAtStart},
     {"io-threads", Number(0, 128), "0", kAtStart},
     {"requirepass", kText, "", kLive},
+    {"aclfile", kText, "", kAtStart},
+    {"acllog-max-len", Number(0, INT64_MAX), "128", kLive},
+    {"acl-pubsub-default", Choice("allchannels, resetchannels"),
+     "resetchannels", kLive},
     {"protected-mode", kFlag, "yes", kLive},
     {"maxclients", Number(1), "10000", kLive},
     {"timeout", Number(0), "0", kLive},
@@ -104,6 +106,7 @@ constexpr Directive kAll[] = {
     {"zset-max-listpack-value", kBytes, "64", kLive},
     // --- Replication
     {"replicaof", kOwn, "", kAtStart},
+    {"masteruser", kText, "", kLive},
     {"masterauth", kText, "", kLive},
     {"replica-priority", Number(0), "100", kLive},
     {"replica-announce-ip", kText, "", kAtStart},
@@ -236,12 +239,6 @@ constexpr Directive kAll[] = {
     {"tls-session-cache-timeout", kBytes, "300", kNone, kTls},
     {"tls-session-caching", kFlag, "yes", kNone, kTls},
     {"tls-key-file-pass", kWords, "", kRefused, kTls},
-    {"acl-pubsub-default", kWords, "resetchannels", kNone, kOneUser},
-    {"acllog-max-len", kBytes, "128", kNone, kOneUser},
-    {"masteruser", kWords, "", kNone, kOneUser},
-    {"user", kOwn, "", kNone, kOneUser},
-    {"aclfile", kWords, "", kRefused, kOneUser},
-    {"rename-command", kWords, "", kRefused, kOneUser},
     {"cluster-enabled", kFlag, "no", kRefused, kNoCluster},
     {"cluster-allow-pubsubshard-when-down", kFlag, "yes", kNone, kNoCluster},
     {"cluster-allow-reads-when-down", kFlag, "no", kNone, kNoCluster},
@@ -313,7 +310,7 @@ absl::StatusOr<std::string> ParseOne(const Type& type,
     std::string lower = absl::AsciiStrToLower(text);
     if (std::ranges::count(choices, lower) != 0) return lower;
     return Invalid(
-        choices.size() == 2
+        choices == Words{"yes", "no"}
             ? "argument must be 'yes' or 'no'"
             : absl::StrCat("argument(s) must be one of the following: ",
                            type.choices));
@@ -363,24 +360,11 @@ absl::StatusOr<std::string> ParseBufferLimits(const Words& words,
   return absl::StrJoin(all, " ");
 }
 
-// CONFIG REWRITE adds a line for the default user to every file.
-bool AllowsEverything(const Words& rules) {
-  const auto harmless = [](const std::string& rule) {
-    return rule == "on" || rule == "nopass" || rule == "~*" || rule == "&*" ||
-           rule == "+@all" || rule == "sanitize-payload" ||
-           rule.starts_with('#');
-  };
-  return !rules.empty() && rules[0] == "default" &&
-         std::all_of(rules.begin() + 1, rules.end(), harmless) &&
-         std::ranges::count(rules, "+@all") != 0;
-}
-
 absl::StatusOr<std::string> ParseOwnSyntax(std::string_view name, Words words,
                                            const std::string& present) {
   if (words.size() == 1) words = SplitWords(words[0]).value_or(Words{});
   if (name == "client-output-buffer-limit")
     return ParseBufferLimits(words, present);
-  if (name == "user" && !AllowsEverything(words)) return Invalid(kOneUser);
   if (name == "replicaof") {
     if (words.size() != 2) return Invalid("wrong number of arguments");
     if (Is(words[0], "no") && Is(words[1], "one")) return "";

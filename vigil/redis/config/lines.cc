@@ -40,6 +40,16 @@ absl::Status ConfigLine::Error(std::string_view what) const {
       absl::StrCat(where, ": ", name, ": ", std::string(what)));
 }
 
+bool Faults::Check(const absl::Status& status) {
+  if (!status.ok())
+    absl::StrAppend(&lines_, lines_.empty() ? "" : "\n", status.message());
+  return status.ok();
+}
+
+absl::Status Faults::status() const {
+  return lines_.empty() ? absl::OkStatus() : absl::InvalidArgumentError(lines_);
+}
+
 absl::StatusOr<ConfigLines> SplitLines(const ConfigFile& file) {
   ConfigLines lines;
   int number = 0;

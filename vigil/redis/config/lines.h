@@ -23,6 +23,23 @@ struct ConfigLine {
 };
 using ConfigLines = std::vector<ConfigLine>;
 
+// All that is wrong with a file, so that its owner can mend it in one go.
+class Faults {
+ public:
+  // Returns whether `status` is OK.
+  bool Check(const absl::Status& status);
+  // OK, or kInvalidArgument with a line for each fault.
+  absl::Status status() const;
+  template <typename T>
+  absl::StatusOr<T> Or(T value) const {
+    if (lines_.empty()) return value;
+    return status();
+  }
+
+ private:
+  std::string lines_;
+};
+
 struct ConfigFile {
   std::string path;
   std::string text;

@@ -18,14 +18,13 @@ constexpr char kEpochs[] = "the servers vote, and keep the epochs";
 constexpr char kNoCalls[] = "sentinels do not call each other";
 constexpr InertSentinelDirective kInertSentinelDirectives[] = {
     {"announce-hostnames", 1, "hosts are announced as they are spelt"},
-    {"auth-user", 2, "there is only the default user"},
     {"config-epoch", 2, kEpochs},
     {"current-epoch", 1, kEpochs},
     {"known-sentinel", 4, "sentinels find each other through the servers"},
     {"leader-epoch", 2, kEpochs},
     {"master-reboot-down-after-period", 2, "a restart always ends an epoch"},
     {"parallel-syncs", 2, "all replicas follow a new master at once"},
-    {"rename-command", 3, "commands cannot be renamed"},
+    {"rename-command", 3, "sentinels need only AUTH and REPLCONF"},
     {"resolve-hostnames", 1, "host names are always resolved"},
     {"sentinel-pass", 1, kNoCalls},
     {"sentinel-user", 1, kNoCalls},
@@ -119,6 +118,8 @@ absl::Status MonitorConfig::Set(const std::string& option,
   } else if (option == "failover-timeout") {
     if (number < 1) return Allowed("1 or more");
     failover_timeout = absl::Milliseconds(number);
+  } else if (option == "auth-user") {
+    auth_user = value;
   } else if (option == "auth-pass") {
     auth_pass = value;
   } else if (option == "notification-script") {

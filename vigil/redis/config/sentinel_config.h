@@ -21,6 +21,7 @@ struct MonitorConfig {
   int quorum = 1;
   absl::Duration down_after = absl::Seconds(30);
   absl::Duration failover_timeout = absl::Minutes(3);
+  std::string auth_user = {};
   std::string auth_pass = {};
   std::string notification_script = {};
   std::string client_reconfig_script = {};

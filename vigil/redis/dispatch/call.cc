@@ -1,6 +1,7 @@
 #include "vigil/redis/dispatch/call.h"
 
 #include "vigil/reason.h"
+#include "vigil/redis/dispatch/rights.h"
 #include "vigil/redis/dispatch/service.h"
 #include "vigil/redis/resp/text.h"
 
@@ -145,9 +146,29 @@ absl::Status Call::Publish(std::string_view channel, std::string_view message) {
   return data().Publish(channel, message).status();
 }
 
+bool Call::MayRun(const Command& other, Arguments words,
+                  bool reads_any_key) const {
+  return !context_.user ||
+         !CheckRights(*context_.user, other, words, reads_any_key);
+}
+
+void Call::Deny(const acl::Denial& denial, Reply& out) {
+  constexpr size_t kLoggedMax = 16;  // a script can be refused without end
+  auto& denials = context_.effects.denials;
+  if (denials.size() < kLoggedMax)
+    denials.emplace_back(
+        denial.reason, denial.object.substr(0, acl::DenialLog::kNameBytesMax));
+  out.Error(Concat({"ERR The user executing the script can't ",
+                    WordsFor(denial.reason).in_script}));
+}
+
 void Call::RunNested(const Command& nested, Arguments words, Reply& out) {
   if (nested.has(kNoScript) || !(nested.is_data() || nested.has(kPure)))
     return out.Error("ERR This Redis command is not allowed from script");
+  if (context_.user) {
+    if (const auto denial = CheckRights(*context_.user, nested, words))
+      return Deny(*denial, out);
+  }
   if (command.has(kReadOnly) && nested.has(kWrite | kMayWrite))
     return out.Error(kReadOnlyScriptError);
   if (nested.has(kWrite) && !context_.refusal.ok())

@@ -16,6 +16,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <set>
 #include <string>
@@ -26,6 +27,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "vigil/redis/acl/user.h"
 #include "vigil/redis/dispatch/command_table.h"
 #include "vigil/redis/pubsub/notifications.h"
 #include "vigil/redis/resp/reply.h"
@@ -57,6 +59,7 @@ struct Context {
   Session* session = nullptr;  // null within a transaction
   int database = 0;
   uint64_t tracker = 0;  // the client that caches what is read; 0: none
+  std::shared_ptr<const acl::User> user = {};  // null: one with all rights
   Transaction* data = nullptr;
   // Not OK: why this transaction is read-only although its commands may write.
   absl::Status refusal = {};
@@ -69,6 +72,8 @@ struct Context {
     std::vector<std::pair<std::string, std::string>> local_messages;
     size_t local_message_bytes = 0;
     std::string monitor_lines;
+    // What scripts were refused, for ACL LOG.
+    std::vector<std::pair<acl::Denial::Reason, std::string>> denials;
     struct Block {
       absl::Duration timeout;
       std::vector<std::string> again;
@@ -161,14 +166,19 @@ class Call {
     context_.effects.abort_error = std::move(error);
   }
 
+  // As CheckRights, for the client's user.
+  bool MayRun(const Command& other, Arguments words,
+              bool reads_any_key = false) const;
+
   // Runs a command of a script in this transaction, and writes its reply, perhaps
   // an error, to `out`. Refuses what is kNoScript, or neither a data command nor
-  // kPure; and what is kWrite, if this node takes no writes.
+  // kPure; what the user may not do; and what is kWrite, if this node takes no writes.
   // REQUIRES: this command is kAllKeys; `nested` is from CommandTable::Resolve.
   void RunNested(const Command& nested, Arguments words, Reply& out);
 
  private:
   void RunAdmitted();
+  void Deny(const acl::Denial& denial, Reply& out);
   void OnLookup(std::string_view key, bool hit);
   bool Wants(EventClass type) const;
   absl::Status PublishLocally(std::string_view channel,

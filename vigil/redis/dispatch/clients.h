@@ -77,6 +77,9 @@ class Clients {
   uint64_t last_id_ ABSL_GUARDED_BY(mutex_) = 0;
 };
 
+// What CLIENT LIST shows of a client.
+std::string ClientLine(const Mailbox& client, absl::Time now);
+
 // What MONITOR shows of a command, encoded. `source` is an address, or "lua".
 std::string MonitorLine(int database, std::string_view source,
                         const Command& command, Arguments arguments);

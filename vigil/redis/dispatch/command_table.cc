@@ -13,6 +13,9 @@ namespace {
 // Redis quotes no more than this of a command that it does not know.
 constexpr size_t kQuotedBytesMax = 128;
 
+// Long enough for a command that is renamed to a hash.
+constexpr size_t kCommandNameBytesMax = 256;
+
 // As printf's "%.*s" shows it, which is how Redis does.
 std::string_view Shortened(std::string_view word, size_t size) {
   return word.substr(0, std::min(size, word.find('\0')));
@@ -20,6 +23,24 @@ std::string_view Shortened(std::string_view word, size_t size) {
 
 std::string Upper(std::string_view word) {
   return absl::AsciiStrToUpper(std::string(word));
+}
+
+acl::Categories CategoriesOfRow(const Command& command) {
+  const std::pair<std::string_view, bool> implied[] = {
+      {"read", command.has(kReadOnly) && command.category != "scripting"},
+      {"write", command.has(kWrite)},
+      {"pubsub", command.has(kPubSub)},
+      {"admin", command.has(kAdmin)},
+      {"fast", command.has(kFast)},
+      {"slow", !command.has(kFast)},
+      {"blocking", command.has(kBlocking)},
+      {"dangerous", command.has(kAdmin | kDangerous)}};
+  acl::Categories all = 0;
+  for (const auto& [name, holds] : implied)
+    all |= holds ? acl::CategoryNamed(name) : 0;
+  for (const std::string_view name : SplitAtSpaces(command.category))
+    all |= acl::CategoryNamed(name);
+  return all;
 }
 
 void Help(const Command& container, Reply& reply) {
@@ -57,6 +78,7 @@ void CommandTable::Add(std::string_view category,
 
 Command& CommandTable::Put(std::string_view category, Command command) {
   command.category = category;
+  command.categories = CategoriesOfRow(command);
   Command* entry = nullptr;
   if (auto known = by_name_.extract(command.name)) {
     entry = known.mapped();
@@ -72,15 +94,26 @@ Command& CommandTable::Put(std::string_view category, Command command) {
 }
 
 void CommandTable::AddMissing(std::string_view names, std::string_view why) {
-  while (!names.empty()) {
-    const std::string_view name = names.substr(0, names.find(' '));
-    missing_[name] = why;
-    names.remove_prefix(std::min(names.size(), name.size() + 1));
+  for (const std::string_view name : SplitAtSpaces(names)) missing_[name] = why;
+}
+
+absl::Status CommandTable::Rename(const ConfigLines& renamings) {
+  for (const ConfigLine& line : renamings) {
+    const std::string& from =
+        renamed_.emplace_back(absl::AsciiStrToLower(line.values[0]));
+    const std::string& to =
+        renamed_.emplace_back(absl::AsciiStrToLower(line.values[1]));
+    const auto old = by_name_.extract(from);
+    if (!old || to.empty()) continue;
+    if (to.size() > kCommandNameBytesMax ||
+        !by_name_.emplace(to, old.mapped()).second)
+      return line.Error("the new name is taken, or too long");
   }
+  return absl::OkStatus();
 }
 
 const Command* CommandTable::Find(std::string_view name) const {
-  char lower[64];
+  char lower[kCommandNameBytesMax];
   if (name.size() > sizeof lower) return nullptr;
   std::transform(name.begin(), name.end(), lower, [](char c) {
     return c >= 'A' && c <= 'Z' ? static_cast<char>(c + 'a' - 'A') : c;

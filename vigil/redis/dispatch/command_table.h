@@ -21,6 +21,9 @@
 #include <vector>
 
 #include "absl/container/flat_hash_map.h"
+#include "absl/status/status.h"
+#include "vigil/redis/acl/request.h"
+#include "vigil/redis/config/lines.h"
 #include "vigil/redis/dispatch/key_spec.h"
 #include "vigil/redis/resp/request_parser.h"
 
@@ -52,7 +55,7 @@ enum CommandFlag : uint32_t {
   kBlocking = 1 << 21,  // it may call Call::Block
   kDenyOom = 1 << 13,   // it may add data, so it is refused above maxmemory
 
-  // These only inform the readers of COMMAND.
+  // These inform the readers of COMMAND, and some imply a category.
   kPubSub = 1 << 14,
   kLoading = 1 << 15,
   kStale = 1 << 16,
@@ -76,7 +79,8 @@ struct Command {
 
   // Set by the table.
   std::string_view category = {};
-  size_t number = 0;  // its place in CommandTable::all()
+  acl::Categories categories = 0;  // with those that the flags imply
+  size_t number = 0;               // its place in CommandTable::all()
   std::vector<const Command*> subcommands = {};
 
   bool has(uint32_t any) const { return (flags & any) != 0; }
@@ -111,6 +115,15 @@ class CommandTable {
   void AddMissing(std::string_view names, std::string_view why);
   // For a table that stays empty: the reply to every command; a literal.
   void RefuseAll(std::string_view error) { refusal_ = error; }
+  bool IsMissing(std::string_view name) const {
+    return missing_.contains(name);
+  }
+
+  // Obeys Config::renamings, once the table is filled. Find and Resolve then know a command
+  // only by its new name, if that is not empty. Rights go by the old one.
+  absl::Status Rename(const ConfigLines& renamings);
+  // Old and new names in turn.
+  const std::deque<std::string>& renamed() const { return renamed_; }
 
   // By its full name in any case; null if there is none.
   const Command* Find(std::string_view name) const;
@@ -127,6 +140,7 @@ class CommandTable {
   std::string UnknownCommand(Arguments arguments) const;
 
   std::deque<Command> commands_;
+  std::deque<std::string> renamed_;
   absl::flat_hash_map<std::string_view, Command*> by_name_;
   absl::flat_hash_map<std::string_view, std::string_view> missing_;
   std::string_view refusal_;

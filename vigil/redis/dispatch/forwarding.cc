@@ -2,19 +2,22 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <deque>
+#include <memory>
 #include <tuple>
 #include <utility>
 #include <vector>
 
 #include "vigil/reason.h"
 #include "vigil/redis/dispatch/service.h"
+#include "vigil/redis/resp/text.h"
 #include "vigil/tuple.h"
 
 namespace vigil::redis {
 namespace {
 
 // Another format of the two messages below needs another name.
-constexpr std::string_view kForwardingProcedure = "__vigil__:redis-1";
+constexpr std::string_view kForwardingProcedure = "__vigil__:redis-2";
 // The code with which the procedure returns Context::Effects::abort_error.
 constexpr absl::StatusCode kUndoneCode = absl::StatusCode::kOutOfRange;
 
@@ -28,17 +31,20 @@ struct ForwardedJob {
   std::vector<std::tuple<std::string, int, uint64_t>> watched =
       {};  // key, database, version
   std::vector<std::vector<std::string>> commands = {};
+  // For the commands of scripts, which the replica cannot check.
+  std::string rights = {};  // empty: all
+  std::deque<std::string> renamed = {};
 
   static auto Members(auto& self) {
     return std::tie(self.database, self.resp3, self.reply_bytes_max,
-                    self.watched, self.commands);
+                    self.watched, self.commands, self.rights, self.renamed);
   }
 };
 
 auto AnswerMembers(Job& job) {
   Context::Effects& effects = job.context.effects;
   return std::tie(job.queue.results(), effects.published,
-                  effects.local_messages, effects.block);
+                  effects.local_messages, effects.block, effects.denials);
 }
 
 // About as much as the result of a procedure may have.
@@ -103,9 +109,11 @@ bool Forward(Job& job, Ack ack, absl::Duration timeout,
              Async::Done<CallResult> done) {
   ForwardedJob request{job.context.database, job.protocol == 3,
                        job.reply_bytes_max};
+  if (job.context.user) request.rights = job.context.user->Rights();
+  request.renamed = job.context.service.commands().renamed();
   bool pops = false;
   for (const CommandQueue::Entry& entry : job.queue.entries()) {
-    if (!RunsWithin(*entry.command)) continue;
+    if (!entry.runs_within()) continue;
     if (!AddCommand(job.context, *entry.command, entry.arguments, request))
       return false;
     pops |= MayTakeElements(*entry.command);
@@ -171,6 +179,8 @@ absl::StatusOr<std::string> RunForwarded(Service& service, Transaction& data,
   internal::Unpack(request, sent);
   if (sent.database < 0 || sent.database >= service.limits().databases)
     return absl::InvalidArgumentError("DB index is out of range");
+  if (sent.renamed != service.commands().renamed())
+    return absl::UnimplementedError("the master has renamed other commands");
   for (const auto& [key, database, version] : sent.watched) {
     if (VersionIn(data, {key, database}) != version)
       return absl::AbortedError("a watched key has changed");
@@ -180,6 +190,12 @@ absl::StatusOr<std::string> RunForwarded(Service& service, Transaction& data,
       .protocol = sent.resp3 ? 3 : 2,
       .reply_bytes_max =
           std::min(sent.reply_bytes_max, ResultBytesMax(service))};
+  if (!sent.rights.empty()) {
+    const auto user = std::make_shared<acl::User>("");
+    if (user->Apply(SplitAtSpaces(sent.rights)))
+      return absl::UnimplementedError("the master has no such rule");
+    job.context.user = user;
+  }
   for (const std::vector<std::string>& words : sent.commands) {
     const std::vector<std::string_view> arguments(words.begin(), words.end());
     std::string error;

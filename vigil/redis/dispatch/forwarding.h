@@ -4,6 +4,7 @@
 //   replica   commands, versions of watched keys ─▶ Async::Call ─▶ replies, effects
 //   master                       RunForwarded: CommandQueue::RunWithin
 //
+// The client's rights are those that it has on the replica, and travel with its commands.
 // Whatever cannot run there is left to RunWaiting (runner.h).
 #ifndef VIGIL_REDIS_DISPATCH_FORWARDING_H_
 #define VIGIL_REDIS_DISPATCH_FORWARDING_H_

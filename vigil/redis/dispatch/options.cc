@@ -25,6 +25,8 @@ absl::Status RedisServerOptions::Validate() const {
           "set unless tls_port or unix_socket is");
   require((unix_socket_permissions & ~0777) == 0, "unix_socket_permissions",
           unix_socket_permissions, "0 to 0777");
+  require(acl_file.empty() || users.empty(), "acl_file", acl_file,
+          "empty if there are users");
   require(threads >= 0 && threads <= 128, "threads", threads, "0 to 128");
   for (const auto& [name, time] : {std::pair("auth_timeout", auth_timeout),
                                    {"write_timeout", write_timeout}}) {

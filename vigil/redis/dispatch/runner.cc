@@ -179,6 +179,7 @@ Plan CommandQueue::MakePlan(int database, int databases) const {
   Plan plan;
   for (const WatchedKey& watched : watched_) plan.keys.push_back(watched.key());
   for (const Entry& entry : entries_) {
+    if (!entry.runs_within()) continue;
     plan.Add(*entry.command, entry.arguments, database, databases);
     if (entry.command->name != "select") continue;
     const int64_t selected = ParseInteger(entry.arguments[1]).value_or(-1);
@@ -198,7 +199,7 @@ void CommandQueue::RunWithin(Context& context, int protocol,
   reply_bytes_max = std::min(reply_bytes_max, ReplyBytesMax(context.service));
   Reply reply(results_.replies, protocol, reply_bytes_max);
   for (const Entry& entry : entries_) {
-    if (!RunsWithin(*entry.command)) continue;
+    if (!entry.runs_within()) continue;
     const size_t begin = reply.size();
     const Stopwatch stopwatch;
     Call call(context, *entry.command, entry.arguments, reply);
@@ -216,9 +217,8 @@ void CommandQueue::RunWithin(Context& context, int protocol,
 
 bool CommandQueue::HasAllResults() const {
   return std::ssize(results_.commands) ==
-         std::ranges::count_if(entries_, [](const Entry& entry) {
-           return RunsWithin(*entry.command);
-         });
+         std::ranges::count_if(
+             entries_, [](const Entry& entry) { return entry.runs_within(); });
 }
 
 void CommandQueue::Finish(Context& context, Reply& reply, Done done) {
@@ -226,9 +226,13 @@ void CommandQueue::Finish(Context& context, Reply& reply, Done done) {
   auto result = results_.commands.begin();
   context.database = results_.first_database;
   for (const Entry& entry : entries_) {
+    if (!entry.refusal.empty()) {
+      reply.Error(entry.refusal);
+      continue;
+    }
     const size_t begin = reply.size();
     int64_t nanoseconds = 0;
-    if (RunsWithin(*entry.command)) {
+    if (entry.runs_within()) {
       size_t bytes = 0;
       std::tie(context.database, nanoseconds, bytes) = *result++;
       reply.Raw(replies.substr(0, bytes));

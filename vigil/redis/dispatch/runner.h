@@ -70,6 +70,9 @@ class CommandQueue {
     const Command* command;
     std::vector<char> bytes = {};
     std::vector<std::string_view> arguments = {};  // in `bytes`
+    std::string refusal = {};  // not empty: its reply, and it does not run
+
+    bool runs_within() const { return refusal.empty() && RunsWithin(*command); }
   };
   // What RunWithin leaves for Finish.
   struct Results {
@@ -90,7 +93,7 @@ class CommandQueue {
   size_t size() const { return entries_.size(); }
   size_t memory_bytes() const { return memory_bytes_; }
   uint32_t flags() const { return flags_; }
-  const std::vector<Entry>& entries() const { return entries_; }
+  std::vector<Entry>& entries() { return entries_; }
   const std::vector<WatchedKey>& watched() const { return watched_; }
 
   Plan MakePlan(int database, int databases) const;

@@ -45,6 +45,7 @@ Service::Service(Node* node, const RedisServerOptions& options)
       limits_(LimitsOf(node)),
       options_(std::make_shared<RedisServerOptions>(options)),
       wants_events_(WantsEvents(options.notify_keyspace_events)),
+      users_(acl::WithDefaultPassword({}, options.password)),
       channels_(node) {
   channels_.Configure(options);
 }
@@ -72,6 +73,11 @@ absl::Status Service::ChangeOptions(
   channels_.Configure(*after);
   if (after->idle_timeout != before->idle_timeout) clients_.WakeAll();
   return absl::OkStatus();
+}
+
+void Service::SetUsers(acl::UserMap users) {
+  users_.Replace(std::move(users));
+  clients_.WakeAll();
 }
 
 void Service::Drain() {

@@ -27,6 +27,7 @@
 #include "vigil/redis/dispatch/clients.h"
 #include "vigil/redis/dispatch/command_table.h"
 #include "vigil/redis/dispatch/statistics.h"
+#include "vigil/redis/dispatch/users.h"
 #include "vigil/redis/pubsub/channels.h"
 #include "vigil/redis/pubsub/tracking.h"
 
@@ -57,6 +58,7 @@ class Service {
 
   CommandTable& commands() { return commands_; }
   Statistics& statistics() { return statistics_; }
+  Users& users() { return users_; }
   Clients& clients() { return clients_; }
   Channels& channels() { return channels_; }
   Tracking& tracking() { return tracking_; }
@@ -72,6 +74,10 @@ class Service {
   // Rises with each change.
   uint64_t options_version() const { return options_version_; }
   bool wants_events() const { return wants_events_; }
+
+  // Until this is called, there is only the default user. Clients whose user is gone are
+  // disconnected, and so are subscribers of channels that they have lost.
+  void SetUsers(acl::UserMap users);
 
   // From now on no client is accepted and no command begins. Each connection ends
   // when it has its replies.
@@ -96,6 +102,7 @@ class Service {
 
   CommandTable commands_;
   Statistics statistics_;
+  Users users_;
   Clients clients_;
   Channels channels_;
   Tracking tracking_;

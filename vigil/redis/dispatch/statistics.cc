@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "absl/strings/str_cat.h"
+
 namespace vigil::redis {
 namespace {
 
@@ -14,6 +16,29 @@ void Count(std::atomic<uint64_t>& cell, uint64_t amount) {
 }
 
 }  // namespace
+
+// Redis keeps 32 arguments of 128 bytes in its slow log.
+std::vector<std::string> Abridged(const Command& command, Arguments arguments) {
+  constexpr size_t kCountMax = 32, kBytesMax = 128;
+  std::vector<std::string> words;
+  for (const std::string_view word : arguments) {
+    if (words.size() == kCountMax - 1 && arguments.size() > kCountMax) {
+      words.push_back(absl::StrCat("... (", arguments.size() - words.size(),
+                                   " more arguments)"));
+      break;
+    }
+    const size_t names = command.is_subcommand() ? 2 : 1;
+    if (words.size() >= names && command.has(kSensitive)) {
+      words.emplace_back("(redacted)");
+      continue;
+    }
+    words.emplace_back(word.substr(0, kBytesMax));
+    if (word.size() > kBytesMax)
+      absl::StrAppend(&words.back(), "... (", word.size() - kBytesMax,
+                      " more bytes)");
+  }
+  return words;
+}
 
 Statistics::Stripe& Statistics::Mine() {
   static std::atomic<size_t> threads = 0;

@@ -59,6 +59,9 @@ struct SlowCommand {
   std::string client_name;
 };
 
+// For SlowCommand::arguments.
+std::vector<std::string> Abridged(const Command& command, Arguments arguments);
+
 class Statistics {
  public:
   // A table has fewer entries, subcommands included. Further ones are not counted.

@@ -55,8 +55,11 @@ class TransactionHost final : public lua::Host {
       eval_.service().statistics().AddError(last_error_);
   }
 
-  bool HasCommand(lua::Words words) override {
-    return table().Find(words[0]) != nullptr;
+  std::optional<bool> MayCall(lua::Words words) override {
+    std::string ignored;
+    const Command* const command = table().Resolve(words, ignored);
+    if (command == nullptr) return std::nullopt;
+    return eval_.MayRun(*command, words);
   }
 
   void Log(LogLevel level, std::string_view message) override {

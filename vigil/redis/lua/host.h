@@ -2,6 +2,7 @@
 #ifndef VIGIL_REDIS_LUA_HOST_H_
 #define VIGIL_REDIS_LUA_HOST_H_
 
+#include <optional>
 #include <span>
 #include <string_view>
 
@@ -19,7 +20,8 @@ class Host {
 
   // redis.call: writes exactly one reply. `command` is not empty.
   virtual void Call(Words command, Reply& reply) = 0;
-  virtual bool HasCommand(Words command) = 0;
+  // Whether the user has the right. nullopt: there is no such command.
+  virtual std::optional<bool> MayCall(Words command) = 0;
   virtual void Log(LogLevel level, std::string_view message) = 0;
 };
 

@@ -83,14 +83,14 @@ int RedisPcall(lua_State* L) {
   return 1;
 }
 
-// There are no ACLs: whoever may run scripts may run each command.
 int AclCheckCmd(lua_State* L) {
   const std::vector<std::string_view> command = CommandOfArguments(L);
   if (command.empty()) return lua_error(L);
-  if (!ContextOf(L).host->HasCommand(command)) {
+  const std::optional<bool> may = ContextOf(L).host->MayCall(command);
+  if (!may) {
     return RaiseError(L, "Invalid command passed to redis.acl_check_cmd()");
   }
-  lua_pushboolean(L, true);
+  lua_pushboolean(L, *may);
   return 1;
 }
 

@@ -19,6 +19,7 @@
 #include "engine/base/thread.h"
 #include "vigil/redis/commands/groups.h"
 #include "vigil/redis/dispatch/forwarding.h"
+#include "vigil/redis/dispatch/rights.h"
 #include "vigil/redis/net/asio.h"
 #include "vigil/redis/net/event_loop.h"
 #include "vigil/redis/net/sockets.h"
@@ -286,6 +287,10 @@ absl::StatusOr<std::unique_ptr<RedisServer>> RedisServer::Start(
     Node& node, const RedisServerOptions& options) {
   auto service = std::make_unique<redis::Service>(&node, options);
   redis::AddAllCommands(service->commands());
+  const auto users =
+      redis::LoadUsers(options, redis::DialectOf(service->commands()));
+  if (!users.ok()) return users.status();
+  service->SetUsers(*users);
   return redis::Serve(std::move(service));
 }
 

@@ -35,6 +35,7 @@ struct Peer {
 // A session, as of the last time that it ran.
 struct ClientInfo {
   std::string name;
+  std::string user;
   absl::Time connected_at;
   absl::Time active_at;
   const Command* last_command = nullptr;

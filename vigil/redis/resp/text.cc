@@ -94,6 +94,16 @@ std::optional<std::vector<std::string>> SplitWords(std::string_view line) {
   }
 }
 
+std::vector<std::string_view> SplitAtSpaces(std::string_view text) {
+  std::vector<std::string_view> words;
+  while (!text.empty()) {
+    const std::string_view word = text.substr(0, text.find(' '));
+    if (!word.empty()) words.push_back(word);
+    text.remove_prefix(std::min(text.size(), word.size() + 1));
+  }
+  return words;
+}
+
 std::string Quoted(std::string_view bytes) {
   std::string text = "\"";
   for (const char c : bytes) {

@@ -32,6 +32,9 @@ bool IsSecret(std::string_view guess, std::string_view secret);
 // a quote is not closed, or not followed by a space.
 std::optional<std::vector<std::string>> SplitWords(std::string_view line);
 
+// The words between spaces; quotes mean nothing. They refer to `text`.
+std::vector<std::string_view> SplitAtSpaces(std::string_view text);
+
 // In double quotes, such that SplitWords returns `bytes`.
 std::string Quoted(std::string_view bytes);
 

@@ -4,10 +4,10 @@
 #include <exception>
 #include <utility>
 
-#include "absl/strings/str_cat.h"
 #include "vigil/redis/dispatch/call.h"
 #include "vigil/redis/dispatch/forwarding.h"
 #include "vigil/redis/resp/text.h"
+#include "vigil/redis/session/admission.h"
 #include "vigil/redis/session/blocking_command.h"
 
 namespace vigil::redis {
@@ -21,34 +21,6 @@ using IfMissed = OutputBuffer::IfMissed;
 // Of IfMissed::kWaitOn: enough for a failover.
 constexpr absl::Duration kAckOvertime = absl::Minutes(1);
 constexpr absl::Duration kAckRetryPause = absl::Milliseconds(100);
-
-constexpr std::string_view kProtectedModeError =
-    "DENIED Redis is running in protected mode: it has no password, and so "
-    "accepts only clients on its own machine. Set a password (requirepass), "
-    "or, if no stranger can reach this port, turn protected-mode off.";
-
-// Redis keeps 32 arguments of 128 bytes in its slow log.
-std::vector<std::string> Abridged(const Command& command, Arguments arguments) {
-  constexpr size_t kCountMax = 32, kBytesMax = 128;
-  std::vector<std::string> words;
-  for (const std::string_view word : arguments) {
-    if (words.size() == kCountMax - 1 && arguments.size() > kCountMax) {
-      words.push_back(absl::StrCat("... (", arguments.size() - words.size(),
-                                   " more arguments)"));
-      break;
-    }
-    const size_t names = command.is_subcommand() ? 2 : 1;
-    if (words.size() >= names && command.has(kSensitive)) {
-      words.emplace_back("(redacted)");
-      continue;
-    }
-    words.emplace_back(word.substr(0, kBytesMax));
-    if (word.size() > kBytesMax)
-      absl::StrAppend(&words.back(), "... (", word.size() - kBytesMax,
-                      " more bytes)");
-  }
-  return words;
-}
 
 std::string ExecAbortError(std::string_view cause) {
   if (cause.starts_with("ERR ")) cause.remove_prefix(4);
@@ -65,22 +37,14 @@ Session::Session(Service& service, Peer peer, std::function<void()> wake,
       options_(service.options()),
       now_(now) {
   mailbox_->SetWake(std::move(wake));
-  state_.authenticated = options_->password.empty();
+  state_.login = service_.users().Anonymous();
   info_.connected_at = info_.active_at = now;
   PublishInfo();
-  Clients& clients = service_.clients();
-  // Where nobody has to authenticate, a silent client is as good as a new one.
-  const bool may_evict = !options_->password.empty() || options_->tls_port;
-  if (clients.size() > options_->clients_max &&
-      !(may_evict && clients.EvictStranger())) {
-    NewReply().Error(kMaxClientsError);
-  } else if (options_->protected_mode && options_->password.empty() &&
-             !mailbox_->peer().is_local) {
-    NewReply().Error(kProtectedModeError);
-  }
-  closing_ = output_.size() > 0;
+  const std::string_view refusal = ConnectionRefusal(*this);
+  closing_ = !refusal.empty();
+  if (closing_) NewReply().Error(refusal);
   // One that is refused has no place that it could give to another.
-  if (!closing_) clients.AddStranger(*mailbox_);
+  if (!closing_) service_.clients().AddStranger(*mailbox_);
   service_.statistics().Add(closing_ ? Counter::kRejectedConnections
                                      : Counter::kConnections);
 }
@@ -99,7 +63,7 @@ void Session::Reset() {
   if (state_.monitor) service_.clients().SetMonitor(*mailbox_, false);
   if (state_.tracking) service_.tracking().Stop(mailbox_->id());
   state_ = {};
-  state_.authenticated = options_->password.empty();
+  state_.login = service_.users().Anonymous();
 }
 
 void Session::Run(absl::Time now) {
@@ -142,11 +106,22 @@ void Session::FlushPushed() {
   if (!in_exec_) output_.tail().append(mailbox_->TakePushed());
 }
 
-bool Session::RunNextCommand() {
+// Of the options, and of the users.
+void Session::TakeChanges() {
   if (options_version_ != service_.options_version()) {
     options_version_ = service_.options_version();
     options_ = service_.options();
   }
+  // A command that is under way gets its reply, also if it deletes its own user.
+  if (service_.users().IsCurrent(state_.login) ||
+      wait_.kind == Wait::Kind::kWorker || RenewLogin(*this))
+    return;
+  closing_ = true;
+  closed_ |= state_.is_subscriber();  // it must not get what was pushed since
+}
+
+bool Session::RunNextCommand() {
+  TakeChanges();
   if (output_.size() > output_bytes_max()) OutputOverflowed();
   if (closed_ || closing_ || awaiting_ack_ || wait_.kind != Wait::Kind::kNone ||
       !output_.CanHold(ack()) || service_.draining())
@@ -188,7 +163,7 @@ void Session::Dispatch(Arguments arguments) {
       return Disconnect("it speaks HTTP, perhaps for a cross-protocol attack");
     return Reject(service_.commands().Find(arguments[0]), error);
   }
-  error = Refusal(*command);
+  error = CommandRefusal(*this, *command, arguments);
   if (!error.empty()) return Reject(command, error);
   if (Paused(*command)) return;
   size_t begin = output_.tail().size();
@@ -208,22 +183,6 @@ void Session::Dispatch(Arguments arguments) {
       !command->name.starts_with("client|"))
     state_.tracking->excepted = false;
   if (wait_.kind == Wait::Kind::kNone) EndReply(begin);
-}
-
-std::string Session::Refusal(const Command& command) const {
-  if (needs_auth() && !command.has(kNoAuth))
-    return "NOAUTH Authentication required.";
-  if (state_.in_multi && command.has(kNoMulti))
-    return "ERR Command not allowed inside a transaction";
-  if (state_.in_multi && command.has(kWrite) && !options_->forward_writes &&
-      service_.node()->role().role != NodeRole::kMaster)
-    return std::string(kReadOnlyError);
-  if (state_.protocol == 2 && state_.is_subscriber() &&
-      !command.has(kSubscribed))
-    return "ERR Can't execute '" + command.name +
-           "': only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / QUIT / RESET "
-           "are allowed in this context";
-  return {};
 }
 
 void Session::Reject(const Command* command, std::string_view error) {
@@ -286,6 +245,7 @@ std::shared_ptr<Job> Session::NewJob(CommandQueue queue, bool is_exec) {
 }
 
 void Session::Exec(Reply& reply) {
+  RecheckQueue(*this);
   const std::shared_ptr<Job> job = NewJob(std::move(state_.queue), true);
   state_.EndMulti();
   const std::optional<RunResult> result =
@@ -355,6 +315,7 @@ void Session::Commit(const Context& context, const RunResult& result) {
                                           : IfMissed::kWaitOn};
   const Context::Effects& effects = context.effects;
   if (blocking_) blocking_->request = effects.block;
+  LogScriptDenials(*this, effects);
   if (effects.published) service_.channels().Published(applied.receipt);
   for (const auto& [channel, message] : effects.local_messages)
     service_.channels().PublishLocally(channel, message);
@@ -404,11 +365,17 @@ void Session::RetryBlocked() {
   const absl::Time pause_end =
       service_.clients().PausedUntil(command.has(kWrite));
   wait_.check_at = pause_end > now_ ? pause_end : absl::InfiniteFuture();
+  TakeChanges();
   // Nothing is popped for a client that is leaving.
-  if (pause_end > now_ || awaiting_ack_ || closed_ || input_ended_ ||
-      service_.draining() || !blocking_->TakeTurn(options_->forward_writes))
+  if (pause_end > now_ || awaiting_ack_ || closed_ || closing_ ||
+      input_ended_ || service_.draining() ||
+      !blocking_->TakeTurn(options_->forward_writes))
     return;
-  Resume([&](Reply&) { Execute(command, blocking_->arguments()); });
+  Resume([&](Reply& reply) {
+    const Arguments arguments = blocking_->arguments();
+    const std::string error = RightsRefusal(*this, command, arguments);
+    error.empty() ? Execute(command, arguments) : reply.Error(error);
+  });
 }
 
 void Session::EndReply(size_t begin) {
@@ -533,6 +500,7 @@ void Session::Disconnect(std::string_view why) {
 
 void Session::PublishInfo() {
   info_.name = state_.name;
+  info_.user = user().name();
   info_.database = state_.database;
   info_.protocol = state_.protocol;
   info_.channels = state_.subscriptions[kChannel].size();
@@ -552,7 +520,8 @@ void Session::PublishInfo() {
 
 Context Session::NewContext() {
   const bool tracked = state_.tracking && state_.tracking->tracks_reads();
-  return {service_, nullptr, state_.database, tracked ? mailbox_->id() : 0};
+  return {service_, nullptr, state_.database, tracked ? mailbox_->id() : 0,
+          user().allows_everything() ? nullptr : state_.login.user};
 }
 
 Reply Session::NewReply() {

@@ -44,7 +44,7 @@ struct SessionState {
   std::string name;
   int database = 0;
   int protocol = 2;
-  bool authenticated = false;
+  Login login;
   std::optional<Ack> ack;  // else that of the options
   Receipt last_write;      // for WAIT; index 0: none
   Replies replies = Replies::kOn;
@@ -95,14 +95,14 @@ class Session {
 
   // --- For commands.
 
+  Service& service() { return service_; }
   SessionState& state() { return state_; }
   Mailbox& mailbox() { return *mailbox_; }
   const RedisServerOptions& options() const { return *options_; }
   absl::Time now() const { return now_; }
   Ack ack() const { return state_.ack.value_or(options_->ack); }
-  bool needs_auth() const {
-    return !state_.authenticated && !options_->password.empty();
-  }
+  bool needs_auth() const { return state_.login.needs_auth(); }
+  const acl::User& user() const { return *state_.login.user; }
 
   // False within EXEC, where a command such as WAIT answers at once.
   bool may_wait() const { return !in_exec_; }
@@ -148,9 +148,9 @@ class Session {
   };
 
   void HandleMail();
+  void TakeChanges();
   bool RunNextCommand();
   void Dispatch(Arguments arguments);
-  std::string Refusal(const Command& command) const;
   void Reject(const Command* command, std::string_view error);
   bool Paused(const Command& command);
   void Execute(const Command& command, Arguments arguments);

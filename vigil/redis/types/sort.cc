@@ -33,6 +33,16 @@ void StoreSorted(Call& call, const SortOptions& options,
   call.reply.Integer(static_cast<int64_t>(size->value));
 }
 
+// A pattern makes names of keys from the data. False: it has replied with the error.
+bool MaySortWith(Call& call, std::string_view option) {
+  if (call.MayRun(call.command, call.arguments, /*reads_any_key=*/true))
+    return true;
+  call.reply.Error(
+      Concat({"ERR ", option,
+              " option of SORT denied due to insufficient ACL permissions."}));
+  return false;
+}
+
 void Sort(Call& call) {
   SortOptions options;
   std::optional<std::string_view> store;
@@ -53,10 +63,12 @@ void Sort(Call& call) {
       store = call[++i];
     } else if (Is(word, "by") && left >= 1) {
       const std::string_view pattern = call[++i];
+      if (pattern.find('*') != pattern.npos && !MaySortWith(call, "BY")) return;
       // No later pattern overrides one that keeps the order.
       if (!options.by || options.by->find('*') != std::string::npos)
         options.by = pattern;
     } else if (Is(word, "get") && left >= 1) {
+      if (!MaySortWith(call, "GET")) return;
       options.get.emplace_back(call[++i]);
     } else {
       return call.reply.Error(kSyntaxError);

@@ -8,7 +8,8 @@ namespace vigil::redis {
 
 Addresses::Addresses(const Config& config) : config_(config) {
   const RedisServerOptions port = config.PortOptions();
-  protected_ = port.protected_mode && port.password.empty();
+  protected_ =
+      port.protected_mode && config.users.at(acl::kDefaultUser)->nopass();
   for (std::string host : port.bind) {
     const bool optional = host.starts_with('-');
     if (optional) host.erase(0, 1);

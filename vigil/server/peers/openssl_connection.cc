@@ -31,8 +31,10 @@ absl::StatusOr<ServerConnection> ServerConnection::Open(
   }
   if (!credentials.password.empty()) {
     // A server without a password refuses AUTH, and serves all the same.
-    const absl::Status s =
-        connection.Call({"AUTH", credentials.password}).status();
+    std::vector<std::string> auth = {"AUTH", credentials.password};
+    if (!credentials.user.empty())
+      auth.insert(auth.begin() + 1, credentials.user);
+    const absl::Status s = connection.Call(auth).status();
     connection.has_no_password_ =
         s.message().find("without any password") != std::string::npos;
     if (!s.ok() && !connection.has_no_password_) return s;
@@ -91,7 +93,10 @@ absl::StatusOr<std::string> ServerConnection::Call(
 }
 
 absl::StatusOr<ServerInfo> ServerConnection::Info() {
-  const auto text = Call({"INFO", "server", "replication", "keyspace"});
+  auto text = Call({"INFO", "server", "replication", "keyspace"});
+  // A replica's user may have no right to INFO, or that may be renamed.
+  if (absl::IsFailedPrecondition(text.status()))
+    text = Call({"REPLCONF", "INFO", "server", "replication", "keyspace"});
   if (!text.ok()) return text.status();
   ServerInfo info(*text);
   if (!info.Text("address").empty()) return info;

@@ -22,6 +22,7 @@ struct bio_st;
 namespace vigil::redis {
 
 struct Credentials {
+  std::string user = {};  // empty: the default one
   std::string password = {};
   std::optional<TlsOptions> tls = {};
 };

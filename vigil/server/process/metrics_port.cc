@@ -19,32 +19,45 @@ struct HttpAnswer {
   std::string body;
 };
 
-// By HTTP's basic authentication (RFC 7617), as Redis' one user.
-bool HasPassword(const std::string& request, const std::string& password) {
-  const std::string wanted = absl::Base64Escape("default:" + password);
+bool MayReadInfo(const acl::User& user) {
+  return !user.Check(
+      {"info", acl::CategoryNamed("dangerous") | acl::CategoryNamed("slow")});
+}
+
+// By HTTP's basic authentication (RFC 7617). Null: it names none, or not its password.
+std::shared_ptr<const acl::User> UserOf(const std::string& request,
+                                        const Users& users) {
   const std::vector<std::string> lines = absl::StrSplit(request, "\r\n");
   for (const std::string& line : lines) {
     const std::vector<std::string> words =
         absl::StrSplit(line, ' ', absl::SkipEmpty());
-    if (words.size() == 3 && Is(words[0], "authorization:") &&
-        Is(words[1], "basic"))
-      return IsSecret(words[2], wanted);
+    std::string pair;
+    if (words.size() != 3 || !Is(words[0], "authorization:") ||
+        !Is(words[1], "basic") || !absl::Base64Unescape(words[2], &pair))
+      continue;
+    const size_t colon = pair.find(':');
+    const auto user = users.Find(pair.substr(0, colon)).user;
+    return user && user->Accepts(pair.substr(colon + 1)) ? user : nullptr;
   }
-  return false;
+  return nullptr;
 }
 
 std::optional<HttpAnswer> RefusalOf(const std::string& request, bool is_local,
-                                    const RedisServerOptions& redis) {
-  if (!redis.password.empty()) {
-    if (HasPassword(request, redis.password)) return std::nullopt;
+                                    Service& service) {
+  const auto redis = service.options();
+  const Login anonymous = service.users().Anonymous();
+  auto user = UserOf(request, service.users());
+  if (user == nullptr && anonymous.authenticated) user = anonymous.user;
+  if (user == nullptr || !MayReadInfo(*user)) {
     return HttpAnswer{
         "401 Unauthorized\r\nWWW-Authenticate: Basic realm=\"vigil\"",
-        "Give the user default, and the password of requirepass.\n"};
+        "Give a user that may run INFO, and its password.\n"};
   }
   // A certificate, or the right to open a Unix socket, cannot be shown here.
   const bool needs_no_proof =
-      redis.port || (redis.tls_port && !redis.tls.client_certificates);
-  if (needs_no_proof && (is_local || !redis.protected_mode))
+      redis->port || (redis->tls_port && !redis->tls.client_certificates);
+  const bool is_protected = redis->protected_mode && anonymous.user->nopass();
+  if ((needs_no_proof || !user->nopass()) && (is_local || !is_protected))
     return std::nullopt;
   return HttpAnswer{"403 Forbidden",
                     "The Redis port would refuse you, too. Set requirepass.\n"};
@@ -52,10 +65,10 @@ std::optional<HttpAnswer> RefusalOf(const std::string& request, bool is_local,
 
 }  // namespace
 
-MetricsPort::MetricsPort(Descriptor listening, RedisOptions redis,
+MetricsPort::MetricsPort(Descriptor listening, Service& redis,
                          std::function<std::string()> metrics)
     : listening_(std::move(listening)),
-      redis_(std::move(redis)),
+      redis_(redis),
       metrics_(std::move(metrics)) {}
 
 MetricsPort::~MetricsPort() {
@@ -96,7 +109,7 @@ void MetricsPort::Serve(const Descriptor& client) const {
     request.append(block, got);
   }
   std::optional<HttpAnswer> answer =
-      RefusalOf(request, IsLoopback(PeerHostOf(client)), *redis_());
+      RefusalOf(request, IsLoopback(PeerHostOf(client)), redis_);
   const bool found = request.starts_with("GET /metrics ") ||
                      request.starts_with("GET /metrics?");
   if (!answer) {

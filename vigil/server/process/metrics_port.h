@@ -5,22 +5,18 @@
 
 #include <atomic>
 #include <functional>
-#include <memory>
 #include <string>
 
 #include "absl/status/status.h"
 #include "engine/base/thread.h"
-#include "vigil/redis.h"
+#include "vigil/redis/dispatch/service.h"
 #include "vigil/server/process/system.h"
 
 namespace vigil::redis {
 
 class MetricsPort {
  public:
-  using RedisOptions =
-      std::function<std::shared_ptr<const RedisServerOptions>()>;
-
-  MetricsPort(Descriptor listening, RedisOptions redis,
+  MetricsPort(Descriptor listening, Service& redis,
               std::function<std::string()> metrics);
   ~MetricsPort();
 
@@ -32,7 +28,7 @@ class MetricsPort {
   void Serve(const Descriptor& client) const;
 
   const Descriptor listening_;
-  const RedisOptions redis_;
+  Service& redis_;
   const std::function<std::string()> metrics_;
   std::atomic<bool> stopping_ = false;
   Thread thread_;

@@ -99,7 +99,8 @@ void Monitor::Run() {
     });
     for (const auto& [name, address] : up) {
       if (!stopping_)
-        Ask(name, address, {config.auth_pass, owner_.addresses.tls()});
+        Ask(name, address,
+            {config.auth_user, config.auth_pass, owner_.addresses.tls()});
     }
     bool confirmed = false;
     WithView([&](MasterView& view) {
@@ -130,24 +131,30 @@ bool Monitor::AwaitChange(absl::Duration time) {
 // Asks the Redis ports for the addresses of their nodes, and connects to those.
 void Monitor::Discover(const MonitorConfig& config) {
   ClientOptions options = connected_;
-  options.secret = owner_.config.Text("group-secret");
-  if (options.secret.empty()) options.secret = SecretOf(config.auth_pass);
+  std::string password;  // the group's; empty: auth-pass
+  bool answered = false;
   options.tls = owner_.addresses.tls();
   for (const Endpoint& server : config.servers) {
-    auto connection =
-        ServerConnection::Open(server, {config.auth_pass, options.tls});
+    auto connection = ServerConnection::Open(
+        server, {config.auth_user, config.auth_pass, options.tls});
     const auto info =
         connection.ok() ? connection->Info() : connection.status();
     owner_.process.WarnOnce(config.name, info.status(),
                             errors_[server.ToString()]);
     if (!info.ok()) continue;
+    answered = true;
+    if (password.empty())
+      password = connection->Call({"REPLCONF", "MASTERAUTH"}).value_or("");
     WithView(
         [&](MasterView& view) { view.OnFound(info->Text("node_id"), server); });
     if (std::ranges::count(options.addresses, info->Text("address")) == 0)
       options.addresses.push_back(info->Text("address"));
   }
-  if (options.addresses.empty() || (options.addresses == connected_.addresses &&
-                                    options.secret == connected_.secret))
+  options.secret = owner_.config.Text("group-secret");
+  if (options.secret.empty())
+    options.secret = SecretOf(password.empty() ? config.auth_pass : password);
+  if (!answered || (options.addresses == connected_.addresses &&
+                    options.secret == connected_.secret))
     return;
   options.timeout = absl::Seconds(1);
   options.on_topology = [this](const Topology& topology) {

@@ -72,7 +72,7 @@ class InterpreterTest : public ::testing::Test, private Host {
     on_call_();
     reply.Raw(command[0]);
   }
-  bool HasCommand(Words) override { return true; }
+  std::optional<bool> MayCall(Words) override { return true; }
   void Log(LogLevel level, std::string_view message) override {
     log_.push_back(
         absl::StrCat(static_cast<int>(level), " ", std::string(message)));

@@ -1,0 +1,100 @@
+#include "vigil/redis/dispatch/rights.h"
+
+#include <algorithm>
+
+#include "vigil/redis/resp/text.h"
+
+namespace vigil::redis {
+namespace {
+
+// With any subcommands. A server lacks SENTINEL, and a sentinel PUBLISH.
+constexpr std::string_view kForeignCommands =
+    "arcount ardel ardelrange arget argetrange argrep arinfo arinsert "
+    "arlastitems arlen armget armset arnext arop arring arscan arseek arset "
+    "asking client|capa client|import-source client|no-touch client|setinfo "
+    "cluster clusterscan commandlog config|rewrite debug delex delifeq digest "
+    "dump fcall fcall_ro function|delete function|dump function|kill "
+    "function|list function|load function|restore function|stats hgetdel "
+    "hgetex host: hotkeys hsetex increx latency|doctor latency|graph "
+    "latency|histogram lolwut memory|doctor memory|malloc-stats memory|purge "
+    "memory|stats migrate module msetex pfdebug pfselftest post psync publish "
+    "readonly readwrite restore restore-asking script|show sentinel stralgo "
+    "sync trimslots vadd vcard vdim vemb vgetattr vinfo vismember vlinks "
+    "vrandmember vrange vrem vsetattr vsim waitaof xackdel xcfgset xdelex "
+    "xidmprecord xnack";
+
+acl::Request RequestOf(const Command& command, Arguments arguments) {
+  const std::string& name = command.name;
+  acl::Request request{name, command.categories,
+                       arguments.size() > 1 ? arguments[1] : ""};
+  if (!command.has(kPubSub)) {
+    const acl::KeyAccess access =
+        acl::KeyAccessOf(name, arguments, command.has(kWrite | kMayWrite));
+    command.ForEachKey(arguments, [&](std::string_view key) {
+      request.keys.push_back(
+          {key, request.keys.empty() ? access.first : access.others});
+    });
+  } else if (name.ends_with("publish")) {
+    request.channels = arguments.subspan(1, 1);
+  } else if (name.ends_with("subscribe") && !name.ends_with("unsubscribe")) {
+    request.channels = arguments.subspan(1);
+    request.channels_are_patterns = name == "psubscribe";
+  }
+  return request;
+}
+
+// Vigil's servers and sentinels ask by REPLCONF, but their users were made for Redis. A
+// sentinel's user may send REPLICAOF, which serves in its place. For masterauth nothing else
+// serves: with REPLICAOF one can make a server send that password anywhere.
+std::optional<acl::Denial> CheckReplConf(const acl::User& user,
+                                         acl::Request request) {
+  const std::optional<acl::Denial> own = user.Check(request);
+  const bool secret = Is(request.first_argument, "masterauth");
+  if (!secret && (!own || !(Is(request.first_argument, "info") ||
+                            Is(request.first_argument, "sentinel"))))
+    return own;
+  request.command = "slaveof";
+  if (!user.Check(request)) return std::nullopt;
+  request.command = "replicaof";
+  return user.Check(request);
+}
+
+}  // namespace
+
+std::optional<acl::Denial> CheckRights(const acl::User& user,
+                                       const Command& command,
+                                       Arguments arguments,
+                                       bool reads_any_key) {
+  if (user.allows_everything() || command.has(kNoAuth)) return std::nullopt;
+  acl::Request request = RequestOf(command, arguments);
+  request.reads_any_key = reads_any_key;
+  return command.name == "replconf" ? CheckReplConf(user, request)
+                                    : user.Check(request);
+}
+
+const DenialWords& WordsFor(acl::Denial::Reason reason) {
+  static constexpr DenialWords
+      kOfCommand = {"command", "execute the command or subcommand",
+                    "run this command or subcommand"},
+      kOfKey = {"key", "touch the specified keys",
+                "access at least one of the keys mentioned in the command "
+                "arguments"},
+      kOfChannel = {"channel", "access one of the channels used as arguments",
+                    "publish to the channel mentioned in the command"};
+  if (reason == acl::Denial::kCommand) return kOfCommand;
+  return reason == acl::Denial::kKey ? kOfKey : kOfChannel;
+}
+
+acl::Dialect DialectOf(const CommandTable& table, bool all_channels) {
+  const auto has_command = [&table, foreign = SplitAtSpaces(kForeignCommands)](
+                               std::string_view name) {
+    const std::string_view container = name.substr(0, name.find('|'));
+    return std::ranges::count(table.all(), name, &Command::name) != 0 ||
+           std::ranges::count(foreign, name) != 0 ||
+           std::ranges::count(foreign, container) != 0 ||
+           table.IsMissing(container);
+  };
+  return {has_command, all_channels};
+}
+
+}  // namespace vigil::redis

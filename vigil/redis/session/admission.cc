@@ -1,0 +1,129 @@
+#include "vigil/redis/session/admission.h"
+
+#include <utility>
+
+#include "vigil/redis/dispatch/rights.h"
+#include "vigil/redis/resp/text.h"
+
+namespace vigil::redis {
+namespace {
+
+constexpr std::string_view kProtectedModeError =
+    "DENIED Redis is running in protected mode: it has no password, and so "
+    "accepts only clients on its own machine. Set a password (requirepass), "
+    "or, if no stranger can reach this port, turn protected-mode off.";
+
+void LogDenial(Session& session, acl::DenialLog::Entry entry) {
+  if (entry.context.empty())
+    entry.context = session.state().in_multi ? "multi" : "toplevel";
+  entry.at = session.now();
+  session.PublishInfo();
+  entry.client = ClientLine(session.mailbox(), session.now());
+  entry.client.pop_back();  // the line break
+  session.service().users().AddDenial(std::move(entry),
+                                      session.options().acl_log_length);
+}
+
+std::optional<acl::Denial> CheckAndLog(Session& session, const Command& command,
+                                       Arguments arguments) {
+  const acl::User& user = session.user();
+  const auto denial = CheckRights(user, command, arguments);
+  if (denial)
+    LogDenial(session, {.reason = WordsFor(denial->reason).reason,
+                        .object = std::string(denial->object),
+                        .user = user.name()});
+  return denial;
+}
+
+}  // namespace
+
+std::string_view ConnectionRefusal(Session& session) {
+  const RedisServerOptions& options = session.options();
+  Clients& clients = session.service().clients();
+  // Where nobody has to authenticate, a silent client is as good as a new one.
+  const bool may_evict = session.needs_auth() || options.tls_port;
+  if (clients.size() > options.clients_max &&
+      !(may_evict && clients.EvictStranger()))
+    return kMaxClientsError;
+  if (options.protected_mode && session.user().nopass() &&
+      !session.mailbox().peer().is_local)
+    return kProtectedModeError;
+  return {};
+}
+
+std::string CommandRefusal(Session& session, const Command& command,
+                           Arguments arguments) {
+  const SessionState& state = session.state();
+  if (session.needs_auth() && !command.has(kNoAuth))
+    return "NOAUTH Authentication required.";
+  if (state.in_multi && command.has(kNoMulti))
+    return "ERR Command not allowed inside a transaction";
+  if (std::string error = RightsRefusal(session, command, arguments);
+      !error.empty())
+    return error;
+  if (state.in_multi && command.has(kWrite) &&
+      !session.options().forward_writes &&
+      session.service().node()->role().role != NodeRole::kMaster)
+    return std::string(kReadOnlyError);
+  if (state.protocol == 2 && state.is_subscriber() && !command.has(kSubscribed))
+    return "ERR Can't execute '" + command.name +
+           "': only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / QUIT / RESET "
+           "are allowed in this context";
+  return {};
+}
+
+std::string RightsRefusal(Session& session, const Command& command,
+                          Arguments arguments) {
+  const auto denial = CheckAndLog(session, command, arguments);
+  if (!denial) return {};
+  constexpr std::string_view kStart = "NOPERM this user has no permissions to ";
+  if (denial->reason == acl::Denial::kCommand)
+    return Concat({kStart, "run the '", denial->object, "' command"});
+  return Concat({kStart, "access one of the ", WordsFor(denial->reason).reason,
+                 "s used as arguments"});
+}
+
+void RecheckQueue(Session& session) {
+  for (CommandQueue::Entry& entry : session.state().queue.entries()) {
+    const auto denial = CheckAndLog(session, *entry.command, entry.arguments);
+    if (!denial) continue;
+    entry.refusal =
+        Concat({"NOPERM ACLs rules changed between the moment the transaction "
+                "was accumulated and the EXEC call. This command is no longer "
+                "allowed for the following reason: no permission to ",
+                WordsFor(denial->reason).in_exec});
+  }
+}
+
+void LogScriptDenials(Session& session, const Context::Effects& effects) {
+  for (const auto& [reason, object] : effects.denials)
+    LogDenial(session,
+              {WordsFor(reason).reason, "lua", object, session.user().name()});
+}
+
+bool LogIn(Session& session, std::string_view command, std::string_view user,
+           std::string_view password) {
+  Login login = session.service().users().Find(user);
+  login.authenticated = login.user && login.user->Accepts(password);
+  if (login.authenticated) {
+    session.state().login = login;
+  } else {
+    LogDenial(session, {.reason = "auth",
+                        .object = std::string(command),
+                        .user = std::string(user)});
+  }
+  return login.authenticated;
+}
+
+bool RenewLogin(Session& session) {
+  SessionState& state = session.state();
+  if (!session.service().users().Renew(state.login)) return false;
+  for (const Topic topic : {kChannel, kPattern, kShardChannel}) {
+    for (const std::string& name : state.subscriptions[topic]) {
+      if (!session.user().AllowsChannel(name, topic == kPattern)) return false;
+    }
+  }
+  return true;
+}
+
+}  // namespace vigil::redis

@@ -1,0 +1,61 @@
+#include "vigil/server/peers/group_access.h"
+
+#include "vigil/redis/acl/openssl_password.h"
+#include "vigil/redis/config/deployment.h"
+#include "vigil/server/peers/addresses.h"
+
+namespace vigil::redis {
+namespace {
+
+bool MayAdminister(const acl::User& user, std::string_view command) {
+  return !user.Check({command, acl::CategoryNamed("admin") |
+                                   acl::CategoryNamed("dangerous") |
+                                   acl::CategoryNamed("slow")});
+}
+
+bool MayGuardTheGroup(const Config& config, const std::string& password,
+                      bool as_replica) {
+  const bool is_masterauth =
+      !password.empty() && password == config.Text("masterauth");
+  bool is_local = password == config.Text("requirepass");
+  for (const auto& [name, user] : config.users) {
+    is_local |= user->HasPassword(password);
+    // To be another user without a password, one must at least know its name.
+    const bool is_named = name == acl::kDefaultUser ||
+                          (is_masterauth && name == config.Text("masteruser"));
+    if (!user->Accepts(password) || (user->nopass() && !is_named)) continue;
+    if (MayAdminister(*user, "acl|setuser") ||
+        (is_masterauth && MayAdminister(*user, "psync")))
+      return true;
+  }
+  return as_replica && !is_local;  // the master judges its own password
+}
+
+}  // namespace
+
+std::string WhyLocked(const Config& config, bool as_replica) {
+  if (!config.Text("group-secret").empty()) return "";
+  const std::string& password = config.GroupPassword(as_replica);
+  if (MayGuardTheGroup(config, password, as_replica)) return "";
+  return "the servers need a password that no restricted user has. Give all of "
+         "them, also the master, masteruser and masterauth of a user with "
+         "+psync; or a group-secret";
+}
+
+SecurityOptions GroupSecurityOf(const Config& config, bool as_replica) {
+  static const std::string nobodys = acl::NewPassword(64);
+  std::string secret = config.Text("group-secret");
+  if (secret.empty()) secret = SecretOf(config.GroupPassword(as_replica));
+  if (!WhyLocked(config, as_replica).empty()) secret = nobodys;
+  SecurityOptions security{.tls = Addresses(config).tls()};
+  if (!secret.empty()) security.secrets = {secret};
+  return security;
+}
+
+Credentials GroupCredentialsOf(const Config& config, bool as_replica) {
+  const bool logs_in = !config.Text("masterauth").empty();
+  return {logs_in ? config.Text("masteruser") : "",
+          config.GroupPassword(as_replica), Addresses(config).tls()};
+}
+
+}  // namespace vigil::redis
