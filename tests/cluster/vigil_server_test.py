@@ -531,6 +531,22 @@ class WhatIsReported(WithFiles):
         self.assertEqual(links(), ["err"] * 2)
 
 
+class Starting(Test):
+    def test_redis_sentinel_reports_all_faults_of_its_file(self):
+        link = self.deployment.root / "redis-sentinel"
+        link.symlink_to(self.deployment.program)
+        text = 'dir "\nport x\ninclude none\nuser a -flushal\nsentinel x\nsentinel announce-ip a'
+        said = subprocess.run([link, "-"], input=text, capture_output=True, text=True, check=False)
+        self.assertEqual(sorted(re.findall(r"line (\d)", said.stderr)), list("12345"))
+
+    def test_caches_replicate_without_a_writable_directory(self):
+        lines = ("--save", "", "--dir", "/proc/sys")  # not even root may write there
+        master = self.server(*lines).start().ready()
+        replica = self.replica(master, *lines).start()
+        master.redis.set("key", "value")
+        until(lambda: replica.redis.get("key") == "value")
+
+
 class Users(Test):
     def test_a_group_fails_over_with_the_least_rights_that_redis_needs(self):
         users = self.deployment.root / "users.acl"

@@ -26,6 +26,7 @@ A server or a sentinel for Redis' clients, with Redis' files. For example:
   vigil-server --port 6380 --replicaof 127.0.0.1 6379
   vigil-server /etc/redis/redis.conf --metrics-port 9121
 
+Under the name redis-sentinel or valkey-sentinel it needs no --sentinel.
 Servers reach each other on their port + 10000. SIGTERM hands over, and exits.
 )";
 
@@ -51,24 +52,22 @@ absl::StatusOr<Config> ReadConfig(const ConfigLines& lines, bool sentinel) {
 
 absl::StatusOr<Files> ReadAllFiles(const CommandLine& command) {
   namespace fs = std::filesystem;
-  auto lines = ReadConfigLines(command.file, command.lines);
-  if (!lines.ok()) return lines.status();
-  const auto config = ReadConfig(*lines, command.sentinel);
-  if (!config.ok()) return config.status();
-  Files files{.host = {.config = *config}};
+  Faults faults;
+  ConfigLines lines = ReadConfigLines(command.file, command.lines, faults);
+  const auto config = ReadConfig(lines, command.sentinel);
+  Files files;
+  if (faults.Check(config.status())) files.host.config = *config;
   std::error_code error;
   if (!command.file.empty() && command.file != "-") {
     const fs::path path = fs::absolute(command.file, error);
     const fs::path beside = path.parent_path() / "sentinel.conf";
     files.host.config_file = path;
     if (!command.sentinel && fs::exists(beside, error))
-      lines = ReadConfigLines(beside);
-    if (!lines.ok()) return lines.status();
+      lines = ReadConfigLines(beside, {}, faults);
   }
-  const auto sentinel = SentinelConfig::Read(*lines);
-  if (!sentinel.ok()) return sentinel.status();
-  files.sentinel = *sentinel;
-  return files;
+  const auto sentinel = SentinelConfig::Read(lines);
+  if (faults.Check(sentinel.status())) files.sentinel = *sentinel;
+  return faults.Or(files);
 }
 
 int Refuse(const absl::Status& why) {
@@ -76,17 +75,23 @@ int Refuse(const absl::Status& why) {
   return 1;
 }
 
-int Main(const std::vector<std::string>& arguments) {
+int Main(const std::string& program,
+         const std::vector<std::string>& arguments) {
   const std::string first = arguments.empty() ? "" : arguments[0];
   const std::string version = absl::StrCat("Vigil server v=" VIGIL_VERSION
                                            ", for the clients of Redis ",
                                            std::string(kRedisVersion));
   if (first == "-h" || first == "--help") return !(std::cout << kUsage);
-  if (first == "-v" || first == "--version")
+  if (first == "-v" || first == "--version") {
+    // Scripts take the third word to choose their directives.
+    if (program.starts_with("redis-"))
+      std::cout << "Redis server v=" << kRedisVersion << " by ";
     return !(std::cout << version << "\n");
+  }
 
-  const auto command = ParseCommandLine(arguments);
+  auto command = ParseCommandLine(arguments);
   if (!command.ok()) return Refuse(command.status());
+  command->sentinel |= program.find("-sentinel") != program.npos;
   auto files = ReadAllFiles(*command);
   if (!files.ok()) return Refuse(files.status());
   Host& host = files->host;
@@ -119,5 +124,6 @@ int Main(const std::vector<std::string>& arguments) {
 }  // namespace vigil::redis
 
 int main(int argc, char** argv) {
-  return vigil::redis::Main({argv + 1, argv + argc});
+  return vigil::redis::Main(std::filesystem::path(argv[0]).filename(),
+                            {argv + 1, argv + argc});
 }

@@ -125,6 +125,8 @@ Placement Membership::Alone() const {
 // At the start of the process.
 absl::Status Membership::Place() {
   if (absl::Status s = folder_.Acquire(config_); !s.ok()) return s;
+  if (folder_.data_dir().empty())
+    process_.Notice("dir is not writable, so this server stores nothing");
   const absl::StatusOr<Placement> saved = folder_.Load();
   if (saved.ok()) placement_ = *saved;
   if (!absl::IsNotFound(saved.status())) return saved.status();
@@ -507,7 +509,7 @@ void Membership::AdjustOptions(Node& node, const NodeStatus& status) {
     changes.priority = config_.NodeOptions().priority;
   }
   const int reachable = static_cast<int>(
-      std::min<int64_t>({config_.Number("min-replicas-to-write"),
+      std::min<int64_t>({config_.NodeOptions().min_replicas_to_write,
                          CountVoters(status) - 1, kOtherVotersMax}));
   if (reachable > ticks_.min_replicas)
     changes.min_replicas_to_write = reachable;

@@ -95,6 +95,8 @@ absl::Status NodeFolder::Acquire(const Config& config) {
     }
   }
   if (!status.ok()) return status;
+  stores_ = !config.wants_no_disk() || IsThere(path_) || access(".", W_OK) == 0;
+  if (!stores_) return absl::OkStatus();
   // A second start on the same port, which will fail, must not harm the first.
   if (!IsLocked(path_)) RemoveFolder(provisional_dir());
   return Create();
@@ -136,10 +138,14 @@ absl::StatusOr<Placement> NodeFolder::Load() const {
 }
 
 absl::Status NodeFolder::Save(const Placement& placement) const {
+  if (!stores_) return absl::OkStatus();
   return ReplaceFile(path_ / "placement", placement.Encode());
 }
 
 absl::Status NodeFolder::BackUp(Node& node, const WorkOptions& work) const {
+  if (!stores_)
+    return absl::FailedPreconditionError(
+        "a replica without a vote needs a writable dir to become master");
   RemoveFolder(Sibling(".backup"));
   RemoveFolder(Sibling(".backup.tmp"));
   return node.admin().Backup(Sibling(".backup"), work);
@@ -147,6 +153,7 @@ absl::Status NodeFolder::BackUp(Node& node, const WorkOptions& work) const {
 
 absl::StatusOr<std::string> NodeFolder::Replace(const Placement& placement,
                                                 Options options, OldData old) {
+  if (!stores_) return "";
   NodeFolder next(Sibling(".new"));
   RemoveFolder(next.path_);
   absl::Status made = next.Create();

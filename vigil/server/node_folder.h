@@ -28,9 +28,12 @@ class NodeFolder {
   // In the working directory.
   explicit NodeFolder(int port);
 
-  std::string data_dir() const { return path_ / "data"; }
-  std::string provisional_dir() const { return path_ / "provisional"; }
-  // Makes the folder if there is none, and locks it.
+  std::string data_dir() const { return stores_ ? path_ / "data" : ""; }
+  std::string provisional_dir() const {
+    return stores_ ? path_ / "provisional" : "";
+  }
+  // Makes the folder if there is none, and locks it. If `config` wants no disk and
+  // `dir` is not writable, nothing is stored, and the two paths above are empty.
   // kFailedPrecondition: the server would not have the data that seem to be its
   // own: Redis' files by the names in `config`, or the folder of another port.
   absl::Status Acquire(const Config& config);
@@ -59,6 +62,7 @@ class NodeFolder {
 
   const std::filesystem::path path_;
   Descriptor lock_{-1};
+  bool stores_ = true;
 };
 
 }  // namespace vigil::redis

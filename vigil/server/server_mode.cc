@@ -68,6 +68,8 @@ absl::Status ServeNode(Node& node, Host& host, Membership& membership,
     return done;
   };
   host.set_access = [&](const Config& config) {
+    if (config.Flag("appendonly") && !service.limits().has_disk)
+      return absl::FailedPreconditionError("dir is not writable");
     return membership.SetAccess(node, config);
   };
   AddAllCommands(service.commands());

@@ -84,6 +84,20 @@ TEST(RedisConf, ErrorsNameTheLineButNoValue) {
               HasSubstr("no `sentinel monitor` has this name"));
 }
 
+TEST(RedisConf, OtherVersionsAreUnderstood) {
+  const Config config =
+      Config::Read(
+          Lines(
+              "locale-collate ''\nset-max-listpack-value 9\nprimaryauth "
+              "p\nmin-slaves-to-write 1\nmin-slaves-max-lag 0\nuser a alldbs"),
+          false)
+          .value();
+  EXPECT_EQ(config.Text("masterauth"), "p");
+  EXPECT_EQ(config.NodeOptions().min_replicas_to_write, 0);
+  EXPECT_THAT(config.WithoutEffect(),
+              ElementsAre(StartsWith("locale-collate, set-max")));
+}
+
 TEST(RedisConf, ARestrictionIsNeverIgnored) {
   for (const char* line : {"rename-command FLUSHALL", "aclfile users\nuser bob",
                            "cluster-enabled yes", "loadmodule a.so",
@@ -99,10 +113,14 @@ TEST(RedisConf, IncludesAreReadInPlaceAndACircleEnds) {
     return std::vector<ConfigFile>{
         {path, path == "inner" ? "\nport 2" : "include circle"}};
   };
-  const auto lines = ExpandIncludes(Lines("port 1\ninclude inner\nhz 3"), read);
-  ASSERT_EQ(lines->size(), 3u);
-  EXPECT_EQ((*lines)[1].where, "inner, line 2");
-  EXPECT_FALSE(ExpandIncludes(Lines("include circle"), read).ok());
+  Faults faults;
+  const auto lines =
+      ExpandIncludes(Lines("port 1\ninclude inner\nhz 3"), read, faults);
+  ASSERT_EQ(lines.size(), 3u);
+  EXPECT_EQ(lines[1].where, "inner, line 2");
+  ExpandIncludes(Lines("include circle"), read, faults);
+  EXPECT_EQ(faults.status().message(),
+            "circle, line 1: include: a file includes itself");
 }
 
 TEST(RedisConf, TheCommandLineIsThatOfRedisServer) {

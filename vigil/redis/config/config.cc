@@ -246,6 +246,8 @@ absl::StatusOr<Config> Config::Read(const ConfigLines& lines, bool sentinel,
     } else if (line.name == "rename-command") {
       if (faults.Check(CheckRenaming(line, dialect)))
         config.renamings.push_back(line);
+    } else if (directive == nullptr && IsTuningOfAnotherVersion(line.name)) {
+      config.of_other_versions_.insert(line.name);
     } else if (directive == nullptr) {
       faults.Check(line.Error("unknown directive"));
     } else if (const auto set = config.Set(*directive, line.values);
@@ -297,6 +299,8 @@ std::vector<std::string> Config::WithoutEffect() const {
     if (each.effect == Directive::kNone && set_.contains(each.name))
       by_reason[each.why].emplace_back(each.name);
   }
+  for (const std::string& name : of_other_versions_)
+    by_reason["this tunes another version of Redis, or Valkey"].push_back(name);
   std::vector<std::string> lines;
   for (const auto& [why, names] : by_reason)
     lines.push_back(absl::StrCat(absl::StrJoin(names, ", "), ": ", why));
@@ -319,6 +323,10 @@ Options Config::NodeOptions() const {
   Options options;
   options_as_text::ForEachOfNode(
       options, [&](const char* name, auto&& to) { Load(name, to); });
+  if (Number("min-replicas-max-lag") == 0) {  // Redis' other way to turn it off
+    options.min_replicas_to_write = 0;
+    options.min_replicas_max_lag = Options().min_replicas_max_lag;
+  }
   // Half of it is for the replicas, and half for the disk.
   options.close_timeout = 2 * absl::Seconds(std::clamp<int64_t>(
                                   Number("shutdown-timeout"), 1, 1800));

@@ -44,6 +44,10 @@ class Config {
   int64_t Number(std::string_view name) const;
   bool Flag(std::string_view name) const { return Text(name) == "yes"; }
   std::optional<Endpoint> replicaof() const;
+  // `save ""` and `appendonly no`.
+  bool wants_no_disk() const {
+    return set_.contains("save") && Text("save").empty() && !Flag("appendonly");
+  }
   bool grants_all_channels() const {
     return Text("acl-pubsub-default") == "allchannels";
   }
@@ -76,6 +80,7 @@ class Config {
 
   std::map<std::string_view, std::string> values_;
   std::set<std::string_view> set_;
+  std::set<std::string> of_other_versions_;
 };
 
 }  // namespace vigil::redis

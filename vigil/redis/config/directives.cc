@@ -112,14 +112,15 @@ constexpr Directive kAll[] = {
     {"replica-announce-ip", kText, "", kAtStart},
     {"replica-announce-port", kPort, "0", kAtStart},
     {"min-replicas-to-write", Number(0), "0", kLive},
-    {"min-replicas-max-lag", Number(1, 3600), "10", kLive},
+    {"min-replicas-max-lag", Number(0, 3600), "10", kLive},
     {"shutdown-timeout", Number(0), "10", kAtStart},
     // --- The process
     {"daemonize", kFlag, "no", kAtStart},
     {"supervised", Choice("upstart, systemd, auto, no"), "no", kAtStart},
     {"pidfile", kText, "", kAtStart},
     {"logfile", kText, "", kAtStart},
-    {"loglevel", Choice("debug, verbose, notice, warning"), "notice", kAtStart},
+    {"loglevel", Choice("debug, verbose, notice, warning, nothing"), "notice",
+     kAtStart},
     {"syslog-enabled", kFlag, "no", kAtStart},
     {"syslog-ident", kText, "redis", kAtStart},
     {"syslog-facility",
@@ -258,6 +259,11 @@ constexpr Directive kAll[] = {
     {"cluster-replica-validity-factor", kBytes, "10", kNone, kNoCluster},
     {"cluster-require-full-coverage", kFlag, "yes", kNone, kNoCluster},
     {"tls-cluster", kFlag, "no", kNone, kNoCluster},
+    {"import-mode", kFlag, "no", kRefused, kNotHere},
+    {"rdma-port", kPort, "0", kRefused, kNotHere},
+    {"tls-auth-clients-user", kText, "off", kRefused, kNotHere},
+    {"tls-auto-reload-interval", Number(0), "0", kRefused, kNotHere},
+    {"unixsocketgroup", kText, "", kRefused, kNotHere},
     {"loadmodule", kWords, "", kRefused, kNotHere},
 };
 
@@ -281,7 +287,27 @@ constexpr std::pair<std::string_view, std::string_view> kAliases[] = {
     {"zset-max-ziplist-entries", "zset-max-listpack-entries"},
     {"zset-max-ziplist-value", "zset-max-listpack-value"},
     {"lua-time-limit", "busy-reply-threshold"},
+    {"primaryauth", "masterauth"},
+    {"primaryuser", "masteruser"},
+    {"commandlog-execution-slower-than", "slowlog-log-slower-than"},
+    {"commandlog-slow-execution-max-len", "slowlog-max-len"},
 };
+
+// A name may have one *. None of them restricts a client.
+constexpr std::string_view kTuningOfOtherVersions =
+    "*-cpulist active-defrag-cycle-us aof-load-* array-* availability-zone "
+    "cluster-* commandlog-* debug-context dual-channel-replication-enabled "
+    "enable-debug-assert events-per-io-thread extended-redis-compatibility "
+    "gopher-enabled hash-seed hide-user-data-from-log io-threads-always-active "
+    "key-load-delay key-memory-histograms lazyexpire-nested-arbitrary-keys "
+    "list-max-ziplist-* loading-process-events-interval-bytes locale-collate "
+    "log-format log-timestamp-format lookahead lua-enable-*-api "
+    "lua-replicate-commands max-new-*-per-cycle min-io-threads-* "
+    "min-string-size-* mptcp "
+    "prefetch-batch-max-size rdb-key-save-delay rdb-version-check rdma-* "
+    "repl-mptcp repl-rdb-channel replica-full-sync-buffer-limit "
+    "set-max-listpack-* slot-migration-* slowlog-entry-max-* stream-idmp-* "
+    "use-exit-on-panic vset-* watchdog-period";
 
 absl::Status Invalid(const std::string& what) {
   return absl::InvalidArgumentError(what);
@@ -401,6 +427,17 @@ std::string_view Directive::Alias() const {
 }
 
 std::span<const Directive> AllDirectives() { return directives::kAll; }
+
+bool IsTuningOfAnotherVersion(std::string_view name) {
+  return std::ranges::any_of(
+      SplitAtSpaces(directives::kTuningOfOtherVersions),
+      [&](std::string_view pattern) {
+        const size_t star = pattern.find('*');
+        if (star == pattern.npos) return name == pattern;
+        return name.starts_with(pattern.substr(0, star)) &&
+               name.ends_with(pattern.substr(star + 1));
+      });
+}
 
 const Directive* FindDirective(std::string_view name) {
   for (const auto& [alias, present] : directives::kAliases) {

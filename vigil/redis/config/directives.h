@@ -44,6 +44,8 @@ struct Directive {
 std::span<const Directive> AllDirectives();
 // By its name or alias, in any case. Null: there is none.
 const Directive* FindDirective(std::string_view name);
+// Whether Redis 5 to 8 or Valkey have it, and it may be ignored. `name` is in lower case.
+bool IsTuningOfAnotherVersion(std::string_view name);
 
 }  // namespace vigil::redis
 

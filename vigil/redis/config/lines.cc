@@ -13,24 +13,26 @@ namespace {
 // Ends a circle of includes.
 constexpr int kIncludeDepthMax = 16;
 
-absl::Status Include(const ConfigLines& lines, const ReadFiles& read, int depth,
-                     ConfigLines& all) {
+// False: there is a circle.
+bool Include(const ConfigLines& lines, const ReadFiles& read, int depth,
+             ConfigLines& all, Faults& faults) {
   for (const ConfigLine& line : lines) {
     if (line.name != "include") {
       all.push_back(line);
-      continue;
-    }
-    if (line.values.size() != 1) return line.Error("wrong number of arguments");
-    if (depth == kIncludeDepthMax) return line.Error("a file includes itself");
-    const auto files = read(line.values[0]);
-    if (!files.ok()) return line.Error(std::string(files.status().message()));
-    for (const ConfigFile& file : *files) {
-      const auto inner = SplitLines(file);
-      if (!inner.ok()) return inner.status();
-      if (auto s = Include(*inner, read, depth + 1, all); !s.ok()) return s;
+    } else if (line.values.size() != 1) {
+      faults.Check(line.Error("wrong number of arguments"));
+    } else if (depth == kIncludeDepthMax) {
+      return faults.Check(line.Error("a file includes itself"));
+    } else if (const auto files = read(line.values[0]); !files.ok()) {
+      faults.Check(line.Error(std::string(files.status().message())));
+    } else {
+      for (const ConfigFile& file : *files) {
+        if (!Include(SplitLines(file, faults), read, depth + 1, all, faults))
+          return false;
+      }
     }
   }
-  return absl::OkStatus();
+  return true;
 }
 
 }  // namespace
@@ -51,6 +53,11 @@ absl::Status Faults::status() const {
 }
 
 absl::StatusOr<ConfigLines> SplitLines(const ConfigFile& file) {
+  Faults faults;
+  return faults.Or(SplitLines(file, faults));
+}
+
+ConfigLines SplitLines(const ConfigFile& file, Faults& faults) {
   ConfigLines lines;
   int number = 0;
   for (const auto raw : absl::StrSplit(file.text, '\n')) {
@@ -60,8 +67,8 @@ absl::StatusOr<ConfigLines> SplitLines(const ConfigFile& file) {
     std::string where = absl::StrCat(file.path, ", line ", number);
     const auto words = SplitWords(text);
     if (!words)
-      return absl::InvalidArgumentError(where + ": unbalanced quotes");
-    if (words->empty()) continue;
+      faults.Check(absl::InvalidArgumentError(where + ": unbalanced quotes"));
+    if (!words || words->empty()) continue;
     lines.push_back({std::move(where),
                      absl::AsciiStrToLower(words->front()),
                      {words->begin() + 1, words->end()}});
@@ -69,10 +76,10 @@ absl::StatusOr<ConfigLines> SplitLines(const ConfigFile& file) {
   return lines;
 }
 
-absl::StatusOr<ConfigLines> ExpandIncludes(const ConfigLines& lines,
-                                           const ReadFiles& read) {
+ConfigLines ExpandIncludes(const ConfigLines& lines, const ReadFiles& read,
+                           Faults& faults) {
   ConfigLines all;
-  if (auto s = Include(lines, read, 0, all); !s.ok()) return s;
+  Include(lines, read, 0, all, faults);
   return all;
 }
 

@@ -50,10 +50,12 @@ using ReadFiles = std::function<absl::StatusOr<std::vector<ConfigFile>>(
 
 // Without comments and empty lines.
 absl::StatusOr<ConfigLines> SplitLines(const ConfigFile& file);
+// Likewise, and without the lines that have a fault.
+ConfigLines SplitLines(const ConfigFile& file, Faults& faults);
 
 // Replaces each `include` by the lines of its files.
-absl::StatusOr<ConfigLines> ExpandIncludes(const ConfigLines& lines,
-                                           const ReadFiles& read);
+ConfigLines ExpandIncludes(const ConfigLines& lines, const ReadFiles& read,
+                           Faults& faults);
 
 // [FILE] [--sentinel] [--directive value ...] ...
 struct CommandLine {

@@ -15,15 +15,20 @@ struct InertSentinelDirective {
   const char* why;
 };
 constexpr char kEpochs[] = "the servers vote, and keep the epochs";
+constexpr char kRestart[] = "a restart always ends an epoch";
+constexpr char kThroughServers[] =
+    "sentinels find each other through the servers";
 constexpr char kNoCalls[] = "sentinels do not call each other";
 constexpr InertSentinelDirective kInertSentinelDirectives[] = {
     {"announce-hostnames", 1, "hosts are announced as they are spelt"},
     {"config-epoch", 2, kEpochs},
     {"current-epoch", 1, kEpochs},
-    {"known-sentinel", 4, "sentinels find each other through the servers"},
+    {"known-sentinel", 4, kThroughServers},
+    {"known-sentinel", 3, kThroughServers},
     {"leader-epoch", 2, kEpochs},
-    {"master-reboot-down-after-period", 2, "a restart always ends an epoch"},
+    {"master-reboot-down-after-period", 2, kRestart},
     {"parallel-syncs", 2, "all replicas follow a new master at once"},
+    {"primary-reboot-down-after-period", 2, kRestart},
     {"rename-command", 3, "sentinels need only AUTH and REPLCONF"},
     {"resolve-hostnames", 1, "host names are always resolved"},
     {"sentinel-pass", 1, kNoCalls},
@@ -136,6 +141,7 @@ absl::Status MonitorConfig::Set(const std::string& option,
 
 absl::StatusOr<SentinelConfig> SentinelConfig::Read(const ConfigLines& lines) {
   SentinelConfig config;
+  Faults faults;
   for (const bool monitors : {true, false}) {
     for (const ConfigLine& line : lines) {
       if (line.name != "sentinel") continue;
@@ -144,14 +150,14 @@ absl::StatusOr<SentinelConfig> SentinelConfig::Read(const ConfigLines& lines) {
       if ((option == "monitor") != monitors) continue;
       const absl::Status taken = TakeSentinelLine(option, line.values, config);
       if (taken.ok()) continue;
-      return line.Error(
+      faults.Check(line.Error(
           absl::StrCat(option, ": ",
                        absl::IsNotFound(taken)
                            ? "unknown directive, or wrong number of arguments"
-                           : taken.message()));
+                           : taken.message())));
     }
   }
-  return config;
+  return faults.Or(config);
 }
 
 }  // namespace vigil::redis

@@ -41,7 +41,7 @@ Descriptor OpenLog(const std::string& path) {
 }
 
 LogSeverity SeverityOf(const std::string& level) {
-  if (level == "warning") return LogSeverity::kWarning;
+  if (level == "warning" || level == "nothing") return LogSeverity::kWarning;
   return level == "notice" ? LogSeverity::kNotice : LogSeverity::kDebug;
 }
 

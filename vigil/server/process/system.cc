@@ -89,18 +89,15 @@ absl::StatusOr<ConfigFile> ReadFile(const std::string& path) {
   return ConfigFile{path, text};
 }
 
-absl::StatusOr<ConfigLines> ReadConfigLines(const std::string& path,
-                                            const ConfigLines& more) {
+ConfigLines ReadConfigLines(const std::string& path, const ConfigLines& more,
+                            Faults& faults) {
   ConfigLines lines;
   if (!path.empty()) {
     const auto file = ReadFile(path == "-" ? "/dev/stdin" : path);
-    if (!file.ok()) return file.status();
-    const auto split = SplitLines(*file);
-    if (!split.ok()) return split.status();
-    lines = *split;
+    if (faults.Check(file.status())) lines = SplitLines(*file, faults);
   }
   lines.insert(lines.end(), more.begin(), more.end());
-  return ExpandIncludes(lines, ReadMatches);
+  return ExpandIncludes(lines, ReadMatches, faults);
 }
 
 void SetTimeout(const Descriptor& socket, absl::Duration timeout) {

@@ -24,8 +24,8 @@ absl::Status SystemError(const std::string& what);
 absl::StatusOr<ConfigFile> ReadFile(const std::string& path);
 // The lines of `path` (empty: none; "-": standard input) and then `more`, with
 // their includes.
-absl::StatusOr<ConfigLines> ReadConfigLines(const std::string& path,
-                                            const ConfigLines& more = {});
+ConfigLines ReadConfigLines(const std::string& path, const ConfigLines& more,
+                            Faults& faults);
 
 // Each read and write of the socket ends after `timeout`.
 void SetTimeout(const Descriptor& socket, absl::Duration timeout);
