@@ -45,7 +45,8 @@ struct RedisServerOptions {
 
   // The port with TLS, likewise. `tls.client_certificates` demands a certificate
   // of the authority from each client; without it no authority is needed. The
-  // files are read once; reload_period and check_host have no effect. (tls-port)
+  // files are read again when CONFIG SET names one of them;
+  // reload_period and check_host have no effect. (tls-port)
   std::optional<int> tls_port = {};
   TlsOptions tls = {};
 
@@ -103,6 +104,10 @@ struct RedisServerOptions {
   // which Redis' clients learn of a failover.
   bool forward_writes = false;
 
+  // Whether a replica answers reads while it is not linked to its master. Off: it answers
+  // MASTERDOWN, from at most 100 ms after the link is down. (replica-serve-stale-data)
+  bool serve_stale_data = true;
+
   // Which keyspace notifications are sent, in Redis' letters: "KEA" for all.
   // (notify-keyspace-events)
   std::string notify_keyspace_events = {};
@@ -130,6 +135,15 @@ struct RedisServerOptions {
   size_t output_bytes_max = 1 << 30;
   // The same for subscribers and MONITOR (client-output-buffer-limit pubsub):
   size_t subscriber_output_bytes_max = 32 << 20;
+
+  // The soft limits of the last two: a client is also disconnected if it leaves more than
+  // `bytes` unread for all of `time`. 0 bytes: no limit.
+  struct SoftLimit {
+    size_t bytes = 0;
+    absl::Duration time = absl::ZeroDuration();
+  };
+  SoftLimit output_soft_limit = {};
+  SoftLimit subscriber_output_soft_limit = {8 << 20, absl::Minutes(1)};
 
   // Commands that run for at least so long are kept for SLOWLOG; the newest so
   // many of them. Infinite: none. (slowlog-log-slower-than, slowlog-max-len)

@@ -9,6 +9,7 @@ import re
 import resource
 import signal
 import socket
+import ssl
 import subprocess
 import sys
 import urllib.request
@@ -573,14 +574,59 @@ class Users(Test):
         self.assertRegex(cli(server, "status").stderr, "secret")
 
 
+class StaleData(Test):
+    def test_a_replica_refuses_reads_without_its_master(self):
+        master = self.server().start().ready()
+        replica = self.replica(master, "--replica-serve-stale-data", "no").start()
+        master.redis.set("key", "value")
+        until(lambda: replica.redis.get("key") == "value")
+        master.stop()
+        until(lambda: b"MASTERDOWN" in subprocess.run(
+            ["redis-cli", "-p", str(replica.port), "get", "key"], capture_output=True).stdout)
+        self.assertEqual(replica.redis.info()["role"], "slave")
+
+
 class Tls(Test):
-    def test_replication_over_tls(self):
+    def issue(self, *more):
+        """Returns the folder of the files `key` and `crt`."""
         root = self.deployment.root
         subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt",
                         "ec_paramgen_curve:P-256", "-nodes", "-subj", "/CN=test", "-keyout",
-                        root / "key", "-out", root / "crt"], check=True, capture_output=True)
+                        root / "key", "-out", root / "crt", *more], check=True, capture_output=True)
+        return root
+
+    def test_a_certificate_for_servers_with_restricted_versions_and_its_renewal(self):
+        root = self.issue("-addext", "extendedKeyUsage=serverAuth")
+        port, suite = self.deployment.free_port(), "TLS_CHACHA20_POLY1305_SHA256"
+        tls = ["--tls-replication", "yes", "--tls-auth-clients", "no", "--tls-cert-file",
+               root / "crt", "--tls-key-file", root / "key", "--tls-ca-cert-file", root / "crt",
+               "--tls-protocols", "TLSv1.3", "--tls-ciphersuites", suite]
+        self.assertEqual(self.server(*tls, "--tls-ciphers", "misspelt").start().wait(), 1)
+        master = self.server("--tls-port", port, *tls).start().ready()
+        self.server("--tls-port", self.deployment.free_port(), *tls,
+                    "--replicaof", "127.0.0.1", port).start().ready()
+        until(lambda: "group_member1" in master.redis.info("replication"))
+
+        def cipher(at, version=ssl.TLSVersion.TLSv1_3):
+            context = ssl.create_default_context(cafile=root / "crt")
+            context.check_hostname, context.maximum_version = False, version
+            context.set_alpn_protocols(["h2"])
+            with context.wrap_socket(socket.create_connection(("127.0.0.1", at))) as link:
+                return link.cipher()[0]
+
+        for each in (port, port + 10000):
+            self.assertEqual(cipher(each), suite)
+            self.assertRaises(OSError, cipher, each, ssl.TLSVersion.TLSv1_2)
+        self.issue()
+        self.assertRaises(ssl.SSLCertVerificationError, cipher, port)
+        master.redis.config_set("tls-cert-file", str(root / "crt"))
+        self.assertRaises(redis.ResponseError, master.redis.config_set, "tls-key-file", "none")
+        self.assertEqual(cipher(port), suite)
+
+    def test_replication_over_tls(self):
+        root = self.issue()
         ports = [self.deployment.free_port() for _ in range(2)]
-        alone = self.server("--port", 0, "--tls-port", ports[0], "--tls-auth-clients", "no",
+        alone = self.server("--port", 0, "--tls-port", ports[0],
                             "--tls-cert-file", root / "crt", "--tls-key-file", root / "key")
         self.assertEqual(alone.start().wait(), 1)
         self.assertIn("tls-ca-cert-file is missing", self.deployment.logs())

@@ -11,6 +11,7 @@
 #include "vigil/redis/dispatch/rights.h"
 #include "vigil/redis/dispatch/service.h"
 #include "vigil/server/modes.h"
+#include "vigil/server/process/openssl_policy.h"
 #include "vigil/server/process/system.h"
 
 namespace vigil::redis {
@@ -95,6 +96,7 @@ int Main(const std::string& program,
   auto files = ReadAllFiles(*command);
   if (!files.ok()) return Refuse(files.status());
   Host& host = files->host;
+  if (absl::Status s = SetTlsPolicy(host.config); !s.ok()) return Refuse(s);
   const auto started = Process::Start(host.config, command->sentinel);
   if (!started.ok()) return Refuse(started.status());
   Process& process = **started;

@@ -73,7 +73,8 @@ absl::Status Membership::SetAccess(Node& node, const Config& config) {
   const SecurityOptions security = GroupSecurityOf(config, as_replica);
   const auto listens = Endpoint::Parse(node.admin().GetOptions().listen);
   if (addresses_.port() != 0 && listens && !IsLoopback(listens->host) &&
-      security.secrets.empty() && Addresses(config).is_protected()) {
+      (security.secrets.empty() || security.secrets[0] == kPublicSecret) &&
+      Addresses(config).is_protected()) {
     return absl::FailedPreconditionError(
         absl::StrCat("the port for other servers, ", listens->ToString(),
                      ", would stay open to other machines without a password. "
@@ -96,6 +97,14 @@ absl::Status Membership::SetAccess(Node& node, const Config& config) {
           "files and restart them all; or give them a group-secret, and they "
           "can change at any time");
     }
+  }
+  // The node notices by itself when the same files change.
+  const auto moved = [&](const char* file) {
+    return security.tls && config.Text(file) != before.Text(file);
+  };
+  if (addresses_.port() != 0 &&
+      (changes || moved("tls-cert-file") || moved("tls-key-file") ||
+       moved("tls-ca-cert-file"))) {
     if (absl::Status s = node.admin().UpdateSecurity(security); !s.ok())
       return s;
   }
@@ -466,7 +475,7 @@ void Membership::Enlist(const NodeStatus& status) {
   const auto master =
       Client::Connect({.addresses = {status.role.master_address},
                        .secret = secrets.empty() ? "" : secrets[0],
-                       .tls = own.security.tls,
+                       .tls = Addresses(access()).client_tls(),
                        .timeout = kStepTimeout},
                       kStepTimeout);
   const absl::Status added = master.ok() ? (*master)->admin().AddReadReplica(

@@ -175,6 +175,21 @@ TEST_F(RedisSession, AClientOverALimitIsCut) {
   EXPECT_EQ(client_("ping"), "+PONG\r\n");
 }
 
+TEST_F(RedisSession, ASoftLimitCutsOnlyWhoStaysOverIt) {
+  client_("config set client-output-buffer-limit 'pubsub 0 100 3600'");
+  TestClient reads(service_), sleeps(service_);
+  reads("subscribe c");
+  sleeps("subscribe c");
+  service_.channels().PublishLocally("c", std::string(200, 'x'));
+  reads.Next();
+  for (const int hours : {0, 2}) {
+    for (TestClient* each : {&reads, &sleeps})
+      each->session().Run(absl::Now() + absl::Hours(hours));
+    EXPECT_FALSE(reads.session().done());
+    EXPECT_EQ(sleeps.session().done(), hours == 2);
+  }
+}
+
 TEST_F(RedisSession, WhoDoesNotAuthenticateInTimeIsClosed) {
   client_("config set requirepass secret");
   TestClient silent(service_), chatty(service_), real(service_);

@@ -1,5 +1,6 @@
 // CONFIG GET and SET. The options of the node and of the port are the truth, since
 // others change them, too; State::config holds only the remaining directives.
+#include <algorithm>
 #include <set>
 #include <vector>
 
@@ -52,13 +53,19 @@ std::string SetAll(State& state, Service& service,
   config.ApplyChanges(port);
   absl::Status applied = port.Validate();
   if (applied.ok()) applied = service.CheckAck(port.ack);
+  if (!applied.ok()) return SetError(pairs[0], applied);
+  const bool new_tls =
+      service.load_tls && std::ranges::any_of(seen, [](const Directive* each) {
+        return each->name.starts_with("tls-");
+      });
   const auto& set_access = state.host.set_access;
+  if (new_tls) applied = service.load_tls(port.tls);
   if (applied.ok() && set_access) applied = set_access(config);
-  if (applied.ok()) {
+  if (applied.ok())
     applied = service.node()->admin().SetOptions(config.NodeChanges());
-    // To the former ones it can always go back.
-    if (!applied.ok() && set_access)
-      set_access(PresentConfig(state, service)).IgnoreError();
+  if (!applied.ok()) {  // back to what has worked
+    if (new_tls) service.load_tls(service.options()->tls).IgnoreError();
+    if (set_access) set_access(PresentConfig(state, service)).IgnoreError();
   }
   if (applied.ok()) {
     applied = service.ChangeOptions(

@@ -96,18 +96,25 @@ void Parse(const std::string& text, Mode to) {
 }
 std::string Format(Mode from) { return absl::StrFormat("%o", from.value); }
 
-// The places of the hard limits in client-output-buffer-limit.
-constexpr size_t kNormal = 1;
-constexpr size_t kSubscriber = 9;
+// Calls visit(word, option) for the words of client-output-buffer-limit. Replicas are no
+// clients here, so their class is left out.
+void ForEachLimit(Words& words, RedisServerOptions& o, auto visit) {
+  visit(words[1], o.output_bytes_max);
+  visit(words[2], o.output_soft_limit.bytes);
+  visit(words[3], In(absl::Seconds(1), o.output_soft_limit.time));
+  visit(words[9], o.subscriber_output_bytes_max);
+  visit(words[10], o.subscriber_output_soft_limit.bytes);
+  visit(words[11], In(absl::Seconds(1), o.subscriber_output_soft_limit.time));
+}
 void Parse(const std::string& text, const OutputLimits& to) {
-  const Words words = absl::StrSplit(text, ' ');
-  Parse(words[kNormal], to.options.output_bytes_max);
-  Parse(words[kSubscriber], to.options.subscriber_output_bytes_max);
+  Words words = absl::StrSplit(text, ' ');
+  ForEachLimit(words, to.options,
+               [](auto& word, auto&& option) { Parse(word, option); });
 }
 std::string Format(const OutputLimits& from) {
   Words words = absl::StrSplit(from.present, ' ');
-  words[kNormal] = Format(from.options.output_bytes_max);
-  words[kSubscriber] = Format(from.options.subscriber_output_bytes_max);
+  ForEachLimit(words, from.options,
+               [](auto& word, auto&& option) { word = Format(option); });
   return Format(words);
 }
 
@@ -167,6 +174,7 @@ void ForEachOfPort(RedisServerOptions& o, const Config& config, Visit visit) {
   visit("appendonly", o.append_only);
   visit("write-timeout", In(absl::Milliseconds(1), o.write_timeout));
   visit("replica-forward-writes", o.forward_writes);
+  visit("replica-serve-stale-data", o.serve_stale_data);
   visit("notify-keyspace-events", o.notify_keyspace_events);
   visit("maxclients", o.clients_max);
   visit("timeout", In(absl::Seconds(1), o.idle_timeout));
@@ -254,6 +262,13 @@ absl::StatusOr<Config> Config::Read(const ConfigLines& lines, bool sentinel,
                !set.ok()) {
       faults.Check(line.Error(std::string(set.message())));
     }
+  }
+  const std::string& for_clients = config.Text("tls-client-cert-file");
+  if (!for_clients.empty() && for_clients != config.Text("tls-cert-file") &&
+      config.Flag("tls-auth-clients")) {
+    faults.Check(absl::InvalidArgumentError(
+        "tls-client-cert-file: not supported: a server shows tls-cert-file "
+        "also when it calls another"));
   }
   if (!user_lines.empty() && !config.Text("aclfile").empty())
     faults.Check(

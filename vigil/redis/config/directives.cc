@@ -45,12 +45,12 @@ constexpr char kEviction[] =
     "eviction has fixed parameters, and evicts only keys, on the master";
 constexpr char kOwnProtocol[] = "replication has Vigil's own protocol";
 constexpr char kReplicas[] =
-    "a replica is always announced, serves the data that it has, and takes no "
-    "writes of its own";
+    "a replica is always announced, and takes no writes of its own";
 constexpr char kSystem[] = "this is left to the system and its supervisor";
 constexpr char kNotHere[] = "Vigil has no such feature";
 constexpr char kTls[] =
-    "TLS has one certificate, and OpenSSL's defaults from version 1.2 on";
+    "TLS has one certificate, one plain key and one file of authorities, and "
+    "OpenSSL's defaults for sessions and key exchange";
 constexpr char kNoCluster[] =
     "there is no Redis Cluster; a proxy can shard keys over groups";
 
@@ -78,10 +78,15 @@ constexpr Directive kAll[] = {
      kLive},
     {"notify-keyspace-events", kText, "", kLive},
     {"tls-port", kPort, "0", kAtStart},
-    {"tls-cert-file", kText, "", kAtStart},
-    {"tls-key-file", kText, "", kAtStart},
-    {"tls-ca-cert-file", kText, "", kAtStart},
+    {"tls-cert-file", kText, "", kLive},
+    {"tls-key-file", kText, "", kLive},
+    {"tls-ca-cert-file", kText, "", kLive},
     {"tls-auth-clients", Choice("no, yes, optional"), "yes", kAtStart},
+    {"tls-client-cert-file", kText, "", kAtStart},
+    {"tls-protocols", kWords, "", kAtStart},
+    {"tls-ciphers", kText, "", kAtStart},
+    {"tls-ciphersuites", kText, "", kAtStart},
+    {"tls-prefer-server-ciphers", kFlag, "no", kAtStart},
     {"tls-replication", kFlag, "no", kAtStart},
     {"busy-reply-threshold", Number(0), "5000", kLive},
     // --- Data
@@ -108,6 +113,7 @@ constexpr Directive kAll[] = {
     {"replicaof", kOwn, "", kAtStart},
     {"masteruser", kText, "", kLive},
     {"masterauth", kText, "", kLive},
+    {"replica-serve-stale-data", kFlag, "yes", kLive},
     {"replica-priority", Number(0), "100", kLive},
     {"replica-announce-ip", kText, "", kAtStart},
     {"replica-announce-port", kPort, "0", kAtStart},
@@ -188,7 +194,7 @@ constexpr Directive kAll[] = {
     {"lfu-log-factor", kBytes, "10", kNone, kEviction},
     {"maxmemory-samples", kBytes, "5", kNone, kEviction},
     {"maxmemory-eviction-tenacity", kBytes, "10", kNone, kEviction},
-    {"maxmemory-clients", kText, "0", kNone, kEviction},
+    {"maxmemory-clients", kText, "0", kRefused, kEviction},
     {"replica-ignore-maxmemory", kFlag, "yes", kNone, kEviction},
     {"repl-backlog-size", kBytes, "1048576", kNone, kOwnProtocol},
     {"repl-backlog-ttl", kBytes, "3600", kNone, kOwnProtocol},
@@ -201,7 +207,6 @@ constexpr Directive kAll[] = {
     {"repl-timeout", kBytes, "60", kNone, kOwnProtocol},
     {"replica-announced", kFlag, "yes", kNone, kReplicas},
     {"replica-read-only", kFlag, "yes", kNone, kReplicas},
-    {"replica-serve-stale-data", kFlag, "yes", kNone, kReplicas},
     {"tcp-backlog", kBytes, "511", kNone, kSystem},
     {"bind-source-addr", kWords, "", kNone, kSystem},
     {"socket-mark-id", kBytes, "0", kNone, kSystem},
@@ -228,14 +233,9 @@ constexpr Directive kAll[] = {
      kNotHere},
     {"tracking-table-max-keys", kBytes, "1000000", kNone, kNotHere},
     {"tls-ca-cert-dir", kWords, "", kNone, kTls},
-    {"tls-ciphers", kWords, "", kNone, kTls},
-    {"tls-ciphersuites", kWords, "", kNone, kTls},
-    {"tls-client-cert-file", kWords, "", kNone, kTls},
     {"tls-client-key-file", kWords, "", kNone, kTls},
     {"tls-client-key-file-pass", kWords, "", kNone, kTls},
     {"tls-dh-params-file", kWords, "", kNone, kTls},
-    {"tls-prefer-server-ciphers", kFlag, "no", kNone, kTls},
-    {"tls-protocols", kWords, "", kNone, kTls},
     {"tls-session-cache-size", kBytes, "20480", kNone, kTls},
     {"tls-session-cache-timeout", kBytes, "300", kNone, kTls},
     {"tls-session-caching", kFlag, "yes", kNone, kTls},

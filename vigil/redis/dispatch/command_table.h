@@ -52,13 +52,13 @@ enum CommandFlag : uint32_t {
   kAdmin = 1 << 10,      // not shown by MONITOR
   kSensitive = 1 << 11,  // MONITOR and SLOWLOG do not show its arguments
   kSkipSlowLog = 1 << 12,
+  kStale = 1 << 16,     // allowed on a replica that must not serve stale data
   kBlocking = 1 << 21,  // it may call Call::Block
   kDenyOom = 1 << 13,   // it may add data, so it is refused above maxmemory
 
   // These inform the readers of COMMAND, and some imply a category.
   kPubSub = 1 << 14,
   kLoading = 1 << 15,
-  kStale = 1 << 16,
   kFast = 1 << 17,
   kAllowBusy = 1 << 18,
   kSkipMonitor = 1 << 19,

@@ -85,6 +85,18 @@ void Service::Drain() {
   clients_.WakeAll();
 }
 
+bool Service::IsStale(absl::Time now) {
+  if (node_ == nullptr || node_->role().role == NodeRole::kMaster) return false;
+  // The status costs too much to ask for it with each command.
+  if (const int64_t tick = absl::ToUnixMillis(now) / 100;
+      tick != linked_tick_) {
+    const NodeStatus status = node_->status();
+    linked_ = status.linked && !status.syncing;
+    linked_tick_ = tick;
+  }
+  return !linked_;
+}
+
 absl::Status Service::CheckAck(Ack ack) const {
   if (limits_.has_disk ||
       (ack.level != Ack::kDisk && ack.level != Ack::kQuorumDurable))

@@ -13,6 +13,7 @@
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -84,6 +85,13 @@ class Service {
   void Drain();
   bool draining() const { return draining_; }
 
+  // Whether the node is a replica without a link to its master, as of a moment ago.
+  bool IsStale(absl::Time now);
+
+  // Makes new connections use these files, or says why they cannot. The server sets it
+  // before its first client, if it has a TLS port.
+  std::function<absl::Status(const TlsOptions&)> load_tls;
+
   // kInvalidArgument if no write of this node could ever reach `ack`.
   absl::Status CheckAck(Ack ack) const;
   void Log(LogSeverity severity, std::string_view line) const;
@@ -99,6 +107,8 @@ class Service {
   std::atomic<uint64_t> options_version_ = 0;
   std::atomic<bool> wants_events_;
   std::atomic<bool> draining_ = false;
+  std::atomic<bool> linked_ = false;
+  std::atomic<int64_t> linked_tick_ = 0;  // when that was asked
 
   CommandTable commands_;
   Statistics statistics_;

@@ -164,9 +164,11 @@ void EventLoop::Stop() {
   thread_.reset();
 }
 
-void EventLoop::Adopt(AcceptedSocket socket, asio::ssl::context* tls) {
+void EventLoop::Adopt(AcceptedSocket socket,
+                      std::shared_ptr<asio::ssl::context> tls) {
   asio::post(io_, [this, accepted = std::move(socket), tls]() mutable {
-    if (!stopping_) std::make_shared<Connection>(*this)->Start(accepted, tls);
+    if (!stopping_)
+      std::make_shared<Connection>(*this)->Start(accepted, tls.get());
   });
 }
 

@@ -30,7 +30,7 @@ class EventLoop {
 
   asio::io_context& io() { return io_; }
   // `tls` is null for a plain connection. REQUIRES: not stopped.
-  void Adopt(AcceptedSocket socket, asio::ssl::context* tls);
+  void Adopt(AcceptedSocket socket, std::shared_ptr<asio::ssl::context> tls);
 
  private:
   class Connection;

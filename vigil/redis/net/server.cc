@@ -37,11 +37,11 @@ absl::StatusOr<asio::ssl::context> MakeTlsContext(const TlsOptions& tls) {
     // Or OpenSSL would ask for a pass phrase on the application's terminal.
     context.set_password_callback(
         [](size_t, Tls::password_purpose) { return std::string(); });
-    tls.certificate_pem.empty()
+    !tls.certificate_file.empty()
         ? context.use_certificate_chain_file(tls.certificate_file)
         : context.use_certificate_chain(asio::buffer(tls.certificate_pem));
     part = "key";
-    tls.key_pem.empty()
+    !tls.key_file.empty()
         ? context.use_private_key_file(tls.key_file, Tls::pem)
         : context.use_private_key(asio::buffer(tls.key_pem), Tls::pem);
     if (SSL_CTX_check_private_key(context.native_handle()) != 1)
@@ -49,7 +49,7 @@ absl::StatusOr<asio::ssl::context> MakeTlsContext(const TlsOptions& tls) {
           "tls: the key is not that of the certificate");
     if (!tls.client_certificates) return context;
     part = "authority";
-    tls.authority_pem.empty()
+    !tls.authority_file.empty()
         ? context.load_verify_file(tls.authority_file)
         : context.add_certificate_authority(asio::buffer(tls.authority_pem));
     context.set_verify_mode(asio::ssl::verify_peer |
@@ -64,6 +64,26 @@ absl::StatusOr<asio::ssl::context> MakeTlsContext(const TlsOptions& tls) {
         absl::StrCat("tls: the ", part, " cannot be used: ", error.what()));
   }
 }
+
+// The context for new connections. Thread-safe.
+class RenewableTls {
+ public:
+  absl::Status Load(const TlsOptions& options) {
+    auto made = MakeTlsContext(options);
+    if (!made.ok()) return made.status();
+    const MutexLock lock(mutex_);
+    context_ = std::make_shared<asio::ssl::context>(*std::move(made));
+    return absl::OkStatus();
+  }
+  std::shared_ptr<asio::ssl::context> context() const {
+    const MutexLock lock(mutex_);
+    return context_;
+  }
+
+ private:
+  mutable Mutex mutex_;
+  std::shared_ptr<asio::ssl::context> context_ ABSL_GUARDED_BY(mutex_);
+};
 
 // Whether a connection that has just got its descriptor may keep it. The descriptors
 // are the application's, so this looks at those that are free now, whoever has the
@@ -105,9 +125,8 @@ class AsioServer {
   // Throws if the process lacks descriptors or memory.
   absl::Status Open(const RedisServerOptions& options) {
     if (options.tls_port) {
-      absl::StatusOr<asio::ssl::context> tls = MakeTlsContext(options.tls);
-      if (!tls.ok()) return tls.status();
-      tls_.emplace(*std::move(tls));
+      if (absl::Status s = tls_.Load(options.tls); !s.ok()) return s;
+      service_->load_tls = std::bind_front(&RenewableTls::Load, &tls_);
     }
     const int cores = static_cast<int>(Thread::Cores());
     const int threads =
@@ -180,7 +199,7 @@ class AsioServer {
       if (!*accepted) break;
       if (MakeRoom(service_->clients())) {
         loops_[accepted_++ % loops_.size()]->Adopt(
-            std::move(**accepted), listener.tls ? &*tls_ : nullptr);
+            std::move(**accepted), listener.tls ? tls_.context() : nullptr);
       } else {
         Refuse((*accepted)->descriptor, listener.tls);
       }
@@ -206,10 +225,10 @@ class AsioServer {
     service_->Log(LogSeverity::kWarning, line);
   }
 
+  RenewableTls tls_;  // outlives the service's workers
   const std::unique_ptr<Service> service_;
   const Subscription replicas_ = ServeReplicas(*service_);
   std::shared_ptr<const ListeningSockets> sockets_;
-  std::optional<asio::ssl::context> tls_;
   std::vector<std::unique_ptr<EventLoop>> loops_;
   std::list<Listener> listeners_;
   size_t accepted_ = 0;

@@ -35,6 +35,14 @@ std::optional<acl::Denial> CheckAndLog(Session& session, const Command& command,
   return denial;
 }
 
+// A write is not among them: a replica refuses or forwards it anyway.
+bool NeedsLinkedReplica(const SessionState& state, const Command& command) {
+  if (command.name == "exec")
+    return (state.queue.flags() & (kReadOnly | kAllKeys)) != 0;
+  return !command.has(kWrite) &&
+         (!command.has(kStale) || command.has(kAllKeys));
+}
+
 }  // namespace
 
 std::string_view ConnectionRefusal(Session& session) {
@@ -69,6 +77,11 @@ std::string CommandRefusal(Session& session, const Command& command,
     return "ERR Can't execute '" + command.name +
            "': only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / QUIT / RESET "
            "are allowed in this context";
+  if (!session.options().serve_stale_data &&
+      NeedsLinkedReplica(state, command) &&
+      session.service().IsStale(session.now()))
+    return "MASTERDOWN Link with MASTER is down and replica-serve-stale-data "
+           "is set to 'no'.";
   return {};
 }
 

@@ -6,13 +6,16 @@
 #ifndef VIGIL_REDIS_SESSION_OUTPUT_BUFFER_H_
 #define VIGIL_REDIS_SESSION_OUTPUT_BUFFER_H_
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "absl/time/time.h"
 #include "vigil/operation.h"
+#include "vigil/redis.h"
 
 namespace vigil::redis {
 
@@ -51,6 +54,15 @@ class OutputBuffer {
   // become errors; so do those of an earlier epoch, which it says nothing about.
   void Release(bool reached);
 
+  // Returns when the client will have been over `limit` for too long, unless it reads.
+  absl::Time WatchSoftLimit(const RedisServerOptions::SoftLimit& limit,
+                            absl::Time now) {
+    const bool over = limit.bytes != 0 && size() > limit.bytes;
+    over_since_ = over ? std::min(over_since_, now) : absl::InfiniteFuture();
+    return soft_deadline_ = over_since_ + limit.time;
+  }
+  absl::Time soft_deadline() const { return soft_deadline_; }
+
   // What may be sent now. It stays in place until Sent().
   std::string_view Sendable();
   void Sent(size_t size) { sent_ += size; }
@@ -68,6 +80,8 @@ class OutputBuffer {
   size_t sent_ = 0;  // of `sending_`
   std::vector<HeldReply> holds_;
   Write last_;
+  absl::Time over_since_ = absl::InfiniteFuture();
+  absl::Time soft_deadline_ = absl::InfiniteFuture();
 };
 
 }  // namespace vigil::redis

@@ -88,6 +88,10 @@ void Session::Run(absl::Time now) {
           state_.queue.memory_bytes() >
       options_->input_bytes_max)
     Disconnect("its input is over the limit (client-query-buffer-limit)");
+  const auto& soft_limit = state_.has_subscriber_limits()
+                               ? options_->subscriber_output_soft_limit
+                               : options_->output_soft_limit;
+  if (output_.WatchSoftLimit(soft_limit, now) < now) OutputOverflowed();
   if (std::min(idle_deadline(), auth_deadline()) <= now) closed_ = true;
   if (closing_) blocking_.reset();  // or it would hold up its queue
   PublishInfo();
@@ -530,7 +534,7 @@ Reply Session::NewReply() {
 
 size_t Session::output_bytes_max() const {
   if (needs_auth()) return kUnauthenticatedOutputBytesMax;
-  const size_t limit = state_.is_subscriber() || state_.monitor
+  const size_t limit = state_.has_subscriber_limits()
                            ? options_->subscriber_output_bytes_max
                            : options_->output_bytes_max;
   return limit == 0 ? SIZE_MAX : limit;
@@ -564,7 +568,7 @@ absl::Time Session::auth_deadline() const {
 
 absl::Time Session::deadline() const {
   return std::min({wait_.deadline, wait_.check_at, ask_again_at_,
-                   idle_deadline(), auth_deadline()});
+                   idle_deadline(), auth_deadline(), output_.soft_deadline()});
 }
 
 // Here, because dispatch/ does not know what a session holds.

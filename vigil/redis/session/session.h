@@ -62,6 +62,7 @@ struct SessionState {
     in_multi = multi_failed = false;
     queue = {};
   }
+  bool has_subscriber_limits() const { return is_subscriber() || monitor; }
   bool is_subscriber() const {
     return !subscriptions[kChannel].empty() ||
            !subscriptions[kPattern].empty() ||

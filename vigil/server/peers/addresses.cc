@@ -41,9 +41,19 @@ std::optional<TlsOptions> Addresses::tls() const {
       config_.Number("port") == 0 && config_.Number("tls-port") != 0;
   if (!config_.Flag("tls-replication") && !only_tls) return std::nullopt;
   TlsOptions tls = config_.PortOptions().tls;
-  tls.client_certificates = true;
+  // Redis needs no authority then. The node needs one for its own certificate.
+  if (tls.authority_file.empty() && !tls.client_certificates &&
+      !config_.Flag("tls-replication"))
+    tls.authority_file = tls.certificate_file;
   tls.check_host = false;  // as in Redis
   return tls;
+}
+
+std::optional<TlsOptions> Addresses::client_tls() const {
+  std::optional<TlsOptions> own = tls();
+  if (own && !own->client_certificates)
+    own->certificate_file = own->key_file = "";
+  return own;
 }
 
 std::string Addresses::OwnHost(const std::string& route) const {

@@ -27,6 +27,8 @@ class Addresses {
   bool is_protected() const { return protected_; }
   // Of those calls, and of the group.
   std::optional<TlsOptions> tls() const;
+  // For a Client: without a certificate that nobody asks for, and that may be only a server's.
+  std::optional<TlsOptions> client_tls() const;
 
   // The host at which others reach this one. `route`: this end of a connection to
   // one of them, if there is one.

@@ -48,6 +48,8 @@ SecurityOptions GroupSecurityOf(const Config& config, bool as_replica) {
   if (secret.empty()) secret = SecretOf(config.GroupPassword(as_replica));
   if (!WhyLocked(config, as_replica).empty()) secret = nobodys;
   SecurityOptions security{.tls = Addresses(config).tls()};
+  if (secret.empty() && security.tls && !security.tls->client_certificates)
+    secret = kPublicSecret;
   if (!secret.empty()) security.secrets = {secret};
   return security;
 }

@@ -12,6 +12,9 @@
 
 namespace vigil::redis {
 
+// A node with TLS needs client certificates or a secret. This one stands for none.
+inline constexpr char kPublicSecret[] = "redis-without-password";
+
 // Empty: it is not locked. Else the reason, for the operator.
 std::string WhyLocked(const Config& config, bool as_replica);
 SecurityOptions GroupSecurityOf(const Config& config, bool as_replica);

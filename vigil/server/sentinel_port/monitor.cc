@@ -8,6 +8,7 @@
 #include "absl/strings/str_split.h"
 #include "absl/time/clock.h"
 #include "engine/base/durable_file.h"
+#include "vigil/server/peers/group_access.h"
 
 namespace vigil::redis {
 namespace {
@@ -133,10 +134,10 @@ void Monitor::Discover(const MonitorConfig& config) {
   ClientOptions options = connected_;
   std::string password;  // the group's; empty: auth-pass
   bool answered = false;
-  options.tls = owner_.addresses.tls();
+  options.tls = owner_.addresses.client_tls();
   for (const Endpoint& server : config.servers) {
     auto connection = ServerConnection::Open(
-        server, {config.auth_user, config.auth_pass, options.tls});
+        server, {config.auth_user, config.auth_pass, owner_.addresses.tls()});
     const auto info =
         connection.ok() ? connection->Info() : connection.status();
     owner_.process.WarnOnce(config.name, info.status(),
@@ -153,6 +154,9 @@ void Monitor::Discover(const MonitorConfig& config) {
   options.secret = owner_.config.Text("group-secret");
   if (options.secret.empty())
     options.secret = SecretOf(password.empty() ? config.auth_pass : password);
+  if (options.secret.empty() && options.tls &&
+      !options.tls->client_certificates)
+    options.secret = kPublicSecret;
   if (!answered || (options.addresses == connected_.addresses &&
                     options.secret == connected_.secret))
     return;
