@@ -182,9 +182,7 @@ struct Options {
   // Without `join`, nodes without data form a new group as soon as all in their
   // `members` are running (one that is alone there: at once), even if they
   // belonged to a group that has grown since, unless its master finds them
-  // first. Likewise, nodes without a data_dir that restart vouch that `members`
-  // are still the members, and go on with any one of those that has data, however
-  // old. So after the first change of members, open every node with `join`. If a
+  // first. So after the first change of members, open every node with `join`. If a
   // majority then restarts empty, the group waits for Admin::Recover, or for
   // SentinelOptions::unclean_election_after.
   std::vector<std::string> join = {};

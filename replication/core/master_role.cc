@@ -12,7 +12,7 @@ MasterRole::MasterRole(const Options& options, MemberState& state,
     : options_(options),
       core_(state.configurations.newest(), state.id, state.history.last_epoch(),
             log.last + 1, now, log.bytes),
-      membership_(state, core_, links_) {}
+      membership_(options, state, core_, links_) {}
 
 void MasterRole::StepDown(std::string_view why, Actions& actions) {
   actions.push_back(CloseGate{});
@@ -59,7 +59,7 @@ void MasterRole::Link(LinkId link, const Hello& hello, const Welcome& welcome,
     actions.push_back(CloseLink{old, "the replica came back"});
     Unlink(old);
   }
-  links_[link] = {hello.name, hello.address, hello.id};
+  links_[link] = {{hello.name, hello.address, hello.id}, hello.opened};
   core_.OnLinked(hello.id, now, /*continues=*/!welcome.full && !welcome.rewind);
 }
 

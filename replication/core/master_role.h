@@ -60,7 +60,7 @@ class MasterRole {
   Drain& drain() { return drain_; }
   bool interim() const { return interim_; }
   // The replica on each stream, member or not.
-  const std::map<LinkId, Member>& links() const { return links_; }
+  const std::map<LinkId, Follower>& links() const { return links_; }
   bool isolated() const { return isolated_; }
   int good_replicas() const { return good_replicas_; }
   bool lacks_replicas() const { return lacks_replicas_; }
@@ -68,7 +68,7 @@ class MasterRole {
  private:
   const Options& options_;
   MasterCore core_;
-  std::map<LinkId, Member> links_;
+  std::map<LinkId, Follower> links_;
   MembershipChange membership_;
   Drain drain_{core_};
   bool interim_ = false;

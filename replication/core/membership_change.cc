@@ -38,13 +38,16 @@ bool MembershipChange::MasterIsRemoved() const {
 
 void MembershipChange::Advance(uint64_t last, MonoTime now, Actions& actions) {
   if (state_.appending) return;
-  if (IsCommitted() && current().joint())
-    return Append(FinalOf(current()), last, actions);
+  if (IsCommitted() && current().joint()) {
+    std::string waits_for =
+        Uninformed(current(), state_.configurations.newest_index());
+    if (pending_) pending_->waits_for = waits_for;
+    if (waits_for.empty()) return Append(FinalOf(current()), last, actions);
+  }
   if (!pending_) return;
-  if (IsCommitted() && pending_->begun)
-    return Answer(absl::OkStatus(), actions);
+  if (IsStable() && pending_->begun) return Answer(absl::OkStatus(), actions);
   if (now < pending_->asked.deadline) {
-    if (IsCommitted()) Begin(last, actions);
+    if (IsStable()) Begin(last, actions);
   } else if (pending_->begun) {
     Answer(absl::DeadlineExceededError(
                "the change is in the log, and not committed yet: it will "
@@ -107,7 +110,26 @@ std::string MembershipChange::Obstacle(const Change& change,
   const bool in_reach = change.target.IsCommitQuorum([&](const Member& member) {
     return member.id == state_.id || holds(member.id, 0);
   });
-  return in_reach ? "" : "too few members are in reach to commit the change";
+  if (!in_reach) return "too few members are in reach to commit the change";
+  return Uninformed(change.target, 0);
+}
+
+// Why it is not enough that those know of `joint` who hold the log up to `index`.
+std::string MembershipChange::Uninformed(const Configuration& joint,
+                                         uint64_t index) const {
+  std::vector<Follower> informed = {
+      {{state_.name, options_.address, state_.id}, options_.opened_with()}};
+  for (const auto& [link, replica] : links_) {
+    if (master_.HeldBy(replica.id) >= index) informed.push_back(replica);
+  }
+  const Member* const absent = MustBeInformed(joint, informed);
+  if (absent == nullptr) return {};
+  return absl::StrCat(
+      "'", absent->name,
+      "' would miss the change, and members that restart without a data_dir "
+      "and with their old list of members would then elect it. Start it, "
+      "remove or replace it first, "
+      "or open another member of that list with join");
 }
 
 // Name and address identify such a node: two processes cannot share an address.

@@ -21,6 +21,7 @@
 #include "engine/base/clock.h"
 #include "replication/core/master_core.h"
 #include "replication/protocol/action.h"
+#include "replication/protocol/options.h"
 
 namespace vigil::replication {
 
@@ -28,9 +29,9 @@ namespace vigil::replication {
 class MembershipChange {
  public:
   // `links` has the replica on each stream. All must outlive this object.
-  MembershipChange(MemberState& state, MasterCore& master,
-                   const std::map<LinkId, Member>& links)
-      : state_(state), master_(master), links_(links) {}
+  MembershipChange(const Options& options, MemberState& state,
+                   MasterCore& master, const std::map<LinkId, Follower>& links)
+      : options_(options), state_(state), master_(master), links_(links) {}
 
   void Request(const ChangeAsked& event, uint64_t last, Actions& actions);
   // The outcome of AppendConfiguration; 0: it was not appended.
@@ -66,12 +67,14 @@ class MembershipChange {
   void Begin(uint64_t last, Actions& actions);
   std::string Obstacle(const Change& change, uint64_t catch_up_to,
                        uint64_t last) const;
+  std::string Uninformed(const Configuration& joint, uint64_t index) const;
   void Append(Configuration configuration, uint64_t last, Actions& actions);
   void Answer(absl::Status status, Actions& actions);
 
+  const Options& options_;
   MemberState& state_;
   MasterCore& master_;
-  const std::map<LinkId, Member>& links_;
+  const std::map<LinkId, Follower>& links_;
   std::optional<Pending> pending_;
 };
 

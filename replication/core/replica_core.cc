@@ -79,7 +79,8 @@ void ReplicaCore::Connect(uint64_t last, MonoTime now, Actions& actions) {
               .no_rewind = rewind_failed_,
               // Only the master can resume its full sync.
               .chained = !resync_ && MayChain(last, now),
-              .options = options_.shared_options};
+              .options = options_.shared_options,
+              .opened = options_.opened_with()};
   if (resync_) hello.staged = resync_->ResumePoint();
   phase_ = Phase::kDialled;
   upstream_.Connect(std::move(hello), now, actions);

@@ -120,8 +120,8 @@ uint64_t ReplicationCore::commit() const {
   return master_ ? master_->core().commit() : replica_.commit();
 }
 
-const std::map<LinkId, Member>& ReplicationCore::replica_links() const {
-  static const auto* const kNone = new std::map<LinkId, Member>;
+const std::map<LinkId, Follower>& ReplicationCore::replica_links() const {
+  static const auto* const kNone = new std::map<LinkId, Follower>;
   return master_ ? master_->links() : *kNone;
 }
 

@@ -85,7 +85,7 @@ class ReplicationCore {
   const MemberState& state() const { return state_; }
   const Options& options() const { return options_; }
   // As master: the replica on each stream, member or not.
-  const std::map<LinkId, Member>& replica_links() const;
+  const std::map<LinkId, Follower>& replica_links() const;
   // The configuration that is in force.
   const Configuration& configuration() const;
   // As master: see MembershipChange::waits_for().

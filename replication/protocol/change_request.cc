@@ -190,6 +190,27 @@ absl::StatusOr<Change> Move(const std::string& name, const std::string& address,
       absl::StrCat("there is no member and no read replica '", name, "'"));
 }
 
+// As MustBeInformed, for the nodes that were opened with `list`.
+const Member* MustBeInformedOf(const Configuration& list,
+                               const Configuration& joint,
+                               const std::vector<Follower>& informed) {
+  const Member* absent = nullptr;
+  int vouching = 0;
+  for (const Member& member : joint.members) {
+    const Member* const listed = list.Find(member.name);
+    if (listed == nullptr) continue;
+    const auto node = std::ranges::find(informed, member.name, &Member::name);
+    if (node == informed.end()) {
+      absent = &member;
+    } else if (node->address == listed->address) {
+      // That election needs the word of all.
+      if (!SameMembers(list, {.members = node->opened.listed})) return nullptr;
+      ++vouching;
+    }
+  }
+  return vouching >= joint.fence_quorum() ? nullptr : absent;
+}
+
 }  // namespace
 
 absl::StatusOr<Change> Decide(const ChangeRequest& request,
@@ -208,6 +229,19 @@ absl::StatusOr<Change> Decide(const ChangeRequest& request,
       return Move(request.name, request.address, from);
   }
   return absl::InvalidArgumentError("no change of a known kind");
+}
+
+const Member* MustBeInformed(const Configuration& joint,
+                             const std::vector<Follower>& informed) {
+  if (!joint.joint() || SameMembers(joint, {.members = joint.before}))
+    return nullptr;
+  for (const Follower& node : informed) {
+    if (!node.opened.memory_only) continue;
+    if (const Member* absent =
+            MustBeInformedOf({.members = node.opened.listed}, joint, informed))
+      return absent;
+  }
+  return nullptr;
 }
 
 Configuration FinalOf(const Configuration& joint) {

@@ -8,6 +8,7 @@
 
 #include "absl/status/statusor.h"
 #include "replication/protocol/configuration.h"
+#include "replication/protocol/follower.h"
 
 namespace vigil::replication {
 
@@ -40,6 +41,16 @@ struct Change {
 absl::StatusOr<Change> Decide(const ChangeRequest& request,
                               const Configuration& from,
                               const std::vector<Member>& replicas);
+
+// A member that has to learn of the change `joint` before it is complete; nullptr: it is
+// enough that the nodes `informed` know of it.
+//
+// Nodes without a directory that restart with a list of members vouch for that list, and
+// elect any one of it that has data. If that one has missed the change, the group's writes
+// are lost. So either nobody misses it, or those restarts must also take the majority
+// of the new members, after which nothing is promised.
+const Member* MustBeInformed(const Configuration& joint,
+                             const std::vector<Follower>& informed);
 
 // The configuration to append when `joint` is committed.
 Configuration FinalOf(const Configuration& joint);

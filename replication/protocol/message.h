@@ -18,6 +18,7 @@
 
 #include "engine/snapshot/snapshot_cursor.h"
 #include "replication/protocol/configuration_log.h"
+#include "replication/protocol/follower.h"
 #include "replication/protocol/position.h"
 #include "replication/protocol/shared_options.h"
 #include "replication/protocol/version.h"
@@ -48,6 +49,7 @@ struct Hello {
   bool chained = false;    // it asks another replica instead of the master
   std::optional<StagedSync> staged;  // a full sync that it can resume
   SharedOptions options;             // the replica's
+  OpenedWith opened = {};
 };
 
 struct ReplicaAck {

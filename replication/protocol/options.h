@@ -9,6 +9,7 @@
 
 #include "absl/time/time.h"
 #include "replication/protocol/configuration.h"
+#include "replication/protocol/follower.h"
 #include "replication/protocol/shared_options.h"
 
 namespace vigil::replication {
@@ -50,6 +51,7 @@ struct Options {
   // for it.
   size_t message_bytes = 256 << 10;
 
+  OpenedWith opened_with() const { return {listed, memory_only}; }
   // How long either end of a new stream waits for its first message.
   absl::Duration first_message_timeout() const {
     return std::max(dial_timeout, link_timeout);

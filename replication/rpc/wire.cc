@@ -316,6 +316,8 @@ bool ToProto(const Message& from, v1::FromReplica* to) {
     out->set_formed(hello->formed);
     out->set_no_rewind(hello->no_rewind);
     out->set_chained(hello->chained);
+    WriteMembers(hello->opened.listed, out->mutable_listed());
+    out->set_memory_only(hello->opened.memory_only);
     ToProto(hello->options, out->mutable_options());
     if (hello->staged) Write(*hello->staged, out->mutable_staged());
     return true;
@@ -411,7 +413,8 @@ absl::StatusOr<Message> FromProto(v1::FromReplica&& from) {
                    .chained = in.chained(),
                    .staged = in.has_staged() ? std::optional(Read(in.staged()))
                                              : std::nullopt,
-                   .options = FromProto(in.options())};
+                   .options = FromProto(in.options()),
+                   .opened = {ReadMembers(in.listed()), in.memory_only()}};
     }
     case v1::FromReplica::kAck: {
       const v1::Ack& in = from.ack();

@@ -34,6 +34,8 @@ constexpr Case kVariantCases[] = {
     {"unclean", "unclean_counts_wiped", Violation::kLostWrite, 8},
     {"replace_two_wipes", "wiped_majority_counts", Violation::kLostWrite, 12},
     {"two_wipes", "lists_vouch_for_nothing", Violation::kNoWayOn, 2},
+    {"outdated_lists", "listed_member_misses_change", Violation::kLostWrite,
+     12},
     {"grow_pair", "change_in_one_record", Violation::kLostWrite, 5},
     {"shrink_three", "change_in_one_record", Violation::kLostWrite, 8},
     {"replace", "change_in_one_record", Violation::kLostWrite, 6},

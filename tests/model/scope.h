@@ -30,7 +30,6 @@ struct Scope {
   // gone, and a newcomer is another node. REQUIRES: at most two wipes.
   bool wiped_return = false;
   // A wiped member is opened with the first members; otherwise with `join`.
-  // REQUIRES: no changes.
   bool listed = false;
   bool unclean = false;   // the option for unclean elections is set
   bool progress = false;  // a state from which the group cannot go on is wrong

@@ -61,6 +61,8 @@ constexpr NamedVariant kVariants[] = {
      "wiped members count beside fewer than F that kept their identities"},
     {"lists_vouch_for_nothing", &Variant::lists_vouch_for_nothing,
      "a wiped majority does not count even if it was opened with the members"},
+    {"listed_member_misses_change", &Variant::listed_member_misses_change,
+     "a change ends without a member for whose list the others vouch"},
     {"change_in_one_record", &Variant::change_in_one_record,
      "a change of members is in force at once, without the joint phase"},
     {"two_changes_at_once", &Variant::two_changes_at_once,

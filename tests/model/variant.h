@@ -40,6 +40,7 @@ struct Variant {
   bool unclean_counts_wiped = false;
   bool wiped_majority_counts = false;
   bool lists_vouch_for_nothing = false;
+  bool listed_member_misses_change = false;
   // Changes of members.
   bool change_in_one_record = false;
   bool two_changes_at_once = false;

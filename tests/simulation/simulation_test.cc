@@ -169,6 +169,10 @@ TEST(Simulation, WipedMembersElectNobodyWithOneThatMissedAChange) {
   PlayScript("missed_changes");
 }
 
+TEST(Simulation, NoMemberMissesAChangeWhileOthersVouchForTheOldList) {
+  PlayScript("outdated_lists");
+}
+
 TEST(Simulation, WritesAfterAnUncleanElectionOutlastTheAbsentMembersReturn) {
   PlayScript("missed_epochs");
 }

@@ -58,6 +58,22 @@ void Begin(const Model& model, const State& state, int master, Moves& moves) {
   }
 }
 
+// "final is not appended while a member of that list lacks joint and stays, unless those
+// who vouch and hold joint are F of the new members."
+bool EnoughAreInformed(const Model& model, const State& state, int master,
+                       int joint) {
+  if (!model.scope.listed || model.variant.listed_member_misses_change)
+    return true;
+  const Member& self = state.members[master];
+  const Members next = model.ConfigurationOf(self.log).of_new;
+  Members informed = 1 << master;
+  for (int i = 0; i < model.scope.nodes; ++i) {
+    if (state.members[i].with[self.master].acked >= joint) informed |= 1 << i;
+  }
+  return (model.scope.members & next & ~informed) == 0 ||
+         model.FenceQuorum({next, next}, informed & model.scope.members);
+}
+
 // "final is appended only once joint is committed."
 void End(const Model& model, const State& state, int master, Moves& moves) {
   const Member& self = state.members[master];
@@ -65,6 +81,7 @@ void End(const Model& model, const State& state, int master, Moves& moves) {
   int joint = self.log.size();
   while (self.log.At(joint).kind != Kind::kJoint) --joint;
   if (state.committed[self.master] < joint) return;
+  if (!EnoughAreInformed(model, state, master, joint)) return;
   State next = state;
   const uint8_t target = self.log.At(joint).target;
   Append(model, next, master, Kind::kFinal, target);

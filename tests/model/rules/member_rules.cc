@@ -151,6 +151,14 @@ Violation Evaluate(const Model& model, const State& state, int member,
 bool IsOverlooked(const Model& model, const State& state, const Member& chosen,
                   Epoch epoch, const Log& acknowledged) {
   if (chosen.with[epoch].promote_records == 0) return false;
+  // With lists, the group goes on by itself when no majority has kept its data.
+  Members kept = 0;
+  for (int i = 0; i < model.scope.nodes; ++i) {
+    if (state.members[i].new_identity == 0) kept |= 1 << i;
+  }
+  if (model.scope.listed &&
+      !model.CommitQuorum(model.ConfigurationOf(acknowledged), kept))
+    return false;
   const Members unknown = model.ConfigurationOf(acknowledged).all() &
                           ~model.ConfigurationOf(chosen.log).all();
   for (int i = 0; i < model.scope.nodes; ++i) {

@@ -61,6 +61,12 @@ std::optional<FaultProfile> Scripted(std::string_view name,
                         .memory_only = true,
                         .rejoins = true};
   }
+  if (name == "outdated_lists") {
+    return FaultProfile{.script = Script::kOutdatedLists,
+                        .members = 5,
+                        .joiners = 2,
+                        .memory_only = true};
+  }
   if (name == "missed_epochs") {
     return FaultProfile{.script = Script::kMissedEpochs,
                         .memory_only = true,

@@ -22,6 +22,7 @@ namespace vigil::simulation {
 enum class Script {
   kNone,
   kMissedChanges,
+  kOutdatedLists,
   kMissedEpochs,
   kLonelyChange,
   kLongCopy,

@@ -1,6 +1,7 @@
 #include "tests/simulation/world/scripts.h"
 
 #include <algorithm>
+#include <optional>
 
 namespace vigil::simulation {
 namespace {
@@ -19,6 +20,8 @@ void Scripts::Play() {
       return;
     case Script::kMissedChanges:
       return MissChanges(*master);
+    case Script::kOutdatedLists:
+      return OutdateLists(*master);
     case Script::kMissedEpochs:
       return MissEpochs(*master);
     case Script::kLonelyChange:
@@ -35,10 +38,24 @@ void Scripts::Play() {
 void Scripts::MissChanges(Process& master) {
   Process& other = After(master, 1);
   Process& stale = After(master, 2);
+  if (!GrowWithout(master, other, stale)) return;
+  Wipe({&master, &other});
+  Isolate({&master, &other, &stale});
+  RunFor(10 * world_.profile.down_after);
+}
+
+// The same, but a and b would restart with the first list of members. Then nothing could
+// keep them from electing c. So e is added only when c is back.
+void Scripts::OutdateLists(Process& master) {
+  Process& other = After(master, 1);
+  Process& stale = After(master, 2);
   Isolate({&stale});
-  // Until its stream has ended: what is in flight would arrive later.
   RunFor(3 * world_.profile.down_after);
-  if (!AddMember(master, "d") || !AddMember(master, "e")) return;
+  if (!AddMember(master, "d")) return;
+  if (!TryToAdd(master, "e")) {
+    Isolate({});
+    if (!AddMember(master, "e")) return;
+  }
   if (AwaitWrite({&master}) == nullptr) return;
   Wipe({&master, &other});
   Isolate({&master, &other, &stale});
@@ -172,14 +189,36 @@ void Scripts::Wipe(const Side& side) {
   }
 }
 
-bool Scripts::AddMember(Process& master, const std::string& name) {
+bool Scripts::TryToAdd(Process& master, const std::string& name) {
   // Shared: the answer may come after the wait has failed.
-  const auto added = std::make_shared<bool>(false);
+  const auto added = std::make_shared<std::optional<bool>>();
   master.member().ChangeMembers(
       {.kind = replication::ChangeRequest::Kind::kAddMember, .name = name},
-      master.clock().Mono() + kScriptStepMax,
+      master.clock().Mono() + kScriptStepMax / 6,
       [added](const absl::Status& made) { *added = made.ok(); });
-  return Await("script: no member is added", [&] { return *added; });
+  return Await("5: a change is never answered",
+               [&] { return added->has_value(); }) &&
+         **added;
+}
+
+bool Scripts::AddMember(Process& master, const std::string& name) {
+  const bool added = TryToAdd(master, name);
+  if (!added) world_.checks.Fail("script: no member is added");
+  return added;
+}
+
+bool Scripts::GrowWithout(Process& master, Process& other, Process& stale) {
+  Wipe({&other});
+  const auto is_recorded = [&] {
+    const auto& members = stale.member().core().configuration();
+    return !members.joint() && members.Names(other.member().view().id);
+  };
+  if (!Await("5: a wiped member is never recorded", is_recorded)) return false;
+  Isolate({&stale});
+  // Until its stream has ended: what is in flight would arrive later.
+  RunFor(3 * world_.profile.down_after);
+  return AddMember(master, "d") && AddMember(master, "e") &&
+         AwaitWrite({&master}) != nullptr;
 }
 
 Process* Scripts::AwaitWrite(const Side& side) {

@@ -31,6 +31,7 @@ class Scripts {
   using Side = std::vector<Process*>;
 
   void MissChanges(Process& master);
+  void OutdateLists(Process& master);
   void MissEpochs(Process& master);
   void ChangeAlone(Process& master);
   void CopyLong(Process& master);
@@ -42,7 +43,11 @@ class Scripts {
   // From now on `side` reaches only itself, and the others only each other.
   void Isolate(const Side& side);
   void Wipe(const Side& side);  // and start them again
+  // False: the master has refused.
+  bool TryToAdd(Process& master, const std::string& name);
   bool AddMember(Process& master, const std::string& name);
+  // Restarts `other` with `join`, cuts `stale` off, adds d and e, and writes.
+  bool GrowWithout(Process& master, Process& other, Process& stale);
   // The master that has committed a quorum write on `side`; nullptr: none did.
   Process* AwaitWrite(const Side& side);
   // Fails with `otherwise` unless `done` becomes true in time. Asks every `period`.

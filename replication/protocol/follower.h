@@ -1,0 +1,23 @@
+// Follower: a node that follows a master, member or not, as it introduced itself.
+#ifndef VIGIL_REPLICATION_PROTOCOL_FOLLOWER_H_
+#define VIGIL_REPLICATION_PROTOCOL_FOLLOWER_H_
+
+#include <vector>
+
+#include "replication/protocol/configuration.h"
+
+namespace vigil::replication {
+
+// Those options of a node that matter to a change of members.
+struct OpenedWith {
+  std::vector<Member> listed = {};  // see Options::listed
+  bool memory_only = false;
+};
+
+struct Follower : Member {
+  OpenedWith opened = {};
+};
+
+}  // namespace vigil::replication
+
+#endif  // VIGIL_REPLICATION_PROTOCOL_FOLLOWER_H_
