@@ -45,6 +45,7 @@ void Gossip::PingSeeds(MonoTime now) {
 }
 
 void Gossip::OnPing(const Question& question, MonoTime now) {
+  if (topology_.IsRival(question.takeover)) return;
   const auto& ping = std::get<Ping>(question.body);
   // Ignore an introduction from a group that does not name this node. It may be
   // the group that a backup was made of, still running next to the group that
@@ -108,6 +109,7 @@ void Gossip::OnPong(const Answered& answered, MonoTime now) {
   peer->refusal.clear();
   peer->down_reason.clear();
   if (answered.round > log.opinion_outdated &&
+      !topology_.IsRival(pong.view.takeover) &&
       IsMember(topology_.configuration(), peer->name, pong.view.id)) {
     LearnOpinion(*peer, pong.epoch, pong.opinion, now);
   }
@@ -148,6 +150,11 @@ std::string Gossip::OtherLineage(const Instance& peer) const {
 std::string Gossip::RefusalOf(const Instance& peer) const {
   if (!peer.refusal.empty() || !peer.view || topology_.Counts(peer))
     return peer.refusal;
+  if (peer.rival) {
+    return absl::StrCat("this node does not count ", peer.address,
+                        " until it has dropped the writes of an unclean "
+                        "election that it held while it was cut off");
+  }
   if (peer.view->old_copy) {
     return absl::StrCat("this node does not count ", peer.address,
                         ": its data_dir is an old copy");
@@ -177,6 +184,10 @@ void Gossip::LearnView(Instance& instance, const MemberView& view,
         absl::StrCat(instance.name, " answers as ", vigil::ToString(view.id),
                      ", which the group's configuration does not name",
                      OtherLineage(instance)));
+  }
+  if (instance.rival && topology_.IsOurs(view)) {
+    topology_.HearNewcomer(view.promise, now);
+    election_.Saw(view.promise.number);
   }
   if (!topology_.Counts(instance)) return;
   election_.Saw(std::max(view.promise.number, view.epoch.number));

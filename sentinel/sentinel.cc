@@ -48,6 +48,7 @@ std::vector<Action> Sentinel::Step(const Event& event, const MemberView& own,
                                    MonoTime now) {
   NoticeStall(now);
   gossip_.LearnView(topology_.own(), own, now);
+  outbox_.SetTakeover(own.takeover);
   if (own.old_copy) {
     election_.Retire("its data_dir is an old copy");
     failover_.Cancel();

@@ -102,7 +102,8 @@ MemberView ReplicationCore::ViewAt(uint64_t last) const {
       .lacks_configuration =
           !state_.formed && ChangesMembersAfter(state_.configurations, last),
       .possible_loss = master_ ? possible_loss_ : "",
-      .listed = options_.listed};
+      .listed = options_.listed,
+      .takeover = state_.history.last_takeover()};
 }
 
 // The newest configuration of a master is in its log, or will be before the
@@ -310,7 +311,7 @@ void ReplicationCore::BecomeMaster(const PromoteRequest& request,
                          : 0;
   if (!state_.lineage) state_.lineage = Lineage{random_.Next() | 1};
   state_.formed = true;
-  state_.history.Append(request.epoch, first);
+  state_.history.Append(request.epoch, first, request.takeover);
   master_ = std::make_unique<MasterRole>(options_, state_, log_, now);
   actions_.push_back(Persist{state_});
   if (request.interim) master_->BeginInterim();

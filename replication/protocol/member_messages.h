@@ -61,6 +61,7 @@ struct MemberView {
   // Master: see PromoteRequest.
   std::string possible_loss = {};
   std::vector<Member> listed = {};  // see Options::listed
+  Epoch takeover = {};              // History::last_takeover
 };
 
 // What a node with MemberView::old_copy says of itself.
@@ -101,6 +102,9 @@ struct PromoteRequest {
   // Which acknowledged writes may be missing, and why. Empty: none that a quorum
   // held.
   std::string possible_loss = {};
+  // An unclean election whose participants cannot know whether they still are the
+  // members. The real ones may go on elsewhere (protocol.md, "A takeover").
+  bool takeover = false;
 };
 
 struct PromoteReply {

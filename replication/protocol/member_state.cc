@@ -19,11 +19,11 @@ constexpr std::string_view kFormat = "vigil-member 1\n";
 bool ReadLine(const std::vector<std::string>& words, MemberState& state,
               std::vector<History::Entry>& history) {
   const std::string& word = words[0];
-  if (word == "epoch" && words.size() == 3) {
+  if ((word == "epoch" || word == "takeover") && words.size() == 3) {
     const auto epoch = ParseEpoch(words[1]);
     const auto first = ParseNumber(words[2]);
     if (!epoch || !first) return false;
-    history.push_back({*epoch, *first});
+    history.push_back({*epoch, *first, word == "takeover"});
     return true;
   }
   if (words.size() != 2) return false;
@@ -65,8 +65,8 @@ std::string EncodeMemberState(const MemberState& state) {
   if (state.old_copy) text += "\nold_copy 1";
   absl::StrAppend(&text, "\nboot ", state.boot, "\n");
   for (const History::Entry& entry : state.history.entries()) {
-    absl::StrAppend(&text, "epoch ", ToString(entry.epoch), " ",
-                    entry.first_index, "\n");
+    absl::StrAppend(&text, entry.takeover ? "takeover " : "epoch ",
+                    ToString(entry.epoch), " ", entry.first_index, "\n");
   }
   // Last, because each configuration is a text of several lines.
   for (const auto& [index, configuration] : state.configurations.entries()) {

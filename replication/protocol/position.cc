@@ -32,9 +32,9 @@ History::History(std::vector<Entry> entries) {
   }
 }
 
-void History::Append(const Epoch& epoch, uint64_t first_index) {
+void History::Append(const Epoch& epoch, uint64_t first_index, bool takeover) {
   TrimTo(first_index - 1);
-  entries_.push_back({epoch, first_index});
+  entries_.push_back({epoch, first_index, takeover});
 }
 
 void History::TrimTo(uint64_t last_index) {
@@ -48,6 +48,13 @@ Epoch History::EpochAt(uint64_t index) const {
       entries_.begin(), entries_.end(), index,
       [](uint64_t i, const Entry& entry) { return i < entry.first_index; });
   return after == entries_.begin() ? Epoch{} : std::prev(after)->epoch;
+}
+
+Epoch History::last_takeover() const {
+  const auto last =
+      std::find_if(entries_.rbegin(), entries_.rend(),
+                   [](const Entry& entry) { return entry.takeover; });
+  return last == entries_.rend() ? Epoch{} : last->epoch;
 }
 
 Epoch History::last_epoch() const {

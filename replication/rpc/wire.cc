@@ -17,6 +17,7 @@ void WriteHistory(const History& from,
     v1::HistoryEntry* added = to->Add();
     ToProto(entry.epoch, added->mutable_epoch());
     added->set_first_index(entry.first_index);
+    added->set_takeover(entry.takeover);
   }
 }
 
@@ -24,7 +25,8 @@ History ReadHistory(
     const google::protobuf::RepeatedPtrField<v1::HistoryEntry>& from) {
   std::vector<History::Entry> entries;
   for (const v1::HistoryEntry& entry : from) {
-    entries.push_back({FromProto(entry.epoch()), entry.first_index()});
+    entries.push_back(
+        {FromProto(entry.epoch()), entry.first_index(), entry.takeover()});
   }
   return History(std::move(entries));
 }
@@ -189,6 +191,7 @@ void ToProto(const MemberView& from, v1::MemberView* to) {
   to->set_memory_only(from.memory_only);
   to->set_lacks_configuration(from.lacks_configuration);
   WriteMembers(from.listed, to->mutable_listed());
+  if (from.takeover) ToProto(from.takeover, to->mutable_takeover());
   to->set_possible_loss(from.possible_loss);
 }
 
@@ -218,7 +221,8 @@ MemberView FromProto(const v1::MemberView& from) {
       .memory_only = from.memory_only(),
       .lacks_configuration = from.lacks_configuration(),
       .possible_loss = ReadSentence(from.possible_loss()),
-      .listed = ReadMembers(from.listed())};
+      .listed = ReadMembers(from.listed()),
+      .takeover = FromProto(from.takeover())};
 }
 
 void ToProto(const FenceRequest& from, v1::FenceRequest* to) {
@@ -244,6 +248,7 @@ void ToProto(const PromoteRequest& from, v1::PromoteRequest* to) {
   ToProto(from.position, to->mutable_position());
   to->set_nonce(from.nonce);
   to->set_all_members(from.all_members);
+  to->set_takeover(from.takeover);
   to->set_interim(from.interim);
   if (from.next_configuration)
     ToProto(*from.next_configuration, to->mutable_next_configuration());
@@ -262,7 +267,8 @@ PromoteRequest FromProto(const v1::PromoteRequest& from) {
               from.has_next_configuration()
                   ? std::optional(FromProto(from.next_configuration()))
                   : std::nullopt,
-          .possible_loss = ReadSentence(from.possible_loss())};
+          .possible_loss = ReadSentence(from.possible_loss()),
+          .takeover = from.takeover()};
 }
 
 void ToProto(const PromoteReply& from, v1::PromoteReply* to) {

@@ -145,8 +145,39 @@ bool Topology::IsOurs(const MemberView& view) const {
          std::ranges::any_of(theirs.readers, is_known);
 }
 
+bool Topology::IsRival(const Epoch& takeover) const {
+  // Who has promised that very epoch has taken part.
+  return keeps_quorum_ && takeover > own().view->takeover &&
+         takeover != own().view->promise;
+}
+
+void Topology::FindRivals(MonoTime now) {
+  if (!own().view.has_value()) return;
+  const MemberView& mine = *own().view;
+  const auto remains = [&](const Member& member) {
+    const Instance* const instance = Find(member.name);
+    if (instance == nullptr) return false;
+    // After a restart, a rival may be the first to answer.
+    if (!instance->view.has_value()) return !instance->sdown;
+    const MemberView& view = *instance->view;
+    return view.id == member.id && view.formed && view.healthy &&
+           !view.old_copy && view.takeover <= mine.takeover &&
+           (!instance->sdown ||
+            now - instance->heard_at <= options_.takeover_grace());
+  };
+  keeps_quorum_ = mine.configuration.Names(mine.id) &&
+                  mine.configuration.IsCommitQuorum(remains);
+  for (Instance& instance : instances_) {
+    // The operator's word outranks a quorum.
+    instance.rival =
+        instance.view.has_value() && IsRival(instance.view->takeover) &&
+        instance.view->configuration.recovery <= mine.configuration.recovery;
+  }
+}
+
 void Topology::Adopt(const MemberView& view) {
   if (view.configuration.version == 0 || !IsOurs(view)) return;
+  if (IsRival(view.takeover)) return;
   if (view.lineage == adopted_.lineage && view.position < adopted_.position)
     return;
   adopted_ = view;
@@ -237,7 +268,9 @@ Topology::News Topology::Learn(Instance& instance, const MemberView& view,
   }
   instance.view = view;
   instance.heard_at = now;
+  FindRivals(now);
   ChooseConfiguration();
+  if (instance.rival) return news;
   if (!Counts(instance)) {
     news.identity_lost = !instance.identity_lost;
     instance.identity_lost = true;
@@ -308,7 +341,7 @@ void Topology::ChooseConfiguration() {
 
 bool Topology::Counts(const Instance& instance) const {
   return instance.view.has_value() && !instance.view->old_copy &&
-         !Expels(configuration_, *instance.view) &&
+         !instance.rival && !Expels(configuration_, *instance.view) &&
          IsMember(configuration_, instance.name, instance.view->id);
 }
 

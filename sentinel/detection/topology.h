@@ -16,6 +16,10 @@
 // a member: there is no standing master until a failover has begun a higher
 // epoch. The present master goes on until then.
 //
+// Which nodes are rivals. Those whose history has a takeover that this node's lacks,
+// while the members without it are a quorum. They count as absent, and their promises like
+// those of newcomers. So the group moves to a higher epoch, and the rivals follow it.
+//
 // Which nodes are monitored. All that the configuration names, read replicas too,
 // and this node, which may be a newcomer. A newcomer asks the addresses in
 // Options::join until one of them tells it who the members are. Such a node
@@ -82,7 +86,11 @@ struct Instance {
   PingLog ping;
   Profile profile = {};
 
-  bool reachable() const { return view.has_value() && (own || !sdown); }
+  bool rival = false;
+
+  bool reachable() const {
+    return view.has_value() && (own || !sdown) && !rival;
+  }
 };
 
 class Topology {
@@ -159,6 +167,8 @@ class Topology {
   // epoch, but all its identities are new. To follow it would undo every write
   // since the backup. Nor is a configuration from before a forced recovery.
   bool IsOurs(const replication::MemberView& view) const;
+  // Whether a node with this MemberView::takeover is a rival.
+  bool IsRival(const Epoch& takeover) const;
   // How many sentinels must see the master down.
   int quorum() const;
   bool Counts(const Instance& instance) const;
@@ -198,6 +208,7 @@ class Topology {
  private:
   void Advance(const Epoch& epoch, const std::string& master);
   std::vector<replication::Member> ToMonitor() const;
+  void FindRivals(MonoTime now);
   void ChooseConfiguration();
   bool LeadsAMajority() const;
   Instance MakeInstance(const replication::Member& member, MonoTime now) const;
@@ -210,6 +221,7 @@ class Topology {
   replication::MemberView adopted_;
   std::vector<replication::Member> founders_;  // if the options name no members
   std::vector<replication::Member> monitored_;  // the nodes in instances_
+  bool keeps_quorum_ = false;                   // without any rival
   Epoch newcomers_promise_;
   MonoTime newcomer_until_;
   Epoch newest_epoch_;

@@ -249,7 +249,8 @@ void Failover::Promote(MonoTime now) {
           .interim = IsInterim(counted, chosen, promised),
           .next_configuration =
               unclean_ ? unclean_->Next(epoch_) : std::nullopt,
-          .possible_loss = loss},
+          .possible_loss = loss,
+          .takeover = unclean_ && unclean_->takeover},
       options_.failover_timeout);
   Enter(State::kWaitPromotion, event_names::kWaitPromotion, now);
 }
@@ -273,6 +274,10 @@ void Failover::Reconfigure(MonoTime now) {
     const std::optional<MemberView>& view = instance.view;
     if (!view.has_value() ||
         (view->configuration.version > 0 && !topology_.IsOurs(*view)))
+      continue;
+    // And one that has missed a takeover: it may have a quorum of its own.
+    if (view->takeover < master.view->takeover &&
+        !promised_.contains(instance.name))
       continue;
     waiting_.insert(instance.name);
     outbox_.AskFor(instance, epoch_.number,

@@ -19,10 +19,13 @@ namespace vigil::sentinel {
 class Outbox {
  public:
   explicit Outbox(const Options& options)
-      : group_(options.group),
-        name_(options.name),
-        id_(options.id),
-        options_(options.shared_options) {}
+      : caller_{options.group,
+                options.name,
+                options.id,
+                {},
+                options.shared_options} {}
+
+  void SetTakeover(const Epoch& takeover) { caller_.takeover = takeover; }
 
   void AskFor(const Instance& to, uint64_t round, Question::Body body,
               absl::Duration timeout) {
@@ -32,11 +35,9 @@ class Outbox {
   // Asks whichever node has the address.
   void AskAt(const std::string& name, const std::string& address,
              uint64_t round, Question::Body body, absl::Duration timeout) {
-    actions_.push_back(Ask{name,
-                           address,
-                           round,
-                           {group_, name_, id_, std::move(body), options_},
-                           timeout});
+    Question question = caller_;
+    question.body = std::move(body);
+    actions_.push_back(Ask{name, address, round, std::move(question), timeout});
   }
   void Announce(std::string name, std::string text) {
     actions_.push_back(sentinel::Announce{{std::move(name), std::move(text)}});
@@ -49,10 +50,7 @@ class Outbox {
   std::vector<Action> Take() { return std::exchange(actions_, {}); }
 
  private:
-  std::string group_;
-  std::string name_;
-  NodeId id_;
-  replication::SharedOptions options_;
+  Question caller_;  // what every question says about this node
   std::vector<Action> actions_;
 };
 

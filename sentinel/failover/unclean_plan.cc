@@ -46,11 +46,6 @@ class Attendance {
           return wiped && !view.memory_only;
         }));
   }
-  // Whether every election had the vote of one that still knows of it.
-  bool KnowsTheEpochs() const {
-    return recorded_.IsFenceQuorum(
-        Where([](const MemberView&, bool wiped) { return !wiped; }));
-  }
   // Whether any change of members would be in the log of one that answers.
   bool KnowsTheMembers() const {
     return recorded_.IsFenceQuorum(
@@ -149,8 +144,7 @@ std::optional<UncleanPlan> PlanUnclean(const Configuration& recorded,
       !EnoughPromised(PromotionRule::kAllMembers, plan.participants, views)) {
     return std::nullopt;
   }
-  plan.leaps = consent == Consent::kOption && !attendance.IsAll() &&
-               !attendance.KnowsTheEpochs();
+  plan.takeover = consent == Consent::kOption && !attendance.KnowsTheMembers();
   return plan;
 }
 
@@ -202,7 +196,7 @@ std::vector<std::string> UncleanPlan::StillCopying(
 
 // The time, because two leaps that know nothing of each other must still be in order.
 uint64_t UncleanPlan::EpochFloor(WallTime now) const {
-  if (!leaps) return promise.number;
+  if (!takeover) return promise.number;
   if (std::cmp_greater(now.ms, promise.number))
     return static_cast<uint64_t>(now.ms);
   return promise.number + kEpochLeap;  // this clock is behind

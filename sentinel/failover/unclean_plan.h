@@ -40,10 +40,10 @@ struct UncleanPlan {
   // The greatest of the participants.
   Position position;
   Epoch promise;
-  // An absent member may have been in epochs that the participants know nothing
-  // of. With a greater position it would win the next election when it returns,
-  // and undo all that is written from now on.
-  bool leaps = false;
+  // See PromoteRequest::takeover. Absent members may have been in epochs that the
+  // participants know nothing of. With a greater position, one of them would win the next
+  // election when it returns, and undo all that is written from now on. So the epoch leaps.
+  bool takeover = false;
 
   // The new epoch must have a greater number.
   uint64_t EpochFloor(WallTime now) const;

@@ -85,6 +85,7 @@ struct Question {
   // The name of the node that is meant; empty: whichever has the address.
   std::string to = {};
   uint32_t protocol = replication::kProtocol;  // the caller's
+  Epoch takeover = {};  // the caller's MemberView::takeover
 };
 
 // A Body is answered by the alternative with the same index.

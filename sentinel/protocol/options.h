@@ -114,6 +114,13 @@ struct Options {
     return std::min(absl::Seconds(1), down_after / 5);
   }
 
+  // How long a group that has lost its quorum does not yield to a takeover.
+  absl::Duration takeover_grace() const {
+    return unclean_election_after == absl::InfiniteDuration()
+               ? down_after
+               : std::max(down_after, unclean_election_after);
+  }
+
   // kInvalidArgument names the first option that is out of range.
   absl::Status Validate() const;
 };

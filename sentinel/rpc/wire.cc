@@ -186,6 +186,7 @@ void ToProto(const Question& from, v1::Question* to) {
   to->set_from(from.from);
   to->set_to(from.to);
   to->set_protocol(from.protocol);
+  if (from.takeover) ToProto(from.takeover, to->mutable_takeover());
   to->set_id(from.id.value);
   ToProto(from.options, to->mutable_options());
   if (const auto* ping = std::get_if<Ping>(&from.body)) {
@@ -252,7 +253,8 @@ absl::StatusOr<Question> FromProto(const v1::Question& from) {
               .body = {},
               .options = replication::FromProto(from.options()),
               .to = from.to(),
-              .protocol = from.protocol() == 0 ? 2 : from.protocol()};
+              .protocol = from.protocol() == 0 ? 2 : from.protocol(),
+              .takeover = replication::FromProto(from.takeover())};
   switch (from.body_case()) {
     case v1::Question::kPing: {
       Ping ping{from.ping().epoch(), OpinionFromProto(from.ping().opinion())};

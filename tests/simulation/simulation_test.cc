@@ -173,6 +173,10 @@ TEST(Simulation, NoMemberMissesAChangeWhileOthersVouchForTheOldList) {
   PlayScript("outdated_lists");
 }
 
+TEST(Simulation, AnUncleanElectionOverwritesNoSideThatKeptItsQuorum) {
+  PlayScript("stale_takeover");
+}
+
 TEST(Simulation, WritesAfterAnUncleanElectionOutlastTheAbsentMembersReturn) {
   PlayScript("missed_epochs");
 }

@@ -84,7 +84,8 @@ TEST(UncleanPlan, LeapsOverTheEpochsThatOnlyAnAbsentMemberMayKnow) {
   EXPECT_GT(floor_among({a, new_b}, {kNow + 5000}),
             floor_among({a, new_b}, {kNow}) + 1000)
       << "also over an earlier leap from the same epoch";
-  EXPECT_EQ(floor_among({a, new_b, InMemory(WithNewDisk("c"))}), 1u);
+  EXPECT_GT(floor_among({a, new_b, InMemory(WithNewDisk("c"))}), 1'000'000u)
+      << "there may be members that it has never heard of";
   EXPECT_EQ(floor_among({a, Unformed(Formed("b", {kOne, 5}))}), 1u);
 }
 

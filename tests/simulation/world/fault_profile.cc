@@ -67,6 +67,14 @@ std::optional<FaultProfile> Scripted(std::string_view name,
                         .joiners = 2,
                         .memory_only = true};
   }
+  if (name == "stale_takeover") {
+    return FaultProfile{.script = Script::kStaleTakeover,
+                        .members = 5,
+                        .joiners = 2,
+                        .memory_only = true,
+                        .rejoins = true,
+                        .unclean_elections = true};
+  }
   if (name == "missed_epochs") {
     return FaultProfile{.script = Script::kMissedEpochs,
                         .memory_only = true,

@@ -23,6 +23,7 @@ enum class Script {
   kNone,
   kMissedChanges,
   kOutdatedLists,
+  kStaleTakeover,
   kMissedEpochs,
   kLonelyChange,
   kLongCopy,

@@ -26,6 +26,10 @@ class Network {
   void Cut(int from, int to) { cuts_.insert({from, to}); }
   // Mends all cuts, also for messages that are in flight.
   void Mend() { cuts_.clear(); }
+  void Mend(int a, int b) {
+    cuts_.erase({a, b});
+    cuts_.erase({b, a});
+  }
   void Calm() { calm_ = true; }
 
   absl::Duration Delay() {

@@ -22,6 +22,8 @@ void Scripts::Play() {
       return MissChanges(*master);
     case Script::kOutdatedLists:
       return OutdateLists(*master);
+    case Script::kStaleTakeover:
+      return TakeOverStale(*master);
     case Script::kMissedEpochs:
       return MissEpochs(*master);
     case Script::kLonelyChange:
@@ -60,6 +62,33 @@ void Scripts::OutdateLists(Process& master) {
   Wipe({&master, &other});
   Isolate({&master, &other, &stale});
   RunFor(10 * world_.profile.down_after);
+}
+
+// c misses that d and e are added. b restarts empty, reaches only c, and those two hold an
+// unclean election. a, d and e keep their quorum, so they must keep their writes, in whichever
+// order the links come back.
+void Scripts::TakeOverStale(Process& master) {
+  Process& other = After(master, 1);
+  Process& stale = After(master, 2);
+  if (!GrowWithout(master, other, stale)) return;
+  Wipe({&other});
+  Isolate({&other, &stale});
+  world_.checks.OnGivenUp(1u << other.machine() | 1u << stale.machine());
+  if (AwaitWrite({&other, &stale}) == nullptr ||
+      AwaitWrite({&master}) == nullptr)
+    return;
+  for (int links = 0; links < 6; ++links) {
+    world_.network.Mend(
+        (links % 2 == 0 ? stale : other).machine(),
+        static_cast<int>(world_.random.Uniform(processes_.size())));
+    RunFor(world_.random.Between({}, 2 * world_.profile.down_after));
+    if (!stale.member().view().takeover) break;
+  }
+  Isolate({});
+  Await("3: a takeover does not yield to a group with a quorum", [&] {
+    return !stale.member().view().takeover && !other.member().view().takeover;
+  });
+  world_.checks.OnGivenUp(0);
 }
 
 // The master is cut off, and the others go through two epochs. One of them restarts
