@@ -63,6 +63,7 @@ absl::Status CheckFits(const MemberState& state, bool alone,
         ". Open it as the only member, open the others with join, and call "
         "AddMember for each"));
   }
+  if (identity.may_move) return absl::OkStatus();
   const Member* const self = recorded.Find(state.id);
   // It has not heard of the change of members that has moved it.
   if (self != nullptr && !identity.moved_from.empty() &&
@@ -86,7 +87,8 @@ absl::Status CheckFits(const MemberState& state, bool alone,
     return absl::FailedPreconditionError(absl::StrCat(
         prefix, "the member at ", self->address, "; the options say ", address,
         ". Give it the former in members (listen may differ). To "
-        "move it, call MoveMember on the master, and set moved_from"));
+        "move it, call MoveMember on the master, and set moved_from; or give "
+        "all nodes the option autopilot"));
   }
   return absl::OkStatus();
 }

@@ -23,6 +23,7 @@ struct Identity {
   std::string name;
   std::string address = {};  // for a node that joins, and so has no `members`
   std::string moved_from = {};  // its former address, if it has moved
+  bool may_move = false;        // the autopilot records new addresses
   std::string data_dir;         // for messages
   Configuration members;        // version 0
   // Identifies the current boot of the machine; "-" if every record is synced

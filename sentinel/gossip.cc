@@ -15,6 +15,7 @@ void Gossip::SendPings(const Opinion& opinion,
                        const std::optional<HandoverRequest>& handover,
                        MonoTime now) {
   if (std::exchange(last_sent_, opinion) != opinion) topology_.PingNow(now);
+  const std::string address = options_.members_move ? options_.address : "";
   for (Instance& peer : topology_.instances()) {
     if (peer.own || now < peer.ping.due) continue;
     peer.ping.due = now + options_.ping_period();
@@ -26,25 +27,18 @@ void Gossip::SendPings(const Opinion& opinion,
                         .awaited = topology_.AwaitedEpoch(),
                         .handover = handover,
                         .reported = last_failover_.epoch,
-                        .founders = topology_.founders()},
+                        .founders = topology_.founders(),
+                        .address = address},
                    options_.ping_timeout());
   }
-  // Also if every member that this newcomer knows is gone.
-  const bool lost = topology_.joins() && topology_.ReachableViews().size() <= 1;
-  if ((topology_.seeking() || lost) && now >= seeds_due_) PingSeeds(now);
-}
-
-void Gossip::PingSeeds(MonoTime now) {
-  seeds_due_ = now + options_.ping_period();
-  for (const std::string& address : options_.join) {
-    if (address == topology_.own().address) continue;
-    outbox_.AskAt(kSeed + address, address, 0,
-                  Ping{.epoch = election_.voter().epoch(), .opinion = {}},
-                  options_.ping_timeout());
-  }
+  discovery_.SendProbes({.epoch = election_.voter().epoch(),
+                         .opinion = opinion,
+                         .address = address},
+                        now);
 }
 
 void Gossip::OnPing(const Question& question, MonoTime now) {
+  discovery_.OnPing(question);
   if (topology_.IsRival(question.takeover)) return;
   const auto& ping = std::get<Ping>(question.body);
   // Ignore an introduction from a group that does not name this node. It may be
@@ -95,10 +89,8 @@ void Gossip::LearnOpinion(Instance& instance, uint64_t epoch,
 
 void Gossip::OnPong(const Answered& answered, MonoTime now) {
   const Pong& pong = std::get<Pong>(answered.answer);
-  if (answered.from[0] == kSeed) {
-    seed_failure_.clear();
-    return topology_.Adopt(pong.view);
-  }
+  if (Discovery::IsProbe(answered.from))
+    return discovery_.OnAnswer(pong.view, now);
   Instance* const peer = topology_.Find(answered.from);
   if (peer == nullptr) return;
   PingLog& log = peer->ping;
@@ -203,7 +195,7 @@ void Gossip::LearnView(Instance& instance, const MemberView& view,
 }
 
 void Gossip::OnPingFailed(const AskFailed& failed, MonoTime now) {
-  if (failed.to[0] == kSeed) seed_failure_ = failed.why;
+  if (Discovery::IsProbe(failed.to)) return discovery_.OnFailure(failed.why);
   Instance* instance = topology_.Find(failed.to);
   if (instance == nullptr) return;
   const bool newest = failed.round > instance->ping.settled;

@@ -3,9 +3,6 @@
 // of the last failover. This class sends and answers them, and enters what they
 // say into the Topology.
 //
-// A newcomer also pings the seeds, the addresses in Options::join, until one of
-// them has told it who the members are.
-//
 // Thread-safety: thread-compatible.
 #ifndef VIGIL_SENTINEL_GOSSIP_H_
 #define VIGIL_SENTINEL_GOSSIP_H_
@@ -17,6 +14,7 @@
 #include "engine/base/clock.h"
 #include "replication/protocol/member_messages.h"
 #include "sentinel/detection/topology.h"
+#include "sentinel/discovery.h"
 #include "sentinel/failover/election.h"
 #include "sentinel/failover/outbox.h"
 #include "sentinel/protocol/options.h"
@@ -28,12 +26,11 @@ class Gossip {
  public:
   // The references outlive it. `election` is told of every epoch number.
   Gossip(const Options& options, Topology& topology, Election& election,
-         Outbox& outbox, MonoTime now)
+         Outbox& outbox)
       : options_(options),
         topology_(topology),
         election_(election),
-        outbox_(outbox),
-        seeds_due_(now) {}
+        outbox_(outbox) {}
 
   // Sends the pings that are due; all, if `opinion` has changed.
   void SendPings(const Opinion& opinion,
@@ -57,13 +54,9 @@ class Gossip {
   // Why the peer rejects this node, or this node the peer; empty: neither does.
   std::string RefusalOf(const Instance& peer) const;
   // Why the last ping of a seed failed; empty: it did not.
-  const std::string& seed_failure() const { return seed_failure_; }
+  const std::string& seed_failure() const { return discovery_.failure(); }
 
  private:
-  // Begins the stand-in name of a seed. No real name contains this character.
-  static constexpr char kSeed = '@';
-
-  void PingSeeds(MonoTime now);
   void LearnOpinion(Instance& instance, uint64_t epoch, const Opinion& opinion,
                     MonoTime now);
   void LearnRefusal(Instance& instance, const AskFailed& failed);
@@ -74,8 +67,7 @@ class Gossip {
   Election& election_;
   Outbox& outbox_;
   Opinion last_sent_;
-  MonoTime seeds_due_;
-  std::string seed_failure_;
+  Discovery discovery_{options_, topology_, outbox_};
   FailoverReport last_failover_;  // epoch 0: none
   MonoTime last_failover_at_;     // when it was learnt
 };

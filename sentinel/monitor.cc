@@ -155,6 +155,13 @@ void Monitor::Execute(Ask& action) {
                  });
     return;
   }
+  if (action.all_listed) {
+    for (const std::string& address : ports_.transport.List(action.address)) {
+      Ask one{action.to, address, action.round, action.question,
+              action.timeout};
+      if (address != options_.address) Execute(one);
+    }
+  }
   ports_.transport.Ask(
       action.address, action.question, action.timeout,
       [queue = queue_, to = action.to, round = action.round,

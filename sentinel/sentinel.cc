@@ -40,7 +40,7 @@ Sentinel::Sentinel(const Options& options, const PersistentState& state,
       election_(options, state, topology_, outbox_),
       failover_(options, topology_, outbox_),
       filter_(options_, topology_, outbox_),
-      gossip_(options_, topology_, election_, outbox_, now),
+      gossip_(options_, topology_, election_, outbox_),
       repoint_due_(now),
       wake_(now) {}
 
@@ -304,7 +304,7 @@ void Sentinel::RepointOwnMember(MonoTime now) {
   outbox_.AskFor(topology_.own(), 0,
                  ReplicaOfRequest{.epoch = epoch,
                                   .master_name = master->name,
-                                  .master_address = master->address,
+                                  .master_address = master->view->address,
                                   .master_id = master->view->id},
                  options_.failover_timeout);
 }

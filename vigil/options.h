@@ -124,6 +124,21 @@ struct SentinelOptions {
   std::optional<Duration> unclean_election_after = {};
 };
 
+// A group that looks after its own members (docs/operations.md, "The autopilot"). The
+// master's values count.
+struct AutopilotOptions {
+  // A node that has joined gets a vote when it has kept up with the master for this
+  // long, in place of a member that is down if there is one. Range: 0 to 1 h.
+  absl::Duration stabilization_time = absl::Seconds(1);
+
+  // A member that has been down for this long loses its vote. If it returns, it gets one
+  // again. Range: 100 ms to 30 days.
+  absl::Duration remove_after = absl::Minutes(1);
+
+  // Members that are down are not removed if fewer than this would be left. Range: 2 to 7.
+  int min_members = 3;
+};
+
 // What a node says about failures and failovers, with Redis' names.
 struct Event {
   std::string name;  // "+sdown", "+switch-master", ...
@@ -193,6 +208,13 @@ struct Options {
   // vouch that no node will run at the former address again. It does no harm
   // once the member has caught up.
   std::string moved_from = {};
+
+  // With this on all members, nobody has to call AddMember, RemoveMember or MoveMember.
+  // This node gets a vote when it has joined. It may be opened with its data_dir at
+  // another address, and finds the others through `join`, where a host name stands for all
+  // its addresses. The price: a copy of a data_dir is recognized only while the original
+  // answers, so never run one. Leave it out on a read replica.
+  std::optional<AutopilotOptions> autopilot = {};
 
   // What this node publishes about itself, such as its zone or its other
   // addresses. Every node sees them in NodeStatus::members; Vigil gives them no

@@ -40,7 +40,7 @@ std::string RefusalOf(const Hello& hello, const HandshakeFacts& facts) {
   // It may be a copy of the member, and must not acknowledge in its name.
   if (const Member* recorded = mine.configurations.newest().Find(hello.id);
       facts.is_master && recorded != nullptr && !hello.address.empty() &&
-      hello.address != recorded->address) {
+      hello.address != recorded->address && !facts.may_move) {
     return absl::StrCat("the group knows '", hello.name, "' at ",
                         recorded->address, ", not at ", hello.address,
                         ": open it there, or call MoveMember");

@@ -46,6 +46,7 @@ struct HandshakeFacts {
   // What the replica has acknowledged in this epoch.
   uint64_t acknowledged = 0;
   SharedOptions options;
+  bool may_move = false;  // see MasterRole::MayHaveMoved
 };
 
 // Whether the replica's epochs mean anything to this node. Otherwise a

@@ -1,5 +1,6 @@
 #include "replication/core/master_role.h"
 
+#include <algorithm>
 #include <string>
 #include <utility>
 
@@ -50,6 +51,14 @@ void MasterRole::CountReplicas(MonoTime now, Actions& actions) {
              .line = absl::StrCat(lacks ? "writes are refused" : "writes go on",
                                   ": ", good_replicas_, " good replicas, ",
                                   options_.min_replicas_to_write, " needed")});
+}
+
+bool MasterRole::MayHaveMoved(const Hello& hello) const {
+  const auto is_elsewhere = [&](const auto& link) {
+    return link.second.id == hello.id && link.second.address != hello.address;
+  };
+  return options_.autopilot && hello.opened.autopilot &&
+         std::ranges::none_of(links_, is_elsewhere);
 }
 
 void MasterRole::Link(LinkId link, const Hello& hello, const Welcome& welcome,

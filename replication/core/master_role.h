@@ -38,6 +38,9 @@ class MasterRole {
   // Updates only the last two.
   void CountReplicas(MonoTime now, Actions& actions);
 
+  // Whether the sender may be at another address than the recorded one. Not while its
+  // identity follows from elsewhere: then one of the two is a copy.
+  bool MayHaveMoved(const Hello& hello) const;
   // Adds the stream of a replica, and closes an older one of the same node.
   void Link(LinkId link, const Hello& hello, const Welcome& welcome,
             MonoTime now, Actions& actions);

@@ -61,19 +61,37 @@ void MembershipChange::Advance(uint64_t last, MonoTime now, Actions& actions) {
   }
 }
 
-void MembershipChange::Begin(uint64_t last, Actions& actions) {
+absl::Status MembershipChange::CheckRequest(
+    const ChangeRequest& request) const {
+  using Kind = ChangeRequest::Kind;
+  const bool is_self = request.name == state_.name;
   // Nobody would find it any more.
-  if (const ChangeRequest& request = pending_->asked.request;
-      request.kind == ChangeRequest::Kind::kMove &&
-      request.name == state_.name) {
-    return Answer(
-        absl::InvalidArgumentError(absl::StrCat(
-            "'", request.name,
-            "' is the master, which cannot move: fail over to another "
-            "member first, or, if it is alone, just open it at "
-            "the new address; nothing was changed")),
-        actions);
+  if (request.kind == Kind::kMove && is_self) {
+    return absl::InvalidArgumentError(
+        absl::StrCat("'", request.name,
+                     "' is the master, which cannot move: fail over to another "
+                     "member first, or, if it is alone, just open it at "
+                     "the new address; nothing was changed"));
   }
+  const Member* const member = current().Find(request.name);
+  const auto wants_its_place = [&](const auto& link) {
+    return link.second.id == member->id && link.second.opened.autopilot;
+  };
+  if (options_.autopilot && member != nullptr &&
+      request.kind != Kind::kAddMember && request.kind != Kind::kAddReader &&
+      (is_self || absl::c_any_of(links_, wants_its_place))) {
+    return absl::InvalidArgumentError(
+        absl::StrCat("'", request.name,
+                     "' is running, so the autopilot would undo this change: "
+                     "close that node first; nothing was changed"));
+  }
+  return absl::OkStatus();
+}
+
+void MembershipChange::Begin(uint64_t last, Actions& actions) {
+  if (absl::Status allowed = CheckRequest(pending_->asked.request);
+      !allowed.ok())
+    return Answer(std::move(allowed), actions);
   std::vector<Member> replicas;
   for (const auto& [link, replica] : links_) replicas.push_back(replica);
   absl::StatusOr<Change> change =
@@ -132,29 +150,14 @@ std::string MembershipChange::Uninformed(const Configuration& joint,
       "or open another member of that list with join");
 }
 
-// Name and address identify such a node: two processes cannot share an address.
-void MembershipChange::ReinstateMembers(uint64_t last, Actions& actions) {
+void MembershipChange::OnTick(uint64_t last, MonoTime now, Actions& actions) {
   if (pending_ || !IsStable()) return;
-  const auto& replicas = master_.replicas();
-  for (const auto& [link, replica] : links_) {
-    const auto is_old_identity = [&, &node = replica](const Member& member) {
-      const auto old = replicas.find(member.id);
-      return member.name == node.name && member.address == node.address &&
-             member.id != node.id && member.id != state_.id &&
-             (old == replicas.end() || !old->second.linked);
-    };
-    ChangeRequest request{.name = replica.name, .newcomer = replica.name};
-    if (absl::c_any_of(current().members, is_old_identity)) {
-      request.kind = ChangeRequest::Kind::kReplace;
-    } else if (absl::c_any_of(current().readers, is_old_identity)) {
-      request.kind = ChangeRequest::Kind::kAddReader;
-    } else {
-      continue;
-    }
-    absl::StatusOr<Change> change = Decide(request, current(), {replica});
-    const uint64_t catch_up_to = replicas.at(replica.id).caught_up_at;
-    if (change.ok() && Obstacle(*change, catch_up_to, last).empty())
-      return Append(std::move(change->target), last, actions);
+  for (Change& change : autopilot_.Propose(current(), now)) {
+    const uint64_t catch_up_to =
+        change.newcomer ? master_.replicas().at(change.newcomer).caught_up_at
+                        : 0;
+    if (Obstacle(change, catch_up_to, last).empty())
+      return Append(std::move(change.target), last, actions);
   }
 }
 

@@ -19,6 +19,7 @@
 
 #include "absl/status/status.h"
 #include "engine/base/clock.h"
+#include "replication/core/autopilot.h"
 #include "replication/core/master_core.h"
 #include "replication/protocol/action.h"
 #include "replication/protocol/options.h"
@@ -38,10 +39,8 @@ class MembershipChange {
   void OnAppended(uint64_t index, MonoTime now, Actions& actions);
   // Takes the next step of the change, if one is possible.
   void Advance(uint64_t last, MonoTime now, Actions& actions);
-  // A node that lost its identity (it has a new disk, or none at all), and
-  // follows again under its old name and address, gets its place back without a
-  // request.
-  void ReinstateMembers(uint64_t last, Actions& actions);
+  // Begins a change that the autopilot proposes, unless another is under way.
+  void OnTick(uint64_t last, MonoTime now, Actions& actions);
   // The master steps down.
   void Abandon(Actions& actions);
 
@@ -64,6 +63,7 @@ class MembershipChange {
   }
   bool IsCommitted() const;
   bool IsStable() const;
+  absl::Status CheckRequest(const ChangeRequest& request) const;
   void Begin(uint64_t last, Actions& actions);
   std::string Obstacle(const Change& change, uint64_t catch_up_to,
                        uint64_t last) const;
@@ -75,6 +75,7 @@ class MembershipChange {
   MemberState& state_;
   MasterCore& master_;
   const std::map<LinkId, Follower>& links_;
+  Autopilot autopilot_{options_, state_.id, master_, links_};
   std::optional<Pending> pending_;
 };
 

@@ -206,6 +206,7 @@ void ReplicaCore::OnWelcome(const Welcome& welcome,
     return Abort("a welcome that does not fit", now, actions);
   refusal_ = MembersMismatch(state_.configurations.At(progress.last),
                              welcome.configurations.newest());
+  if (options_.autopilot) refusal_.clear();  // addresses are only hints then
   if (!refusal_.empty()) return Abort(refusal_, now, actions);
   // Only a full sync can do without the old data. If they were freed for the
   // staged ones, Abort() has them loaded again.

@@ -164,7 +164,7 @@ void ReplicationCore::On(const Ticked& event, MonoTime now) {
   AdvanceReadsByReceipt();
   if (master_) {
     if (!master_->drain().paused())
-      master_->membership().ReinstateMembers(log_.last, actions_);
+      master_->membership().OnTick(log_.last, now, actions_);
     master_->OnTick(now, actions_);
     if (checks_timeouts) master_->CloseSilentLinks(now, actions_);
   } else {
@@ -420,7 +420,8 @@ void ReplicationCore::OnHello(const MessageReceived& event, const Hello& hello,
               .log_holds_from = event.log_holds_from,
               .log_follows_staged = event.log_follows_staged,
               .acknowledged = master_ ? master_->core().HeldBy(hello.id) : 0,
-              .options = options_.shared_options});
+              .options = options_.shared_options,
+              .may_move = master_ && master_->MayHaveMoved(hello)});
   if (const Refused* refused = std::get_if<Refused>(&answer)) {
     actions_.push_back(
         Report{.warning = true,

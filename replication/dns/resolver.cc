@@ -89,6 +89,14 @@ std::string Resolver::Resolve(const std::string& address, MonoTime now) {
   return host->in_use;
 }
 
+std::vector<std::string> Resolver::List(const std::string& address,
+                                        MonoTime now) {
+  Resolve(address, now);
+  const std::shared_ptr<Host> host = HostAt(address);
+  MutexLock lock(host->mu);
+  return host->needs_dns ? host->endpoints : std::vector<std::string>{};
+}
+
 void Resolver::Reached(const std::string& address, const std::string& endpoint,
                        MonoTime now) {
   const std::shared_ptr<Host> host = HostAt(address);

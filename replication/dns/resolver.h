@@ -51,6 +51,9 @@ class Resolver {
   // Empty: there is none yet, and DnsTrouble() says why.
   std::string Resolve(const std::string& address, MonoTime now);
 
+  // All that DNS has listed for the host so far. Empty if it needs no look-up.
+  std::vector<std::string> List(const std::string& address, MonoTime now);
+
   // The node at `address` has answered at `endpoint`.
   void Reached(const std::string& address, const std::string& endpoint,
                MonoTime now);

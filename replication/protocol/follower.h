@@ -12,6 +12,7 @@ namespace vigil::replication {
 struct OpenedWith {
   std::vector<Member> listed = {};  // see Options::listed
   bool memory_only = false;
+  bool autopilot = false;  // it wants a vote, and may have moved
 };
 
 struct Follower : Member {

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -13,6 +14,12 @@
 #include "replication/protocol/shared_options.h"
 
 namespace vigil::replication {
+
+struct AutopilotOptions {
+  absl::Duration stabilization_time;
+  absl::Duration remove_after;
+  int min_members = 3;
+};
 
 struct Options {
   std::string address;  // where the other members reach this one
@@ -28,6 +35,7 @@ struct Options {
   // The members that this node was opened with, without identities. Empty: it
   // was opened with `join`.
   std::vector<Member> listed;
+  std::optional<AutopilotOptions> autopilot = {};
   // The interval of heartbeats on a quiet stream, in both directions.
   absl::Duration heartbeat = absl::Milliseconds(100);
   // A stream on which nothing arrives for this long is closed. A replica that
@@ -51,7 +59,9 @@ struct Options {
   // for it.
   size_t message_bytes = 256 << 10;
 
-  OpenedWith opened_with() const { return {listed, memory_only}; }
+  OpenedWith opened_with() const {
+    return {listed, memory_only, autopilot.has_value()};
+  }
   // How long either end of a new stream waits for its first message.
   absl::Duration first_message_timeout() const {
     return std::max(dial_timeout, link_timeout);

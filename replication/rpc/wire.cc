@@ -324,6 +324,7 @@ bool ToProto(const Message& from, v1::FromReplica* to) {
     out->set_chained(hello->chained);
     WriteMembers(hello->opened.listed, out->mutable_listed());
     out->set_memory_only(hello->opened.memory_only);
+    out->set_autopilot(hello->opened.autopilot);
     ToProto(hello->options, out->mutable_options());
     if (hello->staged) Write(*hello->staged, out->mutable_staged());
     return true;
@@ -420,7 +421,8 @@ absl::StatusOr<Message> FromProto(v1::FromReplica&& from) {
                    .staged = in.has_staged() ? std::optional(Read(in.staged()))
                                              : std::nullopt,
                    .options = FromProto(in.options()),
-                   .opened = {ReadMembers(in.listed()), in.memory_only()}};
+                   .opened = {ReadMembers(in.listed()), in.memory_only(),
+                              in.autopilot()}};
     }
     case v1::FromReplica::kAck: {
       const v1::Ack& in = from.ack();

@@ -109,8 +109,13 @@ void Topology::FollowConfiguration(MonoTime now) {
     if (std::any_of(instances.begin(), instances.end(), has_name)) continue;
     const auto old =
         std::find_if(instances_.begin(), instances_.end(), has_name);
+    // A configuration may be older than the address at which the member was found.
+    const auto is_found = [&] {
+      return options_.members_move && old->reachable() &&
+             old->view->id == member.id;
+    };
     if (old != instances_.end() &&
-        (old->own || old->address == member.address)) {
+        (old->own || old->address == member.address || is_found())) {
       instances.push_back(std::move(*old));
       instances_.erase(old);
     } else {
@@ -343,6 +348,10 @@ bool Topology::Counts(const Instance& instance) const {
   return instance.view.has_value() && !instance.view->old_copy &&
          !instance.rival && !Expels(configuration_, *instance.view) &&
          IsMember(configuration_, instance.name, instance.view->id);
+}
+
+bool Topology::IsRecorded(NodeId id) const {
+  return std::ranges::count(monitored_, id, &Member::id) > 0;
 }
 
 std::vector<MemberView> Topology::ReachableViews() const {

@@ -172,6 +172,8 @@ class Topology {
   // How many sentinels must see the master down.
   int quorum() const;
   bool Counts(const Instance& instance) const;
+  // Whether a monitored node is recorded with this identity.
+  bool IsRecorded(NodeId id) const;
   // The configuration has a member of this name, so its answers are waited for.
   bool IsNamed(const Instance& instance) const {
     return configuration_.Find(instance.name) != nullptr;

@@ -283,7 +283,7 @@ void Failover::Reconfigure(MonoTime now) {
     outbox_.AskFor(instance, epoch_.number,
                    ReplicaOfRequest{.epoch = epoch_,
                                     .master_name = master.name,
-                                    .master_address = master.address,
+                                    .master_address = master.view->address,
                                     .master_id = master.view->id},
                    options_.failover_timeout);
   }

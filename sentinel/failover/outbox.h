@@ -34,10 +34,12 @@ class Outbox {
   }
   // Asks whichever node has the address.
   void AskAt(const std::string& name, const std::string& address,
-             uint64_t round, Question::Body body, absl::Duration timeout) {
+             uint64_t round, Question::Body body, absl::Duration timeout,
+             bool all_listed = false) {
     Question question = caller_;
     question.body = std::move(body);
-    actions_.push_back(Ask{name, address, round, std::move(question), timeout});
+    actions_.push_back(
+        Ask{name, address, round, std::move(question), timeout, all_listed});
   }
   void Announce(std::string name, std::string text) {
     actions_.push_back(sentinel::Announce{{std::move(name), std::move(text)}});

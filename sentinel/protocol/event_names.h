@@ -15,6 +15,7 @@ inline constexpr char kSdown[] = "+sdown";
 inline constexpr char kSdownEnd[] = "-sdown";
 inline constexpr char kOdown[] = "+odown";
 inline constexpr char kOdownEnd[] = "-odown";
+inline constexpr char kAddressSwitch[] = "+sentinel-address-switch";
 inline constexpr char kReboot[] = "+reboot";
 inline constexpr char kRoleChange[] = "+role-change";
 inline constexpr char kTilt[] = "+tilt";

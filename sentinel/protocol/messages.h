@@ -50,6 +50,7 @@ struct Ping {
   uint64_t reported = 0;  // the epoch of the caller's newest FailoverReport
   // The members of the group that the caller was restored for, until it has formed.
   std::vector<replication::Member> founders = {};
+  std::string address = {};  // the caller's, if it may have moved
 };
 
 struct Pong {

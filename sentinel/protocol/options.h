@@ -40,6 +40,9 @@ struct Options {
   // Addresses of nodes that know the group which this node joins.
   std::vector<std::string> join = {};
 
+  // Members may return at other addresses (the autopilot).
+  bool members_move = false;
+
   // This member was restored from a backup, for a new group of `members`. Until
   // that has formed, it tells them that they are meant: they may have only `join`.
   bool restored = false;

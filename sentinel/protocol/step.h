@@ -98,6 +98,8 @@ struct Ask {
   uint64_t round = 0;
   Question question;
   absl::Duration timeout;
+  // Also ask each address that DNS lists for this one. Each has an outcome of its own.
+  bool all_listed = false;
 };
 
 // The answer to the QuestionAsked with this token.

@@ -5,6 +5,7 @@
 
 #include <functional>
 #include <string>
+#include <vector>
 
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
@@ -27,6 +28,10 @@ class Transport {
   virtual void Ask(const std::string& address, const Question& question,
                    absl::Duration timeout,
                    std::function<void(AskResult)> done) = 0;
+  // The addresses that DNS lists for `address`, as far as they are known. Does not block.
+  virtual std::vector<std::string> List(const std::string& /*address*/) {
+    return {};
+  }
 };
 
 // Thread-safe. Does not block. `reply` is called once, on any thread.

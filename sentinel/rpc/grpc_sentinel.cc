@@ -12,6 +12,7 @@
 
 #include "absl/time/clock.h"
 #include "absl/time/time.h"
+#include "engine/base/clock.h"
 #include "engine/base/mutex.h"
 #include "proto/sentinel.grpc.pb.h"
 #include "replication/net/grpc_authentication.h"
@@ -25,6 +26,9 @@ namespace {
 
 // A question or an answer takes a few hundred bytes.
 constexpr size_t kMessageBytesMax = 64 << 10;
+
+// Nodes move and leave, and gRPC would go on dialling their addresses.
+constexpr absl::Duration kUnusedPeerKept = absl::Seconds(30);
 
 // gRPC has one code for "the process is gone" and "the host is unreachable";
 // only the text of the error tells them apart. A phrase missing here costs time
@@ -68,6 +72,7 @@ struct Peer {
   // The last question got no answer. Whatever the reason, the member may have
   // moved: who refuses it may be another node that has its IP address now.
   std::atomic<bool> failing{false};
+  MonoTime asked_at;  // under the transport's lock
   Mutex mu;
   // Empty: not authenticated yet. It also says that the peer has proved itself,
   // so it must not outlive the connection: a stranger may answer the next one.
@@ -254,9 +259,17 @@ class GrpcTransport final : public Transport {
     call->Begin();
   }
 
+  std::vector<std::string> List(const std::string& address) override {
+    return loop_.resolver().List(address, SystemClock().Mono());
+  }
+
  private:
   std::shared_ptr<Peer> PeerAt(const std::string& address)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_) {
+    const MonoTime now = SystemClock().Mono();
+    std::erase_if(peers_, [now](const auto& each) {
+      return now - each.second->asked_at > kUnusedPeerKept;
+    });
     auto credentials = credentials_.now();
     std::shared_ptr<Peer>& peer = peers_[address];
     if (peer == nullptr ||
@@ -264,6 +277,7 @@ class GrpcTransport final : public Transport {
         (peer->failing && peer->connection.IsOutdated())) {
       peer = Dial(loop_.resolver(), address, std::move(credentials));
     }
+    peer->asked_at = now;
     return peer;
   }
 

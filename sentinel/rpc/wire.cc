@@ -192,6 +192,7 @@ void ToProto(const Question& from, v1::Question* to) {
   if (const auto* ping = std::get_if<Ping>(&from.body)) {
     to->mutable_ping()->set_epoch(ping->epoch);
     to->mutable_ping()->set_reported(ping->reported);
+    to->mutable_ping()->set_address(ping->address);
     OpinionToProto(ping->opinion, to->mutable_ping()->mutable_opinion());
     if (ping->introduction.has_value())
       ToProto(*ping->introduction, to->mutable_ping()->mutable_introduction());
@@ -258,6 +259,7 @@ absl::StatusOr<Question> FromProto(const v1::Question& from) {
   switch (from.body_case()) {
     case v1::Question::kPing: {
       Ping ping{from.ping().epoch(), OpinionFromProto(from.ping().opinion())};
+      ping.address = replication::ReadWord(from.ping().address());
       if (from.ping().has_introduction())
         ping.introduction = replication::FromProto(from.ping().introduction());
       ping.awaited = replication::FromProto(from.ping().awaited());

@@ -64,7 +64,7 @@ Outcome Simulation::Run() {
   } else {
     PlanFaults();
     if (world_.profile.wipes) PlanReplacements();
-    if (world_.profile.changes) PlanChanges();
+    if (world_.profile.changes && !world_.profile.autopilot) PlanChanges();
     if (world_.profile.readers > 0) PlanReaders();
     RunFor(kSafety + world_.random.Between({}, absl::Seconds(4)));
   }
@@ -298,12 +298,20 @@ void Simulation::Stop(Process& process, bool power) {
   } else {
     process.Kill("kill");
   }
+  if (profile.moves && !process.reader()) Move(process);
   if (profile.memory_only ||
       (profile.wipes && world_.random.Uniform(3) == 0 && MayWipe(process))) {
     process.Wipe();
     if (WipedMembers() > (profile.members - 1) / 2)
       world_.majority_wiped = true;
   }
+}
+
+void Simulation::Move(const Process& process) {
+  world_.Fault("move", process.name());
+  world_.network.Move(process.machine());
+  if (const Process& other = Any(); !other.alive() && !other.reader())
+    world_.network.SwapAddresses(process.machine(), other.machine());
 }
 
 int Simulation::WipedMembers() const {

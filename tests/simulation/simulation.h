@@ -74,6 +74,7 @@ class Simulation {
   void Partition();
   void CutOff(int machine, bool one_way);
   void Stop(Process& process, bool power);
+  void Move(const Process& process);
   int WipedMembers() const;
   bool MayWipe(const Process& process) const;
   void CutPowerOfMany();

@@ -101,6 +101,18 @@ TEST(Simulation, CollectionsStayWholeAndNoJobVanishes) {
   EXPECT_GT(rewinds, 0u);
 }
 
+TEST(Simulation, TheAutopilotFindsRemovesAndRestoresMembers) {
+  uint64_t moves = 0;
+  uint64_t removals = 0;
+  RunSeeds(kSlow ? 6 : 15, {"moves", "partitions"},
+           [&](const Outcome& outcome) {
+             moves += Count(outcome, "move");
+             removals += Count(outcome, "removal");
+           });
+  EXPECT_GT(moves, 0u);
+  EXPECT_GT(removals, 0u);
+}
+
 TEST(Simulation, MembersMayHaveNoDisk) {
   uint64_t wipes = 0;
   RunSeeds(kSlow ? 20 : 100, {"memory_only"},

@@ -59,6 +59,10 @@ replication::Options MakeReplicationOptions(const Options& options) {
   to.all_synced = options.fsync == Fsync::kAlways && !options.data_dir.empty();
   to.memory_only = options.data_dir.empty();
   to.listed = ToConfiguration(options).members;
+  if (const auto& autopilot = options.autopilot) {
+    to.autopilot = {autopilot->stabilization_time, autopilot->remove_after,
+                    autopilot->min_members};
+  }
   to.min_replicas_to_write = options.min_replicas_to_write;
   to.min_replicas_max_lag = options.min_replicas_max_lag;
   const absl::Duration down_after = options.sentinel.down_after;
@@ -107,6 +111,7 @@ sentinel::Options MakeSentinelOptions(const Options& options,
   to.address = AddressOf(options, options.node_id);
   to.members = ToConfiguration(options).members;
   to.join = options.join;
+  to.members_move = options.autopilot.has_value();
   to.quorum = options.sentinel.quorum.value_or(0);
   to.down_after = options.sentinel.down_after;
   to.failover_timeout = options.sentinel.failover_timeout;

@@ -48,6 +48,7 @@ void ForEachFixed(const Options& o, Visit visit) {
   visit("members", o.members);
   visit("join", o.join);
   visit("moved_from", o.moved_from);
+  visit("autopilot", o.autopilot.has_value());
   visit("replicate_from", o.replicate_from);
   visit("data_dir", o.data_dir);
   visit("fast_fail", o.sentinel.fast_fail);

@@ -167,11 +167,23 @@ absl::Status CheckJoin(const Options& options) {
   return absl::OkStatus();
 }
 
+absl::Status CheckAutopilot(const AutopilotOptions& autopilot) {
+  absl::Status status = CheckDuration("autopilot.stabilization_time",
+                                      autopilot.stabilization_time,
+                                      absl::ZeroDuration(), absl::Hours(1));
+  status.Update(CheckDuration("autopilot.remove_after", autopilot.remove_after,
+                              absl::Milliseconds(100), absl::Hours(30 * 24)));
+  status.Update(CheckRange("autopilot.min_members", autopilot.min_members, 2,
+                           static_cast<int>(kMembersMax)));
+  return status;
+}
+
 absl::Status CheckPrivate(const Options& options) {
   constexpr std::string_view kAllowed =
       "empty, unless group, node_id and members are set";
   if (!options.listen.empty()) return Wrong("listen", options.listen, kAllowed);
   if (!options.join.empty()) return Wrong("join[]", options.join[0], kAllowed);
+  if (options.autopilot) return Wrong("autopilot", "set", kAllowed);
   if (!options.replicate_from.empty())
     return Wrong("replicate_from", options.replicate_from, kAllowed);
   return absl::OkStatus();
@@ -191,12 +203,15 @@ absl::Status CheckGroup(const Options& options) {
     if (auto s = CheckAddress("moved_from", options.moved_from); !s.ok())
       return s;
   }
+  if (options.autopilot) {
+    if (auto s = CheckAutopilot(*options.autopilot); !s.ok()) return s;
+  }
   return CheckReplicateFrom(options);
 }
 
 // The most members that the group has without a further change of members.
 int MembersMax(const Options& options, int present) {
-  if (!options.join.empty()) return kMembersMax;
+  if (!options.join.empty() || options.autopilot) return kMembersMax;
   return std::max(static_cast<int>(options.members.size()), present);
 }
 

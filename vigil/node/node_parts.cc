@@ -311,6 +311,7 @@ absl::Status NodeParts::OpenReplicator() {
        .name = options.node_id,
        .address = AddressOf(options, options.node_id),
        .moved_from = options.moved_from,
+       .may_move = options.autopilot.has_value(),
        .data_dir = options.data_dir,
        .members = ToConfiguration(options),
        .boot = options.fsync == Fsync::kAlways ? "-" : BootIdentity()});

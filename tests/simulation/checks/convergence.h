@@ -3,6 +3,7 @@
 #ifndef VIGIL_TESTS_SIMULATION_CHECKS_CONVERGENCE_H_
 #define VIGIL_TESTS_SIMULATION_CHECKS_CONVERGENCE_H_
 
+#include <algorithm>
 #include <memory>
 #include <vector>
 
@@ -41,7 +42,9 @@ class Convergence {
       if (!process->IsRecordedBy(*master)) return false;
       const Branch have = process->member().branch();
       const auto& core = process->member().core();
-      if (!members.Names(core.state().id)) return false;
+      const replication::Member as_it_is{
+          process->name(), core.options().address, core.state().id};
+      if (std::ranges::count(members.everybody(), as_it_is) == 0) return false;
       if (have.last != want.last || !(have.history == want.history) ||
           !core.state().formed ||
           (process.get() != master && !core.replica().linked())) {

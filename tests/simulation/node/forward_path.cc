@@ -18,8 +18,9 @@ ForwardPath::ForwardPath(const Surroundings& surroundings)
 std::optional<ForwardRoute> ForwardPath::Route() const {
   const replication::ReplicationCore& core = with_.member.core();
   if (core.is_master() && !core.is_settled_master()) return std::nullopt;
-  const std::string& address =
-      core.is_master() ? with_.host.name() : core.replica().master().address;
+  const std::string& address = core.is_master()
+                                   ? core.options().address
+                                   : core.replica().master().address;
   if (address.empty()) return std::nullopt;
   return ForwardRoute{.epoch = with_.member.view().epoch, .address = address};
 }

@@ -115,9 +115,14 @@ void MemberProbe::Before(const replication::OpenGate&) {
 }
 
 void MemberProbe::Before(const replication::AppendConfiguration& action) {
-  world_.checks.held.OnMembers(
-      core_.master_epoch(), engine_.last_index() + 1,
-      *replication::DecodeConfiguration(action.record));
+  const auto next = *replication::DecodeConfiguration(action.record);
+  world_.checks.held.OnMembers(core_.master_epoch(), engine_.last_index() + 1,
+                               next);
+  const auto& autopilot = core_.options().autopilot;
+  if (!autopilot || next.members.size() >= next.before.size()) return;
+  world_.Fault("removal", host_.name());
+  if (next.size() < autopilot->min_members)
+    world_.checks.Fail("5: the autopilot leaves too few members");
 }
 
 void MemberProbe::Before(const replication::Dial&) { CheckPersisted(); }

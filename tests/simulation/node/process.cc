@@ -17,8 +17,6 @@ namespace {
 constexpr char kMemberMeta[] = "member";
 constexpr absl::Duration kApplicationThinks = absl::Milliseconds(5);
 
-int MachineAt(const std::string& address) { return address[0] - 'a'; }
-
 NodeClock ClockOf(World& world) {
   const auto offset = static_cast<int64_t>(world.random.Uniform(100'000));
   int64_t fast_ppm = 0;
@@ -92,9 +90,13 @@ void Process::Start() {
   opening_ = true;
   replication::MemberState state = OpenState();
   world_.checks.OnStarted(machine_, state);
+  const auto machine_at = [&network =
+                               world_.network](const std::string& address) {
+    return network.MachineAt(address);
+  };
   parts_->member = std::make_unique<Member>(
       Member::Surroundings{world_, *this, *parts_->engine, *parts_->disk,
-                           clock_, MachineAt},
+                           clock_, machine_at},
       MemberOptions(), std::move(state), DroppedFilesOptions());
   parts_->writes = std::make_unique<WritePath>(
       *this, *parts_->engine, *parts_->member, *parts_->disk, clock_, profile);
@@ -104,14 +106,14 @@ void Process::Start() {
       ServePath::Surroundings{world_, *this, *parts_->engine, *parts_->member,
                               *parts_->writes, clock_});
   parts_->forwards = std::make_unique<ForwardPath>(ForwardPath::Surroundings{
-      world_, *this, forward_calls_, *parts_->member, clock_, MachineAt});
+      world_, *this, forward_calls_, *parts_->member, clock_, machine_at});
   parts_->transactions = std::make_unique<TransactionPath>(
       TransactionPath::Surroundings{*parts_->engine, *parts_->writes,
                                     *parts_->reads, *parts_->forwards, clock_});
   parts_->waits = std::make_unique<WaitPath>(*this, *parts_->engine, clock_);
   parts_->monitor = std::make_unique<VirtualMonitor>(
       VirtualMonitor::Surroundings{world_, *this, calls_, *parts_->engine,
-                                   *parts_->member, clock_, MachineAt},
+                                   *parts_->member, clock_, machine_at},
       MonitorOptions());
   opening_ = false;
   const Branch branch = member().branch();
@@ -142,7 +144,11 @@ replication::MemberState Process::OpenState() {
     replication::SaveMemberState(engine, first).IgnoreError();
   }
   auto state = replication::OpenMemberState(
-      engine, {.group = "g", .name = name_, .members = members, .boot = boot});
+      engine, {.group = "g",
+               .name = name_,
+               .may_move = world_.profile.autopilot,
+               .members = members,
+               .boot = boot});
   if (!state.ok()) {
     world_.checks.Fail(absl::StrCat(name_, ": ", state.status().ToString()));
     return {};
@@ -245,12 +251,14 @@ bool Process::disk_failed() const {
 replication::Options Process::MemberOptions() const {
   const FaultProfile& profile = world_.profile;
   replication::Options to;
-  to.address = name_;
+  to.address = world_.network.AddressOf(machine_);
   if (reader())
     to.replicate_from = std::string(1, static_cast<char>(name_[0] - 1));
   if (profile.priority_zero && machine_ == 1) to.priority = 0;
   to.all_synced = profile.fsync == engine::FsyncPolicy::kAlways;
   to.memory_only = profile.memory_only;
+  if (profile.autopilot && !reader())
+    to.autopilot = {profile.down_after / 2, 2 * profile.down_after};
   if (!joins()) to.listed = members_.members;
   to.isolation_timeout = profile.down_after / 2;
   to.heartbeat = std::clamp(to.isolation_timeout / 5, absl::Milliseconds(5),
@@ -268,13 +276,15 @@ sentinel::Options Process::MonitorOptions() {
   to.group = "g";
   to.name = name_;
   to.id = own.id;
-  to.address = name_;
+  to.address = world_.network.AddressOf(machine_);
   to.members = own.configuration.members;
   if (joins()) {
     for (const auto& member : members_.members)
       to.join.push_back(member.address);
   }
-  to.quorum = joins() ? 0 : own.configuration.size() / 2 + 1;
+  to.members_move = world_.profile.autopilot;
+  if (to.members_move) to.join = {kAllPeers};
+  to.quorum = joins() || to.members_move ? 0 : own.configuration.size() / 2 + 1;
   to.down_after = world_.profile.down_after;
   to.failover_timeout = absl::Seconds(1);
   to.clock_origin = {clock_.Wall().ms - clock_.Mono().ns / 1'000'000};

@@ -111,6 +111,13 @@ void VirtualMonitor::Execute(sentinel::Ask& action) {
         }
         Put(sentinel::AskFailed{to, topic, round, result.failure, "no answer"});
       };
+  if (action.all_listed && action.address == kAllPeers) {
+    for (int machine = 0; machine < world_.profile.members; ++machine) {
+      if (machine == host_.machine()) continue;
+      calls_.Ask(host_.machine(), machine, action.question, action.timeout,
+                 host_.Guarded<sentinel::AskResult>(done));
+    }
+  }
   calls_.Ask(host_.machine(), machine_at_(action.address), action.question,
              action.timeout, host_.Guarded<sentinel::AskResult>(done));
 }

@@ -21,6 +21,9 @@
 
 namespace vigil::simulation {
 
+// The host name for which DNS lists all members.
+inline constexpr char kAllPeers[] = "peers";
+
 class VirtualMonitor final : public Callee {
  public:
   struct Surroundings {

@@ -160,6 +160,14 @@ bool FaultProfile::Force(std::string_view kind) {
     changes = true;
     members |= 1;
     wipes = false;
+  } else if (kind == "autopilot") {
+    autopilot = true;
+    members = std::max(members, 4);
+    Force("changes");
+  } else if (kind == "moves") {
+    moves = true;
+    Force("kills");
+    Force("autopilot");
   } else if (kind == "one_founder") {
     one_founder = true;
     Force("changes");
@@ -241,6 +249,9 @@ FaultProfile FaultProfile::Draw(Random& random,
   profile.handovers = kinds.empty() && rare.Uniform(4) == 0;
   profile.priority_zero = kinds.empty() && rare.Uniform(8) == 0;
   profile.collections = kinds.empty() && rare.Uniform(4) == 0;
+  if (kinds.empty() && !profile.wipes && !profile.majority_is_lost &&
+      rare.Uniform(8) == 0)
+    profile.Force(rare.Uniform(2) == 0 ? "autopilot" : "moves");
   for (const std::string& kind : kinds) {
     if (!profile.Force(kind)) std::abort();  // bugs.txt has a wrong word
   }

@@ -56,6 +56,9 @@ struct FaultProfile {
   // Such a newcomer is opened with `join`, not with the list of members.
   bool rejoins = false;
   bool unclean_elections = false;
+  bool autopilot = false;
+  // A machine gets a new address when its process is stopped, or that of a dead one.
+  bool moves = false;
   int min_replicas_to_write = 0;
   bool refuse_writes_when_isolated = false;
   bool write_bounds = false;  // low max_unreplicated_ bounds

@@ -3,11 +3,13 @@
 #ifndef VIGIL_TESTS_SIMULATION_WORLD_NETWORK_H_
 #define VIGIL_TESTS_SIMULATION_WORLD_NETWORK_H_
 
+#include <algorithm>
 #include <cstdint>
 #include <map>
 #include <set>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "absl/time/time.h"
 #include "engine/base/random.h"
@@ -32,6 +34,21 @@ class Network {
   }
   void Calm() { calm_ = true; }
 
+  // A machine's address is its name, until it moves.
+  const std::string& AddressOf(int machine) const {
+    return addresses_[static_cast<size_t>(machine)];
+  }
+  int MachineAt(const std::string& address) const {
+    return static_cast<int>(std::ranges::find(addresses_, address) -
+                            addresses_.begin());
+  }
+  void Move(int machine) {
+    addresses_[static_cast<size_t>(machine)] = "ip" + std::to_string(++moves_);
+  }
+  void SwapAddresses(int a, int b) {
+    addresses_[static_cast<size_t>(a)].swap(addresses_[static_cast<size_t>(b)]);
+  }
+
   absl::Duration Delay() {
     const absl::Duration most =
         calm_ ? absl::Milliseconds(1) : profile_.delay_max;
@@ -53,6 +70,9 @@ class Network {
   Random& random_;
   std::map<std::string, uint64_t>& faults_;
   bool calm_ = false;
+  std::vector<std::string> addresses_ = {"a", "b", "c", "d", "e",
+                                         "f", "g", "h", "i"};
+  int moves_ = 0;
   std::set<std::pair<int, int>> cuts_;
 };
 

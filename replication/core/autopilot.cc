@@ -1,0 +1,113 @@
+#include "replication/core/autopilot.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace vigil::replication {
+
+std::vector<Change> Autopilot::Propose(const Configuration& members,
+                                       MonoTime now) {
+  std::vector<Change> changes;
+  const auto propose = [&](const ChangeRequest& request, const Member& node) {
+    if (auto change = Decide(request, members, {node}); change.ok())
+      changes.push_back(*std::move(change));
+  };
+  for (const auto& [link, node] : links_) {
+    if (const auto request = Reinstatement(members, node))
+      propose(*request, node);
+  }
+  if (!options_.autopilot) return changes;
+
+  if (auto change = NewAddresses(members))
+    changes.push_back(*std::move(change));
+  std::erase_if(probations_,
+                [&](const auto& each) { return !links_.contains(each.first); });
+  for (const auto& [link, node] : links_) {
+    // A read replica has no vote on purpose, also after it has lost its data.
+    if (!node.opened.autopilot || members.Names(node.id) ||
+        std::ranges::count(members.readers, node.name, &Member::name) > 0)
+      continue;
+    const ChangeRequest request = Promotion(members, node, now);
+    if (KeepsUp(link, now)) propose(request, node);
+  }
+  if (members.size() <= options_.autopilot->min_members) return changes;
+  for (const Member& member : members.members) {
+    if (DownFor(member, now) >= options_.autopilot->remove_after)
+      propose({.kind = ChangeRequest::Kind::kRemove, .name = member.name},
+              member);
+  }
+  return changes;
+}
+
+// Name and address identify a wiped member: two processes cannot share an address.
+std::optional<ChangeRequest> Autopilot::Reinstatement(
+    const Configuration& members, const Follower& node) const {
+  const auto is_old_identity = [&](const Member& member) {
+    return member.name == node.name && member.address == node.address &&
+           !IsConnected(member);
+  };
+  if (std::ranges::any_of(members.members, is_old_identity))
+    return ChangeRequest{ChangeRequest::Kind::kReplace, node.name, node.name};
+  if (std::ranges::any_of(members.readers, is_old_identity))
+    return ChangeRequest{ChangeRequest::Kind::kAddReader, node.name, node.name};
+  return std::nullopt;
+}
+
+// All in one record, because members may have swapped their addresses.
+std::optional<Change> Autopilot::NewAddresses(
+    const Configuration& members) const {
+  Configuration next = members;
+  for (std::vector<Member>* list : {&next.members, &next.readers}) {
+    for (Member& member : *list) {
+      if (member.id == self_) member.address = options_.address;
+      for (const auto& [link, node] : links_) {
+        if (node.id == member.id && node.opened.autopilot)
+          member.address = node.address;
+      }
+    }
+  }
+  if (next == members) return std::nullopt;
+  ++next.version;
+  return Change{.target = std::move(next), .newcomer = {}};
+}
+
+// Names are unique, so a namesake is the only member that `node` can replace.
+ChangeRequest Autopilot::Promotion(const Configuration& members,
+                                   const Follower& node, MonoTime now) const {
+  const auto down_for = [&](const Member& member) {
+    return DownFor(member, now);
+  };
+  const Member* replaced = members.Find(node.name);
+  if (replaced == nullptr)
+    replaced = &*std::ranges::max_element(members.members, {}, down_for);
+  if (down_for(*replaced) > options_.link_timeout)
+    return {ChangeRequest::Kind::kReplace, replaced->name, node.name};
+  return {.kind = ChangeRequest::Kind::kAddMember, .name = node.name};
+}
+
+bool Autopilot::KeepsUp(LinkId link, MonoTime now) {
+  const ReplicaProgress& progress = master_.replicas().at(links_.at(link).id);
+  const Probation fresh{now, master_.commit()};
+  Probation& probation = probations_.try_emplace(link, fresh).first->second;
+  if (progress.formed) {
+    if (now - probation.since < options_.autopilot->stabilization_time)
+      return false;
+    if (progress.held >= probation.commit) return true;
+  }
+  probation = fresh;
+  return false;
+}
+
+bool Autopilot::IsConnected(const Member& member) const {
+  const auto replica = master_.replicas().find(member.id);
+  return member.id == self_ ||
+         (replica != master_.replicas().end() && replica->second.linked);
+}
+
+// REQUIRES: it votes.
+absl::Duration Autopilot::DownFor(const Member& member, MonoTime now) const {
+  return IsConnected(member) ? absl::ZeroDuration()
+                             : now - master_.replicas().at(member.id).heard;
+}
+
+}  // namespace vigil::replication

@@ -1,0 +1,82 @@
+#include "sentinel/discovery.h"
+
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "sentinel/protocol/event_names.h"
+
+namespace vigil::sentinel {
+
+// Also if every member that this newcomer knows is gone.
+bool Discovery::KnowsNobody() const {
+  return topology_.seeking() ||
+         (topology_.joins() && topology_.ReachableViews().size() <= 1);
+}
+
+std::set<std::string> Discovery::Seeds() const {
+  const bool searches =
+      options_.members_move && topology_.StandingMaster() == nullptr;
+  if (!searches && !KnowsNobody()) return {};
+  std::set<std::string> seeds(options_.join.begin(), options_.join.end());
+  for (const replication::Member& member : options_.members) {
+    if (searches) seeds.insert(member.address);
+  }
+  return seeds;
+}
+
+Instance* Discovery::FindMissing(const std::string& name, NodeId id) const {
+  Instance* const instance = topology_.Find(name);
+  if (!options_.members_move || instance == nullptr || instance->own)
+    return nullptr;
+  // Before the members are recorded, a name is all that there is.
+  if (topology_.configuration().version == 0)
+    return instance->sdown ? instance : nullptr;
+  if (!topology_.IsRecorded(id)) return nullptr;
+  const bool is_another =
+      instance->view && !topology_.IsRecorded(instance->view->id);
+  return instance->sdown || is_another ? instance : nullptr;
+}
+
+void Discovery::SendProbes(const Ping& ping, MonoTime now) {
+  if (now < due_) return;
+  const auto probe = [&](const std::string& address, bool all_listed) {
+    if (address == topology_.own().address) return;
+    due_ = now + options_.ping_period();
+    outbox_.AskAt(kProbe + address, address, 0, ping, options_.ping_timeout(),
+                  all_listed);
+  };
+  for (const std::string& seed : Seeds()) probe(seed, options_.members_move);
+  if (!options_.members_move) return;
+  for (const auto& [name, address] : std::exchange(claimed_, {}))
+    probe(address, false);
+  // A member may have moved on from where it was found, and the master has recorded that.
+  for (const replication::Member& member :
+       topology_.configuration().everybody()) {
+    const Instance* const missing = FindMissing(member.name, member.id);
+    if (missing != nullptr && missing->address != member.address)
+      probe(member.address, false);
+  }
+}
+
+void Discovery::OnPing(const Question& question) {
+  const std::string& address = std::get<Ping>(question.body).address;
+  const Instance* const missing = FindMissing(question.from, question.id);
+  if (missing != nullptr && !address.empty() && address != missing->address)
+    claimed_[question.from] = address;
+}
+
+void Discovery::OnAnswer(const replication::MemberView& view, MonoTime now) {
+  failure_.clear();
+  // A node that has been away for long may know none of the present members.
+  const bool is_news = options_.members_move &&
+                       !topology_.IsRecorded(view.id) &&
+                       view.configuration.Find(view.id) != nullptr;
+  if (KnowsNobody() || is_news) topology_.Adopt(view);
+  Instance* const missing = FindMissing(view.name, view.id);
+  if (missing == nullptr || missing->address == view.address) return;
+  missing->address = view.address;
+  missing->ping.due = now;
+  outbox_.Announce(event_names::kAddressSwitch, topology_.Describe(*missing));
+}
+
+}  // namespace vigil::sentinel
