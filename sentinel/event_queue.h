@@ -9,11 +9,14 @@
 #define VIGIL_SENTINEL_EVENT_QUEUE_H_
 
 #include <deque>
+#include <memory>
 #include <optional>
+#include <string>
 #include <utility>
 
 #include "engine/base/mutex.h"
 #include "sentinel/protocol/step.h"
+#include "sentinel/protocol/transport.h"
 
 namespace vigil::sentinel {
 
@@ -64,6 +67,24 @@ class EventQueue {
   bool nudged_ ABSL_GUARDED_BY(mu_) = false;
   bool closed_ ABSL_GUARDED_BY(mu_) = false;
 };
+
+// Asks a peer, and puts the outcome into `queue`.
+inline void Send(const Ask& ask, Transport& transport,
+                 const std::shared_ptr<EventQueue>& queue) {
+  transport.Ask(
+      ask.address, ask.question, ask.timeout,
+      [queue, to = ask.to, round = ask.round,
+       topic = TopicOf(ask.question.body)](AskResult result) {
+        if (result.answer.ok() && TopicOf(*result.answer) == topic) {
+          queue->Put(Answered{to, round, *std::move(result.answer)});
+          return;
+        }
+        std::string why = result.answer.ok()
+                              ? "it answered another question"
+                              : std::string(result.answer.status().message());
+        queue->Put(AskFailed{to, topic, round, result.failure, std::move(why)});
+      });
+}
 
 }  // namespace vigil::sentinel
 

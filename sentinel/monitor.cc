@@ -155,26 +155,12 @@ void Monitor::Execute(Ask& action) {
                  });
     return;
   }
-  if (action.all_listed) {
-    for (const std::string& address : ports_.transport.List(action.address)) {
-      Ask one{action.to, address, action.round, action.question,
-              action.timeout};
-      if (address != options_.address) Execute(one);
-    }
+  Send(action, ports_.transport, queue_);
+  if (!action.all_listed) return;
+  for (const std::string& address : ports_.transport.List(action.address)) {
+    action.address = address;
+    if (address != options_.address) Send(action, ports_.transport, queue_);
   }
-  ports_.transport.Ask(
-      action.address, action.question, action.timeout,
-      [queue = queue_, to = action.to, round = action.round,
-       topic = TopicOf(action.question.body)](AskResult result) {
-        if (result.answer.ok() && TopicOf(*result.answer) == topic) {
-          queue->Put(Answered{to, round, *std::move(result.answer)});
-          return;
-        }
-        std::string why = result.answer.ok()
-                              ? "it answered another question"
-                              : std::string(result.answer.status().message());
-        queue->Put(AskFailed{to, topic, round, result.failure, std::move(why)});
-      });
 }
 
 void Monitor::Execute(Reply& action) {

@@ -99,6 +99,7 @@ void Sentinel::Handle(const QuestionAsked& asked, MonoTime now) {
     case Topic::kPing:
       gossip_.OnPing(asked.question, now);
       HearHandoverRequest(asked.question, now);
+      HearWitness(asked.question, now);
       return outbox_.Add(
           Reply{asked.token,
                 Answer(Pong{
@@ -113,6 +114,14 @@ void Sentinel::Handle(const QuestionAsked& asked, MonoTime now) {
     case Topic::kReplicaOf:
       return outbox_.Add(PassToMember{asked.token, asked.question});
   }
+}
+
+void Sentinel::HearWitness(const Question& ping, MonoTime now) {
+  const Ping& body = std::get<Ping>(ping.body);
+  if (!body.testimony.has_value()) return;
+  quorum_loss_.testimonies().Hear(ping.id, *body.testimony, now);
+  // Of two members that took over in turn, the later one must have the higher epoch.
+  election_.Saw(body.epoch);
 }
 
 // Anybody may ping, but only the nodes of the group may move its master.

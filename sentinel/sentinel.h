@@ -79,6 +79,7 @@ class Sentinel {
   void Handle(const FailoverAsked& asked, MonoTime now) {
     calls_.Add(asked, now);
   }
+  void HearWitness(const Question& ping, MonoTime now);
   void HearHandoverRequest(const Question& ping, MonoTime now);
 
   void Evaluate(MonoTime now);

@@ -37,6 +37,7 @@
 #include "vigil/stream.h"          // IWYU pragma: export
 #include "vigil/transaction.h"     // IWYU pragma: export
 #include "vigil/values.h"          // IWYU pragma: export
+#include "vigil/witness.h"
 #include "vigil/write_commands.h"  // IWYU pragma: export
 
 #endif  // VIGIL_VIGIL_H_

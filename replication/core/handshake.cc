@@ -1,5 +1,6 @@
 #include "replication/core/handshake.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -44,6 +45,17 @@ std::string RefusalOf(const Hello& hello, const HandshakeFacts& facts) {
     return absl::StrCat("the group knows '", hello.name, "' at ",
                         recorded->address, ", not at ", hello.address,
                         ": open it there, or call MoveMember");
+  }
+  const auto is_sender = [&](const Member& node) {
+    return node.id == hello.id ||
+           (node.name == hello.name && node.address == hello.address);
+  };
+  if (facts.refuses_newcomers &&
+      std::ranges::none_of(mine.configurations.newest().everybody(),
+                           is_sender)) {
+    return absl::StrCat("'", mine.name,
+                        "' takes no new nodes until the other member is back. "
+                        "If that is gone for good, call Recover");
   }
   if (HoldsOtherData(hello, mine)) {
     return absl::StrCat("'", hello.name, "' holds data of another lineage (",

@@ -47,6 +47,9 @@ struct HandshakeFacts {
   uint64_t acknowledged = 0;
   SharedOptions options;
   bool may_move = false;  // see MasterRole::MayHaveMoved
+  // No other member knows of its epoch. If this node were wiped, a newcomer would keep that
+  // epoch, and with it the greatest position, whatever the group commits later.
+  bool refuses_newcomers = false;
 };
 
 // Whether the replica's epochs mean anything to this node. Otherwise a

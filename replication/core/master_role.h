@@ -56,12 +56,15 @@ class MasterRole {
   void OnDrain(const DrainRequest& request, Actions& actions);
   // See PromoteRequest::interim.
   void BeginInterim() { interim_ = true; }
+  // See PromoteRequest::witnessed.
+  void SetWitnessed() { witnessed_ = true; }
 
   const MasterCore& core() const { return core_; }
   ReadIndex& read_index() { return core_.reads(); }
   MembershipChange& membership() { return membership_; }
   Drain& drain() { return drain_; }
   bool interim() const { return interim_; }
+  bool witnessed() const { return witnessed_; }
   // The replica on each stream, member or not.
   const std::map<LinkId, Follower>& links() const { return links_; }
   bool isolated() const { return isolated_; }
@@ -75,6 +78,7 @@ class MasterRole {
   MembershipChange membership_;
   Drain drain_{core_};
   bool interim_ = false;
+  bool witnessed_ = false;
   bool isolated_ = false;
   int good_replicas_ = 0;
   bool lacks_replicas_ = false;

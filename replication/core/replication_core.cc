@@ -103,7 +103,8 @@ MemberView ReplicationCore::ViewAt(uint64_t last) const {
           !state_.formed && ChangesMembersAfter(state_.configurations, last),
       .possible_loss = master_ ? possible_loss_ : "",
       .listed = options_.listed,
-      .takeover = state_.history.last_takeover()};
+      .takeover = state_.history.last_takeover(),
+      .witnessed = master_ && master_->witnessed()};
 }
 
 // The newest configuration of a master is in its log, or will be before the
@@ -315,6 +316,7 @@ void ReplicationCore::BecomeMaster(const PromoteRequest& request,
   master_ = std::make_unique<MasterRole>(options_, state_, log_, now);
   actions_.push_back(Persist{state_});
   if (request.interim) master_->BeginInterim();
+  if (request.witnessed) master_->SetWitnessed();
   // Resets the ReadIndex round of an older epoch.
   actions_.push_back(AskRound{});
   actions_.push_back(
@@ -412,16 +414,18 @@ void ReplicationCore::OnHello(const MessageReceived& event, const Hello& hello,
                                            hello.epoch.number));
   }
   auto answer = DecideHandshake(
-      hello, {.state = state_,
-              .is_master = is_master(),
-              .relays = replica_.linked(),
-              .epoch = epoch(),
-              .last_index = log_.last,
-              .log_holds_from = event.log_holds_from,
-              .log_follows_staged = event.log_follows_staged,
-              .acknowledged = master_ ? master_->core().HeldBy(hello.id) : 0,
-              .options = options_.shared_options,
-              .may_move = master_ && master_->MayHaveMoved(hello)});
+      hello,
+      {.state = state_,
+       .is_master = is_master(),
+       .relays = replica_.linked(),
+       .epoch = epoch(),
+       .last_index = log_.last,
+       .log_holds_from = event.log_holds_from,
+       .log_follows_staged = event.log_follows_staged,
+       .acknowledged = master_ ? master_->core().HeldBy(hello.id) : 0,
+       .options = options_.shared_options,
+       .may_move = master_ && master_->MayHaveMoved(hello),
+       .refuses_newcomers = master_ && master_->witnessed() && commit() == 0});
   if (const Refused* refused = std::get_if<Refused>(&answer)) {
     actions_.push_back(
         Report{.warning = true,

@@ -65,8 +65,11 @@ class ReplicationCore {
   // The epoch that it is master of; {} on a replica.
   Epoch master_epoch() const { return master_ ? epoch() : Epoch{}; }
   // As master: has the epoch record been committed? Only then are records of
-  // older epochs safe, and only then is the role reported to the application.
-  bool is_settled_master() const { return master_ && commit() > 0; }
+  // older epochs safe, and only then is the role reported to the application. A master that
+  // witnesses have made cannot wait for that.
+  bool is_settled_master() const {
+    return master_ && (commit() > 0 || master_->witnessed());
+  }
   bool is_isolated() const { return master_ && master_->isolated(); }
   bool is_interim() const { return master_ && master_->interim(); }
   // As master: records that the previous master had announced, and that no

@@ -62,6 +62,8 @@ struct MemberView {
   std::string possible_loss = {};
   std::vector<Member> listed = {};  // see Options::listed
   Epoch takeover = {};              // History::last_takeover
+  bool witnessed =
+      false;  // a master: see PromoteRequest. Only its own sentinel learns it
 };
 
 // What a node with MemberView::old_copy says of itself.
@@ -105,6 +107,9 @@ struct PromoteRequest {
   // An unclean election whose participants cannot know whether they still are the
   // members. The real ones may go on elsewhere (protocol.md, "A takeover").
   bool takeover = false;
+  // Witnesses have replaced the vote of the other member, which is down. So the master does
+  // not wait for a commit before it takes writes. Never sent: its own sentinel leads.
+  bool witnessed = false;
 };
 
 struct PromoteReply {

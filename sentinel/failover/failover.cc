@@ -250,7 +250,8 @@ void Failover::Promote(MonoTime now) {
           .next_configuration =
               unclean_ ? unclean_->Next(epoch_) : std::nullopt,
           .possible_loss = loss,
-          .takeover = unclean_ && unclean_->takeover},
+          .takeover = unclean_ && unclean_->takeover,
+          .witnessed = unclean_ && unclean_->consent == Consent::kWitnesses},
       options_.failover_timeout);
   Enter(State::kWaitPromotion, event_names::kWaitPromotion, now);
 }

@@ -29,7 +29,22 @@ bool QuorumLoss::IsLost() const {
          !PlanFence(members, topology_.ReachableViews()).rule.has_value();
 }
 
+// This sentinel and the witnesses see all other members down, and no master takes writes.
+bool QuorumLoss::WitnessesConsent() const {
+  const Instance* const master = topology_.StandingMaster();
+  if (master != nullptr &&
+      (master->view->commit > 0 || master->view->witnessed))
+    return false;
+  return std::ranges::all_of(
+      topology_.instances(), [&](const Instance& member) {
+        if (member.own || !topology_.IsNamed(member)) return true;
+        return (member.sdown || (member.view && !member.view->healthy)) &&
+               testimonies_.AgreeThatIsDown(member.address);
+      });
+}
+
 void QuorumLoss::Update(MonoTime now) {
+  testimonies_.Expire(now);
   ChoosePlan(now);
   copying_.clear();
   if (const Instance* master = plan_ ? topology_.StandingMaster() : nullptr)
@@ -54,6 +69,9 @@ void QuorumLoss::ChoosePlan(MonoTime now) {
     if (plan_ && plan_->participants.members == survivors_) return;
     plan_.reset();
   }
+  if (WitnessesConsent())
+    plan_ = PlanUnclean(members, views, Consent::kWitnesses);
+  if (plan_) return;
   if (options_.unclean_election_after == absl::InfiniteDuration()) return;
   plan_ = PlanUnclean(members, views, Consent::kOption);
   if (!plan_) return;

@@ -1,6 +1,6 @@
 // QuorumLoss: notices that the recorded members in reach can neither commit under a
 // master nor elect one, and decides when an unclean plan (unclean_plan.h) is due: at
-// once if it needs no consent, after Options::unclean_election_after, or when the
+// once if it needs no consent or has the witnesses', after Options::unclean_election_after, or when the
 // operator asks.
 //
 // A plan fences the master, and the next one takes no write before it can commit. So
@@ -17,6 +17,7 @@
 
 #include "absl/status/statusor.h"
 #include "engine/base/clock.h"
+#include "sentinel/detection/testimonies.h"
 #include "sentinel/detection/topology.h"
 #include "sentinel/failover/unclean_plan.h"
 #include "sentinel/protocol/options.h"
@@ -34,6 +35,8 @@ class QuorumLoss {
   void Update(MonoTime now);
   void OnRecoveryAsked(const RecoveryAsked& asked, MonoTime now);
 
+  Testimonies& testimonies() { return testimonies_; }
+
   // The plan that is due; nullptr: none. Valid until the next Update.
   const UncleanPlan* plan() const {
     return plan_ && copying_.empty() ? &*plan_ : nullptr;
@@ -49,11 +52,13 @@ class QuorumLoss {
 
  private:
   bool IsLost() const;
+  bool WitnessesConsent() const;
   void ChoosePlan(MonoTime now);
   std::string WaitsForWiped() const;
 
   const Options& options_;
   const Topology& topology_;
+  Testimonies testimonies_;
   bool lost_ = false;
   std::optional<UncleanPlan> plan_;
   std::vector<std::string> copying_;  // that plan_ waits for

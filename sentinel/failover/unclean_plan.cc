@@ -60,6 +60,15 @@ class Attendance {
       return view != nullptr && (view->id == member.id || Lists(*view));
     });
   }
+  // Not during a change: then a third node may be in an epoch that nobody has voted for.
+  bool IsIntactHalfOfAPair() const {
+    return recorded_.size() == 2 && !recorded_.joint() && !IsAll() &&
+           recorded_.IsFenceQuorum([this](const Member& member) {
+             const MemberView* view = Of(member);
+             return view != nullptr && view->id == member.id && view->formed &&
+                    view->configuration == recorded_;
+           });
+  }
   bool NoMajorityHasDirectories() const {
     return recorded_.IsFenceQuorum(
         Where([](const MemberView& view, bool wiped) {
@@ -111,6 +120,8 @@ bool IsEnough(const Attendance& attendance, Consent consent, bool has_data) {
       return attendance.IsAll() && !attendance.MajorityLostDirectories() &&
              (attendance.KnowsTheMembers() ||
               attendance.WipedOnesListTheMembers());
+    case Consent::kWitnesses:
+      return attendance.IsIntactHalfOfAPair();
     case Consent::kOption:
       // A new lineage would shut the absent members out for good.
       return attendance.IsAll() || (has_data && attendance.IsMajority() &&
@@ -206,7 +217,9 @@ std::string UncleanPlan::ToString() const {
   const auto name = [](std::string* out, const Member& member) {
     out->append(member.name);
   };
-  return absl::StrCat(consent == Consent::kNone     ? "all members answer: "
+  return absl::StrCat(consent == Consent::kNone ? "all members answer: "
+                      : consent == Consent::kWitnesses
+                          ? "the witnesses support "
                       : consent == Consent::kOption ? "unclean election among "
                                                     : "forced recovery from ",
                       absl::StrJoin(participants.members, " ", name));

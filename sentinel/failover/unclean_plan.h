@@ -11,6 +11,7 @@
 //              Or they vouch for the members themselves, by having been opened
 //              with that very list. But not if a majority has lost its
 //              directories: that may be a wrong mount, and the data may exist
+//   witnesses  one of two members, if it has lost nothing: it has every quorum write
 //   option     all N; or a majority, if no kQuorumDurable write can be lost while
 //              a majority has its directories (Kafka's unclean leader election)
 //   operator   anybody. The others are members no more (a forced recovery)
@@ -30,7 +31,7 @@
 
 namespace vigil::sentinel {
 
-enum class Consent { kNone, kOption, kOperator };
+enum class Consent { kNone, kWitnesses, kOption, kOperator };
 
 struct UncleanPlan {
   Consent consent = Consent::kNone;

@@ -13,6 +13,7 @@
 #include <variant>
 #include <vector>
 
+#include "absl/time/time.h"
 #include "replication/protocol/member_messages.h"
 #include "replication/protocol/shared_options.h"
 #include "replication/protocol/version.h"
@@ -37,6 +38,15 @@ struct HandoverRequest {
   std::string target;  // the name of the successor; empty: the best one
 };
 
+// What a witness tells a member.
+struct Testimony {
+  int quorum = 1;  // how many witnesses must agree
+  absl::Duration valid_for;
+  // The addresses of the nodes that it sees down. Empty for a member whose data are too
+  // old to take over.
+  std::vector<std::string> down = {};
+};
+
 struct Ping {
   uint64_t epoch = 0;  // highest epoch number that the caller has seen
   Opinion opinion;
@@ -51,6 +61,7 @@ struct Ping {
   // The members of the group that the caller was restored for, until it has formed.
   std::vector<replication::Member> founders = {};
   std::string address = {};  // the caller's, if it may have moved
+  std::optional<Testimony> testimony = {};  // if the caller is a witness
 };
 
 struct Pong {

@@ -128,6 +128,19 @@ std::optional<FailoverReport> ReportFromProto(const v1::Pong& pong) {
   return to;
 }
 
+void TestimonyToProto(const Testimony& from, v1::Testimony* to) {
+  to->set_quorum(from.quorum);
+  to->set_valid_ms(
+      static_cast<uint32_t>(absl::ToInt64Milliseconds(from.valid_for)));
+  for (const std::string& address : from.down) to->add_down(address);
+}
+
+Testimony TestimonyFromProto(const v1::Testimony& from) {
+  return {from.quorum(),
+          std::min(absl::Milliseconds(from.valid_ms()), absl::Minutes(1)),
+          {from.down().begin(), from.down().end()}};
+}
+
 absl::Status Check(const v1::Question& from) {
   if (absl::Status s = CheckName("group", from.group()); !s.ok()) return s;
   if (absl::Status s = CheckName("from", from.from()); !s.ok()) return s;
@@ -193,6 +206,9 @@ void ToProto(const Question& from, v1::Question* to) {
     to->mutable_ping()->set_epoch(ping->epoch);
     to->mutable_ping()->set_reported(ping->reported);
     to->mutable_ping()->set_address(ping->address);
+    if (ping->testimony)
+      TestimonyToProto(*ping->testimony,
+                       to->mutable_ping()->mutable_testimony());
     OpinionToProto(ping->opinion, to->mutable_ping()->mutable_opinion());
     if (ping->introduction.has_value())
       ToProto(*ping->introduction, to->mutable_ping()->mutable_introduction());
@@ -259,6 +275,8 @@ absl::StatusOr<Question> FromProto(const v1::Question& from) {
   switch (from.body_case()) {
     case v1::Question::kPing: {
       Ping ping{from.ping().epoch(), OpinionFromProto(from.ping().opinion())};
+      if (from.ping().has_testimony())
+        ping.testimony = TestimonyFromProto(from.ping().testimony());
       ping.address = replication::ReadWord(from.ping().address());
       if (from.ping().has_introduction())
         ping.introduction = replication::FromProto(from.ping().introduction());

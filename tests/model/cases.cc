@@ -36,6 +36,8 @@ constexpr Case kVariantCases[] = {
     {"two_wipes", "lists_vouch_for_nothing", Violation::kNoWayOn, 2},
     {"outdated_lists", "listed_member_misses_change", Violation::kLostWrite,
      12},
+    {"witnesses", "witnesses_during_change", Violation::kLostWrite, 13},
+    {"witnesses", "witnessed_feeds_newcomers", Violation::kLostWrite, 11},
     {"grow_pair", "change_in_one_record", Violation::kLostWrite, 5},
     {"shrink_three", "change_in_one_record", Violation::kLostWrite, 8},
     {"replace", "change_in_one_record", Violation::kLostWrite, 6},

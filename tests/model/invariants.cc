@@ -19,6 +19,14 @@ bool IsMadeOfStreams(const State& state, const Log& log) {
   return true;
 }
 
+// An epoch without votes may end with its master, and a lower one follow it.
+bool IsForgotten(const Model& model, const State& state, Epoch epoch) {
+  return model.scope.IsWitnessed(epoch) && state.committed[epoch] == 0 &&
+         std::ranges::none_of(state.members, [&](const Member& member) {
+           return member.position().epoch() == epoch;
+         });
+}
+
 // Every member that has not promised a higher epoch can follow this master, and
 // is synced if it has lost something.
 bool MasterCanGoOn(const Model& model, const State& state, int master) {
@@ -80,7 +88,7 @@ Violation Check(const Model& model, const State& state) {
     const Log durably = state.streams[older].Prefix(state.durably[older]);
     for (Epoch later = older + 1; later <= model.scope.epochs; ++later) {
       const Log& stream = state.streams[later];
-      if (stream.empty()) continue;
+      if (stream.empty() || IsForgotten(model, state, later)) continue;
       if (!IsMadeOfStreams(state, stream)) return Violation::kTwoContents;
       if (!stream.StartsWith(acknowledged) || !stream.StartsWith(durably)) {
         return Violation::kLostWrite;

@@ -24,6 +24,14 @@ constexpr Step kChangeWithoutB[] = {
     {.action = Action::kReceive, .member = 3, .epoch = 1, .number = 3},
     {.action = Action::kWipe, .member = 0}};
 
+// That change is half done, and C is wiped. A leader has begun to fence.
+constexpr Step kJointWithoutB[] = {
+    kChangeWithoutB[0],
+    kChangeWithoutB[1],
+    kChangeWithoutB[2],
+    {.action = Action::kWipe, .member = 2},
+    {.action = Action::kFence, .member = 2, .epoch = 2}};
+
 // A is unformed, and has the greatest position.
 constexpr Step kPowerCutOfMaster[] = {
     {.action = Action::kWrite, .member = 0, .epoch = 1},
@@ -119,7 +127,14 @@ constexpr Scope kScopes[] = {
      .listed = true,
      .budget = {.changes = 1, .wipes = 2},
      .targets = {0b1011},
-     .prefix = std::span(kChangeWithoutB).first(3)},
+     .prefix = kJointWithoutB},
+    {.name = "witnesses",
+     .what = "two members and witnesses; a third joins, one returns wiped",
+     .members = 0b011,
+     .wiped_return = true,
+     .witnesses = true,
+     .budget = {.changes = 1, .wipes = 1},
+     .targets = {0b111}},
     {.name = "unclean",
      .what = "three members, unclean elections, a wipe, a power cut; fsync",
      .epochs = 2,

@@ -31,8 +31,9 @@ struct Scope {
   bool wiped_return = false;
   // A wiped member is opened with the first members; otherwise with `join`.
   bool listed = false;
-  bool unclean = false;   // the option for unclean elections is set
-  bool progress = false;  // a state from which the group cannot go on is wrong
+  bool unclean = false;    // the option for unclean elections is set
+  bool witnesses = false;  // nobody has voted for the last epoch
+  bool progress = false;   // a state from which the group cannot go on is wrong
   bool handovers = false;
   Budget budget;
   // Memberships that a change may lead to; 0 ends the list.
@@ -42,6 +43,7 @@ struct Scope {
 
   // True if no membership distinguishes the two nodes.
   bool Alike(int a, int b) const;
+  bool IsWitnessed(Epoch epoch) const { return witnesses && epoch == epochs; }
   int NumberOf(Epoch epoch) const { return rivals ? epoch / 2 + 1 : epoch; }
 };
 

@@ -41,6 +41,8 @@ struct Variant {
   bool wiped_majority_counts = false;
   bool lists_vouch_for_nothing = false;
   bool listed_member_misses_change = false;
+  bool witnesses_during_change = false;
+  bool witnessed_feeds_newcomers = false;
   // Changes of members.
   bool change_in_one_record = false;
   bool two_changes_at_once = false;

@@ -56,6 +56,7 @@ Simulation::~Simulation() {
 
 Outcome Simulation::Run() {
   for (const auto& process : processes_) process->Start();
+  if (world_.profile.witness) witness_.Restart();
   clients_.Start(3);
   if (world_.profile.collections) collection_clients_.Start();
   subscribers_.Start(4);
@@ -174,6 +175,7 @@ void Simulation::InjectFault() {
   });
   may(profile.handovers && process.alive(), [&] { HandOver(process); });
   may(profile.handovers && process.alive(), [&] { HandOver(process); });
+  may(profile.witness, [&] { witness_.InjectFault(); });
   may(profile.bursts, [&] {
     world_.Fault("burst", "*");
     clients_.Burst(100);
@@ -352,7 +354,7 @@ void Simulation::Replace(Process& wiped) {
   const replication::ReplicationCore& core = master->member().core();
   const replication::Configuration& members = core.configuration();
   const bool committed =
-      core.is_settled_master() &&
+      core.commit() > 0 &&
       core.commit() >= core.state().configurations.newest_index();
   if (committed && !members.joint() &&
       members.Find(wiped.member().core().state().id) != nullptr) {

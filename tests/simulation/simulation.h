@@ -22,6 +22,7 @@
 #include "tests/simulation/world/forward_calls.h"
 #include "tests/simulation/world/rogue_leaders.h"
 #include "tests/simulation/world/subscribers.h"
+#include "tests/simulation/world/virtual_witness.h"
 #include "tests/simulation/world/world.h"
 
 namespace vigil::simulation {
@@ -91,6 +92,7 @@ class Simulation {
   World world_;
   const std::string dir_;
   Calls calls_{world_};
+  VirtualWitness witness_{world_, calls_};
   ForwardCalls forward_calls_{world_};
   std::vector<std::unique_ptr<Process>> processes_;
   Clients clients_{world_, processes_};

@@ -189,6 +189,12 @@ TEST(Simulation, AnUncleanElectionOverwritesNoSideThatKeptItsQuorum) {
   PlayScript("stale_takeover");
 }
 
+TEST(Simulation, TwoMembersAndAWitnessFailOver) {
+  PlayScript("witnessed_pair");
+  RunSeeds(kSlow ? 5 : 20, {"witness", "kills", "partitions"},
+           [](const Outcome&) {});
+}
+
 TEST(Simulation, WritesAfterAnUncleanElectionOutlastTheAbsentMembersReturn) {
   PlayScript("missed_epochs");
 }

@@ -31,7 +31,7 @@ FOLDERS = {
                "types/stream", "stats", "storage", "keyspace", "log",
                "rocksdb/files", "rocksdb/wal", "rocksdb", "snapshot", "housekeeping", ""],
     "replication": ["protocol", "auth", "dns", "net", "core", "dropped", "stream", "rpc", ""],
-    "sentinel": ["protocol", "detection", "failover", "rpc", ""],
+    "sentinel": ["protocol", "detection", "failover", "witness", "rpc", ""],
     "vigil": ["", "tasks", "config", "write", "forward", "read", "watch", "metrics",
               "control", "rpc", "client", "node", "testing",
               "redis/resp", "redis/acl", "redis/config", "redis/pubsub", "redis/dispatch",

@@ -460,6 +460,14 @@ absl::Status ValidateInGroupOf(int members, const Options& options) {
   return CheckStore(options);
 }
 
+absl::Status ValidateWitness(const WitnessOptions& options) {
+  absl::Status status = CheckName("group", options.group);
+  status.Update(CheckRange("quorum", options.quorum, 1, 16));
+  status.Update(CheckDuration("down_after", options.down_after,
+                              absl::Milliseconds(50), absl::Hours(1)));
+  return status;
+}
+
 absl::Status ValidateAddress(std::string_view what, std::string_view address) {
   return CheckAddress(what, address);
 }

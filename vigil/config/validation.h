@@ -6,12 +6,16 @@
 
 #include "absl/status/status.h"
 #include "vigil/options.h"
+#include "vigil/witness.h"
 
 namespace vigil {
 
 // For a node whose group has `members` now, which may be more than the options
 // name.
 absl::Status ValidateInGroupOf(int members, const Options& options);
+
+// The options that a witness does not have in common with a client.
+absl::Status ValidateWitness(const WitnessOptions& options);
 
 // For the address of a member. The error names it `what`.
 absl::Status ValidateAddress(std::string_view what, std::string_view address);

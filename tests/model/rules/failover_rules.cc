@@ -1,6 +1,8 @@
 // Fencing and promotion. A leader is only its epoch, the answers to it and the
 // one Promote that it has sent. It may appear, stop and go on at any time, so
 // elections and time-outs need no steps of their own.
+#include <bit>
+
 #include "tests/model/rules/member_rules.h"
 #include "tests/model/rules/rules.h"
 #include "tests/model/rules/selection.h"
@@ -91,6 +93,14 @@ void Lead(const Model& model, const State& state, Epoch epoch, Members heard,
                   static_cast<bool>(with.answered_wiped)};
   }
   const Selection selection = Select(model, state, answers);
+  // "In a group of two it fences and promotes itself." "The witnesses promote nobody
+  // during a joint configuration."
+  if (model.scope.IsWitnessed(epoch)) {
+    const Configuration& members = selection.configuration;
+    const bool allowed = members.joint() ? model.variant.witnesses_during_change
+                                         : std::popcount(heard) == 1;
+    if (!allowed || selection.all_members) return;
+  }
   for (int i = 0; i < model.scope.nodes; ++i) {
     if (selection.eligible >> i & 1) {
       SendPromote(model, state, epoch, i, selection, heard, moves);

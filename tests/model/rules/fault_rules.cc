@@ -57,6 +57,17 @@ void PowerCut(const Model& model, const State& state, int member,
   }
 }
 
+// The highest epoch that it may have promised, and that others know of by their votes.
+Epoch VotedPromise(const Model& model, const State& state, const Member& self) {
+  if (!model.scope.IsWitnessed(self.promise)) return self.promise;
+  const Epoch voted = self.promise - 1;
+  const bool has_begun =
+      std::ranges::any_of(state.members, [&](const Member& each) {
+        return each.with[voted].answered || each.with[voted].promote;
+      });
+  return has_begun ? voted : voted - 1;
+}
+
 // "A node without a persisted id is never taken for the member of that name."
 void Wipe(const Model& model, const State& state, int member, Moves& moves) {
   State next = state;
@@ -66,7 +77,8 @@ void Wipe(const Model& model, const State& state, int member, Moves& moves) {
   if (self.master != 0) StepDown(next, member);
   if (model.scope.wiped_return) {
     self.new_identity = static_cast<uint8_t>(1 << next.left.wipes);
-    if (!model.variant.lost_promise_ignored) self.lost_promise = self.promise;
+    if (!model.variant.lost_promise_ignored)
+      self.lost_promise = VotedPromise(model, state, self);
   }
   self.promise = 0;
   self.begun = 0;

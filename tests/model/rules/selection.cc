@@ -88,7 +88,10 @@ Selection Select(const Model& model, const State& state,
   const Members formed = selector.Where(intact, [&](const Answer& answer) {
     return answer.formed || variant.unformed_counts;
   });
-  if (model.FenceQuorum(selection.configuration, formed)) {
+  // One of two is enough to fence, but commits only with the other's new identity.
+  const bool needs_wiped = (intact | wiped) == all &&
+                           !model.CommitQuorum(selection.configuration, intact);
+  if (model.FenceQuorum(selection.configuration, formed) && !needs_wiped) {
     // "Replies of newcomers neither count nor raise the greatest position."
     const Position greatest =
         selector.GreatestOf(variant.newcomers_count ? kEverybody : formed);

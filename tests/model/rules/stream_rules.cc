@@ -68,6 +68,16 @@ bool Listens(const Model& model, const Member& self, Epoch epoch) {
          model.Rank(self.promise) <= model.Rank(epoch);
 }
 
+// "Until its epoch record is committed, such a master streams only to the nodes of its
+// configuration." And a stream needs a Hello, so it does not begin after its master's end.
+bool IsFed(const Model& model, const State& state, int member, Epoch epoch) {
+  if (!model.scope.IsWitnessed(epoch) || state.committed[epoch] > 0)
+    return true;
+  return MasterOf(state, epoch) >= 0 &&
+         (model.ConfigurationOf(state.streams[epoch]).Names(member) ||
+          model.variant.witnessed_feeds_newcomers);
+}
+
 // "Unformed until a master of an epoch not below its promise has synced it in
 // answer to this restart's own fresh nonce, up to the index that the master had
 // when it received that nonce." Of several such answers the earliest counts:
@@ -159,7 +169,8 @@ void AddStreamMoves(const Model& model, const State& state, Moves& moves) {
     if (self.master != 0) MasterMoves(model, state, i, moves);
     if (model.scope.fsync && !self.gone) Fsync(model, state, i, moves);
     for (Epoch epoch = 1; epoch <= model.scope.epochs; ++epoch) {
-      if (state.streams[epoch].empty() || !Listens(model, self, epoch)) {
+      if (state.streams[epoch].empty() || !Listens(model, self, epoch) ||
+          !IsFed(model, state, i, epoch)) {
         continue;
       }
       Hello(model, state, i, epoch, moves);

@@ -33,6 +33,12 @@ class ConsentGiven {
     const auto& next = request.next_configuration;
     if (next && next->recovery == request.epoch)
       return recovery_asked_ ? "" : "3: a recovery that nobody asked for";
+    if (request.witnessed) {
+      const bool is_pair = request.configuration.voters().size() == 2;
+      return profile.witness && is_pair && request.possible_loss.empty()
+                 ? ""
+                 : "3: witnesses have promoted a member that may lack writes";
+    }
     if (!request.all_members) return {};
     int absent = 0;
     int wiped = 0;

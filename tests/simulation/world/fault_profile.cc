@@ -75,6 +75,10 @@ std::optional<FaultProfile> Scripted(std::string_view name,
                         .rejoins = true,
                         .unclean_elections = true};
   }
+  if (name == "witnessed_pair") {
+    return FaultProfile{
+        .script = Script::kWitnessedPair, .members = 2, .witness = true};
+  }
   if (name == "missed_epochs") {
     return FaultProfile{.script = Script::kMissedEpochs,
                         .memory_only = true,
@@ -160,6 +164,10 @@ bool FaultProfile::Force(std::string_view kind) {
     changes = true;
     members |= 1;
     wipes = false;
+  } else if (kind == "witness") {
+    witness = true;
+    // With changes, three members are two for a while.
+    members = changes ? 3 : 2;
   } else if (kind == "autopilot") {
     autopilot = true;
     members = std::max(members, 4);
@@ -252,6 +260,9 @@ FaultProfile FaultProfile::Draw(Random& random,
   if (kinds.empty() && !profile.wipes && !profile.majority_is_lost &&
       rare.Uniform(8) == 0)
     profile.Force(rare.Uniform(2) == 0 ? "autopilot" : "moves");
+  profile.witness = kinds.empty() &&
+                    (profile.members == 2 || profile.changes) &&
+                    rare.Uniform(2) == 0;
   for (const std::string& kind : kinds) {
     if (!profile.Force(kind)) std::abort();  // bugs.txt has a wrong word
   }

@@ -24,6 +24,7 @@ enum class Script {
   kMissedChanges,
   kOutdatedLists,
   kStaleTakeover,
+  kWitnessedPair,
   kMissedEpochs,
   kLonelyChange,
   kLongCopy,
@@ -56,6 +57,7 @@ struct FaultProfile {
   // Such a newcomer is opened with `join`, not with the list of members.
   bool rejoins = false;
   bool unclean_elections = false;
+  bool witness = false;
   bool autopilot = false;
   // A machine gets a new address when its process is stopped, or that of a dead one.
   bool moves = false;

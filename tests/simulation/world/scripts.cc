@@ -24,6 +24,8 @@ void Scripts::Play() {
       return OutdateLists(*master);
     case Script::kStaleTakeover:
       return TakeOverStale(*master);
+    case Script::kWitnessedPair:
+      return FailOverAPair(*master);
     case Script::kMissedEpochs:
       return MissEpochs(*master);
     case Script::kLonelyChange:
@@ -89,6 +91,31 @@ void Scripts::TakeOverStale(Process& master) {
     return !stale.member().view().takeover && !other.member().view().takeover;
   });
   world_.checks.OnGivenUp(0);
+}
+
+// While the witness reaches the master, a replica that has lost it does nothing. When the master
+// dies, the replica takes over. The old master cannot do the same much later, with its old data.
+void Scripts::FailOverAPair(Process& master) {
+  Process& replica = After(master, 1);
+  const absl::Duration down_after = world_.profile.down_after;
+  Isolate({&replica});
+  RunFor(4 * down_after);
+  if (replica.member().core().is_master())
+    return world_.checks.Fail(
+        "5: an election while the witness sees the master");
+  master.Kill("kill");
+  const auto takes_writes = [&] {
+    return replica.member().core().is_settled_master() &&
+           clients_.Fill(replica, 1);
+  };
+  if (!Await("5: a pair with a witness does not fail over", takes_writes))
+    return;
+  RunFor(12 * down_after);
+  replica.Kill("kill");
+  master.Start();
+  RunFor(4 * down_after);
+  if (master.member().core().is_master())
+    world_.checks.Fail("5: the witness supports an outdated member");
 }
 
 // The master is cut off, and the others go through two epochs. One of them restarts

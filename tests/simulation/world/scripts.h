@@ -33,6 +33,7 @@ class Scripts {
   void MissChanges(Process& master);
   void OutdateLists(Process& master);
   void TakeOverStale(Process& master);
+  void FailOverAPair(Process& master);
   void MissEpochs(Process& master);
   void ChangeAlone(Process& master);
   void CopyLong(Process& master);

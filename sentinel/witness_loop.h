@@ -1,0 +1,47 @@
+// WitnessLoop: the thread that runs a Witness.
+//
+// Thread-safety: Trouble() on any thread; the rest on one at a time.
+// Lifetime: `transport` and `clock` outlive it.
+#ifndef VIGIL_SENTINEL_WITNESS_LOOP_H_
+#define VIGIL_SENTINEL_WITNESS_LOOP_H_
+
+#include <memory>
+#include <string>
+
+#include "absl/status/status.h"
+#include "engine/base/clock.h"
+#include "engine/base/mutex.h"
+#include "engine/base/thread.h"
+#include "sentinel/event_queue.h"
+#include "sentinel/protocol/transport.h"
+#include "sentinel/witness/witness.h"
+
+namespace vigil::sentinel {
+
+class WitnessLoop {
+ public:
+  WitnessLoop(const Options& options, Transport& transport, const Clock& clock)
+      : transport_(transport), clock_(clock), core_(options, clock.Mono()) {}
+  ~WitnessLoop() { Stop(); }
+
+  absl::Status Start();
+  // From then on it does not use the transport. Idempotent.
+  void Stop();
+
+  // As Witness::Trouble.
+  std::string Trouble() const;
+
+ private:
+  void Run();
+
+  Transport& transport_;
+  const Clock& clock_;
+  const std::shared_ptr<EventQueue> queue_ = std::make_shared<EventQueue>();
+  mutable Mutex mu_;
+  Witness core_ ABSL_GUARDED_BY(mu_);
+  Thread thread_;
+};
+
+}  // namespace vigil::sentinel
+
+#endif  // VIGIL_SENTINEL_WITNESS_LOOP_H_

@@ -1,0 +1,60 @@
+// A witness over gRPC. The rules are in the model and the simulation.
+#include "vigil/witness.h"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include "tests/cluster/live_group.h"
+#include "vigil/client.h"
+
+namespace vigil::test {
+namespace {
+
+TEST(Witness, LetsOneOfTwoMembersGoOn) {
+  const std::string secret = "the secret of the members";
+  LiveGroup group(2, [&](Options& o) { o.security.secrets = {secret}; });
+  const Options& options = group.options(0);
+  const std::vector<std::string> addresses = {options.members[0].address,
+                                              options.members[1].address};
+  const auto witness = Witness::Start(
+      {.group = options.group, .addresses = addresses, .secret = secret});
+  ASSERT_TRUE(witness.ok()) << witness.status();
+  ASSERT_TRUE(Eventually([&] { return (*witness)->health().ok(); }));
+  ASSERT_TRUE(group.master().Set("before", "v", {.ack = Ack::kQuorum}).ok());
+
+  Node& survivor = *group.replicas()[0];
+  group.Close(group.master_index());
+  ASSERT_GE(group.AwaitNextMaster(), 0) << survivor.status().obstacle;
+  EXPECT_TRUE(survivor.Get("before").ok());
+  EXPECT_TRUE(survivor.Set("alone", "v").ok());
+  EXPECT_FALSE(
+      survivor
+          .Set("k", "v",
+               {.ack = Ack::kQuorum, .timeout = absl::Milliseconds(100)})
+          .ok());
+  const auto client =
+      Client::Connect({.addresses = addresses, .secret = secret});
+  ASSERT_TRUE(client.ok()) << client.status();
+  EXPECT_EQ((*client)->Set("forwarded", "v").status(), absl::OkStatus());
+  EXPECT_EQ((*client)->Get("alone").status(), absl::OkStatus());
+
+  group.Open(group.master_index());
+  EXPECT_TRUE(Eventually([&] {
+    return group.master().Get("alone", Freshness::Linearizable()).ok();
+  }));
+}
+
+TEST(Witness, RefusesOptionsOutOfRange) {
+  for (const WitnessOptions& options :
+       {WitnessOptions{.addresses = {"localhost:1"}},
+        WitnessOptions{.group = "g"},
+        WitnessOptions{.group = "g", .addresses = {"localhost:1"}, .quorum = 0},
+        WitnessOptions{.group = "g",
+        .addresses = {"localhost:1"},
+        .down_after = absl::ZeroDuration()}}) {
+    EXPECT_TRUE(absl::IsInvalidArgument(Witness::Start(options).status()));
+  }
+}
+
+}  // namespace
+}  // namespace vigil::test

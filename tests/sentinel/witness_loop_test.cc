@@ -1,0 +1,57 @@
+// The shell of a witness, with a real thread. What its word leads to is in the simulation.
+#include "sentinel/witness_loop.h"
+
+#include <future>
+#include <string>
+#include <thread>
+#include <utility>
+
+#include "gtest/gtest.h"
+#include "tests/sentinel/local_network.h"
+
+namespace vigil::sentinel {
+namespace {
+
+// A member of the group of "a:1" and "b:1".
+class MemberThatListens final : public Answerer {
+ public:
+  void Answer(
+      Question question,
+      std::function<void(absl::StatusOr<sentinel::Answer>)> reply) override {
+    const Testimony& testimony = *std::get<Ping>(question.body).testimony;
+    if (testimony.down == std::vector<std::string>{"b:1"} &&
+        !std::exchange(was_told_, true))
+      told.set_value(testimony);
+    Pong pong;
+    pong.view.configuration.members = {{"a", "a:1", {}}, {"b", "b:1", {}}};
+    reply(pong);
+  }
+
+  std::promise<Testimony> told;
+
+ private:
+  bool was_told_ = false;
+};
+
+TEST(WitnessLoop, FindsTheOtherMemberAndSaysThatItIsDown) {
+  const SystemClock clock;
+  LocalNetwork network;
+  MemberThatListens a;
+  network.Attach("a:1", &a);
+  WitnessLoop witness({.group = "g",
+                       .name = "w",
+                       .join = {"a:1"},
+                       .quorum = 2,
+                       .down_after = absl::Milliseconds(200)},
+                      network, clock);
+  EXPECT_EQ(witness.Trouble(), "a:1: no answer yet");
+  std::future<Testimony> told = a.told.get_future();
+  ASSERT_TRUE(witness.Start().ok());
+  EXPECT_EQ(told.get().quorum, 2);
+  network.Detach("a:1");
+  while (!witness.Trouble().starts_with("a:1: refused"))
+    std::this_thread::yield();
+}
+
+}  // namespace
+}  // namespace vigil::sentinel

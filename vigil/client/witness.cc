@@ -1,0 +1,89 @@
+#include "vigil/witness.h"
+
+#include <utility>
+
+#include "engine/base/fork.h"
+#include "engine/base/random.h"
+#include "replication/net/grpc_server.h"
+#include "sentinel/rpc/grpc_sentinel.h"
+#include "sentinel/witness_loop.h"
+#include "vigil/client/client_security.h"
+#include "vigil/config/headroom.h"
+#include "vigil/config/validation.h"
+#include "vigil/tasks/exit_hook.h"
+
+namespace vigil {
+namespace {
+
+sentinel::Options CoreOptionsOf(const WitnessOptions& options) {
+  const NodeId id{RandomFromSystem() | 1};
+  return {.group = options.group,
+          .name = "witness-" + ToString(id),
+          .id = id,
+          .join = options.addresses,
+          .quorum = options.quorum,
+          .down_after = options.down_after};
+}
+
+struct WitnessParts {
+  WitnessParts(const WitnessOptions& options, replication::Security security)
+      : credentials(std::move(security)),
+        loop(CoreOptionsOf(options), *transport, clock) {}
+
+  // Ends all use of gRPC.
+  void Close() {
+    loop.Stop();
+    transport.reset();
+  }
+
+  const SystemClock clock;
+  const replication::Credentials credentials;
+  replication::GrpcServer network;  // only its loop: it does not listen
+  std::unique_ptr<sentinel::Transport> transport =
+      sentinel::MakeGrpcTransport(network.loop(), credentials);
+  sentinel::WitnessLoop loop;
+};
+
+// Ties the parts to the process that made them.
+class WitnessImpl final : public Witness {
+ public:
+  explicit WitnessImpl(std::unique_ptr<WitnessParts> parts)
+      : parts_(parts.release()),
+        exit_hook_([closed = parts_] { closed->Close(); }, absl::Seconds(1)) {}
+  ~WitnessImpl() override {
+    if (!origin_.forked()) exit_hook_.Preempt([this] { delete parts_; });
+  }
+
+  absl::Status health() const override {
+    if (origin_.forked()) return OpenedBeforeFork();
+    const std::string trouble = parts_->loop.Trouble();
+    return trouble.empty() ? absl::OkStatus() : absl::UnavailableError(trouble);
+  }
+
+ private:
+  WitnessParts* const
+      parts_;  // owned, but freed neither in a child nor at exit
+  const ForkDetector origin_;
+  ExitHook exit_hook_;
+};
+
+}  // namespace
+
+absl::StatusOr<std::unique_ptr<Witness>> Witness::Start(
+    const WitnessOptions& options) {
+  const ClientOptions as_client{.addresses = options.addresses,
+                                .secret = options.secret,
+                                .tls = options.tls};
+  if (absl::Status s = ValidateWitness(options); !s.ok()) return s;
+  if (absl::Status s = as_client.Validate(); !s.ok()) return s;
+  absl::StatusOr<replication::Security> security = SecurityOf(as_client);
+  if (!security.ok()) return security.status();
+  if (absl::Status s = CheckHeadroomToOpen({.join = options.addresses});
+      !s.ok())
+    return s;
+  auto parts = std::make_unique<WitnessParts>(options, *std::move(security));
+  if (absl::Status s = parts->loop.Start(); !s.ok()) return s;
+  return std::make_unique<WitnessImpl>(std::move(parts));
+}
+
+}  // namespace vigil
