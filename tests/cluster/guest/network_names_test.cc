@@ -256,6 +256,30 @@ TEST(NetworkNames, MembersThatSwapTheirIpAddressesAreFoundAgain) {
   });
 }
 
+TEST(NetworkNames, OneNameFindsMembersThatAllHaveNewAddresses) {
+  InASite([](Site& site) {
+    site.Plan({"127.0.0.1:7001", "127.0.0.2:7001", "127.0.0.3:7001"});
+    site.OpenAll();
+    ASSERT_TRUE(site.AllWrite());
+    NameServer::Zone zone;
+    for (size_t i = 0; i < 3; ++i) {
+      site.nodes[i].reset();
+      // One of them gets the address that another had.
+      const std::string ip = absl::StrCat("127.0.0.", 3 + i);
+      zone.emplace("peers.test.", ip);
+      Options& options = site.options[i];
+      options.members = {{options.node_id, ip + ":7001"}};
+      options.join = {"peers.test:7001"};
+      options.autopilot.emplace();
+      options.security.secrets = {"the secret of the members"};
+    }
+    const NameServer dns(zone);
+    site.OpenAll();
+    ASSERT_TRUE(site.AllWrite());
+    EXPECT_TRUE((*site.nodes[0])->Get("1").ok());
+  });
+}
+
 // Closes the master. The others go on, and say what is wrong with DNS.
 void FailOverWithoutDns(Site& site) {
   const int found = test::AwaitMaster(site.nodes);

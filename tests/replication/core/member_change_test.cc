@@ -34,6 +34,7 @@ class Changing : public testing::Test {
   void Follow(const std::string& name, NodeId id) {
     Hello hello = HelloOf(name);
     hello.id = id;
+    hello.opened.autopilot = a->options().autopilot.has_value();
     Step(MessageReceived{id.value, hello, /*log_holds_from=*/1});
   }
   void Holds(const std::string& name, uint64_t index) {
@@ -223,6 +224,69 @@ TEST_F(Changing, AWipedMemberThatIsAlwaysALittleBehindGetsItsPlaceBack) {
   write();
   ASSERT_EQ(appended_.size(), 1u);
   EXPECT_NE(appended_[0].Find(IdOf("x")), nullptr);
+}
+
+class OnAutopilot : public Changing {
+ protected:
+  OnAutopilot() {
+    Step(
+        OptionsChanged{{.address = "a:1",
+                        .autopilot = {{absl::Seconds(1), absl::Seconds(10)}}}});
+    Settle();
+  }
+  // Time passes, and only these nodes acknowledge. Returns the members.
+  std::string RunUntil(int64_t ms, const std::vector<std::string>& up) {
+    for (; ms_ < ms; TickAt(ms_ += 100)) {
+      for (const std::string& name : up) Holds(name, a.last);
+    }
+    std::string names;
+    for (const Member& member : a->configuration().members)
+      names += member.name;
+    return names;
+  }
+  bool IsWelcome(LinkId link, const Hello& hello) {
+    return std::holds_alternative<Welcome>(
+        Find<Feed>(a.Receive(link, hello))->answer);
+  }
+
+  int64_t ms_ = 0;
+};
+
+TEST_F(OnAutopilot, ANodeThatKeepsUpGetsAVoteAndOneThatStaysDownLosesIt) {
+  Follow("d");
+  EXPECT_EQ(RunUntil(900, {"b", "c", "d"}), "abc");
+  EXPECT_EQ(RunUntil(2'000, {"b", "c", "d"}), "abcd");
+  EXPECT_EQ(RunUntil(11'000, {"c", "d"}), "abcd");
+  EXPECT_EQ(RunUntil(13'000, {"c", "d"}), "acd");
+  EXPECT_EQ(RunUntil(30'000, {"d"}), "acd") << "min_members";
+}
+
+TEST_F(OnAutopilot, ANewNodeTakesThePlaceOfAMemberThatIsDown) {
+  RunUntil(2'000, {"c"});
+  Follow("d");
+  EXPECT_EQ(RunUntil(4'000, {"c", "d"}), "adc");
+}
+
+TEST_F(OnAutopilot, ANodeWithoutTheOptionGetsNoVote) {
+  ASSERT_TRUE(IsWelcome(IdOf("d").value, HelloOf("d")));
+  EXPECT_EQ(RunUntil(5'000, {"b", "c", "d"}), "abc");
+}
+
+TEST_F(OnAutopilot, AMemberMovesOnlyWhenItsOldAddressIsSilent) {
+  Hello moved = HelloOf("c");
+  moved.address = "elsewhere:1";
+  moved.opened.autopilot = true;
+  EXPECT_FALSE(IsWelcome(70, moved)) << "it is a copy";
+  RunUntil(2'000, {"b"});
+  EXPECT_TRUE(IsWelcome(71, moved));
+  RunUntil(2'200, {"b"});
+  EXPECT_EQ(a->configuration().Find("c")->address, "elsewhere:1");
+}
+
+TEST_F(OnAutopilot, ARemovalThatItWouldUndoIsRefused) {
+  Ask(Kind::kRemove, "c");
+  ASSERT_EQ(answers_.size(), 1u);
+  EXPECT_TRUE(absl::IsInvalidArgument(answers_[0])) << answers_[0];
 }
 
 }  // namespace
