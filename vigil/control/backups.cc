@@ -3,6 +3,7 @@
 #include <filesystem>
 #include <system_error>
 
+#include "engine/base/clock.h"
 #include "replication/identity.h"
 #include "vigil/config/absolute_paths.h"
 
@@ -12,7 +13,9 @@ absl::Status BackUpEngine(engine::Engine& engine, const std::string& dir,
                           const Limit& limit) {
   const auto labels = replication::BackupLabels(engine);
   if (!labels.ok()) return labels.status();
-  if (absl::Status s = engine.Backup(dir, *labels, limit); !s.ok()) return s;
+  engine::MetaMap dated = *labels;
+  dated[kBackupTimeLabel] = std::to_string(SystemClock().Wall().ms);
+  if (absl::Status s = engine.Backup(dir, dated, limit); !s.ok()) return s;
   const auto after = replication::BackupLabels(engine);
   if (!after.ok()) return after.status();
   if (*after == *labels) return absl::OkStatus();

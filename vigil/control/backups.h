@@ -21,6 +21,9 @@
 
 namespace vigil {
 
+// The label that says when a backup was begun, in milliseconds since 1970.
+inline constexpr char kBackupTimeLabel[] = "made";
+
 // Copies the data and their labels to `dir`, or leaves nothing there. Errors: as
 // Admin::Backup.
 absl::Status BackUpEngine(engine::Engine& engine, const std::string& dir,

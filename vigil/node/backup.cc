@@ -5,6 +5,7 @@
 #include <system_error>
 #include <utility>
 
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "engine/base/clock.h"
 #include "engine/rocksdb/backup.h"
@@ -14,6 +15,7 @@
 #include "vigil/config/absolute_paths.h"
 #include "vigil/config/conversions.h"
 #include "vigil/config/headroom.h"
+#include "vigil/control/backups.h"
 #include "vigil/tasks/blocking_task.h"
 #include "vigil/tasks/callback_gate.h"
 #include "vigil/watch/change_cursor.h"
@@ -40,6 +42,14 @@ class ProgressReporter {
   engine::ProgressTask item_{registry_};
 };
 
+absl::Time BackupTimeIn(const engine::MetaMap& labels) {
+  const auto label = labels.find(kBackupTimeLabel);
+  int64_t ms = 0;
+  return label != labels.end() && absl::SimpleAtoi(label->second, &ms)
+             ? absl::FromUnixMillis(ms)
+             : absl::InfinitePast();
+}
+
 absl::StatusOr<BackupInfo> ToInfo(const engine::BackupManifest& manifest) {
   const auto state = replication::FromBackupLabels(manifest.labels);
   if (!state.ok()) return state.status();
@@ -48,7 +58,9 @@ absl::StatusOr<BackupInfo> ToInfo(const engine::BackupManifest& manifest) {
       .lineage = ToString(state->lineage),
       .position = ToLogPosition(state->history.PositionAt(manifest.last_index)),
       .files = manifest.files.size(),
-      .bytes = manifest.bytes()};
+      .bytes = manifest.bytes(),
+      .made = BackupTimeIn(manifest.labels),
+      .keys = engine::KeysIn(manifest.labels)};
 }
 
 absl::Status WriteIdentity(const engine::BackupManifest& manifest,
