@@ -7,7 +7,8 @@ namespace vigil::sentinel {
 std::string Voter::Refusal(const VoteRequest& request, NodeId candidate,
                            const Circumstances& now) const {
   if (retired()) return absl::StrCat("no voter: ", retired_);
-  if (now.disk_hangs) return "no voter: its disk hangs";
+  if (now.disk_hangs)
+    return "no voter: its disk, a transaction or a thread hangs";
   if (!now.voter_is_member) return "no voter: not in the group's configuration";
   if (!now.candidate_is_member)
     return "the candidate is not in the group's configuration";

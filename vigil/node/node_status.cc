@@ -110,7 +110,9 @@ void ReportProfiles(const sentinel::Status& from, const Options& options,
 std::string ObstacleOfNode(const replication::ReplicatorStatus& from,
                            const Options& options) {
   if (from.view.role == replication::Role::kReplica) {
-    if (!from.view.healthy) return "this node's storage has failed";
+    if (!from.view.healthy)
+      return "this node has a failed disk, or a transaction or a thread of it "
+             "hangs";
     return from.master_address.empty() ? "this node follows no master yet" : "";
   }
   if (!from.settled_master)
