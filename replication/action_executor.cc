@@ -267,7 +267,10 @@ bool ActionExecutor::Execute(AnswerChange& action) {
 
 bool ActionExecutor::Execute(Report& action) {
   if (log_limiter_.ShouldLog(action.line, clock_.Mono())) {
-    LogMessage(logger_, action.warning ? LogLevel::kWarning : LogLevel::kNotice,
+    LogMessage(logger_,
+               action.step      ? LogLevel::kDebug
+               : action.warning ? LogLevel::kWarning
+                                : LogLevel::kNotice,
                action.line);
   }
   if (action.about_role) publisher_.set_role_reason(std::move(action.line));

@@ -41,7 +41,8 @@ void Drain::Advance(MonoTime now, Actions& actions) {
   }
   state_ = DrainState::kDrained;
   actions.push_back(
-      Report{.line = absl::StrCat("writes are paused for a handover, at index ",
+      Report{.step = true,
+             .line = absl::StrCat("writes are paused for a handover, at index ",
                                   last)});
 }
 

@@ -22,6 +22,7 @@ void MasterRole::StepDown(std::string_view why, Actions& actions) {
   actions.push_back(Report{
       .warning = true,
       .about_role = true,
+      .step = drain_.state() == DrainState::kDrained,
       .line = absl::StrCat("no longer master of epoch ", core_.epoch().number,
                            ": ", std::string(why))});
   membership_.Abandon(actions);

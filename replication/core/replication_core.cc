@@ -244,6 +244,7 @@ void ReplicationCore::RaisePromise(const Epoch& epoch, std::string_view why) {
   if (epoch <= state_.promise) return;
   actions_.push_back(
       Report{.about_role = true,
+             .step = true,
              .line = absl::StrCat("promised epoch ", epoch.number, ": ",
                                   std::string(why))});
   StepDown(why);

@@ -311,6 +311,7 @@ struct AnswerChange {
 struct Report {
   bool warning = false;
   bool about_role = false;  // says why the role or the master changed
+  bool step = false;  // of a change that another line sums up: for debugging
   std::string line;
 };
 

@@ -17,6 +17,16 @@ using replication::PromoteReply;
 using replication::PromoteRequest;
 using replication::ReplicaOfRequest;
 
+namespace {
+
+std::string WhoTookOver(const FailoverReport& report) {
+  return report.old_master.empty() || report.old_master == report.new_master
+             ? report.new_master + " became master"
+             : report.new_master + " took over from " + report.old_master;
+}
+
+}  // namespace
+
 std::string_view ToString(Failover::State state) {
   switch (state) {
     case Failover::State::kNone:
@@ -266,6 +276,13 @@ void Failover::Reconfigure(MonoTime now) {
   report_.new_master = chosen_;
   const Instance& master = *topology_.Find(chosen_);
   outbox_.Announce(event_names::kPromotedReplica, topology_.Describe(master));
+  std::string outcome = WhoTookOver(report_);
+  // A drained master has committed all its writes, so a fence quorum has them.
+  if (!successor_.empty() && rule_ == PromotionRule::kFenceQuorum) {
+    absl::StrAppend(&outcome, " in ", absl::ToInt64Milliseconds(now - *begun_),
+                    " ms; nothing was lost");
+  }
+  outbox_.Announce(event_names::kNewMaster, outcome);
   Enter(State::kReconfReplicas, event_names::kReconfReplicas, now);
   waiting_.clear();
   for (const Instance& instance : topology_.instances()) {

@@ -120,8 +120,8 @@ void Handover::AdvanceAttempt(MonoTime now) {
     // Writes are paused, so it does not wait for fresh views.
     return failover_.Begin(
         attempt_.win.epoch, /*fresh_from=*/0,
-        absl::StrCat("master ", options_.name, " hands over (", attempt_.reason,
-                     "), votes ", attempt_.win.votes),
+        absl::StrCat("master ", options_.name, event_names::kHandsOver,
+                     attempt_.reason, "), votes ", attempt_.win.votes),
         now, attempt_.successor);
   }
   if (own().drain == DrainState::kPaused)

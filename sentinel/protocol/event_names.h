@@ -8,6 +8,8 @@
 #ifndef VIGIL_SENTINEL_PROTOCOL_EVENT_NAMES_H_
 #define VIGIL_SENTINEL_PROTOCOL_EVENT_NAMES_H_
 
+#include <string_view>
+
 namespace vigil::sentinel::event_names {
 
 // Monitoring.
@@ -53,6 +55,10 @@ inline constexpr char kFailoverEnd[] = "+failover-end";
 inline constexpr char kFailoverEndForTimeout[] = "+failover-end-for-timeout";
 inline constexpr char kExplanation[] = "+failover-explanation";
 
+// The outcome of a failover or a handover, in one sentence, by its leader (not in
+// Redis).
+inline constexpr char kNewMaster[] = "+new-master";
+
 // Handover, by the master that hands over (not in Redis).
 inline constexpr char kHandover[] = "+handover";
 inline constexpr char kHandoverDrained[] = "+handover-drained";
@@ -68,6 +74,24 @@ inline constexpr char kAbortStaleEpoch[] = "-failover-abort-stale-epoch";
 inline constexpr char kAbortRefused[] = "-failover-abort-promotion-refused";
 inline constexpr char kAbortMasterReturned[] =
     "-failover-abort-master-returned";
+
+// In the explanation of a handover, before its reason.
+inline constexpr char kHandsOver[] = " hands over (";
+
+// Whether an event is a routine step towards kNewMaster. People see steps only if they
+// ask for them. What went wrong, and why a master was replaced against its will, is no step.
+constexpr bool IsStep(std::string_view name, std::string_view text) {
+  constexpr std::string_view kSteps[] = {
+      kRoleChange,       kNewEpoch,       kSwitchMaster,      kConvertToReplica,
+      kFixReplicaConfig, kTryFailover,    kVoteForLeader,     kElectedLeader,
+      kSelectReplica,    kWaitFences,     kSelectedReplica,   kWaitPromotion,
+      kPromotedReplica,  kReconfReplicas, kReplicaReconfDone, kFailoverEnd,
+      kHandover,         kHandoverDrained};
+  for (const std::string_view step : kSteps) {
+    if (name == step) return true;
+  }
+  return name == kExplanation && text.find(kHandsOver) != text.npos;
+}
 
 }  // namespace vigil::sentinel::event_names
 

@@ -9,6 +9,7 @@
 #include "engine/keyspace/key_waiters.h"
 #include "engine/storage/shortage.h"
 #include "replication/identity.h"
+#include "sentinel/protocol/event_names.h"
 #include "vigil/config/boot_identity.h"
 #include "vigil/config/conversions.h"
 #include "vigil/config/layer_options.h"
@@ -431,7 +432,10 @@ absl::Status NodeParts::OpenMonitor() {
     return engine->WriteMeta(kSentinelMeta, bytes);
   };
   const auto announce = [this](const sentinel::SentinelEvent& event) {
-    LogMessage(callbacks.logger, LogLevel::kNotice,
+    LogMessage(callbacks.logger,
+               sentinel::event_names::IsStep(event.name, event.text)
+                   ? LogLevel::kDebug
+                   : LogLevel::kNotice,
                absl::StrCat(event.name, " ", event.text));
     const Event published{.name = event.name,
                           .text = event.text,
