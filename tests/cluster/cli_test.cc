@@ -64,6 +64,8 @@ TEST_F(Cli, PrintsEveryTypeToItsEnd) {
     EXPECT_THAT(output, Ends(0, line));
     EXPECT_EQ(std::ranges::count(output, '#'), kElements) << key;
   }
+  ASSERT_TRUE(node.Expire("list", absl::Minutes(150)).ok());
+  EXPECT_THAT(Run({"get", "list", "--details"}), Ends(0, ", ttl 2h"));
 }
 
 TEST_F(Cli, ShowsAGroupAndItsKeysThroughAnyNode) {
@@ -75,6 +77,10 @@ TEST_F(Cli, ShowsAGroupAndItsKeysThroughAnyNode) {
   EXPECT_THAT(Run({"set", "cart:1", "tea"}), Ends(0, "OK"));
   EXPECT_THAT(Run({"set", "cart:1", "milk", "--if-absent"}), Ends(1));
   EXPECT_THAT(Run({"get", "cart:1"}), Ends(0, "tea"));
+  EXPECT_THAT(
+      Run({"get", "cart:1", "--details"}),
+      Ends(0, absl::StrCat("version ", group.master().Get("cart:1")->version,
+                           ", ttl none\ntea")));
   EXPECT_THAT(Run({"scan", "cart:*"}), Ends(0, "cart:1"));
   EXPECT_THAT(Run({"set", "[cart:1]", "[]"}), Ends(0));
   EXPECT_THAT(Run({"get", "[cart:1]"}), Ends(0, "[]"));
@@ -85,7 +91,7 @@ TEST_F(Cli, ShowsAGroupAndItsKeysThroughAnyNode) {
   EXPECT_THAT(Run({"status"}), Ends(0, "group test: master "));
   EXPECT_THAT(Run({"status", "--json"}), Ends(0, R"("role":{"role":"master")"));
   EXPECT_THAT(Run({"top", "-n", "1"}), Ends(0, "WRITES/S"));
-  EXPECT_THAT(Run({"events"}), Ends(0, "+elected-leader"));
+  EXPECT_THAT(Run({"events", "--all"}), Ends(0, "+elected-leader"));
   EXPECT_THAT(Run({"dropped"}), Ends(0, "UNREAD"));
 
   EXPECT_THAT(Run({"set", "cart:3", "bread"}), Ends(0));
@@ -102,19 +108,25 @@ TEST_F(Cli, ShowsAGroupAndItsKeysThroughAnyNode) {
 TEST_F(Cli, ChangesMembers) {
   LiveGroup group(1);
   Use(group.options(0).members[0].address);
-  EXPECT_THAT(Run({"member", "add", "d"}), Ends(3, "no node 'd' follows"));
+  ProgramRun early(VIGIL_CLI_BINARY,
+                   {"member", "add", "d", "--read-replica", "-a", common_[1]});
+  ASSERT_TRUE(early.AwaitLine("waiting for 'd'", absl::Seconds(60)));
   Options options = OptionsOfGroup(1, "")[0];
   options.node_id = options.members[0].name = "d";
   options.join = {group.options(0).members[0].address};
   LiveNode newcomer(options);
-  ASSERT_TRUE(
-      Eventually([&] { return !group.master().status().replicas.empty(); }));
-  EXPECT_THAT(Run({"status"}), Ends(0, "newcomer"));
+  EXPECT_EQ(early.AwaitEnd(absl::Seconds(60)), 0) << early.Output();
+  EXPECT_THAT(Run({"member", "move", "d", "127.0.0.1:1"}),
+              Ends(2, "'d' is running"));
   EXPECT_THAT(Run({"member", "add", "d"}), Ends(0));
   EXPECT_THAT(Run({"member", "remove", "d"}), Ends(2, "--yes"));
   EXPECT_EQ(group.master().status().members.size(), 2u);
   EXPECT_THAT(Run({"member", "remove", "d", "--yes"}), Ends(0));
   EXPECT_EQ(group.master().status().members.size(), 1u);
+  EXPECT_TRUE(
+      Eventually([&] { return Ends(0, "newcomer").Matches(Run({"status"})); }));
+  common_.back() = "300ms";
+  EXPECT_THAT(Run({"member", "add", "misspelt"}), Ends(3));
 }
 
 TEST_F(Cli, SteersAGroupAndRecoversIt) {
@@ -147,7 +159,8 @@ TEST_F(Cli, SteersAGroupAndRecoversIt) {
   EXPECT_THAT(Run({"metrics"}), Ends(0, "vigil_keys{"));
 
   EXPECT_THAT(Run({"failover", "z"}), Ends(6, "explain"));
-  EXPECT_THAT(Run({"failover"}), Ends(0, name(second) + " is the master"));
+  EXPECT_THAT(Run({"failover"}),
+              Ends(0, name(second) + " took over from " + name(first)));
   EXPECT_TRUE(Eventually([&] {
     return Ends(0, name(second) + " became master in place of " + name(first))
         .Matches(Run({"explain"}));
@@ -181,7 +194,9 @@ TEST_F(Cli, BacksUpVerifiesAndRestores) {
   const std::string backup = folder_.path() + "/backup";
   EXPECT_THAT(Run({"backup", "relative"}), Ends(2, "absolute"));
   EXPECT_THAT(Run({"backup", backup}), Ends(0));
-  EXPECT_THAT(Run({"verify", backup}), Ends(0, "intact: group test"));
+  EXPECT_THAT(
+      Run({"verify", backup}),
+      AllOf(Ends(0, "intact: group test, made 2"), Ends(0, ", 1 keys")));
   EXPECT_THAT(Run({"verify", folder_.path()}), Ends(6));
   const Options options = OptionsOfGroup(1, folder_.path())[0];
   EXPECT_THAT(
@@ -200,7 +215,9 @@ TEST_F(Cli, AMistakeGetsAnExitStatusAndItsReason) {
   });
   EXPECT_THAT(Run({"--help"}), Ends(0, "Exit status"));
   EXPECT_THAT(Run({"status"}), Ends(2, "--address"));
-  EXPECT_THAT(Run({"stats"}), Ends(2, "stats"));
+  EXPECT_THAT(Run({"stats"}), Ends(2, "did you mean 'status'?"));
+  EXPECT_THAT(Run({"member", "remvoe", "d"}), Ends(2, "mean 'remove'?"));
+  EXPECT_THAT(Run({"frobnicate"}), Ends(2, "see --help"));
   EXPECT_THAT(Run({"status", "-a", "nowhere"}), Ends(2, "host:port"));
   const RawPeer silent;
   const std::string nobody = "127.0.0.1:" + silent.port();

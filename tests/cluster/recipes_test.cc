@@ -226,7 +226,8 @@ TEST_F(Recipe, AMemberNeedsAnotherAddress) {
 }
 
 TEST_F(Recipe, TheMastersMachineNeedsMaintenance) {
-  EXPECT_THAT(Cli("failover b"), Says("b is the master"));
+  EXPECT_THAT(Cli("failover b"),
+              Says("b took over from a in [0-9]+ ms; nothing was lost"));
   EXPECT_THAT(Cli("config set priority 0 --node a"), Says("a: OK"));
   ASSERT_TRUE(Eventually(
       [&] { return node(kB).status().candidates.at(kA).priority == 0; }));
@@ -238,7 +239,7 @@ TEST_F(Recipe, ThereWasAFailoverAndNobodyKnowsWhy) {
   node(kA).SetHealth(absl::UnavailableError("no connection to the database"));
   Await("explain",
         Says("became master in place of a.*application is unhealthy"));
-  Await("events", Says("[+]handover "));
+  Await("events", Says("[+]new-master . took over from a"));
   EXPECT_THAT(Cli("config set down_after 5s"), Says("c: OK"));
   for (size_t i : {kA, kB, kC}) {
     EXPECT_EQ(node(i).admin().GetOptions().sentinel.down_after,
@@ -257,7 +258,9 @@ TEST_F(Recipe, ThereIsNoMaster) {
   CloseAll();
   Wipe(kC);
   group_.Open(kA);
-  Await("status", Says("TAKES NO WRITES: .*b is down.*c is down", 1));
+  Await("status", Says("TAKES NO WRITES: b and c are down.\nStart them, or run "
+                       "`vigil-cli recover` if they are gone for good.\n\n",
+                       1));
   group_.Open(kB);
   group_.Open(kC);
   Await("status", Says("group shop: master "));

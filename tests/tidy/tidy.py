@@ -21,9 +21,10 @@ USERS = ["tests", "examples"]
 # Programs, which own their process.
 TOOLS = ("vigil/cli/", "vigil/server/")
 # They and the Redis port reach data only through the API.
-ON_THE_API = TOOLS + ("vigil/redis/",)
+ON_THE_API = TOOLS + ("vigil/dashboard/", "vigil/redis/")
 # What they may include: each other, the API, and what knows no data.
-BESIDE_THE_API = r'"(vigil/(redis/|server/|cli/|\w+\.h)|engine/(base/|record/glob\.h))'
+BESIDE_THE_API = (r'"(vigil/(redis/|dashboard/|server/|cli/|\w+\.h)|engine/(base/|record/glob\.h)'
+                  r'|sentinel/protocol/event_names\.h)')
 # Within a layer, a folder includes only folders that stand before it. "" is the layer's own
 # folder: its coordinator, which uses all others; in vigil/ the API, which all others use.
 FOLDERS = {
@@ -37,7 +38,7 @@ FOLDERS = {
               "redis/resp", "redis/acl", "redis/config", "redis/pubsub", "redis/dispatch",
               "redis/session",
               "redis/lua/sandbox", "redis/lua", "redis/types", "redis/types/stream",
-              "redis/commands", "redis/net",
+              "redis/commands", "redis/net", "dashboard",
               "server/process", "server/peers", "server/sentinel_port", "server", "cli"],
 }
 # In these a file is a core, unless its name says edge or shells.txt says shell.

@@ -5,4 +5,5 @@ if(NOT CLI11_FOUND)
     "To build only the library, set VIGIL_BUILD_TOOLS=OFF.")
 endif()
 
-vigil_tool(vigil-cli SOURCES *.cc LINK vigil vigil_base CLI11::CLI11 absl::strings absl::str_format)
+vigil_tool(vigil-cli SOURCES *.cc
+  LINK vigil_dashboard vigil vigil_base CLI11::CLI11 absl::strings absl::str_format)

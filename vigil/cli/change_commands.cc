@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/time/clock.h"
+#include "sentinel/protocol/event_names.h"
 #include "vigil/cli/commands.h"
 #include "vigil/cli/terminal.h"
 
@@ -22,18 +23,38 @@ Answer Done(const absl::Status& status, const std::string& what) {
   return Yes(status);
 }
 
-// The master would wait for the node until the time-out, which is no answer to a
-// misspelt name.
-absl::Status CheckFollows(const Client& client, const std::string& name) {
-  const absl::StatusOr<NodeStatus> master = client.Status();
-  if (!master.ok() || master->server.node_id == name) return master.status();
-  for (const ReplicaStatus& replica : master->replicas) {
-    if (replica.name == name) return absl::OkStatus();
+// Waits for a node that is starting, and returns what is left of `timeout`. The master
+// would wait, too, but in silence, and a misspelt name would hold up all other changes.
+absl::StatusOr<absl::Duration> AwaitFollower(const Client& client,
+                                             const std::string& name,
+                                             absl::Duration timeout) {
+  const absl::Time end = absl::Now() + timeout;
+  for (bool first = true; timeout > absl::ZeroDuration(); first = false) {
+    const absl::StatusOr<NodeStatus> master = client.Status();
+    if (!master.ok()) return master.status();
+    if (master->server.node_id == name ||
+        std::ranges::count(master->replicas, name, &ReplicaStatus::name) != 0)
+      return timeout;
+    if (first)
+      std::cout << "waiting for '" << name << "' to start" << std::endl;
+    absl::SleepFor(absl::Milliseconds(100));
+    timeout = end - absl::Now();
   }
   return absl::UnavailableError(
       absl::StrCat("no node '", name,
                    "' follows the master; nothing was changed; open it with "
                    "Options::join first"));
+}
+
+// What `node` said of the last promotion that it led. No text: it has led none.
+absl::StatusOr<Event> LastPromotionBy(const Client& client,
+                                      const std::string& node) {
+  const auto events = client.RecentEvents(node);
+  if (!events.ok()) return events.status();
+  const auto last =
+      std::ranges::find(events->rbegin(), events->rend(),
+                        sentinel::event_names::kNewMaster, &Event::name);
+  return last == events->rend() ? Event{} : *last;
 }
 
 absl::StatusOr<std::string> AnyMemberInReach(const Client& client) {
@@ -65,12 +86,12 @@ void Print(const RecoveryReport& report) {
 
 Answer AddMember(Client& client, const Arguments& arguments) {
   const std::string& name = arguments.node;
-  if (absl::Status s = CheckFollows(client, name); !s.ok()) return s;
+  const auto left = AwaitFollower(client, name, MembersTimeout(arguments));
+  if (!left.ok()) return left.status();
   if (arguments.read_replica)
-    return Done(client.admin().AddReadReplica(name, MembersTimeout(arguments)),
+    return Done(client.admin().AddReadReplica(name, *left),
                 name + " is a read replica");
-  return Done(client.admin().AddMember(name, MembersTimeout(arguments)),
-              name + " is a member");
+  return Done(client.admin().AddMember(name, *left), name + " is a member");
 }
 
 Answer RemoveMember(Client& client, const Arguments& arguments) {
@@ -86,9 +107,10 @@ Answer RemoveMember(Client& client, const Arguments& arguments) {
 
 Answer ReplaceMember(Client& client, const Arguments& arguments) {
   const std::string& name = arguments.node;
-  if (absl::Status s = CheckFollows(client, arguments.other); !s.ok()) return s;
-  return Done(client.admin().ReplaceMember(name, arguments.other,
-                                           MembersTimeout(arguments)),
+  const auto left =
+      AwaitFollower(client, arguments.other, MembersTimeout(arguments));
+  if (!left.ok()) return left.status();
+  return Done(client.admin().ReplaceMember(name, arguments.other, *left),
               absl::StrCat(arguments.other, " has replaced ", name));
 }
 
@@ -105,6 +127,14 @@ Answer MoveMember(Client& client, const Arguments& arguments) {
             "' runs at ", arguments.other, "."),
         arguments.yes);
     if (!agreed.ok()) return agreed;
+  } else if (name != before.master && client.Status(name).ok()) {
+    const absl::Status agreed = Confirm(
+        absl::StrCat(
+            "'", name,
+            "' is running, and will count as down until you restart it at ",
+            arguments.other, "."),
+        arguments.yes);
+    if (!agreed.ok()) return agreed;
   }
   return Done(client.admin().MoveMember(name, arguments.other,
                                         MembersTimeout(arguments)),
@@ -116,6 +146,9 @@ Answer MoveMember(Client& client, const Arguments& arguments) {
 Answer Failover(Client& client, const Arguments& arguments) {
   const absl::StatusOr<NodeStatus> old = client.Status();
   if (!old.ok()) return old.status();
+  const std::string& from = old->server.node_id;
+  const absl::StatusOr<Event> earlier = LastPromotionBy(client, from);
+  if (!earlier.ok()) return earlier.status();
   const absl::Status moved = client.admin().Failover(
       arguments.node, arguments.timeout.value_or(absl::Seconds(10)));
   if (!moved.ok()) {
@@ -124,17 +157,18 @@ Answer Failover(Client& client, const Arguments& arguments) {
         absl::StrCat(moved.message(),
                      "; `vigil-cli explain` shows who can be master"));
   }
-  std::string master = arguments.node;
-  // The news of the successor is on its way.
+  // Only the old master knows that it has handed over, rather than failed meanwhile.
   for (const absl::Time end = absl::Now() + arguments.client.timeout;
-       master.empty() && absl::Now() < end;
+       arguments.node != from && absl::Now() < end;
        absl::SleepFor(absl::Milliseconds(5))) {
-    const Topology now = client.topology();
-    if (now.master != old->server.node_id) master = now.master;
+    const absl::StatusOr<Event> last = LastPromotionBy(client, from);
+    if (!last.ok()) break;
+    if (!last->text.empty() && last->time != earlier->time)
+      return Done(moved, last->text);
   }
-  std::cout << (master.empty() ? "another member" : master)
-            << " is the master\n";
-  return true;
+  return Done(moved,
+              (arguments.node.empty() ? "another member" : arguments.node) +
+                  " is the master");
 }
 
 Answer Recover(Client& client, const Arguments& arguments) {

@@ -14,7 +14,7 @@
 
 namespace vigil::cli {
 
-// The command line. cli_main.cc says what each argument means, and for whom.
+// The command line. main.cc says what each argument means, and for whom.
 struct Arguments {
   ClientOptions client;
   std::string secret_file;
@@ -29,10 +29,13 @@ struct Arguments {
 
   bool json = false;
   bool follow = false;
+  bool all = false;
   bool read_replica = false;
   bool dry_run = false;
   absl::Duration interval = absl::Seconds(1);
   uint64_t count = 0;
+  std::string bind = "127.0.0.1";
+  uint16_t port = 7080;
 
   std::string key;
   std::optional<std::string> value;
@@ -41,6 +44,7 @@ struct Arguments {
   Ack::Level ack = Ack::kQuorum;
   absl::Duration ttl = absl::InfiniteDuration();
   bool raw = false;
+  bool details = false;
   bool if_absent = false;
 };
 
@@ -56,10 +60,12 @@ Answer ShowStatus(Client& client, const Arguments& arguments);
 Answer ShowInfo(Client& client, const Arguments& arguments);
 Answer ShowMetrics(Client& client, const Arguments& arguments);
 Answer Explain(Client& client, const Arguments& arguments);
+Answer ServePage(Client& client, const Arguments& arguments);
 Answer Top(Client& client, const Arguments& arguments);
 Answer ShowEvents(Client& client, const Arguments& arguments);
 // The ClientOptions::on_event of these two.
-void CollectEvent(const std::string& node, const Event& event);
+void CollectEvent(const Arguments& arguments, const std::string& node,
+                  const Event& event);
 
 // key_commands.cc
 Answer GetKey(Client& client, const Arguments& arguments);

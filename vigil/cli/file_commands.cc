@@ -27,9 +27,12 @@ Answer WithProgress(const char* done, const auto& work) {
   std::cout << done << ": "
             << (info->group.empty() ? "a private store"
                                     : "group " + info->group)
-            << ", epoch " << info->position.epoch << ", index "
-            << info->position.index << ", " << info->files << " files, "
-            << Bytes(info->bytes) << "\n";
+            << (info->made == absl::InfinitePast()
+                    ? ""
+                    : ", made " + Clock(info->made))
+            << ", " << info->keys << " keys, epoch " << info->position.epoch
+            << ", index " << info->position.index << ", " << info->files
+            << " files, " << Bytes(info->bytes) << "\n";
   return true;
 }
 

@@ -4,64 +4,29 @@
 #include <iostream>
 #include <map>
 #include <optional>
-#include <set>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
+#include "absl/strings/str_replace.h"
 #include "absl/time/clock.h"
 #include "engine/base/mutex.h"
+#include "sentinel/protocol/event_names.h"
 #include "vigil/cli/commands.h"
+#include "vigil/cli/screen.h"
 #include "vigil/cli/terminal.h"
+#include "vigil/dashboard/http_server.h"
+#include "vigil/dashboard/status_page.h"
+#include "vigil/dashboard/survey.h"
 #include "vigil/info.h"
 #include "vigil/metrics.h"
 
 namespace vigil::cli {
 namespace {
 
-// The whole group at about one moment.
-struct Survey {
-  explicit Survey(const Client& client) {
-    for (const TopologyNode& node : client.topology().nodes)
-      nodes.emplace(node.name, client.Status(node.name));
-    topology = client.topology();  // by now every node has been heard
-    // The first to answer may have named nodes that the group no longer has.
-    std::erase_if(nodes, [&](const auto& each) {
-      return topology.Find(each.first) == nullptr;
-    });
-  }
-  const NodeStatus* Find(const std::string& name) const {
-    const auto it = nodes.find(name);
-    return it != nodes.end() && it->second.ok() ? &*it->second : nullptr;
-  }
-  // Empty: the master takes writes.
-  std::string obstacle() const {
-    if (const NodeStatus* master = Find(topology.master))
-      return master->obstacle;
-    return topology.obstacle.empty() ? "the master is not in reach from here"
-                                     : topology.obstacle;
-  }
-
-  absl::Time time = absl::Now();
-  std::map<std::string, absl::StatusOr<NodeStatus>> nodes;
-  Topology topology;
-};
-
-std::string StateOf(const Survey& survey, const TopologyNode& node,
-                    const NodeStatus& status) {
-  if (!status.health.ok()) return "unhealthy";
-  if (status.syncing) return "syncing";
-  if (status.role.role != NodeRole::kMaster && !status.linked)
-    return "unlinked";
-  // A member that has lost its data may be the master of a new group.
-  const NodeStatus* const master = survey.Find(survey.topology.master);
-  if (master != nullptr && status.lineage != master->lineage)
-    return "other data";
-  const bool listed_as_voter = node.kind != MemberKind::kReadReplica &&
-                               node.kind != MemberKind::kNewcomer;
-  return listed_as_voter && status.kind != node.kind ? "no vote" : "ok";
-}
+using dashboard::JsonString;
+using dashboard::Survey;
 
 std::string Rate(uint64_t before, uint64_t now, absl::Duration between) {
   if (now < before) return "-";  // it has restarted
@@ -70,7 +35,7 @@ std::string Rate(uint64_t before, uint64_t now, absl::Duration between) {
 }
 
 // With rates, if there is a survey `before`.
-std::string NodesTable(const Survey& now, const Survey* before) {
+std::vector<Row> NodeRows(const Survey& now, const Survey* before) {
   std::vector<Row> rows = {{"NAME", "ADDRESS", "KIND", "ROLE", "STATE", "EPOCH",
                             "INDEX", "LAG", "KEYS", "MEMORY"}};
   if (before != nullptr) rows[0].insert(rows[0].end(), {"WRITES/S", "READS/S"});
@@ -79,13 +44,12 @@ std::string NodesTable(const Survey& now, const Survey* before) {
         Row{node.name, node.address, std::string(ToString(node.kind))});
     const NodeStatus* const s = now.Find(node.name);
     if (s == nullptr) {
-      row.insert(row.end(),
-                 {"-", node.sdown_count > 0 ? "down" : "unreachable", ""});
+      row.insert(row.end(), {"-", now.StateOf(node), ""});
       continue;
     }
     row.insert(row.end(),
                {s->role.role == NodeRole::kMaster ? "master" : "replica",
-                StateOf(now, node, *s), absl::StrCat(s->role.epoch),
+                now.StateOf(node), absl::StrCat(s->role.epoch),
                 absl::StrCat(s->last_index), absl::StrCat(s->lag),
                 absl::StrCat(s->keys), Bytes(s->memory.used_bytes)});
     if (const NodeStatus* old = before ? before->Find(node.name) : nullptr) {
@@ -107,6 +71,19 @@ std::string NodesTable(const Survey& now, const Survey* before) {
            "-", absl::StrCat(each.held_index), absl::StrCat(each.lag), ""});
     }
   }
+  return rows;
+}
+
+// Leaves out the columns that matter least, until the table is narrow enough.
+std::string NarrowTable(std::vector<Row> rows, size_t width) {
+  for (const char* title :
+       {"ADDRESS", "KIND", "EPOCH", "INDEX", "KEYS", "MEMORY"}) {
+    if (Table(rows).find('\n') <= width) break;
+    const auto column = std::ranges::find(rows[0], title) - rows[0].begin();
+    for (Row& row : rows) {
+      if (column < std::ssize(row)) row.erase(row.begin() + column);
+    }
+  }
   return Table(rows);
 }
 
@@ -122,57 +99,40 @@ std::string LabelsTable(const Topology& topology) {
   return "\n" + Table(rows);
 }
 
-// What needs attention, a line each.
-std::string Remarks(const Survey& survey) {
-  std::string text;
-  std::set<std::string> losses;  // every node knows of the same
-  const NodeStatus* const master = survey.Find(survey.topology.master);
-  for (const auto& [name, status] : survey.nodes) {
-    const auto remark = [&, &node = name](const auto&... words) {
-      absl::StrAppend(&text, node, ": ", words..., "\n");
-    };
-    if (!status.ok()) {
-      absl::StrAppend(&text, status.status().message(), "\n");
-      continue;
-    }
-    if (!status->health.ok()) remark(status->health.message());
-    if (!status->refusal.empty()) remark(status->refusal);
-    if (!status->members_change.empty())
-      remark("change of members: ", status->members_change);
-    if (status->dropped_writes != 0)
-      remark(status->dropped_writes,
-             " writes were dropped; see `vigil-cli dropped`");
-    if (status->missing_records != 0)
-      remark("the last failover lost at least ", status->missing_records,
-             " records");
-    if (!status->possible_loss.empty() &&
-        losses.insert(status->possible_loss).second)
-      remark("possible loss: ", status->possible_loss);
-    if (!status->memory.warning.empty()) remark(status->memory.warning);
-    if (status->tilt) remark("its process has stood still (TILT)");
-    if (master != nullptr && status->server.version != master->server.version)
-      remark("version ", status->server.version, "; the master has ",
-             master->server.version);
-    for (const WorkStatus& work : status->works)
-      remark(work.what, " at ", Bytes(work.bytes), " of ",
-             Bytes(work.total_bytes));
-  }
-  return text.empty() ? text : "\n" + text;
+std::string RemarksText(const Survey& survey) {
+  const std::string text = absl::StrJoin(survey.Remarks(), "\n");
+  return text.empty() ? text : "\n" + text + "\n";
 }
 
-std::string StatusText(const Survey& now, const Survey* before) {
-  const Topology& group = now.topology;
-  const std::string obstacle = now.obstacle();
+std::string Headline(const Survey& survey) {
+  const Topology& group = survey.topology;
+  const std::string advice = survey.Advice();
+  if (advice.empty()) {
+    return absl::StrCat("group ", group.group, ": master ", group.master,
+                        ", epoch ", group.epoch, "\n\n");
+  }
   return absl::StrCat(
-      "group ", group.group, ": ",
-      obstacle.empty()
-          ? absl::StrCat("master ", group.master, ", epoch ", group.epoch)
-          : absl::StrCat(now.Find(group.master) || !group.obstacle.empty()
-                             ? "TAKES NO WRITES: "
-                             : "STATE UNKNOWN: ",
-                         obstacle),
-      "\n\n", NodesTable(now, before),
-      before == nullptr ? LabelsTable(group) : "", Remarks(now));
+      "group ", group.group,
+      survey.conclusive() ? ": TAKES NO WRITES: " : ": STATE UNKNOWN: ",
+      absl::StrReplaceAll(advice, {{". ", ".\n"}}), "\n\n");
+}
+
+std::string StatusText(const Survey& survey) {
+  return Headline(survey) + Table(NodeRows(survey, nullptr)) +
+         LabelsTable(survey.topology) + RemarksText(survey);
+}
+
+// The newest events get the rows that are left.
+std::string TopText(const Survey& now, const Survey& before,
+                    const std::deque<std::string>& events, Screen::Size size) {
+  std::string text = absl::StrCat(
+      absl::FormatTime("%H:%M:%S  ", now.time, absl::LocalTimeZone()),
+      Headline(now), NarrowTable(NodeRows(now, &before), size.columns),
+      RemarksText(now), "\n");
+  const size_t used = std::ranges::count(text, '\n');
+  const size_t shown =
+      std::min(events.size(), size.rows - std::min(used, size.rows));
+  return text + absl::StrJoin(events.end() - shown, events.end(), "");
 }
 
 std::string StatusJson(const Survey& survey) {
@@ -193,6 +153,11 @@ std::string StatusJson(const Survey& survey) {
                       ",\"epoch\":", group.epoch,
                       ",\"obstacle\":", JsonString(survey.obstacle()),
                       ",\"nodes\":{", absl::StrJoin(nodes, ","), "}}\n");
+}
+
+bool IsShown(const Event& event, const Arguments& arguments) {
+  return arguments.all || event.missed != 0 ||
+         !sentinel::event_names::IsStep(event.name, event.text);
 }
 
 std::string LineOf(const std::string& node, const Event& event) {
@@ -216,7 +181,8 @@ std::vector<std::string> TakeCollected() {
 }
 
 // Of all nodes in reach, by their clocks.
-std::vector<std::string> RecentLines(const Client& client) {
+std::vector<std::string> RecentLines(const Client& client,
+                                     const Arguments& arguments) {
   std::multimap<absl::Time, std::string> by_time;
   for (const TopologyNode& node : client.topology().nodes) {
     const auto events = client.RecentEvents(node.name);
@@ -225,8 +191,10 @@ std::vector<std::string> RecentLines(const Client& client) {
                       absl::StrCat(events.status().message(), "\n"));
       continue;
     }
-    for (const Event& event : *events)
-      by_time.emplace(event.time, LineOf(node.name, event));
+    for (const Event& event : *events) {
+      if (IsShown(event, arguments))
+        by_time.emplace(event.time, LineOf(node.name, event));
+    }
   }
   std::vector<std::string> lines;
   for (auto& [time, line] : by_time) lines.push_back(std::move(line));
@@ -244,15 +212,16 @@ std::vector<std::string> NewLines(const std::vector<std::string>& recent) {
 
 }  // namespace
 
-void CollectEvent(const std::string& node, const Event& event) {
+void CollectEvent(const Arguments& arguments, const std::string& node,
+                  const Event& event) {
+  if (!IsShown(event, arguments)) return;
   const MutexLock lock(collected.mu);
   collected.lines.push_back(LineOf(node, event));
 }
 
 Answer ShowStatus(Client& client, const Arguments& arguments) {
   const Survey survey(client);
-  std::cout << (arguments.json ? StatusJson(survey)
-                               : StatusText(survey, nullptr));
+  std::cout << (arguments.json ? StatusJson(survey) : StatusText(survey));
   return survey.obstacle().empty();
 }
 
@@ -313,33 +282,50 @@ Answer Explain(Client& client, const Arguments&) {
 
 Answer Top(Client& client, const Arguments& arguments) {
   constexpr size_t kEventsShown = 12;
-  const std::vector<std::string> recent = RecentLines(client);
+  const std::vector<std::string> recent = RecentLines(client, arguments);
   std::deque<std::string> events(recent.begin(), recent.end());
   Survey before(client);
+  const Screen screen;
   for (uint64_t shown = 0;
        std::cout && (arguments.count == 0 || shown < arguments.count);
        ++shown) {
     // The first picture comes soon, but late enough for rates.
-    absl::SleepFor(shown == 0
-                       ? std::min(arguments.interval, absl::Milliseconds(200))
-                       : arguments.interval);
+    const absl::Duration pause =
+        shown == 0 ? std::min(arguments.interval, absl::Milliseconds(200))
+                   : arguments.interval;
+    if (!screen.Wait(pause)) break;
     Survey now(client);
     for (std::string& line : NewLines(recent))
       events.push_back(std::move(line));
     while (events.size() > kEventsShown) events.pop_front();
-    // Long lines are cut, not wrapped, so that the table stays on the screen.
-    const bool screen = OutputIsTerminal();
-    std::cout << (screen ? "\033[H\033[J\033[?7l" : "") << Clock(now.time)
-              << "  " << StatusText(now, &before) << "\n"
-              << absl::StrJoin(events, "") << (screen ? "\033[?7h" : "\n")
-              << std::flush;
+    screen.Draw(TopText(now, before, events, screen.size()));
     before = std::move(now);
   }
   return true;
 }
 
+Answer ServePage(Client& client, const Arguments& arguments) {
+  const std::string& host = arguments.bind;
+  auto http = dashboard::HttpServer::Listen(host, arguments.port);
+  if (!http.ok()) return http.status();
+  std::cout << "The status page is at http://"
+            << (host.find(':') == host.npos ? host : "[" + host + "]") << ":"
+            << http->port() << "/" << std::endl;
+  dashboard::StatusPage page([&] { return Survey(client); });
+  while (true) {
+    // By name, so that it does not wait for a master that is down.
+    if (const std::string master = client.topology().master; !master.empty())
+      page.NoteFailover(client.Status(master).value_or(NodeStatus{}));
+    http->ServeFor(absl::Seconds(1),
+                   [&](const dashboard::HttpRequest& request) {
+                     const auto refusal = RefuseRebinding(request);
+                     return refusal ? *refusal : page.Answer(request);
+                   });
+  }
+}
+
 Answer ShowEvents(Client& client, const Arguments& arguments) {
-  const std::vector<std::string> recent = RecentLines(client);
+  const std::vector<std::string> recent = RecentLines(client, arguments);
   std::cout << absl::StrJoin(recent, "") << std::flush;
   while (arguments.follow && std::cout) {
     absl::SleepFor(absl::Milliseconds(50));

@@ -1,15 +1,31 @@
 // The commands that read and write keys.
+#include <algorithm>
 #include <iostream>
 #include <sstream>
 #include <string_view>
 
 #include "absl/strings/str_cat.h"
+#include "absl/time/clock.h"
 #include "vigil/cli/collection_text.h"
 #include "vigil/cli/commands.h"
 #include "vigil/cli/terminal.h"
 #include "vigil/reason.h"
 
 namespace vigil::cli {
+namespace {
+
+void PrintDetails(uint64_t version, absl::Time expires_at) {
+  const absl::Duration ttl =
+      std::max(expires_at - absl::Now(), absl::ZeroDuration());
+  std::cout << "version " << version << ", ttl "
+            << (ttl == absl::InfiniteDuration()
+                    ? "none"
+                    : absl::FormatDuration(
+                          absl::Trunc(ttl, absl::Milliseconds(1))))
+            << "\n";
+}
+
+}  // namespace
 
 Answer GetKey(Client& client, const Arguments& arguments) {
   const absl::StatusOr<FreshValue> value =
@@ -24,9 +40,16 @@ Answer GetKey(Client& client, const Arguments& arguments) {
     return absl::UnavailableError(absl::StrCat(
         value.status().message(), "; --stale reads without a master"));
   }
-  if (ReasonOf(value.status()) == Reason::kWrongType && !arguments.raw)
+  if (ReasonOf(value.status()) == Reason::kWrongType && !arguments.raw) {
+    if (arguments.details) {
+      const auto key = client.Inspect(arguments.key, {arguments.database});
+      if (!key.ok()) return key.status();
+      PrintDetails(key->version, key->expires_at);
+    }
     return Yes(PrintCollection(client, {arguments.key, arguments.database}));
+  }
   if (!value.ok()) return value.status();
+  if (arguments.details) PrintDetails(value->version, value->expires_at);
   const bool escaped = OutputIsTerminal() && !arguments.raw;
   std::cout << (escaped ? Printable(value->data) : value->data)
             << (arguments.raw ? "" : "\n");

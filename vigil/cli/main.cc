@@ -5,6 +5,7 @@
 #include <functional>
 #include <iostream>
 #include <map>
+#include <optional>
 #include <sstream>
 #include <string>
 #include <vector>
@@ -12,6 +13,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
 #include "vigil/cli/commands.h"
+#include "vigil/cli/terminal.h"
 
 namespace vigil::cli {
 namespace {
@@ -106,6 +108,22 @@ void UnescapeIn(CLI::App& command) {
     UnescapeIn(*each);
 }
 
+// For a command line that was refused, if that is because a command is mistyped.
+std::optional<std::string> Suggestion(const CLI::App& app) {
+  const std::vector<std::string> unknown = app.remaining(/*recurse=*/true);
+  if (unknown.empty()) return std::nullopt;
+  const CLI::App* parent = &app;
+  while (!parent->get_subcommands().empty())
+    parent = parent->get_subcommands()[0];
+  std::vector<std::string> names;
+  for (const CLI::App* each : parent->get_subcommands(/*filter=*/nullptr))
+    names.push_back(each->get_name());
+  const std::string meant = Nearest(unknown[0], names);
+  if (meant.empty()) return std::nullopt;
+  return absl::StrCat("there is no command '", unknown[0], "'; did you mean '",
+                      meant, "'?");
+}
+
 // Builds the command line, and remembers which command was chosen.
 class CommandLine {
  public:
@@ -127,8 +145,8 @@ class CommandLine {
     } catch (const CLI::Success& help) {
       return app_.exit(help);
     } catch (const CLI::ParseError& error) {
-      return Fail(absl::InvalidArgumentError(
-          absl::StrCat(error.what(), "; see --help")));
+      return Fail(absl::InvalidArgumentError(Suggestion(app_).value_or(
+          absl::StrCat(error.what(), "; see --help"))));
     }
     if (!run_)
       return Fail(absl::InvalidArgumentError(
@@ -144,7 +162,8 @@ class CommandLine {
   using Remote = Answer (*)(Client&, const Arguments&);
 
   Answer RunRemote(Remote command) {
-    if (command == Top || a_.follow) a_.client.on_event = CollectEvent;
+    if (command == Top || a_.follow)
+      a_.client.on_event = std::bind_front(CollectEvent, std::cref(a_));
     const auto client = Connect(a_);
     return client.ok() ? command(**client, a_) : client.status();
   }
@@ -205,14 +224,22 @@ class CommandLine {
   void AddViews() {
     Add(app_, "status", "Show all nodes, and what needs attention", ShowStatus)
         .add_flag("--json", a_.json, "Everything that each node reports");
-    CLI::App& top = Add(
-        app_, "top", "Watch roles, lag, rates and events, until Ctrl-C", Top);
+    CLI::App& top =
+        Add(app_, "top", "Watch roles, lag, rates and events; q quits", Top);
     AddDuration(top, "--interval", a_.interval,
                 "Between two pictures; default: 1s");
     top.add_option("-n,--count", a_.count, "End after so many pictures");
-    Add(app_, "events", "Show the recent events of all nodes", ShowEvents)
-        .add_flag("-f,--follow", a_.follow,
-                  "And those that follow, until Ctrl-C");
+    CLI::App& web = Add(
+        app_, "web", "Serve a read-only status page, until Ctrl-C", ServePage);
+    web.add_option("--port", a_.port, "0: any free one")->capture_default_str();
+    web.add_option("--bind", a_.bind,
+                   "Whoever reaches this address can see the page")
+        ->capture_default_str();
+    CLI::App& events =
+        Add(app_, "events", "Show the recent events of all nodes", ShowEvents);
+    events.add_flag("--all", a_.all, "With each step of a failover");
+    events.add_flag("-f,--follow", a_.follow,
+                    "And those that follow, until Ctrl-C");
     CLI::App& info = Add(
         app_, "info", "Show one node in detail, as Redis' INFO does", ShowInfo);
     info.add_option("SECTION", a_.other,
@@ -231,6 +258,9 @@ class CommandLine {
     get.add_option("KEY", a_.key)->required();
     get.add_flag("--raw", a_.raw,
                  "Exactly the bytes of a string, without a newline");
+    get.add_flag("--details", a_.details,
+                 "First a line with the key's version and time to live")
+        ->excludes("--raw");
     get.add_flag_callback(
         "--stale", [this] { a_.freshness = Freshness::kLocal; },
         "Take what a node has, even without a master; default: linearizable");

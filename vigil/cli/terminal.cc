@@ -5,14 +5,32 @@
 #include <algorithm>
 #include <charconv>
 #include <iostream>
+#include <numeric>
+#include <utility>
 
-#include "absl/strings/ascii.h"
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_format.h"
 #include "absl/time/clock.h"
 
 namespace vigil::cli {
+namespace {
+
+// Levenshtein's, with one row of the matrix.
+size_t EditDistance(const std::string& from, const std::string& to) {
+  std::vector<size_t> row(to.size() + 1);
+  std::iota(row.begin(), row.end(), 0);
+  for (const char c : from) {
+    size_t diagonal = row[0]++;
+    for (size_t i = 1; i < row.size(); ++i) {
+      const size_t replaced =
+          std::exchange(diagonal, row[i]) + (c != to[i - 1]);
+      row[i] = std::min({replaced, row[i] + 1, row[i - 1] + 1});
+    }
+  }
+  return row.back();
+}
+
+}  // namespace
 
 std::string Table(const std::vector<Row>& rows) {
   std::vector<size_t> widths;
@@ -33,26 +51,8 @@ std::string Table(const std::vector<Row>& rows) {
   return text;
 }
 
-std::string Bytes(uint64_t bytes) {
-  if (bytes < 1024) return absl::StrCat(bytes, " B");
-  double amount = static_cast<double>(bytes) / 1024;
-  const char* unit = "KMGTPE";
-  for (; amount >= 1024; amount /= 1024) ++unit;
-  return absl::StrFormat("%.1f %ciB", amount, *unit);
-}
-
 std::string Clock(absl::Time time) {
   return absl::FormatTime("%Y-%m-%d %H:%M:%E3S", time, absl::LocalTimeZone());
-}
-
-std::string JsonString(const std::string& text) {
-  std::string json = "\"";
-  for (const unsigned char c : text) {
-    const bool plain = absl::ascii_isprint(c) && c != '"' && c != '\\';
-    json += plain ? std::string(1, static_cast<char>(c))
-                  : absl::StrFormat("\\u%04x", c);
-  }
-  return json + '"';
 }
 
 std::string Printable(const std::string& bytes) {
@@ -60,6 +60,19 @@ std::string Printable(const std::string& bytes) {
 }
 
 bool OutputIsTerminal() { return isatty(STDOUT_FILENO) == 1; }
+
+std::string Nearest(const std::string& typed,
+                    const std::vector<std::string>& names) {
+  std::string nearest;
+  size_t least = 3;  // two swapped letters are two edits
+  for (const std::string& name : names) {
+    const size_t edits = EditDistance(typed, name);
+    if (edits >= least) continue;
+    least = edits;
+    nearest = name;
+  }
+  return nearest;
+}
 
 absl::Status Confirm(const std::string& warning, bool yes) {
   if (yes) return absl::OkStatus();

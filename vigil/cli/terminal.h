@@ -9,6 +9,7 @@
 #include "absl/status/status.h"
 #include "absl/time/clock.h"
 #include "absl/time/time.h"
+#include "vigil/dashboard/text.h"
 #include "vigil/status.h"
 
 namespace vigil::cli {
@@ -17,12 +18,15 @@ using Row = std::vector<std::string>;
 // Aligns the columns. The last cell of a row may run over those that follow.
 std::string Table(const std::vector<Row>& rows);
 
-std::string Bytes(uint64_t bytes);   // "12.3 MiB"
+using dashboard::Bytes;
 std::string Clock(absl::Time time);  // local, with milliseconds
-std::string JsonString(const std::string& text);
 // With C's escapes, so that a key stays on its line and cannot steer the terminal.
 std::string Printable(const std::string& bytes);
 bool OutputIsTerminal();
+
+// The one of `names` that `typed` most likely stands for. Empty: none is like it.
+std::string Nearest(const std::string& typed,
+                    const std::vector<std::string>& names);
 
 // OK if `yes`, or if the user at a terminal agrees after reading `warning`.
 absl::Status Confirm(const std::string& warning, bool yes);

@@ -5,4 +5,4 @@ vigil_library(vigil_master_view SOURCES sentinel_port/master_view.cc LINK vigil_
 
 # vigil_engine is for engine/base, which a shared libvigil does not export.
 vigil_tool(vigil-server SOURCES *.cc */*.cc EXCEPT "/master_view.cc$"
-  LINK vigil_master_view vigil_redis_parts vigil vigil_engine)
+  LINK vigil_dashboard vigil_master_view vigil_redis_parts vigil vigil_engine)

@@ -66,6 +66,14 @@ Credentials Membership::CredentialsOf(bool as_replica) const {
   return GroupCredentialsOf(access(), as_replica);
 }
 
+ClientOptions Membership::ClientCredentials() const {
+  const Config config = access();
+  const std::vector<std::string> secrets =
+      GroupSecurityOf(config, IsReplica(placement_)).secrets;
+  return {.secret = secrets.empty() ? "" : secrets[0],
+          .tls = Addresses(config).client_tls()};
+}
+
 // The node's port must not stay open to those whom the Redis port now refuses.
 absl::Status Membership::SetAccess(Node& node, const Config& config) {
   const Config before = access();
@@ -470,14 +478,10 @@ void Membership::ObeyDirective(Node& node, const NodeStatus& status) {
 
 // Whether it votes is a sentinel's decision.
 void Membership::Enlist(const NodeStatus& status) {
-  const Options own = OptionsFor(config_, placement_);
-  const std::vector<std::string>& secrets = own.security.secrets;
-  const auto master =
-      Client::Connect({.addresses = {status.role.master_address},
-                       .secret = secrets.empty() ? "" : secrets[0],
-                       .tls = Addresses(access()).client_tls(),
-                       .timeout = kStepTimeout},
-                      kStepTimeout);
+  ClientOptions options = ClientCredentials();
+  options.addresses = {status.role.master_address};
+  options.timeout = kStepTimeout;
+  const auto master = Client::Connect(options, kStepTimeout);
   const absl::Status added = master.ok() ? (*master)->admin().AddReadReplica(
                                                placement_.name, kStepTimeout)
                                          : master.status();

@@ -21,6 +21,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "engine/base/mutex.h"
+#include "vigil/client.h"
 #include "vigil/node.h"
 #include "vigil/redis/config/config.h"
 #include "vigil/redis/config/deployment.h"
@@ -51,6 +52,8 @@ class Membership {
   absl::Status SetAccess(Node& node, const Config& config);
   // As of the last SetAccess.
   Config access() const;
+  // With which a client gets into this server's group; without addresses.
+  ClientOptions ClientCredentials() const;
   bool wants_reopen() const;
   // REQUIRES: the port is closed, so that no client writes any more.
   void BeforeClose(const Node& node);

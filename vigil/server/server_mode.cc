@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "vigil/metrics.h"
 #include "vigil/redis/commands/groups.h"
 #include "vigil/redis/net/server.h"
 #include "vigil/redis/session/session.h"
@@ -48,12 +47,13 @@ absl::Status ServeNode(Node& node, Host& host, Membership& membership,
     sockets = *opened;
   }
 
-  std::optional<Descriptor> metrics_socket;
+  std::optional<dashboard::HttpServer> http;
   if (const auto port = static_cast<int>(host.config.Number("metrics-port"))) {
     const Addresses addresses(host.config);
-    auto socket = Listen({addresses.ListenHost(addresses.OwnHost()), port});
-    if (!socket.ok()) return socket.status();
-    metrics_socket = *std::move(socket);
+    auto listening = dashboard::HttpServer::Listen(
+        addresses.ListenHost(addresses.OwnHost()), port);
+    if (!listening.ok()) return listening.status();
+    http.emplace(*std::move(listening));
   }
 
   host.run_id = NewRunId();
@@ -78,9 +78,9 @@ absl::Status ServeNode(Node& node, Host& host, Membership& membership,
   const auto port = Serve(std::move(owned), sockets);
   if (!port.ok()) return port.status();
   std::optional<MetricsPort> metrics;
-  if (metrics_socket) {
-    metrics.emplace(*std::move(metrics_socket), service,
-                    [&] { return Metrics(node.status()); });
+  if (http) {
+    metrics.emplace(*std::move(http), node, service,
+                    [&] { return membership.ClientCredentials(); });
     if (absl::Status s = metrics->Start(); !s.ok()) return s;
   }
   const Subscription demotions = DisconnectClientsOnDemotion(node, service);

@@ -5,19 +5,16 @@
 #include <vector>
 
 #include "absl/strings/escaping.h"
-#include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
-#include "absl/time/clock.h"
+#include "absl/time/time.h"
 #include "vigil/metrics.h"
 #include "vigil/redis/resp/text.h"
 
 namespace vigil::redis {
 namespace {
 
-struct HttpAnswer {
-  std::string status;  // and any further lines of the head
-  std::string body;
-};
+using dashboard::HttpRequest;
+using dashboard::HttpResponse;
 
 bool MayReadInfo(const acl::User& user) {
   return !user.Check(
@@ -25,56 +22,54 @@ bool MayReadInfo(const acl::User& user) {
 }
 
 // By HTTP's basic authentication (RFC 7617). Null: it names none, or not its password.
-std::shared_ptr<const acl::User> UserOf(const std::string& request,
+std::shared_ptr<const acl::User> UserOf(const HttpRequest& request,
                                         const Users& users) {
-  const std::vector<std::string> lines = absl::StrSplit(request, "\r\n");
-  for (const std::string& line : lines) {
-    const std::vector<std::string> words =
-        absl::StrSplit(line, ' ', absl::SkipEmpty());
-    std::string pair;
-    if (words.size() != 3 || !Is(words[0], "authorization:") ||
-        !Is(words[1], "basic") || !absl::Base64Unescape(words[2], &pair))
-      continue;
-    const size_t colon = pair.find(':');
-    const auto user = users.Find(pair.substr(0, colon)).user;
-    return user && user->Accepts(pair.substr(colon + 1)) ? user : nullptr;
-  }
-  return nullptr;
+  const std::vector<std::string> words =
+      absl::StrSplit(request.authorization, ' ', absl::SkipEmpty());
+  std::string pair;
+  if (words.size() != 2 || !Is(words[0], "basic") ||
+      !absl::Base64Unescape(words[1], &pair))
+    return nullptr;
+  const size_t colon = pair.find(':');
+  const auto user = users.Find(pair.substr(0, colon)).user;
+  return user && user->Accepts(pair.substr(colon + 1)) ? user : nullptr;
 }
 
-std::optional<HttpAnswer> RefusalOf(const std::string& request, bool is_local,
-                                    Service& service) {
+std::optional<HttpResponse> RefusalOf(const HttpRequest& request,
+                                      Service& service) {
   const auto redis = service.options();
   const Login anonymous = service.users().Anonymous();
   auto user = UserOf(request, service.users());
   if (user == nullptr && anonymous.authenticated) user = anonymous.user;
   if (user == nullptr || !MayReadInfo(*user)) {
-    return HttpAnswer{
-        "401 Unauthorized\r\nWWW-Authenticate: Basic realm=\"vigil\"",
-        "Give a user that may run INFO, and its password.\n"};
+    return HttpResponse{
+        .status = "401 Unauthorized",
+        .headers = "WWW-Authenticate: Basic realm=\"vigil\"\r\n",
+        .body = "Give a user that may run INFO, and its password.\n"};
   }
   // A certificate, or the right to open a Unix socket, cannot be shown here.
   const bool needs_no_proof =
       redis->port || (redis->tls_port && !redis->tls.client_certificates);
   const bool is_protected = redis->protected_mode && anonymous.user->nopass();
-  if ((needs_no_proof || !user->nopass()) && (is_local || !is_protected))
-    return std::nullopt;
-  return HttpAnswer{"403 Forbidden",
-                    "The Redis port would refuse you, too. Set requirepass.\n"};
+  if ((!needs_no_proof && user->nopass()) ||
+      (is_protected && !request.is_local)) {
+    return HttpResponse{
+        .status = "403 Forbidden",
+        .body = "The Redis port would refuse you, too. Set requirepass.\n"};
+  }
+  // Prometheus calls its targets by any name.
+  if (!user->nopass() || request.path == "/metrics") return std::nullopt;
+  return RefuseRebinding(request);
 }
 
 }  // namespace
 
-MetricsPort::MetricsPort(Descriptor listening, Service& redis,
-                         std::function<std::string()> metrics)
-    : listening_(std::move(listening)),
+MetricsPort::MetricsPort(dashboard::HttpServer http, const Node& node,
+                         Service& redis, GroupAccess access)
+    : http_(std::move(http)),
+      node_(node),
       redis_(redis),
-      metrics_(std::move(metrics)) {}
-
-MetricsPort::~MetricsPort() {
-  stopping_ = true;
-  shutdown(listening_.get(), SHUT_RDWR);  // ends accept4
-}
+      access_(std::move(access)) {}
 
 absl::Status MetricsPort::Start() {
   auto thread = Thread::Start("vigil-metrics", [this] { Run(); });
@@ -83,44 +78,35 @@ absl::Status MetricsPort::Start() {
   return absl::OkStatus();
 }
 
-void MetricsPort::Run() const {
-  while (!stopping_) {
-    const Descriptor client(
-        accept4(listening_.get(), nullptr, nullptr, SOCK_CLOEXEC));
-    if (client.get() >= 0) {
-      Serve(client);
-    } else if (!stopping_) {
-      absl::SleepFor(absl::Milliseconds(100));  // out of descriptors
-    }
+void MetricsPort::Run() {
+  constexpr int kTurnsPerSecond = 10;  // the destructor waits for one
+  for (uint64_t turn = 0; !stopping_; ++turn) {
+    if (turn % kTurnsPerSecond == 0) page_.NoteFailover(node_.status());
+    http_.ServeFor(absl::Seconds(1) / kTurnsPerSecond,
+                   std::bind_front(&MetricsPort::Answer, this));
   }
 }
 
-void MetricsPort::Serve(const Descriptor& client) const {
-  constexpr absl::Duration kTimeMax = absl::Seconds(1);
-  constexpr size_t kBytesMax = 16 << 10;
-  const absl::Time deadline = absl::Now() + kTimeMax;
-  SetTimeout(client, kTimeMax);
-  std::string request;
-  while (request.find("\r\n\r\n") == std::string::npos) {
-    char block[4096];
-    const ssize_t got = read(client.get(), block, sizeof block);
-    if (got <= 0 || request.size() > kBytesMax || absl::Now() > deadline)
-      return;
-    request.append(block, got);
+HttpResponse MetricsPort::Answer(const HttpRequest& request) {
+  if (auto refusal = RefusalOf(request, redis_)) return *refusal;
+  if (request.path != "/metrics") return page_.Answer(request);
+  return {.type = kMetricsContentType, .body = Metrics(node_.status())};
+}
+
+dashboard::Survey MetricsPort::SurveyGroup() {
+  const NodeStatus own = node_.status();
+  if (client_ == nullptr && !own.server.address.empty()) {
+    ClientOptions options = access_();
+    options.addresses = {own.server.address};
+    options.timeout = absl::Seconds(1);  // a scrape may be waiting
+    client_ = Client::Connect(options, options.timeout).value_or(nullptr);
   }
-  std::optional<HttpAnswer> answer =
-      RefusalOf(request, IsLoopback(PeerHostOf(client)), redis_);
-  const bool found = request.starts_with("GET /metrics ") ||
-                     request.starts_with("GET /metrics?");
-  if (!answer) {
-    answer = found ? HttpAnswer{"200 OK", metrics_()}
-                   : HttpAnswer{"404 Not Found", "There is only /metrics.\n"};
+  if (client_ != nullptr) {
+    dashboard::Survey survey(*client_);
+    if (survey.Find(own.server.node_id) != nullptr) return survey;
+    client_.reset();  // the secret or the certificates may have changed
   }
-  const std::string response = absl::StrCat(
-      "HTTP/1.1 ", answer->status, "\r\nContent-Type: ", kMetricsContentType,
-      "\r\nContent-Length: ", answer->body.size(),
-      "\r\nConnection: close\r\n\r\n", answer->body);
-  send(client.get(), response.data(), response.size(), MSG_NOSIGNAL);
+  return dashboard::Survey(own);
 }
 
 }  // namespace vigil::redis

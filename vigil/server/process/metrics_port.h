@@ -1,35 +1,45 @@
-// MetricsPort: answers HTTP's GET /metrics, one request at a time, on a thread of
-// its own. It refuses whom the Redis port refuses at that moment.
+// MetricsPort: serves /metrics and the status page, on a thread of its own. It refuses
+// whom the Redis port refuses at that moment.
 #ifndef VIGIL_SERVER_PROCESS_METRICS_PORT_H_
 #define VIGIL_SERVER_PROCESS_METRICS_PORT_H_
 
 #include <atomic>
 #include <functional>
-#include <string>
+#include <memory>
 
 #include "absl/status/status.h"
 #include "engine/base/thread.h"
+#include "vigil/client.h"
+#include "vigil/dashboard/http_server.h"
+#include "vigil/dashboard/status_page.h"
+#include "vigil/node.h"
 #include "vigil/redis/dispatch/service.h"
-#include "vigil/server/process/system.h"
 
 namespace vigil::redis {
 
 class MetricsPort {
  public:
-  MetricsPort(Descriptor listening, Service& redis,
-              std::function<std::string()> metrics);
-  ~MetricsPort();
+  // The credentials with which the page asks the nodes of the group.
+  using GroupAccess = std::function<ClientOptions()>;
+
+  MetricsPort(dashboard::HttpServer http, const Node& node, Service& redis,
+              GroupAccess access);
+  ~MetricsPort() { stopping_ = true; }
 
   // kResourceExhausted: the system refuses the thread.
   absl::Status Start();
 
  private:
-  void Run() const;
-  void Serve(const Descriptor& client) const;
+  void Run();
+  dashboard::HttpResponse Answer(const dashboard::HttpRequest& request);
+  dashboard::Survey SurveyGroup();
 
-  const Descriptor listening_;
+  dashboard::HttpServer http_;
+  const Node& node_;
   Service& redis_;
-  const std::function<std::string()> metrics_;
+  const GroupAccess access_;
+  std::unique_ptr<Client> client_;  // null until somebody looks at the page
+  dashboard::StatusPage page_{[this] { return SurveyGroup(); }};
   std::atomic<bool> stopping_ = false;
   Thread thread_;
 };

@@ -113,27 +113,11 @@ absl::StatusOr<Descriptor> Connect(const Endpoint& to, absl::Duration timeout) {
   });
 }
 
-absl::StatusOr<Descriptor> Listen(const Endpoint& at) {
-  return FirstSocket(at, SOCK_STREAM, [](auto& socket, auto& address) {
-    const int on = 1;
-    setsockopt(socket.get(), SOL_SOCKET, SO_REUSEADDR, &on, sizeof on);
-    return BindTo(socket, address) && listen(socket.get(), SOMAXCONN) == 0;
-  });
-}
-
 std::string LocalHostOf(const Descriptor& socket) {
   sockaddr_storage own{};
   socklen_t size = sizeof own;
   getsockname(socket.get(), reinterpret_cast<sockaddr*>(&own), &size);
   return HostText(reinterpret_cast<sockaddr*>(&own));
-}
-
-std::string PeerHostOf(const Descriptor& socket) {
-  sockaddr_storage peer{};
-  socklen_t size = sizeof peer;
-  auto* const address = reinterpret_cast<sockaddr*>(&peer);
-  return getpeername(socket.get(), address, &size) == 0 ? HostText(address)
-                                                        : "";
 }
 
 bool IsLoopback(const std::string& host) {

@@ -30,11 +30,8 @@ ConfigLines ReadConfigLines(const std::string& path, const ConfigLines& more,
 // Each read and write of the socket ends after `timeout`.
 void SetTimeout(const Descriptor& socket, absl::Duration timeout);
 absl::StatusOr<Descriptor> Connect(const Endpoint& to, absl::Duration timeout);
-absl::StatusOr<Descriptor> Listen(const Endpoint& at);
 // The IP address of this end.
 std::string LocalHostOf(const Descriptor& socket);
-// Of the other end; empty: it has gone.
-std::string PeerHostOf(const Descriptor& socket);
 
 bool IsLoopback(const std::string& host);
 // The IP addresses of a name, or of an IP address.

@@ -1,0 +1,13 @@
+# What vigil-cli and vigil-server share. They link the node after it.
+vigil_library(vigil_http SOURCES http*.cc LINK vigil_base)
+
+file(READ page.html page)
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS page.html)
+file(CONFIGURE OUTPUT page.cc @ONLY CONTENT [[
+namespace vigil::dashboard {
+extern const char kPageHtml[] = R"html(@page@)html";
+}
+]])
+
+vigil_library(vigil_dashboard SOURCES *.cc EXCEPT "/http[a-z_]*\\.cc$" LINK vigil_http)
+target_sources(vigil_dashboard PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/page.cc)
