@@ -48,7 +48,9 @@ std::vector<std::string> Seeds() {
       {.kind = Operation::Kind::kCheck, .key = "b", .when = When::kIfAbsent});
   const Command commands[] = {
       Command::Of(Operation::Set("k", "v", set), set),
-      Command::Of(Operation::Increment("n", -1), quorum),
+      Command::Of(
+          Operation::Increment("n", -1, {.ttl = absl::Hours(1), .max = 7}),
+          quorum),
       Command::Of(Operation::IncrementFloat("n", 0.5), quorum),
       Command::Of(Operation::SetRange("k", 7, "v"), {}),
       Command::Of(Operation::Rename("k", "l", /*only_if_absent=*/true), {}),

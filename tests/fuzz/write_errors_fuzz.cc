@@ -15,6 +15,8 @@ void TryOne(std::string_view bytes) {
         ReceiptOf(WithReceipt(absl::UnavailableError(""), *receipt));
     Require(again == receipt, "a receipt comes back as it was");
   }
+  if (const auto parsed = Receipt::Parse(bytes))
+    Require(parsed->ToString() == bytes, "a receipt has one text");
   if (const auto master = MasterOf(status)) {
     RoleView view;
     view.role = NodeRole::kReplica;
@@ -28,7 +30,8 @@ void TryOne(std::string_view bytes) {
 }
 
 std::vector<std::string> Seeds() {
-  return {"3 17 4 0", "1 2 2 2", "a 127.0.0.1:7001"};
+  return {"3 17 4 0", "1 2 2 2", "3-17", "0-18446744073709551615",
+          "a 127.0.0.1:7001"};
 }
 
 }  // namespace vigil::fuzz

@@ -185,7 +185,7 @@ TEST(NodeGroup, OnlyTheMasterEvictsAndTheReplicasFollow) {
   constexpr int kKeys = 6000;
   for (int i = 0; i < kKeys; ++i) {
     ASSERT_TRUE(master.Set(absl::StrCat("k", i), std::string(1000, 'v')).ok());
-    // Reads on a replica do not affect which keys the master evicts.
+    // Reads on a replica do not make it evict other keys than the master.
     group.replicas()[0]->Get("k1").status().IgnoreError();
   }
   ExpectAlike(group);

@@ -34,6 +34,7 @@ internal::Operation OperationOf(const engine::Mutation& from) {
           .when = static_cast<When>(from.existence),
           .if_version = from.version,
           .delta = from.delta,
+          .max = from.max,
           .offset = from.offset};
 }
 

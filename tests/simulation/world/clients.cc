@@ -170,6 +170,10 @@ void Clients::WriteTo(Process& process) {
       op.key = absl::StrCat("counter/", nth);
       mutation.kind = Mutation::Kind::kIncrement;
       mutation.delta = 1;
+      if (nth == 2) {  // a rate limit of 20 a day
+        mutation.max = 20;
+        mutation.expires_at = {process.clock().Wall().ms + 86'400'000};
+      }
       break;
     case 5:
       op.kind = Kind::kAdd;

@@ -91,6 +91,124 @@ class Forwarding : public ::testing::Test {
   std::array<std::unique_ptr<NodeWriters>, 3> nodes_;
 };
 
+TEST_F(Forwarding, ALimitedIncrementTellsCountAndExpiryEvenIfRefused) {
+  const IncrementOptions limit{
+      .ttl = absl::Hours(1), .max = 3, .timeout = kPatience};
+  EXPECT_FALSE(nodes_[1]->Increment("n", 4, limit)->applied);
+  EXPECT_EQ(On(0, "n"), "(none)");
+  const IncrementResult first = nodes_[1]->Increment("n", 3, limit).value();
+  EXPECT_TRUE(first.applied);
+  EXPECT_EQ(first.expires_at, ToTime(group_[0].engine->Get("n")->expires_at));
+  EXPECT_NE(first.expires_at, absl::InfiniteFuture());
+  const IncrementResult refused = nodes_[2]->Increment("n", 1, limit).value();
+  EXPECT_FALSE(refused.applied);
+  EXPECT_EQ(refused.value, 3);
+  EXPECT_EQ(refused.expires_at, first.expires_at);
+}
+
+TEST_F(Forwarding, OnlyThePresentVersionRenewsOrDeletes) {
+  NodeWriters& b = *nodes_[1];
+  const uint64_t old = b.Increment("k", 1, Quorum())->receipt.index;
+  const ExpireOptions renew{.if_version = old, .timeout = kPatience};
+  const uint64_t renewed = b.Expire("k", absl::Hours(1), renew)->receipt.index;
+  EXPECT_FALSE(b.Expire("k", absl::Hours(2), renew)->applied);
+  EXPECT_FALSE(
+      b.Delete("k", {.if_version = old, .timeout = kPatience})->existed);
+  EXPECT_TRUE(
+      b.Delete("k", {.if_version = renewed, .timeout = kPatience})->existed);
+}
+
+TEST_F(Forwarding, AsynchronousUpdatesOfAllNodesAreAppliedOnceEach) {
+  const TransactOptions how{.ack = Ack::kQuorum, .timeout = kPatience};
+  std::array<Promised<Receipt>, 12> updates;
+  for (size_t i = 0; i < updates.size(); ++i) {
+    auto body = [throws = std::make_unique<bool>(i < 3)](Transaction& t) {
+      const absl::Status added = t.Increment("n").status();
+      if (*throws) throw 1;
+      return added;
+    };
+    EXPECT_TRUE(
+        nodes_[i % 3]
+            ->async
+            .Update({std::string("n")}, std::move(body), how, updates[i].done())
+            .accepted());
+  }
+  for (size_t i = 0; i < updates.size(); ++i) {
+    EXPECT_EQ(updates[i].Get().status().code(),
+              i < 3 ? absl::StatusCode::kUnknown : absl::StatusCode::kOk);
+  }
+  EXPECT_EQ(On(0, "n"), "9");
+}
+
+// An asynchronous GetOrLoad of "k", whose loader leaves the answer to the test.
+struct HeldLoad {
+  explicit HeldLoad(NodeWriters& node,
+                    const LoadOptions& options = {.timeout = kPatience})
+      : call(node.async.GetOrLoad(
+            "k", [this](auto loaded) { begun.set_value(std::move(loaded)); },
+            options, result.done())) {}
+  Async::Done<std::string> AwaitLoader() { return begun.get_future().get(); }
+
+  std::promise<Async::Done<std::string>> begun;
+  Promised<std::string> result;
+  AsyncOperation call;
+};
+
+TEST_F(Forwarding, AnAsynchronousLoadIsSharedAndOutlastsItsCall) {
+  HeldLoad first(*nodes_[0]);
+  auto loaded = first.AwaitLoader();
+  HeldLoad second(*nodes_[0]);
+  first.call.Cancel();
+  EXPECT_TRUE(absl::IsCancelled(first.result.Get().status()));
+  loaded("v");
+  EXPECT_EQ(second.result.Get().value(), "v");
+  EXPECT_EQ(On(0, "k"), "v");
+}
+
+TEST_F(Forwarding, ADeleteWinsOverAnAsynchronousLoad) {
+  HeldLoad load(*nodes_[1]);
+  auto loaded = load.AwaitLoader();
+  EXPECT_TRUE(nodes_[2]->Delete("k", Quorum()).ok());
+  loaded("stale");
+  EXPECT_EQ(load.result.Get().value(), "stale");
+  EXPECT_EQ(On(0, "k"), "(none)");
+}
+
+TEST_F(Forwarding, ALoadForTheGroupPassesToTheNextNodeIfItFails) {
+  const LoadOptions once{.once_per_group = true, .timeout = kPatience};
+  HeldLoad failing(*nodes_[1], once);
+  auto loaded = failing.AwaitLoader();
+  HeldLoad next(*nodes_[2], once);
+  loaded = nullptr;
+  EXPECT_TRUE(absl::IsAborted(failing.result.Get().status()));
+  loaded = next.AwaitLoader();
+  HeldLoad waiting(*nodes_[0], once);
+  loaded("v");
+  EXPECT_EQ(next.result.Get().value(), "v");
+  EXPECT_EQ(waiting.result.Get().value(), "v");
+}
+
+TEST_F(Forwarding, ALoaderMayAnswerAfterTheEndOfItsNode) {
+  HeldLoad load(*nodes_[1]);
+  auto loaded = load.AwaitLoader();
+  Close(1);
+  EXPECT_TRUE(absl::IsCancelled(load.result.Get().status()));
+  loaded("late");
+}
+
+TEST(Leases, TheClaimOfANodeThatHasDiedRunsOut) {
+  Leases leases(1);
+  const Operation key{.key = "k"};
+  const uint64_t lease = leases.Acquire(key, 1);
+  const auto claim_at = [&](int second) {
+    return leases.Claim(key, lease, MonoTime{} + absl::Seconds(second),
+                        absl::InfiniteDuration());
+  };
+  EXPECT_TRUE(claim_at(0));
+  EXPECT_FALSE(claim_at(59));
+  EXPECT_TRUE(claim_at(60));
+}
+
 TEST_F(Forwarding, AWriteOnAReplicaIsDoneByTheMasterAndSeenHereAtOnce) {
   for (int i = 1; i <= 20; ++i) {
     const auto done = nodes_[1]->Increment("n", 1, {.timeout = kPatience});

@@ -325,5 +325,18 @@ TEST(RedisGroup, ReplicasRefuseOrForwardAndAnOkMeansItsAck) {
   }));
 }
 
+TEST(RedisPortAndNode, APortThatOutlivesItsNodeAnswersWithErrors) {
+  for (const bool destroyed : {false, true}) {
+    auto node = Node::Open({}).value();
+    const auto server = RedisServer::Start(*node, {.port = 0}).value();
+    SocketClient subscriber(server->port());
+    subscriber("subscribe c");
+    destroyed ? node.reset() : node->Close().IgnoreError();
+    EXPECT_EQ(subscriber.Next(), "closed");
+    EXPECT_EQ(SocketClient(server->port())("get k"),
+              "-ERR the node of this port is closed\r\n");
+  }
+}
+
 }  // namespace
 }  // namespace vigil::redis

@@ -1,0 +1,31 @@
+#include "vigil/read/recent_reads.h"
+
+#include <gtest/gtest.h>
+
+#include <string>
+#include <thread>
+
+namespace vigil {
+namespace {
+
+TEST(RecentReads, OneBoundedBatchAtATimeWithEachKeyOnce) {
+  RecentReads reads;
+  reads.Note({"unwanted"});
+  EXPECT_EQ(reads.Take(true), nullptr);
+  reads.Note({"k", 3});
+  reads.Note({"k", 3});
+  EXPECT_EQ(reads.Take(true)->batch->size(), 1u);
+
+  const auto read = [&] {
+    for (int i = 0; i < 5000; ++i) reads.Note({std::to_string(i)});
+  };
+  std::thread other(read);
+  read();
+  EXPECT_EQ(reads.Take(true), nullptr);
+  other.join();
+  reads.OnAnswered();
+  EXPECT_EQ(reads.Take(true)->batch->size(), RecentReads::kKeysMax);
+}
+
+}  // namespace
+}  // namespace vigil

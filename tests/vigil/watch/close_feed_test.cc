@@ -1,0 +1,26 @@
+#include "vigil/watch/close_feed.h"
+
+#include <gtest/gtest.h>
+
+#include <atomic>
+#include <thread>
+
+#include "vigil/watch/reporter.h"
+
+namespace vigil {
+namespace {
+
+TEST(CloseFeed, AListenerIsCalledOnceWhetherItComesBeforeOrAfter) {
+  CloseFeed feed;
+  std::atomic<int> calls = 0;
+  feed.Subscribe([] { ADD_FAILURE(); }).Cancel();
+  std::thread closer([&] { feed.Publish(ExceptionsWithoutNode()); });
+  const Subscription racing = feed.Subscribe([&] { ++calls; });
+  closer.join();
+  const Subscription late = feed.Subscribe([&] { ++calls; });
+  feed.Publish(ExceptionsWithoutNode());
+  EXPECT_EQ(calls, 2);
+}
+
+}  // namespace
+}  // namespace vigil
