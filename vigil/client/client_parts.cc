@@ -168,6 +168,7 @@ absl::StatusOr<Receipt> ClientParts::Update(Items<KeyName> keys,
                                             TransactOptions options) {
   if (absl::Status s = CheckTimeout(options.timeout); !s.ok()) return s;
   if (absl::Status s = CheckTransactOptions(options); !s.ok()) return s;
+  if (!options.read_only) options.ack = options.ack.Or(default_ack_);
   const MonoTime deadline = clock_.Mono() + options.timeout;
   const auto call = [&](const admin::Request& request) {
     return Call({}, request, deadline - clock_.Mono());
