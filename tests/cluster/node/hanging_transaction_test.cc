@@ -73,7 +73,10 @@ void ExpectReplacedWhileItHangs(bool all_keys) {
     }
   });
   // This one holds up a network thread of the old master.
-  EXPECT_TRUE(others[0]->Increment("stuck", 1, {safe.ack, safe.timeout}).ok());
+  EXPECT_TRUE(
+      others[0]
+          ->Increment("stuck", 1, {.ack = safe.ack, .timeout = safe.timeout})
+          .ok());
   EXPECT_TRUE(Eventually([&] {
     return others[0]->role().role == NodeRole::kMaster ||
            others[1]->role().role == NodeRole::kMaster;
