@@ -73,12 +73,41 @@ std::string GroupLimit::Advance(bool is_master,
       "former policy kept");
 }
 
-void GroupLimit::Change(bool is_master, const Options& options,
+bool GroupLimit::Change(bool is_master, const Options& options,
                         const OptionChanges& changes) {
   own_ = ValuesOf(options);
   policy_ = options.eviction_policy();
-  if (is_master && changes.max_memory) Write(kBytes);
-  if (is_master && changes.eviction) Write(kSpared);
+  bool relied_on = false;
+  for (const Setting setting : {kBytes, kSpared}) {
+    const bool named = setting == kBytes ? changes.max_memory.has_value()
+                                         : changes.eviction.has_value();
+    if (!is_master || !named) continue;
+    // Also the same value: the call that has set it may have failed.
+    relied_on |= own_[setting] >= record_.value[setting];
+    Write(setting);
+  }
+  return relied_on;
+}
+
+GroupLimit::SavedBy GroupLimit::WhoHasSaved(const std::vector<Peer>& peers,
+                                            bool saved_here) const {
+  // Another master's record has replaced it.
+  if (record_.value[kBytes] < own_[kBytes] ||
+      record_.value[kSpared] < own_[kSpared])
+    return SavedBy::kFew;
+  int members = 1, saved = saved_here;
+  bool all = saved_here;
+  for (const Peer& peer : peers) {
+    if (!peer.member) continue;
+    const std::optional<Report> report = Parse(peer.text);
+    const bool has =
+        report && report->record == record_ && peer.text.ends_with(kSavedMark);
+    ++members;
+    saved += has;
+    all &= has || peer.down;
+  }
+  if (2 * saved <= members) return SavedBy::kFew;
+  return all ? SavedBy::kMajorityAndAllThatAreUp : SavedBy::kMajority;
 }
 
 void GroupLimit::Write(Setting setting) {

@@ -41,11 +41,13 @@ class GroupLimit {
     std::string text = {};  // its last Text(); empty: it has not answered
     bool member = true;     // not a read replica
     bool master = false;    // this node follows it
+    bool down = false;
   };
   // Returns a line for the log if the policy has changed; else an empty one.
   std::string Advance(bool is_master, const std::vector<Peer>& peers);
-  // SetOptions has made `options` by `changes`.
-  void Change(bool is_master, const Options& options,
+  // SetOptions has made `options` by `changes`. Returns whether keys would be lost if the
+  // group forgot that.
+  bool Change(bool is_master, const Options& options,
               const OptionChanges& changes);
 
   // What is in force. max_memory() is 0 if there is no limit. evicts() is false if
@@ -57,6 +59,12 @@ class GroupLimit {
   // The record and this node's options, for its peers and for its disk.
   std::string Text() const;
 
+  // Which members have this node's record on their disks.
+  enum class SavedBy { kFew, kMajority, kMajorityAndAllThatAreUp };
+  SavedBy WhoHasSaved(const std::vector<Peer>& peers, bool saved_here) const;
+  // Follows the Text() that a node tells its peers, once its disk has that.
+  static constexpr char kSavedMark[] = " saved";
+
  private:
   // Of each setting, a greater value keeps more keys.
   enum Setting { kBytes, kSpared };
@@ -65,6 +73,7 @@ class GroupLimit {
     uint64_t serial = 0;  // grows with each change
     Values value = {};
     Values opened = {};  // what the master that wrote it was opened with
+    bool operator==(const Record&) const = default;
   };
   struct Report {
     Record record;

@@ -12,12 +12,18 @@ namespace {
 // It belongs to the data, so a backup keeps it.
 constexpr char kLimitMeta[] = "memory_limit";
 
+// The record travels to a member in one ping period, and back in another. Any member may be
+// the next master, so a majority is enough only when the others are overdue.
+constexpr absl::Duration kAwaitAllMembers = absl::Seconds(3);
+constexpr absl::Duration kAwaitMajority = absl::Seconds(10);
+
 }  // namespace
 
 LiveLimit::LiveLimit(const Options& opened, Ports ports)
     : ports_(std::move(ports)),
       core_(opened, ports_.engine.ReadMeta(kLimitMeta)),
-      saved_(ports_.engine.ReadMeta(kLimitMeta)) {
+      saved_(ports_.engine.ReadMeta(kLimitMeta)),
+      on_disk_(saved_) {
   const MutexLock lock(mu_);
   Publish();
 }
@@ -30,7 +36,8 @@ void LiveLimit::Advance() {
   for (const sentinel::PeerStatus& peer : heard.peers) {
     peers.push_back({.text = peer.profile.memory_limit,
                      .member = own.configuration.Find(peer.name) != nullptr,
-                     .master = peer.name == own.master});
+                     .master = peer.name == own.master,
+                     .down = peer.sdown});
   }
   // The sentinel may not know all members yet, and each of them has a say.
   for (const replication::Member& member : own.configuration.voters()) {
@@ -43,25 +50,53 @@ void LiveLimit::Advance() {
   {
     const MutexLock lock(mu_);
     news = core_.Advance(own.role == replication::Role::kMaster, peers);
+    peers_ = std::move(peers);
     Publish();
   }
   if (!news.empty()) LogMessage(ports_.logger, LogLevel::kWarning, news);
 }
 
-void LiveLimit::Change(const Options& options, const OptionChanges& changes) {
+bool LiveLimit::Change(const Options& options, const OptionChanges& changes) {
   const bool master = ports_.member.view().role == replication::Role::kMaster;
   const MutexLock lock(mu_);
-  core_.Change(master, options, changes);
+  const bool relied_on = core_.Change(master, options, changes);
   Publish();
+  return relied_on;
+}
+
+absl::Status LiveLimit::AwaitSaved() {
+  using SavedBy = GroupLimit::SavedBy;
+  const MonoTime begun = ports_.clock.Mono();
+  Advance();  // a member may have been added since the last tick
+  saver_.Wake();
+  const MutexLock lock(mu_);
+  for (const auto& [enough, patience] :
+       {std::pair(SavedBy::kMajorityAndAllThatAreUp, kAwaitAllMembers),
+        std::pair(SavedBy::kMajority, kAwaitMajority)}) {
+    do {
+      if (core_.WhoHasSaved(peers_, on_disk_ == published_) >= enough)
+        return absl::OkStatus();
+    } while (!waits_ended_ && advanced_.WaitUntil(mu_, begun + patience));
+  }
+  return absl::DeadlineExceededError(
+      "the options are in force on this node, but no majority has saved "
+      "max_memory and eviction, so a failover may forget them; set them again");
+}
+
+void LiveLimit::EndWaits() {
+  const MutexLock lock(mu_);
+  waits_ended_ = true;
+  advanced_.NotifyAll();
 }
 
 // Neither call waits. Under the lock, so that the newest values arrive last.
 void LiveLimit::Publish() {
   std::string text = core_.Text();
-  if (text == published_) return;
-  published_ = text;
-  ports_.engine.RelaxMemoryLimit(core_.max_memory(), core_.evicts());
+  if (std::exchange(published_, text) != text)
+    ports_.engine.RelaxMemoryLimit(core_.max_memory(), core_.evicts());
+  if (text == on_disk_) text += GroupLimit::kSavedMark;
   if (ports_.monitor) ports_.monitor->PublishMemoryLimit(std::move(text));
+  advanced_.NotifyAll();
 }
 
 absl::Status LiveLimit::Save() {
@@ -70,8 +105,14 @@ absl::Status LiveLimit::Save() {
     const MutexLock lock(mu_);
     if (saved_ == published_) return absl::OkStatus();
     text = saved_ = published_;
+    on_disk_.clear();
   }
-  return ports_.engine.WriteMeta(kLimitMeta, text);
+  if (absl::Status s = ports_.engine.WriteMeta(kLimitMeta, text); !s.ok())
+    return s;
+  const MutexLock lock(mu_);
+  on_disk_ = std::move(text);
+  Publish();
+  return absl::OkStatus();
 }
 
 void LiveLimit::Stop() {

@@ -1,15 +1,17 @@
 // LiveLimit: the shell around GroupLimit. It tells the engine what is in force, and
 // the other nodes and the disk what is recorded.
 //
-// Thread-safety: thread-safe, but Tick() has one caller at a time. Only Save() and
-// Stop() wait for the disk.
+// Thread-safety: thread-safe, but Tick() has one caller at a time. Only AwaitSaved(), Save()
+// and Stop() wait for the disk.
 // Lifetime: the ports outlive it.
 #ifndef VIGIL_CONTROL_LIVE_LIMIT_H_
 #define VIGIL_CONTROL_LIVE_LIMIT_H_
 
 #include <string>
+#include <vector>
 
 #include "absl/status/status.h"
+#include "engine/base/clock.h"
 #include "engine/base/logger.h"
 #include "engine/base/mutex.h"
 #include "engine/base/worker.h"
@@ -27,6 +29,7 @@ class LiveLimit {
     engine::Engine& engine;
     const replication::MemberPort& member;
     sentinel::Monitor* monitor;  // null in a private store
+    const Clock& clock;
     Logger logger;
   };
   LiveLimit(const Options& opened, Ports ports);
@@ -34,8 +37,12 @@ class LiveLimit {
   // Learns what the sentinel has heard. Call it whenever the member's role or
   // promise has changed, so that it knows all that before a promotion.
   void Advance();
-  // The engine has got `options` already.
-  void Change(const Options& options, const OptionChanges& changes);
+  // The engine has got `options` already. Returns whether to call AwaitSaved().
+  bool Change(const Options& options, const OptionChanges& changes);
+  // Waits until the group has saved the record. Errors: see NodeAdmin::SetOptions.
+  absl::Status AwaitSaved();
+  // Ends those waits, and all later ones.
+  void EndWaits();
   // Writes the record to the disk, if it has changed. REQUIRES: no Tick() yet.
   absl::Status Save();
   // Advances, has the record saved, and logs a new warning. Call it regularly.
@@ -54,7 +61,11 @@ class LiveLimit {
   mutable Mutex mu_;
   GroupLimit core_ ABSL_GUARDED_BY(mu_);
   std::string published_ ABSL_GUARDED_BY(mu_);
-  std::string saved_ ABSL_GUARDED_BY(mu_);
+  std::string saved_ ABSL_GUARDED_BY(mu_);  // or tried to
+  std::string on_disk_ ABSL_GUARDED_BY(mu_);
+  std::vector<GroupLimit::Peer> peers_ ABSL_GUARDED_BY(mu_);
+  bool waits_ended_ ABSL_GUARDED_BY(mu_) = false;
+  CondVar advanced_;
   // The thread that ticks must not wait for a disk that is full. Last: it uses the rest.
   Worker saver_{
       "vigil-save", [this] {

@@ -8,7 +8,8 @@
 
 namespace vigil {
 
-absl::Status LiveOptions::Set(const OptionChanges& changes, int members) {
+absl::StatusOr<bool> LiveOptions::Set(const OptionChanges& changes,
+                                      int members) {
   const MutexLock turn(turn_);
   const std::shared_ptr<const Options> before = get();
   const auto after =
@@ -25,7 +26,7 @@ absl::Status LiveOptions::Set(const OptionChanges& changes, int members) {
     return absl::InvalidArgumentError(
         absl::StrCat(s.message(), "; nothing was changed"));
   }
-  apply_(*after, changes);
+  const bool must_save = apply_(*after, changes);
   {
     const MutexLock lock(mu_);
     options_ = after;
@@ -37,7 +38,7 @@ absl::Status LiveOptions::Set(const OptionChanges& changes, int members) {
                absl::StrCat("option ", name, " is '", text, "'; it was '",
                             old.at(name), "'"));
   }
-  return absl::OkStatus();
+  return must_save;
 }
 
 std::shared_ptr<const Options> LiveOptions::get() const {

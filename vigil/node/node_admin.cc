@@ -59,8 +59,10 @@ absl::StatusOr<RecoveryReport> NodeAdminImpl::Recover(
 
 absl::Status NodeAdminImpl::SetOptions(const OptionChanges& changes) {
   if (guard_.refuses()) return guard_.Refusal();
-  return parts_.live_options->Set(
+  const absl::StatusOr<bool> must_save = parts_.live_options->Set(
       changes, parts_.replicator->view().configuration.size());
+  if (!must_save.ok() || !*must_save) return must_save.status();
+  return parts_.memory_limit->AwaitSaved();
 }
 
 absl::Status NodeAdminImpl::UpdateSecurity(const SecurityOptions& security,

@@ -147,7 +147,7 @@ absl::Status NodeParts::Start(const OpenStorage& open_storage,
   if (absl::Status s = OpenMonitor(); !s.ok()) return s;
   memory_limit.emplace(options, LiveLimit::Ports{*engine, *replicator,
                                                  monitor ? &*monitor : nullptr,
-                                                 callbacks.logger});
+                                                 clock, callbacks.logger});
   if (absl::Status s = memory_limit->Save(); !s.ok()) return s;
   live_options.emplace(options, std::bind_front(&NodeParts::ApplyOptions, this),
                        callbacks.logger);
@@ -189,6 +189,7 @@ void NodeParts::EndCallbacks() {
   if (member_changes) member_changes->Stop();
   if (handovers) handovers->Stop();
   if (monitor) monitor->CancelRecovery();
+  if (memory_limit) memory_limit->EndWaits();
   if (reader) reader->Stop();
   if (commands) commands->acks()->Stop();
   admin_server.Stop();  // last: it waits for the calls that were just cancelled
@@ -494,13 +495,14 @@ absl::Status NodeParts::AwaitReady(absl::Duration timeout) {
       (obstacle.empty() ? "it has not caught up with a master" : obstacle));
 }
 
-void NodeParts::ApplyOptions(const Options& changed,
+bool NodeParts::ApplyOptions(const Options& changed,
                              const OptionChanges& asked) {
   engine->SetOptions(MakeEngineOptions(changed));
-  memory_limit->Change(changed, asked);
+  const bool must_save = memory_limit->Change(changed, asked);
   replicator->SetOptions(MakeReplicationOptions(changed, options));
   commands->SetBounds(BoundsIn(changed));
   if (monitor) monitor->SetOptions(SentinelOptionsOf(changed));
+  return must_save;
 }
 
 void NodeParts::Tick() {

@@ -125,7 +125,7 @@ class NodeParts {
   sentinel::Options SentinelOptionsOf(const Options& from) const;
   absl::Status OpenServices();
   absl::Status AwaitMastership(const Limit& limit);
-  void ApplyOptions(const Options& changed, const OptionChanges& asked);
+  bool ApplyOptions(const Options& changed, const OptionChanges& asked);
   void Tick();
   void ReportReads();
   void PublishRole();

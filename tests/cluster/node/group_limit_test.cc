@@ -77,6 +77,17 @@ TEST_P(NodeGroupLimit, ARaisedLimitOutlastsARestartOfEachMember) {
 
 INSTANTIATE_TEST_SUITE_P(Directories, NodeGroupLimit, testing::Bool());
 
+// It was forgotten if the master died before the next ping.
+TEST(NodeRaisedLimit, IsInForceOnTheReplicaWhenTheCallReturns) {
+  LiveGroup group(2, [](Options& o) {
+    o.max_memory = kOldLimit;
+    o.sentinel.down_after = absl::Seconds(2);
+  });
+  ASSERT_EQ(group.master().admin().SetOptions({.max_memory = kRaisedLimit}),
+            absl::OkStatus());
+  EXPECT_EQ(group.replicas()[0]->status().memory.limit_bytes, kRaisedLimit);
+}
+
 TEST(NodeOwnLimit, ARaisedLimitOutlastsTheRestartOfTheOnlyNode) {
   LiveGroup group(1, [](Options& o) { o.max_memory = kOldLimit; });
   ASSERT_TRUE(

@@ -71,6 +71,23 @@ TEST(GroupLimit, AGroupWhoseOptionsAgreeNeverWritesItsRecordAgain) {
   }
 }
 
+TEST(GroupLimit, OnlyMembersThatHaveSavedThisVeryRecordCount) {
+  using SavedBy = GroupLimit::SavedBy;
+  GroupLimit master({.max_memory = 2}, "");
+  const std::string old = master.Text() + GroupLimit::kSavedMark;
+  EXPECT_TRUE(master.Change(true, {.max_memory = 8}, {.max_memory = 8}));
+  const std::string heard = master.Text(),
+                    saved = heard + GroupLimit::kSavedMark;
+  EXPECT_EQ(master.WhoHasSaved(
+                {{old}, {heard}, {.text = saved, .member = false}}, true),
+            SavedBy::kFew);
+  EXPECT_EQ(master.WhoHasSaved({{old}, {saved}}, false), SavedBy::kFew);
+  EXPECT_EQ(master.WhoHasSaved({{old}, {saved}}, true), SavedBy::kMajority);
+  EXPECT_EQ(master.WhoHasSaved({{.down = true}, {saved}}, true),
+            SavedBy::kMajorityAndAllThatAreUp);
+  EXPECT_FALSE(master.Change(true, {.max_memory = 4}, {.max_memory = 4}));
+}
+
 TEST(GroupLimit, ARaisedLimitOutlastsARollingRestartWithTheOldOptions) {
   for (const bool with_disk : {false, true}) {
     LimitedGroup group({.max_memory = 2});

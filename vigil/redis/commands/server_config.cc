@@ -61,8 +61,11 @@ std::string SetAll(State& state, Service& service,
   const auto& set_access = state.host.set_access;
   if (new_tls) applied = service.load_tls(port.tls);
   if (applied.ok() && set_access) applied = set_access(config);
-  if (applied.ok())
+  absl::Status saved;  // by the group; the options are in force either way
+  if (applied.ok()) {
     applied = service.node()->admin().SetOptions(config.NodeChanges());
+    if (absl::IsDeadlineExceeded(applied)) std::swap(applied, saved);
+  }
   if (!applied.ok()) {  // back to what has worked
     if (new_tls) service.load_tls(service.options()->tls).IgnoreError();
     if (set_access) set_access(PresentConfig(state, service)).IgnoreError();
@@ -75,7 +78,7 @@ std::string SetAll(State& state, Service& service,
   if (new_password) service.SetUsers(config.users);
   state.latency_threshold_ms = config.Number("latency-monitor-threshold");
   state.config = std::move(config);
-  return "";
+  return saved.ok() ? "" : absl::StrCat("TIMEOUT ", saved.message());
 }
 
 }  // namespace
