@@ -80,6 +80,7 @@ Outcome Simulation::Run() {
       .jobs = world_.checks.jobs.delivered(),
       .transactions = world_.transactions,
       .transactions_repeated = world_.transactions_repeated,
+      .transactions_reserved = world_.transactions_reserved,
       .promotions = world_.checks.promotions,
       .dropped = world_.checks.writes.dropped(),
       .full_syncs = world_.full_syncs,

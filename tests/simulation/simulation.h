@@ -36,6 +36,7 @@ struct Outcome {
   uint64_t jobs = 0;          // that consumers got
   uint64_t transactions = 0;  // as in World
   uint64_t transactions_repeated = 0;
+  uint64_t transactions_reserved = 0;
   uint64_t acknowledged = 0;
   uint64_t promotions = 0;
   uint64_t dropped = 0;

@@ -90,14 +90,17 @@ TEST(Simulation, FullSyncsMayFreeTheOldDataFirst) {
 TEST(Simulation, CollectionsStayWholeAndNoJobVanishes) {
   constexpr uint64_t kRuns = kSlow ? 10 : 30;
   uint64_t jobs = 0;
+  uint64_t reserved = 0;
   uint64_t rewinds = 0;
   RunSeeds(kRuns,
            {"collections", "wrong_clocks", "partitions", "broken_streams"},
            [&](const Outcome& outcome) {
              jobs += outcome.jobs;
+             reserved += outcome.transactions_reserved;
              rewinds += outcome.rewinds;
            });
   EXPECT_GT(jobs, 5 * kRuns);
+  EXPECT_GT(reserved, 0u);
   EXPECT_GT(rewinds, 0u);
 }
 

@@ -14,7 +14,7 @@ using Kind = ForwardReply::Kind;
 // The pause before a retry is doubled at most this many times.
 constexpr int kDoublingsMax = 10;
 
-// A write gives way to the turns of others (write/turns.h) for about half a second.
+// A write gives way to the reservations of others for about half a second.
 constexpr int kTriesGivingWay = 8;
 
 // Whether the next try may succeed.
@@ -197,7 +197,7 @@ void ForwardCore::Cancel(uint64_t number, MonoTime now) {
 
 void ForwardCore::BeginOvertime(uint64_t number, Write& write) {
   write.in_overtime = true;
-  SetDeadline(number, write, write.caller_deadline + options_.overtime);
+  SetDeadline(number, write, *write.first_sent + kRetryFor);
 }
 
 void ForwardCore::EndCancelled(uint64_t number, Write& write) {
@@ -295,6 +295,17 @@ bool ForwardCore::IsTooLate(const Write& write, MonoTime now) {
   return write.first_sent && now - *write.first_sent > kRetryFor;
 }
 
+GivesWay ForwardCore::HowToGiveWay(const Write& write,
+                                   absl::Duration left) const {
+  if (!write.wait_if_full) {
+    // A refused write that is in doubt would be sent again, and overtaken.
+    return write.in_doubt ? GivesWay::kNever : GivesWay::kToStarving;
+  }
+  const bool has_time =
+      write.tries < kTriesGivingWay && left > 2 * options_.retry_max;
+  return has_time ? GivesWay::kAlways : GivesWay::kNever;
+}
+
 void ForwardCore::SendCopy(uint64_t number, Write& write, MonoTime now) {
   // The copy that was not sent has been counted in its place.
   if (!std::exchange(write.not_sent, false))
@@ -311,9 +322,7 @@ void ForwardCore::SendCopy(uint64_t number, Write& write, MonoTime now) {
                           .in_doubt = write.in_doubt,
                           .route = *route_,
                           .time_left = ForTheMaster(left),
-                          .gives_way = write.wait_if_full &&
-                                       write.tries < kTriesGivingWay &&
-                                       left > 2 * options_.retry_max});
+                          .gives_way = HowToGiveWay(write, left)});
 }
 
 void ForwardCore::Retry(uint64_t number, Write& write, MonoTime now) {

@@ -20,7 +20,8 @@
 // found no connection was not sent, and leaves no doubt.
 //
 // Only its answer tells what a pop has taken. While that is missing, neither the deadline
-// nor Cancel() ends the pop: it goes into *overtime*.
+// nor Cancel() ends the pop: it goes into *overtime*, which lasts for as long as the group
+// is sure to remember that answer (kRetryFor).
 //
 // Writes are sent in the order in which they began. When the connection breaks,
 // the later ones wait until those that were lost have been sent again. Only a
@@ -69,7 +70,6 @@ struct ForwardCoreOptions {
   absl::Duration retry_max = absl::Milliseconds(200);
   // How long a caller waits, after the answer, until this node has the write.
   absl::Duration catch_up_max = absl::Seconds(1);
-  absl::Duration overtime = absl::Minutes(1);  // enough for a failover
 };
 
 struct ForwardCounters {
@@ -92,7 +92,7 @@ class ForwardCore {
     bool in_doubt = false;
     ForwardRoute route;
     absl::Duration time_left;
-    bool gives_way = false;
+    GivesWay gives_way = GivesWay::kNever;
   };
   // Call OnCaughtUp() when this node's log has the record, or never will.
   struct CatchUp {
@@ -187,6 +187,7 @@ class ForwardCore {
   void Pump(MonoTime now);
   void TakeSlots(MonoTime now);
   static bool IsTooLate(const Write& write, MonoTime now);
+  GivesWay HowToGiveWay(const Write& write, absl::Duration left) const;
   void SendCopy(uint64_t number, Write& write, MonoTime now);
   void Retry(uint64_t number, Write& write, MonoTime now);
   void Done(uint64_t number, Write& write, ForwardReply reply, MonoTime now);

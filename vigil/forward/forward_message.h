@@ -12,6 +12,7 @@
 #include "vigil/forward/write_session.h"
 #include "vigil/operation.h"
 #include "vigil/write/command.h"
+#include "vigil/write/reservations.h"
 
 namespace vigil {
 
@@ -29,7 +30,7 @@ struct ForwardRequest {
   // does not count; `time_left` does.
   std::shared_ptr<const Command> command;
   absl::Duration time_left;
-  bool gives_way = false;  // as in WriteMode
+  GivesWay gives_way = GivesWay::kNever;
 };
 
 struct ForwardReply {

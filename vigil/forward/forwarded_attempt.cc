@@ -47,11 +47,43 @@ std::optional<Written> ForwardedAttempt::Apply(
     return ApplyWait(command, request.epoch, writer);
   if (command.concerns_lease() || command.kind == Command::Kind::kTouch)
     return ApplyIdempotent(command, writer);
+  const bool may_have_popped = request.in_doubt && MayPop(command);
   if (!register_session()) {
-    return Refuse(absl::ResourceExhaustedError(
+    Refuse(absl::ResourceExhaustedError(
         "too many nodes and clients have written in the last hour; "
         "nothing was applied"));
+  } else if (may_have_popped && writer.progress().group.index == 0) {
+    // Another failover could still bring back the pop of an earlier master, whose element
+    // the sender would then never get.
+    Refuse(absl::UnavailableError("the new master has committed nothing yet"));
+  } else if (auto written = ApplyOnce(request, command, gate, writer, now)) {
+    return written;
   }
+  if (may_have_popped) TellPopped(request, writer);
+  return std::nullopt;
+}
+
+// A master that takes no writes, or not with this Ack, still hands over what was popped.
+void ForwardedAttempt::TellPopped(const ForwardRequest& request,
+                                  Writer& writer) {
+  if (reply.kind != Kind::kRefused && reply.kind != Kind::kBackPressure) return;
+  const auto stored =
+      writer.ReadDedupEntry(SessionKey(request.session, request.slot));
+  if (!stored) return;
+  auto entry = DecodeSessionEntry(stored->value);
+  if (!entry.ok() || entry->sequence != request.sequence || !entry->popped)
+    return;
+  const auto record = writer.Rejoin(stored->version, Ack::kMemory, {});
+  if (!record.ok() || record->ack.epoch != request.epoch) return;
+  reply.kind = Kind::kUnknown;
+  reply.receipt = record->ack.receipt;
+  reply.outcome = std::move(entry->outcome);
+  reply.popped = true;
+}
+
+std::optional<Written> ForwardedAttempt::ApplyOnce(
+    const ForwardRequest& request, Command& command, uint64_t gate,
+    Writer& writer, WallTime now) {
   engine::DedupEntry dedup;
   Prepare(request, gate, now, dedup);
   absl::StatusOr<Written> written =

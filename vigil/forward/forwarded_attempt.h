@@ -45,6 +45,10 @@ class ForwardedAttempt {
   ForwardReply reply;
 
  private:
+  std::optional<Written> ApplyOnce(const ForwardRequest& request,
+                                   Command& command, uint64_t gate,
+                                   Writer& writer, WallTime now);
+  void TellPopped(const ForwardRequest& request, Writer& writer);
   std::optional<Written> ApplyWait(const Command& command, const Epoch& epoch,
                                    Writer& writer);
   std::optional<Written> ApplyIdempotent(const Command& command,

@@ -107,8 +107,9 @@ void ToProto(const Command& from, v1::WriteCommand* to) {
   to->set_other_database(ToDatabase(from.other_database));
   ToProto(from.receipt, to->mutable_receipt());
   to->set_lease(from.lease);
-  to->set_turn(from.reservation);
+  to->set_reservation(from.reservation);
   to->set_all_keys(from.all_keys);
+  to->set_pops(from.pops);
 }
 
 // Null: not a valid command.
@@ -128,8 +129,9 @@ std::shared_ptr<const Command> CommandFromProto(v1::WriteCommand&& from) {
   to.ttl = FromNanoseconds(from.ttl());
   to.other_database = FromDatabase(from.other_database());
   to.lease = from.lease();
-  to.reservation = from.turn();
+  to.reservation = from.reservation();
   to.all_keys = from.all_keys();
+  to.pops = from.pops();
   OperationList operations;
   for (v1::WriteOperation& each : *from.mutable_operations()) {
     Operation operation = defaults;
@@ -161,7 +163,7 @@ void ToProto(const ForwardRequest& from, v1::ForwardRequest* to) {
   to->set_sequence(from.sequence);
   replication::ToProto(from.epoch, to->mutable_epoch());
   to->set_in_doubt(from.in_doubt);
-  to->set_gives_way(from.gives_way);
+  to->set_gives_way(static_cast<uint32_t>(from.gives_way));
   to->set_time_left(ToNanoseconds(from.time_left));
   ToProto(*from.command, to->mutable_command());
 }
@@ -176,7 +178,8 @@ absl::StatusOr<ForwardRequest> FromProto(v1::ForwardRequest&& from) {
   to.sequence = from.sequence();
   to.epoch = replication::FromProto(from.epoch());
   to.in_doubt = from.in_doubt();
-  to.gives_way = from.gives_way();
+  if (!Read(from.gives_way(), GivesWay::kToStarving, to.gives_way))
+    return Foreign();
   to.time_left = FromNanoseconds(from.time_left());
   to.command = std::move(command);
   return to;

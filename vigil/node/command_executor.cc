@@ -126,7 +126,9 @@ AsyncOperation CommandExecutor::Begin(const Command& command,
     return AsyncOperation(absl::OkStatus());
   }
   absl::StatusOr<Written> written =
-      writer_.Apply(command, {.on_full = OnFull::kRefuse, .defer_send = true});
+      writer_.Apply(command, {.on_full = OnFull::kRefuse,
+                              .defer_send = true,
+                              .gives_way = GivesWay::kToStarving});
   if (forwarder_->Takes(written.status(), command.timeout)) {
     auto answer = [acks = acks_, done = std::move(done)](
                       absl::StatusOr<Outcome> outcome) mutable {

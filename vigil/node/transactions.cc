@@ -39,6 +39,7 @@ struct Transactions::Call {
   absl::Status verdict;
   Ack ack;
   bool popped = false;
+  uint64_t gate = 0;  // as in TransactionScope
 };
 
 absl::StatusOr<uint64_t> Transactions::Run(Call& call, TransactionMode mode,
@@ -78,7 +79,8 @@ absl::StatusOr<uint64_t> Transactions::Run(Call& call, TransactionMode mode,
       ports_.engine.Transact({.keys = call.keys,
                               .all_keys = call.options.all_keys,
                               .mode = mode,
-                              .busy_after = call.options.busy_after},
+                              .busy_after = call.options.busy_after,
+                              .gate = call.gate},
                              run, deadline);
   if (given_up) return 0;
   return index;
@@ -98,14 +100,21 @@ absl::StatusOr<Written> Transactions::RunOnMaster(Call& call,
                                                   absl::Duration timeout,
                                                   OnFull on_full) {
   const bool waits = on_full == OnFull::kWait && timeout > absl::ZeroDuration();
-  Command command{.ack = call.options.ack, .timeout = timeout};
+  Command command{.ack = call.options.ack,
+                  .timeout = timeout,
+                  .all_keys = call.options.all_keys};
+  // Transact has no time-out. An Update that has one, and does not wait, is asynchronous.
+  GivesWay gives_way =
+      timeout > absl::ZeroDuration() ? GivesWay::kToStarving : GivesWay::kNever;
+  if (call.options.gives_way) gives_way = GivesWay::kAlways;
   return ports_.commands.writer().Apply(
       command,
       {.on_full = waits ? OnFull::kWait : OnFull::kRefuse,
        .defer_send = !waits,
-       .gives_way = call.options.gives_way,
+       .gives_way = gives_way,
        .keys = call.keys},
-      [&](MonoTime deadline) {
+      [&](MonoTime deadline, uint64_t gate) {
+        call.gate = gate;
         absl::StatusOr<uint64_t> index =
             Run(call, TransactionMode::kWrite, deadline);
         command.ack = call.ack;

@@ -3,7 +3,7 @@
 #include <cstdint>
 
 #include "engine/base/random.h"
-#include "vigil/write/turns.h"
+#include "vigil/write/reservations.h"
 
 namespace vigil {
 
@@ -24,7 +24,7 @@ absl::StatusOr<Command> ProposalLoop::BatchOf(
   batch.receipt = {.epoch = proposal->point.epoch,
                    .index = proposal->point.index};
   batch.reservation = reservation_;
-  batch.ttl = Turns::LengthAfter(losses_);
+  batch.ttl = Reservations::LengthAfter(losses_);
   return batch;
 }
 

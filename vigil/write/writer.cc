@@ -35,26 +35,28 @@ absl::StatusOr<Written> Writer::Apply(const Command& command,
   leases_.Revoke(command);
   PreparedCommand prepared(command, databases_, clock_);
   if (!prepared.status().ok()) return prepared.status();
-  return AdmitAndWrite(command, mode, [&](MonoTime deadline, Outcome& outcome) {
+  return AdmitAndWrite(command, mode, [&](Admitted& admitted) {
     // Its versions are those of another log. The engine must still decide: it may
     // know this write already, or have to record the refusal (DedupEntry).
     if (command.kind == Command::Kind::kBatch && command.receipt.index != 0 &&
         !Has(command.receipt)) {
       prepared.AddFailingCheck();
     }
-    absl::StatusOr<uint64_t> index =
-        prepared.ApplyTo(engine_, deadline, mode.dedup, outcome);
+    absl::StatusOr<uint64_t> index = prepared.ApplyTo(
+        engine_, admitted.deadline, mode.dedup, admitted.outcome);
     if (command.reservation != 0)
-      turns_.OnAttempt(command, /*lost=*/absl::IsAborted(index.status()));
+      reservations_.OnAttempt(command,
+                              /*lost=*/absl::IsAborted(index.status()));
     return index;
   });
 }
 
 absl::StatusOr<Written> Writer::Apply(
     const Command& command, const WriteMode& mode,
-    absl::FunctionRef<absl::StatusOr<uint64_t>(MonoTime)> write) {
-  return AdmitAndWrite(command, mode, [&](MonoTime deadline, Outcome&) {
-    return write(deadline);
+    absl::FunctionRef<absl::StatusOr<uint64_t>(MonoTime, uint64_t)> write) {
+  return AdmitAndWrite(command, mode, [&](Admitted& admitted) {
+    admitted.is_gated = true;
+    return write(admitted.deadline, admitted.gate);
   });
 }
 
@@ -75,14 +77,14 @@ absl::StatusOr<Written> Writer::AdmitAndWrite(const Command& command,
                                               Write write) {
   Written written;
   written.deadline = clock_.Mono() + command.timeout;
-  if (turns_.any()) {
-    // The other half is left for the write.
-    const absl::Duration patience = mode.on_full == OnFull::kWait
-                                        ? command.timeout / 2
-                                        : absl::ZeroDuration();
-    if (!turns_.GiveWay(command, mode.keys, patience) && mode.gives_way)
+  if (reservations_.any()) {
+    if (mode.on_full == OnFull::kWait) {
+      // The other half is left for the write.
+      reservations_.Await(command, mode.keys, command.timeout / 2);
+    } else if (reservations_.Refuse(command, mode.keys, mode.gives_way)) {
       return engine::BackPressureError(
-          "another transaction has its turn on the key; nothing was applied");
+          "the key is reserved for another transaction; nothing was applied");
+    }
   }
   // Read before the epoch, so that it is never the gate of a later epoch.
   uint64_t gate = engine_.gate();
@@ -98,8 +100,8 @@ absl::StatusOr<Written> Writer::AdmitAndWrite(const Command& command,
   // With a deadline in the past, the engine does not wait.
   const MonoTime engine_deadline =
       mode.on_full == OnFull::kWait ? written.deadline : MonoTime{};
-  const absl::StatusOr<uint64_t> index =
-      write(engine_deadline, written.outcome);
+  Admitted admitted{engine_deadline, gate, written.outcome, /*is_gated=*/false};
+  const absl::StatusOr<uint64_t> index = write(admitted);
   if (!index.ok() && !NeedsConfirmation(index.status(), command.ack, mode))
     return Refusal(index.status(), command);
   const bool applied = index.ok() && *index != 0;
@@ -110,8 +112,8 @@ absl::StatusOr<Written> Writer::AdmitAndWrite(const Command& command,
   // that names `epoch` would then be that of a lost write. (The engine itself
   // compares the gate of a dedup entry. A cancelled handover opens it again in
   // the same epoch.)
-  if (mode.dedup == nullptr && engine_.gate() != gate &&
-      master_epoch() != *epoch) {
+  if (mode.dedup == nullptr && !(applied && admitted.is_gated) &&
+      engine_.gate() != gate && master_epoch() != *epoch) {
     written.ack.verdict = absl::DeadlineExceededError(
         "this node lost its role during the write, and became master again: "
         "the outcome of the write is unknown");
@@ -221,7 +223,7 @@ absl::StatusOr<Written> Writer::Fill(const Command& command,
     return s;
   const engine::TransactionScope::Key key{set.key, set.database};
   absl::StatusOr<Written> written =
-      AdmitAndWrite(command, mode, [&](MonoTime deadline, Outcome& outcome) {
+      AdmitAndWrite(command, mode, [&](Admitted& admitted) {
         const auto body =
             [&](engine::Transaction* transaction) -> absl::Status {
           Command conditional =
@@ -235,10 +237,10 @@ absl::StatusOr<Written> Writer::Fill(const Command& command,
           if (!prepared.status().ok()) return prepared.status();
           absl::StatusOr<Outcome> decided = prepared.ApplyTo(*transaction);
           if (!decided.ok()) return decided.status();
-          outcome = *std::move(decided);
+          admitted.outcome = *std::move(decided);
           return absl::OkStatus();
         };
-        return engine_.Transact({.keys = {&key, 1}}, body, deadline);
+        return engine_.Transact({.keys = {&key, 1}}, body, admitted.deadline);
       });
   // Not after a late fill: a newer load may have the lease by now.
   if (leases_.Holds(set, command.lease, engine_.gate()))
@@ -260,7 +262,7 @@ absl::StatusOr<Written> Writer::Call(const Command& call,
   });
   if (!valid.ok()) return valid;
   Command raised = call;
-  return AdmitAndWrite(raised, mode, [&](MonoTime deadline, Outcome& outcome) {
+  return AdmitAndWrite(raised, mode, [&](Admitted& admitted) {
     const bool stale = call.receipt.index != 0 && !Has(call.receipt);
     // All is decided in here, because the engine may know this call already.
     const auto body = [&](engine::Transaction* transaction) {
@@ -272,14 +274,16 @@ absl::StatusOr<Written> Writer::Call(const Command& call,
       if (!ack.ok()) return ack.status();
       raised.ack = *ack;
       if (mode.dedup != nullptr) mode.dedup->always |= IsQuorum(*ack);
-      outcome = ToOutcome(transaction->results());
+      admitted.outcome = ToOutcome(transaction->results());
       return absl::OkStatus();
     };
+    admitted.is_gated = true;
     return engine_.Transact({.keys = locked,
                              .all_keys = call.all_keys,
                              .busy_after = call.ttl,
-                             .read_at = call.receipt.index},
-                            body, deadline, mode.dedup);
+                             .read_at = call.receipt.index,
+                             .gate = admitted.gate},
+                            body, admitted.deadline, mode.dedup);
   });
 }
 
@@ -294,6 +298,12 @@ absl::StatusOr<Ack> Writer::RunProcedure(const Command& call,
       .result = procedures_.Run(message.key, handle, keys, message.value)};
   answer.ack = handle.ack();
   if (!handle.misuse().ok()) answer = {call.ack, handle.misuse()};
+  // Its caller would not wait for the answer beyond its time-out.
+  if (answer.result.ok() && transaction.popped() && !call.pops) {
+    answer.result = absl::InvalidArgumentError(
+        "the procedure takes elements, so call it with CallOptions::pops; "
+        "nothing was applied");
+  }
   if (answer.ack != call.ack) {
     if (const auto admitted = admission_.CheckAck(answer.ack); !admitted.ok())
       return admitted.status();

@@ -18,6 +18,8 @@
 #define VIGIL_WRITE_WRITER_H_
 
 #include <cstdint>
+#include <optional>
+#include <string_view>
 
 #include "absl/functional/function_ref.h"
 #include "absl/status/statusor.h"
@@ -29,7 +31,7 @@
 #include "vigil/write/outcome.h"
 #include "vigil/write/procedures.h"
 #include "vigil/write/replication_port.h"
-#include "vigil/write/turns.h"
+#include "vigil/write/reservations.h"
 #include "vigil/write/write_admission.h"
 
 namespace vigil {
@@ -40,8 +42,7 @@ struct WriteMode {
   // If set, with Ack::kQuorum the caller calls AskQuorum() on the port. Until
   // then the write is sent like one that nobody waits for.
   bool defer_send = false;
-  // With OnFull::kRefuse: another's turn is back-pressure (turns.h).
-  bool gives_way = false;
+  GivesWay gives_way = GivesWay::kNever;        // with OnFull::kRefuse
   absl::Span<const engine::KeyName> keys = {};  // of a transaction
 };
 
@@ -64,16 +65,17 @@ class Writer {
         databases_(options.databases),
         admission_(engine, port, clock, options),
         leases_(options.lease_seed),
-        turns_(clock) {}
+        reservations_(clock) {}
 
   // Errors are those of WriteCommands; nothing was applied.
   absl::StatusOr<Written> Apply(const Command& command, const WriteMode& mode);
-  // Likewise, for a transaction: `command` gives only the Ack and the time-out.
-  // write(deadline) calls the engine, and returns the index of its record, or 0.
+  // Likewise, for a transaction: `command` gives only the Ack, the time-out and all_keys.
+  // write(deadline, gate) calls the engine with that TransactionScope::gate, and returns
+  // the index of its record, or 0.
   // It may raise command.ack to one that has passed admission().CheckAck().
   absl::StatusOr<Written> Apply(
       const Command& command, const WriteMode& mode,
-      absl::FunctionRef<absl::StatusOr<uint64_t>(MonoTime)> write);
+      absl::FunctionRef<absl::StatusOr<uint64_t>(MonoTime, uint64_t)> write);
   // Prepares the wait for the Ack of a record that is in the log already,
   // whichever master wrote it. Errors are those of a write that was not applied.
   absl::StatusOr<Written> Rejoin(uint64_t index, Ack ack,
@@ -83,6 +85,9 @@ class Writer {
     return {command, databases_, clock_};
   }
   AckProgress progress() const;
+  std::optional<engine::Entry> ReadDedupEntry(std::string_view key) const {
+    return engine_.ReadDedupEntry(key);
+  }
   // As Node::CountReplicas.
   int CountReplicas(const Receipt& receipt) const;
   // As in Engine and Replicator.
@@ -95,6 +100,14 @@ class Writer {
   const WriteAdmission& admission() const { return admission_; }
 
  private:
+  // What a write passes to the engine, and gets from it.
+  struct Admitted {
+    MonoTime deadline;
+    uint64_t gate;
+    Outcome& outcome;
+    bool
+        is_gated;  // the engine was given the gate, so a record is of the admitted epoch
+  };
   template <typename Write>
   absl::StatusOr<Written> AdmitAndWrite(const Command& command,
                                         const WriteMode& mode, Write write);
@@ -127,7 +140,7 @@ class Writer {
   const int databases_;
   WriteAdmission admission_;
   Leases leases_;
-  Turns turns_;
+  Reservations reservations_;
   Procedures procedures_;
 };
 

@@ -71,7 +71,8 @@ void ForwardPath::Execute(ForwardCore::Send& send) {
                                .epoch = send.route.epoch,
                                .in_doubt = send.in_doubt,
                                .command = pending->second.command,
-                               .time_left = send.time_left};
+                               .time_left = send.time_left,
+                               .gives_way = send.gives_way};
   const auto answered = [this, write = send.write,
                          copy = send.copy](absl::StatusOr<ForwardReply> reply) {
     with_.host.Post({}, [this, write, copy, reply = std::move(reply)] {

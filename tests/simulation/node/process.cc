@@ -72,6 +72,8 @@ void Process::Start() {
     options.page_bytes_max = engine::kTinyPageBytes;
     options.shards = 2;  // so that pages may be in another one than their head
     options.max_memory *= 3;
+    // The shape of the trees depends on it.
+    if (profile.memory_only) options.hash_seed = world_.random.Next() | 1;
   }
   auto parts = std::make_unique<Parts>();
   std::unique_ptr<engine::Storage> storage;

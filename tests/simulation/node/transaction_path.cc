@@ -8,14 +8,13 @@
 namespace vigil::simulation {
 
 TransactionPath::Run TransactionPath::RunBody(
-    Call& call, engine::TransactionScope::Mode mode, MonoTime deadline) {
-  std::vector<engine::TransactionScope::Key> keys;
-  for (const std::string& key : call.keys) keys.push_back({key, 0});
+    Call& call, engine::TransactionScope::Mode mode, MonoTime deadline,
+    uint64_t gate) {
   Run run;
   bool given_up = false;  // by the body alone
   const auto body = [&](engine::Transaction* transaction) {
     const std::function<void(const Command&)> on_command;
-    TransactionImpl handle(*transaction, /*databases=*/1, on_command);
+    TransactionImpl handle(*transaction, /*databases=*/16, on_command);
     run.verdict = call.Body(handle);
     given_up = !run.verdict.ok() && transaction->status().ok();
     if (mode == engine::TransactionScope::Mode::kPropose) {
@@ -26,8 +25,8 @@ TransactionPath::Run TransactionPath::RunBody(
     }
     return run.verdict;
   };
-  run.index =
-      with_.engine.Transact({.keys = keys, .mode = mode}, body, deadline);
+  run.index = with_.engine.Transact(
+      {.keys = call.keys, .mode = mode, .gate = gate}, body, deadline);
   if (given_up) run.index = 0;
   return run;
 }
@@ -35,9 +34,11 @@ TransactionPath::Run TransactionPath::RunBody(
 void TransactionPath::Update(const std::shared_ptr<Call>& call) {
   Run run;
   absl::StatusOr<Written> written = with_.writes.writer().Apply(
-      {.ack = call->ack, .timeout = call->deadline - with_.clock.Mono()}, {},
-      [&](MonoTime deadline) {
-        run = RunBody(*call, engine::TransactionScope::Mode::kWrite, deadline);
+      {.ack = call->ack, .timeout = call->deadline - with_.clock.Mono()},
+      {.gives_way = GivesWay::kAlways, .keys = call->keys},
+      [&](MonoTime deadline, uint64_t gate) {
+        run = RunBody(*call, engine::TransactionScope::Mode::kWrite, deadline,
+                      gate);
         return run.index;
       });
   if (absl::IsFailedPrecondition(written.status()))
@@ -75,11 +76,15 @@ void TransactionPath::Forward(const std::shared_ptr<Call>& call, const Run& run,
       {.ack = call->ack, .timeout = call->deadline - with_.clock.Mono()},
       &run.proposal);
   batch.receipt = {.epoch = read_at.epoch.number, .index = read_at.index};
+  if (call->losses > 0) batch.reservation = call->number;
+  batch.ttl = Reservations::LengthAfter(call->losses);
   call->OnProposed(read_at);
   with_.forwards.Write(batch, [this, call, verdict = run.verdict](
                                   const absl::StatusOr<ForwardReply>& reply) {
-    if (absl::IsAborted(reply.status()))
+    if (absl::IsAborted(reply.status())) {
+      ++call->losses;
       return Propose(call, Freshness::MaxStaleness(absl::ZeroDuration()));
+    }
     if (!reply.ok()) return call->OnDone(reply.status());
     if (!verdict.ok()) return call->OnDone(verdict);
     call->OnDone(reply->receipt);

@@ -2,6 +2,7 @@
 // body gets the product's Transaction. On a master the product's Writer commits it,
 // as in Transact. On a replica the engine makes a batch of checks and effects, which
 // is forwarded; if a check fails, the replica catches up and runs the body again.
+// From the second attempt on it asks for a reservation, to which other writes give way.
 //
 // Thread-compatible. If the process dies, its calls are never answered.
 #ifndef VIGIL_TESTS_SIMULATION_NODE_TRANSACTION_PATH_H_
@@ -44,7 +45,9 @@ class TransactionPath {
     virtual void OnProposed(const Position& read_at) = 0;
     virtual void OnDone(const absl::StatusOr<Receipt>& receipt) = 0;
 
-    std::vector<std::string> keys;
+    std::vector<engine::KeyName> keys;
+    uint64_t number = 0;  // of its reservations
+    int losses = 0;
     Ack ack;
     MonoTime deadline;
   };
@@ -57,7 +60,7 @@ class TransactionPath {
     OperationList proposal;
   };
   Run RunBody(Call& call, engine::TransactionScope::Mode mode,
-              MonoTime deadline);
+              MonoTime deadline, uint64_t gate = 0);
   void Propose(const std::shared_ptr<Call>& call, const Freshness& freshness);
   void Forward(const std::shared_ptr<Call>& call, const Run& run,
                const Position& read_at);

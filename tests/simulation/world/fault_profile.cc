@@ -266,7 +266,6 @@ FaultProfile FaultProfile::Draw(Random& random,
   for (const std::string& kind : kinds) {
     if (!profile.Force(kind)) std::abort();  // bugs.txt has a wrong word
   }
-  if (profile.memory_only) profile.collections = false;
   return profile;
 }
 

@@ -106,8 +106,7 @@ struct FaultProfile {
   bool slow_disks = false;
   bool failing_disks = false;  // with an error, or full
 
-  // CollectionClients run, too. Not with memory_only: an engine without a disk draws its
-  // hash seed from the system, and the shape of its trees depends on that.
+  // CollectionClients run, too. Transactions use a list.
   bool collections = false;
   bool bursts = false;  // of load
   // For a while there are reads, but no writes.

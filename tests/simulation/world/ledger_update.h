@@ -3,11 +3,13 @@
 // Its body reads two keys of a ledger. It deletes or sets the second, signs the
 // ledger, and publishes a message. The first key is only read, so two such calls can
 // conflict without writing the same key (write skew). Some bodies give up at the end.
+// With collections, a list has the last signatures.
 //
 // Thread-compatible. Lifetime: `process` lives whenever a method is called.
 #ifndef VIGIL_TESTS_SIMULATION_WORLD_LEDGER_UPDATE_H_
 #define VIGIL_TESTS_SIMULATION_WORLD_LEDGER_UPDATE_H_
 
+#include <array>
 #include <cstdint>
 #include <string>
 
@@ -20,8 +22,8 @@ namespace vigil::simulation {
 
 class LedgerUpdate final : public TransactionPath::Call {
  public:
-  // No other call has this `number`.
-  LedgerUpdate(World& world, Process& process, uint64_t number,
+  // No other call has this `unique` number.
+  LedgerUpdate(World& world, Process& process, uint64_t unique,
                std::string channel);
 
   absl::Status Body(Transaction& transaction) override;
@@ -30,9 +32,11 @@ class LedgerUpdate final : public TransactionPath::Call {
   void OnDone(const absl::StatusOr<Receipt>& receipt) override;
 
  private:
+  absl::Status SignList(Transaction& transaction, SerialTransactions::Run& run);
+
   World& world_;
   Process& process_;
-  const uint64_t number_;
+  std::array<std::string, 3> names_;
   const std::string channel_;
   const MonoTime invoked_;
   const bool deletes_;

@@ -110,11 +110,12 @@ TEST_F(ForwardCoreTest, AWriteThatWasNeverSentIsNotInDoubt) {
   EXPECT_EQ(core_.counters().retried, 0u);
 }
 
-TEST_F(ForwardCoreTest, APopWithoutAnAnswerEndsAfterItsOvertime) {
+TEST_F(ForwardCoreTest,
+       APopWithoutAnAnswerWaitsForAsLongAsTheGroupRemembersIt) {
   const MonoTime deadline = now_ + kTimeout;
   ASSERT_TRUE(core_.Begin(deadline, true, 1, now_, /*may_pop=*/true).ok());
   for (Sends(); !ended_; Sends()) Wait();
-  EXPECT_EQ(now_ - deadline, options_.overtime);
+  EXPECT_EQ(now_ - deadline, kRetryFor - kTimeout);
   EXPECT_TRUE(absl::IsDeadlineExceeded(Ended()));
 }
 
@@ -131,7 +132,7 @@ TEST_F(ForwardCoreTest, APopThatFoundNothingUnconfirmedAwaitsItsNextCopy) {
   ASSERT_TRUE(core_.Begin(deadline, true, 1, now_, /*may_pop=*/true).ok());
   Answer(TheSend(), UnknownAt(0));
   for (Sends(); !ended_; Sends()) Wait();
-  EXPECT_EQ(now_ - deadline, options_.overtime);
+  EXPECT_EQ(now_ - deadline, kRetryFor - kTimeout);
 }
 
 // The new master may lack the first pop, and take another element.

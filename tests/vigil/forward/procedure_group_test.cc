@@ -1,8 +1,9 @@
-// Procedures, pops and the turns of Update, with real replicators and engines in one process.
+// Procedures, pops and the reservations of Update, with real replicators and engines in one process.
 #include <gtest/gtest.h>
 
 #include <array>
 #include <atomic>
+#include <functional>
 #include <future>
 #include <map>
 #include <memory>
@@ -14,6 +15,7 @@
 #include "engine/transaction.h"
 #include "tests/replication/engine_group.h"
 #include "tests/vigil/node_writers.h"
+#include "vigil/forward/forwarded_attempt.h"
 #include "vigil/list.h"
 #include "vigil/node/transactions.h"
 #include "vigil/set.h"
@@ -189,6 +191,86 @@ TEST_F(Pops, ThatMissTheirAckDeliverButOnlyALonePopIsOk) {
   EXPECT_TRUE(ReceiptOf(updated.status()));
 }
 
+TEST_F(Pops, OfACallThatWouldNotWaitForThemAreRefused) {
+  Push("job");
+  for (const size_t i : {0, 1})
+    EXPECT_TRUE(absl::IsInvalidArgument(
+        nodes_[i]->Call("take", {"q"}, "", {.timeout = kLong}).status()));
+  EXPECT_EQ(nodes_[0]->List("q").PopFront()->value, "job");
+}
+
+TEST_F(Pops, AreHandedOverByAMasterThatRefusesTheirNextCopy) {
+  Push("job");
+  const Receipt receipt =
+      nodes_[1]->List("q").PopFront({.timeout = kLong})->receipt;
+  ForwardRequest again = net_.requests()[0];
+  again.in_doubt = true;
+  ForwardedAttempt attempt;
+  EXPECT_FALSE(
+      attempt.Apply(again, writer(), clock_.Wall(), [] { return false; }));
+  EXPECT_TRUE(attempt.reply.popped);
+  EXPECT_EQ(attempt.reply.kind, ForwardReply::Kind::kUnknown);
+  EXPECT_EQ(attempt.reply.receipt, receipt);
+}
+
+// Node 0 could still be elected, with its pop of another element.
+TEST_F(Pops, AreNotRepeatedByAMasterThatHasCommittedNothing) {
+  Push("job");
+  group_.Separate();
+  ASSERT_TRUE(
+      nodes_[2]->List("q").PopFront({.timeout = absl::Milliseconds(20)}).ok());
+  ASSERT_TRUE(group_.Promote(group_[1], kNext, group_.Fence(group_[1], kNext)));
+  Writer& next = nodes_[1]->commands.writer();
+  ASSERT_TRUE(group_.Eventually([&] { return next.master_epoch() == kNext; }));
+  ForwardRequest again = net_.requests()[0];
+  again.in_doubt = true;
+  again.epoch = kNext;
+  ForwardedAttempt attempt;
+  EXPECT_FALSE(attempt.Apply(again, next, clock_.Wall(), [] { return true; }));
+  EXPECT_TRUE(absl::IsUnavailable(attempt.reply.status));
+}
+
+TEST_F(Pops, HaveATrueReceiptOrNoEffectIfTheRoleIsLostAndRegained) {
+  Epoch epoch = kNext;
+  const auto regain = [&] {
+    EXPECT_TRUE(
+        group_.Promote(group_[0], epoch, group_.Fence(group_[0], epoch)));
+    EXPECT_TRUE(
+        group_.Eventually([&] { return writer().master_epoch() == epoch; }));
+    ++epoch.number;
+  };
+  const auto write = [&](bool regains_first) {
+    return writer().Apply({}, {}, [&](MonoTime deadline, uint64_t gate) {
+      if (regains_first) regain();
+      const auto index = group_[0].engine->Transact(
+          {.all_keys = true, .gate = gate},
+          [](engine::Transaction* t) {
+            return t->Mutate({.key = "k", .value = "v"}).status();
+          },
+          deadline);
+      if (!regains_first) regain();
+      return index;
+    });
+  };
+  EXPECT_TRUE(absl::IsFailedPrecondition(write(true).status()));
+  EXPECT_FALSE(group_[0].engine->Get("k"));
+  EXPECT_EQ(AnswerOf(write(false).value().ack).value().epoch, kNext.number);
+}
+
+TEST_F(Pops, AreAwaitedByANodeThatBeginsToCloseBeforeAnyAnswer) {
+  Push("job");
+  net_.HoldAnswers(true);
+  ASSERT_TRUE(BeginPop(1, Ack::kMemory).accepted());
+  Forwarder& forwarder = nodes_[1]->forwarder();
+  const std::jthread closer([&] {
+    forwarder.Drain(clock_.Mono() + kLong);
+    forwarder.Stop();
+  });
+  EXPECT_TRUE(group_.Eventually([&] { return forwarder.draining(); }));
+  net_.HoldAnswers(false);
+  ExpectUnconfirmed(job_.Get());
+}
+
 TEST_F(Pops, DeliverWhenCancelled) {
   Push("job");
   group_.Separate();
@@ -251,8 +333,8 @@ TEST_F(Pops, ALargeElementSurvivesLostAnswersAndATimeOutAndIsThenFreed) {
 
 using Updates = Calls;
 
-// Without turns, each run of the body would lose against the write that it causes.
-TEST_F(Updates, OnAReplicaGetTheirTurn) {
+// Without reservations, each run of the body would lose against the write that it causes.
+TEST_F(Updates, OnAReplicaReserveTheirKeys) {
   const auto increment = [](Transaction& t) {
     return t.Increment("n").status();
   };
@@ -272,7 +354,73 @@ TEST_F(Updates, OnAReplicaGetTheirTurn) {
   EXPECT_EQ(ReasonOf(rival), Reason::kBackPressure);
   EXPECT_TRUE(
       TransactionsOf(0).Transact({"n"}, increment, {.gives_way = true}).ok())
-      << "the turn has ended";
+      << "the reservation has ended";
+}
+
+TEST_F(Updates, WinAgainstAsynchronousWritesAndTransactionsOverAllKeys) {
+  const auto increment = [](Transaction& t) {
+    return t.Increment("n").status();
+  };
+  const auto asynchronously = [&](size_t i) {
+    Promised<SetResult> set;
+    EXPECT_TRUE(nodes_[i]
+                    ->async.Set("n", "1", {.timeout = kLong}, set.done())
+                    .accepted());
+    return set.Get().status();
+  };
+  const std::function<absl::Status()> rivals[] = {
+      [&] { return asynchronously(0); }, [&] { return asynchronously(2); },
+      [&] {
+        return TransactionsOf(0)
+            .Transact({}, increment, {.all_keys = true, .gives_way = true})
+            .status();
+      }};
+  for (const auto& rival : rivals) {
+    absl::Status last;
+    const auto body = [&](Transaction& t) {
+      last = std::async(std::launch::async, rival).get();
+      return increment(t);
+    };
+    EXPECT_EQ(
+        TransactionsOf(1).Update({"n"}, body, {.timeout = kLong}).status(),
+        absl::OkStatus());
+    EXPECT_EQ(ReasonOf(last), Reason::kBackPressure);
+  }
+}
+
+// For ThreadSanitizer, as is the next.
+TEST(Reservations, AreMadeAndAwaitedByManyThreads) {
+  const SystemClock clock;
+  Reservations reservations(clock);
+  const auto work = [&](uint64_t owner) {
+    const Command attempt{.operation = {.key = "k"},
+                          .ttl = absl::Seconds(1),
+                          .reservation = owner};
+    for (int i = 0; i < 200; ++i) {
+      reservations.Await(attempt, {}, absl::Seconds(1));
+      reservations.OnAttempt(attempt, /*lost=*/true);
+      EXPECT_FALSE(reservations.Refuse({.operation = {.key = "other"}}, {},
+                                       GivesWay::kAlways));
+      reservations.OnAttempt(attempt, /*lost=*/false);
+    }
+  };
+  { const std::jthread first(work, 1), second(work, 2), third(work, 3); }
+  EXPECT_FALSE(reservations.any());
+}
+
+TEST_F(Calls, RunWhileTheirProcedureComesAndGoes) {
+  const auto call = [&](size_t i) {
+    for (int n = 0; n < 50; ++n) {
+      const absl::Status status =
+          nodes_[i]->Call("brief", {}, "", {.timeout = kLong}).status();
+      EXPECT_TRUE(status.ok() || absl::IsUnimplemented(status)) << status;
+    }
+  };
+  const std::jthread here(call, 0), there(call, 1);
+  for (int n = 0; n < 200; ++n) {
+    Register("brief", [](Transaction&, auto, std::string_view) { return ""; });
+    registered_.pop_back();
+  }
 }
 
 TEST_F(Updates, AreReplayedWithTheChanceAndTheTimeThatTheirBodySaw) {

@@ -11,6 +11,7 @@
 
 #include "tests/cluster/live_group.h"
 #include "tests/vigil/redis/socket_client.h"
+#include "tests/vigil/redis/test_client.h"
 #include "vigil/list.h"
 #include "vigil/redis.h"
 
@@ -105,6 +106,18 @@ TEST_F(RedisForwarding, TheMasterRunsTransactionsAndScriptsIfItHasAPort) {
   EXPECT_EQ(client("incr k"), ":6\r\n");
 }
 
+// The master refuses to pop for a call that has not announced it.
+TEST_F(RedisForwarding, EveryCommandThatTakesElementsIsKnownAsSuch) {
+  SocketClient client = Connect(1);
+  for (const char* line :
+       {"rpush q a b c d", "rpop q", "lmpop 1 q left", "lmove q r left left",
+        "rpoplpush q r", "sadd s a", "spop s", "zadd z 1 a", "zpopmin z",
+        "set k v", "getdel k", "xadd x 1 f v", "xgroup create x g 0",
+        "xreadgroup group g a streams x >", "xclaim x g b 0 1",
+        "xautoclaim x g c 0 0"})
+    EXPECT_FALSE(client(line).starts_with('-')) << line;
+}
+
 TEST_F(RedisForwarding, ABlockingPopWaitsOnTheReplica) {
   SocketClient worker = Connect(1), observer = Connect(1);
   worker.Send("blpop q 0\r\n");
@@ -156,6 +169,24 @@ TEST_F(RedisForwarding, APopThatMissesItsAckIsDeliveredAndAnOkStaysTrue) {
   group_.Open(IndexOf(2));
   for (SocketClient* client : {&here, &there})
     EXPECT_EQ(client->Next(), "*2\r\n$1\r\nj\r\n+OK\r\n");
+}
+
+TEST_F(RedisForwarding, AHeldPopWaitsForAsLongAsItsClient) {
+  ASSERT_TRUE(node(0).List("q").PushBack("j").ok());
+  ports_.clear();
+  group_.Close(IndexOf(2));
+  Service service(&node(0), {.ack = Ack::Replicas(2),
+                             .write_timeout = absl::Milliseconds(20)});
+  AddAllCommands(service.commands());
+  TestClient client(service);
+  for (const char* line : {"multi", "lpop q", "set k v"}) client(line);
+  client.Send("exec\r\n");
+  client.Advance(absl::Hours(24));
+  ASSERT_TRUE(
+      test::Eventually([&] { return client.session().mailbox().has_mail(); }));
+  EXPECT_EQ(client.Arrived(), "");
+  group_.Open(IndexOf(2));
+  EXPECT_EQ(client.Next(), "*2\r\n$1\r\nj\r\n+OK\r\n");
 }
 
 }  // namespace

@@ -448,6 +448,14 @@ TEST(OutputBuffer, OnlyTheRepliesOfWritesThatMissedTheirAckBecomeErrors) {
   }
 }
 
+TEST(OutputBuffer, TheErrorOfATransactionThatHasPoppedQuotesItsReply) {
+  OutputBuffer output;
+  output.tail() += "+job\r\n";
+  output.Hold(0, {{1, 7}, Ack::kQuorum, OutputBuffer::IfMissed::kWaitOn});
+  output.Release(/*reached=*/false);
+  EXPECT_TRUE(output.Sendable().ends_with("Its reply was: +job\\r\\n\r\n"));
+}
+
 TEST(RedisWithoutANode, RunsItsOwnTableAndCommandsThatWait) {
   Service service(nullptr, {});
   AddConnectionCommands(service.commands());

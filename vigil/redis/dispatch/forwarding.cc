@@ -97,9 +97,11 @@ bool AddCommand(Context& context, const Command& command, Arguments arguments,
   return command.make_portable(call, words);
 }
 
+// The master refuses any other command that takes an element (CallOptions::pops).
 bool MayTakeElements(const Command& command) {
   return command.category == "scripting" || command.has(kBlocking) ||
-         command.name == "getdel" ||
+         command.name == "getdel" || command.name == "lmove" ||
+         command.name.ends_with("claim") ||
          command.name.find("pop") != std::string::npos;
 }
 

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "absl/strings/escaping.h"
+
 namespace vigil::redis {
 namespace {
 
@@ -11,7 +13,7 @@ constexpr size_t kOutputBytesKept = 128 << 10;
 
 constexpr std::string_view kUnacknowledgedReply =
     "-TIMEOUT the write was applied, but has not reached its Ack; it may be "
-    "lost\r\n";
+    "lost";
 
 }  // namespace
 
@@ -32,6 +34,12 @@ void OutputBuffer::Release(bool reached) {
       if (!failed(reply)) continue;
       replaced.append(tail_, copied, reply.begin - copied);
       replaced.append(kUnacknowledgedReply);
+      if (reply.if_missed == IfMissed::kWaitOn) {
+        replaced +=
+            ". Its reply was: " + absl::CHexEscape(tail_.substr(
+                                      reply.begin, reply.end - reply.begin));
+      }
+      replaced.append("\r\n");
       copied = reply.end;
     }
     tail_ = std::move(replaced.append(tail_, copied));

@@ -26,7 +26,7 @@ class OutputBuffer {
     kFail,  // an error takes its place
     kSend,  // a lone pop: the element is gone, and at worst a failover brings it back
     // It has popped, and written more. An error would lose the element, and the reply would
-    // be untrue. So it fails only after a much longer wait.
+    // be untrue. So it waits until the write is decided. If it fails, the error quotes it.
     kWaitOn,
   };
   struct Write {

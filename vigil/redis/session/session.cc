@@ -18,8 +18,8 @@ constexpr size_t kUnauthenticatedOutputBytesMax = 64 << 10;
 
 using IfMissed = OutputBuffer::IfMissed;
 
-// Of IfMissed::kWaitOn: enough for a failover.
-constexpr absl::Duration kAckOvertime = absl::Minutes(1);
+// Of IfMissed::kWaitOn, once the input has ended: the client may be gone.
+constexpr absl::Duration kAckOvertime = absl::Minutes(10);
 constexpr absl::Duration kAckRetryPause = absl::Milliseconds(100);
 
 std::string ExecAbortError(std::string_view cause) {
@@ -431,7 +431,7 @@ void Session::OnAck(const absl::Status& status) {
                          absl::IsUnavailable(status) ||
                          absl::IsResourceExhausted(status);
   if (undecided && output_.last().if_missed == IfMissed::kWaitOn &&
-      now_ < awaited_since_ + options_->write_timeout + kAckOvertime) {
+      (!input_ended_ || now_ < awaited_since_ + kAckOvertime)) {
     ask_again_at_ = now_ + kAckRetryPause;
     return;
   }
