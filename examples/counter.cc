@@ -29,6 +29,8 @@ int main(int argc, char** argv) {
     return 1;
   }
   vigil::Node& node = **opened;
+  // A new member can take over only once it has caught up with the others.
+  while (!node.WaitUntilReady().ok()) std::cerr << "waiting for the group\n";
 
   for (;;) {
     // The same call on every node: a replica forwards it to the master.
