@@ -75,6 +75,23 @@ TEST_F(EngineFieldExpiry, NoWriteRevivesAField) {
             Tuple(kItem, "b", "5", kItem, "c", "1"));
 }
 
+TEST_F(EngineFieldExpiry, ANewFieldDoesNotInheritTheExpiryOfAHashThatHasEnded) {
+  for (const bool ended : {false, true}) {
+    Put("old", 100);
+    ASSERT_TRUE(engine_
+                    ->Mutate({.kind = Mutation::Kind::kExpire,
+                              .key = key_,
+                              .expires_at = {clock_.Wall().ms + 200}},
+                             kForever)
+                    .ok());
+    Pass(ended ? 100 : 99);
+    Put("new", kNever);
+    Pass(200);
+    RunTimers();
+    EXPECT_EQ(Call("hash.size"), Tuple(ended ? 1 : 0));
+  }
+}
+
 TEST_F(EngineFieldExpiry, NothingIsWrittenBeforeAFieldIsDue) {
   Put("a", 100);
   Put("a", 200);

@@ -43,6 +43,7 @@ absl::StatusOr<std::vector<Dropped>> Group::ReadDropped() const {
         return absl::UnavailableError(path + " is not final yet");
       const absl::Status read =
           ReadDroppedWrites(path, [&](const DroppedWrite& write) {
+            if (write.database != 0) return;
             dropped.push_back({node, write.key, write.value,
                                write.position.epoch, write.position.index});
           });

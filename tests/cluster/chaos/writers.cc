@@ -117,6 +117,7 @@ void OnDropped(const DroppedWrites& dropped) {
   if (dropped.unread_records > 0)
     process::SendReport(UnreadableDrops{dropped.unread_records});
   for (const DroppedWrite& write : dropped.writes) {
+    if (write.database != 0) continue;
     process::SendReport(HandedBack{write.key, write.value, write.position.epoch,
                                    write.position.index});
   }
@@ -161,6 +162,9 @@ void Writers::Start() {
     Write(stop, kQuorumPlan, quorum_);
   });
   threads_.emplace_back([this](const std::stop_token& stop) { Count(stop); });
+  threads_.emplace_back([this](const std::stop_token& stop) {
+    while (Pause(stop, 2 * period_)) jobs_.Step();
+  });
   threads_.emplace_back(
       [this](const std::stop_token& stop) { Transact(stop); });
 }

@@ -8,6 +8,7 @@
 //   c:<node>:<incarnation>          Increment by one, kQuorum
 //   t:<node>:<incarnation>, total   both read and raised by one Update, kQuorum
 //   flood:<node>:<incarnation>:<slot>:<generation>   large values, kQuorum
+//   j:<node>:<incarnation>/...      collections (job_queue.h)
 //
 // After a write with an unknown outcome its key is never written again, because
 // a late copy of that write might overwrite the next one. Now and then a writer
@@ -29,6 +30,7 @@
 
 #include "absl/status/status.h"
 #include "absl/time/time.h"
+#include "tests/cluster/chaos/job_queue.h"
 #include "tests/cluster/chaos/message.h"
 #include "tests/cluster/chaos/write.h"
 #include "tests/support/process/node_process.h"
@@ -86,6 +88,7 @@ class Writers : public process::Application {
   ThreadState flood_;
   uint64_t counted_ = 0;  // increments so far
   uint64_t transacted_ = 0;
+  JobQueue jobs_{node_, Own("j")};
   const Subscription totals_;
   std::mutex mu_;
   std::condition_variable_any stopped_;

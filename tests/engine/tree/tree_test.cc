@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "engine/base/random.h"
+#include "engine/base/reason.h"
 #include "engine/record/patch.h"
 #include "tests/engine/tree/stored_pages.h"
 
@@ -60,6 +61,19 @@ class TreeTest : public testing::TestWithParam<size_t> {
   StoredPages stored_{GetParam()};
 };
 INSTANTIATE_TEST_SUITE_P(PageBytes, TreeTest, testing::Values(64, 256));
+
+// Or a STORE command would build all of a result that no record can hold.
+TEST(Pager, ATreeStopsGrowingFarBeyondTheSizeOfARecord) {
+  constexpr size_t kPageBytes = 64, kRecordBytes = 1024;
+  for (const TreeOrder order : {TreeOrder::kKey, TreeOrder::kHash}) {
+    Pager pager(
+        {}, [](std::string_view) { return ""; }, kPageBytes, 1, kRecordBytes);
+    Tree tree(pager, 0, order);
+    for (int i = 0; i < 10'000; ++i) tree.Put(std::to_string(i), "value");
+    EXPECT_EQ(ReasonIn(pager.status()), Reason::kTooLarge);
+    EXPECT_LT(pager.dirty().size() * kPageBytes, 9 * kRecordBytes);
+  }
+}
 
 TEST_P(TreeTest, ByRankItIsAVector) {
   Pairs model;

@@ -1,0 +1,110 @@
+// Random calls on collections, each on a random way to the data, compared with ReferenceStore.
+#include <gtest/gtest.h>
+
+#include <cstdlib>
+#include <future>
+#include <memory>
+#include <string>
+#include <string_view>
+
+#include "tests/cluster/live_group.h"
+#include "tests/support/collections/reference_store.h"
+
+namespace vigil::test {
+namespace {
+
+// A master and a replica, with real disks.
+class NodeCollectionModel : public testing::Test {
+ protected:
+  using Answer = engine::ReferenceStore::Answer;
+  static constexpr absl::Duration kLong = absl::Seconds(30);
+
+  static uint64_t Seed() {
+    const char* const wanted = std::getenv("VIGIL_SEED");
+    return wanted == nullptr ? 1 : std::strtoull(wanted, nullptr, 10);
+  }
+  static bool Writes(std::string_view rule) {
+    return engine::MadeCall{.value = std::string(rule)}.Decode().rule->has(
+        engine::Rule::kWrites);
+  }
+  static internal::Request RequestOf(std::string_view rule) {
+    using Command = internal::Command;
+    return {Writes(rule) ? Command::Kind::kOperation : Command::Kind::kRead,
+            {.timeout = kLong},
+            std::string(rule)};
+  }
+  static Answer TupleOf(const absl::StatusOr<internal::Outcome>& outcome) {
+    return outcome.ok() ? Answer(outcome->tuple) : outcome.status();
+  }
+  static Answer Send(WriteCommands& to, absl::Span<const KeyName> keys,
+                     std::string_view rule) {
+    return TupleOf(RequestOf(rule).SendTo(to, keys[0]));
+  }
+  // The zeros at the end of a tuple may be left out.
+  static std::string TextOf(const Answer& answer) {
+    if (!answer.ok()) return std::string(answer.status().message());
+    return answer->substr(0, answer->find_last_not_of('\0') + 1);
+  }
+
+  Answer Do(Node& node, const KeyName& key, const std::string& rule) {
+    const uint64_t way = random_.Uniform(4);
+    if (way == 0) {
+      const auto called =
+          node.Call("rule", {key}, rule, {.timeout = kLong, .pops = true});
+      return called.ok() ? Answer(called->value) : called.status();
+    }
+    if (way == 1) {
+      Answer answer;
+      const auto body = [&](Transaction& t) {
+        return (answer = Send(t, {key}, rule)).status();
+      };
+      const auto updated = node.Update({key}, body, {.timeout = kLong});
+      return updated.ok() ? answer : updated.status();
+    }
+    if (!Writes(rule)) CatchUp(node);
+    if (way == 2) return Send(node, {key}, rule);
+    const auto answer = std::make_shared<std::promise<Answer>>();
+    const AsyncOperation begun = RequestOf(rule).SendTo(
+        node.async(), key, [answer](absl::StatusOr<internal::Outcome> outcome) {
+          answer->set_value(TupleOf(outcome));
+        });
+    return begun.accepted() ? answer->get_future().get() : begun.status();
+  }
+  static void CatchUp(Node& node) {
+    EXPECT_EQ(node.Read(Freshness::Linearizable(), {}, kLong).status(),
+              absl::OkStatus());
+  }
+
+  void Step() {
+    engine::MadeCall call;
+    do {
+      call = maker_.NextRule();
+    } while (call.rule() != "set.pop" &&
+             !engine::ReferenceStore::Predicts(call));
+    const Answer actual = Do(*group_.live(random_.Uniform(2)),
+                             {call.key, call.database}, call.value);
+    const auto expected = reference_.Do(call, {}, actual.value_or(""));
+    ASSERT_EQ(TextOf(actual), TextOf(expected.value()))
+        << call.Text() << "\nVIGIL_SEED=" << Seed();
+  }
+
+  LiveGroup group_{2, [](Options& options) {
+                     options.sentinel.down_after = absl::Seconds(10);
+                   }};
+  Random random_{Seed()};
+  engine::CallMaker maker_{random_, 0, 1};
+  engine::ReferenceStore reference_;
+};
+
+TEST_F(NodeCollectionModel, AgreesOnEveryWayAndAfterARestart) {
+  const auto registered = group_.master().RegisterProcedure("rule", Send);
+  for (int i = 0; i < 1000; ++i) ASSERT_NO_FATAL_FAILURE(Step());
+  group_.CloseReplicas();
+  group_.OpenReplicas();
+  CatchUp(*group_.replicas()[0]);
+  maker_.FavourAType();
+  for (int i = 0; i < 1000; ++i) ASSERT_NO_FATAL_FAILURE(Step());
+}
+
+}  // namespace
+}  // namespace vigil::test
