@@ -118,7 +118,7 @@ struct ClientOptions {
   // Gets the events of every node's sentinel, from when that node first answered,
   // in that node's order. So several nodes report the same failover.
   std::function<void(const std::string& node, const Event&)> on_event = {};
-  // As Options::logger. A client logs only the exceptions of its callbacks.
+  // As Options::logger. A client logs only exceptions of callbacks, and watches that fail.
   std::function<void(LogSeverity, std::string_view)> logger = {};
 
   // kInvalidArgument names the first option that is out of range.

@@ -1,5 +1,6 @@
 // Messages of the admin service: what is taken as one goes back on the wire, and is
 // taken again. The first byte chooses the method.
+#include <memory>
 #include <string>
 #include <vector>
 
@@ -30,6 +31,9 @@ std::vector<std::string> Seeds() {
     seeds.push_back(method + EncodeRequest(like));
     seeds.push_back(method + EncodeReply(like, *DecodeReply(like, "")));
   }
+  const admin::Request step =
+      admin::RehearseRequest{.step = std::make_shared<internal::Command>()};
+  seeds.push_back(static_cast<char>(step.index()) + EncodeRequest(step));
   return seeds;
 }
 

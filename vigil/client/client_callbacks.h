@@ -40,6 +40,9 @@ class ClientCallbacks {
   void Run(const char* name, absl::FunctionRef<void()> call) {
     if (!muted_) executor_.exceptions().Run(name, call);
   }
+  void Warn(const std::string& text) const {
+    LogMessage(reporter_.logger(), LogLevel::kWarning, text);
+  }
 
   // Begins no more callbacks, and does not wait for the one that runs.
   void Mute() { muted_ = true; }

@@ -52,7 +52,7 @@ absl::StatusOr<Subscription> ClientWatches::Add(const WatchOptions& options,
                      " watches and subscriptions already; end one first"));
   }
   watchers_.push_back(added);
-  if (!options.initial) transport_.Cancel(following_.call);
+  if (!options.initial) OnNewFollower();
   BeginPolls();
   return Subscription([added, owned, origin = ForkDetector()] {
     added->ended = true;
@@ -68,6 +68,13 @@ void ClientWatches::SetMaster(const std::string& address) {
   BeginPolls();
 }
 
+// The poll after a cancelled one is brief, and is left alone. Otherwise a steady flow of new
+// watches would starve the old ones.
+void ClientWatches::OnNewFollower() {
+  following_.outdated = following_.call != 0;
+  if (!following_.brief) transport_.Cancel(following_.call);
+}
+
 void ClientWatches::BeginPolls() {
   Begin(following_);
   Begin(loading_);
@@ -78,6 +85,8 @@ void ClientWatches::Begin(Poll& poll) {
   admin::ChangesRequest request{
       .session = poll.session,
       .wait = poll.loads ? admin::ChangesRequest::kWaitMax : admin::kAwaitMax};
+  poll.brief = std::exchange(poll.outdated, false);
+  if (poll.brief) request.wait = kChangesRetryPause;
   Watchers asked;
   for (const std::shared_ptr<Watcher>& watcher : watchers_) {
     if (watcher->ended || watcher->next.initial != poll.loads) continue;
@@ -103,17 +112,23 @@ void ClientWatches::OnAnswer(Poll& poll, const Watchers& asked,
                              const absl::StatusOr<admin::Reply>& reply) {
   const auto deliver = [&](size_t i, const ChangeBatch& batch) {
     if (!Advance(asked[i], batch)) return;
+    // The callback of a Subscribe cannot be told.
+    if (!batch.status.ok())
+      callbacks_.Warn("a watch or subscription has ended: " +
+                      batch.status.ToString());
     asked[i]->gate.Pass(
         [&] { callbacks_.Run("Watch", [&] { asked[i]->callback(batch); }); });
   };
   const absl::Status& error = reply.status();
+  const bool refused = absl::IsUnauthenticated(error) ||
+                       absl::IsPermissionDenied(error) ||
+                       absl::IsInvalidArgument(error);
+  poll.refusals = refused ? poll.refusals + 1 : 0;
   if (reply.ok()) {
     const auto& batches = std::get<admin::ChangesReply>(*reply).batches;
     for (size_t i = 0; i < asked.size() && i < batches.size(); ++i)
       deliver(i, batches[i]);
-  } else if (absl::IsUnauthenticated(error) ||
-             absl::IsPermissionDenied(error) ||
-             absl::IsInvalidArgument(error)) {
+  } else if (poll.refusals >= kRefusalsMax) {
     ChangeBatch last;
     last.status = error;
     for (size_t i = 0; i < asked.size(); ++i) {
@@ -136,7 +151,7 @@ bool ClientWatches::Advance(const std::shared_ptr<Watcher>& watcher,
     next.after.reset();
     return false;
   }
-  if (std::exchange(next.initial, false)) transport_.Cancel(following_.call);
+  if (std::exchange(next.initial, false)) OnNewFollower();
   const uint64_t before = next.after.value_or(batch.position).index;
   next.after = batch.position;
   if (batch.initial || batch.gap || !batch.changes.empty()) {

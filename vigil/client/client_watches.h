@@ -33,6 +33,9 @@ namespace vigil {
 class ClientWatches {
  public:
   using Callback = std::function<void(const ChangeBatch&)>;
+  // So many in a row end the watches. A single one may be of a node that has restarted
+  // since it authenticated this client.
+  static constexpr int kRefusalsMax = 10;
 
   ClientWatches(admin::AdminTransport& transport, ClientCallbacks& callbacks)
       : transport_(transport), callbacks_(callbacks) {}
@@ -49,9 +52,13 @@ class ClientWatches {
   struct Poll {
     bool loads;
     uint64_t session = RandomFromSystem();
-    uint64_t call = 0;  // 0: none is under way, or being delivered
+    uint64_t call = 0;      // 0: none is under way, or being delivered
+    bool outdated = false;  // that call lacks a watch
+    bool brief = false;     // that call ends soon by itself
+    int refusals = 0;       // in a row; only the callback thread touches it
   };
 
+  void OnNewFollower() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void BeginPolls() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void Begin(Poll& poll) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void OnAnswer(Poll& poll, const Watchers& asked,
