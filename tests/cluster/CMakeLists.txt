@@ -13,7 +13,7 @@ vigil_test(cluster_parts_test unit SOURCES *_parts_test.cc chaos/checker_test.cc
 
 # node/: the application's view of one node, and of three.
 vigil_test(node_api_test "cluster;smoke" SOURCES node/*.cc EXCEPT "/memory_test.cc$"
-  LINK vigil_live vigil_engine_model vigil_fakes
+  LINK vigil_live vigil_test_group vigil_engine_model vigil_fakes
   SLOW NodeBackup.WhoIsLeft* NodeForward.LargeAndMany* NodeGroup.TheEndOfTheNode*
     NodeGroup.TheLargestRecord* NodePrometheus.*)
 # A process of its own, whose memory is measured.

@@ -1,17 +1,20 @@
 // Tests of Acks, and of the options that limit the loss of writes in a
-// failover, over real sockets and disks.
+// failover.
 #include <gtest/gtest.h>
 
 #include "absl/strings/match.h"
 #include "engine/base/clock.h"
 #include "tests/cluster/live_group.h"
+#include "tests/support/group.h"
 
 namespace vigil::test {
 namespace {
 
 TEST(NodeAcks, EachLevelIsReached) {
-  LiveGroup group(3, [](Options& o) { o.fsync = Fsync::kNever; });
-  Node& master = group.master();
+  testing::Group group(3, {.directories = true, .configure = [](Options& o) {
+                             o.fsync = Fsync::kNever;
+                           }});
+  Node& master = group[group.master()];
   for (const Ack& ack :
        {Ack(Ack::kMemory), Ack(Ack::kDisk), Ack::Replicas(1), Ack::Replicas(2),
         Ack(Ack::kQuorum), Ack(Ack::kQuorumDurable)}) {
@@ -26,23 +29,23 @@ TEST(NodeAcks, EachLevelIsReached) {
   const Receipt synced =
       master.Set("k", "v", {.ack = Ack::kQuorumDurable})->receipt;
   int members = master.status().durable_index >= synced.index;
-  for (Node* replica : group.replicas())
-    members += replica->status().durable_index >= synced.index;
+  for (int replica : group.replicas())
+    members += group[replica].status().durable_index >= synced.index;
   EXPECT_GE(members, 2);
 }
 
 TEST(NodeAcks, WhatAMasterAloneAcceptsIsBoundedAndTold) {
   constexpr uint64_t kBound = 10;
-  LiveGroup group(3, [](Options& o) {
-    o.max_unreplicated_operations = kBound;
-    o.sentinel.down_after = absl::Seconds(20);
-    o.sentinel.failover_timeout = absl::Seconds(30);
-  });
-  Node& master = group.master();
+  testing::Group group(3, {.directories = true, .configure = [](Options& o) {
+                             o.max_unreplicated_operations = kBound;
+                             o.sentinel.down_after = absl::Seconds(20);
+                             o.sentinel.failover_timeout = absl::Seconds(30);
+                           }});
+  Node& master = group[group.master()];
   ASSERT_TRUE(master.Set("k", "v", {.ack = Ack::Replicas(2)}).ok());
   const auto unreplicated = [&] { return master.status().unreplicated; };
   ASSERT_TRUE(Eventually([&] { return unreplicated().operations == 0; }));
-  group.CloseReplicas();
+  for (int i : group.replicas()) group.Stop(i);
   for (uint64_t i = 0; i < kBound; ++i)
     ASSERT_TRUE(master.Set("k", "v").ok()) << i;
   const SystemClock clock;
@@ -66,20 +69,20 @@ TEST(NodeAcks, WhatAMasterAloneAcceptsIsBoundedAndTold) {
       Eventually([&] { return unreplicated().age >= absl::Milliseconds(50); }));
   EXPECT_TRUE(absl::StrContains(InfoText(master.status(), "replication"),
                                 "unreplicated_operations:10\n"));
-  group.OpenReplicas();
+  for (int i : group.replicas()) group.Restart(i);
   EXPECT_TRUE(master.Set("late", "v", {.timeout = absl::Seconds(20)}).ok());
 }
 
 TEST(NodeAcks, AMasterWithoutEnoughReplicasRefusesWrites) {
-  LiveGroup group(3, [](Options& o) {
-    o.min_replicas_to_write = 1;
-    o.sentinel.down_after = absl::Seconds(20);
-    o.sentinel.failover_timeout = absl::Seconds(30);
-  });
-  Node& master = group.master();
+  testing::Group group(3, {.directories = true, .configure = [](Options& o) {
+                             o.min_replicas_to_write = 1;
+                             o.sentinel.down_after = absl::Seconds(20);
+                             o.sentinel.failover_timeout = absl::Seconds(30);
+                           }});
+  Node& master = group[group.master()];
   ASSERT_TRUE(master.Set("k", "v").ok()) << "a new one has time to get them";
   ASSERT_TRUE(Eventually([&] { return master.status().good_replicas == 2; }));
-  group.CloseReplicas();
+  for (int i : group.replicas()) group.Stop(i);
   absl::Status refused;
   ASSERT_TRUE(Eventually([&] {
     refused = master.Set("k", "v").status();
@@ -89,17 +92,18 @@ TEST(NodeAcks, AMasterWithoutEnoughReplicasRefusesWrites) {
   EXPECT_GT(master.status().back_pressure.refused.replicas, 0u);
   EXPECT_TRUE(
       absl::StrContains(refused.message(), "0 good replicas, 1 needed"));
-  group.OpenReplicas();
+  for (int i : group.replicas()) group.Restart(i);
   EXPECT_TRUE(Eventually([&] { return master.Set("k", "v").ok(); }));
 }
 
 TEST(NodeAcks, AnIsolatedMasterRefusesQuorumWritesAndByOptionAll) {
   for (const bool all : {false, true}) {
-    LiveGroup group(2,
-                    [&](Options& o) { o.refuse_writes_when_isolated = all; });
-    Node& master = group.master();
-    const size_t other = 1 - group.master_index();
-    group.Close(other);
+    testing::Group group(2, {.directories = true, .configure = [&](Options& o) {
+                               o.refuse_writes_when_isolated = all;
+                             }});
+    Node& master = group[group.master()];
+    const int other = 1 - group.master();
+    group.Stop(other);
     const SetOptions quorum = {.ack = Ack::kQuorum,
                                .timeout = absl::Milliseconds(10)};
     ASSERT_TRUE(Eventually([&] {
@@ -108,7 +112,7 @@ TEST(NodeAcks, AnIsolatedMasterRefusesQuorumWritesAndByOptionAll) {
     EXPECT_EQ(master.Set("k", "v").status().code(),
               all ? absl::StatusCode::kUnavailable : absl::StatusCode::kOk);
     EXPECT_EQ(master.Exists("k").value(), !all);
-    group.Open(other);
+    group.Restart(other);
     EXPECT_TRUE(Eventually([&] { return master.Set("k", "v").ok(); }));
   }
 }

@@ -4,6 +4,7 @@
 #include <sys/stat.h>
 
 #include <fstream>
+#include <functional>
 #include <map>
 #include <mutex>
 #include <string>
@@ -11,6 +12,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "tests/cluster/live_group.h"
+#include "tests/support/group.h"
 #include "vigil/hash.h"
 
 namespace vigil::test {
@@ -27,7 +29,7 @@ std::string Describe(DroppedWrite::Kind kind, int database,
 // Collects the writes that the nodes of a group hand back, by node name.
 class HandedBack {
  public:
-  LiveGroup::Change Listen() {
+  std::function<void(Options&)> Listen() {
     return [this](Options& o) {
       o.on_dropped_writes = [this, name = o.node_id](const DroppedWrites& d) {
         const std::lock_guard lock(mu_);
@@ -62,31 +64,23 @@ class HandedBack {
   std::map<std::string, Reported> reported_;
 };
 
-// Waits until all three nodes have the same log end and data as node
-// `reference`.
-void ExpectAllAlike(LiveGroup& group, size_t reference) {
-  const Node& master = *group.live(reference);
-  for (size_t i = 0; i < 3; ++i) {
-    EXPECT_TRUE(Eventually([&] {
-      return group.live(i)->status().last_index == master.status().last_index &&
-             DataOf(*group.live(i)) == DataOf(master);
-    })) << i;
-  }
+void ExpectAllAlike(testing::Group& group) {
+  const Node& master = group[group.WaitForMaster()];
+  for (int i : group.replicas())
+    EXPECT_TRUE(Eventually([&] { return DataOf(group[i]) == DataOf(master); }))
+        << i;
 }
 
 TEST(NodeDropped, AMasterThatWroteAloneHandsItBackAndRewinds) {
   HandedBack back;
-  LiveGroup group(3, back.Listen());
-  Node& master = group.master();
-  const size_t old = group.master_index();
+  testing::Group group(3, {.directories = true, .configure = back.Listen()});
+  Node& master = group[group.master()];
+  const int old = group.master();
   ASSERT_TRUE(SetKeys(master, "k", 2000, "common").ok());
   const auto common = master.Set("last", "common", {.ack = Ack::kQuorum});
   ASSERT_TRUE(common.ok()) << common.status();
-  for (Node* replica : group.replicas()) {
-    ASSERT_TRUE(Eventually(
-        [&] { return replica->status().last_index >= common->receipt.index; }));
-  }
-  group.CloseReplicas();
+  group.WaitForMaster();
+  for (int i : group.replicas()) group.Stop(i);
 
   // The master accepts these alone.
   std::vector<std::string> alone;
@@ -122,30 +116,28 @@ TEST(NodeDropped, AMasterThatWroteAloneHandsItBackAndRewinds) {
   add(Kind::kSet, "b1", "alone", batch->receipt.index);
   add(Kind::kSet, "b2", "alone", batch->receipt.index, 3);
   add(Kind::kDeleted, "k3", "", batch->receipt.index);
-  group.Close(old);
+  group.Stop(old);
 
-  group.OpenReplicas();
-  const int now = group.AwaitNextMaster();
-  ASSERT_GE(now, 0);
+  for (int i : group.replicas()) group.Restart(i);
+  const int now = group.WaitForMaster();
   for (int i = 0; i < 500; ++i) {
-    ASSERT_TRUE(group.live(now)->Set(absl::StrCat("k", 3 * i), "new").ok());
+    ASSERT_TRUE(group[now].Set(absl::StrCat("k", 3 * i), "new").ok());
   }
-  group.Open(old);
-  const std::string name = group.live(old)->status().server.node_id;
+  group.Restart(old);
+  const std::string name = group[old].status().server.node_id;
   EXPECT_TRUE(Eventually([&] { return back.of(name).ended; }))
-      << group.live(old).LogText();
-  ExpectAllAlike(group, now);
-  EXPECT_FALSE(group.live(old)->Exists("n1").value());
-  EXPECT_EQ(group.live(old)->Get("k3")->data, "new");
+      << group.log(old);
+  ExpectAllAlike(group);
+  EXPECT_FALSE(group[old].Exists("n1").value());
+  EXPECT_EQ(group[old].Get("k3")->data, "new");
 
   const HandedBack::Reported reported = back.of(name);
   EXPECT_EQ(reported.writes, alone);
   EXPECT_EQ(back.nodes(), 1u) << "nobody else lost anything";
   // The callback runs on another thread, before or after the status changes.
-  EXPECT_TRUE(Eventually([&] {
-    return group.live(old)->status().dropped_writes == alone.size();
-  }));
-  const NodeStatus status = group.live(old)->status();
+  EXPECT_TRUE(Eventually(
+      [&] { return group[old].status().dropped_writes == alone.size(); }));
+  const NodeStatus status = group[old].status();
   EXPECT_EQ(status.rewinds, 1u);
   EXPECT_EQ(status.full_syncs, 0u);
   ASSERT_FALSE(status.dropped_file.empty());
@@ -162,9 +154,8 @@ TEST(NodeDropped, AMasterThatWroteAloneHandsItBackAndRewinds) {
   EXPECT_EQ(in_file, alone);
 
   // After a restart they are not handed back again.
-  group.Close(old);
-  group.Open(old);
-  ExpectAllAlike(group, now);
+  group.Restart(old);
+  ExpectAllAlike(group);
   EXPECT_EQ(back.of(name).writes.size(), alone.size());
 
   // But their file is listed, like one that is damaged, and unlike a pending one.

@@ -14,6 +14,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "tests/cluster/live_group.h"
+#include "tests/support/group.h"
 
 namespace vigil::test {
 namespace {
@@ -27,7 +28,7 @@ const std::string kValue(1000, 'v');
 
 // --- Memory
 
-LiveGroup::Change TwoMiBWith(Eviction eviction) {
+auto TwoMiBWith(Eviction eviction) {
   return [eviction](Options& o) {
     o.max_memory = 2 * kMiB;
     o.eviction = eviction;
@@ -38,8 +39,8 @@ class NodeEviction : public testing::TestWithParam<Eviction> {};
 
 // Writes three times as much as max_memory allows.
 TEST_P(NodeEviction, WritesGoOnAndKeysGo) {
-  LiveGroup group(1, TwoMiBWith(GetParam()));
-  Node& node = group.master();
+  testing::Group group(1, {.configure = TwoMiBWith(GetParam())});
+  Node& node = group[0];
   std::atomic<uint64_t> evicted{0};
   const auto watch = node.Watch(
       {.kinds = static_cast<uint32_t>(ChangeKind::kEvicted)},
@@ -68,8 +69,9 @@ INSTANTIATE_TEST_SUITE_P(
                     Eviction::kSieve));
 
 TEST(NodeMemory, WithALimitAndNoPolicyItIsACacheWithS3Fifo) {
-  LiveGroup group(1, [](Options& o) { o.max_memory = 2 * kMiB; });
-  Node& node = group.master();
+  testing::Group group(
+      1, {.configure = [](Options& o) { o.max_memory = 2 * kMiB; }});
+  Node& node = group[0];
   ASSERT_TRUE(SetKeys(node, "k", 3000, kValue).ok());
   EXPECT_GT(node.status().evicted_keys, 1000u);
   EXPECT_EQ(node.status().memory.policy, "s3-fifo");
@@ -77,8 +79,8 @@ TEST(NodeMemory, WithALimitAndNoPolicyItIsACacheWithS3Fifo) {
 }
 
 TEST(NodeMemory, WithoutEvictionAFullNodeRefusesAndChangesNothing) {
-  LiveGroup group(1, TwoMiBWith(Eviction::kNoEviction));
-  Node& node = group.master();
+  testing::Group group(1, {.configure = TwoMiBWith(Eviction::kNoEviction)});
+  Node& node = group[0];
   absl::Status full;
   int keys = 0;
   for (; full.ok(); ++keys)
@@ -112,8 +114,8 @@ TEST(NodeMemory, WithoutEvictionAFullNodeRefusesAndChangesNothing) {
 }
 
 TEST(NodeMemory, TheVolatilePoliciesTakeOnlyWhatExpires) {
-  LiveGroup group(1, TwoMiBWith(Eviction::kVolatileTtl));
-  Node& node = group.master();
+  testing::Group group(1, {.configure = TwoMiBWith(Eviction::kVolatileTtl)});
+  Node& node = group[0];
   ASSERT_TRUE(SetKeys(node, "stay", 500, kValue).ok());
   ASSERT_TRUE(SetKeys(node, "go", 4000, kValue, {.ttl = absl::Hours(1)}).ok());
   for (int i = 0; i < 500; ++i) {
@@ -127,8 +129,8 @@ TEST(NodeMemory, TheVolatilePoliciesTakeOnlyWhatExpires) {
 
 // Regression test: keys were evicted before the write was checked.
 TEST(NodeMemory, WhatCanNeverBeDoneEvictsNobody) {
-  LiveGroup group(1, TwoMiBWith(Eviction::kAllkeysLru));
-  Node& node = group.master();
+  testing::Group group(1, {.configure = TwoMiBWith(Eviction::kAllkeysLru)});
+  Node& node = group[0];
   ASSERT_TRUE(SetKeys(node, "k", 1000, kValue).ok());
   EXPECT_EQ(node.SetRange("k0", uint64_t{1} << 60, "v").status().code(),
             StatusCode::kInvalidArgument);
@@ -142,8 +144,8 @@ TEST(NodeMemory, WhatCanNeverBeDoneEvictsNobody) {
 // --- Disk
 
 TEST(NodeDisk, WithoutADirectoryNothingIsSynced) {
-  LiveGroup group(1, [](Options& o) { o.data_dir.clear(); });
-  Node& node = group.master();
+  testing::Group group(1);
+  Node& node = group[0];
   EXPECT_EQ(node.Set("k", "v", {.ack = Ack::kDisk}).status().code(),
             StatusCode::kInvalidArgument);
   EXPECT_FALSE(node.Exists("k").value());
@@ -154,8 +156,8 @@ TEST(NodeDisk, WithoutADirectoryNothingIsSynced) {
 }
 
 TEST(NodeDisk, ByDefaultAPlainSetBecomesDurableByItself) {
-  LiveGroup group(1);
-  Node& node = group.master();
+  testing::Group group(1, {.directories = true});
+  Node& node = group[0];
   const auto set = node.Set("k", "v");
   ASSERT_TRUE(set.ok()) << set.status();
   EXPECT_EQ(set->receipt.reached, Ack::kMemory);
@@ -164,8 +166,10 @@ TEST(NodeDisk, ByDefaultAPlainSetBecomesDurableByItself) {
 }
 
 TEST(NodeDisk, FsyncAlwaysMakesEveryWriteWaitForTheDisk) {
-  LiveGroup group(1, [](Options& o) { o.fsync = Fsync::kAlways; });
-  Node& node = group.master();
+  testing::Group group(1, {.directories = true, .configure = [](Options& o) {
+                             o.fsync = Fsync::kAlways;
+                           }});
+  Node& node = group[0];
   EXPECT_EQ(node.Set("k", "v")->receipt.reached, Ack::kDisk);
   EXPECT_EQ(node.Set("k", "v", {.ack = Ack::kQuorum})->receipt.reached,
             Ack::kQuorum);
@@ -181,11 +185,11 @@ TEST(NodeDisk, FsyncAlwaysMakesEveryWriteWaitForTheDisk) {
 
 // Regression test: renaming a key of the largest accepted size was refused.
 TEST(NodeLimits, WhateverIsAcceptedCanBeRenamed) {
-  LiveGroup group(1, [](Options& o) {
-    o.key_bytes_max = 8;
-    o.value_bytes_max = 1000;
-  });
-  Node& node = group.master();
+  testing::Group group(1, {.directories = true, .configure = [](Options& o) {
+                             o.key_bytes_max = 8;
+                             o.value_bytes_max = 1000;
+                           }});
+  Node& node = group[0];
   EXPECT_FALSE(node.Set("123456789", "v").ok());
   EXPECT_FALSE(node.Set("k", std::string(1001, 'v')).ok());
   ASSERT_TRUE(node.Set("12345678", kValue, {.ttl = absl::Hours(1)}).ok());
@@ -239,8 +243,8 @@ TEST(NodeLifetime, APinnedValueOutlivesTheNode) {
 }
 
 TEST(NodeWatch, TellsWhatHappenedInOrder) {
-  LiveGroup group(1);
-  Node& node = group.master();
+  testing::Group group(1);
+  Node& node = group[0];
   std::mutex mu;
   std::vector<std::string> reported;
   const auto watch = node.Watch({.prefix = "k"}, [&](const ChangeBatch& batch) {
@@ -272,8 +276,8 @@ TEST(NodeWatch, TellsWhatHappenedInOrder) {
 
 // Regression test: changes had the number of the database's place in the store.
 TEST(NodeWatch, TellsTheApplicationsNumbersAfterASwap) {
-  LiveGroup group(1);
-  Node& node = group.master();
+  testing::Group group(1);
+  Node& node = group[0];
   ASSERT_TRUE(node.SwapDatabases(3, 4).ok());
   std::mutex mu;
   std::vector<std::string> reported;
@@ -297,8 +301,10 @@ TEST(NodeWatch, TellsTheApplicationsNumbersAfterASwap) {
 
 TEST(NodeAsync,
      OfTooManyOperationsSomeAreNotAcceptedAndEachOfTheOthersIsToldOnce) {
-  LiveGroup group(1, [](Options& o) { o.async_operations_max = 4; });
-  Node& node = group.master();
+  testing::Group group(1, {.directories = true, .configure = [](Options& o) {
+                             o.async_operations_max = 4;
+                           }});
+  Node& node = group[0];
   constexpr int kCalls = 500;
   int accepted = 0;
   std::atomic<int> done{0};

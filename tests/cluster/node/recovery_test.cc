@@ -7,6 +7,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "tests/cluster/live_group.h"
+#include "tests/support/group.h"
 
 namespace vigil::test {
 namespace {
@@ -25,21 +26,22 @@ bool SaysItWaitsFor(Node& node, const std::string& whom) {
   });
 }
 
-void WriteToAll(LiveGroup& group) {
-  ASSERT_TRUE(group.master().Set("k", "v", {.ack = Ack::Replicas(2)}).ok());
+void WriteToAll(testing::Group& group) {
+  ASSERT_TRUE(
+      group[group.master()].Set("k", "v", {.ack = Ack::Replicas(2)}).ok());
 }
 
 TEST(NodeRecovery, TwoOfThreeWithoutDirectoriesRestartTogether) {
-  LiveGroup group(3, [](Options& o) { o.data_dir.clear(); });
+  testing::Group group(3);
   WriteToAll(group);
-  group.CloseReplicas();
-  group.OpenReplicas();
-  for (size_t i = 0; i < 3; ++i) {
-    Node& node = *group.live(i);
+  for (int i : group.replicas()) group.Stop(i);
+  for (int i : group.replicas()) group.Restart(i);
+  for (int i = 0; i < 3; ++i) {
+    Node& node = group[i];
     ASSERT_TRUE(Eventually([&] {
       return node.Exists("k").value_or(false) &&
              !node.status().possible_loss.empty();
-    })) << group.live(i).LogText();
+    })) << group.log(i);
     EXPECT_THAT(node.status().possible_loss,
                 HasSubstr("restarted without a directory"));
     EXPECT_TRUE(TakesQuorumWrites(node));
@@ -48,17 +50,16 @@ TEST(NodeRecovery, TwoOfThreeWithoutDirectoriesRestartTogether) {
 
 // They might have added members, and committed writes with those.
 TEST(NodeRecovery, TwoOfThreeThatRestartEmptyWithJoinWaitForRecover) {
-  LiveGroup group(3, [](Options& o) { o.data_dir.clear(); });
+  testing::Group group(3);
   WriteToAll(group);
-  Node& master = group.master();
-  group.CloseReplicas();
-  for (size_t i = 0; i < 3; ++i) {
-    if (i == group.master_index()) continue;
+  Node& master = group[group.master()];
+  for (int i : group.replicas()) group.Stop(i);
+  for (int i : group.replicas()) {
     Options& options = group.options(i);
-    options.join = {options.members[group.master_index()].address};
+    options.join = {options.members[group.master()].address};
     options.members = {options.members[i]};
   }
-  group.OpenReplicas();
+  for (int i : group.replicas()) group.Restart(i);
   ASSERT_TRUE(SaysItWaitsFor(master, "Recover")) << master.status().obstacle;
   EXPECT_TRUE(master.Set("weak", "v").ok());
 
@@ -86,31 +87,30 @@ TEST(NodeRecovery, NobodyIsFencedWhileAWipedMemberCopiesTheData) {
 }
 
 TEST(NodeRecovery, ACacheGoesOnWithOneMemberDownAndAnotherRestarted) {
-  LiveGroup group(3, [](Options& o) {
-    o.data_dir.clear();
-    o.sentinel.unclean_election_after = absl::Milliseconds(100);
-  });
+  testing::Group group(3, {.configure = [](Options& o) {
+                         o.sentinel.unclean_election_after =
+                             absl::Milliseconds(100);
+                       }});
   WriteToAll(group);
-  const size_t restarted = (group.master_index() + 1) % 3;
-  group.CloseReplicas();
-  group.Open(restarted);
-  EXPECT_TRUE(Eventually(
-      [&] { return group.live(restarted)->Exists("k").value_or(false); }));
-  EXPECT_TRUE(TakesQuorumWrites(*group.live(restarted)))
-      << group.live(restarted).LogText();
+  const int restarted = (group.master() + 1) % 3;
+  for (int i : group.replicas()) group.Stop(i);
+  group.Restart(restarted);
+  EXPECT_TRUE(
+      Eventually([&] { return group[restarted].Exists("k").value_or(false); }));
+  EXPECT_TRUE(TakesQuorumWrites(group[restarted])) << group.log(restarted);
   EXPECT_TRUE(Options::ForCache(1 << 20).sentinel.unclean_election_after);
 }
 
 TEST(NodeRecovery, TheSurvivorBecomesTheGroupAndTheLostAreRefused) {
-  LiveGroup group(3);
+  testing::Group group(3, {.directories = true});
   WriteToAll(group);
-  EXPECT_TRUE(
-      absl::IsFailedPrecondition(group.master().admin().Recover().status()));
-  const size_t left = (group.master_index() + 1) % 3;
-  const size_t lost[] = {(left + 1) % 3, (left + 2) % 3};
+  EXPECT_TRUE(absl::IsFailedPrecondition(
+      group[group.master()].admin().Recover().status()));
+  const int left = (group.master() + 1) % 3;
+  const int lost[] = {(left + 1) % 3, (left + 2) % 3};
   const std::string name = group.options(left).node_id;
-  for (const size_t i : lost) group.Close(i);
-  Node& survivor = *group.live(left);
+  for (const int i : lost) group.Stop(i);
+  Node& survivor = group[left];
   ASSERT_TRUE(SaysItWaitsFor(survivor, absl::StrCat(left == 0 ? "b" : "a", ", ",
                                                     left == 2 ? "b" : "c")));
 
@@ -131,35 +131,35 @@ TEST(NodeRecovery, TheSurvivorBecomesTheGroupAndTheLostAreRefused) {
         survivor.admin().Recover({.confirmed = each}).status()));
 
   const auto made = survivor.admin().Recover({.confirmed = *dry});
-  ASSERT_TRUE(made.ok()) << made.status() << group.live(left).LogText();
+  ASSERT_TRUE(made.ok()) << made.status() << group.log(left);
   EXPECT_EQ(made->master, name);
   EXPECT_TRUE(survivor.Set("k", "new", {.ack = Ack::kQuorum}).ok());
 
   // The lost majority returns first, and elects a master of its own.
-  group.Close(left);
-  for (const size_t i : lost) group.Open(i);
-  ASSERT_TRUE(TakesQuorumWrites(*group.live(lost[0])));
-  group.Open(left);
-  for (const size_t i : lost) {
+  group.Stop(left);
+  for (const int i : lost) group.Restart(i);
+  ASSERT_TRUE(TakesQuorumWrites(group[lost[0]]));
+  group.Restart(left);
+  for (const int i : lost) {
     ASSERT_TRUE(Eventually([&] {
-      return group.live(i)->status().refusal.find("recovered without it") !=
+      return group[i].status().refusal.find("recovered without it") !=
              std::string::npos;
-    })) << group.live(i).LogText();
-    EXPECT_EQ(group.live(i)->role().role, NodeRole::kReplica);
+    })) << group.log(i);
+    EXPECT_EQ(group[i].role().role, NodeRole::kReplica);
   }
-  Node& master = *group.live(left);
+  Node& master = group[left];
   EXPECT_EQ(master.Get("k")->data, "new");
   EXPECT_FALSE(master.Exists("after").value());
 
-  group.Close(lost[0]);
+  group.Stop(lost[0]);
   std::filesystem::remove_all(group.options(lost[0]).data_dir);
-  group.Open(lost[0]);
+  group.Restart(lost[0]);
   const absl::Status added =
       master.admin().AddMember(group.options(lost[0]).node_id);
   ASSERT_TRUE(added.ok()) << added;
 
   // One call is one recovery, even if its time-out has not run out.
-  group.Close(lost[0]);
+  group.Stop(lost[0]);
   EXPECT_TRUE(SaysItWaitsFor(master, group.options(lost[0]).node_id));
   EXPECT_EQ(master.status().members.size(), 2u);
 }
