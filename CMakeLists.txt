@@ -19,7 +19,8 @@ if(PROJECT_IS_TOP_LEVEL AND NOT CMAKE_BUILD_TYPE AND NOT CMAKE_CONFIGURATION_TYP
   set(CMAKE_BUILD_TYPE Release)
 endif()
 # Dev: fast enough for real tests, quick to compile, asserts on, stacks readable.
-set(CMAKE_CXX_FLAGS_DEV "-O1 -g1 -fno-omit-frame-pointer")
+set(VIGIL_DEV_FLAGS "-O1 -g1" CACHE STRING "Optimization and debug information of the type Dev")
+set(CMAKE_CXX_FLAGS_DEV "${VIGIL_DEV_FLAGS} -fno-omit-frame-pointer")
 
 # Most of the time for a small file goes into the headers and templates that all files share,
 # so the files of a folder are compiled as one. It also lets the compiler inline among them.
@@ -85,6 +86,18 @@ function(vigil_pch name)
 endfunction()
 vigil_pch(vigil_pch)
 
+# Optimizing instrumented code takes long. These targets hardly run under a sanitizer, or are
+# only linked.
+vigil_pch(vigil_unoptimized_pch)
+target_compile_options(vigil_unoptimized_pch PRIVATE -O0)
+if(VIGIL_SANITIZE)
+  set(VIGIL_UNOPTIMIZED vigil-cli vigil_chaos vigil_demo vigil_sentinel_grpc vigil_test_group)
+endif()
+if(VIGIL_SANITIZE STREQUAL "thread")
+  list(APPEND VIGIL_UNOPTIMIZED
+    vigil_engine_rocksdb vigil_front_grpc vigil_process vigil_replication_grpc)
+endif()
+
 # The files that include gRPC or protobuf, in whichever folder.
 set(VIGIL_GRPC_FILES "/(grpc_[a-z_]+|wire(_test)?)\\.cc$")
 
@@ -106,7 +119,9 @@ function(vigil_sources target)
   endforeach()
   target_sources(${target} PRIVATE ${sources})
   set_target_properties(${target} PROPERTIES UNITY_BUILD_MODE GROUP)
-  if(NOT ARG_PCH)
+  if(target IN_LIST VIGIL_UNOPTIMIZED)
+    set(ARG_PCH vigil_unoptimized_pch)
+  elseif(NOT ARG_PCH)
     set(ARG_PCH vigil_pch)
   endif()
   target_precompile_headers(${target} REUSE_FROM ${ARG_PCH})

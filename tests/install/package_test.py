@@ -107,7 +107,7 @@ class Installed(PackageTest):
 class Debian(PackageTest):
     def test_the_package_names_real_dependencies_and_is_complete(self):
         run(CACHE["CMAKE_CPACK_COMMAND"], "--config", BUILD / "CPackConfig.cmake",
-            "-B", self.directory)
+            "-B", self.directory, "-D", "CPACK_DEBIAN_COMPRESSION_TYPE=none")  # gzip takes long
         [package] = self.directory.glob("libvigil-dev_*.deb")
         depends = [entry.split()[0] for entry in
                    run("dpkg-deb", "--field", package, "Depends").split(",")]
