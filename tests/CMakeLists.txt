@@ -58,7 +58,8 @@ endfunction()
 # A program of GoogleTest; SOURCES is that of vigil_sources(). A case that matches one of the
 # patterns gets the first such keyword as its label, in place of LABELS.
 # What needs an edge (gRPC, RocksDB) is a program of its own, so that the rest can run under
-# ThreadSanitizer. PRIVATE_STORE: the program links the edges, but starts neither. ALL_SHARDS
+# ThreadSanitizer. PRIVATE_STORE: the program links the edges, but starts neither, because it has
+# only private stores, or a testing::Group without directories. ALL_SHARDS
 # patterns...: cases that lock the whole store. ThreadSanitizer checks the order of only 64 locks
 # of a thread, so it looks at these cases for races alone.
 function(vigil_test name labels)

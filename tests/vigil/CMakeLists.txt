@@ -10,6 +10,6 @@ vigil_test(front_grpc_test unit
 
 # vigil::testing. Without directories it starts neither gRPC nor RocksDB.
 vigil_test(testing_test unit PRIVATE_STORE SOURCES testing/*.cc LINK vigil_test_group
-  CRASH *.WithDirectories*)
+  CRASH *.WithDirectories* ALL_SHARDS TestGroup.*)
 
 add_subdirectory(collections)
