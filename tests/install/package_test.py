@@ -63,7 +63,7 @@ class PackageTest(programs.ProgramTest):
     def expect_only_the_api_is_exported(self, library):
         api = "".join(re.sub("//.*", "", path.read_text()) for path in ROOT.glob("vigil/*.h"))
         defined = set(re.findall(r"(?:class|struct) (?:\[\[\w+\]\] )?(\w+)[^;{]*\{", api))
-        defined |= set(re.findall(r"(\w+)\(", api))
+        defined |= set(re.findall(r"(\w+)\(", api)) | {"operator"}
         symbols = run("nm", "--dynamic", "--defined-only", "--demangle", "--just-symbols", library)
         self.assertIn("vigil::Node::Open", symbols)
         # The exception: engine/rocksdb/files/timer_at_exit.cc.

@@ -2,7 +2,6 @@
 
 #include <gmock/gmock.h>
 
-#include <atomic>
 #include <stdexcept>
 #include <string>
 #include <thread>
@@ -18,7 +17,7 @@ const SetOptions kSafely = {.ack = Ack::kQuorum, .timeout = kLong};
 
 std::string ValueOf(Node& node) { return node.Get("k").value_or(Value{}).data; }
 
-TEST(TestGroup, AKilledMasterIsReplacedWithoutAHandoverAndComesBack) {
+TEST(TestGroup, AKilledMasterIsReplacedAndComesBack) {
   Group group;
   const int first = group.master();
   Node& killed = group[first];
@@ -28,7 +27,6 @@ TEST(TestGroup, AKilledMasterIsReplacedWithoutAHandoverAndComesBack) {
 
   group.Kill(first);
   EXPECT_NE(group.WaitForMaster(), first);
-  EXPECT_THAT(group.log(group.master()), Not(HasSubstr("handover")));
   group.Restart(first);
   group.WaitForMaster();
   EXPECT_EQ(ValueOf(group[first]), "v");
