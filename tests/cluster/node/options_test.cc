@@ -39,7 +39,8 @@ class NodeEviction : public testing::TestWithParam<Eviction> {};
 
 // Writes three times as much as max_memory allows.
 TEST_P(NodeEviction, WritesGoOnAndKeysGo) {
-  testing::Group group(1, {.configure = TwoMiBWith(GetParam())});
+  testing::Group group(
+      1, {.directories = true, .configure = TwoMiBWith(GetParam())});
   Node& node = group[0];
   std::atomic<uint64_t> evicted{0};
   const auto watch = node.Watch(
