@@ -1,40 +1,31 @@
-// A job queue with two workers. A job stays in its worker's own list until it is
-// done, so a worker that is restarted finds it there. In a group (see counter.cc)
-// the producer and the workers can be on any nodes.
-#include <vigil/vigil.h>
+// A job queue with two workers. If a worker dies, another gets its job. In a group
+// (see counter.cc) the producer and the workers can be on any nodes or clients.
+#include <vigil/node.h>
+#include <vigil/recipes/queue.h>
 
 #include <future>
 #include <iostream>
 #include <string>
 
 // Until no job has come for a second.
-absl::Status Work(vigil::Node& node, const std::string& name) {
-  const std::string mine = "active:" + name;
-  // A node that has just started may not have its own last move yet.
-  auto fresh = node.Read(vigil::Freshness::Linearizable(), [] {});
-  if (!fresh.ok()) return fresh.status();
+absl::Status Work(const vigil::Queue& queue, const std::string& name) {
   for (;;) {
-    auto job = node.List(mine).Get(0);
+    auto job = queue.Pop(absl::Seconds(1));
+    if (absl::IsNotFound(job.status())) return absl::OkStatus();
     if (!job.ok()) return job.status();
-    if (job->has_value()) {
-      std::cout << name + " resizes " + **job + "\n";
-      if (auto done = node.List(mine).Remove(**job, {.count = 1}); !done.ok())
-        return done.status();
-    } else {
-      auto taken =
-          node.List("jobs").MoveFrontTo(mine, {.wait = absl::Seconds(1)});
-      if (!taken.ok() || !taken->value) return taken.status();
-    }
+    std::cout << name + " resizes " + job->data + "\n";
+    if (absl::Status done = queue.Done(*job); !done.ok()) return done;
   }
 }
 
-absl::Status Run(vigil::Node& node) {
-  auto queued = node.List("jobs").PushMany(vigil::ListEnd::kBack,
-                                           {"a.png", "b.png", "c.png"},
-                                           {.ack = vigil::Ack::kQuorum});
-  if (!queued.ok()) return queued.status();
-  auto ann = std::async(std::launch::async, [&] { return Work(node, "ann"); });
-  const absl::Status bob = Work(node, "bob");
+absl::Status Run(vigil::Store& store) {
+  auto queue = vigil::Queue::Open(store, "thumbnails");
+  if (!queue.ok()) return queue.status();
+  for (const char* image : {"a.png", "b.png", "c.png"}) {
+    if (absl::Status pushed = queue->Push(image); !pushed.ok()) return pushed;
+  }
+  auto ann = std::async(std::launch::async, Work, *queue, "ann");
+  const absl::Status bob = Work(*queue, "bob");
   return bob.ok() ? ann.get() : bob;
 }
 

@@ -3,8 +3,11 @@ string(APPEND node_files "|/vigil/client/(client|client_parts|client_security|ob
 
 # What stands around the node: no gRPC, no RocksDB.
 vigil_layer(vigil_front
-  SOURCES */*.cc EXCEPT "${VIGIL_GRPC_FILES}|${node_files}|/vigil/(cli|dashboard|testing|server)/[a-z_]+\\.cc$"
+  SOURCES */*.cc EXCEPT "${VIGIL_GRPC_FILES}|${node_files}|/vigil/(cli|dashboard|recipes|testing|server)/[a-z_]+\\.cc$"
   PUBLIC vigil_replication vigil_sentinel)
+
+# On the API alone.
+vigil_layer(vigil_recipes SOURCES recipes/*.cc PUBLIC vigil_front)
 
 # Edge: gRPC.
 vigil_layer(vigil_front_grpc

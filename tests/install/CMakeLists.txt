@@ -32,5 +32,6 @@ if(VIGIL_INSTALL)
 endif()
 if(VIGIL_BUILD_EXAMPLES)
   install_test(examples install examples_test.py $<TARGET_FILE_DIR:hello>)
-  add_dependencies(install_tests hello cache counter change_stream leaderboard job_queue)
+  add_dependencies(install_tests hello cache counter change_stream leaderboard job_queue
+    lock leader rate_limiter sessions)
 endif()

@@ -45,6 +45,19 @@ class Examples(programs.ProgramTest):
         self.assertCountEqual(re.findall(r"\w+\.png", self.output_of("job_queue")),
                               ["a.png", "b.png", "c.png"])
 
+    def test_lock_keeps_the_pages_together(self):
+        self.assertEqual(re.findall(r"\d", self.output_of("lock")), list("1212"))
+
+    def test_leader(self):
+        self.assertEqual(self.output_of("leader"), "tick 1\ntick 2\ntick 3\n")
+
+    def test_rate_limiter(self):
+        self.assertEqual(self.output_of("rate_limiter"),
+                         "eve may try\neve may try\neve must wait\nann may try\n")
+
+    def test_sessions(self):
+        self.assertEqual(self.output_of("sessions"), "ann, visit 1\n")
+
     def test_counter_survives_its_master_and_repeats_no_number(self):
         addresses = programs.free_addresses(3)
         counters = {name: self.start(EXAMPLES / "counter", name, *addresses) for name in "abc"}

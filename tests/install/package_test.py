@@ -21,6 +21,9 @@ CMAKE = CACHE["CMAKE_COMMAND"]
 COMPILER = CACHE["CMAKE_CXX_COMPILER"]
 LIBRARIES = CACHE.get("CMAKE_PREFIX_PATH", "/usr")  # where gRPC and the others are
 SHARED = CACHE.get("BUILD_SHARED_LIBS") == "ON"
+HEADERS = [*ROOT.glob("vigil/*.h"),
+           *(path for path in ROOT.glob("vigil/recipes/*.h")
+             if "visibility push" in path.read_text())]
 
 
 def run(*command, **options):
@@ -61,7 +64,7 @@ class PackageTest(programs.ProgramTest):
         self.assertEqual(run(hello), "hello, world\n")
 
     def expect_only_the_api_is_exported(self, library):
-        api = "".join(re.sub("//.*", "", path.read_text()) for path in ROOT.glob("vigil/*.h"))
+        api = "".join(re.sub("//.*", "", path.read_text()) for path in HEADERS)
         defined = set(re.findall(r"(?:class|struct) (?:\[\[\w+\]\] )?(\w+)[^;{]*\{", api))
         defined |= set(re.findall(r"(\w+)\(", api)) | {"operator"}
         symbols = run("nm", "--dynamic", "--defined-only", "--demangle", "--just-symbols", library)
@@ -82,7 +85,7 @@ class Installed(PackageTest):
         include = self.prefix / "include"
         self.assertCountEqual(
             [path.relative_to(include) for path in include.rglob("*") if path.is_file()],
-            [path.relative_to(ROOT) for path in ROOT.glob("vigil/*.h")])
+            [path.relative_to(ROOT) for path in HEADERS])
         [library] = {path.resolve() for path in self.prefix.rglob("libvigil.*")}
         self.assertEqual(library.suffixes[0], ".so" if SHARED else ".a")
         if SHARED:

@@ -20,10 +20,10 @@ LAYERS = ["proto", "engine", "replication", "sentinel", "vigil"]
 USERS = ["tests", "examples"]
 # Programs, which own their process.
 TOOLS = ("vigil/cli/", "vigil/server/")
-# They and the Redis port reach data only through the API.
-ON_THE_API = TOOLS + ("vigil/dashboard/", "vigil/redis/")
+# They, the Redis port and the recipes reach data only through the API.
+ON_THE_API = TOOLS + ("vigil/dashboard/", "vigil/recipes/", "vigil/redis/")
 # What they may include: each other, the API, and what knows no data.
-BESIDE_THE_API = (r'"(vigil/(redis/|dashboard/|server/|cli/|\w+\.h)|engine/(base/|record/glob\.h)'
+BESIDE_THE_API = (r'"(vigil/(recipes/|redis/|dashboard/|server/|cli/|\w+\.h)|engine/(base/|record/glob\.h)'
                   r'|sentinel/protocol/event_names\.h)')
 # Within a layer, a folder includes only folders that stand before it. "" is the layer's own
 # folder: its coordinator, which uses all others; in vigil/ the API, which all others use.
@@ -34,7 +34,7 @@ FOLDERS = {
     "replication": ["protocol", "auth", "dns", "net", "core", "dropped", "stream", "rpc", ""],
     "sentinel": ["protocol", "detection", "failover", "witness", "rpc", ""],
     "vigil": ["", "tasks", "config", "write", "forward", "read", "watch", "metrics",
-              "control", "rpc", "client", "node", "testing",
+              "control", "rpc", "client", "node", "recipes", "testing",
               "redis/resp", "redis/acl", "redis/config", "redis/pubsub", "redis/dispatch",
               "redis/session",
               "redis/lua/sandbox", "redis/lua", "redis/types", "redis/types/stream",
@@ -97,7 +97,7 @@ SKIP = (r"(?P<condition>\bif \((?:[^;{}]*;)?[^;{}]*\)\s*\{?\s*)?"
         r"\b(?P<skip>GTEST_SKIP\(\))(?P<reason>\s*<<)?")
 EXPORT = "#pragma GCC visibility push(default)"
 PUBLIC_INCLUDE = re.compile(
-    r'<[a-z_0-9]+>|"absl/(status|time)/[a-z_]+\.h"|"vigil/[a-z_]+\.h"'
+    r'<[a-z_0-9]+>|"absl/(status|time)/[a-z_]+\.h"|"vigil/(recipes/)?[a-z_]+\.h"'
     r'|"absl/(types/span|functional/(function_ref|any_invocable))\.h"')
 
 
@@ -172,6 +172,9 @@ class Tree:
         self.sources = {name: Source(root, name) for name in names}
         self.public_headers = self.closure("vigil/vigil.h") | self.closure("vigil/redis.h")
         self.public_headers |= self.closure("vigil/testing.h")
+        for name, source in self.sources.items():
+            if name.startswith("vigil/recipes/") and EXPORT in source.code:
+                self.public_headers |= self.closure(name)
         readme = self.sources.get("vigil/README.md")
         self.thread_names = re.findall(r"`(vigil-[\w-]+)`", readme.text if readme else "")
 
@@ -199,8 +202,8 @@ def include_direction(_tree, source):
             yield number, f"{source.folder}/ does not look up to {include}"
         elif (source.path.startswith(ON_THE_API) and layer
               and not re.match(BESIDE_THE_API, include)):
-            yield number, ("the Redis port and the programs use only the API, engine/base and "
-                           f"the glob, not {include}")
+            yield number, ("the recipes, the Redis port and the programs use only the API, "
+                           f"engine/base and the glob, not {include}")
 
 
 def folder_order(_tree, source):

@@ -1,6 +1,6 @@
 # The files *_group_test.cc have real replicators and engines, in one process.
 vigil_test(front_test unit
-  SOURCES *.cc */*.cc EXCEPT "${VIGIL_GRPC_FILES}|/tests/vigil/(collections|redis|server|testing)/"
+  SOURCES *.cc */*.cc EXCEPT "${VIGIL_GRPC_FILES}|/tests/vigil/(collections|recipes|redis|server|testing)/"
   LINK vigil_engine_group)
 
 # The edge for forwarded writes, over a Unix socket.
@@ -13,3 +13,4 @@ vigil_test(testing_test unit PRIVATE_STORE SOURCES testing/*.cc LINK vigil_test_
   CRASH *.WithDirectories* ALL_SHARDS TestGroup.*)
 
 add_subdirectory(collections)
+add_subdirectory(recipes)

@@ -48,6 +48,9 @@ endif()
 include(GNUInstallDirs)
 file(GLOB headers CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/vigil/*.h)
 install(FILES ${headers} DESTINATION ${CMAKE_INSTALL_INCLUDEDIR}/vigil)
+foreach(recipe IN ITEMS leader lock queue rate_limiter table)
+  install(FILES ../recipes/${recipe}.h DESTINATION ${CMAKE_INSTALL_INCLUDEDIR}/vigil/recipes)
+endforeach()
 install(TARGETS vigil vigil_testing EXPORT vigilTargets
   INCLUDES DESTINATION ${CMAKE_INSTALL_INCLUDEDIR})
 

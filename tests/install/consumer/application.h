@@ -3,6 +3,11 @@
 #ifndef VIGIL_TESTS_INSTALL_CONSUMER_APPLICATION_H_
 #define VIGIL_TESTS_INSTALL_CONSUMER_APPLICATION_H_
 
+#include <vigil/recipes/leader.h>
+#include <vigil/recipes/lock.h>
+#include <vigil/recipes/queue.h>
+#include <vigil/recipes/rate_limiter.h>
+#include <vigil/recipes/table.h>
 #include <vigil/redis.h>
 #include <vigil/testing.h>
 #include <vigil/vigil.h>
@@ -17,6 +22,17 @@
 std::string Render(std::string_view path);
 void WriteReport(uint64_t fencing_token);
 std::string ReadSecret();
+void RunNextTask(uint64_t fencing_token);
+bool Resize(std::string_view image);
+
+// As protoc would generate it.
+struct Session {
+  bool IsInitialized() const;
+  bool SerializeToString(std::string* bytes) const;
+  bool ParseFromString(const std::string& bytes);
+  int visits() const;
+  void set_visits(int visits);
+};
 
 vigil::LogPosition LoadPosition();
 void SavePosition(const vigil::LogPosition& position);

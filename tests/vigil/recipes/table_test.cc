@@ -1,0 +1,57 @@
+#include "vigil/recipes/table.h"
+
+#include <google/protobuf/duration.pb.h>
+#include <gtest/gtest.h>
+
+#include <string>
+
+#include "vigil/node.h"
+
+namespace vigil {
+namespace {
+
+class Tables : public ::testing::Test {
+ protected:
+  using Row = google::protobuf::Duration;
+  static void AddOne(Row& row) { row.set_seconds(row.seconds() + 1); }
+
+  const std::unique_ptr<Node> node_ = Node::Open({}).value();
+  const Table<Row> table_{*node_, "t:", {.ttl = absl::Hours(1), .database = 1}};
+};
+
+TEST_F(Tables, ModifyCreatesOnlyIfAskedAndStoresNothingAfterAnError) {
+  EXPECT_TRUE(absl::IsNotFound(table_.Modify("a", AddOne).status()));
+  EXPECT_EQ(table_.Modify("a", AddOne, Row()).value().seconds(), 1);
+  const auto refuse = [](Row& row) {
+    AddOne(row);
+    return absl::OutOfRangeError("");
+  };
+  EXPECT_TRUE(absl::IsOutOfRange(table_.Modify("a", refuse).status()));
+  EXPECT_EQ(table_.Get("a").value().seconds(), 1);
+  EXPECT_TRUE(table_.Delete("a").value().existed);
+  EXPECT_TRUE(absl::IsNotFound(table_.Get("a").status()));
+}
+
+TEST_F(Tables, ValueThatDoesNotParseIsAnErrorAndHidesNoOther) {
+  for (const char* key : {"c", "a"}) ASSERT_TRUE(table_.Set(key, {}).ok());
+  ASSERT_TRUE(node_->Set("t:b", "\xff", {.database = 1}).ok());
+  EXPECT_TRUE(absl::IsDataLoss(table_.Get("b").status()));
+  EXPECT_TRUE(absl::IsDataLoss(table_.Modify("b", AddOne, Row()).status()));
+  std::string keys;
+  EXPECT_TRUE(absl::IsDataLoss(
+      table_.ForEach([&](std::string_view key, const Row&) { keys += key; })));
+  EXPECT_EQ(keys, "ac");
+}
+
+TEST_F(Tables, SlidingGetRenewsTheTtl) {
+  const Table<Row> sliding(
+      *node_, "t:", {.ttl = absl::Hours(9), .sliding = true, .database = 1});
+  EXPECT_TRUE(absl::IsNotFound(sliding.Get("a").status()));
+  ASSERT_TRUE(table_.Set("a", {}).ok());
+  EXPECT_LT(node_->TimeToLive("t:a", {1}).value(), absl::Hours(2));
+  EXPECT_TRUE(sliding.Get("a").ok());
+  EXPECT_GT(node_->TimeToLive("t:a", {1}).value(), absl::Hours(8));
+}
+
+}  // namespace
+}  // namespace vigil

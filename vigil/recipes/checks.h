@@ -1,0 +1,29 @@
+// What several recipes ask of their store and their options.
+#ifndef VIGIL_RECIPES_CHECKS_H_
+#define VIGIL_RECIPES_CHECKS_H_
+
+#include <functional>
+#include <string>
+
+#include "absl/status/status.h"
+#include "vigil/store.h"
+
+namespace vigil::recipes {
+
+// Whether a call that may wait tries again after this error, and how soon: in a fraction
+// of a failover.
+bool IsTransient(const absl::Status& error);
+inline constexpr absl::Duration kBackOff = absl::Milliseconds(100);
+
+absl::Status InvalidOption(const char* option, const std::string& value,
+                           const char* allowed);
+
+// kFailedPrecondition: the store may evict keys that have no expiry.
+absl::Status CheckKeepsKeys(Store& store);
+
+// Node::OnClose, if the store is a node.
+Subscription OnClose(Store& store, std::function<void()> listener);
+
+}  // namespace vigil::recipes
+
+#endif  // VIGIL_RECIPES_CHECKS_H_

@@ -1,0 +1,38 @@
+#include "vigil/recipes/rate_limiter.h"
+
+#include <algorithm>
+
+#include "absl/time/clock.h"
+#include "vigil/recipes/checks.h"
+
+namespace vigil {
+
+absl::StatusOr<RateLimiter::Decision> RateLimiter::Take(std::string_view key,
+                                                        int64_t cost) const {
+  const int64_t limit = options_.limit;
+  const absl::Duration window = options_.window;
+  if (limit < 1)
+    return recipes::InvalidOption("limit", std::to_string(limit), "1 or more");
+  if (window <= absl::ZeroDuration())
+    return recipes::InvalidOption("window", absl::FormatDuration(window),
+                                  "more than 0");
+  if (cost < 1 || cost > limit)
+    return recipes::InvalidOption("cost", std::to_string(cost),
+                                  "1 to the limit");
+
+  const auto used = store_->Increment(prefix_ + std::string(key), cost,
+                                      {.ttl = window,
+                                       .max = limit,
+                                       .ack = options_.ack,
+                                       .timeout = options_.timeout,
+                                       .database = options_.database});
+  if (!used.ok()) return used.status();
+  const absl::Duration rest =
+      std::clamp(used->expires_at - absl::Now(), absl::ZeroDuration(), window);
+  return Decision{
+      .allowed = used->applied,
+      .remaining = limit - std::clamp<int64_t>(used->value, 0, limit),
+      .retry_after = used->applied ? absl::ZeroDuration() : rest};
+}
+
+}  // namespace vigil

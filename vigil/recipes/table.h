@@ -1,0 +1,179 @@
+// Table: values of one C++ type, under the keys with one prefix.
+//
+//   vigil::Table<Session> sessions(store, "s:", {.ttl = absl::Minutes(30), .sliding = true});
+//   sessions.Set(id, session);
+//   sessions.Modify(id, [](Session& s) { s.set_visits(s.visits() + 1); });
+//   absl::StatusOr<Session> found = sessions.Get(id);
+//
+// T is a Protocol Buffers message. For another type, give a codec like MessageCodec.
+//
+// Thread-safety: thread-safe. Lifetime: the store outlives it.
+// Errors: those of Store, and the codec's. kDataLoss: a stored value does not parse.
+#ifndef VIGIL_RECIPES_TABLE_H_
+#define VIGIL_RECIPES_TABLE_H_
+
+#include <optional>
+#include <string>
+#include <string_view>
+#include <type_traits>
+#include <utility>
+
+#include "absl/functional/function_ref.h"
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "absl/time/time.h"
+#include "vigil/duration.h"
+#include "vigil/key.h"
+#include "vigil/store.h"
+
+#pragma GCC visibility push(default)
+namespace vigil {
+
+struct TableOptions {
+  // A value expires this long after its last Set or Modify. Range: positive.
+  Duration ttl = absl::InfiniteDuration();
+  // Get begins the ttl anew, too. It is then a write, which sends the master only the key.
+  bool sliding = false;
+  Ack ack = Ack::Default();
+  Duration timeout = absl::Seconds(5);
+  int database = 0;
+};
+
+template <typename T>
+struct MessageCodec {
+  // A codec that cannot fail may return std::string.
+  static absl::StatusOr<std::string> Encode(const T& message) {
+    std::string bytes;
+    if (message.IsInitialized() && message.SerializeToString(&bytes))
+      return bytes;
+    return absl::InvalidArgumentError(
+        "the message lacks a required field, or is too large");
+  }
+  // nullopt: the bytes do not parse.
+  static std::optional<T> Decode(std::string_view bytes) {
+    T message;
+    if (!message.ParseFromString(std::string(bytes))) return std::nullopt;
+    return message;
+  }
+};
+
+template <typename T, typename Codec = MessageCodec<T>>
+class Table {
+ public:
+  Table(Store& store, std::string_view prefix, const TableOptions& options = {})
+      : store_(&store), prefix_(prefix), options_(options) {}
+
+  // kNotFound: no such key.
+  absl::StatusOr<T> Get(std::string_view key) const {
+    const std::string name = NameOf(key);
+    if (!options_.sliding) return Read(name);
+    if (options_.ttl <= absl::ZeroDuration())  // that would delete the key
+      return absl::InvalidArgumentError("ttl is 0 or less; allowed: more");
+    const auto bytes =
+        store_->Key({name, options_.database})
+            .GetAndExpire(options_.ttl, {options_.ack, options_.timeout});
+    if (!bytes.ok()) return bytes.status();
+    if (!bytes->value) return NoSuchKey();
+    return Decode(name, *bytes->value);
+  }
+
+  absl::StatusOr<Receipt> Set(std::string_view key, const T& value) const {
+    return Write(*store_, NameOf(key), value);
+  }
+
+  // Calls change(T&) and stores the result, atomically; returns the new value. If the key
+  // does not exist, it begins with `initial`; without that it is kNotFound. `change` may
+  // return an absl::Status; after an error nothing is stored. As the body of a transaction
+  // (transaction.h) it may run again, and must not call the store.
+  template <typename Function>
+  absl::StatusOr<T> Modify(std::string_view key, Function change,
+                           const std::optional<T>& initial = {}) const {
+    const std::string name = NameOf(key);
+    absl::StatusOr<T> value;
+    const auto body = [&](Transaction& t) -> absl::Status {
+      const auto stored = t.Get(name, {options_.database});
+      if (!stored && !initial) return NoSuchKey();
+      value = stored ? Decode(name, stored->data) : absl::StatusOr<T>(*initial);
+      if (!value.ok()) return value.status();
+      if constexpr (std::is_void_v<std::invoke_result_t<Function&, T&>>) {
+        change(*value);
+      } else if (absl::Status changed = change(*value); !changed.ok()) {
+        return changed;
+      }
+      return Write(t, name, *value).status();
+    };
+    const auto updated =
+        store_->Update({KeyName(name, options_.database)}, body,
+                       {.ack = options_.ack, .timeout = options_.timeout});
+    if (!updated.ok()) return updated.status();
+    return value;
+  }
+
+  absl::StatusOr<DeleteResult> Delete(std::string_view key) const {
+    return store_->Delete(NameOf(key), {.ack = options_.ack,
+                                        .timeout = options_.timeout,
+                                        .database = options_.database});
+  }
+
+  // Visits the values in the order of their keys, which lack the prefix. It is Store::Keys
+  // and a read of each, so it is no snapshot, and renews no ttl. `visit` may use the table.
+  // Values that do not parse are passed over, and reported at the end.
+  absl::Status ForEach(
+      absl::FunctionRef<void(std::string_view key, const T&)> visit) const {
+    const auto names = store_->Keys(prefix_, {options_.database});
+    if (!names.ok()) return names.status();
+    absl::Status unparsed;
+    for (const std::string& name : *names) {
+      const absl::StatusOr<T> value = Read(name);
+      if (value.ok()) {
+        visit(std::string_view(name).substr(prefix_.size()), *value);
+      } else if (absl::IsDataLoss(value.status())) {
+        unparsed.Update(value.status());
+      } else if (!absl::IsNotFound(value.status())) {
+        return value.status();
+      }
+    }
+    return unparsed;
+  }
+
+ private:
+  static absl::Status NoSuchKey() { return absl::NotFoundError("no such key"); }
+
+  static absl::StatusOr<T> Decode(const std::string& name,
+                                  std::string_view bytes) {
+    if (auto value = Codec::Decode(bytes)) return *std::move(value);
+    return absl::DataLossError("the value of " + name + " does not parse");
+  }
+
+  std::string NameOf(std::string_view key) const {
+    return std::string(prefix_).append(key);
+  }
+
+  absl::StatusOr<T> Read(const std::string& name) const {
+    const auto value = store_->Get(name, ReadOptions{options_.database});
+    if (!value.ok()) return value.status();
+    return Decode(name, value->data);
+  }
+
+  absl::StatusOr<Receipt> Write(WriteCommands& target, const std::string& name,
+                                const T& value) const {
+    const absl::StatusOr<std::string> bytes = Codec::Encode(value);
+    if (!bytes.ok()) return bytes.status();
+    const auto set = target.Set(name, *bytes,
+                                {.ttl = options_.ttl,
+                                 .ack = options_.ack,
+                                 .timeout = options_.timeout,
+                                 .database = options_.database});
+    if (!set.ok()) return set.status();
+    return set->receipt;
+  }
+
+  Store* store_;
+  std::string prefix_;
+  TableOptions options_;
+};
+
+}  // namespace vigil
+#pragma GCC visibility pop
+
+#endif  // VIGIL_RECIPES_TABLE_H_
