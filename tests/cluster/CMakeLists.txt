@@ -5,7 +5,7 @@ vigil_library(vigil_live SOURCES live_*.cc program_run.cc PCH vigil_test_pch
 
 # chaos/: three processes with a network and a disk each, and everything that can go wrong.
 vigil_library(vigil_chaos SOURCES chaos/*.cc EXCEPT "/(main|checker_test).cc$"
-  LINK vigil_node_process absl::flat_hash_map)
+  LINK vigil_recipes vigil_node_process absl::flat_hash_map)
 vigil_program(chaos SOURCES chaos/main.cc LINK vigil_chaos)
 
 vigil_test(cluster_parts_test unit SOURCES *_parts_test.cc chaos/checker_test.cc

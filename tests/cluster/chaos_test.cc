@@ -49,6 +49,8 @@ void ExpectAllKeptUnder(const std::vector<std::string>& faults, int seed,
     GTEST_SKIP()
         << "no faults of the network: they need namespaces, nft and tc";
   EXPECT_GE(run.Number("measured"), dropped_min);
+  // In a short run, the faults may leave no time for one.
+  EXPECT_TRUE(run.Number("locks") > 0 || seconds < 20);
   for (const std::string& fault : faults)
     EXPECT_THAT(run.LastLine(), ::testing::HasSubstr("\"" + fault + "\":"));
 }

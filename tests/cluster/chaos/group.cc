@@ -84,6 +84,10 @@ absl::Status Group::OnReport(int node, std::string_view line) {
           ++peer(node).quorum_writes;
       },
       [&](const Heard& r) { checker_.OnHeard(node, r.previous, r.total); },
+      [&](const Held& r) {
+        if (auto wrong = locks_.OnHeld(r)) results_.wrong.push_back(*wrong);
+        results_.locks = locks_.acquisitions();
+      },
       [&](const Loaded& r) {
         crashes_.OnLoaded({node, at(node).incarnation}, r.log_end);
       },

@@ -13,6 +13,7 @@
 #include "absl/status/statusor.h"
 #include "tests/cluster/chaos/checker.h"
 #include "tests/cluster/chaos/crashes.h"
+#include "tests/cluster/chaos/lock_checker.h"
 #include "tests/cluster/chaos/results.h"
 #include "tests/support/process/event_loop.h"
 #include "tests/support/process/network.h"
@@ -61,6 +62,7 @@ class Group : public process::Supervisor {
   Results& results_;
   std::vector<Peer> peers_;
   Checker checker_;
+  LockChecker locks_;
   Crashes crashes_;
   std::set<Dropped> handed_back_;
 };

@@ -23,6 +23,7 @@ struct Results {
   Verdict verdict;                    // of the last check
   uint64_t reads = 0;                 // correct linearizable reads
   uint64_t stale = 0;                 // incorrect ones
+  uint64_t locks = 0;  // how often the lock or the lead was acquired
   uint64_t checks = 0;
   uint64_t epochs = 0;          // the highest epoch number
   std::set<uint64_t> mastered;  // epochs that had a master
@@ -57,8 +58,9 @@ inline std::string Json(const Results& t) {
       ",\"measured\":", b.measured, ",\"others\":", b.reported_unknown,
       "},\"gone_with_process\":", b.gone_with_process,
       ",\"transactions\":", b.transactions, ",\"messages\":", b.messages,
-      ",\"reads\":", t.reads, ",\"stale\":", t.stale, ",\"faults\":{", faults,
-      "},\"checks\":", t.checks, ",\"equal\":", t.equal ? "true" : "false",
+      ",\"locks\":", t.locks, ",\"reads\":", t.reads, ",\"stale\":", t.stale,
+      ",\"faults\":{", faults, "},\"checks\":", t.checks,
+      ",\"equal\":", t.equal ? "true" : "false",
       ",\"wrong\":", t.wrong.size() + b.violations.size(),
       ",\"epochs\":", t.epochs, ",\"failovers\":", t.failovers(),
       ",\"full_syncs\":", t.full_syncs, ",\"rewinds\":", t.rewinds,

@@ -5,6 +5,7 @@
 
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
+#include "tests/cluster/chaos/lock_users.h"
 #include "tests/support/process/line_codec.h"
 #include "tests/support/process/parent.h"
 
@@ -96,7 +97,9 @@ Subscription ReportTotals(Node& node) {
     }
   };
   return node
-      .Watch({.kinds = static_cast<uint32_t>(ChangeKind::kPublished)}, report)
+      .Watch({.prefix = kTotalKey,
+              .kinds = static_cast<uint32_t>(ChangeKind::kPublished)},
+             report)
       .value();
 }
 
@@ -167,6 +170,8 @@ void Writers::Start() {
   });
   threads_.emplace_back(
       [this](const std::stop_token& stop) { Transact(stop); });
+  threads_.emplace_back(CompeteForLock, &node_);
+  threads_.emplace_back(CompeteForLead, &node_);
 }
 
 absl::Status Writers::Execute(std::string_view command) {
