@@ -62,11 +62,15 @@ struct CallResult {
   Receipt receipt;
 };
 
-// What a procedure returned that has popped elements, and has then missed its Ack; nullopt
+// What a procedure or Update returned that has popped elements, and has then missed its Ack; nullopt
 // for any other status. The elements may be gone, so do not drop them.
 std::optional<std::string> PoppedResultOf(const absl::Status& status);
 
 namespace internal {
+
+// Attaches `result` for PoppedResultOf, unless `error` says that nothing was applied.
+absl::Status WithPoppedResult(absl::Status error,
+                              const std::optional<std::string>& result);
 
 // A Command::kCall. Its batch has the name and the argument, as a message; then the keys.
 struct ProcedureCall {

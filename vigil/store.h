@@ -132,16 +132,29 @@ class Store : public WriteCommands {
       Items<KeyName> keys, Transaction::Body body,
       const TransactOptions& options = {}) = 0;
   // For a body that returns an absl::StatusOr<T>: `value` is that of the run that counted.
+  // An error has room only for a string, so a body that pops must return one (or else is
+  // kInvalidArgument). If the outcome is unknown, PoppedResultOf has that string.
   template <typename Body, typename T = typename std::invoke_result_t<
                                Body&, Transaction&>::value_type>
   absl::StatusOr<WriteResult<T>> Update(Items<KeyName> keys, Body&& body,
                                         const TransactOptions& options = {}) {
     std::optional<absl::StatusOr<T>> last;
+    std::optional<std::string> popped;
     const auto run = [&](Transaction& transaction) -> absl::Status {
-      return last.emplace(body(transaction)).status();
+      popped.reset();
+      if (!last.emplace(body(transaction)).ok() || !transaction.popped())
+        return last->status();
+      if constexpr (std::is_convertible_v<T&, std::optional<std::string>>) {
+        popped = **last;
+        return absl::OkStatus();
+      }
+      return absl::InvalidArgumentError(
+          "a body that pops must return a string, or only a status; nothing "
+          "was applied");
     };
     const absl::StatusOr<Receipt> receipt = Update(keys, run, options);
-    if (!receipt.ok()) return receipt.status();
+    if (!receipt.ok())
+      return internal::WithPoppedResult(receipt.status(), popped);
     return WriteResult<T>{**std::move(last), *receipt};
   }
 

@@ -126,6 +126,14 @@ absl::StatusOr<Outcome> Conclude(internal::Command::Kind kind,
   return std::move(outcome);
 }
 
+absl::Status internal::WithPoppedResult(
+    absl::Status error, const std::optional<std::string>& result) {
+  if (result && (absl::IsDeadlineExceeded(error) || absl::IsCancelled(error) ||
+                 ReceiptOf(error)))
+    error.SetPayload(kPoppedPayload, absl::Cord(*result));
+  return error;
+}
+
 std::optional<std::string> PoppedResultOf(const absl::Status& status) {
   const auto result = status.GetPayload(kPoppedPayload);
   if (!result) return std::nullopt;
