@@ -67,7 +67,8 @@ TEST(Pager, ATreeStopsGrowingFarBeyondTheSizeOfARecord) {
   constexpr size_t kPageBytes = 64, kRecordBytes = 1024;
   for (const TreeOrder order : {TreeOrder::kKey, TreeOrder::kHash}) {
     Pager pager(
-        {}, [](std::string_view) { return ""; }, kPageBytes, 1, kRecordBytes);
+        {}, [](std::string_view) { return Pager::StoredPage{}; }, kPageBytes, 1,
+        kRecordBytes);
     Tree tree(pager, 0, order);
     for (int i = 0; i < 10'000; ++i) tree.Put(std::to_string(i), "value");
     EXPECT_EQ(ReasonIn(pager.status()), Reason::kTooLarge);
