@@ -27,18 +27,19 @@ class NodeCollectionModel : public testing::Test {
     return engine::MadeCall{.value = std::string(rule)}.Decode().rule->has(
         engine::Rule::kWrites);
   }
-  static internal::Request RequestOf(std::string_view rule) {
+  static internal::Request RequestOf(std::string_view rule,
+                                     const PopOptions& options = {
+                                         .timeout = kLong}) {
     using Command = internal::Command;
     return {Writes(rule) ? Command::Kind::kOperation : Command::Kind::kRead,
-            {.timeout = kLong},
-            std::string(rule)};
+            options, std::string(rule)};
   }
   static Answer TupleOf(const absl::StatusOr<internal::Outcome>& outcome) {
     return outcome.ok() ? Answer(outcome->tuple) : outcome.status();
   }
-  static Answer Send(WriteCommands& to, absl::Span<const KeyName> keys,
+  static Answer Send(Transaction& to, absl::Span<const KeyName> keys,
                      std::string_view rule) {
-    return TupleOf(RequestOf(rule).SendTo(to, keys[0]));
+    return TupleOf(RequestOf(rule, {}).SendTo<WriteCommands>(to, keys[0]));
   }
   // The zeros at the end of a tuple may be left out.
   static std::string TextOf(const Answer& answer) {
@@ -62,7 +63,8 @@ class NodeCollectionModel : public testing::Test {
       return updated.ok() ? answer : updated.status();
     }
     if (!Writes(rule)) CatchUp(node);
-    if (way == 2) return Send(node, {key}, rule);
+    if (way == 2)
+      return TupleOf(RequestOf(rule).SendTo<WriteCommands>(node, key));
     const auto answer = std::make_shared<std::promise<Answer>>();
     const AsyncOperation begun = RequestOf(rule).SendTo(
         node.async(), key, [answer](absl::StatusOr<internal::Outcome> outcome) {
