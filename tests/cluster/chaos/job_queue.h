@@ -20,7 +20,7 @@ namespace vigil::chaos {
 
 class JobQueue {
  public:
-  static constexpr int kDatabase = 2;  // which Checker does not know
+  static constexpr int kDatabase = 3;  // which Checker does not know
 
   // No other process has this `name`.
   JobQueue(Node& node, std::string name)
