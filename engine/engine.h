@@ -122,6 +122,10 @@ class Engine {
   ScanPage Scan(const ScanRequest& request) const {
     return scanner_.Scan(request);
   }
+  uint64_t ScanStored(const ScanRequest& request,
+                      Scanner::Visitor visit) const {
+    return scanner_.ScanStored(request, visit);
+  }
   std::optional<std::string> RandomKey(int database = 0) const {
     return scanner_.RandomKey(database);
   }

@@ -195,6 +195,31 @@ ScanPage Scanner::Scan(const ScanRequest& request) const {
                 clock_.Wall());
 }
 
+uint64_t Scanner::ScanStored(const ScanRequest& request, Visitor visit) const {
+  ScanPage page =
+      ScanOf(data_, request, data_.Physical(request.database), /*now=*/{});
+  for (std::string& key : page.keys) {
+    EntryView entry;
+    std::string copy;
+    CellPin large;
+    const auto read = [&](Shard& shard, auto at) {
+      const Cell* const cell = shard.FindStored(at.hash, at.database, key);
+      if (cell == nullptr) return false;
+      entry = {cell->value(), cell->version(), cell->expires_at(),
+               cell->type()};
+      if (IsLarge(*cell)) {
+        large = CellPin(*cell);
+      } else {
+        entry.value = copy.assign(entry.value);
+      }
+      return true;
+    };
+    if (data_.ReadKey(request.database, key, read))
+      visit(std::move(key), entry);
+  }
+  return page.cursor;
+}
+
 std::optional<std::string> Scanner::RandomKey(int database) const {
   const OperationTimer timer(stats_, clock_, OperationKind::kRandomKey,
                              static_cast<uint8_t>(database), {});

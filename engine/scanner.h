@@ -16,6 +16,7 @@
 
 #include "absl/functional/function_ref.h"
 #include "engine/base/clock.h"
+#include "engine/read_path.h"
 #include "engine/record/entry.h"
 #include "engine/record/glob.h"
 #include "engine/stats/operation_timer.h"
@@ -72,6 +73,10 @@ class Scanner {
   // the whole scan is returned, perhaps twice. A cursor is only valid on the
   // node that returned it.
   ScanPage Scan(const ScanRequest& request) const;
+  // As Scan, with the entries as the log has left them: also those that have expired
+  // and are not deleted yet. It is no use of a key. Returns the next cursor.
+  using Visitor = absl::FunctionRef<void(std::string key, const EntryView&)>;
+  uint64_t ScanStored(const ScanRequest& request, Visitor visit) const;
   std::optional<std::string> RandomKey(int database) const;
   // Counts expired keys until they are deleted.
   uint64_t KeyCount(int database) const;

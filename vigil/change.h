@@ -173,7 +173,8 @@ struct WatchOptions {
   // collection a kElement of kind kReplaced. Every later change follows. In place of a gap
   // or a kSwapped there is another such batch. Writers are not held up, but the batch is a
   // copy in memory, and all keys are examined for it. It is for one `database`, by
-  // default 0. `after` must not be set, and `kinds` must be kAllChanges.
+  // default 0. `after` must not be set, and `kinds` must be kAllChanges. A key whose
+  // time is over is among them until the master has deleted it, which gives a kExpired.
   bool initial = false;
 
   // Report only these kinds: ChangeKinds joined by |. Not empty.

@@ -18,26 +18,25 @@ size_t BytesOf(const Change& change) {
 bool InitialKeys::ScanPage() {
   if (end_) return false;
   const int database = *options_.database;
-  // Other subscribers wait for a page: this one takes less than a millisecond.
-  engine::ScanPage page = engine_.Scan({.database = database,
-                                        .cursor = cursor_,
-                                        .prefix = options_.prefix,
-                                        .pattern = {},
-                                        .count = 1000});
-  for (std::string& key : page.keys) {
-    const auto entry = engine_.GetPinned(key, database);
-    if (!entry || too_large_) continue;
-    const auto type = static_cast<ValueType>(entry->type());
-    Apply({.index = entry->version(),
+  const auto add = [&](std::string key, const engine::EntryView& entry) {
+    if (too_large_) return;
+    const auto type = static_cast<ValueType>(entry.type);
+    Apply({.index = entry.version,
            .kind = type == ValueType::kString ? ChangeKind::kSet
                                               : ChangeKind::kElement,
            .database = database,
            .key = std::move(key),
-           .value = std::string(options_.values ? entry->value() : ""),
-           .expires_at = ToTime(entry->expires_at()),
+           .value = std::string(options_.values ? entry.value : ""),
+           .expires_at = ToTime(entry.expires_at),
            .element = {.type = type}});
-  }
-  cursor_ = page.cursor;
+  };
+  // Other subscribers wait for a page: this one takes less than a millisecond.
+  cursor_ = engine_.ScanStored({.database = database,
+                                .cursor = cursor_,
+                                .prefix = options_.prefix,
+                                .pattern = {},
+                                .count = 1000},
+                               add);
   if (cursor_ == 0) end_ = engine_.visible_index();
   return true;
 }
