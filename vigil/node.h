@@ -239,10 +239,6 @@ class Node : public Store {
   //   kFailedPrecondition  called from a callback; the node stays open
   //   others               the disk failed, or is full
   virtual absl::Status Close() = 0;
-  // Calls `listener` at the start of Close() or of the destructor, on that thread; not
-  // at exit(). If the node is closed already, it is called at once.
-  [[nodiscard]] virtual Subscription OnClose(
-      std::function<void()> listener) = 0;
 
   // What an operator calls: members, handover, recovery, backups, options and
   // certificates (admin.h). Lifetime: the node's.

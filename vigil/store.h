@@ -186,6 +186,10 @@ class Store : public WriteCommands {
       std::string_view channel,
       std::function<void(std::string_view message)> callback) = 0;
 
+  // Calls `listener` at the start of Node::Close() or of the destructor, on that thread;
+  // not at exit(). If the store is closed already, it is called at once.
+  virtual Subscription OnClose(std::function<void()> listener) = 0;
+
  protected:
   Store() = default;
 };

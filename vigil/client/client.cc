@@ -31,6 +31,7 @@ class ClientImpl final : public Client {
     exit_hook_.Preempt([this] {
       // A callback has called exit(), which destroys a static owner of the client.
       if (parts_->callbacks().IsCurrentThread()) return parts_->Close();
+      parts_->callbacks().PublishClose();
       delete parts_;
     });
   }
@@ -138,6 +139,10 @@ class ClientImpl final : public Client {
       std::function<void(std::string_view)> callback) override {
     if (guard_.refuses()) return guard_.Refusal();
     return parts_->Subscribe(channel, std::move(callback));
+  }
+  Subscription OnClose(std::function<void()> listener) override {
+    if (guard_.refuses()) return {};
+    return parts_->callbacks().OnClose(std::move(listener));
   }
 
   Topology topology() const override {

@@ -1,7 +1,7 @@
 // ClientCallbacks: takes the topology and the events to the application, on a
 // thread that the client does not wait for.
 //
-// Thread-safety: thread-safe. No method blocks, except Stop().
+// Thread-safety: thread-safe. No method blocks, except PublishClose() and Stop().
 #ifndef VIGIL_CLIENT_CLIENT_CALLBACKS_H_
 #define VIGIL_CLIENT_CLIENT_CALLBACKS_H_
 
@@ -17,6 +17,7 @@
 #include "vigil/client.h"
 #include "vigil/rpc/admin_message.h"
 #include "vigil/tasks/executor.h"
+#include "vigil/watch/close_feed.h"
 #include "vigil/watch/reporter.h"
 
 namespace vigil {
@@ -43,6 +44,12 @@ class ClientCallbacks {
   void Warn(const std::string& text) const {
     LogMessage(reporter_.logger(), LogLevel::kWarning, text);
   }
+
+  Subscription OnClose(std::function<void()> listener) {
+    return closing_.Subscribe(std::move(listener));
+  }
+  // Calls those listeners, on this thread.
+  void PublishClose() { closing_.Publish(executor_.exceptions()); }
 
   // Begins no more callbacks, and does not wait for the one that runs.
   void Mute() { muted_ = true; }
@@ -72,6 +79,7 @@ class ClientCallbacks {
   const decltype(ClientOptions::on_event) on_event_;
   const Reporter reporter_;
   std::atomic<bool> muted_{false};
+  CloseFeed closing_;
   Mutex mu_;
   Topology topology_ ABSL_GUARDED_BY(mu_);
   bool posted_ ABSL_GUARDED_BY(mu_) =

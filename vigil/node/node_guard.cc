@@ -60,7 +60,7 @@ Subscription NodeGuard::WakeOnChange(absl::Span<const KeyName> keys,
 
 Subscription NodeGuard::OnClose(std::function<void()> listener) {
   if (refuses()) return {};
-  return CancelledInThisProcessOnly(node_->OnClose(std::move(listener)));
+  return node_->OnClose(std::move(listener));
 }
 
 Subscription NodeGuard::OnRole(std::function<void(const RoleView&)> listener) {

@@ -1,7 +1,5 @@
 #include "vigil/recipes/checks.h"
 
-#include <utility>
-
 #include "absl/strings/str_cat.h"
 #include "vigil/client.h"
 #include "vigil/node.h"
@@ -33,11 +31,6 @@ absl::Status CheckKeepsKeys(Store& store) {
       "eviction is ", policy,
       ", which could evict a lock or a queue; set Options::eviction to "
       "kNoEviction or to a volatile policy"));
-}
-
-Subscription OnClose(Store& store, std::function<void()> listener) {
-  auto* const node = dynamic_cast<Node*>(&store);
-  return node != nullptr ? node->OnClose(std::move(listener)) : Subscription();
 }
 
 }  // namespace vigil::recipes

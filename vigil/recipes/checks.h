@@ -2,7 +2,6 @@
 #ifndef VIGIL_RECIPES_CHECKS_H_
 #define VIGIL_RECIPES_CHECKS_H_
 
-#include <functional>
 #include <string>
 
 #include "absl/status/status.h"
@@ -20,9 +19,6 @@ absl::Status InvalidOption(const char* option, const std::string& value,
 
 // kFailedPrecondition: the store may evict keys that have no expiry.
 absl::Status CheckKeepsKeys(Store& store);
-
-// Node::OnClose, if the store is a node.
-Subscription OnClose(Store& store, std::function<void()> listener);
 
 }  // namespace vigil::recipes
 

@@ -24,7 +24,7 @@ absl::StatusOr<Grant> Contender::Run() {
     wake_.Notify();
   };
   const std::stop_callback on_cancel(keys_.options().cancel, cancel);
-  const Subscription on_close = OnClose(keys_.store(), cancel);
+  const Subscription on_close = keys_.store().OnClose(cancel);
   for (uint64_t seen = wake_.Seen(); !cancelled_; seen = wake_.Seen()) {
     absl::StatusOr<Grant> grant = Attempt();
     const MonoTime now = clock_.Mono();
@@ -47,6 +47,11 @@ absl::StatusOr<Grant> Contender::Attempt() {
         keys_.Take(*heartbeat, keys_.NewBatch().Check(kGraceKey, *grace));
     if (absl::IsAborted(token.status())) continue;  // either key has changed
     if (!token.ok()) return token.status();
+    // Eviction may have been turned on during the wait, and have removed a holder's keys.
+    if (absl::Status s = CheckKeepsKeys(keys_.store()); !s.ok()) {
+      keys_.Release(*token).IgnoreError();
+      return s;
+    }
     if (lease.ValidAt(clock_.Mono())) return Grant{*token, lease};
     return absl::DeadlineExceededError(
         "the lock was lost before the master's answer came; raise its ttl");

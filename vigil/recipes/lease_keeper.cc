@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <atomic>
+#include <cstdlib>
 #include <memory>
 #include <utility>
 
@@ -12,8 +13,10 @@ LeaseKeeper& LeaseKeeper::OfThisProcess() {
   LeaseKeeper* present = instance;
   if (present != nullptr && !present->fork_.forked()) return *present;
   auto fresh = std::make_unique<LeaseKeeper>();
-  const bool first = instance.compare_exchange_strong(present, fresh.get());
-  return first ? *fresh.release() : *present;
+  if (!instance.compare_exchange_strong(present, fresh.get())) return *present;
+  // exit() destroys static stores without a call of OnClose.
+  std::atexit([] { instance.load()->RemoveAll(); });
+  return *fresh.release();
 }
 
 absl::StatusOr<LeaseKeeper::Id> LeaseKeeper::Add(Entry entry) {
@@ -45,6 +48,16 @@ bool LeaseKeeper::Remove(Id id) {
   if (entries_.erase(id) == 0) return false;
   timer_.Release();
   return true;
+}
+
+void LeaseKeeper::RemoveAll() {
+  if (fork_.forked()) return;
+  std::vector<Id> ids;
+  {
+    MutexLock lock(mu_);
+    for (const auto& [id, entry] : entries_) ids.push_back(id);
+  }
+  for (const Id id : ids) Remove(id);
 }
 
 MonoTime LeaseKeeper::OnTimer() {

@@ -47,6 +47,7 @@ class LeaseKeeper {
   bool Remove(Id id);
 
  private:
+  void RemoveAll();
   MonoTime OnTimer();
   void Renew(Id id);
   void StartRenewals(const void* store, const std::vector<Id>& ids)

@@ -31,7 +31,7 @@ class Holder {
     }
     id_ = *id;
     // No release: the application may still be at work.
-    on_close_ = OnClose(keys_.store(), [this] { keeper_.Remove(id_); });
+    on_close_ = keys_.store().OnClose([this] { keeper_.Remove(id_); });
     return absl::OkStatus();
   }
 

@@ -11,8 +11,8 @@
 // reentrant, and waiters are served in no order. vigil/recipes/README.md has the limits.
 //
 // Thread-safety: thread-compatible.
-// Lifetime: a lock may outlive its Node: it is lost when the node closes. A Client must
-// outlive its locks. The child of a fork() neither holds nor releases its parent's locks.
+// Lifetime: a lock may outlive its store. It is lost when the store closes, and at exit().
+// The child of a fork() neither holds nor releases its parent's locks.
 #ifndef VIGIL_RECIPES_LOCK_H_
 #define VIGIL_RECIPES_LOCK_H_
 

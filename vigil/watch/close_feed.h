@@ -1,4 +1,4 @@
-// CloseFeed: the listeners of Node::OnClose.
+// CloseFeed: the listeners of Store::OnClose.
 //
 // Thread-safety: thread-safe. Lifetime: a subscription may outlive it.
 #ifndef VIGIL_WATCH_CLOSE_FEED_H_
@@ -9,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#include "engine/base/fork.h"
 #include "engine/base/mutex.h"
 #include "vigil/subscription.h"
 #include "vigil/tasks/callback_gate.h"
@@ -23,7 +24,9 @@ class CloseFeed {
     const auto listener = std::make_shared<Listener>();
     listener->call = std::move(call);
     if (!Add(listener)) listener->call();
-    return Subscription([listener] { listener->gate.Close(); });
+    return Subscription([listener, origin = ForkDetector()] {
+      if (!origin.forked()) listener->gate.Close();
+    });
   }
 
   // Calls each listener, on this thread. Idempotent.

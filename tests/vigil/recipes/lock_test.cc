@@ -5,7 +5,9 @@
 #include <gtest/gtest.h>
 
 #include <atomic>
+#include <cstdlib>
 #include <latch>
+#include <optional>
 #include <stdexcept>
 #include <thread>
 #include <vector>
@@ -61,6 +63,33 @@ TEST_F(Locks, RefuseWhatWouldBeUnsafe) {
   EXPECT_TRUE(absl::IsDataLoss(Try()));
   node_ = Node::Open(Options::ForCache(64 << 20)).value();
   EXPECT_TRUE(absl::IsFailedPrecondition(Try()));
+}
+
+TEST_F(Locks, AreNotGivenToAWaiterByAnEviction) {
+  const Lock first = Acquire();
+  const std::jthread waiter(
+      [&] { EXPECT_TRUE(absl::IsFailedPrecondition(Try(kLong))); });
+  while (node_->status().watchers.empty()) std::this_thread::yield();
+  EXPECT_EQ(node_->admin().ConfigSet(
+                {{"max_memory", "67108864"}, {"eviction", "allkeys-lru"}}),
+            absl::OkStatus());
+  const std::string beat = "lock:beat:x";
+  EXPECT_TRUE(node_->Write(Batch().Delete(beat).Publish(beat, "")).ok());
+}
+
+TEST(LocksDeathTest, EndBeforeExitDestroysAStaticNode) {
+  GTEST_FLAG_SET(death_test_style, "threadsafe");
+  const auto program = [] {
+    static std::optional<Lock> lock;
+    static std::unique_ptr<Node> node;
+    std::atexit([] {
+      if (lock->held()) std::abort();
+    });
+    node = Node::Open({}).value();
+    lock = Lock::Acquire(*node, "x", kTry).value();
+    std::exit(0);
+  };
+  EXPECT_EXIT(program(), ::testing::ExitedWithCode(0), "");
 }
 
 TEST_F(Locks, SurviveLostAnswersAndLateWrites) {
@@ -142,6 +171,12 @@ TEST(LocksInAGroup, PassBetweenNodesAndClientsAndOutlastAFailover) {
   group.WaitForMaster();
   EXPECT_EQ(last, first.token());
   EXPECT_EQ(first.Release(), absl::OkStatus());
+}
+
+TEST(LocksInAGroup, EndWithTheirClient) {
+  Lock lock = Lock::Acquire(testing::Group(1).Connect(), "x", kLong).value();
+  EXPECT_FALSE(lock.held());
+  EXPECT_TRUE(absl::IsAborted(lock.Release()));
 }
 
 TEST(LocksInAGroup, MasterThatIsCutOffLosesItsLockFirst) {
