@@ -9,8 +9,8 @@ vigil_test(front_grpc_test unit
   LINK vigil_front_grpc)
 
 # vigil::testing. Without directories it starts neither gRPC nor RocksDB.
-vigil_test(testing_test unit PRIVATE_STORE SOURCES testing/*.cc LINK vigil_test_group
-  CRASH *.WithDirectories* ALL_SHARDS TestGroup.*)
+vigil_test(testing_test unit PRIVATE_STORE SOURCES testing/*.cc LINK vigil_test_group vigil_memory_storage
+  CRASH *.WithDirectories* ALL_SHARDS *)
 
 add_subdirectory(collections)
 add_subdirectory(recipes)
