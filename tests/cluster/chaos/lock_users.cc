@@ -1,5 +1,7 @@
 #include "tests/cluster/chaos/lock_users.h"
 
+#include <string>
+
 #include "absl/time/clock.h"
 #include "engine/base/clock.h"
 #include "tests/cluster/chaos/lock_checker.h"
@@ -11,8 +13,7 @@
 namespace vigil::chaos {
 namespace {
 
-// So that holders outlast some faults, and lose the lock in others.
-constexpr absl::Duration kLockTtl = absl::Seconds(1);
+constexpr absl::Duration kLeaderTtl = absl::Seconds(1);
 constexpr absl::Duration kLockStep = absl::Milliseconds(20);
 constexpr int kLockDatabase = 2;  // the Checker accounts for all keys of 0
 
@@ -20,21 +21,25 @@ uint64_t MachineNanos() {
   return static_cast<uint64_t>(SystemClock().Mono().ns);
 }
 
-// One holder in eight stays for three times the ttl.
-int StepsOfHolder(uint64_t token) { return token % 8 == 0 ? 150 : 2; }
+// One holder in four stays for three times the ttl.
+int64_t StepsOfHolder(uint64_t token, absl::Duration ttl) {
+  return token % 4 == 0 ? 3 * ttl / kLockStep : 2;
+}
 
 }  // namespace
 
-void CompeteForLock(const std::stop_token& stop, Store* store) {
+void CompeteForLock(const std::stop_token& stop, Store* store,
+                    absl::Duration ttl) {
+  const std::string name = "lock-" + absl::FormatDuration(ttl);
   for (; !stop.stop_requested(); absl::SleepFor(kLockStep)) {
-    const auto lock = Lock::Acquire(*store, "lock",
-                                    {.ttl = kLockTtl,
+    const auto lock = Lock::Acquire(*store, name,
+                                    {.ttl = ttl,
                                      .wait = absl::InfiniteDuration(),
                                      .cancel = stop,
                                      .database = kLockDatabase});
     if (!lock.ok()) continue;
-    Held held{"lock", lock->token(), MachineNanos()};
-    for (int step = 0; step < StepsOfHolder(held.token); ++step) {
+    Held held{name, lock->token(), MachineNanos()};
+    for (int step = 0; step < StepsOfHolder(held.token, ttl); ++step) {
       held.until = MachineNanos();
       if (!lock->held() || stop.stop_requested()) break;
       process::SendReport(held);
@@ -49,14 +54,15 @@ void CompeteForLead(const std::stop_token& stop, Store* store) {
   uint64_t campaign = MachineNanos();
   const auto job = [&](const std::stop_token& lost, uint64_t token) {
     process::SendReport(Held{"leader", token, MachineNanos(), campaign});
-    for (int step = 0; step < StepsOfHolder(token) && !lost.stop_requested();
+    for (int step = 0;
+         step < StepsOfHolder(token, kLeaderTtl) && !lost.stop_requested();
          ++step)
       absl::SleepFor(kLockStep);
     campaign = MachineNanos();
   };
   for (; !stop.stop_requested(); absl::SleepFor(kLockStep)) {
     WhileLeader(*store, "leader", job,
-                {.ttl = kLockTtl, .cancel = stop, .database = kLockDatabase})
+                {.ttl = kLeaderTtl, .cancel = stop, .database = kLockDatabase})
         .IgnoreError();
   }
 }

@@ -9,7 +9,8 @@
 
 namespace vigil::chaos {
 
-void CompeteForLock(const std::stop_token& stop, Store* store);
+void CompeteForLock(const std::stop_token& stop, Store* store,
+                    absl::Duration ttl);
 void CompeteForLead(const std::stop_token& stop, Store* store);
 
 }  // namespace vigil::chaos

@@ -170,7 +170,10 @@ void Writers::Start() {
   });
   threads_.emplace_back(
       [this](const std::stop_token& stop) { Transact(stop); });
-  threads_.emplace_back(CompeteForLock, &node_);
+  // Most faults end the shortest lease. The others outlast a failover, so that a
+  // takeover could come too early.
+  for (const int ttl : {1, 2, 3})
+    threads_.emplace_back(CompeteForLock, &node_, absl::Seconds(ttl));
   threads_.emplace_back(CompeteForLead, &node_);
 }
 
