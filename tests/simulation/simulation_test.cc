@@ -87,6 +87,10 @@ TEST(Simulation, FullSyncsMayFreeTheOldDataFirst) {
   EXPECT_GT(full_syncs, 0u);
 }
 
+TEST(Simulation, DeleteAndExpireObeyTheirVersion) {
+  RunSeeds(10, {"versions", "kills", "wrong_clocks"}, [](const Outcome&) {});
+}
+
 TEST(Simulation, CollectionsStayWholeAndNoJobVanishes) {
   constexpr uint64_t kRuns = kSlow ? 10 : 30;
   uint64_t jobs = 0;

@@ -137,6 +137,7 @@ class LinearOrder {
         return after.value == std::to_string(op.integer)
                    ? ""
                    : "another sum was answered";
+      case Kind::kCompareAndEnd:
       case Kind::kTransfer:
         return before.version == op.version ? "" : "the version did not fit";
       case Kind::kCollection:   // LogMirror checks it

@@ -143,6 +143,8 @@ std::string Clients::AnyChannel() {
 }
 
 void Clients::WriteTo(Process& process) {
+  if (world_.profile.versions && world_.random.Uniform(4) == 0)
+    return CompareAndEnd(process);
   const uint64_t nth = world_.random.Uniform(3);
   Operation op{.value = absl::StrCat("v", ++written_), .ack = AnyAck()};
   Mutation mutation;
@@ -271,6 +273,23 @@ void Clients::WriteAnywhere() {
         checks.Fail(checks.once.OnDone(value, reply->receipt, size,
                                        world_.scheduler.now()));
       });
+}
+
+void Clients::CompareAndEnd(Process& process) {
+  Operation op{
+      .kind = Kind::kCompareAndEnd,
+      .key = absl::StrCat("expiring/", world_.random.Uniform(kExpiringKeys)),
+      .ack = AnyAck()};
+  const auto present = process.engine().Get(op.key);
+  if (!present) return;
+  op.version = present->version + world_.random.Uniform(2);  // half are wrong
+  Mutation mutation{
+      .kind = Mutation::Kind::kDelete, .key = op.key, .version = op.version};
+  if (world_.random.Uniform(2) == 0) {
+    mutation.kind = Mutation::Kind::kExpire;
+    mutation.expires_at = {process.clock().Wall().ms + 1000};
+  }
+  Do(process, op, {mutation});
 }
 
 void Clients::Transfer(Process& process) {

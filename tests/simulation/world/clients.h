@@ -51,6 +51,7 @@ class Clients {
   void ReadLinearizably(Process& process);
   void ReadOwnWrites(Process& process, int client);
   Ack AnyAck();
+  void CompareAndEnd(Process& process);
   void Transfer(Process& process);
   void Do(Process& process, Operation op,
           const std::vector<engine::Mutation>& mutations);

@@ -42,6 +42,7 @@ constexpr std::pair<std::string_view, bool FaultProfile::*> kKinds[] = {
     {"slow_disks", &FaultProfile::slow_disks},
     {"failing_disks", &FaultProfile::failing_disks},
     {"collections", &FaultProfile::collections},
+    {"versions", &FaultProfile::versions},
     {"bursts", &FaultProfile::bursts},
     {"lulls", &FaultProfile::lulls},
     {"storms", &FaultProfile::storms},

@@ -108,6 +108,7 @@ struct FaultProfile {
 
   // CollectionClients run, too. Transactions use a list.
   bool collections = false;
+  bool versions = false;  // Delete and Expire with if_version
   bool bursts = false;  // of load
   // For a while there are reads, but no writes.
   bool lulls = false;

@@ -18,6 +18,7 @@ struct Operation {
   enum class Kind {
     kSet,
     kCompareAndSet,
+    kCompareAndEnd,  // a Delete or an Expire
     kAdd,
     kAppend,
     kIncrement,

@@ -82,9 +82,7 @@ TEST(LocksDeathTest, EndBeforeExitDestroysAStaticNode) {
   const auto program = [] {
     static std::optional<Lock> lock;
     static std::unique_ptr<Node> node;
-    std::atexit([] {
-      if (lock->held()) std::abort();
-    });
+    std::atexit([] { std::_Exit(lock->held()); });
     node = Node::Open({}).value();
     lock = Lock::Acquire(*node, "x", kTry).value();
     std::exit(0);

@@ -85,6 +85,16 @@ TEST_F(InitialKeysTest, WaitForTheCommitOfWhatTheScanHasSeen) {
   EXPECT_TRUE(none.initial && none.changes.empty());
 }
 
+// A master whose clock is behind may still patch such a key.
+TEST_F(InitialKeysTest, IncludeThoseThatOnlyTheLocalClockHasEnded) {
+  const std::string large(100'000, 'x');
+  Set("k", large, {clock_.Wall().ms + 1000});
+  Commit();
+  engine_->CloseGate();  // a replica deletes nothing
+  clock_.Advance(absl::Seconds(2));
+  EXPECT_TRUE(NextBatch().value().changes.at(0).value == large);
+}
+
 TEST_F(InitialKeysTest, ComeAgainInPlaceOfAGap) {
   Set("k", "1");
   Commit();

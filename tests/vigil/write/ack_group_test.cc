@@ -4,6 +4,7 @@
 
 #include <functional>
 #include <optional>
+#include <set>
 #include <string>
 #include <thread>
 
@@ -158,6 +159,23 @@ TEST(AckLevels, AReceiptNeverNamesTheEpochBeforeThatOfTheRecord) {
   const auto known = set();
   ASSERT_TRUE(known.ok()) << known.status();
   EXPECT_EQ(known->epoch, epoch.number);
+}
+
+TEST(AckLevels, AnInventedReceiptTimesOutAndCausesNoLaterSyncs) {
+  EngineGroup group(PatientWithoutSyncs());
+  group.Bootstrap();
+  NodeWriters a(group[0]);
+  Receipt invented = Set(a, "k", Ack::kQuorumDurable).value().receipt;
+  invented.index = UINT64_MAX;
+  EXPECT_TRUE(absl::IsDeadlineExceeded(
+      a.Wait(invented, Ack::kQuorumDurable, absl::Milliseconds(1)).status()));
+  // A sync that was under way may cover any one of them.
+  std::set<uint64_t> durable;
+  for (int i = 0; i < 50; ++i) {
+    ASSERT_TRUE(Set(a, "k", Ack::kQuorum).ok());
+    durable.insert(group[0].engine->durable_index());
+  }
+  EXPECT_LE(durable.size(), 3u);
 }
 
 TEST(AckLevels, QuorumDurableIsSyncedByAMajority) {
