@@ -316,9 +316,14 @@ class WithSentinels(Test):
         until(lambda: f"+switch-master m {switch}" in calls.read_text()
               and f"m observer start {switch}" in calls.read_text())
 
+        until(lambda: f"monitor m 127.0.0.1 {new} 2\n"
+              in (sentinels[1].folder / "sentinel.conf").read_text())
+
         # A sentinel that restarts finds the group, although the master of its file is down.
         first.stop()
         sentinels[1].stop()
+        file = sentinels[1].folder / "sentinel.conf"
+        file.write_text(file.read_text().replace(f" {new} 2\n", f" {first.port} 2\n"))
         sentinels[1].start()
         until(lambda: sentinels[1].redis.sentinel_get_master_addr_by_name("m") == ("127.0.0.1", new))
 
@@ -530,6 +535,74 @@ class WhatIsReported(WithFiles):
         self.assertEqual(cli(master, "status").stdout.count(" no vote "), 2)
         self.assertRegex(self.quorum_check(sentinel), "^NOQUORUM")
         self.assertEqual(links(), ["err"] * 2)
+
+
+class Rewriting(WithFiles):
+    def test_settings_and_users_survive_and_redis_reads_them(self):
+        [server] = self.hosts(1)
+        link = server.folder / "redis.conf"
+        file = link.rename(server.folder / "real.conf")
+        link.symlink_to(file)
+        file.chmod(0o640)
+        file.write_text(file.read_text() + "include more.conf\ndir data\n")
+        (server.folder / "more.conf").write_text("timeout 100\n")
+        (server.folder / "data").mkdir()
+        said = {"timeout": "200", "save": "900 1 300 10", "masteruser": "a \"b'\n",
+                "replica-priority": "0", "client-output-buffer-limit": "normal 0 0 0 slave 0 0 0 pubsub 0 0 0"}
+        server.start().ready().redis.set("key", "value")
+        for name, value in said.items():
+            server.redis.config_set(name, value)
+        server.redis.execute_command("ACL", "SETUSER", "u", "on", ">p", "~it's", "+get", "(+set ~a)")
+        server.redis.config_rewrite()
+        self.assertEqual((link.is_symlink(), file.stat().st_mode & 0o777), (True, 0o640))
+        for program, value in (server.command[0], "value"), ("redis-server", None):
+            server.stop(signal.SIGTERM)
+            server.command[0] = program
+            self.assertEqual(server.start().ready().redis.config_get(*said), said)
+            self.assertEqual(server.redis.execute_command("ACL", "DRYRUN", "u", "get", "it's"), "OK")
+            self.assertEqual(server.redis.get("key"), value)
+            until(lambda: server.redis.set("other", "value"))
+
+    def test_monitors_survive_and_redis_reads_them(self):
+        master = self.server()
+        sentinel = self.sentinel(master).start().ready()
+        own_id = sentinel.redis.execute_command("SENTINEL", "MYID")
+        sentinel.redis.execute_command("ACL", "SETUSER", "u")
+        sentinel.redis.sentinel_flushconfig()
+        sentinel.redis.sentinel_remove("m")
+        sentinel.redis.sentinel_monitor("n", "localhost", master.port, 2)
+        sentinel.redis.execute_command("SENTINEL", "SET", "n", "quorum", 3, "failover-timeout", 7000)
+        for program in sentinel.command[0], "redis-server":
+            sentinel.stop()
+            sentinel.command[0] = program
+            [state] = sentinel.start().ready().redis.sentinel_masters().values()
+            self.assertEqual((state["name"], state["quorum"], state["failover-timeout"]), ("n", 3, 7000))
+            self.assertEqual(sentinel.redis.execute_command("SENTINEL", "MYID"), own_id)
+            self.assertIn("u", sentinel.redis.acl_users())
+
+    def test_a_file_that_cannot_be_replaced_and_cannot_grow(self):
+        sentinel = self.sentinel(self.server(), "#" * 100_000)  # longer than the log gets
+        file = sentinel.folder / "other name"
+        file.hardlink_to(sentinel.folder / "sentinel.conf")
+        pid = sentinel.start(restore_signals=False).ready().child.pid  # SIGXFSZ stays ignored
+        old = file.read_text()
+        limits = resource.prlimit(pid, resource.RLIMIT_FSIZE)
+        resource.prlimit(pid, resource.RLIMIT_FSIZE, (len(old) + 5, limits[1]))
+        with self.assertRaisesRegex(redis.ResponseError, "not saved"):
+            sentinel.redis.sentinel_set("m", "auth-pass", "p")
+        self.assertEqual(file.read_text().strip(), old.strip())
+        resource.prlimit(pid, resource.RLIMIT_FSIZE, limits)
+        sentinel.redis.sentinel_flushconfig()
+        self.assertEqual(file.read_text(), old + "sentinel auth-pass m p\n")
+        sentinel.redis.sentinel_set("m", "auth-pass", "")
+        self.assertEqual(file.read_text(), old)
+
+    def test_after_sentinel_remove_an_empty_server_forms_no_group_of_its_own(self):
+        servers, sentinels = self.deployment.add_hosts()
+        sentinels[0].start().ready().redis.sentinel_remove("s6l")
+        servers[0].start()
+        until(lambda: "names 3 servers for s6l" in self.deployment.logs())
+        self.assertEqual(until(servers[0].redis.role)[0], "slave")
 
 
 class Starting(Test):

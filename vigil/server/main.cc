@@ -1,6 +1,7 @@
 // vigil-server: a node with a Redis port, or a sentinel, with redis-server's command
 // line and files. docs/redis.md is its manual.
 #include <filesystem>
+#include <functional>
 #include <iostream>
 #include <string>
 #include <system_error>
@@ -59,15 +60,25 @@ absl::StatusOr<Files> ReadAllFiles(const CommandLine& command) {
   Files files;
   if (faults.Check(config.status())) files.host.config = *config;
   std::error_code error;
+  std::string text_beside;
   if (!command.file.empty() && command.file != "-") {
     const fs::path path = fs::absolute(command.file, error);
     const fs::path beside = path.parent_path() / "sentinel.conf";
     files.host.config_file = path;
-    if (!command.sentinel && fs::exists(beside, error))
+    if (path != "/dev/stdin") {
+      files.host.rewrite = std::bind_front(
+          RewriteFile,
+          ConfigSource{{path, ""}, {}, command.lines, command.sentinel},
+          fs::current_path(error).string());
+    }
+    if (!command.sentinel && fs::exists(beside, error)) {
       lines = ReadConfigLines(beside, {}, faults);
+      text_beside = ReadFile(beside).value_or(ConfigFile{}).text;
+    }
   }
   const auto sentinel = SentinelConfig::Read(lines);
   if (faults.Check(sentinel.status())) files.sentinel = *sentinel;
+  ApplyGroupNotes(text_beside, files.sentinel);
   return faults.Or(files);
 }
 

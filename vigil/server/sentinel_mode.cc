@@ -3,6 +3,8 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <atomic>
+#include <functional>
 #include <map>
 #include <memory>
 #include <utility>
@@ -14,6 +16,7 @@
 #include "engine/base/mutex.h"
 #include "engine/record/glob.h"
 #include "vigil/redis/commands/groups.h"
+#include "vigil/redis/commands/server_state.h"
 #include "vigil/redis/dispatch/call.h"
 #include "vigil/redis/net/server.h"
 #include "vigil/redis/session/session.h"
@@ -44,7 +47,8 @@ class Sentinel {
  public:
   Sentinel(const Host& host, const SentinelConfig& config,
            const Process& process)
-      : deny_scripts_(config.deny_scripts_reconfig),
+      : host_(host),
+        deny_scripts_(config.deny_scripts_reconfig),
         addresses_(host.config),
         owner_{host.config,
                addresses_,
@@ -68,6 +72,9 @@ class Sentinel {
     for (const SentinelEvent& each : scripts_.Poll(absl::Now())) Publish(each);
   }
   std::string Info();
+  void SaveIfDue() {
+    if (save_due_.exchange(false)) Save().IgnoreError();  // it is logged
+  }
 
  private:
   using Monitors = std::map<std::string, std::shared_ptr<Monitor>>;
@@ -83,7 +90,12 @@ class Sentinel {
   void OnEvent(MasterView& view, const SentinelEvent& event);
   void Publish(const SentinelEvent& event)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(events_mutex_);
+  // Writes the monitors to the sentinel's file. Errors are those of Host::rewrite.
+  absl::Status Save();
+  // For a command that has changed them.
+  WriteReply SaveChange();
 
+  void FlushConfig(Call& call);
   void Masters(Call& call);
   void MasterAddress(Call& call);
   void Failover(Call& call);
@@ -93,9 +105,13 @@ class Sentinel {
   void Reset(Call& call);
   void Role(Call& call);
 
+  const Host& host_;
   const bool deny_scripts_;
   const Addresses addresses_;
   const Monitor::Owner owner_;
+  Mutex file_mutex_;  // taken before all others
+  absl::Status file_error_ ABSL_GUARDED_BY(file_mutex_);
+  std::atomic<bool> save_due_ = true;  // at first for the id
   Mutex events_mutex_;  // taken under a monitor's lock
   Channels* channels_ ABSL_GUARDED_BY(events_mutex_) = nullptr;
   Scripts scripts_ ABSL_GUARDED_BY(events_mutex_);
@@ -131,6 +147,7 @@ void Sentinel::OnEvent(MasterView& view, const SentinelEvent& event) {
   const MonitorConfig& config = view.config();
   const MutexLock lock(events_mutex_);
   Publish(event);
+  if (event.name == "+switch-master") save_due_ = true;
   if (!config.notification_script.empty() && !IsRoutine(event.name))
     scripts_.Add({config.notification_script, event.name, event.text});
   if (config.client_reconfig_script.empty() || event.name != "+switch-master")
@@ -163,6 +180,42 @@ std::shared_ptr<Monitor> Sentinel::Named(Call& call) {
   std::shared_ptr<Monitor> monitor = monitors()[std::string(call[2])];
   if (monitor == nullptr) call.reply.Error("ERR No such master with that name");
   return monitor;
+}
+
+absl::Status Sentinel::Save() {
+  const MutexLock lock(file_mutex_);
+  SentinelConfig present;
+  present.id = owner_.id;
+  for (const auto& [name, monitor] : monitors()) {
+    monitor->WithView([&](MasterView& view) {
+      present.monitors.emplace_back(view.config()).servers = {
+          view.last_master()};
+    });
+  }
+  const absl::Status saved =
+      host_.rewrite(std::bind_front(RewriteMonitors, present));
+  owner_.process.WarnOnce("Changes will not survive a restart", saved,
+                          file_error_);
+  if (absl::IsUnavailable(saved)) save_due_ = true;
+  return saved;
+}
+
+WriteReply Sentinel::SaveChange() {
+  return [saved = Save()](Reply& reply) {
+    if (saved.ok() || absl::IsFailedPrecondition(saved)) return reply.Ok();
+    reply.Error(absl::StrCat("ERR Changed, but not saved: ", saved.message()));
+  };
+}
+
+void Sentinel::FlushConfig(Call& call) {
+  call.session().Offload(call.reply, [this, &service = call.service()] {
+    absl::Status saved = Save();
+    const MutexLock lock(file_mutex_);
+    Config config = host_.config;
+    config.users = service.users().all();
+    saved.Update(host_.rewrite(std::bind_front(RewriteConfig, config)));
+    return std::bind_front(server::ReplyWith, saved);
+  });
 }
 
 void Sentinel::Masters(Call& call) {
@@ -201,7 +254,8 @@ void Sentinel::Add(Call& call) {
                                        call.arguments.end());
   const auto config = MonitorConfig::Of(words[2], words[3], words[4], words[5]);
   const absl::Status added = config.ok() ? Watch(*config) : config.status();
-  if (added.ok()) return call.reply.Ok();
+  if (added.ok())
+    return call.session().Offload(call.reply, [this] { return SaveChange(); });
   call.reply.Error(absl::StrCat("ERR ", added.message()));
 }
 
@@ -211,7 +265,7 @@ void Sentinel::Remove(Call& call) {
   monitor->WithView([](MasterView& view) { view.Announce("-monitor"); });
   call.session().Offload(call.reply, [this, name = std::string(call[2])] {
     if (const auto removed = Unwatch(name)) removed->Forget();
-    return [](Reply& reply) { reply.Ok(); };
+    return SaveChange();
   });
 }
 
@@ -245,7 +299,10 @@ void Sentinel::Set(Call& call) {
     for (size_t i = 3; i < call.size() && error.empty(); i += 2)
       error = set(view, i);
   });
-  error.empty() ? call.reply.Ok() : call.reply.Error("ERR " + error);
+  if (error.empty())
+    return call.session().Offload(call.reply, [this] { return SaveChange(); });
+  save_due_ = true;  // for the options before the bad one
+  call.reply.Error("ERR " + error);
 }
 
 void Sentinel::Reset(Call& call) {
@@ -299,6 +356,7 @@ void Sentinel::AddCommands(CommandTable& table) {
       {"sentinel|remove", 3, kAdmin, by(&Sentinel::Remove)},
       {"sentinel|set", -5, kAdmin | kSensitive, by(&Sentinel::Set)},
       {"sentinel|reset", 3, kAdmin, by(&Sentinel::Reset)},
+      {"sentinel|flushconfig", 2, kAdmin, by(&Sentinel::FlushConfig)},
       {"sentinel|myid", 2, kAdmin, my_id}});
   table.Add("admin", {{"role", 1, kFast | kDangerous, by(&Sentinel::Role)}});
   // clang-format on
@@ -322,6 +380,8 @@ absl::Status RunSentinel(Host host, const SentinelConfig& config,
     if (absl::Status s = sentinel.Watch(monitor); !s.ok()) return s;
   }
 
+  sentinel.SaveIfDue();
+
   auto service = std::make_unique<Service>(nullptr, options);
   CommandTable& table = service->commands();
   Channels& channels = service->channels();
@@ -336,7 +396,11 @@ absl::Status RunSentinel(Host host, const SentinelConfig& config,
   if (!port.ok()) return port.status();
   sentinel.PublishTo(&channels);
   process.Ready();
-  while (process.Sleep(absl::Milliseconds(100))) sentinel.PollScripts();
+  while (process.Sleep(absl::Milliseconds(100))) {
+    sentinel.SaveIfDue();
+    sentinel.PollScripts();
+  }
+  sentinel.SaveIfDue();
   sentinel.PublishTo(nullptr);
   return absl::OkStatus();
 }

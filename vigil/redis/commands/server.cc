@@ -87,6 +87,7 @@ void AddCommands(CommandTable& table, Host host) {
   table.Add("", {
       {"config|get", -3, kOperator | kAlways, with(ConfigGet)},
       {"config|set", -4, kOperator | kAlways | kSensitive, with(ConfigSet)},
+      {"config|rewrite", 2, kOperator | kAlways, with(ConfigRewrite)},
       {"config|resetstat", 2, kOperator | kAlways, ConfigResetStat},
       {"replicaof", 3, kOperator | kStale, with(ReplicaOf)},
       {"slaveof", 3, kOperator | kStale, with(ReplicaOf)},

@@ -10,6 +10,7 @@
 #include "absl/status/status.h"
 #include "vigil/redis/config/config.h"
 #include "vigil/redis/config/endpoint.h"
+#include "vigil/redis/config/rewrite.h"
 #include "vigil/redis/dispatch/command_table.h"
 
 namespace vigil::redis {
@@ -29,6 +30,11 @@ struct Host {
   // Gets the directives and users as a command is about to leave them, so that the process'
   // other ports refuse whom this one will. An error refuses the command.
   std::function<absl::Status(const Config&)> set_access = {};
+  // Rewrites `config_file`; one call at a time. kFailedPrecondition: it is not writable.
+  std::function<absl::Status(const Rewriter&)> rewrite = [](const Rewriter&) {
+    return absl::FailedPreconditionError(
+        "The server is running without a config file");
+  };
   // Of a sentinel: the lines of that section of INFO. It has no node, and gets only
   // ACL, INFO and SHUTDOWN.
   std::function<std::string()> sentinel_info = {};

@@ -1,6 +1,7 @@
-// CONFIG GET and SET. The options of the node and of the port are the truth, since
+// CONFIG GET, SET and REWRITE. The options of the node and of the port are the truth, since
 // others change them, too; State::config holds only the remaining directives.
 #include <algorithm>
+#include <functional>
 #include <set>
 #include <vector>
 
@@ -43,6 +44,7 @@ std::string SetAll(State& state, Service& service,
             ? absl::InvalidArgumentError("duplicate parameter")
             : config.Set(*directive, {pairs[i + 1]});
     if (!set.ok()) return SetError(pairs[i], set);
+    config.set_by_command.emplace(directive->name);
   }
   const bool new_password = seen.contains(FindDirective("requirepass"));
   if (new_password)
@@ -146,6 +148,17 @@ void ConfigSet(State& state, Call& call) {
           error.empty() ? reply.Ok() : reply.Error(error);
         };
       });
+}
+
+void ConfigRewrite(State& state, Call& call) {
+  call.session().Offload(call.reply, [&state, &service = call.service()] {
+    const MutexLock lock(state.config_mutex);
+    Config config = PresentConfig(state, service);
+    // Only `save ""` lets such a server start.
+    if (!service.limits().has_disk) config.set_by_command.erase("save");
+    return std::bind_front(
+        ReplyWith, state.host.rewrite(std::bind_front(RewriteConfig, config)));
+  });
 }
 
 }  // namespace vigil::redis::server

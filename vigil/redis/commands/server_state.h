@@ -62,6 +62,7 @@ Config PresentConfig(const State& state, Service& service)
     ABSL_EXCLUSIVE_LOCKS_REQUIRED(state.config_mutex);
 void ConfigGet(State& state, Call& call);
 void ConfigSet(State& state, Call& call);
+void ConfigRewrite(State& state, Call& call);
 void TellMasterAuth(State& state, Call& call);
 
 void Role(State& state, Call& call);

@@ -73,6 +73,8 @@ class Config {
   acl::UserMap users = acl::WithDefaultPassword({}, "");
   // The lines `rename-command FROM TO`.
   ConfigLines renamings;
+  // The directives that CONFIG SET has named.
+  std::set<std::string> set_by_command;
 
  private:
   template <typename Option>

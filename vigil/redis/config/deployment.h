@@ -32,8 +32,8 @@ namespace vigil::redis {
 
 class ServerInfo;
 
-// A node's place in its group. It is saved beside the data, because no redis.conf
-// is rewritten.
+// A node's place in its group. It is saved beside the data, because `replicaof`
+// is never rewritten.
 struct Placement {
   std::string name = {};
   std::vector<MemberAddress> members = {};

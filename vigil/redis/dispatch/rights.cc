@@ -12,7 +12,7 @@ constexpr std::string_view kForeignCommands =
     "arcount ardel ardelrange arget argetrange argrep arinfo arinsert "
     "arlastitems arlen armget armset arnext arop arring arscan arseek arset "
     "asking client|capa client|import-source client|no-touch client|setinfo "
-    "cluster clusterscan commandlog config|rewrite debug delex delifeq digest "
+    "cluster clusterscan commandlog debug delex delifeq digest "
     "dump fcall fcall_ro function|delete function|dump function|kill "
     "function|list function|load function|restore function|stats hgetdel "
     "hgetex host: hotkeys hsetex increx latency|doctor latency|graph "

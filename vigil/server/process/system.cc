@@ -5,11 +5,17 @@
 #include <ifaddrs.h>
 #include <net/if.h>
 #include <netdb.h>
+#include <sys/stat.h>
+#include <sys/xattr.h>
 
+#include <algorithm>
 #include <cerrno>
+#include <filesystem>
 #include <functional>
 #include <memory>
 #include <system_error>
+
+#include "engine/base/durable_file.h"
 
 namespace vigil::redis {
 namespace {
@@ -68,6 +74,47 @@ absl::StatusOr<std::vector<ConfigFile>> ReadMatches(const std::string& path) {
   return files;
 }
 
+bool WriteAndSync(const Descriptor& file, std::string_view text, size_t at) {
+  errno = ENOSPC;  // a short write sets none
+  return pwrite(file.get(), text.data(), text.size(), at) == std::ssize(text) &&
+         fsync(file.get()) == 0;
+}
+
+// Atomic. False: nothing has changed. A mount point cannot be replaced, for example.
+bool RenameOver(const std::string& path, const std::string& text) {
+  struct stat old;
+  // A new file would lack the other names and the access control list.
+  if (stat(path.c_str(), &old) != 0 || old.st_nlink > 1 ||
+      getxattr(path.c_str(), "system.posix_acl_access", nullptr, 0) > 0)
+    return false;
+  std::string next = path + ".XXXXXX";
+  const Descriptor file(mkostemp(next.data(), O_CLOEXEC));
+  struct stat made;
+  if (fstat(file.get(), &made) != 0) return false;
+  // No chown: systemd's filter ~@privileged ends a process for it.
+  const bool done = made.st_uid == old.st_uid && made.st_gid == old.st_gid &&
+                    fchmod(file.get(), old.st_mode & 07777) == 0 &&
+                    WriteAndSync(file, text, 0) &&
+                    rename(next.c_str(), path.c_str()) == 0;
+  if (!done) unlink(next.c_str());
+  return done;
+}
+
+// The file is valid after each step: it grows by empty lines first, which is where a
+// full disk shows, then gets the text in one write, and then shrinks.
+absl::Status Overwrite(const ConfigFile& old, const std::string& text) {
+  const Descriptor file(open(old.path.c_str(), O_WRONLY | O_CLOEXEC));
+  const size_t had = old.text.size(), room = std::max(had, text.size());
+  const bool done =
+      WriteAndSync(file, std::string(room - had, '\n'), had) &&
+      WriteAndSync(file, text + std::string(room - text.size(), '\n'), 0);
+  const absl::Status status = done ? absl::OkStatus() : SystemError(old.path);
+  if (!done) WriteAndSync(file, old.text, 0);
+  return ftruncate(file.get(), done ? text.size() : had) == 0
+             ? status
+             : SystemError(old.path);
+}
+
 }  // namespace
 
 absl::Status SystemError(const std::string& what) {
@@ -98,6 +145,26 @@ ConfigLines ReadConfigLines(const std::string& path, const ConfigLines& more,
   }
   lines.insert(lines.end(), more.begin(), more.end());
   return ExpandIncludes(lines, ReadMatches, faults);
+}
+
+absl::Status RewriteFile(ConfigSource source, const std::string& start_dir,
+                         const Rewriter& rewrite) {
+  namespace fs = std::filesystem;
+  std::error_code error;
+  const fs::path path = fs::canonical(source.file.path, error);
+  if (!fs::is_regular_file(path, error) || access(path.c_str(), W_OK) != 0)
+    return absl::FailedPreconditionError(source.file.path +
+                                         " is not a writable file");
+  const auto old = ReadFile(path);
+  if (!old.ok()) return old.status();
+  source.file = *old;
+  source.read = [&](const std::string& included) {
+    return ReadMatches(fs::path(start_dir) / included);
+  };
+  const absl::StatusOr<std::string> text = rewrite(source);
+  if (!text.ok() || *text == old->text) return text.status();
+  return RenameOver(path, *text) ? SyncDirectory(path.parent_path())
+                                 : Overwrite(*old, *text);
 }
 
 void SetTimeout(const Descriptor& socket, absl::Duration timeout) {

@@ -13,6 +13,7 @@
 #include "absl/time/time.h"
 #include "vigil/redis/config/endpoint.h"
 #include "vigil/redis/config/lines.h"
+#include "vigil/redis/config/rewrite.h"
 #include "vigil/redis/net/sockets.h"
 
 namespace vigil::redis {
@@ -26,6 +27,12 @@ absl::StatusOr<ConfigFile> ReadFile(const std::string& path);
 // their includes.
 ConfigLines ReadConfigLines(const std::string& path, const ConfigLines& more,
                             Faults& faults);
+// Changes the file of `source`, or the target of that link, and keeps its owner and mode.
+// Its text is read here; includes are relative to `start_dir`.
+//   kFailedPrecondition  it is not a writable file
+//   kUnavailable         the disk is full, or has failed
+absl::Status RewriteFile(ConfigSource source, const std::string& start_dir,
+                         const Rewriter& rewrite);
 
 // Each read and write of the socket ends after `timeout`.
 void SetTimeout(const Descriptor& socket, absl::Duration timeout);

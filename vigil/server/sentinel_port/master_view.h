@@ -75,6 +75,7 @@ class MasterView {
   uint64_t generation() const { return generation_; }
   // nullopt: none is confirmed.
   std::optional<Endpoint> master() const;
+  const Endpoint& last_master() const { return master_.address; }
   const std::map<std::string, Instance>& servers() const { return servers_; }
   int voters() const;
   // Of all sentinels that are up, the one with this id has the lowest.

@@ -19,12 +19,11 @@ constexpr absl::Duration kRoundPauseMin = absl::Milliseconds(5);
 constexpr absl::Duration kRoundPauseMax = absl::Seconds(1);
 constexpr int kVotersMax = 7;
 
-// The first line is the master of sentinel.conf. If that has changed, the others
-// are of another deployment.
+// If the master of sentinel.conf is not among them, they are of another deployment.
 MonitorConfig WithRemembered(MonitorConfig config, const std::string& path) {
   const std::vector<std::string> lines =
       absl::StrSplit(ReadFile(path).value_or(ConfigFile{}).text, '\n');
-  if (Endpoint::Parse(lines[0]) != config.servers[0]) return config;
+  if (!std::ranges::count(lines, config.servers[0].ToString())) return config;
   for (const std::string& line : lines) {
     const auto server = Endpoint::Parse(line);
     if (server && std::ranges::count(config.servers, *server) == 0)

@@ -1,0 +1,227 @@
+#include "vigil/redis/config/rewrite.h"
+
+#include <algorithm>
+#include <map>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "absl/strings/str_split.h"
+
+namespace vigil::redis {
+namespace rewrite {
+namespace {
+
+using Words = std::vector<std::string>;
+
+constexpr char kGroupNote[] = "#vigil-group";  // NAME HOST:PORT ...
+
+std::string LineOf(Words words) {
+  for (std::string& word : words) {
+    if (word.empty() || word.find_first_of(" '") != word.npos ||
+        Quoted(word).size() != word.size() + 2)
+      word = Quoted(word);
+  }
+  return absl::StrJoin(words, " ");
+}
+
+// In one spelling. A monitor's name comes before its option, so that the lines of a
+// monitor have a prefix in common: {"monitor", NAME, OPTION, ...}.
+Words KeyOf(absl::string_view line) {
+  Words words = SplitWords(std::string(absl::StripAsciiWhitespace(line)))
+                    .value_or(Words{});
+  if (words.empty()) return {""};
+  absl::AsciiStrToLower(&words[0]);
+  if (const Directive* const known = FindDirective(words[0]))
+    words[0] = known->name;
+  if (words[0] != "sentinel" || words.size() < 4) return words;
+  const std::string option = Is(words[1], "known-slave")
+                                 ? "known-replica"
+                                 : absl::AsciiStrToLower(words[1]);
+  words[0] = "monitor";
+  words[1] = std::exchange(words[2], option);
+  return words;
+}
+
+// Removes the lines whose key begins with `key`, and returns whether there were any.
+// `words`, if any, take the place of the last; but they go to the end if an include
+// after it could override them.
+bool Put(std::string& text, const Words& key, const Words& words = {}) {
+  const std::string end = text.ends_with("\r\n") ? "\r\n" : "\n";
+  if (text.ends_with('\n')) text.pop_back();
+  std::string kept;
+  size_t place = kept.npos;
+  bool found = false;
+  for (const auto line : absl::StrSplit(text, '\n')) {
+    const Words own = KeyOf(line);
+    if (std::ranges::mismatch(key, own).in1 == key.end()) {
+      found = true;
+      place = kept.size();
+    } else if (!text.empty()) {
+      if (own[0] == "include" && key.back() != "monitor") place = kept.npos;
+      absl::StrAppend(&kept, line, "\n");
+    }
+  }
+  if (!words.empty())
+    kept.insert(std::min(place, kept.size()), LineOf(words) + end);
+  text = std::move(kept);
+  return found;
+}
+
+bool Has(std::string text, const Words& key) { return Put(text, key); }
+
+// `T` is Config or SentinelConfig, and `more` are for its Read.
+template <typename T>
+absl::StatusOr<T> ReadBack(const ConfigSource& source, auto... more) {
+  Faults faults;
+  ConfigLines lines = SplitLines(source.file, faults);
+  lines.insert(lines.end(), source.command_line.begin(),
+               source.command_line.end());
+  auto config = T::Read(ExpandIncludes(lines, source.read, faults), more...);
+  return faults.status().ok() ? config : faults.status();
+}
+
+// The new lines, by name, of the users that differ. No words: the user is gone.
+std::map<std::string, Words> ChangedUsers(const acl::UserMap& from,
+                                          const acl::UserMap& to) {
+  std::map<std::string, Words> changed;
+  for (const auto& [name, user] : from) {
+    if (!to.contains(name)) changed[name] = {};
+  }
+  for (const auto& [name, user] : to) {
+    if (!from.contains(name) || from.at(name)->Line() != user->Line())
+      changed[name] = absl::StrSplit(user->Line(), ' ');
+  }
+  return changed;
+}
+
+std::map<std::string, std::string> OptionsOf(const MonitorConfig& monitor) {
+  const auto in_ms = [](absl::Duration time) {
+    return absl::StrCat(absl::ToInt64Milliseconds(time));
+  };
+  return {{"down-after-milliseconds", in_ms(monitor.down_after)},
+          {"failover-timeout", in_ms(monitor.failover_timeout)},
+          {"auth-user", monitor.auth_user},
+          {"auth-pass", monitor.auth_pass},
+          {"notification-script", monitor.notification_script},
+          {"client-reconfig-script", monitor.client_reconfig_script}};
+}
+
+void NoteGroup(std::string& text, const MonitorConfig& old) {
+  const Words key = {kGroupNote, old.name};
+  Words note = key;
+  for (const Endpoint& server : old.servers) note.push_back(server.ToString());
+  if (old.servers.size() > 1 && !Has(text, key)) Put(text, key, note);
+}
+
+// `old` has no servers if the monitor is new.
+void PutMonitor(std::string& text, const MonitorConfig& old,
+                const MonitorConfig& now) {
+  const std::string& name = now.name;
+  const Endpoint& master = now.servers[0];
+  const std::string port = absl::StrCat(master.port);
+  const bool moved = old.servers.empty() || old.servers[0] != master;
+  if (moved || old.quorum != now.quorum) {
+    Put(text, {"monitor", name, "quorum"});
+    Put(text, {"monitor", name, "monitor"},
+        {"sentinel", "monitor", name, master.host, port,
+         absl::StrCat(now.quorum)});
+  }
+  // Redis refuses a file with a host name unless it has this line.
+  if (moved && master.host.find(':') == std::string::npos &&
+      std::ranges::any_of(master.host, absl::ascii_isalpha))
+    Put(text, {"sentinel", "resolve-hostnames"},
+        {"sentinel", "resolve-hostnames", "yes"});
+  if (moved && !old.servers.empty()) {
+    const Endpoint& former = old.servers[0];
+    const std::string former_port = absl::StrCat(former.port);
+    Put(text, {"monitor", name, "known-replica", former.host, former_port});
+    if (old.servers.size() > 1)
+      Put(text, {"monitor", name, "known-replica", master.host, port},
+          {"sentinel", "known-replica", name, former.host, former_port});
+    if (std::ranges::count(old.servers, master) == 0) NoteGroup(text, old);
+  }
+  for (const auto& [option, value] : OptionsOf(now)) {
+    if (value == OptionsOf(old).at(option)) continue;
+    Put(text, {"monitor", name, option},
+        value.empty() ? Words{} : Words{"sentinel", option, name, value});
+  }
+}
+
+}  // namespace
+}  // namespace rewrite
+
+absl::StatusOr<std::string> RewriteConfig(const Config& present,
+                                          ConfigSource source) {
+  std::string& text = source.file.text;
+  const auto read_back = [&] {
+    return rewrite::ReadBack<Config>(source, source.sentinel);
+  };
+  auto next = read_back();
+  if (!next.ok()) return next.status();
+  for (const std::string& name : present.set_by_command) {
+    if (next->Text(name) != present.Text(name))
+      rewrite::Put(text, {name}, {name, present.Text(name)});
+  }
+  if (next = read_back(); !next.ok()) return next.status();
+  if (!next->Text("aclfile").empty()) return text;
+  for (const auto& [name, line] :
+       rewrite::ChangedUsers(next->users, present.users))
+    rewrite::Put(text, {"user", name}, line);
+  if (next = read_back(); !next.ok()) return next.status();
+  if (next->Text("requirepass") == present.Text("requirepass") &&
+      rewrite::ChangedUsers(next->users, present.users).empty())
+    return text;
+  return absl::InvalidArgumentError(
+      "requirepass, an included file or the command line would give the next "
+      "start other users or passwords");
+}
+
+absl::StatusOr<std::string> RewriteMonitors(const SentinelConfig& present,
+                                            ConfigSource source) {
+  std::string& text = source.file.text;
+  const auto before = rewrite::ReadBack<SentinelConfig>(source);
+  if (!before.ok()) return before.status();
+  for (const MonitorConfig& old : before->monitors) {
+    if (!rewrite::Has(text, {"monitor", old.name, "monitor"})) continue;
+    const auto now =
+        std::ranges::find(present.monitors, old.name, &MonitorConfig::name);
+    if (now != present.monitors.end()) {
+      rewrite::PutMonitor(text, old, *now);
+    } else {
+      rewrite::Put(text, {"monitor", old.name});
+      rewrite::NoteGroup(text, old);
+    }
+  }
+  for (const MonitorConfig& now : present.monitors) {
+    if (!std::ranges::count(before->monitors, now.name, &MonitorConfig::name))
+      rewrite::PutMonitor(text, {}, now);
+  }
+  if (before->id.empty() && !present.id.empty())
+    rewrite::Put(text, {"sentinel", "myid"}, {"sentinel", "myid", present.id});
+  const auto after = rewrite::ReadBack<SentinelConfig>(source);
+  if (!after.ok()) return after.status();
+  return text;
+}
+
+void ApplyGroupNotes(const std::string& text, SentinelConfig& config) {
+  auto& all = config.monitors;
+  for (const auto line : absl::StrSplit(text, '\n')) {
+    const rewrite::Words note = rewrite::KeyOf(line);
+    if (note[0] != rewrite::kGroupNote || note.size() < 4) continue;
+    auto monitor = std::ranges::find(all, note[1], &MonitorConfig::name);
+    // At the front, because a server takes the last monitor that names it.
+    if (monitor == all.end())
+      monitor =
+          all.insert(all.begin(), MonitorConfig{.name = note[1], .quorum = 2});
+    monitor->servers.clear();
+    for (size_t i = 2; i < note.size(); ++i) {
+      if (const auto server = Endpoint::Parse(note[i]))
+        monitor->servers.push_back(*server);
+    }
+  }
+}
+
+}  // namespace vigil::redis

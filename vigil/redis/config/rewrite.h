@@ -1,0 +1,44 @@
+// The new text of a redis.conf or sentinel.conf. Pure.
+//
+// Only lines whose value has changed are touched, and never included files. Each
+// result has been read back as the next start will read it.
+//
+// Invariant: a server finds the same group in the new text as in the old one
+// (deployment.h). So `replicaof` stays, and ApplyGroupNotes undoes every change of
+// the set of servers that a monitor names.
+#ifndef VIGIL_REDIS_CONFIG_REWRITE_H_
+#define VIGIL_REDIS_CONFIG_REWRITE_H_
+
+#include <functional>
+#include <string>
+
+#include "absl/status/statusor.h"
+#include "vigil/redis/config/config.h"
+#include "vigil/redis/config/sentinel_config.h"
+
+namespace vigil::redis {
+
+// All that a start reads.
+struct ConfigSource {
+  ConfigFile file;
+  ReadFiles read = {};
+  ConfigLines command_line = {};
+  bool sentinel = false;
+};
+using Rewriter = std::function<absl::StatusOr<std::string>(ConfigSource)>;
+
+// With the users of `present`, and its directives that were `set_by_command`.
+absl::StatusOr<std::string> RewriteConfig(const Config& present,
+                                          ConfigSource source);
+
+// With the id and the monitors of `present`, of whose servers only the first counts:
+// the master. Monitors of included files and of the command line are left out.
+absl::StatusOr<std::string> RewriteMonitors(const SentinelConfig& present,
+                                            ConfigSource source);
+
+// Gives `config` the servers that `text` named before it was rewritten.
+void ApplyGroupNotes(const std::string& text, SentinelConfig& config);
+
+}  // namespace vigil::redis
+
+#endif  // VIGIL_REDIS_CONFIG_REWRITE_H_
