@@ -118,6 +118,9 @@ class Debian(PackageTest):
         run("dpkg-query", "--show", *depends)
         run("dpkg-deb", "--extract", package, self.directory / "root")
         self.expect_hello_builds_with_pkg_config(self.directory / "root/usr")
+        if (self.directory / "root/usr/bin/vigil-server").exists():
+            self.assertCountEqual([unit.name for unit in self.directory.glob("root/usr/lib/systemd/*/*")],
+                                  ["vigil-server.service", "vigil-sentinel.service"])
 
 
 class Sources(PackageTest):

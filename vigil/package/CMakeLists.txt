@@ -79,6 +79,13 @@ foreach(pc IN ITEMS vigil.pc vigil-testing.pc)
   install(FILES ${CMAKE_CURRENT_BINARY_DIR}/${pc} DESTINATION ${CMAKE_INSTALL_LIBDIR}/pkgconfig)
 endforeach()
 
+# systemd looks in lib/, whatever the folder for libraries is.
+if(VIGIL_BUILD_TOOLS AND VIGIL_BUILD_REDIS)
+  install(FILES systemd/vigil-server.service systemd/vigil-sentinel.service
+    DESTINATION lib/systemd/system)
+  install(FILES systemd/vigil.conf DESTINATION lib/sysusers.d)
+endif()
+
 # cpack: libvigil-dev_*.deb
 if(PROJECT_IS_TOP_LEVEL)
   install(FILES ${PROJECT_SOURCE_DIR}/LICENSE
