@@ -1,5 +1,6 @@
 #include "replication/auth/authentication.h"
 
+#include <algorithm>
 #include <initializer_list>
 #include <utility>
 
@@ -50,6 +51,15 @@ std::string DiallerMac(std::string_view secret, const Proof& what) {
   return MacOf(secret, "dials", what);
 }
 
+// A proof has a MAC for each of the dialler's secrets, which are one or two.
+bool Proves(const Proof& proof, std::string_view secret) {
+  const std::string_view macs = proof.proof;
+  const std::string mac = DiallerMac(secret, proof);
+  if (macs.size() != 2 * kMacBytes) return SameBytes(macs, mac);
+  return SameBytes(macs.substr(0, kMacBytes), mac) ||
+         SameBytes(macs.substr(kMacBytes), mac);
+}
+
 absl::Status NotAuthenticated(std::string why) {
   return absl::UnauthenticatedError(std::move(why));
 }
@@ -76,13 +86,17 @@ absl::Status CheckToken(const std::vector<ClientCredential>& clients,
 
 std::string ProofOfDialler(const std::vector<std::string>& secrets,
                            const Proof& what) {
-  return secrets.empty() ? std::string() : DiallerMac(secrets.front(), what);
+  std::string proof;
+  for (const std::string& secret : secrets) proof += DiallerMac(secret, what);
+  return proof;
 }
 
 bool IsProofOfDialled(const std::vector<std::string>& secrets,
                       const Proof& what, std::string_view proof) {
   if (secrets.empty()) return proof.empty();
-  return SameBytes(proof, DialledMac(secrets.front(), what));
+  return std::ranges::any_of(secrets, [&](const std::string& secret) {
+    return SameBytes(proof, DialledMac(secret, what));
+  });
 }
 
 Authentication::Authentication(std::string key, std::string address)
@@ -147,9 +161,9 @@ absl::StatusOr<Authentication::Granted> Authentication::Prove(
       return NotAuthenticated(
           "this node needs a shared secret, but none was shown");
     for (const std::string& secret : secrets) {
-      if (SameBytes(proof.proof, DiallerMac(secret, proof)))
-        granted.proof = DialledMac(secret, proof);
+      if (Proves(proof, secret)) granted.proof = DialledMac(secret, proof);
     }
+    // A client has only one.
     for (const ClientCredential& client : clients) {
       if (!SameBytes(proof.proof, DiallerMac(client.secret, proof))) continue;
       granted.proof = DialledMac(client.secret, proof);

@@ -59,8 +59,8 @@ TEST_F(AuthenticationTest, BothKnowTheSecret) {
 }
 
 TEST_F(AuthenticationTest, WhileASecretIsReplacedAllPairsOfNodesGetOn) {
-  const std::vector<Secrets> order = {
-      {"old"}, {"old", "new"}, {"new", "old"}, {"new"}};
+  const std::vector<Secrets> order = {{"old"}, {"old", "new"},   {"new", "old"},
+                                      {"new"}, {"newer", "new"}, {"newer"}};
   for (size_t i = 0; i + 1 < order.size(); ++i) {
     for (const auto& [dials, dialled] :
          {std::pair(order[i], order[i + 1]), {order[i + 1], order[i]}}) {
@@ -81,7 +81,7 @@ TEST_F(AuthenticationTest, WhoIsRefusedIsToldWhy) {
   } cases[] = {
       {"another secret", {"one"}, {"two"}, {}, "does not match"},
       {"a secret that is over", {"old"}, {"new"}, {}, "does not match"},
-      {"its second secret", {"one", "two"}, {"two"}, {}, "does not match"},
+      {"two other secrets", {"one", "two"}, {"three"}, {}, "does not match"},
       {"no secret", {}, {"one"}, {}, "none was shown"},
       {"a secret for one without", {"one"}, {}, {}, "this node none"},
       {"the address changed on the way",
