@@ -38,8 +38,10 @@ std::string PeerIn(const sockaddr_storage& peer, socklen_t bytes) {
 }  // namespace
 
 Acceptor::Acceptor(std::unique_ptr<ListeningSockets> sockets,
-                   ConnectionTable& connections, Take take, Logger logger)
+                   ConnectionSource source, ConnectionTable& connections,
+                   Take take, Logger logger)
     : sockets_(std::move(sockets)),
+      source_(std::move(source)),
       connections_(connections),
       take_(std::move(take)),
       logger_(std::move(logger)),
@@ -48,7 +50,7 @@ Acceptor::Acceptor(std::unique_ptr<ListeningSockets> sockets,
 
 Acceptor::~Acceptor() {
   stopped_ = true;
-  sockets_->Stop();
+  if (sockets_) sockets_->Stop();
   eventfd_write(wake_, 1);
   thread_.Join();
   if (wake_ >= 0) close(wake_);
@@ -56,16 +58,22 @@ Acceptor::~Acceptor() {
 
 void Acceptor::Run() {
   std::vector<pollfd> sockets = {{.fd = wake_, .events = POLLIN, .revents = 0}};
-  for (const int socket : sockets_->descriptors())
+  for (const int socket :
+       sockets_ ? sockets_->descriptors() : std::vector{source_.ready})
     sockets.push_back({.fd = socket, .events = POLLIN, .revents = 0});
   while (!stopped_) {
-    if (connections_.full()) {
+    // A source serves others, too, who must not wait for room here.
+    if (sockets_ && connections_.full()) {
       poll(nullptr, 0, kSweepMs);
     } else if (poll(sockets.data(), sockets.size(),
                     connections_.needs_sweeps() ? kSweepMs : -1) > 0) {
       for (const pollfd& socket : sockets) {
-        if (socket.revents != 0 && !stopped_ && !Accept(socket.fd))
+        if (socket.revents == 0 || stopped_) continue;
+        if (!sockets_) {
+          AcceptFromSource();
+        } else if (!Accept(socket.fd)) {
           poll(nullptr, 0, kPauseMs);
+        }
       }
     }
     for (const auto& [host, why] : connections_.Sweep(SystemClock().Mono()))
@@ -86,11 +94,30 @@ bool Acceptor::Accept(int socket) {
            std::generic_category().message(error));
       return false;
     }
-    CloseOnFork(descriptor);
-    connections_.Add(descriptor, PeerIn(peer, bytes), SystemClock().Mono());
-    take_(socket, descriptor);
+    Admit(socket, descriptor, PeerIn(peer, bytes));
   }
   return true;
+}
+
+void Acceptor::AcceptFromSource() {
+  for (const int descriptor : source_.accept()) {
+    sockaddr_storage peer{};
+    socklen_t bytes = sizeof(peer);
+    if (connections_.full() ||
+        getpeername(descriptor, reinterpret_cast<sockaddr*>(&peer), &bytes) !=
+            0) {
+      close(descriptor);
+      continue;
+    }
+    SetTcpOptions(descriptor);
+    Admit(/*listener=*/-1, descriptor, PeerIn(peer, bytes));
+  }
+}
+
+void Acceptor::Admit(int listener, int descriptor, const std::string& peer) {
+  CloseOnFork(descriptor);
+  connections_.Add(descriptor, peer, SystemClock().Mono());
+  take_(listener, descriptor);
 }
 
 void Acceptor::Warn(const std::string& what, const std::string& why) {

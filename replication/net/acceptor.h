@@ -18,6 +18,7 @@
 
 #include "engine/base/logger.h"
 #include "engine/base/thread.h"
+#include "replication/net/connection_source.h"
 #include "replication/net/connection_table.h"
 #include "replication/net/listening_sockets.h"
 #include "replication/net/log_rate_limiter.h"
@@ -27,11 +28,11 @@ namespace vigil::replication {
 class Acceptor {
  public:
   // Gets the descriptor of a connection, which does not block, and must close it
-  // some time. `listener` is the socket that accepted it.
+  // some time. `listener` is the socket that accepted it, or -1.
   using Take = std::function<void(int listener, int descriptor)>;
 
-  // `connections` must outlive it.
-  Acceptor(std::unique_ptr<ListeningSockets> sockets,
+  // `connections` must outlive it. If `sockets` is null, `source` takes their place.
+  Acceptor(std::unique_ptr<ListeningSockets> sockets, ConnectionSource source,
            ConnectionTable& connections, Take take, Logger logger);
   ~Acceptor();
 
@@ -40,10 +41,13 @@ class Acceptor {
   // Accepts all that wait and have room. False: the process has no descriptor or
   // no memory left.
   bool Accept(int socket);
+  void AcceptFromSource();
+  void Admit(int listener, int descriptor, const std::string& peer);
   // Logs each `why` once a minute, however many hosts a stranger has.
   void Warn(const std::string& what, const std::string& why);
 
   const std::unique_ptr<ListeningSockets> sockets_;
+  const ConnectionSource source_;
   ConnectionTable& connections_;
   const Take take_;
   const Logger logger_;

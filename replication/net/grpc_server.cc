@@ -101,7 +101,7 @@ absl::Status GrpcServer::Listen(const std::string& address,
   Acceptor::Take take = AddIntake(builder, credentials_);
   if (!loop_->StartServer(services))
     return CannotListen(address, "gRPC does not start");
-  if (!credentials.now()->security.requires_authentication() &&
+  if (sockets_ && !credentials.now()->security.requires_authentication() &&
       absl::c_any_of(sockets_->descriptors(), IsReachableFromOtherMachines)) {
     LogMessage(
         logger, LogLevel::kWarning,
@@ -109,8 +109,9 @@ absl::Status GrpcServer::Listen(const std::string& address,
             " without authentication: anyone who reaches it can read and "
             "change all data. Set security.secrets or security.tls");
   }
-  acceptor_ = std::make_unique<Acceptor>(std::move(sockets_), connections,
-                                         std::move(take), std::move(logger));
+  acceptor_ =
+      std::make_unique<Acceptor>(std::move(sockets_), source_, connections,
+                                 std::move(take), std::move(logger));
   return absl::OkStatus();
 }
 

@@ -6,11 +6,13 @@
 #include <cstddef>
 #include <memory>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/status/status.h"
 #include "engine/base/logger.h"
 #include "replication/auth/credentials.h"
+#include "replication/net/connection_source.h"
 #include "replication/net/grpc_service.h"
 
 namespace grpc {
@@ -35,6 +37,11 @@ class GrpcServer {
   // Connections wait until Listen(). kUnavailable: the port is taken, the
   // address is not this machine's, or the Unix socket cannot be used.
   absl::Status Bind(const std::string& address);
+  // In its place, if another listens on `port`.
+  void Share(int port, ConnectionSource source) {
+    port_ = port;
+    source_ = std::move(source);
+  }
   int port() const { return port_; }  // 0: a Unix socket
 
   // Serves on `address`. Call it once, after Bind(address). The services and the
@@ -56,6 +63,7 @@ class GrpcServer {
   std::shared_ptr<grpc::ServerCredentials> credentials_;
   const std::unique_ptr<GrpcLoop> loop_;
   std::unique_ptr<ListeningSockets> sockets_;  // until the acceptor has them
+  ConnectionSource source_;
   std::unique_ptr<Acceptor> acceptor_;
   int port_ = 0;
   std::vector<std::string> endpoints_;

@@ -12,9 +12,7 @@
 #include "replication/dns/address.h"
 
 namespace vigil::replication {
-namespace {
 
-// Accepted connections inherit these.
 void SetTcpOptions(int descriptor) {
   const auto set = [descriptor](int level, int option, int value) {
     setsockopt(descriptor, level, option, &value, sizeof(value));
@@ -28,8 +26,6 @@ void SetTcpOptions(int descriptor) {
   set(IPPROTO_TCP, TCP_KEEPINTVL, 2);
   set(IPPROTO_TCP, TCP_USER_TIMEOUT, 20'000);
 }
-
-}  // namespace
 
 absl::Status CannotListen(const std::string& address, const std::string& why) {
   return absl::UnavailableError("cannot listen on '" + address + "': " + why);

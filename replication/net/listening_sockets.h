@@ -18,6 +18,9 @@ namespace vigil::replication {
 // The kUnavailable of any address that cannot be used.
 absl::Status CannotListen(const std::string& address, const std::string& why);
 
+// Of a connection, or of a listening socket, whose connections inherit them.
+void SetTcpOptions(int descriptor);
+
 class ListeningSockets {
  public:
   // `address` is "host:port" or "unix:/path". kUnavailable says why the node

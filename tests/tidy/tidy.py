@@ -39,7 +39,8 @@ FOLDERS = {
               "redis/session",
               "redis/lua/sandbox", "redis/lua", "redis/types", "redis/types/stream",
               "redis/commands", "redis/net", "dashboard",
-              "server/process", "server/peers", "server/sentinel_port", "server", "cli"],
+              "server/process", "server/port", "server/peers", "server/sentinel_port",
+              "server", "cli"],
 }
 # In these a file is a core, unless its name says edge or shells.txt says shell.
 CORE_LAYERS = ["engine", "replication", "sentinel"]
@@ -171,6 +172,7 @@ class Tree:
                  if path.suffix in TEXT and "__pycache__" not in path.parts]
         self.sources = {name: Source(root, name) for name in names}
         self.public_headers = self.closure("vigil/vigil.h") | self.closure("vigil/redis.h")
+        self.public_headers |= self.closure("vigil/shared_port.h")
         self.public_headers |= self.closure("vigil/testing.h")
         for name, source in self.sources.items():
             if name.startswith("vigil/recipes/") and EXPORT in source.code:

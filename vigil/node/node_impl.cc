@@ -14,6 +14,7 @@
 #include "vigil/config/headroom.h"
 #include "vigil/node/node_guard.h"
 #include "vigil/node/node_status.h"
+#include "vigil/shared_port.h"
 #include "vigil/tasks/blocking_task.h"
 #include "vigil/write/expiry.h"
 #include "vigil/write/transaction_impl.h"
@@ -46,21 +47,30 @@ void EndWithin(absl::Duration timeout, const Logger& logger,
 
 absl::StatusOr<std::unique_ptr<Node>> Node::Open(const Options& options,
                                                  const WorkOptions& work) {
+  return OpenOnSharedPort(nullptr, options, work);
+}
+
+absl::StatusOr<std::unique_ptr<Node>> OpenOnSharedPort(
+    std::shared_ptr<SharedPort> port, const Options& options,
+    const WorkOptions& work) {
   if (absl::Status valid = options.Validate(); !valid.ok()) return valid;
-  return NodeImpl::Open(options, work,
-                        [max_memory = options.max_memory](
-                            const std::string& data_dir, const Logger& logger) {
-                          return engine::OpenRocksDbStorage(data_dir, logger,
-                                                            max_memory);
-                        });
+  return NodeImpl::Open(
+      options, work,
+      [max_memory = options.max_memory](const std::string& data_dir,
+                                        const Logger& logger) {
+        return engine::OpenRocksDbStorage(data_dir, logger, max_memory);
+      },
+      /*network=*/nullptr, std::move(port));
 }
 
 absl::StatusOr<std::unique_ptr<Node>> NodeImpl::Open(
     const Options& options, const WorkOptions& work, OpenStorage open_storage,
-    std::unique_ptr<NodeNetwork> network) {
+    std::unique_ptr<NodeNetwork> network,
+    std::shared_ptr<SharedPort> shared_port) {
   if (absl::Status s = CheckHeadroomToOpen(options); !s.ok()) return s;
   auto node = std::make_unique<NodeImpl>(WithAbsolutePaths(options));
   node->parts_->network = std::move(network);
+  node->parts_->shared_port = std::move(shared_port);
   const auto gate = node->parts_->callbacks.gate;
   const Reporter reporter = node->parts_->callbacks.reporter;
   const auto held =

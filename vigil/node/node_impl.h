@@ -24,7 +24,8 @@ class NodeImpl final : public Node {
   // REQUIRES: the options are valid.
   static absl::StatusOr<std::unique_ptr<Node>> Open(
       const Options& options, const WorkOptions& work, OpenStorage open_storage,
-      std::unique_ptr<NodeNetwork> network = nullptr);
+      std::unique_ptr<NodeNetwork> network = nullptr,
+      std::shared_ptr<SharedPort> shared_port = nullptr);
 
   explicit NodeImpl(const Options& options) : parts_(new NodeParts(options)) {}
   // Returns after close_timeout at the latest.

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
@@ -13,8 +14,10 @@
 #include "replication/rpc/grpc_replication.h"
 #include "sentinel/rpc/grpc_sentinel.h"
 #include "vigil/config/layer_options.h"
+#include "vigil/config/ports.h"
 #include "vigil/forward/grpc_forwarding.h"
 #include "vigil/rpc/grpc_admin.h"
+#include "vigil/shared_port.h"
 
 namespace vigil {
 namespace {
@@ -44,11 +47,12 @@ class GrpcNetwork final : public NodeNetwork {
  public:
   GrpcNetwork(const Options& options,
               const replication::Credentials& credentials, const Clock& clock,
-              const Logger& logger)
+              const Logger& logger, SharedPort* shared_port)
       : options_(options),
         credentials_(credentials),
         clock_(clock),
         logger_(logger),
+        shared_port_(shared_port),
         streams_(replication::MakeGrpcTransport(server_.loop(), credentials,
                                                 MastersMessageBytesMax())),
         to_master_(MakeGrpcForwardTransport(
@@ -64,7 +68,12 @@ class GrpcNetwork final : public NodeNetwork {
   sentinel::Transport& to_sentinels() override { return *to_sentinels_; }
 
   absl::Status Bind(const std::string& address) override {
-    return server_.Bind(address);
+    if (!shared_port_) return server_.Bind(address);
+    const absl::StatusOr<int> ready = shared_port_->Listen();
+    if (!ready.ok()) return ready.status();
+    server_.Share(PortOf(address).value_or(0),
+                  {*ready, [this] { return shared_port_->Accept(); }});
+    return absl::OkStatus();
   }
   int port() const override { return server_.port(); }
   absl::Status Listen(const Handlers& handlers) override {
@@ -83,10 +92,14 @@ class GrpcNetwork final : public NodeNetwork {
         server_.Listen(options_.listen.empty() ? own : options_.listen, all,
                        authenticator_->connections(), credentials_,
                        MessageBytesMax(options_), logger_);
-    if (listens.ok()) LogEndpoints(server_.endpoints(), options_, logger_);
+    if (listens.ok() && !shared_port_)
+      LogEndpoints(server_.endpoints(), options_, logger_);
     return listens;
   }
-  void Shutdown() override { server_.Shutdown(); }
+  void Shutdown() override {
+    server_.Shutdown();
+    if (shared_port_) std::exchange(shared_port_, nullptr)->Leave();
+  }
   void Halt() override {
     to_sentinels_.reset();
     streams_.reset();
@@ -97,6 +110,7 @@ class GrpcNetwork final : public NodeNetwork {
   const replication::Credentials& credentials_;
   const Clock& clock_;
   const Logger& logger_;
+  SharedPort* shared_port_;
   replication::GrpcServer server_;  // first: its loop carries the others
   std::unique_ptr<replication::Transport> streams_;
   const std::unique_ptr<ForwardTransport> to_master_;
@@ -109,8 +123,9 @@ class GrpcNetwork final : public NodeNetwork {
 
 std::unique_ptr<NodeNetwork> MakeGrpcNetwork(
     const Options& options, const replication::Credentials& credentials,
-    const Clock& clock, const Logger& logger) {
-  return std::make_unique<GrpcNetwork>(options, credentials, clock, logger);
+    const Clock& clock, const Logger& logger, SharedPort* shared_port) {
+  return std::make_unique<GrpcNetwork>(options, credentials, clock, logger,
+                                       shared_port);
 }
 
 }  // namespace vigil

@@ -21,6 +21,8 @@
 
 namespace vigil {
 
+class SharedPort;
+
 class NodeNetwork {
  public:
   struct Handlers {
@@ -45,10 +47,10 @@ class NodeNetwork {
   virtual void Halt() = 0;
 };
 
-// The arguments must outlive it.
+// The arguments must outlive it. `shared_port` may be null.
 std::unique_ptr<NodeNetwork> MakeGrpcNetwork(
     const Options& options, const replication::Credentials& credentials,
-    const Clock& clock, const Logger& logger);
+    const Clock& clock, const Logger& logger, SharedPort* shared_port);
 
 }  // namespace vigil
 

@@ -299,7 +299,7 @@ absl::Status NodeParts::OpenNetwork() {
   }
   if (!network)
     network = MakeGrpcNetwork(options, security->credentials(), clock,
-                              callbacks.logger);
+                              callbacks.logger, shared_port.get());
   if (absl::Status s = network->Bind(listen); !s.ok()) return s;
   // With a port of 0, this node is the only one in the list.
   if (any_port) options.members[0].address = WithPort(own, network->port());
