@@ -19,7 +19,7 @@ HERE = pathlib.Path(__file__).parent
 HOSTS = ["10.20.161.181", "10.20.161.80", "10.20.161.111"]  # as in the files
 PASSWORD = "tea-for-2"
 PR_SET_PDEATHSIG = 1
-# These, and these + 10000, are below the kernel's ephemeral ports.
+# These are below the kernel's ephemeral ports.
 ALL_PORTS = range(12000, 22000)
 
 
@@ -100,12 +100,10 @@ class Deployment(contextlib.AbstractContextManager):
                 process.stop(signal.SIGTERM)
 
     def free_port(self):
-        """Also port + 10000 is free."""
         while True:
             port = random.choice(self.ports)
-            with contextlib.suppress(OSError), socket.socket() as one, socket.socket() as other:
+            with contextlib.suppress(OSError), socket.socket() as one:
                 one.bind(("127.0.0.1", port))
-                other.bind(("127.0.0.1", port + 10000))
                 if port not in self.taken:
                     self.taken.add(port)
                     return port

@@ -88,15 +88,6 @@ void ForEachReply(std::vector<Connection>& connections, absl::Duration time,
   }
 }
 
-// vigil-server also takes its port + 10000, which must not be one that the kernel
-// gives to clients.
-std::vector<int> ServerPorts(int count) {
-  std::vector<int> ports = Must(process::FreePorts(100));
-  std::sort(ports.begin(), ports.end());
-  ports.resize(static_cast<size_t>(count));
-  return ports;
-}
-
 std::string SetCommand(int key) {
   return absl::StrFormat("SET key:%012d %s\r\n", key,
                          std::string(kValueBytes, 'x'));
@@ -107,7 +98,7 @@ std::string SetCommand(int key) {
 ServerGroup::ServerGroup(Options options)
     : options_(std::move(options)),
       dir_(options_.dir),
-      ports_(ServerPorts(1 + options_.replicas)) {
+      ports_(Must(process::FreePorts(1 + options_.replicas))) {
   for (int i = 0; i <= options_.replicas; ++i) Start(i);
   AwaitReplicas();
   Load();

@@ -32,7 +32,7 @@ def get(port, path, header="Host: localhost:1"):
 
 def command(server, *words):
     return [pathlib.Path(PROGRAM).with_name("vigil-cli"), "--address",
-            f"127.0.0.1:{server.port + 10000}", "--timeout", "60s", *words]
+            f"127.0.0.1:{server.port}", "--timeout", "60s", *words]
 
 
 class Operator(Test):

@@ -20,6 +20,15 @@ from deployment import until
 
 STRANGER = "192.0.2.7"
 CLONE_NEWUSER, CLONE_NEWNET = 0x10000000, 0x40000000
+SETTINGS = 4  # the type of the first frame of HTTP/2
+
+
+def greet(server, host="127.0.0.1"):
+    """Begins as gRPC does. Returns the type of the frame that answers, or Redis' error."""
+    with socket.create_connection((host, server.port), timeout=60) as link:
+        link.sendall(b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n" + bytes([0, 0, 0, SETTINGS]) + bytes(5))
+        answer = link.recv(7)
+    return answer.decode() if answer.startswith(b"-") else answer[3]
 
 
 class Ports(Test):
@@ -49,17 +58,27 @@ class Ports(Test):
         link.request("GET", "/metrics", headers={"Authorization": f"Basic {proof}"} if password else {})
         return link.getresponse().status
 
-    def test_protected_mode_is_refused_while_the_nodes_port_would_stay_open(self):
+    def test_there_is_one_port_and_protected_mode_guards_the_node_too(self):
         server = self.exposed("--protected-mode", "no")
-        with self.assertRaisesRegex(redis.ResponseError, "would stay open"):
-            server.redis.config_set("protected-mode", "yes")
-        self.assertEqual(server.redis.config_get("protected-mode"), {"protected-mode": "no"})
+        self.assertEqual(subprocess.check_output(["ss", "-Hltn"]).count(b"\n"), 1)
+        self.assertEqual(greet(server, STRANGER), SETTINGS)
+        server.redis.config_set("protected-mode", "yes")
+        self.assertEqual((greet(server, STRANGER), greet(server)), ("-DENIED", SETTINGS))
 
-    def test_and_so_is_the_removal_of_the_password(self):
+    def test_also_after_the_removal_of_the_password(self):
         server = self.exposed(password="p")
-        server.redis.config_set("masterauth", "")  # or the node's port would keep that one
-        with self.assertRaisesRegex(redis.ResponseError, "would stay open"):
-            server.redis.config_set("requirepass", "")
+        server.redis.config_set("masterauth", "", "requirepass", "")
+        self.assertEqual(greet(server, STRANGER), "-DENIED")
+
+    def test_undecided_peers_become_clients_and_keep_no_server_out(self):
+        server = self.exposed("--maxclients", 3)
+        for first_bytes in (b"", b"P"):
+            link = self.enterContext(socket.create_connection(("127.0.0.1", server.port), 60))
+            link.sendall(first_bytes)
+        until(lambda: len(server.redis.client_list()) == 3)
+        link.sendall(b"ING\r\n")
+        self.assertEqual(link.recv(7), b"+PONG\r\n")
+        self.assertEqual(greet(server), SETTINGS)
 
     def test_a_node_that_is_opened_again_obeys_what_was_set(self):
         master = self.exposed("--protected-mode", "no")
@@ -69,8 +88,7 @@ class Ports(Test):
         server.start().ready().redis.config_set("protected-mode", "yes")
         server.redis.execute_command("REPLICAOF", STRANGER, master.port)
         until(lambda: server.redis.get("key"))
-        with self.assertRaises(ConnectionRefusedError):
-            socket.create_connection((STRANGER, server.port + 10000)).close()
+        self.assertEqual(greet(server, STRANGER), "-DENIED")
 
     def test_a_replica_says_why_a_master_that_knows_only_loopback_is_of_no_use(self):
         master = self.server("--protected-mode", "no", "--replica-announce-ip", "127.0.0.1")

@@ -260,11 +260,17 @@ class WithoutSentinels(Test):
         other.redis.execute_command("REPLICAOF", "127.0.0.1", master.port)
         until(lambda: other.redis.get("key") == "value" and "group_member1" in master.redis.info())
         self.assertEqual(other.redis.config_get("masterauth"), {"masterauth": "p"})
-        with self.assertRaisesRegex(redis.ResponseError, "group-secret"):
-            master.redis.config_set("requirepass", "another")
-        other.redis.config_set("requirepass", "p")
-        with self.assertRaisesRegex(redis.ResponseError, "group-secret"):
-            other.redis.config_set("requirepass", "another")  # "p" would still open that port
+        master.redis.config_set("requirepass", "another")  # it waits for no read replica
+        self.assertNotEqual(cli(master, "get", "key", password="p").returncode, 0)
+
+    def test_a_group_that_recorded_second_ports_is_refused(self):
+        replica = self.replica(self.server().start().ready()).start()
+        until(lambda: replica.redis.info()["master_link_status"] == "up")
+        replica.stop(signal.SIGTERM)
+        file = replica.folder / f"vigil-{replica.port}/placement"
+        file.write_text(file.read_text().replace(f":{replica.port}", f":{replica.port + 10000}"))
+        self.assertEqual(replica.start().wait(), 1)
+        self.assertIn("second port of an earlier", self.deployment.logs())
 
     def test_a_master_whose_file_now_says_replicaof_takes_no_write(self):
         old, new = self.server().start().ready(), self.server()
@@ -274,6 +280,7 @@ class WithoutSentinels(Test):
         until(lambda: "until replicaof can be obeyed" in self.deployment.logs())
         with self.assertRaises(redis.ConnectionError):
             old.redis.set("key", "lost")
+        self.assertEqual(cli(old, "status").returncode, 0)
         new.start().ready().redis.set("key", "value")
         until(lambda: old.redis.get("key") == "value")
 
@@ -621,6 +628,66 @@ class Starting(Test):
         until(lambda: replica.redis.get("key") == "value")
 
 
+class Passwords(Test):
+    def voters(self, password):
+        master = self.server(password=password).start().ready()
+        replicas = [self.replica(master, password=password).start() for _ in range(2)]
+        sentinel = self.sentinel(master, f"sentinel auth-pass m {password}" if password else "")
+        sentinel.start()
+        until(lambda: all(map(votes, replicas)))
+        sentinel.stop(signal.SIGTERM)
+        return [*replicas, master]
+
+    def change_one_by_one(self, change):
+        servers = self.voters("old")
+        for step, server in enumerate(servers):
+            change(server)
+            server.redis.connection_pool.connection_kwargs["password"] = "new"
+            server.redis.connection_pool.disconnect()
+            server.redis.connection_pool.reset()
+            until(lambda: any(each.redis.role()[0] == "master" and each.redis.sadd("steps", step) >= 0
+                              for each in servers))
+            until(lambda: all(each.redis.scard("steps") == step + 1 for each in servers))
+        for each in servers:
+            until(lambda: "does not match" in cli(each, "status", password="old").stderr)
+        return servers
+
+    def test_a_change_by_command(self):
+        servers = self.change_one_by_one(
+            lambda server: server.redis.config_set("requirepass", "new", "masterauth", "new"))
+        with self.assertRaisesRegex(redis.ResponseError, "stop all servers"):
+            servers[0].redis.config_set("requirepass", "", "masterauth", "")
+
+    def test_a_change_by_restarts(self):
+        def restart(server):
+            server.stop(signal.SIGTERM)
+            server.command += ["--requirepass", "new", "--masterauth", "new"]
+            server.start()
+
+        self.change_one_by_one(restart)
+
+    def test_a_first_password_does_not_split_a_running_group(self):
+        server = self.voters(None)[0]
+        server.stop(signal.SIGTERM)
+        server.command += ["--requirepass", "new", "--masterauth", "new"]
+        self.assertEqual(server.start().wait(), 1)
+        self.assertIn("stop all servers", self.deployment.logs())
+
+    def test_only_the_replica_has_one(self):
+        master = self.server().start().ready()
+        replica = self.replica(master, "--requirepass", "own")
+        replica.redis.connection_pool.connection_kwargs["password"] = "own"
+        replica.start()
+        master.redis.set("key", "value")
+        until(lambda: replica.redis.get("key") == "value")
+        self.assertNotEqual(cli(replica, "get", "key").returncode, 0)
+        for each in (replica, master):
+            each.stop(signal.SIGTERM)
+        for each in (replica, master):
+            each.start().ready()
+        until(lambda: master.redis.set("key", "later") and replica.redis.get("key") == "later")
+
+
 class Users(Test):
     def test_a_group_fails_over_with_the_least_rights_that_redis_needs(self):
         users = self.deployment.root / "users.acl"
@@ -680,21 +747,22 @@ class Tls(Test):
                     "--replicaof", "127.0.0.1", port).start().ready()
         until(lambda: "group_member1" in master.redis.info("replication"))
 
-        def cipher(at, version=ssl.TLSVersion.TLSv1_3):
+        def cipher(protocol, version=ssl.TLSVersion.TLSv1_3):
             context = ssl.create_default_context(cafile=root / "crt")
             context.check_hostname, context.maximum_version = False, version
-            context.set_alpn_protocols(["h2"])
-            with context.wrap_socket(socket.create_connection(("127.0.0.1", at))) as link:
+            context.set_alpn_protocols([protocol])
+            with context.wrap_socket(socket.create_connection(("127.0.0.1", port))) as link:
+                self.assertEqual(link.selected_alpn_protocol() == "h2", protocol == "h2")
                 return link.cipher()[0]
 
-        for each in (port, port + 10000):
+        for each in ("redis", "h2"):
             self.assertEqual(cipher(each), suite)
             self.assertRaises(OSError, cipher, each, ssl.TLSVersion.TLSv1_2)
         self.issue()
-        self.assertRaises(ssl.SSLCertVerificationError, cipher, port)
+        self.assertRaises(ssl.SSLCertVerificationError, cipher, "redis")
         master.redis.config_set("tls-cert-file", str(root / "crt"))
         self.assertRaises(redis.ResponseError, master.redis.config_set, "tls-key-file", "none")
-        self.assertEqual(cipher(port), suite)
+        self.assertEqual(cipher("redis"), suite)
 
     def test_replication_over_tls(self):
         root = self.issue()

@@ -21,7 +21,7 @@ void TryOne(std::string_view bytes) {
   if (!lines.ok()) return;
   if (const auto sentinel = SentinelConfig::Read(*lines); sentinel.ok()) {
     for (const MonitorConfig& monitor : sentinel->monitors) {
-      Placement::Among(monitor, 6379, 10000, [](auto&) { return true; });
+      Placement::Among(monitor, 6379, [](auto&) { return true; });
       const OptionChanges given = SentinelOptionsOf(monitor, 3);
       Require(given.down_after <= given.failover_timeout && given.quorum < 3,
               "a sentinel's options are in range");

@@ -3,6 +3,9 @@
 # What a sentinel answers, for its tests.
 vigil_library(vigil_master_view SOURCES sentinel_port/master_view.cc LINK vigil_redis_config)
 
+# For its fuzzer.
+vigil_library(vigil_first_bytes SOURCES port/first_bytes.cc)
+
 # vigil_engine is for engine/base, which a shared libvigil does not export.
-vigil_tool(vigil-server SOURCES *.cc */*.cc EXCEPT "/master_view.cc$"
-  LINK vigil_dashboard vigil_master_view vigil_redis_parts vigil vigil_engine)
+vigil_tool(vigil-server SOURCES *.cc */*.cc EXCEPT "/(master_view|first_bytes).cc$"
+  LINK vigil_dashboard vigil_first_bytes vigil_master_view vigil_redis_parts vigil vigil_engine)

@@ -29,7 +29,7 @@ A server or a sentinel for Redis' clients, with Redis' files. For example:
   vigil-server /etc/redis/redis.conf --metrics-port 9121
 
 Under the name redis-sentinel or valkey-sentinel it needs no --sentinel.
-Servers reach each other on their port + 10000. SIGTERM hands over, and exits.
+SIGTERM hands over, and exits.
 )";
 
 struct Files {

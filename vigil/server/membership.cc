@@ -16,10 +16,6 @@ using OldData = NodeFolder::OldData;
 constexpr int kOtherVotersMax = 6;
 constexpr absl::Duration kStepTimeout = absl::Seconds(1);
 
-bool Votes(MemberKind kind) {
-  return kind != MemberKind::kReadReplica && kind != MemberKind::kNewcomer;
-}
-
 int CountVoters(const NodeStatus& status) {
   return static_cast<int>(
       std::ranges::count_if(status.members, Votes, &MemberStatus::kind));
@@ -49,6 +45,8 @@ Membership::Membership(const Config& config, const SentinelConfig& sentinel,
       process_(process),
       addresses_(config),
       folder_(addresses_.port()),
+      port_(std::make_shared<PortSwitch>(config.PortOptions(),
+                                         addresses_.port())),
       access_(config) {
   for (const MonitorConfig& monitor : sentinel.monitors) {
     if (Among(monitor)) monitor_ = monitor;
@@ -67,45 +65,39 @@ Credentials Membership::CredentialsOf(bool as_replica) const {
 }
 
 ClientOptions Membership::ClientCredentials() const {
-  const Config config = access();
-  const std::vector<std::string> secrets =
-      GroupSecurityOf(config, IsReplica(placement_)).secrets;
-  return {.secret = secrets.empty() ? "" : secrets[0],
-          .tls = Addresses(config).client_tls()};
+  return ClientOf(SecurityOf(access()));
 }
 
-// The node's port must not stay open to those whom the Redis port now refuses.
+SecurityOptions Membership::SecurityOf(const Config& config) const {
+  return open_master_ ? OpenSecurityOf(config)
+                      : GroupSecurityOf(config, IsReplica(placement_));
+}
+
+void Membership::GuardPort(const Config& config) {
+  using enum PortSwitch::Hosts;
+  port_->Admit(open_master_                       ? kNone
+               : Addresses(config).is_protected() ? kLocal
+                                                  : kAll);
+}
+
+std::optional<bool> Membership::HasOpenMaster() const {
+  const Config config = access();
+  const std::optional<Endpoint> master = Endpoint::Parse(placement_.join);
+  if (!master || config.Text("requirepass").empty() ||
+      !config.Text("masterauth").empty() ||
+      !config.Text("group-secret").empty())
+    return false;
+  const auto connection =
+      ServerConnection::Open(*master, CredentialsOf(/*as_replica=*/true));
+  if (!connection.ok()) return std::nullopt;
+  return connection->has_no_password();
+}
+
+// The node must not stay open to those whom the Redis port now refuses.
 absl::Status Membership::SetAccess(Node& node, const Config& config) {
   const Config before = access();
-  const bool as_replica = IsReplica(placement_);
-  const SecurityOptions security = GroupSecurityOf(config, as_replica);
-  const auto listens = Endpoint::Parse(node.admin().GetOptions().listen);
-  if (addresses_.port() != 0 && listens && !IsLoopback(listens->host) &&
-      (security.secrets.empty() || security.secrets[0] == kPublicSecret) &&
-      Addresses(config).is_protected()) {
-    return absl::FailedPreconditionError(
-        absl::StrCat("the port for other servers, ", listens->ToString(),
-                     ", would stay open to other machines without a password. "
-                     "Use requirepass, "
-                     "or change the file and restart this server"));
-  }
-  const bool changes =
-      security.secrets != GroupSecurityOf(before, as_replica).secrets;
-  const std::string& old_own = before.Text("requirepass");
-  const std::string& own = config.Text("requirepass");
-  // A replica's secret is its masterauth, which is usually its requirepass, too.
-  const bool keeps_old_password =
-      !old_own.empty() && !own.empty() && own != old_own &&
-      std::ranges::count(security.secrets, SecretOf(old_own)) != 0;
-  if (addresses_.port() != 0 && (changes || keeps_old_password)) {
-    if (keeps_old_password || node.status().members.size() > 1) {
-      return absl::FailedPreconditionError(
-          "the servers of this group prove themselves to each other with this "
-          "password, and with the rights of its user. Change them in their "
-          "files and restart them all; or give them a group-secret, and they "
-          "can change at any time");
-    }
-  }
+  const SecurityOptions security = SecurityOf(config);
+  const bool changes = security.secrets != SecurityOf(before).secrets;
   // The node notices by itself when the same files change.
   const auto moved = [&](const char* file) {
     return security.tls && config.Text(file) != before.Text(file);
@@ -113,9 +105,9 @@ absl::Status Membership::SetAccess(Node& node, const Config& config) {
   if (addresses_.port() != 0 &&
       (changes || moved("tls-cert-file") || moved("tls-key-file") ||
        moved("tls-ca-cert-file"))) {
-    if (absl::Status s = node.admin().UpdateSecurity(security); !s.ok())
-      return s;
+    if (absl::Status s = secret_.Set(node, security); !s.ok()) return s;
   }
+  GuardPort(config);
   const MutexLock lock(mutex_);
   access_ = config;
   return absl::OkStatus();
@@ -123,7 +115,7 @@ absl::Status Membership::SetAccess(Node& node, const Config& config) {
 
 std::optional<Placement> Membership::Among(const MonitorConfig& monitor) const {
   return Placement::Among(
-      monitor, addresses_.announced_port(), addresses_.offset(),
+      monitor, addresses_.announced_port(),
       [&](const std::string& host) { return addresses_.IsOwnHost(host); });
 }
 
@@ -135,8 +127,7 @@ absl::StatusOr<ServerInfo> Membership::Ask(const Endpoint& server) const {
 }
 
 Placement Membership::Alone() const {
-  return Placement::Of({addresses_.OwnHost(), addresses_.announced_port()},
-                       addresses_.offset());
+  return Placement::Of({addresses_.OwnHost(), addresses_.announced_port()});
 }
 
 // At the start of the process.
@@ -161,8 +152,7 @@ absl::Status Membership::Place() {
     placement_ = following->placement;
   } else {
     placement_ = Alone();
-    placement_.join =
-        Endpoint{master->host, master->port + addresses_.offset()}.ToString();
+    placement_.join = master->ToString();
     provisional_ = true;
     return absl::OkStatus();
   }
@@ -190,13 +180,9 @@ Options Membership::OptionsFor(const Config& config,
   options.node_id = placement.name;
   options.members = placement.members;
   if (!placement.join.empty()) options.join = {placement.join};
-  // By `config`: protected mode may have changed since the start.
-  options.listen = Endpoint{Addresses(config).ListenHost(host),
-                            addresses_.port() + addresses_.offset()}
-                       .ToString();
+  options.listen = Endpoint{host, addresses_.port()}.ToString();
   options.labels[kRedisLabel] =
       Endpoint{host, addresses_.announced_port()}.ToString();
-  options.security = GroupSecurityOf(access(), IsReplica(placement));
   if (ticks_.wants_first_term) options.priority = 1;
   if (monitor_) {
     const OptionChanges given = SentinelOptionsOf(*monitor_, voters);
@@ -208,12 +194,6 @@ Options Membership::OptionsFor(const Config& config,
 }
 
 absl::StatusOr<std::unique_ptr<Node>> Membership::Open(const Config& config) {
-  if (const int own = addresses_.port() + addresses_.offset();
-      addresses_.port() != 0 && (own < 1 || own > 65535)) {
-    return absl::InvalidArgumentError(absl::StrCat(
-        "the port for other servers would be ", own,
-        "; give all servers and sentinels another group-port-offset"));
-  }
   if (placement_.name.empty()) {
     if (absl::Status s = Place(); !s.ok()) return s;
   }
@@ -231,20 +211,50 @@ absl::StatusOr<std::unique_ptr<Node>> Membership::Open(const Config& config) {
       !why.empty())
     process_.Warn("No other server or sentinel can work with this one: " + why);
   ticks_.min_replicas = 0;
-  const WorkOptions work{.timeout = absl::InfiniteDuration(),
-                         .cancel = process_.stopping()};
+  open_master_ = HasOpenMaster().value_or(false);
+  open_master_changed_ = false;
+  GuardPort(config);
   // A node that is alone goes with its machine's address. Any other refuses to.
   if (placement_.members.size() == 1 && placement_.join.empty()) {
     Placement moved = placement_;
     moved.members[0].address = Alone().members[0].address;
-    auto node = Node::Open(OptionsFor(config, moved), work);
+    auto node = OpenNode(config, moved);
     if (moved.address() == placement_.address()) return node;
     if (node.ok()) {
       if (absl::Status s = folder_.Save(placement_ = moved); !s.ok()) return s;
     }
     if (!absl::IsFailedPrecondition(node.status())) return node;
   }
-  return Node::Open(OptionsFor(config, placement_), work);
+  if (const int recorded = placement_.address().port;
+      addresses_.port() != 0 && recorded != addresses_.announced_port() &&
+      !placement_.name.ends_with(absl::StrCat("-", recorded))) {
+    return absl::FailedPreconditionError(
+        absl::StrCat("the group of ", folder_.data_dir(),
+                     " knows this server at port ", recorded,
+                     ", the second port of an earlier vigil-server. Run that "
+                     "version, and copy the keys "
+                     "with a client to a new group that has another dir"));
+  }
+  return OpenNode(config, placement_);
+}
+
+absl::StatusOr<std::unique_ptr<Node>> Membership::OpenNode(
+    const Config& config, const Placement& placement) {
+  Options options = OptionsFor(config, placement);
+  if (!options.is_private())
+    options.security =
+        secret_.Load(folder_.secret_file(), SecurityOf(access()));
+  auto node = OpenOnSharedPort(
+      port_, options,
+      {.timeout = absl::InfiniteDuration(), .cancel = process_.stopping()});
+  if (!node.ok()) return node;
+  const NodeStatus status = (*node)->status();
+  if (open_master_ && IsOneOfSeveralVoters(status))
+    return absl::FailedPreconditionError(
+        "this server votes, so it can have a password only if its master has "
+        "one, or if all have a group-secret");
+  if (absl::Status s = secret_.CheckStart(status); !s.ok()) return s;
+  return node;
 }
 
 absl::StatusOr<Membership::Target> Membership::Following(
@@ -254,10 +264,12 @@ absl::StatusOr<Membership::Target> Membership::Following(
   if (!connection.ok()) return connection.status();
   const absl::StatusOr<ServerInfo> info = connection->Info();
   if (!info.ok()) return info.status();
-  if (connection->has_no_password() && config_.Text("group-secret").empty()) {
-    process_.Warn(master.ToString() +
-                  " asks for no password, and this server has one. It can sync "
-                  "only if both have the same masterauth, or group-secret");
+  if (connection->has_no_password() && !access().Text("masterauth").empty() &&
+      config_.Text("group-secret").empty()) {
+    process_.Warn(
+        master.ToString() +
+        " asks for no password, and this server has a masterauth. It can sync "
+        "only if both have the same masterauth, or group-secret");
   }
   const std::string join = info->Text("address");
   std::string route = connection->local_host();
@@ -272,8 +284,7 @@ absl::StatusOr<Membership::Target> Membership::Following(
   // The other nodes may be on other machines, if that one expects them to be.
   if (IsLoopback(route) && !only_local) route.clear();
   Placement placement =
-      Placement::Of({addresses_.OwnHost(route), addresses_.announced_port()},
-                    addresses_.offset());
+      Placement::Of({addresses_.OwnHost(route), addresses_.announced_port()});
   if (own != nullptr && !provisional_) {
     const std::string& name = own->server.node_id;
     if (join == own->server.address)
@@ -373,10 +384,12 @@ Config Membership::access() const {
 
 bool Membership::wants_reopen() const {
   const MutexLock lock(mutex_);
-  return move_.has_value();
+  return move_.has_value() || open_master_changed_;
 }
 
-void Membership::BeforeClose(const Node& node) {
+void Membership::BeforeClose(Node& node) {
+  // The next start may have another password.
+  if (addresses_.port() != 0) secret_.Finish(node).IgnoreError();
   const bool empty = provisional_ || node.status().keys == 0;
   const MutexLock lock(mutex_);
   if (!move_ || move_->old != OldData::kSetAside) return;
@@ -411,6 +424,10 @@ void Membership::Tick(Node& node) {
     ObeyDirective(node, status);
   if (provisional_ || wants_reopen()) return;
   AdjustOptions(node, status);
+  process_.WarnOnce("The change of the password is not finished",
+                    secret_.Finish(node), ticks_.secret);
+  if (!Votes(status.kind) && !status.linked)
+    open_master_changed_ = HasOpenMaster() == !open_master_;
   if (status.linked && !status.syncing && !status.role.master.empty() &&
       FindMember(status, placement_.name) == nullptr)
     Enlist(status);
@@ -446,7 +463,7 @@ void Membership::FindGroup() {
 void Membership::WarnIfExpelled(const NodeStatus& status) {
   if (!ticks_.expelled.ok()) return;
   for (const MemberStatus& member : status.members) {
-    const Endpoint at = RedisAddressOf(member, addresses_.offset());
+    const Endpoint at = RedisAddressOf(member);
     const auto info = Ask(at);
     if (!info.ok() || !info->HasExpelled(status)) continue;
     return process_.WarnOnce("The group was recovered without this server",
@@ -498,7 +515,7 @@ void Membership::ClaimStrays(const NodeStatus& status) {
         (!peer.sdown && peer.refusal.empty()) ||
         process_.stopping().stop_requested())
       continue;
-    const Endpoint at = RedisAddressOf(*member, addresses_.offset());
+    const Endpoint at = RedisAddressOf(*member);
     auto connection =
         ServerConnection::Open(at, CredentialsOf(IsReplica(placement_)));
     const auto info =

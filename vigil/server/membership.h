@@ -14,6 +14,7 @@
 #ifndef VIGIL_SERVER_MEMBERSHIP_H_
 #define VIGIL_SERVER_MEMBERSHIP_H_
 
+#include <atomic>
 #include <memory>
 #include <optional>
 #include <string>
@@ -28,6 +29,8 @@
 #include "vigil/server/node_folder.h"
 #include "vigil/server/peers/addresses.h"
 #include "vigil/server/peers/openssl_connection.h"
+#include "vigil/server/peers/secret_change.h"
+#include "vigil/server/port/port_switch.h"
 #include "vigil/server/process/process.h"
 
 namespace vigil::redis {
@@ -54,9 +57,10 @@ class Membership {
   Config access() const;
   // With which a client gets into this server's group; without addresses.
   ClientOptions ClientCredentials() const;
+  PortSwitch& port() { return *port_; }
   bool wants_reopen() const;
   // REQUIRES: the port is closed, so that no client writes any more.
-  void BeforeClose(const Node& node);
+  void BeforeClose(Node& node);
 
  private:
   struct Move {
@@ -73,6 +77,12 @@ class Membership {
 
   bool IsReplica(const Placement& placement) const;
   Credentials CredentialsOf(bool as_replica) const;
+  SecurityOptions SecurityOf(const Config& config) const;
+  void GuardPort(const Config& config);
+  // Whether only this replica has a password. nullopt: its master does not answer.
+  std::optional<bool> HasOpenMaster() const;
+  absl::StatusOr<std::unique_ptr<Node>> OpenNode(const Config& config,
+                                                 const Placement& placement);
   absl::Status Place();
   Options OptionsFor(const Config& config, const Placement& placement) const;
   Placement Alone() const;
@@ -98,6 +108,11 @@ class Membership {
   const Process& process_;
   const Addresses addresses_;
   NodeFolder folder_;
+  const std::shared_ptr<PortSwitch> port_;
+  SecretChange secret_;
+  // The node has no secret, like its master's, and therefore takes no calls.
+  bool open_master_ = false;
+  std::atomic<bool> open_master_changed_ = false;
   std::optional<MonitorConfig> monitor_;  // that names this server and others
   Placement placement_;                   // no name: not placed yet
   bool provisional_ = false;
@@ -105,7 +120,8 @@ class Membership {
     bool first = true;
     bool wants_first_term = false;  // it runs with the best priority meanwhile
     int min_replicas = 0;           // as far as there were members for it
-    absl::Status following, enlisting, claiming, expelled;  // the last errors
+    absl::Status following, enlisting, claiming, expelled,
+        secret;  // the last errors
   } ticks_;
 
   Mutex replicaof_mutex_;  // one ReplicaOf at a time

@@ -2,6 +2,7 @@
 //
 //   vigil-6379/data        the node's data_dir
 //   vigil-6379/placement   its place in its group
+//   vigil-6379/private     its group's secret; only the owner may look in
 //   vigil-6379/provisional a data_dir until it has a place; it does not last
 //
 // The running server holds a lock on the folder. By that a new server tells the
@@ -32,8 +33,11 @@ class NodeFolder {
   std::string provisional_dir() const {
     return stores_ ? path_ / "provisional" : "";
   }
+  std::string secret_file() const {
+    return stores_ ? path_ / "private" / "secret" : "";
+  }
   // Makes the folder if there is none, and locks it. If `config` wants no disk and
-  // `dir` is not writable, nothing is stored, and the two paths above are empty.
+  // `dir` is not writable, nothing is stored, and the paths above are empty.
   // kFailedPrecondition: the server would not have the data that seem to be its
   // own: Redis' files by the names in `config`, or the folder of another port.
   absl::Status Acquire(const Config& config);

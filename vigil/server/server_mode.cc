@@ -33,18 +33,20 @@ Subscription DisconnectClientsOnDemotion(Node& node, Service& service) {
 }
 
 // Returns when the process stops, or the node is to be opened again. Leaves in
-// host.config what CONFIG SET has made of it. Opens `sockets` if they are not open.
+// host.config what CONFIG SET has made of it. Sets `sockets` if they are null.
 absl::Status ServeNode(Node& node, Host& host, Membership& membership,
                        std::shared_ptr<const ListeningSockets>& sockets,
                        const Process& process) {
   while (!membership.Prepare(node)) {
+    membership.port().RefuseClients(!membership.wants_reopen());
     if (membership.wants_reopen() || !process.Sleep(kTickPeriod))
       return absl::OkStatus();
   }
+  membership.port().RefuseClients(false);
   if (sockets == nullptr) {
-    const auto opened = ListeningSockets::Open(host.config.PortOptions());
-    if (!opened.ok()) return opened.status();
-    sockets = *opened;
+    // A node without a TCP port has not done so.
+    if (auto s = membership.port().Listen().status(); !s.ok()) return s;
+    sockets = membership.port().TakeRedisSockets();
   }
 
   std::optional<dashboard::HttpServer> http;
@@ -109,7 +111,7 @@ absl::Status RunServer(Host host, const SentinelConfig& beside,
   const std::optional<TlsOptions> tls = Addresses(as_read).tls();
   if (tls && tls->authority_file.empty()) {
     return absl::InvalidArgumentError(
-        "tls-ca-cert-file is missing: the port for other servers takes only "
+        "tls-ca-cert-file is missing: servers take from each other only "
         "certificates of that authority. Give the issuer of tls-cert-file, or "
         "that file itself if it is self-signed");
   }
@@ -124,16 +126,14 @@ absl::Status RunServer(Host host, const SentinelConfig& beside,
   while (!process.stopping().stop_requested()) {
     const auto node = membership.Open(host.config);
     if (absl::IsCancelled(node.status())) break;
-    if (absl::IsUnavailable(node.status())) {
-      return absl::UnavailableError(
-          absl::StrCat(node.status().message(),
-                       " (a server also needs its port + group-port-offset)"));
-    }
     if (!node.ok()) return node.status();
     if (auto s = ServeNode(**node, host, membership, sockets, process); !s.ok())
       return s;
-    // The port closes first, and then the node hands over.
-    if (process.stopping().stop_requested()) sockets.reset();
+    // The port closes for clients first, and then the node hands over.
+    if (process.stopping().stop_requested()) {
+      membership.port().RefuseClients(true);
+      sockets.reset();
+    }
     membership.BeforeClose(**node);
   }
   return absl::OkStatus();

@@ -163,12 +163,11 @@ TEST(Deployment, EachServerOfASentinelConfFindsTheSameMembers) {
       "sentinel known-slave m ::1 6380\nsentinel down-after-milliseconds m 1"));
   const MonitorConfig& monitor = config->monitors.at(0);
   const auto among = [&](const std::string& own, int port) {
-    return Placement::Among(monitor, port, 10000, [&](const std::string& host) {
-      return host == own;
-    });
+    return Placement::Among(
+        monitor, port, [&](const std::string& host) { return host == own; });
   };
   EXPECT_EQ(among("b", 6379)->name, "b-6379");
-  EXPECT_EQ(among("::1", 6380)->address().ToString(), "[::1]:16380");
+  EXPECT_EQ(among("::1", 6380)->address().ToString(), "[::1]:6380");
   EXPECT_FALSE(among("b", 6380));
 
   const OptionChanges given = SentinelOptionsOf(monitor, 3);

@@ -22,7 +22,7 @@ class MasterViewTest : public testing::Test {
       const std::string name(1, letter);
       TopologyNode& node = topology.nodes.emplace_back();
       node.name = name;
-      node.address = name + ":10001";
+      node.address = name + ":1";
       node.ready = (down + wiped).find(letter) == std::string::npos;
       if (down.find(letter) == std::string::npos) continue;
       node.reachable = absl::UnavailableError("");
@@ -70,7 +70,7 @@ class MasterViewTest : public testing::Test {
   }
 
   Topology heard_;
-  MasterView view_{{.name = "m", .servers = {{"a", 1}}, .quorum = 2}, 10000};
+  MasterView view_{{.name = "m", .servers = {{"a", 1}}, .quorum = 2}};
 };
 
 TEST_F(MasterViewTest, AFailoverIsToldInRedisWords) {

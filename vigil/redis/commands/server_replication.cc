@@ -117,8 +117,7 @@ Endpoint State::AddressOf(const NodeStatus& status, const std::string& name,
                           const std::string& address) const {
   const auto it = std::ranges::find(status.members, name, &MemberStatus::name);
   return RedisAddressOf(
-      it != status.members.end() ? *it : MemberStatus{name, address},
-      static_cast<int>(host.config.Number("group-port-offset")));
+      it != status.members.end() ? *it : MemberStatus{name, address});
 }
 
 void Role(State& state, Call& call) {

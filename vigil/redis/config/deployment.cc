@@ -10,30 +10,29 @@
 namespace vigil::redis {
 namespace {
 
-MemberAddress MemberAt(const Endpoint& server, int port_offset) {
+MemberAddress MemberAt(const Endpoint& server) {
   constexpr size_t kHostBytesMax = 58;  // a name has up to 64
   std::string host = server.host.substr(0, kHostBytesMax);
   std::ranges::replace_if(
       host,
       [](char c) { return !absl::ascii_isalnum(c) && c != '.' && c != '-'; },
       '_');
-  return {absl::StrCat(host, "-", server.port),
-          Endpoint{server.host, server.port + port_offset}.ToString()};
+  return {absl::StrCat(host, "-", server.port), server.ToString()};
 }
 
 }  // namespace
 
-Placement Placement::Of(const Endpoint& self, int port_offset) {
-  const MemberAddress member = MemberAt(self, port_offset);
+Placement Placement::Of(const Endpoint& self) {
+  const MemberAddress member = MemberAt(self);
   return {.name = member.name, .members = {member}};
 }
 
 std::optional<Placement> Placement::Among(
-    const MonitorConfig& monitor, int port, int port_offset,
+    const MonitorConfig& monitor, int port,
     const std::function<bool(const std::string&)>& is_own_host) {
   Placement placement;
   for (const Endpoint& server : monitor.servers) {
-    placement.members.push_back(MemberAt(server, port_offset));
+    placement.members.push_back(MemberAt(server));
     if (server.port == port && is_own_host(server.host))
       placement.name = placement.members.back().name;
   }
@@ -114,15 +113,17 @@ absl::StatusOr<Placement> Placement::Decode(const ConfigFile& file) {
   return placement;
 }
 
-Endpoint RedisAddressOf(const MemberStatus& member, int port_offset) {
+Endpoint RedisAddressOf(const MemberStatus& member) {
   if (const auto label = member.labels.find(kRedisLabel);
       label != member.labels.end()) {
     if (const auto published = Endpoint::Parse(label->second))
       return *published;
   }
-  const auto own = Endpoint::Parse(member.address);
-  if (!own) return {member.address, 0};
-  return {own->host, own->port - port_offset};
+  return Endpoint::Parse(member.address).value_or(Endpoint{member.address, 0});
+}
+
+bool Votes(MemberKind kind) {
+  return kind != MemberKind::kReadReplica && kind != MemberKind::kNewcomer;
 }
 
 bool WaitsForItsVote(const std::vector<MemberStatus>& members,

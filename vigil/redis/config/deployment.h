@@ -43,14 +43,14 @@ struct Placement {
 
   // Of the server at `self`, alone or before it joins. The names follow from the
   // addresses, so that a server which has lost its disk gets its old one.
-  static Placement Of(const Endpoint& self, int port_offset);
+  static Placement Of(const Endpoint& self);
   // Of one of the servers of `monitor`. nullopt: it names no others, or none at
   // `port` for which `is_own_host`.
   static std::optional<Placement> Among(
-      const MonitorConfig& monitor, int port, int port_offset,
+      const MonitorConfig& monitor, int port,
       const std::function<bool(const std::string&)>& is_own_host);
 
-  // Of the node's own port. REQUIRES: `name` is among `members`.
+  // REQUIRES: `name` is among `members`.
   Endpoint address() const;
 
   // Where this node belongs instead, now that `other` has told of itself; nullopt:
@@ -68,8 +68,10 @@ struct Placement {
 
 // The label under which a node publishes its Redis port.
 inline constexpr char kRedisLabel[] = "redis";
-// By that label, or else by the node's own port.
-Endpoint RedisAddressOf(const MemberStatus& member, int port_offset);
+// By that label, or else by the node's own address.
+Endpoint RedisAddressOf(const MemberStatus& member);
+
+bool Votes(MemberKind kind);
 
 // Whether the node `name`, whose own kind is `kind`, holds the place of a voter
 // that has lost its disk, and does not count yet. Its link is not to be shown as up.

@@ -144,7 +144,6 @@ constexpr Directive kAll[] = {
     {"replica-forward-writes", kFlag, "no", kLive},
     {"max-value-size", kBytes, "16777216", kAtStart},
     {"group-name", kText, "redis", kAtStart},
-    {"group-port-offset", Number(-65535, 65535), "10000", kAtStart},
     {"group-secret", kText, "", kAtStart},
     {"metrics-port", kPort, "0", kAtStart},
     // --- Without effect

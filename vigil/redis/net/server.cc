@@ -165,13 +165,14 @@ class AsioServer {
  private:
   struct Listener {
     Listener(asio::io_context& io, const ListeningSocket& of)
-        : socket(io), pause(io), tls(of.tls) {
+        : socket(io), pause(io), tls(of.tls), relay(of.relay) {
       socket.assign({AF_UNSPEC, 0}, of.descriptor.get());
     }
 
     Socket socket;
     Timer pause;
     bool tls;
+    bool relay;
   };
 
   void AcceptSome(Listener& listener) {
@@ -189,8 +190,9 @@ class AsioServer {
     constexpr size_t kEvictingMax = 8;
     for (int i = 0; i < kAcceptedAtOnce; ++i) {
       if (service_->clients().evicting() >= kEvictingMax) return pause(1);
-      auto accepted = Accept(listener.socket.native_handle(),
-                             service_->options()->tcp_keepalive);
+      auto accepted =
+          Accept(listener.socket.native_handle(),
+                 service_->options()->tcp_keepalive, listener.relay);
       if (!accepted.ok()) {
         Warn(absl::StrCat("Redis clients have to wait: ",
                           accepted.status().message()));

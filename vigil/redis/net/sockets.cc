@@ -105,7 +105,7 @@ ListeningSockets::~ListeningSockets() {
   if (!file.empty()) unlink(file.c_str());
 }
 
-absl::StatusOr<std::shared_ptr<const ListeningSockets>> ListeningSockets::Open(
+absl::StatusOr<std::shared_ptr<ListeningSockets>> ListeningSockets::Open(
     const RedisServerOptions& options) {
   const auto sockets = std::make_shared<ListeningSockets>();
   for (const bool tls : {false, true}) {
@@ -127,11 +127,18 @@ absl::StatusOr<std::shared_ptr<const ListeningSockets>> ListeningSockets::Open(
 }
 
 absl::StatusOr<std::optional<AcceptedSocket>> Accept(int listening,
-                                                     absl::Duration keepalive) {
+                                                     absl::Duration keepalive,
+                                                     bool relay) {
   SocketAddress remote{.local = {}};
   socklen_t size = sizeof remote;
-  const int socket =
-      accept4(listening, &remote.any, &size, SOCK_NONBLOCK | SOCK_CLOEXEC);
+  int socket = -1;
+  if (relay) {
+    if (read(listening, &socket, sizeof socket) <= 0) return std::nullopt;
+    getpeername(socket, &remote.any, &size);
+  } else {
+    socket =
+        accept4(listening, &remote.any, &size, SOCK_NONBLOCK | SOCK_CLOEXEC);
+  }
   if (socket < 0 && LacksDescriptors(errno))
     return absl::ErrnoToStatus(errno, "accept");
   if (socket < 0) return std::nullopt;

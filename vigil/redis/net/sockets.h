@@ -19,12 +19,14 @@ struct ListeningSocket {
   Descriptor descriptor;
   int port = 0;  // 0: a Unix socket
   bool tls = false;
+  // It is a pipe, with the descriptors of connections that another has accepted.
+  bool relay = false;
 };
 
 struct ListeningSockets {
   // All that `options` name, or none. The file of a Unix socket that a dead process
   // left is replaced.
-  static absl::StatusOr<std::shared_ptr<const ListeningSockets>> Open(
+  static absl::StatusOr<std::shared_ptr<ListeningSockets>> Open(
       const RedisServerOptions& options);
   ~ListeningSockets();
 
@@ -41,7 +43,8 @@ struct AcceptedSocket {
 // Does not wait: nullopt if no client does. An error means that the process or the
 // system lacks descriptors or memory.
 absl::StatusOr<std::optional<AcceptedSocket>> Accept(int listening,
-                                                     absl::Duration keepalive);
+                                                     absl::Duration keepalive,
+                                                     bool relay = false);
 
 }  // namespace vigil::redis
 

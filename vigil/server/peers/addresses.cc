@@ -32,10 +32,6 @@ int Addresses::announced_port() const {
   return announced != 0 ? announced : port();
 }
 
-int Addresses::offset() const {
-  return static_cast<int>(config_.Number("group-port-offset"));
-}
-
 std::optional<TlsOptions> Addresses::tls() const {
   const bool only_tls =
       config_.Number("port") == 0 && config_.Number("tls-port") != 0;
@@ -47,13 +43,6 @@ std::optional<TlsOptions> Addresses::tls() const {
     tls.authority_file = tls.certificate_file;
   tls.check_host = false;  // as in Redis
   return tls;
-}
-
-std::optional<TlsOptions> Addresses::client_tls() const {
-  std::optional<TlsOptions> own = tls();
-  if (own && !own->client_certificates)
-    own->certificate_file = own->key_file = "";
-  return own;
 }
 
 std::string Addresses::OwnHost(const std::string& route) const {

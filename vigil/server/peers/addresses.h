@@ -22,19 +22,16 @@ class Addresses {
   // The port at which other servers call this one; 0: it has none.
   int port() const;
   int announced_port() const;
-  int offset() const;
   // Only clients of this machine are served.
   bool is_protected() const { return protected_; }
   // Of those calls, and of the group.
   std::optional<TlsOptions> tls() const;
-  // For a Client: without a certificate that nobody asks for, and that may be only a server's.
-  std::optional<TlsOptions> client_tls() const;
 
   // The host at which others reach this one. `route`: this end of a connection to
   // one of them, if there is one.
   std::string OwnHost(const std::string& route = {}) const;
   bool IsOwnHost(const std::string& host) const;
-  // For the further ports of the server at `own`, which take one address. They are
+  // For the metrics port of the server at `own`, which takes one address. It is
   // no more exposed than the Redis port.
   std::string ListenHost(const std::string& own) const;
 

@@ -7,6 +7,11 @@
 namespace vigil::redis {
 namespace {
 
+const std::string& NobodysSecret() {
+  static const std::string secret = acl::NewPassword(64);
+  return secret;
+}
+
 bool MayAdminister(const acl::User& user, std::string_view command) {
   return !user.Check({command, acl::CategoryNamed("admin") |
                                    acl::CategoryNamed("dangerous") |
@@ -43,15 +48,33 @@ std::string WhyLocked(const Config& config, bool as_replica) {
 }
 
 SecurityOptions GroupSecurityOf(const Config& config, bool as_replica) {
-  static const std::string nobodys = acl::NewPassword(64);
   std::string secret = config.Text("group-secret");
   if (secret.empty()) secret = SecretOf(config.GroupPassword(as_replica));
-  if (!WhyLocked(config, as_replica).empty()) secret = nobodys;
-  SecurityOptions security{.tls = Addresses(config).tls()};
-  if (secret.empty() && security.tls && !security.tls->client_certificates)
-    secret = kPublicSecret;
+  if (!WhyLocked(config, as_replica).empty()) secret = NobodysSecret();
+  SecurityOptions security = OpenSecurityOf(config);
   if (!secret.empty()) security.secrets = {secret};
   return security;
+}
+
+SecurityOptions OpenSecurityOf(const Config& config) {
+  SecurityOptions security{.tls = Addresses(config).tls()};
+  if (security.tls && !security.tls->client_certificates)
+    security.secrets = {kPublicSecret};
+  return security;
+}
+
+bool IsPassword(const std::string& secret) {
+  return !secret.empty() && secret != kPublicSecret &&
+         secret != NobodysSecret();
+}
+
+ClientOptions ClientOf(const SecurityOptions& security) {
+  ClientOptions client{.tls = security.tls};
+  if (!security.secrets.empty()) client.secret = security.secrets[0];
+  // Nobody asks for the certificate, and it may be only a server's.
+  if (client.tls && !client.tls->client_certificates)
+    client.tls->certificate_file = client.tls->key_file = "";
+  return client;
 }
 
 Credentials GroupCredentialsOf(const Config& config, bool as_replica) {

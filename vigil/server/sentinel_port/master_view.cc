@@ -66,8 +66,7 @@ void WriteFields(const InstanceFields& fields, const InstanceFields& more,
 
 }  // namespace
 
-MasterView::MasterView(MonitorConfig config, int port_offset)
-    : config_(std::move(config)), port_offset_(port_offset) {
+MasterView::MasterView(MonitorConfig config) : config_(std::move(config)) {
   master_.address = config_.servers.front();
   Announce("+monitor", absl::StrCat("quorum ", config_.quorum));
 }
@@ -91,7 +90,7 @@ void MasterView::OnTopology(const Topology& topology) {
     server.kind = node.kind;
     if (server.address.port == 0 ||
         (!server.configured && node.labels.contains(kRedisLabel)))
-      server.address = RedisAddressOf(node, port_offset_);
+      server.address = RedisAddressOf(node);
   }
   for (auto& [name, server] : servers_) {
     const TopologyNode* const node = topology.Find(name);

@@ -47,7 +47,7 @@ struct Instance {
 
 class MasterView {
  public:
-  MasterView(MonitorConfig config, int port_offset);
+  explicit MasterView(MonitorConfig config);
 
   // --- Inputs.
 
@@ -102,7 +102,6 @@ class MasterView {
   std::vector<const Instance*> Replicas() const;
 
   MonitorConfig config_;
-  const int port_offset_;
   Topology topology_;
   uint64_t generation_ = 0;
   std::map<std::string, Instance> servers_;    // by the name of the node

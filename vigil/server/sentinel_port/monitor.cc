@@ -38,7 +38,7 @@ Monitor::Monitor(MonitorConfig config, const Owner& owner)
     : owner_(owner),
       file_(absl::StrCat("vigil-sentinel-", owner.addresses.port(), "/",
                          config.name, ".servers")),
-      view_(WithRemembered(config, file_), owner.addresses.offset()) {}
+      view_(WithRemembered(config, file_)) {}
 
 Monitor::~Monitor() {
   {
@@ -133,7 +133,7 @@ void Monitor::Discover(const MonitorConfig& config) {
   ClientOptions options = connected_;
   std::string password;  // the group's; empty: auth-pass
   bool answered = false;
-  options.tls = owner_.addresses.client_tls();
+  options.tls = ClientOf({.tls = owner_.addresses.tls()}).tls;
   for (const Endpoint& server : config.servers) {
     auto connection = ServerConnection::Open(
         server, {config.auth_user, config.auth_pass, owner_.addresses.tls()});

@@ -1,0 +1,127 @@
+#include "vigil/server/port/port_switch.h"
+
+#include <fcntl.h>
+#include <sys/epoll.h>
+#include <sys/socket.h>
+#include <sys/timerfd.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cerrno>
+
+#include "vigil/server/port/first_bytes.h"
+#include "vigil/server/process/system.h"
+
+namespace vigil::redis {
+namespace {
+
+// gRPC sends at once, and dials again if it was taken for a Redis client.
+constexpr absl::Duration kUndecidedTimeMax = absl::Seconds(1);
+constexpr int kSwitchedAtOnce = 64;
+constexpr absl::Duration kSwitchPause = absl::Milliseconds(10);
+
+// By edge, because bytes that were only looked at stay readable.
+bool WatchInput(const Descriptor& epoll, const Descriptor& watched,
+                int operation = EPOLL_CTL_ADD) {
+  epoll_event event{EPOLLIN | EPOLLET, {.fd = watched.get()}};
+  return epoll_ctl(epoll.get(), operation, watched.get(), &event) == 0;
+}
+
+}  // namespace
+
+absl::StatusOr<int> PortSwitch::Listen() {
+  if (epoll_.get() >= 0) return epoll_.get();
+  const auto opened = ListeningSockets::Open(options_);
+  if (!opened.ok()) return opened.status();
+  redis_sockets_ = *opened;
+  epoll_ = Descriptor(epoll_create1(EPOLL_CLOEXEC));
+  timer_ = Descriptor(timerfd_create(CLOCK_MONOTONIC, TFD_CLOEXEC));
+  int ends[2];
+  if (!WatchInput(epoll_, timer_) || pipe2(ends, O_CLOEXEC | O_NONBLOCK) != 0)
+    return SystemError("cannot open the port");
+  Descriptor relay(ends[0]);
+  to_redis_ = Descriptor(ends[1]);
+  if (port_ == 0) return epoll_.get();
+  std::vector<ListeningSocket>& all = (*opened)->all;
+  for (ListeningSocket& each : all) {
+    if (each.port != port_) continue;
+    if (!WatchInput(epoll_, each.descriptor))
+      return SystemError("cannot open the port");
+    listeners_.push_back(std::move(each.descriptor));
+  }
+  std::erase_if(all, [this](const auto& each) { return each.port == port_; });
+  all.push_back(
+      {std::move(relay), port_, options_.tls_port == port_, /*relay=*/true});
+  return epoll_.get();
+}
+
+std::vector<int> PortSwitch::Accept() {
+  epoll_event events[kSwitchedAtOnce];
+  for (int i = epoll_wait(epoll_.get(), events, kSwitchedAtOnce, 0); i-- > 0;) {
+    for (Undecided& each : undecided_)
+      each.has_news |= each.socket.descriptor.get() == events[i].data.fd;
+  }
+  const MonoTime now = SystemClock().Mono();
+  absl::Duration next =
+      AcceptSome(now) ? absl::InfiniteDuration() : kSwitchPause;
+  const size_t undecided_max = DescriptorReserve() / 4;
+  std::vector<int> to_node;
+  for (auto it = undecided_.begin(); it != undecided_.end();) {
+    const bool may_wait =
+        now < it->deadline && undecided_.size() <= undecided_max;
+    const bool due = std::exchange(it->has_news, false) || !may_wait;
+    it = due && Route(it->socket, may_wait, to_node) ? undecided_.erase(it)
+                                                     : std::next(it);
+  }
+  if (!undecided_.empty())
+    next = std::min(next, undecided_.front().deadline - now);
+  itimerspec alarm{};
+  if (next != absl::InfiniteDuration()) alarm.it_value = absl::ToTimespec(next);
+  timerfd_settime(timer_.get(), 0, &alarm, nullptr);
+  return to_node;
+}
+
+bool PortSwitch::AcceptSome(MonoTime now) {
+  // The Redis port evicts and refuses to keep the whole reserve. It must catch up.
+  const size_t spared = DescriptorReserve() / 2;
+  if (FreeDescriptors(spared) < spared) return false;
+  for (const Descriptor& listener : listeners_) {
+    auto accepted = redis::Accept(listener.get(), absl::ZeroDuration());
+    if (!accepted.ok()) return false;
+    if (*accepted && WatchInput(epoll_, (*accepted)->descriptor))
+      undecided_.push_back({std::move(**accepted), now + kUndecidedTimeMax});
+    WatchInput(epoll_, listener, EPOLL_CTL_MOD);  // a new edge, if more wait
+  }
+  return true;
+}
+
+bool PortSwitch::Route(AcceptedSocket& socket, bool may_wait,
+                       std::vector<int>& to_node) {
+  const int number = socket.descriptor.get();
+  WireProtocol protocol = WireProtocol::kRedis;
+  if (admitted_ >= (socket.peer.is_local ? Hosts::kLocal : Hosts::kAll)) {
+    char bytes[kFirstBytesMax];
+    const ssize_t size = recv(number, bytes, sizeof bytes, MSG_PEEK);
+    if (size < 0 && errno == EAGAIN) protocol = WireProtocol::kUndecided;
+    if (size > 0)
+      protocol = ProtocolOf({bytes, static_cast<size_t>(size)},
+                            options_.tls_port == port_);
+  }
+  if (protocol == WireProtocol::kUndecided && may_wait) return false;
+  epoll_ctl(epoll_.get(), EPOLL_CTL_DEL, number, nullptr);
+  if (protocol == WireProtocol::kGrpc) {
+    to_node.push_back(socket.descriptor.Release());
+  } else if (!refuses_clients_ &&
+             write(to_redis_.get(), &number, sizeof number) > 0) {
+    socket.descriptor.Release();
+  }
+  return true;
+}
+
+void PortSwitch::Leave() {
+  if (!refuses_clients_) return;
+  listeners_.clear();
+  undecided_.clear();
+}
+
+}  // namespace vigil::redis

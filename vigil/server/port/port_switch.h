@@ -1,0 +1,71 @@
+// PortSwitch: the server's one port. It runs on the thread with which the node accepts,
+// so a busy Redis port keeps no server out. Between two nodes, connections wait.
+//
+//   accept ─▶ first bytes ─┬─ gRPC, from a host that is admitted ─▶ the node
+//                          └─ all others ─▶ a pipe ─▶ the Redis port
+//
+// It holds few connections, and briefly. One that stays undecided is a Redis client, to
+// which that port's limits and time-outs apply.
+//
+// Thread-safety: Admit and RefuseClients on any thread; the rest one call at a time.
+#ifndef VIGIL_SERVER_PORT_PORT_SWITCH_H_
+#define VIGIL_SERVER_PORT_PORT_SWITCH_H_
+
+#include <atomic>
+#include <list>
+#include <memory>
+#include <utility>
+#include <vector>
+
+#include "engine/base/clock.h"
+#include "vigil/redis/net/sockets.h"
+#include "vigil/shared_port.h"
+
+namespace vigil::redis {
+
+class PortSwitch final : public SharedPort {
+ public:
+  // Of the sockets that `options` name, those of `port` are shared.
+  PortSwitch(RedisServerOptions options, int port)
+      : options_(std::move(options)), port_(port) {}
+
+  absl::StatusOr<int> Listen() override;  // opens all the sockets, once
+  std::vector<int> Accept() override;
+  void Leave() override;
+
+  // For Serve(). Call it once, after Listen.
+  std::shared_ptr<const ListeningSockets> TakeRedisSockets() {
+    return std::move(redis_sockets_);
+  }
+
+  enum class Hosts { kNone, kLocal, kAll };
+  // Whose new connections may reach the node.
+  void Admit(Hosts hosts) { admitted_ = hosts; }
+  // While it is set, Redis clients are disconnected, and Leave closes the port for good.
+  void RefuseClients(bool refuses) { refuses_clients_ = refuses; }
+
+ private:
+  struct Undecided {
+    AcceptedSocket socket;
+    MonoTime deadline;
+    bool has_news = true;
+  };
+
+  // False: descriptors are scarce.
+  bool AcceptSome(MonoTime now);
+  // False: it has to wait for more bytes.
+  bool Route(AcceptedSocket& socket, bool may_wait, std::vector<int>& to_node);
+
+  const RedisServerOptions options_;
+  const int port_;
+  std::vector<Descriptor> listeners_;
+  std::shared_ptr<const ListeningSockets> redis_sockets_;
+  Descriptor epoll_{-1}, timer_{-1}, to_redis_{-1};
+  std::list<Undecided> undecided_;  // the oldest first
+  std::atomic<Hosts> admitted_ = Hosts::kNone;
+  std::atomic<bool> refuses_clients_ = false;
+};
+
+}  // namespace vigil::redis
+
+#endif  // VIGIL_SERVER_PORT_PORT_SWITCH_H_
