@@ -37,8 +37,10 @@
 #ifndef VIGIL_ASYNC_H_
 #define VIGIL_ASYNC_H_
 
+#include <concepts>
 #include <cstdint>
 #include <functional>
+#include <initializer_list>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -130,6 +132,9 @@ class Async : public Collections<Async> {
     return ExecuteAs(internal::Operation::Delete(key, options.if_version),
                      options, std::move(done));
   }
+  template <std::same_as<Ack::Level> Level>  // as in WriteCommands
+  void Delete(std::string_view, std::initializer_list<Level>,
+              Done<DeleteResult>) = delete;
   virtual AsyncOperation DeleteMany(Items<std::string_view> keys,
                                     const WriteOptions& options,
                                     Done<DeleteManyResult> done) {

@@ -5,7 +5,9 @@
 #ifndef VIGIL_WRITE_COMMANDS_H_
 #define VIGIL_WRITE_COMMANDS_H_
 
+#include <concepts>
 #include <cstdint>
+#include <initializer_list>
 #include <string_view>
 #include <utility>
 #include <vector>
@@ -96,6 +98,9 @@ class WriteCommands : public Collections<WriteCommands> {
     return ExecuteAs<DeleteResult>(
         internal::Operation::Delete(key, options.if_version), options);
   }
+  // Write `{.ack = Ack::kQuorum}`: without its name, the level would be taken for a version.
+  template <std::same_as<Ack::Level> Level>
+  void Delete(std::string_view key, std::initializer_list<Level>) = delete;
   // Deletes all `keys` at once, as a batch, whose limits apply (Write). A key
   // that is named twice counts once. An empty list is not an error.
   virtual absl::StatusOr<DeleteManyResult> DeleteMany(
