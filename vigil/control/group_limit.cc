@@ -46,6 +46,13 @@ GroupLimit::Values GroupLimit::ValuesOf(const Options& options) {
 
 std::string GroupLimit::Advance(bool is_master,
                                 const std::vector<Peer>& peers) {
+  // Half of the members include one of every majority. A master writes the record itself.
+  const auto is_unheard = [](const Peer& peer) {
+    return peer.member && (peer.down || peer.text.empty());
+  };
+  informed_ = (is_master && informed_) ||
+              2 * std::ranges::count_if(peers, is_unheard) <=
+                  1 + std::ranges::count(peers, true, &Peer::member);
   std::array<bool, 2> unanimous = {true, true};
   for (const Peer& peer : peers) {
     const std::optional<Report> report = Parse(peer.text);

@@ -54,6 +54,8 @@ class GroupLimit {
   // this node's policy would take keys that the recorded one keeps.
   size_t max_memory() const;
   bool evicts() const { return own_[kSpared] >= record_.value[kSpared]; }
+  // False while it may have missed a record that a majority has saved. It must not evict then.
+  bool informed() const { return informed_; }
   // Which option of this node is overruled, and what to do. Empty: none is.
   std::string Warning() const;
   // The record and this node's options, for its peers and for its disk.
@@ -88,6 +90,7 @@ class GroupLimit {
   Values own_;
   Eviction policy_;  // for messages
   Record record_;
+  bool informed_ = false;
 };
 
 }  // namespace vigil

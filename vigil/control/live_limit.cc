@@ -92,8 +92,11 @@ void LiveLimit::EndWaits() {
 // Neither call waits. Under the lock, so that the newest values arrive last.
 void LiveLimit::Publish() {
   std::string text = core_.Text();
-  if (std::exchange(published_, text) != text)
-    ports_.engine.RelaxMemoryLimit(core_.max_memory(), core_.evicts());
+  const bool evicts = core_.evicts() && core_.informed();
+  if (published_ != text || evicts_ != evicts)
+    ports_.engine.RelaxMemoryLimit(core_.max_memory(), evicts);
+  published_ = text;
+  evicts_ = evicts;
   if (text == on_disk_) text += GroupLimit::kSavedMark;
   if (ports_.monitor) ports_.monitor->PublishMemoryLimit(std::move(text));
   advanced_.NotifyAll();

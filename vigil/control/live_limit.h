@@ -64,6 +64,7 @@ class LiveLimit {
   std::string saved_ ABSL_GUARDED_BY(mu_);  // or tried to
   std::string on_disk_ ABSL_GUARDED_BY(mu_);
   std::vector<GroupLimit::Peer> peers_ ABSL_GUARDED_BY(mu_);
+  bool evicts_ ABSL_GUARDED_BY(mu_) = false;  // as the engine was told
   bool waits_ended_ ABSL_GUARDED_BY(mu_) = false;
   CondVar advanced_;
   // The thread that ticks must not wait for a disk that is full. Last: it uses the rest.

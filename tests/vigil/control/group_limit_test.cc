@@ -172,5 +172,19 @@ TEST(GroupLimit, APolicyThatComesWithTheOptionsOfAllMembersIsAnnounced) {
   EXPECT_THAT(group.log, testing::StartsWith("eviction is now s3-fifo"));
 }
 
+TEST(GroupLimit, ANewMasterEvictsOnlyWhenItHasHeardHalfOfTheMembers) {
+  GroupLimit node({.max_memory = 1 << 20}, "");
+  const GroupLimit::Peer up{.text = node.Text()};
+  const GroupLimit::Peer down{.text = node.Text(), .down = true};
+  node.Advance(/*is_master=*/false, {up, up});
+  node.Advance(/*is_master=*/false, {down, down});
+  node.Advance(/*is_master=*/true, {down, {}});
+  EXPECT_FALSE(node.informed()) << "the limit may have been raised meanwhile";
+  node.Advance(/*is_master=*/true, {down, up});
+  EXPECT_TRUE(node.informed());
+  node.Advance(/*is_master=*/true, {down, down});
+  EXPECT_TRUE(node.informed());
+}
+
 }  // namespace
 }  // namespace vigil
