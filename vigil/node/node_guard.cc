@@ -21,6 +21,8 @@ NodeGuard::NodeGuard(std::unique_ptr<NodeImpl> node)
 
 NodeGuard::~NodeGuard() {
   if (forked()) return;
+  // Also if exit() has closed the node already: its users refer to this object.
+  node_->AnnounceClose();
   exit_hook_.Preempt([this] {
     // A callback has called exit(), which destroys a static owner of the node.
     if (node_->InCallback()) return node_->Halt();

@@ -102,7 +102,7 @@ absl::StatusOr<std::unique_ptr<Node>> NodeImpl::Open(
 // The end of the parts may hang on the disk, and nothing can interrupt that. So
 // another thread destroys them, and is left behind after close_timeout.
 NodeImpl::~NodeImpl() {
-  parts_->callbacks.closing.Publish(parts_->callbacks.executor.exceptions());
+  AnnounceClose();
   const auto gate = parts_->callbacks.gate;
   const Logger logger = parts_->callbacks.logger;
   const Reporter reporter = parts_->callbacks.reporter;
@@ -122,7 +122,7 @@ absl::Status NodeImpl::Close() {
     return absl::FailedPreconditionError(
         "Close was called from a callback of the node, which it would wait "
         "for");
-  parts_->callbacks.closing.Publish(parts_->callbacks.executor.exceptions());
+  AnnounceClose();
   std::call_once(close_once_, [this] {
     const absl::Duration timeout = close_timeout() - parts_->DrainWrites();
     parts_->EndCallbacks();

@@ -100,6 +100,10 @@ class NodeImpl final : public Node {
   Subscription OnClose(std::function<void()> listener) override {
     return parts_->callbacks.closing.Subscribe(std::move(listener));
   }
+  // Calls those listeners. Idempotent.
+  void AnnounceClose() {
+    parts_->callbacks.closing.Publish(parts_->callbacks.executor.exceptions());
+  }
   NodeAdmin& admin() override { return admin_; }
   void SetHealth(const absl::Status& health) override {
     if (parts_->handovers) parts_->handovers->SetHealth(health);

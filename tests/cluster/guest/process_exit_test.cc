@@ -80,6 +80,17 @@ TEST_F(ProcessExit, AGlobalNodeIsClosedAndStillAnswersOlderGlobals) {
   ExpectDataIntact();
 }
 
+TEST_F(ProcessExit, WhoOutlivesAStaticNodeIsTold) {
+  InFreshProcess([&] {
+    static bool told = false;
+    static Subscription outlives;
+    static std::unique_ptr<Node> node;
+    node = Filled(Alone());
+    outlives = node->OnClose([] { told = true; });
+    last_words.hold = [] { return told; };
+  });
+}
+
 TEST_F(ProcessExit, ANodeMayBeOpenedBeforeMain) {
   setenv(kEarlyVariable, "1", 1);
   InFreshProcess([] { EXPECT_NE(opened_before_main, nullptr); });
