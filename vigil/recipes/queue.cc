@@ -45,6 +45,9 @@ absl::StatusOr<Queue> Queue::Open(Store& store, std::string_view name,
   if (options.attempts_max < 1)
     return InvalidOption("attempts_max", std::to_string(options.attempts_max),
                          "1 or more");
+  // A pop must know which Ack it has to reach.
+  if (options.ack.is_default)
+    return InvalidOption("ack", "Ack::Default()", "any other");
   if (absl::Status s = recipes::CheckKeepsKeys(store); !s.ok()) return s;
   return Queue(store, name, options);
 }
