@@ -87,10 +87,10 @@ struct SecurityOptions {
   // Without TLS the secret keeps strangers out, but someone between two nodes
   // can still read and change what they send.
   //
-  // The first secret is used for outgoing connections; each is accepted on
-  // incoming ones. To replace a secret without an interruption, set it on all
-  // nodes one after the other, in three rounds: {old, new}, then {new, old},
-  // then {new}. Empty: no proof is required. Range: up to 2 secrets, of 16 to
+  // Two nodes accept each other if they have one secret in common. To replace a
+  // secret without an interruption, set the secrets on all nodes, one after
+  // the other, in two rounds: first {old, new}, and when all have those,
+  // {new}. Empty: no proof is required. Range: up to 2 secrets, of 16 to
   // 1024 bytes each.
   std::vector<std::string> secrets = {};
   // The secrets of clients. None of them lets its holder act as a member. They

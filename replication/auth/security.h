@@ -30,7 +30,7 @@ struct Security {
   TlsMaterial material;
   bool client_certificates = true;  // the dialling node shows one, too
   bool check_host = true;
-  // The first is used, all are accepted. Empty: no secret is needed.
+  // Each is shown, and each is accepted. Empty: no secret is needed.
   std::vector<std::string> secrets;
   std::vector<ClientCredential> clients = {};  // accepted, never used
 
