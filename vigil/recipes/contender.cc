@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "vigil/recipes/checks.h"
+#include "vigil/recipes/lease_keeper.h"
 
 namespace vigil::recipes {
 namespace {
@@ -42,7 +43,7 @@ absl::StatusOr<Grant> Contender::Attempt() {
     const absl::StatusOr<uint64_t> grace = AwaitGrace();
     if (!grace.ok()) return grace.status();
 
-    const Lease lease(keys_.options().ttl, clock_.Mono());
+    const Lease lease(keys_.options().ttl, LeaseKeeper::Now());
     const absl::StatusOr<uint64_t> token =
         keys_.Take(*heartbeat, keys_.NewBatch().Check(kGraceKey, *grace));
     if (absl::IsAborted(token.status())) continue;  // either key has changed
@@ -52,7 +53,7 @@ absl::StatusOr<Grant> Contender::Attempt() {
       keys_.Release(*token).IgnoreError();
       return s;
     }
-    if (lease.ValidAt(clock_.Mono())) return Grant{*token, lease};
+    if (lease.ValidAt(LeaseKeeper::Now())) return Grant{*token, lease};
     return absl::DeadlineExceededError(
         "the lock was lost before the master's answer came; raise its ttl");
   }

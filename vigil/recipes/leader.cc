@@ -4,7 +4,7 @@ namespace vigil {
 
 absl::Status WhileLeader(
     Store& store, std::string_view name,
-    const std::function<void(std::stop_token, uint64_t)>& job,
+    const std::function<absl::Status(std::stop_token, uint64_t)>& job,
     const LeaderOptions& options) {
   for (;;) {
     const auto lock = Lock::Acquire(store, name,
@@ -19,8 +19,8 @@ absl::Status WhileLeader(
     const std::stop_callback on_loss(lock->lost(), stop_job);
     const std::stop_callback on_cancel(options.cancel, stop_job);
     if (stop.stop_requested() || !lock->held()) continue;
-    job(stop.get_token(), lock->token());
-    if (!stop.stop_requested()) return absl::OkStatus();
+    absl::Status result = job(stop.get_token(), lock->token());
+    if (!stop.stop_requested()) return result;
   }
 }
 

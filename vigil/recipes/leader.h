@@ -13,6 +13,7 @@
 #include <functional>
 #include <stop_token>
 #include <string_view>
+#include <type_traits>
 
 #include "absl/status/status.h"
 #include "vigil/recipes/lock.h"
@@ -35,11 +36,24 @@ struct LeaderOptions {
 // waits for the lead again. An exception of the job gives the lead up, and passes to the caller.
 //   OK          the job has returned although it was not stopped; the next process leads
 //   kCancelled  `cancel` was requested, or the store was closed
-//   others      those errors of Lock::Acquire that waiting does not cure
-absl::Status WhileLeader(
-    Store& store, std::string_view name,
-    const std::function<void(std::stop_token stop, uint64_t token)>& job,
-    const LeaderOptions& options = {});
+//   others      the error of a job that was not stopped; or those errors of
+//               Lock::Acquire that waiting does not cure
+absl::Status WhileLeader(Store& store, std::string_view name,
+                         const std::function<absl::Status(std::stop_token stop,
+                                                          uint64_t token)>& job,
+                         const LeaderOptions& options = {});
+
+// For a job that returns nothing.
+template <typename Job>
+requires std::is_void_v<std::invoke_result_t<Job&, std::stop_token, uint64_t>>
+    absl::Status WhileLeader(Store& store, std::string_view name, Job&& job,
+                             const LeaderOptions& options = {}) {
+  const auto run = [&job](const std::stop_token& stop, uint64_t token) {
+    job(stop, token);
+    return absl::OkStatus();
+  };
+  return WhileLeader(store, name, run, options);
+}
 
 }  // namespace vigil
 #pragma GCC visibility pop

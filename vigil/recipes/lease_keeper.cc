@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <atomic>
 #include <cstdlib>
+#include <ctime>
 #include <memory>
 #include <utility>
 
@@ -19,6 +20,12 @@ LeaseKeeper& LeaseKeeper::OfThisProcess() {
   return *fresh.release();
 }
 
+MonoTime LeaseKeeper::Now() {
+  timespec now{};
+  clock_gettime(CLOCK_BOOTTIME, &now);
+  return MonoTime{} + absl::DurationFromTimespec(now);
+}
+
 absl::StatusOr<LeaseKeeper::Id> LeaseKeeper::Add(Entry entry) {
   if (absl::Status s = timer_.Hold(); !s.ok()) return s;
   MutexLock lock(mu_);
@@ -30,7 +37,7 @@ absl::StatusOr<LeaseKeeper::Id> LeaseKeeper::Add(Entry entry) {
 bool LeaseKeeper::IsValid(Id id) {
   if (fork_.forked()) return false;
   MutexLock lock(mu_);
-  return entries_.contains(id) && entries_.at(id).lease.ValidAt(clock_.Mono());
+  return entries_.contains(id) && entries_.at(id).lease.ValidAt(Now());
 }
 
 bool LeaseKeeper::Remove(Id id) {
@@ -65,7 +72,7 @@ MonoTime LeaseKeeper::OnTimer() {
   std::vector<std::stop_source> lost;
   {
     MutexLock lock(mu_);
-    const MonoTime now = clock_.Mono();
+    const MonoTime now = Now();
     std::map<const void*, std::vector<Id>> due;
     for (const auto& [id, entry] : entries_) {
       if (!entry.lease.ValidAt(now)) {
@@ -82,7 +89,7 @@ MonoTime LeaseKeeper::OnTimer() {
     for (const auto& [store, ids] : due) StartRenewals(store, ids);
   }
   for (std::stop_source& each : lost) each.request_stop();
-  return next;
+  return next == Worker::kIdle ? next : SystemClock().Mono() + (next - Now());
 }
 
 void LeaseKeeper::StartRenewals(const void* store, const std::vector<Id>& ids) {
@@ -97,7 +104,7 @@ void LeaseKeeper::StartRenewals(const void* store, const std::vector<Id>& ids) {
 }
 
 void LeaseKeeper::Renew(Id id) {
-  const MonoTime sent = clock_.Mono();
+  const MonoTime sent = Now();
   Entry* entry = nullptr;
   {
     MutexLock lock(mu_);
@@ -109,7 +116,7 @@ void LeaseKeeper::Renew(Id id) {
   const absl::Status status = entry->renew();
   MutexLock lock(mu_);
   if (status.ok()) {
-    entry->lease.OnRenewed(sent, clock_.Mono());
+    entry->lease.OnRenewed(sent, Now());
   } else if (absl::IsAborted(status)) {
     entry->lease.End();
   } else {

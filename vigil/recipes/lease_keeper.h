@@ -38,6 +38,8 @@ class LeaseKeeper {
 
   // This one is never destroyed, since a lock may be a static object.
   static LeaseKeeper& OfThisProcess();
+  // The clock of leases. Unlike SystemClock, it goes on while the machine is suspended.
+  static MonoTime Now();
 
   // kResourceExhausted: no thread can be started.
   absl::StatusOr<Id> Add(Entry entry);
@@ -53,9 +55,8 @@ class LeaseKeeper {
   void StartRenewals(const void* store, const std::vector<Id>& ids)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
 
-  const SystemClock clock_{};  // read under mu_, so that a loss is final
   const ForkDetector fork_;
-  Mutex mu_;
+  Mutex mu_;  // Now() is read under it, so that a loss is final
   CondVar renewed_;
   Id last_id_ ABSL_GUARDED_BY(mu_) = 0;
   std::map<Id, Entry> entries_ ABSL_GUARDED_BY(mu_);

@@ -35,6 +35,11 @@ absl::StatusOr<Queue::Job> TryPop(Store& store, const QueueKeys& keys) {
   }
 }
 
+absl::Status CheckJobDelay(absl::Duration delay) {
+  if (delay != absl::InfiniteDuration()) return absl::OkStatus();
+  return InvalidOption("delay", "infinite", "a finite one");
+}
+
 }  // namespace
 
 absl::StatusOr<Queue> Queue::Open(Store& store, std::string_view name,
@@ -53,6 +58,7 @@ absl::StatusOr<Queue> Queue::Open(Store& store, std::string_view name,
 }
 
 absl::Status Queue::Push(std::string_view data, Duration delay) const {
+  if (absl::Status s = CheckJobDelay(delay); !s.ok()) return s;
   // Or a client could not move it in a transaction.
   if (data.size() > kJobBytesMax)
     return InvalidOption("the size of the job", std::to_string(data.size()),
@@ -94,6 +100,7 @@ absl::Status Queue::Done(const Job& job) const {
 }
 
 absl::Status Queue::Retry(const Job& job, Duration delay) const {
+  if (absl::Status s = CheckJobDelay(delay); !s.ok()) return s;
   if (absl::Status s = CheckOwns(job); !s.ok()) return s;
   const QueueKeys keys(*store_, name_, options_);
   return keys.Update(*store_,

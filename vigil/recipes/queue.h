@@ -68,7 +68,7 @@ class Queue {
                                     const QueueOptions& options = {});
 
   // Adds a job, which no worker gets before `delay` has passed.
-  // kInvalidArgument: `data` has more than kJobBytesMax bytes.
+  // kInvalidArgument: `data` has more than kJobBytesMax bytes, or `delay` is infinite.
   absl::Status Push(std::string_view data, Duration delay = {}) const;
   // Takes the job at the front. `wait` may be infinite, and outlasts a failover.
   // kNotFound: no job came in that time.
@@ -80,7 +80,7 @@ class Queue {
 
   // Removes the job.
   absl::Status Done(const Job& job) const;
-  // The attempt has failed. The next one may begin after `delay`.
+  // The attempt has failed. The next one may begin after `delay`, which is finite.
   absl::Status Retry(const Job& job, Duration delay = {}) const;
   // Begins the lease anew, for a job that takes long.
   absl::Status Extend(const Job& job) const;

@@ -20,15 +20,27 @@ absl::StatusOr<RateLimiter::Decision> RateLimiter::Take(std::string_view key,
     return recipes::InvalidOption("cost", std::to_string(cost),
                                   "1 to the limit");
 
-  const auto used = store_->Increment(prefix_ + std::string(key), cost,
+  const std::string name = prefix_ + std::string(key);
+  const auto used = store_->Increment(name, cost,
                                       {.ttl = window,
                                        .max = limit,
                                        .ack = options_.ack,
                                        .timeout = options_.timeout,
                                        .database = options_.database});
   if (!used.ok()) return used.status();
-  const absl::Duration rest =
-      std::clamp(used->expires_at - absl::Now(), absl::ZeroDuration(), window);
+  // Somebody else has set the counter. Its window must end, too.
+  if (used->expires_at == absl::InfiniteFuture() &&
+      window != absl::InfiniteDuration()) {
+    const auto expired = store_->Expire(name, window,
+                                        {.when = ExpireIf::kNever,
+                                         .ack = options_.ack,
+                                         .timeout = options_.timeout,
+                                         .database = options_.database});
+    if (!expired.ok()) return expired.status();
+  }
+  // The window may have ended while the answer was under way.
+  const absl::Duration rest = std::max(
+      std::min(used->expires_at - absl::Now(), window), absl::Milliseconds(1));
   return Decision{
       .allowed = used->applied,
       .remaining = limit - std::clamp<int64_t>(used->value, 0, limit),

@@ -37,7 +37,7 @@ class RateLimiter {
   struct Decision {
     bool allowed = false;
     int64_t remaining = 0;       // in this window
-    absl::Duration retry_after;  // until the window ends; zero if allowed
+    absl::Duration retry_after;  // until the window ends; zero only if allowed
   };
 
   // The counter of a key is stored under `prefix` + key.

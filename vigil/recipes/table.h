@@ -9,6 +9,7 @@
 //
 // Thread-safety: thread-safe. Lifetime: the store outlives it.
 // Errors: those of Store, and the codec's. kDataLoss: a stored value does not parse.
+// kInvalidArgument: a new value would not parse, so it is not stored.
 #ifndef VIGIL_RECIPES_TABLE_H_
 #define VIGIL_RECIPES_TABLE_H_
 
@@ -23,7 +24,9 @@
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
 #include "vigil/duration.h"
+#include "vigil/freshness.h"
 #include "vigil/key.h"
+#include "vigil/reason.h"
 #include "vigil/store.h"
 
 #pragma GCC visibility push(default)
@@ -76,6 +79,15 @@ class Table {
     if (!bytes->value) return NoSuchKey();
     return Decode(name, *bytes->value);
   }
+  // As fresh as `freshness` asks for. It renews no ttl.
+  absl::StatusOr<T> Get(std::string_view key,
+                        const Freshness& freshness) const {
+    const std::string name = NameOf(key);
+    const auto value =
+        store_->Get(name, freshness, {options_.database}, options_.timeout);
+    if (!value.ok()) return value.status();
+    return Decode(name, value->data);
+  }
 
   absl::StatusOr<Receipt> Set(std::string_view key, const T& value) const {
     return Write(*store_, NameOf(key), value);
@@ -117,7 +129,7 @@ class Table {
 
   // Visits the values in the order of their keys, which lack the prefix. It is Store::Keys
   // and a read of each, so it is no snapshot, and renews no ttl. `visit` may use the table.
-  // Values that do not parse are passed over, and reported at the end.
+  // Collections and values that do not parse are passed over, and reported at the end.
   absl::Status ForEach(
       absl::FunctionRef<void(std::string_view key, const T&)> visit) const {
     const auto names = store_->Keys(prefix_, {options_.database});
@@ -129,6 +141,8 @@ class Table {
         visit(std::string_view(name).substr(prefix_.size()), *value);
       } else if (absl::IsDataLoss(value.status())) {
         unparsed.Update(value.status());
+      } else if (ReasonOf(value.status()) == Reason::kWrongType) {
+        unparsed.Update(absl::DataLossError(name + " is a collection"));
       } else if (!absl::IsNotFound(value.status())) {
         return value.status();
       }
@@ -159,6 +173,11 @@ class Table {
                                 const T& value) const {
     const absl::StatusOr<std::string> bytes = Codec::Encode(value);
     if (!bytes.ok()) return bytes.status();
+    if (!Codec::Decode(*bytes)) {
+      return absl::InvalidArgumentError(
+          "the value for " + name +
+          " would not parse again; is a string not UTF-8?");
+    }
     const auto set = target.Set(name, *bytes,
                                 {.ttl = options_.ttl,
                                  .ack = options_.ack,

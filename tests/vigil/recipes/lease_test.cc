@@ -83,7 +83,7 @@ TEST(Lease, EndsBeforeAnyTakeover) {
 
 TEST(LeaseKeeper, StoreThatHangsDelaysNoReportAndNoOtherStore) {
   LeaseKeeper keeper;
-  const MonoTime now = SystemClock().Mono();
+  const MonoTime now = LeaseKeeper::Now();
   const Lease due(absl::Hours(5), now + absl::Hours(-1));
   const int stores[2] = {};
   std::latch hanging(1), resume(1), reported(2);

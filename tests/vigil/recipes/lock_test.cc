@@ -127,6 +127,8 @@ TEST_F(Locks, LeaderGivesUpWhenItsJobEndsOrThrows) {
   const LeaderOptions options{.ttl = kTry.ttl};
   const auto job = [&](auto, auto) { EXPECT_TRUE(absl::IsAborted(Try())); };
   EXPECT_EQ(WhileLeader(*node_, "x", job, options), absl::OkStatus());
+  const auto error = [](auto, auto) { return absl::InternalError("job"); };
+  EXPECT_TRUE(absl::IsInternal(WhileLeader(*node_, "x", error, options)));
   const auto fail = [](auto, auto) { throw std::runtime_error("job"); };
   EXPECT_THROW(WhileLeader(*node_, "x", fail, options).IgnoreError(),
                std::runtime_error);

@@ -30,6 +30,8 @@ TEST_F(Queues, DeliverInOrderAndDelayedJobsWhenDue) {
   ASSERT_EQ(queue.Push("later", absl::Hours(1)), absl::OkStatus());
   for (const char* data : {"a", ""}) ASSERT_TRUE(queue.Push(data).ok());
   const Queue::Job job = queue.Pop().value();
+  EXPECT_TRUE(absl::IsInvalidArgument(queue.Push("never", kForever)));
+  EXPECT_TRUE(absl::IsInvalidArgument(queue.Retry(job, kForever)));
   EXPECT_EQ(job.data, "a");
   EXPECT_EQ(queue.Count().value(), (Queue::Counts{1, 1, 1}));
   EXPECT_EQ(queue.Extend(job), absl::OkStatus());

@@ -23,5 +23,15 @@ TEST(RateLimiter, AllowsTheLimitInEachWindowAndCountsNoRefusal) {
     EXPECT_TRUE(absl::IsInvalidArgument(limiter.Take("eve", cost).status()));
 }
 
+TEST(RateLimiter, CounterWithoutATtlGetsOneAndARefusalAsksForAWait) {
+  const auto node = Node::Open({}).value();
+  ASSERT_TRUE(node->Write(Batch().Set("a", "1").Set("b", "1")).ok());
+  const RateLimiter slow(*node, "", {.window = absl::Hours(1)});
+  EXPECT_FALSE(slow.Take("a").value().allowed);
+  EXPECT_LT(node->TimeToLive("a").value(), absl::Hours(2));
+  const RateLimiter fast(*node, "", {.window = absl::Nanoseconds(1)});
+  EXPECT_EQ(fast.Take("b").value().retry_after, absl::Milliseconds(1));
+}
+
 }  // namespace
 }  // namespace vigil

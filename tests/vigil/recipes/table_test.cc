@@ -1,10 +1,12 @@
 #include "vigil/recipes/table.h"
 
 #include <google/protobuf/duration.pb.h>
+#include <google/protobuf/wrappers.pb.h>
 #include <gtest/gtest.h>
 
 #include <string>
 
+#include "vigil/hash.h"
 #include "vigil/node.h"
 
 namespace vigil {
@@ -51,6 +53,24 @@ TEST_F(Tables, SlidingGetRenewsTheTtl) {
   EXPECT_LT(node_->TimeToLive("t:a", {1}).value(), absl::Hours(2));
   EXPECT_TRUE(sliding.Get("a").ok());
   EXPECT_GT(node_->TimeToLive("t:a", {1}).value(), absl::Hours(8));
+}
+
+TEST_F(Tables, RefuseWhatTheyCouldNotReadBack) {
+  const Table<google::protobuf::StringValue> names(*node_, "n:");
+  const Receipt receipt = names.Set("a", {}).value();
+  const auto latin1 = [](auto& name) { name.set_value("Ren\xe9"); };
+  EXPECT_TRUE(absl::IsInvalidArgument(names.Modify("a", latin1).status()));
+  EXPECT_TRUE(names.Get("a", Freshness::AtLeast(receipt)).ok());
+}
+
+TEST_F(Tables, ForEachNamesACollectionAndGoesOn) {
+  ASSERT_TRUE(node_->Hash({"t:a", 1}).Set("f", "v").ok());
+  ASSERT_TRUE(table_.Set("b", {}).ok());
+  std::string keys;
+  EXPECT_EQ(
+      table_.ForEach([&](std::string_view key, const Row&) { keys += key; }),
+      absl::DataLossError("t:a is a collection"));
+  EXPECT_EQ(keys, "b");
 }
 
 }  // namespace
