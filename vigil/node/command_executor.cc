@@ -23,6 +23,13 @@ Forwarder::AwaitRecord AwaitRecordOf(replication::Replicator& replicator) {
   };
 }
 
+// A procedure, or an attempt of an Update. So it can be sent again after a refusal.
+bool MayBeOvertaken(const Command& command) {
+  return command.kind == Command::Kind::kCall ||
+         (command.kind == Command::Kind::kBatch &&
+          (command.receipt.index != 0 || command.reservation != 0));
+}
+
 }  // namespace
 
 CommandExecutor::CommandExecutor(const Ports& ports, const Options& options)
@@ -135,7 +142,7 @@ AsyncOperation CommandExecutor::Begin(const Command& command,
       acks->AnswerWith(std::move(done), std::move(outcome));
     };
     const OnFull on_full =
-        command.kind == Command::Kind::kCall ? OnFull::kWait : OnFull::kRefuse;
+        MayBeOvertaken(command) ? OnFull::kWait : OnFull::kRefuse;
     return {forwarder_, forwarder_->Begin(command, on_full, std::move(answer))};
   }
   if (!written.ok()) {
