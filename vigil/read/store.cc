@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "vigil/handle.h"
 #include "vigil/node.h"
 
 namespace vigil {
@@ -34,6 +35,14 @@ absl::StatusOr<DeleteManyResult> Store::DeletePrefix(
     return absl::InvalidArgumentError(
         "prefix is empty; to delete all keys, call FlushDatabase");
   }
+  // No scan finds the keys that are being loaded (write/leases.h).
+  const internal::Request revoke{
+      internal::Command::Kind::kLease,
+      {.ack = Ack::kMemory, .timeout = options.timeout}};
+  const auto revoked =
+      revoke.SendTo<WriteCommands>(*this, {prefix, options.database});
+  if (!revoked.ok()) return revoked.status();
+
   // A replica that is behind would not find the newest keys. So learn the end of the
   // master's log, and wait for it with a read that finds nothing.
   absl::StatusOr<DeleteManyResult> last = DeleteMany({}, options);

@@ -15,7 +15,12 @@ uint64_t Leases::Acquire(const Operation& operation, uint64_t gate) {
   MutexLock lock(mu_);
   if (leases_.size() == kLeasesMax) leases_.clear();
   Lease& lease = leases_[hash];
-  if (lease.number == 0 || lease.gate != gate) lease = {++last_, gate};
+  if (lease.number == 0 || lease.gate != gate) {
+    lease = {.number = ++last_,
+             .gate = gate,
+             .database = operation.database,
+             .head = std::string(operation.key.substr(0, kHeadBytes))};
+  }
   any_ = true;
   return lease.number;
 }
@@ -38,6 +43,16 @@ bool Leases::Claim(const Operation& operation, uint64_t lease, MonoTime now,
     return false;
   found->second.claimed_until = now + std::min(length, absl::Minutes(1));
   return true;
+}
+
+void Leases::RevokePrefix(const Operation& operation) {
+  const std::string_view head = operation.key.substr(0, kHeadBytes);
+  MutexLock lock(mu_);
+  std::erase_if(leases_, [&](const auto& each) {
+    return each.second.database == operation.database &&
+           each.second.head.starts_with(head);
+  });
+  any_ = !leases_.empty();
 }
 
 void Leases::RevokeSome(const Command& command) {

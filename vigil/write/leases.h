@@ -12,6 +12,9 @@
 // the opening of the write gate in which they were given: another master may have
 // taken writes since. To lose a lease is always safe; its value is not stored.
 //
+// DeletePrefix cannot name the missing keys. It sends a kLease whose operation is a kRule,
+// which revokes by prefix.
+//
 // Thread-safety: thread-safe. While there is no lease, Revoke takes no lock.
 #ifndef VIGIL_WRITE_LEASES_H_
 #define VIGIL_WRITE_LEASES_H_
@@ -19,6 +22,7 @@
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
+#include <string>
 #include <string_view>
 #include <unordered_map>
 
@@ -31,7 +35,7 @@ namespace vigil {
 class Leases {
  public:
   // Loaders that throw, or whose node dies, leave their leases behind. At so many,
-  // which take a few megabytes, all are dropped.
+  // which take about 12 MB, all are dropped.
   static constexpr size_t kLeasesMax = 1 << 16;
 
   // `seed` is random, so that no other master gives the same numbers.
@@ -49,12 +53,18 @@ class Leases {
   void Revoke(const Command& command) {
     if (any_) RevokeSome(command);
   }
+  // Ends the leases of all keys that begin with the key of `operation`.
+  void RevokePrefix(const Operation& operation);
 
  private:
+  static constexpr size_t kHeadBytes = 64;
+
   struct Lease {
     uint64_t number = 0;
     uint64_t gate = 0;
     MonoTime claimed_until = {};
+    int database = 0;
+    std::string head = {};  // the first kHeadBytes of the key
   };
 
   uint64_t HashOf(int database, std::string_view key) const;

@@ -205,11 +205,21 @@ absl::StatusOr<Written> Writer::Lease(const Command& command) {
   const absl::StatusOr<Epoch> epoch = admission_.CheckAck(Ack::kMemory);
   if (!epoch.ok()) return epoch.status();
   Written written;
-  written.outcome.first.size = leases_.Acquire(command.operation, gate);
-  written.outcome.first.applied =
-      command.ttl > absl::ZeroDuration() &&
-      leases_.Claim(command.operation, written.outcome.first.size,
-                    clock_.Mono(), command.ttl);
+  if (command.operation.kind == Operation::Kind::kRule) {
+    leases_.RevokePrefix(command.operation);
+    // A fill that has just found its lease valid must end first, or the caller's scan
+    // would miss its key.
+    const auto barrier = engine_.Transact(
+        {.all_keys = true, .mode = engine::TransactionScope::Mode::kRead},
+        [](engine::Transaction*) { return absl::OkStatus(); }, MonoTime{});
+    if (!barrier.ok()) return barrier.status();
+  } else {
+    written.outcome.first.size = leases_.Acquire(command.operation, gate);
+    written.outcome.first.applied =
+        command.ttl > absl::ZeroDuration() &&
+        leases_.Claim(command.operation, written.outcome.first.size,
+                      clock_.Mono(), command.ttl);
+  }
   written.ack.epoch = *epoch;
   written.ack.receipt = {.epoch = epoch->number, .index = engine_.last_index()};
   return written;

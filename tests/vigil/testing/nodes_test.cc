@@ -2,6 +2,7 @@
 #include <gtest/gtest.h>
 
 #include <atomic>
+#include <future>
 #include <map>
 #include <memory>
 #include <string>
@@ -101,6 +102,50 @@ TEST(Close, ReportsADiskThatFails) {
   const absl::Status closed = node->Close();
   EXPECT_FALSE(closed.ok() || absl::IsDeadlineExceeded(closed)) << closed;
   EXPECT_EQ(node->Close(), closed);
+}
+
+TEST(AsyncUpdates, OfOneKeyOnAReplicaAllSucceed) {
+  Group group;
+  Node& replica = group[group.replicas()[0]];
+  std::vector<std::future<absl::Status>> results(30);
+  for (auto& result : results) {
+    std::promise<absl::Status> promise;
+    result = promise.get_future();
+    const AsyncOperation update = replica.async().Update(
+        {"n"}, [](Transaction& t) { return t.Increment("n").status(); },
+        {.ack = Ack::kQuorum, .timeout = kPatience},
+        [done = std::move(promise)](absl::StatusOr<Receipt> receipt) mutable {
+          done.set_value(receipt.status());
+        });
+    ASSERT_TRUE(update.accepted());
+  }
+  for (auto& result : results) EXPECT_EQ(result.get(), absl::OkStatus());
+  EXPECT_EQ(group[group.WaitForMaster()].Get("n").value().data, "30");
+}
+
+TEST(DeletePrefix, InvalidatesTheRunningLoadsUnderItAndNoOthers) {
+  Group group;
+  Node& master = group[group.master()];
+  Node& replica = group[group.replicas()[0]];
+  for (Store* store :
+       std::vector<Store*>{&master, &replica, &group.Connect()}) {
+    const auto load = [&] {
+      EXPECT_EQ(store->DeletePrefix("a:", {.timeout = kPatience}).status(),
+                absl::OkStatus());
+      return std::string("old");
+    };
+    for (const bool once : {false, true}) {
+      for (const std::string key : {"a:1", "b:1"}) {
+        EXPECT_TRUE(
+            replica
+                .GetOrLoad(key, load,
+                           {.once_per_group = once, .timeout = kPatience})
+                .ok());
+        EXPECT_EQ(replica.Delete(key, {.timeout = kPatience}).value().existed,
+                  key == "b:1");
+      }
+    }
+  }
 }
 
 }  // namespace
