@@ -41,6 +41,8 @@ target_include_directories(vigil_proto SYSTEM PUBLIC ${include})
 # Without NDEBUG, gRPC's stubs call a function that a release of Abseil lacks
 # (abseil/abseil-cpp#1624).
 target_compile_definitions(vigil_proto PRIVATE NDEBUG)
-target_compile_options(vigil_proto PRIVATE $<$<BOOL:${VIGIL_SANITIZE}>:-O0>)  # compiles sooner
+if(VIGIL_SANITIZE)
+  target_compile_options(vigil_proto PRIVATE -O0)  # compiles sooner
+endif()
 target_link_libraries(vigil_proto PUBLIC protobuf::libprotobuf gRPC::grpc++)
 set_property(GLOBAL APPEND PROPERTY VIGIL_LAYERS vigil_proto)
