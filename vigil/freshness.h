@@ -63,8 +63,8 @@ struct Freshness {
   static Freshness Linearizable() { return {.level = kLinearizable}; }
 
   Level level = kLocal;
-  Duration max_staleness = absl::ZeroDuration();        // of kMaxStaleness
-  uint64_t epoch = 0;                                   // of kAtLeast
+  Duration max_staleness = absl::ZeroDuration();  // of kMaxStaleness
+  uint64_t epoch = 0;                             // of kAtLeast
   uint64_t index = 0;
 };
 

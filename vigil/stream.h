@@ -59,8 +59,8 @@ struct StreamRange {
 };
 
 struct StreamReadOptions {
-  uint64_t count = UINT64_MAX;                 // at most so many of each stream
-  Duration wait = absl::ZeroDuration();        // as in PopOptions
+  uint64_t count = UINT64_MAX;           // at most so many of each stream
+  Duration wait = absl::ZeroDuration();  // as in PopOptions
 };
 
 // For StreamInfo; nullopt: as it is.

@@ -106,10 +106,10 @@ struct MutationResult {
   std::optional<Entry> previous;
   int64_t integer = 0;       // kIncrement: the value after it, applied or not
   WallTime expires_at = {};  // kIncrement: the expiry, likewise
-  double real = 0;      // kIncrementFloat: the new value
-  uint64_t size = 0;    // kAppend, kSetRange: the new size of the value
-  std::string tuple;    // kRule: its result
-  bool popped = false;  // see Rule::kPops
+  double real = 0;           // kIncrementFloat: the new value
+  uint64_t size = 0;         // kAppend, kSetRange: the new size of the value
+  std::string tuple;         // kRule: its result
+  bool popped = false;       // see Rule::kPops
 };
 
 // A key as a mutation finds it.

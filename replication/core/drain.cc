@@ -40,10 +40,10 @@ void Drain::Advance(MonoTime now, Actions& actions) {
     return;
   }
   state_ = DrainState::kDrained;
-  actions.push_back(
-      Report{.step = true,
-             .line = absl::StrCat("writes are paused for a handover, at index ",
-                                  last)});
+  actions.push_back(Report{
+      .step = true,
+      .line =
+          absl::StrCat("writes are paused for a handover, at index ", last)});
 }
 
 bool Drain::IsEverywhere(uint64_t index) const {

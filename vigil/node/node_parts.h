@@ -95,7 +95,7 @@ class NodeParts {
   std::unique_ptr<LiveSecurity> security;
   std::unique_ptr<engine::Engine> engine;
   std::shared_ptr<SharedPort> shared_port;  // may be set before Start()
-  std::unique_ptr<NodeNetwork> network;  // gRPC, unless set before Start()
+  std::unique_ptr<NodeNetwork> network;     // gRPC, unless set before Start()
   NoNetwork no_network;
   std::optional<replication::Replicator> replicator;
   std::optional<DataPresence> presence;

@@ -112,7 +112,7 @@ class Sentinel {
   Mutex file_mutex_;  // taken before all others
   absl::Status file_error_ ABSL_GUARDED_BY(file_mutex_);
   std::atomic<bool> save_due_ = true;  // at first for the id
-  Mutex events_mutex_;  // taken under a monitor's lock
+  Mutex events_mutex_;                 // taken under a monitor's lock
   Channels* channels_ ABSL_GUARDED_BY(events_mutex_) = nullptr;
   Scripts scripts_ ABSL_GUARDED_BY(events_mutex_);
   Mutex monitors_mutex_;

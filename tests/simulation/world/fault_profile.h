@@ -109,7 +109,7 @@ struct FaultProfile {
   // CollectionClients run, too. Transactions use a list.
   bool collections = false;
   bool versions = false;  // Delete and Expire with if_version
-  bool bursts = false;  // of load
+  bool bursts = false;    // of load
   // For a while there are reads, but no writes.
   bool lulls = false;
   bool storms = false;  // for a while the faults follow each other quickly
