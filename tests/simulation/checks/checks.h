@@ -94,7 +94,7 @@ class Checks {
     Fail(persisted_.OnStarted(state));
   }
   void OnState(int machine, bool formed, const Branch& branch) {
-    if (formed && !formed_.IsFormed(machine))
+    if (formed && !formed_.IsFormed(machine) && (given_up_ >> machine & 1) == 0)
       Fail(quorum_.OnFormed(identities_.at(machine), branch, held));
     quorum_.OnLog(machine, branch);
     formed_.OnState(machine, formed, branch.history.PositionAt(branch.last));
