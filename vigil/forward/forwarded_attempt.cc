@@ -47,14 +47,14 @@ std::optional<Written> ForwardedAttempt::Apply(
     return ApplyWait(command, request.epoch, writer);
   if (command.concerns_lease() || command.kind == Command::Kind::kTouch)
     return ApplyIdempotent(command, writer);
+  may_return_ = request.in_doubt && writer.progress().group.index == 0;
   const bool may_have_popped = request.in_doubt && MayPop(command);
   if (!register_session()) {
     Refuse(absl::ResourceExhaustedError(
         "too many nodes and clients have written in the last hour; "
         "nothing was applied"));
-  } else if (may_have_popped && writer.progress().group.index == 0) {
-    // Another failover could still bring back the pop of an earlier master, whose element
-    // the sender would then never get.
+  } else if (may_have_popped && may_return_) {
+    // The sender would never get the element of the pop that returns.
     Refuse(absl::UnavailableError("the new master has committed nothing yet"));
   } else if (auto written = ApplyOnce(request, command, gate, writer, now)) {
     return written;
@@ -226,7 +226,12 @@ std::nullopt_t ForwardedAttempt::Refuse(absl::Status why) {
 }
 
 void ForwardedAttempt::Complete(const absl::StatusOr<Receipt>& receipt) {
-  if (receipt.ok()) {
+  if (receipt.ok() && may_return_ && !changed_ && !IsQuorum(receipt->reached)) {
+    // After "nothing was applied" an Update would run again, and could be applied twice.
+    reply.kind = Kind::kUnknown;
+    reply.status =
+        absl::UnavailableError("the new master has committed nothing yet");
+  } else if (receipt.ok()) {
     reply.kind = Kind::kDone;
     reply.status = verdict_;
     // An error has a receipt only if the write was applied nevertheless.

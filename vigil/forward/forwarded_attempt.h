@@ -69,6 +69,9 @@ class ForwardedAttempt {
   // The answer, once the record has reached the Ack.
   absl::Status verdict_;
   bool changed_ = true;  // false: the write found nothing to change
+  // This master has committed nothing. So another failover could bring back the log of an
+  // earlier one, which may have applied the write.
+  bool may_return_ = false;
 };
 
 }  // namespace vigil

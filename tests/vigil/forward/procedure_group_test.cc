@@ -111,6 +111,30 @@ TEST_F(Calls, ANewMasterHasTheResultEvenWithoutTheProcedure) {
   EXPECT_EQ(called.Get().value().value, "1");
 }
 
+TEST_F(Calls, AreNotDeniedByAMasterThatHasCommittedNothing) {
+  bool fails = false;
+  Register("once", [&](Transaction& t, auto, std::string_view) -> Text {
+    if (fails) return absl::AbortedError("a conflict");
+    t.Set("k", "v").IgnoreError();
+    return "";
+  });
+  group_.Separate();
+  ASSERT_TRUE(nodes_[2]->Call("once", {"k"}, "", {.timeout = kLong}).ok());
+  ASSERT_TRUE(group_.Promote(group_[1], kNext, group_.Fence(group_[1], kNext)));
+  Writer& next = nodes_[1]->commands.writer();
+  ASSERT_TRUE(group_.Eventually([&] { return next.master_epoch() == kNext; }));
+  ForwardRequest again = net_.requests()[0];
+  again.in_doubt = fails = true;
+  again.epoch = kNext;
+  ForwardedAttempt attempt;
+  const auto written =
+      attempt.Apply(again, next, clock_.Wall(), [] { return true; });
+  ASSERT_TRUE(written);
+  attempt.Complete(written->ack.receipt);
+  EXPECT_EQ(attempt.reply.kind, ForwardReply::Kind::kUnknown)
+      << "the first master may yet win the next election";
+}
+
 TEST_F(Calls, AnyErrorOfTheBodyIsReturnedAsItIsAndAppliesNothing) {
   int runs = 0;
   absl::Status error;
@@ -217,8 +241,7 @@ TEST_F(Pops, AreHandedOverByAMasterThatRefusesTheirNextCopy) {
 TEST_F(Pops, AreNotRepeatedByAMasterThatHasCommittedNothing) {
   Push("job");
   group_.Separate();
-  ASSERT_TRUE(
-      nodes_[2]->List("q").PopFront({.timeout = absl::Milliseconds(20)}).ok());
+  ASSERT_TRUE(nodes_[2]->List("q").PopFront({.timeout = kLong}).ok());
   ASSERT_TRUE(group_.Promote(group_[1], kNext, group_.Fence(group_[1], kNext)));
   Writer& next = nodes_[1]->commands.writer();
   ASSERT_TRUE(group_.Eventually([&] { return next.master_epoch() == kNext; }));
