@@ -48,15 +48,18 @@ class StepsHere {
 absl::StatusOr<ReadPoint> FreshReader::Read(const Freshness& freshness,
                                             const std::function<void()>& read,
                                             absl::Duration timeout) {
-  // Shared: an answer may come when the caller has left.
   const auto steps = std::make_shared<StepsHere>();
+  // An answer may come when the caller has left. Weak, because a step owns its read.
+  const auto run = [weak = std::weak_ptr(steps)](std::function<void()> step) {
+    if (const auto waiting = weak.lock()) waiting->Add(std::move(step));
+  };
   std::optional<absl::StatusOr<ReadPoint>> result;
   const MonoTime deadline = clock_.Mono() + timeout;
   const uint64_t number =
       Add({.freshness = freshness,
            .deadline = deadline,
            .read = read,
-           .run = [steps](auto step) { steps->Add(std::move(step)); },
+           .run = run,
            .done = [&](auto point) { result = std::move(point); }});
   // If `read` throws, nobody runs the remaining steps.
   const absl::Cleanup forget = [&] {
