@@ -21,9 +21,10 @@ bool IsUp(const Instance& peer) {
   return peer.reachable() && peer.down_reason.empty();
 }
 
-// Whether a peer that is not up may be so in a moment.
+// Whether a peer that is not up may be so in a moment. That includes one whose first
+// answer is still to come.
 bool IsReturning(const Instance& peer, MonoTime now) {
-  return peer.reachable() || (peer.sdown && now < peer.ping.returning_until);
+  return peer.sdown ? now < peer.ping.returning_until : !peer.rival;
 }
 
 // It does not count now, but has restarted, and will count again by itself.
