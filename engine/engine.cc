@@ -27,16 +27,18 @@ namespace vigil::engine {
 
 namespace {
 
-// Format 4 had one more database, for whose pages there is no number.
+// Format 4 had one more database, for whose pages there is no number. And the
+// protected one could once be swapped.
 absl::Status CheckDatabasesOf(ShardSet& shard_set) {
-  bool used =
-      DataSet::MapIn(shard_set).find(char{kDatabasesMax}) < kDatabasesMax;
+  const DatabaseNumbers numbers(DataSet::MapIn(shard_set));
+  bool used = numbers.Logical(kDatabasesMax) != kDatabasesMax ||
+              numbers.Logical(kProtectedDatabase) != kProtectedDatabase;
   for (size_t i = 0; i < shard_set.size(); ++i)
     used |= shard_set[i].keys(kDatabasesMax) != 0;
   if (!used) return absl::OkStatus();
   return absl::FailedPreconditionError(
-      "the data use database 127, but this version has at most 127 databases "
-      "(0 to 126)");
+      "the data use database 126 or 127, but this version has at most 126 "
+      "databases (0 to 125)");
 }
 
 }  // namespace

@@ -190,7 +190,7 @@ bool MemoryLimit::EvictOne(size_t shard_id, const ExemptKeys& exempt) {
     }
     if (Compactor& compactor = compactors_[shard_id]; compactor.Needed(shard))
       compactor.Step(shard);
-    const bool few_keys = shard.application_cells() < kFewKeys;
+    const bool few_keys = shard.evictable_cells() < kFewKeys;
     if (few_keys_ != few_keys) few_keys_ = few_keys;
     const Cell* const victim = shard.VictimExcept(exempt.hashes());
     // SIEVE would loop for ever if only exempt keys are left.

@@ -361,7 +361,7 @@ struct Options {
 
   // The number of databases. It must be the same on all nodes, like the next
   // two options: nodes that differ in one of them refuse each other. Range: 1
-  // to 127.
+  // to 126. There is one more: see protected_database.h.
   int databases = 16;
 
   // The longest key and the longest value accepted. They bound the requests

@@ -53,7 +53,7 @@ Cell* HashQueue::At(size_t i, const Table& table) const {
   const auto position =
       static_cast<uint32_t>((first_position_ + i) & QueueMark::kPositionMask);
   return table.FindByHash(hashes_[i], [&](const Cell& cell) {
-    if (IsHidden(cell.database())) return false;  // has no mark
+    if (!IsEvictable(cell.database())) return false;  // has no mark
     const QueueMark mark = QueueMark::Of(cell);
     return mark.main == main_ && mark.position == position;
   });

@@ -86,7 +86,7 @@ const Cell* SamplingEvictor::Victim(const Table& table) {
   double badness = 0;
   size_t seen = 0;
   const auto rank = [&](const Cell& cell) {
-    if (IsHidden(cell.database())) return true;
+    if (!IsEvictable(cell.database())) return true;
     const double bad = Rank(cell);
     if (worst == nullptr || bad > badness) {
       worst = &cell;

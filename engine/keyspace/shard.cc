@@ -87,7 +87,7 @@ void Shard::Count(const Cell& cell, bool comes) {
   const size_t one = comes ? 1 : size_t(-1);
   evictable_bytes_ += one * EvictableBytes(cell);
   if (cell.type() != ValueType::kString) collections_ += one;
-  if (IsHidden(cell.database())) hidden_ += one;
+  if (!IsEvictable(cell.database())) unevictable_ += one;
   if (IsPageDatabase(cell.database()) && !cell.expires()) {
     const std::pair orphan(cell.database(), IdOfPageZero(cell.key()));
     if (orphan.second != 0 && comes) orphans_.insert(orphan);

@@ -247,8 +247,8 @@ class Shard {
     size_t keys = 0;
   };
   Ranking RankVictims(size_t keys_max) const;
-  // The cells of the application's keys.
-  size_t application_cells() const { return cells() - hidden_; }
+  // The cells that some policy could evict.
+  size_t evictable_cells() const { return cells() - unevictable_; }
   // After Victim() returned nullptr: whether to call it again
   // (Evictor::searching).
   bool searching_victim() const {
@@ -313,7 +313,7 @@ class Shard {
   void Count(const Cell& cell, bool comes);
   const Cell* AnyVictimExcept(absl::FunctionRef<bool(const Cell&)> stays) const;
   bool PolicyKnows(const Cell& cell) const {
-    return evictor_ != nullptr && !IsHidden(cell.database());
+    return evictor_ != nullptr && IsEvictable(cell.database());
   }
   bool MayEvict(const Cell& cell) const {
     return PolicyKnows(cell) &&
@@ -330,7 +330,7 @@ class Shard {
   uint64_t flushed_at_ = 0;  // where to look for them next
   size_t compacted_ = 0;  // cells of a segment at which Compact() has stopped
   size_t evictable_bytes_ = 0;
-  size_t hidden_ = 0;  // cells that are not the application's keys
+  size_t unevictable_ = 0;  // hidden and protected cells
   size_t collections_ = 0;
   Orphans orphans_;
   uint32_t tick_ = 0;  // for the next policy

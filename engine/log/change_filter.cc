@@ -89,9 +89,10 @@ bool ChangeFilter::Passes(const ChangeView& change) const {
       change.kind == ChangeKind::kElement)
     wanted_as |= static_cast<uint32_t>(ChangeKind::kSet);
   if ((kinds & wanted_as) == 0) return false;
-  if (database.has_value() && *database != change.database &&
-      change.kind != ChangeKind::kPublished)
-    return false;
+  const bool in_database = database.has_value()
+                               ? change.database == *database
+                               : change.database != kProtectedDatabase;
+  if (!in_database && change.kind != ChangeKind::kPublished) return false;
   return change.kind == ChangeKind::kFlushed ||
          change.kind == ChangeKind::kSwapped ||
          change.key.starts_with(key_prefix);

@@ -50,7 +50,7 @@ struct ChangeFilter {
   // A flush and a swap pass any prefix: they concern every key.
   std::string key_prefix;
   uint32_t kinds = kAllChangeKinds;
-  std::optional<uint8_t> database;  // none: all
+  std::optional<uint8_t> database;  // none: all but the protected one
 
   bool Passes(const ChangeView& change) const;
 };

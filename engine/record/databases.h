@@ -33,6 +33,17 @@ namespace vigil::engine {
 inline constexpr uint8_t kOwnDatabase = 255;
 inline constexpr int kDatabasesMax = 127;
 
+// The last one exists however few the options ask for. The layer above neither flushes
+// nor swaps it, so this is its physical number, too.
+inline constexpr uint8_t kProtectedDatabase = kDatabasesMax - 1;
+inline bool IsDatabase(int64_t number, int databases) {
+  return (number >= 0 && number < databases) || number == kProtectedDatabase;
+}
+// Whether a policy may choose its cells. Pages go with their head.
+inline bool IsEvictable(uint8_t physical) {
+  return physical < kProtectedDatabase;
+}
+
 // The pages of a database's collections (tree/head.h) are in a hidden one, which is
 // flushed with it.
 inline constexpr uint8_t kPageDatabaseBit = 128;

@@ -4,6 +4,7 @@
 
 #include "absl/container/flat_hash_map.h"
 #include "absl/strings/str_cat.h"
+#include "engine/record/databases.h"
 #include "engine/record/tuple.h"
 
 namespace vigil::engine {
@@ -57,7 +58,7 @@ absl::StatusOr<RuleCall> RuleCall::Of(const Mutation& mutation,
   while (in.More()) {
     const std::string_view key = in.String();
     const int64_t database = in.Integer();
-    if (database < 0 || database >= limits.databases)
+    if (!IsDatabase(database, limits.databases))
       return absl::InvalidArgumentError(absl::StrCat(
           "database is ", database, "; allowed: 0 to ", limits.databases - 1));
     call.keys.push_back({key, static_cast<int>(database)});

@@ -14,6 +14,7 @@
 #include "vigil/config/option_table.h"
 #include "vigil/config/ports.h"
 #include "vigil/config/validation.h"
+#include "vigil/protected_database.h"
 
 namespace vigil {
 namespace {
@@ -27,7 +28,7 @@ constexpr size_t kClientAddressesMax = 64;
 constexpr size_t kMiB = size_t{1} << 20;
 constexpr size_t kLogBytesMax = 64 * 1024 * kMiB;
 constexpr size_t kSlowLogLengthMax = 100'000;
-constexpr int kDatabasesMax = 127;
+constexpr int kDatabasesMax = kProtectedDatabase;  // those below it
 constexpr size_t kAsyncOperationsMax = 10'000'000;
 constexpr int kPriorityMax = 1000;
 constexpr size_t kSecretsMax = 2;

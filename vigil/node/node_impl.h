@@ -133,8 +133,7 @@ class NodeImpl final : public Node {
     return parts_->commands->Execute(command);
   }
   bool HasDatabase(const ReadOptions& options) const {
-    return options.database >= 0 &&
-           options.database < parts_->options.databases;
+    return engine::IsDatabase(options.database, parts_->options.databases);
   }
   void NoteRead(std::string_view key, const ReadOptions& options) const {
     parts_->commands->recent_reads().Note({key, options.database});

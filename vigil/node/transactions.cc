@@ -25,7 +25,7 @@ struct Transactions::Call {
     if (!given.read_only) options.ack = ack;
     valid = CheckTransactOptions(given);
     for (const KeyName& key : declared) {
-      if (key.database < 0 || key.database >= ports.databases)
+      if (!engine::IsDatabase(key.database, ports.databases))
         valid = CheckDatabase(key.database, ports.databases);
       keys.push_back({key.name, key.database});
     }

@@ -77,7 +77,7 @@ absl::Status ChangeReader::Check(const WatchOptions& options, int databases) {
                      "; it must be one or more ChangeKinds joined by |"));
   }
   if (options.database.has_value() &&
-      (*options.database < 0 || *options.database >= databases)) {
+      !engine::IsDatabase(*options.database, databases)) {
     return absl::InvalidArgumentError(
         absl::StrCat("WatchOptions::database is ", *options.database,
                      "; allowed: 0 to ", databases - 1));

@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "engine/transaction.h"
 #include "engine/types/rule.h"
+#include "vigil/protected_database.h"
 #include "vigil/write/expiry.h"
 
 namespace vigil {
@@ -30,6 +31,12 @@ constexpr size_t kOperationBytes = 144;
 absl::Status UnknownCommand() {
   return absl::InvalidArgumentError(
       "this node does not know this kind of write");
+}
+
+absl::Status CheckUnprotected(int database, int databases) {
+  if (database != kProtectedDatabase) return CheckDatabase(database, databases);
+  return absl::InvalidArgumentError(
+      "the protected database cannot be flushed or swapped");
 }
 
 void TakeResult(engine::MutationResult& result, Outcome& outcome) {
@@ -78,7 +85,8 @@ engine::RuleCall RuleCallOf(const Operation& operation) {
 }  // namespace
 
 absl::Status CheckDatabase(int database, int databases) {
-  if (database >= 0 && database < databases) return absl::OkStatus();
+  static_assert(kProtectedDatabase == engine::kProtectedDatabase);
+  if (engine::IsDatabase(database, databases)) return absl::OkStatus();
   return absl::InvalidArgumentError(absl::StrCat(
       "database is ", database, "; allowed: 0 to ", databases - 1));
 }
@@ -116,14 +124,14 @@ absl::Status PreparedCommand::Prepare(Now now) {
     case Command::Kind::kDeleteMany:
       return PrepareBatch(now());
     case Command::Kind::kFlushDatabase:
-      return CheckDatabase(command_.database, databases_);
+      return CheckUnprotected(command_.database, databases_);
     case Command::Kind::kFlushAll:
       return absl::OkStatus();
     case Command::Kind::kSwapDatabases:
-      if (absl::Status s = CheckDatabase(command_.database, databases_);
+      if (absl::Status s = CheckUnprotected(command_.database, databases_);
           !s.ok())
         return s;
-      return CheckDatabase(command_.other_database, databases_);
+      return CheckUnprotected(command_.other_database, databases_);
     case Command::Kind::kWait:
     case Command::Kind::kLease:
     case Command::Kind::kFill:

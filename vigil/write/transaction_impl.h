@@ -102,7 +102,7 @@ class TransactionImpl final : public RunningTransaction {
   absl::StatusOr<Outcome> ExecuteCommand(const Command& command) override;
   std::nullopt_t Missed(std::string_view key, const ReadOptions& options) const;
   bool Has(int database) const {
-    return database >= 0 && database < databases_;
+    return engine::IsDatabase(database, databases_);
   }
 
   engine::Transaction& engine_;

@@ -95,7 +95,7 @@ constexpr Directive kAll[] = {
     {"dbfilename", kText, "", kAtStart},
     {"appenddirname", kText, "appendonlydir", kAtStart},
     {"appendfilename", kText, "appendonly.aof", kAtStart},
-    {"databases", Number(1, 127), "16", kAtStart},
+    {"databases", Number(1, 126), "16", kAtStart},
     {"appendonly", kFlag, "no", kLive},
     {"appendfsync", Choice("everysec, always, no"), "everysec", kAtStart},
     {"maxmemory", kBytes, "0", kLive},
