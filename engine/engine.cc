@@ -225,6 +225,10 @@ uint64_t Engine::OpenGate(const std::vector<Marker>& markers) {
   return parts_->log.OpenGate(records);
 }
 
+void Engine::AllowCollections(bool allowed) {
+  parts_->log.AllowCollections(allowed);
+}
+
 uint64_t Engine::AppendMarker(const Marker& marker) {
   const uint64_t index =
       parts_->log.Append({.type = marker.type, .value = marker.value});

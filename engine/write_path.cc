@@ -84,6 +84,22 @@ bool MayAdd(const Mutation& mutation) {
          mutation.kind != Mutation::Kind::kCheck;
 }
 
+// For a group in which some node knows only strings.
+absl::Status KeepToStrings(Batch& batch, bool forwarded) {
+  // Such a node could not decode the outcome of an increment with an expiry.
+  if (forwarded) {
+    for (MutationResult& result : batch.results()) result.expires_at = {};
+  }
+  bool is_new = false;
+  batch.ForEachEffect([&](const RecordView& effect) {
+    is_new |= effect.type == RecordType::kElement || IsOfATree(effect);
+  });
+  if (!is_new) return absl::OkStatus();
+  return absl::UnavailableError(
+      "collections can be written only when all nodes of the group are "
+      "upgraded; nothing was applied");
+}
+
 }  // namespace
 
 // --- One key
@@ -261,6 +277,8 @@ absl::StatusOr<bool> WritePath::TryCommit(Transaction& transaction,
   RecordView record{.type = RecordType::kBatch};
   std::string effects;
   transaction.Seal();
+  if (!log_.allows_collections())
+    write.verdict.Update(KeepToStrings(batch, dedup != nullptr));
   // The record of a plain write costs every node less.
   const bool plain =
       batch.is_one_change() && !transaction.changes_databases() &&

@@ -168,6 +168,11 @@ absl::StatusOr<MemberState> OpenMemberState(engine::Engine& engine,
       state.formed = false;
     }
     DropLostConfigurations(engine.last_index(), state);
+    const Configuration& group = state.configurations.At(engine.last_index());
+    if (const std::string why =
+            TooOld(state.name, OwnProtocol(), group.protocol);
+        group.version > 0 && !why.empty())
+      return absl::FailedPreconditionError(why);
     if (state.configurations.newest().version == 0) {
       const bool restored = AwaitsRestoredGroup(engine, state);
       if (absl::Status s = TakeFirstMembers(identity, restored, state); !s.ok())

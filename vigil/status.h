@@ -401,6 +401,8 @@ struct NodeStatus {
   std::vector<SlowOperation> slow_log;  // newest first
   std::vector<HotKey> hot_keys;         // hottest first
   std::vector<BigKey> big_keys;         // largest first
+  // The protocol that the group uses; 0: not known yet. It rises at the end of an upgrade.
+  uint64_t protocol = 0;
 };
 
 }  // namespace vigil

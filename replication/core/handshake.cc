@@ -35,6 +35,10 @@ std::string RefusalOf(const Hello& hello, const HandshakeFacts& facts) {
                         hello.epoch.number,
                         hello.chained ? ", and has no stream from it" : "");
   }
+  const uint32_t in_use = mine.configurations.newest().protocol;
+  if (std::string why = TooOld(hello.name, hello.protocol, in_use);
+      !why.empty())
+    return why;
   // It may have been a member that acknowledged more than this node has.
   if (!facts.is_master && !hello.formed)
     return absl::StrCat("'", hello.name, "' has to follow the master first");

@@ -10,7 +10,8 @@
 //             still reaches back to that, the full sync is resumed
 //   refused   this node is not the master that the replica asks for, or the
 //             replica does not belong to the group: another group name, other
-//             options, another lineage, or a member at another address
+//             options, another lineage, an outdated protocol, or a member at another
+//             address
 //
 // A read replica may ask another replica instead (relay.h). That one answers
 // only `continue` or `full`. It refuses a replica that has records which it

@@ -69,7 +69,8 @@ void MasterRole::Link(LinkId link, const Hello& hello, const Welcome& welcome,
     actions.push_back(CloseLink{old, "the replica came back"});
     Unlink(old);
   }
-  links_[link] = {{hello.name, hello.address, hello.id}, hello.opened};
+  links_[link] = {
+      {hello.name, hello.address, hello.id}, hello.opened, hello.protocol};
   core_.OnLinked(hello.id, now, /*continues=*/!welcome.full && !welcome.rewind);
 }
 

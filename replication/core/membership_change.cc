@@ -5,6 +5,7 @@
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
+#include "replication/core/upgrade.h"
 #include "replication/protocol/change_request.h"
 
 namespace vigil::replication {
@@ -152,6 +153,13 @@ std::string MembershipChange::Uninformed(const Configuration& joint,
 
 void MembershipChange::OnTick(uint64_t last, MonoTime now, Actions& actions) {
   if (pending_ || !IsStable()) return;
+  if (auto next = Upgraded(current(), state_.id, options_.protocol, links_)) {
+    actions.push_back(
+        Report{.line = absl::StrCat(
+                   "all nodes are upgraded: the group now uses protocol ",
+                   next->protocol)});
+    return Append(*std::move(next), last, actions);
+  }
   for (Change& change : autopilot_.Propose(current(), now)) {
     const uint64_t catch_up_to =
         change.newcomer ? master_.replicas().at(change.newcomer).caught_up_at
@@ -173,7 +181,8 @@ void MembershipChange::Append(Configuration configuration, uint64_t last,
           ToString(configuration), " (version ", configuration.version, ")")});
   state_.appending = {last, std::move(configuration)};
   actions.push_back(Persist{state_});
-  actions.push_back(AppendConfiguration{std::move(record)});
+  actions.push_back(AppendConfiguration{
+      std::move(record), state_.appending->configuration.protocol});
 }
 
 void MembershipChange::OnAppended(uint64_t index, MonoTime now,

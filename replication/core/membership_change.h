@@ -39,7 +39,7 @@ class MembershipChange {
   void OnAppended(uint64_t index, MonoTime now, Actions& actions);
   // Takes the next step of the change, if one is possible.
   void Advance(uint64_t last, MonoTime now, Actions& actions);
-  // Begins a change that the autopilot proposes, unless another is under way.
+  // Begins an upgrade, or a change that the autopilot proposes, unless one is under way.
   void OnTick(uint64_t last, MonoTime now, Actions& actions);
   // The master steps down.
   void Abandon(Actions& actions);

@@ -60,13 +60,16 @@ void ReplicaCore::Stop(std::string_view why, Actions& actions) {
 
 // A node that is not formed must follow the master: it may have been a member
 // when it lost its tail, and only the master knows when it is formed again.
+// An upgraded node follows the master until the group is upgraded, to be counted for that.
 bool ReplicaCore::MayChain(uint64_t last, MonoTime now) const {
+  const Configuration& group = state_.configurations.At(last);
   return upstream_.MayChain(now) && state_.formed &&
-         state_.configurations.At(last).IsReader(state_.id);
+         group.IsReader(state_.id) && group.protocol == options_.protocol;
 }
 
 void ReplicaCore::Connect(uint64_t last, MonoTime now, Actions& actions) {
-  Hello hello{.group = state_.group,
+  Hello hello{.protocol = options_.protocol,
+              .group = state_.group,
               .name = state_.name,
               .address = options_.address,
               .id = state_.id,

@@ -11,25 +11,35 @@
 namespace vigil::replication {
 namespace {
 
-// Whether the only node of a group has a new name or address. No quorum changes
+// Whether the only node of a group has a new name, address or protocol. No quorum changes
 // with them, so one record is enough, and the version stays.
-bool HasMoved(NodeId id, const Configuration& from, const Configuration& to) {
+bool HasChangedAlone(NodeId id, const Configuration& from,
+                     const Configuration& to, uint32_t protocol) {
   const auto is_alone_in = [id](const Configuration& configuration) {
     return configuration.everybody().size() == 1 &&
            configuration.Find(id) != nullptr;
   };
-  return is_alone_in(from) && is_alone_in(to) && from.members != to.members;
+  return is_alone_in(from) && is_alone_in(to) &&
+         (from.members != to.members || from.protocol != protocol);
 }
 
-// The configuration that a promotion appends after its epoch record, if any.
-std::optional<Configuration> ToRecord(NodeId id, const Configuration& recorded,
+// The configuration that a promotion appends after its epoch record, if any. A new
+// group has the `protocol` of its first master.
+std::optional<Configuration> ToRecord(NodeId id, uint32_t protocol,
+                                      const Configuration& recorded,
                                       const PromoteRequest& request) {
-  if (request.next_configuration) return request.next_configuration;
-  if (recorded.version > 0 && !HasMoved(id, recorded, request.configuration))
+  if (std::optional<Configuration> next = request.next_configuration) {
+    // Only this node knows what its log needs.
+    next->protocol = recorded.version > 0 ? recorded.protocol : protocol;
+    return next;
+  }
+  if (recorded.version > 0 &&
+      !HasChangedAlone(id, recorded, request.configuration, protocol))
     return std::nullopt;
   return Configuration{.version = std::max<uint64_t>(recorded.version, 1),
                        .members = request.configuration.members,
-                       .recovery = recorded.recovery};
+                       .recovery = recorded.recovery,
+                       .protocol = protocol};
 }
 
 bool ChangesMembersAfter(const ConfigurationLog& log, uint64_t last) {
@@ -302,7 +312,8 @@ void ReplicationCore::BecomeMaster(const PromoteRequest& request,
   const uint64_t first = log_.last + 1;
   std::string configuration_record;
   state_.configurations.TrimTo(log_.last);
-  if (auto members = ToRecord(state_.id, configuration(), request)) {
+  if (auto members =
+          ToRecord(state_.id, options_.protocol, configuration(), request)) {
     configuration_record = EncodeConfiguration(*members);
     state_.configurations.Append(first + 1, *std::move(members));
   }

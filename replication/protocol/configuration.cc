@@ -136,6 +136,9 @@ std::string EncodeConfiguration(const Configuration& configuration) {
   std::string text = absl::StrCat("version ", configuration.version, "\n");
   if (configuration.recovery)
     absl::StrAppend(&text, "recovery ", ToString(configuration.recovery), "\n");
+  // The oldest protocol has no such line.
+  if (configuration.protocol != kOldestProtocol)
+    absl::StrAppend(&text, "protocol ", configuration.protocol, "\n");
   AppendLines("member", configuration.members, text);
   AppendLines("before", configuration.before, text);
   AppendLines("reader", configuration.readers, text);
@@ -143,7 +146,7 @@ std::string EncodeConfiguration(const Configuration& configuration) {
 }
 
 absl::StatusOr<Configuration> DecodeConfiguration(std::string_view bytes) {
-  Configuration configuration;
+  Configuration configuration{.protocol = kOldestProtocol};
   for (const auto& words : SplitLines(bytes)) {
     Members* list = ListOf(words[0], configuration);
     if (words.size() == 2 && words[0] == "version") {
@@ -155,6 +158,11 @@ absl::StatusOr<Configuration> DecodeConfiguration(std::string_view bytes) {
       if (!epoch || !*epoch)
         return absl::DataLossError("configuration: bad recovery");
       configuration.recovery = *epoch;
+    } else if (words.size() == 2 && words[0] == "protocol") {
+      const auto protocol = ParseNumber(words[1]);
+      if (!protocol || *protocol > UINT32_MAX)
+        return absl::DataLossError("configuration: bad protocol");
+      configuration.protocol = static_cast<uint32_t>(*protocol);
     } else if (words.size() == 4 && list != nullptr) {
       const auto id = ParseHex(words[3]);
       if (!id) return absl::DataLossError("configuration: bad member id");

@@ -25,6 +25,7 @@
 #include "absl/functional/function_ref.h"
 #include "absl/status/statusor.h"
 #include "replication/protocol/position.h"
+#include "replication/protocol/version.h"
 
 namespace vigil::replication {
 
@@ -49,6 +50,8 @@ struct Configuration {
   std::vector<Member> readers = {};  // read replicas: they never vote
   // The epoch of the last forced recovery; {}: there was none.
   Epoch recovery = {};
+  // The newest protocol that the group may use: all nodes know it (core/upgrade.h).
+  uint32_t protocol = kProtocol;
 
   bool joint() const { return !before.empty(); }
   int size() const { return static_cast<int>(members.size()); }

@@ -17,6 +17,7 @@ struct OpenedWith {
 
 struct Follower : Member {
   OpenedWith opened = {};
+  uint32_t protocol = kProtocol;  // the newest that it knows
 };
 
 }  // namespace vigil::replication

@@ -58,6 +58,7 @@ struct Options {
   // of a message does not matter, small enough that a heartbeat does not wait
   // for it.
   size_t message_bytes = 256 << 10;
+  uint32_t protocol = OwnProtocol();  // the newest that this node knows
 
   OpenedWith opened_with() const {
     return {listed, memory_only, autopilot.has_value()};

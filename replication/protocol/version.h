@@ -7,23 +7,25 @@
 #include <cstdint>
 #include <string>
 
-#include "absl/strings/str_cat.h"
-
 namespace vigil::replication {
 
-inline constexpr uint32_t kProtocol = 3;
-// The oldest that this version can still speak.
+// The oldest that this version can still speak: that of 0.1.
 inline constexpr uint32_t kOldestProtocol = 3;
+// That of 0.2: collections, procedures, and more conditions for writes.
+inline constexpr uint32_t kCollectionsProtocol = 4;
+inline constexpr uint32_t kProtocol = kCollectionsProtocol;
+
+// The protocol that this build announces: kProtocol.
+uint32_t OwnProtocol();
 
 // Why this node does not talk to a peer of that version; empty: it does. The next
 // version is welcome, because it will have to speak this one: otherwise there
 // could be no rolling upgrade to it.
-inline std::string ProtocolRefusal(uint32_t theirs) {
-  if (theirs >= kOldestProtocol && theirs <= kProtocol + 1) return {};
-  return absl::StrCat("protocol ", theirs, " is not ", kOldestProtocol, " to ",
-                      kProtocol + 1,
-                      ": upgrade a group by one minor version at a time");
-}
+std::string ProtocolRefusal(uint32_t theirs);
+
+// Why the node `name` could not read the log of its group; empty: it can.
+std::string TooOld(const std::string& name, uint32_t of_node,
+                   uint32_t of_group);
 
 }  // namespace vigil::replication
 

@@ -156,6 +156,7 @@ void ToProto(const Configuration& from, v1::Configuration* to) {
   WriteMembers(from.before, to->mutable_before());
   WriteMembers(from.readers, to->mutable_readers());
   if (from.recovery) ToProto(from.recovery, to->mutable_recovery());
+  to->set_protocol(from.protocol);
 }
 
 Configuration FromProto(const v1::Configuration& from) {
@@ -163,7 +164,8 @@ Configuration FromProto(const v1::Configuration& from) {
           .members = ReadMembers(from.members()),
           .before = ReadMembers(from.before()),
           .readers = ReadMembers(from.readers()),
-          .recovery = FromProto(from.recovery())};
+          .recovery = FromProto(from.recovery()),
+          .protocol = from.protocol() == 0 ? kOldestProtocol : from.protocol()};
 }
 
 void ToProto(const MemberView& from, v1::MemberView* to) {

@@ -96,7 +96,7 @@ struct Question {
   replication::SharedOptions options = {};  // the caller's
   // The name of the node that is meant; empty: whichever has the address.
   std::string to = {};
-  uint32_t protocol = replication::kProtocol;  // the caller's
+  uint32_t protocol = replication::OwnProtocol();  // the caller's
   Epoch takeover = {};  // the caller's MemberView::takeover
 };
 

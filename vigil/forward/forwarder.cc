@@ -5,6 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "engine/mutation/mutation.h"
+#include "vigil/forward/compatibility.h"
 
 namespace vigil {
 namespace {
@@ -66,7 +67,11 @@ uint64_t Forwarder::Begin(const Command& command, OnFull on_full, Done done,
   }
   absl::StatusOr<uint64_t> number =
       absl::CancelledError("the node is being destroyed; nothing was applied");
-  std::shared_ptr<const Command> copy = CopyCommand(command);
+  auto copy = CopyForProtocol(command, protocol_);
+  if (!copy.ok()) {
+    done(copy.status());
+    return 0;
+  }
   Step([&](MonoTime now) ABSL_NO_THREAD_SAFETY_ANALYSIS {
     if (stopped_ || draining_ || (slot && !core_.Prefer(*slot))) return;
     if (absl::Status held = worker_.Hold(); !held.ok()) {
@@ -78,7 +83,7 @@ uint64_t Forwarder::Begin(const Command& command, OnFull on_full, Done done,
     number = core_.Begin(now + command.timeout, on_full == OnFull::kWait, bytes,
                          now, MayPop(command));
     if (!number.ok()) return worker_.Release();
-    pending_.emplace(*number, Pending{std::move(copy), std::move(done)});
+    pending_.emplace(*number, Pending{*std::move(copy), std::move(done)});
   });
   if (number.ok()) return *number;
   done(std::move(number).status());

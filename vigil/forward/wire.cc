@@ -6,7 +6,9 @@
 
 #include "absl/status/status.h"
 #include "engine/base/reason.h"
+#include "replication/protocol/version.h"
 #include "replication/rpc/wire.h"
+#include "vigil/forward/compatibility.h"
 
 namespace vigil {
 namespace {
@@ -93,8 +95,13 @@ bool FromProto(const v1::Receipt& from, Receipt& to) {
   return Read(from.level(), Ack::kQuorumDurable, to.reached.level);
 }
 
+// In the kind of a command that needs kCollectionsProtocol. A client does not know the
+// protocol of its master, and an older one must refuse the command, not skip its conditions.
+constexpr uint32_t kNewerKindBit = 1 << 16;
+
 void ToProto(const Command& from, v1::WriteCommand* to) {
-  to->set_kind(static_cast<uint32_t>(from.kind));
+  const bool is_new = ProtocolOf(from) > replication::kOldestProtocol;
+  to->set_kind(static_cast<uint32_t>(from.kind) | (is_new ? kNewerKindBit : 0));
   to->set_ack_level(static_cast<uint32_t>(from.ack.level));
   to->set_ack_replicas(from.ack.replicas);
   to->set_database(ToDatabase(from.database));
@@ -117,7 +124,8 @@ std::shared_ptr<const Command> CommandFromProto(v1::WriteCommand&& from) {
   Command to;
   // On the wire, these two options of a single operation are in the command.
   Operation defaults{.return_previous = from.return_previous()};
-  if (!Read(from.kind(), Command::kLastKind, to.kind) || from.kind() == 0 ||
+  const uint32_t kind = from.kind() & ~kNewerKindBit;
+  if (!Read(kind, Command::kLastKind, to.kind) || kind == 0 ||
       !Read(from.ack_level(), Ack::kQuorumDurable, to.ack.level) ||
       !Read(from.expire_if(), ExpireIf::kLess, defaults.expire_if) ||
       !FromProto(from.receipt(), to.receipt)) {

@@ -23,6 +23,7 @@ void ReportMembers(const replication::ReplicatorStatus& from, NodeStatus& to) {
   const replication::Configuration& members = from.view.configuration;
   to.kind = KindOf(members, {.id = from.view.id});
   to.members_version = members.version;
+  to.protocol = members.version == 0 ? 0 : members.protocol;
   for (const replication::Member& member : members.everybody()) {
     to.members.push_back({.name = member.name,
                           .address = member.address,

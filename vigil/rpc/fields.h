@@ -117,7 +117,8 @@ VIGIL_FIELDS(NodeStatus, F(role), F(linked), F(syncing), F(loading), F(chained),
              F(evicted_keys), F(dropped_log_lines), F(back_pressure),
              F(operations), F(keyspaces), F(works), F(watchers), F(slow_log),
              F(hot_keys), F(big_keys), F(possible_loss), F(odown), F(tilt),
-             F(last_failover), F(candidates), F(callback_exceptions))
+             F(last_failover), F(candidates), F(callback_exceptions),
+             F(protocol))
 
 VIGIL_FIELDS(Event, F(name), F(text), F(time), F(missed))
 VIGIL_FIELDS(Freshness, F(level), F(max_staleness), F(epoch), F(index))

@@ -1,6 +1,6 @@
 // The schema of the database: which key holds what.
 //
-//   default   format              "4"
+//   default   format              "6"
 //             hash_seed           u64: of the present state
 //             generation          u64: of the state, and the oldest of the log
 //             log_generation      u64: the newest of the log
@@ -43,9 +43,9 @@ inline constexpr char kStateFamily[] = "state";
 inline constexpr char kBackupFile[] = "BACKUP";
 
 inline constexpr char kFormat[] = "format";
-inline constexpr char kFormatNow[] = "5";
-// Without patches, so all that it holds is valid in the present format.
-inline constexpr char kFormatBefore[] = "4";
+inline constexpr char kFormatNow[] = "6";
+// Without patches (4) or protocols (5), so all that they hold is valid in the present format.
+inline constexpr char kFormatOldest[] = "4";
 inline constexpr char kHashSeed[] = "hash_seed";
 inline constexpr char kGeneration[] = "generation";
 inline constexpr char kLogGeneration[] = "log_generation";

@@ -1,0 +1,48 @@
+// When a master raises the protocol of its group, as etcd does its cluster version.
+//
+//   nodes know    3 3 3     4 3 3     4 4 3     4 4 4
+//   the log       ... only what 3 can read ...  | configuration: 4 | anything
+//
+// The protocol is a part of the configuration. So it outlasts restarts and failovers, and
+// every log that has a record of the new protocol has that configuration before it.
+//
+// Pure.
+#ifndef VIGIL_REPLICATION_CORE_UPGRADE_H_
+#define VIGIL_REPLICATION_CORE_UPGRADE_H_
+
+#include <algorithm>
+#include <cstdint>
+#include <map>
+#include <optional>
+
+#include "replication/protocol/action.h"
+#include "replication/protocol/configuration.h"
+#include "replication/protocol/follower.h"
+
+namespace vigil::replication {
+
+// The configuration with a higher protocol, if all nodes know one. `known` is the master's.
+// Only an open stream counts: a node that is away may return with any version.
+inline std::optional<Configuration> Upgraded(
+    const Configuration& current, NodeId master, uint32_t known,
+    const std::map<LinkId, Follower>& links) {
+  for (const auto& [link, follower] : links)
+    known = std::min(known, follower.protocol);
+  if (known <= current.protocol) return std::nullopt;
+  const auto is_present = [&](const Member& node) {
+    return node.id == master ||
+           std::ranges::any_of(links, [&](const auto& link) {
+             return link.second.id == node.id;
+           });
+  };
+  if (!std::ranges::all_of(current.everybody(), is_present))
+    return std::nullopt;
+  Configuration next = current;
+  ++next.version;
+  next.protocol = known;
+  return next;
+}
+
+}  // namespace vigil::replication
+
+#endif  // VIGIL_REPLICATION_CORE_UPGRADE_H_
