@@ -8,6 +8,7 @@ vigil_layer(vigil_front
 
 # On the API alone.
 vigil_layer(vigil_recipes SOURCES recipes/*.cc PUBLIC vigil_front)
+vigil_layer(vigil_rdb SOURCES redis/rdb/*.cc EXCEPT "/files\\.cc$" PUBLIC vigil_front)
 
 # Edge: gRPC.
 vigil_layer(vigil_front_grpc

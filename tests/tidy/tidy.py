@@ -35,6 +35,7 @@ FOLDERS = {
     "sentinel": ["protocol", "detection", "failover", "witness", "rpc", ""],
     "vigil": ["", "tasks", "config", "write", "forward", "read", "watch", "metrics",
               "control", "rpc", "client", "node", "recipes", "testing",
+              "redis/rdb",
               "redis/resp", "redis/acl", "redis/config", "redis/pubsub", "redis/dispatch",
               "redis/session",
               "redis/lua/sandbox", "redis/lua", "redis/types", "redis/types/stream",
@@ -173,7 +174,7 @@ class Tree:
         self.sources = {name: Source(root, name) for name in names}
         self.public_headers = self.closure("vigil/vigil.h") | self.closure("vigil/redis.h")
         self.public_headers |= self.closure("vigil/shared_port.h")
-        self.public_headers |= self.closure("vigil/testing.h")
+        self.public_headers |= self.closure("vigil/testing.h") | self.closure("vigil/rdb.h")
         for name, source in self.sources.items():
             if name.startswith("vigil/recipes/") and EXPORT in source.code:
                 self.public_headers |= self.closure(name)

@@ -76,6 +76,21 @@ void GroupAddConsumer(Invocation& op, ConsumerGroup& group) {
   op.out.Add(is_new);
 }
 
+// For data that come from elsewhere. The entries need not be in the stream.
+// consumer, when it was seen, list of pending (id, when it was delivered, how often) ─▶ true
+void GroupRestoreConsumer(Invocation& op, ConsumerGroup& group) {
+  const auto read_time = [&] {
+    return WallTime{
+        std::max<int64_t>(0, std::min(op.in.Integer(), op.now().ms))};
+  };
+  const std::string_view name = op.in.String();
+  const uint64_t consumer = group.MarkSeen(name, read_time());
+  while (op.in.More())
+    group.PutPending(
+        {EntryId::Read(op.in), consumer, read_time(), op.in.Unsigned()});
+  op.out.Add(true);
+}
+
 // consumer ─▶ optional count of its pending entries
 void GroupRemoveConsumer(Invocation& op, ConsumerGroup& group) {
   const auto consumer = group.FindConsumer(op.in.String());
@@ -313,6 +328,7 @@ constexpr Rule kConsumerGroupRules[] = {
     {"group.destroy", Rule::kWrites,
      OnGroup<GroupDestroy, IfNoGroup::kReturnZero>},
     {"group.add_consumer", Rule::kWrites, OnGroup<GroupAddConsumer>},
+    {"group.restore_consumer", Rule::kWrites, OnGroup<GroupRestoreConsumer>},
     {"group.remove_consumer", Rule::kWrites, OnGroup<GroupRemoveConsumer>},
     {"group.read", Rule::kPops | Rule::kDrains | Rule::kQueueByArgument,
      OnGroup<GroupRead>, "group "},

@@ -77,6 +77,7 @@ constexpr CallForm kCallForms[] = {
     {"group.seek", "x", "g(1c)(c)"},
     {"group.destroy", "x", "g"},
     {"group.add_consumer", "x", "gg"},
+    {"group.restore_consumer", "x", "ggc[1ccc]"},
     {"group.remove_consumer", "x", "gg"},
     {"group.read", "x", "ggbc1", 4},
     {"group.read", "xx", "ggbcb"},

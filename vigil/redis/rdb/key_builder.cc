@@ -1,0 +1,177 @@
+#include "vigil/redis/rdb/key_builder.h"
+
+#include <map>
+#include <string_view>
+#include <vector>
+
+#include "vigil/hash.h"
+#include "vigil/list.h"
+#include "vigil/reason.h"
+#include "vigil/set.h"
+#include "vigil/sorted_set.h"
+#include "vigil/stream.h"
+
+namespace vigil::redis::rdb {
+namespace {
+
+// Claim() would drop the pending entries that have left the stream.
+class ConsumerRestorer : public Handle<WriteCommands> {
+ public:
+  using Handle::Handle;
+
+  WriteOf<WriteCommands, bool> Restore(const Consumer& consumer,
+                                       const AckOptions& options) const {
+    return Write("group.restore_consumer", options, consumer.group,
+                 consumer.name, consumer.seen_at, consumer.pending);
+  }
+};
+
+}  // namespace
+
+absl::Status KeyBuilder::OnPiece(const Key& key, const Piece& piece) {
+  if (pieces_ == 0) key_ = key;
+  if (key.type != ValueType::kString && pieces_++ == 0) {
+    lasting_ = 0;
+    if (absl::Status s = Delete(); !s.ok()) return s;
+  }
+  return std::visit([this](const auto& part) { return Write(part); }, piece);
+}
+
+absl::Status KeyBuilder::OnKeyEnd(const Key& key) {
+  absl::Status status = pieces_ > 1 ? CheckSize() : absl::OkStatus();
+  if (status.ok() && pieces_ > 0 && key.expires_at != absl::InfiniteFuture()) {
+    status = run_(name(), [&](WriteCommands& to) {
+      return to
+          .ExpireAt(key.name, key.expires_at,
+                    With(ExpireOptions{.database = key.database}))
+          .status();
+    });
+  }
+  if (status.ok()) pieces_ = 0;
+  return status;
+}
+
+absl::Status KeyBuilder::Abandon() {
+  return std::exchange(pieces_, 0) > 0 ? Delete() : absl::OkStatus();
+}
+
+absl::Status KeyBuilder::Delete() {
+  return run_(name(), [&](WriteCommands& to) {
+    return to.Delete(key_.name, With(DeleteOptions{.database = key_.database}))
+        .status();
+  });
+}
+
+// An eviction between two pieces must not leave the later ones as if they were all.
+absl::Status KeyBuilder::CheckSize() {
+  return run_(name(), [&](WriteCommands& in) {
+    using enum ValueType;
+    const absl::StatusOr<uint64_t> size =
+        key_.type == kList     ? in.List(name()).Size()
+        : key_.type == kSet    ? in.UnorderedSet(name()).Size()
+        : key_.type == kHash   ? in.Hash(name()).Size()
+        : key_.type == kStream ? in.Stream(name()).Size()
+                               : in.SortedSet(name()).Size();
+    if (!size.ok() || *size >= lasting_) return size.status();
+    return absl::AbortedError(
+        "it was evicted or changed while it was loaded, or has an element "
+        "twice");
+  });
+}
+
+absl::Status KeyBuilder::Write(const std::string& value) {
+  return run_(name(), [&](WriteCommands& to) {
+    return to
+        .Set(key_.name, value,
+             With(SetOptions{.expires_at = key_.expires_at,
+                             .database = key_.database}))
+        .status();
+  });
+}
+
+absl::Status KeyBuilder::Write(absl::Span<const Element> elements) {
+  const absl::Status status =
+      run_(name(), [&](WriteCommands& to) { return Add(to, elements); });
+  // Only the store knows how many pages they change.
+  if (const size_t half = elements.size() / 2;
+      half > 0 && ReasonOf(status) == Reason::kTooLarge) {
+    const absl::Status first = Write(elements.first(half));
+    return first.ok() ? Write(elements.subspan(half)) : first;
+  }
+  for (const Element& each : elements)
+    lasting_ += each.expires_at == absl::InfiniteFuture();
+  return status;
+}
+
+absl::Status KeyBuilder::Add(WriteCommands& to,
+                             absl::Span<const Element> elements) const {
+  if (key_.type == ValueType::kSortedSet) {
+    std::vector<std::pair<std::string_view, double>> members;
+    for (const Element& each : elements)
+      members.emplace_back(each.name, each.score);
+    return to.SortedSet(name()).AddMany(members, With(ScoreOptions{})).status();
+  }
+  if (key_.type != ValueType::kHash) {
+    std::vector<std::string_view> names;
+    for (const Element& each : elements) names.push_back(each.name);
+    if (key_.type == ValueType::kSet)
+      return to.UnorderedSet(name()).AddMany(names, options_).status();
+    return to.List(name())
+        .PushMany(ListEnd::kBack, names, With(ListPushOptions{}))
+        .status();
+  }
+  std::vector<std::pair<std::string_view, std::string_view>> fields;
+  std::map<absl::Time, std::vector<std::string_view>> expiring;
+  for (const Element& each : elements) {
+    fields.emplace_back(each.name, each.value);
+    if (each.expires_at != absl::InfiniteFuture())
+      expiring[each.expires_at].push_back(each.name);
+  }
+  const auto hash = to.Hash(name());
+  absl::Status status = hash.SetMany(fields, With(SetFieldOptions{})).status();
+  for (const auto& [at, names] : expiring) {
+    if (status.ok())
+      status = hash.ExpireAt(names, at, With(ExpireFieldOptions{})).status();
+  }
+  return status;
+}
+
+absl::Status KeyBuilder::Write(const StreamEntry& entry) {
+  ++lasting_;
+  return run_(name(), [&](WriteCommands& to) {
+    return to.Stream(name())
+        .Add(entry.fields, With(StreamAddOptions{.id = entry.id}))
+        .status();
+  });
+}
+
+absl::Status KeyBuilder::Write(const StreamCounters& counters) {
+  return run_(name(), [&](WriteCommands& to) -> absl::Status {
+    const auto stream = to.Stream(name());
+    if (lasting_ == 0) {
+      // A stream without entries is made as in Redis' append-only file.
+      const auto made =
+          stream.Add({{"", ""}},
+                     With(StreamAddOptions{.trim = StreamTrim{.size_max = 0}}));
+      if (!made.ok()) return made.status();
+    }
+    const StreamLastIdOptions rest{counters.entries_added,
+                                   counters.max_deleted_id};
+    return stream.SetLastId(counters.last_id, With(rest)).status();
+  });
+}
+
+absl::Status KeyBuilder::Write(const Group& group) {
+  const GroupSeekOptions position{group.last_id, group.entries_read};
+  return run_(name(), [&](WriteCommands& to) {
+    return to.Stream(name()).Group(group.name).Create(With(position)).status();
+  });
+}
+
+absl::Status KeyBuilder::Write(const Consumer& consumer) {
+  return run_(name(), [&](WriteCommands& to) {
+    return ConsumerRestorer(to, name()).Restore(consumer, options_).status();
+  });
+}
+
+}  // namespace vigil::redis::rdb

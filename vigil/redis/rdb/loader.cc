@@ -1,0 +1,133 @@
+#include "vigil/redis/rdb/loader.h"
+
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+#include "absl/time/clock.h"
+#include "vigil/redis/rdb/key_builder.h"
+#include "vigil/redis/rdb/reader.h"
+
+namespace vigil::redis::rdb {
+namespace {
+
+class FileLoader final : public Visitor {
+ public:
+  FileLoader(Source& source, Store& store, const LoadPlan& plan)
+      : in_(source),
+        store_(store),
+        plan_(plan),
+        each_write_(plan.transact
+                        ? AckOptions{plan.options.ack}
+                        : AckOptions{plan.options.ack, plan.options.timeout}),
+        builder_([this](const KeyName& key,
+                        KeyBuilder::Step step) { return Run({key}, step); },
+                 each_write_) {}
+
+  absl::StatusOr<RdbProgress> Load() {
+    absl::Status status = ReadFile(in_, plan_.limits, *this);
+    if (status.ok()) status = FlushStrings();
+    status.Update(builder_.Abandon());
+    status.Update(refusal_);
+    if (!status.ok()) return status;
+    progress_.bytes = in_.offset();
+    return progress_;
+  }
+
+ private:
+  struct Strings {
+    Batch batch;
+    std::vector<Key> keys;
+    size_t bytes = 0;
+  };
+
+  absl::Status OnPiece(const Key& key, const Piece& piece) override {
+    if (absl::Status s = ReportProgress(); !s.ok()) return s;
+    if (plan_.options.dry_run || HasExpired(key)) return absl::OkStatus();
+    if (const auto* value = std::get_if<std::string>(&piece))
+      return AddString(key, *value);
+    return Naming(key, builder_.OnPiece(key, piece));
+  }
+
+  absl::Status OnKeyEnd(const Key& key) override {
+    ++(HasExpired(key) ? progress_.expired_keys : progress_.keys);
+    return Naming(key, builder_.OnKeyEnd(key));
+  }
+
+  absl::Status OnUnsupported(const RdbUnsupported& part) override {
+    const ImportOptions& options = plan_.options;
+    if (options.on_unsupported) options.on_unsupported(part);
+    if (!part.key) return absl::OkStatus();
+    ++progress_.unsupported_keys;
+    if (options.skip_unsupported) return builder_.Abandon();
+    refusal_.Update(absl::FailedPreconditionError("Vigil cannot take the " +
+                                                  part.ToString()));
+    // A dry run goes on, to list them all.
+    return options.dry_run ? absl::OkStatus() : refusal_;
+  }
+
+  void OnAuxiliary(const std::string& name, const std::string& value) override {
+    if (plan_.on_auxiliary) plan_.on_auxiliary(name, value);
+  }
+
+  bool HasExpired(const Key& key) const {
+    return !plan_.keep_expired && key.expires_at <= began_;
+  }
+
+  absl::Status AddString(const Key& key, const std::string& value) {
+    constexpr size_t kBatchBytes = 64 << 10, kKeyOverhead = 64;
+    const size_t bytes = key.name.size() + value.size() + kKeyOverhead;
+    if (strings_.bytes + bytes >
+        std::min(kBatchBytes, plan_.limits.value_bytes_max)) {
+      if (absl::Status s = FlushStrings(); !s.ok()) return s;
+    }
+    strings_.batch.In(key.database)
+        .Set(key.name, value, {.expires_at = key.expires_at});
+    strings_.keys.push_back(key);
+    strings_.bytes += bytes;
+    return absl::OkStatus();
+  }
+
+  absl::Status FlushStrings() {
+    const Strings strings = std::exchange(strings_, Strings());
+    std::vector<KeyName> names;
+    for (const Key& key : strings.keys)
+      names.emplace_back(key.name, key.database);
+    if (names.empty()) return absl::OkStatus();
+    return Run(names, [&](WriteCommands& to) {
+      return to.Write(strings.batch, {each_write_.ack, each_write_.timeout})
+          .status();
+    });
+  }
+
+  absl::Status Run(Items<KeyName> keys, KeyBuilder::Step step) {
+    return plan_.transact ? plan_.transact(keys, step) : step(store_);
+  }
+
+  absl::Status ReportProgress() {
+    if (!plan_.options.on_progress ||
+        in_.offset() < progress_.bytes + kProgressBytes)
+      return absl::OkStatus();
+    progress_.bytes = in_.offset();
+    return plan_.options.on_progress(progress_);
+  }
+
+  Input in_;
+  Store& store_;
+  const LoadPlan& plan_;
+  const AckOptions each_write_;
+  const absl::Time began_ = absl::Now();
+  KeyBuilder builder_;
+  Strings strings_;
+  RdbProgress progress_;
+  absl::Status refusal_;  // of the first unsupported key
+};
+
+}  // namespace
+
+absl::StatusOr<RdbProgress> Load(Source& source, Store& store,
+                                 const LoadPlan& plan) {
+  return FileLoader(source, store, plan).Load();
+}
+
+}  // namespace vigil::redis::rdb

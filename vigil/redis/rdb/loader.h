@@ -1,0 +1,44 @@
+// Loads an RDB file into a Store, in one pass.
+//
+//   Source ─▶ Input ─▶ ReadFile ─ pieces ─┬─ strings ─▶ Batch ────────┬─▶ Store
+//                                         └─ the rest ─▶ KeyBuilder ──┘
+#ifndef VIGIL_REDIS_RDB_LOADER_H_
+#define VIGIL_REDIS_RDB_LOADER_H_
+
+#include <functional>
+#include <optional>
+#include <string>
+
+#include "absl/status/statusor.h"
+#include "vigil/options.h"
+#include "vigil/rdb.h"
+#include "vigil/redis/rdb/piece.h"
+#include "vigil/redis/rdb/source.h"
+#include "vigil/store.h"
+
+namespace vigil::redis::rdb {
+
+inline Limits LimitsOf(const Options& options) {
+  return {options.databases, options.key_bytes_max, options.value_bytes_max};
+}
+
+struct LoadPlan {
+  Limits limits = {};
+  ImportOptions options = {.ack = Ack::kMemory};
+  // Also write the keys whose time is over.
+  bool keep_expired = false;
+  // If set, each write is made in the transaction that this runs, such as one with
+  // TransactOptions::mirrors. That transaction decides the time-out.
+  std::function<absl::Status(Items<KeyName>, Transaction::Body)> transact = {};
+  std::function<void(const std::string& name, const std::string& value)>
+      on_auxiliary = {};
+};
+
+// Stops exactly after the checksum. The errors are those of ImportRdb, and of the source;
+// but after one the store has a part of the keys, and they may be damaged.
+absl::StatusOr<RdbProgress> Load(Source& source, Store& store,
+                                 const LoadPlan& plan);
+
+}  // namespace vigil::redis::rdb
+
+#endif  // VIGIL_REDIS_RDB_LOADER_H_

@@ -1,0 +1,76 @@
+// The formats that Redis packs into a single string: sequences of items, and LZF. Pure.
+#ifndef VIGIL_REDIS_RDB_PACKED_H_
+#define VIGIL_REDIS_RDB_PACKED_H_
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+
+namespace vigil::redis::rdb {
+
+// The number in the lowest `bits` bits, in two's complement.
+inline int64_t SignExtend(uint64_t number, size_t bits) {
+  return static_cast<int64_t>(number << (64 - bits)) >> (64 - bits);
+}
+
+// Takes bytes from the front of a string. Beyond the end it fails, and yields zeros.
+struct Cursor {
+  std::string_view Take(uint64_t size);
+  uint8_t Byte() { return static_cast<uint8_t>(LittleEndian(1)); }
+  uint64_t LittleEndian(size_t size);
+  uint64_t BigEndian(size_t size);
+
+  std::string_view rest;
+  bool failed = false;
+};
+
+// nullopt: it is damaged, or does not have that size.
+std::optional<std::string> DecompressLzf(std::string_view compressed,
+                                         size_t size);
+
+enum class Packing { kListpack, kZiplist, kZipmap, kIntset };
+
+// Reads the items of a sequence. Lifetime: `bytes` outlive it.
+class Unpacker {
+ public:
+  Unpacker(Packing packing, std::string_view bytes);
+
+  // False at the end, and after a failure.
+  bool more() const { return !in_.failed && !in_.rest.empty(); }
+  bool failed() const { return in_.failed; }
+  // An integer comes as its decimal text.
+  std::string Next();
+  int64_t NextInteger();
+
+ private:
+  std::string ListpackItem();
+  std::string ZiplistItem();
+  std::string ZipmapItem();
+  std::string Text(uint64_t size) { return std::string(in_.Take(size)); }
+  std::string Decimal(size_t size);
+
+  const Packing packing_;
+  Cursor in_;
+  size_t integer_size_ = 0;  // of an intset
+  bool at_value_ = false;    // of a zipmap
+};
+
+class ListpackBuilder {
+ public:
+  void Add(std::string_view text);
+  void Add(uint64_t integer);
+  std::string Finish() const;
+
+ private:
+  void EndItem(size_t begin);
+
+  std::string items_;
+  uint64_t count_ = 0;
+};
+
+void AppendLittleEndian(uint64_t number, size_t size, std::string& out);
+
+}  // namespace vigil::redis::rdb
+
+#endif  // VIGIL_REDIS_RDB_PACKED_H_

@@ -1,0 +1,134 @@
+#include "vigil/redis/rdb/reader.h"
+
+#include <algorithm>
+#include <string>
+
+#include "absl/strings/escaping.h"
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "vigil/redis/rdb/value_reader.h"
+
+namespace vigil {
+
+std::string RdbUnsupported::ToString() const {
+  constexpr size_t kShownBytesMax = 200;
+  if (!key) return reason;
+  return absl::StrCat("key \"",
+                      absl::CHexEscape(key->substr(0, kShownBytesMax)),
+                      "\" in database ", database, ": ", reason);
+}
+
+namespace redis::rdb {
+namespace {
+
+constexpr int kFirstVersionWithChecksum = 5;
+
+int ReadVersion(Input& in) {
+  const std::string magic = in.Bytes(9);
+  const bool valkey = magic.starts_with("VALKEY");
+  int version = 0;
+  in.Require((valkey || magic.starts_with("REDIS")) &&
+                 absl::SimpleAtoi(magic.substr(valkey ? 6 : 5), &version) &&
+                 version > 0,
+             "this is not the beginning of an RDB file");
+  if (valkey ? version != kValkeyVersion : version > kRedisVersionMax)
+    in.Fail(absl::UnimplementedError("Vigil does not know the RDB version " +
+                                     magic));
+  return version;
+}
+
+// False: this is no opcode. `next` is what is known of the next key.
+bool ReadOpcode(Opcode opcode, Input& in, Key& next, Visitor& visitor) {
+  const auto leave_out = [&](const std::string& what) {
+    if (in.ok()) in.Fail(visitor.OnUnsupported({.reason = what}));
+  };
+  switch (opcode) {
+    case Opcode::kDatabase:
+      next.database =
+          static_cast<int>(std::min<uint64_t>(in.Length(), INT32_MAX));
+      return true;
+    case Opcode::kExpiryMs:
+      next.expires_at = ExpiryAt(in.LittleEndian(8));
+      return true;
+    case Opcode::kExpirySeconds:
+      next.expires_at = ExpiryAt(1000 * in.LittleEndian(4));
+      return true;
+    case Opcode::kAuxiliary: {
+      const std::string name = in.String(), value = in.String();
+      if (in.ok()) visitor.OnAuxiliary(name, value);
+      return true;
+    }
+    case Opcode::kFunctions: {
+      const std::string start = in.String().substr(0, 100);
+      leave_out("the library of functions " +
+                absl::CHexEscape(start.substr(0, start.find('\n'))));
+      return true;
+    }
+    case Opcode::kModuleState:
+      leave_out("the state of the module " + in.SkipModule());
+      return true;
+    case Opcode::kFrequency:
+      in.Byte();
+      return true;
+    case Opcode::kIdleTime:
+      in.Length();
+      return true;
+    case Opcode::kTableSizes:
+      in.SkipLengths(2);
+      return true;
+    case Opcode::kSlotSizes:
+      in.SkipLengths(3);
+      return true;
+    case Opcode::kEnd:
+      return true;
+  }
+  return false;
+}
+
+}  // namespace
+
+absl::Status ReadFile(Input& in, const Limits& limits, Visitor& visitor) {
+  const int version = ReadVersion(in);
+  Key next;
+  for (uint8_t head = 0; in.ok() && Opcode{head} != Opcode::kEnd;) {
+    head = in.Byte();
+    if (ReadOpcode(Opcode{head}, in, next, visitor)) continue;
+    in.TakeSkipped();  // that was no part of this key
+    next.name = in.String();
+    ValueReader(in, next, limits, visitor).Read(Encoding{head}, version);
+    next.expires_at = absl::InfiniteFuture();
+  }
+  if (version >= kFirstVersionWithChecksum) {
+    const uint64_t computed = in.checksum(), stored = in.LittleEndian(8);
+    // With "rdbchecksum no" it is zero.
+    in.Require(stored == computed || stored == 0, "the checksum is wrong");
+  }
+  return in.status();
+}
+
+absl::Status ReadPayload(std::string_view payload, const Key& key,
+                         Visitor& visitor) {
+  constexpr size_t kFooterBytes = 2 + 8;
+  Cursor parts{payload};
+  const std::string_view value = parts.Take(payload.size() - kFooterBytes);
+  const auto version = static_cast<int>(parts.LittleEndian(2));
+  if (parts.failed ||
+      (version > kRedisVersionMax && version != kValkeyVersion) ||
+      parts.LittleEndian(8) != Crc64(payload.substr(0, payload.size() - 8)))
+    return absl::DataLossError("DUMP payload version or checksum are wrong");
+
+  const auto read = [&](Visitor& with) {
+    StringSource source(value);
+    Input in(source);
+    const Encoding encoding{in.Byte()};
+    in.Require(ValueReader(in, key, {}, with).Read(encoding, version),
+               "there is no value");
+    return in.status();
+  };
+  Visitor nobody;
+  return read(nobody).ok() ? read(visitor)
+                           : absl::DataLossError("Bad data format");
+}
+
+}  // namespace redis::rdb
+}  // namespace vigil

@@ -1,0 +1,155 @@
+#include "vigil/redis/rdb/stream_reader.h"
+
+#include <algorithm>
+#include <map>
+#include <string>
+#include <utility>
+
+namespace vigil::redis::rdb {
+namespace {
+
+class StreamReader {
+ public:
+  StreamReader(Input& in, Encoding encoding, ValueReader& value)
+      : in_(in), encoding_(encoding), value_(value) {}
+
+  void Read() {
+    in_.Repeat([&] { ReadNode(); });
+    ReadCounters();
+    in_.Repeat([&] { ReadGroup(); });
+    if (encoding_ >= Encoding::kStreamWithProducers) SkipProducers();
+  }
+
+ private:
+  StreamId Id() { return {in_.Length(), in_.Length()}; }
+  StreamId FixedId() { return {in_.BigEndian(8), in_.BigEndian(8)}; }
+  absl::Time Time() {
+    return absl::FromUnixMillis(std::max<int64_t>(in_.LittleEndian(8), 0));
+  }
+
+  void ReadNode() {
+    const std::string id = in_.String();
+    in_.Require(id.size() == 16, "the id of a stream's node is malformed");
+    Cursor halves{id};
+    const StreamId base{halves.BigEndian(8), halves.BigEndian(8)};
+    value_.Unpack(Packing::kListpack, [&](Unpacker& items) {
+      items.Next();  // live entries
+      items.Next();  // deleted entries
+      const Unpacker shared_names = items;
+      for (int64_t n = items.NextInteger(); n > 0 && items.more(); --n)
+        items.Next();
+      items.Next();
+      while (items.more() && in_.ok()) ReadEntry(items, base, shared_names);
+    });
+  }
+
+  void ReadEntry(Unpacker& items, StreamId base, Unpacker shared_names) {
+    // So that millions of empty fields are too large, too.
+    constexpr size_t kFieldOverhead = 16;
+    const int64_t flags = items.NextInteger();
+    const bool shares = flags & kEntryHasSharedNames;
+    bool wanted = !(flags & kEntryDeleted) && value_.Admit(0);
+    StreamEntry entry{
+        {base.ms + items.NextInteger(), base.sequence + items.NextInteger()}};
+    Unpacker& names = shares ? shared_names : items;
+    size_t bytes = 0;
+    for (int64_t n = names.NextInteger(); n > 0 && items.more(); --n) {
+      std::string name = wanted || !shares ? names.Next() : "";
+      std::string text = items.Next();
+      bytes += name.size() + text.size() + kFieldOverhead;
+      wanted = wanted && value_.Admit(bytes);
+      if (wanted) entry.fields.emplace_back(std::move(name), std::move(text));
+    }
+    items.Next();
+    if (!wanted || items.failed()) return;
+    in_.Require(entry.id > top_ && !entry.fields.empty(),
+                "an entry of a stream is empty, or out of order");
+    top_ = entry.id;
+    ++size_;
+    value_.Emit(std::move(entry));
+  }
+
+  void ReadCounters() {
+    const uint64_t size = in_.Length();
+    StreamCounters counters{.last_id = Id(), .entries_added = size};
+    if (encoding_ >= Encoding::kStreamWithCounters) {
+      Id();  // of the first entry
+      counters.max_deleted_id = Id();
+      counters.entries_added = std::max(size, in_.Length());
+    }
+    if (!value_.Admit(0)) return;
+    in_.Require(size == size_ && counters.last_id >= top_,
+                "a stream's length or last id contradicts its entries");
+    value_.Emit(counters);
+  }
+
+  void ReadGroup() {
+    Group group{in_.String(), Id()};
+    if (encoding_ >= Encoding::kStreamWithCounters) {
+      if (const auto read = static_cast<int64_t>(in_.Length()); read >= 0)
+        group.entries_read = read;
+    }
+    if (value_.Admit(group.name.size())) value_.Emit(group);
+    in_.Repeat([&] {
+      const StreamId id = FixedId();
+      const absl::Time delivered_at = Time();
+      unowned_[id] = {id, delivered_at, in_.Length()};
+    });
+    in_.Repeat([&] {
+      Consumer consumer{group.name, in_.String(), Time()};
+      if (encoding_ >= Encoding::kStreamWithActiveTimes) Time();
+      value_.Admit(consumer.name.size());
+      ReadPendingOf(consumer);
+      value_.Emit(std::move(consumer));
+    });
+    if (encoding_ >= Encoding::kStreamWithReleased) {
+      // After XNACK. Redis, too, shows them as those of a consumer without a name.
+      Consumer nobody{group.name};
+      ReadPendingOf(nobody);
+      if (!nobody.pending.empty()) value_.Emit(std::move(nobody));
+    }
+    in_.Require(unowned_.empty(), "a pending entry has no consumer");
+  }
+
+  // Leaves the last piece in `consumer`.
+  void ReadPendingOf(Consumer& consumer) {
+    in_.Repeat([&] {
+      if (consumer.pending.size() == ValueReader::kPieceElementsMax) {
+        value_.Emit(consumer);
+        consumer.pending.clear();
+      }
+      const auto found = unowned_.extract(FixedId());
+      in_.Require(!found.empty(),
+                  "a consumer has an entry that is not pending");
+      if (found) consumer.pending.push_back(found.mapped());
+    });
+  }
+
+  // What XADD IDMP remembers. Vigil does not have that option.
+  void SkipProducers() {
+    in_.SkipLengths(2);  // its settings
+    in_.Repeat([&] {
+      in_.String();
+      in_.Repeat([&] {
+        in_.String();
+        Id();
+      });
+    });
+    in_.SkipLengths(2);  // its statistics
+  }
+
+  Input& in_;
+  const Encoding encoding_;
+  ValueReader& value_;
+  StreamId top_;
+  uint64_t size_ = 0;
+  std::map<StreamId, Consumer::Pending> unowned_;
+};
+
+}  // namespace
+
+void ReadStream(Input& in, Encoding encoding, ValueReader& value) {
+  StreamReader(in, encoding, value).Read();
+}
+
+}  // namespace vigil::redis::rdb

@@ -1,0 +1,214 @@
+#include "vigil/redis/rdb/value_reader.h"
+
+#include <algorithm>
+#include <bit>
+#include <cmath>
+#include <utility>
+
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "vigil/redis/rdb/stream_reader.h"
+
+namespace vigil::redis::rdb {
+namespace {
+
+double ScoreOf(const std::string& text) {
+  double score = 0;
+  return absl::SimpleAtod(text, &score) ? score : NAN;
+}
+
+}  // namespace
+
+ValueReader::ValueReader(Input& in, Key key, const Limits& limits,
+                         Visitor& visitor)
+    : in_(in), key_(std::move(key)), limits_(limits), visitor_(visitor) {
+  if (key_.database >= limits.databases)
+    unsupported_ =
+        absl::StrCat("the store has only ", limits.databases, " databases");
+  if (key_.name.size() > limits.key_bytes_max)
+    unsupported_ = "its name is longer than key_bytes_max";
+}
+
+bool ValueReader::Read(Encoding encoding, int version) {
+  const bool foreign = version == kValkeyVersion
+                           ? encoding > Encoding::kValkeyExpiringHash
+                           : encoding == Encoding::kValkeyExpiringHash;
+  if (foreign || !ReadKnown(encoding)) {
+    // Nothing tells where it ends.
+    const std::string reason =
+        absl::StrCat("unknown encoding ", static_cast<int>(encoding),
+                     " at offset ", in_.offset());
+    in_.Fail(Naming(key_, absl::UnimplementedError(reason)));
+  }
+  EmitElements();
+  if (!in_.ok()) return false;
+  if (!Admit(0)) {
+    in_.Fail(visitor_.OnUnsupported({key_.database, key_.name, unsupported_}));
+    return false;
+  }
+  if (emitted_) in_.Fail(visitor_.OnKeyEnd(key_));
+  return emitted_;
+}
+
+bool ValueReader::ReadKnown(Encoding encoding) {
+  using enum Encoding;
+  using enum Packing;
+  const auto plain = [&](ValueType type) {
+    ReadPlain(type, encoding);
+    return true;
+  };
+  const auto packed = [&](ValueType type, Packing packing) {
+    ReadPacked(type, packing);
+    return true;
+  };
+  switch (encoding) {
+      // clang-format off
+    case kList:               return plain(ValueType::kList);
+    case kListZiplist:        return packed(ValueType::kList, kZiplist);
+    case kSet:                return plain(ValueType::kSet);
+    case kSetIntset:          return packed(ValueType::kSet, kIntset);
+    case kSetListpack:        return packed(ValueType::kSet, kListpack);
+    case kSortedSet:
+    case kSortedSetOfText:    return plain(ValueType::kSortedSet);
+    case kSortedSetZiplist:   return packed(ValueType::kSortedSet, kZiplist);
+    case kSortedSetListpack:  return packed(ValueType::kSortedSet, kListpack);
+    case kHash:
+    case kExpiringHash:
+    case kValkeyExpiringHash: return plain(ValueType::kHash);
+    case kHashZipmap:         return packed(ValueType::kHash, kZipmap);
+    case kHashZiplist:        return packed(ValueType::kHash, kZiplist);
+    case kHashListpack:       return packed(ValueType::kHash, kListpack);
+      // clang-format on
+    case kExpiringHashListpack:
+      in_.Bytes(8);  // the earliest expiry
+      ReadPacked(ValueType::kHash, kListpack, /*with_expiries=*/true);
+      return true;
+    case kListOfZiplists:
+      in_.Repeat([&] { ReadPacked(ValueType::kList, kZiplist); });
+      return true;
+    case kListOfListpacks:
+      in_.Repeat([&] { ReadListNode(); });
+      return true;
+    case kString:
+      if (std::string value = in_.String(); Admit(value.size()))
+        Emit(std::move(value));
+      return true;
+    case kStream:
+    case kStreamWithCounters:
+    case kStreamWithActiveTimes:
+    case kStreamWithProducers:
+    case kStreamWithReleased:
+      key_.type = ValueType::kStream;
+      ReadStream(in_, encoding, *this);
+      return true;
+    case kModule:
+      unsupported_ = "it has the type " + in_.SkipModule() + " of a module";
+      return true;
+    case kArray:
+      SkipArray();
+      unsupported_ = "it is an array";
+      return true;
+  }
+  return false;
+}
+
+void ValueReader::ReadPlain(ValueType type, Encoding encoding) {
+  using enum Encoding;
+  key_.type = type;
+  const uint64_t earliest = encoding == kExpiringHash ? in_.LittleEndian(8) : 0;
+  in_.Repeat([&] {
+    Element element;
+    if (encoding == kExpiringHash) {
+      if (const uint64_t later = in_.Length())
+        element.expires_at = ExpiryAt(earliest + later - 1);
+    }
+    element.name = in_.String();
+    if (type == ValueType::kHash) element.value = in_.String();
+    if (encoding == kValkeyExpiringHash) {
+      if (const uint64_t at = in_.LittleEndian(8); at != UINT64_MAX)
+        element.expires_at = ExpiryAt(at);
+    }
+    if (encoding == kSortedSet)
+      element.score = std::bit_cast<double>(in_.LittleEndian(8));
+    if (encoding == kSortedSetOfText) element.score = ReadTextScore();
+    Add(std::move(element));
+  });
+}
+
+void ValueReader::ReadPacked(ValueType type, Packing packing,
+                             bool with_expiries) {
+  key_.type = type;
+  Unpack(packing, [&](Unpacker& items) {
+    Element element{items.Next()};
+    if (type == ValueType::kHash) element.value = items.Next();
+    if (type == ValueType::kSortedSet) element.score = ScoreOf(items.Next());
+    if (const int64_t at = with_expiries ? items.NextInteger() : 0)
+      element.expires_at = ExpiryAt(at);
+    if (!items.failed()) Add(std::move(element));
+  });
+}
+
+void ValueReader::ReadListNode() {
+  constexpr uint64_t kOneElement = 1, kPacked = 2;
+  key_.type = ValueType::kList;
+  const uint64_t kind = in_.Length();
+  if (kind == kPacked) return ReadPacked(key_.type, Packing::kListpack);
+  in_.Require(kind == kOneElement, "a node of a list is malformed");
+  Add({in_.String()});
+}
+
+double ValueReader::ReadTextScore() {
+  constexpr uint8_t kFirstSpecial = 253;
+  constexpr double kSpecial[] = {NAN, INFINITY, -INFINITY};
+  const uint8_t size = in_.Byte();
+  return size < kFirstSpecial ? ScoreOf(in_.Bytes(size))
+                              : kSpecial[size - kFirstSpecial];
+}
+
+void ValueReader::SkipArray() {
+  constexpr uint64_t kInteger = 1, kDouble = 2;
+  uint64_t count = in_.Length();
+  if (in_.Length() != 0) in_.Length();  // where it inserts
+  for (; count > 0 && in_.ok(); --count) {
+    in_.Length();  // the index
+    const uint64_t tag = in_.Length();
+    tag == kInteger || tag == kDouble ? in_.Bytes(8) : in_.String();
+  }
+}
+
+bool ValueReader::Admit(size_t bytes) {
+  const size_t bytes_max =
+      std::min(limits_.value_bytes_max, Input::kStringBytesMax);
+  if ((in_.TakeSkipped() || bytes > bytes_max) && unsupported_.empty())
+    unsupported_ = absl::StrCat(
+        "its value, or an element, is larger than value_bytes_max (", bytes_max,
+        ")");
+  return unsupported_.empty();
+}
+
+void ValueReader::Add(Element element) {
+  constexpr size_t kPieceBytes = 256 << 10;
+  in_.Require(!std::isnan(element.score), "a score is not a number");
+  if (element.expires_at != absl::InfiniteFuture() &&
+      element.name.size() > limits_.key_bytes_max)
+    unsupported_ = "a field that expires is longer than key_bytes_max";
+  const size_t bytes = element.name.size() + element.value.size();
+  if (!Admit(bytes)) return;
+  elements_.push_back(std::move(element));
+  element_bytes_ += bytes;
+  if (elements_.size() == kPieceElementsMax || element_bytes_ >= kPieceBytes)
+    EmitElements();
+}
+
+void ValueReader::EmitElements() {
+  if (!elements_.empty()) Emit(std::exchange(elements_, {}));
+  element_bytes_ = 0;
+}
+
+void ValueReader::Emit(const Piece& piece) {
+  if (!in_.ok() || !Admit(0)) return;
+  emitted_ = true;
+  in_.Fail(visitor_.OnPiece(key_, piece));
+}
+
+}  // namespace vigil::redis::rdb
