@@ -30,7 +30,7 @@ namespace {
 // Format 4 had one more database, for whose pages there is no number. And the
 // protected one could once be swapped.
 absl::Status CheckDatabasesOf(ShardSet& shard_set) {
-  const DatabaseNumbers numbers(DataSet::MapIn(shard_set));
+  const DatabaseNumbers numbers(DataSet::OwnValueIn(shard_set, kMapKey));
   bool used = numbers.Logical(kDatabasesMax) != kDatabasesMax ||
               numbers.Logical(kProtectedDatabase) != kProtectedDatabase;
   for (size_t i = 0; i < shard_set.size(); ++i)
@@ -270,6 +270,9 @@ absl::Status Engine::CommitStaging(const MetaMap& meta) {
 
 void Engine::DropStaging() { parts_->resyncer.Drop(); }
 bool Engine::loading() const { return parts_->data.unloaded(); }
+const std::atomic<MirrorPhase>& Engine::mirror_phase() const {
+  return parts_->data.mirror_phase();
+}
 
 // --- Snapshots
 

@@ -21,6 +21,7 @@
 #ifndef VIGIL_ENGINE_ENGINE_H_
 #define VIGIL_ENGINE_ENGINE_H_
 
+#include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <memory>
@@ -221,6 +222,8 @@ class Engine {
   // ended, or was dropped and the data are still being loaded. Reads then find
   // nothing, and this node must not write or apply records.
   bool loading() const;
+  // A reference, so that each read can ask without a call.
+  const std::atomic<MirrorPhase>& mirror_phase() const;
 
   // --- Snapshots, for the full sync of a replica.
   // Begins a snapshot, or resumes one. Iterators that run at the same time

@@ -65,7 +65,8 @@ Transaction::Stored Transaction::Locate(uint8_t physical,
   }
   Shard& shard = context_.at(ShardOf(hash, context_.data.shards()));
   Cell* cell = shard.FindStored(hash, physical, key);
-  if (cell != nullptr && cell->expires() && cell->ExpiredAt(LocalNow())) {
+  if (cell != nullptr && cell->expires() && !context_.scope.mirrors &&
+      cell->ExpiredAt(LocalNow())) {
     if (CollectionIdOf(*cell) != 0 && std::ranges::count(expired_, cell) == 0)
       expired_.push_back(cell);
     cell = nullptr;
@@ -83,7 +84,7 @@ Transaction::Stored Transaction::Read(uint8_t physical, std::string_view key) {
 
 KeyState Transaction::Find(uint8_t physical, std::string_view key) {
   if (const Batch::Change* const change = batch_.Find(physical, key))
-    return change->StateAt(now());
+    return change->StateAt(expiry_cutoff());
   // The version of a head stands for its pages.
   if (IsHidden(physical)) return StateOf(Locate(physical, key).cell);
   const Stored stored = Read(physical, key);
@@ -114,7 +115,7 @@ void Transaction::DependOn(uint8_t physical, std::string_view key,
 
 bool Transaction::Exists(uint8_t physical, std::string_view key) {
   const Batch::Change* const change = batch_.Find(physical, key);
-  return change != nullptr ? change->ExistsAt(now())
+  return change != nullptr ? change->ExistsAt(expiry_cutoff())
                            : Read(physical, key).cell != nullptr;
 }
 
@@ -193,7 +194,7 @@ std::optional<EntryView> Transaction::Look(std::string_view key, int database,
   const uint8_t physical = Physical(database);
   KeyState state;
   if (const Batch::Change* const change = batch_.Find(physical, key)) {
-    state = change->StateAt(now());
+    state = change->StateAt(expiry_cutoff());
     if (state.exists && lasting) {
       const auto copy = Keep(physical, key, state.value);
       if (!copy) return std::nullopt;
@@ -216,7 +217,7 @@ std::optional<KeyInfo> Transaction::Inspect(std::string_view key,
   const uint8_t physical = Physical(database);
   std::optional<KeyInfo> info;
   if (const Batch::Change* const change = batch_.Find(physical, key)) {
-    if (const KeyState state = change->StateAt(now()); state.exists) {
+    if (const KeyState state = change->StateAt(expiry_cutoff()); state.exists) {
       info = InfoOf(state, MemoryNeed::Of(key, state.value));
     }
   } else if (const Stored stored = Read(physical, key); stored.cell) {
@@ -235,7 +236,7 @@ ScanPage Transaction::Scan(const ScanRequest& request) {
   ScanPage page;
   if (!flushed_[physical]) {
     page = ScanLocked({context_.data.shards(), context_.at}, request, physical,
-                      now());
+                      expiry_cutoff());
   }
   if (batch_.changes().empty()) return page;
   const auto wanted = [&](const KeyState& key) {
@@ -243,14 +244,15 @@ ScanPage Transaction::Scan(const ScanRequest& request) {
   };
   std::erase_if(page.keys, [&](const std::string& key) {
     const Batch::Change* const change = batch_.Find(physical, key);
-    return change != nullptr && !wanted(change->StateAt(now()));
+    return change != nullptr && !wanted(change->StateAt(expiry_cutoff()));
   });
   if (request.cursor != 0) return page;
   // New keys have no place in the table yet. They go into the first page, so that
   // a scan that continues after the commit cannot miss them.
   KeyPattern pattern(request);
   for (const Batch::Change& change : batch_.changes()) {
-    if (change.database == physical && wanted(change.StateAt(now())) &&
+    if (change.database == physical &&
+        wanted(change.StateAt(expiry_cutoff())) &&
         !wanted(StateOf(Read(physical, change.key).cell)) &&
         pattern.Matches(change.key)) {
       page.keys.push_back(change.key);
@@ -262,8 +264,8 @@ ScanPage Transaction::Scan(const ScanRequest& request) {
 std::optional<std::string> Transaction::RandomKey(int database) {
   if (!RequireAllKeys()) return std::nullopt;
   const uint8_t physical = Physical(database);
-  std::optional<std::string> key =
-      RandomKeyLocked({context_.data.shards(), context_.at}, physical, now());
+  std::optional<std::string> key = RandomKeyLocked(
+      {context_.data.shards(), context_.at}, physical, expiry_cutoff());
   if (key ? Exists(physical, *key) : batch_.changes().empty()) return key;
   // This transaction has deleted that key, or has made the only ones.
   ScanRequest request{.database = database};
@@ -291,7 +293,7 @@ uint64_t Transaction::KeyCount(int database) {
     const Stored stored = Locate(physical, change.key);
     keys -= !flushed && stored.shard->FindStored(stored.hash, physical,
                                                  change.key) != nullptr;
-    keys += change.ExistsAt(now());
+    keys += change.ExistsAt(expiry_cutoff());
   }
   return keys;
 }
@@ -354,7 +356,7 @@ absl::StatusOr<MutationResult> Transaction::Mutate(Mutation mutation) {
   };
   MutationResult result;
   const absl::Status decided =
-      batch_.Add(mutation, lookup, now(), context_.limits, result);
+      batch_.Add(mutation, lookup, expiry_cutoff(), context_.limits, result);
   if (absl::Status s = CheckSize(); !s.ok()) return s;
   // The condition of a rename, which is a result here.
   if (!decided.ok() && !absl::IsAborted(decided)) return decided;
@@ -425,7 +427,7 @@ absl::Status Transaction::MutateAll(absl::Span<const Mutation> mutations) {
     } else {
       mutation.database = Physical(mutation.database);
       if (absl::Status s =
-              batch_.Decide(mutation, lookup, now(), context_.limits);
+              batch_.Decide(mutation, lookup, expiry_cutoff(), context_.limits);
           !s.ok())
         return s;
     }
@@ -443,13 +445,13 @@ absl::StatusOr<std::vector<MutationResult>> Transaction::MutateMany(
   }
   const auto lookup = [&](uint8_t database, std::string_view key) {
     const Batch::Change* const change = batch_.Find(database, key);
-    return change != nullptr ? change->StateAt(now())
+    return change != nullptr ? change->StateAt(expiry_cutoff())
                              : StateOf(Read(database, key).cell);
   };
   Batch inner;
   for (const Mutation& mutation : physical) {
     const absl::Status decided =
-        inner.Decide(mutation, lookup, now(), context_.limits);
+        inner.Decide(mutation, lookup, expiry_cutoff(), context_.limits);
     if (!decided.ok()) return status_.ok() ? decided : status_;
   }
   for (size_t i = 0; i < mutations.size(); ++i) {
@@ -478,6 +480,24 @@ absl::Status Transaction::SwapDatabases(int a, int b) {
   return absl::OkStatus();
 }
 
+Transaction::Mirror Transaction::mirror() {
+  if (!RequireAllKeys()) return {};
+  if (mirror_) return *mirror_;
+  return {context_.data.mirror_phase(),
+          std::string(FindOwn(kMirrorPositionKey).value)};
+}
+
+absl::Status Transaction::SetMirror(Mirror state) {
+  constexpr size_t kPositionBytesMax = 1024;
+  if (absl::Status s = CheckWritable(); !s.ok()) return s;
+  if (!context_.scope.mirrors || state.position.size() > kPositionBytesMax)
+    return absl::InvalidArgumentError(
+        "SetMirror needs TransactOptions::mirrors, and a position of at most 1 "
+        "KiB");
+  if (RequireAllKeys()) mirror_ = std::move(state);
+  return status_;
+}
+
 // --- The commit
 
 void Transaction::Seal() {
@@ -492,6 +512,7 @@ void Transaction::Discard() {
   batch_.Become({});
   flushed_.reset();
   map_.clear();
+  mirror_.reset();
 }
 
 // Flushed keys still take their memory, until they are overwritten or erased.
@@ -518,6 +539,11 @@ std::string Transaction::Encode() const {
   if (!map_.empty()) set_own(kMapKey, map_);
   for (size_t i = 0; i < flushed_.size(); ++i) {
     if (flushed_[i]) set_own(FlushKey(static_cast<uint8_t>(i)), {});
+  }
+  if (mirror_) {
+    if (mirror_->phase != context_.data.mirror_phase())
+      set_own(kMirrorKey, std::string(1, static_cast<char>(mirror_->phase)));
+    set_own(kMirrorPositionKey, mirror_->position);
   }
   return effects + batch_.Encode();
 }

@@ -96,6 +96,14 @@ class Transaction final : private Store {
   absl::Status Flush(absl::Span<const int> databases);
   absl::Status SwapDatabases(int a, int b);
 
+  // As those of vigil::Transaction.
+  struct Mirror {
+    MirrorPhase phase = MirrorPhase::kOff;
+    std::string position = {};
+  };
+  Mirror mirror();
+  absl::Status SetMirror(Mirror state);
+
   // Not OK: it must not be committed.
   const absl::Status& status() const { return status_; }
 
@@ -114,7 +122,9 @@ class Transaction final : private Store {
   // Takes all writes back.
   void Discard();
   Batch& batch() { return batch_; }
-  bool changes_databases() const { return flushed_.any() || !map_.empty(); }
+  bool changes_databases() const {
+    return flushed_.any() || !map_.empty() || mirror_;
+  }
   MemoryNeed Need();
   // The value of its kBatch record.
   std::string Encode() const;
@@ -139,6 +149,9 @@ class Transaction final : private Store {
     std::string value;
   };
 
+  WallTime expiry_cutoff() override {
+    return context_.scope.mirrors ? WallTime{} : now();
+  }
   uint8_t Physical(int database) const override;
   KeyState Find(uint8_t physical, std::string_view key) override;
   uint64_t NewCollectionId(uint8_t physical, std::string_view key) override;
@@ -174,6 +187,7 @@ class Transaction final : private Store {
   Batch batch_;
   std::bitset<kDatabasesMax> flushed_;  // by physical number
   std::string map_;                     // empty: nothing was swapped
+  std::optional<Mirror> mirror_;        // if it was set
   // Copies of changed values that Get has returned: the batch overwrites its own.
   std::map<Key, std::string> returned_;
   size_t returned_bytes_ = 0;

@@ -6,6 +6,7 @@
 #include "absl/container/inlined_vector.h"
 #include "absl/strings/str_cat.h"
 #include "engine/base/back_pressure.h"
+#include "engine/base/reason.h"
 #include "engine/keyspace/data_set.h"
 #include "engine/lock_plan.h"
 #include "engine/log/log.h"
@@ -35,6 +36,13 @@ absl::Status RevokedError() {
   return absl::UnavailableError(
       "the transaction kept its keys locked for so long that this node counted "
       "as down; nothing was applied. Make it shorter, or raise its busy_after");
+}
+
+absl::Status MirrorError() {
+  return WithReason(
+      Reason::kMirror,
+      absl::UnavailableError("the store follows another system, and takes no "
+                             "writes until it is promoted"));
 }
 
 // Every link and buffer is made for batches up to this size.
@@ -148,6 +156,7 @@ absl::StatusOr<WritePath::Attempt> WritePath::TryOne(const Mutation& mutation,
   Effect effect;
   CellPin previous;  // if it is large
   const auto write = [&](Shard& shard, DataSet::Location at) {
+    if (data_.is_mirror()) return MirrorError();
     Cell* const found = shard.FindStored(at.hash, at.database, mutation.key);
     if (found != nullptr && found->type() != ValueType::kString) {
       attempt = Attempt::kNeedsTransaction;
@@ -326,6 +335,7 @@ absl::StatusOr<bool> WritePath::TryCommit(Transaction& transaction,
         log_.Append(record, dedup == nullptr ? write.scope.gate : dedup->gate);
     if (record.index == 0) return GateClosedError();
     data_.ApplyHeld(record, locks.shards(), at);
+    if (write.scope.mirrors) memory_.AcceptSurplus();
   }
   if (write.changed) batch.SetIndex(write.index);
   write.results = std::move(batch.results());
@@ -352,6 +362,9 @@ absl::StatusOr<bool> WritePath::TryTransaction(Write& write) {
           !s.ok())
         return s;
     }
+    if (scope.mode == TransactionScope::Mode::kWrite && !scope.mirrors &&
+        data_.is_mirror())
+      return MirrorError();
     const bool swapped = scope.read_at != 0 &&
                          transaction.FindOwn(kMapKey).version > scope.read_at;
     write.verdict =

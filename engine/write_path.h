@@ -20,6 +20,7 @@
 //   kOutOfRange          the result of an increment is too large
 //   kResourceExhausted   memory is full and eviction cannot help; or
 //                        back-pressure lasted until `deadline`
+//   kUnavailable         the data are a mirror
 //   kInternal            the storage failed
 #ifndef VIGIL_ENGINE_WRITE_PATH_H_
 #define VIGIL_ENGINE_WRITE_PATH_H_
@@ -67,6 +68,8 @@ struct TransactionScope {
   uint64_t read_at = 0;
   // Unless 0: as DedupEntry::gate, for a write that has no such entry.
   uint64_t gate = 0;
+  // It may write to a mirror, and nothing has expired for it.
+  bool mirrors = false;
 };
 // A pointer, because FunctionRef takes no reference to an incomplete type.
 using TransactionBody = absl::FunctionRef<absl::Status(Transaction*)>;

@@ -28,6 +28,8 @@ enum class Reason {
   kNotAFloat,     // the value or the delta, for IncrementFloat
   kTooLarge,      // a key, a value, or all changes of a batch or transaction
   kWrongType,  // WRONGTYPE: the key has another type than the operation needs
+  // kUnavailable
+  kMirror,  // READONLY: the store follows another system (MirrorState)
 };
 
 // Also of the error of a write that was forwarded to the master.

@@ -84,6 +84,26 @@ struct TransactOptions {
   // Transact fails with Reason::kBackPressure while an Update of a replica has reserved
   // one of the keys. Update always waits for that.
   bool gives_way = false;
+  // The body maintains a mirror (MirrorState). It may write to one, may read one that is
+  // loading, and finds keys and fields that have expired. It is never forwarded.
+  bool mirrors = false;
+};
+
+// A store can be the *mirror* of another system, such as a Redis that it follows. That
+// system alone then decides what exists: a mirror deletes no expired keys (though readers do
+// not see them), ignores max_memory, and refuses writes (Reason::kMirror) except those of
+// TransactOptions::mirrors. The state is stored and replicated like a key.
+struct MirrorState {
+  enum class Phase {
+    kOff,
+    kLoading,  // the copy is incomplete, so reads get Reason::kLoading
+    kFollowing,
+  };
+  Phase phase = Phase::kOff;
+  // How far the source is copied, in any format. At most 1 KiB.
+  std::string position = {};
+
+  bool operator==(const MirrorState&) const = default;
 };
 
 struct TransactResult {
@@ -162,6 +182,12 @@ class Transaction : public WriteCommands {
   virtual WatchedKey Watch(std::string_view key,
                            const ReadOptions& options = {}) = 0;
   virtual bool Changed(const WatchedKey& watched) = 0;
+
+  // The new state is in the same record as the writes, so after any crash or failover the
+  // position tells exactly what the data contain. REQUIRES: a node's transaction with
+  // all_keys and mirrors.
+  virtual MirrorState GetMirror() = 0;
+  virtual absl::Status SetMirror(const MirrorState& state) = 0;
 
   // Whether it has taken elements out of a collection, and returned them.
   virtual bool popped() const = 0;

@@ -24,8 +24,9 @@ enum class Reason : uint8_t {
   kNotAFloat,
   kTooLarge,
   kWrongType,
+  kMirror,
 };
-inline constexpr Reason kLastReason = Reason::kWrongType;
+inline constexpr Reason kLastReason = Reason::kMirror;
 
 // The payload is a name, because Status::ToString() prints it.
 inline constexpr char kReasonPayload[] = "vigil/reason";
@@ -40,7 +41,8 @@ inline constexpr const char* kReasonNames[] = {"",
                                                "not-an-integer",
                                                "not-a-float",
                                                "too-large",
-                                               "wrong-type"};
+                                               "wrong-type",
+                                               "mirror"};
 static_assert(std::size(kReasonNames) == static_cast<int>(kLastReason) + 1);
 
 inline absl::Status WithReason(Reason reason, absl::Status status) {

@@ -55,6 +55,7 @@ bool Expirer::DeleteSome(WallTime now) {
   uint64_t deleted = 0;
   uint64_t internal = 0;  // of these: dedup entries, not the application's keys
   const bool possible = data_.WriteLowPriority(shard_id_, [&](Shard& shard) {
+    if (data_.is_mirror()) return false;
     bool open = true;
     // Stop after one segment whose keys had to be checked, whether or not any
     // had expired.

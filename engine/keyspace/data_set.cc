@@ -118,11 +118,11 @@ uint64_t DataSet::MapVersion() const {
   });
 }
 
-std::string DataSet::MapIn(ShardSet& shard_set) {
-  const uint64_t hash = HashKey(kOwnDatabase, kMapKey, shard_set.seed());
+std::string DataSet::OwnValueIn(ShardSet& shard_set, std::string_view key) {
+  const uint64_t hash = HashKey(kOwnDatabase, key, shard_set.seed());
   const Cell* const cell =
       shard_set[ShardOf(hash, shard_set.size())].FindStored(hash, kOwnDatabase,
-                                                            kMapKey);
+                                                            key);
   return cell == nullptr ? std::string() : std::string(cell->value());
 }
 

@@ -180,8 +180,9 @@ class DataSet {
     bool found_bases = true;
     ForEachEffect(record, [&](const RecordView& effect) {
       found_bases &= ApplyTo(effect, seed_, shards_, at);
-      if (effect.database == kOwnDatabase && effect.key == kMapKey)
-        at.SetMap(effect.value);
+      if (effect.database != kOwnDatabase) return;
+      if (effect.key == kMapKey) at.SetMap(effect.value);
+      if (effect.key == kMirrorKey) mirror_phase_ = MirrorPhaseOf(effect.value);
     });
     return found_bases;
   }
@@ -198,9 +199,14 @@ class DataSet {
   }
   // The mapping of all numbers, never in the middle of a swap.
   std::string MapBytes() const;
-  static std::string MapIn(ShardSet& shard_set);  // empty: nothing was swapped
+  // The value of a key of kOwnDatabase; empty if there is none.
+  static std::string OwnValueIn(ShardSet& shard_set, std::string_view key);
   // The index of the last swap; 0: there was none.
   uint64_t MapVersion() const;
+
+  // A record changes it only while all shards are locked.
+  const std::atomic<MirrorPhase>& mirror_phase() const { return mirror_phase_; }
+  bool is_mirror() const { return mirror_phase_ != MirrorPhase::kOff; }
 
   // Locks one shard after the other, each for a visit of all its cells.
   void SetEviction(EvictionPolicy policy);
@@ -234,9 +240,11 @@ class DataSet {
     // Set before any reader finds the new data set, and reset when none finds
     // the old one any more.
     if (unloaded) unloaded_ = true;
+    const MirrorPhase phase = MirrorPhaseOf(OwnValueIn(shard_set, kMirrorKey));
+    if (phase == MirrorPhase::kLoading) mirror_phase_ = phase;
     Array& old = *present_.load();
     Array& next = &old == &arrays_[0] ? arrays_[1] : arrays_[0];
-    next.map.Set(MapIn(shard_set));
+    next.map.Set(OwnValueIn(shard_set, kMapKey));
     int64_t used = 0;
     int64_t flushed = 0;
     for (size_t i = 0; i < shards_; ++i) {
@@ -260,6 +268,7 @@ class DataSet {
     }
     if (metered_) used_ += used;
     flushed_ += flushed;
+    mirror_phase_ = phase;
     if (!unloaded) unloaded_ = false;
     if (options_.observer != nullptr) options_.observer->OnAnyChange();
   }
@@ -431,6 +440,7 @@ class DataSet {
   Array arrays_[2];
   std::atomic<Array*> present_;
   std::atomic<bool> unloaded_{false};
+  std::atomic<MirrorPhase> mirror_phase_{MirrorPhase::kOff};
   alignas(64) mutable std::atomic<uint64_t> draws_{0};
 };
 

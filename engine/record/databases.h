@@ -12,6 +12,8 @@
 //                                               version of the entry
 //   "map"                                       the physical number of each
 //                                               logical one, a byte each
+//   "mirror"                                    a MirrorPhase, one byte
+//   "mirror/position"                           how far the source is copied
 //
 // All other keys of kOwnDatabase are dedup entries (dedup_entry.h), which
 // concern no database.
@@ -64,6 +66,17 @@ inline constexpr size_t kCollectionIdBytes = 8;
 inline constexpr std::string_view kMapKey = "map";
 inline constexpr std::string_view kFlushPrefix = "flush/";
 
+// Whether the data are a copy of another system's. See vigil::MirrorState.
+enum class MirrorPhase : uint8_t { kOff, kLoading, kFollowing };
+inline constexpr std::string_view kMirrorKey = "mirror";
+// Apart from the phase, because it changes with every record, and so must be cheap to
+// apply and to rewind.
+inline constexpr std::string_view kMirrorPositionKey = "mirror/position";
+
+inline MirrorPhase MirrorPhaseOf(std::string_view value) {
+  return value.empty() ? MirrorPhase::kOff : static_cast<MirrorPhase>(value[0]);
+}
+
 inline std::string FlushKey(uint8_t physical) {
   return std::string(kFlushPrefix) + static_cast<char>(physical);
 }
@@ -83,7 +96,8 @@ inline std::optional<uint8_t> FlushedBy(std::string_view own_key) {
 // Whether a key of kOwnDatabase concerns whole databases, so that it is no
 // dedup entry.
 inline bool ConcernsDatabases(std::string_view own_key) {
-  return own_key == kMapKey || FlushedBy(own_key).has_value();
+  return own_key == kMapKey || own_key == kMirrorKey ||
+         FlushedBy(own_key).has_value();
 }
 
 // Maps physical databases back to the application's numbers.

@@ -36,7 +36,7 @@ WallTime Fields::ExpiryOf(std::string_view field) const {
 
 uint64_t Fields::CountExpired() const {
   if (!IsPast(hash_.due())) return 0;
-  return expiries_.LowerBound(DeadlineKey({op_.now().ms + 1}));
+  return expiries_.LowerBound(DeadlineKey({op_.expiry_cutoff().ms + 1}));
 }
 
 std::optional<std::string_view> Fields::Find(std::string_view field) const {

@@ -166,7 +166,8 @@ FieldExpiry ExpireField(Invocation& op, Fields& hash, const Mutation& expire) {
   if (!present.exists) return FieldExpiry::kNoSuchField;
   Effect effect;
   MutationResult result;
-  op.Fail(Decide(expire, present, op.now(), op.limits(), effect, result));
+  op.Fail(
+      Decide(expire, present, op.expiry_cutoff(), op.limits(), effect, result));
   if (!result.applied) return FieldExpiry::kUnchanged;
   if (effect.type == RecordType::kDelete) {
     hash.Erase(expire.key);

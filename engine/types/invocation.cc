@@ -73,7 +73,7 @@ bool Invocation::Mutate(const KeyName& name, Mutation mutation) {
     return context_.store.Find(database, key);
   };
   MutationResult result;
-  Fail(context_.batch.Add(mutation, lookup, now(), limits(), result));
+  Fail(context_.batch.Add(mutation, lookup, expiry_cutoff(), limits(), result));
   changed_ |= result.applied;
   return status_.ok();
 }

@@ -76,6 +76,7 @@ class Invocation {
   void Fail(const absl::Status& why) { status_.Update(why); }
 
   WallTime now() { return context_.store.now(); }
+  WallTime expiry_cutoff() { return context_.store.expiry_cutoff(); }
   // Uniform in [0, n). REQUIRES: n > 0.
   uint64_t Uniform(uint64_t n);
   const MutationLimits& limits() const { return context_.limits; }

@@ -14,6 +14,8 @@ class Store {
  public:
   // It stands still.
   virtual WallTime now() = 0;
+  // What expires up to this time is gone. It is now(), unless a mirror is written.
+  virtual WallTime expiry_cutoff() { return now(); }
   virtual uint8_t Physical(int database) const = 0;
   // A key or a page, with the writes so far. Valid until the next write.
   virtual KeyState Find(uint8_t physical, std::string_view key) = 0;

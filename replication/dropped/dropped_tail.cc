@@ -61,7 +61,7 @@ bool IsWrite(const engine::RecordView& effect) {
   if (effect.type == engine::RecordType::kElement) return true;
   return engine::ChangesKey(effect) && !engine::IsOfATree(effect) &&
          (effect.database != engine::kOwnDatabase ||
-          engine::ConcernsDatabases(effect.key));
+          effect.key == engine::kMapKey || engine::FlushedBy(effect.key));
 }
 
 std::string EncodeDroppedTail(const DroppedTail& tail) {

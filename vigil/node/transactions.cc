@@ -80,19 +80,26 @@ absl::StatusOr<uint64_t> Transactions::Run(Call& call, TransactionMode mode,
                               .all_keys = call.options.all_keys,
                               .mode = mode,
                               .busy_after = call.options.busy_after,
-                              .gate = call.gate},
+                              .gate = call.gate,
+                              .mirrors = call.options.mirrors},
                              run, deadline);
   if (given_up) return 0;
   return index;
 }
 
 absl::Status Transactions::RunReadOnly(Call& call) {
-  if (absl::Status s = ports_.check_data(); !s.ok()) return s;
+  const auto check_data = [&] {
+    const bool loads =
+        call.options.mirrors &&
+        ports_.engine.mirror_phase() == engine::MirrorPhase::kLoading;
+    return loads ? absl::OkStatus() : ports_.check_data();
+  };
+  if (absl::Status s = check_data(); !s.ok()) return s;
   const auto ran = Run(call, TransactionMode::kRead, MonoTime{});
   if (!ran.ok()) return ran.status();
   for (const auto& key : call.keys) ports_.commands.recent_reads().Note(key);
   // A full sync may have freed the data meanwhile.
-  if (absl::Status s = ports_.check_data(); !s.ok()) return s;
+  if (absl::Status s = check_data(); !s.ok()) return s;
   return std::move(call.verdict);
 }
 
@@ -156,7 +163,8 @@ absl::StatusOr<Receipt> Transactions::Update(absl::Span<const KeyName> keys,
   const MonoTime deadline = ports_.clock.Mono() + options.timeout;
   absl::StatusOr<Written> written =
       RunOnMaster(call, options.timeout, OnFull::kWait);
-  if (ports_.commands.forwarder().Takes(written.status(), options.timeout))
+  if (!options.mirrors &&
+      ports_.commands.forwarder().Takes(written.status(), options.timeout))
     return RunOnReplica(call, deadline);
   if (!written.ok()) return written.status();
   if (!call.verdict.ok()) written->ack.verdict = call.verdict;
@@ -336,7 +344,8 @@ AsyncOperation Transactions::Begin(Async& async, absl::Span<const KeyName> keys,
              written.ok()) {
     if (!call.verdict.ok()) written->ack.verdict = call.verdict;
     return commands.AnswerAtAck(*written, finish);
-  } else if (commands.forwarder().Takes(written.status(), options.timeout)) {
+  } else if (!options.mirrors &&
+             commands.forwarder().Takes(written.status(), options.timeout)) {
     commands.acks()->Answer([update](const auto&) { update->Attempt(); },
                             result);
     return {update, 0};

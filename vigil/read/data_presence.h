@@ -29,13 +29,15 @@ class DataPresence {
                const Options& options)
       : engine_(engine),
         replicator_(replicator),
+        mirror_phase_(engine.mirror_phase()),
         frees_data_(!options.serve_during_full_sync),
         awaits_data_(engine.last_index() == 0) {}
 
   // Every Get asks this, so it calls the engine only if that can have freed its
   // data.
   bool HasData() const {
-    return !AwaitsData() && !(frees_data_ && engine_.loading());
+    return !AwaitsData() && !(frees_data_ && engine_.loading()) &&
+           mirror_phase_ != engine::MirrorPhase::kLoading;
   }
 
   // Whether a lookup has seen all keys. `had_data` is what HasData() said before
@@ -47,7 +49,8 @@ class DataPresence {
     return NoData();
   }
   absl::Status NoData() const {
-    if (!awaits_data_) return DataNotLoaded();
+    if (!awaits_data_ && mirror_phase_ != engine::MirrorPhase::kLoading)
+      return DataNotLoaded();
     return WithReason(engine::Reason::kLoading,
                       absl::UnavailableError(
                           "this node does not have the data of its group yet"));
@@ -75,6 +78,7 @@ class DataPresence {
 
   const engine::Engine& engine_;
   const replication::Replicator& replicator_;
+  const std::atomic<engine::MirrorPhase>& mirror_phase_;
   const bool frees_data_;  // for a full sync
   // The group may have data that this node has not received yet.
   mutable std::atomic<bool> awaits_data_;

@@ -84,7 +84,8 @@ size_t SizeOf(const DroppedWrite& write) {
 bool IsDedupEntry(const RecordView& effect) {
   return effect.database == engine::kOwnDatabase &&
          effect.type == engine::RecordType::kSet &&
-         !replication::IsWrite(effect);
+         !replication::IsWrite(effect) &&
+         !effect.key.starts_with(engine::kMirrorKey);
 }
 
 // The writes of one tail, in their order.

@@ -62,6 +62,16 @@ std::optional<ValueView> RunningTransaction::Get(std::string_view key,
   return value;
 }
 
+MirrorState RunningTransaction::GetMirror() {
+  Fail(absl::InvalidArgumentError("only a node can maintain a mirror"));
+  return {};
+}
+
+absl::Status RunningTransaction::SetMirror(const MirrorState&) {
+  GetMirror();
+  return misuse_;
+}
+
 absl::Status RunningTransaction::Adopt(const Command& command) {
   if (command.timeout != timeout_ &&
       command.timeout != WriteOptions().timeout) {
@@ -168,6 +178,16 @@ bool TransactionImpl::Changed(const WatchedKey& watched) {
   return engine_.Changed(
       watched.name_, watched.database_,
       *static_cast<const engine::KeyWatch*>(watched.seen_.get()));
+}
+
+MirrorState TransactionImpl::GetMirror() {
+  auto [phase, position] = engine_.mirror();
+  return {static_cast<MirrorState::Phase>(phase), std::move(position)};
+}
+
+absl::Status TransactionImpl::SetMirror(const MirrorState& state) {
+  return engine_.SetMirror(
+      {static_cast<engine::MirrorPhase>(state.phase), state.position});
 }
 
 bool TransactionImpl::popped() const { return engine_.popped(); }

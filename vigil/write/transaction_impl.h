@@ -46,6 +46,9 @@ class RunningTransaction : public Transaction {
 
   std::optional<ValueView> Get(std::string_view key,
                                const ReadOptions& options) override;
+  // These two fail the transaction, as they must on a client.
+  MirrorState GetMirror() override;
+  absl::Status SetMirror(const MirrorState& state) override;
 
  protected:
   explicit RunningTransaction(const TransactOptions& options)
@@ -96,6 +99,8 @@ class TransactionImpl final : public RunningTransaction {
   bool OverMemoryLimit() override;
   WatchedKey Watch(std::string_view key, const ReadOptions& options) override;
   bool Changed(const WatchedKey& watched) override;
+  MirrorState GetMirror() override;
+  absl::Status SetMirror(const MirrorState& state) override;
   bool popped() const override;
 
  private:

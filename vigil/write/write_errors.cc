@@ -59,7 +59,7 @@ absl::Status WithReceipt(absl::Status status, const Receipt& receipt) {
   return status;
 }
 
-static_assert(static_cast<int>(Reason::kWrongType) ==
+static_assert(static_cast<int>(Reason::kMirror) ==
               static_cast<int>(engine::kLastReason));
 
 Reason ReasonOf(const absl::Status& status) {

@@ -133,7 +133,7 @@ std::optional<RunResult> RunNow(Context& context, const Plan& plan, Ack ack,
   }
   if ((plan.flags & kWrite) == 0 &&
       (reason == Reason::kNotMaster || reason == Reason::kNoReplicas ||
-       reason == Reason::kNoQuorum)) {
+       reason == Reason::kNoQuorum || reason == Reason::kMirror)) {
     context.refusal = result.status();
     options.read_only = true;
     options.ack = Ack::kMemory;
