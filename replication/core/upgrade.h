@@ -10,7 +10,6 @@
 #ifndef VIGIL_REPLICATION_CORE_UPGRADE_H_
 #define VIGIL_REPLICATION_CORE_UPGRADE_H_
 
-#include <algorithm>
 #include <cstdint>
 #include <map>
 #include <optional>
@@ -23,25 +22,9 @@ namespace vigil::replication {
 
 // The configuration with a higher protocol, if all nodes know one. `known` is the master's.
 // Only an open stream counts: a node that is away may return with any version.
-inline std::optional<Configuration> Upgraded(
-    const Configuration& current, NodeId master, uint32_t known,
-    const std::map<LinkId, Follower>& links) {
-  for (const auto& [link, follower] : links)
-    known = std::min(known, follower.protocol);
-  if (known <= current.protocol) return std::nullopt;
-  const auto is_present = [&](const Member& node) {
-    return node.id == master ||
-           std::ranges::any_of(links, [&](const auto& link) {
-             return link.second.id == node.id;
-           });
-  };
-  if (!std::ranges::all_of(current.everybody(), is_present))
-    return std::nullopt;
-  Configuration next = current;
-  ++next.version;
-  next.protocol = known;
-  return next;
-}
+std::optional<Configuration> Upgraded(const Configuration& current,
+                                      NodeId master, uint32_t known,
+                                      const std::map<LinkId, Follower>& links);
 
 }  // namespace vigil::replication
 

@@ -36,12 +36,14 @@ vigil_test(process_test cluster SOURCES *_test.cc EXCEPT "_parts_test.cc$" LINK 
   SLOW Cli.Steers* Chaos.NothingIsLost* Chaos.CutsInOneDirection* Chaos.WithoutNamespaces*
     Demo.Replica* Demo.MasterAndReplica* Demo.AllKilled* Demo.FiveNodes* Demo.Planned*)
 vigil_program(lone_writer SOURCES lone_writer_main.cc LINK vigil_live)
-add_dependencies(process_test chaos lone_writer three_node_demo vigil-cli)
+vigil_program(older_node SOURCES older_node_main.cc LINK vigil_live)
+add_dependencies(process_test chaos lone_writer older_node three_node_demo vigil-cli)
 target_compile_definitions(process_test PRIVATE
   VIGIL_CHAOS_BINARY="$<TARGET_FILE:chaos>"
   VIGIL_CLI_BINARY="$<TARGET_FILE:vigil-cli>"
   VIGIL_DEMO_BINARY="$<TARGET_FILE:three_node_demo>"
-  VIGIL_LONE_WRITER="$<TARGET_FILE:lone_writer>")
+  VIGIL_LONE_WRITER="$<TARGET_FILE:lone_writer>"
+  VIGIL_OLDER_NODE="$<TARGET_FILE:older_node>")
 
 # For a tree in which nothing else is built. It fails if a write is lost.
 vigil_run(demo demo three_node_demo --plain --rounds=2 --round-time=1s)

@@ -214,6 +214,8 @@ TEST(Simulation, AMasterGoesOnWhileWipedMembersCopyItsData) {
   PlayScript("long_copy");
 }
 
+TEST(Simulation, AGroupIsUpgradedNodeByNode) { PlayScript("rolling_upgrade"); }
+
 TEST(Simulation, APromotionMayOutliveItsFailedSync) {
   PlayScript("failed_promotion");
 }

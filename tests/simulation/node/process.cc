@@ -267,6 +267,7 @@ replication::Options Process::MemberOptions() const {
                             absl::Milliseconds(100));
   to.link_timeout = std::max(profile.down_after, 10 * to.heartbeat);
   to.message_bytes = profile.message_bytes;
+  to.protocol = protocol_;
   to.min_replicas_to_write = profile.min_replicas_to_write;
   to.min_replicas_max_lag = profile.down_after;
   return to;

@@ -49,6 +49,8 @@ class Process final : public Host {
   void CutPower(bool loses_all = false);
   // Somebody deletes the data directory. REQUIRES: dead.
   void Wipe();
+  // From its next start on, the process is of a version with this protocol.
+  void Install(uint32_t protocol) { protocol_ = protocol; }
   // The group has made it a member again, under its new identity.
   void TakeBack() { wiped_ = false; }
   void Pause() { paused_ = true; }
@@ -133,6 +135,9 @@ class Process final : public Host {
   std::shared_ptr<engine::MemoryDisk> disk_;
   uint64_t boots_ = 1;
   uint64_t starts_ = 0;
+  uint32_t protocol_ = world_.profile.script == Script::kRollingUpgrade
+                           ? replication::kOldestProtocol
+                           : replication::kProtocol;
   bool wiped_ = false;
   bool rejoins_ = false;  // see FaultProfile::rejoins
 

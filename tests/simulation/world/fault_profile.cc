@@ -96,6 +96,10 @@ std::optional<FaultProfile> Scripted(std::string_view name,
                         .message_bytes = kSmallMessage,
                         .memory_only = true};
   }
+  if (name == "rolling_upgrade") {
+    return FaultProfile{
+        .script = Script::kRollingUpgrade, .readers = 1, .collections = true};
+  }
   if (name == "failed_promotion") {
     return FaultProfile{.script = Script::kFailedPromotion,
                         .fsync = engine::FsyncPolicy::kNever,

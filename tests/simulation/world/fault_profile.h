@@ -28,6 +28,7 @@ enum class Script {
   kMissedEpochs,
   kLonelyChange,
   kLongCopy,
+  kRollingUpgrade,
   kFailedPromotion
 };
 

@@ -32,6 +32,8 @@ void Scripts::Play() {
       return ChangeAlone(*master);
     case Script::kLongCopy:
       return CopyLong(*master);
+    case Script::kRollingUpgrade:
+      return UpgradeInTurn(*master);
     case Script::kFailedPromotion:
       return FailPromotion();
   }

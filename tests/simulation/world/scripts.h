@@ -37,6 +37,7 @@ class Scripts {
   void MissEpochs(Process& master);
   void ChangeAlone(Process& master);
   void CopyLong(Process& master);
+  void UpgradeInTurn(Process& master);
   void FailPromotion();
 
   // The member that comes `steps` after `process`, among the founders.

@@ -1,0 +1,94 @@
+// A rolling upgrade between two builds: from older_node_main.cc to this program.
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <filesystem>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "replication/protocol/version.h"
+#include "tests/cluster/live_group.h"
+#include "tests/cluster/program_run.h"
+#include "tests/support/process/free_port.h"
+#include "tests/support/temp_dir.h"
+
+namespace vigil::test {
+namespace {
+
+class RollingUpgrade : public ::testing::Test {
+ protected:
+  static constexpr absl::Duration kLongEnough = absl::Seconds(60);
+
+  void StartOld(size_t i, const std::string& says = "open") {
+    std::vector<std::string> words = {folder_.path(), absl::StrCat(i)};
+    for (const int port : ports_) words.push_back(absl::StrCat(port));
+    old_[i] = std::make_unique<ProgramRun>(VIGIL_OLDER_NODE, words);
+    EXPECT_TRUE(old_[i]->AwaitLine(says, kLongEnough)) << old_[i]->Output();
+  }
+
+  void Upgrade(size_t i) {
+    old_[i]->process().Terminate();
+    ASSERT_EQ(old_[i]->AwaitEnd(kLongEnough), 0) << old_[i]->Output();
+    new_[i] = std::make_unique<LiveNode>(OptionsOf(ports_, i, folder_.path()));
+    ASSERT_EQ(new_[i]->status(), absl::OkStatus());
+  }
+
+  Node& node(size_t i) { return **new_[i]; }
+
+  static bool WriteEverywhere(Store& store, const std::string& key) {
+    return Eventually(
+        [&] { return store.Set(key, "v", {.ack = Ack::Replicas(2)}).ok(); });
+  }
+
+  const TempDir folder_;
+  std::vector<int> ports_ = process::FreePorts(3).value();
+  std::unique_ptr<ProgramRun> old_[3];
+  std::unique_ptr<LiveNode> new_[3];
+};
+
+TEST_F(RollingUpgrade, NothingNewIsWrittenUntilTheLastNodeIsUpgraded) {
+  ClientOptions options;
+  for (const size_t i : {0, 1, 2}) {
+    StartOld(i);
+    options.addresses.push_back(absl::StrCat("127.0.0.1:", ports_[i]));
+  }
+  const auto client = Client::Connect(options).value();
+  ASSERT_TRUE(WriteEverywhere(*client, "before"));
+
+  for (const size_t i : {0, 1}) {
+    ASSERT_NO_FATAL_FAILURE(Upgrade(i));
+    ASSERT_TRUE(WriteEverywhere(node(i), absl::StrCat("during", i)));
+    EXPECT_EQ(node(i).status().protocol, replication::kOldestProtocol);
+    EXPECT_THAT(node(i).Hash("h").Set("f", "v").status().ToString(),
+                ::testing::HasSubstr("upgraded"));
+  }
+
+  ASSERT_NO_FATAL_FAILURE(Upgrade(2));
+  for (const size_t i : {0, 1, 2}) {
+    EXPECT_TRUE(
+        Eventually([&] { return node(i).Hash("h").Set("f", "v").ok(); }));
+    EXPECT_TRUE(Eventually(
+        [&] { return node(i).status().protocol == replication::kProtocol; }));
+    for (const char* key : {"before", "during0", "during1"})
+      EXPECT_TRUE(node(i).Exists(key).value()) << key;
+  }
+
+  // There is no way back, with the directory or without it.
+  new_[2].reset();
+  StartOld(2, "FAILED_PRECONDITION: 'c' knows only protocol");
+  old_[2].reset();
+  std::filesystem::remove_all(folder_.path() + "/c");
+  StartOld(2, "'c' knows only protocol");
+}
+
+TEST_F(RollingUpgrade, ANodeThatIsAloneIsUpgradedWhenItOpens) {
+  ports_.resize(1);
+  StartOld(0);
+  ASSERT_NO_FATAL_FAILURE(Upgrade(0));
+  EXPECT_EQ(node(0).Hash("h").Set("f", "v").status(), absl::OkStatus());
+}
+
+}  // namespace
+}  // namespace vigil::test

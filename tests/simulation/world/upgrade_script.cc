@@ -1,0 +1,65 @@
+// The script "rolling_upgrade". Clients try to write collections all the time, and MemberProbe
+// checks that no node gets a record that it could not read.
+#include <algorithm>
+#include <utility>
+
+#include "replication/protocol/version.h"
+#include "tests/simulation/world/scripts.h"
+
+namespace vigil::simulation {
+
+// The nodes are upgraded in any order. Before its turn each is away for a while, and returns
+// with the old version. Afterwards one of them is replaced by an empty node of the old version.
+void Scripts::UpgradeInTurn(Process& master) {
+  using replication::kOldestProtocol;
+  using replication::kProtocol;
+  Side nodes = All();
+  for (Process* node : nodes) {
+    if (!node->reader()) continue;
+    master.member().ChangeMembers(
+        {.kind = replication::ChangeRequest::Kind::kAddReader,
+         .name = node->name()},
+        MonoTime::InfiniteFuture(), [](const absl::Status&) {});
+    if (!Await("script: no read replica is added",
+               [&] { return node->IsRecordedBy(master); }))
+      return;
+  }
+  const auto restart = [&](Process& node, uint32_t protocol) {
+    node.Kill("kill");
+    RunFor(world_.random.Between({}, 2 * world_.profile.down_after));
+    node.Install(protocol);
+    node.Start();
+  };
+  const auto all_use = [&](uint32_t protocol) {
+    return std::ranges::all_of(All(), [&](Process* node) {
+      const replication::MemberView view = node->member().view();
+      return (view.linked || view.role == replication::Role::kMaster) &&
+             view.configuration.protocol == protocol;
+    });
+  };
+  while (!nodes.empty()) {
+    std::swap(nodes[world_.random.Uniform(nodes.size())], nodes.back());
+    restart(*nodes.back(), kOldestProtocol);
+    if (!Await("upgrade: an old node is locked out",
+               [&] { return all_use(kOldestProtocol); }))
+      return;
+    restart(*nodes.back(), kProtocol);
+    nodes.pop_back();
+  }
+  // Perhaps while the new protocol is on its way through the log.
+  RunFor(world_.random.Between({}, world_.profile.down_after / 2));
+  if (Process* const last = AwaitWrite(All())) restart(*last, kProtocol);
+  if (!Await("upgrade: it never ends", [&] { return all_use(kProtocol); }))
+    return;
+
+  Process& outdated = After(master, 1);
+  outdated.Install(kOldestProtocol);
+  Wipe({&outdated});
+  Await("upgrade: an old node is not refused", [&] {
+    return outdated.member().core().replica().refusal().ends_with(
+        "upgrade Vigil on that node");
+  });
+  restart(outdated, kProtocol);
+}
+
+}  // namespace vigil::simulation
