@@ -131,8 +131,9 @@ class Sources(PackageTest):
         self.assertNotRegex(targets, "engine_test|three_node_demo|package:")
         self.assertIn("CMAKE_BUILD_TYPE:STRING=\n", (build / "CMakeCache.txt").read_text())
 
-    def test_a_rocksdb_that_is_not_known_to_work_is_refused(self):
-        (self.directory / "RocksDBConfig.cmake").touch()
+    def test_a_rocksdb_that_is_not_known_to_work_is_refused_unless_it_is_named(self):
+        (self.directory / "RocksDBConfig.cmake").write_text(
+            "add_library(RocksDB::rocksdb INTERFACE IMPORTED)")
         (self.directory / "RocksDBConfigVersion.cmake").write_text("set(PACKAGE_VERSION 11.9.0)")
         done = subprocess.run(
             [CMAKE, "-S", ROOT, "-B", self.directory / "build", "-G", "Ninja",
@@ -140,6 +141,7 @@ class Sources(PackageTest):
              f"-DRocksDB_DIR={self.directory}"], capture_output=True, text=True, check=False)
         self.assertNotEqual(done.returncode, 0)
         self.assertIn("Vigil needs RocksDB 7.8 to 11.8", done.stderr)
+        run(*done.args, "-DVIGIL_TESTED_ROCKSDB=11.9.0", "-DVIGIL_BUILD_TESTS=OFF")
 
 
 class Fetched(PackageTest):
