@@ -1,0 +1,66 @@
+# The scripts decide what is tested, so that every job can be repeated on any Debian 12.
+name: CI
+
+on:
+  push:
+    branches: [main]
+  pull_request:
+  schedule:
+    - cron: "17 2 * * *"
+  workflow_dispatch:
+
+permissions:
+  contents: read
+
+concurrency:
+  group: ${{ github.event_name }}-${{ github.ref }}
+  cancel-in-progress: ${{ github.event_name == 'pull_request' }}
+
+jobs:
+  test:
+    strategy:
+      fail-fast: false
+      matrix:
+        # For a change; or at night, and on request.
+        suite: >-
+          ${{ fromJSON((github.event_name == 'push' || github.event_name == 'pull_request')
+          && '["change"]' || '["all", "fuzz"]') }}
+    runs-on: ubuntu-24.04
+    timeout-minutes: 300
+    container:
+      image: debian:12
+      # The cluster tests make network namespaces, mount small disks, and leave orphans to reap.
+      options: --privileged --init
+    env:
+      CCACHE_DIR: /var/cache/ccache
+      CCACHE_MAXSIZE: 2G
+    steps:
+      - run: apt-get update && apt-get install -y --no-install-recommends bzip2 ca-certificates curl git
+      - uses: actions/checkout@v4
+        with:
+          persist-credentials: false
+      - uses: actions/cache@v4
+        with:
+          path: /var/cache/ccache
+          key: ccache-${{ matrix.suite }}-${{ github.sha }}
+          restore-keys: ccache-${{ matrix.suite }}-
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          micromamba-binary-path: /usr/local/bin/micromamba
+          init-shell: none
+      - run: git config --global safe.directory "$PWD" && .ci/setup test
+
+      - if: matrix.suite == 'change'
+        run: .ci/run
+      - if: matrix.suite == 'all'
+        run: ./tests/run all
+      - if: matrix.suite == 'fuzz'
+        run: tests/fuzz/run --seconds 120
+
+      - if: failure()
+        uses: actions/upload-artifact@v4
+        with:
+          name: ${{ matrix.suite }}
+          path: |
+            build/*/Testing/Temporary/LastTest.log
+            build/fuzz/found
