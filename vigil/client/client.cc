@@ -19,7 +19,7 @@ namespace {
 using MembersChange = admin::ChangeMembersRequest::Kind;
 
 // Converts between the API and the requests, and ties the parts to the process that
-// made them, as NodeGuard does.
+// made them, as NodeImpl does.
 class ClientImpl final : public Client {
  public:
   ClientImpl(std::unique_ptr<ClientParts> parts, absl::Duration timeout)

@@ -12,7 +12,6 @@
 #include "engine/snapshot/recovery.h"
 #include "vigil/config/absolute_paths.h"
 #include "vigil/config/headroom.h"
-#include "vigil/node/node_guard.h"
 #include "vigil/node/node_status.h"
 #include "vigil/shared_port.h"
 #include "vigil/tasks/blocking_task.h"
@@ -43,6 +42,11 @@ void EndWithin(absl::Duration timeout, const Logger& logger,
   if (!ended.ok()) LogMessage(logger, LogLevel::kWarning, ended.ToString());
 }
 
+// Not inlined: g++ would take the destroying delete for a mismatch.
+[[gnu::noinline]] std::unique_ptr<NodeImpl> NewNode(const Options& options) {
+  return std::unique_ptr<NodeImpl>(::new NodeImpl(options));
+}
+
 }  // namespace
 
 absl::StatusOr<std::unique_ptr<Node>> Node::Open(const Options& options,
@@ -68,7 +72,7 @@ absl::StatusOr<std::unique_ptr<Node>> NodeImpl::Open(
     std::unique_ptr<NodeNetwork> network,
     std::shared_ptr<SharedPort> shared_port) {
   if (absl::Status s = CheckHeadroomToOpen(options); !s.ok()) return s;
-  auto node = std::make_unique<NodeImpl>(WithAbsolutePaths(options));
+  auto node = NewNode(WithAbsolutePaths(options));
   node->parts_->network = std::move(network);
   node->parts_->shared_port = std::move(shared_port);
   const auto gate = node->parts_->callbacks.gate;
@@ -96,7 +100,26 @@ absl::StatusOr<std::unique_ptr<Node>> NodeImpl::Open(
   parts.admin_server.Open(
       **held, {parts.commands->turns().get(), &*parts.changes, &*parts.engine,
                options.databases});
-  return std::make_unique<NodeGuard>(std::move(*held));
+  // Only now, when the node has used its libraries.
+  (*held)->exit_hook_.emplace([halted = held->get()] { halted->Halt(); },
+                              options.close_timeout);
+  return std::move(*held);
+}
+
+void NodeImpl::operator delete(NodeImpl* node, std::destroying_delete_t) {
+  if (node->guard_.forked()) return;
+  const auto destroy = [node] {
+    node->~NodeImpl();
+    ::operator delete(node);
+  };
+  if (!node->exit_hook_) return destroy();
+  // Also if exit() has closed the node already: its users refer to it.
+  node->AnnounceClose();
+  node->exit_hook_->Preempt([&] {
+    // A callback has called exit(), which destroys a static owner of the node.
+    if (node->InCallback()) return node->Halt();
+    destroy();
+  });
 }
 
 // The end of the parts may hang on the disk, and nothing can interrupt that. So
@@ -118,6 +141,7 @@ NodeImpl::~NodeImpl() {
 }
 
 absl::Status NodeImpl::Close() {
+  if (guard_.refuses()) return guard_.Refusal();
   if (InCallback())
     return absl::FailedPreconditionError(
         "Close was called from a callback of the node, which it would wait "
@@ -156,6 +180,7 @@ bool NodeImpl::InCallback() const {
 
 absl::StatusOr<Value> NodeImpl::Get(std::string_view key,
                                     const ReadOptions& options) const {
+  if (guard_.refuses()) return guard_.Refusal();
   const bool had_data = HasData();
   if (!HasDatabase(options)) return NotFound(had_data);
   std::optional<engine::Entry> entry =
@@ -169,6 +194,7 @@ absl::StatusOr<Value> NodeImpl::Get(std::string_view key,
 
 absl::StatusOr<PinnedValue> NodeImpl::GetPinned(
     std::string_view key, const ReadOptions& options) const {
+  if (guard_.refuses()) return guard_.Refusal();
   const bool had_data = HasData();
   if (!HasDatabase(options)) return NotFound(had_data);
   auto entry = parts_->engine->GetPinned(key, options.database);
@@ -189,6 +215,7 @@ absl::StatusOr<PinnedValue> NodeImpl::GetPinned(
 
 absl::StatusOr<Values> NodeImpl::GetMany(Items<std::string_view> keys,
                                          const ReadOptions& options) const {
+  if (guard_.refuses()) return guard_.Refusal();
   Values values(keys.size());
   if (!HasDatabase(options)) return values;
   const bool had_data = HasData();
@@ -216,6 +243,7 @@ absl::StatusOr<std::string> NodeImpl::GetRange(
 
 absl::StatusOr<bool> NodeImpl::Exists(std::string_view key,
                                       const ReadOptions& options) const {
+  if (guard_.refuses()) return guard_.Refusal();
   const bool had_data = HasData();
   if (HasDatabase(options) && parts_->engine->Exists(key, options.database))
     return true;
@@ -225,6 +253,7 @@ absl::StatusOr<bool> NodeImpl::Exists(std::string_view key,
 
 absl::StatusOr<KeyInfo> NodeImpl::Inspect(std::string_view key,
                                           const ReadOptions& options) const {
+  if (guard_.refuses()) return guard_.Refusal();
   const bool had_data = HasData();
   if (!HasDatabase(options)) return NotFound(had_data);
   const auto info = parts_->engine->Inspect(key, options.database);
@@ -242,6 +271,7 @@ absl::StatusOr<absl::Duration> NodeImpl::TimeToLive(
 
 absl::StatusOr<bool> NodeImpl::Touch(std::string_view key,
                                      const ReadOptions& options) const {
+  if (guard_.refuses()) return guard_.Refusal();
   const bool had_data = HasData();
   if (HasDatabase(options) && parts_->engine->Touch(key, options.database)) {
     NoteRead(key, options);
@@ -254,10 +284,12 @@ absl::StatusOr<bool> NodeImpl::Touch(std::string_view key,
 absl::StatusOr<std::string> NodeImpl::GetOrLoad(std::string_view key,
                                                 const Loader& loader,
                                                 const LoadOptions& options) {
+  if (guard_.refuses()) return guard_.Refusal();
   return parts_->loads->GetOrLoad(*this, key, loader, options);
 }
 
 absl::StatusOr<ScanPage> NodeImpl::Scan(const ScanOptions& options) const {
+  if (guard_.refuses()) return guard_.Refusal();
   if (options.type && !IsValueType(*options.type)) {
     return absl::InvalidArgumentError(
         absl::StrCat("type is ", static_cast<int>(*options.type),
@@ -273,6 +305,7 @@ absl::StatusOr<ScanPage> NodeImpl::Scan(const ScanOptions& options) const {
 
 absl::StatusOr<std::string> NodeImpl::RandomKey(
     const ReadOptions& options) const {
+  if (guard_.refuses()) return guard_.Refusal();
   const bool had_data = HasData();
   if (!HasDatabase(options)) return NotFound(had_data);
   auto key = parts_->engine->RandomKey(options.database);
@@ -283,10 +316,12 @@ absl::StatusOr<std::string> NodeImpl::RandomKey(
 absl::StatusOr<ReadPoint> NodeImpl::Read(const Freshness& freshness,
                                          const std::function<void()>& read,
                                          Duration timeout) const {
+  if (guard_.refuses()) return guard_.Refusal();
   return parts_->reader->Read(freshness, read, timeout);
 }
 
 absl::StatusOr<uint64_t> NodeImpl::KeyCount(const ReadOptions& options) const {
+  if (guard_.refuses()) return guard_.Refusal();
   if (!HasDatabase(options)) return 0;
   const bool had_data = HasData();
   const uint64_t count = parts_->engine->KeyCount(options.database);
@@ -297,6 +332,7 @@ absl::StatusOr<uint64_t> NodeImpl::KeyCount(const ReadOptions& options) const {
 absl::Status NodeImpl::ForEach(
     const std::function<void(std::string_view, const Value&)>& visit,
     const ReadOptions& options) const {
+  if (guard_.refuses()) return guard_.Refusal();
   if (!HasDatabase(options)) return absl::OkStatus();
   if (!HasData()) return NoData();
   parts_->engine->ForEach(
@@ -310,27 +346,49 @@ absl::Status NodeImpl::ForEach(
 
 // --- Status and subscriptions
 
-NodeStatus NodeImpl::status() const { return CollectStatus(*parts_, opened_); }
+RoleView NodeImpl::role() const {
+  if (!guard_.forked()) return parts_->callbacks.roles.latest();
+  return {.reason = std::string(OpenedBeforeFork().message())};
+}
+
+NodeStatus NodeImpl::status() const {
+  if (!guard_.refuses()) return CollectStatus(*parts_, opened_);
+  NodeStatus refused;
+  refused.role = role();
+  refused.health = guard_.Refusal();
+  refused.obstacle = std::string(refused.health.message());
+  return refused;
+}
+
+Subscription NodeImpl::OfThisProcess(Subscription subscription) {
+  auto held =
+      std::make_shared<ProcessLocal<Subscription>>(std::move(subscription));
+  return Subscription([held = std::move(held)]() mutable { held.reset(); });
+}
 
 Subscription NodeImpl::WakeOnChange(absl::Span<const KeyName> keys,
                                     std::string_view queue,
                                     std::function<void()> wake) {
+  if (guard_.refuses()) return {};
   std::vector<engine::KeyName> names;
   for (const KeyName& key : keys) names.push_back({key.name, key.database});
   const std::shared_ptr<engine::KeyWaiters> waiters = parts_->engine->waiters();
   const auto ticket =
       waiters->Join(names, queue, parts_->clock.Mono(), std::move(wake));
-  return Subscription([waiters, ticket] { waiters->Leave(ticket); });
+  return OfThisProcess(
+      Subscription([waiters, ticket] { waiters->Leave(ticket); }));
 }
 
 Subscription NodeImpl::OnRole(std::function<void(const RoleView&)> listener) {
-  return parts_->callbacks.roles.Subscribe(std::move(listener));
+  if (guard_.refuses()) return {};
+  return OfThisProcess(parts_->callbacks.roles.Subscribe(std::move(listener)));
 }
 
 absl::StatusOr<Subscription> NodeImpl::Watch(
     const WatchOptions& options,
     std::function<void(const ChangeBatch&)> callback) {
-  return parts_->changes->Watch(options, std::move(callback));
+  if (guard_.refuses()) return guard_.Refusal();
+  return OfThisProcess(parts_->changes->Watch(options, std::move(callback)));
 }
 
 }  // namespace vigil

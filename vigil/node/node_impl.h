@@ -1,12 +1,22 @@
 // NodeImpl: implements Node. It converts between the types of the API and those
 // of the parts (node_parts.h), and bounds the time that their start and their
-// end may take.
+// end may take. It is tied to the process that opened it:
+//
+//   in a forked child   it refuses every call, and touches none of the parts
+//   in a transaction    it refuses the calls of the body, which holds locks
+//   at exit()           it halts: it stops and syncs, but nothing is freed,
+//                       because the application's threads may still call it
+//
+// So every method asks `guard_` first. Asynchronous calls are refused where they all
+// take their permit (AcquirePermit), and those of admin() by NodeAdminImpl.
 #ifndef VIGIL_NODE_NODE_IMPL_H_
 #define VIGIL_NODE_NODE_IMPL_H_
 
 #include <functional>
 #include <memory>
 #include <mutex>
+#include <new>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -15,6 +25,8 @@
 #include "vigil/node/node_admin.h"
 #include "vigil/node/node_parts.h"
 #include "vigil/tasks/blocking_task.h"
+#include "vigil/tasks/exit_hook.h"
+#include "vigil/write/call_guard.h"
 
 namespace vigil {
 
@@ -30,6 +42,8 @@ class NodeImpl final : public Node {
   explicit NodeImpl(const Options& options) : parts_(new NodeParts(options)) {}
   // Returns after close_timeout at the latest.
   ~NodeImpl() override;
+  // Runs the destructor, except in a forked child and during exit().
+  void operator delete(NodeImpl* node, std::destroying_delete_t);
   // Instead of the destructor (NodeParts::Halt), and within the same time, even
   // if a callback never returns.
   void Halt();
@@ -59,7 +73,8 @@ class NodeImpl final : public Node {
                              const ReadOptions& options) const override;
   void Prefetch(absl::Span<const std::string_view> keys,
                 const ReadOptions& options) const override {
-    if (HasDatabase(options)) parts_->engine->Prefetch(keys, options.database);
+    if (!guard_.refuses() && HasDatabase(options))
+      parts_->engine->Prefetch(keys, options.database);
   }
   absl::StatusOr<std::string> GetOrLoad(std::string_view key,
                                         const Loader& loader,
@@ -73,31 +88,40 @@ class NodeImpl final : public Node {
       const ReadOptions& options) const override;
   absl::StatusOr<Receipt> Update(Items<KeyName> keys, Transaction::Body body,
                                  const TransactOptions& options) override {
+    if (guard_.refuses()) return guard_.Refusal();
     return parts_->transactions->Update(keys, body, options);
   }
   absl::StatusOr<TransactResult> Transact(
       Items<KeyName> keys, Transaction::Body body,
       const TransactOptions& options) override {
+    if (guard_.refuses()) return guard_.Refusal();
     return parts_->transactions->Transact(keys, body, options);
   }
   absl::StatusOr<Subscription> RegisterProcedure(std::string_view name,
                                                  Procedure procedure) override {
-    return parts_->commands->writer().procedures().Register(
-        name, std::move(procedure));
+    if (guard_.refuses()) return guard_.Refusal();
+    return OfThisProcess(parts_->commands->writer().procedures().Register(
+        name, std::move(procedure)));
   }
   int CountReplicas(const Receipt& receipt) const override {
+    if (guard_.refuses()) return 0;
     return parts_->commands->writer().CountReplicas(receipt);
   }
   Async& async() override { return *parts_->async; }
   absl::StatusOr<ReadPoint> Read(const Freshness& freshness,
                                  const std::function<void()>& read,
                                  Duration timeout) const override;
-  absl::Status PersistLog() override { return parts_->engine->Persist(); }
+  absl::Status PersistLog() override {
+    if (guard_.refuses()) return guard_.Refusal();
+    return parts_->engine->Persist();
+  }
   absl::Status WaitUntilReady(Duration timeout) override {
+    if (guard_.refuses()) return guard_.Refusal();
     return parts_->AwaitReady(timeout);
   }
   absl::Status Close() override;
   Subscription OnClose(std::function<void()> listener) override {
+    if (guard_.refuses()) return {};
     return parts_->callbacks.closing.Subscribe(std::move(listener));
   }
   // Calls those listeners. Idempotent.
@@ -106,16 +130,19 @@ class NodeImpl final : public Node {
   }
   NodeAdmin& admin() override { return admin_; }
   void SetHealth(const absl::Status& health) override {
-    if (parts_->handovers) parts_->handovers->SetHealth(health);
+    if (!guard_.refuses() && parts_->handovers)
+      parts_->handovers->SetHealth(health);
   }
-  RoleView role() const override { return parts_->callbacks.roles.latest(); }
+  RoleView role() const override;
   NodeStatus status() const override;
   Subscription WakeOnChange(absl::Span<const KeyName> keys,
                             std::string_view queue,
                             std::function<void()> wake) override;
   Subscription OnRole(std::function<void(const RoleView&)> listener) override;
   Subscription OnEvent(std::function<void(const Event&)> listener) override {
-    return parts_->callbacks.events.Subscribe(std::move(listener));
+    if (guard_.refuses()) return {};
+    return OfThisProcess(
+        parts_->callbacks.events.Subscribe(std::move(listener)));
   }
   absl::StatusOr<Subscription> Watch(
       const WatchOptions& options,
@@ -123,14 +150,23 @@ class NodeImpl final : public Node {
   absl::StatusOr<Subscription> Subscribe(
       std::string_view channel,
       std::function<void(std::string_view)> callback) override {
-    return parts_->messages->Subscribe(channel, std::move(callback));
+    if (guard_.refuses()) return guard_.Refusal();
+    return OfThisProcess(
+        parts_->messages->Subscribe(channel, std::move(callback)));
   }
 
  private:
-  friend class NodeGuard;
-
   absl::StatusOr<Outcome> ExecuteCommand(const Command& command) override {
+    if (guard_.refuses()) return guard_.Refusal();
     return parts_->commands->Execute(command);
+  }
+  // A forked child must not cancel a subscription: that takes a lock, and waits for the
+  // callback thread.
+  static Subscription OfThisProcess(Subscription subscription);
+  static absl::StatusOr<Subscription> OfThisProcess(
+      absl::StatusOr<Subscription> subscribed) {
+    if (!subscribed.ok()) return subscribed;
+    return OfThisProcess(*std::move(subscribed));
   }
   bool HasDatabase(const ReadOptions& options) const {
     return engine::IsDatabase(options.database, parts_->options.databases);
@@ -154,6 +190,8 @@ class NodeImpl final : public Node {
   std::once_flag close_once_;
   std::shared_ptr<BlockingTask> closer_;
   absl::Status closed_;
+  const CallGuard guard_;
+  std::optional<ExitHook> exit_hook_;  // once it has started
 };
 
 }  // namespace vigil

@@ -4,7 +4,6 @@
 
 #include "engine/rocksdb/storage.h"
 #include "vigil/config/layer_options.h"
-#include "vigil/node/node_guard.h"
 #include "vigil/node/node_impl.h"
 #include "vigil/testing/detachable_storage.h"
 
@@ -50,7 +49,7 @@ void Incarnation::Stop() {
 
 void Incarnation::Kill() {
   if (!running_) return;
-  static_cast<NodeGuard&>(*node_).Abandon();
+  static_cast<NodeImpl&>(*node_).Abandon();
   DetachDisk();
   Stop();
 }
