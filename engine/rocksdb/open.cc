@@ -94,7 +94,7 @@ std::vector<rocksdb::ColumnFamilyDescriptor> Families(size_t write_buffer) {
 }
 
 // Bounds what the database has on disk beside its live rows, in units of the
-// volume. Compactor and DiskBudget do the rest.
+// volume. TableCompactor and DiskBudget do the rest.
 void BoundSpace(uint64_t unit, rocksdb::DBOptions& options,
                 std::vector<rocksdb::ColumnFamilyDescriptor>& families) {
   // Also bounds the time of opening, which reads it again.

@@ -10,13 +10,13 @@
 #include "engine/base/mutex.h"
 #include "engine/rocksdb/backup.h"
 #include "engine/rocksdb/blobs.h"
-#include "engine/rocksdb/compactor.h"
 #include "engine/rocksdb/files/directory.h"
 #include "engine/rocksdb/files/schema.h"
 #include "engine/rocksdb/files/volume.h"
 #include "engine/rocksdb/open.h"
 #include "engine/rocksdb/rows.h"
 #include "engine/rocksdb/staged_state.h"
+#include "engine/rocksdb/table_compactor.h"
 #include "engine/rocksdb/writer.h"
 #include "engine/storage/log_collector.h"
 #include "engine/storage/shortage.h"
@@ -135,7 +135,7 @@ class RocksDbStorage final : public Storage {
   const std::unique_ptr<RocksDb> db_;
   const std::shared_ptr<Shortage> shortage_;
   Volume volume_{dir_, *shortage_};
-  Compactor compactor_{*db_};
+  TableCompactor compactor_{*db_};
   std::atomic<uint64_t> hash_seed_{0};
   // The state is of the first of these two generations; the log is of all from
   // the first to the second (schema.h).

@@ -166,6 +166,7 @@ class Tree:
 
     def __init__(self, root):
         self.root = root
+        self.classes = {}  # where one_definition has first seen each
         paths = [path for path in root.iterdir() if path.is_file() and path.suffix]
         for folder in LAYERS + USERS + [".ci", "docs"]:
             paths += [path for path in (root / folder).rglob("*") if path.is_file()]
@@ -318,6 +319,21 @@ def thread_name(tree, source):
             yield number, f"{name}: Linux keeps 15 bytes of a thread's name"
 
 
+def one_definition(tree, source):
+    # The linker would merge their inline functions, such as destructors, without a word.
+    if source.folder not in LAYERS or source.extension != "h":
+        return
+    namespace = ""
+    for number, found in source.find(r"^(namespace \S+|(class|struct) (?!ABSL)\w+)(?= .*\{| \{)"):
+        kind, name = found.split()
+        if kind == "namespace":
+            namespace = name
+            continue
+        here = f"{source.path}:{number}"
+        if (first := tree.classes.setdefault((namespace, name), here)) != here:
+            yield number, f"{namespace}::{name} is also defined at {first}"
+
+
 def anchors(path):
     """The anchors that GitHub gives to the headings of a Markdown file."""
     headings = re.findall(r"^#+ (.*)", path.read_text(encoding="utf-8"), re.MULTILINE)
@@ -339,7 +355,8 @@ def broken_link(tree, source):
 
 
 RULES = [include_direction, folder_order, edge_include, pure_core, library_manners,
-         public_header, unfinished, disabled_test, sleep_in_unit_test, thread_name, broken_link]
+         public_header, unfinished, disabled_test, sleep_in_unit_test, thread_name,
+         one_definition, broken_link]
 
 
 def check(root):

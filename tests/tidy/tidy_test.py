@@ -11,6 +11,7 @@ import tidy
 
 # rule: [(file, text, line of the violation)]
 SEEDED = {
+    "one-definition": [("engine/log/log.h", "class Log {};\nstruct Log {};\n", 2)],
     "include-direction": [
         ("engine/log/log.h", '#include "engine/record/record.h"\n#include "replication/protocol/member.h"\n', 2),
         ("sentinel/step.cc", '#include "vigil/node.h"\n', 1),

@@ -11,7 +11,7 @@
 //
 // Between the two there is room for what was admitted before (up to 4 units), and
 // for one compaction, which has its input and its output on disk at once (up to
-// 10, unless compactions are behind: Compactor::StateIsBehind). The floor is for
+// 10, unless compactions are behind: TableCompactor::StateIsBehind). The floor is for
 // the tables that opening makes of the write-ahead log.
 //
 // Thread-safety: thread-safe.

@@ -1,4 +1,4 @@
-// Compactor: the compactions that RocksDB does not begin by itself.
+// TableCompactor: the compactions that RocksDB does not begin by itself.
 //
 // RocksDB compacts when a level has grown. It does not know how much of a level
 // is dead, so it would keep deleted values until as many bytes have been written
@@ -6,8 +6,8 @@
 //
 // Thread-safety: MergeSmallTables() from any thread; the rest has one caller at
 // a time. Lifetime: `db` outlives it.
-#ifndef VIGIL_ENGINE_ROCKSDB_COMPACTOR_H_
-#define VIGIL_ENGINE_ROCKSDB_COMPACTOR_H_
+#ifndef VIGIL_ENGINE_ROCKSDB_TABLE_COMPACTOR_H_
+#define VIGIL_ENGINE_ROCKSDB_TABLE_COMPACTOR_H_
 
 #include <cstdint>
 #include <string>
@@ -17,9 +17,9 @@
 
 namespace vigil::engine {
 
-class Compactor {
+class TableCompactor {
  public:
-  explicit Compactor(RocksDb& db);
+  explicit TableCompactor(RocksDb& db);
 
   // Whether the tables of the state, up to `generation`, take too much for live
   // rows of about `data_bytes`.
@@ -64,4 +64,4 @@ class Compactor {
 
 }  // namespace vigil::engine
 
-#endif  // VIGIL_ENGINE_ROCKSDB_COMPACTOR_H_
+#endif  // VIGIL_ENGINE_ROCKSDB_TABLE_COMPACTOR_H_

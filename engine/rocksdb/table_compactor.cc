@@ -1,4 +1,4 @@
-#include "engine/rocksdb/compactor.h"
+#include "engine/rocksdb/table_compactor.h"
 
 #include <algorithm>
 #include <vector>
@@ -22,10 +22,10 @@ rocksdb::CompactRangeOptions BesideOtherCompactions() {
 
 }  // namespace
 
-Compactor::Compactor(RocksDb& db)
+TableCompactor::TableCompactor(RocksDb& db)
     : db_(db), table_bytes_(db->GetOptions(db.state()).write_buffer_size) {}
 
-uint64_t Compactor::StateBytes(uint64_t generation) const {
+uint64_t TableCompactor::StateBytes(uint64_t generation) const {
   const std::string end = schema::EncodeU64(generation + 1);
   const rocksdb::Range range(rocksdb::Slice(), end);
   uint64_t bytes = 0;
@@ -36,7 +36,7 @@ uint64_t Compactor::StateBytes(uint64_t generation) const {
 
 // RocksDB's levels by themselves hold about a tenth more than the data, so under
 // ordinary writes this is true only while its compactions are behind.
-bool Compactor::StateIsBloated(uint64_t generation, uint64_t data_bytes) {
+bool TableCompactor::StateIsBloated(uint64_t generation, uint64_t data_bytes) {
   if (data_bytes < excess_data_bytes_ / 2)
     excess_bytes_ = excess_data_bytes_ = 0;
   const uint64_t live = data_bytes + excess_bytes_;
@@ -46,7 +46,7 @@ bool Compactor::StateIsBloated(uint64_t generation, uint64_t data_bytes) {
   return bloated;
 }
 
-bool Compactor::StateIsBehind(int64_t free_bytes) const {
+bool TableCompactor::StateIsBehind(int64_t free_bytes) const {
   uint64_t pending = 0;
   db_->GetIntProperty(db_.state(),
                       rocksdb::DB::Properties::kEstimatePendingCompactionBytes,
@@ -54,8 +54,8 @@ bool Compactor::StateIsBehind(int64_t free_bytes) const {
   return static_cast<int64_t>(pending) > std::max<int64_t>(free_bytes, 0);
 }
 
-rocksdb::Status Compactor::CompactStatePart(uint64_t generation,
-                                            uint64_t data_bytes) {
+rocksdb::Status TableCompactor::CompactStatePart(uint64_t generation,
+                                                 uint64_t data_bytes) {
   const uint64_t parts = StateBytes(generation) / (4 * table_bytes_) + 1;
   const uint64_t first = next_order_;
   const uint64_t last =
@@ -86,12 +86,12 @@ rocksdb::Status Compactor::CompactStatePart(uint64_t generation,
 }
 
 // A row has its key twice, so that is the most that long keys explain.
-void Compactor::OnCheckpoint() {
+void TableCompactor::OnCheckpoint() {
   excess_bytes_ = std::min(excess_bytes_, excess_data_bytes_);
 }
 
-rocksdb::Status Compactor::CompactDeadLog(const std::string& end,
-                                          uint64_t bytes) {
+rocksdb::Status TableCompactor::CompactDeadLog(const std::string& end,
+                                               uint64_t bytes) {
   if ((dead_log_bytes_ += bytes) < table_bytes_ / 4)
     return rocksdb::Status::OK();
   dead_log_bytes_ = 0;
@@ -109,12 +109,12 @@ rocksdb::Status Compactor::CompactDeadLog(const std::string& end,
   return db_->CompactRange(BesideOtherCompactions(), db_.log(), nullptr, &to);
 }
 
-void Compactor::MergeSmallTables() {
+void TableCompactor::MergeSmallTables() {
   for (auto* family : {db_.main(), db_.log(), db_.state()})
     MergeSmallTables(family);
 }
 
-void Compactor::MergeSmallTables(rocksdb::ColumnFamilyHandle* family) {
+void TableCompactor::MergeSmallTables(rocksdb::ColumnFamilyHandle* family) {
   rocksdb::ColumnFamilyMetaData tables;
   db_->GetColumnFamilyMetaData(family, &tables);
   rocksdb::CompactionOptions options;
