@@ -31,7 +31,7 @@ namespace vigil {
 struct TlsOptions {
   // certificate: this node's certificate, followed by the intermediate ones, if
   // any. The node uses it both as a server and as a client; if the certificate
-  // restricts its usage, it must allow both.
+  // restricts its usage, it must allow both, or see client_certificate_file.
   // key: its private key, without a pass phrase.
   // authority: the certificates of one or more authorities. Anyone with a
   // certificate of such an authority is a member. So use an authority of the
@@ -61,6 +61,13 @@ struct TlsOptions {
   // its address. Not checked for Unix sockets, nor for the nodes that call,
   // which may do so from any address.
   bool check_host = true;
+
+  // A second certificate and its key, which are shown when this side opens a connection.
+  // The first certificate then needs to be valid only for servers. Empty: there is none.
+  std::string client_certificate_file = {};
+  std::string client_key_file = {};
+
+  friend bool operator==(const TlsOptions&, const TlsOptions&) = default;
 };
 
 // What a client (client.h, vigil-cli, any gRPC program) may do.
@@ -90,7 +97,7 @@ struct SecurityOptions {
   // Two nodes accept each other if they have one secret in common. To replace a
   // secret without an interruption, set the secrets on all nodes, one after
   // the other, in two rounds: first {old, new}, and when all have those,
-  // {new}. Empty: no proof is required. Range: up to 2 secrets, of 16 to
+  // {new}. Empty: no proof is required. Range: up to 4 secrets, of 16 to
   // 1024 bytes each.
   std::vector<std::string> secrets = {};
   // The secrets of clients. None of them lets its holder act as a member. They

@@ -4,6 +4,7 @@
 #include <initializer_list>
 #include <utility>
 
+#include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "replication/auth/openssl_hmac.h"
 
@@ -39,8 +40,9 @@ std::string Joined(std::initializer_list<std::string_view> parts) {
 
 std::string MacOf(std::string_view secret, std::string_view side,
                   const Proof& what) {
-  return Hmac(secret, Joined({"vigil admission 1", side, what.address,
-                              what.nonce, what.challenge}));
+  return Hmac(KeyOfSecret(secret),
+              Joined({"vigil admission 1", side, what.address, what.nonce,
+                      what.challenge}));
 }
 
 std::string DialledMac(std::string_view secret, const Proof& what) {
@@ -51,13 +53,15 @@ std::string DiallerMac(std::string_view secret, const Proof& what) {
   return MacOf(secret, "dials", what);
 }
 
-// A proof has a MAC for each of the dialler's secrets, which are one or two.
 bool Proves(const Proof& proof, std::string_view secret) {
   const std::string_view macs = proof.proof;
   const std::string mac = DiallerMac(secret, proof);
-  if (macs.size() != 2 * kMacBytes) return SameBytes(macs, mac);
-  return SameBytes(macs.substr(0, kMacBytes), mac) ||
-         SameBytes(macs.substr(kMacBytes), mac);
+  if (macs.size() % kMacBytes != 0 || macs.size() > kSecretsMax * kMacBytes)
+    return false;
+  for (size_t at = 0; at < macs.size(); at += kMacBytes) {
+    if (SameBytes(macs.substr(at, kMacBytes), mac)) return true;
+  }
+  return false;
 }
 
 absl::Status NotAuthenticated(std::string why) {
@@ -82,6 +86,11 @@ absl::Status CheckToken(const std::vector<ClientCredential>& clients,
       return CheckAccess(client.access, needed);
   }
   return NotAuthenticated("the token is no client's secret");
+}
+
+std::string KeyOfSecret(std::string_view secret) {
+  if (!secret.starts_with("redis-password=")) return std::string(secret);
+  return absl::BytesToHexString(Hmac(secret, "vigil key 1"));
 }
 
 std::string ProofOfDialler(const std::vector<std::string>& secrets,
@@ -138,7 +147,8 @@ absl::StatusOr<Authentication::Granted> Authentication::Prove(
     const Proof& proof, std::string_view peer,
     const std::vector<std::string>& secrets, uint64_t version,
     std::string_view random, MonoTime now,
-    const std::vector<ClientCredential>& clients) const {
+    const std::vector<ClientCredential>& clients,
+    std::string_view endpoint) const {
   const std::string_view challenge = proof.challenge;
   if (challenge.size() != kNumberBytes + kNonceBytes + kMacBytes) {
     return NotAuthenticated("what it answers is no challenge of this node");
@@ -171,7 +181,8 @@ absl::StatusOr<Authentication::Granted> Authentication::Prove(
     }
     if (granted.proof.empty())
       return NotAuthenticated("the shared secret does not match");
-    if (proof.address != address_) {
+    if (proof.address != address_ &&
+        (endpoint.empty() || proof.address != endpoint)) {
       return NotAuthenticated(absl::StrCat("it means to reach '", proof.address,
                                            "', and this is '", address_, "'"));
     }

@@ -18,6 +18,11 @@
 // at another's. Without TLS, a relay between two nodes can deceive them, but
 // only one member at a time.
 //
+// A node may be dialled by an alias. So with the challenge it tells its own address, and
+// the endpoint at which the connection arrived, and it accepts a proof for either. The
+// dialling node makes a proof only for what it has dialled itself. If that is neither, a
+// load balancer or a stranger is in between, and it dials the node's own address instead.
+//
 // The dialled node keeps no state. It seals challenges and passes with a key of
 // this process, together with the peer's end of the connection (as the
 // transport names it). So they are not valid on another connection, nor after a
@@ -52,12 +57,19 @@ inline constexpr size_t kNonceBytes = 16;
 inline constexpr absl::Duration kChallengeValid = absl::Seconds(30);
 inline constexpr absl::Duration kPassValid = absl::Minutes(10);
 
+// A proof has a MAC for each secret, so this also bounds the guesses in one attempt.
+inline constexpr size_t kSecretsMax = 4;
+
 struct Proof {
   std::string nonce;
   std::string challenge;
   std::string address;  // the one that was dialled
   std::string proof;    // empty: there is no secret
 };
+
+// A secret that makes the same proofs. For "redis-password=...", which a person has chosen
+// and may use elsewhere, it is a digest: that can be stored in its place. Idempotent.
+std::string KeyOfSecret(std::string_view secret);
 
 // The proof of the dialling node. Empty without a secret.
 std::string ProofOfDialler(const std::vector<std::string>& secrets,
@@ -78,6 +90,8 @@ class Authentication {
   // other members reach this node.
   Authentication(std::string key, std::string address);
 
+  const std::string& address() const { return address_; }
+
   struct Granted {
     std::string proof;
     std::string pass;
@@ -91,12 +105,14 @@ class Authentication {
                                         std::string_view random,
                                         MonoTime now) const;
 
-  // kUnauthenticated: the message tells the dialling node why.
+  // kUnauthenticated: the message tells the dialling node why. `endpoint` is this
+  // node's end of the connection; empty: it is not known.
   absl::StatusOr<Granted> Prove(
       const Proof& proof, std::string_view peer,
       const std::vector<std::string>& secrets, uint64_t version,
       std::string_view random, MonoTime now,
-      const std::vector<ClientCredential>& clients = {}) const;
+      const std::vector<ClientCredential>& clients = {},
+      std::string_view endpoint = {}) const;
 
   // kUnauthenticated: the pass is not valid, or no longer. kPermissionDenied: it
   // grants less than `needed`.

@@ -123,8 +123,7 @@ absl::Status Wrong(std::string why) {
   return absl::InvalidArgumentError(std::move(why));
 }
 
-absl::Status CheckForSides(const TlsMaterial& material,
-                           std::initializer_list<Side> sides) {
+absl::Status CheckForSide(const TlsMaterial& material, Side side) {
   const NoErrorsLeft at_the_end;
   const auto chain = ReadCertificates(material.certificate);
   if (chain.empty()) return Wrong("the certificate is not PEM");
@@ -137,23 +136,22 @@ absl::Status CheckForSides(const TlsMaterial& material,
   X509* const leaf = chain.front().get();
   const bool fits = X509_check_private_key(leaf, key.get()) == 1;
   if (!fits) return Wrong("the key is not the certificate's");
-  for (const Side side : sides) {
-    if (absl::Status s = Verify(leaf, chain, authority, side); !s.ok())
-      return Wrong(std::string(s.message()));
-  }
+  if (absl::Status s = Verify(leaf, chain, authority, side); !s.ok())
+    return Wrong(std::string(s.message()));
   return absl::OkStatus();
 }
 
 }  // namespace
 
 absl::Status CheckMaterial(const TlsMaterial& material, bool dials) {
-  return dials ? CheckForSides(material, {Side::kIsDialled, Side::kDials})
-               : CheckForSides(material, {Side::kIsDialled});
+  absl::Status fits = CheckForSide(material, Side::kIsDialled);
+  if (dials) fits.Update(CheckForSide(material.ForDialling(), Side::kDials));
+  return fits;
 }
 
 absl::Status CheckClientMaterial(const TlsMaterial& material) {
   if (!material.certificate.empty() || !material.key.empty())
-    return CheckForSides(material, {Side::kDials});
+    return CheckForSide(material, Side::kDials);
   const NoErrorsLeft at_the_end;
   return ReadCertificates(material.authority).empty()
              ? Wrong("the authority's certificate is not PEM")

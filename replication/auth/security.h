@@ -14,6 +14,15 @@ struct TlsMaterial {
   std::string certificate;  // of this node, then those up to the authority
   std::string key;
   std::string authority;  // certificates that it signed are trusted
+  // Empty: the two above serve for dialling, too.
+  std::string client_certificate = {};
+  std::string client_key = {};
+
+  TlsMaterial ForDialling() const {
+    return client_certificate.empty()
+               ? *this
+               : TlsMaterial{client_certificate, client_key, authority};
+  }
   friend bool operator==(const TlsMaterial&, const TlsMaterial&) = default;
 };
 

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "absl/status/status.h"
+#include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "engine/base/thread.h"
 #include "replication/dns/address.h"
@@ -66,6 +67,8 @@ struct Resolver::Host {
   bool asking ABSL_GUARDED_BY(mu) = false;
   std::optional<MonoTime> asked_at ABSL_GUARDED_BY(mu);
   absl::Status last_look_up ABSL_GUARDED_BY(mu);
+  std::string redirection ABSL_GUARDED_BY(mu);
+  std::optional<MonoTime> redirected_at ABSL_GUARDED_BY(mu);
 };
 
 Resolver::Resolver() : Resolver(LookUpOnAThread) {}
@@ -108,6 +111,34 @@ void Resolver::Reached(const std::string& address, const std::string& endpoint,
 void Resolver::Failed(const std::string& address, const std::string& endpoint,
                       MonoTime now) {
   HostAt(address)->MoveOnFrom(endpoint, now);
+}
+
+bool Resolver::Redirect(const std::string& alias, const std::string& address,
+                        MonoTime now) {
+  constexpr size_t kAddressBytesMax = 260;  // a DNS name and a port
+  constexpr size_t kHostsMax = 4096;  // a stranger could name ever new ones
+  if (address.size() > kAddressBytesMax || address.starts_with("unix:") ||
+      address.find(':') == address.npos ||
+      !std::ranges::all_of(address, absl::ascii_isgraph))
+    return false;
+  // Another machine's loopback address would lead to another node.
+  if (IsLocalOnly(address) && !IsLocalOnly(alias)) return false;
+  if (MutexLock lock(mu_);
+      hosts_.size() >= kHostsMax && !hosts_.contains(address))
+    return false;
+  const std::shared_ptr<Host> host = HostAt(alias);
+  MutexLock lock(host->mu);
+  host->redirection = address;
+  host->redirected_at = now;
+  return true;
+}
+
+std::string Resolver::Follow(const std::string& alias, MonoTime now) {
+  const std::shared_ptr<Host> host = HostAt(alias);
+  MutexLock lock(host->mu);
+  return host->redirected_at && now - *host->redirected_at < kRedirectionTime
+             ? host->redirection
+             : alias;
 }
 
 std::string Resolver::DnsTrouble(const std::string& address, MonoTime now) {

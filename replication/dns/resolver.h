@@ -39,6 +39,10 @@ class Resolver {
   // died, which the host's other endpoints may not.
   static constexpr absl::Duration kKeptAfterAnswer = absl::Seconds(2);
 
+  // How long new connections follow a redirection. Then they ask at the alias again, which
+  // may stand for several nodes.
+  static constexpr absl::Duration kRedirectionTime = absl::Seconds(5);
+
   using Found = std::function<void(absl::StatusOr<std::vector<std::string>>)>;
   // Calls `found` once, as LookUpEndpoints() would answer.
   using LookUp = std::function<void(const std::string& address, Found found)>;
@@ -60,6 +64,13 @@ class Resolver {
   // No connection could be made to `endpoint`.
   void Failed(const std::string& address, const std::string& endpoint,
               MonoTime now);
+
+  // Whoever answers at `alias` asks to be dialled at `address`. It has proved nothing.
+  // False: it is not followed.
+  bool Redirect(const std::string& alias, const std::string& address,
+                MonoTime now);
+  // The address to resolve in place of `alias`: mostly, the same.
+  std::string Follow(const std::string& alias, MonoTime now);
 
   // Why the endpoint is missing, or may be out of date. Empty: DNS works.
   std::string DnsTrouble(const std::string& address, MonoTime now);

@@ -17,6 +17,7 @@
 #include "absl/strings/str_replace.h"
 #include "absl/strings/strip.h"
 #include "engine/base/descriptor.h"
+#include "replication/dns/address.h"
 
 namespace vigil::replication {
 namespace {
@@ -37,6 +38,20 @@ uint64_t ReceivedBytes(int descriptor) {
   socklen_t bytes = sizeof(info);
   getsockopt(descriptor, IPPROTO_TCP, TCP_INFO, &info, &bytes);
   return info.tcpi_bytes_received;
+}
+
+// As the peer spells it, also if IPv4 arrives at a socket of IPv6.
+std::string OwnEndpointOf(int descriptor) {
+  sockaddr_storage storage{};
+  socklen_t bytes = sizeof(storage);
+  auto* const name = reinterpret_cast<sockaddr*>(&storage);
+  if (getsockname(descriptor, name, &bytes) != 0 ||
+      storage.ss_family == AF_UNIX)
+    return {};
+  const std::string endpoint = EndpointOf(*name);
+  return endpoint.starts_with("[::ffff:")
+             ? absl::StrReplaceAll(endpoint, {{"[::ffff:", ""}, {"]", ""}})
+             : endpoint;
 }
 
 // gRPC then sees the end of the connection, and closes the descriptor. False:
@@ -89,6 +104,17 @@ void ConnectionTable::Add(int descriptor, const std::string& peer,
   scarce_ = FreeDescriptors(DescriptorReserve()) < DescriptorReserve();
   MutexLock lock(mu_);
   collects_ = true;
+  ends_[connections_.back().inode] = {HostAndPortOfPeer(peer),
+                                      OwnEndpointOf(descriptor)};
+}
+
+std::string ConnectionTable::OwnEndpoint(const std::string& peer) {
+  const auto wanted = HostAndPortOfPeer(peer);
+  MutexLock lock(mu_);
+  for (const auto& [inode, ends] : ends_) {
+    if (ends.peer == wanted) return ends.own;
+  }
+  return {};
 }
 
 void ConnectionTable::Authenticated(std::string peer, Access access) {
@@ -140,8 +166,11 @@ std::vector<ConnectionTable::Closed> ConnectionTable::Sweep(MonoTime now) {
 }
 
 void ConnectionTable::Refresh() {
-  std::erase_if(connections_, [](const Connection& each) {
-    return InodeOf(each.descriptor) != each.inode;
+  std::erase_if(connections_, [this](const Connection& each) {
+    if (InodeOf(each.descriptor) == each.inode) return false;
+    MutexLock lock(mu_);
+    ends_.erase(each.inode);
+    return true;
   });
   // The bytes first: a member may send many as soon as it has authenticated.
   for (Connection& each : connections_) {

@@ -15,7 +15,8 @@
 // The peers of a Unix socket cannot be told apart. They count as authenticated
 // here: the permissions of its folder say who may connect.
 //
-// Thread-safety: Authenticated() is thread-safe; the rest is for one thread.
+// Thread-safety: Authenticated() and OwnEndpoint() are thread-safe; the rest is
+// for one thread.
 #ifndef VIGIL_REPLICATION_NET_CONNECTION_TABLE_H_
 #define VIGIL_REPLICATION_NET_CONNECTION_TABLE_H_
 
@@ -25,6 +26,7 @@
 #include <cstdint>
 #include <map>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/time/time.h"
@@ -69,6 +71,9 @@ class ConnectionTable {
   // `peer` is as gRPC names it. Call it before the peer is told.
   void Authenticated(std::string peer, Access access = Access::kMember);
 
+  // This node's end of the connection of `peer`. Empty: a Unix socket, or closed.
+  std::string OwnEndpoint(const std::string& peer);
+
   struct Closed {
     std::string host;
     std::string why;
@@ -94,6 +99,11 @@ class ConnectionTable {
     uint64_t received_bytes = 0;
   };
 
+  struct Ends {
+    std::pair<std::string, std::string> peer;  // host and port
+    std::string own;
+  };
+
   void Refresh();
   size_t CountOpen() const;
   size_t ConnectionsMax() const;
@@ -105,6 +115,7 @@ class ConnectionTable {
   bool scarce_ = false;  // at the last Add, the process was down to its reserve
 
   Mutex mu_;
+  std::map<ino_t, Ends> ends_ ABSL_GUARDED_BY(mu_);
   // Since the last sweep. Collected only while a further one is certain.
   std::map<std::string, Access> authenticated_ ABSL_GUARDED_BY(mu_);
   bool collects_ ABSL_GUARDED_BY(mu_) = false;

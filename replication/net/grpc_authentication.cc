@@ -113,6 +113,8 @@ class GrpcAuthenticator final : public Authenticator {
     absl::StatusOr<std::string> challenge = authentication_.Challenge(
         in.nonce(), context.peer(), RandomBytes(kNonceBytes), clock_.Mono());
     if (challenge.ok()) out.set_challenge(*std::move(challenge));
+    out.set_address(authentication_.address());
+    out.set_endpoint(connections_.OwnEndpoint(context.peer()));
     return ToGrpc(challenge.status());
   }
 
@@ -127,7 +129,8 @@ class GrpcAuthenticator final : public Authenticator {
          .address = in.address(),
          .proof = in.proof()},
         context.peer(), security.secrets, now->number, RandomBytes(kNonceBytes),
-        clock_.Mono(), security.clients);
+        clock_.Mono(), security.clients,
+        connections_.OwnEndpoint(context.peer()));
     if (!granted.ok())
       return Refuse(context, std::string(granted.status().message()));
     connections_.Authenticated(context.peer(), granted->access);
@@ -183,17 +186,15 @@ class GrpcAuthenticationCall final
     : public AuthenticationCall,
       public std::enable_shared_from_this<GrpcAuthenticationCall> {
  public:
-  GrpcAuthenticationCall(
-      GrpcLoop& loop, std::shared_ptr<grpc::Channel> channel,
-      std::shared_ptr<const Credentials::Version> credentials,
-      std::string address, absl::Time deadline,
-      std::function<void(absl::StatusOr<std::string>)> done)
+  GrpcAuthenticationCall(GrpcLoop& loop, const GrpcConnection& connection,
+                         absl::Time deadline,
+                         std::function<void(absl::StatusOr<std::string>)> done)
       : loop_(loop),
-        stub_(v1::Admission::NewStub(channel)),
-        credentials_(std::move(credentials)),
+        stub_(v1::Admission::NewStub(connection.channel())),
+        connection_(connection),
         done_(std::move(done)),
         nonce_(RandomBytes(kNonceBytes)) {
-    prove_.set_address(std::move(address));
+    prove_.set_address(connection.dialled());
     challenge_context_.set_deadline(absl::ToChronoTime(deadline));
     prove_context_.set_deadline(absl::ToChronoTime(deadline));
   }
@@ -215,10 +216,23 @@ class GrpcAuthenticationCall final
   }
 
  private:
+  const Security& security() const {
+    return connection_.credentials()->security;
+  }
+
   void Prove() {
+    if (const std::string& own = challenged_.address();
+        own != connection_.dialled() && !security().secrets.empty()) {
+      if (challenged_.endpoint() == connection_.endpoint()) {
+        prove_.set_address(connection_.endpoint());
+      } else if (connection_.Redirect(own)) {
+        return End(absl::UnavailableError(
+            absl::StrCat(connection_.address(), " redirects to ", own)));
+      }
+    }
     prove_.set_nonce(nonce_);
     prove_.set_challenge(challenged_.challenge());
-    prove_.set_proof(ProofOfDialler(credentials_->security.secrets, AsProof()));
+    prove_.set_proof(ProofOfDialler(security().secrets, AsProof()));
     CallUnary<v1::ProveReply>(
         stub_->PrepareAsyncProve(&prove_context_, prove_, loop_.queue()),
         proved_, [self = shared_from_this()](const grpc::Status& status) {
@@ -228,12 +242,11 @@ class GrpcAuthenticationCall final
   }
 
   absl::StatusOr<std::string> Evaluate() const {
-    if (IsProofOfDialled(credentials_->security.secrets, AsProof(),
-                         proved_.proof())) {
+    if (IsProofOfDialled(security().secrets, AsProof(), proved_.proof())) {
       return proved_.pass();
     }
     return absl::UnauthenticatedError(
-        absl::StrCat("this node refused ", prove_.address(),
+        absl::StrCat("this node refused ", connection_.address(),
                      ": it does not know the shared secret"));
   }
 
@@ -245,7 +258,7 @@ class GrpcAuthenticationCall final
   }
 
   absl::Status InWords(const grpc::Status& status) const {
-    return FailureInWords(status, prove_.address(), credentials_->security.tls);
+    return FailureInWords(status, connection_.address(), security().tls);
   }
 
   // Also destroys the callback: what it captures may own this call in turn.
@@ -255,7 +268,7 @@ class GrpcAuthenticationCall final
 
   GrpcLoop& loop_;
   const std::unique_ptr<v1::Admission::Stub> stub_;
-  const std::shared_ptr<const Credentials::Version> credentials_;
+  const GrpcConnection connection_;
   std::function<void(absl::StatusOr<std::string>)> done_;
   const std::string nonce_;
   grpc::ClientContext challenge_context_;
@@ -277,13 +290,10 @@ std::unique_ptr<Authenticator> MakeAuthenticator(const Credentials& credentials,
 }
 
 std::shared_ptr<AuthenticationCall> AuthenticationCall::Start(
-    GrpcLoop& loop, std::shared_ptr<grpc::Channel> channel,
-    std::shared_ptr<const Credentials::Version> credentials,
-    std::string address, absl::Time deadline,
+    GrpcLoop& loop, const GrpcConnection& connection, absl::Time deadline,
     std::function<void(absl::StatusOr<std::string> pass)> done) {
   auto call = std::make_shared<GrpcAuthenticationCall>(
-      loop, std::move(channel), std::move(credentials), std::move(address),
-      deadline, std::move(done));
+      loop, connection, deadline, std::move(done));
   call->Begin();
   return call;
 }

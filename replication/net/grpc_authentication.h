@@ -15,6 +15,7 @@
 #include "engine/base/logger.h"
 #include "replication/auth/credentials.h"
 #include "replication/net/connection_table.h"
+#include "replication/net/grpc_connection.h"
 #include "replication/net/grpc_service.h"
 
 namespace vigil::replication {
@@ -49,11 +50,10 @@ std::unique_ptr<Authenticator> MakeAuthenticator(const Credentials& credentials,
 class AuthenticationCall {
  public:
   // Calls `done` once, on a thread of the loop, and at the latest a moment after
-  // `deadline` or Cancel(). kUnauthenticated: one side refused the other.
+  // `deadline` or Cancel(). kUnauthenticated: one side refused the other. kUnavailable
+  // also if the address is redirected: a new connection will follow.
   static std::shared_ptr<AuthenticationCall> Start(
-      GrpcLoop& loop, std::shared_ptr<grpc::Channel> channel,
-      std::shared_ptr<const Credentials::Version> credentials,
-      std::string address, absl::Time deadline,
+      GrpcLoop& loop, const GrpcConnection& connection, absl::Time deadline,
       std::function<void(absl::StatusOr<std::string> pass)> done);
 
   virtual ~AuthenticationCall() = default;

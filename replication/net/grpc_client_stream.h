@@ -97,8 +97,7 @@ class GrpcClientStream {
     // End() waits for the lock, so this object lives until it is released.
     MutexLock lock(mu_);
     authentication_ = AuthenticationCall::Start(
-        loop_, connection_.channel(), connection_.credentials(),
-        connection_.address(), absl::Now() + kAuthenticationTimeout,
+        loop_, connection_, absl::Now() + kAuthenticationTimeout,
         [this](const absl::StatusOr<std::string>& pass) {
           pass.ok() ? Open(*pass) : End(pass.status());
         });

@@ -27,7 +27,8 @@ GrpcConnection::GrpcConnection(
     : resolver_(resolver),
       address_(std::move(address)),
       credentials_(std::move(credentials)),
-      endpoint_(resolver_.Resolve(address_, SystemClock().Mono())) {
+      dialled_(resolver_.Follow(address_, SystemClock().Mono())),
+      endpoint_(resolver_.Resolve(dialled_, SystemClock().Mono())) {
   if (endpoint_.empty()) return;
   const std::string authority = AuthorityOf(address_);
   // Also the server name of the TLS handshake.
@@ -39,21 +40,32 @@ GrpcConnection::GrpcConnection(
 
 absl::Status GrpcConnection::Unresolved() const {
   const std::string trouble =
-      resolver_.DnsTrouble(address_, SystemClock().Mono());
+      resolver_.DnsTrouble(dialled_, SystemClock().Mono());
   return absl::UnavailableError(trouble.empty() ? "DNS has only just answered"
                                                 : trouble);
 }
 
 void GrpcConnection::Reached() const {
-  resolver_.Reached(address_, endpoint_, SystemClock().Mono());
+  resolver_.Reached(dialled_, endpoint_, SystemClock().Mono());
 }
 
 void GrpcConnection::Failed() const {
-  resolver_.Failed(address_, endpoint_, SystemClock().Mono());
+  resolver_.Failed(dialled_, endpoint_, SystemClock().Mono());
+}
+
+bool GrpcConnection::Redirect(const std::string& to) const {
+  return dialled_ == address_ &&
+         resolver_.Redirect(address_, to, SystemClock().Mono());
+}
+
+std::string GrpcConnection::NextEndpoint() const {
+  const MonoTime now = SystemClock().Mono();
+  return resolver_.Resolve(resolver_.Follow(address_, now), now);
 }
 
 bool GrpcConnection::IsOutdated() const {
-  return resolver_.Resolve(address_, SystemClock().Mono()) != endpoint_;
+  return NextEndpoint() != endpoint_ ||
+         resolver_.Follow(address_, SystemClock().Mono()) != dialled_;
 }
 
 absl::Status GrpcConnection::Explain(const absl::Status& why) const {
@@ -68,7 +80,7 @@ absl::Status GrpcConnection::Explain(const absl::Status& why) const {
   if (absl::IsDeadlineExceeded(why))
     text = absl::StrCat("no answer from ", endpoint_, " in time");
   const std::string trouble =
-      resolver_.DnsTrouble(address_, SystemClock().Mono());
+      resolver_.DnsTrouble(dialled_, SystemClock().Mono());
   if (!trouble.empty()) {
     absl::StrAppend(&text, "; ", endpoint_, " is its last known address, and ",
                     trouble);

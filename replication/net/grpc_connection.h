@@ -29,6 +29,9 @@ class GrpcConnection {
                  bool decompress = false);
 
   const std::string& address() const { return address_; }
+  // What was dialled: address(), unless that is redirected; and its endpoint.
+  const std::string& dialled() const { return dialled_; }
+  const std::string& endpoint() const { return endpoint_; }
   const std::shared_ptr<const Credentials::Version>& credentials() const {
     return credentials_;
   }
@@ -39,8 +42,9 @@ class GrpcConnection {
   // As those of Resolver.
   void Reached() const;
   void Failed() const;
-  // Whether a new connection would go elsewhere. Ask only after a failure: the
-  // host is looked up again.
+  bool Redirect(const std::string& to) const;
+  // Where a new connection would go. Ask only after a failure: the host is looked up again.
+  std::string NextEndpoint() const;
   bool IsOutdated() const;
 
   // Adds to the error of a call what gRPC does not know: where it waited in vain,
@@ -51,6 +55,7 @@ class GrpcConnection {
   Resolver& resolver_;
   std::string address_;
   std::shared_ptr<const Credentials::Version> credentials_;
+  std::string dialled_;
   std::string endpoint_;
   std::shared_ptr<grpc::Channel> channel_;
 };

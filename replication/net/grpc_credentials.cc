@@ -67,7 +67,7 @@ class DialledVerifier final : public tls::ExternalCertificateVerifier {
 // gRPC has renamed all of this, and deprecated the old names.
 void SetMaterial(const Security& security,
                  tls::TlsChannelCredentialsOptions& options) {
-  const TlsMaterial& material = security.material;
+  const TlsMaterial material = security.material.ForDialling();
 #if GRPC_CPP_VERSION_MAJOR > 1 || GRPC_CPP_VERSION_MINOR >= 83
   // The material has passed CheckMaterial(). Without it a handshake would fail.
   const auto provider = std::make_shared<tls::InMemoryCertificateProvider>();

@@ -157,8 +157,7 @@ class Call : public std::enable_shared_from_this<Call> {
   void Authenticate() {
     --attempts_left_;
     auto call = AuthenticationCall::Start(
-        loop_, peer_->connection.channel(), peer_->connection.credentials(),
-        peer_->connection.address(), deadline_,
+        loop_, peer_->connection, deadline_,
         [self = shared_from_this()](absl::StatusOr<std::string> pass) {
           if (!pass.ok()) return self->Fail(pass.status());
           self->peer_->SetPass(*pass);

@@ -3,14 +3,17 @@
     vigil_server_test.py VIGIL-SERVER [Class[.test] ...]
 """
 
+import contextlib
 import os
 import pathlib
 import re
 import resource
+import select
 import signal
 import socket
 import ssl
 import subprocess
+import threading
 import sys
 import urllib.request
 
@@ -673,6 +676,21 @@ class Passwords(Test):
         self.assertEqual(server.start().wait(), 1)
         self.assertIn("stop all servers", self.deployment.logs())
 
+    def test_any_address_of_a_server_will_do(self):
+        server = self.server("--replica-announce-ip", "127.0.0.2", password="p").start().ready()
+        self.assertEqual(cli(server, "set", "key", "value", password="p").returncode, 0)
+
+        def balance(listener):  # only the first connection
+            with listener.accept()[0] as near, socket.create_connection(("127.0.0.1", server.port)) as far:
+                with contextlib.suppress(OSError):
+                    while data := (source := select.select([near, far], [], [])[0][0]).recv(4096):
+                        (far if source is near else near).sendall(data)
+
+        service = self.server()
+        listener = self.enterContext(socket.create_server(("127.0.0.1", service.port)))
+        threading.Thread(target=balance, args=[listener], daemon=True).start()
+        self.assertIn("value", cli(service, "get", "key", password="p").stdout)
+
     def test_only_the_replica_has_one(self):
         master = self.server().start().ready()
         replica = self.replica(master, "--requirepass", "own")
@@ -763,6 +781,21 @@ class Tls(Test):
         master.redis.config_set("tls-cert-file", str(root / "crt"))
         self.assertRaises(redis.ResponseError, master.redis.config_set, "tls-key-file", "none")
         self.assertEqual(cipher("redis"), suite)
+
+    def test_separate_certificates_for_servers_and_clients(self):
+        root = self.issue("-addext", "extendedKeyUsage=clientAuth", "-subj", "/CN=client")
+        own = ["--tls-client-cert-file", (root / "crt").rename(root / "client.crt"),
+               "--tls-client-key-file", (root / "key").rename(root / "client.key")]
+        self.issue("-addext", "extendedKeyUsage=serverAuth")
+        (root / "ca").write_text((root / "crt").read_text() + own[1].read_text())
+        tls = ["--tls-replication", "yes", "--tls-cert-file", root / "crt",
+               "--tls-key-file", root / "key", "--tls-ca-cert-file", root / "ca", *own]
+        port = self.deployment.free_port()
+        master = self.server("--tls-port", port, *tls).start().ready()
+        replica = self.server("--tls-port", self.deployment.free_port(), *tls,
+                              "--replicaof", "127.0.0.1", port).start()
+        master.redis.set("key", "value")
+        until(lambda: replica.redis.get("key") == "value")
 
     def test_replication_over_tls(self):
         root = self.issue()

@@ -18,7 +18,9 @@ absl::StatusOr<replication::Security> SecurityOf(const ClientOptions& options) {
   for (const auto& [file, pem] :
        {std::pair(tls.certificate_file, &material.certificate),
         std::pair(tls.key_file, &material.key),
-        std::pair(tls.authority_file, &material.authority)}) {
+        std::pair(tls.authority_file, &material.authority),
+        std::pair(tls.client_certificate_file, &material.certificate),
+        std::pair(tls.client_key_file, &material.key)}) {
     if (file.empty()) continue;
     *pem = ReadWholeFile(file).value_or("");
     if (pem->empty())

@@ -17,9 +17,10 @@ std::string AbsolutePath(const std::string& path) {
 SecurityOptions WithAbsolutePaths(SecurityOptions security) {
   if (!security.tls) return security;
   TlsOptions& tls = *security.tls;
-  tls.certificate_file = AbsolutePath(tls.certificate_file);
-  tls.key_file = AbsolutePath(tls.key_file);
-  tls.authority_file = AbsolutePath(tls.authority_file);
+  for (std::string* file :
+       {&tls.certificate_file, &tls.key_file, &tls.authority_file,
+        &tls.client_certificate_file, &tls.client_key_file})
+    *file = AbsolutePath(*file);
   return security;
 }
 

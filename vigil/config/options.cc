@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 #include "absl/time/time.h"
+#include "replication/auth/authentication.h"
 #include "replication/protocol/configuration.h"
 #include "vigil/client.h"
 #include "vigil/config/layer_options.h"
@@ -31,7 +32,6 @@ constexpr size_t kSlowLogLengthMax = 100'000;
 constexpr int kDatabasesMax = kProtectedDatabase;  // those below it
 constexpr size_t kAsyncOperationsMax = 10'000'000;
 constexpr int kPriorityMax = 1000;
-constexpr size_t kSecretsMax = 2;
 constexpr size_t kClientSecretsMax = 16;
 constexpr size_t kSecretBytesMin = 16;
 constexpr size_t kSecretBytesMax = 1024;
@@ -249,6 +249,11 @@ absl::Status CheckTls(const TlsOptions& tls) {
                    given, "three files, or PEM for all three");
     }
   }
+  if (tls.client_certificate_file.empty() != tls.client_key_file.empty()) {
+    return Wrong("security.tls.client_certificate_file and client_key_file",
+                 tls.client_certificate_file + tls.client_key_file,
+                 "both, or neither");
+  }
   return CheckDuration("security.tls.reload_period", tls.reload_period,
                        absl::Milliseconds(100), absl::Hours(1));
 }
@@ -420,9 +425,9 @@ absl::Status SecurityOptions::Validate() const {
                    "true, or false together with security.secrets");
     }
   }
-  if (secrets.size() > kSecretsMax) {
+  if (secrets.size() > replication::kSecretsMax) {
     return Wrong("security.secrets", absl::StrCat(secrets.size(), " secrets"),
-                 "0 to 2 secrets");
+                 "0 to 4 secrets");
   }
   // Errors must not contain a secret.
   for (const std::string& secret : secrets) {
@@ -431,7 +436,7 @@ absl::Status SecurityOptions::Validate() const {
                    "16 to 1024 bytes");
     }
   }
-  if (secrets.size() == 2 && secrets[0] == secrets[1]) {
+  if (std::set(secrets.begin(), secrets.end()).size() != secrets.size()) {
     return Wrong("security.secrets[]", "twice the same", "each secret once");
   }
   return CheckClients(*this);

@@ -1,5 +1,6 @@
 #include "vigil/control/live_security.h"
 
+#include <tuple>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -13,16 +14,6 @@ namespace {
 using replication::Security;
 using replication::TlsMaterial;
 
-absl::StatusOr<std::string> ReadFile(const char* option,
-                                     const std::string& path) {
-  std::optional<std::string> content = ReadWholeFile(path);
-  if (!content || content->empty()) {
-    return absl::InvalidArgumentError(absl::StrCat(
-        "security.tls.", option, " is '", path, "', which cannot be read"));
-  }
-  return *std::move(content);
-}
-
 bool FromFiles(const TlsOptions& tls) { return !tls.certificate_file.empty(); }
 
 // Reads and checks the certificates that the options name.
@@ -30,15 +21,19 @@ absl::StatusOr<TlsMaterial> Load(const TlsOptions& tls) {
   TlsMaterial material{.certificate = tls.certificate_pem,
                        .key = tls.key_pem,
                        .authority = tls.authority_pem};
-  if (FromFiles(tls)) {
-    auto certificate = ReadFile("certificate_file", tls.certificate_file);
-    if (!certificate.ok()) return certificate.status();
-    auto key = ReadFile("key_file", tls.key_file);
-    if (!key.ok()) return key.status();
-    auto authority = ReadFile("authority_file", tls.authority_file);
-    if (!authority.ok()) return authority.status();
-    material = {*std::move(certificate), *std::move(key),
-                *std::move(authority)};
+  for (const auto& [option, file, pem] :
+       {std::tuple("certificate_file", tls.certificate_file,
+                   &material.certificate),
+        {"key_file", tls.key_file, &material.key},
+        {"authority_file", tls.authority_file, &material.authority},
+        {"client_certificate_file", tls.client_certificate_file,
+         &material.client_certificate},
+        {"client_key_file", tls.client_key_file, &material.client_key}}) {
+    if (file.empty()) continue;
+    *pem = ReadWholeFile(file).value_or("");
+    if (pem->empty())
+      return absl::InvalidArgumentError(absl::StrCat(
+          "security.tls.", option, " is '", file, "', which cannot be read"));
   }
   const absl::Status fits =
       replication::CheckMaterial(material, tls.client_certificates);
@@ -134,8 +129,10 @@ void LiveSecurity::Tick() {
 
 std::optional<TlsOptions> LiveSecurity::DueReload() {
   MutexLock lock(mu_);
-  const bool due = options_.tls && FromFiles(*options_.tls) &&
-                   clock_.Mono() >= reloaded_at_ + options_.tls->reload_period;
+  const bool due =
+      options_.tls &&
+      (FromFiles(*options_.tls) || !options_.tls->client_key_file.empty()) &&
+      clock_.Mono() >= reloaded_at_ + options_.tls->reload_period;
   return due ? options_.tls : std::nullopt;
 }
 
@@ -161,9 +158,7 @@ void LiveSecurity::Reload(const TlsOptions& tls) {
   complaint_.clear();
   MutexLock lock(mu_);
   // An update may have named other files meanwhile.
-  if (!options_.tls || options_.tls->certificate_file != tls.certificate_file ||
-      options_.tls->key_file != tls.key_file ||
-      options_.tls->authority_file != tls.authority_file ||
+  if (options_.tls != tls ||
       credentials_.now()->security.material == *material) {
     return;
   }

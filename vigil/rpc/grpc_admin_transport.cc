@@ -121,10 +121,8 @@ class GrpcAdminTransport final : public AdminTransport {
   }
 
   void Authenticate(Pending& call) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_) {
-    const replication::GrpcConnection& connection = call.peer->connection;
     call.authentication = replication::AuthenticationCall::Start(
-        loop_, connection.channel(), connection.credentials(),
-        connection.address(), call.deadline,
+        loop_, call.peer->connection, call.deadline,
         [this, &call](absl::StatusOr<std::string> pass) {
           if (!pass.ok())
             return End(call, {Fate::kNotSent, Explain(call, pass.status())});
@@ -199,13 +197,13 @@ class GrpcAdminTransport final : public AdminTransport {
         absl::IsUnauthenticated(result.reply.status())) {
       connection.Reached();
     } else if (MutexLock lock(mu_); !call.cancelled) {
-      const auto endpoint = [&] {
-        return loop_.resolver().Resolve(connection.address(),
-                                        SystemClock().Mono());
-      };
-      if (!result.tentative) failed_endpoints_.insert(endpoint());
+      // A connection that was redirected says nothing against its endpoint.
+      const bool outdated = connection.IsOutdated();
+      if (!result.tentative && !outdated)
+        failed_endpoints_.insert(connection.endpoint());
       connection.Failed();
-      result.tentative |= !failed_endpoints_.contains(endpoint());
+      result.tentative |=
+          !failed_endpoints_.contains(connection.NextEndpoint());
     }
     if (MutexLock lock(mu_);
         result.fate != Fate::kAnswered && !call.cancelled) {

@@ -97,14 +97,9 @@ std::optional<bool> Membership::HasOpenMaster() const {
 absl::Status Membership::SetAccess(Node& node, const Config& config) {
   const Config before = access();
   const SecurityOptions security = SecurityOf(config);
-  const bool changes = security.secrets != SecurityOf(before).secrets;
-  // The node notices by itself when the same files change.
-  const auto moved = [&](const char* file) {
-    return security.tls && config.Text(file) != before.Text(file);
-  };
   if (addresses_.port() != 0 &&
-      (changes || moved("tls-cert-file") || moved("tls-key-file") ||
-       moved("tls-ca-cert-file"))) {
+      (security.secrets != SecurityOf(before).secrets ||
+       security.tls != SecurityOf(before).tls)) {
     if (absl::Status s = secret_.Set(node, security); !s.ok()) return s;
   }
   GuardPort(config);

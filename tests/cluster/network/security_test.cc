@@ -353,10 +353,8 @@ absl::Status AskIn(const std::string& address, const TestAuthority& authority) {
   std::promise<absl::Status> told;
   replication::GrpcLoop loop;
   const auto call = replication::AuthenticationCall::Start(
-      loop,
-      replication::MakeChannel(address, credentials.now()->security, 1 << 20,
-                               {}),
-      credentials.now(), address, absl::Now() + absl::Seconds(20),
+      loop, {loop.resolver(), address, credentials.now(), 1 << 20, {}},
+      absl::Now() + absl::Seconds(20),
       [&](const absl::StatusOr<std::string>& pass) {
         told.set_value(pass.status());
       });

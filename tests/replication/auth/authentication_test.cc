@@ -72,6 +72,26 @@ TEST_F(AuthenticationTest, WhileASecretIsReplacedAllPairsOfNodesGetOn) {
   }
 }
 
+TEST_F(AuthenticationTest, TheKeyOfAPasswordStandsForIt) {
+  const std::string key = KeyOfSecret("redis-password=swordfish");
+  EXPECT_THAT(key, testing::Not(HasSubstr("swordfish")));
+  EXPECT_TRUE(
+      Prove(ProofWith({"a", "b", "c", "redis-password=swordfish"}), {key})
+          .ok());
+  EXPECT_FALSE(
+      Prove(ProofWith({key, "one", "guess", "too", "many"}), {key}).ok());
+}
+
+TEST_F(AuthenticationTest, AProofForAnEndpointHoldsOnlyThere) {
+  Proof proof = ProofWith({});
+  proof.address = "10.0.0.2:7002";
+  proof.proof = ProofOfDialler({"one"}, proof);
+  for (const char* own : {"10.0.0.2:7002", "10.0.0.3:7002", ""})
+    EXPECT_EQ(
+        b_.Prove(proof, kPeer, {"one"}, version_, kRandom, now_, {}, own).ok(),
+        own == proof.address);
+}
+
 TEST_F(AuthenticationTest, WhoIsRefusedIsToldWhy) {
   const struct {
     const char* what;

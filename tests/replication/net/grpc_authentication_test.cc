@@ -1,5 +1,5 @@
 // Tests of authentication over real connections: which side refuses the other,
-// and with which message. They use Unix sockets in a temporary folder, and no
+// and with which message. Most use Unix sockets in a temporary folder, and no
 // port.
 #include "replication/net/grpc_authentication.h"
 
@@ -69,11 +69,13 @@ class LogLines {
 // A member that accepts connections.
 class Member {
  public:
-  Member(std::string address, Security security)
+  Member(std::string address, Security security,
+         const std::string& announced = "")
       : address_(std::move(address)),
         credentials_(std::move(security)),
-        authenticator_(
-            MakeAuthenticator(credentials_, address_, clock_, log_.logger())),
+        authenticator_(MakeAuthenticator(
+            credentials_, announced.empty() ? address_ : announced, clock_,
+            log_.logger())),
         links_(MakeLinkService(acceptor_, *authenticator_)) {
     EXPECT_EQ(server_.Bind(address_), absl::OkStatus());
     EXPECT_EQ(server_.Listen(address_, {authenticator_.get(), links_.get()},
@@ -83,6 +85,7 @@ class Member {
   }
 
   Credentials& credentials() { return credentials_; }
+  int port() const { return server_.port(); }
   CountingAcceptor& acceptor() { return acceptor_; }
   std::string log() const { return log_.text(); }
 
@@ -124,26 +127,23 @@ class Outcome final : public LinkHandler {
 };
 
 // Authenticates, and returns the answer.
-absl::StatusOr<std::string> Authenticate(
-    const std::shared_ptr<grpc::Channel>& channel, const std::string& address,
-    const Security& security) {
-  const Credentials credentials(security);
+absl::StatusOr<std::string> Authenticate(const GrpcConnection& connection) {
   std::promise<absl::StatusOr<std::string>> result;
   GrpcLoop loop;
-  const auto call = AuthenticationCall::Start(
-      loop, channel, credentials.now(), address, absl::Now() + kTestTimeout,
-      [&](absl::StatusOr<std::string> pass) {
-        result.set_value(std::move(pass));
-      });
+  const auto call =
+      AuthenticationCall::Start(loop, connection, absl::Now() + kTestTimeout,
+                                [&](absl::StatusOr<std::string> pass) {
+                                  result.set_value(std::move(pass));
+                                });
   return result.get_future().get();
 }
 
-grpc::Status OpenStream(const std::shared_ptr<grpc::Channel>& channel,
+grpc::Status OpenStream(const GrpcConnection& connection,
                         const std::string& pass) {
   grpc::ClientContext context;
   context.set_deadline(absl::ToChronoTime(absl::Now() + kTestTimeout));
   ShowPass(pass, context);
-  const auto stub = v1::Replication::NewStub(channel);
+  const auto stub = v1::Replication::NewStub(connection.channel());
   const auto stream = stub->Sync(&context);
   stream->WritesDone();
   v1::FromMaster ignored;
@@ -171,13 +171,14 @@ class AuthenticationOverGrpc : public testing::Test {
   static Security Secret(std::vector<std::string> secrets) {
     return {.secrets = std::move(secrets)};
   }
-  std::shared_ptr<grpc::Channel> Dial(const Security& security) const {
-    return MakeChannel(address_, security, 1 << 20, {});
+  GrpcConnection Dial(const Security& security) const {
+    return {resolver_, address_, Credentials(security).now(), 1 << 20, {}};
   }
   absl::StatusOr<std::string> Authenticate(const Security& security) const {
-    return replication::Authenticate(Dial(security), address_, security);
+    return replication::Authenticate(Dial(security));
   }
 
+  mutable Resolver resolver_;
   const TempDir folder_;
   const std::string address_ = "unix:" + folder_.path() + "/b";
   const TestAuthority ours_;
@@ -211,7 +212,7 @@ TEST_F(AuthenticationOverGrpc, WhoKnowsWhatTheOtherAsksForIsAuthenticated) {
   for (const auto& [dials, dialled] : pairs) {
     Member b(address_, dialled);
     const auto channel = Dial(dials);
-    const auto pass = replication::Authenticate(channel, address_, dials);
+    const auto pass = replication::Authenticate(channel);
     ASSERT_TRUE(pass.ok()) << pass.status();
     OpenStream(channel, *pass);
     EXPECT_EQ(b.acceptor().accepted, 1);
@@ -265,6 +266,39 @@ TEST_F(AuthenticationOverGrpc, WhoIsRefusedIsToldByWhomAndWhy) {
           << c.what;
     }
   }
+}
+
+TEST_F(AuthenticationOverGrpc, AnyNameOfTheNodesEndpointWillDo) {
+  Member b("127.0.0.1:0", Secret({"one"}), "b.invalid:1");
+  const std::string endpoint = "127.0.0.1:" + std::to_string(b.port());
+  Resolver dns([&](auto&, auto found) { found(std::vector{endpoint}); });
+  EXPECT_EQ(
+      replication::Authenticate(
+          {dns, "alias:1", Credentials(Secret({"one"})).now(), 1 << 20, {}})
+          .status(),
+      absl::OkStatus());
+}
+
+// The relay says what b would say. It would complain of any proof.
+TEST_F(AuthenticationOverGrpc, ARelayGetsNoProofAndIsBypassed) {
+  const std::string own = "192.0.2.1:7002";
+  Member relay(address_, Secret({"guess"}), own);
+  const GrpcConnection first = Dial(Secret({"one"}));
+  EXPECT_EQ(replication::Authenticate(first).status(),
+            absl::UnavailableError(address_ + " redirects to " + own));
+  EXPECT_EQ(relay.log(), "");
+  EXPECT_EQ(resolver_.Follow(address_, MonoTime{}), own);
+}
+
+TEST(Redirection, EndsAndLeadsNeitherToThisMachineNorToNonsense) {
+  Resolver resolver;
+  const MonoTime now;
+  for (const char* bad : {"", "b", "b\n:1", "unix:/b", "127.0.0.1:1"})
+    EXPECT_FALSE(resolver.Redirect("service:1", bad, now)) << bad;
+  EXPECT_TRUE(resolver.Redirect("service:1", "b:1", now));
+  EXPECT_EQ(resolver.Follow("service:1", now), "b:1");
+  EXPECT_EQ(resolver.Follow("service:1", now + Resolver::kRedirectionTime),
+            "service:1");
 }
 
 // The replica's end of the stream reports the same refusal.
@@ -340,7 +374,7 @@ TEST_F(AuthenticationOverGrpc,
   Member b(address_, Secret({"old"}));
   const Security old = Secret({"old"});
   const auto channel = Dial(old);
-  const auto pass = replication::Authenticate(channel, address_, old);
+  const auto pass = replication::Authenticate(channel);
   ASSERT_TRUE(pass.ok()) << pass.status();
   OpenStream(channel, *pass);
   EXPECT_EQ(b.acceptor().accepted, 1);
@@ -348,9 +382,9 @@ TEST_F(AuthenticationOverGrpc,
   EXPECT_EQ(OpenStream(channel, *pass).error_code(),
             grpc::StatusCode::UNAUTHENTICATED);
   EXPECT_EQ(b.acceptor().accepted, 1);
-  EXPECT_TRUE(replication::Authenticate(channel, address_, old).ok());
+  EXPECT_TRUE(replication::Authenticate(channel).ok());
   b.credentials().Replace(Secret({"new"}));
-  EXPECT_FALSE(replication::Authenticate(channel, address_, old).ok());
+  EXPECT_FALSE(replication::Authenticate(channel).ok());
 }
 
 // A running server gets new certificates, and no longer trusts the old
@@ -360,23 +394,21 @@ TEST_F(AuthenticationOverGrpc, NewConnectionsUseNewCertificates) {
   const Security ours = Good("a");
   const Security theirs = Tls(theirs_, "a");
   const auto channel = Dial(ours);
-  EXPECT_TRUE(replication::Authenticate(channel, address_, ours).ok());
+  EXPECT_TRUE(replication::Authenticate(channel).ok());
   EXPECT_FALSE(Authenticate(theirs).ok());
   b.credentials().Replace(Tls(theirs_, "b"));
   EXPECT_TRUE(Authenticate(theirs).ok());
   EXPECT_THAT(std::string(Authenticate(ours).status().message()),
               HasSubstr("'CN=b': unable to get local issuer certificate"));
   // The old connection is still open, but its next call is refused.
-  EXPECT_THAT(std::string(replication::Authenticate(channel, address_, ours)
-                              .status()
-                              .message()),
-              HasSubstr("'CN=a': unable to get local issuer certificate"));
+  EXPECT_THAT(
+      std::string(replication::Authenticate(channel).status().message()),
+      HasSubstr("'CN=a': unable to get local issuer certificate"));
 }
 
 // The callback of a channel's last call may hold the last reference to the
 // channel.
 TEST_F(AuthenticationOverGrpc, ACallbackMayBeTheLastToHoldItsChannel) {
-  const Credentials credentials(Secret({"one"}));
   struct Held {
     std::shared_ptr<AuthenticationCall> call;
     std::shared_ptr<Signal> gone = std::make_shared<Signal>();
@@ -387,14 +419,13 @@ TEST_F(AuthenticationOverGrpc, ACallbackMayBeTheLastToHoldItsChannel) {
   const uint64_t seen = gone->Seen();
   std::promise<void> may_end;
   GrpcLoop loop;
-  auto call =
-      AuthenticationCall::Start(loop, Dial(Secret({"one"})), credentials.now(),
-                                address_, absl::Now() + kTestTimeout,
-                                [held, let = may_end.get_future().share()](
-                                    const absl::StatusOr<std::string>& pass) {
-                                  EXPECT_FALSE(pass.ok());  // no server
-                                  let.wait();
-                                });
+  auto call = AuthenticationCall::Start(
+      loop, Dial(Secret({"one"})), absl::Now() + kTestTimeout,
+      [held, let = may_end.get_future().share()](
+          const absl::StatusOr<std::string>& pass) {
+        EXPECT_FALSE(pass.ok());  // no server
+        let.wait();
+      });
   held->call = std::move(call);
   held.reset();
   may_end.set_value();

@@ -205,11 +205,12 @@ std::vector<Refusal> Refusals() {
        },
        "security.tls.client_certificates", "false",
        "true, or false together with security.secrets"},
-      {"ThreeSecrets",
+      {"FiveSecrets",
        [=](Options& o) {
-         o.security.secrets = {sixteen, sixteen + "b", sixteen + "c"};
+         o.security.secrets = {sixteen, sixteen + "b", sixteen + "c",
+                               sixteen + "d", sixteen + "e"};
        },
-       "security.secrets", "3 secrets", "0 to 2 secrets"},
+       "security.secrets", "5 secrets", "0 to 4 secrets"},
       {"ShortSecret",
        [](Options& o) { o.security.secrets = {std::string(15, 's')}; },
        "security.secrets[]", "15 bytes", "16 to 1024 bytes"},

@@ -161,6 +161,8 @@ void ForEachOfPort(RedisServerOptions& o, const Config& config, Visit visit) {
   visit("tls-port", Port{o.tls_port});
   visit("tls-cert-file", o.tls.certificate_file);
   visit("tls-key-file", o.tls.key_file);
+  visit("tls-client-cert-file", o.tls.client_certificate_file);
+  visit("tls-client-key-file", o.tls.client_key_file);
   visit("tls-ca-cert-file", o.tls.authority_file);
   visit("tls-auth-clients", o.tls.client_certificates);
   visit("unixsocket", o.unix_socket);
@@ -262,13 +264,6 @@ absl::StatusOr<Config> Config::Read(const ConfigLines& lines, bool sentinel,
                !set.ok()) {
       faults.Check(line.Error(std::string(set.message())));
     }
-  }
-  const std::string& for_clients = config.Text("tls-client-cert-file");
-  if (!for_clients.empty() && for_clients != config.Text("tls-cert-file") &&
-      config.Flag("tls-auth-clients")) {
-    faults.Check(absl::InvalidArgumentError(
-        "tls-client-cert-file: not supported: a server shows tls-cert-file "
-        "also when it calls another"));
   }
   if (!user_lines.empty() && !config.Text("aclfile").empty())
     faults.Check(

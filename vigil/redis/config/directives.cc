@@ -49,7 +49,7 @@ constexpr char kReplicas[] =
 constexpr char kSystem[] = "this is left to the system and its supervisor";
 constexpr char kNotHere[] = "Vigil has no such feature";
 constexpr char kTls[] =
-    "TLS has one certificate, one plain key and one file of authorities, and "
+    "TLS has plain keys and one file of authorities, and "
     "OpenSSL's defaults for sessions and key exchange";
 constexpr char kNoCluster[] =
     "there is no Redis Cluster; a proxy can shard keys over groups";
@@ -82,7 +82,8 @@ constexpr Directive kAll[] = {
     {"tls-key-file", kText, "", kLive},
     {"tls-ca-cert-file", kText, "", kLive},
     {"tls-auth-clients", Choice("no, yes, optional"), "yes", kAtStart},
-    {"tls-client-cert-file", kText, "", kAtStart},
+    {"tls-client-cert-file", kText, "", kLive},
+    {"tls-client-key-file", kText, "", kLive},
     {"tls-protocols", kWords, "", kAtStart},
     {"tls-ciphers", kText, "", kAtStart},
     {"tls-ciphersuites", kText, "", kAtStart},
@@ -232,12 +233,11 @@ constexpr Directive kAll[] = {
      kNotHere},
     {"tracking-table-max-keys", kBytes, "1000000", kNone, kNotHere},
     {"tls-ca-cert-dir", kWords, "", kNone, kTls},
-    {"tls-client-key-file", kWords, "", kNone, kTls},
-    {"tls-client-key-file-pass", kWords, "", kNone, kTls},
     {"tls-dh-params-file", kWords, "", kNone, kTls},
     {"tls-session-cache-size", kBytes, "20480", kNone, kTls},
     {"tls-session-cache-timeout", kBytes, "300", kNone, kTls},
     {"tls-session-caching", kFlag, "yes", kNone, kTls},
+    {"tls-client-key-file-pass", kWords, "", kRefused, kTls},
     {"tls-key-file-pass", kWords, "", kRefused, kTls},
     {"cluster-enabled", kFlag, "no", kRefused, kNoCluster},
     {"cluster-allow-pubsubshard-when-down", kFlag, "yes", kNone, kNoCluster},

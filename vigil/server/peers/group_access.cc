@@ -73,7 +73,9 @@ ClientOptions ClientOf(const SecurityOptions& security) {
   if (!security.secrets.empty()) client.secret = security.secrets[0];
   // Nobody asks for the certificate, and it may be only a server's.
   if (client.tls && !client.tls->client_certificates)
-    client.tls->certificate_file = client.tls->key_file = "";
+    client.tls = TlsOptions{.authority_file = security.tls->authority_file,
+                            .client_certificates = false,
+                            .check_host = security.tls->check_host};
   return client;
 }
 

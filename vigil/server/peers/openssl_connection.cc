@@ -47,13 +47,17 @@ absl::Status ServerConnection::StartTls(const TlsOptions& tls) {
   const std::unique_ptr<SSL_CTX, void (*)(SSL_CTX*)> owner(
       SSL_CTX_new(TLS_client_method()), SSL_CTX_free);
   SSL_CTX* const context = owner.get();
+  const bool separate = !tls.client_certificate_file.empty();
   if (context == nullptr ||
       !SSL_CTX_load_verify_locations(context, tls.authority_file.c_str(),
                                      nullptr) ||
-      !SSL_CTX_use_certificate_chain_file(context,
-                                          tls.certificate_file.c_str()) ||
-      !SSL_CTX_use_PrivateKey_file(context, tls.key_file.c_str(),
-                                   SSL_FILETYPE_PEM)) {
+      !SSL_CTX_use_certificate_chain_file(
+          context,
+          (separate ? tls.client_certificate_file : tls.certificate_file)
+              .c_str()) ||
+      !SSL_CTX_use_PrivateKey_file(
+          context, (separate ? tls.client_key_file : tls.key_file).c_str(),
+          SSL_FILETYPE_PEM)) {
     ERR_clear_error();
     return Error(absl::StatusCode::kUnavailable,
                  "this server's certificates cannot be read");
