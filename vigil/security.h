@@ -66,6 +66,8 @@ struct TlsOptions {
   // The first certificate then needs to be valid only for servers. Empty: there is none.
   std::string client_certificate_file = {};
   std::string client_key_file = {};
+  // A folder with further authorities, under the names that `openssl rehash` gives them.
+  std::string authority_directory = {};
 
   friend bool operator==(const TlsOptions&, const TlsOptions&) = default;
 };
@@ -110,6 +112,10 @@ struct SecurityOptions {
   // the files.
   absl::Status Validate() const;
 };
+
+// A secret that works as `secret` does. For one of vigil-server, "redis-password=...", it
+// is a digest, which does not show the password. Other secrets are returned as they are.
+std::string StorableSecret(const std::string& secret);
 
 }  // namespace vigil
 #pragma GCC visibility pop

@@ -1,10 +1,8 @@
 #include "vigil/client/client_security.h"
 
-#include <utility>
-
 #include "absl/strings/str_cat.h"
-#include "engine/base/input_file.h"
 #include "replication/auth/openssl_certificate.h"
+#include "vigil/config/tls_files.h"
 
 namespace vigil {
 
@@ -13,20 +11,10 @@ absl::StatusOr<replication::Security> SecurityOf(const ClientOptions& options) {
   if (!options.secret.empty()) security.secrets = {options.secret};
   if (!options.tls) return security;
   const TlsOptions& tls = *options.tls;
-  replication::TlsMaterial& material = security.material;
-  material = {tls.certificate_pem, tls.key_pem, tls.authority_pem};
-  for (const auto& [file, pem] :
-       {std::pair(tls.certificate_file, &material.certificate),
-        std::pair(tls.key_file, &material.key),
-        std::pair(tls.authority_file, &material.authority),
-        std::pair(tls.client_certificate_file, &material.certificate),
-        std::pair(tls.client_key_file, &material.key)}) {
-    if (file.empty()) continue;
-    *pem = ReadWholeFile(file).value_or("");
-    if (pem->empty())
-      return absl::InvalidArgumentError(
-          absl::StrCat("tls: '", file, "' cannot be read"));
-  }
+  const auto read = ReadTlsFiles(tls, "tls.");
+  if (!read.ok()) return read.status();
+  const replication::TlsMaterial material = read->ForDialling();
+  security.material = material;
   security.tls = true;
   security.client_certificates =
       !material.certificate.empty() || !material.key.empty();

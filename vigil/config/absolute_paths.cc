@@ -17,9 +17,9 @@ std::string AbsolutePath(const std::string& path) {
 SecurityOptions WithAbsolutePaths(SecurityOptions security) {
   if (!security.tls) return security;
   TlsOptions& tls = *security.tls;
-  for (std::string* file :
-       {&tls.certificate_file, &tls.key_file, &tls.authority_file,
-        &tls.client_certificate_file, &tls.client_key_file})
+  for (std::string* file : {&tls.certificate_file, &tls.key_file,
+                            &tls.authority_file, &tls.client_certificate_file,
+                            &tls.client_key_file, &tls.authority_directory})
     *file = AbsolutePath(*file);
   return security;
 }

@@ -442,6 +442,10 @@ absl::Status SecurityOptions::Validate() const {
   return CheckClients(*this);
 }
 
+std::string StorableSecret(const std::string& secret) {
+  return replication::KeyOfSecret(secret);
+}
+
 absl::Status ClientOptions::Validate() const {
   if (addresses.empty() || addresses.size() > kClientAddressesMax) {
     return Wrong("addresses", absl::StrCat(addresses.size(), " addresses"),

@@ -1,12 +1,11 @@
 #include "vigil/control/live_security.h"
 
-#include <tuple>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "engine/base/input_file.h"
 #include "replication/auth/openssl_certificate.h"
 #include "vigil/config/absolute_paths.h"
+#include "vigil/config/tls_files.h"
 
 namespace vigil {
 namespace {
@@ -18,25 +17,10 @@ bool FromFiles(const TlsOptions& tls) { return !tls.certificate_file.empty(); }
 
 // Reads and checks the certificates that the options name.
 absl::StatusOr<TlsMaterial> Load(const TlsOptions& tls) {
-  TlsMaterial material{.certificate = tls.certificate_pem,
-                       .key = tls.key_pem,
-                       .authority = tls.authority_pem};
-  for (const auto& [option, file, pem] :
-       {std::tuple("certificate_file", tls.certificate_file,
-                   &material.certificate),
-        {"key_file", tls.key_file, &material.key},
-        {"authority_file", tls.authority_file, &material.authority},
-        {"client_certificate_file", tls.client_certificate_file,
-         &material.client_certificate},
-        {"client_key_file", tls.client_key_file, &material.client_key}}) {
-    if (file.empty()) continue;
-    *pem = ReadWholeFile(file).value_or("");
-    if (pem->empty())
-      return absl::InvalidArgumentError(absl::StrCat(
-          "security.tls.", option, " is '", file, "', which cannot be read"));
-  }
+  auto material = ReadTlsFiles(tls, "security.tls.");
+  if (!material.ok()) return material;
   const absl::Status fits =
-      replication::CheckMaterial(material, tls.client_certificates);
+      replication::CheckMaterial(*material, tls.client_certificates);
   if (fits.ok()) return material;
   return absl::InvalidArgumentError(
       absl::StrCat("security.tls", FromFiles(tls) ? ".certificate_file '" : "",

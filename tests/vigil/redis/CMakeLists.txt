@@ -6,7 +6,7 @@ vigil_test(redis_test unit SOURCES *_test.cc EXCEPT "${with_sockets}|/threads_te
 
 # Many clients on many threads, over a Unix socket. Also for ThreadSanitizer.
 vigil_test(redis_threads_test unit PRIVATE_STORE SOURCES threads_test.cc
-  LINK vigil_redis_parts vigil_node vigil_process ALL_SHARDS RedisThreads.*Script*)
+  LINK vigil_redis_parts vigil_node vigil_process vigil_fakes ALL_SHARDS RedisThreads.*Script*)
 
 # Real sockets, a real group, and the real Redis.
 if(VIGIL_BUILD_EXAMPLES AND VIGIL_BUILD_TOOLS)

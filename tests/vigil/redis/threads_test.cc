@@ -14,6 +14,7 @@
 #include <thread>
 #include <vector>
 
+#include "tests/support/fakes/test_authority.h"
 #include "tests/support/temp_dir.h"
 #include "tests/vigil/redis/socket_client.h"
 #include "vigil/redis.h"
@@ -82,6 +83,22 @@ class RedisThreads : public testing::Test {
   const std::unique_ptr<Node> node_ = Node::Open({}).value();
   std::unique_ptr<RedisServer> server_;
 };
+
+TEST_F(RedisThreads, ACertificateIsRenewedWhileClientsConnect) {
+  const auto issued = test::TestAuthority().Issue("a");
+  Start({.tls_port = 0,
+         .tls = {.certificate_pem = issued.certificate,
+                 .key_pem = issued.key,
+                 .client_certificates = false}});
+  Play({[](SocketClient& client, int) {
+          EXPECT_EQ(client("config set tls-cert-file ''"), kOk);
+        },
+        [&](SocketClient&, int) {
+          SocketClient client(server_->tls_port());
+          client.EndInput();
+          EXPECT_EQ(client.Next(), "closed");
+        }});
+}
 
 TEST_F(RedisThreads, OneElementIsPassedAroundAmongBlockedClients) {
   Start();

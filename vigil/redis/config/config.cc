@@ -164,6 +164,7 @@ void ForEachOfPort(RedisServerOptions& o, const Config& config, Visit visit) {
   visit("tls-client-cert-file", o.tls.client_certificate_file);
   visit("tls-client-key-file", o.tls.client_key_file);
   visit("tls-ca-cert-file", o.tls.authority_file);
+  visit("tls-ca-cert-dir", o.tls.authority_directory);
   visit("tls-auth-clients", o.tls.client_certificates);
   visit("unixsocket", o.unix_socket);
   visit("unixsocketperm", Mode{o.unix_socket_permissions});

@@ -49,8 +49,8 @@ constexpr char kReplicas[] =
 constexpr char kSystem[] = "this is left to the system and its supervisor";
 constexpr char kNotHere[] = "Vigil has no such feature";
 constexpr char kTls[] =
-    "TLS has plain keys and one file of authorities, and "
-    "OpenSSL's defaults for sessions and key exchange";
+    "TLS has keys without a pass phrase, and OpenSSL's defaults for sessions "
+    "and key exchange";
 constexpr char kNoCluster[] =
     "there is no Redis Cluster; a proxy can shard keys over groups";
 
@@ -81,6 +81,7 @@ constexpr Directive kAll[] = {
     {"tls-cert-file", kText, "", kLive},
     {"tls-key-file", kText, "", kLive},
     {"tls-ca-cert-file", kText, "", kLive},
+    {"tls-ca-cert-dir", kText, "", kLive},
     {"tls-auth-clients", Choice("no, yes, optional"), "yes", kAtStart},
     {"tls-client-cert-file", kText, "", kLive},
     {"tls-client-key-file", kText, "", kLive},
@@ -232,7 +233,6 @@ constexpr Directive kAll[] = {
     {"latency-tracking-info-percentiles", kWords, "50 99 99.9", kNone,
      kNotHere},
     {"tracking-table-max-keys", kBytes, "1000000", kNone, kNotHere},
-    {"tls-ca-cert-dir", kWords, "", kNone, kTls},
     {"tls-dh-params-file", kWords, "", kNone, kTls},
     {"tls-session-cache-size", kBytes, "20480", kNone, kTls},
     {"tls-session-cache-timeout", kBytes, "300", kNone, kTls},

@@ -50,7 +50,9 @@ absl::Status ServerConnection::StartTls(const TlsOptions& tls) {
   const bool separate = !tls.client_certificate_file.empty();
   if (context == nullptr ||
       !SSL_CTX_load_verify_locations(context, tls.authority_file.c_str(),
-                                     nullptr) ||
+                                     tls.authority_directory.empty()
+                                         ? nullptr
+                                         : tls.authority_directory.c_str()) ||
       !SSL_CTX_use_certificate_chain_file(
           context,
           (separate ? tls.client_certificate_file : tls.certificate_file)
