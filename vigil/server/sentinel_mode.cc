@@ -23,6 +23,7 @@
 #include "vigil/server/modes.h"
 #include "vigil/server/sentinel_port/monitor.h"
 #include "vigil/server/sentinel_port/scripts.h"
+#include "vigil/server/sentinel_port/sentinel_file.h"
 
 namespace vigil::redis {
 namespace {
@@ -90,10 +91,11 @@ class Sentinel {
   void OnEvent(MasterView& view, const SentinelEvent& event);
   void Publish(const SentinelEvent& event)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(events_mutex_);
-  // Writes the monitors to the sentinel's file. Errors are those of Host::rewrite.
-  absl::Status Save();
-  // For a command that has changed them.
-  WriteReply SaveChange();
+  SentinelConfig Present();
+  // As SentinelFile::SaveMonitors.
+  absl::Status Save(const std::string& changed = "", bool is_new = false);
+  // For a command that has changed a monitor.
+  WriteReply SaveChange(const std::string& name, bool is_new = false);
 
   void FlushConfig(Call& call);
   void Masters(Call& call);
@@ -109,8 +111,10 @@ class Sentinel {
   const bool deny_scripts_;
   const Addresses addresses_;
   const Monitor::Owner owner_;
-  Mutex file_mutex_;  // taken before all others
-  absl::Status file_error_ ABSL_GUARDED_BY(file_mutex_);
+  // Its lock is taken before all others.
+  SentinelFile file_{{host_.rewrite, [this] { return Present(); },
+                      std::bind_front(&Process::WarnOnce, &owner_.process,
+                                      "Changes will not survive a restart")}};
   std::atomic<bool> save_due_ = true;  // at first for the id
   Mutex events_mutex_;                 // taken under a monitor's lock
   Channels* channels_ ABSL_GUARDED_BY(events_mutex_) = nullptr;
@@ -182,8 +186,7 @@ std::shared_ptr<Monitor> Sentinel::Named(Call& call) {
   return monitor;
 }
 
-absl::Status Sentinel::Save() {
-  const MutexLock lock(file_mutex_);
+SentinelConfig Sentinel::Present() {
   SentinelConfig present;
   present.id = owner_.id;
   for (const auto& [name, monitor] : monitors()) {
@@ -192,28 +195,33 @@ absl::Status Sentinel::Save() {
           view.last_master()};
     });
   }
-  const absl::Status saved =
-      host_.rewrite(std::bind_front(RewriteMonitors, present));
-  owner_.process.WarnOnce("Changes will not survive a restart", saved,
-                          file_error_);
+  return present;
+}
+
+absl::Status Sentinel::Save(const std::string& changed, bool is_new) {
+  const absl::Status saved = file_.SaveMonitors(changed, is_new);
   if (absl::IsUnavailable(saved)) save_due_ = true;
   return saved;
 }
 
-WriteReply Sentinel::SaveChange() {
-  return [saved = Save()](Reply& reply) {
-    if (saved.ok() || absl::IsFailedPrecondition(saved)) return reply.Ok();
-    reply.Error(absl::StrCat("ERR Changed, but not saved: ", saved.message()));
+WriteReply Sentinel::SaveChange(const std::string& name, bool is_new) {
+  return [saved = Save(name, is_new)](Reply& reply) {
+    if (saved.ok()) return reply.Ok();
+    reply.Error(
+        absl::StrCat("ERR Failed to save config file. The change is in force, "
+                     "but not saved: ",
+                     saved.message()));
   };
 }
 
 void Sentinel::FlushConfig(Call& call) {
   call.session().Offload(call.reply, [this, &service = call.service()] {
     absl::Status saved = Save();
-    const MutexLock lock(file_mutex_);
-    Config config = host_.config;
-    config.users = service.users().all();
-    saved.Update(host_.rewrite(std::bind_front(RewriteConfig, config)));
+    saved.Update(file_.Rewrite([&](const ConfigSource& source) {
+      Config config = host_.config;
+      config.users = service.users().all();
+      return RewriteConfig(config, source);
+    }));
     return std::bind_front(server::ReplyWith, saved);
   });
 }
@@ -255,7 +263,9 @@ void Sentinel::Add(Call& call) {
   const auto config = MonitorConfig::Of(words[2], words[3], words[4], words[5]);
   const absl::Status added = config.ok() ? Watch(*config) : config.status();
   if (added.ok())
-    return call.session().Offload(call.reply, [this] { return SaveChange(); });
+    return call.session().Offload(call.reply, [this, name = words[2]] {
+      return SaveChange(name, /*is_new=*/true);
+    });
   call.reply.Error(absl::StrCat("ERR ", added.message()));
 }
 
@@ -265,7 +275,7 @@ void Sentinel::Remove(Call& call) {
   monitor->WithView([](MasterView& view) { view.Announce("-monitor"); });
   call.session().Offload(call.reply, [this, name = std::string(call[2])] {
     if (const auto removed = Unwatch(name)) removed->Forget();
-    return SaveChange();
+    return SaveChange(name);
   });
 }
 
@@ -300,7 +310,9 @@ void Sentinel::Set(Call& call) {
       error = set(view, i);
   });
   if (error.empty())
-    return call.session().Offload(call.reply, [this] { return SaveChange(); });
+    return call.session().Offload(
+        call.reply,
+        [this, name = std::string(call[2])] { return SaveChange(name); });
   save_due_ = true;  // for the options before the bad one
   call.reply.Error("ERR " + error);
 }

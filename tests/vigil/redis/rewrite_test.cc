@@ -66,13 +66,6 @@ TEST(Rewrite, WhatTheNextStartWouldRefuseOrUndoIsRefused) {
             "refused");
 }
 
-TEST(Rewrite, MonitorsFromElsewhereAreLeftOut) {
-  const std::string old = "sentinel monitor m ::1 1 2";
-  const std::string now = "sentinel monitor m ::1 2 2\nsentinel auth-pass m p";
-  EXPECT_EQ(AfterMonitors(Source("include x", old), now), "include x");
-  EXPECT_EQ(AfterMonitors(Source("", "", old), now), "");
-}
-
 TEST(Rewrite, AFailoverSwapsTwoServersAndAddsNone) {
   const std::string old = "sentinel monitor m ::1 1 2\n";
   const std::string now = "sentinel monitor m ::1 2 2\n";

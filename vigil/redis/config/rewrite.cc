@@ -116,6 +116,15 @@ void NoteGroup(std::string& text, const MonitorConfig& old) {
   if (old.servers.size() > 1 && !Has(text, key)) Put(text, key, note);
 }
 
+void PutOptions(std::string& text, const MonitorConfig& old,
+                const MonitorConfig& now) {
+  for (const auto& [option, value] : OptionsOf(now)) {
+    if (value == OptionsOf(old).at(option)) continue;
+    Put(text, {"monitor", now.name, option},
+        value.empty() ? Words{} : Words{"sentinel", option, now.name, value});
+  }
+}
+
 // `old` has no servers if the monitor is new.
 void PutMonitor(std::string& text, const MonitorConfig& old,
                 const MonitorConfig& now) {
@@ -143,11 +152,7 @@ void PutMonitor(std::string& text, const MonitorConfig& old,
           {"sentinel", "known-replica", name, former.host, former_port});
     if (std::ranges::count(old.servers, master) == 0) NoteGroup(text, old);
   }
-  for (const auto& [option, value] : OptionsOf(now)) {
-    if (value == OptionsOf(old).at(option)) continue;
-    Put(text, {"monitor", name, option},
-        value.empty() ? Words{} : Words{"sentinel", option, name, value});
-  }
+  PutOptions(text, old, now);
 }
 
 }  // namespace
@@ -185,10 +190,11 @@ absl::StatusOr<std::string> RewriteMonitors(const SentinelConfig& present,
   const auto before = rewrite::ReadBack<SentinelConfig>(source);
   if (!before.ok()) return before.status();
   for (const MonitorConfig& old : before->monitors) {
-    if (!rewrite::Has(text, {"monitor", old.name, "monitor"})) continue;
     const auto now =
         std::ranges::find(present.monitors, old.name, &MonitorConfig::name);
-    if (now != present.monitors.end()) {
+    if (!rewrite::Has(text, {"monitor", old.name, "monitor"})) {
+      if (now != present.monitors.end()) rewrite::PutOptions(text, old, *now);
+    } else if (now != present.monitors.end()) {
       rewrite::PutMonitor(text, old, *now);
     } else {
       rewrite::Put(text, {"monitor", old.name});
@@ -204,6 +210,27 @@ absl::StatusOr<std::string> RewriteMonitors(const SentinelConfig& present,
   const auto after = rewrite::ReadBack<SentinelConfig>(source);
   if (!after.ok()) return after.status();
   return text;
+}
+
+absl::StatusOr<std::string> CheckMonitorSaved(const SentinelConfig& present,
+                                              const std::string& name,
+                                              bool is_new,
+                                              const ConfigSource& source) {
+  const auto next = rewrite::ReadBack<SentinelConfig>(source);
+  if (!next.ok()) return next.status();
+  const auto settings = [&](const SentinelConfig& config) {
+    std::map<std::string, std::string> all;
+    for (const MonitorConfig& monitor : config.monitors) {
+      if (monitor.name != name) continue;
+      all = rewrite::OptionsOf(monitor);
+      all["quorum"] = absl::StrCat(monitor.quorum);
+      if (is_new) all["address"] = monitor.servers[0].ToString();
+    }
+    return all;
+  };
+  if (settings(*next) == settings(present)) return source.file.text;
+  return absl::InvalidArgumentError(
+      "an included file or the command line says otherwise");
 }
 
 void ApplyGroupNotes(const std::string& text, SentinelConfig& config) {

@@ -32,9 +32,16 @@ absl::StatusOr<std::string> RewriteConfig(const Config& present,
                                           ConfigSource source);
 
 // With the id and the monitors of `present`, of whose servers only the first counts:
-// the master. Monitors of included files and of the command line are left out.
+// the master. A monitor of an included file or of the command line gets only its options.
 absl::StatusOr<std::string> RewriteMonitors(const SentinelConfig& present,
                                             ConfigSource source);
+
+// Returns the text as it is, if the next start would have the monitor `name` as `present`
+// has it, or lack it likewise. Its address counts only if it `is_new`: later it is a seed.
+absl::StatusOr<std::string> CheckMonitorSaved(const SentinelConfig& present,
+                                              const std::string& name,
+                                              bool is_new,
+                                              const ConfigSource& source);
 
 // Gives `config` the servers that `text` named before it was rewritten.
 void ApplyGroupNotes(const std::string& text, SentinelConfig& config);
