@@ -13,8 +13,8 @@ import signal
 import socket
 import ssl
 import subprocess
-import threading
 import sys
+import threading
 import urllib.request
 
 import redis
@@ -204,7 +204,8 @@ class OneSentinel(Test):
             sentinel.redis.sentinel_monitor(*master)
         self.assertEqual(sentinel.redis.info()["sentinel_masters"], 0)
         resource.prlimit(pid, resource.RLIMIT_AS, limits)
-        self.assertTrue(sentinel.redis.sentinel_monitor(*master))
+        with self.assertRaisesRegex(redis.ResponseError, "in force, but not saved"):  # no file
+            sentinel.redis.sentinel_monitor(*master)
 
 
 class WithoutSentinels(Test):
@@ -669,6 +670,19 @@ class Passwords(Test):
 
         self.change_one_by_one(restart)
 
+    def test_a_master_that_misses_the_change_returns_as_a_replica(self):
+        *others, old = self.voters("old")
+        old.stop(signal.SIGTERM)
+        for each in others:
+            each.redis.config_set("requirepass", "new", "masterauth", "new")
+            each.redis.connection_pool.connection_kwargs["password"] = "new"
+            each.redis.connection_pool.reset()
+        until(lambda: self.deployment.logs().count(f":{old.port} has the new one") >= 2)
+        until(lambda: any(each.redis.role()[0] == "master" and each.redis.set("key", "value")
+                          for each in others))
+        old.start()
+        until(lambda: old.redis.get("key") == "value")
+
     def test_a_first_password_does_not_split_a_running_group(self):
         server = self.voters(None)[0]
         server.stop(signal.SIGTERM)
@@ -677,7 +691,7 @@ class Passwords(Test):
         self.assertIn("stop all servers", self.deployment.logs())
 
     def test_any_address_of_a_server_will_do(self):
-        server = self.server("--replica-announce-ip", "127.0.0.2", password="p").start().ready()
+        server = self.server("--replica-announce-ip", "localhost", password="p").start().ready()
         self.assertEqual(cli(server, "set", "key", "value", password="p").returncode, 0)
 
         def balance(listener):  # only the first connection
@@ -689,7 +703,8 @@ class Passwords(Test):
         service = self.server()
         listener = self.enterContext(socket.create_server(("127.0.0.1", service.port)))
         threading.Thread(target=balance, args=[listener], daemon=True).start()
-        self.assertIn("value", cli(service, "get", "key", password="p").stdout)
+        got = cli(service, "get", "key", password="p")
+        self.assertIn("value", got.stdout, got.stderr)
 
     def test_only_the_replica_has_one(self):
         master = self.server().start().ready()
@@ -787,9 +802,10 @@ class Tls(Test):
         own = ["--tls-client-cert-file", (root / "crt").rename(root / "client.crt"),
                "--tls-client-key-file", (root / "key").rename(root / "client.key")]
         self.issue("-addext", "extendedKeyUsage=serverAuth")
-        (root / "ca").write_text((root / "crt").read_text() + own[1].read_text())
+        subprocess.run(["openssl", "rehash", root], check=True)
         tls = ["--tls-replication", "yes", "--tls-cert-file", root / "crt",
-               "--tls-key-file", root / "key", "--tls-ca-cert-file", root / "ca", *own]
+               "--tls-key-file", root / "key", "--tls-ca-cert-file", root / "crt",
+               "--tls-ca-cert-dir", root, *own]
         port = self.deployment.free_port()
         master = self.server("--tls-port", port, *tls).start().ready()
         replica = self.server("--tls-port", self.deployment.free_port(), *tls,

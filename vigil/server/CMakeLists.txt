@@ -6,6 +6,11 @@ vigil_library(vigil_master_view SOURCES sentinel_port/master_view.cc LINK vigil_
 # For its fuzzer.
 vigil_library(vigil_first_bytes SOURCES port/first_bytes.cc)
 
+# Who may use the group's protocol, for its tests. They link the node after it.
+vigil_library(vigil_server_peers SOURCES peers/*.cc process/system.cc
+  LINK vigil_redis_config OpenSSL::SSL)
+
 # vigil_engine is for engine/base, which a shared libvigil does not export.
-vigil_tool(vigil-server SOURCES *.cc */*.cc EXCEPT "/(master_view|first_bytes).cc$"
-  LINK vigil_dashboard vigil_first_bytes vigil_master_view vigil_redis_parts vigil vigil_engine)
+vigil_tool(vigil-server SOURCES *.cc */*.cc EXCEPT "/(master_view|first_bytes|system|peers/[a-z_]+).cc$"
+  LINK vigil_server_peers
+    vigil_dashboard vigil_first_bytes vigil_master_view vigil_redis_parts vigil vigil_engine)

@@ -97,7 +97,7 @@ int Main(const std::string& program,
   if (first == "-v" || first == "--version") {
     // Scripts take the third word to choose their directives.
     if (program.starts_with("redis-"))
-      std::cout << "Redis server v=" << kRedisVersion << " by ";
+      std::cout << "Redis server v=" << kRedisVersion << " sha=00000000:0 by ";
     return !(std::cout << version << "\n");
   }
 

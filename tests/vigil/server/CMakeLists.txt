@@ -1,2 +1,3 @@
-# What is pure in vigil-server. tests/cluster runs the program.
-vigil_test(server_test unit SOURCES *_test.cc LINK vigil_master_view vigil_node)
+# The parts of vigil-server that need no network. tests/cluster runs the program.
+vigil_test(server_test unit PRIVATE_STORE SOURCES *_test.cc
+  LINK vigil_master_view vigil_server_peers vigil_test_group)

@@ -8,12 +8,12 @@
 namespace vigil::redis::master_view_test {
 namespace {
 
-using testing::ElementsAre;
-using testing::HasSubstr;
-using testing::StartsWith;
+using ::testing::ElementsAre;
+using ::testing::HasSubstr;
+using ::testing::StartsWith;
 
 // Nodes are named by letters, which are also their hosts. c has priority 0.
-class MasterViewTest : public testing::Test {
+class MasterViewTest : public ::testing::Test {
  protected:
   void Hear(const std::string& master, uint64_t epoch, const std::string& nodes,
             const std::string& down = "", const std::string& wiped = "") {

@@ -53,6 +53,12 @@ SecurityOptions GroupSecurityOf(const Config& config, bool as_replica) {
   if (!WhyLocked(config, as_replica).empty()) secret = NobodysSecret();
   SecurityOptions security = OpenSecurityOf(config);
   if (!secret.empty()) security.secrets = {secret};
+  if (!IsPassword(secret) || !config.Text("group-secret").empty())
+    return security;
+  // Also the password of the other role: so one can be changed after the other.
+  const std::string& other = config.GroupPassword(!as_replica);
+  if (SecretOf(other) != secret && MayGuardTheGroup(config, other, !as_replica))
+    security.secrets.push_back(SecretOf(other));
   return security;
 }
 
@@ -72,10 +78,10 @@ ClientOptions ClientOf(const SecurityOptions& security) {
   ClientOptions client{.tls = security.tls};
   if (!security.secrets.empty()) client.secret = security.secrets[0];
   // Nobody asks for the certificate, and it may be only a server's.
-  if (client.tls && !client.tls->client_certificates)
-    client.tls = TlsOptions{.authority_file = security.tls->authority_file,
-                            .client_certificates = false,
-                            .check_host = security.tls->check_host};
+  if (client.tls && !client.tls->client_certificates) {
+    client.tls->certificate_file = client.tls->key_file = "";
+    client.tls->client_certificate_file = client.tls->client_key_file = "";
+  }
   return client;
 }
 

@@ -1,17 +1,17 @@
 #include "vigil/server/peers/secret_change.h"
 
 #include <sys/stat.h>
-#include <unistd.h>
 
 #include <algorithm>
 #include <utility>
 #include <vector>
 
 #include "engine/base/durable_file.h"
-#include "vigil/client.h"
+#include "engine/base/input_file.h"
 #include "vigil/redis/config/deployment.h"
+#include "vigil/redis/config/lines.h"
+#include "vigil/redis/resp/text.h"
 #include "vigil/server/peers/group_access.h"
-#include "vigil/server/process/system.h"
 
 namespace vigil::redis {
 namespace {
@@ -29,10 +29,9 @@ bool IsPeerDown(const NodeStatus& status, const std::string& name) {
   return peer != status.peers.end() && peer->sdown;
 }
 
-bool LetsIn(const MemberStatus& member, ClientOptions client,
-            absl::Duration wait) {
-  client.addresses = {member.address};
-  return Client::Connect(client, wait).ok();
+std::vector<std::string> StorableSecrets(std::vector<std::string> secrets) {
+  for (std::string& each : secrets) each = StorableSecret(each);
+  return secrets;
 }
 
 bool SecretsCanMix(const std::string& a, const std::string& b) {
@@ -56,26 +55,45 @@ SecurityOptions SecretChange::Load(const std::filesystem::path& file,
   const MutexLock lock(mutex_);
   file_ = file;
   wanted_ = std::move(wanted);
-  const auto saved = ReadFile(file);
-  agreed_ = saved.ok() ? std::optional(saved->text) : std::nullopt;
+  shared_ = SplitWords(ReadWholeFile(file).value_or(""))
+                .value_or(std::vector<std::string>{});
   return InForce(wanted_);
 }
 
 SecurityOptions SecretChange::InForce(SecurityOptions wanted) const {
-  const std::string secret = ClientOf(wanted).secret;
-  if (agreed_ && agreed_ != secret && SecretsCanMix(*agreed_, secret))
-    wanted.secrets.push_back(*agreed_);
+  constexpr size_t kSecretsMax = 4;  // of SecurityOptions
+  if (!IsPassword(ClientOf(wanted).secret)) return wanted;
+  std::vector<std::string>& secrets = wanted.secrets;
+  for (const std::string& former : shared_) {
+    if (!IsPassword(former) ||
+        std::ranges::count(StorableSecrets(secrets), former))
+      continue;
+    // The oldest must stay: it is that of the voter that has missed the changes.
+    if (secrets.size() == kSecretsMax) secrets.pop_back();
+    secrets.push_back(former);
+  }
   return wanted;
+}
+
+bool SecretChange::LetsIn(const MemberStatus& voter,
+                          const std::vector<std::string>& secrets,
+                          absl::Duration wait) const {
+  ClientOptions client = ClientOf(wanted_);
+  client.addresses = {voter.address};
+  client.timeout = wait;
+  return std::ranges::any_of(secrets, [&](const std::string& secret) {
+    client.secret = secret;
+    return probe_(client);
+  });
 }
 
 absl::Status SecretChange::CheckStart(const NodeStatus& status) {
   const MutexLock lock(mutex_);
-  ClientOptions client = ClientOf(wanted_);
-  if (!agreed_ || !Votes(status.kind) || SecretsCanMix(*agreed_, client.secret))
+  if (shared_.empty() || !Votes(status.kind) ||
+      SecretsCanMix(shared_[0], ClientOf(wanted_).secret))
     return absl::OkStatus();
-  client.secret = *agreed_;
   for (const MemberStatus& voter : OtherVoters(status)) {
-    if (LetsIn(voter, client, absl::Seconds(5))) return SplitBySecretError();
+    if (LetsIn(voter, shared_, absl::Seconds(5))) return SplitBySecretError();
   }
   return absl::OkStatus();
 }
@@ -96,29 +114,33 @@ absl::Status SecretChange::Finish(Node& node) {
   const MutexLock lock(mutex_);
   const NodeStatus status = node.status();
   const std::vector<MemberStatus> voters = OtherVoters(status);
-  const ClientOptions client = ClientOf(wanted_);
-  if (InForce(wanted_).secrets != wanted_.secrets) {
-    for (const MemberStatus& voter : voters) {
-      if (!IsPeerDown(status, voter.name) &&
-          !LetsIn(voter, client, absl::Seconds(1))) {
-        return absl::UnavailableError(
-            "other servers can use the former one until " + voter.address +
-            " has the new one");
-      }
+  const SecurityOptions in_force = InForce(wanted_);
+  const bool changing = in_force.secrets != wanted_.secrets;
+  const absl::Status saved = Remember(in_force, changing || !voters.empty());
+  if (!changing) return saved;
+  for (const MemberStatus& voter : voters) {
+    if (IsPeerDown(status, voter.name) ||
+        !LetsIn(voter, wanted_.secrets, absl::Seconds(1))) {
+      return absl::UnavailableError(
+          "other servers can use the former one until " + voter.address +
+          " has the new one, or is removed");
     }
-    if (absl::Status s = node.admin().UpdateSecurity(wanted_); !s.ok())
-      return s;
   }
-  return Save(voters.empty() ? std::nullopt : std::optional(client.secret));
+  if (absl::Status s = node.admin().UpdateSecurity(wanted_); !s.ok()) return s;
+  return Remember(wanted_, !voters.empty());
 }
 
-absl::Status SecretChange::Save(const std::optional<std::string>& agreed) {
-  if (std::exchange(agreed_, agreed) == agreed || file_.empty())
+absl::Status SecretChange::Remember(const SecurityOptions& in_force,
+                                    bool has_peers) {
+  std::vector<std::string> shared = StorableSecrets(in_force.secrets);
+  if (shared.empty()) shared = {""};
+  if (!has_peers) shared.clear();
+  if (std::exchange(shared_, shared) == shared || file_.empty())
     return absl::OkStatus();
-  if (!agreed)
-    return unlink(file_.c_str()) == 0 ? absl::OkStatus() : SystemError(file_);
+  std::string text;
+  for (const std::string& secret : shared) text += Quoted(secret) + " ";
   mkdir(file_.parent_path().c_str(), S_IRWXU);
-  return ReplaceFile(file_, *agreed);
+  return ReplaceFile(file_, text);
 }
 
 }  // namespace vigil::redis

@@ -1,6 +1,7 @@
 // SecretChange: keeps a group together while its servers get a new password one by one,
-// by command or by restart. Beside the secret that its settings ask for, a node keeps the
-// *agreed* one, until each other voter accepts the new one or is down.
+// by command or by restart. Beside the secrets that its settings ask for, a node keeps its
+// former ones until each other voter accepts a new one. It also waits for a voter that is
+// down: that may be a master, which must be able to hear of its successor.
 //
 // A node cannot both ask for a secret and do without. So voters get their first password,
 // and lose their last, only while all are stopped.
@@ -10,38 +11,54 @@
 #define VIGIL_SERVER_PEERS_SECRET_CHANGE_H_
 
 #include <filesystem>
-#include <optional>
+#include <functional>
 #include <string>
+#include <utility>
+#include <vector>
 
 #include "engine/base/mutex.h"
+#include "vigil/client.h"
 #include "vigil/node.h"
 
 namespace vigil::redis {
 
 class SecretChange {
  public:
+  // Whether such a client gets in, within its timeout.
+  using Probe = std::function<bool(const ClientOptions&)>;
+  explicit SecretChange(
+      Probe probe =
+          [](const ClientOptions& client) {
+            return Client::Connect(client, client.timeout).ok();
+          })
+      : probe_(std::move(probe)) {}
+
   // For a node that is about to be opened: returns `wanted`, of GroupSecurityOf, with the
-  // agreed secret. That is kept in `file`, unless this is empty.
+  // former secrets. Their StorableSecret is kept in `file`, unless this is empty.
   SecurityOptions Load(const std::filesystem::path& file,
                        SecurityOptions wanted);
   // kFailedPrecondition: the node, just opened, would split its running group.
   absl::Status CheckStart(const NodeStatus& status);
   // kFailedPrecondition: `wanted` would split it.
   absl::Status Set(Node& node, const SecurityOptions& wanted);
-  // Drops the former secret if it can; else says who needs it. May wait for other servers.
+  // Drops the former secrets if it can; else says who needs them. May wait for others.
   absl::Status Finish(Node& node);
 
  private:
   SecurityOptions InForce(SecurityOptions wanted) const
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
-  absl::Status Save(const std::optional<std::string>& agreed)
+  bool LetsIn(const MemberStatus& voter,
+              const std::vector<std::string>& secrets,
+              absl::Duration wait) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  absl::Status Remember(const SecurityOptions& in_force, bool has_peers)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
 
+  const Probe probe_;
   Mutex mutex_;
   std::filesystem::path file_ ABSL_GUARDED_BY(mutex_);
   SecurityOptions wanted_ ABSL_GUARDED_BY(mutex_);
-  // nullopt: there is no other voter to agree with.
-  std::optional<std::string> agreed_ ABSL_GUARDED_BY(mutex_);
+  // What other voters may rely on, the latest first; "" is no secret. Empty: no such voters.
+  std::vector<std::string> shared_ ABSL_GUARDED_BY(mutex_);
 };
 
 }  // namespace vigil::redis

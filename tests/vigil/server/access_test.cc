@@ -1,0 +1,95 @@
+// Which passwords open the group's protocol, and for how long.
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <atomic>
+#include <string>
+#include <thread>
+#include <vector>
+
+#include "engine/base/input_file.h"
+#include "tests/support/temp_dir.h"
+#include "vigil/redis/config/deployment.h"
+#include "vigil/server/peers/group_access.h"
+#include "vigil/server/peers/secret_change.h"
+#include "vigil/testing.h"
+
+namespace vigil::redis::access_test {
+namespace {
+
+using ::testing::ElementsAre;
+
+TEST(GroupAccess, OnlyThePasswordsOfAdministratorsAndServersOpenIt) {
+  const std::string tls = "tls-replication yes\ntls-auth-clients no\n";
+  const struct {
+    std::string file;
+    std::vector<std::string> opens;
+  } cases[] = {
+      {"requirepass a\nmasterauth b", {SecretOf("a"), SecretOf("b")}},
+      {"requirepass a\nmasterauth b\nuser app on >b +@read", {SecretOf("a")}},
+      {"requirepass a\nmasterauth b\ngroup-secret sixteen-bytes-long", {}},
+      {"user default on >a +@all -@admin\nmasterauth a", {}},
+      {"user default off\nuser copy on >b +psync\nmasteruser copy\nmasterauth "
+       "b",
+       {SecretOf("b")}},
+      {"requirepass a\nuser backup on >b +psync", {SecretOf("a")}},
+      {tls, {kPublicSecret}},  // as Redis' PSYNC is open then
+      {tls + "requirepass a", {SecretOf("a")}},
+      {tls + "user default on nopass +@read", {}},
+      {tls + "user default off", {}}};
+  for (const auto& [file, opens] : cases) {
+    const Config config =
+        Config::Read(SplitLines({"f", file}).value(), false).value();
+    for (const bool as_replica : {false, true}) {
+      std::vector<std::string> secrets =
+          GroupSecurityOf(config, as_replica).secrets;
+      EXPECT_FALSE(secrets.empty()) << file;
+      std::erase_if(secrets, [](const auto& each) {
+        return !each.starts_with("redis-");
+      });
+      EXPECT_THAT(secrets, ::testing::IsSubsetOf(opens)) << file;
+      EXPECT_TRUE(as_replica || secrets == opens) << file;
+    }
+  }
+}
+
+TEST(SecretChange, TheFormerPasswordStaysUntilEveryVoterHasANewOne) {
+  const auto with = [](const char* password) {
+    return SecurityOptions{.secrets = {SecretOf(password)}};
+  };
+  const auto former = [](const char* password) {
+    return StorableSecret(SecretOf(password));
+  };
+  const TempDir folder;
+  const std::string file = folder.path() + "/secret";
+  vigil::testing::Group group(2, {.configure = [](Options& options) {
+                                options.sentinel.down_after =
+                                    options.sentinel.failover_timeout =
+                                        absl::Hours(1);
+                              }});
+  Node& node = group[group.master()];
+  std::atomic<bool> other_has_it = false;
+  SecretChange change(
+      [&](const ClientOptions&) { return other_has_it.load(); });
+  change.Load(file, with("first"));
+  {
+    const std::jthread ticks([&] {
+      for (int i = 0; i < 20; ++i) change.Finish(node).IgnoreError();
+    });
+    for (const char* next : {"second", "third", "fourth", "fifth"})
+      EXPECT_EQ(change.Set(node, with(next)), absl::OkStatus());
+  }
+  EXPECT_TRUE(absl::IsUnavailable(change.Finish(node)));
+  EXPECT_THAT(ReadWholeFile(file).value(),
+              ::testing::Not(::testing::ContainsRegex("first|fifth")));
+  EXPECT_THAT(SecretChange().Load(file, with("fifth")).secrets,
+              ElementsAre(SecretOf("fifth"), former("fourth"), former("third"),
+                          former("first")));
+  other_has_it = true;
+  EXPECT_EQ(change.Finish(node), absl::OkStatus());
+  EXPECT_THAT(SecretChange().Load(file, with("fifth")).secrets,
+              ElementsAre(SecretOf("fifth")));
+}
+
+}  // namespace
+}  // namespace vigil::redis::access_test
