@@ -39,8 +39,9 @@ void Gossip::SendPings(const Opinion& opinion,
 
 void Gossip::OnPing(const Question& question, MonoTime now) {
   discovery_.OnPing(question);
-  if (topology_.IsRival(question.takeover)) return;
   const auto& ping = std::get<Ping>(question.body);
+  // A rival that has given way may be one that this node no longer monitors.
+  if (topology_.IsRival(question.takeover) && !ping.awaited) return;
   // Ignore an introduction from a group that does not name this node. It may be
   // the group that a backup was made of, still running next to the group that
   // was restored from it.
@@ -177,7 +178,8 @@ void Gossip::LearnView(Instance& instance, const MemberView& view,
                      ", which the group's configuration does not name",
                      OtherLineage(instance)));
   }
-  if (instance.rival && topology_.IsOurs(view)) {
+  if (instance.rival && topology_.IsOurs(view) &&
+      view.configuration.recovery <= topology_.configuration().recovery) {
     topology_.HearNewcomer(view.promise, now);
     election_.Saw(view.promise.number);
   }

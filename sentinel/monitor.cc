@@ -118,6 +118,24 @@ absl::StatusOr<std::string> Monitor::Recover(const RecoveryPlan& plan,
       status_.obstacle.empty() ? "" : "; ", status_.obstacle));
 }
 
+absl::Status Monitor::TakeOver(MonoTime deadline) {
+  MutexLock lock(mu_);
+  const Epoch before = status_.recovered;
+  queue_->Put(TakeoverAsked{deadline});
+  while (status_.recovered <= before ||
+         status_.recovered.leader != options_.id) {
+    if (cancelled_)
+      return absl::CancelledError(
+          "the node is being destroyed; the outcome is unknown");
+    if (!status_changed_.WaitUntil(mu_, deadline)) {
+      return absl::DeadlineExceededError(
+          "this node did not become master in time. It needs the group's data, "
+          "and a disk that works");
+    }
+  }
+  return absl::OkStatus();
+}
+
 void Monitor::Run() {
   while (std::optional<Event> event = queue_->Take(core_.wake())) {
     StepAndExecute(*event);

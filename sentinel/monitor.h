@@ -77,7 +77,9 @@ class Monitor final : public Answerer {
   absl::StatusOr<RecoveryPlan> PlanRecovery(MonoTime deadline);
   absl::StatusOr<std::string> Recover(const RecoveryPlan& plan,
                                       MonoTime deadline);
-  // From now on both return kCancelled, also where they wait.
+  // As NodeAdmin::TakeOver. REQUIRES: Options::allows_takeovers().
+  absl::Status TakeOver(MonoTime deadline);
+  // From now on these three return kCancelled, also where they wait.
   void CancelRecovery();
 
  private:

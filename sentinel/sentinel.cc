@@ -58,7 +58,9 @@ std::vector<Action> Sentinel::Step(const Event& event, const MemberView& own,
   std::visit([&](const auto& happened) { Handle(happened, now); }, event);
   Evaluate(now);
   Act(now);
-  gossip_.SendPings(health_.opinion(topology_), calls_.request(), now);
+  gossip_.SendPings(
+      health_.opinion(topology_),
+      calls_.request() ? calls_.request() : arbitration_.Handover(now), now);
   wake_ = NextWake(now);
   tilt_.Arm(wake_);
   return outbox_.Take();
@@ -118,8 +120,8 @@ void Sentinel::Handle(const QuestionAsked& asked, MonoTime now) {
 
 void Sentinel::HearWitness(const Question& ping, MonoTime now) {
   const Ping& body = std::get<Ping>(ping.body);
-  if (!body.testimony.has_value()) return;
-  quorum_loss_.testimonies().Hear(ping.id, *body.testimony, now);
+  arbitration_.OnPing(ping, now);
+  if (!body.testimony || body.testimony->addressee != options_.id) return;
   // Of two members that took over in turn, the later one must have the higher epoch.
   election_.Saw(body.epoch);
 }
@@ -169,15 +171,18 @@ void Sentinel::Evaluate(MonoTime now) {
   if (tilt_.TryEnd(topology_, now)) {
     outbox_.Announce(event_names::kTiltEnd, "heard from the peers again");
   }
+  arbitration_.Update(now);
   EvaluatePeers(now);
   EvaluateMaster(now);
   quorum_loss_.Update(now);
+  takeover_.Update(quorum_loss_.lost(), now);
 }
 
 void Sentinel::EvaluatePeers(MonoTime now) {
   for (Instance& instance : topology_.instances()) {
     if (instance.own) continue;
-    const bool down = instance.detector.Down(now);
+    const bool down =
+        instance.detector.Down(now) || arbitration_.Suspects(instance, now);
     // An answer ends a suspicion at once. Only a new suspicion has to wait for
     // the end of TILT.
     if (down == instance.sdown || (down && tilt_.active())) continue;
@@ -241,9 +246,11 @@ void Sentinel::EvaluateMaster(MonoTime now) {
 
 Election::Situation Sentinel::situation() const {
   // A master that can never commit again is as good as down.
-  const UncleanPlan* const unclean = quorum_loss_.plan();
+  const UncleanPlan* const unclean =
+      takeover_.plan() ? takeover_.plan() : quorum_loss_.plan();
   return {.master_down = health_.down() || unclean != nullptr,
-          .odown = health_.odown() || unclean != nullptr,
+          .odown = (health_.odown() && !arbitration_.VetoesFailover()) ||
+                   unclean != nullptr,
           .trusted = !tilt_.active(),
           .leads = failover_.running(),
           .unclean = unclean};
@@ -367,6 +374,9 @@ std::string Sentinel::Obstacle() const {
                         "has recorded the new one",
                         kRecoveryHint);
   }
+  if (arbitration_.VetoesFailover() && !quorum_loss_.lost())
+    return "this node has lost the master, but the witnesses have not agreed "
+           "to replace it";
   return quorum_loss_.WaitsFor() + ObstacleOfGroup(topology_, health_);
 }
 

@@ -45,6 +45,8 @@
 #include "sentinel/protocol/status.h"
 #include "sentinel/protocol/step.h"
 #include "sentinel/request_filter.h"
+#include "sentinel/witness/arbitration.h"
+#include "sentinel/witness/takeover.h"
 
 namespace vigil::sentinel {
 
@@ -71,6 +73,10 @@ class Sentinel {
   void Handle(const RecoveryAsked& asked, MonoTime now) {
     quorum_loss_.OnRecoveryAsked(asked, now);
   }
+  void Handle(const TakeoverAsked& asked, MonoTime) {
+    takeover_.OnAsked(asked);
+  }
+  void Handle(const PingsAsked&, MonoTime now) { topology_.PingNow(now); }
   void Handle(const OptionsChanged& changed, MonoTime now);
   void Handle(const QuestionAsked& asked, MonoTime now);
   void Handle(const Answered& answered, MonoTime now);
@@ -97,7 +103,9 @@ class Sentinel {
   Topology topology_;
   Tilt tilt_;
   MasterHealth health_;
-  QuorumLoss quorum_loss_{options_, topology_};
+  Arbitration arbitration_{options_, topology_, outbox_};
+  QuorumLoss quorum_loss_{options_, topology_, arbitration_.testimonies()};
+  Takeover takeover_{options_, topology_, arbitration_.testimonies(), outbox_};
   Election election_;
   Failover failover_;
   Handover handover_{options_, topology_, election_, failover_, outbox_};

@@ -25,14 +25,18 @@ std::string WitnessLoop::Trouble() const {
 
 void WitnessLoop::Run() {
   MonoTime wake = clock_.Mono();
+  Witness::Report reported;
   while (const std::optional<Event> event = queue_->Take(wake)) {
     std::vector<Ask> asks;
+    Witness::Report report;
     {
       MutexLock lock(mu_);
       asks = core_.Step(*event, clock_.Mono());
       wake = core_.wake();
+      report = core_.report();
     }
     for (const Ask& ask : asks) Send(ask, transport_, queue_);
+    if (report != reported) on_report_(reported = std::move(report));
   }
 }
 

@@ -1,12 +1,14 @@
 // WitnessLoop: the thread that runs a Witness.
 //
-// Thread-safety: Trouble() on any thread; the rest on one at a time.
+// Thread-safety: Trouble() and Put() on any thread; the rest on one at a time.
 // Lifetime: `transport` and `clock` outlive it.
 #ifndef VIGIL_SENTINEL_WITNESS_LOOP_H_
 #define VIGIL_SENTINEL_WITNESS_LOOP_H_
 
+#include <functional>
 #include <memory>
 #include <string>
+#include <utility>
 
 #include "absl/status/status.h"
 #include "engine/base/clock.h"
@@ -20,13 +22,20 @@ namespace vigil::sentinel {
 
 class WitnessLoop {
  public:
-  WitnessLoop(const Options& options, Transport& transport, const Clock& clock)
-      : transport_(transport), clock_(clock), core_(options, clock.Mono()) {}
+  // `on_report` is called on the thread, for each change.
+  WitnessLoop(const Options& options, Transport& transport, const Clock& clock,
+              std::function<void(const Witness::Report&)> on_report)
+      : transport_(transport),
+        clock_(clock),
+        on_report_(std::move(on_report)),
+        core_(options, clock.Mono()) {}
   ~WitnessLoop() { Stop(); }
 
   absl::Status Start();
   // From then on it does not use the transport. Idempotent.
   void Stop();
+
+  void Put(Event event) { queue_->Put(std::move(event)); }
 
   // As Witness::Trouble.
   std::string Trouble() const;
@@ -36,6 +45,7 @@ class WitnessLoop {
 
   Transport& transport_;
   const Clock& clock_;
+  const std::function<void(const Witness::Report&)> on_report_;
   const std::shared_ptr<EventQueue> queue_ = std::make_shared<EventQueue>();
   mutable Mutex mu_;
   Witness core_ ABSL_GUARDED_BY(mu_);

@@ -176,6 +176,15 @@ class NodeAdmin : public Admin {
   [[nodiscard]] virtual absl::Status Checkpoint(
       const WorkOptions& options = {}) = 0;
 
+  // Makes this node master and the only member, as Redis' REPLICAOF NO ONE does. The other
+  // nodes follow when they learn of it, drop the writes that it lacks, and get their votes back.
+  // But a master that the witnesses still reach prevails. OK means that this node takes writes.
+  //   kFailedPrecondition  it lacks Options::autopilot or unclean_election_after
+  //   kDeadlineExceeded    it has no usable data, or was not master in time
+  //   kCancelled           the node is being destroyed; the outcome is unknown
+  [[nodiscard]] virtual absl::Status TakeOver(
+      Duration timeout = absl::Seconds(10)) = 0;
+
   // Changes options of this node: all that `changes` names, or none. Other nodes
   // keep theirs, and the next Open takes the options that it is given. (But the
   // group remembers its master's max_memory and eviction: see Options.)

@@ -122,6 +122,12 @@ struct SentinelOptions {
   // that it has (NodeStatus::possible_loss). kQuorumDurable writes stay as long as
   // a majority keeps its directories. Give all members the same. Range: 0 to 24 h.
   std::optional<Duration> unclean_election_after = {};
+
+  // The address of the member that is to be master if the group restarts and no majority
+  // appears, as in a redis.conf. After unclean_election_after that member takes the writes
+  // that need no quorum. They stay if the others start later and name it, too, or if witnesses
+  // support it. Otherwise they are dropped. Needs that option and Options::autopilot.
+  std::string initial_master = {};
 };
 
 // A group that looks after its own members (docs/operations.md, "The autopilot"). The
@@ -137,6 +143,11 @@ struct AutopilotOptions {
 
   // Members that are down are not removed if fewer than this would be left. Range: 2 to 7.
   int min_members = 3;
+
+  // Nodes that join a single member are read replicas until a Witness watches the group, as
+  // Redis does not fail over without sentinels. With this, read replicas count for
+  // min_replicas_to_write, and are removed after remove_after, too.
+  bool await_witness = false;
 };
 
 // What a node says about failures and failovers, with Redis' names.

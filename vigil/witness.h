@@ -1,19 +1,23 @@
-// Witness: lets a group of two members fail over. It holds no data and opens no port. Run it
-// in any process on a third machine:
+// Witness: judges a group's master from outside, as a Redis Sentinel does. It holds no data
+// and opens no port. Run it in any process, where the group's users are:
 //
 //   auto witness = vigil::Witness::Start({.group = "shop",
 //                                         .addresses = {"shop-a.internal:7001", "shop-b.internal:7001"}});
 //
-// When one member and the witness both see the other member down, the first becomes master.
-// It has every quorum write. It takes writes with weaker Acks, and serves plain reads.
-// Whatever needs a quorum needs both members: Ack::kQuorum, linearizable reads, locks, and
-// the delivery of messages and committed changes. The members need no option. Larger groups
-// elect their master by themselves, and ignore witnesses.
+// - A group of two fails over. The survivor has every quorum write, and takes writes with
+//   weaker Acks. Quorum writes, linearizable reads, locks and messages need both members.
+// - A master that only the witnesses have lost hands over.
+// - With SentinelOptions::unclean_election_after, a silent master is replaced only if the
+//   witnesses have lost it, too.
+// - With that option and Options::autopilot, one node is enough: the witnesses let it take
+//   over without a majority. That can lose any write (docs/guarantees.md).
 //
 // Thread-safety: thread-safe. Lifetime: it works until it is destroyed, on a thread of its own.
 #ifndef VIGIL_WITNESS_H_
 #define VIGIL_WITNESS_H_
 
+#include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -23,14 +27,36 @@
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
 #include "vigil/security.h"
+#include "vigil/status.h"
 
 #pragma GCC visibility push(default)
 namespace vigil {
 
+// A group as a witness sees it.
+struct WitnessReport {
+  struct Node {
+    std::string name;
+    std::string address;
+    MemberKind kind = MemberKind::kMember;
+    bool down = false;        // also if a node of another group answers there
+    bool promotable = false;  // it has recent data, and a priority above 0
+
+    friend bool operator==(const Node&, const Node&) = default;
+  };
+
+  std::string master =
+      {};              // its name; empty: none that takes writes is in reach
+  uint64_t epoch = 0;  // of the last master
+  std::vector<Node> nodes =
+      {};  // the recorded ones and those that answer, by name
+
+  friend bool operator==(const WitnessReport&, const WitnessReport&) = default;
+};
+
 struct WitnessOptions {
   // The group's name, as in Options::group.
   std::string group = {};
-  // Of both members, spelt as in their Options::members. It follows later changes of members.
+  // Of some nodes, the last known master first. It finds the others, and keeps to their group.
   std::vector<std::string> addresses = {};
   // How many witnesses must agree. With several, give each a majority of them. Range: 1 to 16.
   int quorum = 1;
@@ -40,6 +66,11 @@ struct WitnessOptions {
   std::string secret = {};
   // As ClientOptions::tls.
   std::optional<TlsOptions> tls = {};
+  // Different for each witness. With a name, one that restarts quickly is not counted twice.
+  std::string name = {};
+  // Called on the witness' thread whenever the report changes. It must not wait, throw, or
+  // destroy the witness.
+  std::function<void(const WitnessReport&)> on_report = {};
 };
 
 class Witness {
@@ -53,6 +84,18 @@ class Witness {
 
   // OK while a member answers it. kUnavailable says why none does, such as a wrong secret.
   virtual absl::Status health() const = 0;
+
+  // Takes over quorum, down_after, secret and tls. Errors as for Start; kInvalidArgument also
+  // if the group or the name differs. Addresses are added, and on_report stays.
+  [[nodiscard]] virtual absl::Status SetOptions(
+      const WitnessOptions& options) = 0;
+
+  // Asks the nodes now, not only at the next ping. Does not wait.
+  virtual void Refresh() = 0;
+
+  // Has the present master replaced, whatever other witnesses see, as SENTINEL FAILOVER does. A
+  // master that answers its replicas hands over. Does not wait, and gives up after 15 seconds.
+  virtual void ForceFailover() = 0;
 };
 
 }  // namespace vigil

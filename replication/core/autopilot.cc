@@ -22,14 +22,22 @@ std::vector<Change> Autopilot::Propose(const Configuration& members,
     changes.push_back(*std::move(change));
   std::erase_if(probations_,
                 [&](const auto& each) { return !links_.contains(each.first); });
+  const bool awaits = options_.autopilot->await_witness;
+  const bool gives_votes = !awaits || watched_ || members.size() > 1;
   for (const auto& [link, node] : links_) {
+    if (!node.opened.autopilot || members.Find(node.id) != nullptr) continue;
     // A read replica has no vote on purpose, also after it has lost its data.
-    if (!node.opened.autopilot || members.Names(node.id) ||
+    if (!awaits &&
         std::ranges::count(members.readers, node.name, &Member::name) > 0)
       continue;
-    const ChangeRequest request = Promotion(members, node, now);
-    if (KeepsUp(link, now)) propose(request, node);
+    if (KeepsUp(link, now) && gives_votes)
+      propose(Promotion(members, node, now), node);
+    if (awaits)
+      propose({.kind = ChangeRequest::Kind::kAddReader, .name = node.name},
+              node);
   }
+  if (const Member* dead = awaits ? DeadReader(members, now) : nullptr)
+    propose({.kind = ChangeRequest::Kind::kRemove, .name = dead->name}, *dead);
   if (members.size() <= options_.autopilot->min_members) return changes;
   for (const Member& member : members.members) {
     if (DownFor(member, now) >= options_.autopilot->remove_after)
@@ -83,6 +91,19 @@ ChangeRequest Autopilot::Promotion(const Configuration& members,
   if (down_for(*replaced) > options_.link_timeout)
     return {ChangeRequest::Kind::kReplace, replaced->name, node.name};
   return {.kind = ChangeRequest::Kind::kAddMember, .name = node.name};
+}
+
+const Member* Autopilot::DeadReader(const Configuration& members,
+                                    MonoTime now) {
+  std::erase_if(readers_seen_, [&](const auto& each) {
+    return !members.IsReader(each.first);
+  });
+  for (const Member& reader : members.readers) {
+    MonoTime& seen = readers_seen_.try_emplace(reader.id, now).first->second;
+    if (IsConnected(reader)) seen = now;
+    if (now - seen >= options_.autopilot->remove_after) return &reader;
+  }
+  return nullptr;
 }
 
 bool Autopilot::KeepsUp(LinkId link, MonoTime now) {

@@ -7,6 +7,8 @@
 //   a node that has that option, too, keeps up       it gets a vote, in place of a member
 //                                                    that is down if there is one
 //   a member stays down                              it is removed, down to min_members
+//   and, with await_witness:
+//   a node that gets no vote follows                 it is a read replica, while it is up
 //
 // It only proposes. MembershipChange decides whether a change is safe now, as for an
 // operator's. Without the floor a group would shrink while its members are away for a
@@ -39,6 +41,8 @@ class Autopilot {
   // The changes that are due, the most urgent first. REQUIRES: `members` is in force, and not joint.
   std::vector<Change> Propose(const Configuration& members, MonoTime now);
 
+  void OnWatched() { watched_ = true; }
+
  private:
   // A node keeps up if, after the stabilization time, it holds what was committed before it.
   struct Probation {
@@ -51,6 +55,7 @@ class Autopilot {
                                              const Follower& node) const;
   ChangeRequest Promotion(const Configuration& members, const Follower& node,
                           MonoTime now) const;
+  const Member* DeadReader(const Configuration& members, MonoTime now);
   bool KeepsUp(LinkId link, MonoTime now);
   bool IsConnected(const Member& member) const;
   absl::Duration DownFor(const Member& member, MonoTime now) const;
@@ -60,6 +65,8 @@ class Autopilot {
   const MasterCore& master_;
   const std::map<LinkId, Follower>& links_;
   std::map<LinkId, Probation> probations_;
+  std::map<NodeId, MonoTime> readers_seen_;
+  bool watched_ = false;
 };
 
 }  // namespace vigil::replication

@@ -132,7 +132,7 @@ int MasterCore::GoodReplicas(MonoTime now, absl::Duration max_lag) const {
       std::count_if(replicas_.begin(), replicas_.end(), [&](const auto& each) {
         const ReplicaProgress& replica = each.second;
         return replica.formed && now - replica.heard <= max_lag &&
-               Votes(each.first);
+               (Votes(each.first) || all_may_be_good_);
       }));
 }
 

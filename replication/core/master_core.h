@@ -84,6 +84,7 @@ class MasterCore {
   // Formed members that are not in a sync and gave a sign of life within
   // `max_lag`: Redis' good replicas.
   int GoodReplicas(MonoTime now, absl::Duration max_lag) const;
+  void CountReadReplicasAsGood() { all_may_be_good_ = true; }
   // Whether there are fewer good replicas than `needed`. A new master has
   // `max_lag` to get that many for the first time.
   bool LacksReplicas(int needed, absl::Duration max_lag, MonoTime now);
@@ -115,6 +116,7 @@ class MasterCore {
   Configuration configuration_;
   const uint64_t first_index_;
   const MonoTime begun_;
+  bool all_may_be_good_ = false;
   bool had_enough_ = false;  // there were enough good replicas once
   uint64_t local_held_ = 0;
   uint64_t local_durable_ = 0;

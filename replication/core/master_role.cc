@@ -13,7 +13,10 @@ MasterRole::MasterRole(const Options& options, MemberState& state,
     : options_(options),
       core_(state.configurations.newest(), state.id, state.history.last_epoch(),
             log.last + 1, now, log.bytes),
-      membership_(options, state, core_, links_) {}
+      membership_(options, state, core_, links_) {
+  if (options.autopilot && options.autopilot->await_witness)
+    core_.CountReadReplicasAsGood();
+}
 
 void MasterRole::StepDown(std::string_view why, Actions& actions) {
   actions.push_back(CloseGate{});
@@ -105,6 +108,10 @@ void MasterRole::OnDrain(const DrainRequest& request, Actions& actions) {
       return drain_.Begin(request.successor, actions);
     case DrainRequest::Kind::kCancel:
       return drain_.Cancel(actions);
+    case DrainRequest::Kind::kWatched:
+      return membership_.autopilot().OnWatched();
+    case DrainRequest::Kind::kTakeOver:
+      return membership_.TakeOver(request.recovery);
     case DrainRequest::Kind::kEndInterim:
       if (!std::exchange(interim_, false)) return;
       actions.push_back(

@@ -39,6 +39,16 @@ bool MembershipChange::MasterIsRemoved() const {
 
 void MembershipChange::Advance(uint64_t last, MonoTime now, Actions& actions) {
   if (state_.appending) return;
+  if (const Epoch recovery = std::exchange(recovery_, {});
+      recovery > current().recovery) {
+    if (pending_)
+      Answer(absl::UnavailableError("a takeover has replaced the members"),
+             actions);
+    return Append(
+        TakenOver(current(), {state_.name, options_.address, state_.id},
+                  recovery),
+        last, actions);
+  }
   if (IsCommitted() && current().joint()) {
     std::string waits_for =
         Uninformed(current(), state_.configurations.newest_index());

@@ -41,6 +41,9 @@ class MembershipChange {
   void Advance(uint64_t last, MonoTime now, Actions& actions);
   // Begins an upgrade, or a change that the autopilot proposes, unless one is under way.
   void OnTick(uint64_t last, MonoTime now, Actions& actions);
+  // The next Advance makes the master the only member, whatever change is under way.
+  void TakeOver(const Epoch& recovery) { recovery_ = recovery; }
+  Autopilot& autopilot() { return autopilot_; }
   // The master steps down.
   void Abandon(Actions& actions);
 
@@ -77,6 +80,7 @@ class MembershipChange {
   const std::map<LinkId, Follower>& links_;
   Autopilot autopilot_{options_, state_.id, master_, links_};
   std::optional<Pending> pending_;
+  Epoch recovery_;  // of the last TakeOver
 };
 
 }  // namespace vigil::replication

@@ -116,6 +116,17 @@ uint64_t Configuration::Agreed(
   return joint() ? std::min(agreed, AgreedOf(before, value)) : agreed;
 }
 
+Configuration TakenOver(Configuration from, const Member& node,
+                        const Epoch& recovery) {
+  std::erase_if(from.readers,
+                [&](const Member& each) { return each.name == node.name; });
+  ++from.version;
+  from.members = {node};
+  from.before.clear();
+  from.recovery = recovery;
+  return from;
+}
+
 bool SameMembers(const Configuration& a, const Configuration& b) {
   return a.size() == b.size() &&
          std::all_of(a.members.begin(), a.members.end(), [&](const Member& m) {

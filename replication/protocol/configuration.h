@@ -84,6 +84,10 @@ struct Configuration {
   friend bool operator==(const Configuration&, const Configuration&) = default;
 };
 
+// What follows `from` when `node` takes over: it is the only voter.
+Configuration TakenOver(Configuration from, const Member& node,
+                        const Epoch& recovery);
+
 // Whether both have the same names at the same addresses, in any order and with
 // any identities.
 bool SameMembers(const Configuration& a, const Configuration& b);

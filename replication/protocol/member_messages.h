@@ -118,17 +118,20 @@ struct PromoteReply {
   MemberView view;
 };
 
-// From a master's own sentinel, before a handover. It has no answer: the view
+// From a master's own sentinel, mostly before a handover. It has no answer: the view
 // shows the progress. Only the master of `epoch` obeys.
 struct DrainRequest {
   enum class Kind {
     kBegin,       // pause the writes, until `successor` has the whole log
     kCancel,      // take writes again
     kEndInterim,  // no successor was found: become an ordinary master
+    kWatched,  // a witness watches the group: see AutopilotOptions::await_witness
+    kTakeOver,  // record TakenOver(), without a quorum
   };
   Kind kind = Kind::kBegin;
   Epoch epoch;
   NodeId successor = {};
+  Epoch recovery = {};
 };
 
 struct ReplicaOfRequest {

@@ -19,6 +19,7 @@ struct AutopilotOptions {
   absl::Duration stabilization_time;
   absl::Duration remove_after;
   int min_members = 3;
+  bool await_witness = false;
 };
 
 struct Options {

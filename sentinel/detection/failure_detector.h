@@ -43,14 +43,13 @@ class FailureDetector {
   bool Down(MonoTime now) const { return refused_twice() || now >= deadline(); }
 
   bool refused_once() const { return refusals_ == 1; }
+  bool refused_twice() const { return fast_fail_ && heard_ && refusals_ >= 2; }
   bool heard() const { return heard_; }
   MonoTime quiet_since() const { return quiet_since_; }
   // When the peer is down if it stays silent.
   MonoTime deadline() const { return deadline_; }
 
  private:
-  bool refused_twice() const { return fast_fail_ && heard_ && refusals_ >= 2; }
-
   absl::Duration down_after_;
   bool fast_fail_;
   MonoTime quiet_since_;

@@ -1,14 +1,13 @@
-// Testimonies: what the witnesses have lately told this member.
+// Testimonies: what the witnesses have lately told this member. They *agree* if a majority of
+// those who speak says the same, and as many as each of them demands.
 //
 // Thread-safety: thread-compatible.
 #ifndef VIGIL_SENTINEL_DETECTION_TESTIMONIES_H_
 #define VIGIL_SENTINEL_DETECTION_TESTIMONIES_H_
 
-#include <algorithm>
-#include <cstddef>
 #include <map>
-#include <string>
 
+#include "absl/functional/function_ref.h"
 #include "engine/base/clock.h"
 #include "sentinel/protocol/messages.h"
 
@@ -16,34 +15,35 @@ namespace vigil::sentinel {
 
 class Testimonies {
  public:
-  void Hear(NodeId witness, const Testimony& testimony, MonoTime now) {
-    if (heard_.size() < kWitnessesMax || heard_.contains(witness))
-      heard_[witness] = {testimony, now + testimony.valid_for};
-  }
-  void Expire(MonoTime now) {
-    std::erase_if(heard_,
-                  [now](const auto& each) { return now >= each.second.until; });
-  }
+  void Hear(NodeId witness, const Testimony& testimony, MonoTime now);
+  void Expire(MonoTime now);
 
-  // Whether a majority of those who speak sees it down, and as many as each of them demands.
-  bool AgreeThatIsDown(const std::string& address) const {
-    int needed = static_cast<int>(heard_.size()) / 2 + 1;
-    int agreeing = 0;
-    for (const auto& [witness, heard] : heard_) {
-      needed = std::max(needed, heard.testimony.quorum);
-      if (std::ranges::count(heard.testimony.down, address) > 0) ++agreeing;
-    }
-    return agreeing >= needed;
-  }
+  // Whether a witness has spoken since this node started.
+  bool watched() const { return watched_; }
+  // The longest time for which one of them may be outdated.
+  absl::Duration validity() const;
+  Epoch recovery() const;  // the newest
+
+  // The master that they agree on; nullptr: none. Valid until the next change.
+  const replication::MemberView* Master() const;
+  // Whether they agree that `node` is master, or should be.
+  bool Support(NodeId node) const;
+  // Whether they agree that another node than `master` is, or should be.
+  bool GiveUp(NodeId master) const;
+  // An operator's word needs no agreement.
+  bool Oust(NodeId master) const;
+
+  using Test = absl::FunctionRef<bool(const Testimony&)>;
+  bool Any(Test says) const;
+  bool Agree(Test says) const;
 
  private:
-  static constexpr size_t kWitnessesMax = 32;
-
-  struct Heard {
-    Testimony testimony;
+  struct Heard : Testimony {
     MonoTime until;
   };
+
   std::map<NodeId, Heard> heard_;
+  bool watched_ = false;
 };
 
 }  // namespace vigil::sentinel

@@ -141,6 +141,10 @@ bool Topology::IsOurs(const MemberView& view) const {
   // A node that catches up passes through configurations from before its time.
   if (!mine.configuration.Names(mine.id)) return true;
   if (view.configuration.recovery < mine.configuration.recovery) return false;
+  // Two nodes that took over in turn have no member in common.
+  if (options_.allows_takeovers() &&
+      view.configuration.recovery > mine.configuration.recovery)
+    return true;
   const auto is_known = [&](const Member& member) {
     return mine.configuration.Names(member.id);
   };
@@ -151,9 +155,40 @@ bool Topology::IsOurs(const MemberView& view) const {
 }
 
 bool Topology::IsRival(const Epoch& takeover) const {
+  if (!own().view.has_value()) return false;
+  const MemberView& mine = *own().view;
   // Who has promised that very epoch has taken part.
-  return keeps_quorum_ && takeover > own().view->takeover &&
-         takeover != own().view->promise;
+  if (takeover <= mine.takeover || takeover == mine.promise ||
+      takeover == accepted_takeover_)
+    return false;
+  // Where a member may promote itself, its word alone is never enough.
+  const bool doubts =
+      !options_.initial_master.empty() && mine.configuration.Names(mine.id);
+  return keeps_quorum_ || doubts;
+}
+
+bool Topology::IsRival(const MemberView& view) const {
+  if (!own().view.has_value() ||
+      view.configuration.recovery <= own().view->configuration.recovery)
+    return IsRival(view.takeover);
+  // A recovery outranks a quorum, but not the master whom clients are sent to.
+  return options_.allows_takeovers() && witnessed_master_ &&
+         view.configuration.Find(witnessed_master_) == nullptr;
+}
+
+// Whether this node gives way to the master of a takeover that it had no part in.
+bool Topology::Accepts(const MemberView& view) const {
+  if (options_.initial_master.empty() || view.role != Role::kMaster)
+    return false;
+  return (view.commit > 0 && !keeps_quorum_) ||
+         (view.address == options_.initial_master && !has_seen_master_);
+}
+
+bool Topology::IsAhead(const MemberView& a, const MemberView& b) const {
+  if (options_.allows_takeovers() &&
+      a.configuration.recovery != b.configuration.recovery)
+    return a.configuration.recovery > b.configuration.recovery;
+  return a.position > b.position;
 }
 
 void Topology::FindRivals(MonoTime now) {
@@ -173,18 +208,20 @@ void Topology::FindRivals(MonoTime now) {
   keeps_quorum_ = mine.configuration.Names(mine.id) &&
                   mine.configuration.IsCommitQuorum(remains);
   for (Instance& instance : instances_) {
-    // The operator's word outranks a quorum.
-    instance.rival =
-        instance.view.has_value() && IsRival(instance.view->takeover) &&
-        instance.view->configuration.recovery <= mine.configuration.recovery;
+    if (!instance.view.has_value()) continue;
+    const MemberView& view = *instance.view;
+    if (!instance.sdown && Accepts(view))
+      accepted_takeover_ = std::max(accepted_takeover_, view.takeover);
+    instance.rival = IsRival(view);
+    has_seen_master_ |=
+        !instance.rival && view.role == Role::kMaster && IsOurs(view);
   }
 }
 
 void Topology::Adopt(const MemberView& view) {
   if (view.configuration.version == 0 || !IsOurs(view)) return;
-  if (IsRival(view.takeover)) return;
-  if (view.lineage == adopted_.lineage && view.position < adopted_.position)
-    return;
+  if (IsRival(view)) return;
+  if (view.lineage == adopted_.lineage && IsAhead(adopted_, view)) return;
   adopted_ = view;
   ChooseConfiguration();
 }
@@ -316,7 +353,7 @@ void Topology::ChooseConfiguration() {
   const MemberView* best = nullptr;
   const auto consider = [&](const MemberView& view) {
     if (view.configuration.version == 0 || !IsOurs(view)) return;
-    if (best == nullptr || view.position > best->position) best = &view;
+    if (best == nullptr || IsAhead(view, *best)) best = &view;
   };
   for (const Instance& instance : instances_) {
     // A record that only a node has which is down, whose disk has failed, or
@@ -327,7 +364,7 @@ void Topology::ChooseConfiguration() {
     if (instance.own || (view.healthy && !view.configuration.IsReader(view.id)))
       consider(view);
   }
-  consider(adopted_);
+  if (!options_.allows_takeovers() || !IsRival(adopted_)) consider(adopted_);
   // The group has begun: any recorded configuration is better than the options.
   if (best == nullptr) {
     for (const Instance& instance : instances_) {
@@ -397,6 +434,7 @@ const Instance* Topology::StandingMaster() const {
 }
 
 const Instance* Topology::ExpellingMaster() const {
+  if (options_.allows_takeovers()) return nullptr;  // it follows as a newcomer
   for (const Instance& instance : instances_) {
     if (instance.reachable() && instance.view->role == Role::kMaster &&
         Expels(instance.view->configuration, *own().view) &&

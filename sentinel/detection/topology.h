@@ -19,6 +19,7 @@
 // Which nodes are rivals. Those whose history has a takeover that this node's lacks,
 // while the members without it are a quorum. They count as absent, and their promises like
 // those of newcomers. So the group moves to a higher epoch, and the rivals follow it.
+// A node that has made itself the only member is a rival while the witnesses name another master.
 //
 // Which nodes are monitored. All that the configuration names, read replicas too,
 // and this node, which may be a newcomer. A newcomer asks the addresses in
@@ -50,6 +51,12 @@ bool IsMember(const replication::Configuration& configuration,
 // it was left out, or its log went on in the old group.
 bool Expels(const replication::Configuration& configuration,
             const replication::MemberView& view);
+
+// A master that nobody has approved, and whom no quorum has followed yet.
+inline bool IsProvisional(const replication::MemberView& view) {
+  return view.role == replication::Role::kMaster && view.commit == 0 &&
+         view.takeover == view.epoch;
+}
 
 // The pings to one peer, by number. All peers share one sequence of numbers.
 struct PingLog {
@@ -169,6 +176,10 @@ class Topology {
   bool IsOurs(const replication::MemberView& view) const;
   // Whether a node with this MemberView::takeover is a rival.
   bool IsRival(const Epoch& takeover) const;
+  bool IsRival(const replication::MemberView& view) const;
+  // The master that the witnesses agree on; zero: none.
+  void SetWitnessedMaster(NodeId id) { witnessed_master_ = id; }
+  bool has_seen_master() const { return has_seen_master_; }  // since the start
   // How many sentinels must see the master down.
   int quorum() const;
   bool Counts(const Instance& instance) const;
@@ -211,6 +222,9 @@ class Topology {
   void Advance(const Epoch& epoch, const std::string& master);
   std::vector<replication::Member> ToMonitor() const;
   void FindRivals(MonoTime now);
+  bool Accepts(const replication::MemberView& view) const;
+  bool IsAhead(const replication::MemberView& a,
+               const replication::MemberView& b) const;
   void ChooseConfiguration();
   bool LeadsAMajority() const;
   Instance MakeInstance(const replication::Member& member, MonoTime now) const;
@@ -224,6 +238,9 @@ class Topology {
   std::vector<replication::Member> founders_;  // if the options name no members
   std::vector<replication::Member> monitored_;  // the nodes in instances_
   bool keeps_quorum_ = false;                   // without any rival
+  bool has_seen_master_ = false;
+  Epoch accepted_takeover_;
+  NodeId witnessed_master_;
   Epoch newcomers_promise_;
   MonoTime newcomer_until_;
   Epoch newest_epoch_;

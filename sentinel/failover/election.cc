@@ -210,6 +210,7 @@ void Election::AskAll(bool pre, uint64_t number, MonoTime now) {
   until_ = now + timeout;
   ballot_ = NewBallot();
   ballot_.Grant(options_.name, options_.id);
+  if (unclean_ && unclean_->is_solo()) return;
   for (const Instance& instance : topology_.instances()) {
     if (instance.own || !topology_.IsNamed(instance)) continue;
     outbox_.AskFor(instance, round_, VoteRequest{pre, number}, timeout);

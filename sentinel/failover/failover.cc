@@ -261,7 +261,9 @@ void Failover::Promote(MonoTime now) {
               unclean_ ? unclean_->Next(epoch_) : std::nullopt,
           .possible_loss = loss,
           .takeover = unclean_ && unclean_->takeover,
-          .witnessed = unclean_ && unclean_->consent == Consent::kWitnesses},
+          .witnessed =
+              unclean_ && (unclean_->consent == Consent::kWitnesses ||
+                           unclean_->consent == Consent::kProvisional)},
       options_.failover_timeout);
   Enter(State::kWaitPromotion, event_names::kWaitPromotion, now);
 }
@@ -285,6 +287,8 @@ void Failover::Reconfigure(MonoTime now) {
   outbox_.Announce(event_names::kNewMaster, outcome);
   Enter(State::kReconfReplicas, event_names::kReconfReplicas, now);
   waiting_.clear();
+  if (unclean_ && unclean_->is_solo())
+    return;  // each node decides whether it gives way
   for (const Instance& instance : topology_.instances()) {
     // A member that is down is told by its own sentinel when it is back.
     if (instance.name == chosen_ || instance.sdown) continue;

@@ -29,22 +29,21 @@ bool QuorumLoss::IsLost() const {
          !PlanFence(members, topology_.ReachableViews()).rule.has_value();
 }
 
-// This sentinel and the witnesses see all other members down, and no master takes writes.
+// The witnesses support this member, which sees all others down, and no master takes writes.
 bool QuorumLoss::WitnessesConsent() const {
   const Instance* const master = topology_.StandingMaster();
   if (master != nullptr &&
       (master->view->commit > 0 || master->view->witnessed))
     return false;
-  return std::ranges::all_of(
-      topology_.instances(), [&](const Instance& member) {
-        if (member.own || !topology_.IsNamed(member)) return true;
-        return (member.sdown || (member.view && !member.view->healthy)) &&
-               testimonies_.AgreeThatIsDown(member.address);
-      });
+  return testimonies_.Support(options_.id) &&
+         std::ranges::all_of(
+             topology_.instances(), [&](const Instance& member) {
+               return member.own || !topology_.IsNamed(member) ||
+                      member.sdown || (member.view && !member.view->healthy);
+             });
 }
 
 void QuorumLoss::Update(MonoTime now) {
-  testimonies_.Expire(now);
   ChoosePlan(now);
   copying_.clear();
   if (const Instance* master = plan_ ? topology_.StandingMaster() : nullptr)
@@ -72,7 +71,12 @@ void QuorumLoss::ChoosePlan(MonoTime now) {
   if (WitnessesConsent())
     plan_ = PlanUnclean(members, views, Consent::kWitnesses);
   if (plan_) return;
-  if (options_.unclean_election_after == absl::InfiniteDuration()) return;
+  if (!options_.prefers_availability()) return;
+  // Witnesses who agree see more than a majority of wiped members does.
+  if (options_.allows_takeovers() &&
+      testimonies_.Agree(
+          [](const Testimony& each) { return bool{each.supported}; }))
+    return;
   plan_ = PlanUnclean(members, views, Consent::kOption);
   if (!plan_) return;
   grace_since_ = since.value_or(now);

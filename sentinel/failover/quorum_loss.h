@@ -29,13 +29,14 @@ namespace vigil::sentinel {
 class QuorumLoss {
  public:
   // The arguments outlive it.
-  QuorumLoss(const Options& options, const Topology& topology)
-      : options_(options), topology_(topology) {}
+  QuorumLoss(const Options& options, const Topology& topology,
+             const Testimonies& testimonies)
+      : options_(options), topology_(topology), testimonies_(testimonies) {}
 
   void Update(MonoTime now);
   void OnRecoveryAsked(const RecoveryAsked& asked, MonoTime now);
 
-  Testimonies& testimonies() { return testimonies_; }
+  bool lost() const { return lost_; }
 
   // The plan that is due; nullptr: none. Valid until the next Update.
   const UncleanPlan* plan() const {
@@ -58,7 +59,7 @@ class QuorumLoss {
 
   const Options& options_;
   const Topology& topology_;
-  Testimonies testimonies_;
+  const Testimonies& testimonies_;
   bool lost_ = false;
   std::optional<UncleanPlan> plan_;
   std::vector<std::string> copying_;  // that plan_ waits for

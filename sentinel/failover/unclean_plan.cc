@@ -128,6 +128,8 @@ bool IsEnough(const Attendance& attendance, Consent consent, bool has_data) {
                                     (attendance.HasDurableWrites() ||
                                      attendance.NoMajorityHasDirectories()));
     case Consent::kOperator:
+    case Consent::kTakeover:
+    case Consent::kProvisional:
       return has_data;
   }
   return false;
@@ -160,6 +162,8 @@ std::optional<UncleanPlan> PlanUnclean(const Configuration& recorded,
 }
 
 std::optional<Configuration> UncleanPlan::Next(const Epoch& epoch) const {
+  if (consent == Consent::kTakeover)
+    return TakenOver(recorded, participants.members.front(), epoch);
   Configuration next = recorded;
   if (consent == Consent::kOperator) {
     next.members = participants.members;
@@ -179,6 +183,7 @@ std::optional<Configuration> UncleanPlan::Next(const Epoch& epoch) const {
 
 bool UncleanPlan::Allows(const MemberView& chosen,
                          const std::vector<MemberView>& promised) const {
+  if (is_solo()) return chosen.configuration == recorded;
   const bool members_changed =
       chosen.position > position && chosen.configuration != recorded;
   return !members_changed && PlanUnclean(recorded, promised, consent);
@@ -207,10 +212,10 @@ std::vector<std::string> UncleanPlan::StillCopying(
 
 // The time, because two leaps that know nothing of each other must still be in order.
 uint64_t UncleanPlan::EpochFloor(WallTime now) const {
-  if (!takeover) return promise.number;
-  if (std::cmp_greater(now.ms, promise.number))
-    return static_cast<uint64_t>(now.ms);
-  return promise.number + kEpochLeap;  // this clock is behind
+  const uint64_t known = std::max(promise.number, recorded.recovery.number);
+  if (!takeover && !is_solo()) return known;
+  if (std::cmp_greater(now.ms, known)) return static_cast<uint64_t>(now.ms);
+  return known + kEpochLeap;  // this clock is behind
 }
 
 std::string UncleanPlan::ToString() const {
@@ -221,6 +226,7 @@ std::string UncleanPlan::ToString() const {
                       : consent == Consent::kWitnesses
                           ? "the witnesses support "
                       : consent == Consent::kOption ? "unclean election among "
+                      : is_solo()                   ? "takeover by "
                                                     : "forced recovery from ",
                       absl::StrJoin(participants.members, " ", name));
 }

@@ -15,6 +15,7 @@
 //   option     all N; or a majority, if no kQuorumDurable write can be lost while
 //              a majority has its directories (Kafka's unclean leader election)
 //   operator   anybody. The others are members no more (a forced recovery)
+//   takeover, provisional: one node alone (witness/takeover.h)
 //
 // All that answer take part: each must vote and promise, and the one with the
 // greatest position is promoted. protocol.md says why that is safe.
@@ -31,7 +32,14 @@
 
 namespace vigil::sentinel {
 
-enum class Consent { kNone, kWitnesses, kOption, kOperator };
+enum class Consent {
+  kNone,
+  kWitnesses,
+  kOption,
+  kOperator,
+  kTakeover,
+  kProvisional
+};
 
 struct UncleanPlan {
   Consent consent = Consent::kNone;
@@ -46,6 +54,9 @@ struct UncleanPlan {
   // election when it returns, and undo all that is written from now on. So the epoch leaps.
   bool takeover = false;
 
+  bool is_solo() const {
+    return consent == Consent::kTakeover || consent == Consent::kProvisional;
+  }
   // The new epoch must have a greater number.
   uint64_t EpochFloor(WallTime now) const;
   // What the master of `epoch` records; nullopt: the members stay as they are.

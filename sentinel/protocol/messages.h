@@ -42,9 +42,12 @@ struct HandoverRequest {
 struct Testimony {
   int quorum = 1;  // how many witnesses must agree
   absl::Duration valid_for;
-  // The addresses of the nodes that it sees down. Empty for a member whose data are too
-  // old to take over.
-  std::vector<std::string> down = {};
+  // The master that it reaches; else the node that should become master; else zero.
+  NodeId supported = {};
+  std::optional<replication::MemberView> master = {};
+  Epoch recovery = {};    // the newest Configuration::recovery that it has seen
+  NodeId addressee = {};  // any other node ignores it
+  NodeId ousted = {};     // the master that an operator wants replaced
 };
 
 struct Ping {

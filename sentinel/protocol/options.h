@@ -73,6 +73,9 @@ struct Options {
   // unclean election.
   absl::Duration unclean_election_after = absl::InfiniteDuration();
 
+  // The address of the member that may be a provisional master (takeover.h); empty: none.
+  std::string initial_master = {};
+
   // The options that all nodes of a group share. A question that carries
   // different ones is refused.
   replication::SharedOptions shared_options = {};
@@ -82,6 +85,15 @@ struct Options {
 
   // Sent with every answer to a ping.
   Profile profile = {};
+
+  // Having a master counts for more than keeping every write.
+  bool prefers_availability() const {
+    return unclean_election_after != absl::InfiniteDuration();
+  }
+  // Only the autopilot can give the others their votes back.
+  bool allows_takeovers() const {
+    return prefers_availability() && members_move;
+  }
 
   absl::Duration ping_period() const {
     return std::min(absl::Seconds(1), down_after / 4);

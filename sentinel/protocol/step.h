@@ -84,8 +84,17 @@ struct FailoverAsked {
   bool leaving = false;
 };
 
+// NodeAdmin::TakeOver. It is tried until the deadline.
+struct TakeoverAsked {
+  MonoTime deadline;
+};
+
+// Something may have changed: ping everybody now.
+struct PingsAsked {};
+
 using Event = std::variant<TimePassed, OptionsChanged, QuestionAsked, Answered,
-                           AskFailed, SaveFailed, FailoverAsked, RecoveryAsked>;
+                           AskFailed, SaveFailed, FailoverAsked, RecoveryAsked,
+                           TakeoverAsked, PingsAsked>;
 
 // --- Actions: what to do, in the order of the list.
 

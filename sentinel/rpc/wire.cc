@@ -132,13 +132,23 @@ void TestimonyToProto(const Testimony& from, v1::Testimony* to) {
   to->set_quorum(from.quorum);
   to->set_valid_ms(
       static_cast<uint32_t>(absl::ToInt64Milliseconds(from.valid_for)));
-  for (const std::string& address : from.down) to->add_down(address);
+  to->set_supported(from.supported.value);
+  if (from.master) ToProto(*from.master, to->mutable_master());
+  ToProto(from.recovery, to->mutable_recovery());
+  to->set_addressee(from.addressee.value);
+  to->set_ousted(from.ousted.value);
 }
 
 Testimony TestimonyFromProto(const v1::Testimony& from) {
   return {from.quorum(),
           std::min(absl::Milliseconds(from.valid_ms()), absl::Minutes(1)),
-          {from.down().begin(), from.down().end()}};
+          NodeId{from.supported()},
+          from.has_master()
+              ? std::optional(replication::FromProto(from.master()))
+              : std::nullopt,
+          replication::FromProto(from.recovery()),
+          NodeId{from.addressee()},
+          NodeId{from.ousted()}};
 }
 
 absl::Status Check(const v1::Question& from) {
@@ -153,10 +163,15 @@ absl::Status Check(const v1::Question& from) {
         if (absl::Status s = CheckView(from.ping().introduction()); !s.ok())
           return s;
       }
-      return CheckNumber(
-          "epoch",
-          std::max({from.ping().epoch(), from.ping().opinion().epoch().number(),
-                    from.ping().awaited().number()}));
+      if (const auto& testimony = from.ping().testimony();
+          testimony.has_master()) {
+        if (absl::Status s = CheckView(testimony.master()); !s.ok()) return s;
+      }
+      return CheckNumber("epoch",
+                         std::max({from.ping().epoch(),
+                                   from.ping().testimony().recovery().number(),
+                                   from.ping().opinion().epoch().number(),
+                                   from.ping().awaited().number()}));
     case v1::Question::kVote:
       return CheckNumber("number", from.vote().number());
     case v1::Question::kFence:

@@ -1,127 +1,264 @@
 #include "sentinel/witness/witness.h"
 
 #include <algorithm>
-#include <set>
+#include <tuple>
 #include <utility>
-#include <variant>
 
 #include "absl/strings/str_cat.h"
+#include "sentinel/detection/topology.h"
 
 namespace vigil::sentinel {
+
+using replication::MemberView;
+using replication::Role;
+
 namespace {
 
 // As in Redis, a replica is not promoted if it lost its master this many times down_after
 // before the sentinels did: it lacks too many writes.
 constexpr int kOutdatedAfter = 10;
 
+auto RankOfMaster(const MemberView& view) {
+  return std::tuple(view.configuration.recovery,
+                    view.id && !IsProvisional(view), view.epoch);
+}
+
+auto RankOfSuccessor(const MemberView& view) {
+  // The positions of those that still follow a master move, and witnesses would not agree.
+  const uint64_t index = view.linked ? UINT64_MAX : view.position.index;
+  return std::tuple(view.configuration.recovery, !IsProvisional(view),
+                    view.position.epoch, view.role == Role::kMaster,
+                    view.configuration.Find(view.id) != nullptr, index,
+                    -view.priority, view.id);
+}
+
 }  // namespace
 
 Witness::Witness(const Options& options, MonoTime now)
-    : options_(options), master_seen_at_(now), due_(now) {
-  FollowMembers(now);
+    : options_(options),
+      master_seen_at_(now),
+      hurry_until_(now),
+      now_(now),
+      wake_(now) {
+  Handle(OptionsChanged{options});
 }
 
 std::vector<Ask> Witness::Step(const Event& event, MonoTime now) {
+  now_ = now;
   // This process has stalled, so the silence was its own.
-  if (now - due_ > options_.tilt_threshold()) {
-    for (auto& [address, peer] : peers_) {
-      if (!peer.detector.Down(due_)) peer.detector.Restart(now);
+  if (now - wake_ > options_.tilt_threshold()) {
+    for (auto& [address, node] : list_.nodes()) {
+      if (!node.detector.Down(wake_)) node.detector.Restart(now);
     }
   }
-  if (const auto* answered = std::get_if<Answered>(&event);
-      answered && peers_.contains(answered->from)) {
-    OnPong(peers_.at(answered->from), answered->round,
-           std::get<Pong>(answered->answer), now);
-  } else if (const auto* failed = std::get_if<AskFailed>(&event);
-             failed && peers_.contains(failed->to)) {
-    OnFailure(peers_.at(failed->to), *failed, now);
+  std::visit([this](const auto& happened) { this->Handle(happened); }, event);
+  Judge();
+  return SendPings();
+}
+
+void Witness::Handle(const Answered& answered) {
+  if (!list_.nodes().contains(answered.from)) return;
+  Watched& node = list_.nodes().at(answered.from);
+  node.detector.Answered(now_);
+  if (answered.round < node.answered) return;
+  const Pong& pong = std::get<Pong>(answered.answer);
+  node.answered = answered.round;
+  const MemberView& view = node.view.emplace(pong.view);
+  if (view.role == Role::kMaster || (view.linked && view.formed))
+    node.current_at = now_;
+  if (view.id == last_master_.id && view.role == Role::kMaster)
+    master_seen_at_ = now_;
+  if (now_ < hurry_until_) PingSoon(node);
+  if (list_.OnAnswer(answered.from, now_)) {
+    last_master_ = {};
+    epoch_ = 0;
   }
-  if (now < due_ && Down(now) == told_down_) return {};
-  FollowMembers(now);
-  return PingAll(now);
+  if (list_.nodes().contains(answered.from) && node.ours)
+    epoch_ = std::max(epoch_, pong.epoch);
 }
 
-void Witness::OnPong(Peer& peer, uint64_t round, const Pong& pong,
-                     MonoTime now) {
-  peer.detector.Answered(now);
-  if (round < peer.answered) return;
-  peer.answered = round;
-  peer.view = pong.view;
-  epoch_ = std::max(epoch_, pong.epoch);
-  const bool is_master =
-      pong.view.role == replication::Role::kMaster && pong.view.healthy;
-  if (is_master) master_seen_at_ = now;
-  if (is_master || (pong.view.linked && pong.view.exact)) peer.current_at = now;
+void Witness::Handle(const AskFailed& failed) {
+  if (!list_.nodes().contains(failed.to)) return;
+  Watched& node = list_.nodes().at(failed.to);
+  node.failure = failed.why;
+  if (failed.failure != Failure::kRefused) return node.detector.Failed();
+  node.detector.Refused(failed.round, round_);
+  if (node.detector.refused_once() && node.IsUp(now_))
+    node.due = std::min(node.due, now_ + options_.refusal_retry());
 }
 
-void Witness::OnFailure(Peer& peer, const AskFailed& failed, MonoTime now) {
-  peer.failure = failed.why;
-  if (failed.failure != Failure::kRefused) return peer.detector.Failed();
-  peer.detector.Refused(failed.round, round_);
-  if (peer.detector.refused_once() && peer.IsUp(now))
-    due_ = std::min(due_, now + options_.refusal_retry());
-}
-
-void Witness::FollowMembers(MonoTime now) {
-  std::set<std::string> members;
-  for (const auto& [address, peer] : peers_) {
-    if (!peer.IsUp(now)) continue;
-    for (const replication::Member& member : peer.view->configuration.voters())
-      members.insert(member.address);
+void Witness::Handle(const OptionsChanged& changed) {
+  options_.down_after = changed.options.down_after;
+  testimony_.quorum = changed.options.quorum;
+  testimony_.valid_for = options_.opinion_validity();
+  for (const std::string& address : changed.options.join)
+    list_.Add(address, now_);
+  for (auto& [address, node] : list_.nodes()) {
+    node.detector.SetDownAfter(options_.down_after, now_);
+    PingSoon(node);
   }
-  const bool knows_them = !members.empty();
-  members.erase(
-      "");  // a log may begin with the configuration of a private store
-  members.insert(options_.join.begin(), options_.join.end());
-  if (knows_them)
-    std::erase_if(peers_, [&](const auto& peer) {
-      return !members.contains(peer.first);
-    });
-  for (const std::string& address : members)
-    peers_.try_emplace(
-        address, Peer{{options_.down_after, options_.fast_fail, now}, now});
 }
 
-std::vector<std::string> Witness::Down(MonoTime now) const {
-  std::vector<std::string> down;
-  for (const auto& [address, peer] : peers_) {
-    if (peer.detector.Down(now) || (peer.view && !peer.view->healthy))
-      down.push_back(address);
+void Witness::Handle(const FailoverAsked& asked) {
+  testimony_.ousted = last_master_.id;
+  ousted_until_ = asked.deadline;
+}
+
+void Witness::Handle(const PingsAsked&) {
+  for (auto& [address, node] : list_.nodes()) PingSoon(node);
+}
+
+// --- Whom it supports
+
+bool Witness::IsMaster(const Watched& node) const {
+  if (!node.ours || !node.IsUp(now_)) return false;
+  const MemberView& view = *node.view;
+  if (view.role != Role::kMaster || !view.healthy ||
+      view.id == testimony_.ousted)
+    return false;
+  if (view.id == last_master_.id) return true;
+  // Nobody has elected it, so it counts only if this witness was told that it is master.
+  if (IsProvisional(view))
+    return !last_master_.id &&
+           &node == &list_.nodes().at(options_.join.front());
+  return RankOfMaster(view) > RankOfMaster(last_master_);
+}
+
+const Watched* Witness::ChooseMaster() const {
+  // Not one that only was the first to answer.
+  const Watched* present = nullptr;
+  for (const auto& [address, node] : list_.nodes()) {
+    if (IsMaster(node) && node.view->id == last_master_.id &&
+        !IsProvisional(*node.view) &&
+        now_ - node.detector.quiet_since() < options_.ping_timeout() &&
+        now_ - master_since_ > options_.opinion_validity())
+      present = &node;
   }
-  return down;
+  const Watched* best = present;
+  for (const auto& [address, node] : list_.nodes()) {
+    if (!IsMaster(node)) continue;
+    // Clients write to the present one, so only an election replaces it, and no takeover.
+    if (present != nullptr && node.view->configuration.recovery !=
+                                  present->view->configuration.recovery)
+      continue;
+    if (best == nullptr || RankOfMaster(*node.view) > RankOfMaster(*best->view))
+      best = &node;
+  }
+  return best;
 }
 
-std::vector<Ask> Witness::PingAll(MonoTime now) {
-  due_ = now + options_.ping_period();
-  told_down_ = Down(now);
-  ++round_;
+bool Witness::IsPromotable(const Watched& node) const {
+  if (!node.ours || !node.IsUp(now_)) return false;
+  const MemberView& view = *node.view;
+  // A newcomer that is not formed has only a part of the data.
+  const bool has_data =
+      view.exact && (view.formed || view.configuration.Names(view.id));
+  return has_data && view.healthy && !view.old_copy && view.priority > 0 &&
+         view.id != testimony_.ousted &&
+         master_seen_at_ - node.current_at <=
+             kOutdatedAfter * options_.down_after;
+}
+
+NodeId Witness::ChooseSuccessor() const {
+  const MemberView* best = nullptr;
+  for (const auto& [address, node] : list_.nodes()) {
+    // It may be the master.
+    if (!node.view && !node.detector.Down(now_) && !last_master_.id) return {};
+    if (IsPromotable(node) && (best == nullptr || RankOfSuccessor(*node.view) >
+                                                      RankOfSuccessor(*best)))
+      best = &*node.view;
+  }
+  return best == nullptr ? NodeId{} : best->id;
+}
+
+void Witness::Judge() {
+  if (now_ >= ousted_until_) testimony_.ousted = {};
+  const std::pair before(testimony_.supported, testimony_.master.has_value());
+  if (const Watched* const master = ChooseMaster()) {
+    if (master->view->id != last_master_.id) master_since_ = now_;
+    testimony_.master = last_master_ = *master->view;
+    testimony_.supported = last_master_.id;
+    testimony_.ousted = {};
+    if (last_master_.commit > 0) hurry_until_ = now_;
+  } else {
+    if (testimony_.master) hurry_until_ = now_ + options_.ping_timeout();
+    testimony_.master.reset();
+    testimony_.supported = ChooseSuccessor();
+  }
+  if (before != std::pair(testimony_.supported, testimony_.master.has_value()))
+    Handle(PingsAsked{});
+}
+
+// --- Pings
+
+// Not at once, or each answer could cause the next question.
+void Witness::PingSoon(Watched& node) {
+  if (node.due > now_)
+    node.due = std::clamp(node.sent_at + absl::Milliseconds(5), now_, node.due);
+}
+
+std::vector<Ask> Witness::SendPings() {
   std::vector<Ask> asks;
-  for (const auto& [address, peer] : peers_) {
-    if (peer.IsUp(now)) due_ = std::min(due_, peer.detector.deadline());
-    Testimony testimony{.quorum = options_.quorum,
-                        .valid_for = options_.opinion_validity()};
-    if (master_seen_at_ - peer.current_at <=
-        kOutdatedAfter * options_.down_after)
-      testimony.down = told_down_;
-    const Ping ping{.epoch = epoch_,
-                    .opinion = {},
-                    .reported = epoch_,
-                    .testimony = std::move(testimony)};
-    asks.push_back({address,
-                    address,
-                    round_,
-                    {options_.group, options_.name, options_.id, ping},
-                    options_.ping_timeout()});
+  wake_ = now_ + options_.ping_period();
+  for (auto& [address, node] : list_.nodes()) {
+    if (now_ >= node.due) {
+      node.sent_at = now_;
+      node.due = now_ + options_.ping_period();
+      Ping ping{.opinion = {}, .reported = epoch_};
+      if (node.IsKnown()) ping.testimony = testimony_;
+      if (node.ours) {
+        ping.epoch = epoch_;
+        ping.testimony->recovery = list_.configuration().recovery;
+      }
+      // The node that answers may be another by now.
+      if (ping.testimony) ping.testimony->addressee = node.view->id;
+      asks.push_back({address,
+                      address,
+                      ++round_,
+                      {options_.group, options_.name, options_.id, ping},
+                      options_.ping_timeout()});
+    }
+    wake_ = std::min(wake_, node.due);
+    if (node.IsUp(now_)) wake_ = std::min(wake_, node.detector.deadline());
   }
   return asks;
 }
 
+Witness::Report Witness::report() const {
+  Report report{.epoch = last_master_.epoch.number};
+  // Until it is replaced, an ousted master takes writes.
+  for (const auto& [address, node] : list_.nodes()) {
+    if (!node.ours || !node.IsUp(now_)) continue;
+    const MemberView& view = *node.view;
+    report.nodes[view.name] = {.address = view.address,
+                               .down = false,
+                               .promotable = IsPromotable(node)};
+    if (view.id == last_master_.id && view.role == Role::kMaster &&
+        view.healthy && !view.interim)
+      report.master = view.name;
+  }
+  const replication::Configuration& members = list_.configuration();
+  for (const replication::Member& member : members.everybody()) {
+    Report::Node& node = report.nodes[member.name];
+    if (node.down) node.address = member.address;
+    node.recorded = true;
+    node.votes = std::ranges::any_of(list_.nodes(),
+                                     [&](const auto& each) {
+                                       const auto& view = each.second.view;
+                                       return node.down ||
+                                              (view && view->id == member.id);
+                                     }) &&
+                 members.Find(member.id) != nullptr;
+  }
+  return report;
+}
+
 std::string Witness::Trouble(MonoTime now) const {
   std::string text;
-  for (const auto& [address, peer] : peers_) {
-    if (peer.IsUp(now)) return {};
+  for (const auto& [address, node] : list_.nodes()) {
+    if (node.IsUp(now)) return {};
     absl::StrAppend(&text, text.empty() ? "" : "; ", address, ": ",
-                    peer.failure);
+                    node.failure);
   }
   return text;
 }

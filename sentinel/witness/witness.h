@@ -1,64 +1,84 @@
-// Witness: a sentinel without data and without a port. It pings the members of a group, and
-// tells each in those pings whom it sees down. In a group of two that replaces the vote
-// of the member that is down (protocol.md, "Witnesses").
+// Witness: a sentinel without data and without a port. It pings the nodes of a group, and
+// tells each in those pings whom it supports: the master that it reaches, or else the node with
+// the newest data. arbitration.h and takeover.h say what the nodes make of that.
 //
-// It never leads, and remembers nothing over a restart. No quorum write depends on what it says.
+// It never leads, and remembers nothing over a restart.
 //
 // Pure. Time: an argument of Step; the caller steps at wake() at the latest.
 // Thread-safety: thread-compatible.
 #ifndef VIGIL_SENTINEL_WITNESS_WITNESS_H_
 #define VIGIL_SENTINEL_WITNESS_WITNESS_H_
 
-#include <cstdint>
 #include <map>
-#include <optional>
 #include <string>
 #include <vector>
 
-#include "engine/base/clock.h"
-#include "sentinel/detection/failure_detector.h"
 #include "sentinel/protocol/options.h"
 #include "sentinel/protocol/step.h"
+#include "sentinel/witness/watch_list.h"
 
 namespace vigil::sentinel {
 
 class Witness {
  public:
+  // See vigil::WitnessReport.
+  struct Report {
+    struct Node {
+      std::string address;
+      bool recorded = false;
+      bool votes = false;
+      bool down = true;
+      bool promotable = false;
+      friend bool operator==(const Node&, const Node&) = default;
+    };
+    std::string master;
+    uint64_t epoch = 0;
+    std::map<std::string, Node> nodes;
+    friend bool operator==(const Report&, const Report&) = default;
+  };
+
   // Of `options` it uses group, name, id, join, down_after and fast_fail. Options::quorum is
-  // how many witnesses must agree.
+  // how many witnesses must agree. REQUIRES: join is not empty.
   Witness(const Options& options, MonoTime now);
+  Witness(const Witness&) = delete;
+  Witness& operator=(const Witness&) = delete;
 
-  // Takes TimePassed, and the outcomes of its pings.
+  // Takes the outcomes of its pings, TimePassed, OptionsChanged, PingsAsked and FailoverAsked.
   std::vector<Ask> Step(const Event& event, MonoTime now);
-  MonoTime wake() const { return due_; }
+  MonoTime wake() const { return wake_; }
 
+  Report report() const;  // as of the last step
   // Why no node answers; empty: one does.
   std::string Trouble(MonoTime now) const;
 
  private:
-  struct Peer {
-    FailureDetector detector;
-    MonoTime current_at;  // when it last was master, or followed one
-    std::optional<replication::MemberView> view = {};
-    uint64_t answered = 0;  // the newest round
-    std::string failure = "no answer yet";
+  void Handle(const Answered& answered);
+  void Handle(const AskFailed& failed);
+  void Handle(const OptionsChanged& changed);
+  void Handle(const FailoverAsked& asked);
+  void Handle(const PingsAsked&);
+  void Handle(const auto&) {}
 
-    bool IsUp(MonoTime now) const { return view && !detector.Down(now); }
-  };
+  bool IsMaster(const Watched& node) const;
+  bool IsPromotable(const Watched& node) const;
+  const Watched* ChooseMaster() const;
+  NodeId ChooseSuccessor() const;
+  void Judge();
+  void PingSoon(Watched& node);
+  std::vector<Ask> SendPings();
 
-  void OnPong(Peer& peer, uint64_t round, const Pong& pong, MonoTime now);
-  void OnFailure(Peer& peer, const AskFailed& failed, MonoTime now);
-  void FollowMembers(MonoTime now);
-  std::vector<std::string> Down(MonoTime now) const;
-  std::vector<Ask> PingAll(MonoTime now);
-
-  const Options options_;
-  std::map<std::string, Peer> peers_;  // by address
-  std::vector<std::string> told_down_;
+  Options options_;
+  WatchList list_{options_};
+  Testimony testimony_;
+  replication::MemberView last_master_;
+  MonoTime master_since_;
+  MonoTime master_seen_at_;
+  MonoTime hurry_until_;  // while a failover is likely to end
+  MonoTime ousted_until_;
   uint64_t round_ = 0;
   uint64_t epoch_ = 0;  // the highest number that it has seen
-  MonoTime master_seen_at_;
-  MonoTime due_;
+  MonoTime now_;        // of the last step
+  MonoTime wake_;
 };
 
 }  // namespace vigil::sentinel

@@ -133,6 +133,7 @@ void ModelMember::Drain(const DrainRequest& request) {
     interim_ = false;
     return;
   }
+  if (request.kind == DrainRequest::Kind::kWatched) return;
   successor_ = request.successor;
   drain_ = successor_ ? DrainState::kPaused : DrainState::kNone;
 }

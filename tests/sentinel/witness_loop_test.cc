@@ -18,12 +18,19 @@ class MemberThatListens final : public Answerer {
   void Answer(
       Question question,
       std::function<void(absl::StatusOr<sentinel::Answer>)> reply) override {
-    const Testimony& testimony = *std::get<Ping>(question.body).testimony;
-    if (testimony.down == std::vector<std::string>{"b:1"} &&
+    const auto& testimony = std::get<Ping>(question.body).testimony;
+    if (testimony && testimony->supported == NodeId{1} &&
         !std::exchange(was_told_, true))
-      told.set_value(testimony);
+      told.set_value(*testimony);
     Pong pong;
-    pong.view.configuration.members = {{"a", "a:1", {}}, {"b", "b:1", {}}};
+    pong.view = {
+        .name = "a",
+        .address = "a:1",
+        .id = {1},
+        .lineage = {1},
+        .exact = true,
+        .configuration = {.version = 1,
+                          .members = {{"a", "a:1", {1}}, {"b", "b:1", {2}}}}};
     reply(pong);
   }
 
@@ -33,17 +40,19 @@ class MemberThatListens final : public Answerer {
   bool was_told_ = false;
 };
 
-TEST(WitnessLoop, FindsTheOtherMemberAndSaysThatItIsDown) {
+TEST(WitnessLoop, FindsThatTheOtherMemberIsDownAndSupportsTheSurvivor) {
   const SystemClock clock;
   LocalNetwork network;
   MemberThatListens a;
   network.Attach("a:1", &a);
+  Witness::Report last;
   WitnessLoop witness({.group = "g",
                        .name = "w",
                        .join = {"a:1"},
                        .quorum = 2,
                        .down_after = absl::Milliseconds(200)},
-                      network, clock);
+                      network, clock,
+                      [&](const Witness::Report& report) { last = report; });
   EXPECT_EQ(witness.Trouble(), "a:1: no answer yet");
   std::future<Testimony> told = a.told.get_future();
   ASSERT_TRUE(witness.Start().ok());
@@ -51,6 +60,8 @@ TEST(WitnessLoop, FindsTheOtherMemberAndSaysThatItIsDown) {
   network.Detach("a:1");
   while (!witness.Trouble().starts_with("a:1: refused"))
     std::this_thread::yield();
+  witness.Stop();
+  EXPECT_TRUE(last.nodes.at("b").down);
 }
 
 }  // namespace

@@ -56,12 +56,13 @@ Simulation::~Simulation() {
 
 Outcome Simulation::Run() {
   for (const auto& process : processes_) process->Start();
-  if (world_.profile.witness) witness_.Restart();
+  for (int i = 0; i < world_.profile.witnesses; ++i)
+    witnesses_.emplace_back(world_, calls_, i).Restart();
   clients_.Start(3);
   if (world_.profile.collections) collection_clients_.Start();
   subscribers_.Start(4);
   if (world_.profile.script != Script::kNone) {
-    Scripts(world_, processes_, clients_).Play();
+    Scripts(world_, processes_, clients_, witnesses_).Play();
   } else {
     PlanFaults();
     if (world_.profile.wipes) PlanReplacements();
@@ -176,7 +177,19 @@ void Simulation::InjectFault() {
   });
   may(profile.handovers && process.alive(), [&] { HandOver(process); });
   may(profile.handovers && process.alive(), [&] { HandOver(process); });
-  may(profile.witness, [&] { witness_.InjectFault(); });
+  may(profile.witnesses > 0, [&] {
+    witnesses_[world_.random.Uniform(witnesses_.size())].InjectFault();
+  });
+  may(profile.witnesses > 1, [&] {
+    world_.Fault("witnesses_cut_off", process.name());
+    for (VirtualWitness& witness : witnesses_) witness.Lose(process.machine());
+  });
+  may(profile.takeovers() && process.alive() && !process.reader() &&
+          world_.random.Uniform(4) == 0,
+      [&] {
+        world_.Fault("takeover_call", process.name());
+        process.monitor().TakeOver(process.clock().Mono() + kChangeTimeout);
+      });
   may(profile.bursts, [&] {
     world_.Fault("burst", "*");
     clients_.Burst(100);
@@ -435,6 +448,8 @@ void Simulation::Heal() {
   world_.network.Calm();
   for (const auto& process : processes_) process->MendDisk();
   clients_.Stop();
+  if (!witnesses_.empty())
+    RunFor(5 * world_.profile.down_after);  // until their orders have expired
   Healing(world_, processes_, clients_).Run();
 }
 

@@ -10,6 +10,7 @@
 
 #include <cstdint>
 #include <cstdio>
+#include <deque>
 #include <map>
 #include <memory>
 #include <string>
@@ -93,7 +94,7 @@ class Simulation {
   World world_;
   const std::string dir_;
   Calls calls_{world_};
-  VirtualWitness witness_{world_, calls_};
+  std::deque<VirtualWitness> witnesses_;
   ForwardCalls forward_calls_{world_};
   std::vector<std::unique_ptr<Process>> processes_;
   Clients clients_{world_, processes_};

@@ -202,6 +202,24 @@ TEST(Simulation, TwoMembersAndAWitnessFailOver) {
            [](const Outcome&) {});
 }
 
+TEST(Simulation, WitnessesJudgeTheMasterAsClientsSeeIt) {
+  PlayScript("witnesses_judge");
+}
+
+TEST(Simulation, AfterTakeoversTheSideThatTheWitnessesNameWins) {
+  PlayScript("last_survivor");
+  PlayScript("stray_takeover");
+  uint64_t takeovers = 0;
+  RunSeeds(
+      kSlow ? 5 : 20, {"takeovers", "kills", "partitions"},
+      [&](const Outcome& outcome) { takeovers += Count(outcome, "takeover"); });
+  EXPECT_GT(takeovers, 0);
+}
+
+TEST(Simulation, AnInitialMasterWinsOnlyOverThoseWhoNameIt) {
+  PlayScript("ordered_restart");
+}
+
 TEST(Simulation, WritesAfterAnUncleanElectionOutlastTheAbsentMembersReturn) {
   PlayScript("missed_epochs");
 }

@@ -16,7 +16,10 @@ namespace vigil {
 namespace {
 
 sentinel::Options CoreOptionsOf(const WitnessOptions& options) {
-  const NodeId id{RandomFromSystem() | 1};
+  const NodeId id{(options.name.empty()
+                       ? RandomFromSystem()
+                       : std::hash<std::string>()(options.name)) |
+                  1};
   return {.group = options.group,
           .name = "witness-" + ToString(id),
           .id = id,
@@ -25,10 +28,35 @@ sentinel::Options CoreOptionsOf(const WitnessOptions& options) {
           .down_after = options.down_after};
 }
 
+absl::StatusOr<replication::Security> SecurityOfWitness(
+    const WitnessOptions& options) {
+  const ClientOptions as_client{.addresses = options.addresses,
+                                .secret = options.secret,
+                                .tls = options.tls};
+  if (absl::Status s = ValidateWitness(options); !s.ok()) return s;
+  if (absl::Status s = as_client.Validate(); !s.ok()) return s;
+  return SecurityOf(as_client);
+}
+
+WitnessReport PublicReportOf(const sentinel::Witness::Report& from) {
+  WitnessReport to{.master = from.master, .epoch = from.epoch};
+  for (const auto& [name, node] : from.nodes) {
+    const MemberKind kind = node.votes      ? MemberKind::kMember
+                            : node.recorded ? MemberKind::kReadReplica
+                                            : MemberKind::kNewcomer;
+    to.nodes.push_back({name, node.address, kind, node.down, node.promotable});
+  }
+  return to;
+}
+
 struct WitnessParts {
   WitnessParts(const WitnessOptions& options, replication::Security security)
-      : credentials(std::move(security)),
-        loop(CoreOptionsOf(options), *transport, clock) {}
+      : given(options),
+        credentials(std::move(security)),
+        loop(CoreOptionsOf(options), *transport, clock,
+             [this](const sentinel::Witness::Report& report) {
+               if (given.on_report) given.on_report(PublicReportOf(report));
+             }) {}
 
   // Ends all use of gRPC.
   void Close() {
@@ -37,7 +65,8 @@ struct WitnessParts {
   }
 
   const SystemClock clock;
-  const replication::Credentials credentials;
+  const WitnessOptions given;
+  replication::Credentials credentials;
   replication::GrpcServer network;  // only its loop: it does not listen
   std::unique_ptr<sentinel::Transport> transport =
       sentinel::MakeGrpcTransport(network.loop(), credentials);
@@ -60,7 +89,30 @@ class WitnessImpl final : public Witness {
     return trouble.empty() ? absl::OkStatus() : absl::UnavailableError(trouble);
   }
 
+  absl::Status SetOptions(const WitnessOptions& options) override {
+    if (origin_.forked()) return OpenedBeforeFork();
+    if (options.group != parts_->given.group ||
+        options.name != parts_->given.name)
+      return absl::InvalidArgumentError(
+          "the group and the name of a witness cannot change");
+    auto security = SecurityOfWitness(options);
+    if (!security.ok()) return security.status();
+    parts_->credentials.Replace(*std::move(security));
+    Put(sentinel::OptionsChanged{CoreOptionsOf(options)});
+    return absl::OkStatus();
+  }
+
+  void Refresh() override { Put(sentinel::PingsAsked{}); }
+  void ForceFailover() override {
+    Put(sentinel::FailoverAsked{.deadline =
+                                    parts_->clock.Mono() + absl::Seconds(15)});
+  }
+
  private:
+  void Put(sentinel::Event event) {
+    if (!origin_.forked()) parts_->loop.Put(std::move(event));
+  }
+
   WitnessParts* const
       parts_;  // owned, but freed neither in a child nor at exit
   const ForkDetector origin_;
@@ -71,12 +123,7 @@ class WitnessImpl final : public Witness {
 
 absl::StatusOr<std::unique_ptr<Witness>> Witness::Start(
     const WitnessOptions& options) {
-  const ClientOptions as_client{.addresses = options.addresses,
-                                .secret = options.secret,
-                                .tls = options.tls};
-  if (absl::Status s = ValidateWitness(options); !s.ok()) return s;
-  if (absl::Status s = as_client.Validate(); !s.ok()) return s;
-  absl::StatusOr<replication::Security> security = SecurityOf(as_client);
+  auto security = SecurityOfWitness(options);
   if (!security.ok()) return security.status();
   if (absl::Status s = CheckHeadroomToOpen({.join = options.addresses});
       !s.ok())

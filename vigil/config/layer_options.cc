@@ -61,7 +61,7 @@ replication::Options MakeReplicationOptions(const Options& options) {
   to.listed = ToConfiguration(options).members;
   if (const auto& autopilot = options.autopilot) {
     to.autopilot = {autopilot->stabilization_time, autopilot->remove_after,
-                    autopilot->min_members};
+                    autopilot->min_members, autopilot->await_witness};
   }
   to.min_replicas_to_write = options.min_replicas_to_write;
   to.min_replicas_max_lag = options.min_replicas_max_lag;
@@ -112,6 +112,7 @@ sentinel::Options MakeSentinelOptions(const Options& options,
   to.members = ToConfiguration(options).members;
   to.join = options.join;
   to.members_move = options.autopilot.has_value();
+  to.initial_master = options.sentinel.initial_master;
   to.quorum = options.sentinel.quorum.value_or(0);
   to.down_after = options.sentinel.down_after;
   to.failover_timeout = options.sentinel.failover_timeout;

@@ -54,6 +54,7 @@ void ForEachFixed(const Options& o, Visit visit) {
   visit("fast_fail", o.sentinel.fast_fail);
   visit("unclean_election_after",
         o.sentinel.unclean_election_after.value_or(absl::InfiniteDuration()));
+  visit("initial_master", o.sentinel.initial_master);
   visit("isolation_timeout", MakeReplicationOptions(o).isolation_timeout);
   visit("refuse_writes_when_isolated", o.refuse_writes_when_isolated);
   visit("forward_writes", o.forward_writes);

@@ -289,6 +289,15 @@ absl::Status CheckSentinel(const Options& options, int members) {
     auto s = CheckRange("sentinel.quorum", *sentinel.quorum, 1, high);
     if (!s.ok()) return s;
   }
+  if (!sentinel.initial_master.empty()) {
+    if (!options.autopilot || !sentinel.unclean_election_after)
+      return Wrong("sentinel.initial_master", "set",
+                   "only with autopilot and unclean_election_after");
+    if (auto s =
+            CheckAddress("sentinel.initial_master", sentinel.initial_master);
+        !s.ok())
+      return s;
+  }
   if (const auto& after = sentinel.unclean_election_after) {
     auto s = CheckDuration("sentinel.unclean_election_after", *after,
                            absl::ZeroDuration(), absl::Hours(24));

@@ -57,6 +57,20 @@ absl::StatusOr<RecoveryReport> NodeAdminImpl::Recover(
   return report;
 }
 
+absl::Status NodeAdminImpl::TakeOver(Duration timeout) {
+  if (guard_.refuses()) return guard_.Refusal();
+  const Options options = GetOptions();
+  if (!options.autopilot || !options.sentinel.unclean_election_after) {
+    return absl::FailedPreconditionError(
+        "a takeover needs the options autopilot and unclean_election_after; "
+        "use Failover or Recover");
+  }
+  return parts_.monitor->TakeOver(
+      parts_.clock.Mono() + std::clamp<absl::Duration>(timeout,
+                                                       absl::ZeroDuration(),
+                                                       absl::Hours(24)));
+}
+
 absl::Status NodeAdminImpl::SetOptions(const OptionChanges& changes) {
   if (guard_.refuses()) return guard_.Refusal();
   const absl::StatusOr<bool> must_save = parts_.live_options->Set(

@@ -42,6 +42,7 @@ class NodeAdminImpl final : public NodeAdmin {
   absl::Status Checkpoint(const WorkOptions& options) override;
   absl::Status ConfigSet(const OptionTexts& options) override;
   absl::StatusOr<OptionTexts> ConfigGet() const override;
+  absl::Status TakeOver(Duration timeout) override;
   absl::Status SetOptions(const OptionChanges& changes) override;
   Options GetOptions() const override;
   absl::Status UpdateSecurity(const SecurityOptions& security,

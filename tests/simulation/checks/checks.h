@@ -55,18 +55,35 @@ class Checks {
     bool was_unformed = false;
     bool tells_of_loss = false;
     uint32_t members = 0;  // as in FormedPromoted
+    Epoch recovery = {};   // of its configuration
+    bool provisional = false;
   };
+
+  // The master of `epoch` takes over. Only the side of the newest takeover has promises to keep;
+  // world/scripts.cc checks which side that is.
+  void OnTakeover(const Epoch& epoch, const Epoch& recovery) {
+    if (recovery <= newest_takeover_) return;
+    newest_takeover_ = recovery;
+    quorum_.ExcuseAll();
+    epochs_given_up_ = epochs_;
+    epochs_given_up_.erase(epoch);
+  }
   // A promotion is on disk, but has not begun: a crash may still end it.
   void OnPromoted(int machine, const Epoch& epoch, const Branch& branch,
                   const Promotion& how) {
-    if (given_up_ >> machine & 1) {
+    epochs_.insert(epoch);
+    // Its side may win or not, until the next takeover.
+    if (how.provisional)
+      OnTakeover(epoch, {how.recovery.number, {how.recovery.leader.value + 1}});
+    if ((given_up_ >> machine & 1) || how.recovery < newest_takeover_) {
       epochs_given_up_.insert(epoch);
     } else if (how.all_members) {
       Fail(quorum_.OnChosenByAll(
           epoch, branch, how.members,
           how.tells_of_loss ? ExcuseNow() : QuorumSurvival::Excuse{}));
     }
-    Fail(fences.OnPromoted(epoch, branch.history.PositionAt(branch.last)));
+    if (!how.provisional)
+      Fail(fences.OnPromoted(epoch, branch.history.PositionAt(branch.last)));
   }
   void OnMaster(int machine, const Epoch& epoch, const Branch& branch,
                 const Promotion& how) {
@@ -271,6 +288,8 @@ class Checks {
   std::string violation_;
   std::map<int, NodeId> identities_;  // by machine
   uint32_t given_up_ = 0;
+  Epoch newest_takeover_;
+  std::set<Epoch> epochs_;
   std::set<Epoch> epochs_given_up_;
   Epoch committed_in_;
   uint64_t committed_index_ = 0;

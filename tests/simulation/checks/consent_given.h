@@ -31,11 +31,15 @@ class ConsentGiven {
   std::string OnPromoted(const replication::PromoteRequest& request,
                          const FaultProfile& profile) const {
     const auto& next = request.next_configuration;
+    if (request.witnessed && request.takeover)
+      return profile.initial_master ? "" : "3: a member has promoted itself";
     if (next && next->recovery == request.epoch)
-      return recovery_asked_ ? "" : "3: a recovery that nobody asked for";
+      return recovery_asked_ || profile.takeovers()
+                 ? ""
+                 : "3: a recovery that nobody asked for";
     if (request.witnessed) {
       const bool is_pair = request.configuration.voters().size() == 2;
-      return profile.witness && is_pair && request.possible_loss.empty()
+      return profile.witnesses > 0 && is_pair && request.possible_loss.empty()
                  ? ""
                  : "3: witnesses have promoted a member that may lack writes";
     }

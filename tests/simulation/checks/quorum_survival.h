@@ -57,6 +57,13 @@ class QuorumSurvival {
     if (!acked_.contains(at)) excused_.insert(at);
   }
 
+  // A takeover may lose whatever came before it.
+  void ExcuseAll() {
+    for (const auto& [at, acked] : acked_) excused_.insert(at);
+    acked_.clear();
+    latest_ = {};
+  }
+
   // What is left of the log of a machine, at its start and later.
   void OnLog(int machine, const Branch& log) { logs_[machine] = log; }
 
@@ -94,7 +101,8 @@ class QuorumSurvival {
   }
   // Whether `a` got its master before `b` did. True if `a` never had one.
   bool BeganBefore(const Epoch& a, const Epoch& b) const {
-    return !begun_.contains(a) || begun_.at(a) < begun_.at(b);
+    return !begun_.contains(a) || !begun_.contains(b) ||
+           begun_.at(a) < begun_.at(b);
   }
 
   // Checks that a formed member has lost nothing that it helped to acknowledge.

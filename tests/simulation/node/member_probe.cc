@@ -101,6 +101,13 @@ void MemberProbe::AfterPersist(const replication::MemberState& state) {
   promotion_.members &= checks.consent.Fenced(core_.master_epoch());
   checks.Fail(checks.consent.OnPromoted(request_, world_.profile));
   checks.fences.OnLog(core_.configuration(), history_.PositionAt(last));
+  promotion_.recovery = core_.configuration().recovery;
+  promotion_.provisional = request_.witnessed && request_.takeover;
+  if (world_.profile.takeovers() &&
+      promotion_.recovery == core_.master_epoch()) {
+    world_.Fault("takeover", host_.name());
+    checks.OnTakeover(core_.master_epoch(), promotion_.recovery);
+  }
   checks.OnPromoted(host_.machine(), core_.master_epoch(), branch(),
                     promotion_);
 }
@@ -118,6 +125,11 @@ void MemberProbe::Before(const replication::AppendConfiguration& action) {
   const auto next = *replication::DecodeConfiguration(action.record);
   world_.checks.held.OnMembers(core_.master_epoch(), engine_.last_index() + 1,
                                next);
+  if (next.recovery != core_.configuration().recovery) {
+    if (!world_.profile.takeovers())
+      world_.checks.Fail("3: a takeover without the options");
+    world_.checks.OnTakeover(core_.master_epoch(), next.recovery);
+  }
   const auto& autopilot = core_.options().autopilot;
   if (!autopilot || next.members.size() >= next.before.size()) return;
   world_.Fault("removal", host_.name());

@@ -260,7 +260,8 @@ replication::Options Process::MemberOptions() const {
   to.all_synced = profile.fsync == engine::FsyncPolicy::kAlways;
   to.memory_only = profile.memory_only;
   if (profile.autopilot && !reader())
-    to.autopilot = {profile.down_after / 2, 2 * profile.down_after};
+    to.autopilot = {profile.down_after / 2, 2 * profile.down_after,
+                    /*min_members=*/3, /*await_witness=*/profile.takeovers()};
   if (!joins()) to.listed = members_.members;
   to.isolation_timeout = profile.down_after / 2;
   to.heartbeat = std::clamp(to.isolation_timeout / 5, absl::Milliseconds(5),
@@ -293,6 +294,9 @@ sentinel::Options Process::MonitorOptions() {
   to.clock_origin = {clock_.Wall().ms - clock_.Mono().ns / 1'000'000};
   if (world_.profile.unclean_elections)
     to.unclean_election_after = world_.profile.down_after;
+  if (world_.profile.initial_master)
+    to.initial_master =
+        world_.network.AddressOf(world_.initial_master[machine_]);
   to.seed = world_.random.Next();
   return to;
 }

@@ -50,6 +50,7 @@ class VirtualMonitor final : public Callee {
            core_.status(clock_.Mono()).failover != "none";
   }
   sentinel::Status status() const { return core_.status(clock_.Mono()); }
+  void TakeOver(MonoTime deadline) { Put(sentinel::TakeoverAsked{deadline}); }
   void Recover(sentinel::RecoveryAsked asked) { Put(std::move(asked)); }
   void OnQuestion(
       const sentinel::Question& question,

@@ -78,7 +78,20 @@ std::optional<FaultProfile> Scripted(std::string_view name,
   }
   if (name == "witnessed_pair") {
     return FaultProfile{
-        .script = Script::kWitnessedPair, .members = 2, .witness = true};
+        .script = Script::kWitnessedPair, .members = 2, .witnesses = 1};
+  }
+  // As vigil-server sets a group up.
+  for (const auto& [each, script] :
+       {std::pair("witnesses_judge", Script::kWitnessesJudge),
+        {"last_survivor", Script::kLastSurvivor},
+        {"stray_takeover", Script::kStrayTakeover},
+        {"ordered_restart", Script::kOrderedRestart}}) {
+    if (name == each)
+      return FaultProfile{.script = script,
+                          .unclean_elections = true,
+                          .witnesses = 3,
+                          .autopilot = true,
+                          .initial_master = true};
   }
   if (name == "missed_epochs") {
     return FaultProfile{.script = Script::kMissedEpochs,
@@ -169,8 +182,14 @@ bool FaultProfile::Force(std::string_view kind) {
     changes = true;
     members |= 1;
     wipes = false;
+  } else if (kind == "witnesses") {
+    witnesses = 3;
+  } else if (kind == "takeovers") {
+    unclean_elections = autopilot = initial_master = changes = true;
+    wipes = false;
+    Force("witnesses");
   } else if (kind == "witness") {
-    witness = true;
+    witnesses = 1;
     // With changes, three members are two for a while.
     members = changes ? 3 : 2;
   } else if (kind == "autopilot") {
@@ -265,9 +284,12 @@ FaultProfile FaultProfile::Draw(Random& random,
   if (kinds.empty() && !profile.wipes && !profile.majority_is_lost &&
       rare.Uniform(8) == 0)
     profile.Force(rare.Uniform(2) == 0 ? "autopilot" : "moves");
-  profile.witness = kinds.empty() &&
-                    (profile.members == 2 || profile.changes) &&
-                    rare.Uniform(2) == 0;
+  if (kinds.empty() &&
+      rare.Uniform(profile.members == 2 || profile.changes ? 2 : 8) == 0)
+    profile.witnesses = rare.Uniform(2) == 0 ? 1 : 3;
+  if (kinds.empty() && !profile.wipes && !profile.majority_is_lost &&
+      rare.Uniform(12) == 0)
+    profile.Force("takeovers");
   for (const std::string& kind : kinds) {
     if (!profile.Force(kind)) std::abort();  // bugs.txt has a wrong word
   }

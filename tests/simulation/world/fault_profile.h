@@ -25,6 +25,10 @@ enum class Script {
   kOutdatedLists,
   kStaleTakeover,
   kWitnessedPair,
+  kWitnessesJudge,
+  kLastSurvivor,
+  kStrayTakeover,
+  kOrderedRestart,
   kMissedEpochs,
   kLonelyChange,
   kLongCopy,
@@ -58,8 +62,9 @@ struct FaultProfile {
   // Such a newcomer is opened with `join`, not with the list of members.
   bool rejoins = false;
   bool unclean_elections = false;
-  bool witness = false;
+  int witnesses = 0;
   bool autopilot = false;
+  bool initial_master = false;  // see World::initial_master
   // A machine gets a new address when its process is stopped, or that of a dead one.
   bool moves = false;
   int min_replicas_to_write = 0;
@@ -119,6 +124,9 @@ struct FaultProfile {
   bool minority_stays_down = false;
   bool majority_is_lost = false;
 
+  bool takeovers() const {
+    return unclean_elections && autopilot && witnesses > 0;
+  }
   // The members that the group begins with.
   int founders() const { return one_founder ? 1 : members - joiners; }
 

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <optional>
 
+#include "tests/simulation/checks/convergence.h"
+
 namespace vigil::simulation {
 namespace {
 
@@ -26,6 +28,14 @@ void Scripts::Play() {
       return TakeOverStale(*master);
     case Script::kWitnessedPair:
       return FailOverAPair(*master);
+    case Script::kWitnessesJudge:
+      return JudgeByWitnesses(*master);
+    case Script::kLastSurvivor:
+      return LoseTwoInTurn(*master);
+    case Script::kStrayTakeover:
+      return TakeOverAstray(*master);
+    case Script::kOrderedRestart:
+      return RestartInOrder();
     case Script::kMissedEpochs:
       return MissEpochs(*master);
     case Script::kLonelyChange:
@@ -118,6 +128,100 @@ void Scripts::FailOverAPair(Process& master) {
   RunFor(4 * down_after);
   if (master.member().core().is_master())
     world_.checks.Fail("5: the witness supports an outdated member");
+}
+
+// A master stays while only its replicas have lost it, and goes when only the witnesses have.
+// One witness forces a failover. A master that has been cut off from all learns of its
+// successor from a witness.
+void Scripts::JudgeByWitnesses(Process& master) {
+  const Side others = {&After(master, 1), &After(master, 2)};
+  const uint64_t promotions = world_.checks.promotions;
+  Isolate({&master});
+  RunFor(world_.random.Between({}, 6 * world_.profile.down_after));
+  if (world_.checks.promotions != promotions)
+    return world_.checks.Fail(
+        "5: an election while the witnesses see the master");
+  if (Merge(AwaitWeakWrite(master)) == nullptr) return;
+
+  for (VirtualWitness& witness : witnesses_) witness.Lose(master.machine());
+  Process* const second = AwaitWrite(others);
+  if (second == nullptr || Merge(AwaitWeakWrite(*second)) == nullptr) return;
+
+  witnesses_[0].ForceFailover();
+  Process* const third = AwaitWrite({&After(*second, 1), &After(*second, 2)});
+  if (third == nullptr || Merge(AwaitWeakWrite(*third)) == nullptr) return;
+
+  Isolate({third});
+  witnesses_[0].Lose(third->machine());
+  witnesses_[1].Lose(third->machine());
+  Await("5: a witness does not tell a master of its successor",
+        [&] { return !third->member().core().is_master(); });
+}
+
+// The last member takes over. The two others return first, and elect a master in a higher
+// epoch, unseen. The side that the witnesses name must win: the survivor if it lives, else theirs.
+void Scripts::LoseTwoInTurn(Process& master) {
+  master.Kill("kill");
+  Process* const second = AwaitWrite({&After(master, 1), &After(master, 2)});
+  if (second == nullptr) return;
+  Process& last = After(master, second == &After(master, 1) ? 2 : 1);
+  second->Kill("kill");
+  if (AwaitWrite({&last}) == nullptr) return;
+  const bool survives = world_.random.Uniform(2) == 0;
+  if (survives) {
+    Isolate({&last});
+    for (VirtualWitness& witness : witnesses_) {
+      witness.Lose(master.machine());
+      witness.Lose(second->machine());
+    }
+  } else {
+    last.Kill("kill");
+    if (world_.random.Uniform(2) == 0) {
+      for (VirtualWitness& witness : witnesses_) witness.Restart();
+    }
+  }
+  master.Start();
+  second->Start();
+  Process* const rival = AwaitWrite({&master, second});
+  RunFor(4 * world_.profile.down_after);
+  if (rival != nullptr) Merge(AwaitWeakWrite(survives ? last : *rival));
+}
+
+// An operator promotes a replica that is only cut off. The master of the witnesses stays.
+void Scripts::TakeOverAstray(Process& master) {
+  Process& replica = After(master, 1);
+  Isolate({&replica});
+  RunFor(2 * world_.profile.down_after);
+  replica.monitor().TakeOver(replica.clock().Mono() + kScriptStepMax);
+  if (AwaitWrite({&replica}) != nullptr) Merge(AwaitWeakWrite(master));
+}
+
+// No witness is in reach. The initial master starts alone, and keeps its writes, because the
+// others name it. Later it does the same with old data, and one that names another keeps its own.
+void Scripts::RestartInOrder() {
+  Process& first = *processes_[0];
+  const auto restart_first_alone = [&] {
+    for (Process* each : All()) {
+      each->Kill("kill");
+      for (VirtualWitness& witness : witnesses_) witness.Lose(each->machine());
+    }
+    first.Start();
+    return AwaitWeakWrite(first);
+  };
+  const Position alone = restart_first_alone();
+  for (Process* each : All()) each->Start();
+  if (AwaitWrite(All()) == nullptr || Merge(alone) == nullptr) return;
+
+  first.Kill("kill");
+  Process* const second = AwaitWrite(All());
+  if (second == nullptr) return;
+  const Position later = AwaitWeakWrite(*second);
+  if (AwaitWrite({second}) == nullptr) return;
+  world_.initial_master[1] = world_.initial_master[2] = second->machine();
+  restart_first_alone();
+  processes_[1 + world_.random.Uniform(2)]->Start();
+  RunFor(6 * world_.profile.down_after);
+  Merge(later);
 }
 
 // The master is cut off, and the others go through two epochs. One of them restarts
@@ -288,12 +392,42 @@ Process* Scripts::AwaitWrite(const Side& side) {
         master = processes_[static_cast<size_t>(op->machine)].get();
     }
     for (Process* each : side) {
-      if (master != nullptr || !each->member().commit_point().epoch) continue;
+      if (master != nullptr || !each->alive() ||
+          !each->member().commit_point().epoch)
+        continue;
       if (const Operation* op = clients_.Probe(*each)) tried.push_back(op);
     }
     return master != nullptr;
   });
   return master;
+}
+
+Position Scripts::AwaitWeakWrite(Process& master) {
+  Await("5: the expected master takes no write", [&] {
+    return master.member().core().is_settled_master() &&
+           clients_.Fill(master, 1);
+  });
+  return master.member().view().position;
+}
+
+Process* Scripts::Merge(const Position& kept) {
+  Isolate({});
+  for (Process* each : All()) each->Start();
+  RunFor(4 * world_.profile.down_after);
+  const Convergence group(processes_, world_.profile.members);
+  if (!Await("5: the sides do not merge", [&] { return group.IsLevel(); }))
+    return nullptr;
+  Process* const master = AwaitWrite(All());
+  if (master == nullptr) return nullptr;
+  if (!master->member().branch().Holds(kept))
+    world_.checks.Fail("3: the wrong side has won");
+  const auto names_it = [&](const VirtualWitness& each) {
+    return each.master() == master->name();
+  };
+  return Await("5: a witness names another master",
+               [&] { return std::ranges::all_of(witnesses_, names_it); })
+             ? master
+             : nullptr;
 }
 
 bool Scripts::Await(const char* otherwise, absl::FunctionRef<bool()> done,

@@ -7,6 +7,7 @@
 #ifndef VIGIL_TESTS_SIMULATION_WORLD_SCRIPTS_H_
 #define VIGIL_TESTS_SIMULATION_WORLD_SCRIPTS_H_
 
+#include <deque>
 #include <memory>
 #include <string>
 #include <vector>
@@ -14,6 +15,7 @@
 #include "absl/functional/function_ref.h"
 #include "tests/simulation/node/process.h"
 #include "tests/simulation/world/clients.h"
+#include "tests/simulation/world/virtual_witness.h"
 #include "tests/simulation/world/world.h"
 
 namespace vigil::simulation {
@@ -21,8 +23,11 @@ namespace vigil::simulation {
 class Scripts {
  public:
   Scripts(World& world, std::vector<std::unique_ptr<Process>>& processes,
-          Clients& clients)
-      : world_(world), processes_(processes), clients_(clients) {}
+          Clients& clients, std::deque<VirtualWitness>& witnesses)
+      : world_(world),
+        processes_(processes),
+        clients_(clients),
+        witnesses_(witnesses) {}
 
   // Plays FaultProfile::script. Tells World::checks what is wrong.
   void Play();
@@ -34,6 +39,10 @@ class Scripts {
   void OutdateLists(Process& master);
   void TakeOverStale(Process& master);
   void FailOverAPair(Process& master);
+  void JudgeByWitnesses(Process& master);
+  void LoseTwoInTurn(Process& master);
+  void TakeOverAstray(Process& master);
+  void RestartInOrder();
   void MissEpochs(Process& master);
   void ChangeAlone(Process& master);
   void CopyLong(Process& master);
@@ -53,6 +62,10 @@ class Scripts {
   bool GrowWithout(Process& master, Process& other, Process& stale);
   // The master that has committed a quorum write on `side`; nullptr: none did.
   Process* AwaitWrite(const Side& side);
+  // Waits until `master` takes a write that needs no quorum, and returns its position.
+  Position AwaitWeakWrite(Process& master);
+  // Starts all, and mends the network. Returns the master once all are level members, and have `kept`.
+  Process* Merge(const Position& kept);
   // Fails with `otherwise` unless `done` becomes true in time. Asks every `period`.
   bool Await(const char* otherwise, absl::FunctionRef<bool()> done,
              absl::Duration period = absl::Milliseconds(10));
@@ -61,6 +74,7 @@ class Scripts {
   World& world_;
   std::vector<std::unique_ptr<Process>>& processes_;
   Clients& clients_;
+  std::deque<VirtualWitness>& witnesses_;
 };
 
 }  // namespace vigil::simulation

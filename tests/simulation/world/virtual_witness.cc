@@ -8,25 +8,38 @@ void VirtualWitness::Restart() {
   ++starts_;
   core_.emplace(sentinel::Options{.group = "g",
                                   .name = "witness",
-                                  .id = NodeId{world_.random.Next() | 1},
-                                  .join = {"a", "b"},
-                                  .quorum = 1,
+                                  .id = NodeId{static_cast<uint64_t>(machine_)},
+                                  .join = {world_.network.AddressOf(0),
+                                           world_.network.AddressOf(1)},
+                                  .quorum = world_.profile.witnesses / 2 + 1,
                                   .down_after = world_.profile.down_after},
                 world_.scheduler.now());
   Step(sentinel::TimePassed{});
 }
 
 void VirtualWitness::InjectFault() {
-  const int member = static_cast<int>(world_.random.Uniform(3));
-  world_.Fault(member == 2 ? "witness_forgets" : "witness_cut_off", "*");
-  if (member == 2) return Restart();
-  world_.network.Cut(kMachine, member);
+  switch (world_.random.Uniform(6)) {
+    case 0:
+      return ForceFailover();
+    case 1:
+      world_.Fault("witness_forgets", "*");
+      return Restart();
+    default:
+      world_.Fault("witness_cut_off", "*");
+      Lose(static_cast<int>(world_.random.Uniform(world_.profile.members)));
+  }
+}
+
+void VirtualWitness::ForceFailover() {
+  world_.Fault("forced_failover", "*");
+  Step(sentinel::FailoverAsked{.deadline = world_.scheduler.now() +
+                                           3 * world_.profile.down_after});
 }
 
 void VirtualWitness::Step(const sentinel::Event& event) {
   const MonoTime now = world_.scheduler.now();
   for (const sentinel::Ask& ask : core_->Step(event, now)) {
-    calls_.Ask(kMachine, world_.network.MachineAt(ask.address), ask.question,
+    calls_.Ask(machine_, world_.network.MachineAt(ask.address), ask.question,
                ask.timeout,
                [this, life = starts_, to = ask.to,
                 round = ask.round](sentinel::AskResult result) {

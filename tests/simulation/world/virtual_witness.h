@@ -13,18 +13,21 @@ namespace vigil::simulation {
 
 class VirtualWitness {
  public:
-  VirtualWitness(World& world, Calls& calls) : world_(world), calls_(calls) {}
+  VirtualWitness(World& world, Calls& calls, int number)
+      : world_(world), calls_(calls), machine_(20 + number) {}
 
   void Restart();
   void InjectFault();
+  void ForceFailover();
+  void Lose(int machine) { world_.network.Cut(machine_, machine); }
+  std::string master() const { return core_->report().master; }
 
  private:
-  static constexpr int kMachine = 20;
-
   void Step(const sentinel::Event& event);
 
   World& world_;
   Calls& calls_;
+  const int machine_;
   std::optional<sentinel::Witness> core_;
   int starts_ = 0;
   MonoTime wake_;

@@ -54,7 +54,9 @@ struct World {
   uint64_t transactions_reserved = 0;  // of those, with a reservation
   // More members were without their data at once than the group can miss.
   bool majority_wiped = false;
-  bool calm = false;  // the healing phase
+  std::map<int, int>
+      initial_master;  // whom each machine names; by default the first
+  bool calm = false;   // the healing phase
 };
 
 }  // namespace vigil::simulation

@@ -1,0 +1,79 @@
+#include "sentinel/detection/testimonies.h"
+
+#include <algorithm>
+
+namespace vigil::sentinel {
+
+void Testimonies::Hear(NodeId witness, const Testimony& testimony,
+                       MonoTime now) {
+  constexpr size_t kWitnessesMax = 32;
+  watched_ = true;
+  if (heard_.size() < kWitnessesMax || heard_.contains(witness))
+    heard_[witness] = {testimony, now + testimony.valid_for};
+}
+
+void Testimonies::Expire(MonoTime now) {
+  std::erase_if(heard_,
+                [now](const auto& each) { return now >= each.second.until; });
+}
+
+absl::Duration Testimonies::validity() const {
+  absl::Duration longest;
+  for (const auto& [witness, heard] : heard_)
+    longest = std::max(longest, heard.valid_for);
+  return longest;
+}
+
+Epoch Testimonies::recovery() const {
+  Epoch newest;
+  for (const auto& [witness, heard] : heard_)
+    newest = std::max(newest, heard.recovery);
+  return newest;
+}
+
+const replication::MemberView* Testimonies::Master() const {
+  for (const auto& [witness, heard] : heard_) {
+    const auto names_it = [id = heard.supported](const Testimony& each) {
+      return each.master && each.supported == id;
+    };
+    if (heard.master && !Oust(heard.supported) && Agree(names_it))
+      return &*heard.master;
+  }
+  return nullptr;
+}
+
+bool Testimonies::Support(NodeId node) const {
+  if (Oust(node)) return false;
+  return Any([&](const Testimony& each) {
+           return each.ousted && each.supported == node;
+         }) ||
+         Agree([&](const Testimony& each) { return each.supported == node; });
+}
+
+bool Testimonies::GiveUp(NodeId master) const {
+  return Oust(master) || Agree([&](const Testimony& each) {
+           return each.supported && each.supported != master;
+         });
+}
+
+bool Testimonies::Oust(NodeId master) const {
+  return master &&
+         Any([&](const Testimony& each) { return each.ousted == master; });
+}
+
+bool Testimonies::Any(Test says) const {
+  return std::ranges::any_of(
+      heard_, [&](const auto& each) { return says(each.second); });
+}
+
+bool Testimonies::Agree(Test says) const {
+  int needed = static_cast<int>(heard_.size()) / 2 + 1;
+  int agreeing = 0;
+  for (const auto& [witness, heard] : heard_) {
+    needed = std::max(needed, heard.quorum);
+    if (says(heard)) ++agreeing;
+  }
+  return agreeing >= needed;
+}
+
+}  // namespace vigil::sentinel

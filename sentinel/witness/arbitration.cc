@@ -1,0 +1,114 @@
+#include "sentinel/witness/arbitration.h"
+
+#include <utility>
+
+#include "sentinel/protocol/event_names.h"
+
+namespace vigil::sentinel {
+
+using replication::MemberView;
+using replication::Role;
+
+void Arbitration::OnPing(const Question& question, MonoTime now) {
+  const Ping& ping = std::get<Ping>(question.body);
+  // Only a node that has always been alone believes a single caller. It calls nobody
+  // itself, so two groups cannot claim each other.
+  const replication::Configuration& members = own().configuration;
+  if (ping.introduction && question.to == options_.name &&
+      members.version == 1 && members.size() == 1)
+    NoticeClaim(*ping.introduction, now);
+  if (!ping.testimony || ping.testimony->addressee != options_.id) return;
+  testimonies_.Hear(question.id, *ping.testimony, now);
+  Update(now);
+  if (const MemberView* named = testimonies_.Master()) NoticeClaim(*named, now);
+  if (ping.testimony->master) LearnMaster(*ping.testimony->master);
+}
+
+void Arbitration::NoticeClaim(const MemberView& by, MonoTime now) {
+  if (!own().lineage || !by.lineage || by.lineage == own().lineage ||
+      now < claim_again_at_)
+    return;
+  claim_again_at_ = now + absl::Seconds(5);
+  outbox_.Announce(event_names::kClaimed, by.address);
+}
+
+void Arbitration::LearnMaster(const MemberView& master) {
+  if (master.id == options_.id || master.commit == 0 ||
+      !topology_.IsOurs(master) || topology_.IsRival(master))
+    return;
+  const Epoch& recovery = own().configuration.recovery;
+  const bool outranks =
+      options_.allows_takeovers() && master.configuration.recovery > recovery;
+  if (!outranks && own().lineage && master.configuration.recovery != recovery)
+    return;
+  // This node may know none of the present members.
+  const bool is_news = options_.members_move &&
+                       topology_.StandingMaster() == nullptr &&
+                       !topology_.IsRecorded(master.id);
+  if (outranks || is_news) topology_.Adopt(master);
+  if (own().role != Role::kMaster || !own().healthy ||
+      master.epoch <= own().epoch)
+    return;
+  outbox_.Announce(event_names::kConvertToReplica,
+                   topology_.Describe(topology_.own()));
+  outbox_.AskFor(topology_.own(), 0,
+                 replication::ReplicaOfRequest{master.epoch, master.name,
+                                               master.address, master.id},
+                 options_.failover_timeout);
+}
+
+void Arbitration::Update(MonoTime now) {
+  if (!testimonies_.watched()) return;
+  testimonies_.Expire(now);
+  const MemberView* const named = testimonies_.Master();
+  topology_.SetWitnessedMaster(named ? named->id : NodeId{});
+
+  const Instance* const master = topology_.StandingMaster();
+  const Epoch given_up =
+      master != nullptr && testimonies_.GiveUp(master->view->id)
+          ? master->view->epoch
+          : Epoch{};
+  if (std::exchange(given_up_, given_up) != given_up) given_up_at_ = now;
+
+  if (own().role == Role::kMaster &&
+      std::exchange(told_watched_, own().epoch) != own().epoch)
+    outbox_.Add(
+        DrainMember{{replication::DrainRequest::Kind::kWatched, own().epoch}});
+}
+
+bool Arbitration::Suspects(const Instance& peer, MonoTime now) const {
+  return peer.view && peer.view->role == Role::kMaster &&
+         now - peer.detector.quiet_since() > 2 * options_.ping_period() &&
+         testimonies_.GiveUp(peer.view->id);
+}
+
+// A master whose process is gone takes no writes that could be lost.
+bool Arbitration::VetoesFailover() const {
+  if (!options_.prefers_availability() || !testimonies_.watched()) return false;
+  const Instance* const master = topology_.Find(topology_.newest_master());
+  if (master == nullptr) {  // this node has just started
+    const MemberView* const named = testimonies_.Master();
+    const Instance* const peer = named ? topology_.Find(named->name) : nullptr;
+    return peer != nullptr && peer->sdown;
+  }
+  const replication::Member* const member =
+      topology_.configuration().Find(master->name);
+  return member != nullptr && master->sdown &&
+         !master->detector.refused_twice() && !testimonies_.GiveUp(member->id);
+}
+
+std::optional<HandoverRequest> Arbitration::Handover(MonoTime now) const {
+  const Instance* const master =
+      given_up_ ? topology_.StandingMaster() : nullptr;
+  if (master == nullptr) return std::nullopt;
+  // They may only not have heard of a new master yet.
+  const bool due = now - given_up_at_ > testimonies_.validity() ||
+                   testimonies_.Oust(master->view->id);
+  const auto names_this_node = [&](const Testimony& each) {
+    return each.supported == options_.id;
+  };
+  if (!due || !testimonies_.Any(names_this_node)) return std::nullopt;
+  return HandoverRequest{given_up_, options_.name};
+}
+
+}  // namespace vigil::sentinel

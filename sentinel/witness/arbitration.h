@@ -1,0 +1,59 @@
+// Arbitration: what a member does about a master that it and the witnesses see differently.
+// Witnesses stand where the clients are.
+//
+//   the members   the witnesses
+//   reach it      have lost it          it hands over
+//   have lost it  reach it              it stays, if the group prefers having a master
+//   are it        know a successor      it steps down
+//   are it        know its old group    the application is told (+claimed)
+//
+// Only the timing of failovers depends on this, and so no quorum write does.
+//
+// Thread-safety: thread-compatible.
+#ifndef VIGIL_SENTINEL_WITNESS_ARBITRATION_H_
+#define VIGIL_SENTINEL_WITNESS_ARBITRATION_H_
+
+#include <optional>
+#include <string>
+
+#include "sentinel/detection/testimonies.h"
+#include "sentinel/detection/topology.h"
+#include "sentinel/failover/outbox.h"
+
+namespace vigil::sentinel {
+
+class Arbitration {
+ public:
+  // The references outlive it.
+  Arbitration(const Options& options, Topology& topology, Outbox& outbox)
+      : options_(options), topology_(topology), outbox_(outbox) {}
+
+  void OnPing(const Question& question, MonoTime now);
+  void Update(MonoTime now);
+
+  const Testimonies& testimonies() const { return testimonies_; }
+  // Whether `peer` is down before this node's own down_after has passed.
+  bool Suspects(const Instance& peer, MonoTime now) const;
+  bool VetoesFailover() const;
+  // For the pings to the master.
+  std::optional<HandoverRequest> Handover(MonoTime now) const;
+
+ private:
+  const replication::MemberView& own() const { return *topology_.own().view; }
+  void LearnMaster(const replication::MemberView& master);
+  void NoticeClaim(const replication::MemberView& by, MonoTime now);
+
+  const Options& options_;
+  Topology& topology_;
+  Outbox& outbox_;
+
+  Testimonies testimonies_;
+  Epoch given_up_;  // of the standing master, if the witnesses have lost it
+  MonoTime given_up_at_;
+  Epoch told_watched_;  // in which the own member was
+  MonoTime claim_again_at_{INT64_MIN};
+};
+
+}  // namespace vigil::sentinel
+
+#endif  // VIGIL_SENTINEL_WITNESS_ARBITRATION_H_

@@ -1,0 +1,91 @@
+#include "sentinel/witness/takeover.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "sentinel/protocol/event_names.h"
+
+namespace vigil::sentinel {
+
+void Takeover::OnAsked(const TakeoverAsked& asked) {
+  asked_until_ = asked.deadline;
+  asked_in_ = own().configuration.recovery;
+}
+
+Epoch Takeover::NewestRecovery() const {
+  Epoch newest =
+      std::max(testimonies_.recovery(), topology_.configuration().recovery);
+  for (const Instance& node : topology_.instances()) {
+    if (node.view && node.view->lineage == own().lineage)
+      newest = std::max(newest, node.view->configuration.recovery);
+  }
+  return newest;
+}
+
+// And nobody in reach knows of a better one.
+bool Takeover::IsInitialMaster() const {
+  const auto has_more = [&](const Instance& node) {
+    return node.reachable() && node.view->position > own().position &&
+           topology_.IsOurs(*node.view);
+  };
+  return options_.initial_master == options_.address &&
+         !topology_.has_seen_master() &&
+         own().configuration.Find(options_.id) != nullptr &&
+         std::ranges::none_of(topology_.instances(), has_more) &&
+         !testimonies_.Any(
+             [](const Testimony& each) { return each.master.has_value(); });
+}
+
+Consent Takeover::Approval(bool lost) const {
+  const Instance* const master = topology_.StandingMaster();
+  const bool outranked = NewestRecovery() > own().configuration.recovery;
+  const bool commits = !lost && master != nullptr && master->view->commit > 0;
+  if (commits && !outranked) return Consent::kNone;
+  if (testimonies_.Support(options_.id)) return Consent::kTakeover;
+  return lost && !outranked && IsInitialMaster() ? Consent::kProvisional
+                                                 : Consent::kNone;
+}
+
+bool Takeover::IsAsked(MonoTime now) const {
+  return now < asked_until_ && own().configuration.recovery == asked_in_;
+}
+
+void Takeover::Update(bool lost, MonoTime now) {
+  plan_.reset();
+  if (!options_.allows_takeovers()) return;
+  const bool able = own().healthy && own().exact && !own().old_copy &&
+                    own().configuration.version > 0;
+  const Consent approval = able ? Approval(lost) : Consent::kNone;
+  if (std::exchange(approval_, approval) != approval) approved_since_ = now;
+  // It outlasts what witnesses said before they lost this node.
+  const absl::Duration grace =
+      std::max(options_.unclean_election_after, testimonies_.validity());
+  const bool asked = able && IsAsked(now);
+  if (!asked && (approval == Consent::kNone || now - approved_since_ <= grace))
+    return;
+
+  const Consent consent = asked ? Consent::kTakeover : approval;
+  UncleanPlan plan{
+      .consent = consent,
+      .recorded = own().configuration,
+      .participants = {.members = {{options_.name, options_.address,
+                                    options_.id}}},
+      .position = own().position,
+      .promise = std::max(own().promise, NewestRecovery()),
+      .takeover = consent == Consent::kProvisional};
+  if (own().role != replication::Role::kMaster) {
+    plan_ = std::move(plan);
+  } else if (now >= tell_again_at_) {
+    tell_again_at_ = now + options_.ping_timeout();
+    outbox_.Announce(event_names::kTakeover,
+                     topology_.Describe(topology_.own()) +
+                         " goes on as the only member, until others follow it");
+    outbox_.Add(
+        DrainMember{{.kind = replication::DrainRequest::Kind::kTakeOver,
+                     .epoch = own().epoch,
+                     .recovery = {plan.EpochFloor(options_.WallTimeAt(now)) + 1,
+                                  options_.id}}});
+  }
+}
+
+}  // namespace vigil::sentinel

@@ -1,0 +1,94 @@
+#include "sentinel/witness/watch_list.h"
+
+#include <algorithm>
+#include <tuple>
+
+namespace vigil::sentinel {
+
+using replication::Member;
+using replication::MemberView;
+
+void WatchList::Add(const std::string& address, MonoTime now) {
+  nodes_.try_emplace(
+      address,
+      Watched{{options_.down_after, options_.fast_fail, now}, now, now});
+}
+
+// A group that was restored from a backup has the same lineage, but new identities.
+bool WatchList::IsOurs(const MemberView& view) const {
+  if (!view.lineage || view.lineage != group_.lineage) return false;
+  const replication::Configuration& theirs = view.configuration;
+  return theirs.recovery > configuration().recovery ||
+         theirs.Names(group_.id) ||
+         std::ranges::any_of(nodes_, [&](const auto& each) {
+           const NodeId known = each.second.recorded.id;
+           return known == view.id || theirs.Names(known);
+         });
+}
+
+bool WatchList::IsBetterGroup(const std::string& address, MonoTime now) const {
+  // Nodes that restart together are back within this time, or load their data.
+  constexpr absl::Duration kGrace = absl::Seconds(5);
+  const Watched& node = nodes_.at(address);
+  const Watched& first = nodes_.at(options_.join.front());
+  const replication::Configuration& theirs = node.view->configuration;
+  if (theirs.version == 0) return false;
+  if (!group_.lineage) {
+    // The first address may be dead for long before it counts as down.
+    return &node == &first || first.answered > 0 || first.detector.Down(now) ||
+           std::ranges::count(theirs.everybody(), options_.join.front(),
+                              &Member::address) > 0;
+  }
+  // What this list took for the group is a member that has lost its data.
+  const bool alone =
+      configuration().version == 1 && configuration().size() == 1;
+  if (alone &&
+      (node.view->address == group_.address ||
+       std::ranges::count(theirs.everybody(), group_.name, &Member::name) > 0))
+    return true;
+  return (&node == &first || node.IsKnown()) &&
+         now - group_heard_at_ > std::max(kGrace, options_.down_after);
+}
+
+bool WatchList::OnAnswer(const std::string& address, MonoTime now) {
+  Watched& node = nodes_.at(address);
+  const MemberView& view = *node.view;
+  node.ours = IsOurs(view);
+  const bool changes = !node.ours && IsBetterGroup(address, now);
+  if (changes) {
+    for (auto& [each, other] : nodes_) {
+      other.ours = &other == &node;
+      other.recorded.id = {};
+    }
+  }
+  if (!node.ours) return false;
+  group_heard_at_ = now;
+  const bool newest =
+      changes || std::tie(view.configuration.recovery, view.position) >=
+                     std::tie(configuration().recovery, group_.position);
+  if (newest && view.configuration.version > 0) group_ = view;
+  node.recorded = {view.name, view.address, view.id};
+  for (const Member& member : view.configuration.everybody()) {
+    if (member.address.empty()) continue;  // that of a private store
+    Add(member.address, now);
+    Watched& listed = nodes_.at(member.address);
+    if (!listed.ours && (newest || !listed.recorded.id))
+      listed.recorded = member;
+  }
+  Forget(now);
+  return changes;
+}
+
+// Drops those that have been away for longest.
+void WatchList::Forget(MonoTime now) {
+  constexpr size_t kWatchedMax = 64;
+  while (nodes_.size() > kWatchedMax) {
+    nodes_.erase(std::ranges::min_element(nodes_, {}, [&](const auto& each) {
+      const auto& [address, node] = each;
+      return std::tuple(address == options_.join.front(),
+                        node.ours && node.IsUp(now), node.current_at);
+    }));
+  }
+}
+
+}  // namespace vigil::sentinel
