@@ -82,13 +82,18 @@ Transaction::Stored Transaction::Read(uint8_t physical, std::string_view key) {
   return stored;
 }
 
+// Not in a forked child, where it would copy each page of memory that is read.
+void Transaction::Touch(const Stored& stored) {
+  if (!context_.stats.process.forked()) stored.shard->Touch(*stored.cell);
+}
+
 KeyState Transaction::Find(uint8_t physical, std::string_view key) {
   if (const Batch::Change* const change = batch_.Find(physical, key))
     return change->StateAt(expiry_cutoff());
   // The version of a head stands for its pages.
   if (IsHidden(physical)) return StateOf(Locate(physical, key).cell);
   const Stored stored = Read(physical, key);
-  if (stored.cell != nullptr) stored.shard->Touch(*stored.cell);
+  if (stored.cell != nullptr) Touch(stored);
   return StateOf(stored.cell);
 }
 
@@ -201,7 +206,7 @@ std::optional<EntryView> Transaction::Look(std::string_view key, int database,
       state.value = *copy;
     }
   } else if (const Stored stored = Read(physical, key); stored.cell) {
-    stored.shard->Touch(*stored.cell);
+    Touch(stored);
     state = StateOf(stored.cell);
   }
   timer.Found(state.exists);

@@ -162,6 +162,7 @@ class Transaction final : private Store {
   // which a proposal depends.
   Stored Locate(uint8_t physical, std::string_view key);
   Stored Read(uint8_t physical, std::string_view key);
+  void Touch(const Stored& stored);
   // Like Get. Unless `lasting`, the view ends with the next write.
   std::optional<EntryView> Look(std::string_view key, int database,
                                 bool lasting);

@@ -20,6 +20,7 @@ vigil_layer(vigil_node
   SOURCES node/*.cc client/*.cc ONLY ${node_files}
   PRIVATE vigil_front_grpc vigil_sentinel_grpc vigil_engine_rocksdb)
 target_compile_definitions(vigil_node PRIVATE VIGIL_VERSION="${PROJECT_VERSION}")
+vigil_layer(vigil_rdb_files SOURCES redis/rdb/files.cc PUBLIC vigil_rdb vigil_node)
 
 # vigil::testing. The tests of the lower layers use its streams, too.
 vigil_layer(vigil_in_process SOURCES testing/in_process_*.cc PUBLIC vigil_replication)

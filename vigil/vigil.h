@@ -28,6 +28,7 @@
 #include "vigil/option_changes.h"  // IWYU pragma: export
 #include "vigil/options.h"         // IWYU pragma: export
 #include "vigil/procedure.h"       // IWYU pragma: export
+#include "vigil/rdb.h"             // IWYU pragma: export
 #include "vigil/reason.h"          // IWYU pragma: export
 #include "vigil/recovery.h"        // IWYU pragma: export
 #include "vigil/set.h"             // IWYU pragma: export

@@ -81,7 +81,11 @@ absl::Status ReplaceFile(const std::string& path, std::string_view bytes) {
   DurableFile file(next);
   file.Append(bytes);
   if (absl::Status s = file.Finish(); !s.ok()) return s;
-  if (std::rename(next.c_str(), path.c_str()) != 0)
+  return RenameDurably(next, path);
+}
+
+absl::Status RenameDurably(const std::string& from, const std::string& path) {
+  if (std::rename(from.c_str(), path.c_str()) != 0)
     return FileError(path, "cannot be replaced", errno);
   return SyncDirectory(FolderOf(path));
 }

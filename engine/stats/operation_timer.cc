@@ -3,6 +3,8 @@
 namespace vigil::engine {
 
 void OperationTimer::Finish() {
+  // A forked child may go on reading in its transaction. These locks may be held there for ever.
+  if (stats_.process.forked()) return;
   const int64_t took_ns = clock_.Mono().ns - began_.ns;
   // The other short reads are timed because they may be slow. With them, the
   // sample would make all reads look slower.

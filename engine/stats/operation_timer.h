@@ -20,6 +20,7 @@
 #include <string_view>
 
 #include "engine/base/clock.h"
+#include "engine/base/fork.h"
 #include "engine/base/sampling.h"
 #include "engine/stats/hot_keys.h"
 #include "engine/stats/operation_stats.h"
@@ -35,6 +36,7 @@ struct Stats {
   OperationStats operations;
   SlowLog slow;
   HotKeys hot;
+  const ForkDetector process;
 };
 
 class OperationTimer {

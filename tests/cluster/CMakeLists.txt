@@ -65,6 +65,8 @@ if(VIGIL_BUILD_REDIS)
   server_test(dashboard_test "cluster;smoke" dashboard_test.py Page Terminal)
   server_test(real_clients_test "cluster;smoke" real_clients_test.py DebianClients)
   if(NOT VIGIL_SANITIZE)
+    # The allocators of the sanitizers are not safe across a fork.
+    server_test(rdb_files_test cluster rdb_files_test.py)
     server_test(real_tools_test cluster real_clients_test.py Exporter Twemproxy)
     server_test(real_clients_test.slow slow real_clients_test.py NpmClients)
     if(VIGIL_BUILD_LUA)

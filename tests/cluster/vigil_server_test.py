@@ -110,20 +110,6 @@ class OneServer(Test):
         server.redis.shutdown()
         self.assertEqual(server.wait(), 0)
 
-    def test_nothing_reports_a_file_that_was_not_written(self):
-        server = self.server().start().ready()
-        server.redis.set("key", "value")
-        self.assertTrue(server.redis.save())  # a checkpoint, and no file is named
-        self.assertEqual(server.redis.config_get("dbfilename"), {"dbfilename": ""})
-        for command in "bgsave", "bgrewriteaof":
-            self.assertRegex(redis_cli(server.port, command), "^ERR .* vigil-cli backup")
-        self.assertEqual(redis_cli(server.port, "lastsave"), "0\n")
-        info = server.redis.info("persistence")
-        self.assertEqual((info["rdb_last_save_time"], info.get("rdb_last_bgsave_status")), (0, None))
-        self.assertGreater(info["rdb_changes_since_last_save"], 0)
-        named = self.server("--dbfilename", "dump.rdb").start().ready()
-        self.assertRegex(redis_cli(named.port, "save"), "^ERR .* vigil-cli backup")
-
     def test_an_unknown_directive_is_an_error_with_its_line(self):
         ran = subprocess.run([PROGRAM, "-"], input="hz 10\n\nmaxmemroy 1gb\n", text=True,
                              capture_output=True, check=False)
@@ -146,18 +132,7 @@ class OneServer(Test):
 
 
 class DataThatAreThere(Test):
-    def test_a_server_does_not_start_beside_redis_files(self):
-        for file, *arguments in [
-                ("dump.rdb",), ("appendonly.aof",), ("appendonlydir/appendonly.aof.manifest",),
-                ("shop", "--dbfilename", "shop"),
-                ("logs/shop.1.incr.aof", "--appenddirname", "logs", "--appendfilename", "shop")]:
-            server = self.server(*arguments)
-            (server.folder / file).parent.mkdir(exist_ok=True)
-            (server.folder / file).write_text("REDIS")
-            self.assertEqual(server.start().wait(), 1)
-            self.assertIn(f": {file}. ", next(server.folder.glob("*.log")).read_text())
-
-    def test_nor_when_a_backup_is_copied_in_but_beside_those_of_a_neighbour(self):
+    def test_no_start_beside_a_backup_that_was_copied_in_but_beside_a_neighbours(self):
         server = self.server("--dbfilename", "own.rdb")
         (server.folder / "dump.rdb").write_text("REDIS")
         server.start().ready().stop()

@@ -175,7 +175,7 @@ class Tree:
         self.sources = {name: Source(root, name) for name in names}
         self.public_headers = self.closure("vigil/vigil.h") | self.closure("vigil/redis.h")
         self.public_headers |= self.closure("vigil/shared_port.h")
-        self.public_headers |= self.closure("vigil/testing.h") | self.closure("vigil/rdb.h")
+        self.public_headers |= self.closure("vigil/testing.h")
         for name, source in self.sources.items():
             if name.startswith("vigil/recipes/") and EXPORT in source.code:
                 self.public_headers |= self.closure(name)

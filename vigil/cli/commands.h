@@ -11,6 +11,7 @@
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
 #include "vigil/client.h"
+#include "vigil/rdb.h"
 
 namespace vigil::cli {
 
@@ -32,6 +33,8 @@ struct Arguments {
   bool all = false;
   bool read_replica = false;
   bool dry_run = false;
+  bool skip_unsupported = false;
+  std::optional<RdbVersion> rdb_version;
   absl::Duration interval = absl::Seconds(1);
   uint64_t count = 0;
   std::string bind = "127.0.0.1";
@@ -89,6 +92,8 @@ Answer SetConfig(Client& client, const Arguments& arguments);
 Answer MakeBackup(Client& client, const Arguments& arguments);
 Answer Verify(const Arguments& arguments);
 Answer Restore(const Arguments& arguments);
+Answer Import(Client& client, const Arguments& arguments);
+Answer Export(Client& client, const Arguments& arguments);
 Answer CountDropped(Client& client, const Arguments& arguments);
 Answer ShowDropped(const Arguments& arguments);
 

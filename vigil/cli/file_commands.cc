@@ -36,6 +36,25 @@ Answer WithProgress(const char* done, const auto& work) {
   return true;
 }
 
+// Likewise for `work` on an RDB file, which takes an OnRdbProgress.
+Answer WithRdbProgress(const char* done, const auto& work) {
+  const absl::StatusOr<RdbProgress> total = [&] {
+    ProgressLine progress;
+    return work([&](const RdbProgress& so_far) {
+      progress.Show(
+          {.what = absl::StrCat(so_far.keys, " keys"), .bytes = so_far.bytes});
+      return absl::OkStatus();
+    });
+  }();
+  if (!total.ok()) return total.status();
+  std::cout << done << ": " << total->keys << " keys, " << Bytes(total->bytes);
+  if (total->expired_keys + total->unsupported_keys > 0)
+    std::cout << "; left out: " << total->expired_keys << " expired, "
+              << total->unsupported_keys << " unsupported";
+  std::cout << "\n";
+  return true;
+}
+
 const char* NameOf(DroppedWrite::Kind kind) {
   switch (kind) {
     case DroppedWrite::Kind::kSet:
@@ -148,6 +167,26 @@ Answer Restore(const Arguments& arguments) {
   }
   return WithProgress("restored", [&](const OnWork& on_work) {
     return RestoreBackup(arguments.path, node, on_work, WorkOf(arguments));
+  });
+}
+
+Answer Import(Client& client, const Arguments& arguments) {
+  ImportOptions options{arguments.dry_run, arguments.skip_unsupported};
+  if (arguments.timeout) options.timeout = *arguments.timeout;
+  options.on_unsupported = [](const RdbUnsupported& part) {
+    std::cout << "unsupported: " << part.ToString() << std::endl;
+  };
+  return WithRdbProgress(options.dry_run ? "checked" : "imported",
+                         [&](const OnRdbProgress& show) {
+                           options.on_progress = show;
+                           return ImportRdb(client, arguments.path, options);
+                         });
+}
+
+Answer Export(Client& client, const Arguments& arguments) {
+  return WithRdbProgress("exported", [&](const OnRdbProgress& show) {
+    return ExportRdb(client, arguments.path,
+                     {arguments.rdb_version, arguments.other, show});
   });
 }
 

@@ -135,6 +135,7 @@ class CommandLine {
     AddKeys();
     AddChanges();
     AddConfig();
+    AddRdbFiles();
     AddFiles();
     UnescapeIn(app_);
   }
@@ -348,6 +349,38 @@ class CommandLine {
         ->required();
     for (CLI::App* const each : {&get, &set})
       each->add_option("--node", a_.node, "Default: all that are in reach");
+  }
+
+  void AddRdbFiles() {
+    CLI::App& in =
+        Add(app_, "import",
+            "Load an RDB file of Redis; it replaces keys of the same names",
+            Import);
+    in.add_flag("--dry-run", a_.dry_run,
+                "Only check the file, and list what Vigil cannot take");
+    in.add_flag("--skip-unsupported", a_.skip_unsupported,
+                "Leave such keys out; default: import nothing");
+    CLI::App& out =
+        Add(app_, "export", "Write all data to an RDB file, which Redis loads",
+            Export);
+    out.add_option("--via-backup", a_.other,
+                   "Needed while the group is written: a new scratch "
+                   "directory. Run it on the master's machine, as its user")
+        ->type_name("DIR");
+    static const std::map<std::string, RdbVersion> versions = {
+        {"redis-6.2", RdbVersion::kRedis62},
+        {"redis-7.0", RdbVersion::kRedis70},
+        {"redis-7.4", RdbVersion::kRedis74},
+        {"valkey-9", RdbVersion::kValkey9}};
+    out.add_option_function<std::string>(
+           "--for",
+           [this](const std::string& name) {
+             a_.rdb_version = versions.at(name);
+           },
+           "Default: redis-7.0, or redis-7.4 if hash fields expire")
+        ->check(CLI::IsMember(&versions));
+    for (CLI::App* const each : {&in, &out})
+      each->add_option("FILE", a_.path, "On this machine")->required();
   }
 
   void AddFiles() {

@@ -17,7 +17,7 @@ vigil_library(vigil_redis_config SOURCES acl/*.cc config/*.cc
 # With its inner headers, for tests and programs. They link the node after it.
 vigil_library(vigil_redis_parts
   SOURCES pubsub/*.cc dispatch/*.cc session/*.cc types/*.cc types/*/*.cc commands/*.cc net/*.cc
-  LINK vigil_redis_config vigil_base OpenSSL::SSL)
+  LINK vigil_redis_config vigil_rdb vigil_base OpenSSL::SSL)
 target_include_directories(vigil_redis_parts SYSTEM PRIVATE ${VIGIL_ASIO_INCLUDE})
 
 add_subdirectory(lua)

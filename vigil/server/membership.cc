@@ -7,6 +7,7 @@
 #include "vigil/client.h"
 #include "vigil/server/peers/group_access.h"
 #include "vigil/server/process/system.h"
+#include "vigil/server/redis_files.h"
 
 namespace vigil::redis {
 namespace {
@@ -191,6 +192,18 @@ Options Membership::OptionsFor(const Config& config,
 absl::StatusOr<std::unique_ptr<Node>> Membership::Open(const Config& config) {
   if (placement_.name.empty()) {
     if (absl::Status s = Place(); !s.ok()) return s;
+    const auto has_master = [&] {
+      const auto is_formed = [&](const Endpoint& server) {
+        const absl::StatusOr<ServerInfo> info = Ask(server);
+        return info.ok() && info->Number("members_version") != 0;
+      };
+      return config_.replicaof() || !placement_.join.empty() ||
+             (monitor_ && std::ranges::any_of(monitor_->servers, is_formed));
+    };
+    if (auto s = AdoptRedisFiles(config, OptionsFor(config, placement_),
+                                 has_master, process_);
+        !s.ok())
+      return s;
   }
   if (const std::optional<Move> move = TakeMove()) {
     placement_ = move->to;

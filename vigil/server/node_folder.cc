@@ -7,7 +7,6 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_join.h"
 #include "absl/time/clock.h"
 #include "engine/base/durable_file.h"
 #include "vigil/backup.h"
@@ -53,38 +52,14 @@ bool IsLocked(const fs::path& folder) {
          whole.l_type != F_UNLCK;
 }
 
-// Also if the server has data of its own: Redis may have run here since, or an
-// operator has copied a backup in.
-absl::Status CheckRedisFiles(const Config& config) {
-  const std::string& rdb = config.Text("dbfilename");
-  const std::string& aof = config.Text("appendfilename");
-  const fs::path aof_folder = config.Text("appenddirname");
-  std::vector<std::string> found;
-  for (const std::string& name : {rdb.empty() ? "dump.rdb" : rdb, aof}) {
-    if (IsThere(name)) found.push_back(name);
-  }
-  for (const std::string& name : NamesIn(aof_folder)) {
-    if (name.starts_with(aof + ".")) found.push_back(aof_folder / name);
-  }
-  if (found.empty()) return absl::OkStatus();
-  return absl::FailedPreconditionError(absl::StrCat(
-      "Redis has left data in ", fs::current_path().string(), ": ",
-      absl::StrJoin(found, ", "),
-      ". vigil-server cannot read these files, and does not start without "
-      "their "
-      "keys. Move the files away, and copy the keys with a client. If they "
-      "belong to another server, set dbfilename and appendfilename to other "
-      "names"));
-}
-
 }  // namespace
 
 NodeFolder::NodeFolder(int port)
     : path_(fs::current_path() / absl::StrCat("vigil-", port)) {}
 
 absl::Status NodeFolder::Acquire(const Config& config) {
-  absl::Status status = CheckRedisFiles(config);
-  if (status.ok() && !IsThere(path_)) {
+  absl::Status status;
+  if (!IsThere(path_)) {
     if (IsThere(Sibling(".new") / "placement")) {
       // A process has ended between the two renames of Replace.
       std::error_code error;

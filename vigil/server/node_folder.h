@@ -39,7 +39,7 @@ class NodeFolder {
   // Makes the folder if there is none, and locks it. If `config` wants no disk and
   // `dir` is not writable, nothing is stored, and the paths above are empty.
   // kFailedPrecondition: the server would not have the data that seem to be its
-  // own: Redis' files by the names in `config`, or the folder of another port.
+  // own: the folder of another port.
   absl::Status Acquire(const Config& config);
 
   // kNotFound: none was saved.

@@ -10,6 +10,7 @@
 #include "vigil/server/membership.h"
 #include "vigil/server/modes.h"
 #include "vigil/server/process/metrics_port.h"
+#include "vigil/server/snapshot.h"
 
 namespace vigil::redis {
 namespace {
@@ -73,6 +74,10 @@ absl::Status ServeNode(Node& node, Host& host, Membership& membership,
     if (config.Flag("appendonly") && !service.limits().has_disk)
       return absl::FailedPreconditionError("dir is not writable");
     return membership.SetAccess(node, config);
+  };
+  host.write_rdb = [&](const std::string& path, auto on_taken) {
+    return WriteSnapshot(node, path, on_taken,
+                         [&] { return service.draining(); });
   };
   AddAllCommands(service.commands());
   AddServerCommands(service.commands(), host);

@@ -11,23 +11,11 @@ namespace vigil::redis {
 namespace server {
 namespace {
 
-// Scripts copy the file after these commands, so none may seem to have written it.
-void RefuseToWriteFile(Call& call) {
+// Scripts copy the files after this command, so it must not seem to have written them.
+void RefuseToRewrite(Call& call) {
   call.reply.Error(
-      "ERR Vigil writes no RDB or AOF file. For a copy of the data, use "
-      "vigil-cli backup");
-}
-
-// Without a dbfilename, all that is asked for is that the data be on disk.
-void Save(State& state, Call& call) {
-  if (!state.host.config.Text("dbfilename").empty())
-    return RefuseToWriteFile(call);
-  call.session().Offload(
-      call.reply, [&state, node = call.service().node()]() -> WriteReply {
-        return
-            [saved = node->admin().Checkpoint({.cancel = state.host.stopping})](
-                Reply& reply) { ReplyWith(saved, reply); };
-      });
+      "ERR Vigil writes no append-only file. For a copy of the data, use "
+      "BGSAVE or vigil-cli backup");
 }
 
 void Shutdown(State& state, Call& call) {
@@ -67,9 +55,6 @@ void SlowLogReset(Call& call) {
   call.reply.Ok();
 }
 
-// Of an RDB file: never.
-void LastSave(Call& call) { call.reply.Integer(0); }
-
 void AddCommands(CommandTable& table, Host host) {
   if (host.run_id.empty()) host.run_id = NewRunId();
   const auto state = std::make_shared<State>(std::move(host));
@@ -94,8 +79,9 @@ void AddCommands(CommandTable& table, Host host) {
       {"failover", -1, kOperator | kStale, with(Failover)},
       {"replconf", -1, kOperator | kAlways | kAllowBusy, with(ReplConf)},
       {"save", 1, kOperator | kNoMulti, with(Save)},
-      {"bgsave", -1, kOperator, RefuseToWriteFile},
-      {"bgrewriteaof", 1, kOperator, RefuseToWriteFile},
+      {"bgsave", -1, kOperator, with(BackgroundSave)},
+      {"sync", 1, kOperator | kNoMulti, with(Sync)},
+      {"bgrewriteaof", 1, kOperator, RefuseToRewrite},
       {"slowlog|get", -2, kAdmin | kAlways, SlowLogGet},
       {"slowlog|len", 2, kAdmin | kAlways, SlowLogLength},
       {"slowlog|reset", 2, kAdmin | kAlways, SlowLogReset},
@@ -105,7 +91,7 @@ void AddCommands(CommandTable& table, Host host) {
       {"memory|usage", -3, kReadOnly, MemoryUsage, {2, 2, 1}}});
   table.Add("admin", {
       {"role", 1, kNoScript | kAlways | kFast | kDangerous, with(Role)},
-      {"lastsave", 1, kAlways | kFast | kDangerous, LastSave}});
+      {"lastsave", 1, kAlways | kFast | kDangerous, with(LastSave)}});
   // clang-format on
   table.Add("connection", {{"wait", 3, kNoScript, Wait}});
   table.Add("scripting",

@@ -7,6 +7,7 @@
 #include <stop_token>
 #include <string>
 
+#include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "vigil/redis/config/config.h"
 #include "vigil/redis/config/endpoint.h"
@@ -35,6 +36,10 @@ struct Host {
     return absl::FailedPreconditionError(
         "The server is running without a config file");
   };
+  // Writes an RDB file, with the data of a moment before its call of `on_taken`. Waits.
+  std::function<absl::Status(const std::string& path,
+                             absl::FunctionRef<void()> on_taken)>
+      write_rdb = {};
   // Of a sentinel: the lines of that section of INFO. It has no node, and gets only
   // ACL, INFO and SHUTDOWN.
   std::function<std::string()> sentinel_info = {};

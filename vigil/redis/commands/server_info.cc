@@ -108,10 +108,14 @@ void PersistenceSection(Facts& facts, Fields& fields) {
   // In any other sync the node serves the data that it has.
   fields.Add("loading", facts.status.loading ? 1 : 0);
   fields.Add("async_loading", facts.status.syncing ? 1 : 0);
-  // No RDB file is ever written, and a monitor of backups must see that.
-  fields.Add("rdb_changes_since_last_save", facts.status.last_index);
-  fields.Add("rdb_bgsave_in_progress", 0);
-  fields.Add("rdb_last_save_time", 0);
+  const auto& saves = facts.state.saves;
+  const uint64_t index = facts.status.last_index;
+  fields.Add("rdb_bgsave_in_progress", saves.running ? 1 : 0);
+  fields.Add("rdb_changes_since_last_save",
+             index - std::min(index, saves.index.load()));
+  fields.Add("rdb_last_save_time", saves.unix_time.load());
+  fields.Add("rdb_last_bgsave_status", saves.failed ? "err" : "ok");
+  fields.Add("rdb_saves", saves.count.load());
   fields.Add("aof_enabled", facts.status.persistent ? 1 : 0);
   fields.Add("aof_rewrite_in_progress", 0);
   fields.Add("aof_rewrite_scheduled", 0);

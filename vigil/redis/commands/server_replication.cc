@@ -251,6 +251,12 @@ void ReplConf(State& state, Call& call) {
   if (call.size() > 1 && Is(call[1], "info")) return Info(state, call);
   if (call.size() == 2 && Is(call[1], "masterauth"))
     return TellMasterAuth(state, call);
+  // What redis-cli --rdb sends before SYNC.
+  if (call.size() == 3 && (Is(call[1], "capa") || Is(call[1], "rdb-only"))) {
+    if (Is(call[1], "rdb-only"))
+      call.session().state().rdb_only = call[2] == "1";
+    return call.reply.Ok();
+  }
   constexpr size_t kSentinelsMax = 64;
   constexpr absl::Duration kSilenceMax = absl::Seconds(10);
   const auto address = call.size() == 5 && Is(call[1], "sentinel") &&

@@ -33,6 +33,16 @@ struct State {
   std::atomic<int64_t> latency_threshold_ms =
       host.config.Number("latency-monitor-threshold");
 
+  // Of RDB files.
+  struct {
+    std::atomic<bool> running = false;
+    std::atomic<bool> failed = false;
+    std::atomic<uint64_t> count = 0;
+    // Of the last that succeeded. Until then 0, which a monitor of backups must see.
+    std::atomic<int64_t> unix_time = 0;
+    std::atomic<uint64_t> index = 0;
+  } saves;
+
   Mutex config_mutex;  // held for a whole CONFIG SET, or change of users
   Config config ABSL_GUARDED_BY(config_mutex);
 
@@ -70,6 +80,11 @@ void ReplicaOf(State& state, Call& call);
 void Failover(State& state, Call& call);
 void Wait(Call& call);
 void ReplConf(State& state, Call& call);
+
+void Save(State& state, Call& call);
+void BackgroundSave(State& state, Call& call);
+void LastSave(State& state, Call& call);
+void Sync(State& state, Call& call);
 
 void SlowLogGet(Call& call);
 void LatencyLatest(State& state, Call& call);

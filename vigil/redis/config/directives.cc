@@ -33,8 +33,8 @@ constexpr Type kWords = {Type::kWords};
 constexpr Type kOwn = {Type::kOwnSyntax};
 
 constexpr char kAlwaysALog[] =
-    "there is always a log, with checkpoints of its own, and no RDB or AOF "
-    "file";
+    "there is always a log, with checkpoints of its own, and only SAVE and "
+    "BGSAVE write an RDB file";
 constexpr char kFailedDisk[] =
     "a server whose disk has failed always refuses writes";
 constexpr char kEncodings[] = "values do not have Redis' encodings";
@@ -93,8 +93,7 @@ constexpr Directive kAll[] = {
     {"busy-reply-threshold", Number(0), "5000", kLive},
     // --- Data
     {"dir", kText, ".", kAtStart},
-    // Where Redis would have its data. Empty: dump.rdb, but nobody expects one.
-    {"dbfilename", kText, "", kAtStart},
+    {"dbfilename", kText, "dump.rdb", kAtStart},
     {"appenddirname", kText, "appendonlydir", kAtStart},
     {"appendfilename", kText, "appendonly.aof", kAtStart},
     {"databases", Number(1, 126), "16", kAtStart},

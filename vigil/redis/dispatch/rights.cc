@@ -13,13 +13,13 @@ constexpr std::string_view kForeignCommands =
     "arlastitems arlen armget armset arnext arop arring arscan arseek arset "
     "asking client|capa client|import-source client|no-touch client|setinfo "
     "cluster clusterscan commandlog debug delex delifeq digest "
-    "dump fcall fcall_ro function|delete function|dump function|kill "
+    "fcall fcall_ro function|delete function|dump function|kill "
     "function|list function|load function|restore function|stats hgetdel "
     "hgetex host: hotkeys hsetex increx latency|doctor latency|graph "
     "latency|histogram lolwut memory|doctor memory|malloc-stats memory|purge "
     "memory|stats migrate module msetex pfdebug pfselftest post psync publish "
-    "readonly readwrite restore restore-asking script|show sentinel stralgo "
-    "sync trimslots vadd vcard vdim vemb vgetattr vinfo vismember vlinks "
+    "readonly readwrite restore-asking script|show sentinel stralgo "
+    "trimslots vadd vcard vdim vemb vgetattr vinfo vismember vlinks "
     "vrandmember vrange vrem vsetattr vsim waitaof xackdel xcfgset xdelex "
     "xidmprecord xnack";
 

@@ -50,6 +50,7 @@ struct SessionState {
   Replies replies = Replies::kOn;
   bool monitor = false;
   bool no_evict = false;
+  bool rdb_only = false;  // by REPLCONF: of SYNC it wants only the file
   std::optional<TrackingMode> tracking;
 
   bool in_multi = false;

@@ -6,6 +6,7 @@
 #include <string>
 
 #include "vigil/key.h"
+#include "vigil/rdb.h"
 #include "vigil/redis/dispatch/call.h"
 #include "vigil/redis/resp/text.h"
 #include "vigil/redis/types/arguments.h"
@@ -149,6 +150,60 @@ void Move(Call& call) {
   call.reply.Integer(moved->value);
 }
 
+void Dump(Call& call) {
+  const auto payload = DumpKey(call.data(), call.Key(1));
+  if (absl::IsNotFound(payload.status())) return call.reply.Null();
+  if (call.Check(payload)) call.reply.Bulk(*payload);
+}
+
+// The argument of IDLETIME or FREQ. They are hints for Redis' eviction, and only checked.
+bool CheckUsageHint(Call& call, size_t i, bool frequency) {
+  const auto hint = call.Integer(i);
+  if (!hint) return false;
+  if (*hint >= 0 && (!frequency || *hint <= 255)) return true;
+  call.reply.Error(frequency ? "ERR Invalid FREQ value, must be >= 0 and <= 255"
+                             : "ERR Invalid IDLETIME value, must be >= 0");
+  return false;
+}
+
+void Restore(Call& call) {
+  RestoreKeyOptions options;
+  absl::Time base = call.data().now();
+  std::optional<bool> by_frequency;
+  for (size_t i = 4; i < call.size(); ++i) {
+    const bool frequency = Is(call[i], "freq");
+    if (Is(call[i], "replace")) {
+      options.replace = true;
+    } else if (Is(call[i], "absttl")) {
+      base = absl::UnixEpoch();
+    } else if ((!frequency && !Is(call[i], "idletime")) ||
+               i + 1 == call.size() || by_frequency == !frequency) {
+      return call.reply.Error(kSyntaxError);
+    } else if (!CheckUsageHint(call, ++i, by_frequency.emplace(frequency))) {
+      return;
+    }
+  }
+  const bool existed = call.Inspect(call[1]).has_value();
+  if (existed && !options.replace)
+    return call.reply.Error("BUSYKEY Target key name already exists.");
+  const auto ttl = call.Integer(2);
+  if (!ttl) return;
+  if (*ttl < 0) return call.reply.Error("ERR Invalid TTL value, must be >= 0");
+  if (*ttl > 0) options.expires_at = base + absl::Milliseconds(*ttl);
+  const absl::Status restored =
+      RestoreKey(call.data(), call.Key(1), call[3], options);
+  if (absl::IsDataLoss(restored))
+    return call.reply.Error("ERR " + std::string(restored.message()));
+  if (!restored.ok()) return call.Abort(ErrorOf(restored));
+  if (call.Inspect(call[1])) {
+    call.Notify(EventClass::kNew, "new", call[1]);
+    call.Notify(EventClass::kGeneric, "restore", call[1]);
+  } else if (existed) {
+    call.Notify(EventClass::kGeneric, "del", call[1]);
+  }
+  call.reply.Ok();
+}
+
 }  // namespace
 
 void AddKeyCommands(CommandTable& table) {
@@ -159,6 +214,8 @@ void AddKeyCommands(CommandTable& table) {
           {"copy", -3, kWrite | kDenyOom, Copy, KeySpec::Copy()},
           {"move", 3, kWrite | kFast, Move, KeySpec::Move()},
           {"del", -2, kWrite, Del, kEach},
+          {"dump", 2, kReadOnly, Dump, kKey},
+          {"restore", -4, kWrite | kDenyOom | kDangerous, Restore, kKey},
           {"exists", -2, kReadOnly | kFast, Exists<false>, kEach},
           {"expire", -3, kWrite | kFast, Expire<kSeconds>, kKey},
           {"expireat", -3, kWrite | kFast, Expire<kUnixSeconds>, kKey},

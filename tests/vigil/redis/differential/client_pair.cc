@@ -139,6 +139,27 @@ testing::AssertionResult ClientPair::AgreeOnData() {
   return testing::AssertionSuccess();
 }
 
+testing::AssertionResult ClientPair::AgreeAfterRestoring() {
+  for (const auto& [from, to] :
+       {std::pair(&theirs, &ours), std::pair(&ours, &theirs)}) {
+    for (SocketClient* client : {from, to}) (*client)("select 0");
+    for (const std::string& each : ElementsOf((*from)("keys *"))) {
+      const std::string key = BulkOf(each);
+      const int64_t at = std::stoll(to->Call({"pexpiretime", key}).substr(1));
+      const Words restore = {"restore",
+                             key,
+                             std::to_string(at < 0 ? 0 : at),
+                             BulkOf(from->Call({"dump", key})),
+                             "replace",
+                             "absttl"};
+      if (const std::string reply = to->Call(restore); reply != "+OK\r\n")
+        return testing::AssertionFailure() << Printable(restore) << reply;
+    }
+    if (auto agreed = AgreeOnData(); !agreed) return agreed << "after RESTORE";
+  }
+  return testing::AssertionSuccess();
+}
+
 void ClientPair::DeleteAllKeys() {
   for (SocketClient* client : {&ours, &theirs}) {
     for (const char* database : {"1", "0"}) {

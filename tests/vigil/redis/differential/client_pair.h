@@ -27,6 +27,8 @@ class ClientPair {
   testing::AssertionResult Agree(const Words& command, const Words& eval = {});
   // Compares all keys of the databases 0 and 1.
   testing::AssertionResult AgreeOnData();
+  // Likewise, after each server in turn has restored the other's dumps of database 0.
+  testing::AssertionResult AgreeAfterRestoring();
   // Of those databases. Unlike FLUSHALL, it works through a replica.
   void DeleteAllKeys();
 

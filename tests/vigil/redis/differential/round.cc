@@ -55,7 +55,8 @@ testing::AssertionResult Round::Run(Start start) {
   if (!agreed)
     return agreed << "The last commands:\n" << absl::StrJoin(history_, "\n");
   agreed = AgreeOnNotifications();
-  return agreed ? checker_.AgreeOnData() : agreed;
+  if (agreed) agreed = checker_.AgreeOnData();
+  return agreed ? checker_.AgreeAfterRestoring() : agreed;
 }
 
 testing::AssertionResult Round::Step(Start start) {

@@ -1,0 +1,144 @@
+"""RDB files between the real Redis, vigil-server and vigil-cli.
+
+    rdb_files_test.py VIGIL-SERVER [Class[.test] ...]
+"""
+
+import os
+import pathlib
+import shutil
+import subprocess
+import sys
+
+import redis
+
+from server_fixture import Test, cli, main
+from deployment import redis_cli, until
+
+FILES = pathlib.Path(__file__).parents[1] / "vigil/redis/testdata"
+sys.path.insert(0, str(FILES))
+from make_rdb import fill
+
+
+def contents(server):
+    """Of the databases 0 and 1, without what depends on the clock or on the version."""
+    def stream(client, key):
+        return client.xrange(key), client.xinfo_stream(key)["last-generated-id"], [
+            (group["name"], group["last-delivered-id"], group["consumers"],
+             [(each["message_id"], each["consumer"], each["times_delivered"])
+              for each in client.xpending_range(key, group["name"], "-", "+", 100)])
+            for group in client.xinfo_groups(key)]
+
+    read = {b"string": redis.Redis.get, b"hash": redis.Redis.hgetall, b"set": redis.Redis.smembers,
+            b"list": lambda client, key: client.lrange(key, 0, -1), b"stream": stream,
+            b"zset": lambda client, key: client.zrange(key, 0, -1, withscores=True)}
+    return [{key: (read[client.type(key)](client, key), client.execute_command("pexpiretime", key))
+             for key in client.keys()}
+            for client in (redis.Redis("127.0.0.1", server.port, db) for db in (0, 1))]
+
+
+def give(server, file=FILES / "redis-7.0.rdb"):
+    shutil.copy(file, server.folder / "dump.rdb")
+    return server
+
+
+class RdbTest(Test):
+    def real(self):
+        server = self.server("--save", "")
+        server.command[0] = "redis-server"
+        return server
+
+    def loaded_by_redis(self, file):
+        return give(self.real(), file).start().ready()
+
+
+class In(RdbTest):
+    def test_the_file_of_each_version_has_the_same_data(self):
+        server, real = self.server().start(), self.real().start().ready()
+        fill(real.redis)
+        for file in FILES.glob("*.rdb"):
+            server.ready().redis.flushall()
+            self.assertIn("imported: ", cli(server, "import", file, "--skip-unsupported").stdout)
+            self.assertEqual(contents(server), contents(real), file)
+        checked = cli(server, "import", FILES / "redis-8.8.rdb", "--dry-run")
+        self.assertEqual(checked.returncode, 6)
+        self.assertIn('unsupported: key "array" in database 2', checked.stdout)
+
+    def test_a_server_loads_a_file_once_and_its_own_only_without_data(self):
+        server = give(self.server("--appendonly", "yes")).start().ready()
+        self.assertEqual(server.redis.incr("string0"), 1)
+        server.stop()
+        self.assertEqual(server.start().ready().redis.incr("string0"), 2)
+        self.assertEqual((server.folder / "dump.rdb").read_bytes(),
+                         (FILES / "redis-7.0.rdb").read_bytes())
+        server.redis.save()
+        server.redis.incr("string0")
+        server.stop()
+        self.assertEqual(server.start().ready().redis.get("string0"), "3")
+        restored = give(self.server(), server.folder / "dump.rdb").start().ready()
+        self.assertEqual(restored.redis.get("string0"), "2")
+        server.stop()
+        self.assertEqual(give(server, FILES / "redis-7.2.rdb").start().wait(), 1)
+        self.assertIn("Redis has written dump.rdb since", self.deployment.logs())
+
+    def test_nothing_is_left_of_a_load_that_failed_or_was_killed(self):
+        server = give(self.server())
+        os.truncate(server.folder / "dump.rdb", 1000)
+        self.assertEqual(server.start().wait(), 1)
+        self.assertIn("damaged at offset", self.deployment.logs())
+        count = 30_000
+        (server.folder / "dump.rdb").write_bytes(
+            b"REDIS0009" + b"".join(b"\0\5%05d\1v" % i for i in range(count)) + b"\xff" + bytes(8))
+        server.start()
+        until(lambda: self.deployment.logs().count("Checking and loading") == 2)
+        server.stop()
+        self.assertEqual(server.start().ready().redis.dbsize(), count)
+
+    def test_a_group_gets_the_file_of_its_master_and_not_those_of_replicas(self):
+        servers, _ = self.deployment.add_hosts()
+        for server in servers[1:]:
+            (server.folder / "data/dump.rdb").write_text("never read")
+        shutil.copy(FILES / "redis-7.0.rdb", servers[0].folder / "data/dump.rdb")
+        for server in servers:
+            server.start()
+        for server in servers:
+            self.assertEqual(until(lambda: [server.redis.get("string1")]), ["12"])
+
+
+class Out(RdbTest):
+    def test_redis_loads_what_each_way_writes(self):
+        server = self.server().start().ready()
+        fill(server.redis)
+        server.redis.set("large", os.urandom(1 << 20))
+        files = [server.folder / name for name in ("dump.rdb", "synced", "exported", "old")]
+        server.redis.save()
+        subprocess.run(["redis-cli", "-p", str(server.port), "--rdb", files[1]], check=True)
+        print(cli(server, "export", files[2]))
+        print(cli(server, "export", files[3], "--for", "redis-6.2", "--via-backup", server.folder / "b"))
+        for file in files:
+            self.assertEqual(contents(self.loaded_by_redis(file)), contents(server), file)
+        self.assertRaisesRegex(redis.ResponseError, "not supported", server.redis.execute_command, "sync")
+
+    def test_bgsave_has_the_data_of_one_moment_before_its_reply(self):
+        server = self.server().start().ready()
+        keys = [f"key{i}" for i in range(2000)]
+        with server.redis.pipeline(transaction=False) as pipeline:
+            pipeline.mset(dict.fromkeys(keys, "before")).bgsave()
+            pipeline.mset(dict.fromkeys(keys, "after")).flushall().execute()
+        until(lambda: redis_cli(server.port, "lastsave") != "0\n")
+        real = self.loaded_by_redis(server.folder / "dump.rdb")
+        self.assertEqual(set(real.redis.mget(keys)), {"before"})
+
+    def test_nothing_reports_a_file_that_was_not_written(self):
+        server = self.server().start().ready()
+        (server.folder / "dump.rdb").mkdir()
+        server.redis.set("key", "value")
+        for command in "save", "bgrewriteaof":
+            self.assertRegex(redis_cli(server.port, command), "^ERR ")
+        info = server.redis.info("persistence")
+        self.assertEqual((info["rdb_last_save_time"], info["rdb_last_bgsave_status"]), (0, "err"))
+        self.assertGreater(info["rdb_changes_since_last_save"], 0)
+        self.assertEqual(list(server.folder.glob("temp*")), [])
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,170 @@
+// The calls of vigil/rdb.h. tests/cluster/rdb_files_test.py compares files with the real Redis.
+#include "vigil/rdb.h"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <cmath>
+#include <filesystem>
+#include <fstream>
+#include <string>
+#include <vector>
+
+#include "engine/base/input_file.h"
+#include "tests/support/temp_dir.h"
+#include "vigil/redis/rdb/loader.h"
+#include "vigil/vigil.h"
+
+namespace vigil {
+namespace {
+
+using namespace std::string_literals;
+using ::testing::ElementsAre;
+using ::testing::HasSubstr;
+
+class Rdb : public ::testing::Test {
+ protected:
+  static std::string FileOf(const std::string& server) {
+    return VIGIL_SOURCE_DIR "/tests/vigil/redis/testdata/" + server + ".rdb";
+  }
+  absl::StatusOr<RdbProgress> Import(const std::string& bytes,
+                                     const ImportOptions& options = {}) {
+    std::ofstream(path_, std::ios::binary) << bytes;
+    return ImportRdb(*node_, path_, options);
+  }
+  void OpenWithValuesUpTo(size_t bytes) {
+    Options options;
+    options.key_bytes_max = 100;
+    options.value_bytes_max = bytes;
+    node_ = Node::Open(options).value();
+  }
+
+  const TempDir folder_;
+  const std::string path_ = folder_.path() + "/dump.rdb";
+  std::unique_ptr<Node> node_ = Node::Open({}).value();
+};
+
+TEST_F(Rdb, ExpiriesOfFieldsComeInAndGoOut) {
+  const auto expect_expiries_in = [&](const std::string& file) {
+    ASSERT_TRUE(node_->FlushAll().ok());
+    ASSERT_EQ(ImportRdb(*node_, file, {.skip_unsupported = true}).status(),
+              absl::OkStatus());
+    const absl::Time at = absl::FromUnixSeconds(8'000'000'000);
+    for (const char* key : {"small_fields", "fields"}) {
+      EXPECT_THAT(
+          node_->Hash({key, 2}).ExpiresAt({"a", "b", "c"}).value(),
+          ElementsAre(at, at + absl::Milliseconds(1), absl::InfiniteFuture()));
+    }
+  };
+  for (const char* server : {"redis-7.4", "redis-8.8", "valkey-9"})
+    expect_expiries_in(FileOf(server));
+  for (const ExportOptions& options :
+       {ExportOptions{}, ExportOptions{RdbVersion::kValkey9}}) {
+    ASSERT_TRUE(ExportRdb(*node_, path_, options).ok());
+    expect_expiries_in(path_);
+  }
+  EXPECT_TRUE(absl::IsUnimplemented(
+      ExportRdb(*node_, path_, {RdbVersion::kRedis70}).status()));
+  expect_expiries_in(path_);
+}
+
+TEST_F(Rdb, OldEncodingsAreReadAndExpiredKeysLeftOut) {
+  const auto imported = Import(
+      "REDIS0003"
+      "\x09\1h\x08\1\1f\1\1v?\xFF"                    // a zipmap
+      "\3\1z\2\1x\0031.5\1y\xFE"                      // scores as text
+      "\x0A\1l\x0E\x0E\0\0\0\x0A\0\0\0\1\0\0\1x\xFF"  // a single ziplist
+      "\xFD\1\0\0\0\0\1k\1v\xFF"s);                   // an expiry in seconds
+  EXPECT_EQ(imported.value().expired_keys, 1u);
+  EXPECT_EQ(node_->Hash("h").Get("f").value(), "v");
+  EXPECT_THAT(node_->SortedSet("z").Scores({"x", "y"}).value(),
+              ElementsAre(1.5, HUGE_VAL));
+  EXPECT_THAT(node_->List("l").Range().value(), ElementsAre("x"));
+}
+
+TEST_F(Rdb, ADamagedFileWritesNothing) {
+  std::string bytes = ReadWholeFile(FileOf("redis-7.0")).value();
+  EXPECT_THAT(Import(bytes.substr(0, bytes.size() - 1)).status().ToString(),
+              HasSubstr("offset " + std::to_string(bytes.size() - 8)));
+  ++bytes.back();
+  EXPECT_THAT(Import(bytes).status().ToString(), HasSubstr("checksum"));
+  EXPECT_TRUE(
+      absl::IsDataLoss(Import("REDIS0009\0\1k\x81\x7F-------"s).status()));
+  EXPECT_TRUE(absl::IsUnimplemented(Import("REDIS0079").status()));
+  EXPECT_EQ(node_->status().keys, 0u);
+}
+
+TEST_F(Rdb, AllThatIsUnsupportedIsListedAndSkippedOnlyOnRequest) {
+  OpenWithValuesUpTo(16'000);
+  std::vector<std::string> listed;
+  const auto list = [&](const RdbUnsupported& part) {
+    listed.push_back(part.key.value_or("functions"));
+  };
+  EXPECT_TRUE(absl::IsFailedPrecondition(
+      ImportRdb(*node_, FileOf("redis-8.8"), {.on_unsupported = list})
+          .status()));
+  EXPECT_THAT(listed, ::testing::UnorderedElementsAre("functions", "array",
+                                                      "vectors", "string12",
+                                                      "list", "set", "hash"));
+  EXPECT_EQ(node_->status().keys, 0u);
+  EXPECT_EQ(ImportRdb(*node_, FileOf("redis-8.8"), {.skip_unsupported = true})
+                .value()
+                .unsupported_keys,
+            6u);
+  EXPECT_FALSE(node_->Exists("list").value());
+  EXPECT_EQ(node_->Stream({"released", 2}).Group("g").Pending().value().size(),
+            1u);
+}
+
+TEST_F(Rdb, TheLoaderStopsAfterTheChecksum) {
+  const std::string bytes = ReadWholeFile(FileOf("redis-6.2")).value() + "more";
+  redis::rdb::StringSource source(bytes);
+  EXPECT_TRUE(redis::rdb::Load(source, *node_, {}).ok());
+  EXPECT_EQ(source.rest(), "more");
+}
+
+TEST_F(Rdb, CollectionsMayBeLargerThanARecord) {
+  for (int i = 0; i < 1100; ++i) {
+    const std::string text = std::to_string(i) + std::string(100, '.');
+    ASSERT_TRUE(node_->List("l").PushBack(text).ok() &&
+                node_->SortedSet("z").Add(text, i % 7).ok() &&
+                node_->Hash("h").Set(text, "").ok() &&
+                node_->Stream("x").Add({{"f", text}}).ok());
+  }
+  ASSERT_TRUE(node_->Stream("x").Group("g").Create().ok());
+  ASSERT_TRUE(node_->Stream("x").Group("g").Read("c").ok());
+  ASSERT_TRUE(ExportRdb(*node_, path_).ok());
+  const std::unique_ptr<Node> source = std::move(node_);
+  OpenWithValuesUpTo(40'000);
+  ASSERT_TRUE(node_->List("l").PushBack("replaced").ok());
+  ASSERT_EQ(ImportRdb(*node_, path_).status(), absl::OkStatus());
+  for (const char* key : {"l", "z", "x"})
+    EXPECT_TRUE(DumpKey(*node_, key).value() == DumpKey(*source, key).value())
+        << key;
+  EXPECT_EQ(node_->Hash("h").Size().value(), 1100u);
+
+  // A restore is one transaction.
+  EXPECT_EQ(
+      ReasonOf(RestoreKey(*node_, "h", *DumpKey(*node_, "l"), {.replace = true})
+                   .status()),
+      Reason::kTooLarge);
+  EXPECT_EQ(node_->Hash("h").Size().value(), 1100u);
+}
+
+TEST_F(Rdb, AWriteInTheMiddleLeavesNeitherAFuzzyFileNorAPartOfACollection) {
+  const std::vector<std::string> elements(4, std::string(400'000, 'x'));
+  ASSERT_TRUE(node_->List("l").PushMany(ListEnd::kBack, elements).ok());
+  ASSERT_TRUE(ExportRdb(*node_, path_).ok());
+  const auto evict = [&](const RdbProgress&) {
+    return node_->Delete("l").status();
+  };
+  EXPECT_TRUE(absl::IsAborted(
+      ExportRdb(*node_, path_ + "2", {.on_progress = evict}).status()));
+  EXPECT_FALSE(std::filesystem::exists(path_ + "2"));
+  EXPECT_TRUE(absl::IsAborted(
+      ImportRdb(*node_, path_, {.on_progress = evict}).status()));
+  EXPECT_FALSE(node_->Exists("l").value());
+}
+
+}  // namespace
+}  // namespace vigil

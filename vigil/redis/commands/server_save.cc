@@ -1,0 +1,150 @@
+// The commands that make an RDB file: SAVE, BGSAVE, and the SYNC of redis-cli --rdb.
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <cstdio>
+#include <filesystem>
+#include <functional>
+#include <system_error>
+
+#include "absl/cleanup/cleanup.h"
+#include "absl/strings/str_cat.h"
+#include "engine/base/durable_file.h"
+#include "engine/base/input_file.h"
+#include "vigil/redis/commands/server_state.h"
+#include "vigil/redis/resp/text.h"
+
+namespace vigil::redis::server {
+namespace {
+
+// Writes a temporary file, and calls `use` with its name or its error. One at a time.
+absl::Status WithSnapshot(
+    State& state, absl::FunctionRef<void()> on_taken,
+    absl::FunctionRef<absl::Status(const absl::StatusOr<std::string>&)> use) {
+  if (!state.host.write_rdb)
+    return absl::UnimplementedError(
+        "this port belongs to an application, and writes no RDB file. Use "
+        "vigil-cli export");
+  if (state.saves.running.exchange(true))
+    return absl::AlreadyExistsError("Background save already in progress");
+  const std::string path = absl::StrCat("temp-", getpid(), ".rdb");
+  const absl::Cleanup end = [&] {
+    std::remove(path.c_str());
+    state.saves.running = false;
+  };
+  const absl::Status written = state.host.write_rdb(path, on_taken);
+  return use(written.ok() ? absl::StatusOr<std::string>(path) : written);
+}
+
+absl::Status ReplaceDump(State& state, Node& node, const std::string& next) {
+  namespace fs = std::filesystem;
+  // A restart does not load the file, so what it holds must be on the node's disk, too.
+  if (absl::Status s = node.admin().Checkpoint({.cancel = state.host.stopping});
+      !s.ok())
+    return s;
+  const std::string& path = state.host.config.Text("dbfilename");
+  std::error_code none;
+  const fs::perms mode = fs::status(path, none).permissions();
+  if (!none) fs::permissions(next, mode, none);
+  return RenameDurably(next, path);
+}
+
+absl::Status SaveDump(State& state, Service& service,
+                      absl::FunctionRef<void()> on_taken) {
+  Node& node = *service.node();
+  const uint64_t index = node.status().last_index;
+  return WithSnapshot(
+      state, on_taken, [&](const absl::StatusOr<std::string>& file) {
+        const absl::Status saved =
+            file.ok() ? ReplaceDump(state, node, *file) : file.status();
+        state.saves.failed = !saved.ok();
+        if (saved.ok()) {
+          state.saves.index = index;
+          state.saves.unix_time = absl::ToUnixSeconds(absl::Now());
+          ++state.saves.count;
+          service.Log(LogSeverity::kNotice, "DB saved on disk");
+        } else {
+          service.Log(
+              LogSeverity::kWarning,
+              absl::StrCat("The RDB file was not saved: ", saved.message()));
+        }
+        return saved;
+      });
+}
+
+// As fast as the client reads. Then the connection ends.
+void SendFile(Session& session, std::shared_ptr<std::FILE> file) {
+  session.CheckWhileDeferred([&session, file, resume = session.Defer()] {
+    constexpr size_t kPartBytes = 256 << 10;
+    if (session.output().size() >= kPartBytes)
+      return session.now() + absl::Milliseconds(10);
+    std::string part(kPartBytes, '\0');
+    part.resize(std::fread(part.data(), 1, part.size(), file.get()));
+    session.output().tail().append(part);
+    if (part.empty()) resume([&session](Reply&) { session.CloseAfterReply(); });
+    return session.now();
+  });
+}
+
+}  // namespace
+
+void Save(State& state, Call& call) {
+  call.session().Offload(call.reply, [&state, &service = call.service()] {
+    return std::bind_front(ReplyWith, SaveDump(state, service, [] {}));
+  });
+}
+
+// It answers when the snapshot is taken, so the client's next write is not in the file.
+void BackgroundSave(State& state, Call& call) {
+  if (call.size() > 2 || (call.size() == 2 && !Is(call[1], "schedule")))
+    return call.reply.Error(kSyntaxError);
+  std::function<void(WriteReply)> answer = [](const WriteReply&) {
+  };  // only the first counts
+  if (call.session().may_wait()) {
+    answer = call.session().Defer();
+  } else if (state.host.write_rdb && !state.saves.running) {
+    call.reply.Status("Background saving scheduled");
+  } else {
+    return call.reply.Error("ERR a background save cannot be scheduled now");
+  }
+  const absl::Status started =
+      call.service().workers().Run([&state, &service = call.service(), answer] {
+        const absl::Status saved = SaveDump(state, service, [&] {
+          answer(
+              [](Reply& reply) { reply.Status("Background saving started"); });
+        });
+        answer(std::bind_front(ReplyWith, saved));
+      });
+  if (!started.ok()) answer(std::bind_front(ReplyWith, started));
+}
+
+void LastSave(State& state, Call& call) {
+  call.reply.Integer(state.saves.unix_time);
+}
+
+void Sync(State& state, Call& call) {
+  Session& session = call.session();
+  // A replica of Redis would take the file, and believe that the later writes follow.
+  if (!session.state().rdb_only)
+    return call.reply.Error("ERR Redis' own replication is not supported");
+  session.Offload(call.reply, [&state, &session]() -> WriteReply {
+    std::shared_ptr<std::FILE> file;
+    struct stat facts {};
+    const absl::Status made = WithSnapshot(
+        state, [] {},
+        [&](const absl::StatusOr<std::string>& path) {
+          if (!path.ok()) return path.status();
+          file = OpenInputFile(*path);
+          return file && stat(path->c_str(), &facts) == 0
+                     ? absl::OkStatus()
+                     : absl::InternalError(*path + " cannot be read");
+        });
+    if (!made.ok()) return std::bind_front(ReplyWith, made);
+    return [&session, file, size = facts.st_size](Reply& reply) {
+      reply.Raw(absl::StrCat("$", size, "\r\n"));
+      SendFile(session, file);
+    };
+  });
+}
+
+}  // namespace vigil::redis::server

@@ -1,0 +1,182 @@
+// ImportRdb and ExportRdb of vigil/rdb.h.
+#include <cerrno>
+#include <cstdio>
+#include <filesystem>
+#include <system_error>
+#include <tuple>
+#include <vector>
+
+#include "absl/cleanup/cleanup.h"
+#include "absl/container/flat_hash_set.h"
+#include "absl/strings/numbers.h"
+#include "engine/base/durable_file.h"
+#include "engine/base/input_file.h"
+#include "vigil/backup.h"
+#include "vigil/client.h"
+#include "vigil/node.h"
+#include "vigil/rdb.h"
+#include "vigil/redis/rdb/loader.h"
+#include "vigil/redis/rdb/writer.h"
+
+namespace vigil {
+namespace {
+
+namespace rdb = redis::rdb;
+
+absl::StatusOr<rdb::Limits> AskForLimits(const Admin& admin) {
+  absl::StatusOr<OptionTexts> texts = admin.ConfigGet();
+  if (!texts.ok()) return texts.status();
+  rdb::Limits limits;
+  if (absl::SimpleAtoi((*texts)["databases"], &limits.databases) &&
+      absl::SimpleAtoi((*texts)["key_bytes_max"], &limits.key_bytes_max) &&
+      absl::SimpleAtoi((*texts)["value_bytes_max"], &limits.value_bytes_max))
+    return limits;
+  return absl::InternalError("the node does not tell its limits");
+}
+
+absl::StatusOr<RdbProgress> Import(Store& store, const Admin& admin,
+                                   const std::string& path,
+                                   const ImportOptions& options) {
+  const auto limits = AskForLimits(admin);
+  if (!limits.ok()) return limits.status();
+  const InputFile file = OpenInputFile(path);
+  if (file == nullptr)
+    return absl::NotFoundError(path + ": " +
+                               std::generic_category().message(errno));
+  rdb::FileSource source(file.get());
+  rdb::LoadPlan plan{*limits, options};
+  plan.options.dry_run = true;
+  absl::StatusOr<RdbProgress> checked = rdb::Load(source, store, plan);
+  if (!checked.ok() || options.dry_run) return checked;
+  if (std::fseek(file.get(), 0, SEEK_SET) != 0)
+    return absl::InvalidArgumentError(path + " cannot be read twice");
+  plan.options.dry_run = false;
+  plan.options.on_unsupported = nullptr;
+  return rdb::Load(source, store, plan);
+}
+
+absl::Status AddKeys(Store& store, int database,
+                     absl::Span<const std::string> keys, rdb::AddKey add) {
+  const absl::StatusOr<Values> strings = store.GetMany(keys, {database});
+  for (size_t i = 0; i < keys.size(); ++i) {
+    const KeyName key{keys[i], database};
+    absl::Status status;
+    if (strings.ok() && (*strings)[i]) {
+      status = add(key, *(*strings)[i]);
+    } else if (const auto info = store.Inspect(key.name, {database});
+               !info.ok()) {
+      status = info.status();
+    } else if (info->type != ValueType::kString) {
+      status = add(key, {{}, info->version, info->expires_at, info->type});
+    } else {  // together they were too large
+      const absl::StatusOr<Value> value =
+          store.Get(key.name, ReadOptions{database});
+      status = value.ok()
+                   ? add(key, {value->data, value->version, value->expires_at})
+                   : value.status();
+    }
+    if (!status.ok() && !absl::IsNotFound(status)) return status;
+  }
+  return absl::OkStatus();
+}
+
+absl::Status AddDatabase(Store& store, int database, rdb::AddKey add) {
+  // A scan may repeat a key, and Redis refuses a file that does.
+  absl::flat_hash_set<std::string> seen;
+  absl::Status added;
+  const absl::Status scanned = store.Scan(
+      {.count = 100, .database = database}, [&](std::vector<std::string> keys) {
+        std::erase_if(keys,
+                      [&](auto& key) { return !seen.insert(key).second; });
+        added = AddKeys(store, database, keys, add);
+        return added.ok();
+      });
+  return added.ok() ? scanned : added;
+}
+
+// A scan is a snapshot if the log has not moved meanwhile.
+absl::StatusOr<RdbProgress> ExportAtRest(
+    Store& store, absl::FunctionRef<absl::StatusOr<NodeStatus>()> ask,
+    const std::string& path, const ExportOptions& options) {
+  const auto position = [](const NodeStatus& of) {
+    return std::tie(of.lineage, of.role.epoch, of.last_index);
+  };
+  const auto list_keys = [&](rdb::AddKey add) -> absl::Status {
+    const absl::StatusOr<NodeStatus> before = ask();
+    if (!before.ok()) return before.status();
+    absl::Status status = store.KeyCount().status();  // whether it has its data
+    for (const KeyspaceStatus& each : before->keyspaces) {
+      if (status.ok()) status = AddDatabase(store, each.database, add);
+    }
+    const absl::StatusOr<NodeStatus> after = ask();
+    status.Update(after.status());
+    if (!status.ok() || position(*before) == position(*after)) return status;
+    return absl::AbortedError(
+        "the data have changed during the export. Stop the writers, or export "
+        "via a backup");
+  };
+  const std::string next = path + ".tmp";
+  absl::StatusOr<RdbProgress> written =
+      rdb::WriteFile(store, list_keys, next, options);
+  const absl::Status status =
+      written.ok() ? RenameDurably(next, path) : written.status();
+  if (status.ok()) return written;
+  std::remove(next.c_str());
+  return status;
+}
+
+absl::StatusOr<RdbProgress> ExportViaBackup(Admin& admin,
+                                            const std::string& path,
+                                            const ExportOptions& options) {
+  const auto limits = AskForLimits(admin);
+  if (!limits.ok()) return limits.status();
+  std::error_code error;
+  const auto dir = std::filesystem::absolute(options.via_backup, error);
+  if (!std::filesystem::create_directory(dir, error))
+    return absl::FailedPreconditionError(
+        options.via_backup + ": " +
+        (error ? error.message() : "it exists already"));
+  const absl::Cleanup remove = [&] { std::filesystem::remove_all(dir, error); };
+  Options alone;
+  alone.data_dir = dir / "data";
+  alone.databases = limits->databases;
+  alone.value_bytes_max = limits->value_bytes_max;
+  alone.logger = [](LogSeverity, std::string_view) {};
+  absl::Status status = admin.Backup(dir / "backup");
+  if (status.ok()) status = RestoreBackup(dir / "backup", alone).status();
+  const auto copy = status.ok() ? Node::Open(alone) : status;
+  if (!copy.ok()) return copy.status();
+  // Nobody writes to the copy, so its log moves only for keys that expire.
+  return ExportAtRest(
+      **copy, [fixed = (*copy)->status()] { return fixed; }, path, options);
+}
+
+}  // namespace
+
+absl::StatusOr<RdbProgress> ImportRdb(Node& node, const std::string& path,
+                                      const ImportOptions& options) {
+  return Import(node, node.admin(), path, options);
+}
+
+absl::StatusOr<RdbProgress> ImportRdb(Client& client, const std::string& path,
+                                      const ImportOptions& options) {
+  return Import(client, client.admin(), path, options);
+}
+
+absl::StatusOr<RdbProgress> ExportRdb(Node& node, const std::string& path,
+                                      const ExportOptions& options) {
+  if (!options.via_backup.empty())
+    return ExportViaBackup(node.admin(), path, options);
+  return ExportAtRest(
+      node, [&] { return node.status(); }, path, options);
+}
+
+absl::StatusOr<RdbProgress> ExportRdb(Client& client, const std::string& path,
+                                      const ExportOptions& options) {
+  if (!options.via_backup.empty())
+    return ExportViaBackup(client.admin(), path, options);
+  return ExportAtRest(
+      client, [&] { return client.Status(); }, path, options);
+}
+
+}  // namespace vigil

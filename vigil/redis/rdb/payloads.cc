@@ -1,0 +1,64 @@
+// DumpKey and RestoreKey of vigil/rdb.h.
+#include <utility>
+
+#include "vigil/rdb.h"
+#include "vigil/redis/rdb/key_builder.h"
+#include "vigil/redis/rdb/output.h"
+#include "vigil/redis/rdb/reader.h"
+#include "vigil/redis/rdb/value_writer.h"
+#include "vigil/store.h"
+
+namespace vigil {
+
+namespace rdb = redis::rdb;
+
+absl::StatusOr<std::string> DumpKey(Transaction& transaction,
+                                    const KeyName& key) {
+  using enum RdbVersion;
+  const auto found = transaction.Find(key.name, {key.database});
+  if (!found) return absl::NotFoundError("no such key");
+  const auto value = rdb::EncodeValue(transaction, key, *found, kRedis74);
+  if (!value.ok()) return value.status();
+  const RdbVersion version = value->encoding == rdb::Encoding::kExpiringHash
+                                 ? kRedis74
+                             : found->type == ValueType::kStream ? kRedis70
+                                                                 : kRedis62;
+  rdb::Output out{static_cast<char>(value->encoding) + value->bytes};
+  out.LittleEndian(static_cast<int>(version), 2);
+  out.LittleEndian(rdb::Crc64(out.bytes), 8);
+  return std::move(out.bytes);
+}
+
+absl::StatusOr<std::string> DumpKey(Store& store, const KeyName& key) {
+  auto dumped = store.Update(
+      {key},
+      [&](Transaction& transaction) { return DumpKey(transaction, key); },
+      {.read_only = true, .ack = Ack::kMemory});
+  if (!dumped.ok()) return dumped.status();
+  return std::move(dumped->value);
+}
+
+absl::Status RestoreKey(Transaction& transaction, const KeyName& key,
+                        std::string_view payload,
+                        const RestoreKeyOptions& options) {
+  if (!options.replace && transaction.Exists(key.name, {key.database}))
+    return absl::AlreadyExistsError("the key exists; nothing was applied");
+  rdb::KeyBuilder builder(
+      [&](const KeyName&, auto step) { return step(transaction); },
+      {options.ack});
+  return rdb::ReadPayload(
+      payload, {std::string(key.name), key.database, options.expires_at},
+      builder);
+}
+
+absl::StatusOr<Receipt> RestoreKey(Store& store, const KeyName& key,
+                                   std::string_view payload,
+                                   const RestoreKeyOptions& options) {
+  return store.Update({key},
+                      [&](Transaction& transaction) {
+                        return RestoreKey(transaction, key, payload, options);
+                      },
+                      {.ack = options.ack});
+}
+
+}  // namespace vigil

@@ -1,0 +1,29 @@
+// Writes an RDB file. It holds one encoded value in memory at a time.
+#ifndef VIGIL_REDIS_RDB_WRITER_H_
+#define VIGIL_REDIS_RDB_WRITER_H_
+
+#include <string>
+
+#include "absl/functional/function_ref.h"
+#include "absl/status/statusor.h"
+#include "vigil/rdb.h"
+#include "vigil/values.h"
+#include "vigil/write_commands.h"
+
+namespace vigil::redis::rdb {
+
+// The name of the first auxiliary field in each file that Vigil writes.
+inline constexpr char kVigilField[] = "made-by-vigil";
+
+using AddKey =
+    absl::FunctionRef<absl::Status(const KeyName&, const ValueView&)>;
+
+// `list_keys` adds each key of `store` once. If the keys turn out to need a newer version, the
+// file begins anew, and it is called again. OK means that the file is synced.
+absl::StatusOr<RdbProgress> WriteFile(
+    WriteCommands& store, absl::FunctionRef<absl::Status(AddKey)> list_keys,
+    const std::string& path, const ExportOptions& options);
+
+}  // namespace vigil::redis::rdb
+
+#endif  // VIGIL_REDIS_RDB_WRITER_H_

@@ -1,0 +1,157 @@
+#include "vigil/server/redis_files.h"
+
+#include <filesystem>
+#include <fstream>
+#include <string>
+#include <system_error>
+#include <vector>
+
+#include "absl/cleanup/cleanup.h"
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "absl/time/clock.h"
+#include "engine/base/durable_file.h"
+#include "engine/base/input_file.h"
+#include "vigil/backup.h"
+#include "vigil/node.h"
+#include "vigil/rdb.h"
+#include "vigil/redis/rdb/format.h"
+#include "vigil/redis/rdb/writer.h"
+
+namespace vigil::redis {
+namespace {
+
+namespace fs = std::filesystem;
+
+std::vector<std::string> FindRedisFiles(const Config& config) {
+  const std::string& aof = config.Text("appendfilename");
+  std::vector<std::string> found;
+  std::error_code none;
+  for (const std::string& name : {config.Text("dbfilename"), aof}) {
+    if (fs::exists(name, none)) found.push_back(name);
+  }
+  for (const auto& each :
+       fs::directory_iterator(config.Text("appenddirname"), none)) {
+    if (each.path().filename().string().starts_with(aof + "."))
+      found.push_back(each.path());
+  }
+  return found;
+}
+
+// A line that changes when Redis writes the file, but not when the file is copied: an RDB
+// file begins with its time, and the others grow. Empty: Vigil has written it.
+std::string FingerprintOf(const std::string& file) {
+  std::string start(4096, '\0');
+  std::ifstream(file, std::ios::binary).read(start.data(), std::ssize(start));
+  if (absl::StrContains(start.substr(0, 32), rdb::kVigilField)) return "";
+  std::error_code none;
+  return absl::StrCat(file, " ", fs::file_size(file, none), " ",
+                      absl::Hex(rdb::Crc64(start)), "\n");
+}
+
+absl::Status LoadRedisFiles(Node& store, const Config& config,
+                            const Process& process) {
+  const std::string& file = config.Text("dbfilename");
+  if (const std::string last = FindRedisFiles(config).back(); last != file)
+    return absl::UnimplementedError(
+        "vigil-server cannot read the append-only file " + last);
+  process.Notice("Checking and loading " + file);
+  ImportOptions options{.ack = Ack::kMemory, .timeout = absl::Minutes(1)};
+  options.on_unsupported = [&](const RdbUnsupported& part) {
+    process.Warn("Not supported: " + part.ToString());
+  };
+  options.on_progress = [&,
+                         told = absl::Now()](const RdbProgress& done) mutable {
+    if (absl::Now() - told >= absl::Seconds(2)) {
+      told = absl::Now();
+      std::error_code none;
+      process.Notice(absl::StrCat(file, ": ", done.keys, " keys, ",
+                                  done.bytes >> 20, " of ",
+                                  fs::file_size(file, none) >> 20, " MiB"));
+    }
+    return process.stopping().stop_requested() ? absl::CancelledError("")
+                                               : absl::OkStatus();
+  };
+  const absl::StatusOr<RdbProgress> loaded = ImportRdb(store, file, options);
+  if (!loaded.ok())
+    return {loaded.status().code(),
+            absl::StrCat(file, " was not loaded: ", loaded.status().message())};
+  process.Notice(absl::StrCat("Loaded ", loaded->keys, " keys from ", file,
+                              "; ", loaded->expired_keys, " more had expired"));
+  return absl::OkStatus();
+}
+
+absl::Status MakeDataDir(const Config& config, const Options& node,
+                         const Process& process) {
+  const WorkOptions work{absl::InfiniteDuration(), process.stopping()};
+  const fs::path scratch = node.data_dir + ".loading";
+  std::error_code ignored;  // a later step fails, with its own error
+  fs::remove_all(scratch, ignored);
+  fs::create_directory(scratch, ignored);
+  const absl::Cleanup remove = [&] { fs::remove_all(scratch, ignored); };
+
+  Options alone;
+  alone.data_dir = scratch / "store";
+  alone.databases = node.databases;
+  alone.key_bytes_max = node.key_bytes_max;
+  alone.value_bytes_max = node.value_bytes_max;
+  alone.max_memory = node.max_memory;
+  alone.eviction = node.eviction;
+  alone.logger = node.logger;
+  auto store = Node::Open(alone, work);
+  if (!store.ok()) return store.status();
+  absl::Status status = LoadRedisFiles(**store, config, process);
+  if (status.ok()) status = (*store)->admin().Checkpoint(work);
+  if (status.ok()) status = (*store)->admin().Backup(scratch / "backup", work);
+  if (!status.ok()) return status;
+  store->reset();
+  fs::remove_all(alone.data_dir, ignored);
+
+  // Not in place: a restore that dies at its very end leaves a folder that cannot be opened.
+  Options staged = node;
+  staged.data_dir = scratch / "data";
+  status = RestoreBackup(scratch / "backup", staged, nullptr, work).status();
+  return status.ok() ? RenameDurably(staged.data_dir, node.data_dir) : status;
+}
+
+}  // namespace
+
+absl::Status AdoptRedisFiles(const Config& config, const Options& node,
+                             absl::FunctionRef<bool()> gets_data_elsewhere,
+                             const Process& process) {
+  const std::vector<std::string> files = FindRedisFiles(config);
+  if (files.empty()) return absl::OkStatus();
+  if (node.data_dir.empty()) {
+    if (gets_data_elsewhere()) return absl::OkStatus();
+    return absl::FailedPreconditionError("to load " + files[0] +
+                                         ", the server needs a writable dir");
+  }
+  // Beside the server's folder, because REPLICAOF replaces that.
+  const std::string folder = fs::path(node.data_dir).parent_path();
+  const std::string record = "seen-by-" + fs::path(folder).filename().string();
+  std::error_code none;
+  if (!fs::exists(node.data_dir, none) || fs::is_empty(node.data_dir, none)) {
+    std::string seen;
+    for (const std::string& file : files) seen += FingerprintOf(file);
+    if (absl::Status s = ReplaceFile(record, seen); !s.ok()) return s;
+    if (!gets_data_elsewhere()) return MakeDataDir(config, node, process);
+    process.Notice(files[0] +
+                   " is not loaded: this server gets its data from its master");
+    return absl::OkStatus();
+  }
+  const std::string seen = ReadWholeFile(record).value_or("");
+  for (const std::string& file : files) {
+    if (absl::StrContains(seen, FingerprintOf(file))) continue;
+    return absl::FailedPreconditionError(
+        absl::StrCat("Redis has written ", file,
+                     " since this server got its data. To keep the server's "
+                     "data, move the file away. To load the file, move ",
+                     folder, " away"));
+  }
+  process.Notice(absl::StrCat(files[0], " is not loaded: the data are in ",
+                              folder, ". Only SAVE and BGSAVE write ",
+                              config.Text("dbfilename")));
+  return absl::OkStatus();
+}
+
+}  // namespace vigil::redis

@@ -1,0 +1,115 @@
+#include "vigil/server/snapshot.h"
+
+#include <fcntl.h>
+#include <poll.h>
+#include <sys/prctl.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include <cerrno>
+#include <climits>
+#include <csignal>
+#include <fstream>
+
+#include "absl/strings/str_cat.h"
+#include "engine/base/descriptor.h"
+#include "vigil/redis/rdb/writer.h"
+#include "vigil/server/process/system.h"
+
+namespace vigil::redis {
+namespace {
+
+// The child's verdict is this, or the message of its error.
+constexpr char kSnapshotWritten[] = "OK";
+
+absl::Status AddAllKeys(Transaction& data, int databases, rdb::AddKey add) {
+  for (ScanOptions scan; scan.database < databases; ++scan.database) {
+    if (data.KeyCount({scan.database}) == 0) continue;
+    do {
+      const ScanPage page = data.Scan(scan);
+      for (const std::string& key : page.keys) {
+        const auto value = data.Find(key, {scan.database});
+        if (!value) continue;
+        if (absl::Status s = add({key, scan.database}, *value); !s.ok())
+          return s;
+        data.ReleaseViews();
+      }
+      scan.cursor = page.cursor;
+    } while (scan.cursor != 0);
+  }
+  return absl::OkStatus();
+}
+
+[[noreturn]] void RunSnapshotChild(Transaction& data, int databases,
+                                   const std::string& path, int pipe) noexcept {
+  prctl(PR_SET_PDEATHSIG, SIGKILL);
+  prctl(PR_SET_NAME, "vigil-bgsave");
+  // It must not keep the server's connections open, nor its folder locked.
+  dup2(pipe, STDOUT_FILENO);
+  closefrom(STDERR_FILENO + 1);
+  // If memory runs out, the kernel shall kill the child.
+  std::ofstream("/proc/self/oom_score_adj") << 1000;
+  const auto watchdog = [](const RdbProgress&) {
+    constexpr int kStallSecondsMax = 600;
+    alarm(kStallSecondsMax);
+    return absl::OkStatus();
+  };
+  watchdog({}).IgnoreError();
+  const auto written = rdb::WriteFile(
+      data, [&](rdb::AddKey add) { return AddAllKeys(data, databases, add); },
+      path, {.on_progress = watchdog});
+  const std::string verdict(
+      written.ok() ? kSnapshotWritten
+                   : written.status().message().substr(0, PIPE_BUF));
+  _exit(write(STDOUT_FILENO, verdict.data(), verdict.size()) < 0);
+}
+
+absl::Status AwaitSnapshot(pid_t child, int pipe,
+                           absl::FunctionRef<bool()> cancelled) {
+  for (pollfd readable{pipe, POLLIN, 0}; poll(&readable, 1, 100) <= 0;) {
+    if (cancelled()) kill(child, SIGKILL);
+  }
+  char text[PIPE_BUF];
+  const ssize_t size = read(pipe, text, sizeof text);
+  int end = 0;
+  while (waitpid(child, &end, 0) < 0 && errno == EINTR) {
+  }
+  if (size <= 0)
+    return absl::InternalError(absl::StrCat(
+        "the process that wrote the file was ended by signal ", WTERMSIG(end)));
+  const std::string verdict(text, size);
+  return verdict == kSnapshotWritten ? absl::OkStatus()
+                                     : absl::InternalError(verdict);
+}
+
+}  // namespace
+
+absl::Status WriteSnapshot(Node& node, const std::string& path,
+                           absl::FunctionRef<void()> on_taken,
+                           absl::FunctionRef<bool()> cancelled) {
+  const int databases = node.admin().GetOptions().databases;
+  int ends[2];
+  if (pipe2(ends, O_CLOEXEC) != 0) return SystemError("pipe");
+  const Descriptor verdicts(ends[0]);
+  pid_t child = -1;
+  const auto take = [&](Transaction& data) {
+    // Fixes the time, and sets up what this thread's first read needs.
+    data.now();
+    data.Exists("");
+    child = fork();
+    if (child == 0) RunSnapshotChild(data, databases, path, ends[1]);
+    return child < 0 ? SystemError("fork") : absl::OkStatus();
+  };
+  absl::Status status =
+      node.Transact({}, take,
+                    {.all_keys = true, .read_only = true, .ack = Ack::kMemory})
+          .status();
+  close(ends[1]);
+  if (child < 0) return status;
+  if (status.ok()) on_taken();
+  status.Update(AwaitSnapshot(child, verdicts.get(),
+                              [&] { return !status.ok() || cancelled(); }));
+  return status;
+}
+
+}  // namespace vigil::redis
