@@ -592,6 +592,13 @@ class Rewriting(WithFiles):
 
 
 class Starting(Test):
+    def test_the_probe_of_an_operator_sees_a_replica_that_has_no_master_yet(self):
+        server = self.replica(self.server()).start()
+        until(server.redis.info)
+        info = redis_cli(server.port, "info replication")
+        self.assertEqual(re.findall(r"\S*(?:role|master_host)\S*", info),
+                         ["role:slave", "master_host:127.0.0.1"])
+
     def test_redis_sentinel_reports_all_faults_of_its_file(self):
         link = self.deployment.root / "redis-sentinel"
         link.symlink_to(self.deployment.program)

@@ -27,7 +27,7 @@ TEST_F(ServerCommands, InfoHasRedisSectionsAndEachFieldOnce) {
         "\ncmdstat_get:calls=1,", "\nerrorstat_ERR:count=1\r",
         "\ncluster_enabled:0\r", "\ndb0:keys=1,expires=1,avg_ttl=0\r"})
     EXPECT_THAT(all, HasSubstr(line));
-  EXPECT_EQ(all.find("\nrole:"), all.rfind("\nrole:"));
+  EXPECT_EQ(all.find("role"), all.rfind("role"));
   EXPECT_THAT(client_("INFO"), Not(HasSubstr("cmdstat")));
   EXPECT_EQ(client_("INFO CLUSTER nonsense"),
             "$30\r\n# Cluster\r\ncluster_enabled:0\r\n\r\n");
@@ -54,6 +54,7 @@ TEST_F(ServerCommands, ConfigSetIsAllOrNothing) {
       "-ERR CONFIG SET failed (possibly related to argument '";
   EXPECT_EQ(client_("CONFIG SET timeout 7 databases 3"),
             failed + "databases') - can't set immutable config\r\n");
+  EXPECT_EQ(client_("CONFIG SET loglevel NOTICE"), "+OK\r\n");  // as it is
   EXPECT_EQ(client_("CONFIG SET timeout 7 timeout 8"),
             failed + "timeout') - duplicate parameter\r\n");
   EXPECT_THAT(client_("CONFIG SET timeout 7 min-replicas-max-lag 99999"),

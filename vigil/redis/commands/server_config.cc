@@ -37,6 +37,12 @@ std::string SetAll(State& state, Service& service,
           "ERR Unknown option or number of arguments for CONFIG SET - '",
           pairs[i], "'");
     }
+    // Operators send all their settings again and again.
+    const std::string& present = config.Text(directive->name);
+    if (directive->effect == Directive::kAtStart &&
+        directive->Parse({pairs[i + 1]}, present) ==
+            absl::StatusOr<std::string>(present))
+      continue;
     const absl::Status set =
         directive->effect == Directive::kAtStart
             ? absl::InvalidArgumentError("can't set immutable config")

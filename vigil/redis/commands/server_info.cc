@@ -27,11 +27,13 @@ class Fields {
       absl::StrAppend(&text_, name, ":", parts..., "\r\n");
   }
   // Of InfoText, but not its lines "slave0:...", which have the nodes' own ports.
+  // Nor "role_reason": the probes of charts expect one line from `INFO | grep role`.
   void AddLines(const std::string& text) {
     const std::vector<std::string> lines = absl::StrSplit(text, '\n');
     for (const std::string& line : lines) {
       const size_t colon = line.find(':');
-      if (colon != std::string::npos && line.compare(colon, 4, ":ip=") != 0)
+      if (colon != std::string::npos && line.compare(colon, 4, ":ip=") != 0 &&
+          !line.starts_with("role_"))
         Add(line.substr(0, colon), line.substr(colon + 1));
     }
   }
