@@ -82,7 +82,8 @@ enum class RdbVersion {
       9,  // loses the counters of streams: entries added, read and deleted
   kRedis70 = 10,  // Valkey loads these two, too
   kRedis74 = 12,  // has hash fields that expire; no Valkey loads it
-  kValkey9 = 80,  // has them, too; no Redis loads it
+  kRedis88 = 14,  // needed only for rare streams: see docs/migrating.md
+  kValkey9 = 80,  // has hash fields that expire; no Redis loads it
 };
 
 struct ExportOptions {

@@ -52,7 +52,7 @@ std::vector<std::string> Seeds() {
   const auto key = [](Encoding encoding) {
     return Output().Byte(encoding).String("k");
   };
-  ListpackBuilder node;
+  ListpackBuilder node(/*for_redis_7=*/true);
   for (const uint64_t item : {1, 0, 1, 70'000, 0, 2, 0, 0, 9, 4})
     node.Add(item);
   const StreamId id{1, 2};

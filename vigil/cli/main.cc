@@ -371,6 +371,7 @@ class CommandLine {
         {"redis-6.2", RdbVersion::kRedis62},
         {"redis-7.0", RdbVersion::kRedis70},
         {"redis-7.4", RdbVersion::kRedis74},
+        {"redis-8.8", RdbVersion::kRedis88},
         {"valkey-9", RdbVersion::kValkey9}};
     out.add_option_function<std::string>(
            "--for",

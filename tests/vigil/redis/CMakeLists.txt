@@ -2,7 +2,7 @@ set(with_sockets "/(differential|forwarding|port)_test.cc$")
 
 # Sessions without sockets, on a private store.
 vigil_test(redis_test unit SOURCES *_test.cc EXCEPT "${with_sockets}|/threads_test.cc$"
-  LINK vigil_redis_parts vigil_rdb_files vigil_node)
+  LINK vigil_redis_parts vigil_rdb_files vigil_test_group)
 
 # Many clients on many threads, over a Unix socket. Also for ThreadSanitizer.
 vigil_test(redis_threads_test unit PRIVATE_STORE SOURCES threads_test.cc

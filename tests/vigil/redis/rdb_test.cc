@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "engine/base/input_file.h"
+#include "tests/support/group.h"
 #include "tests/support/temp_dir.h"
 #include "vigil/redis/rdb/loader.h"
 #include "vigil/vigil.h"
@@ -103,17 +104,29 @@ TEST_F(Rdb, AllThatIsUnsupportedIsListedAndSkippedOnlyOnRequest) {
   EXPECT_TRUE(absl::IsFailedPrecondition(
       ImportRdb(*node_, FileOf("redis-8.8"), {.on_unsupported = list})
           .status()));
-  EXPECT_THAT(listed, ::testing::UnorderedElementsAre("functions", "array",
-                                                      "vectors", "string12",
-                                                      "list", "set", "hash"));
+  EXPECT_THAT(listed, ::testing::UnorderedElementsAre(
+                          "functions", "array", "vectors", "string12", "list",
+                          "set", "hash", "wide_stream"));
   EXPECT_EQ(node_->status().keys, 0u);
   EXPECT_EQ(ImportRdb(*node_, FileOf("redis-8.8"), {.skip_unsupported = true})
                 .value()
                 .unsupported_keys,
-            6u);
+            7u);
   EXPECT_FALSE(node_->Exists("list").value());
   EXPECT_EQ(node_->Stream({"released", 2}).Group("g").Pending().value().size(),
             1u);
+}
+
+TEST_F(Rdb, AClientDumpsAndRestoresAKey) {
+  ASSERT_TRUE(ImportRdb(*node_, FileOf("redis-7.0")).ok());
+  const std::string payload = DumpKey(*node_, "stream").value();
+  testing::Group group(1);
+  Client& client = group.Connect();
+  EXPECT_TRUE(absl::IsNotFound(DumpKey(client, "copy").status()));
+  ASSERT_EQ(RestoreKey(client, "copy", payload).status(), absl::OkStatus());
+  EXPECT_EQ(DumpKey(client, "copy").value(), payload);
+  EXPECT_TRUE(
+      absl::IsAlreadyExists(RestoreKey(client, "copy", payload).status()));
 }
 
 TEST_F(Rdb, TheLoaderStopsAfterTheChecksum) {

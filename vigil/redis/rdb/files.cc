@@ -104,8 +104,11 @@ absl::StatusOr<RdbProgress> ExportAtRest(
   const auto list_keys = [&](rdb::AddKey add) -> absl::Status {
     const absl::StatusOr<NodeStatus> before = ask();
     if (!before.ok()) return before.status();
+    // The parts of one status are from different moments.
+    const absl::StatusOr<NodeStatus> during = ask();
+    if (!during.ok()) return during.status();
     absl::Status status = store.KeyCount().status();  // whether it has its data
-    for (const KeyspaceStatus& each : before->keyspaces) {
+    for (const KeyspaceStatus& each : during->keyspaces) {
       if (status.ok()) status = AddDatabase(store, each.database, add);
     }
     const absl::StatusOr<NodeStatus> after = ask();

@@ -1,6 +1,7 @@
 #include "vigil/redis/rdb/packed.h"
 
 #include <algorithm>
+#include <bit>
 #include <utility>
 
 #include "absl/strings/numbers.h"
@@ -12,10 +13,13 @@ constexpr char kSequenceEnd = '\xFF';
 
 // Each item of a listpack is followed by its size, in so many bytes of seven bits.
 size_t BackLengthSize(size_t item_size) {
-  if (item_size <= 127) return 1;
-  size_t size = 2;
-  while (size < 5 && item_size >= (size_t{1} << 7 * size) - 1) ++size;
-  return size;
+  return (std::bit_width(item_size) + 6) / 7;
+}
+
+// Redis 7 puts a zero before the largest size of each width. Redis 8.8 and Valkey 9 do not.
+bool MayBePadded(size_t item_size) {
+  return item_size > 127 &&
+         BackLengthSize(item_size + 1) > BackLengthSize(item_size);
 }
 
 }  // namespace
@@ -101,7 +105,9 @@ std::string Unpacker::Next() {
   }
   const size_t before = in_.rest.size();
   std::string item = ListpackItem();
-  in_.Take(BackLengthSize(before - in_.rest.size()));
+  const size_t size = before - in_.rest.size();
+  in_.Take(BackLengthSize(size) +
+           (MayBePadded(size) && in_.rest.starts_with('\0')));
   return item;
 }
 
@@ -172,7 +178,9 @@ void ListpackBuilder::Add(uint64_t integer) {
 }
 
 void ListpackBuilder::EndItem(size_t begin) {
-  const size_t size = items_.size() - begin, bytes = BackLengthSize(size);
+  const size_t size = items_.size() - begin;
+  const size_t bytes =
+      BackLengthSize(size) + (for_redis_7_ && MayBePadded(size));
   for (size_t i = 1; i <= bytes; ++i)
     items_.push_back(static_cast<char>((size >> 7 * (bytes - i) & 0x7F) |
                                        (i > 1 ? 0x80 : 0)));

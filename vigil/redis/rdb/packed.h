@@ -58,6 +58,9 @@ class Unpacker {
 
 class ListpackBuilder {
  public:
+  // Later servers differ for texts of exactly 16,378 and 2,097,146 bytes.
+  explicit ListpackBuilder(bool for_redis_7) : for_redis_7_(for_redis_7) {}
+
   void Add(std::string_view text);
   void Add(uint64_t integer);
   std::string Finish() const;
@@ -65,6 +68,7 @@ class ListpackBuilder {
  private:
   void EndItem(size_t begin);
 
+  const bool for_redis_7_;
   std::string items_;
   uint64_t count_ = 0;
 };

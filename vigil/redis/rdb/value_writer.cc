@@ -18,7 +18,8 @@ namespace vigil::redis::rdb {
 namespace {
 
 // Writes the first entries as one node (stream_reader.h), and returns how many.
-size_t WriteStreamNode(absl::Span<const StreamEntry> entries, Output& out) {
+size_t WriteStreamNode(absl::Span<const StreamEntry> entries,
+                       RdbVersion version, Output& out) {
   constexpr size_t kNodeEntries = 100, kNodeBytes = 4096;  // Redis' defaults
   size_t count = 0;
   for (size_t bytes = 0;
@@ -28,7 +29,7 @@ size_t WriteStreamNode(absl::Span<const StreamEntry> entries, Output& out) {
       bytes += name.size() + text.size();
   }
   const StreamEntry& base = entries[0];
-  ListpackBuilder items;
+  ListpackBuilder items(version <= RdbVersion::kRedis74);
   items.Add(count);
   items.Add(0);
   items.Add(base.fields.size());
@@ -220,7 +221,7 @@ class CollectionWriter {
         [&](absl::Span<const StreamEntry> entries) {
           size_t nodes = 0;
           for (; !entries.empty(); ++nodes)
-            entries.remove_prefix(WriteStreamNode(entries, out_));
+            entries.remove_prefix(WriteStreamNode(entries, version_, out_));
           return nodes;
         });
     const StreamInfo info = Take(stream.Info());

@@ -34,6 +34,7 @@ COMMON = [
     "xreadgroup group workers ann count 3 streams stream >",
     "xclaim stream workers bob 0 3-6 time 1000 retrycount 7",
     "xgroup createconsumer stream workers idle", "xdel stream 2-7", "xtrim stream maxlen 5",
+    "xadd wide_stream 1-1 " + " ".join(ITEMS),
     "xgroup create empty_stream workers 0 mkstream",
     "set elsewhere 1", "move elsewhere 1"]
 
