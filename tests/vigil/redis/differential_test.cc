@@ -97,7 +97,7 @@ class RandomCommands : public Differential,
       if (auto agreed = Round(sockets_, forms_, seed).Run(start); !agreed)
         return agreed << "\nReplay: VIGIL_SEED=" << seed << " VIGIL_TRACE=1";
     }
-    return testing::AssertionSuccess();
+    return Connect().AgreeAfterRestoring();
   }
 };
 

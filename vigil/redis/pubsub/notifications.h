@@ -31,6 +31,8 @@ enum class EventClass : char {
   kEvicted = 'e',
   kNew = 'n',
   kMiss = 'm',
+  // Nobody gets it, and it keeps its record from having default events.
+  kSilent = '-',
 };
 
 inline bool IsOfDataType(EventClass type) {

@@ -29,8 +29,8 @@ class ConsumerRestorer : public Handle<WriteCommands> {
 }  // namespace
 
 absl::Status KeyBuilder::OnPiece(const Key& key, const Piece& piece) {
-  if (pieces_ == 0) key_ = key;
-  if (key.type != ValueType::kString && pieces_++ == 0) {
+  if (pieces_++ == 0) {
+    key_ = key;
     lasting_ = 0;
     if (absl::Status s = Delete(); !s.ok()) return s;
   }
@@ -81,10 +81,7 @@ absl::Status KeyBuilder::CheckSize() {
 
 absl::Status KeyBuilder::Write(const std::string& value) {
   return run_(name(), [&](WriteCommands& to) {
-    return to
-        .Set(key_.name, value,
-             With(SetOptions{.expires_at = key_.expires_at,
-                             .database = key_.database}))
+    return to.Set(key_.name, value, With(SetOptions{.database = key_.database}))
         .status();
   });
 }

@@ -1,6 +1,6 @@
 // KeyBuilder: makes keys of pieces, by ordinary writes. Each key replaces the one of its name.
 //
-// A collection gets its expiry last. If it expired half-way, its later pieces would make a
+// A key gets its expiry last. If it expired half-way, its later pieces would make a
 // new key.
 #ifndef VIGIL_REDIS_RDB_KEY_BUILDER_H_
 #define VIGIL_REDIS_RDB_KEY_BUILDER_H_
@@ -30,7 +30,7 @@ class KeyBuilder final : public Visitor {
   absl::Status OnPiece(const Key& key, const Piece& piece) override;
   // kAborted: the collection does not have the elements that were written.
   absl::Status OnKeyEnd(const Key& key) override;
-  // Deletes the collection that is unfinished, if there is one.
+  // Deletes the key that is unfinished, if there is one.
   absl::Status Abandon();
 
  private:
@@ -56,7 +56,7 @@ class KeyBuilder final : public Visitor {
   const Run run_;
   const AckOptions options_;
   Key key_;
-  uint64_t pieces_ = 0;   // of the collection that is unfinished
+  uint64_t pieces_ = 0;   // of the key that is unfinished
   uint64_t lasting_ = 0;  // its elements that do not expire
 };
 

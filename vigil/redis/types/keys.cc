@@ -198,8 +198,9 @@ void Restore(Call& call) {
   if (call.Inspect(call[1])) {
     call.Notify(EventClass::kNew, "new", call[1]);
     call.Notify(EventClass::kGeneric, "restore", call[1]);
-  } else if (existed) {
-    call.Notify(EventClass::kGeneric, "del", call[1]);
+  } else {
+    call.Notify(existed ? EventClass::kGeneric : EventClass::kSilent, "del",
+                call[1]);
   }
   call.reply.Ok();
 }

@@ -55,8 +55,7 @@ testing::AssertionResult Round::Run(Start start) {
   if (!agreed)
     return agreed << "The last commands:\n" << absl::StrJoin(history_, "\n");
   agreed = AgreeOnNotifications();
-  if (agreed) agreed = checker_.AgreeOnData();
-  return agreed ? checker_.AgreeAfterRestoring() : agreed;
+  return agreed ? checker_.AgreeOnData() : agreed;
 }
 
 testing::AssertionResult Round::Step(Start start) {
