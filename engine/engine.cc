@@ -365,6 +365,7 @@ EngineStatus Engine::status() const {
   for (size_t shard_id = 0; shard_id < parts_->data.shards(); ++shard_id) {
     parts_->data.Read(shard_id, [&](const Shard& shard) {
       status.bytes += shard.bytes();
+      status.keys += shard.keys(kProtectedDatabase);
       for (size_t i = 0; i < status.databases.size(); ++i) {
         const auto physical = static_cast<uint8_t>(map[i]);
         if (physical >= shard.databases().size()) continue;

@@ -9,7 +9,7 @@
 //     writes are refused when none of those is left.
 //   - FlushAll spares it. FlushDatabase, SwapDatabases and DeletePrefix refuse this
 //     database with kInvalidArgument.
-//   - The Redis port, RDB files, the counts of NodeStatus and a Watch of all databases
+//   - The Redis port, RDB files, NodeStatus::keyspaces and a Watch of all databases
 //     leave it out. Replicas and backups have it.
 //
 // Keys that begin with "lock:", "queue:" or "rate:" belong to the recipes.

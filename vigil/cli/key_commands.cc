@@ -9,6 +9,7 @@
 #include "vigil/cli/collection_text.h"
 #include "vigil/cli/commands.h"
 #include "vigil/cli/terminal.h"
+#include "vigil/protected_database.h"
 #include "vigil/reason.h"
 
 namespace vigil::cli {
@@ -23,6 +24,14 @@ void PrintDetails(uint64_t version, absl::Time expires_at) {
                     : absl::FormatDuration(
                           absl::Trunc(ttl, absl::Milliseconds(1))))
             << "\n";
+}
+
+// Without its heartbeat a lock is free at once, before its holder knows.
+absl::Status CheckNoHeartbeat(std::string_view key, int database) {
+  if (database != kProtectedDatabase || !key.starts_with("lock:beat:"))
+    return absl::OkStatus();
+  return absl::InvalidArgumentError(
+      "to break a lock, delete only lock:owner:NAME; nothing was changed");
 }
 
 }  // namespace
@@ -57,6 +66,8 @@ Answer GetKey(Client& client, const Arguments& arguments) {
 }
 
 Answer SetKey(Client& client, const Arguments& arguments) {
+  if (auto s = CheckNoHeartbeat(arguments.key, arguments.database); !s.ok())
+    return s;
   std::ostringstream input;
   if (!arguments.value) input << std::cin.rdbuf();
   const absl::StatusOr<SetResult> set =
@@ -72,6 +83,9 @@ Answer SetKey(Client& client, const Arguments& arguments) {
 }
 
 Answer DeleteKeys(Client& client, const Arguments& arguments) {
+  for (const std::string& key : arguments.words) {
+    if (auto s = CheckNoHeartbeat(key, arguments.database); !s.ok()) return s;
+  }
   const absl::StatusOr<DeleteManyResult> deleted =
       client.DeleteMany(std::vector<std::string_view>(arguments.words.begin(),
                                                       arguments.words.end()),

@@ -4,6 +4,7 @@
 
 #include "vigil/handle.h"
 #include "vigil/node.h"
+#include "vigil/protected_database.h"
 
 namespace vigil {
 namespace {
@@ -34,6 +35,10 @@ absl::StatusOr<DeleteManyResult> Store::DeletePrefix(
   if (prefix.empty()) {
     return absl::InvalidArgumentError(
         "prefix is empty; to delete all keys, call FlushDatabase");
+  }
+  if (options.database == kProtectedDatabase) {
+    return absl::InvalidArgumentError(
+        "keys of the protected database are deleted only by name");
   }
   // No scan finds the keys that are being loaded (write/leases.h).
   const internal::Request revoke{

@@ -1,11 +1,11 @@
-// What several recipes ask of their store and their options.
+// What several recipes ask about errors and options.
 #ifndef VIGIL_RECIPES_CHECKS_H_
 #define VIGIL_RECIPES_CHECKS_H_
 
 #include <string>
 
 #include "absl/status/status.h"
-#include "vigil/store.h"
+#include "absl/time/time.h"
 
 namespace vigil::recipes {
 
@@ -16,9 +16,6 @@ inline constexpr absl::Duration kBackOff = absl::Milliseconds(100);
 
 absl::Status InvalidOption(const char* option, const std::string& value,
                            const char* allowed);
-
-// kFailedPrecondition: the store may evict keys that have no expiry.
-absl::Status CheckKeepsKeys(Store& store);
 
 }  // namespace vigil::recipes
 

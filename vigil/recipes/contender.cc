@@ -10,8 +10,6 @@
 namespace vigil::recipes {
 namespace {
 
-constexpr char kGraceKey[] = "lock:grace";
-
 absl::Status WaitCancelled() {
   return absl::CancelledError(
       "the wait for the lock was cancelled, or the node was closed");
@@ -36,23 +34,13 @@ absl::StatusOr<Grant> Contender::Run() {
 }
 
 absl::StatusOr<Grant> Contender::Attempt() {
-  if (absl::Status s = CheckKeepsKeys(keys_.store()); !s.ok()) return s;
   for (;;) {
     const absl::StatusOr<uint64_t> heartbeat = AwaitHolder();
     if (!heartbeat.ok()) return heartbeat.status();
-    const absl::StatusOr<uint64_t> grace = AwaitGrace();
-    if (!grace.ok()) return grace.status();
-
     const Lease lease(keys_.options().ttl, LeaseKeeper::Now());
-    const absl::StatusOr<uint64_t> token =
-        keys_.Take(*heartbeat, keys_.NewBatch().Check(kGraceKey, *grace));
-    if (absl::IsAborted(token.status())) continue;  // either key has changed
+    const absl::StatusOr<uint64_t> token = keys_.Take(*heartbeat);
+    if (absl::IsAborted(token.status())) continue;  // another was first
     if (!token.ok()) return token.status();
-    // Eviction may have been turned on during the wait, and have removed a holder's keys.
-    if (absl::Status s = CheckKeepsKeys(keys_.store()); !s.ok()) {
-      keys_.Release(*token).IgnoreError();
-      return s;
-    }
     if (lease.ValidAt(LeaseKeeper::Now())) return Grant{*token, lease};
     return absl::DeadlineExceededError(
         "the lock was lost before the master's answer came; raise its ttl");
@@ -76,49 +64,6 @@ absl::StatusOr<uint64_t> Contender::AwaitHolder() {
         keys_.beat(), [this](std::string_view) { wake_.Notify(); });
     if (!subscribed.ok()) return subscribed.status();
     heartbeats_ = *std::move(subscribed);
-  }
-  return WaitCancelled();
-}
-
-absl::StatusOr<uint64_t> Contender::AwaitGrace() {
-  for (;;) {
-    const absl::StatusOr<Value> grace = keys_.Read(kGraceKey);
-    if (!grace.ok()) return grace.status();
-    absl::StatusOr<absl::Duration> served = absl::ZeroDuration();
-    if (absl::ParseDuration(grace->data, &*served) &&
-        *served >= keys_.options().ttl)
-      return grace->version;
-    if (grace->version != 0) served = ServeGrace(grace->version);
-    if (!served.ok()) return served.status();
-    const auto written = keys_.Write(
-        keys_.NewBatch().Set(kGraceKey, absl::FormatDuration(*served),
-                             {.if_version = grace->version}));
-    if (!written.ok() && !absl::IsAborted(written.status())) return written;
-  }
-}
-
-absl::StatusOr<absl::Duration> Contender::ServeGrace(uint64_t version) {
-  const absl::Duration ttl = keys_.options().ttl;
-  const MonoTime end = clock_.Mono() + ttl;
-  bool doubt = false;
-  std::atomic<bool> never_flushed = false;
-  const auto watch =
-      keys_.store().Watch({.prefix = kGraceKey,
-                           .database = keys_.options().database,
-                           .after = LogPosition{}},
-                          [&](const ChangeBatch& batch) {
-                            doubt |= batch.gap.has_value();
-                            for (const Change& change : batch.changes)
-                              doubt |= change.kind != ChangeKind::kSet;
-                            if (doubt || batch.position.index < version) return;
-                            never_flushed = true;
-                            wake_.Notify();
-                          });
-  if (!watch.ok()) return watch.status();
-  for (uint64_t seen = wake_.Seen(); !cancelled_; seen = wake_.Seen()) {
-    if (never_flushed) return absl::InfiniteDuration();
-    if (clock_.Mono() >= end) return ttl;
-    wake_.WaitPast(seen, end);
   }
   return WaitCancelled();
 }

@@ -1,10 +1,5 @@
 // Contender: one call of Lock::Acquire.
 //
-// A lock without keys is free, unless a flush has removed them under a living holder. The key
-// lock:grace tells the two apart, because a flush removes it, too. Whoever misses it creates
-// it, lets one ttl pass, as in the grace period of an NFS server, and writes that ttl into it.
-// If the log shows that nothing was ever flushed, there is no need to wait.
-//
 // Thread-safety: thread-compatible. Lifetime: the keys outlive it.
 #ifndef VIGIL_RECIPES_CONTENDER_H_
 #define VIGIL_RECIPES_CONTENDER_H_
@@ -37,11 +32,8 @@ class Contender {
 
  private:
   absl::StatusOr<Grant> Attempt();
-  // Each returns the version of its key at which the lock may be taken.
+  // Returns the version of the heartbeat at which the lock may be taken.
   absl::StatusOr<uint64_t> AwaitHolder();
-  absl::StatusOr<uint64_t> AwaitGrace();
-  // Returns the longest ttl that no holder from before this version of lock:grace can outlast.
-  absl::StatusOr<absl::Duration> ServeGrace(uint64_t version);
 
   const LockKeys& keys_;
   const SystemClock clock_{};

@@ -11,8 +11,7 @@ absl::Status WhileLeader(
                                     {.ttl = options.ttl,
                                      .wait = absl::InfiniteDuration(),
                                      .cancel = options.cancel,
-                                     .ack = options.ack,
-                                     .database = options.database});
+                                     .ack = options.ack});
     if (!lock.ok()) return lock.status();
     std::stop_source stop;
     const auto stop_job = [&] { stop.request_stop(); };

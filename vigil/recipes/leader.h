@@ -22,12 +22,10 @@
 namespace vigil {
 
 struct LeaderOptions {
-  Duration ttl =
-      LockOptions().ttl;  // as in LockOptions, like `ack` and `database`
+  Duration ttl = LockOptions().ttl;  // as in LockOptions, like `ack`
   // Stops the job, or the wait. The caller stays the leader until the job has returned.
   std::stop_token cancel = {};
   Ack ack = Ack::kQuorum;
-  int database = 0;
 };
 
 // Waits until the caller is the leader, and runs `job` on this thread, with the fencing

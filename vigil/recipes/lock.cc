@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "vigil/protected_database.h"
 #include "vigil/recipes/checks.h"
 #include "vigil/recipes/contender.h"
 #include "vigil/recipes/lease_keeper.h"
@@ -83,7 +84,12 @@ Lock::~Lock() = default;
 bool Lock::held() const { return holder_->keeper_.IsValid(holder_->id_); }
 std::stop_token Lock::lost() const { return holder_->lost_.get_token(); }
 uint64_t Lock::token() const { return holder_->token_; }
-std::string_view Lock::key() const { return holder_->keys_.owner(); }
+KeyName Lock::key() const {
+  return {holder_->keys_.owner(), kProtectedDatabase};
+}
+Batch Lock::Fenced() const {
+  return Batch().In(key().database).Check(key().name, token()).In(0);
+}
 absl::Status Lock::Release() { return holder_->Release(); }
 
 }  // namespace vigil

@@ -40,14 +40,12 @@ struct LockOptions {
   // of one name the same ttl. Range: 100 ms to 24 hours.
   Duration ttl = absl::Seconds(10);
   // How long to wait for a living holder, and through outages; may be infinite. If the
-  // last holder seems dead, or the database may have been flushed, the call takes up to
-  // one ttl more to make sure.
+  // last holder seems dead, the call takes up to one ttl more to make sure.
   Duration wait = absl::ZeroDuration();
   // Ends the wait. No effect on a lock that is held.
   std::stop_token cancel = {};
   // kQuorum; or kQuorumDurable, so that tokens also grow over a power cut of all machines.
   Ack ack = Ack::kQuorum;
-  int database = 0;
 };
 
 class [[nodiscard]] Lock {
@@ -55,7 +53,6 @@ class [[nodiscard]] Lock {
   // After any error the caller does not hold the lock.
   //   kAborted             somebody else still held it when the wait ended
   //   kCancelled           `cancel` was requested, or the store was closed
-  //   kFailedPrecondition  the store may evict any key (Options::eviction)
   //   kInvalidArgument     an option is out of range
   //   others               those of all writes. If the outcome is unknown, the next
   //                        caller may have to wait as for a dead holder
@@ -75,9 +72,11 @@ class [[nodiscard]] Lock {
 
   // The fencing token: greater than that of every earlier holder, across failovers.
   uint64_t token() const;
-  // The key whose version is the token. A batch with Check(lock.key(), lock.token()) is
-  // applied only if nobody else has acquired the lock since.
-  std::string_view key() const;
+  // A new batch that is applied only while nobody has released or acquired the lock since;
+  // otherwise it is kAborted: store.Write(lock->Fenced().Set("k", "v")).
+  Batch Fenced() const;
+  // The key whose version is the token, for the same check in a transaction.
+  KeyName key() const;
 
   // Gives the lock up, whatever it returns. It never releases another holder's lock.
   //   kAborted  the lock had been lost, or released, before

@@ -8,6 +8,7 @@
 #include "absl/strings/str_split.h"
 #include "absl/time/clock.h"
 #include "engine/base/random.h"
+#include "vigil/protected_database.h"
 
 namespace vigil::recipes {
 
@@ -25,10 +26,11 @@ std::string LockKeys::NewHeartbeat() const {
 }
 
 absl::StatusOr<Takeover::Heartbeat> LockKeys::ReadHeartbeat() const {
-  const absl::StatusOr<Value> value = Read(beat_);
+  const auto value =
+      store_.Get(beat_, Freshness::Linearizable(), {kProtectedDatabase});
+  if (absl::IsNotFound(value.status())) return Takeover::Heartbeat{};
   if (!value.ok()) return value.status();
   Takeover::Heartbeat heartbeat{.version = value->version};
-  if (heartbeat.version == 0) return heartbeat;
   const std::vector<std::string> words =
       absl::StrSplit(value->data, absl::MaxSplits(' ', 2));
   int64_t written_ms = 0;
@@ -41,18 +43,19 @@ absl::StatusOr<Takeover::Heartbeat> LockKeys::ReadHeartbeat() const {
   return heartbeat;
 }
 
-absl::StatusOr<uint64_t> LockKeys::Take(uint64_t heartbeat_version,
-                                        Batch guards) const {
-  return Write(guards.Check(beat_, heartbeat_version)
-                   .Set(owner_, caller_)
-                   .Set(beat_, NewHeartbeat()));
+absl::StatusOr<uint64_t> LockKeys::Take(uint64_t heartbeat_version) const {
+  Batch batch = Batch().In(kProtectedDatabase);
+  batch.Check(beat_, heartbeat_version)
+      .Set(owner_, caller_)
+      .Set(beat_, NewHeartbeat());
+  return Write(batch, WriteOptions().timeout);
 }
 
 absl::Status LockKeys::Renew(uint64_t token) const {
   // Short enough to try again within the lease.
   const auto timeout = std::min<absl::Duration>(Lease::Period(options_.ttl),
                                                 WriteOptions().timeout);
-  Batch batch = NewBatch();
+  Batch batch = Batch().In(kProtectedDatabase);
   batch.Check(owner_, token).Set(beat_, NewHeartbeat()).Publish(beat_, "");
   return Write(batch, timeout).status();
 }
@@ -60,17 +63,9 @@ absl::Status LockKeys::Renew(uint64_t token) const {
 absl::Status LockKeys::Release(uint64_t token) const {
   // After a ttl, others need no release.
   const Duration timeout = std::min(options_.ttl, WriteOptions().timeout);
-  Batch batch = NewBatch();
+  Batch batch = Batch().In(kProtectedDatabase);
   batch.Check(owner_, token).Delete(owner_).Delete(beat_).Publish(beat_, "");
   return Write(batch, timeout).status();
-}
-
-absl::StatusOr<Value> LockKeys::Read(std::string_view key) const {
-  const auto value = store_.Get(key, Freshness::Linearizable(),
-                                {.database = options_.database});
-  if (absl::IsNotFound(value.status())) return Value{};
-  if (!value.ok()) return value.status();
-  return Value(*value);
 }
 
 absl::StatusOr<uint64_t> LockKeys::Write(const Batch& batch,

@@ -1,4 +1,5 @@
-// LockKeys: the reads and writes of one caller on the keys of one lock.
+// LockKeys: the reads and writes of one caller on the keys of one lock, which are in the
+// protected database.
 //
 //   lock:owner:NAME   written once by each holder; its version is the token
 //   lock:beat:NAME    "TTL WALL_TIME CALLER", rewritten by each renewal; also the channel
@@ -26,18 +27,10 @@ class LockKeys {
   LockKeys(Store& store, std::string_view name, const LockOptions& options);
 
   absl::StatusOr<Takeover::Heartbeat> ReadHeartbeat() const;
-  // Returns the token. `guards` has further conditions.
-  absl::StatusOr<uint64_t> Take(uint64_t heartbeat_version, Batch guards) const;
+  // Returns the token.
+  absl::StatusOr<uint64_t> Take(uint64_t heartbeat_version) const;
   absl::Status Renew(uint64_t token) const;
   absl::Status Release(uint64_t token) const;
-
-  // A linearizable read. A missing key has version 0.
-  absl::StatusOr<Value> Read(std::string_view key) const;
-  Batch NewBatch() const { return Batch().In(options_.database); }
-  // Returns the version of what it has written.
-  absl::StatusOr<uint64_t> Write(
-      const Batch& batch,
-      absl::Duration timeout = WriteOptions().timeout) const;
 
   Store& store() const { return store_; }
   const LockOptions& options() const { return options_; }
@@ -46,6 +39,9 @@ class LockKeys {
 
  private:
   std::string NewHeartbeat() const;
+  // Returns the version of what it has written.
+  absl::StatusOr<uint64_t> Write(const Batch& batch,
+                                 absl::Duration timeout) const;
 
   Store& store_;
   const LockOptions options_;

@@ -53,7 +53,6 @@ absl::StatusOr<Queue> Queue::Open(Store& store, std::string_view name,
   // A pop must know which Ack it has to reach.
   if (options.ack.is_default)
     return InvalidOption("ack", "Ack::Default()", "any other");
-  if (absl::Status s = recipes::CheckKeepsKeys(store); !s.ok()) return s;
   return Queue(store, name, options);
 }
 
@@ -69,23 +68,30 @@ absl::Status Queue::Push(std::string_view data, Duration delay) const {
                      [&](const QueueKeys& t) { return t.Add(data, 1, delay); });
 }
 
-absl::StatusOr<Queue::Job> Queue::Pop(Duration wait) const {
+absl::StatusOr<Queue::Job> Queue::Pop(Duration wait,
+                                      const std::stop_token& cancel) const {
   const QueueKeys keys(*store_, name_, options_);
   const SystemClock clock;
   const MonoTime deadline = clock.Mono() + wait;
-  for (;;) {
+  // Nothing interrupts a blocking read.
+  const absl::Duration slice = cancel.stop_possible()
+                                   ? absl::Milliseconds(250)
+                                   : absl::InfiniteDuration();
+  while (!cancel.stop_requested()) {
     absl::StatusOr<Job> job = TryPop(*store_, keys);
     if (job.ok()) job->queue = name_;
     const absl::Duration left = deadline - clock.Mono();
     if (job.ok() || left <= absl::ZeroDuration()) return job;
-    const absl::Status status =
-        absl::IsNotFound(job.status()) ? keys.Await(left) : job.status();
+    const absl::Status status = absl::IsNotFound(job.status())
+                                    ? keys.Await(std::min(left, slice))
+                                    : job.status();
     if (status.ok()) continue;
     // kNotFound: this replica does not have the consumer group yet.
     if (!recipes::IsTransient(status) && !absl::IsNotFound(status))
       return status;
     absl::SleepFor(std::min(recipes::kBackOff, left));
   }
+  return absl::CancelledError("the wait for a job was cancelled");
 }
 
 // Ids are times, so another queue may well have a job with the same one.

@@ -7,6 +7,7 @@
 //
 // A job stays in the store until it is done. If its worker says nothing for a lease, the job
 // goes to the back of the queue. So a job runs at least once: make it safe to repeat.
+// Jobs are neither evicted nor flushed (vigil/protected_database.h).
 //
 // Time: leases and delays go by wall clocks. If those differ, a job is early or late by the
 // difference, but never lost.
@@ -17,6 +18,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <stop_token>
 #include <string>
 #include <string_view>
 
@@ -40,7 +42,6 @@ struct QueueOptions {
   // With a weaker Ack, a failover can lose jobs.
   Ack ack = Ack::kQuorum;
   Duration timeout = absl::Seconds(5);  // of each write
-  int database = 0;
 };
 
 class Queue {
@@ -61,9 +62,7 @@ class Queue {
     bool operator==(const Counts&) const = default;
   };
 
-  // Writes nothing.
-  //   kFailedPrecondition  the store may evict any key (Options::eviction)
-  //   kInvalidArgument     an option is out of range
+  // Writes nothing. kInvalidArgument: an option is out of range.
   static absl::StatusOr<Queue> Open(Store& store, std::string_view name,
                                     const QueueOptions& options = {});
 
@@ -71,8 +70,10 @@ class Queue {
   // kInvalidArgument: `data` has more than kJobBytesMax bytes, or `delay` is infinite.
   absl::Status Push(std::string_view data, Duration delay = {}) const;
   // Takes the job at the front. `wait` may be infinite, and outlasts a failover.
-  // kNotFound: no job came in that time.
-  absl::StatusOr<Job> Pop(Duration wait = {}) const;
+  // kNotFound: no job came in that time. kCancelled: `cancel` was requested, which ends
+  // the wait within a quarter of a second; or the store was closed.
+  absl::StatusOr<Job> Pop(Duration wait = {},
+                          const std::stop_token& cancel = {}) const;
 
   // These three are kNotFound, and change nothing, if the attempt is over: it was ended by
   // Done or Retry, or its lease ran out and the job was queued again.

@@ -5,6 +5,7 @@
 
 #include "absl/strings/numbers.h"
 #include "absl/time/clock.h"
+#include "vigil/protected_database.h"
 
 namespace vigil::recipes {
 namespace {
@@ -44,11 +45,11 @@ QueueKeys::QueueKeys(WriteCommands& target, const std::string& name,
                      const QueueOptions& options)
     : name_(name),
       options_(options),
-      ready_(target, {"queue:ready:" + name, options.database}),
-      delayed_(target, {"queue:delayed:" + name, options.database}),
+      ready_(target, {"queue:ready:" + name, kProtectedDatabase}),
+      delayed_(target, {"queue:delayed:" + name, kProtectedDatabase}),
       dead_(target,
-            {"queue:ready:" + name + kDeadLettersSuffix, options.database}),
-      due_(target, {"queue:due:" + name, options.database}),
+            {"queue:ready:" + name + kDeadLettersSuffix, kProtectedDatabase}),
+      due_(target, {"queue:due:" + name, kProtectedDatabase}),
       workers_(ready_.Group(kWorkers)) {}
 
 absl::Status QueueKeys::Update(

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "absl/time/clock.h"
+#include "vigil/protected_database.h"
 #include "vigil/recipes/checks.h"
 
 namespace vigil {
@@ -20,22 +21,22 @@ absl::StatusOr<RateLimiter::Decision> RateLimiter::Take(std::string_view key,
     return recipes::InvalidOption("cost", std::to_string(cost),
                                   "1 to the limit");
 
-  const std::string name = prefix_ + std::string(key);
+  const std::string name = "rate:" + prefix_ + std::string(key);
   const auto used = store_->Increment(name, cost,
                                       {.ttl = window,
                                        .max = limit,
                                        .ack = options_.ack,
                                        .timeout = options_.timeout,
-                                       .database = options_.database});
+                                       .database = kProtectedDatabase});
   if (!used.ok()) return used.status();
-  // Somebody else has set the counter. Its window must end, too.
+  // A limiter with an infinite window has set the counter. This window must end.
   if (used->expires_at == absl::InfiniteFuture() &&
       window != absl::InfiniteDuration()) {
     const auto expired = store_->Expire(name, window,
                                         {.when = ExpireIf::kNever,
                                          .ack = options_.ack,
                                          .timeout = options_.timeout,
-                                         .database = options_.database});
+                                         .database = kProtectedDatabase});
     if (!expired.ok()) return expired.status();
   }
   // The window may have ended while the answer was under way.

@@ -5,7 +5,10 @@
 //   if (decision.ok() && !decision->allowed) return TooMany(decision->retry_after);
 //
 // A key's window begins with its first call, and ends by the master's wall clock. So up to
-// twice the limit can pass around the end of a window. An evicted key begins a new window.
+// twice the limit can pass around the end of a window.
+//
+// Counters are neither evicted nor flushed (vigil/protected_database.h): each takes memory
+// until its window ends. In a store that is full of them, a new key is kResourceExhausted.
 //
 // Thread-safety: thread-safe. Lifetime: the store outlives it.
 #ifndef VIGIL_RECIPES_RATE_LIMITER_H_
@@ -29,7 +32,6 @@ struct RateLimiterOptions {
   // Below kQuorum, a failover may forget the last calls.
   Ack ack = Ack::Default();
   Duration timeout = absl::Seconds(5);
-  int database = 0;
 };
 
 class RateLimiter {
@@ -40,7 +42,7 @@ class RateLimiter {
     absl::Duration retry_after;  // until the window ends; zero only if allowed
   };
 
-  // The counter of a key is stored under `prefix` + key.
+  // The counter of a key is stored under "rate:" + `prefix` + key.
   RateLimiter(Store& store, std::string_view prefix,
               const RateLimiterOptions& options)
       : store_(&store), prefix_(prefix), options_(options) {}

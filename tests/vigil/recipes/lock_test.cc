@@ -12,6 +12,7 @@
 #include <thread>
 #include <vector>
 
+#include "vigil/protected_database.h"
 #include "vigil/recipes/contender.h"
 #include "vigil/recipes/leader.h"
 #include "vigil/recipes/lock_keys.h"
@@ -43,9 +44,10 @@ class Locks : public ::testing::Test {
 
 TEST_F(Locks, ExcludeOthersUntilReleasedAndFenceWrites) {
   Lock first = Acquire();
-  const Batch fenced = Batch().Check(first.key(), first.token()).Set("k", "v");
+  const Batch fenced = first.Fenced().Set("k", "v");
   EXPECT_TRUE(first.held());
   EXPECT_TRUE(node_->Write(fenced).ok());
+  EXPECT_TRUE(node_->Exists("k").value());
   EXPECT_TRUE(absl::IsAborted(Try()));
   EXPECT_TRUE(absl::IsAborted(Try({.wait = absl::Milliseconds(5)})));
   EXPECT_EQ(first.Release(), absl::OkStatus());
@@ -59,22 +61,9 @@ TEST_F(Locks, ExcludeOthersUntilReleasedAndFenceWrites) {
 TEST_F(Locks, RefuseWhatWouldBeUnsafe) {
   EXPECT_TRUE(absl::IsInvalidArgument(Try({.ack = Ack::kMemory})));
   EXPECT_TRUE(absl::IsInvalidArgument(Try({.ttl = absl::InfiniteDuration()})));
-  ASSERT_TRUE(node_->Set("lock:beat:x", "junk").ok());
+  ASSERT_TRUE(
+      node_->Set("lock:beat:x", "junk", {.database = kProtectedDatabase}).ok());
   EXPECT_TRUE(absl::IsDataLoss(Try()));
-  node_ = Node::Open(Options::ForCache(64 << 20)).value();
-  EXPECT_TRUE(absl::IsFailedPrecondition(Try()));
-}
-
-TEST_F(Locks, AreNotGivenToAWaiterByAnEviction) {
-  const Lock first = Acquire();
-  const std::jthread waiter(
-      [&] { EXPECT_TRUE(absl::IsFailedPrecondition(Try(kLong))); });
-  while (node_->status().watchers.empty()) std::this_thread::yield();
-  EXPECT_EQ(node_->admin().ConfigSet(
-                {{"max_memory", "67108864"}, {"eviction", "allkeys-lru"}}),
-            absl::OkStatus());
-  const std::string beat = "lock:beat:x";
-  EXPECT_TRUE(node_->Write(Batch().Delete(beat).Publish(beat, "")).ok());
 }
 
 TEST(LocksDeathTest, EndBeforeExitDestroysAStaticNode) {
@@ -92,22 +81,13 @@ TEST(LocksDeathTest, EndBeforeExitDestroysAStaticNode) {
 
 TEST_F(Locks, SurviveLostAnswersAndLateWrites) {
   const recipes::LockKeys keys(*node_, "x", kTry);
-  const uint64_t unheard = keys.Take(0, keys.NewBatch()).value();
+  const uint64_t unheard = keys.Take(0).value();
   const uint64_t token = recipes::Contender(keys).Run().value().token;
   EXPECT_TRUE(absl::IsAborted(keys.Release(unheard)));
   EXPECT_EQ(keys.Renew(token), absl::OkStatus());
-  EXPECT_TRUE(absl::IsAborted(keys.Take(token, keys.NewBatch()).status()));
+  EXPECT_TRUE(absl::IsAborted(keys.Take(token).status()));
   EXPECT_EQ(keys.Release(token), absl::OkStatus());
   EXPECT_TRUE(absl::IsAborted(keys.Renew(token)));
-}
-
-TEST_F(Locks, AreLostBeforeANewcomerGetsThemAfterAFlush) {
-  Lock first = Acquire(kBrief);
-  ASSERT_TRUE(node_->FlushAll().ok());
-  const Lock second = Acquire(kBrief);
-  EXPECT_FALSE(first.held());
-  EXPECT_GT(second.token(), first.token());
-  EXPECT_TRUE(absl::IsAborted(first.Release()));
 }
 
 TEST_F(Locks, AndTheirWaitersEndWithTheNode) {
@@ -141,7 +121,8 @@ TEST_F(Locks, LeaderIsStoppedByALossAndLeadsAgainUntilCancelled) {
   const auto job = [&](const std::stop_token& stop, uint64_t token) {
     tokens.push_back(token);
     if (tokens.size() == 1) {
-      EXPECT_TRUE(node_->Delete("lock:owner:x").ok());
+      EXPECT_TRUE(
+          node_->Delete("lock:owner:x", {.database = kProtectedDatabase}).ok());
     } else {
       cancel.request_stop();
     }

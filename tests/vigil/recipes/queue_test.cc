@@ -5,7 +5,9 @@
 #include <future>
 #include <set>
 #include <string>
+#include <thread>
 
+#include "vigil/protected_database.h"
 #include "vigil/stream.h"
 #include "vigil/testing.h"
 
@@ -62,8 +64,9 @@ TEST_F(Queues, JobOfASilentWorkerComesBackAndThenIsADeadLetter) {
 TEST_F(Queues, WorkerThatDiesWithinDoneHoldsUpNothing) {
   const Queue queue = Open();
   for (const char* data : {"a", "b"}) ASSERT_TRUE(queue.Push(data).ok());
-  ASSERT_TRUE(
-      node_->Stream("queue:ready:q").Remove({queue.Pop().value().id}).ok());
+  ASSERT_TRUE(node_->Stream({"queue:ready:q", kProtectedDatabase})
+                  .Remove({queue.Pop().value().id})
+                  .ok());
   ASSERT_TRUE(queue.Pop().ok());
   EXPECT_EQ(Open({.lease = kSoon}).Pop(kForever).value().data, "b");
 }
@@ -75,11 +78,16 @@ TEST_F(Queues, RefuseAJobOfAnotherQueue) {
       absl::IsInvalidArgument(queue.DeadLetters().Done(queue.Pop().value())));
 }
 
-TEST_F(Queues, WaitEndsWithTheNode) {
+TEST_F(Queues, WaitEndsWithItsTokenOrWithTheNode) {
   const Queue queue = Open();
+  std::jthread worker([&](const std::stop_token& stop) {
+    EXPECT_TRUE(absl::IsCancelled(queue.Pop(kForever, stop).status()));
+  });
   auto waiter =
       std::async(std::launch::async, [&] { return queue.Pop(kForever); });
   EXPECT_TRUE(absl::IsNotFound(queue.Pop(kSoon).status()));
+  worker.request_stop();
+  worker.join();
   EXPECT_EQ(node_->Close(), absl::OkStatus());
   EXPECT_EQ(waiter.get().status().code(), absl::StatusCode::kCancelled);
 }
@@ -87,8 +95,6 @@ TEST_F(Queues, WaitEndsWithTheNode) {
 TEST_F(Queues, RefuseWhatCouldLoseJobs) {
   EXPECT_TRUE(absl::IsInvalidArgument(
       Open().Push(std::string(Queue::kJobBytesMax + 1, 'x'))));
-  node_ = Node::Open(Options::ForCache(64 << 20)).value();
-  EXPECT_TRUE(absl::IsFailedPrecondition(Queue::Open(*node_, "q").status()));
 }
 
 TEST(QueuesInAGroup, ReplicasAndClientsMoveTheLargestJob) {
