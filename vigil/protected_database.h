@@ -16,10 +16,12 @@
 #ifndef VIGIL_PROTECTED_DATABASE_H_
 #define VIGIL_PROTECTED_DATABASE_H_
 
+#pragma GCC visibility push(default)
 namespace vigil {
 
 inline constexpr int kProtectedDatabase = 126;
 
 }  // namespace vigil
+#pragma GCC visibility pop
 
 #endif  // VIGIL_PROTECTED_DATABASE_H_

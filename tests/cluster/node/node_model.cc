@@ -60,7 +60,7 @@ NodeModel::NodeModel(uint64_t seed, bool with_replica)
                options.key_bytes_max = MutationMaker::kLimits.key_bytes;
                options.value_bytes_max = MutationMaker::kLimits.value_bytes;
              }),
-      model_(kDatabases, MutationMaker::kLimits),
+      model_(engine::kDatabasesMax, MutationMaker::kLimits),
       random_(seed),
       maker_(random_, model_) {
   Subscribe();
@@ -102,6 +102,7 @@ void NodeModel::Reopen() {
   if (!violation_.empty()) return;
   for (int database = 0; database < MutationMaker::kDatabases; ++database)
     CompareWhole(database);
+  CompareWhole(kProtectedDatabase);
   Subscribe();
 }
 
@@ -453,8 +454,8 @@ void NodeModel::DeleteMany() {
 }
 
 void NodeModel::WriteDatabases() {
-  const int a = maker_.Database();
-  const int b = maker_.Database();
+  const int a = maker_.UnprotectedDatabase();
+  const int b = maker_.UnprotectedDatabase();
   const uint64_t last = model_.last_index();
   absl::StatusOr<Receipt> receipt;
   switch (random_.Uniform(8)) {

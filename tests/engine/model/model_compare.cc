@@ -3,6 +3,7 @@
 #include "absl/strings/str_cat.h"
 #include "engine/record/databases.h"
 #include "engine/record/record.h"
+#include "tests/engine/model/model_mutations.h"
 
 namespace vigil::engine {
 namespace {
@@ -43,13 +44,15 @@ std::string CompareWhole(const Engine& engine, const ModelState& expected,
                           " keys; expected ", expected.databases[i].size());
     }
     ModelDatabase& database = visited.databases.emplace_back();
+    live.databases.push_back(expected.databases[i]);
+    if (number > MutationMaker::kDatabases && number != kProtectedDatabase)
+      continue;  // never used, and a scan takes time
     engine.ForEach(
         [&](std::string_view key, const Entry& entry) {
           database[std::string(key)] = {entry.value, entry.version,
                                         entry.expires_at.ms};
         },
         number);
-    live.databases.push_back(expected.databases[i]);
     std::erase_if(live.databases.back(), [&](const auto& each) {
       return !each.second.LiveAt(now_ms);
     });

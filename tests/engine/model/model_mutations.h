@@ -15,6 +15,7 @@
 
 #include "engine/base/random.h"
 #include "engine/mutation/mutation.h"
+#include "engine/record/databases.h"
 #include "tests/engine/model/model_store.h"
 
 namespace vigil::engine {
@@ -33,7 +34,13 @@ class MutationMaker {
   Mutation Next(int64_t now_ms);
   void Forget() { strings_.clear(); }
 
-  int Database() { return static_cast<int>(random_.Uniform(kDatabases)); }
+  int Database() {
+    return OneIn(8) ? kProtectedDatabase : UnprotectedDatabase();
+  }
+  // One that may be flushed or swapped.
+  int UnprotectedDatabase() {
+    return static_cast<int>(random_.Uniform(kDatabases));
+  }
   std::string_view Key();
 
  private:

@@ -89,7 +89,7 @@ ModelRun::ModelRun(uint64_t seed, Disk disk, Tally& tally)
       options_(SmallOptions(random_, disk)),
       disk_(disk == Disk::kNone ? nullptr
                                 : std::make_shared<MemoryDisk>(random_.Next())),
-      model_(kDatabases, MutationMaker::kLimits),
+      model_(kDatabasesMax, MutationMaker::kLimits),
       maker_(random_, model_),
       replica_(std::make_unique<ModelReplica>(SmallOptions(random_, disk),
                                               disk_ != nullptr, clock_, random_,
@@ -136,6 +136,8 @@ void ModelRun::Step() {
     MoveGate();
   } else if (kind < 245) {
     DeleteExpired();
+  } else if (kind < 246) {
+    Evict();
   } else if (kind < 285) {
     ReadOne();
   } else if (kind < 295) {
@@ -326,8 +328,8 @@ void ModelRun::FlushDatabases() {
 }
 
 void ModelRun::SwapDatabases() {
-  const int a = maker_.Database();
-  const int b = maker_.Database();
+  const int a = maker_.UnprotectedDatabase();
+  const int b = maker_.UnprotectedDatabase();
   const auto index = engine_->SwapDatabases(a, b, kForever);
   if (!index.ok()) return Check("swap", index.status().ToString());
   if (*index != model_.SwapDatabases(a, b)) Check("swap", "wrong index");
@@ -364,6 +366,22 @@ void ModelRun::DeleteExpired() {
   tally_.expired += deleted;
   if (deleted != due)
     Check("expiry", absl::StrCat(deleted, " deleted; expected ", due));
+  FollowDeletions();
+}
+
+// Under any policy, a limit of one byte takes no protected key.
+void ModelRun::Evict() {
+  EngineOptions full = options_;
+  full.max_memory = 1;
+  full.eviction = static_cast<EvictionPolicy>(
+      1 + random_.Uniform(static_cast<uint64_t>(EvictionPolicy::kSieve)));
+  engine_->SetOptions(full);
+  engine_->DeleteExpired();
+  engine_->SetOptions(options_);
+  FollowDeletions(/*evicts=*/true);
+}
+
+void ModelRun::FollowDeletions(bool evicts) {
   while (model_.last_index() < engine_->last_index() && violation_.empty()) {
     const auto slice = engine_->ReadLog(model_.last_index() + 1, 10'000);
     if (!slice.ok()) return Check("expiry", slice.status().ToString());
@@ -374,10 +392,14 @@ void ModelRun::DeleteExpired() {
       const auto logical =
           std::find(physical.begin(), physical.end(), record.database) -
           physical.begin();
+      const int database = static_cast<int>(logical);
+      const bool evicted = evicts && record.cause == Cause::kEvicted;
+      tally_.evicted += evicted;
       if (record.type != RecordType::kDelete ||
-          record.cause != Cause::kExpired ||
-          !model_.DeleteExpired(static_cast<int>(logical), record.key,
-                                now_ms())) {
+          !(evicted
+                ? model_.Evict(database, record.key)
+                : record.cause == Cause::kExpired &&
+                      model_.DeleteExpired(database, record.key, now_ms()))) {
         return Check("expiry", "a record that should not be there");
       }
     }

@@ -35,6 +35,7 @@ class ModelRun final : public ModelReplica::Model {
     uint64_t crashes = 0;
     uint64_t lost_records = 0;  // in crashes that may lose some
     uint64_t expired = 0;
+    uint64_t evicted = 0;
     uint64_t scans = 0;
     uint64_t full_syncs = 0;
     uint64_t rewinds = 0;
@@ -92,6 +93,9 @@ class ModelRun final : public ModelReplica::Model {
   void SwapDatabases();
   void MoveGate();
   void DeleteExpired();
+  void Evict();
+  // Applies to the model what the engine has deleted by itself.
+  void FollowDeletions(bool evicts = false);
   void ReadOne();
   void ReadMany();
   void ReadRandomKey();

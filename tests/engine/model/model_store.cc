@@ -8,6 +8,7 @@
 #include "absl/numeric/int128.h"
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
+#include "engine/record/databases.h"
 
 namespace vigil::engine {
 namespace {
@@ -350,6 +351,14 @@ bool ModelStore::DeleteExpired(int database, std::string_view key,
   Effect effect;
   effect.changes[QualifiedKey(database, key)] = std::nullopt;
   Append(std::move(effect));
+  return true;
+}
+
+bool ModelStore::Evict(int database, std::string_view key) {
+  if (database == kProtectedDatabase ||
+      !state_.databases[static_cast<size_t>(database)].contains(key))
+    return false;
+  Append({.changes = {{QualifiedKey(database, key), std::nullopt}}});
   return true;
 }
 

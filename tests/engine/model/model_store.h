@@ -75,6 +75,8 @@ class ModelStore {
   void AppendMarker() { Append({}); }
   // Returns false if the key does not exist, or has not expired.
   bool DeleteExpired(int database, std::string_view key, int64_t now_ms);
+  // Returns false if the key does not exist, or is protected.
+  bool Evict(int database, std::string_view key);
 
   // --- A transaction. Until it ends, operations take no index, and return 0 for
   // one; then all that they did is one record, or is undone.

@@ -111,6 +111,7 @@ TEST_P(EngineModel, AgreesWithTheEngine) {
   EXPECT_GT(sum.aborts, 20 * runs);
   EXPECT_GT(sum.messages, 30 * runs);
   EXPECT_GT(sum.expired, 20 * runs);
+  EXPECT_GT(sum.evicted, runs);
   EXPECT_GT(sum.scans, 5 * runs);
   EXPECT_GT(sum.full_syncs, runs / 2);
   EXPECT_GT(sum.rewinds, runs / 4);

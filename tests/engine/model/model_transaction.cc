@@ -46,7 +46,9 @@ ModelTransaction::Step ModelTransaction::MakeStep(
   Step step{
       .database = database, .other_database = any().database, .key = name};
   const uint64_t kind = random.Uniform(whole_databases ? 26 : 20);
-  if (kind >= 20 && (kind < 24 || read_only_)) {
+  const bool is_protected = database == kProtectedDatabase ||
+                            step.other_database == kProtectedDatabase;
+  if (kind >= 20 && (kind < 24 || read_only_ || is_protected)) {
     step.kind = Step::kList;
   } else if (kind >= 24) {
     step.kind = kind == 24 ? Step::kFlush : Step::kSwap;
