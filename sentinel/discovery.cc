@@ -14,8 +14,12 @@ bool Discovery::KnowsNobody() const {
 }
 
 std::set<std::string> Discovery::Seeds() const {
-  const bool searches =
-      options_.members_move && topology_.StandingMaster() == nullptr;
+  // After a takeover there may be another side, which knows none of these members.
+  const replication::Configuration& members = topology_.configuration();
+  const bool is_remnant =
+      options_.allows_takeovers() && members.recovery && members.size() < 3;
+  const bool searches = options_.members_move &&
+                        (topology_.StandingMaster() == nullptr || is_remnant);
   if (!searches && !KnowsNobody()) return {};
   std::set<std::string> seeds(options_.join.begin(), options_.join.end());
   for (const replication::Member& member : options_.members) {

@@ -75,6 +75,7 @@ void Takeover::Update(bool lost, MonoTime now) {
       .takeover = consent == Consent::kProvisional};
   if (own().role != replication::Role::kMaster) {
     plan_ = std::move(plan);
+    tell_again_at_ = now + options_.ping_timeout();  // the promotion will do
   } else if (now >= tell_again_at_) {
     tell_again_at_ = now + options_.ping_timeout();
     outbox_.Announce(event_names::kTakeover,

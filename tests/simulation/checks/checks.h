@@ -111,7 +111,8 @@ class Checks {
     Fail(persisted_.OnStarted(state));
   }
   void OnState(int machine, bool formed, const Branch& branch) {
-    if (formed && !formed_.IsFormed(machine) && (given_up_ >> machine & 1) == 0)
+    if (formed && !formed_.IsFormed(machine) && !newest_takeover_ &&
+        (given_up_ >> machine & 1) == 0)
       Fail(quorum_.OnFormed(identities_.at(machine), branch, held));
     quorum_.OnLog(machine, branch);
     formed_.OnState(machine, formed, branch.history.PositionAt(branch.last));
