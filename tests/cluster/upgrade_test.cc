@@ -13,6 +13,7 @@
 #include "tests/cluster/program_run.h"
 #include "tests/support/process/free_port.h"
 #include "tests/support/temp_dir.h"
+#include "vigil/protected_database.h"
 
 namespace vigil::test {
 namespace {
@@ -63,6 +64,7 @@ TEST_F(RollingUpgrade, NothingNewIsWrittenUntilTheLastNodeIsUpgraded) {
     EXPECT_EQ(node(i).status().protocol, replication::kOldestProtocol);
     EXPECT_THAT(node(i).Hash("h").Set("f", "v").status().ToString(),
                 ::testing::HasSubstr("upgraded"));
+    EXPECT_FALSE(node(i).Set("k", "v", {.database = kProtectedDatabase}).ok());
   }
 
   ASSERT_NO_FATAL_FAILURE(Upgrade(2));
