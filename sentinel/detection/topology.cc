@@ -162,15 +162,14 @@ bool Topology::IsRival(const Epoch& takeover) const {
       takeover == accepted_takeover_)
     return false;
   // Where a member may promote itself, its word alone is never enough.
-  const bool doubts =
-      !options_.initial_master.empty() && mine.configuration.Names(mine.id);
+  const bool doubts = !options_.initial_master.empty() && mine.lineage;
   return keeps_quorum_ || doubts;
 }
 
 bool Topology::IsRival(const MemberView& view) const {
   if (!own().view.has_value() ||
       view.configuration.recovery <= own().view->configuration.recovery)
-    return IsRival(view.takeover);
+    return IsRival(view.takeover) && !Accepts(view);
   // A recovery outranks a quorum, but not the master whom clients are sent to.
   return options_.allows_takeovers() && witnessed_master_ &&
          view.configuration.Find(witnessed_master_) == nullptr;
@@ -314,6 +313,8 @@ Topology::News Topology::Learn(Instance& instance, const MemberView& view,
   ChooseConfiguration();
   if (instance.rival) return news;
   if (!Counts(instance)) {
+    if (!IsNamed(instance) && !view.old_copy)
+      return news;  // it has no vote to lose
     news.identity_lost = !instance.identity_lost;
     instance.identity_lost = true;
     return news;

@@ -448,6 +448,10 @@ void Simulation::Heal() {
   world_.network.Calm();
   for (const auto& process : processes_) process->MendDisk();
   clients_.Stop();
+  // If all nodes have moved, only an operator can tell a witness where they are.
+  for (VirtualWitness& witness : witnesses_) {
+    if (world_.profile.moves) witness.Restart();
+  }
   if (!witnesses_.empty())
     RunFor(5 * world_.profile.down_after);  // until their orders have expired
   Healing(world_, processes_, clients_).Run();

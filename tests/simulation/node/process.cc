@@ -332,7 +332,9 @@ void Process::OnDropped(const replication::DroppedReport& report) {
     const std::string* bytes = world_.checks.tree.Find(lineage, at);
     if (bytes == nullptr || *bytes != (*next)->bytes)
       world_.checks.Fail("7: told as dropped what was never written");
-    if (!parts_->reported_dropped.insert(at).second)
+    // A takeover may have brought it back.
+    if (!parts_->reported_dropped.insert(at).second &&
+        !world_.profile.takeovers())
       world_.checks.Fail("7: one process told the same write as dropped twice");
     world_.checks.writes.OnDropped(at);
   }
