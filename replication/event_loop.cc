@@ -11,7 +11,7 @@ namespace {
 // Without a disk the thread polls for new records, and sleeps until the next
 // one after so many polls in vain.
 constexpr absl::Duration kPollInterval = absl::Milliseconds(1);
-constexpr int kIdlePolls = 64;
+constexpr int kIdlePolls = 4;
 
 // A network thread must soon read from its link again, so after this many
 // events it leaves the rest to the loop's own thread.

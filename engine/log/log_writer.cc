@@ -1,14 +1,16 @@
 #include "engine/log/log_writer.h"
 
+#include <utility>
+
 namespace vigil::engine {
 namespace {
 
 // How long a record waits for others to share its blob, unless a thread waits
 // for the record.
 constexpr absl::Duration kPollInterval = absl::Milliseconds(1);
-// Polls without a new record before the log writer sleeps until there is one:
-// to wake it costs the writer 10 microseconds.
-constexpr int kIdlePolls = 64;
+// Polls without a new record before the log writer sleeps until there is one. To wake it
+// costs about as much as one poll, but it is the writer who pays: 10 microseconds.
+constexpr int kIdlePolls = 4;
 
 }  // namespace
 
@@ -38,12 +40,14 @@ MonoTime LogWriter::Run() {
     const uint64_t requested = log_.persist_requested().Seen();
     if (stopping_) return Worker::kIdle;
     const absl::StatusOr<size_t> written = blobs_.WriteNext();
-    if (!written.ok() || (*written == 0 && polls == 0)) return Worker::kIdle;
-    if (*written != 0) {
-      if (sync_each_) syncer_.Request(log_.persisted_index());
+    if (!written.ok()) return Worker::kIdle;
+    const uint64_t persisted = log_.persisted_index();
+    if (*written != 0 && sync_each_) syncer_.Request(persisted);
+    // What other threads have persisted counts, too, or each of their records would wake this one.
+    if (std::exchange(polled_index_, persisted) != persisted || *written != 0) {
       polls = kIdlePolls;
-    } else {
-      --polls;
+    } else if (polls-- == 0) {
+      return Worker::kIdle;
     }
     // After a large blob the next one is probably waiting already.
     if (*written < BlobWriter::kBlobBytesMax / 2)

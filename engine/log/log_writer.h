@@ -5,7 +5,7 @@
 // thread that waits for `persisted` calls Log::PersistNow(), and the log writer
 // writes at once. Otherwise it polls once a millisecond. So blobs are larger,
 // and writers do not have to wake the log writer, which would cost them more
-// than the write itself. After 64 polls without a new record it sleeps until
+// than the write itself. After a few polls without a new record it sleeps until
 // the next one, and soon ends (worker.h).
 //
 // Thread-safety: the constructor and Stop() from one thread.
@@ -15,6 +15,7 @@
 #define VIGIL_ENGINE_LOG_LOG_WRITER_H_
 
 #include <atomic>
+#include <cstdint>
 
 #include "engine/base/worker.h"
 #include "engine/log/blob_writer.h"
@@ -41,6 +42,7 @@ class LogWriter {
   BlobWriter& blobs_;
   Syncer& syncer_;
   const bool sync_each_;
+  uint64_t polled_index_ = 0;  // persisted, at the last poll
   std::atomic<bool> stopping_{false};
   // Last: it uses all of the above.
   Worker worker_{"vigil-flush", [this] { return Run(); }};

@@ -46,6 +46,7 @@ class LogSource {
   // The log continues after `from`, in `epoch`.
   void Begin(const Epoch& epoch, uint64_t from);
   uint64_t next() const { return next_; }
+  uint64_t reported_commit() const { return reported_.commit; }
 
   // The message for `slice`, which is empty or begins at next(). nullopt: there
   // is no record, no mark that somebody waits for, and no heartbeat is due.

@@ -14,7 +14,10 @@ constexpr absl::Duration kPollInterval = absl::Milliseconds(1);
 // After so many polls without a record, the feeder's thread sleeps until the
 // next record. To wake it for each record would cost the writer more than the
 // write.
-constexpr int kIdlePolls = 128;
+constexpr int kIdlePolls = 4;
+// Likewise, while the replica has yet to acknowledge records, or to hear that they are
+// committed. After that the next heartbeat tells it.
+constexpr int kUnsettledPolls = 128;
 // The most that another thread may send: less than any socket takes at once.
 constexpr size_t kLittleBytes = 16 << 10;
 // Other threads may send while the replica has fewer unread messages than this.
@@ -164,7 +167,7 @@ bool LogFeed::SendSome(int messages_max) {
 void LogFeed::Follow(bool level) {
   if (level) held_ = next_ - 1;
   others_may_send_ = true;
-  int polls_left = 0;  // before it sleeps until the next record
+  int polls = kUnsettledPolls;  // since the last record
   uint64_t looked_from = next_;
   // The commit index travels with the next records. After the last ones, only a
   // heartbeat would bring it to the replica; so it is sent on its own when
@@ -174,9 +177,12 @@ void LogFeed::Follow(bool level) {
     const uint64_t wakeups = wakeup_.Seen();
     const uint64_t appended = engine_.appended().Seen();
     Sent sent = Sent::kFailed;
+    bool settled = false;
     {
       MutexLock turn(turn_);
       if (!closed_) sent = SendNext(/*reports_commit=*/pauses);
+      settled =
+          std::min<uint64_t>(held_, source_.reported_commit()) + 1 >= next_;
     }
     if (sent == Sent::kFailed) return;
     const MonoTime heartbeat = heartbeat_at();
@@ -188,10 +194,10 @@ void LogFeed::Follow(bool level) {
     pauses = next == looked_from;
     if (!pauses) {
       looked_from = next;
-      polls_left = kIdlePolls;
+      polls = 0;
     }
-    if (polls_left > 0) {
-      --polls_left;
+    if (polls < (settled ? kIdlePolls : kUnsettledPolls)) {
+      ++polls;
       wakeup_.WaitPast(wakeups,
                        std::min(heartbeat, clock_.Mono() + kPollInterval));
     } else {
