@@ -113,9 +113,10 @@ absl::Status CommandExecutor::AcquirePermit() {
 }
 
 AsyncOperation CommandExecutor::Begin(const Command& command,
-                                      Async::Done<Outcome> done) {
+                                      Async::Done<Outcome> done,
+                                      AckDelivery delivery) {
   if (command.lacks(default_ack_))
-    return Begin(command.WithAck(default_ack_), std::move(done));
+    return Begin(command.WithAck(default_ack_), std::move(done), delivery);
   if (command.wait > absl::ZeroDuration()) {
     const auto call =
         std::make_shared<WaitingCall>(*this, clock_, command, std::move(done));
@@ -154,14 +155,16 @@ AsyncOperation CommandExecutor::Begin(const Command& command,
                     absl::StatusOr<Receipt> receipt) mutable {
     if (done) done(Conclude(kind, std::move(outcome), receipt));
   };
-  return AnswerAtAck(*written, std::move(answer));
+  return AnswerAtAck(*written, std::move(answer), delivery);
 }
 
 AsyncOperation CommandExecutor::AnswerAtAck(const Written& written,
-                                            Async::Done<Receipt> done) {
+                                            Async::Done<Receipt> done,
+                                            AckDelivery delivery) {
   if (written.ack.to_group == Ack::kQuorum)
     acks_->OncePerGroup([this] { port_.AskQuorum(); });
-  return {acks_, acks_->Await(written.ack, written.deadline, std::move(done))};
+  return {acks_, acks_->Await(written.ack, written.deadline, std::move(done),
+                              delivery)};
 }
 
 void CommandExecutor::Send(const Command& command, Forwarder::Done done) {

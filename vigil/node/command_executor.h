@@ -56,13 +56,15 @@ class CommandExecutor {
 
   // As the methods of WriteCommands, and of Async.
   absl::StatusOr<Outcome> Execute(const Command& command);
-  AsyncOperation Begin(const Command& command, Async::Done<Outcome> done);
+  AsyncOperation Begin(const Command& command, Async::Done<Outcome> done,
+                       AckDelivery delivery = AckDelivery::kPosted);
 
   // For leases and touches: as Begin, but it takes no permit and waits for no Ack. `done`
   // runs on any thread, and must not block.
   void Send(const Command& command, Forwarder::Done done);
   // The end of Begin, for a write that was applied here. REQUIRES: a permit.
-  AsyncOperation AnswerAtAck(const Written& written, Async::Done<Receipt> done);
+  AsyncOperation AnswerAtAck(const Written& written, Async::Done<Receipt> done,
+                             AckDelivery delivery = AckDelivery::kPosted);
 
   // For every asynchronous call of the application: as AckWaiter::AcquirePermit,
   // but refused in the body of a transaction.

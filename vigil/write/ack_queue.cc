@@ -2,11 +2,12 @@
 
 namespace vigil {
 
-uint64_t AckQueue::Add(const PendingAck& ack, MonoTime deadline, Done done) {
+uint64_t AckQueue::Add(const PendingAck& ack, MonoTime deadline, Done done,
+                       AckDelivery delivery) {
   const uint64_t number = ++numbers_;
   OrderOf(ack).emplace(ack.receipt.index, number);
   deadlines_.emplace(deadline, number);
-  waiters_.emplace(number, Waiter{ack, deadline, std::move(done)});
+  waiters_.emplace(number, Waiter{ack, deadline, std::move(done), delivery});
   if (epoch_ != ack.epoch) epoch_.reset();
   return number;
 }
@@ -76,7 +77,7 @@ AckQueue::Answer AckQueue::Take(uint64_t waiter,
   const Waiter& gone = taken.mapped();
   OrderOf(gone.ack).erase({gone.ack.receipt.index, waiter});
   deadlines_.erase({gone.deadline, waiter});
-  return {std::move(taken.mapped().done), std::move(result)};
+  return {std::move(taken.mapped().done), std::move(result), gone.delivery};
 }
 
 }  // namespace vigil

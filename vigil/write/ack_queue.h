@@ -34,16 +34,21 @@
 
 namespace vigil {
 
+// kInline: the thread that finds the wait ended may call `done` itself (Async::WaitInline).
+enum class AckDelivery { kPosted, kInline };
+
 class AckQueue {
  public:
   using Done = absl::AnyInvocable<void(absl::StatusOr<Receipt>)>;
   struct Answer {
     Done done;
     absl::StatusOr<Receipt> result;
+    AckDelivery delivery = AckDelivery::kPosted;
   };
 
   // Returns the number of the waiting write, never 0. REQUIRES: !ack.reached().
-  uint64_t Add(const PendingAck& ack, MonoTime deadline, Done done);
+  uint64_t Add(const PendingAck& ack, MonoTime deadline, Done done,
+               AckDelivery delivery = AckDelivery::kPosted);
 
   // Answers the writes whose Ack is reached or can no longer be reached, and
   // then those whose deadline has passed. Writes that wait for the same
@@ -66,6 +71,7 @@ class AckQueue {
     PendingAck ack;
     MonoTime deadline;
     Done done;
+    AckDelivery delivery;
   };
   using ByIndex = std::set<std::pair<uint64_t, uint64_t>>;  // index, number
 

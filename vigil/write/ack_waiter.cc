@@ -51,7 +51,8 @@ void AckWaiter::Answer(Done done, absl::StatusOr<Receipt> result) {
   Began();
 }
 
-uint64_t AckWaiter::Await(PendingAck ack, MonoTime deadline, Done done) {
+uint64_t AckWaiter::Await(PendingAck ack, MonoTime deadline, Done done,
+                          AckDelivery delivery) {
   if (ack.reached()) {
     Answer(std::move(done), AnswerOf(ack));
     return 0;
@@ -67,7 +68,7 @@ uint64_t AckWaiter::Await(PendingAck ack, MonoTime deadline, Done done) {
       return 0;
     }
     Began();
-    number = queue_.Add(ack, deadline, std::move(done));
+    number = queue_.Add(ack, deadline, std::move(done), delivery);
     waited_for_ = true;
     wake = deadline < sleeps_until_ || (ack.to_disk && !sleeps_on_disk_);
   }
@@ -108,8 +109,11 @@ void AckWaiter::Poll() {
   if (!queue_.empty()) {
     ++polls_;
     // The progress is read under the lock, so after every Add().
-    for (AckQueue::Answer& each : queue_.Advance(progress_(), clock_.Mono()))
-      answers_.push_back(std::move(each));
+    for (AckQueue::Answer& each : queue_.Advance(progress_(), clock_.Mono())) {
+      each.delivery == AckDelivery::kInline
+          ? Call(each)
+          : answers_.push_back(std::move(each));
+    }
   }
   waited_for_ = !queue_.empty();
 }
@@ -170,6 +174,20 @@ bool AckWaiter::BeginDelivering() {
   return !answers_.empty() && !std::exchange(delivering_, true);
 }
 
+void AckWaiter::Call(AckQueue::Answer& answer) {
+  // Before the call: it may begin the next operation.
+  --outstanding_;
+  Done done = std::move(answer.done);
+  const auto call = [&] { done(std::move(answer.result)); };
+  if (executor_) {
+    executor_->exceptions().Run("an asynchronous call", call);
+    executor_->Release();
+  } else {
+    call();
+    worker_.Release();
+  }
+}
+
 // Delivers one group; then the other tasks of the executor get their turn.
 void AckWaiter::Deliver() {
   std::vector<AckQueue::Answer> group;
@@ -178,19 +196,7 @@ void AckWaiter::Deliver() {
     group.swap(answers_);
   }
   after_group_ = [] {};
-  for (AckQueue::Answer& each : group) {
-    // Before the call: it may begin the next operation.
-    --outstanding_;
-    Done done = std::move(each.done);
-    const auto call = [&] { done(std::move(each.result)); };
-    if (executor_) {
-      executor_->exceptions().Run("an asynchronous call", call);
-      executor_->Release();
-    } else {
-      call();
-      worker_.Release();
-    }
-  }
+  for (AckQueue::Answer& each : group) Call(each);
   (*std::exchange(after_group_, std::nullopt))();
   MutexLock lock(mu_);
   if (!answers_.empty()) return PostDeliver();

@@ -8,7 +8,7 @@
 //
 // Time: from `clock`.
 // Thread-safety: thread-safe. `done` runs on the executor's thread, or without
-// an executor on the waiter's own, under no lock.
+// an executor on the waiter's own, under no lock; but see AckDelivery.
 // Lifetime: `disk`, `executor`, `clock` and what `progress` uses must live
 // until Stop() has returned. Cancel() may be called even later.
 // Invariant: an operation that got a permit is answered exactly once, even if
@@ -58,7 +58,8 @@ class AckWaiter final : public Cancellable {
   // Await() with the Ack that the operation waits for. Await() returns the
   // number for Cancel().
   void Answer(Done done, absl::StatusOr<Receipt> result);
-  uint64_t Await(PendingAck ack, MonoTime deadline, Done done);
+  uint64_t Await(PendingAck ack, MonoTime deadline, Done done,
+                 AckDelivery delivery = AckDelivery::kPosted);
   // As Answer(), for a result of any type. `done` may be empty.
   template <typename Callback, typename Result>
   void AnswerWith(Callback done, Result result) {
@@ -108,13 +109,14 @@ class AckWaiter final : public Cancellable {
  private:
   MonoTime Run();
   void PostDeliver();
-  // Moves the writes that have ended to answers_.
+  // Moves the writes that have ended to answers_, or answers them inline.
   void Poll() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   // True: the caller must call PostDeliver().
   bool BeginDelivering() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void Began() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void Add(AckQueue::Answer& answer) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void Deliver();
+  void Call(AckQueue::Answer& answer);
 
   const Progress progress_;
   Signal& disk_;

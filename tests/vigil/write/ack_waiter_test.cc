@@ -90,6 +90,23 @@ TEST_F(AckWaiterTest, TheCallbacksOfAGroupSendOnceWhenAllHaveRun) {
   waiter_.Stop();
 }
 
+TEST_F(AckWaiterTest, AnInlineAnswerIsThereWhenTheCommitHasBeenReported) {
+  ASSERT_TRUE(waiter_.AcquirePermit().ok());
+  waiter_.Await({.epoch = kEpoch,
+                 .receipt = {.epoch = 1, .index = 2},
+                 .to_group = Ack::kQuorum},
+                MonoTime::InfiniteFuture(), answers_.For(1),
+                AckDelivery::kInline);
+  committed_ = 1;
+  waiter_.Moved();
+  EXPECT_TRUE(answers_.Now().empty());
+  committed_ = 2;
+  waiter_.Moved();
+  ASSERT_EQ(answers_.Now().size(), 1u);
+  EXPECT_TRUE(answers_.Now()[0].status.ok());
+  EXPECT_EQ(waiter_.outstanding(), 0u);
+}
+
 TEST_F(AckWaiterTest, AnyOtherCallerSendsAtOnce) {
   bool sent = false;
   waiter_.OncePerGroup([&] { sent = true; });
