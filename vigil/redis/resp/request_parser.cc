@@ -16,13 +16,29 @@ constexpr int64_t kUnauthenticatedBulkBytesMax = 16 << 10;
 // Room for more arguments than this is not kept for the next command.
 constexpr size_t kArgumentsKept = 1024;
 
-// The line at the front of `rest` without its end; nullopt if that is not there
-// yet. As in Redis, any byte may follow the CR.
-std::optional<std::string_view> HeaderLine(std::string_view rest) {
-  const size_t end = rest.substr(0, kLineBytesMax).find('\r');
-  if (end == std::string_view::npos || end + 1 == rest.size())
-    return std::nullopt;
-  return rest.substr(0, end);
+// A line such as "*3" or "$100".
+struct HeaderLine {
+  size_t bytes = 0;  // with its end; 0: that is not there yet
+  std::optional<int64_t> number = {};
+};
+
+// As in Redis, any byte may follow the CR.
+inline HeaderLine ReadHeaderLine(std::string_view rest) {
+  // Nearly all are a few digits, which are read in one pass and cannot overflow.
+  constexpr size_t kDigitsMax = 9;
+  size_t end = 1;
+  int64_t number = 0;
+  for (; end <= kDigitsMax && end < rest.size() && rest[end] >= '0' &&
+         rest[end] <= '9';
+       ++end)
+    number = 10 * number + (rest[end] - '0');
+  if (end > 1 && end + 1 < rest.size() && rest[end] == '\r' && rest[1] != '0')
+    return {end + 2, number};
+
+  end = rest.substr(0, kLineBytesMax).find('\r');
+  if (end == std::string_view::npos || end + 1 == rest.size()) return {};
+  return {end + 2,
+          end == 0 ? std::nullopt : ParseInteger(rest.substr(1, end - 1))};
 }
 
 }  // namespace
@@ -65,17 +81,16 @@ RequestParser::Result RequestParser::ParseInline(std::string_view input) {
 
 RequestParser::Result RequestParser::ParseCount(std::string_view input,
                                                 const RequestLimits& limits) {
-  const auto line = HeaderLine(input);
-  if (!line) {
+  const auto [header, count] = ReadHeaderLine(input);
+  if (header == 0) {
     return input.size() > kLineBytesMax ? Fail("too big mbulk count string")
                                         : Result::kIncomplete;
   }
-  const auto count = ParseInteger(line->substr(1));
   if (!count || *count > std::numeric_limits<int32_t>::max())
     return Fail("invalid multibulk length");
   if (!limits.authenticated && *count > kUnauthenticatedArgumentsMax)
     return Fail("unauthenticated multibulk length");
-  position_ = line->size() + 2;
+  position_ = header;
   missing_ = *count > 0 ? static_cast<size_t>(*count) : 0;
   return Result::kComplete;
 }
@@ -83,20 +98,18 @@ RequestParser::Result RequestParser::ParseCount(std::string_view input,
 RequestParser::Result RequestParser::ParseBulk(std::string_view input,
                                                const RequestLimits& limits) {
   const std::string_view rest = input.substr(position_);
-  const auto line = HeaderLine(rest);
-  if (!line) {
+  const auto [header, announced] = ReadHeaderLine(rest);
+  if (header == 0) {
     return rest.size() > kLineBytesMax ? Fail("too big bulk count string")
                                        : Result::kIncomplete;
   }
   if (rest[0] != '$')
     return Fail(std::string("expected '$', got '") + rest[0] + "'");
-  const auto announced = ParseInteger(line->substr(1));
   if (!announced || *announced < 0 ||
       static_cast<size_t>(*announced) > limits.bulk_bytes_max)
     return Fail("invalid bulk length");
   if (!limits.authenticated && *announced > kUnauthenticatedBulkBytesMax)
     return Fail("unauthenticated bulk length");
-  const size_t header = line->size() + 2;
   const auto size = static_cast<size_t>(*announced);
   if (rest.size() - header < size + 2) return Result::kIncomplete;
   extents_.emplace_back(position_ + header, size);
