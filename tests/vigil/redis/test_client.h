@@ -8,6 +8,7 @@
 #include <algorithm>
 #include <chrono>
 #include <condition_variable>
+#include <functional>
 #include <memory>
 #include <mutex>
 #include <string>
@@ -20,6 +21,7 @@
 #include "vigil/node.h"
 #include "vigil/redis/commands/groups.h"
 #include "vigil/redis/dispatch/service.h"
+#include "vigil/redis/session/ack_batch.h"
 #include "vigil/redis/session/session.h"
 
 namespace vigil::redis {
@@ -28,7 +30,10 @@ class TestClient {
  public:
   explicit TestClient(Service& service, Peer peer = {"127.0.0.1:1"})
       : session_(
-            service, std::move(peer), [this] { Wake(); }, absl::Now()) {}
+            service, std::move(peer), [this] { Wake(); }, absl::Now()),
+        acks_(service, [this](std::function<void()> task) {
+          session_.mailbox().Post([task](Session&) { task(); });
+        }) {}
 
   // Sends an inline command, and returns its reply as it is sent.
   std::string operator()(std::string_view line) {
@@ -82,7 +87,11 @@ class TestClient {
   Session& session() { return session_; }
 
  private:
-  void Run() { session_.Run(absl::Now() + skew_); }
+  void Run() {
+    session_.Run(absl::Now() + skew_);
+    if (const auto write = session_.TakeAckRequest())
+      acks_.Add(*write, std::bind_front(&Session::EndAckWait, &session_));
+  }
   void Wake() {
     const std::lock_guard lock(mutex_);
     woken_.notify_all();
@@ -93,6 +102,7 @@ class TestClient {
   absl::Duration skew_;
   std::string received_;
   Session session_;
+  AckBatch acks_;
 };
 
 class RedisTest : public testing::Test {

@@ -59,9 +59,22 @@ class EventLoop::Connection : public std::enable_shared_from_this<Connection> {
         });
   }
 
-  void Step() {
+  // An exception, for lack of memory, ends only this connection.
+  template <typename Work>
+  void IfOpen(Work work) {
     if (!socket_.is_open()) return;
     try {
+      work();
+    } catch (const std::exception& error) {
+      Close();
+      loop_.service_.Log(
+          LogSeverity::kWarning,
+          Concat({"a Redis client is disconnected: ", error.what()}));
+    }
+  }
+
+  void Step() {
+    IfOpen([this] {
       const absl::Time now = absl::Now();
       session_->Run(now);  // also during the handshake: it may have been killed
       if (session_->done()) return Close();
@@ -69,15 +82,30 @@ class EventLoop::Connection : public std::enable_shared_from_this<Connection> {
         if (*handshake_deadline_ <= now) return Close();
         return WakeAt(*handshake_deadline_, now);
       }
+      if (const auto write = session_->TakeAckRequest()) AwaitAck(*write);
       if (!writing_) Write();
-      if (!reading_ && session_->wants_input()) Read();
+      if (!reading_ && session_->wants_input()) ReadAfterTurn();
       WakeAt(session_->deadline(), now);
-    } catch (const std::exception& error) {
-      Close();
-      loop_.service_.Log(
-          LogSeverity::kWarning,
-          Concat({"a Redis client is disconnected: ", error.what()}));
-    }
+    });
+  }
+
+  void AwaitAck(const OutputBuffer::Write& write) {
+    loop_.acks_.Add(write,
+                    [weak = weak_from_this()](const absl::Status& status) {
+                      const auto self = weak.lock();
+                      if (!self) return;
+                      self->session_->EndAckWait(status);
+                      self->Step();
+                    });
+  }
+
+  // asio tries each read at once, and its wait for readiness costs a system call, too. Now
+  // the client has hardly seen its reply; after the others' turns it has often sent more.
+  void ReadAfterTurn() {
+    reading_ = true;
+    asio::post(loop_.io_, [this, self = shared_from_this()] {
+      IfOpen([this] { Read(); });
+    });
   }
 
   void Read() {
@@ -91,7 +119,6 @@ class EventLoop::Connection : public std::enable_shared_from_this<Connection> {
     };
     const std::span<char> space = session_->input().Space();
     const asio::mutable_buffer buffer(space.data(), space.size());
-    reading_ = true;
     tls_ ? tls_->async_read_some(buffer, std::move(done))
          : socket_.async_read_some(buffer, std::move(done));
   }

@@ -6,15 +6,18 @@
 #ifndef VIGIL_REDIS_NET_EVENT_LOOP_H_
 #define VIGIL_REDIS_NET_EVENT_LOOP_H_
 
+#include <functional>
 #include <memory>
 #include <optional>
 #include <unordered_set>
+#include <utility>
 
 #include "absl/status/status.h"
 #include "engine/base/thread.h"
 #include "vigil/redis/dispatch/service.h"
 #include "vigil/redis/net/asio.h"
 #include "vigil/redis/net/sockets.h"
+#include "vigil/redis/session/ack_batch.h"
 
 namespace vigil::redis {
 
@@ -41,6 +44,9 @@ class EventLoop {
       io_.get_executor()};
   const Timer opens_reactor_{io_};  // now, while the failure can be reported
   // For the loop's thread only.
+  AckBatch acks_{service_, [this](std::function<void()> task) {
+                   asio::post(io_, std::move(task));
+                 }};
   std::unordered_set<std::shared_ptr<Connection>> connections_;
   bool stopping_ = false;
   std::optional<Thread> thread_;

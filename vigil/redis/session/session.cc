@@ -7,6 +7,7 @@
 #include "vigil/redis/dispatch/call.h"
 #include "vigil/redis/dispatch/forwarding.h"
 #include "vigil/redis/resp/text.h"
+#include "vigil/redis/session/ack_batch.h"
 #include "vigil/redis/session/admission.h"
 #include "vigil/redis/session/blocking_command.h"
 
@@ -72,6 +73,7 @@ void Session::Run(absl::Time now) {
       output_.size() < info_.output_bytes)
     info_.active_at = now;
   if (mailbox_->has_mail()) HandleMail();
+  if (ack_answer_) OnAck(*std::exchange(ack_answer_, std::nullopt));
   if (wait_.kind == Wait::Kind::kPause) wait_ = {};
   if (blocking_ && wait_.kind == Wait::Kind::kDeferred) RetryBlocked();
   if (wait_.deadline <= now) Unblock(false);
@@ -311,8 +313,8 @@ void Session::FinishJob(Job& job, const RunResult& result, Reply& reply) {
 void Session::Commit(const Context& context, const RunResult& result) {
   const TransactResult& applied = result.applied;
   if (applied.changed) state_.last_write = applied.receipt;
-  if (applied.pending ||
-      (applied.changed && options_->append_only && OnlyPersists(ack())))
+  if (applied.pending || (applied.changed && options_->append_only &&
+                          OnlyPersists(service_, ack())))
     unacknowledged_ = {applied.receipt, ack(),
                        !applied.popped    ? IfMissed::kFail
                        : result.one_write ? IfMissed::kSend
@@ -398,35 +400,16 @@ void Session::EndReply(size_t begin) {
   unacknowledged_.reset();
 }
 
-bool Session::OnlyPersists(Ack ack) const {
-  return ack == Ack::kMemory && !service_.limits().syncs_each_write;
-}
-
 void Session::AwaitAck() {
   if (!std::exchange(awaiting_ack_, true)) awaited_since_ = now_;
   ask_again_at_ = absl::InfiniteFuture();
-  if (OnlyPersists(output_.last().ack)) {
-    // By mail, so that the other clients that are ready run first, and share one
-    // write of the log.
-    return mailbox_->Post([](Session& session) {
-      session.OnAck(session.service_.node()->PersistLog());
-    });
-  }
-  const auto ended = [mailbox = mailbox_, awaited = output_.last().receipt](
-                         const absl::Status& status) {
-    mailbox->Post([status, awaited](Session& session) {
-      // A command that was under way may have added its reply.
-      session.output_.last().receipt == awaited ? session.OnAck(status)
-                                                : session.AwaitAck();
-    });
-  };
-  const AsyncOperation wait = service_.node()->async().Wait(
-      output_.last().receipt, output_.last().ack, options_->write_timeout,
-      [ended](absl::StatusOr<Receipt> receipt) { ended(receipt.status()); });
-  if (!wait.accepted()) ended(wait.status());
+  ack_request_ = output_.last();
+  awaited_ = output_.last().receipt;
 }
 
 void Session::OnAck(const absl::Status& status) {
+  // A command that was under way may have added its reply.
+  if (output_.last().receipt != awaited_) return AwaitAck();
   const bool undecided = absl::IsDeadlineExceeded(status) ||
                          absl::IsUnavailable(status) ||
                          absl::IsResourceExhausted(status);

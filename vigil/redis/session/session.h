@@ -1,6 +1,6 @@
 // Session: one client, from the bytes that it sends to the bytes that it gets. It
-// knows no socket: a connection, or a test, fills input(), calls Run() and empties
-// output().
+// knows no socket: a connection, or a test, fills input(), calls Run(), hands
+// TakeAckRequest() to an AckBatch, and empties output().
 //
 // Commands run in order. While one waits (Defer, Offload), or a pipeline waits for
 // its Ack, the client's later commands do, too; other clients' do not.
@@ -20,6 +20,7 @@
 #include <string_view>
 #include <utility>
 
+#include "absl/status/status.h"
 #include "absl/time/time.h"
 #include "vigil/redis/dispatch/runner.h"
 #include "vigil/redis/dispatch/service.h"
@@ -87,6 +88,12 @@ class Session {
   OutputBuffer& output() { return output_; }
   // Handles the mail, and runs the commands that are complete.
   void Run(absl::Time now);
+  // After each Run(): the write for whose Ack the replies have begun to wait, if any.
+  // Answer it by EndAckWait() and another Run().
+  std::optional<OutputBuffer::Write> TakeAckRequest() {
+    return std::exchange(ack_request_, std::nullopt);
+  }
+  void EndAckWait(const absl::Status& status) { ack_answer_ = status; }
   // The client will send no more. Run() then finishes what it has sent.
   void EndInput() { input_ended_ = true; }
   bool wants_input() const;
@@ -169,7 +176,6 @@ class Session {
   void EndReply(size_t begin);
   std::function<void(WriteReply)> Suspend(Wait wait);
   void Resume(const WriteReply& write);
-  bool OnlyPersists(Ack ack) const;
   void AwaitAck();
   void OnAck(const absl::Status& status);
   void OutputOverflowed();
@@ -202,6 +208,9 @@ class Session {
   uint64_t waits_ = 0;    // tells a late answer from the present wait's
   bool stranger_ = true;  // see Clients
   bool awaiting_ack_ = false;
+  Receipt awaited_;
+  std::optional<OutputBuffer::Write> ack_request_;
+  std::optional<absl::Status> ack_answer_;
   absl::Time awaited_since_;
   absl::Time ask_again_at_ = absl::InfiniteFuture();  // for the Ack
   bool in_exec_ = false;
