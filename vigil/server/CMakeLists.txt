@@ -13,4 +13,5 @@ vigil_library(vigil_server_peers SOURCES peers/*.cc process/system.cc
 # vigil_engine is for engine/base, which a shared libvigil does not export.
 vigil_tool(vigil-server SOURCES *.cc */*.cc EXCEPT "/(master_view|first_bytes|system|peers/[a-z_]+).cc$"
   LINK vigil_server_peers
-    vigil_dashboard vigil_first_bytes vigil_master_view vigil_redis_parts vigil vigil_engine)
+    vigil_dashboard vigil_first_bytes vigil_master_view vigil_redis_parts vigil vigil_engine
+    absl::synchronization)

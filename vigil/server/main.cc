@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "absl/synchronization/mutex.h"
 #include "vigil/redis/commands/groups.h"
 #include "vigil/redis/dispatch/rights.h"
 #include "vigil/redis/dispatch/service.h"
@@ -137,6 +138,8 @@ int Main(const std::string& program,
 }  // namespace vigil::redis
 
 int main(int argc, char** argv) {
+  // Debian's Abseil would otherwise record the order of all locks that gRPC takes.
+  absl::SetMutexDeadlockDetectionMode(absl::OnDeadlockCycle::kIgnore);
   return vigil::redis::Main(std::filesystem::path(argv[0]).filename(),
                             {argv + 1, argv + argc});
 }
