@@ -24,7 +24,6 @@
 namespace vigil::bench {
 namespace {
 
-constexpr int kConnections = 50;
 constexpr int kValueBytes = 100;
 
 // Sends inline commands, whose replies are one line each.
@@ -94,6 +93,17 @@ std::string SetCommand(int key) {
 }
 
 }  // namespace
+
+std::vector<std::string> PeerServers() {
+  std::vector<std::string> peers;
+  for (const char* program : {"new-redis-server", "new-valkey-server"}) {
+    const auto child =
+        process::Child::Spawn(program, {"--version"}, "/dev/null");
+    if (child.ok() && (*child)->AwaitLine()) peers.push_back(program);
+  }
+  if (peers.empty()) peers.push_back("redis-server");
+  return peers;
+}
 
 ServerGroup::ServerGroup(Options options)
     : options_(std::move(options)),
@@ -167,20 +177,21 @@ ServerGroup::Throughput ServerGroup::Benchmark(const std::string& command,
   return {std::atof(fields[1].c_str()), std::atof(fields[6].c_str())};
 }
 
-double ServerGroup::AcknowledgedSets(bool by_wait, absl::Duration time) {
+double ServerGroup::AcknowledgedSets(int clients, bool by_wait,
+                                     absl::Duration time) {
+  const bool waits = options_.replicas > 0;
   AwaitReplicas();
   std::minstd_rand random;
   const auto send = [&](Connection& connection) {
     const int key = static_cast<int>(random() >> 1) % options_.keys;
-    connection.Send(SetCommand(key) + (by_wait ? "WAIT 1 0\r\n" : ""));
+    connection.Send(SetCommand(key) + (waits && by_wait ? "WAIT 1 0\r\n" : ""));
   };
   std::vector<Connection> connections;
-  for (int i = 0; i < kConnections; ++i) {
+  for (int i = 0; i < clients; ++i) {
     Connection& connection = connections.emplace_back(ports_[0]);
-    connection.Call(by_wait ? "PING\r\n" : "CLIENT ACK quorum\r\n");
+    connection.Call(waits && !by_wait ? "CLIENT ACK quorum\r\n" : "PING\r\n");
     connection.MustHaveSucceeded();
   }
-  const Stopwatch stopwatch;
   double acknowledged = 0;
   for (Connection& connection : connections) send(connection);
   ForEachReply(connections, time, [&](size_t i) {
@@ -188,7 +199,7 @@ double ServerGroup::AcknowledgedSets(bool by_wait, absl::Duration time) {
     ++acknowledged;
     send(connections[i]);
   });
-  return acknowledged / stopwatch.seconds();
+  return acknowledged;
 }
 
 ServerGroup::Turns ServerGroup::IncrementEverywhere(absl::Duration time) {

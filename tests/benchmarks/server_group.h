@@ -16,8 +16,13 @@
 
 namespace vigil::bench {
 
+// The programs to compare with: those of `.ci/setup peers`, or else the system's Redis.
+std::vector<std::string> PeerServers();
+
 class ServerGroup {
  public:
+  static constexpr int kConnections = 50;  // of redis-benchmark
+
   struct Options {
     std::string program;
     std::string dir;
@@ -36,13 +41,15 @@ class ServerGroup {
 
   explicit ServerGroup(Options options);
 
+  pid_t master_pid() const { return servers_[0]->pid(); }
+
   // What redis-benchmark measures of `command`: "get" or "set" of the keys, or a
   // whole command, in which __rand_int__ hardly ever repeats.
   Throughput Benchmark(const std::string& command, int requests, int pipeline);
-  // Writes per second that a replica has acknowledged: SET and WAIT 1 sent
-  // together, or else SET with CLIENT ACK quorum. redis-benchmark cannot send the
-  // former, so this has a client of its own, with as many connections.
-  double AcknowledgedSets(bool by_wait, absl::Duration time);
+  // How many SETs `clients` connections get answered in `time`, one at a time each. With
+  // replicas, one of them must acknowledge: by WAIT 1, sent with the SET, or else by
+  // CLIENT ACK quorum. redis-benchmark can do neither.
+  double AcknowledgedSets(int clients, bool by_wait, absl::Duration time);
   // One client on each server sends INCR of the same key, one at a time.
   Turns IncrementEverywhere(absl::Duration time);
 

@@ -24,7 +24,6 @@
 #include "tests/benchmarks/rows/collections_types.h"
 #include "tests/benchmarks/rows/reads.h"
 #include "tests/benchmarks/server_group.h"
-#include "tests/support/process/child.h"
 #include "tests/support/temp_dir.h"
 
 namespace vigil::bench {
@@ -32,25 +31,13 @@ namespace {
 
 constexpr int kLarge = 200'000;
 
-// Those of `.ci/setup peers`, or else the system's Redis.
-std::vector<std::string> Peers() {
-  std::vector<std::string> peers;
-  for (const char* program : {"new-redis-server", "new-valkey-server"}) {
-    const auto child =
-        process::Child::Spawn(program, {"--version"}, "/dev/null");
-    if (child.ok() && (*child)->AwaitLine()) peers.push_back(program);
-  }
-  if (peers.empty()) peers.push_back("redis-server");
-  return peers;
-}
-
 enum class Better { kLower, kHigher };
 
 Numbers AgainstBestPeer(
     Better better,
     absl::FunctionRef<Medians(const std::string& program)> measure) {
   Numbers best;
-  for (const std::string& program : Peers()) {
+  for (const std::string& program : PeerServers()) {
     const Medians medians = measure(program);
     if (!best.peer || (medians.peer < *best.peer) == (better == Better::kLower))
       best = {medians.ours, medians.peer, "peer: " + program};
@@ -138,7 +125,7 @@ Numbers PipelinedWrites(const CollectionType& type, const Settings& settings) {
   // redis-benchmark puts 12 random digits for __rand_int__.
   const std::string command =
       absl::Substitute(type.command, "key", "name__rand_int__", "__rand_int__");
-  std::vector<std::string> programs = Peers();
+  std::vector<std::string> programs = PeerServers();
   programs.push_back(VIGIL_SERVER_BINARY);
   std::map<std::string, std::vector<double>> rates;
   for (int round = 0; round < settings.Choose(3, 1); ++round) {

@@ -1,0 +1,83 @@
+#!/usr/bin/env python3
+"""Draws README's figures: reads the rows that `run` prints, and writes an SVG to stdout.
+
+usage: chart.py ROWS.jsonl...    Of two rows with the same name, the later one counts.
+"""
+import fileinput
+import json
+import math
+import sys
+
+# The row, its label, its unit. For a rate more is better, for a time less.
+FIGURES = {
+    "As a library": [
+        ("get_vs_redis_unix_median_latency", "One read", "ns"),
+        ("pause_sigkill", "Pause after SIGKILL of the master", "ms"),
+        ("write_throughput_with_two_replicas_vs_redis", "Writes, two replicas", "k/s"),
+        ("write_throughput_with_two_replicas_on_disk_vs_redis_aof", "The same, on disk", "k/s"),
+        ("full_sync_1m_1kib", "Full sync of 1 GiB", "s"),
+    ],
+    "As a server, with Redis' clients": [
+        ("get_unpipelined", "GET", "k/s"),
+        ("set_unpipelined", "SET", "k/s"),
+        ("get_pipelined", "GET, pipelines of 32", "k/s"),
+        ("set_pipelined", "SET, pipelines of 32", "k/s"),
+        ("set_quorum", "SET that waits for a replica", "k/s"),
+    ],
+}
+WIDTH, LINE, PARITY, OURS, PEER = 760, 22, 320, 650, 745  # pixels
+PER_DOUBLING, BAR_MIN, BAR_MAX = 32, -80, 205
+
+
+def text(x, y, words, anchor="start", weight="normal"):
+    return f'<text x="{x:.0f}" y="{y}" text-anchor="{anchor}" font-weight="{weight}">{words}</text>'
+
+
+def amount(value, unit):
+    return f"{value:,.0f} {unit}" if value >= 100 else f"{value:.3g} {unit}"
+
+
+def figure(y, row, label, unit):
+    ours, peer = row["ours"], row["peer"]
+    factor = ours / peer if unit.endswith("/s") else peer / ours
+    bar = min(max(PER_DOUBLING * math.log2(factor), BAR_MIN), BAR_MAX)
+    return [
+        text(15, y, label),
+        f'<rect x="{PARITY + min(bar, 0):.1f}" y="{y - 12}" width="{abs(bar):.1f}" height="15" '
+        f'fill="{"#0969da" if factor >= 1 else "#d1570a"}"/>',
+        f'<path d="M{PARITY} {y - 16}v{LINE}" stroke="#57606a"/>',
+        text(PARITY + max(bar, 0) + 6, y, amount(factor, "&#215;")),
+        text(OURS, y, amount(ours, unit), "end"),
+        text(PEER, y, amount(peer, unit), "end"),
+    ]
+
+
+def chart(rows):
+    y = LINE
+    parts = [
+        text(PARITY, y, "Times as fast (logarithmic)"),
+        text(OURS, y, "Vigil", "end", "bold"),
+        text(PEER, y, "Redis/Valkey", "end", "bold"),
+    ]
+    for heading, figures in FIGURES.items():
+        y += LINE + 4
+        parts.append(text(15, y, heading, weight="bold"))
+        for name, label, unit in figures:
+            if rows.get(name, {}).get("peer"):
+                y += LINE
+                parts += figure(y, rows[name], label, unit)
+            else:
+                print(f"chart.py: {name} was not measured, and is left out", file=sys.stderr)
+    return "\n".join([
+        f'<svg xmlns="http://www.w3.org/2000/svg" width="{WIDTH}" viewBox="0 0 {WIDTH} {y + 14}" '
+        'font-family="sans-serif" font-size="13" fill="#1f2328">',
+        "<title>Vigil's speed, compared with that of Redis</title>",
+        '<rect width="100%" height="100%" rx="6" fill="#fff"/>',
+        *parts,
+        "</svg>",
+    ])
+
+
+if __name__ == "__main__":
+    measured = [json.loads(line) for line in fileinput.input() if line.startswith('{"row"')]
+    print(chart({row["row"]: row for row in measured}))
