@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "engine/applier.h"
 #include "engine/base/random.h"
+#include "engine/escrow.h"
 #include "engine/housekeeping/housekeeper.h"
 #include "engine/keyspace/data_set.h"
 #include "engine/keyspace/key_waiters.h"
@@ -73,6 +74,7 @@ struct Engine::Parts {
                    bodies,
                    stats,
                    clock};
+  Escrow escrow{writes, clock, options.escrow_grace};
   Housekeeper housekeeper{data,
                           log,
                           *pool,
@@ -81,7 +83,8 @@ struct Engine::Parts {
                           clock,
                           options.housekeeping_period,
                           std::bind_front(&MemoryLimit::EvictSurplus, &memory),
-                          std::bind_front(&WritePath::ExpireFields, &writes)};
+                          std::bind_front(&WritePath::ExpireFields, &writes),
+                          std::bind_front(&Escrow::OnExpired, &escrow)};
   Applier applier{data, log, persistence, *reclaimer, clock};
   Resyncer resyncer{options, data, log, persistence, *pool, snapshots, *tasks};
 };
@@ -222,6 +225,7 @@ uint64_t Engine::OpenGate(const std::vector<Marker>& markers) {
     records.push_back({.type = marker.type, .value = marker.value});
   }
   parts_->memory.AcceptSurplus();
+  parts_->escrow.OnGateOpened();
   return parts_->log.OpenGate(records);
 }
 
@@ -434,6 +438,8 @@ absl::Status Engine::storage_health() const {
 }
 absl::Status Engine::shortage() const { return parts_->log.shortage(); }
 bool Engine::memory_only() const { return parts_->storage == nullptr; }
+
+Escrow& Engine::escrow() const { return parts_->escrow; }
 
 size_t Engine::DeleteExpired() { return parts_->housekeeper.RunOnce(); }
 

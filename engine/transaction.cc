@@ -66,7 +66,7 @@ Transaction::Stored Transaction::Locate(uint8_t physical,
   Shard& shard = context_.at(ShardOf(hash, context_.data.shards()));
   Cell* cell = shard.FindStored(hash, physical, key);
   if (cell != nullptr && cell->expires() && !context_.scope.mirrors &&
-      cell->ExpiredAt(LocalNow())) {
+      cell->ExpiredAt(LocalNow()) && !IsDeposit(physical, key)) {
     if (CollectionIdOf(*cell) != 0 && std::ranges::count(expired_, cell) == 0)
       expired_.push_back(cell);
     cell = nullptr;
@@ -366,7 +366,7 @@ absl::StatusOr<MutationResult> Transaction::Mutate(Mutation mutation) {
   // The condition of a rename, which is a result here.
   if (!decided.ok() && !absl::IsAborted(decided)) return decided;
   mutation.database = database;
-  if (result.applied) Propose(mutation);
+  if (result.applied) OnApplied(mutation);
   return result;
 }
 
@@ -394,16 +394,31 @@ absl::StatusOr<MutationResult> Transaction::Run(const Mutation& mutation,
   if (result.applied) {
     Mutation seeded = mutation;
     seeded.offset = seed;
-    Propose(seeded);
+    OnApplied(seeded);
+    if (context_.deposits && call.rule->invert != nullptr && is_lone_write())
+      MakeDeposit(call, result.tuple);
   }
   return result;
 }
 
+void Transaction::MakeDeposit(const RuleCall& pop, std::string_view result) {
+  const absl::Span<const Batch::Change> changes = batch_.changes();
+  const Batch::Change& head =
+      *std::ranges::find_if_not(changes, IsHidden, &Batch::Change::database);
+  TupleWriter out(deposit_);
+  out.Add(head.database, head.key,
+          StateOf(Locate(head.database, head.key).cell).expires_at.ms);
+  pop.rule->invert(TupleReader(pop.arguments), TupleReader(result), out);
+}
+
+void Transaction::OnApplied(const Mutation& applied) {
+  if (applied.kind == Mutation::Kind::kCheck) return;
+  writes_ += applied.kind != Mutation::Kind::kPublish;
+  if (context_.scope.mode == Mode::kPropose) Propose(applied);
+}
+
 // Without its conditions: the checks stand for them.
 void Transaction::Propose(Mutation applied) {
-  if (context_.scope.mode != Mode::kPropose ||
-      applied.kind == Mutation::Kind::kCheck)
-    return;
   const size_t bytes =
       sizeof(Proposed) + applied.key.size() + applied.value.size();
   if (!HasRoomFor(bytes)) return;
@@ -435,6 +450,7 @@ absl::Status Transaction::MutateAll(absl::Span<const Mutation> mutations) {
               batch_.Decide(mutation, lookup, expiry_cutoff(), context_.limits);
           !s.ok())
         return s;
+      if (context_.deposits) OnApplied(mutation);
     }
   }
   return absl::OkStatus();
@@ -460,7 +476,7 @@ absl::StatusOr<std::vector<MutationResult>> Transaction::MutateMany(
     if (!decided.ok()) return status_.ok() ? decided : status_;
   }
   for (size_t i = 0; i < mutations.size(); ++i) {
-    if (inner.results()[i].applied) Propose(mutations[i]);
+    if (inner.results()[i].applied) OnApplied(mutations[i]);
   }
   batch_.TakeEffectsOf(inner);
   if (absl::Status s = CheckSize(); !s.ok()) return s;

@@ -58,6 +58,7 @@ class Transaction final : private Store {
     Stats& stats;
     const Clock& clock;
     absl::FunctionRef<uint64_t()> random;
+    bool deposits = false;  // whether deposit() is wanted
   };
 
   explicit Transaction(const Context& context) : context_(context) {}
@@ -109,6 +110,13 @@ class Transaction final : private Store {
 
   // Whether a rule has taken something away that must reach the caller (Rule::kPops).
   bool popped() const { return popped_; }
+  // Whether it has applied one mutation, besides messages. Only such a pop can be put back:
+  // other writes may depend on the element being gone.
+  bool is_lone_write() const { return writes_ == 1 && !changes_databases(); }
+  // What undoes a lone pop (escrow.h); otherwise empty.
+  std::string_view deposit() const {
+    return is_lone_write() && !batch_.empty() ? deposit_ : std::string_view();
+  }
   // What a DedupEntry is made of. The body adds them.
   std::vector<MutationResult>& results() { return batch_.results(); }
   // An entry of kOwnDatabase. REQUIRES: its shard is locked.
@@ -157,7 +165,9 @@ class Transaction final : private Store {
   uint64_t NewCollectionId(uint8_t physical, std::string_view key) override;
   // By this node's clock, even in a replay: stored keys expire by it.
   WallTime LocalNow();
+  void OnApplied(const Mutation& applied);
   void Propose(Mutation applied);
+  void MakeDeposit(const RuleCall& pop, std::string_view result);
   // Before the transaction; and the same as a read that its flushes hide, and on
   // which a proposal depends.
   Stored Locate(uint8_t physical, std::string_view key);
@@ -183,6 +193,8 @@ class Transaction final : private Store {
   WallTime now_;
   WallTime replayed_at_;
   bool popped_ = false;
+  size_t writes_ = 0;
+  std::string deposit_;
   size_t drain_bytes_ = 0;  // what Rule::kDrains have added
   absl::Status status_;
   Batch batch_;

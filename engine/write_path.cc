@@ -75,12 +75,12 @@ struct MutatedKeys {
   RuleCall call;  // the last one
 };
 
-// Appends the effect of a dedup entry to the effects of its write.
-void AddDedupEntry(const DedupEntry& dedup, std::string value,
-                   std::string& effects) {
+// Appends a dedup entry or a deposit to the effects of its write.
+void AddOwnEntry(std::string_view key, std::string_view value,
+                 WallTime expires_at, std::string& effects) {
   AppendEffect({.type = RecordType::kSet,
-                .expires_at = dedup.expires_at,
-                .key = dedup.key,
+                .expires_at = expires_at,
+                .key = key,
                 .value = value,
                 .database = kOwnDatabase},
                effects);
@@ -306,6 +306,13 @@ absl::StatusOr<bool> WritePath::TryCommit(Transaction& transaction,
     for (const MutationResult& result : batch.results())
       bytes += result.tuple.size();
     write.verdict = CheckBatchSize(bytes, limits_);
+    if (const std::string_view deposit = transaction.deposit();
+        !deposit.empty()) {
+      write.verdict.Update(
+          CheckBatchSize(effects.size() + deposit.size(), limits_));
+      dedup->results_fit = CheckBatchSize(bytes + deposit.size(), limits_).ok();
+      AddOwnEntry(dedup->deposit, deposit, dedup->deposit_expires_at, effects);
+    }
   }
   if (!write.verdict.ok()) {
     effects.clear();
@@ -315,7 +322,8 @@ absl::StatusOr<bool> WritePath::TryCommit(Transaction& transaction,
   write.changed = !batch.empty() || transaction.changes_databases();
 
   // It looks every key up again.
-  if (memory_.max_memory() != 0) write.need = transaction.Need();
+  if (memory_.max_memory() != 0 && write.scope.deposit.empty())
+    write.need = transaction.Need();
   write.adds = batch.adds();
   if (!memory_.Fits(write.need) ||
       (write.adds && log_.HasCapacity(false) && !log_.HasCapacity(true))) {
@@ -328,9 +336,9 @@ absl::StatusOr<bool> WritePath::TryCommit(Transaction& transaction,
     return false;
   }
   if (dedup != nullptr) {
-    std::string value = dedup->value(write.verdict, batch.results());
+    const std::string value = dedup->value(write.verdict, batch.results());
     if (write.changed || dedup->always)
-      AddDedupEntry(*dedup, std::move(value), effects);
+      AddOwnEntry(dedup->key, value, dedup->expires_at, effects);
   }
   if (write.changed || !effects.empty()) {
     record.value = effects;
@@ -353,12 +361,15 @@ absl::StatusOr<bool> WritePath::TryTransaction(Write& write) {
   const TransactionScope& scope = write.scope;
   LockPlan locks(data_, scope);
   if (write.dedup != nullptr) locks.AddOwn(write.dedup->key);
+  const bool deposits = write.dedup != nullptr && !write.dedup->deposit.empty();
+  if (deposits) locks.AddOwn(write.dedup->deposit);
+  if (!scope.deposit.empty()) locks.AddOwn(scope.deposit);
   if (scope.read_at != 0) locks.AddOwn(kMapKey);
   const auto random = [this] { return data_.Draw(log_.last_index()); };
   return locks.Lock([&](auto at) -> absl::StatusOr<bool> {
-    const Transaction::Context context{data_,          at,      scope,
-                                       locks.hashes(), limits_, memory_,
-                                       stats_,         clock_,  random};
+    const Transaction::Context context{data_,   at,      scope,  locks.hashes(),
+                                       limits_, memory_, stats_, clock_,
+                                       random,  deposits};
     const RunningBodies::Run run(bodies_, locks.shards(), scope.busy_after);
     Transaction transaction(context);
     if (write.dedup != nullptr) {

@@ -76,8 +76,12 @@ struct Command {
     kRead = 11,   // `operation`, a kRule that only reads; it is not forwarded
     kCall = 12,   // see ProcedureCall
     kTouch = 13,  // marks the keys of `batch` as used, for eviction
+    kRevokePrefix =
+        14,  // ends the leases of keys that begin with that of `operation`
+    kSettle =
+        15,  // ends the deposit with that key; `receipt`: the pop that was delivered
   };
-  static constexpr Kind kLastKind = Kind::kTouch;
+  static constexpr Kind kLastKind = Kind::kSettle;
 
   Kind kind = Kind::kOperation;
   Ack ack = {};
@@ -110,11 +114,12 @@ struct Command {
     return command;
   }
   bool concerns_lease() const {
-    return kind == Kind::kLease || kind == Kind::kFill;
+    return kind == Kind::kLease || kind == Kind::kFill ||
+           kind == Kind::kRevokePrefix;
   }
   bool has_one_operation() const {
     return kind == Kind::kOperation || kind == Kind::kExpireIn ||
-           kind == Kind::kRead || concerns_lease();
+           kind == Kind::kRead || kind == Kind::kSettle || concerns_lease();
   }
 
   template <typename Options = WriteOptions>

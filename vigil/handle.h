@@ -42,11 +42,11 @@ struct AckOptions {
   Duration timeout = absl::Seconds(5);
 };
 
-// A pop that was applied always returns what it has taken: also if it misses its Ack, is
+// A pop never loses what it has taken. It returns that even if it misses its Ack, is
 // cancelled, or its node closes or loses the role. Its receipt then has a weaker Ack in
-// `reached`, and a failover may bring the element back. While the answer to a forwarded pop
-// is missing, the call outlasts `timeout` and Cancel(). It gives up only if no master answers
-// for ten minutes, or before its node has closed (docs/guarantees.md).
+// `reached`, and a failover may bring the element back. If the answer to a forwarded pop is
+// still missing at `timeout`, the call fails and the master puts the element back. A moved
+// element stays in its destination, and an entry of a stream stays pending (docs/guarantees.md).
 struct PopOptions {
   // How long to wait for an element; may be infinite. It must be zero in a transaction.
   // Those who wait on one node are served in order, but a new call may get in first. The

@@ -14,6 +14,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <string_view>
 #include <vector>
 
 #include "engine/base/clock.h"
@@ -27,13 +28,16 @@ class Expirer {
  public:
   // Deletes some expired fields of a hash. False: it has changed nothing.
   using ExpireFields = std::function<bool(const KeyName& hash)>;
+  // As Escrow::OnExpired.
+  using ExpireDeposit = std::function<void(std::string_view key, WallTime at)>;
 
   Expirer(DataSet& data, Log& log, const Clock& clock,
-          ExpireFields expire_fields)
+          ExpireFields expire_fields, ExpireDeposit expire_deposit)
       : data_(data),
         log_(log),
         clock_(clock),
         expire_fields_(std::move(expire_fields)),
+        expire_deposit_(std::move(expire_deposit)),
         lazy_free_(data, log) {}
 
   // Goes on where the last call stopped. Returns false if `deadline`
@@ -54,6 +58,7 @@ class Expirer {
   Log& log_;
   const Clock& clock_;
   const ExpireFields expire_fields_;
+  const ExpireDeposit expire_deposit_;
   LazyFree lazy_free_;
   std::vector<CellCopy> deferred_;  // of one segment: due, and SpansShards()
   size_t shard_id_ = 0;

@@ -45,7 +45,8 @@ class Housekeeper {
   // `clock`: keys expire by it. `period`: the time between two rounds.
   Housekeeper(DataSet& data, Log& log, PagePool& pool, Reclaimer& reclaimer,
               TaskRegistry& tasks, const Clock& clock, absl::Duration period,
-              Evict evict, Expirer::ExpireFields expire_fields);
+              Evict evict, Expirer::ExpireFields expire_fields,
+              Expirer::ExpireDeposit expire_deposit);
   ~Housekeeper() { Stop(); }
 
   // Starts the thread. It calls `on_tick` ten times a second, whatever the period.

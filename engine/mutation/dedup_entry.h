@@ -47,6 +47,12 @@ struct DedupEntry {
       value;
   // Output: the index of the record with the entry; 0 if there is none.
   uint64_t index = 0;
+
+  // If set, and the write is a lone pop, its elements are deposited under this key (escrow.h).
+  std::string deposit = {};
+  WallTime deposit_expires_at = {};
+  // Output, for value(). False: beside the deposit, the record has no room for the results.
+  bool results_fit = true;
 };
 
 }  // namespace vigil::engine

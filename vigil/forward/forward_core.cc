@@ -17,6 +17,9 @@ constexpr int kDoublingsMax = 10;
 // A write gives way to the reservations of others for about half a second.
 constexpr int kTriesGivingWay = 8;
 
+// Some 50 MB. Beyond that a deposit is left to expire.
+constexpr size_t kSettlementsMax = 50'000;
+
 // Whether the next try may succeed.
 bool IsPassing(const absl::Status& status) {
   return absl::IsUnavailable(status) || absl::IsResourceExhausted(status) ||
@@ -47,9 +50,11 @@ ForwardCore::ForwardCore(const ForwardCoreOptions& options, uint64_t seed)
 
 absl::StatusOr<uint64_t> ForwardCore::Begin(MonoTime deadline,
                                             bool wait_if_full, size_t bytes,
-                                            MonoTime now, bool may_pop) {
-  const bool much = !writes_.empty() && bytes_ + bytes > options_.bytes_max;
-  if (much || writes_.size() >= options_.writes_max) {
+                                            MonoTime now, PopRole role) {
+  const bool settles = role == PopRole::kSettlement;
+  const bool much = bytes_ != 0 && bytes_ + bytes > options_.bytes_max;
+  if (settles ? settlements_ >= kSettlementsMax
+              : much || writes_.size() - settlements_ >= options_.writes_max) {
     ++counters_.refused;
     return engine::BackPressureError(
         absl::StrCat(writes_.size(), " writes of ", bytes_,
@@ -59,11 +64,20 @@ absl::StatusOr<uint64_t> ForwardCore::Begin(MonoTime deadline,
   Write& write = writes_[number];
   write.caller_deadline = deadline;
   write.wait_if_full = wait_if_full;
-  write.may_pop = may_pop;
-  write.bytes = bytes;
-  bytes_ += bytes;
+  write.role = role;
   SetDeadline(number, write, deadline);
-  waiting_.insert(number);
+  if (settles) {
+    ++settlements_;
+    write.sequence = 1;     // any that is valid
+    write.in_doubt = true;  // so that a passing refusal does not end it
+    write.state = State::kIdle;
+    write.retry_at = now;
+    idle_.insert(number);
+  } else {
+    write.bytes = bytes;
+    bytes_ += bytes;
+    waiting_.insert(number);
+  }
   Pump(now);
   return number;
 }
@@ -113,7 +127,7 @@ void ForwardCore::TakeAnswer(uint64_t number, Write& write,
                              absl::StatusOr<ForwardReply> answer,
                              MonoTime now) {
   if (!answer.ok()) {
-    write.lost = true;
+    write.lost = !write.settles();
     write.not_sent = IsNotSent(answer.status());
     if (write.not_sent) {
       write.last = absl::UnavailableError(
@@ -129,8 +143,8 @@ void ForwardCore::TakeAnswer(uint64_t number, Write& write,
   if (reply.duplicate) ++counters_.duplicates;
   if (reply.kind == Kind::kDone || reply.kind == Kind::kUnknown) {
     write.popped.reset();
-    if (reply.popped && reply.outcome.size() > kOutcomeBytesMax)
-      write.large_entry = write.slot;
+    write.large_entry |=
+        reply.popped && reply.outcome.size() > kOutcomeBytesMax;
   }
   switch (reply.kind) {
     case Kind::kDone:
@@ -197,7 +211,8 @@ void ForwardCore::Cancel(uint64_t number, MonoTime now) {
 
 void ForwardCore::BeginOvertime(uint64_t number, Write& write) {
   write.in_overtime = true;
-  SetDeadline(number, write, *write.first_sent + kRetryFor);
+  if (write.role == PopRole::kMixedPop)
+    SetDeadline(number, write, *write.first_sent + kRetryFor);
 }
 
 void ForwardCore::EndCancelled(uint64_t number, Write& write) {
@@ -243,6 +258,7 @@ MonoTime ForwardCore::next_time() const {
 ForwardCounters ForwardCore::counters() const {
   ForwardCounters counters = counters_;
   for (const auto& [number, write] : writes_) {
+    if (write.settles()) continue;
     counters.under_way += write.state == State::kUnderWay;
     counters.waiting +=
         write.state == State::kWaiting || write.state == State::kIdle;
@@ -281,8 +297,9 @@ void ForwardCore::TakeSlots(MonoTime now) {
     waiting_.erase(waiting_.begin());
     Write& write = writes_.at(number);
     write.slot = free_slots_.back();
+    write.holds_slot = true;
     free_slots_.pop_back();
-    write.sequence = ++sequences_[*write.slot];
+    write.sequence = ++sequences_[write.slot];
     write.state = State::kIdle;
     write.retry_at = now;
     idle_.insert(number);
@@ -308,7 +325,7 @@ GivesWay ForwardCore::HowToGiveWay(const Write& write,
 
 void ForwardCore::SendCopy(uint64_t number, Write& write, MonoTime now) {
   // The copy that was not sent has been counted in its place.
-  if (!std::exchange(write.not_sent, false))
+  if (!std::exchange(write.not_sent, false) && !write.settles())
     ++(write.first_sent ? counters_.retried : counters_.sent);
   if (!write.first_sent) write.first_sent = now;
   write.state = State::kUnderWay;
@@ -317,7 +334,7 @@ void ForwardCore::SendCopy(uint64_t number, Write& write, MonoTime now) {
   const absl::Duration left = write.caller_deadline - now;
   actions_.push_back(Send{.write = number,
                           .copy = write.copy,
-                          .slot = *write.slot,
+                          .slot = write.slot,
                           .sequence = write.sequence,
                           .in_doubt = write.in_doubt,
                           .route = *route_,
@@ -338,6 +355,7 @@ void ForwardCore::Retry(uint64_t number, Write& write, MonoTime now) {
 
 void ForwardCore::Done(uint64_t number, Write& write, ForwardReply reply,
                        MonoTime now) {
+  if (write.settles()) return End(number, std::move(reply));
   if (!reply.status.ok()) {
     return End(number,
                reply.receipt.index == 0
@@ -367,7 +385,7 @@ void ForwardCore::EndInTime(uint64_t number, const Write& write) {
     return End(number, absl::UnavailableError(
                            "no master was found in time; nothing was applied"));
   }
-  if (write.slot) {
+  if (write.holds_slot) {
     return End(number,
                absl::UnavailableError("the master could not be reached in "
                                       "time; nothing was applied"));
@@ -379,7 +397,7 @@ void ForwardCore::EndInTime(uint64_t number, const Write& write) {
 
 void ForwardCore::EndUnknown(uint64_t number, const Write& write,
                              absl::Status why) {
-  ++counters_.unknown;
+  counters_.unknown += !write.settles();
   absl::Status status = absl::DeadlineExceededError(
       absl::StrCat("the write was forwarded to the master, which did not "
                    "confirm it: the outcome is unknown",
@@ -400,11 +418,14 @@ void ForwardCore::End(uint64_t number, absl::StatusOr<ForwardReply> result) {
   idle_.erase(number);
   deadlines_.erase({write.deadline, number});
   bytes_ -= write.bytes;
+  settlements_ -= write.settles();
   if (write.popped) {
     write.popped->status = status;
     result = *std::move(write.popped);
   }
-  actions_.push_back(Finish{number, std::move(result), write.large_entry});
+  actions_.push_back(Finish{number, std::move(result), write.slot,
+                            write.first_sent ? write.sequence : 0,
+                            write.large_entry});
   writes_.erase(it);
 }
 
@@ -416,9 +437,7 @@ void ForwardCore::SetDeadline(uint64_t number, Write& write,
 }
 
 void ForwardCore::FreeSlot(Write& write) {
-  if (!write.slot) return;
-  free_slots_.push_back(*write.slot);
-  write.slot.reset();
+  if (std::exchange(write.holds_slot, false)) free_slots_.push_back(write.slot);
 }
 
 }  // namespace vigil

@@ -19,9 +19,12 @@
 // every master recognises it as the same write (write_session.h). A copy that
 // found no connection was not sent, and leaves no doubt.
 //
-// Only its answer tells what a pop has taken. While that is missing, neither the deadline
-// nor Cancel() ends the pop: it goes into *overtime*, which lasts for as long as the group
-// is sure to remember that answer (kRetryFor).
+// While the answer to a pop is missing, Cancel() does not end it: it goes into *overtime*. That
+// of a lone pop ends at its deadline. That of a mixed one (PopRole) lasts for as long as the
+// group is sure to remember the answer (kRetryFor).
+//
+// A settlement (settlement.h) is idempotent and has no caller. So it takes no slot, holds up no
+// other write, and is not counted.
 //
 // Writes are sent in the order in which they began. When the connection breaks,
 // the later ones wait until those that were lost have been sent again. Only a
@@ -104,8 +107,10 @@ class ForwardCore {
     uint64_t write = 0;
     // If OK: kDone with an OK status; or a kUnknown that has popped.
     absl::StatusOr<ForwardReply> result;
-    // The slot whose entry is large, and should be freed (kOutcomeBytesMax).
-    std::optional<uint32_t> large_entry = {};
+    uint32_t slot = 0;
+    uint64_t sequence = 0;  // 0: it was never sent
+    bool large_entry =
+        false;  // that of the slot should be freed (kOutcomeBytesMax)
   };
   struct KeepOnly {
     std::string address;
@@ -119,7 +124,7 @@ class ForwardCore {
   // again until the deadline.
   absl::StatusOr<uint64_t> Begin(MonoTime deadline, bool wait_if_full,
                                  size_t bytes, MonoTime now,
-                                 bool may_pop = false);
+                                 PopRole role = PopRole::kPlain);
   // Gives `slot` to the next write that begins. False: a write has it already.
   bool Prefer(uint32_t slot);
   void OnRoute(const std::optional<ForwardRoute>& route, MonoTime now);
@@ -157,7 +162,8 @@ class ForwardCore {
     bool lost = false;
     bool not_sent = false;  // the last copy found no connection
     size_t bytes = 0;
-    std::optional<uint32_t> slot;
+    bool holds_slot = false;
+    uint32_t slot = 0;
     uint64_t sequence = 0;
     uint64_t copy = 0;
     std::optional<MonoTime> first_sent;
@@ -166,18 +172,20 @@ class ForwardCore {
     absl::Status last;  // why it is not done yet
     std::optional<Receipt> receipt;
     std::optional<ForwardReply> done;
-    bool may_pop = false;
+    PopRole role = PopRole::kPlain;
     bool in_overtime = false;
     bool cancelled = false;
     bool decided = false;  // the present master has answered kUnknown
     std::optional<ForwardReply> popped;  // the last such answer, if it has
-    std::optional<uint32_t> large_entry;
+    bool large_entry = false;
 
+    bool settles() const { return role == PopRole::kSettlement; }
     bool may_be_applied() const {
       return in_doubt || state == State::kUnderWay;
     }
     bool lacks_popped() const {
-      return may_pop && may_be_applied() && !decided;
+      return role != PopRole::kPlain && !settles() && may_be_applied() &&
+             !decided;
     }
   };
   using Writes = std::map<uint64_t, Write>;
@@ -209,6 +217,7 @@ class ForwardCore {
   std::set<uint64_t> idle_;     // have a slot, but no copy under way
   std::set<std::pair<MonoTime, uint64_t>> deadlines_;
   size_t bytes_ = 0;
+  size_t settlements_ = 0;  // of writes_
   uint64_t numbers_ = 0;
   std::vector<Action> actions_;
   ForwardCounters counters_;

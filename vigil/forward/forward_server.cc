@@ -9,7 +9,7 @@
 namespace vigil {
 namespace {
 
-// If its Ack takes longer, the sender of a pop is told the element, and asks again. So it
+// If its Ack takes longer, the sender of a mixed pop is told the element, and asks again. So it
 // can deliver the element even if it closes, or never hears from a master again.
 constexpr absl::Duration kPopUntoldMax = absl::Milliseconds(250);
 
@@ -42,7 +42,8 @@ void ForwardServer::Serve(const ForwardRequest& request, Answer answer) {
   if (!written)
     return acks_.AnswerWith(std::move(answer), std::move(attempt.reply));
   replicator_.ReplicateNow();  // the sender waits until its node has the write
-  if (attempt.reply.popped && !attempt.reply.duplicate)
+  if (attempt.reply.popped && !attempt.reply.duplicate &&
+      PopRoleOf(*request.command) == PopRole::kMixedPop)
     written->deadline =
         std::min(written->deadline, clock_.Mono() + kPopUntoldMax);
   acks_.Await(written->ack, written->deadline,

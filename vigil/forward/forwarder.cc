@@ -1,11 +1,13 @@
 #include "vigil/forward/forwarder.h"
 
+#include <algorithm>
 #include <future>
 #include <variant>
 
 #include "absl/strings/str_cat.h"
 #include "engine/mutation/mutation.h"
 #include "vigil/forward/compatibility.h"
+#include "vigil/forward/settlement.h"
 
 namespace vigil {
 namespace {
@@ -59,6 +61,7 @@ absl::StatusOr<Outcome> Forwarder::Await(const Command& command) {
 uint64_t Forwarder::Begin(const Command& command, OnFull on_full, Done done,
                           std::optional<uint32_t> slot) {
   const size_t bytes = BytesOf(command);
+  const PopRole role = PopRoleOf(command);
   if (bytes > options_.command_bytes_max) {
     done(engine::TooLargeError(absl::StrCat(
         "the write has ", bytes,
@@ -73,7 +76,9 @@ uint64_t Forwarder::Begin(const Command& command, OnFull on_full, Done done,
     return 0;
   }
   Step([&](MonoTime now) ABSL_NO_THREAD_SAFETY_ANALYSIS {
-    if (stopped_ || draining_ || (slot && !core_.Prefer(*slot))) return;
+    if (stopped_ || (draining_ && role != PopRole::kSettlement) ||
+        (slot && !core_.Prefer(*slot)))
+      return;
     if (absl::Status held = worker_.Hold(); !held.ok()) {
       number = std::move(held);
       return;
@@ -81,7 +86,7 @@ uint64_t Forwarder::Begin(const Command& command, OnFull on_full, Done done,
     used_ = true;
     ApplyRoute(now);
     number = core_.Begin(now + command.timeout, on_full == OnFull::kWait, bytes,
-                         now, MayPop(command));
+                         now, role);
     if (!number.ok()) return worker_.Release();
     pending_.emplace(*number, Pending{*std::move(copy), std::move(done)});
   });
@@ -95,10 +100,18 @@ void Forwarder::Cancel(uint64_t write) {
            ABSL_NO_THREAD_SAFETY_ANALYSIS { core_.Cancel(write, now); });
 }
 
-void Forwarder::Drain(MonoTime deadline) {
+void Forwarder::Drain(MonoTime deadline, bool only_confirmations) {
+  // Nobody waits for a denial: without it, the element only comes back later.
+  const auto is_awaited = [&](const auto& each) {
+    const Command& command = *each.second.command;
+    return command.kind == Command::Kind::kSettle ? command.receipt.index != 0
+                                                  : !only_confirmations;
+  };
   MutexLock lock(mu_);
   draining_ = true;
-  while (!pending_.empty() && changed_.WaitUntil(mu_, deadline)) continue;
+  while (std::ranges::any_of(pending_, is_awaited) &&
+         changed_.WaitUntil(mu_, deadline))
+    continue;
 }
 
 void Forwarder::Stop() {
@@ -219,8 +232,10 @@ void Forwarder::Execute(ForwardCore::Finish& finish) {
   if (finish.large_entry) {
     Begin(
         Command::Of(Command::Kind::kBatch, {}), OnFull::kWait,
-        [](const auto&) {}, finish.large_entry);
+        [](const auto&) {}, finish.slot);
   }
+  // It begins before the pop has ended, so Drain() sees one of them. It is sent after `done`.
+  if (!finish.result.ok() || finish.result->popped) Settle(finish);
   Pending ended;
   {
     MutexLock lock(mu_);
@@ -228,9 +243,19 @@ void Forwarder::Execute(ForwardCore::Finish& finish) {
     ended = std::move(it->second);
     pending_.erase(it);
     worker_.Release();
-    if (draining_ && pending_.empty()) changed_.NotifyAll();
+    if (draining_) changed_.NotifyAll();
   }
   ended.done(OutcomeOf(ended.command->kind, finish.result));
+}
+
+void Forwarder::Settle(const ForwardCore::Finish& finish) {
+  std::shared_ptr<const Command> command;
+  {
+    MutexLock lock(mu_);
+    command = pending_.at(finish.write).command;
+  }
+  if (const auto settlement = SettlementOf(*command, options_.session, finish))
+    Begin(*settlement, OnFull::kWait, [](const auto&) {});
 }
 
 void Forwarder::Execute(ForwardCore::KeepOnly& keep) {

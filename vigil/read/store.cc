@@ -42,7 +42,7 @@ absl::StatusOr<DeleteManyResult> Store::DeletePrefix(
   }
   // No scan finds the keys that are being loaded (write/leases.h).
   const internal::Request revoke{
-      internal::Command::Kind::kLease,
+      internal::Command::Kind::kRevokePrefix,
       {.ack = Ack::kMemory, .timeout = options.timeout}};
   const auto revoked =
       revoke.SendTo<WriteCommands>(*this, {prefix, options.database});

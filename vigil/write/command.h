@@ -97,8 +97,18 @@ void ForEachOperation(const Command& command, Visit visit) {
 // Calls `visit` for each key that the command names, whatever it does to it.
 void ForEachKey(const Command& command,
                 absl::FunctionRef<void(const engine::KeyName&)> visit);
-// Whether its outcome may be `popped`, as far as its sender knows.
-bool MayPop(const Command& command);
+
+// What a command has to do with popped elements, as far as its sender knows.
+enum class PopRole : uint8_t {
+  kPlain,
+  // Without its answer nothing is lost: the element is in escrow, another list, or its stream.
+  kLonePop,
+  kMixedPop,  // it may write more, and then only its answer has the element
+  kSettlement,
+};
+PopRole PopRoleOf(const Command& command);
+// Whether it may put elements in escrow, if it is forwarded (engine/escrow.h).
+bool MayDeposit(const Command& command);
 
 // About the size of a copy, in memory and on the wire.
 size_t BytesOf(const Command& command);

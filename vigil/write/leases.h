@@ -12,8 +12,7 @@
 // the opening of the write gate in which they were given: another master may have
 // taken writes since. To lose a lease is always safe; its value is not stored.
 //
-// DeletePrefix cannot name the missing keys. It sends a kLease whose operation is a kRule,
-// which revokes by prefix.
+// DeletePrefix cannot name the missing keys, so it sends a kRevokePrefix.
 //
 // Thread-safety: thread-safe. While there is no lease, Revoke takes no lock.
 #ifndef VIGIL_WRITE_LEASES_H_

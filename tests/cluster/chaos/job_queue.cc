@@ -57,8 +57,11 @@ bool JobsAgree(Transaction& t, const JobKeys& keys) {
     return jobs;
   };
   const std::vector<std::string> kept = latest(kJobsKept);
-  const std::vector<std::string> queued = t.List(keys.list).Range().value();
-  return queued == latest(queued.size()) &&
+  // Jobs in escrow leave gaps, and come back in any order.
+  std::vector<std::string> queued = t.List(keys.list).Range().value();
+  std::ranges::sort(queued);
+  return std::ranges::adjacent_find(queued) == queued.end() &&
+         (queued.empty() || queued.back() <= JobOf(last)) &&
          std::ranges::is_permutation(kept,
                                      t.Hash(keys.hash).Fields().value()) &&
          std::ranges::is_permutation(
@@ -99,13 +102,16 @@ void JobQueue::Push() {
 void JobQueue::Pop() {
   const auto job = node_.List(JobKeys(name_).list)
                        .PopFront({.ack = Ack::kQuorum, .timeout = kJobTimeout});
+  const bool confirmed = job.ok() && job->receipt.reached == Ack::kQuorum;
+  pops_in_doubt_ += !confirmed && !absl::IsUnavailable(job.status());
   if (!job.ok()) return;
-  const uint64_t number = job->value ? std::stoull(*job->value) : pushed_ + 1;
-  if (number > popped_ + 1) ReportJob(name_, popped_ + 1, "has vanished");
-  popped_ = std::max(popped_, number);
-  if (job->receipt.reached != Ack::kQuorum) return;
-  if (number <= popped_with_quorum_) ReportJob(name_, number, "came back");
-  popped_with_quorum_ = number;
+  const uint64_t number = job->value ? std::stoull(*job->value) : pushed_;
+  while (popped_ < number) skipped_.insert(++popped_);
+  if (job->value) skipped_.erase(number);
+  if (skipped_.size() > pops_in_doubt_)
+    ReportJob(name_, *skipped_.begin(), "has vanished");
+  if (confirmed && job->value && !popped_with_quorum_.insert(number).second)
+    ReportJob(name_, number, "came back");
 }
 
 void JobQueue::CheckAnyQueue() {

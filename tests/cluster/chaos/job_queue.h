@@ -1,7 +1,7 @@
 // JobQueue: one process' use of collections. It numbers jobs, enters each into a collection
 // of every type by one Update, and pops them from the list. It reports as wrong
 //
-//   - a pop that skips a job, since that job has vanished;
+//   - more skipped jobs than pops in doubt, whose jobs may be in escrow;
 //   - a job that is popped twice with a quorum;
 //   - an acknowledged job whose number is used again;
 //   - collections of any process, in this node's data, that disagree with each other.
@@ -11,6 +11,7 @@
 #define VIGIL_TESTS_CLUSTER_CHAOS_JOB_QUEUE_H_
 
 #include <cstdint>
+#include <set>
 #include <string>
 #include <utility>
 
@@ -38,7 +39,10 @@ class JobQueue {
   // The highest numbers.
   uint64_t pushed_ = 0;
   uint64_t popped_ = 0;
-  uint64_t popped_with_quorum_ = 0;
+
+  std::set<uint64_t> skipped_;
+  std::set<uint64_t> popped_with_quorum_;
+  uint64_t pops_in_doubt_ = 0;
 };
 
 }  // namespace vigil::chaos

@@ -1,13 +1,16 @@
-// DeliveredJobs: checks that a popped job never vanishes, and that no job is popped twice
-// with a quorum.
+// DeliveredJobs: checks that a popped job never vanishes, and that a job that was popped with a
+// quorum comes back only if its deposit has expired.
 //
 // Other checks see to it that the log has each push at most once, and those of a quorum at
 // least once. So a job is still queued, or a pop in the log has taken it. The caller of
-// that pop must have got the job, unless it has no answer: its process died, or it still waits.
+// that pop must have got the job, or the master must have put it back. Only on the master
+// itself may a job end with the process of its caller.
 #ifndef VIGIL_TESTS_SIMULATION_CHECKS_DELIVERED_JOBS_H_
 #define VIGIL_TESTS_SIMULATION_CHECKS_DELIVERED_JOBS_H_
 
+#include <deque>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -35,24 +38,27 @@ class DeliveredJobs {
     answers_[pop] = answer;
     delivered_ += !answer.job.empty();
   }
+  // A settlement has written this record.
+  void OnSettled(const Position& at) { settled_.insert(at); }
   uint64_t delivered() const { return delivered_; }
 
-  // `epochs_lost`: as in AccountedWrites. The lost epoch may have given another answer.
   std::string Check(const std::vector<const Operation*>& applied,
-                    const LogTree& tree, const Branch& branch, bool epochs_lost,
+                    const LogTree& tree, const Branch& branch,
                     absl::FunctionRef<bool(const Position&)> excused) const {
     if (answers_.empty()) return {};
-    const std::map<Position, std::string> taken = TakenIn(tree, branch);
-    std::set<std::string> with_quorum;
+    const std::map<Position, Taken> taken = TakenIn(tree, branch);
     for (const Operation* op : applied) {
-      if (!answers_.contains(op->value)) continue;
-      const auto& [job, receipt] = answers_.at(op->value);
-      if (taken.contains(op->at) && taken.at(op->at) != job && !epochs_lost)
+      const bool answered = answers_.contains(op->value);
+      const Answer got = answered ? answers_.at(op->value) : Answer{};
+      const Taken pop = taken.contains(op->at) ? taken.at(op->at) : Taken{};
+      if (!pop.job.empty() && pop.job != got.job && !pop.put_back &&
+          !pop.in_escrow && (answered || pop.deposited))
         return absl::StrCat("jobs: the job that was popped at ",
                             ToString(op->at), " has vanished");
-      if (Names(receipt, op->at) && IsQuorum(receipt.reached) &&
-          !excused(op->at) &&
-          !(branch.Holds(op->at) && with_quorum.insert(job).second))
+      const bool came_back = !branch.Holds(op->at) ||
+                             (pop.put_back && settled_.contains(*pop.put_back));
+      if (came_back && Names(got.receipt, op->at) &&
+          IsQuorum(got.receipt.reached) && !excused(op->at))
         return absl::StrCat("jobs: the job of the quorum's pop at ",
                             ToString(op->at), " came back");
     }
@@ -60,29 +66,52 @@ class DeliveredJobs {
   }
 
  private:
+  struct Taken {
+    std::string job = {};
+    bool deposited = false;
+    bool in_escrow = false;
+    std::optional<Position> put_back = {};
+  };
+
   static bool Names(const Receipt& receipt, const Position& at) {
     return receipt.index == at.index && receipt.epoch == at.epoch.number;
   }
-  static std::map<Position, std::string> TakenIn(const LogTree& tree,
-                                                 const Branch& branch) {
+  static std::map<Position, Taken> TakenIn(const LogTree& tree,
+                                           const Branch& branch) {
     using Kind = engine::ElementChange::Kind;
-    std::vector<std::string> pushed;
-    std::map<Position, std::string> taken;
+    std::deque<std::string> queue;
+    std::map<Position, Taken> taken;
+    std::map<std::string, Taken*, std::less<>> deposits;
     tree.ForEach(branch, [&](const Position& at, const auto& record) {
+      std::string pushed;
       engine::ForEachEffect(record, [&](const engine::RecordView& effect) {
-        if (effect.type != engine::RecordType::kElement ||
-            effect.database != kQueue.database)
-          return;
-        const auto change = engine::ElementChange::Decode(effect.value);
-        if (change.kind == Kind::kInsert) pushed.emplace_back(change.value);
-        if (change.kind == Kind::kRemoveRange)
-          taken.emplace(at, pushed.at(taken.size()));
+        if (effect.type == engine::RecordType::kElement &&
+            effect.database == kQueue.database) {
+          const auto change = engine::ElementChange::Decode(effect.value);
+          if (change.kind == Kind::kInsert) {
+            pushed = change.value;
+            change.position == 0 ? queue.push_front(pushed)
+                                 : queue.push_back(pushed);
+          } else if (change.kind == Kind::kRemoveRange) {
+            taken[at].job = queue.at(0);
+            queue.pop_front();
+          }
+        } else if (const auto ended = deposits.find(effect.key);
+                   ended != deposits.end()) {
+          ended->second->in_escrow = false;
+          if (pushed == ended->second->job) ended->second->put_back = at;
+        } else if (engine::IsDeposit(effect.database, effect.key) &&
+                   taken.contains(at)) {
+          taken[at].deposited = taken[at].in_escrow = true;
+          deposits.emplace(effect.key, &taken[at]);
+        }
       });
     });
     return taken;
   }
 
   std::map<std::string, Answer> answers_;
+  std::set<Position> settled_;
   uint64_t delivered_ = 0;
 };
 

@@ -50,6 +50,10 @@ void ServePath::Apply(const ForwardRequest& request, const Answer& answer) {
   ForwardedAttempt attempt;
   const std::optional<Written> written = attempt.Apply(
       request, with_.writes.writer(), with_.clock.Wall(), [] { return true; });
+  if (request.command->kind == Command::Kind::kSettle &&
+      with_.engine.last_index() > last)
+    with_.world.checks.jobs.OnSettled(
+        {request.epoch, with_.engine.last_index()});
   Operation op = Described(*request.command);
   if (!op.value.empty() && written && written->ack.applied &&
       !attempt.reply.duplicate) {

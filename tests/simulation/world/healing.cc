@@ -37,6 +37,14 @@ void Healing::Run() {
   if (!Master()->member().branch().Holds(written_))
     world_.checks.Fail("3: the write of the healed group is gone");
   if (!world_.profile.collections) return;
+  Await("jobs: a deposit remains", [&] {
+    if (!group.IsLevel()) return false;
+    if (engine::Forest(engine::CellsOf(Master()->engine())).deposits == 0)
+      return true;
+    // The clock of the master that made it may be minutes ahead.
+    Master()->JumpClock(absl::Seconds(20));
+    return false;
+  });
   Await("5: dead pages remain", [&] {
     return group.IsLevel() &&
            engine::Forest(engine::CellsOf(Master()->engine())).orphans == 0;

@@ -113,14 +113,14 @@ TEST_F(ForwardCoreTest, AWriteThatWasNeverSentIsNotInDoubt) {
 TEST_F(ForwardCoreTest,
        APopWithoutAnAnswerWaitsForAsLongAsTheGroupRemembersIt) {
   const MonoTime deadline = now_ + kTimeout;
-  ASSERT_TRUE(core_.Begin(deadline, true, 1, now_, /*may_pop=*/true).ok());
+  ASSERT_TRUE(core_.Begin(deadline, true, 1, now_, PopRole::kMixedPop).ok());
   for (Sends(); !ended_; Sends()) Wait();
   EXPECT_EQ(now_ - deadline, kRetryFor - kTimeout);
   EXPECT_TRUE(absl::IsDeadlineExceeded(Ended()));
 }
 
 TEST_F(ForwardCoreTest, ACancelledPopThatWasRefusedIsNotSentAgain) {
-  core_.Cancel(*core_.Begin(now_ + kTimeout, true, 1, now_, /*may_pop=*/true),
+  core_.Cancel(*core_.Begin(now_ + kTimeout, true, 1, now_, PopRole::kMixedPop),
                now_);
   Answer(TheSend(), Refused({}, Kind::kNotMaster));
   EXPECT_EQ(Ended(), absl::CancelledError(
@@ -129,16 +129,33 @@ TEST_F(ForwardCoreTest, ACancelledPopThatWasRefusedIsNotSentAgain) {
 
 TEST_F(ForwardCoreTest, APopThatFoundNothingUnconfirmedAwaitsItsNextCopy) {
   const MonoTime deadline = now_ + kTimeout;
-  ASSERT_TRUE(core_.Begin(deadline, true, 1, now_, /*may_pop=*/true).ok());
+  ASSERT_TRUE(core_.Begin(deadline, true, 1, now_, PopRole::kMixedPop).ok());
   Answer(TheSend(), UnknownAt(0));
   for (Sends(); !ended_; Sends()) Wait();
   EXPECT_EQ(now_ - deadline, kRetryFor - kTimeout);
 }
 
+TEST_F(ForwardCoreTest, ALonePopInDoubtOutlastsCancelButNotItsDeadline) {
+  const MonoTime deadline = now_ + kTimeout;
+  core_.Cancel(*core_.Begin(deadline, true, 1, now_, PopRole::kLonePop), now_);
+  for (Sends(); !ended_; Sends()) Wait();
+  EXPECT_EQ(now_, deadline);
+}
+
+TEST_F(ForwardCoreTest, SettlementsHoldUpNoWrite) {
+  for (size_t i = 0; i <= options_.writes_max; ++i) {
+    ASSERT_TRUE(
+        core_.Begin(now_ + kTimeout, true, 1, now_, PopRole::kSettlement).ok());
+    Answer(TheSend(), kBroken);
+  }
+  Begin();
+  EXPECT_EQ(Sends().size(), 1u);
+}
+
 // The new master may lack the first pop, and take another element.
 TEST_F(ForwardCoreTest, AfterAFailoverAPopDeliversWhatTheNewMasterHasTaken) {
   const auto pop =
-      core_.Begin(now_ + kTimeout, true, 1, now_, /*may_pop=*/true);
+      core_.Begin(now_ + kTimeout, true, 1, now_, PopRole::kMixedPop);
   ForwardReply reply = UnknownAt(5);
   reply.popped = true;
   Answer(TheSend(), reply);

@@ -64,6 +64,12 @@ class Calls : public ::testing::Test {
         .PopFront({.ack = ack, .timeout = timeout})
         .Then(job_.done());
   }
+  bool FirstPopIsInEscrow() {
+    const auto sent = net_.requests();
+    return !sent.empty() &&
+           writer().ReadDedupEntry(
+               DepositKey(sent[0].session, sent[0].slot, sent[0].sequence));
+  }
   static void ExpectUnconfirmed(const absl::StatusOr<Job>& job) {
     ASSERT_TRUE(job.ok()) << job.status();
     EXPECT_EQ(job->value, "job");
@@ -195,11 +201,11 @@ using Pops = Calls;
 
 TEST_F(Pops, ThatMissTheirAckDeliverButOnlyALonePopIsOk) {
   constexpr absl::Duration kShort = absl::Milliseconds(20);
-  for (int i = 0; i < 5; ++i) Push("job");
+  for (int i = 0; i < 4; ++i) Push("job");
   group_.Separate();
+  ExpectUnconfirmed(
+      nodes_[0]->List("q").PopFront({.ack = Ack::kQuorum, .timeout = kShort}));
   for (const size_t i : {0, 1}) {
-    ExpectUnconfirmed(nodes_[i]->List("q").PopFront(
-        {.ack = Ack::kQuorum, .timeout = kShort}));
     const absl::Status missed =
         nodes_[i]
             ->Call("take", {"q"}, "",
@@ -217,9 +223,13 @@ TEST_F(Pops, ThatMissTheirAckDeliverButOnlyALonePopIsOk) {
 
 TEST_F(Pops, OfACallThatWouldNotWaitForThemAreRefused) {
   Push("job");
+  Register("mixed", [](Transaction& t, auto, std::string_view) -> Text {
+    EXPECT_TRUE(t.List("q").PushBack("next").ok());
+    return *t.List("q").PopFront()->value;
+  });
   for (const size_t i : {0, 1})
     EXPECT_TRUE(absl::IsInvalidArgument(
-        nodes_[i]->Call("take", {"q"}, "", {.timeout = kLong}).status()));
+        nodes_[i]->Call("mixed", {"q"}, "", {.timeout = kLong}).status()));
   EXPECT_EQ(nodes_[0]->List("q").PopFront()->value, "job");
 }
 
@@ -238,10 +248,12 @@ TEST_F(Pops, AreHandedOverByAMasterThatRefusesTheirNextCopy) {
 }
 
 // Node 0 could still be elected, with its pop of another element.
-TEST_F(Pops, AreNotRepeatedByAMasterThatHasCommittedNothing) {
+TEST_F(Pops, ThatMayWriteMoreAreNotRepeatedByAMasterThatHasCommittedNothing) {
   Push("job");
   group_.Separate();
-  ASSERT_TRUE(nodes_[2]->List("q").PopFront({.timeout = kLong}).ok());
+  ASSERT_TRUE(nodes_[2]
+                  ->Call("take", {"q"}, "", {.timeout = kLong, .pops = true})
+                  .ok());
   ASSERT_TRUE(group_.Promote(group_[1], kNext, group_.Fence(group_[1], kNext)));
   Writer& next = nodes_[1]->commands.writer();
   ASSERT_TRUE(group_.Eventually([&] { return next.master_epoch() == kNext; }));
@@ -317,14 +329,36 @@ TEST_F(Pops, DeliverWhenTheNodeCloses) {
   ExpectUnconfirmed(job_.Get());
 }
 
-TEST_F(Pops, DeliverWhenTheNodeClosesThatHasForwardedThem) {
+TEST_F(Pops, StayInEscrowIfTheirNodeClosesWithoutAnAnswer) {
   Push("job");
   group_.Separate();
   ASSERT_TRUE(BeginPop(1, Ack::kQuorum, absl::Hours(1)).accepted());
-  ASSERT_TRUE(group_.Eventually(
-      [&] { return nodes_[1]->forwarder().counters().retried > 0; }));
-  nodes_[1].reset();
-  ExpectUnconfirmed(job_.Get());
+  ASSERT_TRUE(group_.Eventually([&] { return FirstPopIsInEscrow(); }));
+  nodes_[1]->forwarder().Stop();
+  EXPECT_TRUE(absl::IsCancelled(job_.Get().status()));
+  EXPECT_TRUE(FirstPopIsInEscrow());
+}
+
+TEST_F(Pops, AreConfirmedBeforeTheirSenderCloses) {
+  Push("job");
+  EXPECT_EQ(nodes_[1]->List("q").PopFront({.timeout = kLong})->value, "job");
+  nodes_[1]->forwarder().Drain(clock_.Mono() + kLong,
+                               /*only_confirmations=*/true);
+  EXPECT_FALSE(FirstPopIsInEscrow());
+  EXPECT_FALSE(group_[0].engine->Exists("q"));
+}
+
+TEST_F(Pops, ArePutBackIfTheirCallerGivesUp) {
+  Push("job");
+  group_.Separate();
+  Promised<CallResult> taken;
+  AsyncOperation call = nodes_[1]->async.Call(
+      "take", {"q"}, "", {.ack = Ack::kQuorum, .timeout = absl::Hours(1)},
+      taken.done());
+  EXPECT_TRUE(group_.Eventually([&] { return FirstPopIsInEscrow(); }));
+  call.Cancel();
+  EXPECT_TRUE(absl::IsCancelled(taken.Get().status()));
+  EXPECT_EQ(nodes_[0]->List("q").PopFront({.wait = kLong})->value, "job");
 }
 
 TEST_F(Pops, ThatAreForwardedOutlastCancel) {
@@ -335,11 +369,11 @@ TEST_F(Pops, ThatAreForwardedOutlastCancel) {
   ExpectUnconfirmed(job_.Get());
 }
 
-TEST_F(Pops, ALargeElementSurvivesLostAnswersAndATimeOutAndIsThenFreed) {
+TEST_F(Pops, ALargeElementSurvivesLostAnswersAndIsThenFreed) {
   const std::string large(2 * kOutcomeBytesMax, 'j');
   Push(large);
   net_.LoseAnswers(3);
-  ASSERT_TRUE(BeginPop(1, Ack::kMemory, absl::Milliseconds(1)).accepted());
+  ASSERT_TRUE(BeginPop(1, Ack::kMemory).accepted());
   EXPECT_EQ(job_.Get().value().value, large);
   const ForwardRequest pop = net_.requests()[0];
   const auto entry_is_small = [&](engine::Transaction* t) {

@@ -150,15 +150,20 @@ TEST_F(RedisForwarding, ASlowProcedureDoesNotHoldUpTheMastersNetwork) {
 }
 
 TEST_F(RedisForwarding, APopThatMissesItsAckIsDeliveredAndAnOkStaysTrue) {
-  ASSERT_EQ(Connect(1)("rpush q j j j j"), ":4\r\n");
+  ASSERT_EQ(Connect(1)("rpush q j j j"), ":3\r\n");
+  for (const char* line : {"xadd x 1 f entry", "xgroup create x g 0"})
+    Connect(1)(line);
   ports_[2].reset();
   group_.Close(IndexOf(2));
   const RedisServerOptions hasty{.ack = Ack::Replicas(2),
                                  .write_timeout = absl::Milliseconds(20)};
   const auto master = Start(0, hasty), replica = Start(1, hasty);
   SocketClient here(master->port()), there(replica->port());
+  EXPECT_EQ(here("lpop q"), "$1\r\nj\r\n");
+  // Unlike LPOP, this waits for the master's answer however late that is.
+  EXPECT_THAT(there("xreadgroup group g a streams x >"),
+              testing::HasSubstr("entry"));
   for (SocketClient* client : {&here, &there}) {
-    EXPECT_EQ((*client)("lpop q"), "$1\r\nj\r\n");
     for (const char* line : {"multi", "lpop q", "set k v"}) (*client)(line);
     client->Send("exec\r\nincr answered\r\n");
   }
@@ -169,6 +174,19 @@ TEST_F(RedisForwarding, APopThatMissesItsAckIsDeliveredAndAnOkStaysTrue) {
   group_.Open(IndexOf(2));
   for (SocketClient* client : {&here, &there})
     EXPECT_EQ(client->Next(), "*2\r\n$1\r\nj\r\n+OK\r\n");
+}
+
+TEST_F(RedisForwarding, APopIsPutBackIfItsPortClosesBeforeTheAnswer) {
+  ASSERT_EQ(Connect(1)("rpush q j"), ":1\r\n");
+  ports_[2].reset();
+  group_.Close(IndexOf(2));
+  auto replica =
+      Start(1, {.ack = Ack::Replicas(2), .write_timeout = absl::Minutes(1)});
+  SocketClient client(replica->port());
+  client.Send("lpop q\r\n");
+  ASSERT_TRUE(test::Eventually([&] { return !*node(0).Exists("q"); }));
+  replica.reset();
+  EXPECT_TRUE(test::Eventually([&] { return *node(0).Exists("q"); }));
 }
 
 TEST_F(RedisForwarding, AHeldPopWaitsForAsLongAsItsClient) {

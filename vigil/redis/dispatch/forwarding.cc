@@ -107,36 +107,40 @@ bool MayTakeElements(const Command& command) {
 
 }  // namespace
 
-bool Forward(Job& job, Ack ack, absl::Duration timeout,
-             Async::Done<CallResult> done) {
+std::optional<AsyncOperation> Forward(Job& job, Ack ack, absl::Duration timeout,
+                                      Async::Done<CallResult> done) {
   ForwardedJob request{job.context.database, job.protocol == 3,
                        job.reply_bytes_max};
   if (job.context.user) request.rights = job.context.user->Rights();
   request.renamed = job.context.service.commands().renamed();
   bool pops = false;
+  bool on_streams = false;
   for (const CommandQueue::Entry& entry : job.queue.entries()) {
     if (!entry.runs_within()) continue;
     if (!AddCommand(job.context, *entry.command, entry.arguments, request))
-      return false;
+      return std::nullopt;
     pops |= MayTakeElements(*entry.command);
+    on_streams |= entry.command->category == "stream";
   }
   const std::optional<ReadPoint> read_at = AddWatched(job, request);
-  if (!read_at) return false;
+  if (!read_at) return std::nullopt;
   std::string bytes;
   internal::Pack(bytes, request);
   const Service& service = job.context.service;
   const Plan plan = job.MakePlan();
   const TransactOptions scope = OptionsFor(plan, service);
+  // XREADGROUP writes once for each stream, and may create its consumer.
+  const bool is_lone_pop = pops && plan.has_one_write() && !on_streams;
   const CallOptions options{.all_keys = scope.all_keys,
                             .ack = ack,
                             .timeout = timeout,
                             .busy_after = scope.busy_after,
-                            .pops = pops,
+                            .pops = pops && !is_lone_pop,
                             .read_at = *read_at};
-  return service.node()
-      ->async()
-      .Call(kForwardingProcedure, plan.keys, bytes, options, std::move(done))
-      .accepted();
+  const AsyncOperation call = service.node()->async().Call(
+      kForwardingProcedure, plan.keys, bytes, options, std::move(done));
+  if (!call.accepted()) return std::nullopt;
+  return is_lone_pop ? call : AsyncOperation();
 }
 
 std::optional<RunResult> TakeAnswer(Job& job,

@@ -1,0 +1,42 @@
+// Settlement: the message with which the sender of a pop tells the master whether its caller
+// has got the elements (engine/escrow.h).
+//
+// Pure.
+#ifndef VIGIL_FORWARD_SETTLEMENT_H_
+#define VIGIL_FORWARD_SETTLEMENT_H_
+
+#include <memory>
+#include <string>
+
+#include "vigil/forward/forward_core.h"
+#include "vigil/forward/write_session.h"
+#include "vigil/write/command.h"
+
+namespace vigil {
+
+// A denial only saves the time until the deposit expires.
+inline constexpr absl::Duration kDenyFor = absl::Seconds(30);
+
+// The kSettle to send after `command` has ended like this. Null: it has left no deposit.
+inline std::shared_ptr<const Command> SettlementOf(
+    const Command& command, const SessionId& session,
+    const ForwardCore::Finish& finish) {
+  const absl::StatusOr<ForwardReply>& reply = finish.result;
+  const bool delivered = reply.ok() && reply->popped;
+  const bool unknown = absl::IsDeadlineExceeded(reply.status()) ||
+                       absl::IsCancelled(reply.status());
+  if (finish.sequence == 0 || !(delivered || unknown) || !MayDeposit(command))
+    return nullptr;
+  const std::string key = DepositKey(session, finish.slot, finish.sequence);
+  const Receipt receipt = delivered ? reply->receipt : Receipt{};
+  // With the Ack of the pop, so that a failover that keeps the pop keeps this, too.
+  return CopyCommand({.kind = Command::Kind::kSettle,
+                      .ack = receipt.reached,
+                      .timeout = delivered ? kRetryFor : kDenyFor,
+                      .operation = {.key = key},
+                      .receipt = receipt});
+}
+
+}  // namespace vigil
+
+#endif  // VIGIL_FORWARD_SETTLEMENT_H_
