@@ -42,6 +42,7 @@ class Seed(Test):
             process.start()
         for sentinel in sentinels:
             until(lambda: all_found(sentinel.ready(), "s6l", replicas=2, sentinels=3))
+        until(lambda: all(map(votes, servers)))
         first = servers[0]
         self.assertEqual(redis_cli(sentinels[2].port, f"auth {PASSWORD}", "info sentinel").split(), [
             "OK", "#", "Sentinel", "sentinel_masters:1", "sentinel_tilt:0",
@@ -203,8 +204,8 @@ class WithoutSentinels(Test):
         master.stop()
         wipe(master.folder)
         master.start().ready()
-        with self.assertRaisesRegex(redis.ResponseError, "refused"):
-            two.redis.execute_command("REPLICAOF", "127.0.0.1", self.deployment.free_port())
+        two.redis.execute_command("REPLICAOF", "127.0.0.1", self.deployment.free_port())
+        self.assertEqual(two.redis.get("key"), "value")
         one.redis.execute_command("REPLICAOF", "NO", "ONE")
         self.assertEqual(redis_cli(one.port, "auth p", "set new master"), "OK\nOK\n")
         master.redis.set("stray", "write")
@@ -242,22 +243,25 @@ class WithoutSentinels(Test):
         master.redis.config_set("requirepass", "another")  # it waits for no read replica
         self.assertNotEqual(cli(master, "get", "key", password="p").returncode, 0)
 
-    def test_a_group_that_recorded_second_ports_is_refused(self):
-        replica = self.replica(self.server().start().ready()).start()
-        until(lambda: replica.redis.info()["master_link_status"] == "up")
-        replica.stop(signal.SIGTERM)
-        file = replica.folder / f"vigil-{replica.port}/placement"
-        file.write_text(file.read_text().replace(f":{replica.port}", f":{replica.port + 10000}"))
-        self.assertEqual(replica.start().wait(), 1)
-        self.assertIn("second port of an earlier", self.deployment.logs())
+    def test_the_others_are_told_before_the_new_master(self):
+        old = self.server().start().ready()
+        new, other = self.replica(old).start(), self.replica(old).start()
+        old.redis.set("key", "value")
+        until(lambda: new.redis.get("key") and other.redis.get("key"))
+        for server in other, old:
+            server.redis.execute_command("REPLICAOF", "127.0.0.1", new.port)
+        self.assertIn("READONLY", redis_cli(old.port, "set late write"))
+        until(lambda: new.redis.execute_command("REPLICAOF", "NO", "ONE"))
+        until(lambda: new.redis.set("new", "master"))
+        for server in other, old:
+            until(lambda: server.redis.mget("key", "new") == ["value", "master"])
 
     def test_a_master_whose_file_now_says_replicaof_takes_no_write(self):
         old, new = self.server().start().ready(), self.server()
         old.stop(signal.SIGTERM)
         old.command += ["--replicaof", "127.0.0.1", str(new.port)]
-        old.start()
-        until(lambda: "until replicaof can be obeyed" in self.deployment.logs())
-        with self.assertRaises(redis.ConnectionError):
+        self.assertEqual(old.start().ready().redis.role()[:4], ["slave", "127.0.0.1", new.port, "connect"])
+        with self.assertRaises(redis.ReadOnlyError):
             old.redis.set("key", "lost")
         self.assertEqual(cli(old, "status").returncode, 0)
         new.start().ready().redis.set("key", "value")
@@ -277,6 +281,7 @@ class WithSentinels(Test):
                                    f"sentinel notification-script m {script}",
                                    f"sentinel client-reconfig-script m {script}")
                      for _ in range(3)]
+        first_text = (sentinels[0].folder / "sentinel.conf").read_text()
         for process in sentinels + servers:
             process.start()
         for sentinel in sentinels:
@@ -289,7 +294,7 @@ class WithSentinels(Test):
         first.stop()
         sentinels[0].stop()
         wipe(first.folder)
-        wipe(sentinels[0].folder)
+        (sentinels[0].folder / "sentinel.conf").write_text(first_text)
         no_longer_announced(sentinels[1:], "m", first)
         announced = self.announcements(sentinels, "m")
         first.start()
@@ -324,7 +329,8 @@ class WithSentinels(Test):
             port = sentinel.sentinel_get_master_addr_by_name("s6l")[1]
             return next(server for server in servers if server.port == port)
 
-        until(lambda: all_found(sentinels[0], "s6l", 2, 1) and servers[0].redis.wait(2, 0) == 2)
+        until(lambda: all_found(sentinels[0], "s6l", 2, 1) and all(map(votes, servers)))
+        self.assertEqual(servers[0].redis.wait(2, 0), 2)
         # A replica that started later can be linked before it has answered a ping.
         until(lambda: not any(field.endswith("_down_reason") for field in servers[0].redis.info()))
         idle = self.enterContext(connection(servers[0]))
@@ -361,10 +367,10 @@ class WithSentinels(Test):
 
 
 class WithFiles(Test):
-    def hosts(self, count):
+    def hosts(self, count, *arguments):
         """Servers with a redis.conf; all but the first are its replicas."""
         ports = [self.deployment.free_port() for _ in range(count)]
-        servers = [self.deployment.add(["redis.conf"], port) for port in ports]
+        servers = [self.deployment.add(["redis.conf", *arguments], port) for port in ports]
         for server in servers:
             (server.folder / "redis.conf").write_text(f"port {server.port}\n" + (
                 f"replicaof 127.0.0.1 {ports[0]}\n" if server.port != ports[0] else ""))
@@ -383,11 +389,11 @@ class WithFiles(Test):
             until(lambda: server.redis.get(key) == "value")
 
     def group_of_three(self):
-        """Returns the master, and then its replicas."""
-        servers = self.hosts(3)
-        self.name(servers, [server.port for server in servers])
+        """A strict one. Returns the master, and then its replicas."""
+        servers = self.hosts(3, "--write-ack", "quorum")
         for server in servers:
             server.start()
+        until(lambda: all(map(votes, servers)) and "members_change" not in servers[0].redis.info())
         self.become_one_group(servers, "before")
         servers.sort(key=lambda server: server.redis.role()[0])
         self.assertEqual(servers[0].redis.wait(2, 0), 2)  # now they have it after a kill, too
@@ -395,23 +401,12 @@ class WithFiles(Test):
 
 
 class FilesThatDisagree(WithFiles):
-    def test_a_wrong_address_can_be_corrected(self):
-        servers = self.hosts(3)
-        ports = [server.port for server in servers]
-        self.name(servers, ports[:2] + [self.deployment.free_port()])
-        for server in servers:
-            server.start().ready()
-        self.name(servers, ports)
-        for server in servers:
-            server.stop(signal.SIGTERM)
-            server.start()
-        self.become_one_group(servers, "key")
-
-    def test_a_server_without_a_sentinel_conf_completes_the_group(self):
-        servers = self.hosts(3)
-        self.name(servers[:2], [server.port for server in servers])
-        for server in servers:
-            server.start()
+    def test_a_strict_founder_takes_writes_only_with_a_replica(self):
+        servers = first, second = self.hosts(2, "--write-ack", "quorum")
+        stranger = self.server().start().ready()
+        self.name(servers, [first.port, stranger.port])
+        self.assertIn("NOREPLICAS", redis_cli(first.start().ready().port, "set key alone"))
+        second.start()
         self.become_one_group(servers, "key")
 
     def test_one_server_with_data_grows_to_three(self):
@@ -452,9 +447,7 @@ class WhoseDataWin(WithFiles):
         alone.start().ready()
         until(lambda: cli(alone, "recover", "--yes").returncode == 0)
         for server in majority:
-            server.start()
-        advice = f"send it REPLICAOF 127.0.0.1 {alone.port}"
-        until(lambda: self.deployment.logs().count(advice) == 2)
+            server.start().ready()
         for server in majority:
             self.assertEqual(server.redis.get("key"), "value")
         for server in majority:
@@ -465,7 +458,7 @@ class WhoseDataWin(WithFiles):
     def test_a_master_that_returns_empty_keeps_the_quorum_writes_that_it_took(self):
         first = self.server("--write-ack", "quorum")
         second = self.replica(first)
-        for process in first, second, self.sentinel(first):
+        for process in first, second:
             process.start()
         until(lambda: votes(second) and first.redis.info().get("members_change") is None)
         self.assertEqual(first.redis.wait(1, 0), 1)  # its vote is on its disk
@@ -483,8 +476,8 @@ class WhoseDataWin(WithFiles):
 class WhatIsReported(WithFiles):
     def watched_group(self):
         servers = self.group_of_three()
-        sentinel = self.sentinel(servers[0]).start()
-        until(lambda: self.quorum_check(sentinel.ready()).startswith("OK 3 usable"))
+        sentinel = self.sentinel(servers[0], "sentinel quorum m 1").start()
+        until(lambda: self.quorum_check(sentinel.ready()).startswith("OK 1 usable"))
         return *servers, sentinel
 
     def quorum_check(self, sentinel):
@@ -506,7 +499,7 @@ class WhatIsReported(WithFiles):
             return [each["master-link-status"] for each in sentinel.redis.sentinel_slaves("m")]
 
         replicas[0].stop()
-        until(lambda: self.quorum_check(sentinel).startswith("NOQUORUM 2 usable"))
+        until(lambda: self.quorum_check(sentinel).startswith("NOQUORUM 1 usable"))
         replicas[1].stop()
         until(lambda: links() == ["err"] * 2)  # what the sentinel says from now on is new
         for replica in replicas:
@@ -583,12 +576,22 @@ class Rewriting(WithFiles):
         sentinel.redis.sentinel_set("m", "auth-pass", "")
         self.assertEqual(file.read_text(), old)
 
-    def test_after_sentinel_remove_an_empty_server_forms_no_group_of_its_own(self):
-        servers, sentinels = self.deployment.add_hosts()
-        sentinels[0].start().ready().redis.sentinel_remove("s6l")
-        servers[0].start()
-        until(lambda: "names 3 servers for s6l" in self.deployment.logs())
-        self.assertEqual(until(servers[0].redis.role)[0], "slave")
+    def test_a_master_with_one_replica_fails_over_and_all_files_say_so(self):
+        servers = old, new = self.hosts(2)
+        sentinel = self.sentinel(old, "sentinel quorum m 1")
+        for process in old, new, sentinel:
+            process.start()
+
+        def says(process, text):
+            return text in next(process.folder.glob("*.conf")).read_text()
+
+        until(lambda: votes(new) and says(old, "#known-servers") and all_found(sentinel, "m", 1, 1))
+        old.stop()
+        until(lambda: not says(new, "replicaof") and says(sentinel, f"known-replica m 127.0.0.1 {old.port}"))
+        wipe(old.folder)
+        self.assertEqual(until(old.start().redis.role)[0], "slave")
+        self.become_one_group(servers, "key")
+        until(lambda: says(old, f"replicaof 127.0.0.1 {new.port}"))
 
 
 class Starting(Test):

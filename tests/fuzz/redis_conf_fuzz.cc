@@ -3,27 +3,29 @@
 #include "tests/fuzz/fuzz_target.h"
 #include "vigil/redis/config/config.h"
 #include "vigil/redis/config/deployment.h"
+#include "vigil/redis/config/rewrite.h"
 #include "vigil/redis/config/sentinel_config.h"
 #include "vigil/redis/config/user_lines.h"
+#include "vigil/server/placement/seat.h"
+#include "vigil/server/placement/server_facts.h"
 
 namespace vigil::fuzz {
 
 void TryOne(std::string_view bytes) {
   using namespace redis;
   const ConfigFile file{"file", std::string(bytes)};
-  if (const auto placement = Placement::Decode(file); placement.ok()) {
-    const auto again = Placement::Decode({"again", placement->Encode()});
-    Require(again.ok() && again->Encode() == placement->Encode() &&
-                again->address() == placement->address(),
-            "a placement comes back as it was");
+  if (const auto seat = Seat::Decode(file); seat.ok()) {
+    const auto again = Seat::Decode({"again", seat->Encode()});
+    Require(again.ok() && *again == *seat, "a seat comes back as it was");
   }
+  NotedVoters(file.text);
+  ServerInfo(bytes).Facts();
   const auto lines = SplitLines(file);
   if (!lines.ok()) return;
   if (const auto sentinel = SentinelConfig::Read(*lines); sentinel.ok()) {
     for (const MonitorConfig& monitor : sentinel->monitors) {
-      Placement::Among(monitor, 6379, [](auto&) { return true; });
-      const OptionChanges given = SentinelOptionsOf(monitor, 3);
-      Require(given.down_after <= given.failover_timeout && given.quorum < 3,
+      const OptionChanges given = TimesOf(monitor);
+      Require(given.down_after <= given.failover_timeout,
               "a sentinel's options are in range");
     }
   }

@@ -40,7 +40,7 @@ FOLDERS = {
               "redis/session",
               "redis/lua/sandbox", "redis/lua", "redis/types", "redis/types/stream",
               "redis/commands", "redis/net", "dashboard",
-              "server/process", "server/port", "server/peers", "server/sentinel_port",
+              "server/placement", "server/process", "server/port", "server/peers", "server/sentinel_port",
               "server", "cli"],
 }
 # In these a file is a core, unless its name says edge or shells.txt says shell.

@@ -1,17 +1,17 @@
 # vigil-server. It reaches data only through the API.
 
-# What a sentinel answers, for its tests.
-vigil_library(vigil_master_view SOURCES sentinel_port/master_view.cc LINK vigil_redis_config)
+# The pure parts, for their tests: which group a server is in, and what a sentinel answers.
+vigil_library(vigil_server_cores SOURCES placement/*.cc sentinel_port/master_view.cc LINK vigil_redis_config)
 
 # For its fuzzer.
 vigil_library(vigil_first_bytes SOURCES port/first_bytes.cc)
 
 # Who may use the group's protocol, for its tests. They link the node after it.
 vigil_library(vigil_server_peers SOURCES peers/*.cc process/system.cc
-  LINK vigil_redis_config OpenSSL::SSL)
+  LINK vigil_server_cores OpenSSL::SSL)
 
 # vigil_engine is for engine/base, which a shared libvigil does not export.
-vigil_tool(vigil-server SOURCES *.cc */*.cc EXCEPT "/(master_view|first_bytes|system|peers/[a-z_]+).cc$"
+vigil_tool(vigil-server SOURCES *.cc */*.cc EXCEPT "/(server/placement/.*|master_view|first_bytes|system|peers/[a-z_]+).cc$"
   LINK vigil_server_peers
-    vigil_dashboard vigil_first_bytes vigil_master_view vigil_redis_parts vigil vigil_engine
+    vigil_dashboard vigil_first_bytes vigil_server_cores vigil_redis_parts vigil vigil_engine
     absl::synchronization)

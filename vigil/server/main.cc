@@ -1,5 +1,5 @@
 // vigil-server: a node with a Redis port, or a sentinel, with redis-server's command
-// line and files. docs/redis.md is its manual.
+// line and files. docs/server.md is its manual.
 #include <filesystem>
 #include <functional>
 #include <iostream>
@@ -61,7 +61,6 @@ absl::StatusOr<Files> ReadAllFiles(const CommandLine& command) {
   Files files;
   if (faults.Check(config.status())) files.host.config = *config;
   std::error_code error;
-  std::string text_beside;
   if (!command.file.empty() && command.file != "-") {
     const fs::path path = fs::absolute(command.file, error);
     const fs::path beside = path.parent_path() / "sentinel.conf";
@@ -74,12 +73,10 @@ absl::StatusOr<Files> ReadAllFiles(const CommandLine& command) {
     }
     if (!command.sentinel && fs::exists(beside, error)) {
       lines = ReadConfigLines(beside, {}, faults);
-      text_beside = ReadFile(beside).value_or(ConfigFile{}).text;
     }
   }
   const auto sentinel = SentinelConfig::Read(lines);
   if (faults.Check(sentinel.status())) files.sentinel = *sentinel;
-  ApplyGroupNotes(text_beside, files.sentinel);
   return faults.Or(files);
 }
 

@@ -72,8 +72,6 @@ absl::Status NodeFolder::Acquire(const Config& config) {
   if (!status.ok()) return status;
   stores_ = !config.wants_no_disk() || IsThere(path_) || access(".", W_OK) == 0;
   if (!stores_) return absl::OkStatus();
-  // A second start on the same port, which will fail, must not harm the first.
-  if (!IsLocked(path_)) RemoveFolder(provisional_dir());
   return Create();
 }
 
@@ -106,27 +104,28 @@ absl::Status NodeFolder::Create() {
   return SyncDirectory(path_.parent_path());
 }
 
-absl::StatusOr<Placement> NodeFolder::Load() const {
+absl::StatusOr<Seat> NodeFolder::Load() {
   const auto file = ReadFile(path_ / "placement");
   if (!file.ok()) return file.status();
-  return Placement::Decode(*file);
+  auto seat = Seat::Decode(*file);
+  if (seat.ok()) saved_ = *seat;
+  return seat;
 }
 
-absl::Status NodeFolder::Save(const Placement& placement) const {
-  if (!stores_) return absl::OkStatus();
-  return ReplaceFile(path_ / "placement", placement.Encode());
+absl::Status NodeFolder::Save(const Seat& seat) {
+  if (!stores_ || seat == saved_) return absl::OkStatus();
+  const absl::Status written = ReplaceFile(path_ / "placement", seat.Encode());
+  if (written.ok()) saved_ = seat;
+  return written;
 }
 
 absl::Status NodeFolder::BackUp(Node& node, const WorkOptions& work) const {
-  if (!stores_)
-    return absl::FailedPreconditionError(
-        "a replica without a vote needs a writable dir to become master");
   RemoveFolder(Sibling(".backup"));
   RemoveFolder(Sibling(".backup.tmp"));
   return node.admin().Backup(Sibling(".backup"), work);
 }
 
-absl::StatusOr<std::string> NodeFolder::Replace(const Placement& placement,
+absl::StatusOr<std::string> NodeFolder::Replace(const Seat& seat,
                                                 Options options, OldData old) {
   if (!stores_) return "";
   NodeFolder next(Sibling(".new"));
@@ -135,7 +134,7 @@ absl::StatusOr<std::string> NodeFolder::Replace(const Placement& placement,
   options.data_dir = next.data_dir();
   if (made.ok() && old == OldData::kTakeAlong)
     made = RestoreBackup(Sibling(".backup"), options).status();
-  if (made.ok()) made = next.Save(placement);
+  if (made.ok()) made = next.Save(seat);
   if (!made.ok()) return made;
 
   const fs::path aside = Sibling(absl::FormatTime(

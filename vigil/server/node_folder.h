@@ -1,14 +1,13 @@
 // NodeFolder: what a server keeps in `dir`, which others may share.
 //
 //   vigil-6379/data        the node's data_dir
-//   vigil-6379/placement   its place in its group
+//   vigil-6379/placement   its Seat
 //   vigil-6379/private     its group's secret; only the owner may look in
-//   vigil-6379/provisional a data_dir until it has a place; it does not last
 //
 // The running server holds a lock on the folder. By that a new server tells the
 // data of a neighbour from its own, which it has stored under another port.
 //
-// Thread-safety: Acquire and Replace on one thread; the rest on any.
+// Thread-safety: thread-compatible.
 #ifndef VIGIL_SERVER_NODE_FOLDER_H_
 #define VIGIL_SERVER_NODE_FOLDER_H_
 
@@ -19,8 +18,8 @@
 #include "absl/status/statusor.h"
 #include "vigil/node.h"
 #include "vigil/redis/config/config.h"
-#include "vigil/redis/config/deployment.h"
 #include "vigil/redis/net/sockets.h"
+#include "vigil/server/placement/seat.h"
 
 namespace vigil::redis {
 
@@ -30,9 +29,6 @@ class NodeFolder {
   explicit NodeFolder(int port);
 
   std::string data_dir() const { return stores_ ? path_ / "data" : ""; }
-  std::string provisional_dir() const {
-    return stores_ ? path_ / "provisional" : "";
-  }
   std::string secret_file() const {
     return stores_ ? path_ / "private" / "secret" : "";
   }
@@ -43,8 +39,8 @@ class NodeFolder {
   absl::Status Acquire(const Config& config);
 
   // kNotFound: none was saved.
-  absl::StatusOr<Placement> Load() const;
-  absl::Status Save(const Placement& placement) const;
+  absl::StatusOr<Seat> Load();
+  absl::Status Save(const Seat& seat);
 
   // A node cannot change its group, so these two replace the folder. In between,
   // close the node. First, to take its data along:
@@ -52,8 +48,8 @@ class NodeFolder {
   // `options` are the new node's. Returns where the old folder is now; empty: it
   // was removed.
   enum class OldData { kTakeAlong, kSetAside, kNone };
-  absl::StatusOr<std::string> Replace(const Placement& placement,
-                                      Options options, OldData old);
+  absl::StatusOr<std::string> Replace(const Seat& seat, Options options,
+                                      OldData old);
 
  private:
   explicit NodeFolder(std::filesystem::path path) : path_(std::move(path)) {}
@@ -67,6 +63,7 @@ class NodeFolder {
   const std::filesystem::path path_;
   Descriptor lock_{-1};
   bool stores_ = true;
+  Seat saved_;
 };
 
 }  // namespace vigil::redis

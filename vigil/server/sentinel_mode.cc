@@ -1,5 +1,5 @@
 // A sentinel: its monitors, the commands of its port, its events and scripts. It
-// has no data and no vote.
+// has no data.
 #include <unistd.h>
 
 #include <algorithm>
@@ -74,6 +74,8 @@ class Sentinel {
   }
   std::string Info();
   void SaveIfDue() {
+    const std::vector<MonitorConfig> present = Present().monitors;
+    if (std::exchange(last_seen_, present) != present) save_due_ = true;
     if (save_due_.exchange(false)) Save().IgnoreError();  // it is logged
   }
 
@@ -115,7 +117,8 @@ class Sentinel {
   SentinelFile file_{{host_.rewrite, [this] { return Present(); },
                       std::bind_front(&Process::WarnOnce, &owner_.process,
                                       "Changes will not survive a restart")}};
-  std::atomic<bool> save_due_ = true;  // at first for the id
+  std::vector<MonitorConfig> last_seen_;  // by SaveIfDue
+  std::atomic<bool> save_due_ = true;     // at first for the id
   Mutex events_mutex_;                 // taken under a monitor's lock
   Channels* channels_ ABSL_GUARDED_BY(events_mutex_) = nullptr;
   Scripts scripts_ ABSL_GUARDED_BY(events_mutex_);
@@ -151,7 +154,7 @@ void Sentinel::OnEvent(MasterView& view, const SentinelEvent& event) {
   const MonitorConfig& config = view.config();
   const MutexLock lock(events_mutex_);
   Publish(event);
-  if (event.name == "+switch-master") save_due_ = true;
+
   if (!config.notification_script.empty() && !IsRoutine(event.name))
     scripts_.Add({config.notification_script, event.name, event.text});
   if (config.client_reconfig_script.empty() || event.name != "+switch-master")
@@ -190,10 +193,8 @@ SentinelConfig Sentinel::Present() {
   SentinelConfig present;
   present.id = owner_.id;
   for (const auto& [name, monitor] : monitors()) {
-    monitor->WithView([&](MasterView& view) {
-      present.monitors.emplace_back(view.config()).servers = {
-          view.last_master()};
-    });
+    monitor->WithView(
+        [&](MasterView& view) { present.monitors.push_back(view.config()); });
   }
   return present;
 }
@@ -274,7 +275,7 @@ void Sentinel::Remove(Call& call) {
   if (monitor == nullptr) return;
   monitor->WithView([](MasterView& view) { view.Announce("-monitor"); });
   call.session().Offload(call.reply, [this, name = std::string(call[2])] {
-    if (const auto removed = Unwatch(name)) removed->Forget();
+    Unwatch(name);
     return SaveChange(name);
   });
 }
@@ -321,7 +322,7 @@ void Sentinel::Reset(Call& call) {
   int count = 0;
   for (const auto& [name, monitor] : monitors()) {
     if (!engine::Glob(call[2], name.size()).Matches(name)) continue;
-    monitor->WithView([](MasterView& view) { view.Reset(); });
+    monitor->Reset();
     ++count;
   }
   call.reply.Integer(count);

@@ -38,12 +38,6 @@ Subscription DisconnectClientsOnDemotion(Node& node, Service& service) {
 absl::Status ServeNode(Node& node, Host& host, Membership& membership,
                        std::shared_ptr<const ListeningSockets>& sockets,
                        const Process& process) {
-  while (!membership.Prepare(node)) {
-    membership.port().RefuseClients(!membership.wants_reopen());
-    if (membership.wants_reopen() || !process.Sleep(kTickPeriod))
-      return absl::OkStatus();
-  }
-  membership.port().RefuseClients(false);
   if (sockets == nullptr) {
     // A node without a TCP port has not done so.
     if (auto s = membership.port().Listen().status(); !s.ok()) return s;
@@ -64,8 +58,7 @@ absl::Status ServeNode(Node& node, Host& host, Membership& membership,
       std::make_unique<Service>(&node, PortOptionsOf(host.config, process));
   Service& service = *owned;
   host.replicaof = [&](const std::optional<Endpoint>& master) {
-    const absl::Status done =
-        membership.ReplicaOf(node, master, service.options()->ack);
+    const absl::Status done = membership.ReplicaOf(service, master);
     // Before the reply: each command after it is for the next node.
     if (membership.wants_reopen()) service.Drain();
     return done;
@@ -73,7 +66,7 @@ absl::Status ServeNode(Node& node, Host& host, Membership& membership,
   host.set_access = [&](const Config& config) {
     if (config.Flag("appendonly") && !service.limits().has_disk)
       return absl::FailedPreconditionError("dir is not writable");
-    return membership.SetAccess(node, config);
+    return membership.access().Set(node, config);
   };
   host.write_rdb = [&](const std::string& path, auto on_taken) {
     return WriteSnapshot(node, path, on_taken,
@@ -82,28 +75,25 @@ absl::Status ServeNode(Node& node, Host& host, Membership& membership,
   AddAllCommands(service.commands());
   AddServerCommands(service.commands(), host);
   if (absl::Status s = Restrict(service, host.config); !s.ok()) return s;
+  membership.Attach(service);
   const auto port = Serve(std::move(owned), sockets);
   if (!port.ok()) return port.status();
   std::optional<MetricsPort> metrics;
   if (http) {
     metrics.emplace(*std::move(http), node, service,
-                    [&] { return membership.ClientCredentials(); });
+                    [&] { return membership.access().ClientCredentials(); });
     if (absl::Status s = metrics->Start(); !s.ok()) return s;
   }
   const Subscription demotions = DisconnectClientsOnDemotion(node, service);
   process.Ready();
 
-  while (process.Sleep(kTickPeriod) && !membership.wants_reopen())
-    membership.Tick(node);
+  do {
+    membership.Tick(service);
+  } while (!membership.wants_reopen() && process.Sleep(kTickPeriod));
   service.Drain();
   process.Sleep(kReplyTime);
-  // These two are the membership's, which adjusts them to the group.
-  const Options given = host.config.NodeOptions();
-  Options changed = node.admin().GetOptions();
-  changed.min_replicas_to_write = given.min_replicas_to_write;
-  changed.priority = given.priority;
-  host.config = membership.access();
-  host.config.Adopt(changed, *service.options());
+  host.config = membership.access().config();
+  host.config.Adopt(node.admin().GetOptions(), *service.options());
   return absl::OkStatus();
 }
 
@@ -120,13 +110,15 @@ absl::Status RunServer(Host host, const SentinelConfig& beside,
         "certificates of that authority. Give the issuer of tls-cert-file, or "
         "that file itself if it is self-signed");
   }
-  if (as_read.Number("min-replicas-to-write") > 0 ||
-      as_read.Text("write-ack").starts_with("quorum")) {
-    process.Notice(
-        "min-replicas-to-write and write-ack count only replicas that vote. "
-        "Without sentinels none does");
-  }
-  Membership membership(as_read, beside, process);
+  // CONFIG REWRITE and a change of the master take turns.
+  Mutex file_mutex;
+  host.rewrite = [&file_mutex,
+                  unguarded = host.rewrite](const Rewriter& rewriter) {
+    const MutexLock lock(file_mutex);
+    return unguarded(rewriter);
+  };
+  const Host at_start = host;
+  Membership membership(at_start, beside, process);
   std::shared_ptr<const ListeningSockets> sockets;
   while (!process.stopping().stop_requested()) {
     const auto node = membership.Open(host.config);

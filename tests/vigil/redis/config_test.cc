@@ -157,40 +157,6 @@ TEST(RedisConf, TheManualHasEachDirectiveUnderItsEffect) {
   }
 }
 
-TEST(Deployment, EachServerOfASentinelConfFindsTheSameMembers) {
-  const auto config = SentinelConfig::Read(Lines(
-      "sentinel known-replica m c 6379\nsentinel monitor m b 6379 3\n"
-      "sentinel known-slave m ::1 6380\nsentinel down-after-milliseconds m 1"));
-  const MonitorConfig& monitor = config->monitors.at(0);
-  const auto among = [&](const std::string& own, int port) {
-    return Placement::Among(
-        monitor, port, [&](const std::string& host) { return host == own; });
-  };
-  EXPECT_EQ(among("b", 6379)->name, "b-6379");
-  EXPECT_EQ(among("::1", 6380)->address().ToString(), "[::1]:6380");
-  EXPECT_FALSE(among("b", 6380));
-
-  const OptionChanges given = SentinelOptionsOf(monitor, 3);
-  EXPECT_EQ(given.quorum, 2) << "all three would never agree";
-  const Placement placement = *among("::1", 6380);
-  EXPECT_EQ((Options{.group = "redis",
-                     .node_id = placement.name,
-                     .members = placement.members,
-                     .security = {.secrets = {SecretOf("p")}},
-                     .sentinel = {.down_after = *given.down_after}})
-                .Validate(),
-            absl::OkStatus());
-}
-
-TEST(Deployment, AStrangerWithKeysAtAMembersAddressIsNotClaimed) {
-  const std::string alone = "node_id:a\r\nmembers_version:1\r\n";
-  const std::string keys = "db3:keys=1,expires=0\r\n";
-  EXPECT_TRUE(ServerInfo(alone + keys).MayBeClaimedAs("a"));
-  EXPECT_TRUE(ServerInfo(alone).MayBeClaimedAs("b"));
-  EXPECT_FALSE(ServerInfo(alone + keys).MayBeClaimedAs("b"));
-  EXPECT_FALSE(ServerInfo(alone + "group_member1:\r\n").MayBeClaimedAs("a"));
-}
-
 TEST(Deployment, AWipedMemberWaitsForItsVoteUntilTheChangeHasCommitted) {
   using enum MemberKind;
   const std::vector<MemberStatus> members = {{"a", "", kMember},

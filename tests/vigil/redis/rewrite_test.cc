@@ -66,34 +66,26 @@ TEST(Rewrite, WhatTheNextStartWouldRefuseOrUndoIsRefused) {
             "refused");
 }
 
-TEST(Rewrite, AFailoverSwapsTwoServersAndAddsNone) {
-  const std::string old = "sentinel monitor m ::1 1 2\n";
-  const std::string now = "sentinel monitor m ::1 2 2\n";
+TEST(Rewrite, TheServersAndSentinelsThatAreKnownAreListed) {
+  const std::string old =
+      "sentinel monitor m ::1 1 2\nSENTINEL known-slave m ::1 2\nsentinel "
+      "known-sentinel m ::1 3 x\n";
+  const std::string now =
+      "sentinel monitor m ::1 2 2\nsentinel known-replica m ::1 1\nsentinel "
+      "known-sentinel m ::1 3 y\n";
+  EXPECT_EQ(AfterMonitors(Source(old), old), old);
   EXPECT_EQ(AfterMonitors(Source(old), now), now);
-  EXPECT_EQ(
-      AfterMonitors(Source(old + "SENTINEL known-slave m ::1 2\n#\n"), now),
-      now + "sentinel known-replica m ::1 1\n#\n");
 }
 
-TEST(Rewrite, AServerFindsTheSameGroupAfterAnyChanges) {
-  // In base 4: three changes, each the port of a master, or 0 for REMOVE.
-  for (int changes = 0; changes < 64; ++changes) {
-    std::string text = "sentinel monitor m h 1 2\nsentinel known-replica m h 2";
-    for (const int port : {changes % 4, changes / 4 % 4, changes / 16}) {
-      text = AfterMonitors(Source(text), port == 0
-                                             ? ""
-                                             : "sentinel monitor m h " +
-                                                   std::to_string(port) + " 2");
-      SentinelConfig read = SentinelConfig::Read(Lines(text)).value();
-      ASSERT_EQ(read.monitors.empty() ? 0 : read.monitors[0].servers[0].port,
-                port);
-      ApplyGroupNotes(text, read);
-      ASSERT_THAT(
-          read.monitors.at(0).servers,
-          testing::UnorderedElementsAre(Endpoint{"h", 1}, Endpoint{"h", 2}))
-          << text;
-    }
-  }
+TEST(Rewrite, AReplicaNamesItsMasterAndAMasterTheVoters) {
+  const std::vector<Endpoint> voters = {{"b", 1}, {"::1", 2}};
+  const std::string promoted =
+      RewriteRole({}, voters, Source("slaveof a 1\nhz 5\n")).value();
+  EXPECT_EQ(promoted, "hz 5\n#known-servers b:1 [::1]:2\n");
+  EXPECT_EQ(NotedVoters(promoted), voters);
+  EXPECT_EQ(RewriteRole(Endpoint{"c", 1}, {}, Source(promoted)).value(),
+            "hz 5\nreplicaof c 1\n");
+  EXPECT_FALSE(RewriteRole({}, {}, Source("", "", "replicaof a 1")).ok());
 }
 
 }  // namespace

@@ -17,33 +17,26 @@ class MasterViewTest : public ::testing::Test {
  protected:
   void Hear(const std::string& master, uint64_t epoch, const std::string& nodes,
             const std::string& down = "", const std::string& wiped = "") {
-    Topology topology{.master = master, .epoch = epoch};
+    WitnessReport report{master, epoch};
     for (const char letter : nodes) {
+      const auto is_in = [&](const std::string& set) {
+        return set.find(letter) != set.npos;
+      };
       const std::string name(1, letter);
-      TopologyNode& node = topology.nodes.emplace_back();
-      node.name = name;
-      node.address = name + ":1";
-      node.ready = (down + wiped).find(letter) == std::string::npos;
-      if (down.find(letter) == std::string::npos) continue;
-      node.reachable = absl::UnavailableError("");
-      node.sdown_count = 2;
+      report.nodes.push_back(
+          {name, name + ":1",
+           is_in(wiped) ? MemberKind::kReadReplica : MemberKind::kMember,
+           is_in(down), !is_in(down + wiped + "c")});
     }
-    view_.OnTopology(heard_ = topology);
+    view_.OnReport(report, {});
   }
-  static ServerInfo Info(const std::string& name, const std::string& role,
-                         bool stray = false, int uptime = 100) {
-    return ServerInfo(absl::StrCat(
-        "node_id:", name, "\r\nrole:", role, "\r\nuptime_in_seconds:", uptime,
-        "\r\nslave_priority:", name == "c" ? 0 : 100,
-        "\r\nmembers_version:1\r\n", stray ? "" : "group_member1:name=x,\r\n"));
-  }
-  void Answer(const ServerInfo& info) {
-    view_.OnInfo(info.Text("node_id"), info, view_.generation(), {});
+  void Answer(const std::string& name, const std::string& more = "") {
+    view_.OnInfo(name, ServerInfo("node_id:" + name + "\r\n" + more), {});
   }
   void Form() {
     Hear("a", 1, "abc");
-    Answer(Info("a", "master"));
-    Answer(Info("b", "slave"));
+    Answer("a");
+    Answer("b");
     ASSERT_EQ(Master(), "a");
     view_.TakeEvents();
   }
@@ -69,22 +62,20 @@ class MasterViewTest : public ::testing::Test {
     return lines;
   }
 
-  Topology heard_;
   MasterView view_{{.name = "m", .servers = {{"a", 1}}, .quorum = 2}};
 };
 
 TEST_F(MasterViewTest, AFailoverIsToldInRedisWords) {
   Form();
-  Hear("a", 1, "abc", "a");
+  Hear("", 1, "abc", "a");
+  view_.OnServerEvent({"+odown", "master a ..."});
   EXPECT_EQ(view_.Summary(),
             "name=m,status=odown,address=a:1,slaves=2,sentinels=1");
   view_.OnServerEvent({"+vote-for-leader", "b 2"});
   view_.OnServerEvent(
       {"+selected-replica", "replica b b 10001 @ a a 10001 ..."});
-  Hear("b", 2, "abc", "a");
-  Answer(Info("b", "slave"));  // not caught up yet
   EXPECT_EQ(Master(), "");
-  Answer(Info("b", "master"));
+  Hear("b", 2, "abc", "a");
   EXPECT_EQ(Master(), "b");
   Hear("b", 2, "abc");
   EXPECT_THAT(
@@ -100,82 +91,75 @@ TEST_F(MasterViewTest, WhileThereIsNoMasterTheLastOneIsNamed) {
   };
   EXPECT_EQ(AddressReply(), named("a"));  // that of the file
   Form();
-  Hear("b", 2, "abc", "a");
+  Hear("", 1, "abc", "a");
   EXPECT_EQ(AddressReply(), named("a"));
-  Answer(Info("b", "master"));
+  Hear("b", 2, "abc", "a");
   Hear("", 0, "abc", "ab");
   EXPECT_EQ(Master(), "");
   EXPECT_EQ(AddressReply(), named("b"));
 }
 
-TEST_F(MasterViewTest, AnAnswerFromBeforeTheMastersDeathConfirmsNothing) {
-  Form();
-  const uint64_t asked = view_.generation();
-  Hear("a", 1, "abc", "a");
-  Hear("a", 1, "abc");
-  view_.OnInfo("a", Info("a", "master"), asked, {});
-  EXPECT_EQ(Master(), "");
-}
-
-TEST_F(MasterViewTest, AMasterThatReturnsEmptyAndAloneIsNeverAnnounced) {
-  Form();
-  Hear("a", 1, "abc", "a");
+TEST_F(MasterViewTest, ALoneMastersFormerGroupHasTimeToClaimIt) {
   Hear("a", 1, "a");
-  Answer(Info("a", "master", /*stray=*/true));
+  Answer("a", "uptime_in_seconds:1");
   EXPECT_EQ(Master(), "");
-  std::string reply;
-  Reply out(reply, 2);
-  view_.WriteMaster(out, {});
-  EXPECT_THAT(reply, HasSubstr("s_down,master"));
-  EXPECT_THAT(AddressReply(), StartsWith("-MASTERDOWN"));
-
-  view_.Reset();  // the operator says that the others are gone
-  Answer(Info("a", "master", /*stray=*/true));
+  Answer("a", "uptime_in_seconds:3");
   EXPECT_EQ(Master(), "a");
 }
 
-TEST_F(MasterViewTest, ANewSentinelLeavesAStraysGroupTimeToClaimIt) {
-  Hear("a", 1, "a");
-  Answer(Info("a", "master", /*stray=*/true, /*uptime=*/1));
-  EXPECT_EQ(Master(), "");
-  Answer(Info("a", "master", /*stray=*/true, /*uptime=*/3));
+TEST_F(MasterViewTest, AServerThatHasLeftIsWatchedUntilAReset) {
+  Form();
+  Hear("b", 2, "bc");
+  EXPECT_THAT(view_.Seeds(), ElementsAre("b:1", "c:1", "a:1"));
+  view_.Reset({});
+  Hear("", 0, "bc", "b");  // the new witness' first answer
+  EXPECT_THAT(view_.Seeds(), ElementsAre("b:1", "c:1"));
+  EXPECT_EQ(Master(), "b");
+}
+
+TEST_F(MasterViewTest, ClientsGetTheSpellingOfTheFile) {
+  view_.OnFound("x:1", {"a", 1});
+  Hear("x", 1, "xb");
+  Answer("x");
   EXPECT_EQ(Master(), "a");
+  EXPECT_THAT(view_.Seeds(), ElementsAre("x:1", "b:1"));
+}
+
+TEST_F(MasterViewTest, TheLabelOfAFormerAddressIsIgnored) {
+  Form();
+  view_.OnTopology(
+      {.nodes = {
+           {{.name = "b", .address = "b:1", .labels = {{"redis", "old:1"}}},
+            {}}}});
+  Hear("b", 2, "abc");
+  EXPECT_EQ(Master(), "b");
 }
 
 TEST_F(MasterViewTest, TheQuorumCheckIsOkOnlyIfAFailoverWouldSucceed) {
   Form();
+  EXPECT_THAT(QuorumCheck(), StartsWith("-NOQUORUM 1 usable"));
+  view_.OnSentinel("1", {"s", 1}, {});
   const struct {
-    std::string nodes, down, wiped, reply;
+    std::string nodes, down, wiped;
+    bool strict, available;
   } cases[] = {
-      {"abc", "", "", "+OK 3 usable"},
-      {"abc", "c", "", "-NOQUORUM 2 usable"},
-      {"abc", "", "c", "-NOQUORUM 2 usable"},
-      {"abc", "", "bc", "-NOQUORUM 1 usable"},
-      {"ab", "", "", "-NOQUORUM 2 usable"},
-      {"abcde", "e", "", "+OK 4 usable"},
-      {"abcde", "e", "d", "-NOQUORUM 3 usable"},
-      {"abc", "a", "", "-NOQUORUM 2 usable"},
+      {"abc", "", "", true, true},     {"abc", "c", "", false, true},
+      {"abc", "b", "", false, false},  {"abc", "", "c", false, true},
+      {"abc", "", "bc", false, false}, {"ab", "", "", true, true},
+      {"abcde", "e", "", true, true},  {"abcde", "e", "d", false, true},
   };
-  for (const auto& [nodes, down, wiped, reply] : cases) {
+  for (const auto& [nodes, down, wiped, strict, available] : cases) {
+    SCOPED_TRACE(nodes + " " + down + " " + wiped);
     Hear("a", 1, nodes, down, wiped);
-    EXPECT_THAT(QuorumCheck(), StartsWith(reply))
-        << nodes << " " << down << " " << wiped;
+    std::string members;
+    for (const char letter : nodes)
+      absl::StrAppend(&members, "group_member", letter - 'a',
+                      ":name=,address=,kind=member\r\n");
+    Answer("b", members);
+    EXPECT_THAT(QuorumCheck(), StartsWith(strict ? "+OK 2" : "-NOQUORUM"));
+    Answer("b", members + "failover_mode:available");
+    EXPECT_THAT(QuorumCheck(), StartsWith(available ? "+OK 2" : "-NOQUORUM"));
   }
-}
-
-TEST_F(MasterViewTest,
-       AFailoverNeedsTheQuorumASuccessorAndLinksBetweenReplicas) {
-  Form();
-  heard_.nodes[2].sdown_count = 1;
-  view_.OnTopology(heard_);
-  EXPECT_THAT(QuorumCheck(), HasSubstr("needs 2 replicas"));
-  Hear("a", 1, "abcde", "e");
-  view_.config().quorum = 4;
-  EXPECT_THAT(QuorumCheck(), HasSubstr("needs 4 replicas"));
-  Hear("a", 1, "abc");
-  Answer(Info("c", "slave"));
-  Answer(ServerInfo("node_id:b\r\nslave_priority:0\r\n"));
-  EXPECT_THAT(QuorumCheck(), HasSubstr("replica-priority"));
 }
 
 TEST_F(MasterViewTest, ASentinelThatRestartsIsCountedOnce) {

@@ -189,6 +189,13 @@ void ReplicationSection(Facts& facts, Fields& fields) {
                facts.service.node()->admin().GetOptions().priority);
     fields.Add("slave_read_only", 1);
   }
+  if (facts.service.refusal() == Reason::kNotMaster)
+    fields.Add("replicaof_pending", 1);
+  const Options options = facts.service.node()->admin().GetOptions();
+  fields.Add("failover_mode",
+             options.autopilot && options.sentinel.unclean_election_after
+                 ? "available"
+                 : "strict");
   fields.Add("connected_slaves",
              std::ranges::count_if(status.replicas, &ReplicaStatus::linked));
   int number = 0;
@@ -298,7 +305,8 @@ bool IsAskedFor(const InfoSection& section, Arguments words) {
 
 void Info(State& state, Call& call) {
   const Node* const node = call.service().node();
-  Facts facts{state, call.service(), node ? node->status() : NodeStatus{}};
+  Facts facts{state, call.service(),
+              node ? call.service().ShownStatus() : NodeStatus{}};
   std::string text;
   for (const InfoSection& section : kInfoSections) {
     if (!(section.flags & (node ? kOfServer : kOfSentinel)) ||

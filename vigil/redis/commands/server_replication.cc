@@ -11,7 +11,8 @@ namespace vigil::redis::server {
 namespace {
 
 bool IsMaster(const Call& call) {
-  return call.service().node()->role().role == NodeRole::kMaster;
+  return call.service().node()->role().role == NodeRole::kMaster &&
+         call.service().refusal() != Reason::kNotMaster;
 }
 
 // As in Redis, read replicas count. No Ack waits for them, so only the status
@@ -124,7 +125,7 @@ Endpoint State::AddressOf(const NodeStatus& status, const std::string& name,
 }
 
 void Role(State& state, Call& call) {
-  NodeStatus status = call.service().node()->status();
+  NodeStatus status = call.service().ShownStatus();
   const auto offset = static_cast<int64_t>(status.last_index);
   Reply& reply = call.reply;
   if (status.role.role != NodeRole::kMaster) {

@@ -38,6 +38,12 @@ struct Endpoint {
     return (v6 ? "[" + host + "]" : host) + ":" + std::to_string(port);
   }
 
+  // And no IP address.
+  bool has_host_name() const {
+    return host.find(':') == host.npos &&
+           host.find_first_not_of("0123456789.") != host.npos;
+  }
+
   friend bool operator==(const Endpoint&, const Endpoint&) = default;
 };
 

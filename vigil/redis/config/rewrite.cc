@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <map>
+#include <set>
 #include <utility>
 #include <vector>
 
@@ -16,7 +17,7 @@ namespace {
 
 using Words = std::vector<std::string>;
 
-constexpr char kGroupNote[] = "#vigil-group";  // NAME HOST:PORT ...
+constexpr char kVotersNote[] = "#known-servers";  // HOST:PORT ...
 
 std::string LineOf(Words words) {
   for (std::string& word : words) {
@@ -109,11 +110,39 @@ std::map<std::string, std::string> OptionsOf(const MonitorConfig& monitor) {
           {"client-reconfig-script", monitor.client_reconfig_script}};
 }
 
-void NoteGroup(std::string& text, const MonitorConfig& old) {
-  const Words key = {kGroupNote, old.name};
-  Words note = key;
-  for (const Endpoint& server : old.servers) note.push_back(server.ToString());
-  if (old.servers.size() > 1 && !Has(text, key)) Put(text, key, note);
+// The keys of the lines for its replicas and sentinels.
+std::set<Words> KnownOf(const MonitorConfig& monitor) {
+  std::set<Words> keys;
+  for (const Endpoint& at : monitor.servers) {
+    if (at != monitor.servers[0])
+      keys.insert({"monitor", monitor.name, "known-replica", at.host,
+                   absl::StrCat(at.port)});
+  }
+  for (const auto& [id, at] : monitor.sentinels)
+    keys.insert({"monitor", monitor.name, "known-sentinel", at.host,
+                 absl::StrCat(at.port), id});
+  return keys;
+}
+
+// Redis refuses a file with a host name unless it has this line.
+void AllowHost(std::string& text, const std::string& host) {
+  if (Endpoint{host}.has_host_name())
+    Put(text, {"sentinel", "resolve-hostnames"},
+        {"sentinel", "resolve-hostnames", "yes"});
+}
+
+void PutKnown(std::string& text, const std::set<Words>& old,
+              const std::set<Words>& now) {
+  for (const Words& key : old) {
+    if (!now.contains(key)) Put(text, key);
+  }
+  for (const Words& key : now) {
+    if (old.contains(key)) continue;
+    Words line = {"sentinel", key[2], key[1]};
+    line.insert(line.end(), key.begin() + 3, key.end());
+    AllowHost(text, key[3]);
+    Put(text, key, line);
+  }
 }
 
 void PutOptions(std::string& text, const MonitorConfig& old,
@@ -138,20 +167,8 @@ void PutMonitor(std::string& text, const MonitorConfig& old,
         {"sentinel", "monitor", name, master.host, port,
          absl::StrCat(now.quorum)});
   }
-  // Redis refuses a file with a host name unless it has this line.
-  if (moved && master.host.find(':') == std::string::npos &&
-      std::ranges::any_of(master.host, absl::ascii_isalpha))
-    Put(text, {"sentinel", "resolve-hostnames"},
-        {"sentinel", "resolve-hostnames", "yes"});
-  if (moved && !old.servers.empty()) {
-    const Endpoint& former = old.servers[0];
-    const std::string former_port = absl::StrCat(former.port);
-    Put(text, {"monitor", name, "known-replica", former.host, former_port});
-    if (old.servers.size() > 1)
-      Put(text, {"monitor", name, "known-replica", master.host, port},
-          {"sentinel", "known-replica", name, former.host, former_port});
-    if (std::ranges::count(old.servers, master) == 0) NoteGroup(text, old);
-  }
+  if (moved) AllowHost(text, master.host);
+  PutKnown(text, KnownOf(old), KnownOf(now));
   PutOptions(text, old, now);
 }
 
@@ -198,7 +215,6 @@ absl::StatusOr<std::string> RewriteMonitors(const SentinelConfig& present,
       rewrite::PutMonitor(text, old, *now);
     } else {
       rewrite::Put(text, {"monitor", old.name});
-      rewrite::NoteGroup(text, old);
     }
   }
   for (const MonitorConfig& now : present.monitors) {
@@ -233,22 +249,32 @@ absl::StatusOr<std::string> CheckMonitorSaved(const SentinelConfig& present,
       "an included file or the command line says otherwise");
 }
 
-void ApplyGroupNotes(const std::string& text, SentinelConfig& config) {
-  auto& all = config.monitors;
+absl::StatusOr<std::string> RewriteRole(const std::optional<Endpoint>& master,
+                                        const std::vector<Endpoint>& voters,
+                                        ConfigSource source) {
+  rewrite::Words line, note;
+  if (master) line = {"replicaof", master->host, absl::StrCat(master->port)};
+  if (!voters.empty()) note = {rewrite::kVotersNote};
+  for (const Endpoint& voter : voters) note.push_back(voter.ToString());
+  rewrite::Put(source.file.text, {"replicaof"}, line);
+  rewrite::Put(source.file.text, {rewrite::kVotersNote}, note);
+  const auto next = rewrite::ReadBack<Config>(source, /*sentinel=*/false);
+  if (!next.ok()) return next.status();
+  if (next->replicaof() == master) return source.file.text;
+  return absl::InvalidArgumentError(
+      "an included file or the command line has another replicaof");
+}
+
+std::vector<Endpoint> NotedVoters(const std::string& text) {
+  std::vector<Endpoint> voters;
   for (const auto line : absl::StrSplit(text, '\n')) {
-    const rewrite::Words note = rewrite::KeyOf(line);
-    if (note[0] != rewrite::kGroupNote || note.size() < 4) continue;
-    auto monitor = std::ranges::find(all, note[1], &MonitorConfig::name);
-    // At the front, because a server takes the last monitor that names it.
-    if (monitor == all.end())
-      monitor =
-          all.insert(all.begin(), MonitorConfig{.name = note[1], .quorum = 2});
-    monitor->servers.clear();
-    for (size_t i = 2; i < note.size(); ++i) {
-      if (const auto server = Endpoint::Parse(note[i]))
-        monitor->servers.push_back(*server);
+    const rewrite::Words words = rewrite::KeyOf(line);
+    if (words[0] != rewrite::kVotersNote) continue;
+    for (const std::string& word : words) {
+      if (const auto voter = Endpoint::Parse(word)) voters.push_back(*voter);
     }
   }
+  return voters;
 }
 
 }  // namespace vigil::redis

@@ -2,15 +2,13 @@
 //
 // Only lines whose value has changed are touched, and never included files. Each
 // result has been read back as the next start will read it.
-//
-// Invariant: a server finds the same group in the new text as in the old one
-// (deployment.h). So `replicaof` stays, and ApplyGroupNotes undoes every change of
-// the set of servers that a monitor names.
 #ifndef VIGIL_REDIS_CONFIG_REWRITE_H_
 #define VIGIL_REDIS_CONFIG_REWRITE_H_
 
 #include <functional>
+#include <optional>
 #include <string>
+#include <vector>
 
 #include "absl/status/statusor.h"
 #include "vigil/redis/config/config.h"
@@ -31,8 +29,8 @@ using Rewriter = std::function<absl::StatusOr<std::string>(ConfigSource)>;
 absl::StatusOr<std::string> RewriteConfig(const Config& present,
                                           ConfigSource source);
 
-// With the id and the monitors of `present`, of whose servers only the first counts:
-// the master. A monitor of an included file or of the command line gets only its options.
+// With the id and the monitors of `present`.
+// A monitor of an included file or of the command line gets only its options.
 absl::StatusOr<std::string> RewriteMonitors(const SentinelConfig& present,
                                             ConfigSource source);
 
@@ -43,8 +41,11 @@ absl::StatusOr<std::string> CheckMonitorSaved(const SentinelConfig& present,
                                               bool is_new,
                                               const ConfigSource& source);
 
-// Gives `config` the servers that `text` named before it was rewritten.
-void ApplyGroupNotes(const std::string& text, SentinelConfig& config);
+// With `master` as replicaof, and `voters` in a comment that NotedVoters reads.
+absl::StatusOr<std::string> RewriteRole(const std::optional<Endpoint>& master,
+                                        const std::vector<Endpoint>& voters,
+                                        ConfigSource source);
+std::vector<Endpoint> NotedVoters(const std::string& text);
 
 }  // namespace vigil::redis
 

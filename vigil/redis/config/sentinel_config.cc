@@ -23,7 +23,6 @@ constexpr InertSentinelDirective kInertSentinelDirectives[] = {
     {"announce-hostnames", 1, "hosts are announced as they are spelt"},
     {"config-epoch", 2, kEpochs},
     {"current-epoch", 1, kEpochs},
-    {"known-sentinel", 4, kThroughServers},
     {"known-sentinel", 3, kThroughServers},
     {"leader-epoch", 2, kEpochs},
     {"master-reboot-down-after-period", 2, kRestart},
@@ -84,6 +83,11 @@ absl::Status TakeSentinelLine(const std::string& option,
   if (monitor == config.monitors.end())
     return absl::InvalidArgumentError("no `sentinel monitor` has this name");
   if (words.size() == 3) return monitor->Set(option, words[2]);
+  if (option == "known-sentinel" && words.size() == 5) {
+    if (const auto at = Endpoint::Of(words[2], words[3]))
+      monitor->sentinels[words[4]] = *at;
+    return absl::OkStatus();
+  }
   if (words.size() > 4 ||
       (option != "known-replica" && option != "known-slave"))
     return absl::NotFoundError("");

@@ -2,6 +2,7 @@
 #ifndef VIGIL_REDIS_CONFIG_SENTINEL_CONFIG_H_
 #define VIGIL_REDIS_CONFIG_SENTINEL_CONFIG_H_
 
+#include <map>
 #include <string>
 #include <vector>
 
@@ -25,6 +26,8 @@ struct MonitorConfig {
   std::string auth_pass = {};
   std::string notification_script = {};
   std::string client_reconfig_script = {};
+  std::map<std::string, Endpoint> sentinels =
+      {};  // each `known-sentinel`, by its id
 
   // The arguments of `monitor`. Errors are in the words of SENTINEL MONITOR.
   static absl::StatusOr<MonitorConfig> Of(const std::string& name,
@@ -36,6 +39,8 @@ struct MonitorConfig {
   //   kNotFound         there is no such option
   //   kInvalidArgument  the value is not allowed; the message says what is
   absl::Status Set(const std::string& option, const std::string& value);
+
+  friend bool operator==(const MonitorConfig&, const MonitorConfig&) = default;
 };
 
 struct SentinelConfig {

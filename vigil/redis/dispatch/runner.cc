@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "engine/base/reason.h"
 #include "vigil/reason.h"
 #include "vigil/redis/dispatch/service.h"
 #include "vigil/redis/resp/text.h"
@@ -120,14 +121,20 @@ std::optional<RunResult> RunNow(Context& context, const Plan& plan, Ack ack,
   options.read_only = (plan.flags & (kWrite | kMayWrite)) == 0;
   if (!options.read_only) options.ack = ack;
   const int database = context.database;
+  const Reason standby =
+      options.read_only ? Reason::kNone : context.service.refusal();
   absl::StatusOr<TransactResult> result =
-      node.Transact(plan.keys, run, options);
+      standby == Reason::kNone
+          ? node.Transact(plan.keys, run, options)
+          : engine::WithReason(
+                static_cast<engine::Reason>(standby),
+                absl::FailedPreconditionError("the server takes no writes"));
   if (result.ok())
     return RunResult{.applied = *result, .one_write = plan.has_one_write()};
 
   const Reason reason = ReasonOf(result.status());
   if (reason == Reason::kBackPressure ||
-      (reason == Reason::kNotMaster && forward)) {
+      (reason == Reason::kNotMaster && forward && standby == Reason::kNone)) {
     context.database = database;
     return std::nullopt;
   }

@@ -85,7 +85,25 @@ void Service::Drain() {
   clients_.WakeAll();
 }
 
+void Service::SetStandby(Standby standby) {
+  const MutexLock lock(options_mutex_);
+  replicaof_ = std::move(standby.master);
+  refusal_ = standby.refusal;
+}
+
+NodeStatus Service::ShownStatus() const {
+  NodeStatus status = node_->status();
+  const MutexLock lock(options_mutex_);
+  if (refusal_ == Reason::kNotMaster) {
+    status.role = {.epoch = status.role.epoch};
+    status.linked = false;
+  }
+  if (status.role.master.empty()) status.role.master_address = replicaof_;
+  return status;
+}
+
 bool Service::IsStale(absl::Time now) {
+  if (refusal_ == Reason::kNotMaster) return true;
   if (node_ == nullptr || node_->role().role == NodeRole::kMaster) return false;
   // The status costs too much to ask for it with each command.
   if (const int64_t tick = absl::ToUnixMillis(now) / 100;

@@ -24,6 +24,7 @@
 #include "engine/base/mutex.h"
 #include "engine/base/task_pool.h"
 #include "vigil/node.h"
+#include "vigil/reason.h"
 #include "vigil/redis.h"
 #include "vigil/redis/dispatch/clients.h"
 #include "vigil/redis/dispatch/command_table.h"
@@ -85,6 +86,17 @@ class Service {
   void Drain();
   bool draining() const { return draining_; }
 
+  // What the program that owns the process knows, and the node does not.
+  struct Standby {
+    std::string master = {};  // the address of its `replicaof`
+    // Of all writes. kNotMaster: the server is about to follow `master`, whatever its node is.
+    Reason refusal = Reason::kNone;
+  };
+  void SetStandby(Standby standby);
+  Reason refusal() const { return refusal_; }
+  // The node's, with the role that clients are to see.
+  NodeStatus ShownStatus() const;
+
   // Whether the node is a replica without a link to its master, as of a moment ago.
   bool IsStale(absl::Time now);
 
@@ -104,6 +116,8 @@ class Service {
   mutable Mutex options_mutex_;
   std::shared_ptr<const RedisServerOptions> options_
       ABSL_GUARDED_BY(options_mutex_);
+  std::string replicaof_ ABSL_GUARDED_BY(options_mutex_);
+  std::atomic<Reason> refusal_ = Reason::kNone;
   std::atomic<uint64_t> options_version_ = 0;
   std::atomic<bool> wants_events_;
   std::atomic<bool> draining_ = false;

@@ -31,6 +31,9 @@ class Addresses {
   // one of them, if there is one.
   std::string OwnHost(const std::string& route = {}) const;
   bool IsOwnHost(const std::string& host) const;
+  bool IsOwn(const Endpoint& server) const {
+    return server.port == announced_port() && IsOwnHost(server.host);
+  }
   // For the metrics port of the server at `own`, which takes one address. It is
   // no more exposed than the Redis port.
   std::string ListenHost(const std::string& own) const;

@@ -13,8 +13,8 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "vigil/redis/config/deployment.h"
 #include "vigil/security.h"
+#include "vigil/server/placement/server_facts.h"
 #include "vigil/server/process/system.h"
 
 struct bio_st;

@@ -205,10 +205,22 @@ bool IsThisMachine(const std::string& host) {
   return FirstSocket({host, 0}, SOCK_DGRAM, BindTo).ok();
 }
 
+std::string MachineName() {
+  char name[256] = {};
+  gethostname(name, sizeof name - 1);
+  return name;
+}
+
+std::string LocalHostTowards(const Endpoint& to) {
+  // Connecting a UDP socket sends nothing.
+  const auto routed = FirstSocket(to, SOCK_DGRAM, ConnectTo);
+  return routed.ok() ? LocalHostOf(*routed) : "";
+}
+
 std::string PrimaryHost() {
-  // An address that RFC 5737 reserves. Connecting a UDP socket sends nothing.
-  const auto routed = FirstSocket({"192.0.2.1", 9}, SOCK_DGRAM, ConnectTo);
-  if (routed.ok()) return LocalHostOf(*routed);
+  // An address that RFC 5737 reserves.
+  if (std::string routed = LocalHostTowards({"192.0.2.1", 9}); !routed.empty())
+    return routed;
   std::string host = "127.0.0.1";
   ifaddrs* all = nullptr;
   if (getifaddrs(&all) != 0) return host;

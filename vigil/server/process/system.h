@@ -46,6 +46,9 @@ std::vector<std::string> Resolve(const std::string& host);
 bool IsThisMachine(const std::string& host);
 // The address of the default route, or else of any network, or else loopback.
 std::string PrimaryHost();
+// The address from which this machine would call `to`. Empty: it has no route.
+std::string LocalHostTowards(const Endpoint& to);
+std::string MachineName();
 
 }  // namespace vigil::redis
 

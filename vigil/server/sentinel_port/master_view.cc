@@ -7,14 +7,17 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
+#include "vigil/redis/config/deployment.h"
 
 namespace vigil::redis {
 namespace {
 
-// The members of a group look for strays several times a second.
+// Of servers that have left, only the latest are remembered.
+constexpr size_t kKnownServersMax = 16;
+// The members of a group ping each other at least once a second.
 constexpr int64_t kClaimSecondsMax = 3;
-// Sentinels greet each server once a second.
-constexpr absl::Duration kSentinelSilenceMin = absl::Seconds(3);
+// Sentinels greet each server once a second, or every two while a host is dead.
+constexpr absl::Duration kSentinelSilenceMin = absl::Seconds(5);
 
 // Only the node that leads a failover reports these, so each comes once.
 constexpr std::string_view kLeaderEvents[] = {
@@ -68,90 +71,134 @@ void WriteFields(const InstanceFields& fields, const InstanceFields& more,
 
 MasterView::MasterView(MonitorConfig config) : config_(std::move(config)) {
   master_.address = config_.servers.front();
+  config_.sentinels.clear();  // OnSentinel names them
   Announce("+monitor", absl::StrCat("quorum ", config_.quorum));
 }
 
-void MasterView::OnFound(const std::string& name, const Endpoint& address) {
-  Instance& server = servers_[name];
-  if (std::exchange(server.configured, true)) return;
-  server.address = address;
+void MasterView::OnFound(const std::string& node, const Endpoint& address) {
+  // A host name may have led to another node before.
+  std::erase_if(spellings_,
+                [&](const auto& each) { return each.second == address; });
+  const Endpoint& spelt = spellings_.try_emplace(node, address).first->second;
+  if (spelt != address && address != master_.address)
+    std::erase(config_.servers, address);
 }
 
 void MasterView::OnTopology(const Topology& topology) {
-  const TopologyNode* const named = topology.Find(topology.master);
-  if (topology.master != topology_.master ||
-      topology.epoch != topology_.epoch || !named || !named->reachable.ok()) {
-    master_.confirmed = false;
-    ++generation_;
-  }
-  topology_ = topology;
   for (const TopologyNode& node : topology.nodes) {
-    Instance& server = servers_[node.name];
-    server.kind = node.kind;
-    if (server.address.port == 0 ||
-        (!server.configured && node.labels.contains(kRedisLabel)))
-      server.address = RedisAddressOf(node);
+    // The label of a node that has moved may be older than its address.
+    const Endpoint published = RedisAddressOf(node);
+    if (node.reachable.ok() &&
+        published.port != RedisAddressOf({.address = node.address}).port)
+      spellings_[node.address] = published;
   }
-  for (auto& [name, server] : servers_) {
-    const TopologyNode* const node = topology.Find(name);
-    SetDown(server, !node || !node->reachable.ok(), DescribeServer(name));
-  }
-  const TopologyNode* const master = topology.Find(master_.name);
-  const int quorum = *SentinelOptionsOf(config_, voters()).quorum;
-  const bool odown = master && master->sdown_count >= quorum;
-  if (odown == std::exchange(master_.odown, odown)) return;
-  if (!odown) return Announce("-odown");
-  Announce("+odown",
-           absl::StrCat("#quorum ", master->sdown_count, "/", quorum));
+}
+
+void MasterView::OnReport(WitnessReport latest, absl::Time now) {
+  report_ = std::move(latest);
+  Tick(now);
 }
 
 void MasterView::OnInfo(const std::string& name, ServerInfo info,
-                        uint64_t asked, absl::Time now) {
+                        absl::Time now) {
   const auto it = servers_.find(name);
   if (it == servers_.end() || info.Text("node_id") != name) return;
   Instance& server = it->second;
   const std::string run_id = info.Text("run_id");
-  if (!server.answered && name != topology_.master)
+  if (!server.answered && name != report_.master)
     events_.push_back({"+slave", DescribeServer(name)});
   if (server.answered && server.run_id != run_id)
     events_.push_back({"+reboot", DescribeServer(name)});
   server.run_id = run_id;
   server.answered = now;
   server.info = std::move(info);
-  if (name != topology_.master || asked != generation_ || server.down) return;
-
-  const bool suspect =
-      server.info.IsStray() &&
-      (KnowsOthers() ||
-       server.info.Number("uptime_in_seconds") < kClaimSecondsMax);
-  if (server.info.is_master() && !suspect) return Confirm(name);
-  master_.confirmed = false;
+  Tick(now);
 }
 
-bool MasterView::KnowsOthers() const {
-  return servers_.size() > 1 || config_.servers.size() > 1;
+void MasterView::UpdateServers() {
+  std::vector<Endpoint> taken;
+  for (const WitnessReport::Node& node : report_.nodes) {
+    Instance& server = servers_[node.name];
+    Endpoint address = RedisAddressOf({.address = node.address});
+    if (const auto spelt = spellings_.find(node.address);
+        spelt != spellings_.end()) {
+      // Under its name, it may return with another IP address.
+      if (node.down && !server.down && address.has_host_name() &&
+          !spelt->second.has_host_name())
+        spelt->second.host = address.host;
+      address = spelt->second;
+    }
+    if (server.address != address) std::erase(config_.servers, server.address);
+    taken.push_back(server.address = address);
+    server.kind = node.kind;
+    server.promotable = node.promotable;
+    SetDown(server, node.down, DescribeServer(node.name));
+  }
+  // As in Redis, a server that has left stays on the list.
+  for (auto it = servers_.begin(); it != servers_.end();) {
+    auto& [name, server] = *it;
+    const bool has_left =
+        !std::ranges::count(report_.nodes, name, &WitnessReport::Node::name);
+    if (has_left) {
+      server.kind = MemberKind::kNewcomer;
+      server.promotable = false;
+      SetDown(server, true, DescribeServer(name));
+    }
+    const bool is_obsolete =
+        std::ranges::count(taken, server.address) ||
+        !std::ranges::count(config_.servers, server.address);
+    it = has_left && is_obsolete ? servers_.erase(it) : std::next(it);
+  }
+}
+
+void MasterView::ListServers() {
+  std::vector<Endpoint> known = {master_.address};
+  const auto add = [&](const Endpoint& server) {
+    if (known.size() < kKnownServersMax && !std::ranges::count(known, server))
+      known.push_back(server);
+  };
+  for (const WitnessReport::Node& node : report_.nodes)
+    add(servers_.at(node.name).address);
+  std::ranges::for_each(config_.servers, add);
+  config_.servers = std::move(known);
+}
+
+void MasterView::JudgeMaster() {
+  const auto last = servers_.find(master_.name);
+  const bool is_down = last != servers_.end() && last->second.down;
+  SetObjectivelyDown(is_down && (master_.given_up || !report_.master.empty()));
+  const auto named = servers_.find(report_.master);
+  const bool was_confirmed = std::exchange(master_.confirmed, false);
+  if (named == servers_.end()) return;
+  // By its first INFO, it is known how sentinel.conf spells it.
+  const Instance& server = named->second;
+  const bool may_be_wiped =
+      !was_confirmed && report_.nodes.size() == 1 &&
+      server.info.Number("uptime_in_seconds") < kClaimSecondsMax;
+  if (!may_be_wiped && (server.answered || !master_.name.empty()))
+    Confirm(report_.master);
+}
+
+void MasterView::SetObjectivelyDown(bool odown) {
+  if (odown == std::exchange(master_.odown, odown)) return;
+  if (odown)
+    return Announce("+odown", absl::StrCat("#quorum ", config_.quorum, "/",
+                                           config_.quorum));
+  master_.given_up = false;
+  Announce("-odown");
 }
 
 void MasterView::Confirm(const std::string& name) {
   const Endpoint& to = servers_.at(name).address;
   const Endpoint& from = master_.address;
-  if (master_.epoch != 0 && master_.epoch != topology_.epoch)
-    events_.push_back({"+new-epoch", absl::StrCat(topology_.epoch)});
-  if (name != master_.name && to != from) {
+  if (master_.epoch != 0 && master_.epoch != report_.epoch)
+    events_.push_back({"+new-epoch", absl::StrCat(report_.epoch)});
+  if (to != from) {
     events_.push_back({"+switch-master",
                        absl::StrCat(config_.name, " ", from.host, " ",
                                     from.port, " ", to.host, " ", to.port)});
   }
-  master_ = {name, to, topology_.epoch, /*confirmed=*/true};
-  // Only a confirmed master says who has left the group.
-  std::erase_if(servers_, [&](const auto& each) {
-    return topology_.Find(each.first) == nullptr;
-  });
-  config_.servers.resize(1);
-  for (const auto& [each, server] : servers_) {
-    if (server.address != config_.servers.front())
-      config_.servers.push_back(server.address);
-  }
+  master_ = {name, to, report_.epoch, /*confirmed=*/true};
 }
 
 void MasterView::OnSentinel(const std::string& id, const Endpoint& address,
@@ -174,9 +221,16 @@ void MasterView::OnSentinel(const std::string& id, const Endpoint& address,
   sentinel.address = address;
   sentinel.run_id = id;
   sentinel.answered = heard;
+  config_.sentinels.clear();
+  for (const auto& [each, known] : sentinels_)
+    config_.sentinels[each] = known.address;
 }
 
 void MasterView::OnServerEvent(const Event& event) {
+  if (event.name == "+odown" && !master_.confirmed) {
+    master_.given_up = true;
+    JudgeMaster();
+  }
   // The election of a group's first master is no failover to clients.
   if (master_.name.empty() ||
       std::ranges::none_of(kLeaderEvents, [&](std::string_view prefix) {
@@ -191,6 +245,12 @@ void MasterView::OnServerEvent(const Event& event) {
 }
 
 void MasterView::Tick(absl::Time now) {
+  // To a new witness, all servers are down until they have answered.
+  if (now - reset_at_ > absl::Milliseconds(500)) {
+    UpdateServers();
+    JudgeMaster();
+    ListServers();
+  }
   const absl::Duration most = std::max(config_.down_after, kSentinelSilenceMin);
   for (auto& [id, sentinel] : sentinels_) {
     SetDown(sentinel, now - *sentinel.answered > most,
@@ -198,12 +258,15 @@ void MasterView::Tick(absl::Time now) {
   }
 }
 
-void MasterView::Reset() {
+void MasterView::Reset(absl::Time now) {
+  reset_at_ = now;
+  report_ = {};
   sentinels_.clear();
-  config_.servers.resize(1);
-  std::erase_if(servers_, [&](const auto& each) {
-    return topology_.Find(each.first) == nullptr;
-  });
+  config_.sentinels.clear();
+  for (const Endpoint& missing : MissingServers()) {
+    if (missing != master_.address) std::erase(config_.servers, missing);
+  }
+  std::erase_if(servers_, [](const auto& each) { return each.second.down; });
   Announce("+reset-master");
 }
 
@@ -218,6 +281,7 @@ std::vector<SentinelEvent> MasterView::TakeEvents() {
 
 void MasterView::SetDown(Instance& instance, bool down,
                          const std::string& description) {
+  if (down) instance.info = {};  // it may return as another
   if (std::exchange(instance.down, down) != down && instance.answered)
     events_.push_back({down ? "+sdown" : "-sdown", description});
 }
@@ -242,16 +306,64 @@ std::string MasterView::Describe(const std::string& type,
 }
 
 std::optional<Endpoint> MasterView::master() const {
-  if (!master_.confirmed || master_.odown) return std::nullopt;
+  if (!master_.confirmed) return std::nullopt;
   return master_.address;
 }
 
 int MasterView::voters() const {
   return static_cast<int>(
-      std::ranges::count_if(topology_.nodes, [](const TopologyNode& node) {
-        return node.kind != MemberKind::kReadReplica &&
-               node.kind != MemberKind::kNewcomer;
-      }));
+      std::ranges::count_if(report_.nodes, Votes, &WitnessReport::Node::kind));
+}
+
+int MasterView::quorum() const {
+  constexpr int kQuorumMax = 16;  // of a witness
+  const int majority = static_cast<int>(sentinels_.size() + 1) / 2 + 1;
+  return std::min(std::max(config_.quorum, majority), kQuorumMax);
+}
+
+std::vector<std::string> MasterView::Seeds() const {
+  std::vector<std::string> seeds;
+  for (const Endpoint& server : config_.servers) {
+    const auto found = std::ranges::find_if(
+        spellings_, [&](const auto& each) { return each.second == server; });
+    seeds.push_back(found == spellings_.end() ? server.ToString()
+                                              : found->first);
+  }
+  return seeds;
+}
+
+std::vector<Endpoint> MasterView::MissingServers() const {
+  std::vector<Endpoint> missing = config_.servers;
+  for (const auto& [name, server] : servers_) {
+    if (!server.down) std::erase(missing, server.address);
+  }
+  return missing;
+}
+
+std::string MasterView::WhyNoSuccessor() const {
+  int survivors = 0;
+  bool has_successor = false;
+  for (const Instance* replica : Replicas()) {
+    if (replica->promotable &&
+        replica->info.Text("failover_mode") == "available")
+      return "";
+    if (replica->down || !Votes(replica->kind)) continue;
+    ++survivors;
+    has_successor |= replica->promotable;
+  }
+  if (!has_successor)
+    return "No replica is up that has the data and a replica-priority above 0";
+  // The servers also count those that have lost their disks. Of two, the sentinels replace one.
+  auto recorded = static_cast<int64_t>(voters());
+  for (const auto& [name, server] : servers_)
+    recorded = std::max<int64_t>(
+        recorded, std::ranges::count_if(server.info.Facts().members, Votes,
+                                        &MemberStatus::kind));
+  const int64_t needed = recorded == 2 ? 1 : recorded / 2 + 1;
+  if (survivors >= needed) return "";
+  return absl::StrCat("With write-ack quorum, a failover needs ", needed,
+                      " replicas that have a vote and the data, and there are ",
+                      survivors);
 }
 
 bool MasterView::IsLeader(const std::string& id) const {
@@ -263,7 +375,8 @@ bool MasterView::IsLeader(const std::string& id) const {
 std::vector<const Instance*> MasterView::Replicas() const {
   std::vector<const Instance*> replicas;
   for (const auto& [name, server] : servers_) {
-    if (server.address != master_.address) replicas.push_back(&server);
+    if (name != master_.name && server.address != master_.address)
+      replicas.push_back(&server);
   }
   return replicas;
 }
@@ -307,7 +420,8 @@ void MasterView::WriteReplicas(Reply& reply, absl::Time now) const {
     const ServerInfo& info = replica->info;
     Instance shown = *replica;
     // Clients would read from one that lacks the data.
-    shown.down |= info.IsStray() || info.Text("member_kind") == "newcomer";
+    shown.down |= replica->kind == MemberKind::kNewcomer ||
+                  info.Text("member_kind") == "newcomer";
     WriteFields(
         CommonFields(shown.address.ToString(), shown, "slave",
                      config_.down_after, now),
@@ -333,58 +447,23 @@ void MasterView::WriteSentinels(Reply& reply, absl::Time now) const {
 }
 
 void MasterView::WriteMasterAddress(Reply& reply) const {
-  const auto is_back_empty = [&](const auto& each) {
-    const Instance& server = each.second;
-    return server.address == master_.address && !server.down &&
-           server.info.is_master() && server.info.IsStray();
-  };
-  // Clients would find no keys there, and their writes would be set aside.
-  if (!master() && KnowsOthers() &&
-      std::ranges::any_of(servers_, is_back_empty)) {
-    return reply.Error(
-        "MASTERDOWN The last master has returned without its data. If the "
-        "other "
-        "servers are gone for good, send SENTINEL RESET");
-  }
   reply.Array(2);
   reply.Bulk(master_.address.host);
   reply.Bulk(absl::StrCat(master_.address.port));
 }
 
 void MasterView::WriteQuorumCheck(Reply& reply) const {
-  int usable = 0;
-  int survivors = 0;
-  bool has_successor = false;
-  bool changing = false;
-  for (const TopologyNode& node : topology_.nodes) {
-    changing |=
-        node.kind == MemberKind::kJoining || node.kind == MemberKind::kLeaving;
-    // One that another server sees down could not get or give that one's vote.
-    if (node.kind != MemberKind::kMember || !node.ready ||
-        node.sdown_count != 0)
-      continue;
-    ++usable;
-    if (node.name == topology_.master) continue;
-    ++survivors;
-    const auto server = servers_.find(node.name);
-    has_successor |= server != servers_.end() &&
-                     server->second.info.Number("slave_priority") > 0;
-  }
-  const int needed =
-      std::max(voters() / 2 + 1, *SentinelOptionsOf(config_, voters()).quorum);
+  const auto usable =
+      1 + std::ranges::count_if(
+              sentinels_, [](const auto& each) { return !each.second.down; });
   const std::string count = absl::StrCat(usable, " usable Sentinels. ");
-  const auto refuse = [&](const auto&... why) {
-    reply.Error(absl::StrCat("NOQUORUM ", count, why...));
-  };
-  if (!master()) return refuse("There is no master");
-  if (changing) return refuse("The servers that vote are being changed");
-  if (survivors < needed) {
-    return refuse("The servers vote. A failover needs ", needed,
-                  " replicas that have a vote and the data, and there are ",
-                  survivors);
-  }
-  if (!has_successor)
-    return refuse("No usable replica has a replica-priority above 0");
+  const std::string why =
+      usable < config_.quorum ? "Not enough available Sentinels to reach the "
+                                "specified quorum for this master"
+      : usable < quorum()     ? "Not enough available Sentinels to reach the "
+                                "majority and authorize a failover"
+                              : WhyNoSuccessor();
+  if (!why.empty()) return reply.Error("NOQUORUM " + count + why);
   reply.Status("OK " + count +
                "Quorum and failover authorization can be reached");
 }

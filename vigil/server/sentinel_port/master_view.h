@@ -1,11 +1,8 @@
 // MasterView: what a sentinel tells its clients about one monitored master.
 //
-// The servers decide who is master, and their topology says so at once. But a name
-// in it is not enough: the master may have died, and come back empty at the same
-// address. So a master is *confirmed* only by its own INFO, asked for after the
-// topology last changed it. A stray one (ServerInfo::IsStray) is confirmed only if
-// no other server is known, and its old group has had the time to claim it. A master
-// that is not confirmed is flagged as down.
+// The sentinel's witness says who is master. While it names none, the last one is flagged as
+// down. So is a new master that has always been alone, for its first seconds: it may be a member
+// that has lost its disk, and is about to be claimed.
 //
 // Pure. Thread-compatible.
 #ifndef VIGIL_SERVER_SENTINEL_PORT_MASTER_VIEW_H_
@@ -19,10 +16,11 @@
 
 #include "absl/time/time.h"
 #include "vigil/client.h"
-#include "vigil/redis/config/deployment.h"
 #include "vigil/redis/config/endpoint.h"
 #include "vigil/redis/config/sentinel_config.h"
 #include "vigil/redis/resp/reply.h"
+#include "vigil/server/placement/server_facts.h"
+#include "vigil/witness.h"
 
 namespace vigil::redis {
 
@@ -41,7 +39,7 @@ struct Instance {
   std::optional<absl::Time> answered = {};  // last
   // Of a server:
   MemberKind kind = MemberKind::kMember;
-  bool configured = false;  // the address is spelt as in sentinel.conf
+  bool promotable = false;
   ServerInfo info = {};
 };
 
@@ -51,19 +49,19 @@ class MasterView {
 
   // --- Inputs.
 
-  // The server at an address of config() has this name.
-  void OnFound(const std::string& name, const Endpoint& address);
+  // The server at `address` of config() has its node at `node`. Clients get the former.
+  void OnFound(const std::string& node, const Endpoint& address);
+  // Only for the Redis ports of applications, which their nodes publish.
   void OnTopology(const Topology& topology);
-  // `asked` is what generation() was before the question.
-  void OnInfo(const std::string& name, ServerInfo info, uint64_t asked,
-              absl::Time now);
+  void OnReport(WitnessReport latest, absl::Time now);
+  void OnInfo(const std::string& name, ServerInfo info, absl::Time now);
   // A server has heard from this other sentinel at `heard`.
   void OnSentinel(const std::string& id, const Endpoint& address,
                   absl::Time heard);
   void OnServerEvent(const Event& event);
   void Tick(absl::Time now);
-  // Forgets the sentinels, and the servers that the group does not name.
-  void Reset();
+  // Forgets the sentinels, and the servers that are down. A new witness will report.
+  void Reset(absl::Time now);
   // An event about the master.
   void Announce(const std::string& name, const std::string& details = {});
 
@@ -71,9 +69,18 @@ class MasterView {
 
   // --- Outputs.
 
+  // With the servers and sentinels that it knows now.
   MonitorConfig& config() { return config_; }
-  uint64_t generation() const { return generation_; }
-  // nullopt: none is confirmed.
+  const MonitorConfig& config() const { return config_; }
+  const WitnessReport& report() const { return report_; }
+  // For the witness: the addresses of nodes, the last master first; and how many must agree.
+  std::vector<std::string> Seeds() const;
+  int quorum() const;
+  // Those of config() that are not known to be up.
+  std::vector<Endpoint> MissingServers() const;
+  // Empty: a replica could take the master's place.
+  std::string WhyNoSuccessor() const;
+  // nullopt: it is down.
   std::optional<Endpoint> master() const;
   const Endpoint& last_master() const { return master_.address; }
   const std::map<std::string, Instance>& servers() const { return servers_; }
@@ -92,8 +99,11 @@ class MasterView {
   void WriteQuorumCheck(Reply& reply) const;
 
  private:
+  void UpdateServers();
+  void ListServers();
+  void JudgeMaster();
   void Confirm(const std::string& name);
-  bool KnowsOthers() const;
+  void SetObjectivelyDown(bool odown);
   void SetDown(Instance& instance, bool down, const std::string& description);
   std::string DescribeMaster() const;
   std::string DescribeServer(const std::string& name) const;
@@ -102,8 +112,9 @@ class MasterView {
   std::vector<const Instance*> Replicas() const;
 
   MonitorConfig config_;
-  Topology topology_;
-  uint64_t generation_ = 0;
+  WitnessReport report_;
+  absl::Time reset_at_ = absl::InfinitePast();
+  std::map<std::string, Endpoint> spellings_;  // by the address of the node
   std::map<std::string, Instance> servers_;    // by the name of the node
   std::map<std::string, Instance> sentinels_;  // by id
   // The last one that was confirmed; at first the one of sentinel.conf.
@@ -113,6 +124,7 @@ class MasterView {
     uint64_t epoch = 0;
     bool confirmed = false;
     bool odown = false;
+    bool given_up = false;  // by the servers
   } master_;
   std::vector<SentinelEvent> events_;
 };

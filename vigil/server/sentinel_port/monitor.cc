@@ -7,38 +7,33 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "absl/time/clock.h"
-#include "engine/base/durable_file.h"
+#include "vigil/redis/config/deployment.h"
 #include "vigil/server/peers/group_access.h"
 
 namespace vigil::redis {
 namespace {
 
-// A round follows each change at once. Further ones follow ever more slowly: a new
-// master needs a moment before it takes writes.
-constexpr absl::Duration kRoundPauseMin = absl::Milliseconds(5);
+// A round follows each change at once, and further ones ever more slowly.
+constexpr absl::Duration kRoundPauseMin = absl::Milliseconds(20);
 constexpr absl::Duration kRoundPauseMax = absl::Seconds(1);
-constexpr int kVotersMax = 7;
-
-// If the master of sentinel.conf is not among them, they are of another deployment.
-MonitorConfig WithRemembered(MonitorConfig config, const std::string& path) {
-  const std::vector<std::string> lines =
-      absl::StrSplit(ReadFile(path).value_or(ConfigFile{}).text, '\n');
-  if (!std::ranges::count(lines, config.servers[0].ToString())) return config;
-  for (const std::string& line : lines) {
-    const auto server = Endpoint::Parse(line);
-    if (server && std::ranges::count(config.servers, *server) == 0)
-      config.servers.push_back(*server);
-  }
-  return config;
-}
 
 }  // namespace
 
-Monitor::Monitor(MonitorConfig config, const Owner& owner)
+Monitor::Monitor(const MonitorConfig& config, const Owner& owner)
     : owner_(owner),
-      file_(absl::StrCat("vigil-sentinel-", owner.addresses.port(), "/",
-                         config.name, ".servers")),
-      view_(WithRemembered(config, file_)) {}
+      view_(config),
+      link_({[this](const WitnessReport& report) { OnReport(report); },
+             [this](const Topology& topology) {
+               WithView([&](MasterView& view) { view.OnTopology(topology); });
+             },
+             [this](const Event& event) {
+               WithView([&](MasterView& view) { view.OnServerEvent(event); });
+             }}) {
+  for (const auto& [id, address] : config.sentinels) {
+    if (id != owner.id && !owner.addresses.IsOwn(address))
+      view_.OnSentinel(id, address, absl::Now());
+  }
+}
 
 Monitor::~Monitor() {
   {
@@ -47,7 +42,6 @@ Monitor::~Monitor() {
   }
   wake_.NotifyOne();
   thread_.Join();
-  SetClient(nullptr);  // its callbacks use the other members
 }
 
 absl::Status Monitor::Start() {
@@ -57,17 +51,6 @@ absl::Status Monitor::Start() {
   return absl::OkStatus();
 }
 
-std::shared_ptr<Client> Monitor::client() {
-  const MutexLock lock(mutex_);
-  return client_;
-}
-
-// The old one ends with `next`, under no lock: it waits for its callbacks.
-void Monitor::SetClient(std::shared_ptr<Client> next) {
-  const MutexLock lock(mutex_);
-  client_.swap(next);
-}
-
 void Monitor::WithView(absl::FunctionRef<void(MasterView&)> use) {
   const MutexLock lock(mutex_);
   use(view_);
@@ -75,137 +58,173 @@ void Monitor::WithView(absl::FunctionRef<void(MasterView&)> use) {
   if (!events.empty()) owner_.on_events(view_, events);
 }
 
-absl::Status Monitor::Failover() {
-  const std::shared_ptr<Client> group = client();
-  if (group == nullptr) return absl::UnavailableError("no server has answered");
-  return group->admin().Failover();
+MasterView Monitor::Snapshot() {
+  const MutexLock lock(mutex_);
+  return view_;
 }
 
-void Monitor::Forget() const { unlink(file_.c_str()); }
+void Monitor::OnReport(const WitnessReport& report) {
+  WithView([&](MasterView& view) { view.OnReport(report, absl::Now()); });
+  const MutexLock lock(mutex_);
+  has_news_ = true;
+  wake_.NotifyOne();
+}
+
+absl::StatusOr<ServerConnection> Monitor::ConnectTo(
+    const Endpoint& server, const MonitorConfig& config) const {
+  return ServerConnection::Open(
+      server, {config.auth_user, config.auth_pass, owner_.addresses.tls()});
+}
+
+bool Monitor::Answers(const Endpoint& server,
+                      const MonitorConfig& config) const {
+  auto connection = ConnectTo(server, config);
+  return !absl::IsUnavailable(connection.ok() ? connection->Info().status()
+                                              : connection.status());
+}
+
+// --- Commands
+
+absl::Status Monitor::Failover() {
+  const MasterView seen = Snapshot();
+  const std::shared_ptr<Witness> witness = link_.witness();
+  const std::shared_ptr<Client> client = link_.client();
+  if (!witness || !client)
+    return absl::UnavailableError("no server has answered");
+  if (seen.master() && Answers(*seen.master(), seen.config()))
+    return client->admin().Failover();
+  if (const std::string why = seen.WhyNoSuccessor(); !why.empty())
+    return absl::UnavailableError(why);
+  witness->ForceFailover();
+  return absl::OkStatus();
+}
+
+void Monitor::Reset() {
+  resetting_ = true;
+  const MutexLock lock(mutex_);
+  has_news_ = true;
+  wake_.NotifyOne();
+}
+
+// Sentinels that do this at the same time choose the same servers, so the floor holds.
+void Monitor::RemoveTheDead(const MasterView& seen) {
+  const std::shared_ptr<Client> client = link_.client();
+  if (!client || !seen.master()) return;
+  int spare_voters = seen.voters() - AutopilotOptions().min_members;
+  for (const auto& [name, server] : seen.servers()) {
+    if (stopping_ || server.kind == MemberKind::kNewcomer ||
+        server.address == seen.master() ||
+        Answers(server.address, seen.config()))
+      continue;
+    if (Votes(server.kind) && --spare_voters < 0) continue;
+    // It fails while another sentinel does the same. At the latest, the autopilot does it.
+    if (client->admin().RemoveMember(name, absl::Seconds(2)).ok())
+      owner_.process.Notice(server.address.ToString() +
+                            " is removed from the group");
+  }
+}
+
+// --- The thread
 
 void Monitor::Run() {
   for (absl::Duration pause = kRoundPauseMin; !stopping_;) {
-    MonitorConfig config;
-    std::vector<std::pair<std::string, Endpoint>> up;
-    const std::string master = client() ? client()->topology().master : "";
-    WithView([&](MasterView& view) {
-      view.Tick(absl::Now());
-      config = view.config();
-      for (const auto& [name, server] : view.servers()) {
-        if (!server.down)
-          up.insert(name == master ? up.begin() : up.end(),
-                    {name, server.address});
-      }
-    });
-    for (const auto& [name, address] : up) {
-      if (!stopping_)
-        Ask(name, address,
-            {config.auth_user, config.auth_pass, owner_.addresses.tls()});
+    if (resetting_.exchange(false)) {
+      RemoveTheDead(Snapshot());
+      link_.Reset();
+      WithView([](MasterView& view) { view.Reset(absl::Now()); });
+      Link(Snapshot());
     }
-    bool confirmed = false;
-    WithView([&](MasterView& view) {
-      confirmed = view.master().has_value();
-      config = view.config();
-    });
-    if (confirmed) {
-      errors_.erase("master");
-      Remember(config);
-      Steer(config);
-    } else if (up.empty() || pause == kRoundPauseMax) {
-      Discover(config);  // not in a failover: dead hosts would hold it up
-    }
-    if (!confirmed && pause == kRoundPauseMax) ExplainNoMaster(config);
-    pause = AwaitChange(pause) ? kRoundPauseMin
-                               : std::min(2 * pause, kRoundPauseMax);
+    Round();
+    if (const auto witness = link_.witness();
+        witness && pause == kRoundPauseMax)
+      WarnOnce("No server answers", witness->health());
+    pause =
+        AwaitNews(pause) ? kRoundPauseMin : std::min(2 * pause, kRoundPauseMax);
   }
 }
 
-bool Monitor::AwaitChange(absl::Duration time) {
+bool Monitor::AwaitNews(absl::Duration time) {
   const MonoTime deadline = SystemClock().Mono() + time;
   const MutexLock lock(mutex_);
-  while (!topology_changed_ && !stopping_ && wake_.WaitUntil(mutex_, deadline))
+  while (!has_news_ && !stopping_ && wake_.WaitUntil(mutex_, deadline))
     continue;
-  return std::exchange(topology_changed_, false);
+  return std::exchange(has_news_, false);
 }
 
-// Asks the Redis ports for the addresses of their nodes, and connects to those.
-void Monitor::Discover(const MonitorConfig& config) {
-  ClientOptions options = connected_;
-  std::string password;  // the group's; empty: auth-pass
-  bool answered = false;
-  options.tls = ClientOf({.tls = owner_.addresses.tls()}).tls;
-  for (const Endpoint& server : config.servers) {
-    auto connection = ServerConnection::Open(
-        server, {config.auth_user, config.auth_pass, owner_.addresses.tls()});
-    const auto info =
-        connection.ok() ? connection->Info() : connection.status();
-    owner_.process.WarnOnce(config.name, info.status(),
-                            errors_[server.ToString()]);
-    if (!info.ok()) continue;
-    answered = true;
-    if (password.empty())
-      password = connection->Call({"REPLCONF", "MASTERAUTH"}).value_or("");
-    WithView(
-        [&](MasterView& view) { view.OnFound(info->Text("node_id"), server); });
-    if (std::ranges::count(options.addresses, info->Text("address")) == 0)
-      options.addresses.push_back(info->Text("address"));
+void Monitor::Round() {
+  WithView([](MasterView& view) { view.Tick(absl::Now()); });
+  const MasterView seen = Snapshot();
+  if (!seen.master() || seen.config().auth_pass != own_.password)
+    Identify(seen.last_master(), seen);
+  Link(Snapshot());
+  for (const auto& [name, server] : seen.servers()) {
+    if (server.down) own_.connections.erase(server.address.ToString());
+    if (!server.down && !stopping_) Ask(name, server.address, seen.config());
   }
-  options.secret = owner_.config.Text("group-secret");
-  if (options.secret.empty())
-    options.secret = SecretOf(password.empty() ? config.auth_pass : password);
+  PassOnTimes(Snapshot());
+  // One a round, because each dead host takes a while.
+  if (const std::vector<Endpoint> missing = seen.MissingServers();
+      !missing.empty())
+    Identify(missing[own_.turn++ % missing.size()], seen);
+}
+
+// Asks a Redis port for its node's address, and how to get in there.
+void Monitor::Identify(const Endpoint& server, const MasterView& seen) {
+  const MonitorConfig& config = seen.config();
+  auto connection = ConnectTo(server, config);
+  const auto info = connection.ok() ? connection->Info() : connection.status();
+  // The error of a dead host varies.
+  WarnOnce("Cannot watch " + server.ToString(),
+           absl::IsUnavailable(info.status()) && seen.master()
+               ? absl::UnavailableError("it does not answer")
+               : info.status());
+  if (!info.ok()) return;
+  WithView(
+      [&](MasterView& view) { view.OnFound(info->Text("address"), server); });
+  // It may be a stranger.
+  const bool is_lost = std::ranges::all_of(
+      seen.servers(), [](const auto& each) { return each.second.down; });
+  if (!is_lost && !seen.servers().contains(info->Text("node_id"))) return;
+  const auto password = connection->Call({"REPLCONF", "MASTERAUTH"});
+  if (absl::IsUnavailable(password.status())) return;
+  own_.group = info->Text("group");
+  own_.password = config.auth_pass;
+  own_.secret = owner_.config.Text("group-secret");
+  if (own_.secret.empty())
+    own_.secret =
+        SecretOf(password.value_or("").empty() ? config.auth_pass : *password);
+}
+
+void Monitor::Link(const MasterView& seen) {
+  if (own_.group.empty()) return;
+  WitnessOptions options{.group = own_.group,
+                         .addresses = seen.Seeds(),
+                         .quorum = seen.quorum(),
+                         .down_after = *TimesOf(seen.config()).down_after,
+                         .secret = own_.secret,
+                         .tls = ClientOf({.tls = owner_.addresses.tls()}).tls,
+                         .name = owner_.id};
   if (options.secret.empty() && options.tls &&
       !options.tls->client_certificates)
     options.secret = kPublicSecret;
-  if (!answered || (options.addresses == connected_.addresses &&
-                    options.secret == connected_.secret))
-    return;
-  options.timeout = absl::Seconds(1);
-  options.on_topology = [this](const Topology& topology) {
-    WithView([&](MasterView& view) { view.OnTopology(topology); });
-    const MutexLock lock(mutex_);
-    topology_changed_ = true;
-    wake_.NotifyOne();
-  };
-  options.on_event = [this](const std::string&, const Event& event) {
-    WithView([&](MasterView& view) { view.OnServerEvent(event); });
-  };
-  SetClient(nullptr);  // two would report to the view
-  connected_ = {};
-  auto made = Client::Connect(options, absl::ZeroDuration());
-  owner_.process.WarnOnce(config.name, made.status(), errors_["client"]);
-  if (!made.ok()) return;
-  connected_ = options;
-  SetClient(*std::move(made));
-}
-
-void Monitor::ExplainNoMaster(const MonitorConfig& config) {
-  std::string why =
-      client() ? client()->topology().obstacle : "no server has answered";
-  if (why.empty()) {
-    why =
-        "it has not confirmed its role, or is new and alone (SENTINEL RESET "
-        "forgets the other servers)";
-  }
-  owner_.process.WarnOnce("No master of " + config.name + " is announced",
-                          absl::UnavailableError(why), errors_["master"]);
+  std::vector<std::string> nodes;
+  for (const WitnessReport::Node& node : seen.report().nodes)
+    nodes.push_back(node.address);
+  WarnOnce("Cannot watch " + seen.config().name, link_.Update(options, nodes));
 }
 
 void Monitor::Ask(const std::string& name, const Endpoint& address,
-                  const Credentials& credentials) {
-  uint64_t generation = 0;
-  WithView([&](MasterView& view) { generation = view.generation(); });
-  if (!connections_.contains(name)) {
-    auto opened = ServerConnection::Open(address, credentials);
+                  const MonitorConfig& config) {
+  const std::string key = address.ToString();
+  if (!own_.connections.contains(key)) {
+    auto opened = ConnectTo(address, config);
     if (!opened.ok()) return;
-    connections_.emplace(name, *std::move(opened));
+    own_.connections.emplace(key, *std::move(opened));
   }
-  ServerConnection& connection = connections_.at(name);
+  ServerConnection& connection = own_.connections.at(key);
   const absl::StatusOr<ServerInfo> info = connection.Info();
-  if (info.ok()) {
-    WithView([&](MasterView& view) {
-      view.OnInfo(name, *info, generation, absl::Now());
-    });
-  }
+  if (info.ok())
+    WithView([&](MasterView& view) { view.OnInfo(name, *info, absl::Now()); });
   Endpoint self = owner_.announce;
   if (self.host.empty())
     self.host = owner_.addresses.OwnHost(connection.local_host());
@@ -214,7 +233,7 @@ void Monitor::Ask(const std::string& name, const Endpoint& address,
       info.ok() ? connection.Call({"REPLCONF", "SENTINEL", owner_.id, self.host,
                                    absl::StrCat(self.port)})
                 : info.status();
-  if (absl::IsUnavailable(others.status())) connections_.erase(name);
+  if (absl::IsUnavailable(others.status())) own_.connections.erase(key);
   if (!others.ok()) return;
   const absl::Time now = absl::Now();
   const std::vector<std::string> lines = absl::StrSplit(*others, '\n');
@@ -231,45 +250,21 @@ void Monitor::Ask(const std::string& name, const Endpoint& address,
 }
 
 // Once for each run of a node, so that sentinels whose files differ do not fight.
-void Monitor::Steer(const MonitorConfig& config) {
-  std::map<std::string, Instance> servers;
-  int voters = 0;
-  WithView([&](MasterView& view) {
-    servers = view.servers();
-    voters = view.voters();
-  });
-  const OptionChanges wanted = SentinelOptionsOf(config, voters);
+void Monitor::PassOnTimes(const MasterView& seen) {
+  const std::shared_ptr<Client> client = link_.client();
+  const OptionChanges times = TimesOf(seen.config());
   const OptionTexts texts = {
-      {"quorum", absl::StrCat(*wanted.quorum)},
-      {"down_after", absl::FormatDuration(*wanted.down_after)},
-      {"failover_timeout", absl::FormatDuration(*wanted.failover_timeout)}};
+      {"down_after", absl::FormatDuration(*times.down_after)},
+      {"failover_timeout", absl::FormatDuration(*times.failover_timeout)}};
   const std::string given = absl::StrJoin(texts, ",", absl::PairFormatter("="));
-  for (const auto& [name, server] : servers) {
-    if (server.down || !server.answered) continue;
-    if (steered_[name] != server.run_id + given) {
-      const absl::Status set = client()->admin(name).ConfigSet(texts);
-      if (set.ok()) steered_[name] = server.run_id + given;
-      owner_.process.WarnOnce("Cannot give " + name + " " + given, set,
-                              errors_[name]);
-    }
-    if (server.kind != MemberKind::kReadReplica || voters >= kVotersMax ||
-        server.info.Text("master_link_status") != "up")
+  for (const auto& [name, server] : seen.servers()) {
+    if (!client || stopping_ || server.down || !server.answered ||
+        own_.passed_on[name] == server.run_id + given)
       continue;
-    // It fails while another sentinel does the same; the next round tells.
-    if (client()->admin().AddMember(name, absl::Seconds(1)).ok())
-      owner_.process.Notice(server.address.ToString() + " now has a vote");
+    const absl::Status set = client->admin(name).ConfigSet(texts);
+    if (set.ok()) own_.passed_on[name] = server.run_id + given;
+    WarnOnce("Cannot give " + name + " " + given, set);
   }
-}
-
-void Monitor::Remember(const MonitorConfig& config) {
-  std::string text;
-  for (const Endpoint& server : config.servers)
-    text += server.ToString() + "\n";
-  if (text == remembered_) return;
-  const absl::Status saved = ReplaceFile(file_, text);
-  if (saved.ok()) remembered_ = text;
-  owner_.process.WarnOnce("Cannot remember the servers", saved,
-                          errors_["file"]);
 }
 
 }  // namespace vigil::redis

@@ -1,8 +1,8 @@
 // Monitor: a sentinel's watch over one master. The shell of MasterView.
 //
-// A vigil::Client tells it of a new master at once. Its thread asks each server for
-// INFO once a second, greets the other sentinels there, and gives the group what
-// sentinel.conf says: a vote for each replica, the quorum and the times.
+// A witness says who is master (GroupLink). The monitor's thread learns the group's name and
+// secret on a Redis port. Once a second it asks each server for INFO, greets the other sentinels
+// there, and passes on the times of sentinel.conf. No failover waits for that thread.
 //
 // Thread-safety: thread-safe. `on_events` is called under its lock.
 // Lifetime: the destructor waits for the thread, for seconds if servers hang.
@@ -12,17 +12,16 @@
 #include <atomic>
 #include <functional>
 #include <map>
-#include <memory>
 #include <string>
 #include <vector>
 
 #include "absl/functional/function_ref.h"
 #include "engine/base/mutex.h"
 #include "engine/base/thread.h"
-#include "vigil/client.h"
 #include "vigil/server/peers/addresses.h"
 #include "vigil/server/peers/openssl_connection.h"
 #include "vigil/server/process/process.h"
+#include "vigil/server/sentinel_port/group_link.h"
 #include "vigil/server/sentinel_port/master_view.h"
 
 namespace vigil::redis {
@@ -40,48 +39,57 @@ class Monitor {
         on_events;
   };
 
-  Monitor(MonitorConfig config, const Owner& owner);
+  Monitor(const MonitorConfig& config, const Owner& owner);
   ~Monitor();
 
   // kResourceExhausted: the system refuses the thread.
   absl::Status Start();
   // Runs `use` under the lock, and then reports the events of the view.
   void WithView(absl::FunctionRef<void(MasterView&)> use);
+  // SENTINEL FAILOVER. It waits for a handover, but not for the replacement of a silent master.
   absl::Status Failover();
-  // Removes the file in which it remembers the servers over a restart.
-  void Forget() const;
+  // SENTINEL RESET. Does not wait.
+  void Reset();
 
  private:
+  MasterView Snapshot();
+  void OnReport(const WitnessReport& report);
   void Run();
-  // True: the topology has changed.
-  bool AwaitChange(absl::Duration time);
-  std::shared_ptr<Client> client();
-  void SetClient(std::shared_ptr<Client> next);
-  void Discover(const MonitorConfig& config);
-  void ExplainNoMaster(const MonitorConfig& config);
+  void Round();
+  // True: there is news.
+  bool AwaitNews(absl::Duration time);
+  absl::StatusOr<ServerConnection> ConnectTo(const Endpoint& server,
+                                             const MonitorConfig& config) const;
+  bool Answers(const Endpoint& server, const MonitorConfig& config) const;
+  void Identify(const Endpoint& server, const MasterView& seen);
+  void Link(const MasterView& seen);
   void Ask(const std::string& name, const Endpoint& address,
-           const Credentials& credentials);
-  void Steer(const MonitorConfig& config);
-  void Remember(const MonitorConfig& config);
+           const MonitorConfig& config);
+  void PassOnTimes(const MasterView& seen);
+  void RemoveTheDead(const MasterView& seen);
+  void WarnOnce(const std::string& what, const absl::Status& status) {
+    owner_.process.WarnOnce(what, status, own_.errors[what]);
+  }
 
   const Owner& owner_;
-  const std::string file_;
 
   Mutex mutex_;
   MasterView view_ ABSL_GUARDED_BY(mutex_);
-  bool topology_changed_ ABSL_GUARDED_BY(mutex_) = false;
-  // Changed only by the thread.
-  std::shared_ptr<Client> client_ ABSL_GUARDED_BY(mutex_);
+  bool has_news_ ABSL_GUARDED_BY(mutex_) = false;
   std::atomic<bool> stopping_ = false;  // set under the lock, for `wake_`
+  std::atomic<bool> resetting_ = false;
   CondVar wake_;
 
-  // The thread's own.
-  ClientOptions connected_;
-  std::map<std::string, ServerConnection> connections_;  // by node
-  std::map<std::string, std::string>
-      steered_;  // what each run of a node was given
-  std::string remembered_;
-  std::map<std::string, absl::Status> errors_;  // the last of each kind
+  struct {              // the thread's
+    std::string group;  // empty: no server has answered
+    std::string secret;
+    std::string password;  // the auth-pass with which these two were learnt
+    size_t turn = 0;       // among the servers to identify
+    std::map<std::string, ServerConnection> connections;  // by address
+    std::map<std::string, std::string> passed_on;  // to each run of a node
+    std::map<std::string, absl::Status> errors;    // the last of each kind
+  } own_;
+  GroupLink link_;  // its callbacks use the above
   Thread thread_;
 };
 

@@ -1,0 +1,182 @@
+#include "vigil/server/placement/placement.h"
+
+#include <gtest/gtest.h>
+
+#include <cctype>
+
+namespace vigil::redis::placement_test {
+namespace {
+
+using enum Placement::Step::Kind;
+using Kind = Placement::Step::Kind;
+
+// A server is a letter, which is also its address. In `members`, a capital has a vote.
+ServerFacts Server(const char* name, const char* lineage, const char* master,
+                   std::string_view members, uint64_t version = 1) {
+  ServerFacts facts{name, name, lineage, master, master, {}, version};
+  for (const char letter : members) {
+    const std::string member(1, static_cast<char>(std::tolower(letter)));
+    facts.members.push_back({member, member,
+                             std::isupper(letter) ? MemberKind::kMember
+                                                  : MemberKind::kReadReplica});
+  }
+  return facts;
+}
+
+ServerFacts Pending(ServerFacts facts) {
+  facts.pending = true;
+  return facts;
+}
+
+auto Among(std::vector<ServerFacts> others) {
+  return [others](const std::string& address) -> std::optional<ServerFacts> {
+    for (const ServerFacts& each : others) {
+      if (each.address == address) return each;
+    }
+    return std::nullopt;
+  };
+}
+
+// Server b, whose file says `replicaof a` unless it is master.
+struct Case {
+  const char* what;
+  ServerFacts own;
+  std::vector<ServerFacts> others;
+  Kind step;  // the first that is not kStay
+  int second = 0;
+  Placement::Settings settings = {};
+};
+
+void Check(void (*happen)(Placement&), std::vector<Case> cases) {
+  for (Case& each : cases) {
+    const std::string line = each.settings.replicaof =
+        each.own.is_master() ? "" : "a";
+    Placement placement({"b", "b", line, line}, each.settings);
+    placement.OnOpened({});
+    happen(placement);
+    std::pair<Kind, int> first(Kind::kStay, 0);
+    for (int second = 0; second < 60 && first.first == kStay; ++second) {
+      const Kind step = placement
+                            .Decide(each.own, Among(each.others),
+                                    MonoTime{} + absl::Seconds(second))
+                            .kind;
+      if (step != kStay) first = {step, second};
+    }
+    EXPECT_EQ(first, std::pair(each.step, each.second)) << each.what;
+  }
+}
+
+// clang-format off
+const ServerFacts kEmpty = Server("b", "", "", "");
+const ServerFacts kAlone = Server("b", "1", "b", "B");
+const ServerFacts kReader = Server("b", "1", "a", "Abc"), kLostReader = Server("b", "1", "", "Abc");
+const ServerFacts kVoter = Server("b", "1", "a", "ABC"), kLostVoter = Server("b", "1", "", "ABC");
+const ServerFacts kOther = Server("c", "2", "c", "C");
+
+TEST(Placement, ReplicaOfNoOne) {
+  Check([](Placement& b) { b.OnOrder("", {}); }, {
+      {"a master", kAlone, {}, kStay},
+      {"empty", kEmpty, {}, kReplace},
+      {"a voter", kVoter, {}, kHandOver},
+      {"a voter that is cut off", kLostVoter, {}, kTakeOver},
+      {"the same, strict", kLostVoter, {}, kRefuse, 0, {.strict = true}},
+      {"no vote", kReader, {}, kFork},
+      {"nor a disk", kReader, {}, kRefuse, 0, {.stores = false}},
+      {"nor a master", kLostReader, {}, kTakeOver, 0, {.stores = false}}});
+}
+
+TEST(Placement, ReplicaOfAnotherServer) {
+  Check([](Placement& b) { b.OnOrder("c", {}); }, {
+      {"empty", kEmpty, {}, kReplace},
+      {"another group", kAlone, {kOther}, kReplace},
+      {"it is down", kAlone, {}, kStay},
+      {"it is about to yield", kAlone, {Pending(kOther)}, kStay},
+      {"its master is", kAlone, {Server("c", "2", "d", "Dc"), Pending(Server("d", "2", "d", "Dc"))}, kStay},
+      {"the same master", kVoter, {Server("c", "1", "a", "ABC")}, kStay},
+      {"the own replica", Server("b", "1", "b", "BC"), {Server("c", "1", "b", "BC")}, kHandOver},
+      {"a new seed", kLostVoter, {Server("c", "1", "c", "ABC")}, kReopen},
+      {"a fork", kReader, {Server("c", "1", "c", "C")}, kReplace},
+      {"a takeover gets time", kVoter, {Server("c", "1", "c", "C")}, kReplace, 5},
+      {"a voter does not wait for ever", kVoter, {}, kRefuse, 11},
+      {"a strict one stays", kVoter, {kOther}, kRefuse, 0, {.strict = true}}});
+}
+
+TEST(Placement, AStrictVoterLeavesOnlyAfterARecoveryWithoutIt) {
+  Check([](Placement& b) { b.OnOrder("a", {}); }, {
+      {"recovered", kLostVoter, {Server("a", "1", "a", "A", 2)}, kReplace, 5, {.strict = true}},
+      {"a stale master", kLostVoter, {Server("a", "1", "a", "A")}, kRefuse, 5, {.strict = true}}});
+}
+
+TEST(Placement, Claims) {
+  Check([](Placement& b) { b.OnClaim("c"); }, {
+      {"by a group without a master", kAlone, {Server("c", "2", "", "BC")}, kReplace},
+      {"by one that is about to yield", kAlone, {Pending(kOther)}, kStay},
+      {"by one that is empty now", kAlone, {Server("c", "", "", "")}, kStay},
+      {"a late one", kVoter, {Server("c", "1", "a", "ABC")}, kStay}});
+}
+
+TEST(Placement, TheLineInTheFile) {
+  const std::vector moved = {Server("a", "2", "d", "Da"), Server("d", "2", "d", "Da")};
+  const ServerFacts wiped = Server("a", "2", "a", "A");
+  Check([](Placement&) {}, {
+      {"it has a master", kReader, moved, kStay},
+      {"its master has changed groups", kLostReader, moved, kReplace, 5},
+      {"a failover comes first", kLostVoter, moved, kReplace, 40, {.down_after = absl::Seconds(30)}},
+      {"strict", kLostVoter, moved, kStay, 0, {.strict = true}},
+      {"its master is back empty", kLostReader, {wiped}, kStay},
+      {"as a cache always is", kLostReader, {wiped}, kReplace, 5, {.stores = false}},
+      {"only the link is down", kLostReader, {Server("a", "1", "a", "Abc")}, kStay},
+      {"a hint knows the group", kEmpty, {Server("c", "1", "c", "AC")}, kReplace, 0, {.hints = {"a", "b", "c"}}},
+      {"a hint is a stranger", kEmpty, {kOther}, kStay, 0, {.hints = {"a", "b", "c"}}}});
+}
+// clang-format on
+
+TEST(Placement, AnEmptyServerFoundsAGroupUnlessAHintKnowsOne) {
+  const auto begin = [](std::vector<std::string> hints,
+                        std::vector<ServerFacts> others,
+                        absl::Duration waited = {}) {
+    Placement b({"b", "b"}, {.hints = hints});
+    b.Begin(Among({}));
+    b.OnOpened({});
+    b.Decide(kEmpty, Among(others), MonoTime{} + waited);
+    return b.seat().undecided ? "waits" : b.seat().master;
+  };
+  EXPECT_EQ(begin({}, {}), "");
+  EXPECT_EQ(begin({"b", "c"}, {}), "waits");
+  EXPECT_EQ(begin({"b", "c"}, {}, kGracePeriod), "");
+  EXPECT_EQ(begin({"b", "c"}, {Server("c", "", "", "")}), "");
+  EXPECT_EQ(begin({"c", "b"}, {Server("c", "", "", "")}), "waits");
+  EXPECT_EQ(begin({"b", "c"}, {kOther}), "");
+  EXPECT_EQ(begin({"b", "c"}, {Server("c", "1", "", "BC")}), "c");
+}
+
+TEST(Placement, AnEditIsAnOrderButNotToAVoter) {
+  for (const ServerFacts& own : {kReader, kVoter}) {
+    Placement b({"b", "b", "a", "a"}, {.replicaof = "c"});
+    EXPECT_EQ(b.Decide(own, Among({kOther}), {}).kind,
+              own.SharesVotes() ? kStay : kReplace);
+  }
+}
+
+TEST(Seat, TheFileOfAnEarlierVersionIsRead) {
+  EXPECT_EQ(Seat::Decode({"",
+                          "name b-1\njoin \"\"\nreplicaof \"a 1\"\nmember a-1 "
+                          "a:1\nmember b-1 b:1"})
+                .value(),
+            (Seat{.name = "b-1",
+                  .address = "b:1",
+                  .file_master = "a:1",
+                  .voted = true}));
+}
+
+TEST(Seat, Names) {
+  EXPECT_EQ(NodeNameOf("pod", {"::1", 1}), "pod-__1-1");
+  EXPECT_EQ(NodeNameOf("pod", {"a.internal", 1}), "a.internal-1");
+  const std::string machine(63, 'm');
+  EXPECT_LE(NodeNameOf(machine, {"10.0.0.1", 65535}).size(), 64u);
+  EXPECT_NE(NodeNameOf(machine, {"10.0.0.1", 1}),
+            NodeNameOf(machine, {"10.0.0.2", 1}));
+}
+
+}  // namespace
+}  // namespace vigil::redis::placement_test

@@ -1,0 +1,66 @@
+// NodeAccess: keeps a server's node as closed as its Redis port, while passwords, users and
+// certificates change; and logs in to other servers.
+//
+// Thread-safety: Prepare while no node is open; Tick on one thread; the rest on any.
+// Lifetime: `port` and `process` outlive it.
+#ifndef VIGIL_SERVER_PEERS_NODE_ACCESS_H_
+#define VIGIL_SERVER_PEERS_NODE_ACCESS_H_
+
+#include <optional>
+#include <string>
+
+#include "engine/base/mutex.h"
+#include "vigil/client.h"
+#include "vigil/node.h"
+#include "vigil/redis/config/config.h"
+#include "vigil/server/peers/openssl_connection.h"
+#include "vigil/server/peers/secret_change.h"
+#include "vigil/server/port/port_switch.h"
+#include "vigil/server/process/process.h"
+
+namespace vigil::redis {
+
+class NodeAccess {
+ public:
+  NodeAccess(const Config& given, PortSwitch& port, const Process& process)
+      : port_(port), process_(process), config_(given) {}
+
+  // For a node that is about to be opened as a replica of `master`, or as none.
+  SecurityOptions Prepare(const std::optional<Endpoint>& master,
+                          const std::string& secret_file);
+  // kFailedPrecondition: the node, just opened, cannot work with its group.
+  absl::Status CheckStart(const NodeStatus& status);
+  // As Host::set_access.
+  absl::Status Set(Node& node, const Config& changed);
+  // May wait for other servers. True: the node must be opened again.
+  bool Tick(Node& node, const NodeStatus& status);
+  // The next start may have another password.
+  void BeforeClose(Node& node) { secret_.Finish(node).IgnoreError(); }
+
+  absl::StatusOr<ServerInfo> Ask(const Endpoint& server) const;
+  // With which a client gets into this server's group; without addresses.
+  ClientOptions ClientCredentials() const;
+  // As of the last Set.
+  Config config() const;
+  // Only this replica has a password. Its node has no secret, and therefore takes no calls.
+  bool has_open_master() const { return open_master_; }
+
+ private:
+  SecurityOptions SecurityOf(const Config& from) const;
+  void GuardPort(const Config& from);
+  // nullopt: it does not answer.
+  std::optional<bool> AskIfMasterIsOpen() const;
+
+  PortSwitch& port_;
+  const Process& process_;
+  SecretChange secret_;
+  std::optional<Endpoint> master_;
+  bool open_master_ = false;
+  absl::Status last_error_;
+  mutable Mutex mutex_;
+  Config config_ ABSL_GUARDED_BY(mutex_);
+};
+
+}  // namespace vigil::redis
+
+#endif  // VIGIL_SERVER_PEERS_NODE_ACCESS_H_

@@ -1,0 +1,260 @@
+#include "vigil/server/placement/placement.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace vigil::redis {
+namespace {
+
+// The master that one gets by following `server`, in its own words.
+std::optional<ServerFacts> MasterBehind(std::optional<ServerFacts> server,
+                                        Placement::Look look) {
+  if (server && !server->pending && server->has_master() &&
+      !server->is_master())
+    server = look(server->master_address);
+  return server && server->is_master() && !server->pending ? server
+                                                           : std::nullopt;
+}
+
+}  // namespace
+
+Placement::Placement(Seat seat, Settings settings)
+    : seat_(std::move(seat)), settings_(std::move(settings)) {
+  const bool edited = std::exchange(seat_.file_master, settings_.replicaof) !=
+                      settings_.replicaof;
+  seat_.ordered |= edited;
+  // Voters elect their master. If they cannot, the files say who it is, as in Redis.
+  if (edited || (seat_.voted && !seat_.ordered))
+    seat_.master = settings_.replicaof;
+}
+
+void Placement::Begin(Look look) {
+  seat_.ordered = false;  // a first file is no edit
+  seat_.undecided = seat_.master.empty();
+  if (seat_.undecided) FoundOrJoin(look, absl::ZeroDuration());
+}
+
+Placement::Step Placement::FoundOrJoin(Look look, absl::Duration waited) {
+  bool is_first =
+      settings_.hints.empty() || settings_.hints.front() == seat_.address;
+  for (const std::string& hint : settings_.hints) {
+    if (hint == seat_.address) continue;
+    const std::optional<ServerFacts> other = look(hint);
+    is_first &= other.has_value();
+    if (other && IsHintedGroup(hint, *other)) return Join(hint);
+  }
+  return is_first || waited >= kGracePeriod ? Join("") : Step{};
+}
+
+// One stale address may be a stranger's by now.
+bool Placement::IsHintedGroup(const std::string& hint,
+                              const ServerFacts& other) const {
+  const auto is_hinted = [&](const MemberStatus& each) {
+    return std::ranges::count(settings_.hints, each.address) > 0;
+  };
+  return !other.lineage.empty() &&
+         (hint == settings_.hints.front() || other.Lists(seat_.name) ||
+          std::ranges::count_if(other.members, is_hinted) > 1);
+}
+
+void Placement::OnOpened(MonoTime now) {
+  seed_ = seat_.seed();
+  ordered_at_ = apart_since_ = had_master_at_ = now;
+}
+
+void Placement::OnOrder(const std::string& master, MonoTime now) {
+  // Operators repeat an order until it is obeyed.
+  if (!seat_.ordered || seat_.master != master)
+    ordered_at_ = apart_since_ = now;
+  seat_.master = master;
+  seat_.ordered = true;
+  starting_ = follows_target_ = false;
+  claimed_by_.clear();
+}
+
+void Placement::OnClaim(const std::string& by) {
+  if (!seat_.ordered) claimed_by_ = by;
+}
+
+bool Placement::pending() const {
+  return !claimed_by_.empty() ||
+         (seat_.ordered && !seat_.master.empty() && !follows_target_);
+}
+
+bool Placement::awaits_replicas() const {
+  return settings_.strict && settings_.hints.size() > 1 &&
+         seat_.master.empty() && !seat_.voted;
+}
+
+Placement::Step Placement::Decide(const ServerFacts& own, Look look,
+                                  MonoTime now) {
+  const std::string claimed_by = std::exchange(claimed_by_, "");
+  // Charts write a new file for each start. To a voter it names only a seed.
+  if (std::exchange(starting_, false) && own.SharesVotes())
+    seat_.ordered = false;
+  if (own.has_master()) had_master_at_ = now;
+  if (seat_.ordered || !own.lineage.empty()) seat_.undecided = false;
+  if (seat_.ordered && seat_.master.empty()) return Promote(own);
+  if (own.lineage.empty()) return Seek(own, look, now);
+  seat_.voted |= own.SharesVotes();
+  if (seat_.ordered) return ObeyOrder(own, look, now);
+  if (!claimed_by.empty()) {
+    const std::optional<ServerFacts> other = look(claimed_by);
+    if (other && !other->pending && !other->lineage.empty() &&
+        other->lineage != own.lineage)
+      return Join(claimed_by);
+  }
+  if (!own.has_master()) return ObeyLine(own, look, now);
+  // The operator's spelling stays until the master changes.
+  if (last_master_.empty()) last_master_ = own.master;
+  if (own.master != last_master_ || own.is_master() != seat_.master.empty())
+    NoteMaster(own);
+  return {};
+}
+
+Placement::Step Placement::Join(const std::string& master) {
+  seat_.master = master;
+  seat_.voted = seat_.undecided = false;
+  last_master_.clear();
+  return {Step::kReplace};
+}
+
+Placement::Step Placement::Refuse(std::string why) {
+  seat_.ordered = false;
+  seat_.master = seed_;
+  return {Step::kRefuse, std::move(why)};
+}
+
+void Placement::NoteMaster(const ServerFacts& own) {
+  seat_.ordered = false;
+  seat_.master = own.is_master() ? "" : own.master_address;
+  last_master_ = own.master;
+}
+
+Placement::Step Placement::Promote(const ServerFacts& own) {
+  seat_.ordered = false;
+  if (own.is_master()) return {};
+  if (own.SharesVotes()) {
+    if (own.has_master()) return {Step::kHandOver, own.name};
+    if (settings_.strict) {
+      return Refuse(
+          "this server does not reach its master. The others may only be cut "
+          "off from it, and would lose their writes. If they are gone for "
+          "good, run: vigil-cli --address " +
+          own.address + " recover");
+    }
+  }
+  if (own.lineage.empty()) return seed_.empty() ? Step{} : Join("");
+  if (own.SharesVotes()) return {Step::kTakeOver};
+  if (own.HasVoter(own.name)) return {};  // it is electing itself
+  // A takeover would depose a master that lives, which Redis leaves alone.
+  if (settings_.stores) {
+    seat_.voted = false;
+    return {Step::kFork};
+  }
+  if (!own.has_master() && !settings_.strict) return {Step::kTakeOver};
+  return Refuse(
+      "a replica without a vote needs a writable dir to leave its master");
+}
+
+// It has nothing to lose, and its node joins whatever group its seed has.
+Placement::Step Placement::Seek(const ServerFacts& own, Look look,
+                                MonoTime now) {
+  // Its former group may have found its node.
+  if (seat_.undecided)
+    return own.members.empty() ? FoundOrJoin(look, now - had_master_at_)
+                               : Step{};
+  if (seat_.master != seed_) return Join(seat_.master);
+  if (seat_.ordered || seed_.empty() || own.has_master() ||
+      settings_.hints.empty())
+    return {};
+  if (const auto seed = look(seed_); seed && !seed->lineage.empty()) return {};
+  for (const std::string& hint : settings_.hints) {
+    const std::optional<ServerFacts> other =
+        hint == seed_ ? std::nullopt : look(hint);
+    if (other && IsHintedGroup(hint, *other)) return Join(hint);
+  }
+  return {};
+}
+
+Placement::Step Placement::ObeyOrder(const ServerFacts& own, Look look,
+                                     MonoTime now) {
+  const std::optional<ServerFacts> target = look(seat_.master);
+  const bool is_kin = target && target->lineage == own.lineage;
+  const bool together =
+      is_kin && own.has_master() &&
+      (target->master == own.master || target->name == own.master);
+  const bool was_pending = pending();
+  follows_target_ = together && !own.is_master();
+  if (follows_target_) {
+    // A target that has no vote may yet be promoted, by a fork. Then this server goes with it.
+    if (own.HasVoter(target->name) || own.SharesVotes()) seat_.ordered = false;
+    last_master_ = own.master;
+  } else if (const auto master = was_pending && !together
+                                     ? MasterBehind(target, look)
+                                     : std::nullopt) {
+    return Approach(own, *master, now);
+  } else if (own.SharesVotes() && own.has_master() &&
+             now - ordered_at_ > 2 * kGracePeriod) {
+    // As Redis' sentinels correct a server that has a wrong master.
+    NoteMaster(own);
+    return {
+        Step::kRefuse,
+        "that server has not become master, so this one stays in its group"};
+  } else if (together && own.HasVoter(target->name)) {
+    return {Step::kHandOver, target->name};
+  }
+  apart_since_ = now;
+  if (is_kin && !own.has_master() && seed_ != seat_.master && settings_.stores)
+    return {Step::kReopen};
+  return {};
+}
+
+// The order leads to `master`, which is not this server's.
+Placement::Step Placement::Approach(const ServerFacts& own,
+                                    const ServerFacts& master, MonoTime now) {
+  // A fork has the same lineage, too. Otherwise the nodes find each other, and keep their data.
+  const bool is_kin = master.lineage == own.lineage;
+  if (is_kin &&
+      (own.SharesVotes() || (master.Lists(own.name) && !own.is_master()))) {
+    if (!own.has_master() && seed_ != seat_.master && settings_.stores)
+      return {Step::kReopen};
+    if (now - apart_since_ < kGracePeriod) return {};
+  }
+  const bool was_left_out = is_kin && !own.has_master() &&
+                            !master.Lists(own.name) &&
+                            master.members_version > own.members_version;
+  if (settings_.strict && own.SharesVotes() && !was_left_out)
+    return Refuse(
+        "this server votes in another group; remove it there first, with "
+        "vigil-cli member remove");
+  return Join(seat_.master);
+}
+
+Placement::Step Placement::ObeyLine(const ServerFacts& own, Look look,
+                                    MonoTime now) {
+  if (seat_.master.empty() || (settings_.strict && own.HasVoter(own.name)))
+    return {};
+  // Its own group comes first: sentinels need this long to promote a single survivor.
+  const absl::Duration patience = own.HasVoter(own.name)
+                                      ? settings_.down_after + 2 * kGracePeriod
+                                      : kGracePeriod;
+  const auto master = now - had_master_at_ < patience
+                          ? std::nullopt
+                          : MasterBehind(look(seat_.master), look);
+  if (!master || (master->lineage == own.lineage && master->Lists(own.name))) {
+    apart_since_ = now;
+    return {};
+  }
+  // Its node may be about to find that master, which has only just appeared.
+  if (master->lineage == own.lineage)
+    return now - apart_since_ < kGracePeriod ? Step{} : Join(seat_.master);
+  // Where nothing is stored, a master that restarts is meant to be empty.
+  const bool is_wiped_member =
+      own.Lists(master->name) && !master->SharesVotes();
+  return is_wiped_member && (settings_.stores || own.SharesVotes())
+             ? Step{}
+             : Join(seat_.master);
+}
+
+}  // namespace vigil::redis

@@ -1,0 +1,120 @@
+// Placement: decides which group a server is in. Within a group, the nodes decide everything.
+//
+//                  no replicaof, and no
+//                  hint knows a group     ┌───────────────┐
+//   empty ──────────────found───────────▶ │ its own group │
+//     │                                   └───────────────┘
+//     │ join               REPLICAOF NO ONE   ▲       │ join: the data are set aside
+//     │                 without a vote: fork  │       ▼
+//     │                                   ┌───────────────┐
+//     └─────────────────────────────────▶ │ another group │ ◀─▶ join
+//                                         └───────────────┘
+//
+// A server with data leaves its group for three reasons only:
+//   an order    REPLICAOF, or an edit of that line in its file
+//   a claim     it has lost its disk, and its former group has found it
+//   its line    it has long been without a master, and the server of its replicaof has one
+//
+// Invariant: two servers never yield to each other. A server shows that it is pending() before
+// it looks at the other, and yields to none that is pending (as in Dekker's algorithm).
+//
+// Pure. Thread-compatible. To undo a step that has failed, go back to a copy.
+#ifndef VIGIL_SERVER_PLACEMENT_PLACEMENT_H_
+#define VIGIL_SERVER_PLACEMENT_PLACEMENT_H_
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "absl/functional/function_ref.h"
+#include "absl/time/time.h"
+#include "engine/base/clock.h"
+#include "vigil/server/placement/seat.h"
+#include "vigil/server/placement/server_facts.h"
+
+namespace vigil::redis {
+
+// How long servers wait for others that start at about the same time.
+inline constexpr absl::Duration kGracePeriod = absl::Seconds(5);
+
+class Placement {
+ public:
+  struct Settings {
+    bool strict = false;  // it prefers keeping every write to having a master
+    bool stores = true;   // its data outlast its node
+    std::string replicaof = {};
+    // The servers that its files name as its group, the master first. They may be stale.
+    std::vector<std::string> hints = {};
+    absl::Duration down_after = {};
+  };
+
+  struct Step {
+    enum Kind {
+      kStay,
+      kRefuse,    // the order, because of `text`
+      kHandOver,  // to the member `text`
+      kTakeOver,
+      // For these the node is closed, and opened as seat() says:
+      kReopen,
+      kReplace,  // with an empty directory, to join or to found
+      kFork,     // with a copy of its data, as a new group
+    };
+    Kind kind = kStay;
+    std::string text = {};
+  };
+
+  // Asks the server at an address. nullopt: it does not answer, or is this one.
+  using Look =
+      absl::FunctionRef<std::optional<ServerFacts>(const std::string&)>;
+
+  // At the start of the process.
+  Placement(Seat seat, Settings settings);
+  // For a server without a directory, before its node is opened.
+  void Begin(Look look);
+  void OnOpened(MonoTime now);
+
+  // REPLICAOF; empty: NO ONE.
+  void OnOrder(const std::string& master, MonoTime now);
+  // The node's event +claimed.
+  void OnClaim(const std::string& by);
+  void OnFileRewritten() { seat_.file_master = seat_.master; }
+  void SetDownAfter(absl::Duration time) { settings_.down_after = time; }
+
+  // Call it several times a second. REQUIRES: other servers can see pending().
+  Step Decide(const ServerFacts& own, Look look, MonoTime now);
+
+  const Seat& seat() const { return seat_; }
+  const Settings& settings() const { return settings_; }
+  // It is to follow a server that it does not follow yet, and takes no writes.
+  bool pending() const;
+  // A strict founder that may be a member without its disk takes none either.
+  bool awaits_replicas() const;
+
+ private:
+  bool IsHintedGroup(const std::string& hint, const ServerFacts& other) const;
+  Step Join(const std::string& master);
+  Step Refuse(std::string why);
+  void NoteMaster(const ServerFacts& own);
+  Step Promote(const ServerFacts& own);
+  Step FoundOrJoin(Look look, absl::Duration waited);
+  Step Seek(const ServerFacts& own, Look look, MonoTime now);
+  Step ObeyOrder(const ServerFacts& own, Look look, MonoTime now);
+  Step Approach(const ServerFacts& own, const ServerFacts& master,
+                MonoTime now);
+  Step ObeyLine(const ServerFacts& own, Look look, MonoTime now);
+
+  Seat seat_;
+  Settings settings_;
+  std::string seed_;  // when the node was opened
+  std::string claimed_by_;
+  std::string last_master_;  // its name
+  bool starting_ = true;
+  bool follows_target_ = false;  // of the order, or the target's master
+  MonoTime ordered_at_;
+  MonoTime apart_since_;  // from a master that it should follow
+  MonoTime had_master_at_;
+};
+
+}  // namespace vigil::redis
+
+#endif  // VIGIL_SERVER_PLACEMENT_PLACEMENT_H_

@@ -1,0 +1,77 @@
+#include "vigil/server/placement/seat.h"
+
+#include <algorithm>
+#include <cstdint>
+#include <vector>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/str_cat.h"
+
+namespace vigil::redis {
+
+std::string Seat::Encode() const {
+  return absl::StrCat(
+      "# Written by vigil-server.\nname ", Quoted(name), "\naddress ",
+      Quoted(address), "\nmaster ", Quoted(master), "\nfile-master ",
+      Quoted(file_master), "\nordered ", ordered ? "yes" : "no", "\nvoted ",
+      voted ? "yes" : "no", "\nundecided ", undecided ? "yes" : "no", "\n");
+}
+
+absl::StatusOr<Seat> Seat::Decode(const ConfigFile& file) {
+  const auto lines = SplitLines(file);
+  if (!lines.ok()) return lines.status();
+  Seat seat;
+  for (const ConfigLine& line : *lines) {
+    if (line.values.size() != (line.name == "member" ? 2u : 1u))
+      return line.Error("wrong number of arguments");
+    const std::string& value = line.values[0];
+    if (line.name == "name") {
+      seat.name = value;
+    } else if (line.name == "address") {
+      seat.address = value;
+    } else if (line.name == "master" || line.name == "join") {
+      seat.master = value;
+    } else if (line.name == "file-master") {
+      seat.file_master = value;
+    } else if (line.name == "ordered") {
+      seat.ordered = value == "yes";
+    } else if (line.name == "undecided") {
+      seat.undecided = value == "yes";
+    } else if (line.name == "voted") {
+      seat.voted = value == "yes";
+    } else if (line.name ==
+               "member") {  // of earlier versions, like join and replicaof
+      if (value == seat.name) seat.address = line.values[1];
+      seat.voted |= value != seat.name;
+    } else if (line.name == "replicaof") {
+      const size_t space = value.find(' ');
+      if (const auto at =
+              Endpoint::Of(value.substr(0, space), value.substr(space + 1)))
+        seat.file_master = at->ToString();
+    } else {
+      return line.Error("unknown; was it written by a newer version?");
+    }
+  }
+  if (seat.name.empty() || !Endpoint::Parse(seat.address))
+    return absl::DataLossError(file.path + " does not name this server");
+  return seat;
+}
+
+std::string NodeNameOf(const std::string& machine, const Endpoint& address) {
+  // A host name stays with its server, also in a container that is made anew.
+  std::string name =
+      address.has_host_name() ? address.host : machine + "-" + address.host;
+  std::ranges::replace_if(
+      name,
+      [](char c) { return !absl::ascii_isalnum(c) && c != '.' && c != '-'; },
+      '_');
+  if (constexpr size_t kBytesMax = 58;
+      name.size() > kBytesMax) {  // 64 with the port
+    uint32_t hash = 2166136261;   // FNV-1a, which no version changes
+    for (const unsigned char c : name) hash = (hash ^ c) * 16777619;
+    name = absl::StrCat(name.substr(0, kBytesMax - 8), absl::Hex(hash));
+  }
+  return absl::StrCat(name, "-", address.port);
+}
+
+}  // namespace vigil::redis

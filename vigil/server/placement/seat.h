@@ -1,0 +1,44 @@
+// Seat: what a server remembers of its placement, beside its data. Pure.
+#ifndef VIGIL_SERVER_PLACEMENT_SEAT_H_
+#define VIGIL_SERVER_PLACEMENT_SEAT_H_
+
+#include <string>
+
+#include "absl/status/statusor.h"
+#include "vigil/redis/config/endpoint.h"
+#include "vigil/redis/config/lines.h"
+
+namespace vigil::redis {
+
+// Addresses are "host:port".
+struct Seat {
+  std::string name = {};     // of its node
+  std::string address = {};  // at the last start
+  // Its `replicaof`, as commands and failovers have changed it. Empty: none.
+  std::string master = {};
+  // The one in its file. If a start finds another one there, that is an order.
+  std::string file_master = {};
+  bool ordered =
+      false;  // `master` is an operator's order, which is not fulfilled yet
+  bool voted = false;  // it has been one of several voters in this group
+
+  // It is empty and has no `master`, but other servers may know a group for it.
+  bool undecided = false;
+
+  // Through which its node joins a group; its own address makes it wait. Empty: it founds one.
+  const std::string& seed() const { return undecided ? address : master; }
+
+  std::string Encode() const;
+  // Also reads the files of earlier versions.
+  static absl::StatusOr<Seat> Decode(const ConfigFile& file);
+
+  friend bool operator==(const Seat&, const Seat&) = default;
+};
+
+// The name of a new node. A server that has lost its disk gets its old one, and a stranger
+// that has only got its IP address does not.
+std::string NodeNameOf(const std::string& machine, const Endpoint& address);
+
+}  // namespace vigil::redis
+
+#endif  // VIGIL_SERVER_PLACEMENT_SEAT_H_

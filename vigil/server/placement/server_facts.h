@@ -1,0 +1,54 @@
+// What servers say about themselves: all of INFO, and the part that Placement needs. Pure.
+#ifndef VIGIL_SERVER_PLACEMENT_SERVER_FACTS_H_
+#define VIGIL_SERVER_PLACEMENT_SERVER_FACTS_H_
+
+#include <cstdint>
+#include <map>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "vigil/status.h"
+
+namespace vigil::redis {
+
+struct ServerFacts {
+  std::string name = {};
+  std::string address = {};
+  std::string lineage = {};  // empty: it has no data yet
+  // Itself, or the one to which its link is up. Empty: it has none.
+  std::string master = {};
+  std::string master_address = {};
+  std::vector<MemberStatus> members = {};  // with the read replicas
+  uint64_t members_version = 0;
+  bool pending = false;  // it is about to follow another server
+
+  static ServerFacts Of(const NodeStatus& status);
+
+  bool has_master() const { return !master.empty(); }
+  bool is_master() const { return master == name; }
+  bool Lists(const std::string& node) const;
+  bool HasVoter(const std::string& node) const;
+  // It is one of several voters, or holds such a place after the loss of its disk.
+  bool SharesVotes() const;
+};
+
+// The fields of another server's answer to INFO.
+class ServerInfo {
+ public:
+  ServerInfo() = default;
+  explicit ServerInfo(std::string_view text);
+
+  std::string Text(const std::string& field) const;  // empty: there is none
+  int64_t Number(const std::string& field) const;    // 0: likewise
+
+  bool is_master() const { return Text("role") == "master"; }
+  ServerFacts Facts() const;
+
+ private:
+  std::map<std::string, std::string> fields_;
+};
+
+}  // namespace vigil::redis
+
+#endif  // VIGIL_SERVER_PLACEMENT_SERVER_FACTS_H_

@@ -1,0 +1,76 @@
+#include "vigil/server/sentinel_port/group_link.h"
+
+#include <tuple>
+
+namespace vigil::redis {
+
+std::shared_ptr<Witness> GroupLink::witness() {
+  const MutexLock lock(mutex_);
+  return witness_;
+}
+
+std::shared_ptr<Client> GroupLink::client() {
+  const MutexLock lock(mutex_);
+  return client_;
+}
+
+// In both, the old one ends with `next`, under no lock: it waits for its callbacks.
+void GroupLink::SetWitness(std::shared_ptr<Witness> next) {
+  const MutexLock lock(mutex_);
+  witness_.swap(next);
+}
+
+void GroupLink::SetClient(std::shared_ptr<Client> next) {
+  const MutexLock lock(mutex_);
+  client_.swap(next);
+}
+
+void GroupLink::Reset() {
+  SetClient(nullptr);
+  SetWitness(nullptr);
+}
+
+absl::Status GroupLink::UpdateWitness(const WitnessOptions& options) {
+  const auto changeable = [](const WitnessOptions& of) {
+    return std::tie(of.addresses, of.quorum, of.down_after, of.secret);
+  };
+  if (options.group != witness_options_.group) Reset();
+  if (const std::shared_ptr<Witness> running = witness())
+    return changeable(options) == changeable(witness_options_)
+               ? absl::OkStatus()
+               : running->SetOptions(options);
+  auto started = Witness::Start(options);
+  if (!started.ok()) return started.status();
+  SetWitness(*std::move(started));
+  return absl::OkStatus();
+}
+
+absl::Status GroupLink::Update(WitnessOptions options,
+                               const std::vector<std::string>& nodes) {
+  options.on_report = listener_.on_report;
+  if (absl::Status s = UpdateWitness(options); !s.ok()) return s;
+  witness_options_ = options;
+  if (nodes.empty() || (client() && nodes == client_options_.addresses &&
+                        options.secret == client_options_.secret))
+    return absl::OkStatus();
+
+  client_options_ = {.addresses = nodes,
+                     .group = options.group,
+                     .secret = options.secret,
+                     .tls = options.tls,
+                     .timeout = absl::Seconds(1)};
+  client_options_.on_topology = [this](const Topology& topology) {
+    if (const std::shared_ptr<Witness> running = witness()) running->Refresh();
+    listener_.on_topology(topology);
+  };
+  client_options_.on_event = [this](const std::string&, const Event& event) {
+    listener_.on_event(event);
+  };
+  SetClient(nullptr);  // two would report each event twice
+  auto made = Client::Connect(client_options_, absl::ZeroDuration());
+  if (!made.ok()) return made.status();
+  SetClient(*std::move(made));
+  return absl::OkStatus();
+}
+
+}  // namespace vigil::redis

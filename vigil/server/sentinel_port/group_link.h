@@ -1,0 +1,58 @@
+// GroupLink: a sentinel's connections to the nodes of one group.
+//
+// Its Witness judges the master, but only pings. Its Client hears of each change at once, and
+// wakes the witness; it also carries the operator's commands.
+//
+// Thread-safety: Update and Reset on one thread; the rest on any.
+// Lifetime: the destructor waits for the callbacks, which run under none of its locks.
+#ifndef VIGIL_SERVER_SENTINEL_PORT_GROUP_LINK_H_
+#define VIGIL_SERVER_SENTINEL_PORT_GROUP_LINK_H_
+
+#include <functional>
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "engine/base/mutex.h"
+#include "vigil/client.h"
+#include "vigil/witness.h"
+
+namespace vigil::redis {
+
+class GroupLink {
+ public:
+  struct Listener {
+    std::function<void(const WitnessReport&)> on_report;
+    std::function<void(const Topology&)> on_topology;
+    std::function<void(const Event&)> on_event;
+  };
+  explicit GroupLink(Listener listener) : listener_(std::move(listener)) {}
+  ~GroupLink() { Reset(); }
+
+  // Connects, or applies what has changed. `nodes`: the addresses that the witness has reported.
+  absl::Status Update(WitnessOptions options,
+                      const std::vector<std::string>& nodes);
+  // The next Update begins anew.
+  void Reset();
+
+  // Null: not connected.
+  std::shared_ptr<Witness> witness();
+  std::shared_ptr<Client> client();
+
+ private:
+  absl::Status UpdateWitness(const WitnessOptions& options);
+  void SetWitness(std::shared_ptr<Witness> next);
+  void SetClient(std::shared_ptr<Client> next);
+
+  const Listener listener_;
+  WitnessOptions witness_options_;
+  ClientOptions client_options_;
+  Mutex mutex_;
+  std::shared_ptr<Witness> witness_ ABSL_GUARDED_BY(mutex_);
+  std::shared_ptr<Client> client_ ABSL_GUARDED_BY(mutex_);
+};
+
+}  // namespace vigil::redis
+
+#endif  // VIGIL_SERVER_SENTINEL_PORT_GROUP_LINK_H_

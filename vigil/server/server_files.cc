@@ -1,0 +1,107 @@
+#include "vigil/server/server_files.h"
+
+#include <algorithm>
+#include <functional>
+
+#include "vigil/redis/config/deployment.h"
+#include "vigil/server/process/system.h"
+
+namespace vigil::redis {
+
+ServerFiles::ServerFiles(const Host& host, const SentinelConfig& beside)
+    : host_(host), addresses_(host.config), master_(host.config.replicaof()) {
+  const auto is_ours = [&](const Endpoint& server) {
+    return server == master_ || addresses_.IsOwn(server);
+  };
+  for (const MonitorConfig& monitor : beside.monitors) {
+    if (std::ranges::any_of(monitor.servers, is_ours)) monitor_ = monitor;
+  }
+  if (host.config_file != "/dev/stdin")
+    voters_ =
+        NotedVoters(ReadFile(host.config_file).value_or(ConfigFile{}).text);
+  // The file may be a copy of another server's.
+  if (!voters_.empty() && !addresses_.IsOwn(voters_.front())) voters_.clear();
+}
+
+Seat ServerFiles::SeatNow(Seat seat) const {
+  // Of the hosts under which others may know this server, the best is last.
+  std::vector<std::string> hosts;
+  if (master_) hosts.push_back(LocalHostTowards(*master_));
+  if (!voters_.empty()) hosts.push_back(voters_.front().host);
+  for (const Endpoint& server : monitor_.value_or(MonitorConfig{}).servers) {
+    if (addresses_.IsOwn(server)) hosts.push_back(server.host);
+  }
+  if (const auto last = Endpoint::Parse(seat.address))
+    hosts.push_back(last->host);
+  std::erase_if(hosts, [&](const std::string& host) {
+    return host.empty() || IsLoopback(host) || !addresses_.IsOwnHost(host);
+  });
+  const Endpoint address{addresses_.OwnHost(hosts.empty() ? "" : hosts.back()),
+                         std::max(1, addresses_.announced_port())};
+  seat.address = address.ToString();
+  if (seat.name.empty()) seat.name = NodeNameOf(MachineName(), address);
+  return seat;
+}
+
+Placement::Settings ServerFiles::SettingsFor(const Seat& seat,
+                                             bool stores) const {
+  Placement::Settings settings{
+      .strict = IsQuorum(host_.config.PortOptions().ack),
+      .stores = stores,
+      .replicaof = master_ ? master_->ToString() : ""};
+  std::vector<Endpoint> servers = monitor_.value_or(MonitorConfig{}).servers;
+  servers.insert(servers.end(), voters_.begin(), voters_.end());
+  for (const Endpoint& server : servers) {
+    const std::string hint =
+        addresses_.IsOwn(server) ? seat.address : server.ToString();
+    if (std::ranges::count(settings.hints, hint) == 0)
+      settings.hints.push_back(hint);
+  }
+  return settings;
+}
+
+void ServerFiles::AddGroupOptions(const Placement& placement,
+                                  Options& options) const {
+  constexpr int kOtherVotersMax = 6;
+  const Seat& seat = placement.seat();
+  const bool available = !placement.settings().strict;
+  options.node_id = seat.name;
+  options.members = {{seat.name, seat.address}};
+  options.listen =
+      Endpoint{Endpoint::Parse(seat.address)->host, addresses_.port()}
+          .ToString();
+  options.min_replicas_to_write =
+      std::min(options.min_replicas_to_write, kOtherVotersMax);
+  if (!seat.seed().empty()) options.join = {seat.seed()};
+  options.autopilot = AutopilotOptions{.await_witness = available};
+  if (available) {
+    options.sentinel.unclean_election_after = kGracePeriod;
+    options.sentinel.initial_master =
+        seat.master.empty() ? seat.address : seat.master;
+  }
+  if (monitor_) {
+    const OptionChanges times = TimesOf(*monitor_);
+    options.sentinel.down_after = *times.down_after;
+    options.sentinel.failover_timeout = *times.failover_timeout;
+  }
+}
+
+std::optional<absl::Status> ServerFiles::Rewrite(const Seat& seat,
+                                                 const ServerFacts& own) {
+  const std::optional<Endpoint> master = Endpoint::Parse(seat.master);
+  std::vector<Endpoint> voters = master ? std::vector<Endpoint>{} : voters_;
+  if (!master && own.SharesVotes()) {
+    voters = {*Endpoint::Parse(seat.address)};
+    for (const MemberStatus& member : own.members) {
+      if (Votes(member.kind) && member.name != own.name)
+        voters.push_back(RedisAddressOf(member));
+    }
+  }
+  if (host_.config_file.empty() || (master == master_ && voters == voters_))
+    return std::nullopt;
+  master_ = master;
+  voters_ = voters;
+  return host_.rewrite(std::bind_front(RewriteRole, master, voters));
+}
+
+}  // namespace vigil::redis

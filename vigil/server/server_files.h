@@ -1,0 +1,49 @@
+// ServerFiles: what a redis.conf, and the sentinel.conf beside it, say about the server's group;
+// and what is written back to redis.conf.
+//
+// Thread-safety: thread-compatible. Lifetime: the arguments outlive it.
+#ifndef VIGIL_SERVER_SERVER_FILES_H_
+#define VIGIL_SERVER_SERVER_FILES_H_
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "vigil/redis/commands/server.h"
+#include "vigil/redis/config/sentinel_config.h"
+#include "vigil/server/peers/addresses.h"
+#include "vigil/server/placement/placement.h"
+
+namespace vigil::redis {
+
+class ServerFiles {
+ public:
+  ServerFiles(const Host& host, const SentinelConfig& beside);
+
+  const Addresses& addresses() const { return addresses_; }
+  // The saved one, or an empty one, at the server's present address.
+  Seat SeatNow(Seat seat) const;
+  Placement::Settings SettingsFor(const Seat& seat, bool stores) const;
+  // Makes `options` those of a node in a group.
+  void AddGroupOptions(const Placement& placement, Options& options) const;
+
+  // Saves the seat's master as `replicaof`. The file of a master gets the voters instead, so that
+  // it founds no second group if it loses its disk. nullopt: nothing is new.
+  std::optional<absl::Status> Rewrite(const Seat& seat, const ServerFacts& own);
+
+ private:
+  const Host& host_;
+  const Addresses addresses_;
+  std::optional<MonitorConfig>
+      monitor_;                     // that names this server, or its master
+  std::vector<Endpoint> voters_;    // as noted in redis.conf
+  std::optional<Endpoint> master_;  // likewise
+};
+
+inline bool IsQuorum(Ack ack) {
+  return ack.level == Ack::kQuorum || ack.level == Ack::kQuorumDurable;
+}
+
+}  // namespace vigil::redis
+
+#endif  // VIGIL_SERVER_SERVER_FILES_H_
