@@ -233,8 +233,11 @@ Witness::Report Witness::report() const {
     report.nodes[view.name] = {.address = view.address,
                                .down = false,
                                .promotable = IsPromotable(node)};
+    // One that a quorum has elected calls itself master when its epoch is committed.
+    const bool settled =
+        view.commit > 0 || IsProvisional(view) || view.configuration.size() < 3;
     if (view.id == last_master_.id && view.role == Role::kMaster &&
-        view.healthy && !view.interim)
+        view.healthy && !view.interim && settled)
       report.master = view.name;
   }
   const replication::Configuration& members = list_.configuration();
