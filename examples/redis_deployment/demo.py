@@ -8,7 +8,7 @@ import sys
 import time
 
 from client import connect_to_redis_sentinel
-from deployment import HERE, PASSWORD, Deployment, all_found, redis_cli, until, wipe
+from deployment import HERE, PASSWORD, Deployment, all_found, all_vote, redis_cli, until, wipe
 
 
 def show(port, command):
@@ -20,6 +20,7 @@ def main(deployment):
     servers, sentinels = deployment.add_hosts()
     for process in servers + sentinels:
         print("$ vigil-server", *process.start().command[1:])
+    until(lambda: all_vote(servers))
     for sentinel in sentinels:
         until(lambda: all_found(sentinel.ready(), "s6l", replicas=2, sentinels=3))
     print()

@@ -153,6 +153,11 @@ def redis_cli(port, *lines):
                           capture_output=True, text=True, check=True, timeout=60).stdout
 
 
+def all_vote(servers):
+    """Vigil's replicas get their votes about a second after a sentinel has found them."""
+    return all(each.redis.info().get("member_kind", "member") == "member" for each in servers)
+
+
 def all_found(sentinel, name, replicas, sentinels):
     state = sentinel.redis.sentinel_master(name)
     return (not state["is_sdown"] and state["num-slaves"] == replicas

@@ -111,24 +111,42 @@ ServerGroup::ServerGroup(Options options)
       ports_(Must(process::FreePorts(1 + options_.replicas))) {
   for (int i = 0; i <= options_.replicas; ++i) Start(i);
   AwaitReplicas();
+  if (options_.replicas > 0) GiveVotes();
   Load();
 }
 
-// No sentinel runs. Its file makes Vigil's servers vote, as a quorum needs.
+// Vigil's replicas vote, as a quorum needs, once a sentinel has watched them.
+void ServerGroup::GiveVotes() {
+  const std::string file = absl::StrCat(dir_.path(), "/sentinel.conf");
+  std::ofstream(file) << "bind 127.0.0.1\nport "
+                      << Must(process::FreePorts(1))[0]
+                      << "\nlogfile /dev/null\nsentinel monitor m 127.0.0.1 "
+                      << ports_[0] << " 2\n";
+  const auto sentinel =
+      Must(process::Child::Spawn(options_.program, {file, "--sentinel"}));
+  const auto votes = [](int port) {
+    const std::string info =
+        Connection(port).Call("INFO replication\r\nQUIT\r\n");
+    return info.find("member_kind:") ==
+           info.find("member_kind:member");  // Redis has neither
+  };
+  for (const Stopwatch watch; !std::ranges::all_of(ports_, votes);) {
+    if (watch.seconds() > 60)
+      Must(absl::DeadlineExceededError("the replicas get no votes"));
+    absl::SleepFor(absl::Milliseconds(20));
+  }
+}
+
 void ServerGroup::Start(int index) {
   const std::string dir = absl::StrCat(dir_.path(), "/", index);
   std::filesystem::create_directory(dir);
-  std::ofstream server(dir + "/redis.conf"), sentinel(dir + "/sentinel.conf");
+  std::ofstream server(dir + "/redis.conf");
   server << "bind 127.0.0.1\nport " << ports_[static_cast<size_t>(index)]
          << "\ndir " << dir << "\nlogfile log\nsave \"\"\nappendonly yes\n"
          << "appendfsync everysec\nrepl-diskless-sync-delay 0\n"
          << options_.directives;
   if (index > 0) server << "replicaof 127.0.0.1 " << ports_[0] << "\n";
-  sentinel << "sentinel monitor m 127.0.0.1 " << ports_[0] << " 2\n";
-  for (size_t i = 1; i < ports_.size(); ++i)
-    sentinel << "sentinel known-replica m 127.0.0.1 " << ports_[i] << "\n";
   server.close();
-  sentinel.close();
   servers_.push_back(
       Must(process::Child::Spawn(options_.program, {dir + "/redis.conf"})));
 }

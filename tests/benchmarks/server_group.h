@@ -55,6 +55,7 @@ class ServerGroup {
 
  private:
   void Start(int index);
+  void GiveVotes();
   void Load();
   void AwaitReplicas();
 

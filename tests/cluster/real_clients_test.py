@@ -15,7 +15,7 @@ import urllib.request
 import redis.sentinel
 
 from server_fixture import Test, connection, main, votes
-from deployment import PASSWORD, all_found, until
+from deployment import PASSWORD, all_found, all_vote, until
 
 CLIENTS = pathlib.Path(__file__).resolve().parent / "clients"
 TOOLS = CLIENTS.parents[2] / "build/tools"
@@ -42,6 +42,7 @@ class Clients(ToolTest):
             server.command += self.server_options
         for process in self.servers + self.sentinels:
             process.start()
+        until(lambda: all_vote(self.servers))
         for sentinel in self.sentinels:
             until(lambda: all_found(sentinel.ready(), "s6l", replicas=2, sentinels=3))
             # Until then, a client that asks for a replica may be given the master.

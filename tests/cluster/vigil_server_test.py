@@ -405,7 +405,9 @@ class FilesThatDisagree(WithFiles):
         servers = first, second = self.hosts(2, "--write-ack", "quorum")
         stranger = self.server().start().ready()
         self.name(servers, [first.port, stranger.port])
-        self.assertIn("NOREPLICAS", redis_cli(first.start().ready().port, "set key alone"))
+        first.start()
+        until(lambda: first.redis.role()[0] == "master")
+        self.assertIn("NOREPLICAS", redis_cli(first.port, "set key alone"))
         second.start()
         self.become_one_group(servers, "key")
 
