@@ -19,8 +19,8 @@
 #include "engine/base/mutex.h"
 #include "vigil/node.h"
 #include "vigil/redis/dispatch/service.h"
+#include "vigil/server/node_access.h"
 #include "vigil/server/node_folder.h"
-#include "vigil/server/peers/node_access.h"
 #include "vigil/server/placement/placement.h"
 #include "vigil/server/server_files.h"
 

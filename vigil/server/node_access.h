@@ -3,8 +3,8 @@
 //
 // Thread-safety: Prepare while no node is open; Tick on one thread; the rest on any.
 // Lifetime: `port` and `process` outlive it.
-#ifndef VIGIL_SERVER_PEERS_NODE_ACCESS_H_
-#define VIGIL_SERVER_PEERS_NODE_ACCESS_H_
+#ifndef VIGIL_SERVER_NODE_ACCESS_H_
+#define VIGIL_SERVER_NODE_ACCESS_H_
 
 #include <optional>
 #include <string>
@@ -63,4 +63,4 @@ class NodeAccess {
 
 }  // namespace vigil::redis
 
-#endif  // VIGIL_SERVER_PEERS_NODE_ACCESS_H_
+#endif  // VIGIL_SERVER_NODE_ACCESS_H_

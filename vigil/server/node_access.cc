@@ -1,4 +1,4 @@
-#include "vigil/server/peers/node_access.h"
+#include "vigil/server/node_access.h"
 
 #include "vigil/redis/config/deployment.h"
 #include "vigil/server/peers/addresses.h"
