@@ -36,10 +36,10 @@ FOLDERS = {
     "vigil": ["", "tasks", "config", "write", "forward", "read", "watch", "metrics",
               "control", "rpc", "client", "node", "recipes", "testing",
               "redis/rdb",
-              "redis/resp", "redis/acl", "redis/config", "redis/pubsub", "redis/dispatch",
+              "redis/resp", "redis/feed", "redis/acl", "redis/config", "redis/pubsub", "redis/dispatch",
               "redis/session",
               "redis/lua/sandbox", "redis/lua", "redis/types", "redis/types/stream",
-              "redis/commands", "redis/net", "dashboard",
+              "redis/commands", "redis/net", "redis/client", "redis/follow", "dashboard",
               "server/placement", "server/process", "server/port", "server/peers", "server/sentinel_port",
               "server", "cli"],
 }
@@ -176,6 +176,7 @@ class Tree:
         self.public_headers = self.closure("vigil/vigil.h") | self.closure("vigil/redis.h")
         self.public_headers |= self.closure("vigil/shared_port.h")
         self.public_headers |= self.closure("vigil/testing.h")
+        self.public_headers |= self.closure("vigil/aof.h") | self.closure("vigil/redis_follower.h")
         for name, source in self.sources.items():
             if name.startswith("vigil/recipes/") and EXPORT in source.code:
                 self.public_headers |= self.closure(name)

@@ -5,5 +5,12 @@ if(NOT CLI11_FOUND)
     "To build only the library, set VIGIL_BUILD_TOOLS=OFF.")
 endif()
 
+# The commands in redis_*.cc need vigil::redis.
+if(VIGIL_BUILD_REDIS)
+  set(redis_part LINK vigil_redis_follow)
+else()
+  set(redis_part EXCEPT "/redis_[a-z]+\\.cc$" LINK)
+endif()
 vigil_tool(vigil-cli SOURCES *.cc
-  LINK vigil_dashboard vigil vigil_base CLI11::CLI11 absl::strings absl::str_format)
+  ${redis_part} vigil_dashboard vigil vigil_base CLI11::CLI11 absl::strings absl::str_format)
+target_compile_definitions(vigil-cli PRIVATE VIGIL_HAS_REDIS=$<BOOL:${VIGIL_BUILD_REDIS}>)

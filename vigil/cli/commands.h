@@ -26,6 +26,7 @@ struct Arguments {
   std::string node;
   std::string other;  // the second argument of a command that has two
   std::string path;
+  std::string user;
   std::vector<std::string> words;
 
   bool json = false;
@@ -96,6 +97,10 @@ Answer Import(Client& client, const Arguments& arguments);
 Answer Export(Client& client, const Arguments& arguments);
 Answer CountDropped(Client& client, const Arguments& arguments);
 Answer ShowDropped(const Arguments& arguments);
+
+// redis_aof.cc and redis_migration.cc; only if VIGIL_HAS_REDIS.
+Answer ImportAof(Client& client, const Arguments& arguments);
+Answer Migrate(const Arguments& arguments);
 
 }  // namespace vigil::cli
 

@@ -137,6 +137,7 @@ class CommandLine {
     AddConfig();
     AddRdbFiles();
     AddFiles();
+    if constexpr (VIGIL_HAS_REDIS) AddMigration();
     UnescapeIn(app_);
   }
 
@@ -354,8 +355,15 @@ class CommandLine {
   void AddRdbFiles() {
     CLI::App& in =
         Add(app_, "import",
-            "Load an RDB file of Redis; it replaces keys of the same names",
-            Import);
+            "Load Redis' RDB file, *.aof or *.manifest; it replaces keys of "
+            "the same names",
+            [this] {
+              if constexpr (VIGIL_HAS_REDIS) {
+                if (a_.path.ends_with(".aof") || a_.path.ends_with(".manifest"))
+                  return RunRemote(ImportAof);
+              }
+              return RunRemote(Import);
+            });
     in.add_flag("--dry-run", a_.dry_run,
                 "Only check the file, and list what Vigil cannot take");
     in.add_flag("--skip-unsupported", a_.skip_unsupported,
@@ -420,6 +428,23 @@ class CommandLine {
                     "On this machine: print position, kind, database, key and "
                     "value of each write. "
                     "Default: list the files of all nodes");
+  }
+
+  void AddMigration() {
+    CLI::App& migrate =
+        Add(app_, "migrate",
+            "Have Redis' Sentinels promote a vigil-server; no write is lost",
+            [this] { return Migrate(a_); });
+    migrate.footer(
+        "The servers' password is in REDISCLI_AUTH, the Sentinel's in "
+        "SENTINEL_AUTH.");
+    migrate.add_option("SENTINEL", a_.node, "Any of Redis' Sentinels")
+        ->type_name("HOST:PORT")
+        ->required();
+    migrate.add_option("NAME", a_.other, "As in `sentinel monitor`")
+        ->required();
+    migrate.add_option("--user", a_.user, "An administrator of the servers");
+    migrate.add_flag("--dry-run", a_.dry_run, "Only compare the data");
   }
 
   CLI::App app_{"Looks at a group of Vigil nodes, and steers it.", "vigil-cli"};

@@ -182,6 +182,7 @@ absl::StatusOr<Value> NodeImpl::Get(std::string_view key,
                                     const ReadOptions& options) const {
   if (guard_.refuses()) return guard_.Refusal();
   const bool had_data = HasData();
+  if (!had_data && parts_->presence->loads_mirror()) return NoData();
   if (!HasDatabase(options)) return NotFound(had_data);
   std::optional<engine::Entry> entry =
       parts_->engine->Get(key, options.database);
@@ -196,6 +197,7 @@ absl::StatusOr<PinnedValue> NodeImpl::GetPinned(
     std::string_view key, const ReadOptions& options) const {
   if (guard_.refuses()) return guard_.Refusal();
   const bool had_data = HasData();
+  if (!had_data && parts_->presence->loads_mirror()) return NoData();
   if (!HasDatabase(options)) return NotFound(had_data);
   auto entry = parts_->engine->GetPinned(key, options.database);
   if (!entry) return NotFound(had_data);
@@ -219,6 +221,7 @@ absl::StatusOr<Values> NodeImpl::GetMany(Items<std::string_view> keys,
   Values values(keys.size());
   if (!HasDatabase(options)) return values;
   const bool had_data = HasData();
+  if (!had_data && parts_->presence->loads_mirror()) return NoData();
   parts_->engine->VisitMany(
       keys, options.database, [&](size_t i, const engine::EntryView& entry) {
         values.Put(i, {.data = entry.value,
@@ -245,6 +248,7 @@ absl::StatusOr<bool> NodeImpl::Exists(std::string_view key,
                                       const ReadOptions& options) const {
   if (guard_.refuses()) return guard_.Refusal();
   const bool had_data = HasData();
+  if (!had_data && parts_->presence->loads_mirror()) return NoData();
   if (HasDatabase(options) && parts_->engine->Exists(key, options.database))
     return true;
   if (!SawAll(had_data)) return NoData();
@@ -255,6 +259,7 @@ absl::StatusOr<KeyInfo> NodeImpl::Inspect(std::string_view key,
                                           const ReadOptions& options) const {
   if (guard_.refuses()) return guard_.Refusal();
   const bool had_data = HasData();
+  if (!had_data && parts_->presence->loads_mirror()) return NoData();
   if (!HasDatabase(options)) return NotFound(had_data);
   const auto info = parts_->engine->Inspect(key, options.database);
   if (!info) return NotFound(had_data);

@@ -37,7 +37,12 @@ class DataPresence {
   // data.
   bool HasData() const {
     return !AwaitsData() && !(frees_data_ && engine_.loading()) &&
-           mirror_phase_ != engine::MirrorPhase::kLoading;
+           !loads_mirror();
+  }
+
+  // Then even a key that is found may be incomplete.
+  bool loads_mirror() const {
+    return mirror_phase_ == engine::MirrorPhase::kLoading;
   }
 
   // Whether a lookup has seen all keys. `had_data` is what HasData() said before
@@ -49,8 +54,7 @@ class DataPresence {
     return NoData();
   }
   absl::Status NoData() const {
-    if (!awaits_data_ && mirror_phase_ != engine::MirrorPhase::kLoading)
-      return DataNotLoaded();
+    if (!awaits_data_ && !loads_mirror()) return DataNotLoaded();
     return WithReason(engine::Reason::kLoading,
                       absl::UnavailableError(
                           "this node does not have the data of its group yet"));

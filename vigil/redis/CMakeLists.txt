@@ -7,8 +7,8 @@ endif()
 set(absl_parts cord flat_hash_map statusor str_format strings time)
 list(TRANSFORM absl_parts PREPEND absl::)
 
-# The protocol alone.
-vigil_library(vigil_resp SOURCES resp/*.cc LINK ${absl_parts})
+# The protocol alone, and what Redis feeds to replicas and append-only files.
+vigil_library(vigil_resp SOURCES resp/*.cc feed/*.cc LINK ${absl_parts})
 
 # Users, redis.conf and sentinel.conf.
 vigil_library(vigil_redis_config SOURCES acl/*.cc config/*.cc
@@ -23,8 +23,13 @@ target_include_directories(vigil_redis_parts SYSTEM PRIVATE ${VIGIL_ASIO_INCLUDE
 add_subdirectory(lua)
 target_link_libraries(vigil_redis_parts INTERFACE vigil_scripts)
 
+# Connections to other servers, and following them.
+vigil_library(vigil_resp_client SOURCES client/*.cc LINK vigil_resp vigil_base OpenSSL::SSL)
+vigil_library(vigil_redis_follow SOURCES follow/*.cc LINK vigil_resp_client vigil_redis_parts vigil_rdb)
+
 add_library(vigil_redis $<TARGET_OBJECTS:vigil_resp> $<TARGET_OBJECTS:vigil_redis_parts>
-  $<TARGET_OBJECTS:vigil_redis_config>)
+  $<TARGET_OBJECTS:vigil_redis_config> $<TARGET_OBJECTS:vigil_resp_client>
+  $<TARGET_OBJECTS:vigil_redis_follow>)
 add_library(vigil::redis ALIAS vigil_redis)
 target_link_libraries(vigil_redis PUBLIC vigil PRIVATE ${absl_parts} OpenSSL::SSL Threads::Threads)
 foreach(part IN LISTS VIGIL_LUA_TARGETS)
@@ -38,7 +43,7 @@ endif()
 set_target_properties(vigil_redis PROPERTIES EXPORT_NAME redis LINKER_LANGUAGE CXX)
 if(BUILD_SHARED_LIBS)
   # libvigil.so hides its own.
-  target_sources(vigil_redis PRIVATE $<TARGET_OBJECTS:vigil_base>)
+  target_sources(vigil_redis PRIVATE $<TARGET_OBJECTS:vigil_base> $<TARGET_OBJECTS:vigil_rdb>)
   foreach(property IN ITEMS LINK_OPTIONS LINK_DEPENDS VERSION SOVERSION INSTALL_RPATH_USE_LINK_PATH)
     get_target_property(value vigil ${property})
     set_target_properties(vigil_redis PROPERTIES ${property} "${value}")

@@ -8,10 +8,10 @@ vigil_library(vigil_first_bytes SOURCES port/first_bytes.cc)
 
 # Who may use the group's protocol, for its tests. They link the node after it.
 vigil_library(vigil_server_peers SOURCES peers/*.cc process/system.cc
-  LINK vigil_server_cores OpenSSL::SSL)
+  LINK vigil_server_cores vigil_resp_client)
 
 # vigil_engine is for engine/base, which a shared libvigil does not export.
 vigil_tool(vigil-server SOURCES *.cc */*.cc EXCEPT "/(server/placement/.*|master_view|first_bytes|system|peers/[a-z_]+).cc$"
   LINK vigil_server_peers
-    vigil_dashboard vigil_first_bytes vigil_server_cores vigil_redis_parts vigil vigil_engine
+    vigil_dashboard vigil_first_bytes vigil_server_cores vigil_redis_follow vigil vigil_engine
     absl::synchronization)

@@ -12,6 +12,7 @@
 #include "absl/time/clock.h"
 #include "engine/base/durable_file.h"
 #include "engine/base/input_file.h"
+#include "vigil/aof.h"
 #include "vigil/backup.h"
 #include "vigil/node.h"
 #include "vigil/rdb.h"
@@ -49,12 +50,48 @@ std::string FingerprintOf(const std::string& file) {
                       absl::Hex(rdb::Crc64(start)), "\n");
 }
 
+// By Redis' precedence; empty: none. Unlike Redis, it does not start empty beside an RDB file.
+std::string ChooseRedisFile(const Config& config) {
+  std::error_code none;
+  const std::string& aof = config.Text("appendfilename");
+  for (const std::string& file :
+       {config.Text("appenddirname") + "/" + aof + ".manifest", aof}) {
+    if (config.Flag("appendonly") && fs::exists(file, none)) return file;
+  }
+  return fs::exists(config.Text("dbfilename"), none) ? config.Text("dbfilename")
+                                                     : "";
+}
+
+absl::Status ReplayRedisFile(Node& store, const std::string& file,
+                             const ImportOptions& options, const Config& config,
+                             const Process& process) {
+  if (const std::string& dump = config.Text("dbfilename");
+      FingerprintOf(dump).empty()) {
+    return absl::FailedPreconditionError(
+        absl::StrCat("Vigil has saved ", dump, ", so ", file,
+                     " may be outdated. Move one of them away"));
+  }
+  const auto loaded = LoadAof(store, file,
+                              {config.Flag("aof-load-truncated"),
+                               options.on_unsupported, options.on_progress});
+  if (!loaded.ok()) return loaded.status();
+  if (loaded->torn_bytes > 0)
+    process.Warn(absl::StrCat("Left out an unfinished command of ",
+                              loaded->torn_bytes, " bytes at the end"));
+  process.Notice(
+      absl::StrCat("Loaded ", store.status().keys, " keys from ", file));
+  return absl::OkStatus();
+}
+
 absl::Status LoadRedisFiles(Node& store, const Config& config,
                             const Process& process) {
-  const std::string& file = config.Text("dbfilename");
-  if (const std::string last = FindRedisFiles(config).back(); last != file)
-    return absl::UnimplementedError(
-        "vigil-server cannot read the append-only file " + last);
+  const std::string file = ChooseRedisFile(config);
+  if (file.empty()) {
+    if (config.Flag("appendonly"))
+      return absl::DataLossError("the append-only files have no manifest");
+    process.Warn("The append-only files are not loaded: appendonly is no");
+    return absl::OkStatus();
+  }
   process.Notice("Checking and loading " + file);
   ImportOptions options{.ack = Ack::kMemory, .timeout = absl::Minutes(1)};
   options.on_unsupported = [&](const RdbUnsupported& part) {
@@ -64,14 +101,14 @@ absl::Status LoadRedisFiles(Node& store, const Config& config,
                          told = absl::Now()](const RdbProgress& done) mutable {
     if (absl::Now() - told >= absl::Seconds(2)) {
       told = absl::Now();
-      std::error_code none;
       process.Notice(absl::StrCat(file, ": ", done.keys, " keys, ",
-                                  done.bytes >> 20, " of ",
-                                  fs::file_size(file, none) >> 20, " MiB"));
+                                  done.bytes >> 20, " MiB"));
     }
     return process.stopping().stop_requested() ? absl::CancelledError("")
                                                : absl::OkStatus();
   };
+  if (file != config.Text("dbfilename"))
+    return ReplayRedisFile(store, file, options, config, process);
   const absl::StatusOr<RdbProgress> loaded = ImportRdb(store, file, options);
   if (!loaded.ok())
     return {loaded.status().code(),

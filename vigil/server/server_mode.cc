@@ -33,11 +33,26 @@ Subscription DisconnectClientsOnDemotion(Node& node, Service& service) {
   });
 }
 
+RedisFollowerOptions FollowerOptionsOf(const Config& config,
+                                       const Process& process) {
+  const Addresses addresses(config);
+  return {.user = config.Text("masteruser"),
+          .password = config.Text("masterauth"),
+          .tls = addresses.tls(),
+          .announced_host = config.Text("replica-announce-ip"),
+          .announced_port = addresses.announced_port(),
+          .logger = [&process](LogSeverity severity, std::string_view line) {
+            process.Log(severity, line);
+          }};
+}
+
 // Returns when the process stops, or the node is to be opened again. Leaves in
 // host.config what CONFIG SET has made of it. Sets `sockets` if they are null.
 absl::Status ServeNode(Node& node, Host& host, Membership& membership,
                        std::shared_ptr<const ListeningSockets>& sockets,
                        const Process& process) {
+  const auto follower =
+      RedisFollower::Attach(node, FollowerOptionsOf(host.config, process));
   if (sockets == nullptr) {
     // A node without a TCP port has not done so.
     if (auto s = membership.port().Listen().status(); !s.ok()) return s;
@@ -57,6 +72,7 @@ absl::Status ServeNode(Node& node, Host& host, Membership& membership,
   auto owned =
       std::make_unique<Service>(&node, PortOptionsOf(host.config, process));
   Service& service = *owned;
+  service.follower = follower.get();
   host.replicaof = [&](const std::optional<Endpoint>& master) {
     const absl::Status done = membership.ReplicaOf(service, master);
     // Before the reply: each command after it is for the next node.
@@ -66,7 +82,9 @@ absl::Status ServeNode(Node& node, Host& host, Membership& membership,
   host.set_access = [&](const Config& config) {
     if (config.Flag("appendonly") && !service.limits().has_disk)
       return absl::FailedPreconditionError("dir is not writable");
-    return membership.access().Set(node, config);
+    const absl::Status set = membership.access().Set(node, config);
+    if (set.ok()) follower->SetOptions(FollowerOptionsOf(config, process));
+    return set;
   };
   host.write_rdb = [&](const std::string& path, auto on_taken) {
     return WriteSnapshot(node, path, on_taken,

@@ -165,7 +165,30 @@ void StatsSection(Facts& facts, Fields& fields) {
              service.channels().Names(kShardChannel).size());
 }
 
+// What Redis' Sentinels read. They must not promote a copy that lacks data.
+void AddFollowing(const RedisFollowerStatus& following, int priority,
+                  Fields& fields) {
+  const Endpoint at = Endpoint::Parse(following.source).value_or(Endpoint{});
+  fields.Add("role", "slave");
+  fields.Add("master_host", at.host);
+  fields.Add("master_port", at.port);
+  fields.Add("master_link_status", following.linked ? "up" : "down");
+  if (!following.linked)
+    fields.Add("master_link_down_since_seconds",
+               absl::ToInt64Seconds(following.unlinked_for));
+  fields.Add("master_sync_in_progress", following.has_copy ? 0 : 1);
+  fields.Add("slave_repl_offset", following.offset);
+  fields.Add("slave_priority",
+             following.has_copy && !following.stopped ? priority : 0);
+  fields.Add("slave_read_only", 1);
+  fields.Add("redis_source", following.source);
+  fields.Add("redis_source_error", following.error.message());
+}
+
 void ReplicationSection(Facts& facts, Fields& fields) {
+  if (const auto following = facts.service.Following())
+    AddFollowing(*following,
+                 facts.service.node()->admin().GetOptions().priority, fields);
   const NodeStatus& status = facts.status;
   const bool master = status.role.role == NodeRole::kMaster;
   fields.Add("role", master ? "master" : "slave");

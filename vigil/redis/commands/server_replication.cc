@@ -12,7 +12,8 @@ namespace {
 
 bool IsMaster(const Call& call) {
   return call.service().node()->role().role == NodeRole::kMaster &&
-         call.service().refusal() != Reason::kNotMaster;
+         call.service().refusal() != Reason::kNotMaster &&
+         !call.service().Following();
 }
 
 // As in Redis, read replicas count. No Ack waits for them, so only the status
@@ -128,20 +129,30 @@ void Role(State& state, Call& call) {
   NodeStatus status = call.service().ShownStatus();
   const auto offset = static_cast<int64_t>(status.last_index);
   Reply& reply = call.reply;
-  if (status.role.role != NodeRole::kMaster) {
-    const Endpoint master =
-        state.AddressOf(status, status.role.master, status.role.master_address);
+  const auto as_replica = [&](const Endpoint& master, const char* link,
+                              int64_t reached) {
     reply.Array(5);
     reply.Bulk("slave");
     reply.Bulk(master.host);
     reply.Integer(master.port);
-    reply.Bulk(
+    reply.Bulk(link);
+    reply.Integer(reached);
+  };
+  if (const auto following = call.service().Following()) {
+    return as_replica(
+        Endpoint::Parse(following->source).value_or(Endpoint{}),
+        following->linked ? "connected" : "connect",
+        following->linked ? static_cast<int64_t>(following->offset) : -1);
+  }
+  if (status.role.role != NodeRole::kMaster) {
+    return as_replica(
+        state.AddressOf(status, status.role.master, status.role.master_address),
         !status.linked   ? "connect"
         : status.syncing ? "sync"
         : WaitsForItsVote(status.members, status.server.node_id, status.kind)
             ? "handshake"
-            : "connected");
-    return reply.Integer(status.linked ? offset : -1);
+            : "connected",
+        status.linked ? offset : -1);
   }
   std::erase_if(status.replicas, [&](const ReplicaStatus& each) {
     return !each.linked || each.syncing ||
@@ -218,7 +229,8 @@ void Failover(State& state, Call& call) {
 }
 
 void Wait(Call& call) {
-  if (!IsMaster(call)) {
+  // Not IsMaster, which locks the store.
+  if (call.service().node()->role().role != NodeRole::kMaster) {
     return call.reply.Error(
         "ERR WAIT cannot be used with replica instances. Please also note that "
         "since Redis 4.0 if a replica is configured to be writable (which is "

@@ -95,6 +95,7 @@ constexpr Directive kAll[] = {
     {"dir", kText, ".", kAtStart},
     {"dbfilename", kText, "dump.rdb", kAtStart},
     {"appenddirname", kText, "appendonlydir", kAtStart},
+    {"aof-load-truncated", kFlag, "yes", kAtStart},
     {"appendfilename", kText, "appendonly.aof", kAtStart},
     {"databases", Number(1, 126), "16", kAtStart},
     {"appendonly", kFlag, "no", kLive},
@@ -150,7 +151,6 @@ constexpr Directive kAll[] = {
     // --- Without effect
     {"save", kWords, "", kNone, kAlwaysALog},
     {"aof-disable-auto-gc", kFlag, "no", kNone, kAlwaysALog},
-    {"aof-load-truncated", kFlag, "yes", kNone, kAlwaysALog},
     {"aof-rewrite-incremental-fsync", kFlag, "yes", kNone, kAlwaysALog},
     {"aof-timestamp-enabled", kFlag, "no", kNone, kAlwaysALog},
     {"aof-use-rdb-preamble", kFlag, "yes", kNone, kAlwaysALog},

@@ -102,14 +102,29 @@ NodeStatus Service::ShownStatus() const {
   return status;
 }
 
+std::optional<RedisFollowerStatus> Service::Following() const {
+  if (follower == nullptr || refusal_ == Reason::kNotMaster ||
+      node_->role().role != NodeRole::kMaster)
+    return std::nullopt;
+  RedisFollowerStatus status = follower->status();
+  if (status.source.empty()) return std::nullopt;
+  return status;
+}
+
 bool Service::IsStale(absl::Time now) {
   if (refusal_ == Reason::kNotMaster) return true;
-  if (node_ == nullptr || node_->role().role == NodeRole::kMaster) return false;
+  if (node_ == nullptr) return false;
+  const bool is_master = node_->role().role == NodeRole::kMaster;
   // The status costs too much to ask for it with each command.
   if (const int64_t tick = absl::ToUnixMillis(now) / 100;
-      tick != linked_tick_) {
-    const NodeStatus status = node_->status();
-    linked_ = status.linked && !status.syncing;
+      tick != linked_tick_ || (is_master && !linked_)) {
+    if (is_master) {
+      const auto following = Following();
+      linked_ = !following || following->linked;
+    } else {
+      const NodeStatus status = node_->status();
+      linked_ = status.linked && !status.syncing;
+    }
     linked_tick_ = tick;
   }
   return !linked_;

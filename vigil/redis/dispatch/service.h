@@ -32,6 +32,7 @@
 #include "vigil/redis/dispatch/users.h"
 #include "vigil/redis/pubsub/channels.h"
 #include "vigil/redis/pubsub/tracking.h"
+#include "vigil/redis_follower.h"
 
 namespace vigil::redis {
 
@@ -99,6 +100,11 @@ class Service {
 
   // Whether the node is a replica without a link to its master, as of a moment ago.
   bool IsStale(absl::Time now);
+
+  // If the node may follow a Redis: set before the first client. It outlives the service.
+  RedisFollower* follower = nullptr;
+  // Of the master of a store that follows a Redis. To clients it is a replica of that.
+  std::optional<RedisFollowerStatus> Following() const;
 
   // Makes new connections use these files, or says why they cannot. The server sets it
   // before its first client, if it has a TLS port.

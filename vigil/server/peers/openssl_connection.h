@@ -7,27 +7,18 @@
 #ifndef VIGIL_SERVER_PEERS_OPENSSL_CONNECTION_H_
 #define VIGIL_SERVER_PEERS_OPENSSL_CONNECTION_H_
 
-#include <memory>
-#include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "vigil/security.h"
+#include "vigil/redis/client/openssl_resp_client.h"
 #include "vigil/server/placement/server_facts.h"
 #include "vigil/server/process/system.h"
 
-struct bio_st;
-
 namespace vigil::redis {
 
-struct Credentials {
-  std::string user = {};  // empty: the default one
-  std::string password = {};
-  std::optional<TlsOptions> tls = {};
-};
-
-class ServerConnection {
+class ServerConnection : public RespClient {
  public:
   static absl::StatusOr<ServerConnection> Open(const Endpoint& server,
                                                const Credentials& credentials);
@@ -37,20 +28,14 @@ class ServerConnection {
   absl::StatusOr<std::string> Call(const std::vector<std::string>& words);
   // kFailedPrecondition also: it is not a node of a group.
   absl::StatusOr<ServerInfo> Info();
+  // Whether it is a real Redis or Valkey. Every user of a replica may ask this.
+  bool IsRedis() { return Ask({"REPLCONF", "capa", "eof"}).ok(); }
 
-  // Whether the server has refused AUTH because it needs none.
-  bool has_no_password() const { return has_no_password_; }
-  std::string local_host() const { return LocalHostOf(socket_); }
+  std::string local_host() const { return LocalHostOf(socket()); }
 
  private:
-  ServerConnection(const Endpoint& server, Descriptor socket);
-  absl::Status StartTls(const TlsOptions& tls);
-  absl::Status Error(absl::StatusCode code, const std::string& what) const;
-
-  Endpoint server_;
-  Descriptor socket_;
-  std::unique_ptr<bio_st, void (*)(bio_st*)> stream_;
-  bool has_no_password_ = false;
+  explicit ServerConnection(RespClient client)
+      : RespClient(std::move(client)) {}
 };
 
 }  // namespace vigil::redis

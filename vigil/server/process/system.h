@@ -11,16 +11,13 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
+#include "vigil/redis/client/socket.h"
 #include "vigil/redis/config/endpoint.h"
 #include "vigil/redis/config/lines.h"
 #include "vigil/redis/config/rewrite.h"
 #include "vigil/redis/net/sockets.h"
 
 namespace vigil::redis {
-
-// "what: No such file or directory", from errno. kNotFound for that one, else
-// kUnavailable.
-absl::Status SystemError(const std::string& what);
 
 absl::StatusOr<ConfigFile> ReadFile(const std::string& path);
 // The lines of `path` (empty: none; "-": standard input) and then `more`, with
@@ -34,9 +31,6 @@ ConfigLines ReadConfigLines(const std::string& path, const ConfigLines& more,
 absl::Status RewriteFile(ConfigSource source, const std::string& start_dir,
                          const Rewriter& rewrite);
 
-// Each read and write of the socket ends after `timeout`.
-void SetTimeout(const Descriptor& socket, absl::Duration timeout);
-absl::StatusOr<Descriptor> Connect(const Endpoint& to, absl::Duration timeout);
 // The IP address of this end.
 std::string LocalHostOf(const Descriptor& socket);
 

@@ -1,0 +1,110 @@
+#include "vigil/aof.h"
+
+#include <fstream>
+#include <memory>
+#include <string>
+
+#include "absl/status/status.h"
+#include "absl/strings/str_cat.h"
+#include "tests/support/group.h"
+#include "tests/support/temp_dir.h"
+#include "tests/vigil/redis/follow/commands.h"
+#include "vigil/vigil.h"
+
+namespace vigil::redis {
+namespace {
+
+class Aof : public testing::Test {
+ protected:
+  std::string Write(const std::string& name, const std::string& bytes) {
+    std::ofstream(dir_.path() + "/" + name) << bytes;
+    return dir_.path() + "/" + name;
+  }
+  absl::Status Load(const std::string& bytes, const AofOptions& options = {}) {
+    return LoadAof(*node_, Write("a.aof", bytes), options).status();
+  }
+  std::string Get(const std::string& key, int database = 0) {
+    return node_->Get(key, ReadOptions{database}).value_or(Value{"none"}).data;
+  }
+
+  TempDir dir_;
+  const std::unique_ptr<Node> node_ =
+      Node::Open({.value_bytes_max = 1024}).value();
+};
+
+TEST_F(Aof, CommandsFindWhatHasExpiredSince) {
+  ASSERT_EQ(
+      Load(
+          kSmallRdb +
+          StreamOf(
+              "pexpireat n 9; incr n; persist n; set gone 1 pxat 9; incr gone; "
+              "hsetex h fnx pxat 9 fields 2 a 1 b 1; hsetex h keepttl fields 1 "
+              "b 2; hincrby h a 1; hpersist h fields 1 a")),
+      absl::OkStatus());
+  EXPECT_EQ(Get("n") + Get("gone"), "6none");
+  EXPECT_EQ(node_->Hash("h").Get("a").value(), "2");
+  EXPECT_EQ(node_->Hash("h").Size().value(), 1u);
+}
+
+TEST_F(Aof, ATornTailIsLeftOutWithItsTransaction) {
+  const std::string whole = StreamOf("incr n") + "#TS:1\r\n";
+  const std::string tail = StreamOf("multi; incr n; exec");
+  for (size_t size = 1; size < tail.size(); size += 6) {
+    const std::string torn = whole + tail.substr(0, size);
+    EXPECT_TRUE(absl::IsDataLoss(Load(torn, {.allow_torn_tail = false})));
+    ASSERT_EQ(Load(torn), absl::OkStatus());
+    EXPECT_EQ(Get("n"), "1");
+    ASSERT_TRUE(node_->FlushAll().ok());
+  }
+}
+
+TEST_F(Aof, AManifestOrdersItsFilesAndOnlyTheLastMayBeTorn) {
+  const std::string manifest =
+      Write("a.manifest",
+            "file 1 seq 1 type i\nfile old seq 1 type h\nfile base seq 2 type "
+            "b\nfile 2 seq 2 type i startoffset 7\n");
+  Write("base", kSmallRdb);
+  EXPECT_TRUE(absl::IsNotFound(LoadAof(*node_, manifest).status()));
+  Write("1", "*1");
+  Write("2", StreamOf("append n b") + "*1");
+  EXPECT_TRUE(absl::IsDataLoss(LoadAof(*node_, manifest).status()));
+  Write("1", StreamOf("MULTI; append n a; SELECT 3; set n c; EXEC"));
+  EXPECT_EQ(LoadAof(*node_, manifest).value().torn_bytes, 2u);
+  EXPECT_EQ(Get("n") + Get("n", 3), "5abc");
+}
+
+TEST_F(Aof, AnErrorNamesItsPlaceAndLeavesNothing) {
+  for (const std::string& bad :
+       {StreamOf("json.set k . 1"), StreamOf("lpush n a"), StreamOf("shutdown"),
+        StreamOf("select 99"), std::string("junk")}) {
+    const absl::Status status =
+        Load(StreamOf("incr n") + bad + StreamOf("incr n"));
+    EXPECT_NE(status.message().find("a.aof, at offset 21: "), std::string::npos)
+        << status;
+    EXPECT_EQ(node_->KeyCount().value(), 0u);
+  }
+}
+
+TEST_F(Aof, ATransactionMayBeLargerThanARecord) {
+  std::string commands = "multi; ";
+  for (int i = 0; i < 300; ++i)
+    commands += absl::StrCat("set ", i, " ", std::string(1000, 'v'), "; ");
+  ASSERT_EQ(Load(StreamOf(commands + "exec")), absl::OkStatus());
+  EXPECT_EQ(node_->KeyCount().value(), 300u);
+}
+
+TEST_F(Aof, TheStoreMustBeEmptyAndServesNobodyMeanwhile) {
+  const auto look = [&](const RdbProgress&) {
+    EXPECT_EQ(ReasonOf(node_->Get("n").status()), Reason::kLoading);
+    EXPECT_EQ(ReasonOf(node_->List("l").Size().status()), Reason::kLoading);
+    EXPECT_EQ(ReasonOf(node_->Set("n", "").status()), Reason::kMirror);
+    return absl::OkStatus();
+  };
+  ASSERT_EQ(Load(StreamOf("incr n; rpush l a"), {.on_progress = look}),
+            absl::OkStatus());
+  EXPECT_TRUE(absl::IsFailedPrecondition(Load("")));
+  EXPECT_EQ(Get("n"), "1");
+}
+
+}  // namespace
+}  // namespace vigil::redis

@@ -1,0 +1,257 @@
+// vigil-cli migrate: has Redis' Sentinels promote a vigil-server, and loses no write.
+//
+//   compare ─▶ pause Redis ─▶ catch up, compare the rest ─▶ SENTINEL FAILOVER ─▶ demote Redis
+//
+// SENTINEL FAILOVER alone leaves the old master taking writes for several seconds.
+#include <csignal>
+#include <cstdint>
+#include <cstdlib>
+#include <iostream>
+#include <list>
+#include <map>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "absl/strings/str_cat.h"
+#include "absl/time/clock.h"
+#include "absl/time/time.h"
+#include "vigil/cli/commands.h"
+#include "vigil/cli/redis_comparison.h"
+#include "vigil/cli/terminal.h"
+
+namespace vigil::cli {
+namespace {
+
+using redis::Endpoint;
+using redis::RespClient;
+
+class Migration {
+ public:
+  explicit Migration(const Arguments& arguments)
+      : arguments_(arguments), name_(arguments.other) {}
+
+  Answer Run() {
+    if (absl::Status s = FindMaster(); !s.ok()) return s;
+    if (absl::Status s = FindCandidates(); !s.ok()) return s;
+    const Answer alike = Compare();
+    if (!alike.ok() || arguments_.dry_run) return alike;
+    if (absl::Status s = Confirm("Redis at " + master_->server().ToString() +
+                                     " will get no further writes.",
+                                 arguments_.yes);
+        !s.ok())
+      return s;
+    // Or Redis would stay paused. Each step has a time-out.
+    for (const int number : {SIGINT, SIGHUP, SIGTERM})
+      std::signal(number, SIG_IGN);
+    return Yes(Switch());
+  }
+
+ private:
+  using Instance =
+      std::map<std::string, std::string>;  // as a Sentinel describes it
+
+  static Endpoint AddressOf(Instance& instance) {
+    return Endpoint::Of(instance["ip"], instance["port"]).value_or(Endpoint{});
+  }
+
+  absl::StatusOr<RespClient> Open(const Endpoint& server,
+                                  bool is_sentinel = false) const {
+    redis::Credentials credentials{.user = is_sentinel ? "" : arguments_.user};
+    if (const char* password =
+            std::getenv(is_sentinel ? "SENTINEL_AUTH" : "REDISCLI_AUTH"))
+      credentials.password = password;
+    if (!arguments_.tls.authority_file.empty())
+      credentials.tls = arguments_.tls;
+    return RespClient::Open(
+        server, credentials,
+        {.timeout = arguments_.timeout.value_or(absl::Seconds(10)),
+         .response_bytes_max = 1 << 30});
+  }
+
+  // At least one.
+  absl::StatusOr<std::vector<Instance>> AskSentinel(const std::string& about) {
+    const auto response = sentinel_->Ask({"SENTINEL", about, name_});
+    if (!response.ok()) return response.status();
+    std::vector<Instance> instances;
+    for (size_t i = 1; i < response->words.size(); i += 2) {
+      if (i == 1 || response->words[i - 1] == "name") instances.emplace_back();
+      instances.back()[response->words[i - 1]] = response->words[i];
+    }
+    if (instances.empty())
+      return absl::UnavailableError("the Sentinel knows no " + about + " of " +
+                                    name_);
+    return instances;
+  }
+
+  absl::Status FindMaster() {
+    const std::optional<Endpoint> address = Endpoint::Parse(arguments_.node);
+    if (!address)
+      return absl::InvalidArgumentError(
+          "give a Sentinel's address as HOST:PORT");
+    sentinel_ = Open(*address, /*is_sentinel=*/true);
+    if (!sentinel_.ok()) return sentinel_.status();
+    auto masters = AskSentinel("master");
+    if (!masters.ok()) return masters.status();
+    master_ = Open(AddressOf(masters->front()));
+    if (!master_.ok()) return master_.status();
+    const auto version = InfoField(*master_, "vigil_version");
+    if (!version.ok() || version->empty()) return version.status();
+    return absl::FailedPreconditionError(
+        "the master is a vigil-server already");
+  }
+
+  // The Sentinel chooses, so each replica that it could choose must be fit.
+  absl::Status FindCandidates() {
+    auto replicas = AskSentinel("replicas");
+    if (!replicas.ok()) return replicas.status();
+    for (Instance& replica : *replicas) {
+      auto connection = Open(AddressOf(replica));
+      if (!connection.ok() && (replica["slave-priority"] == "0" ||
+                               replica["flags"].starts_with("s_down")))
+        continue;
+      if (!connection.ok()) return connection.status();
+      // The Sentinel's knowledge may be ten seconds old.
+      if (replica["slave-priority"] == "0" &&
+          InfoField(*connection, "slave_priority").value_or("") == "0")
+        continue;
+      const auto source = InfoField(*connection, "redis_source");
+      if (!source.ok()) return source.status();
+      if (source->empty()) {
+        return absl::FailedPreconditionError(
+            replica["name"] +
+            " could be promoted, but is no vigil-server that follows Redis. "
+            "Replace it, or give it replica-priority 0");
+      }
+      comparisons_.emplace_back(
+          *master_, candidates_.emplace_back(*std::move(connection)));
+    }
+    if (!candidates_.empty()) return absl::OkStatus();
+    return absl::UnavailableError(
+        "no replica can be promoted: each is down, is loading, or has "
+        "replica-priority 0");
+  }
+
+  Answer Compare() {
+    bool alike = true;
+    auto candidate = candidates_.begin();
+    for (RedisComparison& comparison : comparisons_) {
+      const absl::StatusOr<uint64_t> keys = comparison.CompareAll();
+      if (!keys.ok()) return keys.status();
+      if (absl::Status s = comparison.Recheck(); !s.ok()) return s;
+      const std::string suspects = comparison.DescribeSuspects();
+      alike &= suspects.empty();
+      std::cout << (candidate++)->server().ToString() << ": compared " << *keys
+                << " keys. "
+                << (suspects.empty()
+                        ? "All are equal"
+                        : "Different, or constantly changing: " + suspects)
+                << "." << std::endl;
+    }
+    return alike;
+  }
+
+  absl::Status Switch() {
+    if (!IsMasterUndisputed())
+      return absl::UnavailableError("the Sentinels are replacing the master");
+    // For a day: if this process dies, Redis must not take writes beside a new master.
+    const absl::Time began = absl::Now();
+    const absl::Status paused =
+        master_->Ask({"CLIENT", "PAUSE", "86400000", "WRITE"}).status();
+    if (!paused.ok())
+      return absl::IsFailedPrecondition(paused) ? paused : Abandon(paused);
+    for (RedisComparison& comparison : comparisons_) {
+      if (absl::Status s = comparison.Conclude(); !s.ok()) return Abandon(s);
+    }
+    const absl::Status asked =
+        sentinel_->Ask({"SENTINEL", "FAILOVER", name_}).status();
+    // Without an answer, or if a failover had begun by itself, a promotion may follow.
+    if (absl::IsFailedPrecondition(asked) && IsMasterUndisputed())
+      return Abandon(absl::UnavailableError(asked.message()));
+    const absl::StatusOr<Endpoint> successor = AwaitSuccessor();
+    if (!successor.ok()) return StaysPaused(successor.status());
+    if (absl::Status s = Demote(*successor); !s.ok()) return StaysPaused(s);
+    std::cout << successor->ToString()
+              << " is the master. Writes were paused for "
+              << absl::ToInt64Milliseconds(absl::Now() - began) << " ms.\n";
+    return absl::OkStatus();
+  }
+
+  bool IsMasterUndisputed() {
+    auto masters = AskSentinel("master");
+    return masters.ok() && masters->front()["flags"] == "master" &&
+           AddressOf(masters->front()) == master_->server();
+  }
+
+  absl::StatusOr<Endpoint> AwaitSuccessor() {
+    const absl::Time deadline = absl::Now() + sentinel_->timeout();
+    for (; absl::Now() < deadline; absl::SleepFor(absl::Milliseconds(10))) {
+      const auto named =
+          sentinel_->Ask({"SENTINEL", "get-master-addr-by-name", name_});
+      if (!named.ok()) return named.status();
+      for (const RespClient& each : candidates_) {
+        if (named->words.size() == 2 &&
+            Endpoint::Of(named->words[0], named->words[1]) == each.server())
+          return each.server();
+      }
+    }
+    return absl::DeadlineExceededError(
+        "the Sentinel has not promoted a vigil-server in time");
+  }
+
+  // Vigil refuses its PSYNC, so Redis keeps its data, and must never be promoted with them.
+  absl::Status Demote(const Endpoint& successor) {
+    const auto demoted = master_->Ask(
+        {"REPLICAOF", successor.host, absl::StrCat(successor.port)});
+    if (!demoted.ok()) return demoted.status();
+    const std::vector<std::string> steps[] = {
+        {"CONFIG", "SET", "replica-priority", "0"},
+        {"CONFIG", "REWRITE"},
+        {"CLIENT", "KILL", "TYPE", "normal"},
+        {"CLIENT", "KILL", "TYPE", "pubsub"},
+        {"CLIENT", "UNPAUSE"}};
+    for (const std::vector<std::string>& step : steps) {
+      if (const absl::Status s = master_->Ask(step).status(); !s.ok())
+        std::cerr << "vigil-cli: " << step[0] << " " << step[1] << " failed ("
+                  << s.message() << "). Stop this Redis now.\n";
+    }
+    return absl::OkStatus();
+  }
+
+  // On a new connection, because the old one may be what has failed.
+  absl::Status Abandon(const absl::Status& why) {
+    auto master = Open(master_->server());
+    if (!master.ok() || !IsMasterUndisputed() ||
+        !master->Ask({"CLIENT", "UNPAUSE"}).ok())
+      return StaysPaused(why);
+    return {why.code(),
+            absl::StrCat(why.message(), "; Redis is still the master")};
+  }
+
+  static absl::Status StaysPaused(const absl::Status& why) {
+    return absl::UnknownError(
+        absl::StrCat(why.message(),
+                     ". Redis stays paused, so that no write is lost. If the "
+                     "Sentinels promote another server, stop Redis; otherwise "
+                     "send it CLIENT UNPAUSE"));
+  }
+
+  const Arguments& arguments_;
+  const std::string name_;  // of the master, for the Sentinels
+  absl::StatusOr<RespClient> sentinel_;
+  absl::StatusOr<RespClient> master_;
+  std::list<RespClient> candidates_;
+  std::vector<RedisComparison> comparisons_;  // one for each of them
+};
+
+}  // namespace
+
+Answer Migrate(const Arguments& arguments) {
+  std::signal(SIGPIPE, SIG_IGN);
+  return Migration(arguments).Run();
+}
+
+}  // namespace vigil::cli

@@ -1,0 +1,39 @@
+// Replayer: applies Redis' command stream to a Mirror, with the commands of the Redis port.
+//
+// Thread-safety: thread-compatible. Lifetime: the mirror outlives it.
+#ifndef VIGIL_REDIS_FOLLOW_REPLAYER_H_
+#define VIGIL_REDIS_FOLLOW_REPLAYER_H_
+
+#include <span>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "vigil/redis/dispatch/call.h"
+#include "vigil/redis/dispatch/service.h"
+#include "vigil/redis/feed/command_stream.h"
+#include "vigil/redis/follow/mirror.h"
+
+namespace vigil::redis {
+
+class Replayer {
+ public:
+  explicit Replayer(Mirror& mirror);
+
+  // Adds the bytes of each unit that it applies to the bookmark's offset. After an error the
+  // bookmark stands before the unit that has failed.
+  //   kUnimplemented    a command is unknown, or fails although it did not in Redis
+  //   kInvalidArgument  Reason::kTooLarge: the effects of a unit do not fit into a record
+  //   others            as Mirror::Write
+  absl::Status Apply(std::vector<Unit> units);
+
+ private:
+  absl::Status ApplyTranslated(std::span<const Unit> units);
+  absl::Status Run(const CommandWords& words, Context& context);
+
+  Mirror& mirror_;
+  Service service_;  // its own: no command is renamed, and no user restricted
+};
+
+}  // namespace vigil::redis
+
+#endif  // VIGIL_REDIS_FOLLOW_REPLAYER_H_

@@ -1,0 +1,104 @@
+// RedisFollower: makes a store the replica of a running Redis or Valkey, so that an
+// application can move to Vigil without stopping. docs/migrating.md has the procedure.
+//
+//   auto follower = vigil::RedisFollower::Attach(*node, {.password = "secret"});
+//   follower->Follow("10.0.0.1:6379");  // once, on the master
+//   ...                                 // stop Redis' writers, and wait for status().offset
+//   follower->Promote();                // the store takes writes
+//
+// Until it is promoted, the store is a mirror (MirrorState, in transaction.h): it serves reads
+// and refuses writes. The store itself records whom it follows, and how far. So attach a
+// follower to each node of a group whenever it is opened. Whichever node is master then
+// resumes, and each of Redis' writes is applied exactly once.
+//
+// It is part of the library vigil::redis.
+//
+// Thread-safety: thread-safe. It has a thread only while this node follows.
+// Lifetime: destroy it before the node, and not in a callback of the node.
+#ifndef VIGIL_REDIS_FOLLOWER_H_
+#define VIGIL_REDIS_FOLLOWER_H_
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "absl/status/status.h"
+#include "absl/time/time.h"
+#include "vigil/node.h"
+#include "vigil/security.h"
+
+#pragma GCC visibility push(default)
+namespace vigil {
+
+// The directive of redis.conf that has the same meaning is given in parentheses.
+struct RedisFollowerOptions {
+  // The user needs the rights to PSYNC and REPLCONF. Empty: the default user; no
+  // password. (masteruser, masterauth)
+  std::string user = {};
+  std::string password = {};
+
+  // Only the files are used. Any certificate of the authority is accepted. (tls-replication)
+  std::optional<TlsOptions> tls = {};
+
+  // The address under which Redis lists this replica. Empty: the host from which it
+  // connects. (replica-announce-ip, replica-announce-port)
+  std::string announced_host = {};
+  int announced_port = 0;
+
+  // Is told of syncs and errors, on the follower's thread. Empty: nobody is.
+  std::function<void(LogSeverity, std::string_view)> logger = {};
+};
+
+struct RedisFollowerStatus {
+  std::string source = {};  // "host:port"; empty: the store follows nobody
+  bool has_copy = false;    // a full sync has ended, so the store serves reads
+  uint64_t offset = 0;      // comparable with Redis' master_repl_offset
+
+  // The rest is known only on the master.
+  bool linked = false;  // Redis' writes are arriving
+  absl::Duration unlinked_for = absl::ZeroDuration();
+  absl::Status error = {};  // why it is not linked
+  // It does not try again, because Redis has sent a command or a value that Vigil cannot
+  // take. Remove the cause, and call Follow for a new copy.
+  bool stopped = false;
+};
+
+class RedisFollower {
+ public:
+  static std::unique_ptr<RedisFollower> Attach(
+      Node& node, const RedisFollowerOptions& options = {});
+
+  virtual ~RedisFollower() = default;
+  RedisFollower(const RedisFollower&) = delete;
+  RedisFollower& operator=(const RedisFollower&) = delete;
+
+  // Records that the store follows the Redis at `source` ("host:port"), perhaps in place of
+  // another. Does not wait for the data; Node::WaitUntilReady does. A full sync needs room for
+  // Redis' snapshot in the data_dir, or without one in the temporary directory.
+  //   kInvalidArgument     `source` is no address
+  //   kFailedPrecondition  this node is not the master, or the store has keys of its own
+  //   others               those of a write with Ack::kQuorum
+  [[nodiscard]] virtual absl::Status Follow(const std::string& source) = 0;
+
+  // Stops following, for good. OK means that the store takes writes, and that no failover
+  // loses what it has copied. It is no error if the store follows nobody.
+  //   kFailedPrecondition  this node is not the master, or the copy is incomplete
+  //   others               those of a write with Ack::kQuorum
+  [[nodiscard]] virtual absl::Status Promote() = 0;
+
+  // They hold from the next connection on.
+  virtual void SetOptions(const RedisFollowerOptions& options) = 0;
+
+  virtual RedisFollowerStatus status() const = 0;
+
+ protected:
+  RedisFollower() = default;
+};
+
+}  // namespace vigil
+#pragma GCC visibility pop
+
+#endif  // VIGIL_REDIS_FOLLOWER_H_
