@@ -84,7 +84,9 @@ absl::StatusOr<std::unique_ptr<Node>> Membership::Open(const Config& config) {
   }
   if (absl::Status s = folder_.Save(seat); !s.ok()) return s;
   if (reads_redis_files) {
-    const auto joins = [&] { return !seat.seed().empty(); };
+    const auto joins = [&] {
+      return !seat.seed().empty() || seat.follows_redis;
+    };
     if (auto s = AdoptRedisFiles(config, options, joins, process_); !s.ok())
       return s;
   }
@@ -126,6 +128,8 @@ std::optional<ServerFacts> Membership::Look(const std::string& address) {
       files_.addresses().IsOwn(*server))
     return std::nullopt;
   const absl::StatusOr<ServerInfo> info = access_.Ask(*server);
+  if (absl::IsUnimplemented(info.status()))
+    return ServerFacts{.name = address, .address = address, .is_redis = true};
   WarnOnce("Cannot work with " + address, info.status());
   return info.ok() ? std::optional(info->Facts()) : std::nullopt;
 }
@@ -188,18 +192,19 @@ absl::Status Membership::ReplicaOf(Service& service,
   const Placement before = *placement_;
   placement_->OnOrder(target, SystemClock().Mono());
   const absl::Status done = Advance(service, before);
-  const bool is_old =
-      master && before.seat().master == target && !placement_->pending();
+  const bool is_old = master && before.seat().master == target &&
+                      !placement_->pending() && !before.seat().follows_redis;
   return done.ok() && is_old ? absl::AlreadyExistsError("") : done;
 }
 
 absl::Status Membership::Advance(Service& service, const Placement& fallback) {
   Node& node = *service.node();
   Show(service);
-  const ServerFacts own = ServerFacts::Of(node.status());
+  const ServerFacts own =
+      ServerFacts::Of(node.status(), service.follower->status().source);
   const Placement::Step step = placement_->Decide(
       own, std::bind_front(&Membership::Look, this), SystemClock().Mono());
-  const absl::Status done = Execute(step, node);
+  const absl::Status done = Execute(step, service);
   if (!done.ok() && step.kind != Placement::Step::kRefuse)
     placement_ = fallback;
   Show(service);
@@ -213,7 +218,9 @@ absl::Status Membership::Advance(Service& service, const Placement& fallback) {
   return done;
 }
 
-absl::Status Membership::Execute(const Placement::Step& step, Node& node) {
+absl::Status Membership::Execute(const Placement::Step& step,
+                                 Service& service) {
+  Node& node = *service.node();
   using enum Placement::Step::Kind;
   switch (step.kind) {
     case kStay:
@@ -224,6 +231,10 @@ absl::Status Membership::Execute(const Placement::Step& step, Node& node) {
       return node.admin().Failover(step.text);
     case kTakeOver:
       return node.admin().TakeOver();
+    case kFollowRedis:
+      return service.follower->Follow(step.text);
+    case kLeaveRedis:
+      return service.follower->Promote();
     case kReopen:
       break;
     case kReplace:

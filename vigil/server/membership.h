@@ -67,7 +67,7 @@ class Membership {
   // Decides and acts. If the action fails, the placement is `fallback` again.
   absl::Status Advance(Service& service, const Placement& fallback)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
-  absl::Status Execute(const Placement::Step& step, Node& node)
+  absl::Status Execute(const Placement::Step& step, Service& service)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void WarnOnce(const std::string& what, const absl::Status& status) {
     process_.WarnOnce(what, status, last_errors_[what]);

@@ -39,6 +39,8 @@ absl::StatusOr<ServerInfo> NodeAccess::Ask(const Endpoint& server) const {
         "it asks for no password, and this server has a masterauth. Give both "
         "the same masterauth, or group-secret");
   auto info = connection->Info();
+  if (absl::IsFailedPrecondition(info.status()) && connection->IsRedis())
+    return absl::UnimplementedError(server.ToString() + " is a Redis");
   const auto node = Endpoint::Parse(info.ok() ? info->Text("address") : "");
   if (!node || !IsLoopback(node->host) || IsThisMachine(server.host))
     return info;

@@ -37,6 +37,7 @@ class NodeAccess {
   // The next start may have another password.
   void BeforeClose(Node& node) { secret_.Finish(node).IgnoreError(); }
 
+  // kUnimplemented: it is a real Redis.
   absl::StatusOr<ServerInfo> Ask(const Endpoint& server) const;
   // With which a client gets into this server's group; without addresses.
   ClientOptions ClientCredentials() const;

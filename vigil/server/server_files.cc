@@ -77,7 +77,7 @@ void ServerFiles::AddGroupOptions(const Placement& placement,
   if (available) {
     options.sentinel.unclean_election_after = kGracePeriod;
     options.sentinel.initial_master =
-        seat.master.empty() ? seat.address : seat.master;
+        seat.master.empty() || seat.follows_redis ? seat.address : seat.master;
   }
   if (monitor_) {
     const OptionChanges times = TimesOf(*monitor_);

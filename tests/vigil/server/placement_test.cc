@@ -107,6 +107,22 @@ TEST(Placement, AStrictVoterLeavesOnlyAfterARecoveryWithoutIt) {
       {"a stale master", kLostVoter, {Server("a", "1", "a", "A")}, kRefuse, 5, {.strict = true}}});
 }
 
+TEST(Placement, ARealRedisNeverReplacesAServersOwnKeys) {
+  const ServerFacts redis{.name = "c", .address = "c", .is_redis = true};
+  ServerFacts promoted = kAlone;
+  promoted.has_keys = true;
+  ServerFacts mirror = promoted;
+  mirror.source = "a";
+  Check([](Placement& b) { b.OnOrder("c", {}); }, {
+      {"it founds a group first", kEmpty, {redis}, kReplace},
+      {"no keys", kAlone, {redis}, kFollowRedis},
+      {"Redis has failed over", mirror, {redis}, kFollowRedis},
+      {"another mirror was promoted", mirror, {kOther}, kReplace},
+      {"keys of its own", promoted, {redis}, kRefuse},
+      {"a replica", kReader, {redis}, kRefuse}});
+  Check([](Placement& b) { b.OnOrder("", {}); }, {{"NO ONE", mirror, {}, kLeaveRedis}});
+}
+
 TEST(Placement, Claims) {
   Check([](Placement& b) { b.OnClaim("c"); }, {
       {"by a group without a master", kAlone, {Server("c", "2", "", "BC")}, kReplace},

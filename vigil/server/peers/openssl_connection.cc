@@ -33,8 +33,7 @@ absl::StatusOr<ServerInfo> ServerConnection::Info() {
   ServerInfo info(*text);
   if (!info.Text("address").empty()) return info;
   return Error(absl::StatusCode::kFailedPrecondition,
-               "this is no server of Vigil with a group, and Redis' own "
-               "replication is not supported");
+               "this is no server of Vigil with a group");
 }
 
 }  // namespace vigil::redis

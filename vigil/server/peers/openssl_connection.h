@@ -29,7 +29,7 @@ class ServerConnection : public RespClient {
   // kFailedPrecondition also: it is not a node of a group.
   absl::StatusOr<ServerInfo> Info();
   // Whether it is a real Redis or Valkey. Every user of a replica may ask this.
-  bool IsRedis() { return Ask({"REPLCONF", "capa", "eof"}).ok(); }
+  bool IsRedis() { return Ask({"REPLCONF", "listening-port", "0"}).ok(); }
 
   std::string local_host() const { return LocalHostOf(socket()); }
 

@@ -94,6 +94,7 @@ Placement::Step Placement::Decide(const ServerFacts& own, Look look,
     seat_.ordered = false;
   if (own.has_master()) had_master_at_ = now;
   if (seat_.ordered || !own.lineage.empty()) seat_.undecided = false;
+  if (const auto step = DecideAboutRedis(own, look)) return *step;
   if (seat_.ordered && seat_.master.empty()) return Promote(own);
   if (own.lineage.empty()) return Seek(own, look, now);
   seat_.voted |= own.SharesVotes();
@@ -112,9 +113,42 @@ Placement::Step Placement::Decide(const ServerFacts& own, Look look,
   return {};
 }
 
+// nullopt: no real Redis is concerned.
+std::optional<Placement::Step> Placement::DecideAboutRedis(
+    const ServerFacts& own, Look look) {
+  // The data say whom they follow, so that no stale file undoes a promotion.
+  seat_.follows_redis = own.is_master() && !own.source.empty();
+  if (seat_.follows_redis && !seat_.ordered) {
+    seat_.master = own.source;
+    return Step{};
+  }
+  if (seat_.follows_redis && seat_.master.empty()) {
+    seat_.ordered = seat_.follows_redis = false;
+    return Step{Step::kLeaveRedis};
+  }
+  const bool is_new =
+      own.lineage.empty() && !own.has_master() && !own.SharesVotes();
+  if (seat_.master.empty() || !(seat_.ordered || is_new)) return std::nullopt;
+  if (const auto target = look(seat_.master); !target || !target->is_redis)
+    return std::nullopt;
+  if (is_new) {
+    const Step found = seed_.empty() ? Step{} : Join(seat_.master);
+    seat_.ordered = seat_.follows_redis = true;
+    return found;
+  }
+  // After a migration, that Redis has old data, and its Sentinels may still give orders.
+  if (!own.is_master() || (own.has_keys && own.source.empty()))
+    return Refuse(
+        "that is a Redis, which only a master without keys of its own can "
+        "follow");
+  seat_.ordered = false;
+  seat_.follows_redis = true;
+  return Step{Step::kFollowRedis, seat_.master};
+}
+
 Placement::Step Placement::Join(const std::string& master) {
   seat_.master = master;
-  seat_.voted = seat_.undecided = false;
+  seat_.voted = seat_.undecided = seat_.follows_redis = false;
   last_master_.clear();
   return {Step::kReplace};
 }

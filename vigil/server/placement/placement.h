@@ -15,6 +15,8 @@
 //   a claim     it has lost its disk, and its former group has found it
 //   its line    it has long been without a master, and the server of its replicaof has one
 //
+// If replicaof names a real Redis, the server founds a group, whose master follows that Redis.
+//
 // Invariant: two servers never yield to each other. A server shows that it is pending() before
 // it looks at the other, and yields to none that is pending (as in Dekker's algorithm).
 //
@@ -54,6 +56,8 @@ class Placement {
       kRefuse,    // the order, because of `text`
       kHandOver,  // to the member `text`
       kTakeOver,
+      kFollowRedis,  // at the address `text`
+      kLeaveRedis,
       // For these the node is closed, and opened as seat() says:
       kReopen,
       kReplace,  // with an empty directory, to join or to found
@@ -95,6 +99,7 @@ class Placement {
   Step Join(const std::string& master);
   Step Refuse(std::string why);
   void NoteMaster(const ServerFacts& own);
+  std::optional<Step> DecideAboutRedis(const ServerFacts& own, Look look);
   Step Promote(const ServerFacts& own);
   Step FoundOrJoin(Look look, absl::Duration waited);
   Step Seek(const ServerFacts& own, Look look, MonoTime now);

@@ -14,7 +14,8 @@ std::string Seat::Encode() const {
       "# Written by vigil-server.\nname ", Quoted(name), "\naddress ",
       Quoted(address), "\nmaster ", Quoted(master), "\nfile-master ",
       Quoted(file_master), "\nordered ", ordered ? "yes" : "no", "\nvoted ",
-      voted ? "yes" : "no", "\nundecided ", undecided ? "yes" : "no", "\n");
+      voted ? "yes" : "no", "\nundecided ", undecided ? "yes" : "no",
+      follows_redis ? "\nfollows-redis yes\n" : "\n");
 }
 
 absl::StatusOr<Seat> Seat::Decode(const ConfigFile& file) {
@@ -37,6 +38,8 @@ absl::StatusOr<Seat> Seat::Decode(const ConfigFile& file) {
       seat.ordered = value == "yes";
     } else if (line.name == "undecided") {
       seat.undecided = value == "yes";
+    } else if (line.name == "follows-redis") {
+      seat.follows_redis = value == "yes";
     } else if (line.name == "voted") {
       seat.voted = value == "yes";
     } else if (line.name ==

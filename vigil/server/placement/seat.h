@@ -25,8 +25,13 @@ struct Seat {
   // It is empty and has no `master`, but other servers may know a group for it.
   bool undecided = false;
 
+  // `master` is a real Redis. This server then has a group of its own, which follows that.
+  bool follows_redis = false;
+
   // Through which its node joins a group; its own address makes it wait. Empty: it founds one.
-  const std::string& seed() const { return undecided ? address : master; }
+  std::string seed() const {
+    return undecided ? address : follows_redis ? "" : master;
+  }
 
   std::string Encode() const;
   // Also reads the files of earlier versions.

@@ -7,16 +7,19 @@
 
 namespace vigil::redis {
 
-ServerFacts ServerFacts::Of(const NodeStatus& status) {
+ServerFacts ServerFacts::Of(const NodeStatus& status,
+                            const std::string& followed) {
   const bool has_master =
       status.linked || status.role.role == NodeRole::kMaster;
   return {.name = status.server.node_id,
           .address = status.server.address,
-          .lineage = status.loading ? "" : status.lineage,
+          .lineage = status.loading && followed.empty() ? "" : status.lineage,
           .master = has_master ? status.role.master : "",
           .master_address = status.role.master_address,
           .members = status.members,
-          .members_version = status.members_version};
+          .members_version = status.members_version,
+          .source = followed,
+          .has_keys = status.keys != 0};
 }
 
 bool ServerFacts::Lists(const std::string& node) const {
@@ -60,7 +63,7 @@ ServerFacts ServerInfo::Facts() const {
       .lineage = Text("master_replid"),
       .members_version = static_cast<uint64_t>(Number("members_version")),
       .pending = Number("replicaof_pending") != 0};
-  if (is_master()) {
+  if (is_master() || !Text("redis_source").empty()) {
     facts.master = facts.name;
     facts.master_address = facts.address;
   } else if (const auto at =

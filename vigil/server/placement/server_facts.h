@@ -22,8 +22,13 @@ struct ServerFacts {
   std::vector<MemberStatus> members = {};  // with the read replicas
   uint64_t members_version = 0;
   bool pending = false;  // it is about to follow another server
+  bool is_redis = false;  // a real one; only its address is known
+  // Known only of this server: the real Redis that its group follows, and whether it has keys.
+  std::string source = {};
+  bool has_keys = false;
 
-  static ServerFacts Of(const NodeStatus& status);
+  static ServerFacts Of(const NodeStatus& status,
+                        const std::string& followed = {});
 
   bool has_master() const { return !master.empty(); }
   bool is_master() const { return master == name; }
