@@ -51,7 +51,7 @@ def contents(server):
 
 def catch_up(replica, master):
     offset = master.redis.info()["master_repl_offset"]
-    until(lambda: (info := replica.redis.info())["master_link_status"] == "up"
+    until(lambda: (info := replica.redis.info()).get("master_link_status") == "up"
           and info["slave_repl_offset"] >= offset)
 
 
@@ -131,9 +131,10 @@ class Valkey(AnyVersion, WithRedis):
 class Following(AnyVersion, WithRedis):
     def test_each_write_is_applied_once_over_kills_and_breaks(self):
         master = self.real(self.server("--repl-diskless-sync", "no"))
-        replica = self.replica(master).start()
-        catch_up(replica, master)
+        replica = self.replica(master, "--min-replicas-to-write", 1, "--min-replicas-max-lag", 1)
+        catch_up(replica.start(), master)
         replica.stop(signal.SIGTERM)  # so that the snapshot is on its disk
+        full_syncs = master.redis.info()["sync_full"]
         there, here = (redis.Redis("127.0.0.1", each.port, 5) for each in (master, replica))
         with self.writing(lambda _: there.incr("n")) as acknowledged:
             for _ in range(3):
@@ -146,7 +147,7 @@ class Following(AnyVersion, WithRedis):
         there.incr("n")
         catch_up(replica, master)
         self.assertEqual(int(here.get("n")), len(acknowledged) + 1)
-        self.assertEqual(master.redis.info()["sync_full"], 1)
+        self.assertEqual(master.redis.info()["sync_full"], full_syncs)
 
     def test_a_write_that_cannot_be_replayed_stops_it_until_it_is_told_again(self):
         master = self.real(self.server("--repl-diskless-sync", "no"))

@@ -119,7 +119,8 @@ absl::StatusOr<Written> Transactions::RunOnMaster(Call& call,
       {.on_full = waits ? OnFull::kWait : OnFull::kRefuse,
        .defer_send = !waits,
        .gives_way = gives_way,
-       .keys = call.keys},
+       .keys = call.keys,
+       .mirrors = call.options.mirrors},
       [&](MonoTime deadline, uint64_t gate) {
         call.gate = gate;
         absl::StatusOr<uint64_t> index =

@@ -11,8 +11,9 @@
 namespace vigil {
 
 absl::StatusOr<Epoch> WriteAdmission::Admit(const Command& command,
-                                            OnFull on_full, MonoTime deadline) {
-  absl::StatusOr<Epoch> epoch = TryAdmit(command);
+                                            OnFull on_full, MonoTime deadline,
+                                            bool mirrors) {
+  absl::StatusOr<Epoch> epoch = TryAdmit(command, mirrors);
   const auto at_bound = [&] {
     return !epoch.ok() && engine::IsBackPressure(epoch.status());
   };
@@ -22,7 +23,7 @@ absl::StatusOr<Epoch> WriteAdmission::Admit(const Command& command,
     std::optional<WaitMeter::Wait> wait;
     if (clock_.Mono() < deadline) wait.emplace(meter_.delays());
     port_.AwaitCommits(deadline, [&] {
-      epoch = TryAdmit(command);
+      epoch = TryAdmit(command, mirrors);
       if (!at_bound()) return true;
       port_.AskQuorum();
       return false;
@@ -33,7 +34,8 @@ absl::StatusOr<Epoch> WriteAdmission::Admit(const Command& command,
 }
 
 // Counts every refusal but that for a bound, which may yet be waited out.
-absl::StatusOr<Epoch> WriteAdmission::TryAdmit(const Command& command) {
+absl::StatusOr<Epoch> WriteAdmission::TryAdmit(const Command& command,
+                                               bool mirrors) {
   if (closed_) {
     return absl::CancelledError(
         "the node is being destroyed; nothing was applied");
@@ -44,7 +46,9 @@ absl::StatusOr<Epoch> WriteAdmission::TryAdmit(const Command& command) {
     Count(epoch.status(), command);
     return epoch;
   }
-  if (terms.lacks_replicas) {
+  // A mirror refuses all other writes, and for a better reason.
+  if (terms.lacks_replicas && !mirrors &&
+      engine_.mirror_phase() == engine::MirrorPhase::kOff) {
     meter_.RefusedForReplicas();
     return WithReason(
         engine::Reason::kNoReplicas,

@@ -49,8 +49,9 @@ class WriteAdmission {
       : engine_(engine), port_(port), clock_(clock), options_(options) {}
 
   // Returns the epoch to write in, or the error that refuses the write.
+  // min_replicas_to_write does not hold for a write that `mirrors`: its source has it, too.
   absl::StatusOr<Epoch> Admit(const Command& command, OnFull on_full,
-                              MonoTime deadline);
+                              MonoTime deadline, bool mirrors);
   // Checks only the role and the Ack, for a write that is in the log already.
   // Up to `applied`, an isolated master still answers for what is committed.
   absl::StatusOr<Epoch> CheckAck(Ack ack, uint64_t applied = 0) const {
@@ -73,7 +74,7 @@ class WriteAdmission {
   }
 
  private:
-  absl::StatusOr<Epoch> TryAdmit(const Command& command);
+  absl::StatusOr<Epoch> TryAdmit(const Command& command, bool mirrors);
   absl::StatusOr<Epoch> CheckAck(Ack ack, const replication::WriteTerms& terms,
                                  uint64_t applied) const;
   // `now` is only needed for the age.

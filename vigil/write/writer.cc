@@ -93,12 +93,13 @@ absl::StatusOr<Written> Writer::AdmitAndWrite(const Command& command,
   // Read before the epoch, so that it is never the gate of a later epoch.
   uint64_t gate = engine_.gate();
   absl::StatusOr<Epoch> epoch =
-      admission_.Admit(command, mode.on_full, written.deadline);
+      admission_.Admit(command, mode.on_full, written.deadline, mode.mirrors);
   // Admit() may have waited while this node became master again. Nothing is
   // applied yet, so the write can still begin in the new epoch.
   if (epoch.ok() && engine_.gate() != gate) {
     gate = engine_.gate();
-    epoch = admission_.Admit(command, mode.on_full, written.deadline);
+    epoch =
+        admission_.Admit(command, mode.on_full, written.deadline, mode.mirrors);
   }
   if (!epoch.ok()) return epoch.status();
   // With a deadline in the past, the engine does not wait.

@@ -44,6 +44,7 @@ struct WriteMode {
   bool defer_send = false;
   GivesWay gives_way = GivesWay::kNever;        // with OnFull::kRefuse
   absl::Span<const engine::KeyName> keys = {};  // of a transaction
+  bool mirrors = false;                         // likewise
 };
 
 // A write that was decided. The receipt of `outcome` is known after the wait
