@@ -472,7 +472,7 @@ class WhoseDataWin(WithFiles):
         until(lambda: "has acknowledged quorum writes" in self.deployment.logs())
         self.assertEqual(first.redis.get("key"), "value")
         first.redis.flushall()
-        until(lambda: first.redis.role()[0] == "slave")
+        until(lambda: "group_member1" in first.redis.info() or first.redis.info()["loading"])
 
 
 class WhatIsReported(WithFiles):

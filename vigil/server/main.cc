@@ -1,5 +1,6 @@
 // vigil-server: a node with a Redis port, or a sentinel, with redis-server's command
 // line and files. docs/server.md is its manual.
+#include <cstdlib>
 #include <filesystem>
 #include <functional>
 #include <iostream>
@@ -106,7 +107,7 @@ int Main(const std::string& program,
   if (!files.ok()) return Refuse(files.status());
   Host& host = files->host;
   if (absl::Status s = SetTlsPolicy(host.config); !s.ok()) return Refuse(s);
-  const auto started = Process::Start(host.config, command->sentinel);
+  auto started = Process::Start(host.config, command->sentinel);
   if (!started.ok()) return Refuse(started.status());
   Process& process = **started;
   // CONFIG GET shows it in full. Any text is a value of it.
@@ -125,6 +126,11 @@ int Main(const std::string& program,
   const absl::Status ran = (command->sentinel ? RunSentinel : RunServer)(
       host, files->sentinel, process);
   if (ran.ok()) return 0;
+  if (absl::IsCancelled(ran)) {
+    // The node's thread may still be in RocksDB, whose static objects exit() would destroy.
+    started->reset();
+    std::_Exit(0);
+  }
   if (!host.config.Text("logfile").empty() ||
       host.config.Flag("syslog-enabled"))
     process.Warn(std::string(ran.message()));

@@ -11,6 +11,7 @@
 namespace vigil::redis {
 
 // `beside` is the sentinel.conf in the folder of the server's file.
+// kCancelled: the process was stopped while a node was being opened.
 absl::Status RunServer(Host host, const SentinelConfig& beside,
                        const Process& process);
 

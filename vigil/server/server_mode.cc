@@ -140,7 +140,6 @@ absl::Status RunServer(Host host, const SentinelConfig& beside,
   std::shared_ptr<const ListeningSockets> sockets;
   while (!process.stopping().stop_requested()) {
     const auto node = membership.Open(host.config);
-    if (absl::IsCancelled(node.status())) break;
     if (!node.ok()) return node.status();
     if (auto s = ServeNode(**node, host, membership, sockets, process); !s.ok())
       return s;
