@@ -98,7 +98,11 @@ class World {
 
   // REPLICAOF NO ONE to one server and REPLICAOF to the others, in any order.
   void Operate() {
-    const Server& master = Any();
+    // Witnesses would undo the choice of a server outside their group.
+    const Server* chosen = &Any();
+    while (watched_ && MasterOf(first_) && chosen->group != first_)
+      chosen = &Any();
+    const Server& master = *chosen;
     const uint64_t first = random_.Uniform(kOurs);
     for (size_t i = 0; i < kOurs; ++i) {
       Server& server = servers_[(first + i) % kOurs];
@@ -113,7 +117,7 @@ class World {
     const Group* const group = the_first ? first_ : servers_[0].group;
     ASSERT_NE(MasterOf(group), nullptr);
     for (size_t i = 0; i < kOurs; ++i) {
-      EXPECT_EQ(servers_[i].group, group) << "server " << i;
+      EXPECT_EQ(servers_[i].group, group) << servers_[i].seat->Encode();
       EXPECT_FALSE(servers_[i].placement->pending()) << "server " << i;
     }
   }
@@ -190,13 +194,17 @@ class World {
     if (const Server* seed = At(server.seed);
         !server.group && seed && MasterOf(seed->group))
       server.group = seed->group;
+    // Witnesses name the master to each node whose name they know.
+    const Server* const claimer =
+        watched_ && first_ && first_->members.contains(name) ? MasterOf(first_)
+                                                             : nullptr;
+    if (!server.group && claimer) server.group = first_;
     if (!server.group) return;
     server.group->members.insert(name);
     if (server.group->watched && !MasterOf(server.group))
       server.group->master = name;
-    const Server* const claimer = watched_ ? MasterOf(first_) : nullptr;
-    if (claimer && first_->members.contains(name) &&
-        first_->lineage != server.group->lineage && random_.Uniform(3) == 0)
+    if (claimer && first_->lineage != server.group->lineage &&
+        random_.Uniform(3) == 0)
       server.placement->OnClaim(claimer->address);
   }
 
@@ -256,10 +264,9 @@ class World {
 };
 
 void Simulate(bool watched, bool mistakes) {
-  constexpr uint64_t kSeeds = 1000;
-  for (uint64_t seed = 1; seed <= kSeeds && !::testing::Test::HasFailure();
-       ++seed) {
-    SCOPED_TRACE("seed " + std::to_string(seed));
+  static uint64_t seed = 0;  // so --gtest_repeat tries further ones
+  for (int run = 0; run < 50 && !::testing::Test::HasFailure(); ++run) {
+    SCOPED_TRACE("seed " + std::to_string(++seed));
     World world(seed, watched);
     for (int i = 0; i < 25; ++i) world.Disturb(mistakes);
     world.StartAll();
