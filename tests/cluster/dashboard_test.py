@@ -93,8 +93,8 @@ class Page(Operator):
         self.assertEqual(get(self.metrics, "/status.json")[0], 200)
         server.redis.config_set("requirepass", "p")
         self.assertEqual([get(self.metrics, path)[0] for path in ("/", "/status.json")], [401, 401])
-        until(lambda: "redis=127.0.0.1" in get(self.metrics, "/status.json",
-                                               "Authorization: Basic ZGVmYXVsdDpw")[1])
+        until(lambda: f"127.0.0.1-{server.port}" in get(
+            self.metrics, "/status.json", "Authorization: Basic ZGVmYXVsdDpw")[1])
 
 
 class Terminal(Operator):

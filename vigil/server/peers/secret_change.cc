@@ -65,7 +65,8 @@ SecurityOptions SecretChange::InForce(SecurityOptions wanted) const {
   if (!IsPassword(ClientOf(wanted).secret)) return wanted;
   std::vector<std::string>& secrets = wanted.secrets;
   for (const std::string& former : shared_) {
-    if (!IsPassword(former) ||
+    // Earlier versions have saved the secret itself.
+    if (!IsPassword(former) || std::ranges::count(secrets, former) ||
         std::ranges::count(StorableSecrets(secrets), former))
       continue;
     // The oldest must stay: it is that of the voter that has missed the changes.
