@@ -99,8 +99,8 @@ class Ports(Test):
         if subprocess.run(["nft", "table ip t { chain c { type nat hook output priority 0; "
                            f"ip daddr {elsewhere} dnat to {STRANGER}; }}; }}"]).returncode != 0:
             self.skipTest("this kernel translates no addresses")
-        with self.assertRaisesRegex(redis.ResponseError, "only on its own machine"):
-            self.server().start().ready().redis.execute_command("REPLICAOF", elsewhere, master.port)
+        self.server().start().ready().redis.execute_command("REPLICAOF", elsewhere, master.port)
+        until(lambda: "only on its own machine" in self.deployment.logs())
 
     def test_metrics_follow_protected_mode_and_the_password(self):
         server = self.exposed("--protected-mode", "no", "--metrics-port", self.metrics,
