@@ -68,7 +68,11 @@ void Witness::Handle(const Answered& answered) {
     node.current_at = now_;
   if (view.id == last_master_.id && view.role == Role::kMaster)
     master_seen_at_ = now_;
-  if (now_ < hurry_until_) PingSoon(node);
+  // Many pings would slow the election down.
+  if (now_ < hurry_until_)
+    node.due =
+        std::min(node.due, now_ + options_.ping_period() /
+                                      (view.role == Role::kMaster ? 100 : 4));
   if (list_.OnAnswer(answered.from, now_)) {
     last_master_ = {};
     epoch_ = 0;

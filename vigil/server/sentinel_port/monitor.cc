@@ -64,7 +64,14 @@ MasterView Monitor::Snapshot() {
 }
 
 void Monitor::OnReport(const WitnessReport& report) {
-  WithView([&](MasterView& view) { view.OnReport(report, absl::Now()); });
+  bool is_failover = false;
+  WithView([&](MasterView& view) {
+    is_failover =
+        view.report().epoch != 0 &&
+        (report.master.empty() || report.epoch != view.report().epoch);
+    view.OnReport(report, absl::Now());
+  });
+  if (is_failover) return;  // questions would slow it down
   const MutexLock lock(mutex_);
   has_news_ = true;
   wake_.NotifyOne();
