@@ -170,6 +170,17 @@ class Following(AnyVersion, WithRedis):
         replica.stop(signal.SIGTERM)
         self.assertEqual(replica.start().ready().redis.incr("n"), 2)
 
+    def test_with_keys_of_its_own_and_a_new_replicaof_it_takes_no_writes(self):
+        master, server = self.real(self.server()), self.server().start().ready()
+        server.redis.incr("n")
+        server.stop(signal.SIGTERM)
+        server.command += ["--replicaof", "127.0.0.1", str(master.port)]
+        server.start().ready()
+        until(lambda: "takes no writes" in self.deployment.logs())
+        self.assertRaises(redis.ReadOnlyError, server.redis.incr, "n")
+        server.redis.slaveof()
+        self.assertEqual(until(lambda: server.redis.incr("n")), 2)
+
 
 class Switch(WithRedis):
     @staticmethod

@@ -63,6 +63,7 @@ void Placement::OnOpened(MonoTime now) {
 }
 
 void Placement::OnOrder(const std::string& master, MonoTime now) {
+  order_is_from_start_ &= pending();
   // Operators repeat an order until it is obeyed.
   if (!seat_.ordered || seat_.master != master)
     ordered_at_ = apart_since_ = now;
@@ -137,10 +138,17 @@ std::optional<Placement::Step> Placement::DecideAboutRedis(
     return found;
   }
   // After a migration, that Redis has old data, and its Sentinels may still give orders.
-  if (!own.is_master() || (own.has_keys && own.source.empty()))
-    return Refuse(
+  if (!own.is_master() || (own.has_keys && own.source.empty())) {
+    const std::string why =
         "that is a Redis, which only a master without keys of its own can "
-        "follow");
+        "follow";
+    if (!order_is_from_start_) return Refuse(why);
+    // A file gets no error reply, so its author counts on a replica. The order stays pending.
+    return Step{Step::kRefuse,
+                why +
+                    ". This server takes no writes. Send it REPLICAOF NO ONE, "
+                    "or start it without its folder"};
+  }
   seat_.ordered = false;
   seat_.follows_redis = true;
   return Step{Step::kFollowRedis, seat_.master};
