@@ -128,6 +128,19 @@ class Out(RdbTest):
         real = self.loaded_by_redis(server.folder / "dump.rdb")
         self.assertEqual(set(real.redis.mget(keys)), {"before"})
 
+    def test_save_points_add_up_and_keep_the_file_fresh(self):
+        server = self.server("--save", "1 1", "--save", "9000 5").start().ready()
+        self.assertEqual(server.redis.config_get("save"), {"save": "1 1 9000 5"})
+        self.assertRaises(redis.ResponseError, server.redis.config_set, "save", "1")
+        file = server.folder / "dump.rdb"
+        server.redis.set("key", "first")
+        until(lambda: file.exists() and b"first" in file.read_bytes())
+        other = give(self.server(), file).start().ready()
+        self.assertEqual(other.redis.config_get("save"), {"save": "3600 1 300 100 60 10000"})
+        other.redis.config_set("save", "1 1")
+        other.redis.set("key", "second")
+        until(lambda: b"second" in (other.folder / "dump.rdb").read_bytes())
+
     def test_nothing_reports_a_file_that_was_not_written(self):
         server = self.server().start().ready()
         (server.folder / "dump.rdb").mkdir()

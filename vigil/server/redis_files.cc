@@ -185,9 +185,8 @@ absl::Status AdoptRedisFiles(const Config& config, const Options& node,
                      "data, move the file away. To load the file, move ",
                      folder, " away"));
   }
-  process.Notice(absl::StrCat(files[0], " is not loaded: the data are in ",
-                              folder, ". Only SAVE and BGSAVE write ",
-                              config.Text("dbfilename")));
+  process.Notice(
+      absl::StrCat(files[0], " is not loaded: the data are in ", folder));
   return absl::OkStatus();
 }
 

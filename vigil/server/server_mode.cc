@@ -1,6 +1,8 @@
 // A server: one node and its Redis port, opened again whenever it changes its group.
+#include <filesystem>
 #include <memory>
 #include <optional>
+#include <system_error>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -44,6 +46,15 @@ RedisFollowerOptions FollowerOptionsOf(const Config& config,
           .logger = [&process](LogSeverity severity, std::string_view line) {
             process.Log(severity, line);
           }};
+}
+
+// A backup job may be copying the file that Redis wrote by its default save points.
+void KeepExistingDumpFresh(Config& config) {
+  std::error_code none;
+  if (!config.was_set("save") &&
+      std::filesystem::exists(config.Text("dbfilename"), none))
+    config.Set(*FindDirective("save"), {"3600 1 300 100 60 10000"})
+        .IgnoreError();
 }
 
 // Returns when the process stops, or the node is to be opened again. Leaves in
@@ -91,7 +102,7 @@ absl::Status ServeNode(Node& node, Host& host, Membership& membership,
                          [&] { return service.draining(); });
   };
   AddAllCommands(service.commands());
-  AddServerCommands(service.commands(), host);
+  const SaveTick save_if_due = AddServerCommands(service.commands(), host);
   if (absl::Status s = Restrict(service, host.config); !s.ok()) return s;
   membership.Attach(service);
   const auto port = Serve(std::move(owned), sockets);
@@ -107,6 +118,7 @@ absl::Status ServeNode(Node& node, Host& host, Membership& membership,
 
   do {
     membership.Tick(service);
+    save_if_due(service);
   } while (!membership.wants_reopen() && process.Sleep(kTickPeriod));
   service.Drain();
   process.Sleep(kReplyTime);
@@ -119,6 +131,7 @@ absl::Status ServeNode(Node& node, Host& host, Membership& membership,
 
 absl::Status RunServer(Host host, const SentinelConfig& beside,
                        const Process& process) {
+  KeepExistingDumpFresh(host.config);
   const Config as_read = host.config;
   if (auto s = as_read.PortOptions().Validate(); !s.ok()) return s;
   const std::optional<TlsOptions> tls = Addresses(as_read).tls();

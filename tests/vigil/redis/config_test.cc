@@ -64,10 +64,9 @@ TEST(RedisConf, WhatHasNoEffectIsListedByItsReason) {
   const auto config = Config::Read(
       Lines("save 1 2\nhz 5\nrdbchecksum no\nport 1\ncluster-enabled no"),
       false);
-  EXPECT_THAT(
-      config->WithoutEffect(),
-      ElementsAre(StartsWith("hz: expiry"),
-                  StartsWith("save, rdbchecksum: there is always a log")));
+  EXPECT_THAT(config->WithoutEffect(),
+              ElementsAre(StartsWith("hz: expiry"),
+                          StartsWith("rdbchecksum: there is always a log")));
 }
 
 TEST(RedisConf, ErrorsNameTheLineButNoValue) {

@@ -55,9 +55,7 @@ void SlowLogReset(Call& call) {
   call.reply.Ok();
 }
 
-void AddCommands(CommandTable& table, Host host) {
-  if (host.run_id.empty()) host.run_id = NewRunId();
-  const auto state = std::make_shared<State>(std::move(host));
+void AddCommands(CommandTable& table, const std::shared_ptr<State>& state) {
   const auto with = [&](void (*run)(State&, Call&)) {
     return [state, run](Call& call) { run(*state, call); };
   };
@@ -107,8 +105,11 @@ void ReplyWith(const absl::Status& status, Reply& reply) {
 
 }  // namespace server
 
-void AddServerCommands(CommandTable& table, Host host) {
-  server::AddCommands(table, std::move(host));
+SaveTick AddServerCommands(CommandTable& table, Host host) {
+  if (host.run_id.empty()) host.run_id = NewRunId();
+  const auto state = std::make_shared<server::State>(std::move(host));
+  server::AddCommands(table, state);
+  return [state](Service& service) { server::SaveIfDue(*state, service); };
 }
 
 std::string NewRunId() { return acl::NewPassword(40); }

@@ -45,7 +45,13 @@ struct Host {
   std::function<std::string()> sentinel_info = {};
 };
 
-void AddServerCommands(CommandTable& table, Host host = {});
+class Service;
+
+// Begins a background save if the directive `save` asks for one. Does not wait. Call it
+// regularly, on one thread, with the service of the table.
+using SaveTick = std::function<void(Service&)>;
+
+SaveTick AddServerCommands(CommandTable& table, Host host = {});
 
 // 40 hexadecimal digits.
 std::string NewRunId();

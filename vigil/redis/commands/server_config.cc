@@ -86,6 +86,8 @@ std::string SetAll(State& state, Service& service,
   if (new_password) service.SetUsers(config.users);
   state.latency_threshold_ms = config.Number("latency-monitor-threshold");
   state.config = std::move(config);
+  const MutexLock copy_lock(state.mutex);
+  state.save_points = state.config.Text("save");
   return saved.ok() ? "" : absl::StrCat("TIMEOUT ", saved.message());
 }
 

@@ -2,9 +2,11 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cstdio>
 #include <filesystem>
 #include <functional>
+#include <optional>
 #include <system_error>
 
 #include "absl/cleanup/cleanup.h"
@@ -72,6 +74,22 @@ absl::Status SaveDump(State& state, Service& service,
       });
 }
 
+// The number of changes that make a save due by now. nullopt: no number does.
+std::optional<uint64_t> ChangesForSave(State& state, absl::Time now) {
+  const absl::Duration age =
+      now -
+      std::max(state.started, absl::FromUnixSeconds(state.saves.unix_time));
+  const MutexLock lock(state.mutex);
+  const auto words = SplitAtSpaces(state.save_points);  // seconds changes ...
+  std::optional<uint64_t> fewest;
+  for (size_t i = 1; i < words.size(); i += 2) {
+    if (age >= absl::Seconds(*ParseInteger(words[i - 1])))
+      fewest = std::min<uint64_t>(fewest.value_or(UINT64_MAX),
+                                  *ParseInteger(words[i]));
+  }
+  return fewest;
+}
+
 // As fast as the client reads. Then the connection ends.
 void SendFile(Session& session, std::shared_ptr<std::FILE> file) {
   session.CheckWhileDeferred([&session, file, resume = session.Defer()] {
@@ -116,6 +134,26 @@ void BackgroundSave(State& state, Call& call) {
         answer(std::bind_front(ReplyWith, saved));
       });
   if (!started.ok()) answer(std::bind_front(ReplyWith, started));
+}
+
+void SaveIfDue(State& state, Service& service) {
+  auto& saves = state.saves;
+  const absl::Time now = absl::Now();
+  if (saves.running || now < saves.next_attempt || !service.limits().has_disk)
+    return;
+  saves.next_attempt = now + absl::Seconds(saves.failed ? 5 : 1);
+  const std::optional<uint64_t> changes = ChangesForSave(state, now);
+  if (!changes) return;
+  const NodeStatus status = service.ShownStatus();
+  // A server that still waits for its data must not replace the file that Redis has left.
+  const bool awaits_data =
+      status.loading || (status.keys == 0 && status.role.master.empty());
+  // If the log was rewound, the difference wraps around, and the file is outdated indeed.
+  if (awaits_data || status.last_index - saves.index < *changes) return;
+  const auto save = [&state, &service] {
+    SaveDump(state, service, [] {}).IgnoreError();  // it is logged
+  };
+  if (!service.workers().Run(save).ok()) saves.failed = true;
 }
 
 void LastSave(State& state, Call& call) {

@@ -41,12 +41,15 @@ struct State {
     // Of the last that succeeded. Until then 0, which a monitor of backups must see.
     std::atomic<int64_t> unix_time = 0;
     std::atomic<uint64_t> index = 0;
+    absl::Time next_attempt = absl::InfinitePast();  // for SaveIfDue alone
   } saves;
 
   Mutex config_mutex;  // held for a whole CONFIG SET, or change of users
   Config config ABSL_GUARDED_BY(config_mutex);
 
   Mutex mutex;
+  // A copy, for a thread that must not wait for a CONFIG SET.
+  std::string save_points ABSL_GUARDED_BY(mutex) = host.config.Text("save");
   absl::Time latency_reset ABSL_GUARDED_BY(mutex) = started;
   // As of the last INFO.
   struct {
@@ -83,6 +86,7 @@ void ReplConf(State& state, Call& call);
 
 void Save(State& state, Call& call);
 void BackgroundSave(State& state, Call& call);
+void SaveIfDue(State& state, Service& service);
 void LastSave(State& state, Call& call);
 void Sync(State& state, Call& call);
 

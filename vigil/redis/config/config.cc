@@ -249,6 +249,7 @@ absl::StatusOr<Config> Config::Read(const ConfigLines& lines, bool sentinel,
   ConfigLines user_lines;
   for (const ConfigLine& line : lines) {
     const Directive* const directive = FindDirective(line.name);
+    const std::string save_points = config.Text("save");
     if (line.name == "sentinel") {
       if (!sentinel)
         return line.Error("this is a sentinel's file; add --sentinel");
@@ -264,6 +265,9 @@ absl::StatusOr<Config> Config::Read(const ConfigLines& lines, bool sentinel,
     } else if (const auto set = config.Set(*directive, line.values);
                !set.ok()) {
       faults.Check(line.Error(std::string(set.message())));
+    } else if (line.name == "save" && !save_points.empty() &&
+               !config.Text("save").empty()) {
+      config.values_["save"].insert(0, save_points + " ");
     }
   }
   if (!user_lines.empty() && !config.Text("aclfile").empty())

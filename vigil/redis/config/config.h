@@ -28,8 +28,9 @@ class Config {
  public:
   // Redis' defaults.
   Config();
-  // A later line overrides an earlier one. Those that begin with `sentinel` are
-  // SentinelConfig's, and an error unless this is for a `sentinel`. The error has all faults.
+  // A later line overrides an earlier one, but those of `save` add up.
+  // Those that begin with `sentinel` are SentinelConfig's,
+  // and an error unless this is for a `sentinel`. The error has all faults.
   static absl::StatusOr<Config> Read(const ConfigLines& lines, bool sentinel,
                                      acl::Dialect dialect = {});
 
@@ -44,9 +45,10 @@ class Config {
   int64_t Number(std::string_view name) const;
   bool Flag(std::string_view name) const { return Text(name) == "yes"; }
   std::optional<Endpoint> replicaof() const;
+  bool was_set(std::string_view name) const { return set_.contains(name); }
   // `save ""` and `appendonly no`.
   bool wants_no_disk() const {
-    return set_.contains("save") && Text("save").empty() && !Flag("appendonly");
+    return was_set("save") && Text("save").empty() && !Flag("appendonly");
   }
   bool grants_all_channels() const {
     return Text("acl-pubsub-default") == "allchannels";

@@ -33,8 +33,8 @@ constexpr Type kWords = {Type::kWords};
 constexpr Type kOwn = {Type::kOwnSyntax};
 
 constexpr char kAlwaysALog[] =
-    "there is always a log, with checkpoints of its own, and only SAVE and "
-    "BGSAVE write an RDB file";
+    "there is always a log, with checkpoints of its own; RDB files have one "
+    "form, and a shutdown writes none";
 constexpr char kFailedDisk[] =
     "a server whose disk has failed always refuses writes";
 constexpr char kEncodings[] = "values do not have Redis' encodings";
@@ -93,6 +93,7 @@ constexpr Directive kAll[] = {
     {"busy-reply-threshold", Number(0), "5000", kLive},
     // --- Data
     {"dir", kText, ".", kAtStart},
+    {"save", kOwn, "", kLive},
     {"dbfilename", kText, "dump.rdb", kAtStart},
     {"appenddirname", kText, "appendonlydir", kAtStart},
     {"aof-load-truncated", kFlag, "yes", kAtStart},
@@ -149,7 +150,6 @@ constexpr Directive kAll[] = {
     {"group-secret", kText, "", kAtStart},
     {"metrics-port", kPort, "0", kAtStart},
     // --- Without effect
-    {"save", kWords, "", kNone, kAlwaysALog},
     {"aof-disable-auto-gc", kFlag, "no", kNone, kAlwaysALog},
     {"aof-rewrite-incremental-fsync", kFlag, "yes", kNone, kAlwaysALog},
     {"aof-timestamp-enabled", kFlag, "no", kNone, kAlwaysALog},
@@ -389,6 +389,15 @@ absl::StatusOr<std::string> ParseOwnSyntax(std::string_view name, Words words,
   if (words.size() == 1) words = SplitWords(words[0]).value_or(Words{});
   if (name == "client-output-buffer-limit")
     return ParseBufferLimits(words, present);
+  const auto is_count = [](const std::string& word) {
+    return ParseInteger(word).value_or(-1) >= 0;
+  };
+  if (name == "save") {
+    // Container files often pass the quotes of `--save ""` on.
+    if (words == Words{""}) return "";
+    if (words.size() % 2 != 0 || !std::ranges::all_of(words, is_count))
+      return Invalid("Invalid save parameters");
+  }
   if (name == "replicaof") {
     if (words.size() != 2) return Invalid("wrong number of arguments");
     if (Is(words[0], "no") && Is(words[1], "one")) return "";
