@@ -93,6 +93,15 @@ class In(RdbTest):
         server.stop()
         self.assertEqual(server.start().ready().redis.dbsize(), count)
 
+    def test_no_key_is_evicted_silently(self):
+        server = self.server("--maxmemory", "1mb", "--maxmemory-policy", "allkeys-lru")
+        keys = b"".join(b"\0\3%03d\x60\0" % i + bytes(0x2000) for i in range(300))
+        (server.folder / "dump.rdb").write_bytes(b"REDIS0009" + keys + b"\xff" + bytes(8))
+        server.start().ready()
+        self.assertIn("more than maxmemory", self.deployment.logs())
+        until(lambda: server.redis.dbsize() < 150)
+        self.assertIn("has evicted", cli(server, "import", server.folder / "dump.rdb").stderr)
+
     def test_a_group_gets_the_file_of_its_master_and_not_those_of_replicas(self):
         servers, _ = self.deployment.add_hosts()
         for server in servers[1:]:

@@ -132,8 +132,6 @@ absl::Status MakeDataDir(const Config& config, const Options& node,
   alone.databases = node.databases;
   alone.key_bytes_max = node.key_bytes_max;
   alone.value_bytes_max = node.value_bytes_max;
-  alone.max_memory = node.max_memory;
-  alone.eviction = node.eviction;
   alone.logger = node.logger;
   auto store = Node::Open(alone, work);
   if (!store.ok()) return store.status();
@@ -141,6 +139,14 @@ absl::Status MakeDataDir(const Config& config, const Options& node,
   if (status.ok()) status = (*store)->admin().Checkpoint(work);
   if (status.ok()) status = (*store)->admin().Backup(scratch / "backup", work);
   if (!status.ok()) return status;
+  // As in Redis, the limit holds only after the load.
+  if (const auto used = (*store)->status().memory.used_bytes;
+      node.max_memory != 0 && used > node.max_memory) {
+    process.Warn(
+        absl::StrCat("The loaded keys take ", used,
+                     " bytes, which is more than maxmemory. The server will "
+                     "evict keys or refuse writes, as maxmemory-policy says"));
+  }
   store->reset();
   fs::remove_all(alone.data_dir, ignored);
 

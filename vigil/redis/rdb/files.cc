@@ -9,6 +9,7 @@
 #include "absl/cleanup/cleanup.h"
 #include "absl/container/flat_hash_set.h"
 #include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
 #include "engine/base/durable_file.h"
 #include "engine/base/input_file.h"
 #include "vigil/backup.h"
@@ -23,6 +24,8 @@ namespace {
 
 namespace rdb = redis::rdb;
 
+using AskForStatus = absl::FunctionRef<absl::StatusOr<NodeStatus>()>;
+
 absl::StatusOr<rdb::Limits> AskForLimits(const Admin& admin) {
   absl::StatusOr<OptionTexts> texts = admin.ConfigGet();
   if (!texts.ok()) return texts.status();
@@ -35,7 +38,7 @@ absl::StatusOr<rdb::Limits> AskForLimits(const Admin& admin) {
 }
 
 absl::StatusOr<RdbProgress> Import(Store& store, const Admin& admin,
-                                   const std::string& path,
+                                   AskForStatus ask, const std::string& path,
                                    const ImportOptions& options) {
   const auto limits = AskForLimits(admin);
   if (!limits.ok()) return limits.status();
@@ -52,7 +55,17 @@ absl::StatusOr<RdbProgress> Import(Store& store, const Admin& admin,
     return absl::InvalidArgumentError(path + " cannot be read twice");
   plan.options.dry_run = false;
   plan.options.on_unsupported = nullptr;
-  return rdb::Load(source, store, plan);
+  const absl::StatusOr<NodeStatus> before = ask();
+  if (!before.ok()) return before.status();
+  const absl::StatusOr<RdbProgress> loaded = rdb::Load(source, store, plan);
+  if (!loaded.ok()) return loaded;
+  const absl::StatusOr<NodeStatus> after = ask();
+  if (!after.ok()) return after.status();
+  if (after->evicted_keys <= before->evicted_keys) return loaded;
+  return absl::ResourceExhaustedError(absl::StrCat(
+      "all keys were written, but the store has evicted ",
+      after->evicted_keys - before->evicted_keys,
+      " keys meanwhile. Raise max_memory, and import the file again"));
 }
 
 absl::Status AddKeys(Store& store, int database,
@@ -95,9 +108,9 @@ absl::Status AddDatabase(Store& store, int database, rdb::AddKey add) {
 }
 
 // A scan is a snapshot if the log has not moved meanwhile.
-absl::StatusOr<RdbProgress> ExportAtRest(
-    Store& store, absl::FunctionRef<absl::StatusOr<NodeStatus>()> ask,
-    const std::string& path, const ExportOptions& options) {
+absl::StatusOr<RdbProgress> ExportAtRest(Store& store, AskForStatus ask,
+                                         const std::string& path,
+                                         const ExportOptions& options) {
   const auto position = [](const NodeStatus& of) {
     return std::tie(of.lineage, of.role.epoch, of.last_index);
   };
@@ -158,12 +171,14 @@ absl::StatusOr<RdbProgress> ExportViaBackup(Admin& admin,
 
 absl::StatusOr<RdbProgress> ImportRdb(Node& node, const std::string& path,
                                       const ImportOptions& options) {
-  return Import(node, node.admin(), path, options);
+  return Import(
+      node, node.admin(), [&] { return node.status(); }, path, options);
 }
 
 absl::StatusOr<RdbProgress> ImportRdb(Client& client, const std::string& path,
                                       const ImportOptions& options) {
-  return Import(client, client.admin(), path, options);
+  return Import(
+      client, client.admin(), [&] { return client.Status(); }, path, options);
 }
 
 absl::StatusOr<RdbProgress> ExportRdb(Node& node, const std::string& path,
