@@ -87,6 +87,19 @@ std::vector<CommandWords> TranslateHSetEx(const CommandWords& words) {
   return {set, expire};
 }
 
+// RESTORE key time payload ... ABSTTL would leave out a key whose time is over, which a later
+// command may still prolong.
+std::vector<CommandWords> TranslateRestore(CommandWords words) {
+  const bool is_absolute =
+      std::any_of(words.begin() + 4, words.end(),
+                  [](const std::string& word) { return Is(word, "absttl"); });
+  std::vector<CommandWords> commands(1);
+  if (is_absolute && words[2] != "0")
+    commands.push_back({"pexpireat", words[1], std::exchange(words[2], "0")});
+  commands[0] = std::move(words);
+  return commands;
+}
+
 }  // namespace
 
 std::vector<CommandWords> Translate(CommandWords words) {
@@ -96,6 +109,7 @@ std::vector<CommandWords> Translate(CommandWords words) {
   if (words.size() >= 4) {
     if (Is(words[0], "msetex")) return TranslateMSetEx(words);
     if (Is(words[0], "hsetex")) return TranslateHSetEx(words);
+    if (Is(words[0], "restore")) return TranslateRestore(std::move(words));
     if (Is(words[0], "set")) DropSetComparison(words);
     if (IsOneOf(words[0], {"xadd", "xtrim"})) DropTrimOptions(words);
     if (Is(words[0], "hgetdel")) {  // key FIELDS count field ...

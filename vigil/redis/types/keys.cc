@@ -8,6 +8,7 @@
 #include "vigil/key.h"
 #include "vigil/rdb.h"
 #include "vigil/redis/dispatch/call.h"
+#include "vigil/redis/rdb/reader.h"
 #include "vigil/redis/resp/text.h"
 #include "vigil/redis/types/arguments.h"
 #include "vigil/redis/types/groups.h"
@@ -190,15 +191,19 @@ void Restore(Call& call) {
   if (!ttl) return;
   if (*ttl < 0) return call.reply.Error("ERR Invalid TTL value, must be >= 0");
   if (*ttl > 0) options.expires_at = base + absl::Milliseconds(*ttl);
+  // To write the key and delete it again would be a change for WATCH.
+  const bool only_checks = !existed && options.expires_at < call.data().now();
+  rdb::Visitor nobody;
   const absl::Status restored =
-      RestoreKey(call.data(), call.Key(1), call[3], options);
+      only_checks ? rdb::ReadPayload(call[3], {}, nobody)
+                  : RestoreKey(call.data(), call.Key(1), call[3], options);
   if (absl::IsDataLoss(restored))
     return call.reply.Error("ERR " + std::string(restored.message()));
   if (!restored.ok()) return call.Abort(ErrorOf(restored));
   if (call.Inspect(call[1])) {
     call.Notify(EventClass::kNew, "new", call[1]);
     call.Notify(EventClass::kGeneric, "restore", call[1]);
-  } else {
+  } else if (!only_checks) {
     call.Notify(existed ? EventClass::kGeneric : EventClass::kSilent, "del",
                 call[1]);
   }

@@ -46,6 +46,15 @@ TEST_F(Aof, CommandsFindWhatHasExpiredSince) {
   EXPECT_EQ(node_->Hash("h").Size().value(), 1u);
 }
 
+TEST_F(Aof, AKeyIsRestoredAlthoughItHasExpiredSince) {
+  const std::string payload("\0\1v\x09\0\x41\xfa\x9f\x7e\x4d\xbe\xe9\x7f", 13);
+  ASSERT_EQ(Load(EncodeRequest({"restore", "k", "9", payload, "absttl"}) +
+                 EncodeRequest({"restore", "gone", "9", payload, "absttl"}) +
+                 StreamOf("persist k")),
+            absl::OkStatus());
+  EXPECT_EQ(Get("k") + Get("gone"), "vnone");
+}
+
 TEST_F(Aof, ATornTailIsLeftOutWithItsTransaction) {
   const std::string whole = StreamOf("incr n") + "#TS:1\r\n";
   const std::string tail = StreamOf("multi; incr n; exec");
