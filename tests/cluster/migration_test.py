@@ -158,6 +158,21 @@ class Following(AnyVersion, WithRedis):
         self.assertEqual((replica.redis.get("n"), replica.redis.info()["slave_priority"]), ("1", 0))
         replica.redis.slaveof("127.0.0.1", master.port)
         until(lambda: replica.redis.get("n") == "2")
+        self.assertEqual(replica.redis.info()["slave_priority"], 100)
+
+    def test_what_it_lacks_is_logged_and_keeps_it_from_promotion_after_a_restart(self):
+        master = self.real(self.server("--repl-diskless-sync", "no"))
+        replica = self.replica(master, "--databases", 4).start()
+        catch_up(replica, master)
+        master.redis.function_load("#!lua name=l\nredis.register_function('f', function() end)")
+        master.redis.swapdb(1, 9)
+        until(lambda: "SWAPDB 1" in replica.redis.info()["redis_source_error"])
+        self.assertIn("not supported: the library", self.deployment.logs())
+        master.stop()
+        replica.stop(signal.SIGTERM)
+        replica.start()
+        until(lambda: replica.redis.info().get("redis_source"))
+        self.assertEqual(replica.redis.info()["slave_priority"], 0)
 
     def test_once_promoted_it_never_gives_up_its_data(self):
         master = self.real(self.server())

@@ -106,7 +106,7 @@ class AofLoader {
 
   Mirror& mirror_;
   const AofOptions& options_;
-  Replayer replayer_{mirror_};
+  Replayer replayer_{mirror_, options_.on_unsupported};
   AofReport report_;
 };
 

@@ -40,14 +40,12 @@ class Follower final : public RedisFollower {
     if (!Endpoint::Parse(source))
       return absl::InvalidArgumentError("source is '" + source +
                                         "'; allowed: host:port");
-    const bool stopped = status().stopped;
     return Change([&](Transaction& data) {
       Bookmark bookmark = Bookmark::In(data);
       if (bookmark.phase == Bookmark::kOff) {
         if (absl::Status s = CheckEmpty(node_, data); !s.ok()) return s;
         bookmark.phase = Bookmark::kLoading;
       }
-      if (stopped) bookmark.point.id.clear();
       bookmark.source = source;
       return bookmark.StoreIn(data);
     });
@@ -78,7 +76,7 @@ class Follower final : public RedisFollower {
             .unlinked_for = unlinked_at_ ? clock_.Mono() - *unlinked_at_
                                          : absl::ZeroDuration(),
             .error = error_,
-            .stopped = absl::IsUnimplemented(error_)};
+            .stopped = bookmark.stopped || absl::IsUnimplemented(error_)};
   }
 
  private:
@@ -150,7 +148,17 @@ class Follower final : public RedisFollower {
     const auto report = [&](const std::string& news, bool linked) {
       Report(run, bookmark.source + ": " + news, linked, absl::OkStatus());
     };
-    return Link(*source, mirror, options, report).Run();
+    const auto warn = [this](const RdbUnsupported& part) {
+      Log(LogSeverity::kWarning, "not supported: " + part.ToString());
+    };
+    const absl::Status ended =
+        Link(*source, mirror, options, report, warn).Run();
+    if (!absl::IsUnimplemented(ended)) return ended;
+    Bookmark last = mirror.bookmark();
+    last.point.id.clear();
+    last.stopped = true;
+    const absl::Status noted = mirror.MoveTo(last);
+    return noted.ok() ? ended : noted;
   } catch (const std::bad_alloc&) {
     return absl::ResourceExhaustedError("out of memory");
   }
@@ -162,10 +170,13 @@ class Follower final : public RedisFollower {
       if (run != run_.get_token() || (!error.ok() && error == error_)) return;
       SetLink(linked, error);
     }
+    Log(error.ok() ? LogSeverity::kNotice : LogSeverity::kWarning, news);
+  }
+
+  void Log(LogSeverity severity, const std::string& news) const {
     try {
       if (const auto logger = GetOptions().logger)
-        logger(error.ok() ? LogSeverity::kNotice : LogSeverity::kWarning,
-               "Following Redis: " + news);
+        logger(severity, "Following Redis: " + news);
     } catch (...) {
       // As with Options::logger, the line is dropped.
     }

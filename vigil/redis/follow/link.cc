@@ -17,10 +17,12 @@
 namespace vigil::redis {
 
 Link::Link(RespClient& redis, Mirror& mirror,
-           const RedisFollowerOptions& options, Report report)
+           const RedisFollowerOptions& options, Report report,
+           OnUnsupported on_unsupported)
     : redis_(redis),
       mirror_(mirror),
       report_(std::move(report)),
+      on_unsupported_(std::move(on_unsupported)),
       psync_(mirror.bookmark().point, options.announced_host,
              options.announced_port) {}
 
@@ -84,10 +86,7 @@ absl::Status Link::Spool(std::string_view bytes) {
 absl::Status Link::LoadSnapshot() {
   const InputFile file = std::move(snapshot_);
   if (file == nullptr) return absl::DataLossError("the snapshot is empty");
-  ImportOptions options{.dry_run = true};
-  options.on_unsupported = [this](const RdbUnsupported& part) {
-    report_("not supported: " + part.ToString(), false);
-  };
+  ImportOptions options{.dry_run = true, .on_unsupported = on_unsupported_};
   options.on_progress = [this, is_alive = true](const RdbProgress&) mutable {
     // Redis takes an empty line for a sign of life. If it has died, the copy matters all the more.
     is_alive = is_alive && redis_.Send("\n").ok();

@@ -27,7 +27,7 @@ class Link {
   using Report = std::function<void(const std::string& news, bool linked)>;
 
   Link(RespClient& redis, Mirror& mirror, const RedisFollowerOptions& options,
-       Report report);
+       Report report, OnUnsupported on_unsupported);
 
   // Returns why it has ended. kUnimplemented: another attempt would end in the same way.
   absl::Status Run();
@@ -41,8 +41,9 @@ class Link {
   RespClient& redis_;
   Mirror& mirror_;
   const Report report_;
+  const OnUnsupported on_unsupported_;
   Psync psync_;
-  Replayer replayer_{mirror_};
+  Replayer replayer_{mirror_, on_unsupported_};
   InputFile snapshot_;
 };
 

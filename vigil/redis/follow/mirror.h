@@ -33,6 +33,8 @@ struct Bookmark {
   ReplicationPoint point = {};  // without an id, it takes a full sync to go on
   int database = 0;             // that the stream has selected
   uint64_t stamp = 0;           // so that no two writes leave the same bookmark
+  // Redis has data that this copy could not take. Only a full sync resets it.
+  bool stopped = false;
 
   // REQUIRES: the transaction has the options of Mirroring().
   static Bookmark In(Transaction& data);
@@ -41,7 +43,7 @@ struct Bookmark {
 
   static auto Members(auto& self) {
     return std::tie(self.source, self.point.id, self.point.offset,
-                    self.database, self.stamp);
+                    self.database, self.stamp, self.stopped);
   }
   bool operator==(const Bookmark&) const = default;
 };

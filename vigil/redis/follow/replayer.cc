@@ -24,6 +24,11 @@ void SetFieldsKeepingTtl(Call& call) {
   call.reply.Ok();
 }
 
+bool DefinesFunctions(const CommandWords& words) {
+  return words.size() > 2 && Is(words[0], "function") &&
+         (Is(words[1], "load") || Is(words[1], "restore"));
+}
+
 // With the key, but without values, which may be secret.
 absl::Status CannotReplay(const CommandWords& words, std::string_view why) {
   std::string command = words[0].substr(0, 64);
@@ -34,8 +39,10 @@ absl::Status CannotReplay(const CommandWords& words, std::string_view why) {
 
 }  // namespace
 
-Replayer::Replayer(Mirror& mirror)
-    : mirror_(mirror), service_(&mirror.node(), {}) {
+Replayer::Replayer(Mirror& mirror, OnUnsupported on_unsupported)
+    : mirror_(mirror),
+      on_unsupported_(std::move(on_unsupported)),
+      service_(&mirror.node(), {}) {
   AddAllCommands(service_.commands());
   service_.commands().Add(
       "hash",
@@ -45,6 +52,8 @@ Replayer::Replayer(Mirror& mirror)
 absl::Status Replayer::Apply(std::vector<Unit> units) {
   for (Unit& unit : units) {
     for (CommandWords& sent : std::exchange(unit.commands, {})) {
+      if (on_unsupported_ && DefinesFunctions(sent))
+        on_unsupported_({.reason = "the library of a FUNCTION " + sent[1]});
       for (CommandWords& words : Translate(std::move(sent)))
         unit.commands.push_back(std::move(words));
     }

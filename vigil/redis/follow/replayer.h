@@ -4,6 +4,7 @@
 #ifndef VIGIL_REDIS_FOLLOW_REPLAYER_H_
 #define VIGIL_REDIS_FOLLOW_REPLAYER_H_
 
+#include <functional>
 #include <span>
 #include <vector>
 
@@ -15,9 +16,12 @@
 
 namespace vigil::redis {
 
+using OnUnsupported = std::function<void(const RdbUnsupported&)>;
+
 class Replayer {
  public:
-  explicit Replayer(Mirror& mirror);
+  // `on_unsupported` is told of the functions that are left out.
+  explicit Replayer(Mirror& mirror, OnUnsupported on_unsupported = {});
 
   // Adds the bytes of each unit that it applies to the bookmark's offset. After an error the
   // bookmark stands before the unit that has failed.
@@ -31,6 +35,7 @@ class Replayer {
   absl::Status Run(const CommandWords& words, Context& context);
 
   Mirror& mirror_;
+  const OnUnsupported on_unsupported_;
   Service service_;  // its own: no command is renamed, and no user restricted
 };
 
