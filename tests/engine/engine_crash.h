@@ -139,6 +139,57 @@ TEST_P(EngineCrash, LeavesEachUndeliveredElementInItsListOrInEscrow) {
   EXPECT_TRUE(std::ranges::is_permutation(QueuedJobs(*engine_), jobs));
 }
 
+// Record i sets the key and the position i. Each tenth begins a new copy, with a flush.
+TEST_P(EngineCrash, LeavesAMirrorWhoseDataAndPositionAgree) {
+  Random random(seed());
+  const auto phase_at = [](uint64_t i) {
+    return i % 10 < 4 ? MirrorPhase::kLoading : MirrorPhase::kFollowing;
+  };
+  const auto transact = [&](TransactionBody body) {
+    return engine_
+        ->Transact({.all_keys = true, .mirrors = true}, body,
+                   MonoTime::InfiniteFuture())
+        .ok();
+  };
+  uint64_t at = 0;
+  const auto advance = [&](Transaction* t) {
+    const std::string key = std::to_string(at);
+    absl::Status status = at % 10 == 0 ? t->Flush({0}) : absl::OkStatus();
+    status.Update(
+        t->Mutate({.kind = Mutation::Kind::kSet, .key = key, .value = key})
+            .status());
+    status.Update(t->SetMirror({phase_at(at), key}));
+    return status;
+  };
+  const auto check = [&](Transaction* t) {
+    EXPECT_EQ(t->mirror().position, std::to_string(at));
+    for (uint64_t i = 1; i < at + 40; ++i)
+      EXPECT_EQ(t->Get(std::to_string(i), 0).has_value(),
+                i <= at && i / 10 == at / 10)
+          << i;
+    return absl::OkStatus();
+  };
+  ASSERT_NO_FATAL_FAILURE(Open());
+  engine_->OpenGate({});
+  for (int crash = 0; crash < 3; ++crash) {
+    for (uint64_t left = 1 + random.Uniform(30); left > 0; --left) {
+      ++at;
+      ASSERT_TRUE(transact(advance));
+      if (at == 1 || random.Uniform(8) == 0) {
+        ASSERT_TRUE(
+            (at % 2 == 0 ? engine_->Checkpoint() : engine_->Sync()).ok());
+      }
+    }
+    const uint64_t survived = Crash(random);
+    ASSERT_NO_FATAL_FAILURE(Open());
+    at = engine_->last_index();
+    ASSERT_GE(at, survived);
+    EXPECT_EQ(engine_->mirror_phase().load(), phase_at(at));
+    engine_->OpenGate({});
+    ASSERT_TRUE(transact(check));
+  }
+}
+
 TEST_P(EngineCrash, InAFullSyncLeavesTheOldDataSetOrTheNewOne) {
   Random random(seed());
   ASSERT_NO_FATAL_FAILURE(Open());
