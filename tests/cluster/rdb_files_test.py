@@ -3,9 +3,11 @@
     rdb_files_test.py VIGIL-SERVER [Class[.test] ...]
 """
 
+import contextlib
 import os
 import pathlib
 import shutil
+import signal
 import subprocess
 import sys
 
@@ -149,6 +151,16 @@ class Out(RdbTest):
         other.redis.config_set("save", "1 1")
         other.redis.set("key", "second")
         until(lambda: b"second" in (other.folder / "dump.rdb").read_bytes())
+
+    def test_the_alarm_ends_a_save_that_hangs(self):
+        server = self.server().start().ready()
+        os.mkfifo(server.folder / f"temp-{server.child.pid}.rdb")
+        server.redis.bgsave()
+        for file in pathlib.Path("/proc").glob("[0-9]*/status"):
+            with contextlib.suppress(OSError):  # it has ended
+                if f"PPid:\t{server.child.pid}\n".encode() in file.read_bytes():
+                    os.kill(int(file.parent.name), signal.SIGALRM)
+        until(lambda: server.redis.info()["rdb_last_bgsave_status"] == "err")
 
     def test_nothing_reports_a_file_that_was_not_written(self):
         server = self.server().start().ready()

@@ -44,6 +44,10 @@ absl::Status AddAllKeys(Transaction& data, int databases, rdb::AddKey add) {
                                    const std::string& path, int pipe) noexcept {
   prctl(PR_SET_PDEATHSIG, SIGKILL);
   prctl(PR_SET_NAME, "vigil-bgsave");
+  // The forking thread blocks all signals, including that of the watchdog.
+  sigset_t none;
+  sigemptyset(&none);
+  pthread_sigmask(SIG_SETMASK, &none, nullptr);
   // It must not keep the server's connections open, nor its folder locked.
   dup2(pipe, STDOUT_FILENO);
   closefrom(STDERR_FILENO + 1);
