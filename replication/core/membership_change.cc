@@ -202,6 +202,8 @@ void MembershipChange::OnAppended(uint64_t index, MonoTime now,
       std::exchange(state_.appending, {})->configuration;
   if (index != 0) {
     state_.configurations.Append(index, configuration);
+    state_.configurations.Compact(
+        options_.memory_only ? index : master_.local_durable());
     master_.SetConfiguration(configuration, now);
   }
   actions.push_back(Persist{state_});

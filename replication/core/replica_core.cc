@@ -318,8 +318,11 @@ void ReplicaCore::OnRecords(
     return Abort("a gap in the records", now, actions);
   if (replacing())
     return resync_->OnRecords(std::move(records), configurations, actions);
-  if (state_.configurations.AppendMissing(configurations))
+  if (state_.configurations.AppendMissing(configurations)) {
+    state_.configurations.Compact(options_.memory_only ? progress.last
+                                                       : progress.durable);
     actions.push_back(Persist{state_});
+  }
   actions.push_back(Apply{link(), std::move(records.records)});
   Sync(std::min(records.sync, records.last), actions);
 }

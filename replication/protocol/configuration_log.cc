@@ -25,7 +25,11 @@ ConfigurationLog::ConfigurationLog(std::vector<Entry> entries) {
 void ConfigurationLog::Append(uint64_t index, Configuration configuration) {
   TrimTo(index - 1);
   entries_.push_back({index, std::move(configuration)});
-  if (entries_.size() > kEntriesKept) entries_.erase(entries_.begin());
+}
+
+void ConfigurationLog::Compact(uint64_t durable) {
+  while (entries_.size() > kEntriesKept && entries_[1].index <= durable)
+    entries_.erase(entries_.begin());
 }
 
 void ConfigurationLog::TrimTo(uint64_t last) {

@@ -42,6 +42,8 @@ class ConfigurationLog {
   void Append(uint64_t index, Configuration configuration);
   // Drops the entries above `last`, the end of the log.
   void TrimTo(uint64_t last);
+  // Drops old entries, but none that is in force at `durable` or later: a crash may end the log there.
+  void Compact(uint64_t durable);
   // Replaces the entries above `common` by those of `other`.
   void Continue(const ConfigurationLog& other, uint64_t common);
   // Appends those of `entries` that it does not have. Returns whether there

@@ -60,9 +60,12 @@ TEST(ConfigurationLog, WhatTheOptionsSaidEndsWithTheFirstRecord) {
   EXPECT_EQ(mine.At(60).version, 2u);
 }
 
-TEST(ConfigurationLog, KeepsAFewAndAlwaysTheLast) {
+TEST(ConfigurationLog, KeepsAFewAndAllThatACrashCanBringBack) {
   ConfigurationLog log(Version(0));
   for (uint64_t i = 1; i <= 100; ++i) log.Append(i, Version(i));
+  log.Compact(/*durable=*/50);
+  EXPECT_EQ(log.At(50).version, 50u);
+  log.Compact(100);
   EXPECT_LT(log.entries().size(), 20u);
   EXPECT_EQ(log.newest().version, 100u);
   EXPECT_EQ(log.At(99).version, 99u);
