@@ -14,10 +14,9 @@ vigil_test(cluster_parts_test unit SOURCES *_parts_test.cc chaos/checker_test.cc
 # node/: the application's view of one node, and of three.
 vigil_test(node_api_test "cluster;smoke" SOURCES node/*.cc EXCEPT "/memory_test.cc$"
   LINK vigil_live vigil_test_group vigil_engine_model vigil_fakes
-  SLOW NodeBackup.WhoIsLeft* NodeForward.LargeAndMany* NodeGroup.TheEndOfTheNode*
-    NodeGroup.TheLargestRecord* NodePrometheus.*)
+  SLOW NodeBackup.WhoIsLeft* NodeForward.LargeAndMany* NodePrometheus.*)
 # A process of its own, whose memory is measured.
-vigil_test(node_memory_test cluster SOURCES node/memory_test.cc LINK vigil_live
+vigil_test(node_memory_test cluster SOURCES node/memory_test.cc LINK vigil_live vigil_test_group
   SLOW NodeMemory.LargeValues*)
 
 # network/: who is let in and who is not, slow links, silent peers.
@@ -29,7 +28,8 @@ vigil_test(network_test cluster SOURCES network/*.cc EXCEPT "/host_name_test.cc$
 vigil_test(host_name_test cluster SOURCES network/host_name_test.cc LINK vigil_live)
 
 # guest/: a node in somebody else's process, on their disk and in their network.
-vigil_test(guest_test cluster SOURCES guest/*.cc LINK vigil_live vigil_fakes SLOW *Slow.*)
+vigil_test(guest_test cluster SOURCES guest/*.cc
+  LINK vigil_live vigil_test_group vigil_fakes SLOW *Slow.*)
 
 # Tests that start other programs.
 vigil_test(process_test cluster SOURCES *_test.cc EXCEPT "_parts_test.cc$" LINK vigil_live

@@ -2,11 +2,6 @@
 
 #include <gtest/gtest.h>
 
-#include <chrono>
-#include <thread>
-
-#include "absl/strings/str_cat.h"
-
 namespace vigil::test {
 
 LiveGroup::LiveGroup(int members, const Change& change)
@@ -47,15 +42,6 @@ std::vector<Node*> LiveGroup::replicas() {
   return replicas;
 }
 
-bool Eventually(const std::function<bool()>& condition) {
-  const absl::Time deadline = absl::Now() + absl::Seconds(30);
-  while (!condition()) {
-    if (absl::Now() > deadline) return false;
-    std::this_thread::sleep_for(std::chrono::milliseconds(5));
-  }
-  return true;
-}
-
 int AwaitGroup(std::vector<std::unique_ptr<LiveNode>>& nodes) {
   int master = -1;
   const bool complete = Eventually([&] {
@@ -67,29 +53,6 @@ int AwaitGroup(std::vector<std::unique_ptr<LiveNode>>& nodes) {
     return node.CountReplicas(end) + 1 == std::ssize(nodes);
   });
   return complete ? master : -1;
-}
-
-absl::Status SetKeys(Node& node, const std::string& prefix, int keys,
-                     const std::string& value, const SetOptions& options) {
-  absl::Status status;
-  for (int i = 0; i < keys && status.ok(); ++i)
-    status = node.Set(absl::StrCat(prefix, i), value, options).status();
-  return status;
-}
-
-std::map<std::string, std::string> DataOf(const Node& node, int databases) {
-  std::map<std::string, std::string> data;
-  for (int database = 0; database < databases; ++database) {
-    const absl::Status read = node.ForEach(
-        [&](std::string_view key, const Value& value) {
-          data[absl::StrCat(database, " ", std::string(key))] =
-              absl::StrCat(value.data, " ", value.version, " ",
-                           absl::FormatTime(value.expires_at));
-        },
-        {database});
-    if (!read.ok()) data["error"] = read.ToString();
-  }
-  return data;
 }
 
 }  // namespace vigil::test

@@ -1,15 +1,16 @@
 // LiveGroup: the nodes of one group in this process, with real sockets and disks.
+// Only for tests of what crosses gRPC; all others use tests/support/group.h.
 #ifndef VIGIL_TESTS_CLUSTER_LIVE_GROUP_H_
 #define VIGIL_TESTS_CLUSTER_LIVE_GROUP_H_
 
 #include <functional>
-#include <map>
 #include <memory>
 #include <string>
 #include <vector>
 
 #include "absl/time/time.h"
 #include "tests/cluster/live_node.h"
+#include "tests/support/nodes.h"
 #include "tests/support/temp_dir.h"
 #include "vigil/vigil.h"
 
@@ -46,21 +47,10 @@ class LiveGroup {
   int master_ = -1;
 };
 
-// Waits until `condition` is true. Returns false after a generous time-out.
-bool Eventually(const std::function<bool()>& condition);
-
 // Waits until one of the nodes is master and all others have acknowledged its log.
 // Only then can each of them answer every read, and be elected. Returns the
 // master's index, or -1.
 int AwaitGroup(std::vector<std::unique_ptr<LiveNode>>& nodes);
-
-// Sets the keys `prefix`0, `prefix`1, ..., up to the first error.
-absl::Status SetKeys(Node& node, const std::string& prefix, int keys,
-                     const std::string& value = "v",
-                     const SetOptions& options = {});
-
-// All data of a node, as a map from "database key" to "value version expiry".
-std::map<std::string, std::string> DataOf(const Node& node, int databases = 16);
 
 }  // namespace vigil::test
 

@@ -1,5 +1,5 @@
 // NodeWriters: the writers of one member of an EngineGroup, connected as in a
-// node. Promised: the result of one of their asynchronous operations.
+// node.
 #ifndef VIGIL_TESTS_VIGIL_NODE_WRITERS_H_
 #define VIGIL_TESTS_VIGIL_NODE_WRITERS_H_
 
@@ -11,6 +11,7 @@
 
 #include "tests/replication/engine_group.h"
 #include "tests/support/fakes/in_process_forwarding.h"
+#include "tests/vigil/promised.h"
 #include "vigil/control/backups.h"
 #include "vigil/control/live_security.h"
 #include "vigil/node/async_impl.h"
@@ -105,20 +106,6 @@ class NodeWriters final : public WriteCommands {
   Transactions transactions;
   const std::shared_ptr<AsyncLoads> loads;
   AsyncImpl async;
-};
-
-// Waits for the result of an asynchronous operation.
-template <typename Result>
-class Promised {
- public:
-  auto done() {
-    return
-        [this](absl::StatusOr<Result> r) { promise_.set_value(std::move(r)); };
-  }
-  absl::StatusOr<Result> Get() { return promise_.get_future().get(); }
-
- private:
-  std::promise<absl::StatusOr<Result>> promise_;
 };
 
 }  // namespace vigil

@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "tests/cluster/live_group.h"
+#include "tests/support/group.h"
 #include "vigil/vigil.h"
 
 namespace vigil::guest_first {
@@ -260,14 +260,14 @@ TEST_F(GetOrLoad, TheEndOfTheNodeCancelsAWaitingCallbackAndSparesTheLoader) {
 }
 
 TEST(GetOrLoadOnAReplica, StoresThroughTheMasterAndDoesNotWaitForOne) {
-  test::LiveGroup group(2, [](Options& o) { o.data_dir.clear(); });
-  Node& replica = *group.replicas()[0];
+  test::Group group(2);
+  Node& replica = test::Replica(group);
   // Now it has caught up.
   ASSERT_TRUE(replica.Set("j", "v", {.ack = Ack::kQuorum}).ok());
   EXPECT_EQ(replica.GetOrLoad("k", Returning("v")), Loaded("v"));
-  EXPECT_TRUE(group.master().Exists("k").value());
+  EXPECT_TRUE(test::Master(group).Exists("k").value());
 
-  group.Close(group.master_index());
+  group.Stop(group.master());
   ASSERT_TRUE(test::Eventually([&] { return !replica.status().linked; }));
   EXPECT_EQ(replica.GetOrLoad("l", Returning("v"),
                               {.timeout = absl::InfiniteDuration()}),
@@ -278,7 +278,7 @@ class GetOrLoadInAGroup : public testing::Test {
  protected:
   void SetUp() override {
     // Until a node has caught up, it stores nothing.
-    for (size_t i = 0; i < 3; ++i) AwaitStoring(*group_.live(i));
+    for (int i = 0; i < 3; ++i) AwaitStoring(group_[i]);
   }
   static void AwaitStoring(Node& node) {
     ASSERT_TRUE(test::Eventually([&] {
@@ -296,20 +296,17 @@ class GetOrLoadInAGroup : public testing::Test {
   }
 
   // A slow machine must not cause a failover.
-  test::LiveGroup group_{3, [](Options& o) {
-                           o.data_dir.clear();
-                           o.sentinel.down_after = absl::Seconds(5);
-                         }};
+  test::Group group_{3, test::InMemory([](Options& o) {
+                       o.sentinel.down_after = absl::Seconds(5);
+                     })};
 };
 
 TEST_F(GetOrLoadInAGroup, AnInvalidationFromAnywhereWins) {
-  Node* const master = &group_.master();
-  Node* const other = group_.replicas()[1];
-  const auto client =
-      Client::Connect({.addresses = {master->status().server.address}}).value();
+  Node* const master = &test::Master(group_);
+  Node* const other = &test::Replica(group_, 1);
   std::vector<std::function<bool()>> invalidations;
   for (WriteCommands* at :
-       std::vector<WriteCommands*>{master, other, &*client}) {
+       std::vector<WriteCommands*>{master, other, &group_.Connect()}) {
     invalidations.insert(
         invalidations.end(),
         {[at] { return at->Delete("k").ok(); },
@@ -323,7 +320,7 @@ TEST_F(GetOrLoadInAGroup, AnInvalidationFromAnywhereWins) {
           .ok();
     });
   }
-  for (Node* loading : {master, group_.replicas()[0]}) {
+  for (Node* loading : {master, &test::Replica(group_)}) {
     for (size_t i = 0; i < invalidations.size(); ++i) {
       HeldLoad load(*loading, "k");
       EXPECT_TRUE(invalidations[i]());
@@ -334,18 +331,18 @@ TEST_F(GetOrLoadInAGroup, AnInvalidationFromAnywhereWins) {
 }
 
 TEST_F(GetOrLoadInAGroup, ACallAfterADeleteElsewhereDoesNotWaitForTheOldValue) {
-  Node& here = *group_.replicas()[0];
+  Node& here = test::Replica(group_);
   HeldLoad old(here, "k");
-  EXPECT_TRUE(group_.replicas()[1]->Delete("k").ok());
+  EXPECT_TRUE(test::Replica(group_, 1).Delete("k").ok());
   HeldLoad fresh(here, "k");
   EXPECT_EQ(old.End(Returning("old")), Loaded("old"));
   EXPECT_EQ(fresh.End(Returning("new")), Loaded("new"));
-  EXPECT_EQ(group_.master().Get("k").value().data, "new");
+  EXPECT_EQ(test::Master(group_).Get("k").value().data, "new");
 }
 
 TEST_F(GetOrLoadInAGroup, ADeleteWinsThoughItsMasterHasGoneAgain) {
-  Node& first = group_.master();
-  Node& second = *group_.replicas()[0];
+  Node& first = test::Master(group_);
+  Node& second = test::Replica(group_);
   const auto hand_over = [](Node& from, Node& to) {
     EXPECT_TRUE(test::Eventually([&] {
       from.admin().Failover(to.status().server.node_id).IgnoreError();

@@ -9,11 +9,13 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "tests/cluster/live_group.h"
+#include "tests/support/group.h"
 
 namespace vigil::guest_network {
 namespace {
 
 using test::Eventually;
+using test::Group;
 using test::LiveGroup;
 using testing::HasSubstr;
 using testing::Not;
@@ -55,13 +57,14 @@ TEST(Network, TheLastSurvivorKnowsThatNothingWasAppliedAndWhy) {
 }
 
 TEST(Network, AMasterThatRefusesWritesSaysWhyInItsObstacle) {
-  LiveGroup group(3,
-                  [](Options& options) { options.min_replicas_to_write = 2; });
-  Node& master = group.master();
+  Group group(3, test::OnDisk([](Options& options) {
+                options.min_replicas_to_write = 2;
+              }));
+  Node& master = test::Master(group);
   EXPECT_TRUE(Eventually([&] { return master.status().obstacle.empty(); }));
-  group.Close((group.master_index() + 1) % 3);
+  group.Stop(group.replicas()[0]);
   EXPECT_TRUE(ObstacleBecomes(master, "min_replicas_to_write"));
-  group.Close((group.master_index() + 2) % 3);
+  group.Stop(group.replicas()[1]);
   EXPECT_TRUE(ObstacleBecomes(master, "too few members are in reach"));
 }
 
@@ -69,43 +72,44 @@ TEST(Network, AMasterThatRefusesWritesSaysWhyInItsObstacle) {
 // quorum writes.
 TEST(Network, AnOldCopyCountsForNothingUntilItIsEmptied) {
   namespace fs = std::filesystem;
-  LiveGroup group(3);
-  const size_t master = group.master_index();
-  const size_t old = (master + 1) % 3;
-  const size_t away = (master + 2) % 3;
+  Group group(3, test::OnDisk());
+  const int master = group.master();
+  const int old = (master + 1) % 3;
+  const int away = (master + 2) % 3;
   const std::string dir = group.options(old).data_dir;
-  ASSERT_TRUE(group.master().Set("k", "v", {.ack = Ack::Replicas(2)}).ok());
-  group.Close(old);
+  ASSERT_TRUE(
+      test::Master(group).Set("k", "v", {.ack = Ack::Replicas(2)}).ok());
+  group.Stop(old);
   fs::copy(dir, dir + ".copy", fs::copy_options::recursive);
-  group.Open(old);
-  ASSERT_TRUE(Eventually([&] { return group.live(old)->status().linked; }));
-  group.Close(away);
+  group.Restart(old);
+  ASSERT_TRUE(Eventually([&] { return group[old].status().linked; }));
+  group.Stop(away);
   ASSERT_TRUE(Eventually([&] {
-    return group.master().Set("quorum", "v", {.ack = Ack::kQuorum}).ok();
+    return test::Master(group).Set("quorum", "v", {.ack = Ack::kQuorum}).ok();
   }));
-  group.Close(old);
+  group.Stop(old);
   fs::remove_all(dir);
   fs::rename(dir + ".copy", dir);
-  group.Open(old);
-  ASSERT_TRUE(ObstacleBecomes(*group.live(old), "an old copy"));
+  group.Restart(old);
+  ASSERT_TRUE(ObstacleBecomes(group[old], "an old copy"));
 
-  group.Close(old);
-  group.Close(master);
-  group.Open(old);
-  group.Open(away);
-  EXPECT_THAT(group.live(old)->status().refusal, HasSubstr("an old copy"));
-  EXPECT_TRUE(ObstacleBecomes(*group.live(away), "gone for good"));
-  EXPECT_TRUE(ObstacleBecomes(*group.live(away), "has an old copy"));
+  group.Stop(old);
+  group.Stop(master);
+  group.Restart(old);
+  group.Restart(away);
+  EXPECT_THAT(group[old].status().refusal, HasSubstr("an old copy"));
+  EXPECT_TRUE(ObstacleBecomes(group[away], "gone for good"));
+  EXPECT_TRUE(ObstacleBecomes(group[away], "has an old copy"));
 
-  group.Open(master);
-  EXPECT_TRUE(Eventually(
-      [&] { return group.live(away)->Exists("quorum").value_or(false); }));
-  group.Close(old);
+  group.Restart(master);
+  EXPECT_TRUE(
+      Eventually([&] { return group[away].Exists("quorum").value_or(false); }));
+  group.Stop(old);
   fs::remove_all(dir);
-  group.Open(old);
+  group.Restart(old);
   EXPECT_TRUE(Eventually([&] {
-    return group.live(old)->Exists("quorum").value_or(false) &&
-           group.live(old)->status().kind == MemberKind::kMember;
+    return group[old].Exists("quorum").value_or(false) &&
+           group[old].status().kind == MemberKind::kMember;
   }));
 }
 

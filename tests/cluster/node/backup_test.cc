@@ -11,8 +11,8 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "tests/cluster/live_group.h"
 #include "tests/cluster/live_node.h"
+#include "tests/support/group.h"
 #include "tests/support/temp_dir.h"
 
 namespace vigil::test {
@@ -33,8 +33,8 @@ class NodeBackup : public ::testing::Test {
 };
 
 TEST_F(NodeBackup, HasWhatWasWrittenBeforeAndIsWholeThoughWritesGoOn) {
-  LiveGroup group(1);
-  Node& node = group.master();
+  Group group(1, OnDisk());
+  Node& node = Master(group);
   ASSERT_TRUE(SetKeys(node, "before", 1000).ok());
   std::atomic<bool> stop{false};
   std::thread writer([&] {
@@ -70,26 +70,22 @@ TEST_F(NodeBackup, HasWhatWasWrittenBeforeAndIsWholeThoughWritesGoOn) {
 TEST_F(NodeBackup, AGroupBeginsAgainFromOneRestoredMember) {
   std::map<std::string, std::string> data;
   {
-    LiveGroup group(3);
+    Group group(3, OnDisk());
     ASSERT_TRUE(
-        SetKeys(group.master(), "k", 100, "v", {.ack = Ack::kQuorum}).ok());
-    data = DataOf(group.master());
-    const absl::Status made = group.master().admin().Backup(Dir("backup"));
+        SetKeys(Master(group), "k", 100, "v", {.ack = Ack::kQuorum}).ok());
+    data = DataOf(Master(group));
+    const absl::Status made = Master(group).admin().Backup(Dir("backup"));
     ASSERT_TRUE(made.ok()) << made;
   }
-  const std::vector<Options> options = NewGroup(3);
-  const auto from = RestoreBackup(Dir("backup"), options[1]);
-  ASSERT_TRUE(from.ok()) << from.status();
-  std::vector<std::unique_ptr<LiveNode>> nodes;
-  for (const Options& each : options)
-    nodes.push_back(std::make_unique<LiveNode>(each));
-  const int master = AwaitMaster(nodes);
-  ASSERT_EQ(master, 1) << nodes[1]->LogText();
-  EXPECT_EQ(DataOf(**nodes[1]), data);
-  for (const auto& node : nodes) {
-    EXPECT_TRUE(Eventually([&] { return DataOf(**node) == data; }))
-        << node->LogText();
-  }
+  Group again(3, OnDisk([&](Options& o) {
+                if (o.node_id != "b") return;
+                EXPECT_EQ(RestoreBackup(Dir("backup"), o).status(),
+                          absl::OkStatus());
+              }));
+  EXPECT_EQ(again.master(), 1);
+  for (int i = 0; i < 3; ++i)
+    EXPECT_TRUE(Eventually([&] { return DataOf(again[i]) == data; }))
+        << again.log(i);
 }
 
 // Two of three machines are lost for good, so no master can be elected any
@@ -97,13 +93,13 @@ TEST_F(NodeBackup, AGroupBeginsAgainFromOneRestoredMember) {
 TEST_F(NodeBackup, WhoIsLeftOfALostMajorityBeginsAgainAlone) {
   std::map<std::string, std::string> data;
   {
-    LiveGroup group(3);
-    ASSERT_TRUE(group.master().Set("k", "v", {.ack = Ack::Replicas(2)}).ok());
-    const size_t left = (group.master_index() + 1) % 3;
-    for (size_t i = 0; i < 3; ++i) {
-      if (i != left) group.Close(i);
+    Group group(3, OnDisk());
+    ASSERT_TRUE(Master(group).Set("k", "v", {.ack = Ack::Replicas(2)}).ok());
+    const int left = group.replicas()[0];
+    for (int i = 0; i < 3; ++i) {
+      if (i != left) group.Stop(i);
     }
-    Node& node = *group.live(left);
+    Node& node = group[left];
     EXPECT_TRUE(Eventually([&] { return !node.status().obstacle.empty(); }));
     data = DataOf(node);
     const absl::Status made = node.admin().Backup(Dir("backup"));
@@ -159,9 +155,9 @@ INSTANTIATE_TEST_SUITE_P(ReplicaAndMaster, NodeBackupOfLostMember,
                          testing::Bool());
 
 TEST_F(NodeBackup, AForeignOrDamagedOneIsRefusedAndLeavesNothing) {
-  LiveGroup group(1);
-  ASSERT_TRUE(group.master().Set("k", "v").ok());
-  ASSERT_TRUE(group.master().admin().Backup(Dir("backup")).ok());
+  Group group(1, OnDisk());
+  ASSERT_TRUE(Master(group).Set("k", "v").ok());
+  ASSERT_TRUE(Master(group).admin().Backup(Dir("backup")).ok());
 
   Options other = NewGroup(1)[0];
   other.group = "another";
@@ -183,14 +179,14 @@ TEST_F(NodeBackup, AForeignOrDamagedOneIsRefusedAndLeavesNothing) {
   EXPECT_EQ(RestoreBackup(Dir("backup"), fresh).status().code(),
             absl::StatusCode::kDataLoss);
   EXPECT_FALSE(std::filesystem::exists(fresh.data_dir));
-  EXPECT_EQ(group.master().admin().Backup(Dir("backup")).code(),
+  EXPECT_EQ(Master(group).admin().Backup(Dir("backup")).code(),
             absl::StatusCode::kFailedPrecondition)
       << "there is something already";
 }
 
 TEST_F(NodeBackup, ARestoreNeedsTheMembersAndRemembersThem) {
-  LiveGroup group(1);
-  ASSERT_TRUE(group.master().admin().Backup(Dir("backup")).ok());
+  Group group(1, OnDisk());
+  ASSERT_TRUE(Master(group).admin().Backup(Dir("backup")).ok());
   const Options listed = OptionsOfGroup(3, Dir(""))[0];
   Options joining = listed;
   joining.members.resize(1);
@@ -204,15 +200,15 @@ TEST_F(NodeBackup, ARestoreNeedsTheMembersAndRemembersThem) {
 }
 
 TEST_F(NodeBackup, WithoutADirectoryThereIsNothingToBackUp) {
-  LiveGroup group(1, [](Options& options) { options.data_dir.clear(); });
-  EXPECT_EQ(group.master().admin().Backup(Dir("backup")).code(),
+  Group group(1);
+  EXPECT_EQ(Master(group).admin().Backup(Dir("backup")).code(),
             absl::StatusCode::kFailedPrecondition);
 }
 
 TEST_F(NodeBackup, VerifyAndRestoreTellKeysAndBytesOfHowMany) {
-  LiveGroup group(1);
-  ASSERT_TRUE(SetKeys(group.master(), "k", 2000).ok());
-  ASSERT_TRUE(group.master().admin().Backup(Dir("backup")).ok());
+  Group group(1, OnDisk());
+  ASSERT_TRUE(SetKeys(Master(group), "k", 2000).ok());
+  ASSERT_TRUE(Master(group).admin().Backup(Dir("backup")).ok());
   for (const std::string what : {"verify", "restore"}) {
     WorkStatus last;
     const OnWork on_work = [&](const WorkStatus& work) { last = work; };
@@ -230,9 +226,9 @@ TEST_F(NodeBackup, VerifyAndRestoreTellKeysAndBytesOfHowMany) {
 }
 
 TEST_F(NodeBackup, OpeningTellsHowFarItIs) {
-  LiveGroup group(1);
-  ASSERT_TRUE(SetKeys(group.master(), "k", 2000).ok());
-  ASSERT_TRUE(group.master().admin().Backup(Dir("backup")).ok());
+  Group group(1, OnDisk());
+  ASSERT_TRUE(SetKeys(Master(group), "k", 2000).ok());
+  ASSERT_TRUE(Master(group).admin().Backup(Dir("backup")).ok());
   Options restored = NewGroup(1)[0];
   ASSERT_TRUE(RestoreBackup(Dir("backup"), restored).ok());
   std::atomic<int> loads{0};
@@ -258,9 +254,9 @@ Result ResultInBackground(Begin begin) {
 
 TEST_F(NodeBackup, IsCheckedRestoredAndOpenedInTheBackground) {
   using Info = absl::StatusOr<BackupInfo>;
-  LiveGroup group(1);
-  ASSERT_TRUE(group.master().Set("k", "v").ok());
-  ASSERT_TRUE(group.master().admin().Backup(Dir("backup")).ok());
+  Group group(1, OnDisk());
+  ASSERT_TRUE(Master(group).Set("k", "v").ok());
+  ASSERT_TRUE(Master(group).admin().Backup(Dir("backup")).ok());
   const Options restored = NewGroup(1)[0];
   const Info checked = ResultInBackground<Info>(
       [&](auto done) { VerifyBackupAsync(Dir("backup"), nullptr, {}, done); });
@@ -276,8 +272,8 @@ TEST_F(NodeBackup, IsCheckedRestoredAndOpenedInTheBackground) {
 }
 
 TEST_F(NodeBackup, ErrorsAndCancellingInTheBackgroundGoToTheCallback) {
-  LiveGroup group(1);
-  ASSERT_TRUE(group.master().admin().Backup(Dir("backup")).ok());
+  Group group(1, OnDisk());
+  ASSERT_TRUE(Master(group).admin().Backup(Dir("backup")).ok());
   std::stop_source stop;
   stop.request_stop();
   const auto checked =

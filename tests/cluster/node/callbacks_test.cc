@@ -7,7 +7,9 @@
 #include <stdexcept>
 #include <string>
 
-#include "tests/cluster/live_group.h"
+#include "tests/cluster/live_node.h"
+#include "tests/support/group.h"
+#include "tests/support/temp_dir.h"
 
 namespace vigil::test {
 namespace {
@@ -63,26 +65,19 @@ TEST(Callbacks, ALoggerThatThrowsIsCounted) {
 }
 
 TEST(Callbacks, ThoseForEventsAndThoseOfAClientMayThrow) {
-  LiveGroup group(3, [](Options& options) {
-    options.data_dir.clear();
-    options.on_event = kThrows;
-  });
-  const Subscription events = group.master().OnEvent(kThrows);
+  Group group(3,
+              InMemory([](Options& options) { options.on_event = kThrows; }));
+  const Subscription events = Master(group).OnEvent(kThrows);
   const auto lines = std::make_shared<std::atomic<int>>(0);
-  const auto client =
-      Client::Connect({.addresses = {group.master().status().server.address},
-                       .on_topology = kThrows,
-                       .on_event = kThrows,
-                       .logger =
-                           [lines](LogSeverity, std::string_view line) {
-                             *lines += line.find("on_event") != line.npos;
-                           }},
-                      absl::Seconds(30))
-          .value();
-  EXPECT_TRUE(Eventually([&] { return client->callback_exceptions() > 0; }));
-  group.Close((group.master_index() + 1) % 3);
-  EXPECT_TRUE(group.live(group.master_index()).AwaitLog("for on_event threw"));
-  EXPECT_TRUE(group.live(group.master_index()).AwaitLog("for OnEvent threw"));
+  const auto count = [lines](LogSeverity, std::string_view line) {
+    *lines += line.find("on_event") != line.npos;
+  };
+  Client& client = group.Connect(
+      {.on_topology = kThrows, .on_event = kThrows, .logger = count});
+  EXPECT_TRUE(Eventually([&] { return client.callback_exceptions() > 0; }));
+  group.Stop(group.replicas()[0]);
+  EXPECT_TRUE(Logs(group, group.master(), "for on_event threw"));
+  EXPECT_TRUE(Logs(group, group.master(), "for OnEvent threw"));
   EXPECT_TRUE(Eventually([&] { return *lines > 0; }));
 }
 

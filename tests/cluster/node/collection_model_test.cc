@@ -7,8 +7,8 @@
 #include <string>
 #include <string_view>
 
-#include "tests/cluster/live_group.h"
 #include "tests/support/collections/reference_store.h"
+#include "tests/support/group.h"
 
 namespace vigil::test {
 namespace {
@@ -83,27 +83,26 @@ class NodeCollectionModel : public testing::Test {
       call = maker_.NextRule();
     } while (call.rule() != "set.pop" &&
              !engine::ReferenceStore::Predicts(call));
-    const Answer actual = Do(*group_.live(random_.Uniform(2)),
+    const Answer actual = Do(group_[random_.Uniform(2) == 0],
                              {call.key, call.database}, call.value);
     const auto expected = reference_.Do(call, {}, actual.value_or(""));
     ASSERT_EQ(TextOf(actual), TextOf(expected.value()))
         << call.Text() << "\nVIGIL_SEED=" << Seed();
   }
 
-  LiveGroup group_{2, [](Options& options) {
-                     options.sentinel.down_after = absl::Seconds(10);
-                   }};
+  Group group_{2, OnDisk([](Options& options) {
+                 options.sentinel.down_after = absl::Seconds(10);
+               })};
   Random random_{Seed()};
   engine::CallMaker maker_{random_, 0, 1};
   engine::ReferenceStore reference_;
 };
 
 TEST_F(NodeCollectionModel, AgreesOnEveryWayAndAfterARestart) {
-  const auto registered = group_.master().RegisterProcedure("rule", Send);
+  const auto registered = Master(group_).RegisterProcedure("rule", Send);
   for (int i = 0; i < 1000; ++i) ASSERT_NO_FATAL_FAILURE(Step());
-  group_.CloseReplicas();
-  group_.OpenReplicas();
-  CatchUp(*group_.replicas()[0]);
+  group_.Restart(group_.replicas()[0]);
+  CatchUp(Replica(group_));
   maker_.FavourAType();
   for (int i = 0; i < 1000; ++i) ASSERT_NO_FATAL_FAILURE(Step());
 }

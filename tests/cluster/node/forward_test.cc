@@ -6,12 +6,12 @@
 #include <atomic>
 #include <future>
 #include <string>
-#include <thread>
 #include <vector>
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "tests/cluster/live_group.h"
+#include "tests/support/group.h"
 
 namespace vigil::test {
 namespace {
@@ -26,6 +26,7 @@ TEST(NodeForward, EveryWriteOnAReplicaIsTheMastersAndIsSeenHere) {
   EXPECT_EQ(here.Get("k")->data, "5") << "read your own writes";
   EXPECT_EQ(here.Increment("k", 2)->value, 7);
   EXPECT_EQ(here.IncrementFloat("k", 0.5)->value, 7.5);
+  EXPECT_EQ(ReasonOf(here.Increment("k").status()), Reason::kNotAnInteger);
   EXPECT_EQ(here.Append("k", "1")->size, 4u);
   EXPECT_EQ(here.SetRange("k", 0, "9")->size, 4u);
   EXPECT_TRUE(here.Rename("k", "n")->applied);
@@ -88,6 +89,14 @@ TEST(NodeForward, LargeAndManyValuesPass) {
       here.Set("k", std::string((16 << 20) + 1, 'x')).status()));
   EXPECT_TRUE(absl::IsInvalidArgument(
       here.Set("k", std::string(64 << 20, 'x')).status()));
+  // The largest record.
+  ASSERT_TRUE(
+      here.Set(std::string(65536, 'k'), large, {.timeout = kPatient.timeout})
+          .ok());
+  EXPECT_TRUE(
+      here.Rename(std::string(65536, 'k'), std::string(65536, 'n'),
+                  {.ack = Ack::Replicas(2), .timeout = kPatient.timeout})
+          .ok());
   std::atomic<int> done{0};
   std::atomic<int> wrong{0};
   constexpr int kMany = 5000;
@@ -137,9 +146,10 @@ TEST(NodeForward, WithoutAMasterTheCloseCancelsWritesWithinItsTimeout) {
 }
 
 TEST(NodeForward, WhatWaitsForAMasterIsToldAsMemory) {
-  LiveGroup group(2, [](Options& o) { o.close_timeout = absl::Seconds(1); });
-  Node& here = *group.replicas()[0];
-  group.Close(group.master_index());
+  Group group(2,
+              InMemory([](Options& o) { o.close_timeout = absl::Seconds(1); }));
+  Node& here = Replica(group);
+  group.Stop(group.master());
   EXPECT_EQ(here.status().memory.forwarding_bytes, 0u);
   const std::string value(1 << 20, 'v');
   EXPECT_TRUE(
@@ -148,60 +158,6 @@ TEST(NodeForward, WhatWaitsForAMasterIsToldAsMemory) {
           .accepted());
   EXPECT_TRUE(Eventually(
       [&] { return here.status().memory.forwarding_bytes > value.size(); }));
-}
-
-// The forwarding node keeps running while masters end and return.
-TEST(NodeForward, IncrementsOverFailoversAreAppliedOnceEach) {
-  LiveGroup group(3, [](Options& options) {
-    options.sentinel.down_after = absl::Milliseconds(500);
-    if (options.node_id == "c") options.priority = 1000;
-  });
-  Node& here = *group.live(2);
-  constexpr int kThreads = 3;
-  std::atomic<bool> stop{false};
-  std::atomic<int> done{0};
-  std::atomic<int> unknown{0};
-  std::vector<std::thread> threads;
-  for (int t = 0; t < kThreads; ++t) {
-    threads.emplace_back([&] {
-      while (!stop) {
-        const auto result = here.Increment("n", 1, kPatient);
-        if (result.ok()) {
-          ++done;
-        } else if (absl::IsDeadlineExceeded(result.status())) {
-          // Not forwarded: this node was the master, and lost its role.
-          ++unknown;
-        } else {
-          ADD_FAILURE() << result.status();
-          return;
-        }
-      }
-    });
-  }
-  const auto progresses = [&] {
-    const int target = done + 20;
-    return Eventually([&] { return done >= target; });
-  };
-  EXPECT_TRUE(progresses());
-  for (int round = 0; round < 3; ++round) {
-    size_t master = 2;
-    for (const size_t i : {0, 1}) {
-      if (group.live(i)->status().role.role == NodeRole::kMaster) master = i;
-    }
-    if (master == 2) break;
-    group.Close(master);
-    EXPECT_TRUE(progresses());
-    group.Open(master);
-    EXPECT_TRUE(
-        Eventually([&] { return group.live(master)->status().linked; }));
-  }
-  stop = true;
-  for (std::thread& thread : threads) thread.join();
-  const auto value = here.Get("n", Freshness::Linearizable());
-  ASSERT_TRUE(value.ok()) << value.status();
-  const int counted = std::stoi(value->data);
-  EXPECT_GE(counted, done);
-  EXPECT_LE(counted, done + unknown);
 }
 
 }  // namespace

@@ -5,7 +5,7 @@
 
 #include <string>
 
-#include "tests/cluster/live_group.h"
+#include "tests/support/group.h"
 
 namespace vigil::test {
 namespace {
@@ -33,10 +33,9 @@ void ExpectKeepsAllKeys(Node& master) {
               testing::HasSubstr("max_memory is 1048576"));
 }
 
-void RestartAndPromote(LiveGroup& group, size_t i) {
-  group.Close(i);
-  group.Open(i);
-  Node& node = *group.live(i);
+void RestartAndPromote(Group& group, int i) {
+  group.Restart(i);
+  Node& node = group[i];
   ASSERT_TRUE(Eventually([&] {
     const NodeStatus status = node.status();
     return status.kind == MemberKind::kMember && status.obstacle.empty();
@@ -47,27 +46,27 @@ void RestartAndPromote(LiveGroup& group, size_t i) {
 // The parameter: whether the nodes have directories.
 class NodeGroupLimit : public testing::TestWithParam<bool> {
  protected:
-  LiveGroup group_{3, [](Options& o) {
-                     o.max_memory = kOldLimit;
-                     o.sentinel.down_after = absl::Seconds(2);
-                     if (!GetParam()) o.data_dir.clear();
-                   }};
+  Group group_{3, OnDisk([](Options& o) {
+                 o.max_memory = kOldLimit;
+                 o.sentinel.down_after = absl::Seconds(2);
+                 if (!GetParam()) o.data_dir.clear();
+               })};
 };
 
 TEST_P(NodeGroupLimit, ARaisedLimitOutlastsARestartOfEachMember) {
-  for (size_t i = 0; i < 3; ++i) {
+  for (int i = 0; i < 3; ++i) {
     ASSERT_TRUE(
-        group_.live(i)->admin().SetOptions({.max_memory = kRaisedLimit}).ok());
+        group_[i].admin().SetOptions({.max_memory = kRaisedLimit}).ok());
   }
-  ASSERT_EQ(FillBeyondOldLimit(group_.master()), absl::OkStatus());
-  size_t master = 0;
-  for (size_t n = 0; n < 3; ++n) {
-    master = (group_.master_index() + n) % 3;
+  ASSERT_EQ(FillBeyondOldLimit(Master(group_)), absl::OkStatus());
+  int master = 0;
+  for (int n = 0; n < 3; ++n) {
+    master = (group_.master() + n) % 3;
     ASSERT_NO_FATAL_FAILURE(RestartAndPromote(group_, master));
-    ExpectKeepsAllKeys(*group_.live(master));
+    ExpectKeepsAllKeys(group_[master]);
   }
-  Node& node = *group_.live(master);
-  EXPECT_TRUE(group_.live(master).AwaitLog("stays in force"));
+  Node& node = group_[master];
+  EXPECT_TRUE(Logs(group_, master, "stays in force"));
 
   ASSERT_TRUE(node.admin().SetOptions({.max_memory = kOldLimit}).ok());
   EXPECT_TRUE(
@@ -79,42 +78,40 @@ INSTANTIATE_TEST_SUITE_P(Directories, NodeGroupLimit, testing::Bool());
 
 // It was forgotten if the master died before the next ping.
 TEST(NodeRaisedLimit, IsInForceOnTheReplicaWhenTheCallReturns) {
-  LiveGroup group(2, [](Options& o) {
-    o.max_memory = kOldLimit;
-    o.sentinel.down_after = absl::Seconds(2);
-  });
-  ASSERT_EQ(group.master().admin().SetOptions({.max_memory = kRaisedLimit}),
+  Group group(2, OnDisk([](Options& o) {
+                o.max_memory = kOldLimit;
+                o.sentinel.down_after = absl::Seconds(2);
+              }));
+  ASSERT_EQ(Master(group).admin().SetOptions({.max_memory = kRaisedLimit}),
             absl::OkStatus());
-  EXPECT_EQ(group.replicas()[0]->status().memory.limit_bytes, kRaisedLimit);
+  EXPECT_EQ(Replica(group).status().memory.limit_bytes, kRaisedLimit);
 }
 
 TEST(NodeOwnLimit, ARaisedLimitOutlastsTheRestartOfTheOnlyNode) {
-  LiveGroup group(1, [](Options& o) { o.max_memory = kOldLimit; });
+  Group group(1, OnDisk([](Options& o) { o.max_memory = kOldLimit; }));
   ASSERT_TRUE(
-      group.master().admin().SetOptions({.max_memory = kRaisedLimit}).ok());
-  ASSERT_EQ(FillBeyondOldLimit(group.master()), absl::OkStatus());
-  group.Close(0);
-  group.Open(0);
-  ExpectKeepsAllKeys(group.master());
+      Master(group).admin().SetOptions({.max_memory = kRaisedLimit}).ok());
+  ASSERT_EQ(FillBeyondOldLimit(Master(group)), absl::OkStatus());
+  group.Restart(0);
+  ExpectKeepsAllKeys(Master(group));
 
   // Other options than those that the change replaced are meant.
-  group.Close(0);
+  group.Stop(0);
   group.options(0).max_memory = 2 * kOldLimit;
-  group.Open(0);
+  group.Restart(0);
   EXPECT_TRUE(Eventually([&] {
-    return group.master().status().memory.used_bytes <= 2 * kOldLimit;
+    return Master(group).status().memory.used_bytes <= 2 * kOldLimit;
   }));
 }
 
 TEST(NodeOwnLimit, AnOverruledPolicyRefusesWritesAndEvictsNothing) {
-  LiveGroup group(1, [](Options& o) { o.max_memory = kOldLimit; });
-  ASSERT_TRUE(group.master()
+  Group group(1, OnDisk([](Options& o) { o.max_memory = kOldLimit; }));
+  ASSERT_TRUE(Master(group)
                   .admin()
                   .SetOptions({.eviction = Eviction::kNoEviction})
                   .ok());
-  group.Close(0);
-  group.Open(0);
-  Node& node = group.master();
+  group.Restart(0);
+  Node& node = Master(group);
   EXPECT_TRUE(absl::IsResourceExhausted(FillBeyondOldLimit(node)));
   EXPECT_EQ(node.status().evicted_keys, 0u);
   EXPECT_EQ(node.status().memory.policy, "noeviction");

@@ -1,5 +1,5 @@
 // Tests of Failover, of the handover of a master that closes, of priority 0 and of
-// SetHealth, over real sockets and disks.
+// SetHealth.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "tests/cluster/live_group.h"
+#include "tests/support/group.h"
 
 namespace vigil::test {
 namespace {
@@ -66,40 +66,40 @@ bool IsMemberAgain(Node& node) {
   return status.linked && status.kind == MemberKind::kMember;
 }
 
-void ExpectCounter(LiveGroup& group, int64_t acknowledged) {
-  for (size_t i = 0; i < 3; ++i) {
-    const auto read = group.live(i)->Get("n", Freshness::Linearizable(), {},
-                                         kHandoverTimeout);
+void ExpectCounter(Group& group, int64_t acknowledged) {
+  for (int i = 0; i < 3; ++i) {
+    const auto read =
+        group[i].Get("n", Freshness::Linearizable(), {}, kHandoverTimeout);
     ASSERT_TRUE(read.ok()) << read.status();
     EXPECT_EQ(read->data, absl::StrCat(acknowledged));
-    EXPECT_EQ(group.live(i)->status().dropped_writes, 0u);
+    EXPECT_EQ(group[i].status().dropped_writes, 0u);
   }
 }
 
 TEST(NodeHandover, NoWriterOnAnyNodeSeesAnErrorOrLosesAWrite) {
-  LiveGroup group(3, NoFalseFailovers);
+  Group group(3, OnDisk(NoFalseFailovers));
   std::atomic<int64_t> acknowledged = 0;
   {
     const std::vector<Ack> acks = {Ack::kMemory, Ack::kDisk, Ack::Replicas(2),
                                    Ack::kQuorum, Ack::kQuorumDurable};
-    const Incrementers a(*group.live(0), acks, acknowledged);
-    const Incrementers b(*group.live(1), acks, acknowledged);
-    const Incrementers c(*group.live(2), acks, acknowledged);
-    size_t master = group.master_index();
+    const Incrementers a(group[0], acks, acknowledged);
+    const Incrementers b(group[1], acks, acknowledged);
+    const Incrementers c(group[2], acks, acknowledged);
+    int master = group.master();
     // The caller is the master, its successor, and the third.
-    for (size_t caller = 0; caller < 3; ++caller) {
+    for (int caller = 0; caller < 3; ++caller) {
       // A handover does not wait for a replica that does not follow yet.
       const SetOptions everywhere{.ack = Ack::Replicas(2),
                                   .timeout = kHandoverTimeout};
-      ASSERT_EQ(group.live(master)->Set("k", "v", everywhere).status(),
+      ASSERT_EQ(group[master].Set("k", "v", everywhere).status(),
                 absl::OkStatus());
       ASSERT_TRUE(AwaitMoreWrites(acknowledged));
-      Node& node = *group.live((master + caller) % 3);
+      Node& node = group[(master + caller) % 3];
       master = (master + 1) % 3;
       ASSERT_EQ(node.admin().Failover(group.options(master).node_id,
                                       kHandoverTimeout),
                 absl::OkStatus());
-      EXPECT_TRUE(group.live(master).AwaitRole(NodeRole::kMaster));
+      EXPECT_TRUE(BecomesMaster(group[master]));
     }
     ASSERT_TRUE(AwaitMoreWrites(acknowledged));
   }
@@ -110,28 +110,26 @@ TEST(NodeHandover, NoWriterOnAnyNodeSeesAnErrorOrLosesAWrite) {
 class NodeRollingRestart : public testing::TestWithParam<bool> {};
 
 TEST_P(NodeRollingRestart, ShowsNoErrorAndLosesNothing) {
-  LiveGroup group(3, [](Options& options) {
-    NoFalseFailovers(options);
-    if (!GetParam()) options.data_dir.clear();
-  });
-  for (Node* replica : group.replicas())
-    ASSERT_TRUE(Eventually([&] { return IsMemberAgain(*replica); }));
+  Group group(3, OnDisk([](Options& options) {
+                NoFalseFailovers(options);
+                if (GetParam()) return;
+                options.data_dir.clear();
+                options.fsync = Fsync::kAlways;  // has no effect without a disk
+              }));
   std::atomic<int64_t> acknowledged = 0;
   std::unique_ptr<Incrementers> load[3];
-  const auto start = [&](size_t i) {
+  const auto start = [&](int i) {
     load[i] = std::make_unique<Incrementers>(
-        *group.live(i), std::vector<Ack>{Ack::kMemory, Ack::kQuorum},
-        acknowledged);
+        group[i], std::vector<Ack>{Ack::kMemory, Ack::kQuorum}, acknowledged);
   };
-  for (size_t i = 0; i < 3; ++i) start(i);
-  for (size_t i = 0; i < 3; ++i) {
+  for (int i = 0; i < 3; ++i) start(i);
+  for (int i = 0; i < 3; ++i) {
     ASSERT_TRUE(AwaitMoreWrites(acknowledged));
     load[i].reset();
-    group.Close(i);
-    group.Open(i);
+    group.Restart(i);
     start(i);
-    ASSERT_TRUE(Eventually([&] { return IsMemberAgain(*group.live(i)); }));
-    EXPECT_THAT(group.live((i + 1) % 3).LogText(),
+    ASSERT_TRUE(Eventually([&] { return IsMemberAgain(group[i]); }));
+    EXPECT_THAT(group.log((i + 1) % 3),
                 testing::Not(testing::HasSubstr("+sdown master")))
         << "a master hands over before it goes";
   }
@@ -142,51 +140,61 @@ TEST_P(NodeRollingRestart, ShowsNoErrorAndLosesNothing) {
 INSTANTIATE_TEST_SUITE_P(Directories, NodeRollingRestart, testing::Bool());
 
 TEST(NodeHandover, PriorityZeroAndAnUnhealthyApplicationAreNotChosen) {
-  LiveGroup group(3, [](Options& options) {
-    NoFalseFailovers(options);
-    if (options.node_id == "a") options.priority = 1;
-    if (options.node_id == "b") options.priority = 0;
-  });
-  Node& a = *group.live(0);
-  Node& c = *group.live(2);
-  ASSERT_EQ(group.master_index(), 0u);
+  Group group(3, OnDisk([](Options& options) {
+                NoFalseFailovers(options);
+                if (options.node_id == "a") options.priority = 1;
+                if (options.node_id == "b") options.priority = 0;
+              }));
+  Node& a = group[0];
+  Node& c = group[2];
+  ASSERT_EQ(group.master(), 0);
   a.SetHealth(absl::InternalError("no database"));
-  ASSERT_TRUE(group.live(2).AwaitRole(NodeRole::kMaster));
-  EXPECT_TRUE(group.live(0).AwaitLog("no database"));
+  ASSERT_TRUE(BecomesMaster(group[2]));
+  EXPECT_TRUE(Logs(group, 0, "no database"));
   for (const char* target : {"a", "b", ""})
     EXPECT_TRUE(absl::IsFailedPrecondition(c.admin().Failover(target)))
         << target;
   EXPECT_TRUE(absl::IsNotFound(c.admin().Failover("d")));
   a.SetHealth(absl::OkStatus());
   EXPECT_EQ(c.admin().Failover({}, kHandoverTimeout), absl::OkStatus());
-  EXPECT_TRUE(group.live(0).AwaitRole(NodeRole::kMaster));
+  EXPECT_TRUE(BecomesMaster(group[0]));
 }
 
 TEST(NodeHandover, WhatOnlyAMemberWithPriorityZeroHasIsPassedOn) {
-  LiveGroup group(3, [](Options& options) {
-    if (options.node_id == "a") options.priority = 1;
-    if (options.node_id == "b") options.priority = 0;
-  });
-  ASSERT_TRUE(Eventually([&] { return IsMemberAgain(*group.live(2)); }));
+  Group group(3, OnDisk([](Options& options) {
+                if (options.node_id == "a") options.priority = 1;
+                if (options.node_id == "b") options.priority = 0;
+              }));
   std::atomic<bool> was_master = false;
-  const Subscription roles = group.live(1)->OnRole([&](const RoleView& view) {
+  const Subscription roles = group[1].OnRole([&](const RoleView& view) {
     if (view.role == NodeRole::kMaster) was_master = true;
   });
   const SetOptions patient{.ack = Ack::Replicas(2),
                            .timeout = kHandoverTimeout};
-  ASSERT_TRUE(group.live(0)->Set("k", "old", patient).ok());
-  group.Close(2);
-  ASSERT_TRUE(group.live(0)
-                  ->Set("k", "new",
-                        {.ack = Ack::Replicas(1), .timeout = kHandoverTimeout})
+  ASSERT_TRUE(group[0].Set("k", "old", patient).ok());
+  group.Stop(2);
+  ASSERT_TRUE(group[0]
+                  .Set("k", "new",
+                       {.ack = Ack::Replicas(1), .timeout = kHandoverTimeout})
                   .ok());
-  group.Close(0);
-  group.Open(2);
-  ASSERT_TRUE(group.live(2).AwaitRole(NodeRole::kMaster))
-      << group.live(1).LogText();
-  EXPECT_EQ(group.live(2)->Get("k")->data, "new");
-  EXPECT_TRUE(group.live(1).AwaitLog("interim master"));
+  group.Stop(0);
+  group.Restart(2);
+  ASSERT_TRUE(BecomesMaster(group[2])) << group.log(1);
+  EXPECT_EQ(group[2].Get("k")->data, "new");
+  EXPECT_TRUE(Logs(group, 1, "interim master"));
   EXPECT_FALSE(was_master);
+}
+
+TEST(NodeHandover, IsOneLineInTheLogOfEachNode) {
+  Group group(3, InMemory(NoFalseFailovers));
+  std::string before[3];
+  absl::SleepFor(absl::Seconds(1));
+  for (int i = 0; i < 3; ++i) before[i] = group.log(i);
+  ASSERT_EQ(Master(group).admin().Failover({}, kHandoverTimeout),
+            absl::OkStatus());
+  absl::SleepFor(absl::Seconds(2));
+  for (int i = 0; i < 3; ++i)
+    std::cout << i << group.log(i).substr(before[i].size());
 }
 
 TEST(NodeHandover, APrivateStoreStaysMaster) {

@@ -10,6 +10,7 @@
 
 #include "absl/time/clock.h"
 #include "tests/cluster/live_group.h"
+#include "tests/support/group.h"
 
 namespace vigil::test {
 namespace {
@@ -106,11 +107,13 @@ TEST(NodeHangingTransaction, AMasterWithAllKeysLockedIsReplaced) {
 
 // Only time can show that nothing happens: three times down_after.
 TEST(NodeHangingTransaction, OneWithinItsTimeOrOnALoneNodeIsLeftAlone) {
-  LiveGroup pair(2);
-  LiveGroup alone(1);
-  ASSERT_TRUE(pair.master().Set("k", "v", {.ack = Ack::kQuorum}).ok());
-  HangingBody allowed(pair.master(), {.busy_after = absl::Minutes(10)});
-  HangingBody lone(alone.master(), {.busy_after = absl::ZeroDuration()});
+  const auto hasty = InMemory(
+      [](Options& o) { o.sentinel.down_after = absl::Milliseconds(500); });
+  Group pair(2, hasty);
+  Group alone(1, hasty);
+  ASSERT_TRUE(Master(pair).Set("k", "v", {.ack = Ack::kQuorum}).ok());
+  HangingBody allowed(Master(pair), {.busy_after = absl::Minutes(10)});
+  HangingBody lone(Master(alone), {.busy_after = absl::ZeroDuration()});
   absl::SleepFor(absl::Milliseconds(1500));
   EXPECT_EQ(allowed.End(), absl::OkStatus());
   EXPECT_EQ(lone.End(), absl::OkStatus());

@@ -5,85 +5,45 @@
 #include <algorithm>
 #include <atomic>
 #include <filesystem>
-#include <functional>
 #include <future>
 #include <memory>
 #include <string>
 #include <thread>
+#include <utility>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "tests/cluster/live_group.h"
+#include "tests/support/group.h"
 #include "tests/support/process/free_port.h"
 #include "tests/support/temp_dir.h"
 
 namespace vigil::test {
 namespace {
 
-// Nodes "a", "b", ...: the first forms a group of one, the others join it.
-class GrowingGroup {
- public:
-  // `adjust` may modify the options of each node.
-  explicit GrowingGroup(
-      int nodes, std::function<void(Options&)> adjust = [](Options&) {})
-      : ports_(*process::FreePorts(nodes)), adjust_(std::move(adjust)) {
-    nodes_.resize(static_cast<size_t>(nodes));
-    Open(0);
-    EXPECT_EQ(AwaitMasterIndex(), 0u);
-  }
+void Wipe(Group& group, int node) {
+  group.Stop(node);
+  std::filesystem::remove_all(group.options(node).data_dir);
+}
 
-  static std::string NameOf(size_t i) {
-    return std::string(1, static_cast<char>('a' + i));
-  }
-  void Open(size_t i) {
-    Options o = OptionsOf(ports_, i, folder_.path());
-    o.members = {o.members[i]};
-    if (i > 0) {
-      for (size_t other = 0; other < ports_.size(); ++other) {
-        if (other != i)
-          o.join.push_back(absl::StrCat("127.0.0.1:", ports_[other]));
-      }
+// The first node forms a group of one, and the others join it.
+void Joining(Options& o) {
+  for (const MemberAddress& each : std::exchange(o.members, {})) {
+    if (each.name == o.node_id) {
+      o.members = {each};
+    } else if (o.node_id != "a") {
+      o.join.push_back(each.address);
     }
-    adjust_(o);
-    nodes_[i] = std::make_unique<LiveNode>(o);
-    ASSERT_TRUE(nodes_[i]->status().ok()) << nodes_[i]->status();
   }
-  // Opens nodes and adds them to the group of one, up to the first error.
-  absl::Status GrowTo(size_t members) {
-    absl::Status added;
-    for (size_t i = 1; i < members && added.ok(); ++i) {
-      Open(i);
-      added = node(0).admin().AddMember(NameOf(i));
-    }
-    return added;
-  }
-  void Close(size_t i) { nodes_[i].reset(); }
-  void Wipe(size_t i) {
-    Close(i);
-    std::filesystem::remove_all(folder_.path() + "/" + NameOf(i));
-  }
-  Node& node(size_t i) { return **nodes_[i]; }
+}
 
-  // Waits for a master among the open nodes.
-  size_t AwaitMasterIndex() {
-    size_t found = 0;
-    EXPECT_TRUE(Eventually([&] {
-      for (size_t i = 0; i < nodes_.size(); ++i) {
-        found = i;
-        if (nodes_[i] && node(i).status().role.role == NodeRole::kMaster)
-          return true;
-      }
-      return false;
-    }));
-    return found;
-  }
-
- private:
-  const TempDir folder_;
-  const std::vector<int> ports_;
-  const std::function<void(Options&)> adjust_;
-  std::vector<std::unique_ptr<LiveNode>> nodes_;
-};
+// Makes the first nodes members, up to the first error.
+absl::Status GrowTo(Group& group, int members) {
+  absl::Status added;
+  for (int i = 1; i < members && added.ok(); ++i)
+    added = group[0].admin().AddMember(group.options(i).node_id);
+  return added;
+}
 
 std::string MembersOf(const Node& node) {
   std::string text;
@@ -174,217 +134,186 @@ TEST(NodeMembers, ANodeWithAGroupOfItsOwnSaysThatItJoinsNoOther) {
 }
 
 TEST(NodeMembers, AGroupGrowsFromOneToFiveAndLosesNoQuorumWrite) {
-  GrowingGroup group(5);
-  Writer writer(group.node(0));
-  ASSERT_EQ(group.GrowTo(5), absl::OkStatus());
-  EXPECT_EQ(MembersOf(group.node(0)), "a b c d e");
-  EXPECT_EQ(group.node(0).status().members_version, 9u);
+  Group group(5, OnDisk(Joining));
+  Writer writer(group[0]);
+  ASSERT_EQ(GrowTo(group, 5), absl::OkStatus());
+  EXPECT_EQ(MembersOf(group[0]), "a b c d e");
+  EXPECT_EQ(group[0].status().members_version, 9u);
   const int so_far = writer.acknowledged();
   EXPECT_TRUE(Eventually([&] { return writer.acknowledged() > so_far; }));
   writer.Stop();
   EXPECT_GT(writer.acknowledged(), 0);
   // A group of five survives the loss of two members, including the master.
-  group.Close(0);
-  group.Close(4);
-  const size_t next = group.AwaitMasterIndex();
-  EXPECT_TRUE(writer.MissingIn(group.node(next)).empty());
-  EXPECT_EQ(MembersOf(group.node(next)), "a b c d e");
+  group.Stop(0);
+  group.Stop(4);
+  const int next = group.WaitForMaster();
+  EXPECT_TRUE(writer.MissingIn(group[next]).empty());
+  EXPECT_EQ(MembersOf(group[next]), "a b c d e");
 }
 
 TEST(NodeMembers, AMemberIsRemovedAndTheRestGoesOn) {
-  GrowingGroup group(3);
-  ASSERT_EQ(group.GrowTo(3), absl::OkStatus());
-  EXPECT_TRUE(absl::IsNotFound(group.node(0).admin().RemoveMember("x")));
-  EXPECT_TRUE(absl::IsAlreadyExists(group.node(0).admin().AddMember("b")));
-  const absl::Status removed = group.node(0).admin().RemoveMember("c");
+  Group group(3, OnDisk(Joining));
+  ASSERT_EQ(GrowTo(group, 3), absl::OkStatus());
+  EXPECT_TRUE(absl::IsNotFound(group[0].admin().RemoveMember("x")));
+  EXPECT_TRUE(absl::IsAlreadyExists(group[0].admin().AddMember("b")));
+  const absl::Status removed = group[0].admin().RemoveMember("c");
   ASSERT_TRUE(removed.ok()) << removed;
-  EXPECT_EQ(MembersOf(group.node(0)), "a b");
-  EXPECT_TRUE(Becomes(group.node(2), MemberKind::kNewcomer));
-  group.Close(2);
+  EXPECT_EQ(MembersOf(group[0]), "a b");
+  EXPECT_TRUE(Becomes(group[2], MemberKind::kNewcomer));
+  group.Stop(2);
   const SetOptions quorum{.ack = Ack::kQuorum};
-  EXPECT_TRUE(group.node(0).Set("k", "v", quorum).ok());
+  EXPECT_TRUE(group[0].Set("k", "v", quorum).ok());
   // A master may remove itself; another member then takes over.
-  const absl::Status self = group.node(0).admin().RemoveMember("a");
+  const absl::Status self = group[0].admin().RemoveMember("a");
   // There may be a new master before this node learns that the change is
   // committed.
   EXPECT_TRUE(self.ok() || absl::IsDeadlineExceeded(self)) << self;
   EXPECT_TRUE(Eventually(
-      [&] { return group.node(1).status().role.role == NodeRole::kMaster; }));
-  EXPECT_EQ(MembersOf(group.node(1)), "b");
-  EXPECT_TRUE(group.node(1).Set("k2", "v", quorum).ok());
-  EXPECT_TRUE(group.node(1).Exists("k").value());
+      [&] { return group[1].status().role.role == NodeRole::kMaster; }));
+  EXPECT_EQ(MembersOf(group[1]), "b");
+  EXPECT_TRUE(group[1].Set("k2", "v", quorum).ok());
+  EXPECT_TRUE(group[1].Exists("k").value());
 }
 
 TEST(NodeMembers, AWipedMemberGetsItsPlaceBack) {
-  GrowingGroup group(3);
-  ASSERT_EQ(group.GrowTo(3), absl::OkStatus());
+  Group group(3, OnDisk(Joining));
+  ASSERT_EQ(GrowTo(group, 3), absl::OkStatus());
   const SetOptions quorum{.ack = Ack::kQuorum};
-  ASSERT_TRUE(group.node(0).Set("before", "v", quorum).ok());
-  Writer writer(group.node(0));
-  group.Wipe(2);
-  group.Open(2);
-  EXPECT_TRUE(Becomes(group.node(2), MemberKind::kMember));
-  EXPECT_TRUE(group.node(2).Exists("before").value());
-  const absl::Status nothing = group.node(0).admin().ReplaceMember("c", "c");
+  ASSERT_TRUE(group[0].Set("before", "v", quorum).ok());
+  Writer writer(group[0]);
+  Wipe(group, 2);
+  group.Restart(2);
+  EXPECT_TRUE(Becomes(group[2], MemberKind::kMember));
+  EXPECT_TRUE(group[2].Exists("before").value());
+  const absl::Status nothing = group[0].admin().ReplaceMember("c", "c");
   EXPECT_TRUE(absl::IsAlreadyExists(nothing)) << nothing;
   writer.Stop();
   // The new member votes, and can become master.
-  group.Close(0);
-  const size_t next = group.AwaitMasterIndex();
-  EXPECT_TRUE(writer.MissingIn(group.node(next)).empty());
-  EXPECT_TRUE(group.node(next).Set("after", "v", quorum).ok());
+  group.Stop(0);
+  const int next = group.WaitForMaster();
+  EXPECT_TRUE(writer.MissingIn(group[next]).empty());
+  EXPECT_TRUE(group[next].Set("after", "v", quorum).ok());
 }
 
 TEST(NodeMembers, AWipedMemberWhoseOptionsNameNoPresentMemberIsFound) {
-  bool outdated = false;
-  GrowingGroup group(3, [&](Options& options) {
-    if (!outdated) return;
-    options.join.clear();
-    options.members.push_back({"gone", "127.0.0.1:1"});
-  });
-  ASSERT_EQ(group.GrowTo(3), absl::OkStatus());
-  ASSERT_TRUE(group.node(0).Set("before", "v").ok());
-  group.Wipe(2);
-  outdated = true;
-  group.Open(2);
-  EXPECT_TRUE(Eventually(
-      [&] { return group.node(2).Exists("before").value_or(false); }));
-  EXPECT_TRUE(Becomes(group.node(2), MemberKind::kMember));
-  EXPECT_EQ(MembersOf(group.node(2)), "a b c");
+  Group group(3, OnDisk(Joining));
+  ASSERT_EQ(GrowTo(group, 3), absl::OkStatus());
+  ASSERT_TRUE(group[0].Set("before", "v").ok());
+  Wipe(group, 2);
+  group.options(2).join.clear();
+  group.options(2).members.push_back({"gone", "127.0.0.1:1"});
+  group.Restart(2);
+  EXPECT_TRUE(
+      Eventually([&] { return group[2].Exists("before").value_or(false); }));
+  EXPECT_TRUE(Becomes(group[2], MemberKind::kMember));
+  EXPECT_EQ(MembersOf(group[2]), "a b c");
 }
 
 TEST(NodeMembers, AnotherNodeTakesThePlaceOfAMember) {
-  GrowingGroup group(4);
-  ASSERT_EQ(group.GrowTo(3), absl::OkStatus());
-  group.Close(2);
-  group.Open(3);
-  const absl::Status replaced = group.node(0).admin().ReplaceMember("c", "d");
+  Group group(4, OnDisk(Joining));
+  ASSERT_EQ(GrowTo(group, 3), absl::OkStatus());
+  group.Stop(2);
+  const absl::Status replaced = group[0].admin().ReplaceMember("c", "d");
   ASSERT_TRUE(replaced.ok()) << replaced;
-  EXPECT_EQ(MembersOf(group.node(0)), "a b d");
-  EXPECT_TRUE(Becomes(group.node(3), MemberKind::kMember));
-}
-
-// A cache without disks, during an update of the program.
-TEST(NodeMembers, AMemoryOnlyGroupLivesThroughARollingRestart) {
-  LiveGroup group(3, [](Options& o) {
-    o.data_dir.clear();
-    o.fsync = Fsync::kAlways;  // has no effect without a disk
-  });
-  const SetOptions quorum{.ack = Ack::kQuorum, .timeout = absl::Seconds(30)};
-  ASSERT_TRUE(group.master().Set("before", "v", quorum).ok());
-  for (size_t i = 0; i < 3; ++i) {
-    group.Close(i);
-    group.Open(i);
-    ASSERT_TRUE(Eventually([&] {
-      return group.live(i)->status().kind == MemberKind::kMember &&
-             group.live(i)->Exists("before").value_or(false);
-    })) << i
-        << group.live(i).LogText();
-    // Any node will do: it knows the master, or waits for one.
-    const auto set = group.live(i)->Set(absl::StrCat("after ", i), "v", quorum);
-    ASSERT_TRUE(set.ok()) << set.status();
-  }
-  // A quorum has the last write: perhaps the other two.
-  EXPECT_TRUE(
-      Eventually([&] { return group.live(0)->KeyCount().value_or(0) == 4; }));
+  EXPECT_EQ(MembersOf(group[0]), "a b d");
+  EXPECT_TRUE(Becomes(group[3], MemberKind::kMember));
 }
 
 TEST(NodeMembers, AReadReplicaFollowsAndCountsForNothing) {
-  GrowingGroup group(2);
-  group.Open(1);
-  const absl::Status added = group.node(0).admin().AddReadReplica("b");
+  Group group(2, OnDisk(Joining));
+  const absl::Status added = group[0].admin().AddReadReplica("b");
   ASSERT_TRUE(added.ok()) << added;
-  EXPECT_EQ(MembersOf(group.node(0)), "a b:read_replica");
+  EXPECT_EQ(MembersOf(group[0]), "a b:read_replica");
   const SetOptions quorum{.ack = Ack::kQuorum};
-  ASSERT_TRUE(group.node(0).Set("k", "v", quorum).ok());
-  EXPECT_TRUE(
-      Eventually([&] { return group.node(1).Exists("k").value_or(false); }));
-  EXPECT_TRUE(Becomes(group.node(1), MemberKind::kReadReplica));
+  ASSERT_TRUE(group[0].Set("k", "v", quorum).ok());
+  EXPECT_TRUE(Eventually([&] { return group[1].Exists("k").value_or(false); }));
+  EXPECT_TRUE(Becomes(group[1], MemberKind::kReadReplica));
   // A read replica forwards its writes, and does not vote.
-  EXPECT_TRUE(group.node(1).Set("k2", "v", quorum).ok());
-  group.Close(1);
-  EXPECT_TRUE(group.node(0).Set("k3", "v", quorum).ok())
+  EXPECT_TRUE(group[1].Set("k2", "v", quorum).ok());
+  group.Stop(1);
+  EXPECT_TRUE(group[0].Set("k3", "v", quorum).ok())
       << "nobody waits for a read replica";
   // After a restart it is still a read replica.
-  group.Open(1);
+  group.Restart(1);
   EXPECT_TRUE(
-      Eventually([&] { return group.node(1).Exists("k3").value_or(false); }));
-  EXPECT_TRUE(Becomes(group.node(1), MemberKind::kReadReplica));
-  EXPECT_TRUE(group.node(0).admin().RemoveMember("b").ok());
-  EXPECT_EQ(MembersOf(group.node(0)), "a");
+      Eventually([&] { return group[1].Exists("k3").value_or(false); }));
+  EXPECT_TRUE(Becomes(group[1], MemberKind::kReadReplica));
+  EXPECT_TRUE(group[0].admin().RemoveMember("b").ok());
+  EXPECT_EQ(MembersOf(group[0]), "a");
 }
 
 // a ─▶ b ─▶ c ─▶ d, where b, c and d are read replicas.
 TEST(NodeMembers, ReadReplicasFollowEachOtherInAChain) {
-  GrowingGroup group(4, [](Options& o) {
-    // `join` lists the other nodes in order.
-    if (o.node_id == "c") o.replicate_from = o.join[1];
-    if (o.node_id == "d") o.replicate_from = o.join[2];
-  });
-  for (size_t i = 1; i < 4; ++i) {
-    group.Open(i);
+  Group group(4, OnDisk([](Options& o) {
+                Joining(o);
+                // `join` lists the other nodes in order.
+                if (o.node_id == "c") o.replicate_from = o.join[1];
+                if (o.node_id == "d") o.replicate_from = o.join[2];
+              }));
+  for (int i = 1; i < 4; ++i) {
     const absl::Status added =
-        group.node(0).admin().AddReadReplica(GrowingGroup::NameOf(i));
+        group[0].admin().AddReadReplica(group.options(i).node_id);
     ASSERT_TRUE(added.ok()) << added;
   }
-  const auto chained = [&](size_t i) {
-    return Eventually([&] { return group.node(i).status().chained; });
+  const auto chained = [&](int i) {
+    return Eventually([&] { return group[i].status().chained; });
   };
   EXPECT_TRUE(chained(2));
   EXPECT_TRUE(chained(3));
   EXPECT_TRUE(Eventually([&] {
-    const NodeStatus status = group.node(0).status();
+    const NodeStatus status = group[0].status();
     return status.replicas.size() == 1 && status.replicas[0].name == "b";
   }));
   // A linearizable read at the end of the chain sees every acknowledged write.
-  ASSERT_TRUE(group.node(0).Set("k", "v").ok());
-  const auto value = group.node(3).Get("k", Freshness::Linearizable());
+  ASSERT_TRUE(group[0].Set("k", "v").ok());
+  const auto value = group[3].Get("k", Freshness::Linearizable());
   ASSERT_TRUE(value.ok()) << value.status();
   // The result of a forwarded write comes back through the chain.
-  EXPECT_TRUE(group.node(3).Set("k2", "v").ok());
-  EXPECT_TRUE(group.node(3).Exists("k2").value());
+  EXPECT_TRUE(group[3].Set("k2", "v").ok());
+  EXPECT_TRUE(group[3].Exists("k2").value());
   // If a node of the chain is down, the next one skips it.
-  group.Close(2);
-  ASSERT_TRUE(group.node(0).Set("k3", "v").ok());
+  group.Stop(2);
+  ASSERT_TRUE(group[0].Set("k3", "v").ok());
   EXPECT_TRUE(
-      Eventually([&] { return group.node(3).Exists("k3").value_or(false); }));
-  EXPECT_FALSE(group.node(3).status().chained);
-  group.Open(2);
+      Eventually([&] { return group[3].Exists("k3").value_or(false); }));
+  EXPECT_FALSE(group[3].status().chained);
+  group.Restart(2);
   EXPECT_TRUE(chained(2));
   EXPECT_TRUE(chained(3));
-  EXPECT_EQ(group.node(3).KeyCount().value(), 3u);
+  EXPECT_EQ(group[3].KeyCount().value(), 3u);
 }
 
 TEST(NodeMembers, OnlyTheMasterChangesTheMembersAndSaysWhatItWaitsFor) {
-  GrowingGroup group(2);
+  Group group(2, OnDisk(Joining));
+  group.Stop(1);
+  ASSERT_TRUE(Eventually([&] { return group[0].status().replicas.empty(); }));
   const absl::Status nobody =
-      group.node(0).admin().AddMember("b", absl::Milliseconds(300));
+      group[0].admin().AddMember("b", absl::Milliseconds(300));
   EXPECT_TRUE(absl::IsUnavailable(nobody)) << nobody;
-  group.Open(1);
+  group.Restart(1);
   // The same asynchronously: the callback thread gets the result.
   std::promise<absl::Status> added;
-  ASSERT_TRUE(group.node(0)
+  ASSERT_TRUE(group[0]
                   .async()
                   .AddMember("b", absl::Seconds(60),
                              [&](absl::Status s) { added.set_value(s); })
                   .accepted());
   EXPECT_EQ(added.get_future().get(), absl::OkStatus());
-  const absl::Status elsewhere = group.node(1).admin().RemoveMember("a");
+  const absl::Status elsewhere = group[1].admin().RemoveMember("a");
   EXPECT_TRUE(absl::IsFailedPrecondition(elsewhere)) << elsewhere;
   EXPECT_EQ(MasterOf(elsewhere).value_or(MasterHint{}).name, "a");
   // One member of two is no quorum, and cannot remove the other.
-  group.Close(1);
-  ASSERT_TRUE(
-      Eventually([&] { return group.node(0).status().good_replicas == 0; }));
+  group.Stop(1);
+  ASSERT_TRUE(Eventually([&] { return group[0].status().good_replicas == 0; }));
   const absl::Status alone =
-      group.node(0).admin().RemoveMember("b", absl::Milliseconds(300));
+      group[0].admin().RemoveMember("b", absl::Milliseconds(300));
   EXPECT_TRUE(absl::IsUnavailable(alone)) << alone;
-  EXPECT_EQ(MembersOf(group.node(0)), "a b");
+  EXPECT_EQ(MembersOf(group[0]), "a b");
 }
 
 // The messages of a full sync may be larger than the longest accepted value.
 TEST(NodeMembers, ANewcomerGetsManySmallValuesWhereLongOnesAreNotAccepted) {
-  GrowingGroup group(2, [](Options& o) {
+  LiveGroup group(1, [](Options& o) {
     o.value_bytes_max = 16 << 10;
     o.key_bytes_max = 1 << 10;
     o.log_memory_bytes = 1 << 20;
@@ -393,13 +322,18 @@ TEST(NodeMembers, ANewcomerGetsManySmallValuesWhereLongOnesAreNotAccepted) {
   });
   constexpr int kKeys = 20'000;
   const std::string value(1500, 'v');
-  ASSERT_TRUE(SetKeys(group.node(0), "k", kKeys, value).ok());
+  ASSERT_TRUE(SetKeys(group.master(), "k", kKeys, value).ok());
   // Wait until the log has dropped them.
   ASSERT_TRUE(Eventually(
-      [&] { return group.node(0).status().log_disk_bytes < 4 << 20; }));
-  ASSERT_EQ(group.GrowTo(2), absl::OkStatus());
-  EXPECT_EQ(group.node(1).status().full_syncs, 1u);
-  EXPECT_EQ(group.node(1).KeyCount().value(), static_cast<uint64_t>(kKeys));
+      [&] { return group.master().status().log_disk_bytes < 4 << 20; }));
+  Options options = group.options(0);
+  options.join = {options.members[0].address};
+  options.members = OptionsOfGroup(1, "")[0].members;
+  options.data_dir += options.node_id = options.members[0].name = "b";
+  LiveNode newcomer(options);
+  ASSERT_EQ(group.master().admin().AddMember("b"), absl::OkStatus());
+  EXPECT_EQ(newcomer->status().full_syncs, 1u);
+  EXPECT_EQ(newcomer->KeyCount().value(), static_cast<uint64_t>(kKeys));
 }
 
 }  // namespace

@@ -8,7 +8,7 @@
 #include <fstream>
 #include <string>
 
-#include "tests/cluster/live_group.h"
+#include "tests/support/group.h"
 
 namespace vigil::test {
 namespace {
@@ -26,8 +26,8 @@ uint64_t ResidentBytes() {
 // of threads are not counted.
 class NodeMemory : public testing::Test {
  protected:
-  explicit NodeMemory(const LiveGroup::Change& change = {})
-      : group_(1, change) {}
+  explicit NodeMemory(const std::function<void(Options&)>& change = {})
+      : group_(1, OnDisk(change)) {}
 
   void Write(int keys, size_t value_bytes) {
     ASSERT_TRUE(
@@ -49,8 +49,8 @@ class NodeMemory : public testing::Test {
     EXPECT_TRUE(equal) << reported << " of " << resident;
   }
 
-  LiveGroup group_;
-  Node& node_ = group_.master();
+  Group group_;
+  Node& node_ = Master(group_);
   const uint64_t reported_ = node_.status().memory.total_bytes;
   const uint64_t resident_ = ResidentBytes();
 };

@@ -10,17 +10,19 @@
 #include <string_view>
 
 #include "absl/strings/str_cat.h"
-#include "tests/cluster/live_group.h"
+#include "tests/support/group.h"
 
 namespace vigil::test {
 
 class OneNode : public testing::Test {
  protected:
-  static void SetUpTestSuite() { group_ = std::make_unique<LiveGroup>(1); }
+  static void SetUpTestSuite() {
+    group_ = std::make_unique<Group>(1, OnDisk());
+  }
   static void TearDownTestSuite() { group_.reset(); }
   void SetUp() override { ASSERT_TRUE(node().FlushAll().ok()); }
 
-  static Node& node() { return group_->master(); }
+  static Node& node() { return Master(*group_); }
   static std::string Read(std::string_view key, int database = 0) {
     const auto value = node().Get(key, {database});
     return value.ok() ? value->data : absl::StrCat("(", StatusName(value), ")");
@@ -37,7 +39,7 @@ class OneNode : public testing::Test {
   // The end of the log. It stays the same if nothing is written.
   static uint64_t Last() { return node().status().last_index; }
 
-  static inline std::unique_ptr<LiveGroup> group_;
+  static inline std::unique_ptr<Group> group_;
 };
 
 }  // namespace vigil::test

@@ -233,11 +233,11 @@ TEST(NodeLifetime, APinnedValueOutlivesTheNode) {
   PinnedValue short_one;
   PinnedValue long_one;
   {
-    LiveGroup group(1);
-    ASSERT_TRUE(group.master().Set("long", large).ok());
-    ASSERT_TRUE(group.master().Set("short", "v").ok());
-    long_one = *group.master().GetPinned("long");
-    short_one = *group.master().GetPinned("short");
+    Group group(1, OnDisk());
+    ASSERT_TRUE(Master(group).Set("long", large).ok());
+    ASSERT_TRUE(Master(group).Set("short", "v").ok());
+    long_one = *Master(group).GetPinned("long");
+    short_one = *Master(group).GetPinned("short");
   }
   EXPECT_EQ(long_one.data(), large);
   EXPECT_EQ(short_one.data(), "v");
@@ -341,8 +341,8 @@ TEST(NodeAsync, ANodeEndsInTheMiddleOfManyOperations) {
   std::atomic<int> accepted{0};
   std::atomic<int> reported{0};
   {
-    LiveGroup group(1);
-    Node& node = group.master();
+    Group group(1, OnDisk());
+    Node& node = Master(group);
     std::function<void()> begin = [&] {
       const AsyncOperation operation = node.async().Set(
           "k", "v", {.ack = Ack::kDisk}, [&](const absl::StatusOr<SetResult>&) {
@@ -353,7 +353,7 @@ TEST(NodeAsync, ANodeEndsInTheMiddleOfManyOperations) {
     };
     for (int i = 0; i < 64; ++i) begin();
     ASSERT_TRUE(Eventually([&] { return reported > 1000; }));
-    group.Close(0);
+    group.Stop(0);
   }
   EXPECT_EQ(accepted, reported);
 }

@@ -6,7 +6,7 @@
 #include <string>
 
 #include "absl/strings/str_cat.h"
-#include "tests/cluster/live_group.h"
+#include "tests/cluster/live_node.h"
 #include "tests/support/group.h"
 
 namespace vigil::test {
@@ -71,18 +71,14 @@ TEST(NodeRecovery, TwoOfThreeThatRestartEmptyWithJoinWaitForRecover) {
 }
 
 TEST(NodeRecovery, NobodyIsFencedWhileAWipedMemberCopiesTheData) {
-  LiveGroup group(2, [](Options& o) {
-    o.data_dir.clear();
-    o.log_memory_bytes = 1 << 20;
-  });
+  Group group(2, InMemory([](Options& o) { o.log_memory_bytes = 1 << 20; }));
   ASSERT_TRUE(
-      SetKeys(group.master(), "k", 1000, std::string(100'000, 'v')).ok());
-  group.CloseReplicas();
-  group.OpenReplicas();
-  ASSERT_TRUE(TakesQuorumWrites(group.master()));
-  LiveNode& copy = group.live(1 - group.master_index());
-  ASSERT_TRUE(copy.AwaitLog(": fenced"));
-  const std::string log = copy.LogText();
+      SetKeys(Master(group), "k", 1000, std::string(100'000, 'v')).ok());
+  group.Restart(group.replicas()[0]);
+  ASSERT_TRUE(TakesQuorumWrites(Master(group)));
+  const int copy = group.replicas()[0];
+  ASSERT_TRUE(Logs(group, copy, ": fenced"));
+  const std::string log = group.log(copy);
   EXPECT_LT(log.find("is exact at"), log.find(": fenced")) << log;
 }
 

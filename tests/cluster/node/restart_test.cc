@@ -6,19 +6,19 @@
 #include <string>
 #include <vector>
 
-#include "tests/cluster/live_group.h"
+#include "tests/support/group.h"
 
 namespace vigil::test {
 namespace {
 
 TEST(NodeRestart, NotKnowingIsNeverReportedAsAbsent) {
-  LiveGroup group(3);
-  ASSERT_TRUE(group.master().Set("k", "v", {.ack = Ack::kQuorum}).ok());
-  for (size_t i = 0; i < 3; ++i) group.Close(i);
-  const size_t wiped = (group.master_index() + 1) % 3;
+  Group group(3, OnDisk());
+  ASSERT_TRUE(Master(group).Set("k", "v", {.ack = Ack::kQuorum}).ok());
+  for (int i = 0; i < 3; ++i) group.Stop(i);
+  const int wiped = group.replicas()[0];
   group.options(wiped).data_dir.clear();
-  group.Open(wiped);
-  Node& node = *group.live(wiped);
+  group.Restart(wiped);
+  Node& node = group[wiped];
   for (const absl::Status& status : {
            node.Get("k").status(),
            node.GetPinned("k").status(),
@@ -38,7 +38,7 @@ TEST(NodeRestart, NotKnowingIsNeverReportedAsAbsent) {
     EXPECT_EQ(ReasonOf(status), Reason::kLoading);
   }
 
-  for (size_t i = 1; i < 3; ++i) group.Open((wiped + i) % 3);
+  for (int i = 1; i < 3; ++i) group.Restart((wiped + i) % 3);
   ASSERT_TRUE(
       Eventually([&] { return !absl::IsUnavailable(node.Get("k").status()); }));
   EXPECT_TRUE(node.Get("k").ok());
@@ -49,14 +49,14 @@ TEST(NodeRestart, NotKnowingIsNeverReportedAsAbsent) {
 // Regression test: it said kLoading until its disk had the data, too.
 TEST(NodeRestart, AWriteOrAFreshReadEndsTheLoading) {
   constexpr absl::Duration kPatience = absl::Seconds(60);
-  LiveGroup group(3,
-                  [](Options& o) { o.sentinel.down_after = absl::Seconds(5); });
-  const size_t wiped = (group.master_index() + 1) % 3;
+  Group group(
+      3, OnDisk([](Options& o) { o.sentinel.down_after = absl::Seconds(5); }));
+  const int wiped = group.replicas()[0];
   const auto reopen_empty = [&]() -> Node& {
-    group.Close(wiped);
+    group.Stop(wiped);
     std::filesystem::remove_all(group.options(wiped).data_dir);
-    group.Open(wiped);
-    return *group.live(wiped);
+    group.Restart(wiped);
+    return group[wiped];
   };
   Node& writer = reopen_empty();
   ASSERT_TRUE(writer.Set("k", "v", {.timeout = kPatience}).ok());
@@ -72,25 +72,23 @@ TEST(NodeRestart, AWriteOrAFreshReadEndsTheLoading) {
 }
 
 TEST(NodeRestart, ASubscriberGetsOnlyMessagesFromNowOn) {
-  LiveGroup group(3, [](Options& o) {
-    o.data_dir.clear();
-    o.sentinel.down_after = absl::Seconds(5);
-  });
+  Group group(3, InMemory([](Options& o) {
+                o.sentinel.down_after = absl::Seconds(5);
+              }));
   const WriteOptions safely{.ack = Ack::kQuorum, .timeout = absl::Seconds(30)};
-  ASSERT_TRUE(group.master().Publish("news", "old", safely).ok());
-  const size_t restarted = (group.master_index() + 1) % 3;
-  group.Close(restarted);
-  group.Open(restarted);
+  ASSERT_TRUE(Master(group).Publish("news", "old", safely).ok());
+  const int restarted = group.replicas()[0];
+  group.Restart(restarted);
 
   std::mutex mu;
   std::vector<std::string> heard;
-  const auto news = group.live(restarted)->Subscribe("news", [&](auto message) {
+  const auto news = group[restarted].Subscribe("news", [&](auto message) {
     const std::lock_guard lock(mu);
     heard.emplace_back(message);
   });
   // On a slow machine Subscribe may have returned before the node caught up.
   ASSERT_TRUE(Eventually([&] {
-    EXPECT_TRUE(group.master().Publish("news", "new", safely).ok());
+    EXPECT_TRUE(Master(group).Publish("news", "new", safely).ok());
     const std::lock_guard lock(mu);
     return !heard.empty();
   }));

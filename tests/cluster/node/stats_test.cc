@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "tests/cluster/live_group.h"
+#include "tests/support/group.h"
 
 namespace vigil::test {
 namespace {
@@ -20,11 +20,11 @@ const OperationStatus* Find(const NodeStatus& status,
 }
 
 TEST(NodeStats, TellsWhatWasDoneAndToWhichKeys) {
-  LiveGroup group(1, [](Options& o) {
-    o.slow_log_threshold = absl::ZeroDuration();
-    o.slow_log_length = 10;
-  });
-  Node& node = group.master();
+  Group group(1, InMemory([](Options& o) {
+                o.slow_log_threshold = absl::ZeroDuration();
+                o.slow_log_length = 10;
+              }));
+  Node& node = Master(group);
   ASSERT_TRUE(node.Set("large", std::string(100'000, 'v')).ok());
   ASSERT_TRUE(node.Set("hot", "v", {.ttl = absl::Hours(1)}).ok());
   for (int i = 0; i < 10'000; ++i) ASSERT_TRUE(node.Get("hot").ok());

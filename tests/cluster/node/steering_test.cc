@@ -10,7 +10,9 @@
 
 #include "absl/strings/str_cat.h"
 #include "tests/cluster/live_group.h"
+#include "tests/support/group.h"
 #include "tests/support/process/free_port.h"
+#include "tests/support/temp_dir.h"
 
 namespace vigil::test {
 namespace {
@@ -46,10 +48,10 @@ TEST(NodeSteering, APrivateStoreBecomesACache) {
 
 TEST(NodeSteering, TheNextWriteObeysNewLimits) {
   // Without its only replica the master commits nothing, and is not replaced.
-  LiveGroup group(2, [](Options& o) { o.data_dir.clear(); });
-  Node& master = group.master();
+  Group group(2);
+  Node& master = Master(group);
   ASSERT_TRUE(Eventually([&] { return master.status().good_replicas == 1; }));
-  group.CloseReplicas();
+  for (const int each : group.replicas()) group.Stop(each);
   ASSERT_TRUE(Eventually([&] { return master.status().good_replicas == 0; }));
   ASSERT_TRUE(master.Set("k", "v").ok());
   ASSERT_TRUE(master.admin().SetOptions({.min_replicas_to_write = 1}).ok());
@@ -66,14 +68,14 @@ TEST(NodeSteering, TheNextWriteObeysNewLimits) {
 }
 
 TEST(NodeSteering, EveryNodeSeesLabelsPrioritiesAndTheLastFailover) {
-  LiveGroup group(3, [](Options& o) { o.labels = {{"host", o.node_id}}; });
+  Group group(3, OnDisk([](Options& o) { o.labels = {{"host", o.node_id}}; }));
   ASSERT_TRUE(
-      group.live(0)
-          ->admin()
+      group[0]
+          .admin()
           .SetOptions({.priority = 7, .labels = Labels{{"zone", "west"}}})
           .ok());
-  for (size_t i = 0; i < 3; ++i) {
-    Node& node = *group.live(i);
+  for (int i = 0; i < 3; ++i) {
+    Node& node = group[i];
     EXPECT_TRUE(Eventually([&] {
       const NodeStatus status = node.status();
       return MemberSeenBy(node, "a").labels == Labels{{"zone", "west"}} &&
@@ -135,10 +137,10 @@ TEST(NodePrometheus, PromtoolAcceptsTheMetricsAndTheRulesOfTheGuide) {
         absl::StrCat("promtool check ", command, " ", folder.path(), "/input")
             .c_str());
   };
-  LiveGroup group(2);
-  ASSERT_TRUE(group.master().Set("k", "v", {.ack = Ack::kQuorum}).ok());
-  const std::string master = Metrics(group.master().status());
-  const std::string replica = Metrics(group.replicas()[0]->status());
+  Group group(2, OnDisk());
+  ASSERT_TRUE(Master(group).Set("k", "v", {.ack = Ack::kQuorum}).ok());
+  const std::string master = Metrics(Master(group).status());
+  const std::string replica = Metrics(Replica(group).status());
   EXPECT_EQ(check("metrics <", master), 0) << master;
   EXPECT_EQ(check("metrics <", replica), 0) << replica;
   EXPECT_EQ(check("metrics <", Metrics(Node::Open({}).value()->status())), 0);

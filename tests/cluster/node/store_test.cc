@@ -12,6 +12,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "tests/cluster/live_group.h"
+#include "tests/support/group.h"
 #include "vigil/vigil.h"
 
 namespace vigil::test::stores {
@@ -97,13 +98,12 @@ TEST_P(AnyStore, TakesContainersAndPrefixes) {
 }
 
 TEST(NodeUpdate, WhatItsBodyPopsAndReturnsSurvivesAMissedAck) {
-  LiveGroup group(2, [](Options& o) {
-    o.sentinel.down_after = absl::Seconds(10);
-    o.close_timeout = absl::Seconds(2);
-  });
-  Node& node = group.master();
+  Group group(2, InMemory([](Options& o) {
+                o.sentinel.down_after = absl::Seconds(10);
+              }));
+  Node& node = Master(group);
   ASSERT_TRUE(node.List("q").PushBack("job").ok());
-  group.CloseReplicas();
+  for (const int each : group.replicas()) group.Stop(each);
   const auto as_struct = [](Transaction& t) { return t.List("q").PopFront(); };
   EXPECT_TRUE(absl::IsInvalidArgument(node.Update({"q"}, as_struct).status()));
   const auto as_string = [&](Transaction& t) -> absl::StatusOr<std::string> {

@@ -14,7 +14,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "tests/cluster/live_group.h"
+#include "tests/support/group.h"
 #include "tests/support/temp_dir.h"
 
 namespace vigil::test {
@@ -140,23 +140,23 @@ TEST(NodeTransaction, AnOptionThatItCannotObeyFailsIt) {
 }
 
 TEST(NodeTransaction, AQuorumWriteOfItsBodyIsNotOkWithoutReplicas) {
-  LiveGroup group(3, [](Options& options) { options.data_dir.clear(); });
+  Group group(3);
   const auto body = [](Transaction& t) {
     return t.Set("k", "v", {.ack = Ack::kQuorum}).status();
   };
-  group.CloseReplicas();
+  for (const int each : group.replicas()) group.Stop(each);
   const TransactOptions brief{.timeout = absl::Milliseconds(20)};
   // Until the master notices, the outcome is unknown.
   absl::Status updated;
   ASSERT_TRUE(Eventually([&] {
-    updated = group.master().Update({"k"}, body, brief).status();
+    updated = Master(group).Update({"k"}, body, brief).status();
     return !absl::IsDeadlineExceeded(updated);
   }));
   EXPECT_EQ(ReasonOf(updated), Reason::kNoQuorum) << updated;
-  const uint64_t last = group.master().status().last_index;
-  EXPECT_EQ(ReasonOf(group.master().Transact({"k"}, body).status()),
+  const uint64_t last = Master(group).status().last_index;
+  EXPECT_EQ(ReasonOf(Master(group).Transact({"k"}, body).status()),
             Reason::kNoQuorum);
-  EXPECT_EQ(group.master().status().last_index, last);
+  EXPECT_EQ(Master(group).status().last_index, last);
 }
 
 TEST(NodeTransaction, AWatchNoticesAKeyThatCameAndWentAndOutlivesTheNode) {
@@ -176,12 +176,12 @@ TEST(NodeTransaction, AWatchNoticesAKeyThatCameAndWentAndOutlivesTheNode) {
 }
 
 TEST(NodeTransaction, DiskAndQuorumTogetherAreQuorumDurable) {
-  LiveGroup group(1);
+  Group group(1, OnDisk());
   const auto reached = [&](Ack of_write, Ack of_transaction) {
     const auto body = [&](Transaction& t) {
       return t.Set("k", "v", {.ack = of_write}).status();
     };
-    return group.master()
+    return Master(group)
         .Update({"k"}, body,
                 {.ack = of_transaction, .timeout = absl::Seconds(60)})
         .value()
@@ -229,20 +229,20 @@ class NodeTransactionGroup : public testing::Test {
  protected:
   // A slow machine must not cause a failover.
   static void SetUpTestSuite() {
-    group_ = std::make_unique<LiveGroup>(3, [](Options& options) {
-      options.data_dir.clear();
-      options.sentinel.down_after = absl::Seconds(5);
-    });
+    group_ = std::make_unique<Group>(3, InMemory([](Options& options) {
+                                       options.sentinel.down_after =
+                                           absl::Seconds(5);
+                                     }));
   }
   static void TearDownTestSuite() { group_.reset(); }
   void SetUp() override {
-    for (Node* node : group_->replicas())
+    for (Node* node : {&Replica(*group_), &Replica(*group_, 1)})
       ASSERT_TRUE(node->FlushAll({.timeout = absl::Seconds(60)}).ok());
   }
-  static Node& master() { return group_->master(); }
-  static Node& replica() { return *group_->replicas().back(); }
+  static Node& master() { return Master(*group_); }
+  static Node& replica() { return Replica(*group_, 1); }
 
-  static inline std::unique_ptr<LiveGroup> group_;
+  static inline std::unique_ptr<Group> group_;
 };
 
 TEST_F(NodeTransactionGroup, UpdatesOnAllNodesLoseNothingAndPublishInOrder) {
@@ -257,7 +257,7 @@ TEST_F(NodeTransactionGroup, UpdatesOnAllNodesLoseNothingAndPublishInOrder) {
   ASSERT_TRUE(replica().Publish("n2", "another channel").ok());
   {
     std::vector<std::jthread> threads;
-    for (Node* node : {&master(), group_->replicas()[0], &replica()}) {
+    for (Node* node : {&master(), &Replica(*group_), &replica()}) {
       threads.emplace_back([node] {
         for (int i = 0; i < kEach; ++i) {
           const auto added = node->Update({"n"}, AddOne, kPatientUpdate);

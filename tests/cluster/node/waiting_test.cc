@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "tests/cluster/live_group.h"
+#include "tests/support/group.h"
 #include "vigil/vigil.h"
 
 namespace vigil::test {
@@ -30,19 +31,19 @@ std::future<std::string> AwaitJob(WriteCommands& target) {
 
 TEST(NodeWaiting, OutlastsAFailoverOnReplicasAndClients) {
   // The only failover is the one that loses nothing: the master hands over as it closes.
-  LiveGroup group(
-      3, [](Options& o) { o.sentinel.down_after = absl::Seconds(10); });
-  const auto client = ClientOfGroup(group);
-  const std::vector<Node*> replicas = group.replicas();
+  Group group(3, InMemory([](Options& o) {
+                o.sentinel.down_after = absl::Seconds(10);
+              }));
+  Client* const client = &group.Connect({.timeout = kWaitingPatience});
   ASSERT_TRUE(
       client
           ->Set("k", "", {.ack = Ack::Replicas(2), .timeout = kWaitingPatience})
           .ok());
-  std::future<std::string> jobs[] = {AwaitJob(*replicas[0]),
-                                     AwaitJob(*replicas[1]), AwaitJob(*client)};
+  std::future<std::string> jobs[] = {
+      AwaitJob(Replica(group)), AwaitJob(Replica(group, 1)), AwaitJob(*client)};
   EXPECT_TRUE(Eventually(
-      [&] { return group.master().status().forwarding.received >= 4; }));
-  group.Close(group.master_index());
+      [&] { return Master(group).status().forwarding.received >= 4; }));
+  group.Stop(group.master());
   EXPECT_TRUE(client->List("jobs")
                   .PushMany(ListEnd::kBack, {"a", "b", "c"},
                             {.timeout = kWaitingPatience})

@@ -15,10 +15,10 @@ vigil_test(redis_follow_test unit PRIVATE_STORE SOURCES follow/*.cc
 # Real sockets, a real group, and the real Redis.
 if(VIGIL_BUILD_EXAMPLES AND VIGIL_BUILD_TOOLS)
   vigil_test(redis_port_test "cluster;smoke" SOURCES forwarding_test.cc port_test.cc
-    LINK vigil_redis_parts vigil_live vigil_fakes
+    LINK vigil_redis_parts vigil_live vigil_test_group vigil_fakes
     SLOW RedisPort.TenThousand*)
   vigil_test(differential_test "cluster;smoke" SOURCES differential_test.cc differential/*.cc
-    LINK vigil_redis_parts vigil_live SLOW NewRedis/*)
+    LINK vigil_redis_parts vigil_live vigil_test_group SLOW NewRedis/*)
 endif()
 
 if(VIGIL_BUILD_LUA)

@@ -16,7 +16,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
-#include "tests/cluster/live_group.h"
+#include "tests/support/group.h"
 #include "tests/support/process/child.h"
 #include "tests/support/temp_dir.h"
 #include "tests/vigil/redis/differential/client_pair.h"
@@ -77,7 +77,7 @@ class Differential : public testing::Test {
   const Sockets sockets_{folder_.path() + "/vigil", folder_.path() + "/redis"};
   std::unique_ptr<process::Child> redis_;
   std::unique_ptr<Node> node_;
-  std::unique_ptr<test::LiveGroup> group_;
+  std::unique_ptr<test::Group> group_;
   std::unique_ptr<RedisServer> server_;
 };
 
@@ -115,38 +115,36 @@ TEST_P(RandomCommands, OnLargeValuesAndAfterARestart) {
 }
 
 TEST_P(RandomCommands, ThroughAReplicaAndOnEveryNode) {
-  group_ = std::make_unique<test::LiveGroup>(3, [](Options& options) {
-    options.sentinel.down_after = absl::Seconds(10);
-    options.close_timeout = absl::Milliseconds(100);
-    options.data_dir.clear();
-  });
-  const auto serve_when_level = [this](size_t i) {
-    Node& node = *group_->live(i);
+  group_ = std::make_unique<test::Group>(
+      3, test::InMemory([](Options& options) {
+        options.sentinel.down_after = absl::Seconds(10);
+      }));
+  const auto serve_when_level = [this](int i) {
+    Node& node = (*group_)[i];
     // In a database that is not compared.
     const std::string mark = std::to_string(i);
-    ASSERT_TRUE(group_->master().Set(mark, "", {.database = 9}).ok());
+    ASSERT_TRUE(test::Master(*group_).Set(mark, "", {.database = 9}).ok());
     ASSERT_TRUE(test::Eventually([&] {
       return node.Get(mark, {.database = 9}).ok() && !node.status().loading;
     }));
     Serve(node);
   };
-  const size_t forwarding = (group_->master_index() + 1) % 3;
-  const size_t restarted = (forwarding + 1) % 3;
+  const int forwarding = group_->replicas()[0];
+  const int restarted = group_->replicas()[1];
   serve_when_level(forwarding);
   {
     const auto masters = RedisServer::Start(
-        group_->master(), {.port = 0,
-                           .notify_keyspace_events = kEvents,
-                           .script_time_limit = absl::ZeroDuration()});
+        test::Master(*group_), {.port = 0,
+                                .notify_keyspace_events = kEvents,
+                                .script_time_limit = absl::ZeroDuration()});
     ASSERT_TRUE(AgreeFor(1, Round::Start::kFilled));
   }
   // Now the replica runs the commands. In a transaction that writes, these need the master.
   forms_.DropCommon(
       {"flushdb", "flushall", "swapdb", "keys", "scan", "dbsize", "randomkey"});
   ASSERT_TRUE(AgreeFor(1, Round::Start::kFilled));
-  group_->Close(restarted);
-  group_->Open(restarted);
-  for (const size_t i : {group_->master_index(), restarted}) {
+  group_->Restart(restarted);
+  for (const int i : {group_->master(), restarted}) {
     serve_when_level(i);
     EXPECT_TRUE(Connect().AgreeOnData());
   }

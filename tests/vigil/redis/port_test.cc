@@ -10,8 +10,8 @@
 #include <thread>
 #include <vector>
 
-#include "tests/cluster/live_group.h"
 #include "tests/support/fakes/test_authority.h"
+#include "tests/support/group.h"
 #include "tests/support/process/child.h"
 #include "tests/support/temp_dir.h"
 #include "tests/vigil/redis/socket_client.h"
@@ -192,11 +192,11 @@ TEST_F(RedisPort, TenThousandIdleConnections) {
 }
 
 TEST(RedisGroup, AMemberThatRestartedEmptyAnswersLoading) {
-  test::LiveGroup group(2, [](Options& o) { o.data_dir.clear(); });
-  group.Close(0);
-  group.Close(1);
-  group.Open(0);
-  const auto server = RedisServer::Start(*group.live(0), {.port = 0}).value();
+  test::Group group(2);
+  group.Stop(0);
+  group.Stop(1);
+  group.Restart(0);
+  const auto server = RedisServer::Start(group[0], {.port = 0}).value();
   SocketClient client(server->port());
   for (const char* read : {"get k", "mget k l", "exists k", "ttl k", "type k",
                            "dbsize", "keys *", "scan 0", "randomkey"})
@@ -206,14 +206,14 @@ TEST(RedisGroup, AMemberThatRestartedEmptyAnswersLoading) {
 
 TEST(RedisGroup, AWaitOutlastsAFailoverOnlyWhereWritesAreForwarded) {
   constexpr absl::Duration kPatience = absl::Seconds(60);
-  test::LiveGroup group(3, [](Options& options) {
-    options.sentinel.down_after = absl::Seconds(10);
-  });
+  test::Group group(3, test::InMemory([](Options& options) {
+                      options.sentinel.down_after = absl::Seconds(10);
+                    }));
   RedisServerOptions options{.port = 0, .write_timeout = kPatience};
-  const auto master = RedisServer::Start(group.master(), options).value();
+  const auto master = RedisServer::Start(test::Master(group), options).value();
   options.forward_writes = true;
   const auto replica =
-      RedisServer::Start(*group.replicas()[0], options).value();
+      RedisServer::Start(test::Replica(group), options).value();
   SocketClient deposed(master->port()), forwarded(replica->port());
 
   // As from a pool of connections.
@@ -229,8 +229,9 @@ TEST(RedisGroup, AWaitOutlastsAFailoverOnlyWhereWritesAreForwarded) {
              std::string::npos;
     }));
   }
-  const std::string heir = group.replicas()[1]->status().server.node_id;
-  ASSERT_EQ(group.master().admin().Failover(heir, kPatience), absl::OkStatus());
+  const std::string heir = test::Replica(group, 1).status().server.node_id;
+  ASSERT_EQ(test::Master(group).admin().Failover(heir, kPatience),
+            absl::OkStatus());
   EXPECT_THAT(deposed.Next(), StartsWith("-UNBLOCKED"));
   EXPECT_EQ(SocketClient(replica->port())("rpush k v"), ":1\r\n");
   EXPECT_EQ(forwarded.Next(), EncodeCommand({"k", "v"}));
@@ -238,16 +239,15 @@ TEST(RedisGroup, AWaitOutlastsAFailoverOnlyWhereWritesAreForwarded) {
 
 TEST(RedisGroup, ReplicasRefuseOrForwardAndAnOkMeansItsAck) {
   // The master stays, and takes the last writes although its replicas are gone.
-  test::LiveGroup group(3, [](Options& options) {
-    options.sentinel.down_after = absl::Seconds(10);
-    options.close_timeout = absl::Seconds(1);
-    options.data_dir.clear();
-  });
+  test::Group group(3, test::InMemory([](Options& options) {
+                      options.sentinel.down_after = absl::Seconds(10);
+                      options.close_timeout = absl::Seconds(1);
+                    }));
   const auto master =
-      RedisServer::Start(group.master(), {.port = 0, .ack = Ack::kQuorum})
+      RedisServer::Start(test::Master(group), {.port = 0, .ack = Ack::kQuorum})
           .value();
-  auto plain = RedisServer::Start(*group.replicas()[0], {.port = 0}).value();
-  auto forwarding = RedisServer::Start(*group.replicas()[1],
+  auto plain = RedisServer::Start(test::Replica(group), {.port = 0}).value();
+  auto forwarding = RedisServer::Start(test::Replica(group, 1),
                                        {.port = 0, .forward_writes = true})
                         .value();
   SocketClient writer(master->port()), reader(plain->port()),
@@ -294,9 +294,9 @@ TEST(RedisGroup, ReplicasRefuseOrForwardAndAnOkMeansItsAck) {
 
   plain.reset();
   forwarding.reset();
-  group.CloseReplicas();
+  for (const int each : group.replicas()) group.Stop(each);
   const auto hasty =
-      RedisServer::Start(group.master(),
+      RedisServer::Start(test::Master(group),
                          {.port = 0, .write_timeout = absl::Milliseconds(50)})
           .value();
   SocketClient alone(hasty->port());
@@ -308,13 +308,13 @@ TEST(RedisGroup, ReplicasRefuseOrForwardAndAnOkMeansItsAck) {
 
   alone("client ack memory");
   EXPECT_EQ(alone("set k 4"), "+OK\r\n");
-  ASSERT_TRUE(group.master()
+  ASSERT_TRUE(test::Master(group)
                   .admin()
                   .SetOptions({.max_unreplicated_operations = 1})
                   .ok());
   EXPECT_THAT(alone("set k 5"), StartsWith("-TRYAGAIN"));
   EXPECT_EQ(alone("get k"), "$1\r\n4\r\n");
-  ASSERT_TRUE(group.master()
+  ASSERT_TRUE(test::Master(group)
                   .admin()
                   .SetOptions({.min_replicas_to_write = 1,
                                .max_unreplicated_operations = 0})
