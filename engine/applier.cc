@@ -1,5 +1,6 @@
 #include "engine/applier.h"
 
+#include <algorithm>
 #include <cstdint>
 
 #include "absl/strings/str_cat.h"
@@ -7,6 +8,36 @@
 #include "engine/record/record.h"
 
 namespace vigil::engine {
+namespace {
+
+bool SwapsDatabases(const EncodedRecord& each) {
+  bool swaps = false;
+  ForEachEffect(each.record, [&](const RecordView& effect) {
+    swaps |= effect.database == kOwnDatabase && effect.key == kMapKey;
+  });
+  return swaps;
+}
+
+}  // namespace
+
+// The visible index runs ahead of the shards, but never past a swap: a master takes
+// versions that were read at an index for those of the databases at that index.
+bool Applier::ApplyVisibly(absl::Span<const EncodedRecord> records) {
+  bool found_bases = true;
+  for (;;) {
+    const auto swap = std::ranges::find_if(records, SwapsDatabases);
+    const auto plain =
+        records.first(static_cast<size_t>(swap - records.begin()));
+    if (!plain.empty()) log_.MarkVisible(plain.back().record.index);
+    found_bases &= data_.ApplyAll(plain);
+    if (swap == records.end()) return found_bases;
+    found_bases &= data_.WriteMany(data_.AllShards(), [&](auto at) {
+      log_.MarkVisible(swap->record.index);
+      return data_.ApplyLocked(swap->record, at);
+    });
+    records.remove_prefix(plain.size() + 1);
+  }
+}
 
 absl::Status Applier::Apply(std::string_view records) {
   if (absl::Status s = data_.CheckLoaded(); !s.ok()) return s;
@@ -34,8 +65,7 @@ absl::Status Applier::Apply(std::string_view records) {
   }
   // Apply the records before they enter the log: a checkpoint relies on every
   // record up to last_index() being in its shard.
-  log_.MarkVisible(last);
-  const bool found_bases = data_.ApplyAll(*decoded);
+  const bool found_bases = ApplyVisibly(*decoded);
   log_.AppendPersisted(*decoded, sync);
   if (found_bases) return absl::OkStatus();
   // To go on would hide that this node has other data than its master.

@@ -36,6 +36,9 @@ class Applier {
   absl::Status Apply(std::string_view records);
 
  private:
+  // As DataSet::ApplyAll, and moves the visible index.
+  bool ApplyVisibly(absl::Span<const EncodedRecord> records);
+
   DataSet& data_;
   Log& log_;
   Persistence& persistence_;
