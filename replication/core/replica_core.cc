@@ -35,7 +35,7 @@ ReplicaCore::ReplicaCore(const Options& options, uint64_t nonce,
 // --- The connection
 
 void ReplicaCore::Follow(const MasterInfo& master, uint64_t last, MonoTime now,
-                         Actions& actions) {
+                         Actions& actions, bool handed_over) {
   if (master == upstream_.master()) {
     // The same master again: keeps rewind_failed_ and the staged data.
     if (phase_ == Phase::kIdle) Connect(last, now, actions);
@@ -47,6 +47,7 @@ void ReplicaCore::Follow(const MasterInfo& master, uint64_t last, MonoTime now,
   refusal_.clear();
   actions.push_back(Report{
       .about_role = true,
+      .step = handed_over,
       .line = absl::StrCat("replica of '", master.name, "' at ", master.address,
                            ", master of epoch ", master.epoch.number)});
   Connect(last, now, actions);

@@ -57,8 +57,9 @@ class ReplicaCore {
   }
 
   // Follows `master`, and dials at once. `last` is the end of this node's log.
+  // `handed_over`: this node gave up the role itself, and that is reported already.
   void Follow(const MasterInfo& master, uint64_t last, MonoTime now,
-              Actions& actions);
+              Actions& actions, bool handed_over = false);
   // Follows nobody. Drops an unfinished full sync.
   void Stop(std::string_view why, Actions& actions);
   // Follows nobody ever again (MemberState::old_copy).

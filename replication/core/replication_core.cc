@@ -236,7 +236,7 @@ void ReplicationCore::On(const ReplicaOfAsked& event, MonoTime now) {
                    .name = request.master_name,
                    .address = request.master_address,
                    .id = request.master_id},
-                  log_.last, now, actions_);
+                  log_.last, now, actions_, std::exchange(handed_over_, false));
   actions_.push_back(AnswerReplicaOf{event.token, true});
 }
 
@@ -266,6 +266,7 @@ void ReplicationCore::RaisePromise(const Epoch& epoch, std::string_view why) {
 
 void ReplicationCore::StepDown(std::string_view why) {
   if (!master_) return;
+  handed_over_ = master_->drain().state() == DrainState::kDrained;
   master_->StepDown(why, actions_);
   master_.reset();
 }

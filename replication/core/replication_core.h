@@ -146,6 +146,7 @@ class ReplicationCore {
   std::optional<MonoTime> stalled_until_;
   Position announced_end_;  // the furthest log end that a master has announced
   uint64_t missing_records_ = 0;
+  bool handed_over_ = false;   // and has followed nobody since
   std::string possible_loss_;  // of its last promotion
   // The epoch, and the number of resyncs, at the last SettleDropped.
   std::pair<Epoch, uint64_t> settled_;

@@ -185,16 +185,28 @@ TEST(NodeHandover, WhatOnlyAMemberWithPriorityZeroHasIsPassedOn) {
   EXPECT_FALSE(was_master);
 }
 
-TEST(NodeHandover, IsOneLineInTheLogOfEachNode) {
-  Group group(3, InMemory(NoFalseFailovers));
-  std::string before[3];
-  absl::SleepFor(absl::Seconds(1));
-  for (int i = 0; i < 3; ++i) before[i] = group.log(i);
-  ASSERT_EQ(Master(group).admin().Failover({}, kHandoverTimeout),
-            absl::OkStatus());
-  absl::SleepFor(absl::Seconds(2));
-  for (int i = 0; i < 3; ++i)
-    std::cout << i << group.log(i).substr(before[i].size());
+TEST(NodeHandover, IsOneLineInTheLogOfTheOldMaster) {
+  std::vector<std::string> lines;
+  {
+    const auto log = [&](LogSeverity severity, std::string_view line) {
+      if (line.starts_with("+handover ")) lines.clear();
+      // A replica may dial again before it has heard of the handover.
+      if (line.starts_with("refused replica")) return;
+      if (severity != LogSeverity::kDebug) lines.emplace_back(line);
+    };
+    Group group(2, InMemory([&](Options& options) {
+                  NoFalseFailovers(options);
+                  if (options.node_id != "a") return;
+                  options.priority = 1;
+                  options.logger = log;
+                }));
+    ASSERT_EQ(group[0].admin().Failover("b", kHandoverTimeout),
+              absl::OkStatus());
+    ASSERT_TRUE(Logs(group, 0, "replica of 'b'") &&
+                Logs(group, 0, "took over"));
+  }
+  EXPECT_THAT(lines,
+              testing::ElementsAre(testing::HasSubstr("b took over from a")));
 }
 
 TEST(NodeHandover, APrivateStoreStaysMaster) {
