@@ -16,7 +16,8 @@ vigil_program(chaos_seeded SOURCES chosen_bug.cc ../cluster/chaos/main.cc
 function(must_find net)
   foreach(bug IN LISTS ARGN)
     vigil_run(seeded.${net}.${bug} cluster ${${net}})
-    set_tests_properties(seeded.${net}.${bug} PROPERTIES RUN_SERIAL TRUE
+    string(COMPARE EQUAL ${net} chaos in_real_time)
+    set_tests_properties(seeded.${net}.${bug} PROPERTIES RUN_SERIAL ${in_real_time}
       ENVIRONMENT VIGIL_BUG=${bug} PASS_REGULAR_EXPRESSION "${${net}_complaint}")
   endforeach()
 endfunction()
@@ -52,4 +53,3 @@ must_find(chaos proposal_is_not_checked proposal_publishes_twice)
 # The copies by themselves are not what is found.
 vigil_run(seeded.none cluster models_seeded
   --gtest_filter=*/OnDisk:*RecoversExactlyAPrefix/*:*OnAReplica:EnginePatch.*:CollectionModel.*)
-set_tests_properties(seeded.none PROPERTIES RUN_SERIAL TRUE)

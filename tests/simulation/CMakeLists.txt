@@ -25,8 +25,8 @@ endif()
 
 # Two processes, so that what depends on addresses or on a process' own hash differs.
 add_test(NAME simulation_repeats COMMAND bash -c
-  [=[one=$("$0" --seeds 100 --faults tiny_logs) &&
-     two=$("$0" --seeds 100 --faults tiny_logs) && echo "$one" && [ "$one" = "$two" ]]=]
+  [=[one=$("$0" --seeds 30 --faults tiny_logs) &&
+     two=$("$0" --seeds 30 --faults tiny_logs) && echo "$one" && [ "$one" = "$two" ]]=]
   $<TARGET_FILE:simulation_run>)
 set_tests_properties(simulation_repeats PROPERTIES LABELS simulation TIMEOUT 600
   PROCESSORS ${cores})

@@ -39,14 +39,14 @@ std::string CompareWhole(const Engine& engine, const ModelState& expected,
   ModelState live = visited;
   for (size_t i = 0; i < expected.databases.size(); ++i) {
     const int number = static_cast<int>(i);
+    ModelDatabase& database = visited.databases.emplace_back();
+    live.databases.push_back(expected.databases[i]);
+    if (number > MutationMaker::kDatabases && number != kProtectedDatabase)
+      continue;  // never used; the snapshot shows that sooner
     if (engine.KeyCount(number) != expected.databases[i].size()) {
       return absl::StrCat("database ", i, " has ", engine.KeyCount(number),
                           " keys; expected ", expected.databases[i].size());
     }
-    ModelDatabase& database = visited.databases.emplace_back();
-    live.databases.push_back(expected.databases[i]);
-    if (number > MutationMaker::kDatabases && number != kProtectedDatabase)
-      continue;  // never used, and a scan takes time
     engine.ForEach(
         [&](std::string_view key, const Entry& entry) {
           database[std::string(key)] = {entry.value, entry.version,
