@@ -119,7 +119,7 @@ class Sentinel {
                                       "Changes will not survive a restart")}};
   std::vector<MonitorConfig> last_seen_;  // by SaveIfDue
   std::atomic<bool> save_due_ = true;     // at first for the id
-  Mutex events_mutex_;                 // taken under a monitor's lock
+  Mutex events_mutex_;                    // taken under a monitor's lock
   Channels* channels_ ABSL_GUARDED_BY(events_mutex_) = nullptr;
   Scripts scripts_ ABSL_GUARDED_BY(events_mutex_);
   Mutex monitors_mutex_;

@@ -21,7 +21,7 @@ struct ServerFacts {
   std::string master_address = {};
   std::vector<MemberStatus> members = {};  // with the read replicas
   uint64_t members_version = 0;
-  bool pending = false;  // it is about to follow another server
+  bool pending = false;   // it is about to follow another server
   bool is_redis = false;  // a real one; only its address is known
   // Known only of this server: the real Redis that its group follows, and whether it has keys.
   std::string source = {};
