@@ -42,6 +42,17 @@ void EndWithin(absl::Duration timeout, const Logger& logger,
   if (!ended.ok()) LogMessage(logger, LogLevel::kWarning, ended.ToString());
 }
 
+// A start that was given up may still be in RocksDB, whose static objects exit() destroys.
+void AwaitAtExit(const std::weak_ptr<BlockingTask>& task,
+                 absl::Duration timeout) {
+  const ExitHook hook(
+      [task, timeout] {
+        if (const auto running = task.lock())
+          running->AwaitEnd(SystemClock().Mono() + timeout);
+      },
+      timeout);
+}
+
 // Not inlined: g++ would take the destroying delete for a mismatch.
 [[gnu::noinline]] std::unique_ptr<NodeImpl> NewNode(const Options& options) {
   return std::unique_ptr<NodeImpl>(::new NodeImpl(options));
@@ -91,6 +102,7 @@ absl::StatusOr<std::unique_ptr<Node>> NodeImpl::Open(
   if (absl::Status started = task->Await(); !started.ok()) {
     gate->Close();
     reporter.Close(kReportGrace);
+    if (task->running()) AwaitAtExit(task, options.close_timeout);
     return engine::WithRecoveryHint(started);
   }
   // The lines of the start are in the log before the application goes on.

@@ -61,9 +61,9 @@ bool BlockingTask::running() const {
   return !result_.has_value() && !ended_;
 }
 
-void BlockingTask::AwaitEnd() {
+void BlockingTask::AwaitEnd(MonoTime deadline) {
   MutexLock lock(mu_);
-  while (!ended_) changed_.Wait(mu_);
+  while (!ended_ && changed_.WaitUntil(mu_, deadline)) continue;
 }
 
 void BlockingTask::Run(Work work, std::function<void()> undo) {

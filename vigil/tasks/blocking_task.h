@@ -49,8 +49,8 @@ class BlockingTask final : public Cancellable {
 
   // Whether the work is not done yet, or not undone yet.
   bool running() const;
-  // Waits until the thread has done everything, for as long as that takes.
-  void AwaitEnd();
+  // Waits until the thread has done everything.
+  void AwaitEnd(MonoTime deadline = MonoTime::InfiniteFuture());
 
  private:
   void Run(Work work, std::function<void()> undo);
