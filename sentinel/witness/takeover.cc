@@ -24,14 +24,16 @@ Epoch Takeover::NewestRecovery() const {
 
 // And nobody in reach knows of a better one.
 bool Takeover::IsInitialMaster() const {
-  const auto has_more = [&](const Instance& node) {
+  const auto may_have_more = [&](const Instance& node) {
+    // One that refuses this node, because of its secret perhaps, is alive.
+    if (!node.refusal.empty()) return true;
     return node.reachable() && node.view->position > own().position &&
            topology_.IsOurs(*node.view);
   };
   return options_.initial_master == options_.address &&
          !topology_.has_seen_master() &&
          own().configuration.Find(options_.id) != nullptr &&
-         std::ranges::none_of(topology_.instances(), has_more) &&
+         std::ranges::none_of(topology_.instances(), may_have_more) &&
          !testimonies_.Any(
              [](const Testimony& each) { return each.master.has_value(); });
 }
