@@ -111,6 +111,10 @@ class OneServer(Test):
         server.redis.shutdown()
         self.assertEqual(server.wait(), 0)
 
+    def test_the_strict_mode_cannot_be_promised_later(self):
+        with self.assertRaisesRegex(redis.ResponseError, "restart them"):
+            self.server().start().ready().redis.config_set("write-ack", "quorum")
+
     def test_an_unknown_directive_is_an_error_with_its_line(self):
         ran = subprocess.run([PROGRAM, "-"], input="hz 10\n\nmaxmemroy 1gb\n", text=True,
                              capture_output=True, check=False)

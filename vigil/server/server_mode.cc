@@ -91,6 +91,13 @@ absl::Status ServeNode(Node& node, Host& host, Membership& membership,
     return done;
   };
   host.set_access = [&](const Config& config) {
+    if (config.Text("write-ack").starts_with("quorum") &&
+        node.admin().GetOptions().sentinel.unclean_election_after) {
+      return absl::FailedPreconditionError(
+          "this server may fail over without a majority, and lose quorum "
+          "writes. Put write-ack into the files of all servers, and restart "
+          "them");
+    }
     if (config.Flag("appendonly") && !service.limits().has_disk)
       return absl::FailedPreconditionError("dir is not writable");
     const absl::Status set = membership.access().Set(node, config);
