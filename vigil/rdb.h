@@ -65,6 +65,7 @@ struct ImportOptions {
 // Checks the whole file, and then writes its keys. They replace keys of the same names;
 // other keys stay. Collections may have any size. An import is not atomic: readers see the
 // keys arrive, and a collection grow. If a write fails, import the file again.
+// kResourceExhausted: the master has evicted keys meanwhile.
 // Errors of the check, with nothing written:
 //   kNotFound            the file cannot be opened
 //   kDataLoss            it is truncated or damaged; the message has the offset

@@ -62,7 +62,7 @@ struct RedisFollowerStatus {
   absl::Duration unlinked_for = absl::ZeroDuration();
   absl::Status error = {};  // why it is not linked
   // It does not try again, because Redis has sent a command or a value that Vigil cannot
-  // take. Remove the cause, and call Follow for a new copy.
+  // take. Remove the cause, and call Follow for a new copy. A restart tries again, too.
   bool stopped = false;
 };
 
