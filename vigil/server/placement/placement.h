@@ -115,7 +115,7 @@ class Placement {
   std::string last_master_;  // its name
   bool starting_ = true;
   bool order_is_from_start_ = true;  // or continues one that is
-  bool follows_target_ = false;  // of the order, or the target's master
+  bool follows_target_ = false;      // of the order, or the target's master
   MonoTime ordered_at_;
   MonoTime apart_since_;  // from a master that it should follow
   MonoTime had_master_at_;
