@@ -15,7 +15,6 @@ namespace {
 
 constexpr absl::Duration kLeaderTtl = absl::Seconds(1);
 constexpr absl::Duration kLockStep = absl::Milliseconds(20);
-constexpr int kLockDatabase = 2;  // the Checker accounts for all keys of 0
 
 uint64_t MachineNanos() {
   return static_cast<uint64_t>(SystemClock().Mono().ns);
@@ -32,11 +31,9 @@ void CompeteForLock(const std::stop_token& stop, Store* store,
                     absl::Duration ttl) {
   const std::string name = "lock-" + absl::FormatDuration(ttl);
   for (; !stop.stop_requested(); absl::SleepFor(kLockStep)) {
-    const auto lock = Lock::Acquire(*store, name,
-                                    {.ttl = ttl,
-                                     .wait = absl::InfiniteDuration(),
-                                     .cancel = stop,
-                                     .database = kLockDatabase});
+    const auto lock = Lock::Acquire(
+        *store, name,
+        {.ttl = ttl, .wait = absl::InfiniteDuration(), .cancel = stop});
     if (!lock.ok()) continue;
     Held held{name, lock->token(), MachineNanos()};
     for (int step = 0; step < StepsOfHolder(held.token, ttl); ++step) {
@@ -61,8 +58,7 @@ void CompeteForLead(const std::stop_token& stop, Store* store) {
     campaign = MachineNanos();
   };
   for (; !stop.stop_requested(); absl::SleepFor(kLockStep)) {
-    WhileLeader(*store, "leader", job,
-                {.ttl = kLeaderTtl, .cancel = stop, .database = kLockDatabase})
+    WhileLeader(*store, "leader", job, {.ttl = kLeaderTtl, .cancel = stop})
         .IgnoreError();
   }
 }
