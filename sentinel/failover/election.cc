@@ -89,7 +89,10 @@ bool Election::MayTry(const Situation& situation, MonoTime now) {
   if (!IsMember(Voters(situation), options_.name, options_.id)) return false;
 
   MonoTime from = not_before_;
-  if (topology_.PromiseIsUnused() && promise_.leader != options_.id) {
+  const bool has_waited =
+      situation.unclean != nullptr && situation.unclean->is_solo();
+  if (topology_.PromiseIsUnused() && promise_.leader != options_.id &&
+      !has_waited) {
     from = std::max(from, promise_since_ + options_.down_after);
   }
   if (now < from) {

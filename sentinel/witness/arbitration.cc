@@ -1,5 +1,6 @@
 #include "sentinel/witness/arbitration.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "sentinel/protocol/event_names.h"
@@ -15,13 +16,20 @@ void Arbitration::OnPing(const Question& question, MonoTime now) {
   // itself, so two groups cannot claim each other.
   const replication::Configuration& members = own().configuration;
   if (ping.introduction && question.to == options_.name &&
-      members.version == 1 && members.size() == 1)
+      members.version == 1 && members.size() == 1 &&
+      CanGoOn(*ping.introduction))
     NoticeClaim(*ping.introduction, now);
   if (!ping.testimony || ping.testimony->addressee != options_.id) return;
   testimonies_.Hear(question.id, *ping.testimony, now);
   Update(now);
   if (const MemberView* named = testimonies_.Master()) NoticeClaim(*named, now);
   if (ping.testimony->master) LearnMaster(*ping.testimony->master);
+}
+
+// Whether the group of `member` would have a master if this node gave up its own role for it.
+bool Arbitration::CanGoOn(const MemberView& member) const {
+  return member.role == Role::kMaster || member.linked ||
+         member.configuration.size() <= 2 || !options_.prefers_availability();
 }
 
 void Arbitration::NoticeClaim(const MemberView& by, MonoTime now) {
@@ -58,6 +66,13 @@ void Arbitration::LearnMaster(const MemberView& master) {
 }
 
 void Arbitration::Update(MonoTime now) {
+  const Instance* const last = topology_.Find(topology_.newest_master());
+  if (last == nullptr || !last->detector.refused_twice()) {
+    died_in_reach_.reset();
+  } else if (!died_in_reach_.has_value()) {
+    died_in_reach_ =
+        now - last->detector.quiet_since() <= 2 * options_.ping_period();
+  }
   if (!testimonies_.watched()) return;
   testimonies_.Expire(now);
   const MemberView* const named = testimonies_.Master();
@@ -82,19 +97,25 @@ bool Arbitration::Suspects(const Instance& peer, MonoTime now) const {
          testimonies_.GiveUp(peer.view->id);
 }
 
-// A master whose process is gone takes no writes that could be lost.
+// A master that this node saw die has taken no writes behind its back.
 bool Arbitration::VetoesFailover() const {
   if (!options_.prefers_availability() || !testimonies_.watched()) return false;
   const Instance* const master = topology_.Find(topology_.newest_master());
   if (master == nullptr) {  // this node has just started
     const MemberView* const named = testimonies_.Master();
     const Instance* const peer = named ? topology_.Find(named->name) : nullptr;
-    return peer != nullptr && peer->sdown;
+    if (peer != nullptr) return peer->sdown;
+    const auto is_absent = [&](const Instance& each) {
+      return topology_.IsNamed(each) && !each.reachable();
+    };
+    return std::ranges::any_of(topology_.instances(), is_absent) &&
+           testimonies_.Agree(
+               [](const Testimony& each) { return !each.supported; });
   }
   const replication::Member* const member =
       topology_.configuration().Find(master->name);
   return member != nullptr && master->sdown &&
-         !master->detector.refused_twice() && !testimonies_.GiveUp(member->id);
+         !died_in_reach_.value_or(false) && !testimonies_.GiveUp(member->id);
 }
 
 std::optional<HandoverRequest> Arbitration::Handover(MonoTime now) const {

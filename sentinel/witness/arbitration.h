@@ -41,6 +41,7 @@ class Arbitration {
  private:
   const replication::MemberView& own() const { return *topology_.own().view; }
   void LearnMaster(const replication::MemberView& master);
+  bool CanGoOn(const replication::MemberView& member) const;
   void NoticeClaim(const replication::MemberView& by, MonoTime now);
 
   const Options& options_;
@@ -50,6 +51,8 @@ class Arbitration {
   Testimonies testimonies_;
   Epoch given_up_;  // of the standing master, if the witnesses have lost it
   MonoTime given_up_at_;
+  // Set when the master's process is gone: whether it answered this node until then.
+  std::optional<bool> died_in_reach_;
   Epoch told_watched_;  // in which the own member was
   MonoTime claim_again_at_{INT64_MIN};
 };

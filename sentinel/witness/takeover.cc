@@ -73,9 +73,11 @@ void Takeover::Update(bool lost, MonoTime now) {
       .participants = {.members = {{options_.name, options_.address,
                                     options_.id}}},
       .position = own().position,
-      .promise = std::max(own().promise, NewestRecovery()),
+      .promise = std::max(
+          {own().promise, topology_.HighestPromise(), NewestRecovery()}),
       .takeover = consent == Consent::kProvisional};
-  if (own().role != replication::Role::kMaster) {
+  // A master needs a new epoch, too, if a node has promised more and so cannot follow it.
+  if (topology_.StandingMaster() != &topology_.own()) {
     plan_ = std::move(plan);
     tell_again_at_ = now + options_.ping_timeout();  // the promotion will do
   } else if (now >= tell_again_at_) {

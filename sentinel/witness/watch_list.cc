@@ -42,9 +42,11 @@ bool WatchList::IsBetterGroup(const std::string& address, MonoTime now) const {
   // What this list took for the group is a member that has lost its data.
   const bool alone =
       configuration().version == 1 && configuration().size() == 1;
-  if (alone &&
-      (node.view->address == group_.address ||
-       std::ranges::count(theirs.everybody(), group_.name, &Member::name) > 0))
+  if (alone && node.view->address == group_.address) return true;
+  const bool has_master =
+      node.view->role == replication::Role::kMaster || node.view->linked;
+  if (alone && has_master &&
+      std::ranges::count(theirs.everybody(), group_.name, &Member::name) > 0)
     return true;
   return (&node == &first || node.IsKnown()) &&
          now - group_heard_at_ > std::max(kGrace, options_.down_after);

@@ -172,14 +172,21 @@ NodeId Witness::ChooseSuccessor() const {
                                                       RankOfSuccessor(*best)))
       best = &*node.view;
   }
-  return best == nullptr ? NodeId{} : best->id;
+  if (best == nullptr) return {};
+  // A master whose process has died may restart with what the others lack. It gets the time that
+  // a silent one has.
+  const bool may_return =
+      now_ - master_seen_at_ < options_.down_after && !testimony_.ousted;
+  return may_return && best->position < last_master_.position ? NodeId{}
+                                                              : best->id;
 }
 
 void Witness::Judge() {
   if (now_ >= ousted_until_) testimony_.ousted = {};
   const std::pair before(testimony_.supported, testimony_.master.has_value());
   if (const Watched* const master = ChooseMaster()) {
-    if (master->view->id != last_master_.id) master_since_ = now_;
+    if (master->view->id != last_master_.id)
+      master_since_ = master_seen_at_ = now_;
     testimony_.master = last_master_ = *master->view;
     testimony_.supported = last_master_.id;
     testimony_.ousted = {};

@@ -143,6 +143,8 @@ void Scripts::JudgeByWitnesses(Process& master) {
         "5: an election while the witnesses see the master");
   if (Merge(AwaitWeakWrite(master)) == nullptr) return;
 
+  if (!RestartAhead(master)) return;
+
   for (VirtualWitness& witness : witnesses_) witness.Lose(master.machine());
   Process* const second = AwaitWrite(others);
   if (second == nullptr || Merge(AwaitWeakWrite(*second)) == nullptr) return;
@@ -156,6 +158,20 @@ void Scripts::JudgeByWitnesses(Process& master) {
   witnesses_[1].Lose(third->machine());
   Await("5: a witness does not tell a master of its successor",
         [&] { return !third->member().core().is_master(); });
+}
+
+// The master is cut off from its replicas, is killed, and is back within down_after. They
+// must not have replaced it for refusing their connections.
+bool Scripts::RestartAhead(Process& master) {
+  const absl::Duration down_after = world_.profile.down_after;
+  Isolate({&master});
+  RunFor(down_after / 2);
+  const Position ahead = AwaitWeakWrite(master);
+  RunFor(down_after);
+  master.Kill("kill");
+  Isolate({});
+  RunFor(down_after * 0.4);
+  return Merge(ahead) == &master;
 }
 
 // The last member takes over. The two others return first, and elect a master in a higher

@@ -40,6 +40,7 @@ class Scripts {
   void TakeOverStale(Process& master);
   void FailOverAPair(Process& master);
   void JudgeByWitnesses(Process& master);
+  bool RestartAhead(Process& master);
   void LoseTwoInTurn(Process& master);
   void TakeOverAstray(Process& master);
   void RestartInOrder();
