@@ -461,7 +461,7 @@ class WhoseDataWin(WithFiles):
         self.become_one_group(servers, "after")
         self.assertEqual(len(list(majority[1].folder.glob("*.replaced-*"))), 1)
 
-    def test_a_master_that_returns_empty_keeps_the_quorum_writes_that_it_took(self):
+    def test_a_master_that_returns_empty_acknowledges_no_quorum_write(self):
         first = self.server("--write-ack", "quorum")
         second = self.replica(first)
         for process in first, second:
@@ -471,11 +471,8 @@ class WhoseDataWin(WithFiles):
         for server in second, first:
             server.stop()
         wipe(first.folder)
-        first.start().ready().redis.set("key", "value")
+        self.assertIn("NOREPLICAS", redis_cli(first.start().ready().port, "set key value"))
         second.start()
-        until(lambda: "has acknowledged quorum writes" in self.deployment.logs())
-        self.assertEqual(first.redis.get("key"), "value")
-        first.redis.flushall()
         until(lambda: "group_member1" in first.redis.info() or first.redis.info()["loading"])
 
 

@@ -179,7 +179,8 @@ void Membership::Tick(Service& service) {
 }
 
 absl::Status Membership::ReplicaOf(Service& service,
-                                   const std::optional<Endpoint>& master) {
+                                   const std::optional<Endpoint>& master,
+                                   bool watched) {
   const std::string target = master ? master->ToString() : "";
   if (is_private())
     return absl::FailedPreconditionError("a replica needs a TCP port");
@@ -190,7 +191,7 @@ absl::Status Membership::ReplicaOf(Service& service,
   if (wants_reopen_)
     return absl::UnavailableError("this server is changing its role already");
   const Placement before = *placement_;
-  placement_->OnOrder(target, SystemClock().Mono());
+  placement_->OnOrder(target, SystemClock().Mono(), watched);
   const absl::Status done = Advance(service, before);
   const bool is_old = master && before.seat().master == target &&
                       !placement_->pending() && !before.seat().follows_redis;

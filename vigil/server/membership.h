@@ -40,7 +40,7 @@ class Membership {
   void Tick(Service& service);
   // As Host::replicaof.
   absl::Status ReplicaOf(Service& service,
-                         const std::optional<Endpoint>& master);
+                         const std::optional<Endpoint>& master, bool watched);
   bool wants_reopen() const { return wants_reopen_; }
   // REQUIRES: the port is closed, so that no client writes any more.
   void BeforeClose(Node& node);

@@ -84,8 +84,8 @@ absl::Status ServeNode(Node& node, Host& host, Membership& membership,
       std::make_unique<Service>(&node, PortOptionsOf(host.config, process));
   Service& service = *owned;
   service.follower = follower.get();
-  host.replicaof = [&](const std::optional<Endpoint>& master) {
-    const absl::Status done = membership.ReplicaOf(service, master);
+  host.replicaof = [&](const std::optional<Endpoint>& master, bool watched) {
+    const absl::Status done = membership.ReplicaOf(service, master, watched);
     // Before the reply: each command after it is for the next node.
     if (membership.wants_reopen()) service.Drain();
     return done;

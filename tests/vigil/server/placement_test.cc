@@ -74,6 +74,9 @@ const ServerFacts kVoter = Server("b", "1", "a", "ABC"), kLostVoter = Server("b"
 const ServerFacts kOther = Server("c", "2", "c", "C");
 
 TEST(Placement, ReplicaOfNoOne) {
+  Check([](Placement& b) { b.OnOrder("", {}, /*watched=*/false); }, {
+      {"a voter whose sentinels are gone", kVoter, {}, kFork},
+      {"the same, strict", kVoter, {}, kHandOver, 0, {.strict = true}}});
   Check([](Placement& b) { b.OnOrder("", {}); }, {
       {"a master", kAlone, {}, kStay},
       {"empty", kEmpty, {}, kReplace},

@@ -27,7 +27,8 @@ struct Host {
   // Does not wait.
   std::function<void()> shutdown = {};
   // nullopt: NO ONE. May wait. kAlreadyExists: it follows that server's master.
-  std::function<absl::Status(const std::optional<Endpoint>&)> replicaof = {};
+  std::function<absl::Status(const std::optional<Endpoint>&, bool has_sentinel)>
+      replicaof = {};
   // Gets the directives and users as a command is about to leave them, so that the process'
   // other ports refuse whom this one will. An error refuses the command.
   std::function<absl::Status(const Config&)> set_access = {};

@@ -3,6 +3,7 @@
 #include <memory>
 
 #include "absl/strings/str_cat.h"
+#include "absl/time/clock.h"
 #include "vigil/redis/commands/server_state.h"
 #include "vigil/redis/resp/text.h"
 #include "vigil/redis/session/blocking_command.h"
@@ -171,6 +172,14 @@ void Role(State& state, Call& call) {
   }
 }
 
+// Sentinels call once a second.
+bool HasSentinel(State& state) {
+  const MutexLock lock(state.mutex);
+  return std::ranges::any_of(state.sentinels, [](const auto& each) {
+    return absl::Now() - each.second.second < absl::Seconds(4);
+  });
+}
+
 void ReplicaOf(State& state, Call& call) {
   const std::optional<Endpoint> master = Endpoint::Of(call[1], call[2]);
   if (Is(call[1], "no") && Is(call[2], "one")) {
@@ -183,7 +192,8 @@ void ReplicaOf(State& state, Call& call) {
         "ERR this node's application decides about its group; see vigil-cli");
   }
   call.session().Offload(call.reply, [&state, master]() -> WriteReply {
-    return [done = state.host.replicaof(master)](Reply& reply) {
+    return [done = state.host.replicaof(master, HasSentinel(state))](
+               Reply& reply) {
       if (!absl::IsAlreadyExists(done)) return ReplyWith(done, reply);
       reply.Status("OK Already connected to specified master");
     };

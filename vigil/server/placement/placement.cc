@@ -62,7 +62,8 @@ void Placement::OnOpened(MonoTime now) {
   ordered_at_ = apart_since_ = had_master_at_ = now;
 }
 
-void Placement::OnOrder(const std::string& master, MonoTime now) {
+void Placement::OnOrder(const std::string& master, MonoTime now, bool watched) {
+  watched_ = watched;
   order_is_from_start_ &= pending();
   // Operators repeat an order until it is obeyed.
   if (!seat_.ordered || seat_.master != master)
@@ -83,8 +84,7 @@ bool Placement::pending() const {
 }
 
 bool Placement::awaits_replicas() const {
-  return settings_.strict && settings_.hints.size() > 1 &&
-         seat_.master.empty() && !seat_.voted;
+  return settings_.strict && seat_.master.empty() && !seat_.voted;
 }
 
 Placement::Step Placement::Decide(const ServerFacts& own, Look look,
@@ -176,7 +176,10 @@ void Placement::NoteMaster(const ServerFacts& own) {
 Placement::Step Placement::Promote(const ServerFacts& own) {
   seat_.ordered = false;
   if (own.is_master()) return {};
-  if (own.SharesVotes()) {
+  // Once the sentinels are gone, this is how an operator gets a copy to play with.
+  const bool detaches = !watched_ && !settings_.strict && own.has_master();
+  const bool stays = own.SharesVotes() && !detaches;
+  if (stays) {
     if (own.has_master()) return {Step::kHandOver, own.name};
     if (settings_.strict) {
       return Refuse(
@@ -187,16 +190,15 @@ Placement::Step Placement::Promote(const ServerFacts& own) {
     }
   }
   if (own.lineage.empty()) return seed_.empty() ? Step{} : Join("");
-  if (own.SharesVotes()) return {Step::kTakeOver};
-  if (own.HasVoter(own.name)) return {};  // it is electing itself
+  if (stays) return {Step::kTakeOver};
+  if (own.HasVoter(own.name) && !detaches) return {};  // it is electing itself
   // A takeover would depose a master that lives, which Redis leaves alone.
   if (settings_.stores) {
     seat_.voted = false;
     return {Step::kFork};
   }
   if (!own.has_master() && !settings_.strict) return {Step::kTakeOver};
-  return Refuse(
-      "a replica without a vote needs a writable dir to leave its master");
+  return Refuse("a replica needs a writable dir to leave its master");
 }
 
 // It has nothing to lose, and its node joins whatever group its seed has.

@@ -77,8 +77,8 @@ class Placement {
   void Begin(Look look);
   void OnOpened(MonoTime now);
 
-  // REPLICAOF; empty: NO ONE.
-  void OnOrder(const std::string& master, MonoTime now);
+  // REPLICAOF; empty: NO ONE. `watched`: a sentinel monitors this server.
+  void OnOrder(const std::string& master, MonoTime now, bool watched = true);
   // The node's event +claimed.
   void OnClaim(const std::string& by);
   void OnFileRewritten() { seat_.file_master = seat_.master; }
@@ -91,7 +91,7 @@ class Placement {
   const Settings& settings() const { return settings_; }
   // It is to follow a server that it does not follow yet, and takes no writes.
   bool pending() const;
-  // A strict founder that may be a member without its disk takes none either.
+  // Nor does a strict founder, until it has a replica: it may be a member without its disk.
   bool awaits_replicas() const;
 
  private:
@@ -114,6 +114,7 @@ class Placement {
   std::string claimed_by_;
   std::string last_master_;  // its name
   bool starting_ = true;
+  bool watched_ = true;              // at the last order
   bool order_is_from_start_ = true;  // or continues one that is
   bool follows_target_ = false;      // of the order, or the target's master
   MonoTime ordered_at_;
