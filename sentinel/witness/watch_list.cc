@@ -60,7 +60,8 @@ bool WatchList::OnAnswer(const std::string& address, MonoTime now) {
   if (changes) {
     for (auto& [each, other] : nodes_) {
       other.ours = &other == &node;
-      other.recorded.id = {};
+      other.recorded =
+          {};  // or the new group would claim the nodes of the old one
     }
   }
   if (!node.ours) return false;

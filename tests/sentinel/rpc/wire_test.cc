@@ -36,6 +36,7 @@ TEST(Wire, EveryQuestionComesBackAsItWas) {
       Ping{.introduction = Formed("a", {kTwo, 9})},
       Ping{.awaited = kTwo},
       Ping{.handover = HandoverRequest{kTwo, "b"}},
+      Ping{.testimony = Testimony{}},
       VoteRequest{true, 8},
       FenceRequest{kTwo},
       PromoteRequest{.epoch = kTwo,
@@ -53,6 +54,25 @@ TEST(Wire, EveryQuestionComesBackAsItWas) {
     EXPECT_EQ(back->body.index(), body.index());
     EXPECT_EQ(Bytes(*back), Bytes(question));
   }
+}
+
+TEST(Wire, ATestimonyKeepsEveryField) {
+  const Testimony sent{2,         absl::Milliseconds(1250),
+                       IdOf("b"), Master("b", kTwo),
+                       kOne,      IdOf("c"),
+                       IdOf("a")};
+  v1::Question proto;
+  ToProto(From("w", Ping{.testimony = sent}), &proto);
+  const auto [quorum, valid_for, supported, master, recovery, addressee,
+              ousted] =
+      std::get<Ping>(FromProto(proto).value().body).testimony.value();
+  EXPECT_EQ(quorum, sent.quorum);
+  EXPECT_EQ(valid_for, sent.valid_for);
+  EXPECT_EQ(supported, sent.supported);
+  EXPECT_EQ(Bytes(Pong{master.value()}), Bytes(Pong{*sent.master}));
+  EXPECT_EQ(recovery, sent.recovery);
+  EXPECT_EQ(addressee, sent.addressee);
+  EXPECT_EQ(ousted, sent.ousted);
 }
 
 TEST(Wire, EveryAnswerComesBackAsItWas) {

@@ -1,0 +1,124 @@
+// A witness, and what the nodes make of its pings.
+#include "sentinel/witness/witness.h"
+
+#include <map>
+#include <string>
+#include <vector>
+
+#include "gmock/gmock.h"
+#include "gtest/gtest.h"
+#include "sentinel/protocol/event_names.h"
+#include "sentinel/witness/arbitration.h"
+#include "tests/sentinel/fixtures.h"
+
+namespace vigil::sentinel::witness_test {
+namespace {
+
+using replication::MemberView;
+using testing::ElementsAre;
+using testing::IsEmpty;
+using testing::Pair;
+
+MemberView Committed(MemberView master) {
+  master.commit = master.position.index;
+  return master;
+}
+
+// The first of `names` as the master of new identities, at the address of a.
+MemberView OtherMaster(const std::vector<std::string>& names,
+                       Lineage lineage = {88}) {
+  MemberView view = Committed(Master(names[0], {9, {99}}));
+  view.lineage = lineage;
+  view.configuration = Recorded(names);
+  for (auto& member : view.configuration.members) member.id.value += 100;
+  view.id = view.configuration.members[0].id;
+  view.address = view.configuration.members[0].address = AddressOf("a");
+  return view;
+}
+
+// It was told of a, the master of b and c.
+class WitnessOfThree : public testing::Test {
+ protected:
+  void SetUp() override {
+    ASSERT_EQ(MasterAmong({Committed(Master("a", kOne)), Formed("b", {kOne, 5}),
+                           Formed("c", {kOne, 5})}),
+              "a");
+  }
+
+  // Whom it names after only the nodes `up` have answered for that long.
+  std::string MasterAmong(const std::vector<MemberView>& up, int seconds = 2) {
+    for (const MonoTime end = now_ + absl::Seconds(seconds); now_ < end;
+         now_ = now_ + absl::Milliseconds(50))
+      Step(TimePassed{}, up);
+    return witness_.report().master;
+  }
+
+  void Step(const Event& event, const std::vector<MemberView>& up) {
+    for (const Ask& ask : witness_.Step(event, now_)) {
+      for (const MemberView& node : up) {
+        if (node.address != ask.address) continue;
+        Hear(node, ask.question);
+        Step(Answered{ask.to, ask.round, Pong{node}}, up);
+      }
+    }
+  }
+
+  void Hear(const MemberView& node, const Question& ping) {
+    Options options = OptionsFor(node.name);
+    options.id = node.id;
+    Topology topology(options, now_);
+    topology.Learn(topology.own(), node, now_);
+    Outbox outbox(options);
+    Arbitration(options, topology, outbox).OnPing(ping, now_);
+    for (const Announce& each : Only<Announce>(outbox.Take())) {
+      if (each.event.name == event_names::kClaimed)
+        claims_[node.name] = each.event.text;
+    }
+  }
+
+  const MemberView b_ = Committed(Master("b", kTwo));  // after a failover
+  const MemberView c_ = Formed("c", {kTwo, 5});
+  std::map<std::string, std::string> claims_;  // on whom, from which address
+  MonoTime now_ = At(0);
+  Witness witness_{{.group = "g",
+                    .name = "w",
+                    .id = {1},
+                    .join = {AddressOf("a")},
+                    .quorum = 1},
+                   now_};
+};
+
+TEST_F(WitnessOfThree, AStrangerAtAReusedAddressIsLeftAlone) {
+  EXPECT_EQ(MasterAmong({OtherMaster({"d"}), b_, c_}, 7), "b");
+  EXPECT_THAT(claims_, IsEmpty());
+}
+
+TEST_F(WitnessOfThree, AWipedMasterIsClaimed) {
+  EXPECT_EQ(MasterAmong({OtherMaster({"a"})}), "");
+  EXPECT_EQ(MasterAmong({OtherMaster({"a"}), b_, c_}), "b");
+  EXPECT_THAT(claims_, ElementsAre(Pair("a", AddressOf("b"))));
+}
+
+TEST_F(WitnessOfThree, AWipedMasterDoesNotClaimMembersThatReturnLate) {
+  EXPECT_EQ(MasterAmong({OtherMaster({"a"})}, 7), "a");
+  EXPECT_EQ(MasterAmong({OtherMaster({"a"}), b_, c_}), "b");
+  EXPECT_THAT(claims_, ElementsAre(Pair("a", AddressOf("b"))));
+}
+
+TEST_F(WitnessOfThree, NorDoesAGroupOfStrangers) {
+  const MemberView stranger = OtherMaster({"d", "e", "f"});
+  EXPECT_EQ(MasterAmong({stranger}, 7), "d");
+  MasterAmong({stranger, b_, c_});
+  EXPECT_THAT(claims_, IsEmpty());
+}
+
+TEST_F(WitnessOfThree, ARestoredBackupCountsOnlyWhenTheOriginalIsGone) {
+  const MemberView restored = OtherMaster({"a", "d"}, b_.lineage);
+  EXPECT_EQ(MasterAmong({restored, b_, c_}, 7), "b");
+  EXPECT_EQ(MasterAmong({restored}, 7), "a");
+  EXPECT_EQ(MasterAmong({restored, b_, c_}), "a");
+  EXPECT_THAT(claims_, IsEmpty());
+}
+
+}  // namespace
+}  // namespace vigil::sentinel::witness_test
