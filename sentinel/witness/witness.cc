@@ -159,8 +159,9 @@ bool Witness::IsPromotable(const Watched& node) const {
       view.exact && (view.formed || view.configuration.Names(view.id));
   return has_data && view.healthy && !view.old_copy && view.priority > 0 &&
          view.id != testimony_.ousted &&
-         master_seen_at_ - node.current_at <=
-             kOutdatedAfter * options_.down_after;
+         (view.position >= last_master_.position ||
+          master_seen_at_ - node.current_at <=
+              kOutdatedAfter * options_.down_after);
 }
 
 NodeId Witness::ChooseSuccessor() const {

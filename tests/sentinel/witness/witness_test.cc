@@ -93,6 +93,15 @@ TEST_F(WitnessOfThree, AStrangerAtAReusedAddressIsLeftAlone) {
   EXPECT_THAT(claims_, IsEmpty());
 }
 
+TEST_F(WitnessOfThree, AReplicaThatItHasLongMissedIsJudgedByItsData) {
+  MemberView a = Committed(Master("a", kOne));
+  a.position = {kOne, 9};
+  MasterAmong({a}, 12);
+  MasterAmong({Formed("b", {kOne, 9}), Formed("c", {kOne, 5})});
+  EXPECT_TRUE(witness_.report().nodes.at("b").promotable);
+  EXPECT_FALSE(witness_.report().nodes.at("c").promotable);
+}
+
 TEST_F(WitnessOfThree, AWipedMasterIsClaimed) {
   EXPECT_EQ(MasterAmong({OtherMaster({"a"})}), "");
   EXPECT_EQ(MasterAmong({OtherMaster({"a"}), b_, c_}), "b");
