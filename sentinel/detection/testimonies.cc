@@ -1,6 +1,7 @@
 #include "sentinel/detection/testimonies.h"
 
 #include <algorithm>
+#include <climits>
 
 namespace vigil::sentinel {
 
@@ -67,13 +68,15 @@ bool Testimonies::Any(Test says) const {
 }
 
 bool Testimonies::Agree(Test says) const {
-  int needed = static_cast<int>(heard_.size()) / 2 + 1;
+  // As in Redis, where any of them could lead: one with an outdated count blocks nobody.
+  int quorum = INT_MAX;
   int agreeing = 0;
   for (const auto& [witness, heard] : heard_) {
-    needed = std::max(needed, heard.quorum);
-    if (says(heard)) ++agreeing;
+    if (!says(heard)) continue;
+    ++agreeing;
+    quorum = std::min(quorum, heard.quorum);
   }
-  return agreeing >= needed;
+  return agreeing >= quorum && 2 * agreeing > std::ssize(heard_);
 }
 
 }  // namespace vigil::sentinel

@@ -1,5 +1,5 @@
 // Testimonies: what the witnesses have lately told this member. They *agree* if a majority of
-// those who speak says the same, and as many as each of them demands.
+// those who speak says the same, and as many as one of those demands.
 //
 // Thread-safety: thread-compatible.
 #ifndef VIGIL_SENTINEL_DETECTION_TESTIMONIES_H_

@@ -36,6 +36,14 @@ MemberView OtherMaster(const std::vector<std::string>& names,
   return view;
 }
 
+TEST(Witnesses, OneThatDemandsTooManyDoesNotBlockTheOthers) {
+  Testimonies heard;
+  heard.Hear({1}, {.quorum = 5, .supported = {7}}, At(0));
+  EXPECT_FALSE(heard.Support({7}));
+  heard.Hear({2}, {.quorum = 2, .supported = {7}}, At(0));
+  EXPECT_TRUE(heard.Support({7}));
+}
+
 // It was told of a, the master of b and c.
 class WitnessOfThree : public testing::Test {
  protected:
