@@ -177,6 +177,16 @@ TEST(Placement, AnEditIsAnOrderButNotToAVoter) {
   }
 }
 
+TEST(Placement, AFailoverOverrulesTheOrderToFollowADeadMaster) {
+  Placement b({"b", "b", "a", "a"}, {.replicaof = "a"});
+  b.OnOpened({});
+  b.OnOrder("a", {});
+  b.Decide(kLostVoter, Among({}), {});
+  EXPECT_TRUE(b.pending());
+  b.Decide(kAlone, Among({}), {});
+  EXPECT_FALSE(b.pending());
+}
+
 TEST(Seat, TheFileOfAnEarlierVersionIsRead) {
   EXPECT_EQ(Seat::Decode({"",
                           "name b-1\njoin \"\"\nreplicaof \"a 1\"\nmember a-1 "

@@ -70,7 +70,7 @@ void Placement::OnOrder(const std::string& master, MonoTime now, bool watched) {
     ordered_at_ = apart_since_ = now;
   seat_.master = master;
   seat_.ordered = true;
-  starting_ = follows_target_ = false;
+  starting_ = follows_target_ = lost_master_ = false;
   claimed_by_.clear();
 }
 
@@ -224,6 +224,12 @@ Placement::Step Placement::Seek(const ServerFacts& own, Look look,
 Placement::Step Placement::ObeyOrder(const ServerFacts& own, Look look,
                                      MonoTime now) {
   const std::optional<ServerFacts> target = look(seat_.master);
+  // A failover overrules the order to follow a server that is down, as in Redis.
+  lost_master_ |= own.SharesVotes() && !own.has_master();
+  if (lost_master_ && own.is_master() && !target) {
+    NoteMaster(own);
+    return {};
+  }
   const bool is_kin = target && target->lineage == own.lineage;
   const bool together =
       is_kin && own.has_master() &&

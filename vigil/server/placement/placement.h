@@ -117,6 +117,7 @@ class Placement {
   bool watched_ = true;              // at the last order
   bool order_is_from_start_ = true;  // or continues one that is
   bool follows_target_ = false;      // of the order, or the target's master
+  bool lost_master_ = false;         // as a voter, since the order
   MonoTime ordered_at_;
   MonoTime apart_since_;  // from a master that it should follow
   MonoTime had_master_at_;
