@@ -141,7 +141,8 @@ class Sources(PackageTest):
              f"-DRocksDB_DIR={self.directory}"], capture_output=True, text=True, check=False)
         self.assertNotEqual(done.returncode, 0)
         self.assertIn("Vigil needs RocksDB 7.8 to 11.8", done.stderr)
-        run(*done.args, "-DVIGIL_TESTED_ROCKSDB=11.9.0", "-DVIGIL_BUILD_TESTS=OFF")
+        run(*done.args, "-DVIGIL_TESTED_ROCKSDB=11.9.0", "-DVIGIL_BUILD_TESTS=OFF",
+                "-DVIGIL_BUILD_LUA=OFF")
 
 
 class Fetched(PackageTest):
