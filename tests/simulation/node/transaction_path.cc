@@ -86,6 +86,8 @@ void TransactionPath::Forward(const std::shared_ptr<Call>& call, const Run& run,
       return Propose(call, Freshness::MaxStaleness(absl::ZeroDuration()));
     }
     if (!reply.ok()) return call->OnDone(reply.status());
+    // What has popped is handed over with a missed Ack, too.
+    if (!reply->status.ok()) return call->OnDone(reply->status);
     if (!verdict.ok()) return call->OnDone(verdict);
     call->OnDone(reply->receipt);
   });

@@ -148,9 +148,12 @@ void Healing::BringBackTheLost() {
   const replication::MemberView master = Master()->member().view();
   // Those that can tell that the master is of their group.
   std::vector<Process*> expelled;
+  // One without data is a newcomer, and its promise may demand a new epoch (topology.h).
+  bool needs_epoch = false;
   for (const auto& lost : processes_) {
     if (!IsDown(*lost)) continue;
     const replication::MemberView view = lost->member().view();
+    needs_epoch |= view.position.index == 0 && view.promise > master.epoch;
     if (view.configuration.Names(view.id) &&
         view.configuration.Names(master.id)) {
       expelled.push_back(lost.get());
@@ -162,7 +165,8 @@ void Healing::BringBackTheLost() {
     if (!lost->member().view().old_copy)
       world_.checks.Fail("5: a lost member has returned, and is not refused");
   }
-  if (Master() == nullptr || Master()->member().view().epoch != master.epoch ||
+  if (Master() == nullptr ||
+      (Master()->member().view().epoch != master.epoch && !needs_epoch) ||
       !Master()->member().branch().Holds(written_)) {
     world_.checks.Fail("5: lost members have disturbed the recovered group");
   }
