@@ -62,7 +62,8 @@ struct WitnessOptions {
   int quorum = 1;
   // As SentinelOptions::down_after. Range: 50 ms to 1 h.
   absl::Duration down_after = absl::Seconds(1);
-  // One of the members' SecurityOptions::secrets. A client's secret is not enough.
+  // One of the members' SecurityOptions::secrets, or better its WitnessSecret. A client's
+  // secret is not enough.
   std::string secret = {};
   // As ClientOptions::tls.
   std::optional<TlsOptions> tls = {};
@@ -97,6 +98,11 @@ class Witness {
   // master that answers its replicas hands over. Does not wait, and gives up after 15 seconds.
   virtual void ForceFailover() = 0;
 };
+
+// A digest of one of the members' secrets, which they accept from a witness. It gives no access to
+// keys or to the status. A Client that has it can follow the topology and the events, fail over,
+// remove a member, and set down_after and failover_timeout.
+std::string WitnessSecret(const std::string& members_secret);
 
 }  // namespace vigil
 #pragma GCC visibility pop

@@ -69,9 +69,13 @@ absl::Status NotAuthenticated(std::string why) {
 }
 
 absl::Status CheckAccess(Access granted, Access needed) {
-  if (granted >= needed) return absl::OkStatus();
+  if (granted == needed || granted == Access::kMember) return absl::OkStatus();
+  if (granted == Access::kWitness)
+    return absl::PermissionDeniedError(
+        "this secret is a witness'; nothing was changed");
+  if (granted > needed) return absl::OkStatus();
   return absl::PermissionDeniedError(absl::StrCat(
-      needed == Access::kMember  ? "a client's secret does not make a member"
+      needed >= Access::kMember  ? "a client's secret does not make a member"
       : granted == Access::kRead ? "this secret is read-only"
                                  : "this secret does not allow administration",
       "; nothing was changed"));
@@ -93,6 +97,14 @@ std::string KeyOfSecret(std::string_view secret) {
   return absl::BytesToHexString(Hmac(secret, "vigil key 1"));
 }
 
+std::string WitnessSecretOf(std::string_view secret) {
+  return absl::BytesToHexString(Hmac(KeyOfSecret(secret), "vigil witness 1"));
+}
+
+bool IsOpen(const std::vector<std::string>& secrets) {
+  return secrets.empty() || std::ranges::count(secrets, kOpenSecret) > 0;
+}
+
 std::string ProofOfDialler(const std::vector<std::string>& secrets,
                            const Proof& what) {
   std::string proof;
@@ -102,7 +114,7 @@ std::string ProofOfDialler(const std::vector<std::string>& secrets,
 
 bool IsProofOfDialled(const std::vector<std::string>& secrets,
                       const Proof& what, std::string_view proof) {
-  if (secrets.empty()) return proof.empty();
+  if (proof.empty()) return IsOpen(secrets);
   return std::ranges::any_of(secrets, [&](const std::string& secret) {
     return SameBytes(proof, DialledMac(secret, what));
   });
@@ -163,18 +175,21 @@ absl::StatusOr<Authentication::Granted> Authentication::Prove(
   }
   Granted granted;
   if (secrets.empty()) {
-    if (!proof.proof.empty())
+    if (!proof.proof.empty() && !Proves(proof, kOpenSecret))
       return NotAuthenticated(
           "the other side has a shared secret, and this node none");
-  } else {
-    if (proof.proof.empty())
+  } else if (proof.proof.empty()) {
+    if (!IsOpen(secrets))
       return NotAuthenticated(
           "this node needs a shared secret, but none was shown");
+  } else {
+    std::vector<ClientCredential> restricted = clients;
     for (const std::string& secret : secrets) {
       if (Proves(proof, secret)) granted.proof = DialledMac(secret, proof);
+      restricted.push_back({WitnessSecretOf(secret), Access::kWitness});
     }
     // A client has only one.
-    for (const ClientCredential& client : clients) {
+    for (const ClientCredential& client : restricted) {
       if (!SameBytes(proof.proof, DiallerMac(client.secret, proof))) continue;
       granted.proof = DialledMac(client.secret, proof);
       granted.access = client.access;

@@ -31,7 +31,8 @@
 //
 // A client dials in the same way, with a secret of its own. Its pass names the
 // access of that secret, under the seal. Members dial with their own secret only,
-// so a client cannot pose as the dialled member either.
+// so a client cannot pose as the dialled member either. The same holds for a witness,
+// whose secret is a digest of the members'.
 //
 // Thread-safety: immutable.
 #ifndef VIGIL_REPLICATION_AUTH_AUTHENTICATION_H_
@@ -70,6 +71,15 @@ struct Proof {
 // A secret that makes the same proofs. For "redis-password=...", which a person has chosen
 // and may use elsewhere, it is a digest: that can be stored in its place. Idempotent.
 std::string KeyOfSecret(std::string_view secret);
+
+// What a node that has `secret` accepts for Access::kWitness.
+std::string WitnessSecretOf(std::string_view secret);
+
+// Stands for "no secret" in a list of secrets. A node that has it beside a real one works with
+// nodes of both kinds, so a running group can get its first secret, or lose its last.
+inline constexpr char kOpenSecret[] = "redis-without-password";
+// Whether a node with `secrets` works with one that has none.
+bool IsOpen(const std::vector<std::string>& secrets);
 
 // The proof of the dialling node. Empty without a secret.
 std::string ProofOfDialler(const std::vector<std::string>& secrets,

@@ -26,8 +26,9 @@ struct TlsMaterial {
   friend bool operator==(const TlsMaterial&, const TlsMaterial&) = default;
 };
 
-// What a caller may do. Each level includes those before it.
-enum class Access : uint8_t { kRead, kWrite, kAdmin, kMember };
+// What a caller may do. Up to kMember, each level includes those before it. kWitness stands
+// aside: it includes none, and only kMember includes it.
+enum class Access : uint8_t { kRead, kWrite, kAdmin, kMember, kWitness };
 
 struct ClientCredential {
   std::string secret;

@@ -187,7 +187,7 @@ void ConnectionTable::Refresh() {
     for (Connection& each : connections_) {
       if (each.state == State::kUnauthenticated && each.port == port &&
           each.host == host) {
-        each.state = access == Access::kMember  ? State::kAuthenticated
+        each.state = access >= Access::kMember  ? State::kAuthenticated
                      : access == Access::kAdmin ? State::kOperator
                                                 : State::kClient;
       }

@@ -73,7 +73,8 @@ class GrpcAuthenticator final : public Authenticator {
   grpc::Status Authenticate(const grpc::ServerContextBase& context,
                             Access needed) override {
     const auto now = credentials_.now();
-    if (!now->security.requires_authentication()) {
+    if (IsOpen(now->security.secrets) &&
+        !(now->security.tls && now->security.client_certificates)) {
       // Only the method tells a client from a member here, and both write.
       connections_.Authenticated(
           context.peer(), needed == Access::kWrite ? Access::kMember : needed);

@@ -8,6 +8,7 @@
 #include <memory>
 #include <string>
 #include <utility>
+#include <variant>
 #include <vector>
 
 #include "absl/time/clock.h"
@@ -299,6 +300,14 @@ class GrpcTransport final : public Transport {
   std::map<uint64_t, std::shared_ptr<Call>> calls_ ABSL_GUARDED_BY(mu_);
 };
 
+// A ping that says nothing in a member's name.
+bool IsOfAWitness(const Question& question) {
+  const Ping* const ping = std::get_if<Ping>(&question.body);
+  return ping != nullptr && question.from.starts_with("witness-") &&
+         !ping->introduction && !ping->handover && ping->awaited == Epoch{} &&
+         ping->founders.empty() && ping->address.empty();
+}
+
 class GrpcSentinelService final : public replication::GrpcService {
  public:
   GrpcSentinelService(Answerer& answerer,
@@ -312,21 +321,29 @@ class GrpcSentinelService final : public replication::GrpcService {
         loop, service_, &Service::RequestAsk,
         {.admit =
              [this](const auto& context) {
-               return authenticator_.Authenticate(context);
+               return authenticator_.Authenticate(
+                   context, replication::Access::kWitness);
              },
          .request_bytes_max = kMessageBytesMax,
-         .answer = [this](
-                       const auto&, const auto& in, auto* out,
-                       auto finish) { Answer(in, out, std::move(finish)); }});
+         .answer =
+             [this](const auto& context, const auto& in, auto* out,
+                    auto finish) {
+               Answer(context, in, out, std::move(finish));
+             }});
   }
 
  private:
   using Service = v1::Sentinel::WithRawMethod_Ask<v1::Sentinel::Service>;
 
-  void Answer(const v1::Question& in, v1::Answer* out,
+  void Answer(const grpc::ServerContextBase& context, const v1::Question& in,
+              v1::Answer* out,
               std::function<void(const grpc::Status&)> finish) {
     absl::StatusOr<Question> question = FromProto(in);
     if (!question.ok()) return finish(ToGrpc(question.status()));
+    if (!IsOfAWitness(*question)) {
+      if (grpc::Status s = authenticator_.Authenticate(context); !s.ok())
+        return finish(s);
+    }
     answerer_.Answer(*std::move(question),
                      [out, finish = std::move(finish)](
                          const absl::StatusOr<sentinel::Answer>& answer) {

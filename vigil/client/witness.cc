@@ -4,6 +4,7 @@
 
 #include "engine/base/fork.h"
 #include "engine/base/random.h"
+#include "replication/auth/authentication.h"
 #include "replication/net/grpc_server.h"
 #include "sentinel/rpc/grpc_sentinel.h"
 #include "sentinel/witness_loop.h"
@@ -120,6 +121,10 @@ class WitnessImpl final : public Witness {
 };
 
 }  // namespace
+
+std::string WitnessSecret(const std::string& members_secret) {
+  return replication::WitnessSecretOf(members_secret);
+}
 
 absl::StatusOr<std::unique_ptr<Witness>> Witness::Start(
     const WitnessOptions& options) {

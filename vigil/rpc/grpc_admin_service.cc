@@ -8,6 +8,7 @@
 #include <memory>
 #include <string>
 #include <utility>
+#include <variant>
 
 #include "engine/base/reason.h"
 #include "replication/net/grpc_authentication.h"
@@ -62,6 +63,19 @@ absl::Duration TimeoutOf(const grpc::ServerContext& context) {
   const absl::Duration left =
       absl::FromChrono(context.deadline()) - absl::Now();
   return left - std::min(left / 10, absl::Milliseconds(200));
+}
+
+// What a sentinel of Redis can do, too. The status is not among it, because it names keys.
+bool IsForWitnesses(const Request& request) {
+  if (const auto* const set = std::get_if<SetOptionsRequest>(&request)) {
+    return std::ranges::all_of(set->options, [](const auto& each) {
+      return each.first == "down_after" || each.first == "failover_timeout";
+    });
+  }
+  if (const auto* const change = std::get_if<ChangeMembersRequest>(&request))
+    return change->kind == ChangeMembersRequest::Kind::kRemove;
+  return std::holds_alternative<PollRequest>(request) ||
+         std::holds_alternative<FailoverRequest>(request);
 }
 
 class ReflectionStream final
@@ -127,6 +141,16 @@ class GrpcAdminService final : public replication::GrpcService {
   using Call = replication::UnaryCall<RawMessage, RawMessage>;
   static constexpr const char* kReflectionVersions[] = {"v1", "v1alpha"};
 
+  grpc::Status Admit(const grpc::ServerContext& context, Access needed,
+                     bool or_witness) {
+    const grpc::Status status = authenticator_.Authenticate(context, needed);
+    const bool as_witness =
+        or_witness &&
+        status.error_code() == grpc::StatusCode::PERMISSION_DENIED &&
+        authenticator_.Authenticate(context, Access::kWitness).ok();
+    return as_witness ? grpc::Status::OK : status;
+  }
+
   void ServeMethod(GrpcLoop& loop, int number, const Request& like) {
     const std::optional<Access> access = MethodOf(like).access;
     const auto method = std::make_shared<Call::Method>();
@@ -134,18 +158,26 @@ class GrpcAdminService final : public replication::GrpcService {
                           auto* context, auto* in, auto* out, void* tag) {
       service_.RequestAsyncUnary(number, context, in, out, queue, queue, tag);
     };
-    method->admit = [this, access](const grpc::ServerContext& context) {
-      return access ? authenticator_.Authenticate(context, *access)
-                    : grpc::Status::OK;
+    // Whether a witness may make a change is known only when the request is decoded.
+    const bool changes = access == Access::kAdmin;
+    method->admit = [this, access,
+                     or_witness = changes || IsForWitnesses(like)](
+                        const grpc::ServerContext& context) {
+      return access ? Admit(context, *access, or_witness) : grpc::Status::OK;
     };
     method->request_bytes_max =
         access ? kRequestBytesMax : kSmallRequestBytesMax;
-    method->answer = [this, like](grpc::ServerContext& context,
-                                  const RawMessage& in, RawMessage* out,
-                                  Call::Method::Finish finish) {
+    method->answer = [this, like, changes](
+                         grpc::ServerContext& context, const RawMessage& in,
+                         RawMessage* out, Call::Method::Finish finish) {
       context.AddTrailingMetadata(kAnsweredTrailer, "1");
       absl::StatusOr<Request> request = DecodeRequest(like, in.bytes);
       if (!request.ok()) return finish(replication::ToGrpc(request.status()));
+      if (changes) {
+        const grpc::Status admitted =
+            Admit(context, Access::kAdmin, IsForWitnesses(*request));
+        if (!admitted.ok()) return finish(admitted);
+      }
       server_.Serve(
           *std::move(request), TimeoutOf(context),
           [like, out, &context,
