@@ -95,7 +95,8 @@ if(VIGIL_SANITIZE)
 endif()
 if(VIGIL_SANITIZE STREQUAL "thread")
   list(APPEND VIGIL_UNOPTIMIZED
-    vigil_engine_rocksdb vigil_front_grpc vigil_process vigil_replication_grpc)
+    vigil_engine_rocksdb vigil_front_grpc vigil_process vigil_replication_grpc
+    vigil_dashboard vigil_server_parts)
 endif()
 
 # The files that include gRPC or protobuf, in whichever folder.

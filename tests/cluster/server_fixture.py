@@ -80,9 +80,10 @@ def votes(server):
     return server.redis.info("replication")["member_kind"] == "member"
 
 
-def cli(server, *words, password=None):
+def cli(server, *words, password=None, secret=None):
     """Runs vigil-cli on the server's group."""
-    secret = {"VIGIL_SECRET": f"redis-password={password}"} if password else {}
+    secret = f"redis-password={password}" if password else secret
+    secret = {"VIGIL_SECRET": secret} if secret else {}
     return subprocess.run([pathlib.Path(PROGRAM).with_name("vigil-cli"), "--address",
                            f"127.0.0.1:{server.port}", *words], env=os.environ | secret,
                           capture_output=True, text=True, check=False)

@@ -15,7 +15,7 @@ import subprocess
 
 import redis
 
-from server_fixture import Test, main
+from server_fixture import Test, main, votes
 from deployment import until
 
 STRANGER = "192.0.2.7"
@@ -69,6 +69,17 @@ class Ports(Test):
         server = self.exposed(password="p")
         server.redis.config_set("masterauth", "", "requirepass", "")
         self.assertEqual(greet(server, STRANGER), "-DENIED")
+
+    def test_and_until_every_voter_has_the_first_password(self):
+        master = self.server("--write-ack", "quorum")
+        master.command += ["--bind", "*"]
+        master.start().ready()
+        replica = self.replica(master, "--write-ack", "quorum").start()
+        until(lambda: votes(replica))
+        master.redis.config_set("masterauth", "p", "requirepass", "p")
+        self.assertNotEqual(greet(master, STRANGER), SETTINGS)
+        replica.redis.config_set("masterauth", "p")
+        until(lambda: greet(master, STRANGER) == SETTINGS)
 
     def test_undecided_peers_become_clients_and_keep_no_server_out(self):
         server = self.exposed("--maxclients", 3)

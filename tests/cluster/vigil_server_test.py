@@ -630,86 +630,104 @@ class Passwords(Test):
         sentinel.stop(signal.SIGTERM)
         return [*replicas, master]
 
-    def change_one_by_one(self, change):
-        servers = self.voters("old")
-        for step, server in enumerate(servers):
-            change(server)
-            server.redis.connection_pool.connection_kwargs["password"] = "new"
-            server.redis.connection_pool.disconnect()
-            server.redis.connection_pool.reset()
-            until(lambda: any(each.redis.role()[0] == "master" and each.redis.sadd("steps", step) >= 0
-                              for each in servers))
-            until(lambda: all(each.redis.scard("steps") == step + 1 for each in servers))
+    def log_in(self, server, password):
+        server.redis.connection_pool.connection_kwargs["password"] = password
+        server.redis.connection_pool.disconnect()
+        server.redis.connection_pool.reset()
+
+    def by_command(self, server, password):
+        server.redis.config_set("requirepass", password, "masterauth", password)
+        self.log_in(server, password)
+
+    def by_restart(self, server, password):
+        server.stop(signal.SIGTERM)
+        server.command += ["--requirepass", password, "--masterauth", password]
+        self.log_in(server.start(), password)
+
+    def write(self, servers, key):
+        until(lambda: any(each.redis.role()[0] == "master" and each.redis.set(key, "value")
+                          for each in servers))
+        until(lambda: all(each.redis.get(key) for each in servers))
+
+    def await_withdrawal(self, servers, password):
         for each in servers:
-            until(lambda: "does not match" in cli(each, "status", password="old").stderr)
-        return servers
+            until(lambda: "shared secret" in cli(each, "status", password=password).stderr)
 
-    def test_a_change_by_command(self):
-        servers = self.change_one_by_one(
-            lambda server: server.redis.config_set("requirepass", "new", "masterauth", "new"))
-        with self.assertRaisesRegex(redis.ResponseError, "stop all servers"):
-            servers[0].redis.config_set("requirepass", "", "masterauth", "")
+    def change_one_by_one(self, change):
+        servers = self.voters(None)
+        for old, new in (("", "first"), ("first", "second"), ("second", "")):
+            for server in servers:
+                change(server, new)
+                self.write(servers, f"{server.port} {new}")
+            self.await_withdrawal(servers, old)
+        self.assertEqual([each.redis.dbsize() for each in servers], [9] * 3)
 
-    def test_a_change_by_restarts(self):
-        def restart(server):
-            server.stop(signal.SIGTERM)
-            server.command += ["--requirepass", "new", "--masterauth", "new"]
-            server.start()
+    def test_a_first_one_another_and_none_by_command(self):
+        self.change_one_by_one(self.by_command)
 
-        self.change_one_by_one(restart)
+    def test_a_first_one_another_and_none_by_restarts(self):
+        self.change_one_by_one(self.by_restart)
 
     def test_a_master_that_misses_the_change_returns_as_a_replica(self):
         *others, old = self.voters("old")
         old.stop(signal.SIGTERM)
         for each in others:
-            each.redis.config_set("requirepass", "new", "masterauth", "new")
-            each.redis.connection_pool.connection_kwargs["password"] = "new"
-            each.redis.connection_pool.reset()
+            self.by_command(each, "new")
         until(lambda: self.deployment.logs().count(f":{old.port} has the new one") >= 2)
-        until(lambda: any(each.redis.role()[0] == "master" and each.redis.set("key", "value")
-                          for each in others))
+        self.write(others, "key")
         old.start()
         until(lambda: old.redis.get("key") == "value")
 
-    def test_a_first_password_does_not_split_a_running_group(self):
-        server = self.voters(None)[0]
-        server.stop(signal.SIGTERM)
-        server.command += ["--requirepass", "new", "--masterauth", "new"]
-        self.assertEqual(server.start().wait(), 1)
-        self.assertIn("stop all servers", self.deployment.logs())
-
-    def test_any_address_of_a_server_will_do(self):
-        server = self.server("--replica-announce-ip", "localhost", password="p").start().ready()
-        self.assertEqual(cli(server, "set", "key", "value", password="p").returncode, 0)
-
-        def balance(listener):  # only the first connection
-            with listener.accept()[0] as near, socket.create_connection(("127.0.0.1", server.port)) as far:
-                with contextlib.suppress(OSError):
-                    while data := (source := select.select([near, far], [], [])[0][0]).recv(4096):
-                        (far if source is near else near).sendall(data)
-
-        service = self.server()
-        listener = self.enterContext(socket.create_server(("127.0.0.1", service.port)))
-        threading.Thread(target=balance, args=[listener], daemon=True).start()
-        got = cli(service, "get", "key", password="p")
-        self.assertIn("value", got.stdout, got.stderr)
-
-    def test_only_the_replica_has_one(self):
+    def test_a_sentinel_that_is_connected_follows_the_change(self):
         master = self.server().start().ready()
-        replica = self.replica(master, "--requirepass", "own")
-        replica.redis.connection_pool.connection_kwargs["password"] = "own"
-        replica.start()
-        master.redis.set("key", "value")
-        until(lambda: replica.redis.get("key") == "value")
-        self.assertNotEqual(cli(replica, "get", "key").returncode, 0)
-        for each in (replica, master):
-            each.stop(signal.SIGTERM)
-        for each in (replica, master):
-            each.start().ready()
-        until(lambda: master.redis.set("key", "later") and replica.redis.get("key") == "later")
+        replica = self.replica(master).start()
+        sentinel = self.sentinel(master, "sentinel quorum m 1").start()
+        until(lambda: votes(replica) and sentinel.redis.sentinel_master("m")["runid"])
+        for each in (master, replica):
+            self.by_command(each, "new")
+        self.await_withdrawal((master, replica), None)
+        sentinel.redis.sentinel_set("m", "down-after-milliseconds", 23000)
+        until(lambda: "23s" in cli(master, "config", "get", "down_after", password="new").stdout)
+
+    def shut_out(self, password, meanwhile):
+        *others, old = self.voters(password)
+        name = old.redis.info()["node_id"]
+        old.stop(signal.SIGTERM)
+        for each in others:
+            self.by_command(each, "new")
+        meanwhile(others[0], name)
+        self.await_withdrawal(others, password)
+        self.write(others, "key")
+        old.start().ready()
+        until(lambda: "rejoins when you give it" in self.deployment.logs())
+        until(lambda: "NOREPLICAS" in str(old.redis.pipeline(False).set("key", "lost").execute(False)))
+        old.redis.config_set("masterauth", "new")
+        until(lambda: old.redis.get("key") == "value")
+
+    def test_one_that_was_removed_meanwhile_rejoins_with_the_new_password(self):
+        self.shut_out("old", lambda server, name: until(
+            lambda: cli(server, "member", "remove", name, "--yes", password="new")
+            and "group_member2" not in server.redis.info()))
+
+    def test_a_first_one_does_not_wait_for_a_server_that_is_down(self):
+        self.shut_out(None, lambda server, name: None)
 
 
 class Users(Test):
+    def test_sentinels_with_users_of_their_own_agree(self):
+        master = self.server(password="p").start().ready()
+        replica = self.replica(master, password="p").start()
+        sentinels = [self.sentinel(master, "sentinel auth-pass m p", "user default off",
+                                   "user peer on >s &* +@all", "sentinel sentinel-user peer",
+                                   "sentinel sentinel-pass s") for _ in range(2)]
+        for each in sentinels:
+            each.redis.connection_pool.connection_kwargs.update(username="peer", password="s")
+            self.assertIn("NOAUTH", redis_cli(each.start().ready().port, "sentinel masters"))
+        for each in sentinels:
+            until(lambda: each.redis.execute_command("SENTINEL", "CKQUORUM", "m"))
+        master.stop()  # one of two servers needs both sentinels
+        until(lambda: replica.redis.role()[0] == "master")
+
     def test_a_group_fails_over_with_the_least_rights_that_redis_needs(self):
         users = self.deployment.root / "users.acl"
         users.write_text("user default on >app ~* +@all -@dangerous +info\n"
@@ -725,6 +743,12 @@ class Users(Test):
         sentinel = self.sentinel(master, "sentinel auth-user m watch", "sentinel auth-pass m w")
         sentinel.start().ready()
         until(lambda: all(votes(each) and each.redis.get("key") for each in replicas))
+
+        with redis.Redis("127.0.0.1", master.port, username="watch", password="w") as watch:
+            secret = watch.execute_command("REPLCONF", "WITNESS").decode()
+        for words in ("get key", "set key other", "status", "config set max_memory 1gb"):
+            ran = cli(master, *words.split(), secret=secret)
+            self.assertIn("is a witness'", ran.stdout + ran.stderr, words)
         master.stop(signal.SIGTERM)
         until(lambda: sentinel.redis.sentinel_master("m")["port"] != master.port)
 

@@ -6,12 +6,11 @@ vigil_library(vigil_server_cores SOURCES placement/*.cc sentinel_port/master_vie
 # For its fuzzer.
 vigil_library(vigil_first_bytes SOURCES port/first_bytes.cc)
 
-# Who may use the group's protocol, for its tests. They link the node after it.
-vigil_library(vigil_server_peers SOURCES peers/*.cc process/system.cc
-  LINK vigil_server_cores vigil_resp_client)
+# The rest but main(), for its tests. They link the node after it.
+vigil_library(vigil_server_parts SOURCES *.cc */*.cc
+  EXCEPT "/server/(placement/.*|.*/master_view|.*/first_bytes|main).cc$"
+  LINK vigil_dashboard vigil_first_bytes vigil_server_cores vigil_redis_follow)
 
 # vigil_engine is for engine/base, which a shared libvigil does not export.
-vigil_tool(vigil-server SOURCES *.cc */*.cc EXCEPT "/(server/placement/.*|master_view|first_bytes|system|peers/[a-z_]+).cc$"
-  LINK vigil_server_peers
-    vigil_dashboard vigil_first_bytes vigil_server_cores vigil_redis_follow vigil vigil_engine
-    absl::synchronization)
+vigil_tool(vigil-server SOURCES main.cc
+  LINK vigil_server_parts vigil vigil_engine absl::synchronization)

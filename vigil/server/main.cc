@@ -123,11 +123,13 @@ int Main(const std::string& program,
     for (const std::string& line : files->sentinel.without_effect)
       process.Notice("Without effect: " + line);
   }
-  const absl::Status ran = (command->sentinel ? RunSentinel : RunServer)(
-      host, files->sentinel, process);
+  const absl::Status ran = command->sentinel
+                               ? RunSentinel(host, files->sentinel, process)
+                               : RunServer(host, files->sentinel, process);
   if (ran.ok()) return 0;
   if (absl::IsCancelled(ran)) {
-    // The node's thread may still be in RocksDB, whose static objects exit() would destroy.
+    // The node's thread may be in RocksDB's recovery, which cannot be interrupted. exit() would
+    // wait only close_timeout for it, and then destroy RocksDB's static objects.
     started->reset();
     std::_Exit(0);
   }

@@ -12,8 +12,9 @@ namespace vigil::redis {
 using OldData = NodeFolder::OldData;
 
 Membership::Membership(const Host& as_read, const SentinelConfig& beside,
-                       const Process& process)
+                       const Process& process, OpenNode open)
     : process_(process),
+      open_(std::move(open)),
       files_(as_read, beside),
       folder_(files_.addresses().port()),
       port_(std::make_shared<PortSwitch>(as_read.config.PortOptions(),
@@ -91,8 +92,7 @@ absl::StatusOr<std::unique_ptr<Node>> Membership::Open(const Config& config) {
       return s;
   }
   if (!is_private())
-    options.security =
-        access_.Prepare(Endpoint::Parse(seat.master), folder_.secret_file());
+    options.security = access_.Prepare(seat, folder_.secret_file());
   if (access_
           .has_open_master()) {  // it takes no calls, so it must not get a vote
     options.autopilot.reset();
@@ -100,11 +100,11 @@ absl::StatusOr<std::unique_ptr<Node>> Membership::Open(const Config& config) {
   }
   wants_reopen_ = false;
   TakeClaim();  // it was meant for the last node
-  auto node = OpenOnSharedPort(
+  auto node = open_(
       port_, options,
       {.timeout = absl::InfiniteDuration(), .cancel = process_.stopping()});
   if (!node.ok()) return node;
-  if (absl::Status s = access_.CheckStart((*node)->status()); !s.ok()) return s;
+  if (absl::Status s = access_.Start(**node); !s.ok()) return s;
   placement_->OnOpened(SystemClock().Mono());
   return node;
 }
@@ -149,8 +149,9 @@ void Membership::Show(Service& service) {
   service.SetStandby(
       {.master = placement_->seat().master,
        .refusal = placement_->pending() || leaves ? Reason::kNotMaster
-                  : placement_->awaits_replicas() ? Reason::kNoReplicas
-                                                  : Reason::kNone});
+                  : placement_->awaits_replicas() || access_.is_shut_out()
+                      ? Reason::kNoReplicas
+                      : Reason::kNone});
 }
 
 void Membership::Tick(Service& service) {

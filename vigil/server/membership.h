@@ -19,6 +19,7 @@
 #include "engine/base/mutex.h"
 #include "vigil/node.h"
 #include "vigil/redis/dispatch/service.h"
+#include "vigil/server/modes.h"
 #include "vigil/server/node_access.h"
 #include "vigil/server/node_folder.h"
 #include "vigil/server/placement/placement.h"
@@ -30,7 +31,7 @@ class Membership {
  public:
   // `beside` is the sentinel.conf beside the server's file.
   Membership(const Host& as_read, const SentinelConfig& beside,
-             const Process& process);
+             const Process& process, OpenNode open);
 
   // With the options of `config`, which CONFIG SET may have changed.
   absl::StatusOr<std::unique_ptr<Node>> Open(const Config& config);
@@ -74,6 +75,7 @@ class Membership {
   }
 
   const Process& process_;
+  const OpenNode open_;
   ServerFiles files_;
   NodeFolder folder_;
   const std::shared_ptr<PortSwitch> port_;

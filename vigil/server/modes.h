@@ -2,18 +2,24 @@
 #ifndef VIGIL_SERVER_MODES_H_
 #define VIGIL_SERVER_MODES_H_
 
+#include <functional>
+
 #include "absl/status/status.h"
 #include "vigil/redis/commands/server.h"
 #include "vigil/redis/config/sentinel_config.h"
 #include "vigil/redis/dispatch/service.h"
 #include "vigil/server/process/process.h"
+#include "vigil/shared_port.h"
 
 namespace vigil::redis {
+
+using OpenNode = std::function<decltype(OpenOnSharedPort)>;
 
 // `beside` is the sentinel.conf in the folder of the server's file.
 // kCancelled: the process was stopped while a node was being opened.
 absl::Status RunServer(Host host, const SentinelConfig& beside,
-                       const Process& process);
+                       const Process& process,
+                       const OpenNode& open = OpenOnSharedPort);
 
 absl::Status RunSentinel(Host host, const SentinelConfig& config,
                          const Process& process);

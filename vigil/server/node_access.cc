@@ -1,8 +1,11 @@
 #include "vigil/server/node_access.h"
 
+#include <algorithm>
+
 #include "vigil/redis/config/deployment.h"
 #include "vigil/server/peers/addresses.h"
 #include "vigil/server/peers/group_access.h"
+#include "vigil/witness.h"
 
 namespace vigil::redis {
 
@@ -20,11 +23,27 @@ ClientOptions NodeAccess::ClientCredentials() const {
   return ClientOf(SecurityOf(config()));
 }
 
-void NodeAccess::GuardPort(const Config& from) {
+std::string NodeAccess::witness_secret() const {
+  const MutexLock lock(mutex_);
+  if (common_secret_ == kPublicSecret) return kPublicSecret;
+  return config_.Text("group-secret").empty() ? WitnessSecret(common_secret_)
+                                              : "";
+}
+
+void NodeAccess::Refresh(const std::vector<MemberStatus>& members) {
+  const auto is_local = [](const MemberStatus& each) {
+    return IsLoopback(RedisAddressOf(each).host);
+  };
+  const std::string common = secret_.CommonSecret();
+  // A first password ends protected mode, but the node does not ask for it yet.
+  const bool is_exposed =
+      common == kPublicSecret && std::ranges::all_of(members, is_local);
+  const MutexLock lock(mutex_);
+  common_secret_ = common;
+  const bool is_protected = Addresses(config_).is_protected() ||
+                            (is_exposed && config_.Flag("protected-mode"));
   using enum PortSwitch::Hosts;
-  port_.Admit(open_master_                     ? kNone
-              : Addresses(from).is_protected() ? kLocal
-                                               : kAll);
+  port_.Admit(open_master_ ? kNone : is_protected ? kLocal : kAll);
 }
 
 absl::StatusOr<ServerInfo> NodeAccess::Ask(const Endpoint& server) const {
@@ -34,7 +53,8 @@ absl::StatusOr<ServerInfo> NodeAccess::Ask(const Endpoint& server) const {
   if (!connection.ok()) return connection.status();
   if (connection->has_no_password() && !present.Text("masterauth").empty() &&
       present.Text("group-secret").empty() &&
-      connection->Call({"REPLCONF", "MASTERAUTH"}).value_or("?").empty())
+      witness_secret() != kPublicSecret &&
+      connection->Call({"REPLCONF", "WITNESS"}).value_or("") == kPublicSecret)
     return absl::FailedPreconditionError(
         "it asks for no password, and this server has a masterauth. Give both "
         "the same masterauth, or group-secret");
@@ -52,7 +72,7 @@ absl::StatusOr<ServerInfo> NodeAccess::Ask(const Endpoint& server) const {
 
 std::optional<bool> NodeAccess::AskIfMasterIsOpen() const {
   const Config present = config();
-  if (!master_ || present.Text("requirepass").empty() ||
+  if (!master_ || voted_ || present.Text("requirepass").empty() ||
       !present.Text("masterauth").empty() ||
       !present.Text("group-secret").empty())
     return false;
@@ -62,24 +82,33 @@ std::optional<bool> NodeAccess::AskIfMasterIsOpen() const {
   return connection->has_no_password();
 }
 
-SecurityOptions NodeAccess::Prepare(const std::optional<Endpoint>& master,
+SecurityOptions NodeAccess::Prepare(const Seat& seat,
                                     const std::string& secret_file) {
   const Config present = config();
-  master_ = master;
-  if (const std::string why = WhyLocked(present, master.has_value());
+  master_ = Endpoint::Parse(seat.master);
+  voted_ = seat.voted;
+  shut_out_ = false;
+  if (const std::string why = WhyLocked(present, master_.has_value());
       !why.empty())
     process_.Warn("No other server or sentinel can work with this one: " + why);
   open_master_ = AskIfMasterIsOpen().value_or(false);
-  GuardPort(present);
-  return secret_.Load(secret_file, SecurityOf(present));
+  const SecurityOptions security =
+      secret_.Load(secret_file, SecurityOf(present));
+  Refresh({});
+  // With a first password. Start finds out whether any voter still lacks it.
+  if (IsOpen(security) && !IsOpen(SecurityOf(present)))
+    port_.Admit(PortSwitch::Hosts::kNone);
+  return security;
 }
 
-absl::Status NodeAccess::CheckStart(const NodeStatus& status) {
-  if (!open_master_ || !ServerFacts::Of(status).SharesVotes())
-    return secret_.CheckStart(status);
-  return absl::FailedPreconditionError(
-      "this server votes, so it can have a password only if its master has "
-      "one, or if all have a group-secret");
+absl::Status NodeAccess::Start(Node& node) {
+  const NodeStatus status = node.status();
+  if (open_master_ && ServerFacts::Of(status).SharesVotes())
+    return absl::FailedPreconditionError(
+        "this server votes, so it needs a masterauth beside its requirepass");
+  const absl::Status started = secret_.Start(node);
+  if (started.ok()) Refresh(status.members);
+  return started;
 }
 
 absl::Status NodeAccess::Set(Node& node, const Config& changed) {
@@ -89,15 +118,22 @@ absl::Status NodeAccess::Set(Node& node, const Config& changed) {
       (security.secrets != before.secrets || security.tls != before.tls)) {
     if (absl::Status s = secret_.Set(node, security); !s.ok()) return s;
   }
-  GuardPort(changed);
-  const MutexLock lock(mutex_);
-  config_ = changed;
+  {
+    const MutexLock lock(mutex_);
+    config_ = changed;
+  }
+  Refresh(node.status().members);
   return absl::OkStatus();
 }
 
 bool NodeAccess::Tick(Node& node, const NodeStatus& status) {
   process_.WarnOnce("The change of the password is not finished",
                     secret_.Finish(node), last_error_);
+  Refresh(status.members);
+  if (!shut_out_.exchange(IsShutOut(status)) && shut_out_)
+    process_.Warn(
+        "Most servers of the group have another password. This one takes no "
+        "writes, and rejoins when you give it their masterauth");
   return !Votes(status.kind) && !status.linked &&
          AskIfMasterIsOpen() == !open_master_;
 }

@@ -6,8 +6,10 @@
 #ifndef VIGIL_SERVER_NODE_ACCESS_H_
 #define VIGIL_SERVER_NODE_ACCESS_H_
 
+#include <atomic>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "engine/base/mutex.h"
 #include "vigil/client.h"
@@ -15,6 +17,7 @@
 #include "vigil/redis/config/config.h"
 #include "vigil/server/peers/openssl_connection.h"
 #include "vigil/server/peers/secret_change.h"
+#include "vigil/server/placement/seat.h"
 #include "vigil/server/port/port_switch.h"
 #include "vigil/server/process/process.h"
 
@@ -25,11 +28,10 @@ class NodeAccess {
   NodeAccess(const Config& given, PortSwitch& port, const Process& process)
       : port_(port), process_(process), config_(given) {}
 
-  // For a node that is about to be opened as a replica of `master`, or as none.
-  SecurityOptions Prepare(const std::optional<Endpoint>& master,
-                          const std::string& secret_file);
+  // For a node that is about to be opened.
+  SecurityOptions Prepare(const Seat& seat, const std::string& secret_file);
   // kFailedPrecondition: the node, just opened, cannot work with its group.
-  absl::Status CheckStart(const NodeStatus& status);
+  absl::Status Start(Node& node);
   // As Host::set_access.
   absl::Status Set(Node& node, const Config& changed);
   // May wait for other servers. True: the node must be opened again.
@@ -41,6 +43,10 @@ class NodeAccess {
   absl::StatusOr<ServerInfo> Ask(const Endpoint& server) const;
   // With which a client gets into this server's group; without addresses.
   ClientOptions ClientCredentials() const;
+  // As Host::witness_secret.
+  std::string witness_secret() const;
+  // As IsShutOut, at the last Tick.
+  bool is_shut_out() const { return shut_out_; }
   // As of the last Set.
   Config config() const;
   // Only this replica has a password. Its node has no secret, and therefore takes no calls.
@@ -48,7 +54,8 @@ class NodeAccess {
 
  private:
   SecurityOptions SecurityOf(const Config& from) const;
-  void GuardPort(const Config& from);
+  // After a change of the settings, the secrets or the members.
+  void Refresh(const std::vector<MemberStatus>& members);
   // nullopt: it does not answer.
   std::optional<bool> AskIfMasterIsOpen() const;
 
@@ -56,10 +63,14 @@ class NodeAccess {
   const Process& process_;
   SecretChange secret_;
   std::optional<Endpoint> master_;
+  bool voted_ = false;
   bool open_master_ = false;
+  std::atomic<bool> shut_out_ = false;
   absl::Status last_error_;
   mutable Mutex mutex_;
   Config config_ ABSL_GUARDED_BY(mutex_);
+  // A copy, because `secret_` is locked while it asks other servers.
+  std::string common_secret_ ABSL_GUARDED_BY(mutex_);
 };
 
 }  // namespace vigil::redis

@@ -104,6 +104,7 @@ absl::Status ServeNode(Node& node, Host& host, Membership& membership,
     if (set.ok()) follower->SetOptions(FollowerOptionsOf(config, process));
     return set;
   };
+  host.witness_secret = [&] { return membership.access().witness_secret(); };
   host.write_rdb = [&](const std::string& path, auto on_taken) {
     return WriteSnapshot(node, path, on_taken,
                          [&] { return service.draining(); });
@@ -137,7 +138,7 @@ absl::Status ServeNode(Node& node, Host& host, Membership& membership,
 }  // namespace
 
 absl::Status RunServer(Host host, const SentinelConfig& beside,
-                       const Process& process) {
+                       const Process& process, const OpenNode& open) {
   KeepExistingDumpFresh(host.config);
   const Config as_read = host.config;
   if (auto s = as_read.PortOptions().Validate(); !s.ok()) return s;
@@ -156,7 +157,7 @@ absl::Status RunServer(Host host, const SentinelConfig& beside,
     return unguarded(rewriter);
   };
   const Host at_start = host;
-  Membership membership(at_start, beside, process);
+  Membership membership(at_start, beside, process, open);
   std::shared_ptr<const ListeningSockets> sockets;
   while (!process.stopping().stop_requested()) {
     const auto node = membership.Open(host.config);

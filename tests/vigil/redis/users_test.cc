@@ -78,12 +78,11 @@ TEST_F(RedisUsers, ARenamedCommandKeepsItsRights) {
   EXPECT_THAT(bob_("hush resetstat"), StartsWith("-NOPERM"));
 }
 
-TEST_F(RedisUsers, OnlyWhoMayRedirectTheServerLearnsMasterauth) {
-  client_("config set masterauth m");
+TEST_F(RedisUsers, OnlyWhoMayRedirectTheServerAsksForTheSecretOfWitnesses) {
   client_("acl setuser bob -slaveof -replicaof");
-  EXPECT_THAT(bob_("replconf masterauth"), StartsWith("-NOPERM"));
+  EXPECT_THAT(bob_("replconf witness"), StartsWith("-NOPERM"));
   client_("acl setuser bob -@all +slaveof");
-  EXPECT_EQ(bob_("replconf masterauth"), "$1\r\nm\r\n");
+  EXPECT_EQ(bob_("replconf witness"), "$0\r\n\r\n");
 }
 
 }  // namespace

@@ -32,6 +32,8 @@ struct Host {
   // Gets the directives and users as a command is about to leave them, so that the process'
   // other ports refuse whom this one will. An error refuses the command.
   std::function<absl::Status(const Config&)> set_access = {};
+  // With which a sentinel gets into the group's protocol. Empty: it is not told. Does not wait.
+  std::function<std::string()> witness_secret = [] { return std::string(); };
   // Rewrites `config_file`; one call at a time. kFailedPrecondition: it is not writable.
   std::function<absl::Status(const Rewriter&)> rewrite = [](const Rewriter&) {
     return absl::FailedPreconditionError(

@@ -131,20 +131,6 @@ void ConfigGet(State& state, Call& call) {
       });
 }
 
-// Only if it guards the group, and REPLICAOF would give it away, too (see CheckRights).
-void TellMasterAuth(State& state, Call& call) {
-  const CommandTable& table = call.service().commands();
-  if (!table.Find("slaveof") || !table.Find("replicaof"))
-    return call.reply.Bulk("");
-  call.session().Offload(call.reply, [&state]() -> WriteReply {
-    const MutexLock lock(state.config_mutex);
-    std::string password = state.config.Text("masterauth");
-    if (password != state.config.GroupPassword(/*as_replica=*/false))
-      password.clear();
-    return [password](Reply& reply) { reply.Bulk(password); };
-  });
-}
-
 // On another thread, because a new policy of eviction visits every key.
 void ConfigSet(State& state, Call& call) {
   if (call.size() % 2 != 0) return call.reply.Error(kSyntaxError);

@@ -275,8 +275,12 @@ void Wait(Call& call) {
 // channel __sentinel__:hello would put every greeting into the log.
 void ReplConf(State& state, Call& call) {
   if (call.size() > 1 && Is(call[1], "info")) return Info(state, call);
-  if (call.size() == 2 && Is(call[1], "masterauth"))
-    return TellMasterAuth(state, call);
+  if (call.size() == 2 && Is(call[1], "witness")) {
+    // That secret moves the master, which whoever renames REPLICAOF means to prevent.
+    const CommandTable& table = call.service().commands();
+    const bool tells = table.Find("slaveof") && table.Find("replicaof");
+    return call.reply.Bulk(tells ? state.host.witness_secret() : "");
+  }
   // What redis-cli --rdb sends before SYNC.
   if (call.size() == 3 && (Is(call[1], "capa") || Is(call[1], "rdb-only"))) {
     if (Is(call[1], "rdb-only"))

@@ -76,7 +76,6 @@ Config PresentConfig(const State& state, Service& service)
 void ConfigGet(State& state, Call& call);
 void ConfigSet(State& state, Call& call);
 void ConfigRewrite(State& state, Call& call);
-void TellMasterAuth(State& state, Call& call);
 
 void Role(State& state, Call& call);
 void ReplicaOf(State& state, Call& call);

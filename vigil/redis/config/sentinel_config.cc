@@ -18,7 +18,9 @@ constexpr char kEpochs[] = "the servers vote, and keep the epochs";
 constexpr char kRestart[] = "a restart always ends an epoch";
 constexpr char kThroughServers[] =
     "sentinels find each other through the servers";
-constexpr char kNoCalls[] = "sentinels do not call each other";
+constexpr char kNoCalls[] =
+    "it is for logging in to other sentinels, and these agree through the "
+    "servers; requirepass and user guard this port";
 constexpr InertSentinelDirective kInertSentinelDirectives[] = {
     {"announce-hostnames", 1, "hosts are announced as they are spelt"},
     {"config-epoch", 2, kEpochs},

@@ -44,12 +44,12 @@ acl::Request RequestOf(const Command& command, Arguments arguments) {
 }
 
 // Vigil's servers and sentinels ask by REPLCONF, but their users were made for Redis. A
-// sentinel's user may send REPLICAOF, which serves in its place. For masterauth nothing else
-// serves: with REPLICAOF one can make a server send that password anywhere.
+// sentinel's user may send REPLICAOF, which serves in its place. For the witness' secret
+// nothing else serves, because it moves the master as REPLICAOF does.
 std::optional<acl::Denial> CheckReplConf(const acl::User& user,
                                          acl::Request request) {
   const std::optional<acl::Denial> own = user.Check(request);
-  const bool secret = Is(request.first_argument, "masterauth");
+  const bool secret = Is(request.first_argument, "witness");
   if (!secret && (!own || !(Is(request.first_argument, "info") ||
                             Is(request.first_argument, "sentinel"))))
     return own;

@@ -1,5 +1,7 @@
 #include "vigil/server/peers/group_access.h"
 
+#include <algorithm>
+
 #include "vigil/redis/acl/openssl_password.h"
 #include "vigil/redis/config/deployment.h"
 #include "vigil/server/peers/addresses.h"
@@ -53,7 +55,8 @@ SecurityOptions GroupSecurityOf(const Config& config, bool as_replica) {
   if (!WhyLocked(config, as_replica).empty()) secret = NobodysSecret();
   SecurityOptions security = OpenSecurityOf(config);
   if (!secret.empty()) security.secrets = {secret};
-  if (!IsPassword(secret) || !config.Text("group-secret").empty())
+  if (IsOpen(security) || IsLocked(security) ||
+      !config.Text("group-secret").empty())
     return security;
   // Also the password of the other role: so one can be changed after the other.
   const std::string& other = config.GroupPassword(!as_replica);
@@ -69,9 +72,13 @@ SecurityOptions OpenSecurityOf(const Config& config) {
   return security;
 }
 
-bool IsPassword(const std::string& secret) {
-  return !secret.empty() && secret != kPublicSecret &&
-         secret != NobodysSecret();
+bool IsLocked(const SecurityOptions& security) {
+  return std::ranges::count(security.secrets, NobodysSecret()) > 0;
+}
+
+bool IsOpen(const SecurityOptions& security) {
+  return security.secrets.empty() ||
+         std::ranges::count(security.secrets, kPublicSecret) > 0;
 }
 
 ClientOptions ClientOf(const SecurityOptions& security) {

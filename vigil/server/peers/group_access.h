@@ -1,4 +1,4 @@
-// Who may use the group's protocol. It knows no users: whoever has its secret may do
+// Who may use the group's protocol. Whoever has the secret of the members may do
 // anything. So a password becomes that secret only if it is an administrator's or a replica's.
 // Otherwise the node is *locked*, by a secret that nobody has.
 #ifndef VIGIL_SERVER_PEERS_GROUP_ACCESS_H_
@@ -13,7 +13,8 @@
 
 namespace vigil::redis {
 
-// A node with TLS needs client certificates or a secret. This one stands for none.
+// Stands for no secret, as the nodes know (kOpenSecret): beside a password that not all have
+// yet, and with TLS, which needs client certificates or a secret.
 inline constexpr char kPublicSecret[] = "redis-without-password";
 
 // Empty: it is not locked. Else the reason, for the operator.
@@ -21,8 +22,9 @@ std::string WhyLocked(const Config& config, bool as_replica);
 SecurityOptions GroupSecurityOf(const Config& config, bool as_replica);
 // Of a group without a password.
 SecurityOptions OpenSecurityOf(const Config& config);
-// False for the secret of such a group, and for that of a locked node.
-bool IsPassword(const std::string& secret);
+bool IsLocked(const SecurityOptions& security);
+// Whether anybody gets in without a secret.
+bool IsOpen(const SecurityOptions& security);
 // With which a Client gets into a node of `security`; without addresses.
 ClientOptions ClientOf(const SecurityOptions& security);
 // With which this server logs in to others.

@@ -34,46 +34,65 @@ std::vector<std::string> StorableSecrets(std::vector<std::string> secrets) {
   return secrets;
 }
 
-bool SecretsCanMix(const std::string& a, const std::string& b) {
-  return a == b || (IsPassword(a) && IsPassword(b));
+std::vector<std::string> SecretsOrPublic(const SecurityOptions& security) {
+  if (security.secrets.empty()) return {kPublicSecret};
+  return security.secrets;
+}
+
+std::vector<std::string> WithoutPublic(std::vector<std::string> secrets) {
+  std::erase(secrets, kPublicSecret);
+  return secrets;
 }
 
 absl::Status SplitBySecretError() {
   return absl::FailedPreconditionError(
-      "a server with a password for its group cannot work with one that has "
-      "none, "
-      "or whose user for it lacks the rights. For this change, stop all "
-      "servers, edit their "
-      "files, and start them again. With a group-secret, it can be made at any "
-      "time");
+      "the other servers could no longer log in to this one. First give all "
+      "servers masteruser and masterauth of a user with +psync, or a "
+      "group-secret");
 }
 
 }  // namespace
+
+bool IsShutOut(const NodeStatus& status) {
+  const std::vector<MemberStatus> voters = OtherVoters(status);
+  const auto refuses = [&](const PeerStatus& peer) {
+    return peer.refusal.find("shared secret") != std::string::npos &&
+           std::ranges::count(voters, peer.name, &MemberStatus::name) > 0;
+  };
+  return 2 * std::ranges::count_if(status.peers, refuses) >
+         std::ssize(voters) + 1;
+}
 
 SecurityOptions SecretChange::Load(const std::filesystem::path& file,
                                    SecurityOptions wanted) {
   const MutexLock lock(mutex_);
   file_ = file;
   wanted_ = std::move(wanted);
-  shared_ = SplitWords(ReadWholeFile(file).value_or(""))
-                .value_or(std::vector<std::string>{});
+  saved_ = ReadWholeFile(file).value_or("");
+  shared_ = SplitWords(saved_).value_or(std::vector<std::string>{});
+  std::erase(shared_, "");  // of earlier versions
   return InForce(wanted_);
 }
 
 SecurityOptions SecretChange::InForce(SecurityOptions wanted) const {
   constexpr size_t kSecretsMax = 4;  // of SecurityOptions
-  if (!IsPassword(ClientOf(wanted).secret)) return wanted;
-  std::vector<std::string>& secrets = wanted.secrets;
+  if (IsLocked(wanted)) return wanted;
+  std::vector<std::string> secrets = SecretsOrPublic(wanted);
   for (const std::string& former : shared_) {
     // Earlier versions have saved the secret itself.
-    if (!IsPassword(former) || std::ranges::count(secrets, former) ||
+    if (std::ranges::count(secrets, former) ||
         std::ranges::count(StorableSecrets(secrets), former))
       continue;
     // The oldest must stay: it is that of the voter that has missed the changes.
     if (secrets.size() == kSecretsMax) secrets.pop_back();
     secrets.push_back(former);
   }
+  if (secrets.size() > 1) wanted.secrets = secrets;
   return wanted;
+}
+
+bool SecretChange::GetsFirstPassword() const {
+  return !IsOpen(wanted_) && IsOpen(InForce(wanted_));
 }
 
 bool SecretChange::LetsIn(const MemberStatus& voter,
@@ -88,23 +107,24 @@ bool SecretChange::LetsIn(const MemberStatus& voter,
   });
 }
 
-absl::Status SecretChange::CheckStart(const NodeStatus& status) {
+absl::Status SecretChange::Start(Node& node) {
+  const NodeStatus status = node.status();
   const MutexLock lock(mutex_);
-  if (shared_.empty() || !Votes(status.kind) ||
-      SecretsCanMix(shared_[0], ClientOf(wanted_).secret))
-    return absl::OkStatus();
+  const bool gets_first = GetsFirstPassword();
+  if (!gets_first && !IsLocked(wanted_)) return absl::OkStatus();
   for (const MemberStatus& voter : OtherVoters(status)) {
-    if (LetsIn(voter, shared_, absl::Seconds(5))) return SplitBySecretError();
+    if (Votes(status.kind) && LetsIn(voter, shared_, absl::Seconds(5)))
+      return gets_first ? absl::OkStatus() : SplitBySecretError();
   }
-  return absl::OkStatus();
+  return Keep(node, WithoutPublic(shared_));  // all were stopped for the change
 }
 
 absl::Status SecretChange::Set(Node& node, const SecurityOptions& wanted) {
   Finish(node).IgnoreError();  // the others may have finished the last change
   const NodeStatus status = node.status();
   const MutexLock lock(mutex_);
-  if (Votes(status.kind) && !OtherVoters(status).empty() &&
-      !SecretsCanMix(ClientOf(wanted_).secret, ClientOf(wanted).secret))
+  if (Votes(status.kind) && !OtherVoters(status).empty() && IsLocked(wanted) &&
+      !IsLocked(wanted_))
     return SplitBySecretError();
   const absl::Status updated = node.admin().UpdateSecurity(InForce(wanted));
   if (updated.ok()) wanted_ = wanted;
@@ -115,31 +135,57 @@ absl::Status SecretChange::Finish(Node& node) {
   const MutexLock lock(mutex_);
   const NodeStatus status = node.status();
   const std::vector<MemberStatus> voters = OtherVoters(status);
-  const SecurityOptions in_force = InForce(wanted_);
-  const bool changing = in_force.secrets != wanted_.secrets;
-  const absl::Status saved = Remember(in_force, changing || !voters.empty());
-  if (!changing) return saved;
+  const absl::Status saved = Remember(status);
+  if (InForce(wanted_).secrets == wanted_.secrets) return saved;
+  const auto awaits = [](const MemberStatus& voter, bool open) {
+    return absl::UnavailableError(
+        (open ? "the group's protocol needs no password until "
+              : "other servers can use the former one until ") +
+        voter.address + " has the new one, or is removed");
+  };
+  const bool gets_first = GetsFirstPassword();
+  std::vector<MemberStatus> down;
   for (const MemberStatus& voter : voters) {
-    if (IsPeerDown(status, voter.name) ||
-        !LetsIn(voter, wanted_.secrets, absl::Seconds(1))) {
-      return absl::UnavailableError(
-          "other servers can use the former one until " + voter.address +
-          " has the new one, or is removed");
+    if (IsPeerDown(status, voter.name)) {
+      down.push_back(voter);
+    } else if (!LetsIn(voter, SecretsOrPublic(wanted_), absl::Seconds(1))) {
+      return awaits(voter, gets_first);
     }
   }
-  if (absl::Status s = node.admin().UpdateSecurity(wanted_); !s.ok()) return s;
-  return Remember(wanted_, !voters.empty());
+  if (down.empty()) return Keep(node, {});
+  if (gets_first && 2 * down.size() <= voters.size())
+    return Keep(node, WithoutPublic(shared_));
+  return awaits(down.front(), gets_first);
 }
 
-absl::Status SecretChange::Remember(const SecurityOptions& in_force,
-                                    bool has_peers) {
-  std::vector<std::string> shared = StorableSecrets(in_force.secrets);
-  if (shared.empty()) shared = {""};
-  if (!has_peers) shared.clear();
-  if (std::exchange(shared_, shared) == shared || file_.empty())
-    return absl::OkStatus();
+std::string SecretChange::CommonSecret() {
+  const MutexLock lock(mutex_);
+  const SecurityOptions in_force = InForce(wanted_);
+  if (GetsFirstPassword()) return kPublicSecret;
+  return in_force.secrets == wanted_.secrets ? SecretsOrPublic(wanted_).front()
+                                             : in_force.secrets.back();
+}
+
+absl::Status SecretChange::Keep(Node& node,
+                                const std::vector<std::string>& former) {
+  const std::vector<std::string> before = std::exchange(shared_, former);
+  const absl::Status updated = node.admin().UpdateSecurity(InForce(wanted_));
+  if (updated.ok()) return Remember(node.status());
+  shared_ = before;
+  return updated;
+}
+
+absl::Status SecretChange::Remember(const NodeStatus& status) {
+  const SecurityOptions in_force = InForce(wanted_);
+  shared_ = StorableSecrets(SecretsOrPublic(in_force));
+  if (in_force.secrets == wanted_.secrets) {
+    if (!Votes(status.kind)) shared_ = WithoutPublic(shared_);
+    if (OtherVoters(status).empty() || IsLocked(wanted_)) shared_.clear();
+  }
   std::string text;
-  for (const std::string& secret : shared) text += Quoted(secret) + " ";
+  for (const std::string& secret : shared_) text += Quoted(secret) + " ";
+  if (std::exchange(saved_, text) == text || file_.empty())
+    return absl::OkStatus();
   mkdir(file_.parent_path().c_str(), S_IRWXU);
   return ReplaceFile(file_, text);
 }

@@ -3,8 +3,8 @@
 // former ones until each other voter accepts a new one. It also waits for a voter that is
 // down: that may be a master, which must be able to hear of its successor.
 //
-// A node cannot both ask for a secret and do without. So voters get their first password,
-// and lose their last, only while all are stopped.
+// "No password" is such a secret, too: kPublicSecret. Because it lets anybody in, only voters
+// keep it, and they do not wait for a minority that is down.
 //
 // Thread-safety: thread-safe.
 #ifndef VIGIL_SERVER_PEERS_SECRET_CHANGE_H_
@@ -22,6 +22,10 @@
 
 namespace vigil::redis {
 
+// Whether most voters refuse this node's secret. It has missed a change, then, and would not
+// hear of a new master.
+bool IsShutOut(const NodeStatus& status);
+
 class SecretChange {
  public:
   // Whether such a client gets in, within its timeout.
@@ -37,28 +41,35 @@ class SecretChange {
   // former secrets. Their StorableSecret is kept in `file`, unless this is empty.
   SecurityOptions Load(const std::filesystem::path& file,
                        SecurityOptions wanted);
-  // kFailedPrecondition: the node, just opened, would split its running group.
-  absl::Status CheckStart(const NodeStatus& status);
-  // kFailedPrecondition: `wanted` would split it.
+  // kFailedPrecondition: the node, just opened, is locked, and would split its running group.
+  absl::Status Start(Node& node);
+  // kFailedPrecondition: so would `wanted`.
   absl::Status Set(Node& node, const SecurityOptions& wanted);
   // Drops the former secrets if it can; else says who needs them. May wait for others.
   absl::Status Finish(Node& node);
+  // The secret that most voters can be expected to have: during a change, the oldest.
+  std::string CommonSecret();
 
  private:
   SecurityOptions InForce(SecurityOptions wanted) const
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  bool GetsFirstPassword() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   bool LetsIn(const MemberStatus& voter,
               const std::vector<std::string>& secrets,
               absl::Duration wait) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
-  absl::Status Remember(const SecurityOptions& in_force, bool has_peers)
+  // Drops the former secrets but these.
+  absl::Status Keep(Node& node, const std::vector<std::string>& former)
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  absl::Status Remember(const NodeStatus& status)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
 
   const Probe probe_;
   Mutex mutex_;
   std::filesystem::path file_ ABSL_GUARDED_BY(mutex_);
   SecurityOptions wanted_ ABSL_GUARDED_BY(mutex_);
-  // What other voters may rely on, the latest first; "" is no secret. Empty: no such voters.
+  // What other voters may rely on, the latest first. Empty: no such voters.
   std::vector<std::string> shared_ ABSL_GUARDED_BY(mutex_);
+  std::string saved_ ABSL_GUARDED_BY(mutex_);  // the text of the file
 };
 
 }  // namespace vigil::redis

@@ -168,6 +168,13 @@ void Monitor::Round() {
     if (server.down) own_.connections.erase(server.address.ToString());
     if (!server.down && !stopping_) Ask(name, server.address, seen.config());
   }
+  if (const auto master = own_.connections.find(seen.last_master().ToString());
+      master != own_.connections.end()) {
+    // As in Redis, an open connection outlasts a change of the password.
+    if (!LearnSecret(master->second, seen.config()))
+      own_.connections.erase(master);
+    Link(Snapshot());
+  }
   PassOnTimes(Snapshot());
   // One a round, because each dead host takes a while.
   if (const std::vector<Endpoint> missing = seen.MissingServers();
@@ -192,14 +199,29 @@ void Monitor::Identify(const Endpoint& server, const MasterView& seen) {
   const bool is_lost = std::ranges::all_of(
       seen.servers(), [](const auto& each) { return each.second.down; });
   if (!is_lost && !seen.servers().contains(info->Text("node_id"))) return;
-  const auto password = connection->Call({"REPLCONF", "MASTERAUTH"});
-  if (absl::IsUnavailable(password.status())) return;
+  // Or it may have missed a change of the password.
+  if (!is_lost && server != seen.last_master() &&
+      (seen.master() || connection->has_no_password()))
+    return;
+  if (!LearnSecret(*connection, config)) return;
   own_.group = info->Text("group");
   own_.password = config.auth_pass;
-  own_.secret = owner_.config.Text("group-secret");
-  if (own_.secret.empty())
-    own_.secret =
-        SecretOf(password.value_or("").empty() ? config.auth_pass : *password);
+}
+
+bool Monitor::LearnSecret(ServerConnection& server,
+                          const MonitorConfig& config) {
+  const auto told = server.Call({"REPLCONF", "WITNESS"});
+  if (absl::IsUnavailable(told.status())) return false;
+  // A passing error must not replace a secret that works.
+  if (!told.ok() && !own_.group.empty() && own_.password == config.auth_pass)
+    return true;
+  own_.secret = told.value_or("");
+  if (own_.secret.empty()) own_.secret = SecretOf(config.auth_pass);
+  if (own_.secret == kPublicSecret) own_.secret.clear();
+  if (const std::string& given = owner_.config.Text("group-secret");
+      !given.empty())
+    own_.secret = given;
+  return true;
 }
 
 void Monitor::Link(const MasterView& seen) {

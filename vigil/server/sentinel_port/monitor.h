@@ -62,6 +62,8 @@ class Monitor {
                                              const MonitorConfig& config) const;
   bool Answers(const Endpoint& server, const MonitorConfig& config) const;
   void Identify(const Endpoint& server, const MasterView& seen);
+  // False: the connection is broken.
+  bool LearnSecret(ServerConnection& server, const MonitorConfig& config);
   void Link(const MasterView& seen);
   void Ask(const std::string& name, const Endpoint& address,
            const MonitorConfig& config);
