@@ -114,6 +114,17 @@ void JobQueue::Pop() {
     ReportJob(name_, number, "came back");
 }
 
+bool JobQueue::MissesAny() const {
+  const auto queued = node_.List(JobKeys(name_).list).Range();
+  if (!queued.ok()) return true;
+  for (uint64_t number = 1; number <= pushed_; ++number) {
+    const bool returned = number <= popped_ && !skipped_.contains(number);
+    if (!returned && std::ranges::count(*queued, JobOf(number)) == 0)
+      return true;
+  }
+  return false;
+}
+
 void JobQueue::CheckAnyQueue() {
   const auto key = node_.RandomKey({kDatabase});
   if (!key.ok()) return;

@@ -1,7 +1,7 @@
 // JobQueue: one process' use of collections. It numbers jobs, enters each into a collection
 // of every type by one Update, and pops them from the list. It reports as wrong
 //
-//   - more skipped jobs than pops in doubt, whose jobs may be in escrow;
+//   - more skipped jobs than pops in doubt, whose jobs may be in escrow for now;
 //   - a job that is popped twice with a quorum;
 //   - an acknowledged job whose number is used again;
 //   - collections of any process, in this node's data, that disagree with each other.
@@ -28,6 +28,9 @@ class JobQueue {
       : node_(node), name_(std::move(name)) {}
 
   void Step();
+  // Whether an acknowledged job was neither returned by a pop, nor is in this node's copy of
+  // the list. In a healthy group that must end, at the latest when the job's deposit expires.
+  bool MissesAny() const;
 
  private:
   void Push();
