@@ -48,6 +48,7 @@ absl::Status CheckDatabasesOf(ShardSet& shard_set) {
 struct Engine::Parts {
   const EngineOptions options;
   const Clock& clock;
+  const Logger logger;
   const std::unique_ptr<Storage> storage;  // null: memory only
   const std::unique_ptr<TaskRegistry> tasks;
   const std::unique_ptr<PagePool> pool;
@@ -74,7 +75,7 @@ struct Engine::Parts {
                    bodies,
                    stats,
                    clock};
-  Escrow escrow{writes, clock, options.escrow_grace};
+  Escrow escrow{options, writes, clock, logger};
   Housekeeper housekeeper{data,
                           log,
                           *pool,
@@ -131,6 +132,7 @@ absl::StatusOr<std::unique_ptr<Engine>> Engine::Open(
   return std::unique_ptr<Engine>(new Engine(std::unique_ptr<Parts>(new Parts{
       .options = options,
       .clock = clock,
+      .logger = std::move(logger),
       .storage = std::move(storage),
       .tasks = std::move(tasks),
       .pool = std::move(pool),

@@ -1,9 +1,12 @@
 #include "engine/escrow.h"
 
 #include <algorithm>
+#include <cstdlib>
 #include <string>
 #include <utility>
 
+#include "absl/strings/escaping.h"
+#include "absl/time/time.h"
 #include "engine/base/reason.h"
 #include "engine/record/databases.h"
 #include "engine/record/tuple.h"
@@ -16,59 +19,113 @@ namespace {
 constexpr size_t kPutBackPerRecordMax = 1024;
 // A day. A late confirmation deletes a deposit, but not the entry of its progress.
 constexpr int64_t kPutBackProgressTtlMs = 86'400'000;
+// A smaller step of the wall clock takes little from the grace.
+constexpr int64_t kClockJumpMsMin = 1000;
 
-// Puts back up to `count` elements of a deposit, and returns whether it has more. Adding
-// elements takes more of a record than popping them, so a large deposit needs several records.
-// Between those, another entry says how many of its bytes are left.
-absl::StatusOr<bool> PutBackSome(Transaction& data, std::string_view name,
-                                 size_t count) {
-  const KeyState deposit = data.FindOwn(name);
-  if (!deposit.exists) return false;
-  TupleReader in(deposit.value);
-  const auto physical = static_cast<uint8_t>(in.Integer());
-  Mutation write{
-      .kind = Mutation::Kind::kRule,
-      .database =
-          DatabaseNumbers(data.FindOwn(kMapKey).value).Logical(physical),
-      .key = in.String()};
-  const WallTime expires_at{in.Integer()};
-  std::string call(in.String());
-  const std::string progress = "left/" + std::string(name);
-  const KeyState left = data.FindOwn(progress);
-  if (left.exists) {
-    const size_t bytes =
-        std::min<size_t>(in.rest().size(), TupleReader(left.value).Unsigned());
-    in = TupleReader(in.rest().substr(in.rest().size() - bytes));
-  }
-  for (; count > 0 && !in.rest().empty(); --count) {
-    TupleWriter(call).Item();
-    call += in.String();
-  }
+// One record of a put-back. Adding elements takes more of a record than popping them, so a
+// large deposit needs several. Between those, another entry says how many of its bytes are done.
+class PutBackStep {
+ public:
+  PutBackStep(Transaction& data, std::string_view name, size_t key_bytes_max)
+      : data_(data),
+        name_(name),
+        deposit_(data.FindOwn(name)),
+        key_bytes_max_(key_bytes_max) {}
 
-  if (data.FindOwn(FlushKey(physical)).version < deposit.version) {
-    const bool existed = data.Inspect(write.key, write.database).has_value();
-    write.value = call;
-    absl::Status added = data.Mutate(write).status();
-    if (added.ok() && !existed && expires_at != WallTime{}) {
-      added = data.Mutate({.kind = Mutation::Kind::kExpire,
-                           .database = write.database,
-                           .key = write.key,
-                           .expires_at = expires_at})
-                  .status();
+  // Puts back up to `count` elements, and returns whether the deposit has more.
+  absl::StatusOr<bool> Run(size_t count) {
+    if (!deposit_.exists) return false;
+    const std::string progress = "done/" + std::string(name_);
+    const KeyState before = data_.FindOwn(progress);
+    done_bytes_ = TupleReader(before.value).Unsigned();
+    TupleReader pops(deposit_.value);
+    const bool lone = pops.Bool();
+    while (count > 0 && !pops.rest().empty()) {
+      if (absl::Status s = ReturnNext(pops, lone, count); !s.ok()) return s;
     }
-    if (!added.ok() && ReasonIn(added) != Reason::kWrongType) return added;
+    const bool more = count == 0 && done_bytes_ < deposit_.value.size();
+    Batch::Change next{
+        .database = kOwnDatabase, .key = progress, .exists = more};
+    if (more) {
+      next.value = EncodeTuple(done_bytes_);
+      next.expires_at = {data_.now().ms + kPutBackProgressTtlMs};
+    }
+    if (more || before.exists) data_.batch().Rewrite(std::move(next), {});
+    if (!more) data_.batch().Delete(kOwnDatabase, name_, deposit_);
+    return more;
   }
 
-  const bool more = !in.rest().empty();
-  Batch::Change next{.database = kOwnDatabase, .key = progress, .exists = more};
-  if (more) {
-    TupleWriter(next.value).Add(in.rest().size());
-    next.expires_at = {data.now().ms + kPutBackProgressTtlMs};
+  // The last that it has added to; empty: none.
+  const std::string& dead_letter_key() const { return dead_letter_key_; }
+
+ private:
+  absl::Status ReturnNext(TupleReader& pops, bool lone, size_t& count) {
+    const auto physical = static_cast<uint8_t>(pops.Integer());
+    const std::string_view key = pops.String();
+    const WallTime expires_at{pops.Integer()};
+    TupleReader inverse(pops.String());
+    const std::string_view rule = inverse.String();
+    const std::string call =
+        std::string(rule) + TakeItems(inverse.rest(), count);
+    if (call == rule ||
+        data_.FindOwn(FlushKey(physical)).version > deposit_.version)
+      return absl::OkStatus();
+    const DatabaseNumbers numbers(data_.FindOwn(kMapKey).value);
+    const Mutation add{.kind = Mutation::Kind::kRule,
+                       .database = numbers.Logical(physical),
+                       .key = key,
+                       .value = call};
+    return lone ? AddToSource(add, expires_at) : AddToDeadLetters(add);
   }
-  if (more || left.exists) data.batch().Rewrite(std::move(next), {});
-  if (!more) data.batch().Delete(kOwnDatabase, name, deposit);
-  return more;
-}
+
+  // Up to `count` of those that are not done yet, as a list. `items` is a part of the deposit.
+  std::string TakeItems(std::string_view items, size_t& count) {
+    const size_t end =
+        static_cast<size_t>(items.data() - deposit_.value.data()) +
+        items.size();
+    if (end <= done_bytes_) return {};
+    items.remove_prefix(items.size() -
+                        std::min(items.size(), end - done_bytes_));
+    std::string list;
+    TupleReader in(items);
+    for (; count > 0 && !in.rest().empty(); --count) {
+      TupleWriter(list).Item();
+      list += in.String();
+    }
+    done_bytes_ = end - in.rest().size();
+    return list;
+  }
+
+  absl::Status AddToSource(const Mutation& add, WallTime expires_at) {
+    const bool existed = data_.Inspect(add.key, add.database).has_value();
+    absl::Status added = data_.Mutate(add).status();
+    if (ReasonIn(added) == Reason::kWrongType) return AddToDeadLetters(add);
+    if (!added.ok() || existed || expires_at == WallTime{}) return added;
+    return data_
+        .Mutate({.kind = Mutation::Kind::kExpire,
+                 .database = add.database,
+                 .key = add.key,
+                 .expires_at = expires_at})
+        .status();
+  }
+
+  absl::Status AddToDeadLetters(Mutation add) {
+    const std::string_view rule = TupleReader(add.value).String();
+    const std::string type(rule.substr(0, rule.find('.')));
+    dead_letter_key_ =
+        ("__vigil__:undelivered:" + type + ":" + std::string(add.key))
+            .substr(0, key_bytes_max_);
+    add.key = dead_letter_key_;
+    return data_.Mutate(add).status();
+  }
+
+  Transaction& data_;
+  const std::string_view name_;
+  const KeyState deposit_;
+  const size_t key_bytes_max_;
+  size_t done_bytes_ = 0;
+  std::string dead_letter_key_;
+};
 
 }  // namespace
 
@@ -90,9 +147,24 @@ absl::Status Escrow::Settle(std::string_view key, uint64_t delivered,
 }
 
 // While there was no master, nobody could confirm a delivery. So a new one waits, too.
+void Escrow::OnGateOpened() {
+  ClockHasJumped();  // earlier jumps do not matter
+  grace_from_ms_ = clock_.Wall().ms;
+}
+
+bool Escrow::ClockHasJumped() {
+  const int64_t offset =
+      clock_.Wall().ms - absl::ToInt64Milliseconds(clock_.Mono() - MonoTime{});
+  return std::abs(offset - wall_minus_mono_ms_.exchange(offset)) >=
+         kClockJumpMsMin;
+}
+
+// The grace is real time: a clock that jumps must not put back all that is under way.
 void Escrow::OnExpired(std::string_view key, WallTime at) {
-  const int64_t since = std::max(at.ms, opened_ms_.load());
-  if (absl::Milliseconds(clock_.Wall().ms - since) < grace_) return;
+  const WallTime now = clock_.Wall();
+  if (ClockHasJumped()) grace_from_ms_ = clock_.Wall().ms;
+  const int64_t since = std::max(at.ms, grace_from_ms_.load());
+  if (absl::Milliseconds(now.ms - since) < options_.escrow_grace) return;
   PutBack(key, /*gate=*/0).IgnoreError();  // the next round tries again
 }
 
@@ -100,13 +172,22 @@ void Escrow::OnExpired(std::string_view key, WallTime at) {
 absl::Status Escrow::PutBack(std::string_view key, uint64_t gate) {
   for (size_t count = kPutBackPerRecordMax;;) {
     absl::StatusOr<bool> more;
+    std::string dead_letter_key;
     const auto body = [&](Transaction* data) {
-      more = PutBackSome(*data, key, count);
+      PutBackStep step(*data, key, options_.key_bytes_max);
+      more = step.Run(count);
+      dead_letter_key = step.dead_letter_key();
       return more.status();
     };
     const auto index =
         writes_.Transact({.all_keys = true, .gate = gate, .deposit = key}, body,
                          MonoTime{}, nullptr);
+    if (index.ok() && !dead_letter_key.empty()) {
+      vigil::LogMessage(logger_, LogLevel::kWarning,
+                        "popped elements may not have reached their caller, "
+                        "and cannot be put back; they are now in the key " +
+                            absl::CHexEscape(dead_letter_key));
+    }
     if (ReasonIn(index.status()) == Reason::kTooLarge && count > 1) {
       count /= 2;
     } else if (!index.ok() || !*more) {

@@ -146,7 +146,8 @@ size_t Transaction::HeldBytesMax() const {
 }
 
 bool Transaction::HasRoomFor(size_t bytes) {
-  bytes += batch_.held_bytes() + returned_bytes_ + proposal_bytes_;
+  bytes += batch_.held_bytes() + returned_bytes_ + proposal_bytes_ +
+           deposited_pops_.size();
   if (bytes <= HeldBytesMax()) return true;
   status_.Update(TooLargeError(absl::StrCat(
       "the transaction needs ", bytes,
@@ -383,6 +384,8 @@ absl::StatusOr<MutationResult> Transaction::Run(const Mutation& mutation,
   const size_t bytes_max =
       writes ? context_.limits.batch_bytes_max() : HeldBytesMax();
   MutationResult result;
+  const bool deposits = context_.deposits && call.rule->invert != nullptr;
+  const KeyName source = deposits ? SourceOf(call) : KeyName{};
   const int64_t grown = batch_.tree_growth();
   const absl::Status ran = Invocation::Run(
       call, {*this, batch_, context_.limits, seed, bytes_max}, result);
@@ -395,20 +398,32 @@ absl::StatusOr<MutationResult> Transaction::Run(const Mutation& mutation,
     Mutation seeded = mutation;
     seeded.offset = seed;
     OnApplied(seeded);
-    if (context_.deposits && call.rule->invert != nullptr && is_lone_write())
-      MakeDeposit(call, result.tuple);
+    if (deposits) Deposit(source, call, result.tuple);
   }
   return result;
 }
 
-void Transaction::MakeDeposit(const RuleCall& pop, std::string_view result) {
-  const absl::Span<const Batch::Change> changes = batch_.changes();
-  const Batch::Change& head =
-      *std::ranges::find_if_not(changes, IsHidden, &Batch::Change::database);
-  TupleWriter out(deposit_);
-  out.Add(head.database, head.key,
-          StateOf(Locate(head.database, head.key).cell).expires_at.ms);
+KeyName Transaction::SourceOf(const RuleCall& pop) {
+  for (const KeyName& key : pop.keys) {
+    if (Exists(Physical(key.database), key.name)) return key;
+  }
+  return {};
+}
+
+void Transaction::Deposit(const KeyName& source, const RuleCall& pop,
+                          std::string_view result) {
+  std::string inverse;
+  TupleWriter out(inverse);
   pop.rule->invert(TupleReader(pop.arguments), TupleReader(result), out);
+  const uint8_t physical = Physical(source.database);
+  const KeyState before = StateOf(Locate(physical, source.name).cell);
+  TupleWriter(deposited_pops_)
+      .Add(physical, source.name, before.expires_at.ms, inverse);
+}
+
+std::string Transaction::deposit() const {
+  if (deposited_pops_.empty()) return {};
+  return EncodeTuple(is_lone_write()) + deposited_pops_;
 }
 
 void Transaction::OnApplied(const Mutation& applied) {
@@ -534,6 +549,7 @@ void Transaction::Discard() {
   flushed_.reset();
   map_.clear();
   mirror_.reset();
+  deposited_pops_.clear();
 }
 
 // Flushed keys still take their memory, until they are overwritten or erased.

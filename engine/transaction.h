@@ -113,10 +113,8 @@ class Transaction final : private Store {
   // Whether it has applied one mutation, besides messages. Only such a pop can be put back:
   // other writes may depend on the element being gone.
   bool is_lone_write() const { return writes_ == 1 && !changes_databases(); }
-  // What undoes a lone pop (escrow.h); otherwise empty.
-  std::string_view deposit() const {
-    return is_lone_write() && !batch_.empty() ? deposit_ : std::string_view();
-  }
+  // What its pops have taken (escrow.h); empty: nothing.
+  std::string deposit() const;
   // What a DedupEntry is made of. The body adds them.
   std::vector<MutationResult>& results() { return batch_.results(); }
   // An entry of kOwnDatabase. REQUIRES: its shard is locked.
@@ -167,7 +165,10 @@ class Transaction final : private Store {
   WallTime LocalNow();
   void OnApplied(const Mutation& applied);
   void Propose(Mutation applied);
-  void MakeDeposit(const RuleCall& pop, std::string_view result);
+  // The key from which `pop` is about to take: the first that exists.
+  KeyName SourceOf(const RuleCall& pop);
+  void Deposit(const KeyName& source, const RuleCall& pop,
+               std::string_view result);
   // Before the transaction; and the same as a read that its flushes hide, and on
   // which a proposal depends.
   Stored Locate(uint8_t physical, std::string_view key);
@@ -194,7 +195,7 @@ class Transaction final : private Store {
   WallTime replayed_at_;
   bool popped_ = false;
   size_t writes_ = 0;
-  std::string deposit_;
+  std::string deposited_pops_;
   size_t drain_bytes_ = 0;  // what Rule::kDrains have added
   absl::Status status_;
   Batch batch_;

@@ -306,8 +306,7 @@ absl::StatusOr<bool> WritePath::TryCommit(Transaction& transaction,
     for (const MutationResult& result : batch.results())
       bytes += result.tuple.size();
     write.verdict = CheckBatchSize(bytes, limits_);
-    if (const std::string_view deposit = transaction.deposit();
-        !deposit.empty()) {
+    if (const std::string deposit = transaction.deposit(); !deposit.empty()) {
       write.verdict.Update(
           CheckBatchSize(effects.size() + deposit.size(), limits_));
       dedup->results_fit = CheckBatchSize(bytes + deposit.size(), limits_).ok();

@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <string>
 #include <vector>
 
@@ -34,7 +35,11 @@ class EscrowTest : public EngineTest {
     EXPECT_EQ(engine_->escrow().Settle("deposit/1", delivered, engine_->gate()),
               absl::OkStatus());
   }
+  std::vector<std::string> DeadLetters() {
+    return QueuedJobs(*engine_, 0, kDeadLetters);
+  }
 
+  static constexpr char kDeadLetters[] = "__vigil__:undelivered:list:q";
   std::vector<std::string> jobs_;
 };
 
@@ -117,18 +122,44 @@ TEST_F(EscrowTest, DropsWhatWouldHaveEndedWithItsKey) {
   ASSERT_TRUE(engine_->Flush({0}, kForever).ok());
   Settle();
   EXPECT_FALSE(engine_->Exists("q"));
-  PushJobs(*engine_, 1);
-  Pop();
-  Set("q", "string");
-  Settle();
-  EXPECT_EQ(Get("q"), "string");
 }
 
-TEST_F(EscrowTest, TakesNothingFromAPopThatWritesMore) {
-  DedupEntry dedup = Depositing("deposit/1");
-  const std::string pop = EncodeTuple("list.pop", false, false, 1);
+TEST_F(EscrowTest, KeepsWhatFitsNeitherItsKeyNorTheDeadLetterKey) {
+  Pop();
+  Set("q", "string");
+  Set(kDeadLetters, "string");
+  EXPECT_FALSE(engine_->escrow().Settle("deposit/1", 0, 0).ok());
   ASSERT_TRUE(
-      engine_->MutateMany({OnQueue(pop), {.key = "k"}}, kForever, &dedup).ok());
+      engine_
+          ->Mutate({.kind = Mutation::Kind::kDelete, .key = kDeadLetters},
+                   kForever)
+          .ok());
+  Settle();
+  EXPECT_EQ(Get("q"), "string");
+  EXPECT_EQ(DeadLetters(), jobs_);
+}
+
+TEST_F(EscrowTest, MakesDeadLettersOfSeveralPopsInSeveralRecords) {
+  Settle(Pop());
+  jobs_ = PushJobs(*engine_, 1100);
+  DedupEntry dedup = Depositing("deposit/1");
+  const std::string pop = EncodeTuple("list.pop", false, false, 400);
+  ASSERT_TRUE(
+      engine_->MutateMany(std::vector(3, OnQueue(pop)), kForever, &dedup).ok());
+  Settle();
+  EXPECT_GT(engine_->last_index(), dedup.index + 1);
+  EXPECT_FALSE(engine_->Exists("q"));
+  EXPECT_TRUE(std::ranges::is_permutation(DeadLetters(), jobs_));
+}
+
+TEST_F(EscrowTest, AJumpOfTheClockDoesNotShortenTheGrace) {
+  Pop();
+  clock_.JumpWall(absl::Hours(1));
+  engine_->DeleteExpired();
+  EXPECT_FALSE(engine_->Exists("q"));
+  clock_.Advance(options_.escrow_grace);
+  engine_->DeleteExpired();
+  EXPECT_EQ(QueuedJobs(*engine_), jobs_);
 }
 
 }  // namespace

@@ -12,10 +12,11 @@
 
 namespace vigil::engine {
 
-inline Mutation OnQueue(std::string_view call, uint8_t database = 0) {
+inline Mutation OnQueue(std::string_view call, uint8_t database = 0,
+                        std::string_view key = "q") {
   return {.kind = Mutation::Kind::kRule,
           .database = database,
-          .key = "q",
+          .key = key,
           .value = call};
 }
 
@@ -30,10 +31,10 @@ inline std::vector<std::string> PushJobs(Engine& engine, int count) {
   return jobs;
 }
 
-inline std::vector<std::string> QueuedJobs(Engine& engine,
-                                           uint8_t database = 0) {
-  const auto range =
-      engine.Query(OnQueue(EncodeTuple("list.range", false, 0, -1), database));
+inline std::vector<std::string> QueuedJobs(Engine& engine, uint8_t database = 0,
+                                           std::string_view key = "q") {
+  const auto range = engine.Query(
+      OnQueue(EncodeTuple("list.range", false, 0, -1), database, key));
   std::vector<std::string> jobs;
   for (TupleReader in(range.value().tuple); in.More();)
     jobs.emplace_back(in.String());

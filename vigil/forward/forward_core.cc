@@ -204,7 +204,8 @@ void ForwardCore::Cancel(uint64_t number, MonoTime now) {
   if (it == writes_.end()) return;
   Write& write = it->second;
   write.cancelled = true;
-  if (write.lacks_popped() && !write.done) return BeginOvertime(number, write);
+  if (write.role == PopRole::kLonePop && write.lacks_popped() && !write.done)
+    return BeginOvertime(number, write);
   EndCancelled(number, write);
   Pump(now);
 }
@@ -423,9 +424,12 @@ void ForwardCore::End(uint64_t number, absl::StatusOr<ForwardReply> result) {
     write.popped->status = status;
     result = *std::move(write.popped);
   }
+  MonoTime deposit_expiry = write.first_sent.value_or(MonoTime{}) + kRetryFor;
+  if (write.role != PopRole::kMixedPop)
+    deposit_expiry = std::min(deposit_expiry, write.caller_deadline);
   actions_.push_back(Finish{number, std::move(result), write.slot,
                             write.first_sent ? write.sequence : 0,
-                            write.large_entry});
+                            write.large_entry, deposit_expiry});
   writes_.erase(it);
 }
 

@@ -19,9 +19,9 @@
 // every master recognises it as the same write (write_session.h). A copy that
 // found no connection was not sent, and leaves no doubt.
 //
-// While the answer to a pop is missing, Cancel() does not end it: it goes into *overtime*. That
-// of a lone pop ends at its deadline. That of a mixed one (PopRole) lasts for as long as the
-// group is sure to remember the answer (kRetryFor).
+// While the answer to a pop is missing, it may go into *overtime*. A lone pop outlasts Cancel(),
+// until its deadline. A mixed one (PopRole), which cannot be put back, outlasts its deadline:
+// until Cancel(), or for as long as the group is sure to remember the answer (kRetryFor).
 //
 // A settlement (settlement.h) is idempotent and has no caller. So it takes no slot, holds up no
 // other write, and is not counted.
@@ -111,6 +111,8 @@ class ForwardCore {
     uint64_t sequence = 0;  // 0: it was never sent
     bool large_entry =
         false;  // that of the slot should be freed (kOutcomeBytesMax)
+    // About when its deposit expires, at the earliest.
+    MonoTime deposit_expiry = {};
   };
   struct KeepOnly {
     std::string address;

@@ -1,19 +1,11 @@
 #include "vigil/forward/forward_server.h"
 
-#include <algorithm>
 #include <optional>
 #include <utility>
 
 #include "absl/status/status.h"
 
 namespace vigil {
-namespace {
-
-// If its Ack takes longer, the sender of a mixed pop is told the element, and asks again. So it
-// can deliver the element even if it closes, or never hears from a master again.
-constexpr absl::Duration kPopUntoldMax = absl::Milliseconds(250);
-
-}  // namespace
 
 ForwardServer::ForwardServer(engine::Engine& engine,
                              replication::Replicator& replicator,
@@ -42,10 +34,6 @@ void ForwardServer::Serve(const ForwardRequest& request, Answer answer) {
   if (!written)
     return acks_.AnswerWith(std::move(answer), std::move(attempt.reply));
   replicator_.ReplicateNow();  // the sender waits until its node has the write
-  if (attempt.reply.popped && !attempt.reply.duplicate &&
-      PopRoleOf(*request.command) == PopRole::kMixedPop)
-    written->deadline =
-        std::min(written->deadline, clock_.Mono() + kPopUntoldMax);
   acks_.Await(written->ack, written->deadline,
               [attempt = std::move(attempt), answer = std::move(answer)](
                   const absl::StatusOr<Receipt>& receipt) mutable {

@@ -185,7 +185,7 @@ void ForwardedAttempt::Prepare(const ForwardRequest& request, uint64_t gate,
   if (!MayDeposit(*request.command)) return;
   // For as long as the sender may still accept the answer.
   const absl::Duration awaited =
-      request.command->pops
+      PopRoleOf(*request.command) == PopRole::kMixedPop
           ? kRetryFor
           : std::clamp(request.time_left, absl::ZeroDuration(), kRetryFor);
   dedup.deposit = DepositKey(request.session, request.slot, sequence);

@@ -248,12 +248,13 @@ void Forwarder::Execute(ForwardCore::Finish& finish) {
   ended.done(OutcomeOf(ended.command->kind, finish.result));
 }
 
-void Forwarder::Settle(const ForwardCore::Finish& finish) {
+void Forwarder::Settle(ForwardCore::Finish& finish) {
   std::shared_ptr<const Command> command;
   {
     MutexLock lock(mu_);
     command = pending_.at(finish.write).command;
   }
+  WithholdIfLate(*command, clock_.Mono(), finish);
   if (const auto settlement = SettlementOf(*command, options_.session, finish))
     Begin(*settlement, OnFull::kWait, [](const auto&) {});
 }

@@ -125,7 +125,7 @@ class Forwarder final : public Cancellable {
   void Execute(ForwardCore::CatchUp& wait);
   void Execute(ForwardCore::Finish& finish);
   void Execute(ForwardCore::KeepOnly& keep);
-  void Settle(const ForwardCore::Finish& finish);
+  void Settle(ForwardCore::Finish& finish);
   void ApplyRoute(MonoTime now) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   bool TakeLeftActions();
   MonoTime Run();

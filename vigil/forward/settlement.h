@@ -17,6 +17,21 @@ namespace vigil {
 // A denial only saves the time until the deposit expires.
 inline constexpr absl::Duration kDenyFor = absl::Seconds(30);
 
+// Half of EngineOptions::escrow_grace. The other half is for the confirmation to arrive.
+inline constexpr absl::Duration kDeliveryGrace = absl::Seconds(15);
+
+// To be called just before the caller gets the result. If this process has stood still, the
+// master may have put the elements back, and another caller may have them.
+inline void WithholdIfLate(const Command& command, MonoTime now,
+                           ForwardCore::Finish& finish) {
+  if (finish.result.ok() && finish.result->popped &&
+      now > finish.deposit_expiry + kDeliveryGrace && MayDeposit(command)) {
+    finish.result = absl::DeadlineExceededError(
+        "the master's answer came so late that the popped elements may have "
+        "been put back: the outcome is unknown");
+  }
+}
+
 // The kSettle to send after `command` has ended like this. Null: it has left no deposit.
 inline std::shared_ptr<const Command> SettlementOf(
     const Command& command, const SessionId& session,

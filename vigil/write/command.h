@@ -103,7 +103,7 @@ enum class PopRole : uint8_t {
   kPlain,
   // Without its answer nothing is lost: the element is in escrow, another list, or its stream.
   kLonePop,
-  kMixedPop,  // it may write more, and then only its answer has the element
+  kMixedPop,  // it may write more, and then the element cannot be put back
   kSettlement,
 };
 PopRole PopRoleOf(const Command& command);

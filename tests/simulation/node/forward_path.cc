@@ -97,6 +97,7 @@ void ForwardPath::Execute(ForwardCore::CatchUp& wait) {
 
 void ForwardPath::Execute(ForwardCore::Finish& finish) {
   auto pending = pending_.extract(finish.write);
+  WithholdIfLate(*pending.mapped().command, with_.clock.Mono(), finish);
   const auto settlement =
       SettlementOf(*pending.mapped().command, session_, finish);
   pending.mapped().done(std::move(finish.result));

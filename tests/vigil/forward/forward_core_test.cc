@@ -11,6 +11,7 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "vigil/forward/settlement.h"
 #include "vigil/node.h"
 
 namespace vigil {
@@ -120,7 +121,7 @@ TEST_F(ForwardCoreTest,
 }
 
 TEST_F(ForwardCoreTest, ACancelledPopThatWasRefusedIsNotSentAgain) {
-  core_.Cancel(*core_.Begin(now_ + kTimeout, true, 1, now_, PopRole::kMixedPop),
+  core_.Cancel(*core_.Begin(now_ + kTimeout, true, 1, now_, PopRole::kLonePop),
                now_);
   Answer(TheSend(), Refused({}, Kind::kNotMaster));
   EXPECT_EQ(Ended(), absl::CancelledError(
@@ -142,6 +143,31 @@ TEST_F(ForwardCoreTest, ALonePopInDoubtOutlastsCancelButNotItsDeadline) {
   EXPECT_EQ(now_, deadline);
 }
 
+TEST_F(ForwardCoreTest, WhatMayHaveBeenPutBackIsNotDelivered) {
+  const struct {
+    PopRole role;
+    absl::Duration timeout, kept;
+  } cases[] = {{PopRole::kLonePop, kTimeout, kTimeout},
+               {PopRole::kLonePop, absl::Hours(1), kRetryFor},
+               {PopRole::kMixedPop, kTimeout, kRetryFor}};
+  const Command call{.kind = Command::Kind::kCall};
+  ForwardReply reply = DoneAt(5);
+  reply.popped = true;
+  for (const auto& [role, timeout, kept] : cases) {
+    const uint64_t pop = *core_.Begin(now_ + timeout, true, 1, now_, role);
+    const uint64_t copy = TheSend().copy;
+    core_.OnAnswer(pop, copy, reply, now_);
+    core_.OnCaughtUp(pop);
+    auto finish = std::get<ForwardCore::Finish>(core_.TakeActions().back());
+    WithholdIfLate(call, now_ + kept, finish);
+    EXPECT_EQ(SettlementOf(call, {}, finish)->receipt.index, 5u);
+    WithholdIfLate(call, now_ + kept + engine::EngineOptions().escrow_grace,
+                   finish);
+    EXPECT_TRUE(absl::IsDeadlineExceeded(finish.result.status()));
+    EXPECT_EQ(SettlementOf(call, {}, finish)->receipt.index, 0u);
+  }
+}
+
 TEST_F(ForwardCoreTest, SettlementsHoldUpNoWrite) {
   for (size_t i = 0; i <= options_.writes_max; ++i) {
     ASSERT_TRUE(
@@ -155,7 +181,7 @@ TEST_F(ForwardCoreTest, SettlementsHoldUpNoWrite) {
 // The new master may lack the first pop, and take another element.
 TEST_F(ForwardCoreTest, AfterAFailoverAPopDeliversWhatTheNewMasterHasTaken) {
   const auto pop =
-      core_.Begin(now_ + kTimeout, true, 1, now_, PopRole::kMixedPop);
+      core_.Begin(now_ + kTimeout, true, 1, now_, PopRole::kLonePop);
   ForwardReply reply = UnknownAt(5);
   reply.popped = true;
   Answer(TheSend(), reply);

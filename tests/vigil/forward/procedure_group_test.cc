@@ -361,6 +361,28 @@ TEST_F(Pops, ArePutBackIfTheirCallerGivesUp) {
   EXPECT_EQ(nodes_[0]->List("q").PopFront({.wait = kLong})->value, "job");
 }
 
+TEST_F(Pops, ThatWriteMoreBecomeDeadLettersIfTheirCallerGivesUp) {
+  Register("mixed", [](Transaction& t, auto, std::string_view) -> Text {
+    EXPECT_TRUE(t.List("q").PushBack("next").ok());
+    return *t.List("q").PopFront()->value;
+  });
+  Push("job");
+  net_.HoldAnswers(true);
+  Promised<CallResult> taken;
+  AsyncOperation call = nodes_[1]->async.Call(
+      "mixed", {"q"}, "", {.timeout = kLong, .pops = true}, taken.done());
+  EXPECT_TRUE(group_.Eventually([&] { return FirstPopIsInEscrow(); }));
+  call.Cancel();
+  EXPECT_TRUE(absl::IsCancelled(taken.Get().status()));
+  net_.HoldAnswers(false);
+  EXPECT_EQ(nodes_[0]
+                ->List("__vigil__:undelivered:list:q")
+                .PopFront({.wait = kLong})
+                ->value,
+            "job");
+  EXPECT_EQ(nodes_[0]->List("q").PopFront()->value, "next");
+}
+
 TEST_F(Pops, ThatAreForwardedOutlastCancel) {
   Push("job");
   net_.HoldAnswers(true);

@@ -176,16 +176,20 @@ TEST_F(RedisForwarding, APopThatMissesItsAckIsDeliveredAndAnOkStaysTrue) {
     EXPECT_EQ(client->Next(), "*2\r\n$1\r\nj\r\n+OK\r\n");
 }
 
-TEST_F(RedisForwarding, APopIsPutBackIfItsPortClosesBeforeTheAnswer) {
-  ASSERT_EQ(Connect(1)("rpush q j"), ":1\r\n");
+TEST_F(RedisForwarding, APopIsKeptIfItsPortClosesBeforeTheAnswer) {
+  ASSERT_EQ(Connect(1)("rpush q j j"), ":2\r\n");
   ports_[2].reset();
   group_.Close(IndexOf(2));
   auto replica =
       Start(1, {.ack = Ack::Replicas(2), .write_timeout = absl::Minutes(1)});
   SocketClient client(replica->port());
   client.Send("lpop q\r\n");
+  SocketClient mixed(replica->port());
+  mixed.Send("multi\r\nlpop q\r\nset k v\r\nexec\r\n");
   ASSERT_TRUE(test::Eventually([&] { return !*node(0).Exists("q"); }));
   replica.reset();
+  EXPECT_TRUE(test::Eventually(
+      [&] { return *node(0).Exists("__vigil__:undelivered:list:q"); }));
   EXPECT_TRUE(test::Eventually([&] { return *node(0).Exists("q"); }));
 }
 

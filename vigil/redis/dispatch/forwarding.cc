@@ -140,7 +140,7 @@ std::optional<AsyncOperation> Forward(Job& job, Ack ack, absl::Duration timeout,
   const AsyncOperation call = service.node()->async().Call(
       kForwardingProcedure, plan.keys, bytes, options, std::move(done));
   if (!call.accepted()) return std::nullopt;
-  return is_lone_pop ? call : AsyncOperation();
+  return pops ? call : AsyncOperation();
 }
 
 std::optional<RunResult> TakeAnswer(Job& job,
