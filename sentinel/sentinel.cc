@@ -102,13 +102,13 @@ void Sentinel::Handle(const QuestionAsked& asked, MonoTime now) {
       gossip_.OnPing(asked.question, now);
       HearHandoverRequest(asked.question, now);
       HearWitness(asked.question, now);
-      return outbox_.Add(
-          Reply{asked.token,
-                Answer(Pong{
-                    *topology_.own().view, election_.voter().epoch(),
-                    health_.opinion(topology_), options_.profile,
-                    gossip_.FailoverAfter(
-                        std::get<Ping>(asked.question.body).reported, now)})});
+      return outbox_.Add(Reply{
+          asked.token,
+          Answer(Pong{*topology_.own().view, election_.voter().epoch(),
+                      health_.opinion(topology_), options_.profile,
+                      gossip_.FailoverAfter(
+                          std::get<Ping>(asked.question.body).reported, now),
+                      arbitration_.LinkDown(now)})});
     case Topic::kVote:
       return election_.Vote(asked, situation(), now);
     case Topic::kFence:

@@ -67,7 +67,7 @@ struct WitnessOptions {
   std::string secret = {};
   // As ClientOptions::tls.
   std::optional<TlsOptions> tls = {};
-  // Different for each witness. With a name, one that restarts quickly is not counted twice.
+  // Different for each witness. With a name, one that has restarted counts again at once.
   std::string name = {};
   // Called on the witness' thread whenever the report changes. It must not wait, throw, or
   // destroy the witness.
@@ -96,7 +96,8 @@ class Witness {
 
   // Has the present master replaced, whatever other witnesses see, as SENTINEL FAILOVER does. A
   // master that answers its replicas hands over. Does not wait, and gives up after 15 seconds.
-  virtual void ForceFailover() = 0;
+  // With the `epoch` of a report, it does nothing if that master is replaced already.
+  virtual void ForceFailover(uint64_t epoch = 0) = 0;
 };
 
 // A digest of one of the members' secrets, which they accept from a witness. It gives no access to

@@ -9,13 +9,17 @@ void Testimonies::Hear(NodeId witness, const Testimony& testimony,
                        MonoTime now) {
   constexpr size_t kWitnessesMax = 32;
   watched_ = true;
-  if (heard_.size() < kWitnessesMax || heard_.contains(witness))
-    heard_[witness] = {testimony, now + testimony.valid_for};
+  if (const auto known = heard_.find(witness); known != heard_.end()) {
+    known->second = {testimony, known->second.first, now};
+  } else if (heard_.size() < kWitnessesMax) {
+    heard_[witness] = {testimony, now, now};
+  }
 }
 
 void Testimonies::Expire(MonoTime now) {
-  std::erase_if(heard_,
-                [now](const auto& each) { return now >= each.second.until; });
+  std::erase_if(heard_, [now](const auto& each) {
+    return now >= each.second.last + each.second.valid_for;
+  });
 }
 
 absl::Duration Testimonies::validity() const {
@@ -48,11 +52,12 @@ bool Testimonies::Support(NodeId node) const {
   return Any([&](const Testimony& each) {
            return each.ousted && each.supported == node;
          }) ||
-         Agree([&](const Testimony& each) { return each.supported == node; });
+         AgreeToAct(
+             [&](const Testimony& each) { return each.supported == node; });
 }
 
 bool Testimonies::GiveUp(NodeId master) const {
-  return Oust(master) || Agree([&](const Testimony& each) {
+  return Oust(master) || AgreeToAct([&](const Testimony& each) {
            return each.supported && each.supported != master;
          });
 }
@@ -68,11 +73,25 @@ bool Testimonies::Any(Test says) const {
 }
 
 bool Testimonies::Agree(Test says) const {
+  return IsEnough([&](const Heard& each) { return says(each); });
+}
+
+// Those that were heard before and after one moment are different processes.
+bool Testimonies::AgreeToAct(Test says) const {
+  return std::ranges::any_of(heard_, [&](const auto& newest) {
+    const MonoTime moment = newest.second.first;
+    return IsEnough([&](const Heard& each) {
+      return each.first <= moment && moment <= each.last && says(each);
+    });
+  });
+}
+
+bool Testimonies::IsEnough(absl::FunctionRef<bool(const Heard&)> counts) const {
   // As in Redis, where any of them could lead: one with an outdated count blocks nobody.
   int quorum = INT_MAX;
   int agreeing = 0;
   for (const auto& [witness, heard] : heard_) {
-    if (!says(heard)) continue;
+    if (!counts(heard)) continue;
     ++agreeing;
     quorum = std::min(quorum, heard.quorum);
   }

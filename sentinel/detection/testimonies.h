@@ -39,8 +39,13 @@ class Testimonies {
 
  private:
   struct Heard : Testimony {
-    MonoTime until;
+    MonoTime first;
+    MonoTime last;
   };
+
+  // As Agree, but a witness that has restarted under a new identity counts once.
+  bool AgreeToAct(Test says) const;
+  bool IsEnough(absl::FunctionRef<bool(const Heard&)> counts) const;
 
   std::map<NodeId, Heard> heard_;
   bool watched_ = false;

@@ -33,7 +33,7 @@ inline constexpr char kStranger[] = "-stranger";
 inline constexpr char kUnwelcome[] = "-unwelcome";
 inline constexpr char kStateNotSaved[] = "-state-not-saved";
 inline constexpr char kExpelled[] = "-expelled";
-// This node has lost its data, and founded a group. The text is an address in its former group.
+// This node was wiped or forked, and founded a group. The text is an address in its former group.
 inline constexpr char kClaimed[] = "+claimed";
 // This master has made itself the only member.
 inline constexpr char kTakeover[] = "+takeover";

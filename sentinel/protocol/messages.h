@@ -73,6 +73,8 @@ struct Pong {
   Opinion opinion;
   Profile profile = {};
   std::optional<FailoverReport> failover = {};  // if newer than the caller's
+  // Redis' master_link_down_since_seconds. nullopt: a witness goes by what it has seen itself.
+  std::optional<absl::Duration> link_down = {};
 };
 
 struct VoteRequest {

@@ -82,6 +82,8 @@ struct FailoverAsked {
   // This node is about to close. It only has to get rid of the role, and only if
   // the others can do without it.
   bool leaving = false;
+  uint64_t epoch =
+      0;  // for a witness: of the master that is meant; 0: the present one
 };
 
 // NodeAdmin::TakeOver. It is tried until the deadline.

@@ -108,6 +108,12 @@ void ReportToProto(const FailoverReport& from, v1::FailoverExplanation* to) {
   for (const std::string& step : from.steps) to->add_steps(step);
 }
 
+std::optional<absl::Duration> LinkDownFromProto(const v1::Pong& pong) {
+  if (!pong.has_link_down_ms()) return std::nullopt;
+  return absl::Milliseconds(
+      std::min<uint64_t>(pong.link_down_ms(), UINT32_MAX));
+}
+
 std::optional<FailoverReport> ReportFromProto(const v1::Pong& pong) {
   if (!pong.has_failover()) return std::nullopt;
   const v1::FailoverExplanation& from = pong.failover();
@@ -259,6 +265,9 @@ void ToProto(const Answer& from, v1::Answer* to) {
     to->mutable_pong()->set_epoch(pong->epoch);
     OpinionToProto(pong->opinion, to->mutable_pong()->mutable_opinion());
     ProfileToProto(pong->profile, to->mutable_pong());
+    if (pong->link_down)
+      to->mutable_pong()->set_link_down_ms(
+          static_cast<uint64_t>(absl::ToInt64Milliseconds(*pong->link_down)));
     if (pong->failover.has_value())
       ReportToProto(*pong->failover, to->mutable_pong()->mutable_failover());
   } else if (const auto* vote = std::get_if<VoteReply>(&from)) {
@@ -331,7 +340,8 @@ absl::StatusOr<Answer> FromProto(const v1::Answer& from) {
       return Answer(
           Pong{replication::FromProto(from.pong().view()), from.pong().epoch(),
                OpinionFromProto(from.pong().opinion()),
-               ProfileFromProto(from.pong()), ReportFromProto(from.pong())});
+               ProfileFromProto(from.pong()), ReportFromProto(from.pong()),
+               LinkDownFromProto(from.pong())});
     case v1::Answer::kVote:
       return Answer(VoteReply{from.vote().granted(), from.vote().epoch(),
                               NodeId{from.vote().voter()},

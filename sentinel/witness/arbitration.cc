@@ -33,8 +33,12 @@ bool Arbitration::CanGoOn(const MemberView& member) const {
 }
 
 void Arbitration::NoticeClaim(const MemberView& by, MonoTime now) {
-  if (!own().lineage || !by.lineage || by.lineage == own().lineage ||
-      now < claim_again_at_)
+  // A fork keeps the lineage. Takeovers settle between themselves.
+  const bool is_fork =
+      !topology_.IsOurs(by) && own().configuration.size() == 1 &&
+      by.configuration.recovery == own().configuration.recovery;
+  if (!own().lineage || !by.lineage ||
+      (by.lineage == own().lineage && !is_fork) || now < claim_again_at_)
     return;
   claim_again_at_ = now + absl::Seconds(5);
   outbox_.Announce(event_names::kClaimed, by.address);
@@ -65,16 +69,40 @@ void Arbitration::LearnMaster(const MemberView& master) {
                  options_.failover_timeout);
 }
 
-void Arbitration::Update(MonoTime now) {
+bool Arbitration::IsNamedMaster(const Instance& node) const {
+  const MemberView* const named = testimonies_.Master();
+  return named != nullptr && named->name == node.name;
+}
+
+void Arbitration::NoticeDeath(MonoTime now) {
   const Instance* const last = topology_.Find(topology_.newest_master());
   if (last == nullptr || !last->detector.refused_twice()) {
     died_in_reach_.reset();
   } else if (!died_in_reach_.has_value()) {
     died_in_reach_ =
         now - last->detector.quiet_since() <= 2 * options_.ping_period();
+  } else if (IsNamedMaster(*last) &&
+             now - last->detector.quiet_since() >
+                 3 * options_.ping_period() + testimonies_.validity()) {
+    died_in_reach_ = false;  // it is a firewall that refuses the connections
   }
-  if (!testimonies_.watched()) return;
+}
+
+// As in Redis, so that the same replicas can be promoted: one that has restarted reports
+// nothing, and a silent master is missed only after repl-timeout.
+std::optional<absl::Duration> Arbitration::LinkDown(MonoTime now) const {
+  constexpr absl::Duration kReplTimeout = absl::Minutes(1);
+  if (!options_.allows_takeovers()) return std::nullopt;
+  return std::max(absl::ZeroDuration(),
+                  now - linked_at_.value_or(now) - kReplTimeout);
+}
+
+void Arbitration::Update(MonoTime now) {
+  if (own().role == Role::kMaster || (own().linked && own().formed))
+    linked_at_ = now;
   testimonies_.Expire(now);
+  NoticeDeath(now);
+  if (!testimonies_.watched()) return;
   const MemberView* const named = testimonies_.Master();
   topology_.SetWitnessedMaster(named ? named->id : NodeId{});
 
@@ -97,7 +125,8 @@ bool Arbitration::Suspects(const Instance& peer, MonoTime now) const {
          testimonies_.GiveUp(peer.view->id);
 }
 
-// A master that this node saw die has taken no writes behind its back.
+// A master that this node saw die has taken no writes behind its back. But while
+// the witnesses reach it, it has not died.
 bool Arbitration::VetoesFailover() const {
   if (!options_.prefers_availability() || !testimonies_.watched()) return false;
   const Instance* const master = topology_.Find(topology_.newest_master());
@@ -115,7 +144,8 @@ bool Arbitration::VetoesFailover() const {
   const replication::Member* const member =
       topology_.configuration().Find(master->name);
   return member != nullptr && master->sdown &&
-         !died_in_reach_.value_or(false) && !testimonies_.GiveUp(member->id);
+         (!died_in_reach_.value_or(false) || IsNamedMaster(*master)) &&
+         !testimonies_.GiveUp(member->id);
 }
 
 std::optional<HandoverRequest> Arbitration::Handover(MonoTime now) const {

@@ -35,12 +35,16 @@ class Arbitration {
   // Whether `peer` is down before this node's own down_after has passed.
   bool Suspects(const Instance& peer, MonoTime now) const;
   bool VetoesFailover() const;
+  // For Pong::link_down.
+  std::optional<absl::Duration> LinkDown(MonoTime now) const;
   // For the pings to the master.
   std::optional<HandoverRequest> Handover(MonoTime now) const;
 
  private:
   const replication::MemberView& own() const { return *topology_.own().view; }
   void LearnMaster(const replication::MemberView& master);
+  void NoticeDeath(MonoTime now);
+  bool IsNamedMaster(const Instance& node) const;
   bool CanGoOn(const replication::MemberView& member) const;
   void NoticeClaim(const replication::MemberView& by, MonoTime now);
 
@@ -53,7 +57,8 @@ class Arbitration {
   MonoTime given_up_at_;
   // Set when the master's process is gone: whether it answered this node until then.
   std::optional<bool> died_in_reach_;
-  Epoch told_watched_;  // in which the own member was
+  std::optional<MonoTime> linked_at_;  // the last time, since the start
+  Epoch told_watched_;                 // in which the own member was
   MonoTime claim_again_at_{INT64_MIN};
 };
 

@@ -48,8 +48,11 @@ bool WatchList::IsBetterGroup(const std::string& address, MonoTime now) const {
   if (alone && has_master &&
       std::ranges::count(theirs.everybody(), group_.name, &Member::name) > 0)
     return true;
+  const bool all_have_left = std::ranges::none_of(
+      nodes_, [](const auto& each) { return each.second.ours; });
   return (&node == &first || node.IsKnown()) &&
-         now - group_heard_at_ > std::max(kGrace, options_.down_after);
+         (all_have_left ||
+          now - group_heard_at_ > std::max(kGrace, options_.down_after));
 }
 
 bool WatchList::OnAnswer(const std::string& address, MonoTime now) {

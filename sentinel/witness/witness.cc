@@ -64,8 +64,11 @@ void Witness::Handle(const Answered& answered) {
   const Pong& pong = std::get<Pong>(answered.answer);
   node.answered = answered.round;
   const MemberView& view = node.view.emplace(pong.view);
-  if (view.role == Role::kMaster || (view.linked && view.formed))
+  if (pong.link_down) {
+    node.current_at = now_ + -*pong.link_down;
+  } else if (view.role == Role::kMaster || (view.linked && view.formed)) {
     node.current_at = now_;
+  }
   if (view.id == last_master_.id && view.role == Role::kMaster)
     master_seen_at_ = now_;
   // Many pings would slow the election down.
@@ -104,6 +107,7 @@ void Witness::Handle(const OptionsChanged& changed) {
 }
 
 void Witness::Handle(const FailoverAsked& asked) {
+  if (asked.epoch != 0 && asked.epoch != last_master_.epoch.number) return;
   testimony_.ousted = last_master_.id;
   ousted_until_ = asked.deadline;
 }
@@ -159,7 +163,7 @@ bool Witness::IsPromotable(const Watched& node) const {
       view.exact && (view.formed || view.configuration.Names(view.id));
   return has_data && view.healthy && !view.old_copy && view.priority > 0 &&
          view.id != testimony_.ousted &&
-         (view.position >= last_master_.position ||
+         ((last_master_.id && view.position >= last_master_.position) ||
           master_seen_at_ - node.current_at <=
               kOutdatedAfter * options_.down_after);
 }

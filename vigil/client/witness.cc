@@ -104,9 +104,9 @@ class WitnessImpl final : public Witness {
   }
 
   void Refresh() override { Put(sentinel::PingsAsked{}); }
-  void ForceFailover() override {
-    Put(sentinel::FailoverAsked{.deadline =
-                                    parts_->clock.Mono() + absl::Seconds(15)});
+  void ForceFailover(uint64_t epoch) override {
+    Put(sentinel::FailoverAsked{
+        .deadline = parts_->clock.Mono() + absl::Seconds(15), .epoch = epoch});
   }
 
  private:

@@ -9,6 +9,7 @@
 #include "gtest/gtest.h"
 #include "sentinel/protocol/event_names.h"
 #include "sentinel/witness/arbitration.h"
+#include "sentinel/witness/takeover.h"
 #include "tests/sentinel/fixtures.h"
 
 namespace vigil::sentinel::witness_test {
@@ -42,6 +43,55 @@ TEST(Witnesses, OneThatDemandsTooManyDoesNotBlockTheOthers) {
   EXPECT_FALSE(heard.Support({7}));
   heard.Hear({2}, {.quorum = 2, .supported = {7}}, At(0));
   EXPECT_TRUE(heard.Support({7}));
+}
+
+TEST(Witnesses, OneThatRestartsUnderANewIdentityCountsOnce) {
+  Testimonies heard;
+  const Testimony says{.quorum = 2, .supported = {7}};
+  heard.Hear({1}, says, At(0));
+  heard.Hear({2}, says, At(1));
+  EXPECT_FALSE(heard.Support({7}) || heard.GiveUp({8}));
+  heard.Hear({1}, says, At(2));  // so there are two
+  EXPECT_TRUE(heard.Support({7}) && heard.GiveUp({8}));
+}
+
+// Node a has restarted alone, and names itself as the initial master.
+struct InitialMaster : testing::Test {
+  static Options Initial() {
+    Options options = OptionsFor("a");
+    options.members_move = true;
+    options.unclean_election_after = absl::Seconds(1);
+    options.initial_master = options.address;
+    return options;
+  }
+  bool PromotesItself() {
+    Takeover takeover(options_, topology_, heard_, outbox_);
+    for (const int ms : {0, 2000}) takeover.Update(/*lost=*/true, At(ms));
+    return takeover.plan() != nullptr;
+  }
+  void Becomes(const MemberView& view) {
+    topology_.Learn(topology_.own(), view, At(0));
+  }
+
+  const Options options_ = Initial();
+  Topology topology_{options_, At(0)};
+  Testimonies heard_;
+  Outbox outbox_{options_};
+};
+
+TEST_F(InitialMaster, APeerThatRefusesItMayHaveMore) {
+  Becomes(Formed("a", {kOne, 5}));
+  EXPECT_TRUE(PromotesItself());
+  topology_.Find("b")->refusal = "wrong secret";
+  EXPECT_FALSE(PromotesItself());
+}
+
+TEST_F(InitialMaster, NeedsANewEpochIfAPeerHasPromisedMore) {
+  Becomes(Master("a", kOne));
+  heard_.Hear({1}, {.supported = options_.id}, At(0));
+  EXPECT_FALSE(PromotesItself());
+  topology_.HearNewcomer(kTwo, At(0));
+  EXPECT_TRUE(PromotesItself());
 }
 
 // It was told of a, the master of b and c.
@@ -108,6 +158,16 @@ TEST_F(WitnessOfThree, AReplicaThatItHasLongMissedIsJudgedByItsData) {
   MasterAmong({Formed("b", {kOne, 9}), Formed("c", {kOne, 5})});
   EXPECT_TRUE(witness_.report().nodes.at("b").promotable);
   EXPECT_FALSE(witness_.report().nodes.at("c").promotable);
+}
+
+TEST_F(WitnessOfThree, AForcedFailoverThatComesLateSparesTheNewMaster) {
+  ASSERT_EQ(MasterAmong({b_, c_}), "b");
+  for (const Epoch& meant : {kOne, kTwo}) {
+    Step(FailoverAsked{.deadline = now_ + absl::Seconds(9),
+                       .epoch = meant.number},
+         {b_, c_});
+    EXPECT_EQ(witness_.report().nodes.at("b").promotable, meant == kOne);
+  }
 }
 
 TEST_F(WitnessOfThree, AWipedMasterIsClaimed) {

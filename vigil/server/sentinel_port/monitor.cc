@@ -102,7 +102,7 @@ absl::Status Monitor::Failover() {
     return client->admin().Failover();
   if (const std::string why = seen.WhyNoSuccessor(); !why.empty())
     return absl::UnavailableError(why);
-  witness->ForceFailover();
+  witness->ForceFailover(seen.report().epoch);
   return absl::OkStatus();
 }
 
