@@ -461,6 +461,10 @@ class WhoseDataWin(WithFiles):
         self.become_one_group(servers, "after")
         self.assertEqual(len(list(majority[1].folder.glob("*.replaced-*"))), 1)
 
+    def test_a_server_alone_is_no_quorum(self):
+        said = redis_cli(self.server().start().ready().port, "set a 1", "client ack quorum", "set a 2")
+        self.assertRegex(said, "^OK\nOK\nNOREPLICAS")
+
     def test_a_master_that_returns_empty_acknowledges_no_quorum_write(self):
         first = self.server("--write-ack", "quorum")
         second = self.replica(first)

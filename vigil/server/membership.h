@@ -64,6 +64,7 @@ class Membership {
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   std::optional<ServerFacts> Look(const std::string& address);
   std::string TakeClaim();
+  void Leave(Node& node) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void Show(Service& service) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   // Decides and acts. If the action fails, the placement is `fallback` again.
   absl::Status Advance(Service& service, const Placement& fallback)

@@ -76,8 +76,7 @@ void ServerFiles::AddGroupOptions(const Placement& placement,
   options.autopilot = AutopilotOptions{.await_witness = available};
   if (available) {
     options.sentinel.unclean_election_after = kGracePeriod;
-    options.sentinel.initial_master =
-        seat.master.empty() || seat.follows_redis ? seat.address : seat.master;
+    options.sentinel.initial_master = seat.initial_master();
   }
   if (monitor_) {
     const OptionChanges times = TimesOf(*monitor_);

@@ -198,6 +198,21 @@ TEST(Seat, TheFileOfAnEarlierVersionIsRead) {
                   .voted = true}));
 }
 
+TEST(Seat, IsReadAsItWasWritten) {
+  const Seat seat{"b-1",
+                  "b:1",
+                  "a:1",
+                  "c:1",
+                  true,
+                  true,
+                  true,
+                  true,
+                  true,
+                  "d:1",
+                  absl::Seconds(25)};
+  EXPECT_EQ(Seat::Decode({"", seat.Encode()}).value(), seat);
+}
+
 TEST(Seat, Names) {
   EXPECT_EQ(NodeNameOf("pod", {"::1", 1}), "pod-__1-1");
   EXPECT_EQ(NodeNameOf("pod", {"a.internal", 1}), "a.internal-1");

@@ -122,7 +122,7 @@ std::optional<RunResult> RunNow(Context& context, const Plan& plan, Ack ack,
   if (!options.read_only) options.ack = ack;
   const int database = context.database;
   const Reason standby =
-      options.read_only ? Reason::kNone : context.service.refusal();
+      options.read_only ? Reason::kNone : context.service.refusal(ack);
   absl::StatusOr<TransactResult> result =
       standby == Reason::kNone
           ? node.Transact(plan.keys, run, options)

@@ -59,7 +59,7 @@ bool Placement::IsHintedGroup(const std::string& hint,
 
 void Placement::OnOpened(MonoTime now) {
   seed_ = seat_.seed();
-  ordered_at_ = apart_since_ = had_master_at_ = now;
+  opened_at_ = keys_since_ = ordered_at_ = apart_since_ = had_master_at_ = now;
 }
 
 void Placement::OnOrder(const std::string& master, MonoTime now, bool watched) {
@@ -83,8 +83,12 @@ bool Placement::pending() const {
          (seat_.ordered && !seat_.master.empty() && !follows_target_);
 }
 
-bool Placement::awaits_replicas() const {
-  return settings_.strict && seat_.master.empty() && !seat_.voted;
+// Redis would have refused writes for down_after. This group has taken them, and so spends that
+// time at the next start instead, if this server is the only one to return.
+void Placement::OnLeft(const std::string& voter) {
+  if (settings_.strict || settings_.down_after <= kGracePeriod) return;
+  seat_.successor = voter;
+  seat_.successor_wait = settings_.down_after - kGracePeriod;
 }
 
 Placement::Step Placement::Decide(const ServerFacts& own, Look look,
@@ -93,7 +97,12 @@ Placement::Step Placement::Decide(const ServerFacts& own, Look look,
   // Charts write a new file for each start. To a voter it names only a seed.
   if (std::exchange(starting_, false) && own.SharesVotes())
     seat_.ordered = false;
-  if (own.has_master()) had_master_at_ = now;
+  if (own.has_master()) {
+    had_master_at_ = now;
+    seat_.successor.clear();
+  }
+  if (!own.is_master() || !own.has_keys) keys_since_ = now;
+  seat_.established |= now - keys_since_ >= kEstablishedAfter;
   if (seat_.ordered || !own.lineage.empty()) seat_.undecided = false;
   if (const auto step = DecideAboutRedis(own, look)) return *step;
   if (seat_.ordered && seat_.master.empty()) return Promote(own);
@@ -102,9 +111,14 @@ Placement::Step Placement::Decide(const ServerFacts& own, Look look,
   if (seat_.ordered) return ObeyOrder(own, look, now);
   if (!claimed_by.empty()) {
     const std::optional<ServerFacts> other = look(claimed_by);
-    if (other && !other->pending && !other->lineage.empty() &&
-        other->lineage != own.lineage)
-      return Join(claimed_by);
+    if (other && YieldsTo(own, *other, now)) return Join(claimed_by);
+  }
+  if (now - opened_at_ < kGracePeriod && IsSuperseded(own, look))
+    return Join(seed_);
+  if (!seat_.successor.empty() && seat_.master.empty() &&
+      now - opened_at_ >= seat_.successor_wait) {
+    seat_.successor.clear();
+    return {Step::kReopen};
   }
   if (!own.has_master()) return ObeyLine(own, look, now);
   // The operator's spelling stays until the master changes.
@@ -112,6 +126,27 @@ Placement::Step Placement::Decide(const ServerFacts& own, Look look,
   if (own.master != last_master_ || own.is_master() != seat_.master.empty())
     NoteMaster(own);
   return {};
+}
+
+bool Placement::YieldsTo(const ServerFacts& own, const ServerFacts& claimer,
+                         MonoTime now) const {
+  if (claimer.pending || claimer.lineage.empty()) return false;
+  // It may be about to find that it is superseded.
+  if (seat_.established && own.has_keys && claimer.uptime < 2 * kGracePeriod)
+    return false;
+  if (claimer.lineage != own.lineage) return true;
+  // As in Redis, whoever has ordered the fork gets time to tell the others.
+  return own.is_master() && claimer.is_master() && !own.Lists(claimer.name) &&
+         now - opened_at_ > 2 * kGracePeriod;
+}
+
+// While this server was down, its master has lost its disk and has begun anew.
+bool Placement::IsSuperseded(const ServerFacts& own, Look look) const {
+  if (seed_.empty() || settings_.strict) return false;
+  const std::optional<ServerFacts> master = look(seed_);
+  return master && master->is_master() && !master->pending &&
+         master->established && !master->lineage.empty() &&
+         master->lineage != own.lineage && own.Lists(master->name);
 }
 
 // nullopt: no real Redis is concerned.
@@ -157,6 +192,8 @@ std::optional<Placement::Step> Placement::DecideAboutRedis(
 Placement::Step Placement::Join(const std::string& master) {
   seat_.master = master;
   seat_.voted = seat_.undecided = seat_.follows_redis = false;
+  seat_.established = false;
+  seat_.successor.clear();
   last_master_.clear();
   return {Step::kReplace};
 }
@@ -301,7 +338,7 @@ Placement::Step Placement::ObeyLine(const ServerFacts& own, Look look,
     return now - apart_since_ < kGracePeriod ? Step{} : Join(seat_.master);
   // Where nothing is stored, a master that restarts is meant to be empty.
   const bool is_wiped_member =
-      own.Lists(master->name) && !master->SharesVotes();
+      own.Lists(master->name) && !master->SharesVotes() && !master->established;
   return is_wiped_member && (settings_.stores || own.SharesVotes())
              ? Step{}
              : Join(seat_.master);

@@ -12,8 +12,9 @@
 //
 // A server with data leaves its group for three reasons only:
 //   an order    REPLICAOF, or an edit of that line in its file
-//   a claim     it has lost its disk, and its former group has found it
-//   its line    it has long been without a master, and the server of its replicaof has one
+//   a claim     it has lost its disk or has forked, and its former group has found it
+//   its line    it has long been without a master, and the server of its replicaof has one;
+//               or it starts, and that server is a wiped member which is established by now
 //
 // If replicaof names a real Redis, the server founds a group, whose master follows that Redis.
 //
@@ -38,6 +39,8 @@ namespace vigil::redis {
 
 // How long servers wait for others that start at about the same time.
 inline constexpr absl::Duration kGracePeriod = absl::Seconds(5);
+// For Seat::established. As long as the autopilot waits for a member that is down.
+inline constexpr absl::Duration kEstablishedAfter = absl::Minutes(1);
 
 class Placement {
  public:
@@ -81,6 +84,8 @@ class Placement {
   void OnOrder(const std::string& master, MonoTime now, bool watched = true);
   // The node's event +claimed.
   void OnClaim(const std::string& by);
+  // The process ends, and its node has closed as master. `voter`: the address of one that runs on.
+  void OnLeft(const std::string& voter);
   void OnFileRewritten() { seat_.file_master = seat_.master; }
   void SetDownAfter(absl::Duration time) { settings_.down_after = time; }
 
@@ -91,8 +96,10 @@ class Placement {
   const Settings& settings() const { return settings_; }
   // It is to follow a server that it does not follow yet, and takes no writes.
   bool pending() const;
-  // Nor does a strict founder, until it has a replica: it may be a member without its disk.
-  bool awaits_replicas() const;
+  // A founder beside which nobody has voted yet may be a member without its disk. So it takes no
+  // quorum writes, and in strict mode none at all.
+  bool lacks_quorum() const { return seat_.master.empty() && !seat_.voted; }
+  bool awaits_replicas() const { return settings_.strict && lacks_quorum(); }
 
  private:
   bool IsHintedGroup(const std::string& hint, const ServerFacts& other) const;
@@ -100,6 +107,9 @@ class Placement {
   Step Refuse(std::string why);
   void NoteMaster(const ServerFacts& own);
   std::optional<Step> DecideAboutRedis(const ServerFacts& own, Look look);
+  bool YieldsTo(const ServerFacts& own, const ServerFacts& claimer,
+                MonoTime now) const;
+  bool IsSuperseded(const ServerFacts& own, Look look) const;
   Step Promote(const ServerFacts& own);
   Step FoundOrJoin(Look look, absl::Duration waited);
   Step Seek(const ServerFacts& own, Look look, MonoTime now);
@@ -118,6 +128,8 @@ class Placement {
   bool order_is_from_start_ = true;  // or continues one that is
   bool follows_target_ = false;      // of the order, or the target's master
   bool lost_master_ = false;         // as a voter, since the order
+  MonoTime opened_at_;
+  MonoTime keys_since_;
   MonoTime ordered_at_;
   MonoTime apart_since_;  // from a master that it should follow
   MonoTime had_master_at_;

@@ -15,7 +15,12 @@ std::string Seat::Encode() const {
       Quoted(address), "\nmaster ", Quoted(master), "\nfile-master ",
       Quoted(file_master), "\nordered ", ordered ? "yes" : "no", "\nvoted ",
       voted ? "yes" : "no", "\nundecided ", undecided ? "yes" : "no",
-      follows_redis ? "\nfollows-redis yes\n" : "\n");
+      follows_redis ? "\nfollows-redis yes\n" : "\n",
+      established ? "established yes\n" : "",
+      successor.empty()
+          ? ""
+          : absl::StrCat("successor ", Quoted(successor), "\nsuccessor-wait ",
+                         absl::FormatDuration(successor_wait), "\n"));
 }
 
 absl::StatusOr<Seat> Seat::Decode(const ConfigFile& file) {
@@ -40,6 +45,13 @@ absl::StatusOr<Seat> Seat::Decode(const ConfigFile& file) {
       seat.undecided = value == "yes";
     } else if (line.name == "follows-redis") {
       seat.follows_redis = value == "yes";
+    } else if (line.name == "established") {
+      seat.established = value == "yes";
+    } else if (line.name == "successor") {
+      seat.successor = value;
+    } else if (line.name == "successor-wait") {
+      if (!absl::ParseDuration(value, &seat.successor_wait))
+        return line.Error("no time");
     } else if (line.name == "voted") {
       seat.voted = value == "yes";
     } else if (line.name ==

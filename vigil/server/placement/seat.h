@@ -5,6 +5,7 @@
 #include <string>
 
 #include "absl/status/statusor.h"
+#include "absl/time/time.h"
 #include "vigil/redis/config/endpoint.h"
 #include "vigil/redis/config/lines.h"
 
@@ -27,10 +28,23 @@ struct Seat {
 
   // `master` is a real Redis. This server then has a group of its own, which follows that.
   bool follows_redis = false;
+  // It has served keys for long, as master of this group. If it is a wiped member, the
+  // application has gone on without the old data.
+  bool established = false;
+  // It was master when it was stopped, and this voter ran on. So that one may have newer data,
+  // and gets this long to return.
+  std::string successor = {};
+  absl::Duration successor_wait = {};
 
   // Through which its node joins a group; its own address makes it wait. Empty: it founds one.
   std::string seed() const {
     return undecided ? address : follows_redis ? "" : master;
+  }
+
+  // Who may be master without an election: SentinelOptions::initial_master.
+  std::string initial_master() const {
+    if (!master.empty() && !follows_redis) return master;
+    return successor.empty() ? address : successor;
   }
 
   std::string Encode() const;

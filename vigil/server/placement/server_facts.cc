@@ -62,7 +62,9 @@ ServerFacts ServerInfo::Facts() const {
       .address = Text("address"),
       .lineage = Text("master_replid"),
       .members_version = static_cast<uint64_t>(Number("members_version")),
-      .pending = Number("replicaof_pending") != 0};
+      .pending = Number("replicaof_pending") != 0,
+      .established = Number("master_established") != 0,
+      .uptime = absl::Seconds(Number("uptime_in_seconds"))};
   if (is_master() || !Text("redis_source").empty()) {
     facts.master = facts.name;
     facts.master_address = facts.address;

@@ -26,6 +26,9 @@ struct ServerFacts {
   // Known only of this server: the real Redis that its group follows, and whether it has keys.
   std::string source = {};
   bool has_keys = false;
+  // Known only of the others.
+  bool established = false;  // see Seat
+  absl::Duration uptime = {};
 
   static ServerFacts Of(const NodeStatus& status,
                         const std::string& followed = {});
