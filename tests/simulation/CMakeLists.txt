@@ -1,5 +1,5 @@
 # Everything but a main: the group, what goes wrong, what must hold.
-vigil_library(vigil_simulation SOURCES simulation.cc */*.cc EXCEPT "_test.cc$"
+vigil_library(vigil_simulation SOURCES simulation.cc */*.cc EXCEPT "_test.cc$|/servers/"
   LINK vigil_collection_checks vigil_memory_storage vigil_front vigil_sentinel)
 # Its using-directive is not meant for the other files.
 set_source_files_properties(node/member.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
@@ -17,6 +17,10 @@ vigil_test(simulation_test simulation
   SLOW Simulation.KeepsTheInvariantsWithMoreSeeds)
 cmake_host_system_information(RESULT cores QUERY NUMBER_OF_LOGICAL_CORES)
 set_tests_properties(simulation_test PROPERTIES PROCESSORS ${cores})  # each_seed.h
+
+if(TARGET vigil-server)
+  vigil_test(deployment_test simulation SOURCES servers/*.cc LINK vigil_simulation vigil_server_cores)
+endif()
 
 # What follows runs without sanitizers only: simulation_test has the same code under them.
 if(VIGIL_SANITIZE)

@@ -50,6 +50,7 @@ class Host {
   virtual void OnProgress() = 0;
   virtual void BeforeGateCloses() = 0;  // the last moment for a write
   virtual void OnDataReplaced() = 0;
+  virtual void OnClaimed(const std::string& by) = 0;
   virtual void OnHandoverDrained() = 0;  // the first Fence is about to be sent
 
  protected:

@@ -130,10 +130,15 @@ void Process::Start() {
   forward_calls_.Listen(machine_, parts_->serves.get());
 }
 
+replication::Configuration Process::Listed() const {
+  if (placed && placed->seed.empty())
+    return {.members = {{name_, world_.network.AddressOf(machine_), {}}}};
+  return placed || joins() ? replication::Configuration{} : members_;
+}
+
 replication::MemberState Process::OpenState() {
   engine::Engine& engine = *parts_->engine;
-  const replication::Configuration members =
-      joins() ? replication::Configuration{} : members_;
+  const replication::Configuration members = Listed();
   const std::string boot = world_.profile.fsync == engine::FsyncPolicy::kAlways
                                ? "-"
                                : absl::StrCat("boot-", boots_);
@@ -155,6 +160,16 @@ replication::MemberState Process::OpenState() {
   if (!state.ok()) {
     world_.checks.Fail(absl::StrCat(name_, ": ", state.status().ToString()));
     return {};
+  }
+  if (placed && std::exchange(placed->forks, false)) {
+    *state = replication::RestoredState(
+        *state,
+        {.group = "g", .name = name_, .members = members, .boot = boot});
+    state->id = NodeId{world_.random.Next() | 1};
+    state->configurations = members;
+    for (const auto& [key, value] : replication::RestoredMeta(*state))
+      engine.WriteMeta(key, value).IgnoreError();
+    return OpenState();
   }
   return *std::move(state);
 }
@@ -264,7 +279,10 @@ replication::Options Process::MemberOptions() const {
   if (profile.autopilot && !reader())
     to.autopilot = {profile.down_after / 2, 2 * profile.down_after,
                     /*min_members=*/3, /*await_witness=*/profile.takeovers()};
-  if (!joins()) to.listed = members_.members;
+  if (placed)
+    to.autopilot = {absl::Seconds(1), absl::Minutes(1), 3,
+                    profile.unclean_elections};
+  to.listed = Listed().members;
   to.isolation_timeout = profile.down_after / 2;
   to.heartbeat = std::clamp(to.isolation_timeout / 5, absl::Milliseconds(5),
                             absl::Milliseconds(100));
@@ -299,6 +317,14 @@ sentinel::Options Process::MonitorOptions() {
   if (world_.profile.initial_master)
     to.initial_master =
         world_.network.AddressOf(world_.initial_master[machine_]);
+  if (placed) {
+    to.members = Listed().members;
+    to.join.assign(placed->seed.empty() ? 0 : 1, placed->seed);
+    if (to.prefers_availability()) {
+      to.unclean_election_after = absl::Seconds(5);
+      to.initial_master = placed->initial_master;
+    }
+  }
   to.seed = world_.random.Next();
   return to;
 }

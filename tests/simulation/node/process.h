@@ -13,6 +13,7 @@
 #include <deque>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 
@@ -97,9 +98,21 @@ class Process final : public Host {
   void BeforeGateCloses() override;
   void OnDataReplaced() override;
   void OnHandoverDrained() override;
+  void OnClaimed(const std::string& by) override {
+    if (placed) placed->claimed_by = by;
+  }
 
   // Called at the last moment before the gate closes, for one more write.
   std::function<void(Process&)> last_moment;
+
+  // If it is the node of a vigil-server (servers/server.h): how the next start opens it.
+  struct Placed {
+    std::string seed;  // empty: it founds a group
+    std::string initial_master;
+    bool forks = false;  // it keeps its data, under a new identity
+    std::string claimed_by = {};
+  };
+  std::optional<Placed> placed;
 
  private:
   // Each part uses only those above it.
@@ -118,6 +131,8 @@ class Process final : public Host {
   };
   // It learns the members from the group, not from its options.
   bool joins() const { return rejoins_ || machine_ >= members_.size(); }
+  // The members in its options.
+  replication::Configuration Listed() const;
   replication::Options MemberOptions() const;
   sentinel::Options MonitorOptions();
   replication::MemberState OpenState();

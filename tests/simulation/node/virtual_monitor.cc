@@ -143,6 +143,8 @@ void VirtualMonitor::Execute(sentinel::Announce& action) {
                    absl::StrCat(action.event.name, " ", action.event.text));
   if (action.event.name == sentinel::event_names::kHandoverDrained)
     host_.OnHandoverDrained();
+  if (action.event.name == sentinel::event_names::kClaimed)
+    host_.OnClaimed(action.event.text);
 }
 
 void VirtualMonitor::Answer(uint64_t token,

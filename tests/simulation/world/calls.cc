@@ -41,6 +41,8 @@ void Calls::Arrive(uint64_t id, const Question& question) {
   const auto at = calls_.find(id);
   if (at == calls_.end()) return;
   const Call& call = at->second;
+  if (world_.network.Rejects(call.from, call.to))
+    return Finish(id, {absl::UnavailableError("refused"), Failure::kRefused});
   if (!world_.network.Reaches(call.from, call.to)) return;
   Callee* const callee = callees_[call.to];
   const auto answer = [this, id, from = call.to, to = call.from](auto result) {

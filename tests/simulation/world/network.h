@@ -27,7 +27,16 @@ class Network {
   bool Reaches(int from, int to) const { return !cuts_.contains({from, to}); }
   void Cut(int from, int to) { cuts_.insert({from, to}); }
   // Mends all cuts, also for messages that are in flight.
-  void Mend() { cuts_.clear(); }
+  void Mend() {
+    cuts_.clear();
+    rejects_.clear();
+  }
+  // A firewall between the two refuses their connections.
+  void Reject(int a, int b) {
+    cuts_.insert({{a, b}, {b, a}});
+    rejects_.insert({{a, b}, {b, a}});
+  }
+  bool Rejects(int from, int to) const { return rejects_.contains({from, to}); }
   void Mend(int a, int b) {
     cuts_.erase({a, b});
     cuts_.erase({b, a});
@@ -74,6 +83,7 @@ class Network {
                                          "f", "g", "h", "i"};
   int moves_ = 0;
   std::set<std::pair<int, int>> cuts_;
+  std::set<std::pair<int, int>> rejects_;
 };
 
 }  // namespace vigil::simulation

@@ -29,6 +29,9 @@ struct World {
     if (profile.wrong_clocks) ++faults["clock_rates"];
   }
 
+  World(uint64_t seed, const FaultProfile& fixed, std::FILE* out)
+      : random(seed), profile(fixed), trace(scheduler, out) {}
+
   // True about once in `n` calls; never in the healing phase.
   bool Bad(uint64_t n) { return !calm && random.Uniform(n) == 0; }
   void Fault(const std::string& kind, const std::string& who) {

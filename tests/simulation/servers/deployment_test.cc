@@ -1,0 +1,309 @@
+// Deployments of vigil-server: three servers, three sentinels and a stranger, on the real cores.
+//
+// Checks knows only one group, and here groups are founded and left. So these tests have their
+// own checks. Each repetition (--gtest_repeat) takes new seeds; VIGIL_SEED=N traces one.
+
+#include <algorithm>
+#include <cstdlib>
+#include <deque>
+
+#include "gtest/gtest.h"
+#include "tests/simulation/servers/server.h"
+#include "tests/simulation/world/virtual_witness.h"
+#include "tests/support/temp_dir.h"
+
+namespace vigil::simulation {
+namespace {
+
+using testing::AssertionFailure;
+using testing::AssertionResult;
+
+class Deployment : public testing::TestWithParam<int> {
+ protected:
+  static constexpr absl::Duration kDownAfter = absl::Seconds(12);
+
+  Deployment() {
+    for (int i = 0; i < 4; ++i) {
+      nodes_.emplace_back(world_, calls_, forward_calls_,
+                          replication::Configuration{}, i, dir_.path());
+      servers_.emplace_back(
+          world_, nodes_.back(), [this](const std::string& address) {
+            const int machine = world_.network.MachineAt(address);
+            return machine < 4 ? &servers_[static_cast<size_t>(machine)]
+                               : nullptr;
+          });
+    }
+    b().replicaof = c().replicaof = "a";
+  }
+  ~Deployment() override { world_.scheduler.Clear(); }
+
+  Server& a() { return servers_[0]; }
+  Server& b() { return servers_[1]; }
+  Server& c() { return servers_[2]; }
+  Server& stranger() { return servers_[3]; }
+  std::vector<Server*> all() { return {&a(), &b(), &c()}; }
+  Server& Any() { return servers_[world_.random.Uniform(3)]; }
+  bool Toss() { return world_.random.Uniform(2) == 0; }
+
+  // Ends with the key "old" on all servers.
+  void Deploy(bool watched = true) {
+    stranger().Start();
+    StartAll();
+    for (int i = 0; watched && i < 3; ++i)
+      sentinels_.emplace_back(world_, calls_, i).Restart();
+    Run(8);
+    ASSERT_TRUE(a().Set("old"));
+    ASSERT_TRUE(stranger().Set("strange"));
+    ASSERT_TRUE(BecomesOneGroupWith("old"));
+  }
+  void DrawFiles() {
+    const bool rewrites = Toss(), has_hints = Toss();
+    for (Server* server : all()) {
+      server->rewrites = rewrites;
+      if (has_hints) server->hints = {"a", "b", "c"};
+    }
+  }
+  void StartAll() {
+    for (Server* server : all()) {
+      server->Start();
+      if (Toss()) RunUpTo(3);
+    }
+  }
+  void TearDown() override { EXPECT_TRUE(stranger().Has("strange")); }
+
+  void Run(double seconds) {
+    world_.scheduler.RunUntil(
+        world_.scheduler.now() + absl::Seconds(seconds), [this] {
+          for (const Server& server : servers_) {
+            const Server* const other = server.YieldsTo();
+            if (other != nullptr && other != &server &&
+                other->YieldsTo() == &server)
+              ADD_FAILURE() << "two servers yield to each other";
+          }
+          return HasFailure();
+        });
+  }
+  void RunUpTo(int seconds) {
+    Run(absl::ToDoubleSeconds(
+        world_.random.Between({}, absl::Seconds(seconds))));
+  }
+
+  // The master of all servers that run, and of all sentinels; nullptr: there is no such.
+  Server* Master() {
+    for (Server* master : all()) {
+      if (!master->serves()) continue;
+      const std::string name = master->facts().name;
+      const auto follows = [&](Server* each) {
+        return !each->serves() ||
+               (each->facts().master == name && !each->facts().pending);
+      };
+      const auto names = [&](const VirtualWitness& each) {
+        return each.master() == name;
+      };
+      if (std::ranges::all_of(all(), follows) &&
+          std::ranges::all_of(sentinels_, names))
+        return master;
+    }
+    return nullptr;
+  }
+  bool AllHave(const std::string& key) {
+    return std::ranges::all_of(
+        all(), [&](Server* each) { return !each->serves() || each->Has(key); });
+  }
+  AssertionResult BecomesOneGroup() {
+    for (int i = 0; i < 60; ++i) {
+      const std::string key = std::to_string(world_.scheduler.now().ns);
+      const bool written = Master() != nullptr && Master()->Set(key);
+      Run(2);
+      if (written && Master() != nullptr && AllHave(key))
+        return testing::AssertionSuccess();
+    }
+    return AssertionFailure() << "they have no common master";
+  }
+  AssertionResult BecomesOneGroupWith(const std::string& key) {
+    const AssertionResult one = BecomesOneGroup();
+    return !one || AllHave(key) ? one : AssertionFailure() << key << " is lost";
+  }
+
+  // All stop, and a returns empty and takes writes.
+  void BeginAnew() {
+    for (Server* server : all()) server->Kill();
+    a().Wipe();
+    a().Start();
+    if (Toss()) std::ranges::for_each(sentinels_, &VirtualWitness::Restart);
+    Run(1);
+    ASSERT_TRUE(a().Set("new"));
+  }
+  // REPLICAOF NO ONE to `master` and REPLICAOF to the others, in any order.
+  void Operate(Server& master) {
+    const uint64_t first = world_.random.Uniform(3);
+    for (size_t i = 0; i < 3; ++i) {
+      Server& server = servers_[(first + i) % 3];
+      while (!HasFailure() &&
+             !server.Order(&server == &master ? "" : master.address(),
+                           !sentinels_.empty()))
+        Run(0.1);
+      RunUpTo(1);
+    }
+  }
+
+  static inline uint64_t seeds_ = 0;
+  const char* const traced_ = std::getenv("VIGIL_SEED");
+  const uint64_t seed_ = traced_ != nullptr ? std::stoull(traced_) : ++seeds_;
+  const testing::ScopedTrace trace_{__FILE__, __LINE__,
+                                    "VIGIL_SEED=" + std::to_string(seed_)};
+  TempDir dir_;
+  World world_{seed_,
+               FaultProfile{.members = 4,
+                            .down_after = kDownAfter,
+                            .unclean_elections = true,
+                            .witnesses = 3,
+                            .autopilot = true,
+                            .checkpoint_period = absl::Seconds(20)},
+               traced_ != nullptr ? stderr : nullptr};
+  Calls calls_{world_};
+  ForwardCalls forward_calls_{world_};
+  std::deque<Process> nodes_;
+  std::deque<Server> servers_;
+  std::deque<VirtualWitness> sentinels_;
+};
+
+INSTANTIATE_TEST_SUITE_P(Seeds, Deployment, testing::Range(0, 4));
+
+TEST_P(Deployment, HealsFromWipesAndRestarts) {
+  DrawFiles();
+  Deploy();
+  Server& unwiped = Any();
+  for (int i = 0; i < 16; ++i) {
+    Server& server = Any();
+    const uint64_t fault = world_.random.Uniform(6);
+    if (fault == 0) server.Kill();
+    if (fault == 1) server.Terminate();
+    // Not while the last copy is away: the others would begin anew, as in Redis.
+    if (fault == 2 && &server != &unwiped && unwiped.serves()) server.Wipe();
+    if (fault > 2) unwiped.Start(), server.Start();
+    RunUpTo(3);
+  }
+  unwiped.Start();
+  StartAll();
+  EXPECT_TRUE(BecomesOneGroupWith("old"));
+}
+
+TEST_P(Deployment, AnOperatorMendsStrayOrders) {
+  DrawFiles();
+  Deploy(/*watched=*/Toss());
+  for (int i = 0; i < 12; ++i) {
+    Server& server = Any();
+    Server& other = Any();
+    const uint64_t fault = world_.random.Uniform(7);
+    if (fault == 0) server.Kill();
+    if (fault == 1) server.Wipe();
+    if (fault == 2) server.Order("", !sentinels_.empty());
+    if (fault == 3 || fault == 4) server.Order(other.address());
+    if (fault == 4) other.Order(server.address());
+    if (fault > 4) server.Start();
+    RunUpTo(3);
+  }
+  StartAll();
+  Run(20);
+  Server& chosen = Any();
+  Operate(chosen);
+  ASSERT_TRUE(BecomesOneGroup());
+  // Sentinels may overrule the choice, as in Redis.
+  EXPECT_TRUE(!sentinels_.empty() || Master() == &chosen);
+}
+
+TEST_P(Deployment, AStrangerAtAMembersAddressKeepsItsData) {
+  Deploy();
+  Server& moved = Any();
+  moved.Kill();
+  stranger().Kill();
+  world_.network.SwapAddresses(moved.machine(), stranger().machine());
+  stranger().Start();
+  RunUpTo(40);
+  moved.Start();
+  EXPECT_TRUE(BecomesOneGroupWith("old"));
+}
+
+TEST_P(Deployment, SentinelsTakeBackAReplicaThatWasDetachedInTheirAbsence) {
+  Deploy();
+  c().Order("", /*watched=*/false);
+  Run(2);
+  ASSERT_TRUE(a().Set("new") && c().Set("forked"));
+  EXPECT_TRUE(BecomesOneGroupWith("new"));
+}
+
+TEST_P(Deployment, AWipedMasterYieldsToReplicasThatReturnSoon) {
+  Deploy();
+  BeginAnew();
+  RunUpTo(40);
+  StartAll();
+  EXPECT_TRUE(BecomesOneGroupWith("old"));
+}
+
+TEST_P(Deployment, AWipedMasterThatHasServedForLongKeepsItsWrites) {
+  Deploy();
+  BeginAnew();
+  Run(62);
+  if (Toss()) a().Terminate();
+  StartAll();
+  EXPECT_TRUE(BecomesOneGroupWith("new"));
+}
+
+TEST_P(Deployment, ASingleOldReplicaFollowsAWipedMasterInTheEnd) {
+  Deploy();
+  BeginAnew();
+  Run(15);
+  b().Start();
+  EXPECT_TRUE(BecomesOneGroupWith("new"));
+}
+
+TEST_P(Deployment, AMasterThatHasHandedOverWaitsForItsSuccessorButNotForEver) {
+  Deploy();
+  a().Terminate();
+  ASSERT_TRUE(b().Set("new") || c().Set("new"));
+  b().Terminate();
+  c().Terminate();
+  for (VirtualWitness& sentinel : sentinels_) sentinel.Lose(a().machine());
+  a().Start();
+  Run(10);
+  EXPECT_FALSE(a().Set("stale"));
+  if (GetParam() % 2 == 0) {
+    Run(4);
+    EXPECT_TRUE(a().Set("stale"));
+  } else {
+    b().Start();
+    world_.network.Mend();
+    EXPECT_TRUE(BecomesOneGroupWith("new"));
+  }
+}
+
+TEST_P(Deployment, AFirewallThatRefusesTheReplicasCausesNoFailover) {
+  Deploy();
+  for (Server* replica : {&b(), &c()})
+    world_.network.Reject(replica->machine(), a().machine());
+  RunUpTo(30);
+  ASSERT_TRUE(a().Set("new"));
+  EXPECT_FALSE(b().Set("split") || c().Set("split"));
+  world_.network.Mend();
+  EXPECT_TRUE(BecomesOneGroupWith("new"));
+}
+
+TEST_P(Deployment, AnOutdatedReplicaIsPromotedOnlyAfterARestartAsInRedis) {
+  Deploy();
+  c().Kill();
+  world_.network.Cut(a().machine(), b().machine());
+  world_.network.Cut(b().machine(), a().machine());
+  ASSERT_TRUE(a().Set("new"));
+  Run(200);
+  a().Kill();
+  if (Toss()) std::ranges::for_each(sentinels_, &VirtualWitness::Restart);
+  Run(30);
+  EXPECT_FALSE(b().Set("stale"));
+  b().Kill();
+  b().Start();
+  EXPECT_TRUE(BecomesOneGroupWith("old"));
+}
+
+}  // namespace
+}  // namespace vigil::simulation
