@@ -88,7 +88,7 @@ enum class RdbVersion {
 };
 
 struct ExportOptions {
-  // nullopt: kRedis70, or kRedis74 if a hash field expires.
+  // nullopt: kRedis70, or a later Redis if a value needs it.
   std::optional<RdbVersion> version = {};
   // Needed if the store is written meanwhile, or its keys expire. The node makes a backup in
   // this new directory, which the caller's process loads into its memory, exports and

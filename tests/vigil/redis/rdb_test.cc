@@ -14,6 +14,7 @@
 #include "tests/support/group.h"
 #include "tests/support/temp_dir.h"
 #include "vigil/redis/rdb/loader.h"
+#include "vigil/redis/rdb/output.h"
 #include "vigil/vigil.h"
 
 namespace vigil {
@@ -127,6 +128,69 @@ TEST_F(Rdb, AClientDumpsAndRestoresAKey) {
   EXPECT_EQ(DumpKey(client, "copy").value(), payload);
   EXPECT_TRUE(
       absl::IsAlreadyExists(RestoreKey(client, "copy", payload).status()));
+}
+
+TEST_F(Rdb, ANameThatComesTwiceOrAWrongCountIsDamage) {
+  const auto restore = [&](std::string value, char variable) {
+    value[value.find('?')] = variable;
+    redis::rdb::Output out{value + "\x09\0"s};
+    out.LittleEndian(redis::rdb::Crc64(out.bytes), 8);
+    return RestoreKey(*node_, "k", out.bytes, {.replace = true}).status();
+  };
+  const std::string stream = "\x0F\0\0\1\1"s, idle(9, '\0');
+  for (const std::string& value :
+       {"\2\2\1\2\1?"s,                         // a set
+        "\3\2\1\2\xFE\1?\xFF"s,                 // a sorted set
+        "\4\2\1\2\1v\1?\1w"s,                   // a hash
+        "\x14\x09\x09\0\0\0?\0\7\1\xFF"s,       // the count of a listpack
+        stream + "\2\1\2\0\0\0\0\1?\0\0\0\0"s,  // groups
+        stream + "\1\1g\0\0\0\2\1\2"s + idle + "\1?" + idle}) {  // consumers
+    EXPECT_EQ(restore(value, 1), absl::OkStatus());
+    EXPECT_TRUE(absl::IsDataLoss(restore(value, 2)));
+  }
+}
+
+TEST_F(Rdb,
+       AStreamThatVersionsEncodeDifferentlyGetsAVersionThatTheOlderRefuse) {
+  for (const auto& [size, version] :
+       {std::pair(16'377, 10), {16'378, 14}, {2'097'146, 14}}) {
+    ASSERT_TRUE(node_->FlushAll().ok());
+    ASSERT_TRUE(node_->Stream("x").Add({{"f", std::string(size, 'v')}}).ok());
+    const std::string payload = DumpKey(*node_, "x").value();
+    EXPECT_EQ(payload[payload.size() - 10], version);
+    EXPECT_EQ(payload[payload.rfind("vvvvvvvv") + 8],
+              '\x7F');  // Redis 7 has a zero there
+    ASSERT_TRUE(ExportRdb(*node_, path_).ok());
+    EXPECT_EQ(ReadWholeFile(path_)->substr(7, 2), std::to_string(version));
+  }
+}
+
+TEST_F(Rdb, AnImportThatIsCutOffAtAnyWriteCanBeRunAgain) {
+  ASSERT_TRUE(node_->Set("s", "v").ok() &&
+              node_->List("l").PushBack("v").ok() &&
+              node_->Stream("x").Add({{"f", "v"}}).ok() &&
+              node_->Stream("x").Group("g").Create().ok() &&
+              node_->Stream("x").Group("g").Read("c").ok());
+  const auto contents = [&] {
+    return DumpKey(*node_, "s").value() + DumpKey(*node_, "l").value() +
+           DumpKey(*node_, "x").value();
+  };
+  const std::string expected = contents();
+  ASSERT_TRUE(ExportRdb(*node_, path_).ok());
+  const std::string bytes = ReadWholeFile(path_).value();
+  for (int writes = 0, left = -1; left < 0; ++writes) {
+    left = writes;
+    redis::rdb::LoadPlan plan{};
+    plan.transact = [&](Items<KeyName> keys, Transaction::Body body) {
+      return --left < 0 ? absl::UnavailableError("cut off")
+                        : node_->Update(keys, body).status();
+    };
+    redis::rdb::StringSource source(bytes);
+    const bool loaded = redis::rdb::Load(source, *node_, plan).ok();
+    EXPECT_EQ(loaded, left >= 0);
+    ASSERT_TRUE(ImportRdb(*node_, path_).ok());
+    EXPECT_EQ(contents(), expected) << writes;
+  }
 }
 
 TEST_F(Rdb, TheLoaderStopsAfterTheChecksum) {

@@ -85,7 +85,9 @@ Unpacker::Unpacker(Packing packing, std::string_view bytes)
     if (packing != Packing::kZipmap)
       valid = in_.LittleEndian(4) == bytes.size();
     if (packing == Packing::kZiplist) in_.Take(4);  // where the last item is
-    in_.Take(packing == Packing::kZipmap ? 1 : 2);  // the count, if it fits
+    const uint64_t count =
+        in_.LittleEndian(packing == Packing::kZipmap ? 1 : 2);
+    if (packing != Packing::kZipmap && count != UINT16_MAX) left_ = count;
     valid &= in_.rest.ends_with(kSequenceEnd);
     if (valid) in_.rest.remove_suffix(1);
   }
@@ -93,6 +95,7 @@ Unpacker::Unpacker(Packing packing, std::string_view bytes)
 }
 
 std::string Unpacker::Next() {
+  if (left_) --*left_;
   switch (packing_) {
     case Packing::kIntset:
       return Decimal(integer_size_);
@@ -185,6 +188,7 @@ void ListpackBuilder::EndItem(size_t begin) {
     items_.push_back(static_cast<char>((size >> 7 * (bytes - i) & 0x7F) |
                                        (i > 1 ? 0x80 : 0)));
   ++count_;
+  depends_on_version_ |= MayBePadded(size);
 }
 
 std::string ListpackBuilder::Finish() const {

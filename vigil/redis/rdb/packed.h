@@ -38,7 +38,9 @@ class Unpacker {
 
   // False at the end, and after a failure.
   bool more() const { return !in_.failed && !in_.rest.empty(); }
-  bool failed() const { return in_.failed; }
+  bool failed() const {
+    return in_.failed || (in_.rest.empty() && left_.value_or(0) != 0);
+  }
   // An integer comes as its decimal text.
   std::string Next();
   int64_t NextInteger();
@@ -52,18 +54,21 @@ class Unpacker {
 
   const Packing packing_;
   Cursor in_;
+  std::optional<uint64_t> left_;  // of the items, if the header counts them
   size_t integer_size_ = 0;  // of an intset
   bool at_value_ = false;    // of a zipmap
 };
 
 class ListpackBuilder {
  public:
-  // Later servers differ for texts of exactly 16,378 and 2,097,146 bytes.
   explicit ListpackBuilder(bool for_redis_7) : for_redis_7_(for_redis_7) {}
 
   void Add(std::string_view text);
   void Add(uint64_t integer);
   std::string Finish() const;
+  // Whether it has a text of exactly 16,378 or 2,097,146 bytes. Redis 7 and Redis 8.8 then
+  // need different bytes, and each crashes when it reads those of the other.
+  bool depends_on_version() const { return depends_on_version_; }
 
  private:
   void EndItem(size_t begin);
@@ -71,6 +76,7 @@ class ListpackBuilder {
   const bool for_redis_7_;
   std::string items_;
   uint64_t count_ = 0;
+  bool depends_on_version_ = false;
 };
 
 void AppendLittleEndian(uint64_t number, size_t size, std::string& out);

@@ -14,17 +14,13 @@ namespace rdb = redis::rdb;
 
 absl::StatusOr<std::string> DumpKey(Transaction& transaction,
                                     const KeyName& key) {
-  using enum RdbVersion;
   const auto found = transaction.Find(key.name, {key.database});
   if (!found) return absl::NotFoundError("no such key");
-  const auto value = rdb::EncodeValue(transaction, key, *found, kRedis74);
+  const auto value =
+      rdb::EncodeValue(transaction, key, *found, RdbVersion::kRedis88);
   if (!value.ok()) return value.status();
-  const RdbVersion version = value->encoding == rdb::Encoding::kExpiringHash
-                                 ? kRedis74
-                             : found->type == ValueType::kStream ? kRedis70
-                                                                 : kRedis62;
   rdb::Output out{static_cast<char>(value->encoding) + value->bytes};
-  out.LittleEndian(static_cast<int>(version), 2);
+  out.LittleEndian(static_cast<int>(value->oldest), 2);
   out.LittleEndian(rdb::Crc64(out.bytes), 8);
   return std::move(out.bytes);
 }

@@ -89,16 +89,20 @@ class StreamReader {
       if (const auto read = static_cast<int64_t>(in_.Length()); read >= 0)
         group.entries_read = read;
     }
+    value_.RequireNew(":" + group.name);
+    const std::string in_group = std::to_string(++groups_) + ":";
     if (value_.Admit(group.name.size())) value_.Emit(group);
     in_.Repeat([&] {
       const StreamId id = FixedId();
       const absl::Time delivered_at = Time();
+      in_.Require(!unowned_.contains(id), "an entry is pending twice");
       unowned_[id] = {id, delivered_at, in_.Length()};
     });
     in_.Repeat([&] {
       Consumer consumer{group.name, in_.String(), Time()};
       if (encoding_ >= Encoding::kStreamWithActiveTimes) Time();
       value_.Admit(consumer.name.size());
+      value_.RequireNew(in_group + consumer.name);
       ReadPendingOf(consumer);
       value_.Emit(std::move(consumer));
     });
@@ -143,6 +147,7 @@ class StreamReader {
   ValueReader& value_;
   StreamId top_;
   uint64_t size_ = 0;
+  uint64_t groups_ = 0;
   std::map<StreamId, Consumer::Pending> unowned_;
 };
 

@@ -186,6 +186,15 @@ bool ValueReader::Admit(size_t bytes) {
   return unsupported_.empty();
 }
 
+void ValueReader::RequireNew(const std::string& name) {
+  constexpr size_t kNameBytesMax = 32 << 20, kNameOverhead = 64;
+  if (!Admit(0)) return;
+  name_bytes_ += name.size() + kNameOverhead;
+  in_.Require(name_bytes_ <= kNameBytesMax ? names_.insert(name).second
+                                           : !names_.contains(name),
+              "a collection has the same name twice");
+}
+
 void ValueReader::Add(Element element) {
   constexpr size_t kPieceBytes = 256 << 10;
   in_.Require(!std::isnan(element.score), "a score is not a number");
@@ -194,6 +203,7 @@ void ValueReader::Add(Element element) {
     unsupported_ = "a field that expires is longer than key_bytes_max";
   const size_t bytes = element.name.size() + element.value.size();
   if (!Admit(bytes)) return;
+  if (key_.type != ValueType::kList) RequireNew(element.name);
   elements_.push_back(std::move(element));
   element_bytes_ += bytes;
   if (elements_.size() == kPieceElementsMax || element_bytes_ >= kPieceBytes)

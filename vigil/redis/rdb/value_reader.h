@@ -6,6 +6,7 @@
 
 #include <cstdint>
 #include <string>
+#include <unordered_set>
 
 #include "vigil/redis/rdb/format.h"
 #include "vigil/redis/rdb/input.h"
@@ -33,6 +34,9 @@ class ValueReader {
   void Emit(const Piece& piece);
   // If an element of this size is too large, the rest of the value is only skipped.
   bool Admit(size_t bytes);
+  // The data are damaged if the value has a part of this name already. To bound the memory,
+  // only the first few hundred thousand are remembered. KeyBuilder counts the others.
+  void RequireNew(const std::string& name);
   // Reads a packed sequence, and calls `read` with it until it has no more items.
   void Unpack(Packing packing, const auto& read) {
     const std::string bytes = in_.String();
@@ -58,6 +62,8 @@ class ValueReader {
   Visitor& visitor_;
   Elements elements_;  // of the next piece
   size_t element_bytes_ = 0;
+  std::unordered_set<std::string> names_;
+  size_t name_bytes_ = 0;
   bool emitted_ = false;
   std::string unsupported_;  // the reason, if it is
 };

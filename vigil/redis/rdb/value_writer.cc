@@ -17,42 +17,6 @@
 namespace vigil::redis::rdb {
 namespace {
 
-// Writes the first entries as one node (stream_reader.h), and returns how many.
-size_t WriteStreamNode(absl::Span<const StreamEntry> entries,
-                       RdbVersion version, Output& out) {
-  constexpr size_t kNodeEntries = 100, kNodeBytes = 4096;  // Redis' defaults
-  size_t count = 0;
-  for (size_t bytes = 0;
-       count < std::min(entries.size(), kNodeEntries) && bytes < kNodeBytes;
-       ++count) {
-    for (const auto& [name, text] : entries[count].fields)
-      bytes += name.size() + text.size();
-  }
-  const StreamEntry& base = entries[0];
-  ListpackBuilder items(version <= RdbVersion::kRedis74);
-  items.Add(count);
-  items.Add(0);
-  items.Add(base.fields.size());
-  for (const auto& field : base.fields) items.Add(field.first);
-  items.Add(0);
-  for (const auto& [id, fields] : entries.first(count)) {
-    const bool shares =
-        std::ranges::equal(fields, base.fields,
-                           [](auto& a, auto& b) { return a.first == b.first; });
-    items.Add(shares ? kEntryHasSharedNames : 0);
-    items.Add(id.ms - base.id.ms);
-    items.Add(id.sequence - base.id.sequence);
-    if (!shares) items.Add(fields.size());
-    for (const auto& [name, text] : fields) {
-      if (!shares) items.Add(name);
-      items.Add(text);
-    }
-    items.Add(shares ? 3 + fields.size() : 4 + 2 * fields.size());
-  }
-  out.String(Output().FixedId(base.id).bytes).String(items.Finish());
-  return count;
-}
-
 // A read that fails counts as empty, and its error is the result.
 class CollectionWriter {
  public:
@@ -66,7 +30,7 @@ class CollectionWriter {
                               : type == ValueType::kStream ? WriteStream()
                                                            : WriteSortedSet();
     if (!status_.ok()) return status_;
-    return EncodedValue{encoding, std::move(out_.bytes)};
+    return EncodedValue{encoding, std::move(out_.bytes), oldest_};
   }
 
  private:
@@ -166,6 +130,7 @@ class CollectionWriter {
     const Encoding encoding = version_ == RdbVersion::kValkey9
                                   ? Encoding::kValkeyExpiringHash
                                   : Encoding::kExpiringHash;
+    oldest_ = RdbVersion::kRedis74;
     out_.bytes.clear();
     if (encoding == Encoding::kExpiringHash) out_.LittleEndian(earliest_ms_, 8);
     WriteFields(encoding);
@@ -211,8 +176,45 @@ class CollectionWriter {
     return expiries;
   }
 
+  // Writes the first entries as one node (stream_reader.h), and returns how many.
+  size_t WriteStreamNode(absl::Span<const StreamEntry> entries) {
+    constexpr size_t kNodeEntries = 100, kNodeBytes = 4096;  // Redis' defaults
+    size_t count = 0;
+    for (size_t bytes = 0;
+         count < std::min(entries.size(), kNodeEntries) && bytes < kNodeBytes;
+         ++count) {
+      for (const auto& [name, text] : entries[count].fields)
+        bytes += name.size() + text.size();
+    }
+    const StreamEntry& base = entries[0];
+    ListpackBuilder items(version_ <= RdbVersion::kRedis74);
+    items.Add(count);
+    items.Add(0);
+    items.Add(base.fields.size());
+    for (const auto& field : base.fields) items.Add(field.first);
+    items.Add(0);
+    for (const auto& [id, fields] : entries.first(count)) {
+      const bool shares = std::ranges::equal(
+          fields, base.fields,
+          [](auto& a, auto& b) { return a.first == b.first; });
+      items.Add(shares ? kEntryHasSharedNames : 0);
+      items.Add(id.ms - base.id.ms);
+      items.Add(id.sequence - base.id.sequence);
+      if (!shares) items.Add(fields.size());
+      for (const auto& [name, text] : fields) {
+        if (!shares) items.Add(name);
+        items.Add(text);
+      }
+      items.Add(shares ? 3 + fields.size() : 4 + 2 * fields.size());
+    }
+    if (items.depends_on_version()) oldest_ = version_;
+    out_.String(Output().FixedId(base.id).bytes).String(items.Finish());
+    return count;
+  }
+
   Encoding WriteStream() {
     const bool with_counters = version_ >= RdbVersion::kRedis70;
+    if (with_counters) oldest_ = RdbVersion::kRedis70;
     const auto stream = store_.Stream(key_);
     ById(
         [&](StreamId first) {
@@ -221,7 +223,7 @@ class CollectionWriter {
         [&](absl::Span<const StreamEntry> entries) {
           size_t nodes = 0;
           for (; !entries.empty(); ++nodes)
-            entries.remove_prefix(WriteStreamNode(entries, version_, out_));
+            entries.remove_prefix(WriteStreamNode(entries));
           return nodes;
         });
     const StreamInfo info = Take(stream.Info());
@@ -267,6 +269,7 @@ class CollectionWriter {
   WriteCommands& store_;
   const KeyName key_;
   const RdbVersion version_;
+  RdbVersion oldest_ = RdbVersion::kRedis62;
   Output out_;
   absl::Status status_;
   uint32_t page_size_ = 1000;

@@ -15,6 +15,8 @@ namespace vigil::redis::rdb {
 struct EncodedValue {
   Encoding encoding;
   std::string bytes;
+  // Of Redis. An older one could not read these bytes.
+  RdbVersion oldest = RdbVersion::kRedis62;
 };
 
 // Reads a collection from `store`, page by page. It must not be written meanwhile.

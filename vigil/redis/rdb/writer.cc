@@ -9,11 +9,13 @@
 #include "vigil/redis/rdb/value_writer.h"
 
 namespace vigil::redis::rdb {
+namespace {
 
-absl::StatusOr<RdbProgress> WriteFile(
-    WriteCommands& store, absl::FunctionRef<absl::Status(AddKey)> list_keys,
-    const std::string& path, const ExportOptions& options) {
-  const RdbVersion version = options.version.value_or(RdbVersion::kRedis70);
+// Unless the options fix the version, it begins again when a value needs a newer one.
+absl::StatusOr<RdbProgress> WriteFileAs(
+    RdbVersion version, WriteCommands& store,
+    absl::FunctionRef<absl::Status(AddKey)> list_keys, const std::string& path,
+    const ExportOptions& options) {
   Output out{version == RdbVersion::kValkey9
                  ? "VALKEY080"
                  : absl::StrCat("REDIS", absl::Dec(static_cast<int>(version),
@@ -29,12 +31,16 @@ absl::StatusOr<RdbProgress> WriteFile(
     file.Append(std::exchange(out.bytes, {}));
   };
   int database = -1;
+  RdbVersion needed = version;
   absl::Status status = list_keys([&](const KeyName& key,
                                       const ValueView& value) {
-    const auto encoded = EncodeValue(store, key, value, version);
+    const auto encoded = EncodeValue(
+        store, key, value, options.version.value_or(RdbVersion::kRedis88));
     if (absl::IsNotFound(encoded.status())) return absl::OkStatus();
     if (!encoded.ok())
       return Naming({std::string(key.name), key.database}, encoded.status());
+    needed = encoded->oldest;
+    if (needed > version) return absl::AbortedError("the version is too old");
     if (std::exchange(database, key.database) != key.database)
       out.Byte(Opcode::kDatabase).Length(database);
     if (value.expires_at != absl::InfiniteFuture())
@@ -46,17 +52,23 @@ absl::StatusOr<RdbProgress> WriteFile(
     return options.on_progress ? options.on_progress(progress)
                                : absl::OkStatus();
   });
-  if (absl::IsUnimplemented(status) && !options.version) {
-    return WriteFile(
-        store, list_keys, path,
-        {.version = RdbVersion::kRedis74, .on_progress = options.on_progress});
-  }
+  if (needed > version)
+    return WriteFileAs(needed, store, list_keys, path, options);
   if (!status.ok()) return status;
   out.Byte(Opcode::kEnd);
   out.LittleEndian(Crc64(out.bytes, checksum), 8);
   flush();
   if (status = file.Finish(); !status.ok()) return status;
   return progress;
+}
+
+}  // namespace
+
+absl::StatusOr<RdbProgress> WriteFile(
+    WriteCommands& store, absl::FunctionRef<absl::Status(AddKey)> list_keys,
+    const std::string& path, const ExportOptions& options) {
+  return WriteFileAs(options.version.value_or(RdbVersion::kRedis70), store,
+                     list_keys, path, options);
 }
 
 }  // namespace vigil::redis::rdb
