@@ -36,7 +36,7 @@ struct AofReport {
 // them, until this is called again. OK means that a quorum has the data.
 //   kNotFound            a file cannot be opened
 //   kDataLoss            a file is damaged; the message has its name, and the offset
-//   kUnimplemented       Vigil lacks a command, or cannot run it; likewise
+//   kUnimplemented       Vigil lacks a command, or cannot tell its result; likewise
 //   kInvalidArgument     the effects of one command do not fit into a record
 //   kFailedPrecondition  the store has keys or follows a Redis, or a key is unsupported
 //   others               those of a write

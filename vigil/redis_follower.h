@@ -61,8 +61,8 @@ struct RedisFollowerStatus {
   bool linked = false;  // Redis' writes are arriving
   absl::Duration unlinked_for = absl::ZeroDuration();
   absl::Status error = {};  // why it is not linked
-  // It does not try again, because Redis has sent a command or a value that Vigil cannot
-  // take. Remove the cause, and call Follow for a new copy. A restart tries again, too.
+  // Redis has sent something that Vigil cannot take, so the copy needs a full sync. That
+  // follows by itself, unless `error` is kUnimplemented: then remove the cause, and call Follow.
   bool stopped = false;
 };
 
@@ -85,7 +85,7 @@ class RedisFollower {
 
   // Stops following, for good. OK means that the store takes writes, and that no failover
   // loses what it has copied. It is no error if the store follows nobody.
-  //   kFailedPrecondition  this node is not the master, or the copy is incomplete
+  //   kFailedPrecondition  this node is not the master, or the copy is incomplete or stopped
   //   others               those of a write with Ack::kQuorum
   [[nodiscard]] virtual absl::Status Promote() = 0;
 

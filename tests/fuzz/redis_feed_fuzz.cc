@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "tests/fuzz/fuzz_target.h"
+#include "vigil/redis/feed/ambiguity.h"
 #include "vigil/redis/feed/manifest.h"
 #include "vigil/redis/feed/psync.h"
 #include "vigil/redis/feed/translation.h"
@@ -54,6 +55,8 @@ void TryOne(std::string_view bytes) {
           "the same replies");
   for (const redis::Unit& unit : std::get<0>(whole)) {
     for (const redis::CommandWords& sent : unit.commands) {
+      redis::IsAmbiguous(sent,
+                         [&](const auto&) { return redis::Response{sent}; });
       for (const redis::CommandWords& words : redis::Translate(sent))
         Require(!words.empty(), "a command has a name");
     }
@@ -69,18 +72,24 @@ std::vector<std::string> Seeds() {
   const std::string id(40, 'a'), greeted = "+OK\r\n+OK\r\n-ERR\r\n\n";
   const std::string full = greeted + "+FULLRESYNC " + id + " 9\r\n\n";
   const std::string resumed = greeted + "+CONTINUE " + id + "\r\n";
-  return {full + "$3\r\nrdb" + EncodeRequest({"multi"}) + "#TS:1\r\n" +
-              EncodeRequest({"set", "k", "v", "ifeq", "u"}) +
-              EncodeRequest({"exec"}),
-          full + "$EOF:" + id + "\r\nrdb" + id +
-              EncodeRequest({"hgetdel", "h", "fields", "1", "f"}),
-          resumed + EncodeRequest({"msetex", "1", "k", "v", "nx", "keepttl"}),
-          resumed + EncodeRequest(
-                        {"hsetex", "h", "pxat", "5", "fields", "1", "f", "v"}),
-          resumed + EncodeRequest({"xtrim", "s", "maxlen", "=", "1", "limit",
-                                   "1", "keepref"}),
-          "*2\r\n:1\r\n*2\r\n$1\r\na\r\n$-1\r\n",
-          "file b seq 1 type b\nfile \"i 1\" seq 1 type i startoffset 0\n"};
+  return {
+      full + "$3\r\nrdb" + EncodeRequest({"multi"}) + "#TS:1\r\n" +
+          EncodeRequest({"set", "k", "v", "ifeq", "u"}) +
+          EncodeRequest({"exec"}),
+      full + "$EOF:" + id + "\r\nrdb" + id +
+          EncodeRequest({"hgetdel", "h", "fields", "1", "f"}),
+      resumed + EncodeRequest({"msetex", "1", "k", "v", "nx", "keepttl"}),
+      resumed +
+          EncodeRequest({"hsetex", "h", "pxat", "5", "fields", "1", "f", "v"}),
+      resumed + EncodeRequest({"xtrim", "s", "maxlen", "=", "1", "limit", "1",
+                               "keepref"}),
+      resumed + EncodeRequest({"xadd", "s", "idmp", "p", "i", "*", "f", "v"}),
+      resumed +
+          EncodeRequest({"sort", "l", "by", "*", "alpha", "limit", "1", "2"}),
+      resumed + EncodeRequest({"geosearchstore", "a", "b", "frommember", "m",
+                               "count", "1"}),
+      "*2\r\n:1\r\n*2\r\n$1\r\na\r\n$-1\r\n",
+      "file b seq 1 type b\nfile \"i 1\" seq 1 type i startoffset 0\n"};
 }
 
 }  // namespace vigil::fuzz

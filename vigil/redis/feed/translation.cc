@@ -28,7 +28,9 @@ void DropSetComparison(CommandWords& words) {
 }
 
 // XADD or XTRIM. The master has made the threshold exact, but leaves its LIMIT in.
-void DropTrimOptions(CommandWords& words) {
+// False: IDMP has found a duplicate, so the entry has got no id, and was not added.
+bool DropStreamOptions(CommandWords& words) {
+  bool is_idempotent = false;
   for (auto at = words.begin() + 2; at != words.end();) {
     const auto left = words.end() - at;
     if (Is(*at, "keepref")) {
@@ -37,10 +39,16 @@ void DropTrimOptions(CommandWords& words) {
       at = words.erase(at, at + 2);
     } else if (left >= 3 && IsOneOf(*at, {"maxlen", "minid"})) {
       at += at[1] == "=" ? 3 : 2;
-    } else if (!Is(*at++, "nomkstream")) {
-      return;
+    } else if (left >= 3 && IsOneOf(*at, {"idmp", "idmpauto"})) {
+      is_idempotent = true;
+      at = words.erase(at, at + (Is(*at, "idmp") ? 3 : 2));
+    } else if (Is(*at, "nomkstream")) {
+      ++at;
+    } else {
+      return !is_idempotent || *at != "*";
     }
   }
+  return true;
 }
 
 // MSETEX count key value ... [NX | XX] [PXAT time | KEEPTTL]
@@ -104,14 +112,17 @@ std::vector<CommandWords> TranslateRestore(CommandWords words) {
 
 std::vector<CommandWords> Translate(CommandWords words) {
   // Scripts and functions arrive as their effects. PFCOUNT has only filled a cache.
-  if (IsOneOf(words[0], {"ping", "replconf", "script", "function", "pfcount"}))
+  // The last two concern only what XADD IDMP remembers.
+  if (IsOneOf(words[0], {"ping", "replconf", "script", "function", "pfcount",
+                         "xcfgset", "xidmprecord"}))
     return {};
   if (words.size() >= 4) {
     if (Is(words[0], "msetex")) return TranslateMSetEx(words);
     if (Is(words[0], "hsetex")) return TranslateHSetEx(words);
     if (Is(words[0], "restore")) return TranslateRestore(std::move(words));
     if (Is(words[0], "set")) DropSetComparison(words);
-    if (IsOneOf(words[0], {"xadd", "xtrim"})) DropTrimOptions(words);
+    if (IsOneOf(words[0], {"xadd", "xtrim"}) && !DropStreamOptions(words))
+      return {};
     if (Is(words[0], "hgetdel")) {  // key FIELDS count field ...
       words[0] = "hdel";
       words.erase(words.begin() + 2, words.begin() + 4);

@@ -101,6 +101,11 @@ class AofLoader {
       report_.commands += (*unit)->commands.size();
     }
     const absl::Status applied = replayer_.Apply(std::move(singles));
+    if (absl::IsUnimplemented(applied))
+      return absl::UnimplementedError(
+          absl::StrCat(applied.message(),
+                       ". Send Redis BGREWRITEAOF, so that its files hold data "
+                       "in place of commands"));
     return applied.ok() ? unit.status() : applied;
   }
 

@@ -1,4 +1,5 @@
 // RedisFollower: keeps a Link running while its node is the master of a mirror.
+#include <algorithm>
 #include <cstdint>
 #include <memory>
 #include <optional>
@@ -22,6 +23,14 @@ namespace {
 
 // Between two attempts to connect, and at most between two acknowledgements. As in Redis.
 constexpr absl::Duration kFollowPeriod = absl::Seconds(1);
+// A full sync costs Redis a fork. So the pause before one doubles each time, up to this.
+constexpr absl::Duration kResyncPauseMax = absl::Minutes(10);
+// After a link that has lasted so long, the pause is short again.
+constexpr absl::Duration kStableLinkTime = absl::Hours(1);
+
+bool NeedsFullSync(const absl::Status& end_of_link) {
+  return absl::IsOutOfRange(end_of_link) || absl::IsUnimplemented(end_of_link);
+}
 
 class Follower final : public RedisFollower {
  public:
@@ -53,10 +62,11 @@ class Follower final : public RedisFollower {
 
   absl::Status Promote() override {
     return Change([](Transaction& data) {
-      if (Bookmark::In(data).phase != Bookmark::kLoading)
+      const Bookmark bookmark = Bookmark::In(data);
+      if (bookmark.phase != Bookmark::kLoading && !bookmark.stopped)
         return Bookmark().StoreIn(data);
       return absl::FailedPreconditionError(
-          "the copy of Redis' data is incomplete");
+          "the copy of Redis' data is incomplete until a full sync succeeds");
     });
   }
 
@@ -76,7 +86,7 @@ class Follower final : public RedisFollower {
             .unlinked_for = unlinked_at_ ? clock_.Mono() - *unlinked_at_
                                          : absl::ZeroDuration(),
             .error = error_,
-            .stopped = bookmark.stopped || absl::IsUnimplemented(error_)};
+            .stopped = bookmark.stopped || NeedsFullSync(error_)};
   }
 
  private:
@@ -119,20 +129,28 @@ class Follower final : public RedisFollower {
   }
 
   void Run(const std::stop_token& run) {
+    absl::Duration resync_pause = kFollowPeriod;
     for (uint64_t seen = cancelled_.Seen(); !run.stop_requested();
          seen = cancelled_.Seen()) {
       const auto bookmark = ToFollow();
       if (!bookmark) return;
-      if (bookmark->ok()) {
-        const absl::Status ended = RunLink(**bookmark, run);
-        const bool stops = absl::IsUnimplemented(ended);
-        Report(run,
-               absl::StrCat(ended.message(),
-                            stops ? "; stopped" : "; trying again"),
-               false, ended);
-        if (stops) return;
+      const MonoTime began = clock_.Mono();
+      const absl::Status ended =
+          bookmark->ok() ? RunLink(**bookmark, run) : bookmark->status();
+      const auto report = [&](const std::string& next) {
+        Report(run, absl::StrCat(ended.message(), "; ", next), false, ended);
+      };
+      if (absl::IsUnimplemented(ended)) return report("stopped");
+      if (clock_.Mono() - began > kStableLinkTime) resync_pause = kFollowPeriod;
+      absl::Duration pause = kFollowPeriod;
+      if (absl::IsOutOfRange(ended)) {
+        pause = std::exchange(resync_pause,
+                              std::min(2 * resync_pause, kResyncPauseMax));
+        report("a full sync follows in " + absl::FormatDuration(pause));
+      } else if (bookmark->ok()) {
+        report("trying again");
       }
-      cancelled_.WaitPast(seen, clock_.Mono() + kFollowPeriod);
+      cancelled_.WaitPast(seen, clock_.Mono() + pause);
     }
   }
 
@@ -153,7 +171,7 @@ class Follower final : public RedisFollower {
     };
     const absl::Status ended =
         Link(*source, mirror, options, report, warn).Run();
-    if (!absl::IsUnimplemented(ended)) return ended;
+    if (!NeedsFullSync(ended)) return ended;
     Bookmark last = mirror.bookmark();
     last.point.id.clear();
     last.stopped = true;

@@ -48,14 +48,11 @@ absl::Status Link::Take(Psync::Step step) {
     if (absl::Status s = Start(*step.start, step.is_full); !s.ok()) return s;
   }
   const absl::Status applied = replayer_.Apply(std::move(step.units));
-  if (ReasonOf(applied) == Reason::kTooLarge ||
-      (applied.ok() && !step.status.ok() && psync_.is_streaming())) {
-    // The stream cannot take the store past this point, but a snapshot can.
-    Bookmark anew = mirror_.bookmark();
-    anew.point.id.clear();
-    mirror_.MoveTo(anew).IgnoreError();  // or the next link comes here again
-  }
+  if (absl::IsUnimplemented(applied) || ReasonOf(applied) == Reason::kTooLarge)
+    return absl::OutOfRangeError(applied.message());
   if (!applied.ok()) return applied;
+  if (!step.status.ok() && psync_.is_streaming())
+    return absl::OutOfRangeError(step.status.message());
   if (!step.status.ok()) return step.status;
   // After each read, which also answers REPLCONF GETACK.
   if (psync_.is_streaming())

@@ -29,7 +29,9 @@ class Link {
   Link(RespClient& redis, Mirror& mirror, const RedisFollowerOptions& options,
        Report report, OnUnsupported on_unsupported);
 
-  // Returns why it has ended. kUnimplemented: another attempt would end in the same way.
+  // Returns why it has ended.
+  //   kOutOfRange     the stream cannot take the store any further, but a snapshot can
+  //   kUnimplemented  the store cannot take the snapshot, so no further attempt would help
   absl::Status Run();
 
  private:

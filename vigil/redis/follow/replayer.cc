@@ -7,6 +7,7 @@
 #include "vigil/hash.h"
 #include "vigil/reason.h"
 #include "vigil/redis/commands/groups.h"
+#include "vigil/redis/feed/ambiguity.h"
 #include "vigil/redis/feed/translation.h"
 #include "vigil/redis/resp/text.h"
 
@@ -97,6 +98,9 @@ absl::Status Replayer::Run(const CommandWords& words, Context& context) {
   if (command == nullptr ||
       !(command->has(kWrite) || is_message || command->name == "select"))
     return CannotReplay(words, "Vigil has no such write command");
+  if (IsAmbiguous(
+          words, [&](const CommandWords& read) { return Read(read, context); }))
+    return CannotReplay(words, "the data do not determine its result");
   Reply reply(text, 2, /*bytes_max=*/0);
   Call(context, *command, arguments, reply).Run();
   if (!context.effects.abort_error.empty())
@@ -104,6 +108,22 @@ absl::Status Replayer::Run(const CommandWords& words, Context& context) {
   // A message that is too long for Vigil changes no data.
   if (!text.starts_with('-') || is_message) return absl::OkStatus();
   return CannotReplay(words, text.substr(1, text.size() - 3));
+}
+
+Response Replayer::Read(const CommandWords& words, Context& context) {
+  const std::vector<std::string_view> arguments(words.begin(), words.end());
+  std::string text;
+  const Command* const command = service_.commands().Resolve(arguments, text);
+  if (command == nullptr) return {.is_error = true};
+  constexpr size_t kBytesMax =
+      256 << 20;  // a longer reply is cut, and so is an error
+  Reply reply(text, 2, kBytesMax);
+  Call(context, *command, arguments, reply).Run();
+  ResponseParser parser(kBytesMax);
+  parser.Append(text);
+  return parser.Next()
+      .value_or(std::nullopt)
+      .value_or(Response{.is_error = true});
 }
 
 }  // namespace vigil::redis

@@ -13,6 +13,7 @@
 #include "vigil/redis/dispatch/service.h"
 #include "vigil/redis/feed/command_stream.h"
 #include "vigil/redis/follow/mirror.h"
+#include "vigil/redis/resp/response_parser.h"
 
 namespace vigil::redis {
 
@@ -25,7 +26,7 @@ class Replayer {
 
   // Adds the bytes of each unit that it applies to the bookmark's offset. After an error the
   // bookmark stands before the unit that has failed.
-  //   kUnimplemented    a command is unknown, or fails although it did not in Redis
+  //   kUnimplemented    a command is unknown or ambiguous, or fails although it did not in Redis
   //   kInvalidArgument  Reason::kTooLarge: the effects of a unit do not fit into a record
   //   others            as Mirror::Write
   absl::Status Apply(std::vector<Unit> units);
@@ -33,6 +34,7 @@ class Replayer {
  private:
   absl::Status ApplyTranslated(std::span<const Unit> units);
   absl::Status Run(const CommandWords& words, Context& context);
+  Response Read(const CommandWords& words, Context& context);
 
   Mirror& mirror_;
   const OnUnsupported on_unsupported_;

@@ -94,6 +94,43 @@ TEST_F(Aof, AnErrorNamesItsPlaceAndLeavesNothing) {
   }
 }
 
+TEST_F(Aof, ACommandIsReplayedOnlyIfTheDataDetermineItsResult) {
+  const auto load = [&](const std::string& command) {
+    EXPECT_TRUE(node_->FlushAll().ok());
+    return Load(
+        StreamOf("rpush l a b c d; mset wa 1 wb 2 wc 2 wd 3; zadd z 0 a 0 b; "
+                 "geoadd g 1 1 count 2 2 b 2 2 c; " +
+                 command));
+  };
+  for (const char* command :
+       {"sort l by w* alpha store o", "sort l by w* alpha limit 0 2 store o",
+        "sort l by w* alpha desc limit 2 2 store o",
+        "geosearchstore o g frommember count byradius 999 km storedist count 2",
+        "georadius g 1 1 999 km store o desc count 1",
+        "georadiusbymember g count 999 km count 1 any storedist o",
+        "zremrangebylex g [b [c", "zrangestore o g [b [c bylex"})
+    EXPECT_NE(load(command).message().find("do not determine"),
+              std::string::npos)
+        << command;
+  for (const char* command :
+       {"sort l by w* store alpha", "sort l by w* alpha limit 0 1 store o",
+        "sort l by w* alpha limit 3 9 store o", "sort l by none alpha store o",
+        "geosearchstore o g frommember count byradius 999 km storedist count 1",
+        "georadius g 1 1 999 km store any desc count 2",
+        "georadiusbymember g count 999 km count 3 any storedist o",
+        "zremrangebylex z [b [c", "zrangestore o none [b [c bylex"})
+    EXPECT_EQ(load(command), absl::OkStatus()) << command;
+}
+
+TEST_F(Aof, AnIdempotentProducerAddsEachEntryOnce) {
+  ASSERT_EQ(
+      Load(StreamOf(
+          "xadd x idmp p i 1-0 f v; xadd x idmp p i * f v; "
+          "xcfgset x idmp-duration 9; xadd x idmpauto p maxlen 9 2-0 f v")),
+      absl::OkStatus());
+  EXPECT_EQ(node_->Stream("x").Size().value(), 2u);
+}
+
 TEST_F(Aof, ATransactionMayBeLargerThanARecord) {
   std::string commands = "multi; ";
   for (int i = 0; i < 300; ++i)

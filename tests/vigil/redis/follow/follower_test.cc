@@ -34,6 +34,9 @@ class ScriptedRedis {
   // Serves replicas, with a snapshot if they have none, until one acknowledges `commands`.
   void Replicate(const std::string& commands) {
     Send(commands);
+    AwaitAcknowledgement();
+  }
+  void AwaitAcknowledgement() {
     for (;;) {
       const std::vector<std::string> words = Read();
       ASSERT_GE(words.size(), 3u);
@@ -53,6 +56,15 @@ class ScriptedRedis {
   void Send(const std::string& commands) {
     stream_ += StreamOf(commands);
     Write(StreamOf(commands));
+  }
+
+  // Returns when the replica has given up its link, and greets on the next one.
+  void AwaitReconnection() {
+    for (std::vector<std::string> words; words.empty() || words[1] == "ACK";) {
+      words = Read();
+      ASSERT_GE(words.size(), 3u);
+    }
+    Write("+OK\r\n");
   }
 
   std::string address;
@@ -151,6 +163,17 @@ TEST_F(RedisFollowerAlone, ATransactionThatFitsNoRecordBringsAFullSync) {
   source_.Replicate("incr n; multi; " + Sets(300) + "exec");
   EXPECT_EQ(node_->Get("n").value().data, "5");
   EXPECT_EQ(node_->KeyCount().value(), 1u);
+}
+
+TEST_F(RedisFollowerAlone, AfterAnUnknownCommandOnlyAFullSyncAllowsAPromotion) {
+  source_.Replicate("ping");
+  source_.Send("incr n; bitop diff a b c");
+  source_.AwaitReconnection();
+  EXPECT_TRUE(follower_->status().stopped);
+  EXPECT_TRUE(absl::IsFailedPrecondition(follower_->Promote()));
+  source_.AwaitAcknowledgement();
+  EXPECT_EQ(follower_->Promote(), absl::OkStatus());
+  EXPECT_EQ(node_->Get("n").value().data, "5");
 }
 
 }  // namespace
