@@ -24,8 +24,10 @@ WRITES = """set a 1 ex 9000; set a 2 ifeq 1; incrbyfloat a 0.1; setex b 9000 x; 
     pfadd p a b c; pfcount p; setbit bits 77 1; xadd x * a 1; xadd x maxlen ~ 1 limit 9 * a 2
     xadd x keepref minid ~ 0 * a 3; xgroup create x g 0; xreadgroup group g c count 2 streams x >
     xautoclaim x g d 0 0 count 1; xreadgroup group g e noack streams x >; xtrim x maxlen 2
+    xadd x idmp p i * a 4; xadd x idmp p i maxlen 1 * a 5
     eval return(redis.call('incr','scripted')) 0; publish news hello; copy z z db 2; swapdb 2 3
     multi; select 1; incr other; select 0; rename k j; exec"""
+LIBRARY = "#!lua name=l\nredis.register_function('f', function() end)"
 
 
 def write_all_forms(server):
@@ -71,6 +73,12 @@ class WithRedis(Test):
         process.command[0] = self.deployment.program
         return process.start().ready()
 
+    @staticmethod
+    def migrate(sentinel, name):
+        """Exit status 3 is "try again": a Sentinel takes a while to see a new server."""
+        return until(lambda: (ran := cli(sentinel, "migrate", "--yes", "--timeout", "1m",
+                                         f"127.0.0.1:{sentinel.port}", name)).returncode != 3 and ran)
+
     @contextlib.contextmanager
     def writing(self, write):
         """Calls write(0), write(1), ... and yields the numbers that were acknowledged."""
@@ -104,6 +112,7 @@ class AnyVersion:
         write_all_forms(master)
         catch_up(replica, master)
         self.assertEqual(contents(replica), contents(master))
+        self.assertNotIn("cannot replay", self.deployment.logs())
         self.assertRaises(redis.ReadOnlyError, replica.redis.delete, "missing")
 
     def test_append_only_files_are_imported_and_come_before_the_dump(self):
@@ -122,6 +131,14 @@ class AnyVersion:
 
 class NewRedis(AnyVersion, WithRedis):
     REDIS = "new-redis-server"
+
+    def test_migrate_compares_the_expiries_of_fields(self):
+        master = self.real(self.server())
+        catch_up(self.replica(master).start(), master)
+        write_all_forms(master)
+        master.redis.eval("redis.set_repl(redis.REPL_NONE) redis.call('hpersist', 'h', 'fields', 1, 'e')", 0)
+        ran = self.migrate(self.real(self.sentinel(master)), "m")
+        self.assertIn('in 1 of the keys of database 0, such as "h"', ran.stderr)
 
 
 class Valkey(AnyVersion, WithRedis):
@@ -149,13 +166,15 @@ class Following(AnyVersion, WithRedis):
         self.assertEqual(int(here.get("n")), len(acknowledged) + 1)
         self.assertEqual(master.redis.info()["sync_full"], full_syncs)
 
-    def test_a_write_that_cannot_be_replayed_stops_it_until_it_is_told_again(self):
+    def test_a_key_that_it_cannot_take_stops_it_until_it_is_told_again(self):
         master = self.real(self.server("--repl-diskless-sync", "no"))
         replica = self.replica(master, "--databases", 4).start()
         catch_up(replica, master)
-        master.redis.pipeline(transaction=False).incr("n").swapdb(1, 9).incr("n").execute()
-        until(lambda: "SWAPDB 1" in replica.redis.info()["redis_source_error"])
+        master.redis.pipeline(transaction=False).incr("n").copy("n", "n", 9).incr("n").execute()
+        until(lambda: "only 4 databases" in replica.redis.info()["redis_source_error"])
+        self.assertRaisesRegex(redis.ResponseError, "incomplete", replica.redis.slaveof)
         self.assertEqual((replica.redis.get("n"), replica.redis.info()["slave_priority"]), ("1", 0))
+        redis.Redis("127.0.0.1", master.port, 9).flushdb()
         replica.redis.slaveof("127.0.0.1", master.port)
         until(lambda: replica.redis.get("n") == "2")
         self.assertEqual(replica.redis.info()["slave_priority"], 100)
@@ -164,9 +183,9 @@ class Following(AnyVersion, WithRedis):
         master = self.real(self.server("--repl-diskless-sync", "no"))
         replica = self.replica(master, "--databases", 4).start()
         catch_up(replica, master)
-        master.redis.function_load("#!lua name=l\nredis.register_function('f', function() end)")
-        master.redis.swapdb(1, 9)
-        until(lambda: "SWAPDB 1" in replica.redis.info()["redis_source_error"])
+        master.redis.function_load(LIBRARY)
+        redis.Redis("127.0.0.1", master.port, 9).incr("n")
+        until(lambda: "a full sync follows" in self.deployment.logs())
         self.assertIn("not supported: the library", self.deployment.logs())
         master.stop()
         replica.stop(signal.SIGTERM)
@@ -198,21 +217,21 @@ class Following(AnyVersion, WithRedis):
 
 
 class Switch(WithRedis):
-    @staticmethod
-    def migrate(sentinel, name):
-        """Exit status 3 is "try again": a Sentinel takes a while to see a new server."""
-        return until(lambda: (ran := cli(sentinel, "migrate", "--yes", "--timeout", "1m",
-                                         f"127.0.0.1:{sentinel.port}", name)).returncode != 3 and ran)
-
     def test_a_difference_leaves_redis_the_master(self):
-        master = self.real(self.server())
+        master = self.real(self.server("--rename-command", "hmset", "hpexpireat"))
         master.redis.rpush("long", *range(600))
         replica = self.replica(master).start()
         catch_up(replica, master)
         write_all_forms(master)
         master.redis.eval("redis.set_repl(redis.REPL_NONE) redis.call('lset', 'long', 555, 0)", 0)
+        other = redis.Redis("127.0.0.1", master.port, 5)
+        for command in "hset", "hpexpireat":  # the same to this Redis; an expiry to Vigil
+            other.execute_command(command, "expiring", 9999999999999, "fields", 1, 1)
+        master.redis.function_load(LIBRARY)
         ran = self.migrate(self.real(self.sentinel(master)), "m")
+        self.assertIn('the library of functions "l"', ran.stderr)
         self.assertIn('in 1 of the keys of database 0, such as "long"', ran.stderr)
+        self.assertIn('database 5, such as "expiring"', ran.stderr)
         self.assertTrue(master.redis.set("not", "paused"))
 
     def test_a_deployment_is_replaced_host_by_host_and_no_write_is_lost(self):

@@ -2,6 +2,7 @@
 
 #include <cstdlib>
 #include <functional>
+#include <utility>
 
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
@@ -23,16 +24,24 @@ std::string WithoutEncoding(const std::string& value) {
 }
 
 //   TYPE ─▶ PTTL ─▶ the pages of the value ─▶ of a stream: its groups
+//
+// Each page of a hash is followed by the expiries of its fields.
 class DigestReader {
  public:
   DigestReader(const std::string& key, KeyDigest& digest)
       : key_(&key), digest_(&digest) {}
 
-  bool done() const { return step_ == kDone; }
+  bool done() const { return step_ == kDone && fields_.empty(); }
 
   std::vector<std::string> Request() const {
     const std::string& type = digest_->type;
     const std::string count = absl::StrCat(kPageSize);
+    if (!fields_.empty()) {
+      std::vector<std::string> words = {"HPEXPIRETIME", *key_, "FIELDS",
+                                        absl::StrCat(fields_.size())};
+      words.insert(words.end(), fields_.begin(), fields_.end());
+      return words;
+    }
     if (step_ == kType) return {"TYPE", *key_};
     if (step_ == kExpiry) return {"PTTL", *key_};
     if (step_ == kGroups) return {"XINFO", "GROUPS", *key_};
@@ -47,6 +56,8 @@ class DigestReader {
   }
 
   void Take(const redis::Response& response) {
+    if (!fields_.empty()) return TakeFieldExpiries(response);
+    if (response.is_error) return Fail();
     if (step_ == kType) digest_->type = response.text();
     if (step_ == kExpiry) {
       if (const auto ms = redis::ParseInteger(response.text()); ms >= 0)
@@ -60,12 +71,6 @@ class DigestReader {
         AddInOrder(response.words[i]);
     }
     if (++step_ == kGroups && digest_->type != "stream") step_ = kDone;
-  }
-
-  // The key has changed its type meanwhile, or may not be read. It matches nothing.
-  void Fail() {
-    digest_->type.clear();
-    step_ = kDone;
   }
 
  private:
@@ -84,6 +89,23 @@ class DigestReader {
     Add(absl::StrCat(rank_++), value);
   }
 
+  // The key has changed its type meanwhile, or may not be read. It matches nothing.
+  void Fail() {
+    digest_->type.clear();
+    step_ = kDone;
+  }
+
+  // They are replicated as points in time, so they must be equal. Before Redis 7.4 there are none.
+  void TakeFieldExpiries(const redis::Response& times) {
+    const std::vector<std::string> fields = std::exchange(fields_, {});
+    if (times.text().starts_with("ERR unknown command")) return;
+    if (times.is_error || times.words.size() != fields.size()) return Fail();
+    for (size_t i = 0; i < fields.size(); ++i) {
+      if (times.words[i] != "-1")
+        Add(fields[i], "expires at " + times.words[i]);
+    }
+  }
+
   // Returns whether another page follows.
   bool TakePage(const redis::Response& page) {
     const std::string& type = digest_->type;
@@ -91,6 +113,7 @@ class DigestReader {
     if (is_scanned()) {
       const size_t width = type == "set" ? 1 : 2;
       for (size_t i = width; i < words.size(); i += width) {
+        if (type == "hash") fields_.push_back(words[i - 1]);
         // Versions of Redis differ in the digits of a score, and in the sign of zero.
         Add(words[i + 1 - width],
             type == "zset"
@@ -112,6 +135,7 @@ class DigestReader {
   int step_ = kType;
   std::string cursor_ = "0";
   size_t rank_ = 0;
+  std::vector<std::string> fields_;  // whose expiries are to be read next
 };
 
 }  // namespace
@@ -138,7 +162,7 @@ absl::StatusOr<std::vector<KeyDigest>> ReadDigests(
     for (DigestReader& reader : readers) {
       const absl::StatusOr<redis::Response> response = server.ReadResponse();
       if (!response.ok()) return response.status();
-      response->is_error ? reader.Fail() : reader.Take(*response);
+      reader.Take(*response);
     }
     std::erase_if(readers,
                   [](const DigestReader& each) { return each.done(); });

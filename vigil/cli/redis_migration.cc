@@ -37,6 +37,7 @@ class Migration {
   Answer Run() {
     if (absl::Status s = FindMaster(); !s.ok()) return s;
     if (absl::Status s = FindCandidates(); !s.ok()) return s;
+    WarnOfFunctions();
     const Answer alike = Compare();
     if (!alike.ok() || arguments_.dry_run) return alike;
     if (absl::Status s = Confirm("Redis at " + master_->server().ToString() +
@@ -133,6 +134,18 @@ class Migration {
     return absl::UnavailableError(
         "no replica can be promoted: each is down, is loading, or has "
         "replica-priority 0");
+  }
+
+  // Redis 6.2 has none, and answers with an error.
+  void WarnOfFunctions() {
+    const auto listed = master_->Ask({"FUNCTION", "LIST"});
+    for (size_t i = 1; listed.ok() && i < listed->words.size(); ++i) {
+      if (listed->words[i - 1] == "library_name")
+        std::cerr
+            << "vigil-cli: warning: Redis has the library of functions "
+            << redis::Quoted(listed->words[i])
+            << ". Vigil has no functions, so FCALL fails after the switch.\n";
+    }
   }
 
   Answer Compare() {
