@@ -120,11 +120,14 @@ class Out(RdbTest):
         server = self.server().start().ready()
         fill(server.redis)
         server.redis.set("large", os.urandom(1 << 20))
-        files = [server.folder / name for name in ("dump.rdb", "synced", "exported", "old")]
+        files = [server.folder / name for name in ("dump.rdb", "synced", "exported")]
+        old = server.folder / "old"
+        print(cli(server, "export", old, "--for", "redis-6.2", "--via-backup", server.folder / "b"))
+        self.assertEqual(contents(self.loaded_by_redis(old)), contents(server))
+        server.redis.delete("wide_stream")  # which by default is written for Redis 8.8
         server.redis.save()
         subprocess.run(["redis-cli", "-p", str(server.port), "--rdb", files[1]], check=True)
         print(cli(server, "export", files[2]))
-        print(cli(server, "export", files[3], "--for", "redis-6.2", "--via-backup", server.folder / "b"))
         for file in files:
             self.assertEqual(contents(self.loaded_by_redis(file)), contents(server), file)
         self.assertRaisesRegex(redis.ResponseError, "not supported", server.redis.execute_command, "sync")
@@ -152,6 +155,29 @@ class Out(RdbTest):
         other.redis.set("key", "second")
         until(lambda: b"second" in (other.folder / "dump.rdb").read_bytes())
 
+    def test_a_shutdown_saves_when_redis_would_and_otherwise_warns(self):
+        server = self.server()
+        command, file = server.command, server.folder / "dump.rdb"
+        warnings = 0
+        for turn, (options, end, saves) in enumerate([
+                (["--save", ""], "save", True),
+                (["--save", ""], signal.SIGTERM, False),
+                (["--save", "", "--shutdown-on-sigint", "save"], signal.SIGINT, True),
+                (["--save", "9000 1"], "", True),
+                (["--save", "9000 1"], "nosave", False),
+                (["--save", "9000 1"], signal.SIGTERM, True)]):
+            server.command = command + options
+            server.start().ready().redis.set("key", value := b"turn %d" % turn)
+            if isinstance(end, str):
+                redis_cli(server.port, f"shutdown {end}")
+            else:
+                server.stop(end)
+            self.assertEqual(value in file.read_bytes(), saves, turn)
+            if isinstance(end, str):
+                self.assertEqual(server.wait(), 0)
+            warnings += not saves
+            self.assertEqual(self.deployment.logs().count("is not up to date"), warnings)
+
     def test_the_alarm_ends_a_save_that_hangs(self):
         server = self.server().start().ready()
         os.mkfifo(server.folder / f"temp-{server.child.pid}.rdb")
@@ -168,6 +194,8 @@ class Out(RdbTest):
         server.redis.set("key", "value")
         for command in "save", "bgrewriteaof":
             self.assertRegex(redis_cli(server.port, command), "^ERR ")
+        self.assertRegex(redis_cli(server.port, "shutdown save"), "^ERR ")
+        server.redis.set("not", "paused")
         info = server.redis.info("persistence")
         self.assertEqual((info["rdb_last_save_time"], info["rdb_last_bgsave_status"]), (0, "err"))
         self.assertGreater(info["rdb_changes_since_last_save"], 0)

@@ -196,4 +196,14 @@ absl::Status AdoptRedisFiles(const Config& config, const Options& node,
   return absl::OkStatus();
 }
 
+void WarnOfOutdatedFiles(const Config& config, bool dump_is_current,
+                         const Process& process) {
+  const std::string file = ChooseRedisFile(config);
+  if (file.empty() || (dump_is_current && file == config.Text("dbfilename")))
+    return;
+  process.Warn(file +
+               " is not up to date. To go back to Redis, end this server with "
+               "SHUTDOWN SAVE, and start Redis with appendonly no");
+}
+
 }  // namespace vigil::redis

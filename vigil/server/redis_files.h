@@ -24,6 +24,10 @@ absl::Status AdoptRedisFiles(const Config& config, const Options& node,
                              absl::FunctionRef<bool()> gets_data_elsewhere,
                              const Process& process);
 
+// For a server that ends: tells which files Redis would load, although they may lack writes.
+void WarnOfOutdatedFiles(const Config& config, bool dump_is_current,
+                         const Process& process);
+
 }  // namespace vigil::redis
 
 #endif  // VIGIL_SERVER_REDIS_FILES_H_

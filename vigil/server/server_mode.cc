@@ -1,4 +1,5 @@
 // A server: one node and its Redis port, opened again whenever it changes its group.
+#include <cstdio>
 #include <filesystem>
 #include <memory>
 #include <optional>
@@ -12,6 +13,7 @@
 #include "vigil/server/membership.h"
 #include "vigil/server/modes.h"
 #include "vigil/server/process/metrics_port.h"
+#include "vigil/server/redis_files.h"
 #include "vigil/server/snapshot.h"
 
 namespace vigil::redis {
@@ -59,9 +61,9 @@ void KeepExistingDumpFresh(Config& config) {
 
 // Returns when the process stops, or the node is to be opened again. Leaves in
 // host.config what CONFIG SET has made of it. Sets `sockets` if they are null.
-absl::Status ServeNode(Node& node, Host& host, Membership& membership,
-                       std::shared_ptr<const ListeningSockets>& sockets,
-                       const Process& process) {
+absl::StatusOr<SaveSchedule> ServeNode(
+    Node& node, Host& host, Membership& membership,
+    std::shared_ptr<const ListeningSockets>& sockets, const Process& process) {
   const auto follower =
       RedisFollower::Attach(node, FollowerOptionsOf(host.config, process));
   if (sockets == nullptr) {
@@ -110,7 +112,7 @@ absl::Status ServeNode(Node& node, Host& host, Membership& membership,
                          [&] { return service.draining(); });
   };
   AddAllCommands(service.commands());
-  const SaveTick save_if_due = AddServerCommands(service.commands(), host);
+  SaveSchedule saves = AddServerCommands(service.commands(), host);
   if (absl::Status s = Restrict(service, host.config); !s.ok()) return s;
   membership.Attach(service);
   const auto port = Serve(std::move(owned), sockets);
@@ -126,13 +128,37 @@ absl::Status ServeNode(Node& node, Host& host, Membership& membership,
 
   do {
     membership.Tick(service);
-    save_if_due(service);
+    saves.tick(service);
   } while (!membership.wants_reopen() && process.Sleep(kTickPeriod));
   service.Drain();
   process.Sleep(kReplyTime);
   host.config = membership.access().config();
   host.config.Adopt(node.admin().GetOptions(), *service.options());
-  return absl::OkStatus();
+  return saves;
+}
+
+// The node hands over while the file is written, so that the group does not wait for that.
+absl::Status CloseAndSave(std::unique_ptr<Node> node, const SaveSchedule& saves,
+                          const Config& config, const Process& process) {
+  const ExitSave due =
+      node->admin().GetOptions().data_dir.empty()
+          ? ExitSave::kUnwanted
+          : saves.at_exit(
+                node->status(),
+                config.Text(process.got_sigint() ? "shutdown-on-sigint"
+                                                 : "shutdown-on-sigterm"));
+  WarnOfOutdatedFiles(config, due != ExitSave::kUnwanted, process);
+  if (due != ExitSave::kDue) return absl::OkStatus();
+  const std::string path = TemporaryDumpName();
+  absl::Status saved = WriteSnapshot(
+      *node, path, [&] { node.reset(); }, [] { return false; });
+  if (saved.ok()) saved = ReplaceDump(config, path);
+  std::remove(path.c_str());
+  if (!saved.ok())
+    return absl::InternalError(
+        absl::StrCat("The RDB file was not saved: ", saved.message()));
+  process.Notice("DB saved on disk");
+  return saved;
 }
 
 }  // namespace
@@ -160,16 +186,19 @@ absl::Status RunServer(Host host, const SentinelConfig& beside,
   Membership membership(at_start, beside, process, open);
   std::shared_ptr<const ListeningSockets> sockets;
   while (!process.stopping().stop_requested()) {
-    const auto node = membership.Open(host.config);
+    auto node = membership.Open(host.config);
     if (!node.ok()) return node.status();
-    if (auto s = ServeNode(**node, host, membership, sockets, process); !s.ok())
-      return s;
+    const auto saves = ServeNode(**node, host, membership, sockets, process);
+    if (!saves.ok()) return saves.status();
     // The port closes for clients first, and then the node hands over.
-    if (process.stopping().stop_requested()) {
+    const bool stops = process.stopping().stop_requested();
+    if (stops) {
       membership.port().RefuseClients(true);
       sockets.reset();
     }
     membership.BeforeClose(**node);
+    if (stops)
+      return CloseAndSave(*std::move(node), *saves, host.config, process);
   }
   return absl::OkStatus();
 }

@@ -18,22 +18,6 @@ void RefuseToRewrite(Call& call) {
       "BGSAVE or vigil-cli backup");
 }
 
-void Shutdown(State& state, Call& call) {
-  if (call.size() == 2 && Is(call[1], "abort"))
-    return call.reply.Error("ERR No shutdown in progress.");
-  for (const std::string_view word : call.arguments.subspan(1)) {
-    if (!Is(word, "save") && !Is(word, "nosave") && !Is(word, "now") &&
-        !Is(word, "force"))
-      return call.reply.Error(kSyntaxError);
-  }
-  if (!state.host.shutdown) {
-    return call.reply.Error(
-        "ERR this port belongs to an application, which ends by itself");
-  }
-  call.session().Defer();  // as in Redis, the answer is the closed connection
-  state.host.shutdown();
-}
-
 void FunctionFlush(Call& call) {
   if (call.size() == 2 ||
       (call.size() == 3 && (Is(call[2], "sync") || Is(call[2], "async"))))
@@ -105,11 +89,14 @@ void ReplyWith(const absl::Status& status, Reply& reply) {
 
 }  // namespace server
 
-SaveTick AddServerCommands(CommandTable& table, Host host) {
+SaveSchedule AddServerCommands(CommandTable& table, Host host) {
   if (host.run_id.empty()) host.run_id = NewRunId();
   const auto state = std::make_shared<server::State>(std::move(host));
   server::AddCommands(table, state);
-  return [state](Service& service) { server::SaveIfDue(*state, service); };
+  return {[state](Service& service) { server::SaveIfDue(*state, service); },
+          [state](const NodeStatus& status, const std::string& on_signal) {
+            return server::DecideExitSave(*state, status, on_signal);
+          }};
 }
 
 std::string NewRunId() { return acl::NewPassword(40); }

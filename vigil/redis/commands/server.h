@@ -9,6 +9,7 @@
 
 #include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
+#include "vigil/node.h"
 #include "vigil/redis/config/config.h"
 #include "vigil/redis/config/endpoint.h"
 #include "vigil/redis/config/rewrite.h"
@@ -50,11 +51,23 @@ struct Host {
 
 class Service;
 
-// Begins a background save if the directive `save` asks for one. Does not wait. Call it
-// regularly, on one thread, with the service of the table.
-using SaveTick = std::function<void(Service&)>;
+enum class ExitSave { kUnwanted, kDue, kDone };
 
-SaveTick AddServerCommands(CommandTable& table, Host host = {});
+// When the RDB file is to be saved. For one thread.
+struct SaveSchedule {
+  // Begins a background save if the directive `save` asks for one. Does not wait. Call it
+  // regularly, with the service of the table.
+  std::function<void(Service&)> tick;
+  // Call it when that service is gone. `on_signal`: the value of shutdown-on-sigterm, or its like.
+  std::function<ExitSave(const NodeStatus&, const std::string& on_signal)>
+      at_exit;
+};
+
+SaveSchedule AddServerCommands(CommandTable& table, Host host = {});
+
+// Renames the file `next` to `dbfilename`, durably. The permissions of the former file stay.
+absl::Status ReplaceDump(const Config& config, const std::string& next);
+std::string TemporaryDumpName();
 
 // 40 hexadecimal digits.
 std::string NewRunId();

@@ -1,4 +1,4 @@
-// The commands that make an RDB file: SAVE, BGSAVE, and the SYNC of redis-cli --rdb.
+// The commands that make an RDB file: SAVE, BGSAVE, SHUTDOWN, and the SYNC of redis-cli --rdb.
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -7,6 +7,7 @@
 #include <filesystem>
 #include <functional>
 #include <optional>
+#include <span>
 #include <system_error>
 
 #include "absl/cleanup/cleanup.h"
@@ -16,7 +17,22 @@
 #include "vigil/redis/commands/server_state.h"
 #include "vigil/redis/resp/text.h"
 
-namespace vigil::redis::server {
+namespace vigil::redis {
+
+std::string TemporaryDumpName() {
+  return absl::StrCat("temp-", getpid(), ".rdb");
+}
+
+absl::Status ReplaceDump(const Config& config, const std::string& next) {
+  namespace fs = std::filesystem;
+  const std::string& path = config.Text("dbfilename");
+  std::error_code none;
+  const fs::perms mode = fs::status(path, none).permissions();
+  if (!none) fs::permissions(next, mode, none);
+  return RenameDurably(next, path);
+}
+
+namespace server {
 namespace {
 
 // Writes a temporary file, and calls `use` with its name or its error. One at a time.
@@ -29,7 +45,7 @@ absl::Status WithSnapshot(
         "vigil-cli export");
   if (state.saves.running.exchange(true))
     return absl::AlreadyExistsError("Background save already in progress");
-  const std::string path = absl::StrCat("temp-", getpid(), ".rdb");
+  const std::string path = TemporaryDumpName();
   const absl::Cleanup end = [&] {
     std::remove(path.c_str());
     state.saves.running = false;
@@ -38,27 +54,17 @@ absl::Status WithSnapshot(
   return use(written.ok() ? absl::StatusOr<std::string>(path) : written);
 }
 
-absl::Status ReplaceDump(State& state, Node& node, const std::string& next) {
-  namespace fs = std::filesystem;
-  // A restart does not load the file, so what it holds must be on the node's disk, too.
-  if (absl::Status s = node.admin().Checkpoint({.cancel = state.host.stopping});
-      !s.ok())
-    return s;
-  const std::string& path = state.host.config.Text("dbfilename");
-  std::error_code none;
-  const fs::perms mode = fs::status(path, none).permissions();
-  if (!none) fs::permissions(next, mode, none);
-  return RenameDurably(next, path);
-}
-
 absl::Status SaveDump(State& state, Service& service,
                       absl::FunctionRef<void()> on_taken) {
   Node& node = *service.node();
   const uint64_t index = node.status().last_index;
   return WithSnapshot(
       state, on_taken, [&](const absl::StatusOr<std::string>& file) {
-        const absl::Status saved =
-            file.ok() ? ReplaceDump(state, node, *file) : file.status();
+        // A restart does not load the file, so what it holds must be on the node's disk, too.
+        absl::Status saved =
+            file.ok() ? node.admin().Checkpoint({.cancel = state.host.stopping})
+                      : file.status();
+        if (saved.ok()) saved = ReplaceDump(state.host.config, *file);
         state.saves.failed = !saved.ok();
         if (saved.ok()) {
           state.saves.index = index;
@@ -88,6 +94,51 @@ std::optional<uint64_t> ChangesForSave(State& state, absl::Time now) {
                                   *ParseInteger(words[i]));
   }
   return fewest;
+}
+
+// Such a server must not replace the file that Redis has left.
+bool AwaitsData(const NodeStatus& status) {
+  return status.loading || (status.keys == 0 && status.role.master.empty());
+}
+
+bool HasSavePoints(State& state) {
+  const MutexLock lock(state.mutex);
+  return !state.save_points.empty();
+}
+
+// The arguments of SHUTDOWN, or the words of shutdown-on-sigterm.
+struct ShutdownFlags {
+  explicit ShutdownFlags(std::span<const std::string_view> words) {
+    for (const std::string_view word : words) {
+      (Is(word, "save")     ? save
+       : Is(word, "nosave") ? no_save
+       : Is(word, "force")  ? force
+       : Is(word, "now")    ? now
+                            : unknown) = true;
+    }
+  }
+
+  bool save = false, no_save = false, force = false, now = false,
+       unknown = false;
+};
+
+// Writes wait meanwhile, so that the file is complete when the caller's connection closes.
+absl::Status SaveBeforeShutdown(State& state, Service& service) {
+  if (AwaitsData(service.ShownStatus()))
+    return absl::UnavailableError("this server has no data yet");
+  Clients& clients = service.clients();
+  const absl::Time now = absl::Now();
+  const absl::Time end =
+      absl::FromUnixSeconds(absl::ToUnixSeconds(now)) + absl::Hours(24);
+  if (clients.PausedUntil(/*writes=*/true) <= now)
+    clients.Pause(now, end, /*all=*/false);
+  absl::Status saved;
+  while (absl::IsAlreadyExists(saved = SaveDump(state, service, [] {})))
+    absl::SleepFor(absl::Milliseconds(10));  // until the other save has ended
+  // The pause of an operator stays.
+  if (!saved.ok() && clients.PausedUntil(/*writes=*/true) == end)
+    clients.Unpause();
+  return saved;
 }
 
 // As fast as the client reads. Then the connection ends.
@@ -145,15 +196,61 @@ void SaveIfDue(State& state, Service& service) {
   const std::optional<uint64_t> changes = ChangesForSave(state, now);
   if (!changes) return;
   const NodeStatus status = service.ShownStatus();
-  // A server that still waits for its data must not replace the file that Redis has left.
-  const bool awaits_data =
-      status.loading || (status.keys == 0 && status.role.master.empty());
   // If the log was rewound, the difference wraps around, and the file is outdated indeed.
-  if (awaits_data || status.last_index - saves.index < *changes) return;
+  if (AwaitsData(status) || status.last_index - saves.index < *changes) return;
   const auto save = [&state, &service] {
     SaveDump(state, service, [] {}).IgnoreError();  // it is logged
   };
   if (!service.workers().Run(save).ok()) saves.failed = true;
+}
+
+void Shutdown(State& state, Call& call) {
+  if (call.size() == 2 && Is(call[1], "abort"))
+    return call.reply.Error("ERR No shutdown in progress.");
+  const ShutdownFlags flags(call.arguments.subspan(1));
+  if (flags.unknown || (flags.save && flags.no_save))
+    return call.reply.Error(kSyntaxError);
+  if (!state.host.shutdown) {
+    return call.reply.Error(
+        "ERR this port belongs to an application, which ends by itself");
+  }
+  Service& service = call.service();
+  const bool saves =
+      state.host.write_rdb && !flags.no_save &&
+      (flags.save || (HasSavePoints(state) && service.limits().has_disk &&
+                      !AwaitsData(service.ShownStatus())));
+  // As in Redis, the answer to a success is the closed connection.
+  const auto end = [&state, flags, saves, answer = call.session().Defer()](
+                       const absl::Status& saved) {
+    if (!saved.ok() && !flags.force)
+      return answer([saved](Reply& reply) {
+        reply.Error(
+            absl::StrCat("ERR Errors trying to SHUTDOWN: ", saved.message()));
+      });
+    {
+      const MutexLock lock(state.mutex);
+      state.shutdown_has_saved = saves && saved.ok();
+    }
+    state.host.shutdown();
+  };
+  if (!saves) return end(absl::OkStatus());
+  const absl::Status started = service.workers().Run(
+      [&state, &service, end] { end(SaveBeforeShutdown(state, service)); });
+  if (!started.ok()) end(started);
+}
+
+ExitSave DecideExitSave(State& state, const NodeStatus& status,
+                        const std::string& on_signal) {
+  const ShutdownFlags flags(SplitAtSpaces(on_signal));
+  const bool signal_saves =
+      !flags.no_save && (flags.save || HasSavePoints(state));
+  const MutexLock lock(state.mutex);
+  if (AwaitsData(status) || !state.shutdown_has_saved.value_or(signal_saves))
+    return ExitSave::kUnwanted;
+  // The pause of SHUTDOWN holds back neither replication, nor the writes that were under way.
+  return state.shutdown_has_saved && status.last_index == state.saves.index
+             ? ExitSave::kDone
+             : ExitSave::kDue;
 }
 
 void LastSave(State& state, Call& call) {
@@ -185,4 +282,5 @@ void Sync(State& state, Call& call) {
   });
 }
 
-}  // namespace vigil::redis::server
+}  // namespace server
+}  // namespace vigil::redis

@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 
@@ -50,6 +51,8 @@ struct State {
   Mutex mutex;
   // A copy, for a thread that must not wait for a CONFIG SET.
   std::string save_points ABSL_GUARDED_BY(mutex) = host.config.Text("save");
+  std::optional<bool> shutdown_has_saved
+      ABSL_GUARDED_BY(mutex);  // nullopt: no SHUTDOWN
   absl::Time latency_reset ABSL_GUARDED_BY(mutex) = started;
   // As of the last INFO.
   struct {
@@ -86,6 +89,9 @@ void ReplConf(State& state, Call& call);
 void Save(State& state, Call& call);
 void BackgroundSave(State& state, Call& call);
 void SaveIfDue(State& state, Service& service);
+void Shutdown(State& state, Call& call);
+ExitSave DecideExitSave(State& state, const NodeStatus& status,
+                        const std::string& on_signal);
 void LastSave(State& state, Call& call);
 void Sync(State& state, Call& call);
 

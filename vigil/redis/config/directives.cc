@@ -34,7 +34,7 @@ constexpr Type kOwn = {Type::kOwnSyntax};
 
 constexpr char kAlwaysALog[] =
     "there is always a log, with checkpoints of its own; RDB files have one "
-    "form, and a shutdown writes none";
+    "form";
 constexpr char kFailedDisk[] =
     "a server whose disk has failed always refuses writes";
 constexpr char kEncodings[] = "values do not have Redis' encodings";
@@ -123,6 +123,8 @@ constexpr Directive kAll[] = {
     {"min-replicas-to-write", Number(0), "0", kLive},
     {"min-replicas-max-lag", Number(0, 3600), "10", kLive},
     {"shutdown-timeout", Number(0), "10", kAtStart},
+    {"shutdown-on-sigint", kWords, "default", kAtStart},
+    {"shutdown-on-sigterm", kWords, "default", kAtStart},
     // --- The process
     {"daemonize", kFlag, "no", kAtStart},
     {"supervised", Choice("upstart, systemd, auto, no"), "no", kAtStart},
@@ -162,8 +164,6 @@ constexpr Directive kAll[] = {
     {"rdbchecksum", kFlag, "yes", kNone, kAlwaysALog},
     {"rdbcompression", kFlag, "yes", kNone, kAlwaysALog},
     {"sanitize-dump-payload", kText, "no", kNone, kAlwaysALog},
-    {"shutdown-on-sigint", kWords, "default", kNone, kAlwaysALog},
-    {"shutdown-on-sigterm", kWords, "default", kNone, kAlwaysALog},
     {"stop-writes-on-bgsave-error", kFlag, "yes", kNone, kFailedDisk},
     {"replica-ignore-disk-write-errors", kFlag, "no", kNone, kFailedDisk},
     {"propagation-error-behavior", kWords, "ignore", kNone, kFailedDisk},

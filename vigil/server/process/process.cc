@@ -101,6 +101,7 @@ absl::Status Process::TakeSignals() {
   auto thread = Thread::Start("vigil-signals", [this, ending] {
     int which = 0;
     sigwait(&ending, &which);
+    got_sigint_ = which == SIGINT;
     Stop();
   });
   if (!thread.ok()) return thread.status();

@@ -5,6 +5,7 @@
 #ifndef VIGIL_SERVER_PROCESS_PROCESS_H_
 #define VIGIL_SERVER_PROCESS_PROCESS_H_
 
+#include <atomic>
 #include <memory>
 #include <stop_token>
 #include <string>
@@ -39,6 +40,7 @@ class Process {
   // As SIGTERM and SIGINT do.
   void Stop();
   std::stop_token stopping() const { return stop_.get_token(); }
+  bool got_sigint() const { return got_sigint_; }
   // Returns false, at once, when it is stopping.
   bool Sleep(absl::Duration time) const;
 
@@ -52,6 +54,7 @@ class Process {
   const bool syslog_;
   const char role_;
   std::stop_source stop_;
+  std::atomic<bool> got_sigint_ = false;
   mutable Signal stopped_;
   Thread signals_;
 };
