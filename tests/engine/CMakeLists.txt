@@ -16,7 +16,7 @@ vigil_test(engine_test unit
   SOURCES *.cc */*.cc
   EXCEPT "/engine/rocksdb/[^/]+$|/model_(compare|mutations|store|transaction).cc$"
   LINK vigil_engine_model vigil_memory_storage
-  MODEL EngineModel.* CollectionModel.* ${one_thread})
+  MODEL EngineModel.* MirrorModel.* CollectionModel.* ${one_thread})
 
 vigil_test(engine_rocksdb_test unit
   SOURCES rocksdb/*.cc EXCEPT "_main.cc$"

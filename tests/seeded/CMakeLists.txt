@@ -38,6 +38,10 @@ set(escrow_model_complaint "VIGIL_SEED=")
 must_find(escrow_model put_back_ignores_a_swap put_back_forgets_the_expiry mixed_pop_is_undone
   changed_type_drops_the_element)
 
+set(mirror_model models_seeded --gtest_filter=MirrorModel.*)
+set(mirror_model_complaint "VIGIL_SEED=")
+must_find(mirror_model mirror_misses_expired_keys)
+
 # The model's usual seeds miss these two.
 set(directed models_seeded --gtest_filter=EnginePatch.*)
 set(directed_complaint "engine_patch_test.cc:[0-9]+: Failure")

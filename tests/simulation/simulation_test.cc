@@ -232,6 +232,8 @@ TEST(Simulation, AMasterGoesOnWhileWipedMembersCopyItsData) {
   PlayScript("long_copy");
 }
 
+TEST(Simulation, AMirrorAppliesEachCommandOnce) { PlayScript("mirror"); }
+
 TEST(Simulation, AGroupIsUpgradedNodeByNode) { PlayScript("rolling_upgrade"); }
 
 TEST(Simulation, APromotionMayOutliveItsFailedSync) {

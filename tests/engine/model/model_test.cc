@@ -10,6 +10,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "tests/engine/model/collection_run.h"
+#include "tests/engine/model/mirror_run.h"
 #include "tests/engine/model/model_run.h"
 
 namespace vigil::engine {
@@ -72,6 +73,21 @@ TEST(CollectionModel, NoForwardedPopVanishes) {
        {"confirmations", "put_backs", "dead_letters", "crashes"})
     EXPECT_GT(sum[what], kRuns / 2) << what;
   EXPECT_GT(sum["changed_types"], 0u);
+}
+
+TEST(MirrorModel, DataAndOffsetAlwaysAgree) {
+  constexpr uint64_t kRuns = 10;
+  const auto [first, last] = ChosenSeeds(kRuns);
+  uint64_t full_syncs = 0, rewinds = 0;
+  for (uint64_t seed = first; seed <= last; ++seed) {
+    MirrorRun run(seed);
+    ASSERT_EQ(run.Run(/*steps=*/600), "") << Repeat(seed);
+    full_syncs += run.replica().full_syncs();
+    rewinds += run.replica().rewinds();
+  }
+  if (last - first + 1 < kRuns) return;
+  EXPECT_GT(full_syncs, kRuns / 2);
+  EXPECT_GT(rewinds, kRuns / 2);
 }
 
 // A new rule needs a line in tests/support/collections/call_maker.cc.

@@ -32,6 +32,7 @@ enum class Script {
   kMissedEpochs,
   kLonelyChange,
   kLongCopy,
+  kMirror,
   kRollingUpgrade,
   kFailedPromotion
 };

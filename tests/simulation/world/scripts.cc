@@ -42,6 +42,8 @@ void Scripts::Play() {
       return ChangeAlone(*master);
     case Script::kLongCopy:
       return CopyLong(*master);
+    case Script::kMirror:
+      return FollowOverFailovers(*master);
     case Script::kRollingUpgrade:
       return UpgradeInTurn(*master);
     case Script::kFailedPromotion:

@@ -48,6 +48,7 @@ class Scripts {
   void ChangeAlone(Process& master);
   void CopyLong(Process& master);
   void UpgradeInTurn(Process& master);
+  void FollowOverFailovers(Process& first);
   void FailPromotion();
 
   // The member that comes `steps` after `process`, among the founders.
