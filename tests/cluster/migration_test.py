@@ -9,7 +9,7 @@ import threading
 import redis
 import redis.sentinel
 
-from server_fixture import Test, cli, main, votes
+from server_fixture import Test, cli, main, report, votes
 from deployment import PASSWORD, all_found, until
 
 # Each version refuses some of these, and rewrites many of the others.
@@ -254,8 +254,8 @@ class Switch(WithRedis):
             for replica in replicas:
                 catch_up(self.replace(replica), old)
             ran = self.migrate(sentinels[0], "s6l")
-            print(ran.stdout)
             self.assertEqual((ran.returncode, ran.stderr), (0, ""))
+            report(ran.stdout.splitlines()[-1])  # the pause, which depends on the machine's load
             writes_go_on()
             new, = (each for each in replicas if f"{each.port} is the master" in ran.stdout)
             until(lambda: all(each.redis.sentinel_master("s6l")["port"] == new.port

@@ -97,6 +97,11 @@ def connection(server):
     return opened
 
 
+def report(figure):
+    """Shows a measurement also if the test passes."""
+    print(f"\nmeasured: {figure}", file=sys.__stdout__, flush=True)
+
+
 def main():
     if SHARE:
         result = unittest.main(exit=False, buffer=True, verbosity=2).result
@@ -117,8 +122,9 @@ def main():
                              env={**os.environ, "VIGIL_TEST_SHARE": f"{number}/{len(names)}"},
                              stdout=subprocess.PIPE, stderr=subprocess.STDOUT, check=False)
         verdict = {0: "ok", SKIPPED: "skipped"}.get(ran.returncode, "FAILED")
+        figures = [line for line in ran.stdout.splitlines(True) if line.startswith("measured: ")]
         print(f"{verdict} {name} ({time.monotonic() - began:.1f} s)\n"
-              + (ran.stdout if ran.returncode else ""), end="", flush=True)
+              + (ran.stdout if ran.returncode else "".join(figures)), end="", flush=True)
         return verdict
 
     with concurrent.futures.ThreadPoolExecutor(AT_A_TIME) as pool:

@@ -55,7 +55,7 @@ void TryOne(std::string_view bytes) {
           "the same replies");
   for (const redis::Unit& unit : std::get<0>(whole)) {
     for (const redis::CommandWords& sent : unit.commands) {
-      redis::IsAmbiguous(sent,
+      redis::IsAmbiguous(sent, /*from_redis_6=*/true,
                          [&](const auto&) { return redis::Response{sent}; });
       for (const redis::CommandWords& words : redis::Translate(sent))
         Require(!words.empty(), "a command has a name");

@@ -78,7 +78,8 @@ bool HasSeveralScores(const std::string& key, ReadCommand read) {
 
 }  // namespace
 
-bool IsAmbiguous(const CommandWords& write, ReadCommand read) {
+bool IsAmbiguous(const CommandWords& write, bool from_redis_6,
+                 ReadCommand read) {
   if (write.size() < 4) return false;
   const std::string& name = write[0];
   if (Is(name, "sort")) return SortsEqualWeights(write, read);
@@ -87,6 +88,12 @@ bool IsAmbiguous(const CommandWords& write, ReadCommand read) {
   if (Is(name, "georadius") || Is(name, "georadiusbymember"))
     return CutsAmongEqualPlaces(write, 3, {name + "_ro", write[1], write[2]},
                                 read);
+  // Redis 6 keeps a deleted entry pending when it is claimed. Later versions, and Vigil, drop it.
+  if (from_redis_6 && Is(name, "xclaim") && write.size() > 5) {
+    const std::string& id = write[5];
+    return !read({"xpending", write[1], write[2], id, id, "1"}).words.empty() &&
+           read({"xrange", write[1], id, id}).words.empty();
+  }
   if (Is(name, "zremrangebylex")) return HasSeveralScores(write[1], read);
   return Is(name, "zrangestore") &&
          std::any_of(

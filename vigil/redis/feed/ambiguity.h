@@ -13,7 +13,8 @@ namespace vigil::redis {
 using ReadCommand = absl::FunctionRef<Response(const CommandWords&)>;
 
 // True also if a read fails. REQUIRES: `write` is not empty.
-bool IsAmbiguous(const CommandWords& write, ReadCommand read);
+bool IsAmbiguous(const CommandWords& write, bool from_redis_6,
+                 ReadCommand read);
 
 }  // namespace vigil::redis
 

@@ -42,7 +42,7 @@ class AofLoader {
       const InputFile file = OpenInputFile(path);
       if (file == nullptr)
         return absl::NotFoundError(SystemError(path).message());
-      if (absl::Status s = LoadPreamble(*file); !s.ok())
+      if (absl::Status s = LoadPreamble(*file, paths.size() == 1); !s.ok())
         return absl::Status(s.code(), absl::StrCat(path, ": ", s.message()));
       const bool may_be_torn =
           options_.allow_torn_tail && &path == &paths.back();
@@ -57,7 +57,8 @@ class AofLoader {
  private:
   uint64_t offset() const { return mirror_.bookmark().point.offset; }
 
-  absl::Status LoadPreamble(std::FILE& file) {
+  // Since Redis 7 there are at least two files.
+  absl::Status LoadPreamble(std::FILE& file, bool is_only_file) {
     const int first = std::ungetc(std::fgetc(&file), &file);
     if (first == 'R' || first == 'V') {  // REDIS, VALKEY
       const absl::Status loaded =
@@ -67,7 +68,8 @@ class AofLoader {
     }
     return mirror_.MoveTo(
         {.phase = Bookmark::kLoading,
-         .point = {.offset = static_cast<uint64_t>(std::ftell(&file))}});
+         .point = {.offset = static_cast<uint64_t>(std::ftell(&file))},
+         .from_redis_6 = is_only_file});
   }
 
   absl::Status Replay(std::FILE& file, bool may_be_torn) {

@@ -88,6 +88,7 @@ absl::Status Mirror::BeginLoading() {
 
 absl::Status Mirror::LoadRdb(std::FILE& file, ImportOptions options) {
   int64_t database = 0;
+  bool from_redis_6 = false;
   options.ack = Ack::kMemory;
   rdb::LoadPlan plan{rdb::LimitsOf(node_.admin().GetOptions()), options};
   plan.keep_expired = true;  // a later command may still prolong such a key
@@ -97,6 +98,7 @@ absl::Status Mirror::LoadRdb(std::FILE& file, ImportOptions options) {
   // A replica passes its master's stream on as it is, without a first SELECT.
   plan.on_auxiliary = [&](const std::string& name, const std::string& value) {
     if (name == "repl-stream-db") database = ParseInteger(value).value_or(0);
+    if (name == "redis-ver") from_redis_6 = value.starts_with("6.");
   };
   std::rewind(&file);
   rdb::FileSource source(&file);
@@ -104,6 +106,7 @@ absl::Status Mirror::LoadRdb(std::FILE& file, ImportOptions options) {
   if (!loaded.ok() || options.dry_run) return loaded;
   Bookmark next = bookmark_;
   next.database = static_cast<int>(database);
+  next.from_redis_6 = from_redis_6;
   return MoveTo(next);
 }
 

@@ -35,6 +35,7 @@ struct Bookmark {
   uint64_t stamp = 0;           // so that no two writes leave the same bookmark
   // Redis has data that this copy could not take. Only a full sync resets it.
   bool stopped = false;
+  bool from_redis_6 = false;
 
   // REQUIRES: the transaction has the options of Mirroring().
   static Bookmark In(Transaction& data);
@@ -43,7 +44,7 @@ struct Bookmark {
 
   static auto Members(auto& self) {
     return std::tie(self.source, self.point.id, self.point.offset,
-                    self.database, self.stamp, self.stopped);
+                    self.database, self.stamp, self.stopped, self.from_redis_6);
   }
   bool operator==(const Bookmark&) const = default;
 };

@@ -98,8 +98,10 @@ absl::Status Replayer::Run(const CommandWords& words, Context& context) {
   if (command == nullptr ||
       !(command->has(kWrite) || is_message || command->name == "select"))
     return CannotReplay(words, "Vigil has no such write command");
-  if (IsAmbiguous(
-          words, [&](const CommandWords& read) { return Read(read, context); }))
+  const auto read = [&](const CommandWords& each) {
+    return Read(each, context);
+  };
+  if (IsAmbiguous(words, mirror_.bookmark().from_redis_6, read))
     return CannotReplay(words, "the data do not determine its result");
   Reply reply(text, 2, /*bytes_max=*/0);
   Call(context, *command, arguments, reply).Run();

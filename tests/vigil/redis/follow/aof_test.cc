@@ -97,10 +97,11 @@ TEST_F(Aof, AnErrorNamesItsPlaceAndLeavesNothing) {
 TEST_F(Aof, ACommandIsReplayedOnlyIfTheDataDetermineItsResult) {
   const auto load = [&](const std::string& command) {
     EXPECT_TRUE(node_->FlushAll().ok());
-    return Load(
-        StreamOf("rpush l a b c d; mset wa 1 wb 2 wc 2 wd 3; zadd z 0 a 0 b; "
-                 "geoadd g 1 1 count 2 2 b 2 2 c; " +
-                 command));
+    return Load(StreamOf(
+        "rpush l a b c d; mset wa 1 wb 2 wc 2 wd 3; zadd z 0 a 0 b; "
+        "geoadd g 1 1 count 2 2 b 2 2 c; xadd x 1 f v; xgroup create x g 0; "
+        "xclaim x g c 0 1 force; " +
+        command));
   };
   for (const char* command :
        {"sort l by w* alpha store o", "sort l by w* alpha limit 0 2 store o",
@@ -108,7 +109,8 @@ TEST_F(Aof, ACommandIsReplayedOnlyIfTheDataDetermineItsResult) {
         "geosearchstore o g frommember count byradius 999 km storedist count 2",
         "georadius g 1 1 999 km store o desc count 1",
         "georadiusbymember g count 999 km count 1 any storedist o",
-        "zremrangebylex g [b [c", "zrangestore o g [b [c bylex"})
+        "xdel x 1; xclaim x g d 0 1", "zremrangebylex g [b [c",
+        "zrangestore o g [b [c bylex"})
     EXPECT_NE(load(command).message().find("do not determine"),
               std::string::npos)
         << command;
@@ -118,7 +120,8 @@ TEST_F(Aof, ACommandIsReplayedOnlyIfTheDataDetermineItsResult) {
         "geosearchstore o g frommember count byradius 999 km storedist count 1",
         "georadius g 1 1 999 km store any desc count 2",
         "georadiusbymember g count 999 km count 3 any storedist o",
-        "zremrangebylex z [b [c", "zrangestore o none [b [c bylex"})
+        "xclaim x g d 0 1", "zremrangebylex z [b [c",
+        "zrangestore o none [b [c bylex"})
     EXPECT_EQ(load(command), absl::OkStatus()) << command;
 }
 
