@@ -55,7 +55,7 @@ if(VIGIL_BUILD_REDIS)
     add_test(NAME ${name} COMMAND ${VIGIL_PYTHON_WITH_REDIS} -B
       ${CMAKE_CURRENT_SOURCE_DIR}/${script} $<TARGET_FILE:vigil-server> ${ARGN})
     set_tests_properties(${name} PROPERTIES LABELS "${labels}" TIMEOUT 900 RUN_SERIAL TRUE
-      SKIP_RETURN_CODE 77 ENVIRONMENT "${sanitizer_environment}")
+      SKIP_RETURN_CODE 77 ENVIRONMENT "${sanitizer_environment};VIGIL_SANITIZE=${VIGIL_SANITIZE}")
     foreach(label IN LISTS labels)
       add_dependencies(${label}_tests vigil-server vigil-cli)
     endforeach()

@@ -25,12 +25,21 @@ SHARE = os.environ.get("VIGIL_TEST_SHARE")  # "i/n" in the process of test i of 
 NUMBER, COUNT = map(int, (SHARE or "0/1").split("/"))
 PORTS = ALL_PORTS[NUMBER::COUNT]
 AT_A_TIME = 4
+MAY_FORK = not os.environ.get("VIGIL_SANITIZE")  # the sanitizers' allocators may hang in a child
 SKIPPED = 77  # an exit status, which ctest knows as SKIP_RETURN_CODE
+
+
+class TestDeployment(Deployment):
+    def add(self, *arguments, **options):
+        process = super().add(*arguments, **options)
+        if not MAY_FORK and "--sentinel" not in process.command:
+            process.command += ["--shutdown-on-sigterm", "nosave"]
+        return process
 
 
 class Test(unittest.TestCase):
     def setUp(self):
-        self.deployment = self.enterContext(Deployment(PROGRAM, PORTS))
+        self.deployment = self.enterContext(TestDeployment(PROGRAM, PORTS))
 
     def tearDown(self):
         """A server must have run until now and end well, also in a sanitizer's eyes."""

@@ -19,7 +19,7 @@ import urllib.request
 
 import redis
 
-from server_fixture import PROGRAM, Test, cli, connection, main, votes
+from server_fixture import MAY_FORK, PROGRAM, Test, cli, connection, main, votes
 from client import connect_to_redis_sentinel
 from deployment import HERE, PASSWORD, all_found, redis_cli, until, wipe
 
@@ -541,12 +541,13 @@ class Rewriting(WithFiles):
         server.redis.execute_command("ACL", "SETUSER", "u", "on", ">p", "~it's", "+get", "(+set ~a)")
         server.redis.config_rewrite()
         self.assertEqual((link.is_symlink(), file.stat().st_mode & 0o777), (True, 0o640))
-        for program, value in (server.command[0], "value"), ("redis-server", None):
+        for program in server.command[0], "redis-server":
             server.stop(signal.SIGTERM)
             server.command[0] = program
             self.assertEqual(server.start().ready().redis.config_get(*said), said)
             self.assertEqual(server.redis.execute_command("ACL", "DRYRUN", "u", "get", "it's"), "OK")
-            self.assertEqual(server.redis.get("key"), value)
+            if program != "redis-server" or MAY_FORK:
+                self.assertEqual(server.redis.get("key"), "value")
             until(lambda: server.redis.set("other", "value"))
 
     def test_monitors_survive_and_redis_reads_them(self):

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "vigil/reason.h"
 #include "vigil/redis/commands/groups.h"
 #include "vigil/redis/net/server.h"
 #include "vigil/redis/session/session.h"
@@ -59,9 +60,16 @@ void KeepExistingDumpFresh(Config& config) {
         .IgnoreError();
 }
 
+// What is needed of a port after it has closed.
+struct Served {
+  SaveSchedule saves;
+  RoleView role;  // as its clients saw it
+  bool has_disk;
+};
+
 // Returns when the process stops, or the node is to be opened again. Leaves in
 // host.config what CONFIG SET has made of it. Sets `sockets` if they are null.
-absl::StatusOr<SaveSchedule> ServeNode(
+absl::StatusOr<Served> ServeNode(
     Node& node, Host& host, Membership& membership,
     std::shared_ptr<const ListeningSockets>& sockets, const Process& process) {
   const auto follower =
@@ -112,7 +120,7 @@ absl::StatusOr<SaveSchedule> ServeNode(
                          [&] { return service.draining(); });
   };
   AddAllCommands(service.commands());
-  SaveSchedule saves = AddServerCommands(service.commands(), host);
+  const SaveSchedule saves = AddServerCommands(service.commands(), host);
   if (absl::Status s = Restrict(service, host.config); !s.ok()) return s;
   membership.Attach(service);
   const auto port = Serve(std::move(owned), sockets);
@@ -134,30 +142,31 @@ absl::StatusOr<SaveSchedule> ServeNode(
   process.Sleep(kReplyTime);
   host.config = membership.access().config();
   host.config.Adopt(node.admin().GetOptions(), *service.options());
-  return saves;
+  return Served{saves, service.ShownStatus().role, service.limits().has_disk};
 }
 
 // The node hands over while the file is written, so that the group does not wait for that.
-absl::Status CloseAndSave(std::unique_ptr<Node> node, const SaveSchedule& saves,
+absl::Status CloseAndSave(std::unique_ptr<Node> node, const Served& served,
                           const Config& config, const Process& process) {
-  const ExitSave due =
-      node->admin().GetOptions().data_dir.empty()
-          ? ExitSave::kUnwanted
-          : saves.at_exit(
-                node->status(),
-                config.Text(process.got_sigint() ? "shutdown-on-sigint"
-                                                 : "shutdown-on-sigterm"));
-  WarnOfOutdatedFiles(config, due != ExitSave::kUnwanted, process);
-  if (due != ExitSave::kDue) return absl::OkStatus();
-  const std::string path = TemporaryDumpName();
-  absl::Status saved = WriteSnapshot(
-      *node, path, [&] { node.reset(); }, [] { return false; });
-  if (saved.ok()) saved = ReplaceDump(config, path);
-  std::remove(path.c_str());
-  if (!saved.ok())
-    return absl::InternalError(
-        absl::StrCat("The RDB file was not saved: ", saved.message()));
-  process.Notice("DB saved on disk");
+  NodeStatus status = node->status();
+  status.role = served.role;
+  const std::string& on_signal = config.Text(
+      process.got_sigint() ? "shutdown-on-sigint" : "shutdown-on-sigterm");
+  const ExitSave due = served.has_disk ? served.saves.at_exit(status, on_signal)
+                                       : ExitSave::kUnwanted;
+  absl::Status saved;
+  if (due == ExitSave::kDue) {
+    const std::string path = TemporaryDumpName();
+    saved = WriteSnapshot(
+        *node, path, [&] { node.reset(); }, [] { return false; });
+    if (saved.ok()) saved = ReplaceDump(config, path);
+    if (saved.ok()) process.Notice("DB saved on disk");
+    std::remove(path.c_str());
+  }
+  WarnOfOutdatedFiles(config, due != ExitSave::kUnwanted && saved.ok(),
+                      process);
+  // It is no failure if a full sync has just begun.
+  if (ReasonOf(saved) == Reason::kLoading) return absl::OkStatus();
   return saved;
 }
 
@@ -188,8 +197,8 @@ absl::Status RunServer(Host host, const SentinelConfig& beside,
   while (!process.stopping().stop_requested()) {
     auto node = membership.Open(host.config);
     if (!node.ok()) return node.status();
-    const auto saves = ServeNode(**node, host, membership, sockets, process);
-    if (!saves.ok()) return saves.status();
+    const auto served = ServeNode(**node, host, membership, sockets, process);
+    if (!served.ok()) return served.status();
     // The port closes for clients first, and then the node hands over.
     const bool stops = process.stopping().stop_requested();
     if (stops) {
@@ -198,7 +207,7 @@ absl::Status RunServer(Host host, const SentinelConfig& beside,
     }
     membership.BeforeClose(**node);
     if (stops)
-      return CloseAndSave(*std::move(node), *saves, host.config, process);
+      return CloseAndSave(*std::move(node), *served, host.config, process);
   }
   return absl::OkStatus();
 }
