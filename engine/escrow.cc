@@ -19,8 +19,9 @@ namespace {
 constexpr size_t kPutBackPerRecordMax = 1024;
 // A day. A late confirmation deletes a deposit, but not the entry of its progress.
 constexpr int64_t kPutBackProgressTtlMs = 86'400'000;
-// A smaller step of the wall clock takes little from the grace.
-constexpr int64_t kClockJumpMsMin = 1000;
+// A smaller step of the wall clock leaves enough of the grace. Some virtual machines make
+// such steps so often that the grace would never end.
+constexpr int64_t kClockJumpMsMin = 10'000;
 
 // One record of a put-back. Adding elements takes more of a record than popping them, so a
 // large deposit needs several. Between those, another entry says how many of its bytes are done.
