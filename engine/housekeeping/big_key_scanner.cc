@@ -13,7 +13,9 @@ constexpr int kSegmentsPerStep = 16;
 
 }  // namespace
 
-void BigKeyScanner::Step() {
+void BigKeyScanner::Step(Version version) {
+  const bool between_rounds = shard_id_ == 0 && position_ == 0;
+  if (between_rounds && std::exchange(began_at_, version) == version) return;
   for (int i = 0; i < kSegmentsPerStep; ++i) {
     data_.ReadLowPriority(shard_id_, [this](const Shard& shard) {
       shard.VisitSome(position_, [this](const Cell& cell) {

@@ -1,5 +1,5 @@
 // BigKeyScanner: finds the largest keys, by looking at all keys again and again, a
-// few at a time.
+// few at a time. It rests while the data do not change.
 //
 // Thread-safety: one caller of Step() at a time; big_keys() from any thread.
 #ifndef VIGIL_ENGINE_HOUSEKEEPING_BIG_KEY_SCANNER_H_
@@ -18,8 +18,14 @@ class BigKeyScanner {
  public:
   explicit BigKeyScanner(const DataSet& data) : data_(data) {}
 
-  // Looks at the next few thousand keys.
-  void Step();
+  // Tells whether the data have changed. A load changes them without the log.
+  struct Version {
+    uint64_t last_index = 0;
+    size_t data_bytes = 0;
+    bool operator==(const Version&) const = default;
+  };
+  // Looks at the next few thousand keys, unless a whole round has seen this version.
+  void Step(Version version);
 
   // The result of the last complete round.
   BigKeys big_keys() const;
@@ -28,6 +34,7 @@ class BigKeyScanner {
   const DataSet& data_;
   size_t shard_id_ = 0;
   uint64_t position_ = 0;
+  Version began_at_;  // of the latest round
   BigKeys under_way_;
 
   mutable Mutex mu_;

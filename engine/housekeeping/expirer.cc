@@ -1,5 +1,6 @@
 #include "engine/housekeeping/expirer.h"
 
+#include <algorithm>
 #include <string>
 #include <utility>
 
@@ -60,6 +61,8 @@ bool Expirer::DeleteSome(WallTime now) {
   std::vector<std::pair<std::string, WallTime>> deposits;
   const bool possible = data_.WriteLowPriority(shard_id_, [&](Shard& shard) {
     if (data_.is_mirror()) return false;
+    if (std::ranges::none_of(shard.databases(), &Shard::Database::expiring))
+      position_ = Table::kPositionEnd;
     bool open = true;
     // Stop after one segment whose keys had to be checked, whether or not any
     // had expired.

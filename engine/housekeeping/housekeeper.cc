@@ -91,7 +91,7 @@ void Housekeeper::Tick() {
       static_cast<uint32_t>((stopwatch_.Mono().ns - began_.ns) / kTickNs);
   for (size_t shard_id = 0; shard_id < data_.shards(); ++shard_id)
     data_.Write(shard_id, [&](Shard& shard) { shard.SetTick(tick); });
-  big_key_scanner_.Step();
+  big_key_scanner_.Step({log_.last_index(), sweeper_.data_bytes()});
   done_.reset();
 }
 

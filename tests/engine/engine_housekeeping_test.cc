@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "engine/housekeeping/big_key_scanner.h"
 #include "engine/housekeeping/expirer.h"
 #include "engine/housekeeping/housekeeper.h"
 #include "engine/housekeeping/log_shrinker.h"
@@ -58,6 +59,19 @@ TEST_F(HousekeepingTest, TheExpirerStopsAtItsDeadlineAndGoesOnFromThere) {
   EXPECT_EQ(expirer.expired(), static_cast<uint64_t>(kKeys));
   EXPECT_GT(pieces, kKeys / 128);
   EXPECT_EQ(bytes().cells, 0u);
+}
+
+TEST_F(HousekeepingTest, TheBigKeyScannerRestsUntilTheVersionChanges) {
+  BigKeyScanner scanner(data_);
+  const auto found_at = [&](BigKeyScanner::Version version) {
+    scanner.Step(version);  // a whole round, with so few keys
+    return scanner.big_keys().Top().size();
+  };
+  Set(1);
+  EXPECT_EQ(found_at({.last_index = 1}), 1u);
+  Set(2);
+  EXPECT_EQ(found_at({.last_index = 1}), 1u);
+  EXPECT_EQ(found_at({.last_index = 2}), 2u);
 }
 
 // A piece that takes longer than planned is followed by a longer rest.
