@@ -240,8 +240,11 @@ void ReadPath::Prefetch(absl::Span<const std::string_view> keys,
   const uint8_t physical = data_.Physical(database);
   Probes probes(keys, physical, data_);
   data_.ReadMany(probes.shards, [&](auto at) {
-    VisitStored(keys, physical, absl::MakeSpan(probes.of), at,
-                [](size_t, const Cell&) {});
+    // It compares no keys, because that would wait for the cells.
+    for (const Probe& probe : probes.of)
+      at(probe.shard_id).PrefetchBucket(probe.hash);
+    for (const Probe& probe : probes.of)
+      at(probe.shard_id).PrefetchCell(probe.hash);
   });
 }
 

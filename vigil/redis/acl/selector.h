@@ -68,9 +68,10 @@ class Selector {
   };
   using Patterns = std::vector<Pattern>;
 
+  // Every command asks this, so it calls no function to compare strings.
   static bool IsAll(const Patterns& patterns) {
-    return !patterns.empty() && patterns[0].text == "*" &&
-           patterns[0].access == kReadWrite;
+    return !patterns.empty() && patterns[0].text.size() == 1 &&
+           patterns[0].text[0] == '*' && patterns[0].access == kReadWrite;
   }
   static void Add(Patterns& patterns, std::string_view text, Access access);
   absl::Status ApplyToKeys(std::string_view rule);

@@ -13,6 +13,7 @@ namespace vigil::redis {
 namespace {
 
 // The body of a transaction, which begins each run afresh.
+// REQUIRES: `context` has no effects yet.
 class TransactionBody {
  public:
   TransactionBody(Context& context, absl::FunctionRef<void()> commands)
@@ -21,7 +22,7 @@ class TransactionBody {
   absl::Status operator()(Transaction& data) const {
     context_.data = &data;
     context_.database = database_;
-    context_.effects = {};
+    if (std::exchange(has_run_, true)) context_.effects = {};
     commands_();
     context_.effects.popped = data.popped();
     context_.data = nullptr;
@@ -45,6 +46,7 @@ class TransactionBody {
   Context& context_;
   const int database_;
   const absl::FunctionRef<void()> commands_;
+  mutable bool has_run_ = false;
 };
 
 // Unlike those of a pipeline, the replies of a transaction are all in memory before
@@ -152,6 +154,7 @@ std::optional<RunResult> RunNow(Context& context, const Plan& plan, Ack ack,
 
 RunResult RunWaiting(Context& context, const Plan& plan, Ack ack,
                      absl::Duration timeout, absl::FunctionRef<void()> body) {
+  context.effects = {};  // of an attempt that could not wait
   const TransactionBody run(context, body);
   TransactOptions options = OptionsFor(plan, context.service);
   options.ack = ack;

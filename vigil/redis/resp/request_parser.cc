@@ -3,6 +3,7 @@
 #include <limits>
 #include <optional>
 
+#include "vigil/redis/resp/short_header.h"
 #include "vigil/redis/resp/text.h"
 
 namespace vigil::redis {
@@ -22,23 +23,18 @@ struct HeaderLine {
   std::optional<int64_t> number = {};
 };
 
-// As in Redis, any byte may follow the CR.
-inline HeaderLine ReadHeaderLine(std::string_view rest) {
-  // Nearly all are a few digits, which are read in one pass and cannot overflow.
-  constexpr size_t kDigitsMax = 9;
-  size_t end = 1;
-  int64_t number = 0;
-  for (; end <= kDigitsMax && end < rest.size() && rest[end] >= '0' &&
-         rest[end] <= '9';
-       ++end)
-    number = 10 * number + (rest[end] - '0');
-  if (end > 1 && end + 1 < rest.size() && rest[end] == '\r' && rest[1] != '0')
-    return {end + 2, number};
-
-  end = rest.substr(0, kLineBytesMax).find('\r');
+HeaderLine ReadAnyHeaderLine(std::string_view rest) {
+  const size_t end = rest.substr(0, kLineBytesMax).find('\r');
   if (end == std::string_view::npos || end + 1 == rest.size()) return {};
   return {end + 2,
           end == 0 ? std::nullopt : ParseInteger(rest.substr(1, end - 1))};
+}
+
+inline HeaderLine ReadHeaderLine(std::string_view rest) {
+  const ShortHeader line = ReadShortHeader(rest);
+  if (line.bytes == 0) [[unlikely]]
+    return ReadAnyHeaderLine(rest);
+  return {line.bytes, static_cast<int64_t>(line.number)};
 }
 
 }  // namespace

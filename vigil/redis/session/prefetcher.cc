@@ -1,10 +1,30 @@
 #include "vigil/redis/session/prefetcher.h"
 
 #include <array>
+#include <optional>
 
-#include "vigil/redis/resp/request_parser.h"
+#include "vigil/redis/resp/short_header.h"
 
 namespace vigil::redis {
+namespace {
+
+// Returns the command's first argument, which is empty if it has none; nullopt: the command
+// is incomplete, or inline. It follows the lengths, and leaves all checks to RequestParser.
+std::optional<std::string_view> SkipCommand(std::string_view& input) {
+  const ShortHeader words = ReadShortHeader(input);
+  if (words.bytes == 0 || input[0] != '*') return std::nullopt;
+  input.remove_prefix(words.bytes);
+  std::string_view argument;
+  for (size_t i = 0; i < words.number; ++i) {
+    const auto [header, size] = ReadShortHeader(input);
+    if (header == 0 || input.size() < header + size + 2) return std::nullopt;
+    if (i == 1) argument = input.substr(header, size);
+    input.remove_prefix(header + size + 2);
+  }
+  return argument;
+}
+
+}  // namespace
 
 void Prefetcher::BeforeCommand(const Node& node, int database,
                                std::string_view input, size_t bytes) {
@@ -13,14 +33,11 @@ void Prefetcher::BeforeCommand(const Node& node, int database,
   if (covered_ == 0 && bytes < input.size()) {
     std::array<std::string_view, kCommandsMax> keys;
     size_t count = 0;
-    RequestParser parser;
-    // The words of an inline command would not outlast the next Parse.
-    for (input = input.substr(0, kBytesMax);
-         covered_ < kCommandsMax && input.starts_with('*') &&
-         parser.Parse(input, {}) == RequestParser::Result::kComplete;
+    for (input = input.substr(0, kBytesMax); covered_ < kCommandsMax;
          ++covered_) {
-      if (parser.arguments().size() > 1) keys[count++] = parser.arguments()[1];
-      input.remove_prefix(parser.consumed());
+      const std::optional<std::string_view> key = SkipCommand(input);
+      if (!key) break;
+      if (!key->empty()) keys[count++] = *key;
     }
     if (count > 1) node.Prefetch({keys.data(), count}, {database});
   }

@@ -170,8 +170,8 @@ void Session::Dispatch(Arguments arguments) {
       return Disconnect("it speaks HTTP, perhaps for a cross-protocol attack");
     return Reject(service_.commands().Find(arguments[0]), error);
   }
-  error = CommandRefusal(*this, *command, arguments);
-  if (!error.empty()) return Reject(command, error);
+  const std::string refusal = CommandRefusal(*this, *command, arguments);
+  if (!refusal.empty()) return Reject(command, refusal);
   if (Paused(*command)) return;
   size_t begin = output_.tail().size();
   if (state_.in_multi && !command->has(kNotQueued)) {
@@ -221,29 +221,32 @@ void Session::Execute(const Command& command, Arguments arguments) {
   const size_t begin = reply.size();
   Context context = NewContext();
   Call call(context, command, arguments, reply);
-  std::optional<RunResult> result;
-  if (command.is_data()) {
-    plan_.Clear();
-    plan_.Add(command, arguments, state_.database, service_.limits().databases);
-    result = RunNow(context, plan_, ack(), options_->forward_writes, [&] {
-      reply.Truncate(begin);
-      call.Run();
-    });
-    if (!result || !result->error.empty()) reply.Truncate(begin);
-    if (!result) {
-      const std::shared_ptr<Job> job = NewJob({}, false);
-      job->queue.Add(command, arguments);
-      return StartWaiting(job, reply);
-    }
-    if (!result->error.empty()) reply.Error(result->error);
-  } else {
+  const auto record = [&] {
+    Record(command, arguments, state_.database, stopwatch.nanoseconds(),
+           reply.Since(begin));
+  };
+  if (!command.is_data()) {
     context.session = this;
     call.Run();
     if (command.has(kPure)) state_.database = context.database;
+    return record();
   }
-  Record(command, arguments, state_.database, stopwatch.nanoseconds(),
-         reply.Since(begin));
-  if (result) Commit(context, *result);
+  plan_.Clear();
+  plan_.Add(command, arguments, state_.database, service_.limits().databases);
+  const std::optional<RunResult> result =
+      RunNow(context, plan_, ack(), options_->forward_writes, [&] {
+        reply.Truncate(begin);
+        call.Run();
+      });
+  if (!result || !result->error.empty()) reply.Truncate(begin);
+  if (!result) {
+    const std::shared_ptr<Job> job = NewJob({}, false);
+    job->queue.Add(command, arguments);
+    return StartWaiting(job, reply);
+  }
+  if (!result->error.empty()) reply.Error(result->error);
+  record();
+  Commit(context, *result);
 }
 
 std::shared_ptr<Job> Session::NewJob(CommandQueue queue, bool is_exec) {
