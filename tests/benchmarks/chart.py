@@ -2,19 +2,21 @@
 """Draws README's figures: reads the rows that `run` prints, and writes an SVG to stdout.
 
 usage: chart.py ROWS.jsonl...    Of two rows with the same name, the later one counts.
+       chart.py --rows          Prints the names of the rows that it draws.
 """
 import fileinput
 import json
 import math
 import sys
 
-# The row, its label, its unit. For a rate more is better, for a time less.
+# The row, its label, its unit. For a rate more is better, for a time or a cost less.
 FIGURES = {
     "As a library": [
         ("get_vs_redis_unix_median_latency", "One read", "ns"),
         ("pause_sigkill", "Pause after SIGKILL of the master", "ms"),
         ("write_throughput_with_two_replicas_vs_redis", "Writes, two replicas", "k/s"),
         ("write_throughput_with_two_replicas_on_disk_vs_redis_aof", "The same, on disk", "k/s"),
+        ("quorum_set_1_writer", "One write that waits for a quorum", "&#181;s"),
         ("full_sync_1m_1kib", "Full sync of 1 GiB", "s"),
     ],
     "As a server, with Redis' clients": [
@@ -23,10 +25,13 @@ FIGURES = {
         ("get_pipelined", "GET, pipelines of 32", "k/s"),
         ("set_pipelined", "SET, pipelines of 32", "k/s"),
         ("set_quorum", "SET that waits for a replica", "k/s"),
+        ("pipelined_hset", "HSET, pipelines of 32", "k/s"),
+        ("idle_master_cpu", "CPU of an idle master", "%"),
     ],
 }
-WIDTH, LINE, PARITY, OURS, PEER = 760, 22, 320, 650, 745  # pixels
-PER_DOUBLING, BAR_MIN, BAR_MAX = 32, -80, 205
+WITHOUT_PEER = {"quorum_set_1_writer"}  # its peer is not Redis
+WIDTH, LINE, PARITY, OURS, PEER = 800, 22, 350, 685, 785  # pixels
+PER_DOUBLING, BAR_MIN, BAR_MAX = 32, -110, 205
 
 
 def text(x, y, words, anchor="start", weight="normal"):
@@ -39,15 +44,19 @@ def amount(value, unit):
 
 def figure(y, row, label, unit):
     ours, peer = row["ours"], row["peer"]
+    own = [
+        text(15, y, label),
+        f'<path d="M{PARITY} {y - 16}v{LINE}" stroke="#57606a"/>',
+        text(OURS, y, amount(ours, unit), "end"),
+    ]
+    if row["row"] in WITHOUT_PEER:
+        return own
     factor = ours / peer if unit.endswith("/s") else peer / ours
     bar = min(max(PER_DOUBLING * math.log2(factor), BAR_MIN), BAR_MAX)
-    return [
-        text(15, y, label),
+    return own + [
         f'<rect x="{PARITY + min(bar, 0):.1f}" y="{y - 12}" width="{abs(bar):.1f}" height="15" '
         f'fill="{"#0969da" if factor >= 1 else "#d1570a"}"/>',
-        f'<path d="M{PARITY} {y - 16}v{LINE}" stroke="#57606a"/>',
         text(PARITY + max(bar, 0) + 6, y, amount(factor, "&#215;")),
-        text(OURS, y, amount(ours, unit), "end"),
         text(PEER, y, amount(peer, unit), "end"),
     ]
 
@@ -55,7 +64,7 @@ def figure(y, row, label, unit):
 def chart(rows):
     y = LINE
     parts = [
-        text(PARITY, y, "Times as fast (logarithmic)"),
+        text(PARITY, y, "Times as good (logarithmic)"),
         text(OURS, y, "Vigil", "end", "bold"),
         text(PEER, y, "Redis/Valkey", "end", "bold"),
     ]
@@ -79,5 +88,8 @@ def chart(rows):
 
 
 if __name__ == "__main__":
+    if sys.argv[1:] == ["--rows"]:
+        print(",".join(name for figures in FIGURES.values() for name, _, _ in figures))
+        sys.exit()
     measured = [json.loads(line) for line in fileinput.input() if line.startswith('{"row"')]
     print(chart({row["row"]: row for row in measured}))

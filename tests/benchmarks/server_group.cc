@@ -94,17 +94,6 @@ std::string SetCommand(int key) {
 
 }  // namespace
 
-std::vector<std::string> PeerServers() {
-  std::vector<std::string> peers;
-  for (const char* program : {"new-redis-server", "new-valkey-server"}) {
-    const auto child =
-        process::Child::Spawn(program, {"--version"}, "/dev/null");
-    if (child.ok() && (*child)->AwaitLine()) peers.push_back(program);
-  }
-  if (peers.empty()) peers.push_back("redis-server");
-  return peers;
-}
-
 ServerGroup::ServerGroup(Options options)
     : options_(std::move(options)),
       dir_(options_.dir),

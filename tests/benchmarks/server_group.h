@@ -16,9 +16,6 @@
 
 namespace vigil::bench {
 
-// The programs to compare with: those of `.ci/setup peers`, or else the system's Redis.
-std::vector<std::string> PeerServers();
-
 class ServerGroup {
  public:
   static constexpr int kConnections = 50;  // of redis-benchmark

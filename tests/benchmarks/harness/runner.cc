@@ -6,6 +6,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "absl/strings/match.h"
 #include "tests/benchmarks/harness/isolated.h"
 #include "tests/benchmarks/harness/table.h"
 #include "tests/support/process/flags.h"
@@ -18,7 +19,9 @@ class Run {
   explicit Run(const Settings& settings) : settings_(settings) {}
 
   bool Wanted(const std::string& row) const {
-    return row.find(settings_.row) != std::string::npos;
+    return absl::StrContains(row, settings_.row) &&
+           (settings_.only.empty() ||
+            absl::StrContains("," + settings_.only + ",", "," + row + ","));
   }
 
   void Measure(const Measurement& measurement) {
@@ -75,6 +78,7 @@ int RunSuite(int argc, char** argv,
   process::FlagSet flags;
   flags.Add("row", &settings.row, "NAME",
             "Only rows whose name contains NAME.");
+  flags.Add("only", &settings.only, "A,B", "Only the rows with these names.");
   flags.Add("quick", &settings.quick,
             "Fewer keys, rounds and seconds: to see that it runs.");
   flags.Add("strict", &strict, "Exit with 1 if a target is missed.");

@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "tests/benchmarks/peers/servers.h"
 
 namespace vigil::bench {
 
@@ -25,7 +26,7 @@ class Redis {
   // without hiredis.
   static absl::StatusOr<std::unique_ptr<Redis>> Start(
       const std::string& dir, const std::vector<std::string>& configuration,
-      const std::string& program = "redis-server");
+      const std::string& program = PeerServers().front());
   ~Redis();
 
   pid_t pid() const;

@@ -21,6 +21,7 @@
 #include "tests/benchmarks/harness/runner.h"
 #include "tests/benchmarks/ours.h"
 #include "tests/benchmarks/peers/redis.h"
+#include "tests/benchmarks/peers/servers.h"
 #include "tests/benchmarks/rows/collections_types.h"
 #include "tests/benchmarks/rows/reads.h"
 #include "tests/benchmarks/server_group.h"

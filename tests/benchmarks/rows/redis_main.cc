@@ -13,6 +13,7 @@
 #include "tests/benchmarks/harness/must.h"
 #include "tests/benchmarks/harness/process_meter.h"
 #include "tests/benchmarks/harness/runner.h"
+#include "tests/benchmarks/peers/servers.h"
 #include "tests/benchmarks/server_group.h"
 #include "tests/support/process/child.h"
 
@@ -65,7 +66,7 @@ void MeasureCommands(int replicas, const Settings& settings, Report& report) {
             Sample sample;
             if (replicas > 0 && report.Wanted("set_quorum")) {
               const absl::Duration time =
-                  absl::Seconds(settings.Choose(5.0, 0.2));
+                  absl::Seconds(settings.Choose(3.0, 0.2));
               sample["set_quorum"] =
                   group.AcknowledgedSets(ServerGroup::kConnections,
                                          program != kOurs, time) /
@@ -73,9 +74,10 @@ void MeasureCommands(int replicas, const Settings& settings, Report& report) {
             }
             for (const std::string command : {"get", "set"}) {
               const std::string rate = command + "_unpipelined";
-              if (replicas == 0 && report.Wanted(rate + "_p99")) {
+              if (replicas == 0 &&
+                  (report.Wanted(rate) || report.Wanted(rate + "_p99"))) {
                 const auto one =
-                    group.Benchmark(command, settings.Choose(300'000, 1000), 1);
+                    group.Benchmark(command, settings.Choose(150'000, 1000), 1);
                 sample[rate] = one.per_second / 1000;
                 sample[rate + "_p99"] = one.p99_ms;
               }
@@ -123,7 +125,8 @@ void MeasureIdle(const Settings& settings, Report& report) {
     const ServerGroup group(
         {.program = program, .dir = settings.dir, .replicas = 2});
     const double seconds = settings.Choose(3.0, 0.2);
-    absl::SleepFor(absl::Seconds(seconds));  // the work of the start ends
+    // The work of the start ends, and gRPC probes its connections less often.
+    absl::SleepFor(absl::Seconds(3 * seconds));
     ProcessMeter meter(group.master_pid(), /*counts_system_calls=*/false);
     absl::SleepFor(absl::Seconds(seconds));
     const ProcessMeter::Usage usage = meter.Stop();
