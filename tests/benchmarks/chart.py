@@ -30,7 +30,7 @@ FIGURES = {
     ],
 }
 WITHOUT_PEER = {"quorum_set_1_writer"}  # its peer is not Redis
-WIDTH, LINE, PARITY, OURS, PEER = 800, 22, 350, 685, 785  # pixels
+WIDTH, LINE, PARITY, OURS, PEER = 800, 22, 350, 670, 785  # pixels
 PER_DOUBLING, BAR_MIN, BAR_MAX = 32, -110, 205
 
 
@@ -56,7 +56,7 @@ def figure(y, row, label, unit):
     return own + [
         f'<rect x="{PARITY + min(bar, 0):.1f}" y="{y - 12}" width="{abs(bar):.1f}" height="15" '
         f'fill="{"#0969da" if factor >= 1 else "#d1570a"}"/>',
-        text(PARITY + max(bar, 0) + 6, y, amount(factor, "&#215;")),
+        text(PARITY + max(bar, 0) + 6, y, f"{factor:.{0 if factor >= 10 else 2}f} &#215;"),
         text(PEER, y, amount(peer, unit), "end"),
     ]
 
