@@ -30,6 +30,21 @@ const MemberView* ViewIn(const Answer& answer) {
 
 }  // namespace
 
+namespace {
+
+// Among the nodes that this sentinel may promote. Its own member may not have copied a takeover
+// yet, and a side with a quorum must refuse its requests all the same.
+Epoch NewestTakeoverOf(const Topology& topology) {
+  Epoch newest = topology.own().view->takeover;
+  for (const Instance& node : topology.instances()) {
+    if (node.reachable() && topology.IsNamed(node))
+      newest = std::max(newest, node.view->takeover);
+  }
+  return newest;
+}
+
+}  // namespace
+
 Sentinel::Sentinel(const Options& options, const PersistentState& state,
                    MonoTime now)
     : options_(options),
@@ -48,7 +63,7 @@ std::vector<Action> Sentinel::Step(const Event& event, const MemberView& own,
                                    MonoTime now) {
   NoticeStall(now);
   gossip_.LearnView(topology_.own(), own, now);
-  outbox_.SetTakeover(own.takeover);
+  outbox_.SetTakeover(NewestTakeoverOf(topology_));
   if (own.old_copy) {
     election_.Retire("its data_dir is an old copy");
     failover_.Cancel();
