@@ -2,64 +2,14 @@
 
 #include <algorithm>
 #include <cassert>
-#include <cstdint>
-#include <deque>
 #include <utility>
 
-#include "absl/container/flat_hash_set.h"
-#include "absl/hash/hash.h"
 #include "tests/model/invariants.h"
 #include "tests/model/rules/rules.h"
+#include "tests/model/states.h"
 
 namespace vigil::model {
 namespace {
-
-using Index = uint32_t;
-
-// The states in the order in which they were found, each once.
-class States {
- public:
-  States() : seen_(0, Hash{&all_}, Equal{&all_}) {}
-
-  // False: the state was already found.
-  bool Insert(const State& state, Index parent) {
-    if (seen_.contains(state)) return false;
-    all_.push_back(state);
-    parents_.push_back(parent);
-    seen_.insert(static_cast<Index>(all_.size() - 1));
-    return true;
-  }
-
-  size_t size() const { return all_.size(); }
-  const State& operator[](Index i) const { return all_[i]; }
-
-  // The states that lead from the first one to number `i`.
-  std::vector<State> PathTo(Index i) const {
-    std::vector<State> path = {all_[i]};
-    for (; i != 0; i = parents_[i]) path.push_back(all_[parents_[i]]);
-    std::reverse(path.begin(), path.end());
-    return path;
-  }
-
- private:
-  struct Hash {
-    using is_transparent = void;
-    const std::deque<State>* all;
-    size_t operator()(Index i) const { return (*this)((*all)[i]); }
-    size_t operator()(const State& s) const { return absl::Hash<State>{}(s); }
-  };
-  struct Equal {
-    using is_transparent = void;
-    const std::deque<State>* all;
-    bool operator()(Index a, Index b) const { return a == b; }
-    bool operator()(Index a, const State& b) const { return (*all)[a] == b; }
-    bool operator()(const State& a, Index b) const { return a == (*all)[b]; }
-  };
-
-  std::deque<State> all_;
-  std::vector<Index> parents_;
-  absl::flat_hash_set<Index, Hash, Equal> seen_;
-};
 
 class Searcher {
  public:
@@ -166,7 +116,7 @@ class Searcher {
 
   const Model& model_;
   const size_t states_max_;
-  States states_;
+  States<State> states_;
   Moves moves_;
   std::vector<Moves::Move> prefix_;
   State start_;
