@@ -34,6 +34,21 @@ bool IsExpelled(const Question& question, const Topology& topology) {
              : !IsMember(members, question.from, question.id);
 }
 
+// Whether the caller's identity answers at another address. A copy of a member's directory
+// whose pings are refused finds no master to acknowledge to, and no quorum to stand before. A
+// member that has moved waits only until one ping to its old address has failed.
+bool IsCopy(const Question& question, const Topology& topology) {
+  const auto* const ping = std::get_if<Ping>(&question.body);
+  const Instance* const original = topology.Find(question.from);
+  if (ping == nullptr || ping->address.empty() || original == nullptr ||
+      original->sdown || original->ping.answered < original->ping.settled)
+    return false;
+  const auto& view = original->view;
+  return view ? view->id == question.id && view->address != ping->address
+              : topology.IsRecorded(question.id) &&
+                    original->address != ping->address;
+}
+
 }  // namespace
 
 std::string RequestFilter::Objection(const Question& question) const {
@@ -57,6 +72,8 @@ std::string RequestFilter::Objection(const Question& question) const {
        topology_.Find(question.from) == nullptr)) {
     return "is not another member of this group";
   }
+  if (IsCopy(question, topology_))
+    return "is known at another address (was its data_dir copied?)";
   if (TopicOf(question.body) != Topic::kPing && IsExpelled(question, topology_))
     return "is of the group as it was before a forced recovery";
   if (TopicOf(question.body) != Topic::kPing &&

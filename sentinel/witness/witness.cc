@@ -261,13 +261,13 @@ Witness::Report Witness::report() const {
     Report::Node& node = report.nodes[member.name];
     if (node.down) node.address = member.address;
     node.recorded = true;
-    node.votes = std::ranges::any_of(list_.nodes(),
-                                     [&](const auto& each) {
-                                       const auto& view = each.second.view;
-                                       return node.down ||
-                                              (view && view->id == member.id);
-                                     }) &&
-                 members.Find(member.id) != nullptr;
+    // CKQUORUM counts these, so not one that a failover could not count.
+    const auto is_intact = [&](const auto& each) {
+      const auto& view = each.second.view;
+      return view && view->id == member.id && view->formed && view->healthy;
+    };
+    node.votes = members.Find(member.id) != nullptr &&
+                 (node.down || std::ranges::any_of(list_.nodes(), is_intact));
   }
   return report;
 }

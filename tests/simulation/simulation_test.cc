@@ -216,6 +216,14 @@ TEST(Simulation, AfterTakeoversTheSideThatTheWitnessesNameWins) {
   EXPECT_GT(takeovers, 0);
 }
 
+TEST(Simulation, ACopiedDirectoryCountsForNothingWhileTheOriginalAnswers) {
+  PlayScript("copied_directory");
+}
+
+TEST(Simulation, AFailoverThatTheWitnessesExpectSucceeds) {
+  PlayScript("quorum_check");
+}
+
 TEST(Simulation, AnInitialMasterWinsOnlyOverThoseWhoNameIt) {
   PlayScript("ordered_restart");
 }

@@ -40,6 +40,18 @@ Process::Process(World& world, Calls& calls, ForwardCalls& forward_calls,
       clock_(ClockOf(world)),
       disk_(std::make_shared<engine::MemoryDisk>(world.random.Next())) {}
 
+Process::Process(const Process& original, int machine)
+    : world_(original.world_),
+      calls_(original.calls_),
+      forward_calls_(original.forward_calls_),
+      members_(original.members_),
+      machine_(machine),
+      name_(original.name_),
+      dir_(original.dir_ + "-copy"),
+      clock_(ClockOf(world_)),
+      disk_(std::make_shared<engine::MemoryDisk>(original.disk_->Read())),
+      boots_(original.boots_) {}
+
 Process::~Process() {
   life_.reset();
   disk_->Kill();

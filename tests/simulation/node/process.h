@@ -42,6 +42,8 @@ class Process final : public Host {
   Process(World& world, Calls& calls, ForwardCalls& forward_calls,
           const replication::Configuration& members, int machine,
           const std::string& dir);
+  // On another machine, with a copy of the directory that `original` has now.
+  Process(const Process& original, int machine);
   ~Process() override;
 
   void Start();
@@ -65,7 +67,7 @@ class Process final : public Host {
   bool alive() const { return parts_ != nullptr; }
   // A member that has lost its identity, and is not replaced yet.
   bool wiped() const { return wiped_; }
-  bool reader() const { return machine_ >= world_.profile.members; }
+  bool reader() const { return number() >= world_.profile.members; }
   // Whether the configuration of `master` has this read replica. True for a
   // member. REQUIRES: `master` is alive.
   bool IsRecordedBy(Process& master) const;
@@ -129,8 +131,10 @@ class Process final : public Host {
     std::unique_ptr<VirtualMonitor> monitor;
     std::set<Position> reported_dropped;  // by this process
   };
+  // Its machine, or that of its original.
+  int number() const { return name_[0] - 'a'; }
   // It learns the members from the group, not from its options.
-  bool joins() const { return rejoins_ || machine_ >= members_.size(); }
+  bool joins() const { return rejoins_ || number() >= members_.size(); }
   // The members in its options.
   replication::Configuration Listed() const;
   replication::Options MemberOptions() const;

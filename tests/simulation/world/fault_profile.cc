@@ -93,6 +93,17 @@ std::optional<FaultProfile> Scripted(std::string_view name,
                           .autopilot = true,
                           .initial_master = true};
   }
+  if (name == "copied_directory") {
+    return FaultProfile{.script = Script::kCopiedDirectory, .autopilot = true};
+  }
+  if (name == "quorum_check") {
+    const bool available = drawn.kills;  // in every second run
+    return FaultProfile{.script = Script::kQuorumCheck,
+                        .members = std::min(drawn.members, 5),
+                        .unclean_elections = available,
+                        .witnesses = 3,
+                        .autopilot = true};
+  }
   if (name == "missed_epochs") {
     return FaultProfile{.script = Script::kMissedEpochs,
                         .memory_only = true,

@@ -29,6 +29,8 @@ enum class Script {
   kLastSurvivor,
   kStrayTakeover,
   kOrderedRestart,
+  kCopiedDirectory,
+  kQuorumCheck,
   kMissedEpochs,
   kLonelyChange,
   kLongCopy,

@@ -36,6 +36,10 @@ void Scripts::Play() {
       return TakeOverAstray(*master);
     case Script::kOrderedRestart:
       return RestartInOrder();
+    case Script::kCopiedDirectory:
+      return CopyDirectory();
+    case Script::kQuorumCheck:
+      return CheckQuorum(*master);
     case Script::kMissedEpochs:
       return MissEpochs(*master);
     case Script::kLonelyChange:

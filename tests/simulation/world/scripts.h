@@ -44,6 +44,8 @@ class Scripts {
   void LoseTwoInTurn(Process& master);
   void TakeOverAstray(Process& master);
   void RestartInOrder();
+  void CopyDirectory();
+  void CheckQuorum(Process& master);
   void MissEpochs(Process& master);
   void ChangeAlone(Process& master);
   void CopyLong(Process& master);

@@ -61,6 +61,7 @@ class MemoryDisk {
   // The default seed is fixed, so that a simulation can be repeated.
   explicit MemoryDisk(uint64_t hash_seed = 0x9e3779b97f4a7c15)
       : written_{.present = {.hash_seed = hash_seed}}, synced_(written_) {}
+  explicit MemoryDisk(const Image& image) : written_(image), synced_(image) {}
 
   // Kills the process: its writes stay. Storages opened before stop working.
   void Kill();
