@@ -59,8 +59,16 @@ TEST_F(AuthenticationTest, BothKnowTheSecret) {
 }
 
 TEST_F(AuthenticationTest, WhileASecretIsReplacedAllPairsOfNodesGetOn) {
-  const std::vector<Secrets> order = {{"old"}, {"old", "new"},   {"new", "old"},
-                                      {"new"}, {"newer", "new"}, {"newer"}};
+  const std::vector<Secrets> order = {{},
+                                      {"old", kOpenSecret},
+                                      {"old"},
+                                      {"old", "new"},
+                                      {"new", "old"},
+                                      {"new"},
+                                      {"newer", "new"},
+                                      {"newer"},
+                                      {kOpenSecret, "newer"},
+                                      {}};
   for (size_t i = 0; i + 1 < order.size(); ++i) {
     for (const auto& [dials, dialled] :
          {std::pair(order[i], order[i + 1]), {order[i + 1], order[i]}}) {
@@ -70,6 +78,18 @@ TEST_F(AuthenticationTest, WhileASecretIsReplacedAllPairsOfNodesGetOn) {
       EXPECT_TRUE(IsProofOfDialled(dials, proof, granted->proof)) << i;
     }
   }
+}
+
+TEST_F(AuthenticationTest, AWitnessIsNeitherAClientNorAMember) {
+  using enum Access;
+  const Secrets witness = {WitnessSecretOf("one")};
+  const std::string pass = Prove(ProofWith(witness), {"one"}).value().pass;
+  for (const Access needed : {kRead, kWrite, kAdmin, kMember, kWitness})
+    EXPECT_EQ(b_.Check(pass, kPeer, version_, now_, needed).ok(),
+              needed == kWitness);
+  EXPECT_FALSE(CheckToken({{"admin", kAdmin}}, "admin", kWitness).ok());
+  EXPECT_FALSE(Prove(ProofWith(witness), {"two"}).ok());
+  EXPECT_FALSE(Prove(ProofWith({kOpenSecret}), {"one"}).ok());
 }
 
 TEST_F(AuthenticationTest, TheKeyOfAPasswordStandsForIt) {

@@ -19,6 +19,7 @@
 #include "engine/base/mutex.h"
 #include "engine/base/signal.h"
 #include "gtest/gtest.h"
+#include "replication/auth/authentication.h"
 #include "replication/net/grpc_authentication.h"
 #include "replication/net/grpc_loop.h"
 #include "tests/sentinel/fixtures.h"
@@ -112,7 +113,8 @@ class GrpcSentinelTest : public testing::Test {
                                   absl::Duration timeout = kTestTimeout) {
     auto result = std::make_shared<std::promise<AskResult>>();
     std::future<AskResult> future = result->get_future();
-    transport_->Ask(address_, {"g", "a", IdOf("a"), std::move(body)}, timeout,
+    transport_->Ask(address_, {"g", caller_, IdOf("a"), std::move(body)},
+                    timeout,
                     [result](AskResult r) { result->set_value(std::move(r)); });
     return future;
   }
@@ -130,10 +132,13 @@ class GrpcSentinelTest : public testing::Test {
   TempDir folder_;
   const std::string path_ = folder_.path() + "/socket";
   std::string address_;
+  std::string caller_ = "a";
   TestAnswerer answerer_;
   const replication::Credentials anybody_;
   const replication::Credentials members_{
       {.secrets = {"known only to members"}}};
+  const replication::Credentials witness_{
+      {.secrets = {replication::WitnessSecretOf("known only to members")}}};
   const SystemClock clock_{};
   std::unique_ptr<replication::Authenticator> authenticator_;
   std::unique_ptr<replication::GrpcService> service_;
@@ -141,6 +146,20 @@ class GrpcSentinelTest : public testing::Test {
   replication::GrpcLoop loop_;
   std::unique_ptr<Transport> transport_ = MakeGrpcTransport(loop_, anybody_);
 };
+
+TEST_F(GrpcSentinelTest, AWitnessOnlyPingsAndOnlyInItsOwnName) {
+  StartServer(members_);
+  transport_ = MakeGrpcTransport(loop_, witness_);
+  const auto is_denied = [this](const Question::Body& body) {
+    return Ask(body).answer.status().message().find("is a witness'") !=
+           std::string::npos;
+  };
+  EXPECT_TRUE(is_denied(Ping{}));
+  caller_ = "witness-1";
+  EXPECT_EQ(Ask(Ping{}).answer.status(), absl::OkStatus());
+  EXPECT_TRUE(is_denied(Ping{.opinion = {}, .address = "elsewhere:1"}));
+  EXPECT_TRUE(is_denied(VoteRequest{.number = 1}));
+}
 
 TEST_F(GrpcSentinelTest, AsksAndAnswers) {
   StartServer();

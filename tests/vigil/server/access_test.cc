@@ -4,10 +4,12 @@
 
 #include <atomic>
 #include <string>
+#include <string_view>
 #include <thread>
 #include <vector>
 
 #include "engine/base/input_file.h"
+#include "replication/auth/authentication.h"
 #include "tests/support/temp_dir.h"
 #include "vigil/redis/config/deployment.h"
 #include "vigil/server/peers/group_access.h"
@@ -18,6 +20,8 @@ namespace vigil::redis::access_test {
 namespace {
 
 using ::testing::ElementsAre;
+
+static_assert(std::string_view(kPublicSecret) == replication::kOpenSecret);
 
 TEST(GroupAccess, OnlyThePasswordsOfAdministratorsAndServersOpenIt) {
   const std::string tls = "tls-replication yes\ntls-auth-clients no\n";
@@ -51,6 +55,22 @@ TEST(GroupAccess, OnlyThePasswordsOfAdministratorsAndServersOpenIt) {
       EXPECT_TRUE(as_replica || secrets == opens) << file;
     }
   }
+}
+
+TEST(SecretChange, OnlyAMajorityShutsANodeOut) {
+  NodeStatus status;
+  const auto add = [&](const char* name, MemberKind kind, const char* refusal) {
+    status.members.emplace_back().name = status.peers.emplace_back().name =
+        name;
+    status.members.back().kind = kind;
+    status.peers.back().refusal = refusal;
+    return IsShutOut(status);
+  };
+  const char* const mismatch = "the shared secret does not match";
+  EXPECT_FALSE(add("b", MemberKind::kMember, mismatch));
+  EXPECT_FALSE(add("r", MemberKind::kReadReplica, mismatch));
+  EXPECT_TRUE(add("c", MemberKind::kMember, mismatch));
+  EXPECT_FALSE(add("d", MemberKind::kMember, "it has another group"));
 }
 
 TEST(SecretChange, TheFormerPasswordStaysUntilEveryVoterHasANewOne) {

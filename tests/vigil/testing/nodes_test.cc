@@ -2,13 +2,16 @@
 #include <gtest/gtest.h>
 
 #include <atomic>
+#include <cstdlib>
 #include <future>
 #include <map>
 #include <memory>
+#include <stop_token>
 #include <string>
 #include <thread>
 #include <vector>
 
+#include "engine/base/clock.h"
 #include "tests/support/fakes/memory_storage.h"
 #include "tests/support/group.h"
 #include "vigil/node/node_impl.h"
@@ -102,6 +105,29 @@ TEST(Close, ReportsADiskThatFails) {
   const absl::Status closed = node->Close();
   EXPECT_FALSE(closed.ok() || absl::IsDeadlineExceeded(closed)) << closed;
   EXPECT_EQ(node->Close(), closed);
+}
+
+TEST(OpenDeathTest, ExitWaitsForAStartThatWasGivenUp) {
+  GTEST_FLAG_SET(death_test_style, "threadsafe");
+  const auto program = [] {
+    static std::stop_source cancel;
+    static constexpr absl::Duration kCloseTimeout = absl::Milliseconds(200);
+    static MonoTime exited_at;
+    const auto hang = [](const auto&...) {
+      // In the place of a static object of RocksDB.
+      std::atexit(
+          [] { std::_Exit(SystemClock().Mono() - exited_at < kCloseTimeout); });
+      cancel.request_stop();
+      std::promise<absl::Status> never;
+      return never.get_future().get();
+    };
+    Options options{.data_dir = "/unused"};
+    options.close_timeout = kCloseTimeout;
+    NodeImpl::Open(options, {.cancel = cancel.get_token()}, hang).IgnoreError();
+    exited_at = SystemClock().Mono();
+    std::exit(2);
+  };
+  EXPECT_EXIT(program(), ::testing::ExitedWithCode(0), "");
 }
 
 TEST(AsyncUpdates, OfOneKeyOnAReplicaAllSucceed) {
