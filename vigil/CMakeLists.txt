@@ -1,5 +1,5 @@
 set(node_files "/vigil/node/(node_[a-z_]+|backup|background)\\.cc$")
-string(APPEND node_files "|/vigil/client/(client|client_parts|client_security|observer|witness)\\.cc$")
+string(APPEND node_files "|/vigil/client/(client|client_parts|client_security|witness)\\.cc$")
 
 # What stands around the node: no gRPC, no RocksDB.
 vigil_layer(vigil_front

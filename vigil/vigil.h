@@ -23,7 +23,6 @@
 #include "vigil/members.h"             // IWYU pragma: export
 #include "vigil/metrics.h"             // IWYU pragma: export
 #include "vigil/node.h"                // IWYU pragma: export
-#include "vigil/observer.h"            // IWYU pragma: export
 #include "vigil/operation.h"           // IWYU pragma: export
 #include "vigil/option_changes.h"      // IWYU pragma: export
 #include "vigil/options.h"             // IWYU pragma: export

@@ -1,4 +1,4 @@
-// vigil::Client and vigil::Observer, against nodes on real sockets.
+// vigil::Client, against nodes on real sockets.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -208,9 +208,8 @@ TEST(Client, SaysWhyItCannotConnect) {
             absl::StatusCode::kFailedPrecondition);
 }
 
-TEST(Observer, WatchesSeveralGroupsAndReportsAFailover) {
+TEST(ClientTopology, ItsCallbacksReportAFailover) {
   LiveGroup shop(3, [](Options& o) { o.group = "shop"; });
-  LiveGroup mail(1, [](Options& o) { o.group = "mail"; });
   std::mutex mu;
   std::set<std::string> events;
   Topology latest;
@@ -220,26 +219,21 @@ TEST(Observer, WatchesSeveralGroupsAndReportsAFailover) {
       return condition();
     });
   };
-  Observer observer;
-  ASSERT_TRUE(observer
-                  .Watch({.addresses = {AddressOfNode(shop, 0)},
-                          .group = "shop",
-                          .on_topology =
-                              [&](const Topology& topology) {
-                                const std::lock_guard lock(mu);
-                                latest = topology;
-                              },
-                          .on_event =
-                              [&](const std::string&, const Event& event) {
-                                const std::lock_guard lock(mu);
-                                events.insert(event.name);
-                              }})
-                  .ok());
-  const ClientOptions of_mail{.addresses = {AddressOfNode(mail, 0)},
-                              .group = "mail"};
-  ASSERT_TRUE(observer.Watch(of_mail).ok());
-  EXPECT_TRUE(absl::IsAlreadyExists(observer.Watch(of_mail)));
-  EXPECT_TRUE(Eventually([&] { return observer.Master("mail").ok(); }));
+  const auto client =
+      Client::Connect({.addresses = {AddressOfNode(shop, 0)},
+                       .group = "shop",
+                       .on_topology =
+                           [&](const Topology& topology) {
+                             const std::lock_guard lock(mu);
+                             latest = topology;
+                           },
+                       .on_event =
+                           [&](const std::string&, const Event& event) {
+                             const std::lock_guard lock(mu);
+                             events.insert(event.name);
+                           }},
+                      absl::ZeroDuration());
+  ASSERT_TRUE(client.ok());
   ASSERT_TRUE(holds([&] {
     return latest.nodes.size() == 3 &&
            std::ranges::all_of(latest.nodes, [](const auto& node) {
@@ -254,10 +248,7 @@ TEST(Observer, WatchesSeveralGroupsAndReportsAFailover) {
            latest.master != old && !latest.Find(old)->reachable.ok() &&
            latest.Find(old)->sdown_count == 2;
   }));
-  EXPECT_NE(observer.Master("shop").value().name, old);
-  EXPECT_TRUE(observer.Forget("shop"));
-  EXPECT_TRUE(absl::IsNotFound(observer.Master("shop").status()));
-  EXPECT_THAT(observer.groups(), testing::ElementsAre("mail"));
+  EXPECT_NE((*client)->topology().master, old);
 }
 
 }  // namespace
