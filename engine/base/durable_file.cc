@@ -15,9 +15,9 @@
 namespace vigil {
 namespace {
 
-std::string FolderOf(const std::string& path) {
-  const std::string folder = std::filesystem::path(path).parent_path().string();
-  return folder.empty() ? "." : folder;
+std::string FolderOf(std::filesystem::path path) {
+  if (!path.has_filename()) path = path.parent_path();  // "a/b/" is "a/b"
+  return path.has_parent_path() ? path.parent_path().string() : ".";
 }
 
 absl::Status FileError(const std::string& path, std::string_view what,
@@ -32,7 +32,7 @@ absl::Status FileError(const std::string& path, std::string_view what,
 DurableFile::DurableFile(const std::string& path) : path_(path) {
   const std::string folder = FolderOf(path);
   if (mkdir(folder.c_str(), 0700) == 0) {
-    status_ = SyncDirectory(FolderOf(folder));
+    status_ = SyncNameOf(folder);
   } else if (errno != EEXIST) {
     Keep("its directory cannot be created", errno);
     return;
@@ -62,7 +62,7 @@ void DurableFile::Append(std::string_view bytes) {
 
 absl::Status DurableFile::Finish() {
   if (status_.ok() && fsync(fd_) != 0) Keep("cannot be synced", errno);
-  if (status_.ok()) status_ = SyncDirectory(FolderOf(path_));
+  if (status_.ok()) status_ = SyncNameOf(path_);
   return status_;
 }
 
@@ -76,6 +76,10 @@ absl::Status SyncDirectory(const std::string& dir) {
   return FileError(dir, "cannot be synced", error);
 }
 
+absl::Status SyncNameOf(const std::string& path) {
+  return SyncDirectory(FolderOf(path));
+}
+
 absl::Status ReplaceFile(const std::string& path, std::string_view bytes) {
   const std::string next = path + ".tmp";
   DurableFile file(next);
@@ -87,7 +91,7 @@ absl::Status ReplaceFile(const std::string& path, std::string_view bytes) {
 absl::Status RenameDurably(const std::string& from, const std::string& path) {
   if (std::rename(from.c_str(), path.c_str()) != 0)
     return FileError(path, "cannot be replaced", errno);
-  return SyncDirectory(FolderOf(path));
+  return SyncNameOf(path);
 }
 
 }  // namespace vigil

@@ -34,8 +34,10 @@ class DurableFile {
   absl::Status status_;
 };
 
-// Puts the names in `dir` on disk. Errors of all three are kInternal.
+// Puts the names in `dir` on disk. Errors of all four are kInternal.
 absl::Status SyncDirectory(const std::string& dir);
+// Puts the name of a new file or directory on disk, by syncing its parent.
+absl::Status SyncNameOf(const std::string& path);
 // Gives a synced file or directory another name, in place of any that has it.
 absl::Status RenameDurably(const std::string& from, const std::string& path);
 // After a crash the file has its old contents or `bytes`; after OK, `bytes`.

@@ -12,6 +12,7 @@
 #include "absl/cleanup/cleanup.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "engine/base/durable_file.h"
 #include "engine/rocksdb/blobs.h"
 #include "engine/rocksdb/files/backup_files.h"
 #include "engine/rocksdb/files/directory.h"
@@ -240,7 +241,7 @@ absl::StatusOr<BackupManifest> CreateBackup(const RocksDb& db,
     return s;
   absl::Status s = limit.Check();
   if (!s.ok()) return s;
-  s = WriteWholeFile(dir, kBackupFile, EncodeBackupManifest(manifest));
+  s = ReplaceFile(dir + "/" + kBackupFile, EncodeBackupManifest(manifest));
   if (!s.ok()) return s;
   if (s = SyncNameOf(dir); !s.ok()) return s;
   std::move(remove).Cancel();
@@ -282,7 +283,7 @@ absl::StatusOr<BackupManifest> RestoreBackup(const RestoreRequest& request,
   if (s = CopyAll(*manifest, request, copy, on_progress, limit); !s.ok())
     return s;
   if (s = limit.Check(); !s.ok()) return s;
-  if (s = RenameDirectory(copy, dir); !s.ok()) return s;
+  if (s = RenameDurably(copy, dir); !s.ok()) return s;
   std::move(remove).Cancel();
   return manifest;
 }

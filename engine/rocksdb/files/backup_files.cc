@@ -15,6 +15,7 @@
 #include "absl/strings/str_cat.h"
 
 #define XXH_INLINE_ALL
+#include "engine/base/descriptor.h"
 #include "xxhash.h"
 
 namespace vigil::engine {
@@ -37,19 +38,13 @@ class File {
     if (fd < 0) return Failed(path, "opened", errno);
     return File(fd, path);
   }
-  File(File&& other) noexcept
-      : fd_(std::exchange(other.fd_, -1)), path_(std::move(other.path_)) {}
-  File& operator=(File&&) = delete;
-  ~File() {
-    if (fd_ >= 0) close(fd_);
-  }
 
   // Calls `on_block` for each block of the file.
   absl::Status Read(
       absl::FunctionRef<absl::Status(std::string_view)> on_block) {
     const auto block = std::make_unique<char[]>(kBlockBytes);
     for (;;) {
-      const ssize_t got = read(fd_, block.get(), kBlockBytes);
+      const ssize_t got = read(fd_.get(), block.get(), kBlockBytes);
       if (got < 0 && errno == EINTR) continue;
       if (got < 0) return Failed(path_, "read", errno);
       if (got == 0) return absl::OkStatus();
@@ -60,7 +55,7 @@ class File {
   }
   absl::Status Write(std::string_view bytes) {
     while (!bytes.empty()) {
-      const ssize_t put = write(fd_, bytes.data(), bytes.size());
+      const ssize_t put = write(fd_.get(), bytes.data(), bytes.size());
       if (put < 0 && errno == EINTR) continue;
       if (put < 0) return Failed(path_, "written", errno);
       bytes.remove_prefix(static_cast<size_t>(put));
@@ -68,15 +63,15 @@ class File {
     return absl::OkStatus();
   }
   absl::Status Sync() {
-    // Some file systems do not sync directories at all, and say so.
-    if (fsync(fd_) == 0 || errno == EINVAL) return absl::OkStatus();
+    // Some file systems do not sync at all, and say so.
+    if (fsync(fd_.get()) == 0 || errno == EINVAL) return absl::OkStatus();
     return Failed(path_, "synced", errno);
   }
 
  private:
   File(int fd, std::string path) : fd_(fd), path_(std::move(path)) {}
 
-  int fd_;
+  Descriptor fd_;
   std::string path_;
 };
 
@@ -154,37 +149,6 @@ absl::StatusOr<std::string> ReadWholeFile(const std::string& dir,
   });
   if (!s.ok()) return s;
   return bytes;
-}
-
-absl::Status WriteWholeFile(const std::string& dir, const std::string& name,
-                            std::string_view bytes) {
-  const std::string path = PathOf(dir, name);
-  const std::string unfinished = path + ".unfinished";
-  {
-    absl::StatusOr<File> file =
-        File::Open(unfinished, O_WRONLY | O_CREAT | O_TRUNC);
-    if (!file.ok()) return file.status();
-    if (absl::Status s = file->Write(bytes); !s.ok()) return s;
-    if (absl::Status s = file->Sync(); !s.ok()) return s;
-  }
-  if (rename(unfinished.c_str(), path.c_str()) != 0)
-    return Failed(path, "made", errno);
-  return SyncDirectory(dir);
-}
-
-absl::Status SyncDirectory(const std::string& dir) {
-  absl::StatusOr<File> file = File::Open(dir, O_RDONLY | O_DIRECTORY);
-  return file.ok() ? file->Sync() : file.status();
-}
-
-absl::Status RenameDirectory(const std::string& from, const std::string& to) {
-  if (rename(from.c_str(), to.c_str()) != 0) return Failed(to, "made", errno);
-  return SyncNameOf(to);
-}
-
-absl::Status SyncNameOf(const std::string& dir) {
-  const std::filesystem::path parent = std::filesystem::path(dir).parent_path();
-  return SyncDirectory(parent.empty() ? "." : parent.string());
 }
 
 absl::Status RemoveTree(const std::string& dir) {

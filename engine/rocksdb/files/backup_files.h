@@ -7,7 +7,6 @@
 #define VIGIL_ENGINE_ROCKSDB_FILES_BACKUP_FILES_H_
 
 #include <string>
-#include <string_view>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
@@ -36,16 +35,6 @@ absl::StatusOr<BackupFile> CopyFile(const std::string& from_dir,
 absl::StatusOr<std::string> ReadWholeFile(const std::string& dir,
                                           const std::string& name);
 
-// Writes `bytes` to the file dir/name, atomically and durably.
-absl::Status WriteWholeFile(const std::string& dir, const std::string& name,
-                            std::string_view bytes);
-
-// Renames a directory, durably. `to` must be empty, or not exist.
-absl::Status RenameDirectory(const std::string& from, const std::string& to);
-
-absl::Status SyncDirectory(const std::string& dir);
-// Makes the name of `dir` durable, by syncing its parent.
-absl::Status SyncNameOf(const std::string& dir);
 absl::Status RemoveTree(const std::string& dir);
 
 // Creates `dir`, or empties it, and locks it for the caller.

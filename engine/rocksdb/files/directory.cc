@@ -14,6 +14,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "engine/base/durable_file.h"
 
 namespace vigil::engine {
 namespace {
@@ -22,22 +23,6 @@ absl::Status Denied(const std::string& dir, std::string_view what, int error) {
   return absl::PermissionDeniedError(absl::StrCat(
       "data_dir '", dir, "' ", absl::string_view(what.data(), what.size()),
       ": ", std::generic_category().message(error)));
-}
-
-// A new directory survives a power cut only if its parent is synced.
-absl::Status SyncParent(const std::string& dir) {
-  std::filesystem::path path(dir);
-  if (!path.has_filename()) path = path.parent_path();  // "a/b/" is "a/b"
-  const std::string parent =
-      path.has_parent_path() ? path.parent_path().string() : std::string(".");
-  const int fd = open(parent.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-  if (fd < 0) return Denied(dir, "cannot be made durable", errno);
-  const int error = fsync(fd) == 0 ? 0 : errno;
-  close(fd);
-  // Some file systems do not sync directories at all, and say so.
-  if (error != 0 && error != EINVAL)
-    return Denied(dir, "cannot be synced", error);
-  return absl::OkStatus();
 }
 
 // Whether `path` still names the open file: it may have been removed or
@@ -78,7 +63,10 @@ absl::Status CheckNoneHeldAtFork() {
 absl::StatusOr<DirectoryLock> DirectoryLock::Acquire(const std::string& dir) {
   if (absl::Status s = CheckNoneHeldAtFork(); !s.ok()) return s;
   if (mkdir(dir.c_str(), 0700) == 0) {
-    if (absl::Status s = SyncParent(dir); !s.ok()) return s;
+    if (absl::Status s = SyncNameOf(dir); !s.ok()) {
+      return absl::PermissionDeniedError(absl::StrCat(
+          "data_dir '", dir, "' cannot be made durable: ", s.message()));
+    }
   } else if (errno != EEXIST) {
     return Denied(dir, "cannot be created", errno);
   }

@@ -6,7 +6,7 @@
 #include <string_view>
 
 #include "engine/base/clock.h"
-#include "engine/rocksdb/files/backup_files.h"
+#include "engine/base/durable_file.h"
 
 namespace vigil::engine {
 namespace {
@@ -40,9 +40,8 @@ std::optional<uint64_t> SyncedMark::Read(const std::string& dir) {
 absl::Status SyncedMark::Create(const std::string& dir) {
   if (Read(dir).has_value()) return absl::OkStatus();
   const Content content{0, ~uint64_t{0}};
-  return WriteWholeFile(
-      dir, kFileName,
-      {reinterpret_cast<const char*>(&content), sizeof(content)});
+  return ReplaceFile(
+      PathIn(dir), {reinterpret_cast<const char*>(&content), sizeof(content)});
 }
 
 SyncedMark::SyncedMark(const std::string& dir)
