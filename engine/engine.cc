@@ -334,6 +334,14 @@ absl::StatusOr<LogSlice> Engine::ReadLog(uint64_t from,
   return parts_->persistence.ReadLog(from, bytes_max);
 }
 
+uint64_t Engine::FirstReadable(uint64_t after, uint64_t end) const {
+  while (after + 1 < end) {
+    const uint64_t middle = after + (end - after) / 2;
+    (ReadLog(middle, 1).ok() ? end : after) = middle;
+  }
+  return end;
+}
+
 absl::Status Engine::Backup(const std::string& dir, const MetaMap& labels,
                             const Limit& limit) {
   if (memory_only()) {

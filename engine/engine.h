@@ -260,6 +260,8 @@ class Engine {
   void RequestSync(uint64_t index);
   absl::Status Checkpoint();
   absl::StatusOr<LogSlice> ReadLog(uint64_t from, size_t bytes_max) const;
+  // The oldest index above `after` and below `end` that ReadLog finds; else `end`.
+  uint64_t FirstReadable(uint64_t after, uint64_t end) const;
   // Copies the persisted data to the new directory `dir`, while reads and
   // writes go on. Adds the approximate number of keys to `labels` (kKeysLabel).
   // Takes no longer than `limit`, unless the disk does not answer. Errors: as

@@ -9,8 +9,6 @@
 #include <cerrno>
 #include <climits>
 
-#include "engine/base/futex_bits.h"
-
 namespace vigil {
 namespace {
 
@@ -37,18 +35,9 @@ bool FutexWait(const std::atomic<uint64_t>& word, uint64_t value,
   return slept == 0 || errno != ETIMEDOUT;
 }
 
-bool FutexWait(const std::atomic<uint64_t>& word, uint64_t value,
-               MonoTime deadline) {
-  return FutexWait(word, value, deadline, kAllFutexBits);
-}
-
 void FutexWake(const std::atomic<uint64_t>& word, uint32_t bits) {
   syscall(SYS_futex, LowHalf(word), FUTEX_WAKE_BITSET | FUTEX_PRIVATE_FLAG,
           INT_MAX, nullptr, nullptr, bits);
-}
-
-void FutexWakeAll(const std::atomic<uint64_t>& word) {
-  FutexWake(word, kAllFutexBits);
 }
 
 }  // namespace vigil

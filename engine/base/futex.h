@@ -16,13 +16,19 @@
 
 namespace vigil {
 
+// Threads may wait for different things: each sleeps with a set of bits, and a wake-up
+// names the bits that it is for. REQUIRES: neither set is empty.
+inline constexpr uint32_t kAllFutexBits = ~uint32_t{0};
+
 // Sleeps if `word` equals `value`. Returns false when `deadline` (SystemClock)
 // has passed. Otherwise returns true, perhaps for no reason: test the condition
 // again.
 bool FutexWait(const std::atomic<uint64_t>& word, uint64_t value,
-               MonoTime deadline);
+               MonoTime deadline, uint32_t bits = kAllFutexBits);
 
-void FutexWakeAll(const std::atomic<uint64_t>& word);
+// Wakes all threads that sleep with one of `bits`.
+void FutexWake(const std::atomic<uint64_t>& word,
+               uint32_t bits = kAllFutexBits);
 
 }  // namespace vigil
 

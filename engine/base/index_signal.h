@@ -18,7 +18,7 @@
 #include <cstdint>
 
 #include "engine/base/clock.h"
-#include "engine/base/futex_bits.h"
+#include "engine/base/futex.h"
 
 namespace vigil {
 

@@ -32,7 +32,7 @@ class Signal {
     if ((word_.fetch_add(kStep) & kAsleep) == 0) return;
     // Cleared here and not by the sleepers: while they wait for a core, further
     // notifications need no system call.
-    if ((word_.fetch_and(~kAsleep) & kAsleep) != 0) FutexWakeAll(word_);
+    if ((word_.fetch_and(~kAsleep) & kAsleep) != 0) FutexWake(word_);
   }
 
   // Waits until Notify() has been called since `seen` was read. Returns false

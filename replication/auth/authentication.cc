@@ -6,6 +6,7 @@
 
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
+#include "engine/base/coding.h"
 #include "replication/auth/openssl_hmac.h"
 
 namespace vigil::replication {
@@ -15,17 +16,13 @@ constexpr size_t kNumberBytes = 8;
 constexpr size_t kMacBytes = 32;
 
 std::string Number(uint64_t n) {
-  std::string out(kNumberBytes, '\0');
-  for (size_t i = 0; i < kNumberBytes; ++i)
-    out[i] = static_cast<char>(n >> (8 * i));
+  std::string out;
+  engine::AppendFixed64(n, out);
   return out;
 }
 
 uint64_t ReadNumber(std::string_view s) {
-  uint64_t n = 0;
-  for (size_t i = 0; i < kNumberBytes; ++i)
-    n |= uint64_t{static_cast<unsigned char>(s[i])} << (8 * i);
-  return n;
+  return engine::LoadLittleEndian<kNumberBytes>(s.data());
 }
 
 // Puts its length before each part, so that no two lists give the same bytes.

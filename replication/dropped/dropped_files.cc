@@ -32,23 +32,6 @@ uint64_t NumberOf(const std::string& name) {
   return digits && end < 19 ? std::stoull(name) : 0;
 }
 
-// The oldest index from `first` on that the log still holds; last + 1: none.
-// The log holds every record after the oldest.
-uint64_t FirstReadable(const engine::Engine& engine, uint64_t first,
-                       uint64_t last) {
-  uint64_t low = first;
-  uint64_t high = last + 1;
-  while (low < high) {
-    const uint64_t middle = low + (high - low) / 2;
-    if (engine.ReadLog(middle, 1).ok()) {
-      high = middle;
-    } else {
-      low = middle + 1;
-    }
-  }
-  return low;
-}
-
 }  // namespace
 
 struct DroppedFiles::Losses {
@@ -142,7 +125,7 @@ void DroppedFiles::Recover() {
 absl::Status DroppedFiles::Keep(uint64_t after, const History& history) {
   Abandon();
   const uint64_t last = engine_.last_index();
-  const uint64_t from = FirstReadable(engine_, after + 1, last);
+  const uint64_t from = engine_.FirstReadable(after, last + 1);
   Item item{
       .tail = {.first = after + 1,
                .last = last,

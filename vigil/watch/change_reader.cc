@@ -40,16 +40,6 @@ Change ToChange(const engine::ChangeView& view, bool with_value) {
   return change;
 }
 
-// The oldest record that can be read, if `gone` cannot and `there` can.
-uint64_t FirstReadable(const engine::Engine& engine, uint64_t gone,
-                       uint64_t there) {
-  while (there - gone > 1) {
-    const uint64_t middle = gone + (there - gone) / 2;
-    (engine.ReadLog(middle, 1).ok() ? there : gone) = middle;
-  }
-  return there;
-}
-
 // The database numbers after the record `index`. They are known only at the
 // beginning of the log, and since the last swap.
 std::optional<engine::DatabaseNumbers> NumbersAt(const engine::Engine& engine,
@@ -217,7 +207,7 @@ ChangeReader::Progress ChangeReader::Read(const replication::LogFacts& facts,
       const uint64_t first =
           std::exchange(fell_out_, true)
               ? std::max(in_memory, end + 1)
-              : FirstReadable(source_.engine, cursor_.next(), in_memory);
+              : source_.engine.FirstReadable(cursor_.next(), in_memory);
       return Deliver({.gap = cursor_.SkipTo(first, facts.history)});
     }
     return {};
