@@ -46,7 +46,6 @@ class Monitor final : public Answerer {
   };
 
   // `state` is what was last saved under this identity, {} at the first start.
-  // REQUIRES: options.Validate() is OK.
   Monitor(const Options& options, const PersistentState& state, Ports ports);
   ~Monitor() override { Stop(); }
 

@@ -53,7 +53,7 @@ namespace vigil::sentinel {
 class Sentinel {
  public:
   // `state` is what the last SaveState of this identity saved; {} at the first
-  // start. REQUIRES: options.Validate() is OK.
+  // start.
   Sentinel(const Options& options, const PersistentState& state, MonoTime now);
   Sentinel(const Sentinel&) = delete;
   Sentinel& operator=(const Sentinel&) = delete;

@@ -1,7 +1,6 @@
 // Options: the settings of a sentinel, and the times derived from them.
 //
-// Node::Open validates the user's options; Validate() here protects the
-// core from a caller that did not.
+// Node::Open validates the user's options, from which these are made.
 #ifndef VIGIL_SENTINEL_PROTOCOL_OPTIONS_H_
 #define VIGIL_SENTINEL_PROTOCOL_OPTIONS_H_
 
@@ -10,7 +9,6 @@
 #include <string>
 #include <vector>
 
-#include "absl/status/status.h"
 #include "absl/time/time.h"
 #include "engine/base/clock.h"
 #include "replication/protocol/configuration.h"
@@ -135,9 +133,6 @@ struct Options {
                ? down_after
                : std::max(down_after, unclean_election_after);
   }
-
-  // kInvalidArgument names the first option that is out of range.
-  absl::Status Validate() const;
 };
 
 }  // namespace vigil::sentinel

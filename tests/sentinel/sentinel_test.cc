@@ -484,25 +484,6 @@ TEST_F(SentinelTest, SameInputsSameActions) {
   EXPECT_EQ(play(), play());
 }
 
-TEST(SentinelOptions, ErrorsNameTheOptionTheValueAndTheRange) {
-  Options options = OptionsFor("a");
-  EXPECT_TRUE(options.Validate().ok());
-  options.quorum = 4;
-  EXPECT_EQ(options.Validate().message(),
-            "quorum is 4; range: 0 to 3, the number of members");
-  options = OptionsFor("x");
-  EXPECT_EQ(options.Validate().message(),
-            "name is \"x\", which is not one of members");
-  options = OptionsFor("a");
-  options.down_after = absl::Milliseconds(49);
-  EXPECT_EQ(options.Validate().message(),
-            "down_after is 49ms; range: 50ms to 1h");
-  options = OptionsFor("a");
-  options.failover_timeout = absl::Milliseconds(499);
-  EXPECT_EQ(options.Validate().message(),
-            "failover_timeout is 499ms; range: down_after to 1h");
-}
-
 TEST_F(SentinelTest, AnswersTheNextVersionButNotTheOneAfter) {
   Question ping = From("b", Ping{});
   ping.protocol = replication::kProtocol + 1;

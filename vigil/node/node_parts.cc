@@ -428,7 +428,6 @@ absl::Status NodeParts::OpenMonitor() {
     state = *read;
   }
   const sentinel::Options to = SentinelOptionsOf(options);
-  if (absl::Status s = to.Validate(); !s.ok()) return s;
   const auto save = [this](const std::string& bytes) {
     return engine->WriteMeta(kSentinelMeta, bytes);
   };
