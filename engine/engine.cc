@@ -411,7 +411,6 @@ EngineStatus Engine::status() const {
   const Reclaimer::Counts freeing = parts_->reclaimer->counts();
   status.pressure = {
       .unpersisted_bytes = log.unpersisted_bytes,
-      .unpersisted_bytes_max = parts_->options.log_memory_bytes,
       .delays = log.delays + freeing.delays,
       .refused_log_full = log.refused,
       .refused_memory = parts_->memory.refused_writes() + freeing.refused};

@@ -17,7 +17,6 @@ namespace vigil::engine {
 // How much writers were held back since the engine was opened.
 struct WritePressure {
   size_t unpersisted_bytes = 0;  // of the log: what the disk still has to take
-  size_t unpersisted_bytes_max = 0;  // from here on writers wait
   Waits delays;  // for the disk, or for memory of large values to be freed
   // Refused writes, of which nothing was applied: the disk did not catch up in
   // time, or there was no memory.

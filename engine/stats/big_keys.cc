@@ -14,9 +14,6 @@ bool Larger(const BigKeys::BigKey& a, const BigKeys::BigKey& b) {
 
 void BigKeys::Add(uint8_t database, std::string_view key, size_t value_bytes) {
   const size_t bytes = key.size() + value_bytes;
-  ++entries_;
-  bytes_ += bytes;
-  if (capacity_ == 0) return;
   if (heap_.size() == capacity_) {
     if (bytes <= heap_.front().bytes) return;
     std::pop_heap(heap_.begin(), heap_.end(), Larger);

@@ -25,20 +25,16 @@ class BigKeys {
   };
 
   BigKeys() : BigKeys(16) {}
+  // REQUIRES: capacity > 0.
   explicit BigKeys(size_t capacity) : capacity_(capacity) {}
 
   void Add(uint8_t database, std::string_view key, size_t value_bytes);
 
   // The largest entries, the largest first.
   std::vector<BigKey> Top() const;
-  // Of all entries that were shown.
-  uint64_t entries() const { return entries_; }
-  uint64_t bytes() const { return bytes_; }
 
  private:
   size_t capacity_;
-  uint64_t entries_ = 0;
-  uint64_t bytes_ = 0;
   std::vector<BigKey> heap_;  // the smallest at the front
 };
 

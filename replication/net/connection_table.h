@@ -47,7 +47,6 @@ class ConnectionTable {
   static constexpr size_t kOperatorsMax = 16;
   // Those that gRPC has yet to close come on top.
   static constexpr size_t kClosingMax = 32;
-  static constexpr size_t kDescriptorsMax = kConnectionsMax + kClosingMax;
   // A member needs a TLS handshake and two small calls to authenticate: a few
   // KiB. It gives up after this time itself.
   static constexpr uint64_t kUnauthenticatedBytesMax = 32 << 10;

@@ -44,7 +44,6 @@ class FailoverCalls {
 
   // For the pings of this step.
   const std::optional<HandoverRequest>& request() const { return request_; }
-  bool empty() const { return calls_.empty(); }
   MonoTime deadline() const;
 
  private:

@@ -170,7 +170,6 @@ class EngineWritePressure : public EngineTest {
 TEST_F(EngineWritePressure, TheBacklogOfTheDiskIsReported) {
   AwaitPersisted(Set("k", "v"));
   EXPECT_EQ(pressure().unpersisted_bytes, 0u);
-  EXPECT_EQ(pressure().unpersisted_bytes_max, 1000u);
   disk_->Hang(true);
   FillLog(100);
   EXPECT_GE(pressure().unpersisted_bytes, 1000u);

@@ -4,7 +4,6 @@
 #include <utility>
 #include <variant>
 
-#include "absl/strings/str_cat.h"
 #include "engine/base/fork.h"
 #include "engine/base/mutex.h"
 #include "vigil/client/client_parts.h"

@@ -6,7 +6,6 @@
 #include <utility>
 
 #include "absl/strings/numbers.h"
-#include "absl/strings/str_cat.h"
 #include "engine/base/clock.h"
 #include "engine/rocksdb/backup.h"
 #include "engine/rocksdb/storage.h"

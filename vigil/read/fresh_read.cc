@@ -10,7 +10,6 @@ namespace {
 
 using replication::ReadAnswer;
 using replication::ReadOutcome;
-using replication::Token;
 
 absl::Status ToError(ReadOutcome outcome, const Freshness& freshness) {
   switch (outcome) {

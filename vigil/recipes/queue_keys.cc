@@ -1,7 +1,6 @@
 #include "vigil/recipes/queue_keys.h"
 
 #include <algorithm>
-#include <vector>
 
 #include "absl/strings/numbers.h"
 #include "absl/time/clock.h"

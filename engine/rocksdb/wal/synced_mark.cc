@@ -3,8 +3,6 @@
 #include <fcntl.h>
 #include <unistd.h>
 
-#include <string_view>
-
 #include "engine/base/clock.h"
 #include "engine/base/durable_file.h"
 

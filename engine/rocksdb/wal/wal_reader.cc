@@ -1,6 +1,5 @@
 #include "engine/rocksdb/wal/wal_reader.h"
 
-#include <algorithm>
 #include <cstring>
 #include <string>
 

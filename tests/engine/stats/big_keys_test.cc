@@ -19,8 +19,6 @@ TEST(BigKeys, KeepsTheLargestWhateverTheirOrder) {
   EXPECT_EQ(top[1].bytes, 999u);
   EXPECT_EQ(top[2].bytes, 998u);
   EXPECT_EQ(top[0].database, 2);
-  EXPECT_EQ(big.entries(), 1000u);
-  EXPECT_EQ(big.bytes(), 1000u * 999 / 2 + 1000);
 }
 
 TEST(BigKeys, CutsLongKeysAndCountsThemWhole) {
@@ -29,13 +27,6 @@ TEST(BigKeys, CutsLongKeysAndCountsThemWhole) {
   big.Add(0, key, 1);
   EXPECT_EQ(big.Top()[0].key, key.substr(0, BigKeys::kKeyBytes));
   EXPECT_EQ(big.Top()[0].bytes, 5001u);
-}
-
-TEST(BigKeys, WithoutCapacityItOnlyCounts) {
-  BigKeys big(0);
-  big.Add(0, "k", 9);
-  EXPECT_TRUE(big.Top().empty());
-  EXPECT_EQ(big.bytes(), 10u);
 }
 
 }  // namespace

@@ -38,7 +38,6 @@ class OutputBuffer {
   // Where replies are appended.
   std::string& tail() { return tail_; }
   size_t size() const { return tail_.size() + sending_.size() - sent_; }
-  size_t sending_bytes() const { return sending_.size() - sent_; }
 
   // The reply from `begin` to the end of tail() is true only once `write` has reached its Ack. REQUIRES: CanHold(write.ack).
   void Hold(size_t begin, const Write& write);
