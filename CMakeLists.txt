@@ -91,7 +91,7 @@ vigil_pch(vigil_pch)
 vigil_pch(vigil_unoptimized_pch)
 target_compile_options(vigil_unoptimized_pch PRIVATE -O0)
 if(VIGIL_SANITIZE)
-  set(VIGIL_UNOPTIMIZED vigil-cli vigil_chaos vigil_demo vigil_sentinel_grpc vigil_test_group)
+  set(VIGIL_UNOPTIMIZED vigil-cli vigil_sentinel_grpc vigil_test_group)
 endif()
 if(VIGIL_SANITIZE STREQUAL "thread")
   list(APPEND VIGIL_UNOPTIMIZED

@@ -54,6 +54,13 @@ function(vigil_run name labels program)
   endforeach()
 endfunction()
 
+# The tests of pure code, in which ThreadSanitizer has nothing to find.
+set(tests_without_threads
+  "/tests/engine/(record|tree)/"
+  "/tests/replication/(core|protocol)/"
+  "/tests/sentinel/(detection|failover|protocol|witness)/"
+  "/tests/vigil/(config|metrics)/")
+
 # vigil_test(NAME LABELS SOURCES... LINK targets... [SLOW|CRASH|MODEL|SIMULATION patterns...])
 # A program of GoogleTest; SOURCES is that of vigil_sources(). A case that matches one of the
 # patterns gets the first such keyword as its label, in place of LABELS.
@@ -64,7 +71,7 @@ endfunction()
 # of a thread, so it looks at these cases for races alone.
 function(vigil_test name labels)
   set(kinds SLOW CRASH MODEL SIMULATION)
-  cmake_parse_arguments(ARG "PRIVATE_STORE" "" "LINK;ALL_SHARDS;${kinds}" ${ARGN})
+  cmake_parse_arguments(ARG "PRIVATE_STORE" "EXCEPT" "LINK;ALL_SHARDS;${kinds}" ${ARGN})
   if(VIGIL_SANITIZE STREQUAL "thread" AND NOT ARG_PRIVATE_STORE)
     vigil_links_edge(edge ${ARG_LINK})
     if(edge)
@@ -74,7 +81,10 @@ function(vigil_test name labels)
   if(VIGIL_SANITIZE AND labels STREQUAL "cluster")
     set(ARG_SLOW "")  # not labelled "smoke": no case of it runs with a sanitizer
   endif()
-  vigil_program(${name} ${ARG_UNPARSED_ARGUMENTS} PCH vigil_test_pch
+  if(VIGIL_SANITIZE STREQUAL "thread")
+    string(JOIN "|" ARG_EXCEPT ${ARG_EXCEPT} ${tests_without_threads})
+  endif()
+  vigil_program(${name} ${ARG_UNPARSED_ARGUMENTS} EXCEPT ${ARG_EXCEPT} PCH vigil_test_pch
     LINK ${ARG_LINK} GTest::gmock GTest::gtest_main)
   target_compile_definitions(${name} PRIVATE VIGIL_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
   set(entries ${name})
@@ -144,9 +154,13 @@ function(vigil_seed name)
   target_include_directories(${name} PRIVATE ${VIGIL_XXHASH_INCLUDE})
 endfunction()
 
-foreach(folder IN ITEMS support engine replication sentinel vigil model simulation fuzz benchmarks)
+foreach(folder IN ITEMS support engine replication sentinel vigil simulation benchmarks)
   add_subdirectory(${folder})
 endforeach()
+if(NOT VIGIL_SANITIZE STREQUAL "thread")
+  add_subdirectory(model)
+  add_subdirectory(fuzz)
+endif()
 if(VIGIL_BUILD_REDIS)
   add_subdirectory(vigil/redis)
 endif()

@@ -8,8 +8,11 @@ vigil_library(vigil_chaos SOURCES chaos/*.cc EXCEPT "/(main|checker_test).cc$"
   LINK vigil_recipes vigil_node_process absl::flat_hash_map)
 vigil_program(chaos SOURCES chaos/main.cc LINK vigil_chaos)
 
-vigil_test(cluster_parts_test unit SOURCES *_parts_test.cc chaos/checker_test.cc
-  LINK vigil_chaos vigil_demo)
+# The tools of these tests, not the library.
+if(NOT VIGIL_SANITIZE)
+  vigil_test(cluster_parts_test unit SOURCES *_parts_test.cc chaos/checker_test.cc
+    LINK vigil_chaos vigil_demo)
+endif()
 
 # node/: the application's view of one node, and of three.
 vigil_test(node_api_test "cluster;smoke" SOURCES node/*.cc EXCEPT "/memory_test.cc$"

@@ -6,17 +6,23 @@ vigil_library(vigil_engine_model
 
 # Long cases in which a sanitizer has little to find that the others do not show it.
 if(VIGIL_SANITIZE STREQUAL "thread")
-  set(one_thread SLOW Table.* Eviction.* *.TheNextWriterDoesNotEvict* *.ABatchThatIsRefused*
-    *.HotKeysStay* CollectionModel.* *TreeTest.* EngineCollections.AHot*)
+  set(long_cases Table.* Eviction.* *.TheNextWriterDoesNotEvict* *.ABatchThatIsRefused*
+    *.HotKeysStay* CollectionModel.* EngineCollections.AHot*)
 elseif(VIGIL_SANITIZE)
   set(second_seed */RocksDbCrash.*/1)
+endif()
+if(VIGIL_SANITIZE)
+  list(APPEND long_cases Seeds/EngineCrash.*/??)  # all but the first ten seeds
 endif()
 
 vigil_test(engine_test unit
   SOURCES *.cc */*.cc
   EXCEPT "/engine/rocksdb/[^/]+$|/model_(compare|mutations|store|transaction).cc$"
   LINK vigil_engine_model vigil_memory_storage
-  MODEL EngineModel.* MirrorModel.* CollectionModel.* ${one_thread})
+  MODEL EngineModel.* MirrorModel.* CollectionModel.* SLOW ${long_cases})
+if(VIGIL_SANITIZE)
+  set_property(TEST engine_test.model APPEND PROPERTY ENVIRONMENT VIGIL_SEEDS=8)
+endif()
 
 vigil_test(engine_rocksdb_test unit
   SOURCES rocksdb/*.cc EXCEPT "_main.cc$"

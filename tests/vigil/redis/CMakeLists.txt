@@ -17,13 +17,18 @@ if(VIGIL_BUILD_EXAMPLES AND VIGIL_BUILD_TOOLS)
   vigil_test(redis_port_test "cluster;smoke" SOURCES forwarding_test.cc port_test.cc
     LINK vigil_redis_parts vigil_live vigil_test_group vigil_fakes
     SLOW RedisPort.TenThousand*)
+  if(VIGIL_SANITIZE)
+    set(forwarded_again *.ThroughAReplica*)  # redis_port_test shows it the forwarding
+  endif()
   vigil_test(differential_test "cluster;smoke" SOURCES differential_test.cc differential/*.cc
-    LINK vigil_redis_parts vigil_live vigil_test_group SLOW NewRedis/*)
+    LINK vigil_redis_parts vigil_live vigil_test_group SLOW NewRedis/* ${forwarded_again})
 endif()
 
 if(VIGIL_BUILD_LUA)
-  # The interpreter alone, without a node.
-  vigil_test(lua_test unit SOURCES lua/*_test.cc EXCEPT /commands_test LINK vigil_lua)
+  # The interpreter alone, without a node and on one thread.
+  if(NOT VIGIL_SANITIZE STREQUAL "thread")
+    vigil_test(lua_test unit SOURCES lua/*_test.cc EXCEPT /commands_test LINK vigil_lua)
+  endif()
   if(TARGET redis_test)
     vigil_sources(redis_test SOURCES lua/commands_test.cc PCH vigil_test_pch)
   endif()
