@@ -50,7 +50,7 @@ std::vector<std::string> Seeds() {
   seeds.push_back(Bytes<v1::Answer>(
       sentinel::Answer{sentinel::VoteReply{true, 7, {5}, "why"}}));
   seeds.push_back(Bytes<v1::Answer>(sentinel::Answer{sentinel::Pong{
-      .profile = {"0.1.0", {{"zone", "west"}}},
+      .profile = {"0.2.0", {{"zone", "west"}}},
       .failover =
           sentinel::FailoverReport{.epoch = 3,
                                    .age = absl::Seconds(1),

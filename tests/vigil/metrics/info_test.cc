@@ -51,7 +51,7 @@ NodeStatus Master() {
       .delayed = absl::Milliseconds(30),
       .refused = {.memory = 1, .log_full = 2, .replicas = 4, .not_master = 6}};
   s.failover = "none";
-  s.server = {.version = "0.1.0",
+  s.server = {.version = "0.2.0",
               .group = "orders",
               .node_id = "a",
               .address = "127.0.0.1:7001",
@@ -123,7 +123,7 @@ NodeStatus Master() {
 
 TEST(Info, ReportsAllOfAMaster) {
   EXPECT_EQ(InfoText(Master()), R"(# Server
-vigil_version:0.1.0
+vigil_version:0.2.0
 process_id:4711
 group:orders
 node_id:a
