@@ -43,6 +43,12 @@ Consent Takeover::Approval(bool lost) const {
   const bool outranked = NewestRecovery() > own().configuration.recovery;
   const bool commits = !lost && master != nullptr && master->view->commit > 0;
   if (commits && !outranked) return Consent::kNone;
+  // They live, and have a secret that this node and its witnesses have missed.
+  const auto refuses = [&](const replication::Member& member) {
+    const Instance* const node = topology_.Find(member.name);
+    return node != nullptr && !node->refusal.empty();
+  };
+  if (own().configuration.IsCommitQuorum(refuses)) return Consent::kNone;
   if (testimonies_.Support(options_.id)) return Consent::kTakeover;
   return lost && !outranked && IsInitialMaster() ? Consent::kProvisional
                                                  : Consent::kNone;

@@ -86,6 +86,15 @@ TEST_F(InitialMaster, APeerThatRefusesItMayHaveMore) {
   EXPECT_FALSE(PromotesItself());
 }
 
+TEST_F(InitialMaster, WitnessesDoNotPromoteItAgainstAQuorumThatRefusesIt) {
+  Becomes(Formed("a", {kOne, 5}));
+  heard_.Hear({1}, {.supported = options_.id}, At(0));
+  topology_.Find("b")->refusal = "wrong secret";
+  EXPECT_TRUE(PromotesItself());
+  topology_.Find("c")->refusal = "wrong secret";
+  EXPECT_FALSE(PromotesItself());
+}
+
 TEST_F(InitialMaster, NeedsANewEpochIfAPeerHasPromisedMore) {
   Becomes(Master("a", kOne));
   heard_.Hear({1}, {.supported = options_.id}, At(0));
