@@ -28,10 +28,6 @@ const MemberView* ViewIn(const Answer& answer) {
       answer);
 }
 
-}  // namespace
-
-namespace {
-
 // Among the nodes that this sentinel may promote. Its own member may not have copied a takeover
 // yet, and a side with a quorum must refuse its requests all the same.
 Epoch NewestTakeoverOf(const Topology& topology) {

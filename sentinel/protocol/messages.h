@@ -102,7 +102,8 @@ struct Question {
   // The name of the node that is meant; empty: whichever has the address.
   std::string to = {};
   uint32_t protocol = replication::OwnProtocol();  // the caller's
-  Epoch takeover = {};  // the caller's MemberView::takeover
+  Epoch takeover =
+      {};  // the newest among the nodes that the caller may promote
 };
 
 // A Body is answered by the alternative with the same index.
