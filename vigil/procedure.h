@@ -48,9 +48,9 @@ struct CallOptions {
   Duration timeout = absl::Seconds(5);
   Duration busy_after = absl::Seconds(5);
   // The procedure may pop, move or claim elements, and make another write as well. The master
-  // cannot put such elements back. So while its answer is missing, the call outlasts its
-  // time-out and Cancel(), for up to ten minutes. Without this, such a procedure is
-  // kInvalidArgument, and nothing is applied.
+  // cannot put such elements back, only keep them as dead letters (docs/guarantees.md). So while
+  // its answer is missing, the call outlasts its time-out, for up to ten minutes. Without this,
+  // such a procedure is kInvalidArgument, and nothing is applied.
   bool pops = false;
   // If the argument has versions of keys: where they were read (Node::Read). The call is
   // kAborted if a failover or SwapDatabases may have given them to other values.

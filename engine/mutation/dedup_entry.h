@@ -48,7 +48,7 @@ struct DedupEntry {
   // Output: the index of the record with the entry; 0 if there is none.
   uint64_t index = 0;
 
-  // If set, and the write is a lone pop, its elements are deposited under this key (escrow.h).
+  // If set, the elements that the write pops are deposited under this key (escrow.h).
   std::string deposit = {};
   WallTime deposit_expires_at = {};
   // Output, for value(). False: beside the deposit, the record has no room for the results.
