@@ -290,6 +290,7 @@ absl::StatusOr<bool> NodeImpl::Touch(std::string_view key,
                                      const ReadOptions& options) const {
   if (guard_.refuses()) return guard_.Refusal();
   const bool had_data = HasData();
+  if (!had_data && parts_->presence->loads_mirror()) return NoData();
   if (HasDatabase(options) && parts_->engine->Touch(key, options.database)) {
     NoteRead(key, options);
     return true;
@@ -324,6 +325,7 @@ absl::StatusOr<std::string> NodeImpl::RandomKey(
     const ReadOptions& options) const {
   if (guard_.refuses()) return guard_.Refusal();
   const bool had_data = HasData();
+  if (!had_data && parts_->presence->loads_mirror()) return NoData();
   if (!HasDatabase(options)) return NotFound(had_data);
   auto key = parts_->engine->RandomKey(options.database);
   if (!key) return NotFound(had_data);
