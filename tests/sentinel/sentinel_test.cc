@@ -88,6 +88,16 @@ TEST_F(SentinelTest, PingsTheMasterAtOnceWhenAPeerBeginsToMissIt) {
   EXPECT_THAT(asked("b", 4), IsEmpty()) << "the master itself";
 }
 
+// Or a side with a quorum would let it fence them, and promote b.
+TEST_F(SentinelTest, TellsOfATakeoverThatItsMemberHasNotCopiedYet) {
+  own_.promise = kTwo;
+  MemberView b = Master("b", kTwo);
+  b.takeover = kTwo;
+  Pass(0);
+  ReceivePong(b, 1);
+  EXPECT_EQ(Only<Ask>(Pass(126)).at(0).question.takeover, kTwo);
+}
+
 TEST_F(SentinelTest, PingsTheMasterAtOnceWhenItsStreamBreaks) {
   own_.master = "b";
   own_.linked = true;

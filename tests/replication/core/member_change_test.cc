@@ -19,6 +19,7 @@ class Changing : public testing::Test {
     for (const Action& action : Actions(a.Step(std::move(event)))) {
       if (const auto* answer = std::get_if<AnswerChange>(&action))
         answers_.push_back(answer->status);
+      syncs_ += std::holds_alternative<RequestSync>(action);
       if (const auto* append = std::get_if<AppendConfiguration>(&action)) {
         appended_.push_back(*DecodeConfiguration(append->record));
         Step(ConfigurationAppended{a.last + 1});
@@ -61,6 +62,7 @@ class Changing : public testing::Test {
   TestMember a{"a"};
   std::vector<absl::Status> answers_;
   std::vector<Configuration> appended_;
+  int syncs_ = 0;
 };
 
 TEST_F(Changing, ANewcomerIsNamedWhenItHasCaughtUp) {
@@ -98,6 +100,17 @@ TEST_F(Changing, NoneBeginsBeforeTheEpochRecordIsCommitted) {
   EXPECT_TRUE(appended_.empty());
   Holds("b", 11);
   EXPECT_EQ(appended_.size(), 1u);
+}
+
+TEST_F(Changing, ATakeoverIsSyncedAtOnce) {
+  Settle();
+  syncs_ = 0;
+  Step(DrainAsked{{.kind = DrainRequest::Kind::kTakeOver,
+                   .epoch = E(2),
+                   .recovery = E(9)}});
+  TickAt(1);
+  EXPECT_EQ(a->configuration().recovery, E(9));
+  EXPECT_EQ(syncs_, 1);
 }
 
 TEST_F(Changing, OneAtATime) {
