@@ -55,8 +55,8 @@ class Unpacker {
   const Packing packing_;
   Cursor in_;
   std::optional<uint64_t> left_;  // of the items, if the header counts them
-  size_t integer_size_ = 0;  // of an intset
-  bool at_value_ = false;    // of a zipmap
+  size_t integer_size_ = 0;       // of an intset
+  bool at_value_ = false;         // of a zipmap
 };
 
 class ListpackBuilder {
