@@ -270,7 +270,8 @@ class Checks {
   // Goes by the members of the newest commit, which covers all earlier ones.
   QuorumSurvival::Excuse ExcuseNow() const {
     // Acknowledgements may be on their way.
-    if (!has_committed()) return {.quorum_writes = true};
+    if (!has_committed())
+      return {.quorum_writes = true, .durable_writes = given_up_ != 0};
     const auto has_directory = [&](const replication::Member& member) {
       const auto it = identities_.find(member.name[0] - 'a');
       return it != identities_.end() && it->second == member.id &&
