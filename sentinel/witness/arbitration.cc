@@ -92,7 +92,7 @@ void Arbitration::NoticeDeath(MonoTime now) {
 // nothing, and a silent master is missed only after repl-timeout.
 std::optional<absl::Duration> Arbitration::LinkDown(MonoTime now) const {
   constexpr absl::Duration kReplTimeout = absl::Minutes(1);
-  if (!options_.allows_takeovers()) return std::nullopt;
+  if (!options_.prefers_availability()) return std::nullopt;
   return std::max(absl::ZeroDuration(),
                   now - linked_at_.value_or(now) - kReplTimeout);
 }

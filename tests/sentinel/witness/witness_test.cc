@@ -55,6 +55,16 @@ TEST(Witnesses, OneThatRestartsUnderANewIdentityCountsOnce) {
   EXPECT_TRUE(heard.Support({7}) && heard.GiveUp({8}));
 }
 
+TEST(Witnesses, ARestartedNodeThatPrefersAMasterIsNotOutdated) {
+  Options options = OptionsFor("a");
+  Topology topology(options, At(0));
+  Outbox outbox(options);
+  const Arbitration arbitration(options, topology, outbox);
+  EXPECT_EQ(arbitration.LinkDown(At(999'000)), std::nullopt);
+  options.unclean_election_after = absl::Seconds(1);
+  EXPECT_EQ(arbitration.LinkDown(At(999'000)), absl::ZeroDuration());
+}
+
 // Node a has restarted alone, and names itself as the initial master.
 struct InitialMaster : testing::Test {
   static Options Initial() {
