@@ -152,12 +152,13 @@ void Healing::BringBackTheLost() {
   const replication::MemberView master = Master()->member().view();
   // Those that can tell that the master is of their group.
   std::vector<Process*> expelled;
-  // One without data is a newcomer, and its promise may demand a new epoch (topology.h).
+  // One that was wiped is a newcomer, and its promise may demand a new epoch (topology.h).
   bool needs_epoch = false;
   for (const auto& lost : processes_) {
     if (!IsDown(*lost)) continue;
     const replication::MemberView view = lost->member().view();
-    needs_epoch |= view.position.index == 0 && view.promise > master.epoch;
+    needs_epoch |=
+        !view.configuration.Names(view.id) && view.promise > master.epoch;
     if (view.configuration.Names(view.id) &&
         view.configuration.Names(master.id)) {
       expelled.push_back(lost.get());
