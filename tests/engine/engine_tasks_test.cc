@@ -24,6 +24,8 @@ using testing::IsEmpty;
 
 class EngineTasks : public EngineTest {
  protected:
+  ~EngineTasks() override { engine_.reset(); }  // its threads report to this
+
   void Open() {
     engine_ = *Engine::Open(options_, nullptr, clock_, nullptr,
                             [this](const TaskStatus& task) {
