@@ -124,6 +124,8 @@ TEST_F(Calls, AreNotDeniedByAMasterThatHasCommittedNothing) {
     t.Set("k", "v").IgnoreError();
     return "";
   });
+  ASSERT_TRUE(
+      group_.Eventually([&] { return group_[1].replicator->view().formed; }));
   group_.Separate();
   ASSERT_TRUE(nodes_[2]->Call("once", {"k"}, "", {.timeout = kLong}).ok());
   ASSERT_TRUE(group_.Promote(group_[1], kNext, group_.Fence(group_[1], kNext)));
