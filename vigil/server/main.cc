@@ -145,6 +145,7 @@ int Main(const std::string& program,
 int main(int argc, char** argv) {
   // Debian's Abseil would otherwise record the order of all locks that gRPC takes.
   absl::SetMutexDeadlockDetectionMode(absl::OnDeadlockCycle::kIgnore);
+  vigil::redis::KeepOpenSslAtExit();
   return vigil::redis::Main(std::filesystem::path(argv[0]).filename(),
                             {argv + 1, argv + argc});
 }

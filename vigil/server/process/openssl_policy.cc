@@ -62,4 +62,8 @@ absl::Status SetTlsPolicy(const Config& config) {
       "OpenSSL refuses tls-protocols, tls-ciphers or tls-ciphersuites");
 }
 
+void KeepOpenSslAtExit() {
+  OPENSSL_init_crypto(OPENSSL_INIT_NO_ATEXIT, nullptr);
+}
+
 }  // namespace vigil::redis

@@ -12,6 +12,10 @@ namespace vigil::redis {
 // REQUIRES: the process has one thread, and has not used TLS.
 absl::Status SetTlsPolicy(const Config& config);
 
+// gRPC's threads may still use OpenSSL during exit(), so it must not clean up then.
+// REQUIRES: nothing has used OpenSSL yet.
+void KeepOpenSslAtExit();
+
 }  // namespace vigil::redis
 
 #endif  // VIGIL_SERVER_PROCESS_OPENSSL_POLICY_H_
