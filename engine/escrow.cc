@@ -2,8 +2,10 @@
 
 #include <algorithm>
 #include <cstdlib>
+#include <optional>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "absl/strings/escaping.h"
 #include "absl/time/time.h"
@@ -11,6 +13,7 @@
 #include "engine/record/databases.h"
 #include "engine/record/tuple.h"
 #include "engine/transaction.h"
+#include "engine/types/rule.h"
 
 namespace vigil::engine {
 namespace {
@@ -22,6 +25,49 @@ constexpr int64_t kPutBackProgressTtlMs = 86'400'000;
 // A smaller step of the wall clock leaves enough of the grace. Some virtual machines make
 // such steps so often that the grace would never end.
 constexpr int64_t kClockJumpMsMin = 10'000;
+
+// A deposit, decoded. Lifetime: that of its bytes.
+struct Deposit {
+  struct Pop {
+    uint8_t physical = 0;
+    std::string_view key;
+    WallTime expires_at;
+    std::string_view inverse = {};
+  };
+
+  // nullopt: it has no layout that this version knows.
+  static std::optional<Deposit> Decode(std::string_view bytes) {
+    TupleReader in(bytes);
+    Deposit deposit{.lone = in.Bool()};
+    std::string again = EncodeTuple(deposit.lone);
+    while (!in.rest().empty()) {
+      Pop& pop = deposit.pops.emplace_back(ReadSource(in));
+      pop.inverse = in.String();
+      TupleWriter(again).Add(pop.physical, pop.key, pop.expires_at.ms,
+                             pop.inverse);
+    }
+    if (again == bytes && deposit.NamesRules()) return deposit;
+    // Builds before 0.2 wrote one lone pop, whose inverse is the rest.
+    in = TupleReader(bytes);
+    deposit = {.lone = true, .pops = {ReadSource(in)}};
+    deposit.pops[0].inverse = in.rest();
+    if (deposit.NamesRules()) return deposit;
+    return std::nullopt;
+  }
+  static Pop ReadSource(TupleReader& in) {
+    return {static_cast<uint8_t>(in.Integer()), in.String(), {in.Integer()}};
+  }
+  bool NamesRules() const {
+    return !pops.empty() && std::ranges::all_of(pops, [](const Pop& pop) {
+      const std::string_view call = TupleReader(pop.inverse).String();
+      return std::ranges::count(AllRules(), TupleReader(call).String(),
+                                &Rule::name) > 0;
+    });
+  }
+
+  bool lone = false;
+  std::vector<Pop> pops = {};
+};
 
 // One record of a put-back. Adding elements takes more of a record than popping them, so a
 // large deposit needs several. Between those, another entry says how many of its bytes are done.
@@ -39,10 +85,11 @@ class PutBackStep {
     const std::string progress = "done/" + std::string(name_);
     const KeyState before = data_.FindOwn(progress);
     done_bytes_ = TupleReader(before.value).Unsigned();
-    TupleReader pops(deposit_.value);
-    const bool lone = pops.Bool();
-    while (count > 0 && !pops.rest().empty()) {
-      if (absl::Status s = ReturnNext(pops, lone, count); !s.ok()) return s;
+    const std::optional<Deposit> deposit = Deposit::Decode(deposit_.value);
+    if (!deposit)
+      return absl::UnimplementedError("a deposit is of a newer version");
+    for (const Deposit::Pop& pop : deposit->pops) {
+      if (absl::Status s = Return(pop, deposit->lone, count); !s.ok()) return s;
     }
     const bool more = count == 0 && done_bytes_ < deposit_.value.size();
     Batch::Change next{
@@ -60,11 +107,10 @@ class PutBackStep {
   const std::string& dead_letter_key() const { return dead_letter_key_; }
 
  private:
-  absl::Status ReturnNext(TupleReader& pops, bool lone, size_t& count) {
-    const auto physical = static_cast<uint8_t>(pops.Integer());
-    const std::string_view key = pops.String();
-    const WallTime expires_at{pops.Integer()};
-    TupleReader inverse(pops.String());
+  absl::Status Return(const Deposit::Pop& pop, bool lone, size_t& count) {
+    if (count == 0) return absl::OkStatus();
+    const uint8_t physical = pop.physical;
+    TupleReader inverse(pop.inverse);
     const std::string_view rule = inverse.String();
     const std::string call =
         std::string(rule) + TakeItems(inverse.rest(), count);
@@ -74,9 +120,9 @@ class PutBackStep {
     const DatabaseNumbers numbers(data_.FindOwn(kMapKey).value);
     const Mutation add{.kind = Mutation::Kind::kRule,
                        .database = numbers.Logical(physical),
-                       .key = key,
+                       .key = pop.key,
                        .value = call};
-    return lone ? AddToSource(add, expires_at) : AddToDeadLetters(add);
+    return lone ? AddToSource(add, pop.expires_at) : AddToDeadLetters(add);
   }
 
   // Up to `count` of those that are not done yet, as a list. `items` is a part of the deposit.

@@ -15,7 +15,7 @@
 //
 // Both happen even at max_memory. Elements are dropped only if they would have ended with
 // their key, by a flush or by its expiry. While the dead-letter key itself has another type,
-// the deposit stays.
+// the deposit stays. So does one that this version cannot read.
 //
 // Thread-safety: thread-safe. Lifetime: what the constructor gets outlives it.
 #ifndef VIGIL_ENGINE_ESCROW_H_

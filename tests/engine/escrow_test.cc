@@ -35,6 +35,14 @@ class EscrowTest : public EngineTest {
     EXPECT_EQ(engine_->escrow().Settle("deposit/1", delivered, engine_->gate()),
               absl::OkStatus());
   }
+  // As another version has left it.
+  void StoreDeposit(const std::string& bytes) {
+    DedupEntry entry = Depositing({});
+    entry.key = "deposit/1";
+    entry.always = true;
+    entry.value = [&](const auto&, auto) { return bytes; };
+    ASSERT_TRUE(engine_->Mutate({.key = "k"}, kForever, &entry).ok());
+  }
   std::vector<std::string> DeadLetters() {
     return QueuedJobs(*engine_, 0, kDeadLetters);
   }
@@ -150,6 +158,24 @@ TEST_F(EscrowTest, MakesDeadLettersOfSeveralPopsInSeveralRecords) {
   EXPECT_GT(engine_->last_index(), dedup.index + 1);
   EXPECT_FALSE(engine_->Exists("q"));
   EXPECT_TRUE(std::ranges::is_permutation(DeadLetters(), jobs_));
+}
+
+TEST_F(EscrowTest, PutsBackTheDepositsOfEarlierBuilds) {
+  const std::string push = EncodeTuple("list.push", false, true, false);
+  for (uint8_t database = 0; database < 4; ++database) {
+    StoreDeposit(EncodeTuple(database, "jobs", 0, push, EncodeTuple("a"),
+                             EncodeTuple("b")));
+    Settle();
+    EXPECT_EQ(QueuedJobs(*engine_, database, "jobs"),
+              (std::vector<std::string>{"a", "b"}));
+  }
+}
+
+TEST_F(EscrowTest, KeepsADepositThatItCannotRead) {
+  StoreDeposit(EncodeTuple(-1, "of a later version"));
+  EXPECT_FALSE(engine_->escrow().Settle("deposit/1", 0, 0).ok());
+  EXPECT_EQ(Forest(CellsOf(*engine_)).deposits, 1u);
+  Settle(engine_->last_index());
 }
 
 TEST_F(EscrowTest, AJumpOfTheClockDoesNotShortenTheGrace) {
