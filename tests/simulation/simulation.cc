@@ -79,6 +79,7 @@ Outcome Simulation::Run() {
       .changes = subscribers_.delivered(),
       .messages = subscribers_.messages(),
       .jobs = world_.checks.jobs.delivered(),
+      .dead_letters = world_.checks.jobs.dead_letters(),
       .transactions = world_.transactions,
       .transactions_repeated = world_.transactions_repeated,
       .transactions_reserved = world_.transactions_reserved,

@@ -5,6 +5,9 @@
 // least once. So a job is still queued, or a pop in the log has taken it. The caller of
 // that pop must have got the job, or the master must have put it back. Only on the master
 // itself may a job end with the process of its caller.
+//
+// A pop that also writes a booking is never undone: its job becomes a dead letter instead. No
+// other job does.
 #ifndef VIGIL_TESTS_SIMULATION_CHECKS_DELIVERED_JOBS_H_
 #define VIGIL_TESTS_SIMULATION_CHECKS_DELIVERED_JOBS_H_
 
@@ -13,6 +16,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "absl/functional/function_ref.h"
@@ -26,8 +30,12 @@ namespace vigil::simulation {
 
 class DeliveredJobs {
  public:
-  // The only key of its database. Jobs are pushed at the back, and popped one by one.
+  // Jobs are pushed at the back, and popped one by one.
   static constexpr engine::KeyName kQueue{"jobs", 3};
+  // The other keys of its database.
+  static constexpr std::string_view kBooking = "booking";
+  static constexpr std::string_view kDeadLetters =
+      "__vigil__:undelivered:list:jobs";
 
   struct Answer {
     std::string job = {};  // empty: none, or an error
@@ -41,12 +49,15 @@ class DeliveredJobs {
   // A settlement has written this record.
   void OnSettled(const Position& at) { settled_.insert(at); }
   uint64_t delivered() const { return delivered_; }
+  uint64_t dead_letters() const { return dead_letters_; }  // at the last Check
 
   std::string Check(const std::vector<const Operation*>& applied,
                     const LogTree& tree, const Branch& branch,
-                    absl::FunctionRef<bool(const Position&)> excused) const {
+                    absl::FunctionRef<bool(const Position&)> excused) {
     if (answers_.empty()) return {};
     const std::map<Position, Taken> taken = TakenIn(tree, branch);
+    dead_letters_ = 0;
+    for (const auto& [at, pop] : taken) dead_letters_ += pop.dead_letter;
     for (const Operation* op : applied) {
       const bool answered = answers_.contains(op->value);
       const Answer got = answered ? answers_.at(op->value) : Answer{};
@@ -55,6 +66,11 @@ class DeliveredJobs {
           !pop.in_escrow && (answered || pop.deposited))
         return absl::StrCat("jobs: the job that was popped at ",
                             ToString(op->at), " has vanished");
+      if (pop.put_back && pop.booked != pop.dead_letter)
+        return absl::StrCat("jobs: the job that was popped at ",
+                            ToString(op->at),
+                            pop.booked ? " is booked, and queued again"
+                                       : " is a dead letter for no reason");
       const bool came_back = !branch.Holds(op->at) ||
                              (pop.put_back && settled_.contains(*pop.put_back));
       if (came_back && Names(got.receipt, op->at) &&
@@ -70,7 +86,10 @@ class DeliveredJobs {
     std::string job = {};
     bool deposited = false;
     bool in_escrow = false;
-    std::optional<Position> put_back = {};
+    bool booked = false;
+    std::optional<Position> put_back =
+        {};  // into the queue, or the dead letters
+    bool dead_letter = false;
   };
 
   static bool Names(const Receipt& receipt, const Position& at) {
@@ -84,22 +103,30 @@ class DeliveredJobs {
     std::map<std::string, Taken*, std::less<>> deposits;
     tree.ForEach(branch, [&](const Position& at, const auto& record) {
       std::string pushed;
+      bool dead_letter = false;
       engine::ForEachEffect(record, [&](const engine::RecordView& effect) {
         if (effect.type == engine::RecordType::kElement &&
             effect.database == kQueue.database) {
           const auto change = engine::ElementChange::Decode(effect.value);
           if (change.kind == Kind::kInsert) {
             pushed = change.value;
+            dead_letter = effect.key == kDeadLetters;
+            if (dead_letter) return;
             change.position == 0 ? queue.push_front(pushed)
                                  : queue.push_back(pushed);
           } else if (change.kind == Kind::kRemoveRange) {
             taken[at].job = queue.at(0);
             queue.pop_front();
           }
+        } else if (effect.database == kQueue.database &&
+                   effect.key == kBooking) {
+          taken[at].booked = true;
         } else if (const auto ended = deposits.find(effect.key);
                    ended != deposits.end()) {
           ended->second->in_escrow = false;
-          if (pushed == ended->second->job) ended->second->put_back = at;
+          if (pushed != ended->second->job) return;
+          ended->second->put_back = at;
+          ended->second->dead_letter = dead_letter;
         } else if (engine::IsDeposit(effect.database, effect.key) &&
                    taken.contains(at)) {
           taken[at].deposited = taken[at].in_escrow = true;
@@ -113,6 +140,7 @@ class DeliveredJobs {
   std::map<std::string, Answer> answers_;
   std::set<Position> settled_;
   uint64_t delivered_ = 0;
+  uint64_t dead_letters_ = 0;
 };
 
 }  // namespace vigil::simulation

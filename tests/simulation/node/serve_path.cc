@@ -15,7 +15,7 @@ Operation Described(const Command& command) {
   using Kind = Operation::Kind;
   Operation op{.ack = command.ack};
   if (command.kind == Command::Kind::kCall) {
-    op.kind = Kind::kAppend;
+    op.kind = command.pops ? Kind::kCollection : Kind::kAppend;
     op.value = (*command.batch)[0].value;
     op.key = (*command.batch)[1].key;
     return op;

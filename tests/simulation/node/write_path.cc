@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "vigil/list.h"
 #include "vigil/write/expiry.h"
 
 namespace vigil::simulation {
@@ -17,6 +18,18 @@ absl::StatusOr<std::string> AppendInProcedure(Transaction& transaction,
   const auto appended = transaction.Append(keys[0].name, value);
   if (!appended.ok()) return appended.status();
   return std::to_string(appended->size);
+}
+
+absl::StatusOr<std::string> BookInProcedure(Transaction& transaction,
+                                            absl::Span<const KeyName> keys,
+                                            std::string_view booking) {
+  const auto job = transaction.List(keys[0]).PopFront();
+  if (!job.ok()) return job.status();
+  if (!job->value) return "";
+  const auto booked =
+      transaction.Set(keys[1].name, booking, {.database = keys[1].database});
+  if (!booked.ok()) return booked.status();
+  return *job->value;
 }
 
 }  // namespace
@@ -49,8 +62,10 @@ WritePath::WritePath(Host& host, engine::Engine& engine, Member& member,
               {.sync_all = faults.fsync == engine::FsyncPolicy::kAlways,
                .bounds = faults.write_bounds ? kLowBounds : WriteBounds{},
                .refuses_when_isolated = faults.refuse_writes_when_isolated}),
-      procedure_(*writer_.procedures().Register(kAppendProcedure,
-                                                AppendInProcedure)) {}
+      append_procedure_(
+          *writer_.procedures().Register(kAppendProcedure, AppendInProcedure)),
+      book_procedure_(
+          *writer_.procedures().Register(kBookProcedure, BookInProcedure)) {}
 
 absl::Status WritePath::Write(
     absl::Span<const engine::Mutation> mutations, Ack ack,

@@ -27,7 +27,10 @@ internal::Operation OperationOf(const engine::Mutation& from);
 
 // Every node has this procedure. It appends its argument to its key.
 inline constexpr char kAppendProcedure[] = "append";
-// The new size of the value, after that procedure or a plain Append.
+// And this one, a mixed pop. It returns the first job of its first key, or nothing. With a job,
+// it stores its argument in its second key.
+inline constexpr char kBookProcedure[] = "book";
+// The new size of the value, after kAppendProcedure or a plain Append.
 uint64_t AppendedSize(const Outcome& outcome);
 
 class WritePath final : private ReplicationPort {
@@ -87,7 +90,8 @@ class WritePath final : private ReplicationPort {
   const NodeClock& clock_;
   Writer writer_;
   AckQueue queue_;
-  Subscription procedure_;
+  Subscription append_procedure_;
+  Subscription book_procedure_;
 };
 
 }  // namespace vigil::simulation

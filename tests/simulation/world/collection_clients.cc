@@ -20,12 +20,11 @@ engine::MadeCall CallOnJobs(std::string_view rule,
 
 // As in vigil/forward/forwarder.cc.
 absl::StatusOr<internal::Outcome> ForwardedOutcome(
-    const absl::StatusOr<ForwardReply>& reply) {
+    Command::Kind kind, const absl::StatusOr<ForwardReply>& reply) {
   if (!reply.ok()) return reply.status();
   absl::StatusOr<Receipt> receipt = reply->receipt;
   if (!reply->status.ok()) receipt = reply->status;
-  return Conclude(Command::Kind::kOperation,
-                  DecodeOutcome(reply->outcome).value(), receipt);
+  return Conclude(kind, DecodeOutcome(reply->outcome).value(), receipt);
 }
 
 constexpr auto kIgnoreAnswer = [](const auto&) {};
@@ -56,6 +55,7 @@ void CollectionClients::Next() {
 void CollectionClients::Act(Process& process) {
   const uint64_t kind = world_.random.Uniform(100);
   if (kind < 10) return Produce(process);
+  if (kind < 14) return Book(process);
   if (kind < 30)
     return Consume(process, WaitLoop(process.clock().Mono(), absl::Seconds(1)));
   const engine::MadeCall call = maker_.Next(process.clock().Wall());
@@ -100,30 +100,50 @@ void CollectionClients::Consume(Process& process, const WaitLoop& loop) {
   });
 }
 
+void CollectionClients::Book(Process& process) {
+  const auto [jobs, database] = DeliveredJobs::kQueue;
+  const std::string booking = "booking " + std::to_string(++numbers_);
+  const WriteOptions options = AnyOptions();
+  const internal::ProcedureCall call(
+      kBookProcedure, {{jobs, database}, {DeliveredJobs::kBooking, database}},
+      booking, {.ack = options.ack, .timeout = options.timeout, .pops = true});
+  Execute(
+      process, call.command, booking,
+      [this, &process, booking](const Answer& answer) {
+        if (!process.alive()) return;
+        DeliveredJobs::Answer got{PoppedResultOf(answer.status()).value_or("")};
+        if (answer.ok()) got = {answer->tuple, answer->receipt};
+        world_.checks.jobs.OnAnswered(booking, got);
+      });
+}
+
 engine::MadeCall CollectionClients::Numbered(engine::MadeCall call) {
   engine::TupleWriter(call.value).Add(++numbers_);
   return call;
 }
 
 // The short time-outs let pops miss their Ack.
-Command CollectionClients::CommandOf(const engine::MadeCall& call) {
-  return Command::Of(
-      OperationOf(call.mutation()),
-      {.ack = world_.random.Uniform(3) == 0 ? Ack::kMemory : Ack::kQuorum,
-       .timeout =
-           world_.random.Between(absl::Milliseconds(20), absl::Seconds(1)),
-       .database = call.database});
+WriteOptions CollectionClients::AnyOptions() {
+  return {.ack = world_.random.Uniform(3) == 0 ? Ack::kMemory : Ack::kQuorum,
+          .timeout =
+              world_.random.Between(absl::Milliseconds(20), absl::Seconds(1))};
 }
 
-void CollectionClients::Execute(Process& process, const engine::MadeCall& rule,
-                                const Done& done) {
-  const Command command = CommandOf(rule);
-  if (ExecuteHere(process, command, rule.value, done)) return;
-  process.forwards().Write(command, [this, done](const auto& reply) {
-    if (absl::IsDataLoss(reply.status()))
-      world_.checks.Fail("2: " + reply.status().ToString());
-    done(ForwardedOutcome(reply));
-  });
+Command CollectionClients::CommandOf(const engine::MadeCall& call) {
+  WriteOptions options = AnyOptions();
+  options.database = call.database;
+  return Command::Of(OperationOf(call.mutation()), options);
+}
+
+void CollectionClients::Execute(Process& process, const Command& command,
+                                const std::string& name, const Done& done) {
+  if (ExecuteHere(process, command, name, done)) return;
+  process.forwards().Write(
+      command, [this, done, kind = command.kind](const auto& reply) {
+        if (absl::IsDataLoss(reply.status()))
+          world_.checks.Fail("2: " + reply.status().ToString());
+        done(ForwardedOutcome(kind, reply));
+      });
 }
 
 bool CollectionClients::ExecuteHere(Process& process, const Command& command,

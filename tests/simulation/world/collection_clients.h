@@ -1,7 +1,7 @@
 // CollectionClients: applications that use collections through any node, until the faults end.
 //
 // They make the calls of CallMaker in the databases 1 and 2, and flush those. They push jobs
-// to a list, and pop them with a wait.
+// to a list, and pop them with a wait, or in a procedure that writes more.
 //
 // Thread-compatible.
 #ifndef VIGIL_TESTS_SIMULATION_WORLD_COLLECTION_CLIENTS_H_
@@ -36,12 +36,18 @@ class CollectionClients {
   void Act(Process& process);
   void Produce(Process& process);
   void Consume(Process& process, const WaitLoop& loop);
+  void Book(Process& process);
   // Appends a number that the rule does not read. The checks know a write by its bytes.
   engine::MadeCall Numbered(engine::MadeCall call);
+  WriteOptions AnyOptions();
   Command CommandOf(const engine::MadeCall& call);
   // As CommandExecutor does: here, or else forwarded.
+  void Execute(Process& process, const Command& command,
+               const std::string& name, const Done& done);
   void Execute(Process& process, const engine::MadeCall& rule,
-               const Done& done);
+               const Done& done) {
+    Execute(process, CommandOf(rule), rule.value, done);
+  }
   // False: this node is not the master.
   bool ExecuteHere(Process& process, const Command& command,
                    const std::string& name, const Done& done);
