@@ -36,12 +36,12 @@ bool IsExpelled(const Question& question, const Topology& topology) {
 
 // Whether the caller's identity answers at another address. A copy of a member's directory
 // whose pings are refused finds no master to acknowledge to, and no quorum to stand before. A
-// member that has moved waits only until one ping to its old address has failed.
+// member that has moved waits until its old address is down: one failed ping proves nothing.
 bool IsCopy(const Question& question, const Topology& topology) {
   const auto* const ping = std::get_if<Ping>(&question.body);
   const Instance* const original = topology.Find(question.from);
   if (ping == nullptr || ping->address.empty() || original == nullptr ||
-      original->sdown || original->ping.answered < original->ping.settled)
+      original->sdown)
     return false;
   const auto& view = original->view;
   return view ? view->id == question.id && view->address != ping->address

@@ -98,6 +98,21 @@ TEST_F(SentinelTest, TellsOfATakeoverThatItsMemberHasNotCopiedYet) {
   EXPECT_EQ(Only<Ask>(Pass(126)).at(0).question.takeover, kTwo);
 }
 
+// Regression test: one failed ping made a copy of b's directory pass for b.
+TEST_F(SentinelTest, RefusesAMemberAtAnotherAddressUntilItIsDownAtItsOwn) {
+  const auto is_answered = [&](int64_t ms) {
+    const Question ping = From("b", Ping{.address = "elsewhere:1"});
+    return Only<Reply>(Receive(ping, ms)).at(0).answer.ok();
+  };
+  Pass(0);
+  ReceivePong(Formed("b", {kOne, 5}), 1);
+  Pass(125);
+  Step(AskFailed{.to = "b", .round = pings_.at("b")}, 126);
+  EXPECT_FALSE(is_answered(127));
+  for (const int64_t ms : {250, 375, 500, 502}) Pass(ms);
+  EXPECT_TRUE(is_answered(503));
+}
+
 TEST_F(SentinelTest, PingsTheMasterAtOnceWhenItsStreamBreaks) {
   own_.master = "b";
   own_.linked = true;
