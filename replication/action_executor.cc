@@ -120,6 +120,8 @@ bool ActionExecutor::Execute(RequestSync& action) {
   return true;
 }
 
+bool ActionExecutor::Execute(SyncLog&) { return CheckBarrier(engine_.Sync()); }
+
 bool ActionExecutor::Execute(Apply& action) {
   if (!Check(engine_.Apply(action.records), action.link)) return false;
   // The master's commit index may have been ahead of this log.

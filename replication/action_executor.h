@@ -67,6 +67,7 @@ class ActionExecutor {
   bool Execute(ReplicateDurably& action);
   bool Execute(AppendConfiguration& action);
   bool Execute(RequestSync& action);
+  bool Execute(SyncLog& action);
   bool Execute(Apply& action);
   bool Execute(KeepDropped& action);
   bool Execute(BeginRewind& action);

@@ -31,6 +31,20 @@ void MasterRole::StepDown(std::string_view why, Actions& actions) {
   membership_.Abandon(actions);
 }
 
+void MasterRole::Advance(uint64_t last, MonoTime now, Actions& actions) {
+  // A configuration is a record, too: it cannot pass a closed gate.
+  if (!drain_.paused()) {
+    // Streams carry a record as soon as it is appended. A replica must not get a takeover that
+    // a power cut may take back here: then each would wait for the other.
+    while (membership_.takes_over() && !links_.empty()) {
+      actions.push_back(CloseLink{links_.begin()->first, "a takeover"});
+      Unlink(links_.begin()->first, /*silent=*/true);
+    }
+    membership_.Advance(last, now, actions);
+  }
+  drain_.Advance(now, actions);
+}
+
 void MasterRole::OnProgress(const LogProgressed& log, MonoTime now) {
   core_.OnAppended(log.last, log.bytes, now);
   core_.OnLocalDurable(log.durable);

@@ -32,6 +32,8 @@ class MasterRole {
   // The last call.
   void StepDown(std::string_view why, Actions& actions);
 
+  // Takes the next steps of a change of members and of a drain. `last` is the end of the log.
+  void Advance(uint64_t last, MonoTime now, Actions& actions);
   void OnProgress(const LogProgressed& log, MonoTime now);
   // Updates isolated(), good_replicas() and lacks_replicas().
   void OnTick(MonoTime now, Actions& actions);

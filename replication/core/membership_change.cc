@@ -201,9 +201,9 @@ void MembershipChange::OnAppended(uint64_t index, MonoTime now,
   const Configuration configuration =
       std::exchange(state_.appending, {})->configuration;
   if (index != 0) {
-    // A power cut must not take a takeover back.
+    // A power cut must not take back a takeover that anybody has learned of.
     if (configuration.recovery != current().recovery)
-      actions.push_back(RequestSync{index});
+      actions.push_back(SyncLog{});
     state_.configurations.Append(index, configuration);
     state_.configurations.Compact(
         options_.memory_only ? index : master_.local_durable());

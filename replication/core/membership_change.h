@@ -43,6 +43,9 @@ class MembershipChange {
   void OnTick(uint64_t last, MonoTime now, Actions& actions);
   // The next Advance makes the master the only member, whatever change is under way.
   void TakeOver(const Epoch& recovery) { recovery_ = recovery; }
+  bool takes_over() const {
+    return !state_.appending && recovery_ > current().recovery;
+  }
   Autopilot& autopilot() { return autopilot_; }
   // The master steps down.
   void Abandon(Actions& actions);

@@ -75,10 +75,7 @@ Actions ReplicationCore::Step(Event event, MonoTime now) {
   SettleDroppedRecords();
   AdvanceReads(now);
   if (master_) {
-    // A configuration is a record, too: it cannot pass a closed gate.
-    if (!master_->drain().paused())
-      master_->membership().Advance(log_.last, now, actions_);
-    master_->drain().Advance(now, actions_);
+    master_->Advance(log_.last, now, actions_);
     if (master_->membership().MasterIsRemoved())
       StepDown("it is no longer a member");
   }
@@ -334,9 +331,8 @@ void ReplicationCore::BecomeMaster(const PromoteRequest& request,
   actions_.push_back(AskRound{});
   actions_.push_back(
       OpenGate{ToString(request.epoch), std::move(configuration_record)});
-  // A power cut must not take a forced recovery back.
-  if (configuration().recovery == request.epoch)
-    actions_.push_back(RequestSync{first + 1});
+  // A power cut must not take back a forced recovery that anybody has learned of.
+  if (configuration().recovery == request.epoch) actions_.push_back(SyncLog{});
   actions_.push_back(Report{
       .about_role = true,
       .line =

@@ -2,7 +2,7 @@
 // what to do. Both are plain values, so a core's whole life can be recorded and
 // replayed.
 //
-// Actions are executed in order. Persist and CommitStaging are barriers: the
+// Actions are executed in order. Persist, SyncLog and CommitStaging are barriers: the
 // actions after them are executed only when they are on disk. If such a write
 // fails, the core already holds a state that the disk does not have, so it is
 // always told StorageFailed.
@@ -219,6 +219,8 @@ struct TellRead {
 struct RequestSync {
   uint64_t index = 0;
 };
+// Syncs the whole log.
+struct SyncLog {};
 struct SendKeys {
   LinkId link = 0;
   RewindKeys keys;
@@ -322,7 +324,8 @@ using Action =
                  KeepDropped, BeginRewind, BeginStaging, StageEntries, StageLog,
                  CommitStaging, DropStaging, SettleDropped, AnswerFence,
                  AnswerPromote, AnswerReplicaOf, AnswerRead, AnswerChange,
-                 AppendConfiguration, Report, ReopenGate, ReplicateDurably>;
+                 AppendConfiguration, Report, ReopenGate, ReplicateDurably,
+                 SyncLog>;
 using Actions = std::vector<Action>;
 
 }  // namespace vigil::replication

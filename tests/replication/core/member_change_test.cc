@@ -19,7 +19,6 @@ class Changing : public testing::Test {
     for (const Action& action : Actions(a.Step(std::move(event)))) {
       if (const auto* answer = std::get_if<AnswerChange>(&action))
         answers_.push_back(answer->status);
-      syncs_ += std::holds_alternative<RequestSync>(action);
       if (const auto* append = std::get_if<AppendConfiguration>(&action)) {
         appended_.push_back(*DecodeConfiguration(append->record));
         Step(ConfigurationAppended{a.last + 1});
@@ -62,7 +61,6 @@ class Changing : public testing::Test {
   TestMember a{"a"};
   std::vector<absl::Status> answers_;
   std::vector<Configuration> appended_;
-  int syncs_ = 0;
 };
 
 TEST_F(Changing, ANewcomerIsNamedWhenItHasCaughtUp) {
@@ -102,15 +100,16 @@ TEST_F(Changing, NoneBeginsBeforeTheEpochRecordIsCommitted) {
   EXPECT_EQ(appended_.size(), 1u);
 }
 
-TEST_F(Changing, ATakeoverIsSyncedAtOnce) {
+TEST_F(Changing, ATakeoverIsSyncedBeforeAStreamCanCarryIt) {
   Settle();
-  syncs_ = 0;
-  Step(DrainAsked{{.kind = DrainRequest::Kind::kTakeOver,
-                   .epoch = E(2),
-                   .recovery = E(9)}});
-  TickAt(1);
+  const Actions asked =
+      a.Step(DrainAsked{{.kind = DrainRequest::Kind::kTakeOver,
+                         .epoch = E(2),
+                         .recovery = E(9)}});
+  EXPECT_TRUE((Precedes<CloseLink, AppendConfiguration>(asked)));
+  EXPECT_TRUE(a->replica_links().empty());
+  EXPECT_NE(Find<SyncLog>(a.Step(ConfigurationAppended{a.last + 1})), nullptr);
   EXPECT_EQ(a->configuration().recovery, E(9));
-  EXPECT_EQ(syncs_, 1);
 }
 
 TEST_F(Changing, OneAtATime) {

@@ -206,7 +206,7 @@ void Member::BeforeAction(const Action& action) {
   if (crash_one_in > 0 && world_.Bad(crash_one_in))
     return host_.Crash("between_actions");
   acted_ = true;
-  if (Is<Persist>(action)) busy_ += disk_.Latency();
+  if (Is<Persist, SyncLog>(action)) busy_ += disk_.Latency();
   if (Is<CloseGate>(action)) host_.BeforeGateCloses();
   if (!host_.dead()) probe_.BeforeAction(action);
 }

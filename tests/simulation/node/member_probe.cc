@@ -28,8 +28,11 @@ void MemberProbe::AdoptHistory() {
 // learn that the disk is broken.
 void MemberProbe::CheckPersisted() {
   if (!engine_.health().ok()) return;
+  if (!core_.is_master()) recovery_at_ = 0;
   world_.checks.OnTold(core_.state(), core_.is_master(),
                        engine_.ReadMeta("member"));
+  if (recovery_at_ > engine_.durable_index() && !engine_.memory_only())
+    world_.checks.Fail("9: a recovery is told and not on disk");
 }
 
 void MemberProbe::OnStatus() {
@@ -116,6 +119,8 @@ void MemberProbe::Before(const replication::OpenGate&) {
   AdoptHistory();
   CheckPersisted();
   const Epoch epoch = core_.master_epoch();
+  if (core_.configuration().recovery == epoch)
+    recovery_at_ = core_.state().configurations.newest_index();
   world_.checks.held.OnMembers(epoch, 0, core_.configuration());
   world_.checks.OnMaster(host_.machine(), epoch, branch(), promotion_);
   world_.trace.Say(host_.name(), absl::StrCat("master of ", ToString(epoch)));
@@ -129,6 +134,9 @@ void MemberProbe::Before(const replication::AppendConfiguration& action) {
     if (!world_.profile.takeovers())
       world_.checks.Fail("3: a takeover without the options");
     world_.checks.OnTakeover(core_.master_epoch(), next.recovery);
+    if (!core_.replica_links().empty())
+      world_.checks.Fail("9: a stream carries a takeover that is not on disk");
+    recovery_at_ = engine_.last_index() + 1;
   }
   const auto& autopilot = core_.options().autopilot;
   if (!autopilot || next.members.size() >= next.before.size()) return;
