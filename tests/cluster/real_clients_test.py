@@ -9,6 +9,7 @@ NpmClients `.ci/setup slow` and `.ci/setup slow_tools`.
 import os
 import pathlib
 import re
+import signal
 import subprocess
 import urllib.request
 
@@ -49,12 +50,21 @@ class Clients(ToolTest):
             until(lambda: not any(each["is_sdown"] for each in sentinel.redis.sentinel_slaves("s6l")))
         self.addresses = [("127.0.0.1", sentinel.port) for sentinel in self.sentinels]
 
-    def kill_masters_host(self):
+    def await_replicas(self):
         # WAIT is for the writes of its own connection. This one follows those of the client.
         replies = self.servers[0].redis.pipeline(False).publish("last", "").wait(2, 0).execute()
         self.assertEqual(replies[-1], 2)
+
+    def kill_masters_host(self):
+        self.await_replicas()
         self.servers[0].stop()
         self.sentinels[0].stop()
+
+    def hang_master(self):
+        self.await_replicas()
+        self.servers[0].child.send_signal(signal.SIGSTOP)
+        # Until all its threads have stopped, it can answer a write that no replica gets.
+        os.waitid(os.P_PID, self.servers[0].child.pid, os.WSTOPPED)
 
     def hand_over(self):
         with connection(self.servers[0]) as latest:
@@ -149,7 +159,11 @@ class NpmClients(Clients):
         self.run_node("with_ioredis.js", "plain")
 
     def test_ioredis_with_its_failover_detector(self):
-        self.run_node("with_ioredis.js", "detector")
+        """Only +switch-master can tell it, since its connections to the master stay open."""
+        try:
+            self.run_node("with_ioredis.js", "detector", by=Clients.hang_master)
+        finally:
+            self.servers[0].stop()
 
     def test_ioredis_follows_a_handover(self):
         """It asks the sentinels again only if the old master closes its connections."""

@@ -44,6 +44,8 @@ async function main(mode, password, ...ports) {
   await once(process.stdin.resume(), "end");
   await round(2);
   await Promise.all([master.quit(), subscriber.quit(), replica.quit()]);
+  // QUIT leaves the detector's connections to the sentinels open.
+  for (const client of [master, subscriber, replica]) client.disconnect();
 }
 
 main(...process.argv.slice(2));
