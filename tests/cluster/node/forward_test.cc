@@ -74,7 +74,9 @@ TEST(NodeForward, EveryWriteOnAReplicaIsTheMastersAndIsSeenHere) {
 }
 
 TEST(NodeForward, LargeAndManyValuesPass) {
-  LiveGroup group(3);
+  // With a sanitizer, this load can keep the replicas silent for the default isolation_timeout.
+  LiveGroup group(
+      3, [](Options& o) { o.sentinel.down_after = absl::Seconds(10); });
   Node& here = *group.replicas()[0];
   const std::string large(16 << 20, 'x');
   const auto set = here.Set(
@@ -98,19 +100,17 @@ TEST(NodeForward, LargeAndManyValuesPass) {
                   {.ack = Ack::Replicas(2), .timeout = kPatient.timeout})
           .ok());
   std::atomic<int> done{0};
-  std::atomic<int> wrong{0};
   constexpr int kMany = 5000;
   for (int i = 0; i < kMany; ++i) {
     EXPECT_TRUE(here.async()
                     .Increment("n", 1, kPatient,
                                [&](const auto& result) {
-                                 wrong += !result.ok();
+                                 EXPECT_TRUE(result.ok()) << result.status();
                                  ++done;
                                })
                     .accepted());
   }
   EXPECT_TRUE(Eventually([&] { return done == kMany; }));
-  EXPECT_EQ(wrong, 0);
   EXPECT_EQ(here.Get("n")->data, absl::StrCat(kMany));
 }
 
