@@ -140,7 +140,8 @@ absl::StatusOr<MemberState> DecodeMemberState(std::string_view bytes) {
       !read.ok()) {
     return read;
   }
-  if (!state.id || state.group.empty()) {
+  if (!state.id || state.group.empty() || state.name.empty() ||
+      state.boot.empty()) {
     return absl::DataLossError("member state: no identity");
   }
   return state;
