@@ -42,11 +42,16 @@ void TryPatch(const RecordView& effect) {
   if (effect.type != RecordType::kPatch) return;
   const engine::Patch patch(effect.value);
   std::string value = "value";
-  if (patch.SizeAfter(value.size()) > 1 << 20) return;  // it would only be slow
+  const size_t before = value.size();
+  const size_t after = patch.SizeAfter(before);
+  if (after > 1 << 20) return;  // it would only be slow
+  std::string in_place = value;
   patch.ApplyTo(value);
-  const std::string once = value;
-  patch.ApplyTo(value);
-  Require(value == once, "edits say what is there afterwards");
+  Require(value.size() == after, "SizeAfter is the size afterwards");
+  if (patch.shrinks()) return;
+  in_place.resize(after);
+  patch.WriteTo(in_place.data(), before);
+  Require(in_place == value, "an edit in place has the same result");
 }
 
 void TryRecords(std::string_view bytes) {
