@@ -59,9 +59,35 @@ absl::Status Persistence::Persist(const Limit& limit) {
 
 absl::Status Persistence::PersistHere() {
   const uint64_t last = log_.last_index();
+  if (log_writer_ && MayRunShort()) return AwaitLogWriter(last);
   if (blobs_) blobs_->WriteAll().IgnoreError();  // the log reports a failure
   if (syncs_each_write_) RequestSync(last);
   return log_.AwaitPersisted(last, {});
+}
+
+// A write that has begun cannot be left before there is space for it (shortage.h).
+bool Persistence::MayRunShort() {
+  // Too short to fill the volume's reserve. A look may be a round trip to a file server.
+  constexpr absl::Duration kLookInterval = absl::Milliseconds(1);
+  const Shortage* const shortage = storage_->shortage();
+  if (shortage == nullptr) return false;
+  if (shortage->any()) return true;
+  const MonoTime now = SystemClock().Mono();
+  if (now < had_room_at_.load() + kLookInterval) return false;
+  if (storage_->IsLow()) return true;
+  had_room_at_ = now;
+  return false;
+}
+
+absl::Status Persistence::AwaitLogWriter(uint64_t index) {
+  for (;;) {
+    // No signal moves when a shortage begins.
+    const absl::Status persisted = log_.AwaitPersisted(
+        index, {.deadline = SystemClock().Mono() + Shortage::kPollInterval});
+    if (!absl::IsDeadlineExceeded(persisted)) return persisted;
+    if (!storage_->shortage()->blocked()) continue;
+    if (absl::Status lack = log_.shortage(); !lack.ok()) return lack;
+  }
 }
 
 absl::Status Persistence::Sync() {

@@ -11,12 +11,14 @@
 #ifndef VIGIL_ENGINE_PERSISTENCE_H_
 #define VIGIL_ENGINE_PERSISTENCE_H_
 
+#include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <optional>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "engine/base/clock.h"
 #include "engine/base/limit.h"
 #include "engine/keyspace/data_set.h"
 #include "engine/log/blob_writer.h"
@@ -46,7 +48,8 @@ class Persistence {
 
   // Returns when everything in the log is persisted, or `limit` is reached.
   absl::Status Persist(const Limit& limit = {});
-  // Likewise, but writes on this thread, which saves two wake-ups.
+  // Likewise, but writes on this thread, which saves two wake-ups. It does not wait for
+  // space on a full volume (kResourceExhausted); the log writer does.
   absl::Status PersistHere();
   // Returns when everything in the log is durable.
   absl::Status Sync();
@@ -67,9 +70,13 @@ class Persistence {
   bool syncs_each_write() const { return syncs_each_write_; }
 
  private:
+  bool MayRunShort();
+  absl::Status AwaitLogWriter(uint64_t index);
+
   Log& log_;
   Storage* const storage_;
   const bool syncs_each_write_;
+  std::atomic<MonoTime> had_room_at_{};
   // These exist only with a storage, and the log writer only after Start().
   std::optional<BlobWriter> blobs_;
   std::optional<Syncer> syncer_;

@@ -222,7 +222,9 @@ class Node : public Store {
   // Hands all writes so far to the operating system, so that they survive if this
   // process is killed; the node does that by itself within about a millisecond. As
   // RocksDB's FlushWAL: one write call on this thread, and no sync. Without a
-  // data_dir it does nothing. An error is that of NodeStatus::health.
+  // data_dir it does nothing.
+  //   kResourceExhausted  the volume is full; the node hands them over once there is space
+  //   others              as NodeStatus::health
   [[nodiscard]] virtual absl::Status PersistLog() = 0;
 
   // --- The node and its group.

@@ -85,6 +85,7 @@ class RocksDbStorage final : public Storage {
                                 uint64_t log_bytes_kept) override;
   absl::StatusOr<bool> CompactState(uint64_t data_bytes) override;
   StorageRoom MeasureRoom() override;
+  bool IsLow() const override { return volume_.FreeBytes() < 0; }
   Shortage* shortage() override { return shortage_.get(); }
   absl::Status Backup(const std::string& dir, const MetaMap& labels,
                       const OnProgress& on_progress,

@@ -146,7 +146,7 @@ class Storage {
   virtual absl::Status FinishCheckpoint(uint64_t index,
                                         uint64_t log_bytes_kept) = 0;
 
-  // The next three are for a storage whose space can run out.
+  // The next four are for a storage whose space can run out.
   // Frees a part of the space of deleted and overwritten rows, if that is much
   // for live rows of about `data_bytes`. True: call it again.
   virtual absl::StatusOr<bool> CompactState(uint64_t /*data_bytes*/) {
@@ -154,6 +154,8 @@ class Storage {
   }
   // Also tells shortage() whether the volume is low.
   virtual StorageRoom MeasureRoom() { return {}; }
+  // Asks the system whether the volume is low now.
+  virtual bool IsLow() const { return false; }
   virtual Shortage* shortage() { return nullptr; }
 
   // Copies everything that was written before this call to a new directory on

@@ -63,6 +63,7 @@ class DetachableStorage final : public Storage {
     return Pass(&Storage::CompactState, data_bytes);
   }
   StorageRoom MeasureRoom() override { return Pass(&Storage::MeasureRoom); }
+  bool IsLow() const override { return Pass(&Storage::IsLow); }
   absl::Status Backup(const std::string& dir, const MetaMap& labels,
                       const OnProgress& on_progress,
                       const Limit& limit) override {

@@ -211,6 +211,23 @@ TEST(GuestDisk, WritesResumeWhenSomebodyElseFreesTheDisk) {
   });
 }
 
+// The Redis port calls it on the thread that serves all clients.
+TEST(GuestDisk, PersistLogDoesNotWaitForSpace) {
+  InSandbox([](const std::string& folder) {
+    const std::string volume = folder + "/volume";
+    MountVolume(volume, 32);
+    const auto node =
+        Node::Open({.data_dir = volume, .checkpoint_period = absl::Hours(1)})
+            .value();
+    const std::string ballast = FillVolume(volume);
+    Require(node->Set("k", std::string(kMiB, 'v')).status());
+    Require(absl::IsResourceExhausted(node->PersistLog()), "an error");
+    unlink(ballast.c_str());
+    RequireWritable(*node, Ack::kDisk);
+    Require(node->PersistLog());
+  });
+}
+
 // It has not run out of blocks, only of its reserve.
 TEST(GuestDiskSlow, AMasterWhoseVolumeIsLowIsReplacedAndReturns) {
   InSandbox([](const std::string& folder) {

@@ -71,6 +71,7 @@ class TightStorage final : public MemoryStorage {
             .log_bytes = static_cast<int64_t>(size().log_bytes),
             .unit_bytes = kUnitBytes};
   }
+  bool IsLow() const override { return low || full; }
   Shortage* shortage() override { return &shortage_; }
 
   std::atomic<bool> low{false};
@@ -111,6 +112,20 @@ class EngineDiskBudget : public EngineTest {
 
   TightStorage* storage_ = nullptr;
 };
+
+TEST_F(EngineDiskBudget, PersistSucceedsOnALowVolumeAndDoesNotWaitForAFullOne) {
+  OpenTight();
+  storage_->low = true;
+  ASSERT_TRUE(engine_->AppendEmpty(kForever).ok());
+  EXPECT_TRUE(engine_->Persist().ok());
+  EXPECT_EQ(engine_->persisted_index(), 1u);
+  storage_->full = true;
+  ASSERT_TRUE(engine_->AppendEmpty(kForever).ok());
+  EXPECT_TRUE(absl::IsResourceExhausted(engine_->Persist()));
+  storage_->full = false;
+  AwaitPersisted(2);
+  EXPECT_TRUE(engine_->Persist().ok());
+}
 
 TEST_F(EngineDiskBudget, TheLogStaysWithinItsLimitWithoutAPeriodicCheckpoint) {
   OpenTight();
