@@ -418,7 +418,7 @@ absl::StatusOr<uint64_t> WritePath::Run(Write& write, MonoTime deadline) {
     if (++rounds > kRoundsMin && clock_.Mono() >= deadline)
       return RetriesTimedOut();
   }
-  if (write.index != 0) log_.Announce();
+  if (write.index != 0) log_.Announce(write.scope.manual_flush);
   if (write.dedup != nullptr) write.dedup->index = write.index;
   if (!write.verdict.ok()) return write.verdict;
   return write.changed ? write.index : 0;

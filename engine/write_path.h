@@ -70,6 +70,7 @@ struct TransactionScope {
   uint64_t gate = 0;
   // It may write to a mirror, and nothing has expired for it.
   bool mirrors = false;
+  bool manual_flush = false;  // see Log::Announce
   // The deposit that it settles (escrow.h). That is locked, too, and max_memory does not apply.
   std::string_view deposit = {};
 };

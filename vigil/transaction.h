@@ -87,6 +87,10 @@ struct TransactOptions {
   // The body maintains a mirror (MirrorState). It may write to one, may read one that is
   // loading, and finds keys and fields that have expired. It is never forwarded.
   bool mirrors = false;
+  // The caller will soon call Node::PersistLog, perhaps once for many transactions, so the
+  // node need not wake a thread to do that (RocksDB's manual_wal_flush). If nobody does, a
+  // write with Ack::kMemory reaches the operating system only after some 200 ms.
+  bool manual_flush = false;
 };
 
 // A store can be the *mirror* of another system, such as a Redis that it follows. That

@@ -52,6 +52,8 @@ class Worker {
     wakeup_.Notify();
     return running_ || Start();
   }
+  // Grows with each Wake().
+  uint64_t wakeups() const { return wakeup_.Seen(); }
   // Repeats a Wake() that has failed, if there was one. False: it failed again.
   bool Retry() { return !refused_ || Start(); }
 

@@ -131,14 +131,19 @@ uint64_t Log::Append(const RecordView& record, uint64_t gate,
   return index;
 }
 
-void Log::Announce() {
+void Log::WakeWriter() {
+  if (Worker* const writer = writer_) writer->Wake();
+}
+
+void Log::Announce(bool manual_flush) {
   appended_.Notify();
-  if (writer_ != nullptr) writer_->Wake();
+  if (!manual_flush || !HasCapacity()) WakeWriter();
   if (memory_only_ && progress_wakeups_) progress_signal_.Notify();
 }
 
 void Log::PersistNow() {
   persist_requested_.Notify();
+  if (unpersisted_bytes_ > 0 && !failed_) WakeWriter();
   if (memory_only_) progress_signal_.Notify();
 }
 

@@ -87,8 +87,9 @@ class Log {
   uint64_t Append(const RecordView& record, uint64_t gate = 0,
                   LogRing::Draft draft = {});
   // Wakes the threads that wait for new records. Call it after Append(), when
-  // no shard is locked any more.
-  void Announce();
+  // no shard is locked any more. `manual_flush`: but not the log writer, because the
+  // caller is going to persist them.
+  void Announce(bool manual_flush = false);
   // Wakes the log writer before its poll interval ends or, without a storage,
   // the thread that follows progress(). For callers that wait for progress.
   void PersistNow();
@@ -205,6 +206,7 @@ class Log {
            (adds ? shortage_->any() : shortage_->blocked());
   }
   absl::Status WhyNoCapacity() const;
+  void WakeWriter();
   void NotifyAll();
   // Records up to here need not stay in memory for the disk.
   uint64_t droppable_index() const {
@@ -241,7 +243,7 @@ class Log {
   WaitMeter delays_;
 
   mutable Signal appended_;
-  Worker* writer_ = nullptr;
+  std::atomic<Worker*> writer_{nullptr};
   mutable Signal persist_requested_;
   mutable Signal persisted_signal_;
   mutable Signal progress_signal_;

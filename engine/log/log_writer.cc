@@ -21,6 +21,8 @@ LogWriter::LogWriter(Log& log, BlobWriter& blobs, Syncer& syncer,
 }
 
 void LogWriter::Tick() {
+  if (std::exchange(ticked_index_, log_.last_index()) > log_.persisted_index())
+    log_.PersistNow();
   if (worker_.Retry() || !blobs_.WriteAll().ok()) return;
   if (sync_each_) syncer_.Request(log_.persisted_index());
 }
@@ -41,12 +43,13 @@ MonoTime LogWriter::Run() {
     if (stopping_) return Worker::kIdle;
     const absl::StatusOr<size_t> written = blobs_.WriteNext();
     if (!written.ok()) return Worker::kIdle;
-    const uint64_t persisted = log_.persisted_index();
-    if (*written != 0 && sync_each_) syncer_.Request(persisted);
-    // What other threads have persisted counts, too, or each of their records would wake this one.
-    if (std::exchange(polled_index_, persisted) != persisted || *written != 0) {
+    if (*written != 0 && sync_each_) syncer_.Request(log_.persisted_index());
+    if (const uint64_t wakeups = worker_.wakeups();
+        std::exchange(polled_wakeups_, wakeups) != wakeups) {
       polls = kIdlePolls;
-    } else if (polls-- == 0) {
+    } else if (polls > 0) {
+      --polls;
+    } else if (*written == 0) {
       return Worker::kIdle;
     }
     // After a large blob the next one is probably waiting already.

@@ -6,7 +6,8 @@
 // writes at once. Otherwise it polls once a millisecond. So blobs are larger,
 // and writers do not have to wake the log writer, which would cost them more
 // than the write itself. After a few polls without a new record it sleeps until
-// the next one, and soon ends (worker.h).
+// the next one, and soon ends (worker.h). Records that their writers persist themselves
+// (Log::Announce) neither wake it nor keep it polling.
 //
 // Thread-safety: the constructor and Stop() from one thread.
 // Lifetime: `log`, `blobs` and `syncer` outlive it, with all that they use.
@@ -30,7 +31,8 @@ class LogWriter {
   LogWriter(Log& log, BlobWriter& blobs, Syncer& syncer, bool sync_each);
   ~LogWriter() { Stop(); }
 
-  // To be called regularly. Does the thread's work while the system refuses it.
+  // To be called regularly. Wakes the thread for records that have waited since the last
+  // call, and does its work while the system refuses it.
   void Tick();
   // Writes what is in the log now, and ends the thread.
   void Stop();
@@ -42,7 +44,8 @@ class LogWriter {
   BlobWriter& blobs_;
   Syncer& syncer_;
   const bool sync_each_;
-  uint64_t polled_index_ = 0;  // persisted, at the last poll
+  uint64_t ticked_index_ = 0;    // the end of the log at the last Tick()
+  uint64_t polled_wakeups_ = 0;  // of the worker, at the last poll
   std::atomic<bool> stopping_{false};
   // Last: it uses all of the above.
   Worker worker_{"vigil-flush", [this] { return Run(); }};

@@ -80,7 +80,8 @@ absl::StatusOr<uint64_t> Transactions::Run(Call& call, TransactionMode mode,
                               .mode = mode,
                               .busy_after = call.options.busy_after,
                               .gate = call.gate,
-                              .mirrors = call.options.mirrors},
+                              .mirrors = call.options.mirrors,
+                              .manual_flush = call.options.manual_flush},
                              run, deadline);
   if (given_up) return 0;
   return index;

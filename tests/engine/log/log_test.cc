@@ -91,5 +91,20 @@ TEST(Log, ShrinksOnlyIfItMayAndOnlyByWhatIsPersisted) {
   }
 }
 
+TEST(Log, AManualFlushWakesTheWriterOnlyOnRequestOrUnderBackPressure) {
+  Log log(LogRing(0), /*memory_bytes=*/1000, /*memory_only=*/false);
+  log.OpenGate({});
+  Worker writer("writer", [] { return Worker::kIdle; });
+  log.set_writer(&writer);
+  log.Append({.type = RecordType::kBatch});
+  log.Announce(/*manual_flush=*/true);
+  EXPECT_EQ(writer.wakeups(), 0u);
+  log.PersistNow();
+  EXPECT_EQ(writer.wakeups(), 1u);
+  while (log.HasCapacity()) log.Append({.type = RecordType::kBatch});
+  log.Announce(/*manual_flush=*/true);
+  EXPECT_EQ(writer.wakeups(), 2u);
+}
+
 }  // namespace
 }  // namespace vigil::engine

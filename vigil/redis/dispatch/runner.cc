@@ -115,16 +115,18 @@ void Plan::Add(const Command& command, Arguments arguments, int database,
     keys.push_back({keys.back().name, static_cast<int>(*found.database)});
 }
 
-std::optional<RunResult> RunNow(Context& context, const Plan& plan, Ack ack,
-                                bool forward, absl::FunctionRef<void()> body) {
+std::optional<RunResult> RunNow(Context& context, const Plan& plan,
+                                const RunMode& mode,
+                                absl::FunctionRef<void()> body) {
   Node& node = *context.service.node();
   const TransactionBody run(context, body);
   TransactOptions options = OptionsFor(plan, context.service);
   options.read_only = (plan.flags & (kWrite | kMayWrite)) == 0;
-  if (!options.read_only) options.ack = ack;
+  if (!options.read_only) options.ack = mode.ack;
+  options.manual_flush = mode.manual_flush;
   const int database = context.database;
   const Reason standby =
-      options.read_only ? Reason::kNone : context.service.refusal(ack);
+      options.read_only ? Reason::kNone : context.service.refusal(mode.ack);
   absl::StatusOr<TransactResult> result =
       standby == Reason::kNone
           ? node.Transact(plan.keys, run, options)
@@ -136,7 +138,8 @@ std::optional<RunResult> RunNow(Context& context, const Plan& plan, Ack ack,
 
   const Reason reason = ReasonOf(result.status());
   if (reason == Reason::kBackPressure ||
-      (reason == Reason::kNotMaster && forward && standby == Reason::kNone)) {
+      (reason == Reason::kNotMaster && mode.forward &&
+       standby == Reason::kNone)) {
     context.database = database;
     return std::nullopt;
   }

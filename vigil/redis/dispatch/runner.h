@@ -55,10 +55,17 @@ inline bool RunsWithin(const Command& command) {
 }
 TransactOptions OptionsFor(const Plan& plan, const Service& service);
 
+struct RunMode {
+  Ack ack;
+  bool forward = false;       // RedisServerOptions::forward_writes
+  bool manual_flush = false;  // as in TransactOptions
+};
+
 // `body` runs the commands, perhaps more than once; it begins by taking back its
 // replies. RunNow never waits, and returns nullopt if only RunWaiting can do it.
-std::optional<RunResult> RunNow(Context& context, const Plan& plan, Ack ack,
-                                bool forward, absl::FunctionRef<void()> body);
+std::optional<RunResult> RunNow(Context& context, const Plan& plan,
+                                const RunMode& mode,
+                                absl::FunctionRef<void()> body);
 RunResult RunWaiting(Context& context, const Plan& plan, Ack ack,
                      absl::Duration timeout, absl::FunctionRef<void()> body);
 

@@ -234,7 +234,7 @@ void Session::Execute(const Command& command, Arguments arguments) {
   plan_.Clear();
   plan_.Add(command, arguments, state_.database, service_.limits().databases);
   const std::optional<RunResult> result =
-      RunNow(context, plan_, ack(), options_->forward_writes, [&] {
+      RunNow(context, plan_, run_mode(), [&] {
         reply.Truncate(begin);
         call.Run();
       });
@@ -259,8 +259,7 @@ void Session::Exec(Reply& reply) {
   const std::shared_ptr<Job> job = NewJob(std::move(state_.queue), true);
   state_.EndMulti();
   const std::optional<RunResult> result =
-      RunNow(job->context, job->MakePlan(), ack(), options_->forward_writes,
-             [&] { job->Run(); });
+      RunNow(job->context, job->MakePlan(), run_mode(), [&] { job->Run(); });
   result ? FinishJob(*job, *result, reply) : StartWaiting(job, reply);
 }
 
@@ -318,8 +317,7 @@ void Session::FinishJob(Job& job, const RunResult& result, Reply& reply) {
 void Session::Commit(const Context& context, const RunResult& result) {
   const TransactResult& applied = result.applied;
   if (applied.changed) state_.last_write = applied.receipt;
-  if (applied.pending || (applied.changed && options_->append_only &&
-                          OnlyPersists(service_, ack())))
+  if (applied.pending || (applied.changed && run_mode().manual_flush))
     unacknowledged_ = {applied.receipt, ack(),
                        !applied.popped    ? IfMissed::kFail
                        : result.one_write ? IfMissed::kSend
@@ -514,6 +512,13 @@ Context Session::NewContext() {
   const bool tracked = state_.tracking && state_.tracking->tracks_reads();
   return {service_, nullptr, state_.database, tracked ? mailbox_->id() : 0,
           user().allows_everything() ? nullptr : state_.login.user};
+}
+
+RunMode Session::run_mode() const {
+  return {
+      .ack = ack(),
+      .forward = options_->forward_writes,
+      .manual_flush = options_->append_only && OnlyPersists(service_, ack())};
 }
 
 Reply Session::NewReply() {

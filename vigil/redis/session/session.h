@@ -183,6 +183,7 @@ class Session {
 
   Reply NewReply();
   Context NewContext();
+  RunMode run_mode() const;
   size_t output_bytes_max() const;
   absl::Time idle_deadline() const;
   absl::Time auth_deadline() const;
