@@ -5,19 +5,11 @@
 #include <utility>
 #include <variant>
 
+#include "replication/stream/poll_schedule.h"
+
 namespace vigil::replication {
 namespace {
 
-// How long a record waits for others to share its message, unless somebody
-// waits for it.
-constexpr absl::Duration kPollInterval = absl::Milliseconds(1);
-// After so many polls without a record, the feeder's thread sleeps until the
-// next record. To wake it for each record would cost the writer more than the
-// write.
-constexpr int kIdlePolls = 4;
-// Likewise, while the replica has yet to acknowledge records, or to hear that they are
-// committed. After that the next heartbeat tells it.
-constexpr int kUnsettledPolls = 128;
 // The most that another thread may send: less than any socket takes at once.
 constexpr size_t kLittleBytes = 16 << 10;
 // Other threads may send while the replica has fewer unread messages than this.
@@ -167,7 +159,8 @@ bool LogFeed::SendSome(int messages_max) {
 void LogFeed::Follow(bool level) {
   if (level) held_ = next_ - 1;
   others_may_send_ = true;
-  int polls = kUnsettledPolls;  // since the last record
+  PollSchedule schedule;
+  bool others_sent = false;  // during the last pause
   uint64_t looked_from = next_;
   // The commit index travels with the next records. After the last ones, only a
   // heartbeat would bring it to the replica; so it is sent on its own when
@@ -191,18 +184,15 @@ void LogFeed::Follow(bool level) {
     if (sent == Sent::kMoreReady) continue;
     // Records that other threads sent count, too.
     const uint64_t next = next_;
-    pauses = next == looked_from;
-    if (!pauses) {
-      looked_from = next;
-      polls = 0;
-    }
-    if (polls < (settled ? kIdlePolls : kUnsettledPolls)) {
-      ++polls;
-      wakeup_.WaitPast(wakeups,
-                       std::min(heartbeat, clock_.Mono() + kPollInterval));
+    pauses = std::exchange(looked_from, next) == next;
+    if (const auto pause = schedule.After({.sent = !pauses,
+                                           .others_sent = others_sent,
+                                           .settled = settled})) {
+      wakeup_.WaitPast(wakeups, std::min(heartbeat, clock_.Mono() + *pause));
     } else {
       engine_.appended().WaitPast(appended, heartbeat);
     }
+    others_sent = next_ != next;
   }
 }
 

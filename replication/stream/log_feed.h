@@ -10,7 +10,7 @@
 // flight are acknowledged, and the thread that receives the acknowledgement
 // sends them. A single writer thus sends at once, while 64 writers share
 // messages. Records that nobody waits for are sent by the feeder's thread,
-// which looks every millisecond.
+// which polls (poll_schedule.h).
 //
 // Threads other than the feeder's send only small messages, and only while no
 // records are in flight and the replica has read all but the last few messages.
