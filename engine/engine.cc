@@ -308,6 +308,10 @@ void Engine::SetProgressWakeups(bool wake) {
   parts_->log.SetProgressWakeups(wake);
 }
 
+void Engine::SetProgressPolled(bool polled) {
+  parts_->log.SetProgressPolled(polled);
+}
+
 std::optional<LogSlice> Engine::ReadRecentLog(uint64_t from,
                                               size_t bytes_max) const {
   return parts_->log.ReadRecent(from, bytes_max);

@@ -245,6 +245,7 @@ class Engine {
   uint64_t appended_bytes() const;
   void PersistNow();  // does not wait
   void SetProgressWakeups(bool wake);
+  void SetProgressPolled(bool polled);
   std::optional<LogSlice> ReadRecentLog(uint64_t from, size_t bytes_max) const;
   // Signals that watermarks or health have changed.
   Signal& appended() const;   // last_index

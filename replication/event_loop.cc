@@ -8,7 +8,7 @@
 namespace vigil::replication {
 namespace {
 
-// Without a disk the thread polls for new records, and sleeps until the next
+// Where each write is progress, the thread polls for new records, and sleeps until the next
 // one after so many polls in vain.
 constexpr absl::Duration kPollInterval = absl::Milliseconds(1);
 constexpr int kIdlePolls = 4;
@@ -62,16 +62,18 @@ void EventLoop::Run(const std::function<void()>& on_tick) {
   }
 }
 
-// Without a disk each record is progress, and waking this thread for each would
-// cost writers more than the writes do. With a disk, LogTracker::AwaitDisk
-// decides which progress wakes it.
+// Without a disk each record is progress, and for the only voter of a group each write
+// to the disk is a commit. Waking this thread for each would cost writers more than the
+// writes do. Otherwise LogTracker::AwaitDisk decides which progress wakes it.
 void EventLoop::Sleep(uint64_t seen, MonoTime until) {
   Signal& wakeup = engine_.progress();
-  if (!engine_.memory_only()) {
-    wakeup.WaitPast(seen, until);
-  } else if (polls_left_ > 0) {
+  if (polls_left_ > 0) {
     --polls_left_;
+    engine_.SetProgressPolled(true);
     wakeup.WaitPast(seen, std::min(until, clock_.Mono() + kPollInterval));
+    engine_.SetProgressPolled(false);
+  } else if (!engine_.memory_only()) {
+    wakeup.WaitPast(seen, until);
   } else {
     engine_.SetProgressWakeups(true);
     if (engine_.last_index() == reported_last_) wakeup.WaitPast(seen, until);
@@ -97,7 +99,10 @@ bool EventLoop::ProcessNext() {
   std::optional<Event> event = inbox_.Take();
   if (driver_.ReportProgress()) {
     reported_last_ = driver_.log().reported().last;
-    polls_left_ = kIdlePolls;
+    const MasterCore* const master = driver_.core().master();
+    if (engine_.memory_only() ||
+        (master != nullptr && master->commit_point().replicas == 0))
+      polls_left_ = kIdlePolls;
   }
   if (!event) return driver_.log().TakeMissedWakeup();
   if (std::holds_alternative<Ticked>(*event)) watchdog_.Beat(clock_.Mono());

@@ -61,7 +61,7 @@ class EventLoop {
   Mutex turn_;
   CoreDriver& driver_;
   LinkTable& links_;
-  // Without a disk: polls left before the thread sleeps until the next record,
+  // Polls left before the thread sleeps until the next record,
   // and the last index that was reported to the core.
   std::atomic<int> polls_left_{0};
   std::atomic<uint64_t> reported_last_{0};

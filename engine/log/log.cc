@@ -142,9 +142,11 @@ void Log::Announce(bool manual_flush) {
 }
 
 void Log::PersistNow() {
+  const uint64_t last = requested_index_ = last_index();
   persist_requested_.Notify();
   if (unpersisted_bytes_ > 0 && !failed_) WakeWriter();
-  if (memory_only_) progress_signal_.Notify();
+  if (memory_only_ || (progress_polled_ && persisted_index() >= last))
+    progress_signal_.Notify();
 }
 
 uint64_t Log::OpenGate(const std::vector<RecordView>& markers) {
@@ -226,7 +228,9 @@ void Log::MarkPersisted(const LogSlice& slice) {
   }
   quota_.Announce();
   persisted_signal_.Notify();
-  if (progress_wakeups_) progress_signal_.Notify();
+  if (progress_wakeups_ &&
+      (!progress_polled_ || slice.first <= requested_index_))
+    progress_signal_.Notify();
 }
 
 void Log::Shrink(uint64_t index) {

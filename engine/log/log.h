@@ -97,6 +97,9 @@ class Log {
   // be at every write. After switching this on, the reader must look at the
   // log once more.
   void SetProgressWakeups(bool wake) { progress_wakeups_ = wake; }
+  // While the reader of progress() polls, it is woken only for records that PersistNow() has
+  // asked for. After switching this off, it must look at the log once more.
+  void SetProgressPolled(bool polled) { progress_polled_ = polled; }
 
   // --- The gate.
   uint64_t OpenGate(const std::vector<RecordView>& markers);
@@ -238,6 +241,8 @@ class Log {
   LogQuota quota_;
   // Also written without mu_.
   std::atomic<bool> progress_wakeups_{false};
+  std::atomic<bool> progress_polled_{false};
+  std::atomic<uint64_t> requested_index_{0};  // by PersistNow()
   std::atomic<bool> ending_{false};
   std::atomic<uint64_t> refused_{0};
   WaitMeter delays_;

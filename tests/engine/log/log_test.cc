@@ -106,5 +106,25 @@ TEST(Log, AManualFlushWakesTheWriterOnlyOnRequestOrUnderBackPressure) {
   EXPECT_EQ(writer.wakeups(), 2u);
 }
 
+TEST(Log, AReaderThatPollsIsWokenOnlyForRecordsThatWereAskedFor) {
+  Log log(LogRing(0), /*memory_bytes=*/1000, /*memory_only=*/false);
+  log.OpenGate({});
+  log.SetProgressWakeups(true);
+  log.SetProgressPolled(true);
+  const auto write = [&](bool asked) {
+    log.Append({.type = RecordType::kBatch});
+    if (asked) log.PersistNow();
+    log.MarkPersisted(log.Unpersisted(1000));
+    return log.progress().Seen();
+  };
+  EXPECT_EQ(write(/*asked=*/false), 0u);
+  log.PersistNow();
+  EXPECT_EQ(log.progress().Seen(), 1u) << "asked afterwards";
+  EXPECT_EQ(write(/*asked=*/true), 2u);
+  EXPECT_EQ(write(/*asked=*/false), 2u);
+  log.SetProgressPolled(false);
+  EXPECT_EQ(write(/*asked=*/false), 3u);
+}
+
 }  // namespace
 }  // namespace vigil::engine
