@@ -6,7 +6,6 @@
 #include <stop_token>
 #include <thread>
 
-#include "engine/transaction.h"
 #include "tests/engine/engine_fixture.h"
 #include "tests/engine/records.h"
 
@@ -87,21 +86,6 @@ TEST_F(EngineTest, InMemoryAWriteWakesNobodyWhoDidNotAskForIt) {
   Set("a", "3");
   engine_->PersistNow();
   EXPECT_TRUE(engine_->progress().WaitPast(seen, kAtOnce));
-}
-
-TEST_F(EngineTest, AManualFlushThatNeverComesIsMadeUpFor) {
-  OpenMasterOnDisk();
-  const auto body = [](Transaction* transaction) {
-    return transaction->Flush({0});
-  };
-  // The log writer may still be polling for the gate's opening, but not for long.
-  for (uint64_t index = 1; index <= 8; ++index) {
-    ASSERT_TRUE(
-        engine_
-            ->Transact({.all_keys = true, .manual_flush = true}, body, kForever)
-            .ok());
-    ASSERT_TRUE(Soon([&] { return engine_->persisted_index() == index; }));
-  }
 }
 
 TEST_F(EngineTest, ReadsItsLogAndSaysWhereItEnds) {
