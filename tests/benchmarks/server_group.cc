@@ -119,7 +119,14 @@ void ServerGroup::GiveVotes() {
     return info.find("member_kind:") ==
            info.find("member_kind:member");  // Redis has neither
   };
-  for (const Stopwatch watch; !std::ranges::all_of(ports_, votes);) {
+  // The master's port learns of the first vote only at the server's next tick.
+  const auto lacks_quorum = [&] {
+    return Connection(ports_[0])
+               .Call("CLIENT ACK quorum\r\nSET ready 1\r\n")
+               .find("-NOREPLICAS") != std::string::npos;
+  };
+  for (const Stopwatch watch;
+       !std::ranges::all_of(ports_, votes) || lacks_quorum();) {
     if (watch.seconds() > 60)
       Must(absl::DeadlineExceededError("the replicas get no votes"));
     absl::SleepFor(absl::Milliseconds(20));
