@@ -32,6 +32,13 @@ function(tidy_alone target)
     string(MAKE_C_IDENTIFIER ${file} name)
     set(source ${CMAKE_CURRENT_BINARY_DIR}/alone/${name}.cc)
     file(CONFIGURE OUTPUT ${source} CONTENT "#include \"${file}\"\n" @ONLY)
+    if(file MATCHES "/lua/")
+      if(NOT TARGET vigil_lua)
+        continue()
+      endif()
+      set_source_files_properties(${source} PROPERTIES
+        INCLUDE_DIRECTORIES ${VIGIL_LUA_INCLUDE}/lua5.1)
+    endif()
     list(APPEND sources ${source})
   endforeach()
   add_library(${target} OBJECT EXCLUDE_FROM_ALL ${sources})
@@ -66,6 +73,8 @@ file(GLOB_RECURSE sources CONFIGURE_DEPENDS RELATIVE ${PROJECT_SOURCE_DIR}
   ${PROJECT_SOURCE_DIR}/engine/*.cc ${PROJECT_SOURCE_DIR}/replication/*.cc
   ${PROJECT_SOURCE_DIR}/sentinel/*.cc ${PROJECT_SOURCE_DIR}/vigil/*.cc)
 tidy_alone(files_alone ${headers} ${sources})
+set_source_files_properties(${CMAKE_CURRENT_BINARY_DIR}/alone/vigil_cli_main_cc.cc PROPERTIES
+  COMPILE_DEFINITIONS VIGIL_HAS_REDIS=1)
 tidy_alone(header_not_alone_is_found tests/tidy/testdata/not_alone.h)
 set_tests_properties(tidy.header_not_alone_is_found PROPERTIES
   PASS_REGULAR_EXPRESSION "not_alone.h:5.*std")
