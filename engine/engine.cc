@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "engine/applier.h"
 #include "engine/base/random.h"
 #include "engine/escrow.h"
 #include "engine/housekeeping/housekeeper.h"
@@ -13,16 +12,17 @@
 #include "engine/log/log.h"
 #include "engine/memory/page_pool.h"
 #include "engine/memory/reclaimer.h"
-#include "engine/memory_limit.h"
-#include "engine/persistence.h"
-#include "engine/resyncer.h"
-#include "engine/running_bodies.h"
+#include "engine/replica/applier.h"
+#include "engine/replica/resyncer.h"
 #include "engine/snapshot/data_set_iterator.h"
+#include "engine/snapshot/persistence.h"
 #include "engine/snapshot/recovery.h"
 #include "engine/snapshot/snapshot_cache.h"
 #include "engine/storage/backup_manifest.h"
 #include "engine/storage/meta_table.h"
 #include "engine/storage/shortage.h"
+#include "engine/transaction/memory_limit.h"
+#include "engine/transaction/running_bodies.h"
 
 namespace vigil::engine {
 

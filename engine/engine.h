@@ -40,16 +40,16 @@
 #include "engine/base/signal.h"
 #include "engine/log/sync_waiters.h"
 #include "engine/options.h"
-#include "engine/read_path.h"
 #include "engine/record/databases.h"
 #include "engine/record/record.h"
-#include "engine/scanner.h"
 #include "engine/snapshot/snapshot_iterator.h"
 #include "engine/stats/big_keys.h"
 #include "engine/stats/task_registry.h"
 #include "engine/status.h"
 #include "engine/storage/storage.h"
-#include "engine/write_path.h"
+#include "engine/transaction/read_path.h"
+#include "engine/transaction/scanner.h"
+#include "engine/transaction/write_path.h"
 
 namespace vigil::engine {
 

@@ -12,7 +12,7 @@
 #include "engine/base/reason.h"
 #include "engine/record/databases.h"
 #include "engine/record/tuple.h"
-#include "engine/transaction.h"
+#include "engine/transaction/transaction.h"
 #include "engine/types/rule.h"
 
 namespace vigil::engine {

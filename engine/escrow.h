@@ -29,7 +29,7 @@
 #include "engine/base/clock.h"
 #include "engine/base/logger.h"
 #include "engine/options.h"
-#include "engine/write_path.h"
+#include "engine/transaction/write_path.h"
 
 namespace vigil::engine {
 

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "engine/base/random.h"
-#include "engine/running_bodies.h"
+#include "engine/transaction/running_bodies.h"
 
 namespace vigil::replication {
 namespace {

@@ -6,7 +6,7 @@
 #include <string>
 
 #include "engine/record/tuple.h"
-#include "engine/transaction.h"
+#include "engine/transaction/transaction.h"
 #include "tests/engine/engine_fixture.h"
 
 namespace vigil::engine {

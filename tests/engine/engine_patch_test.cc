@@ -8,7 +8,7 @@
 
 #include "engine/log/change_filter.h"
 #include "engine/record/patch.h"
-#include "engine/transaction.h"
+#include "engine/transaction/transaction.h"
 #include "tests/engine/engine_fixture.h"
 
 namespace vigil::engine {

@@ -1,5 +1,5 @@
 // Tests of transactions and their watches, on one engine.
-#include "engine/transaction.h"
+#include "engine/transaction/transaction.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -16,7 +16,7 @@
 #include "engine/base/random.h"
 #include "engine/base/reason.h"
 #include "engine/log/change_filter.h"
-#include "engine/running_bodies.h"
+#include "engine/transaction/running_bodies.h"
 #include "tests/engine/engine_fixture.h"
 
 namespace vigil::engine {

@@ -21,7 +21,7 @@
 
 #include "engine/base/random.h"
 #include "engine/engine.h"
-#include "engine/transaction.h"
+#include "engine/transaction/transaction.h"
 #include "tests/engine/records.h"
 #include "tests/support/collections/forest.h"
 #include "tests/support/collections/reference_store.h"

@@ -11,7 +11,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "engine/engine.h"
-#include "engine/transaction.h"
+#include "engine/transaction/transaction.h"
 
 namespace vigil::engine {
 

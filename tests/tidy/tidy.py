@@ -29,8 +29,9 @@ BESIDE_THE_API = (r'"(vigil/(recipes/|redis/|dashboard/|server/|cli/|\w+\.h)|eng
 # folder: its coordinator, which uses all others; in vigil/ the API, which all others use.
 FOLDERS = {
     "engine": ["base", "memory", "record", "tree", "mutation", "types", "types/sorted_set",
-               "types/stream", "stats", "storage", "keyspace", "log",
-               "rocksdb/files", "rocksdb/wal", "rocksdb", "snapshot", "housekeeping", ""],
+               "types/stream", "stats", "storage", "keyspace", "log", "options.h",
+               "rocksdb/files", "rocksdb/wal", "rocksdb", "snapshot", "housekeeping",
+               "transaction", "replica", ""],
     "replication": ["protocol", "auth", "dns", "net", "core", "dropped", "stream", "rpc", ""],
     "sentinel": ["protocol", "detection", "failover", "witness", "rpc", ""],
     "vigil": ["", "tasks", "config", "write", "forward", "read", "watch", "metrics",
@@ -211,17 +212,23 @@ def include_direction(_tree, source):
                            f"engine/base and the glob, not {include}")
 
 
+def place(path):
+    """What stands for a file in FOLDERS: itself, or else its folder."""
+    layer, _, file = path.partition("/")
+    return file if file in FOLDERS[layer] else file.rpartition("/")[0]
+
+
 def folder_order(_tree, source):
     order = FOLDERS.get(source.folder)
     if not order or not source.is_cpp:
         return
-    mine = "/".join(source.path.split("/")[1:-1])
+    mine = place(source.path)
     if mine not in order:
         yield 1, f"give {source.folder}/{mine}/ its place in FOLDERS of tests/tidy/tidy.py"
         return
     for number, include in source.includes:
-        layer, *parts = include[1:-1].split("/")
-        if layer == source.folder and "/".join(parts[:-1]) in order[order.index(mine) + 1:]:
+        path = include[1:-1]
+        if path.startswith(source.folder + "/") and place(path) in order[order.index(mine) + 1:]:
             yield number, f"{source.folder}/{mine} comes before {include}"
 
 

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "absl/container/inlined_vector.h"
-#include "engine/transaction.h"
+#include "engine/transaction/transaction.h"
 #include "vigil/write/expiry.h"
 #include "vigil/write/transaction_impl.h"
 

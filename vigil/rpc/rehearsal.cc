@@ -5,7 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "engine/base/reason.h"
-#include "engine/transaction.h"
+#include "engine/transaction/transaction.h"
 #include "vigil/write/command.h"
 #include "vigil/write/transaction_impl.h"
 

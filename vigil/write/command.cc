@@ -5,7 +5,7 @@
 
 #include "absl/functional/function_ref.h"
 #include "absl/strings/str_cat.h"
-#include "engine/transaction.h"
+#include "engine/transaction/transaction.h"
 #include "engine/types/rule.h"
 #include "vigil/protected_database.h"
 #include "vigil/write/expiry.h"

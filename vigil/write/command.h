@@ -25,7 +25,7 @@ using internal::OperationList;
 // kInvalidArgument: there is no such database.
 absl::Status CheckDatabase(int database, int databases);
 
-// What a replica sends for a mutation of its proposal (engine/transaction.h).
+// What a replica sends for a mutation of its proposal (engine/transaction/transaction.h).
 Operation ProposedOperation(const engine::Mutation& mutation);
 
 // A command in the engine's terms: its databases are checked, and its expiry

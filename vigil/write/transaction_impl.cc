@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "engine/transaction.h"
+#include "engine/transaction/transaction.h"
 #include "vigil/write/ack.h"
 #include "vigil/write/expiry.h"
 

@@ -8,7 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "engine/base/back_pressure.h"
 #include "engine/escrow.h"
-#include "engine/transaction.h"
+#include "engine/transaction/transaction.h"
 #include "vigil/write/transaction_impl.h"
 
 namespace vigil {

@@ -10,7 +10,7 @@
 #include <string>
 #include <vector>
 
-#include "engine/transaction.h"
+#include "engine/transaction/transaction.h"
 #include "tests/engine/model/model_escrow.h"
 #include "tests/engine/model/model_replica.h"
 #include "tests/support/collections/call_maker.h"

@@ -15,7 +15,7 @@
 
 #include "engine/base/random.h"
 #include "engine/engine.h"
-#include "engine/transaction.h"
+#include "engine/transaction/transaction.h"
 #include "tests/engine/model/model_mutations.h"
 #include "tests/engine/model/model_replica.h"
 #include "tests/engine/model/model_store.h"

@@ -18,7 +18,7 @@
 #include "absl/functional/function_ref.h"
 #include "absl/status/statusor.h"
 #include "engine/base/random.h"
-#include "engine/write_path.h"
+#include "engine/transaction/write_path.h"
 #include "tests/engine/model/model_mutations.h"
 #include "tests/engine/model/model_store.h"
 

@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "engine/transaction.h"
+#include "engine/transaction/transaction.h"
 #include "vigil/write/transaction_impl.h"
 
 namespace vigil::simulation {

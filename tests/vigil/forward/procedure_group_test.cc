@@ -12,7 +12,7 @@
 #include <thread>
 #include <vector>
 
-#include "engine/transaction.h"
+#include "engine/transaction/transaction.h"
 #include "tests/replication/engine_group.h"
 #include "tests/vigil/node_writers.h"
 #include "vigil/forward/forwarded_attempt.h"

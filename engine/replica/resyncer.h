@@ -11,8 +11,8 @@
 // Lifetime: what the constructor gets outlives it.
 // Errors: those of the input are the sender's fault (resync.h); kInternal means
 // that the storage has failed.
-#ifndef VIGIL_ENGINE_RESYNCER_H_
-#define VIGIL_ENGINE_RESYNCER_H_
+#ifndef VIGIL_ENGINE_REPLICA_RESYNCER_H_
+#define VIGIL_ENGINE_REPLICA_RESYNCER_H_
 
 #include <atomic>
 #include <cstddef>
@@ -29,8 +29,8 @@
 #include "engine/log/log.h"
 #include "engine/memory/page_pool.h"
 #include "engine/options.h"
-#include "engine/persistence.h"
-#include "engine/reloader.h"
+#include "engine/replica/reloader.h"
+#include "engine/snapshot/persistence.h"
 #include "engine/snapshot/resync.h"
 #include "engine/snapshot/snapshot_cache.h"
 #include "engine/stats/task_registry.h"
@@ -106,4 +106,4 @@ class Resyncer {
 
 }  // namespace vigil::engine
 
-#endif  // VIGIL_ENGINE_RESYNCER_H_
+#endif  // VIGIL_ENGINE_REPLICA_RESYNCER_H_

@@ -6,8 +6,8 @@
 // of its first shard; it takes no further lock, and reads no clock.
 //
 // Thread-safety: thread-safe, and no method waits.
-#ifndef VIGIL_ENGINE_RUNNING_BODIES_H_
-#define VIGIL_ENGINE_RUNNING_BODIES_H_
+#ifndef VIGIL_ENGINE_TRANSACTION_RUNNING_BODIES_H_
+#define VIGIL_ENGINE_TRANSACTION_RUNNING_BODIES_H_
 
 #include <atomic>
 #include <cstddef>
@@ -92,4 +92,4 @@ class RunningBodies {
 
 }  // namespace vigil::engine
 
-#endif  // VIGIL_ENGINE_RUNNING_BODIES_H_
+#endif  // VIGIL_ENGINE_TRANSACTION_RUNNING_BODIES_H_

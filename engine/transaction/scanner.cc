@@ -1,4 +1,4 @@
-#include "engine/scanner.h"
+#include "engine/transaction/scanner.h"
 
 #include <utility>
 

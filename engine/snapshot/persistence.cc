@@ -1,4 +1,4 @@
-#include "engine/persistence.h"
+#include "engine/snapshot/persistence.h"
 
 #include <utility>
 

@@ -11,8 +11,8 @@
 // Errors: a write that fails has no effect. Going beyond the scope, the size of a
 // record or that bound fails the whole transaction: see status().
 // Thread-safety: for one thread. Lifetime: that of the locks.
-#ifndef VIGIL_ENGINE_TRANSACTION_H_
-#define VIGIL_ENGINE_TRANSACTION_H_
+#ifndef VIGIL_ENGINE_TRANSACTION_TRANSACTION_H_
+#define VIGIL_ENGINE_TRANSACTION_TRANSACTION_H_
 
 #include <bitset>
 #include <cstdint>
@@ -29,11 +29,11 @@
 #include "absl/types/span.h"
 #include "engine/keyspace/data_set.h"
 #include "engine/mutation/batch.h"
-#include "engine/read_path.h"
-#include "engine/scanner.h"
+#include "engine/transaction/read_path.h"
+#include "engine/transaction/scanner.h"
+#include "engine/transaction/write_path.h"
 #include "engine/types/rule.h"
 #include "engine/types/store.h"
-#include "engine/write_path.h"
 
 namespace vigil::engine {
 
@@ -214,4 +214,4 @@ class Transaction final : private Store {
 
 }  // namespace vigil::engine
 
-#endif  // VIGIL_ENGINE_TRANSACTION_H_
+#endif  // VIGIL_ENGINE_TRANSACTION_TRANSACTION_H_

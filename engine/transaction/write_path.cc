@@ -1,4 +1,4 @@
-#include "engine/write_path.h"
+#include "engine/transaction/write_path.h"
 
 #include <algorithm>
 #include <utility>
@@ -8,15 +8,15 @@
 #include "engine/base/back_pressure.h"
 #include "engine/base/reason.h"
 #include "engine/keyspace/data_set.h"
-#include "engine/lock_plan.h"
 #include "engine/log/log.h"
 #include "engine/memory/reclaimer.h"
-#include "engine/memory_limit.h"
 #include "engine/mutation/batch.h"
 #include "engine/record/patch.h"
 #include "engine/record/tuple.h"
-#include "engine/running_bodies.h"
-#include "engine/transaction.h"
+#include "engine/transaction/lock_plan.h"
+#include "engine/transaction/memory_limit.h"
+#include "engine/transaction/running_bodies.h"
+#include "engine/transaction/transaction.h"
 
 namespace vigil::engine {
 namespace {

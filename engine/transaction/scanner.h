@@ -4,8 +4,8 @@
 // time. `database` is the application's number.
 //
 // Thread-safety: thread-safe. Lifetime: what the constructor gets outlives it.
-#ifndef VIGIL_ENGINE_SCANNER_H_
-#define VIGIL_ENGINE_SCANNER_H_
+#ifndef VIGIL_ENGINE_TRANSACTION_SCANNER_H_
+#define VIGIL_ENGINE_TRANSACTION_SCANNER_H_
 
 #include <cstddef>
 #include <cstdint>
@@ -16,10 +16,10 @@
 
 #include "absl/functional/function_ref.h"
 #include "engine/base/clock.h"
-#include "engine/read_path.h"
 #include "engine/record/entry.h"
 #include "engine/record/glob.h"
 #include "engine/stats/operation_timer.h"
+#include "engine/transaction/read_path.h"
 
 namespace vigil::engine {
 
@@ -94,4 +94,4 @@ class Scanner {
 
 }  // namespace vigil::engine
 
-#endif  // VIGIL_ENGINE_SCANNER_H_
+#endif  // VIGIL_ENGINE_TRANSACTION_SCANNER_H_

@@ -4,8 +4,8 @@
 //
 // Thread-safety: one caller at a time.
 // Lifetime: what the constructor gets outlives it.
-#ifndef VIGIL_ENGINE_APPLIER_H_
-#define VIGIL_ENGINE_APPLIER_H_
+#ifndef VIGIL_ENGINE_REPLICA_APPLIER_H_
+#define VIGIL_ENGINE_REPLICA_APPLIER_H_
 
 #include <string_view>
 
@@ -14,7 +14,7 @@
 #include "engine/keyspace/data_set.h"
 #include "engine/log/log.h"
 #include "engine/memory/reclaimer.h"
-#include "engine/persistence.h"
+#include "engine/snapshot/persistence.h"
 
 namespace vigil::engine {
 
@@ -48,4 +48,4 @@ class Applier {
 
 }  // namespace vigil::engine
 
-#endif  // VIGIL_ENGINE_APPLIER_H_
+#endif  // VIGIL_ENGINE_REPLICA_APPLIER_H_

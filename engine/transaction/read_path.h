@@ -5,8 +5,8 @@
 // `database` is the application's number, below EngineOptions::databases.
 //
 // Thread-safety: thread-safe. Lifetime: what the constructor gets outlives it.
-#ifndef VIGIL_ENGINE_READ_PATH_H_
-#define VIGIL_ENGINE_READ_PATH_H_
+#ifndef VIGIL_ENGINE_TRANSACTION_READ_PATH_H_
+#define VIGIL_ENGINE_TRANSACTION_READ_PATH_H_
 
 #include <cstddef>
 #include <cstdint>
@@ -121,4 +121,4 @@ class ReadPath {
 
 }  // namespace vigil::engine
 
-#endif  // VIGIL_ENGINE_READ_PATH_H_
+#endif  // VIGIL_ENGINE_TRANSACTION_READ_PATH_H_

@@ -5,8 +5,8 @@
 // Thread-safety: one caller at a time.
 // Lifetime: what the constructor gets outlives it.
 // Errors: a load that fails goes to Log::Fail().
-#ifndef VIGIL_ENGINE_RELOADER_H_
-#define VIGIL_ENGINE_RELOADER_H_
+#ifndef VIGIL_ENGINE_REPLICA_RELOADER_H_
+#define VIGIL_ENGINE_REPLICA_RELOADER_H_
 
 #include <stop_token>
 
@@ -58,4 +58,4 @@ class Reloader {
 
 }  // namespace vigil::engine
 
-#endif  // VIGIL_ENGINE_RELOADER_H_
+#endif  // VIGIL_ENGINE_REPLICA_RELOADER_H_

@@ -22,8 +22,8 @@
 //                        back-pressure lasted until `deadline`
 //   kUnavailable         the data are a mirror
 //   kInternal            the storage failed
-#ifndef VIGIL_ENGINE_WRITE_PATH_H_
-#define VIGIL_ENGINE_WRITE_PATH_H_
+#ifndef VIGIL_ENGINE_TRANSACTION_WRITE_PATH_H_
+#define VIGIL_ENGINE_TRANSACTION_WRITE_PATH_H_
 
 #include <cstddef>
 #include <cstdint>
@@ -162,4 +162,4 @@ class WritePath {
 
 }  // namespace vigil::engine
 
-#endif  // VIGIL_ENGINE_WRITE_PATH_H_
+#endif  // VIGIL_ENGINE_TRANSACTION_WRITE_PATH_H_

@@ -1,4 +1,4 @@
-#include "engine/applier.h"
+#include "engine/replica/applier.h"
 
 #include <algorithm>
 #include <cstdint>

@@ -1,4 +1,4 @@
-#include "engine/resyncer.h"
+#include "engine/replica/resyncer.h"
 
 #include <algorithm>
 #include <utility>

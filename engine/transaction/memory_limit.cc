@@ -1,4 +1,4 @@
-#include "engine/memory_limit.h"
+#include "engine/transaction/memory_limit.h"
 
 #include <algorithm>
 

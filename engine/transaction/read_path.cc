@@ -1,4 +1,4 @@
-#include "engine/read_path.h"
+#include "engine/transaction/read_path.h"
 
 #include <bit>
 #include <utility>

@@ -3,8 +3,8 @@
 // are released and locked again, to keep the order.
 //
 // Thread-safety: for one thread. Lifetime: what the constructor gets outlives it.
-#ifndef VIGIL_ENGINE_LOCK_PLAN_H_
-#define VIGIL_ENGINE_LOCK_PLAN_H_
+#ifndef VIGIL_ENGINE_TRANSACTION_LOCK_PLAN_H_
+#define VIGIL_ENGINE_TRANSACTION_LOCK_PLAN_H_
 
 #include <algorithm>
 #include <cstddef>
@@ -16,7 +16,7 @@
 #include "absl/status/statusor.h"
 #include "absl/types/span.h"
 #include "engine/keyspace/data_set.h"
-#include "engine/write_path.h"
+#include "engine/transaction/write_path.h"
 
 namespace vigil::engine {
 
@@ -95,4 +95,4 @@ class LockPlan {
 
 }  // namespace vigil::engine
 
-#endif  // VIGIL_ENGINE_LOCK_PLAN_H_
+#endif  // VIGIL_ENGINE_TRANSACTION_LOCK_PLAN_H_

@@ -8,8 +8,8 @@
 // Thread-safety: thread-safe, except for Start(), Tick() and Stop().
 // Lifetime: what the constructor gets outlives it.
 // Errors: a failure of the storage is final; see Log::Fail().
-#ifndef VIGIL_ENGINE_PERSISTENCE_H_
-#define VIGIL_ENGINE_PERSISTENCE_H_
+#ifndef VIGIL_ENGINE_SNAPSHOT_PERSISTENCE_H_
+#define VIGIL_ENGINE_SNAPSHOT_PERSISTENCE_H_
 
 #include <atomic>
 #include <cstddef>
@@ -86,4 +86,4 @@ class Persistence {
 
 }  // namespace vigil::engine
 
-#endif  // VIGIL_ENGINE_PERSISTENCE_H_
+#endif  // VIGIL_ENGINE_SNAPSHOT_PERSISTENCE_H_

@@ -1,4 +1,4 @@
-#include "engine/reloader.h"
+#include "engine/replica/reloader.h"
 
 #include <string>
 #include <utility>

@@ -9,8 +9,8 @@
 // Thread-safety: thread-safe. Only Fits() and Exceeded() may be called with a shard
 // locked.
 // Lifetime: what the constructor gets outlives it.
-#ifndef VIGIL_ENGINE_MEMORY_LIMIT_H_
-#define VIGIL_ENGINE_MEMORY_LIMIT_H_
+#ifndef VIGIL_ENGINE_TRANSACTION_MEMORY_LIMIT_H_
+#define VIGIL_ENGINE_TRANSACTION_MEMORY_LIMIT_H_
 
 #include <algorithm>
 #include <atomic>
@@ -139,4 +139,4 @@ class MemoryLimit {
 
 }  // namespace vigil::engine
 
-#endif  // VIGIL_ENGINE_MEMORY_LIMIT_H_
+#endif  // VIGIL_ENGINE_TRANSACTION_MEMORY_LIMIT_H_

@@ -1,4 +1,4 @@
-#include "engine/transaction.h"
+#include "engine/transaction/transaction.h"
 
 #include <algorithm>
 
@@ -7,8 +7,8 @@
 #include "engine/base/random.h"
 #include "engine/base/reason.h"
 #include "engine/log/log.h"
-#include "engine/memory_limit.h"
 #include "engine/record/patch.h"
+#include "engine/transaction/memory_limit.h"
 #include "engine/types/invocation.h"
 
 namespace vigil::engine {
