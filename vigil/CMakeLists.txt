@@ -1,9 +1,9 @@
-set(node_files "/vigil/node/(node_[a-z_]+|backup|background)\\.cc$")
-string(APPEND node_files "|/vigil/client/(client|client_parts|client_security|witness)\\.cc$")
+set(node_files "/vigil/internal/node/(node_[a-z_]+|backup|background)\\.cc$")
+string(APPEND node_files "|/vigil/internal/client/(client|client_parts|client_security|witness)\\.cc$")
 
 # What stands around the node: no gRPC, no RocksDB.
 vigil_layer(vigil_front
-  SOURCES */*.cc EXCEPT "${VIGIL_GRPC_FILES}|${node_files}|/vigil/(cli|dashboard|recipes|testing|server)/[a-z_]+\\.cc$"
+  SOURCES internal/*/*.cc EXCEPT "${VIGIL_GRPC_FILES}|${node_files}|/internal/dashboard/"
   PUBLIC vigil_replication vigil_sentinel)
 
 # On the API alone.
@@ -12,12 +12,12 @@ vigil_layer(vigil_rdb SOURCES redis/rdb/*.cc EXCEPT "/files\\.cc$" PUBLIC vigil_
 
 # Edge: gRPC.
 vigil_layer(vigil_front_grpc
-  SOURCES */*.cc ONLY ${VIGIL_GRPC_FILES}
+  SOURCES internal/*/*.cc ONLY ${VIGIL_GRPC_FILES}
   PUBLIC vigil_front vigil_replication_grpc)
 
 # The front door, with all edges behind it.
 vigil_layer(vigil_node
-  SOURCES node/*.cc client/*.cc ONLY ${node_files}
+  SOURCES internal/*/*.cc ONLY ${node_files}
   PRIVATE vigil_front_grpc vigil_sentinel_grpc vigil_engine_rocksdb)
 target_compile_definitions(vigil_node PRIVATE VIGIL_VERSION="${PROJECT_VERSION}")
 vigil_layer(vigil_rdb_files SOURCES redis/rdb/files.cc PUBLIC vigil_rdb vigil_node)

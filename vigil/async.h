@@ -52,13 +52,13 @@
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
 #include "vigil/batch.h"
-#include "vigil/collections.h"
-#include "vigil/command.h"
 #include "vigil/freshness.h"
+#include "vigil/internal/command.h"
 #include "vigil/operation.h"
 #include "vigil/procedure.h"
 #include "vigil/security.h"
 #include "vigil/transaction.h"
+#include "vigil/types/collections.h"
 #include "vigil/work.h"
 
 namespace vigil {

@@ -28,7 +28,7 @@
 #include <string_view>
 
 #include "absl/time/time.h"
-#include "vigil/command.h"
+#include "vigil/internal/command.h"
 #include "vigil/operation.h"
 
 #pragma GCC visibility push(default)

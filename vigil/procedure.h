@@ -28,8 +28,8 @@
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
 #include "absl/types/span.h"
-#include "vigil/command.h"
 #include "vigil/freshness.h"
+#include "vigil/internal/command.h"
 #include "vigil/operation.h"
 
 #pragma GCC visibility push(default)

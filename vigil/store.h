@@ -26,12 +26,12 @@
 #include "absl/time/time.h"
 #include "vigil/change.h"
 #include "vigil/freshness.h"
-#include "vigil/handle.h"
 #include "vigil/items.h"
 #include "vigil/operation.h"
 #include "vigil/reason.h"
 #include "vigil/subscription.h"
 #include "vigil/transaction.h"
+#include "vigil/types/handle.h"
 #include "vigil/values.h"
 #include "vigil/write_commands.h"
 

@@ -16,10 +16,10 @@
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
 #include "vigil/batch.h"
-#include "vigil/collections.h"
-#include "vigil/command.h"
+#include "vigil/internal/command.h"
 #include "vigil/operation.h"
 #include "vigil/procedure.h"
+#include "vigil/types/collections.h"
 
 #pragma GCC visibility push(default)
 namespace vigil {

@@ -16,7 +16,8 @@ namespace vigil::sentinel {
 struct Profile {
   std::string version = {};  // of its library
   std::map<std::string, std::string> labels = {};
-  std::string memory_limit = {};  // vigil/control/group_limit.h reads it
+  std::string memory_limit =
+      {};  // vigil/internal/control/group_limit.h reads it
 };
 
 struct Candidate {

@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "tests/fuzz/fuzz_target.h"
-#include "vigil/rpc/wire.h"
+#include "vigil/internal/rpc/wire.h"
 
 namespace vigil::fuzz {
 

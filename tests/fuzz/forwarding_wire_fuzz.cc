@@ -1,7 +1,7 @@
 // Messages about forwarded writes: what is taken as one goes back on the wire, and comes
 // back as the same.
 #include "tests/fuzz/fuzz_target.h"
-#include "vigil/forward/wire.h"
+#include "vigil/internal/forward/wire.h"
 
 namespace vigil::fuzz {
 namespace {

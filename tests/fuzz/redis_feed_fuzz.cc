@@ -6,10 +6,10 @@
 #include <vector>
 
 #include "tests/fuzz/fuzz_target.h"
-#include "vigil/redis/feed/ambiguity.h"
-#include "vigil/redis/feed/manifest.h"
-#include "vigil/redis/feed/psync.h"
-#include "vigil/redis/feed/translation.h"
+#include "vigil/redis/replica/ambiguity.h"
+#include "vigil/redis/replica/manifest.h"
+#include "vigil/redis/replica/psync.h"
+#include "vigil/redis/replica/translation.h"
 #include "vigil/redis/resp/response_parser.h"
 
 namespace vigil::fuzz {

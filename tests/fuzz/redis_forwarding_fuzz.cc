@@ -2,10 +2,10 @@
 #include <tuple>
 
 #include "tests/fuzz/fuzz_target.h"
+#include "vigil/internal/tuple.h"
 #include "vigil/redis/commands/groups.h"
 #include "vigil/redis/dispatch/forwarding.h"
 #include "vigil/redis/dispatch/service.h"
-#include "vigil/tuple.h"
 
 namespace vigil::fuzz {
 

@@ -2,7 +2,7 @@
 // with statuses: what is read as a receipt or a master is written as the same again.
 #include "absl/strings/cord.h"
 #include "tests/fuzz/fuzz_target.h"
-#include "vigil/write/write_errors.h"
+#include "vigil/internal/write/write_errors.h"
 
 namespace vigil::fuzz {
 

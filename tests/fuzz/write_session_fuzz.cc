@@ -1,8 +1,8 @@
 // What the group remembers of a forwarded write, and what came of it: what is read is
 // written as the same again.
 #include "tests/fuzz/fuzz_target.h"
-#include "vigil/forward/write_session.h"
-#include "vigil/write/outcome.h"
+#include "vigil/internal/forward/write_session.h"
+#include "vigil/internal/write/outcome.h"
 
 namespace vigil::fuzz {
 

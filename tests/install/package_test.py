@@ -21,7 +21,8 @@ CMAKE = CACHE["CMAKE_COMMAND"]
 COMPILER = CACHE["CMAKE_CXX_COMPILER"]
 LIBRARIES = CACHE.get("CMAKE_PREFIX_PATH", "/usr")  # where gRPC and the others are
 SHARED = CACHE.get("BUILD_SHARED_LIBS") == "ON"
-HEADERS = [*ROOT.glob("vigil/*.h"),
+HEADERS = [*ROOT.glob("vigil/*.h"), *ROOT.glob("vigil/types/*.h"), *ROOT.glob("vigil/redis/*.h"),
+           ROOT / "vigil/internal/command.h", ROOT / "vigil/internal/tuple.h",
            *(path for path in ROOT.glob("vigil/recipes/*.h")
              if "visibility push" in path.read_text())]
 
@@ -64,7 +65,8 @@ class PackageTest(programs.ProgramTest):
         self.assertEqual(run(hello), "hello, world\n")
 
     def expect_only_the_api_is_exported(self, library):
-        api = "".join(re.sub("//.*", "", path.read_text()) for path in HEADERS)
+        exported = {*HEADERS, *ROOT.glob("vigil/internal/*.h")}  # those for the Redis port, too
+        api = "".join(re.sub("//.*", "", path.read_text()) for path in exported)
         defined = set(re.findall(r"(?:class|struct) (?:\[\[\w+\]\] )?(\w+)[^;{]*\{", api))
         defined |= set(re.findall(r"(\w+)\(", api)) | {"operator"}
         symbols = run("nm", "--dynamic", "--defined-only", "--demangle", "--just-symbols", library)

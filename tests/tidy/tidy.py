@@ -21,10 +21,11 @@ USERS = ["tests", "examples"]
 # Programs, which own their process.
 TOOLS = ("vigil/cli/", "vigil/server/")
 # They, the Redis port and the recipes reach data only through the API.
-ON_THE_API = TOOLS + ("vigil/dashboard/", "vigil/recipes/", "vigil/redis/")
+ON_THE_API = TOOLS + ("vigil/internal/dashboard/", "vigil/recipes/", "vigil/redis/")
 # What they may include: each other, the API, and what knows no data.
-BESIDE_THE_API = (r'"(vigil/(recipes/|redis/|dashboard/|server/|cli/|\w+\.h)|engine/(base/|record/glob\.h)'
-                  r'|sentinel/protocol/event_names\.h)')
+BESIDE_THE_API = (r'"(vigil/(recipes/|redis/|internal/dashboard/|server/|cli/|(types/|internal/)?\w+\.h)'
+                  r'|engine/(base/|record/glob\.h)|sentinel/protocol/event_names\.h)')
+API_HEADER = r"vigil/(types/|redis/|internal/)?\w+\.h"
 # Within a layer, a folder includes only folders that stand before it. "" is the layer's own
 # folder: its coordinator, which uses all others; in vigil/ the API, which all others use.
 FOLDERS = {
@@ -34,13 +35,13 @@ FOLDERS = {
                "transaction", "replica", ""],
     "replication": ["protocol", "auth", "dns", "net", "core", "dropped", "stream", "rpc", ""],
     "sentinel": ["protocol", "detection", "failover", "witness", "rpc", ""],
-    "vigil": ["", "tasks", "config", "write", "forward", "read", "watch", "metrics",
-              "control", "rpc", "client", "node", "recipes", "testing",
-              "redis/rdb",
-              "redis/resp", "redis/feed", "redis/acl", "redis/config", "redis/pubsub", "redis/dispatch",
-              "redis/session",
-              "redis/lua/sandbox", "redis/lua", "redis/types", "redis/types/stream",
-              "redis/commands", "redis/net", "redis/client", "redis/follow", "dashboard",
+    "vigil": ["", "internal/tasks", "internal/config", "internal/write", "internal/forward",
+              "internal/read", "internal/watch", "internal/metrics", "internal/control",
+              "internal/rpc", "internal/client", "internal/node", "recipes", "testing",
+              "redis/rdb", "redis/resp", "redis/acl", "redis/config", "redis/pubsub",
+              "redis/dispatch", "redis/session", "redis/lua/sandbox", "redis/lua", "redis/types",
+              "redis/types/stream", "redis/commands", "redis/net", "redis/client", "redis/replica",
+              "internal/dashboard",
               "server/placement", "server/process", "server/port", "server/peers", "server/sentinel_port",
               "server", "cli"],
 }
@@ -100,7 +101,7 @@ SKIP = (r"(?P<condition>\bif \((?:[^;{}]*;)?[^;{}]*\)\s*\{?\s*)?"
         r"\b(?P<skip>GTEST_SKIP\(\))(?P<reason>\s*<<)?")
 EXPORT = "#pragma GCC visibility push(default)"
 PUBLIC_INCLUDE = re.compile(
-    r'<[a-z_0-9]+>|"absl/(status|time)/[a-z_]+\.h"|"vigil/(recipes/)?[a-z_]+\.h"'
+    r'<[a-z_0-9]+>|"absl/(status|time)/[a-z_]+\.h"|"vigil/(recipes/|types/|redis/|internal/)?[a-z_]+\.h"'
     r'|"absl/(types/span|functional/(function_ref|any_invocable))\.h"')
 
 
@@ -175,9 +176,9 @@ class Tree:
                  if path.suffix in TEXT and "__pycache__" not in path.parts]
         self.sources = {name: Source(root, name) for name in names}
         self.public_headers = self.closure("vigil/vigil.h") | self.closure("vigil/redis.h")
-        self.public_headers |= self.closure("vigil/shared_port.h")
+        self.public_headers |= self.closure("vigil/internal/shared_port.h")
         self.public_headers |= self.closure("vigil/testing.h")
-        self.public_headers |= self.closure("vigil/aof.h") | self.closure("vigil/redis_follower.h")
+        self.public_headers |= self.closure("vigil/redis/aof.h") | self.closure("vigil/redis/follower.h")
         for name, source in self.sources.items():
             if name.startswith("vigil/recipes/") and EXPORT in source.code:
                 self.public_headers |= self.closure(name)
@@ -214,6 +215,8 @@ def include_direction(_tree, source):
 
 def place(path):
     """What stands for a file in FOLDERS: itself, or else its folder."""
+    if re.fullmatch(API_HEADER, path):
+        return ""
     layer, _, file = path.partition("/")
     return file if file in FOLDERS[layer] else file.rpartition("/")[0]
 

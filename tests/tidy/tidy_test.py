@@ -19,7 +19,7 @@ SEEDED = {
         ("vigil/node.cc", '#include "tests/fake.h"\n', 1),
         ("engine/log/log.cc", '  #  include "examples/hello/hello.h"\n', 1),
         ("vigil/redis/net/server.cc", '#include "engine/record/record.h"\n', 1),
-        ("vigil/server/main.cc", '#include "vigil/node/node_impl.h"\n', 1),
+        ("vigil/server/main.cc", '#include "vigil/internal/node/node_impl.h"\n', 1),
         ("vigil/cli/main.cc", '#include "replication/dns/address.h"\n', 1),
     ],
     "folder-order": [
@@ -110,8 +110,8 @@ CLEAN = {
     "vigil/node.h": '#include <string>\n\n#include "absl/status/statusor.h"\n',
     "vigil/options.h": '#include "absl/time/time.h"\n',
     "vigil/README.md": "| `vigil-flush` | engine | `vigil-much_too_long` |\n",
-    "vigil/watch/roles.cc": 'std::thread::id caller;\nauto t = Thread("vigil-flush", f);\n',
-    "vigil/node/front_door.h": '#include "engine/engine.h"\n#include "sentinel/monitor.h"\n',
+    "vigil/internal/watch/roles.cc": 'std::thread::id caller;\nauto t = Thread("vigil-flush", f);\n',
+    "vigil/internal/node/front_door.h": '#include "engine/engine.h"\n#include "sentinel/monitor.h"\n',
     "vigil/redis/pubsub/channels.h": ('#include "engine/base/mutex.h"\n'
                                       '#include "engine/record/glob.h"\n'),
     "vigil/cli/terminal.cc": '#include "engine/base/thread.h"\nstd::cout << 1; exit(1);\n',

@@ -12,11 +12,11 @@
 #include "tests/replication/engine_group.h"
 #include "tests/support/fakes/in_process_forwarding.h"
 #include "tests/vigil/promised.h"
-#include "vigil/control/backups.h"
-#include "vigil/control/live_security.h"
-#include "vigil/node/async_impl.h"
-#include "vigil/node/command_executor.h"
-#include "vigil/tasks/executor.h"
+#include "vigil/internal/control/backups.h"
+#include "vigil/internal/control/live_security.h"
+#include "vigil/internal/node/async_impl.h"
+#include "vigil/internal/node/command_executor.h"
+#include "vigil/internal/tasks/executor.h"
 #include "vigil/write_commands.h"
 
 namespace vigil {

@@ -7,7 +7,7 @@ endif()
 
 # The commands in redis_*.cc need vigil::redis.
 if(VIGIL_BUILD_REDIS)
-  set(redis_part LINK vigil_redis_follow)
+  set(redis_part LINK vigil_redis_replica)
 else()
   set(redis_part EXCEPT "/redis_[a-z]+\\.cc$" LINK)
 endif()

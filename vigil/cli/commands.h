@@ -11,7 +11,7 @@
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
 #include "vigil/client.h"
-#include "vigil/rdb.h"
+#include "vigil/redis/rdb.h"
 
 namespace vigil::cli {
 

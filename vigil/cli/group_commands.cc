@@ -16,10 +16,10 @@
 #include "vigil/cli/commands.h"
 #include "vigil/cli/screen.h"
 #include "vigil/cli/terminal.h"
-#include "vigil/dashboard/http_server.h"
-#include "vigil/dashboard/status_page.h"
-#include "vigil/dashboard/survey.h"
 #include "vigil/info.h"
+#include "vigil/internal/dashboard/http_server.h"
+#include "vigil/internal/dashboard/status_page.h"
+#include "vigil/internal/dashboard/survey.h"
 #include "vigil/metrics.h"
 
 namespace vigil::cli {

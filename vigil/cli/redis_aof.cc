@@ -11,10 +11,10 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/numbers.h"
-#include "vigil/aof.h"
 #include "vigil/cli/commands.h"
 #include "vigil/cli/terminal.h"
 #include "vigil/node.h"
+#include "vigil/redis/aof.h"
 
 namespace vigil::cli {
 namespace {

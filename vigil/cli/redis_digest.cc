@@ -8,8 +8,8 @@
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
 #include "vigil/cli/terminal.h"
-#include "vigil/hyperloglog.h"
 #include "vigil/node.h"
+#include "vigil/types/hyperloglog.h"
 
 namespace vigil::cli {
 namespace {

@@ -9,7 +9,7 @@
 #include "absl/status/status.h"
 #include "absl/time/clock.h"
 #include "absl/time/time.h"
-#include "vigil/dashboard/text.h"
+#include "vigil/internal/dashboard/text.h"
 #include "vigil/status.h"
 
 namespace vigil::cli {

@@ -27,7 +27,7 @@
 #include "absl/time/time.h"
 #include "vigil/duration.h"
 #include "vigil/store.h"
-#include "vigil/stream_values.h"
+#include "vigil/types/stream_values.h"
 
 #pragma GCC visibility push(default)
 namespace vigil {

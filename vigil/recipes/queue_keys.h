@@ -20,8 +20,8 @@
 #include "absl/functional/function_ref.h"
 #include "absl/status/statusor.h"
 #include "vigil/recipes/queue.h"
-#include "vigil/sorted_set.h"
-#include "vigil/stream.h"
+#include "vigil/types/sorted_set.h"
+#include "vigil/types/stream.h"
 
 namespace vigil::recipes {
 

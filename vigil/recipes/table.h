@@ -25,9 +25,9 @@
 #include "absl/time/time.h"
 #include "vigil/duration.h"
 #include "vigil/freshness.h"
-#include "vigil/key.h"
 #include "vigil/reason.h"
 #include "vigil/store.h"
+#include "vigil/types/key.h"
 
 #pragma GCC visibility push(default)
 namespace vigil {

@@ -7,8 +7,8 @@ endif()
 set(absl_parts cord flat_hash_map statusor str_format strings time)
 list(TRANSFORM absl_parts PREPEND absl::)
 
-# The protocol alone, and what Redis feeds to replicas and append-only files.
-vigil_library(vigil_resp SOURCES resp/*.cc feed/*.cc LINK ${absl_parts})
+# The protocol alone.
+vigil_library(vigil_resp SOURCES resp/*.cc LINK ${absl_parts})
 
 # Users, redis.conf and sentinel.conf.
 vigil_library(vigil_redis_config SOURCES acl/*.cc config/*.cc
@@ -25,11 +25,11 @@ target_link_libraries(vigil_redis_parts INTERFACE vigil_scripts)
 
 # Connections to other servers, and following them.
 vigil_library(vigil_resp_client SOURCES client/*.cc LINK vigil_resp vigil_base OpenSSL::SSL)
-vigil_library(vigil_redis_follow SOURCES follow/*.cc LINK vigil_resp_client vigil_redis_parts vigil_rdb)
+vigil_library(vigil_redis_replica SOURCES replica/*.cc LINK vigil_resp_client vigil_redis_parts vigil_rdb)
 
 add_library(vigil_redis $<TARGET_OBJECTS:vigil_resp> $<TARGET_OBJECTS:vigil_redis_parts>
   $<TARGET_OBJECTS:vigil_redis_config> $<TARGET_OBJECTS:vigil_resp_client>
-  $<TARGET_OBJECTS:vigil_redis_follow>)
+  $<TARGET_OBJECTS:vigil_redis_replica>)
 add_library(vigil::redis ALIAS vigil_redis)
 target_link_libraries(vigil_redis PUBLIC vigil PRIVATE ${absl_parts} OpenSSL::SSL Threads::Threads)
 foreach(part IN LISTS VIGIL_LUA_TARGETS)

@@ -5,11 +5,11 @@
 #include <functional>
 
 #include "absl/status/status.h"
+#include "vigil/internal/shared_port.h"
 #include "vigil/redis/commands/server.h"
 #include "vigil/redis/config/sentinel_config.h"
 #include "vigil/redis/dispatch/service.h"
 #include "vigil/server/process/process.h"
-#include "vigil/shared_port.h"
 
 namespace vigil::redis {
 

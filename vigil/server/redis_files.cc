@@ -12,10 +12,10 @@
 #include "absl/time/clock.h"
 #include "engine/base/durable_file.h"
 #include "engine/base/input_file.h"
-#include "vigil/aof.h"
 #include "vigil/backup.h"
 #include "vigil/node.h"
-#include "vigil/rdb.h"
+#include "vigil/redis/aof.h"
+#include "vigil/redis/rdb.h"
 #include "vigil/redis/rdb/format.h"
 #include "vigil/redis/rdb/writer.h"
 

@@ -11,7 +11,7 @@
 #include <utility>
 
 #include "engine/storage/storage.h"
-#include "vigil/tasks/callback_gate.h"
+#include "vigil/internal/tasks/callback_gate.h"
 
 namespace vigil::engine {
 

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "absl/status/status.h"
-#include "vigil/rpc/admin_server.h"
+#include "vigil/internal/rpc/admin_server.h"
 
 namespace vigil {
 namespace {

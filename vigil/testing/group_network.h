@@ -7,8 +7,8 @@
 #include <memory>
 #include <string>
 
-#include "vigil/client/client_network.h"
-#include "vigil/node/node_network.h"
+#include "vigil/internal/client/client_network.h"
+#include "vigil/internal/node/node_network.h"
 #include "vigil/testing/in_process_transport.h"
 #include "vigil/testing/switchboard.h"
 

@@ -3,8 +3,8 @@
 #include <utility>
 
 #include "engine/rocksdb/storage.h"
-#include "vigil/config/layer_options.h"
-#include "vigil/node/node_impl.h"
+#include "vigil/internal/config/layer_options.h"
+#include "vigil/internal/node/node_impl.h"
 #include "vigil/testing/detachable_storage.h"
 
 namespace vigil {

@@ -21,8 +21,8 @@
 #include "absl/functional/function_ref.h"
 #include "absl/time/time.h"
 #include "engine/base/mutex.h"
-#include "vigil/node/node_network.h"
-#include "vigil/tasks/executor.h"
+#include "vigil/internal/node/node_network.h"
+#include "vigil/internal/tasks/executor.h"
 
 namespace vigil {
 

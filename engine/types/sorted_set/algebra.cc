@@ -80,7 +80,7 @@ class ScoredCombination {
   }
 
  private:
-  // As in vigil/sorted_set.h.
+  // As in vigil/types/sorted_set.h.
   enum Operation : int64_t { kUnion, kIntersection, kDifference };
   enum Aggregate : int64_t { kSum, kMin, kMax };
 

@@ -9,7 +9,7 @@
 namespace vigil::engine {
 namespace {
 
-// StreamTrim of vigil/stream.h.
+// StreamTrim of vigil/types/stream.h.
 struct Retention {
   static Retention Read(TupleReader& in) {
     return {in.Unsigned(), EntryId::Read(in), in.Bool(), in.Unsigned()};

@@ -18,7 +18,7 @@
 #include "tests/support/fakes/memory_storage.h"
 #include "tests/support/fakes/no_new_threads.h"
 #include "tests/support/temp_dir.h"
-#include "vigil/node/node_impl.h"
+#include "vigil/internal/node/node_impl.h"
 
 namespace vigil::guest_threads {
 

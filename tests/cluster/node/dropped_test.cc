@@ -13,7 +13,7 @@
 #include "absl/strings/str_cat.h"
 #include "tests/cluster/live_group.h"
 #include "tests/support/group.h"
-#include "vigil/hash.h"
+#include "vigil/types/hash.h"
 
 namespace vigil::test {
 namespace {

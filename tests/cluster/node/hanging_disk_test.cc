@@ -11,7 +11,7 @@
 #include "tests/cluster/live_group.h"
 #include "tests/cluster/live_node.h"
 #include "tests/support/fakes/memory_storage.h"
-#include "vigil/node/node_impl.h"
+#include "vigil/internal/node/node_impl.h"
 
 namespace vigil::test {
 namespace {

@@ -24,7 +24,7 @@
 #include "engine/record/element_change.h"
 #include "tests/simulation/checks/log_tree.h"
 #include "tests/simulation/world/operation.h"
-#include "vigil/write/ack.h"
+#include "vigil/internal/write/ack.h"
 
 namespace vigil::simulation {
 

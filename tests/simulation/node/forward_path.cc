@@ -4,7 +4,7 @@
 #include <utility>
 #include <variant>
 
-#include "vigil/forward/settlement.h"
+#include "vigil/internal/forward/settlement.h"
 
 namespace vigil::simulation {
 
@@ -16,7 +16,7 @@ ForwardPath::ForwardPath(const Surroundings& surroundings)
       core_({.slots = with_.world.profile.collections ? 6u : 2u},
             with_.world.random.Next()) {}
 
-// As RouteTo in vigil/node/node_parts.cc.
+// As RouteTo in vigil/internal/node/node_parts.cc.
 std::optional<ForwardRoute> ForwardPath::Route() const {
   const replication::ReplicationCore& core = with_.member.core();
   if (core.is_master() && !core.is_settled_master()) return std::nullopt;

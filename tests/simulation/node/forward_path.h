@@ -1,4 +1,4 @@
-// ForwardPath: a single-threaded replacement for vigil/forward/forwarder.h. It drives
+// ForwardPath: a single-threaded replacement for vigil/internal/forward/forwarder.h. It drives
 // the real ForwardCore, which decides what this node sends to the master, and
 // when it sends it again.
 //
@@ -18,7 +18,7 @@
 #include "tests/simulation/world/forward_calls.h"
 #include "tests/simulation/world/node_clock.h"
 #include "tests/simulation/world/world.h"
-#include "vigil/forward/forward_core.h"
+#include "vigil/internal/forward/forward_core.h"
 
 namespace vigil::simulation {
 

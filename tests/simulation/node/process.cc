@@ -9,7 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "replication/dropped/dropped_reader.h"
 #include "replication/identity.h"
-#include "vigil/watch/dropped_feed.h"
+#include "vigil/internal/watch/dropped_feed.h"
 
 namespace vigil::simulation {
 namespace {
@@ -276,7 +276,7 @@ bool Process::disk_failed() const {
   return alive() && !parts_->engine->health().ok();
 }
 
-// --- Options, as vigil/node/node_parts.cc makes them
+// --- Options, as vigil/internal/node/node_parts.cc makes them
 
 replication::Options Process::MemberOptions() const {
   const FaultProfile& profile = world_.profile;

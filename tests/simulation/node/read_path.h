@@ -1,4 +1,4 @@
-// ReadPath: a single-threaded replacement for vigil/read/fresh_read.h. It waits
+// ReadPath: a single-threaded replacement for vigil/internal/read/fresh_read.h. It waits
 // until the node is as fresh as the read demands, reads, and waits until what
 // it saw is committed.
 //

@@ -11,8 +11,8 @@
 #include "tests/simulation/node/write_path.h"
 #include "tests/simulation/world/node_clock.h"
 #include "tests/simulation/world/world.h"
-#include "vigil/forward/forward_transport.h"
-#include "vigil/forward/forwarded_attempt.h"
+#include "vigil/internal/forward/forward_transport.h"
+#include "vigil/internal/forward/forwarded_attempt.h"
 
 namespace vigil::simulation {
 

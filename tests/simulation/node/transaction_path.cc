@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "engine/transaction/transaction.h"
-#include "vigil/write/transaction_impl.h"
+#include "vigil/internal/write/transaction_impl.h"
 
 namespace vigil::simulation {
 

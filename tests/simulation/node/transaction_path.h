@@ -1,4 +1,4 @@
-// TransactionPath: a single-threaded replacement for vigil/node/transactions.h. The
+// TransactionPath: a single-threaded replacement for vigil/internal/node/transactions.h. The
 // body gets the product's Transaction. On a master the product's Writer commits it,
 // as in Transact. On a replica the engine makes a batch of checks and effects, which
 // is forwarded; if a check fails, the replica catches up and runs the body again.

@@ -1,4 +1,4 @@
-// WaitPath: a single-threaded replacement for vigil/write/turn_waiter.h. Callers stand in
+// WaitPath: a single-threaded replacement for vigil/internal/write/turn_waiter.h. Callers stand in
 // the engine's real WaitQueues, and look at their keys only when those wake them.
 //
 // Thread-compatible. If the process dies, its waits are never answered.
@@ -14,7 +14,7 @@
 #include "tests/simulation/node/host.h"
 #include "tests/simulation/world/node_clock.h"
 #include "tests/support/collections/call_maker.h"
-#include "vigil/write/wait_loop.h"
+#include "vigil/internal/write/wait_loop.h"
 
 namespace vigil::simulation {
 

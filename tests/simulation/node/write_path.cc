@@ -2,8 +2,8 @@
 
 #include <utility>
 
-#include "vigil/list.h"
-#include "vigil/write/expiry.h"
+#include "vigil/internal/write/expiry.h"
+#include "vigil/types/list.h"
 
 namespace vigil::simulation {
 namespace {

@@ -16,9 +16,9 @@
 #include "tests/simulation/node/member.h"
 #include "tests/simulation/world/fault_profile.h"
 #include "tests/simulation/world/node_clock.h"
-#include "vigil/write/ack_queue.h"
-#include "vigil/write/replication_port.h"
-#include "vigil/write/writer.h"
+#include "vigil/internal/write/ack_queue.h"
+#include "vigil/internal/write/replication_port.h"
+#include "vigil/internal/write/writer.h"
 
 namespace vigil::simulation {
 

@@ -5,9 +5,9 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "tests/simulation/world/ledger_update.h"
+#include "vigil/internal/write/command.h"
+#include "vigil/internal/write/outcome.h"
 #include "vigil/node.h"
-#include "vigil/write/command.h"
-#include "vigil/write/outcome.h"
 
 namespace vigil::simulation {
 namespace {

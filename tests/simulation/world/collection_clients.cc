@@ -2,9 +2,9 @@
 
 #include <utility>
 
-#include "vigil/forward/write_session.h"
+#include "vigil/internal/forward/write_session.h"
+#include "vigil/internal/write/outcome.h"
 #include "vigil/node.h"
-#include "vigil/write/outcome.h"
 
 namespace vigil::simulation {
 namespace {
@@ -18,7 +18,7 @@ engine::MadeCall CallOnJobs(std::string_view rule,
   return call;
 }
 
-// As in vigil/forward/forwarder.cc.
+// As in vigil/internal/forward/forwarder.cc.
 absl::StatusOr<internal::Outcome> ForwardedOutcome(
     Command::Kind kind, const absl::StatusOr<ForwardReply>& reply) {
   if (!reply.ok()) return reply.status();

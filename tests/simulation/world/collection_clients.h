@@ -16,7 +16,7 @@
 #include "tests/simulation/node/process.h"
 #include "tests/simulation/world/world.h"
 #include "tests/support/collections/call_maker.h"
-#include "vigil/write/wait_loop.h"
+#include "vigil/internal/write/wait_loop.h"
 
 namespace vigil::simulation {
 

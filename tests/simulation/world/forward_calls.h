@@ -13,7 +13,7 @@
 #include <map>
 
 #include "tests/simulation/world/world.h"
-#include "vigil/forward/forward_transport.h"
+#include "vigil/internal/forward/forward_transport.h"
 
 namespace vigil::simulation {
 

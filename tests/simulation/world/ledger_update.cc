@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "vigil/list.h"
+#include "vigil/types/list.h"
 
 namespace vigil::simulation {
 namespace {

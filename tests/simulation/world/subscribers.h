@@ -1,4 +1,4 @@
-// Subscribers: applications that watch changes, as vigil/watch/change_stream.h
+// Subscribers: applications that watch changes, as vigil/internal/watch/change_stream.h
 // delivers them. They move from node to node, and continue from the position
 // where they stopped. ChangeCursor, the place in the log, is the real one, and so
 // is the filter that selects their messages.
@@ -18,7 +18,7 @@
 #include "tests/simulation/checks/delivered_changes.h"
 #include "tests/simulation/node/process.h"
 #include "tests/simulation/world/world.h"
-#include "vigil/watch/change_cursor.h"
+#include "vigil/internal/watch/change_cursor.h"
 
 namespace vigil::simulation {
 

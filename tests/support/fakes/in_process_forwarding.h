@@ -18,7 +18,7 @@
 #include <vector>
 
 #include "engine/base/mutex.h"
-#include "vigil/forward/forward_transport.h"
+#include "vigil/internal/forward/forward_transport.h"
 
 namespace vigil {
 

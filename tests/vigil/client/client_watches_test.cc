@@ -1,4 +1,4 @@
-#include "vigil/client/client_watches.h"
+#include "vigil/internal/client/client_watches.h"
 
 #include <gtest/gtest.h>
 

@@ -7,8 +7,8 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "vigil/client/client_callbacks.h"
-#include "vigil/rpc/long_polls.h"
+#include "vigil/internal/client/client_callbacks.h"
+#include "vigil/internal/rpc/long_polls.h"
 
 namespace vigil {
 namespace {

@@ -1,4 +1,4 @@
-#include "vigil/client/group_view.h"
+#include "vigil/internal/client/group_view.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

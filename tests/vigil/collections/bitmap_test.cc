@@ -1,4 +1,4 @@
-#include "vigil/bitmap.h"
+#include "vigil/types/bitmap.h"
 
 #include <string>
 

@@ -4,10 +4,10 @@
 #include <vector>
 
 #include "tests/vigil/collections/private_store.h"
-#include "vigil/hash.h"
-#include "vigil/key.h"
-#include "vigil/sorted_set.h"
-#include "vigil/stream.h"
+#include "vigil/types/hash.h"
+#include "vigil/types/key.h"
+#include "vigil/types/sorted_set.h"
+#include "vigil/types/stream.h"
 
 namespace vigil {
 namespace {

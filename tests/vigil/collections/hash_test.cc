@@ -1,5 +1,5 @@
 // What the comparison with Redis does not show of hashes.
-#include "vigil/hash.h"
+#include "vigil/types/hash.h"
 
 #include "tests/vigil/collections/private_store.h"
 

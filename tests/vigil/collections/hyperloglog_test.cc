@@ -1,4 +1,4 @@
-#include "vigil/hyperloglog.h"
+#include "vigil/types/hyperloglog.h"
 
 #include <string>
 

@@ -1,10 +1,10 @@
-#include "vigil/key.h"
+#include "vigil/types/key.h"
 
 #include <string>
 
 #include "tests/vigil/collections/private_store.h"
-#include "vigil/hash.h"
-#include "vigil/list.h"
+#include "vigil/types/hash.h"
+#include "vigil/types/list.h"
 
 namespace vigil {
 

@@ -1,4 +1,4 @@
-#include "vigil/list.h"
+#include "vigil/types/list.h"
 
 #include "tests/vigil/collections/private_store.h"
 

@@ -1,5 +1,5 @@
 // What the comparison with Redis does not show of sets.
-#include "vigil/set.h"
+#include "vigil/types/set.h"
 
 #include <set>
 #include <string>

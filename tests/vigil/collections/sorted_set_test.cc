@@ -1,5 +1,5 @@
 // What only C++ shows of sorted sets and places. The differential test has the commands.
-#include "vigil/sorted_set.h"
+#include "vigil/types/sorted_set.h"
 
 #include <cmath>
 #include <random>
@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "tests/vigil/collections/private_store.h"
-#include "vigil/geo.h"
+#include "vigil/types/geo.h"
 
 namespace vigil {
 

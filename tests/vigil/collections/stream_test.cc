@@ -1,4 +1,4 @@
-#include "vigil/stream.h"
+#include "vigil/types/stream.h"
 
 #include <string>
 #include <vector>

@@ -7,8 +7,8 @@
 #include <vector>
 
 #include "tests/vigil/collections/private_store.h"
-#include "vigil/list.h"
-#include "vigil/stream.h"
+#include "vigil/types/list.h"
+#include "vigil/types/stream.h"
 
 namespace vigil {
 namespace {

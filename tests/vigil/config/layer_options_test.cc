@@ -1,4 +1,4 @@
-#include "vigil/config/layer_options.h"
+#include "vigil/internal/config/layer_options.h"
 
 #include <gtest/gtest.h>
 

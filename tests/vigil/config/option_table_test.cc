@@ -1,4 +1,4 @@
-#include "vigil/config/option_table.h"
+#include "vigil/internal/config/option_table.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -6,8 +6,8 @@
 #include <string>
 #include <vector>
 
-#include "vigil/config/layer_options.h"
-#include "vigil/control/live_options.h"
+#include "vigil/internal/config/layer_options.h"
+#include "vigil/internal/control/live_options.h"
 
 namespace vigil {
 namespace {

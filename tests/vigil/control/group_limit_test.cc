@@ -1,4 +1,4 @@
-#include "vigil/control/group_limit.h"
+#include "vigil/internal/control/group_limit.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "vigil/config/option_table.h"
+#include "vigil/internal/config/option_table.h"
 
 namespace vigil {
 namespace {

@@ -1,4 +1,4 @@
-#include "vigil/control/member_changes.h"
+#include "vigil/internal/control/member_changes.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "vigil/forward/compatibility.h"
+#include "vigil/internal/forward/compatibility.h"
 
 #include <gtest/gtest.h>
 

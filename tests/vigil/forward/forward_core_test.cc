@@ -1,6 +1,6 @@
 // Tests of the outcome of forwarded writes, whichever answers arrive or are
 // lost.
-#include "vigil/forward/forward_core.h"
+#include "vigil/internal/forward/forward_core.h"
 
 #include <gtest/gtest.h>
 
@@ -11,7 +11,7 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "vigil/forward/settlement.h"
+#include "vigil/internal/forward/settlement.h"
 #include "vigil/node.h"
 
 namespace vigil {

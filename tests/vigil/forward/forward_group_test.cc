@@ -16,11 +16,11 @@
 #include "tests/replication/engine_group.h"
 #include "tests/support/fakes/in_process_forwarding.h"
 #include "tests/vigil/node_writers.h"
-#include "vigil/forward/write_session.h"
+#include "vigil/internal/forward/write_session.h"
+#include "vigil/internal/node/transactions.h"
+#include "vigil/internal/watch/dropped_feed.h"
+#include "vigil/internal/write/outcome.h"
 #include "vigil/node.h"
-#include "vigil/node/transactions.h"
-#include "vigil/watch/dropped_feed.h"
-#include "vigil/write/outcome.h"
 
 namespace vigil {
 namespace {

@@ -1,5 +1,5 @@
 // Tests of the connection for forwarded writes, over a Unix socket.
-#include "vigil/forward/grpc_forwarding.h"
+#include "vigil/internal/forward/grpc_forwarding.h"
 
 #include <grpcpp/grpcpp.h>
 #include <gtest/gtest.h>

@@ -15,11 +15,11 @@
 #include "engine/transaction/transaction.h"
 #include "tests/replication/engine_group.h"
 #include "tests/vigil/node_writers.h"
-#include "vigil/forward/forwarded_attempt.h"
-#include "vigil/list.h"
-#include "vigil/node/transactions.h"
-#include "vigil/set.h"
-#include "vigil/stream.h"
+#include "vigil/internal/forward/forwarded_attempt.h"
+#include "vigil/internal/node/transactions.h"
+#include "vigil/types/list.h"
+#include "vigil/types/set.h"
+#include "vigil/types/stream.h"
 
 namespace vigil {
 namespace {

@@ -1,4 +1,4 @@
-#include "vigil/forward/write_session.h"
+#include "vigil/internal/forward/write_session.h"
 
 #include <gtest/gtest.h>
 
@@ -6,8 +6,8 @@
 #include <vector>
 
 #include "engine/record/databases.h"
-#include "vigil/forward/session_table.h"
-#include "vigil/write/outcome.h"
+#include "vigil/internal/forward/session_table.h"
+#include "vigil/internal/write/outcome.h"
 
 namespace vigil {
 namespace {

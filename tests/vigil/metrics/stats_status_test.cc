@@ -1,4 +1,4 @@
-#include "vigil/metrics/stats_status.h"
+#include "vigil/internal/metrics/stats_status.h"
 
 #include <gtest/gtest.h>
 

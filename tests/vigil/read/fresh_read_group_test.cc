@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "tests/vigil/node_writers.h"
-#include "vigil/read/fresh_reader.h"
+#include "vigil/internal/read/fresh_reader.h"
 
 namespace vigil {
 namespace {

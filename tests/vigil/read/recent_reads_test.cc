@@ -1,4 +1,4 @@
-#include "vigil/read/recent_reads.h"
+#include "vigil/internal/read/recent_reads.h"
 
 #include <gtest/gtest.h>
 

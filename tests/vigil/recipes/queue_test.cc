@@ -8,8 +8,8 @@
 #include <thread>
 
 #include "vigil/protected_database.h"
-#include "vigil/stream.h"
 #include "vigil/testing.h"
+#include "vigil/types/stream.h"
 
 namespace vigil {
 namespace {

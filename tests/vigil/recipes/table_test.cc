@@ -6,8 +6,8 @@
 
 #include <string>
 
-#include "vigil/hash.h"
 #include "vigil/node.h"
+#include "vigil/types/hash.h"
 
 namespace vigil {
 namespace {

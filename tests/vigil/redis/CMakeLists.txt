@@ -9,8 +9,8 @@ vigil_test(redis_threads_test unit PRIVATE_STORE SOURCES threads_test.cc
   LINK vigil_redis_parts vigil_node vigil_process vigil_fakes ALL_SHARDS RedisThreads.*Script*)
 
 # Append-only files, and a group that follows a scripted Redis.
-vigil_test(redis_follow_test unit PRIVATE_STORE SOURCES follow/*.cc
-  LINK vigil_redis_follow vigil_test_group ALL_SHARDS *)
+vigil_test(redis_replica_test unit PRIVATE_STORE SOURCES replica/*.cc
+  LINK vigil_redis_replica vigil_test_group ALL_SHARDS *)
 
 # Real sockets, a real group, and the real Redis.
 if(VIGIL_BUILD_EXAMPLES AND VIGIL_BUILD_TOOLS)

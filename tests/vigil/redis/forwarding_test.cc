@@ -12,8 +12,8 @@
 #include "tests/cluster/live_group.h"
 #include "tests/vigil/redis/socket_client.h"
 #include "tests/vigil/redis/test_client.h"
-#include "vigil/list.h"
 #include "vigil/redis.h"
+#include "vigil/types/list.h"
 
 namespace vigil::redis {
 namespace {

@@ -1,4 +1,4 @@
-#include "vigil/rpc/wire.h"
+#include "vigil/internal/rpc/wire.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "vigil/info.h"
-#include "vigil/rpc/fields.h"
+#include "vigil/internal/rpc/fields.h"
 
 namespace vigil::admin {
 namespace {

@@ -1,6 +1,6 @@
 // Tests of work that hangs: callers stop waiting in time, and the work is
 // undone when it ends.
-#include "vigil/tasks/blocking_task.h"
+#include "vigil/internal/tasks/blocking_task.h"
 
 #include <gtest/gtest.h>
 
@@ -9,7 +9,7 @@
 #include <stop_token>
 #include <thread>
 
-#include "vigil/tasks/callback_gate.h"
+#include "vigil/internal/tasks/callback_gate.h"
 
 namespace vigil {
 namespace {

@@ -1,4 +1,4 @@
-#include "vigil/tasks/executor.h"
+#include "vigil/internal/tasks/executor.h"
 
 #include <gtest/gtest.h>
 

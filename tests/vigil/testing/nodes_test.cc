@@ -14,7 +14,7 @@
 #include "engine/base/clock.h"
 #include "tests/support/fakes/memory_storage.h"
 #include "tests/support/group.h"
-#include "vigil/node/node_impl.h"
+#include "vigil/internal/node/node_impl.h"
 #include "vigil/vigil.h"
 
 namespace vigil::testing::nodes {

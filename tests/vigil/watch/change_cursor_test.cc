@@ -1,4 +1,4 @@
-#include "vigil/watch/change_cursor.h"
+#include "vigil/internal/watch/change_cursor.h"
 
 #include <gtest/gtest.h>
 

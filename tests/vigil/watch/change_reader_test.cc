@@ -1,5 +1,5 @@
 // WatchOptions::initial, a step at a time. The rest is in change_stream_test.cc.
-#include "vigil/watch/change_reader.h"
+#include "vigil/internal/watch/change_reader.h"
 
 #include <gtest/gtest.h>
 

@@ -9,7 +9,7 @@
 #include "absl/strings/match.h"
 #include "tests/replication/engine_group.h"
 #include "tests/vigil/watch/collected_changes.h"
-#include "vigil/watch/change_stream.h"
+#include "vigil/internal/watch/change_stream.h"
 
 namespace vigil {
 namespace {

@@ -1,4 +1,4 @@
-#include "vigil/watch/change_stream.h"
+#include "vigil/internal/watch/change_stream.h"
 
 #include <gtest/gtest.h>
 
@@ -15,7 +15,7 @@
 #include "engine/base/mutex.h"
 #include "tests/engine/engine_fixture.h"
 #include "tests/vigil/watch/collected_changes.h"
-#include "vigil/watch/message_router.h"
+#include "vigil/internal/watch/message_router.h"
 
 namespace vigil {
 namespace {

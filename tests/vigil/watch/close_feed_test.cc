@@ -1,11 +1,11 @@
-#include "vigil/watch/close_feed.h"
+#include "vigil/internal/watch/close_feed.h"
 
 #include <gtest/gtest.h>
 
 #include <atomic>
 #include <thread>
 
-#include "vigil/watch/reporter.h"
+#include "vigil/internal/watch/reporter.h"
 
 namespace vigil {
 namespace {

@@ -1,5 +1,5 @@
 // Tests of what on_dropped_writes receives about a file of dropped writes.
-#include "vigil/watch/dropped_feed.h"
+#include "vigil/internal/watch/dropped_feed.h"
 
 #include <gtest/gtest.h>
 
@@ -10,7 +10,7 @@
 
 #include "tests/engine/records.h"
 #include "tests/support/temp_dir.h"
-#include "vigil/forward/write_session.h"
+#include "vigil/internal/forward/write_session.h"
 
 namespace vigil {
 namespace {

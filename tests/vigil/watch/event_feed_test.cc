@@ -1,4 +1,4 @@
-#include "vigil/watch/event_feed.h"
+#include "vigil/internal/watch/event_feed.h"
 
 #include <gtest/gtest.h>
 

@@ -1,5 +1,5 @@
 // Tests of Reporter and StandardErrorLog: no logger holds up whoever logs.
-#include "vigil/watch/reporter.h"
+#include "vigil/internal/watch/reporter.h"
 
 #include <fcntl.h>
 #include <gmock/gmock.h>
@@ -14,7 +14,7 @@
 #include <vector>
 
 #include "tests/support/fakes/no_new_threads.h"
-#include "vigil/watch/standard_error_log.h"
+#include "vigil/internal/watch/standard_error_log.h"
 
 namespace vigil {
 namespace {

@@ -1,4 +1,4 @@
-#include "vigil/watch/role_feed.h"
+#include "vigil/internal/watch/role_feed.h"
 
 #include <gtest/gtest.h>
 

@@ -1,5 +1,5 @@
 // Tests of what each Ack means, and of which waiting calls a change completes.
-#include "vigil/write/ack_queue.h"
+#include "vigil/internal/write/ack_queue.h"
 
 #include <gtest/gtest.h>
 
@@ -12,8 +12,8 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "vigil/internal/write/ack.h"
 #include "vigil/node.h"
-#include "vigil/write/ack.h"
 
 namespace vigil {
 namespace {

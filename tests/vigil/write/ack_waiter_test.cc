@@ -1,6 +1,6 @@
 // Tests of AckWaiter: when it polls, how often, and how
 // it ends.
-#include "vigil/write/ack_waiter.h"
+#include "vigil/internal/write/ack_waiter.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "vigil/write/write_bounds.h"
+#include "vigil/internal/write/write_bounds.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "vigil/write/write_errors.h"
+#include "vigil/internal/write/write_errors.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

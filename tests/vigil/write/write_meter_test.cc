@@ -1,4 +1,4 @@
-#include "vigil/write/write_meter.h"
+#include "vigil/internal/write/write_meter.h"
 
 #include <gtest/gtest.h>
 

@@ -8,10 +8,10 @@
 #include <utility>
 #include <vector>
 
+#include "vigil/internal/tuple.h"
 #include "vigil/reason.h"
 #include "vigil/redis/dispatch/service.h"
 #include "vigil/redis/resp/text.h"
-#include "vigil/tuple.h"
 
 namespace vigil::redis {
 namespace {

@@ -30,9 +30,9 @@
 #include "vigil/redis/dispatch/command_table.h"
 #include "vigil/redis/dispatch/statistics.h"
 #include "vigil/redis/dispatch/users.h"
+#include "vigil/redis/follower.h"
 #include "vigil/redis/pubsub/channels.h"
 #include "vigil/redis/pubsub/tracking.h"
-#include "vigil/redis_follower.h"
 
 namespace vigil::redis {
 

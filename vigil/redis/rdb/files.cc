@@ -1,4 +1,4 @@
-// ImportRdb and ExportRdb of vigil/rdb.h.
+// ImportRdb and ExportRdb of vigil/redis/rdb.h.
 #include <cerrno>
 #include <cstdio>
 #include <filesystem>
@@ -15,7 +15,7 @@
 #include "vigil/backup.h"
 #include "vigil/client.h"
 #include "vigil/node.h"
-#include "vigil/rdb.h"
+#include "vigil/redis/rdb.h"
 #include "vigil/redis/rdb/loader.h"
 #include "vigil/redis/rdb/writer.h"
 

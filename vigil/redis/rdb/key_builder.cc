@@ -4,12 +4,12 @@
 #include <string_view>
 #include <vector>
 
-#include "vigil/hash.h"
-#include "vigil/list.h"
 #include "vigil/reason.h"
-#include "vigil/set.h"
-#include "vigil/sorted_set.h"
-#include "vigil/stream.h"
+#include "vigil/types/hash.h"
+#include "vigil/types/list.h"
+#include "vigil/types/set.h"
+#include "vigil/types/sorted_set.h"
+#include "vigil/types/stream.h"
 
 namespace vigil::redis::rdb {
 namespace {

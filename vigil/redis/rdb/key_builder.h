@@ -12,8 +12,8 @@
 
 #include "absl/functional/function_ref.h"
 #include "absl/types/span.h"
-#include "vigil/handle.h"
 #include "vigil/redis/rdb/piece.h"
+#include "vigil/types/handle.h"
 
 namespace vigil::redis::rdb {
 

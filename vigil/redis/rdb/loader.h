@@ -11,7 +11,7 @@
 
 #include "absl/status/statusor.h"
 #include "vigil/options.h"
-#include "vigil/rdb.h"
+#include "vigil/redis/rdb.h"
 #include "vigil/redis/rdb/piece.h"
 #include "vigil/redis/rdb/source.h"
 #include "vigil/store.h"

@@ -9,7 +9,7 @@
 #include "absl/time/time.h"
 #include "vigil/redis/rdb/format.h"
 #include "vigil/redis/rdb/packed.h"
-#include "vigil/stream_values.h"
+#include "vigil/types/stream_values.h"
 
 namespace vigil::redis::rdb {
 

@@ -1,7 +1,7 @@
-// DumpKey and RestoreKey of vigil/rdb.h.
+// DumpKey and RestoreKey of vigil/redis/rdb.h.
 #include <utility>
 
-#include "vigil/rdb.h"
+#include "vigil/redis/rdb.h"
 #include "vigil/redis/rdb/key_builder.h"
 #include "vigil/redis/rdb/output.h"
 #include "vigil/redis/rdb/reader.h"

@@ -14,8 +14,8 @@
 #include "absl/time/time.h"
 #include "engine/base/reason.h"
 #include "vigil/operation.h"
-#include "vigil/rdb.h"
-#include "vigil/stream_values.h"
+#include "vigil/redis/rdb.h"
+#include "vigil/types/stream_values.h"
 
 namespace vigil::redis::rdb {
 

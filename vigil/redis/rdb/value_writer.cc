@@ -6,13 +6,13 @@
 #include <utility>
 #include <vector>
 
-#include "vigil/hash.h"
-#include "vigil/list.h"
 #include "vigil/reason.h"
 #include "vigil/redis/rdb/output.h"
-#include "vigil/set.h"
-#include "vigil/sorted_set.h"
-#include "vigil/stream.h"
+#include "vigil/types/hash.h"
+#include "vigil/types/list.h"
+#include "vigil/types/set.h"
+#include "vigil/types/sorted_set.h"
+#include "vigil/types/stream.h"
 
 namespace vigil::redis::rdb {
 namespace {

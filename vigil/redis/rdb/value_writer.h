@@ -5,7 +5,7 @@
 #include <string>
 
 #include "absl/status/statusor.h"
-#include "vigil/rdb.h"
+#include "vigil/redis/rdb.h"
 #include "vigil/redis/rdb/format.h"
 #include "vigil/values.h"
 #include "vigil/write_commands.h"

@@ -6,7 +6,7 @@
 
 #include "absl/functional/function_ref.h"
 #include "absl/status/statusor.h"
-#include "vigil/rdb.h"
+#include "vigil/redis/rdb.h"
 #include "vigil/values.h"
 #include "vigil/write_commands.h"
 

@@ -1,5 +1,5 @@
 // The commands of the group "bitmap".
-#include "vigil/bitmap.h"
+#include "vigil/types/bitmap.h"
 
 #include <algorithm>
 #include <cstdint>

@@ -1,5 +1,5 @@
 // The commands on places.
-#include "vigil/geo.h"
+#include "vigil/types/geo.h"
 
 #include <cstdint>
 #include <optional>

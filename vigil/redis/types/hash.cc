@@ -1,5 +1,5 @@
 // The commands of hashes, except those of hash_expiry.cc.
-#include "vigil/hash.h"
+#include "vigil/types/hash.h"
 
 #include <cmath>
 #include <string_view>

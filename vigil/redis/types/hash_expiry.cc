@@ -6,10 +6,10 @@
 #include <string>
 #include <vector>
 
-#include "vigil/hash.h"
 #include "vigil/redis/resp/text.h"
 #include "vigil/redis/types/arguments.h"
 #include "vigil/redis/types/groups.h"
+#include "vigil/types/hash.h"
 
 namespace vigil::redis {
 namespace {

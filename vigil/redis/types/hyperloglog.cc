@@ -1,5 +1,5 @@
 // The commands of the group "hyperloglog".
-#include "vigil/hyperloglog.h"
+#include "vigil/types/hyperloglog.h"
 
 #include <cstdint>
 

@@ -5,13 +5,13 @@
 #include <optional>
 #include <string>
 
-#include "vigil/key.h"
-#include "vigil/rdb.h"
 #include "vigil/redis/dispatch/call.h"
+#include "vigil/redis/rdb.h"
 #include "vigil/redis/rdb/reader.h"
 #include "vigil/redis/resp/text.h"
 #include "vigil/redis/types/arguments.h"
 #include "vigil/redis/types/groups.h"
+#include "vigil/types/key.h"
 
 namespace vigil::redis {
 namespace {

@@ -4,8 +4,8 @@
 #include <cstdint>
 #include <vector>
 
-#include "vigil/key.h"
 #include "vigil/redis/resp/text.h"
+#include "vigil/types/key.h"
 
 namespace vigil::redis {
 namespace {

@@ -1,5 +1,5 @@
 // Redis' commands on lists.
-#include "vigil/list.h"
+#include "vigil/types/list.h"
 
 #include <cstdint>
 #include <optional>

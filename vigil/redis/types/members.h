@@ -9,8 +9,8 @@
 #include <string_view>
 #include <vector>
 
-#include "vigil/members.h"
 #include "vigil/redis/dispatch/call.h"
+#include "vigil/types/members.h"
 
 namespace vigil::redis {
 

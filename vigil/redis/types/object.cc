@@ -4,13 +4,13 @@
 #include <string>
 #include <string_view>
 
-#include "vigil/hash.h"
 #include "vigil/redis/dispatch/call.h"
 #include "vigil/redis/dispatch/service.h"
 #include "vigil/redis/resp/text.h"
 #include "vigil/redis/types/groups.h"
-#include "vigil/set.h"
-#include "vigil/sorted_set.h"
+#include "vigil/types/hash.h"
+#include "vigil/types/set.h"
+#include "vigil/types/sorted_set.h"
 
 namespace vigil::redis {
 namespace {

@@ -10,7 +10,7 @@
 #include <utility>
 
 #include "vigil/redis/dispatch/call.h"
-#include "vigil/sorted_set.h"
+#include "vigil/types/sorted_set.h"
 
 namespace vigil::redis {
 

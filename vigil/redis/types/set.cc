@@ -1,5 +1,5 @@
 // The commands of sets.
-#include "vigil/set.h"
+#include "vigil/types/set.h"
 
 #include <cstdint>
 #include <string>

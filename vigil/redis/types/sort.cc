@@ -4,10 +4,10 @@
 #include <optional>
 #include <string>
 
-#include "vigil/key.h"
 #include "vigil/redis/dispatch/call.h"
 #include "vigil/redis/resp/text.h"
 #include "vigil/redis/types/groups.h"
+#include "vigil/types/key.h"
 
 namespace vigil::redis {
 namespace {

@@ -1,5 +1,5 @@
 // The commands on sorted sets.
-#include "vigil/sorted_set.h"
+#include "vigil/types/sorted_set.h"
 
 #include <algorithm>
 #include <cstdint>

@@ -4,12 +4,12 @@
 #include <string>
 
 #include "engine/base/string_range.h"
-#include "vigil/key.h"
 #include "vigil/redis/dispatch/call.h"
 #include "vigil/redis/resp/text.h"
 #include "vigil/redis/types/arguments.h"
 #include "vigil/redis/types/groups.h"
 #include "vigil/redis/types/lcs.h"
+#include "vigil/types/key.h"
 
 namespace vigil::redis {
 namespace {

@@ -18,8 +18,8 @@
 #include <vector>
 
 #include "engine/base/clock.h"
+#include "vigil/internal/shared_port.h"
 #include "vigil/redis/net/sockets.h"
-#include "vigil/shared_port.h"
 
 namespace vigil::redis {
 

@@ -10,8 +10,8 @@
 #include "absl/status/status.h"
 #include "engine/base/thread.h"
 #include "vigil/client.h"
-#include "vigil/dashboard/http_server.h"
-#include "vigil/dashboard/status_page.h"
+#include "vigil/internal/dashboard/http_server.h"
+#include "vigil/internal/dashboard/status_page.h"
 #include "vigil/node.h"
 #include "vigil/redis/dispatch/service.h"
 

@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "vigil/redis/dispatch/call.h"
-#include "vigil/stream.h"
+#include "vigil/types/stream.h"
 
 namespace vigil::redis {
 

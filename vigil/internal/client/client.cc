@@ -1,0 +1,292 @@
+#include "vigil/client.h"
+
+#include <map>
+#include <utility>
+#include <variant>
+
+#include "engine/base/fork.h"
+#include "engine/base/mutex.h"
+#include "vigil/internal/client/client_parts.h"
+#include "vigil/internal/client/client_security.h"
+#include "vigil/internal/config/headroom.h"
+#include "vigil/internal/tasks/exit_hook.h"
+#include "vigil/internal/write/call_guard.h"
+
+namespace vigil {
+namespace {
+
+using MembersChange = admin::ChangeMembersRequest::Kind;
+
+// Converts between the API and the requests, and ties the parts to the process that
+// made them, as NodeImpl does.
+class ClientImpl final : public Client {
+ public:
+  ClientImpl(std::unique_ptr<ClientParts> parts, absl::Duration timeout)
+      : parts_(parts.release()),
+        timeout_(timeout),
+        exit_hook_([closed = parts_] { closed->Close(); }, timeout) {}
+  ~ClientImpl() override {
+    if (guard_.forked()) return;
+    exit_hook_.Preempt([this] {
+      // A callback has called exit(), which destroys a static owner of the client.
+      if (parts_->callbacks().IsCurrentThread()) return parts_->Close();
+      parts_->callbacks().PublishClose();
+      delete parts_;
+    });
+  }
+
+  absl::StatusOr<Value> Get(std::string_view key,
+                            const ReadOptions& options) const override {
+    auto reply = Call({}, admin::GetRequest{std::string(key), options.database},
+                      timeout_);
+    if (!reply.ok()) return reply.status();
+    return std::move(reply->value);
+  }
+  absl::StatusOr<FreshValue> Get(std::string_view key,
+                                 const Freshness& freshness,
+                                 const ReadOptions& options,
+                                 Duration timeout) const override {
+    auto reply =
+        Call({.or_any = true},
+             admin::GetRequest{std::string(key), options.database, freshness},
+             timeout);
+    if (!reply.ok()) return reply.status();
+    return FreshValue{std::move(reply->value), reply->point};
+  }
+  absl::StatusOr<Values> GetMany(Items<std::string_view> keys,
+                                 const ReadOptions& options) const override {
+    const auto reply = Call({},
+                            admin::GetManyRequest{std::vector<std::string>(
+                                                      keys.begin(), keys.end()),
+                                                  options.database},
+                            timeout_);
+    if (!reply.ok()) return reply.status();
+    std::map<std::string_view, ValueView> found;
+    for (const auto& [key, value] : reply->found)
+      found[key] = {value.data, value.version, value.expires_at};
+    Values values(keys.size());
+    for (size_t i = 0; i < keys.size(); ++i) {
+      if (const auto it = found.find(keys[i]); it != found.end())
+        values.Put(i, it->second);
+    }
+    return values;
+  }
+  absl::StatusOr<std::string> GetRange(
+      std::string_view key, uint64_t offset, uint64_t length,
+      const ReadOptions& options) const override {
+    auto reply =
+        Call({},
+             admin::GetRequest{
+                 std::string(key), options.database, {}, offset, length},
+             timeout_);
+    if (!reply.ok()) return reply.status();
+    return std::move(reply->value.data);
+  }
+  absl::StatusOr<bool> Exists(std::string_view key,
+                              const ReadOptions& options) const override {
+    const absl::Status found = Inspect(key, options).status();
+    if (found.ok() || absl::IsNotFound(found)) return found.ok();
+    return found;
+  }
+  absl::StatusOr<KeyInfo> Inspect(std::string_view key,
+                                  const ReadOptions& options) const override {
+    const auto reply =
+        Call({}, admin::InspectRequest{std::string(key), options.database},
+             timeout_);
+    if (!reply.ok()) return reply.status();
+    return reply->info;
+  }
+  absl::StatusOr<absl::Duration> TimeToLive(
+      std::string_view key, const ReadOptions& options) const override {
+    const auto reply =
+        Call({}, admin::InspectRequest{std::string(key), options.database},
+             timeout_);
+    if (!reply.ok()) return reply.status();
+    return reply->time_to_live;
+  }
+  absl::StatusOr<uint64_t> KeyCount(const ReadOptions& options) const override {
+    const auto reply =
+        Call({}, admin::KeyCountRequest{options.database}, timeout_);
+    if (!reply.ok()) return reply.status();
+    return reply->keys;
+  }
+  absl::Status Scan(const ScanOptions& options,
+                    const std::function<bool(const std::vector<std::string>&)>&
+                        visit) const override {
+    for (admin::ScanRequest request{options};;) {
+      const auto reply = Call({}, request, timeout_);
+      if (!reply.ok() || !visit(reply->page.keys) || reply->page.cursor == 0)
+        return reply.status();
+      request.options.cursor = reply->page.cursor;
+      request.run = reply->run;
+    }
+  }
+
+  absl::StatusOr<Receipt> Update(Items<KeyName> keys, Transaction::Body body,
+                                 const TransactOptions& options) override {
+    if (guard_.refuses()) return guard_.Refusal();
+    return parts_->Update(keys, body, options);
+  }
+  absl::StatusOr<Subscription> Watch(
+      const WatchOptions& options,
+      std::function<void(const ChangeBatch&)> callback) override {
+    if (guard_.refuses()) return guard_.Refusal();
+    return parts_->Watch(options, std::move(callback));
+  }
+  absl::StatusOr<Subscription> Subscribe(
+      std::string_view channel,
+      std::function<void(std::string_view)> callback) override {
+    if (guard_.refuses()) return guard_.Refusal();
+    return parts_->Subscribe(channel, std::move(callback));
+  }
+  Subscription OnClose(std::function<void()> listener) override {
+    if (guard_.refuses()) return {};
+    return parts_->callbacks().OnClose(std::move(listener));
+  }
+
+  Topology topology() const override {
+    if (!guard_.forked()) return parts_->discovery().topology();
+    return {.obstacle = std::string(OpenedBeforeFork().message())};
+  }
+  uint64_t callback_exceptions() const override {
+    return parts_->callbacks().exceptions();
+  }
+  absl::StatusOr<NodeStatus> Status(const std::string& node) const override {
+    return Call({node}, admin::StatusRequest{}, timeout_);
+  }
+  absl::StatusOr<std::vector<Event>> RecentEvents(
+      const std::string& node) const override {
+    auto reply = Call({node}, admin::PollRequest{}, timeout_);
+    if (!reply.ok()) return reply.status();
+    return std::move(reply->events);
+  }
+  absl::StatusOr<std::vector<DroppedFile>> ListDroppedFiles(
+      const std::string& node) const override {
+    auto reply = Call({node}, admin::ListDroppedRequest{}, timeout_);
+    if (!reply.ok()) return reply.status();
+    return std::move(reply->files);
+  }
+  Admin& admin(const std::string& node) override {
+    // In a child the lock may be held for good, and every Admin refuses alike.
+    if (node.empty() || guard_.forked()) return master_admin_;
+    MutexLock lock(mutex_);
+    return admins_.try_emplace(node, *this, node).first->second;
+  }
+
+ private:
+  class RemoteAdmin final : public Admin {
+   public:
+    RemoteAdmin(const ClientImpl& client, std::string node)
+        : client_(client), node_(std::move(node)) {}
+
+    absl::Status AddMember(const std::string& name, Duration timeout) override {
+      return ChangeMembers({MembersChange::kAddMember, name}, timeout);
+    }
+    absl::Status AddReadReplica(const std::string& name,
+                                Duration timeout) override {
+      return ChangeMembers({MembersChange::kAddReadReplica, name}, timeout);
+    }
+    absl::Status RemoveMember(const std::string& name,
+                              Duration timeout) override {
+      return ChangeMembers({MembersChange::kRemove, name}, timeout);
+    }
+    absl::Status ReplaceMember(const std::string& name,
+                               const std::string& newcomer,
+                               Duration timeout) override {
+      return ChangeMembers({MembersChange::kReplace, name, newcomer}, timeout);
+    }
+    absl::Status MoveMember(const std::string& name, const std::string& address,
+                            Duration timeout) override {
+      return ChangeMembers({MembersChange::kMove, name, {}, address}, timeout);
+    }
+    absl::Status Failover(const std::string& target,
+                          Duration timeout) override {
+      return client_.Call({node_}, admin::FailoverRequest{target}, timeout)
+          .status();
+    }
+    absl::StatusOr<RecoveryReport> Recover(
+        const RecoverOptions& options) override {
+      return client_.Call(
+          {node_}, admin::RecoverRequest{options.dry_run, options.confirmed},
+          options.timeout);
+    }
+    absl::Status Backup(const std::string& dir,
+                        const WorkOptions& options) override {
+      if (options.cancel.stop_possible()) {
+        return absl::InvalidArgumentError(
+            "cancel is set, but a client cannot cancel a backup; use timeout");
+      }
+      return client_.Call({node_}, admin::BackupRequest{dir}, options.timeout)
+          .status();
+    }
+    absl::Status ConfigSet(const OptionTexts& options) override {
+      return client_
+          .Call({node_}, admin::SetOptionsRequest{options}, client_.timeout_)
+          .status();
+    }
+    absl::StatusOr<OptionTexts> ConfigGet() const override {
+      auto reply =
+          client_.Call({node_}, admin::GetOptionsRequest{}, client_.timeout_);
+      if (!reply.ok()) return reply.status();
+      return std::move(reply->options);
+    }
+
+   private:
+    absl::Status ChangeMembers(const admin::ChangeMembersRequest& request,
+                               absl::Duration timeout) {
+      return client_.Call({node_}, request, timeout).status();
+    }
+
+    const ClientImpl& client_;
+    const std::string node_;
+  };
+
+  absl::StatusOr<Outcome> ExecuteCommand(const Command& command) override {
+    if (guard_.refuses()) return guard_.Refusal();
+    return parts_->Execute(command);
+  }
+  template <typename Request>
+  absl::StatusOr<typename Request::Reply> Call(const CallTarget& target,
+                                               const Request& request,
+                                               absl::Duration timeout) const {
+    if (guard_.refuses()) return guard_.Refusal();
+    absl::StatusOr<admin::Reply> reply = parts_->Call(target, request, timeout);
+    if (!reply.ok()) return reply.status();
+    return std::get<typename Request::Reply>(*std::move(reply));
+  }
+
+  ClientParts* const parts_;  // owned, but freed neither in a child nor at exit
+  const absl::Duration timeout_;
+  const CallGuard guard_;
+  RemoteAdmin master_admin_{*this, {}};
+  Mutex mutex_;
+  std::map<std::string, RemoteAdmin> admins_ ABSL_GUARDED_BY(mutex_);
+  ExitHook exit_hook_;
+};
+
+}  // namespace
+
+absl::StatusOr<std::unique_ptr<Client>> Client::Connect(
+    const ClientOptions& options, Duration wait) {
+  if (absl::Status s = options.Validate(); !s.ok()) return s;
+  absl::StatusOr<replication::Security> security = SecurityOf(options);
+  if (!security.ok()) return security.status();
+  // No more than a node without a disk needs.
+  if (absl::Status s = CheckHeadroomToOpen({.join = options.addresses});
+      !s.ok())
+    return s;
+  return ConnectOver(MakeGrpcClientNetwork(*std::move(security)), options,
+                     wait);
+}
+
+absl::StatusOr<std::unique_ptr<Client>> ConnectOver(
+    ClientNetwork network, const ClientOptions& options, absl::Duration wait) {
+  auto parts = std::make_unique<ClientParts>(options, std::move(network));
+  absl::Status started = parts->discovery().Start();
+  if (started.ok() && wait > absl::ZeroDuration())
+    started = parts->discovery().AwaitAnswer(SystemClock().Mono() + wait);
+  if (!started.ok()) return started;
+  return std::make_unique<ClientImpl>(std::move(parts), options.timeout);
+}
+
+}  // namespace vigil

@@ -1,0 +1,27 @@
+// ClientNetwork: the transports through which a client reaches the nodes.
+#ifndef VIGIL_INTERNAL_CLIENT_CLIENT_NETWORK_H_
+#define VIGIL_INTERNAL_CLIENT_CLIENT_NETWORK_H_
+
+#include <memory>
+
+#include "absl/status/statusor.h"
+#include "absl/time/time.h"
+#include "vigil/client.h"
+#include "vigil/internal/forward/forward_transport.h"
+#include "vigil/internal/rpc/admin_transport.h"
+
+namespace vigil {
+
+struct ClientNetwork {
+  std::shared_ptr<void> carrier;  // what must outlive the two
+  std::unique_ptr<admin::AdminTransport> to_nodes;
+  std::unique_ptr<ForwardTransport> to_master;
+};
+
+// Implements Client::Connect, with any network. REQUIRES: the options are valid.
+absl::StatusOr<std::unique_ptr<Client>> ConnectOver(
+    ClientNetwork network, const ClientOptions& options, absl::Duration wait);
+
+}  // namespace vigil
+
+#endif  // VIGIL_INTERNAL_CLIENT_CLIENT_NETWORK_H_

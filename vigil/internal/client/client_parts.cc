@@ -1,0 +1,288 @@
+#include "vigil/internal/client/client_parts.h"
+
+#include <algorithm>
+#include <chrono>
+#include <future>
+#include <string>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "absl/time/clock.h"
+#include "engine/base/random.h"
+#include "replication/net/grpc_server.h"
+#include "vigil/internal/client/remote_transaction.h"
+#include "vigil/internal/config/layer_options.h"
+#include "vigil/internal/forward/grpc_forwarding.h"
+#include "vigil/internal/rpc/grpc_admin.h"
+#include "vigil/internal/write/write_errors.h"
+
+namespace vigil {
+namespace {
+
+using Fate = admin::CallResult::Fate;
+
+constexpr absl::Duration kRetryPause = absl::Milliseconds(20);
+constexpr size_t kWritesBytesMax = 64 << 20;  // that are under way
+
+// A connection carries few calls at once (GrpcServer), and the others need room. Further
+// callers that wait ask at intervals.
+constexpr int kLongPollsMax = 24;
+constexpr absl::Duration kShortPollPause = absl::Milliseconds(100);
+
+admin::QueryRequest QueryOf(const Command& command) {
+  const Operation& rule = command.operation;
+  return {std::string(rule.key), rule.database, std::string(rule.value)};
+}
+
+absl::Status CheckTimeout(absl::Duration timeout) {
+  if (timeout <= absl::ZeroDuration()) {
+    return absl::InvalidArgumentError(
+        absl::StrCat("timeout is ", absl::FormatDuration(timeout),
+                     "; allowed for a client: more than 0"));
+  }
+  return absl::OkStatus();
+}
+
+ForwarderOptions MakeForwarderOptions() {
+  return {.session = {RandomFromSystem(), RandomFromSystem()},
+          .seed = RandomFromSystem(),
+          .command_bytes_max = MastersMessageBytesMax() - kMessageOverhead,
+          .core = {.bytes_max = kWritesBytesMax}};
+}
+
+}  // namespace
+
+ClientNetwork MakeGrpcClientNetwork(replication::Security security) {
+  struct Carrier {
+    const replication::Credentials credentials;
+    replication::GrpcServer server;  // only its loop: it does not listen
+  };
+  const std::shared_ptr<Carrier> grpc(
+      new Carrier{replication::Credentials(std::move(security))});
+  const size_t bytes_max = MastersMessageBytesMax();
+  return {grpc,
+          admin::MakeGrpcAdminTransport(grpc->server.loop(), grpc->credentials,
+                                        bytes_max),
+          MakeGrpcForwardTransport(
+              grpc->server.loop(), grpc->credentials, bytes_max,
+              /*unanswered_bytes_max=*/2 * (kWritesBytesMax + bytes_max))};
+}
+
+ClientParts::ClientParts(const ClientOptions& options, ClientNetwork network)
+    : timeout_(options.timeout),
+      default_ack_(options.default_ack),
+      network_(std::move(network)),
+      forwarder_(
+          MakeForwarderOptions(), *network_.to_master, *this,
+          // There is no log here that would have to get the write.
+          [](const Receipt&, bool, MonoTime,
+             const std::function<void()>& then) { then(); },
+          clock_),
+      callbacks_(options),
+      discovery_(options, *network_.to_nodes, callbacks_,
+                 [this](std::optional<ForwardRoute> route) {
+                   watches_.SetMaster(route ? route->address : "");
+                   forwarder_.SetRoute(std::move(route));
+                 }) {}
+
+ClientParts::~ClientParts() {
+  Close();  // first: a callback may be waiting in a call
+  callbacks_.Stop();
+}
+
+void ClientParts::Close() {
+  callbacks_.Mute();
+  // Otherwise the master would put back what this client has just popped.
+  constexpr absl::Duration kConfirmFor = absl::Seconds(5);
+  forwarder_.Drain(clock_.Mono() + kConfirmFor, /*only_confirmations=*/true);
+  discovery_.Stop();
+  forwarder_.Stop();
+  network_.to_nodes->Close();
+  network_.to_master->Close();
+}
+
+template <admin::Access kAccess>
+absl::StatusOr<bool> ClientParts::Await(const Command& command,
+                                        const WaitStep& step) {
+  const auto left = [&] {
+    return std::max(step.until - clock_.Mono(), absl::ZeroDuration());
+  };
+  if (step.is_pause) {
+    absl::SleepFor(left());
+    return true;
+  }
+  for (admin::AwaitRequest<kAccess> request{QueryOf(command)};;) {
+    const bool is_long = ++long_polls_ <= kLongPollsMax;
+    if (!is_long) --long_polls_;
+    request.wait =
+        is_long ? std::min(left(), admin::kAwaitMax) : absl::ZeroDuration();
+    request.waited = clock_.Mono() - step.since;
+    const auto reply = Call({}, request, request.wait + timeout_);
+    if (is_long) --long_polls_;
+    const bool is_last = left() == absl::ZeroDuration();
+    if (reply.ok() && std::get<admin::AwaitReply>(*reply).ready) return true;
+    if (!reply.ok() && (is_last || !absl::IsUnavailable(reply.status())))
+      return reply.status();
+    if (is_last) return false;
+    if (!reply.ok() || !is_long)
+      absl::SleepFor(std::min(left(), kShortPollPause));
+  }
+}
+
+absl::StatusOr<Outcome> ClientParts::Execute(const Command& command) {
+  const bool reads = command.kind == Command::Kind::kRead;
+  if (command.wait <= absl::ZeroDuration())
+    return reads ? Read(command) : Write(command);
+  return WaitLoop::Run(
+      command, clock_,
+      [this](const Command& attempt) { return Execute(attempt); },
+      [&](const WaitStep& step) {
+        return reads ? Await<admin::Access::kRead>(command, step)
+                     : Await<admin::Access::kWrite>(command, step);
+      });
+}
+
+absl::StatusOr<Outcome> ClientParts::Read(const Command& command) {
+  if (BytesOf(command) > admin::kRequestBytesMax) {
+    return engine::TooLargeError(absl::StrCat(
+        "the arguments have ", BytesOf(command),
+        " bytes; allowed for a client's read: ", admin::kRequestBytesMax));
+  }
+  absl::StatusOr<admin::Reply> reply = Call({}, QueryOf(command), timeout_);
+  if (!reply.ok()) return reply.status();
+  return Outcome{.tuple =
+                     std::move(std::get<admin::QueryReply>(*reply).result)};
+}
+
+absl::StatusOr<Outcome> ClientParts::Write(const Command& command) {
+  if (absl::Status s = CheckTimeout(command.timeout); !s.ok()) return s;
+  // A larger one would break the stream, and leave the other writes in doubt.
+  if (const uint64_t most = discovery_.command_bytes_max();
+      most != 0 && BytesOf(command) > most) {
+    return absl::InvalidArgumentError(
+        absl::StrCat("the write has ", BytesOf(command),
+                     " bytes; allowed in this group: ", most));
+  }
+  return forwarder_.Await(command.WithAck(command.ack.Or(default_ack_)));
+}
+
+absl::StatusOr<Receipt> ClientParts::Update(Items<KeyName> keys,
+                                            Transaction::Body body,
+                                            TransactOptions options) {
+  if (absl::Status s = CheckTimeout(options.timeout); !s.ok()) return s;
+  if (absl::Status s = CheckTransactOptions(options); !s.ok()) return s;
+  if (!options.read_only) options.ack = options.ack.Or(default_ack_);
+  const MonoTime deadline = clock_.Mono() + options.timeout;
+  const auto call = [&](const admin::Request& request) {
+    return Call({}, request, deadline - clock_.Mono());
+  };
+  bool confirmed = false;  // by its steps: a reader needs no more
+  return ProposeUntilAccepted(
+      [&](int) {
+        auto proposal = RemoteTransaction(keys, options, call).Run(body);
+        confirmed = options.read_only && proposal.ok() && !proposal->stale;
+        return proposal;
+      },
+      [&](const Command& batch) {
+        return confirmed ? Outcome{} : Write(batch);
+      },
+      clock_, deadline);
+}
+
+// A poll that does not wait checks the options, and says when "now" is.
+absl::StatusOr<Subscription> ClientParts::Watch(
+    const WatchOptions& options, ClientWatches::Callback callback) {
+  const auto reply = Call({}, admin::ChangesRequest{.watches = {options}},
+                          std::max<absl::Duration>(options.timeout, timeout_));
+  if (!reply.ok()) return reply.status();
+  const auto& batches = std::get<admin::ChangesReply>(*reply).batches;
+  if (batches.empty())
+    return absl::InternalError("the master named no position");
+  return watches_.Add(options, batches[0].position, std::move(callback));
+}
+
+absl::StatusOr<Subscription> ClientParts::Subscribe(
+    std::string_view channel, std::function<void(std::string_view)> callback) {
+  const std::string name(channel);
+  // The callback may end its subscription in the middle of a batch.
+  const auto ended = std::make_shared<std::atomic<bool>>(false);
+  absl::StatusOr<Subscription> watch = Watch(
+      {.prefix = name, .kinds = static_cast<uint32_t>(ChangeKind::kPublished)},
+      [this, name, ended,
+       call = std::move(callback)](const ChangeBatch& batch) {
+        for (const Change& message : batch.changes) {
+          if (message.key == name && !*ended)
+            callbacks_.Run("Subscribe", [&] { call(message.value); });
+        }
+      });
+  if (!watch.ok()) return watch;
+  return Subscription(
+      [ended, inner = std::make_shared<Subscription>(*std::move(watch))] {
+        *ended = true;
+        inner->Cancel();
+      });
+}
+
+absl::StatusOr<admin::Reply> ClientParts::Call(const CallTarget& target,
+                                               const admin::Request& request,
+                                               absl::Duration timeout) {
+  const bool changes = admin::MethodOf(request).access == admin::Access::kAdmin;
+  const MonoTime begun = clock_.Mono();
+  const MonoTime deadline = begun + std::min(timeout, absl::Hours(24));
+  const MonoTime last_try =
+      changes ? std::min(deadline, begun + timeout_) : deadline;
+  for (;; absl::SleepFor(kRetryPause)) {
+    const absl::StatusOr<std::string> address =
+        discovery_.AwaitAddress(target, last_try);
+    if (!address.ok()) return address.status();
+    admin::CallResult result = CallOnce(target, *address, request, deadline);
+    if (result.reply.ok()) return std::move(result.reply);
+    const Fate fate = result.fate;
+    absl::Status error = result.reply.status();
+    // kCancelled: the node is closing.
+    const bool lost = fate == Fate::kLost || absl::IsCancelled(error);
+    if (lost && changes) {
+      return absl::DeadlineExceededError(
+          absl::StrCat(*address, " did not answer, so the outcome is unknown (",
+                       error.message(), ")"));
+    }
+    const bool again = lost || fate != Fate::kAnswered ||
+                       (target.name.empty() && IsNotMaster(error)) ||
+                       (!changes && absl::IsUnavailable(error));
+    if (!again || absl::IsUnauthenticated(error) ||
+        absl::IsUnimplemented(error))
+      return error;
+    if (clock_.Mono() + 2 * kRetryPause >= last_try)
+      return absl::UnavailableError(
+          absl::StrCat(*address, ": ", error.message()));
+  }
+}
+
+// A frozen node keeps its connections, so only the polls can tell that a wait for
+// it is in vain.
+admin::CallResult ClientParts::CallOnce(const CallTarget& target,
+                                        const std::string& address,
+                                        const admin::Request& request,
+                                        MonoTime deadline) {
+  const auto promise = std::make_shared<std::promise<admin::CallResult>>();
+  std::future<admin::CallResult> result = promise->get_future();
+  const uint64_t call =
+      network_.to_nodes->Call(address, request, deadline - clock_.Mono(),
+                              [promise](admin::CallResult ended) {
+                                promise->set_value(std::move(ended));
+                              });
+  if (call == 0)
+    return {Fate::kNotSent, absl::UnavailableError("the client is closing")};
+  // A read follows a failover. A change may be what causes it.
+  const bool follows = admin::MethodOf(request).access != admin::Access::kAdmin;
+  while (result.wait_for(absl::ToChronoMilliseconds(kRetryPause)) !=
+         std::future_status::ready) {
+    const auto now = discovery_.AwaitAddress(target, MonoTime{});
+    if (discovery_.HasFailed(address) ||
+        (follows && now.ok() && *now != address))
+      network_.to_nodes->Cancel(call);
+  }
+  return result.get();
+}
+
+}  // namespace vigil

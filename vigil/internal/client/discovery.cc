@@ -1,0 +1,139 @@
+#include "vigil/internal/client/discovery.h"
+
+#include <algorithm>
+#include <utility>
+#include <variant>
+#include <vector>
+
+namespace vigil {
+namespace {
+
+// Beyond the wait of a poll: enough for a handshake on a busy machine.
+constexpr absl::Duration kAnswerTimeMax = absl::Seconds(2);
+// After a failure; it doubles with each further one.
+constexpr absl::Duration kPauseMin = absl::Milliseconds(5);
+constexpr absl::Duration kPauseMax = absl::Milliseconds(250);
+
+absl::Status ClientClosed() {
+  return absl::CancelledError("the client is closing; nothing was changed");
+}
+
+}  // namespace
+
+Discovery::Discovery(const ClientOptions& options,
+                     admin::AdminTransport& transport,
+                     ClientCallbacks& callbacks, OnRoute on_route)
+    : transport_(transport),
+      callbacks_(callbacks),
+      on_route_(std::move(on_route)),
+      view_(options.addresses, options.group) {}
+
+absl::Status Discovery::Start() {
+  const absl::Status held = worker_.Hold();
+  if (held.ok()) worker_.Wake();
+  return held;
+}
+
+void Discovery::Stop() {
+  worker_.Stop();
+  MutexLock lock(mu_);
+  stopped_ = true;
+  changed_.NotifyAll();
+}
+
+MonoTime Discovery::BeginPolls() {
+  callbacks_.Retry();
+  const MonoTime now = SystemClock().Mono();
+  MonoTime next = Worker::kIdle;
+  std::vector<std::pair<std::string, admin::PollRequest>> due;
+  std::vector<std::string> gone;
+  {
+    MutexLock lock(mu_);
+    const std::vector<std::string> addresses = view_.addresses();
+    for (const std::string& address : addresses) {
+      Poll& poll = polls_[address];
+      if (poll.under_way) continue;
+      poll.under_way = poll.due <= now;
+      if (poll.under_way) due.emplace_back(address, poll.request);
+      if (!poll.under_way) next = std::min(next, poll.due);
+    }
+    for (const auto& [address, poll] : polls_) {
+      if (!poll.under_way && std::ranges::count(addresses, address) == 0)
+        gone.push_back(address);
+    }
+    for (const std::string& address : gone) polls_.erase(address);
+  }
+  for (const std::string& address : gone) transport_.Disconnect(address);
+  for (const auto& each : due) {
+    const auto& [address, request] = each;
+    transport_.Call(address, request,
+                    kAnswerTimeMax + (request.run == 0 ? absl::ZeroDuration()
+                                                       : request.kWaitMax),
+                    [this, at = each.first](admin::CallResult result) {
+                      OnAnswer(at, std::move(result));
+                    });
+  }
+  return next;
+}
+
+void Discovery::OnAnswer(const std::string& address, admin::CallResult result) {
+  MutexLock lock(mu_);
+  if (stopped_) return;
+  Poll& poll = polls_[address];
+  const absl::Duration pause = std::clamp(2 * poll.pause, kPauseMin, kPauseMax);
+  poll = {.due = SystemClock().Mono() + pause, .pause = pause};
+  if (result.reply.ok()) {
+    const auto& reply = std::get<admin::PollReply>(*result.reply);
+    if (view_.OnReport(address, reply.report)) {
+      poll = {.request = {reply.run, reply.version, reply.next_event}};
+      callbacks_.OnEvents(reply);
+    }
+  } else {
+    const absl::Status& why = result.reply.status();
+    const bool refused =
+        absl::IsUnauthenticated(why) || absl::IsUnimplemented(why);
+    view_.OnFailure(address,
+                    refused ? why : absl::UnavailableError(why.message()),
+                    result.tentative);
+  }
+  on_route_(view_.route());
+  callbacks_.OnTopology(view_.topology());
+  changed_.NotifyAll();
+  worker_.Wake();
+}
+
+absl::Status Discovery::AwaitAnswer(MonoTime deadline) {
+  MutexLock lock(mu_);
+  for (bool in_time = true;; in_time = changed_.WaitUntil(mu_, deadline)) {
+    if (stopped_) return ClientClosed();
+    const absl::Status any = view_.Choose({.or_any = true}).address.status();
+    if (any.ok() || view_.asked_all() || !in_time) return any;
+  }
+}
+
+absl::StatusOr<std::string> Discovery::AwaitAddress(const CallTarget& target,
+                                                    MonoTime deadline) {
+  MutexLock lock(mu_);
+  for (bool in_time = true;; in_time = changed_.WaitUntil(mu_, deadline)) {
+    if (stopped_) return ClientClosed();
+    const GroupView::Choice choice = view_.Choose(target);
+    if (!choice.worth_waiting || !in_time) return choice.address;
+  }
+}
+
+bool Discovery::HasFailed(const std::string& address) const {
+  MutexLock lock(mu_);
+  return view_.HasFailed(address);
+}
+
+Topology Discovery::topology() const {
+  MutexLock lock(mu_);
+  return view_.topology();
+}
+
+uint64_t Discovery::command_bytes_max() const {
+  MutexLock lock(mu_);
+  return view_.command_bytes_max();
+}
+
+}  // namespace vigil

@@ -1,0 +1,74 @@
+// Discovery: polls every node of a group (service/long_polls.h), and tells the
+// client and its application what it learns. The shell of GroupView.
+//
+// Time: the machine's monotonic clock.
+// Thread-safety: thread-safe. `on_route` is called under its lock.
+// Lifetime: `transport` and `callbacks` must outlive it. Before it is destroyed, call
+// Stop() and close the transport.
+#ifndef VIGIL_INTERNAL_CLIENT_DISCOVERY_H_
+#define VIGIL_INTERNAL_CLIENT_DISCOVERY_H_
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <optional>
+#include <string>
+
+#include "absl/status/statusor.h"
+#include "engine/base/clock.h"
+#include "engine/base/mutex.h"
+#include "engine/base/worker.h"
+#include "vigil/client.h"
+#include "vigil/internal/client/client_callbacks.h"
+#include "vigil/internal/client/group_view.h"
+#include "vigil/internal/rpc/admin_transport.h"
+
+namespace vigil {
+
+class Discovery {
+ public:
+  using OnRoute = std::function<void(std::optional<ForwardRoute>)>;
+
+  Discovery(const ClientOptions& options, admin::AdminTransport& transport,
+            ClientCallbacks& callbacks, OnRoute on_route);
+
+  // kResourceExhausted: there is no thread.
+  absl::Status Start();
+  // Begins no more polls, and ends the waits below with kCancelled. Idempotent.
+  void Stop();
+
+  // Waits until a node has answered, or all addresses have failed.
+  absl::Status AwaitAnswer(MonoTime deadline);
+  // The address of `target`; waits for one if that is of any use.
+  absl::StatusOr<std::string> AwaitAddress(const CallTarget& target,
+                                           MonoTime deadline);
+  bool HasFailed(const std::string& address) const;  // at its last poll
+  Topology topology() const;
+  uint64_t command_bytes_max() const;
+
+ private:
+  struct Poll {
+    admin::PollRequest request;
+    bool under_way = false;
+    MonoTime due;
+    absl::Duration pause;  // before `due`
+  };
+
+  MonoTime BeginPolls();
+  void OnAnswer(const std::string& address, admin::CallResult result);
+
+  admin::AdminTransport& transport_;
+  ClientCallbacks& callbacks_;
+  const OnRoute on_route_;
+  mutable Mutex mu_;
+  CondVar changed_;
+  GroupView view_ ABSL_GUARDED_BY(mu_);
+  std::map<std::string, Poll> polls_ ABSL_GUARDED_BY(mu_);  // by address
+  bool stopped_ ABSL_GUARDED_BY(mu_) = false;
+  // Last: it uses the rest.
+  Worker worker_{"vigil-client", [this] { return BeginPolls(); }};
+};
+
+}  // namespace vigil
+
+#endif  // VIGIL_INTERNAL_CLIENT_DISCOVERY_H_

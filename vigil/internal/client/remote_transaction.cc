@@ -1,0 +1,123 @@
+#include "vigil/internal/client/remote_transaction.h"
+
+#include <algorithm>
+#include <utility>
+#include <variant>
+
+#include "absl/strings/str_cat.h"
+#include "engine/base/reason.h"
+
+namespace vigil {
+
+RemoteTransaction::RemoteTransaction(Items<KeyName> keys,
+                                     const TransactOptions& options,
+                                     CallMaster call)
+    : RunningTransaction(options), options_(options), call_(call) {
+  if (options.mirrors) GetMirror();  // which refuses
+  for (const KeyName& key : keys)
+    keys_.push_back({std::string(key.name), key.database});
+}
+
+absl::StatusOr<Proposal> RemoteTransaction::Run(Body body) && {
+  if (!Step({.reads = keys_})) return failure_;
+  const absl::Status verdict = body(*this);
+  const bool stale = absl::IsAborted(failure_);
+  if (!stale && !failure_.ok()) return failure_;
+  if (!stale && !misuse().ok()) return misuse();
+  Proposal proposal{
+      .point = last_.point, .verdict = verdict, .ack = ack(), .stale = stale};
+  ForEachOperation(*last_.proposal, [&](const Operation& each) {
+    if (each.kind == Operation::Kind::kCheck || (verdict.ok() && !stale))
+      proposal.operations.Add(each);
+  });
+  return proposal;
+}
+
+absl::StatusOr<admin::RehearseReply> RemoteTransaction::Ask(
+    const admin::RehearseRequest& request) {
+  size_t bytes = 0;
+  for (const auto& command : {request.proposal, request.step})
+    bytes += command != nullptr ? BytesOf(*command) : 0;
+  for (const admin::NamedKey& key : keys_) bytes += sizeof key + key.key.size();
+  if (bytes > admin::kRequestBytesMax) {
+    return engine::TooLargeError(
+        absl::StrCat("the keys and writes of the transaction have ", bytes,
+                     " bytes; allowed for a client: ", admin::kRequestBytesMax,
+                     ". Nothing was applied; use a Batch or a procedure"));
+  }
+  absl::StatusOr<admin::Reply> answer = call_(request);
+  if (!answer.ok()) return answer.status();
+  auto& reply = std::get<admin::RehearseReply>(*answer);
+  if (reply.proposal == nullptr || reply.found.size() != request.reads.size())
+    return absl::InternalError("the master's answer is incomplete");
+  // After a failover or a swap, equal versions prove nothing.
+  if (request.proposal != nullptr && (reply.point.epoch != last_.point.epoch ||
+                                      reply.point.index < last_.point.index ||
+                                      reply.swapped_at != last_.swapped_at)) {
+    return absl::AbortedError("the master or the databases have changed");
+  }
+  return std::move(reply);
+}
+
+bool RemoteTransaction::Step(admin::RehearseRequest request) {
+  if (!failure_.ok()) return false;
+  request.keys = keys_;
+  request.all_keys = options_.all_keys;
+  request.proposal = last_.proposal;
+  absl::StatusOr<admin::RehearseReply> reply = Ask(request);
+  failure_ = reply.status();
+  if (!reply.ok()) return false;
+  last_ = *std::move(reply);
+  for (size_t i = 0; i < request.reads.size(); ++i)
+    fetched_[request.reads[i]].key = std::move(last_.found[i]);
+  return true;
+}
+
+RemoteTransaction::Fetched& RemoteTransaction::Fetch(
+    std::string_view key, const ReadOptions& options) {
+  const admin::NamedKey name{std::string(key), options.database};
+  if (!fetched_.contains(name)) Step({.reads = {name}});
+  return fetched_[name];
+}
+
+std::optional<ValueView> RemoteTransaction::Find(std::string_view key,
+                                                 const ReadOptions& options) {
+  auto& [found, viewed] = Fetch(key, options);
+  if (!found.info) return std::nullopt;
+  if (viewed != found.data) viewed = found.data;
+  return ValueView{viewed, found.info->version, found.info->expires_at,
+                   found.info->type};
+}
+
+std::optional<std::string> RemoteTransaction::GetRange(
+    std::string_view key, uint64_t offset, uint64_t length,
+    const ReadOptions& options) {
+  const auto& [info, data] = Fetch(key, options).key;
+  if (!info) return std::nullopt;
+  if (info->type != ValueType::kString) Fail(engine::WrongTypeError());
+  return data.substr(std::min<uint64_t>(offset, data.size()), length);
+}
+
+absl::StatusOr<Outcome> RemoteTransaction::ExecuteCommand(
+    const Command& command) {
+  if (absl::Status s = Admit(command); !s.ok()) return s;
+  const bool writes = command.kind != Command::Kind::kRead;
+  if (writes && options_.read_only) {
+    return WithReason(engine::Reason::kReadOnly,
+                      absl::FailedPreconditionError(
+                          "the transaction is read_only; nothing was applied"));
+  }
+  // What it writes comes back with it, so that no later read of that can fail.
+  admin::RehearseRequest request{.step = CopyCommand(command)};
+  ForEachKey(command, [&](const engine::KeyName& key) {
+    if (writes) request.reads.push_back({std::string(key.name), key.database});
+  });
+  if (!Step(std::move(request))) return failure_;
+  if (!last_.refusal.ok())
+    return WithReason(engine::ToReason(last_.reason), last_.refusal);
+  absl::StatusOr<Outcome> outcome = DecodeOutcome(last_.outcome);
+  if (outcome.ok()) popped_ |= outcome->popped;
+  return outcome;
+}
+
+}  // namespace vigil

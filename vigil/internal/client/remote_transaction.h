@@ -1,0 +1,95 @@
+// RemoteTransaction: one run of the body of a client's Update. A client has neither the data
+// nor the rules of the types, so the master rehearses each step (rpc/rehearsal.h).
+//
+//   Run ─▶ fetches the declared keys
+//     body: Get ─────────────▶   what was fetched
+//           a write, a handle ─▶ master: the proposal so far + this step
+//                             ◀─ its result, and the keys that it has written
+//   ◀─ the Proposal (write/proposal.h)
+//
+// Each step checks all that the run has read, so the body sees the keys of one moment. When
+// a step has failed, reads keep returning what was fetched: they have no way to report an
+// error, and the body may rely on a key's existence.
+//
+// Thread-safety: for one thread.
+#ifndef VIGIL_INTERNAL_CLIENT_REMOTE_TRANSACTION_H_
+#define VIGIL_INTERNAL_CLIENT_REMOTE_TRANSACTION_H_
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "absl/functional/function_ref.h"
+#include "absl/status/statusor.h"
+#include "vigil/internal/rpc/admin_message.h"
+#include "vigil/internal/write/proposal.h"
+#include "vigil/internal/write/transaction_impl.h"
+
+namespace vigil {
+
+class RemoteTransaction final : public RunningTransaction {
+ public:
+  using CallMaster =
+      absl::FunctionRef<absl::StatusOr<admin::Reply>(const admin::Request&)>;
+
+  RemoteTransaction(Items<KeyName> keys, const TransactOptions& options,
+                    CallMaster call);
+  absl::StatusOr<Proposal> Run(Body body) &&;
+
+  absl::Time now() override { return last_.now; }
+  std::optional<ValueView> Find(std::string_view key,
+                                const ReadOptions& options) override;
+  void ReleaseViews() override {}
+  std::optional<std::string> GetRange(std::string_view key, uint64_t offset,
+                                      uint64_t length,
+                                      const ReadOptions& options) override;
+  std::optional<KeyInfo> Inspect(std::string_view key,
+                                 const ReadOptions& options) override {
+    return Fetch(key, options).key.info;
+  }
+  bool OverMemoryLimit() override { return false; }
+  bool popped() const override { return popped_; }
+
+  ScanPage Scan(const ScanOptions&) override { return Refuse<ScanPage>(); }
+  std::optional<std::string> RandomKey(const ReadOptions&) override {
+    return Refuse<std::string>();
+  }
+  uint64_t KeyCount(const ReadOptions&) override { return Refuse<uint64_t>(); }
+  WatchedKey Watch(std::string_view, const ReadOptions&) override {
+    return Refuse<WatchedKey>();
+  }
+  bool Changed(const WatchedKey&) override { return Refuse<bool>(); }
+
+ private:
+  struct Fetched {
+    admin::FoundKey key;
+    std::string viewed;  // what Find has last returned
+  };
+
+  absl::StatusOr<Outcome> ExecuteCommand(const Command& command) override;
+  Fetched& Fetch(std::string_view key, const ReadOptions& options);
+  // Returns false if the run has failed, now or before.
+  bool Step(admin::RehearseRequest request);
+  absl::StatusOr<admin::RehearseReply> Ask(
+      const admin::RehearseRequest& request);
+  template <typename Result>
+  Result Refuse() {
+    Fail(admin::NotForClients());
+    return {};
+  }
+
+  const TransactOptions& options_;
+  const CallMaster call_;
+  std::vector<admin::NamedKey> keys_;
+  std::map<admin::NamedKey, Fetched> fetched_;
+  admin::RehearseReply last_;
+  absl::Status failure_;  // of a step
+  bool popped_ = false;
+};
+
+}  // namespace vigil
+
+#endif  // VIGIL_INTERNAL_CLIENT_REMOTE_TRANSACTION_H_

@@ -1,0 +1,141 @@
+#include "vigil/witness.h"
+
+#include <utility>
+
+#include "engine/base/fork.h"
+#include "engine/base/random.h"
+#include "replication/auth/authentication.h"
+#include "replication/net/grpc_server.h"
+#include "sentinel/rpc/grpc_sentinel.h"
+#include "sentinel/witness_loop.h"
+#include "vigil/internal/client/client_security.h"
+#include "vigil/internal/config/headroom.h"
+#include "vigil/internal/config/validation.h"
+#include "vigil/internal/tasks/exit_hook.h"
+
+namespace vigil {
+namespace {
+
+sentinel::Options CoreOptionsOf(const WitnessOptions& options) {
+  const NodeId id{(options.name.empty()
+                       ? RandomFromSystem()
+                       : std::hash<std::string>()(options.name)) |
+                  1};
+  return {.group = options.group,
+          .name = "witness-" + ToString(id),
+          .id = id,
+          .join = options.addresses,
+          .quorum = options.quorum,
+          .down_after = options.down_after};
+}
+
+absl::StatusOr<replication::Security> SecurityOfWitness(
+    const WitnessOptions& options) {
+  const ClientOptions as_client{.addresses = options.addresses,
+                                .secret = options.secret,
+                                .tls = options.tls};
+  if (absl::Status s = ValidateWitness(options); !s.ok()) return s;
+  if (absl::Status s = as_client.Validate(); !s.ok()) return s;
+  return SecurityOf(as_client);
+}
+
+WitnessReport PublicReportOf(const sentinel::Witness::Report& from) {
+  WitnessReport to{.master = from.master, .epoch = from.epoch};
+  for (const auto& [name, node] : from.nodes) {
+    const MemberKind kind = node.votes      ? MemberKind::kMember
+                            : node.recorded ? MemberKind::kReadReplica
+                                            : MemberKind::kNewcomer;
+    to.nodes.push_back({name, node.address, kind, node.down, node.promotable});
+  }
+  return to;
+}
+
+struct WitnessParts {
+  WitnessParts(const WitnessOptions& options, replication::Security security)
+      : given(options),
+        credentials(std::move(security)),
+        loop(CoreOptionsOf(options), *transport, clock,
+             [this](const sentinel::Witness::Report& report) {
+               if (given.on_report) given.on_report(PublicReportOf(report));
+             }) {}
+
+  // Ends all use of gRPC.
+  void Close() {
+    loop.Stop();
+    transport.reset();
+  }
+
+  const SystemClock clock;
+  const WitnessOptions given;
+  replication::Credentials credentials;
+  replication::GrpcServer network;  // only its loop: it does not listen
+  std::unique_ptr<sentinel::Transport> transport =
+      sentinel::MakeGrpcTransport(network.loop(), credentials);
+  sentinel::WitnessLoop loop;
+};
+
+// Ties the parts to the process that made them.
+class WitnessImpl final : public Witness {
+ public:
+  explicit WitnessImpl(std::unique_ptr<WitnessParts> parts)
+      : parts_(parts.release()),
+        exit_hook_([closed = parts_] { closed->Close(); }, absl::Seconds(1)) {}
+  ~WitnessImpl() override {
+    if (!origin_.forked()) exit_hook_.Preempt([this] { delete parts_; });
+  }
+
+  absl::Status health() const override {
+    if (origin_.forked()) return OpenedBeforeFork();
+    const std::string trouble = parts_->loop.Trouble();
+    return trouble.empty() ? absl::OkStatus() : absl::UnavailableError(trouble);
+  }
+
+  absl::Status SetOptions(const WitnessOptions& options) override {
+    if (origin_.forked()) return OpenedBeforeFork();
+    if (options.group != parts_->given.group ||
+        options.name != parts_->given.name)
+      return absl::InvalidArgumentError(
+          "the group and the name of a witness cannot change");
+    auto security = SecurityOfWitness(options);
+    if (!security.ok()) return security.status();
+    parts_->credentials.Replace(*std::move(security));
+    Put(sentinel::OptionsChanged{CoreOptionsOf(options)});
+    return absl::OkStatus();
+  }
+
+  void Refresh() override { Put(sentinel::PingsAsked{}); }
+  void ForceFailover(uint64_t epoch) override {
+    Put(sentinel::FailoverAsked{
+        .deadline = parts_->clock.Mono() + absl::Seconds(15), .epoch = epoch});
+  }
+
+ private:
+  void Put(sentinel::Event event) {
+    if (!origin_.forked()) parts_->loop.Put(std::move(event));
+  }
+
+  WitnessParts* const
+      parts_;  // owned, but freed neither in a child nor at exit
+  const ForkDetector origin_;
+  ExitHook exit_hook_;
+};
+
+}  // namespace
+
+std::string WitnessSecret(const std::string& members_secret) {
+  return replication::WitnessSecretOf(members_secret);
+}
+
+absl::StatusOr<std::unique_ptr<Witness>> Witness::Start(
+    const WitnessOptions& options) {
+  auto security = SecurityOfWitness(options);
+  if (!security.ok()) return security.status();
+  if (absl::Status s = CheckHeadroomToOpen({.join = options.addresses});
+      !s.ok())
+    return s;
+  auto parts = std::make_unique<WitnessParts>(options, *std::move(security));
+  if (absl::Status s = parts->loop.Start(); !s.ok()) return s;
+  return std::make_unique<WitnessImpl>(std::move(parts));
+}
+
+}  // namespace vigil

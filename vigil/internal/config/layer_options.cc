@@ -1,0 +1,126 @@
+#include "vigil/internal/config/layer_options.h"
+
+#include <algorithm>
+
+#include "engine/base/random.h"
+#include "engine/snapshot/data_set_iterator.h"
+#include "vigil/internal/config/conversions.h"
+
+namespace vigil {
+
+std::string AddressOf(const Options& options, std::string_view name) {
+  for (const MemberAddress& member : options.members) {
+    if (member.name == name) return member.address;
+  }
+  return {};
+}
+
+size_t LogMemoryBytes(const Options& options) {
+  if (options.log_memory_bytes != 0) return options.log_memory_bytes;
+  const size_t most = std::max<size_t>(64 << 20, 2 * options.value_bytes_max);
+  if (options.max_memory == 0) return most;
+  // The process may exceed max_memory by a quarter; most of that is for holes.
+  return std::clamp<size_t>(options.max_memory / 16, 4 << 20, most);
+}
+
+// Writes beyond it are refused, so a small log must not make it small.
+size_t ForwardedBytesMax(const Options& options) {
+  return std::max(LogMemoryBytes(options), 2 * options.value_bytes_max);
+}
+
+engine::EngineOptions MakeEngineOptions(const Options& options) {
+  engine::EngineOptions engine;
+  engine.fsync = static_cast<engine::FsyncPolicy>(options.fsync);
+  engine.key_bytes_max = options.key_bytes_max;
+  engine.value_bytes_max = options.value_bytes_max;
+  engine.log_memory_bytes = LogMemoryBytes(options);
+  engine.log_shrinks = options.log_memory_bytes == 0;
+  engine.log_disk_bytes = options.log_disk_bytes;
+  engine.checkpoint_period = options.checkpoint_period;
+  engine.slow_log = {.threshold = options.slow_log_threshold,
+                     .max_length = options.slow_log_length};
+  engine.databases = options.databases;
+  engine.max_memory = options.max_memory;
+  engine.serve_during_full_sync = options.serve_during_full_sync;
+  engine.eviction =
+      static_cast<engine::EvictionPolicy>(options.eviction_policy());
+  engine.on_storage_failure =
+      static_cast<engine::OnStorageFailure>(options.on_storage_failure);
+  return engine;
+}
+
+replication::Options MakeReplicationOptions(const Options& options) {
+  replication::Options to;
+  to.address = AddressOf(options, options.node_id);
+  to.priority = options.priority;
+  to.replicate_from = options.replicate_from;
+  to.shared_options = ToSharedOptions(options);
+  // Without a data_dir there is no disk to sync to.
+  to.all_synced = options.fsync == Fsync::kAlways && !options.data_dir.empty();
+  to.memory_only = options.data_dir.empty();
+  to.listed = ToConfiguration(options).members;
+  if (const auto& autopilot = options.autopilot) {
+    to.autopilot = {autopilot->stabilization_time, autopilot->remove_after,
+                    autopilot->min_members, autopilot->await_witness};
+  }
+  to.min_replicas_to_write = options.min_replicas_to_write;
+  to.min_replicas_max_lag = options.min_replicas_max_lag;
+  const absl::Duration down_after = options.sentinel.down_after;
+  to.isolation_timeout = options.isolation_timeout.value_or(down_after / 2);
+  // A master that misses five heartbeats considers itself isolated.
+  to.heartbeat = std::clamp(to.isolation_timeout / 5, absl::Milliseconds(5),
+                            absl::Milliseconds(100));
+  to.link_timeout = std::max(down_after, 10 * to.heartbeat);
+  return to;
+}
+
+replication::Options MakeReplicationOptions(const Options& options,
+                                            const Options& opened) {
+  const replication::Options first = MakeReplicationOptions(opened);
+  replication::Options to = MakeReplicationOptions(options);
+  to.heartbeat = first.heartbeat;
+  to.link_timeout =
+      std::max<absl::Duration>(options.sentinel.down_after, 10 * to.heartbeat);
+  to.isolation_timeout =
+      std::max(to.isolation_timeout,
+               std::min(first.isolation_timeout, 5 * to.heartbeat));
+  return to;
+}
+
+size_t MessageBytesMax(const Options& options) {
+  return MakeReplicationOptions(options).message_bytes + kMessageOverhead +
+         std::max(engine::DataSetIterator::kBeyondMax,
+                  options.key_bytes_max + options.value_bytes_max);
+}
+
+size_t MastersMessageBytesMax() {
+  Options widest;
+  widest.key_bytes_max = kKeyBytesMax;
+  widest.value_bytes_max = kValueBytesMax;
+  return MessageBytesMax(widest);
+}
+
+sentinel::Options MakeSentinelOptions(const Options& options,
+                                      const replication::MemberPort& member) {
+  const replication::MemberView own = member.view();
+  sentinel::Options to;
+  to.group = options.group;
+  to.shared_options = ToSharedOptions(options);
+  to.name = options.node_id;
+  to.id = own.id;
+  to.address = AddressOf(options, options.node_id);
+  to.members = ToConfiguration(options).members;
+  to.join = options.join;
+  to.members_move = options.autopilot.has_value();
+  to.initial_master = options.sentinel.initial_master;
+  to.quorum = options.sentinel.quorum.value_or(0);
+  to.down_after = options.sentinel.down_after;
+  to.failover_timeout = options.sentinel.failover_timeout;
+  to.fast_fail = options.sentinel.fast_fail;
+  to.unclean_election_after = options.sentinel.unclean_election_after.value_or(
+      absl::InfiniteDuration());
+  to.seed = RandomFromSystem();
+  return to;
+}
+
+}  // namespace vigil

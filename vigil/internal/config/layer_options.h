@@ -1,0 +1,53 @@
+// Converts the Options of a node into the options of the layers below.
+//
+// Pure, except for the sentinel's random seed.
+#ifndef VIGIL_INTERNAL_CONFIG_LAYER_OPTIONS_H_
+#define VIGIL_INTERNAL_CONFIG_LAYER_OPTIONS_H_
+
+#include <cstddef>
+#include <string>
+#include <string_view>
+
+#include "engine/options.h"
+#include "replication/protocol/member.h"
+#include "replication/protocol/options.h"
+#include "sentinel/protocol/options.h"
+#include "vigil/options.h"
+
+namespace vigil {
+
+// The address of the member `name`; empty if there is none.
+std::string AddressOf(const Options& options, std::string_view name);
+
+// Options::log_memory_bytes, or its default.
+size_t LogMemoryBytes(const Options& options);
+// How many bytes of writes a node may be forwarding at a time.
+size_t ForwardedBytesMax(const Options& options);
+
+engine::EngineOptions MakeEngineOptions(const Options& options);
+replication::Options MakeReplicationOptions(const Options& options);
+// For a node that was opened with `opened`, and has `options` now. Its streams
+// keep their heartbeat, and its peers theirs, so no time-out falls below what
+// that heartbeat allows.
+replication::Options MakeReplicationOptions(const Options& options,
+                                            const Options& opened);
+// `member` knows the identity of this node, and the present members of the
+// group.
+sentinel::Options MakeSentinelOptions(const Options& options,
+                                      const replication::MemberPort& member);
+
+// A message of a stream may be this much larger than its records. It holds at
+// least one record, however large.
+inline constexpr size_t kMessageOverhead = 64 << 10;
+size_t MessageBytesMax(const Options& options);
+
+// The most that the options key_bytes_max and value_bytes_max may be.
+inline constexpr size_t kKeyBytesMax = 64 << 10;
+inline constexpr size_t kValueBytesMax = 64 << 20;
+// The largest message of a master. It does not depend on these options, because
+// the data may be from a time when they were higher.
+size_t MastersMessageBytesMax();
+
+}  // namespace vigil
+
+#endif  // VIGIL_INTERNAL_CONFIG_LAYER_OPTIONS_H_

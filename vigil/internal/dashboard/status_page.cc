@@ -1,0 +1,134 @@
+#include "vigil/internal/dashboard/status_page.h"
+
+#include <concepts>
+#include <initializer_list>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "vigil/internal/dashboard/text.h"
+
+namespace vigil::dashboard {
+namespace {
+
+constexpr size_t kFailoversKept = 12;
+// However many requests come, the nodes are asked no more often.
+constexpr absl::Duration kSurveyPause = absl::Milliseconds(500);
+
+// The browser loads nothing from elsewhere, and turns no string into markup.
+constexpr char kPagePolicy[] =
+    "Content-Security-Policy: default-src 'none'; connect-src 'self'; "
+    "img-src data:; style-src 'unsafe-inline'; script-src 'unsafe-inline'; "
+    "require-trusted-types-for 'script'\r\n";
+
+// An encoded value. A string becomes one only by being escaped.
+class Json {
+ public:
+  Json() : text_("null") {}
+  Json(const std::string& text) : text_(JsonString(text)) {}
+  Json(std::integral auto number) : text_(std::to_string(number)) {}
+
+  static Json Object(
+      std::initializer_list<std::pair<const char*, Json>> fields) {
+    return Join("{", fields, "}", [](const auto& field) {
+      return JsonString(field.first) + ":" + field.second.text();
+    });
+  }
+  static Json Array(const auto& items, const auto& convert) {
+    return Join("[", items, "]",
+                [&](const auto& item) { return Json(convert(item)).text(); });
+  }
+  const std::string& text() const { return text_; }
+
+ private:
+  static Json Join(const char* open, const auto& items, const char* close,
+                   const auto& encode) {
+    const auto append = [&](std::string* to, const auto& item) {
+      *to += encode(item);
+    };
+    Json json;
+    json.text_ = absl::StrCat(open, absl::StrJoin(items, ",", append), close);
+    return json;
+  }
+
+  std::string text_;
+};
+
+Json FiguresJson(const NodeStatus& status) {
+  return Json::Object(
+      {{"master", status.role.role == NodeRole::kMaster},
+       {"uptime_ms", absl::ToInt64Milliseconds(status.server.uptime)},
+       {"writes", status.last_index},
+       {"reads", status.hits + status.misses},
+       {"lag", status.lag},
+       {"keys", status.keys},
+       {"memory", status.memory.used_bytes},
+       {"memory_limit", status.memory.limit_bytes}});
+}
+
+Json NodeJson(const Survey& survey, const TopologyNode& node) {
+  const NodeStatus* const status = survey.Find(node.name);
+  const auto label = [](const auto& each) {
+    return each.first + "=" + each.second;
+  };
+  return Json::Object({{"name", node.name},
+                       {"address", node.address},
+                       {"kind", std::string(ToString(node.kind))},
+                       {"labels", Json::Array(node.labels, label)},
+                       {"state", survey.StateOf(node)},
+                       {"figures", status ? FiguresJson(*status) : Json()}});
+}
+
+Json FailoverJson(const FailoverReport& report) {
+  return Json::Object({{"epoch", report.epoch},
+                       {"from", report.old_master},
+                       {"to", report.new_master},
+                       {"time_ms", absl::ToUnixMillis(report.ended)},
+                       {"cause", report.cause},
+                       {"explanation", ToString(report)}});
+}
+
+}  // namespace
+
+HttpResponse StatusPage::Answer(const HttpRequest& request) {
+  if (request.path == "/") {
+    return {.type = "text/html; charset=utf-8",
+            .headers = kPagePolicy,
+            .body = kPageHtml};
+  }
+  if (request.path != "/status.json")
+    return {.status = "404 Not Found", .body = "The status page is at /.\n"};
+  if (SystemClock().Mono() >= fresh_until_) Refresh();
+  return {.type = "application/json", .body = json_};
+}
+
+void StatusPage::NoteFailover(const NodeStatus& status) {
+  if (!status.last_failover) return;
+  failovers_.emplace(status.last_failover->epoch, *status.last_failover);
+  if (failovers_.size() > kFailoversKept) failovers_.erase(failovers_.begin());
+}
+
+void StatusPage::Refresh() {
+  const Survey survey = survey_();
+  for (const auto& [name, status] : survey.nodes) {
+    if (status.ok()) NoteFailover(*status);
+  }
+  const Topology& group = survey.topology;
+  const auto node = [&](const auto& each) { return NodeJson(survey, each); };
+  const auto failover = [](const auto& each) {
+    return FailoverJson(each.second);
+  };
+  const Json json =
+      Json::Object({{"time_ms", absl::ToUnixMillis(survey.time)},
+                    {"group", group.group},
+                    {"master", group.master},
+                    {"epoch", group.epoch},
+                    {"conclusive", survey.conclusive()},
+                    {"advice", survey.Advice()},
+                    {"remarks", Json::Array(survey.Remarks(), std::identity())},
+                    {"nodes", Json::Array(group.nodes, node)},
+                    {"failovers", Json::Array(failovers_, failover)}});
+  json_ = json.text();
+  fresh_until_ = SystemClock().Mono() + kSurveyPause;
+}
+
+}  // namespace vigil::dashboard

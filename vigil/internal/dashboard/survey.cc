@@ -1,0 +1,142 @@
+#include "vigil/internal/dashboard/survey.h"
+
+#include <algorithm>
+#include <set>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "vigil/internal/dashboard/text.h"
+
+namespace vigil::dashboard {
+namespace {
+
+bool IsVoter(const TopologyNode& node) {
+  return node.kind != MemberKind::kReadReplica &&
+         node.kind != MemberKind::kNewcomer;
+}
+
+}  // namespace
+
+Survey::Survey(const Client& client) {
+  for (const TopologyNode& node : client.topology().nodes)
+    nodes.emplace(node.name, client.Status(node.name));
+  topology = client.topology();  // by now every node has been heard
+  // The first to answer may have named nodes that the group no longer has.
+  std::erase_if(nodes, [&](const auto& each) {
+    return topology.Find(each.first) == nullptr;
+  });
+}
+
+Survey::Survey(const NodeStatus& own)
+    : topology{.group = own.server.group,
+               .master = own.role.master,
+               .epoch = own.role.epoch,
+               .obstacle = own.obstacle} {
+  // A private store has a name only as a master.
+  const std::string& name =
+      own.server.node_id.empty() ? own.role.master : own.server.node_id;
+  nodes.emplace(name, own);
+  topology.nodes.push_back({{name, own.server.address, own.kind}});
+  for (const PeerStatus& peer : own.peers)
+    topology.nodes.push_back({{peer.name, peer.address}});
+}
+
+const NodeStatus* Survey::Find(const std::string& name) const {
+  const auto it = nodes.find(name);
+  return it != nodes.end() && it->second.ok() ? &*it->second : nullptr;
+}
+
+std::string Survey::obstacle() const {
+  if (const NodeStatus* master = Find(topology.master)) return master->obstacle;
+  return topology.obstacle.empty() ? "the master is not in reach from here"
+                                   : topology.obstacle;
+}
+
+bool Survey::conclusive() const {
+  const auto answered = [](const auto& each) { return each.second.ok(); };
+  return Find(topology.master) != nullptr ||
+         (!topology.obstacle.empty() && std::ranges::any_of(nodes, answered));
+}
+
+std::string Survey::Advice() const {
+  const std::string why = obstacle();
+  if (why.empty()) return {};
+  std::vector<std::string> down;
+  size_t voters = 0;
+  bool begun = false;
+  for (const TopologyNode& node : topology.nodes) {
+    if (!IsVoter(node)) continue;
+    ++voters;
+    if (const NodeStatus* status = Find(node.name)) {
+      begun |= status->members_version > 0;
+    } else if (node.sdown_count > 0) {
+      down.push_back(node.name);
+    }
+  }
+  if (down.empty() || !conclusive())
+    return why.substr(0, std::min(why.find(": "), why.find("; "))) +
+           ". See `vigil-cli explain`.";
+  const bool one = down.size() == 1;
+  const std::string who =
+      one ? down[0] + " is down. Start it"
+          : absl::StrCat(absl::StrJoin(down.begin(), down.end() - 1, ", "),
+                         " and ", down.back(), " are down. Start them");
+  // A recovery can lose writes, so it is not suggested while a majority is up.
+  if (!begun || 2 * down.size() < voters)
+    return who + ", or see `vigil-cli explain`.";
+  return absl::StrCat(who, ", or run `vigil-cli recover` if ",
+                      one ? "it is" : "they are", " gone for good.");
+}
+
+std::string Survey::StateOf(const TopologyNode& node) const {
+  const NodeStatus* const status = Find(node.name);
+  if (status == nullptr) return node.sdown_count > 0 ? "down" : "unreachable";
+  if (!status->health.ok()) return "unhealthy";
+  if (status->syncing) return "syncing";
+  if (status->role.role != NodeRole::kMaster && !status->linked)
+    return "unlinked";
+  // A member that has lost its data may be the master of a new group.
+  const NodeStatus* const master = Find(topology.master);
+  if (master != nullptr && status->lineage != master->lineage)
+    return "other data";
+  return IsVoter(node) && status->kind != node.kind ? "no vote" : "ok";
+}
+
+std::vector<std::string> Survey::Remarks() const {
+  std::vector<std::string> lines;
+  std::set<std::string> losses;  // every node knows of the same
+  const NodeStatus* const master = Find(topology.master);
+  for (const auto& [name, status] : nodes) {
+    const auto remark = [&, &node = name](const auto&... words) {
+      lines.push_back(absl::StrCat(node, ": ", words...));
+    };
+    if (!status.ok()) {
+      lines.emplace_back(status.status().message());
+      continue;
+    }
+    if (!status->health.ok()) remark(status->health.message());
+    if (!status->refusal.empty()) remark(status->refusal);
+    if (!status->members_change.empty())
+      remark("change of members: ", status->members_change);
+    if (status->dropped_writes != 0)
+      remark(status->dropped_writes,
+             " writes were dropped; see `vigil-cli dropped`");
+    if (status->missing_records != 0)
+      remark("the last failover lost at least ", status->missing_records,
+             " records");
+    if (!status->possible_loss.empty() &&
+        losses.insert(status->possible_loss).second)
+      remark("possible loss: ", status->possible_loss);
+    if (!status->memory.warning.empty()) remark(status->memory.warning);
+    if (status->tilt) remark("its process has stood still (TILT)");
+    if (master != nullptr && status->server.version != master->server.version)
+      remark("version ", status->server.version, "; the master has ",
+             master->server.version);
+    for (const WorkStatus& work : status->works)
+      remark(work.what, " at ", Bytes(work.bytes), " of ",
+             Bytes(work.total_bytes));
+  }
+  return lines;
+}
+
+}  // namespace vigil::dashboard

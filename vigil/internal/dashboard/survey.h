@@ -1,0 +1,42 @@
+// Survey: a whole group at about one moment, and what that means to an operator.
+#ifndef VIGIL_INTERNAL_DASHBOARD_SURVEY_H_
+#define VIGIL_INTERNAL_DASHBOARD_SURVEY_H_
+
+#include <map>
+#include <string>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "absl/time/clock.h"
+#include "vigil/client.h"
+#include "vigil/status.h"
+
+namespace vigil::dashboard {
+
+struct Survey {
+  // Asks each node in turn, for up to the client's time-out.
+  explicit Survey(const Client& client);
+  // The group as far as one node knows it.
+  explicit Survey(const NodeStatus& own);
+
+  // Null: the node has not answered.
+  const NodeStatus* Find(const std::string& name) const;
+  // Why the group takes no writes, in full. Empty: it takes them.
+  std::string obstacle() const;
+  // The same in two short sentences: who is missing, and what to do.
+  std::string Advice() const;
+  // False: the group may be well, but its master does not answer here.
+  bool conclusive() const;
+  // "ok", "down", "syncing", ...
+  std::string StateOf(const TopologyNode& node) const;
+  // What needs attention, a line each.
+  std::vector<std::string> Remarks() const;
+
+  absl::Time time = absl::Now();
+  std::map<std::string, absl::StatusOr<NodeStatus>> nodes;
+  Topology topology;
+};
+
+}  // namespace vigil::dashboard
+
+#endif  // VIGIL_INTERNAL_DASHBOARD_SURVEY_H_

@@ -1,0 +1,16 @@
+// How sizes and strings are written, for people and for JSON.
+#ifndef VIGIL_INTERNAL_DASHBOARD_TEXT_H_
+#define VIGIL_INTERNAL_DASHBOARD_TEXT_H_
+
+#include <cstdint>
+#include <string>
+
+namespace vigil::dashboard {
+
+std::string Bytes(uint64_t bytes);  // "12.3 MiB"
+// With its quotes. The result is ASCII, and has nothing that HTML takes for markup.
+std::string JsonString(const std::string& text);
+
+}  // namespace vigil::dashboard
+
+#endif  // VIGIL_INTERNAL_DASHBOARD_TEXT_H_

@@ -1,0 +1,447 @@
+#include "vigil/internal/forward/forward_core.h"
+
+#include <algorithm>
+
+#include "absl/strings/str_cat.h"
+#include "engine/base/back_pressure.h"
+#include "vigil/internal/write/write_errors.h"
+
+namespace vigil {
+namespace {
+
+using Kind = ForwardReply::Kind;
+
+// The pause before a retry is doubled at most this many times.
+constexpr int kDoublingsMax = 10;
+
+// A write gives way to the reservations of others for about half a second.
+constexpr int kTriesGivingWay = 8;
+
+// Some 50 MB. Beyond that a deposit is left to expire.
+constexpr size_t kSettlementsMax = 50'000;
+
+// Whether the next try may succeed.
+bool IsPassing(const absl::Status& status) {
+  return absl::IsUnavailable(status) || absl::IsResourceExhausted(status) ||
+         absl::IsInternal(status) || absl::IsCancelled(status);
+}
+
+// The time that the master gets: a little less, so that its answer is in time.
+absl::Duration ForTheMaster(absl::Duration left) {
+  return left - std::min(left / 10, absl::Milliseconds(50));
+}
+
+// Why the last copy failed, as a remark. That nothing was applied holds for that
+// copy only, and must not be said of a write in doubt.
+std::string CauseIn(const absl::Status& last) {
+  std::string cause(last.message());
+  cause = cause.substr(0, cause.find("nothing was applied"));
+  cause.erase(cause.find_last_not_of("; ") + 1);
+  return cause.empty() ? "" : absl::StrCat(" (", cause, ")");
+}
+
+}  // namespace
+
+ForwardCore::ForwardCore(const ForwardCoreOptions& options, uint64_t seed)
+    : options_(options), random_(seed), sequences_(options.slots) {
+  // The lowest slot is taken first.
+  for (uint32_t slot = options.slots; slot-- > 0;) free_slots_.push_back(slot);
+}
+
+absl::StatusOr<uint64_t> ForwardCore::Begin(MonoTime deadline,
+                                            bool wait_if_full, size_t bytes,
+                                            MonoTime now, PopRole role) {
+  const bool settles = role == PopRole::kSettlement;
+  const bool much = bytes_ != 0 && bytes_ + bytes > options_.bytes_max;
+  if (settles ? settlements_ >= kSettlementsMax
+              : much || writes_.size() - settlements_ >= options_.writes_max) {
+    ++counters_.refused;
+    return engine::BackPressureError(
+        absl::StrCat(writes_.size(), " writes of ", bytes_,
+                     " bytes are being forwarded; nothing was applied"));
+  }
+  const uint64_t number = ++numbers_;
+  Write& write = writes_[number];
+  write.caller_deadline = deadline;
+  write.wait_if_full = wait_if_full;
+  write.role = role;
+  SetDeadline(number, write, deadline);
+  if (settles) {
+    ++settlements_;
+    write.sequence = 1;     // any that is valid
+    write.in_doubt = true;  // so that a passing refusal does not end it
+    write.state = State::kIdle;
+    write.retry_at = now;
+    idle_.insert(number);
+  } else {
+    write.bytes = bytes;
+    bytes_ += bytes;
+    waiting_.insert(number);
+  }
+  Pump(now);
+  return number;
+}
+
+bool ForwardCore::Prefer(uint32_t slot) {
+  if (std::erase(free_slots_, slot) == 0) return false;
+  free_slots_.push_back(slot);
+  return true;
+}
+
+void ForwardCore::OnRoute(const std::optional<ForwardRoute>& route,
+                          MonoTime now) {
+  if (route == route_) return;
+  route_ = route;
+  // Until there is a new master, the old one may still answer.
+  if (!route_) return;
+  actions_.push_back(KeepOnly{route_->address});
+  for (auto& [number, write] : writes_) {
+    if (write.state == State::kUnderWay) {
+      write.in_doubt = true;
+      write.state = State::kIdle;
+      idle_.insert(number);
+    }
+    if (write.state == State::kIdle) {
+      write.retry_at = now;
+      write.tries = 0;
+      // The receipt is the old master's. If the write was lost there, the new
+      // master applies it in another record.
+      write.receipt.reset();
+      write.decided = false;
+    }
+  }
+  Pump(now);
+}
+
+void ForwardCore::OnAnswer(uint64_t number, uint64_t copy,
+                           absl::StatusOr<ForwardReply> answer, MonoTime now) {
+  const auto it = writes_.find(number);
+  if (it == writes_.end()) return;
+  Write& write = it->second;
+  if (write.state != State::kUnderWay || write.copy != copy) return;
+  TakeAnswer(number, write, std::move(answer), now);
+  Pump(now);
+}
+
+void ForwardCore::TakeAnswer(uint64_t number, Write& write,
+                             absl::StatusOr<ForwardReply> answer,
+                             MonoTime now) {
+  if (!answer.ok()) {
+    write.lost = !write.settles();
+    write.not_sent = IsNotSent(answer.status());
+    if (write.not_sent) {
+      write.last = absl::UnavailableError(
+          absl::StrCat("the master could not be reached in time (",
+                       answer.status().message(), "); nothing was applied"));
+    } else {
+      write.in_doubt = true;
+      write.last = std::move(answer).status();
+    }
+    return Retry(number, write, now);
+  }
+  ForwardReply& reply = *answer;
+  if (reply.duplicate) ++counters_.duplicates;
+  if (reply.kind == Kind::kDone || reply.kind == Kind::kUnknown) {
+    write.popped.reset();
+    write.large_entry |=
+        reply.popped && reply.outcome.size() > kOutcomeBytesMax;
+  }
+  switch (reply.kind) {
+    case Kind::kDone:
+      return Done(number, write, std::move(reply), now);
+    case Kind::kUnknown:
+      // A first copy that found nothing may have left no record: the next can still pop.
+      write.decided = write.in_doubt || reply.popped;
+      write.in_doubt = true;
+      write.receipt.reset();
+      // Index 0: the write changed nothing.
+      if (reply.receipt.index != 0) write.receipt = reply.receipt;
+      write.last = std::move(reply.status);
+      if (reply.popped) write.popped = std::move(reply);
+      return Retry(number, write, now);
+    case Kind::kNotMaster:
+      write.last = absl::UnavailableError(
+          "no master accepted the write in time; nothing was applied");
+      return Retry(number, write, now);
+    case Kind::kBackPressure:
+      write.last = std::move(reply.status);
+      if (write.in_doubt || write.wait_if_full)
+        return Retry(number, write, now);
+      return End(number, write.last);
+    case Kind::kRefused:
+      write.last = std::move(reply.status);
+      if (!write.in_doubt) return End(number, write.last);
+      if (IsPassing(write.last)) return Retry(number, write, now);
+      return EndUnknown(number, write, write.last);
+  }
+}
+
+void ForwardCore::OnCaughtUp(uint64_t number) {
+  const auto it = writes_.find(number);
+  if (it == writes_.end() || it->second.state != State::kCatchingUp) return;
+  End(number, *std::move(it->second.done));
+}
+
+void ForwardCore::OnTime(MonoTime now) {
+  while (!deadlines_.empty() && deadlines_.begin()->first <= now) {
+    const uint64_t number = deadlines_.begin()->second;
+    Write& write = writes_.at(number);
+    if (write.state == State::kCatchingUp) {
+      // The write is done, but this node does not have it yet. With the receipt
+      // the caller can wait for it.
+      End(number, *std::move(write.done));
+    } else if (write.lacks_popped() && !write.in_overtime) {
+      BeginOvertime(number, write);
+    } else {
+      EndInTime(number, write);
+    }
+  }
+  Pump(now);
+}
+
+void ForwardCore::Cancel(uint64_t number, MonoTime now) {
+  const auto it = writes_.find(number);
+  if (it == writes_.end()) return;
+  Write& write = it->second;
+  write.cancelled = true;
+  if (write.role == PopRole::kLonePop && write.lacks_popped() && !write.done)
+    return BeginOvertime(number, write);
+  EndCancelled(number, write);
+  Pump(now);
+}
+
+void ForwardCore::BeginOvertime(uint64_t number, Write& write) {
+  write.in_overtime = true;
+  if (write.role == PopRole::kMixedPop)
+    SetDeadline(number, write, *write.first_sent + kRetryFor);
+}
+
+void ForwardCore::EndCancelled(uint64_t number, Write& write) {
+  // The master has answered, so the outcome is known.
+  if (write.state == State::kCatchingUp)
+    return End(number, *std::move(write.done));
+  absl::Status status = absl::CancelledError(
+      write.may_be_applied()
+          ? "the wait for the write was cancelled: its outcome is unknown"
+          : "the write was cancelled; nothing was applied");
+  if (write.receipt) status = WithReceipt(std::move(status), *write.receipt);
+  End(number, std::move(status));
+}
+
+void ForwardCore::CancelAll() {
+  route_.reset();
+  while (!writes_.empty())
+    EndCancelled(writes_.begin()->first, writes_.begin()->second);
+}
+
+bool ForwardCore::IsHeldUp(uint64_t number) const {
+  return std::any_of(
+      idle_.begin(), idle_.lower_bound(number),
+      [this](uint64_t earlier) { return writes_.at(earlier).lost; });
+}
+
+std::vector<ForwardCore::Action> ForwardCore::TakeActions() {
+  return std::exchange(actions_, {});
+}
+
+MonoTime ForwardCore::next_time() const {
+  MonoTime next = deadlines_.empty() ? MonoTime::InfiniteFuture()
+                                     : deadlines_.begin()->first;
+  if (!route_) return next;
+  for (const uint64_t number : idle_) {
+    const Write& write = writes_.at(number);
+    next = std::min(next, write.retry_at);
+    if (write.lost) break;  // Pump() goes no further
+  }
+  return next;
+}
+
+ForwardCounters ForwardCore::counters() const {
+  ForwardCounters counters = counters_;
+  for (const auto& [number, write] : writes_) {
+    if (write.settles()) continue;
+    counters.under_way += write.state == State::kUnderWay;
+    counters.waiting +=
+        write.state == State::kWaiting || write.state == State::kIdle;
+  }
+  return counters;
+}
+
+// Gives free slots to waiting writes, and sends the writes whose time has come.
+// A lost write holds up the later ones: if they overtook it, an older value
+// could replace a newer one.
+void ForwardCore::Pump(MonoTime now) {
+  TakeSlots(now);
+  if (!route_) return;
+  for (auto it = idle_.begin(); it != idle_.end();) {
+    const uint64_t number = *it;
+    Write& write = writes_.at(number);
+    if (write.retry_at > now) {
+      if (write.lost) return;
+      ++it;
+      continue;
+    }
+    it = idle_.erase(it);
+    if (IsTooLate(write, now)) {
+      EndInTime(number, write);
+      TakeSlots(now);
+      it = idle_.upper_bound(number);  // those that got its slot come next
+    } else {
+      SendCopy(number, write, now);
+    }
+  }
+}
+
+void ForwardCore::TakeSlots(MonoTime now) {
+  while (!waiting_.empty() && !free_slots_.empty()) {
+    const uint64_t number = *waiting_.begin();
+    waiting_.erase(waiting_.begin());
+    Write& write = writes_.at(number);
+    write.slot = free_slots_.back();
+    write.holds_slot = true;
+    free_slots_.pop_back();
+    write.sequence = ++sequences_[write.slot];
+    write.state = State::kIdle;
+    write.retry_at = now;
+    idle_.insert(number);
+  }
+}
+
+// After kRetryFor the entry of the write may have expired, and a master would
+// take a copy for a new write.
+bool ForwardCore::IsTooLate(const Write& write, MonoTime now) {
+  return write.first_sent && now - *write.first_sent > kRetryFor;
+}
+
+GivesWay ForwardCore::HowToGiveWay(const Write& write,
+                                   absl::Duration left) const {
+  if (!write.wait_if_full) {
+    // A refused write that is in doubt would be sent again, and overtaken.
+    return write.in_doubt ? GivesWay::kNever : GivesWay::kToStarving;
+  }
+  const bool has_time =
+      write.tries < kTriesGivingWay && left > 2 * options_.retry_max;
+  return has_time ? GivesWay::kAlways : GivesWay::kNever;
+}
+
+void ForwardCore::SendCopy(uint64_t number, Write& write, MonoTime now) {
+  // The copy that was not sent has been counted in its place.
+  if (!std::exchange(write.not_sent, false) && !write.settles())
+    ++(write.first_sent ? counters_.retried : counters_.sent);
+  if (!write.first_sent) write.first_sent = now;
+  write.state = State::kUnderWay;
+  write.lost = false;
+  ++write.copy;
+  const absl::Duration left = write.caller_deadline - now;
+  actions_.push_back(Send{.write = number,
+                          .copy = write.copy,
+                          .slot = write.slot,
+                          .sequence = write.sequence,
+                          .in_doubt = write.in_doubt,
+                          .route = *route_,
+                          .time_left = ForTheMaster(left),
+                          .gives_way = HowToGiveWay(write, left)});
+}
+
+void ForwardCore::Retry(uint64_t number, Write& write, MonoTime now) {
+  const int doublings = std::min(write.tries++, kDoublingsMax);
+  const absl::Duration pause =
+      std::min(options_.retry_min * (1 << doublings), options_.retry_max);
+  write.retry_at = now + random_.Between(pause / 2, pause);
+  write.state = State::kIdle;
+  idle_.insert(number);
+  if (!write.in_overtime || write.lacks_popped()) return;
+  write.cancelled ? EndCancelled(number, write) : EndInTime(number, write);
+}
+
+void ForwardCore::Done(uint64_t number, Write& write, ForwardReply reply,
+                       MonoTime now) {
+  if (write.settles()) return End(number, std::move(reply));
+  if (!reply.status.ok()) {
+    return End(number,
+               reply.receipt.index == 0
+                   ? std::move(reply.status)
+                   : WithReceipt(std::move(reply.status), reply.receipt));
+  }
+  // The slot is free: the write is answered, and will not be sent again.
+  FreeSlot(write);
+  write.state = State::kCatchingUp;
+  write.done = std::move(reply);
+  SetDeadline(number, write,
+              std::min(write.caller_deadline, now + options_.catch_up_max));
+  actions_.push_back(CatchUp{.write = number,
+                             .receipt = write.done->receipt,
+                             .deadline = write.deadline});
+}
+
+void ForwardCore::EndInTime(uint64_t number, const Write& write) {
+  if (write.may_be_applied()) {
+    return EndUnknown(number, write,
+                      write.last.ok()
+                          ? absl::DeadlineExceededError("no answer came")
+                          : write.last);
+  }
+  if (!write.last.ok()) return End(number, write.last);
+  if (!route_) {
+    return End(number, absl::UnavailableError(
+                           "no master was found in time; nothing was applied"));
+  }
+  if (write.holds_slot) {
+    return End(number,
+               absl::UnavailableError("the master could not be reached in "
+                                      "time; nothing was applied"));
+  }
+  End(number, engine::BackPressureError(
+                  "too many writes were being forwarded until the time-out; "
+                  "nothing was applied"));
+}
+
+void ForwardCore::EndUnknown(uint64_t number, const Write& write,
+                             absl::Status why) {
+  counters_.unknown += !write.settles();
+  absl::Status status = absl::DeadlineExceededError(
+      absl::StrCat("the write was forwarded to the master, which did not "
+                   "confirm it: the outcome is unknown",
+                   CauseIn(why)));
+  if (write.receipt) status = WithReceipt(std::move(status), *write.receipt);
+  End(number, std::move(status));
+}
+
+// `result` is a copy, because it may come from the write that is erased here.
+void ForwardCore::End(uint64_t number, absl::StatusOr<ForwardReply> result) {
+  const auto it = writes_.find(number);
+  Write& write = it->second;
+  const absl::Status& status = result.status();
+  counters_.refused += !status.ok() && !absl::IsDeadlineExceeded(status) &&
+                       !absl::IsCancelled(status);
+  FreeSlot(write);
+  waiting_.erase(number);
+  idle_.erase(number);
+  deadlines_.erase({write.deadline, number});
+  bytes_ -= write.bytes;
+  settlements_ -= write.settles();
+  if (write.popped) {
+    write.popped->status = status;
+    result = *std::move(write.popped);
+  }
+  MonoTime deposit_expiry = write.first_sent.value_or(MonoTime{}) + kRetryFor;
+  if (write.role != PopRole::kMixedPop)
+    deposit_expiry = std::min(deposit_expiry, write.caller_deadline);
+  actions_.push_back(Finish{number, std::move(result), write.slot,
+                            write.first_sent ? write.sequence : 0,
+                            write.large_entry, deposit_expiry});
+  writes_.erase(it);
+}
+
+void ForwardCore::SetDeadline(uint64_t number, Write& write,
+                              MonoTime deadline) {
+  deadlines_.erase({write.deadline, number});
+  write.deadline = deadline;
+  deadlines_.insert({deadline, number});
+}
+
+void ForwardCore::FreeSlot(Write& write) {
+  if (std::exchange(write.holds_slot, false)) free_slots_.push_back(write.slot);
+}
+
+}  // namespace vigil

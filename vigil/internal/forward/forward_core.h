@@ -1,0 +1,230 @@
+// ForwardCore: decides how the writes of this node reach the master: which are
+// sent, which wait, and what to do when no answer comes.
+//
+//            Begin                        no slot
+//              │          ┌───────────────────────────────── waiting (bounded)
+//              ▼          ▼ a slot is free
+//          ┌─ idle ◀── its time comes ◀── back-off ◀─┐
+//          │   │  a master is known                  │ not master, no answer: in doubt,
+//          │   ▼                                     │ back-pressure, Ack not reached
+//          │ under way ─────────────── answer ───────┤
+//          │   │                                     └─ done ─▶ this node has it ─▶ Finish
+//          │   └─ another master: in doubt, idle at once
+//          └──── the deadline ─▶ Finish: nothing was applied, or: the outcome is unknown
+//
+// A write is *in doubt* when a copy of it was sent and the answer is missing:
+// that copy may have been applied. So the refusal of another copy no longer
+// means that nothing was applied. Only a decision tells the outcome, and the
+// master records it. A write keeps its slot and sequence until it ends, so
+// every master recognises it as the same write (write_session.h). A copy that
+// found no connection was not sent, and leaves no doubt.
+//
+// While the answer to a pop is missing, it may go into *overtime*. A lone pop outlasts Cancel(),
+// until its deadline. A mixed one (PopRole), which cannot be put back, outlasts its deadline:
+// until Cancel(), or for as long as the group is sure to remember the answer (kRetryFor).
+//
+// A settlement (settlement.h) is idempotent and has no caller. So it takes no slot, holds up no
+// other write, and is not counted.
+//
+// Writes are sent in the order in which they began. When the connection breaks,
+// the later ones wait until those that were lost have been sent again. Only a
+// write that the master refuses for the moment may be overtaken.
+//
+// Pure: no thread, lock or clock. Time: passed by the caller. Random numbers
+// come from a seed. Thread-safety: thread-compatible.
+// Invariant: each write that has begun is finished exactly once.
+#ifndef VIGIL_INTERNAL_FORWARD_FORWARD_CORE_H_
+#define VIGIL_INTERNAL_FORWARD_FORWARD_CORE_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <utility>
+#include <variant>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "absl/time/time.h"
+#include "engine/base/clock.h"
+#include "engine/base/random.h"
+#include "replication/protocol/position.h"
+#include "vigil/internal/forward/forward_message.h"
+#include "vigil/internal/forward/write_session.h"
+
+namespace vigil {
+
+// The master to which writes are sent.
+struct ForwardRoute {
+  Epoch epoch;
+  std::string address;
+  bool here = false;  // this node is that master
+  friend bool operator==(const ForwardRoute&, const ForwardRoute&) = default;
+};
+
+struct ForwardCoreOptions {
+  uint32_t slots = kSessionSlots;
+  size_t writes_max = 100'000;  // that have begun and not yet ended
+  size_t bytes_max = 64 << 20;  // their size; a single write may be larger
+  absl::Duration retry_min = absl::Milliseconds(5);
+  absl::Duration retry_max = absl::Milliseconds(200);
+  // How long a caller waits, after the answer, until this node has the write.
+  absl::Duration catch_up_max = absl::Seconds(1);
+};
+
+struct ForwardCounters {
+  uint64_t sent = 0;        // first copies
+  uint64_t retried = 0;     // more copies
+  uint64_t duplicates = 0;  // answered with the outcome of an earlier copy
+  uint64_t refused = 0;     // ended with an error and nothing applied
+  uint64_t unknown = 0;     // ended with an unknown outcome
+  uint64_t under_way = 0;   // at the master at this moment
+  uint64_t waiting = 0;     // for a master, a slot, or their next try
+};
+
+class ForwardCore {
+ public:
+  struct Send {
+    uint64_t write = 0;
+    uint64_t copy = 0;  // to be passed to OnAnswer()
+    uint32_t slot = 0;
+    uint64_t sequence = 0;
+    bool in_doubt = false;
+    ForwardRoute route;
+    absl::Duration time_left;
+    GivesWay gives_way = GivesWay::kNever;
+  };
+  // Call OnCaughtUp() when this node's log has the record, or never will.
+  struct CatchUp {
+    uint64_t write = 0;
+    Receipt receipt;
+    MonoTime deadline;
+  };
+  struct Finish {
+    uint64_t write = 0;
+    // If OK: kDone with an OK status; or a kUnknown that has popped.
+    absl::StatusOr<ForwardReply> result;
+    uint32_t slot = 0;
+    uint64_t sequence = 0;  // 0: it was never sent
+    bool large_entry =
+        false;  // that of the slot should be freed (kOutcomeBytesMax)
+    // About when its deposit expires, at the earliest.
+    MonoTime deposit_expiry = {};
+  };
+  struct KeepOnly {
+    std::string address;
+  };
+  using Action = std::variant<Send, CatchUp, Finish, KeepOnly>;
+
+  ForwardCore(const ForwardCoreOptions& options, uint64_t seed);
+
+  // Returns the number of the write. kResourceExhausted: too many writes, or
+  // bytes, are being forwarded. `wait_if_full`: under back-pressure at the master, try
+  // again until the deadline.
+  absl::StatusOr<uint64_t> Begin(MonoTime deadline, bool wait_if_full,
+                                 size_t bytes, MonoTime now,
+                                 PopRole role = PopRole::kPlain);
+  // Gives `slot` to the next write that begins. False: a write has it already.
+  bool Prefer(uint32_t slot);
+  void OnRoute(const std::optional<ForwardRoute>& route, MonoTime now);
+  void OnAnswer(uint64_t write, uint64_t copy,
+                absl::StatusOr<ForwardReply> answer, MonoTime now);
+  void OnCaughtUp(uint64_t write);
+  void OnTime(MonoTime now);
+  void Cancel(uint64_t write, MonoTime now);
+  void CancelAll();
+
+  // Whether an earlier write was lost after the core had decided to send this
+  // one. Then do not carry out its Send, but answer it with an error.
+  bool IsHeldUp(uint64_t write) const;
+
+  // The actions that the calls since the last TakeActions() have caused. Carry
+  // them out in this order.
+  std::vector<Action> TakeActions();
+  // When to call OnTime() next.
+  MonoTime next_time() const;
+  ForwardCounters counters() const;
+  // Of the writes that have begun and not yet ended.
+  size_t bytes() const { return bytes_; }
+  bool empty() const { return writes_.empty(); }
+
+ private:
+  enum class State { kWaiting, kIdle, kUnderWay, kCatchingUp };
+  struct Write {
+    State state = State::kWaiting;
+    MonoTime deadline;  // of the present state
+    MonoTime caller_deadline;
+    bool wait_if_full = false;
+    bool in_doubt = false;
+    // The connection broke before the answer to the last copy, which may not
+    // have arrived.
+    bool lost = false;
+    bool not_sent = false;  // the last copy found no connection
+    size_t bytes = 0;
+    bool holds_slot = false;
+    uint32_t slot = 0;
+    uint64_t sequence = 0;
+    uint64_t copy = 0;
+    std::optional<MonoTime> first_sent;
+    MonoTime retry_at;
+    int tries = 0;
+    absl::Status last;  // why it is not done yet
+    std::optional<Receipt> receipt;
+    std::optional<ForwardReply> done;
+    PopRole role = PopRole::kPlain;
+    bool in_overtime = false;
+    bool cancelled = false;
+    bool decided = false;  // the present master has answered kUnknown
+    std::optional<ForwardReply> popped;  // the last such answer, if it has
+    bool large_entry = false;
+
+    bool settles() const { return role == PopRole::kSettlement; }
+    bool may_be_applied() const {
+      return in_doubt || state == State::kUnderWay;
+    }
+    bool lacks_popped() const {
+      return role != PopRole::kPlain && !settles() && may_be_applied() &&
+             !decided;
+    }
+  };
+  using Writes = std::map<uint64_t, Write>;
+
+  void TakeAnswer(uint64_t number, Write& write,
+                  absl::StatusOr<ForwardReply> answer, MonoTime now);
+  void Pump(MonoTime now);
+  void TakeSlots(MonoTime now);
+  static bool IsTooLate(const Write& write, MonoTime now);
+  GivesWay HowToGiveWay(const Write& write, absl::Duration left) const;
+  void SendCopy(uint64_t number, Write& write, MonoTime now);
+  void Retry(uint64_t number, Write& write, MonoTime now);
+  void Done(uint64_t number, Write& write, ForwardReply reply, MonoTime now);
+  void End(uint64_t number, absl::StatusOr<ForwardReply> result);
+  void EndUnknown(uint64_t number, const Write& write, absl::Status why);
+  void EndCancelled(uint64_t number, Write& write);
+  void BeginOvertime(uint64_t number, Write& write);
+  void EndInTime(uint64_t number, const Write& write);
+  void SetDeadline(uint64_t number, Write& write, MonoTime deadline);
+  void FreeSlot(Write& write);
+
+  ForwardCoreOptions options_;
+  Random random_;
+  std::optional<ForwardRoute> route_;
+  std::vector<uint64_t> sequences_;  // the last sequence of each slot
+  std::vector<uint32_t> free_slots_;
+  Writes writes_;
+  std::set<uint64_t> waiting_;  // for a slot, in the order of Begin()
+  std::set<uint64_t> idle_;     // have a slot, but no copy under way
+  std::set<std::pair<MonoTime, uint64_t>> deadlines_;
+  size_t bytes_ = 0;
+  size_t settlements_ = 0;  // of writes_
+  uint64_t numbers_ = 0;
+  std::vector<Action> actions_;
+  ForwardCounters counters_;
+};
+
+}  // namespace vigil
+
+#endif  // VIGIL_INTERNAL_FORWARD_FORWARD_CORE_H_

@@ -1,0 +1,257 @@
+#include "vigil/internal/forward/forwarded_attempt.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/algorithm/container.h"
+#include "absl/strings/str_cat.h"
+#include "absl/types/span.h"
+#include "engine/base/back_pressure.h"
+#include "vigil/internal/write/ack.h"
+#include "vigil/internal/write/outcome.h"
+#include "vigil/internal/write/write_errors.h"
+
+namespace vigil {
+namespace {
+
+using Kind = ForwardReply::Kind;
+
+// The reply to a copy that was not decided. A node that is closing, or whose
+// disk has failed, soon stops being master, so the sender should ask the next
+// one.
+Kind KindOf(const absl::Status& refused) {
+  if (absl::IsFailedPrecondition(refused) || absl::IsCancelled(refused) ||
+      absl::IsInternal(refused)) {
+    return Kind::kNotMaster;
+  }
+  return engine::IsBackPressure(refused) ? Kind::kBackPressure : Kind::kRefused;
+}
+
+// Operations on whole databases have no results.
+bool ChangedAny(absl::Span<const engine::MutationResult> results) {
+  return results.empty() ||
+         absl::c_any_of(results, [](const auto& each) { return each.applied; });
+}
+
+}  // namespace
+
+std::optional<Written> ForwardedAttempt::Apply(
+    const ForwardRequest& request, Writer& writer, WallTime now,
+    absl::FunctionRef<bool()> register_session) {
+  // Read before the epoch, so that it is never the gate of a later epoch.
+  const uint64_t gate = writer.gate();
+  if (!request.epoch || writer.master_epoch() != request.epoch)
+    return std::nullopt;  // the reply says kNotMaster
+  Command command = *request.command;
+  command.timeout = request.time_left;
+  if (command.kind == Command::Kind::kWait)
+    return ApplyWait(command, request.epoch, writer);
+  if (command.concerns_lease() || command.kind == Command::Kind::kTouch ||
+      command.kind == Command::Kind::kSettle)
+    return ApplyIdempotent(command, writer);
+  may_return_ = request.in_doubt && writer.progress().group.index == 0;
+  if (!register_session()) {
+    Refuse(absl::ResourceExhaustedError(
+        "too many nodes and clients have written in the last hour; "
+        "nothing was applied"));
+  } else if (may_return_ && PopRoleOf(command) == PopRole::kMixedPop) {
+    // The sender would never get the element of the pop that returns.
+    Refuse(absl::UnavailableError("the new master has committed nothing yet"));
+  } else if (auto written = ApplyOnce(request, command, gate, writer, now)) {
+    return written;
+  }
+  if (request.in_doubt) TellPopped(request, writer);
+  return std::nullopt;
+}
+
+// A master that takes no writes, or not with this Ack, still hands over what was popped.
+void ForwardedAttempt::TellPopped(const ForwardRequest& request,
+                                  Writer& writer) {
+  if (reply.kind != Kind::kRefused && reply.kind != Kind::kBackPressure) return;
+  const auto stored =
+      writer.ReadDedupEntry(SessionKey(request.session, request.slot));
+  if (!stored) return;
+  auto entry = DecodeSessionEntry(stored->value);
+  if (!entry.ok() || entry->sequence != request.sequence || !entry->popped)
+    return;
+  const auto record = writer.Rejoin(stored->version, Ack::kMemory, {});
+  if (!record.ok() || record->ack.epoch != request.epoch) return;
+  reply.kind = Kind::kUnknown;
+  reply.receipt = record->ack.receipt;
+  reply.outcome = std::move(entry->outcome);
+  reply.popped = true;
+}
+
+std::optional<Written> ForwardedAttempt::ApplyOnce(
+    const ForwardRequest& request, Command& command, uint64_t gate,
+    Writer& writer, WallTime now) {
+  engine::DedupEntry dedup;
+  Prepare(request, gate, now, dedup);
+  absl::StatusOr<Written> written =
+      writer.Apply(command, {.dedup = &dedup, .gives_way = request.gives_way});
+  if (written.ok()) return *std::move(written);
+  const uint64_t decided =
+      FindDecision(request.sequence, written.status(), dedup.index);
+  if (decided == 0) return std::nullopt;
+  if (command.kind == Command::Kind::kCall && verdict_.ok()) {
+    if (const auto outcome = DecodeOutcome(reply.outcome); outcome.ok())
+      command.ack = ProcedureAnswer::Decode(outcome->tuple).ack;
+  }
+  written = writer.Rejoin(decided, command.ack, command.timeout);
+  if (!written.ok()) return Refuse(written.status());
+  // In another epoch this may be another log.
+  if (written->ack.epoch != request.epoch)
+    return Refuse(
+        absl::FailedPreconditionError("not the master of that epoch"));
+  written->ack.applied = changed_;
+  return *std::move(written);
+}
+
+std::optional<Written> ForwardedAttempt::ApplyWait(const Command& command,
+                                                   const Epoch& epoch,
+                                                   Writer& writer) {
+  reply.outcome = EncodeOutcome({});
+  absl::StatusOr<Written> written = writer.Apply(command, {});
+  if (written.ok()) return *std::move(written);
+  Refuse(written.status());
+  // Only a node that is still master, and of a later epoch than the receipt's,
+  // can say that the write is lost.
+  if (command.receipt.epoch > epoch.number || writer.master_epoch() != epoch) {
+    reply.kind = Kind::kNotMaster;
+  } else if (command.receipt.epoch < epoch.number) {
+    reply.kind = Kind::kDone;
+  }
+  return std::nullopt;
+}
+
+// These need no dedup entry: a lease or a touch changes no data, the first copy
+// of a fill ends its lease, and that of a settlement its deposit.
+std::optional<Written> ForwardedAttempt::ApplyIdempotent(const Command& command,
+                                                         Writer& writer) {
+  absl::StatusOr<Written> written = writer.Apply(command, {});
+  if (!written.ok()) return Refuse(written.status());
+  written->outcome.results = {written->outcome.first};
+  reply.outcome = EncodeOutcome(written->outcome);
+  return *std::move(written);
+}
+
+void ForwardedAttempt::Prepare(const ForwardRequest& request, uint64_t gate,
+                               WallTime now, engine::DedupEntry& dedup) {
+  const uint64_t sequence = request.sequence;
+  dedup = {
+      .key = SessionKey(request.session, request.slot),
+      .expires_at = {now.ms + absl::ToInt64Milliseconds(kSessionTtl)},
+      .gate = gate,
+      // With a quorum Ack, a write that changes nothing waits for the quorum,
+      // too, and needs a record for that.
+      .always = request.in_doubt || IsQuorum(request.command->ack),
+      .check = [this, &dedup,
+                sequence](const engine::KeyState& present) -> absl::Status {
+        if (!present.exists) return absl::OkStatus();
+        auto entry = DecodeSessionEntry(present.value);
+        if (!entry.ok()) return entry.status();
+        if (entry->sequence < sequence) {
+          // Even a write that changes nothing frees the large outcome of a pop.
+          dedup.always |= entry->outcome.size() > kOutcomeBytesMax;
+          done_again_ = std::move(entry->done_again);
+          return absl::OkStatus();
+        }
+        found_ = *std::move(entry);
+        found_at_ = present.version;
+        return absl::AlreadyExistsError("it has been decided");
+      },
+      .value =
+          [this, &dedup, sequence, in_doubt = request.in_doubt](
+              const absl::Status& verdict,
+              absl::Span<const engine::MutationResult> results) {
+            std::vector<uint64_t> done_again = done_again_;
+            if (in_doubt) done_again.push_back(sequence);
+            if (done_again.size() > SessionEntry::kDoneAgainMax)
+              done_again.erase(done_again.begin());
+            const Outcome outcome = ToOutcome(results);
+            reply.outcome = EncodeOutcome(outcome);
+            reply.popped = outcome.popped;
+            changed_ = verdict.ok() && ChangedAny(results);
+            return EncodeSessionEntry(
+                {.sequence = sequence,
+                 .verdict = verdict,
+                 .changed = changed_,
+                 .kept = dedup.results_fit,
+                 .outcome = reply.outcome,
+                 .done_again = std::move(done_again),
+                 .popped = reply.popped && dedup.results_fit});
+          },
+      .index = 0};
+  if (!MayDeposit(*request.command)) return;
+  // For as long as the sender may still accept the answer.
+  const absl::Duration awaited =
+      PopRoleOf(*request.command) == PopRole::kMixedPop
+          ? kRetryFor
+          : std::clamp(request.time_left, absl::ZeroDuration(), kRetryFor);
+  dedup.deposit = DepositKey(request.session, request.slot, sequence);
+  dedup.deposit_expires_at = {now.ms + absl::ToInt64Milliseconds(awaited)};
+}
+
+// For a write that has failed with `error`. Returns the record that has the
+// decision; 0: there is none, and the reply is complete. Even an error waits for
+// the Ack of that record, because a failover could promote a node that has
+// applied another copy.
+uint64_t ForwardedAttempt::FindDecision(uint64_t sequence, absl::Status error,
+                                        uint64_t recorded_at) {
+  if (found_) return Recall(sequence);
+  if (recorded_at == 0) {
+    Refuse(std::move(error));
+  } else {
+    verdict_ = std::move(error);
+  }
+  return recorded_at;
+}
+
+// The write was decided before, and that decision counts.
+uint64_t ForwardedAttempt::Recall(uint64_t sequence) {
+  const SessionEntry& entry = *found_;
+  if (entry.sequence != sequence) {
+    reply.kind = Kind::kDone;
+    reply.status = absl::DeadlineExceededError(
+        "the sender has given up this write: its outcome is unknown");
+    return 0;
+  }
+  reply.duplicate = true;
+  reply.outcome = entry.outcome;
+  reply.popped = entry.popped;
+  changed_ = entry.changed;
+  verdict_ = entry.verdict;
+  if (entry.verdict.ok() && !entry.kept) {
+    verdict_ = absl::DeadlineExceededError(
+        absl::StrCat(entry.changed ? "the write was applied, once"
+                                   : "the write changed nothing",
+                     "; its result was lost, and was too large to be kept"));
+  }
+  return found_at_;
+}
+
+std::nullopt_t ForwardedAttempt::Refuse(absl::Status why) {
+  reply.kind = KindOf(why);
+  reply.status = std::move(why);
+  return std::nullopt;
+}
+
+void ForwardedAttempt::Complete(const absl::StatusOr<Receipt>& receipt) {
+  if (receipt.ok() && may_return_ && !changed_ && !IsQuorum(receipt->reached)) {
+    // After "nothing was applied" an Update would run again, and could be applied twice.
+    reply.kind = Kind::kUnknown;
+    reply.status =
+        absl::UnavailableError("the new master has committed nothing yet");
+  } else if (receipt.ok()) {
+    reply.kind = Kind::kDone;
+    reply.status = verdict_;
+    // An error has a receipt only if the write was applied nevertheless.
+    if (verdict_.ok() || changed_) reply.receipt = *receipt;
+  } else {
+    reply.kind = Kind::kUnknown;
+    reply.status = receipt.status();
+    reply.receipt = ReceiptOf(receipt.status()).value_or(Receipt{});
+  }
+}
+
+}  // namespace vigil

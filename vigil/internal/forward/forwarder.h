@@ -1,0 +1,159 @@
+// Forwarder: sends the writes of this node to its master. The shell of
+// ForwardCore.
+//
+//         CommandExecutor ─▶ Begin ─▶ ForwardCore ─▶ ForwardTransport ─▶ the master
+//                                        ▲  │                               │
+//        roles, vigil-forward: the time ─┘  └─ this node's log has it ◀─────┘
+//                                                  └─▶ done
+//
+// One thread at a time carries out the core's actions, in their order; so the
+// writes of one thread reach the master in the order of the calls. A thread
+// that finds nobody doing this does it itself, for a limited number of actions,
+// and leaves the rest to the forwarder's own thread. The replicator's thread
+// never carries out any.
+//
+// Thread-safety: thread-safe. `done` is called under no lock, on any thread.
+// Lifetime: the arguments of the constructor must outlive it. Before it is
+// destroyed, `transport` must be closed, and `own_server` and `await_record`
+// must have no callback left.
+// Invariant: each write that has begun is answered exactly once, by Stop() at
+// the latest.
+#ifndef VIGIL_INTERNAL_FORWARD_FORWARDER_H_
+#define VIGIL_INTERNAL_FORWARD_FORWARDER_H_
+
+#include <atomic>
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <unordered_map>
+#include <utility>
+
+#include "absl/functional/any_invocable.h"
+#include "absl/functional/function_ref.h"
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "engine/base/clock.h"
+#include "engine/base/mutex.h"
+#include "engine/base/worker.h"
+#include "replication/protocol/version.h"
+#include "vigil/internal/forward/forward_core.h"
+#include "vigil/internal/forward/forward_transport.h"
+#include "vigil/internal/tasks/cancellable.h"
+#include "vigil/internal/write/command.h"
+#include "vigil/internal/write/outcome.h"
+#include "vigil/internal/write/write_admission.h"
+#include "vigil/status.h"
+
+namespace vigil {
+
+struct ForwarderOptions {
+  bool enabled = true;
+  SessionId session;
+  uint64_t seed = 0;
+  size_t command_bytes_max = 32 << 20;
+  ForwardCoreOptions core;
+};
+
+class Forwarder final : public Cancellable {
+ public:
+  using Done = absl::AnyInvocable<void(absl::StatusOr<Outcome>)>;
+  // Calls `then`, at most once, when this node's log has the record or never
+  // will, or at the deadline. `recent`: the master's log ended with that record
+  // during the call. That of a Wait may be of any age.
+  using AwaitRecord =
+      std::function<void(const Receipt&, bool recent, MonoTime deadline,
+                         std::function<void()> then)>;
+
+  // `own_server` takes the writes that wait when this node becomes master. It is
+  // not called before the first write, nor after Stop().
+  Forwarder(const ForwarderOptions& options, ForwardTransport& transport,
+            ForwardHandler& own_server, AwaitRecord await_record,
+            const Clock& clock);
+  ~Forwarder() override { Stop(); }
+
+  // Whether to forward a write that this node has refused with `refused`: yes,
+  // if it is not the master and the caller has time to wait.
+  bool Takes(const absl::Status& refused, absl::Duration timeout) const {
+    return options_.enabled && absl::IsFailedPrecondition(refused) &&
+           timeout > absl::ZeroDuration();
+  }
+  // Only stores the route; the thread or the next write applies it.
+  void SetRoute(std::optional<ForwardRoute> route);
+  // Of the group. Writes that need a newer one are refused (compatibility.h).
+  void SetProtocol(uint32_t protocol) { protocol_ = protocol; }
+
+  // Sends the command and waits for the result, no longer than its timeout.
+  absl::StatusOr<Outcome> Await(const Command& command);
+  // Sends a copy of the command. `done` is called exactly once, perhaps before this
+  // returns. Returns the number for Cancel(). REQUIRES: the caller bounds the
+  // number of writes under way.
+  // With a `slot` it is sent in that one, or not at all.
+  uint64_t Begin(const Command& command, OnFull on_full, Done done,
+                 std::optional<uint32_t> slot = {});
+  void Cancel(uint64_t write) override;
+  // Answers kCancelled to all writes that begin from now on, and waits until the
+  // others have ended, but not beyond `deadline`. With `only_confirmations` it waits only
+  // until the master knows which popped elements were delivered.
+  void Drain(MonoTime deadline, bool only_confirmations = false);
+  bool draining() const { return draining_; }
+  // Answers kCancelled to the writes that wait, and to all that begin later.
+  // Idempotent.
+  void Stop();
+
+  ForwardCounters counters() const;
+  // The size of the writes that are being forwarded.
+  size_t bytes() const;
+
+ private:
+  struct Pending {
+    std::shared_ptr<const Command> command;
+    Done done;
+  };
+
+  enum class Then { kCarryOut, kLeaveIt };
+  void Step(absl::FunctionRef<void(MonoTime now)> change,
+            Then then = Then::kCarryOut);
+  // Carries out at most `actions_max` actions, and leaves the rest to the
+  // thread.
+  void CarryOut(size_t actions_max);
+  void LeaveToThread() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  void Execute(ForwardCore::Send& send);
+  void Execute(ForwardCore::CatchUp& wait);
+  void Execute(ForwardCore::Finish& finish);
+  void Execute(ForwardCore::KeepOnly& keep);
+  void Settle(ForwardCore::Finish& finish);
+  void ApplyRoute(MonoTime now) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  bool TakeLeftActions();
+  MonoTime Run();
+
+  const ForwarderOptions options_;
+  ForwardTransport& transport_;
+  ForwardHandler& own_server_;
+  const AwaitRecord await_record_;
+  const Clock& clock_;
+  std::atomic<uint32_t> protocol_{replication::kProtocol};
+
+  mutable Mutex mu_;
+  CondVar changed_;
+  ForwardCore core_ ABSL_GUARDED_BY(mu_);
+  std::unordered_map<uint64_t, Pending> pending_ ABSL_GUARDED_BY(mu_);
+  std::deque<ForwardCore::Action> actions_ ABSL_GUARDED_BY(mu_);
+  bool carrying_out_ ABSL_GUARDED_BY(mu_) = false;  // or about to
+  bool by_thread_ ABSL_GUARDED_BY(mu_) = false;     // left to worker_
+  std::optional<ForwardRoute> route_ ABSL_GUARDED_BY(mu_);
+  bool route_is_new_ ABSL_GUARDED_BY(mu_) = false;
+  bool used_ ABSL_GUARDED_BY(mu_) = false;  // a write has begun
+  std::atomic<bool> draining_{false};       // set under mu_
+  bool stopped_ ABSL_GUARDED_BY(mu_) = false;
+  MonoTime sleeps_until_ ABSL_GUARDED_BY(mu_) = MonoTime::InfiniteFuture();
+  // Held by each pending write. Last: it uses the rest.
+  Worker worker_{"vigil-forward", [this] { return Run(); }};
+};
+
+}  // namespace vigil
+
+#endif  // VIGIL_INTERNAL_FORWARD_FORWARDER_H_

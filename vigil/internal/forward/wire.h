@@ -1,0 +1,29 @@
+// Converts forwarded writes to and from the protobuf messages of
+// proto/forwarding.proto. Only the form of a received message is checked
+// here; the Writer checks its meaning.
+#ifndef VIGIL_INTERNAL_FORWARD_WIRE_H_
+#define VIGIL_INTERNAL_FORWARD_WIRE_H_
+
+#include <memory>
+#include <string>
+
+#include "absl/status/statusor.h"
+#include "proto/forwarding.pb.h"
+#include "vigil/internal/forward/forward_message.h"
+
+namespace vigil {
+
+void ToProto(const ForwardRequest& from, v1::ForwardRequest* to);
+void ToProto(const ForwardReply& from, v1::ForwardReply* to);
+
+// kInvalidArgument: not a valid message. They move the bytes out of `from`.
+absl::StatusOr<ForwardRequest> FromProto(v1::ForwardRequest&& from);
+absl::StatusOr<ForwardReply> FromProto(v1::ForwardReply&& from);
+
+// A command by itself, as a v1::WriteCommand. Null: not a valid one.
+std::string EncodeCommand(const Command& command);
+std::shared_ptr<const Command> DecodeCommand(const std::string& bytes);
+
+}  // namespace vigil
+
+#endif  // VIGIL_INTERNAL_FORWARD_WIRE_H_

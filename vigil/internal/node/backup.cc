@@ -1,0 +1,185 @@
+#include "vigil/backup.h"
+
+#include <filesystem>
+#include <memory>
+#include <system_error>
+#include <utility>
+
+#include "absl/strings/numbers.h"
+#include "engine/base/clock.h"
+#include "engine/rocksdb/backup.h"
+#include "engine/rocksdb/storage.h"
+#include "engine/stats/task_registry.h"
+#include "replication/identity.h"
+#include "vigil/internal/config/absolute_paths.h"
+#include "vigil/internal/config/conversions.h"
+#include "vigil/internal/config/headroom.h"
+#include "vigil/internal/control/backups.h"
+#include "vigil/internal/tasks/blocking_task.h"
+#include "vigil/internal/tasks/callback_gate.h"
+#include "vigil/internal/watch/change_cursor.h"
+#include "vigil/internal/watch/reporter.h"
+
+namespace vigil {
+namespace {
+
+// Reports the progress of work that runs without a node.
+class ProgressReporter {
+ public:
+  explicit ProgressReporter(const OnWork& on_work)
+      : registry_(clock_, [on_work, exceptions = ExceptionsWithoutNode()](
+                              const engine::TaskStatus& work) {
+          if (on_work)
+            exceptions.Run("on_work", [&] { on_work(ToWorkStatus(work)); });
+        }) {}
+
+  engine::OnProgress listener() { return item_.listener(); }
+
+ private:
+  const SystemClock clock_;
+  engine::TaskRegistry registry_;
+  engine::ProgressTask item_{registry_};
+};
+
+absl::Time BackupTimeIn(const engine::MetaMap& labels) {
+  const auto label = labels.find(kBackupTimeLabel);
+  int64_t ms = 0;
+  return label != labels.end() && absl::SimpleAtoi(label->second, &ms)
+             ? absl::FromUnixMillis(ms)
+             : absl::InfinitePast();
+}
+
+absl::StatusOr<BackupInfo> ToInfo(const engine::BackupManifest& manifest) {
+  const auto state = replication::FromBackupLabels(manifest.labels);
+  if (!state.ok()) return state.status();
+  return BackupInfo{
+      .group = state->group == replication::kUnnamed ? "" : state->group,
+      .lineage = ToString(state->lineage),
+      .position = ToLogPosition(state->history.PositionAt(manifest.last_index)),
+      .files = manifest.files.size(),
+      .bytes = manifest.bytes(),
+      .made = BackupTimeIn(manifest.labels),
+      .keys = engine::KeysIn(manifest.labels)};
+}
+
+absl::Status WriteIdentity(const engine::BackupManifest& manifest,
+                           const Options& node) {
+  const auto backed_up = replication::FromBackupLabels(manifest.labels);
+  if (!backed_up.ok()) return backed_up.status();
+  auto storage = engine::OpenRocksDbStorage(node.data_dir);
+  if (!storage.ok()) return storage.status();
+  const replication::MemberState state =
+      replication::RestoredState(*backed_up, {.group = node.group,
+                                              .name = node.node_id,
+                                              .data_dir = node.data_dir,
+                                              .members = ToConfiguration(node),
+                                              .boot = "restored"});
+  for (const auto& [name, value] : replication::RestoredMeta(state)) {
+    if (absl::Status s = (*storage)->WriteMeta(name, value); !s.ok()) return s;
+  }
+  return absl::OkStatus();
+}
+
+void Remove(const std::string& data_dir) {
+  std::error_code ignored;
+  std::filesystem::remove_all(data_dir, ignored);
+}
+
+absl::StatusOr<BackupInfo> Restore(const std::string& dir, const Options& node,
+                                   const OnWork& on_work, const Limit& limit) {
+  std::vector<std::string> dropped = replication::IdentityMeta();
+  dropped.push_back(kSentinelMeta);
+  engine::MetaMap expected;
+  if (!node.is_private()) expected["group"] = node.group;
+  ProgressReporter reporter(on_work);
+  const auto manifest =
+      engine::RestoreBackup({.backup_dir = dir,
+                             .data_dir = node.data_dir,
+                             .expected_labels = std::move(expected),
+                             .dropped_meta = std::move(dropped)},
+                            reporter.listener(), limit);
+  if (!manifest.ok()) return manifest.status();
+  // If the process ends before this, the directory has data but no identity,
+  // and Node::Open refuses it.
+  if (absl::Status s = WriteIdentity(*manifest, node); !s.ok()) {
+    Remove(node.data_dir);
+    return s;
+  }
+  return ToInfo(*manifest);
+}
+
+struct Task {
+  const char* thread;
+  const char* what;
+  std::function<void()> undo;
+};
+using Doing = std::function<absl::StatusOr<BackupInfo>(const OnWork& on_work,
+                                                       const Limit& limit)>;
+
+// Runs `doing` on a thread of its own, and waits for it as long as `options`
+// allow.
+absl::StatusOr<BackupInfo> Bounded(const Task& task, const WorkOptions& options,
+                                   const OnWork& on_work, Doing doing) {
+  if (absl::Status s = CheckHeadroom(kStorageFootprint); !s.ok()) return s;
+  const auto gate = std::make_shared<CallbackGate>();
+  const auto info = std::make_shared<BackupInfo>();
+  const OnWork guarded = CallbackGate::Guard(gate, on_work);
+  const auto blocking = BlockingTask::Begin(
+      task.thread, task.what, Limit::In(options.timeout, options.cancel),
+      [info, guarded, doing = std::move(doing)](const Limit& limit) {
+        const absl::StatusOr<BackupInfo> done = doing(guarded, limit);
+        if (done.ok()) *info = *done;
+        return done.status();
+      },
+      task.undo);
+  const absl::Status done = blocking->Await();
+  gate->Close();
+  if (!done.ok()) return done;
+  return *info;
+}
+
+}  // namespace
+
+absl::StatusOr<BackupInfo> VerifyBackup(const std::string& dir,
+                                        const OnWork& on_work,
+                                        const WorkOptions& options) {
+  return Bounded({.thread = "vigil-verify", .what = "the check of the backup"},
+                 options, on_work,
+                 [from = AbsolutePath(dir)](
+                     const OnWork& guarded,
+                     const Limit& limit) -> absl::StatusOr<BackupInfo> {
+                   ProgressReporter reporter(guarded);
+                   const auto manifest =
+                       engine::VerifyBackup(from, reporter.listener(), limit);
+                   if (!manifest.ok()) return manifest.status();
+                   return ToInfo(*manifest);
+                 });
+}
+
+absl::StatusOr<BackupInfo> RestoreBackup(const std::string& dir,
+                                         const Options& node,
+                                         const OnWork& on_work,
+                                         const WorkOptions& options) {
+  if (absl::Status valid = node.Validate(); !valid.ok()) return valid;
+  if (node.data_dir.empty()) {
+    return absl::InvalidArgumentError(
+        "data_dir is empty; allowed: a directory");
+  }
+  if (!node.join.empty()) {
+    return absl::InvalidArgumentError(
+        "join is set; allowed: empty, with all members of the new group in "
+        "members. The nodes may then be opened with join. Nothing was "
+        "restored");
+  }
+  const Options to = WithAbsolutePaths(node);
+  return Bounded({.thread = "vigil-restore",
+                  .what = "the restore",
+                  .undo = [data_dir = to.data_dir] { Remove(data_dir); }},
+                 options, on_work,
+                 [from = AbsolutePath(dir), to](const OnWork& guarded,
+                                                const Limit& limit) {
+                   return Restore(from, to, guarded, limit);
+                 });
+}
+
+}  // namespace vigil

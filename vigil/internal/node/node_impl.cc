@@ -1,0 +1,413 @@
+#include "vigil/internal/node/node_impl.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/status/status.h"
+#include "absl/strings/str_cat.h"
+#include "engine/base/fork.h"
+#include "engine/base/out_of_memory.h"
+#include "engine/keyspace/key_waiters.h"
+#include "engine/rocksdb/storage.h"
+#include "engine/snapshot/recovery.h"
+#include "vigil/internal/config/absolute_paths.h"
+#include "vigil/internal/config/headroom.h"
+#include "vigil/internal/node/node_status.h"
+#include "vigil/internal/shared_port.h"
+#include "vigil/internal/tasks/blocking_task.h"
+#include "vigil/internal/write/expiry.h"
+#include "vigil/internal/write/transaction_impl.h"
+
+namespace vigil {
+namespace {
+
+// How long a logger is waited for where no time is meant for it: enough for one
+// that keeps up, even on a busy machine.
+constexpr absl::Duration kReportGrace = absl::Milliseconds(500);
+
+bool IsValueType(ValueType type) {
+  return type >= ValueType::kString && type <= ValueType::kStream;
+}
+
+void EndWithin(absl::Duration timeout, const Logger& logger,
+               const std::function<void()>& end) {
+  const auto task =
+      BlockingTask::Begin("vigil-end", "the end of the node",
+                          Limit::In(timeout), [end](const Limit&) {
+                            end();
+                            return absl::OkStatus();
+                          });
+  const absl::Status ended = task->Await();
+  if (absl::IsResourceExhausted(ended)) return end();  // there was no thread
+  if (!ended.ok()) LogMessage(logger, LogLevel::kWarning, ended.ToString());
+}
+
+// A start that was given up may still be in RocksDB, whose static objects exit() destroys.
+void AwaitAtExit(const std::weak_ptr<BlockingTask>& task,
+                 absl::Duration timeout) {
+  const ExitHook hook(
+      [task, timeout] {
+        if (const auto running = task.lock())
+          running->AwaitEnd(SystemClock().Mono() + timeout);
+      },
+      timeout);
+}
+
+// Not inlined: g++ would take the destroying delete for a mismatch.
+[[gnu::noinline]] std::unique_ptr<NodeImpl> NewNode(const Options& options) {
+  return std::unique_ptr<NodeImpl>(::new NodeImpl(options));
+}
+
+}  // namespace
+
+absl::StatusOr<std::unique_ptr<Node>> Node::Open(const Options& options,
+                                                 const WorkOptions& work) {
+  return OpenOnSharedPort(nullptr, options, work);
+}
+
+absl::StatusOr<std::unique_ptr<Node>> OpenOnSharedPort(
+    std::shared_ptr<SharedPort> port, const Options& options,
+    const WorkOptions& work) {
+  if (absl::Status valid = options.Validate(); !valid.ok()) return valid;
+  return NodeImpl::Open(
+      options, work,
+      [max_memory = options.max_memory](const std::string& data_dir,
+                                        const Logger& logger) {
+        return engine::OpenRocksDbStorage(data_dir, logger, max_memory);
+      },
+      /*network=*/nullptr, std::move(port));
+}
+
+absl::StatusOr<std::unique_ptr<Node>> NodeImpl::Open(
+    const Options& options, const WorkOptions& work, OpenStorage open_storage,
+    std::unique_ptr<NodeNetwork> network,
+    std::shared_ptr<SharedPort> shared_port) {
+  if (absl::Status s = CheckHeadroomToOpen(options); !s.ok()) return s;
+  auto node = NewNode(WithAbsolutePaths(options));
+  node->parts_->network = std::move(network);
+  node->parts_->shared_port = std::move(shared_port);
+  const auto gate = node->parts_->callbacks.gate;
+  const Reporter reporter = node->parts_->callbacks.reporter;
+  const auto held =
+      std::make_shared<std::unique_ptr<NodeImpl>>(std::move(node));
+  const auto task = BlockingTask::Begin(
+      "vigil-open", "the start", Limit::In(work.timeout, work.cancel),
+      [held, open_storage = std::move(open_storage)](const Limit& limit) {
+        const absl::Status started = CatchOutOfMemory(
+            [&] { return (*held)->parts_->Start(open_storage, limit); });
+        if (!started.ok()) held->reset();
+        return started;
+      },
+      [held] { held->reset(); });
+  if (absl::Status started = task->Await(); !started.ok()) {
+    gate->Close();
+    reporter.Close(kReportGrace);
+    if (task->running()) AwaitAtExit(task, options.close_timeout);
+    return engine::WithRecoveryHint(started);
+  }
+  // The lines of the start are in the log before the application goes on.
+  reporter.Flush(kReportGrace);
+  NodeParts& parts = *(*held)->parts_;
+  parts.callbacks.executor.Begin();
+  parts.admin_server.Open(
+      **held, {parts.commands->turns().get(), &*parts.changes, &*parts.engine,
+               options.databases});
+  // Only now, when the node has used its libraries.
+  (*held)->exit_hook_.emplace([halted = held->get()] { halted->Halt(); },
+                              options.close_timeout);
+  return std::move(*held);
+}
+
+void NodeImpl::operator delete(NodeImpl* node, std::destroying_delete_t) {
+  if (node->guard_.forked()) return;
+  const auto destroy = [node] {
+    node->~NodeImpl();
+    ::operator delete(node);
+  };
+  if (!node->exit_hook_) return destroy();
+  // Also if exit() has closed the node already: its users refer to it.
+  node->AnnounceClose();
+  node->exit_hook_->Preempt([&] {
+    // A callback has called exit(), which destroys a static owner of the node.
+    if (node->InCallback()) return node->Halt();
+    destroy();
+  });
+}
+
+// The end of the parts may hang on the disk, and nothing can interrupt that. So
+// another thread destroys them, and is left behind after close_timeout.
+NodeImpl::~NodeImpl() {
+  AnnounceClose();
+  const auto gate = parts_->callbacks.gate;
+  const Logger logger = parts_->callbacks.logger;
+  const Reporter reporter = parts_->callbacks.reporter;
+  const absl::Duration timeout = close_timeout() - parts_->DrainWrites();
+  parts_->EndCallbacks();
+  const MonoTime deadline = SystemClock().Mono() + timeout;
+  EndWithin(timeout, logger, [parts = parts_, closer = closer_] {
+    if (closer) closer->AwaitEnd();
+    delete parts;
+  });
+  gate->Close();
+  reporter.Close(std::max(deadline - SystemClock().Mono(), kReportGrace));
+}
+
+absl::Status NodeImpl::Close() {
+  if (guard_.refuses()) return guard_.Refusal();
+  if (InCallback())
+    return absl::FailedPreconditionError(
+        "Close was called from a callback of the node, which it would wait "
+        "for");
+  AnnounceClose();
+  std::call_once(close_once_, [this] {
+    const absl::Duration timeout = close_timeout() - parts_->DrainWrites();
+    parts_->EndCallbacks();
+    closer_ = BlockingTask::Begin(
+        "vigil-end", "the end of the node", Limit::In(timeout),
+        [parts = parts_](const Limit&) { return parts->Stop(); });
+    closed_ = closer_->Await();
+    if (absl::IsResourceExhausted(closed_))
+      closed_ = parts_->Stop();  // there was no thread
+  });
+  return closed_;
+}
+
+void NodeImpl::Halt() {
+  EndWithin(close_timeout(), parts_->callbacks.logger,
+            [parts = parts_, in_callback = InCallback()] {
+              // First, because a callback may wait for what main has left.
+              parts->Halt();
+              // A callback that has called exit() never returns.
+              if (!in_callback) parts->EndCallbacks();
+            });
+  parts_->callbacks.reporter.Close(kReportGrace);
+}
+
+bool NodeImpl::InCallback() const {
+  return parts_->callbacks.executor.IsCurrentThread() ||
+         parts_->callbacks.gate->IsInside();
+}
+
+// --- Reads
+
+absl::StatusOr<Value> NodeImpl::Get(std::string_view key,
+                                    const ReadOptions& options) const {
+  if (guard_.refuses()) return guard_.Refusal();
+  const bool had_data = HasData();
+  if (!had_data && parts_->presence->loads_mirror()) return NoData();
+  if (!HasDatabase(options)) return NotFound(had_data);
+  std::optional<engine::Entry> entry =
+      parts_->engine->Get(key, options.database);
+  if (!entry) return NotFound(had_data);
+  if (entry->type != engine::ValueType::kString)
+    return engine::WrongTypeError();
+  NoteRead(key, options);
+  return ToValue(*std::move(entry));
+}
+
+absl::StatusOr<PinnedValue> NodeImpl::GetPinned(
+    std::string_view key, const ReadOptions& options) const {
+  if (guard_.refuses()) return guard_.Refusal();
+  const bool had_data = HasData();
+  if (!had_data && parts_->presence->loads_mirror()) return NoData();
+  if (!HasDatabase(options)) return NotFound(had_data);
+  auto entry = parts_->engine->GetPinned(key, options.database);
+  if (!entry) return NotFound(had_data);
+  if (entry->type() != engine::ValueType::kString)
+    return engine::WrongTypeError();
+  NoteRead(key, options);
+  PinnedValue value;
+  // To release a large value takes a lock of the engine.
+  auto keep = std::make_shared<const ProcessLocal<engine::PinnedEntry>>(
+      *std::move(entry));
+  value.data_ = (*keep)->value();
+  value.version_ = (*keep)->version();
+  value.expires_at_ = ToTime((*keep)->expires_at());
+  value.keep_ = std::move(keep);
+  return value;
+}
+
+absl::StatusOr<Values> NodeImpl::GetMany(Items<std::string_view> keys,
+                                         const ReadOptions& options) const {
+  if (guard_.refuses()) return guard_.Refusal();
+  Values values(keys.size());
+  if (!HasDatabase(options)) return values;
+  const bool had_data = HasData();
+  if (!had_data && parts_->presence->loads_mirror()) return NoData();
+  parts_->engine->VisitMany(
+      keys, options.database, [&](size_t i, const engine::EntryView& entry) {
+        values.Put(i, {.data = entry.value,
+                       .version = entry.version,
+                       .expires_at = ToTime(entry.expires_at)});
+      });
+  for (const std::string_view key : keys) NoteRead(key, options);
+  const auto found = [](const auto& value) { return value.has_value(); };
+  if (!SawAll(had_data) && !std::ranges::all_of(values, found)) return NoData();
+  return values;
+}
+
+absl::StatusOr<std::string> NodeImpl::GetRange(
+    std::string_view key, uint64_t offset, uint64_t length,
+    const ReadOptions& options) const {
+  const auto value = GetPinned(key, options);
+  if (!value.ok()) return value.status();
+  const std::string_view data = value->data();
+  return std::string(
+      data.substr(std::min<uint64_t>(offset, data.size()), length));
+}
+
+absl::StatusOr<bool> NodeImpl::Exists(std::string_view key,
+                                      const ReadOptions& options) const {
+  if (guard_.refuses()) return guard_.Refusal();
+  const bool had_data = HasData();
+  if (!had_data && parts_->presence->loads_mirror()) return NoData();
+  if (HasDatabase(options) && parts_->engine->Exists(key, options.database))
+    return true;
+  if (!SawAll(had_data)) return NoData();
+  return false;
+}
+
+absl::StatusOr<KeyInfo> NodeImpl::Inspect(std::string_view key,
+                                          const ReadOptions& options) const {
+  if (guard_.refuses()) return guard_.Refusal();
+  const bool had_data = HasData();
+  if (!had_data && parts_->presence->loads_mirror()) return NoData();
+  if (!HasDatabase(options)) return NotFound(had_data);
+  const auto info = parts_->engine->Inspect(key, options.database);
+  if (!info) return NotFound(had_data);
+  return ToKeyInfo(*info);
+}
+
+absl::StatusOr<absl::Duration> NodeImpl::TimeToLive(
+    std::string_view key, const ReadOptions& options) const {
+  const auto info = Inspect(key, options);
+  if (!info.ok()) return info.status();
+  const absl::Time now = absl::FromUnixMillis(parts_->clock.Wall().ms);
+  return std::max(info->expires_at - now, absl::ZeroDuration());
+}
+
+absl::StatusOr<bool> NodeImpl::Touch(std::string_view key,
+                                     const ReadOptions& options) const {
+  if (guard_.refuses()) return guard_.Refusal();
+  const bool had_data = HasData();
+  if (!had_data && parts_->presence->loads_mirror()) return NoData();
+  if (HasDatabase(options) && parts_->engine->Touch(key, options.database)) {
+    NoteRead(key, options);
+    return true;
+  }
+  if (!SawAll(had_data)) return NoData();
+  return false;
+}
+
+absl::StatusOr<std::string> NodeImpl::GetOrLoad(std::string_view key,
+                                                const Loader& loader,
+                                                const LoadOptions& options) {
+  if (guard_.refuses()) return guard_.Refusal();
+  return parts_->loads->GetOrLoad(*this, key, loader, options);
+}
+
+absl::StatusOr<ScanPage> NodeImpl::Scan(const ScanOptions& options) const {
+  if (guard_.refuses()) return guard_.Refusal();
+  if (options.type && !IsValueType(*options.type)) {
+    return absl::InvalidArgumentError(
+        absl::StrCat("type is ", static_cast<int>(*options.type),
+                     "; allowed: a value of ValueType"));
+  }
+  if (!HasData()) return NoData();
+  if (!HasDatabase({options.database})) return ScanPage{};
+  engine::ScanPage page = parts_->engine->Scan(ToScanRequest(options));
+  // If the data were freed meanwhile, keys are missing.
+  if (!HasData()) return NoData();
+  return ScanPage{.keys = std::move(page.keys), .cursor = page.cursor};
+}
+
+absl::StatusOr<std::string> NodeImpl::RandomKey(
+    const ReadOptions& options) const {
+  if (guard_.refuses()) return guard_.Refusal();
+  const bool had_data = HasData();
+  if (!had_data && parts_->presence->loads_mirror()) return NoData();
+  if (!HasDatabase(options)) return NotFound(had_data);
+  auto key = parts_->engine->RandomKey(options.database);
+  if (!key) return NotFound(had_data);
+  return *std::move(key);
+}
+
+absl::StatusOr<ReadPoint> NodeImpl::Read(const Freshness& freshness,
+                                         const std::function<void()>& read,
+                                         Duration timeout) const {
+  if (guard_.refuses()) return guard_.Refusal();
+  return parts_->reader->Read(freshness, read, timeout);
+}
+
+absl::StatusOr<uint64_t> NodeImpl::KeyCount(const ReadOptions& options) const {
+  if (guard_.refuses()) return guard_.Refusal();
+  if (!HasDatabase(options)) return 0;
+  const bool had_data = HasData();
+  const uint64_t count = parts_->engine->KeyCount(options.database);
+  if (!SawAll(had_data)) return NoData();
+  return count;
+}
+
+absl::Status NodeImpl::ForEach(
+    const std::function<void(std::string_view, const Value&)>& visit,
+    const ReadOptions& options) const {
+  if (guard_.refuses()) return guard_.Refusal();
+  if (!HasDatabase(options)) return absl::OkStatus();
+  if (!HasData()) return NoData();
+  parts_->engine->ForEach(
+      [&](std::string_view key, const engine::Entry& entry) {
+        if (entry.type == engine::ValueType::kString)
+          visit(key, ToValue(engine::Entry(entry)));
+      },
+      options.database);
+  return HasData() ? absl::OkStatus() : NoData();
+}
+
+// --- Status and subscriptions
+
+RoleView NodeImpl::role() const {
+  if (!guard_.forked()) return parts_->callbacks.roles.latest();
+  return {.reason = std::string(OpenedBeforeFork().message())};
+}
+
+NodeStatus NodeImpl::status() const {
+  if (!guard_.refuses()) return CollectStatus(*parts_, opened_);
+  NodeStatus refused;
+  refused.role = role();
+  refused.health = guard_.Refusal();
+  refused.obstacle = std::string(refused.health.message());
+  return refused;
+}
+
+Subscription NodeImpl::OfThisProcess(Subscription subscription) {
+  auto held =
+      std::make_shared<ProcessLocal<Subscription>>(std::move(subscription));
+  return Subscription([held = std::move(held)]() mutable { held.reset(); });
+}
+
+Subscription NodeImpl::WakeOnChange(absl::Span<const KeyName> keys,
+                                    std::string_view queue,
+                                    std::function<void()> wake) {
+  if (guard_.refuses()) return {};
+  std::vector<engine::KeyName> names;
+  for (const KeyName& key : keys) names.push_back({key.name, key.database});
+  const std::shared_ptr<engine::KeyWaiters> waiters = parts_->engine->waiters();
+  const auto ticket =
+      waiters->Join(names, queue, parts_->clock.Mono(), std::move(wake));
+  return OfThisProcess(
+      Subscription([waiters, ticket] { waiters->Leave(ticket); }));
+}
+
+Subscription NodeImpl::OnRole(std::function<void(const RoleView&)> listener) {
+  if (guard_.refuses()) return {};
+  return OfThisProcess(parts_->callbacks.roles.Subscribe(std::move(listener)));
+}
+
+absl::StatusOr<Subscription> NodeImpl::Watch(
+    const WatchOptions& options,
+    std::function<void(const ChangeBatch&)> callback) {
+  if (guard_.refuses()) return guard_.Refusal();
+  return OfThisProcess(parts_->changes->Watch(options, std::move(callback)));
+}
+
+}  // namespace vigil

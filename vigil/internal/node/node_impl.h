@@ -1,0 +1,199 @@
+// NodeImpl: implements Node. It converts between the types of the API and those
+// of the parts (node_parts.h), and bounds the time that their start and their
+// end may take. It is tied to the process that opened it:
+//
+//   in a forked child   it refuses every call, and touches none of the parts
+//   in a transaction    it refuses the calls of the body, which holds locks
+//   at exit()           it halts: it stops and syncs, but nothing is freed,
+//                       because the application's threads may still call it
+//
+// So every method asks `guard_` first. Asynchronous calls are refused where they all
+// take their permit (AcquirePermit), and those of admin() by NodeAdminImpl.
+#ifndef VIGIL_INTERNAL_NODE_NODE_IMPL_H_
+#define VIGIL_INTERNAL_NODE_NODE_IMPL_H_
+
+#include <functional>
+#include <memory>
+#include <mutex>
+#include <new>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "vigil/internal/node/node_admin.h"
+#include "vigil/internal/node/node_parts.h"
+#include "vigil/internal/tasks/blocking_task.h"
+#include "vigil/internal/tasks/exit_hook.h"
+#include "vigil/internal/write/call_guard.h"
+#include "vigil/node.h"
+
+namespace vigil {
+
+class NodeImpl final : public Node {
+ public:
+  // Implements Node::Open, with any storage and network (null: gRPC).
+  // REQUIRES: the options are valid.
+  static absl::StatusOr<std::unique_ptr<Node>> Open(
+      const Options& options, const WorkOptions& work, OpenStorage open_storage,
+      std::unique_ptr<NodeNetwork> network = nullptr,
+      std::shared_ptr<SharedPort> shared_port = nullptr);
+
+  explicit NodeImpl(const Options& options) : parts_(new NodeParts(options)) {}
+  // Returns after close_timeout at the latest.
+  ~NodeImpl() override;
+  // Runs the destructor, except in a forked child and during exit().
+  void operator delete(NodeImpl* node, std::destroying_delete_t);
+  // Instead of the destructor (NodeParts::Halt), and within the same time, even
+  // if a callback never returns.
+  void Halt();
+  void Abandon() { parts_->Abandon(); }
+  // Whether this thread is in a callback of this node.
+  bool InCallback() const;
+  absl::Duration close_timeout() const { return parts_->options.close_timeout; }
+
+  using Node::Get;
+  using Node::Scan;
+  absl::StatusOr<Value> Get(std::string_view key,
+                            const ReadOptions& options) const override;
+  absl::StatusOr<PinnedValue> GetPinned(
+      std::string_view key, const ReadOptions& options) const override;
+  absl::StatusOr<Values> GetMany(Items<std::string_view> keys,
+                                 const ReadOptions& options) const override;
+  absl::StatusOr<std::string> GetRange(
+      std::string_view key, uint64_t offset, uint64_t length,
+      const ReadOptions& options) const override;
+  absl::StatusOr<bool> Exists(std::string_view key,
+                              const ReadOptions& options) const override;
+  absl::StatusOr<KeyInfo> Inspect(std::string_view key,
+                                  const ReadOptions& options) const override;
+  absl::StatusOr<absl::Duration> TimeToLive(
+      std::string_view key, const ReadOptions& options) const override;
+  absl::StatusOr<bool> Touch(std::string_view key,
+                             const ReadOptions& options) const override;
+  void Prefetch(absl::Span<const std::string_view> keys,
+                const ReadOptions& options) const override {
+    if (!guard_.refuses() && HasDatabase(options))
+      parts_->engine->Prefetch(keys, options.database);
+  }
+  absl::StatusOr<std::string> GetOrLoad(std::string_view key,
+                                        const Loader& loader,
+                                        const LoadOptions& options) override;
+  absl::StatusOr<ScanPage> Scan(const ScanOptions& options) const override;
+  absl::StatusOr<std::string> RandomKey(
+      const ReadOptions& options) const override;
+  absl::StatusOr<uint64_t> KeyCount(const ReadOptions& options) const override;
+  absl::Status ForEach(
+      const std::function<void(std::string_view, const Value&)>& visit,
+      const ReadOptions& options) const override;
+  absl::StatusOr<Receipt> Update(Items<KeyName> keys, Transaction::Body body,
+                                 const TransactOptions& options) override {
+    if (guard_.refuses()) return guard_.Refusal();
+    return parts_->transactions->Update(keys, body, options);
+  }
+  absl::StatusOr<TransactResult> Transact(
+      Items<KeyName> keys, Transaction::Body body,
+      const TransactOptions& options) override {
+    if (guard_.refuses()) return guard_.Refusal();
+    return parts_->transactions->Transact(keys, body, options);
+  }
+  absl::StatusOr<Subscription> RegisterProcedure(std::string_view name,
+                                                 Procedure procedure) override {
+    if (guard_.refuses()) return guard_.Refusal();
+    return OfThisProcess(parts_->commands->writer().procedures().Register(
+        name, std::move(procedure)));
+  }
+  int CountReplicas(const Receipt& receipt) const override {
+    if (guard_.refuses()) return 0;
+    return parts_->commands->writer().CountReplicas(receipt);
+  }
+  Async& async() override { return *parts_->async; }
+  absl::StatusOr<ReadPoint> Read(const Freshness& freshness,
+                                 const std::function<void()>& read,
+                                 Duration timeout) const override;
+  absl::Status PersistLog() override {
+    if (guard_.refuses()) return guard_.Refusal();
+    return parts_->engine->Persist();
+  }
+  absl::Status WaitUntilReady(Duration timeout) override {
+    if (guard_.refuses()) return guard_.Refusal();
+    return parts_->AwaitReady(timeout);
+  }
+  absl::Status Close() override;
+  Subscription OnClose(std::function<void()> listener) override {
+    if (guard_.refuses()) return {};
+    return parts_->callbacks.closing.Subscribe(std::move(listener));
+  }
+  // Calls those listeners. Idempotent.
+  void AnnounceClose() {
+    parts_->callbacks.closing.Publish(parts_->callbacks.executor.exceptions());
+  }
+  NodeAdmin& admin() override { return admin_; }
+  void SetHealth(const absl::Status& health) override {
+    if (!guard_.refuses() && parts_->handovers)
+      parts_->handovers->SetHealth(health);
+  }
+  RoleView role() const override;
+  NodeStatus status() const override;
+  Subscription WakeOnChange(absl::Span<const KeyName> keys,
+                            std::string_view queue,
+                            std::function<void()> wake) override;
+  Subscription OnRole(std::function<void(const RoleView&)> listener) override;
+  Subscription OnEvent(std::function<void(const Event&)> listener) override {
+    if (guard_.refuses()) return {};
+    return OfThisProcess(
+        parts_->callbacks.events.Subscribe(std::move(listener)));
+  }
+  absl::StatusOr<Subscription> Watch(
+      const WatchOptions& options,
+      std::function<void(const ChangeBatch&)> callback) override;
+  absl::StatusOr<Subscription> Subscribe(
+      std::string_view channel,
+      std::function<void(std::string_view)> callback) override {
+    if (guard_.refuses()) return guard_.Refusal();
+    return OfThisProcess(
+        parts_->messages->Subscribe(channel, std::move(callback)));
+  }
+
+ private:
+  absl::StatusOr<Outcome> ExecuteCommand(const Command& command) override {
+    if (guard_.refuses()) return guard_.Refusal();
+    return parts_->commands->Execute(command);
+  }
+  // A forked child must not cancel a subscription: that takes a lock, and waits for the
+  // callback thread.
+  static Subscription OfThisProcess(Subscription subscription);
+  static absl::StatusOr<Subscription> OfThisProcess(
+      absl::StatusOr<Subscription> subscribed) {
+    if (!subscribed.ok()) return subscribed;
+    return OfThisProcess(*std::move(subscribed));
+  }
+  bool HasDatabase(const ReadOptions& options) const {
+    return engine::IsDatabase(options.database, parts_->options.databases);
+  }
+  void NoteRead(std::string_view key, const ReadOptions& options) const {
+    parts_->commands->recent_reads().Note({key, options.database});
+  }
+  bool HasData() const { return parts_->presence->HasData(); }
+  absl::Status NotFound(bool had_data) const {
+    return parts_->presence->NotFound(had_data);
+  }
+  bool SawAll(bool had_data) const {
+    return parts_->presence->SawAll(had_data);
+  }
+  absl::Status NoData() const { return parts_->presence->NoData(); }
+
+  NodeParts* const parts_;  // owned, but another thread deletes it
+  NodeAdminImpl admin_{*parts_};
+  const MonoTime opened_ = parts_->clock.Mono();
+  // Of Close(): its task, which may outlast it, and its result.
+  std::once_flag close_once_;
+  std::shared_ptr<BlockingTask> closer_;
+  absl::Status closed_;
+  const CallGuard guard_;
+  std::optional<ExitHook> exit_hook_;  // once it has started
+};
+
+}  // namespace vigil
+
+#endif  // VIGIL_INTERNAL_NODE_NODE_IMPL_H_

@@ -1,0 +1,131 @@
+#include "vigil/internal/node/node_network.h"
+
+#include <algorithm>
+#include <array>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "replication/dns/address.h"
+#include "replication/net/grpc_authentication.h"
+#include "replication/net/grpc_server.h"
+#include "replication/rpc/grpc_replication.h"
+#include "sentinel/rpc/grpc_sentinel.h"
+#include "vigil/internal/config/layer_options.h"
+#include "vigil/internal/config/ports.h"
+#include "vigil/internal/forward/grpc_forwarding.h"
+#include "vigil/internal/rpc/grpc_admin.h"
+#include "vigil/internal/shared_port.h"
+
+namespace vigil {
+namespace {
+
+// Debian and others give a machine's own name the address 127.0.1.1 in
+// /etc/hosts. A node that listens there is reached by no other machine.
+void LogEndpoints(const std::vector<std::string>& endpoints,
+                  const Options& options, const Logger& logger) {
+  using replication::IsLocalOnly;
+  const std::string line =
+      absl::StrCat("listening on ", absl::StrJoin(endpoints, " and "));
+  const bool local_group = std::ranges::all_of(options.members, IsLocalOnly,
+                                               &MemberAddress::address) &&
+                           std::ranges::all_of(options.join, IsLocalOnly);
+  if (local_group || !std::ranges::all_of(endpoints, IsLocalOnly))
+    return LogMessage(logger, LogLevel::kNotice, line);
+  LogMessage(logger, LogLevel::kWarning,
+             absl::StrCat(line,
+                          ", which is loopback only: nodes on other machines "
+                          "cannot reach this one at ",
+                          AddressOf(options, options.node_id),
+                          ". If they have to, correct the host's address in "
+                          "/etc/hosts, or set listen to \"0.0.0.0:port\""));
+}
+
+class GrpcNetwork final : public NodeNetwork {
+ public:
+  GrpcNetwork(const Options& options,
+              const replication::Credentials& credentials, const Clock& clock,
+              const Logger& logger, SharedPort* shared_port)
+      : options_(options),
+        credentials_(credentials),
+        clock_(clock),
+        logger_(logger),
+        shared_port_(shared_port),
+        streams_(replication::MakeGrpcTransport(server_.loop(), credentials,
+                                                MastersMessageBytesMax())),
+        to_master_(MakeGrpcForwardTransport(
+            server_.loop(), credentials, MessageBytesMax(options),
+            // Twice what may be in progress.
+            /*unanswered_bytes_max=*/2 *
+                (ForwardedBytesMax(options) + MessageBytesMax(options)))),
+        to_sentinels_(
+            sentinel::MakeGrpcTransport(server_.loop(), credentials)) {}
+
+  replication::Transport& streams() override { return *streams_; }
+  ForwardTransport& to_master() override { return *to_master_; }
+  sentinel::Transport& to_sentinels() override { return *to_sentinels_; }
+
+  absl::Status Bind(const std::string& address) override {
+    if (!shared_port_) return server_.Bind(address);
+    const absl::StatusOr<int> ready = shared_port_->Listen();
+    if (!ready.ok()) return ready.status();
+    server_.Share(PortOf(address).value_or(0),
+                  {*ready, [this] { return shared_port_->Accept(); }});
+    return absl::OkStatus();
+  }
+  int port() const override { return server_.port(); }
+  absl::Status Listen(const Handlers& handlers) override {
+    const std::string own = AddressOf(options_, options_.node_id);
+    authenticator_ =
+        replication::MakeAuthenticator(credentials_, own, clock_, logger_);
+    services_ = {
+        replication::MakeLinkService(handlers.replicator, *authenticator_,
+                                     options_.compress_replication),
+        sentinel::MakeSentinelService(handlers.monitor, *authenticator_),
+        MakeForwardService(handlers.forwarding, *authenticator_),
+        admin::MakeAdminService(handlers.admin, *authenticator_)};
+    std::vector<replication::GrpcService*> all = {authenticator_.get()};
+    for (const auto& service : services_) all.push_back(service.get());
+    const absl::Status listens =
+        server_.Listen(options_.listen.empty() ? own : options_.listen, all,
+                       authenticator_->connections(), credentials_,
+                       MessageBytesMax(options_), logger_);
+    if (listens.ok() && !shared_port_)
+      LogEndpoints(server_.endpoints(), options_, logger_);
+    return listens;
+  }
+  void Shutdown() override {
+    server_.Shutdown();
+    if (shared_port_) std::exchange(shared_port_, nullptr)->Leave();
+  }
+  void Halt() override {
+    to_sentinels_.reset();
+    streams_.reset();
+  }
+
+ private:
+  const Options& options_;
+  const replication::Credentials& credentials_;
+  const Clock& clock_;
+  const Logger& logger_;
+  SharedPort* shared_port_;
+  replication::GrpcServer server_;  // first: its loop carries the others
+  std::unique_ptr<replication::Transport> streams_;
+  const std::unique_ptr<ForwardTransport> to_master_;
+  std::unique_ptr<sentinel::Transport> to_sentinels_;
+  std::unique_ptr<replication::Authenticator> authenticator_;
+  std::array<std::unique_ptr<replication::GrpcService>, 4> services_;
+};
+
+}  // namespace
+
+std::unique_ptr<NodeNetwork> MakeGrpcNetwork(
+    const Options& options, const replication::Credentials& credentials,
+    const Clock& clock, const Logger& logger, SharedPort* shared_port) {
+  return std::make_unique<GrpcNetwork>(options, credentials, clock, logger,
+                                       shared_port);
+}
+
+}  // namespace vigil

@@ -1,0 +1,57 @@
+// NodeNetwork: all that connects a node with others. It is gRPC, except in a
+// testing::Group.
+//
+//   Listen ─▶ replicator, monitor, forwarding ─▶ streams, to_sentinels, to_master
+//   calls from other nodes                       calls to other nodes
+#ifndef VIGIL_INTERNAL_NODE_NODE_NETWORK_H_
+#define VIGIL_INTERNAL_NODE_NODE_NETWORK_H_
+
+#include <memory>
+#include <string>
+
+#include "absl/status/status.h"
+#include "engine/base/clock.h"
+#include "engine/base/logger.h"
+#include "replication/auth/credentials.h"
+#include "replication/protocol/transport.h"
+#include "sentinel/protocol/transport.h"
+#include "vigil/internal/forward/forward_transport.h"
+#include "vigil/internal/rpc/admin_server.h"
+#include "vigil/options.h"
+
+namespace vigil {
+
+class SharedPort;
+
+class NodeNetwork {
+ public:
+  struct Handlers {
+    replication::LinkAcceptor& replicator;
+    sentinel::Answerer& monitor;
+    ForwardHandler& forwarding;
+    admin::AdminServer& admin;
+  };
+  virtual ~NodeNetwork() = default;
+
+  virtual replication::Transport& streams() = 0;
+  virtual ForwardTransport& to_master() = 0;
+  virtual sentinel::Transport& to_sentinels() = 0;
+
+  // These four are as in GrpcServer. The handlers must live until Shutdown().
+  virtual absl::Status Bind(const std::string& address) = 0;
+  virtual int port() const = 0;
+  virtual absl::Status Listen(const Handlers& handlers) = 0;
+  virtual void Shutdown() = 0;
+  // Ends streams() and to_sentinels(), which would go on connecting.
+  // REQUIRES: those who used them have stopped.
+  virtual void Halt() = 0;
+};
+
+// The arguments must outlive it. `shared_port` may be null.
+std::unique_ptr<NodeNetwork> MakeGrpcNetwork(
+    const Options& options, const replication::Credentials& credentials,
+    const Clock& clock, const Logger& logger, SharedPort* shared_port);
+
+}  // namespace vigil
+
+#endif  // VIGIL_INTERNAL_NODE_NODE_NETWORK_H_

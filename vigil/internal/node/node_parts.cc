@@ -1,0 +1,545 @@
+#include "vigil/internal/node/node_parts.h"
+
+#include <algorithm>
+#include <stop_token>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "engine/base/random.h"
+#include "engine/keyspace/key_waiters.h"
+#include "engine/storage/shortage.h"
+#include "replication/identity.h"
+#include "sentinel/protocol/event_names.h"
+#include "vigil/internal/config/boot_identity.h"
+#include "vigil/internal/config/conversions.h"
+#include "vigil/internal/config/layer_options.h"
+#include "vigil/internal/config/ports.h"
+#include "vigil/internal/config/validation.h"
+#include "vigil/internal/forward/write_session.h"
+#include "vigil/internal/node/node_status.h"
+#include "vigil/internal/watch/dropped_feed.h"
+#include "vigil/internal/write/write_errors.h"
+
+namespace vigil {
+namespace {
+
+CommandExecutor::Options MakeCommandOptions(const Options& options) {
+  // Blocking calls count as forwarded writes, too, although the option is not
+  // meant to limit them: so allow one for each slot.
+  const size_t forwarded_max =
+      std::max<size_t>(options.async_operations_max, kSessionSlots);
+  const bool forwards = options.forward_writes && !options.is_private();
+  return {
+      .writer = {.sync_all = options.fsync == Fsync::kAlways,
+                 .databases = options.databases,
+                 .bounds = BoundsIn(options),
+                 .forwards = forwards,
+                 .refuses_when_isolated = options.refuse_writes_when_isolated,
+                 .lease_seed = RandomFromSystem()},
+      .forwarder = {.enabled = forwards,
+                    .session = {RandomFromSystem(), RandomFromSystem()},
+                    .seed = RandomFromSystem(),
+                    .command_bytes_max =
+                        MessageBytesMax(options) - kMessageOverhead,
+                    .core = {.writes_max = forwarded_max,
+                             .bytes_max = ForwardedBytesMax(options)}},
+      .async_operations_max = options.async_operations_max,
+      .default_ack = options.default_ack};
+}
+
+// The route to the master, even if that is this node: a write that was sent to
+// another master before may end here.
+std::optional<ForwardRoute> RouteTo(
+    const replication::ReplicatorStatus& status) {
+  if (status.view.role == replication::Role::kMaster && !status.settled_master)
+    return std::nullopt;
+  if (status.master_address.empty()) return std::nullopt;
+  return ForwardRoute{.epoch = status.view.epoch,
+                      .address = status.master_address,
+                      .here = status.settled_master};
+}
+
+// Whether a write would be applied, and seen here, without waiting for a
+// failover or a sync.
+bool ReachesMaster(const replication::Replicator& replicator) {
+  if (replicator.write_terms().epoch) return true;
+  const replication::MemberView view = replicator.view();
+  return view.linked && view.formed && view.exact;
+}
+
+absl::Status NoMembersInAPrivateStore() {
+  return absl::FailedPreconditionError(
+      "a private store has no address and no other members; nothing was "
+      "changed. Open its data_dir with a group, a node_id and itself in "
+      "members, and the new node with join");
+}
+
+// For a master that could not hand over. A failover would lose the writes that it
+// has accepted but a quorum does not hold yet: those of the last few milliseconds
+// that did not wait for a quorum. So wait for the quorum now. (Redis:
+// shutdown-timeout.)
+void AwaitQuorumBeforeClose(const engine::Engine& engine,
+                            replication::Replicator& replicator,
+                            const Clock& clock, MonoTime deadline) {
+  // Isolation does not wake this thread, so it polls.
+  constexpr absl::Duration kPollInterval = absl::Milliseconds(50);
+  const Epoch epoch = replicator.master_epoch();
+  const uint64_t last = engine.last_index();
+  replicator.AskQuorum();
+  while (clock.Mono() < deadline) {
+    const uint64_t seen = replicator.commit_moved().Seen();
+    const replication::CommitPoint at = replicator.commit_point();
+    if (!epoch || at.epoch != epoch || at.replicas == 0 || at.index >= last ||
+        replicator.isolated()) {
+      return;
+    }
+    replicator.commit_moved().WaitPast(seen, clock.Mono() + kPollInterval,
+                                       last);
+  }
+}
+
+// Acknowledged writes may still be in memory only, while the disk lacks space or
+// descriptors for a moment. A disk that is merely slow is waited for later.
+void OutlastShortage(engine::Engine& engine, const engine::Shortage& shortage,
+                     const Clock& clock, MonoTime deadline) {
+  // Long enough for the sync to run into a shortage, if there is one.
+  constexpr absl::Duration kPollInterval = absl::Milliseconds(100);
+  const uint64_t last = engine.last_index();
+  engine.RequestSync(last);
+  for (int unblocked = 0; unblocked < 2 && clock.Mono() < deadline;) {
+    const uint64_t seen = engine.durable().Seen();
+    if (engine.durable_index() >= last || !engine.storage_health().ok()) return;
+    if (!engine.durable().WaitPast(
+            seen, std::min(deadline, clock.Mono() + kPollInterval)))
+      unblocked = shortage.blocked() ? 0 : unblocked + 1;
+  }
+}
+
+absl::Status SyncAndMarkClean(engine::Engine& engine,
+                              replication::Replicator& replicator,
+                              MonoTime deadline) {
+  replicator.ForgetReportedWrites();
+  const uint64_t last = engine.last_index();
+  engine.RequestSync(last);
+  for (uint64_t seen = engine.durable().Seen(); engine.durable_index() < last;
+       seen = engine.durable().Seen()) {
+    if (absl::Status s = engine.storage_health(); !s.ok()) return s;
+    if (!engine.durable().WaitPast(seen, deadline))
+      return absl::DeadlineExceededError(
+          "the log was not synced within close_timeout");
+  }
+  absl::Status clean = replication::MarkClean(engine, replicator.state());
+  clean.Update(engine.storage_health());
+  return clean;
+}
+
+}  // namespace
+
+absl::Status NodeParts::Start(const OpenStorage& open_storage,
+                              const Limit& limit) {
+  auto made = LiveSecurity::Make(options.security, clock, callbacks.logger);
+  if (!made.ok()) return made.status();
+  security = *std::move(made);
+  if (absl::Status s = OpenEngine(open_storage, limit); !s.ok()) return s;
+  if (absl::Status s = OpenNetwork(); !s.ok()) return s;
+  if (absl::Status s = OpenReplicator(); !s.ok()) return s;
+  OpenOperations();
+  if (absl::Status s = OpenMonitor(); !s.ok()) return s;
+  memory_limit.emplace(options, LiveLimit::Ports{*engine, *replicator,
+                                                 monitor ? &*monitor : nullptr,
+                                                 clock, callbacks.logger});
+  if (absl::Status s = memory_limit->Save(); !s.ok()) return s;
+  live_options.emplace(options, std::bind_front(&NodeParts::ApplyOptions, this),
+                       callbacks.logger);
+  if (absl::Status s = limit.Check(); !s.ok()) return s;
+  PublishRole();  // before other nodes can change the role
+  if (promotion) promotion->Advance(replicator->status().view);
+  if (absl::Status s = OpenServices(); !s.ok()) return s;
+  replicator->Start([this] { Tick(); });
+  started_ = true;
+  // Before the sentinel starts, which would compete with it.
+  if (promotion) {
+    if (absl::Status s = AwaitMastership(limit); !s.ok()) return s;
+  }
+  // Only now: whoever opens a node wants an answer.
+  if (shortage_ != nullptr) shortage_->BeginWaits();
+  if (monitor) monitor->Start();
+  if (monitor)
+    handovers.emplace(*replicator, *monitor, clock, callbacks.logger);
+  return absl::OkStatus();
+}
+
+// Writes are still admitted meanwhile: this node may become their master.
+absl::Duration NodeParts::DrainWrites() {
+  const absl::Duration half = options.close_timeout / 2;
+  const MonoTime begun = clock.Mono();
+  if (started_) commands->forwarder().Drain(begun + half);
+  return drained_for_ = std::min(clock.Mono() - begun, half);
+}
+
+void NodeParts::EndCallbacks() {
+  // 1. Writes and asynchronous operations: those that wait get kCancelled.
+  //    Writes come first: a callback may be waiting in one, and the other Stop()
+  //    calls wait for the callback thread.
+  if (commands) commands->Close();
+  if (loads) loads->Stop();
+  if (async_loads) async_loads->Stop();
+  if (backups) backups->Stop();
+  if (security) security->Stop();
+  if (member_changes) member_changes->Stop();
+  if (handovers) handovers->Stop();
+  if (monitor) monitor->CancelRecovery();
+  if (memory_limit) memory_limit->EndWaits();
+  if (reader) reader->Stop();
+  if (commands) commands->acks()->Stop();
+  admin_server.Stop();  // last: it waits for the calls that were just cancelled
+  // 2. The callback thread: from now on only the application's logger and
+  //    on_progress are called.
+  callbacks.executor.Stop();
+}
+
+NodeParts::~NodeParts() {
+  EndCallbacks();
+  Stop().IgnoreError();  // it is logged
+  // 8. The members, in reverse. `backups` waits for a backup that hangs on the
+  //    disk.
+}
+
+void NodeParts::Abandon() {
+  started_ = false;
+  commands->Close();
+}
+
+void NodeParts::Halt() {
+  DrainWrites();
+  commands->Close();
+  if (handovers) handovers->Stop();
+  security->Stop();
+  Stop().IgnoreError();
+  if (network) network->Halt();
+  security->StopReloading();
+  backups->StopAndAwait();
+  engine->Halt();
+}
+
+absl::Status NodeParts::Stop() {
+  std::call_once(stop_once_, [this] { stopped_ = StopOnce(); });
+  return stopped_;
+}
+
+// Each step ends what could still call into the parts that end after it.
+absl::Status NodeParts::StopOnce() {
+  const absl::Duration half = options.close_timeout / 2;
+  const MonoTime halfway = clock.Mono() + (half - drained_for_);
+  // No write begins any more, and the replicas still have their master.
+  if (started_ && handovers) handovers->Leave((half - drained_for_) / 2);
+  if (started_) AwaitQuorumBeforeClose(*engine, *replicator, clock, halfway);
+  if (shortage_ != nullptr) {
+    if (started_) OutlastShortage(*engine, *shortage_, clock, halfway);
+    shortage_->EndWaits();  // the threads that end below may be waiting
+  }
+  // 3. The sentinel: it asks nobody any more, and answers that it is closing.
+  if (monitor) monitor->Stop();
+  // 4. The services: running handlers are cancelled and waited for. Then the
+  //    connection for forwarded writes is closed.
+  if (commands) commands->server().Stop();
+  admin_server.Close();
+  if (network) network->Shutdown();
+  if (network) network->to_master().Close();
+  // 5. The replicator: its links and its thread end, and the write gate closes.
+  //    It calls nobody back from now on.
+  if (replicator) replicator->Stop();
+  // 6. The change stream: it reads the log for the application no more.
+  if (changes) changes->Stop();
+  // 7. The disk: everything is synced, and the state is marked as clean.
+  if (!started_) return absl::OkStatus();
+  memory_limit->Stop();
+  const absl::Status clean =
+      SyncAndMarkClean(*engine, *replicator, clock.Mono() + half);
+  if (!clean.ok()) {
+    LogMessage(callbacks.logger, LogLevel::kWarning,
+               absl::StrCat("not closed cleanly: ", clean.ToString()));
+  }
+  return clean;
+}
+
+absl::Status NodeParts::OpenEngine(const OpenStorage& open_storage,
+                                   const Limit& limit) {
+  std::unique_ptr<engine::Storage> storage;
+  if (!options.data_dir.empty()) {
+    auto opened = open_storage(options.data_dir, callbacks.logger);
+    if (!opened.ok()) return opened.status();
+    storage = *std::move(opened);
+  }
+  engine::Shortage* const shortage = storage ? storage->shortage() : nullptr;
+  engine::TaskRegistry::Listener on_progress;
+  if (callbacks.on_progress) {
+    on_progress = [this](const engine::TaskStatus& work) {
+      callbacks.on_progress(ToWorkStatus(work));
+    };
+  }
+  auto opened = engine::Engine::Open(
+      MakeEngineOptions(options), std::move(storage), clock, callbacks.logger,
+      std::move(on_progress), limit);
+  if (!opened.ok()) return opened.status();
+  engine = *std::move(opened);
+  shortage_ = shortage;
+  return absl::OkStatus();
+}
+
+// Binds the port before any part is told this node's address.
+absl::Status NodeParts::OpenNetwork() {
+  if (options.is_private()) return absl::OkStatus();
+  const std::string own = AddressOf(options, options.node_id);
+  const bool any_port = PortOf(own) == 0;
+  std::string listen = options.listen.empty() ? own : options.listen;
+  if (any_port && PortOf(listen) == 0) {
+    const auto expected = PortOf(replication::ExpectedAddress(*engine));
+    listen = WithPort(listen, expected.value_or(0));
+  }
+  if (!network)
+    network = MakeGrpcNetwork(options, security->credentials(), clock,
+                              callbacks.logger, shared_port.get());
+  if (absl::Status s = network->Bind(listen); !s.ok()) return s;
+  // With a port of 0, this node is the only one in the list.
+  if (any_port) options.members[0].address = WithPort(own, network->port());
+  return absl::OkStatus();
+}
+
+absl::Status NodeParts::OpenReplicator() {
+  auto state = replication::OpenMemberState(
+      *engine,
+      {.group = options.group,
+       .name = options.node_id,
+       .address = AddressOf(options, options.node_id),
+       .moved_from = options.moved_from,
+       .may_move = options.autopilot.has_value(),
+       .data_dir = options.data_dir,
+       .members = ToConfiguration(options),
+       .boot = options.fsync == Fsync::kAlways ? "-" : BootIdentity()});
+  if (!state.ok()) return state.status();
+  if (state->old_copy) {
+    LogMessage(callbacks.logger, LogLevel::kWarning,
+               replication::kOldCopyAdvice);
+  }
+  restored_ = replication::AwaitsRestoredGroup(*engine, *state);
+  const bool alone = replication::IsAlone(*state, engine->last_index());
+  if (!options.join.empty() && alone) {
+    LogMessage(
+        callbacks.logger, LogLevel::kWarning,
+        "join is ignored: this node has a group of its own, with no other "
+        "members. To have it join another group, give it an empty data_dir");
+  }
+  replicator.emplace(
+      MakeReplicationOptions(options), *std::move(state), *engine,
+      network ? network->streams() : no_network, clock, callbacks.logger,
+      [this] {
+        memory_limit->Advance();
+        PublishRole();
+        if (monitor) return monitor->MemberChanged();
+        promotion->Advance(replicator->status().view);
+      },
+      [this] {
+        changes->Wake();
+        commands->OnCommitMoved();
+      },
+      replication::DroppedOptions{
+          .dir = options.data_dir.empty()
+                     ? ""
+                     : replication::DroppedDirIn(options.data_dir),
+          .listener =
+              MakeDroppedFeed(callbacks.executor, callbacks.on_dropped_writes),
+          .done_again = [this](const auto& record) {
+            return IsDoneAgain(*engine, record);
+          }});
+  if (alone) promotion.emplace(*replicator);
+  return absl::OkStatus();
+}
+
+// The parts that serve the application's calls.
+void NodeParts::OpenOperations() {
+  Executor& executor = callbacks.executor;
+  presence.emplace(*engine, *replicator, options);
+  now.emplace(*engine, *replicator, clock, [this] { changes->Wake(); });
+  const auto facts = [this] { return replicator->log_facts(); };
+  const auto ask_now = [this](absl::Duration patience) {
+    return now->Ask(patience);
+  };
+  changes.emplace(*engine, facts, executor, options.databases, ask_now);
+  messages.emplace(*changes, facts, ask_now, executor.exceptions());
+  loads = std::make_shared<ReadThrough>(
+      options,
+      [this] { return ReachesMaster(*replicator) && engine->shortage().ok(); },
+      [this](const Command& command) { return commands->Execute(command); });
+  const auto check_data = [this] {
+    return presence->HasData() ? absl::OkStatus() : presence->NoData();
+  };
+  commands.emplace(
+      CommandExecutor::Ports{
+          *engine, *replicator, network ? network->to_master() : no_network,
+          executor, clock, [this] { return NotMaster(); }, check_data},
+      MakeCommandOptions(options));
+  reader = std::make_shared<FreshReader>(*engine, *replicator, executor, clock);
+  transactions.emplace(Transactions::Ports{*engine, *commands, *reader, clock,
+                                           options.databases, check_data});
+  async_loads = std::make_shared<AsyncLoads>(
+      AsyncLoads::Ports{*engine, *commands, *loads, executor, clock});
+  backups.emplace([this](const std::string& dir, const Limit& limit) {
+    return BackUpEngine(*engine, dir, limit);
+  });
+  member_changes = std::make_shared<MemberChanges>(
+      executor, clock,
+      [this](const auto& request, MonoTime deadline, auto answer) {
+        if (options.is_private()) return answer(NoMembersInAPrivateStore());
+        if (request.kind == replication::ChangeRequest::Kind::kMove) {
+          const absl::Status valid =
+              ValidateAddress("address", request.address);
+          if (!valid.ok()) return answer(valid);
+        }
+        replicator->ChangeMembers(
+            request, deadline,
+            [this, answer = std::move(answer)](const absl::Status& made) {
+              answer(absl::IsFailedPrecondition(made) ? NotMaster() : made);
+            });
+      });
+  async.emplace(*commands, reader, *backups, *security, member_changes,
+                &*transactions, async_loads);
+}
+
+sentinel::Options NodeParts::SentinelOptionsOf(const Options& from) const {
+  sentinel::Options to = MakeSentinelOptions(from, *replicator);
+  to.profile = {.version = VIGIL_VERSION, .labels = from.labels};
+  to.clock_origin = {clock.Wall().ms - clock.Mono().ns / 1'000'000};
+  const replication::Configuration first = replicator->view().configuration;
+  if (restored_ && first.version == 0) {
+    to.restored = true;
+    to.members = first.members;
+  }
+  return to;
+}
+
+absl::Status NodeParts::OpenMonitor() {
+  if (options.is_private()) return absl::OkStatus();
+  sentinel::PersistentState state;
+  if (const std::string saved = engine->ReadMeta(kSentinelMeta);
+      !saved.empty()) {
+    auto read = sentinel::DecodePersistentState(saved);
+    if (!read.ok()) return read.status();
+    state = *read;
+  }
+  const sentinel::Options to = SentinelOptionsOf(options);
+  const auto save = [this](const std::string& bytes) {
+    return engine->WriteMeta(kSentinelMeta, bytes);
+  };
+  const auto announce = [this](const sentinel::SentinelEvent& event) {
+    LogMessage(callbacks.logger,
+               sentinel::event_names::IsStep(event.name, event.text)
+                   ? LogLevel::kDebug
+                   : LogLevel::kNotice,
+               absl::StrCat(event.name, " ", event.text));
+    const Event published{.name = event.name,
+                          .text = event.text,
+                          .time = absl::FromUnixMillis(clock.Wall().ms)};
+    callbacks.events.Publish(published);
+    admin_server.polls().OnEvent(published);
+  };
+  monitor.emplace(to, state,
+                  sentinel::Monitor::Ports{.transport = network->to_sentinels(),
+                                           .member = *replicator,
+                                           .clock = clock,
+                                           .save = save,
+                                           .announce = announce});
+  return absl::OkStatus();
+}
+
+absl::Status NodeParts::OpenServices() {
+  if (options.is_private()) return absl::OkStatus();
+  return network->Listen(
+      {*replicator, *monitor, commands->server(), admin_server});
+}
+
+absl::Status NodeParts::AwaitMastership(const Limit& limit) {
+  const std::stop_callback wake(limit.stop,
+                                [this] { role_published_.Notify(); });
+  for (;;) {
+    const uint64_t seen = role_published_.Seen();
+    if (callbacks.roles.latest().role == NodeRole::kMaster)
+      return absl::OkStatus();
+    if (absl::Status s = engine->storage_health(); !s.ok()) return s;
+    if (!replicator->status().view.healthy)
+      return absl::InternalError("the disk failed; the log says how");
+    if (absl::Status s = limit.Check(); !s.ok()) return s;
+    role_published_.WaitPast(seen, limit.deadline);
+  }
+}
+
+absl::Status NodeParts::AwaitReady(absl::Duration timeout) {
+  // To catch up is no change of the role, so it does not wake this thread.
+  constexpr absl::Duration kPollInterval = absl::Milliseconds(10);
+  const MonoTime deadline = clock.Mono() + timeout;
+  for (;;) {
+    const uint64_t seen = role_published_.Seen();
+    if (commands->admission().closed())
+      return absl::CancelledError("the node is closed");
+    if (presence->HasData() && ReachesMaster(*replicator) &&
+        !callbacks.roles.latest().master.empty())
+      return absl::OkStatus();
+    if (clock.Mono() >= deadline) break;
+    role_published_.WaitPast(seen,
+                             std::min(deadline, clock.Mono() + kPollInterval));
+  }
+  const std::string obstacle = CollectReport(*this).obstacle;
+  return absl::DeadlineExceededError(
+      "the node is not ready: " +
+      (obstacle.empty() ? "it has not caught up with a master" : obstacle));
+}
+
+bool NodeParts::ApplyOptions(const Options& changed,
+                             const OptionChanges& asked) {
+  engine->SetOptions(MakeEngineOptions(changed));
+  const bool must_save = memory_limit->Change(changed, asked);
+  replicator->SetOptions(MakeReplicationOptions(changed, options));
+  commands->SetBounds(BoundsIn(changed));
+  if (monitor) monitor->SetOptions(SentinelOptionsOf(changed));
+  return must_save;
+}
+
+void NodeParts::Tick() {
+  memory_limit->Tick();
+  ReportReads();
+  // These start the threads whose work is due, and those that the system has
+  // refused.
+  security->Tick();
+  callbacks.reporter.Retry();
+  callbacks.executor.Retry();
+  changes->Retry();
+  commands->acks()->Retry();
+}
+
+void NodeParts::ReportReads() {
+  const bool wanted = engine->evicts() && !replicator->write_terms().epoch &&
+                      ReachesMaster(*replicator);
+  const auto touch = commands->recent_reads().Take(wanted);
+  if (touch == nullptr) return;
+  // Not on the replicator's thread: whoever calls the forwarder may do all its work.
+  callbacks.executor.Post([this, touch] {
+    commands->Send(
+        *touch, [this](const auto&) { commands->recent_reads().OnAnswered(); });
+  });
+}
+
+void NodeParts::PublishRole() {
+  const replication::ReplicatorStatus status = replicator->status();
+  callbacks.roles.Publish(ToRoleView(status));
+  commands->forwarder().SetProtocol(status.view.configuration.protocol);
+  commands->forwarder().SetRoute(RouteTo(status));
+  admin_server.polls().OnChange();
+  engine->waiters()->OnAnyChange();
+  role_published_.Notify();
+}
+
+absl::Status NodeParts::NotMaster() const {
+  return NotMasterError(callbacks.roles.latest());
+}
+
+}  // namespace vigil

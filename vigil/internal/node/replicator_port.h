@@ -1,0 +1,62 @@
+// ReplicatorPort: the ReplicationPort of a real node.
+//
+// Thread-safe. Lifetime: `engine` and `replicator` must outlive it.
+#ifndef VIGIL_INTERNAL_NODE_REPLICATOR_PORT_H_
+#define VIGIL_INTERNAL_NODE_REPLICATOR_PORT_H_
+
+#include <cstdint>
+#include <functional>
+#include <utility>
+
+#include "engine/engine.h"
+#include "replication/replicator.h"
+#include "vigil/internal/write/replication_port.h"
+
+namespace vigil {
+
+class ReplicatorPort final : public ReplicationPort {
+ public:
+  ReplicatorPort(engine::Engine& engine, replication::Replicator& replicator,
+                 std::function<absl::Status()> not_master)
+      : engine_(engine),
+        replicator_(replicator),
+        not_master_(std::move(not_master)) {}
+
+  replication::WriteTerms write_terms() const override {
+    return replicator_.write_terms();
+  }
+  replication::CommitPoint commit_point() const override {
+    return replicator_.commit_point();
+  }
+  replication::EndedEpoch ended_epoch() const override {
+    return replicator_.ended_epoch();
+  }
+  bool isolated() const override { return replicator_.isolated(); }
+  Epoch EpochAt(uint64_t index) const override {
+    return replicator_.log_facts().history.EpochAt(index);
+  }
+  absl::Status NotMaster() const override { return not_master_(); }
+
+  void RequestSync(uint64_t index) override { engine_.RequestSync(index); }
+  void AskHeld(uint64_t index) override { replicator_.AskHeld(index); }
+  void AskDurable(uint64_t index) override { replicator_.AskDurable(index); }
+  void AskQuorum() override { replicator_.AskQuorum(); }
+
+  void AwaitCommits(MonoTime deadline,
+                    absl::FunctionRef<bool()> done) override {
+    for (;;) {
+      const uint64_t seen = replicator_.commit_moved().Seen();
+      if (done() || !replicator_.commit_moved().WaitPast(seen, deadline))
+        return;
+    }
+  }
+
+ private:
+  engine::Engine& engine_;
+  replication::Replicator& replicator_;
+  const std::function<absl::Status()> not_master_;
+};
+
+}  // namespace vigil
+
+#endif  // VIGIL_INTERNAL_NODE_REPLICATOR_PORT_H_

@@ -1,0 +1,360 @@
+#include "vigil/internal/node/transactions.h"
+
+#include <atomic>
+#include <exception>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "absl/container/inlined_vector.h"
+#include "engine/transaction/transaction.h"
+#include "vigil/internal/write/expiry.h"
+#include "vigil/internal/write/transaction_impl.h"
+
+namespace vigil {
+
+using TransactionMode = engine::TransactionScope::Mode;
+
+struct Transactions::Call {
+  Call(absl::Span<const KeyName> declared, Transaction::Body run,
+       const TransactOptions& given, const Ports& ports)
+      : body(run),
+        options(given),
+        ack(given.ack.Or(ports.commands.default_ack())) {
+    if (!given.read_only) options.ack = ack;
+    valid = CheckTransactOptions(given);
+    for (const KeyName& key : declared) {
+      if (!engine::IsDatabase(key.database, ports.databases))
+        valid = CheckDatabase(key.database, ports.databases);
+      keys.push_back({key.name, key.database});
+    }
+  }
+
+  const Transaction::Body body;
+  TransactOptions options;
+  absl::InlinedVector<engine::TransactionScope::Key, 8> keys;
+  absl::Status valid;
+  // Of the last run of the body: what it returned, and the Ack that it needs.
+  absl::Status verdict;
+  Ack ack;
+  bool popped = false;
+  uint64_t gate = 0;  // as in TransactionScope
+};
+
+absl::StatusOr<uint64_t> Transactions::Run(Call& call, TransactionMode mode,
+                                           MonoTime deadline,
+                                           Proposal* proposal) {
+  bool given_up = false;  // by the body alone
+  // A read invalidates nothing. For a proposal, its checks do so on the master.
+  const std::function<void(const Command&)> none;
+  const auto& on_command =
+      mode == TransactionMode::kWrite ? ports_.commands.on_command() : none;
+  const auto run = [&](engine::Transaction* transaction) -> absl::Status {
+    TransactionImpl handle(*transaction, ports_.databases, on_command,
+                           call.options);
+    call.verdict = call.body(handle);
+    call.ack = handle.ack();
+    call.popped = transaction->popped();
+    if (!handle.misuse().ok()) {
+      call.verdict = handle.misuse();
+      call.ack = call.options.ack;
+    }
+    // It was admitted for a weaker Ack. A proposal is admitted by the master.
+    if (mode == TransactionMode::kWrite && call.ack != call.options.ack) {
+      const auto admitted = ports_.commands.admission().CheckAck(call.ack);
+      if (!admitted.ok()) return admitted.status();
+    }
+    given_up = !call.verdict.ok() && transaction->status().ok();
+    if (proposal != nullptr) {
+      transaction->ForEachProposed(
+          /*with_effects=*/call.verdict.ok(),
+          [&](const engine::Mutation& each) {
+            proposal->operations.Add(ProposedOperation(each));
+          });
+    }
+    return call.verdict;
+  };
+  absl::StatusOr<uint64_t> index =
+      ports_.engine.Transact({.keys = call.keys,
+                              .all_keys = call.options.all_keys,
+                              .mode = mode,
+                              .busy_after = call.options.busy_after,
+                              .gate = call.gate,
+                              .mirrors = call.options.mirrors,
+                              .manual_flush = call.options.manual_flush},
+                             run, deadline);
+  if (given_up) return 0;
+  return index;
+}
+
+absl::Status Transactions::RunReadOnly(Call& call) {
+  const auto check_data = [&] {
+    const bool loads =
+        call.options.mirrors &&
+        ports_.engine.mirror_phase() == engine::MirrorPhase::kLoading;
+    return loads ? absl::OkStatus() : ports_.check_data();
+  };
+  if (absl::Status s = check_data(); !s.ok()) return s;
+  const auto ran = Run(call, TransactionMode::kRead, MonoTime{});
+  if (!ran.ok()) return ran.status();
+  for (const auto& key : call.keys) ports_.commands.recent_reads().Note(key);
+  // A full sync may have freed the data meanwhile.
+  if (absl::Status s = check_data(); !s.ok()) return s;
+  return std::move(call.verdict);
+}
+
+absl::StatusOr<Written> Transactions::RunOnMaster(Call& call,
+                                                  absl::Duration timeout,
+                                                  OnFull on_full) {
+  const bool waits = on_full == OnFull::kWait && timeout > absl::ZeroDuration();
+  Command command{.ack = call.options.ack,
+                  .timeout = timeout,
+                  .all_keys = call.options.all_keys};
+  // Transact has no time-out. An Update that has one, and does not wait, is asynchronous.
+  GivesWay gives_way =
+      timeout > absl::ZeroDuration() ? GivesWay::kToStarving : GivesWay::kNever;
+  if (call.options.gives_way) gives_way = GivesWay::kAlways;
+  return ports_.commands.writer().Apply(
+      command,
+      {.on_full = waits ? OnFull::kWait : OnFull::kRefuse,
+       .defer_send = !waits,
+       .gives_way = gives_way,
+       .keys = call.keys,
+       .mirrors = call.options.mirrors},
+      [&](MonoTime deadline, uint64_t gate) {
+        call.gate = gate;
+        absl::StatusOr<uint64_t> index =
+            Run(call, TransactionMode::kWrite, deadline);
+        command.ack = call.ack;
+        return index;
+      });
+}
+
+absl::StatusOr<TransactResult> Transactions::Transact(
+    absl::Span<const KeyName> keys, Transaction::Body body,
+    const TransactOptions& options) {
+  Call call(keys, body, options, ports_);
+  if (!call.valid.ok()) return call.valid;
+  if (options.read_only) {
+    if (absl::Status s = RunReadOnly(call); !s.ok()) return s;
+    return TransactResult{};
+  }
+  const absl::StatusOr<Written> written =
+      RunOnMaster(call, absl::ZeroDuration(), OnFull::kRefuse);
+  if (!written.ok()) return written.status();
+  if (!call.verdict.ok()) return call.verdict;
+  const PendingAck& ack = written->ack;
+  if (!ack.verdict.ok()) return ack.verdict;
+  return TransactResult{.receipt = ack.receipt,
+                        .changed = ack.applied,
+                        .pending = !ack.reached(),
+                        .ack = call.ack,
+                        .popped = call.popped};
+}
+
+absl::StatusOr<Receipt> Transactions::Update(absl::Span<const KeyName> keys,
+                                             Transaction::Body body,
+                                             const TransactOptions& options) {
+  Call call(keys, body, options, ports_);
+  if (!call.valid.ok()) return call.valid;
+  if (options.read_only) {
+    if (absl::Status s = RunReadOnly(call); !s.ok()) return s;
+    return Receipt{};
+  }
+  const MonoTime deadline = ports_.clock.Mono() + options.timeout;
+  absl::StatusOr<Written> written =
+      RunOnMaster(call, options.timeout, OnFull::kWait);
+  if (!options.mirrors &&
+      ports_.commands.forwarder().Takes(written.status(), options.timeout))
+    return RunOnReplica(call, deadline);
+  if (!written.ok()) return written.status();
+  if (!call.verdict.ok()) written->ack.verdict = call.verdict;
+  return ports_.commands.AwaitAck(written->ack, written->deadline);
+}
+
+// Makes a Proposal on a replica: Run() within a read of FreshnessAfter(), then Take().
+class Transactions::Rehearsal {
+ public:
+  Rehearsal(Transactions& owner, Call& call, MonoTime deadline)
+      : owner_(owner), call_(call), deadline_(deadline) {}
+
+  static Freshness FreshnessAfter(int losses) {
+    return losses > 0 ? Freshness::MaxStaleness(absl::ZeroDuration())
+                      : Freshness::Local();
+  }
+  absl::Duration left() const { return deadline_ - owner_.ports_.clock.Mono(); }
+
+  void Run() {
+    proposal_ = {};
+    swapped_at_ = owner_.ports_.engine.last_swap_index();
+    ran_ = owner_.Run(call_, TransactionMode::kPropose, deadline_, &proposal_)
+               .status();
+  }
+
+  absl::StatusOr<Proposal> Take(const absl::StatusOr<ReadPoint>& point) {
+    if (!point.ok()) return point.status();
+    if (absl::IsFailedPrecondition(ran_))
+      return owner_.ports_.commands.NotMaster();
+    if (!ran_.ok()) return ran_;
+    proposal_.point = *point;
+    proposal_.verdict = call_.verdict;
+    proposal_.ack = call_.ack;
+    // `point` may be after the body, and the master looks for swaps only after that.
+    proposal_.stale = owner_.ports_.engine.last_swap_index() != swapped_at_;
+    if (proposal_.stale) proposal_.operations = {};
+    return std::move(proposal_);
+  }
+
+ private:
+  Transactions& owner_;
+  Call& call_;
+  const MonoTime deadline_;
+  Proposal proposal_;
+  absl::Status ran_;
+  uint64_t swapped_at_ = 0;
+};
+
+absl::StatusOr<Receipt> Transactions::RunOnReplica(Call& call,
+                                                   MonoTime deadline) {
+  Rehearsal rehearsal(*this, call, deadline);
+  const auto propose = [&](int losses) {
+    std::exception_ptr thrown;  // must not unwind the reader
+    const auto run = [&] {
+      try {
+        rehearsal.Run();
+      } catch (...) {
+        thrown = std::current_exception();
+      }
+    };
+    const absl::StatusOr<ReadPoint> point = ports_.reader.Read(
+        Rehearsal::FreshnessAfter(losses), run, rehearsal.left());
+    if (thrown) std::rethrow_exception(thrown);
+    return rehearsal.Take(point);
+  };
+  return ProposeUntilAccepted(
+      propose,
+      [&](const Command& batch) { return ports_.commands.Execute(batch); },
+      ports_.clock, deadline);
+}
+
+// Owns the arguments of an Async::Update. On a replica each of its steps is an asynchronous
+// operation with a permit, as in WaitingCall, and owns it in turn.
+class Transactions::AsyncUpdate final
+    : public Cancellable,
+      public std::enable_shared_from_this<AsyncUpdate> {
+ public:
+  AsyncUpdate(Transactions& owner, Async& async, absl::Span<const KeyName> keys,
+              Async::Body body, const TransactOptions& options,
+              Async::Done<Receipt> done)
+      : commands_(owner.ports_.commands),
+        async_(async),
+        body_(std::move(body)),
+        done_(std::move(done)),
+        call_(keys, guarded_, options, owner.ports_),
+        rehearsal_(owner, call_, owner.ports_.clock.Mono() + options.timeout) {
+    if (!body_) call_.valid = absl::InvalidArgumentError("the body is empty");
+    names_.reserve(keys.size());
+    for (auto& key : call_.keys) key.name = names_.emplace_back(key.name);
+  }
+
+  Call& call() { return call_; }
+  void Attempt() {
+    Await(async_.Read(
+        Rehearsal::FreshnessAfter(loop_.losses()), [this] { rehearsal_.Run(); },
+        rehearsal_.left(),
+        std::bind_front(&AsyncUpdate::OnRead, shared_from_this())));
+  }
+  void Finish(absl::StatusOr<Receipt> result) {
+    body_ = nullptr;
+    if (done_) std::exchange(done_, nullptr)(std::move(result));
+  }
+  void Cancel(uint64_t) override {
+    AsyncOperation step;
+    {
+      MutexLock lock(mu_);
+      cancelled_ = true;
+      step = step_;
+    }
+    step.Cancel();
+  }
+
+ private:
+  void OnRead(const absl::StatusOr<ReadPoint>& point) {
+    if (cancelled_)
+      return Finish(
+          absl::CancelledError("the call was cancelled; nothing was applied"));
+    proposal_ = rehearsal_.Take(point);
+    const auto batch = loop_.BatchOf(proposal_, rehearsal_.left());
+    if (!batch.ok()) return Finish(batch.status());
+    Await(commands_.Begin(
+        *batch, std::bind_front(&AsyncUpdate::OnOutcome, shared_from_this())));
+  }
+  void OnOutcome(const absl::StatusOr<Outcome>& outcome) {
+    const auto result = loop_.After(*proposal_, outcome);
+    result ? Finish(*result) : Attempt();
+  }
+  void Await(const AsyncOperation& step) {
+    if (!step.accepted()) return Finish(step.status());
+    {
+      MutexLock lock(mu_);
+      step_ = step;
+    }
+    if (cancelled_) step.Cancel();
+  }
+
+  CommandExecutor& commands_;
+  Async& async_;
+  Async::Body body_;
+  const std::function<absl::Status(Transaction&)> guarded_ =
+      [this](Transaction& transaction) {
+        try {
+          return body_(transaction);
+        } catch (...) {
+          return absl::UnknownError(
+              "the body threw an exception; nothing was applied");
+        }
+      };
+  Async::Done<Receipt> done_;
+  std::vector<std::string> names_;
+  Call call_;
+  Rehearsal rehearsal_;
+  ProposalLoop loop_;
+  absl::StatusOr<Proposal> proposal_;
+  Mutex mu_;
+  AsyncOperation step_ ABSL_GUARDED_BY(mu_);
+  std::atomic<bool> cancelled_{false};
+};
+
+AsyncOperation Transactions::Begin(Async& async, absl::Span<const KeyName> keys,
+                                   Async::Body body,
+                                   const TransactOptions& options,
+                                   Async::Done<Receipt> done) {
+  CommandExecutor& commands = ports_.commands;
+  const auto update = std::make_shared<AsyncUpdate>(
+      *this, async, keys, std::move(body), options, std::move(done));
+  if (absl::Status permit = commands.AcquirePermit(); !permit.ok())
+    return AsyncOperation(std::move(permit));
+  const auto finish = std::bind_front(&AsyncUpdate::Finish, update);
+  Call& call = update->call();
+  absl::StatusOr<Receipt> result = Receipt{};
+  if (!call.valid.ok()) {
+    result = call.valid;
+  } else if (options.read_only) {
+    if (absl::Status s = RunReadOnly(call); !s.ok()) result = s;
+  } else if (auto written = RunOnMaster(call, options.timeout, OnFull::kRefuse);
+             written.ok()) {
+    if (!call.verdict.ok()) written->ack.verdict = call.verdict;
+    return commands.AnswerAtAck(*written, finish);
+  } else if (!options.mirrors &&
+             commands.forwarder().Takes(written.status(), options.timeout)) {
+    commands.acks()->Answer([update](const auto&) { update->Attempt(); },
+                            result);
+    return {update, 0};
+  } else {
+    result = written.status();
+  }
+  commands.acks()->Answer(finish, std::move(result));
+  return {};
+}
+
+}  // namespace vigil

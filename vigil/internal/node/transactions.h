@@ -1,0 +1,72 @@
+// Transactions: Node::Transact, Node::Update and Async::Update.
+//
+//   read_only ─────▶ the body, on this node's data
+//   on the master ─▶ Writer ─▶ the body ─▶ one record ─▶ (Update: its Ack)
+//   on a replica ──▶ (Update only) the body, not applied ─▶ a Proposal ─▶ the master
+//
+// Thread-safety: thread-safe. Lifetime: all that `Ports` refers to outlives it.
+#ifndef VIGIL_INTERNAL_NODE_TRANSACTIONS_H_
+#define VIGIL_INTERNAL_NODE_TRANSACTIONS_H_
+
+#include <cstdint>
+#include <functional>
+#include <utility>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "absl/types/span.h"
+#include "engine/base/clock.h"
+#include "engine/engine.h"
+#include "vigil/internal/node/command_executor.h"
+#include "vigil/internal/read/fresh_reader.h"
+#include "vigil/internal/write/proposal.h"
+#include "vigil/transaction.h"
+
+namespace vigil {
+
+class Transactions {
+ public:
+  struct Ports {
+    engine::Engine& engine;
+    CommandExecutor& commands;
+    FreshReader& reader;
+    const Clock& clock;
+    int databases;
+    // Not OK: this node lacks the data of its group (DataPresence).
+    std::function<absl::Status()> check_data;
+  };
+
+  explicit Transactions(Ports ports) : ports_(std::move(ports)) {}
+
+  absl::StatusOr<TransactResult> Transact(absl::Span<const KeyName> keys,
+                                          Transaction::Body body,
+                                          const TransactOptions& options);
+  absl::StatusOr<Receipt> Update(absl::Span<const KeyName> keys,
+                                 Transaction::Body body,
+                                 const TransactOptions& options);
+
+  // As Async::Update. `async` is that of the same node.
+  AsyncOperation Begin(Async& async, absl::Span<const KeyName> keys,
+                       Async::Body body, const TransactOptions& options,
+                       Async::Done<Receipt> done);
+
+ private:
+  struct Call;
+  class Rehearsal;
+  class AsyncUpdate;
+
+  // Runs the body. An error is the engine's; the body's is in call.verdict.
+  // Returns the index of the record, or 0.
+  absl::StatusOr<uint64_t> Run(Call& call, engine::TransactionScope::Mode mode,
+                               MonoTime deadline, Proposal* proposal = nullptr);
+  absl::Status RunReadOnly(Call& call);
+  absl::StatusOr<Written> RunOnMaster(Call& call, absl::Duration timeout,
+                                      OnFull on_full);
+  absl::StatusOr<Receipt> RunOnReplica(Call& call, MonoTime deadline);
+
+  const Ports ports_;
+};
+
+}  // namespace vigil
+
+#endif  // VIGIL_INTERNAL_NODE_TRANSACTIONS_H_

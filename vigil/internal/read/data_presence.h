@@ -1,0 +1,93 @@
+// DataPresence: whether this node has the data of its group, so that a key which
+// it does not find does not exist.
+//
+// Thread-safe.
+// Lifetime: `engine` and `replicator` must outlive it.
+#ifndef VIGIL_INTERNAL_READ_DATA_PRESENCE_H_
+#define VIGIL_INTERNAL_READ_DATA_PRESENCE_H_
+
+#include <array>
+#include <atomic>
+#include <cstddef>
+
+#include "absl/status/status.h"
+#include "engine/base/reason.h"
+#include "engine/engine.h"
+#include "replication/replicator.h"
+#include "vigil/internal/read/fresh_read.h"
+#include "vigil/options.h"
+
+namespace vigil {
+
+class DataPresence {
+ public:
+  // A node that begins empty cannot tell whether its group is new or whether it has
+  // lost its data, until it has formed the group or caught up with it.
+  // REQUIRES: the replicator has not been started.
+  DataPresence(const engine::Engine& engine,
+               const replication::Replicator& replicator,
+               const Options& options)
+      : engine_(engine),
+        replicator_(replicator),
+        mirror_phase_(engine.mirror_phase()),
+        frees_data_(!options.serve_during_full_sync),
+        awaits_data_(engine.last_index() == 0) {}
+
+  // Every Get asks this, so it calls the engine only if that can have freed its
+  // data.
+  bool HasData() const {
+    return !AwaitsData() && !(frees_data_ && engine_.loading()) &&
+           !loads_mirror();
+  }
+
+  // Then even a key that is found may be incomplete.
+  bool loads_mirror() const {
+    return mirror_phase_ == engine::MirrorPhase::kLoading;
+  }
+
+  // Whether a lookup has seen all keys. `had_data` is what HasData() said before
+  // it: the data may have arrived since then.
+  bool SawAll(bool had_data) const { return had_data && HasData(); }
+  // The answer to a miss.
+  absl::Status NotFound(bool had_data) const {
+    if (SawAll(had_data)) return NoSuchKey();
+    return NoData();
+  }
+  absl::Status NoData() const {
+    if (!awaits_data_ && !loads_mirror()) return DataNotLoaded();
+    return WithReason(engine::Reason::kLoading,
+                      absl::UnavailableError(
+                          "this node does not have the data of its group yet"));
+  }
+
+ private:
+  // A miss is normal, so it must not allocate. Copies of a status share a reference count,
+  // so threads copy different ones. They are never freed: a node may be read during exit().
+  static const absl::Status& NoSuchKey() {
+    struct Miss {
+      absl::Status status = absl::NotFoundError("no such key");
+    };
+    static const auto* const misses = new std::array<Miss, 256>;
+    static constinit std::atomic<size_t> threads{0};
+    thread_local const Miss* const own = &(*misses)[threads++ % misses->size()];
+    return own->status;
+  }
+
+  // Keeps the answer, because the replicator's cache lines change with every write.
+  bool AwaitsData() const {
+    if (!awaits_data_) return false;
+    if (replicator_.has_caught_up()) awaits_data_ = false;
+    return awaits_data_;
+  }
+
+  const engine::Engine& engine_;
+  const replication::Replicator& replicator_;
+  const std::atomic<engine::MirrorPhase>& mirror_phase_;
+  const bool frees_data_;  // for a full sync
+  // The group may have data that this node has not received yet.
+  mutable std::atomic<bool> awaits_data_;
+};
+
+}  // namespace vigil
+
+#endif  // VIGIL_INTERNAL_READ_DATA_PRESENCE_H_

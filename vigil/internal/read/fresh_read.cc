@@ -1,0 +1,200 @@
+#include "vigil/internal/read/fresh_read.h"
+
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "engine/base/reason.h"
+
+namespace vigil {
+namespace {
+
+using replication::ReadAnswer;
+using replication::ReadOutcome;
+
+absl::Status ToError(ReadOutcome outcome, const Freshness& freshness) {
+  switch (outcome) {
+    case ReadOutcome::kConfirmed:
+    case ReadOutcome::kChanged:
+      break;
+    case ReadOutcome::kLate:
+      return absl::DeadlineExceededError(
+          "this node did not become as fresh as the read asked for in time");
+    case ReadOutcome::kNoMaster:
+      return absl::UnavailableError(
+          "this node could not reach a master in time");
+    case ReadOutcome::kIsolated:
+      return WithReason(
+          engine::Reason::kNoQuorum,
+          absl::UnavailableError("too few members are in reach to confirm that "
+                                 "this node is master"));
+    case ReadOutcome::kBusy:
+      return absl::ResourceExhaustedError(
+          "too many reads wait for this node's replicator; back off");
+    case ReadOutcome::kLost:
+      return absl::AbortedError(
+          absl::StrCat("the group does not have index ", freshness.index,
+                       " of epoch ", freshness.epoch, ": a failover lost it"));
+  }
+  return absl::InternalError("not an error");
+}
+
+}  // namespace
+
+absl::Status DataNotLoaded() {
+  return WithReason(
+      engine::Reason::kLoading,
+      absl::UnavailableError(
+          "this node is loading its data, for or after a full sync"));
+}
+
+absl::Duration FreshNode::AgeOf(MonoTime as_of) const {
+  return as_of == MonoTime{} ? absl::InfiniteDuration() : clock.Mono() - as_of;
+}
+
+void FreshRead::Begin() {
+  request_.run([self = shared_from_this()] { self->Start(); });
+}
+
+void FreshRead::Cancel(const absl::Status& why) {
+  request_.run([self = shared_from_this(), why] {
+    if (self->ended_) return;
+    if (self->waits_for_ != 0)
+      self->node_.replicator.GiveUpRead(self->waits_for_);
+    self->Finish(why);
+  });
+}
+
+// Asks the replicator. Its answer is passed to `then`, unless the read has
+// ended meanwhile.
+template <typename Ask>
+void FreshRead::Wait(Ask ask, void (FreshRead::*then)(const ReadAnswer&)) {
+  waits_for_ = ask([self = shared_from_this(), then](const ReadAnswer& answer) {
+    self->request_.run([self, then, answer] {
+      self->waits_for_ = 0;
+      if (!self->ended_) ((*self).*then)(answer);
+    });
+  });
+}
+
+void FreshRead::Start() {
+  if (ended_) return;
+  // The replicator would answer only when the data are loaded.
+  if (node_.engine.loading()) return Finish(DataNotLoaded());
+  const Freshness& freshness = request_.freshness;
+  switch (freshness.level) {
+    case Freshness::kLocal:
+      return ReadNow();
+    case Freshness::kMaxStaleness:
+      return node_.AgeOf(node_.replicator.fresh_as_of()) <=
+                     freshness.max_staleness
+                 ? ReadNow()
+                 : CatchUp();
+    case Freshness::kAtLeast:
+      if (freshness.index == 0) return ReadNow();
+      return Wait(
+          [&](auto answered) {
+            return node_.replicator.AskRecord(freshness.epoch, freshness.index,
+                                              request_.deadline,
+                                              std::move(answered));
+          },
+          &FreshRead::OnRecord);
+    case Freshness::kLinearizable:
+      return CatchUp();
+  }
+}
+
+void FreshRead::CatchUp() {
+  Wait(
+      [this](auto answered) {
+        return node_.replicator.AskRead(request_.deadline, std::move(answered));
+      },
+      &FreshRead::OnCaughtUp);
+}
+
+void FreshRead::OnCaughtUp(const ReadAnswer& answer) {
+  if (answer.outcome != ReadOutcome::kConfirmed)
+    return Finish(ToError(answer.outcome, request_.freshness));
+  if (request_.freshness.level == Freshness::kLinearizable)
+    return AwaitCommit(answer.epoch);
+  ReadNow();
+}
+
+void FreshRead::OnRecord(const ReadAnswer& answer) {
+  if (answer.outcome != ReadOutcome::kConfirmed)
+    return Finish(ToError(answer.outcome, request_.freshness));
+  ReadNow();
+}
+
+// Returns false if this node's data are not in memory: then the read has ended.
+// Even if its log has what the read asked for, `read` would find nothing.
+bool FreshRead::CallRead() {
+  // What this node gets during `read`, `read` may not see.
+  as_of_ = node_.replicator.fresh_as_of();
+  const bool loading = node_.engine.loading();
+  if (!loading && request_.read) request_.read();
+  // They may have been freed during `read`.
+  if (!loading && !node_.engine.loading()) return true;
+  Finish(DataNotLoaded());
+  return false;
+}
+
+void FreshRead::AwaitSwitch() {
+  Wait(
+      [this](auto answered) {
+        return node_.replicator.AskSwitched(request_.deadline,
+                                            std::move(answered));
+      },
+      &FreshRead::OnRecord);
+}
+
+void FreshRead::ReadNow() {
+  const uint64_t switches = node_.replicator.switches();
+  if (switches % 2 == 1) return AwaitSwitch();
+  if (!CallRead()) return;
+  const uint64_t seen = node_.engine.visible_index();
+  const History history = node_.replicator.log_facts().history;
+  if (node_.replicator.switches() != switches) return Start();
+  const Freshness& freshness = request_.freshness;
+  // A rewind may have removed the record before `read` ran.
+  if (freshness.level == Freshness::kAtLeast && freshness.index != 0 &&
+      (seen < freshness.index ||
+       history.EpochAt(freshness.index).number != freshness.epoch)) {
+    return Start();
+  }
+  Finish(ReadPoint{.epoch = history.EpochAt(seen).number,
+                   .index = seen,
+                   .age = node_.AgeOf(as_of_)});
+}
+
+void FreshRead::AwaitCommit(const Epoch& epoch) {
+  if (!CallRead()) return;
+  seen_ = {.epoch = epoch.number, .index = node_.engine.visible_index()};
+  // The commit needs the acknowledgements of this node and of others.
+  node_.engine.PersistNow();
+  node_.replicator.ReplicateNow();
+  Wait(
+      [&](auto answered) {
+        return node_.replicator.AskCommit(epoch, seen_.index, request_.deadline,
+                                          std::move(answered));
+      },
+      &FreshRead::OnCommitted);
+}
+
+void FreshRead::OnCommitted(const ReadAnswer& answer) {
+  if (answer.outcome == ReadOutcome::kChanged) return CatchUp();
+  if (answer.outcome != ReadOutcome::kConfirmed)
+    return Finish(ToError(answer.outcome, request_.freshness));
+  seen_.age = node_.AgeOf(as_of_);
+  Finish(seen_);
+}
+
+void FreshRead::Finish(absl::StatusOr<ReadPoint> result) {
+  ended_ = true;
+  request_.done(std::move(result));
+  // Free what the callbacks hold now: steps that are left may keep the read
+  // alive.
+  request_.read = nullptr;
+  request_.done = nullptr;
+}
+
+}  // namespace vigil

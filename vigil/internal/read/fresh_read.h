@@ -1,0 +1,93 @@
+// FreshRead: one read of this node's memory, step by step, that is as fresh as
+// asked for.
+//
+//   local            ───────────────────────────────────────────▶ read ─▶ done
+//   max staleness    asked lately, or ask the master ───────────▶ read ─▶ done
+//   at least         the log has the record ────────────────────▶ read ─▶ done
+//   linearizable  ┌▶ ask the master; it asks a quorum; the log is there ─▶ read
+//                 │    ─▶ what was seen is committed, in the same epoch ─▶ done
+//                 └────── no: the master has changed
+//
+// A linearizable read reads first, and then waits until what it saw is
+// committed, because the memory of master and replicas is ahead of the commit.
+//
+// Thread-safety: Cancel() may be called from any thread. `run` must run the
+// steps one after the other. No thread waits.
+// Lifetime: every step that is still to run keeps the read alive. `node` must
+// live until the read has ended.
+#ifndef VIGIL_INTERNAL_READ_FRESH_READ_H_
+#define VIGIL_INTERNAL_READ_FRESH_READ_H_
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <utility>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "engine/base/clock.h"
+#include "engine/engine.h"
+#include "replication/replicator.h"
+#include "vigil/freshness.h"
+
+namespace vigil {
+
+// The answer to reads while the data are on disk only (Engine::loading).
+absl::Status DataNotLoaded();
+
+// What the reads of a node share.
+struct FreshNode {
+  engine::Engine& engine;
+  replication::Replicator& replicator;
+  const Clock& clock;
+
+  // The age of data that are as fresh as Replicator::fresh_as_of() said.
+  absl::Duration AgeOf(MonoTime as_of) const;
+};
+
+class FreshRead : public std::enable_shared_from_this<FreshRead> {
+ public:
+  using Run = std::function<void(std::function<void()> step)>;
+  using Done = std::function<void(absl::StatusOr<ReadPoint>)>;
+  struct Request {
+    Freshness freshness;
+    MonoTime deadline;
+    std::function<void()> read;  // may be empty
+    Run run;
+    Done done;  // called exactly once, as a step
+  };
+
+  FreshRead(FreshNode& node, Request request)
+      : node_(node), request_(std::move(request)) {}
+
+  MonoTime deadline() const { return request_.deadline; }
+  // Call it once.
+  void Begin();
+  // Ends the read with `why`, unless it has ended already.
+  void Cancel(const absl::Status& why);
+
+ private:
+  template <typename Ask>
+  void Wait(Ask ask, void (FreshRead::*then)(const replication::ReadAnswer&));
+  void Start();
+  void CatchUp();
+  void OnCaughtUp(const replication::ReadAnswer& answer);
+  void OnRecord(const replication::ReadAnswer& answer);
+  bool CallRead();
+  void AwaitSwitch();
+  void ReadNow();
+  void AwaitCommit(const Epoch& epoch);
+  void OnCommitted(const replication::ReadAnswer& answer);
+  void Finish(absl::StatusOr<ReadPoint> result);
+
+  FreshNode& node_;
+  Request request_;
+  bool ended_ = false;
+  replication::Token waits_for_ = 0;
+  MonoTime as_of_;  // Replicator::fresh_as_of() before request_.read
+  ReadPoint seen_;
+};
+
+}  // namespace vigil
+
+#endif  // VIGIL_INTERNAL_READ_FRESH_READ_H_

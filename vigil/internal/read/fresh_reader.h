@@ -1,0 +1,72 @@
+// FreshReader: runs the reads that wait until this node is fresh enough.
+//
+// Thread-safety: thread-safe.
+// Lifetime: the arguments of the constructor must outlive it.
+// Invariant: after Stop() no read waits, and each that had begun was answered.
+#ifndef VIGIL_INTERNAL_READ_FRESH_READER_H_
+#define VIGIL_INTERNAL_READ_FRESH_READER_H_
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "absl/time/time.h"
+#include "engine/base/clock.h"
+#include "engine/base/mutex.h"
+#include "engine/engine.h"
+#include "replication/replicator.h"
+#include "vigil/freshness.h"
+#include "vigil/internal/read/fresh_read.h"
+#include "vigil/internal/tasks/cancellable.h"
+#include "vigil/internal/tasks/deadline_timer.h"
+#include "vigil/internal/tasks/executor.h"
+
+namespace vigil {
+
+class FreshReader final : public Cancellable {
+ public:
+  FreshReader(engine::Engine& engine, replication::Replicator& replicator,
+              Executor& executor, const Clock& clock)
+      : executor_(executor),
+        clock_(clock),
+        node_{engine, replicator, clock},
+        late_(executor, clock, [this](MonoTime due) { return EndLate(due); }) {}
+  ~FreshReader() override { Stop(); }
+
+  // As Node::Read: `read` runs on the caller's thread.
+  absl::StatusOr<ReadPoint> Read(const Freshness& freshness,
+                                 const std::function<void()>& read,
+                                 absl::Duration timeout);
+  // As Async::Read: `read` and `done` run on the executor. Returns the number
+  // for Cancel(). REQUIRES: the caller bounds the number of reads under way.
+  uint64_t Begin(const Freshness& freshness, std::function<void()> read,
+                 absl::Duration timeout, FreshRead::Done done);
+  void Cancel(uint64_t number) override;
+  // Answers kCancelled to the reads that wait, and to all that begin later.
+  // Idempotent. REQUIRES: the executor runs.
+  void Stop();
+
+ private:
+  uint64_t Add(FreshRead::Request request);
+  void Cancel(uint64_t number, const absl::Status& why);
+  bool EndLate(MonoTime due);
+  void Forget(uint64_t number);
+
+  Executor& executor_;
+  const Clock& clock_;
+  FreshNode node_;
+
+  Mutex mu_;
+  CondVar ended_;
+  uint64_t numbers_ ABSL_GUARDED_BY(mu_) = 0;
+  std::map<uint64_t, std::shared_ptr<FreshRead>> reads_ ABSL_GUARDED_BY(mu_);
+  bool stopped_ ABSL_GUARDED_BY(mu_) = false;
+  DeadlineTimer late_;  // last: it uses the rest
+};
+
+}  // namespace vigil
+
+#endif  // VIGIL_INTERNAL_READ_FRESH_READER_H_

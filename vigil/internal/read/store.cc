@@ -1,0 +1,95 @@
+#include "vigil/store.h"
+
+#include <algorithm>
+
+#include "vigil/node.h"
+#include "vigil/protected_database.h"
+#include "vigil/types/handle.h"
+
+namespace vigil {
+namespace {
+
+ScanOptions ScanOfPrefix(std::string_view prefix, int database) {
+  // The most that a client gets in one round trip.
+  return {.prefix = std::string(prefix), .count = 1000, .database = database};
+}
+
+}  // namespace
+
+absl::StatusOr<std::vector<std::string>> Store::Keys(
+    std::string_view prefix, const ReadOptions& options) const {
+  std::vector<std::string> keys;
+  const absl::Status scanned =
+      Scan(ScanOfPrefix(prefix, options.database), [&](const auto& page) {
+        keys.insert(keys.end(), page.begin(), page.end());
+        return true;
+      });
+  if (!scanned.ok()) return scanned;
+  std::sort(keys.begin(), keys.end());
+  keys.erase(std::unique(keys.begin(), keys.end()), keys.end());
+  return keys;
+}
+
+absl::StatusOr<DeleteManyResult> Store::DeletePrefix(
+    std::string_view prefix, const WriteOptions& options) {
+  if (prefix.empty()) {
+    return absl::InvalidArgumentError(
+        "prefix is empty; to delete all keys, call FlushDatabase");
+  }
+  if (options.database == kProtectedDatabase) {
+    return absl::InvalidArgumentError(
+        "keys of the protected database are deleted only by name");
+  }
+  // No scan finds the keys that are being loaded (write/leases.h).
+  const internal::Request revoke{
+      internal::Command::Kind::kRevokePrefix,
+      {.ack = Ack::kMemory, .timeout = options.timeout}};
+  const auto revoked =
+      revoke.SendTo<WriteCommands>(*this, {prefix, options.database});
+  if (!revoked.ok()) return revoked.status();
+
+  // A replica that is behind would not find the newest keys. So learn the end of the
+  // master's log, and wait for it with a read that finds nothing.
+  absl::StatusOr<DeleteManyResult> last = DeleteMany({}, options);
+  if (!last.ok()) return last;
+  const absl::Status fresh = Get("", Freshness::AtLeast(last->receipt),
+                                 {.database = -1}, options.timeout)
+                                 .status();
+  if (!absl::IsNotFound(fresh)) return fresh;
+
+  uint64_t deleted = 0;
+  const absl::Status scanned =
+      Scan(ScanOfPrefix(prefix, options.database), [&](const auto& page) {
+        if (page.empty()) return true;
+        last = DeleteMany(page, options);
+        if (last.ok()) deleted += last->deleted;
+        return last.ok();
+      });
+  if (!scanned.ok()) return scanned;
+  if (last.ok()) last->deleted = deleted;
+  return last;
+}
+
+absl::StatusOr<FreshValue> Node::Get(std::string_view key,
+                                     const Freshness& freshness,
+                                     const ReadOptions& options,
+                                     Duration timeout) const {
+  absl::StatusOr<Value> value;
+  const absl::StatusOr<ReadPoint> point = Read(
+      freshness, [&] { value = Get(key, options); }, timeout);
+  if (!point.ok()) return point.status();
+  if (!value.ok()) return value.status();
+  return FreshValue{*std::move(value), *point};
+}
+
+absl::Status Node::Scan(const ScanOptions& options,
+                        const PageVisitor& visit) const {
+  for (ScanOptions next = options;;) {
+    const absl::StatusOr<ScanPage> page = Scan(next);
+    if (!page.ok() || !visit(page->keys) || page->cursor == 0)
+      return page.status();
+    next.cursor = page->cursor;
+  }
+}
+
+}  // namespace vigil

@@ -1,0 +1,333 @@
+// The requests and replies of the admin service (proto/admin/). Plain values.
+//
+// A request names its method, its reply, and the access that it needs.
+#ifndef VIGIL_INTERNAL_RPC_ADMIN_MESSAGE_H_
+#define VIGIL_INTERNAL_RPC_ADMIN_MESSAGE_H_
+
+#include <compare>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <variant>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/time/time.h"
+#include "replication/auth/security.h"
+#include "vigil/change.h"
+#include "vigil/dropped_writes.h"
+#include "vigil/freshness.h"
+#include "vigil/internal/command.h"
+#include "vigil/operation.h"
+#include "vigil/option_changes.h"
+#include "vigil/options.h"
+#include "vigil/recovery.h"
+#include "vigil/status.h"
+
+namespace vigil::admin {
+
+using replication::Access;
+
+struct Method {
+  const char* name;
+  std::optional<Access> access;  // nullopt: even a stranger may call it
+  const char* service = "vigil.admin.v1.Admin";
+};
+
+inline constexpr size_t kRequestBytesMax =
+    1 << 20;  // sixteen of the longest keys
+
+// A client must not make the node copy all its data at once.
+inline constexpr size_t kValuesBytesMax = 16 << 20;
+
+struct Empty {};
+
+struct StatusRequest {
+  static constexpr Method kMethod{"Status", Access::kRead};
+  using Reply = NodeStatus;
+};
+
+// The group, as one node sees it.
+struct NodeReport {
+  std::string group = {};
+  std::string name = {};
+  std::string address = {};
+  std::string master = {};  // empty: none is known
+  std::string master_address = {};
+  uint64_t epoch = 0;  // of that master
+  uint64_t epoch_leader = 0;
+  std::vector<MemberStatus> members = {};
+  uint64_t members_version = 0;
+  std::vector<std::string> sdown = {};  // names
+  std::string obstacle = {};
+  bool ready = false;  // it has the group's data, and takes writes
+  uint64_t command_bytes_max = 0;
+  bool leads = false;  // it is master, if only an interim one
+};
+
+struct PollReply {
+  uint64_t run = 0;  // differs after each start of the node; never 0
+  uint64_t version = 0;
+  uint64_t next_event = 0;  // number of the event that follows `events`
+  std::vector<Event> events = {};
+  NodeReport report = {};
+};
+
+// Has the numbers of the last reply. It waits while they are still true.
+struct PollRequest {
+  static constexpr Method kMethod{"Poll", Access::kRead};
+  static constexpr absl::Duration kWaitMax = absl::Seconds(1);
+  using Reply = PollReply;
+  uint64_t run = 0;
+  uint64_t version = 0;
+  uint64_t next_event = 0;
+};
+
+struct GetReply {
+  Value value;
+  ReadPoint point;
+};
+
+struct GetRequest {
+  static constexpr Method kMethod{"Get", Access::kRead};
+  using Reply = GetReply;
+  std::string key = {};
+  int database = 0;
+  Freshness freshness = {};
+  uint64_t offset = 0;
+  std::optional<uint64_t> length = {};
+};
+
+struct Entry {
+  std::string key;
+  Value value;
+};
+
+struct GetManyReply {
+  std::vector<Entry> found;  // each key once
+};
+
+struct GetManyRequest {
+  static constexpr Method kMethod{"GetMany", Access::kRead};
+  using Reply = GetManyReply;
+  std::vector<std::string> keys = {};
+  int database = 0;
+};
+
+struct InspectReply {
+  KeyInfo info;
+  absl::Duration time_to_live;
+};
+
+struct InspectRequest {
+  static constexpr Method kMethod{"Inspect", Access::kRead};
+  using Reply = InspectReply;
+  std::string key = {};
+  int database = 0;
+};
+
+struct ScanReply {
+  ScanPage page;
+  uint64_t run = 0;  // in which the cursor is valid
+};
+
+struct ScanRequest {
+  static constexpr Method kMethod{"Scan", Access::kRead};
+  using Reply = ScanReply;
+  ScanOptions options = {};
+  uint64_t run = 0;
+};
+
+struct KeyCountReply {
+  uint64_t keys = 0;
+};
+
+struct KeyCountRequest {
+  static constexpr Method kMethod{"KeyCount", Access::kRead};
+  using Reply = KeyCountReply;
+  int database = 0;
+};
+
+struct QueryReply {
+  std::string result;
+};
+
+// A read of a handle.
+struct QueryRequest {
+  static constexpr Method kMethod{"Query", Access::kRead};
+  using Reply = QueryReply;
+  std::string key = {};
+  int database = 0;
+  std::string call = {};  // of a rule
+};
+
+struct AwaitReply {
+  bool ready = false;
+};
+
+// A node does not notice that the caller of a long poll has gone.
+inline constexpr absl::Duration kAwaitMax = absl::Seconds(5);
+
+// A step of a WaitLoop: of a read, or, with Access::kWrite, of a pop.
+template <Access kAccess>
+struct AwaitRequest {
+  static constexpr Method kMethod{
+      kAccess == Access::kRead ? "Await" : "AwaitTurn", kAccess};
+  using Reply = AwaitReply;
+  QueryRequest query = {};
+  absl::Duration wait = {};
+  absl::Duration waited = {};
+};
+
+struct ChangesReply {
+  std::vector<ChangeBatch> batches;  // one for each watch
+};
+
+// As ChangePoll::Request. Only a master answers: another node may be behind a position.
+struct ChangesRequest {
+  static constexpr Method kMethod{"Changes", Access::kRead};
+  // Enough to scan a hundred million keys for WatchOptions::initial.
+  static constexpr absl::Duration kWaitMax = absl::Minutes(1);
+  using Reply = ChangesReply;
+  std::vector<WatchOptions> watches = {};
+  uint64_t session = 0;
+  absl::Duration wait = {};
+};
+
+struct NamedKey {
+  std::string key = {};
+  int database = 0;
+  friend auto operator<=>(const NamedKey&, const NamedKey&) = default;
+};
+
+struct FoundKey {
+  std::optional<KeyInfo> info = {};  // nullopt: there is no such key
+  std::string data = {};
+};
+
+using SharedCommand = std::shared_ptr<const internal::Command>;  // may be null
+
+struct RehearseReply {
+  SharedCommand proposal = {};  // a kBatch, with this step
+  // Of the step: its outcome (write/outcome.h), or its error with the Reason.
+  std::string outcome = {};
+  absl::Status refusal = {};
+  uint64_t reason = 0;
+  std::vector<FoundKey> found = {};  // for each of `reads`, after the step
+  absl::Time now = {};
+  ReadPoint point = {};
+  uint64_t swapped_at = 0;  // index of the last swap of databases
+};
+
+// A step of a client's transaction (rehearsal.h).
+struct RehearseRequest {
+  static constexpr Method kMethod{"Rehearse", Access::kWrite};
+  using Reply = RehearseReply;
+  std::vector<NamedKey> keys = {};  // that it has declared
+  bool all_keys = false;
+  SharedCommand proposal = {};  // of the last reply
+  SharedCommand step = {};
+  std::vector<NamedKey> reads = {};
+};
+
+inline absl::Status NotForClients() {
+  return absl::FailedPreconditionError(
+      "a client's transaction cannot use whole databases or Watch; nothing was "
+      "applied. Call a procedure instead");
+}
+
+struct ChangeMembersRequest {
+  static constexpr Method kMethod{"ChangeMembers", Access::kAdmin};
+  using Reply = Empty;
+  enum class Kind { kAddMember, kAddReadReplica, kRemove, kReplace, kMove };
+  Kind kind = Kind::kAddMember;
+  std::string name = {};
+  std::string newcomer = {};
+  std::string address = {};
+};
+
+struct BackupRequest {
+  static constexpr Method kMethod{"Backup", Access::kAdmin};
+  using Reply = Empty;
+  std::string dir = {};
+};
+
+struct FailoverRequest {
+  static constexpr Method kMethod{"Failover", Access::kAdmin};
+  using Reply = Empty;
+  std::string target = {};
+};
+
+struct RecoverRequest {
+  static constexpr Method kMethod{"Recover", Access::kAdmin};
+  using Reply = RecoveryReport;
+  bool dry_run = false;
+  std::optional<RecoveryReport> confirmed = {};
+};
+
+struct GetOptionsReply {
+  OptionTexts options;
+};
+
+struct GetOptionsRequest {
+  static constexpr Method kMethod{"GetOptions", Access::kRead};
+  using Reply = GetOptionsReply;
+};
+
+struct SetOptionsRequest {
+  static constexpr Method kMethod{"SetOptions", Access::kAdmin};
+  using Reply = Empty;
+  OptionTexts options = {};
+};
+
+struct ListDroppedReply {
+  std::vector<DroppedFile> files;
+};
+
+struct ListDroppedRequest {
+  static constexpr Method kMethod{"ListDropped", Access::kRead};
+  using Reply = ListDroppedReply;
+};
+
+struct HealthReply {
+  enum class Serving { kUnknown, kYes, kNo };
+  Serving status = Serving::kUnknown;
+};
+
+// Kubernetes' probes cannot authenticate.
+struct HealthRequest {
+  static constexpr Method kMethod{"Check", std::nullopt,
+                                  "grpc.health.v1.Health"};
+  using Reply = HealthReply;
+  std::string service = {};
+};
+
+using Request =
+    std::variant<StatusRequest, PollRequest, GetRequest, GetManyRequest,
+                 InspectRequest, ScanRequest, KeyCountRequest,
+                 ChangeMembersRequest, BackupRequest, FailoverRequest,
+                 RecoverRequest, GetOptionsRequest, SetOptionsRequest,
+                 HealthRequest, ListDroppedRequest, QueryRequest,
+                 AwaitRequest<Access::kRead>, AwaitRequest<Access::kWrite>,
+                 ChangesRequest, RehearseRequest>;
+using Reply =
+    std::variant<Empty, NodeStatus, PollReply, GetReply, GetManyReply,
+                 InspectReply, ScanReply, KeyCountReply, RecoveryReport,
+                 GetOptionsReply, HealthReply, ListDroppedReply, QueryReply,
+                 AwaitReply, ChangesReply, RehearseReply>;
+
+inline Method MethodOf(const Request& request) {
+  return std::visit([](const auto& each) { return each.kMethod; }, request);
+}
+
+// One request of each method, with its defaults.
+inline std::vector<Request> AllRequests() {
+  return []<typename... Each>(std::variant<Each...>*) {
+    return std::vector<Request>{Each{}...};
+  }(static_cast<Request*>(nullptr));
+}
+
+}  // namespace vigil::admin
+
+#endif  // VIGIL_INTERNAL_RPC_ADMIN_MESSAGE_H_

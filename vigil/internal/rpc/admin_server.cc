@@ -1,0 +1,173 @@
+#include "vigil/internal/rpc/admin_server.h"
+
+#include <algorithm>
+#include <type_traits>
+#include <utility>
+#include <variant>
+#include <vector>
+
+#include "engine/base/random.h"
+#include "vigil/internal/rpc/node_calls.h"
+#include "vigil/internal/watch/change_stream.h"
+#include "vigil/internal/write/turn_waiter.h"
+#include "vigil/internal/write/write_errors.h"
+
+namespace vigil::admin {
+
+AdminServer::AdminServer(std::function<NodeReport()> report)
+    : run_(RandomFromSystem()),
+      report_(std::move(report)),
+      polls_(run_, report_) {}
+
+void AdminServer::Open(Node& node, const Parts& parts) {
+  parts_ = parts;
+  MutexLock lock(mu_);
+  node_ = &node;
+}
+
+// False: too many are waiting.
+template <Access kAccess>
+bool AdminServer::Await(uint64_t call, const AwaitRequest<kAccess>& request,
+                        absl::Duration timeout) {
+  // In the queues, a request with many short keys takes fifty times its size.
+  constexpr size_t kAwaitingBytesMax = 4 << 20;
+  const QueryRequest& query = request.query;
+  const size_t bytes = sizeof request + query.key.size() + query.call.size();
+  if ((awaiting_bytes_ += bytes) > kAwaitingBytesMax) {
+    awaiting_bytes_ -= bytes;
+    return false;
+  }
+  const Command command{.kind = kAccess == Access::kRead
+                                    ? Command::Kind::kRead
+                                    : Command::Kind::kOperation,
+                        .operation = {.kind = Operation::Kind::kRule,
+                                      .database = query.database,
+                                      .key = query.key,
+                                      .value = query.call}};
+  const MonoTime now = SystemClock().Mono();
+  const WaitStep step{
+      .since = now + -request.waited,
+      .until = now + std::clamp(std::min(request.wait, timeout),
+                                absl::ZeroDuration(), kAwaitMax)};
+  parts_.turns->Begin(command, step,
+                      [this, call, bytes](absl::StatusOr<bool> ready) {
+                        awaiting_bytes_ -= bytes;
+                        ready.ok() ? Finish(call, AwaitReply{*ready})
+                                   : Finish(call, ready.status());
+                      });
+  return true;
+}
+
+absl::Status AdminServer::Poll(uint64_t call, ChangesRequest request,
+                               const Node& node) {
+  if (const RoleView view = node.role(); view.role != NodeRole::kMaster)
+    return NotMasterError(view);
+  const auto done = [this, call](std::vector<ChangeBatch> batches) {
+    from_changes_.Pass([&] { Finish(call, ChangesReply{std::move(batches)}); });
+  };
+  const absl::Duration wait = std::max(request.wait, absl::ZeroDuration());
+  return parts_.changes->Poll({.watches = std::move(request.watches),
+                               .session = request.session,
+                               .deadline = SystemClock().Mono() + wait,
+                               .done = done});
+}
+
+void AdminServer::Serve(Request request, absl::Duration timeout,
+                        Answer answer) {
+  Node* node = nullptr;
+  uint64_t call = 0;
+  {
+    MutexLock lock(mu_);
+    node = node_;
+    call = ++calls_;
+    unanswered_.emplace(call, std::move(answer));
+  }
+  if (node == nullptr) {
+    return Finish(call,
+                  absl::UnavailableError(
+                      "the node is starting or closing; nothing was changed"));
+  }
+  TaskPool& pool = PoolFor(request);
+  const auto begin = [&]<typename R>(R& each) {
+    if constexpr (std::is_same_v<R, HealthRequest>) {
+      Finish(call, CheckHealth(each));
+      return true;
+    } else if constexpr (std::is_same_v<R, PollRequest>) {
+      return polls_.Add(each, [this, call](PollReply reply) {
+        Finish(call, std::move(reply));
+      });
+    } else if constexpr (std::is_same_v<typename R::Reply, AwaitReply>) {
+      return Await(call, each, timeout);
+    } else if constexpr (std::is_same_v<R, ChangesRequest>) {
+      each.wait = std::min({each.wait, timeout, R::kWaitMax});
+      if (absl::Status s = Poll(call, std::move(each), *node); !s.ok())
+        Finish(call, s);
+      return true;
+    } else {
+      return pool
+          .Run([this, call,
+                calls = NodeCalls{*node, *parts_.engine, parts_.databases, run_,
+                                  timeout},
+                own = std::move(each)] { Finish(call, calls(own)); })
+          .ok();
+    }
+  };
+  if (std::visit(begin, request)) return;
+  Finish(call,
+         absl::UnavailableError("the node has no thread for another call of a "
+                                "client; nothing was changed; try again"));
+}
+
+TaskPool& AdminServer::PoolFor(const Request& request) {
+  if (MethodOf(request).access == Access::kAdmin) return changes_;
+  return std::holds_alternative<StatusRequest>(request) ||
+                 std::holds_alternative<GetOptionsRequest>(request)
+             ? reports_
+             : reads_;
+}
+
+absl::StatusOr<Reply> AdminServer::CheckHealth(
+    const HealthRequest& request) const {
+  const auto reply = [](bool serving) {
+    return HealthReply{serving ? HealthReply::Serving::kYes
+                               : HealthReply::Serving::kNo};
+  };
+  if (request.service.empty()) return reply(true);
+  const NodeReport report = report_();
+  if (request.service == "ready") return reply(report.ready);
+  if (request.service == "master") return reply(report.master == report.name);
+  return absl::NotFoundError("the services are '', 'ready' and 'master'");
+}
+
+void AdminServer::Finish(uint64_t call, absl::StatusOr<Reply> reply) {
+  Answer answer;
+  {
+    MutexLock lock(mu_);
+    auto found = unanswered_.extract(call);
+    if (found.empty()) return;  // Close() has answered
+    answer = std::move(found.mapped());
+  }
+  answer(std::move(reply));
+}
+
+void AdminServer::Close() {
+  std::map<uint64_t, Answer> unanswered;
+  {
+    MutexLock lock(mu_);
+    node_ = nullptr;
+    unanswered.swap(unanswered_);
+  }
+  polls_.Stop();
+  from_changes_.Close();
+  for (const auto& [call, answer] : unanswered)
+    answer(absl::CancelledError("the node is closing"));
+}
+
+void AdminServer::Stop() {
+  Close();
+  reports_.Stop();
+  reads_.Stop();
+  changes_.Stop();
+}
+
+}  // namespace vigil::admin

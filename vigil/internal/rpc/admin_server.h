@@ -1,0 +1,94 @@
+// AdminServer: serves the requests of clients, and keeps them off the threads that
+// the group depends on.
+//
+//   Serve ─┬─ health ─▶ answered at once
+//          ├─ poll ───▶ LongPolls
+//          ├─ await ──▶ TurnWaiter
+//          ├─ changes ▶ ChangeStream
+//          └─ others ─▶ TaskPool ─▶ NodeCalls ─▶ Node
+//
+// Thread-safety: thread-safe.
+// Lifetime: the node is used from Open() to Stop(); `report` until Close() and
+// every Serve() have returned.
+// Invariant: each request is answered exactly once, by Close() at the latest.
+#ifndef VIGIL_INTERNAL_RPC_ADMIN_SERVER_H_
+#define VIGIL_INTERNAL_RPC_ADMIN_SERVER_H_
+
+#include <atomic>
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <map>
+
+#include "absl/status/statusor.h"
+#include "absl/time/time.h"
+#include "engine/base/mutex.h"
+#include "engine/base/task_pool.h"
+#include "engine/engine.h"
+#include "vigil/internal/rpc/admin_message.h"
+#include "vigil/internal/rpc/long_polls.h"
+#include "vigil/internal/tasks/callback_gate.h"
+#include "vigil/node.h"
+
+namespace vigil {
+class ChangeStream;
+class TurnWaiter;
+}  // namespace vigil
+
+namespace vigil::admin {
+
+class AdminServer {
+ public:
+  using Answer = std::function<void(absl::StatusOr<Reply>)>;
+
+  // What the node's API does not offer.
+  struct Parts {
+    TurnWaiter* turns = nullptr;
+    ChangeStream* changes = nullptr;
+    engine::Engine* engine = nullptr;
+    int databases = 0;
+  };
+
+  // `report` must not block.
+  explicit AdminServer(std::function<NodeReport()> report);
+  ~AdminServer() { Stop(); }
+
+  // Until then requests get kUnavailable. Stop `turns` before this object.
+  void Open(Node& node, const Parts& parts);
+  // Does not block. `answer` is called on any thread, under no lock.
+  void Serve(Request request, absl::Duration timeout, Answer answer);
+  LongPolls& polls() { return polls_; }
+
+  // Answers the requests that wait, and refuses later ones. Idempotent.
+  void Close();
+  // Also waits until no call of the node is running: cancel those first.
+  void Stop();
+
+ private:
+  TaskPool& PoolFor(const Request& request);
+  absl::StatusOr<Reply> CheckHealth(const HealthRequest& request) const;
+  template <Access kAccess>
+  bool Await(uint64_t call, const AwaitRequest<kAccess>& request,
+             absl::Duration timeout);
+  absl::Status Poll(uint64_t call, ChangesRequest request, const Node& node);
+  void Finish(uint64_t call, absl::StatusOr<Reply> reply);
+
+  const uint64_t run_;
+  const std::function<NodeReport()> report_;
+  Mutex mu_;
+  Node* node_ ABSL_GUARDED_BY(mu_) = nullptr;  // null: not open, or closed
+  uint64_t calls_ ABSL_GUARDED_BY(mu_) = 0;
+  std::map<uint64_t, Answer> unanswered_ ABSL_GUARDED_BY(mu_);
+  Parts parts_;                // set before node_
+  CallbackGate from_changes_;  // they end after this server
+  std::atomic<size_t> awaiting_bytes_{0};
+  LongPolls polls_;
+  // Three pools, so that readers cannot keep an operator out.
+  TaskPool reports_{"vigil-admin", 8};  // calls that never wait
+  TaskPool reads_{"vigil-admin", 32};
+  TaskPool changes_{"vigil-admin", 8};
+};
+
+}  // namespace vigil::admin
+
+#endif  // VIGIL_INTERNAL_RPC_ADMIN_SERVER_H_

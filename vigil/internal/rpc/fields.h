@@ -1,0 +1,202 @@
+// The fields of the structs that the admin service sends, by name. A field has the
+// same name in proto/admin/, so these tables are the whole mapping: wire.cc
+// encodes, decodes and prints any struct through them.
+//
+//   VisitFields(s, visit)  calls  visit("role", s.role), visit("epoch", s.epoch), ...
+//
+// A member that is missing from its table does not compile. One that is missing
+// from the .proto file fails tests/vigil/rpc/wire_test.cc.
+#ifndef VIGIL_INTERNAL_RPC_FIELDS_H_
+#define VIGIL_INTERNAL_RPC_FIELDS_H_
+
+#include <algorithm>
+#include <concepts>
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <type_traits>
+#include <utility>
+
+#include "vigil/internal/rpc/admin_message.h"
+
+namespace vigil::admin {
+
+// google.protobuf.Duration and Timestamp, Error, and an entry of a map.
+struct Seconds {
+  int64_t seconds = 0;
+  int nanos = 0;
+};
+struct Error {
+  int code = 0;
+  std::string message;
+};
+struct MapEntry {
+  std::string key;
+  std::string value;
+};
+
+template <size_t>
+struct AnyValue {
+  template <typename T>
+  operator T() const;  // NOLINT: it initializes any member.
+};
+
+// Whether the aggregate has at least as many members as there are indexes.
+template <typename Struct, size_t... kIndex>
+constexpr bool HasMembers(std::index_sequence<kIndex...>) {
+  return requires { Struct{AnyValue<kIndex>{}...}; };
+}
+
+template <typename S, typename Struct>
+concept MaybeConst = std::same_as<std::remove_const_t<S>, Struct>;
+
+#define F(name) visit(#name, s.name)
+#define VIGIL_FIELDS(Struct, ...)                                              \
+  static_assert(                                                               \
+      !HasMembers<Struct>(                                                     \
+          std::make_index_sequence<                                            \
+              std::ranges::count(std::string_view(#__VA_ARGS__), '(') + 1>()), \
+      "a member of " #Struct " is missing from its table");                    \
+  void VisitFields([[maybe_unused]] MaybeConst<Struct> auto& s,                \
+                   [[maybe_unused]] auto&& visit) {                            \
+    __VA_ARGS__;                                                               \
+  }
+
+VIGIL_FIELDS(Seconds, F(seconds), F(nanos))
+VIGIL_FIELDS(Error, F(code), F(message))
+VIGIL_FIELDS(MapEntry, F(key), F(value))
+
+VIGIL_FIELDS(RoleView, F(role), F(epoch), F(master), F(master_address),
+             F(reason))
+VIGIL_FIELDS(MemberStatus, F(name), F(address), F(kind), F(labels), F(version))
+VIGIL_FIELDS(Candidate, F(name), F(epoch), F(index), F(priority), F(obstacle))
+VIGIL_FIELDS(FailoverReport, F(epoch), F(leader), F(old_master), F(new_master),
+             F(ended), F(took), F(cause), F(candidates), F(steps))
+VIGIL_FIELDS(ReplicaStatus, F(name), F(address), F(kind), F(linked), F(syncing),
+             F(held_index), F(lag), F(silence))
+VIGIL_FIELDS(UnreplicatedStatus, F(operations), F(bytes), F(age))
+VIGIL_FIELDS(ForwardingStatus, F(sent), F(retried), F(recognised), F(refused),
+             F(unknown), F(under_way), F(waiting), F(received), F(duplicates))
+VIGIL_FIELDS(PeerStatus, F(name), F(address), F(sdown), F(last_seen),
+             F(refusal), F(down_reason))
+VIGIL_FIELDS(ServerStatus, F(version), F(group), F(node_id), F(address),
+             F(port), F(process_id), F(uptime))
+VIGIL_FIELDS(RefusedWrites, F(memory), F(log_full), F(unreplicated),
+             F(replicas), F(quorum), F(not_master), F(storage))
+VIGIL_FIELDS(BackPressureStatus, F(backlog_bytes), F(waiting_writes),
+             F(delayed_writes), F(delayed), F(refused))
+VIGIL_FIELDS(MemoryStatus, F(policy), F(limit_bytes), F(used_bytes),
+             F(entries_bytes), F(table_bytes), F(overhead_bytes), F(log_bytes),
+             F(gone_keys_bytes), F(free_bytes), F(storage_bytes),
+             F(staging_bytes), F(forwarding_bytes), F(total_bytes),
+             F(unfreed_values), F(unfreed_bytes), F(freed_values),
+             F(fragmentation), F(warning))
+VIGIL_FIELDS(LatencyBucket, F(below), F(count))
+VIGIL_FIELDS(OperationStatus, F(name), F(calls), F(timed), F(mean), F(p50),
+             F(p99), F(p999), F(max), F(buckets), F(total))
+VIGIL_FIELDS(KeyspaceStatus, F(database), F(keys), F(expires))
+VIGIL_FIELDS(WorkStatus, F(what), F(keys), F(total), F(bytes), F(total_bytes),
+             F(keys_per_second), F(bytes_per_second), F(eta))
+VIGIL_FIELDS(WatcherStatus, F(index), F(behind), F(gaps))
+VIGIL_FIELDS(SlowOperation, F(id), F(ended), F(took), F(operation), F(key),
+             F(key_bytes), F(value_bytes))
+VIGIL_FIELDS(HotKey, F(database), F(key), F(share), F(share_max))
+VIGIL_FIELDS(BigKey, F(database), F(key), F(bytes))
+VIGIL_FIELDS(NodeStatus, F(role), F(linked), F(syncing), F(loading), F(chained),
+             F(last_index), F(persisted_index), F(durable_index),
+             F(commit_index), F(lag), F(keys), F(expired_keys), F(refusal),
+             F(full_syncs), F(resumed_full_syncs), F(rewinds),
+             F(dropped_writes), F(dropped_bytes), F(dropped_records_unread),
+             F(dropped_file), F(missing_records), F(good_replicas),
+             F(unreplicated), F(forwarding), F(replicas), F(kind), F(members),
+             F(members_version), F(members_change), F(peers), F(failover),
+             F(obstacle), F(health), F(server), F(lineage), F(memory),
+             F(persistent), F(checkpoint_index), F(log_first_index),
+             F(state_disk_bytes), F(log_disk_bytes), F(hits), F(misses),
+             F(evicted_keys), F(dropped_log_lines), F(back_pressure),
+             F(operations), F(keyspaces), F(works), F(watchers), F(slow_log),
+             F(hot_keys), F(big_keys), F(possible_loss), F(odown), F(tilt),
+             F(last_failover), F(candidates), F(callback_exceptions),
+             F(protocol))
+
+VIGIL_FIELDS(Event, F(name), F(text), F(time), F(missed))
+VIGIL_FIELDS(Freshness, F(level), F(max_staleness), F(epoch), F(index))
+VIGIL_FIELDS(ReadPoint, F(epoch), F(index), F(age))
+VIGIL_FIELDS(Value, F(data), F(version), F(expires_at))
+VIGIL_FIELDS(KeyInfo, F(type), F(version), F(expires_at), F(size),
+             F(memory_bytes), F(idle), F(frequency))
+VIGIL_FIELDS(ScanOptions, F(cursor), F(prefix), F(pattern), F(type), F(count),
+             F(database))
+VIGIL_FIELDS(ScanPage, F(keys), F(cursor))
+
+VIGIL_FIELDS(Empty, )
+VIGIL_FIELDS(StatusRequest, )
+VIGIL_FIELDS(NodeReport, F(group), F(name), F(address), F(master),
+             F(master_address), F(epoch), F(epoch_leader), F(members),
+             F(members_version), F(sdown), F(obstacle), F(ready),
+             F(command_bytes_max), F(leads))
+VIGIL_FIELDS(PollRequest, F(run), F(version), F(next_event))
+VIGIL_FIELDS(PollReply, F(run), F(version), F(next_event), F(events), F(report))
+VIGIL_FIELDS(GetRequest, F(key), F(database), F(freshness), F(offset),
+             F(length))
+VIGIL_FIELDS(GetReply, F(value), F(point))
+VIGIL_FIELDS(GetManyRequest, F(keys), F(database))
+VIGIL_FIELDS(Entry, F(key), F(value))
+VIGIL_FIELDS(GetManyReply, F(found))
+VIGIL_FIELDS(InspectRequest, F(key), F(database))
+VIGIL_FIELDS(InspectReply, F(info), F(time_to_live))
+VIGIL_FIELDS(ScanRequest, F(options), F(run))
+VIGIL_FIELDS(ScanReply, F(page), F(run))
+VIGIL_FIELDS(KeyCountRequest, F(database))
+VIGIL_FIELDS(KeyCountReply, F(keys))
+VIGIL_FIELDS(QueryRequest, F(key), F(database), F(call))
+VIGIL_FIELDS(QueryReply, F(result))
+VIGIL_FIELDS(AwaitRequest<Access::kRead>, F(query), F(wait), F(waited))
+VIGIL_FIELDS(AwaitRequest<Access::kWrite>, F(query), F(wait), F(waited))
+VIGIL_FIELDS(AwaitReply, F(ready))
+void VisitFields(MaybeConst<std::pair<std::string, std::string>> auto& s,
+                 auto&& visit) {
+  F(first), F(second);
+}
+VIGIL_FIELDS(LogPosition, F(epoch), F(leader), F(index))
+VIGIL_FIELDS(WatchOptions, F(prefix), F(initial), F(kinds), F(database),
+             F(after), F(values), F(uncommitted), F(from_local_data),
+             F(timeout))
+VIGIL_FIELDS(ElementChange, F(kind), F(type), F(name), F(position), F(count),
+             F(score), F(expires_at), F(fields))
+VIGIL_FIELDS(Change, F(index), F(kind), F(database), F(key), F(value),
+             F(expires_at), F(offset), F(element))
+VIGIL_FIELDS(ChangeGap, F(first_missing), F(last_missing))
+VIGIL_FIELDS(ChangeBatch, F(changes), F(gap), F(position), F(initial),
+             F(status))
+VIGIL_FIELDS(ChangesRequest, F(watches), F(session), F(wait))
+VIGIL_FIELDS(ChangesReply, F(batches))
+VIGIL_FIELDS(NamedKey, F(key), F(database))
+VIGIL_FIELDS(FoundKey, F(info), F(data))
+VIGIL_FIELDS(RehearseRequest, F(keys), F(all_keys), F(proposal), F(step),
+             F(reads))
+VIGIL_FIELDS(RehearseReply, F(proposal), F(outcome), F(refusal), F(reason),
+             F(found), F(now), F(point), F(swapped_at))
+VIGIL_FIELDS(ChangeMembersRequest, F(kind), F(name), F(newcomer), F(address))
+VIGIL_FIELDS(BackupRequest, F(dir))
+VIGIL_FIELDS(FailoverRequest, F(target))
+VIGIL_FIELDS(RecoveryReport, F(survivors), F(lost), F(master), F(epoch),
+             F(index), F(possible_loss))
+VIGIL_FIELDS(RecoverRequest, F(dry_run), F(confirmed))
+VIGIL_FIELDS(GetOptionsRequest, )
+VIGIL_FIELDS(GetOptionsReply, F(options))
+VIGIL_FIELDS(SetOptionsRequest, F(options))
+VIGIL_FIELDS(DroppedFile, F(path), F(writes), F(bytes), F(unread_records),
+             F(error))
+VIGIL_FIELDS(ListDroppedRequest, )
+VIGIL_FIELDS(ListDroppedReply, F(files))
+VIGIL_FIELDS(HealthRequest, F(service))
+VIGIL_FIELDS(HealthReply, F(status))
+
+#undef VIGIL_FIELDS
+#undef F
+
+}  // namespace vigil::admin
+
+#endif  // VIGIL_INTERNAL_RPC_FIELDS_H_

@@ -1,0 +1,203 @@
+#include "vigil/internal/rpc/node_calls.h"
+
+#include <algorithm>
+#include <set>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "engine/mutation/mutation.h"
+#include "vigil/internal/config/layer_options.h"
+#include "vigil/internal/rpc/rehearsal.h"
+#include "vigil/types/handle.h"
+
+namespace vigil::admin {
+namespace {
+
+constexpr size_t kQueryBytesMax =
+    kKeyBytesMax + kValueBytesMax;  // any one element
+constexpr size_t kScanCountMax = 1000;
+// A read that waits holds a thread, also if its caller has gone.
+constexpr absl::Duration kReadWaitMax = absl::Seconds(1);
+
+absl::StatusOr<Reply> EmptyIfOk(const absl::Status& status) {
+  if (!status.ok()) return status;
+  return Empty{};
+}
+
+}  // namespace
+
+absl::StatusOr<Reply> NodeCalls::operator()(const StatusRequest&) const {
+  return node.status();
+}
+
+absl::StatusOr<Reply> NodeCalls::operator()(const GetRequest& request) const {
+  absl::StatusOr<PinnedValue> value;
+  const absl::StatusOr<ReadPoint> point = node.Read(
+      request.freshness,
+      [&] { value = node.GetPinned(request.key, {request.database}); },
+      std::min(timeout, kReadWaitMax));
+  if (absl::IsDeadlineExceeded(point.status()) && timeout > kReadWaitMax)
+    return absl::UnavailableError(
+        absl::StrCat(point.status().message(), "; try again"));
+  if (!point.ok()) return point.status();
+  if (!value.ok()) return value.status();
+  const std::string_view all = value->data();
+  const std::string_view part =
+      all.substr(std::min<uint64_t>(request.offset, all.size()),
+                 request.length.value_or(all.size()));
+  return GetReply{{std::string(part), value->version(), value->expires_at()},
+                  *point};
+}
+
+absl::StatusOr<Reply> NodeCalls::operator()(
+    const GetManyRequest& request) const {
+  const std::set<std::string_view> unique(request.keys.begin(),
+                                          request.keys.end());
+  const std::vector<std::string_view> keys(unique.begin(), unique.end());
+  size_t bytes = 0;
+  for (const std::string_view key : keys) {
+    const absl::StatusOr<KeyInfo> info = node.Inspect(key, {request.database});
+    if (info.ok()) bytes += info->size;
+  }
+  if (bytes > kValuesBytesMax) {
+    return absl::ResourceExhaustedError(
+        absl::StrCat("the values have ", bytes,
+                     " bytes; allowed in one call: ", kValuesBytesMax));
+  }
+  const absl::StatusOr<Values> values = node.GetMany(keys, {request.database});
+  if (!values.ok()) return values.status();
+  GetManyReply reply;
+  for (size_t i = 0; i < keys.size(); ++i) {
+    if (!(*values)[i]) continue;
+    const auto& [data, version, expires_at, type] = *(*values)[i];
+    reply.found.push_back(
+        {std::string(keys[i]), {std::string(data), version, expires_at}});
+  }
+  return reply;
+}
+
+absl::StatusOr<Reply> NodeCalls::operator()(
+    const InspectRequest& request) const {
+  const absl::StatusOr<KeyInfo> info =
+      node.Inspect(request.key, {request.database});
+  if (!info.ok()) return info.status();
+  return InspectReply{
+      *info, std::max(info->expires_at - absl::Now(), absl::ZeroDuration())};
+}
+
+absl::StatusOr<Reply> NodeCalls::operator()(const ScanRequest& request) const {
+  ScanOptions options = request.options;
+  if (options.cursor != 0 && request.run != run) {
+    return absl::AbortedError(
+        "the cursor is of another node, or from before a restart; begin a new "
+        "scan");
+  }
+  options.count = std::clamp<size_t>(options.count, 1, kScanCountMax);
+  absl::StatusOr<ScanPage> page = node.Scan(options);
+  if (!page.ok()) return page.status();
+  return ScanReply{*std::move(page), run};
+}
+
+absl::StatusOr<Reply> NodeCalls::operator()(
+    const KeyCountRequest& request) const {
+  const absl::StatusOr<uint64_t> count = node.KeyCount({request.database});
+  if (!count.ok()) return count.status();
+  return KeyCountReply{*count};
+}
+
+absl::StatusOr<Reply> NodeCalls::operator()(const QueryRequest& request) const {
+  const internal::Request read{
+      internal::Command::Kind::kRead, {}, request.call};
+  auto outcome =
+      read.SendTo<WriteCommands>(node, {request.key, request.database});
+  if (!outcome.ok()) return outcome.status();
+  if (outcome->tuple.size() <= kQueryBytesMax)
+    return QueryReply{std::move(outcome->tuple)};
+  return engine::TooLargeError(
+      absl::StrCat("the result has ", outcome->tuple.size(),
+                   " bytes; allowed for a client: ", kQueryBytesMax,
+                   ". Ask for fewer elements at a time"));
+}
+
+absl::StatusOr<Reply> NodeCalls::operator()(
+    const RehearseRequest& request) const {
+  const uint64_t swapped_at = engine.last_swap_index();
+  absl::StatusOr<RehearseReply> reply;
+  const absl::StatusOr<ReadPoint> point = node.Read(
+      Freshness::Local(), [&] { reply = Rehearse(request, engine, databases); },
+      std::min(timeout, kReadWaitMax));
+  if (!point.ok()) return absl::UnavailableError(point.status().message());
+  // The master looks for swaps only after `point`.
+  if (engine.last_swap_index() != swapped_at)
+    return absl::UnavailableError("databases were swapped; try again");
+  if (!reply.ok()) return reply.status();
+  reply->point = *point;
+  reply->swapped_at = swapped_at;
+  return *std::move(reply);
+}
+
+absl::StatusOr<Reply> NodeCalls::operator()(
+    const ChangeMembersRequest& request) const {
+  switch (request.kind) {
+    case ChangeMembersRequest::Kind::kAddMember:
+      return EmptyIfOk(node.admin().AddMember(request.name, timeout));
+    case ChangeMembersRequest::Kind::kAddReadReplica:
+      return EmptyIfOk(node.admin().AddReadReplica(request.name, timeout));
+    case ChangeMembersRequest::Kind::kRemove:
+      return EmptyIfOk(node.admin().RemoveMember(request.name, timeout));
+    case ChangeMembersRequest::Kind::kReplace:
+      return EmptyIfOk(
+          node.admin().ReplaceMember(request.name, request.newcomer, timeout));
+    case ChangeMembersRequest::Kind::kMove:
+      return EmptyIfOk(
+          node.admin().MoveMember(request.name, request.address, timeout));
+  }
+  return absl::InvalidArgumentError("not a change of members");
+}
+
+absl::StatusOr<Reply> NodeCalls::operator()(
+    const BackupRequest& request) const {
+  // A client does not know the node's working directory.
+  if (!request.dir.starts_with('/')) {
+    return absl::InvalidArgumentError(
+        absl::StrCat("dir is '", request.dir,
+                     "'; allowed: an absolute path on the node's machine"));
+  }
+  return EmptyIfOk(node.admin().Backup(request.dir, {.timeout = timeout}));
+}
+
+absl::StatusOr<Reply> NodeCalls::operator()(
+    const FailoverRequest& request) const {
+  return EmptyIfOk(node.admin().Failover(request.target, timeout));
+}
+
+absl::StatusOr<Reply> NodeCalls::operator()(
+    const RecoverRequest& request) const {
+  absl::StatusOr<RecoveryReport> report =
+      node.admin().Recover({.dry_run = request.dry_run,
+                            .timeout = timeout,
+                            .confirmed = request.confirmed});
+  if (!report.ok()) return report.status();
+  return *std::move(report);
+}
+
+absl::StatusOr<Reply> NodeCalls::operator()(const GetOptionsRequest&) const {
+  return GetOptionsReply{FormatOptions(node.admin().GetOptions())};
+}
+
+absl::StatusOr<Reply> NodeCalls::operator()(
+    const SetOptionsRequest& request) const {
+  return EmptyIfOk(node.admin().ConfigSet(request.options));
+}
+
+absl::StatusOr<Reply> NodeCalls::operator()(const ListDroppedRequest&) const {
+  auto files = ListDroppedFiles(node.admin().GetOptions().data_dir,
+                                {.timeout = timeout});
+  if (!files.ok()) return files.status();
+  return ListDroppedReply{*std::move(files)};
+}
+
+}  // namespace vigil::admin

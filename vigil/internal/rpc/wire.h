@@ -1,0 +1,27 @@
+// Converts the requests and replies of the admin service to and from the bytes of
+// their messages, and answers gRPC's server reflection. Thread-safe.
+#ifndef VIGIL_INTERNAL_RPC_WIRE_H_
+#define VIGIL_INTERNAL_RPC_WIRE_H_
+
+#include <string>
+#include <string_view>
+
+#include "absl/status/statusor.h"
+#include "vigil/internal/rpc/admin_message.h"
+
+namespace vigil::admin {
+
+// Of `like` only the method counts. kInvalidArgument: not a valid message.
+std::string EncodeRequest(const Request& request);
+absl::StatusOr<Request> DecodeRequest(const Request& like,
+                                      std::string_view bytes);
+// REQUIRES: `reply` is of that method.
+std::string EncodeReply(const Request& like, const Reply& reply);
+absl::StatusOr<Reply> DecodeReply(const Request& like, std::string_view bytes);
+
+// The ServerReflectionResponse to a ServerReflectionRequest.
+std::string Reflect(std::string_view request);
+
+}  // namespace vigil::admin
+
+#endif  // VIGIL_INTERNAL_RPC_WIRE_H_

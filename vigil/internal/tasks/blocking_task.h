@@ -1,0 +1,75 @@
+// BlockingTask: runs work that may hang in the disk on a thread of its own, so that
+// the caller waits no longer than a limit.
+//
+//   Begin ─▶ work ──ended──────────────▶ Await: its result
+//              │
+//              └─ limit, cancelled ────▶ Await: kDeadlineExceeded, kCancelled
+//                   └─ the work goes on until it sees the limit, and its result is undone
+//
+// A thread that is blocked on a disk that does not answer cannot be
+// interrupted. So the caller leaves, and the thread stays until the disk
+// answers or the process ends.
+//
+// Thread-safety: thread-safe.
+// Lifetime: the thread keeps the task alive, and destroys `work` and `undo`
+// before AwaitEnd() returns.
+// Invariant: work that succeeds after Await() has given it up is undone.
+#ifndef VIGIL_INTERNAL_TASKS_BLOCKING_TASK_H_
+#define VIGIL_INTERNAL_TASKS_BLOCKING_TASK_H_
+
+#include <functional>
+#include <memory>
+#include <optional>
+#include <stop_token>
+#include <string>
+
+#include "absl/status/status.h"
+#include "engine/base/limit.h"
+#include "engine/base/mutex.h"
+#include "vigil/internal/tasks/cancellable.h"
+
+namespace vigil {
+
+class BlockingTask final : public Cancellable {
+ public:
+  using Work = std::function<absl::Status(const Limit& limit)>;
+
+  // `what` names the work in errors, as in "the backup". `undo` may be empty.
+  // If there is no thread for it, its result is kResourceExhausted.
+  static std::shared_ptr<BlockingTask> Begin(
+      const std::string& thread, std::string what, Limit limit, Work work,
+      std::function<void()> undo = nullptr);
+  BlockingTask(std::string what, const Limit& limit);
+
+  // Returns the result, or kDeadlineExceeded or kCancelled if the limit comes
+  // first. Call it only once.
+  absl::Status Await();
+  void Cancel(uint64_t) override { Cancel(); }
+  void Cancel() { stop_.request_stop(); }
+
+  // Whether the work is not done yet, or not undone yet.
+  bool running() const;
+  // Waits until the thread has done everything.
+  void AwaitEnd(MonoTime deadline = MonoTime::InfiniteFuture());
+
+ private:
+  void Run(Work work, std::function<void()> undo);
+  bool Finish(const absl::Status& result);
+  absl::Status GivenUp() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+
+  const std::string what_;
+  std::stop_source stop_;
+  const Limit limit_;
+  mutable Mutex mu_;
+  CondVar changed_;
+  std::optional<absl::Status> result_ ABSL_GUARDED_BY(mu_);
+  bool given_up_ ABSL_GUARDED_BY(mu_) = false;
+  bool ended_ ABSL_GUARDED_BY(mu_) = false;
+  // Cancels the task when the caller's token is cancelled. Last: it uses
+  // stop_.
+  const std::stop_callback<std::function<void()>> linked_;
+};
+
+}  // namespace vigil
+
+#endif  // VIGIL_INTERNAL_TASKS_BLOCKING_TASK_H_

@@ -1,0 +1,76 @@
+// CallbackGate: lets callbacks through to the application until it is closed.
+// So a thread that is left behind, because its disk does not answer, can no
+// longer call the application.
+//
+// Thread-safety: thread-safe. No lock is held during a call.
+#ifndef VIGIL_INTERNAL_TASKS_CALLBACK_GATE_H_
+#define VIGIL_INTERNAL_TASKS_CALLBACK_GATE_H_
+
+#include <cstddef>
+#include <functional>
+#include <memory>
+#include <utility>
+
+#include "absl/cleanup/cleanup.h"
+#include "engine/base/mutex.h"
+
+namespace vigil {
+
+class CallbackGate {
+ public:
+  // Returns a function that calls `call` if `gate` is open; an empty function
+  // if `call` is empty.
+  template <typename... Args>
+  static std::function<void(Args...)> Guard(std::shared_ptr<CallbackGate> gate,
+                                            std::function<void(Args...)> call) {
+    if (!call) return {};
+    return [gate = std::move(gate), call = std::move(call)](Args... args) {
+      gate->Pass([&] { call(std::forward<Args>(args)...); });
+    };
+  }
+
+  // Calls `call` if the gate is open.
+  template <typename Call>
+  void Pass(Call call) {
+    if (!Enter()) return;
+    const CallbackGate* const outer = std::exchange(inside_, this);
+    const absl::Cleanup leave = [&] {
+      inside_ = outer;
+      Leave();
+    };
+    call();
+  }
+
+  // Lets no more calls through, and waits for those that are running, unless
+  // the caller is inside one. Idempotent.
+  void Close() {
+    MutexLock lock(mu_);
+    closed_ = true;
+    while (calls_ > 0 && !IsInside()) left_.Wait(mu_);
+  }
+
+  // Whether this thread is in a call that the gate has let through.
+  bool IsInside() const { return inside_ == this; }
+
+ private:
+  static inline constinit thread_local const CallbackGate* inside_ = nullptr;
+
+  bool Enter() {
+    MutexLock lock(mu_);
+    if (!closed_) ++calls_;
+    return !closed_;
+  }
+  void Leave() {
+    MutexLock lock(mu_);
+    if (--calls_ == 0) left_.NotifyAll();
+  }
+
+  Mutex mu_;
+  CondVar left_;
+  size_t calls_ ABSL_GUARDED_BY(mu_) = 0;
+  bool closed_ ABSL_GUARDED_BY(mu_) = false;
+};
+
+}  // namespace vigil
+
+#endif  // VIGIL_INTERNAL_TASKS_CALLBACK_GATE_H_

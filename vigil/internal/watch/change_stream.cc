@@ -1,0 +1,243 @@
+#include "vigil/internal/watch/change_stream.h"
+
+#include <algorithm>
+#include <atomic>
+#include <optional>
+#include <thread>
+#include <utility>
+#include <vector>
+
+#include "engine/base/mutex.h"
+#include "engine/base/signal.h"
+#include "engine/base/worker.h"
+
+namespace vigil {
+
+struct ChangeStream::Watcher {
+  Watcher(const ChangeReader::Source& source, const WatchOptions& options,
+          Now start, Callback call)
+      : callback(std::move(call)),
+        reader(source, options, std::move(start)),
+        delivered(reader.position().index) {}
+
+  const Callback callback;
+  ChangeReader reader;  // only the stream's thread touches it
+  // The index up to which changes were delivered, and the number of gaps. Other
+  // threads read them, too.
+  std::atomic<uint64_t> delivered;
+  std::atomic<uint64_t> gaps{0};
+  // A group waits for the callback, or is in it. Guarded by State::mu.
+  bool in_flight = false;
+};
+
+struct ChangeStream::State {
+  State(Signal& appended, Worker::Step step)
+      : log(appended), worker("vigil-watch", std::move(step)) {}
+
+  Mutex mu;
+  CondVar call_ended;
+  std::vector<std::shared_ptr<Watcher>> watchers ABSL_GUARDED_BY(mu);
+  std::vector<std::shared_ptr<ChangePoll>> polls ABSL_GUARDED_BY(mu);
+  // The watcher that is being called, and on which thread.
+  const Watcher* calling ABSL_GUARDED_BY(mu) = nullptr;
+  std::thread::id caller ABSL_GUARDED_BY(mu);
+  bool stopped ABSL_GUARDED_BY(mu) = false;
+  // The thread sleeps on `log`, the engine's signal, while a subscriber wants
+  // uncommitted changes, and otherwise in `worker`, so that writers do not pay
+  // for waking it.
+  bool sleeps_on_log ABSL_GUARDED_BY(mu) = false;
+  Signal& log;
+  Worker worker;
+
+  void Wake() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu) {
+    worker.Wake();
+    if (sleeps_on_log) log.Notify();
+  }
+};
+
+ChangeStream::ChangeStream(engine::Engine& engine, Facts facts,
+                           Executor& executor, int databases, AskNow ask_now)
+    : source_{engine, std::move(facts)},
+      executor_(executor),
+      databases_(databases),
+      ask_now_(std::move(ask_now)),
+      state_(std::make_shared<State>(engine.appended(),
+                                     [this] { return Run(); })) {}
+
+absl::StatusOr<Subscription> ChangeStream::Watch(const WatchOptions& options,
+                                                 Callback callback) {
+  if (absl::Status valid = ChangeReader::Check(options, databases_);
+      !valid.ok())
+    return valid;
+  Now start;
+  if (ask_now_ && !options.after && !options.from_local_data) {
+    start = ask_now_(options.timeout);
+    const std::optional<Position> known = start();
+    if (known && known->index <= source_.engine.last_index()) start = nullptr;
+  }
+  auto added = std::make_shared<Watcher>(
+      source_, options, std::move(start),
+      executor_.exceptions().Around("Watch", std::move(callback)));
+  {
+    MutexLock lock(state_->mu);
+    state_->watchers.push_back(added);
+    state_->Wake();
+  }
+  return Subscription([state = state_, added] {
+    MutexLock lock(state->mu);
+    std::erase(state->watchers, added);
+    // Wait for a running call, unless this is the callback cancelling itself.
+    while (state->calling == added.get() &&
+           state->caller != std::this_thread::get_id()) {
+      state->call_ended.Wait(state->mu);
+    }
+  });
+}
+
+absl::Status ChangeStream::Poll(ChangePoll::Request request) {
+  // Two for each connection of a client, and as many that their callers have left.
+  constexpr size_t kPollsMax = 512;
+  constexpr size_t kWatchesMax = 16'384;  // of a few kilobytes each
+  constexpr size_t kLoadsMax = 4;         // of many megabytes each
+  if (absl::Status s = ChangePoll::Check(request, databases_); !s.ok())
+    return s;
+  const auto added = std::make_shared<ChangePoll>(source_, std::move(request));
+  const ChangePoll::Request& asked = added->request();
+  if (const MonoTime now = SystemClock().Mono(); asked.deadline <= now) {
+    added->Step(now);
+    return absl::OkStatus();
+  }
+  MutexLock lock(state_->mu);
+  size_t watches = asked.watches.size();
+  size_t loads = added->Any(&WatchOptions::initial);
+  for (const std::shared_ptr<ChangePoll>& poll : state_->polls) {
+    if (asked.session != 0 && asked.session == poll->request().session)
+      poll->Supersede();
+    watches += poll->request().watches.size();
+    loads += poll->Any(&WatchOptions::initial);
+  }
+  state_->Wake();
+  if (state_->polls.size() >= kPollsMax || watches > kWatchesMax ||
+      loads > kLoadsMax)
+    return absl::UnavailableError("too many clients are watching; try again");
+  state_->polls.push_back(added);
+  return absl::OkStatus();
+}
+
+void ChangeStream::Wake() {
+  MutexLock lock(state_->mu);
+  if (!state_->watchers.empty() || !state_->polls.empty()) state_->Wake();
+}
+
+void ChangeStream::Retry() { state_->worker.Retry(); }
+
+std::vector<WatcherStatus> ChangeStream::status() const {
+  std::vector<WatcherStatus> all;
+  MutexLock lock(state_->mu);
+  for (const std::shared_ptr<Watcher>& watcher : state_->watchers) {
+    const uint64_t delivered = watcher->delivered;
+    const uint64_t last = source_.engine.last_index();
+    all.push_back({.index = delivered,
+                   .behind = last > delivered ? last - delivered : 0,
+                   .gaps = watcher->gaps});
+  }
+  return all;
+}
+
+void ChangeStream::Stop() {
+  {
+    MutexLock lock(state_->mu);
+    state_->stopped = true;
+    if (state_->sleeps_on_log) state_->log.Notify();
+  }
+  state_->worker.Stop();
+}
+
+MonoTime ChangeStream::Run() {
+  State& state = *state_;
+  while (true) {
+    std::optional<uint64_t> seen;  // of the log, if the thread sleeps on it
+    std::vector<std::shared_ptr<Watcher>> ready;
+    std::vector<std::shared_ptr<ChangePoll>> polls;
+    {
+      MutexLock lock(state.mu);
+      state.sleeps_on_log = false;
+      // So a callback that ends after Stop() does not touch the engine's
+      // signal.
+      if (state.stopped) return Worker::kIdle;
+      for (const std::shared_ptr<Watcher>& watcher : state.watchers) {
+        if (watcher->reader.options().uncommitted) state.sleeps_on_log = true;
+        if (!watcher->in_flight) ready.push_back(watcher);
+      }
+      polls = state.polls;
+      for (const std::shared_ptr<ChangePoll>& poll : polls)
+        state.sleeps_on_log |= poll->Any(&WatchOptions::uncommitted);
+      if (state.sleeps_on_log) seen = state.log.Seen();
+    }
+    bool moved = false;
+    for (const std::shared_ptr<Watcher>& watcher : ready) {
+      if (Step(watcher)) moved = true;
+    }
+    MonoTime until = Worker::kIdle;
+    for (const std::shared_ptr<ChangePoll>& poll : polls) {
+      if (Step(poll)) moved = true;
+      until = std::min(until, poll->request().deadline);
+    }
+    if (moved) continue;
+    if (!seen) return until;
+    state.log.WaitPast(*seen, until);
+  }
+}
+
+// Returns false if there is nothing to do for it now.
+bool ChangeStream::Step(const std::shared_ptr<Watcher>& watcher) {
+  ChangeReader::Progress progress = watcher->reader.Step();
+  if (progress.batch) Deliver(watcher, *std::move(progress.batch));
+  return progress.moved;
+}
+
+bool ChangeStream::Step(const std::shared_ptr<ChangePoll>& poll) {
+  const ChangePoll::State now = poll->Step(SystemClock().Mono());
+  if (now == ChangePoll::State::kEnded) {
+    MutexLock lock(state_->mu);
+    std::erase(state_->polls, poll);
+  }
+  return now != ChangePoll::State::kWaits;
+}
+
+void ChangeStream::Deliver(const std::shared_ptr<Watcher>& watcher,
+                           ChangeBatch batch) {
+  watcher->delivered = batch.position.index;
+  if (batch.gap) ++watcher->gaps;
+  {
+    MutexLock lock(state_->mu);
+    watcher->in_flight = true;
+  }
+  executor_.Post([state = state_, watcher,
+                  group = std::make_shared<ChangeBatch>(std::move(batch))] {
+    Call(*state, *watcher, *group);
+    MutexLock lock(state->mu);
+    watcher->in_flight = false;
+    state->Wake();
+  });
+}
+
+// Runs on the executor's thread.
+void ChangeStream::Call(State& state, const Watcher& watcher,
+                        const ChangeBatch& batch) {
+  {
+    MutexLock lock(state.mu);
+    const bool subscribed =
+        std::any_of(state.watchers.begin(), state.watchers.end(),
+                    [&](const auto& other) { return other.get() == &watcher; });
+    if (!subscribed) return;
+    state.calling = &watcher;
+    state.caller = std::this_thread::get_id();
+  }
+  watcher.callback(batch);
+  MutexLock lock(state.mu);
+  state.calling = nullptr;
+  state.call_ended.NotifyAll();
+}
+
+}  // namespace vigil

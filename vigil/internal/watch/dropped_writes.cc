@@ -1,0 +1,304 @@
+#include "vigil/dropped_writes.h"
+
+#include <algorithm>
+#include <deque>
+#include <filesystem>
+#include <memory>
+#include <optional>
+#include <system_error>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "engine/base/limit.h"
+#include "engine/record/databases.h"
+#include "engine/record/patch.h"
+#include "engine/record/record.h"
+#include "replication/dropped/dropped_files.h"
+#include "replication/dropped/dropped_reader.h"
+#include "vigil/internal/config/absolute_paths.h"
+#include "vigil/internal/forward/write_session.h"
+#include "vigil/internal/tasks/blocking_task.h"
+#include "vigil/internal/tasks/callback_gate.h"
+#include "vigil/internal/watch/change_cursor.h"
+#include "vigil/internal/watch/dropped_feed.h"
+#include "vigil/internal/watch/elements.h"
+#include "vigil/internal/watch/reporter.h"
+
+namespace vigil {
+namespace {
+
+using engine::RecordView;
+using replication::DroppedReader;
+using replication::DroppedSource;
+using replication::DroppedTail;
+DroppedWrite::Kind KindOf(const RecordView& effect) {
+  if (effect.database == engine::kOwnDatabase)
+    return engine::FlushedBy(effect.key) ? DroppedWrite::Kind::kFlushed
+                                         : DroppedWrite::Kind::kSwapped;
+  if (effect.type == engine::RecordType::kSet) return DroppedWrite::Kind::kSet;
+  if (effect.type == engine::RecordType::kPatch)
+    return DroppedWrite::Kind::kPatched;
+  if (effect.type == engine::RecordType::kElement)
+    return DroppedWrite::Kind::kElement;
+  switch (effect.cause) {
+    case engine::Cause::kCommand:
+      return DroppedWrite::Kind::kDeleted;
+    case engine::Cause::kExpired:
+      return DroppedWrite::Kind::kExpired;
+    case engine::Cause::kEvicted:
+      return DroppedWrite::Kind::kEvicted;
+  }
+  return DroppedWrite::Kind::kDeleted;
+}
+
+DroppedWrite ToDroppedWrite(const RecordView& effect, const DroppedTail& tail,
+                            const engine::DatabaseNumbers& numbers) {
+  DroppedWrite write{
+      .kind = KindOf(effect),
+      .position = ToLogPosition(tail.history.PositionAt(effect.index)),
+      .reached = effect.index <= tail.durable ? Ack::kDisk : Ack::kMemory};
+  if (write.kind == DroppedWrite::Kind::kFlushed) {
+    write.database = numbers.Logical(*engine::FlushedBy(effect.key));
+  } else if (write.kind != DroppedWrite::Kind::kSwapped) {
+    write.database = numbers.Logical(effect.database);
+    write.key = effect.key;
+    if (write.kind == DroppedWrite::Kind::kSet) write.value = effect.value;
+    if (write.kind == DroppedWrite::Kind::kElement)
+      DecodeElement(effect.value_type, effect.value, /*with_value=*/true,
+                    write);
+    if (effect.expires_at != WallTime{})
+      write.expires_at = absl::FromUnixMillis(effect.expires_at.ms);
+  }
+  return write;
+}
+
+size_t SizeOf(const DroppedWrite& write) {
+  size_t bytes =
+      write.key.size() + write.value.size() + write.element.name.size();
+  for (const auto& [field, value] : write.element.fields)
+    bytes += field.size() + value.size();
+  return bytes;
+}
+
+// Only forwarded writes have a dedup entry (write_session.h).
+bool IsDedupEntry(const RecordView& effect) {
+  return effect.database == engine::kOwnDatabase &&
+         effect.type == engine::RecordType::kSet &&
+         !replication::IsWrite(effect) &&
+         !effect.key.starts_with(engine::kMirrorKey);
+}
+
+// The writes of one tail, in their order.
+class WriteReader {
+ public:
+  explicit WriteReader(const DroppedSource& source) : reader_(source) {}
+
+  // Call this first, once. Returns the number of records that cannot be
+  // reported.
+  absl::StatusOr<uint64_t> Begin() {
+    absl::StatusOr<DroppedTail> tail = reader_.ReadHead();
+    if (!tail.ok()) return tail.status();
+    tail_ = *std::move(tail);
+    numbers_.emplace(tail_.databases);
+    return tail_.unread;
+  }
+
+  // Whether there is another write, which Take() then returns.
+  absl::StatusOr<bool> HasNext() {
+    while (read_.empty()) {
+      const auto next = reader_.Next();
+      if (!next.ok()) return next.status();
+      if (!next->has_value()) return false;
+      bool forwarded = false;
+      ForEachEffect((*next)->record, [&](const RecordView& effect) {
+        forwarded = forwarded || IsDedupEntry(effect);
+        if (replication::IsWrite(effect)) Add(effect);
+      });
+      for (DroppedWrite& write : read_) write.forwarded = forwarded;
+    }
+    return true;
+  }
+  DroppedWrite Take() {
+    DroppedWrite write = std::move(read_.front());
+    read_.pop_front();
+    return write;
+  }
+
+ private:
+  void Add(const RecordView& effect) {
+    DroppedWrite write = ToDroppedWrite(effect, tail_, *numbers_);
+    if (write.kind != DroppedWrite::Kind::kPatched)
+      return read_.push_back(std::move(write));
+    engine::Patch(effect.value)
+        .ForEachChange([&](const engine::Patch::Edit& edit) {
+          write.offset = edit.offset;
+          write.value = edit.bytes;
+          read_.push_back(write);
+        });
+  }
+
+  DroppedReader reader_;
+  DroppedTail tail_;
+  std::optional<engine::DatabaseNumbers> numbers_;
+  std::deque<DroppedWrite> read_;  // of the last record
+};
+
+// Delivers one report, one piece in each task, so that other tasks get their
+// turn and the node can end in between.
+class Delivery : public std::enable_shared_from_this<Delivery> {
+ public:
+  Delivery(Executor& executor, DroppedListener listener,
+           replication::DroppedReport report)
+      : executor_(executor),
+        listener_(std::move(listener)),
+        report_(std::move(report)),
+        writes_(report_.source) {}
+
+  void Begin() {
+    const absl::StatusOr<uint64_t> unread = writes_.Begin();
+    error_ = unread.status();
+    Deliver(unread.value_or(0));
+  }
+
+ private:
+  void Deliver(uint64_t unread) {
+    DroppedWrites piece{.file = report_.source.path, .unread_records = unread};
+    size_t bytes = 0;
+    while (piece.writes.size() < kDroppedWritesMax &&
+           bytes < kDroppedBytesMax && HasNext()) {
+      const DroppedWrite& write = piece.writes.emplace_back(writes_.Take());
+      bytes += SizeOf(write);
+    }
+    piece.more = HasNext();
+    piece.error = error_;
+    if (!piece.writes.empty() || unread > 0 || !error_.ok()) {
+      threw_ |= !executor_.exceptions().Run("on_dropped_writes",
+                                            [&] { listener_(piece); });
+    }
+    if (piece.more) {
+      executor_.Post([self = shared_from_this()] { self->Deliver(0); });
+    } else if (!threw_ && (error_.ok() || absl::IsDataLoss(error_))) {
+      report_.mark_delivered();  // the next start would find the same damage
+    }
+  }
+  bool HasNext() {
+    if (!error_.ok()) return false;
+    const absl::StatusOr<bool> more = writes_.HasNext();
+    error_ = more.status();
+    return more.value_or(false);
+  }
+
+  Executor& executor_;
+  const DroppedListener listener_;
+  const replication::DroppedReport report_;
+  WriteReader writes_;
+  absl::Status error_;  // of writes_
+  bool threw_ = false;  // so the application may not know of some writes
+};
+
+// REQUIRES: `writes` has begun.
+absl::Status VisitAll(WriteReader& writes,
+                      const std::function<void(const DroppedWrite&)>& visit,
+                      const Limit& limit) {
+  const ExceptionBarrier exceptions = ExceptionsWithoutNode();
+  for (;;) {
+    if (absl::Status s = limit.Check(); !s.ok()) return s;
+    const absl::StatusOr<bool> more = writes.HasNext();
+    if (!more.ok()) return more.status();
+    if (!*more) return absl::OkStatus();
+    if (!exceptions.Run("ReadDroppedWrites", [&] { visit(writes.Take()); }))
+      return absl::UnknownError("`visit` threw an exception");
+  }
+}
+
+DroppedFile CountWritesIn(const std::string& path, const Limit& limit) {
+  WriteReader writes({.path = path, .bytes = nullptr});
+  const absl::StatusOr<uint64_t> unread = writes.Begin();
+  DroppedFile file{.path = path, .unread_records = unread.value_or(0)};
+  const auto count = [&](const DroppedWrite& write) {
+    ++file.writes;
+    file.bytes += SizeOf(write);
+  };
+  file.error = unread.ok() ? VisitAll(writes, count, limit) : unread.status();
+  return file;
+}
+
+absl::Status ListFilesIn(const std::string& dir, const Limit& limit,
+                         std::vector<DroppedFile>& files) {
+  std::error_code error;
+  for (std::filesystem::directory_iterator it(dir, error), end;
+       !error && it != end; it.increment(error)) {
+    // The writes in the others may still come back.
+    if (it->path().extension() != replication::kSettledExtension) continue;
+    files.push_back(CountWritesIn(it->path().string(), limit));
+    if (absl::Status s = limit.Check(); !s.ok()) return s;
+  }
+  std::ranges::sort(files, {}, &DroppedFile::path);
+  if (!error || error == std::errc::no_such_file_or_directory)
+    return absl::OkStatus();
+  return absl::UnavailableError(
+      absl::StrCat(dir, " cannot be read: ", error.message()));
+}
+
+}  // namespace
+
+absl::Status ReadDroppedWrites(
+    const std::string& file,
+    const std::function<void(const DroppedWrite&)>& visit,
+    const WorkOptions& options) {
+  const auto gate = std::make_shared<CallbackGate>();
+  // By reference: the thread may end after this call, and must not keep alive
+  // what `visit` holds.
+  const auto guarded = CallbackGate::Guard(
+      gate, std::function<void(const DroppedWrite&)>(std::cref(visit)));
+  const auto blocking = BlockingTask::Begin(
+      "vigil-dropped", "the reading of the dropped writes",
+      Limit::In(options.timeout, options.cancel),
+      [path = AbsolutePath(file), guarded](const Limit& limit) {
+        WriteReader writes({.path = path, .bytes = nullptr});
+        const absl::Status begun = writes.Begin().status();
+        return begun.ok() ? VisitAll(writes, guarded, limit) : begun;
+      });
+  absl::Status read = blocking->Await();
+  gate->Close();
+  return read;
+}
+
+absl::StatusOr<std::vector<DroppedFile>> ListDroppedFiles(
+    const std::string& data_dir, const WorkOptions& options) {
+  const auto files = std::make_shared<std::vector<DroppedFile>>();
+  if (data_dir.empty()) return *files;
+  const auto blocking = BlockingTask::Begin(
+      "vigil-dropped", "the listing of the dropped writes",
+      Limit::In(options.timeout, options.cancel),
+      [dir = replication::DroppedDirIn(AbsolutePath(data_dir)),
+       files](const Limit& limit) { return ListFilesIn(dir, limit, *files); });
+  if (absl::Status listed = blocking->Await(); !listed.ok()) return listed;
+  return std::move(*files);
+}
+
+bool IsDoneAgain(const engine::Engine& engine, const RecordView& record) {
+  bool again = false;
+  ForEachEffect(record, [&](const RecordView& effect) {
+    if (!IsDedupEntry(effect)) return;
+    const auto dropped = DecodeSessionEntry(effect.value);
+    const auto stored = engine.ReadDedupEntry(effect.key);
+    if (!dropped.ok() || !stored) return;
+    const auto present = DecodeSessionEntry(stored->value);
+    again = again || (present.ok() && present->Decided(dropped->sequence));
+  });
+  return again;
+}
+
+std::function<void(const replication::DroppedReport&)> MakeDroppedFeed(
+    Executor& executor, DroppedListener listener) {
+  if (!listener) return {};
+  return [&executor, listener = std::move(listener)](
+             const replication::DroppedReport& report) {
+    const auto delivery =
+        std::make_shared<Delivery>(executor, listener, report);
+    executor.Post([delivery] { delivery->Begin(); });
+  };
+}
+
+}  // namespace vigil

@@ -1,0 +1,42 @@
+// A kElement effect as change streams and dropped writes report it.
+#ifndef VIGIL_INTERNAL_WATCH_ELEMENTS_H_
+#define VIGIL_INTERNAL_WATCH_ELEMENTS_H_
+
+#include <string>
+#include <string_view>
+
+#include "engine/record/element_change.h"
+#include "vigil/change.h"
+#include "vigil/internal/tuple.h"
+#include "vigil/internal/write/expiry.h"
+
+namespace vigil {
+
+static_assert(static_cast<int>(ElementChange::Kind::kGroup) ==
+              static_cast<int>(engine::ElementChange::kLastKind));
+
+// Fills in `element` and `value` of a Change or a DroppedWrite.
+template <typename Report>
+void DecodeElement(engine::ValueType type, std::string_view effect,
+                   bool with_value, Report& report) {
+  engine::ElementChange from = engine::ElementChange::Decode(effect);
+  ElementChange& to = report.element;
+  to = {.kind = static_cast<ElementChange::Kind>(from.kind),
+        .type = static_cast<ValueType>(type),
+        .name = std::string(from.name),
+        .count = from.count,
+        .score = from.score};
+  if (to.kind == ElementChange::Kind::kFieldExpiry) {
+    to.expires_at = ToTime({static_cast<int64_t>(from.position)});
+  } else {
+    to.position = from.position;
+  }
+  if (!with_value) return;
+  if (to.type == ValueType::kStream)
+    return internal::Unpack(from.value, to.fields);
+  report.value = from.value;
+}
+
+}  // namespace vigil
+
+#endif  // VIGIL_INTERNAL_WATCH_ELEMENTS_H_

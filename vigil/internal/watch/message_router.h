@@ -1,0 +1,49 @@
+// MessageRouter: implements Node::Subscribe. One change stream reads the messages
+// for all subscribers, so a message costs one look-up of its channel, however many
+// other channels have subscribers.
+//
+//   log ─▶ ChangeStream ─▶ channel ─▶ each subscriber that is older than the message
+//
+// The log is watched only while there are subscribers.
+//
+// Thread-safety: thread-safe. Callbacks run on the stream's executor, under no lock.
+// Lifetime: `changes` must outlive it, and what `facts` and `ask_now` use must live
+// until the executor has stopped. Subscriptions may outlive all that.
+#ifndef VIGIL_INTERNAL_WATCH_MESSAGE_ROUTER_H_
+#define VIGIL_INTERNAL_WATCH_MESSAGE_ROUTER_H_
+
+#include <functional>
+#include <memory>
+#include <string_view>
+
+#include "absl/status/statusor.h"
+#include "vigil/internal/tasks/exception_barrier.h"
+#include "vigil/internal/watch/change_stream.h"
+#include "vigil/internal/watch/group_now.h"
+#include "vigil/node.h"
+
+namespace vigil {
+
+class MessageRouter {
+ public:
+  using Callback = std::function<void(std::string_view message)>;
+
+  MessageRouter(ChangeStream& changes, ChangeStream::Facts facts,
+                AskNow ask_now, ExceptionBarrier exceptions);
+
+  absl::StatusOr<Subscription> Subscribe(std::string_view channel,
+                                         Callback callback);
+
+ private:
+  struct Subscriber;
+  struct State;
+
+  ChangeStream& changes_;
+  const AskNow ask_now_;
+  const ExceptionBarrier exceptions_;
+  const std::shared_ptr<State> state_;
+};
+
+}  // namespace vigil
+
+#endif  // VIGIL_INTERNAL_WATCH_MESSAGE_ROUTER_H_

@@ -1,0 +1,70 @@
+#include "vigil/internal/watch/reporter.h"
+
+#include <string_view>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "engine/base/clock.h"
+#include "vigil/internal/watch/standard_error_log.h"
+
+namespace vigil {
+
+Reporter::Reporter(const Options& options) : warnings_only_(!options.logger) {
+  ReportQueue<Line>::Sink sink;
+  if (options.logger) {
+    sink = [logger = options.logger, barrier = unlogged_](const Line& line) {
+      return barrier.Run("logger", [&] { logger(line.severity, line.text); });
+    };
+  } else {
+    sink = [log = StandardErrorLog(options.node_id)](const Line& line) mutable {
+      return log.Write(line.text, SystemClock().Mono());
+    };
+  }
+  const char* const why = options.logger
+                              ? "the logger was too slow, or threw"
+                              : "set Options::logger to get all of them";
+  lines_ = std::make_shared<ReportQueue<Line>>(
+      "vigil-log", kLinesMax, std::move(sink), [why](uint64_t dropped) {
+        return Line{LogSeverity::kWarning,
+                    absl::StrCat("dropped ", dropped, " log lines: ", why)};
+      });
+  if (!options.on_progress) return;
+  progress_ = std::make_shared<ReportQueue<WorkStatus>>(
+      "vigil-progress", kProgressMax,
+      [on_progress = options.on_progress,
+       barrier = exceptions()](const WorkStatus& work) {
+        return barrier.Run("on_progress", [&] { on_progress(work); });
+      });
+}
+
+Logger Reporter::logger() const {
+  return [lines = lines_, all = !warnings_only_](LogLevel level,
+                                                 std::string_view line) {
+    if (all || level == LogLevel::kWarning)
+      lines->Put({static_cast<LogSeverity>(level), std::string(line)});
+  };
+}
+
+decltype(Options::on_progress) Reporter::on_progress() const {
+  if (progress_ == nullptr) return {};
+  return [queue = progress_](const WorkStatus& work) { queue->Put(work); };
+}
+
+void Reporter::Retry() const {
+  lines_->Retry();
+  if (progress_ != nullptr) progress_->Retry();
+}
+
+void Reporter::Flush(absl::Duration timeout) const {
+  const MonoTime deadline = SystemClock().Mono() + timeout;
+  lines_->Flush(deadline);
+  if (progress_ != nullptr) progress_->Flush(deadline);
+}
+
+void Reporter::Close(absl::Duration timeout) const {
+  if (progress_ == nullptr) return lines_->Close(timeout);
+  progress_->Close(timeout / 2);
+  lines_->Close(timeout / 2);
+}
+
+}  // namespace vigil

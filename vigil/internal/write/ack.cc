@@ -1,0 +1,167 @@
+#include "vigil/internal/write/ack.h"
+
+#include <string_view>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/string_view.h"
+#include "vigil/internal/write/write_errors.h"
+
+namespace vigil {
+namespace {
+
+absl::Status Unreached(absl::Status why, const PendingAck& ack) {
+  return ack.applied ? WithReceipt(std::move(why), ack.receipt) : why;
+}
+
+// Not kDeadlineExceeded, which would say that the write may have been applied.
+absl::Status Unconfirmed(std::string_view why) {
+  return absl::UnavailableError(absl::StrCat(
+      "nothing was applied, because of what the write found, but that was not "
+      "confirmed: ",
+      absl::string_view(why.data(), why.size())));
+}
+
+}  // namespace
+
+absl::StatusOr<Ack> AckForBoth(const Ack& a, const Ack& b) {
+  if (a == b || b == Ack::kMemory) return a;
+  if (a == Ack::kMemory) return b;
+  if (a.level == b.level) return a.replicas > b.replicas ? a : b;
+  if (a.level != Ack::kReplicas && b.level != Ack::kReplicas)
+    return Ack(Ack::kQuorumDurable);
+  return absl::InvalidArgumentError(absl::StrCat(
+      "the transaction asks for both '", ToString(a), "' and '", ToString(b),
+      "', and no Ack promises both; nothing was applied. Ask for one, and call "
+      "Wait for the other"));
+}
+
+int Holders(uint64_t index, const replication::CommitPoint& group) {
+  int holders = 0;
+  while (holders < group.replicas &&
+         group.held_by[static_cast<size_t>(holders)] >= index) {
+    ++holders;
+  }
+  return holders;
+}
+
+std::string ToString(const Ack& ack) {
+  switch (ack.level) {
+    case Ack::kMemory:
+      return "kMemory";
+    case Ack::kDisk:
+      return "kDisk";
+    case Ack::kReplicas:
+      return absl::StrCat("kReplicas(", ack.replicas, ")");
+    case Ack::kQuorum:
+      return "kQuorum";
+    case Ack::kQuorumDurable:
+      return "kQuorumDurable";
+  }
+  return {};
+}
+
+size_t MarkOf(const PendingAck& ack) {
+  if (ack.to_disk) return kDiskMark;
+  switch (ack.to_group.level) {
+    case Ack::kReplicas:
+      return kReplicasMark + static_cast<size_t>(ack.to_group.replicas) - 1;
+    case Ack::kQuorumDurable:
+      return kQuorumDurableMark;
+    case Ack::kMemory:
+    case Ack::kDisk:
+    case Ack::kQuorum:
+      break;
+  }
+  return kQuorumMark;
+}
+
+uint64_t IndexAt(size_t mark, const AckProgress& progress) {
+  switch (mark) {
+    case kDiskMark:
+      return progress.durable;
+    case kQuorumMark:
+      return progress.group.index;
+    case kQuorumDurableMark:
+      return progress.group.durable;
+    default:
+      return progress.group.held_by[mark - kReplicasMark];
+  }
+}
+
+void UpdateAck(PendingAck& ack, const AckProgress& progress) {
+  if (ack.reached() || progress.group.epoch != ack.epoch) return;
+  const uint64_t index = ack.receipt.index;
+  if (ack.to_disk) {
+    if (progress.durable < index) return;
+    ack.to_disk = false;
+    ack.receipt.reached = Ack::kDisk;
+    if (ack.reached()) return;
+  }
+  if (IndexAt(MarkOf(ack), progress) >= index) {
+    ack.receipt.reached = std::exchange(ack.to_group, Ack::kMemory);
+    return;
+  }
+  // Record what is reached so far: the error has it if the rest does not come in
+  // time.
+  if (ack.to_group == Ack::kQuorumDurable && progress.group.index >= index)
+    ack.receipt.reached = Ack::kQuorum;
+  if (const int holders = Holders(index, progress.group);
+      ack.to_group.level == Ack::kReplicas && holders > 0) {
+    ack.receipt.reached = Ack::Replicas(holders);
+  }
+}
+
+absl::StatusOr<Receipt> AnswerOf(const PendingAck& ack) {
+  if (!ack.verdict.ok()) return ack.verdict;
+  return ack.receipt;
+}
+
+std::optional<absl::StatusOr<Receipt>> Evaluate(PendingAck& ack,
+                                                const AckProgress& progress) {
+  if (progress.ended.group.epoch)
+    UpdateAck(ack, {.durable = progress.ended.durable,
+                    .group = progress.ended.group});
+  if (ack.reached()) return AnswerOf(ack);
+  if (progress.group.epoch != ack.epoch) {
+    if (!ack.applied && progress.health.ok())
+      return Unconfirmed("this node lost its role");
+    // If the storage failed, that is why this node lost its role.
+    return Unreached(
+        progress.health.ok()
+            ? absl::DeadlineExceededError(
+                  "this node lost its role while the write waited: its outcome "
+                  "is unknown")
+            : progress.health,
+        ack);
+  }
+  UpdateAck(ack, progress);
+  if (ack.reached()) return AnswerOf(ack);
+  if (!progress.health.ok()) return Unreached(progress.health, ack);
+  if (ack.to_disk && !progress.disk.ok()) return Unreached(progress.disk, ack);
+  return std::nullopt;
+}
+
+absl::Status TimedOut(const PendingAck& ack) {
+  const std::string_view why = ack.to_disk ? "the disk did not sync it in time"
+                               : ack.to_group.level == Ack::kReplicas
+                                   ? "too few replicas acknowledged in time"
+                                   : "the quorum did not acknowledge in time";
+  if (!ack.applied) return Unconfirmed(why);
+  return WithReceipt(absl::DeadlineExceededError(
+                         absl::StrCat(absl::string_view(why.data(), why.size()),
+                                      ": the outcome of the write is unknown")),
+                     ack.receipt);
+}
+
+absl::Status Cancelled(const PendingAck& ack) {
+  return Unreached(
+      absl::CancelledError(
+          ack.applied ? "the wait for the write was cancelled: its outcome is "
+                        "unknown"
+                      : "the wait for the write was cancelled; nothing was "
+                        "applied"),
+      ack);
+}
+
+}  // namespace vigil

@@ -1,0 +1,92 @@
+// AckQueue: the writes that wait for their Ack, sorted by index for each
+// watermark (ack.h), and by deadline.
+//
+//   disk        41 42 43 | 50 51       one step takes all up to the mark,
+//   quorum      40 44    | 47          however many they are
+//   ...
+//   deadlines   ...
+//
+// The cost of a step depends on the writes that it ends, not on those that
+// wait. Only when the epoch changes or the storage fails does a step look at
+// all of them.
+//
+// Pure. Time: passed by the caller. Thread-safety: thread-compatible.
+// Invariant: each waiting write is in exactly one of the orders by index, and
+// in the order of deadlines. It leaves by exactly one of Advance, Cancel and
+// CancelAll.
+#ifndef VIGIL_INTERNAL_WRITE_ACK_QUEUE_H_
+#define VIGIL_INTERNAL_WRITE_ACK_QUEUE_H_
+
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <set>
+#include <unordered_map>
+#include <utility>
+#include <vector>
+
+#include "absl/functional/any_invocable.h"
+#include "absl/status/statusor.h"
+#include "engine/base/clock.h"
+#include "vigil/internal/write/ack.h"
+
+namespace vigil {
+
+// kInline: the thread that finds the wait ended may call `done` itself (Async::WaitInline).
+enum class AckDelivery { kPosted, kInline };
+
+class AckQueue {
+ public:
+  using Done = absl::AnyInvocable<void(absl::StatusOr<Receipt>)>;
+  struct Answer {
+    Done done;
+    absl::StatusOr<Receipt> result;
+    AckDelivery delivery = AckDelivery::kPosted;
+  };
+
+  // Returns the number of the waiting write, never 0. REQUIRES: !ack.reached().
+  uint64_t Add(const PendingAck& ack, MonoTime deadline, Done done,
+               AckDelivery delivery = AckDelivery::kPosted);
+
+  // Answers the writes whose Ack is reached or can no longer be reached, and
+  // then those whose deadline has passed. Writes that wait for the same
+  // watermark are answered in the order of the log.
+  // REQUIRES: `progress` was read after the last Add().
+  std::vector<Answer> Advance(const AckProgress& progress, MonoTime now);
+
+  // Answers kCancelled if the write still waits.
+  std::optional<Answer> Cancel(uint64_t waiter);
+  std::vector<Answer> CancelAll();
+
+  // The earliest deadline; the infinite future if nothing waits.
+  MonoTime next_deadline() const;
+  bool awaits_disk() const { return !orders_[kDiskMark].empty(); }
+  bool empty() const { return waiters_.empty(); }
+  size_t size() const { return waiters_.size(); }
+
+ private:
+  struct Waiter {
+    PendingAck ack;
+    MonoTime deadline;
+    Done done;
+    AckDelivery delivery;
+  };
+  using ByIndex = std::set<std::pair<uint64_t, uint64_t>>;  // index, number
+
+  ByIndex& OrderOf(const PendingAck& ack) { return orders_[MarkOf(ack)]; }
+  std::vector<uint64_t> Concerned(const AckProgress& progress) const;
+  Answer Take(uint64_t waiter, absl::StatusOr<Receipt> result);
+
+  std::unordered_map<uint64_t, Waiter> waiters_;
+  std::array<ByIndex, kMarks> orders_;
+  std::set<std::pair<MonoTime, uint64_t>> deadlines_;
+  uint64_t numbers_ = 0;
+  // The epoch of all waiting writes; nullopt if they may differ.
+  std::optional<Epoch> epoch_;
+};
+
+}  // namespace vigil
+
+#endif  // VIGIL_INTERNAL_WRITE_ACK_QUEUE_H_

@@ -1,0 +1,207 @@
+#include "vigil/internal/write/ack_waiter.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/status/status.h"
+#include "absl/strings/str_cat.h"
+#include "engine/base/fork.h"
+
+namespace vigil {
+
+AckWaiter::AckWaiter(Progress progress, Signal& disk, Executor* executor,
+                     const Clock& clock, size_t permits, const char* thread)
+    : progress_(std::move(progress)),
+      disk_(disk),
+      executor_(executor),
+      clock_(clock),
+      permits_(permits),
+      worker_(thread, [this] { return Run(); }) {}
+
+absl::Status AckWaiter::AcquirePermit() {
+  if (forked()) return OpenedBeforeFork();
+  MutexLock lock(mu_);
+  if (stopped_) {
+    return absl::CancelledError(
+        "the node is being destroyed; nothing was applied");
+  }
+  if (outstanding_ >= permits_) {
+    return absl::ResourceExhaustedError(
+        absl::StrCat("async_operations_max operations (", permits_,
+                     ") are outstanding; nothing was applied"));
+  }
+  // From here on the answer is owed, so its thread must not end.
+  if (absl::Status held = executor_ ? executor_->Hold() : worker_.Hold();
+      !held.ok()) {
+    return held;
+  }
+  ++outstanding_;
+  ++beginning_;
+  return absl::OkStatus();
+}
+
+void AckWaiter::Began() {
+  if (--beginning_ == 0) settled_.NotifyAll();
+}
+
+void AckWaiter::Answer(Done done, absl::StatusOr<Receipt> result) {
+  AckQueue::Answer answer{std::move(done), std::move(result)};
+  MutexLock lock(mu_);
+  Add(answer);
+  Began();
+}
+
+uint64_t AckWaiter::Await(PendingAck ack, MonoTime deadline, Done done,
+                          AckDelivery delivery) {
+  if (ack.reached()) {
+    Answer(std::move(done), AnswerOf(ack));
+    return 0;
+  }
+  uint64_t number = 0;
+  bool wake = false;
+  {
+    MutexLock lock(mu_);
+    if (stopped_) {
+      AckQueue::Answer answer{std::move(done), Cancelled(ack)};
+      Add(answer);
+      Began();
+      return 0;
+    }
+    Began();
+    number = queue_.Add(ack, deadline, std::move(done), delivery);
+    waited_for_ = true;
+    wake = deadline < sleeps_until_ || (ack.to_disk && !sleeps_on_disk_);
+  }
+  // A watermark that moved before the write was in the queue did not wake the
+  // thread. With this fence and the one in Moved(), one side always sees the
+  // other.
+  std::atomic_thread_fence(std::memory_order_seq_cst);
+  if (wake || Evaluate(ack, progress_())) Wake();
+  return number;
+}
+
+void AckWaiter::Cancel(uint64_t waiter) {
+  MutexLock lock(mu_);
+  if (stopped_) return;
+  if (auto answer = queue_.Cancel(waiter)) Add(*answer);
+}
+
+void AckWaiter::OncePerGroup(std::function<void()> send) {
+  if (!executor_ || !executor_->IsCurrentThread() || !after_group_)
+    return send();
+  after_group_ = std::move(send);
+}
+
+void AckWaiter::Moved() {
+  std::atomic_thread_fence(std::memory_order_seq_cst);
+  if (!waited_for_) return;
+  {
+    MutexLock lock(mu_);
+    if (stopped_) return;
+    Poll();
+    if (!BeginDelivering()) return;
+  }
+  // Not under the lock: the executor needs it at once, and may get this core.
+  PostDeliver();
+}
+
+void AckWaiter::Poll() {
+  if (!queue_.empty()) {
+    ++polls_;
+    // The progress is read under the lock, so after every Add().
+    for (AckQueue::Answer& each : queue_.Advance(progress_(), clock_.Mono())) {
+      each.delivery == AckDelivery::kInline
+          ? Call(each)
+          : answers_.push_back(std::move(each));
+    }
+  }
+  waited_for_ = !queue_.empty();
+}
+
+void AckWaiter::Wake() {
+  worker_.Wake();
+  if (sleeps_on_disk_) disk_.Notify();
+}
+
+void AckWaiter::PostDeliver() {
+  if (!executor_) return Wake();
+  executor_->Post([this] { Deliver(); });
+}
+
+void AckWaiter::Stop() {
+  {
+    MutexLock lock(mu_);
+    for (AckQueue::Answer& answer : queue_.CancelAll()) Add(answer);
+    // On a later call, from the destructor, `disk_` may be gone.
+    if (std::exchange(stopped_, true)) return;
+    if (sleeps_on_disk_) disk_.Notify();
+    while (beginning_ > 0 || delivering_) settled_.Wait(mu_);
+  }
+  worker_.Stop();
+}
+
+MonoTime AckWaiter::Run() {
+  for (;;) {
+    const uint64_t seen = disk_.Seen();
+    MonoTime until;
+    bool delivers = false;
+    {
+      MutexLock lock(mu_);
+      Poll();
+      if (BeginDelivering() && executor_) PostDeliver();
+      delivers = delivering_ && !executor_;
+      until = sleeps_until_ = queue_.next_deadline();
+      sleeps_on_disk_ = queue_.awaits_disk();
+    }
+    // Only now, so that a Wake() which it misses sees sleeps_on_disk_.
+    if (also_) until = std::min(until, also_());
+    if (delivers) {
+      Deliver();
+    } else if (sleeps_on_disk_) {
+      disk_.WaitPast(seen, until);
+    } else {
+      return until;
+    }
+  }
+}
+
+void AckWaiter::Add(AckQueue::Answer& answer) {
+  answers_.push_back(std::move(answer));
+  if (BeginDelivering()) PostDeliver();
+}
+
+bool AckWaiter::BeginDelivering() {
+  return !answers_.empty() && !std::exchange(delivering_, true);
+}
+
+void AckWaiter::Call(AckQueue::Answer& answer) {
+  // Before the call: it may begin the next operation.
+  --outstanding_;
+  Done done = std::move(answer.done);
+  const auto call = [&] { done(std::move(answer.result)); };
+  if (executor_) {
+    executor_->exceptions().Run("an asynchronous call", call);
+    executor_->Release();
+  } else {
+    call();
+    worker_.Release();
+  }
+}
+
+// Delivers one group; then the other tasks of the executor get their turn.
+void AckWaiter::Deliver() {
+  std::vector<AckQueue::Answer> group;
+  {
+    MutexLock lock(mu_);
+    group.swap(answers_);
+  }
+  after_group_ = [] {};
+  for (AckQueue::Answer& each : group) Call(each);
+  (*std::exchange(after_group_, std::nullopt))();
+  MutexLock lock(mu_);
+  if (!answers_.empty()) return PostDeliver();
+  delivering_ = false;
+  settled_.NotifyAll();
+}
+
+}  // namespace vigil

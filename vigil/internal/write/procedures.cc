@@ -1,0 +1,105 @@
+#include "vigil/internal/write/procedures.h"
+
+#include <algorithm>
+#include <exception>
+#include <optional>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "engine/base/reason.h"
+#include "engine/record/tuple.h"
+#include "vigil/internal/tasks/callback_gate.h"
+
+namespace vigil {
+
+internal::ProcedureCall::ProcedureCall(std::string_view name,
+                                       absl::Span<const KeyName> keys,
+                                       std::string_view argument,
+                                       const CallOptions& options)
+    : command{.kind = Command::Kind::kCall,
+              .ack = options.ack,
+              .timeout = options.timeout,
+              .batch = &batch,
+              .ttl = options.busy_after,
+              .receipt = {options.read_at.epoch, options.read_at.index},
+              .all_keys = options.all_keys,
+              .pops = options.pops} {
+  batch.Add(Operation::Publish(name, argument));
+  for (const KeyName& key : keys)
+    batch.Add({.kind = Operation::Kind::kCheck,
+               .database = key.database,
+               .key = key.name});
+}
+
+std::string ProcedureAnswer::Encode() const {
+  const absl::Status& status = result.status();
+  std::string tuple;
+  engine::TupleWriter(tuple).Add(ack.level, ack.replicas, status.code(),
+                                 engine::ReasonIn(status));
+  if (result.ok()) return tuple + *result;
+  return absl::StrCat(tuple, status.message());
+}
+
+ProcedureAnswer ProcedureAnswer::Decode(std::string_view tuple) {
+  engine::TupleReader in(tuple);
+  Ack needed = static_cast<Ack::Level>(
+      std::min<uint64_t>(in.Unsigned(), Ack::kQuorumDurable));
+  needed.replicas = static_cast<int>(in.Integer());
+  const auto code = static_cast<absl::StatusCode>(in.Integer());
+  const engine::Reason reason = engine::ToReason(in.Unsigned());
+  std::string rest(in.rest());
+  if (code == absl::StatusCode::kOk) return {needed, std::move(rest)};
+  return {needed, WithReason(reason, absl::Status(code, rest))};
+}
+
+struct Procedures::Registered {
+  Procedure procedure;
+  CallbackGate gate;
+};
+
+absl::StatusOr<Subscription> Procedures::Register(std::string_view name,
+                                                  Procedure procedure) {
+  if (!procedure) return absl::InvalidArgumentError("the procedure is empty");
+  const auto registered = std::make_shared<Registered>();
+  registered->procedure = std::move(procedure);
+  const MutexLock lock(table_->mu);
+  const auto added = table_->by_name.emplace(name, registered);
+  if (!added.second)
+    return absl::AlreadyExistsError("this node has a procedure '" +
+                                    std::string(name) + "' already");
+  return Subscription([table = table_, place = added.first, registered] {
+    registered->gate.Close();
+    const MutexLock erasing(table->mu);
+    table->by_name.erase(place);
+  });
+}
+
+absl::StatusOr<std::string> Procedures::Run(std::string_view name,
+                                            Transaction& transaction,
+                                            absl::Span<const KeyName> keys,
+                                            std::string_view argument) const {
+  std::shared_ptr<Registered> found;
+  {
+    const MutexLock lock(table_->mu);
+    if (const auto it = table_->by_name.find(name); it != table_->by_name.end())
+      found = it->second;
+  }
+  const auto about = [name](const std::string& what) {
+    return absl::StrCat("the procedure '", std::string(name), "' ", what,
+                        "; nothing was applied");
+  };
+  std::optional<absl::StatusOr<std::string>> result;
+  try {
+    if (found)
+      found->gate.Pass(
+          [&] { result = found->procedure(transaction, keys, argument); });
+  } catch (const std::exception& thrown) {
+    return absl::UnknownError(about(absl::StrCat("threw: ", thrown.what())));
+  } catch (...) {
+    return absl::UnknownError(about("threw"));
+  }
+  if (result) return *std::move(result);
+  return absl::UnimplementedError(about("is not registered on the master"));
+}
+
+}  // namespace vigil

@@ -1,0 +1,59 @@
+// Proposal: one run of an optimistic transaction, as a replica or a client sends it to the
+// master. A closure cannot be forwarded, hence a batch.
+//
+//   the body, not applied ─▶ a batch of checks and writes ──▶ master
+//      ▲                                     │ a check fails
+//      └─────────────────────────────────────┘
+#ifndef VIGIL_INTERNAL_WRITE_PROPOSAL_H_
+#define VIGIL_INTERNAL_WRITE_PROPOSAL_H_
+
+#include <cstdint>
+#include <optional>
+
+#include "absl/functional/function_ref.h"
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "engine/base/clock.h"
+#include "vigil/freshness.h"
+#include "vigil/internal/write/command.h"
+
+namespace vigil {
+
+struct Proposal {
+  OperationList operations = {};  // only the checks, unless `verdict` is OK
+  // Where the body has read: a failover can give a version to another value.
+  ReadPoint point = {};
+  absl::Status verdict = {};  // of the body
+  Ack ack = {};
+  bool stale = false;  // it is known already that the body must run again
+};
+
+// The loop of the picture, without its waits.
+class ProposalLoop {
+ public:
+  // The batch to execute, which refers to `proposal`; or the error of the transaction.
+  absl::StatusOr<Command> BatchOf(absl::StatusOr<Proposal>& proposal,
+                                  absl::Duration left) const;
+  // The result of the transaction; nullopt: propose again.
+  std::optional<absl::StatusOr<Receipt>> After(
+      const Proposal& proposal, const absl::StatusOr<Outcome>& outcome);
+  int losses() const { return losses_; }
+
+ private:
+  absl::Status Late() const;
+
+  int losses_ = 0;
+  uint64_t reservation_ = 0;
+};
+
+// Calls `propose`, and `execute` with its batch, until the master accepts one. A
+// kDeadlineExceeded of `propose` means that it could not read in time. The errors are
+// those of Store::Update.
+absl::StatusOr<Receipt> ProposeUntilAccepted(
+    absl::FunctionRef<absl::StatusOr<Proposal>(int losses)> propose,
+    absl::FunctionRef<absl::StatusOr<Outcome>(const Command&)> execute,
+    const Clock& clock, MonoTime deadline);
+
+}  // namespace vigil
+
+#endif  // VIGIL_INTERNAL_WRITE_PROPOSAL_H_

@@ -1,0 +1,205 @@
+#include "vigil/internal/write/transaction_impl.h"
+
+#include <memory>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "engine/transaction/transaction.h"
+#include "vigil/internal/write/ack.h"
+#include "vigil/internal/write/expiry.h"
+
+namespace vigil {
+
+static_assert(static_cast<int>(ValueType::kStream) ==
+              static_cast<int>(engine::kLastValueType));
+
+engine::ScanRequest ToScanRequest(const ScanOptions& options) {
+  engine::ScanRequest request{.database = options.database,
+                              .cursor = options.cursor,
+                              .prefix = options.prefix,
+                              .pattern = options.pattern,
+                              .count = options.count};
+  if (options.type)
+    request.type = static_cast<engine::ValueType>(*options.type);
+  return request;
+}
+
+KeyInfo ToKeyInfo(const engine::KeyInfo& info) {
+  return {.type = static_cast<ValueType>(info.type),
+          .version = info.version,
+          .expires_at = ToTime(info.expires_at),
+          .size = info.value_bytes,
+          .memory_bytes = info.memory_bytes,
+          .idle = info.usage.idle,
+          .frequency = info.usage.frequency};
+}
+
+absl::Status CheckTransactOptions(const TransactOptions& options) {
+  if (options.read_only && options.ack != Ack::kMemory) {
+    return absl::InvalidArgumentError(absl::StrCat(
+        "ack is '", ToString(options.ack),
+        "' in a read_only transaction; allowed: kMemory. For fresh data, run "
+        "it within Node::Read"));
+  }
+  return absl::OkStatus();
+}
+
+absl::Status RunningTransaction::CalledFromBody() {
+  return absl::FailedPreconditionError(
+      "a node or client was called from the body of a transaction; neither the "
+      "call nor the transaction has an effect. Use the Transaction that the "
+      "body is given");
+}
+
+void RunningTransaction::Fail(const absl::Status& why) { misuse_.Update(why); }
+
+std::optional<ValueView> RunningTransaction::Get(std::string_view key,
+                                                 const ReadOptions& options) {
+  std::optional<ValueView> value = Find(key, options);
+  // The body would take it for an empty string.
+  if (value && value->type != ValueType::kString)
+    Fail(engine::WrongTypeError());
+  return value;
+}
+
+MirrorState RunningTransaction::GetMirror() {
+  Fail(absl::InvalidArgumentError("only a node can maintain a mirror"));
+  return {};
+}
+
+absl::Status RunningTransaction::SetMirror(const MirrorState&) {
+  GetMirror();
+  return misuse_;
+}
+
+absl::Status RunningTransaction::Adopt(const Command& command) {
+  if (command.timeout != timeout_ &&
+      command.timeout != WriteOptions().timeout) {
+    return absl::InvalidArgumentError(absl::StrCat(
+        "timeout is ", absl::FormatDuration(command.timeout),
+        " in a write of a transaction whose own is ",
+        absl::FormatDuration(timeout_),
+        "; nothing was applied. Set TransactOptions::timeout instead"));
+  }
+  if (command.ack == Ack::kMemory) return absl::OkStatus();
+  const absl::StatusOr<Ack> both = AckForBoth(ack_, command.ack);
+  if (both.ok()) ack_ = *both;
+  return both.status();
+}
+
+absl::Status RunningTransaction::Admit(const Command& command) {
+  if (command.kind == Command::Kind::kWait) {
+    return absl::InvalidArgumentError(
+        "a transaction cannot wait; call Wait after it");
+  }
+  if (command.kind == Command::Kind::kCall)
+    return absl::InvalidArgumentError("a transaction cannot call a procedure");
+  if (command.wait > absl::ZeroDuration())
+    return absl::InvalidArgumentError(
+        "a transaction cannot wait for an element; leave `wait` at zero");
+  const absl::Status adopted = Adopt(command);
+  Fail(adopted);
+  return adopted;
+}
+
+absl::Time TransactionImpl::now() {
+  return absl::FromUnixMillis(engine_.now().ms);
+}
+
+std::optional<ValueView> TransactionImpl::Find(std::string_view key,
+                                               const ReadOptions& options) {
+  if (!Has(options.database)) return std::nullopt;
+  const auto entry = engine_.Get(key, options.database);
+  if (!entry) return Missed(key, options);
+  return ValueView{entry->value, entry->version, ToTime(entry->expires_at),
+                   static_cast<ValueType>(entry->type)};
+}
+
+void TransactionImpl::ReleaseViews() { engine_.ReleaseViews(); }
+
+std::optional<std::string> TransactionImpl::GetRange(
+    std::string_view key, uint64_t offset, uint64_t length,
+    const ReadOptions& options) {
+  if (!Has(options.database)) return std::nullopt;
+  auto bytes = engine_.GetRange(key, offset, length, options.database);
+  if (!bytes) return Missed(key, options);
+  return bytes;
+}
+
+std::optional<KeyInfo> TransactionImpl::Inspect(std::string_view key,
+                                                const ReadOptions& options) {
+  if (!Has(options.database)) return std::nullopt;
+  const auto info = engine_.Inspect(key, options.database);
+  if (!info) return Missed(key, options);
+  return ToKeyInfo(*info);
+}
+
+// The body may have looked in order to delete the key, as Redis' DEL does.
+std::nullopt_t TransactionImpl::Missed(std::string_view key,
+                                       const ReadOptions& options) const {
+  if (on_command_) {
+    on_command_(Command::Of({.kind = Operation::Kind::kCheck, .key = key},
+                            WriteOptions{.database = options.database}));
+  }
+  return std::nullopt;
+}
+
+ScanPage TransactionImpl::Scan(const ScanOptions& options) {
+  if (!Has(options.database)) return {};
+  engine::ScanPage page = engine_.Scan(ToScanRequest(options));
+  return {.keys = std::move(page.keys), .cursor = page.cursor};
+}
+
+std::optional<std::string> TransactionImpl::RandomKey(
+    const ReadOptions& options) {
+  if (!Has(options.database)) return std::nullopt;
+  return engine_.RandomKey(options.database);
+}
+
+uint64_t TransactionImpl::KeyCount(const ReadOptions& options) {
+  return Has(options.database) ? engine_.KeyCount(options.database) : 0;
+}
+
+bool TransactionImpl::OverMemoryLimit() { return engine_.OverMemoryLimit(); }
+
+WatchedKey TransactionImpl::Watch(std::string_view key,
+                                  const ReadOptions& options) {
+  WatchedKey watched;
+  if (!Has(options.database)) return watched;
+  watched.name_ = key;
+  watched.database_ = options.database;
+  watched.seen_ =
+      std::make_shared<engine::KeyWatch>(engine_.Watch(key, options.database));
+  return watched;
+}
+
+bool TransactionImpl::Changed(const WatchedKey& watched) {
+  if (watched.seen_ == nullptr || !Has(watched.database_)) return true;
+  return engine_.Changed(
+      watched.name_, watched.database_,
+      *static_cast<const engine::KeyWatch*>(watched.seen_.get()));
+}
+
+MirrorState TransactionImpl::GetMirror() {
+  auto [phase, position] = engine_.mirror();
+  return {static_cast<MirrorState::Phase>(phase), std::move(position)};
+}
+
+absl::Status TransactionImpl::SetMirror(const MirrorState& state) {
+  return engine_.SetMirror(
+      {static_cast<engine::MirrorPhase>(state.phase), state.position});
+}
+
+bool TransactionImpl::popped() const { return engine_.popped(); }
+
+absl::StatusOr<Outcome> TransactionImpl::ExecuteCommand(
+    const Command& command) {
+  if (absl::Status s = Admit(command); !s.ok()) return s;
+  const PreparedCommand prepared(command, databases_,
+                                 [this] { return engine_.now(); });
+  if (!prepared.status().ok()) return prepared.status();
+  if (on_command_ && command.kind != Command::Kind::kRead) on_command_(command);
+  return prepared.ApplyTo(engine_);
+}
+
+}  // namespace vigil

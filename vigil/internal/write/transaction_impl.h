@@ -1,0 +1,120 @@
+// RunningTransaction: the rules for a body, on a node as on a client. TransactionImpl: a
+// node's, which converts between the types of the API and those of the engine's transaction.
+//
+// Thread-safety: for one thread. Lifetime: one run of a body.
+#ifndef VIGIL_INTERNAL_WRITE_TRANSACTION_IMPL_H_
+#define VIGIL_INTERNAL_WRITE_TRANSACTION_IMPL_H_
+
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "engine/base/clock.h"
+#include "engine/engine.h"
+#include "vigil/internal/write/command.h"
+#include "vigil/transaction.h"
+
+namespace vigil {
+
+KeyInfo ToKeyInfo(const engine::KeyInfo& info);
+engine::ScanRequest ToScanRequest(const ScanOptions& options);
+
+// kInvalidArgument: the options contradict each other.
+absl::Status CheckTransactOptions(const TransactOptions& options);
+
+class RunningTransaction : public Transaction {
+ public:
+  // For each call of a node or client: whether this thread is in a body. It may hold locks,
+  // and the call could wait for them for ever. The transaction fails, too: the body
+  // may take the refusal for an answer, such as "no such key".
+  static bool RefusesCall() {
+    if (running_ == nullptr) [[likely]]
+      return false;
+    running_->Fail(CalledFromBody());
+    return true;
+  }
+  static absl::Status CalledFromBody();
+
+  // Not OK: the transaction fails with this, whatever its body returns.
+  const absl::Status& misuse() const { return misuse_; }
+  // The strongest Ack of the options and of the writes so far.
+  Ack ack() const { return ack_; }
+
+  std::optional<ValueView> Get(std::string_view key,
+                               const ReadOptions& options) override;
+  // These two fail the transaction, as they must on a client.
+  MirrorState GetMirror() override;
+  absl::Status SetMirror(const MirrorState& state) override;
+
+ protected:
+  explicit RunningTransaction(const TransactOptions& options)
+      : timeout_(options.timeout), ack_(options.ack) {
+    running_ = this;
+  }
+  ~RunningTransaction() override { running_ = nullptr; }
+
+  // Before each command of the body. Not OK: the answer to it.
+  absl::Status Admit(const Command& command);
+  void Fail(const absl::Status& why);
+
+ private:
+  static inline constinit thread_local RunningTransaction* running_ = nullptr;
+
+  // Makes the Ack and the time-out of `command` those of the transaction.
+  absl::Status Adopt(const Command& command);
+
+  const absl::Duration timeout_;
+  Ack ack_;
+  absl::Status misuse_;
+};
+
+class TransactionImpl final : public RunningTransaction {
+ public:
+  // `databases`: how many there are. `on_command`, unless it is empty, is called
+  // before each write, and with a check of each key that is found missing.
+  TransactionImpl(engine::Transaction& engine, int databases,
+                  const std::function<void(const Command&)>& on_command,
+                  const TransactOptions& options = {})
+      : RunningTransaction(options),
+        engine_(engine),
+        databases_(databases),
+        on_command_(on_command) {}
+
+  absl::Time now() override;
+  std::optional<ValueView> Find(std::string_view key,
+                                const ReadOptions& options) override;
+  void ReleaseViews() override;
+  std::optional<std::string> GetRange(std::string_view key, uint64_t offset,
+                                      uint64_t length,
+                                      const ReadOptions& options) override;
+  std::optional<KeyInfo> Inspect(std::string_view key,
+                                 const ReadOptions& options) override;
+  ScanPage Scan(const ScanOptions& options) override;
+  std::optional<std::string> RandomKey(const ReadOptions& options) override;
+  uint64_t KeyCount(const ReadOptions& options) override;
+  bool OverMemoryLimit() override;
+  WatchedKey Watch(std::string_view key, const ReadOptions& options) override;
+  bool Changed(const WatchedKey& watched) override;
+  MirrorState GetMirror() override;
+  absl::Status SetMirror(const MirrorState& state) override;
+  bool popped() const override;
+
+ private:
+  absl::StatusOr<Outcome> ExecuteCommand(const Command& command) override;
+  std::nullopt_t Missed(std::string_view key, const ReadOptions& options) const;
+  bool Has(int database) const {
+    return engine::IsDatabase(database, databases_);
+  }
+
+  engine::Transaction& engine_;
+  const int databases_;
+  const std::function<void(const Command&)>& on_command_;
+};
+
+}  // namespace vigil
+
+#endif  // VIGIL_INTERNAL_WRITE_TRANSACTION_IMPL_H_

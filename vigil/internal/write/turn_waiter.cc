@@ -1,0 +1,168 @@
+#include "vigil/internal/write/turn_waiter.h"
+
+#include <future>
+#include <string>
+#include <vector>
+
+#include "engine/base/out_of_memory.h"
+#include "engine/types/rule.h"
+
+namespace vigil {
+namespace {
+
+// How long a caller that was told, but has died or is busy, holds up its queue.
+constexpr absl::Duration kPlaceKeptMax = absl::Milliseconds(100);
+
+engine::Mutation RuleMutationOf(const Command& command) {
+  return {.kind = engine::Mutation::Kind::kRule,
+          .database = static_cast<uint8_t>(command.operation.database),
+          .key = command.operation.key,
+          .value = command.operation.value};
+}
+
+}  // namespace
+
+absl::Status TurnWaiter::Cancelled() {
+  return absl::CancelledError("the wait was cancelled; nothing was applied");
+}
+
+uint64_t TurnWaiter::Begin(const Command& command, const WaitStep& step,
+                           Done done) {
+  std::shared_ptr<const Command> copy = CopyCommand(command);
+  absl::Status begun = CheckDatabase(command.operation.database, databases_);
+  if (begun.ok()) {
+    const MutexLock lock(mu_);
+    begun = stopped_ ? Cancelled() : thread_.Hold();
+    if (begun.ok()) {
+      waits_.emplace(++numbers_, Wait{std::move(copy), step, std::move(done)});
+      Wake(numbers_);
+      return numbers_;
+    }
+  }
+  done(begun);
+  return 0;
+}
+
+absl::StatusOr<bool> TurnWaiter::Await(const Command& command,
+                                       const WaitStep& step) {
+  // Shared: set_value() may still be running when get() has returned.
+  const auto promise = std::make_shared<std::promise<absl::StatusOr<bool>>>();
+  auto answer = promise->get_future();
+  Begin(command, step, [promise](auto again) { promise->set_value(again); });
+  return answer.get();
+}
+
+void TurnWaiter::Cancel(uint64_t number) {
+  const MutexLock lock(mu_);
+  if (!waits_.contains(number)) return;
+  waits_.at(number).cancelled = true;
+  Wake(number);
+}
+
+void TurnWaiter::Stop() {
+  {
+    const MutexLock lock(mu_);
+    stopped_ = true;
+    for (const auto& [number, wait] : waits_) Schedule(number, MonoTime{});
+  }
+  Run();
+}
+
+void TurnWaiter::Schedule(uint64_t number, MonoTime due) {
+  Wait& wait = waits_.at(number);
+  if (due >= wait.due) return;
+  schedule_.erase({std::exchange(wait.due, due), number});
+  schedule_.emplace(due, number);
+}
+
+void TurnWaiter::Wake(uint64_t number) {
+  Schedule(number, MonoTime{});
+  thread_.Wake();
+}
+
+MonoTime TurnWaiter::Run() {
+  const MutexLock running(run_mu_);
+  std::vector<uint64_t> due;
+  {
+    const MutexLock lock(mu_);
+    for (const auto& [time, number] : schedule_) {
+      if (time > clock_.Mono()) break;
+      due.push_back(number);
+    }
+  }
+  for (const uint64_t number : due) Serve(number);
+  const MutexLock lock(mu_);
+  return schedule_.empty() ? Worker::kIdle : schedule_.begin()->first;
+}
+
+void TurnWaiter::Serve(uint64_t number) {
+  Wait* wait = nullptr;
+  bool cancelled = false;
+  {
+    const MutexLock lock(mu_);
+    wait = &waits_.at(number);
+    cancelled = wait->cancelled || stopped_;
+    schedule_.erase(
+        {std::exchange(wait->due, MonoTime::InfiniteFuture()), number});
+  }
+  const bool goes_on = Advance(number, *wait, cancelled);
+  if (!goes_on && wait->ticket) engine_.waiters()->Leave(*wait->ticket);
+  const MutexLock lock(mu_);
+  if (goes_on) return Schedule(number, wait->step.until);
+  schedule_.erase({wait->due, number});
+  waits_.erase(number);
+  thread_.Release();
+}
+
+// Returns whether the wait goes on.
+bool TurnWaiter::Advance(uint64_t number, Wait& wait, bool cancelled) {
+  const auto end = [&](const absl::StatusOr<bool>& answer) {
+    std::exchange(wait.done, nullptr)(answer);
+    return false;
+  };
+  if (!wait.done) return false;
+  if (cancelled) return end(Cancelled());
+  const bool has_time = clock_.Mono() < wait.step.until;
+  if (wait.step.is_pause) return has_time || end(true);
+  if (!wait.ticket) {
+    const absl::Status joined =
+        CatchOutOfMemory([&] { return Join(number, wait); });
+    return joined.ok() || end(joined);
+  }
+  if (!WouldAnswer(*wait.command)) return has_time || end(false);
+  end(true);
+  wait.step.until = clock_.Mono() + kPlaceKeptMax;
+  return wait.command->kind != Command::Kind::kRead;
+}
+
+absl::Status TurnWaiter::Join(uint64_t number, Wait& wait) {
+  const auto call = engine::RuleCall::Of(
+      RuleMutationOf(*wait.command),
+      {.key_bytes_max = SIZE_MAX, .databases = databases_});
+  if (!call.ok()) return call.status();
+  // Whatever rule it names, a client that may only read must not hold up a queue.
+  const bool reads = wait.command->kind == Command::Kind::kRead;
+  wait.ticket =
+      engine_.waiters()->Join(call->AwaitedKeys(), reads ? "" : call->Queue(),
+                              wait.step.since, [this, number] {
+                                const MutexLock lock(mu_);
+                                Wake(number);
+                              });
+  return absl::OkStatus();
+}
+
+bool TurnWaiter::WouldAnswer(const Command& command) const {
+  const engine::Mutation rule = RuleMutationOf(command);
+  bool found = false;
+  const absl::Status ran = CatchOutOfMemory([&] {
+    const auto result = command.kind == Command::Kind::kRead
+                            ? engine_.Query(rule)
+                            : engine_.Rehearse(rule);
+    found = result.ok() && !result->tuple.empty();
+    return result.status();
+  });
+  // The caller gets an error from its own attempt.
+  return ran.ok() ? found : !engine_.loading();
+}
+
+}  // namespace vigil

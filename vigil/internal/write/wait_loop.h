@@ -1,0 +1,75 @@
+// WaitLoop: a command with a `wait` is the plain command, in a loop.
+//
+//   attempt ─┬─ a result, or an error ─▶ the answer
+//      ▲     ├─ nothing yet ─▶ await its turn (TurnWaiter) ─▶ time is up: nothing
+//      │     └─ no master ───▶ pause                │
+//      └─────────────────────────┴──────────────────┘
+//
+// Only the steps between attempts can time out or be cancelled, so neither loses an element.
+//
+// Pure.
+#ifndef VIGIL_INTERNAL_WRITE_WAIT_LOOP_H_
+#define VIGIL_INTERNAL_WRITE_WAIT_LOOP_H_
+
+#include <algorithm>
+#include <optional>
+
+#include "absl/functional/function_ref.h"
+#include "absl/status/statusor.h"
+#include "absl/time/time.h"
+#include "engine/base/clock.h"
+#include "vigil/internal/write/command.h"
+
+namespace vigil {
+
+struct WaitStep {
+  MonoTime since;  // the call began; this decides its place in a queue
+  MonoTime until;
+  bool is_pause = false;
+};
+
+class WaitLoop {
+ public:
+  WaitLoop(MonoTime now, absl::Duration wait)
+      : since_(now), until_(now + wait) {}
+
+  static Command AttemptOf(Command command) {
+    command.wait = absl::ZeroDuration();
+    return command;
+  }
+
+  // nullopt: the outcome of this attempt is the answer.
+  std::optional<WaitStep> After(const absl::StatusOr<Outcome>& outcome,
+                                MonoTime now) const {
+    if (now >= until_) return std::nullopt;
+    if (outcome.ok() && outcome->tuple.empty()) return WaitStep{since_, until_};
+    if (!absl::IsUnavailable(outcome.status())) return std::nullopt;
+    return WaitStep{since_, std::min(until_, now + kPause), true};
+  }
+
+  // The whole loop, for a caller that blocks. `await` returns whether to try again.
+  static absl::StatusOr<Outcome> Run(
+      const Command& command, const Clock& clock,
+      absl::FunctionRef<absl::StatusOr<Outcome>(const Command&)> attempt,
+      absl::FunctionRef<absl::StatusOr<bool>(const WaitStep&)> await) {
+    for (const WaitLoop loop(clock.Mono(), command.wait);;) {
+      absl::StatusOr<Outcome> outcome = attempt(AttemptOf(command));
+      const std::optional<WaitStep> step = loop.After(outcome, clock.Mono());
+      if (!step) return outcome;
+      const absl::StatusOr<bool> again = await(*step);
+      if (!again.ok()) return again.status();
+      if (!*again) return outcome;
+    }
+  }
+
+ private:
+  // Short beside a failover.
+  static constexpr absl::Duration kPause = absl::Milliseconds(100);
+
+  MonoTime since_;
+  MonoTime until_;
+};
+
+}  // namespace vigil
+
+#endif  // VIGIL_INTERNAL_WRITE_WAIT_LOOP_H_

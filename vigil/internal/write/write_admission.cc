@@ -1,0 +1,136 @@
+#include "vigil/internal/write/write_admission.h"
+
+#include <optional>
+#include <string>
+
+#include "absl/strings/str_cat.h"
+#include "engine/base/back_pressure.h"
+#include "engine/base/reason.h"
+#include "vigil/internal/write/ack.h"
+
+namespace vigil {
+
+absl::StatusOr<Epoch> WriteAdmission::Admit(const Command& command,
+                                            OnFull on_full, MonoTime deadline,
+                                            bool mirrors) {
+  absl::StatusOr<Epoch> epoch = TryAdmit(command, mirrors);
+  const auto at_bound = [&] {
+    return !epoch.ok() && engine::IsBackPressure(epoch.status());
+  };
+  if (!at_bound()) return epoch;
+  if (on_full == OnFull::kWait &&
+      bounds_.Load().then == OnUnreplicated::kWait) {
+    std::optional<WaitMeter::Wait> wait;
+    if (clock_.Mono() < deadline) wait.emplace(meter_.delays());
+    port_.AwaitCommits(deadline, [&] {
+      epoch = TryAdmit(command, mirrors);
+      if (!at_bound()) return true;
+      port_.AskQuorum();
+      return false;
+    });
+  }
+  if (at_bound()) meter_.RefusedForBound();
+  return epoch;
+}
+
+// Counts every refusal but that for a bound, which may yet be waited out.
+absl::StatusOr<Epoch> WriteAdmission::TryAdmit(const Command& command,
+                                               bool mirrors) {
+  if (closed_) {
+    return absl::CancelledError(
+        "the node is being destroyed; nothing was applied");
+  }
+  const replication::WriteTerms terms = port_.write_terms();
+  absl::StatusOr<Epoch> epoch = CheckAck(command.ack, terms, /*applied=*/0);
+  if (!epoch.ok()) {
+    Count(epoch.status(), command);
+    return epoch;
+  }
+  // A mirror refuses all other writes, and for a better reason.
+  if (terms.lacks_replicas && !mirrors &&
+      engine_.mirror_phase() == engine::MirrorPhase::kOff) {
+    meter_.RefusedForReplicas();
+    return WithReason(
+        engine::Reason::kNoReplicas,
+        absl::UnavailableError(absl::StrCat(
+            terms.good_replicas, " good replicas, ", terms.replicas_needed,
+            " needed (min_replicas_to_write); nothing was applied")));
+  }
+  if (options_.refuses_when_isolated && port_.isolated()) {
+    const absl::Status refused = WithReason(
+        engine::Reason::kNoQuorum,
+        absl::UnavailableError("too few members are in reach "
+                               "(refuse_writes_when_isolated); nothing "
+                               "was applied"));
+    Count(refused, command);
+    return refused;
+  }
+  const WriteBounds bounds = bounds_.Load();
+  if (!bounds.any()) return epoch;
+  // Reading the clock costs a write 3 % of its time.
+  const MonoTime now =
+      bounds.time > absl::ZeroDuration() ? clock_.Mono() : MonoTime{};
+  const std::string reached = ReachedBound(Unreplicated(terms, now), bounds);
+  if (reached.empty()) return epoch;
+  return engine::BackPressureError(
+      absl::StrCat(reached, "; nothing was applied"));
+}
+
+absl::StatusOr<Epoch> WriteAdmission::CheckAck(
+    Ack ack, const replication::WriteTerms& terms, uint64_t applied) const {
+  // This comes first: unlike this node, the master may have a disk.
+  if (!terms.epoch) {
+    if (absl::Status health = engine_.health(); !health.ok()) return health;
+    return port_.NotMaster();
+  }
+  const bool durable = ack == Ack::kDisk || ack == Ack::kQuorumDurable;
+  if (durable && engine_.memory_only()) {
+    return absl::InvalidArgumentError(
+        absl::StrCat("ack is '", ToString(ack),
+                     "' on a node without data_dir; allowed: kMemory, "
+                     "kReplicas, kQuorum"));
+  }
+  if (ack == Ack::kDisk) {
+    if (absl::Status disk = engine_.storage_health(); !disk.ok()) return disk;
+  }
+  if (ack.level == Ack::kReplicas) {
+    const int replicas = port_.commit_point().replicas;
+    if (ack.replicas < 1 || ack.replicas > replicas) {
+      return absl::InvalidArgumentError(
+          absl::StrCat("ack is '", ToString(ack), "'; the master has ",
+                       replicas, " replicas in its group"));
+    }
+  }
+  if (!IsQuorum(ack) || !port_.isolated()) return terms.epoch;
+  const replication::CommitPoint group = port_.commit_point();
+  if (applied != 0 && applied <= (durable ? group.durable : group.index))
+    return terms.epoch;
+  return WithReason(engine::Reason::kNoQuorum,
+                    absl::UnavailableError(absl::StrCat(
+                        "too few members are in reach for a quorum; ",
+                        applied == 0 ? "nothing was applied"
+                                     : "the write may reach it later")));
+}
+
+void WriteAdmission::Count(const absl::Status& refusal,
+                           const Command& command) {
+  // As Forwarder::Takes().
+  const bool forwards =
+      options_.forwards && command.timeout > absl::ZeroDuration();
+  if (forwards && absl::IsFailedPrecondition(refusal)) return;
+  meter_.Refused(refusal);
+}
+
+UnreplicatedStatus WriteAdmission::Unreplicated(
+    const replication::WriteTerms& terms, MonoTime now) const {
+  return UnreplicatedAt(terms.unreplicated, engine_.last_index(),
+                        engine_.appended_bytes(), now);
+}
+
+UnreplicatedStatus WriteAdmission::unreplicated() const {
+  const auto terms = port_.write_terms();
+  return terms.epoch ? Unreplicated(terms, clock_.Mono())
+                     : UnreplicatedStatus{};
+}
+
+}  // namespace vigil

@@ -1,0 +1,95 @@
+// WriteAdmission: decides whether this node may begin a write now, and counts
+// the writes that it refuses. It checks, in this order:
+//
+//   closed? ─▶ master? ─▶ can the Ack be reached? ─▶ min_replicas_to_write
+//           ─▶ refuse_writes_when_isolated ─▶ max_unreplicated_*
+//
+// Thread-safety: as that of the port; it has no thread or lock of its own.
+// Lifetime: the arguments of the constructor must outlive it.
+#ifndef VIGIL_INTERNAL_WRITE_WRITE_ADMISSION_H_
+#define VIGIL_INTERNAL_WRITE_WRITE_ADMISSION_H_
+
+#include <atomic>
+#include <cstdint>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "engine/base/clock.h"
+#include "engine/engine.h"
+#include "vigil/internal/write/command.h"
+#include "vigil/internal/write/replication_port.h"
+#include "vigil/internal/write/write_bounds.h"
+#include "vigil/internal/write/write_meter.h"
+
+namespace vigil {
+
+// What a write does under back-pressure: while the log is full, or a
+// max_unreplicated_ bound is reached.
+enum class OnFull {
+  kWait,    // up to its time-out
+  kRefuse,  // kResourceExhausted at once
+};
+
+struct WriterOptions {
+  bool sync_all = false;  // every write waits for the disk, whatever its Ack
+  int databases = 16;
+  WriteBounds bounds;
+  // If set, writes that this node refuses because it is not the master are
+  // forwarded, so they do not count as refused here. (Those with a time-out of
+  // zero are not forwarded, and count.)
+  bool forwards = false;
+  bool refuses_when_isolated = false;  // whatever the Ack
+  uint64_t lease_seed = 0;             // see Leases
+};
+
+class WriteAdmission {
+ public:
+  WriteAdmission(const engine::Engine& engine, ReplicationPort& port,
+                 const Clock& clock, const WriterOptions& options)
+      : engine_(engine), port_(port), clock_(clock), options_(options) {}
+
+  // Returns the epoch to write in, or the error that refuses the write.
+  // min_replicas_to_write does not hold for a write that `mirrors`: its source has it, too.
+  absl::StatusOr<Epoch> Admit(const Command& command, OnFull on_full,
+                              MonoTime deadline, bool mirrors);
+  // Checks only the role and the Ack, for a write that is in the log already.
+  // Up to `applied`, an isolated master still answers for what is committed.
+  absl::StatusOr<Epoch> CheckAck(Ack ack, uint64_t applied = 0) const {
+    return CheckAck(ack, port_.write_terms(), applied);
+  }
+  // Counts an error with which the engine has refused an admitted write.
+  void Count(const absl::Status& refusal, const Command& command);
+
+  // Replaces WriterOptions::bounds.
+  void SetBounds(const WriteBounds& bounds) { bounds_.Store(bounds); }
+
+  // Refuses all writes from now on, with kCancelled.
+  void Close() { closed_ = true; }
+  bool closed() const { return closed_; }
+
+  UnreplicatedStatus unreplicated() const;
+  // Includes what the engine has counted.
+  BackPressureStatus back_pressure(const engine::WritePressure& engine) const {
+    return meter_.Read(engine);
+  }
+
+ private:
+  absl::StatusOr<Epoch> TryAdmit(const Command& command, bool mirrors);
+  absl::StatusOr<Epoch> CheckAck(Ack ack, const replication::WriteTerms& terms,
+                                 uint64_t applied) const;
+  // `now` is only needed for the age.
+  UnreplicatedStatus Unreplicated(const replication::WriteTerms& terms,
+                                  MonoTime now) const;
+
+  const engine::Engine& engine_;
+  ReplicationPort& port_;
+  const Clock& clock_;
+  const WriterOptions options_;
+  AtomicWriteBounds bounds_{options_.bounds};
+  WriteMeter meter_;
+  std::atomic<bool> closed_{false};
+};
+
+}  // namespace vigil
+
+#endif  // VIGIL_INTERNAL_WRITE_WRITE_ADMISSION_H_

@@ -1,0 +1,67 @@
+// WriteBounds: limits for the writes that a master has accepted but its group
+// does not have yet.
+//
+// Pure: no thread, lock or clock.
+#ifndef VIGIL_INTERNAL_WRITE_WRITE_BOUNDS_H_
+#define VIGIL_INTERNAL_WRITE_WRITE_BOUNDS_H_
+
+#include <atomic>
+#include <cstdint>
+#include <string>
+
+#include "absl/time/time.h"
+#include "engine/base/clock.h"
+#include "replication/core/unreplicated.h"
+#include "vigil/options.h"
+#include "vigil/status.h"
+
+namespace vigil {
+
+// The max_unreplicated_ options and on_unreplicated; 0: no bound.
+struct WriteBounds {
+  uint64_t operations = 0;
+  uint64_t bytes = 0;
+  absl::Duration time;
+  OnUnreplicated then = OnUnreplicated::kWait;
+
+  bool any() const {
+    return operations != 0 || bytes != 0 || time > absl::ZeroDuration();
+  }
+};
+WriteBounds BoundsIn(const Options& options);
+
+// WriteBounds that change while writers read them, without a lock. A writer may
+// see some of the old bounds with some of the new ones.
+class AtomicWriteBounds {
+ public:
+  explicit AtomicWriteBounds(const WriteBounds& bounds) { Store(bounds); }
+
+  void Store(const WriteBounds& bounds) {
+    operations_ = bounds.operations;
+    bytes_ = bounds.bytes;
+    time_ns_ = absl::ToInt64Nanoseconds(bounds.time);
+    then_ = bounds.then;
+  }
+  WriteBounds Load() const {
+    return {operations_, bytes_, absl::Nanoseconds(time_ns_.load()), then_};
+  }
+
+ private:
+  std::atomic<uint64_t> operations_;
+  std::atomic<uint64_t> bytes_;
+  std::atomic<int64_t> time_ns_;
+  std::atomic<OnUnreplicated> then_;
+};
+
+// What is unreplicated after `from`, if the log ends at `last` and writers have
+// appended `bytes` in total.
+UnreplicatedStatus UnreplicatedAt(const replication::UnreplicatedFrom& from,
+                                  uint64_t last, uint64_t bytes, MonoTime now);
+
+// Names the first bound that is reached. Empty: none is, so another write fits.
+std::string ReachedBound(const UnreplicatedStatus& unreplicated,
+                         const WriteBounds& bounds);
+
+}  // namespace vigil
+
+#endif  // VIGIL_INTERNAL_WRITE_WRITE_BOUNDS_H_

@@ -1,0 +1,49 @@
+// Loads the append-only files of Redis 6.2 to 8, or of Valkey.
+//
+//   auto loaded = vigil::LoadAof(*node, "appendonlydir/appendonly.aof.manifest");
+//
+// It is part of the library vigil::redis.
+#ifndef VIGIL_REDIS_AOF_H_
+#define VIGIL_REDIS_AOF_H_
+
+#include <cstdint>
+#include <functional>
+#include <string>
+
+#include "absl/status/statusor.h"
+#include "vigil/redis/rdb.h"
+
+#pragma GCC visibility push(default)
+namespace vigil {
+
+struct AofOptions {
+  // Whether the last file may end within a command or a transaction, as after a crash. That
+  // part is left out. (aof-load-truncated)
+  bool allow_torn_tail = true;
+  // As in ImportOptions. Progress is that within the present file, and commands count no keys.
+  std::function<void(const RdbUnsupported&)> on_unsupported = {};
+  OnRdbProgress on_progress = {};
+};
+
+struct AofReport {
+  uint64_t commands = 0;
+  uint64_t torn_bytes = 0;  // left out at the end
+};
+
+// Fills an empty store, on its master. `path` is a manifest, whose name ends with
+// ".manifest", or a single file. The files are only read. Meanwhile the store refuses reads
+// and writes. After an error it is empty. After a crash or a failover it goes on refusing
+// them, until this is called again. OK means that a quorum has the data.
+//   kNotFound            a file cannot be opened
+//   kDataLoss            a file is damaged; the message has its name, and the offset
+//   kUnimplemented       Vigil lacks a command, or cannot tell its result; likewise
+//   kInvalidArgument     the effects of one command do not fit into a record
+//   kFailedPrecondition  the store has keys or follows a Redis, or a key is unsupported
+//   others               those of a write
+absl::StatusOr<AofReport> LoadAof(Node& node, const std::string& path,
+                                  const AofOptions& options = {});
+
+}  // namespace vigil
+#pragma GCC visibility pop
+
+#endif  // VIGIL_REDIS_AOF_H_

@@ -1,0 +1,144 @@
+#include "vigil/redis/aof.h"
+
+#include <cstdint>
+#include <cstdio>
+#include <filesystem>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "absl/strings/str_cat.h"
+#include "engine/base/input_file.h"
+#include "vigil/redis/client/socket.h"
+#include "vigil/redis/replica/manifest.h"
+#include "vigil/redis/replica/replayer.h"
+
+namespace vigil {
+namespace redis {
+namespace {
+
+absl::StatusOr<std::vector<std::string>> ListAofFiles(const std::string& path) {
+  if (!path.ends_with(".manifest")) return std::vector{path};
+  const std::optional<std::string> text = ReadWholeFile(path);
+  if (!text) return absl::NotFoundError(SystemError(path).message());
+  auto files = ParseAofManifest(*text);
+  if (!files.ok()) return files;
+  for (std::string& file : *files)
+    file = std::filesystem::path(path).replace_filename(file);
+  return files;
+}
+
+// The offset of the mirror's bookmark is that within the present file.
+class AofLoader {
+ public:
+  AofLoader(Mirror& mirror, const AofOptions& options)
+      : mirror_(mirror), options_(options) {}
+
+  absl::StatusOr<AofReport> Load(const std::vector<std::string>& paths) {
+    for (const std::string& path : paths) {
+      const InputFile file = OpenInputFile(path);
+      if (file == nullptr)
+        return absl::NotFoundError(SystemError(path).message());
+      if (absl::Status s = LoadPreamble(*file, paths.size() == 1); !s.ok())
+        return absl::Status(s.code(), absl::StrCat(path, ": ", s.message()));
+      const bool may_be_torn =
+          options_.allow_torn_tail && &path == &paths.back();
+      if (absl::Status s = Replay(*file, may_be_torn); !s.ok())
+        return absl::Status(
+            s.code(),
+            absl::StrCat(path, ", at offset ", offset(), ": ", s.message()));
+    }
+    return report_;
+  }
+
+ private:
+  uint64_t offset() const { return mirror_.bookmark().point.offset; }
+
+  // Since Redis 7 there are at least two files.
+  absl::Status LoadPreamble(std::FILE& file, bool is_only_file) {
+    const int first = std::ungetc(std::fgetc(&file), &file);
+    if (first == 'R' || first == 'V') {  // REDIS, VALKEY
+      const absl::Status loaded =
+          mirror_.LoadRdb(file, {.on_unsupported = options_.on_unsupported,
+                                 .on_progress = options_.on_progress});
+      if (!loaded.ok()) return loaded;
+    }
+    return mirror_.MoveTo(
+        {.phase = Bookmark::kLoading,
+         .point = {.offset = static_cast<uint64_t>(std::ftell(&file))},
+         .from_redis_6 = is_only_file});
+  }
+
+  absl::Status Replay(std::FILE& file, bool may_be_torn) {
+    CommandStream stream;
+    std::vector<char> block(1 << 20);
+    while (const size_t size =
+               std::fread(block.data(), 1, block.size(), &file)) {
+      stream.Append({block.data(), size});
+      absl::Status status = ApplyWholeUnits(stream);
+      if (status.ok() && options_.on_progress)
+        status = options_.on_progress({.bytes = offset()});
+      if (!status.ok()) return status;
+    }
+    if (std::ferror(&file)) return absl::DataLossError("it cannot be read");
+    if (!stream.is_within_unit()) return absl::OkStatus();
+    if (!may_be_torn)
+      return absl::DataLossError("it ends within a command or a transaction");
+    report_.torn_bytes = std::ftell(&file) - offset();
+    return absl::OkStatus();
+  }
+
+  absl::Status ApplyWholeUnits(CommandStream& stream) {
+    std::vector<Unit> singles;
+    auto unit = stream.Next();
+    for (; unit.ok() && *unit; unit = stream.Next()) {
+      // Nobody reads the store yet, so a transaction need not fit into one record.
+      for (CommandWords& words : (*unit)->commands)
+        singles.emplace_back().commands.push_back(std::move(words));
+      if ((*unit)->commands.empty()) singles.emplace_back();
+      singles.back().bytes = (*unit)->bytes;
+      report_.commands += (*unit)->commands.size();
+    }
+    const absl::Status applied = replayer_.Apply(std::move(singles));
+    if (absl::IsUnimplemented(applied))
+      return absl::UnimplementedError(
+          absl::StrCat(applied.message(),
+                       ". Send Redis BGREWRITEAOF, so that its files hold data "
+                       "in place of commands"));
+    return applied.ok() ? unit.status() : applied;
+  }
+
+  Mirror& mirror_;
+  const AofOptions& options_;
+  Replayer replayer_{mirror_, options_.on_unsupported};
+  AofReport report_;
+};
+
+}  // namespace
+}  // namespace redis
+
+absl::StatusOr<AofReport> LoadAof(Node& node, const std::string& path,
+                                  const AofOptions& options) {
+  const auto files = redis::ListAofFiles(path);
+  if (!files.ok()) return files.status();
+  const auto present = redis::Bookmark::Of(node);
+  if (!present.ok()) return present.status();
+  if (present->phase == redis::Bookmark::kFollowing || !present->source.empty())
+    return absl::FailedPreconditionError("the store follows another system");
+  redis::Mirror mirror(node, *present, {});
+  if (absl::Status s = mirror.BeginLoading(); !s.ok()) return s;
+  const auto report = redis::AofLoader(mirror, options).Load(*files);
+  const absl::Status ended = mirror.Write(
+      [&](Transaction& data, redis::Bookmark& next) {
+        next = {};
+        return report.ok() ? absl::OkStatus() : data.FlushAll().status();
+      },
+      Ack::kQuorum);
+  if (report.ok() && !ended.ok()) return ended;
+  return report;
+}
+
+}  // namespace vigil

@@ -1,0 +1,131 @@
+#include "vigil/redis/replica/replayer.h"
+
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "vigil/reason.h"
+#include "vigil/redis/commands/groups.h"
+#include "vigil/redis/replica/ambiguity.h"
+#include "vigil/redis/replica/translation.h"
+#include "vigil/redis/resp/text.h"
+#include "vigil/types/hash.h"
+
+namespace vigil::redis {
+namespace {
+
+// Readers wait for each record, but a record costs more than a short command.
+constexpr size_t kUnitsPerRecord = 64;
+
+void SetFieldsKeepingTtl(Call& call) {
+  const auto hash = call.data().Hash(call.Key(1));
+  for (size_t i = 3; i < call.size(); i += 2) {
+    if (!call.Check(hash.Set(call[i - 1], call[i], {.keep_ttl = true}))) return;
+  }
+  call.reply.Ok();
+}
+
+bool DefinesFunctions(const CommandWords& words) {
+  return words.size() > 2 && Is(words[0], "function") &&
+         (Is(words[1], "load") || Is(words[1], "restore"));
+}
+
+// With the key, but without values, which may be secret.
+absl::Status CannotReplay(const CommandWords& words, std::string_view why) {
+  std::string command = words[0].substr(0, 64);
+  if (words.size() > 1) command += " " + words[1].substr(0, 128);
+  return absl::UnimplementedError(
+      Concat({"cannot replay ", Quoted(command), ": ", why}));
+}
+
+}  // namespace
+
+Replayer::Replayer(Mirror& mirror, OnUnsupported on_unsupported)
+    : mirror_(mirror),
+      on_unsupported_(std::move(on_unsupported)),
+      service_(&mirror.node(), {}) {
+  AddAllCommands(service_.commands());
+  service_.commands().Add(
+      "hash",
+      {{kSetFieldsKeepingTtl, -4, kWrite, SetFieldsKeepingTtl, {1, 1, 1}}});
+}
+
+absl::Status Replayer::Apply(std::vector<Unit> units) {
+  for (Unit& unit : units) {
+    for (CommandWords& sent : std::exchange(unit.commands, {})) {
+      if (on_unsupported_ && DefinesFunctions(sent))
+        on_unsupported_({.reason = "the library of a FUNCTION " + sent[1]});
+      for (CommandWords& words : Translate(std::move(sent)))
+        unit.commands.push_back(std::move(words));
+    }
+  }
+  return units.empty() ? absl::OkStatus() : ApplyTranslated(units);
+}
+
+absl::Status Replayer::ApplyTranslated(std::span<const Unit> units) {
+  const auto run_all = [&](Transaction& data, Bookmark& next) {
+    if (next.database < 0 || next.database >= service_.limits().databases)
+      return CannotReplay({"SELECT", std::to_string(next.database)},
+                          "there is no such database");
+    Context context{
+        .service = service_, .database = next.database, .data = &data};
+    for (const Unit& unit : units) {
+      for (const CommandWords& words : unit.commands) {
+        if (absl::Status s = Run(words, context); !s.ok()) return s;
+      }
+      next.point.offset += unit.bytes;
+    }
+    next.database = context.database;
+    return absl::OkStatus();
+  };
+  if (units.size() <= kUnitsPerRecord) {
+    const absl::Status status = mirror_.Write(run_all);
+    const bool fewer_may_do =
+        absl::IsUnimplemented(status) || ReasonOf(status) == Reason::kTooLarge;
+    if (!fewer_may_do || units.size() == 1) return status;
+  }
+  const size_t half = units.size() / 2;
+  const absl::Status first = ApplyTranslated(units.first(half));
+  return first.ok() ? ApplyTranslated(units.subspan(half)) : first;
+}
+
+absl::Status Replayer::Run(const CommandWords& words, Context& context) {
+  const std::vector<std::string_view> arguments(words.begin(), words.end());
+  std::string text;
+  const Command* const command = service_.commands().Resolve(arguments, text);
+  const bool is_message =
+      command != nullptr && command->has(kPubSub) && command->is_data();
+  if (command == nullptr ||
+      !(command->has(kWrite) || is_message || command->name == "select"))
+    return CannotReplay(words, "Vigil has no such write command");
+  const auto read = [&](const CommandWords& each) {
+    return Read(each, context);
+  };
+  if (IsAmbiguous(words, mirror_.bookmark().from_redis_6, read))
+    return CannotReplay(words, "the data do not determine its result");
+  Reply reply(text, 2, /*bytes_max=*/0);
+  Call(context, *command, arguments, reply).Run();
+  if (!context.effects.abort_error.empty())
+    return CannotReplay(words, context.effects.abort_error);
+  // A message that is too long for Vigil changes no data.
+  if (!text.starts_with('-') || is_message) return absl::OkStatus();
+  return CannotReplay(words, text.substr(1, text.size() - 3));
+}
+
+Response Replayer::Read(const CommandWords& words, Context& context) {
+  const std::vector<std::string_view> arguments(words.begin(), words.end());
+  std::string text;
+  const Command* const command = service_.commands().Resolve(arguments, text);
+  if (command == nullptr) return {.is_error = true};
+  constexpr size_t kBytesMax =
+      256 << 20;  // a longer reply is cut, and so is an error
+  Reply reply(text, 2, kBytesMax);
+  Call(context, *command, arguments, reply).Run();
+  ResponseParser parser(kBytesMax);
+  parser.Append(text);
+  return parser.Next()
+      .value_or(std::nullopt)
+      .value_or(Response{.is_error = true});
+}
+
+}  // namespace vigil::redis

@@ -1,0 +1,46 @@
+// Replayer: applies Redis' command stream to a Mirror, with the commands of the Redis port.
+//
+// Thread-safety: thread-compatible. Lifetime: the mirror outlives it.
+#ifndef VIGIL_REDIS_REPLICA_REPLAYER_H_
+#define VIGIL_REDIS_REPLICA_REPLAYER_H_
+
+#include <functional>
+#include <span>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "vigil/redis/dispatch/call.h"
+#include "vigil/redis/dispatch/service.h"
+#include "vigil/redis/replica/command_stream.h"
+#include "vigil/redis/replica/mirror.h"
+#include "vigil/redis/resp/response_parser.h"
+
+namespace vigil::redis {
+
+using OnUnsupported = std::function<void(const RdbUnsupported&)>;
+
+class Replayer {
+ public:
+  // `on_unsupported` is told of the functions that are left out.
+  explicit Replayer(Mirror& mirror, OnUnsupported on_unsupported = {});
+
+  // Adds the bytes of each unit that it applies to the bookmark's offset. After an error the
+  // bookmark stands before the unit that has failed.
+  //   kUnimplemented    a command is unknown or ambiguous, or fails although it did not in Redis
+  //   kInvalidArgument  Reason::kTooLarge: the effects of a unit do not fit into a record
+  //   others            as Mirror::Write
+  absl::Status Apply(std::vector<Unit> units);
+
+ private:
+  absl::Status ApplyTranslated(std::span<const Unit> units);
+  absl::Status Run(const CommandWords& words, Context& context);
+  Response Read(const CommandWords& words, Context& context);
+
+  Mirror& mirror_;
+  const OnUnsupported on_unsupported_;
+  Service service_;  // its own: no command is renamed, and no user restricted
+};
+
+}  // namespace vigil::redis
+
+#endif  // VIGIL_REDIS_REPLICA_REPLAYER_H_

@@ -1,0 +1,57 @@
+// Collections: how a Node, a Client, a Transaction and Node::async() make handles
+// (handle.h). To use one, include vigil/vigil.h, or the header of its type.
+#ifndef VIGIL_TYPES_COLLECTIONS_H_
+#define VIGIL_TYPES_COLLECTIONS_H_
+
+#include "vigil/operation.h"
+
+#pragma GCC visibility push(default)
+namespace vigil {
+
+// clang-format off
+template <typename Target> class HashHandle;         // hash.h
+template <typename Target> class ListHandle;         // list.h
+template <typename Target> class SetHandle;          // set.h
+template <typename Target> class SortedSetHandle;    // sorted_set.h
+template <typename Target> class StreamHandle;       // stream.h
+template <typename Target> class GeoHandle;          // geo.h
+template <typename Target> class BitmapHandle;       // bitmap.h
+template <typename Target> class HyperLogLogHandle;  // hyperloglog.h
+template <typename Target> class KeyHandle;          // key.h
+// clang-format on
+
+namespace internal {
+struct Request;
+}
+
+template <typename Target>
+class Collections {
+ public:
+  HashHandle<Target> Hash(const KeyName& key) { return {self(), key}; }
+  ListHandle<Target> List(const KeyName& key) { return {self(), key}; }
+  SetHandle<Target> UnorderedSet(const KeyName& key) { return {self(), key}; }
+  SortedSetHandle<Target> SortedSet(const KeyName& key) {
+    return {self(), key};
+  }
+  StreamHandle<Target> Stream(const KeyName& key) { return {self(), key}; }
+  // A sorted set of places.
+  GeoHandle<Target> Geo(const KeyName& key) { return {self(), key}; }
+  // These two are strings.
+  BitmapHandle<Target> Bitmap(const KeyName& key) { return {self(), key}; }
+  HyperLogLogHandle<Target> HyperLogLog(const KeyName& key) {
+    return {self(), key};
+  }
+  // To copy, move or sort a key of any type; and the rarer commands of strings.
+  KeyHandle<Target> Key(const KeyName& key) { return {self(), key}; }
+
+ protected:
+  ~Collections() = default;
+
+ private:
+  Target& self() { return static_cast<Target&>(*this); }
+};
+
+}  // namespace vigil
+#pragma GCC visibility pop
+
+#endif  // VIGIL_TYPES_COLLECTIONS_H_

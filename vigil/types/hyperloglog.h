@@ -1,0 +1,50 @@
+// HyperLogLogHandle: estimates how many distinct elements it was given, in about 12 KiB at
+// most, with a standard error of 0.81 %. See handle.h for what holds for all handles.
+//
+//   node->HyperLogLog("visitors:monday").Add(address);
+//   auto both_days = node->HyperLogLog("visitors:monday").Count({"visitors:tuesday"});
+//
+// The value is a string in Redis' layout, and gives the same counts there. Further errors:
+//   kInvalidArgument  a key is a string, but no HyperLogLog
+//   kOutOfRange       it is a damaged one
+#ifndef VIGIL_TYPES_HYPERLOGLOG_H_
+#define VIGIL_TYPES_HYPERLOGLOG_H_
+
+#include <cstdint>
+#include <string_view>
+
+#include "vigil/types/handle.h"
+
+#pragma GCC visibility push(default)
+namespace vigil {
+
+template <typename Target = WriteCommands>
+class HyperLogLogHandle : public Handle<Target> {
+ public:
+  using Handle<Target>::Handle;
+  using Strings = Items<std::string_view>;
+
+  // Returns whether the key was created or changed (PFADD).
+  WriteOf<Target, bool> Add(std::string_view element,
+                            const AckOptions& options = {}) const {
+    return AddMany({&element, 1}, options);
+  }
+  WriteOf<Target, bool> AddMany(Strings elements,
+                                const AckOptions& options = {}) const {
+    return this->Write("hyperloglog.add", options, elements);
+  }
+  // The estimate for the union of this key and `other_keys` (PFCOUNT).
+  ReadOf<Target, uint64_t> Count(Strings other_keys = {}) const {
+    return this->Read({"hyperloglog.count", other_keys});
+  }
+  // Makes this key that union, and returns its estimate (PFMERGE). The expiry stays.
+  WriteOf<Target, uint64_t> Merge(Strings other_keys,
+                                  const AckOptions& options = {}) const {
+    return this->Write({"hyperloglog.merge", other_keys}, options);
+  }
+};
+
+}  // namespace vigil
+#pragma GCC visibility pop
+
+#endif  // VIGIL_TYPES_HYPERLOGLOG_H_
