@@ -1,16 +1,9 @@
-// Metrics: a node's status in Prometheus' text format, for your program to
-// serve under /metrics.
-//
-//   # HELP vigil_keys Keys in all databases.
-//   # TYPE vigil_keys gauge
-//   vigil_keys{group="shop",node="a"} 120
-//
-// Every series has the labels `group` and `node`, except in a private store.
-// docs/operations.md has alert rules.
+// A node's status as text: for Prometheus, as Redis' INFO, and as JSON.
 #ifndef VIGIL_METRICS_H_
 #define VIGIL_METRICS_H_
 
 #include <string>
+#include <string_view>
 
 #include "vigil/status.h"
 
@@ -20,7 +13,39 @@ namespace vigil {
 // For the header Content-Type of the response.
 inline constexpr char kMetricsContentType[] = "text/plain; version=0.0.4";
 
+// The status in Prometheus' text format, for your program to
+// serve under /metrics.
+//
+//   # HELP vigil_keys Keys in all databases.
+//   # TYPE vigil_keys gauge
+//   vigil_keys{group="shop",node="a"} 120
+//
+// Every series has the labels `group` and `node`, except in a private store.
+// docs/operations.md has alert rules.
 std::string Metrics(const NodeStatus& status);
+
+// The status in the style of Redis' INFO.
+//
+//   # Replication
+//   role:master
+//   master_repl_offset:120
+//
+// A field with the same meaning as in Redis has Redis' name, "slave" included,
+// so that existing tools can read it. But an offset is an index of the log, not
+// a number of bytes. Fields of Redis that do not apply here are left out, not
+// zero. Lines end with '\n'. Keys are quoted and escaped.
+//
+// Returns all sections, or the one of this name, in upper or lower case:
+// Server, Memory, Persistence, Stats, Replication, Forwarding, Sentinel,
+// Watchers (subscribers to changes), Errorstats (refused writes), Commandstats,
+// Latencystats, Latencyhistogram, Keyspace, Slowlog, Hotkeys, Bigkeys. Empty if
+// there is no such section.
+std::string InfoText(const NodeStatus& status, std::string_view section = {});
+
+// The whole status as one line of JSON, with the names of status.h. Durations are
+// in seconds, times in seconds since 1970. What is infinite, absent or OK is null.
+// A key that is not UTF-8 has C's escapes.
+std::string InfoJson(const NodeStatus& status);
 
 }  // namespace vigil
 #pragma GCC visibility pop

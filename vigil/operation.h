@@ -16,6 +16,23 @@
 #pragma GCC visibility push(default)
 namespace vigil {
 
+// The protected database: for keys that must not vanish by accident, even in a cache.
+//
+//   store.Set("schema", "7", {.database = vigil::kProtectedDatabase});
+//
+// Every store has it, besides those of Options::databases. A key in it goes only if it
+// expires, or if a write names it:
+//
+//   - No policy evicts it. It counts towards max_memory, so it displaces other keys, and
+//     writes are refused when none of those is left.
+//   - FlushAll spares it. FlushDatabase, SwapDatabases and DeletePrefix refuse this
+//     database with kInvalidArgument.
+//   - The Redis port, RDB files, NodeStatus::keyspaces and a Watch of all databases
+//     leave it out. Replicas and backups have it.
+//
+// Keys that begin with "lock:", "queue:" or "rate:" belong to the recipes.
+inline constexpr int kProtectedDatabase = 126;
+
 // How safe a write is when the call returns: `{.ack = Ack::kQuorum}`,
 // `{.ack = Ack::Replicas(2)}`.
 //

@@ -13,7 +13,7 @@
 #include "tests/cluster/program_run.h"
 #include "tests/support/process/free_port.h"
 #include "tests/support/temp_dir.h"
-#include "vigil/protected_database.h"
+#include "vigil/operation.h"
 
 namespace vigil::test {
 namespace {

@@ -6,7 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "vigil/cli/commands.h"
 #include "vigil/cli/terminal.h"
-#include "vigil/option_changes.h"
+#include "vigil/options.h"
 
 namespace vigil::cli {
 namespace {

@@ -16,7 +16,6 @@
 #include "vigil/cli/commands.h"
 #include "vigil/cli/screen.h"
 #include "vigil/cli/terminal.h"
-#include "vigil/info.h"
 #include "vigil/internal/dashboard/http_server.h"
 #include "vigil/internal/dashboard/status_page.h"
 #include "vigil/internal/dashboard/survey.h"

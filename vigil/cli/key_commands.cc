@@ -9,7 +9,7 @@
 #include "vigil/cli/collection_text.h"
 #include "vigil/cli/commands.h"
 #include "vigil/cli/terminal.h"
-#include "vigil/protected_database.h"
+#include "vigil/operation.h"
 #include "vigil/reason.h"
 
 namespace vigil::cli {

@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "vigil/protected_database.h"
+#include "vigil/operation.h"
 #include "vigil/recipes/checks.h"
 #include "vigil/recipes/contender.h"
 #include "vigil/recipes/lease_keeper.h"

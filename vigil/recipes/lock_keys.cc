@@ -8,7 +8,7 @@
 #include "absl/strings/str_split.h"
 #include "absl/time/clock.h"
 #include "engine/base/random.h"
-#include "vigil/protected_database.h"
+#include "vigil/operation.h"
 
 namespace vigil::recipes {
 

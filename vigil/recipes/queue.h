@@ -7,7 +7,7 @@
 //
 // A job stays in the store until it is done. If its worker says nothing for a lease, the job
 // goes to the back of the queue. So a job runs at least once: make it safe to repeat.
-// Jobs are neither evicted nor flushed (vigil/protected_database.h).
+// Jobs are neither evicted nor flushed (kProtectedDatabase).
 //
 // Time: leases and delays go by wall clocks. If those differ, a job is early or late by the
 // difference, but never lost.

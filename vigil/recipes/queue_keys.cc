@@ -4,7 +4,7 @@
 
 #include "absl/strings/numbers.h"
 #include "absl/time/clock.h"
-#include "vigil/protected_database.h"
+#include "vigil/operation.h"
 
 namespace vigil::recipes {
 namespace {

@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "absl/time/clock.h"
-#include "vigil/protected_database.h"
+#include "vigil/operation.h"
 #include "vigil/recipes/checks.h"
 
 namespace vigil {

@@ -7,7 +7,7 @@
 // A key's window begins with its first call, and ends by the master's wall clock. So up to
 // twice the limit can pass around the end of a window.
 //
-// Counters are neither evicted nor flushed (vigil/protected_database.h): each takes memory
+// Counters are neither evicted nor flushed (kProtectedDatabase): each takes memory
 // until its window ends. In a store that is full of them, a new key is kResourceExhausted.
 //
 // Thread-safety: thread-safe. Lifetime: the store outlives it.

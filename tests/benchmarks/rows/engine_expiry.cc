@@ -21,7 +21,7 @@
 #include "tests/benchmarks/harness/workload.h"
 #include "tests/benchmarks/ours.h"
 #include "tests/benchmarks/rows/engine_rows.h"
-#include "vigil/info.h"
+#include "vigil/metrics.h"
 
 namespace vigil::bench {
 namespace {

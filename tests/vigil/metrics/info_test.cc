@@ -1,4 +1,3 @@
-#include "vigil/info.h"
 
 #include <gtest/gtest.h>
 

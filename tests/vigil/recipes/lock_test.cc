@@ -12,7 +12,7 @@
 #include <thread>
 #include <vector>
 
-#include "vigil/protected_database.h"
+#include "vigil/operation.h"
 #include "vigil/recipes/contender.h"
 #include "vigil/recipes/leader.h"
 #include "vigil/recipes/lock_keys.h"

@@ -1,10 +1,9 @@
-#include "vigil/protected_database.h"
-
 #include <gtest/gtest.h>
 
 #include <future>
 #include <string>
 
+#include "vigil/operation.h"
 #include "vigil/recipes/lock.h"
 #include "vigil/recipes/queue.h"
 #include "vigil/recipes/rate_limiter.h"

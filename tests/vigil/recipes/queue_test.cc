@@ -7,7 +7,7 @@
 #include <string>
 #include <thread>
 
-#include "vigil/protected_database.h"
+#include "vigil/operation.h"
 #include "vigil/testing.h"
 #include "vigil/types/stream.h"
 

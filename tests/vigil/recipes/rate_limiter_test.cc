@@ -3,7 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "vigil/node.h"
-#include "vigil/protected_database.h"
+#include "vigil/operation.h"
 
 namespace vigil {
 namespace {

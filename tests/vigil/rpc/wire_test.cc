@@ -11,8 +11,8 @@
 #include <type_traits>
 #include <vector>
 
-#include "vigil/info.h"
 #include "vigil/internal/rpc/fields.h"
+#include "vigil/metrics.h"
 
 namespace vigil::admin {
 namespace {

@@ -1,11 +1,10 @@
 // The table of the options that change at run time. It serves OptionChanges,
-// ParseOptions and FormatOptions (vigil/option_changes.h).
+// ParseOptions and FormatOptions (vigil/options.h).
 #ifndef VIGIL_INTERNAL_CONFIG_OPTION_TABLE_H_
 #define VIGIL_INTERNAL_CONFIG_OPTION_TABLE_H_
 
 #include <string>
 
-#include "vigil/option_changes.h"
 #include "vigil/options.h"
 
 namespace vigil {

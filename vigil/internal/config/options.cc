@@ -15,7 +15,7 @@
 #include "vigil/internal/config/option_table.h"
 #include "vigil/internal/config/ports.h"
 #include "vigil/internal/config/validation.h"
-#include "vigil/protected_database.h"
+#include "vigil/operation.h"
 
 namespace vigil {
 namespace {

@@ -27,7 +27,6 @@
 #include <string_view>
 #include <vector>
 
-#include "vigil/option_changes.h"
 #include "vigil/options.h"
 
 namespace vigil {

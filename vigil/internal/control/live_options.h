@@ -13,7 +13,6 @@
 #include "absl/status/statusor.h"
 #include "engine/base/logger.h"
 #include "engine/base/mutex.h"
-#include "vigil/option_changes.h"
 #include "vigil/options.h"
 
 namespace vigil {

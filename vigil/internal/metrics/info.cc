@@ -1,5 +1,3 @@
-#include "vigil/info.h"
-
 #include <algorithm>
 #include <cstdint>
 #include <vector>
@@ -10,6 +8,7 @@
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/string_view.h"
+#include "vigil/metrics.h"
 
 namespace vigil {
 namespace {

@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "vigil/node.h"
-#include "vigil/protected_database.h"
+#include "vigil/operation.h"
 #include "vigil/types/handle.h"
 
 namespace vigil {

@@ -15,14 +15,13 @@
 #include "absl/status/status.h"
 #include "absl/time/time.h"
 #include "replication/auth/security.h"
+#include "vigil/admin.h"
 #include "vigil/change.h"
 #include "vigil/dropped_writes.h"
 #include "vigil/freshness.h"
 #include "vigil/internal/command.h"
 #include "vigil/operation.h"
-#include "vigil/option_changes.h"
 #include "vigil/options.h"
-#include "vigil/recovery.h"
 #include "vigil/status.h"
 
 namespace vigil::admin {

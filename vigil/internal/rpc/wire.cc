@@ -17,9 +17,9 @@
 #include "google/protobuf/descriptor.h"
 #include "google/protobuf/descriptor.pb.h"
 #include "google/protobuf/dynamic_message.h"
-#include "vigil/info.h"
 #include "vigil/internal/forward/wire.h"
 #include "vigil/internal/rpc/fields.h"
+#include "vigil/metrics.h"
 
 namespace vigil::admin {
 namespace {

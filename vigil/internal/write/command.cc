@@ -8,7 +8,7 @@
 #include "engine/transaction/transaction.h"
 #include "engine/types/rule.h"
 #include "vigil/internal/write/expiry.h"
-#include "vigil/protected_database.h"
+#include "vigil/operation.h"
 
 namespace vigil {
 namespace {

@@ -12,7 +12,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_split.h"
-#include "vigil/info.h"
+#include "vigil/metrics.h"
 #include "vigil/redis/commands/server_state.h"
 #include "vigil/redis/resp/text.h"
 

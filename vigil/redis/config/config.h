@@ -14,7 +14,6 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "vigil/option_changes.h"
 #include "vigil/options.h"
 #include "vigil/redis.h"
 #include "vigil/redis/acl/user.h"

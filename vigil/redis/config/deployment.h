@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "vigil/option_changes.h"
+#include "vigil/options.h"
 #include "vigil/redis/config/endpoint.h"
 #include "vigil/redis/config/sentinel_config.h"
 #include "vigil/status.h"
