@@ -18,6 +18,12 @@ import sys
 # anything; nothing uses them.
 LAYERS = ["proto", "engine", "replication", "sentinel", "vigil"]
 USERS = ["tests", "examples"]
+# The exception: headers of the API with plain values, which every layer may include, so that
+# no value is defined twice. They include only the standard library, Abseil and each other.
+LEAF_HEADERS = [
+    "vigil/duration.h",
+    "vigil/reason.h",
+]
 # Programs, which own their process.
 TOOLS = ("vigil/cli/", "vigil/server/")
 # They, the Redis port and the recipes reach data only through the API.
@@ -203,6 +209,8 @@ def include_direction(_tree, source):
     if source.folder not in LAYERS:
         return
     for number, include in source.includes:
+        if include[1:-1] in LEAF_HEADERS:
+            continue
         layer = layer_of_include(include)
         if layer in USERS or (layer in LAYERS
                               and LAYERS.index(layer) > LAYERS.index(source.folder)):
@@ -211,6 +219,14 @@ def include_direction(_tree, source):
               and not re.match(BESIDE_THE_API, include)):
             yield number, ("the recipes, the Redis port and the programs use only the API, "
                            f"engine/base and the glob, not {include}")
+
+
+def leaf_header(_tree, source):
+    if source.path not in LEAF_HEADERS:
+        return
+    for number, include in source.includes:
+        if layer_of_include(include) and include[1:-1] not in LEAF_HEADERS:
+            yield number, f"every layer may include this header, so it does not include {include}"
 
 
 def place(path):
@@ -365,9 +381,9 @@ def broken_link(tree, source):
                 yield number, f"{target.name} has no heading #{anchor}"
 
 
-RULES = [include_direction, folder_order, edge_include, pure_core, library_manners,
-         public_header, unfinished, disabled_test, sleep_in_unit_test, thread_name,
-         one_definition, broken_link]
+RULES = [include_direction, leaf_header, folder_order, edge_include, pure_core,
+         library_manners, public_header, unfinished, disabled_test, sleep_in_unit_test,
+         thread_name, one_definition, broken_link]
 
 
 def check(root):

@@ -22,6 +22,10 @@ SEEDED = {
         ("vigil/server/main.cc", '#include "vigil/internal/node/node_impl.h"\n', 1),
         ("vigil/cli/main.cc", '#include "replication/dns/address.h"\n', 1),
     ],
+    "leaf-header": [
+        ("vigil/reason.h", '#include "vigil/duration.h"\n#include "vigil/node.h"\n', 2),
+        ("vigil/reason.h", '#include "engine/base/clock.h"\n', 1),
+    ],
     "folder-order": [
         ("engine/record/hash.h", '#include "engine/keyspace/cell.h"\n', 1),
         ("engine/log/log.cc", '\n#include "engine/engine.h"\n', 2),
@@ -106,7 +110,10 @@ SEEDED = {
 CLEAN = {
     "docs/guide.md": ("## What `Set` means\n[a](#what-set-means) [b](../vigil) [c](https://c.org)\n"
                       "[](int n) {}; [&]() {};\n"),
-    "vigil/vigil.h": '#include "vigil/node.h"\n#include "vigil/options.h"\n',
+    "vigil/vigil.h": ('#include "vigil/node.h"\n#include "vigil/options.h"\n'
+                      '#include "vigil/reason.h"\n'),
+    "vigil/reason.h": '#include "absl/status/status.h"\n#include "vigil/duration.h"\n',
+    "engine/record/entry.h": '#include "vigil/reason.h"\n',
     "vigil/node.h": '#include <string>\n\n#include "absl/status/statusor.h"\n',
     "vigil/options.h": '#include "absl/time/time.h"\n',
     "vigil/README.md": "| `vigil-flush` | engine | `vigil-much_too_long` |\n",
