@@ -7,17 +7,13 @@
 #include <cstdint>
 
 #include "absl/time/time.h"
-#include "engine/keyspace/eviction.h"
-#include "engine/log/fsync_policy.h"
 #include "engine/stats/slow_log_options.h"
+#include "vigil/policies.h"
 
 namespace vigil::engine {
 
-// What happens to writes after the storage has failed.
-enum class OnStorageFailure { kRefuseWrites, kGoOnInMemory };
-
 struct EngineOptions {
-  FsyncPolicy fsync = FsyncPolicy::kEverySecond;
+  Fsync fsync = Fsync::kEverySecond;
   // A power of two. With 64 shards, two writers need different locks in
   // 98 of 100 cases.
   int shards = 64;
@@ -34,7 +30,7 @@ struct EngineOptions {
   uint64_t hash_seed = 0;
   // Limit for the memory of all keys, overhead included; 0: no limit.
   size_t max_memory = 0;
-  EvictionPolicy eviction = EvictionPolicy::kNoEviction;
+  Eviction eviction = Eviction::kNoEviction;
   OnStorageFailure on_storage_failure = OnStorageFailure::kRefuseWrites;
   // False: the engine has no threads. Their work is done only when the caller
   // calls Persist(), Sync(), Checkpoint() or DeleteExpired(). For simulations.

@@ -88,7 +88,7 @@ std::vector<size_t> DataSet::ShardsOf(const RecordView& record) const {
   return shards;
 }
 
-void DataSet::SetEviction(EvictionPolicy policy) {
+void DataSet::SetEviction(Eviction policy) {
   const MutexLock no_replace(replace_mu_);
   if (eviction_.exchange(policy) == policy) return;
   for (size_t i = 0; i < shards_; ++i)

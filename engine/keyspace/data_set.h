@@ -209,7 +209,7 @@ class DataSet {
   bool is_mirror() const { return mirror_phase_ != MirrorPhase::kOff; }
 
   // Locks one shard after the other, each for a visit of all its cells.
-  void SetEviction(EvictionPolicy policy);
+  void SetEviction(Eviction policy);
   // From now on used_bytes() is kept up to date. Idempotent.
   void BeginMetering();
 
@@ -432,7 +432,7 @@ class DataSet {
   const ShardOptions options_;  // but for the eviction policy
   // Keeps Replace() and changes of the next two apart. Taken before any shard.
   Mutex replace_mu_;
-  std::atomic<EvictionPolicy> eviction_;
+  std::atomic<Eviction> eviction_;
   bool metered_;  // changes only with all shards locked
   std::atomic<int64_t> used_{0};
   std::atomic<int64_t> flushed_{0};

@@ -5,22 +5,22 @@
 
 namespace vigil::engine {
 
-std::unique_ptr<Evictor> MakeEvictor(EvictionPolicy policy, uint64_t seed,
+std::unique_ptr<Evictor> MakeEvictor(Eviction policy, uint64_t seed,
                                      PageSource& pool) {
   switch (policy) {
-    case EvictionPolicy::kNoEviction:
+    case Eviction::kNoEviction:
       return nullptr;
-    case EvictionPolicy::kS3Fifo:
+    case Eviction::kS3Fifo:
       return std::make_unique<S3Fifo>(pool);
-    case EvictionPolicy::kSieve:
+    case Eviction::kSieve:
       return std::make_unique<Sieve>(pool);
-    case EvictionPolicy::kAllkeysLru:
-    case EvictionPolicy::kAllkeysLfu:
-    case EvictionPolicy::kAllkeysRandom:
-    case EvictionPolicy::kVolatileLru:
-    case EvictionPolicy::kVolatileLfu:
-    case EvictionPolicy::kVolatileRandom:
-    case EvictionPolicy::kVolatileTtl:
+    case Eviction::kAllkeysLru:
+    case Eviction::kAllkeysLfu:
+    case Eviction::kAllkeysRandom:
+    case Eviction::kVolatileLru:
+    case Eviction::kVolatileLfu:
+    case Eviction::kVolatileRandom:
+    case Eviction::kVolatileTtl:
       return std::make_unique<SamplingEvictor>(policy, seed);
   }
   return nullptr;

@@ -21,28 +21,15 @@
 #include "engine/keyspace/cell.h"
 #include "engine/keyspace/table.h"
 #include "engine/memory/page_source.h"
+#include "vigil/policies.h"
 
 namespace vigil::engine {
 
-enum class EvictionPolicy {
-  kNoEviction,
-  kAllkeysLru,
-  kAllkeysLfu,
-  kAllkeysRandom,
-  kVolatileLru,
-  kVolatileLfu,
-  kVolatileRandom,
-  kVolatileTtl,
-  kS3Fifo,
-  kSieve,
-};
-
 // Whether the policy evicts only keys that expire.
-constexpr bool IsVolatile(EvictionPolicy policy) {
-  return policy == EvictionPolicy::kVolatileLru ||
-         policy == EvictionPolicy::kVolatileLfu ||
-         policy == EvictionPolicy::kVolatileRandom ||
-         policy == EvictionPolicy::kVolatileTtl;
+constexpr bool IsVolatile(Eviction policy) {
+  return policy == Eviction::kVolatileLru || policy == Eviction::kVolatileLfu ||
+         policy == Eviction::kVolatileRandom ||
+         policy == Eviction::kVolatileTtl;
 }
 
 // What a policy knows of the use of a key: LRU the one, LFU the other.
@@ -88,7 +75,7 @@ class Evictor {
 };
 
 // nullptr for kNoEviction. `pool` outlives it.
-std::unique_ptr<Evictor> MakeEvictor(EvictionPolicy policy, uint64_t seed,
+std::unique_ptr<Evictor> MakeEvictor(Eviction policy, uint64_t seed,
                                      PageSource& pool);
 
 }  // namespace vigil::engine

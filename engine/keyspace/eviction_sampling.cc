@@ -19,11 +19,10 @@ constexpr uint32_t kRecencyMask = 0xffffff;
 
 }  // namespace
 
-SamplingEvictor::SamplingEvictor(EvictionPolicy policy, uint64_t seed)
+SamplingEvictor::SamplingEvictor(Eviction policy, uint64_t seed)
     : policy_(policy),
       volatile_only_(IsVolatile(policy)),
-      lfu_(policy == EvictionPolicy::kAllkeysLfu ||
-           policy == EvictionPolicy::kVolatileLfu),
+      lfu_(policy == Eviction::kAllkeysLfu || policy == Eviction::kVolatileLfu),
       random_(seed) {}
 
 void SamplingEvictor::Inserted(uint64_t, Cell& cell, bool, const Table&) {
@@ -53,19 +52,19 @@ void SamplingEvictor::Accessed(Cell& cell) {
 
 double SamplingEvictor::Rank(const Cell& cell) const {
   switch (policy_) {
-    case EvictionPolicy::kAllkeysLru:
-    case EvictionPolicy::kVolatileLru:
+    case Eviction::kAllkeysLru:
+    case Eviction::kVolatileLru:
       return (Recency(true) - cell.access()) & kRecencyMask;
-    case EvictionPolicy::kAllkeysLfu:
-    case EvictionPolicy::kVolatileLfu:
+    case Eviction::kAllkeysLfu:
+    case Eviction::kVolatileLfu:
       return kLfuMax - DecayedCounter(cell);
-    case EvictionPolicy::kVolatileTtl:
+    case Eviction::kVolatileTtl:
       return -static_cast<double>(cell.expires_at().ms);
-    case EvictionPolicy::kAllkeysRandom:
-    case EvictionPolicy::kVolatileRandom:
-    case EvictionPolicy::kNoEviction:
-    case EvictionPolicy::kS3Fifo:
-    case EvictionPolicy::kSieve:
+    case Eviction::kAllkeysRandom:
+    case Eviction::kVolatileRandom:
+    case Eviction::kNoEviction:
+    case Eviction::kS3Fifo:
+    case Eviction::kSieve:
       return 0;
   }
   return 0;
@@ -73,8 +72,7 @@ double SamplingEvictor::Rank(const Cell& cell) const {
 
 Usage SamplingEvictor::UsageOf(const Cell& cell) const {
   if (lfu_) return {.frequency = static_cast<int>(DecayedCounter(cell))};
-  if (policy_ != EvictionPolicy::kAllkeysLru &&
-      policy_ != EvictionPolicy::kVolatileLru) {
+  if (policy_ != Eviction::kAllkeysLru && policy_ != Eviction::kVolatileLru) {
     return {};
   }
   const uint32_t ticks = ((Recency(true) - cell.access()) & kRecencyMask) >> 1;

@@ -16,7 +16,7 @@ namespace vigil::engine {
 class SamplingEvictor final : public Evictor {
  public:
   // REQUIRES: one of Redis' policies that evict.
-  SamplingEvictor(EvictionPolicy policy, uint64_t seed);
+  SamplingEvictor(Eviction policy, uint64_t seed);
 
   void Inserted(uint64_t hash, Cell& cell, bool loaded,
                 const Table& table) override;
@@ -37,7 +37,7 @@ class SamplingEvictor final : public Evictor {
   }
   uint32_t Minute() const { return tick_ / 600 & 0xffff; }
 
-  const EvictionPolicy policy_;
+  const Eviction policy_;
   const bool volatile_only_;
   const bool lfu_;
   Random random_;

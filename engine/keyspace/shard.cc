@@ -273,7 +273,7 @@ void Shard::Flush(uint8_t number, uint64_t floor) {
   database = {.floor = floor, .keys = keys, .expiring = expiring};
 }
 
-void Shard::SetEviction(EvictionPolicy policy) {
+void Shard::SetEviction(Eviction policy) {
   if (policy == options_.eviction) return;
   options_.eviction = policy;
   evictor_ = MakeEvictor(policy, options_.hash_seed, pool_);

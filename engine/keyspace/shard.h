@@ -48,7 +48,7 @@ struct ShardOptions {
   // Whether changes are tracked for checkpoints. Without a storage there are
   // none.
   bool track_changes = false;
-  EvictionPolicy eviction = EvictionPolicy::kNoEviction;
+  Eviction eviction = Eviction::kNoEviction;
   // For large cells, tombstones and the log; may be null.
   std::shared_ptr<LargeMemory> large_memory = nullptr;
   KeyObserver* observer = nullptr;  // may be null; outlives the shard
@@ -233,7 +233,7 @@ class Shard {
 
   // --- Eviction.
   // A new policy is told of every cell, as if it had just been loaded.
-  void SetEviction(EvictionPolicy policy);
+  void SetEviction(Eviction policy);
   // nullptr: nothing can be evicted.
   const Cell* Victim() const {
     // Without keys that expire, a volatile policy would search the whole table.

@@ -27,7 +27,7 @@ namespace vigil::engine {
 
 class LogWriter {
  public:
-  // `sync_each`: every blob is synced at once (FsyncPolicy::kAlways).
+  // `sync_each`: every blob is synced at once (Fsync::kAlways).
   LogWriter(Log& log, BlobWriter& blobs, Syncer& syncer, bool sync_each);
   ~LogWriter() { Stop(); }
 

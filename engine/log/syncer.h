@@ -21,15 +21,15 @@
 #include "engine/base/clock.h"
 #include "engine/base/worker.h"
 #include "engine/log/blob_writer.h"
-#include "engine/log/fsync_policy.h"
 #include "engine/log/log.h"
 #include "engine/storage/storage.h"
+#include "vigil/policies.h"
 
 namespace vigil::engine {
 
 class Syncer {
  public:
-  Syncer(Log& log, BlobWriter& blobs, Storage& storage, FsyncPolicy policy);
+  Syncer(Log& log, BlobWriter& blobs, Storage& storage, Fsync policy);
   ~Syncer() { Stop(); }
 
   // Asks for `index` to become durable as soon as the disk can. Does not wait.

@@ -10,7 +10,7 @@ Persistence::Persistence(const EngineOptions& options, DataSet& data, Log& log,
                          Storage* storage)
     : log_(log),
       storage_(storage),
-      syncs_each_write_(options.fsync == FsyncPolicy::kAlways) {
+      syncs_each_write_(options.fsync == Fsync::kAlways) {
   if (storage == nullptr) return;
   // Tombstones may take a share of max_memory that no cache will miss.
   const size_t tombstone_bytes_max =

@@ -53,7 +53,7 @@ bool MemoryLimit::CanFree(const MemoryNeed& need,
       return exempt.EvictableBytes(shard_id, shard);
     });
   };
-  if (policy_ == EvictionPolicy::kNoEviction || !evicts_) return Fits(need);
+  if (policy_ == Eviction::kNoEviction || !evicts_) return Fits(need);
   if (suffices(lock_and_count)) return true;  // usually after one shard
   // A store that refuses all writes must not stop its readers for each of them.
   if (bytes == 0) return false;
@@ -77,7 +77,7 @@ absl::Status MemoryLimit::Refuse(const MemoryNeed& need) {
 
 // In this order no write meets a limit that neither the old nor the new options
 // have, nor a lower limit before the policy that can keep it.
-void MemoryLimit::Set(size_t max_memory, EvictionPolicy policy) {
+void MemoryLimit::Set(size_t max_memory, Eviction policy) {
   if (max_memory != 0) data_.BeginMetering();
   const size_t bytes = OrNoLimit(max_memory);
   if (bytes > max_memory_) max_memory_ = bytes;

@@ -36,7 +36,7 @@ namespace vigil::engine {
 class MemoryLimit {
  public:
   // `max_memory`: in bytes; 0: no limit.
-  MemoryLimit(size_t max_memory, EvictionPolicy policy, DataSet& data, Log& log,
+  MemoryLimit(size_t max_memory, Eviction policy, DataSet& data, Log& log,
               Reclaimer& reclaimer, const Clock& clock)
       : max_memory_(OrNoLimit(max_memory)),
         policy_(policy),
@@ -60,7 +60,7 @@ class MemoryLimit {
   // Whether this node takes writes, is above its limit, and can free nothing.
   bool Exceeded() const {
     return max_memory_ != kNoLimit &&
-           (policy_ == EvictionPolicy::kNoEviction || !evicts_) &&
+           (policy_ == Eviction::kNoEviction || !evicts_) &&
            data_.used_bytes() > target() && data_.flushed_cells() == 0 &&
            data_.orphans() == 0 && log_.gate_open() && !data_.is_mirror();
   }
@@ -72,7 +72,7 @@ class MemoryLimit {
   bool EvictOne(size_t shard_id, const ExemptKeys& exempt);
 
   // Replaces the arguments of the constructor. One caller at a time.
-  void Set(size_t max_memory, EvictionPolicy policy);
+  void Set(size_t max_memory, Eviction policy);
 
   // Overrules Set() in favour of the data: the limit is at least `max_memory` (0:
   // there is none), and unless `evicts`, writes at the limit are refused. Does not
@@ -90,7 +90,7 @@ class MemoryLimit {
     return bytes == kNoLimit ? 0 : bytes;
   }
   bool evicts() const {
-    return max_memory_ != kNoLimit && policy_ != EvictionPolicy::kNoEviction;
+    return max_memory_ != kNoLimit && policy_ != Eviction::kNoEviction;
   }
   uint64_t evicted_keys() const { return evicted_; }
   uint64_t refused_writes() const { return refused_; }
@@ -121,7 +121,7 @@ class MemoryLimit {
   absl::Status Refuse(const MemoryNeed& need);
 
   std::atomic<size_t> max_memory_;
-  std::atomic<EvictionPolicy> policy_;
+  std::atomic<Eviction> policy_;
   DataSet& data_;
   Log& log_;
   Reclaimer& reclaimer_;

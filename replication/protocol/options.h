@@ -12,15 +12,9 @@
 #include "replication/protocol/configuration.h"
 #include "replication/protocol/follower.h"
 #include "replication/protocol/shared_options.h"
+#include "vigil/policies.h"
 
 namespace vigil::replication {
-
-struct AutopilotOptions {
-  absl::Duration stabilization_time;
-  absl::Duration remove_after;
-  int min_members = 3;
-  bool await_witness = false;
-};
 
 struct Options {
   std::string address;  // where the other members reach this one

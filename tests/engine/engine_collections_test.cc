@@ -96,9 +96,8 @@ TEST_F(EngineCollections, HoweverItEndsItsPagesAreFreedAlsoAfterARestart) {
 TEST_F(EngineCollections,
        EveryPolicyEvictsWholeCollectionsAndNoMoreThanItMust) {
   options_.max_memory = 1 << 20;
-  for (const EvictionPolicy policy :
-       {EvictionPolicy::kAllkeysLru, EvictionPolicy::kAllkeysRandom,
-        EvictionPolicy::kS3Fifo, EvictionPolicy::kSieve}) {
+  for (const Eviction policy : {Eviction::kAllkeysLru, Eviction::kAllkeysRandom,
+                                Eviction::kS3Fifo, Eviction::kSieve}) {
     options_.eviction = policy;
     OpenMasterInMemory();
     for (int i = 0; i < 40; ++i) ASSERT_TRUE(Fill(std::to_string(i)).ok());
@@ -113,7 +112,7 @@ TEST_F(EngineCollections,
   options_.shards = 1;
   options_.page_bytes_max = 64;
   options_.max_memory = 1 << 20;
-  options_.eviction = EvictionPolicy::kAllkeysLfu;
+  options_.eviction = Eviction::kAllkeysLfu;
   options_.background = false;
   OpenMasterInMemory();
   for (int i = 0; i < 50; ++i) ASSERT_TRUE(Fill("hot", 100, 20).ok());

@@ -25,7 +25,7 @@ inline constexpr MonoTime kAtOnce{};  // a deadline that has passed
 
 inline EngineOptions QuietOptions() {
   EngineOptions options;
-  options.fsync = FsyncPolicy::kNever;
+  options.fsync = Fsync::kNever;
   options.shards = 4;
   options.checkpoint_period = absl::InfiniteDuration();
   options.housekeeping_period = absl::InfiniteDuration();

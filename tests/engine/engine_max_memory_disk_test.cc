@@ -15,7 +15,7 @@ constexpr size_t kMemoryLimit = 1 << 20;
 
 class EngineMaxMemoryOnDisk : public EngineTest {
  protected:
-  void Open(EvictionPolicy policy, size_t max_memory = kMemoryLimit) {
+  void Open(Eviction policy, size_t max_memory = kMemoryLimit) {
     options_.max_memory = max_memory;
     options_.eviction = policy;
     OpenMasterOnDisk();
@@ -39,8 +39,7 @@ class EngineMaxMemoryOnDisk : public EngineTest {
 };
 
 TEST_F(EngineMaxMemoryOnDisk, AWriteEvictsAboutAsMuchAsItTakes) {
-  for (const EvictionPolicy policy :
-       {EvictionPolicy::kAllkeysLru, EvictionPolicy::kS3Fifo}) {
+  for (const Eviction policy : {Eviction::kAllkeysLru, Eviction::kS3Fifo}) {
     SCOPED_TRACE(static_cast<int>(policy));
     disk_ = std::make_shared<MemoryDisk>();
     Open(policy);
@@ -53,7 +52,7 @@ TEST_F(EngineMaxMemoryOnDisk, AWriteEvictsAboutAsMuchAsItTakes) {
 }
 
 TEST_F(EngineMaxMemoryOnDisk, WhatIsDeletedOrFlushedFreesMemoryAtOnce) {
-  Open(EvictionPolicy::kNoEviction);
+  Open(Eviction::kNoEviction);
   const int keys = FillAndCheckpoint();
   ASSERT_FALSE(Write(keys).ok());
   for (int i = 0; i < keys / 2; ++i)
@@ -65,7 +64,7 @@ TEST_F(EngineMaxMemoryOnDisk, WhatIsDeletedOrFlushedFreesMemoryAtOnce) {
 }
 
 TEST_F(EngineMaxMemoryOnDisk, TheRowsOfManyEvictedKeysGoBeforeTheCheckpoint) {
-  Open(EvictionPolicy::kAllkeysLru);
+  Open(Eviction::kAllkeysLru);
   const int keys = FillAndCheckpoint();
   for (int i = 0; i < keys / 2; ++i) ASSERT_TRUE(Write(keys + i).ok());
   EXPECT_TRUE(Soon([&] { return tombstones() <= kMemoryLimit / 32; }));
@@ -77,7 +76,7 @@ TEST_F(EngineMaxMemoryOnDisk, TheRowsOfManyEvictedKeysGoBeforeTheCheckpoint) {
 
 TEST_F(EngineMaxMemoryOnDisk, WhenTheDiskHasFailedNothingIsKeptForIt) {
   options_.on_storage_failure = OnStorageFailure::kGoOnInMemory;
-  Open(EvictionPolicy::kAllkeysLru);
+  Open(Eviction::kAllkeysLru);
   const int keys = FillAndCheckpoint();
   disk_->FailWrites(absl::InternalError("input/output error"));
   for (int i = 0; i < keys; ++i) ASSERT_TRUE(Write(keys + i).ok());
@@ -89,9 +88,9 @@ TEST_F(EngineMaxMemoryOnDisk, WhenTheDiskHasFailedNothingIsKeptForIt) {
 // The engine is over its limit from the start, as after a restart with a lower
 // max_memory, or on a new master.
 TEST_F(EngineMaxMemoryOnDisk, TheNextWriterDoesNotEvictAnInheritedSurplus) {
-  Open(EvictionPolicy::kS3Fifo, 4 * kMemoryLimit);
+  Open(Eviction::kS3Fifo, 4 * kMemoryLimit);
   const int keys = FillAndCheckpoint();
-  Open(EvictionPolicy::kS3Fifo);
+  Open(Eviction::kS3Fifo);
   ASSERT_GT(engine_->status().bytes.used(), 2 * kMemoryLimit);
   for (int i = 0; i < 100; ++i) ASSERT_TRUE(Write(keys + i, kAtOnce).ok());
   EXPECT_LT(engine_->status().evicted_keys, 1000u);

@@ -18,9 +18,9 @@ constexpr size_t kWriteBytes = kValueBytes + (16 << 10);
 
 class EngineMaxMemory : public EngineTest {
  protected:
-  using enum EvictionPolicy;
+  using enum Eviction;
 
-  void Open(EvictionPolicy policy) {
+  void Open(Eviction policy) {
     options_.max_memory = kMaxMemory;
     options_.eviction = policy;
     OpenMasterInMemory();
@@ -101,7 +101,7 @@ TEST_F(EngineMaxMemory, DeletingAndExpiringIsAlwaysAllowed) {
 }
 
 TEST_F(EngineMaxMemory, FlushedKeysGoBeforeAnythingIsRefusedOrEvicted) {
-  for (const EvictionPolicy policy :
+  for (const Eviction policy :
        {kNoEviction, kVolatileLru, kAllkeysLru, kS3Fifo}) {
     SCOPED_TRACE(static_cast<int>(policy));
     Open(policy);
@@ -154,8 +154,8 @@ TEST_F(EngineMaxMemory, WhatIsNotAppliedEvictsNobody) {
 // Regression test: the oldest key was evicted for its own increment, which then
 // began again at 1.
 TEST_F(EngineMaxMemory, AWriteDoesNotEvictItsOwnKeys) {
-  for (const EvictionPolicy policy : {kAllkeysLru, kAllkeysLfu, kAllkeysRandom,
-                                      kVolatileTtl, kS3Fifo, kSieve}) {
+  for (const Eviction policy : {kAllkeysLru, kAllkeysLfu, kAllkeysRandom,
+                                kVolatileTtl, kS3Fifo, kSieve}) {
     SCOPED_TRACE(static_cast<int>(policy));
     Open(policy);
     constexpr int kOwn = 200;
@@ -197,7 +197,7 @@ TEST_F(EngineMaxMemory, ABatchLargerThanARecordMayBeEvictsNobody) {
 }
 
 TEST_F(EngineMaxMemory, EvictionGoesOnUntilTheWriteFits) {
-  for (const EvictionPolicy policy :
+  for (const Eviction policy :
        {kAllkeysLru, kAllkeysLfu, kAllkeysRandom, kS3Fifo, kSieve}) {
     Open(policy);
     for (int i = 0; i < 3000; ++i) {
@@ -219,8 +219,7 @@ TEST_F(EngineMaxMemory, HotKeysStayAlthoughAShardHasOnlyOneKeyOrTwo) {
   options_.shards = 64;
   options_.background = false;
   constexpr int kUses = 3000;
-  for (const EvictionPolicy policy :
-       {kS3Fifo, kSieve, kAllkeysLfu, kAllkeysLru}) {
+  for (const Eviction policy : {kS3Fifo, kSieve, kAllkeysLfu, kAllkeysLru}) {
     Open(policy);
     const auto use = [&](const std::string& key) {
       return engine_->Touch(key) || !Write(key, kMaxMemory / 80).ok();
@@ -237,7 +236,7 @@ TEST_F(EngineMaxMemory, HotKeysStayAlthoughAShardHasOnlyOneKeyOrTwo) {
 TEST_F(EngineMaxMemory, KeysThatWereHotGiveWayToNewHotOnesInOtherShards) {
   options_.shards = 64;
   options_.background = false;
-  for (const EvictionPolicy policy : {kS3Fifo, kSieve}) {
+  for (const Eviction policy : {kS3Fifo, kSieve}) {
     Open(policy);
     int hits = 0;
     for (const auto& [name, keys] : {std::pair("old", 80), {"new", 30}}) {
@@ -329,7 +328,7 @@ TEST_F(EngineMaxMemory, AnEvictionIsARecordThatSaysSo) {
 }
 
 TEST_F(EngineMaxMemory, AValueLargerThanTheLimitIsRefused) {
-  for (const EvictionPolicy policy : {kNoEviction, kS3Fifo}) {
+  for (const Eviction policy : {kNoEviction, kS3Fifo}) {
     Open(policy);
     ASSERT_TRUE(Write("other").ok());
     EXPECT_EQ(Write("k", kMaxMemory + 1).code(),
@@ -341,7 +340,7 @@ TEST_F(EngineMaxMemory, AValueLargerThanTheLimitIsRefused) {
 }
 
 TEST_F(EngineMaxMemory, AWriteThatDoesNotFitBesideTheTablesEvictsNobody) {
-  for (const EvictionPolicy policy : {kAllkeysLru, kS3Fifo}) {
+  for (const Eviction policy : {kAllkeysLru, kS3Fifo}) {
     SCOPED_TRACE(static_cast<int>(policy));
     Open(policy);
     for (int i = 0; engine_->status().evicted_keys == 0; ++i)
@@ -358,7 +357,7 @@ TEST_F(EngineMaxMemory, AWriteThatDoesNotFitBesideTheTablesEvictsNobody) {
 TEST_F(EngineMaxMemory, ABatchThatIsRefusedHasEvictedNobodyHoweverCloseItWas) {
   constexpr WallTime kLate{int64_t{1} << 50};
   const std::string large(kMaxMemory, 'w');
-  for (const EvictionPolicy policy :
+  for (const Eviction policy :
        {kAllkeysLru, kVolatileLru, kVolatileTtl, kS3Fifo, kSieve}) {
     SCOPED_TRACE(static_cast<int>(policy));
     Open(policy);
@@ -454,9 +453,8 @@ TEST_F(EngineMaxMemory, ALimitThatIsRemovedEvictsNothingMore) {
 TEST_F(EngineMaxMemory, EachPolicyCanEvictTheKeysThatAnotherHasStored) {
   Open(kNoEviction);
   int next = Fill();
-  for (const EvictionPolicy policy :
-       {kSieve, kAllkeysLfu, kS3Fifo, kVolatileLru, kSieve, kNoEviction,
-        kAllkeysLru}) {
+  for (const Eviction policy : {kSieve, kAllkeysLfu, kS3Fifo, kVolatileLru,
+                                kSieve, kNoEviction, kAllkeysLru}) {
     options_.eviction = policy;
     engine_->SetOptions(options_);
     // No key expires. The value needs the room of half of the keys.
@@ -490,8 +488,8 @@ TEST_F(EngineMaxMemory, LimitsAndPoliciesChangeUnderWritersWithoutARefusal) {
     done = true;
   });
   for (size_t i = 0; !done; ++i) {
-    constexpr EvictionPolicy kPolicies[] = {kNoEviction, kS3Fifo, kAllkeysLru,
-                                            kSieve};
+    constexpr Eviction kPolicies[] = {kNoEviction, kS3Fifo, kAllkeysLru,
+                                      kSieve};
     options_.max_memory = i % 4 * kMaxMemory;
     options_.eviction = kPolicies[i % 4];
     engine_->SetOptions(options_);

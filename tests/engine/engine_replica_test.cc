@@ -58,7 +58,7 @@ TEST_F(EngineReplica, HidesButKeepsWhatIsExpiredUntilToldToDeleteIt) {
 }
 
 TEST_F(EngineReplica, WithFsyncAlwaysOkMeansDurable) {
-  options_.fsync = FsyncPolicy::kAlways;
+  options_.fsync = Fsync::kAlways;
   OpenOnDisk();
   ASSERT_TRUE(engine_->Apply(SetRecords(1, 10)).ok());
   EXPECT_EQ(engine_->durable_index(), 10u);

@@ -200,7 +200,7 @@ TEST_F(EngineTest, ARequestedSyncMovesDurable) {
 }
 
 TEST_F(EngineTest, WithFsyncAlwaysEveryWriteBecomesDurableUnasked) {
-  options_.fsync = FsyncPolicy::kAlways;
+  options_.fsync = Fsync::kAlways;
   OpenMasterOnDisk();
   for (int i = 0; i < 100; ++i) Set("a", std::to_string(i));
   Await(engine_->persisted(), [&] { return engine_->durable_index() >= 100; });
@@ -209,7 +209,7 @@ TEST_F(EngineTest, WithFsyncAlwaysEveryWriteBecomesDurableUnasked) {
 }
 
 TEST_F(EngineTest, WithFsyncNeverAWriteThatDidNotAskForASyncIsNotDurable) {
-  options_.fsync = FsyncPolicy::kNever;
+  options_.fsync = Fsync::kNever;
   OpenMasterOnDisk();
   AwaitPersisted(Set("a", "1"));
   PowerCut();
@@ -312,7 +312,7 @@ TEST_F(EngineTest, ADeletionInTheMiddleOfACheckpointIsNotForgotten) {
 
 TEST_F(EngineTest, WithoutBackgroundEverythingIsDoneByTheCaller) {
   options_.background = false;
-  options_.fsync = FsyncPolicy::kAlways;
+  options_.fsync = Fsync::kAlways;
   OpenMasterOnDisk();
   Set("k", "1");
   EXPECT_EQ(engine_->persisted_index(), 0u);

@@ -327,7 +327,7 @@ TEST_F(EngineTransaction, OneThatIsRevokedAppliesNothingAndTheNextOneCommits) {
 
 TEST_F(EngineTransaction, EvictsOtherKeysAndRunsAgainOrSaysOutOfMemory) {
   options_.max_memory = 1 << 20;
-  options_.eviction = EvictionPolicy::kAllkeysRandom;
+  options_.eviction = Eviction::kAllkeysRandom;
   OpenMasterInMemory();
   const std::string value(200'000, 'v');
   Set("source", value);

@@ -166,7 +166,7 @@ TEST(Replicator, AReplicaNeitherExpiresNorEvictsByItself) {
   // Only when the test asks for it.
   options.engine.housekeeping_period = absl::Hours(1);
   options.engine.max_memory = size_t{1} << 20;
-  options.engine.eviction = engine::EvictionPolicy::kAllkeysLru;
+  options.engine.eviction = Eviction::kAllkeysLru;
   EngineGroup group(options);
   group.Bootstrap();
   for (int i = 0; i < 3000; ++i) {
@@ -397,7 +397,7 @@ TEST(Replicator, AReplicaThatHangsHoldsNoReadUp) {
 // no use.
 TEST(Replicator, AReplicaThatGoesOnInMemoryIsOutWhenItsDiskFails) {
   GroupOptions options;
-  options.engine.on_storage_failure = engine::OnStorageFailure::kGoOnInMemory;
+  options.engine.on_storage_failure = OnStorageFailure::kGoOnInMemory;
   EngineGroup group(options);
   group.Bootstrap();
   group[1].disk->FailWrites(absl::InternalError("no space"));

@@ -22,6 +22,7 @@ USERS = ["tests", "examples"]
 # no value is defined twice. They include only the standard library, Abseil and each other.
 LEAF_HEADERS = [
     "vigil/duration.h",
+    "vigil/policies.h",
     "vigil/reason.h",
 ]
 # Programs, which own their process.

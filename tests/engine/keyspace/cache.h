@@ -16,7 +16,7 @@ namespace vigil::engine {
 
 class Cache {
  public:
-  explicit Cache(EvictionPolicy policy)
+  explicit Cache(Eviction policy)
       : shard_({.hash_seed = 7, .eviction = policy}, pool_) {}
 
   void Set(std::string_view key, WallTime expires_at = {},

@@ -18,7 +18,7 @@
 namespace vigil::engine {
 namespace {
 
-using Policy = EvictionPolicy;
+using Policy = Eviction;
 
 std::string Key(uint64_t i) { return "k" + std::to_string(i); }
 

@@ -15,7 +15,7 @@ TEST(LogWriter, MakesUpForAManualFlushThatHasNotComeAfterAWholeTick) {
   log.OpenGate({});
   MemoryStorage storage(std::make_shared<MemoryDisk>());
   BlobWriter blobs(log, storage);
-  Syncer syncer(log, blobs, storage, FsyncPolicy::kNever);
+  Syncer syncer(log, blobs, storage, Fsync::kNever);
   LogWriter writer(log, blobs, syncer, /*sync_each=*/false);
   log.Append({.type = RecordType::kBatch});
   log.Announce(/*manual_flush=*/true);

@@ -20,7 +20,7 @@ EngineOptions TinyPageOptions(Random& random) {
   if (random.Uniform(2) == 0) options.patch_above_bytes = 0;
   if (random.Uniform(3) == 0) {
     options.max_memory = 12 << 10;
-    options.eviction = EvictionPolicy::kSieve;
+    options.eviction = Eviction::kSieve;
   }
   return options;
 }

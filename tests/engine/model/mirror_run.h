@@ -65,7 +65,7 @@ class MirrorRun final : private ModelReplica::Model {
     if (engine_->mirror_phase() == MirrorPhase::kOff) return "";
     EngineOptions full = options_;
     full.max_memory = 1;
-    full.eviction = EvictionPolicy::kSieve;
+    full.eviction = Eviction::kSieve;
     engine_->SetOptions(full);
     engine_->DeleteExpired();
     engine_->SetOptions(options_);

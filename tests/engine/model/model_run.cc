@@ -373,8 +373,8 @@ void ModelRun::DeleteExpired() {
 void ModelRun::Evict() {
   EngineOptions full = options_;
   full.max_memory = 1;
-  full.eviction = static_cast<EvictionPolicy>(
-      1 + random_.Uniform(static_cast<uint64_t>(EvictionPolicy::kSieve)));
+  full.eviction = static_cast<Eviction>(
+      1 + random_.Uniform(static_cast<uint64_t>(Eviction::kSieve)));
   engine_->SetOptions(full);
   engine_->DeleteExpired();
   engine_->SetOptions(options_);

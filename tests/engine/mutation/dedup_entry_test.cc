@@ -216,7 +216,7 @@ TEST_F(DedupEntryTest, ExpiresWithoutCountingAsAKey) {
 
 TEST_F(DedupEntryTest, TakesNoPartInMaxMemory) {
   options_.max_memory = 1 << 20;
-  options_.eviction = EvictionPolicy::kNoEviction;
+  options_.eviction = Eviction::kNoEviction;
   OpenMasterOnDisk();
   const std::string value(10000, 'v');
   int keys = 0;

@@ -18,7 +18,7 @@ DiskWorker::DiskWorker(World& world, Host& host, engine::Engine& engine,
 
 void DiskWorker::Start() {
   const FaultProfile& profile = world_.profile;
-  if (profile.fsync == engine::FsyncPolicy::kEverySecond)
+  if (profile.fsync == Fsync::kEverySecond)
     Every(absl::Seconds(1), [this] { RequestSync(engine_.last_index()); });
   Every(profile.checkpoint_period, [this] {
     if (!engine_.Checkpoint().ok()) moved_();
@@ -59,7 +59,7 @@ void DiskWorker::Flush(absl::Duration delay) {
   host_.Post(delay + slow, [this] {
     flushing_ = false;
     engine_.Persist().IgnoreError();  // health() reports it
-    if (world_.profile.fsync == engine::FsyncPolicy::kAlways)
+    if (world_.profile.fsync == Fsync::kAlways)
       RequestSync(engine_.persisted_index());
     moved_();
   });

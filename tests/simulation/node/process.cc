@@ -79,7 +79,7 @@ void Process::Start() {
   if (profile.max_memory > 0) {
     // Evict only keys that expire: accounts and counters must stay.
     options.max_memory = profile.max_memory;
-    options.eviction = engine::EvictionPolicy::kVolatileTtl;
+    options.eviction = Eviction::kVolatileTtl;
   }
   if (profile.collections) {
     options.page_bytes_max = engine::kTinyPageBytes;
@@ -151,7 +151,7 @@ replication::Configuration Process::Listed() const {
 replication::MemberState Process::OpenState() {
   engine::Engine& engine = *parts_->engine;
   const replication::Configuration members = Listed();
-  const std::string boot = world_.profile.fsync == engine::FsyncPolicy::kAlways
+  const std::string boot = world_.profile.fsync == Fsync::kAlways
                                ? "-"
                                : absl::StrCat("boot-", boots_);
   if (engine.ReadMeta(kMemberMeta).empty()) {
@@ -286,7 +286,7 @@ replication::Options Process::MemberOptions() const {
     to.replicate_from = std::string(1, static_cast<char>(name_[0] - 1));
   if (profile.priority_zero && machine_ == 1) to.priority = 0;
   if (profile.takeovers() && reader()) to.priority = 0;
-  to.all_synced = profile.fsync == engine::FsyncPolicy::kAlways;
+  to.all_synced = profile.fsync == Fsync::kAlways;
   to.memory_only = profile.memory_only;
   if (profile.autopilot && !reader())
     to.autopilot = {profile.down_after / 2, 2 * profile.down_after,

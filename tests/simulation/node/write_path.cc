@@ -59,7 +59,7 @@ WritePath::WritePath(Host& host, engine::Engine& engine, Member& member,
       disk_(disk),
       clock_(clock),
       writer_(engine, *this, clock,
-              {.sync_all = faults.fsync == engine::FsyncPolicy::kAlways,
+              {.sync_all = faults.fsync == Fsync::kAlways,
                .bounds = faults.write_bounds ? kLowBounds : WriteBounds{},
                .refuses_when_isolated = faults.refuse_writes_when_isolated}),
       append_procedure_(

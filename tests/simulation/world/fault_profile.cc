@@ -127,7 +127,7 @@ std::optional<FaultProfile> Scripted(std::string_view name,
   }
   if (name == "failed_promotion") {
     return FaultProfile{.script = Script::kFailedPromotion,
-                        .fsync = engine::FsyncPolicy::kNever,
+                        .fsync = Fsync::kNever,
                         .checkpoint_period = absl::Minutes(1)};
   }
   return std::nullopt;
@@ -140,9 +140,8 @@ FaultProfile FaultProfile::Draw(Random& random) {
   FaultProfile profile;
   constexpr int kMembers[] = {3, 3, 3, 3, 5, 2, 4};
   profile.members = kMembers[random.Uniform(7)];
-  constexpr engine::FsyncPolicy kPolicies[] = {
-      engine::FsyncPolicy::kEverySecond, engine::FsyncPolicy::kNever,
-      engine::FsyncPolicy::kAlways};
+  constexpr Fsync kPolicies[] = {Fsync::kEverySecond, Fsync::kNever,
+                                 Fsync::kAlways};
   profile.fsync = kPolicies[random.Uniform(3)];
   profile.down_after =
       random.Between(absl::Milliseconds(100), absl::Milliseconds(500));
@@ -265,7 +264,7 @@ bool FaultProfile::Force(std::string_view kind) {
   } else if (kind == "slow_network") {
     delay_max = kSlowNetwork;
   } else if (kind == "no_fsync") {
-    fsync = engine::FsyncPolicy::kNever;
+    fsync = Fsync::kNever;
   } else {
     return false;
   }

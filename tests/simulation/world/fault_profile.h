@@ -50,7 +50,7 @@ struct FaultProfile {
   // The first member founds the group alone; the others join and are added.
   bool one_founder = false;
   int joiners = 0;  // of the members, for a script to add
-  engine::FsyncPolicy fsync = engine::FsyncPolicy::kEverySecond;
+  Fsync fsync = Fsync::kEverySecond;
   absl::Duration down_after = absl::Milliseconds(400);
   // In a small log replicas fall behind its beginning, and need a full sync.
   size_t log_memory_bytes = 1 << 20;

@@ -25,7 +25,7 @@ const Ack kLevels[] = {Ack::kMemory,     Ack::kDisk,   Ack::Replicas(1),
 // Records are synced only on request, and no master considers itself isolated.
 GroupOptions PatientWithoutSyncs() {
   GroupOptions options = replication::Patient();
-  options.engine.fsync = engine::FsyncPolicy::kNever;
+  options.engine.fsync = Fsync::kNever;
   return options;
 }
 

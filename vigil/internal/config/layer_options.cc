@@ -30,7 +30,7 @@ size_t ForwardedBytesMax(const Options& options) {
 
 engine::EngineOptions MakeEngineOptions(const Options& options) {
   engine::EngineOptions engine;
-  engine.fsync = static_cast<engine::FsyncPolicy>(options.fsync);
+  engine.fsync = options.fsync;
   engine.key_bytes_max = options.key_bytes_max;
   engine.value_bytes_max = options.value_bytes_max;
   engine.log_memory_bytes = LogMemoryBytes(options);
@@ -42,10 +42,8 @@ engine::EngineOptions MakeEngineOptions(const Options& options) {
   engine.databases = options.databases;
   engine.max_memory = options.max_memory;
   engine.serve_during_full_sync = options.serve_during_full_sync;
-  engine.eviction =
-      static_cast<engine::EvictionPolicy>(options.eviction_policy());
-  engine.on_storage_failure =
-      static_cast<engine::OnStorageFailure>(options.on_storage_failure);
+  engine.eviction = options.eviction_policy();
+  engine.on_storage_failure = options.on_storage_failure;
   return engine;
 }
 
@@ -59,10 +57,7 @@ replication::Options MakeReplicationOptions(const Options& options) {
   to.all_synced = options.fsync == Fsync::kAlways && !options.data_dir.empty();
   to.memory_only = options.data_dir.empty();
   to.listed = ToConfiguration(options).members;
-  if (const auto& autopilot = options.autopilot) {
-    to.autopilot = {autopilot->stabilization_time, autopilot->remove_after,
-                    autopilot->min_members, autopilot->await_witness};
-  }
+  to.autopilot = options.autopilot;
   to.min_replicas_to_write = options.min_replicas_to_write;
   to.min_replicas_max_lag = options.min_replicas_max_lag;
   const absl::Duration down_after = options.sentinel.down_after;

@@ -23,9 +23,7 @@ constexpr uint64_t kSparesAll = 2;
 
 uint64_t SparedBy(Eviction policy) {
   if (policy == Eviction::kNoEviction) return kSparesAll;
-  return engine::IsVolatile(static_cast<engine::EvictionPolicy>(policy))
-             ? kSparesPersistent
-             : kSparesNone;
+  return engine::IsVolatile(policy) ? kSparesPersistent : kSparesNone;
 }
 
 }  // namespace

@@ -1,0 +1,93 @@
+// The policies that Options chooses from: for syncs, eviction, a failed disk, writes
+// that the group does not have yet, and changes of members.
+#ifndef VIGIL_POLICIES_H_
+#define VIGIL_POLICIES_H_
+
+#include "absl/time/time.h"
+
+#pragma GCC visibility push(default)
+namespace vigil {
+
+// When a node syncs its log to the disk without being asked to by a write
+// (Ack::kDisk). This also decides what a group needs after a power cut of a
+// majority of its machines, the master's among them: with kAlways it has a
+// master again when a majority is back, else only when all members are (but see
+// SentinelOptions::unclean_election_after).
+enum class Fsync {
+  kNever,        // the operating system decides; a power cut may lose minutes
+  kEverySecond,  // a power cut may lose about a second, as in Redis
+  kAlways,       // every write waits for the disk, whatever its Ack
+};
+
+// Which key is evicted when max_memory is reached. All but the last two are
+// policies of Redis. The volatile ones evict only keys that have an expiry. A
+// key is used when it is read or written.
+enum class Eviction {
+  kNoEviction,  // none: writes that need memory get kResourceExhausted
+  kAllkeysLru,  // the one used longest ago, of a sample
+  kAllkeysLfu,  // the one used least often, of a sample
+  kAllkeysRandom,
+  kVolatileLru,
+  kVolatileLfu,
+  kVolatileRandom,
+  kVolatileTtl,  // the one that expires soonest, of a sample
+  // A key that was not used again soon after it was added, or not for long.
+  // The default, and the best choice for a cache: a scan over many keys does
+  // not push out the others.
+  kS3Fifo,
+  // A key that was not used since the policy last looked at it. As good as
+  // kS3Fifo on skewed reads, and needs less memory.
+  kSieve,
+};
+
+// What writes do after the disk has failed (an I/O error, a failed fsync). Reads
+// go on. This holds until the node is opened again, even if the disk recovers:
+// only a new start shows which of the last writes the disk has kept. If a
+// member's file system had to be mounted again or repaired, restart the machine
+// or empty the data_dir: otherwise the member cannot know that it may have lost
+// writes that it held.
+//
+// A full disk, or a process without a free descriptor, is no failure: writes
+// wait up to their time-out, get kResourceExhausted, and resume by themselves.
+enum class OnStorageFailure {
+  // All writes get kInternal.
+  kRefuseWrites,
+  // Writes go on in this node's memory, and are lost with the process. Those
+  // with Ack::kDisk get kInternal. NodeStatus::health reports the failure. Writes
+  // do not wait for a full disk either: it counts as failed when the log can
+  // hold no more of them.
+  kGoOnInMemory,
+};
+
+// What a write does while a max_unreplicated_ bound is reached.
+enum class OnUnreplicated {
+  // Waits, up to its time-out, for the group to catch up. An asynchronous write
+  // is refused instead.
+  kWait,
+  kRefuse,  // kResourceExhausted at once
+};
+
+// A group that looks after its own members (docs/operations.md, "The autopilot"). The
+// master's values count.
+struct AutopilotOptions {
+  // A node that has joined gets a vote when it has kept up with the master for this
+  // long, in place of a member that is down if there is one. Range: 0 to 1 h.
+  absl::Duration stabilization_time = absl::Seconds(1);
+
+  // A member that has been down for this long loses its vote. If it returns, it gets one
+  // again. Range: 100 ms to 30 days.
+  absl::Duration remove_after = absl::Minutes(1);
+
+  // Members that are down are not removed if fewer than this would be left. Range: 2 to 7.
+  int min_members = 3;
+
+  // Nodes that join a single member are read replicas until a Witness watches the group, as
+  // Redis does not fail over without sentinels. With this, read replicas count for
+  // min_replicas_to_write, and are removed after remove_after, too.
+  bool await_witness = false;
+};
+
+}  // namespace vigil
+#pragma GCC visibility pop
+
+#endif  // VIGIL_POLICIES_H_
