@@ -1,8 +1,8 @@
 // Options as text, "name value": what is taken as a value is written as a text that
 // means the same. Likewise for the memory limit that nodes tell each other.
 #include "tests/fuzz/fuzz_target.h"
-#include "vigil/internal/config/option_table.h"
 #include "vigil/internal/control/group_limit.h"
+#include "vigil/internal/option_table.h"
 
 namespace vigil::fuzz {
 

@@ -1,4 +1,4 @@
-#include "vigil/internal/config/option_table.h"
+#include "vigil/internal/option_table.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "vigil/internal/config/option_table.h"
+#include "vigil/internal/option_table.h"
 
 namespace vigil {
 namespace {

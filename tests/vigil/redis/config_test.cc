@@ -60,6 +60,25 @@ TEST(RedisConf, DirectivesBecomeOptions) {
   EXPECT_EQ(config.replicaof()->ToString(), "[::1]:6380");
 }
 
+TEST(RedisConf, EachDirectiveStandsInOneTableAndKeepsItsDefaultAsAnOption) {
+  Config adopted;
+  adopted.Adopt(Config().NodeOptions(), Config().PortOptions());
+  for (const Directive& each : AllDirectives()) {
+    EXPECT_EQ(FindDirective(each.name), &each) << each.name;
+    EXPECT_EQ(adopted.Text(each.name), each.initial) << each.name;
+  }
+}
+
+TEST(RedisConf, OnlyTheDirectivesThatWereSetChangeTheNode) {
+  const OptionChanges changes =
+      Config::Read(Lines("min-replicas-max-lag 3\nreplica-priority 5000"),
+                   false)
+          ->NodeChanges();
+  EXPECT_EQ(changes.min_replicas_max_lag, absl::Seconds(3));
+  EXPECT_EQ(changes.priority, 1000);
+  EXPECT_EQ(changes.max_memory, std::nullopt);
+}
+
 TEST(RedisConf, WhatHasNoEffectIsListedByItsReason) {
   const auto config = Config::Read(
       Lines("save 1 2\nhz 5\nrdbchecksum no\nport 1\ncluster-enabled no"),

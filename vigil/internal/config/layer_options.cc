@@ -5,6 +5,7 @@
 #include "engine/base/random.h"
 #include "engine/snapshot/data_set_iterator.h"
 #include "vigil/internal/config/conversions.h"
+#include "vigil/internal/option_table.h"
 
 namespace vigil {
 

@@ -41,11 +41,8 @@ sentinel::Options MakeSentinelOptions(const Options& options,
 inline constexpr size_t kMessageOverhead = 64 << 10;
 size_t MessageBytesMax(const Options& options);
 
-// The most that the options key_bytes_max and value_bytes_max may be.
-inline constexpr size_t kKeyBytesMax = 64 << 10;
-inline constexpr size_t kValueBytesMax = 64 << 20;
-// The largest message of a master. It does not depend on these options, because
-// the data may be from a time when they were higher.
+// The largest message of a master. It does not depend on key_bytes_max and
+// value_bytes_max, because the data may be from a time when they were higher.
 size_t MastersMessageBytesMax();
 
 }  // namespace vigil

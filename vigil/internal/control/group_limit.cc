@@ -7,7 +7,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "engine/keyspace/eviction.h"
-#include "vigil/internal/config/option_table.h"
+#include "vigil/internal/option_table.h"
 
 namespace vigil {
 namespace {

@@ -3,8 +3,8 @@
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"
-#include "vigil/internal/config/option_table.h"
 #include "vigil/internal/config/validation.h"
+#include "vigil/internal/option_table.h"
 
 namespace vigil {
 

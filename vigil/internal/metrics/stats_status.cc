@@ -4,7 +4,7 @@
 #include <string>
 #include <utility>
 
-#include "vigil/internal/config/option_table.h"
+#include "vigil/internal/option_table.h"
 
 namespace vigil {
 namespace {

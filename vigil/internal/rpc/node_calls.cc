@@ -9,7 +9,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "engine/mutation/mutation.h"
-#include "vigil/internal/config/layer_options.h"
+#include "vigil/internal/option_table.h"
 #include "vigil/internal/rpc/rehearsal.h"
 #include "vigil/types/handle.h"
 

@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "vigil/internal/option_text.h"
 #include "vigil/redis/commands/groups.h"
 #include "vigil/redis/dispatch/call.h"
 #include "vigil/redis/resp/text.h"
@@ -309,14 +310,19 @@ void ClientSetName(Call& call) {
 
 // Not in Redis: CLIENT ACK [memory|disk|quorum|quorum-durable|<replicas>]
 void ClientAck(Call& call) {
-  if (call.size() == 2) return call.reply.Bulk(AckText(call.session().ack()));
-  const std::optional<Ack> ack = ParseAck(call[2]);
-  if (!ack || call.size() > 3) {
+  if (call.size() == 2)
+    return call.reply.Bulk(option_text::Format(call.session().ack()));
+  Ack ack;
+  const bool parsed = !option_text::Parse(std::string(call[2]), ack);
+  // A group has up to 7 members.
+  const int64_t replicas = ParseInteger(call[2]).value_or(0);
+  if (!parsed || call.size() > 3 ||
+      (ack.level == Ack::kReplicas && (replicas < 1 || replicas > 6))) {
     return call.reply.Error(
         "ERR CLIENT ACK takes MEMORY, DISK, QUORUM, QUORUM-DURABLE or a number "
         "of replicas");
   }
-  if (!call.Check(call.service().CheckAck(*ack))) return;
+  if (!call.Check(call.service().CheckAck(ack))) return;
   call.session().state().ack = ack;
   call.reply.Ok();
 }

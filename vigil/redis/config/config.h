@@ -59,7 +59,7 @@ class Config {
   // "hz, dynamic-hz: why", for those that were Set and have no effect.
   std::vector<std::string> WithoutEffect() const;
 
-  // --- As options. Nothing is said here about the group.
+  // --- As options (option_directives.cc). Nothing is said here about the group.
 
   RedisServerOptions PortOptions() const;
   Options NodeOptions() const;
@@ -78,9 +78,6 @@ class Config {
   std::set<std::string> set_by_command;
 
  private:
-  template <typename Option>
-  void Load(std::string_view name, Option&& option) const;
-
   std::map<std::string_view, std::string> values_;
   std::set<std::string_view> set_;
   std::set<std::string> of_other_versions_;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <charconv>
+#include <iterator>
 #include <optional>
 #include <utility>
 
@@ -16,21 +17,7 @@ namespace vigil::redis {
 namespace directives {
 namespace {
 
-using enum Directive::Effect;
-using Type = Directive::Type;
 using Words = std::vector<std::string>;
-
-constexpr Type Choice(const char* choices) { return {Type::kChoice, choices}; }
-constexpr Type Number(int64_t min, int64_t max = INT32_MAX) {
-  return {Type::kNumber, "", min, max};
-}
-constexpr Type kFlag = Choice("yes, no");
-constexpr Type kPort = Number(0, 65535);
-constexpr Type kBytes = {Type::kBytes};
-constexpr Type kMode = {Type::kOctal};
-constexpr Type kText = {Type::kText};
-constexpr Type kWords = {Type::kWords};
-constexpr Type kOwn = {Type::kOwnSyntax};
 
 constexpr char kAlwaysALog[] =
     "there is always a log, with checkpoints of its own; RDB files have one "
@@ -54,43 +41,16 @@ constexpr char kTls[] =
 constexpr char kNoCluster[] =
     "there is no Redis Cluster; a proxy can shard keys over groups";
 
-constexpr Directive kAll[] = {
+// All but the OptionDirectives().
+constexpr Directive kOthers[] = {
     // --- Clients
-    {"bind", kWords, "* -::*", kAtStart},
-    {"port", kPort, "6379", kAtStart},
-    {"unixsocket", kText, "", kAtStart},
-    {"unixsocketperm", kMode, "700", kAtStart},
-    {"io-threads", Number(0, 128), "0", kAtStart},
-    {"requirepass", kText, "", kLive},
-    {"aclfile", kText, "", kAtStart},
-    {"acllog-max-len", Number(0, INT64_MAX), "128", kLive},
     {"acl-pubsub-default", Choice("allchannels, resetchannels"),
      "resetchannels", kLive},
-    {"protected-mode", kFlag, "yes", kLive},
-    {"maxclients", Number(1), "10000", kLive},
-    {"timeout", Number(0), "0", kLive},
-    {"tcp-keepalive", Number(0), "300", kLive},
-    {"proto-max-bulk-len", kBytes, "536870912", kLive},
-    {"client-query-buffer-limit", kBytes, "1073741824", kLive},
-    {"client-output-buffer-limit", kOwn,
-     "normal 1073741824 0 0 slave 268435456 67108864 60 pubsub 33554432 "
-     "8388608 60",
-     kLive},
-    {"notify-keyspace-events", kText, "", kLive},
-    {"tls-port", kPort, "0", kAtStart},
-    {"tls-cert-file", kText, "", kLive},
-    {"tls-key-file", kText, "", kLive},
-    {"tls-ca-cert-file", kText, "", kLive},
-    {"tls-ca-cert-dir", kText, "", kLive},
-    {"tls-auth-clients", Choice("no, yes, optional"), "yes", kAtStart},
-    {"tls-client-cert-file", kText, "", kLive},
-    {"tls-client-key-file", kText, "", kLive},
     {"tls-protocols", kWords, "", kAtStart},
     {"tls-ciphers", kText, "", kAtStart},
     {"tls-ciphersuites", kText, "", kAtStart},
     {"tls-prefer-server-ciphers", kFlag, "no", kAtStart},
     {"tls-replication", kFlag, "no", kAtStart},
-    {"busy-reply-threshold", Number(0), "5000", kLive},
     // --- Data
     {"dir", kText, ".", kAtStart},
     {"save", kOwn, "", kLive},
@@ -98,30 +58,12 @@ constexpr Directive kAll[] = {
     {"appenddirname", kText, "appendonlydir", kAtStart},
     {"aof-load-truncated", kFlag, "yes", kAtStart},
     {"appendfilename", kText, "appendonly.aof", kAtStart},
-    {"databases", Number(1, 126), "16", kAtStart},
-    {"appendonly", kFlag, "no", kLive},
-    {"appendfsync", Choice("everysec, always, no"), "everysec", kAtStart},
-    {"maxmemory", kBytes, "0", kLive},
-    {"maxmemory-policy",
-     Choice("volatile-lru, volatile-lfu, volatile-random, volatile-ttl, "
-            "allkeys-lru, allkeys-lfu, allkeys-random, noeviction, s3-fifo, "
-            "sieve"),
-     "noeviction", kLive},
-    {"hash-max-listpack-entries", kBytes, "512", kLive},
-    {"hash-max-listpack-value", kBytes, "64", kLive},
-    {"set-max-intset-entries", kBytes, "512", kLive},
-    {"zset-max-listpack-entries", kBytes, "128", kLive},
-    {"zset-max-listpack-value", kBytes, "64", kLive},
     // --- Replication
     {"replicaof", kOwn, "", kAtStart},
     {"masteruser", kText, "", kLive},
     {"masterauth", kText, "", kLive},
-    {"replica-serve-stale-data", kFlag, "yes", kLive},
-    {"replica-priority", Number(0), "100", kLive},
     {"replica-announce-ip", kText, "", kAtStart},
     {"replica-announce-port", kPort, "0", kAtStart},
-    {"min-replicas-to-write", Number(0), "0", kLive},
-    {"min-replicas-max-lag", Number(0, 3600), "10", kLive},
     {"shutdown-timeout", Number(0), "10", kAtStart},
     {"shutdown-on-sigint", kWords, "default", kAtStart},
     {"shutdown-on-sigterm", kWords, "default", kAtStart},
@@ -138,17 +80,8 @@ constexpr Directive kAll[] = {
      Choice("user, local0, local1, local2, local3, local4, local5, local6, "
             "local7"),
      "local0", kAtStart},
-    {"slowlog-log-slower-than", Number(-1, INT64_MAX), "10000", kLive},
-    {"slowlog-max-len", Number(0, INT64_MAX), "128", kLive},
     {"latency-monitor-threshold", Number(0), "0", kLive},
     // --- Vigil's own
-    {"write-ack",
-     Choice("memory, disk, quorum, quorum-durable, 1, 2, 3, 4, 5, 6"), "memory",
-     kLive},
-    {"write-timeout", Number(1), "5000", kLive},
-    {"replica-forward-writes", kFlag, "no", kLive},
-    {"max-value-size", kBytes, "16777216", kAtStart},
-    {"group-name", kText, "redis", kAtStart},
     {"group-secret", kText, "", kAtStart},
     {"metrics-port", kPort, "0", kAtStart},
     // --- Without effect
@@ -414,11 +347,11 @@ absl::StatusOr<std::string> Directive::Parse(
     const std::vector<std::string>& values, const std::string& present) const {
   absl::StatusOr<std::string> parsed =
       directives::Invalid("wrong number of arguments");
-  if (type.kind == Type::kOwnSyntax) {
+  if (type.kind == directives::Type::kOwnSyntax) {
     parsed = directives::ParseOwnSyntax(name, values, present);
   } else if (values.size() == 1) {
     parsed = directives::ParseOne(type, values[0]);
-  } else if (type.kind == Type::kWords) {
+  } else if (type.kind == directives::Type::kWords) {
     parsed = absl::StrJoin(values, " ");
   }
   if (parsed.ok() && effect == kRefused && *parsed != initial)
@@ -433,7 +366,15 @@ std::string_view Directive::Alias() const {
   return {};
 }
 
-std::span<const Directive> AllDirectives() { return directives::kAll; }
+std::span<const Directive> AllDirectives() {
+  // Never destroyed: the port's threads may outlast main().
+  static const auto* const all = [] {
+    auto* const list = new std::vector<Directive>(OptionDirectives());
+    std::ranges::copy(directives::kOthers, std::back_inserter(*list));
+    return list;
+  }();
+  return *all;
+}
 
 bool IsTuningOfAnotherVersion(std::string_view name) {
   return std::ranges::any_of(

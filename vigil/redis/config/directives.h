@@ -2,13 +2,13 @@
 #ifndef VIGIL_REDIS_CONFIG_DIRECTIVES_H_
 #define VIGIL_REDIS_CONFIG_DIRECTIVES_H_
 
-#include <cstdint>
 #include <span>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "vigil/internal/directive_type.h"
 
 namespace vigil::redis {
 
@@ -19,16 +19,9 @@ struct Directive {
     kNone,     // accepted
     kRefused,  // but for its default: to ignore it would do harm
   };
-  struct Type {
-    enum Kind { kChoice, kNumber, kBytes, kOctal, kText, kWords, kOwnSyntax };
-    Kind kind;
-    const char* choices = "";  // "a, b"
-    int64_t min = 0;
-    int64_t max = INT64_MAX;
-  };
 
   std::string_view name;
-  Type type;
+  directives::Type type;
   std::string_view initial;
   Effect effect;
   const char* why = "";  // of kNone and kRefused
@@ -41,7 +34,13 @@ struct Directive {
   std::string_view Alias() const;
 };
 
+namespace directives {
+using enum Directive::Effect;  // for the tables
+}
+
 std::span<const Directive> AllDirectives();
+// Those of them that are options of the node or of the port (option_directives.cc).
+std::vector<Directive> OptionDirectives();
 // By its name or alias, in any case. Null: there is none.
 const Directive* FindDirective(std::string_view name);
 // Whether Redis 5 to 8 or Valkey have it, and it may be ignored. `name` is in lower case.

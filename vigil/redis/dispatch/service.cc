@@ -2,17 +2,11 @@
 
 #include <utility>
 
+#include "vigil/internal/option_text.h"
 #include "vigil/redis/pubsub/notifications.h"
-#include "vigil/redis/resp/text.h"
 
 namespace vigil::redis {
 namespace {
-
-constexpr std::pair<std::string_view, Ack::Level> kAckNames[] = {
-    {"memory", Ack::kMemory},
-    {"disk", Ack::kDisk},
-    {"quorum", Ack::kQuorum},
-    {"quorum-durable", Ack::kQuorumDurable}};
 
 Service::Limits LimitsOf(Node* node) {
   if (node == nullptr) return {};
@@ -22,23 +16,6 @@ Service::Limits LimitsOf(Node* node) {
 }
 
 }  // namespace
-
-std::optional<Ack> ParseAck(std::string_view text) {
-  for (const auto& [name, level] : kAckNames) {
-    if (Is(text, name)) return Ack(level);
-  }
-  // A group has up to 7 members.
-  const std::optional<int64_t> replicas = ParseInteger(text);
-  if (!replicas || *replicas < 1 || *replicas > 6) return std::nullopt;
-  return Ack::Replicas(static_cast<int>(*replicas));
-}
-
-std::string AckText(Ack ack) {
-  for (const auto& [name, level] : kAckNames) {
-    if (level == ack.level) return std::string(name);
-  }
-  return std::to_string(ack.replicas);
-}
 
 Service::Service(Node* node, const RedisServerOptions& options)
     : node_(node),
@@ -144,7 +121,7 @@ absl::Status Service::CheckAck(Ack ack) const {
   if (limits_.has_disk ||
       (ack.level != Ack::kDisk && ack.level != Ack::kQuorumDurable))
     return absl::OkStatus();
-  return absl::InvalidArgumentError("the ack " + AckText(ack) +
+  return absl::InvalidArgumentError("the ack " + option_text::Format(ack) +
                                     " needs a node with a data_dir");
 }
 

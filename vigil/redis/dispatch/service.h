@@ -39,10 +39,6 @@ namespace vigil::redis {
 // The version whose commands these are. Clients decide by it what they send.
 inline constexpr std::string_view kRedisVersion = "7.0.15";
 
-// "memory", "disk", "quorum", "quorum-durable", or a number of replicas.
-std::optional<Ack> ParseAck(std::string_view text);
-std::string AckText(Ack ack);
-
 class Service {
  public:
   // The options of the node that never change.

@@ -1,0 +1,249 @@
+// The directives that are options: those of the port are listed here, those of the node in
+// vigil/internal/option_table.h.
+#include <algorithm>
+#include <concepts>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "absl/strings/str_format.h"
+#include "absl/strings/str_join.h"
+#include "absl/strings/str_split.h"
+#include "vigil/internal/option_table.h"
+#include "vigil/internal/option_text.h"
+#include "vigil/redis/config/config.h"
+#include "vigil/redis/resp/text.h"
+
+namespace vigil::redis {
+namespace directives {
+namespace {
+
+using Words = std::vector<std::string>;
+
+constexpr absl::Duration kSecond = absl::Seconds(1);
+constexpr absl::Duration kMillisecond = absl::Milliseconds(1);
+constexpr absl::Duration kMicrosecond = absl::Microseconds(1);
+
+// Load sets an option from text that its directive has accepted, and Store sets that text
+// from the option. Most options are spelt as everywhere in Vigil; the exceptions follow.
+template <typename T>
+void Load(const Type&, const std::string& text, T& option) {
+  option_text::Parse(text, option);  // a bool is true only for "yes"
+}
+template <typename T>
+void Store(const Type&, const T& option, std::string& text) {
+  text = option_text::Format(option);
+}
+
+template <std::derived_from<absl::Duration> T>
+void Load(const Type& type, const std::string& text, T& time) {
+  const int64_t count = ParseInteger(text).value_or(0);
+  time = count == -1 ? absl::InfiniteDuration() : count * type.unit;
+}
+template <std::derived_from<absl::Duration> T>
+void Store(const Type& type, const T& time, std::string& text) {
+  const bool infinite = time == absl::InfiniteDuration();
+  text =
+      std::to_string(infinite ? -1 : absl::Ceil(time, type.unit) / type.unit);
+}
+
+// A mode of 0 leaves the default.
+void Load(const Type& type, const std::string& text, int& number) {
+  if (type.kind != Type::kOctal) {
+    option_text::Parse(text, number);
+  } else if (const int mode = std::stoi(text, nullptr, 8) & 0777) {
+    number = mode;
+  }
+}
+void Store(const Type& type, int number, std::string& text) {
+  text = type.kind == Type::kOctal ? absl::StrFormat("%o", number)
+                                   : option_text::Format(number);
+}
+
+void Load(const Type&, const std::string& text, Words& words) {
+  words = absl::StrSplit(text, ' ', absl::SkipEmpty());
+}
+void Store(const Type&, const Words& words, std::string& text) {
+  text = absl::StrJoin(words, " ");
+}
+
+void Load(const Type&, const std::string& text, Fsync& fsync) {
+  fsync = text == "no"       ? Fsync::kNever
+          : text == "always" ? Fsync::kAlways
+                             : Fsync::kEverySecond;
+}
+void Store(const Type&, Fsync fsync, std::string& text) {
+  text = fsync == Fsync::kNever    ? "no"
+         : fsync == Fsync::kAlways ? "always"
+                                   : "everysec";
+}
+
+// No value is 0, as for a port.
+template <typename T>
+void Load(const Type& type, const std::string& text, std::optional<T>& option) {
+  option.reset();
+  if (text != "0") Load(type, text, option.emplace());
+}
+template <typename T>
+void Store(const Type& type, const std::optional<T>& option,
+           std::string& text) {
+  Store(type, option.value_or(T{}), text);
+}
+
+// Calls visit(type, word, option) for the words of client-output-buffer-limit. Replicas are no
+// clients here, so their class is left out.
+void ForEachLimit(Words& words, auto& port, auto visit) {
+  visit(kBytes, words[1], port.output_bytes_max);
+  visit(kBytes, words[2], port.output_soft_limit.bytes);
+  visit(Time(kSecond, 0), words[3], port.output_soft_limit.time);
+  visit(kBytes, words[9], port.subscriber_output_bytes_max);
+  visit(kBytes, words[10], port.subscriber_output_soft_limit.bytes);
+  visit(Time(kSecond, 0), words[11], port.subscriber_output_soft_limit.time);
+}
+void Load(const Type&, const std::string& text, RedisServerOptions& port) {
+  Words words = absl::StrSplit(text, ' ');
+  ForEachLimit(words, port, [](const Type& type, auto& word, auto& limit) {
+    Load(type, word, limit);
+  });
+}
+void Store(const Type&, const RedisServerOptions& port, std::string& text) {
+  Words words = absl::StrSplit(text, ' ');
+  ForEachLimit(words, port, [](const Type& type, auto& word, auto& limit) {
+    Store(type, limit, word);
+  });
+  text = absl::StrJoin(words, " ");
+}
+
+// Calls each(directive, option) for the options of the port.
+void ForEachOfPort(RedisServerOptions& o, auto each) {
+  // Gives the braces below their type.
+  const auto visit = [&](const Directive& directive, auto& option) {
+    each(directive, option);
+  };
+  // clang-format off
+  visit({"bind", kWords, "* -::*", kAtStart}, o.bind);
+  visit({"port", kPort, "6379", kAtStart}, o.port);
+  visit({"tls-port", kPort, "0", kAtStart}, o.tls_port);
+  visit({"tls-cert-file", kText, "", kLive}, o.tls.certificate_file);
+  visit({"tls-key-file", kText, "", kLive}, o.tls.key_file);
+  visit({"tls-client-cert-file", kText, "", kLive}, o.tls.client_certificate_file);
+  visit({"tls-client-key-file", kText, "", kLive}, o.tls.client_key_file);
+  visit({"tls-ca-cert-file", kText, "", kLive}, o.tls.authority_file);
+  visit({"tls-ca-cert-dir", kText, "", kLive}, o.tls.authority_directory);
+  visit({"tls-auth-clients", Choice("no, yes, optional"), "yes", kAtStart},
+        o.tls.client_certificates);
+  visit({"unixsocket", kText, "", kAtStart}, o.unix_socket);
+  visit({"unixsocketperm", {Type::kOctal}, "700", kAtStart}, o.unix_socket_permissions);
+  visit({"io-threads", Number(0, 128), "0", kAtStart}, o.threads);
+  visit({"requirepass", kText, "", kLive}, o.password);
+  visit({"aclfile", kText, "", kAtStart}, o.acl_file);
+  visit({"acllog-max-len", Number(0, INT64_MAX), "128", kLive}, o.acl_log_length);
+  visit({"protected-mode", kFlag, "yes", kLive}, o.protected_mode);
+  visit({"write-ack", Choice("memory, disk, quorum, quorum-durable, 1, 2, 3, 4, 5, 6"),
+         "memory", kLive}, o.ack);
+  visit({"appendonly", kFlag, "no", kLive}, o.append_only);
+  visit({"write-timeout", Time(kMillisecond, 1), "5000", kLive}, o.write_timeout);
+  visit({"replica-forward-writes", kFlag, "no", kLive}, o.forward_writes);
+  visit({"replica-serve-stale-data", kFlag, "yes", kLive}, o.serve_stale_data);
+  visit({"notify-keyspace-events", kText, "", kLive}, o.notify_keyspace_events);
+  visit({"maxclients", Number(1), "10000", kLive}, o.clients_max);
+  visit({"timeout", Time(kSecond, 0), "0", kLive}, o.idle_timeout);
+  visit({"tcp-keepalive", Time(kSecond, 0), "300", kLive}, o.tcp_keepalive);
+  visit({"proto-max-bulk-len", kBytes, "536870912", kLive}, o.bulk_bytes_max);
+  visit({"client-query-buffer-limit", kBytes, "1073741824", kLive}, o.input_bytes_max);
+  visit({"client-output-buffer-limit", kOwn,
+         "normal 1073741824 0 0 slave 268435456 67108864 60 pubsub 33554432 8388608 60", kLive}, o);
+  visit({"slowlog-log-slower-than", Time(kMicrosecond, -1, INT64_MAX), "10000", kLive},
+        o.slow_log_threshold);
+  visit({"busy-reply-threshold", Time(kMillisecond, 0), "5000", kLive}, o.script_time_limit);
+  visit({"slowlog-max-len", Number(0, INT64_MAX), "128", kLive}, o.slow_log_length);
+  visit({"hash-max-listpack-entries", kBytes, "512", kLive}, o.encodings.hash_size_max);
+  visit({"hash-max-listpack-value", kBytes, "64", kLive}, o.encodings.hash_bytes_max);
+  visit({"set-max-intset-entries", kBytes, "512", kLive}, o.encodings.set_size_max);
+  visit({"zset-max-listpack-entries", kBytes, "128", kLive}, o.encodings.sorted_set_size_max);
+  visit({"zset-max-listpack-value", kBytes, "64", kLive}, o.encodings.sorted_set_bytes_max);
+  // clang-format on
+}
+
+// Calls each(directive, row) for the options of the node that have a directive.
+void ForEachOfNode(Options& options, OptionChanges& changes, auto each) {
+  ForEachOption(options, changes, [&](const auto& row) {
+    const auto& [name, type, initial] = row.directive;
+    if (!name.empty())
+      each(Directive{name, type, initial, row.change ? kLive : kAtStart}, row);
+  });
+}
+
+}  // namespace
+}  // namespace directives
+
+std::vector<Directive> OptionDirectives() {
+  std::vector<Directive> all;
+  const auto add = [&](const Directive& each, auto&) { all.push_back(each); };
+  RedisServerOptions port;
+  Options node;
+  OptionChanges changes;
+  directives::ForEachOfPort(port, add);
+  directives::ForEachOfNode(node, changes, add);
+  return all;
+}
+
+RedisServerOptions Config::PortOptions() const {
+  RedisServerOptions options;
+  directives::ForEachOfPort(options, [&](const Directive& each, auto& option) {
+    directives::Load(each.type, Text(each.name), option);
+  });
+  return options;
+}
+
+Options Config::NodeOptions() const {
+  Options options;
+  OptionChanges unused;
+  directives::ForEachOfNode(
+      options, unused, [&](const Directive& each, auto& row) {
+        directives::Load(each.type, Text(each.name), row.member);
+      });
+  options.priority = std::min(options.priority, kPriorityMax);
+  if (Number("min-replicas-max-lag") == 0) {  // Redis' other way to turn it off
+    options.min_replicas_to_write = 0;
+    options.min_replicas_max_lag = Options().min_replicas_max_lag;
+  }
+  // Half of it is for the replicas, and half for the disk.
+  options.close_timeout = 2 * absl::Seconds(std::clamp<int64_t>(
+                                  Number("shutdown-timeout"), 1, 1800));
+  return options;
+}
+
+void Config::Adopt(Options node, RedisServerOptions port) {
+  node.eviction = node.eviction_policy();
+  OptionChanges unused;
+  directives::ForEachOfNode(
+      node, unused, [&](const Directive& each, auto& row) {
+        directives::Store(each.type, row.member, values_.at(each.name));
+      });
+  directives::ForEachOfPort(port, [&](const Directive& each, auto& option) {
+    directives::Store(each.type, option, values_.at(each.name));
+  });
+  set_.clear();
+}
+
+void Config::ApplyChanges(RedisServerOptions& port) const {
+  directives::ForEachOfPort(port, [&](const Directive& each, auto& option) {
+    if (was_set(each.name))
+      directives::Load(each.type, Text(each.name), option);
+  });
+}
+
+OptionChanges Config::NodeChanges() const {
+  Options unused;
+  OptionChanges changes;
+  directives::ForEachOfNode(
+      unused, changes, [&](const Directive& each, auto& row) {
+        if (row.change && was_set(each.name))
+          directives::Load(each.type, Text(each.name), row.change->emplace());
+      });
+  if (changes.priority > kPriorityMax) changes.priority = kPriorityMax;
+  return changes;
+}
+
+}  // namespace vigil::redis
