@@ -8,8 +8,7 @@
 // On the master, a call applies the write as the Node method of that name does:
 // on the caller's thread, before it returns. On a replica it sends the write to
 // the master and returns. A call never blocks: if the log is full at the
-// moment, or a max_unreplicated_ bound is reached, or the key is reserved for an
-// Update that has lost eight times in a row, the result is
+// moment, or a max_unreplicated_ bound is reached, the result is
 // kResourceExhausted and nothing was applied. Only the wait for the Ack goes on
 // after the return, until the time-out.
 //

@@ -119,8 +119,8 @@ class Store : public WriteCommands {
   // like any other write. On a replica or a client it is optimistic: the master applies
   // the body's writes only if all that it has read is still so, also across a failover.
   // Otherwise the body runs again. An error of the body is confirmed likewise.
-  // After two such conflicts the master reserves the keys for this call, and other writers
-  // give way for a moment. A procedure is much faster on a hot key.
+  // After two such conflicts it pauses between its attempts. It never holds up other
+  // writers, so on a hot key it may lose every time: call a procedure instead.
   // If the outcome is unknown, what the body has popped may be gone: do not drop it.
   //   kAborted             other writers came first until the time-out; nothing
   //                        was applied

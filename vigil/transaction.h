@@ -81,9 +81,6 @@ struct TransactOptions {
   // ends: a master is replaced, and the transaction fails with kUnavailable. No
   // effect on a node that is alone in its group.
   Duration busy_after = absl::Seconds(5);
-  // Transact fails with Reason::kBackPressure while an Update of a replica has reserved
-  // one of the keys. Update always waits for that.
-  bool gives_way = false;
   // The body maintains a mirror (MirrorState). It may write to one, may read one that is
   // loading, and finds keys and fields that have expired. It is never forwarded.
   bool mirrors = false;

@@ -82,7 +82,6 @@ Outcome Simulation::Run() {
       .dead_letters = world_.checks.jobs.dead_letters(),
       .transactions = world_.transactions,
       .transactions_repeated = world_.transactions_repeated,
-      .transactions_reserved = world_.transactions_reserved,
       .promotions = world_.checks.promotions,
       .dropped = world_.checks.writes.dropped(),
       .full_syncs = world_.full_syncs,

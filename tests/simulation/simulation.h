@@ -38,7 +38,6 @@ struct Outcome {
   uint64_t dead_letters = 0;
   uint64_t transactions = 0;  // as in World
   uint64_t transactions_repeated = 0;
-  uint64_t transactions_reserved = 0;
   uint64_t acknowledged = 0;
   uint64_t promotions = 0;
   uint64_t dropped = 0;

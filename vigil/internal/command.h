@@ -97,9 +97,6 @@ struct Command {
   uint64_t lease = 0;
   // Of a kRule: how long its sender tries again while the result is empty.
   absl::Duration wait = {};
-  // Of the kBatch of an Update: if a check fails, it reserves its keys for `ttl` under this
-  // number (write/reservations.h).
-  uint64_t reservation = 0;
   // Of a kCall, as in CallOptions. `ttl` is its busy_after.
   bool all_keys = false;
   bool pops = false;

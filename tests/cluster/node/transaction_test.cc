@@ -313,6 +313,30 @@ TEST_F(NodeTransactionGroup, OnAReplicaASwapDoesNotPassForTheSameVersion) {
   EXPECT_EQ(master().Get("n").value().data, "21");
 }
 
+// Each of the first runs of the body loses against a write that it causes.
+TEST_F(NodeTransactionGroup, AnUpdateThatKeepsLosingMakesNoOtherWriteFail) {
+  int runs = 0;
+  const auto body = [&](Transaction& t) {
+    if (++runs <= 10)
+      std::jthread([] {
+        EXPECT_EQ(master().Transact({"n"}, AddOne).status(), absl::OkStatus());
+      }).join();
+    return AddOne(t);
+  };
+  ASSERT_TRUE(replica().Set("n", "0").ok());
+  EXPECT_TRUE(replica().Update({"n"}, body, kPatientUpdate).ok());
+
+  runs = 0;
+  std::promise<absl::Status> ended;
+  const auto done = [&](const auto& result) {
+    ended.set_value(result.status());
+  };
+  ASSERT_TRUE(
+      replica().async().Update({"n"}, body, kPatientUpdate, done).accepted());
+  EXPECT_EQ(ended.get_future().get(), absl::OkStatus());
+  EXPECT_EQ(master().Get("n").value().data, "22");
+}
+
 TEST_F(NodeTransactionGroup, TheStrongestAckOfTheBodyHoldsOnEveryNode) {
   const auto body = [](Transaction& t) {
     t.Set("k", "v", {.ack = Ack::Replicas(2)}).IgnoreError();

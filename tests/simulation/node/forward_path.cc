@@ -73,8 +73,7 @@ void ForwardPath::Execute(ForwardCore::Send& send) {
                                .epoch = send.route.epoch,
                                .in_doubt = send.in_doubt,
                                .command = pending->second.command,
-                               .time_left = send.time_left,
-                               .gives_way = send.gives_way};
+                               .time_left = send.time_left};
   const auto answered = [this, write = send.write,
                          copy = send.copy](absl::StatusOr<ForwardReply> reply) {
     with_.host.Post({}, [this, write, copy, reply = std::move(reply)] {

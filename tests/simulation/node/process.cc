@@ -122,9 +122,10 @@ void Process::Start() {
                               *parts_->writes, clock_});
   parts_->forwards = std::make_unique<ForwardPath>(ForwardPath::Surroundings{
       world_, *this, forward_calls_, *parts_->member, clock_, machine_at});
-  parts_->transactions = std::make_unique<TransactionPath>(
-      TransactionPath::Surroundings{*parts_->engine, *parts_->writes,
-                                    *parts_->reads, *parts_->forwards, clock_});
+  parts_->transactions =
+      std::make_unique<TransactionPath>(TransactionPath::Surroundings{
+          world_, *this, *parts_->engine, *parts_->writes, *parts_->reads,
+          *parts_->forwards, clock_});
   parts_->waits = std::make_unique<WaitPath>(*this, *parts_->engine, clock_);
   parts_->monitor = std::make_unique<VirtualMonitor>(
       VirtualMonitor::Surroundings{world_, *this, calls_, *parts_->engine,

@@ -34,8 +34,7 @@ TransactionPath::Run TransactionPath::RunBody(
 void TransactionPath::Update(const std::shared_ptr<Call>& call) {
   Run run;
   absl::StatusOr<Written> written = with_.writes.writer().Apply(
-      {.ack = call->ack, .timeout = call->deadline - with_.clock.Mono()},
-      {.gives_way = GivesWay::kAlways, .keys = call->keys},
+      {.ack = call->ack, .timeout = call->deadline - with_.clock.Mono()}, {},
       [&](MonoTime deadline, uint64_t gate) {
         run = RunBody(*call, engine::TransactionScope::Mode::kWrite, deadline,
                       gate);
@@ -76,14 +75,17 @@ void TransactionPath::Forward(const std::shared_ptr<Call>& call, const Run& run,
       {.ack = call->ack, .timeout = call->deadline - with_.clock.Mono()},
       &run.proposal);
   batch.receipt = {.epoch = read_at.epoch.number, .index = read_at.index};
-  if (call->losses > 0) batch.reservation = call->number;
-  batch.ttl = Reservations::LengthAfter(call->losses);
   call->OnProposed(read_at);
   with_.forwards.Write(batch, [this, call, verdict = run.verdict](
                                   const absl::StatusOr<ForwardReply>& reply) {
     if (absl::IsAborted(reply.status())) {
-      ++call->losses;
-      return Propose(call, Freshness::MaxStaleness(absl::ZeroDuration()));
+      const absl::Duration left = call->deadline - with_.clock.Mono();
+      if (const auto late = call->loop.After({}, reply.status(), left))
+        return call->OnDone(*late);
+      return with_.host.Post(
+          call->loop.Pause(with_.world.random.Next()), [this, call] {
+            Propose(call, Freshness::MaxStaleness(absl::ZeroDuration()));
+          });
     }
     if (!reply.ok()) return call->OnDone(reply.status());
     // What has popped is handed over with a missed Ack, too.

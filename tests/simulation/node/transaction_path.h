@@ -1,8 +1,8 @@
 // TransactionPath: a single-threaded replacement for vigil/internal/node/transactions.h. The
 // body gets the product's Transaction. On a master the product's Writer commits it,
 // as in Transact. On a replica the engine makes a batch of checks and effects, which
-// is forwarded; if a check fails, the replica catches up and runs the body again.
-// From the second attempt on it asks for a reservation, to which other writes give way.
+// is forwarded; if a check fails, the replica backs off as the product's ProposalLoop
+// says, catches up, and runs the body again.
 //
 // Thread-compatible. If the process dies, its calls are never answered.
 #ifndef VIGIL_TESTS_SIMULATION_NODE_TRANSACTION_PATH_H_
@@ -20,6 +20,7 @@
 #include "tests/simulation/node/read_path.h"
 #include "tests/simulation/node/write_path.h"
 #include "tests/simulation/world/node_clock.h"
+#include "vigil/internal/write/proposal.h"
 #include "vigil/transaction.h"
 
 namespace vigil::simulation {
@@ -27,6 +28,8 @@ namespace vigil::simulation {
 class TransactionPath {
  public:
   struct Surroundings {
+    World& world;
+    Host& host;
     engine::Engine& engine;
     WritePath& writes;
     ReadPath& reads;
@@ -46,8 +49,8 @@ class TransactionPath {
     virtual void OnDone(const absl::StatusOr<Receipt>& receipt) = 0;
 
     std::vector<engine::KeyName> keys;
-    uint64_t number = 0;  // of its reservations
-    int losses = 0;
+    uint64_t number = 0;
+    ProposalLoop loop;
     Ack ack;
     MonoTime deadline;
   };

@@ -97,7 +97,6 @@ void LedgerUpdate::OnDone(const absl::StatusOr<Receipt>& receipt) {
   }
   ++world_.transactions;
   if (applied_ != nullptr) return checks.OnAcked(*applied_, now);
-  if (losses > 1) ++world_.transactions_reserved;
   if (runs_ > 1) ++world_.transactions_repeated;
   checks.Fail(checks.once.OnDone(text_, *receipt, /*size=*/0, now));
 }

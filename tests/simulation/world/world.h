@@ -54,7 +54,6 @@ struct World {
   uint64_t rewinds = 0;
   uint64_t transactions = 0;           // that succeeded
   uint64_t transactions_repeated = 0;  // of those, after a conflict
-  uint64_t transactions_reserved = 0;  // of those, with a reservation
   // More members were without their data at once than the group can miss.
   bool majority_wiped = false;
   std::map<int, int>

@@ -1,4 +1,4 @@
-// Procedures, pops and the reservations of Update, with real replicators and engines in one process.
+// Procedures, pops and Update, with real replicators and engines in one process.
 #include <gtest/gtest.h>
 
 #include <array>
@@ -414,81 +414,7 @@ TEST_F(Pops, ALargeElementSurvivesLostAnswersAndIsThenFreed) {
 
 using Updates = Calls;
 
-// Without reservations, each run of the body would lose against the write that it causes.
-TEST_F(Updates, OnAReplicaReserveTheirKeys) {
-  const auto increment = [](Transaction& t) {
-    return t.Increment("n").status();
-  };
-  absl::Status rival;
-  const auto updated = TransactionsOf(1).Update(
-      {"n"},
-      [&](Transaction& t) {
-        rival = std::async(std::launch::async, [&] {
-                  return TransactionsOf(0)
-                      .Transact({"n"}, increment, {.gives_way = true})
-                      .status();
-                }).get();
-        return increment(t);
-      },
-      {.timeout = kLong});
-  EXPECT_EQ(updated.status(), absl::OkStatus());
-  EXPECT_EQ(ReasonOf(rival), Reason::kBackPressure);
-  EXPECT_TRUE(
-      TransactionsOf(0).Transact({"n"}, increment, {.gives_way = true}).ok())
-      << "the reservation has ended";
-}
-
-TEST_F(Updates, WinAgainstAsynchronousWritesAndTransactionsOverAllKeys) {
-  const auto increment = [](Transaction& t) {
-    return t.Increment("n").status();
-  };
-  const auto asynchronously = [&](size_t i) {
-    Promised<SetResult> set;
-    EXPECT_TRUE(nodes_[i]
-                    ->async.Set("n", "1", {.timeout = kLong}, set.done())
-                    .accepted());
-    return set.Get().status();
-  };
-  const std::function<absl::Status()> rivals[] = {
-      [&] { return asynchronously(0); }, [&] { return asynchronously(2); },
-      [&] {
-        return TransactionsOf(0)
-            .Transact({}, increment, {.all_keys = true, .gives_way = true})
-            .status();
-      }};
-  for (const auto& rival : rivals) {
-    absl::Status last;
-    const auto body = [&](Transaction& t) {
-      last = std::async(std::launch::async, rival).get();
-      return increment(t);
-    };
-    EXPECT_EQ(
-        TransactionsOf(1).Update({"n"}, body, {.timeout = kLong}).status(),
-        absl::OkStatus());
-    EXPECT_EQ(ReasonOf(last), Reason::kBackPressure);
-  }
-}
-
-// For ThreadSanitizer, as is the next.
-TEST(Reservations, AreMadeAndAwaitedByManyThreads) {
-  const SystemClock clock;
-  Reservations reservations(clock);
-  const auto work = [&](uint64_t owner) {
-    const Command attempt{.operation = {.key = "k"},
-                          .ttl = absl::Seconds(1),
-                          .reservation = owner};
-    for (int i = 0; i < 200; ++i) {
-      reservations.Await(attempt, {}, absl::Seconds(1));
-      reservations.OnAttempt(attempt, /*lost=*/true);
-      EXPECT_FALSE(reservations.Refuse({.operation = {.key = "other"}}, {},
-                                       GivesWay::kAlways));
-      reservations.OnAttempt(attempt, /*lost=*/false);
-    }
-  };
-  { const std::jthread first(work, 1), second(work, 2), third(work, 3); }
-  EXPECT_FALSE(reservations.any());
-}
-
+// For ThreadSanitizer.
 TEST_F(Calls, RunWhileTheirProcedureComesAndGoes) {
   const auto call = [&](size_t i) {
     for (int n = 0; n < 50; ++n) {
@@ -541,21 +467,16 @@ TEST_F(Updates, AreReplayedWithTheChanceAndTheTimeThatTheirBodySaw) {
 }
 
 TEST_F(Updates, OfOneKeyFromAllNodesSucceed) {
-  std::atomic<int> unfinished = 3, total = 0;
   const auto work = [&](size_t i) {
-    for (int done = 1; unfinished > 0; ++done, ++total) {
+    for (int n = 0; n < 20; ++n) {
       const auto updated = TransactionsOf(i).Update(
           {"n"}, [](Transaction& t) { return t.Increment("n").status(); },
           {.timeout = kLong});
       EXPECT_EQ(updated.status(), absl::OkStatus());
-      if (done == 10) --unfinished;
     }
   };
-  {
-    const std::jthread first(work, 1), second(work, 2);
-    work(0);
-  }
-  EXPECT_EQ(group_[0].engine->Get("n")->value, std::to_string(total));
+  { const std::jthread first(work, 0), second(work, 1), third(work, 2); }
+  EXPECT_EQ(group_[0].engine->Get("n")->value, "60");
 }
 
 }  // namespace

@@ -14,9 +14,6 @@ using Kind = ForwardReply::Kind;
 // The pause before a retry is doubled at most this many times.
 constexpr int kDoublingsMax = 10;
 
-// A write gives way to the reservations of others for about half a second.
-constexpr int kTriesGivingWay = 8;
-
 // Some 50 MB. Beyond that a deposit is left to expire.
 constexpr size_t kSettlementsMax = 50'000;
 
@@ -313,17 +310,6 @@ bool ForwardCore::IsTooLate(const Write& write, MonoTime now) {
   return write.first_sent && now - *write.first_sent > kRetryFor;
 }
 
-GivesWay ForwardCore::HowToGiveWay(const Write& write,
-                                   absl::Duration left) const {
-  if (!write.wait_if_full) {
-    // A refused write that is in doubt would be sent again, and overtaken.
-    return write.in_doubt ? GivesWay::kNever : GivesWay::kToStarving;
-  }
-  const bool has_time =
-      write.tries < kTriesGivingWay && left > 2 * options_.retry_max;
-  return has_time ? GivesWay::kAlways : GivesWay::kNever;
-}
-
 void ForwardCore::SendCopy(uint64_t number, Write& write, MonoTime now) {
   // The copy that was not sent has been counted in its place.
   if (!std::exchange(write.not_sent, false) && !write.settles())
@@ -339,8 +325,7 @@ void ForwardCore::SendCopy(uint64_t number, Write& write, MonoTime now) {
                           .sequence = write.sequence,
                           .in_doubt = write.in_doubt,
                           .route = *route_,
-                          .time_left = ForTheMaster(left),
-                          .gives_way = HowToGiveWay(write, left)});
+                          .time_left = ForTheMaster(left)});
 }
 
 void ForwardCore::Retry(uint64_t number, Write& write, MonoTime now) {

@@ -95,7 +95,6 @@ class ForwardCore {
     bool in_doubt = false;
     ForwardRoute route;
     absl::Duration time_left;
-    GivesWay gives_way = GivesWay::kNever;
   };
   // Call OnCaughtUp() when this node's log has the record, or never will.
   struct CatchUp {
@@ -197,7 +196,6 @@ class ForwardCore {
   void Pump(MonoTime now);
   void TakeSlots(MonoTime now);
   static bool IsTooLate(const Write& write, MonoTime now);
-  GivesWay HowToGiveWay(const Write& write, absl::Duration left) const;
   void SendCopy(uint64_t number, Write& write, MonoTime now);
   void Retry(uint64_t number, Write& write, MonoTime now);
   void Done(uint64_t number, Write& write, ForwardReply reply, MonoTime now);

@@ -11,7 +11,6 @@
 #include "replication/protocol/position.h"
 #include "vigil/internal/forward/write_session.h"
 #include "vigil/internal/write/command.h"
-#include "vigil/internal/write/reservations.h"
 #include "vigil/operation.h"
 
 namespace vigil {
@@ -30,7 +29,6 @@ struct ForwardRequest {
   // does not count; `time_left` does.
   std::shared_ptr<const Command> command;
   absl::Duration time_left;
-  GivesWay gives_way = GivesWay::kNever;
 };
 
 struct ForwardReply {

@@ -87,8 +87,7 @@ std::optional<Written> ForwardedAttempt::ApplyOnce(
     Writer& writer, WallTime now) {
   engine::DedupEntry dedup;
   Prepare(request, gate, now, dedup);
-  absl::StatusOr<Written> written =
-      writer.Apply(command, {.dedup = &dedup, .gives_way = request.gives_way});
+  absl::StatusOr<Written> written = writer.Apply(command, {.dedup = &dedup});
   if (written.ok()) return *std::move(written);
   const uint64_t decided =
       FindDecision(request.sequence, written.status(), dedup.index);

@@ -186,8 +186,7 @@ void Forwarder::Execute(ForwardCore::Send& send) {
                          .epoch = send.route.epoch,
                          .in_doubt = send.in_doubt,
                          .command = nullptr,
-                         .time_left = send.time_left,
-                         .gives_way = send.gives_way};
+                         .time_left = send.time_left};
   const auto answered = [this, write = send.write, copy = send.copy](
                             absl::StatusOr<ForwardReply> answer) {
     Step([&](MonoTime now) ABSL_NO_THREAD_SAFETY_ANALYSIS {

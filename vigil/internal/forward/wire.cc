@@ -114,7 +114,6 @@ void ToProto(const Command& from, v1::WriteCommand* to) {
   to->set_other_database(ToDatabase(from.other_database));
   ToProto(from.receipt, to->mutable_receipt());
   to->set_lease(from.lease);
-  to->set_reservation(from.reservation);
   to->set_all_keys(from.all_keys);
   to->set_pops(from.pops);
 }
@@ -137,7 +136,6 @@ std::shared_ptr<const Command> CommandFromProto(v1::WriteCommand&& from) {
   to.ttl = FromNanoseconds(from.ttl());
   to.other_database = FromDatabase(from.other_database());
   to.lease = from.lease();
-  to.reservation = from.reservation();
   to.all_keys = from.all_keys();
   to.pops = from.pops();
   OperationList operations;
@@ -171,7 +169,6 @@ void ToProto(const ForwardRequest& from, v1::ForwardRequest* to) {
   to->set_sequence(from.sequence);
   replication::ToProto(from.epoch, to->mutable_epoch());
   to->set_in_doubt(from.in_doubt);
-  to->set_gives_way(static_cast<uint32_t>(from.gives_way));
   to->set_time_left(ToNanoseconds(from.time_left));
   ToProto(*from.command, to->mutable_command());
 }
@@ -186,8 +183,6 @@ absl::StatusOr<ForwardRequest> FromProto(v1::ForwardRequest&& from) {
   to.sequence = from.sequence();
   to.epoch = replication::FromProto(from.epoch());
   to.in_doubt = from.in_doubt();
-  if (!Read(from.gives_way(), GivesWay::kToStarving, to.gives_way))
-    return Foreign();
   to.time_left = FromNanoseconds(from.time_left());
   to.command = std::move(command);
   return to;

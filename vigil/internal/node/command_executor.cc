@@ -26,8 +26,7 @@ Forwarder::AwaitRecord AwaitRecordOf(replication::Replicator& replicator) {
 // A procedure, or an attempt of an Update. So it can be sent again after a refusal.
 bool MayBeOvertaken(const Command& command) {
   return command.kind == Command::Kind::kCall ||
-         (command.kind == Command::Kind::kBatch &&
-          (command.receipt.index != 0 || command.reservation != 0));
+         (command.kind == Command::Kind::kBatch && command.receipt.index != 0);
 }
 
 }  // namespace
@@ -134,9 +133,7 @@ AsyncOperation CommandExecutor::Begin(const Command& command,
     return AsyncOperation(absl::OkStatus());
   }
   absl::StatusOr<Written> written =
-      writer_.Apply(command, {.on_full = OnFull::kRefuse,
-                              .defer_send = true,
-                              .gives_way = GivesWay::kToStarving});
+      writer_.Apply(command, {.on_full = OnFull::kRefuse, .defer_send = true});
   if (forwarder_->Takes(written.status(), command.timeout)) {
     auto answer = [acks = acks_, done = std::move(done)](
                       absl::StatusOr<Outcome> outcome) mutable {

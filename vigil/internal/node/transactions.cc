@@ -7,9 +7,11 @@
 #include <vector>
 
 #include "absl/container/inlined_vector.h"
+#include "engine/base/random.h"
 #include "engine/transaction/transaction.h"
 #include "vigil/internal/write/expiry.h"
 #include "vigil/internal/write/transaction_impl.h"
+#include "vigil/internal/write/turn_waiter.h"
 
 namespace vigil {
 
@@ -110,16 +112,10 @@ absl::StatusOr<Written> Transactions::RunOnMaster(Call& call,
   Command command{.ack = call.options.ack,
                   .timeout = timeout,
                   .all_keys = call.options.all_keys};
-  // Transact has no time-out. An Update that has one, and does not wait, is asynchronous.
-  GivesWay gives_way =
-      timeout > absl::ZeroDuration() ? GivesWay::kToStarving : GivesWay::kNever;
-  if (call.options.gives_way) gives_way = GivesWay::kAlways;
   return ports_.commands.writer().Apply(
       command,
       {.on_full = waits ? OnFull::kWait : OnFull::kRefuse,
        .defer_send = !waits,
-       .gives_way = gives_way,
-       .keys = call.keys,
        .mirrors = call.options.mirrors},
       [&](MonoTime deadline, uint64_t gate) {
         call.gate = gate;
@@ -247,11 +243,12 @@ class Transactions::AsyncUpdate final
               Async::Body body, const TransactOptions& options,
               Async::Done<Receipt> done)
       : commands_(owner.ports_.commands),
+        clock_(owner.ports_.clock),
         async_(async),
         body_(std::move(body)),
         done_(std::move(done)),
         call_(keys, guarded_, options, owner.ports_),
-        rehearsal_(owner, call_, owner.ports_.clock.Mono() + options.timeout) {
+        rehearsal_(owner, call_, clock_.Mono() + options.timeout) {
     if (!body_) call_.valid = absl::InvalidArgumentError("the body is empty");
     names_.reserve(keys.size());
     for (auto& key : call_.keys) key.name = names_.emplace_back(key.name);
@@ -290,8 +287,24 @@ class Transactions::AsyncUpdate final
         *batch, std::bind_front(&AsyncUpdate::OnOutcome, shared_from_this())));
   }
   void OnOutcome(const absl::StatusOr<Outcome>& outcome) {
-    const auto result = loop_.After(*proposal_, outcome);
-    result ? Finish(*result) : Attempt();
+    const auto result = loop_.After(*proposal_, outcome, rehearsal_.left());
+    result ? Finish(*result) : BackOff();
+  }
+  // It is too short to need cancelling.
+  void BackOff() {
+    if (absl::Status s = commands_.AcquirePermit(); !s.ok()) return Finish(s);
+    const WaitStep pause{
+        .until = clock_.Mono() + loop_.Pause(RandomFromSystem()),
+        .is_pause = true};
+    commands_.turns()->Begin(
+        {}, pause, [self = shared_from_this()](auto ended) {
+          self->commands_.acks()->AnswerWith(
+              Async::Done<bool>(std::bind_front(&AsyncUpdate::OnPause, self)),
+              ended);
+        });
+  }
+  void OnPause(const absl::StatusOr<bool>& ended) {
+    ended.ok() ? Attempt() : Finish(ended.status());
   }
   void Await(const AsyncOperation& step) {
     if (!step.accepted()) return Finish(step.status());
@@ -303,6 +316,7 @@ class Transactions::AsyncUpdate final
   }
 
   CommandExecutor& commands_;
+  const Clock& clock_;
   Async& async_;
   Async::Body body_;
   const std::function<absl::Status(Transaction&)> guarded_ =

@@ -1,9 +1,10 @@
 #include "vigil/internal/write/proposal.h"
 
+#include <algorithm>
 #include <cstdint>
 
+#include "absl/time/clock.h"
 #include "engine/base/random.h"
-#include "vigil/internal/write/reservations.h"
 
 namespace vigil {
 
@@ -12,7 +13,7 @@ absl::StatusOr<Command> ProposalLoop::BatchOf(
   if (absl::IsDeadlineExceeded(proposal.status())) return Late();
   if (!proposal.ok()) return proposal.status();
   if (left <= absl::ZeroDuration()) return Late();
-  // It is sent all the same, to ask for a reservation. No key both exists and has version 0.
+  // It loses like any other. No key both exists and has version 0.
   if (proposal->stale) {
     proposal->operations.Add({.kind = Operation::Kind::kCheck,
                               .when = When::kIfPresent,
@@ -23,18 +24,32 @@ absl::StatusOr<Command> ProposalLoop::BatchOf(
                               &proposal->operations);
   batch.receipt = {.epoch = proposal->point.epoch,
                    .index = proposal->point.index};
-  batch.reservation = reservation_;
-  batch.ttl = Reservations::LengthAfter(losses_);
   return batch;
 }
 
 std::optional<absl::StatusOr<Receipt>> ProposalLoop::After(
-    const Proposal& proposal, const absl::StatusOr<Outcome>& outcome) {
+    const Proposal& proposal, const absl::StatusOr<Outcome>& outcome,
+    absl::Duration left) {
   if (outcome.ok() && !proposal.verdict.ok()) return proposal.verdict;
   if (outcome.ok()) return outcome->receipt;
   if (!absl::IsAborted(outcome.status())) return outcome.status();
-  if (losses_++ == 0) reservation_ = RandomFromSystem();
+  ++losses_;
+  // An attempt that has no time for its answer would end with an unknown outcome.
+  if (left <= 2 * PauseMax()) return Late();
   return std::nullopt;
+}
+
+absl::Duration ProposalLoop::Pause(uint64_t random) const {
+  constexpr int kSteps = 1000;
+  return PauseMax() * (random % kSteps) / kSteps;
+}
+
+absl::Duration ProposalLoop::PauseMax() const {
+  // The first attempt may only have read a replica that lags.
+  if (losses_ < 2) return absl::ZeroDuration();
+  // Up to 32 ms, which leaves some hundred attempts in the default time-out.
+  constexpr int kDoublingsMax = 5;
+  return absl::Milliseconds(1 << std::min(losses_ - 2, kDoublingsMax));
 }
 
 absl::Status ProposalLoop::Late() const {
@@ -54,8 +69,10 @@ absl::StatusOr<Receipt> ProposeUntilAccepted(
     absl::StatusOr<Proposal> proposal = propose(loop.losses());
     const auto batch = loop.BatchOf(proposal, deadline - clock.Mono());
     if (!batch.ok()) return batch.status();
-    if (const auto result = loop.After(*proposal, execute(*batch)))
+    const absl::StatusOr<Outcome> outcome = execute(*batch);
+    if (auto result = loop.After(*proposal, outcome, deadline - clock.Mono()))
       return *result;
+    absl::SleepFor(loop.Pause(RandomFromSystem()));
   }
 }
 

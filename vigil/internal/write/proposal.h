@@ -3,7 +3,9 @@
 //
 //   the body, not applied ─▶ a batch of checks and writes ──▶ master
 //      ▲                                     │ a check fails
-//      └─────────────────────────────────────┘
+//      └────────────── a pause ──────────────┘
+//
+// Nobody waits for a transaction that keeps losing, so it may lose until its time-out.
 #ifndef VIGIL_INTERNAL_WRITE_PROPOSAL_H_
 #define VIGIL_INTERNAL_WRITE_PROPOSAL_H_
 
@@ -34,16 +36,19 @@ class ProposalLoop {
   // The batch to execute, which refers to `proposal`; or the error of the transaction.
   absl::StatusOr<Command> BatchOf(absl::StatusOr<Proposal>& proposal,
                                   absl::Duration left) const;
-  // The result of the transaction; nullopt: propose again.
+  // The result of the transaction; nullopt: pause, and propose again.
   std::optional<absl::StatusOr<Receipt>> After(
-      const Proposal& proposal, const absl::StatusOr<Outcome>& outcome);
+      const Proposal& proposal, const absl::StatusOr<Outcome>& outcome,
+      absl::Duration left);
+  // Exponential back-off with full jitter, so that rivals do not collide again.
+  absl::Duration Pause(uint64_t random) const;
   int losses() const { return losses_; }
 
  private:
+  absl::Duration PauseMax() const;
   absl::Status Late() const;
 
   int losses_ = 0;
-  uint64_t reservation_ = 0;
 };
 
 // Calls `propose`, and `execute` with its batch, until the master accepts one. A

@@ -6,7 +6,6 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
-#include "engine/base/back_pressure.h"
 #include "engine/escrow.h"
 #include "engine/transaction/transaction.h"
 #include "vigil/internal/write/transaction_impl.h"
@@ -46,12 +45,8 @@ absl::StatusOr<Written> Writer::Apply(const Command& command,
         !Has(command.receipt)) {
       prepared.AddFailingCheck();
     }
-    absl::StatusOr<uint64_t> index = prepared.ApplyTo(
-        engine_, admitted.deadline, mode.dedup, admitted.outcome);
-    if (command.reservation != 0)
-      reservations_.OnAttempt(command,
-                              /*lost=*/absl::IsAborted(index.status()));
-    return index;
+    return prepared.ApplyTo(engine_, admitted.deadline, mode.dedup,
+                            admitted.outcome);
   });
 }
 
@@ -81,15 +76,6 @@ absl::StatusOr<Written> Writer::AdmitAndWrite(const Command& command,
                                               Write write) {
   Written written;
   written.deadline = clock_.Mono() + command.timeout;
-  if (reservations_.any()) {
-    if (mode.on_full == OnFull::kWait) {
-      // The other half is left for the write.
-      reservations_.Await(command, mode.keys, command.timeout / 2);
-    } else if (reservations_.Refuse(command, mode.keys, mode.gives_way)) {
-      return engine::BackPressureError(
-          "the key is reserved for another transaction; nothing was applied");
-    }
-  }
   // Read before the epoch, so that it is never the gate of a later epoch.
   uint64_t gate = engine_.gate();
   absl::StatusOr<Epoch> epoch =

@@ -31,7 +31,6 @@
 #include "vigil/internal/write/outcome.h"
 #include "vigil/internal/write/procedures.h"
 #include "vigil/internal/write/replication_port.h"
-#include "vigil/internal/write/reservations.h"
 #include "vigil/internal/write/write_admission.h"
 
 namespace vigil {
@@ -42,9 +41,7 @@ struct WriteMode {
   // If set, with Ack::kQuorum the caller calls AskQuorum() on the port. Until
   // then the write is sent like one that nobody waits for.
   bool defer_send = false;
-  GivesWay gives_way = GivesWay::kNever;        // with OnFull::kRefuse
-  absl::Span<const engine::KeyName> keys = {};  // of a transaction
-  bool mirrors = false;                         // likewise
+  bool mirrors = false;  // of a transaction
 };
 
 // A write that was decided. The receipt of `outcome` is known after the wait
@@ -65,8 +62,7 @@ class Writer {
         sync_all_(options.sync_all),
         databases_(options.databases),
         admission_(engine, port, clock, options),
-        leases_(options.lease_seed),
-        reservations_(clock) {}
+        leases_(options.lease_seed) {}
 
   // Errors are those of WriteCommands; nothing was applied.
   absl::StatusOr<Written> Apply(const Command& command, const WriteMode& mode);
@@ -142,7 +138,6 @@ class Writer {
   const int databases_;
   WriteAdmission admission_;
   Leases leases_;
-  Reservations reservations_;
   Procedures procedures_;
 };
 

@@ -60,8 +60,7 @@ size_t ReplyBytesMax(const Service& service) {
 }  // namespace
 
 TransactOptions OptionsFor(const Plan& plan, const Service& service) {
-  TransactOptions options{.all_keys = (plan.flags & kAllKeys) != 0,
-                          .gives_way = true};
+  TransactOptions options{.all_keys = (plan.flags & kAllKeys) != 0};
   if (!options.all_keys) return options;
   // A script that its time limit ends is no reason for a failover. To end it, and
   // to free its memory, takes a moment.
